@@ -28,15 +28,11 @@ type build struct {
 	patterns []string
 }
 
-// builds are the public packages. The first build takes the settings of the caller, the second
-// those with which Brains are built, so that they find in the build cache what others compiled.
+// builds returns the native build and the guest build. Each uses the settings that its packages are
+// usually compiled with, so that it hits the build cache.
 func builds() []build {
 	return []build{
-		{patterns: []string{
-			"./abi/...", "./client/...", "./fhe/...", "./proofs/...", "./sdk-wasm/...",
-			"./host/admit/...", "./host/runtime/...", "./host/hostcall/...", "./host/identity/...",
-			"./proto/gen/cerberus/v1/...",
-		}},
+		{patterns: []string{"./..."}},
 		{
 			env:      []string{"GOOS=wasip1", "GOARCH=wasm", "CGO_ENABLED=0", "GOFLAGS="},
 			patterns: []string{modulePath + "sdk-wasm/go"},
@@ -44,24 +40,13 @@ func builds() []build {
 	}
 }
 
-// private are packages below the public ones on which nobody else builds.
-func private() []string {
-	return []string{
-		"fhe/cuda", "fhe/fhetest", "fhe/lattigo/yardstick", "fhe/native/kernel",
-		"host/admit/validate", "proofs/prooftest",
-	}
+// importable reports whether another module can import a package.
+func importable(name, importPath string) bool {
+	return name != "main" && !slices.Contains(strings.Split(importPath, "/"), "internal")
 }
 
-// Public reports whether a package, relative to the module, belongs to the public API. It
-// knows only what lies below the public folders.
-func Public(rel string) bool {
-	return !slices.ContainsFunc(private(), func(p string) bool {
-		return rel == p || strings.HasPrefix(rel, p+"/")
-	})
-}
-
-// Load lists the public packages of the module in a folder. It compiles what the build
-// cache lacks.
+// Load lists the API of every package that another module can import from the module in root. It
+// compiles the packages that are missing from the build cache.
 func Load(ctx context.Context, root string) (*API, error) {
 	sets := builds()
 	packages, errs := make([][]*types.Package, len(sets)), make([]error, len(sets))
@@ -99,7 +84,8 @@ func (b build) load(ctx context.Context, root string) ([]*types.Package, error) 
 			return nil, fmt.Errorf("%w: %w", ErrLoad, err)
 		}
 		files[p.ImportPath] = p.Export
-		if p.Name != "main" && Public(relative(p.ImportPath)) {
+		// A directory with only tests has no export data.
+		if p.Export != "" && importable(p.Name, p.ImportPath) {
 			paths = append(paths, p.ImportPath)
 		}
 	}
