@@ -109,7 +109,7 @@ test-s3: $(TOOLS)/versitygw ## Build an S3 server and test host/bucket against i
 .PHONY: test-web
 test-web: ## Use the page of `cerberus web` in Chromium, beside a node of its own (needs npm)
 	go build -o bin/cerberus ./cmd/cerberus &
-	cd internal/webui/browser
+	cd cmd/internal/webui/browser
 	npm ci --silent
 	wait $$!
 	npm run --silent check &
@@ -119,16 +119,16 @@ test-web: ## Use the page of `cerberus web` in Chromium, beside a node of its ow
 .PHONY: web-pictures
 web-pictures: ## Put pictures of every page of `cerberus web` into bin/pictures (needs npm and Chromium)
 	go build -o bin/cerberus ./cmd/cerberus
-	cd internal/webui/browser
+	cd cmd/internal/webui/browser
 	npm ci --silent
 	CERBERUS_BINARY=$(CURDIR)/bin/cerberus node pictures.js $(CURDIR)/bin/pictures
 
 .PHONY: test-web-client
 test-web-client: ## Ask with package client from a web page in Chromium (builds for js/wasm, minutes)
 	go build -o bin/cerberus ./cmd/cerberus
-	GOOS=js GOARCH=wasm go build -ldflags='-s -w' -o bin/ask.wasm ./internal/webui/browser/askwasm
+	GOOS=js GOARCH=wasm go build -ldflags='-s -w' -o bin/ask.wasm ./cmd/cerberus-wasm
 	cp "$$(go env GOROOT)/lib/wasm/wasm_exec.js" bin
-	cd internal/webui/browser
+	cd cmd/internal/webui/browser
 	npm ci --silent
 	CERBERUS_BINARY=$(CURDIR)/bin/cerberus CERBERUS_WASM=$(CURDIR)/bin node --test-reporter=spec origin.js
 
@@ -200,8 +200,7 @@ golden: ## Write all golden files anew; look at the difference before you commit
 # Also after a rebase that meets another such change: take either file, and run this.
 .PHONY: brains
 brains: ## Build the Brains that are part of the program again, after a change to their sources
-	go test -count=1 -run '^TestShipped$$' ./plugins -update
-	go test -count=1 -run '^TestGuest$$' ./internal/recipe/pack -update
+	go test -count=1 -run '^Test(Shipped|Guest)$$' ./cmd/internal/author/toolchain -update
 
 KERNELS    := fhe/cuda/driver/kernels
 CUDA_TOOLS := bin/cuda-tools
@@ -254,8 +253,8 @@ bench-%: build
 
 .PHONY: sandbox-compare
 sandbox-compare: ## Run hostile modules in other hosts, too, and write the table of docs/SANDBOX.md
-	cd internal/hostile/compare && go build -o $(CURDIR)/bin/compare .
-	go run ./internal/hostile/table -compare $(CURDIR)/bin/compare -write docs/SANDBOX.md
+	cd cmd/internal/bench/hostile/compare && go build -o $(CURDIR)/bin/compare .
+	go run ./cmd/internal/bench/hostile/table -compare $(CURDIR)/bin/compare -write docs/SANDBOX.md
 
 .PHONY: eval
 eval: build ## Score the Brains on their held-out data, plain and encrypted

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/internal/books"
+	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -65,13 +65,13 @@ func noAddress(c *cobra.Command, word string, err error) error {
 
 // purseView is what an address has, as JSON.
 type purseView struct {
-	Address string         `json:"address"`
-	Free    books.Quantity `json:"free"`
-	Held    books.Quantity `json:"held"`
-	Bonded  books.Quantity `json:"bonded"`
-	Locked  books.Quantity `json:"locked"`
-	Open    books.Quantity `json:"open"`
-	Earned  books.Quantity `json:"earned"`
+	Address string           `json:"address"`
+	Free    billing.Quantity `json:"free"`
+	Held    billing.Quantity `json:"held"`
+	Bonded  billing.Quantity `json:"bonded"`
+	Locked  billing.Quantity `json:"locked"`
+	Open    billing.Quantity `json:"open"`
+	Earned  billing.Quantity `json:"earned"`
 	// Payer is on whose account its questions are booked; empty for its own.
 	Payer string `json:"payer"`
 	// WorkUsed was booked on it this month, of WorkMonthly. Both are 0 for an account without a
@@ -83,42 +83,42 @@ type purseView struct {
 }
 
 type allowanceView struct {
-	Payer    string         `json:"payer"`
-	Spender  string         `json:"spender"`
-	Monthly  books.Quantity `json:"monthly"`
-	Used     books.Quantity `json:"used"`
-	MaxPrice books.Quantity `json:"max_price"`
-	Until    string         `json:"until"`
+	Payer    string           `json:"payer"`
+	Spender  string           `json:"spender"`
+	Monthly  billing.Quantity `json:"monthly"`
+	Used     billing.Quantity `json:"used"`
+	MaxPrice billing.Quantity `json:"max_price"`
+	Until    string           `json:"until"`
 }
 
 type bondView struct {
-	Node        string         `json:"node"`
-	Amount      books.Quantity `json:"amount"`
-	Needed      books.Quantity `json:"needed"`
-	BarredUntil string         `json:"barred_until,omitempty"`
+	Node        string           `json:"node"`
+	Amount      billing.Quantity `json:"amount"`
+	Needed      billing.Quantity `json:"needed"`
+	BarredUntil string           `json:"barred_until,omitempty"`
 }
 
 func newPurseView(p *cerberusv1.Purse) *purseView {
 	v := &purseView{
-		Address: books.AddressText(p.GetAddress()), Free: books.QuantityOf(p.GetFree()),
-		Held: books.QuantityOf(p.GetHeld()), Bonded: books.QuantityOf(p.GetBonded()),
-		Locked: books.QuantityOf(p.GetLocked()), Open: books.QuantityOf(p.GetOpen()),
-		Earned: books.QuantityOf(p.GetEarned()), Payer: books.AddressText(p.GetPayer()),
+		Address: billing.AddressText(p.GetAddress()), Free: billing.QuantityOf(p.GetFree()),
+		Held: billing.QuantityOf(p.GetHeld()), Bonded: billing.QuantityOf(p.GetBonded()),
+		Locked: billing.QuantityOf(p.GetLocked()), Open: billing.QuantityOf(p.GetOpen()),
+		Earned: billing.QuantityOf(p.GetEarned()), Payer: billing.AddressText(p.GetPayer()),
 		WorkUsed:    p.GetWorkUsed(),
 		WorkMonthly: p.GetWorkMonthly(), Allowances: []allowanceView{}, Bonds: []bondView{},
 	}
 	for _, a := range p.GetAllowances() {
 		v.Allowances = append(v.Allowances, allowanceView{
-			books.AddressText(a.GetPayer()), books.AddressText(a.GetSpender()),
-			books.QuantityOf(a.GetMonthly()),
-			books.QuantityOf(a.GetUsed()), books.QuantityOf(a.GetMaxPrice()),
+			billing.AddressText(a.GetPayer()), billing.AddressText(a.GetSpender()),
+			billing.QuantityOf(a.GetMonthly()),
+			billing.QuantityOf(a.GetUsed()), billing.QuantityOf(a.GetMaxPrice()),
 			time.Unix(int64(min(a.GetUntil(), untilMax)), 0).UTC().Format(time.RFC3339),
 		})
 	}
 	for _, b := range p.GetBonds() {
 		v.Bonds = append(v.Bonds, bondView{
-			books.AddressText(b.GetNode()), books.QuantityOf(b.GetAmount()), books.QuantityOf(b.GetNeeded()),
-			books.TimeText(b.GetBarredUntilMs()),
+			billing.AddressText(b.GetNode()), billing.QuantityOf(b.GetAmount()), billing.QuantityOf(b.GetNeeded()),
+			billing.TimeText(b.GetBarredUntilMs()),
 		})
 	}
 	return v
@@ -130,7 +130,7 @@ const untilMax = 253402300799
 func (v *purseView) print(g *globals) error {
 	lines := []struct {
 		what   string
-		amount books.Quantity
+		amount billing.Quantity
 		note   string
 	}{
 		{"to spend", v.Free, ""},

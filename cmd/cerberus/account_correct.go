@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/internal/books"
+	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -66,7 +66,7 @@ func newAccountCorrect(g *globals) *cobra.Command {
 				return err
 			}
 			o.progress.done()
-			return g.printReceiptLine(made, "%s has %s units back", books.AddressText(req.GetTo()), back)
+			return g.printReceiptLine(made, "%s has %s units back", billing.AddressText(req.GetTo()), back)
 		})(c, nil)
 	}
 	g.addWait(c)
@@ -100,19 +100,19 @@ func correction(r *cerberusv1.Receipt, note string) (*cerberusv1.CorrectUnitsReq
 	if r.GetKind() != cerberusv1.ReceiptKind_RECEIPT_KIND_TASK {
 		return refuse("is no payment for an answer: ask who got the units to send them back")
 	}
-	sums := make(map[string]books.Quantity)
+	sums := make(map[string]billing.Quantity)
 	for _, part := range []struct {
 		who    []byte
 		amount string
 	}{{r.GetPayee(), r.GetToMiner()}, {r.GetOwner(), r.GetToOwner()}} {
-		if books.QuantityOf(part.amount) == "0" {
+		if billing.QuantityOf(part.amount) == "0" {
 			continue
 		}
 		if len(part.who) == 0 {
 			return refuse("does not name everybody any more: names were erased")
 		}
-		sum := books.QuantityOf(string(sums[string(part.who)]))
-		if err := sum.Add(books.Quantity(part.amount)); err != nil {
+		sum := billing.QuantityOf(string(sums[string(part.who)]))
+		if err := sum.Add(billing.Quantity(part.amount)); err != nil {
 			return nil, err
 		}
 		sums[string(part.who)] = sum
@@ -135,14 +135,14 @@ func correction(r *cerberusv1.Receipt, note string) (*cerberusv1.CorrectUnitsReq
 // correctionText says what a correction does, and how much comes back.
 func correctionText(
 	req *cerberusv1.CorrectUnitsRequest,
-) (text string, back books.Quantity, err error) {
+) (text string, back billing.Quantity, err error) {
 	back = "0"
 	for _, t := range req.GetTakings() {
-		if err := back.Add(books.Quantity(t.GetAmount())); err != nil {
+		if err := back.Add(billing.Quantity(t.GetAmount())); err != nil {
 			return "", "", err
 		}
-		text += fmt.Sprintf("%s loses %s units\n", books.AddressText(t.GetFrom()), t.GetAmount())
+		text += fmt.Sprintf("%s loses %s units\n", billing.AddressText(t.GetFrom()), t.GetAmount())
 	}
-	text += fmt.Sprintf("%s gets %s units back", books.AddressText(req.GetTo()), back)
+	text += fmt.Sprintf("%s gets %s units back", billing.AddressText(req.GetTo()), back)
 	return text, back, nil
 }

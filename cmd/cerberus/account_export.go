@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/internal/books"
+	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -73,22 +73,22 @@ func newAccountExport(g *globals) *cobra.Command {
 // group is something that sums can be for.
 type group struct {
 	name string
-	of   func(*books.Question) string
+	of   func(*billing.Question) string
 }
 
 func groups() []group {
 	return []group{
-		{"payer", func(b *books.Question) string { return b.Payer }},
-		{"client", func(b *books.Question) string { return b.Client }},
-		{"node", func(b *books.Question) string { return b.Node }},
-		{"region", func(b *books.Question) string { return b.Region }},
-		{"brain", func(b *books.Question) string { return b.Brain }},
-		{"version", func(b *books.Question) string { return b.Version }},
-		{"day", func(b *books.Question) string {
+		{"payer", func(b *billing.Question) string { return b.Payer }},
+		{"client", func(b *billing.Question) string { return b.Client }},
+		{"node", func(b *billing.Question) string { return b.Node }},
+		{"region", func(b *billing.Question) string { return b.Region }},
+		{"brain", func(b *billing.Question) string { return b.Brain }},
+		{"version", func(b *billing.Question) string { return b.Version }},
+		{"day", func(b *billing.Question) string {
 			return b.Ended[:min(len(b.Ended), len(time.DateOnly))]
 		}},
-		{"state", func(b *books.Question) string { return b.State }},
-		{"reason", func(b *books.Question) string { return b.Reason }},
+		{"state", func(b *billing.Question) string { return b.State }},
+		{"reason", func(b *billing.Question) string { return b.Reason }},
 	}
 }
 
@@ -103,9 +103,9 @@ func groupNames() []string {
 // export prints a month.
 type export struct {
 	*globals
-	books.Export
+	billing.Export
 
-	month books.Month
+	month billing.Month
 	// now is when it began.
 	now       time.Time
 	names     names
@@ -155,19 +155,19 @@ func (e *export) run(
 }
 
 // newSheet begins a table; with JSON it prints nothing.
-func (e *export) newSheet(heads ...string) *books.Sheet {
+func (e *export) newSheet(heads ...string) *billing.Sheet {
 	out := e.out
 	if e.json {
 		out = io.Discard
 	}
-	return books.NewSheet(out, rune(e.separator[0]), heads...)
+	return billing.NewSheet(out, rune(e.separator[0]), heads...)
 }
 
 // rows prints a row for each question, oldest first.
 func (e *export) rows(ctx context.Context, req *cerberusv1.ListReceiptsRequest) error {
-	all := []*books.Question{}
-	w := e.newSheet(books.Heads()...)
-	err := e.Days(ctx, req, e.month, e.now, func(list []*books.Question) error {
+	all := []*billing.Question{}
+	w := e.newSheet(billing.Heads()...)
+	err := e.Days(ctx, req, e.month, e.now, func(list []*billing.Question) error {
 		if e.json {
 			all = append(all, list...)
 			return nil
@@ -195,12 +195,12 @@ type total struct {
 	Proven    uint64            `json:"proven"`
 	Refunded  uint64            `json:"refunded"`
 	Work      uint64            `json:"work"`
-	books.Shares
+	billing.Shares
 
 	key []string
 }
 
-func (t *total) add(b *books.Question) error {
+func (t *total) add(b *billing.Question) error {
 	t.Questions++
 	if b.State == "done" {
 		t.Done++
@@ -227,7 +227,7 @@ func (t *total) add(b *books.Question) error {
 func (e *export) sums(ctx context.Context, req *cerberusv1.ListReceiptsRequest) error {
 	found := make(map[string]*total)
 	list := []*total{}
-	err := e.Each(ctx, req, e.month.Begin, e.month.End, func(b *books.Question) error {
+	err := e.Each(ctx, req, e.month.Begin, e.month.End, func(b *billing.Question) error {
 		key := make([]string, len(e.by))
 		for i, by := range e.by {
 			key[i] = by.of(b)

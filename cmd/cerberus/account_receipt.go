@@ -10,7 +10,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/internal/books"
+	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 	"github.com/cerberus-host/cerberus/proofs/receipt"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -94,35 +94,35 @@ type receiptView struct {
 	Done   bool   `json:"done"`
 	Proven bool   `json:"proven"`
 	// Refund is why the payer has the price back.
-	Refund string         `json:"refund,omitempty"`
-	Work   uint64         `json:"work"`
-	Amount books.Quantity `json:"amount"`
+	Refund string           `json:"refund,omitempty"`
+	Work   uint64           `json:"work"`
+	Amount billing.Quantity `json:"amount"`
 	// The parts of a price.
-	ToMiner      books.Quantity `json:"to_miner"`
-	ToValidators books.Quantity `json:"to_validators"`
-	ToOwner      books.Quantity `json:"to_owner"`
-	ToFund       books.Quantity `json:"to_fund"`
-	Client       string         `json:"client,omitempty"`
-	Payer        string         `json:"payer,omitempty"`
-	Payee        string         `json:"payee,omitempty"`
-	Owner        string         `json:"owner,omitempty"`
-	Note         string         `json:"note,omitempty"`
-	Erased       bool           `json:"names_erased"`
+	ToMiner      billing.Quantity `json:"to_miner"`
+	ToValidators billing.Quantity `json:"to_validators"`
+	ToOwner      billing.Quantity `json:"to_owner"`
+	ToFund       billing.Quantity `json:"to_fund"`
+	Client       string           `json:"client,omitempty"`
+	Payer        string           `json:"payer,omitempty"`
+	Payee        string           `json:"payee,omitempty"`
+	Owner        string           `json:"owner,omitempty"`
+	Note         string           `json:"note,omitempty"`
+	Erased       bool             `json:"names_erased"`
 
 	refund cerberusv1.RefundReason
 }
 
 func newReceiptView(r *cerberusv1.Receipt) *receiptView {
 	v := &receiptView{
-		Number: r.GetNumber(), Kind: books.KindWord(r.GetKind()), Asked: books.TimeText(r.GetAskedMs()),
-		Ended: books.TimeText(r.GetEndedMs()), Brain: r.GetBrain(), Node: books.AddressText(r.GetNode()),
-		Done: r.GetDone(), Proven: r.GetProven(), Refund: books.RefundWord(r.GetRefund()),
+		Number: r.GetNumber(), Kind: billing.KindWord(r.GetKind()), Asked: billing.TimeText(r.GetAskedMs()),
+		Ended: billing.TimeText(r.GetEndedMs()), Brain: r.GetBrain(), Node: billing.AddressText(r.GetNode()),
+		Done: r.GetDone(), Proven: r.GetProven(), Refund: billing.RefundWord(r.GetRefund()),
 		Work:   r.GetWork(),
-		Amount: books.QuantityOf(r.GetAmount()), ToMiner: books.QuantityOf(r.GetToMiner()),
-		ToValidators: books.QuantityOf(r.GetToValidators()), ToOwner: books.QuantityOf(r.GetToOwner()),
-		ToFund: books.QuantityOf(r.GetToFund()), Client: books.AddressText(r.GetClient()),
-		Payer: books.AddressText(r.GetPayer()), Payee: books.AddressText(r.GetPayee()),
-		Owner: books.AddressText(r.GetOwner()), Note: r.GetNote(), Erased: r.GetErased(),
+		Amount: billing.QuantityOf(r.GetAmount()), ToMiner: billing.QuantityOf(r.GetToMiner()),
+		ToValidators: billing.QuantityOf(r.GetToValidators()), ToOwner: billing.QuantityOf(r.GetToOwner()),
+		ToFund: billing.QuantityOf(r.GetToFund()), Client: billing.AddressText(r.GetClient()),
+		Payer: billing.AddressText(r.GetPayer()), Payee: billing.AddressText(r.GetPayee()),
+		Owner: billing.AddressText(r.GetOwner()), Note: r.GetNote(), Erased: r.GetErased(),
 		refund: r.GetRefund(),
 	}
 	if r.GetKind() == cerberusv1.ReceiptKind_RECEIPT_KIND_TASK {
@@ -207,7 +207,7 @@ func (g *globals) printReceipt(v *receiptView) error {
 func (v *receiptView) amountText() string {
 	var parts []string
 	for _, p := range []struct {
-		amount books.Quantity
+		amount billing.Quantity
 		who    string
 	}{
 		{v.ToMiner, "the node"},
@@ -252,7 +252,7 @@ func (g *globals) verifyReceipt(name string, data []byte, voters []string) error
 	}
 	c := v.Checkpoint
 	err = g.printf("It is one of the %d receipts that cluster %s had at %s, by the word of most of its "+
-		"voters.\n", c.Size, plain(c.Cluster), books.TimeText(c.AtMS))
+		"voters.\n", c.Size, plain(c.Cluster), billing.TimeText(c.AtMS))
 	if err != nil || len(voters) > 0 {
 		return err
 	}

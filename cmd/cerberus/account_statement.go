@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/internal/books"
+	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 )
 
 const statementLong = `Statement prints what an account had at the beginning of a month, every movement of units, and what
@@ -41,7 +41,7 @@ func newAccountStatement(g *globals) *cobra.Command {
 			if who.IsZero() {
 				who = o.Address()
 			}
-			s, err := books.Settled(ctx, o, who, m)
+			s, err := billing.Settled(ctx, o, who, m)
 			if err != nil {
 				return err
 			}
@@ -57,7 +57,7 @@ func newAccountStatement(g *globals) *cobra.Command {
 	return c
 }
 
-func (g *globals) printStatement(s *books.Statement) error {
+func (g *globals) printStatement(s *billing.Statement) error {
 	err := g.printf("account %s, %s (UTC)\n", s.Account, s.Span.Begin.Format("January 2006"))
 	if err != nil {
 		return err

@@ -11,7 +11,7 @@ import (
 	"unicode/utf16"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/internal/books"
+	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -146,7 +146,7 @@ func december(t *testing.T) []*cerberusv1.Receipt {
 }
 
 // listed answers as a node does.
-func listed(list []*cerberusv1.Receipt) books.Receipts {
+func listed(list []*cerberusv1.Receipt) billing.Receipts {
 	return func(
 		_ context.Context, req *cerberusv1.ListReceiptsRequest, each func(*cerberusv1.Receipt) error,
 	) (uint64, error) {

@@ -3,12 +3,12 @@ package main
 import (
 	"time"
 
-	"github.com/cerberus-host/cerberus/internal/books"
+	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 )
 
 // amount reads units as people type them and returns their one spelling, which is signed.
 func amount(text string) (string, error) {
-	a, err := books.ReadAmount(text)
+	a, err := billing.ReadAmount(text)
 	if err != nil {
 		return "", usageError{err}
 	}
@@ -25,8 +25,8 @@ func amountSome(text string) (string, error) {
 }
 
 func checkNote(note string) error {
-	if len(note) > books.NoteBytesMax {
-		return usagef("the note has %d bytes, more than %d", len(note), books.NoteBytesMax)
+	if len(note) > billing.NoteBytesMax {
+		return usagef("the note has %d bytes, more than %d", len(note), billing.NoteBytesMax)
 	}
 	return nil
 }
@@ -41,8 +41,8 @@ func parseDay(text string) (end time.Time, err error) {
 }
 
 // parseMonth reads a month; empty is the present one.
-func parseMonth(text string, now time.Time) (books.Month, error) {
-	m, err := books.ParseMonth(text, now)
+func parseMonth(text string, now time.Time) (billing.Month, error) {
+	m, err := billing.ParseMonth(text, now)
 	if err != nil {
 		return m, usageError{err}
 	}

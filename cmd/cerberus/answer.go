@@ -5,14 +5,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cerberus-host/cerberus/internal/answer"
+	"github.com/cerberus-host/cerberus/cmd/internal/rag"
 )
 
 // answerKeyEnv holds the key that the address of a model asks for.
 const answerKeyEnv = "CERBERUS_ANSWER_KEY"
 
 // answerFlags say who writes an answer from a library's passages.
-type answerFlags struct{ answer.Options }
+type answerFlags struct{ rag.Options }
 
 func (f *answerFlags) add(c *cobra.Command) {
 	c.Flags().StringVar(&f.With, "answer-with", "", "have an answer written from a library's passages, "+
@@ -23,9 +23,9 @@ func (f *answerFlags) add(c *cobra.Command) {
 }
 
 // writer returns who writes the answer; nil if nobody is to.
-func (f *answerFlags) writer(g *globals) (answer.Writer, error) {
+func (f *answerFlags) writer(g *globals) (rag.Writer, error) {
 	f.Key, f.Errors = os.Getenv(answerKeyEnv), g.err
-	w, err := answer.New(f.Options)
+	w, err := rag.New(f.Options)
 	if err != nil {
 		return nil, usageError{err}
 	}

@@ -15,8 +15,8 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
-	"github.com/cerberus-host/cerberus/internal/kit"
 )
 
 const askLong = `Ask encrypts the request, sends it to the node, waits for the result, verifies its
@@ -298,7 +298,7 @@ func (g *globals) printResult(r *client.Result, text string) error {
 // answerText returns an answer as people read it; note follows its label. Only a text that the
 // Brain answers can have several lines.
 func answerText(brain *client.Brain, r *client.Result, note string) string {
-	text := kit.AnswerText(brain.Manifest(), brain.About(userLanguage()), r.Answer, note)
+	text := toolchain.AnswerText(brain.Manifest(), brain.About(userLanguage()), r.Answer, note)
 	lines := strings.Split(text, "\n")
 	for i := range lines {
 		lines[i] = plain(lines[i])

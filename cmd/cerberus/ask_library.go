@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/internal/answer"
+	"github.com/cerberus-host/cerberus/cmd/internal/rag"
 	"github.com/cerberus-host/cerberus/internal/intake"
 )
 
@@ -101,7 +101,7 @@ type writtenAnswer struct {
 // askLibrary asks the library of that name; notBrain is why there is no Brain to ask.
 func (g *globals) askLibrary(
 	c *cobra.Command, o *opened, name string, r request, opts client.LibraryOptions,
-	write answer.Writer, notBrain error,
+	write rag.Writer, notBrain error,
 ) error {
 	ctx := c.Context()
 	opts.AcceptNew = g.accept
@@ -141,11 +141,11 @@ func (g *globals) askLibrary(
 }
 
 func writeAnswer(
-	ctx context.Context, write answer.Writer, question string, found *client.Found,
+	ctx context.Context, write rag.Writer, question string, found *client.Found,
 ) (*writtenAnswer, error) {
-	passages := make([]answer.Passage, len(found.Passages))
+	passages := make([]rag.Passage, len(found.Passages))
 	for i, p := range found.Passages {
-		passages[i] = answer.Passage{
+		passages[i] = rag.Passage{
 			Number: i + 1, Title: p.Title, Source: p.Source, Place: p.Place, Text: p.Text,
 		}
 	}
@@ -154,7 +154,7 @@ func writeAnswer(
 		return nil, err
 	}
 	a := new(writtenAnswer)
-	a.Text, a.Unknown = answer.Mark(answer.Lines(strings.TrimSpace(written.Text)), len(passages))
+	a.Text, a.Unknown = rag.Mark(rag.Lines(strings.TrimSpace(written.Text)), len(passages))
 	return a, nil
 }
 

@@ -15,8 +15,8 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/internal/books"
-	"github.com/cerberus-host/cerberus/internal/sheets"
+	"github.com/cerberus-host/cerberus/cmd/internal/billing"
+	"github.com/cerberus-host/cerberus/cmd/internal/csvask"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -141,8 +141,8 @@ func (g *globals) askToPay(brain *client.Brain, questions int) error {
 }
 
 // noticePrice tells what the answers to a table's rows cost together.
-func (g *globals) noticePrice(answers []sheets.Answer) error {
-	sum, answered, paid := books.Quantity("0"), 0, false
+func (g *globals) noticePrice(answers []csvask.Answer) error {
+	sum, answered, paid := billing.Quantity("0"), 0, false
 	for _, a := range answers {
 		if a.Result != nil {
 			answered++
@@ -151,7 +151,7 @@ func (g *globals) noticePrice(answers []sheets.Answer) error {
 			continue
 		}
 		paid = true
-		if err := sum.Add(books.Quantity(a.Price)); err != nil {
+		if err := sum.Add(billing.Quantity(a.Price)); err != nil {
 			return err
 		}
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/internal/sheets"
+	"github.com/cerberus-host/cerberus/cmd/internal/csvask"
 )
 
 // rowFlags are the flags of the commands that read tables.
@@ -108,12 +108,12 @@ func (g *globals) askTable(
 func (g *globals) askRows(
 	ctx context.Context, o *opened, brain *client.Brain, table *client.Rows, separator string,
 ) error {
-	var answers []sheets.Answer
+	var answers []csvask.Answer
 	refused := 0
 	err := func() error {
 		for i, row := range table.List {
 			o.progress.event(client.Event{Phase: fmt.Sprintf("row %d of %d", i+1, len(table.List))})
-			a, err := sheets.Ask(ctx, brain, table, i, userLanguage())
+			a, err := csvask.Ask(ctx, brain, table, i, userLanguage())
 			if err != nil {
 				return fmt.Errorf("line %d: %w", row.Line, err)
 			}
@@ -132,7 +132,7 @@ func (g *globals) askRows(
 		return nil
 	}()
 	if separator != "" {
-		err = errors.Join(sheets.Write(g.out, table, answers, rune(separator[0])), err)
+		err = errors.Join(csvask.Write(g.out, table, answers, rune(separator[0])), err)
 	}
 	err = errors.Join(err, g.noticePrice(answers))
 	if err == nil && refused == len(answers) {
@@ -156,7 +156,7 @@ func (g *globals) noticeColumns(table *client.Rows) error {
 }
 
 // printRow prints the answer to a row in a line.
-func (g *globals) printRow(brain *client.Brain, a sheets.Answer) error {
+func (g *globals) printRow(brain *client.Brain, a csvask.Answer) error {
 	if g.json {
 		line, err := json.Marshal(a)
 		if err != nil {

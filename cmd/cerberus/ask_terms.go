@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/internal/books"
+	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -36,11 +36,11 @@ func attestRows(ctx context.Context, o *opened, ref string) (client.AttestMode, 
 
 // uncovered says what keeps all nodes from a question with a price; empty if bonds may cover it.
 func uncovered(n *cerberusv1.GetNetworkResponse, price string) (string, error) {
-	each, err := books.QuantityOf(price).Units()
+	each, err := billing.QuantityOf(price).Units()
 	if err != nil {
 		return "", err
 	}
-	bonds, err := books.QuantityOf(n.GetBooks().GetBonded()).Units()
+	bonds, err := billing.QuantityOf(n.GetBooks().GetBonded()).Units()
 	if err != nil {
 		return "", err
 	}

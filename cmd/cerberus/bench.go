@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cerberus-host/cerberus/internal/bench"
+	"github.com/cerberus-host/cerberus/cmd/internal/bench"
 )
 
 const benchLong = `Measure this machine and print a table, or JSON with --json: figure, value, unit, what

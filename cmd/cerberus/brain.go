@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/internal/kit"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
 )
 
 func newBrain(g *globals) *cobra.Command {
@@ -38,7 +38,7 @@ func newBrainInspect(g *globals) *cobra.Command {
 			if isBrain(args[0]) {
 				return g.withClient(g.inspectSlot)(c, args)
 			}
-			facts, err := kit.Inspect(args[0])
+			facts, err := toolchain.Inspect(args[0])
 			switch {
 			case err != nil:
 				return fmt.Errorf("inspect module: %w", err)

@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cerberus-host/cerberus/internal/kit"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
 )
 
 const buildLong = `Build compiles a Brain's folder into NAME.wasm and NAME.model: a Go package main with a go.mod
@@ -26,7 +26,7 @@ A module of another language is given with --module: build puts its manifest int
 of an about.json beside the manifest, and checks it in the same way.`
 
 func newBrainBuild(g *globals) *cobra.Command {
-	var o kit.BuildOptions
+	var o toolchain.BuildOptions
 	c := &cobra.Command{
 		Use:   "build (DIR | --module FILE.wasm --manifest FILE.json)",
 		Short: "Compile a Brain's folder into NAME.wasm and NAME.model, reproducibly",
@@ -46,7 +46,7 @@ func newBrainBuild(g *globals) *cobra.Command {
 				return usagef("--data is for --new-guest: it has the rows that both guests are asked")
 			}
 			o.Compiler = compilerCommand()
-			built, err := kit.Build(c.Context(), o)
+			built, err := toolchain.Build(c.Context(), o)
 			if err != nil {
 				return fmt.Errorf("build Brain: %w", err)
 			}

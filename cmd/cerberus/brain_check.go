@@ -6,8 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
 	"github.com/cerberus-host/cerberus/fhe"
-	"github.com/cerberus-host/cerberus/internal/kit"
 	"github.com/cerberus-host/cerberus/proofs/identity"
 )
 
@@ -30,7 +30,7 @@ func newBrainCheck(g *globals) *cobra.Command {
 		Long:  checkLong,
 		Args:  cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			o := kit.CheckOptions{
+			o := toolchain.CheckOptions{
 				Module: args[0], Model: model, Compiler: compilerCommand(), Advise: adviseAttestation,
 			}
 			if request != "" {
@@ -39,7 +39,7 @@ func newBrainCheck(g *globals) *cobra.Command {
 					return err
 				}
 			}
-			report, err := kit.Check(c.Context(), o)
+			report, err := toolchain.Check(c.Context(), o)
 			if err != nil {
 				return fmt.Errorf("check module: %w", err)
 			}
@@ -57,7 +57,7 @@ func newBrainCheck(g *globals) *cobra.Command {
 	return c
 }
 
-func (g *globals) printCheck(report *kit.CheckReport) error {
+func (g *globals) printCheck(report *toolchain.CheckReport) error {
 	if g.json {
 		return g.printJSON(report)
 	}
@@ -66,15 +66,15 @@ func (g *globals) printCheck(report *kit.CheckReport) error {
 
 // adviseAttestation compares the ways to check a result of a Plan, under a setup of the size
 // that `cerberus dev` makes.
-func adviseAttestation(plan *fhe.Plan) (kit.Attestation, error) {
+func adviseAttestation(plan *fhe.Plan) (toolchain.Attestation, error) {
 	a, err := identity.Advise(plan, setupSize)
 	if errors.Is(err, identity.ErrBound) {
-		return kit.Attestation{Advice: "cannot be proven: " + err.Error()}, nil
+		return toolchain.Attestation{Advice: "cannot be proven: " + err.Error()}, nil
 	}
 	if err != nil {
-		return kit.Attestation{}, err
+		return toolchain.Attestation{}, err
 	}
-	return kit.Attestation{
+	return toolchain.Attestation{
 		Advice: a.Word(), VerifyUS: a.Verify, VerifyCommittedUS: a.VerifyCommitted, RerunUS: a.Rerun,
 	}, nil
 }

@@ -13,11 +13,11 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
+	"github.com/cerberus-host/cerberus/cmd/internal/bench/hostile"
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/runtime"
 	w "github.com/cerberus-host/cerberus/host/wasmtest"
-	"github.com/cerberus-host/cerberus/internal/hostile"
-	"github.com/cerberus-host/cerberus/internal/kit"
 	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
@@ -115,7 +115,7 @@ func TestCheckOfHostileModules(t *testing.T) {
 		if err := os.WriteFile(path, c.File(), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		r, err := kit.Check(t.Context(), kit.CheckOptions{Module: path})
+		r, err := toolchain.Check(t.Context(), toolchain.CheckOptions{Module: path})
 		if err != nil || !r.Refused {
 			t.Errorf("%s: refused %t, error %v", c.Name, r != nil && r.Refused, err)
 			continue

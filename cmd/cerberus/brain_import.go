@@ -7,10 +7,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
+	"github.com/cerberus-host/cerberus/cmd/internal/bench"
 	"github.com/cerberus-host/cerberus/fhe"
-	"github.com/cerberus-host/cerberus/internal/bench"
-	"github.com/cerberus-host/cerberus/internal/importer"
-	"github.com/cerberus-host/cerberus/internal/onnx"
 )
 
 const importLong = `Import makes a Brain of a model that scikit-learn, PyTorch, Keras or XGBoost trained and exported as

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/internal/books"
+	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -74,7 +74,7 @@ func (g *globals) agreeToCost(c *cobra.Command, what *typed.MintBrain, yes bool)
 			return usagef("a Brain takes no licence in this cluster: `cerberus brain register` takes any " +
 				"free number")
 		}
-		if what.MaxCost, err = books.QuantityOf(cost).Units(); err != nil || yes {
+		if what.MaxCost, err = billing.QuantityOf(cost).Units(); err != nil || yes {
 			return err
 		}
 		o.progress.done()

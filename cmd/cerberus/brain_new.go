@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cerberus-host/cerberus/internal/kit"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
 )
 
 const newLong = `New makes a folder with a small Brain in it that works, its test, and the SDK, so that building it
@@ -20,18 +20,18 @@ func newBrainNew(g *globals) *cobra.Command {
 		Example: "  cerberus brain new greeting\n  cerberus brain new greeting --lang rust",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
-			language, err := kit.ParseLanguage(lang)
+			language, err := toolchain.ParseLanguage(lang)
 			if err != nil {
 				return usageError{err}
 			}
-			if err := kit.Create(args[0], language); err != nil {
+			if err := toolchain.Create(args[0], language); err != nil {
 				return usageError{err}
 			}
 			if g.json {
 				return g.printJSON(map[string]string{"folder": args[0]})
 			}
-			code := map[kit.Language]string{
-				kit.Go: "main.go, its test", kit.Rust: "src/lib.rs, Cargo.toml", kit.C: "main.c, its test",
+			code := map[toolchain.Language]string{
+				toolchain.Go: "main.go, its test", toolchain.Rust: "src/lib.rs, Cargo.toml", toolchain.C: "main.c, its test",
 			}
 			name := filepath.Base(args[0])
 			return g.printf("%s has %s, manifest.json and model.bin\nnext:  cerberus brain build %s\n"+
@@ -39,7 +39,7 @@ func newBrainNew(g *globals) *cobra.Command {
 				args[0], code[language], args[0], name)
 		},
 	}
-	c.Flags().StringVar(&lang, "lang", string(kit.Go),
+	c.Flags().StringVar(&lang, "lang", string(toolchain.Go),
 		"language: go, rust or c")
 	return c
 }

@@ -11,10 +11,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
+	"github.com/cerberus-host/cerberus/cmd/internal/bench"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
-	"github.com/cerberus-host/cerberus/internal/bench"
-	"github.com/cerberus-host/cerberus/internal/kit"
 	"github.com/cerberus-host/cerberus/proofs/identity"
 )
 
@@ -53,10 +53,10 @@ func newBrainSqueeze(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			report, err := kit.Squeeze(c.Context(), kit.SqueezeOptions{
+			report, err := toolchain.Squeeze(c.Context(), toolchain.SqueezeOptions{
 				Module: args[0], Model: model, Without: passes, RotationKeysMax: keysMax,
 				Compiler: compilerCommand(),
-				Time: func(p *fhe.Compiled) (kit.RunTime, error) {
+				Time: func(p *fhe.Compiled) (toolchain.RunTime, error) {
 					return timeOf(c.Context(), runs, p, measure)
 				},
 				Commit: commitmentOf,
@@ -104,11 +104,11 @@ func parsePasses(names []string) ([]squeeze.Pass, error) {
 }
 
 // pickPlan leaves the Plan of one combination of public arguments in a report.
-func pickPlan(r *kit.SqueezeReport, args string) error {
+func pickPlan(r *toolchain.SqueezeReport, args string) error {
 	var have []string
 	for _, p := range r.Plans {
 		if p.Args == args {
-			r.Plans = []kit.SqueezedPlan{p}
+			r.Plans = []toolchain.SqueezedPlan{p}
 			return nil
 		}
 		have = append(have, fmt.Sprintf("%q", p.Args))
@@ -116,7 +116,7 @@ func pickPlan(r *kit.SqueezeReport, args string) error {
 	return usagef("there is no Plan for %.80q, only for %s", args, strings.Join(have, ", "))
 }
 
-func drawPlan(r *kit.SqueezeReport, path string) error {
+func drawPlan(r *toolchain.SqueezeReport, path string) error {
 	text, err := squeeze.Picture(r.Plans[0].Plan)
 	if err == nil {
 		err = os.WriteFile(path, []byte(text), 0o644) //nolint:gosec // a document
@@ -133,7 +133,7 @@ const measuredFor = 300 * time.Millisecond
 // timeOf predicts the time of a run, and measures it if that is asked for.
 func timeOf(
 	ctx context.Context, runs *bench.Runs, c *fhe.Compiled, measure bool,
-) (t kit.RunTime, err error) {
+) (t toolchain.RunTime, err error) {
 	took, err := runs.Predict(c.Plan)
 	if err != nil {
 		return t, err
@@ -147,7 +147,7 @@ func timeOf(
 }
 
 // commitmentOf counts what the prover of a Plan commits to.
-func commitmentOf(plan *fhe.Plan) (*kit.Commitment, error) {
+func commitmentOf(plan *fhe.Plan) (*toolchain.Commitment, error) {
 	s, err := identity.Build(plan, identity.Options{})
 	if errors.Is(err, identity.ErrBound) {
 		return nil, nil //nolint:nilnil // nil says that the Plan cannot be proven
@@ -156,5 +156,5 @@ func commitmentOf(plan *fhe.Plan) (*kit.Commitment, error) {
 		return nil, err
 	}
 	wires, committed := s.Committed()
-	return &kit.Commitment{Wires: wires, Bits: committed, ProveUS: s.ProveMicros()}, nil
+	return &toolchain.Commitment{Wires: wires, Bits: committed, ProveUS: s.ProveMicros()}, nil
 }

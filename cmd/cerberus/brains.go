@@ -11,7 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/internal/kit"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -53,7 +53,7 @@ func (g *globals) describeBrain(ctx context.Context, o *opened, ref string) erro
 	if err := g.noticeIgnored(words); err != nil {
 		return err
 	}
-	text, err := kit.Describe(brain.Manifest(), words)
+	text, err := toolchain.Describe(brain.Manifest(), words)
 	if err != nil {
 		return err
 	}

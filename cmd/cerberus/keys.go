@@ -9,7 +9,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/internal/keyfile"
+	"github.com/cerberus-host/cerberus/cmd/internal/keybackup"
 )
 
 const keysLong = `Secret keys lie in files of mode 0600 under --home and are never sent. A key is made by
@@ -103,7 +103,7 @@ func (g *globals) exportKey(o *opened, name, params, out, passFile string) error
 	if err != nil {
 		return err
 	}
-	sealed, err := keyfile.Seal(raw, pass, keyfile.Work)
+	sealed, err := keybackup.Seal(raw, pass, keybackup.Work)
 	if err != nil {
 		return err
 	}
@@ -111,7 +111,7 @@ func (g *globals) exportKey(o *opened, name, params, out, passFile string) error
 }
 
 func (g *globals) importKey(o *opened, name, params, in, passFile string) error {
-	data, err := readFile(in, keyfile.BytesMax)
+	data, err := readFile(in, keybackup.BytesMax)
 	if err != nil {
 		return err
 	}
@@ -119,7 +119,7 @@ func (g *globals) importKey(o *opened, name, params, in, passFile string) error 
 	if err != nil {
 		return err
 	}
-	raw, err := keyfile.Open(data, pass)
+	raw, err := keybackup.Open(data, pass)
 	if err != nil {
 		return usagef("%s %w", in, err)
 	}
@@ -129,17 +129,17 @@ func (g *globals) importKey(o *opened, name, params, in, passFile string) error 
 
 // passphrase reads a passphrase from a file's first line or from the terminal, there twice
 // when it is a new one.
-func (g *globals) passphrase(file string, isNew bool) (keyfile.Passphrase, error) {
+func (g *globals) passphrase(file string, isNew bool) (keybackup.Passphrase, error) {
 	if file != "" {
 		b, err := readFile(file, 64<<10)
 		if err != nil {
-			return keyfile.Passphrase{}, err
+			return keybackup.Passphrase{}, err
 		}
-		return checkPassphrase(keyfile.NewPassphrase(b), isNew)
+		return checkPassphrase(keybackup.NewPassphrase(b), isNew)
 	}
 	f, ok := g.in.(*os.File)
 	if !ok || !term.IsTerminal(int(f.Fd())) {
-		return keyfile.Passphrase{}, usagef("there is no terminal to ask for the passphrase: use " +
+		return keybackup.Passphrase{}, usagef("there is no terminal to ask for the passphrase: use " +
 			"--passphrase-file")
 	}
 	first, err := g.prompt(f, "passphrase: ")
@@ -148,27 +148,27 @@ func (g *globals) passphrase(file string, isNew bool) (keyfile.Passphrase, error
 	}
 	again, err := g.prompt(f, "again: ")
 	if err != nil {
-		return keyfile.Passphrase{}, err
+		return keybackup.Passphrase{}, err
 	}
 	if first != again {
-		return keyfile.Passphrase{}, usagef("the two passphrases differ")
+		return keybackup.Passphrase{}, usagef("the two passphrases differ")
 	}
 	return checkPassphrase(first, isNew)
 }
 
-func checkPassphrase(p keyfile.Passphrase, isNew bool) (keyfile.Passphrase, error) {
+func checkPassphrase(p keybackup.Passphrase, isNew bool) (keybackup.Passphrase, error) {
 	if err := p.Check(); isNew && err != nil {
-		return keyfile.Passphrase{}, usageError{err}
+		return keybackup.Passphrase{}, usageError{err}
 	}
 	return p, nil
 }
 
-func (g *globals) prompt(f *os.File, text string) (keyfile.Passphrase, error) {
+func (g *globals) prompt(f *os.File, text string) (keybackup.Passphrase, error) {
 	fmt.Fprint(g.err, text)
 	b, err := term.ReadPassword(int(f.Fd()))
 	fmt.Fprintln(g.err)
 	if err != nil {
-		return keyfile.Passphrase{}, fmt.Errorf("read passphrase: %w", err)
+		return keybackup.Passphrase{}, fmt.Errorf("read passphrase: %w", err)
 	}
-	return keyfile.NewPassphrase(b), nil
+	return keybackup.NewPassphrase(b), nil
 }

@@ -16,7 +16,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/cerberus-host/cerberus/internal/kit"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
 )
 
 // TestMain lets the test binary stand in for cerberus: children that are started under that
@@ -49,13 +49,13 @@ var built func() (*testBrains, error)
 // testBrains is a folder of built Brains of testdata/brain.
 type testBrains struct {
 	dir        string
-	mood, exam *kit.Built
+	mood, exam *toolchain.Built
 }
 
 func buildBrains(scratch string) (*testBrains, error) {
 	b := &testBrains{dir: filepath.Join(scratch, "brains")}
-	for name, to := range map[string]**kit.Built{"mood": &b.mood, "exam": &b.exam} {
-		made, err := kit.Build(context.Background(), kit.BuildOptions{
+	for name, to := range map[string]**toolchain.Built{"mood": &b.mood, "exam": &b.exam} {
+		made, err := toolchain.Build(context.Background(), toolchain.BuildOptions{
 			Dir: filepath.Join("testdata", "brain", name), Out: b.dir,
 		})
 		if err != nil {

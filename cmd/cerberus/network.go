@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/internal/books"
+	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/raftstore/ledger"
 )
@@ -97,7 +97,7 @@ func newNetworkView(n *cerberusv1.GetNetworkResponse) *networkView {
 		},
 	}
 	for _, r := range day.GetRefunds() {
-		v.Day.Refunds[books.RefundWord(r.GetReason())] = r.GetTasks()
+		v.Day.Refunds[billing.RefundWord(r.GetReason())] = r.GetTasks()
 		v.Day.words = append(v.Day.words,
 			fmt.Sprintf("%d because %s", r.GetTasks(), client.RefundText(r.GetReason())))
 	}

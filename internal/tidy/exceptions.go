@@ -37,7 +37,7 @@ func Exceptions() []Exception {
 			Reason: "the seed of a simulated cluster decides all that happens to it",
 		},
 		{
-			Rule: "math-rand", Path: "internal/bench/library_texts.go", Name: "math/rand/v2",
+			Rule: "math-rand", Path: "cmd/internal/bench/library_texts.go", Name: "math/rand/v2",
 			Reason: "a seed makes the same texts and questions in every measurement",
 		},
 	}

@@ -68,7 +68,7 @@ func lowerRows() []Row {
 			Third: []string{connectLib},
 		},
 		{Path: onnxFormat, Third: []string{protobufLib}},
-		{Path: "internal/onnx", Ours: []string{onnxFormat}, Third: []string{protobufLib}},
+		{Path: "cmd/internal/author/onnx", Ours: []string{onnxFormat}, Third: []string{protobufLib}},
 		{Path: "internal/recipe"},
 		{Path: "internal/recipe/sample"},
 		{Path: "sdk-wasm/go", Ours: []string{"sdk-wasm/go/..."}},
@@ -82,7 +82,7 @@ func lowerRows() []Row {
 		},
 		{Path: "sdk-wasm/go/example/*", Ours: []string{"sdk-wasm/go"}},
 		{Path: "sdk-wasm"},
-		{Path: "plugins", Ours: []string{"abi"}, Tests: []string{"internal/kit"}},
+		{Path: "plugins", Ours: []string{"abi"}, Tests: []string{"cmd/internal/author/toolchain"}},
 		{
 			Path:  "plugins/*",
 			Ours:  []string{"abi", "sdk-wasm/go", "plugins/*/features", "plugins/*/scorer"},
@@ -99,7 +99,7 @@ func lowerRows() []Row {
 			Path: "plugins/*/module",
 			Ours: []string{"sdk-wasm/go", "plugins/*/layer"},
 			Tests: []string{
-				"fhe/...", "internal/kit", "internal/learn", "plugins/*/weights", "proofs/...",
+				"fhe/...", "cmd/internal/author/toolchain", "internal/learn", "plugins/*/weights", "proofs/...",
 			},
 		},
 		{Path: "plugins/*/weights", Ours: []string{"abi", "internal/learn", "plugins/*/layer"}},
@@ -269,8 +269,8 @@ func upperRows() []Row {
 	return []Row{
 		{Path: "host/wasmtest", Ours: []string{"abi"}},
 		{Path: "internal/intake", Third: []string{normLib}},
-		{Path: "internal/answer", Ours: []string{"abi"}},
-		{Path: "internal/keyfile", Ours: []string{"internal/intake"}, Third: []string{ageLib}},
+		{Path: "cmd/internal/rag", Ours: []string{"abi"}},
+		{Path: "cmd/internal/keybackup", Ours: []string{"internal/intake"}, Third: []string{ageLib}},
 		{Path: "internal/source", Ours: []string{"abi", "fhe"}},
 		{
 			Path: "library", Ours: []string{"abi", "fhe/scan", "library/embed"},
@@ -286,7 +286,7 @@ func upperRows() []Row {
 		{Path: "host/admit/wasm"},
 		{
 			Path: "internal/recipe/pack", Ours: []string{"abi", "host/admit/wasm", "internal/recipe"},
-			Tests: []string{"internal/kit", "internal/recipe/sample"},
+			Tests: []string{"cmd/internal/author/toolchain", "internal/recipe/sample"},
 		},
 		{
 			Path:  "host/admit/meter",
@@ -519,50 +519,50 @@ func upperRows() []Row {
 		}, Third: []string{cobraLib, termLib, connectLib}, Tests: []string{
 			testscriptLib, protobufLib,
 		}},
-		{Path: "internal/webui/browser/askwasm", Ours: []string{"client"}},
-		{Path: "internal/books", Ours: []string{
-			"abi", publicAPI, "client", "internal/sheets", "proofs/typed",
+		{Path: "cmd/cerberus-wasm", Ours: []string{"client"}},
+		{Path: "cmd/internal/billing", Ours: []string{
+			"abi", publicAPI, "client", "cmd/internal/csvask", "proofs/typed",
 		}},
-		{Path: "internal/webui", Ours: []string{
-			"abi", "abi/about", publicAPI, "client", "internal/answer", "internal/books",
-			"internal/intake", "internal/keyfile", "internal/rows", "internal/sheets", "library/...",
+		{Path: "cmd/internal/webui", Ours: []string{
+			"abi", "abi/about", publicAPI, "client", "cmd/internal/rag", "cmd/internal/billing",
+			"internal/intake", "cmd/internal/keybackup", "internal/rows", "cmd/internal/csvask", "library/...",
 			"proofs/receipt", "proofs/typed",
 		}, Third: []string{encodingLib}, Tests: []string{"host/..."}},
-		{Path: "internal/sheets", Ours: []string{"client", "host/runtime", "internal/intake"}},
+		{Path: "cmd/internal/csvask", Ours: []string{"client", "host/runtime", "internal/intake"}},
 		{Path: "cmd/cerberus-gpu", Ours: []string{"fhe", "fhe/cuda", "fhe/cuda/driver"}},
 		{Path: "internal/abigen", Ours: []string{"abi"}},
 		{Path: "internal/figures"},
-		{Path: "internal/kit", Ours: []string{
+		{Path: "cmd/internal/author/toolchain", Ours: []string{
 			"abi", "abi/about", "fhe/...", "host/...", "internal/intake", "internal/rows",
 			"internal/entry", "internal/recipe/...", "internal/source", "sdk-wasm/...",
-		}, Tests: []string{"internal/compileonce"}},
-		{Path: "internal/importer", Ours: []string{
-			"abi", "abi/about", "fhe/...", "internal/intake", "internal/kit", "internal/onnx",
+		}, Tests: []string{"cmd/internal/compileonce"}},
+		{Path: "cmd/internal/author/importer", Ours: []string{
+			"abi", "abi/about", "fhe/...", "internal/intake", "cmd/internal/author/toolchain", "cmd/internal/author/onnx",
 			"internal/recipe/...", "internal/rows",
 		}, Tests: []string{onnxFormat, protobufLib, "internal/learn", "sdk-wasm/braintest"}},
 		{
-			Path: "internal/rangecircuit", Ours: []string{"fhe", "fhe/rns"},
+			Path: "cmd/internal/bench/rangecircuit", Ours: []string{"fhe", "fhe/rns"},
 			Third: []string{gnarkLib, gnarkCryptoLib},
 		},
-		{Path: "internal/bench/proofcase", Ours: []string{
+		{Path: "cmd/internal/bench/proofcase", Ours: []string{
 			"abi", "fhe", "proofs/identity", "proofs/opening", "proofs/verifier",
 		}, Tests: []string{"fhe/...", "proofs/..."}},
-		{Path: "internal/bench/jsverify", Ours: []string{"internal/bench/proofcase"}},
+		{Path: "cmd/internal/bench/jsverify", Ours: []string{"cmd/internal/bench/proofcase"}},
 		{Path: "internal/earlier"},
-		{Path: "internal/bench", Ours: []string{
+		{Path: "cmd/internal/bench", Ours: []string{
 			"abi", publicAPI, raftLogAPI, peerAPI, "fhe/...", "host/...", "client", "raftstore/...",
 			"plugins/...", "proofs/...", "sdk-wasm/...", "internal/cores", "internal/earlier",
-			"internal/figures", "internal/importer", "internal/kit", "internal/rangecircuit",
-			"internal/bench/proofcase", "internal/hostile/...", "library", "library/embed",
+			"internal/figures", "cmd/internal/author/importer", "cmd/internal/author/toolchain", "cmd/internal/bench/rangecircuit",
+			"cmd/internal/bench/proofcase", "cmd/internal/bench/hostile/...", "library", "library/embed",
 		}, Third: []string{gnarkCryptoLib, protobufLib, wazeroLib}},
-		{Path: "internal/hostile", Ours: []string{"abi", "host/wasmtest"}, Tests: []string{
-			"host/...", "internal/hostile/trial", raftLib, hclogLib,
+		{Path: "cmd/internal/bench/hostile", Ours: []string{"abi", "host/wasmtest"}, Tests: []string{
+			"host/...", "cmd/internal/bench/hostile/trial", raftLib, hclogLib,
 		}},
-		{Path: "internal/hostile/trial", Ours: []string{
-			"abi", "host/hostcall", "host/runtime", "internal/hostile",
+		{Path: "cmd/internal/bench/hostile/trial", Ours: []string{
+			"abi", "host/hostcall", "host/runtime", "cmd/internal/bench/hostile",
 		}},
-		{Path: "internal/hostile/table", Ours: []string{
-			"abi", "host/runtime", "internal/hostile", "internal/hostile/trial",
+		{Path: "cmd/internal/bench/hostile/table", Ours: []string{
+			"abi", "host/runtime", "cmd/internal/bench/hostile", "cmd/internal/bench/hostile/trial",
 		}},
 		{Path: "internal/demo", Ours: []string{"abi", "client", "internal/figures", "proofs/opening"}},
 		{Path: "internal/simulate", Third: []string{wazeroLib}},
@@ -573,7 +573,7 @@ func upperRows() []Row {
 		{Path: "internal/apilist"},
 		{Path: "internal/goldentest"},
 		{Path: "internal/slowtest"},
-		{Path: "internal/compileonce", Ours: []string{"host/runtime"}},
+		{Path: "cmd/internal/compileonce", Ours: []string{"host/runtime"}},
 		{Path: "internal/apilist/rules", Third: []string{protobufLib, validateGen, validateLib}},
 		{Path: "internal/apilist/write", Ours: []string{"internal/apilist"}},
 		{Path: "internal/tidy", Tests: []string{"internal/apilist/...", publicAPI, protobufLib}},

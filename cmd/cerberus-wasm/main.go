@@ -1,0 +1,46 @@
+// Command cerberus-wasm asks a Brain from a web page. It is built for js/wasm, and shows that package
+// client works there:
+//
+//	cerberus-wasm NODE BRAIN REQUEST
+//
+// It prints the answer and the state of its proof, or what went wrong, in the browser's console.
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+
+	"github.com/cerberus-host/cerberus/client"
+)
+
+func main() {
+	if err := run(context.Background(), os.Args[1:]); err != nil {
+		fmt.Println("failed:", err)
+	}
+}
+
+func run(ctx context.Context, args []string) error {
+	if len(args) != 3 {
+		return errors.New("usage: askwasm NODE BRAIN REQUEST")
+	}
+	c, err := client.New(client.Config{
+		Node: args[0], AllowDevelopmentSetup: true,
+		OnEvent: func(e client.Event) { fmt.Printf("event: %+v\n", e) },
+	})
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	brain, err := c.Open(ctx, args[1], client.OpenOptions{})
+	if err != nil {
+		return err
+	}
+	result, err := brain.Ask(ctx, []byte(args[2]))
+	if err != nil {
+		return err
+	}
+	fmt.Println("answer:", result.Answer.Label, result.Attestation.State)
+	return nil
+}

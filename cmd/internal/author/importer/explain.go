@@ -1,0 +1,198 @@
+package importer
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
+)
+
+// What an operator of a model can become.
+const (
+	// BecomesClient is done by the client before it encrypts, BecomesTail after it has decrypted.
+	BecomesClient = "client"
+	BecomesTail   = "tail"
+	// BecomesMatrix, BecomesCurve, BecomesProduct and BecomesTrees are computed on encrypted numbers.
+	BecomesMatrix  = "matrix"
+	BecomesCurve   = "curve"
+	BecomesProduct = "product"
+	BecomesTrees   = "trees"
+	// BecomesNumber is the same for all requests.
+	BecomesNumber = "number"
+	// BecomesNothing is refused, and BecomesLost needs something that is.
+	BecomesNothing = "refused"
+	BecomesLost    = "lost"
+)
+
+// Operator is an operator of the model's file, and what it became: several things if it does
+// several.
+type Operator struct {
+	Operator string   `json:"operator"`
+	Name     string   `json:"name"`
+	Becomes  []string `json:"becomes"`
+	// Width is how many numbers it makes of a row; 0 if that is not known.
+	Width int `json:"width,omitempty"`
+	// Why says what is wrong with a refused one.
+	Why string `json:"why,omitempty"`
+}
+
+// GraphText is the graph for people: a line for each operator.
+func GraphText(graph []Operator) string {
+	var b strings.Builder
+	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
+	_, _ = fmt.Fprintln(w, "operator\tname\tnumbers\tbecomes")
+	for _, o := range graph {
+		width := ""
+		if o.Width > 0 {
+			width = fmt.Sprint(o.Width)
+		}
+		becomes := strings.Join(o.Becomes, ", ")
+		if o.Why != "" {
+			becomes += ": " + o.Why
+		}
+		_, _ = fmt.Fprintf(w, "%.40s\t%.60s\t%s\t%s\n", o.Operator, o.Name, width, becomes)
+	}
+	_ = w.Flush()
+	return b.String()
+}
+
+// view is what is known of a model's graph.
+type view struct {
+	// whole is the model of the file, model what is left behind the texts that clients count.
+	whole, model *onnx.Model
+	values       map[string]*onnx.Tensor
+	ending       ending
+	found        *analysis
+}
+
+// look runs the model on all rows, and sorts its operators.
+func look(whole *onnx.Model, t *table) (*view, error) {
+	v := &view{whole: whole, model: whole}
+	m, err := t.client.countWords(whole, t.rows)
+	if err != nil {
+		return v, err
+	}
+	t.client.layOut()
+	v.model = m
+	a := answerOf(m)
+	if len(a.outputs()) == 0 {
+		return v, Problem{What: "the model has no output", Try: "export it with its answers"}
+	}
+	if v.values, err = evaluate(m, t, a); err != nil {
+		return v, err
+	}
+	var ok bool
+	if v.ending, ok = findEnding(m, a, v.values); !ok {
+		return v, Problem{What: "what follows the last weights of the model is not known"}
+	}
+	v.found = analyse(m, v.ending.scores, v.shape)
+	return v, nil
+}
+
+// shape is that of a tensor without its batch; nil if it is not known.
+func (v *view) shape(tensor string) []int {
+	if t := v.values[tensor]; t != nil && len(t.Shape) > 0 {
+		return t.Shape[1:]
+	}
+	return nil
+}
+
+// graph says what each operator became. Where the rows could not be used, others are made up.
+func (v *view) graph() []Operator {
+	if v.found == nil && len(v.model.Unknown) == 0 && v.values == nil {
+		if other, err := look(v.whole, madeUp(v.whole)); err == nil {
+			v = other
+		}
+	}
+	outputs := answerOf(v.model).outputs()
+	if v.found == nil && len(outputs) > 0 {
+		v.found = analyse(v.model, outputs[0], v.shape)
+	}
+	became := make(map[*onnx.Node]string)
+	scores := outputs
+	if v.ending.scores != "" {
+		scores = []string{v.ending.scores}
+	}
+	for _, n := range needed(v.model, scores...) {
+		became[n] = v.found.became(n)
+		if became[n] == BecomesClient { // with all that leads to it
+			for _, earlier := range needed(v.model, n.Inputs...) {
+				became[earlier] = BecomesClient
+			}
+		}
+	}
+	for _, n := range v.whole.Nodes {
+		if !slices.Contains(v.model.Nodes, n) {
+			became[n] = BecomesClient
+		}
+	}
+	var out []Operator
+	for _, n := range needed(v.whole, outputs...) {
+		o := Operator{Operator: cmp.Or(n.From, n.Op), Name: n.Name}
+		becomes := cmp.Or(became[n], BecomesTail)
+		if shape := v.shape(n.Outputs[0]); shape != nil && becomes != BecomesNumber {
+			o.Width = width(shape)
+		}
+		if becomes == BecomesNothing {
+			o.Why = problemOf(n).Try
+		}
+		last := len(out) - 1
+		if last >= 0 && out[last].Name == o.Name && out[last].Operator == o.Operator {
+			o.Becomes, o.Why = out[last].Becomes, cmp.Or(out[last].Why, o.Why)
+			out = out[:last]
+		}
+		if !slices.Contains(o.Becomes, becomes) {
+			o.Becomes = append(o.Becomes, becomes)
+		}
+		out = append(out, o)
+	}
+	return out
+}
+
+// became says what a node before the scores is.
+func (a *analysis) became(n *onnx.Node) string {
+	if prepares(n) {
+		return BecomesClient
+	}
+	behind := slices.ContainsFunc(n.Inputs, func(in string) bool { return a.facts[in].thing == lost })
+	switch f := a.facts[n.Outputs[0]]; {
+	case n.Forest != nil:
+		return BecomesTrees
+	case f.thing == lost && behind:
+		return BecomesLost
+	case f.thing == lost:
+		return BecomesNothing
+	case f.thing == fixed:
+		return BecomesNumber
+	case f.thing == curve || slices.ContainsFunc(a.steps, func(s step) bool {
+		return s.kind == stepCurve && s.out == n.Outputs[0]
+	}):
+		return BecomesCurve
+	case slices.ContainsFunc(a.steps, func(s step) bool {
+		return s.kind == stepProduct && s.out == n.Outputs[0]
+	}):
+		return BecomesProduct
+	}
+	return BecomesMatrix
+}
+
+// madeUp has rows for a model of which no others can be read.
+func madeUp(m *onnx.Model) *table {
+	t := &table{client: &client{inputs: m.Inputs}}
+	t.client.columns = t.client.places()
+	if t.client.findWords(m) != nil {
+		t.client.words = nil
+	}
+	for i := range rowsMin {
+		row := make([]cell, len(t.client.columns))
+		for c := range row {
+			row[c].number = math.Sin(float64(i*len(row) + c))
+		}
+		t.rows = append(t.rows, row)
+	}
+	return t
+}

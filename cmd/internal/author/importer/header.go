@@ -1,0 +1,84 @@
+package importer
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
+	"github.com/cerberus-host/cerberus/internal/intake"
+)
+
+// readHeader reads the table for its columns' names.
+func readHeader(text string, m *onnx.Model, o Options) (*intake.Table, error) {
+	if intake.IsJSON(text) {
+		return intake.ReadObjects(text)
+	}
+	named := slices.Concat(o.Columns, o.Label)
+	if len(m.Inputs) > 1 {
+		for _, in := range m.Inputs {
+			named = append(named, in.Name)
+		}
+	}
+	example := "age,pressure,disease"
+	if len(named) > 0 {
+		example = strings.Join(named, ",")
+	}
+	t, err := intake.ReadTable(text, example, func(name string) bool {
+		return findName(name, named) >= 0
+	})
+	if err == nil {
+		return t, nil
+	}
+	return intake.ReadTable(text, example, func(name string) bool {
+		return strings.TrimSpace(name) != "" && !hasNumber(name)
+	})
+}
+
+// hasNumber reports whether a cell is a number, or a row with one that was not cut into cells.
+func hasNumber(text string) bool {
+	number := func(part string) bool {
+		_, err := intake.Number(part, '.')
+		return err == nil
+	}
+	separator := func(r rune) bool { return strings.ContainsRune(",;|\t", r) }
+	return number(text) || slices.ContainsFunc(strings.FieldsFunc(text, separator), number)
+}
+
+// checkHeader refuses a first row of numbers. pandas calls columns without a name 0, 1, 2 and so
+// on.
+func checkHeader(header *intake.Table) error {
+	for i, c := range header.Columns {
+		_, err := intake.Number(c.Text, '.')
+		if err != nil || c.Text == strconv.Itoa(i) || c.Text == strconv.Itoa(i-1) {
+			continue
+		}
+		return Problem{
+			fmt.Sprintf("no line names the columns: the first has the number %.40q", c.Text),
+			"put a line with the names above the rows",
+		}
+	}
+	return nil
+}
+
+// findName returns the place of a name among others: case, spaces and marks between words do not
+// count unless they decide.
+func findName(name string, names []string) int {
+	if i := slices.Index(names, name); i >= 0 {
+		return i
+	}
+	return slices.IndexFunc(names, func(other string) bool { return plain(other) == plain(name) })
+}
+
+func plain(name string) string {
+	return strings.Map(func(r rune) rune {
+		if strings.ContainsRune(" _-.\u00a0\t\n", r) {
+			return -1
+		}
+		return r
+	}, strings.ToLower(name))
+}
+
+// isIndex reports whether a first column is that of the row's numbers, as pandas writes it.
+func isIndex(name string) bool { return name == "" || name == "Unnamed: 0" }

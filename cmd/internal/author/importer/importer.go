@@ -1,0 +1,311 @@
+package importer
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
+	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/internal/recipe"
+)
+
+// Options say what to import.
+type Options struct {
+	// Model is an ONNX file, Data a table of rows that the model was not trained with.
+	Model, Data string
+	// Label are the columns with the right answers, Columns those that the model takes, in its order;
+	// empty where the table shows it.
+	Label, Columns []string
+	// Ignore are columns that are neither.
+	Ignore []string
+	// Labels are what the model answers, in its order; empty where the file says it.
+	Labels []string
+	// Name is that of the Brain, Out the folder that its own is written to.
+	Name, Out string
+	// Agree is the share of the rows that must keep their answer.
+	Agree float64
+	// Params and Degree fix what is searched otherwise.
+	Params string
+	Degree int
+	// Edges is [EdgesData] or [EdgesModel], for models with trees.
+	Edges string
+	// Outside is [OutsideRefuse], as is "", or [OutsideClamp].
+	Outside string
+	// Compiler is as in [toolchain.BuildOptions].
+	Compiler []string
+	// Price, if set, adds to the costs what this machine needs for a run, and for its proof.
+	Price func(*fhe.Compiled, *Costs) error
+	// Progress, if set, is told what is being done.
+	Progress func(string)
+	// Explain, if set, is told what each operator of the model became, also if it is refused.
+	Explain func([]Operator)
+}
+
+const (
+	// rowsMin is how many rows show anything at all.
+	rowsMin = 30
+	// rowsMax is how many are looked at: more change nothing.
+	rowsMax = 3000
+	// fileMax bounds a model's file.
+	fileMax = 256 << 20
+
+	inputVector, scoreVector = "x", "score"
+)
+
+// Import makes a Brain of a trained model: a folder that people can read and change, and what
+// [toolchain.Build] makes of it.
+func Import(ctx context.Context, o Options) (*Report, error) {
+	var err error
+	if o.Name, err = nameOf(o); err != nil {
+		return nil, err
+	}
+	file, err := readBounded(o.Model, fileMax)
+	if err != nil {
+		return nil, err
+	}
+	raw, err := readBounded(o.Data, fileMax)
+	if err != nil {
+		return nil, err
+	}
+	if o.Progress == nil {
+		o.Progress = func(string) {}
+	}
+	model, err := onnx.Read(file)
+	v := &view{whole: model, model: model}
+	if o.Explain != nil && model != nil {
+		defer func() { o.Explain(v.graph()) }()
+	}
+	if err != nil && model != nil {
+		var problems []Problem
+		for _, n := range model.Unknown {
+			problems = append(problems, problemOf(n))
+		}
+		return nil, grouped(problems)
+	}
+	if err != nil && filepath.Ext(o.Model) != ".onnx" {
+		return nil, fmt.Errorf("%w; export the model as ONNX, with skl2onnx or torch.onnx for example", err)
+	}
+	if err != nil {
+		return nil, err
+	}
+	t, err := readTable(raw, model, o)
+	if err != nil {
+		return nil, err
+	}
+	t.client.shareRange()
+	if len(t.rows) > rowsMax {
+		t.rows, t.truth = t.rows[:rowsMax], t.truth[:rowsMax]
+	}
+	if v, err = look(model, t); err != nil {
+		return nil, err
+	}
+	d, err := lower(v, t, o)
+	if err != nil {
+		return nil, err
+	}
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	return d.write(ctx, o)
+}
+
+// nameOf returns the name of the Brain, which is that of its folder, too: without another what the
+// file's name has of one.
+func nameOf(o Options) (string, error) {
+	if o.Name != "" {
+		if !abi.ValidName(o.Name) || strings.Trim(o.Name, ". ") == "" {
+			return "", Problem{
+				fmt.Sprintf("%q cannot be the name of a Brain", o.Name),
+				"take up to 64 letters from a to z, digits, spaces, _, - and .",
+			}
+		}
+		return o.Name, nil
+	}
+	name := strings.Map(func(r rune) rune {
+		if !abi.ValidName(string(r)) {
+			return '-'
+		}
+		return r
+	}, strings.TrimSuffix(filepath.Base(o.Model), filepath.Ext(o.Model)))
+	name = strings.Trim(name[:min(len(name), abi.NameBytesMax)], "-. ")
+	return cmp.Or(name, "model"), nil
+}
+
+func readBounded(path string, limit int64) ([]byte, error) {
+	info, err := os.Stat(path)
+	if err != nil {
+		return nil, err
+	}
+	if !info.Mode().IsRegular() || info.Size() > limit {
+		return nil, fmt.Errorf("%w: %s is no file of at most %d MB", ErrModel, path, limit>>20)
+	}
+	return os.ReadFile(path)
+}
+
+// draft is a Brain that was not written yet.
+type draft struct {
+	manifest *abi.Manifest
+	about    *about.Section
+	recipe   *recipe.Recipe
+	model    []byte
+	report   *Report
+}
+
+// lower finds a recipe that answers what the model does.
+func lower(v *view, t *table, o Options) (*draft, error) {
+	m, e, found := v.model, v.ending, v.found
+	j, err := newJudge(m, e, v.values, t, o)
+	if err != nil {
+		return nil, err
+	}
+	if err := j.plausible(); err != nil {
+		return nil, err
+	}
+	if len(found.problems) > 0 {
+		return nil, grouped(found.problems)
+	}
+	mapper := &mapper{model: m, client: t.client, shape: v.shape}
+	s := &search{judge: j, parts: cut(len(t.rows)), options: o, ending: e}
+	j.ending.mix = nil // the node does that
+	if n := forestNode(m, e.scores); n != nil {
+		f, err := s.lowerTrees(mapper, n, t)
+		if err != nil {
+			return nil, err
+		}
+		return s.draft(t, f, choice{})
+	}
+	values := func(tensor string) grid { return gridOf(v.values[tensor]) }
+	s.network, err = mapper.layersOf(found, values)
+	if err != nil {
+		return nil, err
+	}
+	if e.mix != nil {
+		s.network.mix(e)
+	}
+	if s.hides(t.client) {
+		return s.draft(t, s.hideWeights(t), choice{})
+	}
+	s.network.squares(t.client)
+	s.x = t.client.vectors(t.rows)
+	s.network.x = s.x
+	o.Progress("looking for polynomials")
+	c, err := s.curves()
+	if err != nil {
+		return nil, err
+	}
+	d, err := s.fitted(t, c)
+	if s.good == nil || err == nil && d.report.Costs.Params == s.sets(s.levels(c.degrees))[0] {
+		return d, err
+	}
+	// The precision asks for a larger parameter set than the levels do: fewer levels may not.
+	if less, failed := s.fitted(t, *s.good); failed == nil &&
+		(err != nil || less.report.Costs.KeyBytes < d.report.Costs.KeyBytes) {
+		return less, nil //nolint:nilerr // fewer levels work
+	}
+	return d, err
+}
+
+// fitted makes the draft of a choice.
+func (s *search) fitted(t *table, c choice) (*draft, error) {
+	f, err := s.network.fit(slices.Concat(s.parts.fit, s.parts.choose), c)
+	if err != nil {
+		return nil, err
+	}
+	return s.draft(t, f, c)
+}
+
+// evaluate runs the model on all rows, and returns all its tensors.
+func evaluate(m *onnx.Model, t *table, a answer) (map[string]*onnx.Tensor, error) {
+	given := t.client.given(t.rows)
+	var want []string
+	for _, n := range needed(m, a.outputs()...) {
+		want = append(want, n.Outputs...)
+	}
+	want = slices.DeleteFunc(want, func(t string) bool { return t == "" })
+	values, err := m.Run(given, want...)
+	if err != nil {
+		return nil, Problem{
+			fmt.Sprintf("the model cannot be run: %v", err), "see whether onnxruntime runs it",
+		}
+	}
+	maps.Copy(values, given)
+	return values, nil
+}
+
+// mix makes one score of several.
+func (n *network) mix(e ending) {
+	l := &n.layers[len(n.layers)-1]
+	l.arguments[0] = l.arguments[0].mixed(e)
+	all := l.values[0]
+	l.values[0] = newGrid(all.rows, 1)
+	for i := range all.rows {
+		l.values[0].v[i] = e.plus
+		for c, by := range e.mix {
+			l.values[0].v[i] += by * all.row(i)[c]
+		}
+	}
+}
+
+// mixed returns the one score that an ending makes of several.
+func (a affineMap) mixed(e ending) affineMap {
+	if e.mix == nil {
+		return a
+	}
+	out := affineMap{offset: []float64{e.plus}}
+	for r, by := range e.mix {
+		out.offset[0] += by * a.offset[r]
+	}
+	for _, p := range a.parts {
+		one := matrix{atom: p.atom, rows: 1, cols: p.cols, weights: make([]float64, p.cols)}
+		p.each(func(row, col int, w *float64) { one.weights[col] += float64(e.mix[row] * *w) })
+		out.parts = append(out.parts, one)
+	}
+	return out
+}
+
+func write(dir, name string, content []byte) error {
+	//nolint:gosec // for everybody to read
+	return os.WriteFile(filepath.Join(dir, name), content, 0o644)
+}
+
+// write writes the folder, and builds it.
+func (d *draft) write(ctx context.Context, o Options) (*Report, error) {
+	dir := filepath.Join(o.Out, o.Name)
+	if err := os.MkdirAll(dir, 0o755); err != nil { //nolint:gosec // for everybody to read
+		return nil, err
+	}
+	files := map[string]any{
+		"manifest.json": d.manifest, "about.json": d.about, "report.json": d.report,
+	}
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		content, err := indented(files[name])
+		if err != nil {
+			return nil, err
+		}
+		if err := write(dir, name, content); err != nil {
+			return nil, err
+		}
+	}
+	if err := write(dir, "recipe.txt", []byte(d.recipe.Text())); err != nil {
+		return nil, err
+	}
+	if err := write(dir, "model.bin", d.model); err != nil {
+		return nil, err
+	}
+	o.Progress("building")
+	built, err := toolchain.Build(ctx, toolchain.BuildOptions{Dir: dir, Out: o.Out, Compiler: o.Compiler})
+	if err != nil {
+		return nil, err
+	}
+	d.report.Module, d.report.ModulePath = built.Module, built.ModulePath
+	return d.report, nil
+}

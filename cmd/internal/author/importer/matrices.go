@@ -1,0 +1,178 @@
+package importer
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
+)
+
+// affineMap is an affine tensor as matrices and a constant.
+type affineMap struct {
+	parts  []matrix
+	offset []float64
+	// shape is that of the tensor, nil if it does not matter.
+	shape []int
+}
+
+// mapper finds the matrices of a model. They come from evaluating the graph, so that no operator
+// needs a rule of its own.
+type mapper struct {
+	model  *onnx.Model
+	client *client
+	shape  func(tensor string) []int
+}
+
+// clientVector names the client's vector among the atoms.
+const clientVector = ""
+
+// evaluated is how many numbers the graph may be given at once.
+const evaluated = 1 << 20
+
+// affine returns a tensor as a function of the atoms.
+func (m *mapper) affine(tensor string, atoms []string) (affineMap, error) {
+	a, err := m.thin(tensor, atoms)
+	for i, p := range a.parts {
+		a.parts[i] = p.full()
+	}
+	return a, err
+}
+
+// thin is [mapper.affine] with matrices whose zeros are left out.
+func (m *mapper) thin(tensor string, atoms []string) (affineMap, error) {
+	atoms = m.reaching(tensor, atoms)
+	offset, err := m.run(tensor, atoms, -1, 0, 1)
+	if err != nil {
+		return affineMap{}, err
+	}
+	out := affineMap{offset: offset.v, shape: m.shape(tensor)}
+	for at, atom := range atoms {
+		cols := m.width(atom)
+		var found []entry
+		step := max(1, evaluated/max(cols, offset.cols))
+		for first := 0; first < cols; first += step {
+			g, err := m.run(tensor, atoms, at, first, min(step, cols-first))
+			if err != nil {
+				return affineMap{}, err
+			}
+			for i := range g.rows {
+				for r, v := range g.row(i) {
+					if v != offset.v[r] {
+						found = append(found, entry{int32(r), int32(first + i), v - offset.v[r]})
+					}
+				}
+			}
+			if len(found) > weightsMax {
+				return affineMap{}, tooMany(tensor, offset.cols, cols)
+			}
+		}
+		if len(found) > 0 {
+			out.parts = append(out.parts, matrixOf(atom, offset.cols, cols, found))
+		}
+	}
+	return out, nil
+}
+
+const (
+	// weightsMax bounds the weights of a matrix, zeros left out; cellsMax bounds them with zeros, all
+	// of which are looked at.
+	weightsMax = 1 << 24
+	cellsMax   = 1 << 28
+)
+
+func tooMany(tensor string, rows, cols int) error {
+	return Problem{
+		fmt.Sprintf("the layer that leads to %s has %d inputs and %d outputs, too many to find their weights",
+			tensor, cols, rows),
+		"smaller pictures, fewer channels or a larger stride can be imported",
+	}
+}
+
+// fits refuses a layer before it takes minutes to find its weights.
+func (m *mapper) fits(tensor string, atoms []string) error {
+	rows := width(m.shape(tensor))
+	for _, atom := range m.reaching(tensor, atoms) {
+		if cols := m.width(atom); rows > cellsMax/cols {
+			return tooMany(tensor, rows, cols)
+		}
+	}
+	return nil
+}
+
+func (m *mapper) width(atom string) int {
+	if atom == clientVector {
+		return len(m.client.slots)
+	}
+	return width(m.shape(atom))
+}
+
+// reaching returns the atoms that a tensor follows from.
+func (m *mapper) reaching(tensor string, atoms []string) []string {
+	is := make(map[string]bool)
+	for _, a := range atoms {
+		is[a] = true
+	}
+	if is[tensor] {
+		return []string{tensor}
+	}
+	want := map[string]bool{tensor: true}
+	nodes := needed(m.model, tensor)
+	for i := range nodes {
+		n := nodes[len(nodes)-1-i]
+		for _, out := range n.Outputs {
+			if want[out] && !is[out] {
+				for _, in := range n.Inputs {
+					want[in] = true
+				}
+			}
+		}
+	}
+	var out []string
+	for _, in := range m.model.Inputs {
+		if want[in.Name] {
+			out = append(out, clientVector)
+			break
+		}
+	}
+	for _, a := range atoms {
+		if want[a] && a != clientVector {
+			out = append(out, a)
+		}
+	}
+	return out
+}
+
+// run evaluates a tensor where all atoms are 0 but one, which is count unit vectors, from the first
+// on.
+func (m *mapper) run(tensor string, atoms []string, unit, first, count int) (grid, error) {
+	given := make(map[string]*onnx.Tensor)
+	for at, atom := range atoms {
+		g := newGrid(count, m.width(atom))
+		if at == unit {
+			for i := range count {
+				g.row(i)[first+i] = 1
+			}
+		}
+		if atom != clientVector {
+			given[atom] = &onnx.Tensor{Shape: append([]int{count}, m.shape(atom)...), Values: g.v}
+			continue
+		}
+		rows := make([][]cell, count)
+		for i := range rows {
+			rows[i] = m.client.cells(g.row(i))
+		}
+		maps.Copy(given, m.client.given(rows))
+	}
+	if t := given[tensor]; t != nil {
+		return gridOf(t), nil
+	}
+	if !slices.Contains(atoms, clientVector) { // the number of rows may matter
+		maps.Copy(given, m.client.given(make([][]cell, count)))
+	}
+	values, err := m.model.Run(given, tensor)
+	if err != nil {
+		return grid{}, fmt.Errorf("evaluate %s: %w", tensor, err)
+	}
+	return gridOf(values[tensor]), nil
+}

@@ -1,0 +1,52 @@
+package importer
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
+)
+
+// dropEmpty leaves out the rows without a number that the model needs: it answers nothing to them,
+// and clients will refuse such a request.
+func (t *table) dropEmpty(m *onnx.Model) error {
+	for i := range t.client.columns {
+		col := &t.client.columns[i]
+		if !col.empty || t.client.copes(m, t.rows[0], i) {
+			continue
+		}
+		col.empty = false
+		var rows [][]cell
+		var truth [][]string
+		for at, row := range t.rows {
+			if !math.IsNaN(row[i].number) {
+				rows, truth = append(rows, row), append(truth, t.truth[at])
+			}
+		}
+		gone := fmt.Sprintf("%q is empty in %d rows, and the model has nothing that stands in for a number",
+			col.name, len(t.rows)-len(rows))
+		if len(rows) < rowsMin {
+			return Problem{gone, "fill the cells, or train the model with a SimpleImputer"}
+		}
+		t.rows, t.truth, t.unread = rows, truth, append(t.unread, gone)
+	}
+	return nil
+}
+
+// copes reports whether a model answers a row that has no number in a column.
+func (c *client) copes(m *onnx.Model, like []cell, column int) bool {
+	row := slices.Clone(like)
+	for i, col := range c.columns {
+		if math.IsNaN(row[i].number) {
+			row[i].number = (col.low + col.high) / 2
+		}
+	}
+	row[column].number = math.NaN()
+	numbers := answerOf(m).numbers
+	if numbers == "" {
+		return true
+	}
+	values, err := m.Run(c.given([][]cell{row}), numbers)
+	return err != nil || !slices.ContainsFunc(values[numbers].Values, math.IsNaN)
+}

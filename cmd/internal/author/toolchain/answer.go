@@ -1,0 +1,59 @@
+package toolchain
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/host/hostcall"
+)
+
+// AnswerText renders an answer in a line: the label, with note behind it, or the text, then the
+// numbers. Those that the manifest names have their unit.
+func AnswerText(m *abi.Manifest, words about.Words, a hostcall.Answer, note string) string {
+	var parts []string
+	if first := a.Label + note + a.Text; first != "" {
+		parts = append(parts, first)
+	}
+	for _, n := range a.Numbers {
+		if !slices.Contains(m.Answer.Numbers, n.Name) {
+			parts = append(parts, fmt.Sprintf("%s %.3f", n.Name, n.Value))
+			continue
+		}
+		_, unit := words.Quantity(n.Name)
+		parts = append(parts, strings.TrimSpace(n.Name+" "+sixDigits(n.Value)+" "+unit))
+	}
+	return strings.Join(parts, "  ")
+}
+
+// sixDigits writes a number with six significant digits, and without an exponent.
+func sixDigits(v float64) string {
+	short, err := strconv.ParseFloat(strconv.FormatFloat(v, 'e', 5, 64), 64)
+	if err != nil {
+		short = v
+	}
+	return strconv.FormatFloat(short, 'f', -1, 64)
+}
+
+// describeAnswer says what a Brain answers, and what people call it.
+func describeAnswer(m *abi.Manifest, words about.Words) string {
+	var answers []string
+	for _, label := range m.Answer.Labels {
+		answers = append(answers, beside(label, words.Named(label)))
+	}
+	if m.Answer.MaxBytes > 0 {
+		answers = append(answers, fmt.Sprintf("text of at most %d bytes", m.Answer.MaxBytes))
+	}
+	for _, name := range m.Answer.Numbers {
+		label, unit := words.Quantity(name)
+		text := "the number " + beside(name, label)
+		if unit != "" {
+			text += " in " + unit
+		}
+		answers = append(answers, text)
+	}
+	return strings.Join(answers, ", ")
+}

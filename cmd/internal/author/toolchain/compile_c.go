@@ -1,0 +1,69 @@
+package toolchain
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+)
+
+// clangFlags make a module without a library of C and without what the host has no use for. Its
+// stack, of 1 MiB, lies below everything else: who overruns it is stopped.
+func clangFlags() []string {
+	return []string{
+		"--target=wasm32", "-std=c17", "-O2", "-ffreestanding", "-nostdlib", "-nostdlibinc",
+		"-mbulk-memory", "-Werror=implicit-function-declaration",
+		"-Wl,--no-entry,--stack-first,--strip-all,-z,stack-size=1048576",
+	}
+}
+
+// compileC returns the name of the module that clang made of all C files of a folder but its
+// tests, with the SDK in the folder sdk, or with the one of this program if there is none.
+func compileC(ctx context.Context, dir, temporary string) (string, error) {
+	files, err := os.ReadDir(dir)
+	if err != nil {
+		return "", fmt.Errorf("%w: %w", ErrSource, err)
+	}
+	sdk := sdkFolder
+	if !isFile(filepath.Join(dir, sdk, "brain.c")) {
+		sdk = filepath.Join(temporary, sdkFolder)
+		if err := writeForeignSDK(sdk, C); err != nil {
+			return "", fmt.Errorf("write the SDK: %w", err)
+		}
+	}
+	out := filepath.Join(temporary, "brain.wasm")
+	args := append(clangFlags(), "-I"+sdk, "-o", out, filepath.Join(sdk, "brain.c"))
+	for _, f := range files {
+		if strings.HasSuffix(f.Name(), ".c") && !strings.HasSuffix(f.Name(), "_test.c") {
+			args = append(args, "./"+f.Name()) // a name can begin like a flag
+		}
+	}
+	c := compiler{
+		name: "clang", dir: dir, env: environment("CPATH=", "C_INCLUDE_PATH=", "CCC_OVERRIDE_OPTIONS="),
+		install: "install clang and lld, 14 or later",
+	}
+	_, err = c.run(ctx, args...)
+	return out, explainClang(err, c.install)
+}
+
+// explainClang adds to what clang says what an author can do about it.
+func explainClang(err error, install string) error {
+	if err == nil {
+		return nil
+	}
+	const library = "a Brain has no standard library of C: brain.h of the SDK has all that there is"
+	for _, m := range []struct{ text, says string }{
+		{"unable to execute", install},       // there is no wasm-ld
+		{"unable to create target", install}, // this clang is for other machines
+		{"file not found", library},
+		{"implicit", library},
+		{"undeclared library function", library},
+		{"undefined symbol", library},
+	} {
+		if strings.Contains(err.Error(), m.text) {
+			return fmt.Errorf("%w\n%s", err, m.says)
+		}
+	}
+	return err
+}

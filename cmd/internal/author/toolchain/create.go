@@ -1,0 +1,122 @@
+package toolchain
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/abi"
+	sdk "github.com/cerberus-host/cerberus/sdk-wasm"
+	brain "github.com/cerberus-host/cerberus/sdk-wasm/go"
+)
+
+// sdkFolder is the folder with the SDK in a Brain's folder. It makes every command of a toolchain
+// work there without a network. For Go and C, [Build] does without it.
+const sdkFolder = "sdk"
+
+// Create makes a folder with a small Brain and its test in it that [Build] takes as it is, for an
+// author to begin with. The Brain is called like the folder, and is the same in all languages.
+// Errors wrap [ErrSource] or are the disk's.
+func Create(dir string, language Language) error {
+	full, err := filepath.Abs(dir)
+	if err != nil {
+		return fmt.Errorf("%w: %w", ErrSource, err)
+	}
+	name := filepath.Base(full)
+	// It becomes the name of a Go module, too.
+	if !abi.ValidName(name) || strings.ContainsRune(name, ' ') || strings.HasPrefix(name, ".") {
+		return fmt.Errorf("%w: %.80q is no name for a Brain: take letters, digits, _, . and -",
+			ErrSource, name)
+	}
+	if err := os.Mkdir(dir, dirMode); errors.Is(err, fs.ErrExist) {
+		return fmt.Errorf("%w: %s is there already: name a new folder", ErrSource, dir)
+	} else if err != nil {
+		return err
+	}
+	example, err := fs.Sub(brain.Sources(), brain.ExampleFolder)
+	if err != nil {
+		return err
+	}
+	err = writeTree(dir, example, func(file, text string) string {
+		if language != Go && path.Ext(file) == ".go" {
+			return ""
+		}
+		if file == ManifestFile {
+			return strings.Replace(text, `"name": "scorer"`, fmt.Sprintf(`"name": %q`, name), 1)
+		}
+		return text
+	})
+	if err != nil {
+		return err
+	}
+	if language != Go {
+		return createForeign(dir, name, language)
+	}
+	if err := writeSDK(filepath.Join(dir, sdkFolder)); err != nil {
+		return err
+	}
+	mod := fmt.Sprintf("module %s\n\ngo 1.26.0\n\nrequire %s v0.0.0\n\nreplace %[2]s => ./%s\n", name,
+		brain.ModulePath, sdkFolder)
+	return os.WriteFile(filepath.Join(dir, "go.mod"), []byte(mod), fileMode)
+}
+
+// createForeign writes the code of a Brain that is not in Go, and its SDK.
+func createForeign(dir, name string, language Language) error {
+	example, err := fs.Sub(sdk.Sources(), string(language)+"/example/scorer")
+	if err != nil {
+		return err
+	}
+	err = writeTree(dir, example, func(file, text string) string {
+		if file == cargoFile {
+			return strings.Replace(text, `"../.."`, `"`+sdkFolder+`"`, 1)
+		}
+		return strings.ReplaceAll(text, "scorer.wasm", name+".wasm")
+	})
+	if err != nil {
+		return err
+	}
+	if language == Rust { // cargo builds here
+		err = os.WriteFile(filepath.Join(dir, ".gitignore"), []byte("/target/\n"), fileMode)
+	}
+	return errors.Join(err, writeForeignSDK(filepath.Join(dir, sdkFolder), language))
+}
+
+// writeForeignSDK writes the embedded SDK of a language that is not Go, without its example.
+func writeForeignSDK(dir string, language Language) error {
+	files, err := fs.Sub(sdk.Sources(), string(language))
+	if err != nil {
+		return err
+	}
+	return writeTree(dir, files, func(file, text string) string {
+		if strings.HasPrefix(file, "example/") {
+			return ""
+		}
+		return text
+	})
+}
+
+// writeTree writes files below dir as edit returns them. Where that is nothing, there is no file.
+func writeTree(dir string, files fs.FS, edit func(file, text string) string) error {
+	return fs.WalkDir(files, ".", func(file string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() {
+			return err
+		}
+		content, err := fs.ReadFile(files, file)
+		if err != nil {
+			return err
+		}
+		text := edit(file, string(content))
+		if text == "" {
+			return nil
+		}
+		target := filepath.Join(dir, filepath.FromSlash(file))
+		if err := os.MkdirAll(filepath.Dir(target), dirMode); err != nil {
+			return err
+		}
+		return os.WriteFile(target, []byte(text), fileMode)
+	})
+}

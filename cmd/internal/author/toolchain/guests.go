@@ -1,0 +1,204 @@
+package toolchain
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/host/hostcall"
+	"github.com/cerberus-host/cerberus/host/runtime"
+	"github.com/cerberus-host/cerberus/internal/recipe/pack"
+	"github.com/cerberus-host/cerberus/internal/rows"
+	"github.com/cerberus-host/cerberus/internal/source"
+)
+
+// ErrAnswers is returned when a new guest does not answer as the one before did, as far as requests
+// show.
+var ErrAnswers = errors.New("the new guest is not shown to answer as the one before, so nothing was written")
+
+const (
+	// guestRows bounds the requests that two guests are compared on.
+	guestRows = 100
+	// guestNear is how much numbers of an answer may differ, as a part of them: rounding.
+	guestNear = 1e-6
+)
+
+// compareGuest asks a Brain with the guest that its folder names and with the new one, before
+// anything is written. It returns a note of what it found.
+func compareGuest(
+	ctx context.Context, o BuildOptions, b *source.Brain, texts *about.Section, file []byte,
+) (note string, err error) {
+	named, err := namedGuest(o.Dir)
+	if all := pack.Guests(); err != nil || named.IsZero() || named == all[len(all)-1] {
+		return "", err
+	}
+	o.NewGuest = false
+	code, err := packRecipe(o, b.Manifest)
+	if errors.Is(err, pack.ErrGuest) {
+		return fmt.Sprintf("no answers were compared: this program does not have the guest %s, which the "+
+			"folder was built with", named), nil
+	}
+	if err != nil {
+		return "", err
+	}
+	old, err := attach(code.module, b.Manifest, texts)
+	if err != nil {
+		return "", err
+	}
+	return compareModules(ctx, o, b, texts, old, file)
+}
+
+// compareModules asks two modules of a Brain the same, without encryption.
+func compareModules(
+	ctx context.Context, o BuildOptions, b *source.Brain, texts *about.Section, files ...[]byte,
+) (note string, err error) {
+	if b.Manifest.Model != nil && b.Model == nil {
+		return "no answers were compared: there is no model", nil
+	}
+	sandbox, err := runtime.New(ctx, runtime.Config{Compiler: o.Compiler})
+	if err != nil {
+		return "", err
+	}
+	defer func() { err = errors.Join(err, sandbox.Close(context.WithoutCancel(ctx))) }()
+	c := comparison{model: fhe.ReadModel(b.Model), programs: map[string]*fhe.Program{}}
+	for _, file := range files {
+		module, err := sandbox.Load(ctx, file)
+		if err != nil {
+			return "", err
+		}
+		c.modules = append(c.modules, module)
+	}
+	what := "made-up requests"
+	var requests [][]byte
+	if o.Data != "" {
+		what = "rows of " + o.Data
+		requests, err = requestsOf(o.Data, b.Manifest, texts)
+	} else {
+		requests, err = madeUp(files[0], b.Manifest, texts, guestRows)
+	}
+	if err != nil {
+		return "", err
+	}
+	return c.all(ctx, requests, what)
+}
+
+// requestsOf returns the rows of a table as requests; those that are none are left out.
+func requestsOf(path string, m *abi.Manifest, texts *about.Section) (out [][]byte, err error) {
+	raw, err := readBounded(path, abi.ModelBytesMax)
+	if err != nil {
+		return nil, fmt.Errorf("read rows: %w", err)
+	}
+	list, err := rows.Read(raw, m, texts, rows.Options{Limit: guestRows})
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	for _, r := range list.Rows {
+		if r.Err == nil {
+			out = append(out, r.Request)
+		}
+	}
+	return out, nil
+}
+
+// comparison asks modules with the same manifest.
+type comparison struct {
+	modules []*runtime.Module
+	model   fhe.Model
+	// programs are what the modules record, by their place and the public arguments.
+	programs map[string]*fhe.Program
+}
+
+// all compares the answers to all requests.
+func (c comparison) all(ctx context.Context, requests [][]byte, what string) (string, error) {
+	answered, differ, first := 0, 0, ""
+	for i, document := range requests {
+		old, refusal, err := c.ask(ctx, 0, document)
+		if err != nil {
+			return "", err
+		}
+		fresh, refused, err := c.ask(ctx, 1, document)
+		if err != nil {
+			return "", err
+		}
+		if refusal == nil && refused == nil {
+			answered++
+		}
+		if (refusal == nil) == (refused == nil) && (refusal != nil || sameAnswer(old, fresh)) {
+			continue
+		}
+		if differ++; differ == 1 {
+			first = fmt.Sprintf("That to number %d was %s, and would be %s", i+1, shown(old, refusal),
+				shown(fresh, refused))
+		}
+	}
+	if differ > 0 {
+		return "", fmt.Errorf("%w: %d of %d %s have another answer. %s. Build without --new-guest to keep the "+
+			"answers, or take \"guest\" out of %s to have the new ones", ErrAnswers, differ, len(requests), what,
+			first, ReportFile)
+	}
+	if answered == 0 {
+		return "", fmt.Errorf("%w: none of %d %s is answered; give rows with --data", ErrAnswers,
+			len(requests), what)
+	}
+	note := fmt.Sprintf("the new guest answers %d %s as the one before did", answered, what)
+	if refused := len(requests) - answered; refused > 0 {
+		note += fmt.Sprintf(", and refuses %d as that did", refused)
+	}
+	return note, nil
+}
+
+// ask runs a module as a client does, but on plain numbers. A refusal is the Brain's answer, too;
+// the error is of this machine.
+func (c comparison) ask(
+	ctx context.Context, which int, document []byte,
+) (a hostcall.Answer, refusal, err error) {
+	module := c.modules[which]
+	request, err := hostcall.ParseRequest(module.Manifest(), document)
+	if err != nil {
+		return a, err, nil
+	}
+	args, err := hostcall.PublicArgs(module.Manifest(), request)
+	if err != nil {
+		return a, err, nil
+	}
+	name := fmt.Sprint(which, " ", args)
+	if c.programs[name] == nil {
+		if c.programs[name], err = module.RunInfer(ctx, args); err != nil {
+			return a, nil, err
+		}
+	}
+	inputs, refusal := module.RunEncode(ctx, args, request)
+	var results map[string][]float64
+	if refusal == nil {
+		results, refusal = fhe.EvalClear(c.programs[name], c.model, inputs)
+	}
+	if refusal == nil {
+		a, refusal = module.RunDecode(ctx, args, results)
+	}
+	return a, refusal, ctx.Err()
+}
+
+// sameAnswer reports whether two answers say the same, but for rounding.
+func sameAnswer(a, b hostcall.Answer) bool {
+	return a.Label == b.Label && a.Text == b.Text &&
+		slices.EqualFunc(a.Numbers, b.Numbers, func(a, b hostcall.Number) bool {
+			return a.Name == b.Name && math.Abs(a.Value-b.Value) <= guestNear*max(1, math.Abs(a.Value))
+		})
+}
+
+// shown describes an answer.
+func shown(a hostcall.Answer, refusal error) string {
+	if refusal != nil {
+		return "refused"
+	}
+	text, err := a.MarshalJSON()
+	if err != nil {
+		return err.Error()
+	}
+	return fmt.Sprintf("%.200s", text)
+}

@@ -1,0 +1,52 @@
+package toolchain
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+)
+
+// Language is one that Brains are written in.
+type Language string
+
+// The languages with an SDK.
+const (
+	Go   Language = "go"
+	Rust Language = "rust"
+	C    Language = "c"
+)
+
+// Languages returns all of them.
+func Languages() []Language { return []Language{Go, Rust, C} }
+
+// ParseLanguage reads the name of a language. Its error wraps [ErrLanguage].
+func ParseLanguage(name string) (Language, error) {
+	for _, l := range Languages() {
+		if strings.EqualFold(name, string(l)) {
+			return l, nil
+		}
+	}
+	return "", fmt.Errorf("%w for %.40q: take go, rust or c; a module that another compiler made is "+
+		"for `cerberus brain build --module`", ErrLanguage, name)
+}
+
+// languageOf tells in which language the Brain in a folder is written. It is Go if there is any.
+func languageOf(dir string) Language {
+	files, err := os.ReadDir(dir)
+	if err != nil {
+		return Go // whose build says what is wrong
+	}
+	found := Go
+	for _, f := range files {
+		switch name := f.Name(); {
+		case name == "go.mod", filepath.Ext(name) == ".go":
+			return Go
+		case name == cargoFile:
+			found = Rust
+		case filepath.Ext(name) == ".c" && found == Go:
+			found = C
+		}
+	}
+	return found
+}

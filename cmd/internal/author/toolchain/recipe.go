@@ -1,0 +1,159 @@
+package toolchain
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/recipe"
+	"github.com/cerberus-host/cerberus/internal/recipe/fit"
+	"github.com/cerberus-host/cerberus/internal/recipe/follow"
+	"github.com/cerberus-host/cerberus/internal/recipe/pack"
+)
+
+const (
+	// RecipeFile is the name of the recipe that a Brain's folder can have in place of code.
+	RecipeFile = "recipe.txt"
+	// ReportFile is the name of the file in which an import says what it found. Its member "guest"
+	// names the guest that the folder is built with.
+	ReportFile = "report.json"
+	// reportBytesMax bounds that file.
+	reportBytesMax = 16 << 20
+)
+
+// hasRecipe reports whether a folder has a recipe, and no code.
+func hasRecipe(dir string) (bool, error) {
+	if dir == "" || !isFile(filepath.Join(dir, RecipeFile)) {
+		return false, nil
+	}
+	if code, err := filepath.Glob(filepath.Join(dir, "*.go")); err != nil || len(code) > 0 {
+		return false, fmt.Errorf("%w: %s has both %s and %s: move one of them away", ErrSource, dir,
+			RecipeFile, filepath.Base(code[0]))
+	}
+	return true, nil
+}
+
+// packRecipe returns the module of a folder's recipe.
+func packRecipe(o BuildOptions, m *abi.Manifest) (c code, err error) {
+	text, err := readText(filepath.Join(o.Dir, RecipeFile), recipe.BytesMax)
+	if err != nil {
+		return c, fmt.Errorf("read recipe: %w", err)
+	}
+	r, err := recipe.Parse(string(text))
+	if err == nil {
+		err = fit.Check(r, m)
+	}
+	if err != nil {
+		return c, fmt.Errorf("%s: %w", RecipeFile, err)
+	}
+	if !o.NewGuest {
+		if c.guest, err = namedGuest(o.Dir); err != nil {
+			return c, err
+		}
+	}
+	c.module, c.guest, err = pack.Guest(c.guest)
+	if errors.Is(err, pack.ErrGuest) {
+		return c, fmt.Errorf("%w, which %s names: build with the program that made the folder, "+
+			"or take today's guest with --new-guest", err, ReportFile)
+	}
+	if err != nil {
+		return c, err
+	}
+	if all := pack.Guests(); c.guest == all[len(all)-1] { // it does what this program does
+		c.known = follow.New(r.Text)
+	}
+	c.module, err = pack.Put(c.module, r)
+	return c, err
+}
+
+// namedGuest returns the guest that the folder's report names; zero if there is no report, or none
+// in it.
+func namedGuest(dir string) (abi.Digest, error) {
+	raw, err := readBounded(filepath.Join(dir, ReportFile), reportBytesMax)
+	if errors.Is(err, fs.ErrNotExist) {
+		return abi.Digest{}, nil
+	}
+	var report struct {
+		Guest string `json:"guest"`
+	}
+	if err == nil {
+		err = json.Unmarshal(raw, &report)
+	}
+	if err != nil {
+		return abi.Digest{}, fmt.Errorf("%w: read the guest's name in %s: %w", ErrSource, ReportFile, err)
+	}
+	if report.Guest == "" {
+		return abi.Digest{}, nil
+	}
+	guest, err := abi.ParseDigest(report.Guest)
+	if err != nil {
+		return abi.Digest{}, fmt.Errorf("%w: guest in %s: %w", ErrSource, ReportFile, err)
+	}
+	return guest, nil
+}
+
+// nameGuest writes into the folder's report which guest the module has now. Without a report the
+// folder follows the newest guest.
+func nameGuest(dir string, guest abi.Digest) error {
+	old, err := namedGuest(dir)
+	if err != nil || old.Equal(guest) {
+		return err
+	}
+	path := filepath.Join(dir, ReportFile)
+	raw, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	text := string(raw)
+	if !old.IsZero() {
+		return replaceFile(path, []byte(strings.ReplaceAll(text, old.String(), guest.String())))
+	}
+	before, after, ok := strings.Cut(text, "{")
+	if !ok {
+		return nil // null, which is no report
+	}
+	member := "{\n  \"guest\": \"" + guest.String() + "\""
+	if strings.TrimSpace(after) != "}" {
+		member += ","
+	}
+	return replaceFile(path, []byte(before+member+after))
+}
+
+// RecipeFacts say which recipe a module follows.
+type RecipeFacts struct {
+	// Guest is the code that follows the recipe; zero for code that this program does not know, which
+	// need not do so.
+	Guest abi.Digest `json:"guest,omitzero"`
+	// Lines is how many the recipe has, Text the recipe.
+	Lines int    `json:"lines"`
+	Text  string `json:"text"`
+}
+
+// readRecipe returns the recipe of a module; nil if it has none.
+func readRecipe(module []byte) *RecipeFacts {
+	taken := pack.Take(module)
+	if taken == nil {
+		return nil
+	}
+	r := taken.Recipe
+	return &RecipeFacts{
+		Guest: taken.Guest, Lines: len(r.Encode) + len(r.Infer) + len(r.Decode), Text: r.Text(),
+	}
+}
+
+// line describes the recipe.
+func (f *RecipeFacts) line() string {
+	if f.Guest.IsZero() {
+		return fmt.Sprintf("%d lines; this program does not know the module's code, which need not "+
+			"follow them", f.Lines)
+	}
+	return fmt.Sprintf("%d lines, followed by guest %s", f.Lines, f.Guest)
+}

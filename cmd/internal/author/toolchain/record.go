@@ -1,0 +1,191 @@
+package toolchain
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/fhe/encode"
+	"github.com/cerberus-host/cerberus/fhe/squeeze"
+	"github.com/cerberus-host/cerberus/host/admit"
+	"github.com/cerberus-host/cerberus/host/runtime"
+	"github.com/cerberus-host/cerberus/internal/entry"
+	"github.com/cerberus-host/cerberus/internal/source"
+	brain "github.com/cerberus-host/cerberus/sdk-wasm/go"
+)
+
+// recorded is what infer records for one combination of public arguments.
+type recorded struct {
+	args    abi.Args
+	program *fhe.Program
+}
+
+// record makes the module file of its code, runs infer for every combination of public arguments
+// and compiles what it recorded, as registration will: what a node would refuse is refused here.
+func record(
+	ctx context.Context, compiler []string, code code, texts *about.Section, b *source.Brain,
+) (file []byte, programs []BuiltProgram, err error) {
+	var sandbox *runtime.Runtime
+	if code.known == nil {
+		if sandbox, err = runtime.New(ctx, runtime.Config{Compiler: compiler}); err != nil {
+			return nil, nil, err
+		}
+		defer func() { err = errors.Join(err, sandbox.Close(context.WithoutCancel(ctx))) }()
+	}
+	model := fhe.ReadModel(b.Model)
+	file, found, err := infer(ctx, sandbox, code, texts, b.Manifest)
+	if err != nil {
+		return nil, nil, err
+	}
+	if b.Manifest.Model != nil && b.Model == nil {
+		return file, nil, nil
+	}
+	programs, err = compileAll(found, model, b)
+	if errors.Is(err, fhe.ErrRange) && fitScales(found, model, b) {
+		if file, found, err = infer(ctx, sandbox, code, texts, b.Manifest); err == nil {
+			programs, err = compileAll(found, model, b)
+		}
+		if errors.Is(err, fhe.ErrNoise) {
+			err = fmt.Errorf("%w: the fractional bits of the weights leave no room: lower frac, or keep the "+
+				"weights as f32 and leave frac out", err)
+		}
+	}
+	return file, programs, err
+}
+
+// infer puts manifest and texts into the code, and runs it.
+func infer(
+	ctx context.Context, sandbox *runtime.Runtime, code code, texts *about.Section, m *abi.Manifest,
+) (file []byte, found []recorded, err error) {
+	if file, err = attach(code.module, m, texts); err != nil {
+		return nil, nil, err
+	}
+	if code.known != nil {
+		found, err = inferKnown(code.known, file, m)
+		return file, found, err
+	}
+	module, err := sandbox.Load(ctx, file)
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, args := range m.Combinations() {
+		p, err := module.RunInfer(ctx, args)
+		if err != nil {
+			return nil, nil, withLog(err)
+		}
+		found = append(found, recorded{args, p})
+	}
+	return file, found, nil
+}
+
+// attach puts the manifest, and texts unless they are nil, into a module.
+func attach(module []byte, m *abi.Manifest, texts *about.Section) ([]byte, error) {
+	file, err := abi.AttachManifest(module, m)
+	if err != nil || texts == nil {
+		return file, err
+	}
+	return texts.Attach(file)
+}
+
+// inferKnown runs what a module's code is known to do, which spares compiling it.
+func inferKnown(known brain.Brain, file []byte, m *abi.Manifest) (found []recorded, err error) {
+	module, err := admit.Admit(file)
+	if err != nil {
+		return nil, err
+	}
+	for _, args := range m.Combinations() {
+		p, err := entry.Infer(known, module.Digest, m, args)
+		if err != nil {
+			return nil, err
+		}
+		found = append(found, recorded{args, p})
+	}
+	return found, nil
+}
+
+// compileAll also holds the Plans to the precision that the manifest promises. One that promises
+// none is noted: a node refuses it, but it can be measured.
+func compileAll(found []recorded, model fhe.Model, b *source.Brain) ([]BuiltProgram, error) {
+	m := b.Manifest
+	programs := make([]BuiltProgram, 0, len(found))
+	for _, r := range found {
+		compiled, err := squeeze.CompileWith(r.program, model, encode.New(),
+			squeeze.OptionsFor(m, r.args))
+		if err != nil {
+			return nil, fmt.Errorf("compile the Program for %q: %w", r.args.String(), err)
+		}
+		err = checkPrecision(compiled, m, r.args)
+		if errors.Is(err, fhe.ErrNoise) && m.ToleranceBits == 0 {
+			b.Notes = append(b.Notes, "tolerance_bits is 0, which promises no precision: this Brain can be "+
+				"measured, and a node refuses it: "+err.Error())
+		} else if err != nil {
+			return nil, fmt.Errorf("precision of the Program for %q: %w", r.args.String(), err)
+		}
+		programs = append(programs, BuiltProgram{
+			Args: r.args.String(), Program: r.program.Digest(), Nodes: len(r.program.Nodes),
+			Plan: compiled.Plan.Digest(), Steps: len(compiled.Plan.Steps),
+		})
+	}
+	return programs, nil
+}
+
+// fitScales lowers the scales of inputs in coefficient packing as little as it takes for the
+// results to fit: no step makes them smaller, so that they share one modulus with the weights'
+// fractional bits and the bound. It reports whether it found such scales, and notes them.
+func fitScales(found []recorded, model fhe.Model, b *source.Brain) bool {
+	params, err := fhe.ParamsByName(b.Manifest.Params)
+	if err != nil || !slices.ContainsFunc(b.Manifest.Inputs, func(in abi.Input) bool {
+		return in.Packing == abi.PackCoeffs
+	}) {
+		return false
+	}
+	scaleOf := func(in abi.Input, most int) int {
+		if in.ScaleBits == 0 {
+			return min(params.ScaleBits(), most)
+		}
+		return min(in.ScaleBits, most)
+	}
+	fits := func(most int) bool {
+		for _, r := range found {
+			p := *r.program
+			p.Nodes = append([]fhe.Node(nil), p.Nodes...)
+			for _, in := range b.Manifest.InputsFor(r.args) {
+				for i := range p.Nodes {
+					n := &p.Nodes[i]
+					if n.Op == fhe.NodeInput && n.Name == in.Name && in.Packing == abi.PackCoeffs {
+						n.ScaleBits = scaleOf(in, most)
+					}
+				}
+			}
+			_, err := squeeze.CompileWith(&p, model, encode.New(), squeeze.OptionsFor(b.Manifest, r.args))
+			if err != nil {
+				return false
+			}
+		}
+		return true
+	}
+	low, high := 0, params.ScaleBits() // low fits, or is none
+	for low+1 < high {
+		if middle := (low + high) / 2; fits(middle) {
+			low = middle
+		} else {
+			high = middle
+		}
+	}
+	if low == 0 {
+		return false
+	}
+	for i := range b.Manifest.Inputs {
+		in := &b.Manifest.Inputs[i]
+		if scale := scaleOf(*in, low); in.Packing == abi.PackCoeffs && scale != in.ScaleBits {
+			in.ScaleBits = scale
+			b.Notes = append(b.Notes, fmt.Sprintf("inputs[%d].scale_bits is %d in the module: with more, "+
+				"the results do not fit", i, scale))
+		}
+	}
+	return true
+}

@@ -1,0 +1,89 @@
+package toolchain
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/internal/rows"
+)
+
+// sampleText stands in text fields of requests that nobody wrote.
+const sampleText = "a sample"
+
+// sampleForm says what the numbers of a request are: all the same where their ranges allow it, of a
+// numbers field the first keys only. With keys 0, optional number fields are left out, too.
+type sampleForm struct {
+	number float64
+	keys   int
+}
+
+// request makes a request that a client sends, as inputs has the ranges of its numbers.
+func (s sampleForm) request(
+	m *abi.Manifest, args abi.Args, inputs map[string]about.Input,
+) map[string]any {
+	request := map[string]any{}
+	for _, f := range m.Request {
+		switch f.Type {
+		case abi.FieldText:
+			request[f.Name] = sampleText[:min(len(sampleText), f.MaxBytes)]
+			if inputs[f.Name].Image != nil {
+				request[f.Name] = rows.SamplePicture
+			}
+		case abi.FieldEnum:
+			request[f.Name] = f.Values[0]
+			if v, public := args.Get(f.Name); public {
+				request[f.Name] = v
+			}
+		case abi.FieldNumber:
+			if s.keys > 0 || !f.Optional {
+				request[f.Name] = s.within(inputs[f.Name])
+			}
+		case abi.FieldNumbers:
+			by, _ := args.Get(f.KeysBy)
+			numbers := map[string]float64{}
+			for _, key := range f.Keys[by][:min(s.keys, len(f.Keys[by]))] {
+				numbers[key] = s.within(inputs[key])
+			}
+			request[f.Name] = numbers
+		}
+	}
+	return request
+}
+
+// within returns the form's number, or another that the input takes: the first of its codes, or one
+// from the middle of its range, in two digits if these are in it, too.
+func (s sampleForm) within(in about.Input) float64 {
+	r := in.Range
+	_, coded := in.Values[strconv.FormatFloat(s.number, 'f', -1, 64)]
+	if r.Contains(s.number) && (coded || len(in.Values) == 0) {
+		return s.number
+	}
+	for _, code := range slices.SortedFunc(maps.Keys(in.Values), byNumber) {
+		if v, err := strconv.ParseFloat(code, 64); err == nil && r.Contains(v) {
+			return v
+		}
+	}
+	if r.Contains(s.number) {
+		return s.number
+	}
+	var v float64
+	switch {
+	case r.Min == nil:
+		return *r.Max
+	case r.Max == nil:
+		return *r.Min
+	case *r.Min > 0:
+		v = math.Sqrt(*r.Min) * math.Sqrt(*r.Max) // most quantities have more room above than below
+	default:
+		v = *r.Min/2 + *r.Max/2
+	}
+	if short, err := strconv.ParseFloat(fmt.Sprintf("%.2g", v), 64); err == nil && r.Contains(short) {
+		return short
+	}
+	return min(max(v, *r.Min), *r.Max)
+}

@@ -1,0 +1,107 @@
+package toolchain
+
+import (
+	"encoding/json"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	brain "github.com/cerberus-host/cerberus/sdk-wasm/go"
+)
+
+// mainModule is the module that the SDK belongs to.
+const mainModule = "github.com/cerberus-host/cerberus"
+
+// goMod is what `go mod edit -json` tells, as far as it matters here.
+type goMod struct {
+	Module  modulePath    `json:"Module"`
+	Require []modulePath  `json:"Require"`
+	Replace []replacement `json:"Replace"`
+}
+
+type replacement struct {
+	Old modulePath `json:"Old"`
+	New modulePath `json:"New"`
+}
+
+type modulePath struct {
+	Path    string `json:"Path"`
+	Version string `json:"Version"`
+}
+
+// findSDK tells where the SDK of an author's module comes from. text is the module's go.mod as `go
+// mod edit -json` prints it, root its folder. decided says that the go command finds the SDK by
+// itself. Else dir is a folder of this machine with its full path, which the go command would write
+// into the module, or empty if there is none: a replacement that names a folder where no such
+// module is (any more) counts for nothing.
+func findSDK(root, text string) (dir string, decided bool, err error) {
+	var m goMod
+	if err := json.Unmarshal([]byte(text), &m); err != nil {
+		return "", false, fmt.Errorf("%w: read go.mod: %w", ErrToolchain, err)
+	}
+	if m.Module.Path == mainModule {
+		return "", true, nil
+	}
+	gone := false
+	for _, r := range m.Replace {
+		if r.Old.Path != mainModule && r.Old.Path != brain.ModulePath {
+			continue
+		}
+		if r.New.Version != "" {
+			return "", true, nil
+		}
+		full := r.New.Path
+		if !filepath.IsAbs(full) {
+			full = filepath.Join(root, full)
+		}
+		inside := brain.ModulePath[len(r.Old.Path):]
+		if !isFile(filepath.Join(full, "go.mod")) || !isFile(filepath.Join(full, inside, "brain.go")) {
+			gone = true
+			continue
+		}
+		if full != r.New.Path {
+			return "", true, nil
+		}
+		return full, false, nil
+	}
+	// A released version of the whole module has the SDK, and two would be ambiguous.
+	requires := func(path string) bool {
+		return slices.ContainsFunc(m.Require, func(r modulePath) bool { return r.Path == path })
+	}
+	return "", requires(mainModule) && !requires(brain.ModulePath) && !gone, nil
+}
+
+func isFile(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.Mode().IsRegular()
+}
+
+// writeSDK writes the embedded sources as a module of their own, without tests and folders.
+func writeSDK(dir string) error {
+	if err := os.Mkdir(dir, dirMode); err != nil {
+		return err
+	}
+	sources := brain.Sources()
+	names, err := fs.Glob(sources, "*.go")
+	if err != nil {
+		return err
+	}
+	for _, name := range names {
+		// sources.go embeds what is left out here; no Brain has it.
+		if strings.HasSuffix(name, "_test.go") || name == "sources.go" {
+			continue
+		}
+		content, err := fs.ReadFile(sources, name)
+		if err != nil {
+			return err
+		}
+		if err := os.WriteFile(filepath.Join(dir, name), content, fileMode); err != nil {
+			return err
+		}
+	}
+	mod := "module " + brain.ModulePath + "\n\ngo 1.26.0\n"
+	return os.WriteFile(filepath.Join(dir, "go.mod"), []byte(mod), fileMode)
+}

@@ -1,0 +1,241 @@
+package toolchain
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/fhe/encode"
+	"github.com/cerberus-host/cerberus/fhe/squeeze"
+	"github.com/cerberus-host/cerberus/host/runtime"
+)
+
+// SqueezeOptions say what to squeeze.
+type SqueezeOptions struct {
+	// Module and Model are as in [CheckOptions].
+	Module, Model string
+	// Without lists passes to leave out, lossy ones too.
+	Without []squeeze.Pass
+	// RotationKeysMax, if not 0, takes the place of what the manifest says.
+	RotationKeysMax int
+	// Compiler is as in [BuildOptions].
+	Compiler []string
+	// Time, if set, says how long a Plan runs, Commit what its prover commits to: nil for a Plan
+	// that cannot be proven.
+	Time   func(*fhe.Compiled) (RunTime, error)
+	Commit func(*fhe.Plan) (*Commitment, error)
+}
+
+// RunTime is how long a Plan runs.
+type RunTime struct {
+	// RunUS are microseconds of one core of this machine on the native engine, predicted from
+	// counts; MeasuredUS those that a run took, 0 if none was made.
+	RunUS      int64 `json:"predicted_us"`
+	MeasuredUS int64 `json:"measured_us"`
+}
+
+// Commitment is what the prover of a run commits to: polynomials, and the bits of their
+// coefficients.
+type Commitment struct {
+	Wires int   `json:"wires"`
+	Bits  int64 `json:"committed_bits"`
+	// ProveUS are microseconds of one core that a proof takes, predicted from the bits.
+	ProveUS int64 `json:"predicted_prove_us"`
+}
+
+// SqueezeReport says what squeezing saves of a module's Plans.
+type SqueezeReport struct {
+	File   string         `json:"file"`
+	Module abi.Digest     `json:"module"`
+	Params string         `json:"params"`
+	Plans  []SqueezedPlan `json:"plans"`
+}
+
+// SqueezedPlan is a Program with its Plan and the Plans that it has without some passes.
+type SqueezedPlan struct {
+	Args    string       `json:"public_arguments"`
+	Program *fhe.Program `json:"-"`
+	Plan    *fhe.Plan    `json:"-"`
+	Digest  abi.Digest   `json:"plan"`
+	// Ratio is that of the lossless passes; Rows show these alone.
+	Ratio float64       `json:"ratio"`
+	Rows  []SqueezedRow `json:"rows"`
+	// Lossy shows the lossy passes; it is empty unless the manifest allows a loss.
+	Lossy []LossyRow `json:"lossy,omitempty"`
+	// Baseline and Squeezed are as precise, and cost a prover as much, as these say.
+	Baseline PlanQuality `json:"baseline"`
+	Squeezed PlanQuality `json:"squeezed"`
+}
+
+// SqueezedRow is a line of the ablation table.
+type SqueezedRow struct {
+	Name string `json:"name"`
+	// Params is the parameter set: without some passes a Program may need a larger one.
+	Params string  `json:"params"`
+	FHE    float64 `json:"steps"`
+	// Ratio is that to the steps of the baseline.
+	Ratio      float64     `json:"ratio"`
+	Commitment *Commitment `json:"commitment"`
+	squeeze.Variant
+}
+
+// LossyRow is a line of the table of lossy passes: what the Plan costs if they run beside the
+// others, how far they change the results of the calibration inputs, and what they changed.
+type LossyRow struct {
+	SqueezedRow
+
+	Losses  []squeeze.OutputLoss `json:"losses"`
+	Changes []squeeze.Change     `json:"changes"`
+}
+
+// PlanQuality is what is known of a Plan beside its counters.
+type PlanQuality struct {
+	// HonestBits and ProvenBits are the smallest of all outputs; see [fhe.OutputNoise]. With
+	// Intervals they hold for inputs on which Chebyshev series keep theirs.
+	HonestBits int  `json:"honest_bits"`
+	ProvenBits int  `json:"proven_bits"`
+	Intervals  bool `json:"intervals"`
+	RunTime
+	Commitment *Commitment `json:"commitment"`
+}
+
+// Squeeze runs infer for the module's public arguments and compiles what it recorded with and
+// without each pass.
+func Squeeze(ctx context.Context, o SqueezeOptions) (r *SqueezeReport, err error) {
+	file, err := readBounded(o.Module, abi.ModuleBytesMax)
+	if err != nil {
+		return nil, fmt.Errorf("read module: %w", err)
+	}
+	sandbox, err := runtime.New(ctx, runtime.Config{Compiler: o.Compiler})
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, sandbox.Close(context.WithoutCancel(ctx))) }()
+	module, err := sandbox.Load(ctx, file)
+	if err != nil {
+		return nil, err
+	}
+	m := module.Manifest()
+	model, err := readModelOf(m, o.Module, o.Model)
+	if err != nil {
+		return nil, err
+	}
+	r = &SqueezeReport{
+		File: o.Module, Module: abi.SumDigest(file), Params: m.Params, Plans: []SqueezedPlan{},
+	}
+	for _, args := range m.Combinations() {
+		program, err := module.RunInfer(ctx, args)
+		if err != nil {
+			return nil, err
+		}
+		options := squeeze.OptionsFor(m, args)
+		options.Without = o.Without
+		if o.RotationKeysMax != 0 {
+			options.RotationKeysMax = o.RotationKeysMax
+		}
+		p, err := squeezed(program, fhe.ReadModel(model), options, o)
+		if err != nil {
+			return nil, fmt.Errorf("squeeze the Program for %q: %w", args.String(), err)
+		}
+		p.Args = args.String()
+		r.Plans = append(r.Plans, *p)
+	}
+	return r, nil
+}
+
+func squeezed(
+	program *fhe.Program, model fhe.Model, options squeeze.Options, o SqueezeOptions,
+) (*SqueezedPlan, error) {
+	a, err := squeeze.Ablate(program, model, options)
+	if err != nil {
+		return nil, err
+	}
+	lossy, err := squeeze.AblateLossy(program, model, options)
+	if err != nil {
+		return nil, err
+	}
+	p := &SqueezedPlan{Program: program, Ratio: a.Ratio(a.All)}
+	if err := p.fill(a, lossy, o.Commit); err != nil {
+		return nil, err
+	}
+	if p.Plan, p.Squeezed, err = quality(program, model, options, o); err != nil {
+		return nil, err
+	}
+	p.Digest = p.Plan.Digest()
+	base := *program
+	base.Params = a.Baseline.Plan.Params // it may need a larger set
+	_, p.Baseline, err = quality(&base, model, options.Baseline(), o)
+	return p, err
+}
+
+// fill writes the tables. lossy is nil if no loss is allowed.
+func (p *SqueezedPlan) fill(
+	a *squeeze.Ablation, lossy *squeeze.LossyAblation, commit func(*fhe.Plan) (*Commitment, error),
+) (err error) {
+	row := func(name string, v squeeze.Variant) SqueezedRow {
+		out := SqueezedRow{
+			Name: name, Params: v.Plan.Params.Name(), FHE: v.Counters.Steps(), Ratio: a.Ratio(v),
+			Variant: v,
+		}
+		if commit != nil && err == nil {
+			out.Commitment, err = commit(v.Plan)
+		}
+		out.Plan = nil
+		return out
+	}
+	add := func(name string, v squeeze.Variant) { p.Rows = append(p.Rows, row(name, v)) }
+	add("baseline", a.Baseline)
+	for i, pass := range a.All.Passes {
+		add("only "+string(pass), a.Only[i])
+	}
+	add("all passes", a.All)
+	for i, pass := range a.All.Passes {
+		add("all but "+string(pass), a.Without[i])
+	}
+	if lossy == nil {
+		return err
+	}
+	change := func(name string, v squeeze.LossyVariant) {
+		p.Lossy = append(p.Lossy, LossyRow{row(name, v.Variant), v.Losses, v.Changes})
+	}
+	for i, pass := range lossy.All.Passes {
+		change("only "+string(pass), lossy.Only[i])
+	}
+	change("all lossy passes", lossy.All)
+	return err
+}
+
+// quality compiles a Program, bounds the noise of its Plan, and asks how long it runs and what its
+// prover commits to.
+func quality(
+	program *fhe.Program, model fhe.Model, options squeeze.Options, o SqueezeOptions,
+) (plan *fhe.Plan, q PlanQuality, err error) {
+	compiled, err := squeeze.CompileWith(program, model, encode.New(), options)
+	if err != nil {
+		return nil, q, err
+	}
+	noise, err := compiled.Noise()
+	if err != nil {
+		return nil, q, err
+	}
+	q.Intervals = noise.Intervals
+	for i, out := range noise.Outputs {
+		if i == 0 || out.HonestBits < q.HonestBits {
+			q.HonestBits = out.HonestBits
+		}
+		if i == 0 || out.ProvenBits < q.ProvenBits {
+			q.ProvenBits = out.ProvenBits
+		}
+	}
+	if o.Time != nil {
+		if q.RunTime, err = o.Time(compiled); err != nil {
+			return nil, q, err
+		}
+	}
+	if o.Commit != nil {
+		q.Commitment, err = o.Commit(compiled.Plan)
+	}
+	return compiled.Plan, q, err
+}

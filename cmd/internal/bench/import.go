@@ -1,0 +1,102 @@
+package bench
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/internal/figures"
+	"github.com/cerberus-host/cerberus/proofs/identity"
+)
+
+const (
+	// ModelsFolder is the environment variable that names a folder of trained models: each has a
+	// folder with model.onnx and rows.csv.
+	ModelsFolder = "CERBERUS_MODELS"
+	// importedBudget is the time for the runs of one model's Plan.
+	importedBudget = time.Second
+)
+
+// measureImport imports trained models, a row for each. One that is refused has its reason.
+func measureImport(ctx context.Context, b *bench, f *figures.Imports) error {
+	files, err := filepath.Glob(filepath.Join(os.Getenv(ModelsFolder), "*", "model.onnx"))
+	if err != nil || os.Getenv(ModelsFolder) == "" || len(files) == 0 {
+		return fmt.Errorf("%s names no folder with models: each needs model.onnx and rows.csv", ModelsFolder)
+	}
+	runs, err := NewRuns()
+	if err != nil {
+		return err
+	}
+	for _, file := range files {
+		row, err := b.importModel(ctx, runs, file)
+		if err != nil {
+			return fmt.Errorf("import %s: %w", row.Model, err)
+		}
+		f.Add(row)
+	}
+	return nil
+}
+
+// importModel makes a Brain of one model, and measures a run of its Plan.
+func (b *bench) importModel(ctx context.Context, runs *Runs, file string) (figures.Import, error) {
+	dir := filepath.Dir(file)
+	row := figures.Import{Model: filepath.Base(dir)}
+	var (
+		measured time.Duration
+		r        *importer.Report
+	)
+	price := func(compiled *fhe.Compiled, costs *importer.Costs) error {
+		_, work, err := worked(func() error {
+			run, err := runs.Measure(ctx, compiled, importedBudget)
+			row.RunMS = millis(run)
+			if err == nil {
+				row.Layers, err = runs.measureLayers(ctx, compiled, costs.Layers)
+			}
+			return errors.Join(err, estimateProof(compiled.Plan, &row))
+		})
+		measured += work
+		return err
+	}
+	_, work, err := worked(func() (err error) {
+		r, err = importer.Import(ctx, importer.Options{
+			Model: file, Data: filepath.Join(dir, "rows.csv"), Name: row.Model, Out: b.scratch,
+			Agree: 0.99, Edges: importer.EdgesData, Compiler: b.compiler, Price: price,
+		})
+		return err
+	})
+	row.ImportS = (work - measured).Seconds()
+	if ctx.Err() != nil {
+		return row, ctx.Err()
+	}
+	if err != nil {
+		return figures.Import{
+			Model: row.Model, ImportS: row.ImportS, Refused: strings.Join(strings.Fields(err.Error()), " "),
+		}, nil
+	}
+	row.Same, row.Answers, row.Params = r.All.Share, r.All.Rows, r.Costs.Params
+	row.KeyBytes, row.SentBytes = r.Costs.KeyBytes, r.Costs.UploadBytes
+	row.ReceivedBytes = r.Costs.DownloadBytes
+	row.Kind, err = kindOf(file, r)
+	if p, ok := published()[row.Kind]; ok {
+		row.PublishedLeastMS, row.PublishedMostMS = p.least, p.most
+	}
+	return row, err
+}
+
+// estimateProof says what a proof of a run takes, if there can be one.
+func estimateProof(plan *fhe.Plan, row *figures.Import) error {
+	s, err := identity.Build(plan, identity.Options{})
+	if errors.Is(err, identity.ErrBound) {
+		return nil
+	}
+	if err == nil {
+		row.ProofEstimateMS = float64(s.ProveMicros()) / 1000
+	}
+	return err
+}

@@ -1,0 +1,94 @@
+package billing
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+)
+
+// december are receipts of an account around a month, newest first: it sends 10, has a price given
+// back, pays 0.05, and was given 100 before.
+func december(who abi.Address) []*cerberusv1.Receipt {
+	at := func(month time.Month, day int) int64 {
+		return time.Date(2026, month, day, 12, 0, 0, 0, time.UTC).UnixMilli()
+	}
+	other := abi.Address{2}
+	return []*cerberusv1.Receipt{
+		{
+			Number: 4, Kind: cerberusv1.ReceiptKind_RECEIPT_KIND_SEND, EndedMs: at(time.December, 31),
+			Payer: who[:], Payee: other[:], Amount: "10",
+		},
+		{
+			Number: 3, Kind: cerberusv1.ReceiptKind_RECEIPT_KIND_TASK, EndedMs: at(time.December, 20),
+			Payer: who[:], Refund: cerberusv1.RefundReason_REFUND_REASON_PROOF_LATE,
+		},
+		{
+			Number: 2, Kind: cerberusv1.ReceiptKind_RECEIPT_KIND_TASK, EndedMs: at(time.December, 3),
+			Payer: who[:], Payee: other[:], Amount: "0.05", ToMiner: "0.04", Done: true,
+		},
+		{
+			Number: 1, Kind: cerberusv1.ReceiptKind_RECEIPT_KIND_ISSUE, EndedMs: at(time.November, 30),
+			Payee: who[:], Amount: "100",
+		},
+	}
+}
+
+func TestStatement(t *testing.T) {
+	m, err := ParseMonth("2026-12", time.Date(2027, 1, 15, 0, 0, 0, 0, time.UTC))
+	if err != nil {
+		t.Fatal(err)
+	}
+	who := abi.Address{1}
+	closed := func(list []*cerberusv1.Receipt, free string) (*Statement, error) {
+		s := &Statement{Span: m, who: who}
+		for _, r := range list {
+			if err := s.take(r); err != nil {
+				t.Fatal(err)
+			}
+		}
+		return s, s.close(&cerberusv1.Purse{Free: free, Held: "0.95", Open: "1"}, false)
+	}
+	s, err := closed(december(who), "88")
+	if err != nil || s.Opening != "100" || s.Closing != "89.95" || len(s.Rows) != 3 ||
+		s.Rows[0].Balance != "99.95" || s.Rows[1].Amount != "0" || s.Rows[2].Amount != "-10" {
+		t.Errorf("%+v, %v", s, err)
+	}
+	if _, err = closed(december(who), "89"); !errors.Is(err, client.ErrVerification) {
+		t.Errorf("a unit too many is no error: %v", err)
+	}
+	if _, err = closed(december(who)[1:], "88"); !errors.Is(err, client.ErrVerification) {
+		t.Errorf("a receipt is missing: %v", err)
+	}
+}
+
+// nameless is a cluster that has an account, and whose receipts do not name it any more.
+type nameless struct{ looks int }
+
+func (n *nameless) Account(context.Context, abi.Address) (*cerberusv1.Purse, error) {
+	n.looks++
+	return &cerberusv1.Purse{Free: "5"}, nil
+}
+
+func (*nameless) BookedReceipts(
+	context.Context, *cerberusv1.ListReceiptsRequest, func(*cerberusv1.Receipt) error,
+) (uint64, error) {
+	return 0, nil
+}
+
+// TestNoStatement: an account whose receipts never make what it has is an error, and no statement.
+func TestNoStatement(t *testing.T) {
+	m, err := ParseMonth("", time.Now())
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := new(nameless)
+	s, err := Settled(t.Context(), c, abi.Address{1}, m)
+	if s != nil || !errors.Is(err, client.ErrVerification) || c.looks != statementTries {
+		t.Errorf("%+v, %v after %d looks", s, err, c.looks)
+	}
+}

@@ -1,0 +1,182 @@
+package billing
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+)
+
+// Question is a question that ended, as a row. The order of its members is that of the columns.
+type Question struct {
+	Ended   string `json:"ended"`
+	Receipt uint64 `json:"receipt"`
+	Task    string `json:"task"`
+	Brain   string `json:"brain"`
+	Version string `json:"version"`
+	Client  string `json:"client"`
+	Payer   string `json:"payer"`
+	Node    string `json:"node"`
+	Region  string `json:"region"`
+	// State is done, failed or cancelled; Reason why the payer has the price back.
+	State  string `json:"state"`
+	Reason string `json:"reason"`
+	// Proof is "accepted" or "none".
+	Proof string `json:"proof"`
+	Work  uint64 `json:"work"`
+	Shares
+}
+
+// Shares are a price and who got how much of it.
+type Shares struct {
+	Price        Quantity `json:"price"`
+	ToMiner      Quantity `json:"to_miner"`
+	ToValidators Quantity `json:"to_validators"`
+	ToOwner      Quantity `json:"to_owner"`
+	ToFund       Quantity `json:"to_fund"`
+}
+
+// All returns them in the order of the columns.
+func (s *Shares) All() []*Quantity {
+	return []*Quantity{&s.Price, &s.ToMiner, &s.ToValidators, &s.ToOwner, &s.ToFund}
+}
+
+// Receipts gives every receipt that a request asks for to the caller, newest first.
+type Receipts = func(
+	context.Context, *cerberusv1.ListReceiptsRequest, func(*cerberusv1.Receipt) error,
+) (oldest uint64, err error)
+
+// Names tells what modules and nodes are called; a [client.Client] does.
+type Names interface {
+	Brains(ctx context.Context) ([]*cerberusv1.Brain, error)
+	Nodes(ctx context.Context) ([]*cerberusv1.Node, error)
+}
+
+// Export makes rows of receipts.
+type Export struct {
+	// Receipts lists them.
+	Receipts Receipts
+	// Name returns what people call an address.
+	Name func(address string) string
+
+	// brains and versions have the names of modules, regions those of nodes.
+	brains, versions, regions map[string]string
+}
+
+// Learn asks what modules and nodes are called.
+func (e *Export) Learn(ctx context.Context, o Names) error {
+	e.brains, e.versions = make(map[string]string), make(map[string]string)
+	e.regions = make(map[string]string)
+	brains, err := o.Brains(ctx)
+	if err != nil {
+		return err
+	}
+	for _, b := range brains {
+		for _, v := range b.GetVersions() {
+			digest := digestText(v.GetModuleDigest())
+			e.brains[digest], e.versions[digest] = b.GetName(), v.GetVersion()
+		}
+	}
+	nodes, err := o.Nodes(ctx)
+	for _, n := range nodes {
+		e.regions[AddressText(n.GetAddress())] = n.GetRegion()
+	}
+	return err
+}
+
+// Each gives every question that ended from one moment to another to the caller, newest first.
+func (e *Export) Each(
+	ctx context.Context, req *cerberusv1.ListReceiptsRequest, from, until time.Time,
+	take func(*Question) error,
+) error {
+	req.FromMs, req.UntilMs = from.UnixMilli(), until.UnixMilli()
+	_, err := e.Receipts(ctx, req, func(r *cerberusv1.Receipt) error {
+		if r.GetKind() != cerberusv1.ReceiptKind_RECEIPT_KIND_TASK {
+			return nil
+		}
+		return take(e.question(r))
+	})
+	return err
+}
+
+// erased stands where a name was erased from a receipt.
+const erased = "erased"
+
+func (e *Export) question(r *cerberusv1.Receipt) *Question {
+	person := func(b []byte) string {
+		if len(b) == 0 && r.GetErased() {
+			return erased
+		}
+		return e.Name(AddressText(b))
+	}
+	module := digestText(r.GetModuleDigest())
+	b := &Question{
+		Ended: TimeText(r.GetEndedMs()), Receipt: r.GetNumber(), Task: fmt.Sprintf("%x", r.GetTask()),
+		Brain: e.brains[module], Version: e.versions[module], Client: person(r.GetClient()),
+		Payer: person(r.GetPayer()), Node: e.Name(AddressText(r.GetNode())),
+		Region: e.regions[AddressText(r.GetNode())], State: "failed", Reason: RefundWord(r.GetRefund()),
+		Proof: "none", Work: r.GetWork(), Shares: Shares{
+			QuantityOf(r.GetAmount()), QuantityOf(r.GetToMiner()), QuantityOf(r.GetToValidators()),
+			QuantityOf(r.GetToOwner()), QuantityOf(r.GetToFund()),
+		},
+	}
+	if b.Brain == "" { // it is retired
+		b.Brain, b.Version = fmt.Sprint(r.GetBrain()), module
+	}
+	if r.GetDone() {
+		b.State = "done"
+	} else if r.GetRefund() == cerberusv1.RefundReason_REFUND_REASON_CANCELLED {
+		b.State = "cancelled"
+	}
+	if r.GetProven() {
+		b.Proof = "accepted"
+	}
+	return b
+}
+
+// Days gives the questions of a month to the caller, a day at a time and the oldest first: a month
+// may be long.
+func (e *Export) Days(
+	ctx context.Context, req *cerberusv1.ListReceiptsRequest, m Month, now time.Time,
+	take func([]*Question) error,
+) error {
+	for day := m.Begin; day.Before(m.End) && day.Before(now); {
+		var list []*Question
+		next := day.AddDate(0, 0, 1)
+		err := e.Each(ctx, req, day, next, func(q *Question) error {
+			list = append(list, q)
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+		day = next
+		slices.Reverse(list)
+		if err := take(list); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Heads are the names of the columns of [Question.Cells].
+func Heads() []string {
+	return []string{
+		"ended", "receipt", "task", "brain", "version", "client", "payer", "node", "region", "state",
+		"reason", "proof", "work", "price", "to_miner", "to_validators", "to_owner", "to_fund",
+	}
+}
+
+// Cells are a row for spreadsheets.
+func (q *Question) Cells() []any {
+	ended := strings.TrimSuffix(strings.Replace(q.Ended, "T", " ", 1), "Z")
+	return []any{
+		ended, q.Receipt, q.Task, q.Brain, q.Version, q.Client, q.Payer, q.Node, q.Region, q.State,
+		q.Reason, q.Proof, q.Work, q.Price, q.ToMiner, q.ToValidators, q.ToOwner, q.ToFund,
+	}
+}
+
+func digestText(d []byte) string { return fmt.Sprintf("sha256:%x", d) }

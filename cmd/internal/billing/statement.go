@@ -1,0 +1,253 @@
+package billing
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/proofs/typed"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+)
+
+// Cluster is what a statement is made of; a [client.Client] is one.
+type Cluster interface {
+	Account(ctx context.Context, who abi.Address) (*cerberusv1.Purse, error)
+	BookedReceipts(
+		ctx context.Context, req *cerberusv1.ListReceiptsRequest, each func(*cerberusv1.Receipt) error,
+	) (oldest uint64, err error)
+}
+
+// statementTries is how often an account is looked at that changes at the same moment.
+const statementTries = 5
+
+// errMoved says that receipts and account do not fit, perhaps because something was booked between.
+var errMoved = fmt.Errorf("%w: the account", client.ErrVerification)
+
+// Settled makes the statement of a month, once more if units moved while it did.
+func Settled(
+	ctx context.Context, c Cluster, who abi.Address, m Month,
+) (s *Statement, err error) {
+	for range statementTries {
+		s = &Statement{Account: who.String(), Month: m.String(), Span: m, who: who}
+		var purse *cerberusv1.Purse
+		if purse, err = c.Account(ctx, who); err != nil {
+			return nil, err
+		}
+		var oldest uint64
+		req := &cerberusv1.ListReceiptsRequest{Address: who[:]}
+		if oldest, err = c.BookedReceipts(ctx, req, s.take); err != nil {
+			return nil, err
+		}
+		if err = s.close(purse, oldest > 0); !errors.Is(err, errMoved) {
+			return s, err
+		}
+	}
+	return nil, err
+}
+
+// Statement is what an account had, got and spent in a month. Its JSON is that of
+// `cerberus account statement`.
+type Statement struct {
+	Account string `json:"account"`
+	Month   string `json:"month"`
+	// Opening is what the account had when the month began, Closing when it ended, or now.
+	Opening Quantity `json:"opening"`
+	Rows    []Moved  `json:"rows"`
+	Closing Quantity `json:"closing"`
+	// Complete tells that the cluster has all receipts since the first, and that they add up.
+	Complete bool `json:"complete"`
+
+	// Span is the month.
+	Span Month `json:"-"`
+
+	who abi.Address
+	// before, within and after are the sums of receipts, in micro-units.
+	before, within, after int64
+}
+
+// Moved is a movement of units.
+type Moved struct {
+	Time    string `json:"time"`
+	Receipt uint64 `json:"receipt"`
+	Kind    string `json:"kind"`
+	// What tells it in words.
+	What string `json:"what"`
+	Task string `json:"task,omitempty"`
+	// Reason is why a price came back.
+	Reason string `json:"refund,omitempty"`
+	Note   string `json:"note,omitempty"`
+	// Amount is below zero for what the account spent, Balance what it had then.
+	Amount  string   `json:"amount"`
+	Balance Quantity `json:"balance"`
+
+	// Booked is the receipt itself.
+	Booked *cerberusv1.Receipt `json:"-"`
+
+	micro int64
+}
+
+// take adds a receipt; they come newest first.
+func (s *Statement) take(r *cerberusv1.Receipt) error {
+	micro, err := effect(r, s.who)
+	if err != nil {
+		return err
+	}
+	switch at := time.UnixMilli(r.GetEndedMs()); {
+	case at.Before(s.Span.Begin):
+		s.before += micro
+	case !at.Before(s.Span.End):
+		s.after += micro
+	default:
+		s.within += micro
+		if micro != 0 || r.GetRefund() != 0 || r.GetKind() != cerberusv1.ReceiptKind_RECEIPT_KIND_TASK {
+			s.Rows = append(s.Rows, newMoved(r, micro, s.who))
+		}
+	}
+	return nil
+}
+
+// effect returns what a receipt did to all that an account has.
+func effect(r *cerberusv1.Receipt, who abi.Address) (int64, error) {
+	var sum int64
+	var bad error
+	add := func(whose []byte, amount string, sign int64) {
+		if string(whose) != string(who[:]) || amount == "" {
+			return
+		}
+		a, err := Quantity(amount).Units()
+		bad = errors.Join(bad, err)
+		sum += sign * int64(a)
+	}
+	switch r.GetKind() {
+	case cerberusv1.ReceiptKind_RECEIPT_KIND_TASK:
+		add(r.GetPayer(), r.GetAmount(), -1)
+		add(r.GetPayee(), r.GetToMiner(), 1)
+		add(r.GetOwner(), r.GetToOwner(), 1)
+	case cerberusv1.ReceiptKind_RECEIPT_KIND_STAKE, cerberusv1.ReceiptKind_RECEIPT_KIND_RELEASE:
+		// The units stay the account's.
+	default:
+		add(r.GetPayer(), r.GetAmount(), -1)
+		add(r.GetPayee(), r.GetAmount(), 1)
+	}
+	return sum, bad
+}
+
+// close finds the balances, and compares what receipts say with what the account has. gone tells
+// that old receipts are.
+func (s *Statement) close(purse *cerberusv1.Purse, gone bool) error {
+	now, err := balance(purse)
+	if err != nil {
+		return err
+	}
+	s.Complete = !gone
+	if sum := s.before + s.within + s.after; s.Complete && sum != now {
+		return fmt.Errorf("%w has %s units, and the receipts that name it make %s; who was erased from "+
+			"receipts has no statement any more", errMoved, signed(now), signed(sum))
+	}
+	at := now - s.after - s.within
+	s.Opening = Quantity(signed(at))
+	slices.Reverse(s.Rows)
+	for i := range s.Rows {
+		at += s.Rows[i].micro
+		if at < 0 {
+			return fmt.Errorf("%w had less than nothing after receipt %d", errMoved, s.Rows[i].Receipt)
+		}
+		s.Rows[i].Balance = Quantity(signed(at))
+	}
+	if at != now-s.after {
+		return fmt.Errorf("%w does not add up", errMoved)
+	}
+	s.Closing = Quantity(signed(at))
+	return nil
+}
+
+// balance is everything that an account has, in micro-units.
+func balance(p *cerberusv1.Purse) (sum int64, err error) {
+	for _, part := range []string{
+		p.GetFree(), p.GetHeld(), p.GetBonded(), p.GetLocked(), p.GetOpen(),
+	} {
+		a, bad := QuantityOf(part).Units()
+		err = errors.Join(err, bad)
+		sum += int64(a)
+	}
+	return sum, err
+}
+
+// signed writes micro-units that may be below zero.
+func signed(micro int64) string {
+	if micro < 0 {
+		return "-" + typed.Amount(-micro).String()
+	}
+	return typed.Amount(micro).String()
+}
+
+func newMoved(r *cerberusv1.Receipt, micro int64, who abi.Address) Moved {
+	m := Moved{
+		Time: TimeText(r.GetEndedMs()), Receipt: r.GetNumber(), Kind: KindWord(r.GetKind()),
+		Reason: RefundWord(r.GetRefund()), Note: r.GetNote(), Amount: signed(micro), micro: micro,
+		Booked: r,
+		What:   movedText(r, who),
+	}
+	if r.GetKind() == cerberusv1.ReceiptKind_RECEIPT_KIND_TASK {
+		m.Task = fmt.Sprintf("%x", r.GetTask())
+	}
+	return m
+}
+
+// movedText tells a movement in words, as its account sees it.
+func movedText(r *cerberusv1.Receipt, who abi.Address) string {
+	other := func(b []byte) string {
+		if len(b) == 0 {
+			return "somebody whose name was erased"
+		}
+		return AddressText(b)
+	}
+	spent := string(r.GetPayer()) == string(who[:])
+	switch r.GetKind() {
+	case cerberusv1.ReceiptKind_RECEIPT_KIND_TASK:
+		return questionText(r, spent, who)
+	case cerberusv1.ReceiptKind_RECEIPT_KIND_ISSUE:
+		return "given by an admin"
+	case cerberusv1.ReceiptKind_RECEIPT_KIND_SEND:
+		if spent {
+			return "sent to " + other(r.GetPayee())
+		}
+		return "sent by " + other(r.GetPayer())
+	case cerberusv1.ReceiptKind_RECEIPT_KIND_BURN:
+		return fmt.Sprintf("%s units burnt for Brain %d", QuantityOf(r.GetAmount()), r.GetBrain())
+	case cerberusv1.ReceiptKind_RECEIPT_KIND_STAKE:
+		return fmt.Sprintf("%s units staked for Brain %d", QuantityOf(r.GetAmount()), r.GetBrain())
+	case cerberusv1.ReceiptKind_RECEIPT_KIND_RELEASE:
+		return fmt.Sprintf("%s units back from Brain %d", QuantityOf(r.GetAmount()), r.GetBrain())
+	case cerberusv1.ReceiptKind_RECEIPT_KIND_CORRECTION:
+		return "an admin undid a payment"
+	case cerberusv1.ReceiptKind_RECEIPT_KIND_VALIDATING:
+		return "part of a day's validating"
+	default:
+		return KindWord(r.GetKind())
+	}
+}
+
+// questionText tells what a question was to an account.
+func questionText(r *cerberusv1.Receipt, spent bool, who abi.Address) string {
+	about := fmt.Sprintf("Brain %d", r.GetBrain())
+	if r.GetRefund() != cerberusv1.RefundReason_REFUND_REASON_UNSPECIFIED {
+		return "question to " + about + ", price given back: " + client.RefundText(r.GetRefund())
+	}
+	var parts []string
+	if spent {
+		parts = append(parts, "question to "+about)
+	}
+	if string(r.GetPayee()) == string(who[:]) {
+		parts = append(parts, "answer of "+about+" on node "+AddressText(r.GetNode()))
+	}
+	if string(r.GetOwner()) == string(who[:]) {
+		parts = append(parts, "your part as owner of "+about)
+	}
+	return strings.Join(parts, "; ")
+}

@@ -1,0 +1,41 @@
+package billing
+
+import (
+	"encoding/hex"
+	"strings"
+	"time"
+
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+)
+
+// NoteBytesMax bounds what can be said of a payment.
+const NoteBytesMax = 100
+
+// AddressText is an address that a node sent; empty where there is nobody.
+func AddressText(b []byte) string {
+	if len(b) == 0 {
+		return ""
+	}
+	return "0x" + hex.EncodeToString(b)
+}
+
+// TimeText is a moment of log time; empty for none.
+func TimeText(ms int64) string {
+	if ms == 0 {
+		return ""
+	}
+	return time.UnixMilli(ms).UTC().Format(time.RFC3339)
+}
+
+// RefundWord is the reason of a refund for scripts; empty where there was none.
+func RefundWord(r cerberusv1.RefundReason) string {
+	if r == cerberusv1.RefundReason_REFUND_REASON_UNSPECIFIED {
+		return ""
+	}
+	return strings.ToLower(strings.TrimPrefix(r.String(), "REFUND_REASON_"))
+}
+
+// KindWord is what a receipt is of.
+func KindWord(k cerberusv1.ReceiptKind) string {
+	return strings.ToLower(strings.TrimPrefix(k.String(), "RECEIPT_KIND_"))
+}

@@ -1,0 +1,177 @@
+package rag
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+)
+
+// BytesMax bounds what a model or a program may answer.
+const BytesMax = 1 << 20
+
+// Passage is a piece of a document as whoever writes the answer gets it.
+type Passage struct {
+	// Number is what the answer names the passage by, from 1 on.
+	Number int    `json:"number"`
+	Title  string `json:"title"`
+	Source string `json:"source"`
+	Place  string `json:"place,omitempty"`
+	Text   string `json:"text"`
+}
+
+// Writer writes answers.
+type Writer interface {
+	// Write answers a question from passages.
+	Write(ctx context.Context, question string, passages []Passage) (Written, error)
+}
+
+// Written is an answer, and who wrote it.
+type Written struct {
+	// Text is what the writer said, as it came: see [Mark] and [Lines].
+	Text string
+	// By names the model, or the program if Program is set. It is empty for a model without a name.
+	By      string
+	Program bool
+	// Elsewhere tells that question and passages may have gone to another machine.
+	Elsewhere bool
+}
+
+// Options say who writes an answer. They are those of `cerberus ask`.
+type Options struct {
+	// With is the address of a model's server, or a program; empty for nobody.
+	With string
+	// Model is the name of the model at the address.
+	Model string
+	// Elsewhere lets question and passages go to other machines.
+	Elsewhere bool
+	// Key is what the address asks for, if it does.
+	Key string
+	// Errors is where a program's messages go.
+	Errors io.Writer
+}
+
+// New returns who writes answers; nil if nobody is to. It calls nobody yet. Errors say which flag
+// of the command line is wrong.
+func New(o Options) (Writer, error) {
+	switch {
+	case o.With == "" && (o.Model != "" || o.Elsewhere):
+		return nil, errors.New("--model and --answer-elsewhere belong to --answer-with")
+	case o.With == "":
+		return nil, nil //nolint:nilnil // nobody is to write
+	case !strings.Contains(o.With, "://"):
+		return newProgram(o)
+	}
+	at, err := url.Parse(strings.TrimSuffix(o.With, "/"))
+	if err != nil || at.Host == "" || at.User != nil || at.RawQuery != "" ||
+		at.Scheme != "http" && at.Scheme != "https" {
+		return nil, fmt.Errorf("--answer-with %.200q is not of the form http://127.0.0.1:PORT/v1",
+			o.With)
+	}
+	proxy := http.ProxyFromEnvironment
+	if !o.Elsewhere {
+		if err := staysHere(at, o.Model); err != nil {
+			return nil, err
+		}
+		proxy = nil
+	}
+	return &model{
+		at: at.JoinPath("chat", "completions").String(), name: o.Model, key: o.Key,
+		elsewhere: o.Elsewhere, client: &http.Client{
+			// A redirect would carry the question to somebody whom the user did not name.
+			Transport: &http.Transport{DisableKeepAlives: true, Proxy: proxy},
+			CheckRedirect: func(*http.Request, []*http.Request) error {
+				return http.ErrUseLastResponse
+			},
+		},
+	}, nil
+}
+
+// staysHere refuses what would send question and passages to another machine. A name could lead
+// anywhere, so it has to be an address.
+func staysHere(at *url.URL, model string) error {
+	ip, err := netip.ParseAddr(at.Hostname())
+	if err != nil || !ip.Unmap().IsLoopback() {
+		return fmt.Errorf("--answer-with %s may be another machine, which would see your question and "+
+			"the passages; give an address of this one, such as http://127.0.0.1:PORT/v1, or allow it with "+
+			"--answer-elsewhere", plain(at.Redacted()))
+	}
+	if strings.Contains(strings.ToLower(model), "cloud") {
+		return fmt.Errorf("the model %s is computed on machines of others, which would see your "+
+			"question and the passages; take a model that runs here, or allow it with --answer-elsewhere",
+			plain(model))
+	}
+	return nil
+}
+
+// program runs a program, which gets a JSON document and prints the answer.
+type program struct {
+	name, path string
+	errors     io.Writer
+}
+
+func newProgram(o Options) (Writer, error) {
+	if o.Model != "" || o.Elsewhere {
+		return nil, fmt.Errorf("--model and --answer-elsewhere belong to an address, and "+
+			"--answer-with %s is a program", plain(o.With))
+	}
+	path, err := exec.LookPath(o.With)
+	if err != nil {
+		if info, here := os.Stat(o.With); here == nil && info.Mode().IsRegular() {
+			return nil, fmt.Errorf("--answer-with %s cannot be run: %w; write the path with its folder, "+
+				"such as ./answer, and make the file executable", plain(o.With), errors.Unwrap(err))
+		}
+		return nil, fmt.Errorf("--answer-with is neither a program nor an address with http://: %w",
+			err)
+	}
+	return &program{o.With, path, o.Errors}, nil
+}
+
+// Write implements [Writer].
+func (p *program) Write(
+	ctx context.Context, question string, passages []Passage,
+) (Written, error) {
+	in, err := json.Marshal(struct {
+		Question string    `json:"question"`
+		Passages []Passage `json:"passages"`
+	}{question, passages})
+	if err != nil {
+		return Written{}, fmt.Errorf("write the program's input: %w", err)
+	}
+	run := exec.CommandContext(ctx, p.path) //nolint:gosec // the user's own program
+	run.Stdin, run.Stderr = bytes.NewReader(in), p.errors
+	out := &limited{left: BytesMax}
+	run.Stdout = out
+	if err := run.Run(); err != nil {
+		return Written{}, fmt.Errorf("%s wrote no answer: %w", plain(p.name), errors.Join(out.err, err))
+	}
+	if strings.TrimSpace(out.text.String()) == "" {
+		return Written{}, fmt.Errorf("%s wrote no answer: it has to print one", plain(p.name))
+	}
+	return Written{Text: out.text.String(), By: filepath.Base(p.name), Program: true}, nil
+}
+
+// limited keeps what a program prints, up to a limit.
+type limited struct {
+	text strings.Builder
+	left int
+	err  error
+}
+
+// Write implements io.Writer.
+func (l *limited) Write(p []byte) (int, error) {
+	if l.left -= len(p); l.left < 0 {
+		l.err = fmt.Errorf("it printed more than %d bytes", BytesMax)
+		return 0, l.err
+	}
+	return l.text.Write(p)
+}

@@ -1,0 +1,279 @@
+package webui
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/rag"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+)
+
+// librariesMax bounds the list of libraries; who misses one types its name.
+const librariesMax = 100
+
+// shelf is what the page Library needs of a cluster.
+type shelf interface {
+	// Libraries lists those that can be asked.
+	Libraries(ctx context.Context) ([]*cerberusv1.LibraryRecord, error)
+	// Search looks for the answer to a question.
+	Search(
+		ctx context.Context, name, question string, agreed client.LibraryOptions,
+	) (*client.Found, error)
+}
+
+// librarian is the shelf of a client.
+type librarian struct {
+	*client.Client
+
+	mu sync.Mutex
+	// open are the libraries that were asked, with the version that each had.
+	open map[string]openLibrary
+}
+
+type openLibrary struct {
+	library *client.Library
+	header  string
+}
+
+// Search implements [shelf].
+func (l *librarian) Search(
+	ctx context.Context, name, question string, agreed client.LibraryOptions,
+) (*client.Found, error) {
+	library, err := l.get(ctx, name, agreed)
+	if err != nil {
+		return nil, err
+	}
+	return library.Ask(ctx, question)
+}
+
+// get returns a library in the version that the cluster has now.
+func (l *librarian) get(
+	ctx context.Context, name string, agreed client.LibraryOptions,
+) (*client.Library, error) {
+	// Who agrees to another author does not agree to another cluster.
+	if _, err := l.Connect(ctx, false); err != nil {
+		return nil, err
+	}
+	list, err := l.Libraries(ctx)
+	if err != nil {
+		return nil, err
+	}
+	header := ""
+	for _, r := range list {
+		if r.GetName() == name {
+			header = string(r.GetHeaderDigest())
+		}
+	}
+	l.mu.Lock()
+	old := l.open[name]
+	l.mu.Unlock()
+	if old.library != nil && old.header == header && agreed == (client.LibraryOptions{}) {
+		return old.library, nil
+	}
+	library, err := l.Library(ctx, name, agreed)
+	if err != nil || agreed.OneNode { // the word of one node is taken for one question
+		return library, err
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.open == nil {
+		l.open = make(map[string]openLibrary)
+	}
+	l.open[name] = openLibrary{library, header}
+	return library, nil
+}
+
+// libraryPage is what the page Library works with.
+type libraryPage struct {
+	shelf shelf
+	// writer writes answers from passages; nil if nobody does.
+	writer rag.Writer
+}
+
+// AnswerWith has answers written from what libraries have. Call it before the page is served.
+func (s *Server) AnswerWith(w rag.Writer) { s.library.writer = w }
+
+func (s *Server) librarySection() section {
+	return section{
+		name: "library", show: s.showLibrary,
+		calls: map[string]handler{"POST /library/ask": s.postLibrary},
+	}
+}
+
+// libraryView is the page Library.
+type libraryView struct {
+	Libraries []libraryEntry
+	// More tells that there are others.
+	More bool
+	libraryForm
+}
+
+// libraryForm is the form for a question, and what became of the latest one.
+type libraryForm struct {
+	Library string
+	// Problem is the key of what is wrong with the question.
+	Problem, Question string
+	// Writes tells that a model or a program writes an answer.
+	Writes bool
+	Job    *jobView
+}
+
+type libraryEntry struct {
+	Name        string
+	PublishedMS int64
+	Bytes       int64
+	Chosen      bool
+}
+
+func (s *Server) showLibrary(v *visit) (part, error) {
+	list, err := s.library.shelf.Libraries(v.Context())
+	if err != nil {
+		return part{}, err
+	}
+	form := libraryForm{Library: v.URL.Query().Get("library"), Writes: s.library.writer != nil}
+	if !slices.ContainsFunc(list, func(r *cerberusv1.LibraryRecord) bool {
+		return r.GetName() == form.Library
+	}) {
+		form.Library = ""
+	}
+	if form.Library == "" && len(list) > 0 {
+		form.Library = list[0].GetName()
+	}
+	out := libraryView{More: len(list) > librariesMax}
+	for _, r := range list[:min(len(list), librariesMax)] {
+		out.Libraries = append(out.Libraries, libraryEntry{
+			r.GetName(), r.GetPublishedMs(), r.GetBytes(), r.GetName() == form.Library,
+		})
+	}
+	if j := s.jobs.latest("library " + form.Library); j != nil {
+		view, _ := j.view()
+		form.Job = &view
+	}
+	out.libraryForm = form
+	return part{template: "library", data: out}, nil
+}
+
+// postLibrary begins to look for the answer to a question.
+func (s *Server) postLibrary(v *visit) (part, error) {
+	form := libraryForm{
+		Library: v.PostFormValue("library"), Question: strings.TrimSpace(v.PostFormValue("question")),
+		Writes: s.library.writer != nil,
+	}
+	switch {
+	case form.Question == "":
+		form.Problem = "library.empty"
+	case len(form.Question) > client.QuestionBytesMax:
+		form.Problem = "library.long"
+	case !abi.ValidName(form.Library):
+		return part{}, fmt.Errorf("%w: %.80q is no name of a library", client.ErrUsage, form.Library)
+	}
+	if form.Problem != "" {
+		return part{template: "library-form", data: form, status: http.StatusUnprocessableEntity}, nil
+	}
+	first := search{Library: form.Library, Question: form.Question, Agreed: client.LibraryOptions{
+		AcceptNew: v.PostFormValue("accept") != "", OneNode: v.PostFormValue("alone") != "",
+	}}
+	j := s.begin("library "+form.Library, "search", first, func(ctx context.Context, j *job) {
+		s.search(ctx, j, first, v.lang)
+	})
+	view, _ := j.view()
+	form.Job = &view
+	return part{template: "library-form", data: form}, nil
+}
+
+// search is a question to a library, and what became of it.
+type search struct {
+	Library, Question string
+	// Step is the key of what happens now. Done and Total are bytes of a download.
+	Step        string
+	Done, Total int64
+	Found       *client.Found
+	// Answer is what was written from the passages; Unwritten is why nothing was.
+	Answer    *writtenAnswer
+	Unwritten *trouble
+	Trouble   *trouble
+	// Agreed is what the person agreed to; Changed and Alone are what he can agree to now: other
+	// texts or another author than before, and the word of one node.
+	Agreed         client.LibraryOptions
+	Changed, Alone bool
+}
+
+type writtenAnswer struct {
+	rag.Written
+
+	Pieces []rag.Piece
+}
+
+func (s *Server) search(ctx context.Context, j *job, q search, lang string) {
+	told := client.WithEvents(ctx, func(e client.Event) {
+		now := q
+		now.Step, now.Done, now.Total = searchStep(e.Phase), e.Done, e.Total
+		if now.Step != "" {
+			j.show(now)
+		}
+	})
+	found, err := s.library.shelf.Search(told, q.Library, q.Question, q.Agreed)
+	if err != nil {
+		why := s.explain(lang, err)
+		q.Trouble = &why
+		if p, ok := errors.AsType[client.Problem](err); ok {
+			q.Changed, q.Alone = p.Code == client.ProblemLibraryChanged, p.Code == client.ProblemOneNode
+		}
+		j.show(q)
+		return
+	}
+	q.Found = found
+	if s.library.writer != nil && len(found.Passages) > 0 {
+		q.Step = "library.writing"
+		j.show(q)
+		q.Answer, err = s.write(ctx, q.Question, found)
+		if err != nil {
+			q.Unwritten = &trouble{Detail: err.Error()}
+		}
+	}
+	q.Step = ""
+	j.show(q)
+}
+
+// searchStep is the key of what a client does for a question.
+func searchStep(phase string) string {
+	switch {
+	case strings.HasPrefix(phase, "fetch the texts"):
+		return "library.texts"
+	case strings.HasPrefix(phase, "fetch the "):
+		return "library.hints"
+	case phase == "check the nodes":
+		return "library.check"
+	case phase == "search":
+		return "library.search"
+	case phase == "read passages":
+		return "library.read"
+	default:
+		return ""
+	}
+}
+
+// write has an answer written. Whatever the writer says is text.
+func (s *Server) write(
+	ctx context.Context, question string, found *client.Found,
+) (*writtenAnswer, error) {
+	passages := make([]rag.Passage, len(found.Passages))
+	for i, p := range found.Passages {
+		passages[i] = rag.Passage{
+			Number: i + 1, Title: p.Title, Source: p.Source, Place: p.Place, Text: p.Text,
+		}
+	}
+	written, err := s.library.writer.Write(ctx, question, passages)
+	if err != nil {
+		return nil, fmt.Errorf("write an answer: %w", err)
+	}
+	text := rag.Lines(strings.TrimSpace(written.Text))
+	return &writtenAnswer{written, rag.Pieces(text, len(passages))}, nil
+}

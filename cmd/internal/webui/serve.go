@@ -1,0 +1,108 @@
+package webui
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"strconv"
+	"time"
+
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/rag"
+)
+
+const (
+	// headerTimeout bounds how long a browser takes to say what it wants.
+	headerTimeout = 10 * time.Second
+	// lookEvery is how often the program looks for browsers, links and questions.
+	lookEvery = time.Second
+)
+
+// Options are those of [Run].
+type Options struct {
+	// Port is the page's port; 0 takes a free one. The address is always this machine's own: whoever
+	// serves a page can read what is typed there.
+	Port uint16
+	// Idle is how long the page waits for somebody to use it.
+	Idle time.Duration
+	Now  func() time.Time
+	// Write writes answers from what libraries have; nil for none.
+	Write rag.Writer
+	// Trials says that proofs under trial setups count, as the client does.
+	Trials bool
+	// Invite is given links that let one browser in, once, whenever the ones before were used or ran
+	// out. The first of them is the better one; not every browser knows it.
+	Invite func(links []string) error
+}
+
+// Run serves the page of a client until ctx ends, or nobody uses it any more. It never ends during
+// a question, nor before somebody saw its answer.
+func Run(ctx context.Context, c *client.Client, o Options) error {
+	l, err := listen(ctx, o.Port)
+	if err != nil {
+		return err
+	}
+	_, port, err := net.SplitHostPort(l.Addr().String())
+	if err != nil {
+		return fmt.Errorf("listen: %w", err)
+	}
+	s, err := New(c, NewGuard(port, o.Now))
+	if err != nil {
+		return errors.Join(err, l.Close())
+	}
+	s.AnswerWith(o.Write)
+	if o.Trials {
+		s.ask.allowTrials()
+	}
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	server := &http.Server{
+		Handler: s, ReadHeaderTimeout: headerTimeout,
+		BaseContext: func(net.Listener) context.Context { return ctx },
+	}
+	ended := make(chan error, 1)
+	go func() {
+		err := s.look(ctx, o)
+		stop()
+		ended <- errors.Join(err, server.Close())
+	}()
+	if err := server.Serve(l); !errors.Is(err, http.ErrServerClosed) {
+		stop()
+		return errors.Join(fmt.Errorf("serve the page: %w", err), <-ended)
+	}
+	return <-ended
+}
+
+// listen takes a port of this machine that nobody reaches from elsewhere.
+func listen(ctx context.Context, port uint16) (net.Listener, error) {
+	at := net.JoinHostPort("127.0.0.1", strconv.Itoa(int(port)))
+	l, err := new(net.ListenConfig).Listen(ctx, "tcp", at)
+	if err != nil {
+		return nil, fmt.Errorf("the page cannot have port %d, leave out --port for a free one: %w",
+			port, err)
+	}
+	return l, nil
+}
+
+// look invites browsers, until ctx ends or nobody uses the page any more.
+func (s *Server) look(ctx context.Context, o Options) error {
+	tick := time.NewTicker(min(lookEvery, max(o.Idle/4, time.Millisecond)))
+	defer tick.Stop()
+	for {
+		if !s.guard.Invited() {
+			if err := o.Invite(s.guard.Invite()); err != nil {
+				return err
+			}
+		}
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-tick.C:
+		}
+		if s.Idle() >= o.Idle {
+			return nil
+		}
+	}
+}
