@@ -213,7 +213,7 @@ linters:
           - gosec
         text: G(204|301)
       # Contexts of a simulation end together, in a loop that the linter does not follow.
-      - path: ^internal/simulate/guest/run\.go$
+      - path: ^test/simulate/guest/run\.go$
         linters:
           - gosec
         text: G118

@@ -16,7 +16,7 @@ TOOL_LIST  := .ci/tools.txt
 TOOL_NAMES := $(shell awk '!/^\#/ && NF == 3 { print $$1 }' $(TOOL_LIST))
 GENERATORS := $(shell awk '$$4 == "generate" { print $$1 }' $(TOOL_LIST))
 SDK        := ./sdk-wasm/go/...
-FAULTS     := internal/faults
+FAULTS     := test/faults
 
 # One workspace for both modules, so that the linters go through what they share only once.
 LINT_WORK  := $(CURDIR)/bin/lint.work
@@ -137,7 +137,7 @@ STEPS ?=
 
 .PHONY: test-upgrade
 test-upgrade: ## Replace a cluster of the released program by today's, node by node, and go back
-	go run ./internal/upgrade $(if $(STEPS),-steps $(STEPS))
+	go run ./test/upgrade $(if $(STEPS),-steps $(STEPS))
 
 # Nodes are processes of their own there, on disks and in networks that fail.
 .PHONY: test-faults
@@ -151,7 +151,7 @@ test-faults: build ## Break disks, network and processes under real nodes (needs
 
 .PHONY: sim
 sim: ## Play clusters through faults: SEEDS (200) seeds from START (1)
-	go run ./internal/simulate -seeds $(SEEDS) -start $(START)
+	go run ./test/simulate -seeds $(SEEDS) -start $(START)
 
 .PHONY: check
 check: $(addprefix $(TOOLS)/,$(TOOL_NAMES)) ## Formatting, linters, generated code, public API, module files, house rules

@@ -33,7 +33,7 @@ func Exceptions() []Exception {
 				"recovers and returns the error to the caller of the guest",
 		},
 		{
-			Rule: "math-rand", Path: "internal/simulate/engine.go", Name: "math/rand/v2",
+			Rule: "math-rand", Path: "test/simulate/engine.go", Name: "math/rand/v2",
 			Reason: "the seed of a simulated cluster decides all that happens to it",
 		},
 		{

@@ -565,8 +565,8 @@ func upperRows() []Row {
 			"abi", "host/runtime", "cmd/internal/bench/hostile", "cmd/internal/bench/hostile/trial",
 		}},
 		{Path: "internal/demo", Ours: []string{"abi", "client", "internal/figures", "proofs/opening"}},
-		{Path: "internal/simulate", Third: []string{wazeroLib}},
-		{Path: "internal/simulate/guest", Ours: []string{
+		{Path: "test/simulate", Third: []string{wazeroLib}},
+		{Path: "test/simulate/guest", Ours: []string{
 			"abi", "host/miner/sched", "proofs/attest", "proofs/receipt", "raftstore/...", raftLogAPI,
 		}, Third: []string{protobufLib, secp256k1Lib, tlogLib}},
 		{Path: "internal/release"},
@@ -578,7 +578,7 @@ func upperRows() []Row {
 		{Path: "internal/apilist/write", Ours: []string{"internal/apilist"}},
 		{Path: "internal/tidy", Tests: []string{"internal/apilist/...", publicAPI, protobufLib}},
 		{Path: "internal/released", Third: []string{zstdLib}},
-		{Path: "internal/upgrade", Ours: []string{
+		{Path: "test/upgrade", Ours: []string{
 			"client", "host/identity", "internal/earlier", "internal/released",
 		}},
 	}

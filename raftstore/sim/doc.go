@@ -8,7 +8,7 @@
 //
 // The package has no randomness and no clock of its own: both come from [Config] and from
 // package time. Whoever wants a run to repeat itself runs it where the clock is virtual and one
-// thread does all the work, as internal/simulate does.
+// thread does all the work, as test/simulate does.
 //
 // It is not for nodes that serve: nothing here is durable.
 package sim

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	h "github.com/cerberus-host/cerberus/internal/faults/history"
+	h "github.com/cerberus-host/cerberus/test/faults/history"
 )
 
 // step is a request and its answer, one after the other, or a request that stays open.

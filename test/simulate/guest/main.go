@@ -1,5 +1,5 @@
 // Command guest runs one simulated cluster, from its beginning to a verdict. It is built for
-// wasip1 and run by internal/simulate, which decides its clock and its randomness: the same
+// wasip1 and run by test/simulate, which decides its clock and its randomness: the same
 // arguments then give the same bytes on standard output.
 //
 //	guest SEED SECONDS [BUG]

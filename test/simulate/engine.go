@@ -92,7 +92,7 @@ func buildGuest(ctx context.Context, root string) (module []byte, err error) {
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	file := filepath.Join(dir, "guest.wasm")
 	cmd := exec.CommandContext(ctx, "go", "build", "-trimpath", "-buildvcs=false",
-		"-ldflags=-buildid= -s -w", "-o", file, "./internal/simulate/guest")
+		"-ldflags=-buildid= -s -w", "-o", file, "./test/simulate/guest")
 	cmd.Dir = root
 	// A compiler ends soon: it need not collect much garbage.
 	cmd.Env = append(os.Environ(), "GOOS=wasip1", "GOARCH=wasm", "CGO_ENABLED=0", "GOFLAGS=",

@@ -1,4 +1,4 @@
-module github.com/cerberus-host/cerberus/internal/faults
+module github.com/cerberus-host/cerberus/test/faults
 
 go 1.26.0
 

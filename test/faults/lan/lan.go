@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/cerberus-host/cerberus/internal/faults/box"
+	"github.com/cerberus-host/cerberus/test/faults/box"
 )
 
 const (

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cerberus-host/cerberus/internal/faults/box"
-	"github.com/cerberus-host/cerberus/internal/faults/lan"
+	"github.com/cerberus-host/cerberus/test/faults/box"
+	"github.com/cerberus-host/cerberus/test/faults/lan"
 )
 
 // echo makes this program answer on a port of its host; peer makes it first ask another.

@@ -21,9 +21,9 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/form"
 	"github.com/cerberus-host/cerberus/host/identity"
-	"github.com/cerberus-host/cerberus/internal/faults/box"
-	"github.com/cerberus-host/cerberus/internal/faults/disk"
-	"github.com/cerberus-host/cerberus/internal/faults/lan"
+	"github.com/cerberus-host/cerberus/test/faults/box"
+	"github.com/cerberus-host/cerberus/test/faults/disk"
+	"github.com/cerberus-host/cerberus/test/faults/lan"
 )
 
 const (

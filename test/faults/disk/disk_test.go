@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cerberus-host/cerberus/internal/faults/box"
-	"github.com/cerberus-host/cerberus/internal/faults/disk"
+	"github.com/cerberus-host/cerberus/test/faults/box"
+	"github.com/cerberus-host/cerberus/test/faults/disk"
 )
 
 func TestMain(m *testing.M) { os.Exit(box.Run(m)) }

@@ -21,7 +21,7 @@ const (
 )
 
 // play runs a seed in this process, and returns the end of its story. Its time is virtual, too, but
-// its goroutines take turns by chance: a seed repeats itself only as a guest of internal/simulate.
+// its goroutines take turns by chance: a seed repeats itself only as a guest of test/simulate.
 func play(t *testing.T, seed uint64, planted bug) (r Report, end string) {
 	t.Helper()
 	var out bytes.Buffer

@@ -92,7 +92,7 @@ func (s *summary) add(r Result) {
 		bug = " -bug " + s.bug
 	}
 	// Somebody who went away does not need the news.
-	_, _ = fmt.Fprintf(s.out, "seed %d failed after %.1f s: %s\n  again: go run ./internal/simulate "+
+	_, _ = fmt.Fprintf(s.out, "seed %d failed after %.1f s: %s\n  again: go run ./test/simulate "+
 		"-story -start %d -seconds %d%s\n", r.Seed, r.AtSeconds, r.Failure, r.Seed, s.seconds, bug)
 }
 
