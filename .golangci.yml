@@ -1,6 +1,6 @@
 # All linters are on. Each one that is off, and each exclusion, says why. What a
 # linter cannot see (the whole import table, links, figures) is checked by
-# internal/tidy, which also owns the limits on sizes.
+# tools/internal/lint, which also owns the limits on sizes.
 version: "2"
 
 run:
@@ -27,7 +27,7 @@ linters:
     # Superseded by another rule of ours.
     - gomodguard_v2 # depguard and docs/RATIONALE.md decide about modules
     - goheader # LICENSE covers the tree; files carry no header
-    # Sizes and complexity: internal/tidy counts lines of functions and files, with its
+    # Sizes and complexity: tools/internal/lint counts lines of functions and files, with its
     # own list of exceptions; a second score of the same thing only invites tricks.
     - cyclop
     - funlen
@@ -58,12 +58,12 @@ linters:
     - varnamelen # the length of a name follows its scope, as in the literature
     - wrapcheck # context is added once, where the caller knows what was tried
     - wsl_v5 # blank lines follow paragraphs of thought
-    - godox # internal/tidy bans the marks of unfinished work in every kind of file
+    - godox # tools/internal/lint bans the marks of unfinished work in every kind of file
     - tagliatelle # names in JSON are part of published formats
   settings:
     depguard:
       rules:
-        # The whole table is in internal/tidy/imports_table.go; these rules say its
+        # The whole table is in tools/internal/lint/imports_table.go; these rules say its
         # "only here" lines early, in the editor.
         lattigo:
           files: ["!**/fhe/lattigo/**"]
@@ -217,7 +217,7 @@ linters:
         linters:
           - gosec
         text: G118
-      # Kernels cannot fail on data; see the exceptions of internal/tidy.
+      # Kernels cannot fail on data; see the exceptions of tools/internal/lint.
       - path: ^(fhe/native/kernel/prime|internal/cores/pool)\.go$
         linters:
           - forbidigo

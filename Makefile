@@ -163,7 +163,7 @@ check: $(addprefix $(TOOLS)/,$(TOOL_NAMES)) ## Formatting, linters, generated co
 	GOWORK=$(LINT_WORK) $(TOOLS)/golangci-lint run ./... ./$(FAULTS)/...
 	# Without the caller's flags, as Brains are built: so the tests find the standard library compiled.
 	GOFLAGS= GOOS=wasip1 GOARCH=wasm go vet $(SDK)
-	go test -count=1 ./internal/tidy/...
+	go test -count=1 ./tools/internal/lint/...
 	if [[ "$$(git status --porcelain)" != "$$before" ]]; then
 		echo 'check: the checks themselves changed files:' >&2
 		git status --porcelain >&2
@@ -180,11 +180,11 @@ generate: $(addprefix $(TOOLS)/,$(GENERATORS)) ## Check the schemas, write the g
 	rm -rf proto/gen
 	$(TOOLS)/buf generate
 	go generate ./...
-	go test -count=1 -run '^TestGeneratedCode$$' ./internal/tidy -update
+	go test -count=1 -run '^TestGeneratedCode$$' ./tools/internal/lint -update
 
 .PHONY: api
 api: $(TOOLS)/buf ## Record the public API of a release: RELEASE=v0.2.0
-	go run ./internal/apilist/write -release '$(RELEASE)'
+	go run ./tools/api -release '$(RELEASE)'
 	# The guest of recipes stays in the program from then on.
 	sed -i 's/^sha256:[0-9a-f]*$$/& $(RELEASE)/' internal/recipe/pack/guests/list.txt
 	$(TOOLS)/buf build --exclude-source-info -o proto/image.binpb
@@ -306,7 +306,7 @@ test-python: ## Import models from Python; PYTHON has scikit-learn skl2onnx onnx
 
 .PHONY: release
 release: ## Write stripped, reproducible archives and their checksums to dist
-	go run ./internal/release -out dist
+	go run ./tools/release -out dist
 
 # A tool is installed when its binary is missing or was built from another
 # package or version; the binary itself says which, so no stamp can be wrong. Where

@@ -3,7 +3,7 @@
 //
 // [New] begins a [File], [Table.Add] adds a [Row], [Table.Print] shows it to people and
 // [Table.Write] records it; [NewComparison] begins one whose rows, [Operation], compare engines.
-// README.md quotes rows, and package internal/tidy compares the quotes with the files.
+// README.md quotes rows, and package tools/internal/lint compares the quotes with the files.
 //
 // # What it is not
 //
