@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/internal/intake"
+	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
 // lockFile is the name of the pins in the store.
@@ -39,7 +39,7 @@ func (c *Client) readLock() (*Lock, error) {
 	if err != nil {
 		return nil, err
 	}
-	text, err := intake.Text(b) // people edit it
+	text, err := ingest.Text(b) // people edit it
 	if err != nil {
 		return nil, fmt.Errorf("%w: %s is damaged: %w; remove it to pin anew", ErrStore, lockFile, err)
 	}
@@ -160,7 +160,7 @@ func readTable[V any](store Store, file string, damaged func(error) error) (map[
 	if err != nil {
 		return nil, err
 	}
-	text, err := intake.Text(b) // people edit it
+	text, err := ingest.Text(b) // people edit it
 	if err == nil {
 		err = json.Unmarshal([]byte(text), &table)
 	}

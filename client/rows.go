@@ -5,7 +5,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/cerberus-host/cerberus/internal/intake"
+	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/rows"
 )
 
@@ -77,7 +77,7 @@ func (b *Brain) ReadRows(r io.Reader, o RowOptions) (*Rows, error) {
 	switch o.Decimal {
 	case "":
 	case ".", ",":
-		options.Decimal = intake.Decimal(o.Decimal[0])
+		options.Decimal = ingest.Decimal(o.Decimal[0])
 	default:
 		return nil, fmt.Errorf("%w: decimals follow a point or a comma, not %.20q", ErrUsage, o.Decimal)
 	}
@@ -117,7 +117,7 @@ func (b *Brain) ReadRows(r io.Reader, o RowOptions) (*Rows, error) {
 func (b *Brain) IsTable(file []byte) bool { return rows.IsTable(file, b.manifest, b.texts) }
 
 // tableBytesMax bounds a file of rows, which may be UTF-16.
-const tableBytesMax = 2 * intake.TableBytesMax
+const tableBytesMax = 2 * ingest.TableBytesMax
 
 // labels returns the right answers by the Brain's names for them. It refuses a table without any,
 // and labels that the Brain does not have: no answer could be right.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/identity"
-	"github.com/cerberus-host/cerberus/internal/commands"
+	"github.com/cerberus-host/cerberus/internal/logcmd"
 	"github.com/cerberus-host/cerberus/internal/order"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -92,13 +92,13 @@ func (b besideCall) what(
 		if req.GetMaxPrice() == "" {
 			return nil
 		}
-		cmd, err := commands.SubmitTask(cluster[:], client, req)
+		cmd, err := logcmd.SubmitTask(cluster[:], client, req)
 		if err != nil {
 			return nil // the node refuses it
 		}
 		return order.Ask(cmd)
 	}
-	kind, body, ok := commands.Administer(b.request, expiryMS)
+	kind, body, ok := logcmd.Administer(b.request, expiryMS)
 	if !ok {
 		return nil
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/config"
 	"github.com/cerberus-host/cerberus/host/hosttest"
-	"github.com/cerberus-host/cerberus/internal/commands"
+	"github.com/cerberus-host/cerberus/internal/logcmd"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -41,7 +41,7 @@ func TestFullClientPays(t *testing.T) {
 	asker := c.Key.Address()
 	req, q := submission(t, c)
 	req.MaxPrice = "1"
-	task, err := commands.SubmitTask(statusOf(t, n).GetClusterId(), asker, req)
+	task, err := logcmd.SubmitTask(statusOf(t, n).GetClusterId(), asker, req)
 	price := &raftlogv1.Act{What: &raftlogv1.Act_SetPrice{
 		SetPrice: &raftlogv1.SetPrice{Brain: 1, Price: 5},
 	}}

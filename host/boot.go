@@ -9,7 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/config"
 	"github.com/cerberus-host/cerberus/host/logbook"
-	"github.com/cerberus-host/cerberus/internal/pause"
+	"github.com/cerberus-host/cerberus/internal/retry"
 	"github.com/cerberus-host/cerberus/proofs/attest"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	"github.com/cerberus-host/cerberus/raftstore"
@@ -113,7 +113,7 @@ func (n *Node) found(ctx context.Context) error {
 				return err
 			}
 		}
-		if err := pause.For(ctx, logbook.RepeatPause); err != nil {
+		if err := retry.Sleep(ctx, logbook.RepeatPause); err != nil {
 			return err
 		}
 	}
@@ -226,7 +226,7 @@ func (n *Node) nameAccount(ctx context.Context) {
 			n.opts.Log.WarnContext(ctx, "the cluster does not know for whose account this node works",
 				"account", n.opts.Config.Account, "error", err)
 		}
-		if done || pause.For(ctx, logbook.LookInterval) != nil {
+		if done || retry.Sleep(ctx, logbook.LookInterval) != nil {
 			return
 		}
 	}

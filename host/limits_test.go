@@ -21,7 +21,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/port"
 	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/internal/goldentest"
-	"github.com/cerberus-host/cerberus/internal/intake"
+	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/library"
 	"github.com/cerberus-host/cerberus/library/extract"
 	"github.com/cerberus-host/cerberus/proofs/receipt"
@@ -69,10 +69,10 @@ func requestLimits() []limit {
 func fileLimits() []limit {
 	return []limit{
 		{"request", bytesOf(abi.RequestBytesMax)},
-		{"table of requests, as UTF-8", bytesOf(intake.TableBytesMax)},
-		{"cells of a table", intake.CellsMax},
-		{"picture", bytesOf(intake.PictureBytesMax)},
-		{"pixels of a picture", intake.PixelsMax},
+		{"table of requests, as UTF-8", bytesOf(ingest.TableBytesMax)},
+		{"cells of a table", ingest.CellsMax},
+		{"picture", bytesOf(ingest.PictureBytesMax)},
+		{"pixels of a picture", ingest.PixelsMax},
 		{"document of a library", bytesOf(extract.FileBytesMax)},
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/logbook"
-	"github.com/cerberus-host/cerberus/internal/pause"
+	"github.com/cerberus-host/cerberus/internal/retry"
 	"github.com/cerberus-host/cerberus/proofs/opening"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	"github.com/cerberus-host/cerberus/raftstore/state"
@@ -93,7 +93,7 @@ func (n *Node) setSetup(ctx context.Context, by abi.Address, v opening.Verifier)
 	}
 	key, err := n.service.Blobs.PutOwn(ctx, file.Bytes(), state.BlobSetup, n.book.Self(), nil)
 	for errors.Is(err, &api.Error{Reason: api.TooFewCopies}) {
-		if err := pause.For(ctx, logbook.LookInterval); err != nil {
+		if err := retry.Sleep(ctx, logbook.LookInterval); err != nil {
 			return err
 		}
 		key, err = n.service.Blobs.PutOwn(ctx, file.Bytes(), state.BlobSetup, n.book.Self(), nil)

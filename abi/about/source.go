@@ -14,7 +14,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/internal/nearest"
+	"github.com/cerberus-host/cerberus/internal/suggest"
 )
 
 // ParseSource reads the about.json that an author writes beside a manifest. Unlike [Parse], it
@@ -294,7 +294,7 @@ func (p *source) unknown(problem, name string, known []string) error {
 	if len(known) == 0 {
 		return p.errorf("%s %.80q", problem, name)
 	}
-	return p.errorf("%s %.80q; the nearest is %q", problem, name, nearest.Name(name, known))
+	return p.errorf("%s %.80q; the nearest is %q", problem, name, suggest.Name(name, known))
 }
 
 // errorf is an error in the line of the last token.

@@ -23,7 +23,7 @@ func main() {
 
 func run(ctx context.Context, args []string) error {
 	if len(args) != 3 {
-		return errors.New("usage: askwasm NODE BRAIN REQUEST")
+		return errors.New("usage: cerberus-wasm NODE BRAIN REQUEST")
 	}
 	c, err := client.New(client.Config{
 		Node: args[0], AllowDevelopmentSetup: true,

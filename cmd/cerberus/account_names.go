@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/internal/intake"
+	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
 // namesBytesMax bounds a file of names.
@@ -35,13 +35,13 @@ func readNames(file string) (names, error) {
 	if err != nil {
 		return nil, err
 	}
-	text, err := intake.Text(raw)
+	text, err := ingest.Text(raw)
 	if err != nil {
 		return nil, usagef("%s: %w", file, err)
 	}
 	isAddress := func(s string) bool { _, err := abi.ParseAddress(s); return err == nil }
 	heads, others := nameHeads()
-	table, err := intake.ReadTable(text, "address,name", func(s string) bool {
+	table, err := ingest.ReadTable(text, "address,name", func(s string) bool {
 		word := strings.ToLower(strings.TrimSpace(s))
 		return isAddress(s) || slices.Contains(heads, word) || slices.Contains(others, word)
 	})
@@ -50,8 +50,8 @@ func readNames(file string) (names, error) {
 	}
 	rows := table.Rows
 	// Without a line of names the first row is one like the others.
-	if slices.ContainsFunc(table.Columns, func(c intake.Cell) bool { return isAddress(c.Text) }) {
-		rows = append([][]intake.Cell{table.Columns}, rows...)
+	if slices.ContainsFunc(table.Columns, func(c ingest.Cell) bool { return isAddress(c.Text) }) {
+		rows = append([][]ingest.Cell{table.Columns}, rows...)
 	}
 	at, err := nameColumns(table.Columns, rows)
 	if err != nil {
@@ -79,16 +79,16 @@ func readNames(file string) (names, error) {
 }
 
 // nameColumns finds the column with the addresses and that with the names.
-func nameColumns(columns []intake.Cell, rows [][]intake.Cell) (at [2]int, err error) {
+func nameColumns(columns []ingest.Cell, rows [][]ingest.Cell) (at [2]int, err error) {
 	heads, others := nameHeads()
 	find := func(words []string) int {
-		return slices.IndexFunc(columns, func(c intake.Cell) bool {
+		return slices.IndexFunc(columns, func(c ingest.Cell) bool {
 			return slices.Contains(words, strings.ToLower(strings.TrimSpace(c.Text)))
 		})
 	}
 	at = [2]int{find(heads), find(others)}
 	if at[0] < 0 && len(rows) > 0 { // the addresses tell their column
-		at[0] = slices.IndexFunc(rows[0], func(c intake.Cell) bool {
+		at[0] = slices.IndexFunc(rows[0], func(c ingest.Cell) bool {
 			_, err := abi.ParseAddress(c.Text)
 			return err == nil
 		})

@@ -12,7 +12,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/rag"
-	"github.com/cerberus-host/cerberus/internal/intake"
+	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
 const askLibraryLong = `
@@ -112,7 +112,7 @@ func (g *globals) askLibrary(
 	if err := refuseFlags(c, brainOnly(), name, "a library", "Brains"); err != nil {
 		return err
 	}
-	question, err := intake.Text(r.bytes)
+	question, err := ingest.Text(r.bytes)
 	if err != nil {
 		return usagef("read the question: %w", err)
 	}

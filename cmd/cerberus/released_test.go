@@ -11,14 +11,14 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/cerberus-host/cerberus/internal/released"
+	"github.com/cerberus-host/cerberus/internal/fixtures"
 )
 
 // TestReleased opens what users stored with released versions: for each of them there is a script
 // in testdata/released. It runs in a copy of what package released has, with the data directory of
 // the node as node-1, and has the commands of [TestClusterScripts].
 func TestReleased(t *testing.T) {
-	versions, err := released.Versions()
+	versions, err := fixtures.Versions()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -34,7 +34,7 @@ func TestReleased(t *testing.T) {
 		Condition:           slowCondition,
 		Setup: func(e *testscript.Env) error {
 			version := filepath.Base(e.WorkDir)[len("script-"):]
-			if err := released.Unpack(version, e.WorkDir); err != nil {
+			if err := fixtures.Unpack(version, e.WorkDir); err != nil {
 				return err
 			}
 			if err := os.Rename(filepath.Join(e.WorkDir, "node"),

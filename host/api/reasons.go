@@ -3,7 +3,7 @@ package api
 import (
 	"connectrpc.com/connect"
 
-	"github.com/cerberus-host/cerberus/internal/refusals"
+	"github.com/cerberus-host/cerberus/internal/errcodes"
 )
 
 // Reason is a stable word that says why a request was refused, for programs. The list is
@@ -137,7 +137,7 @@ func Reasons() []ReasonRow {
 	rows = append(rows, taskReasons()...)
 	rows = append(rows, libraryReasons()...)
 	rows = append(rows, receiptReasons()...)
-	for _, r := range refusals.Rows() {
+	for _, r := range errcodes.Rows() {
 		rows = append(rows, ReasonRow{Reason(r.Word), connect.Code(r.Status), r.Meaning, r.Fix})
 	}
 	return rows

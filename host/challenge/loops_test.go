@@ -15,7 +15,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe/lattigo"
-	"github.com/cerberus-host/cerberus/internal/pause"
+	"github.com/cerberus-host/cerberus/internal/retry"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
@@ -87,7 +87,7 @@ func propose[B state.Body](c *cluster, who abi.Address, body B) error {
 
 // expire ends what is overdue, as the leader does.
 func (c *cluster) expire(ctx context.Context) {
-	for pause.For(ctx, testInterval) == nil {
+	for retry.Sleep(ctx, testInterval) == nil {
 		if err := propose(c, node(1), &raftlogv1.ExpireLeases{Limit: 100}); err != nil {
 			c.t.Error(err)
 		}
@@ -132,7 +132,7 @@ func (m *member) AnswerChallenge(ctx context.Context, c *raftlogv1.AnswerChallen
 	if m.spoil != nil {
 		m.spoil(c)
 	}
-	if err := pause.For(ctx, testPace); err != nil {
+	if err := retry.Sleep(ctx, testPace); err != nil {
 		return err
 	}
 	return propose(m.cluster, m.self, c)
@@ -349,7 +349,7 @@ func TestMinerAnswersOneAtATime(t *testing.T) {
 			if err := v.issue(ctx, node(2), id{byte(9 - i)}, s, abi.Digest{1}); err != nil {
 				t.Fatal(err)
 			}
-			if err := pause.For(ctx, time.Millisecond); err != nil {
+			if err := retry.Sleep(ctx, time.Millisecond); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/internal/pause"
+	"github.com/cerberus-host/cerberus/internal/retry"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
@@ -70,7 +70,7 @@ func (v *Validator) Run(ctx context.Context) {
 	for {
 		// The moment is random, so that a miner cannot borrow something fast for it.
 		extra, err := v.below(uint64(v.cfg.Interval))
-		if pause.For(ctx, v.cfg.Interval+time.Duration(extra)) != nil {
+		if retry.Sleep(ctx, v.cfg.Interval+time.Duration(extra)) != nil {
 			return
 		}
 		if err == nil {
@@ -212,7 +212,7 @@ func (v *Validator) rest(ctx context.Context) error {
 	if !v.cfg.Busy() {
 		return nil
 	}
-	return pause.For(ctx, restPause)
+	return retry.Sleep(ctx, restPause)
 }
 
 // await returns the miner's answer when it is in the log.

@@ -274,10 +274,10 @@ func (c *Chores) ExpireLeases(ctx context.Context) {
 		if err == nil && due {
 			_, err = logbook.ProposeOwn(ctx, c.Book, &raftlogv1.ExpireLeases{Limit: state.BatchMax})
 		}
-		if err != nil && !logbook.Passes(err) && ctx.Err() == nil {
+		if err != nil && !logbook.IsTransient(err) && ctx.Err() == nil {
 			c.Log.WarnContext(ctx, "leases cannot be expired now", "error", err)
 		}
-		if err := c.makeRoom(ctx); err != nil && !logbook.Passes(err) && ctx.Err() == nil {
+		if err := c.makeRoom(ctx); err != nil && !logbook.IsTransient(err) && ctx.Err() == nil {
 			c.Log.WarnContext(ctx, "old tasks cannot be dropped now", "error", err)
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/cerberus-host/cerberus/internal/intake"
+	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
 // fileBytesMax bounds the configuration file.
@@ -111,7 +111,7 @@ func readFile(path string) (map[string]string, error) {
 	if len(data) > fileBytesMax {
 		return nil, fmt.Errorf("%w: file %s has more than %d bytes", ErrConfig, path, fileBytesMax)
 	}
-	text, err := intake.Text(data)
+	text, err := ingest.Text(data)
 	if err != nil {
 		return nil, fmt.Errorf("%w: file %s: %w", ErrConfig, path, err)
 	}

@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/internal/intake"
+	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
 const (
@@ -67,7 +67,7 @@ func LoadToken(path string) (Token, error) {
 	if err != nil {
 		return Token{}, fmt.Errorf("read token file: %w", err)
 	}
-	text, err := intake.Text(raw)
+	text, err := ingest.Text(raw)
 	if err != nil {
 		return Token{}, fmt.Errorf("%w: %s: %w", ErrToken, path, err)
 	}

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/internal/intake"
+	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
 // Request is a client's request, checked against a manifest's schema. It is read-only and
@@ -31,7 +31,7 @@ func ParseRequest(m *abi.Manifest, doc []byte) (*Request, error) {
 	if len(doc) > abi.RequestBytesMax {
 		return nil, requestError("", "has %d bytes, more than %d", len(doc), abi.RequestBytesMax)
 	}
-	text, err := intake.Text(doc)
+	text, err := ingest.Text(doc)
 	if err != nil {
 		return nil, requestError("", "%v", err)
 	}

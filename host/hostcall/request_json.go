@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/cerberus-host/cerberus/internal/intake"
+	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
 type valueKind int
@@ -82,7 +82,7 @@ func checkJSON(doc string) error {
 	case strings.HasPrefix(strings.TrimSpace(doc), "{") && !strings.Contains(doc, `"`):
 		hint = "; if a shell took the quotes away, write the document into a file and give @FILE"
 	}
-	return requestError("", "%v", intake.At(doc, int64(at), "it is not JSON from here on%s", hint))
+	return requestError("", "%v", ingest.At(doc, int64(at), "it is not JSON from here on%s", hint))
 }
 
 func (p parser) name(at string) (string, error) {
@@ -101,7 +101,7 @@ func (p parser) member(name string) (value, error) {
 	}
 	switch t := t.(type) {
 	case string:
-		return value{kind: kindText, text: intake.Normal(t)}, nil
+		return value{kind: kindText, text: ingest.Normal(t)}, nil
 	case json.Number:
 		v, err := number(name, t)
 		return value{kind: kindNumber, number: v}, err

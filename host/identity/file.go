@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"runtime"
 
-	"github.com/cerberus-host/cerberus/internal/intake"
+	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
 const (
@@ -72,7 +72,7 @@ func readSecret(path string, kind error) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read secret file: %w", err)
 	}
-	text, err := intake.Text(raw)
+	text, err := ingest.Text(raw)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %s: %w", kind, path, err)
 	}

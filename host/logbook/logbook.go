@@ -13,7 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/host/peer"
-	"github.com/cerberus-host/cerberus/internal/pause"
+	"github.com/cerberus-host/cerberus/internal/retry"
 	"github.com/cerberus-host/cerberus/proofs/attest"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	"github.com/cerberus-host/cerberus/raftstore"
@@ -68,24 +68,19 @@ func (b *Book) Cluster() []byte {
 
 // Await shows the newest state, as soon as there is a leader, with the log's own errors.
 func (b *Book) Await(ctx context.Context, fn func(*state.View) error) error {
-	return Persist(ctx, func() error { return b.Raft.Read(ctx, fn) })
+	return Retry(ctx, func() error { return b.Raft.Read(ctx, fn) })
 }
 
-// Persist repeats what failed for want of a leader until ctx ends, and returns the last error. A
-// command that is repeated takes effect once.
-func Persist(ctx context.Context, do func() error) error {
-	return RepeatWhile(ctx, Passes, do)
+// Retry calls do until its error is not transient or ctx is done, and returns the last error. A
+// retried command takes effect once.
+func Retry(ctx context.Context, do func() error) error {
+	return RetryWhile(ctx, IsTransient, do)
 }
 
-// RepeatWhile repeats something until its error is no such as another moment may mend, or ctx
-// ends, and returns the last error.
-func RepeatWhile(ctx context.Context, mends func(error) bool, do func() error) error {
-	for {
-		err := do()
-		if !mends(err) || pause.For(ctx, RepeatPause) != nil {
-			return err
-		}
-	}
+// RetryWhile calls do every [RepeatPause] while its error is retryable and ctx is not done, and
+// returns the last error.
+func RetryWhile(ctx context.Context, retryable func(error) bool, do func() error) error {
+	return retry.While(ctx, RepeatPause, retryable, do)
 }
 
 // Lasting returns a context for what is to be recorded before a moment, be it after the work was
@@ -108,8 +103,8 @@ func (b *Book) LogTime() time.Time {
 	return now
 }
 
-// Passes reports whether an error of the log may be gone with the next leader.
-func Passes(err error) bool {
+// IsTransient reports whether an error of the log may be gone with the next leader.
+func IsTransient(err error) bool {
 	for _, lasts := range []error{raftstore.ErrFailed, raftstore.ErrClosed, peer.ErrRefused} {
 		if errors.Is(err, lasts) {
 			return false
@@ -154,7 +149,7 @@ func ProposeAs[B state.Body](
 		b.signBeside(cmd)
 	}
 	var resp state.Response
-	err = Persist(ctx, func() (err error) {
+	err = Retry(ctx, func() (err error) {
 		resp, err = b.Raft.Propose(ctx, cmd)
 		return err
 	})
@@ -192,13 +187,13 @@ func (b *Book) Member(a abi.Address) (raftstore.Member, error) {
 	return m, err
 }
 
-// Mends reports whether the log may take later what it refuses now: there was no leader, or the
+// IsRetryable reports whether the log may take later what it refuses now: there was no leader, or the
 // leader's disk was full.
-func Mends(err error) bool { return Passes(err) || errors.Is(err, raftstore.ErrDiskFull) }
+func IsRetryable(err error) bool { return IsTransient(err) || errors.Is(err, raftstore.ErrDiskFull) }
 
 // ProposeOutcome records what came of work that others wait for, as soon as that is possible.
 func ProposeOutcome[B state.Body](ctx context.Context, b *Book, body B) error {
-	return RepeatWhile(ctx, Mends, func() error {
+	return RetryWhile(ctx, IsRetryable, func() error {
 		_, err := ProposeOwn(ctx, b, body)
 		return err
 	})

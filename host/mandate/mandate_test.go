@@ -15,7 +15,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/blob"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/host/mandate"
-	"github.com/cerberus-host/cerberus/internal/commands"
+	"github.com/cerberus-host/cerberus/internal/logcmd"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -154,7 +154,7 @@ func brainRows(t testing.TB) []row {
 
 func taskRows(t testing.TB) []row {
 	client := testKey(t, 1).Address()
-	task := commands.TaskID(cluster(), client, fill(9, 16))
+	task := logcmd.TaskID(cluster(), client, fill(9, 16))
 	return []row{
 		{
 			"/cerberus.v1.TaskService/SubmitTask",

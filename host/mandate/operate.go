@@ -1,7 +1,7 @@
 package mandate
 
 import (
-	"github.com/cerberus-host/cerberus/internal/commands"
+	"github.com/cerberus-host/cerberus/internal/logcmd"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -9,7 +9,7 @@ import (
 func setPolicy(
 	_ grant, req *cerberusv1.SetPolicyRequest, _ *raftlogv1.SetPolicy,
 ) *raftlogv1.SetPolicy {
-	return commands.SetPolicy(req)
+	return logcmd.SetPolicy(req)
 }
 
 func createBackup(

@@ -8,7 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/blob"
-	"github.com/cerberus-host/cerberus/internal/commands"
+	"github.com/cerberus-host/cerberus/internal/logcmd"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
@@ -128,7 +128,7 @@ func follows[R, C any, PR made[R], PC made[C]](
 }
 
 func setRole(_ grant, req *cerberusv1.SetRoleRequest, _ *raftlogv1.SetRole) *raftlogv1.SetRole {
-	return commands.SetRole(req)
+	return logcmd.SetRole(req)
 }
 
 // addToken leaves open when exactly the token's life began: the call was good at that moment.
@@ -138,7 +138,7 @@ func addToken(
 	if got.GetExpiresMs() > g.ExpiryMS+req.GetLifeMs() {
 		return nil
 	}
-	cmd := commands.AddToken(req, g.ExpiryMS)
+	cmd := logcmd.AddToken(req, g.ExpiryMS)
 	cmd.ExpiresMs = got.GetExpiresMs()
 	return cmd
 }
@@ -146,7 +146,7 @@ func addToken(
 func removeNode(
 	_ grant, req *cerberusv1.RemoveNodeRequest, _ *raftlogv1.RemoveNode,
 ) *raftlogv1.RemoveNode {
-	return commands.RemoveNode(req)
+	return logcmd.RemoveNode(req)
 }
 
 // commitUpload knows the blob by the upload's id, which is a digest of its description. Who
@@ -193,19 +193,19 @@ func registerModule(
 func activateModule(
 	_ grant, req *cerberusv1.ActivateModuleRequest, _ *raftlogv1.ActivateModule,
 ) *raftlogv1.ActivateModule {
-	return commands.ActivateModule(req)
+	return logcmd.ActivateModule(req)
 }
 
 func retireBrain(
 	_ grant, req *cerberusv1.RetireBrainRequest, _ *raftlogv1.RetireBrain,
 ) *raftlogv1.RetireBrain {
-	return commands.RetireBrain(req)
+	return logcmd.RetireBrain(req)
 }
 
 func setBrainQuorum(
 	_ grant, req *cerberusv1.SetBrainQuorumRequest, _ *raftlogv1.SetBrainQuorum,
 ) *raftlogv1.SetBrainQuorum {
-	return commands.SetBrainQuorum(req)
+	return logcmd.SetBrainQuorum(req)
 }
 
 // publishLibrary leaves open which blobs the header names: the node has read it.
@@ -228,7 +228,7 @@ func removeLibrary(
 func submitTask(
 	g grant, req *cerberusv1.SubmitTaskRequest, got *raftlogv1.SubmitTask,
 ) *raftlogv1.SubmitTask {
-	task, err := commands.SubmitTask(g.cluster, g.Address, req)
+	task, err := logcmd.SubmitTask(g.cluster, g.Address, req)
 	if err != nil {
 		return nil
 	}

@@ -28,7 +28,7 @@ func (m *Miner) HandBack(ctx context.Context) error {
 		return nil
 	}
 	err := m.Raft.Read(ctx, look)
-	if logbook.Passes(err) {
+	if logbook.IsTransient(err) {
 		if err = m.Raft.ReadStale(look); err == nil && !idle {
 			err = m.Await(ctx, look)
 		}

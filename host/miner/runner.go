@@ -84,7 +84,7 @@ func fetchInputs(ctx context.Context, from *catalog.Catalog, t *state.Task) erro
 	ctx, stop := context.WithTimeout(ctx, awayTimeout)
 	defer stop()
 	away := func(err error) bool { return errors.Is(err, replica.ErrUnavailable) }
-	return logbook.RepeatWhile(ctx, away, func() error {
+	return logbook.RetryWhile(ctx, away, func() error {
 		return from.Replicas.Fetch(ctx, holdings.Run, blobs...)
 	})
 }
@@ -146,7 +146,7 @@ func (r *taskRunner) finish(ctx context.Context, t *state.Task, result worker.Re
 	// There was room for the outputs when the task was submitted; a client that has filled it since
 	// then would have a node work for nothing. So the outputs of a task with a price are the node's
 	// then, and its client reads them all the same.
-	err := logbook.RepeatWhile(ctx, spreads, func() error {
+	err := logbook.RetryWhile(ctx, spreads, func() error {
 		return r.catalog.Replicas.PublishAll(ctx, blobs, func(ctx context.Context, by [][]abi.Address,
 		) error {
 			err := r.report(ctx, cmd, blobs, by, t.Client)
@@ -262,4 +262,4 @@ func bounded(message string) string {
 
 // spreads reports whether a blob that could not be published may be after a while: the log may take
 // it later, or there were too few nodes.
-func spreads(err error) bool { return logbook.Mends(err) || errors.Is(err, replica.ErrCopies) }
+func spreads(err error) bool { return logbook.IsRetryable(err) || errors.Is(err, replica.ErrCopies) }

@@ -8,7 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/identity"
-	"github.com/cerberus-host/cerberus/internal/pause"
+	"github.com/cerberus-host/cerberus/internal/retry"
 	"github.com/cerberus-host/cerberus/proofs/attest"
 	"github.com/cerberus-host/cerberus/proofs/receipt"
 	"github.com/cerberus-host/cerberus/raftstore/state"
@@ -62,7 +62,7 @@ func (s *Store) Checkpoint(ctx context.Context, size uint64) (*Signed, error) {
 		if c.Size >= size && age < checkpointAge && s.provable(c.Size) {
 			return c, nil
 		}
-		if err := pause.For(ctx, checkpointPause-age); err != nil {
+		if err := retry.Sleep(ctx, checkpointPause-age); err != nil {
 			return nil, err
 		}
 	}
@@ -156,7 +156,7 @@ func (s *Store) SignCheckpoint(
 		if err == nil {
 			return s.cfg.Key.Sign(c.SigningDigest()), nil
 		}
-		if !behind || pause.For(ctx, 10*time.Millisecond) != nil {
+		if !behind || retry.Sleep(ctx, 10*time.Millisecond) != nil {
 			return sig, err
 		}
 	}

@@ -38,7 +38,7 @@ func (s *Store) Run(ctx context.Context) {
 
 // warn says what goes wrong, and not again as long as it is the same.
 func (s *Store) warn(ctx context.Context, what string, err error) {
-	if ctx.Err() != nil || logbook.Passes(err) {
+	if ctx.Err() != nil || logbook.IsTransient(err) {
 		return
 	}
 	text := ""

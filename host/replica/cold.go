@@ -13,7 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/blob"
 	"github.com/cerberus-host/cerberus/host/holdings"
-	"github.com/cerberus-host/cerberus/internal/pause"
+	"github.com/cerberus-host/cerberus/internal/retry"
 )
 
 // Cold is a store behind this node's disk, such as a bucket. It belongs to this node alone, and
@@ -265,7 +265,7 @@ func (s *Store) archiveAlways(ctx context.Context) {
 				s.cfg.Log.WarnContext(ctx, "blobs that nobody needs are left for later", "error", err)
 			}
 		}
-		if pause.For(ctx, s.cfg.RepairInterval) != nil {
+		if retry.Sleep(ctx, s.cfg.RepairInterval) != nil {
 			return
 		}
 	}

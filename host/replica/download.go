@@ -12,7 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/blob"
 	"github.com/cerberus-host/cerberus/host/holdings"
-	"github.com/cerberus-host/cerberus/internal/pause"
+	"github.com/cerberus-host/cerberus/internal/retry"
 )
 
 // chunksInFlight is how many chunks of one blob are asked for at once.
@@ -183,7 +183,7 @@ func (d *download) chunk(
 		if err != nil {
 			return part{}, err
 		}
-		if err := pause.For(ctx, wait); err != nil {
+		if err := retry.Sleep(ctx, wait); err != nil {
 			return part{}, err
 		}
 		began := d.store.cfg.Now()

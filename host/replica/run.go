@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/cerberus-host/cerberus/internal/pause"
+	"github.com/cerberus-host/cerberus/internal/retry"
 )
 
 // holdDelay is how long news about copies wait for others, so that one entry tells many.
@@ -34,12 +34,12 @@ func (s *Store) tellAll(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		if pause.For(ctx, holdDelay) != nil {
+		if retry.Sleep(ctx, holdDelay) != nil {
 			return
 		}
 		if err := s.tell(ctx); err != nil && ctx.Err() == nil {
 			s.cfg.Log.WarnContext(ctx, "the log does not know this node's copies yet", "error", err)
-			if pause.For(ctx, s.cfg.RepairInterval) != nil {
+			if retry.Sleep(ctx, s.cfg.RepairInterval) != nil {
 				return
 			}
 			s.holds.again()
@@ -52,7 +52,7 @@ func (s *Store) repairAlways(ctx context.Context) {
 		if err := s.Repair(ctx); err != nil && ctx.Err() == nil {
 			s.cfg.Log.WarnContext(ctx, "blobs cannot be repaired now", "error", err)
 		}
-		if pause.For(ctx, s.cfg.RepairInterval) != nil {
+		if retry.Sleep(ctx, s.cfg.RepairInterval) != nil {
 			return
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/blob"
 	"github.com/cerberus-host/cerberus/host/holdings"
-	"github.com/cerberus-host/cerberus/internal/pause"
+	"github.com/cerberus-host/cerberus/internal/retry"
 )
 
 const (
@@ -33,7 +33,7 @@ func (s *Store) scrub(ctx context.Context) {
 	for ctx.Err() == nil {
 		s.scrubFrom(ctx, last)
 		last = abi.Digest{}
-		if err := pause.For(ctx, scrubRest); err != nil {
+		if err := retry.Sleep(ctx, scrubRest); err != nil {
 			return
 		}
 	}
@@ -69,7 +69,7 @@ func (s *Store) noteScrub(ctx context.Context, last abi.Digest) {
 func (s *Store) check(ctx context.Context, d abi.Digest) {
 	err := s.local.Check(ctx, d, func(bytes int) error {
 		s.counts.checkedBytes.Add(int64(bytes))
-		return pause.For(ctx, time.Duration(bytes)*time.Second/time.Duration(s.cfg.ScrubBytesPerSecond))
+		return retry.Sleep(ctx, time.Duration(bytes)*time.Second/time.Duration(s.cfg.ScrubBytesPerSecond))
 	})
 	switch {
 	case err == nil || errors.Is(err, blob.ErrUnknown) || ctx.Err() != nil:

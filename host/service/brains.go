@@ -8,7 +8,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/registry"
-	"github.com/cerberus-host/cerberus/internal/commands"
+	"github.com/cerberus-host/cerberus/internal/logcmd"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/raftstore/state"
@@ -160,7 +160,7 @@ func (b *Brains) ActivateModule(
 	if err := b.permit(ctx, caller, state.RoleAuthor); err != nil {
 		return err
 	}
-	_, err := proposeFor(ctx, b.front, caller, commands.ActivateModule(req))
+	_, err := proposeFor(ctx, b.front, caller, logcmd.ActivateModule(req))
 	return err
 }
 
@@ -171,7 +171,7 @@ func (b *Brains) RetireBrain(
 	if err := b.permit(ctx, caller, state.RoleAuthor); err != nil {
 		return err
 	}
-	_, err := proposeFor(ctx, b.front, caller, commands.RetireBrain(req))
+	_, err := proposeFor(ctx, b.front, caller, logcmd.RetireBrain(req))
 	return err
 }
 
@@ -182,7 +182,7 @@ func (b *Brains) SetBrainQuorum(
 	if err := b.permit(ctx, caller, state.RoleAuthor); err != nil {
 		return err
 	}
-	_, err := proposeFor(ctx, b.front, caller, commands.SetBrainQuorum(req))
+	_, err := proposeFor(ctx, b.front, caller, logcmd.SetBrainQuorum(req))
 	return err
 }
 

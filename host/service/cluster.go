@@ -7,7 +7,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/blob"
 	"github.com/cerberus-host/cerberus/host/pulse"
-	"github.com/cerberus-host/cerberus/internal/commands"
+	"github.com/cerberus-host/cerberus/internal/logcmd"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/raftstore"
 	"github.com/cerberus-host/cerberus/raftstore/state"
@@ -91,7 +91,7 @@ func (b *Nodes) SetRole(
 	if err := b.permit(ctx, caller, state.RoleAdmin); err != nil {
 		return err
 	}
-	_, err := proposeFor(ctx, b.front, caller, commands.SetRole(req))
+	_, err := proposeFor(ctx, b.front, caller, logcmd.SetRole(req))
 	return err
 }
 

@@ -36,7 +36,7 @@ func (c *front) read(ctx context.Context, fn func(*state.View) error) error {
 func (c *front) patiently(ctx context.Context, do func() error) error {
 	ctx, stop := context.WithTimeout(ctx, patience)
 	defer stop()
-	return logbook.Persist(ctx, do)
+	return logbook.Retry(ctx, do)
 }
 
 // once refuses a signed call that was made before. Commands need it not: their nonce is

@@ -8,7 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/logbook"
-	"github.com/cerberus-host/cerberus/internal/pause"
+	"github.com/cerberus-host/cerberus/internal/retry"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/raftstore"
@@ -75,7 +75,7 @@ func (b *Nodes) census(ctx context.Context) (census, error) {
 		if err != nil || complete || b.Now().Sub(began) >= b.pulse.SilenceMax {
 			return out, err
 		}
-		if err := pause.For(ctx, logbook.RepeatPause); err != nil {
+		if err := retry.Sleep(ctx, logbook.RepeatPause); err != nil {
 			return census{}, err
 		}
 	}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/api"
-	"github.com/cerberus-host/cerberus/internal/commands"
+	"github.com/cerberus-host/cerberus/internal/logcmd"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/raftstore"
@@ -73,7 +73,7 @@ func (b *Nodes) AddToken(
 	if err := b.permit(ctx, caller, state.RoleAdmin); err != nil {
 		return err
 	}
-	_, err := proposeFor(ctx, b.front, caller, commands.AddToken(req, caller.ExpiryMS))
+	_, err := proposeFor(ctx, b.front, caller, logcmd.AddToken(req, caller.ExpiryMS))
 	return err
 }
 
@@ -85,7 +85,7 @@ func (b *Nodes) RemoveNode(
 	if err := b.permit(ctx, caller, state.RoleNode, state.RoleAdmin); err != nil {
 		return err
 	}
-	_, err := proposeFor(ctx, b.front, caller, commands.RemoveNode(req))
+	_, err := proposeFor(ctx, b.front, caller, logcmd.RemoveNode(req))
 	return err
 }
 

@@ -5,7 +5,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/receipts"
-	"github.com/cerberus-host/cerberus/internal/commands"
+	"github.com/cerberus-host/cerberus/internal/logcmd"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/raftstore/ledger"
@@ -79,7 +79,7 @@ func (b *Network) SetNetwork(
 	if err := b.permitNetwork(ctx, caller); err != nil {
 		return err
 	}
-	_, err := proposeFor(ctx, b.front, caller, commands.SetNetwork(req))
+	_, err := proposeFor(ctx, b.front, caller, logcmd.SetNetwork(req))
 	return err
 }
 
@@ -95,7 +95,7 @@ func (b *Network) permitNetwork(ctx context.Context, caller api.Caller) error {
 func (b *Network) IssueUnits(
 	ctx context.Context, caller api.Caller, req *cerberusv1.IssueUnitsRequest,
 ) (*cerberusv1.IssueUnitsResponse, error) {
-	cmd, err := commands.IssueUnits(req)
+	cmd, err := logcmd.IssueUnits(req)
 	if err != nil {
 		return nil, api.Refuse(api.InvalidArgument, "amount", "%s", err)
 	}
@@ -114,7 +114,7 @@ func (b *Network) IssueUnits(
 func (b *Network) CorrectUnits(
 	ctx context.Context, caller api.Caller, req *cerberusv1.CorrectUnitsRequest,
 ) (*cerberusv1.CorrectUnitsResponse, error) {
-	cmd, err := commands.CorrectUnits(req)
+	cmd, err := logcmd.CorrectUnits(req)
 	if err != nil {
 		return nil, api.Refuse(api.InvalidArgument, "takings", "%s", err)
 	}

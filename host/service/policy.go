@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/cerberus-host/cerberus/host/api"
-	"github.com/cerberus-host/cerberus/internal/commands"
+	"github.com/cerberus-host/cerberus/internal/logcmd"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
@@ -29,7 +29,7 @@ func (b *Nodes) SetPolicy(
 	if err := b.permit(ctx, caller, state.RoleAdmin); err != nil {
 		return nil, err
 	}
-	cmd := commands.SetPolicy(req)
+	cmd := logcmd.SetPolicy(req)
 	if cmd == nil {
 		return nil, api.Refuse(api.InvalidArgument, "", "the request names no limit")
 	}

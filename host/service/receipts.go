@@ -8,7 +8,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/receipts"
-	"github.com/cerberus-host/cerberus/internal/commands"
+	"github.com/cerberus-host/cerberus/internal/logcmd"
 	"github.com/cerberus-host/cerberus/proofs/receipt"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/raftstore/state"
@@ -155,7 +155,7 @@ func (b *Accounts) SetBudget(
 	if err := b.permitAdmin(ctx, caller); err != nil {
 		return err
 	}
-	_, err := proposeFor(ctx, b.front, caller, commands.SetBudget(req))
+	_, err := proposeFor(ctx, b.front, caller, logcmd.SetBudget(req))
 	return err
 }
 
@@ -166,7 +166,7 @@ func (b *Accounts) EraseNames(
 	if err := b.permitAdmin(ctx, caller); err != nil {
 		return err
 	}
-	_, err := proposeFor(ctx, b.front, caller, commands.EraseNames(req))
+	_, err := proposeFor(ctx, b.front, caller, logcmd.EraseNames(req))
 	return err
 }
 

@@ -9,7 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/miner/worker"
-	"github.com/cerberus-host/cerberus/internal/commands"
+	"github.com/cerberus-host/cerberus/internal/logcmd"
 	"github.com/cerberus-host/cerberus/proofs/attest"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
@@ -102,7 +102,7 @@ func (b *Tasks) submission(
 	if n := len(req.GetKeySet()); n != 0 && n != abi.DigestBytes {
 		return nil, api.Refuse(api.InvalidArgument, "key_set", "%d bytes are no digest", n)
 	}
-	cmd, err := commands.SubmitTask(b.Cluster(), caller.Address, req)
+	cmd, err := logcmd.SubmitTask(b.Cluster(), caller.Address, req)
 	if err != nil {
 		return nil, api.Refuse(api.InvalidArgument, "max_price", "%s", err)
 	}

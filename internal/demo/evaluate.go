@@ -7,7 +7,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/cerberus-host/cerberus/internal/figures"
+	"github.com/cerberus-host/cerberus/internal/benchfile"
 )
 
 // report is the part of `cerberus eval --json` that is printed and recorded.
@@ -62,7 +62,7 @@ func evaluate(ctx context.Context, n *node, o options) error {
 	if _, err := os.Stat(o.data); err != nil {
 		return fmt.Errorf("the data sets are not at %s: name their folder with -data: %w", o.data, err)
 	}
-	file := figures.New("inference", time.Now())
+	file := benchfile.New("inference", time.Now())
 	for _, e := range evaluations() {
 		r, err := evaluateOne(ctx, n, o, e)
 		if err != nil {
@@ -112,9 +112,9 @@ func printReport(name string, r *report) {
 }
 
 // addRows records what a report says about one data set.
-func addRows(f *figures.File, e evaluation, r *report) {
+func addRows(f *benchfile.File, e evaluation, r *report) {
 	put := func(name string, value float64, unit string) {
-		f.Add(figures.Row{
+		f.Add(benchfile.Row{
 			Figure: e.name + ": " + name, Value: value, Unit: unit, Asked: e.asked[name],
 			Reference: fmt.Sprintf("%d rows", r.Rows),
 		})

@@ -11,7 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
-	"github.com/cerberus-host/cerberus/internal/intake"
+	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
 // findDecimal looks in all numbers for what stands before decimals.
@@ -19,11 +19,11 @@ func (r *reader) findDecimal() {
 	if r.decimal = r.options.Decimal; r.decimal != 0 {
 		return
 	}
-	seen := make(map[intake.Decimal]bool)
+	seen := make(map[ingest.Decimal]bool)
 	look := func(column int) {
 		for _, row := range r.table.Rows {
 			if !row[column].Exact {
-				seen[intake.DecimalOf(row[column].Text)] = true
+				seen[ingest.DecimalOf(row[column].Text)] = true
 			}
 		}
 	}
@@ -55,7 +55,7 @@ func (r *reader) answersNumbers() bool {
 }
 
 // row makes a request of a row.
-func (r *reader) row(cells []intake.Cell) Row {
+func (r *reader) row(cells []ingest.Cell) Row {
 	out := Row{Line: int(cells[0].Line)}
 	for _, c := range cells[:len(r.table.Columns)] {
 		out.Cells = append(out.Cells, c.Text)
@@ -75,7 +75,7 @@ func (r *reader) row(cells []intake.Cell) Row {
 }
 
 // answer reads the cell of an answer; a column below 0 is none.
-func (r *reader) answer(cells []intake.Cell, column int, what string) (string, error) {
+func (r *reader) answer(cells []ingest.Cell, column int, what string) (string, error) {
 	if column < 0 {
 		return "", nil
 	}
@@ -90,7 +90,7 @@ func (r *reader) answer(cells []intake.Cell, column int, what string) (string, e
 	return strconv.FormatFloat(n, 'g', -1, 64), nil
 }
 
-func (r *reader) request(cells []intake.Cell) ([]byte, error) {
+func (r *reader) request(cells []ingest.Cell) ([]byte, error) {
 	document := make(map[string]any)
 	for _, f := range r.manifest.Request {
 		if f.Type == abi.FieldNumbers && !f.Optional {
@@ -132,7 +132,7 @@ func (r *reader) request(cells []intake.Cell) ([]byte, error) {
 }
 
 // cell reads a cell as what its place takes; there is false if nothing is in it.
-func (r *reader) cell(f abi.Field, to place, c intake.Cell) (v any, there bool, err error) {
+func (r *reader) cell(f abi.Field, to place, c ingest.Cell) (v any, there bool, err error) {
 	switch f.Type {
 	case abi.FieldText:
 		return c.Text, c.Text != "" || !f.Optional, nil
@@ -150,7 +150,7 @@ func (r *reader) cell(f abi.Field, to place, c intake.Cell) (v any, there bool, 
 	if c.Exact {
 		return json.Number(c.Text), true, nil
 	}
-	if intake.Missing(c.Text) {
+	if ingest.Missing(c.Text) {
 		return nil, false, nil
 	}
 	n, err := r.numberOf(c)
@@ -160,20 +160,20 @@ func (r *reader) cell(f abi.Field, to place, c intake.Cell) (v any, there bool, 
 	if code, ok := r.code(to.String(), c.Text); ok {
 		return json.Number(code), true, nil
 	}
-	if v, ok := intake.Truth(c.Text); ok {
+	if v, ok := ingest.Truth(c.Text); ok {
 		return v, true, nil
 	}
 	return nil, false, c.Errorf("%s: %v", to, err)
 }
 
 // numberOf reads a number as the table writes them.
-func (r *reader) numberOf(c intake.Cell) (float64, error) {
+func (r *reader) numberOf(c ingest.Cell) (float64, error) {
 	decimal := r.decimal
 	either := r.table.Separator == ';' || r.table.Separator == '\t'
 	if decimal == 0 && !either && !strings.Contains(c.Text, ",") {
 		decimal = '.' // who writes points between thousands has no commas between cells
 	}
-	return intake.Number(c.Text, decimal)
+	return ingest.Number(c.Text, decimal)
 }
 
 // value returns the value of an enum that a text means.

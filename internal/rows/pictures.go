@@ -9,7 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
-	"github.com/cerberus-host/cerberus/internal/intake"
+	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
 // SamplePicture is a small plain PGM file with a 3, for requests that are made up.
@@ -33,8 +33,8 @@ func Pictures(request []byte, m *abi.Manifest, texts *about.Section) ([]byte, er
 	if len(images) == 0 {
 		return request, nil
 	}
-	if !intake.IsPicture(request) {
-		text, err := intake.Text(request)
+	if !ingest.IsPicture(request) {
+		text, err := ingest.Text(request)
 		if err != nil {
 			return nil, fmt.Errorf("%w; the Brain takes a PNG, JPEG or PGM picture", err)
 		}
@@ -106,7 +106,7 @@ func Picture(file string, image *about.Image, bytesMax int) (string, error) {
 		}
 		file = string(raw)
 	}
-	return intake.Picture([]byte(file), intake.Frame{
+	return ingest.Picture([]byte(file), ingest.Frame{
 		Width: image.Width, Height: image.Height, Margin: image.Margin,
 		Drawing: image.Ground != "", Light: image.Ground == about.GroundLight,
 	}, bytesMax)

@@ -8,8 +8,8 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
-	"github.com/cerberus-host/cerberus/internal/intake"
-	"github.com/cerberus-host/cerberus/internal/nearest"
+	"github.com/cerberus-host/cerberus/internal/ingest"
+	"github.com/cerberus-host/cerberus/internal/suggest"
 )
 
 // labelColumn is the name of the column with the right answers, unless another is given.
@@ -24,7 +24,7 @@ type Options struct {
 	// Ignore are names of columns to leave out.
 	Ignore []string
 	// Decimal is what stands before decimals; 0 means what the table shows.
-	Decimal intake.Decimal
+	Decimal ingest.Decimal
 	// Limit is how many rows are wanted; 0 means all.
 	Limit int
 }
@@ -54,7 +54,7 @@ type Row struct {
 // Read reads a table in any form that package intake knows, for a Brain with that manifest and
 // those texts, which may be nil. An error is about the table as a whole.
 func Read(raw []byte, m *abi.Manifest, texts *about.Section, o Options) (*List, error) {
-	text, err := intake.Text(raw)
+	text, err := ingest.Text(raw)
 	if err != nil {
 		return nil, err
 	}
@@ -92,21 +92,21 @@ type reader struct {
 	texts    *about.Section
 	names    *names
 	options  Options
-	table    *intake.Table
+	table    *ingest.Table
 	// places has where a column's cells go, by its index.
 	places map[int]place
 	label  int // the index of the column with the right answers, -1 if there is none
 	// original is that of the column with another model's.
 	original int
 	ignored  []string
-	decimal  intake.Decimal
+	decimal  ingest.Decimal
 }
 
-func (r *reader) read(text string) (*intake.Table, error) {
-	if intake.IsJSON(text) {
-		return intake.ReadObjects(text)
+func (r *reader) read(text string) (*ingest.Table, error) {
+	if ingest.IsJSON(text) {
+		return ingest.ReadObjects(text)
 	}
-	return intake.ReadTable(text, strings.Join(r.open(), ", "), func(name string) bool {
+	return ingest.ReadTable(text, strings.Join(r.open(), ", "), func(name string) bool {
 		_, ok := r.names.find(name)
 		return ok || Alike(name, r.options.Label)
 	})
@@ -141,7 +141,7 @@ func (r *reader) sortColumns() error {
 		c := r.table.Columns[i]
 		if len(open) > 0 {
 			return c.Errorf("the Brain takes no column %.80q; the nearest is %q. Correct the name, or leave "+
-				"the column out with --ignore %.80q", c.Text, nearest.Name(c.Text, open), c.Text)
+				"the column out with --ignore %.80q", c.Text, suggest.Name(c.Text, open), c.Text)
 		}
 		r.ignored = append(r.ignored, c.Text)
 	}
@@ -200,7 +200,7 @@ func (r *reader) uses(field, value string) bool {
 		if p != (place{field: field}) {
 			continue
 		}
-		return slices.ContainsFunc(r.table.Rows, func(row []intake.Cell) bool {
+		return slices.ContainsFunc(r.table.Rows, func(row []ingest.Cell) bool {
 			v, _ := r.value(f, row[i].Text)
 			return v == value
 		})
@@ -237,7 +237,7 @@ func (r *reader) missing() error {
 // IsTable reports whether a file without a telling name is a table, and no request: it has several
 // objects in JSON, or names two columns that the Brain takes above other lines.
 func IsTable(raw []byte, m *abi.Manifest, texts *about.Section) bool {
-	text, err := intake.Text(raw)
+	text, err := ingest.Text(raw)
 	if err != nil {
 		return false
 	}
@@ -252,7 +252,7 @@ func IsTable(raw []byte, m *abi.Manifest, texts *about.Section) bool {
 			known++
 		}
 	}
-	if intake.IsJSON(text) {
+	if ingest.IsJSON(text) {
 		return known > 0 && (len(table.Rows) > 1 || strings.HasPrefix(strings.TrimSpace(text), "["))
 	}
 	return known > 1

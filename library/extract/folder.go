@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/internal/intake"
+	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/library"
 )
 
@@ -100,7 +100,7 @@ func (r *reader) leaveOut(name, reason string) {
 
 // source returns a path as passages have it: one that can be printed.
 func (r *reader) source(name string) string {
-	return abi.Printable(intake.Normal(r.prefix+name), library.LabelBytesMax-len("…"))
+	return abi.Printable(ingest.Normal(r.prefix+name), library.LabelBytesMax-len("…"))
 }
 
 // list returns the files that may be documents. What is hidden, and data of Go's tests, is none.

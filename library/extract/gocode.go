@@ -11,13 +11,13 @@ import (
 	"path"
 	"strings"
 
-	"github.com/cerberus-host/cerberus/internal/intake"
+	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
 // readGo returns the documentation in a file of Go code, as "go doc" shows it: that of the package
 // or command, and of everything exported that has some.
 func readGo(raw []byte, name string) ([]*document, error) {
-	text, err := intake.Text(raw)
+	text, err := ingest.Text(raw)
 	if err != nil {
 		return nil, err
 	}

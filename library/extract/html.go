@@ -11,12 +11,12 @@ import (
 	"golang.org/x/net/html/atom"
 	"golang.org/x/net/html/charset"
 
-	"github.com/cerberus-host/cerberus/internal/intake"
+	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
 // readHTML reads a page, also in an older encoding if the page names it.
 func readHTML(raw []byte) (*document, error) {
-	text, err := intake.Text(raw)
+	text, err := ingest.Text(raw)
 	if err != nil {
 		head := bytes.ToLower(raw[:min(len(raw), 1024)]) // where browsers look
 		encoding, name, _ := charset.DetermineEncoding(head, "")
@@ -27,7 +27,7 @@ func readHTML(raw []byte) (*document, error) {
 		if wrong != nil {
 			return nil, fmt.Errorf("read it as %s: %w", name, wrong)
 		}
-		text = intake.Normal(string(decoded))
+		text = ingest.Normal(string(decoded))
 	}
 	d, err := pageOf(text, true)
 	if errors.Is(err, errUnclosed) || err == nil && len(d.sections) == 0 {

@@ -4,7 +4,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/cerberus-host/cerberus/internal/intake"
+	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
 // titleMax is how long a first line can be that is the title of a plain text.
@@ -15,7 +15,7 @@ var colours = regexp.MustCompile("\x1b\\[[0-9;?]*[A-Za-z]")
 
 // textOf returns the text of a file, without colours and spaces of special kinds.
 func textOf(raw []byte) (string, error) {
-	text, err := intake.Text(raw)
+	text, err := ingest.Text(raw)
 	if err != nil {
 		return "", err
 	}

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/cerberus-host/cerberus/internal/refusals"
+	"github.com/cerberus-host/cerberus/internal/errcodes"
 )
 
 var (
@@ -121,13 +121,13 @@ const (
 )
 
 // row finds what package refusals says about a code; an unknown code has an empty row.
-func (c Code) row() refusals.Row {
-	for _, r := range refusals.Rows() {
+func (c Code) row() errcodes.Row {
+	for _, r := range errcodes.Rows() {
 		if Code(r.Number) == c {
 			return r
 		}
 	}
-	return refusals.Row{}
+	return errcodes.Row{}
 }
 
 // String returns the stable word of the code, such as "unknown_blob".
@@ -159,7 +159,7 @@ func (c Code) Valid() bool {
 // Codes returns every code in ascending order, [CodeOK] first.
 func Codes() []Code {
 	codes := []Code{CodeOK}
-	for _, r := range refusals.Rows() {
+	for _, r := range errcodes.Rows() {
 		codes = append(codes, Code(r.Number))
 	}
 	return codes

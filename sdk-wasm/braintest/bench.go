@@ -13,9 +13,9 @@ import (
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/host/hostcall"
-	"github.com/cerberus-host/cerberus/internal/entry"
-	"github.com/cerberus-host/cerberus/internal/intake"
-	"github.com/cerberus-host/cerberus/internal/source"
+	"github.com/cerberus-host/cerberus/internal/brainsrc"
+	"github.com/cerberus-host/cerberus/internal/ingest"
+	"github.com/cerberus-host/cerberus/internal/nativerun"
 	brain "github.com/cerberus-host/cerberus/sdk-wasm/go"
 )
 
@@ -54,7 +54,7 @@ func New(tb testing.TB, b brain.Brain, manifestPath string) *Bench {
 		tb.Fatal(err)
 	}
 	dir, modelFile := filepath.Dir(manifestPath), ""
-	read, err := source.Read(manifest, func(file string) ([]byte, error) {
+	read, err := brainsrc.Read(manifest, func(file string) ([]byte, error) {
 		modelFile = file
 		return os.ReadFile(filepath.Join(dir, file))
 	})
@@ -81,7 +81,7 @@ func readText(path string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	text, err := intake.Text(file)
+	text, err := ingest.Text(file)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
@@ -211,8 +211,8 @@ func (b *Bench) infer(args abi.Args, t *Trace) (*fhe.Program, error) {
 }
 
 // enter runs one entry point and keeps what it logs.
-func (b *Bench) enter(run *hostcall.Run, t *Trace, point entry.Point) error {
-	err := entry.Run(run, b.brain, point)
+func (b *Bench) enter(run *hostcall.Run, t *Trace, point nativerun.Point) error {
+	err := nativerun.Run(run, b.brain, point)
 	text, _ := run.Log()
 	t.Log += text
 	return err

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cerberus-host/cerberus/internal/figures"
+	"github.com/cerberus-host/cerberus/internal/benchfile"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -140,7 +140,7 @@ func blows() []blow {
 func TestLeaderLost(t *testing.T) {
 	c, l := three(t)
 	l.start()
-	file := figures.New("failover", time.Now())
+	file := benchfile.New("failover", time.Now())
 	rounds := c.times(3)
 	for _, b := range blows() {
 		t.Logf("leader %s", b.name)
@@ -155,7 +155,7 @@ func TestLeaderLost(t *testing.T) {
 			b.mend(old)
 			l.allReady()
 		}
-		file.Add(figures.Row{
+		file.Add(benchfile.Row{
 			Figure: "leader " + b.name + ": until a change is acknowledged, longest of " +
 				fmt.Sprint(rounds),
 			Value: slices.Max(took).Seconds(), Unit: "s", Asked: b.asked, Reference: fmt.Sprint(took),

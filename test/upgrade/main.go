@@ -16,11 +16,11 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/cerberus-host/cerberus/internal/earlier"
+	"github.com/cerberus-host/cerberus/internal/oldbuild"
 )
 
 // release is the commit of the released program that today's has to work with.
-const release = earlier.Release
+const release = oldbuild.Release
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -71,7 +71,7 @@ func run(ctx context.Context, args []string) (err error) {
 	if *count < 1 || *count > len(steps()) {
 		return fmt.Errorf("there are steps 1 to %d, not %d", len(steps()), *count)
 	}
-	if !earlier.Known(ctx, ".", release) {
+	if !oldbuild.Known(ctx, ".", release) {
 		fmt.Printf("upgrade: skipped: this clone has no commit %s, whose program it needs. "+
 			"Get it with: git fetch --unshallow\n", release)
 		return nil

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/cerberus-host/cerberus/internal/earlier"
+	"github.com/cerberus-host/cerberus/internal/oldbuild"
 )
 
 // question is what everybody asks, and expected the label of its answer.
@@ -31,7 +31,7 @@ type person struct {
 func (p person) cerberus(ctx context.Context, args ...string) ([]byte, error) {
 	cmd := exec.CommandContext(ctx, p.program, args...)
 	cmd.Env = append(environment(), "CERBERUS_HOME="+p.home, "CERBERUS_NODE="+p.nodes)
-	out, err := earlier.Output(cmd)
+	out, err := oldbuild.Output(cmd)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", filepath.Base(p.program), err)
 	}

@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/cerberus-host/cerberus/internal/earlier"
+	"github.com/cerberus-host/cerberus/internal/oldbuild"
 )
 
 // raise lets the cluster use what today's program knows. From then on the released one takes no
@@ -131,7 +131,7 @@ func (n *node) copyOf(ctx context.Context, program string) (*node, error) {
 	stale.log, stale.cmd, stale.args = n.log+".copy", nil, slices.Clone(n.args)
 	at := slices.Index(stale.args, "--data-dir") + 1
 	stale.args[at] += "-copy"
-	if _, err := earlier.Run(ctx, ".", "cp", "-Rp", n.args[at], stale.args[at]); err != nil {
+	if _, err := oldbuild.Run(ctx, ".", "cp", "-Rp", n.args[at], stale.args[at]); err != nil {
 		return nil, err
 	}
 	return &stale, n.start(ctx, program)

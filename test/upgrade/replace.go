@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/cerberus-host/cerberus/internal/released"
+	"github.com/cerberus-host/cerberus/internal/fixtures"
 )
 
 // pause is between two looks at a cluster that is not whole yet.
@@ -23,7 +23,7 @@ func (t *trial) person(program, name string) person {
 
 // begin starts a cluster of released nodes with a Brain that was built then.
 func (t *trial) begin(ctx context.Context) error {
-	if err := released.Unpack(release, t.folder); err != nil {
+	if err := fixtures.Unpack(release, t.folder); err != nil {
 		return err
 	}
 	c, err := newCluster(ctx, t.folder, t.person(t.old, "admin"))

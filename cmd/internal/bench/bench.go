@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cerberus-host/cerberus/internal/figures"
+	"github.com/cerberus-host/cerberus/internal/benchfile"
 	"github.com/cerberus-host/cerberus/plugins"
 )
 
@@ -106,24 +106,24 @@ func Run(ctx context.Context, o Options) (err error) {
 // run measures one area and prints it, complete or not.
 func (b *bench) run(ctx context.Context, a area, o Options) error {
 	if a.save != nil {
-		return fill(ctx, b, o, figures.NewSavings(a.name, o.Now()), a.save)
+		return fill(ctx, b, o, benchfile.NewSavings(a.name, o.Now()), a.save)
 	}
 	if a.compare != nil {
-		return fill(ctx, b, o, figures.NewComparison(a.name, o.Now()), a.compare)
+		return fill(ctx, b, o, benchfile.NewComparison(a.name, o.Now()), a.compare)
 	}
 	if a.search != nil {
-		return fill(ctx, b, o, figures.NewLibraries(a.name, o.Now()), a.search)
+		return fill(ctx, b, o, benchfile.NewLibraries(a.name, o.Now()), a.search)
 	}
 	if a.models != nil {
-		return fill(ctx, b, o, figures.NewImports(a.name, o.Now()), a.models)
+		return fill(ctx, b, o, benchfile.NewImports(a.name, o.Now()), a.models)
 	}
-	return fill(ctx, b, o, figures.New(a.name, o.Now()), a.measure)
+	return fill(ctx, b, o, benchfile.New(a.name, o.Now()), a.measure)
 }
 
 // fill has the rows of a file measured and publishes them.
-func fill[R figures.Kind](
-	ctx context.Context, b *bench, o Options, file *figures.Table[R],
-	measure func(context.Context, *bench, *figures.Table[R]) error,
+func fill[R benchfile.Kind](
+	ctx context.Context, b *bench, o Options, file *benchfile.Table[R],
+	measure func(context.Context, *bench, *benchfile.Table[R]) error,
 ) error {
 	file.OnAdd(func(r R) { b.sayf("%v", r) })
 	failure := measure(ctx, b, file)
@@ -163,15 +163,15 @@ func (b *bench) sayf(format string, args ...any) {
 // area is a group of figures that one file records.
 type area struct {
 	name    string
-	measure func(context.Context, *bench, *figures.File) error
+	measure func(context.Context, *bench, *benchfile.File) error
 	// compare takes the place of measure in an area that compares engines.
-	compare func(context.Context, *bench, *figures.Comparison) error
+	compare func(context.Context, *bench, *benchfile.Comparison) error
 	// save takes the place of measure in the area that measures the compiler.
-	save func(context.Context, *bench, *figures.Savings) error
+	save func(context.Context, *bench, *benchfile.Savings) error
 	// search takes the place of measure in the area that measures collections of texts.
-	search func(context.Context, *bench, *figures.Libraries) error
+	search func(context.Context, *bench, *benchfile.Libraries) error
 	// models takes the place of measure in the area that imports trained models.
-	models func(context.Context, *bench, *figures.Imports) error
+	models func(context.Context, *bench, *benchfile.Imports) error
 	// plain areas need no Brains.
 	plain bool
 	// named areas are measured only if they are asked for.
@@ -220,7 +220,7 @@ func chooseAreas(names []string) ([]area, error) {
 	return chosen, nil
 }
 
-func publish[R figures.Kind](f *figures.Table[R], o Options) error {
+func publish[R benchfile.Kind](f *benchfile.Table[R], o Options) error {
 	if o.JSON {
 		encoder := json.NewEncoder(o.Out)
 		encoder.SetEscapeHTML(false)

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cerberus-host/cerberus/internal/figures"
+	"github.com/cerberus-host/cerberus/internal/benchfile"
 	"github.com/cerberus-host/cerberus/proofs/opening"
 )
 
@@ -19,11 +19,11 @@ import (
 // with the failure, and takes the place of no record.
 func TestFailingArea(t *testing.T) {
 	broken := errors.New("broken")
-	a := area{name: "area", measure: func(ctx context.Context, b *bench, f *figures.File) error {
+	a := area{name: "area", measure: func(ctx context.Context, b *bench, f *benchfile.File) error {
 		piece := func(figure string, err error) part {
-			return part{figure, func(_ context.Context, _ *opening.Setup, f *figures.File) error {
+			return part{figure, func(_ context.Context, _ *opening.Setup, f *benchfile.File) error {
 				if err == nil {
-					f.Add(figures.Row{Figure: figure, Value: 1, Unit: "ms"})
+					f.Add(benchfile.Row{Figure: figure, Value: 1, Unit: "ms"})
 				}
 				return err
 			}}
@@ -37,7 +37,7 @@ func TestFailingArea(t *testing.T) {
 	if err := b.run(t.Context(), a, o); !errors.Is(err, broken) {
 		t.Errorf("error %v", err)
 	}
-	var got figures.File
+	var got benchfile.File
 	if err := json.Unmarshal(out.Bytes(), &got); err != nil {
 		t.Fatal(err)
 	}

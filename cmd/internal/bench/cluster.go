@@ -16,7 +16,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/internal/figures"
+	"github.com/cerberus-host/cerberus/internal/benchfile"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	"github.com/cerberus-host/cerberus/raftstore"
 	"github.com/cerberus-host/cerberus/raftstore/state"
@@ -56,10 +56,10 @@ type trio struct {
 
 // measureCluster proposes to three nodes on this machine, beside three of the usual store, and
 // takes their leaders away.
-func measureCluster(ctx context.Context, b *bench, f *figures.File) error {
+func measureCluster(ctx context.Context, b *bench, f *benchfile.File) error {
 	for _, part := range []struct {
 		name    string
-		measure func(context.Context, *figures.File) error
+		measure func(context.Context, *benchfile.File) error
 	}{
 		{"propose", b.measureProposeInProcess},
 		{"propose by Connect", b.measureProposeByConnect},
@@ -72,7 +72,7 @@ func measureCluster(ctx context.Context, b *bench, f *figures.File) error {
 	return nil
 }
 
-func (b *bench) measureProposeInProcess(ctx context.Context, f *figures.File) (err error) {
+func (b *bench) measureProposeInProcess(ctx context.Context, f *benchfile.File) (err error) {
 	baseline, missing := b.buildBaseline(ctx)
 	if missing != nil {
 		b.sayf("leave out the baseline: it cannot be built here: %v", missing)
@@ -96,7 +96,7 @@ func (b *bench) measureProposeInProcess(ctx context.Context, f *figures.File) (e
 
 // measureProposeByConnect has a follower propose: the leader is called by Connect over mutual
 // TLS, and raft's messages are encrypted, too.
-func (b *bench) measureProposeByConnect(ctx context.Context, f *figures.File) (err error) {
+func (b *bench) measureProposeByConnect(ctx context.Context, f *benchfile.File) (err error) {
 	sites, err := newSecured(ctx, 3)
 	if err != nil {
 		return err
@@ -121,7 +121,7 @@ func (b *bench) measureProposeByConnect(ctx context.Context, f *figures.File) (e
 		return err
 	}
 	const name = "three nodes, propose by Connect with TLS, 256 at once"
-	f.Add(figures.Row{
+	f.Add(benchfile.Row{
 		Figure: name, Value: float64(len(s)) / took.Seconds(), Unit: "commands/s",
 		Asked: ">= 5000 commands/s", Reference: "from another node than the leader",
 	})
@@ -144,7 +144,7 @@ func usualSettings() []struct {
 // measureTrio measures both stores in turns, because a disk is not equally fast at all times, and
 // tells the medians.
 func (b *bench) measureTrio(
-	ctx context.Context, f *figures.File, t *trio, baseline string, clients int,
+	ctx context.Context, f *benchfile.File, t *trio, baseline string, clients int,
 ) error {
 	leader := t.leader()
 	var rates []float64
@@ -173,7 +173,7 @@ func (b *bench) measureTrio(
 	if clients == 256 {
 		asked, askedMore = ">= 15000 commands/s", ">= 1.5 x"
 	}
-	f.Add(figures.Row{
+	f.Add(benchfile.Row{
 		Figure: name, Value: middle(rates), Unit: "commands/s", Asked: asked,
 		Reference: fmt.Sprintf("entries of %d bytes, each durable on a majority and applied; %.0f",
 			t.commandBytes(), rates),
@@ -183,7 +183,7 @@ func (b *bench) measureTrio(
 		if baseline == "" {
 			break
 		}
-		f.Add(figures.Row{
+		f.Add(benchfile.Row{
 			Figure: name + ": " + setting.name, Value: middle(rates) / middle(usual[i]), Unit: "x",
 			Asked: askedMore, Reference: fmt.Sprintf("raft-boltdb v2.3.1 on raft v1.7.3, commands "+
 				"of 256 bytes a second: %.0f", usual[i]),

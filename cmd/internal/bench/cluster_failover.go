@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/cerberus-host/cerberus/internal/figures"
+	"github.com/cerberus-host/cerberus/internal/benchfile"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	"github.com/cerberus-host/cerberus/raftstore"
 )
@@ -52,7 +52,7 @@ func (h *hangable) hang(hangs bool) {
 
 // measureFailover takes leaders away and measures from then until another node acknowledges a
 // command, with the timeouts of production.
-func (b *bench) measureFailover(ctx context.Context, f *figures.File) (err error) {
+func (b *bench) measureFailover(ctx context.Context, f *benchfile.File) (err error) {
 	sites, err := newLoopback(ctx, 3)
 	if err != nil {
 		return err
@@ -84,7 +84,7 @@ func (b *bench) measureFailover(ctx context.Context, f *figures.File) (err error
 			}
 			s = append(s, took)
 		}
-		f.Add(figures.Row{
+		f.Add(benchfile.Row{
 			Figure: way.figure + ": p99", Value: millis(s.rank(0.99)), Unit: "ms", Asked: way.asked,
 			Reference: fmt.Sprintf("p50 %.4g ms, of %d; until a command is acknowledged",
 				millis(s.median()), len(s)),

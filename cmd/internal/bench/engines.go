@@ -18,8 +18,8 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/native/kernel"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/host/runtime"
+	"github.com/cerberus-host/cerberus/internal/benchfile"
 	"github.com/cerberus-host/cerberus/internal/cores"
-	"github.com/cerberus-host/cerberus/internal/figures"
 )
 
 const (
@@ -54,7 +54,7 @@ type contest struct {
 
 // measureEngines compares the native engine with Lattigo, which has one core: first on one core
 // as well, then on all.
-func measureEngines(ctx context.Context, b *bench, f *figures.Comparison) error {
+func measureEngines(ctx context.Context, b *bench, f *benchfile.Comparison) error {
 	list, err := b.newContest(ctx)
 	if err != nil {
 		return err
@@ -92,7 +92,7 @@ func (b *bench) newContest(ctx context.Context) (*contest, error) {
 
 // run measures every path of this processor on a number of cores.
 func (l *contest) run(
-	ctx context.Context, count int, pool *cores.Pool, f *figures.Comparison,
+	ctx context.Context, count int, pool *cores.Pool, f *benchfile.Comparison,
 ) error {
 	for _, path := range kernel.Paths() {
 		c := &contender{path: path, cores: count, pool: pool, clock: wallClock(), budget: l.budget}
@@ -129,7 +129,7 @@ func (l *contest) run(
 func (c *contender) name() string { return c.engine.Name() + "/" + string(c.path) }
 
 // add adds a row by the least samples, with what the project asks of itself.
-func (c *contender) add(f *figures.Comparison, o figures.Operation, ours, theirs samples) {
+func (c *contender) add(f *benchfile.Comparison, o benchfile.Operation, ours, theirs samples) {
 	o.Engine, o.Cores = c.name(), c.cores
 	o.NS = float64(ours.least().Nanoseconds())
 	o.ReferenceNS = float64(theirs.least().Nanoseconds())
@@ -143,7 +143,7 @@ func (c *contender) add(f *figures.Comparison, o figures.Operation, ours, theirs
 }
 
 // asked is how much faster than Lattigo an operation should be on one core; "" for no bound.
-func (c *contender) asked(o figures.Operation) string {
+func (c *contender) asked(o benchfile.Operation) string {
 	type bound struct {
 		path kernel.Path
 		op   string
@@ -162,8 +162,8 @@ func (c *contender) asked(o figures.Operation) string {
 }
 
 // gain compares a row with that of the same work on one core.
-func gain(f *figures.Comparison, o figures.Operation) string {
-	i := slices.IndexFunc(f.Rows, func(one figures.Operation) bool {
+func gain(f *benchfile.Comparison, o benchfile.Operation) string {
+	i := slices.IndexFunc(f.Rows, func(one benchfile.Operation) bool {
 		return one.Cores == 1 && one.Op == o.Op && one.LogN == o.LogN && one.Engine == o.Engine
 	})
 	if i < 0 {
@@ -181,7 +181,7 @@ func gain(f *figures.Comparison, o figures.Operation) string {
 // measurePolynomials times transforms and products of polynomials: of one limb on one core, of
 // several on all.
 func (c *contender) measurePolynomials(
-	ctx context.Context, logN int, f *figures.Comparison,
+	ctx context.Context, logN int, f *benchfile.Comparison,
 ) error {
 	limbs := 1
 	if c.cores > 1 {
@@ -231,7 +231,7 @@ func (c *contender) measurePolynomials(
 		if err != nil {
 			return err
 		}
-		c.add(f, figures.Operation{Op: op.name, LogN: logN, Limbs: limbs}, ours, theirs)
+		c.add(f, benchfile.Operation{Op: op.name, LogN: logN, Limbs: limbs}, ours, theirs)
 	}
 	return nil
 }
@@ -340,7 +340,7 @@ func (p *prepared) newCase(ctx context.Context) (*brainCase, error) {
 }
 
 // measureBrain times a whole Plan, as a node executes it.
-func (c *contender) measureBrain(ctx context.Context, o *brainCase, f *figures.Comparison) error {
+func (c *contender) measureBrain(ctx context.Context, o *brainCase, f *benchfile.Comparison) error {
 	plan, keys, err := load(ctx, c.engine, &o.Case)
 	if err != nil {
 		return err
@@ -357,7 +357,7 @@ func (c *contender) measureBrain(ctx context.Context, o *brainCase, f *figures.C
 		return err
 	}
 	p := plan.Plan().Params
-	c.add(f, figures.Operation{
+	c.add(f, benchfile.Operation{
 		Op: "Brain:" + o.Name, LogN: p.LogN(), Limbs: p.QCount(), Special: p.PCount(),
 	}, ours, theirs)
 	return nil

@@ -11,7 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/cuda"
 	"github.com/cerberus-host/cerberus/fhe/known"
 	"github.com/cerberus-host/cerberus/fhe/native"
-	"github.com/cerberus-host/cerberus/internal/figures"
+	"github.com/cerberus-host/cerberus/internal/benchfile"
 )
 
 // askedOfGPU are bounds for operations with a key switch in microseconds, by ring degree.
@@ -73,7 +73,7 @@ const (
 )
 
 // measureGPU compares the engine for GPUs with one core of the native one.
-func measureGPU(ctx context.Context, b *bench, f *figures.Comparison) (err error) {
+func measureGPU(ctx context.Context, b *bench, f *benchfile.Comparison) (err error) {
 	gpu, err := cuda.Start(ctx, cuda.Options{})
 	if err != nil {
 		return err
@@ -104,7 +104,7 @@ func measureGPU(ctx context.Context, b *bench, f *figures.Comparison) (err error
 // measureGPUOperation times an operation for one client, and what it takes for each of several at
 // once.
 func measureGPUOperation(ctx context.Context, o known.Operation, gpu, alone fhe.Engine,
-	p *fhe.Params, f *figures.Comparison,
+	p *fhe.Params, f *benchfile.Comparison,
 ) error {
 	theirs, err := eachTime(ctx, o, alone, p, timesOnCore, 1)
 	if err != nil {
@@ -124,8 +124,8 @@ func measureGPUOperation(ctx context.Context, o known.Operation, gpu, alone fhe.
 	return nil
 }
 
-func gpuRow(op string, p *fhe.Params, ours, theirs time.Duration, asked string) figures.Operation {
-	return figures.Operation{
+func gpuRow(op string, p *fhe.Params, ours, theirs time.Duration, asked string) benchfile.Operation {
+	return benchfile.Operation{
 		Op: op, LogN: p.LogN(), Limbs: p.QCount(), Special: p.PCount(), Engine: cuda.Name, Cores: 1,
 		NS: float64(ours.Nanoseconds()), ReferenceNS: float64(theirs.Nanoseconds()),
 		Ratio: float64(theirs) / float64(ours), Asked: asked,
@@ -134,7 +134,7 @@ func gpuRow(op string, p *fhe.Params, ours, theirs time.Duration, asked string) 
 
 // measureGPUBrains times whole Plans, with all that a node does to have them run.
 func (b *bench) measureGPUBrains(ctx context.Context, gpu, alone fhe.Engine,
-	f *figures.Comparison,
+	f *benchfile.Comparison,
 ) error {
 	list, err := b.brainCases(ctx)
 	if err != nil {

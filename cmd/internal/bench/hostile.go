@@ -10,7 +10,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/bench/hostile"
 	"github.com/cerberus-host/cerberus/cmd/internal/bench/hostile/trial"
 	"github.com/cerberus-host/cerberus/host/runtime"
-	"github.com/cerberus-host/cerberus/internal/figures"
+	"github.com/cerberus-host/cerberus/internal/benchfile"
 )
 
 const (
@@ -24,7 +24,7 @@ const (
 
 // measureHostile runs every case of package hostile, group by group, then many at once, then
 // a thousand one after the other.
-func (b *bench) measureHostile(ctx context.Context, f *figures.File) error {
+func (b *bench) measureHostile(ctx context.Context, f *benchfile.File) error {
 	if err := b.measureCases(ctx, f); err != nil {
 		return err
 	}
@@ -39,7 +39,7 @@ func (b *bench) measureHostile(ctx context.Context, f *figures.File) error {
 	if err != nil {
 		return fmt.Errorf("%d hostile guests at once: %w", guests, err)
 	}
-	f.Add(figures.Row{
+	f.Add(benchfile.Row{
 		Figure: fmt.Sprintf("heartbeat beside %d hostile guests: p99", guests),
 		Value:  millis(beats.P99()), Unit: "ms", Asked: "< 100 ms",
 		Reference: fmt.Sprintf("longest %.3g ms of %d; without guests %.3g ms", millis(beats.Worst()),
@@ -49,7 +49,7 @@ func (b *bench) measureHostile(ctx context.Context, f *figures.File) error {
 	if err != nil {
 		return fmt.Errorf("%d hostile tasks: %w", hostileTasks, err)
 	}
-	f.Add(figures.Row{
+	f.Add(benchfile.Row{
 		Figure: fmt.Sprintf("left after %d hostile tasks", hostileTasks),
 		Value:  float64(more.ResidentBytes) / 1e6, Unit: "MB", Asked: "",
 		Reference: more.String(),
@@ -59,7 +59,7 @@ func (b *bench) measureHostile(ctx context.Context, f *figures.File) error {
 
 // measureCases runs the cases one by one and adds a row for each group, and rows for what
 // all of them are held to.
-func (b *bench) measureCases(ctx context.Context, f *figures.File) (err error) {
+func (b *bench) measureCases(ctx context.Context, f *benchfile.File) (err error) {
 	t, err := trial.New(ctx, trial.Config{
 		Sandbox: runtime.Config{RunTimeout: hostileDeadline, Compiler: b.compiler}, Now: time.Now,
 	})
@@ -84,23 +84,23 @@ func (b *bench) measureCases(ctx context.Context, f *figures.File) (err error) {
 		if group.cases == 0 {
 			continue // its tests are about the host around the sandbox
 		}
-		f.Add(figures.Row{
+		f.Add(benchfile.Row{
 			Figure: fmt.Sprintf("hostile %d, %s: held", g.Number, g.Title),
 			Value:  float64(group.held), Unit: fmt.Sprintf("of %d", group.cases), Asked: "all",
 			Reference: group.String(),
 		})
 	}
-	f.Add(figures.Row{
+	f.Add(benchfile.Row{
 		Figure: "hostile modules: latest end after a deadline", Value: millis(all.late), Unit: "ms",
 		Asked: "<= 100 ms", Reference: fmt.Sprintf("the deadline is %d ms",
 			hostileDeadline.Milliseconds()),
 	})
-	f.Add(figures.Row{
+	f.Add(benchfile.Row{
 		Figure: "hostile modules: most memory", Value: float64(all.memory) / 1e6, Unit: "MB",
 		Asked: "<= 198 MB", Reference: "what the process grew by: a guest may have 134 MB, and " +
 			"the host 64 MB beside",
 	})
-	f.Add(figures.Row{
+	f.Add(benchfile.Row{
 		Figure: "hostile modules: longest to admit and compile", Value: millis(all.load), Unit: "ms",
 		Asked: "<= 5000 ms", Reference: fmt.Sprintf("%d cases", all.cases),
 	})

@@ -11,7 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
 	"github.com/cerberus-host/cerberus/fhe"
-	"github.com/cerberus-host/cerberus/internal/figures"
+	"github.com/cerberus-host/cerberus/internal/benchfile"
 	"github.com/cerberus-host/cerberus/proofs/identity"
 )
 
@@ -24,7 +24,7 @@ const (
 )
 
 // measureImport imports trained models, a row for each. One that is refused has its reason.
-func measureImport(ctx context.Context, b *bench, f *figures.Imports) error {
+func measureImport(ctx context.Context, b *bench, f *benchfile.Imports) error {
 	files, err := filepath.Glob(filepath.Join(os.Getenv(ModelsFolder), "*", "model.onnx"))
 	if err != nil || os.Getenv(ModelsFolder) == "" || len(files) == 0 {
 		return fmt.Errorf("%s names no folder with models: each needs model.onnx and rows.csv", ModelsFolder)
@@ -44,9 +44,9 @@ func measureImport(ctx context.Context, b *bench, f *figures.Imports) error {
 }
 
 // importModel makes a Brain of one model, and measures a run of its Plan.
-func (b *bench) importModel(ctx context.Context, runs *Runs, file string) (figures.Import, error) {
+func (b *bench) importModel(ctx context.Context, runs *Runs, file string) (benchfile.Import, error) {
 	dir := filepath.Dir(file)
-	row := figures.Import{Model: filepath.Base(dir)}
+	row := benchfile.Import{Model: filepath.Base(dir)}
 	var (
 		measured time.Duration
 		r        *importer.Report
@@ -75,7 +75,7 @@ func (b *bench) importModel(ctx context.Context, runs *Runs, file string) (figur
 		return row, ctx.Err()
 	}
 	if err != nil {
-		return figures.Import{
+		return benchfile.Import{
 			Model: row.Model, ImportS: row.ImportS, Refused: strings.Join(strings.Fields(err.Error()), " "),
 		}, nil
 	}
@@ -90,7 +90,7 @@ func (b *bench) importModel(ctx context.Context, runs *Runs, file string) (figur
 }
 
 // estimateProof says what a proof of a run takes, if there can be one.
-func estimateProof(plan *fhe.Plan, row *figures.Import) error {
+func estimateProof(plan *fhe.Plan, row *benchfile.Import) error {
 	s, err := identity.Build(plan, identity.Options{})
 	if errors.Is(err, identity.ErrBound) {
 		return nil

@@ -6,13 +6,13 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
 	"github.com/cerberus-host/cerberus/fhe"
-	"github.com/cerberus-host/cerberus/internal/figures"
+	"github.com/cerberus-host/cerberus/internal/benchfile"
 )
 
 // measureLayers runs a network once, and says how long each layer took one core.
 func (r *Runs) measureLayers(
 	ctx context.Context, c *fhe.Compiled, layers []importer.Layer,
-) ([]figures.Layer, error) {
+) ([]benchfile.Layer, error) {
 	if len(layers) == 0 {
 		return nil, nil
 	}
@@ -25,14 +25,14 @@ func (r *Runs) measureLayers(
 		start := r.clock()
 		return run(fhe.RunOptions{Progress: func(steps int) { done[steps] = r.clock() - start }})
 	})
-	out := make([]figures.Layer, len(layers))
+	out := make([]benchfile.Layer, len(layers))
 	begins := 0
 	for i, l := range layers {
 		ends := len(c.Plan.Steps)
 		if i+1 < len(layers) {
 			ends = endOf(c.Plan, layers[i+1].Level)
 		}
-		out[i] = figures.Layer{Makes: l.Makes, MS: millis(done[ends] - done[begins])}
+		out[i] = benchfile.Layer{Makes: l.Makes, MS: millis(done[ends] - done[begins])}
 		begins = ends
 	}
 	return out, err

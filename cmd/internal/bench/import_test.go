@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
-	"github.com/cerberus-host/cerberus/internal/figures"
+	"github.com/cerberus-host/cerberus/internal/benchfile"
 )
 
 // TestMeasureImport: a row has what was measured, and a model that is refused its reason.
@@ -32,7 +32,7 @@ func TestMeasureImport(t *testing.T) {
 	copyFile("petal/rows.csv", "a/rows.csv")
 	copyFile("petal/model.onnx", "b/model.onnx")
 	copyFile("letters/rows.csv", "b/rows.csv")
-	f := figures.NewImports("import", time.Unix(0, 0))
+	f := benchfile.NewImports("import", time.Unix(0, 0))
 	if err := measureImport(t.Context(), &bench{scratch: t.TempDir()}, f); err != nil {
 		t.Fatal(err)
 	}

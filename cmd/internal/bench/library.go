@@ -13,7 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe/scan"
 	shelf "github.com/cerberus-host/cerberus/host/library"
-	"github.com/cerberus-host/cerberus/internal/figures"
+	"github.com/cerberus-host/cerberus/internal/benchfile"
 	"github.com/cerberus-host/cerberus/library"
 	"github.com/cerberus-host/cerberus/library/embed"
 )
@@ -28,7 +28,7 @@ const (
 )
 
 // measureLibraries measures collections of made-up texts, from the smallest on.
-func measureLibraries(ctx context.Context, b *bench, f *figures.Libraries) error {
+func measureLibraries(ctx context.Context, b *bench, f *benchfile.Libraries) error {
 	rowBytes := 0
 	for _, size := range []struct {
 		passages int
@@ -61,8 +61,8 @@ func measureLibraries(ctx context.Context, b *bench, f *figures.Libraries) error
 // asks two nodes.
 func (b *bench) measureLibrary(
 	ctx context.Context, passages int, asked string,
-) (row figures.Library, err error) {
-	row = figures.Library{Passages: passages, Asked: asked}
+) (row benchfile.Library, err error) {
+	row = benchfile.Library{Passages: passages, Asked: asked}
 	var texts []library.Passage
 	for i := 0; len(texts) < passages; i++ {
 		texts = append(texts, document(i)...)
@@ -85,7 +85,7 @@ func (b *bench) measureLibrary(
 
 // measureShelf has the part of a node that answers questions load a collection and answer some.
 func (b *bench) measureShelf(
-	ctx context.Context, c *library.Collection, row *figures.Library,
+	ctx context.Context, c *library.Collection, row *benchfile.Library,
 ) error {
 	s := shelf.New(shelf.Config{
 		Blobs: blobsOf{c}, Now: time.Now, MemoryBytesMax: libraryMemory, Patience: time.Hour,
@@ -118,8 +118,8 @@ func (b *bench) measureShelf(
 // node has of it: with the vectors of its passages, and any bytes in the place of their texts.
 func (b *bench) measureMillion(
 	ctx context.Context, passages, rowBytes int,
-) (figures.Library, error) {
-	row := figures.Library{Passages: passages}
+) (benchfile.Library, error) {
+	row := benchfile.Library{Passages: passages}
 	h := &library.Header{
 		Embedding: embed.Digest(), Passages: passages, Numbers: embed.Numbers,
 		SearchTogether: scan.Search(passages).Together, Rows: library.RowsMax, RowBytes: rowBytes,

@@ -18,7 +18,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/config"
 	"github.com/cerberus-host/cerberus/host/form"
 	"github.com/cerberus-host/cerberus/host/identity"
-	"github.com/cerberus-host/cerberus/internal/figures"
+	"github.com/cerberus-host/cerberus/internal/benchfile"
 	"github.com/cerberus-host/cerberus/library"
 )
 
@@ -32,7 +32,7 @@ const (
 // measureClient publishes a collection to two nodes on the loopback interface and asks them, as
 // `cerberus ask --no-download` does.
 func (b *bench) measureClient(
-	ctx context.Context, c *library.Collection, row *figures.Library,
+	ctx context.Context, c *library.Collection, row *benchfile.Library,
 ) (err error) {
 	folder, err := os.MkdirTemp(b.scratch, "library-")
 	if err != nil {
@@ -70,7 +70,7 @@ func (b *bench) measureClient(
 // askLibrary asks questions. The first one fetches the hints, and has the nodes search for nothing:
 // so what a search moves is what it costs more than others, but for the hints.
 func askLibrary(
-	ctx context.Context, l *client.Library, h *library.Header, asks int, row *figures.Library,
+	ctx context.Context, l *client.Library, h *library.Header, asks int, row *benchfile.Library,
 ) error {
 	r := drawn(textsSeed, 1)
 	first, err := l.Ask(ctx, askAbout(r, h.Passages))

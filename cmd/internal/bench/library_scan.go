@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/fhe/scan"
-	"github.com/cerberus-host/cerberus/internal/figures"
+	"github.com/cerberus-host/cerberus/internal/benchfile"
 	"github.com/cerberus-host/cerberus/library"
 	"github.com/cerberus-host/cerberus/library/embed"
 )
@@ -40,7 +40,7 @@ func (c *cost) of(f func() error) error {
 
 // measure asks questions, and fetches rows after each as a client does. The figures of a whole
 // question are added up from its steps; a second node searches at the same time.
-func (d *desk) measure(ctx context.Context, row *figures.Library) error {
+func (d *desk) measure(ctx context.Context, row *benchfile.Library) error {
 	h := d.header
 	search, fetch, err := d.askers()
 	if err != nil {
@@ -156,7 +156,7 @@ func best(scores []int32) []int {
 }
 
 // count counts the bytes of questions, hints and answers.
-func (d *desk) count(row *figures.Library) {
+func (d *desk) count(row *benchfile.Library) {
 	search, fetch := d.header.SearchShape(), d.header.FetchShape()
 	row.SearchSent, row.SearchReceived = 2*int64(search.QuestionBytes()), int64(search.AnswerBytes())
 	row.QuestionSent = row.SearchSent + rowsFetched*int64(fetch.QuestionBytes())

@@ -5,14 +5,14 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cerberus-host/cerberus/internal/figures"
+	"github.com/cerberus-host/cerberus/internal/benchfile"
 )
 
 // TestLibrary goes the whole way with a small collection, and the short one that a million passages
 // go.
 func TestLibrary(t *testing.T) {
 	const passages = 500
-	type plain figures.Library
+	type plain benchfile.Library
 	b := &bench{scratch: t.TempDir(), asks: 5, log: t.Output()}
 	nodes, err := b.measureLibrary(t.Context(), passages, "")
 	if err != nil {
@@ -25,7 +25,7 @@ func TestLibrary(t *testing.T) {
 	if nodes.Nodes != librarians || nodes.BuildS <= 0 || tables.Nodes != 0 {
 		t.Errorf("%+v\n%+v", plain(nodes), plain(tables))
 	}
-	for _, row := range []figures.Library{nodes, tables} {
+	for _, row := range []benchfile.Library{nodes, tables} {
 		if row.SearchMS <= 0 || row.FetchMS <= 0 || row.QuestionMS < row.QuestionLeastMS ||
 			row.QuestionLeastMS <= 0 || row.OnceReceived <= 0 || row.MemoryBytes <= 0 {
 			t.Errorf("%+v", plain(row))

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cerberus-host/cerberus/internal/figures"
+	"github.com/cerberus-host/cerberus/internal/benchfile"
 )
 
 // samples are the durations of repetitions of one thing.
@@ -77,8 +77,8 @@ func (s samples) spread() string {
 }
 
 // addMillis adds the median of samples as a row in milliseconds.
-func addMillis(f *figures.File, figure string, s samples, asked string) {
-	f.Add(figures.Row{
+func addMillis(f *benchfile.File, figure string, s samples, asked string) {
+	f.Add(benchfile.Row{
 		Figure: figure + ": p50", Value: millis(s.median()), Unit: "ms", Asked: asked,
 		Reference: s.spread(),
 	})

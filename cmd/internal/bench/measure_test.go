@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/fhe/native/kernel"
-	"github.com/cerberus-host/cerberus/internal/figures"
+	"github.com/cerberus-host/cerberus/internal/benchfile"
 )
 
 func TestRank(t *testing.T) {
@@ -68,7 +68,7 @@ func TestOperations(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := figures.NewComparison("fhe", time.Unix(0, 0))
+	f := benchfile.NewComparison("fhe", time.Unix(0, 0))
 	if err := (&contest{operations: []*operationsCase{o}}).run(t.Context(), 1, nil, f); err != nil {
 		t.Fatal(err)
 	}

@@ -7,7 +7,7 @@ import (
 	"runtime"
 	"time"
 
-	"github.com/cerberus-host/cerberus/internal/figures"
+	"github.com/cerberus-host/cerberus/internal/benchfile"
 	"github.com/cerberus-host/cerberus/raftstore/ledger"
 )
 
@@ -26,7 +26,7 @@ const (
 )
 
 // measureNetwork measures what receipts, units and signatures cost the replicated state.
-func measureNetwork(ctx context.Context, b *bench, f *figures.File) error {
+func measureNetwork(ctx context.Context, b *bench, f *benchfile.File) error {
 	if err := b.measureTasks(ctx, f, networkRounds, networkBatch); err != nil {
 		return fmt.Errorf("tasks: %w", err)
 	}
@@ -39,7 +39,7 @@ func measureNetwork(ctx context.Context, b *bench, f *figures.File) error {
 // measureTasks has two states apply proved tasks in turns, without and with a price. What receipts
 // and signatures take of that is measured beside it, alone: no cluster of this level is without
 // them.
-func (b *bench) measureTasks(ctx context.Context, f *figures.File, rounds, batch int) error {
+func (b *bench) measureTasks(ctx context.Context, f *benchfile.File, rounds, batch int) error {
 	free, err := newNetwork(ledger.Terms{}, taskUS)
 	if err != nil {
 		return err
@@ -84,7 +84,7 @@ func (b *bench) measureTasks(ctx context.Context, f *figures.File, rounds, batch
 }
 
 // addTasks adds what proved tasks cost.
-func addTasks(f *figures.File, free, paid, receipts, signatures time.Duration) {
+func addTasks(f *benchfile.File, free, paid, receipts, signatures time.Duration) {
 	plain := free - receipts
 	times := func(d time.Duration) string {
 		return fmt.Sprintf("%.3g times a task without receipts, units and signatures",
@@ -100,7 +100,7 @@ func addTasks(f *figures.File, free, paid, receipts, signatures time.Duration) {
 		{"the receipt of a task: p50", receipts, "alone"},
 		{"the signatures of an order and a verdict: p50", signatures, "alone"},
 	} {
-		f.Add(figures.Row{
+		f.Add(benchfile.Row{
 			Figure: row.figure, Value: float64(row.work.Nanoseconds()) / 1e3, Unit: "µs",
 			Reference: row.reference,
 		})
@@ -115,14 +115,14 @@ func addTasks(f *figures.File, free, paid, receipts, signatures time.Duration) {
 		{"a million tasks a day with a price: books and receipts", paid - plain - signatures},
 		{"a million tasks a day with a price: books, receipts and signatures", paid - plain},
 	} {
-		f.Add(figures.Row{
+		f.Add(benchfile.Row{
 			Figure: row.figure, Value: share(row.work), Unit: "% of a core", Asked: "<= 2 %",
 		})
 	}
 }
 
 // measureDay plays a day through the state machine and looks at what it keeps.
-func (b *bench) measureDay(ctx context.Context, f *figures.File, tasks int) error {
+func (b *bench) measureDay(ctx context.Context, f *benchfile.File, tasks int) error {
 	n, err := newNetwork(ledger.Terms{}, taskUS)
 	if err != nil {
 		return err
@@ -161,13 +161,13 @@ func (b *bench) measureDay(ctx context.Context, f *figures.File, tasks int) erro
 		return err
 	}
 	counts := n.s.View().Counts()
-	f.Add(figures.Row{
+	f.Add(benchfile.Row{
 		Figure: "a million tasks a day: the state, as snapshots have it", Value: float64(size) / 1e6,
 		Unit: "MB", Asked: "<= 100 MB",
 		Reference: fmt.Sprintf("after %d tasks: %d tasks, %d blobs, %d requests", tasks, counts.Tasks,
 			counts.Blobs, counts.Requests),
 	})
-	f.Add(figures.Row{
+	f.Add(benchfile.Row{
 		Figure: "a million tasks a day: the state in memory", Value: float64(kept) / 1e6, Unit: "MB",
 	})
 	return nil

@@ -4,13 +4,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cerberus-host/cerberus/internal/figures"
+	"github.com/cerberus-host/cerberus/internal/benchfile"
 )
 
 // TestNetwork plays a short day.
 func TestNetwork(t *testing.T) {
 	b := &bench{log: t.Output()}
-	f := figures.New("network", time.Unix(0, 0))
+	f := benchfile.New("network", time.Unix(0, 0))
 	if err := b.measureTasks(t.Context(), f, 2, 20); err != nil {
 		t.Fatal(err)
 	}

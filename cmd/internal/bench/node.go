@@ -18,13 +18,13 @@ import (
 	"github.com/cerberus-host/cerberus/host/config"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/host/runtime"
-	"github.com/cerberus-host/cerberus/internal/figures"
+	"github.com/cerberus-host/cerberus/internal/benchfile"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
 )
 
 // measureNode asks a node on the loopback interface, as `cerberus ask` would.
-func measureNode(ctx context.Context, b *bench, f *figures.File) (err error) {
+func measureNode(ctx context.Context, b *bench, f *benchfile.File) (err error) {
 	key, err := identity.GenerateKey(rand.Reader)
 	if err != nil {
 		return err
@@ -88,7 +88,7 @@ func (b *bench) startNode(ctx context.Context, admin *identity.Key) (*host.Node,
 
 // install registers and activates the Brains, by the calls that their author makes.
 func (b *bench) install(
-	ctx context.Context, url string, key *identity.Key, sandbox *runtime.Runtime, f *figures.File,
+	ctx context.Context, url string, key *identity.Key, sandbox *runtime.Runtime, f *benchfile.File,
 ) error {
 	store := client.NewMemStore()
 	if err := client.UseIdentity(store, key); err != nil {
@@ -112,7 +112,7 @@ func (b *bench) install(
 		if err != nil {
 			return fmt.Errorf("register %s: %w", file.Name, err)
 		}
-		f.Add(figures.Row{
+		f.Add(benchfile.Row{
 			Figure: file.Name + ": register and activate", Value: millis(d), Unit: "ms",
 			Reference: megabytes(len(file.Module)) + " module",
 		})
@@ -144,7 +144,7 @@ func phases() []phase {
 // measureAsks asks one question many times. The first, which makes keys and fills caches,
 // has a figure of its own.
 func (b *bench) measureAsks(
-	ctx context.Context, c *client.Client, q question, f *figures.File,
+	ctx context.Context, c *client.Client, q question, f *benchfile.File,
 ) error {
 	brain, err := c.Open(ctx, q.brain, client.OpenOptions{})
 	if err != nil {
@@ -154,7 +154,7 @@ func (b *bench) measureAsks(
 	if err != nil {
 		return err
 	}
-	f.Add(figures.Row{
+	f.Add(benchfile.Row{
 		Figure: q.label + ": first question", Value: first.Timings.Total, Unit: "ms",
 		Reference: fmt.Sprintf("key set made in %.0f ms, %s sent", first.Timings.Keygen,
 			megabytes(int(first.Bytes.Keys))),
@@ -179,7 +179,7 @@ func (b *bench) measureAsks(
 		}
 		addMillis(f, q.label+": "+p.name, times[p.name], asked)
 	}
-	f.Add(figures.Row{
+	f.Add(benchfile.Row{
 		Figure: q.label + ": processor time", Value: millis(used), Unit: "ms",
 		Reference: "a question, client and node together",
 	})
@@ -187,7 +187,7 @@ func (b *bench) measureAsks(
 }
 
 // measureUpload uploads a blob over HTTP, every chunk signed.
-func measureUpload(ctx context.Context, url string, f *figures.File) error {
+func measureUpload(ctx context.Context, url string, f *benchfile.File) error {
 	key, err := identity.GenerateKey(rand.Reader)
 	if err != nil {
 		return err
@@ -210,7 +210,7 @@ func measureUpload(ctx context.Context, url string, f *figures.File) error {
 	if err != nil {
 		return err
 	}
-	f.Add(figures.Row{
+	f.Add(benchfile.Row{
 		Figure: "upload of 64 MiB over HTTP", Value: rate(d), Unit: "MB/s",
 		Reference: "chunk after chunk, each signed and synced",
 	})

@@ -10,7 +10,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/known"
 	"github.com/cerberus-host/cerberus/fhe/lattigo/yardstick"
-	"github.com/cerberus-host/cerberus/internal/figures"
+	"github.com/cerberus-host/cerberus/internal/benchfile"
 )
 
 // operation is a kind of work that both an engine and Lattigo's evaluator can be timed at.
@@ -115,7 +115,7 @@ func (c *operationsCase) run(
 // measureOperations times an engine's operations against those of Lattigo's evaluator; the two
 // take turns until the budget is spent.
 func (c *contender) measureOperations(
-	ctx context.Context, o *operationsCase, f *figures.Comparison,
+	ctx context.Context, o *operationsCase, f *benchfile.Comparison,
 ) error {
 	keys, err := c.engine.LoadKeys(ctx, o.keys)
 	if err != nil {
@@ -130,7 +130,7 @@ func (c *contender) measureOperations(
 		if err != nil {
 			return err
 		}
-		row := figures.Operation{
+		row := benchfile.Operation{
 			Op: op.name, LogN: o.params.LogN(), Limbs: o.params.QCount(), Special: o.params.PCount(),
 		}
 		ours, theirs, err := c.race(ctx, once, often,
@@ -178,7 +178,7 @@ func (c *contender) race(
 
 // floor is what an operation takes at least: half of the time of two transforms for every limb,
 // which all of them do, as this contender was timed at them; 0 if it was not.
-func (c *contender) floor(f *figures.Comparison, o figures.Operation) time.Duration {
+func (c *contender) floor(f *benchfile.Comparison, o benchfile.Operation) time.Duration {
 	for _, row := range f.Rows {
 		if row.Op == "NTT" && row.LogN == o.LogN && row.Cores == c.cores && row.Engine == c.name() {
 			return time.Duration(row.NS / float64(row.Limbs) * float64(o.Limbs))

@@ -13,7 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/known"
 	"github.com/cerberus-host/cerberus/fhe/native"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
-	"github.com/cerberus-host/cerberus/internal/figures"
+	"github.com/cerberus-host/cerberus/internal/benchfile"
 )
 
 const (
@@ -30,7 +30,7 @@ func predictedSets() []string { return []string{"insecure-10-8", "ckks-13", "ckk
 
 // measurePredictions draws random Programs and compares the time of their Plans with the one that
 // was predicted from counts. Every second Plan is compiled without any pass.
-func measurePredictions(ctx context.Context, _ *bench, f *figures.File) error {
+func measurePredictions(ctx context.Context, _ *bench, f *benchfile.File) error {
 	runs, err := NewRuns()
 	if err != nil {
 		return err
@@ -57,14 +57,14 @@ func measurePredictions(ctx context.Context, _ *bench, f *figures.File) error {
 		}
 		factor := float64(took) / float64(predicted)
 		worst = max(worst, factor, 1/factor)
-		f.Add(figures.Row{
+		f.Add(benchfile.Row{
 			Figure: fmt.Sprintf("program %d, %s: measured by predicted time", used, set),
 			Value:  factor, Unit: "x", Asked: "0.5 to 2",
 			Reference: fmt.Sprintf("predicted %.3g ms, measured %.3g ms, %.4g FHE steps",
 				millis(predicted), millis(took), squeeze.Count(c.Plan).Steps()),
 		})
 	}
-	f.Add(figures.Row{
+	f.Add(benchfile.Row{
 		Figure: "worst factor between the two, either way", Value: worst, Unit: "x", Asked: "<= 2 x",
 		Reference: fmt.Sprintf("%d random programs, one core", predictedPrograms),
 	})

@@ -14,8 +14,8 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/native"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	hostruntime "github.com/cerberus-host/cerberus/host/runtime"
+	"github.com/cerberus-host/cerberus/internal/benchfile"
 	"github.com/cerberus-host/cerberus/internal/cores"
-	"github.com/cerberus-host/cerberus/internal/figures"
 	"github.com/cerberus-host/cerberus/proofs/identity"
 	"github.com/cerberus-host/cerberus/proofs/opening"
 	"github.com/cerberus-host/cerberus/proofs/prover"
@@ -27,7 +27,7 @@ const openingSize = 8192
 
 // measureProofs measures the attestation of the Brains that ship, then what a key switch
 // costs to prove and to verify.
-func measureProofs(ctx context.Context, b *bench, f *figures.File) error {
+func measureProofs(ctx context.Context, b *bench, f *benchfile.File) error {
 	b.sayf("make a development setup for %d elements", openingSize)
 	var setup *opening.Setup
 	took, err := timed(func() (err error) {
@@ -37,7 +37,7 @@ func measureProofs(ctx context.Context, b *bench, f *figures.File) error {
 	if err != nil {
 		return err
 	}
-	f.Add(figures.Row{
+	f.Add(benchfile.Row{
 		Figure: "development setup", Value: took.Seconds(), Unit: "s", Asked: "<= 15 s",
 		Reference: fmt.Sprintf("%d elements, once", openingSize),
 	})
@@ -54,12 +54,12 @@ func measureProofs(ctx context.Context, b *bench, f *figures.File) error {
 // part is a piece of the area that needs nothing of the others.
 type part struct {
 	what    string
-	measure func(context.Context, *opening.Setup, *figures.File) error
+	measure func(context.Context, *opening.Setup, *benchfile.File) error
 }
 
 // measureAll measures all parts, whether or not one of them fails.
 func (b *bench) measureAll(
-	ctx context.Context, setup *opening.Setup, f *figures.File, parts []part,
+	ctx context.Context, setup *opening.Setup, f *benchfile.File, parts []part,
 ) (failure error) {
 	for _, p := range parts {
 		err := p.measure(ctx, setup, f)
@@ -176,7 +176,7 @@ func (a *attested) prove(ctx context.Context, setup opening.Prover, count int) (
 
 // measureBrainProofs proves and verifies a question to each Brain.
 func (b *bench) measureBrainProofs(
-	ctx context.Context, setup *opening.Setup, f *figures.File,
+	ctx context.Context, setup *opening.Setup, f *benchfile.File,
 ) (err error) {
 	sandbox, err := hostruntime.New(ctx, hostruntime.Config{})
 	if err != nil {
@@ -202,7 +202,7 @@ func (b *bench) measureBrainProofs(
 			return fmt.Errorf("%s: %w", p.label, err)
 		}
 		stats := done.stats
-		f.Add(figures.Row{
+		f.Add(benchfile.Row{
 			Figure: p.label + ": prove and verify", Unit: "s", Asked: asked[p.label],
 			Value: (done.proofs.median() + done.checks.median()).Seconds(),
 			Reference: fmt.Sprintf("execute %.3g ms; %d wires, %d quotients, %d bits a coefficient",
@@ -210,7 +210,7 @@ func (b *bench) measureBrainProofs(
 		})
 		addMillis(f, p.label+": prove", done.proofs, "")
 		addMillis(f, p.label+": verify", done.checks, "<= 120 ms")
-		f.Add(figures.Row{
+		f.Add(benchfile.Row{
 			Figure: p.label + ": proof", Value: float64(stats.Bytes) / 1e3, Unit: "KB",
 			Asked: fmt.Sprintf("<= %.4g KB", bytesAsked(stats)/1e3),
 			Reference: fmt.Sprintf("%d wires and quotients in all",

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/bench/proofcase"
-	"github.com/cerberus-host/cerberus/internal/figures"
+	"github.com/cerberus-host/cerberus/internal/benchfile"
 	"github.com/cerberus-host/cerberus/proofs/opening"
 )
 
@@ -56,7 +56,7 @@ func (b *bench) keepForJS(label string, a *attested, setup *opening.Setup, p *pr
 
 // measureJS verifies the Brains' proofs once more as a client in a browser would: under
 // js/wasm, run by node. What it needs may not be there; its rows are left out then.
-func (b *bench) measureJS(ctx context.Context, _ *opening.Setup, f *figures.File) error {
+func (b *bench) measureJS(ctx context.Context, _ *opening.Setup, f *benchfile.File) error {
 	node, err := exec.LookPath("node")
 	if err != nil {
 		b.sayf("leave out js/wasm: no node: %v", err)
@@ -77,7 +77,7 @@ func (b *bench) measureJS(ctx context.Context, _ *opening.Setup, f *figures.File
 		if err != nil {
 			return fmt.Errorf("%s: %w", c.label, err)
 		}
-		f.Add(figures.Row{
+		f.Add(benchfile.Row{
 			Figure: fmt.Sprintf("js/wasm, N = %d: verify %s: least", c.degree, c.label),
 			Value:  millis(s.least()), Unit: "ms",
 			Reference: fmt.Sprintf("of %d, the first %.4g ms; natively %.4g ms", len(s),

@@ -9,7 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/identity"
-	"github.com/cerberus-host/cerberus/internal/figures"
+	"github.com/cerberus-host/cerberus/internal/benchfile"
 	"github.com/cerberus-host/cerberus/proofs/attest"
 	"github.com/cerberus-host/cerberus/proofs/ceremony"
 	"github.com/cerberus-host/cerberus/proofs/opening"
@@ -26,7 +26,7 @@ func (p party) Sign(d abi.Digest) [attest.SignatureBytes]byte {
 // measureCeremony lets three parties make a setup and verifies the transcript of both
 // phases. The clock of the ceremony is set, not waited for.
 func (b *bench) measureCeremony(
-	ctx context.Context, _ *opening.Setup, f *figures.File,
+	ctx context.Context, _ *opening.Setup, f *benchfile.File,
 ) error {
 	folder := filepath.Join(b.scratch, "ceremony")
 	parties := make([]party, ceremony.ContributionsMin)
@@ -56,7 +56,7 @@ func (b *bench) measureCeremony(
 			return err
 		}
 		work := processorTime() - before
-		f.Add(figures.Row{
+		f.Add(benchfile.Row{
 			Figure: fmt.Sprintf("ceremony, N = %d: contribute to phase %d", openingSize, phase+1),
 			Value:  s.rank(1).Seconds(), Unit: "s", Asked: "<= 10 s",
 			Reference: fmt.Sprintf("the slowest of %d, least %.3g s, processor time of all %.3g s",
@@ -77,7 +77,7 @@ func (b *bench) measureCeremony(
 	if err != nil {
 		return err
 	}
-	f.Add(figures.Row{
+	f.Add(benchfile.Row{
 		Figure: fmt.Sprintf("ceremony, N = %d: verify three parties, both phases", openingSize),
 		Value:  took.Seconds(), Unit: "s", Asked: "<= 60 s",
 		Reference: fmt.Sprintf("processor time %.3g s", work.Seconds()),

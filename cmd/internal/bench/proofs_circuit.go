@@ -7,7 +7,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/bench/rangecircuit"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/rns"
-	"github.com/cerberus-host/cerberus/internal/figures"
+	"github.com/cerberus-host/cerberus/internal/benchfile"
 	"github.com/cerberus-host/cerberus/proofs/opening"
 )
 
@@ -31,7 +31,7 @@ func circuitParams(baseline bool) (*fhe.Params, error) {
 // measureRangeChecks proves a key switch the usual way, as one circuit with a range check for
 // each coefficient, and compares with what the same ring takes here.
 func (b *bench) measureRangeChecks(
-	ctx context.Context, setup *opening.Setup, f *figures.File,
+	ctx context.Context, setup *opening.Setup, f *benchfile.File,
 ) error {
 	p, err := circuitParams(b.baseline)
 	if err != nil {
@@ -51,7 +51,7 @@ func (b *bench) measureRangeChecks(
 		return err
 	}
 	figure := fmt.Sprintf("range-check circuit of one key switch at 3 limbs, N = %d: ", p.N())
-	f.Add(figures.Row{
+	f.Add(benchfile.Row{
 		Figure: figure + "constraints", Value: float64(c.Constraints()), Unit: "constraints",
 		Reference: fmt.Sprintf("%d coefficients in ranges", c.Checked()),
 	})
@@ -63,7 +63,7 @@ func (b *bench) measureRangeChecks(
 	if err != nil {
 		return err
 	}
-	f.Add(figures.Row{
+	f.Add(benchfile.Row{
 		Figure: figure + "setup", Value: took.Seconds(), Unit: "s",
 		Reference: fmt.Sprintf("processor time %.3g s", work.Seconds()),
 	})
@@ -81,12 +81,12 @@ func (b *bench) measureRangeChecks(
 	if err := proof.Verify(); err != nil {
 		return err
 	}
-	f.Add(figures.Row{
+	f.Add(benchfile.Row{
 		Figure: figure + "prove", Value: took.Seconds(), Unit: "s",
 		Reference: fmt.Sprintf("processor time %.3g s; ours %.4g ms, and %.3g ms once for a proof",
 			work.Seconds(), millis(ours.each), millis(ours.fixed)),
 	})
-	f.Add(figures.Row{
+	f.Add(benchfile.Row{
 		Figure: figure + "over ours", Value: float64(work) / float64(ours.each), Unit: "x",
 		Reference: "processor time of proving a key switch",
 	})

@@ -9,7 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/fhetest"
-	"github.com/cerberus-host/cerberus/internal/figures"
+	"github.com/cerberus-host/cerberus/internal/benchfile"
 	"github.com/cerberus-host/cerberus/proofs/opening"
 	"github.com/cerberus-host/cerberus/proofs/prover"
 )
@@ -130,7 +130,7 @@ func (c *switchCost) prove(
 
 // measureSwitchProofs proves chains of key switches at three limbs on one core.
 func (b *bench) measureSwitchProofs(
-	ctx context.Context, setup *opening.Setup, f *figures.File,
+	ctx context.Context, setup *opening.Setup, f *benchfile.File,
 ) error {
 	p, err := fhe.ParamsByName("ckks-13")
 	if err != nil {
@@ -140,27 +140,27 @@ func (b *bench) measureSwitchProofs(
 	if err != nil {
 		return err
 	}
-	f.Add(figures.Row{
+	f.Add(benchfile.Row{
 		Figure: "key switch at 3 limbs, N = 8192: prove, one core", Value: millis(c.each),
 		Unit: "ms", Asked: "<= 150 ms",
 		Reference: fmt.Sprintf("processor time; difference of chains of %d and %d; "+
 			"execute %.3g ms, %.3g times less", manySwitches, fewSwitches, millis(c.execute),
 			float64(c.each)/float64(c.execute)),
 	})
-	f.Add(figures.Row{
+	f.Add(benchfile.Row{
 		Figure: "51 committed bits a coefficient, N = 8192: prove, one core",
 		Value:  millis(c.each) * 51 / c.bits, Unit: "ms", Asked: "<= 18 ms",
 		Reference: fmt.Sprintf("%d switches: %.3g ms for each 51 bits, all in", manySwitches,
 			millis(c.took)*51/float64(c.stats.CommittedBits)),
 	})
-	f.Add(figures.Row{
+	f.Add(benchfile.Row{
 		Figure: "key switch at 3 limbs: wires", Value: c.wires, Unit: "wires", Asked: "<= 8 wires",
 		Reference: fmt.Sprintf("22 naively; %d of %d switches with quotients",
 			c.stats.Wires+c.stats.Quotients, manySwitches),
 	})
 	var memory runtime.MemStats
 	runtime.ReadMemStats(&memory)
-	f.Add(figures.Row{
+	f.Add(benchfile.Row{
 		Figure: "memory taken from the system", Value: float64(memory.Sys) / 1e6, Unit: "MB",
 		Asked: "<= 1500 MB", Reference: "the whole process so far",
 	})

@@ -14,7 +14,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/fhetest"
 	"github.com/cerberus-host/cerberus/fhe/lattigo"
 	"github.com/cerberus-host/cerberus/fhe/native"
-	"github.com/cerberus-host/cerberus/internal/figures"
+	"github.com/cerberus-host/cerberus/internal/benchfile"
 	"github.com/cerberus-host/cerberus/proofs/identity"
 	"github.com/cerberus-host/cerberus/proofs/opening"
 	"github.com/cerberus-host/cerberus/proofs/protocol"
@@ -86,7 +86,7 @@ func tableKeys() []int { return []int{4, 16} }
 // of the right shape and false: the verifier does all of its work but the opening before it
 // finds out, and for that it is given another one ([heldOpening]).
 func (b *bench) measureVerifyTable(
-	ctx context.Context, setup *opening.Setup, f *figures.File,
+	ctx context.Context, setup *opening.Setup, f *benchfile.File,
 ) error {
 	plans, agreeing := 0, 0
 	for _, name := range []string{"ckks-13", "ckks-14", "ckks-15"} {
@@ -108,7 +108,7 @@ func (b *bench) measureVerifyTable(
 			}
 		}
 	}
-	f.Add(figures.Row{
+	f.Add(benchfile.Row{
 		Figure: "Plans whose advice agrees with what was measured", Value: float64(agreeing),
 		Unit: "Plans", Asked: fmt.Sprintf(">= %d Plans", plans), Reference: "of the table above",
 	})
@@ -157,7 +157,7 @@ func (r *tableRing) keysFor(plan *fhe.Plan) *fhe.KeySet {
 // measure adds the rows of a number of key switches and of keys, and tells whether the Plan's
 // advice is what they say.
 func (r *tableRing) measure(
-	ctx context.Context, setup *opening.Setup, count, keys int, f *figures.File,
+	ctx context.Context, setup *opening.Setup, count, keys int, f *benchfile.File,
 ) (agrees bool, err error) {
 	single := switchPlan(r.params, r.level, count, keys, false).Compiled()
 	hoisted := switchPlan(r.params, r.level, count, keys, true).Compiled()
@@ -193,17 +193,17 @@ func (r *tableRing) measure(
 	}
 	figure := fmt.Sprintf("%s, %d rotations over %d keys: executing over verifying", r.label, count,
 		keys)
-	f.Add(figures.Row{
+	f.Add(benchfile.Row{
 		Figure: figure, Value: float64(again[0]) / float64(verify[0]), Unit: "x", Asked: asked,
 		Reference: fmt.Sprintf("verify %.4g ms, execute with the reference engine %.4g ms, hoisted "+
 			"%.4g ms: %s; advice: %s",
 			millis(verify[0]), millis(again[0]), millis(again[1]), measured.Word(), advice.Word()),
 	})
-	f.Add(figures.Row{
+	f.Add(benchfile.Row{
 		Figure: figure + ", keys committed", Value: float64(again[0]) / float64(verify[1]),
 		Unit: "x", Reference: fmt.Sprintf("verify %.4g ms", millis(verify[1])),
 	})
-	f.Add(figures.Row{
+	f.Add(benchfile.Row{
 		Figure: figure + ", natively", Value: float64(fast) / float64(verify[0]), Unit: "x",
 		Reference: fmt.Sprintf("execute with the native engine %.4g ms", millis(fast)),
 	})

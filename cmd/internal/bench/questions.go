@@ -14,12 +14,12 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/native"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/host/runtime"
-	"github.com/cerberus-host/cerberus/internal/figures"
+	"github.com/cerberus-host/cerberus/internal/benchfile"
 )
 
 // measureQuestions measures what client and node do with a question to each Brain, but for the
 // network between them, and then how many attested answers nodes give.
-func measureQuestions(ctx context.Context, b *bench, f *figures.File) (err error) {
+func measureQuestions(ctx context.Context, b *bench, f *benchfile.File) (err error) {
 	sandbox, err := runtime.New(ctx, runtime.Config{})
 	if err != nil {
 		return err
@@ -52,13 +52,13 @@ type encrypted struct {
 }
 
 // measureQuestion measures everything that happens to one question but the network.
-func measureQuestion(ctx context.Context, p prepared, f *figures.File) error {
+func measureQuestion(ctx context.Context, p prepared, f *benchfile.File) error {
 	engine, err := native.New(native.Options{})
 	if err != nil {
 		return err
 	}
 	e := &encrypted{prepared: p, engine: engine}
-	for _, step := range []func(context.Context, *figures.File) error{
+	for _, step := range []func(context.Context, *benchfile.File) error{
 		e.measureCompile, e.measureKeys, e.measureEncrypt, e.measureExecute,
 	} {
 		if err := step(ctx, f); err != nil {
@@ -69,7 +69,7 @@ func measureQuestion(ctx context.Context, p prepared, f *figures.File) error {
 }
 
 // measureCompile runs encode and infer and compiles the Program, as a registration does.
-func (e *encrypted) measureCompile(ctx context.Context, f *figures.File) (err error) {
+func (e *encrypted) measureCompile(ctx context.Context, f *benchfile.File) (err error) {
 	if e.values, err = e.module.RunEncode(ctx, e.args, e.req); err != nil {
 		return err
 	}
@@ -85,7 +85,7 @@ func (e *encrypted) measureCompile(ctx context.Context, f *figures.File) (err er
 	if err != nil {
 		return err
 	}
-	f.Add(figures.Row{
+	f.Add(benchfile.Row{
 		Figure: e.label + ": compile the Program", Value: millis(compile), Unit: "ms",
 		Reference: fmt.Sprintf("%d nodes to %d steps", len(program.Nodes),
 			len(e.compiled.Plan.Steps)),
@@ -98,7 +98,7 @@ func (e *encrypted) measureCompile(ctx context.Context, f *figures.File) (err er
 	if err != nil {
 		return err
 	}
-	f.Add(figures.Row{
+	f.Add(benchfile.Row{
 		Figure: e.label + ": load the Plan", Value: millis(s[1]), Unit: "ms",
 		Reference: fmt.Sprintf("the first, with the tables of %s: %.3g ms",
 			e.compiled.Plan.Params.Name(), millis(s[0])),
@@ -107,14 +107,14 @@ func (e *encrypted) measureCompile(ctx context.Context, f *figures.File) (err er
 }
 
 // measureKeys makes the secret key and the key set that the Plan needs, if any.
-func (e *encrypted) measureKeys(ctx context.Context, f *figures.File) (err error) {
+func (e *encrypted) measureKeys(ctx context.Context, f *benchfile.File) (err error) {
 	plan := e.compiled.Plan
 	if e.secret, err = lattigo.GenerateSecret(plan.Params, rand.Reader); err != nil {
 		return err
 	}
 	need := plan.KeyNeed()
 	if need.IsEmpty() {
-		f.Add(figures.Row{Figure: e.label + ": key set", Value: 0, Unit: "MB"})
+		f.Add(benchfile.Row{Figure: e.label + ": key set", Value: 0, Unit: "MB"})
 		return nil
 	}
 	made, err := repeat(ctx, 3, 0, func() error {
@@ -129,7 +129,7 @@ func (e *encrypted) measureKeys(ctx context.Context, f *figures.File) (err error
 	if err := fhe.WriteKeySet(size, e.keys); err != nil {
 		return err
 	}
-	f.Add(figures.Row{
+	f.Add(benchfile.Row{
 		Figure: e.label + ": key set", Value: float64(size.bytes) / 1e6, Unit: "MB",
 		Reference: fmt.Sprintf("%d keys", len(e.keys.Keys)),
 	})
@@ -155,7 +155,7 @@ func (c *counter) Write(p []byte) (int, error) {
 }
 
 // measureEncrypt encrypts the inputs and encodes them for the network.
-func (e *encrypted) measureEncrypt(ctx context.Context, f *figures.File) error {
+func (e *encrypted) measureEncrypt(ctx context.Context, f *benchfile.File) error {
 	var bytes int64
 	s, err := repeat(ctx, 10, runBudget/2, func() error {
 		e.inputs, bytes = nil, 0
@@ -182,7 +182,7 @@ func (e *encrypted) measureEncrypt(ctx context.Context, f *figures.File) error {
 		return err
 	}
 	addMillis(f, e.label+": encrypt, encode and read the inputs", s, "")
-	f.Add(figures.Row{
+	f.Add(benchfile.Row{
 		Figure: e.label + ": upload of a question", Value: float64(bytes) / 1e3, Unit: "KB",
 		Asked: e.uploadAsked,
 		Reference: fmt.Sprintf("%d ciphertexts of %s", len(e.inputs),
@@ -192,7 +192,7 @@ func (e *encrypted) measureEncrypt(ctx context.Context, f *figures.File) error {
 }
 
 // measureExecute runs the Plan, then decrypts and decodes its results.
-func (e *encrypted) measureExecute(ctx context.Context, f *figures.File) error {
+func (e *encrypted) measureExecute(ctx context.Context, f *benchfile.File) error {
 	var outputs []fhe.Ciphertext
 	var err error
 	before := processorTime()
@@ -205,7 +205,7 @@ func (e *encrypted) measureExecute(ctx context.Context, f *figures.File) error {
 	}
 	used := (processorTime() - before) / time.Duration(len(s))
 	addMillis(f, e.label+": execute", s, e.executeAsked)
-	f.Add(figures.Row{
+	f.Add(benchfile.Row{
 		Figure: e.label + ": execute, processor time", Value: millis(used), Unit: "ms",
 		Reference: fmt.Sprintf("%d steps on one core, %s/%s", len(e.compiled.Plan.Steps),
 			e.engine.Name(), e.engine.Path()),

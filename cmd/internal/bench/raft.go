@@ -14,7 +14,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/blob"
-	"github.com/cerberus-host/cerberus/internal/figures"
+	"github.com/cerberus-host/cerberus/internal/benchfile"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	"github.com/cerberus-host/cerberus/raftstore"
 	"github.com/cerberus-host/cerberus/raftstore/state"
@@ -35,7 +35,7 @@ const (
 	commandsMax = 250_000
 )
 
-func measureRaft(ctx context.Context, b *bench, f *figures.File) error {
+func measureRaft(ctx context.Context, b *bench, f *benchfile.File) error {
 	if err := b.measureDisk(ctx, f); err != nil {
 		return fmt.Errorf("disk: %w", err)
 	}
@@ -50,7 +50,7 @@ func measureRaft(ctx context.Context, b *bench, f *figures.File) error {
 
 // measureDisk is the reference for everything that is made durable: a page, written and
 // synced.
-func (b *bench) measureDisk(ctx context.Context, f *figures.File) (err error) {
+func (b *bench) measureDisk(ctx context.Context, f *benchfile.File) (err error) {
 	file, err := os.Create(filepath.Join(b.scratch, "sync"))
 	if err != nil {
 		return err
@@ -77,7 +77,7 @@ type proposer struct {
 	bytes atomic.Int64
 }
 
-func (b *bench) measurePropose(ctx context.Context, f *figures.File) (err error) {
+func (b *bench) measurePropose(ctx context.Context, f *benchfile.File) (err error) {
 	p := &proposer{self: abi.Address{19: 1}}
 	p.node, err = raftstore.Open(raftstore.Config{
 		Dir: filepath.Join(b.scratch, "raft"), NodeID: p.self, Now: time.Now,
@@ -102,7 +102,7 @@ func (b *bench) measurePropose(ctx context.Context, f *figures.File) (err error)
 			return err
 		}
 		name := fmt.Sprintf("propose, %d at once", clients)
-		f.Add(figures.Row{
+		f.Add(benchfile.Row{
 			Figure: name, Value: float64(len(s)) / took.Seconds(), Unit: "commands/s",
 			Reference: fmt.Sprintf("commands of %d bytes, each durable and applied", p.bytes.Load()),
 		})
@@ -179,7 +179,7 @@ func propose[B state.Body](ctx context.Context, p *proposer, body B) (state.Resp
 
 // measureBlobs uploads a blob into the store, as the node does chunk by chunk, beside one
 // plain file of the same bytes.
-func (b *bench) measureBlobs(f *figures.File) error {
+func (b *bench) measureBlobs(f *benchfile.File) error {
 	data := make([]byte, blobBytes)
 	if _, err := rand.Read(data); err != nil {
 		return err
@@ -196,7 +196,7 @@ func (b *bench) measureBlobs(f *figures.File) error {
 	if err != nil {
 		return err
 	}
-	f.Add(figures.Row{
+	f.Add(benchfile.Row{
 		Figure: "blob store: upload of 64 MiB", Value: rate(took), Unit: "MB/s",
 		Reference: fmt.Sprintf("a plain file, synced once: %.0f MB/s", rate(plain)),
 	})

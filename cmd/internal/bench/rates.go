@@ -11,8 +11,8 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/host/telemetry"
-	"github.com/cerberus-host/cerberus/internal/earlier"
-	"github.com/cerberus-host/cerberus/internal/figures"
+	"github.com/cerberus-host/cerberus/internal/benchfile"
+	"github.com/cerberus-host/cerberus/internal/oldbuild"
 	"github.com/cerberus-host/cerberus/plugins"
 )
 
@@ -80,7 +80,7 @@ type asker struct {
 	*bench
 
 	sandbox *runtime.Runtime
-	file    *figures.File
+	file    *benchfile.File
 	// missing says why there is nothing to compare with.
 	missing string
 }
@@ -88,7 +88,7 @@ type asker struct {
 // measureRates measures attested answers a second and core on a node of this program, beside one of
 // the released program with the same Brains.
 func (b *bench) measureRates(
-	ctx context.Context, sandbox *runtime.Runtime, f *figures.File,
+	ctx context.Context, sandbox *runtime.Runtime, f *benchfile.File,
 ) error {
 	if b.program == "" {
 		b.sayf("no answers a second: there is no program whose nodes could be asked")
@@ -118,7 +118,7 @@ func (b *bench) measureRates(
 			})
 		}
 		if !started && ctx.Err() == nil {
-			a.missing = fmt.Sprintf("nothing to compare with: release %s: %v", earlier.Release, err)
+			a.missing = fmt.Sprintf("nothing to compare with: release %s: %v", oldbuild.Release, err)
 			b.sayf("%s", a.missing)
 			err = a.compare(ctx, url, "")
 		}
@@ -274,7 +274,7 @@ func (a *asker) addRate(r way, took []tally) {
 		for _, old := range took[1:] {
 			row.Ratio = per.rate(c) / per.rate(old)
 			row.Reference = fmt.Sprintf("%.3g times release %s, one by one: %.3g/s; node %.3g s, "+
-				"client %.3g s for %d answers", row.Ratio, earlier.Release, per.rate(old),
+				"client %.3g s for %d answers", row.Ratio, oldbuild.Release, per.rate(old),
 				old.node.Seconds(), old.client.Seconds(), old.answers)
 		}
 		a.file.Add(row)
@@ -290,11 +290,11 @@ func (a *asker) addPlain(label string, took []tally) {
 		row.Asked = "<= 0.6 x the release"
 		row.Ratio = c.questionNode().Seconds() / old.questionNode().Seconds()
 		row.Reference = fmt.Sprintf("a question; %.3g times release %s: %.3g ms", row.Ratio,
-			earlier.Release, millis(old.questionNode()))
+			oldbuild.Release, millis(old.questionNode()))
 	}
 	a.file.Add(row)
 	for _, phase := range telemetry.TaskPhases() {
-		a.file.Add(figures.Row{
+		a.file.Add(benchfile.Row{
 			Figure: label + ", without proofs: of that, " + phase,
 			Value:  millis(c.phases[phase]) / float64(max(1, c.answers)), Unit: "ms",
 			Reference: "by the node's clock, with what it waited",
@@ -303,8 +303,8 @@ func (a *asker) addPlain(label string, took []tally) {
 }
 
 // row begins the row of answers with what they cost.
-func (a *asker) row(figure string, c tally) figures.Row {
-	return figures.Row{
+func (a *asker) row(figure string, c tally) benchfile.Row {
+	return benchfile.Row{
 		Figure: figure, Reference: a.missing, Answers: c.answers,
 		NodeWork: c.node.Seconds(), ClientWork: c.client.Seconds(),
 	}

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/internal/figures"
+	"github.com/cerberus-host/cerberus/internal/benchfile"
 )
 
 const (
@@ -269,7 +269,7 @@ func (a *asker) addWait(figure, asked string, c tally) {
 		name string
 		rank float64
 	}{{"p50", 0.5}, {"p95", 0.95}} {
-		row := figures.Row{
+		row := benchfile.Row{
 			Figure: figure + ": " + part.name, Value: millis(c.took.rank(part.rank)), Unit: "ms",
 			Reference: c.took.spread(), Answers: c.answers,
 			NodeWork: c.node.Seconds(), ClientWork: c.client.Seconds(),

@@ -17,7 +17,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/cerberus-host/cerberus/internal/earlier"
+	"github.com/cerberus-host/cerberus/internal/oldbuild"
 	"github.com/cerberus-host/cerberus/plugins"
 )
 
@@ -114,11 +114,11 @@ func (b *bench) releasedProgram(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("find this program's source: %w", err)
 	}
-	program := filepath.Join(source, "bin", "upgrade", "cerberus-"+earlier.Release)
+	program := filepath.Join(source, "bin", "upgrade", "cerberus-"+oldbuild.Release)
 	if _, err := os.Stat(program); err != nil {
-		b.sayf("build the program of release %s, which takes minutes once", earlier.Release)
+		b.sayf("build the program of release %s, which takes minutes once", oldbuild.Release)
 	}
-	return program, earlier.Program(ctx, source, earlier.Release, program)
+	return program, oldbuild.Program(ctx, source, oldbuild.Release, program)
 }
 
 // readMetrics returns the numbers that a node shows, by name and labels.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/internal/figures"
+	"github.com/cerberus-host/cerberus/internal/benchfile"
 )
 
 // TestWeigh: the node's processor time is what its metrics grew by, and only answers with a proof
@@ -43,7 +43,7 @@ func TestWeigh(t *testing.T) {
 
 // TestRateRows: a row has the ratio to the release, or says why there is none.
 func TestRateRows(t *testing.T) {
-	f := figures.New("questions", time.Unix(0, 0))
+	f := benchfile.New("questions", time.Unix(0, 0))
 	a := &asker{bench: new(bench), file: f, missing: "no such program"}
 	c := tally{answers: 128, node: 4 * time.Second, client: 4 * time.Second}
 	a.addRate(way{label: "medical", together: 128}, []tally{c})

@@ -11,13 +11,13 @@ import (
 	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/host/wasmtest"
-	"github.com/cerberus-host/cerberus/internal/figures"
+	"github.com/cerberus-host/cerberus/internal/benchfile"
 )
 
 // runBudget is how long one small thing is repeated.
 const runBudget = time.Second
 
-func measureSandbox(ctx context.Context, b *bench, f *figures.File) (err error) {
+func measureSandbox(ctx context.Context, b *bench, f *benchfile.File) (err error) {
 	sandbox, err := runtime.New(ctx, runtime.Config{})
 	if err != nil {
 		return err
@@ -28,11 +28,11 @@ func measureSandbox(ctx context.Context, b *bench, f *figures.File) (err error) 
 	}
 	for _, part := range []struct {
 		name    string
-		measure func(context.Context, *figures.File) error
+		measure func(context.Context, *benchfile.File) error
 	}{
 		{"admission", b.measureAdmit},
 		{"load", b.measureLoad},
-		{"runs", func(ctx context.Context, f *figures.File) error {
+		{"runs", func(ctx context.Context, f *benchfile.File) error {
 			return b.measureRuns(ctx, sandbox, f)
 		}},
 		{"guests", b.measureGuests},
@@ -97,7 +97,7 @@ func callingGuest() *wasmtest.Module {
 
 // measureHostCalls measures the small prices: a call of a host function, a turn of a
 // loop with its gas, a run of a guest that does nothing.
-func measureHostCalls(ctx context.Context, sandbox *runtime.Runtime, f *figures.File) error {
+func measureHostCalls(ctx context.Context, sandbox *runtime.Runtime, f *benchfile.File) error {
 	encode := func(m *wasmtest.Module) (samples, error) {
 		module, args, req, err := loadTest(ctx, sandbox, m)
 		if err != nil {
@@ -130,7 +130,7 @@ func measureHostCalls(ctx context.Context, sandbox *runtime.Runtime, f *figures.
 		if err != nil {
 			return fmt.Errorf("%s: %w", small.figure, err)
 		}
-		f.Add(figures.Row{
+		f.Add(benchfile.Row{
 			Figure: small.figure + ": p50", Value: float64(s.median()) * small.share,
 			Unit: small.unit, Asked: small.asked, Reference: fmt.Sprintf("least %.3g %s; %s",
 				float64(s.least())*small.share, small.unit, small.note),
@@ -142,7 +142,7 @@ func measureHostCalls(ctx context.Context, sandbox *runtime.Runtime, f *figures.
 // measureRuns runs the entry points of the shipped Brains. What decode does itself is
 // little, so that its figure is that of a new instance of a guest built with Go.
 func (b *bench) measureRuns(
-	ctx context.Context, sandbox *runtime.Runtime, f *figures.File,
+	ctx context.Context, sandbox *runtime.Runtime, f *benchfile.File,
 ) error {
 	list, err := b.prepare(ctx, sandbox)
 	if err != nil {

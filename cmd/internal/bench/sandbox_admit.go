@@ -11,12 +11,12 @@ import (
 	"github.com/cerberus-host/cerberus/host/admit"
 	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/host/wasmtest"
-	"github.com/cerberus-host/cerberus/internal/figures"
+	"github.com/cerberus-host/cerberus/internal/benchfile"
 )
 
 // measureAdmit measures what a module costs before the runtime sees it: for the largest Brain
 // and for modules of the largest size that a file may have.
-func (b *bench) measureAdmit(ctx context.Context, f *figures.File) error {
+func (b *bench) measureAdmit(ctx context.Context, f *benchfile.File) error {
 	largest := b.brains[0]
 	for _, brain := range b.brains {
 		if len(brain.Module) > len(largest.Module) {
@@ -54,7 +54,7 @@ func (b *bench) measureAdmit(ctx context.Context, f *figures.File) error {
 			note += fmt.Sprintf("; %s become %s", megabytes(len(file.module)),
 				megabytes(len(admitted.Code)))
 		}
-		f.Add(figures.Row{
+		f.Add(benchfile.Row{
 			Figure: file.figure + ": validate and rewrite: p50", Value: millis(s.median()), Unit: "ms",
 			Asked: "<= 1000 ms", Reference: note,
 		})
@@ -96,7 +96,7 @@ func largeModules() []largeModule {
 
 // measureLoad compiles each Brain anew, in a process of its own as a node does, and loads it
 // from the disk cache.
-func (b *bench) measureLoad(ctx context.Context, f *figures.File) error {
+func (b *bench) measureLoad(ctx context.Context, f *benchfile.File) error {
 	for _, file := range b.brains {
 		var compile, cached samples
 		for i := range 3 {

@@ -18,7 +18,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/bench/hostile/trial"
 	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/host/wasmtest"
-	"github.com/cerberus-host/cerberus/internal/figures"
+	"github.com/cerberus-host/cerberus/internal/benchfile"
 )
 
 // workSource is the guest that both sandbox and plain runtime run.
@@ -28,7 +28,7 @@ var workSource []byte
 
 // measureGuests measures a guest built with Go: what gas costs it, against the runtime
 // without any of our code, and what an instance costs. It needs a go command.
-func (b *bench) measureGuests(ctx context.Context, f *figures.File) error {
+func (b *bench) measureGuests(ctx context.Context, f *benchfile.File) error {
 	if !goCommand() {
 		b.sayf("there is no go command: the figures about guests built with Go are left out")
 		return nil
@@ -45,7 +45,7 @@ func (b *bench) measureGuests(ctx context.Context, f *figures.File) error {
 		if err != nil {
 			return fmt.Errorf("%s: %w", w.figure, err)
 		}
-		f.Add(figures.Row{
+		f.Add(benchfile.Row{
 			Figure: w.figure + ": metered / plain", Value: float64(ours.least()) /
 				float64(plain.least()), Unit: "", Asked: w.asked,
 			Reference: fmt.Sprintf("least %.3g ms and %.3g ms of %d each, in turn; everything "+
@@ -144,7 +144,7 @@ func plainInstance(ctx context.Context, rt wazero.Runtime, module []byte) (api.M
 // measureInstances measures what a run costs of a guest that does nothing: restored from its
 // snapshot, and as a new instance.
 func (b *bench) measureInstances(
-	ctx context.Context, f *figures.File, module []byte,
+	ctx context.Context, f *benchfile.File, module []byte,
 ) error {
 	file, err := abi.AttachManifest(module, wasmtest.Manifest())
 	if err != nil {

@@ -19,7 +19,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/host/admit/meter"
 	"github.com/cerberus-host/cerberus/host/admit/validate"
-	"github.com/cerberus-host/cerberus/internal/figures"
+	"github.com/cerberus-host/cerberus/internal/benchfile"
 )
 
 // runtimeModule is the module whose folder has the specification's tests.
@@ -27,7 +27,7 @@ const runtimeModule = "github.com/tetratelabs/wazero"
 
 // measureSpec runs the specification's scripts on plain modules and on rewritten ones and
 // counts the commands whose outcomes are equal. It needs the folder of the runtime's module.
-func (b *bench) measureSpec(ctx context.Context, f *figures.File) error {
+func (b *bench) measureSpec(ctx context.Context, f *benchfile.File) error {
 	folder, err := specFolder(ctx)
 	if err != nil {
 		b.sayf("the specification's tests are left out: %v", err)
@@ -46,13 +46,13 @@ func (b *bench) measureSpec(ctx context.Context, f *figures.File) error {
 			}
 		}
 	}
-	f.Add(figures.Row{
+	f.Add(benchfile.Row{
 		Figure: "specification's modules: rewritten", Value: float64(total.rewritten),
 		Unit: fmt.Sprintf("of %d", total.valid), Asked: "all",
 		Reference: fmt.Sprintf("valid modules; %d more use what no module may, such as operators "+
 			"that change a table", total.foreign),
 	})
-	f.Add(figures.Row{
+	f.Add(benchfile.Row{
 		Figure: "specification's commands: equal after rewriting", Value: float64(total.equal),
 		Unit: fmt.Sprintf("of %d", total.commands), Asked: "all",
 		Reference: fmt.Sprintf("%d of them trap; a computed NaN may have become the canonical one, "+

@@ -16,7 +16,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/native"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/host/runtime"
-	"github.com/cerberus-host/cerberus/internal/figures"
+	"github.com/cerberus-host/cerberus/internal/benchfile"
 	"github.com/cerberus-host/cerberus/proofs/identity"
 )
 
@@ -33,7 +33,7 @@ type program struct {
 
 // measureSqueeze compares the Plans of the lossless passes, and those of all, with the baseline:
 // counted, run under encryption, and as a prover sees them.
-func measureSqueeze(ctx context.Context, b *bench, f *figures.Savings) (err error) {
+func measureSqueeze(ctx context.Context, b *bench, f *benchfile.Savings) (err error) {
 	sandbox, err := runtime.New(ctx, runtime.Config{})
 	if err != nil {
 		return err
@@ -99,7 +99,7 @@ const squeezedRounds = 8
 // largeGCPercent keeps the garbage of large Plans small beside them.
 const largeGCPercent = 20
 
-func (p program) measure(ctx context.Context, engine fhe.Engine) (row figures.Saving, err error) {
+func (p program) measure(ctx context.Context, engine fhe.Engine) (row benchfile.Saving, err error) {
 	row.Program = p.name
 	want, err := fhe.EvalClear(p.graph, p.model, p.values)
 	if err != nil {
@@ -152,7 +152,7 @@ func (p program) runs(
 }
 
 // count fills in what follows from the Plans alone, with and without each pass.
-func (p program) count(row *figures.Saving) error {
+func (p program) count(row *benchfile.Saving) error {
 	a, err := squeeze.Ablate(p.graph, p.model, p.options)
 	if err != nil {
 		return err
@@ -178,7 +178,7 @@ func (p program) count(row *figures.Saving) error {
 	for i, pass := range a.All.Passes {
 		_, alone := committed(a.Only[i])
 		_, without := committed(a.Without[i])
-		row.Passes = append(row.Passes, figures.PassSaving{
+		row.Passes = append(row.Passes, benchfile.PassSaving{
 			Pass: string(pass), StepsAlone: a.Ratio(a.Only[i]), StepsWithout: a.Ratio(a.Without[i]),
 			CommittedAlone:   float64(alone) / float64(row.CommittedBitsBaseline),
 			CommittedWithout: float64(without) / float64(row.CommittedBitsBaseline),

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi/about"
-	"github.com/cerberus-host/cerberus/internal/intake"
+	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
 // errFaults is returned for a form that cannot be sent as it is. Its fields say why.
@@ -103,10 +103,10 @@ func (f *form) readGroup(e *field) any {
 
 // number reads a number as people write it, or says what is wrong with it.
 func (f *form) number(text string, in about.Input) (v float64, fault string) {
-	v, err := intake.Number(text, 0)
+	v, err := ingest.Number(text, 0)
 	if err != nil {
-		point, errPoint := intake.Number(text, '.')
-		comma, errComma := intake.Number(text, ',')
+		point, errPoint := ingest.Number(text, '.')
+		comma, errComma := ingest.Number(text, ',')
 		if errPoint != nil || errComma != nil {
 			return 0, f.say("number")
 		}

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/japanese"
 
-	"github.com/cerberus-host/cerberus/internal/intake"
+	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/rows"
 )
 
@@ -109,7 +109,7 @@ func (e *field) takeFile(say func(string, ...any) string, values filled) {
 		}
 		return
 	}
-	e.Value = intake.Normal(e.Value) // browsers send the line ends of Windows
+	e.Value = ingest.Normal(e.Value) // browsers send the line ends of Windows
 }
 
 func readFile(file *multipart.FileHeader) (_ []byte, err error) {
@@ -124,11 +124,11 @@ func readFile(file *multipart.FileHeader) (_ []byte, err error) {
 // readText returns what a text file says, or, if its bytes do not tell that, what it may say. It
 // returns neither for what is no text.
 func readText(raw []byte) (string, []reading) {
-	text, err := intake.Text(raw)
+	text, err := ingest.Text(raw)
 	if err == nil {
 		return text, nil
 	}
-	at, ok := errors.AsType[*intake.InputError](err)
+	at, ok := errors.AsType[*ingest.InputError](err)
 	if !ok || at.Line == 0 || bytes.ContainsRune(raw, 0) {
 		return "", nil
 	}
@@ -139,7 +139,7 @@ func readText(raw []byte) (string, []reading) {
 	}{{"sjis", japanese.ShiftJIS}, {"latin", charmap.Windows1252}} {
 		text, err := old.NewDecoder().Bytes(raw)
 		if err == nil && !bytes.ContainsRune(text, '\ufffd') {
-			readings = append(readings, reading{old.key, intake.Normal(string(text))})
+			readings = append(readings, reading{old.key, ingest.Normal(string(text))})
 		}
 	}
 	return "", readings

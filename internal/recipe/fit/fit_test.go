@@ -9,16 +9,16 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/internal/brainsrc"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 	"github.com/cerberus-host/cerberus/internal/recipe/fit"
 	"github.com/cerberus-host/cerberus/internal/recipe/sample"
-	"github.com/cerberus-host/cerberus/internal/source"
 )
 
 func check(t *testing.T, b sample.Brain) error {
 	t.Helper()
 	dir := b.Write(t)
-	read, err := source.Read([]byte(b.Manifest), func(file string) ([]byte, error) {
+	read, err := brainsrc.Read([]byte(b.Manifest), func(file string) ([]byte, error) {
 		return os.ReadFile(filepath.Join(dir, file))
 	})
 	if err != nil {
@@ -110,7 +110,7 @@ func TestLevels(t *testing.T) {
 func FuzzCheck(f *testing.F) {
 	var manifests []*abi.Manifest
 	for _, b := range []sample.Brain{sample.Affine(), sample.Hidden(), sample.Tree(), sample.Text()} {
-		read, err := source.Read([]byte(b.Manifest), func(string) ([]byte, error) {
+		read, err := brainsrc.Read([]byte(b.Manifest), func(string) ([]byte, error) {
 			return make([]byte, 4*len(b.Weights)), nil
 		})
 		if err != nil {

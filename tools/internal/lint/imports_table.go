@@ -48,8 +48,8 @@ func ImportTable() []Row {
 func lowerRows() []Row {
 	return []Row{
 		{Path: "abi"},
-		{Path: "internal/nearest"},
-		{Path: "abi/about", Ours: []string{"abi", "internal/nearest"}},
+		{Path: "internal/suggest"},
+		{Path: "abi/about", Ours: []string{"abi", "internal/suggest"}},
 		{Path: "proto/gen/cerberus/v1", Third: []string{protobufLib, validateGen}},
 		{
 			Path:  "proto/gen/cerberus/v1/cerberusv1connect",
@@ -114,7 +114,7 @@ func lowerRows() []Row {
 		{Path: "fhe", Ours: []string{"abi", "fhe/rns"}},
 		{
 			Path: "internal/recipe/fit", Ours: []string{"abi", "fhe", "internal/recipe"},
-			Tests: []string{"internal/recipe/sample", "internal/source"},
+			Tests: []string{"internal/recipe/sample", "internal/brainsrc"},
 		},
 		{Path: "fhe/encode", Ours: []string{"abi", "fhe", "fhe/rns"}},
 		{
@@ -232,13 +232,13 @@ func lowerRows() []Row {
 			Never: impure(), Tests: []string{"host/identity"},
 		},
 		{Path: "internal/order", Ours: []string{"abi", "proofs/typed", raftLogAPI}, Never: impure()},
-		{Path: "internal/refusals", Never: impure()},
-		{Path: "internal/pause"},
+		{Path: "internal/errcodes", Never: impure()},
+		{Path: "internal/retry"},
 		{Path: "raftstore/ledger", Ours: []string{"abi"}, Never: impure()},
 		{
 			Path: "raftstore/state",
 			Ours: []string{
-				"abi", "internal/order", "internal/refusals", "proofs/attest", "proofs/receipt", "proofs/typed",
+				"abi", "internal/order", "internal/errcodes", "proofs/attest", "proofs/receipt", "proofs/typed",
 				"raftstore/ledger", raftLogAPI,
 			},
 			Third: []string{protobufLib},
@@ -268,20 +268,20 @@ func impure() []string {
 func upperRows() []Row {
 	return []Row{
 		{Path: "host/wasmtest", Ours: []string{"abi"}},
-		{Path: "internal/intake", Third: []string{normLib}},
+		{Path: "internal/ingest", Third: []string{normLib}},
 		{Path: "cmd/internal/rag", Ours: []string{"abi"}},
-		{Path: "cmd/internal/keybackup", Ours: []string{"internal/intake"}, Third: []string{ageLib}},
-		{Path: "internal/source", Ours: []string{"abi", "fhe"}},
+		{Path: "cmd/internal/keybackup", Ours: []string{"internal/ingest"}, Third: []string{ageLib}},
+		{Path: "internal/brainsrc", Ours: []string{"abi", "fhe"}},
 		{
 			Path: "library", Ours: []string{"abi", "fhe/scan", "library/embed"},
 			Third: []string{flateLib},
 		},
 		{
-			Path: "library/extract", Ours: []string{"abi", "internal/intake", "library"},
+			Path: "library/extract", Ours: []string{"abi", "internal/ingest", "library"},
 			Third: []string{htmlLib},
 		},
 		{Path: "internal/rows", Ours: []string{
-			"abi", "abi/about", "internal/intake", "internal/nearest",
+			"abi", "abi/about", "internal/ingest", "internal/suggest",
 		}},
 		{Path: "host/admit/wasm"},
 		{
@@ -301,7 +301,7 @@ func upperRows() []Row {
 			},
 			Tests: []string{wazeroLib},
 		},
-		{Path: "host/hostcall", Ours: []string{"abi", "fhe", "host/admit", "internal/intake"}},
+		{Path: "host/hostcall", Ours: []string{"abi", "fhe", "host/admit", "internal/ingest"}},
 		{
 			Path: "host/runtime",
 			Ours: []string{
@@ -310,13 +310,13 @@ func upperRows() []Row {
 			Third: []string{wazeroLib},
 		},
 		{
-			Path: "internal/entry", Ours: []string{"abi", "fhe", "host/hostcall", "sdk-wasm/go"},
+			Path: "internal/nativerun", Ours: []string{"abi", "fhe", "host/hostcall", "sdk-wasm/go"},
 		},
 		{
 			Path: "sdk-wasm/braintest",
 			Ours: []string{
-				"sdk-wasm/go", "abi", "abi/about", "fhe", "host/hostcall", "internal/entry",
-				"internal/intake", "internal/source",
+				"sdk-wasm/go", "abi", "abi/about", "fhe", "host/hostcall", "internal/nativerun",
+				"internal/ingest", "internal/brainsrc",
 			},
 		},
 		{Path: "host/blob", Ours: []string{"abi"}, Third: []string{windowsLib}},
@@ -334,23 +334,23 @@ func upperRows() []Row {
 		},
 		{
 			Path:  "host/replica",
-			Ours:  []string{"abi", "host/blob", "host/holdings", "internal/pause", "proofs/attest"},
+			Ours:  []string{"abi", "host/blob", "host/holdings", "internal/retry", "proofs/attest"},
 			Tests: []string{"host/blobtest", "host/identity"},
 		},
 		{
-			Path: "host/identity", Ours: []string{"abi", "internal/intake"},
+			Path: "host/identity", Ours: []string{"abi", "internal/ingest"},
 			Third: []string{secp256k1Lib, sha3Lib},
 		},
 		{Path: "host/port", Ours: []string{"abi", "host/identity"}},
 		{
-			Path:  "internal/commands",
+			Path:  "internal/logcmd",
 			Ours:  []string{"abi", "proofs/typed", publicAPI, raftLogAPI},
 			Third: []string{protobufLib},
 		},
 		{
 			Path: "host/mandate",
 			Ours: []string{
-				"abi", "host/blob", "host/identity", "internal/commands", publicAPI, raftLogAPI,
+				"abi", "host/blob", "host/identity", "internal/logcmd", publicAPI, raftLogAPI,
 			},
 			Third: []string{protobufLib},
 		},
@@ -368,14 +368,14 @@ func upperRows() []Row {
 		{
 			Path: "host/form",
 			Ours: []string{
-				"abi", "host/identity", "host/peer", "internal/intake", "proofs/attest", peerAPI, raftLogAPI,
+				"abi", "host/identity", "host/peer", "internal/ingest", "proofs/attest", peerAPI, raftLogAPI,
 				"raftstore", "raftstore/state",
 			},
 			Third: []string{protobufLib},
 			Tests: []string{"host/port"},
 		},
 		{Path: "host/library", Ours: []string{"abi", "fhe/scan", "library"}},
-		{Path: "host/config", Ours: []string{"abi", "internal/intake", "proofs/typed"}},
+		{Path: "host/config", Ours: []string{"abi", "internal/ingest", "proofs/typed"}},
 		{Path: "host/telemetry", Third: []string{prometheusLib}},
 		{
 			Path: "host/registry",
@@ -385,7 +385,7 @@ func upperRows() []Row {
 		{
 			Path: "host/logbook",
 			Ours: []string{
-				"abi", "host/identity", "host/peer", "internal/pause", "proofs/attest", raftLogAPI,
+				"abi", "host/identity", "host/peer", "internal/retry", "proofs/attest", raftLogAPI,
 				"raftstore", "raftstore/state",
 			},
 		},
@@ -412,14 +412,14 @@ func upperRows() []Row {
 		{
 			Path: "host/receipts",
 			Ours: []string{
-				"abi", "host/identity", "host/logbook", "internal/pause", "proofs/attest",
+				"abi", "host/identity", "host/logbook", "internal/retry", "proofs/attest",
 				"proofs/receipt", raftLogAPI, "raftstore/state",
 			},
 		},
 		{
 			Path: "host/challenge",
 			Ours: []string{
-				"abi", "fhe", "fhe/encode", "fhe/rns", "fhe/squeeze", "host/logbook", "internal/pause",
+				"abi", "fhe", "fhe/encode", "fhe/rns", "fhe/squeeze", "host/logbook", "internal/retry",
 				"raftstore/state", raftLogAPI,
 			},
 			Tests: []string{"fhe/...", "raftstore/..."},
@@ -459,7 +459,7 @@ func upperRows() []Row {
 		},
 		{
 			Path: "host/api",
-			Ours: []string{"abi", publicAPI, "internal/refusals"},
+			Ours: []string{"abi", publicAPI, "internal/errcodes"},
 			Third: []string{
 				connectLib, "connectrpc.com/validate", "connectrpc.com/grpchealth",
 				"connectrpc.com/grpcreflect", validateLib, validateGen, protobufLib,
@@ -471,8 +471,8 @@ func upperRows() []Row {
 				"abi", publicAPI, raftLogAPI, "host/api", "host/blob", "host/catalog", "host/holdings",
 				"host/identity", "host/library", "host/logbook", "host/miner/worker",
 				"host/page", "host/peer", "host/pulse", "host/receipts", "host/registry",
-				"host/replica", "host/runtime", "host/telemetry", "internal/commands",
-				"internal/pause", "library", "proofs/attest", "proofs/bundle", "proofs/receipt",
+				"host/replica", "host/runtime", "host/telemetry", "internal/logcmd",
+				"internal/retry", "library", "proofs/attest", "proofs/bundle", "proofs/receipt",
 				"proofs/opening", "proofs/typed", "raftstore", "raftstore/ledger", "raftstore/state",
 			},
 		},
@@ -487,11 +487,11 @@ func upperRows() []Row {
 			Path: "host",
 			Ours: []string{
 				"abi", publicAPI, raftLogAPI, peerAPI, "fhe/...", "host/...", "internal/cores",
-				"internal/pause", "proofs/...", "raftstore/...",
+				"internal/retry", "proofs/...", "raftstore/...",
 			},
 			Third: []string{connectLib},
 			Tests: []string{
-				protobufLib, "client", "internal/commands", "internal/intake", "library/...",
+				protobufLib, "client", "internal/logcmd", "internal/ingest", "library/...",
 			},
 		},
 		{
@@ -506,7 +506,7 @@ func upperRows() []Row {
 				// The sandbox and the keys are on both sides of a question. A client has nothing else
 				// of a node.
 				"host/admit", "host/runtime", "host/hostcall", "host/identity",
-				"internal/commands", "internal/intake", "internal/order", "internal/rows",
+				"internal/logcmd", "internal/ingest", "internal/order", "internal/rows",
 				"proofs/attest", "proofs/bundle",
 				"proofs/keyset", "proofs/opening", "proofs/receipt", "proofs/typed",
 			},
@@ -525,19 +525,19 @@ func upperRows() []Row {
 		}},
 		{Path: "cmd/internal/webui", Ours: []string{
 			"abi", "abi/about", publicAPI, "client", "cmd/internal/rag", "cmd/internal/billing",
-			"internal/intake", "cmd/internal/keybackup", "internal/rows", "cmd/internal/csvask", "library/...",
+			"internal/ingest", "cmd/internal/keybackup", "internal/rows", "cmd/internal/csvask", "library/...",
 			"proofs/receipt", "proofs/typed",
 		}, Third: []string{encodingLib}, Tests: []string{"host/..."}},
-		{Path: "cmd/internal/csvask", Ours: []string{"client", "host/runtime", "internal/intake"}},
+		{Path: "cmd/internal/csvask", Ours: []string{"client", "host/runtime", "internal/ingest"}},
 		{Path: "cmd/cerberus-gpu", Ours: []string{"fhe", "fhe/cuda", "fhe/cuda/driver"}},
 		{Path: "tools/abigen", Ours: []string{"abi"}},
-		{Path: "internal/figures"},
+		{Path: "internal/benchfile"},
 		{Path: "cmd/internal/author/toolchain", Ours: []string{
-			"abi", "abi/about", "fhe/...", "host/...", "internal/intake", "internal/rows",
-			"internal/entry", "internal/recipe/...", "internal/source", "sdk-wasm/...",
+			"abi", "abi/about", "fhe/...", "host/...", "internal/ingest", "internal/rows",
+			"internal/nativerun", "internal/recipe/...", "internal/brainsrc", "sdk-wasm/...",
 		}, Tests: []string{"cmd/internal/compileonce"}},
 		{Path: "cmd/internal/author/importer", Ours: []string{
-			"abi", "abi/about", "fhe/...", "internal/intake", "cmd/internal/author/toolchain", "cmd/internal/author/onnx",
+			"abi", "abi/about", "fhe/...", "internal/ingest", "cmd/internal/author/toolchain", "cmd/internal/author/onnx",
 			"internal/recipe/...", "internal/rows",
 		}, Tests: []string{onnxFormat, protobufLib, "internal/learn", "sdk-wasm/braintest"}},
 		{
@@ -548,11 +548,11 @@ func upperRows() []Row {
 			"abi", "fhe", "proofs/identity", "proofs/opening", "proofs/verifier",
 		}, Tests: []string{"fhe/...", "proofs/..."}},
 		{Path: "cmd/internal/bench/jsverify", Ours: []string{"cmd/internal/bench/proofcase"}},
-		{Path: "internal/earlier"},
+		{Path: "internal/oldbuild"},
 		{Path: "cmd/internal/bench", Ours: []string{
 			"abi", publicAPI, raftLogAPI, peerAPI, "fhe/...", "host/...", "client", "raftstore/...",
-			"plugins/...", "proofs/...", "sdk-wasm/...", "internal/cores", "internal/earlier",
-			"internal/figures", "cmd/internal/author/importer", "cmd/internal/author/toolchain", "cmd/internal/bench/rangecircuit",
+			"plugins/...", "proofs/...", "sdk-wasm/...", "internal/cores", "internal/oldbuild",
+			"internal/benchfile", "cmd/internal/author/importer", "cmd/internal/author/toolchain", "cmd/internal/bench/rangecircuit",
 			"cmd/internal/bench/proofcase", "cmd/internal/bench/hostile/...", "library", "library/embed",
 		}, Third: []string{gnarkCryptoLib, protobufLib, wazeroLib}},
 		{Path: "cmd/internal/bench/hostile", Ours: []string{"abi", "host/wasmtest"}, Tests: []string{
@@ -564,7 +564,7 @@ func upperRows() []Row {
 		{Path: "cmd/internal/bench/hostile/table", Ours: []string{
 			"abi", "host/runtime", "cmd/internal/bench/hostile", "cmd/internal/bench/hostile/trial",
 		}},
-		{Path: "internal/demo", Ours: []string{"abi", "client", "internal/figures", "proofs/opening"}},
+		{Path: "internal/demo", Ours: []string{"abi", "client", "internal/benchfile", "proofs/opening"}},
 		{Path: "test/simulate", Third: []string{wazeroLib}},
 		{Path: "test/simulate/guest", Ours: []string{
 			"abi", "host/miner/sched", "proofs/attest", "proofs/receipt", "raftstore/...", raftLogAPI,
@@ -577,9 +577,9 @@ func upperRows() []Row {
 		{Path: "tools/internal/apilist/rules", Third: []string{protobufLib, validateGen, validateLib}},
 		{Path: "tools/api", Ours: []string{"tools/internal/apilist"}},
 		{Path: "tools/internal/lint", Tests: []string{"tools/internal/apilist/...", publicAPI, protobufLib}},
-		{Path: "internal/released", Third: []string{zstdLib}},
+		{Path: "internal/fixtures", Third: []string{zstdLib}},
 		{Path: "test/upgrade", Ours: []string{
-			"client", "host/identity", "internal/earlier", "internal/released",
+			"client", "host/identity", "internal/oldbuild", "internal/fixtures",
 		}},
 	}
 }

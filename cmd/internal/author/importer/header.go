@@ -7,13 +7,13 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
-	"github.com/cerberus-host/cerberus/internal/intake"
+	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
 // readHeader reads the table for its columns' names.
-func readHeader(text string, m *onnx.Model, o Options) (*intake.Table, error) {
-	if intake.IsJSON(text) {
-		return intake.ReadObjects(text)
+func readHeader(text string, m *onnx.Model, o Options) (*ingest.Table, error) {
+	if ingest.IsJSON(text) {
+		return ingest.ReadObjects(text)
 	}
 	named := slices.Concat(o.Columns, o.Label)
 	if len(m.Inputs) > 1 {
@@ -25,13 +25,13 @@ func readHeader(text string, m *onnx.Model, o Options) (*intake.Table, error) {
 	if len(named) > 0 {
 		example = strings.Join(named, ",")
 	}
-	t, err := intake.ReadTable(text, example, func(name string) bool {
+	t, err := ingest.ReadTable(text, example, func(name string) bool {
 		return findName(name, named) >= 0
 	})
 	if err == nil {
 		return t, nil
 	}
-	return intake.ReadTable(text, example, func(name string) bool {
+	return ingest.ReadTable(text, example, func(name string) bool {
 		return strings.TrimSpace(name) != "" && !hasNumber(name)
 	})
 }
@@ -39,7 +39,7 @@ func readHeader(text string, m *onnx.Model, o Options) (*intake.Table, error) {
 // hasNumber reports whether a cell is a number, or a row with one that was not cut into cells.
 func hasNumber(text string) bool {
 	number := func(part string) bool {
-		_, err := intake.Number(part, '.')
+		_, err := ingest.Number(part, '.')
 		return err == nil
 	}
 	separator := func(r rune) bool { return strings.ContainsRune(",;|\t", r) }
@@ -48,9 +48,9 @@ func hasNumber(text string) bool {
 
 // checkHeader refuses a first row of numbers. pandas calls columns without a name 0, 1, 2 and so
 // on.
-func checkHeader(header *intake.Table) error {
+func checkHeader(header *ingest.Table) error {
 	for i, c := range header.Columns {
-		_, err := intake.Number(c.Text, '.')
+		_, err := ingest.Number(c.Text, '.')
 		if err != nil || c.Text == strconv.Itoa(i) || c.Text == strconv.Itoa(i-1) {
 			continue
 		}

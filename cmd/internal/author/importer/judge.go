@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
-	"github.com/cerberus-host/cerberus/internal/intake"
+	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
@@ -135,7 +135,7 @@ func different(texts []string) []string {
 func stands(truth, labels []string) bool {
 	names := different(truth)
 	number := func(name string) bool {
-		_, err := intake.Number(name, '.')
+		_, err := ingest.Number(name, '.')
 		return err == nil
 	}
 	return codes(labels) && len(names) == len(labels) && !slices.ContainsFunc(names, number)
@@ -159,7 +159,7 @@ func classifies(truth []string, classes int) bool {
 	if len(names) == 0 {
 		return false
 	}
-	if _, err := intake.Number(names[0], '.'); err != nil {
+	if _, err := ingest.Number(names[0], '.'); err != nil {
 		return true
 	}
 	return len(names) <= max(2, classes) && (classes > 1 || len(names) == 2)
@@ -237,7 +237,7 @@ func (j *judge) nameNumbers(a answer, t *table) error {
 	j.right = newGrid(len(t.truth), len(t.labels))
 	for i, row := range t.truth {
 		for c, text := range row {
-			v, err := intake.Number(text, '.')
+			v, err := ingest.Number(text, '.')
 			if err != nil {
 				return Problem{
 					What: fmt.Sprintf("the column %q has %.80q, and the model answers numbers", t.labels[c], text),

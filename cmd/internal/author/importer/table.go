@@ -10,7 +10,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
-	"github.com/cerberus-host/cerberus/internal/intake"
+	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/rows"
 )
 
@@ -28,7 +28,7 @@ type table struct {
 
 // readTable finds out which column is which input of the model, and reads the rows as requests.
 func readTable(raw []byte, m *onnx.Model, o Options) (*table, error) {
-	text, err := intake.Text(raw)
+	text, err := ingest.Text(raw)
 	if err != nil {
 		return nil, err
 	}
@@ -84,7 +84,7 @@ func (h *heads) takeAll(names []string, what string) (taken []string, err error)
 }
 
 // assign finds out what each column is.
-func assign(header *intake.Table, m *onnx.Model, o Options) (*table, error) {
+func assign(header *ingest.Table, m *onnx.Model, o Options) (*table, error) {
 	t := &table{client: &client{inputs: m.Inputs, outside: o.Outside}}
 	h := &heads{}
 	for _, c := range header.Columns {
@@ -156,10 +156,10 @@ func labelsIn(m *onnx.Model) (out []string) {
 }
 
 // labelled returns the columns that have nothing but labels of the model.
-func (h *heads) labelled(header *intake.Table, labels []string) (found []string) {
+func (h *heads) labelled(header *ingest.Table, labels []string) (found []string) {
 	for _, name := range h.left {
 		at := slices.Index(h.names, name)
-		other := func(row []intake.Cell) bool {
+		other := func(row []ingest.Cell) bool {
 			return at >= len(row) || findLabel(strings.TrimSpace(row[at].Text), labels) < 0
 		}
 		if labels != nil && !slices.ContainsFunc(header.Rows, other) {
@@ -170,12 +170,12 @@ func (h *heads) labelled(header *intake.Table, labels []string) (found []string)
 }
 
 // checkNumbers refuses columns with texts where the model takes numbers.
-func (t *table) checkNumbers(header *intake.Table, names []string) error {
+func (t *table) checkNumbers(header *ingest.Table, names []string) error {
 	var texts []string
 	for _, col := range t.client.columns {
 		at := slices.Index(names, col.name)
 		example := textIn(header.Rows, at)
-		if _, truth := intake.Truth(example); col.values == nil && example != "" && !truth {
+		if _, truth := ingest.Truth(example); col.values == nil && example != "" && !truth {
 			texts = append(texts, fmt.Sprintf("%q has %.40q", col.name, example))
 		}
 	}
@@ -207,7 +207,7 @@ func (c *client) places() []column {
 // guessLabels finds the columns with the right answers where the model does not name its inputs:
 // the one column with texts, or else the last ones.
 func (h *heads) guessLabels(
-	header *intake.Table, inputs int, m *onnx.Model,
+	header *ingest.Table, inputs int, m *onnx.Model,
 ) (labels, rest []string) {
 	left := h.left
 	more := len(left) - inputs
@@ -238,11 +238,11 @@ func (h *heads) guessLabels(
 }
 
 // textIn returns the first cell with something in it, if that is no number.
-func textIn(rows [][]intake.Cell, column int) string {
+func textIn(rows [][]ingest.Cell, column int) string {
 	for _, row := range rows {
-		if column < len(row) && !intake.Missing(row[column].Text) {
-			_, point := intake.Number(row[column].Text, '.')
-			_, comma := intake.Number(row[column].Text, ',')
+		if column < len(row) && !ingest.Missing(row[column].Text) {
+			_, point := ingest.Number(row[column].Text, '.')
+			_, comma := ingest.Number(row[column].Text, ',')
 			if point == nil || comma == nil {
 				return ""
 			}
@@ -280,7 +280,7 @@ func list(names []string) string {
 }
 
 // read reads the rows as the requests that they will be.
-func (t *table) read(raw []byte, header []intake.Cell) error {
+func (t *table) read(raw []byte, header []ingest.Cell) error {
 	m := &abi.Manifest{Request: t.client.request()}
 	options := rows.Options{Label: "\x00", Ignore: slices.Concat(t.ignored, t.labels)}
 	found, err := rows.Read(raw, m, nil, options)
@@ -289,7 +289,7 @@ func (t *table) read(raw []byte, header []intake.Cell) error {
 	}
 	var labels []int
 	for _, l := range t.labels {
-		labels = append(labels, slices.IndexFunc(header, func(c intake.Cell) bool {
+		labels = append(labels, slices.IndexFunc(header, func(c ingest.Cell) bool {
 			return strings.TrimSpace(c.Text) == l
 		}))
 	}
@@ -361,13 +361,13 @@ func (c *client) take(r rows.Row) ([]cell, error) {
 }
 
 // measureTexts says how long a text may be: four times as long as the longest of the rows.
-func (c *client) measureTexts(header *intake.Table) {
+func (c *client) measureTexts(header *ingest.Table) {
 	for i := range c.columns {
 		col := &c.columns[i]
 		if !col.text {
 			continue
 		}
-		at := slices.IndexFunc(header.Columns, func(h intake.Cell) bool {
+		at := slices.IndexFunc(header.Columns, func(h ingest.Cell) bool {
 			return strings.TrimSpace(h.Text) == col.name
 		})
 		longest := 256

@@ -14,8 +14,8 @@ import (
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/host/registry"
 	"github.com/cerberus-host/cerberus/host/runtime"
-	"github.com/cerberus-host/cerberus/internal/intake"
-	"github.com/cerberus-host/cerberus/internal/source"
+	"github.com/cerberus-host/cerberus/internal/brainsrc"
+	"github.com/cerberus-host/cerberus/internal/ingest"
 	brain "github.com/cerberus-host/cerberus/sdk-wasm/go"
 )
 
@@ -197,7 +197,7 @@ func stripped(path string) ([]byte, error) {
 
 // findModel looks beside the manifest for the model of a manifest that pins one without naming a
 // file, as those in modules do. It may be missing: the module can have its manifest all the same.
-func findModel(b *source.Brain, dir string) error {
+func findModel(b *brainsrc.Brain, dir string) error {
 	m := b.Manifest
 	if m.Model == nil || b.Model != nil {
 		return nil
@@ -223,7 +223,7 @@ func findModel(b *source.Brain, dir string) error {
 
 // readSource reads the manifest and the model that it names, and fills in what the author
 // leaves out: the ABI's version and the model's digest and length.
-func readSource(path string) (*source.Brain, error) {
+func readSource(path string) (*brainsrc.Brain, error) {
 	manifest, err := readText(path, abi.ManifestBytesMax)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%w: %s is missing", ErrSource, path)
@@ -231,7 +231,7 @@ func readSource(path string) (*source.Brain, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read manifest: %w", err)
 	}
-	return source.Read(manifest, func(file string) ([]byte, error) {
+	return brainsrc.Read(manifest, func(file string) ([]byte, error) {
 		return readBounded(filepath.Join(filepath.Dir(path), file), abi.ModelBytesMax)
 	})
 }
@@ -273,7 +273,7 @@ func readText(path string, limit int64) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	text, err := intake.Text(raw)
+	text, err := ingest.Text(raw)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %s: %w", ErrSource, path, err)
 	}

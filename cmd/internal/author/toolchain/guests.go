@@ -12,9 +12,9 @@ import (
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/host/runtime"
+	"github.com/cerberus-host/cerberus/internal/brainsrc"
 	"github.com/cerberus-host/cerberus/internal/recipe/pack"
 	"github.com/cerberus-host/cerberus/internal/rows"
-	"github.com/cerberus-host/cerberus/internal/source"
 )
 
 // ErrAnswers is returned when a new guest does not answer as the one before did, as far as requests
@@ -31,7 +31,7 @@ const (
 // compareGuest asks a Brain with the guest that its folder names and with the new one, before
 // anything is written. It returns a note of what it found.
 func compareGuest(
-	ctx context.Context, o BuildOptions, b *source.Brain, texts *about.Section, file []byte,
+	ctx context.Context, o BuildOptions, b *brainsrc.Brain, texts *about.Section, file []byte,
 ) (note string, err error) {
 	named, err := namedGuest(o.Dir)
 	if all := pack.Guests(); err != nil || named.IsZero() || named == all[len(all)-1] {
@@ -55,7 +55,7 @@ func compareGuest(
 
 // compareModules asks two modules of a Brain the same, without encryption.
 func compareModules(
-	ctx context.Context, o BuildOptions, b *source.Brain, texts *about.Section, files ...[]byte,
+	ctx context.Context, o BuildOptions, b *brainsrc.Brain, texts *about.Section, files ...[]byte,
 ) (note string, err error) {
 	if b.Manifest.Model != nil && b.Model == nil {
 		return "no answers were compared: there is no model", nil

@@ -13,8 +13,8 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/host/admit"
 	"github.com/cerberus-host/cerberus/host/runtime"
-	"github.com/cerberus-host/cerberus/internal/entry"
-	"github.com/cerberus-host/cerberus/internal/source"
+	"github.com/cerberus-host/cerberus/internal/brainsrc"
+	"github.com/cerberus-host/cerberus/internal/nativerun"
 	brain "github.com/cerberus-host/cerberus/sdk-wasm/go"
 )
 
@@ -27,7 +27,7 @@ type recorded struct {
 // record makes the module file of its code, runs infer for every combination of public arguments
 // and compiles what it recorded, as registration will: what a node would refuse is refused here.
 func record(
-	ctx context.Context, compiler []string, code code, texts *about.Section, b *source.Brain,
+	ctx context.Context, compiler []string, code code, texts *about.Section, b *brainsrc.Brain,
 ) (file []byte, programs []BuiltProgram, err error) {
 	var sandbox *runtime.Runtime
 	if code.known == nil {
@@ -98,7 +98,7 @@ func inferKnown(known brain.Brain, file []byte, m *abi.Manifest) (found []record
 		return nil, err
 	}
 	for _, args := range m.Combinations() {
-		p, err := entry.Infer(known, module.Digest, m, args)
+		p, err := nativerun.Infer(known, module.Digest, m, args)
 		if err != nil {
 			return nil, err
 		}
@@ -109,7 +109,7 @@ func inferKnown(known brain.Brain, file []byte, m *abi.Manifest) (found []record
 
 // compileAll also holds the Plans to the precision that the manifest promises. One that promises
 // none is noted: a node refuses it, but it can be measured.
-func compileAll(found []recorded, model fhe.Model, b *source.Brain) ([]BuiltProgram, error) {
+func compileAll(found []recorded, model fhe.Model, b *brainsrc.Brain) ([]BuiltProgram, error) {
 	m := b.Manifest
 	programs := make([]BuiltProgram, 0, len(found))
 	for _, r := range found {
@@ -136,7 +136,7 @@ func compileAll(found []recorded, model fhe.Model, b *source.Brain) ([]BuiltProg
 // fitScales lowers the scales of inputs in coefficient packing as little as it takes for the
 // results to fit: no step makes them smaller, so that they share one modulus with the weights'
 // fractional bits and the bound. It reports whether it found such scales, and notes them.
-func fitScales(found []recorded, model fhe.Model, b *source.Brain) bool {
+func fitScales(found []recorded, model fhe.Model, b *brainsrc.Brain) bool {
 	params, err := fhe.ParamsByName(b.Manifest.Params)
 	if err != nil || !slices.ContainsFunc(b.Manifest.Inputs, func(in abi.Input) bool {
 		return in.Packing == abi.PackCoeffs

@@ -1,0 +1,134 @@
+package csvask
+
+import (
+	"context"
+	"encoding/csv"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/host/runtime"
+	"github.com/cerberus-host/cerberus/internal/ingest"
+)
+
+// ByteOrderMark tells spreadsheets that a table is UTF-8.
+const ByteOrderMark = "\ufeff"
+
+// Answer is the answer to a row, as JSON.
+type Answer struct {
+	Line int `json:"line"`
+	*client.Result
+
+	LabelName string `json:"label_name,omitempty"`
+	// Refused says why there is no answer.
+	Refused string `json:"refused,omitempty"`
+	// Why is the error that Refused is the text of.
+	Why error `json:"-"`
+}
+
+// Ask asks about row i of a table. LabelName is in the given language.
+func Ask(
+	ctx context.Context, brain *client.Brain, table *client.Rows, i int, language string,
+) (Answer, error) {
+	row := table.List[i]
+	a := Answer{Line: row.Line}
+	refused := row.Err
+	if refused == nil {
+		result, err := brain.AskRow(ctx, table, i)
+		if err == nil {
+			words := brain.About(language)
+			if name := words.Named(result.Answer.Label); name != result.Answer.Label {
+				a.LabelName = name
+			}
+			a.Result = result
+			return a, nil
+		}
+		// If there is no answer without a node either, it is up to the row.
+		_, refused = brain.Plain(ctx, row.Request)
+		if errors.As(err, new(*runtime.RunError)) {
+			refused = err // the module runs on this machine
+		}
+		if refused == nil || ctx.Err() != nil {
+			return a, err
+		}
+	}
+	a.Refused, a.Why = refused.Error(), refused
+	return a, nil
+}
+
+// Write writes the columns that were read, and the answers beside them, with separator between the
+// cells. With semicolons decimals have a comma: countries that write the one write the other.
+func Write(out io.Writer, table *client.Rows, answers []Answer, separator rune) error {
+	numbers := numbersOf(answers)
+	if _, err := io.WriteString(out, ByteOrderMark); err != nil {
+		return fmt.Errorf("write output: %w", err)
+	}
+	w := csv.NewWriter(out)
+	w.Comma = separator
+	head := slices.Concat([]string{"line"}, table.Columns, []string{"answer"}, numbers,
+		[]string{"attestation", "refused"})
+	rows := [][]string{cellTexts(head)}
+	for i, a := range answers {
+		row := append([]string{strconv.Itoa(a.Line)}, cellTexts(table.List[i].Cells)...)
+		if a.Result == nil {
+			row = append(row, make([]string, 2+len(numbers))...)
+		} else {
+			row = append(row, Cell(a.Answer.Label))
+			for _, name := range numbers {
+				cell := ""
+				if v, ok := a.Answer.Get(name); ok {
+					cell = strconv.FormatFloat(v, 'f', -1, 64)
+				}
+				if separator == ';' {
+					cell = strings.Replace(cell, ".", ",", 1)
+				}
+				row = append(row, cell)
+			}
+			row = append(row, a.Attestation.String())
+		}
+		rows = append(rows, append(row, Cell(a.Refused)))
+	}
+	if err := w.WriteAll(rows); err != nil {
+		return fmt.Errorf("write output: %w", err)
+	}
+	return nil
+}
+
+// numbersOf returns the names of all numbers that the answers have.
+func numbersOf(answers []Answer) (names []string) {
+	for _, a := range answers {
+		if a.Result == nil {
+			continue
+		}
+		for _, n := range a.Answer.Numbers {
+			if !slices.Contains(names, n.Name) {
+				names = append(names, n.Name)
+			}
+		}
+	}
+	return names
+}
+
+func cellTexts(cells []string) []string {
+	out := make([]string, len(cells))
+	for i, c := range cells {
+		out[i] = Cell(c)
+	}
+	return out
+}
+
+// Cell keeps a spreadsheet from taking a text for a formula, which could send the other cells
+// away. Numbers stay as they are.
+func Cell(cell string) string {
+	if cell == "" || !strings.ContainsRune("=+-@\t\r＝＋－＠", []rune(cell)[0]) {
+		return cell
+	}
+	if _, err := ingest.Number(cell, '.'); err == nil {
+		return cell
+	}
+	return "'" + cell
+}

@@ -1,0 +1,65 @@
+package brainsrc
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+
+	"github.com/cerberus-host/cerberus/abi"
+)
+
+// ErrModel is returned when the manifest names no file beside it, or a weight is no number that a
+// module can hold.
+var ErrModel = errors.New("the model cannot be used")
+
+// Brain is what the files beside a Brain's code say.
+type Brain struct {
+	// Manifest is complete: its model is pinned.
+	Manifest *abi.Manifest
+	// Model is the blob that the manifest pins; nil if the Brain has none, or if the manifest gives a
+	// digest and names no file.
+	Model []byte
+	// Notes tell the author what is not as the files have it.
+	Notes []string
+}
+
+// Read reads the text of a manifest.json, and the model that it names with open. Errors wrap
+// [abi.ErrManifest] or [ErrModel], or are those of open.
+func Read(manifest []byte, open func(file string) ([]byte, error)) (*Brain, error) {
+	plain, found, err := plainForm(manifest)
+	if err != nil {
+		return nil, err
+	}
+	m, err := abi.ParseManifestSource(plain)
+	if err != nil {
+		return nil, err
+	}
+	if m.ABI == "" {
+		m.ABI = abi.Version
+	}
+	b := &Brain{Manifest: m, Notes: found.notes}
+	if m.Model == nil {
+		return b, nil
+	}
+	if m.Model.File == "" && !m.Model.Digest.IsZero() {
+		return b, m.Check()
+	}
+	if !filepath.IsLocal(m.Model.File) {
+		return nil, fmt.Errorf("%w: model.file %.80q is not a path inside the folder", ErrModel,
+			m.Model.File)
+	}
+	if b.Model, err = open(m.Model.File); err != nil {
+		return nil, fmt.Errorf("read model: %w", err)
+	}
+	m.Model.File, m.Model.Bytes = "", int64(len(b.Model))
+	m.Model.Digest = abi.SumDigest(b.Model)
+	if err := m.Check(); err != nil {
+		return nil, err // now that the length is known, a tensor may not fit
+	}
+	if len(found.floats) > 0 {
+		if err := b.quantise(found.floats); err != nil {
+			return nil, err
+		}
+	}
+	return b, m.Check()
+}

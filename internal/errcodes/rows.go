@@ -1,0 +1,497 @@
+package errcodes
+
+// requests are the refusals about what can be wrong with any command.
+func requests() []Row {
+	return []Row{
+		{
+			1, "invalid_argument", InvalidArgument,
+			"A field breaks the schema or a limit.",
+			"Correct the named field.",
+		},
+		{
+			2, "undecodable", Internal,
+			"The log refused the form of a command.",
+			"Send a command that this version writes.",
+		},
+		{
+			3, "unsupported", Unimplemented,
+			"The cluster does not know the command yet.",
+			"Upgrade every node before using a newer command.",
+		},
+		{
+			4, "not_bootstrapped", Unavailable,
+			"The cluster has no id yet.",
+			"Bootstrap the cluster first.",
+		},
+		{
+			5, "already_bootstrapped", FailedPrecondition,
+			"The cluster has another id.",
+			"Use the cluster's own id and roles, or an empty data directory.",
+		},
+		{
+			6, "request_expired", Unauthenticated,
+			"The request expired before it was applied.",
+			"Check the clock, look whether the request took effect, and sign it again.",
+		},
+		{
+			7, "nonce_reused", Unauthenticated,
+			"The signer used the nonce for another request, or repeated a call that may not be.",
+			"Sign the request again with a fresh nonce.",
+		},
+		{
+			8, "request_table_full", ResourceExhausted,
+			"Too many requests are remembered.",
+			"Try again in a few minutes.",
+		},
+		{
+			9, "permission_denied", PermissionDenied,
+			"The signer lacks the role.",
+			"Ask an admin for it: `cerberus role grant ADDRESS ROLE`.",
+		},
+		{
+			10, "last_admin", FailedPrecondition,
+			"The last admin cannot be revoked.",
+			"Grant the admin role to another address first.",
+		},
+		{
+			11, "account_table_full", ResourceExhausted,
+			"Too many addresses hold roles.",
+			"Take roles that nobody uses any more.",
+		},
+	}
+}
+
+// blobs are the refusals about blobs.
+func blobs() []Row {
+	return []Row{
+		{
+			20, "unknown_blob", NotFound,
+			"No such blob is committed as that kind.",
+			"Upload the blob, then repeat the request.",
+		},
+		{
+			21, "blob_conflict", InvalidArgument,
+			"The digest belongs to another size.",
+			"Check the size that goes with the digest.",
+		},
+		{
+			22, "blob_in_use", FailedPrecondition,
+			"Something refers to the blob.",
+			"Retire the module or prune the tasks that use it.",
+		},
+		{
+			23, "blob_quota", ResourceExhausted,
+			"The owner has too many bytes.",
+			"Forget blobs that are no longer needed.",
+		},
+		{
+			24, "blob_table_full", ResourceExhausted,
+			"Too many blobs are committed.",
+			"Forget or expire blobs, or ask the operator.",
+		},
+		{
+			25, "blob_revoked", FailedPrecondition,
+			"The blob's owner had it deleted everywhere.",
+			"Upload the blob again.",
+		},
+		{
+			26, "too_few_copies", Unavailable,
+			"Too few nodes hold the blob: it could be lost with one.",
+			"Repeat the request when more nodes have copied the blob.",
+		},
+		{
+			27, "holder_limit", ResourceExhausted,
+			"Enough nodes hold the blob already.",
+			"Delete the copy; enough nodes have one.",
+		},
+		{
+			28, "wrong_region", FailedPrecondition,
+			"A blob or node is not in the regions that were asked for.",
+			"Use blobs and nodes of the regions that were asked for.",
+		},
+		{
+			29, "region_conflict", AlreadyExists,
+			"The same content was committed for other regions.",
+			"Encrypt again for the new regions.",
+		},
+	}
+}
+
+// brains are the refusals about Brains and their versions.
+func brains() []Row {
+	return []Row{
+		{
+			40, "brain_limit", ResourceExhausted,
+			"All slots are in use.",
+			"Retire a Brain: there are 1024 slots, 1 to 1024.",
+		},
+		{
+			41, "brain_taken", PermissionDenied,
+			"The slot belongs to another author.",
+			"Choose another slot; this one has another author.",
+		},
+		{
+			42, "name_taken", AlreadyExists,
+			"Another slot has the name.",
+			"Choose another name, or register a new version in the slot that has this one.",
+		},
+		{
+			43, "unknown_brain", NotFound,
+			"The slot is free.",
+			"List the Brains and choose one of them.",
+		},
+		{
+			44, "unknown_module", NotFound,
+			"The slot has no such version.",
+			"Register the module with this Brain first.",
+		},
+		{
+			45, "module_exists", AlreadyExists,
+			"The version is registered otherwise.",
+			"Retire the version before changing it.",
+		},
+		{
+			46, "module_not_ready", FailedPrecondition,
+			"The version cannot be activated.",
+			"Register the version again first.",
+		},
+		{
+			47, "module_not_active", FailedPrecondition,
+			"The version is not the active one.",
+			"Accept the Brain's active version and encrypt again.",
+		},
+		{
+			48, "version_limit", ResourceExhausted,
+			"The slot has too many versions.",
+			"Retire versions and let their tasks end.",
+		},
+	}
+}
+
+// tasks are the refusals about tasks.
+func tasks() []Row {
+	return []Row{
+		{
+			60, "unknown_arguments", InvalidArgument,
+			"The version has no variant for these public arguments.",
+			"Use arguments that the manifest lists.",
+		},
+		{
+			61, "plan_mismatch", FailedPrecondition,
+			"The Plan is not the registered one.",
+			"Derive the Plan from the active version.",
+		},
+		{
+			62, "key_set_required", InvalidArgument,
+			"The Plan needs a key set.",
+			"Upload the key set that the Plan lists.",
+		},
+		{
+			63, "task_conflict", AlreadyExists,
+			"The task id belongs to other content.",
+			"Sign the submission again with a fresh nonce.",
+		},
+		{
+			64, "idempotency_conflict", AlreadyExists,
+			"The idempotency key belongs to another task.",
+			"Use a fresh idempotency key.",
+		},
+		{
+			65, "client_quota", ResourceExhausted,
+			"The client has too many open tasks.",
+			"Wait until some of your tasks have ended.",
+		},
+		{
+			66, "queue_full", ResourceExhausted,
+			"Too many tasks wait.",
+			"Try again when the queue is shorter.",
+		},
+		{
+			67, "task_table_full", ResourceExhausted,
+			"Too many tasks are kept.",
+			"Try again when old tasks were pruned.",
+		},
+		{
+			68, "unknown_task", NotFound,
+			"No such task is kept.",
+			"Check the id; old tasks are pruned.",
+		},
+		{
+			69, "task_not_queued", FailedPrecondition,
+			"The task does not wait any more.",
+			"Choose another task.",
+		},
+		{
+			70, "stale_fence", Aborted,
+			"The task was leased again.",
+			"Drop the result; the task was leased again.",
+		},
+		{
+			71, "task_ended", FailedPrecondition,
+			"The task has ended.",
+			"Nothing is left to do; the task has ended.",
+		},
+		{
+			72, "task_open", FailedPrecondition,
+			"Something is still to happen to the task.",
+			"Cancel the task, or wait until it and its attestation end.",
+		},
+		{
+			73, "node_barred", FailedPrecondition,
+			"A proof of the node for this task was rejected.",
+			"Leave the task to another node.",
+		},
+		{
+			74, "lease_limit", ResourceExhausted,
+			"The node has leased too many tasks.",
+			"Finish or fail what the node has leased.",
+		},
+	}
+}
+
+// proofs are the refusals about proofs and verdicts.
+func proofs() []Row {
+	return []Row{
+		{
+			80, "no_setup", FailedPrecondition,
+			"The cluster has no setup to prove under.",
+			"Ask an admin to set a setup, or ask for no proof.",
+		},
+		{
+			81, "setup_mismatch", FailedPrecondition,
+			"The cluster proves under another setup.",
+			"Compare the cluster's setup with the one that you trust.",
+		},
+		{
+			82, "proof_not_awaited", FailedPrecondition,
+			"The task waits for no proof.",
+			"Drop the proof; nobody waits for it.",
+		},
+		{
+			83, "proof_rejected", FailedPrecondition,
+			"Validators rejected this bundle before.",
+			"Run the task again and make another proof.",
+		},
+		{
+			84, "no_proof", FailedPrecondition,
+			"The verdict is about no proof of the task.",
+			"Judge the bundle and statement that the task names.",
+		},
+		{
+			85, "verdict_conflict", AlreadyExists,
+			"The validator judged the bundle otherwise before.",
+			"Nothing is left to do; the first one counts.",
+		},
+		{
+			86, "own_proof", PermissionDenied,
+			"The validator made the proof itself.",
+			"Leave the verdict to the other validators.",
+		},
+		{
+			87, "attestation_ended", FailedPrecondition,
+			"The proof was judged already.",
+			"Nothing is left to do; the attestation has ended.",
+		},
+	}
+}
+
+// nodes are the refusals about nodes and their tokens.
+func nodes() []Row {
+	return []Row{
+		{
+			100, "token_refused", PermissionDenied,
+			"The token is unknown, used, expired, or for something else.",
+			"Ask an admin for a new token for what the node does.",
+		},
+		{
+			101, "token_table_full", ResourceExhausted,
+			"Too many tokens are waiting.",
+			"Try again when a token was used or has expired.",
+		},
+		{
+			102, "unknown_node", NotFound,
+			"No such node is a member.",
+			"List the nodes and choose one of them.",
+		},
+		{
+			103, "node_conflict", AlreadyExists,
+			"The node is a member with another record.",
+			"Change the node's record instead of joining again.",
+		},
+		{
+			104, "node_table_full", ResourceExhausted,
+			"The cluster has too many nodes.",
+			"Remove nodes that are gone.",
+		},
+		{
+			105, "voter_limit", ResourceExhausted,
+			"The cluster would have no voter, or too many.",
+			"Let the node join without a vote; 1 to 7 nodes vote.",
+		},
+		{
+			106, "last_voter", FailedPrecondition,
+			"Nobody would be left to vote.",
+			"Let another node vote first.",
+		},
+		{
+			107, "seat_limit", ResourceExhausted,
+			"All seats at the Brain are in use.",
+			"Work for another Brain, or try again in a day.",
+		},
+	}
+}
+
+// challenges are the refusals about the measurement of miners.
+func challenges() []Row {
+	return []Row{
+		{
+			120, "challenge_open", FailedPrecondition,
+			"The challenge is not answered or settled yet.",
+			"Wait until the challenge is answered or over.",
+		},
+		{
+			121, "challenge_ended", FailedPrecondition,
+			"No such challenge is open.",
+			"Nothing is left to do; the challenge is over.",
+		},
+		{
+			122, "challenge_limit", ResourceExhausted,
+			"Too many challenges are open.",
+			"Try again when other challenges are over.",
+		},
+		{
+			123, "commitment_mismatch", InvalidArgument,
+			"Salt and answer are not what the validator committed to.",
+			"Open the commitment with the salt and answer that it was made of.",
+		},
+	}
+}
+
+// libraries are the refusals about collections of texts.
+func libraries() []Row {
+	return []Row{
+		{
+			140, "unknown_library", NotFound,
+			"No such library is published, or the collection is kept no longer.",
+			"List the libraries; ask the newest collection of one of them.",
+		},
+		{
+			141, "library_taken", PermissionDenied,
+			"The library belongs to another author.",
+			"Choose another name; only its author or an admin can remove a library.",
+		},
+		{
+			142, "serial_used", AlreadyExists,
+			"The library has this serial number or a higher one already.",
+			"Build the collection again with a serial number above the newest one.",
+		},
+		{
+			143, "library_limit", ResourceExhausted,
+			"Too many libraries are published.",
+			"Remove libraries that nobody asks any more.",
+		},
+		{
+			144, "name_of_library", AlreadyExists,
+			"A library has the name.",
+			"Choose another name for the Brain, or remove the library.",
+		},
+	}
+}
+
+// network are the refusals about receipts, units and licences.
+func network() []Row {
+	return []Row{
+		{
+			160, "too_few_units", ResourceExhausted,
+			"The account has too few units that it can spend.",
+			"Look at the account: `cerberus account`. Units that were earned today are held " +
+				"for a day.",
+		},
+		{
+			161, "price_rose", FailedPrecondition,
+			"The run costs more than the order allows.",
+			"Look at the Brain's price and order again.",
+		},
+		{
+			162, "no_units", FailedPrecondition,
+			"This cluster has no units, or its terms do not allow this.",
+			"Look at its terms: `cerberus network`. An admin can change them.",
+		},
+		{
+			163, "not_signed", Unauthenticated,
+			"The typed data that goes with the command is not signed by its signer.",
+			"Use a newer release of the client, which signs it; a wallet has to show " +
+				"exactly the fields of the call.",
+		},
+		{
+			164, "allowance_spent", ResourceExhausted,
+			"The account does not allow the signer to spend this, or not this much this month.",
+			"Ask the owner of the account for an allowance: `cerberus account allow`.",
+		},
+		{
+			165, "no_validator", FailedPrecondition,
+			"Too few validators of other operators stand where the task may run, so that its " +
+				"proof could not be judged.",
+			"Ask an admin to let a node of another operator judge: `cerberus cluster token`. " +
+				"A question that is bound to regions may find one in more of them.",
+		},
+		{
+			166, "bond_too_small", FailedPrecondition,
+			"The bond does not cover the prices of what the node has open.",
+			"Put up a larger bond: `cerberus account bond`.",
+		},
+		{
+			167, "node_lapsed", FailedPrecondition,
+			"The node let the lease of a priced task lapse, and gets none for a while.",
+			"Look at the node's log; it gets priced tasks again later by itself.",
+		},
+		{
+			168, "licence_needed", PermissionDenied,
+			"The slot takes a licence, which belongs to somebody else or to nobody.",
+			"Get one with `cerberus brain mint`, or use the number of one that you have.",
+		},
+		{
+			169, "licence_locked", FailedPrecondition,
+			"The licence cannot be given away or back yet.",
+			"`cerberus brain list` shows until when it is locked.",
+		},
+		{
+			170, "budget_spent", ResourceExhausted,
+			"The account has booked all the work that it may in this month.",
+			"Wait for the next month, or ask an admin for a larger budget: `cerberus " +
+				"account budget`.",
+		},
+		{
+			171, "not_held", FailedPrecondition,
+			"The payment is not held any more, or was corrected already.",
+			"Payments can be undone for a day; ask who got the units to send them back.",
+		},
+		{
+			172, "page_mismatch", FailedPrecondition,
+			"The page of receipts is not the one that the state has.",
+			"Look at the node's log; it makes the page anew.",
+		},
+		{
+			173, "restored", FailedPrecondition,
+			"The cluster was restored from a backup, and this was signed too soon after it: " +
+				"it may have been done before.",
+			"Sign it again later; an hour after the restore everything goes on as before.",
+		},
+		{
+			174, "purse_table_full", ResourceExhausted,
+			"Too many accounts have units, or too many allowances are kept.",
+			"Send units to an account that has some; end allowances that nobody needs.",
+		},
+		{
+			175, "receipts_wait", ResourceExhausted,
+			"Too many receipts wait until enough nodes have stored them.",
+			"Ask an admin to look at the nodes' logs: some are gone, or have no room. Then try again.",
+		},
+		{
+			176, "not_operator", PermissionDenied,
+			"The node works for another account.",
+			"Start the node with `--account ADDRESS`, or have the account that it works for put up " +
+				"the bond.",
+		},
+	}
+}

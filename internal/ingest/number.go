@@ -1,0 +1,145 @@
+package ingest
+
+import (
+	"math"
+	"regexp"
+	"strconv"
+	"strings"
+	"unicode"
+)
+
+// Decimal is what stands before the decimals of a number: '.' or ',', or 0 where nobody knows.
+type Decimal byte
+
+var (
+	// numberForm is a number with one kind of mark before the decimals, and maybe another between
+	// thousands.
+	numberForm = regexp.MustCompile(`^[-+]?[0-9., ]*[0-9][0-9., ]*([eE][-+]?[0-9]{1,4})?$`)
+	thousands  = regexp.MustCompile(`^[1-9][0-9]{0,2}([., ][0-9]{3})+$`)
+)
+
+// Missing reports whether a cell says that there is no number.
+func Missing(text string) bool {
+	switch strings.ToLower(strings.TrimSpace(text)) {
+	case "", "na", "n/a", "#n/a", "nan", "null", "none", "?", "-", "–", "—":
+		return true
+	}
+	return false
+}
+
+// Truth reads true as 1 and false as 0, as programs write columns that have nothing else.
+func Truth(text string) (v float64, ok bool) {
+	switch strings.ToLower(strings.TrimSpace(text)) {
+	case "true":
+		return 1, true
+	case "false":
+		return 0, true
+	}
+	return 0, false
+}
+
+// reading is what a text means if it is a number.
+type reading struct {
+	// whole and fraction are the digits before and behind the mark.
+	whole, fraction, exponent string
+	negative                  bool
+	// decimal is the mark that the number shows to be that of decimals; 0 if it shows none.
+	decimal Decimal
+	// either tells that the mark could as well be one between thousands.
+	either bool
+}
+
+func readNumber(text string) (r reading, ok bool) {
+	text = strings.TrimSpace(narrow(text))
+	if !numberForm.MatchString(text) {
+		return r, false
+	}
+	r.negative = strings.HasPrefix(text, "-")
+	text = strings.TrimLeft(text, "+-")
+	if at := strings.IndexAny(text, "eE"); at >= 0 {
+		text, r.exponent = text[:at], text[at:]
+	}
+	last := strings.LastIndexAny(text, ".,")
+	if last < 0 {
+		r.whole, ok = ungrouped(text, " ")
+		return r, ok
+	}
+	mark, other := text[last:last+1], map[byte]string{'.': ",", ',': "."}[text[last]]
+	if strings.Count(text, mark) > 1 { // it is the one between thousands
+		r.decimal = Decimal(other[0])
+		r.whole, ok = ungrouped(text, mark)
+		return r, ok
+	}
+	r.fraction = text[last+1:]
+	r.whole, ok = ungrouped(text[:last], other+" ")
+	if text[:last] == "" {
+		ok = r.fraction != ""
+	}
+	r.decimal = Decimal(mark[0])
+	r.either = r.exponent == "" && !strings.ContainsAny(text[:last], "., ") &&
+		thousands.MatchString(text)
+	return r, ok && !strings.ContainsAny(r.fraction, "., ")
+}
+
+// ungrouped takes the marks between thousands out of a number, which must be where they belong, all
+// of one kind.
+func ungrouped(text, marks string) (string, bool) {
+	at := strings.IndexAny(text, marks)
+	if at < 0 {
+		return text, !strings.ContainsAny(text, "., ")
+	}
+	plain := strings.ReplaceAll(text, text[at:at+1], "")
+	return plain, thousands.MatchString(text) && !strings.ContainsAny(plain, "., ")
+}
+
+// narrow turns what stands for a character of a plain number into that: the wide digits of Japanese
+// keyboards, a minus that is longer than the keyboard's, and the spaces and apostrophes that some
+// countries put between thousands.
+func narrow(text string) string {
+	return strings.Map(func(r rune) rune {
+		switch {
+		case r >= '！' && r <= '～':
+			return r - '！' + '!'
+		case r == '\u2212':
+			return '-'
+		case r == '\'', r == '’', unicode.IsSpace(r):
+			return ' '
+		}
+		return r
+	}, text)
+}
+
+// DecimalOf returns the mark before decimals that a number shows, 0 if it shows none.
+func DecimalOf(text string) Decimal {
+	if r, ok := readNumber(text); ok && !r.either {
+		return r.decimal
+	}
+	return 0
+}
+
+// Number reads a number as people and spreadsheets write it, with a point or a comma before the
+// decimals, and marks between thousands. Where "1,234" could be two numbers, decimal decides; if it
+// is 0, the error names both.
+func Number(text string, decimal Decimal) (float64, error) {
+	r, ok := readNumber(text)
+	if !ok {
+		return 0, inputError("it is no number: write one such as 12.5, without a unit")
+	}
+	if r.either {
+		if decimal == 0 {
+			return 0, inputError("%s can be %s%s or %s.%s: say with --decimal what stands before decimals, "+
+				"a point or a comma", strings.TrimSpace(text), r.whole, r.fraction, r.whole, r.fraction)
+		}
+		if decimal != r.decimal {
+			r.whole, r.fraction = r.whole+r.fraction, ""
+		}
+	}
+	v, err := strconv.ParseFloat(r.whole+"."+r.fraction+"0"+r.exponent, 64)
+	if err != nil {
+		return 0, inputError("it is too large for a number")
+	}
+	if r.negative {
+		v = math.Copysign(v, -1)
+	}
+	return v, nil
+}

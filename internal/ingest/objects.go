@@ -1,0 +1,163 @@
+package ingest
+
+import (
+	"encoding/json"
+	"errors"
+	"io"
+	"strings"
+)
+
+// depthMax bounds how deep an object of a row may lie in others.
+const depthMax = 4
+
+// IsJSON reports whether a text looks like rows in JSON.
+func IsJSON(text string) bool {
+	text = strings.TrimSpace(text)
+	return strings.HasPrefix(text, "{") || strings.HasPrefix(text, "[")
+}
+
+// ReadObjects reads rows that are JSON objects: one after another, as in JSON lines, or in an
+// array. Each member is a column, and one of an object inside has its name after a point, as in
+// "features.age".
+func ReadObjects(text string) (*Table, error) {
+	if len(text) > TableBytesMax {
+		return nil, inputError("the table has more than %d MiB: split it", TableBytesMax>>20)
+	}
+	r := &objects{
+		text: text, decoder: json.NewDecoder(strings.NewReader(text)), places: cutter{text: text},
+		columns: make(map[string]int),
+	}
+	r.decoder.UseNumber()
+	inArray := strings.HasPrefix(strings.TrimSpace(text), "[")
+	if inArray {
+		if _, err := r.token(); err != nil {
+			return nil, err
+		}
+	}
+	for {
+		if inArray && !r.decoder.More() {
+			_, err := r.token() // the bracket that closes
+			if err == nil {
+				if _, end := r.decoder.Token(); !errors.Is(end, io.EOF) {
+					err = r.errorf("something follows the end of the list")
+				}
+			}
+			return r.table(err)
+		}
+		token, err := r.decoder.Token()
+		if errors.Is(err, io.EOF) && !inArray {
+			return r.table(nil)
+		}
+		if err != nil {
+			return nil, r.notJSON()
+		}
+		if token != json.Delim('{') {
+			return nil, r.errorf("a row is an object, such as {\"text\": \"…\"}")
+		}
+		r.begins = append(r.begins, r.places.place(int(r.decoder.InputOffset())))
+		row := make(map[int]Cell)
+		if err := r.object(row, "", 1); err != nil {
+			return nil, err
+		}
+		r.rows = append(r.rows, row)
+	}
+}
+
+// objects reads rows token by token, so that each cell has its place.
+type objects struct {
+	text    string
+	decoder *json.Decoder
+	places  cutter
+	// columns has the place of each name in names.
+	columns map[string]int
+	names   []Cell
+	rows    []map[int]Cell
+	begins  []Cell // where the rows begin
+	cells   int
+}
+
+func (r *objects) token() (json.Token, error) {
+	token, err := r.decoder.Token()
+	if err != nil {
+		return nil, r.notJSON()
+	}
+	return token, nil
+}
+
+func (r *objects) notJSON() error { return r.errorf("it is not JSON from here on") }
+
+func (r *objects) errorf(format string, args ...any) error {
+	return At(r.text, r.decoder.InputOffset(), format, args...)
+}
+
+// object reads the members of an object whose brace was read.
+func (r *objects) object(row map[int]Cell, path string, depth int) error {
+	for r.decoder.More() {
+		token, err := r.token()
+		if err != nil {
+			return err
+		}
+		name, _ := token.(string) // the decoder lets nothing else pass
+		name = path + Normal(name)
+		if token, err = r.token(); err != nil {
+			return err
+		}
+		cell := r.places.place(int(r.decoder.InputOffset()))
+		switch v := token.(type) {
+		case nil:
+			continue
+		case string:
+			cell.Text = Normal(v)
+		case json.Number:
+			cell.Text, cell.Exact = v.String(), true
+		case bool:
+			cell.Text = map[bool]string{true: "true", false: "false"}[v]
+		case json.Delim:
+			if v != '{' || depth == depthMax {
+				return cell.Errorf("a row holds texts and numbers, no lists")
+			}
+			if err := r.object(row, name+".", depth+1); err != nil {
+				return err
+			}
+			continue
+		}
+		at, ok := r.columns[name]
+		if !ok {
+			at = len(r.names)
+			r.columns[name] = at
+			r.names = append(r.names, Cell{Text: name, Line: cell.Line, Column: cell.Column})
+		}
+		if _, twice := row[at]; twice {
+			return cell.Errorf("%.80q is there twice in a row", name)
+		}
+		row[at] = cell
+		if r.cells++; r.cells > CellsMax {
+			return cell.Errorf("the table has more than %d cells: split it", CellsMax)
+		}
+	}
+	_, err := r.token() // the closing brace
+	return err
+}
+
+// table puts the rows under the names of all.
+func (r *objects) table(err error) (*Table, error) {
+	switch {
+	case err != nil:
+		return nil, err
+	case len(r.names) == 0:
+		return nil, inputError("the table is empty")
+	case len(r.rows)*len(r.names) > CellsMax:
+		return nil, inputError("the rows have %d names in all: give them the same", len(r.names))
+	}
+	t := &Table{Columns: r.names, Rows: make([][]Cell, len(r.rows))}
+	for i, row := range r.rows {
+		t.Rows[i] = make([]Cell, len(r.names))
+		for at := range t.Rows[i] {
+			t.Rows[i][at] = r.begins[i]
+		}
+		for at, cell := range row {
+			t.Rows[i][at] = cell
+		}
+	}
+	return t, nil
+}

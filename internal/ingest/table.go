@@ -1,0 +1,245 @@
+package ingest
+
+import (
+	"strings"
+	"unicode/utf8"
+)
+
+const (
+	// TableBytesMax bounds a table's text.
+	TableBytesMax = 64 << 20
+	// CellsMax bounds the cells of a table.
+	CellsMax = 4 << 20
+	// headerSearch is how many of the first rows can be the one that names the columns.
+	headerSearch = 20
+)
+
+// Cell is a cell of a table, and where it begins.
+type Cell struct {
+	Text string
+	// Line and Column count from 1.
+	Line, Column int32
+	// Exact tells that the text is a number of JSON, which has one way to write it.
+	Exact bool
+}
+
+// Errorf returns an error at the cell.
+func (c Cell) Errorf(format string, args ...any) error {
+	e := inputError(format, args...)
+	e.Line, e.Column = int(c.Line), int(c.Column)
+	return e
+}
+
+// blank reports whether nothing is in a cell.
+func (c Cell) blank() bool { return strings.TrimSpace(c.Text) == "" }
+
+// Table is a table with named columns.
+type Table struct {
+	Columns []Cell
+	// Rows have as many cells as there are columns, or more: those are not blank.
+	Rows [][]Cell
+	// Separator stands between the cells: 0 if there is one column, or the table was JSON.
+	Separator byte
+}
+
+// ReadTable reads a text that [Text] returned: cells with a comma, semicolon, tab or bar between
+// them, as spreadsheets write them. known reports whether a name can be that of a column: it tells
+// the header from titles above it, and the separator from what stands in texts. A line "sep=;"
+// names the separator. Blank rows, and those that repeat the header, are left out. An error about a
+// header that is missing shows example.
+func ReadTable(text, example string, known func(name string) bool) (*Table, error) {
+	if len(text) > TableBytesMax {
+		return nil, inputError("the table has more than %d MiB: split it", TableBytesMax>>20)
+	}
+	t := new(Table)
+	from, first := 0, strings.TrimSpace(text[:max(0, strings.IndexByte(text, '\n'))])
+	separators := []byte{0, ',', ';', '\t', '|'}
+	if named, ok := strings.CutPrefix(strings.Trim(strings.ToLower(first), `"`), "sep="); ok {
+		from = strings.IndexByte(text, '\n')
+		if len(named) == 1 && named[0] < utf8.RuneSelf {
+			separators = []byte(named)
+		} else if named == "" { // trimming took a tab away
+			separators = []byte("\t")
+		}
+	}
+	best, skip := 0, 0
+	for _, separator := range separators {
+		// What is wrong in the rows behind the header is told below.
+		rows, _ := (&cutter{text: text, at: from, separator: separator}).rows(headerSearch)
+		for i, row := range rows {
+			names := 0
+			for _, c := range row {
+				if known(c.Text) {
+					names++
+				}
+			}
+			if names > best && titles(rows[:i], row) {
+				best, skip, t.Separator = names, i, separator
+			}
+		}
+	}
+	if best == 0 && len(separators) == 1 {
+		t.Separator = separators[0]
+	}
+	rows, err := (&cutter{text: text, at: from, separator: t.Separator}).rows(CellsMax)
+	if err != nil {
+		return nil, err
+	}
+	if len(rows) == 0 {
+		return nil, inputError("the table is empty")
+	}
+	if best == 0 {
+		return nil, rows[0][0].Errorf("no line names the columns: put one above the rows, such as %s",
+			example)
+	}
+	t.Columns = trimmed(rows[skip])
+	for _, row := range rows[skip+1:] {
+		if row = trimmed(row); !same(row, t.Columns) {
+			for len(row) < len(t.Columns) {
+				row = append(row, Cell{Line: row[0].Line, Column: row[0].Column})
+			}
+			t.Rows = append(t.Rows, row)
+		}
+	}
+	return t, nil
+}
+
+// titles reports whether rows can be titles above a header: each has fewer cells than that.
+func titles(rows [][]Cell, header []Cell) bool {
+	for _, row := range rows {
+		if filled(row) >= filled(header) {
+			return false
+		}
+	}
+	return true
+}
+
+func filled(row []Cell) (n int) {
+	for _, c := range row {
+		if !c.blank() {
+			n++
+		}
+	}
+	return n
+}
+
+// trimmed takes the blank cells from the end of a row, which spreadsheets leave there.
+func trimmed(row []Cell) []Cell {
+	for len(row) > 1 && row[len(row)-1].blank() {
+		row = row[:len(row)-1]
+	}
+	return row
+}
+
+func same(a, b []Cell) bool {
+	if len(a) != len(b) {
+		return false
+	}
+	for i := range a {
+		if a[i].Text != b[i].Text {
+			return false
+		}
+	}
+	return true
+}
+
+// cutter cuts a text into rows and cells.
+type cutter struct {
+	text      string
+	at        int
+	separator byte
+	cells     int
+	// line and column are the place of counted, from 0.
+	line, column, counted int
+}
+
+// rows returns at most so many rows, those before an error too; blank ones are left out.
+func (c *cutter) rows(limit int) ([][]Cell, error) {
+	var rows [][]Cell
+	for c.at < len(c.text) && len(rows) < limit {
+		if c.text[c.at] == '\n' {
+			c.at++
+			continue
+		}
+		var row []Cell
+		for more := true; more; {
+			cell, err := c.cell()
+			if err != nil {
+				return rows, err
+			}
+			row = append(row, cell)
+			if c.cells++; c.cells > CellsMax {
+				return nil, cell.Errorf("the table has more than %d cells: split it", CellsMax)
+			}
+			more = c.at < len(c.text) && c.text[c.at] != '\n'
+			c.at++ // what stands between cells, or the line's end
+		}
+		if filled(row) > 0 {
+			rows = append(rows, row)
+		}
+	}
+	return rows, nil
+}
+
+// cell reads a cell, up to the separator or the line's end. It is quoted only if nothing but spaces
+// follows the closing quote; otherwise the quotes are part of the text.
+func (c *cutter) cell() (Cell, error) {
+	from := c.at
+	end := from
+	for end < len(c.text) && c.text[end] != '\n' && (c.separator == 0 || c.text[end] != c.separator) {
+		end++
+	}
+	cell := c.place(from)
+	text := strings.TrimSpace(c.text[from:end])
+	if strings.HasPrefix(text, `"`) {
+		open := from + strings.IndexByte(c.text[from:], '"')
+		quoted, after, closed := c.quoted(open + 1)
+		switch {
+		case after >= 0:
+			c.at, cell.Text = after, quoted
+			return cell, nil
+		case !closed && c.separator != '\t': // programs write tabs without any quoting
+			return Cell{}, c.place(open).Errorf("a quote begins here and never ends; a quote within a " +
+				"text is written twice")
+		}
+	}
+	c.at, cell.Text = end, text
+	return cell, nil
+}
+
+// quoted reads the text behind an opening quote. after is where the cell ends, -1 if it is not
+// quoted; closed tells that there was a quote to end it at all.
+func (c *cutter) quoted(at int) (text string, after int, closed bool) {
+	from := at
+	for {
+		next := strings.IndexByte(c.text[at:], '"')
+		if next < 0 {
+			return "", -1, false
+		}
+		at += next + 1
+		if !strings.HasPrefix(c.text[at:], `"`) {
+			break
+		}
+		at++
+	}
+	text = strings.ReplaceAll(c.text[from:at-1], `""`, `"`)
+	for at < len(c.text) && c.text[at] == ' ' {
+		at++
+	}
+	if at < len(c.text) && c.text[at] != '\n' && (c.separator == 0 || c.text[at] != c.separator) {
+		return "", -1, true
+	}
+	return text, at, true
+}
+
+// place returns an empty cell at an offset, which is never before that of the last call.
+func (c *cutter) place(offset int) Cell {
+	between := c.text[c.counted:offset]
+	if end := strings.LastIndexByte(between, '\n'); end >= 0 {
+		c.line += strings.Count(between, "\n")
+		c.column, between = 0, between[end+1:]
+	}
+	c.column += utf8.RuneCountInString(between)
+	c.counted = offset
+	return Cell{Line: int32(c.line + 1), Column: int32(c.column + 1)}
+}

@@ -1,0 +1,149 @@
+package ingest_test
+
+import (
+	"encoding/csv"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/cerberus-host/cerberus/internal/ingest"
+)
+
+func known(name string) bool {
+	name = strings.ToLower(name)
+	return name == "text" || name == "label"
+}
+
+// flat writes a table's cells in one line, with "|" between cells and "/" behind rows.
+func flat(t *ingest.Table) string {
+	var b strings.Builder
+	for _, row := range append([][]ingest.Cell{t.Columns}, t.Rows...) {
+		for i, c := range row {
+			if i > 0 {
+				b.WriteString("|")
+			}
+			b.WriteString(c.Text)
+		}
+		b.WriteString("/")
+	}
+	return b.String()
+}
+
+func TestTablesOfSpreadsheets(t *testing.T) {
+	const want = "text|label/a joy, \"really\"|positive/dull;\nslow|negative/"
+	for name, text := range map[string]string{
+		"comma":         "text,label\n\"a joy, \"\"really\"\"\",positive\n\"dull;\nslow\",negative\n",
+		"semicolon":     "text;label\n\"a joy, \"\"really\"\"\";positive\n\"dull;\nslow\";negative",
+		"tab":           "text\tlabel\na joy, \"really\"\tpositive\n\"dull;\nslow\"\tnegative\n",
+		"bar":           "text|label\na joy, \"really\"|positive\n\"dull;\nslow\"|negative\n",
+		"named":         "sep=;\ntext;label\na joy, \"really\";positive\n\"dull;\nslow\";negative\n",
+		"named in tabs": "sep=\t\ntext\tlabel\na joy, \"really\"\tpositive\n\"dull;\nslow\"\tnegative\n",
+		"all quoted":    "\"text\" , \"label\"\n\"a joy, \"\"really\"\"\", \"positive\"\n\"dull;\nslow\", \"negative\"\n",
+		"spaces":        " text ; label \n a joy, \"really\" ; positive\n\"dull;\nslow\" ;negative  \n",
+		"blank rows":    "\n;;\ntext;label;;\n\na joy, \"really\";positive;;\n;;;\n\"dull;\nslow\";negative;;\n;;;\n",
+		"titles":        "Reviews;\n2026, all\n\ntext;label\na joy, \"really\";positive\n\"dull;\nslow\";negative\n",
+		"two headers":   "text;label\na joy, \"really\";positive\ntext;label\n\"dull;\nslow\";negative\n",
+		"lines":         "{\"text\":\"a joy, \\\"really\\\"\",\"label\":\"positive\"}\n\n{\"label\":\"negative\",\"text\":\"dull;\\r\\nslow\"}\n",
+		"array":         "[{\"text\":\"a joy, \\\"really\\\"\",\"label\":\"positive\"},\n{\"text\":\"dull;\\nslow\",\"label\":\"negative\"}]",
+	} {
+		read := func(text string) (*ingest.Table, error) {
+			if ingest.IsJSON(text) {
+				return ingest.ReadObjects(text)
+			}
+			return ingest.ReadTable(text, "text,label", known)
+		}
+		if table, err := read(text); err != nil || flat(table) != want {
+			t.Errorf("%s: %+v, %v", name, table, err)
+		}
+	}
+}
+
+func TestTableOfOneColumn(t *testing.T) {
+	table, err := ingest.ReadTable("Text\ndull, slow; far too long\n\"a\njoy\"\n", "", known)
+	if err != nil || flat(table) != "Text/dull, slow; far too long/a\njoy/" {
+		t.Errorf("%+v, %v", table, err)
+	}
+	if c := table.Rows[1][0]; c.Line != 3 || c.Column != 1 {
+		t.Errorf("%+v", c)
+	}
+}
+
+func TestTableErrors(t *testing.T) {
+	for _, c := range []struct {
+		text         string
+		line, column int
+		problem      string
+	}{
+		{"", 0, 0, "empty"},
+		{"\n \n", 0, 0, "empty"},
+		{"\na,b\n1,2\n", 2, 1, "no line names the columns: put one above the rows, such as text,label"},
+		{"a joy,positive\ntext,label\n", 1, 1, "no line names the columns: put one above the rows, such as text,label"},
+		{"text,label\né, \"open\n", 2, 4, "never ends"},
+		{"{\"text\":1}\n{\"text\":2,}", 2, 11, "not JSON"},
+		{"{\"text\":[1]}", 1, 10, "no lists"},
+		{"[{\"text\":1}] x", 1, 14, "follows the end"},
+		{"[{\"text\":1}", 1, 12, "not JSON"},
+		{"[1]", 1, 3, "a row is an object"},
+		{"{\"text\":1,\n\"text\":2}", 2, 9, "twice"},
+		{"{\"a\":{\"a\":{\"a\":{\"a\":{\"a\":1}}}}}", 1, 22, "no lists"},
+		{"[]", 0, 0, "empty"},
+	} {
+		var err error
+		if ingest.IsJSON(c.text) {
+			_, err = ingest.ReadObjects(c.text)
+		} else {
+			_, err = ingest.ReadTable(c.text, "text,label", known)
+		}
+		var e *ingest.InputError
+		if !errors.As(err, &e) || e.Line != c.line || e.Column != c.column ||
+			!strings.Contains(e.Text, c.problem) {
+			t.Errorf("%q: %v, want %d, %d, %s", c.text, err, c.line, c.column, c.problem)
+		}
+	}
+	var many strings.Builder
+	for i := range 3000 {
+		fmt.Fprintf(&many, "{\"%d\":1}\n", i)
+	}
+	if _, err := ingest.ReadObjects(many.String()); err == nil {
+		t.Error("rows of which each has its own column were put under all of them")
+	}
+}
+
+// FuzzReadTable: what encoding/csv writes is read as it was, and nothing takes long.
+func FuzzReadTable(f *testing.F) {
+	f.Add("a \"joy\", really", "x;\ty\n", ";")
+	f.Add("\"\"\"\"", "", "sep=")
+	f.Add("{\"text\":{\"a\":1}}", "[{}]", ",")
+	f.Fuzz(func(t *testing.T, first, second, other string) {
+		for _, text := range []string{other, first + "\n" + second} {
+			table, err := ingest.ReadTable(text, "text,label", known)
+			if err == nil && len(table.Columns) == 0 {
+				t.Errorf("%q has no columns", text)
+			}
+			if table, err := ingest.ReadObjects(text); err == nil && len(table.Rows) == 0 {
+				t.Errorf("%q has no rows", text)
+			}
+		}
+		clean := func(s string) string {
+			return strings.TrimSpace(ingest.Normal(strings.ToValidUTF8(s, "")))
+		}
+		first, second = clean(first), clean(second)
+		if first == "" || second == "" || known(first) || known(second) {
+			return
+		}
+		for _, comma := range ",;\t|" {
+			var b strings.Builder
+			w := csv.NewWriter(&b)
+			w.Comma = comma
+			if err := w.WriteAll([][]string{{"text", "label"}, {first, second}}); err != nil {
+				t.Fatal(err)
+			}
+			table, err := ingest.ReadTable(b.String(), "text,label", known)
+			if err != nil || len(table.Rows) != 1 || table.Rows[0][0].Text != first ||
+				table.Rows[0][1].Text != second {
+				t.Errorf("%q: %+v, %v", b.String(), table, err)
+			}
+		}
+	})
+}

@@ -1,0 +1,87 @@
+package oldbuild
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+)
+
+// Release is the commit of the released program.
+const Release = "73d09b4"
+
+// ErrCommit is returned where the history lacks the commit.
+var ErrCommit = errors.New("this clone lacks the commit; get it with: git fetch --unshallow")
+
+// Known reports whether the repository around a folder has a commit. A shallow clone may lack it.
+func Known(ctx context.Context, source, commit string) bool {
+	//nolint:gosec // callers name commits of this repository
+	cmd := exec.CommandContext(ctx, "git", "cat-file", "-e", commit+"^{commit}")
+	cmd.Dir = source
+	return cmd.Run() == nil
+}
+
+// Program builds the program of a commit, from a worktree that is removed then. That of a commit
+// never changes: a file that is there already is left as it is.
+func Program(ctx context.Context, source, commit, program string) (err error) {
+	if _, err := os.Stat(program); err == nil {
+		return nil
+	}
+	if !Known(ctx, source, commit) {
+		return fmt.Errorf("%w: %s", ErrCommit, commit)
+	}
+	if program, err = filepath.Abs(program); err != nil {
+		return fmt.Errorf("find the program: %w", err)
+	}
+	folder, err := os.MkdirTemp("", "cerberus-earlier-")
+	if err != nil {
+		return fmt.Errorf("make a folder: %w", err)
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(folder)) }()
+	tree := filepath.Join(folder, "tree")
+	if _, err := Run(ctx, source, "git", "worktree", "add", "--detach", tree, commit); err != nil {
+		return err
+	}
+	defer func() {
+		_, removal := Run(context.WithoutCancel(ctx), source, "git", "worktree", "remove", "--force",
+			tree)
+		err = errors.Join(err, removal)
+	}()
+	// Under another name first: half a program must not be taken for one.
+	if err := Compile(ctx, tree, program+".part"); err != nil {
+		return err
+	}
+	if err := os.Rename(program+".part", program); err != nil {
+		return fmt.Errorf("keep the program: %w", err)
+	}
+	return nil
+}
+
+// Compile builds the program of a source tree, without what only debuggers read.
+func Compile(ctx context.Context, tree, program string, flags ...string) error {
+	args := append([]string{"build", "-buildvcs=false", "-ldflags=-s -w", "-o", program}, flags...)
+	_, err := Run(ctx, tree, "go", append(args, "./cmd/cerberus")...)
+	return err
+}
+
+// Run runs a program in a folder and returns its standard output; if it fails, the error has what
+// it wrote to standard error.
+func Run(ctx context.Context, dir, name string, args ...string) ([]byte, error) {
+	cmd := exec.CommandContext(ctx, name, args...) //nolint:gosec // git, go and what they built
+	cmd.Dir = dir
+	return Output(cmd)
+}
+
+// Output does so for a command.
+func Output(cmd *exec.Cmd) ([]byte, error) {
+	var out, errs bytes.Buffer
+	cmd.Stdout, cmd.Stderr = &out, &errs
+	if err := cmd.Run(); err != nil {
+		return nil, fmt.Errorf("%s %s: %w: %s", filepath.Base(cmd.Path), cmd.Args[1], err,
+			bytes.TrimSpace(errs.Bytes()))
+	}
+	return out.Bytes(), nil
+}
