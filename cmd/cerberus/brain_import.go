@@ -7,9 +7,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/estimate"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
-	"github.com/cerberus-host/cerberus/cmd/internal/bench"
 	"github.com/cerberus-host/cerberus/fhe"
 )
 
@@ -45,7 +45,7 @@ func newBrainImport(g *globals) *cobra.Command {
 			if err := checkImport(o); err != nil {
 				return err
 			}
-			runs, err := bench.NewRuns()
+			runs, err := estimate.NewRuns()
 			if err != nil {
 				return err
 			}
@@ -120,7 +120,7 @@ func importFlags(c *cobra.Command, o *importer.Options) {
 }
 
 // priceImport adds what a run takes on this machine.
-func priceImport(runs *bench.Runs, compiled *fhe.Compiled, costs *importer.Costs) error {
+func priceImport(runs *estimate.Runs, compiled *fhe.Compiled, costs *importer.Costs) error {
 	took, err := runs.Predict(compiled.Plan)
 	if err != nil {
 		return err

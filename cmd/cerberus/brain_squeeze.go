@@ -11,8 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/estimate"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
-	"github.com/cerberus-host/cerberus/cmd/internal/bench"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/proofs/identity"
@@ -49,7 +49,7 @@ func newBrainSqueeze(g *globals) *cobra.Command {
 			if keysMax < 0 {
 				return usagef("--keys-max is %d; it is a number of keys", keysMax)
 			}
-			runs, err := bench.NewRuns()
+			runs, err := estimate.NewRuns()
 			if err != nil {
 				return err
 			}
@@ -132,7 +132,7 @@ const measuredFor = 300 * time.Millisecond
 
 // timeOf predicts the time of a run, and measures it if that is asked for.
 func timeOf(
-	ctx context.Context, runs *bench.Runs, c *fhe.Compiled, measure bool,
+	ctx context.Context, runs *estimate.Runs, c *fhe.Compiled, measure bool,
 ) (t toolchain.RunTime, err error) {
 	took, err := runs.Predict(c.Plan)
 	if err != nil {

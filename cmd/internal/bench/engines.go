@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/estimate"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/encode"
 	"github.com/cerberus-host/cerberus/fhe/known"
@@ -39,7 +40,7 @@ type contender struct {
 	pool   *cores.Pool
 	engine *native.Engine
 	// clock times its operations, reference those of the reference, which has one core.
-	clock, reference clock
+	clock, reference estimate.Clock
 	// budget is the time for one row.
 	budget time.Duration
 }
@@ -95,8 +96,8 @@ func (l *contest) run(
 	ctx context.Context, count int, pool *cores.Pool, f *benchfile.Comparison,
 ) error {
 	for _, path := range kernel.Paths() {
-		c := &contender{path: path, cores: count, pool: pool, clock: wallClock(), budget: l.budget}
-		if c.reference = processorTime; processorTime() == 0 {
+		c := &contender{path: path, cores: count, pool: pool, clock: estimate.WallClock(), budget: l.budget}
+		if c.reference = estimate.CPUTime; estimate.CPUTime() == 0 {
 			c.reference = c.clock
 		}
 		if count == 1 {
@@ -194,7 +195,7 @@ func (c *contender) measurePolynomials(
 	}
 	moduli := largest.Moduli(limbs - 1)
 	// Asking for the processor time would take as long as the smallest of these operations.
-	now, then := wallClock(), wallClock()
+	now, then := estimate.WallClock(), estimate.WallClock()
 	if limbs > 1 {
 		then = c.reference
 	}
@@ -236,40 +237,22 @@ func (c *contender) measurePolynomials(
 	return nil
 }
 
-// clock tells how much time has passed since any moment. That of the processor stands still while
-// other programs have the core.
-type clock func() time.Duration
-
-func wallClock() clock {
-	start := time.Now()
-	return func() time.Duration { return time.Since(start) }
-}
-
-// time returns how long f took.
-func (c clock) time(f func() error) (time.Duration, error) {
-	goruntime.LockOSThread() // see processorTime
-	defer goruntime.UnlockOSThread()
-	start := c()
-	err := f()
-	return c() - start, err
-}
-
 // takeTurns times two ways to do the same, one after the other, until the budget is spent: what
 // else the machine does then bothers both, and the least samples not at all.
 func takeTurns(
-	ctx context.Context, now, then clock, budget time.Duration, first, second func() error,
+	ctx context.Context, now, then estimate.Clock, budget time.Duration, first, second func() error,
 ) (a, b samples, err error) {
 	_, err = repeat(ctx, roundsMin, budget, func() error {
 		for _, side := range []struct {
 			do    func() error
-			clock clock
+			clock estimate.Clock
 			took  *samples
 		}{{first, now, &a}, {second, then, &b}} {
 			// The first time finds other things in the caches, and workers asleep.
 			if err := side.do(); err != nil {
 				return err
 			}
-			d, err := side.clock.time(side.do)
+			d, err := side.clock.Time(side.do)
 			if err != nil {
 				return err
 			}

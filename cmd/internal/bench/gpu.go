@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/estimate"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/cuda"
 	"github.com/cerberus-host/cerberus/fhe/known"
@@ -32,7 +33,7 @@ func eachTime(
 			return 0, err
 		}
 	}
-	now := wallClock()
+	now := estimate.WallClock()
 	short, long, err := takeTurns(ctx, now, now, budgetDefault, runs[0], runs[1])
 	if err != nil {
 		return 0, err
@@ -152,7 +153,7 @@ func (b *bench) measureGPUBrains(ctx context.Context, gpu, alone fhe.Engine,
 				return err
 			}
 		}
-		now := wallClock()
+		now := estimate.WallClock()
 		ours, theirs, err := takeTurns(ctx, now, now, budgetDefault, runs[0], runs[1])
 		if err != nil {
 			return fmt.Errorf("%s: %w", c.Name, err)

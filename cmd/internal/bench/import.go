@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/estimate"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/internal/benchfile"
@@ -29,7 +30,7 @@ func measureImport(ctx context.Context, b *bench, f *benchfile.Imports) error {
 	if err != nil || os.Getenv(ModelsFolder) == "" || len(files) == 0 {
 		return fmt.Errorf("%s names no folder with models: each needs model.onnx and rows.csv", ModelsFolder)
 	}
-	runs, err := NewRuns()
+	runs, err := estimate.NewRuns()
 	if err != nil {
 		return err
 	}
@@ -44,7 +45,7 @@ func measureImport(ctx context.Context, b *bench, f *benchfile.Imports) error {
 }
 
 // importModel makes a Brain of one model, and measures a run of its Plan.
-func (b *bench) importModel(ctx context.Context, runs *Runs, file string) (benchfile.Import, error) {
+func (b *bench) importModel(ctx context.Context, runs *estimate.Runs, file string) (benchfile.Import, error) {
 	dir := filepath.Dir(file)
 	row := benchfile.Import{Model: filepath.Base(dir)}
 	var (
@@ -56,7 +57,7 @@ func (b *bench) importModel(ctx context.Context, runs *Runs, file string) (bench
 			run, err := runs.Measure(ctx, compiled, importedBudget)
 			row.RunMS = millis(run)
 			if err == nil {
-				row.Layers, err = runs.measureLayers(ctx, compiled, costs.Layers)
+				row.Layers, err = measureLayers(ctx, runs, compiled, costs.Layers)
 			}
 			return errors.Join(err, estimateProof(compiled.Plan, &row))
 		})

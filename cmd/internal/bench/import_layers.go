@@ -2,29 +2,24 @@ package bench
 
 import (
 	"context"
-	"time"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/estimate"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/internal/benchfile"
 )
 
 // measureLayers runs a network once, and says how long each layer took one core.
-func (r *Runs) measureLayers(
-	ctx context.Context, c *fhe.Compiled, layers []importer.Layer,
+func measureLayers(
+	ctx context.Context, runs *estimate.Runs, c *fhe.Compiled, layers []importer.Layer,
 ) ([]benchfile.Layer, error) {
 	if len(layers) == 0 {
 		return nil, nil
 	}
-	run, err := r.load(ctx, c)
+	done, err := runs.Steps(ctx, c)
 	if err != nil {
 		return nil, err
 	}
-	done := make([]time.Duration, len(c.Plan.Steps)+1)
-	_, err = r.clock.time(func() error {
-		start := r.clock()
-		return run(fhe.RunOptions{Progress: func(steps int) { done[steps] = r.clock() - start }})
-	})
 	out := make([]benchfile.Layer, len(layers))
 	begins := 0
 	for i, l := range layers {
@@ -35,7 +30,7 @@ func (r *Runs) measureLayers(
 		out[i] = benchfile.Layer{Makes: l.Makes, MS: millis(done[ends] - done[begins])}
 		begins = ends
 	}
-	return out, err
+	return out, nil
 }
 
 // endOf returns how many steps there are up to the last one that brings a number to a level: there

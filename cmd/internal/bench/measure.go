@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/estimate"
 	"github.com/cerberus-host/cerberus/internal/benchfile"
 )
 
@@ -24,11 +25,11 @@ func timed(f func() error) (time.Duration, error) {
 // worked returns how long f took and its processor time, of all cores; where that is not
 // known, the time that it took.
 func worked(f func() error) (took, work time.Duration, err error) {
-	runtime.LockOSThread() // see processorTime
+	runtime.LockOSThread() // see estimate.CPUTime
 	defer runtime.UnlockOSThread()
-	before := processorTime()
+	before := estimate.CPUTime()
 	took, err = timed(f)
-	if work = processorTime() - before; work == 0 {
+	if work = estimate.CPUTime() - before; work == 0 {
 		work = took
 	}
 	return took, work, err

@@ -14,6 +14,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/estimate"
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/config"
 	"github.com/cerberus-host/cerberus/host/identity"
@@ -160,7 +161,7 @@ func (b *bench) measureAsks(
 			megabytes(int(first.Bytes.Keys))),
 	})
 	times := make(map[string]samples)
-	before := processorTime()
+	before := estimate.CPUTime()
 	for range b.asks {
 		r, err := brain.Ask(ctx, []byte(q.request))
 		if err != nil {
@@ -171,7 +172,7 @@ func (b *bench) measureAsks(
 			times[p.name] = append(times[p.name], d)
 		}
 	}
-	used := (processorTime() - before) / time.Duration(b.asks)
+	used := (estimate.CPUTime() - before) / time.Duration(b.asks)
 	for _, p := range phases() {
 		asked := ""
 		if p.name == "execute" {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/estimate"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/known"
 	"github.com/cerberus-host/cerberus/fhe/lattigo/yardstick"
@@ -155,10 +156,10 @@ func (c *contender) race(
 		if _, err := repeat(ctx, roundsMin, c.budget/2, func() error {
 			for _, side := range []struct {
 				do    func() error
-				clock clock
+				clock estimate.Clock
 				took  *samples
 			}{{once, c.clock, &short}, {often, c.clock, &long}, {reference, c.reference, &theirs}} {
-				d, err := side.clock.time(side.do)
+				d, err := side.clock.Time(side.do)
 				if err != nil {
 					return err
 				}

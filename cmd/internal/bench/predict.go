@@ -4,14 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"runtime"
-	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/estimate"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/encode"
-	"github.com/cerberus-host/cerberus/fhe/known"
-	"github.com/cerberus-host/cerberus/fhe/native"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/internal/benchfile"
 )
@@ -31,7 +28,7 @@ func predictedSets() []string { return []string{"insecure-10-8", "ckks-13", "ckk
 // measurePredictions draws random Programs and compares the time of their Plans with the one that
 // was predicted from counts. Every second Plan is compiled without any pass.
 func measurePredictions(ctx context.Context, _ *bench, f *benchfile.File) error {
-	runs, err := NewRuns()
+	runs, err := estimate.NewRuns()
 	if err != nil {
 		return err
 	}
@@ -69,91 +66,6 @@ func measurePredictions(ctx context.Context, _ *bench, f *benchfile.File) error 
 		Reference: fmt.Sprintf("%d random programs, one core", predictedPrograms),
 	})
 	return nil
-}
-
-// Runs predict and measure how long the native engine takes for Plans, on one core of this machine:
-// its processor time, where that is known. They are not safe for concurrent use.
-type Runs struct {
-	engine *native.Engine
-	clock  clock
-	// rates are those of the parameter sets so far, by name.
-	rates map[string]*native.Rates
-}
-
-// NewRuns returns Runs that have measured nothing.
-func NewRuns() (*Runs, error) {
-	engine, err := native.New(native.Options{})
-	if err != nil {
-		return nil, err
-	}
-	r := &Runs{engine: engine, clock: processorTime, rates: map[string]*native.Rates{}}
-	if processorTime() == 0 {
-		r.clock = wallClock()
-	}
-	return r, nil
-}
-
-// Predict returns how long a run of a Plan should take, from counts and from how fast the kernels
-// are, which it measures when it has to.
-func (r *Runs) Predict(p *fhe.Plan) (time.Duration, error) {
-	runtime.LockOSThread() // see processorTime
-	defer runtime.UnlockOSThread()
-	rates := r.rates[p.Params.Name()]
-	if rates == nil {
-		var err error
-		if rates, err = native.NewRates(r.engine.Path(), p.Params, r.clock); err != nil {
-			return 0, err
-		}
-		r.rates[p.Params.Name()] = rates
-	}
-	return rates.Predict(p)
-}
-
-// Measure returns the least time that a run of a Plan takes, of at least three and of as many as
-// fit the budget. The operands encrypt nothing, which no engine can tell.
-func (r *Runs) Measure(
-	ctx context.Context, c *fhe.Compiled, budget time.Duration,
-) (least time.Duration, err error) {
-	run, err := r.load(ctx, c)
-	if err != nil {
-		return 0, err
-	}
-	for start, n := time.Now(), 0; n < roundsMin || time.Since(start) < budget; n++ {
-		took, err := r.clock.time(func() error { return run(fhe.RunOptions{}) })
-		if err != nil {
-			return 0, err
-		}
-		if n == 0 || took < least {
-			least = took
-		}
-	}
-	return least, nil
-}
-
-// load returns a function that runs a Plan.
-func (r *Runs) load(ctx context.Context, c *fhe.Compiled) (func(fhe.RunOptions) error, error) {
-	inputs, err := known.UniformInputs(c.Plan, 0)
-	if err != nil {
-		return nil, err
-	}
-	var keys fhe.LoadedKeys
-	if need := c.Plan.KeyNeed(); !need.IsEmpty() {
-		set, err := known.UniformKeys(c.Plan.Params, need)
-		if err != nil {
-			return nil, err
-		}
-		if keys, err = r.engine.LoadKeys(ctx, set); err != nil {
-			return nil, err
-		}
-	}
-	plan, err := r.engine.LoadPlan(ctx, c)
-	if err != nil {
-		return nil, err
-	}
-	return func(o fhe.RunOptions) error {
-		_, err := fhe.Execute(ctx, plan, keys, inputs, o)
-		return err
-	}, nil
 }
 
 // drawPlan compiles the first random Program from a seed on that fits the levels of a parameter

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/estimate"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/internal/benchfile"
 	"github.com/cerberus-host/cerberus/proofs/attest"
@@ -47,7 +48,7 @@ func (b *bench) measureCeremony(
 	}
 	for phase, end := range []time.Time{rules.End1, rules.End2} {
 		b.sayf("contribute to phase %d of a ceremony", phase+1)
-		before := processorTime()
+		before := estimate.CPUTime()
 		s, err := repeatEach(parties, func(p party) error {
 			_, err := ceremony.Contribute(ctx, folder, p, now)
 			return err
@@ -55,7 +56,7 @@ func (b *bench) measureCeremony(
 		if err != nil {
 			return err
 		}
-		work := processorTime() - before
+		work := estimate.CPUTime() - before
 		f.Add(benchfile.Row{
 			Figure: fmt.Sprintf("ceremony, N = %d: contribute to phase %d", openingSize, phase+1),
 			Value:  s.rank(1).Seconds(), Unit: "s", Asked: "<= 10 s",

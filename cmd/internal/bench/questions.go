@@ -8,6 +8,7 @@ import (
 	"io"
 	"time"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/estimate"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/encode"
 	"github.com/cerberus-host/cerberus/fhe/lattigo"
@@ -195,7 +196,7 @@ func (e *encrypted) measureEncrypt(ctx context.Context, f *benchfile.File) error
 func (e *encrypted) measureExecute(ctx context.Context, f *benchfile.File) error {
 	var outputs []fhe.Ciphertext
 	var err error
-	before := processorTime()
+	before := estimate.CPUTime()
 	s, err := repeat(ctx, 10, 3*time.Second, func() error {
 		outputs, err = fhe.Execute(ctx, e.plan, e.loaded, e.inputs, fhe.RunOptions{})
 		return err
@@ -203,7 +204,7 @@ func (e *encrypted) measureExecute(ctx context.Context, f *benchfile.File) error
 	if err != nil {
 		return err
 	}
-	used := (processorTime() - before) / time.Duration(len(s))
+	used := (estimate.CPUTime() - before) / time.Duration(len(s))
 	addMillis(f, e.label+": execute", s, e.executeAsked)
 	f.Add(benchfile.Row{
 		Figure: e.label + ": execute, processor time", Value: millis(used), Unit: "ms",

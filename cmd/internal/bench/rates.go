@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/estimate"
 	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/host/telemetry"
 	"github.com/cerberus-host/cerberus/internal/benchfile"
@@ -236,12 +237,12 @@ func weigh(ctx context.Context, url string, ask func() (tally, error)) (tally, e
 	if err != nil {
 		return tally{}, err
 	}
-	began := processorTime()
+	began := estimate.CPUTime()
 	c, err := ask()
 	if err != nil {
 		return c, err
 	}
-	c.client = processorTime() - began
+	c.client = estimate.CPUTime() - began
 	after, err := readMetrics(ctx, url)
 	grown := func(name string) time.Duration {
 		return time.Duration((after[name] - before[name]) * float64(time.Second))
