@@ -1,22 +1,22 @@
 package abi
 
-import "slices"
+import (
+	"slices"
 
-// levelPeople is the level of clusters whose members know answers that are no labels, and names as
-// people have them.
-const levelPeople = 1
+	"github.com/cerberus-host/cerberus/internal/level"
+)
 
 // Level returns the level that a cluster must have before a module with this manifest can be
 // registered, as its members of a lower level refuse the manifest: 0 if it has no field that came
 // after the first release, and no value that was not allowed then. Such a field is left out of the
 // JSON where it is not used, so that older modules stay canonical.
 func (m *Manifest) Level() int {
-	level := m.level()
+	need := m.level()
 	if m.Task != TaskClassify || m.Answer.Numbers != nil || m.Answer.MaxBytes != 0 ||
 		!m.plainNames() {
-		level = max(level, levelPeople)
+		need = max(need, level.ExtendedManifests)
 	}
-	return level
+	return need
 }
 
 // plainNames reports whether every name is a [ValidName].

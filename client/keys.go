@@ -15,6 +15,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/lattigo"
+	"github.com/cerberus-host/cerberus/internal/level"
 )
 
 // DefaultKey is the name of the key that is used, and made, when none is named.
@@ -47,10 +48,6 @@ type keys struct {
 	digest abi.Digest
 }
 
-// limitedKeysLevel is the cluster's level from which on every node reads key sets that are made for
-// fewer levels than their parameters have.
-const limitedKeysLevel = 1
-
 // keyOrder says which keys a request needs.
 type keyOrder struct {
 	// name is that of the secret key.
@@ -65,7 +62,7 @@ type keyOrder struct {
 // keysFor returns the keys for a Plan of the Brain.
 func (b *Brain) keysFor(ctx context.Context, plan *fhe.Plan) (*keys, error) {
 	o := keyOrder{name: b.keyName, params: plan.Params, need: plan.KeyNeed(), regions: b.regions}
-	if b.level < limitedKeysLevel {
+	if b.level < level.LimitedKeys {
 		o.need.Levels = 0
 	}
 	return b.client.keysFor(ctx, o)

@@ -9,6 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/config"
 	"github.com/cerberus-host/cerberus/host/logbook"
+	"github.com/cerberus-host/cerberus/internal/level"
 	"github.com/cerberus-host/cerberus/internal/retry"
 	"github.com/cerberus-host/cerberus/proofs/attest"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
@@ -214,9 +215,6 @@ func (n *Node) record() state.NodeRecord {
 	return r
 }
 
-// accountLevel is the level of the cluster from which on a node can work for another account.
-const accountLevel = 3
-
 // nameAccount tells the cluster for whose account this node works, as soon as all members know what
 // that is. The configuration decides at each start.
 func (n *Node) nameAccount(ctx context.Context) {
@@ -237,10 +235,10 @@ func (n *Node) tryNameAccount(ctx context.Context) (bool, error) {
 	self, account := n.book.Self(), n.opts.Config.Account
 	var known state.Node
 	var cluster string
-	level := 0
+	clusterLevel := 0
 	err := n.book.Await(ctx, func(v *state.View) error {
 		known, _ = v.Node(self)
-		cluster, level = v.ClusterID(), v.Level()
+		cluster, clusterLevel = v.ClusterID(), v.Level()
 		return nil
 	})
 	switch {
@@ -248,7 +246,7 @@ func (n *Node) tryNameAccount(ctx context.Context) (bool, error) {
 		return false, err
 	case known.Account == account || account == self && known.Account.IsZero():
 		return true, nil
-	case level < accountLevel:
+	case clusterLevel < level.OperatorAccounts:
 		return false, nil
 	}
 	// Newer than what it said before, whatever the clock was then.

@@ -9,6 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/blob"
 	"github.com/cerberus-host/cerberus/host/logbook"
 	"github.com/cerberus-host/cerberus/host/replica"
+	"github.com/cerberus-host/cerberus/internal/level"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	"github.com/cerberus-host/cerberus/raftstore"
 	"github.com/cerberus-host/cerberus/raftstore/state"
@@ -167,7 +168,7 @@ func (c *Chores) Collect(ctx context.Context) {
 }
 
 func (c *Chores) expire(ctx context.Context) error {
-	if c.level() >= confirmLevel {
+	if c.level() >= level.ResultConfirmation {
 		if err := c.prune(ctx, c.Now().Add(-keptLeast), state.PruneConfirmed); err != nil {
 			return err
 		}
@@ -201,8 +202,6 @@ const (
 	// the way to its result. Those whose clients have it go after this time if there is room, and at
 	// once if there is not.
 	keptLeast = time.Hour
-	// confirmLevel is the cluster's level from which on clients say that they have their answers.
-	confirmLevel = 4
 )
 
 // level is the cluster's. It never sinks: an older state leads to an older command at most.
@@ -219,7 +218,7 @@ func (c *Chores) level() (level int) {
 // for those whose clients come back for it.
 func (c *Chores) makeRoom(ctx context.Context) error {
 	scope := state.PruneAll
-	if c.level() >= confirmLevel {
+	if c.level() >= level.ResultConfirmation {
 		if err := c.dropSurplus(ctx, c.LogTime(), state.PruneConfirmed); err != nil {
 			return err
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/host/peer"
+	"github.com/cerberus-host/cerberus/internal/level"
 	"github.com/cerberus-host/cerberus/internal/retry"
 	"github.com/cerberus-host/cerberus/proofs/attest"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
@@ -156,15 +157,12 @@ func ProposeAs[B state.Body](
 	return resp, err
 }
 
-// signaturesLevel is the cluster's level from which on a command can have a signature beside it.
-const signaturesLevel = 3
-
 // signBeside signs what every replica wants to know from this node itself, such as that it judges
 // no longer, if all members know that field.
 func (b *Book) signBeside(cmd *raftlogv1.Command) {
 	// A node that has to say where it is now may not get newer entries before. That needs none.
 	_ = b.Raft.ReadStale(func(v *state.View) error {
-		if v.Level() >= signaturesLevel {
+		if v.Level() >= level.SignedCommands {
 			state.SignBeside(cmd, v.ClusterID(), func(d abi.Digest) attest.Signature {
 				return attest.Signature(b.Key.Sign(d))
 			})

@@ -1,6 +1,7 @@
 package miner
 
 import (
+	"github.com/cerberus-host/cerberus/internal/level"
 	"github.com/cerberus-host/cerberus/proofs/identity"
 	"github.com/cerberus-host/cerberus/proofs/prover"
 	"github.com/cerberus-host/cerberus/raftstore/state"
@@ -13,7 +14,7 @@ func versionLevel(v identity.Version) int {
 	case 1:
 		return 0
 	case 2:
-		return 4
+		return level.BatchProofs
 	default:
 		return state.Level
 	}
@@ -22,10 +23,10 @@ func versionLevel(v identity.Version) int {
 // proofVersion returns the newest version of proofs that this program makes, that every validator
 // of a cluster of that level can check, and that the client can: known is what its task says.
 // If there is none, it returns the client's, which the prover refuses.
-func proofVersion(level int, known uint32) identity.Version {
+func proofVersion(clusterLevel int, known uint32) identity.Version {
 	client := identity.Version(max(1, known))
 	for _, v := range prover.Versions() {
-		if v <= client && versionLevel(v) <= level {
+		if v <= client && versionLevel(v) <= clusterLevel {
 			return v
 		}
 	}
@@ -34,11 +35,11 @@ func proofVersion(level int, known uint32) identity.Version {
 
 // version returns the version of the proof that a task gets.
 func (a *attester) version(known uint32) identity.Version {
-	level := 0
+	clusterLevel := 0
 	// The level never sinks: an older state, or none, leads to an older version at most.
 	_ = a.Raft.ReadStale(func(v *state.View) error {
-		level = v.Level()
+		clusterLevel = v.Level()
 		return nil
 	})
-	return proofVersion(level, known)
+	return proofVersion(clusterLevel, known)
 }

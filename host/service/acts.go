@@ -7,6 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/api"
+	"github.com/cerberus-host/cerberus/internal/level"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -56,7 +57,7 @@ const expiresMax = 253_402_300_799
 // admitAct keeps away from the log what anybody could make up, and who has nothing: it remembers
 // what it refuses, and strangers could fill it.
 func (b *Accounts) admitAct(ctx context.Context, cmd *raftlogv1.Command) error {
-	if err := b.needLevel(ctx, networkLevel); err != nil {
+	if err := b.needLevel(ctx, level.Network); err != nil {
 		return err
 	}
 	return b.read(ctx, func(v *state.View) error {

@@ -4,14 +4,13 @@ import (
 	"context"
 
 	"github.com/cerberus-host/cerberus/host/api"
+	"github.com/cerberus-host/cerberus/internal/level"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
 const (
-	// auditLevel is the level of the cluster from which on it has an audit log.
-	auditLevel = 1
 	// auditListedMax is how many records one answer has.
 	auditListedMax = 1000
 )
@@ -25,7 +24,7 @@ func (c *front) locate(cmd *raftlogv1.Command, caller api.Caller) {
 	// A log that is closed takes no command either.
 	_ = c.Raft.ReadStale(func(v *state.View) error {
 		held := v.Roles(caller.Address)
-		if v.Level() >= auditLevel && (held.Has(state.RoleAdmin) || held.Has(state.RoleAuthor)) {
+		if v.Level() >= level.AuditLog && (held.Has(state.RoleAdmin) || held.Has(state.RoleAuthor)) {
 			self := c.Self()
 			cmd.Origin = &raftlogv1.Origin{Node: self[:], Remote: caller.Remote}
 		}
@@ -42,7 +41,7 @@ func (c *front) note(
 ) error {
 	audited := false
 	err := c.read(ctx, func(v *state.View) error {
-		audited = v.Level() >= auditLevel
+		audited = v.Level() >= level.AuditLog
 		return nil
 	})
 	if err != nil || !audited {
@@ -59,7 +58,7 @@ func (b *Nodes) Audit(
 	if err := b.once(caller); err != nil {
 		return nil, err
 	}
-	if err := b.needLevel(ctx, auditLevel); err != nil {
+	if err := b.needLevel(ctx, level.AuditLog); err != nil {
 		return nil, err
 	}
 	limit := int(req.GetLimit())

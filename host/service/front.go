@@ -7,6 +7,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/host/logbook"
+	"github.com/cerberus-host/cerberus/internal/level"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	"github.com/cerberus-host/cerberus/raftstore/state"
@@ -81,7 +82,7 @@ func (c *front) sign(cmd *raftlogv1.Command, caller api.Caller) {
 	}
 	// A log that is closed takes no command either.
 	_ = c.Raft.ReadStale(func(v *state.View) error {
-		if v.Level() >= networkLevel {
+		if v.Level() >= level.Network {
 			cmd.Signature = typed.Canonical(caller.Typed)
 		}
 		return nil

@@ -11,6 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/holdings"
 	shelf "github.com/cerberus-host/cerberus/host/library"
 	"github.com/cerberus-host/cerberus/host/replica"
+	"github.com/cerberus-host/cerberus/internal/level"
 	"github.com/cerberus-host/cerberus/library"
 	"github.com/cerberus-host/cerberus/proofs/attest"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
@@ -313,6 +314,6 @@ func (b *Libraries) kept() map[abi.Digest]bool {
 
 // refuseLevel refuses what the cluster's level does not have.
 func refuseLevel(v *state.View) error {
-	return api.Refuse(api.Unsupported, "", "this cluster has level %d, libraries need level 2: an "+
-		"admin can raise it with `cerberus cluster upgrade`", v.Level())
+	return api.Refuse(api.Unsupported, "", "this cluster has level %d, libraries need level %d: an "+
+		"admin can raise it with `cerberus cluster upgrade`", v.Level(), level.Libraries)
 }

@@ -5,15 +5,13 @@ import (
 
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/receipts"
+	"github.com/cerberus-host/cerberus/internal/level"
 	"github.com/cerberus-host/cerberus/internal/logcmd"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/raftstore/ledger"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
-
-// networkLevel is the level of the cluster from which on there are receipts, units and licences.
-const networkLevel = 3
 
 // Network answers NetworkService.
 type Network struct {
@@ -88,7 +86,7 @@ func (b *Network) permitNetwork(ctx context.Context, caller api.Caller) error {
 	if err := b.permit(ctx, caller, state.RoleAdmin); err != nil {
 		return err
 	}
-	return b.needLevel(ctx, networkLevel)
+	return b.needLevel(ctx, level.Network)
 }
 
 // IssueUnits implements api.Network.

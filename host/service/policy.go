@@ -4,13 +4,11 @@ import (
 	"context"
 
 	"github.com/cerberus-host/cerberus/host/api"
+	"github.com/cerberus-host/cerberus/internal/level"
 	"github.com/cerberus-host/cerberus/internal/logcmd"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
-
-// policyLevel is the level of the cluster from which on some limits can be changed alone.
-const policyLevel = 1
 
 // Policy implements api.Nodes.
 func (b *Nodes) Policy(ctx context.Context) (*cerberusv1.GetPolicyResponse, error) {
@@ -33,7 +31,7 @@ func (b *Nodes) SetPolicy(
 	if cmd == nil {
 		return nil, api.Refuse(api.InvalidArgument, "", "the request names no limit")
 	}
-	if err := b.needLevel(ctx, policyLevel); err != nil {
+	if err := b.needLevel(ctx, level.PartialPolicy); err != nil {
 		return nil, err
 	}
 	if _, err := proposeFor(ctx, b.front, caller, cmd); err != nil {

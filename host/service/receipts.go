@@ -8,6 +8,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/receipts"
+	"github.com/cerberus-host/cerberus/internal/level"
 	"github.com/cerberus-host/cerberus/internal/logcmd"
 	"github.com/cerberus-host/cerberus/proofs/receipt"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -118,7 +119,7 @@ func (b *Accounts) GetReceipt(
 func (b *Accounts) GetCheckpoint(
 	ctx context.Context, req *cerberusv1.GetCheckpointRequest,
 ) (*cerberusv1.GetCheckpointResponse, error) {
-	if err := b.needLevel(ctx, networkLevel); err != nil {
+	if err := b.needLevel(ctx, level.Network); err != nil {
 		return nil, err
 	}
 	// The caller may have one from another node that is newer than this node's last.
@@ -175,7 +176,7 @@ func (b *Accounts) permitAdmin(ctx context.Context, caller api.Caller) error {
 	if err := b.permit(ctx, caller, state.RoleAdmin); err != nil {
 		return err
 	}
-	return b.needLevel(ctx, networkLevel)
+	return b.needLevel(ctx, level.Network)
 }
 
 func protoReceipt(r receipts.Numbered) *cerberusv1.Receipt {

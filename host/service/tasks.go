@@ -9,6 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/miner/worker"
+	"github.com/cerberus-host/cerberus/internal/level"
 	"github.com/cerberus-host/cerberus/internal/logcmd"
 	"github.com/cerberus-host/cerberus/proofs/attest"
 	"github.com/cerberus-host/cerberus/proofs/typed"
@@ -112,13 +113,6 @@ func (b *Tasks) submission(
 	return cmd, nil
 }
 
-// proofVersionLevel is the cluster's level from which on a submission says which version of
-// proofs its client can check.
-const proofVersionLevel = 1
-
-// promiseLevel is the cluster's level from which on a submission says whether the client waits.
-const promiseLevel = 4
-
 // knownFields takes out of the command what not all members may know: the version of proofs,
 // without which the proof has version 1, what the client pays, and whether it waits.
 func (b *Tasks) knownFields(ctx context.Context, cmd *raftlogv1.SubmitTask) error {
@@ -127,13 +121,13 @@ func (b *Tasks) knownFields(ctx context.Context, cmd *raftlogv1.SubmitTask) erro
 		return nil
 	}
 	return b.read(ctx, func(s *state.View) error {
-		if s.Level() < proofVersionLevel {
+		if s.Level() < level.ProofNegotiation {
 			cmd.ProofVersion = 0
 		}
-		if s.Level() < networkLevel {
+		if s.Level() < level.Network {
 			cmd.MaxPrice, cmd.Payer, cmd.OrderSignature = 0, nil, nil
 		}
-		if s.Level() < promiseLevel {
+		if s.Level() < level.DeferredProofs {
 			cmd.ProofLater, cmd.Detached = false, false
 		}
 		return nil
@@ -404,7 +398,7 @@ func (b *Tasks) ConfirmTasks(
 ) error {
 	known := false
 	err := b.read(ctx, func(v *state.View) error {
-		known = v.Level() >= promiseLevel
+		known = v.Level() >= level.ResultConfirmation
 		if slices.ContainsFunc(req.GetIds(), func(id []byte) bool {
 			t, there := v.Task(abi.TaskID(id))
 			return there && t.Client == caller.Address

@@ -2,6 +2,7 @@ package state
 
 import (
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/level"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 )
 
@@ -83,7 +84,7 @@ func (s *State) Apply(index Index, entry []byte) (Response, []Event) {
 	}
 	s.nowMS = max(s.nowMS, cmd.logTimeMS)
 	c := &call{State: s, cmd: &cmd, signer: cmd.key.signer, resp: Response{Index: index}}
-	if s.level >= levelNetwork {
+	if s.level >= level.Network {
 		c.endDay()
 	}
 	s.requests.forget(s.nowMS)

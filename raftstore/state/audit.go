@@ -6,14 +6,13 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/level"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 )
 
 const (
-	// levelAudit is the level of the cluster from which on there is an audit log.
-	levelAudit = 1
-	// snapshotAudit is the first version of the snapshot with it.
-	snapshotAudit = snapshotClustered + levelAudit
+	// snapshotAudit is the first snapshot version with the audit log.
+	snapshotAudit = snapshotClustered + level.AuditLog
 
 	// AuditMax is how many records of admins are kept, and as many of all others: an author who
 	// registers modules without end pushes out nothing that an admin did.
@@ -81,7 +80,7 @@ func (l *auditLog) append(r *AuditRecord) {
 // note has the audit log name the command if it changes something. The pairs are names and values;
 // the words stay for ever, because they are part of the state.
 func (c *call) note(action string, pairs ...any) {
-	if c.level < levelAudit {
+	if c.level < level.AuditLog {
 		return
 	}
 	c.record = &AuditRecord{
@@ -152,7 +151,7 @@ func (c *call) noteAction(m *raftlogv1.NoteAction) *Error {
 // KeepAudit gives a state that is restored from a backup the audit log of the cluster, which does
 // not forget what was done since.
 func (s *State) KeepAudit(from *Frozen) {
-	if s.level >= levelAudit && from.audit.latest > 0 {
+	if s.level >= level.AuditLog && from.audit.latest > 0 {
 		s.audit = from.audit
 	}
 }

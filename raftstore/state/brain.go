@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/level"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 )
 
@@ -80,12 +81,12 @@ func (c *call) addVersion(brain *Brain, version Version) *Error {
 	c.resp.Brain = brain.ID
 	if i := brain.version(version.Module); i >= 0 {
 		old := brain.Versions[i]
-		if c.level >= levelRegain && c.may(c.signer, RoleAdmin) {
+		if c.level >= level.AdminRegistration && c.may(c.signer, RoleAdmin) {
 			version.Author = old.Author // an admin brings back what was lost, whoever made it
 		}
 		if old.State == ModuleVerified || old.State == ModuleActive {
 			if !sameVersion(&old, &version) {
-				if c.level >= levelPlans && c.addPlans(brain, i, &version) {
+				if c.level >= level.MultiplePlans && c.addPlans(brain, i, &version) {
 					return nil
 				}
 				return refuse(CodeModuleExists, "module_digest",
@@ -398,7 +399,7 @@ func (c *call) setBrainQuorum(m *raftlogv1.SetBrainQuorum) *Error {
 // closeTask counts a task as closed; a draining version goes with its last one.
 func (c *call) closeTask(t *Task) {
 	c.countLive(t, -1)
-	if c.level >= levelNetwork {
+	if c.level >= level.Network {
 		c.enterTask(t, c.settlePrice(t))
 	}
 	b, ok := c.brains[t.Brain]

@@ -4,11 +4,12 @@ import (
 	"bytes"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/internal/level"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 )
 
 // TakesBlobsWithTasks reports whether a submission may commit its inputs, and a result its outputs.
-func (v *View) TakesBlobsWithTasks() bool { return v.s.level >= levelPromises }
+func (v *View) TakesBlobsWithTasks() bool { return v.s.level >= level.InlineBlobs }
 
 // bring commits the ciphertexts that a command brings along, each of which it has to name, and then
 // applies the rest of the command. If anything is refused, none of them stays.

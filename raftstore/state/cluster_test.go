@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/level"
 )
 
 // threeNodes has an active version of Brain 1 and inputs that any node may have, and that are
@@ -73,7 +74,7 @@ func randomCluster(r *rand.Rand, x *script) string {
 		return fmt.Sprintf("revoke by=%s name=%s", one(client, "alice"), blob)
 	case 11, 12, 13, 14, 15:
 		more := ""
-		if x.s.level >= levelPromises {
+		if x.s.level >= level.DeferredProofs {
 			more = one("", "", " later=yes") + one("", " detached=yes") +
 				one("", " kind=ciphertext name="+blob+" holders="+one(node(), "n1,n2"))
 		}
@@ -87,7 +88,7 @@ func randomCluster(r *rand.Rand, x *script) string {
 	case 19, 20, 21:
 		return randomChallenge(r, x, node)
 	}
-	if x.s.level >= levelPromises && r.IntN(3) == 0 {
+	if x.s.level >= level.DeferredProofs && r.IntN(3) == 0 {
 		return one("confirm by="+client+" tasks=t1,t2,t3,t4,t5", fmt.Sprintf(
 			"prune by=n1 before=99999 limit=2 forget=yes scope=%d", r.IntN(3)))
 	}
@@ -108,7 +109,7 @@ func (x *script) nextStep(t *Task, name, node, reason string) string {
 	case t.Attestation.Promised():
 		return "lease for=300 promise=yes by=" + node + " task=" + name
 	case t.Executing():
-		if x.s.level >= levelPromises && reason == "" {
+		if x.s.level >= level.DeferredProofs && reason == "" {
 			return strings.Replace(commit, "blob", "finish task="+name, 1) +
 				" kind=ciphertext name=" + out + " outputs=label:" + out
 		}
@@ -151,7 +152,7 @@ func TestRandomClusters(t *testing.T) {
 		r := rand.New(rand.NewPCG(seed, 13))
 		x, other := newNodes(t, ""), newNodes(t, "")
 		if seed%2 == 1 {
-			raise := fmt.Sprintf("raise by=alice level=%d", levelPromises)
+			raise := fmt.Sprintf("raise by=alice level=%d", level.DeferredProofs)
 			x.must(raise)
 			other.must(raise)
 		}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/level"
 	"github.com/cerberus-host/cerberus/proofs/receipt"
 )
 
@@ -191,7 +192,7 @@ func (c *call) enterTask(t *Task, p payment) {
 // does not go back: the clock of another leader may have been ahead. The tree of the backup goes on
 // with a receipt that names the one before, so that everybody sees it.
 func (s *State) Restored(atMS int64, from *Frozen) {
-	if s.level < levelNetwork {
+	if s.level < level.Network {
 		return
 	}
 	s.nowMS = max(s.nowMS, atMS, from.nowMS)

@@ -2,6 +2,7 @@ package state
 
 import (
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/level"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	"github.com/cerberus-host/cerberus/raftstore/ledger"
 )
@@ -92,7 +93,7 @@ func (b Budget) at(nowMS int64) Budget {
 // checkBudget refuses a new task whose work would be more than may be booked, and says where it is
 // to be booked.
 func (c *call) checkBudget(t *Task) *Error {
-	if c.level < levelNetwork {
+	if c.level < level.Network {
 		return nil
 	}
 	own := c.network.journal.budgets[t.Client]
@@ -153,7 +154,7 @@ func (t *Task) work() uint64 {
 func (c *call) learnWork(t *Task) {
 	work := (&Task{State: TaskDone, Result: t.Result}).work()
 	v := c.variantOf(t)
-	if c.level < levelNetwork || v == nil || work == 0 || work == v.Work {
+	if c.level < level.Network || v == nil || work == 0 || work == v.Work {
 		return
 	}
 	b := c.brains[t.Brain].clone()

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"github.com/cerberus-host/cerberus/internal/level"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 )
 
@@ -32,7 +33,7 @@ func (s *State) Err() error {
 func (v *View) Level() int { return v.s.level }
 
 // HasLibraries reports whether the cluster's level has collections of texts.
-func (v *View) HasLibraries() bool { return v.s.level >= levelLibraries }
+func (v *View) HasLibraries() bool { return v.s.level >= level.Libraries }
 
 // KeepLevel raises the level of a state that is restored from a backup to that of the cluster:
 // its members have written what older programs cannot read.

@@ -5,14 +5,13 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/level"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 )
 
 const (
-	// levelLibraries is the level of the cluster from which on there are libraries.
-	levelLibraries = 2
-	// snapshotLibraries is the first version of the snapshot with them.
-	snapshotLibraries = snapshotClustered + levelLibraries
+	// snapshotLibraries is the first snapshot version with libraries.
+	snapshotLibraries = snapshotClustered + level.Libraries
 
 	// LibrariesMax bounds the names of libraries.
 	LibrariesMax = 1024

@@ -4,15 +4,14 @@ import (
 	"maps"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/level"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	"github.com/cerberus-host/cerberus/raftstore/ledger"
 )
 
 const (
-	// levelNetwork is the level of the cluster from which on there are receipts, units and licences.
-	levelNetwork = 3
-	// snapshotNetwork is the first version of the snapshot with them.
-	snapshotNetwork = snapshotClustered + levelNetwork
+	// snapshotNetwork is the first snapshot version with receipts, units and licences.
+	snapshotNetwork = snapshotClustered + level.Network
 )
 
 // network is what a cluster has from that level on.

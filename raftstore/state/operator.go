@@ -2,6 +2,7 @@ package state
 
 import (
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/level"
 	"github.com/cerberus-host/cerberus/proofs/attest"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 )
@@ -10,7 +11,7 @@ import (
 // earns goes there. A record that says nothing about it, or something older than what is known,
 // leaves it as it is.
 func (s *State) parseOperator(field string, m *raftlogv1.NodeRecord, r *NodeRecord) *Error {
-	if s.level < levelNetwork {
+	if s.level < level.Network {
 		return nil // the record has no such fields
 	}
 	since := m.GetAccountSinceMs()

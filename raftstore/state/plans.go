@@ -4,20 +4,20 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/level"
 )
 
 // A module may have several Plans for the same arguments, one of each version of the compiler that
-// makes another: from level levelPlans on, and at most PlansMax. Those of the oldest version come
+// makes another: from [level.MultiplePlans] on, and at most PlansMax. Those of the oldest version come
 // first, as clients from before there were several look at no other.
 const (
-	levelPlans = 1
 	// PlansMax bounds the Plans of a module for the same public arguments.
 	PlansMax = 4
 )
 
 // variantsMax bounds the variants of a module.
-func variantsMax(level int) int {
-	if level < levelPlans {
+func variantsMax(clusterLevel int) int {
+	if clusterLevel < level.MultiplePlans {
 		return abi.PublicCombinationsMax
 	}
 	return abi.PublicCombinationsMax * PlansMax
@@ -25,9 +25,9 @@ func variantsMax(level int) int {
 
 // follows reports whether a variant may come after others: they are sorted by arguments, and no
 // Plan is there twice.
-func follows(list []Variant, v *Variant, level int) bool {
+func follows(list []Variant, v *Variant, clusterLevel int) bool {
 	order := compareArgs(list[len(list)-1].Args, v.Args)
-	if order != 0 || level < levelPlans {
+	if order != 0 || clusterLevel < level.MultiplePlans {
 		return order < 0
 	}
 	same := 0

@@ -4,14 +4,12 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/level"
 )
 
 const (
-	// levelPromises is the level of the cluster from which on a proof that its client does not wait
-	// for is a promise.
-	levelPromises = 4
-	// snapshotPromises is the first version of the snapshot with them.
-	snapshotPromises = snapshotClustered + levelPromises
+	// snapshotPromises is the first snapshot version with deferred proofs.
+	snapshotPromises = snapshotClustered + level.DeferredProofs
 )
 
 // unhurried reports whether nobody waits for what is still to happen to a task.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/identity"
+	"github.com/cerberus-host/cerberus/internal/level"
 	"github.com/cerberus-host/cerberus/internal/order"
 	"github.com/cerberus-host/cerberus/proofs/attest"
 	"github.com/cerberus-host/cerberus/proofs/typed"
@@ -86,7 +87,7 @@ func (x *script) sign(f fields, r Request, what typed.What) []byte {
 
 // signBeside signs a command that is no act, as clients do from the level on that has signatures.
 func (x *script) signBeside(f fields, cmd *raftlogv1.Command) {
-	if x.s.level < levelNetwork || cmd.GetType() == raftlogv1.CommandType_COMMAND_TYPE_ACT {
+	if x.s.level < level.Network || cmd.GetType() == raftlogv1.CommandType_COMMAND_TYPE_ACT {
 		return
 	}
 	r := cmd.GetRequest()

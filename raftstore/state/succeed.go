@@ -9,10 +9,6 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 )
 
-// levelRegain is the level of the cluster from which on admins register the modules of others
-// again: a cluster that succeeds a lost one has no blobs.
-const levelRegain = 1
-
 // ErrSucceed is returned by [State.Succeed] for a cluster that is in use.
 var ErrSucceed = errors.New("a backup of another cluster is for a new one")
 

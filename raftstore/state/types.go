@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/level"
 )
 
 // Index is the position of an entry in the log, from 1.
@@ -143,13 +144,15 @@ func (k BlobKind) Valid() bool { return k >= BlobModule && k <= BlobReceipts }
 type BlobKinds uint16
 
 // blobKindsAll has the kinds that a cluster of a level knows.
-func blobKindsAll(level int) BlobKinds { return 1<<(newestKind(level)+1) - 1<<BlobModule }
+func blobKindsAll(clusterLevel int) BlobKinds {
+	return 1<<(newestKind(clusterLevel)+1) - 1<<BlobModule
+}
 
-func newestKind(level int) BlobKind {
+func newestKind(clusterLevel int) BlobKind {
 	switch {
-	case level < levelLibraries:
+	case clusterLevel < level.Libraries:
 		return BlobBackup
-	case level < levelNetwork:
+	case clusterLevel < level.Network:
 		return BlobLibrary
 	}
 	return BlobReceipts

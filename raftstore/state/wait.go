@@ -1,10 +1,10 @@
 package state
 
+import "github.com/cerberus-host/cerberus/internal/level"
+
 const (
-	// levelWaits is the level of the cluster from which on tasks that no node takes come to an end.
-	levelWaits = 1
-	// snapshotWaits is the first version of the snapshot that says when.
-	snapshotWaits = snapshotClustered + levelWaits
+	// snapshotWaits is the first snapshot version with queue deadlines.
+	snapshotWaits = snapshotClustered + level.QueueDeadlines
 )
 
 // waitsSince returns the log time since which a task waits for its first result, or for another run
@@ -18,7 +18,7 @@ func (t *Task) waitsSince() int64 {
 
 // forgotten appends to a list of at most limit tasks those that waited for a node for too long.
 func (s *State) forgotten(due []*Task, nowMS int64, limit int) []*Task {
-	if s.level < levelWaits {
+	if s.level < level.QueueDeadlines {
 		return due
 	}
 	before := nowMS - s.policy.QueueDeadlineMS

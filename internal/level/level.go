@@ -1,0 +1,52 @@
+package level
+
+// Features of level 1.
+const (
+	// AuditLog records administrative commands in the state.
+	AuditLog = 1
+	// QueueDeadlines fails tasks that no node leases in time.
+	QueueDeadlines = 1
+	// PartialPolicy changes some limits of the policy and keeps the others.
+	PartialPolicy = 1
+	// MultiplePlans stores one Plan per compiler version for the same module and arguments.
+	MultiplePlans = 1
+	// AdminRegistration lets admins register other authors' modules again, because a cluster that is
+	// restored from a backup has no blobs.
+	AdminRegistration = 1
+	// ExtendedManifests allows tasks other than classification, and names with any characters.
+	ExtendedManifests = 1
+	// LimitedKeys allows key sets for fewer modulus levels than their parameter set has.
+	LimitedKeys = 1
+	// ProofNegotiation records in each task the newest proof version that its client can verify.
+	ProofNegotiation = 1
+)
+
+// Features of level 2.
+const (
+	// Libraries are text collections for private search.
+	Libraries = 2
+)
+
+// Features of level 3.
+const (
+	// Network adds receipts, units and licences.
+	Network = 3
+	// OperatorAccounts lets a node work for an account other than its own.
+	OperatorAccounts = 3
+	// SignedCommands stores the signer's signature with a command.
+	SignedCommands = 3
+)
+
+// Features of level 4.
+const (
+	// DeferredProofs records whether a client waits for its proof, and treats a proof that it does
+	// not wait for as a promise.
+	DeferredProofs = 4
+	// ResultConfirmation lets a client confirm that it has its result, so that the task can be
+	// pruned early.
+	ResultConfirmation = 4
+	// InlineBlobs registers a task's blobs in the commands that submit and finish it.
+	InlineBlobs = 4
+	// BatchProofs is version 2 of proofs.
+	BatchProofs = 4
+)
