@@ -146,7 +146,7 @@ func (r *taskRunner) finish(ctx context.Context, t *state.Task, result worker.Re
 	// There was room for the outputs when the task was submitted; a client that has filled it since
 	// then would have a node work for nothing. So the outputs of a task with a price are the node's
 	// then, and its client reads them all the same.
-	err := logbook.RetryWhile(ctx, spreads, func() error {
+	err := logbook.RetryWhile(ctx, canRetryPublish, func() error {
 		return r.catalog.Replicas.PublishAll(ctx, blobs, func(ctx context.Context, by [][]abi.Address,
 		) error {
 			err := r.report(ctx, cmd, blobs, by, t.Client)
@@ -260,6 +260,8 @@ func bounded(message string) string {
 	return strings.ToValidUTF8(message, "")
 }
 
-// spreads reports whether a blob that could not be published may be after a while: the log may take
-// it later, or there were too few nodes.
-func spreads(err error) bool { return logbook.IsRetryable(err) || errors.Is(err, replica.ErrCopies) }
+// canRetryPublish reports whether publishing a blob may succeed later: the log's error is
+// retryable, or too few nodes stored a copy.
+func canRetryPublish(err error) bool {
+	return logbook.IsRetryable(err) || errors.Is(err, replica.ErrCopies)
+}

@@ -39,12 +39,12 @@ func ask[Req, Resp any](
 	if err == nil {
 		return resp, nil
 	}
-	said := p.words.decode(err)
-	if said == nil {
+	remoteErr := p.words.decode(err)
+	if remoteErr == nil {
 		p.missed(to.Address)
-		said = errors.Join(ErrUnreachable, err)
+		remoteErr = errors.Join(ErrUnreachable, err)
 	}
-	return none, fmt.Errorf("node %s: %w", to.Address, said)
+	return none, fmt.Errorf("node %s: %w", to.Address, remoteErr)
 }
 
 // Heartbeat tells the leader that this node is alive and what it does.

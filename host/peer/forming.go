@@ -36,11 +36,11 @@ func (p *Peers) Announce(
 	if err == nil {
 		return callee, resp, nil
 	}
-	said := p.words.decode(err)
-	if said == nil {
-		said = errors.Join(ErrUnreachable, err)
+	remoteErr := p.words.decode(err)
+	if remoteErr == nil {
+		remoteErr = errors.Join(ErrUnreachable, err)
 	}
-	return callee, nil, fmt.Errorf("node %s at %s: %w", callee, endpoint, said)
+	return callee, nil, fmt.Errorf("node %s at %s: %w", callee, endpoint, remoteErr)
 }
 
 // Grant asks a node to promise that it begins a cluster with nobody else.

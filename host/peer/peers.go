@@ -143,16 +143,16 @@ func (p *Peers) own(cmd *raftlogv1.Command) bool {
 
 // proposeError says what it means for the command that it did not land well.
 func (p *Peers) proposeError(l landing) error {
-	var said error
+	var remoteErr error
 	if l.err == nil {
 		l.err = errors.New(l.outcome.GetError().GetText())
-		said = p.words.read(l.outcome.GetError())
+		remoteErr = p.words.read(l.outcome.GetError())
 	} else {
-		said = p.words.decode(l.err)
+		remoteErr = p.words.decode(l.err)
 	}
 	switch {
-	case said != nil:
-		return said
+	case remoteErr != nil:
+		return remoteErr
 	case l.unsent && errors.Is(l.err, state.ErrCommand):
 		return l.err
 	case l.unsent:
@@ -173,8 +173,8 @@ func (p *Peers) ReadIndex(
 	defer cancel()
 	answer, err := l.ReadIndex(ctx, &peerv1.ReadIndexRequest{})
 	if err != nil {
-		if said := p.words.decode(err); said != nil {
-			return 0, fmt.Errorf("leader %s: %w", leader.Address, said)
+		if remoteErr := p.words.decode(err); remoteErr != nil {
+			return 0, fmt.Errorf("leader %s: %w", leader.Address, remoteErr)
 		}
 		p.missed(leader.Address)
 		return 0, fmt.Errorf("%w: leader %s: %w", raftstore.ErrUnavailable, leader.Address, err)

@@ -89,7 +89,7 @@ func (s *Store) follow(ctx context.Context, sealed bool) error {
 	}
 	nowMS := max(w.nowMS, s.cfg.Now().UnixMilli())
 	for {
-		at := s.figures.turn(&w, nowMS)
+		at := s.figures.advance(&w, nowMS)
 		if at >= w.Size || (!sealed && at < w.Sealed) {
 			return nil
 		}
@@ -102,8 +102,8 @@ func (s *Store) follow(ctx context.Context, sealed bool) error {
 	}
 }
 
-// turn forgets what is older than a day, and returns the number of the next receipt to count.
-func (f *figures) turn(w *where, nowMS int64) uint64 {
+// advance drops counts older than a day and returns the number of the next receipt to count.
+func (f *figures) advance(w *where, nowMS int64) uint64 {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if !f.begun || f.next > w.Size { // or the state is that of a backup

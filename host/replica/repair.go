@@ -37,7 +37,7 @@ const complaintsMax = 20
 type complaints struct {
 	mu     sync.Mutex
 	minute int64
-	said   int
+	count  int
 }
 
 // next returns the number of the message in its minute, from 1 on.
@@ -45,10 +45,10 @@ func (c *complaints) next(now time.Time) int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if minute := now.Unix() / 60; minute != c.minute {
-		c.minute, c.said = minute, 0
+		c.minute, c.count = minute, 0
 	}
-	c.said++
-	return c.said
+	c.count++
+	return c.count
 }
 
 // complain logs what went wrong with a blob, unless the store is being closed.
@@ -213,7 +213,7 @@ func (s *Store) examine(v *survey, b Blob) func(context.Context) {
 	}
 	rank := slices.Index(living, s.cfg.Self)
 	missing := min(v.cluster.Copies, len(v.cluster.eligible(b))) - counting
-	if missing > 0 && rank >= 0 && v.turn(b.Digest, rank, s.cfg.RepairInterval) {
+	if missing > 0 && rank >= 0 && v.repairDue(b.Digest, rank, s.cfg.RepairInterval) {
 		return func(ctx context.Context) { s.replenish(ctx, v, b, missing) }
 	}
 	if rank >= v.cluster.Copies {
@@ -223,9 +223,9 @@ func (s *Store) examine(v *survey, b Blob) func(context.Context) {
 	return nil
 }
 
-// turn reports whether it is for the holder of that rank to repair a blob: the first one does it
-// at once, each other after those before it had the time.
-func (v *survey) turn(d abi.Digest, rank int, interval time.Duration) bool {
+// repairDue reports whether the holder of that rank should repair a blob. The first holder does so
+// immediately, and each later one after those before it have had time to.
+func (v *survey) repairDue(d abi.Digest, rank int, interval time.Duration) bool {
 	waited := lasting(v.before.blobs, v.next.blobs, d, v.now)
 	return waited >= 2*time.Duration(rank)*interval
 }

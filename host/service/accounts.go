@@ -16,7 +16,7 @@ const accountsListedDefault = 1000
 
 // Accounts answers AccountService.
 type Accounts struct {
-	*front
+	*base
 
 	receipts *receipts.Store
 }

@@ -17,7 +17,7 @@ const (
 
 // locate has a command say where its request came in, if the audit log may name it. Clients are not
 // administrators: their network addresses are in no log.
-func (c *front) locate(cmd *raftlogv1.Command, caller api.Caller) {
+func (c *base) locate(cmd *raftlogv1.Command, caller api.Caller) {
 	if !state.Audited(cmd.GetType()) {
 		return
 	}
@@ -36,7 +36,7 @@ func (c *front) locate(cmd *raftlogv1.Command, caller api.Caller) {
 }
 
 // note has the audit log name what an admin does that is no command by itself.
-func (c *front) note(
+func (c *base) note(
 	ctx context.Context, caller api.Caller, what *raftlogv1.NoteAction,
 ) error {
 	audited := false

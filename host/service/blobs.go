@@ -20,7 +20,7 @@ import (
 
 // Blobs answers BlobService, and lets the node commit blobs of its own.
 type Blobs struct {
-	*front
+	*base
 
 	// store takes the uploads to this node; catalog are the blobs of the cluster.
 	store   *blob.Store
@@ -202,7 +202,7 @@ func (b *Blobs) recordUpload(
 	ctx context.Context, caller api.Caller, up blob.Upload, regions []string, by []abi.Address,
 ) error {
 	x := replica.Blob{Digest: up.Digest, Bytes: up.Bytes, Regions: regions}
-	_, err := proposeCall(ctx, b.front, caller,
+	_, err := proposeCall(ctx, b.base, caller,
 		b.catalog.Commit(x, state.BlobKind(up.Kind), up.Owner, by, caller.ExpiryMS))
 	return catalog.RefusedByLog(err)
 }

@@ -16,7 +16,7 @@ import (
 
 // Brains answers BrainService.
 type Brains struct {
-	*front
+	*base
 
 	registry *registry.Registry
 	blobs    *Blobs
@@ -65,7 +65,7 @@ func (b *Brains) RegisterModule(
 	if err != nil {
 		return nil, err
 	}
-	if _, err := proposeFor(ctx, b.front, caller, cmd); err != nil {
+	if _, err := proposeFor(ctx, b.base, caller, cmd); err != nil {
 		return nil, err
 	}
 	out := &cerberusv1.RegisterModuleResponse{}
@@ -160,7 +160,7 @@ func (b *Brains) ActivateModule(
 	if err := b.permit(ctx, caller, state.RoleAuthor); err != nil {
 		return err
 	}
-	_, err := proposeFor(ctx, b.front, caller, logcmd.ActivateModule(req))
+	_, err := proposeFor(ctx, b.base, caller, logcmd.ActivateModule(req))
 	return err
 }
 
@@ -171,7 +171,7 @@ func (b *Brains) RetireBrain(
 	if err := b.permit(ctx, caller, state.RoleAuthor); err != nil {
 		return err
 	}
-	_, err := proposeFor(ctx, b.front, caller, logcmd.RetireBrain(req))
+	_, err := proposeFor(ctx, b.base, caller, logcmd.RetireBrain(req))
 	return err
 }
 
@@ -182,7 +182,7 @@ func (b *Brains) SetBrainQuorum(
 	if err := b.permit(ctx, caller, state.RoleAuthor); err != nil {
 		return err
 	}
-	_, err := proposeFor(ctx, b.front, caller, logcmd.SetBrainQuorum(req))
+	_, err := proposeFor(ctx, b.base, caller, logcmd.SetBrainQuorum(req))
 	return err
 }
 

@@ -15,7 +15,7 @@ import (
 
 // Nodes answers NodeService.
 type Nodes struct {
-	*front
+	*base
 
 	store   *blob.Store
 	blobs   *Blobs
@@ -91,7 +91,7 @@ func (b *Nodes) SetRole(
 	if err := b.permit(ctx, caller, state.RoleAdmin); err != nil {
 		return err
 	}
-	_, err := proposeFor(ctx, b.front, caller, logcmd.SetRole(req))
+	_, err := proposeFor(ctx, b.base, caller, logcmd.SetRole(req))
 	return err
 }
 

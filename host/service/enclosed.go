@@ -84,7 +84,7 @@ func (b *Tasks) submit(
 				store.Commit(x, state.BlobCiphertext, caller.Address, by[i], caller.ExpiryMS))
 		}
 		var err error
-		resp, err = proposeCall(ctx, b.front, caller, cmd)
+		resp, err = proposeCall(ctx, b.base, caller, cmd)
 		return catalog.RefusedByLog(err)
 	})
 	if errors.Is(err, &state.Error{Code: state.CodeNonceReused}) && b.submitted(ctx, cmd) {

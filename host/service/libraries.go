@@ -37,7 +37,7 @@ func (b LibraryBlobs) ReadRange(
 
 // Libraries answers LibraryService.
 type Libraries struct {
-	*front
+	*base
 
 	shelf *shelf.Shelf
 }
@@ -79,7 +79,7 @@ func (b *Libraries) PublishLibrary(
 	if err := b.shelf.Ready(ctx, digest); err != nil {
 		return nil, refusal(err)
 	}
-	if _, err := proposeCall(ctx, b.front, caller, cmd); err != nil {
+	if _, err := proposeCall(ctx, b.base, caller, cmd); err != nil {
 		return nil, libraryRefusal(err)
 	}
 	out := &cerberusv1.PublishLibraryResponse{}
@@ -145,7 +145,7 @@ func (b *Libraries) RemoveLibrary(
 	if err := b.permit(ctx, caller, state.RoleAuthor); err != nil {
 		return err
 	}
-	_, err := proposeCall(ctx, b.front, caller, &raftlogv1.RemoveLibrary{Name: req.GetName()})
+	_, err := proposeCall(ctx, b.base, caller, &raftlogv1.RemoveLibrary{Name: req.GetName()})
 	return libraryRefusal(err)
 }
 

@@ -73,7 +73,7 @@ func (b *Nodes) AddToken(
 	if err := b.permit(ctx, caller, state.RoleAdmin); err != nil {
 		return err
 	}
-	_, err := proposeFor(ctx, b.front, caller, logcmd.AddToken(req, caller.ExpiryMS))
+	_, err := proposeFor(ctx, b.base, caller, logcmd.AddToken(req, caller.ExpiryMS))
 	return err
 }
 
@@ -85,7 +85,7 @@ func (b *Nodes) RemoveNode(
 	if err := b.permit(ctx, caller, state.RoleNode, state.RoleAdmin); err != nil {
 		return err
 	}
-	_, err := proposeFor(ctx, b.front, caller, logcmd.RemoveNode(req))
+	_, err := proposeFor(ctx, b.base, caller, logcmd.RemoveNode(req))
 	return err
 }
 

@@ -15,7 +15,7 @@ import (
 
 // Network answers NetworkService.
 type Network struct {
-	*front
+	*base
 
 	receipts *receipts.Store
 }
@@ -77,7 +77,7 @@ func (b *Network) SetNetwork(
 	if err := b.permitNetwork(ctx, caller); err != nil {
 		return err
 	}
-	_, err := proposeFor(ctx, b.front, caller, logcmd.SetNetwork(req))
+	_, err := proposeFor(ctx, b.base, caller, logcmd.SetNetwork(req))
 	return err
 }
 
@@ -100,7 +100,7 @@ func (b *Network) IssueUnits(
 	if err := b.permitNetwork(ctx, caller); err != nil {
 		return nil, err
 	}
-	resp, err := proposeFor(ctx, b.front, caller, cmd)
+	resp, err := proposeFor(ctx, b.base, caller, cmd)
 	if err != nil {
 		return nil, err
 	}
@@ -119,7 +119,7 @@ func (b *Network) CorrectUnits(
 	if err := b.permitNetwork(ctx, caller); err != nil {
 		return nil, err
 	}
-	resp, err := proposeFor(ctx, b.front, caller, cmd)
+	resp, err := proposeFor(ctx, b.base, caller, cmd)
 	if err != nil {
 		return nil, err
 	}

@@ -94,7 +94,7 @@ func (b *Tasks) RemoveTask(
 	if err != nil {
 		return nil, err
 	}
-	_, err = proposeFor(ctx, b.front, caller, &raftlogv1.RemoveTask{TaskId: req.GetId()})
+	_, err = proposeFor(ctx, b.base, caller, &raftlogv1.RemoveTask{TaskId: req.GetId()})
 	if err != nil {
 		return nil, err
 	}
@@ -139,7 +139,7 @@ func (b *Blobs) RevokeBlob(
 	if err != nil {
 		return nil, err
 	}
-	if _, err := proposeFor(ctx, b.front, caller, &raftlogv1.RevokeBlob{Digest: d[:]}); err != nil {
+	if _, err := proposeFor(ctx, b.base, caller, &raftlogv1.RevokeBlob{Digest: d[:]}); err != nil {
 		return nil, err
 	}
 	return &cerberusv1.RevokeBlobResponse{

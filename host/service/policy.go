@@ -34,7 +34,7 @@ func (b *Nodes) SetPolicy(
 	if err := b.needLevel(ctx, level.PartialPolicy); err != nil {
 		return nil, err
 	}
-	if _, err := proposeFor(ctx, b.front, caller, cmd); err != nil {
+	if _, err := proposeFor(ctx, b.base, caller, cmd); err != nil {
 		return nil, err
 	}
 	now, err := b.Policy(ctx)
@@ -42,7 +42,7 @@ func (b *Nodes) SetPolicy(
 }
 
 // needLevel refuses what a cluster of a lower level does not know.
-func (c *front) needLevel(ctx context.Context, level int) error {
+func (c *base) needLevel(ctx context.Context, level int) error {
 	return c.read(ctx, func(v *state.View) error {
 		if v.Level() >= level {
 			return nil

@@ -156,7 +156,7 @@ func (b *Accounts) SetBudget(
 	if err := b.permitAdmin(ctx, caller); err != nil {
 		return err
 	}
-	_, err := proposeFor(ctx, b.front, caller, logcmd.SetBudget(req))
+	_, err := proposeFor(ctx, b.base, caller, logcmd.SetBudget(req))
 	return err
 }
 
@@ -167,7 +167,7 @@ func (b *Accounts) EraseNames(
 	if err := b.permitAdmin(ctx, caller); err != nil {
 		return err
 	}
-	_, err := proposeFor(ctx, b.front, caller, logcmd.EraseNames(req))
+	_, err := proposeFor(ctx, b.base, caller, logcmd.EraseNames(req))
 	return err
 }
 

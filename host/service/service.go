@@ -63,33 +63,33 @@ type Service struct {
 	Accounts  *Accounts
 	Network   *Network
 
-	front   *front
+	base    *base
 	workers int
 }
 
 // New makes what stands behind the API.
 func New(cfg Config) *Service {
-	f := &front{Book: cfg.Book, replay: identity.NewReplay(cfg.Book.Now, replayNonces)}
+	f := &base{Book: cfg.Book, replay: identity.NewReplay(cfg.Book.Now, replayNonces)}
 	blobs := &Blobs{
-		front: f, store: cfg.Store, catalog: cfg.Catalog, metrics: cfg.Metrics, uploaded: cfg.Uploaded,
+		base: f, store: cfg.Store, catalog: cfg.Catalog, metrics: cfg.Metrics, uploaded: cfg.Uploaded,
 	}
 	return &Service{
-		front: f, workers: cfg.Workers,
+		base: f, workers: cfg.Workers,
 		Nodes: &Nodes{
-			front: f, store: cfg.Store, blobs: blobs, pulse: cfg.Pulse, version: cfg.Version,
+			base: f, store: cfg.Store, blobs: blobs, pulse: cfg.Pulse, version: cfg.Version,
 			engines: cfg.Engines, ready: cfg.Ready,
 		},
 		Blobs: blobs,
 		Brains: &Brains{
-			front: f, registry: cfg.Registry, blobs: blobs, sections: newSectionCache(),
+			base: f, registry: cfg.Registry, blobs: blobs, sections: newSectionCache(),
 		},
 		Tasks: &Tasks{
-			front: f, blobs: blobs, worker: cfg.Worker, prepares: make(chan struct{}, preparesMax),
+			base: f, blobs: blobs, worker: cfg.Worker, prepares: make(chan struct{}, preparesMax),
 			serving: cfg.Serving,
 		},
-		Libraries: &Libraries{front: f, shelf: cfg.Shelf},
-		Accounts:  &Accounts{front: f, receipts: cfg.Receipts},
-		Network:   &Network{front: f, receipts: cfg.Receipts},
+		Libraries: &Libraries{base: f, shelf: cfg.Shelf},
+		Accounts:  &Accounts{base: f, receipts: cfg.Receipts},
+		Network:   &Network{base: f, receipts: cfg.Receipts},
 	}
 }
 
@@ -113,11 +113,11 @@ func (s *Service) RefuseSignature(w http.ResponseWriter, r *http.Request, err er
 	if !errors.As(refusal(err), &refused) {
 		refused = api.Refuse(api.InvalidSignature, "", "%s", err)
 	}
-	if s.front.Cluster() == nil {
+	if s.base.Cluster() == nil {
 		// No signature can be checked yet; a client tries again.
 		refused = api.Refuse(api.NotReady, "", "%s", ErrStarting)
 	}
 	if err := api.WriteError(w, r, refused); err != nil {
-		s.front.Log.DebugContext(r.Context(), "answer lost", "error", err)
+		s.base.Log.DebugContext(r.Context(), "answer lost", "error", err)
 	}
 }

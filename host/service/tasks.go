@@ -28,7 +28,7 @@ const (
 
 // Tasks answers TaskService.
 type Tasks struct {
-	*front
+	*base
 
 	blobs  *Blobs
 	worker *worker.Worker
@@ -387,7 +387,7 @@ func (b *Tasks) CancelTask(
 	if err != nil {
 		return err
 	}
-	_, err = proposeFor(ctx, b.front, caller, &raftlogv1.CancelTask{TaskId: req.GetId()})
+	_, err = proposeFor(ctx, b.base, caller, &raftlogv1.CancelTask{TaskId: req.GetId()})
 	return err
 }
 
@@ -410,7 +410,7 @@ func (b *Tasks) ConfirmTasks(
 	if err != nil || !known {
 		return err
 	}
-	_, err = proposeFor(ctx, b.front, caller, &raftlogv1.ConfirmTasks{TaskIds: req.GetIds()})
+	_, err = proposeFor(ctx, b.base, caller, &raftlogv1.ConfirmTasks{TaskIds: req.GetIds()})
 	return err
 }
 

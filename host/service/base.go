@@ -17,8 +17,8 @@ import (
 // callers should not have to know that there was one.
 const patience = 10 * time.Second
 
-// front is what every service needs: the log, and which signed calls were made before.
-type front struct {
+// base is embedded in every backend. It holds the log and the nonces of signed calls already seen.
+type base struct {
 	*logbook.Book
 
 	replay *identity.Replay
@@ -26,7 +26,7 @@ type front struct {
 
 // read shows the newest state, or this node's own if the request allows an older one, and turns
 // errors into refusals.
-func (c *front) read(ctx context.Context, fn func(*state.View) error) error {
+func (c *base) read(ctx context.Context, fn func(*state.View) error) error {
 	if age, ok := api.Staleness(ctx); ok {
 		return refusal(c.Raft.ReadWithin(age, fn))
 	}
@@ -34,7 +34,7 @@ func (c *front) read(ctx context.Context, fn func(*state.View) error) error {
 }
 
 // patiently repeats what failed for want of a leader, as long as a caller may wait.
-func (c *front) patiently(ctx context.Context, do func() error) error {
+func (c *base) patiently(ctx context.Context, do func() error) error {
 	ctx, stop := context.WithTimeout(ctx, patience)
 	defer stop()
 	return logbook.Retry(ctx, do)
@@ -42,7 +42,7 @@ func (c *front) patiently(ctx context.Context, do func() error) error {
 
 // once refuses a signed call that was made before. Commands need it not: their nonce is
 // consumed by the log.
-func (c *front) once(caller api.Caller) error {
+func (c *base) once(caller api.Caller) error {
 	if caller.Anonymous() {
 		return nil
 	}
@@ -54,7 +54,7 @@ func (c *front) once(caller api.Caller) error {
 
 // proposeFor proposes a command in a caller's name, once, and turns errors into refusals.
 func proposeFor[B state.Body](
-	ctx context.Context, c *front, caller api.Caller, body B,
+	ctx context.Context, c *base, caller api.Caller, body B,
 ) (state.Response, error) {
 	resp, err := proposeCall(ctx, c, caller, body)
 	return resp, refusal(err)
@@ -62,7 +62,7 @@ func proposeFor[B state.Body](
 
 // proposeCall is proposeFor with the log's own errors.
 func proposeCall[B state.Body](
-	ctx context.Context, c *front, caller api.Caller, body B,
+	ctx context.Context, c *base, caller api.Caller, body B,
 ) (state.Response, error) {
 	cmd, err := state.NewCommand(state.Request{
 		Signer: caller.Address, Nonce: caller.Nonce, ExpiryMS: caller.ExpiryMS,
@@ -76,7 +76,7 @@ func proposeCall[B state.Body](
 }
 
 // sign puts into a command what its caller signed beside the call, if all members know that field.
-func (c *front) sign(cmd *raftlogv1.Command, caller api.Caller) {
+func (c *base) sign(cmd *raftlogv1.Command, caller api.Caller) {
 	if len(caller.Typed) == 0 || cmd.GetType() == raftlogv1.CommandType_COMMAND_TYPE_SUBMIT_TASK {
 		return // the order of a task is in its body
 	}
@@ -90,7 +90,7 @@ func (c *front) sign(cmd *raftlogv1.Command, caller api.Caller) {
 }
 
 // propose proposes a command, and waits for another leader if there is none.
-func (c *front) propose(
+func (c *base) propose(
 	ctx context.Context, cmd *raftlogv1.Command,
 ) (resp state.Response, err error) {
 	err = c.patiently(ctx, func() (err error) {
@@ -111,7 +111,7 @@ func need(v *state.View, caller api.Caller, role state.Role) error {
 
 // permit refuses a caller that has none of some roles before a command of his reaches the log,
 // which remembers what it refuses: strangers could fill it, and nobody else would be heard.
-func (c *front) permit(ctx context.Context, caller api.Caller, roles ...state.Role) error {
+func (c *base) permit(ctx context.Context, caller api.Caller, roles ...state.Role) error {
 	return c.read(ctx, func(v *state.View) (err error) {
 		for _, role := range roles {
 			if err = need(v, caller, role); err == nil {
