@@ -1,25 +1,22 @@
-// Package host puts a node together, starts and stops it. What a node does is in the packages
-// below; this is the only place that knows all of them.
+// Package host assembles, starts and stops a node. The node's components are in the packages
+// below this one, which is the only package that knows all of them. Command cerberus reads the
+// configuration and handles signals.
 //
-// [Open] makes a [Node] out of [Options], [Node.Start] lets it serve and work,
-// [Node.WaitReady] waits until it takes tasks, [Node.Wait] returns when it has to stop, and
-// [Node.Close] stops it in order.
+// [Open] creates a [Node] from [Options]. [Node.Start] starts serving and working,
+// [Node.WaitReady] blocks until the node accepts tasks, [Node.Wait] blocks until it has to
+// stop, and [Node.Close] shuts it down gracefully.
 //
 //	node, err := host.Open(ctx, opts)
 //	…
 //	err = errors.Join(node.Start(ctx), node.Wait(ctx), node.Close())
 //
-// open.go and work.go make the parts and connect them, boot.go brings the node to where it takes
-// tasks, and setup.go gives the cluster the setup that proofs are made under.
+// open.go and work.go create and connect the components, boot.go runs the startup sequence,
+// and setup.go gives the cluster the setup for its proofs.
 //
 // # Caveats
 //
-// A data directory belongs to one process. A failed fsync stops the node for good: Wait
-// returns the reason, and the process must be restarted.
+// Only one process can use a data directory. A failed fsync is fatal: Wait returns the error,
+// and the process must be restarted.
 //
-// [Node.Close] takes its time: what runs may end, or goes to other nodes.
-//
-// # What it is not
-//
-// It is no command line; package cmd/cerberus reads configuration and signals.
+// [Node.Close] can block for a while: running tasks may finish, or are handed to other nodes.
 package host

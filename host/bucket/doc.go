@@ -1,21 +1,18 @@
-// Package bucket keeps a node's blobs in a bucket of an S3-compatible store: the cold store of
+// Package bucket stores a node's blobs in an S3-compatible bucket. It is the cold store of
 // package replica.
 //
-// A [Bucket] belongs to one node, whose address is part of every object's name:
+// A [Bucket] belongs to one node, whose address is part of every object name:
 //
 //	<prefix>/<node>/<64 hex digits of the digest>
 //
-// so that several nodes can share a bucket and none of them depends on another's objects.
+// Several nodes can therefore share a bucket without depending on each other's objects.
 //
 // # Caveats
 //
-// What is deleted has to be gone: a bucket that keeps versions of deleted objects is refused.
+// Deletion must be final, so a bucket that retains versions of deleted objects is rejected.
+// For the same reason the bucket is not a backup: an object is deleted with its blob.
 //
-// Nothing that comes from a bucket is trusted: the caller compares it with its digest.
+// Data read from a bucket is untrusted. The caller verifies it against its digest.
 //
-// The operator who declares a region for a node declares it for its bucket, too.
-//
-// # What it is not
-//
-// It is no backup: an object is gone when its blob is.
+// The region that an operator declares for a node also applies to its bucket.
 package bucket

@@ -1,14 +1,12 @@
-// Package catalog connects the log's list of blobs with the copies that the nodes keep.
+// Package catalog connects the log's table of blobs with the replicas that the nodes store.
 //
-// [Catalog.Publish] has enough nodes keep a blob and the log name it. [Directory] tells package
-// replica what the log says of blobs and nodes, [BlobPeers] and [BlobServer] let the copies of two
-// nodes speak with each other.
+// [Catalog.Publish] replicates a blob to enough nodes and records it in the log. [Directory]
+// gives package replica the log's view of blobs and nodes. [BlobPeers] and [BlobServer] are
+// the client and server for blob transfers between nodes.
+//
+// The package holds no blob data: package blob stores it, and package replica copies it.
 //
 // # Caveats
 //
-// The log names a blob only after enough nodes have it on their disks.
-//
-// # What it is not
-//
-// It holds no bytes: package blob stores them, and package replica copies them.
+// The log records a blob only after enough nodes have it on disk.
 package catalog

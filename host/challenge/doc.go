@@ -1,32 +1,30 @@
-// Package challenge measures how fast miners are. A validator has a miner compute something
-// whose result it knows, and the replicated log times the answer; nobody declares a speed.
+// Package challenge benchmarks miners. A validator asks a miner for a computation whose result
+// it knows, and the replicated log times the answer, so no node declares its own speed.
 //
-// What is computed is the standard challenge: one fixed Plan that does what Brains have miners
-// do (products of ciphertexts, rotations, products with constants, rescaling), at the ring that
-// they use. Its operands are random residues that everybody can expand from a seed; they
-// encrypt nothing, and engines cannot tell. The Plan is executed for a number of rounds, each on
-// what the digest of the last output expands to, so that no round can begin before the one
-// before it has ended.
+// The computation is the standard challenge: one fixed Plan with the operations that Brains
+// use (ciphertext products, rotations, products with constants and rescaling), in the ring
+// that they use. Its operands are random residues that any node can expand from a seed. They
+// encrypt nothing, but an engine cannot tell. The Plan runs for a number of rounds. Each round
+// expands its operands from the digest of the previous output, so rounds cannot run
+// concurrently.
 //
-//   - [Solver] computes answers. Engines are bit-exact: one digest is right everywhere.
-//   - [Validator] chooses a miner and a moment that nobody can predict, computes the answer,
-//     commits to it in the log, waits, and opens the commitment.
-//   - [Miner] answers at once.
+//   - [Solver] computes answers. Engines are bit-exact, so all nodes get the same digest.
+//   - [Validator] picks an unpredictable miner and time, computes the answer, commits to it in
+//     the log, waits, and opens the commitment.
+//   - [Miner] answers immediately.
 //
-// # What a speed says
+// # Meaning of a speed
 //
-// It is the number of rounds over the time between two entries of the log. That time holds the
-// way of both through raft, the expansion and loading of keys, as for a task of a new client,
-// and whatever else the miner was doing. Nothing is subtracted.
+// A speed is the number of rounds divided by the time between two log entries. That time
+// includes the raft latency of both entries, the expansion and loading of keys (as in a new
+// client's first task), and any other work of the miner. Nothing is subtracted.
 //
 // # Caveats
 //
-// A speed is for people to look at, and a hint for placement. It is no ground for trust or pay:
-// a miner may borrow a faster machine, and a validator can tell a miner the answer before it
-// asks. Against the first stands the unpredictable moment, against the second that all
-// validators measure, and that the latest measurement counts. docs/THREATS.md says more.
+// A speed is informational and a hint for placement. It is not a basis for trust or payment: a
+// miner can borrow a faster machine, and a validator can leak the answer to a miner in
+// advance. The unpredictable timing mitigates the first attack. The second is mitigated
+// because all validators measure and the latest measurement counts. See docs/THREATS.md.
 //
-// # What it is not
-//
-// It proves nothing about a task; attestations do.
+// A challenge proves nothing about a task; attestations do.
 package challenge

@@ -1,14 +1,10 @@
-// Package chores follows the log's events and collects what nobody needs any more.
+// Package chores implements a node's event dispatch and garbage collection.
 //
-// [Chores.Follow] tells every [Listener] what the log decided, and deletes the blobs that the log
-// forgot. [Chores.Collect] drops old uploads, tasks and blobs, and [Chores.ExpireLeases] queues
-// tasks again whose attempt took too long.
+// [Chores.Follow] delivers the log's events to every [Listener] and deletes the blobs that the
+// log has removed. [Chores.Collect] prunes old uploads, tasks and blobs. [Chores.ExpireLeases]
+// requeues tasks whose attempt has timed out. Blob replication is in package replica.
 //
 // # Caveats
 //
-// The leader alone proposes what is to be dropped or queued again: one node does it for all.
-//
-// # What it is not
-//
-// It makes no copies of blobs: package replica does.
+// Only the leader proposes pruning and requeuing, on behalf of the whole cluster.
 package chores

@@ -1,13 +1,10 @@
-// Package engines chooses what a node computes with.
+// Package engines selects the engines that a node computes with.
 //
-// [Open] returns the engines that the operator's choice allows. Each serves the parameter sets for
-// which it gives the known answers, and the reference serves the rest.
+// [Open] returns the engines that the operator's configuration allows. Each serves the
+// parameter sets for which it passes a known-answer test, and the reference engine serves the
+// rest. The engines themselves are in package fhe and its subpackages.
 //
 // # Caveats
 //
-// An engine that gave one wrong answer gets no further parameter set until the node starts again.
-//
-// # What it is not
-//
-// It is no engine itself: these are in package fhe and below it.
+// After one wrong result, an engine gets no further parameter sets until the node restarts.
 package engines

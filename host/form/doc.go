@@ -1,37 +1,34 @@
-// Package form brings nodes together that are no cluster yet.
+// Package form implements cluster bootstrap: it joins separate nodes into a cluster.
 //
-// Operators start N nodes with the same flags: with how many to begin, where the others may
-// be, and a file with a token that all of them share. In whatever order they start and however
-// often they are started again, they become one cluster, and the same flags do nothing later.
-// A node that comes to a cluster which exists already joins it, if an admin has made its token.
+// Operators start N nodes with the same flags: the initial cluster size, the endpoints of the
+// other nodes, and a file with a shared token. The nodes form one cluster regardless of start
+// order and restarts, and the flags have no effect afterwards. A node can also join an
+// existing cluster if an admin has issued its token.
 //
-// A [Meeting] is one node's part in this. [Meeting.Run] looks for the others and returns when
-// this node is to begin the cluster, or when another member has made contact, and [Meeting.Settle]
-// ends its part once the log is complete; the same Meeting answers the others (it is a
-// peer.Forming), also later.
+// A [Meeting] is one node's side of the protocol. [Meeting.Run] discovers the other nodes and
+// returns when this node is to bootstrap the cluster, or when another member has made contact.
+// [Meeting.Settle] finishes the protocol once the log is complete. The Meeting also serves the
+// other nodes' requests as a peer.Forming, even after that.
 //
-// # How a cluster begins
+// Leader election and membership changes in an existing cluster are up to raft and the
+// replicated state.
 //
-//  1. Each node announces itself to every endpoint. Both ends prove that they know the token,
-//     without showing it.
-//  2. Once N nodes have met, the one with the smallest address asks the others to promise that
-//     they begin with nobody else. Each writes its promise down before it gives it, and has one
-//     to give.
-//  3. With every promise in hand it begins the cluster with exactly these nodes, and raft makes
-//     contact with them. With one missing it lets go of all, and everybody looks again.
+// # Bootstrap protocol
 //
-// No node ever belongs to two clusters: beginning one takes the promise of every member. A
-// promise ends when the node's log begins, or when its founder says that it does not count on
-// it any more.
+//  1. Each node announces itself to every endpoint. Both sides prove that they know the token
+//     without revealing it.
+//  2. Once N nodes have met, the one with the smallest address (the founder) asks the others to
+//     promise not to bootstrap with another node. A node persists its promise before sending
+//     it, and gives only one at a time.
+//  3. With all promises, the founder bootstraps the cluster with exactly these nodes, and raft
+//     contacts them. If one is missing, it releases all promises and discovery restarts.
+//
+// A node never belongs to two clusters, because bootstrapping needs the promise of every
+// member. A promise ends when the node's log starts or when the founder releases it.
 //
 // # Caveats
 //
-// If a founder is lost for good after it was given promises and before it made contact, the
-// others wait for it. Then an operator deletes their files of promises, having made sure that
-// the founder does not come back.
-//
-// # What it is not
-//
-// It elects no leader and changes no membership of a cluster that exists: that is the business
-// of raft and of the replicated state.
+// If a founder is permanently lost after it received promises and before it made contact, the
+// other nodes wait for it indefinitely. An operator must then make sure that the founder
+// cannot return, and delete their promise files.
 package form

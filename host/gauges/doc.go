@@ -1,12 +1,9 @@
-// Package gauges registers the numbers of a node that are read when somebody looks.
+// Package gauges registers the node's metrics that are evaluated at scrape time.
 //
-// [Register] takes the [Parts] that know the numbers.
+// [Register] takes the [Parts] that supply the values. Metrics that are updated as events
+// occur are in package telemetry.
 //
 // # Caveats
 //
-// A number that cannot be read now is -1.
-//
-// # What it is not
-//
-// Numbers that are counted as things happen are in package telemetry.
+// A value that cannot be read at the moment is reported as -1.
 package gauges

@@ -1,25 +1,23 @@
-// Package holdings is a node's record of which blobs it had, when and why. It answers where
-// the bytes of a task were, and it is what the receipt of a deletion rests on.
+// Package holdings implements the blob custody journal: a node's record of which blobs it
+// held, when and why. The journal shows where the data of a task was stored, and it is the
+// basis of deletion receipts. It only records; the replicated state decides which blobs a node
+// stores.
 //
-// A [Journal] is one append-only file. [Journal.Add] returns when its events are on stable
-// storage; events of concurrent callers share one fsync. [Journal.Stays] returns the times
-// during which the node had a blob, in the form that package attest signs.
+// A [Journal] is one append-only file. [Journal.Add] returns once its events are on stable
+// storage; concurrent callers share one fsync. [Journal.Stays] returns the intervals during
+// which the node held a blob, in the form that package attest signs.
 //
 // # Layout
 //
 //	holdings       the journal: a header and records of 64 bytes, see record.go
-//	holdings.tmp   a journal that is being written anew
+//	holdings.tmp   the new journal during a compaction
 //
 // # Caveats
 //
-// The file is bounded. When it is full it is written anew with what is still there and with the
-// newest of the stays that ended; [Journal.Since] tells from when on nothing is missing. A
-// record that was damaged on the disk moves that moment to now.
+// The file's size is bounded. A full journal is compacted to the blobs that are still present
+// and the most recent finished intervals. [Journal.Since] returns the time since which the
+// journal is complete. A corrupt record resets that time to the present.
 //
-// The journal and the blobs are two things on one disk: after a crash their owner compares
-// them with [Journal.Present].
-//
-// # What it is not
-//
-// It decides nothing: which blobs a node keeps is in the replicated state.
+// The journal and the blobs are not updated atomically. After a crash, their owner reconciles
+// them using [Journal.Present].
 package holdings

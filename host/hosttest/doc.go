@@ -1,13 +1,13 @@
-// Package hosttest runs a whole node inside a test: real HTTP on the loopback address, a
-// temporary data directory, small insecure rings and a tiny Brain.
+// Package hosttest runs a complete node inside a test, with real HTTP on the loopback address,
+// a temporary data directory, small insecure rings and a tiny Brain.
 //
-// [Start] starts a node and an admin for it; [Node.As] gives the API as another account
-// sees it; [Square] is a Brain that squares its input, assembled by hand, so that a test
-// needs no toolchain; [Node.Install] registers and activates it; [Client.Ask] takes a
-// question the whole way: keys, encryption, upload, task, download, decryption.
+// [Start] starts a node and creates its admin. [Node.As] returns an API client for another
+// account. [Square] is a Brain that squares its input; it is assembled in code, so tests need
+// no toolchain. [Node.Install] registers and activates it. [Client.Ask] runs a question end to
+// end: key generation, encryption, upload, task, download and decryption.
 //
 // # Caveats
 //
-// Everything here fails the test instead of returning errors. The parameter sets are
-// insecure on purpose.
+// All functions fail the test instead of returning errors. The parameter sets are deliberately
+// insecure.
 package hosttest

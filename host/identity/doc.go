@@ -1,27 +1,24 @@
-// Package identity holds what an account of a cluster is: a secp256k1 key, the address
-// that follows from it, signatures over requests, and TLS certificates of nodes.
+// Package identity implements the accounts of a cluster: secp256k1 keys, the addresses derived
+// from them, request signatures, and the TLS certificates of nodes. It has no roles or
+// sessions and opens no connections.
 //
-// A [Key] signs and has an [abi.Address]. [Transport] is the client's side of a signed
-// request, an http.RoundTripper that adds the header [Header]; [Verifier] is the server's
-// side, an http middleware that checks the header against the body as it was sent, before
-// anything decodes it, and puts the [Caller] into the request's context. The exact bytes
-// that are signed are in docs/FORMATS.md under "Signed requests". [Call] is such a request
-// once more, for somebody who has to check the signature again.
+// A [Key] signs and has an [abi.Address]. [Transport] is the client side of a signed request:
+// an http.RoundTripper that adds the header [Header]. [Verifier] is the server side: HTTP
+// middleware that verifies the header against the raw body, before anything decodes it, and
+// puts the [Caller] into the request's context. docs/FORMATS.md specifies the signed bytes
+// under "Signed requests". A [Call] preserves such a request so that another node can verify
+// it again.
 //
-// A node shows its address to other nodes, and to clients that have no other way to know it,
-// with a certificate of [Certificates]; [PeerAddress] reads one.
+// A node proves its address with a certificate from [Certificates], both to other nodes and to
+// clients that have no other way to learn it. [PeerAddress] verifies such a certificate.
 //
 // # Caveats
 //
-// A verified signature says who signed which body for which procedure of which cluster,
-// and until when. It does not say that the request is fresh: a command's nonce is consumed
-// by the replicated log, and [Replay] remembers the nonces of calls that never reach the
-// log. Nor does it say what the signer may do; roles are the caller's matter.
+// A valid signature establishes who signed which body for which procedure of which cluster,
+// and when the signature expires. It does not prevent replay: the replicated log consumes the
+// nonce of a command, and [Replay] remembers the nonces of calls that never reach the log. It
+// does not authorize the signer either; the caller checks roles.
 //
-// Signing is not constant-time in every operation of the underlying library; keys are for
-// machines that their owner controls.
-//
-// # What it is not
-//
-// It holds no roles and no sessions, and opens no connection.
+// Not every signing operation of the underlying library runs in constant time. Use keys only
+// on machines that their owner controls.
 package identity

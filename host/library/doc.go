@@ -1,16 +1,16 @@
-// Package library holds collections of texts in memory and answers encrypted questions about them.
+// Package library caches text collections in memory and answers encrypted questions about
+// them.
 //
-// A [Shelf] loads a collection when it is published or first asked for. It makes the hints itself
-// and opens every row, so that what it answers from is what the header names. Collections stay
-// within a limit of memory: one that was replaced, or that nobody asked for ten minutes, gives way.
+// A [Shelf] loads a collection when it is published or first requested. It recomputes the
+// hints and opens every row, so the data that it serves is known to match the header. The
+// cache has a memory limit. It evicts collections that were replaced or have been idle for ten
+// minutes.
+//
+// Package service decides from the replicated state who may ask and which collections are
+// published.
 //
 // # Caveats
 //
-// Nothing of a question may reach a log, a disk or an error: the package logs nothing, and what it
-// counts for each account it forgets after a minute.
-//
-// # What it is not
-//
-// It does not know who may ask, nor what is published: package service does, from the replicated
-// state.
+// No part of a question may reach a log, a disk or an error. The package logs nothing, and it
+// discards its per-account counters after a minute.
 package library

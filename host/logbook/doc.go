@@ -1,14 +1,11 @@
-// Package logbook is the replicated log as the parts of a node see it.
+// Package logbook is the node's client of the raft log.
 //
-// A [Book] shows the newest state and knows who this node is. [ProposeOwn] proposes a command in
-// the node's name, and repeats it until the outcome is known. [Repeat] looks for work in the log
-// again and again, [Rests] holds what is not to be looked at for a while.
+// A [Book] reads the latest state and holds the node's identity. [ProposeOwn] proposes a
+// command in the node's name and retries until the outcome is known. [Repeat] polls the log
+// for work, and [Rests] tracks the items to skip during a backoff. Commands signed by clients
+// are proposed by package service.
 //
 // # Caveats
 //
-// The fields of a Book are set while the node is opened, and not changed after its start.
-//
-// # What it is not
-//
-// It speaks for no client: package service proposes what clients signed.
+// The fields of a Book are set while the node is opened and must not change after it starts.
 package logbook

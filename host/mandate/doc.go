@@ -1,19 +1,17 @@
-// Package mandate says what a client's signed call allows to be proposed in the client's
-// name.
+// Package mandate implements the authorization of forwarded commands: it checks that a command
+// matches the signed call of the client in whose name it is proposed.
 //
-// Clients call any node, and the log is written by the leader. A node that is not the leader
-// sends it the command together with the client's call, and [Check] holds the one to the
-// other: the signature is the client's, and the command is what this call asks for. So a node
-// can pass on what clients want, and cannot want anything for them.
+// Clients can call any node, but only the leader writes the log. A follower forwards the
+// command together with the client's call, and [Check] verifies that the signature is the
+// client's and that the command is the one that the call requests. A node can therefore relay
+// a client's requests but cannot forge them.
+//
+// Check tests neither the client's permissions nor the freshness of the call. The replicated
+// state checks permissions and consumes the nonce when it applies the command.
 //
 // # Caveats
 //
-// Some fields do not follow from the call but from what the node that took it has done: the
-// Plans of a module, the holders of a blob. Each function here says which; they are that
-// node's word, as those of its own commands are.
-//
-// # What it is not
-//
-// It does not decide whether the client may do it: the replicated state does, when the
-// command is applied. Nor does it know whether the call is fresh: its nonce is consumed there.
+// Some fields come from the forwarding node's own work and not from the call, such as the
+// Plans of a module and the holders of a blob. Each function lists these fields. They are
+// trusted as far as that node's own commands are.
 package mandate

@@ -1,16 +1,14 @@
 // Package miner leases tasks, runs them and proves their results.
 //
-// [Miner.Run] takes tasks from the log's queue (queue.go), has package worker run them and records
-// what came of them (runner.go). [Miner.Prove] makes the proofs that this node owes (attest.go),
-// from version 2 of the proofs on several with one opening (company.go, batch.go). It also commits
-// to clients' key sets, so that proofs are verified faster (keys.go).
+// [Miner.Run] leases tasks from the log's queue (queue.go), runs them with package worker and
+// records the outcomes (runner.go). [Miner.Prove] generates the proofs that this node owes
+// (attest.go). From proof version 2, it batches several proofs into one opening (company.go,
+// batch.go). It also commits to clients' key sets, which speeds up verification (keys.go).
+//
+// Package validator verifies proofs, including those of its own node if no other node can.
 //
 // # Caveats
 //
-// The log says what there is to do, and nothing is lost with the process: a lease that ends
-// without a result is given to somebody else, and an owed proof is made after the next start.
-//
-// # What it is not
-//
-// It judges nothing: package validator does, also the proofs of its own node where no other can.
+// All pending work is in the log, so a crash loses none. A task whose lease ends without a
+// result goes to another node, and an owed proof is generated after the next start.
 package miner

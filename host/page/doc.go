@@ -1,19 +1,16 @@
-// Package page serves the status pages, for people who look at a node with a browser.
+// Package page serves a node's HTML status pages.
 //
-// A [Page] is an [http.Handler] for GET of its [Paths]: an overview, the Brains, and the node. It
-// asks a [Source] for a [Status], which is plain data: nodes, Brains, tasks, attestations, units
-// and the node itself.
+// A [Page] is an [http.Handler] for GET requests to its [Paths]: an overview, the Brains, and
+// the node. It gets a [Status] from a [Source]. The Status is plain data about nodes, Brains,
+// tasks, attestations, units and the node itself.
 //
-// The pages need no script and load nothing: their policy forbids both. They ask to be loaded again
-// every few seconds, unless the reader holds them still.
+// The pages use no scripts and load no resources; their content security policy forbids both.
+// They refresh every few seconds unless the reader pauses them. They are read-only and meant
+// for people; programs should call NodeService.
 //
 // # Caveats
 //
-// Everybody who reaches the port can read the pages. Status has no field for what others must not
-// see: addresses of clients, arguments, digests of inputs and outputs. What the account of the node
-// has earned is there. What is text in it came from other people; the pages show it as text.
-//
-// # What it is not
-//
-// They change nothing, and nothing else should read them: programs call NodeService.
+// Anyone who can reach the port can read the pages. Status therefore has no fields for private
+// data: client addresses, arguments, or digests of inputs and outputs. It does include the
+// earnings of the node's account. Its strings are untrusted, and the pages escape them.
 package page

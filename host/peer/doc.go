@@ -1,27 +1,24 @@
-// Package peer is what the nodes of a cluster say to each other besides raft: the Connect
-// service cerberus.peer.v1, both sides of it.
+// Package peer implements the client and server of cerberus.peer.v1, the Connect service for
+// all RPCs between nodes other than raft's own.
 //
-// [Peers] is the calling side. It keeps one HTTP/2 connection to each node that it calls and
-// implements raftstore.Peers, so that a node which does not lead proposes and reads through
-// the one that does. [NewServer] makes the http.Server that answers; it serves the connections
-// of port.Port.Peers and hands over to the backends that this package declares ([Log],
-// [Blobs], [Beats], [Forming]).
+// [Peers] is the client. It keeps one HTTP/2 connection to each node that it calls, and it
+// implements raftstore.Peers, so that a follower can propose and read through the leader.
+// [NewServer] creates the http.Server, which serves the connections of port.Port.Peers and
+// dispatches to the backends that this package declares ([Log], [Blobs], [Beats], [Forming]).
 //
-// # Who may call
+// The package does not decide membership, elect leaders or retry calls.
 //
-// Both ends of a connection show a certificate that is bound to a node's address. Members of
-// the cluster may call everything; other nodes may only ask to become members. A command is
-// proposed for the node that sent it, or for the client whose signed call came with it and
-// asks for just this command (package mandate).
+// # Authorization
+//
+// Both ends of a connection present a certificate that is bound to a node's address. Cluster
+// members may call every procedure; other nodes may only ask to join. A command is proposed
+// either in the name of the sending node or in the name of a client whose signed call
+// accompanies it and requests exactly this command (package mandate).
 //
 // # Errors
 //
-// An error of a backend that [Sentinels] or the configuration lists arrives as that error:
-// errors.Is and errors.As find on the calling side what they would find on the other one. The
-// caller of [Peers.Propose] can rely on raftstore.ErrMaybeApplied: it is there whenever the
-// command may have left this node and no answer says what became of it.
-//
-// # What it is not
-//
-// It decides about no membership, elects nobody and retries nothing.
+// A backend error that is listed in [Sentinels] or in the configuration keeps its identity
+// across the wire: errors.Is and errors.As give the same results on both sides.
+// [Peers.Propose] returns raftstore.ErrMaybeApplied whenever the command may have left this
+// node and no response reports its outcome.
 package peer

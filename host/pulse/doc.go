@@ -1,14 +1,12 @@
-// Package pulse lets the nodes of a cluster hear of each other.
+// Package pulse sends heartbeats and detects failed nodes.
 //
-// [Pulse.Run] tells the leader that this node is alive. On the leader it gives the tasks of a
-// silent node to others. [Pulse.IsMember] and [Pulse.IsVoter] say who belongs to the cluster, as
-// far as this node knows.
+// [Pulse.Run] sends this node's heartbeats to the leader. On the leader it requeues the tasks
+// of a node whose heartbeats have stopped. [Pulse.IsMember] and [Pulse.IsVoter] report cluster
+// membership as far as this node knows it. Leader election and changes to raft's membership
+// are in package raftstore.
 //
 // # Caveats
 //
-// A node without a leader may know less than others: it asks the voters, and believes them.
-//
-// # What it is not
-//
-// It elects no leader and changes no member of raft's: package raftstore does.
+// A node without a leader may have a stale view of the membership. It asks the voters and
+// trusts their responses.
 package pulse

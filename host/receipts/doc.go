@@ -1,16 +1,13 @@
-// Package receipts keeps the receipts of what ended in a cluster, and finds them again.
+// Package receipts archives and looks up the receipts of a cluster. The replicated state
+// writes them when a task finishes or units move.
 //
-// The replicated state has the newest receipts. Once 16,384 of them are a page, the leader makes
-// two blobs of it, with copies like others, and the state lets go of it. [Store.List] and
-// [Store.Get] read both. Beside the blobs each node keeps an index that says which pages cannot
-// have what somebody looks for; it can be deleted, and is made again. [Store.Checkpoint] collects
-// the signatures of the voters over the root of the tree.
+// The replicated state holds the newest receipts. When 16,384 of them fill a page, the leader
+// stores the page as two ordinary replicated blobs, and the state drops it. [Store.List] and
+// [Store.Get] read from both places. Each node also keeps an index that lets a query skip
+// pages without a match; if the index is deleted, it is rebuilt. [Store.Checkpoint] collects
+// the voters' signatures over the root of the tree.
 //
 // # Caveats
 //
-// Who may see which receipt the caller decides: [Filter] has a field for it.
-//
-// # What it is not
-//
-// It writes no receipts: the replicated state does, when a task ends or units move.
+// The caller is responsible for access control; [Filter] has a field for it.
 package receipts

@@ -1,25 +1,21 @@
-// Package registry checks a module before it may be registered, and makes what its tasks
-// are run with.
+// Package registry validates modules before registration and compiles the Plans that their
+// tasks run.
 //
-// [Registry.Check] does what a registration needs: it admits the module, holds parameter
-// set and model to the manifest, runs infer twice in fresh instances for every combination
-// of public arguments, compares the Programs with each other and with the manifest, and
-// compiles each to a Plan. [Registry.Variant] gives the compiled Plan of one combination to
-// a worker; it is made again when it is not in the cache, after a restart for example. The
-// registered digest says which Plan is wanted: the versions of the compiler are tried, the newest
-// first, until one makes it.
+// [Registry.Check] performs the checks for a registration. It admits the module, checks the
+// parameter set and model against the manifest, runs infer twice in fresh instances for every
+// combination of public arguments, compares the Programs with each other and with the
+// manifest, and compiles each to a Plan. It does not change the replicated state: the node
+// proposes the registration with the result.
 //
-// Programs and Plans are blobs. Their content is the preimage of their digest
-// ([ProgramBlob], [PlanBlob]), so that the digest that everybody compares is also the
-// content address.
+// [Registry.Variant] returns the compiled Plan of one combination to a worker, and recompiles
+// it on a cache miss, for example after a restart. It tries the compiler versions, newest
+// first, until one reproduces the registered digest.
+//
+// Programs and Plans are blobs. Their content is the preimage of their digest ([ProgramBlob],
+// [PlanBlob]), so the digest that all parties compare is also the content address.
 //
 // # Caveats
 //
-// Checking a module takes up to seconds for each combination of arguments. Only one check
-// runs at a time; others wait. Nothing of this happens while a log entry is applied.
-//
-// # What it is not
-//
-// It changes no replicated state: the node proposes the registration with what Check
-// returned.
+// Checking a module can take seconds for each combination of arguments. Checks run one at a
+// time, and never while a log entry is being applied.
 package registry

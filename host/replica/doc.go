@@ -1,27 +1,23 @@
-// Package replica is the blobs of a cluster as one node sees them: its own store (package
-// blob), and what other nodes have.
+// Package replica replicates blobs across a cluster. It gives a node one view of its own store
+// (package blob) and the copies on other nodes.
 //
-// A [Store] does four things. [Store.CommitUpload] and [Store.Publish] put copies on enough
-// nodes before the log hears of a blob. [Store.ReadAll], [Store.ReadRange] and [Store.Open]
-// answer for every blob of the cluster and fetch what is not here; [Store.For] returns them in
-// the form that worker, registry and validator read from. [Store.ServeRead], [Store.ServeCopy]
-// and [Store.ServeHolding] answer other nodes. [Store.Run] checks and repairs in the background,
-// and [Store.Collect] deletes what the log forgot.
+// A [Store] has four jobs. [Store.CommitUpload] and [Store.Publish] copy a blob to enough
+// nodes before the log records it. [Store.ReadAll], [Store.ReadRange] and [Store.Open] read
+// any blob of the cluster and fetch it if necessary; [Store.For] adapts them to the interfaces
+// of worker, registry and validator. [Store.ServeRead], [Store.ServeCopy] and
+// [Store.ServeHolding] serve other nodes. [Store.Run] scrubs and repairs in the background,
+// and [Store.Collect] garbage collects the blobs that the log has removed.
 //
-// What the package needs of the rest of the node it declares itself: a [Directory], which is the
-// replicated state, and [Peers], which are the other nodes. host/replica/DESIGN.md has the
-// operations step by step.
+// The package declares its own dependencies: a [Directory] for the replicated state and
+// [Peers] for the other nodes. Transport, authentication and access control are up to the
+// caller. host/replica/DESIGN.md describes each operation step by step.
 //
 // # Caveats
 //
-// Bytes of other nodes are stored as they come and checked as a whole, before anybody sees
-// them: a blob's digest says nothing about one chunk.
+// Data from other nodes is stored as it arrives and verified as a whole before any reader sees
+// it, because a blob's digest cannot verify a single chunk.
 //
-// A copy that this node fetched for itself does not count. It goes when room is needed, and the
-// next reader fetches it again. What the log counts on stays.
-//
-// # What it is not
-//
-// It does not know who may read a blob: that is decided before. It is no transport either, and
-// authenticates nobody.
+// A copy that this node fetched for its own use is only cached and does not count as a
+// replica. It is evicted when space is needed, and the next reader fetches it again. Copies
+// that the log records are never evicted.
 package replica

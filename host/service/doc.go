@@ -1,14 +1,12 @@
-// Package service stands behind the public API: it answers for tasks, blobs, Brains and nodes.
+// Package service implements the backends of the public API: tasks, blobs, Brains, libraries,
+// nodes, accounts and the network.
 //
-// [New] makes one backend for each service of package api. A backend looks at the state first and
-// refuses what cannot succeed; then it proposes a command in the name of the client who signed the
-// call. refusal.go turns the errors of the node's parts into the API's refusals.
+// [New] creates one backend for each service of package api. A backend first checks the state
+// and rejects requests that cannot succeed, then proposes a command in the name of the client
+// that signed the call. refusal.go maps the errors of the node's components to API errors.
+// HTTP and signature verification are in packages api and identity.
 //
 // # Caveats
 //
-// The log decides. What a backend refuses before is for a quick and clear answer.
-//
-// # What it is not
-//
-// It knows no HTTP and checks no signature: packages api and identity do.
+// The log is authoritative. A backend's own checks only make the error faster and clearer.
 package service

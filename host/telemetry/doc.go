@@ -1,17 +1,13 @@
-// Package telemetry is how an operator sees a node: structured logs, Prometheus metrics,
-// and the probes of an orchestrator.
+// Package telemetry provides a node's structured logs, Prometheus metrics, and liveness and
+// readiness probes.
 //
-// [NewLogger] makes the log; [NewMetrics] makes the metrics, every counter present from the
-// start so that dashboards and alerts see a zero before they see a one; [Metrics.Observe]
-// wraps a handler with a request log and request metrics; [Probes] serves /livez and
-// /readyz.
+// [NewLogger] creates the logger. [NewMetrics] creates the metrics and initialises every
+// counter, so that dashboards and alerts see a zero before the first event. [Metrics.Observe]
+// wraps a handler with request logging and metrics. [Probes] serves /livez and /readyz.
+// Nothing is pushed: logs go to a writer, and metrics are scraped.
 //
 // # Caveats
 //
-// Logs and metrics carry procedures, digests, ids, sizes and durations. They never carry
-// bodies, plaintext, keys or what a guest wrote.
-//
-// # What it is not
-//
-// It exports nothing by itself: logs go to a writer, metrics wait to be scraped.
+// Logs and metrics contain procedures, digests, ids, sizes and durations. They never contain
+// bodies, plaintext, keys or a guest's output.
 package telemetry

@@ -1,16 +1,13 @@
-// Package validator checks attestations for the cluster: it derives the Plan itself,
-// verifies a miner's bundle against it, and signs a verdict.
+// Package validator verifies attestations for the cluster: it derives the Plan itself,
+// verifies a miner's bundle against it, and signs a verdict. It has no engine and runs no
+// Plan, so it does not have to trust any arithmetic kernel.
 //
-// [Validator.Judge] takes a [Subject], what the log says of a task and its proof, and returns
-// a verdict, or an error if there is none to give: a blob that cannot be read is no lie of a
-// miner's.
+// [Validator.Judge] takes a [Subject], the log's record of a task and its proof. It returns a
+// verdict, or an error if it cannot reach one: an unreadable blob, for example, is not
+// evidence against the miner.
 //
 // # Caveats
 //
-// A verdict counts in the cluster's books. A client verifies for itself and needs no
+// Verdicts matter for the cluster's accounting. A client verifies proofs itself and needs no
 // validator.
-//
-// # What it is not
-//
-// It has no engine and runs no Plan: whoever validates needs to believe no kernel.
 package validator

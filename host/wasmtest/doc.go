@@ -1,11 +1,11 @@
-// Package wasmtest assembles small WebAssembly modules in tests: valid Brains with bodies of
-// a few operators, and the hostile ones that no toolchain would make.
+// Package wasmtest assembles small WebAssembly modules for tests: valid Brains with bodies of
+// a few operators, and malicious modules that no toolchain would produce.
 //
-// [Module] is a module in terms of the binary format; [Brain] gives one that passes
-// admission, for a test to change. [Section] makes sections that claim what they do not
-// hold.
+// [Module] describes a module in terms of the binary format. [Brain] returns one that passes
+// admission, for a test to modify. [Section] builds sections whose declared contents differ
+// from the actual ones.
 //
 // # Caveats
 //
-// Nothing is checked: a Module is written as it stands, valid or not.
+// Nothing is validated: a Module is encoded as it is, valid or not.
 package wasmtest

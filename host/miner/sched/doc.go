@@ -1,21 +1,18 @@
-// Package sched decides which queued tasks this node runs, and when.
+// Package sched schedules the queued tasks that this node runs.
 //
-// [Scheduler.Run] takes tasks from a [Queue] in the order of their submission, leases each
-// for as long as one attempt may take, and hands it to a [Runner], a bounded number at once
-// and within a bound of memory. A task that only waits for disks leaves its worker to the next.
-// [Scheduler.Cancel] ends the attempt at one task.
+// [Scheduler.Run] takes tasks from a [Queue] in submission order, leases each for the duration
+// of one attempt, and passes it to a [Runner]. It limits both concurrency and memory. A task
+// that is only waiting for disks frees its worker for the next task. [Scheduler.Cancel]
+// cancels the attempt at one task.
+//
+// The scheduler has no queue of its own and no persistent state. After a restart it reads the
+// queue again.
 //
 // # Caveats
 //
-// A lease is a promise of the replicated log: its number, the fence, is what a late result
-// is refused by. The scheduler never decides that a task is finished.
+// The replicated log grants leases and uses a lease's number, the fence, to reject late
+// results. The scheduler never decides that a task is finished.
 //
-// A task that needs more memory than is left waits, and those behind it wait with it, so
-// that large tasks are not starved by small ones. One that needs more than there is runs
-// alone.
-//
-// # What it is not
-//
-// It keeps no queue of its own and survives nothing: after a restart the queue is read
-// again.
+// A task that needs more memory than is free blocks the tasks behind it, so that small tasks
+// cannot starve large ones. A task that needs more than the whole limit runs alone.
 package sched

@@ -2,20 +2,18 @@
 // records the registered Program, executes the Plan on the engine and stores the encrypted
 // outputs.
 //
-// [Worker.Run] does all of it and returns a [Result] or a [*Error], which says whether
-// another attempt may help. [Worker.Prepare] makes the checks that do not need the engine's
-// run, so that a client hears of an unfit input or key set when it submits. [Worker.Prove] runs
-// a task a second time, records its integers and proves that the outputs are those of the
-// Plan. Loaded Plans and key sets are kept in memory-bounded caches: a client's second task
-// finds its keys loaded.
+// [Worker.Run] performs all these steps and returns a [Result] or an [*Error], which reports
+// whether the failure is retryable. [Worker.Prepare] runs only the checks that need no
+// execution, so that a client learns of an invalid input or key set on submission.
+// [Worker.Prove] runs a task a second time, records its integers and proves that the outputs
+// follow from the Plan. Loaded Plans and key sets are cached within a memory limit, so a
+// client's second task does not load its keys again.
+//
+// The worker knows nothing of the log or of leases. The scheduler decides which tasks run; the
+// node decides when to prove them, stores the proofs and records the outcomes.
 //
 // # Caveats
 //
-// Nothing here is decrypted, and no key of a client can decrypt: the worker handles
-// ciphertexts and public evaluation keys. Failures carry names, numbers and digests only.
-//
-// # What it is not
-//
-// It knows no log and no lease: the scheduler decides what runs, the node decides what is
-// proved when, stores the proof and records the outcome.
+// The worker handles only ciphertexts and public evaluation keys, so it cannot decrypt
+// anything. Errors contain only names, numbers and digests.
 package worker
