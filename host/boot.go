@@ -98,7 +98,7 @@ func (n *Node) move(ctx context.Context) error {
 		return ErrRemoved
 	}
 	if err != nil {
-		return fmt.Errorf("tell the cluster where this node is: %w", err)
+		return fmt.Errorf("update the node's endpoint: %w", err)
 	}
 	return nil
 }
@@ -130,8 +130,8 @@ func (n *Node) bootstrap(ctx context.Context) error {
 	admins := n.opts.Config.Admins
 	if len(admins) == 0 {
 		admins = []abi.Address{self}
-		n.opts.Log.WarnContext(ctx, "nobody may grant roles but this node's own key: to have an admin, "+
-			"begin again with admins set and an empty data directory")
+		n.opts.Log.WarnContext(ctx, "only this node's own key can grant roles: to have an admin, "+
+			"restart with admins set and an empty data directory")
 	}
 	_, err = logbook.ProposeOwn(ctx, n.book, &raftlogv1.Bootstrap{
 		ClusterId: hex.EncodeToString(id), Admin: admins[0][:], Admins: logbook.Addresses(admins[1:]),
@@ -139,7 +139,7 @@ func (n *Node) bootstrap(ctx context.Context) error {
 		Policy: &raftlogv1.Policy{OpenClients: n.opts.Config.OpenToClients},
 	})
 	if err != nil {
-		return fmt.Errorf("make the cluster: %w", err)
+		return fmt.Errorf("create the cluster: %w", err)
 	}
 	n.beginLevel(ctx, admins[0])
 	return nil
@@ -187,8 +187,9 @@ func (n *Node) introduce(ctx context.Context) error {
 	_, err = logbook.ProposeOwn(ctx, n.book, &raftlogv1.ChangeNode{Node: logbook.NodeRecord(record)})
 	denied := &state.Error{Code: state.CodePermissionDenied}
 	if errors.Is(err, denied) && record.Region != known.Region {
-		n.opts.Log.WarnContext(ctx, "a node that does not vote cannot move to another region: an "+
-			"admin removes it, and it joins again", "region", known.Region, "wanted", record.Region)
+		n.opts.Log.WarnContext(ctx,
+			"a non-voting node cannot change its region: an admin must remove it, and it must join again",
+			"region", known.Region, "wanted", record.Region)
 		record.Region, record.RegionSignature = known.Region, known.RegionSignature
 		_, err = logbook.ProposeOwn(ctx, n.book, &raftlogv1.ChangeNode{Node: logbook.NodeRecord(record)})
 	}
@@ -196,7 +197,7 @@ func (n *Node) introduce(ctx context.Context) error {
 		return ErrRemoved
 	}
 	if err != nil {
-		return fmt.Errorf("tell the cluster about this node: %w", err)
+		return fmt.Errorf("update the node's record: %w", err)
 	}
 	return nil
 }
@@ -221,7 +222,7 @@ func (n *Node) nameAccount(ctx context.Context) {
 	for {
 		done, err := n.tryNameAccount(ctx)
 		if err != nil && ctx.Err() == nil {
-			n.opts.Log.WarnContext(ctx, "the cluster does not know for whose account this node works",
+			n.opts.Log.WarnContext(ctx, "the cluster has not recorded this node's account",
 				"account", n.opts.Config.Account, "error", err)
 		}
 		if done || retry.Sleep(ctx, logbook.LookInterval) != nil {
@@ -258,7 +259,7 @@ func (n *Node) tryNameAccount(ctx context.Context) (bool, error) {
 		record.Account = account[:]
 	}
 	if _, err := logbook.ProposeOwn(ctx, n.book, &raftlogv1.ChangeNode{Node: record}); err != nil {
-		return false, fmt.Errorf("name the account: %w", err)
+		return false, fmt.Errorf("set the node's account: %w", err)
 	}
 	n.opts.Log.InfoContext(ctx, "the node works for an account", "account", account)
 	return true, nil

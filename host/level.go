@@ -23,8 +23,8 @@ func (n *Node) beginLevel(ctx context.Context, admin abi.Address) {
 	}
 	_, err := logbook.ProposeAs(ctx, n.book, admin, &raftlogv1.RaiseLevel{Level: level})
 	if err != nil {
-		n.opts.Log.WarnContext(ctx, "the cluster begins without a level; `cerberus cluster upgrade` "+
-			"gives it one", "error", err)
+		n.opts.Log.WarnContext(ctx,
+			"the cluster starts without a level; run `cerberus cluster upgrade` to set one", "error", err)
 	}
 }
 
@@ -36,7 +36,7 @@ func (n *Node) outdated(err error) {
 		return
 	}
 	if n.tooOld.Swap(&err) == nil {
-		n.opts.Log.Error("this program is too old for the cluster, and takes no part in it: install a "+
+		n.opts.Log.Error("this binary is too old for the cluster and cannot participate: install a "+
 			"newer one and start it on the same data directory", "knows_level", n.net.levels.Known(),
 			"error", err)
 	}

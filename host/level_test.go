@@ -94,9 +94,9 @@ func TestUpgradingACluster(t *testing.T) {
 		}
 	}
 	refused("with an old program",
-		fmt.Sprintf(`runs version "test", which knows level %d`, state.Level-1))
+		fmt.Sprintf(`runs version "test", which supports level %d`, state.Level-1))
 	c.Stop(2)
-	refused("with a silent node", "is silent")
+	refused("with a silent node", "sends no heartbeats")
 	c.Restart(2, current)
 	if _, err := raise(t.Context(), c.Node(2).Stranger(), 0); connect.CodeOf(err) !=
 		connect.CodePermissionDenied {
@@ -192,7 +192,7 @@ func TestJoiningWithAnOldProgram(t *testing.T) {
 	})
 	c.Begin(i, nil)
 	c.Await("the node to say why", func() bool {
-		return said.has(fmt.Sprintf("the cluster has level %d and this node's program knows %d",
+		return said.has(fmt.Sprintf("the cluster has level %d and this node's binary supports %d",
 			state.Level, state.Level-1))
 	})
 	if nodeOf(t, c, 0, i) != nil {

@@ -361,7 +361,7 @@ func TestChoresDropWhatIsOld(t *testing.T) {
 	}
 	// There is one task too many: the older one goes early, but not within an hour.
 	shift.Store(int64(2 * time.Hour))
-	await("the tables fill up", func() bool { return ask(task) != nil })
+	await("task table nearly full", func() bool { return ask(task) != nil })
 	want(t, "gone early", ask(task), api.UnknownTask, "id")
 	if err := ask(second); err != nil {
 		t.Errorf("the second task: %v", err)

@@ -53,16 +53,16 @@ func requestLimits() []limit {
 	return []limit{
 		{"one request message", bytesOf(api.MessageBytesMax)},
 		{"one chunk of a blob", bytesOf(blob.PostedBytes)},
-		{"handshakes under way", port.HandshakesMaxDefault},
-		{"one handshake", port.HandshakeTimeoutDefault},
-		{"open connections of others than members", port.ConnectionsMaxDefault},
+		{"pending handshakes", port.HandshakesMaxDefault},
+		{"duration of one handshake", port.HandshakeTimeoutDefault},
+		{"open connections from non-members", port.ConnectionsMaxDefault},
 		{"unary calls in flight", api.RequestsMaxDefault},
 		{"streams in flight", api.WatchesMaxDefault},
 		{"expiry of a signature, ahead of the node's clock", identity.ExpiryAheadMax},
 		{"one blob", bytesOf(blob.BytesMax)},
 		{"open uploads of one owner", blob.UploadsPerOwnerDefault},
 		{"open uploads of a node", blob.UploadsMaxDefault},
-		{"rest of an upload before it is dropped", blob.UploadAgeDefault},
+		{"idle time of an upload before it is deleted", blob.UploadAgeDefault},
 	}
 }
 
@@ -71,8 +71,8 @@ func fileLimits() []limit {
 		{"request", bytesOf(abi.RequestBytesMax)},
 		{"table of requests, as UTF-8", bytesOf(ingest.TableBytesMax)},
 		{"cells of a table", ingest.CellsMax},
-		{"picture", bytesOf(ingest.PictureBytesMax)},
-		{"pixels of a picture", ingest.PixelsMax},
+		{"image", bytesOf(ingest.PictureBytesMax)},
+		{"pixels of an image", ingest.PixelsMax},
 		{"document of a library", bytesOf(extract.FileBytesMax)},
 	}
 }
@@ -111,8 +111,8 @@ func moduleLimits() []limit {
 		{"gas of one run of infer", int64(abi.GasInferMax)},
 		{"gas of one run of decode", int64(abi.GasDecodeMax)},
 		{"log of one run", bytesOf(abi.LogBytesMax)},
-		{"one run of a guest", runtime.DefaultRunTimeout},
-		{"processor time to compile a module", runtime.CompileCPUSeconds * time.Second},
+		{"duration of one guest run", runtime.DefaultRunTimeout},
+		{"CPU time to compile a module", runtime.CompileCPUSeconds * time.Second},
 		{"memory to compile a module", bytesOf(runtime.CompileMemoryBytes)},
 	}
 }
@@ -142,8 +142,8 @@ func libraryLimits() []limit {
 		{"bytes of a row's texts", bytesOf(library.RowTextBytesMax)},
 		{"one part", bytesOf(library.BlobBytesMax)},
 		{"vectors in one question", 4},
-		{"calls with questions of one account in a minute, on one node", shelf.CallsPerMinuteMax},
-		{"rest of a collection before it gives way to another one in memory", shelf.IdleMin},
+		{"question requests per account, minute and node", shelf.CallsPerMinuteMax},
+		{"idle time of a collection before it can be evicted from memory", shelf.IdleMin},
 	}
 }
 
@@ -161,7 +161,7 @@ func secureSets() []string {
 func callPrices() []limit {
 	var rows []limit
 	for _, p := range hostcall.Prices() {
-		price := fmt.Sprintf("%d, and %d a byte", p.Base, p.PerByte)
+		price := fmt.Sprintf("%d, plus %d per byte", p.Base, p.PerByte)
 		if len(p.Lengths) == 0 {
 			price = fmt.Sprint(p.Base)
 		}
@@ -180,48 +180,48 @@ func stateLimits() []limit {
 		{"Brains", abi.BrainsMax},
 		{"versions of one Brain", state.VersionsMax},
 		{"libraries", state.LibrariesMax},
-		{"collections of one library that are kept", state.EditionsMax},
+		{"retained collections of one library", state.EditionsMax},
 		{
-			"time that a collection is kept after it was replaced",
+			"retention of a replaced collection",
 			time.Duration(state.EditionKeptMS) * time.Millisecond,
 		},
-		{"tasks of one client that wait or run", state.LiveTasksPerClientDefault},
-		{"tasks that wait or run", state.LiveTasksDefault},
+		{"queued or running tasks of one client", state.LiveTasksPerClientDefault},
+		{"queued or running tasks", state.LiveTasksDefault},
 		{"time that a task waits for a node", time.Duration(state.QueueDeadlineDefaultMS) * time.Millisecond},
 		{"attempts at one task", state.AttemptsDefault},
 		{"bytes of one owner's blobs", bytesOf(state.BlobBytesPerOwnerDefault)},
-		{"tasks kept, ended ones included", state.TasksMax},
+		{"retained tasks, including finished ones", state.TasksMax},
 		{"blobs", state.BlobsMax},
 		{"addresses that hold a role", state.AccountsMax},
-		{"requests remembered", state.RequestsMax},
+		{"requests remembered for deduplication", state.RequestsMax},
 		{"one log entry", bytesOf(state.EntryBytesMax)},
 		{"nodes", state.NodesMax},
-		{"nodes that vote", state.VotersMax},
-		{"tokens that wait for their nodes", state.TokensMax},
-		{"commands of admins, and of all others, in the audit log", state.AuditMax},
-		{"life of a token", state.TokenLifeMaxMS * time.Millisecond},
+		{"voters", state.VotersMax},
+		{"unused join tokens", state.TokensMax},
+		{"audit log records, for admins and for all other accounts each", state.AuditMax},
+		{"lifetime of a token", state.TokenLifeMaxMS * time.Millisecond},
 		{"miners of one Brain", state.MinersPerBrainMax},
 		{"validators of one Brain", state.ValidatorsPerBrainMax},
-		{"rest of a seat at a Brain before another node may take it", state.SeatIdleMS * time.Millisecond},
-		{"tasks that one node runs or owes the proof of", state.LeasesPerNodeMax},
-		{"proofs that clients do not wait for and no node makes yet", state.PromisesMax},
-		{"of those, proofs of one client's tasks", state.PromisesPerClientMax},
-		{"time for such a proof", state.PromiseMS * time.Millisecond},
-		{"answers kept until their clients fetch them, however full the cluster is", state.UnfetchedMax},
-		{"of those, answers of one client", state.UnfetchedPerClientMax},
-		{"nodes that hold a blob before a task may name it, at least", state.BlobCopiesDefault},
+		{"idle time of a Brain's seat before it can be reassigned", state.SeatIdleMS * time.Millisecond},
+		{"tasks that one node is running or has yet to prove", state.LeasesPerNodeMax},
+		{"deferred proofs (no client waits for them) that no node has leased", state.PromisesMax},
+		{"such proofs per client", state.PromisesPerClientMax},
+		{"deadline for such a proof", state.PromiseMS * time.Millisecond},
+		{"unfetched results that are retained even when the cluster is full", state.UnfetchedMax},
+		{"such results per client", state.UnfetchedPerClientMax},
+		{"replicas of a blob before a task may use it (minimum)", state.BlobCopiesDefault},
 		{"nodes recorded as holders of one blob", state.HoldersMax},
 		{"regions of a blob or task", state.RegionsMax},
 		{"open challenges", state.ChallengesMax},
 		{"open challenges of one validator", state.ChallengesPerValidatorMax},
-		{"receipts before they leave the state as a page", receipt.PageLength},
-		{"receipts that wait to leave it before tasks and transfers are refused", state.ReceiptsOpenMax},
-		{"time that receipts are kept", state.ReceiptDaysMS * time.Millisecond},
-		{"addresses that have a budget in work", state.BudgetsMax},
+		{"receipts in the state before they are archived as a page", receipt.PageLength},
+		{"unarchived receipts before tasks and transfers are rejected", state.ReceiptsOpenMax},
+		{"retention of receipts", state.ReceiptDaysMS * time.Millisecond},
+		{"addresses that have a work budget", state.BudgetsMax},
 		{"accounts that have units", state.PursesMax},
 		{"allowances", state.AllowancesMax},
 		{"allowances of one account", state.AllowancesPerPayerMax},
-		{"lease of a task that costs something", state.PricedLeaseMaxMS * time.Millisecond},
+		{"lease of a paid task", state.PricedLeaseMaxMS * time.Millisecond},
 	}
 }
 
@@ -263,7 +263,7 @@ func TestLimitsPage(t *testing.T) {
 		{"Prices of host calls", "units of gas", callPrices()},
 		{"Settings of a node", "default", settings()},
 	} {
-		fmt.Fprintf(&tables, "\n## %s\n\n| what | %s |\n| --- | --- |\n", table.title, table.column)
+		fmt.Fprintf(&tables, "\n## %s\n\n| item | %s |\n| --- | --- |\n", table.title, table.column)
 		for _, r := range table.rows {
 			fmt.Fprintf(&tables, "| %s | %v |\n", r.what, r.value)
 		}

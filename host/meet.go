@@ -48,7 +48,7 @@ func (n *Node) meet(ctx context.Context) error {
 		return err
 	}
 	if err := n.book.Raft.Found(founders); err != nil {
-		return fmt.Errorf("begin the cluster: %w", err)
+		return fmt.Errorf("bootstrap the cluster: %w", err)
 	}
 	return nil
 }

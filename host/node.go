@@ -113,7 +113,7 @@ func Open(ctx context.Context, opts Options) (*Node, error) {
 		return nil, err
 	}
 	if err := os.MkdirAll(opts.Config.DataDir, 0o700); err != nil {
-		return nil, fmt.Errorf("make data directory: %w", err)
+		return nil, fmt.Errorf("create data directory: %w", err)
 	}
 	n := &Node{
 		opts: opts, booted: make(chan struct{}), fatal: make(chan struct{}), cores: cores.New(0),
@@ -166,7 +166,7 @@ func (n *Node) Start(ctx context.Context) error {
 // fail records why the node has to stop, once.
 func (n *Node) fail(err error) {
 	if n.cause.CompareAndSwap(nil, &err) {
-		n.opts.Log.Error("the node stops", "error", err)
+		n.opts.Log.Error("the node is stopping", "error", err)
 		close(n.fatal)
 	}
 }
@@ -177,14 +177,14 @@ func (n *Node) live() error {
 		return *err
 	}
 	if since, stalled := n.book.Raft.Stalled(); stalled {
-		return fmt.Errorf("%w: a write to the disk takes since %s", errStalled,
+		return fmt.Errorf("%w: a write has been pending since %s", errStalled,
 			since.UTC().Format(time.RFC3339))
 	}
 	return nil
 }
 
 // errStalled is why a node is not live whose disk hangs.
-var errStalled = errors.New("the disk hangs")
+var errStalled = errors.New("the disk is stalled")
 
 // ready returns nil if the node takes tasks, or why it does not.
 func (n *Node) ready() error {
@@ -277,7 +277,7 @@ func (n *Node) isBooted() bool {
 // outcomes go through a leader that stays.
 func (n *Node) drain() {
 	n.book.Stopping.Store(true)
-	n.opts.Log.Info("the node stops", "stop_timeout", n.opts.Config.StopTimeout)
+	n.opts.Log.Info("the node is stopping", "stop_timeout", n.opts.Config.StopTimeout)
 	ctx, cancel := context.WithTimeout(n.book.Last, n.opts.Config.StopTimeout)
 	defer cancel()
 	n.handOver(ctx)
@@ -290,7 +290,7 @@ func (n *Node) handOver(ctx context.Context) {
 		return
 	}
 	if err := n.book.Raft.Members().Lead(ctx, abi.Address{}); err != nil {
-		n.opts.Log.InfoContext(ctx, "nobody takes over leadership yet", "error", err)
+		n.opts.Log.InfoContext(ctx, "leadership transfer failed", "error", err)
 	}
 }
 
@@ -349,7 +349,7 @@ func (n *Node) endWork() {
 	n.work.Wait()
 	if n.book.Stopping.Load() {
 		if err := n.miner.HandBack(n.book.Last); err != nil {
-			n.opts.Log.Warn("others do not know yet that they can have the tasks of this node",
+			n.opts.Log.Warn("returning this node's tasks to the queue failed",
 				"error", err)
 		}
 	}

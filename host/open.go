@@ -40,7 +40,7 @@ func (n *Node) open(ctx, last context.Context) error {
 		return err
 	}
 	if created {
-		n.opts.Log.InfoContext(ctx, "made the node's key", "node", key.Address())
+		n.opts.Log.InfoContext(ctx, "generated the node's key", "node", key.Address())
 	}
 	n.book = &logbook.Book{
 		Key: key, Now: n.opts.Now, Log: n.opts.Log, Random: logbook.Shared(n.opts.Random),
@@ -135,7 +135,7 @@ func (n *Node) openBucket(ctx context.Context) (replica.Cold, error) {
 	defer cancel()
 	err = b.Check(ctx)
 	if errors.Is(err, bucket.ErrBucket) {
-		n.opts.Log.WarnContext(ctx, "the bucket cannot be used now", "error", err)
+		n.opts.Log.WarnContext(ctx, "the bucket is unavailable", "error", err)
 		err = nil
 	}
 	return b, err

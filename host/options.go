@@ -24,8 +24,8 @@ import (
 // ErrOptions is returned by [Open] when a required option is missing.
 var ErrOptions = errors.New("invalid node options")
 
-// Options are what a node is made of. Config and Now are required; the zero value
-// of every other field is its default.
+// Options configures a [Node]. Config and Now are required; the zero value of every other field is
+// its default.
 type Options struct {
 	// Config is the operator's configuration.
 	Config config.Config

@@ -34,7 +34,7 @@ func (n *Node) announceSetup(ctx context.Context) error {
 	}
 	v := n.opts.Setup.Verifier()
 	if v.Kind() == opening.SetupDevelopment {
-		n.opts.Log.WarnContext(ctx, "whoever made a development setup can forge proofs under it",
+		n.opts.Log.WarnContext(ctx, "a development setup is insecure: its creator can forge proofs",
 			"setup", v.Digest())
 	}
 	var has state.Setup
@@ -56,8 +56,9 @@ func (n *Node) announceSetup(ctx context.Context) error {
 	case len(admins) > 0 && replaces(has, v.Kind(), nodes):
 		err = n.setSetup(ctx, admins[0], v)
 	default:
-		n.opts.Log.WarnContext(ctx, "the cluster has another setup than this node, which proves "+
-			"and judges nothing under its own", "cluster", has.Digest, "node", v.Digest())
+		n.opts.Log.WarnContext(ctx,
+			"the cluster uses a different setup; this node will not prove or verify under its own",
+			"cluster", has.Digest, "node", v.Digest())
 	}
 	if err != nil || nodes > 1 || len(judges) > 0 || len(admins) == 0 {
 		return err
@@ -67,8 +68,9 @@ func (n *Node) announceSetup(ctx context.Context) error {
 		Address: self.Address[:], Role: raftlogv1.Role(state.RoleValidator), Grant: true,
 	})
 	if errors.Is(err, &state.Error{Code: state.CodeNotSigned}) {
-		n.opts.Log.WarnContext(ctx, "nobody judges proofs: an admin can make this node a validator with "+
-			"`cerberus role grant`", "node", self.Address)
+		n.opts.Log.WarnContext(ctx,
+			"no node verifies proofs: an admin can make this node a validator with `cerberus role grant`",
+			"node", self.Address)
 		return nil
 	}
 	if err != nil {
@@ -110,12 +112,12 @@ func (n *Node) setSetup(ctx context.Context, by abi.Address, v opening.Verifier)
 		Digest: digest[:], Kind: kind, KeyBlob: key[:],
 	})
 	if errors.Is(err, &state.Error{Code: state.CodePermissionDenied}) {
-		n.opts.Log.WarnContext(ctx, "another node brought another setup first", "node", digest)
+		n.opts.Log.WarnContext(ctx, "another node announced a different setup first", "node", digest)
 		return nil
 	}
 	if err != nil {
 		return fmt.Errorf("announce the setup: %w", err)
 	}
-	n.opts.Log.InfoContext(ctx, "the cluster proves under the node's setup", "setup", digest)
+	n.opts.Log.InfoContext(ctx, "the cluster uses this node's setup", "setup", digest)
 	return nil
 }

@@ -14,8 +14,8 @@ import (
 func TestStatusPageIsServed(t *testing.T) {
 	n := hosttest.Start(t, time.Now, nil)
 	for path, want := range map[string]string{
-		"/": n.Address().String(), "/?hold": "holds still", "/brains": "No Brain is registered",
-		"/node": "<dt>Tasks that it runs</dt><dd>0 of ",
+		"/": n.Address().String(), "/?hold": "Updates are paused", "/brains": "No Brain is registered",
+		"/node": "<dt>Running tasks</dt><dd>0 of ",
 	} {
 		resp, err := http.Get(n.URL + path)
 		if err != nil {

@@ -18,7 +18,7 @@ import (
 // MessageBytesMax bounds one request message; a chunk of a blob is a quarter of it.
 const MessageBytesMax = 4 << 20
 
-// Config is what the handler is made of. Backends, Caller and Authenticate are required.
+// Config configures the handler. The backends, Caller and Authenticate are required.
 type Config struct {
 	Nodes  Nodes
 	Blobs  Blobs
@@ -98,7 +98,7 @@ func (cfg Config) recovered(
 ) error {
 	cfg.Log.ErrorContext(ctx, "handler panicked", "procedure", spec.Procedure, "cause",
 		fmt.Sprint(cause))
-	return Refuse(Internal, "", "the node failed; its log says why").connect()
+	return Refuse(Internal, "", "internal error; see the node's log").connect()
 }
 
 // healthChecker answers grpc.health.v1 for the node and each of its services.

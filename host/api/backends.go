@@ -7,7 +7,7 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// Caller is who signed a request. The zero value is an anonymous caller.
+// Caller identifies the signer of a request. The zero value is an anonymous caller.
 type Caller struct {
 	Address abi.Address
 	// Nonce and ExpiryMS make the request unique; see package identity.
@@ -22,9 +22,9 @@ type Caller struct {
 // Anonymous reports whether nobody signed.
 func (c Caller) Anonymous() bool { return c.Address.IsZero() }
 
-// Nodes answers NodeService. Methods refuse with an [*Error]; so do those of the other
-// backends. Requests were checked against the schema, and the caller of a method that
-// takes one and is not marked "anonymous too" is never anonymous.
+// Nodes is the backend of NodeService. Its methods, like those of the other backends, reject a
+// request with an [*Error]. Requests have been validated against the schema. The caller of a
+// method that takes one is never anonymous, unless its comment says otherwise.
 type Nodes interface {
 	Rules
 
@@ -40,7 +40,7 @@ type Nodes interface {
 	RestoreBackup(ctx context.Context, caller Caller, req *cerberusv1.RestoreBackupRequest) error
 }
 
-// Rules answers those calls of NodeService that are about what holds in the whole cluster.
+// Rules is the backend of the NodeService calls that concern the whole cluster.
 type Rules interface {
 	Policy(ctx context.Context) (*cerberusv1.GetPolicyResponse, error)
 	SetPolicy(ctx context.Context, caller Caller, req *cerberusv1.SetPolicyRequest) (
@@ -51,7 +51,7 @@ type Rules interface {
 		*cerberusv1.ListAuditRecordsResponse, error)
 }
 
-// Blobs answers BlobService.
+// Blobs is the backend of BlobService.
 type Blobs interface {
 	StartUpload(ctx context.Context, caller Caller, req *cerberusv1.StartUploadRequest) (
 		*cerberusv1.StartUploadResponse, error)
@@ -67,7 +67,7 @@ type Blobs interface {
 		*cerberusv1.RevokeBlobResponse, error)
 }
 
-// Brains answers BrainService.
+// Brains is the backend of BrainService.
 type Brains interface {
 	RegisterModule(ctx context.Context, caller Caller, req *cerberusv1.RegisterModuleRequest) (
 		*cerberusv1.RegisterModuleResponse, error)
@@ -81,7 +81,7 @@ type Brains interface {
 		*cerberusv1.GetBrainResponse, error)
 }
 
-// Libraries answers LibraryService.
+// Libraries is the backend of LibraryService.
 type Libraries interface {
 	PublishLibrary(ctx context.Context, caller Caller, req *cerberusv1.PublishLibraryRequest) (
 		*cerberusv1.PublishLibraryResponse, error)
@@ -94,7 +94,7 @@ type Libraries interface {
 		*cerberusv1.ScanResponse, error)
 }
 
-// Tasks answers TaskService.
+// Tasks is the backend of TaskService.
 type Tasks interface {
 	SubmitTask(ctx context.Context, caller Caller, req *cerberusv1.SubmitTaskRequest) (
 		*cerberusv1.SubmitTaskResponse, error)

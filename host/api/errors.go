@@ -14,9 +14,9 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// Error is a refusal: what a backend returns for a request that it will not or cannot
-// fulfil. Reason must be one of [Reasons]. Message, Field and Fix reach the caller and
-// carry names, numbers and digests only.
+// Error is returned by a backend for a request that it rejects or cannot fulfil. Reason must be
+// one of [Reasons]. Message, Field and Fix reach the caller and may contain only names, numbers
+// and digests.
 type Error struct {
 	Reason Reason
 	// Message says what is wrong.
@@ -53,12 +53,12 @@ func connectError(ctx context.Context, log *slog.Logger, procedure string, err e
 	case errors.As(err, &known):
 		refusal = refusalOf(known)
 	case ctx.Err() != nil && errors.Is(ctx.Err(), context.DeadlineExceeded):
-		refusal = Refuse(DeadlineExceeded, "", "the request's deadline is over")
+		refusal = Refuse(DeadlineExceeded, "", "the request's deadline was exceeded")
 	case ctx.Err() != nil:
-		refusal = Refuse(Cancelled, "", "the caller went away")
+		refusal = Refuse(Cancelled, "", "the caller cancelled the request")
 	default:
 		log.ErrorContext(ctx, "request failed", "procedure", procedure, "error", err)
-		refusal = Refuse(Internal, "", "the node failed; its log says why")
+		refusal = Refuse(Internal, "", "internal error; see the node's log")
 	}
 	return refusal.connect()
 }
@@ -84,7 +84,7 @@ func (e *Error) connect() *connect.Error {
 // invalidRequest names the first field that breaks the schema.
 func invalidRequest(err *protovalidate.ValidationError) *Error {
 	if len(err.Violations) == 0 {
-		return Refuse(InvalidArgument, "", "the request does not fit the schema")
+		return Refuse(InvalidArgument, "", "the request does not match the schema")
 	}
 	first := err.Violations[0].Proto
 	return Refuse(InvalidArgument, protovalidate.FieldPathString(first.GetField()), "%s",
@@ -111,8 +111,8 @@ func refusalOf(err *connect.Error) *Error {
 	return Refuse(reason, "", "%s", err.Message())
 }
 
-// WriteError answers a request that was refused before it reached a handler, in the
-// protocol that the request speaks.
+// WriteError writes the response to a request that was rejected before it reached a handler, in
+// the request's protocol.
 func WriteError(w http.ResponseWriter, r *http.Request, refusal *Error) error {
 	writer := connect.NewErrorWriter()
 	if err := writer.Write(w, r, refusal.connect()); err != nil {

@@ -6,7 +6,7 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// Accounts answers AccountService.
+// Accounts is the backend of AccountService.
 type Accounts interface {
 	Act(ctx context.Context, caller Caller, req *cerberusv1.ActRequest) (
 		*cerberusv1.ActResponse, error)
@@ -24,7 +24,7 @@ type Accounts interface {
 	EraseNames(ctx context.Context, caller Caller, req *cerberusv1.EraseNamesRequest) error
 }
 
-// Network answers NetworkService.
+// Network is the backend of NetworkService.
 type Network interface {
 	GetNetwork(ctx context.Context, req *cerberusv1.GetNetworkRequest) (
 		*cerberusv1.GetNetworkResponse, error)

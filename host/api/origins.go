@@ -18,8 +18,8 @@ const (
 	preflightAge = "7200"
 )
 
-// Origins lets pages of these origins call what next serves; browsers keep all others away. Without
-// origins it changes nothing.
+// Origins wraps next with CORS headers that allow the given origins; browsers block all others.
+// Without origins it has no effect.
 func Origins(allowed []string, next http.Handler) http.Handler {
 	if len(allowed) == 0 {
 		return next

@@ -6,8 +6,8 @@ import (
 	"github.com/cerberus-host/cerberus/internal/errcodes"
 )
 
-// Reason is a stable word that says why a request was refused, for programs. The list is
-// closed; a word never changes its meaning.
+// Reason is a stable, machine-readable code for why a request was rejected. The list is closed,
+// and a code never changes its meaning.
 type Reason string
 
 // Reasons of this package and of the node around it.
@@ -77,7 +77,7 @@ const (
 )
 
 // Reasons of the replicated log that this node also gives itself, before it asks the log. The log
-// has more, see package refusals.
+// has more, see package errcodes.
 const (
 	InvalidArgument  Reason = "invalid_argument"
 	Unsupported      Reason = "unsupported"
@@ -146,58 +146,58 @@ func Reasons() []ReasonRow {
 func nodeReasons() []ReasonRow {
 	return []ReasonRow{
 		{
-			Internal, connect.CodeInternal, "The node failed in a way that it did not foresee.",
-			"Repeat the request; if it fails again, show the operator the node's log.",
+			Internal, connect.CodeInternal, "The node failed unexpectedly.",
+			"Retry the request; if it fails again, ask the operator to check the node's log.",
 		},
 		{
 			NotReady, connect.CodeUnavailable, "The node is starting or has no leader.",
-			"Wait until GetStatus says ready, then repeat the request.",
+			"Wait until GetStatus reports ready, then retry the request.",
 		},
 		{
-			NotLeader, connect.CodeUnavailable, "Another node leads.",
+			NotLeader, connect.CodeUnavailable, "Another node is the leader.",
 			"Send the request to the leader.",
 		},
 		{
 			TooStale, connect.CodeUnavailable,
 			"The node's state may be older than Cerberus-Max-Staleness allows.",
-			"Ask another node, allow more, or leave the header out.",
+			"Use another node, allow more staleness, or omit the header.",
 		},
 		{
 			MembersBehind, connect.CodeFailedPrecondition,
-			"A member is silent, or its program is too old for the level.",
-			"Install the newer program on the nodes that are named, or remove those that are lost for good.",
+			"A member sends no heartbeats, or its binary is too old for the level.",
+			"Upgrade the listed nodes, or remove those that are permanently lost.",
 		},
 		{
 			OutcomeUnknown, connect.CodeUnavailable,
-			"The connection to the log broke before the outcome was known.",
-			"Repeat the same signed request: it takes effect once.",
+			"The connection to the log was lost before the outcome was known.",
+			"Retry the same signed request: it takes effect only once.",
 		},
 		{
 			StorageFailed, connect.CodeUnavailable, "The node's disk failed; it is stopping.",
 			"Ask the operator to check the disk and restart the node.",
 		},
 		{
-			DiskFull, connect.CodeResourceExhausted, "Too little disk space is free.",
+			DiskFull, connect.CodeResourceExhausted, "The node is low on disk space.",
 			"Ask the operator to free disk space; nothing was changed.",
 		},
 		{
 			Busy, connect.CodeResourceExhausted,
 			"Too many requests are in flight, or the machine is too busy for this one.",
-			"Repeat the request a little later.",
+			"Retry the request later.",
 		},
-		{Cancelled, connect.CodeCanceled, "The caller went away.", "Repeat the request."},
+		{Cancelled, connect.CodeCanceled, "The caller cancelled the request.", "Retry the request."},
 		{
 			DeadlineExceeded, connect.CodeDeadlineExceeded,
-			"The request's deadline is over, or a task ran longer than the node allows.",
-			"Allow the request more time; for a task, ask the operator for a longer limit.",
+			"The request's deadline was exceeded, or a task ran longer than the node allows.",
+			"Increase the request's timeout; for a task, ask the operator for a longer limit.",
 		},
 		{
-			Malformed, connect.CodeInvalidArgument, "The body is no message of the schema.",
+			Malformed, connect.CodeInvalidArgument, "The body is not a valid message of the schema.",
 			"Encode the request with the schema of this version.",
 		},
 		{
 			TooLarge, connect.CodeResourceExhausted, "The request or a message is too large.",
-			"Send less at once; blobs go in chunks.",
+			"Send a smaller request; upload blobs in chunks.",
 		},
 		{
 			Unimplemented, connect.CodeUnimplemented,
@@ -211,20 +211,20 @@ func signatureReasons() []ReasonRow {
 	return []ReasonRow{
 		{
 			Unauthenticated, connect.CodeUnauthenticated, "The call needs a signature.",
-			"Sign the request as docs/FORMATS.md says under \"Signed requests\".",
+			"Sign the request as described in docs/FORMATS.md under \"Signed requests\".",
 		},
 		{
 			MalformedSignature, connect.CodeUnauthenticated, "The signature header is malformed.",
-			"Send one header of the form that docs/FORMATS.md gives, on a POST without a query.",
+			"Send one header in the format of docs/FORMATS.md, on a POST without a query.",
 		},
 		{
 			InvalidSignature, connect.CodeUnauthenticated,
-			"The signature is not canonical or was made by no key.",
+			"The signature is not canonical, or no public key can be recovered from it.",
 			"Sign again: low S, recovery byte 0 or 1.",
 		},
 		{
 			SignatureExpired, connect.CodeUnauthenticated,
-			"The signature's expiry is past, or too far ahead.",
+			"The signature has expired, or its expiry is too far in the future.",
 			"Compare your clock with time_ms of GetStatus and sign again.",
 		},
 	}
@@ -233,17 +233,17 @@ func signatureReasons() []ReasonRow {
 func blobReasons() []ReasonRow {
 	return []ReasonRow{
 		{
-			UnknownUpload, connect.CodeNotFound, "No such upload of this caller is open.",
+			UnknownUpload, connect.CodeNotFound, "The caller has no such open upload.",
 			"Start the upload again; chunks that arrived are kept for a day.",
 		},
 		{
 			UploadQuota, connect.CodeResourceExhausted,
-			"The caller or the node has too many bytes or open uploads.",
-			"Finish open uploads, or ask the operator for room.",
+			"The caller or the node has reached its quota of bytes or open uploads.",
+			"Finish open uploads, or ask the operator for a larger quota.",
 		},
 		{
 			ChunkMismatch, connect.CodeInvalidArgument,
-			"A chunk's index, length or digest does not fit the upload.",
+			"A chunk's index, length or digest does not match the upload.",
 			"Send chunks of exactly chunk_bytes, the last one shorter, with their SHA-256.",
 		},
 		{
@@ -252,20 +252,20 @@ func blobReasons() []ReasonRow {
 		},
 		{
 			DigestMismatch, connect.CodeInvalidArgument,
-			"The content does not have the announced digest; the upload was dropped.",
+			"The content does not match the declared digest; the upload was discarded.",
 			"Compute the SHA-256 of the whole content and upload it again.",
 		},
 		{
-			BlobDamaged, connect.CodeDataLoss, "The node's copy was damaged and moved aside.",
+			BlobDamaged, connect.CodeDataLoss, "The node's copy was corrupt and has been quarantined.",
 			"Upload the blob again.",
 		},
 		{
-			HoldersAway, connect.CodeUnavailable, "No node that has the blob can give it now.",
-			"Repeat the request when its holders can be reached.",
+			HoldersAway, connect.CodeUnavailable, "No node that holds the blob can serve it at the moment.",
+			"Retry the request when the blob's holders are reachable.",
 		},
 		{
 			BlobSize, connect.CodeInvalidArgument, "The blob is empty or too large for its kind.",
-			"Keep to the sizes in docs/LIMITS.md.",
+			"Stay within the size limits in docs/LIMITS.md.",
 		},
 	}
 }
@@ -273,7 +273,7 @@ func blobReasons() []ReasonRow {
 func moduleReasons() []ReasonRow {
 	return []ReasonRow{
 		{
-			ModuleRefused, connect.CodeInvalidArgument, "The module breaks an admission rule.",
+			ModuleRefused, connect.CodeInvalidArgument, "The module violates an admission rule.",
 			"Run `cerberus brain check` on it; docs/LIMITS.md lists the limits.",
 		},
 		{
@@ -287,7 +287,7 @@ func moduleReasons() []ReasonRow {
 		{
 			ParamsInsecure, connect.CodeInvalidArgument,
 			"The parameter set does not reach 128-bit security.",
-			"Name a set that does; sets named insecure serve tests only.",
+			"Choose a set that does; sets named insecure are for tests only.",
 		},
 		{
 			ModelMismatch, connect.CodeFailedPrecondition,
@@ -301,11 +301,11 @@ func moduleReasons() []ReasonRow {
 		{
 			InferUnstable, connect.CodeInvalidArgument,
 			"Two fresh runs of infer recorded different Programs.",
-			"Let infer depend on module and public arguments alone.",
+			"Make infer depend only on the module and the public arguments.",
 		},
 		{
 			ProgramMismatch, connect.CodeInvalidArgument,
-			"The Program's inputs or outputs are not those of the manifest.",
+			"The Program's inputs or outputs do not match the manifest.",
 			"Make infer read and write exactly what the manifest declares.",
 		},
 		{
@@ -319,18 +319,18 @@ func moduleReasons() []ReasonRow {
 		},
 		{
 			EngineUnsupported, connect.CodeFailedPrecondition,
-			"No engine of the node runs this parameter set.",
+			"No engine of the node supports this parameter set.",
 			"Choose another parameter set, or another node.",
 		},
 		{
 			InputMismatch, connect.CodeInvalidArgument,
-			"An input's name, size or metadata is not what the Plan asks for.",
+			"An input's name, size or metadata does not match the Plan.",
 			"Encrypt for the active version's Plan.",
 		},
 		{
 			KeySetMismatch, connect.CodeInvalidArgument,
 			"The key set belongs to other parameters or lacks keys.",
-			"Make the keys that the Plan lists and upload them.",
+			"Generate the keys that the Plan lists and upload them.",
 		},
 	}
 }
@@ -345,33 +345,33 @@ func taskReasons() []ReasonRow {
 		},
 		{
 			TaskProgramMismatch, connect.CodeFailedPrecondition,
-			"No node that took the task could make the registered Plan.",
+			"No node that leased the task could reproduce the registered Plan.",
 			"Ask the operator to install the release that the Brain was registered with, or a newer one.",
 		},
 		{
 			TaskBadInput, connect.CodeInvalidArgument,
-			"An input or key set is malformed or does not fit the Plan.",
+			"An input or key set is malformed or does not match the Plan.",
 			"Encrypt again for the active version's Plan and submit a new task.",
 		},
 		{
 			TaskBlobUnavailable, connect.CodeFailedPrecondition,
-			"A blob of the task is missing or damaged on the node.",
+			"A blob of the task is missing or corrupt on the node.",
 			"Upload the inputs and keys again and submit a new task.",
 		},
 		{
-			TaskEngineFailed, connect.CodeFailedPrecondition, "The engine refused or failed.",
-			"Submit the task again; show the operator the node's log.",
+			TaskEngineFailed, connect.CodeFailedPrecondition, "The engine rejected the task or failed.",
+			"Submit the task again, and ask the operator to check the node's log.",
 		},
 		{
-			TaskResources, connect.CodeResourceExhausted, "The node lacked memory or disk.",
+			TaskResources, connect.CodeResourceExhausted, "The node ran out of memory or disk space.",
 			"Submit the task again later.",
 		},
 		{
 			TaskAttempts, connect.CodeFailedPrecondition, "Every attempt ended without a result.",
-			"Submit the task again; show the operator the node's log.",
+			"Submit the task again, and ask the operator to check the node's log.",
 		},
 		{
-			TaskNotTaken, connect.CodeFailedPrecondition, "No node took the task in time.",
+			TaskNotTaken, connect.CodeFailedPrecondition, "No node leased the task in time.",
 			"Ask the operator for nodes that run such tasks, or allow other regions; then submit it again.",
 		},
 	}
@@ -381,20 +381,20 @@ func libraryReasons() []ReasonRow {
 	return []ReasonRow{
 		{
 			LibraryRefused, connect.CodeInvalidArgument,
-			"The parts of the collection are not what its header says.",
+			"The parts of the collection do not match its header.",
 			"Build the collection again with `cerberus library build` and publish that.",
 		},
 		{
-			LibraryLoading, connect.CodeUnavailable, "The node is making the collection ready.",
-			"Repeat the request in a few seconds, or ask another node.",
+			LibraryLoading, connect.CodeUnavailable, "The node is loading the collection.",
+			"Retry the request in a few seconds, or use another node.",
 		},
 		{
 			LibraryMemory, connect.CodeResourceExhausted,
 			"The node has no memory left for the collection.",
-			"Ask another node, download the collection, or ask the operator for more library_memory_bytes.",
+			"Use another node, download the collection, or ask the operator to raise library_memory_bytes.",
 		},
 		{
-			QuestionLimit, connect.CodeResourceExhausted, "The account asks too often.",
+			QuestionLimit, connect.CodeResourceExhausted, "The account exceeded its rate limit.",
 			"Wait a minute, or download the collection.",
 		},
 	}
@@ -404,13 +404,13 @@ func receiptReasons() []ReasonRow {
 	return []ReasonRow{
 		{
 			UnknownReceipt, connect.CodeNotFound,
-			"There is no such receipt, it is kept no longer, or it names others.",
-			"List your receipts; an admin sees all that the cluster still has.",
+			"The receipt does not exist, has been pruned, or belongs to other accounts.",
+			"List your receipts; an admin can list all that the cluster retains.",
 		},
 		{
 			ReceiptsUnsigned, connect.CodeUnavailable,
-			"Less than half of the voters sign the receipts now.",
-			"Repeat the request when more voters run; look at their clocks if it lasts.",
+			"No majority of the voters is signing the receipts at the moment.",
+			"Retry the request when more voters are running; if the error persists, check their clocks.",
 		},
 	}
 }

@@ -26,8 +26,8 @@ const (
 	streamsPerConnectionMax = 100
 )
 
-// NewServer returns a server for HTTP/1.1 and HTTP/2, with every timeout set. Whether TLS is
-// below them is the listener's matter. now is the clock for the deadlines of bodies.
+// NewServer returns a server for HTTP/1.1 and HTTP/2, with every timeout set. TLS is up to the
+// listener. now is the clock for body deadlines.
 func NewServer(h http.Handler, now func() time.Time) *http.Server {
 	protocols := new(http.Protocols)
 	protocols.SetHTTP1(true)
@@ -60,7 +60,7 @@ func (cfg Config) guard(next http.Handler) http.Handler {
 		default:
 			err := WriteError(w, r, Refuse(Busy, "", "%d requests are in flight", cap(seats)))
 			if err != nil {
-				cfg.Log.DebugContext(r.Context(), "answer lost", "error", err)
+				cfg.Log.DebugContext(r.Context(), "writing the response failed", "error", err)
 			}
 		}
 	})

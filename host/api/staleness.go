@@ -20,8 +20,8 @@ const (
 // stalenessKey is where a request's context has its staleness.
 type stalenessKey struct{}
 
-// Staleness returns how old the state may be that a request is answered from, and false for the
-// newest. Only requests that change nothing have one.
+// Staleness returns the maximum staleness of the state that may serve a request, or false if the
+// request needs the latest state. Only read-only requests can allow staleness.
 func Staleness(ctx context.Context) (time.Duration, bool) {
 	age, ok := ctx.Value(stalenessKey{}).(time.Duration)
 	return age, ok
@@ -36,13 +36,13 @@ func allowStale(
 		return ctx, nil
 	}
 	if spec.IdempotencyLevel != connect.IdempotencyNoSideEffects {
-		return nil, Refuse(InvalidArgument, StalenessHeader, "%s changes something, which it does "+
-			"in the newest state only", spec.Procedure)
+		return nil, Refuse(InvalidArgument, StalenessHeader,
+			"%s modifies the state and cannot run on a stale copy", spec.Procedure)
 	}
 	ms, err := strconv.ParseUint(values[0], 10, 32)
 	if err != nil || len(values) > 1 || ms == 0 || ms > uint64(StalenessMax.Milliseconds()) {
-		return nil, Refuse(InvalidArgument, StalenessHeader, "%.40q is no number of milliseconds "+
-			"from 1 to %d", values[0], StalenessMax.Milliseconds())
+		return nil, Refuse(InvalidArgument, StalenessHeader,
+			"%.40q is not a number of milliseconds from 1 to %d", values[0], StalenessMax.Milliseconds())
 	}
 	return context.WithValue(ctx, stalenessKey{}, time.Duration(ms)*time.Millisecond), nil
 }

@@ -24,7 +24,7 @@ const (
 	triesMax = 4
 )
 
-// Config says where a bucket is. Address and Node are required.
+// Config locates a bucket. Address and Node are required.
 type Config struct {
 	// Address is http[s]://HOST[:PORT]/BUCKET[/PREFIX], with ?region=NAME for stores that have
 	// regions of their own, and with ?soft-delete=off at Google, see [ErrSoftDelete].
@@ -55,7 +55,7 @@ func New(cfg Config) (*Bucket, error) {
 	}
 	name, prefix, _ := strings.Cut(strings.Trim(u.Path, "/"), "/")
 	if (u.Scheme != "https" && u.Scheme != "http") || u.Host == "" || name == "" || u.User != nil {
-		return nil, fmt.Errorf("%w: want https://HOST/BUCKET, without user and password", ErrAddress)
+		return nil, fmt.Errorf("%w: want https://HOST/BUCKET, without user name or password", ErrAddress)
 	}
 	if google(u.Hostname()) && u.Query().Get("soft-delete") != "off" {
 		return nil, fmt.Errorf("%w: run `gcloud storage buckets update gs://%s --clear-soft-delete`, "+
@@ -94,17 +94,17 @@ func google(host string) bool {
 func (b *Bucket) Check(ctx context.Context) error {
 	ok, err := b.core.BucketExists(ctx, b.name)
 	if err != nil {
-		return failed(fmt.Sprintf("look for the bucket %q", b.name), err)
+		return failed(fmt.Sprintf("look up the bucket %q", b.name), err)
 	}
 	if !ok {
-		return fmt.Errorf("%w: there is no bucket %q", ErrAddress, b.name)
+		return fmt.Errorf("%w: bucket %q does not exist", ErrAddress, b.name)
 	}
 	v, err := b.core.GetBucketVersioning(ctx, b.name)
 	if err != nil && !unheardOf(err) {
-		return failed("ask for versions", err)
+		return failed("get the versioning status", err)
 	}
 	if err == nil && v.Status != "" {
-		return fmt.Errorf("%w: use one that never had versions", ErrVersioned)
+		return fmt.Errorf("%w: use a bucket that never had versioning enabled", ErrVersioned)
 	}
 	return nil
 }
@@ -142,7 +142,7 @@ func (b *Bucket) Put(ctx context.Context, d abi.Digest, content io.ReaderAt, byt
 		return failed("put a blob", err)
 	}
 	if info.Size != bytes {
-		return fmt.Errorf("%w: it took %d of %d bytes", ErrBucket, info.Size, bytes)
+		return fmt.Errorf("%w: it stored %d of %d bytes", ErrBucket, info.Size, bytes)
 	}
 	return nil
 }

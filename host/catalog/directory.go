@@ -92,7 +92,7 @@ func (d Directory) Hold(ctx context.Context, digests []abi.Digest, held bool) er
 	return RefusedByLog(err)
 }
 
-// RefusedByLog marks what the log will never take, however often it is proposed.
+// RefusedByLog wraps a rejection by the log, which no retry can resolve, in replica.ErrRefused.
 func RefusedByLog(err error) error {
 	if refused, ok := errors.AsType[*state.Error](err); ok {
 		return fmt.Errorf("%w: %w", replica.ErrRefused, refused)
@@ -100,7 +100,7 @@ func RefusedByLog(err error) error {
 	return err
 }
 
-// BlobPeers are the other nodes as replicas see them.
+// BlobPeers adapts the peer client to package replica.
 type BlobPeers struct {
 	*logbook.Book
 
@@ -143,7 +143,7 @@ func (p BlobPeers) SignHolding(
 	return text, attest.Signature(signature), err
 }
 
-// BlobServer gives other nodes what replicas give them.
+// BlobServer serves this node's replicas to other nodes.
 type BlobServer struct{ Replicas *replica.Store }
 
 // ReadBlob implements peer.Blobs.

@@ -41,7 +41,7 @@ func (l challengeLog) SettleChallenge(ctx context.Context, m *raftlogv1.SettleCh
 	return err
 }
 
-// MeasuresConfig says how nodes are measured. All fields are required.
+// MeasuresConfig configures [Measures]. All fields are required.
 type MeasuresConfig struct {
 	Book   *logbook.Book
 	Engine fhe.Engine
@@ -53,14 +53,14 @@ type MeasuresConfig struct {
 	Busy func() bool
 }
 
-// Measures has this node measured if it is a miner, and measure others if it is a validator.
+// Measures answers challenges if this node is a miner, and issues them if it is a validator.
 type Measures struct {
 	cfg       MeasuresConfig
 	miner     *Miner
 	validator *Validator
 }
 
-// NewMeasures makes both sides of the measurement.
+// NewMeasures creates both sides of the measurement.
 func NewMeasures(cfg MeasuresConfig) (*Measures, error) {
 	params, err := fhe.ParamsByName(StandardParams)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
-// MinerConfig is what a [Miner] is made of; all fields are required.
+// MinerConfig configures a [Miner]. All fields are required.
 type MinerConfig struct {
 	// Self is this node.
 	Self   abi.Address
@@ -49,7 +49,7 @@ func (m *Miner) Solving() bool { return m.solving.Load() }
 func (m *Miner) Run(ctx context.Context) {
 	if _, err := m.cfg.Solver.Prepare(ctx); err != nil {
 		if ctx.Err() == nil {
-			m.cfg.Logger.WarnContext(ctx, "this node's speed cannot be measured", "error", err)
+			m.cfg.Logger.WarnContext(ctx, "cannot measure this node's speed", "error", err)
 		}
 		return
 	}
@@ -93,7 +93,7 @@ func (m *Miner) next(ctx context.Context) bool {
 	})
 	m.done[oldest.ID] = true
 	if err := m.answer(ctx, &oldest); err != nil && ctx.Err() == nil {
-		m.cfg.Logger.WarnContext(ctx, "a challenge was not answered", "validator",
+		m.cfg.Logger.WarnContext(ctx, "answering a challenge failed", "validator",
 			oldest.Validator, "error", err)
 	}
 	return true

@@ -24,7 +24,7 @@ const (
 	keyDomain   = "cerberus/challenge/key/v1"
 )
 
-// Spec is what has to be computed.
+// Spec describes the computation of a challenge.
 type Spec struct {
 	// Plan is the digest of the Plan of one round.
 	Plan abi.Digest
@@ -141,11 +141,11 @@ func (s *Solver) Solve(
 
 func check(spec Spec, plan *fhe.Plan) error {
 	if own := plan.Digest(); spec.Plan != own {
-		return fmt.Errorf("%w: it is about Plan %s, this node's is %s", ErrSpec,
+		return fmt.Errorf("%w: it uses Plan %s, but this node has Plan %s", ErrSpec,
 			spec.Plan.Short(), own.Short())
 	}
 	if spec.Rounds < RoundsMin || spec.Rounds > RoundsMax {
-		return fmt.Errorf("%w: %d rounds are outside %d to %d", ErrSpec, spec.Rounds, RoundsMin,
+		return fmt.Errorf("%w: %d rounds, want %d to %d", ErrSpec, spec.Rounds, RoundsMin,
 			RoundsMax)
 	}
 	return nil

@@ -25,7 +25,7 @@ const (
 	restPause = time.Second
 )
 
-// ValidatorConfig is what a [Validator] is made of; all fields are required.
+// ValidatorConfig configures a [Validator]. All fields are required.
 type ValidatorConfig struct {
 	// Self is this node. While the log does not have it as a validator, nothing happens.
 	Self   abi.Address
@@ -77,7 +77,7 @@ func (v *Validator) Run(ctx context.Context) {
 			err = v.next(ctx)
 		}
 		if err != nil && ctx.Err() == nil {
-			v.cfg.Logger.WarnContext(ctx, "a miner was not measured", "error", err)
+			v.cfg.Logger.WarnContext(ctx, "measuring a miner failed", "error", err)
 		}
 	}
 }
@@ -183,7 +183,7 @@ func (v *Validator) measure(ctx context.Context, miner *state.Node) error {
 	if got != want {
 		return fmt.Errorf("%w: %s instead of %s", ErrWrong, got.Short(), want.Short())
 	}
-	v.cfg.Logger.InfoContext(ctx, "a miner was measured", "miner", miner.Address, "rounds",
+	v.cfg.Logger.InfoContext(ctx, "measured a miner", "miner", miner.Address, "rounds",
 		spec.Rounds)
 	return nil
 }
@@ -263,7 +263,7 @@ func (v *Validator) below(n uint64) (uint64, error) {
 
 func (v *Validator) draw(b []byte) error {
 	if _, err := io.ReadFull(v.cfg.Random, b); err != nil {
-		return fmt.Errorf("draw random bytes: %w", err)
+		return fmt.Errorf("read random bytes: %w", err)
 	}
 	return nil
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
-// Listener does something about what the log decides.
+// Listener handles the log's events.
 type Listener interface {
 	// Hear is told of every event.
 	Hear(e state.Event)
@@ -23,7 +23,7 @@ type Listener interface {
 	Wake()
 }
 
-// Config says what chores are done with. All fields are required.
+// Config configures [Chores]. All fields are required.
 type Config struct {
 	*logbook.Book
 
@@ -42,8 +42,7 @@ type Config struct {
 	Removed func()
 }
 
-// Chores keeps the node clean: it follows the log's events, and collects what nobody needs
-// any more.
+// Chores dispatches the log's events and collects garbage.
 type Chores struct {
 	Config
 
@@ -51,7 +50,7 @@ type Chores struct {
 	members map[abi.Address]bool
 }
 
-// New makes the chores of a node.
+// New returns the Chores of a node.
 func New(cfg Config) *Chores { return &Chores{Config: cfg} }
 
 // Follow tells the listeners what changed and deletes the blobs that the log forgot, until
@@ -76,7 +75,7 @@ func (c *Chores) Follow(ctx context.Context, after state.Index) {
 			c.handle(e)
 		}
 		if err := c.Replicas.Forgotten(ctx, forgotten...); err != nil && ctx.Err() == nil {
-			c.Log.WarnContext(ctx, "blobs that nobody needs are left for later", "error", err)
+			c.Log.WarnContext(ctx, "deleting unreferenced blobs failed; will retry", "error", err)
 		}
 	}
 }
@@ -126,7 +125,7 @@ func (c *Chores) CatchUp(ctx context.Context) state.Index {
 		return nil
 	})
 	if err != nil {
-		c.Log.WarnContext(ctx, "the state cannot be read", "error", err)
+		c.Log.WarnContext(ctx, "reading the state failed", "error", err)
 	}
 	c.countMembers()
 	for _, l := range c.Listeners {
@@ -140,7 +139,7 @@ func (c *Chores) CatchUp(ctx context.Context) state.Index {
 // storing and committing, or events about them were missed.
 func (c *Chores) deleteUnknown(ctx context.Context) {
 	if err := c.Replicas.Collect(ctx); err != nil && ctx.Err() == nil {
-		c.Log.WarnContext(ctx, "blobs that nobody needs cannot be looked for", "error", err)
+		c.Log.WarnContext(ctx, "blob garbage collection failed", "error", err)
 	}
 }
 
@@ -155,14 +154,14 @@ func (c *Chores) Collect(ctx context.Context) {
 		case <-tick.C:
 		}
 		if n := c.Store.Sweep(); n > 0 {
-			c.Log.InfoContext(ctx, "old uploads were dropped", "count", n)
+			c.Log.InfoContext(ctx, "deleted expired uploads", "count", n)
 		}
 		c.deleteUnknown(ctx)
 		if !c.Leading() {
 			continue // one node has to drop what is old for all
 		}
 		if err := c.expire(ctx); err != nil && ctx.Err() == nil {
-			c.Log.WarnContext(ctx, "old tasks and blobs cannot be dropped now", "error", err)
+			c.Log.WarnContext(ctx, "pruning expired tasks and blobs failed", "error", err)
 		}
 	}
 }
@@ -244,7 +243,7 @@ func (c *Chores) dropSurplus(ctx context.Context, before time.Time, scope state.
 		if err != nil || resp.Count == 0 {
 			return err
 		}
-		c.Log.InfoContext(ctx, "the tables fill up: the oldest ended tasks went early", "count",
+		c.Log.InfoContext(ctx, "task table nearly full: pruned the oldest finished tasks", "count",
 			resp.Count)
 	}
 }
@@ -274,10 +273,10 @@ func (c *Chores) ExpireLeases(ctx context.Context) {
 			_, err = logbook.ProposeOwn(ctx, c.Book, &raftlogv1.ExpireLeases{Limit: state.BatchMax})
 		}
 		if err != nil && !logbook.IsTransient(err) && ctx.Err() == nil {
-			c.Log.WarnContext(ctx, "leases cannot be expired now", "error", err)
+			c.Log.WarnContext(ctx, "expiring leases failed", "error", err)
 		}
 		if err := c.makeRoom(ctx); err != nil && !logbook.IsTransient(err) && ctx.Err() == nil {
-			c.Log.WarnContext(ctx, "old tasks cannot be dropped now", "error", err)
+			c.Log.WarnContext(ctx, "pruning finished tasks failed", "error", err)
 		}
 	}
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/cerberus-host/cerberus/internal/cores"
 )
 
-// Config says what a node computes with. All fields but Own and GPU are required.
+// Config configures a node's engines. All fields but Own and GPU are required.
 type Config struct {
 	// Own executes all Plans; nil means the engine that Choice names.
 	Own    fhe.Engine
@@ -30,7 +30,7 @@ type Config struct {
 	Log     *slog.Logger
 }
 
-// Set are what a node computes with.
+// Set holds a node's engines.
 type Set struct {
 	*fhe.Choice
 
@@ -39,11 +39,12 @@ type Set struct {
 	gpus     *gpus
 }
 
-// Open makes the engine of its own that the node is given, else what the operator chose.
+// Open opens the engine in Config.Own if there is one, and otherwise the engines that the operator
+// selected.
 func Open(ctx context.Context, cfg Config) (*Set, error) {
 	gate, gpu := &engineGate{log: cfg.Log}, &engineGate{log: cfg.Log}
 	err := cfg.Metrics.Gauge("cerberus_engine_off",
-		"1 if an engine gave a wrong answer; the next one computes in its place.",
+		"1 if an engine returned a wrong result and the next engine replaces it.",
 		func() float64 { return telemetry.Truth(gate.fault.Load() != nil || gpu.fault.Load() != nil) })
 	switch {
 	case err != nil:
@@ -119,7 +120,7 @@ func (g *engineGate) choose(
 	case fault == nil:
 		return both, nil
 	case insist:
-		return nil, fmt.Errorf("%w: %w; with --engine %s the node computes with the reference",
+		return nil, fmt.Errorf("%w: %w; with --engine %s the node falls back to the reference engine",
 			errEngine, *fault, config.EngineAuto)
 	default:
 		return fhe.FirstOf(nil, reference), nil
@@ -141,12 +142,14 @@ func (g *engineGate) accept(ctx context.Context, e fhe.Engine, p *fhe.Params) er
 		g.log.InfoContext(ctx, "engine chosen", "params", p, "engine", e.Name())
 	case ctx.Err() != nil:
 	case errors.Is(err, fhe.ErrUnsupported), errors.Is(err, known.ErrNone):
-		g.log.InfoContext(ctx, "the reference engine serves a parameter set that the faster one "+
-			"does not", "params", p, "engine", e.Name(), "reason", err)
+		g.log.InfoContext(ctx,
+			"using the reference engine for a parameter set that the faster engine does not support",
+			"params", p, "engine", e.Name(), "reason", err)
 	default:
 		g.fault.CompareAndSwap(nil, &err)
-		g.log.ErrorContext(ctx, "an engine failed its test and is switched off; the reference engine "+
-			"computes in its place, slower", "params", p, "engine", e.Name(), "error", err)
+		g.log.ErrorContext(ctx,
+			"an engine failed its self-test and is disabled; falling back to the slower reference engine",
+			"params", p, "engine", e.Name(), "error", err)
 	}
 	return err
 }

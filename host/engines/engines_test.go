@@ -64,12 +64,12 @@ func TestWrongEngineIsSwitchedOff(t *testing.T) {
 		"wrong at the start": {
 			[]string{smallest},
 			[][2]string{{smallest, "lattigo"}, {small, "lattigo"}},
-			"lattigo", "switched off",
+			"lattigo", "is disabled",
 		},
 		"wrong later": {
 			[]string{small},
 			[][2]string{{small, "lattigo"}, {other, "lattigo"}, {smallest, "liar"}},
-			"liar lattigo", "switched off",
+			"liar lattigo", "is disabled",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -25,7 +25,7 @@ type gpus struct {
 // commitments, so it tells less and less often.
 func (g *gpus) failed(ctx context.Context, err error) {
 	if times := g.moved.Add(1); bits.OnesCount64(uint64(times)) == 1 {
-		g.log.WarnContext(ctx, "a GPU failed; the processor computes in its place", "times", times,
+		g.log.WarnContext(ctx, "a GPU failed; falling back to the CPU", "times", times,
 			"error", err)
 	}
 }
@@ -34,13 +34,13 @@ func (g *gpus) failed(ctx context.Context, err error) {
 func (e *Set) openGPU(ctx context.Context, gate *engineGate, cfg Config) error {
 	gpu, err := cuda.Start(ctx, cfg.GPU)
 	if err != nil {
-		return fmt.Errorf("%w: %w; with --engine %s the node computes on its processor", errEngine, err,
+		return fmt.Errorf("%w: %w; with --engine %s the node falls back to the CPU", errEngine, err,
 			config.EngineAuto)
 	}
 	e.gpus = &gpus{Engine: gpu, log: cfg.Log}
-	cfg.Log.InfoContext(ctx, "GPUs compute (experimental)", "devices", gpu.Devices())
+	cfg.Log.InfoContext(ctx, "GPU acceleration enabled (experimental)", "devices", gpu.Devices())
 	err = cfg.Metrics.Counter("cerberus_engine_moves_total",
-		"Plans, keys, runs and commitments that a GPU failed at and that the processor took over.", nil,
+		"Plans, keys, runs and commitments that failed on a GPU and fell back to the CPU.", nil,
 		func() float64 { return float64(e.gpus.moved.Load()) })
 	if err != nil {
 		return err

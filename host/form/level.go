@@ -41,6 +41,6 @@ func checkLevel(cluster, known uint32) error {
 		return nil
 	}
 	return &state.Error{Code: state.CodeUnsupported, Message: fmt.Sprintf(
-		"the cluster has level %d and this node's program knows %d: install a newer cerberus here",
+		"the cluster has level %d and this node's binary supports %d: install a newer cerberus here",
 		cluster, known)}
 }

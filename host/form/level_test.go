@@ -56,7 +56,7 @@ func TestJoiningNeedsTheLevel(t *testing.T) {
 		w.expectOne(t, "with an old program", 3)
 		late.crash()
 		synctest.Wait()
-		if !strings.Contains(said.String(), "the cluster has level 2 and this node's program knows 1") {
+		if !strings.Contains(said.String(), "the cluster has level 2 and this node's binary supports 1") {
 			t.Errorf("the node does not say why: %s", said.String())
 		}
 		late.level = 2

@@ -58,7 +58,7 @@ type Cluster interface {
 	Join(ctx context.Context, req *raftlogv1.Request, join *raftlogv1.JoinNode) error
 }
 
-// Config is what a [Meeting] is made of. Path, Self, Peers, Cluster and Now are required.
+// Config configures a [Meeting]. Path, Self, Peers, Cluster and Now are required.
 type Config struct {
 	// Path is the file of promises. Its directory is there.
 	Path string
@@ -94,20 +94,20 @@ func (c *Config) validate() error {
 	case len(c.Self.GetAddress()) != abi.AddressBytes || c.Self.GetEndpoint() == "":
 		return fmt.Errorf("%w: the node needs an address and an endpoint", ErrConfig)
 	case c.Expect < 0 || c.Expect > ExpectMax:
-		return fmt.Errorf("%w: a cluster begins with 1 to %d voters, not with %d", ErrConfig,
+		return fmt.Errorf("%w: a cluster starts with 1 to %d voters, not %d", ErrConfig,
 			ExpectMax, c.Expect)
 	case c.Expect > 0 && !c.Self.GetVoter():
-		return fmt.Errorf("%w: a node that is not to vote cannot begin a cluster", ErrConfig)
+		return fmt.Errorf("%w: a non-voting node cannot bootstrap a cluster", ErrConfig)
 	case len(c.Endpoints) > EndpointsMax:
 		return fmt.Errorf("%w: %d endpoints, at most %d", ErrConfig, len(c.Endpoints), EndpointsMax)
 	case c.Token.IsZero() && (c.Expect > 1 || len(c.Endpoints) > 0):
-		return fmt.Errorf("%w: other nodes are met with a token only", ErrConfig)
+		return fmt.Errorf("%w: contacting other nodes requires a token", ErrConfig)
 	}
 	return checkRecord(c.Self)
 }
 
-// Meeting is a node's part in bringing nodes together. It implements peer.Forming and is safe
-// for concurrent use; [Meeting.Run] is called once at a time.
+// Meeting is one node's side of cluster bootstrap. It implements peer.Forming and is safe for
+// concurrent use, but calls of [Meeting.Run] must not overlap.
 type Meeting struct {
 	cfg  Config
 	self abi.Address
@@ -124,8 +124,8 @@ type Meeting struct {
 	levels map[abi.Address]uint32
 }
 
-// New returns a node's part as the file of promises has it. It returns [ErrConfig], or
-// [ErrPromise] for a damaged file.
+// New returns a Meeting that resumes from the promise file. It returns [ErrConfig], or
+// [ErrPromise] for a corrupt file.
 func New(cfg Config) (*Meeting, error) {
 	if err := cfg.validate(); err != nil {
 		return nil, err
@@ -207,7 +207,7 @@ func checkRecord(n *raftlogv1.NodeRecord) error {
 	signer, err := identity.Recover(attest.RegionDigest(node, n.GetRegion()),
 		identity.Signature(n.GetRegionSignature()))
 	if err == nil && signer != node {
-		err = fmt.Errorf("%w: %s has not declared its region", identity.ErrSignature, node)
+		err = fmt.Errorf("%w: the region was not signed by %s", identity.ErrSignature, node)
 	}
 	return err
 }

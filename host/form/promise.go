@@ -44,18 +44,18 @@ func promiseSum(body []byte) uint32 {
 func parsePromise(b []byte) (*peerv1.Promise, error) {
 	rest, ok := bytes.CutPrefix(b, []byte(promiseMagic))
 	if !ok || len(b) < promiseHeaderBytes || len(b) > promiseBytesMax {
-		return nil, fmt.Errorf("%w: it is no such file", ErrPromise)
+		return nil, fmt.Errorf("%w: unrecognised format", ErrPromise)
 	}
 	body := rest[crc32.Size:]
 	if binary.LittleEndian.Uint32(rest) != promiseSum(body) {
-		return nil, fmt.Errorf("%w: its checksum is wrong", ErrPromise)
+		return nil, fmt.Errorf("%w: checksum mismatch", ErrPromise)
 	}
 	p := &peerv1.Promise{}
 	if err := proto.Unmarshal(body, p); err != nil {
 		return nil, fmt.Errorf("%w: it is malformed", ErrPromise)
 	}
 	if n := len(p.GetFounder()); n != 0 && n != abi.AddressBytes {
-		return nil, fmt.Errorf("%w: the founder is no address", ErrPromise)
+		return nil, fmt.Errorf("%w: the founder's address is invalid", ErrPromise)
 	}
 	return p, nil
 }

@@ -61,7 +61,7 @@ func (m *Meeting) Run(ctx context.Context) ([]raftstore.Member, error) {
 		select {
 		case <-ctx.Done():
 			timer.Stop()
-			return nil, fmt.Errorf("look for other nodes: %w", ctx.Err())
+			return nil, fmt.Errorf("discover other nodes: %w", ctx.Err())
 		case <-timer.C:
 		}
 	}
@@ -143,7 +143,8 @@ func (m *Meeting) announce(ctx context.Context) []met {
 // it stays so.
 func (m *Meeting) missed(ctx context.Context, endpoint int, err error) {
 	if m.misses[endpoint]%missesSilent == 0 && ctx.Err() == nil {
-		m.cfg.Log.WarnContext(ctx, "no node to make or join a cluster with was met there yet",
+		m.cfg.Log.WarnContext(ctx,
+			"no node to bootstrap or join a cluster with found at this endpoint yet",
 			"endpoint", m.cfg.Endpoints[endpoint], "error", err)
 	}
 	m.misses[endpoint]++
@@ -166,7 +167,7 @@ func (m *Meeting) meet(ctx context.Context, endpoint string) (met, error) {
 	}
 	node := resp.GetNode()
 	if string(node.GetAddress()) != string(callee[:]) || node.GetEndpoint() == "" {
-		return met{}, fmt.Errorf("%w: %s says that it is another node", identity.ErrCertificate, callee)
+		return met{}, fmt.Errorf("%w: %s announces a different address", identity.ErrCertificate, callee)
 	}
 	m.note(callee, resp.GetLevel())
 	return met{resp, callee}, checkRecord(node)
@@ -211,7 +212,7 @@ func (m *Meeting) found(
 		errs = append(errs, <-answers)
 	}
 	if err := errors.Join(errs...); err != nil {
-		m.cfg.Log.InfoContext(ctx, "the cluster cannot begin yet", "error", err)
+		m.cfg.Log.InfoContext(ctx, "cannot bootstrap the cluster yet", "error", err)
 		_, err := m.replace(own, &peerv1.Promise{Asked: own.GetAsked()})
 		return nil, err
 	}
@@ -250,7 +251,7 @@ func (m *Meeting) join(ctx context.Context, held *peerv1.Promise) (pauses int, e
 	for _, n := range held.GetNodes() {
 		nonce := make([]byte, identity.NonceBytes)
 		if _, err := io.ReadFull(m.cfg.Random, nonce); err != nil {
-			return 1, fmt.Errorf("draw nonce: %w", err)
+			return 1, fmt.Errorf("generate nonce: %w", err)
 		}
 		resp, err := m.cfg.Peers.Join(ctx, memberOf(n), &peerv1.JoinRequest{
 			Node: m.cfg.Self, TokenSecret: m.cfg.Token.Secret(), Request: &raftlogv1.Request{
@@ -260,20 +261,21 @@ func (m *Meeting) join(ctx context.Context, held *peerv1.Promise) (pauses int, e
 		})
 		if refused, ok := errors.AsType[*state.Error](err); ok {
 			// Another token may be put in its place, or another cluster be meant.
-			m.cfg.Log.ErrorContext(ctx, "the cluster does not take this node", "reason",
+			m.cfg.Log.ErrorContext(ctx, "the cluster rejected this node", "reason",
 				refused.Code.String(), "error", err, "fix", refused.Fix())
 			_, err := m.replace(held, &peerv1.Promise{Asked: held.GetAsked()})
 			return refusedPauses, err
 		}
 		if err != nil {
 			if m.unanswered%missesSilent == 0 {
-				m.cfg.Log.WarnContext(ctx, "a member does not answer", "error", err)
+				m.cfg.Log.WarnContext(ctx, "a member does not respond", "error", err)
 			}
 			m.unanswered++
 			continue
 		}
 		m.unanswered = 0
-		m.cfg.Log.InfoContext(ctx, "joined, and waits for contact", "cluster", resp.GetClusterId())
+		m.cfg.Log.InfoContext(ctx, "joined the cluster; waiting for the leader to connect",
+			"cluster", resp.GetClusterId())
 		if len(resp.GetNodes()) == 0 || len(resp.GetNodes()) > ExpectMax {
 			return joinedPauses, nil
 		}

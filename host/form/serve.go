@@ -30,7 +30,7 @@ func (m *Meeting) known(proof []byte, from abi.Address) (abi.Digest, error) {
 			return d, nil
 		}
 	}
-	return abi.Digest{}, refuse("%s has a token that this node does not know, or that was used", from)
+	return abi.Digest{}, refuse("%s has a token that is unknown to this node or already used", from)
 }
 
 // Announce implements peer.Forming.
@@ -38,7 +38,7 @@ func (m *Meeting) Announce(
 	_ context.Context, from abi.Address, req *peerv1.AnnounceRequest,
 ) (*peerv1.AnnounceResponse, error) {
 	if string(req.GetNode().GetAddress()) != string(from[:]) {
-		return nil, refuse("%s announces another node", from)
+		return nil, refuse("%s announces a different node", from)
 	}
 	digest, err := m.known(req.GetProof(), from)
 	if err != nil {
@@ -65,13 +65,13 @@ func (m *Meeting) Grant(_ context.Context, from abi.Address, req *peerv1.GrantRe
 	held := m.promise
 	switch {
 	case m.cfg.Cluster.Begun():
-		return refuse("%s has a cluster", m.self)
+		return refuse("%s already belongs to a cluster", m.self)
 	case joining(held):
 		return refuse("%s is joining a cluster", m.self)
 	case len(held.GetFounder()) > 0 && string(held.GetFounder()) != string(from[:]):
-		return refuse("%s has promised to begin with %x", m.self, held.GetFounder())
+		return refuse("%s has promised to bootstrap with %x", m.self, held.GetFounder())
 	case len(held.GetFounder()) > 0 && req.GetRound() < held.GetRound():
-		return refuse("%s asked again since", from)
+		return refuse("%s has already started a later round", from)
 	}
 	return m.storeLocked(&peerv1.Promise{
 		Asked: held.GetAsked(), Founder: from[:], Round: req.GetRound(), Nodes: req.GetNodes(),
@@ -83,20 +83,20 @@ func (m *Meeting) checkGrant(from abi.Address, req *peerv1.GrantRequest) error {
 	nodes := req.GetNodes()
 	switch {
 	case m.cfg.Token.IsZero() || !proven(req.GetProof(), m.cfg.Token.Digest(), from, m.self):
-		return refuse("%s has a token that this node does not know", from)
+		return refuse("%s has a token that is unknown to this node", from)
 	case len(nodes) == 0 || len(nodes) != m.cfg.Expect:
-		return refuse("%s expects a cluster of %d, not of %d", m.self, m.cfg.Expect, len(nodes))
+		return refuse("%s expects a cluster of %d nodes, not %d", m.self, m.cfg.Expect, len(nodes))
 	case string(nodes[0].GetAddress()) != string(from[:]):
-		return refuse("%s is not the first of its nodes", from)
+		return refuse("%s is not first in its list of nodes", from)
 	case !slices.ContainsFunc(nodes, func(n *raftlogv1.NodeRecord) bool {
 		return sameRecord(n, m.cfg.Self)
 	}):
-		return refuse("%s is not among the nodes as it is now", m.self)
+		return refuse("the list of nodes lacks the current record of %s", m.self)
 	}
 	for i, n := range nodes {
 		if len(n.GetAddress()) != abi.AddressBytes || !n.GetVoter() || n.GetEndpoint() == "" ||
 			(i > 0 && compareNodes(nodes[i-1], n) >= 0) {
-			return refuse("the nodes of %s are malformed", from)
+			return refuse("the list of nodes from %s is malformed", from)
 		}
 		if err := checkRecord(n); err != nil {
 			return refuse("%s", err)
@@ -112,13 +112,13 @@ func (m *Meeting) Join(
 	node := req.GetNode()
 	if string(node.GetAddress()) != string(from[:]) ||
 		string(req.GetRequest().GetSigner()) != string(from[:]) {
-		return nil, refuse("%s asks for another node", from)
+		return nil, refuse("%s requests to join on behalf of another node", from)
 	}
 	if err := checkRecord(node); err != nil {
 		return nil, refuse("%s", err)
 	}
 	if m.cfg.Cluster.ID() == "" {
-		return nil, refuse("%s belongs to no cluster", m.self)
+		return nil, refuse("%s does not belong to a cluster", m.self)
 	}
 	if err := checkLevel(m.cfg.Cluster.Level(), req.GetLevel()); err != nil {
 		return nil, err

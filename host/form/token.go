@@ -24,25 +24,25 @@ const (
 	proofLabel = "cerberus token proof v1"
 )
 
-// Token is the secret that lets nodes come together: 32 random bytes. Its text form is what
-// [Token.Text] returns; nothing else prints it.
+// Token is the shared secret for bootstrapping or joining a cluster: 32 random bytes. Only
+// [Token.Text] reveals it.
 type Token struct{ secret [32]byte }
 
-// NewToken draws a token from a source of secure random bytes.
+// NewToken generates a token from a secure source of random bytes.
 func NewToken(random io.Reader) (Token, error) {
 	var t Token
 	if _, err := io.ReadFull(random, t.secret[:]); err != nil {
-		return Token{}, fmt.Errorf("draw token: %w", err)
+		return Token{}, fmt.Errorf("generate token: %w", err)
 	}
 	return t, nil
 }
 
-// ParseToken reads what [Token.Text] returns, with or without a newline at the end.
+// ParseToken parses the result of [Token.Text], with or without a trailing newline.
 func ParseToken(text string) (Token, error) {
 	digits, ok := strings.CutPrefix(strings.TrimSuffix(text, "\n"), tokenLabel)
 	var t Token
 	if !ok || len(digits) != 2*len(t.secret) || strings.ToLower(digits) != digits {
-		return Token{}, fmt.Errorf("%w: it is not %q and 64 hex digits", ErrToken, tokenLabel)
+		return Token{}, fmt.Errorf("%w: want %q followed by 64 hex digits", ErrToken, tokenLabel)
 	}
 	if _, err := hex.Decode(t.secret[:], []byte(digits)); err != nil {
 		return Token{}, fmt.Errorf("%w: it is not hexadecimal", ErrToken)
@@ -58,10 +58,11 @@ func LoadToken(path string) (Token, error) {
 	}
 	// Windows has no such permission bits.
 	if runtime.GOOS != "windows" && info.Mode().Perm()&0o077 != 0 {
-		return Token{}, fmt.Errorf("%w: %s may be read by others; run chmod 600 on it", ErrToken, path)
+		return Token{}, fmt.Errorf("%w: %s is accessible to other users; run chmod 600 on it",
+			ErrToken, path)
 	}
 	if !info.Mode().IsRegular() || info.Size() > tokenFileBytesMax {
-		return Token{}, fmt.Errorf("%w: %s is no token file", ErrToken, path)
+		return Token{}, fmt.Errorf("%w: %s is not a token file", ErrToken, path)
 	}
 	raw, err := os.ReadFile(path)
 	if err != nil {

@@ -13,20 +13,21 @@ func copyGauges(m *telemetry.Metrics, replicas *replica.Store) error {
 		return func() float64 { return float64(read(replicas.Stats())) }
 	}
 	errs := []error{
-		m.Gauge("cerberus_blob_cached_bytes", "Bytes of copies on the disk that can be fetched again.",
+		m.Gauge("cerberus_blob_cached_bytes",
+			"Bytes of cached blob copies on disk, which can be fetched again.",
 			count(func(s replica.Stats) int64 { return s.CachedBytes })),
-		m.Gauge("cerberus_blob_cold_bytes", "Bytes of blobs in the bucket behind the disk.",
+		m.Gauge("cerberus_blob_cold_bytes", "Bytes of blobs in the node's bucket.",
 			count(func(s replica.Stats) int64 { return s.ColdBytes })),
 		m.Gauge("cerberus_bucket_failing",
-			"1 while the bucket behind the disk does not take blobs, or does not delete them.",
+			"1 while uploads to the node's bucket or deletions from it are failing.",
 			func() float64 { return telemetry.Truth(replicas.Stats().ColdFailing) }),
-		m.Counter("cerberus_blob_checked_bytes_total", "Bytes that were read again to find damage.",
+		m.Counter("cerberus_blob_checked_bytes_total", "Bytes read by the scrubber to detect corruption.",
 			nil, count(func(s replica.Stats) int64 { return s.CheckedBytes })),
-		m.Counter("cerberus_blobs_evicted_total", "Copies that made room.", nil,
+		m.Counter("cerberus_blobs_evicted_total", "Cached blob copies evicted to free space.", nil,
 			count(func(s replica.Stats) int64 { return s.Evicted })),
 	}
 	errs = append(errs, m.GaugeBy("cerberus_blob_answers_wrong",
-		"Wrong answers about blobs since the start, by the node that gave them.", "node",
+		"Invalid blob responses since the start, by the node that sent them.", "node",
 		func() map[string]float64 {
 			wrong := make(map[string]float64)
 			for node, n := range replicas.Stats().Wrong {

@@ -21,7 +21,7 @@ const unread = -1
 // scarceLook is how many blobs are looked at, at once, for those with too few copies.
 const scarceLook = 1024
 
-// Parts are the parts of a node that have numbers. All fields are required.
+// Parts are the components of a node that supply metrics. All fields are required.
 type Parts struct {
 	Book     *logbook.Book
 	Miner    *miner.Miner
@@ -33,27 +33,29 @@ type Parts struct {
 	Ready func() error
 }
 
-// Register registers the numbers that are read when somebody looks.
+// Register registers the metrics that are evaluated at scrape time.
 func Register(m *telemetry.Metrics, n Parts) error {
 	return errors.Join(n.workGauges(m), n.raftGauges(m), n.blobGauges(m), n.peerGauges(m))
 }
 
 func (n Parts) workGauges(m *telemetry.Metrics) error {
 	return errors.Join(
-		m.Gauge("cerberus_tasks_running", "Attempts at tasks under way here.",
+		m.Gauge("cerberus_tasks_running", "Task attempts running on this node.",
 			func() float64 { return float64(n.Miner.Load().Running) }),
-		m.Gauge("cerberus_proofs_owed", "Proofs that this node owes, those under way included.",
+		m.Gauge("cerberus_proofs_owed", "Proofs that this node owes, including those in progress.",
 			func() float64 { return float64(n.Miner.ProofsOwed()) }),
 		m.Gauge("cerberus_proofs_promised",
-			"Proofs of the cluster that no client waits for and no node makes yet.", n.promises),
-		m.Gauge("cerberus_proofs_running", "Proofs under way here.",
+			"Deferred proofs in the cluster that no node has leased yet.", n.promises),
+		m.Gauge("cerberus_proofs_running", "Proofs in progress on this node.",
 			func() float64 { return float64(n.Miner.Load().Proving) }),
-		m.Gauge("cerberus_key_sets_committed", "Key sets that were committed here since the start.",
+		m.Gauge("cerberus_key_sets_committed",
+			"Key sets that this node has committed to since it started.",
 			func() float64 { return float64(n.Miner.Load().KeySets) }),
 		m.GaugeBy("cerberus_table_fill_ratio",
-			"How full a table of the replicated state is for those who may submit tasks; 1 is full.",
+			"Fill ratio of a table of the replicated state, relative to the capacity available to "+
+				"clients; 1 is full.",
 			"table", n.tables),
-		m.Gauge("cerberus_ready", "1 if the node takes tasks.",
+		m.Gauge("cerberus_ready", "1 if the node accepts tasks.",
 			func() float64 { return telemetry.Truth(n.Ready() == nil) }),
 	)
 }
@@ -101,22 +103,23 @@ func (n Parts) raftGauges(m *telemetry.Metrics) error {
 		}
 	}
 	return errors.Join(
-		m.Gauge("cerberus_raft_leads", "1 if this node leads.",
+		m.Gauge("cerberus_raft_leads", "1 if this node is the leader.",
 			stats(func(s raftstore.Stats) float64 { return telemetry.Truth(s.Leads) })),
-		m.Gauge("cerberus_raft_term", "The term of the latest election that this node knows of.",
+		m.Gauge("cerberus_raft_term", "The latest raft term known to this node.",
 			stats(func(s raftstore.Stats) float64 { return float64(s.Term) })),
-		m.Gauge("cerberus_raft_commit_index", "The last entry that this node knows to be committed.",
+		m.Gauge("cerberus_raft_commit_index",
+			"Index of the last entry that this node knows to be committed.",
 			stats(func(s raftstore.Stats) float64 { return float64(s.CommitIndex) })),
-		m.Gauge("cerberus_raft_applied_index", "The last entry whose effect is in this node's state.",
+		m.Gauge("cerberus_raft_applied_index", "Index of the last entry applied to this node's state.",
 			stats(func(s raftstore.Stats) float64 { return float64(s.AppliedIndex) })),
-		m.Gauge("cerberus_raft_log_bytes", "Size of the log on the disk.",
+		m.Gauge("cerberus_raft_log_bytes", "Size of the log on disk.",
 			stats(func(s raftstore.Stats) float64 { return float64(s.LogBytes) })),
-		m.Counter("cerberus_raft_leader_changes_total", "Leaders that this node heard of.", nil,
+		m.Counter("cerberus_raft_leader_changes_total", "Leader changes observed by this node.", nil,
 			figures(func(f raftstore.Figures) float64 { return float64(f.LeaderChanges) })),
 		m.Counter("cerberus_raft_appended_bytes_total", "Bytes of entries written to the log.", nil,
 			figures(func(f raftstore.Figures) float64 { return float64(f.AppendedBytes) })),
 		m.Gauge("cerberus_raft_behind_seconds",
-			"Age of the state of this node; -1 if it never was up to date.",
+			"Staleness of this node's state; -1 if it was never up to date.",
 			figures(func(f raftstore.Figures) float64 {
 				if f.Current.IsZero() {
 					return unread
@@ -124,7 +127,7 @@ func (n Parts) raftGauges(m *telemetry.Metrics) error {
 				return n.Book.Now().Sub(f.Current).Seconds()
 			})),
 		m.Gauge("cerberus_raft_log_age_seconds",
-			"Age of the oldest entry; a node that is away for longer needs a snapshot.",
+			"Age of the oldest log entry; a node that is down for longer needs a snapshot.",
 			figures(func(f raftstore.Figures) float64 {
 				if f.OldestEntry.IsZero() {
 					return 0
@@ -132,9 +135,9 @@ func (n Parts) raftGauges(m *telemetry.Metrics) error {
 				return n.Book.Now().Sub(f.OldestEntry).Seconds()
 			})),
 		m.Gauge("cerberus_raft_restore_seconds",
-			"Time that the latest snapshot took to be restored; it should be far below the log's age.",
+			"Duration of the latest snapshot restore; it should be far below the log's age.",
 			figures(func(f raftstore.Figures) float64 { return f.Restore.Seconds() })),
-		m.Gauge("cerberus_disk_stalled", "1 while a write to the disk hangs.", func() float64 {
+		m.Gauge("cerberus_disk_stalled", "1 while a disk write is stalled.", func() float64 {
 			_, stalled := n.Book.Raft.Stalled()
 			return telemetry.Truth(stalled)
 		}),
@@ -160,20 +163,21 @@ func (n Parts) blobGauges(m *telemetry.Metrics) error {
 		copyGauges(m, n.Replicas),
 		m.Gauge("cerberus_uploads_open", "Open uploads.",
 			held(func(s blob.Stats) int64 { return int64(s.Uploads) })),
-		m.Gauge("cerberus_disk_free_bytes", "Free bytes of the disk.",
+		m.Gauge("cerberus_disk_free_bytes", "Free disk space in bytes.",
 			held(func(s blob.Stats) int64 { return s.FreeBytes })),
 		m.Gauge("cerberus_blobs_scarce",
-			"Blobs with fewer copies than there should be, as the leader counts them; 0 elsewhere.",
+			"Under-replicated blobs, as counted by the leader; 0 on other nodes.",
 			n.scarce),
-		count("cerberus_blobs_damaged_total", "Blobs that lost their digest on this node's disk.",
+		count("cerberus_blobs_damaged_total", "Corrupt blobs found on this node's disk.",
 			func(s replica.Stats) int64 { return s.Damaged }),
-		count("cerberus_blobs_repaired_total", "Damaged or missing copies that this node made good.",
+		count("cerberus_blobs_repaired_total", "Corrupt or missing copies that this node repaired.",
 			func(s replica.Stats) int64 { return s.Repaired }),
-		count("cerberus_blobs_lost_total", "Blobs of this node that nobody could give back.",
+		count("cerberus_blobs_lost_total",
+			"Blobs of this node that could not be restored from any other node.",
 			func(s replica.Stats) int64 { return s.Lost }),
-		count("cerberus_blob_fetched_bytes_total", "Bytes of blobs that came from other nodes.",
+		count("cerberus_blob_fetched_bytes_total", "Bytes of blobs received from other nodes.",
 			func(s replica.Stats) int64 { return s.FetchedBytes }),
-		count("cerberus_blob_given_bytes_total", "Bytes of blobs that went to other nodes.",
+		count("cerberus_blob_given_bytes_total", "Bytes of blobs sent to other nodes.",
 			func(s replica.Stats) int64 { return s.GivenBytes }),
 	)
 }
@@ -200,7 +204,7 @@ func (n Parts) scarce() float64 {
 func (n Parts) peerGauges(m *telemetry.Metrics) error {
 	errs := []error{
 		m.Counter("cerberus_nodes_released_total",
-			"Silent nodes whose tasks this one gave to others.", nil,
+			"Unresponsive nodes whose tasks this node requeued.", nil,
 			func() float64 { return float64(n.Pulse.Released.Load()) }),
 	}
 	for reason, read := range map[string]func(port.Refusals) uint64{
@@ -210,8 +214,8 @@ func (n Parts) peerGauges(m *telemetry.Metrics) error {
 		"broken":  func(r port.Refusals) uint64 { return r.Broken },
 	} {
 		errs = append(errs, m.Counter("cerberus_connections_refused_total",
-			"Connections that were refused: nodes that are no members or whose certificate is not "+
-				"good, plain HTTP from elsewhere, too many at once, broken handshakes.",
+			"Rejected connections: non-members, invalid certificates, remote plain HTTP, too many "+
+				"connections, failed handshakes.",
 			map[string]string{"reason": reason},
 			func() float64 { return float64(read(n.Port.Refusals())) }))
 	}

@@ -26,14 +26,14 @@ const (
 // RecordsMaxDefault is how many records the file has before it is written anew: 64 MiB.
 const RecordsMaxDefault = 1 << 20
 
-// Event is the coming or going of one blob.
+// Event records that one blob was added or removed.
 type Event struct {
 	Blob abi.Digest
 	Why  Why
 	At   attest.Moment
 }
 
-// Config is what a [Journal] is made of. Dir, FS and Now are required.
+// Config configures a [Journal]. Dir, FS and Now are required.
 type Config struct {
 	// Dir is an existing directory in which the journal has its file.
 	Dir string
@@ -61,7 +61,7 @@ type batch struct {
 	err    error
 }
 
-// Journal is the record of one node. It is safe for concurrent use.
+// Journal is the custody journal of one node. It is safe for concurrent use.
 type Journal struct {
 	cfg Config
 
@@ -80,8 +80,8 @@ type Journal struct {
 	records, full int64
 }
 
-// Open reads the journal of a directory, or begins one. It returns [ErrFormat] for a file that
-// is none.
+// Open opens or creates the journal in a directory. It returns [ErrFormat] if the file is not a
+// journal.
 func Open(cfg Config) (*Journal, error) {
 	if cfg.RecordsMax == 0 {
 		cfg.RecordsMax = RecordsMaxDefault

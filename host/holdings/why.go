@@ -1,7 +1,7 @@
 package holdings
 
-// Why says for what a blob came to a node or went from it. The numbers are on disk and the
-// words in signed texts: do not change either.
+// Why is the reason that a blob was added to or removed from a node. The numbers are stored on
+// disk and the names appear in signed texts: do not change either.
 type Why uint8
 
 // Why a blob came.

@@ -165,7 +165,7 @@ func (c *Cluster) Index(address []byte) int {
 			return i
 		}
 	}
-	c.tb.Fatalf("%x is no node of this cluster", address)
+	c.tb.Fatalf("%x is not a node of this cluster", address)
 	return -1
 }
 
@@ -212,7 +212,7 @@ func Await(tb testing.TB, what string, so func() bool) {
 	for !so() {
 		select {
 		case <-late:
-			tb.Fatalf("waited in vain for %s", what)
+			tb.Fatalf("timed out waiting for %s", what)
 		case <-look.C:
 		}
 	}

@@ -15,7 +15,7 @@ var (
 	// is further ahead than a node accepts.
 	ErrExpired = errors.New("signed request expired")
 	// ErrReplay is returned when the same signer used the same nonce before.
-	ErrReplay = errors.New("nonce used before")
+	ErrReplay = errors.New("nonce already used")
 	// ErrBody is returned when the body of a signed request is too large or cannot be read.
 	ErrBody = errors.New("unreadable request body")
 	// ErrNoCluster is returned while the node does not know the cluster that signatures are for.

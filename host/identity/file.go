@@ -19,9 +19,9 @@ const (
 	keyFileBytesMax = 1024
 )
 
-// LoadOrCreateKey reads the key file, or makes a key and writes it if there is no file.
-// The file is private to its owner; one that others may read is refused with [ErrKey],
-// which tells the command that repairs it. created reports whether the key is new.
+// LoadOrCreateKey reads the key file, or generates a key and writes it if the file does not exist.
+// The file must be private to its owner; otherwise the error is [ErrKey] and names the command
+// that fixes it. created reports whether the key is new.
 func LoadOrCreateKey(path string, random io.Reader) (key *Key, created bool, err error) {
 	key, err = LoadKey(path)
 	if !errors.Is(err, fs.ErrNotExist) {
@@ -37,8 +37,8 @@ func LoadOrCreateKey(path string, random io.Reader) (key *Key, created bool, err
 	return key, true, nil
 }
 
-// LoadKey reads a key file. It returns an error that wraps fs.ErrNotExist if there is
-// none, and [ErrKey] if it is malformed, no plain file, or readable by others.
+// LoadKey reads a key file. It returns an error that wraps fs.ErrNotExist if there is none, and
+// [ErrKey] if it is malformed, not a regular file, or readable by other users.
 func LoadKey(path string) (*Key, error) {
 	text, err := readSecret(path, ErrKey)
 	if err != nil {
@@ -59,11 +59,11 @@ func readSecret(path string, kind error) ([]byte, error) {
 		return nil, fmt.Errorf("open secret file: %w", err)
 	}
 	if !info.Mode().IsRegular() {
-		return nil, fmt.Errorf("%w: %s is no plain file", kind, path)
+		return nil, fmt.Errorf("%w: %s is not a regular file", kind, path)
 	}
 	// Windows has no such permission bits.
 	if runtime.GOOS != "windows" && info.Mode().Perm()&0o077 != 0 {
-		return nil, fmt.Errorf("%w: %s may be read by others; run chmod 600 on it", kind, path)
+		return nil, fmt.Errorf("%w: %s is accessible to other users; run chmod 600 on it", kind, path)
 	}
 	if info.Size() > keyFileBytesMax {
 		return nil, fmt.Errorf("%w: %s has %d bytes", kind, path, info.Size())

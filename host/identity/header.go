@@ -48,8 +48,8 @@ func (s Signed) String() string {
 		strconv.FormatInt(s.ExpiryMS, 10) + " " + hex.EncodeToString(s.Signature[:])
 }
 
-// ParseSigned reads what [Signed.String] returns, and nothing else; it returns
-// [ErrHeader].
+// ParseSigned parses exactly the format of [Signed.String]. It returns [ErrHeader] for anything
+// else.
 func ParseSigned(value string) (Signed, error) {
 	if len(value) > headerBytesMax {
 		return Signed{}, fmt.Errorf("%w: %d bytes, at most %d", ErrHeader, len(value),
@@ -57,7 +57,7 @@ func ParseSigned(value string) (Signed, error) {
 	}
 	parts := strings.Split(value, " ")
 	if len(parts) != 4 || parts[0] != headerVersion {
-		return Signed{}, fmt.Errorf("%w: it is not \"v1 NONCE EXPIRY SIGNATURE\"", ErrHeader)
+		return Signed{}, fmt.Errorf("%w: want \"v1 NONCE EXPIRY SIGNATURE\"", ErrHeader)
 	}
 	var s Signed
 	if !decodeHex(s.Nonce[:], parts[1]) {
@@ -86,7 +86,7 @@ func decodeHex(dst []byte, digits string) bool {
 	return err == nil
 }
 
-// Request is what a signature over a request binds.
+// Request holds the fields that a request signature covers.
 type Request struct {
 	// Procedure is the path of the URL: "/package.Service/Method".
 	Procedure string

@@ -34,11 +34,11 @@ type Key struct {
 	address abi.Address
 }
 
-// GenerateKey draws a key from a source of secure random bytes.
+// GenerateKey generates a key from a secure source of random bytes.
 func GenerateKey(random io.Reader) (*Key, error) {
 	private, err := secp256k1.GeneratePrivateKeyFromRand(random)
 	if err != nil {
-		return nil, fmt.Errorf("draw signing key: %w", err)
+		return nil, fmt.Errorf("generate signing key: %w", err)
 	}
 	return newKey(private), nil
 }
@@ -47,12 +47,12 @@ func newKey(private *secp256k1.PrivateKey) *Key {
 	return &Key{private: private, address: addressOf(private.PubKey())}
 }
 
-// ParseKey reads what [Key.Marshal] returns, and nothing else.
+// ParseKey parses exactly the format of [Key.Marshal].
 func ParseKey(text []byte) (*Key, error) {
 	digits, ok := strings.CutPrefix(string(text), keyLabel)
 	digits, newline := strings.CutSuffix(digits, "\n")
 	if !ok || !newline || len(digits) != 2*keyBytes || strings.ToLower(digits) != digits {
-		return nil, fmt.Errorf("%w: it is not one line of %q and 64 hex digits", ErrKey, keyLabel)
+		return nil, fmt.Errorf("%w: want one line of %q followed by 64 hex digits", ErrKey, keyLabel)
 	}
 	raw, err := hex.DecodeString(digits)
 	if err != nil {
@@ -60,7 +60,7 @@ func ParseKey(text []byte) (*Key, error) {
 	}
 	var scalar secp256k1.ModNScalar
 	if overflow := scalar.SetByteSlice(raw); overflow || scalar.IsZero() {
-		return nil, fmt.Errorf("%w: it is zero or beyond the group order", ErrKey)
+		return nil, fmt.Errorf("%w: it is zero or not below the group order", ErrKey)
 	}
 	return newKey(secp256k1.NewPrivateKey(&scalar)), nil
 }
@@ -104,7 +104,7 @@ func Recover(digest abi.Digest, s Signature) (abi.Address, error) {
 	compact = append(compact, s[:64]...)
 	public, _, err := ecdsa.RecoverCompact(compact, digest[:])
 	if err != nil {
-		return abi.Address{}, fmt.Errorf("%w: no key has made it", ErrSignature)
+		return abi.Address{}, fmt.Errorf("%w: no public key can be recovered from it", ErrSignature)
 	}
 	return addressOf(public), nil
 }

@@ -82,7 +82,7 @@ func (t *Transport) sign(r *http.Request, cluster, body []byte) (Signed, error) 
 	_, err := io.ReadFull(t.random, nonce[:])
 	t.mu.Unlock()
 	if err != nil {
-		return Signed{}, fmt.Errorf("draw nonce: %w", err)
+		return Signed{}, fmt.Errorf("generate nonce: %w", err)
 	}
 	return t.key.SignRequest(Request{
 		Procedure:   r.URL.Path,

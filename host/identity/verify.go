@@ -36,9 +36,8 @@ func CallerFrom(ctx context.Context) (c Caller, ok bool) {
 	return c, ok
 }
 
-// Call is a client's signed call as it came in. Somebody who was not there can check its
-// signature again, with [Call.Verify]: the leader of a cluster does before it proposes what
-// another node asks for in the client's name.
+// Call is a client's signed call as it was received. Another node can verify it again with
+// [Call.Verify]; the leader does so before it proposes a command forwarded in the client's name.
 type Call struct {
 	// Procedure is the path of the URL, ContentType the header of that name.
 	Procedure, ContentType string
@@ -121,7 +120,7 @@ func (v *Verifier) Wrap(next http.Handler) http.Handler {
 
 func (v *Verifier) verify(r *http.Request, values []string) (Caller, Call, error) {
 	if len(values) != 1 {
-		return Caller{}, Call{}, fmt.Errorf("%w: it is given %d times", ErrHeader, len(values))
+		return Caller{}, Call{}, fmt.Errorf("%w: it occurs %d times", ErrHeader, len(values))
 	}
 	// The signature covers the path and the body, and nothing of a query.
 	if r.Method != http.MethodPost || r.URL.RawQuery != "" {

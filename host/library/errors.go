@@ -4,9 +4,9 @@ import "errors"
 
 var (
 	// ErrRefused is returned for a collection that is not what its header says.
-	ErrRefused = errors.New("the collection is not what its header says")
+	ErrRefused = errors.New("the collection does not match its header")
 	// ErrLoading is returned while a collection is made ready, which goes on.
-	ErrLoading = errors.New("the node is making the collection ready")
+	ErrLoading = errors.New("the node is loading the collection")
 	// ErrMemory is returned when there is no room for a collection.
 	ErrMemory = errors.New("the node has no memory left for the collection")
 	// ErrLimit is returned to an account that asks too often.

@@ -30,7 +30,7 @@ func (l *limiter) take(who abi.Address, now time.Time) error {
 		l.minute, l.calls = minute, map[abi.Address]int{}
 	}
 	if l.calls[who] == 0 && len(l.calls) >= AccountsMax {
-		return fmt.Errorf("%w: %d accounts are asking", ErrLimit, AccountsMax)
+		return fmt.Errorf("%w: %d accounts are already sending questions", ErrLimit, AccountsMax)
 	}
 	if l.calls[who] >= CallsPerMinuteMax {
 		return fmt.Errorf("%w: more than %d calls", ErrLimit, CallsPerMinuteMax)

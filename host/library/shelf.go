@@ -31,7 +31,7 @@ type Blobs interface {
 	ReadRange(ctx context.Context, d abi.Digest, offset int64, limit int) ([]byte, error)
 }
 
-// Config says what a shelf is made of. Blobs, Now and MemoryBytesMax are required.
+// Config configures a [Shelf]. Blobs, Now and MemoryBytesMax are required.
 type Config struct {
 	Blobs Blobs
 	Now   func() time.Time
@@ -41,7 +41,7 @@ type Config struct {
 	Patience time.Duration
 }
 
-// Shelf is the collections that a node has in memory. It is safe for concurrent use.
+// Shelf is a node's in-memory cache of collections. It is safe for concurrent use.
 type Shelf struct {
 	cfg   Config
 	limit limiter
@@ -253,7 +253,8 @@ func (s *Shelf) begin(digest abi.Digest, h *library.Header) (*volume, error) {
 // nobody asked for longest.
 func (s *Shelf) makeRoomLocked(bytes int64) error {
 	if bytes > s.cfg.MemoryBytesMax {
-		return fmt.Errorf("%w: it takes %d bytes of %d", ErrMemory, bytes, s.cfg.MemoryBytesMax)
+		return fmt.Errorf("%w: it needs %d bytes, the limit is %d",
+			ErrMemory, bytes, s.cfg.MemoryBytesMax)
 	}
 	var idle []abi.Digest
 	free := s.cfg.MemoryBytesMax - s.used
@@ -264,7 +265,8 @@ func (s *Shelf) makeRoomLocked(bytes int64) error {
 		}
 	}
 	if bytes > free {
-		return fmt.Errorf("%w: it takes %d bytes, others in use leave %d", ErrMemory, bytes, free)
+		return fmt.Errorf("%w: it needs %d bytes, and the collections in use leave %d",
+			ErrMemory, bytes, free)
 	}
 	slices.SortFunc(idle, func(a, b abi.Digest) int {
 		x, y := s.volumes[a], s.volumes[b]

@@ -28,7 +28,7 @@ const (
 	RepeatPause = 100 * time.Millisecond
 )
 
-// Book is the replicated log as the parts of a node see it, with the node's own identity.
+// Book is a node's client of the replicated log, with the node's own identity.
 type Book struct {
 	Raft *raftstore.Node
 	Key  *identity.Key
@@ -104,7 +104,7 @@ func (b *Book) LogTime() time.Time {
 	return now
 }
 
-// IsTransient reports whether an error of the log may be gone with the next leader.
+// IsTransient reports whether an error of the log may clear once there is a new leader.
 func IsTransient(err error) bool {
 	for _, lasts := range []error{raftstore.ErrFailed, raftstore.ErrClosed, peer.ErrRefused} {
 		if errors.Is(err, lasts) {
@@ -118,19 +118,19 @@ func IsTransient(err error) bool {
 func (b *Book) RandomBytes(n int) ([]byte, error) {
 	drawn := make([]byte, n)
 	if _, err := io.ReadFull(b.Random, drawn); err != nil {
-		return nil, fmt.Errorf("draw random bytes: %w", err)
+		return nil, fmt.Errorf("read random bytes: %w", err)
 	}
 	return drawn, nil
 }
 
-// ProposeOwn proposes a command in the node's own name. While the outcome is unknown it
-// repeats the same command, which takes effect once.
+// ProposeOwn proposes a command in the node's own name. While the outcome is unknown it retries
+// the same command, which takes effect only once.
 func ProposeOwn[B state.Body](ctx context.Context, b *Book, body B) (state.Response, error) {
 	return ProposeAs(ctx, b, b.Self(), body)
 }
 
-// ProposeAs is [ProposeOwn] in the name of another account; the bootstrap needs it. Only the
-// leader can do it: it takes from other nodes what is in their own names.
+// ProposeAs is [ProposeOwn] in the name of another account, which bootstrap needs. It works only
+// on the leader, which accepts such commands from other nodes only in their own names.
 func ProposeAs[B state.Body](
 	ctx context.Context, b *Book, signer abi.Address, body B,
 ) (state.Response, error) {
@@ -185,11 +185,14 @@ func (b *Book) Member(a abi.Address) (raftstore.Member, error) {
 	return m, err
 }
 
-// IsRetryable reports whether the log may take later what it refuses now: there was no leader, or the
+// IsRetryable reports whether the log may accept the command later: there was no leader, or the
 // leader's disk was full.
-func IsRetryable(err error) bool { return IsTransient(err) || errors.Is(err, raftstore.ErrDiskFull) }
+func IsRetryable(err error) bool {
+	return IsTransient(err) || errors.Is(err, raftstore.ErrDiskFull)
+}
 
-// ProposeOutcome records what came of work that others wait for, as soon as that is possible.
+// ProposeOutcome records the outcome of work that other parties wait for, as soon as the log
+// accepts it.
 func ProposeOutcome[B state.Body](ctx context.Context, b *Book, body B) error {
 	return RetryWhile(ctx, IsRetryable, func() error {
 		_, err := ProposeOwn(ctx, b, body)

@@ -20,7 +20,7 @@ const (
 // Bell wakes a loop.
 type Bell chan struct{}
 
-// NewBell makes a bell that did not ring.
+// NewBell returns a Bell that has not been rung.
 func NewBell() Bell { return make(Bell, 1) }
 
 // Ring wakes the loop, or has it go on when it is done.
@@ -31,7 +31,8 @@ func (b Bell) Ring() {
 	}
 }
 
-// Repeat calls next, again at once while it finds something to do, until ctx ends.
+// Repeat calls next until ctx is done: immediately while next finds work, and otherwise when wake
+// rings or after [LookInterval].
 func Repeat(ctx context.Context, wake Bell, next func(context.Context) bool) {
 	tick := time.NewTicker(LookInterval)
 	defer tick.Stop()
@@ -47,14 +48,14 @@ func Repeat(ctx context.Context, wake Bell, next func(context.Context) bool) {
 	}
 }
 
-// Rests holds what nothing could be done or said about, and until when it rests.
+// Rests tracks a backoff deadline for each bundle or proof that could not be processed.
 type Rests struct {
 	now   func() time.Time
 	mu    sync.Mutex
 	until map[abi.Digest]time.Time
 }
 
-// NewRests makes an empty list by a clock.
+// NewRests returns an empty Rests that uses the clock now.
 func NewRests(now func() time.Time) *Rests {
 	return &Rests{now: now, until: make(map[abi.Digest]time.Time)}
 }

@@ -18,7 +18,7 @@ import (
 func Check(call identity.Call, cluster []byte, cmd *raftlogv1.Command) error {
 	rule, ok := rules()[call.Procedure]
 	if !ok || rule.kind != cmd.GetType() {
-		return fmt.Errorf("%w: %.80q is no call for a command of type %d", ErrMandate,
+		return fmt.Errorf("%w: procedure %.80q does not authorize a command of type %d", ErrMandate,
 			call.Procedure, cmd.GetType())
 	}
 	caller, err := call.Verify(cluster)
@@ -69,7 +69,7 @@ func (m message) decode(into proto.Message) error {
 // envelopeBytes precede the message in gRPC: a byte of flags, and the length.
 const envelopeBytes = 5
 
-var errEnvelope = fmt.Errorf("%w: its body is not one message", ErrMandate)
+var errEnvelope = fmt.Errorf("%w: its body is not exactly one message", ErrMandate)
 
 // unwrap finds the message in the body, in each of the protocols that the public API speaks.
 func unwrap(call identity.Call) (message, error) {

@@ -120,7 +120,7 @@ func follows[R, C any, PR made[R], PC made[C]](
 		}
 		// A field that this version does not know makes a difference, too.
 		if should := want(g, req, got); should == nil || !proto.Equal(should, got) {
-			return fmt.Errorf("%w: the %s is another one", ErrMandate,
+			return fmt.Errorf("%w: the %s does not match the request", ErrMandate,
 				got.ProtoReflect().Descriptor().Name())
 		}
 		return nil

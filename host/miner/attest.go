@@ -50,7 +50,7 @@ func (a *attester) run(ctx context.Context) {
 	defer work.Wait()
 	if a.commits != nil {
 		if err := a.commits.tidy(); err != nil {
-			a.Log.WarnContext(ctx, "old key commitments are left", "error", err)
+			a.Log.WarnContext(ctx, "deleting old key commitments failed", "error", err)
 		}
 		work.Go(func() { a.commits.run(ctx) })
 	}
@@ -173,7 +173,7 @@ func (a *attester) record(ctx, limited context.Context, t *state.Task, m made) {
 		return // the node stops; it proves after its next start
 	case m.failure != nil && limited.Err() != nil:
 		a.metrics.Proof(telemetry.ProofLate)
-		a.Log.WarnContext(ctx, "a proof took longer than it may", "task", t.ID)
+		a.Log.WarnContext(ctx, "a proof missed its deadline", "task", t.ID)
 		a.rests.Begin(proofRest(t))
 		return // the log counts it
 	}
@@ -197,7 +197,7 @@ func (a *attester) record(ctx, limited context.Context, t *state.Task, m made) {
 	if err != nil {
 		// A task that this node owes no longer is not looked at again, others after a while.
 		a.metrics.Proof(telemetry.ProofLost)
-		a.Log.WarnContext(ctx, "the outcome of a proof was not recorded", "task", t.ID, "error", err)
+		a.Log.WarnContext(ctx, "recording the outcome of a proof failed", "task", t.ID, "error", err)
 		a.rests.Begin(proofRest(t))
 	}
 }
@@ -271,7 +271,7 @@ func (a *attester) progress(ctx context.Context, id abi.TaskID) func(prover.Prog
 	return func(p prover.Progress) {
 		if p.Phase != phase {
 			phase = p.Phase
-			a.Log.DebugContext(ctx, "a proof goes on", "task", id, "phase", phase)
+			a.Log.DebugContext(ctx, "proof phase started", "task", id, "phase", phase)
 		}
 	}
 }
@@ -297,7 +297,7 @@ func (a *attester) attest(
 			Project: p.Stats.Project, Combine: p.Stats.Combine, Open: p.Stats.Reduce,
 			Total: p.Record + p.Prove, Wires: wires, Bytes: len(p.Bundle),
 		})
-		a.Log.InfoContext(ctx, "a result was proved", "task", t.ID, "bundle", digest, "seconds",
+		a.Log.InfoContext(ctx, "proved a result", "task", t.ID, "bundle", digest, "seconds",
 			p.Prove.Seconds(), "record_seconds", p.Record.Seconds(), "wires", wires, "bytes",
 			len(p.Bundle))
 	}
@@ -313,7 +313,7 @@ func (a *attester) giveUp(ctx context.Context, t *state.Task, f *worker.Error) e
 	})
 	if err == nil {
 		a.metrics.Proof(telemetry.ProofFailed)
-		a.Log.WarnContext(ctx, "a proof could not be made", "task", t.ID, "cause", f.Cause,
+		a.Log.WarnContext(ctx, "proof generation failed", "task", t.ID, "cause", f.Cause,
 			"retryable", f.Retryable, "error", f.Error())
 	}
 	return err

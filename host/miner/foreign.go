@@ -31,7 +31,7 @@ func (f *foreignPlans) add(ctx context.Context, t *state.Task, cause error) bool
 	f.plans[t.Plan] = true
 	f.mu.Unlock()
 	if !known {
-		f.Log.WarnContext(ctx, "tasks of a Brain are left to other nodes", "brain", t.Brain,
+		f.Log.WarnContext(ctx, "leaving the tasks of a Brain to other nodes", "brain", t.Brain,
 			"module", t.Module, "error", cause)
 	}
 	left := false

@@ -72,7 +72,7 @@ func newKeyCommitter(
 	// Another setup's are of no use.
 	k.dir = filepath.Join(dir, strings.TrimPrefix(setup.Verifier().Digest().String(), "sha256:"))
 	if err := os.MkdirAll(k.dir, 0o700); err != nil {
-		return nil, fmt.Errorf("make the folder for key commitments: %w", err)
+		return nil, fmt.Errorf("create the directory for key commitments: %w", err)
 	}
 	return k, nil
 }
@@ -131,19 +131,19 @@ func (k *keyCommitter) run(ctx context.Context) {
 		case ctx.Err() != nil:
 			return
 		case errors.Is(err, errNotCommitted):
-			k.Log.DebugContext(ctx, "a key set is not committed", "key_set", d.set, "cause", err)
+			k.Log.DebugContext(ctx, "skipped the commitment to a key set", "key_set", d.set, "cause", err)
 		case err != nil:
-			k.Log.WarnContext(ctx, "a key set could not be committed", "key_set", d.set, "error", err)
+			k.Log.WarnContext(ctx, "committing to a key set failed", "key_set", d.set, "error", err)
 		case c != nil:
 			k.made.Add(1)
-			k.Log.InfoContext(ctx, "a key set was committed", "key_set", d.set, "commitments", c.Digest(),
+			k.Log.InfoContext(ctx, "committed to a key set", "key_set", d.set, "commitments", c.Digest(),
 				"seconds", k.Now().Sub(started).Seconds(), "bytes", len(c.Bytes()))
 		}
 	}
 }
 
 // errNotCommitted is returned for key sets that nobody commits to.
-var errNotCommitted = errors.New("key set is not for commitments")
+var errNotCommitted = errors.New("key set is not eligible for commitments")
 
 // commit makes and keeps the commitments to a key set; nil if they are there. It never
 // panics: a key set is anybody's bytes.
@@ -228,7 +228,7 @@ func (k *keyCommitter) find(
 	}
 	if err != nil {
 		// Proofs do without them; they are made again after the next start.
-		k.Log.Warn("commitments to a key set are damaged", "key_set", set, "error",
+		k.Log.Warn("commitments to a key set are corrupt", "key_set", set, "error",
 			errors.Join(err, os.Remove(k.file(d))))
 		return nil
 	}

@@ -25,7 +25,7 @@ import (
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
-// Config says what a miner works with.
+// Config configures a [Miner].
 type Config struct {
 	Book     *logbook.Book
 	Catalog  *catalog.Catalog
@@ -50,7 +50,7 @@ type Config struct {
 	Proofs Proofs
 }
 
-// Proofs says what results are proved with.
+// Proofs configures how a [Miner] proves results.
 type Proofs struct {
 	// Setup is what key sets are committed under, Prover the same for proofs: GPUs may compute for it.
 	Setup, Prover opening.Prover
@@ -71,7 +71,7 @@ type Miner struct {
 	attester  *attester
 }
 
-// New makes a miner. It takes no task before [Miner.Run], and proves nothing before
+// New returns a miner. It takes no task before [Miner.Run], and proves nothing before
 // [Miner.Prove].
 func New(cfg Config) (*Miner, error) {
 	a, err := newAttester(cfg)
@@ -125,7 +125,7 @@ func newAttester(cfg Config) (*attester, error) {
 	}
 	// What a killed process left there is of no use.
 	if err := errors.Join(os.RemoveAll(with.SpoolDir), os.MkdirAll(with.SpoolDir, 0o700)); err != nil {
-		return nil, fmt.Errorf("make the folder for witnesses: %w", err)
+		return nil, fmt.Errorf("create the directory for witnesses: %w", err)
 	}
 	a.setup = with.Setup.Verifier().Digest()
 	a.proving = worker.Proving{
@@ -191,7 +191,7 @@ func (m *Miner) CommitKeys(d abi.Digest) {
 	}
 }
 
-// Load is what a miner has to do.
+// Load is a miner's current workload.
 type Load struct {
 	// Running are the attempts at tasks under way here, Proving the proofs.
 	Running, Proving int

@@ -93,7 +93,7 @@ func (a *attester) takePromise(ctx context.Context, list []state.Task) (abi.Task
 	}
 	resp, err := logbook.ProposeOwn(ctx, a.Book, cmd)
 	if _, refused := errors.AsType[*state.Error](err); err != nil && !refused && ctx.Err() == nil {
-		a.Log.WarnContext(ctx, "promised proofs cannot be taken now", "error", err)
+		a.Log.WarnContext(ctx, "leasing deferred proofs failed", "error", err)
 	}
 	return resp.Task, err == nil
 }

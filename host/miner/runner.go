@@ -67,7 +67,7 @@ func (r *taskRunner) Run(ctx context.Context, lease sched.Lease) {
 		r.metrics.TaskAttempt("cancelled")
 	case err != nil:
 		r.metrics.TaskAttempt("lost")
-		r.Log.WarnContext(ctx, "the outcome of a task was not recorded", "task", t.ID, "error", err)
+		r.Log.WarnContext(ctx, "recording the outcome of a task failed", "task", t.ID, "error", err)
 	}
 }
 
@@ -236,7 +236,7 @@ func (r *taskRunner) fail(
 			outcome = "retried"
 		}
 		r.metrics.TaskAttempt(outcome)
-		r.Log.InfoContext(ctx, "an attempt at a task failed", "task", t.ID, "cause", f.Cause,
+		r.Log.InfoContext(ctx, "a task attempt failed", "task", t.ID, "cause", f.Cause,
 			"retryable", f.Retryable)
 	}
 	return err

@@ -111,14 +111,14 @@ func (p *Page) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	body, err := p.render(r.Context(), ask)
 	if err != nil {
-		p.log.WarnContext(r.Context(), "the status page cannot be shown", "error", err)
-		http.Error(w, "The node cannot read its state now. Its log says why.",
+		p.log.WarnContext(r.Context(), "rendering the status page failed", "error", err)
+		http.Error(w, "The node cannot read its state at the moment. See its log for the cause.",
 			http.StatusServiceUnavailable)
 		return
 	}
 	head.Set("Content-Type", "text/html; charset=utf-8")
 	if _, err := w.Write(body); err != nil {
-		p.log.DebugContext(r.Context(), "a reader of the status page is gone", "error", err)
+		p.log.DebugContext(r.Context(), "writing the status page failed", "error", err)
 	}
 }
 

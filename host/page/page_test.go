@@ -130,7 +130,7 @@ func community() page.Status {
 	s.Self.Workers = 4
 	s.Day = page.Day{
 		Tasks: 48_211, Proven: 47_903, Median: 412 * time.Millisecond, P95: 2130 * time.Millisecond,
-		Refunds: []page.Refund{{Reason: "nobody took the task", Tasks: 12}},
+		Refunds: []page.Refund{{Reason: "no node took the task", Tasks: 12}},
 	}
 	for i := range s.Brains {
 		b := &s.Brains[i]
@@ -143,13 +143,13 @@ func community() page.Status {
 	s.Nodes[0].Measured = noon.Add(-3 * time.Hour)
 	s.Network = &page.Network{
 		Preset: "community", Books: []page.Sum{
-			{Place: "To spend", Units: "812345.5"},
+			{Place: "Spendable", Units: "812345.5"},
 			{Place: "Staked for Brains", Units: "100000"},
 			{Place: "Issued", Units: "912345.5"},
 		},
 		Account: address(7), Earned: "1204.35", Held: "31.2", Bond: "20", Needed: "19.5",
-		Unpaid: "Its bond is too small for more than it has now. Wait until its tasks have ended, or " +
-			"put more behind it:",
+		Unpaid: "Its bond is too small for further tasks. Wait until its tasks have finished, " +
+			"or increase the bond:",
 		Command: "cerberus account bond " + address(1).String() + " UNITS",
 	}
 	return s

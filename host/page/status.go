@@ -7,8 +7,8 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 )
 
-// Source tells what the page shows. Status is called at most once a second, from one goroutine at
-// a time. It must be quick, and answer also while the node is not ready, with what is known.
+// Source supplies the data of the page. Status is called at most once a second, from one goroutine
+// at a time. It must be fast, and must return the available data even while the node is not ready.
 type Source interface {
 	Status(ctx context.Context) (Status, error)
 }

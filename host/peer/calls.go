@@ -63,7 +63,7 @@ func (p *Peers) Beats(ctx context.Context, leader raftstore.Member) ([]*peerv1.B
 	}
 	for _, b := range resp.GetBeats() {
 		if len(b.GetAddress()) != abi.AddressBytes || len(b.GetVersion()) > versionBytesMax {
-			return nil, fmt.Errorf("%w: %s heard of a malformed node", ErrAnswer, leader.Address)
+			return nil, fmt.Errorf("%w: %s reported a malformed heartbeat", ErrAnswer, leader.Address)
 		}
 	}
 	return resp.GetBeats(), nil
@@ -76,13 +76,13 @@ func (p *Peers) Voters(ctx context.Context, of raftstore.Member) ([]abi.Address,
 		return nil, err
 	}
 	if len(resp.GetVoters()) > state.VotersMax {
-		return nil, fmt.Errorf("%w: %s names %d voters", ErrAnswer, of.Address,
+		return nil, fmt.Errorf("%w: %s lists %d voters", ErrAnswer, of.Address,
 			len(resp.GetVoters()))
 	}
 	var voters []abi.Address
 	for _, v := range resp.GetVoters() {
 		if len(v) != abi.AddressBytes {
-			return nil, fmt.Errorf("%w: %s names a voter of %d bytes", ErrAnswer, of.Address, len(v))
+			return nil, fmt.Errorf("%w: %s lists a voter address of %d bytes", ErrAnswer, of.Address, len(v))
 		}
 		voters = append(voters, abi.Address(v))
 	}
@@ -138,7 +138,7 @@ func (p *Peers) SignHolding(
 		return nil, sig, err
 	}
 	if len(resp.GetSignature()) != len(sig) {
-		return nil, sig, fmt.Errorf("%w: %s signed with %d bytes", ErrAnswer, node.Address,
+		return nil, sig, fmt.Errorf("%w: %s sent a signature of %d bytes", ErrAnswer, node.Address,
 			len(resp.GetSignature()))
 	}
 	copy(sig[:], resp.GetSignature())

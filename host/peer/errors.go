@@ -14,7 +14,7 @@ import (
 
 var (
 	// ErrConfig is returned when a required field of a configuration is missing.
-	ErrConfig = errors.New("invalid configuration of the peer service")
+	ErrConfig = errors.New("invalid peer service configuration")
 	// ErrRefused is returned when a node does not do what it was asked, because the caller is
 	// no member, the request is malformed, or nobody has signed for it. Nothing was changed.
 	ErrRefused = errors.New("another node refused the request")

@@ -54,8 +54,9 @@ func (c *currency) check(ctx context.Context, from abi.Address, level uint32) er
 		return nil
 	}
 	if _, told := c.told.LoadOrStore(from, true); !told {
-		c.log.WarnContext(ctx, "a member's program is too old for the cluster, and gets nothing: "+
-			"install a newer one there", "node", from, "knows_level", level, "cluster_level", needed)
+		c.log.WarnContext(ctx, "a member's binary is too old for the cluster, so its requests are "+
+			"rejected: install a newer one there",
+			"node", from, "knows_level", level, "cluster_level", needed)
 	}
 	err := fmt.Errorf("%w: the cluster has level %d, the program of %s knows %d: install a newer one",
 		raftstore.ErrUnavailable, needed, from, level)
@@ -95,7 +96,7 @@ func (p *Peers) keep(c net.Conn, incoming bool) (net.Conn, error) {
 	}
 	if port.LevelOf(c) < p.cfg.Dialer.Levels.Needed() {
 		cut(c)
-		return nil, fmt.Errorf("%w: that of %s", port.ErrOutdated, port.PeerOf(c))
+		return nil, fmt.Errorf("%w: node %s", port.ErrOutdated, port.PeerOf(c))
 	}
 	kept := &raftConn{Conn: c, peers: p, incoming: incoming}
 	p.open[kept] = struct{}{}

@@ -26,7 +26,7 @@ const (
 	answerBytesMax = 1<<20 + 64<<10
 )
 
-// Config is what [Peers] are made of. Dialer is required.
+// Config configures [Peers]. Dialer is required.
 type Config struct {
 	// Dialer opens the connections, with this node's certificates.
 	Dialer *port.Dialer
@@ -37,8 +37,8 @@ type Config struct {
 	Errors []Sentinel
 }
 
-// Peers are the other nodes, as this one calls them. It implements raftstore.Peers and is safe
-// for concurrent use.
+// Peers is the client for calls to other nodes. It implements raftstore.Peers and is safe for
+// concurrent use.
 type Peers struct {
 	cfg   Config
 	words vocabulary
@@ -52,7 +52,8 @@ type Peers struct {
 
 var _ raftstore.Peers = (*Peers)(nil)
 
-// New returns the calling side; it calls nobody. It returns [ErrConfig].
+// New returns a client without connecting to any node. It returns [ErrConfig] for an invalid
+// configuration.
 func New(cfg Config) (*Peers, error) {
 	if cfg.Dialer == nil {
 		return nil, fmt.Errorf("%w: Dialer is required", ErrConfig)

@@ -28,7 +28,7 @@ type Log interface {
 	ReadIndexHere(ctx context.Context) (raftstore.LogIndex, error)
 }
 
-// Beats hears from the members that are alive, and tells them who votes.
+// Beats receives heartbeats from members and responds with the list of voters.
 type Beats interface {
 	Heartbeat(ctx context.Context, from abi.Address, beat *peerv1.HeartbeatRequest) error
 	Voters(ctx context.Context) ([]abi.Address, error)
@@ -45,7 +45,7 @@ type Blobs interface {
 		text []byte, sig identity.Signature, err error)
 }
 
-// Forming lets nodes come together. The callers need not be members.
+// Forming serves cluster bootstrap. The callers need not be members.
 type Forming interface {
 	Announce(ctx context.Context, from abi.Address, req *peerv1.AnnounceRequest) (
 		*peerv1.AnnounceResponse, error)
@@ -59,8 +59,8 @@ type Receipts interface {
 	SignCheckpoint(ctx context.Context, text string) (identity.Signature, error)
 }
 
-// ServerConfig is what the answering side is made of. All fields but Receipts, Levels, Errors and
-// Messages are required.
+// ServerConfig configures the server. All fields but Receipts, Levels, Errors and Messages are
+// required.
 type ServerConfig struct {
 	Log     Log
 	Beats   Beats
@@ -101,7 +101,7 @@ const (
 func NewServer(cfg ServerConfig) (*http.Server, error) {
 	if cfg.Log == nil || cfg.Beats == nil || cfg.Blobs == nil || cfg.Forming == nil ||
 		cfg.Member == nil || cfg.Cluster == nil || cfg.Now == nil {
-		return nil, fmt.Errorf("%w: only Receipts, Levels, Errors and Messages may be missing", ErrConfig)
+		return nil, fmt.Errorf("%w: only Receipts, Levels, Errors and Messages are optional", ErrConfig)
 	}
 	if cfg.Messages == nil {
 		cfg.Messages = slog.New(slog.DiscardHandler)
@@ -180,7 +180,7 @@ func (s *service) guard(next http.Handler) http.Handler {
 			err = fmt.Errorf("%w: %s is no member of the cluster", ErrRefused, caller)
 		}
 		if err := refuse.Write(w, r, s.words.encode(err)); err != nil {
-			s.Messages.DebugContext(r.Context(), "answer lost", "error", err)
+			s.Messages.DebugContext(r.Context(), "writing the response failed", "error", err)
 		}
 	})
 }

@@ -77,7 +77,7 @@ func (s *service) mayPropose(from abi.Address, p *peerv1.Proposal) error {
 		return nil
 	}
 	if p.GetCommand().GetType() == raftlogv1.CommandType_COMMAND_TYPE_RAISE_LEVEL {
-		return fmt.Errorf("%w: the leader alone knows who is ready for a level", mandate.ErrMandate)
+		return fmt.Errorf("%w: only the leader may propose a higher level", mandate.ErrMandate)
 	}
 	if p.GetCommand().GetType() == raftlogv1.CommandType_COMMAND_TYPE_ACT {
 		// It is signed by itself, and anybody may hand it in.
@@ -87,7 +87,7 @@ func (s *service) mayPropose(from abi.Address, p *peerv1.Proposal) error {
 		return mandate.Check(callFromProto(p.GetCall()), s.Cluster(), p.GetCommand())
 	}
 	if !bytes.Equal(p.GetCommand().GetRequest().GetSigner(), from[:]) {
-		return fmt.Errorf("%w: %s sent it without the call of its signer", mandate.ErrMandate, from)
+		return fmt.Errorf("%w: %s forwarded it without the signer's request", mandate.ErrMandate, from)
 	}
 	if p.GetCommand().GetType() == raftlogv1.CommandType_COMMAND_TYPE_JUDGE_TASK {
 		return checkVerdict(p.GetCommand().GetBody())
@@ -165,7 +165,7 @@ func (s *service) SignCheckpoint(
 	ctx context.Context, req *peerv1.SignCheckpointRequest,
 ) (*peerv1.SignCheckpointResponse, error) {
 	if s.Receipts == nil {
-		return nil, s.failed(ctx, fmt.Errorf("%w: this node signs no receipts", ErrRefused))
+		return nil, s.failed(ctx, fmt.Errorf("%w: this node does not sign receipts", ErrRefused))
 	}
 	sig, err := s.Receipts.SignCheckpoint(ctx, req.GetText())
 	if err != nil {

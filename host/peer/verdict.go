@@ -15,12 +15,12 @@ import (
 func checkVerdict(body []byte) error {
 	m := new(raftlogv1.JudgeTask)
 	if err := proto.Unmarshal(body, m); err != nil {
-		return fmt.Errorf("%w: a malformed verdict", attest.ErrFormat)
+		return fmt.Errorf("%w: malformed verdict", attest.ErrFormat)
 	}
 	if len(m.GetTaskId()) != len(abi.TaskID{}) || len(m.GetStatementDigest()) != abi.DigestBytes ||
 		len(m.GetBundleDigest()) != abi.DigestBytes || len(m.GetValidator()) != abi.AddressBytes ||
 		len(m.GetSignature()) != attest.SignatureBytes {
-		return fmt.Errorf("%w: a field of the verdict has another length", attest.ErrFormat)
+		return fmt.Errorf("%w: a field of the verdict has the wrong length", attest.ErrFormat)
 	}
 	verdict := attest.Verdict{
 		Task: [32]byte(m.GetTaskId()), Statement: abi.Digest(m.GetStatementDigest()),

@@ -65,7 +65,7 @@ func (d *Dialer) Ask(ctx context.Context, endpoint string) (who abi.Address, err
 	}, "h2"))
 	err = secure.HandshakeContext(ctx)
 	if err != nil {
-		err = fmt.Errorf("ask who is at %s: %w", endpoint, err)
+		err = fmt.Errorf("identify the node at %s: %w", endpoint, err)
 	}
 	return who, errors.Join(err, secure.Close())
 }

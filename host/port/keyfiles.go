@@ -66,10 +66,10 @@ func (k *keyFiles) refresh() {
 	}
 	switch {
 	case err != nil && complaint != k.complaint:
-		k.log.Error("the TLS certificate cannot be read; the one before it stays in use",
+		k.log.Error("reloading the TLS certificate failed; the previous one stays in use",
 			"error", err)
 	case k.current.Load() != before:
-		k.log.Info("the TLS certificate was read again", "file", k.certFile, "until",
+		k.log.Info("reloaded the TLS certificate", "file", k.certFile, "until",
 			k.current.Load().Leaf.NotAfter)
 	}
 	k.complaint = complaint

@@ -16,16 +16,18 @@ import (
 // more than the highest level that both programs know.
 const raftProtocolPrefix = "cerberus-raft/"
 
-// Levels are what a program knows and what its cluster needs. What counts for a connection is what
-// the programs at its ends know, and not what they have applied: a node that has yet to hear of the
-// newest level can still vote for the one that tells it. A nil pointer is a program that knows no
-// level, in a cluster without one. It is safe for concurrent use.
+// Levels holds the level that this binary supports and the level that its cluster requires. A
+// connection depends on the levels that the binaries at its ends support, not on those that they
+// have applied, so a node that has not yet learnt of the newest level can still vote for a node
+// that has. A nil pointer stands for a binary that supports no level, in a cluster without one. It
+// is safe for concurrent use.
 type Levels struct {
 	known  uint32
 	needed atomic.Uint32
 }
 
-// NewLevels returns the levels of a program that knows all up to one, in a cluster without.
+// NewLevels returns the Levels of a binary that supports all levels up to the given one, in a
+// cluster without a level.
 func NewLevels(known uint32) *Levels { return &Levels{known: known} }
 
 // Known returns the highest level that this node's program knows.
@@ -87,7 +89,7 @@ func (l *Levels) check(node abi.Address, protocol string) error {
 	return nil
 }
 
-// LevelOf returns the highest level that the programs at both ends of a connection for raft know.
+// LevelOf returns the highest level that the binaries at both ends of a raft connection support.
 func LevelOf(c net.Conn) uint32 {
 	secure, ok := c.(*tls.Conn)
 	if !ok {

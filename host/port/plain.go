@@ -5,9 +5,9 @@ import (
 	"io"
 )
 
-// What a client gets that speaks plain HTTP from another machine.
+// What a client gets that serves plain HTTP from another machine.
 const plainRefusal = "HTTP/1.1 403 Forbidden\r\nContent-Type: text/plain; charset=utf-8\r\n" +
-	"Connection: close\r\n\r\nThis node speaks plain HTTP on its own machine only. " +
+	"Connection: close\r\n\r\nThis node serves plain HTTP on its own machine only. " +
 	"Use https:// instead of http://.\n"
 
 // plainDrainBytes is how much of a refused request is read, so that the answer arrives

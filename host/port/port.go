@@ -25,8 +25,8 @@ const (
 	ConnectionsMaxDefault = 8192
 )
 
-// Config is what a [Port] is made of. Listener, Certificates, Now, Member and Voter are
-// required; the zero value of every other field is its default.
+// Config configures a [Port]. Listener, Certificates, Now, Member and Voter are required; the zero
+// value of every other field is its default.
 type Config struct {
 	// Listener accepts the connections. The port closes it.
 	Listener net.Listener
@@ -50,8 +50,7 @@ type Config struct {
 	Log *slog.Logger
 }
 
-// Port hands the connections of one listener to those that they are for. It is safe for
-// concurrent use.
+// Port routes the connections of one listener by protocol. It is safe for concurrent use.
 type Port struct {
 	cfg    Config
 	files  *keyFiles
@@ -139,7 +138,7 @@ func (p *Port) Serve() error {
 		case errors.Is(err, net.ErrClosed):
 			return fmt.Errorf("accept connections: %w", err)
 		default:
-			p.cfg.Log.Warn("no connection can be accepted", "error", err)
+			p.cfg.Log.Warn("accepting connections failed", "error", err)
 			select {
 			case <-p.serving.Done():
 			case <-time.After(acceptPause):

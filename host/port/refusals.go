@@ -15,7 +15,7 @@ var (
 	// errCrowded is why a connection is refused when there are too many.
 	errCrowded = errors.New("too many connections are open")
 	// errUnserved is why a connection is dropped that nobody took in time.
-	errUnserved = errors.New("nobody serves this protocol now")
+	errUnserved = errors.New("this protocol is not being served")
 	// errPlain is why a connection ends that speaks plain HTTP from another machine.
 	errPlain = errors.New("plain HTTP from another machine")
 )
@@ -69,7 +69,7 @@ func (r *refusals) add(log *slog.Logger, now time.Time, c *conn, err error) {
 		r.untold++
 		return
 	}
-	log.Info("a connection was refused", "from", c.RemoteAddr(), "error", err, "others", r.untold)
+	log.Info("rejected a connection", "from", c.RemoteAddr(), "error", err, "others", r.untold)
 	r.told, r.untold = now, 0
 }
 

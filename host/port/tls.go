@@ -57,7 +57,7 @@ func (p *Port) newRouter() *tls.Config {
 			}
 			c, ok := hello.Conn.(*conn)
 			if !ok {
-				return nil, fmt.Errorf("%w: a connection of another kind", ErrConfig)
+				return nil, fmt.Errorf("%w: unexpected connection type", ErrConfig)
 			}
 			// What the check finds out belongs to this connection alone.
 			own := node.Clone()
@@ -81,7 +81,7 @@ func (p *Port) meet(c *conn, s tls.ConnectionState, raft bool) error {
 		return err
 	}
 	if raft && !p.cfg.Voter(peer) {
-		return fmt.Errorf("%w: %s does not vote in the cluster", ErrStranger, peer)
+		return fmt.Errorf("%w: %s is not a voter of the cluster", ErrStranger, peer)
 	}
 	c.peer = peer
 	return nil

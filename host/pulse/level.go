@@ -45,7 +45,7 @@ func (p *Pulse) Heard(ctx context.Context, ask bool) map[abi.Address]*peerv1.Bea
 		list, err = p.askLeader(ctx)
 	}
 	if err != nil {
-		p.Log.DebugContext(ctx, "the leader does not say whom it heard", "error", err)
+		p.Log.DebugContext(ctx, "fetching heartbeats from the leader failed", "error", err)
 	}
 	heard := make(map[abi.Address]*peerv1.Beat, len(list))
 	for _, beat := range list {

@@ -24,7 +24,7 @@ const (
 	pulsesInSilence = 10
 )
 
-// Config says how nodes hear of each other. All fields but SilenceMax are required.
+// Config configures a [Pulse]. All fields but SilenceMax are required.
 type Config struct {
 	*logbook.Book
 
@@ -50,9 +50,9 @@ type Config struct {
 	Level   uint32
 }
 
-// Pulse tells the leader that this node is alive. On the leader it hears the others, and gives
-// back the leases of those that fell silent: a fence keeps what they may still do from counting.
-// While there is no leader it asks the voters whether this node is still a member.
+// Pulse sends this node's heartbeats to the leader. On the leader it receives heartbeats and
+// releases the leases of nodes that have stopped sending them; the fence rejects their late
+// results. While there is no leader, it asks the voters whether this node is still a member.
 type Pulse struct {
 	Config
 
@@ -73,7 +73,7 @@ type Pulse struct {
 	disowned time.Time
 }
 
-// New makes the pulse of a node.
+// New returns the Pulse of a node.
 func New(cfg Config) *Pulse {
 	if cfg.SilenceMax == 0 {
 		cfg.SilenceMax = silenceMaxDefault
@@ -102,7 +102,7 @@ func (p *Pulse) Run(ctx context.Context) {
 		case <-tick.C:
 		}
 		if err := p.once(ctx); err != nil && ctx.Err() == nil {
-			p.Log.DebugContext(ctx, "a sign of life was lost", "error", err)
+			p.Log.DebugContext(ctx, "heartbeat failed", "error", err)
 		}
 	}
 }
@@ -272,7 +272,7 @@ func (p *Pulse) yield(ctx context.Context, nodes []state.Node) error {
 	if heir.IsZero() {
 		return nil
 	}
-	p.Log.WarnContext(ctx, "the disk is full; another node leads from now on", "node", heir,
+	p.Log.WarnContext(ctx, "the disk is full; transferring leadership", "node", heir,
 		"free_bytes", own.FreeBytes)
 	return p.Raft.Members().Lead(ctx, heir)
 }
@@ -295,7 +295,8 @@ func (p *Pulse) look(ctx context.Context) error {
 		_, err := logbook.ProposeOwn(ctx, p.Book, &raftlogv1.ReleaseNode{Address: n.Address[:]})
 		if err == nil {
 			p.Released.Add(1)
-			p.Log.WarnContext(ctx, "a node fell silent; others take over its tasks", "node", n.Address,
+			p.Log.WarnContext(ctx, "a node stopped sending heartbeats; requeuing its tasks",
+				"node", n.Address,
 				"silent", silent)
 		}
 		errs = append(errs, err)

@@ -106,7 +106,8 @@ func (s *Store) collect(ctx context.Context) (*Signed, error) {
 		go func() {
 			sig, err := s.signAs(ctx, voter, text)
 			if err != nil {
-				s.cfg.Messages.DebugContext(ctx, "a voter has not signed the receipts", "node", voter, "error",
+				s.cfg.Messages.DebugContext(ctx, "a voter did not sign the receipt checkpoint",
+					"node", voter, "error",
 					err)
 			}
 			answers <- Signature{voter, sig}
@@ -126,7 +127,7 @@ func (s *Store) collect(ctx context.Context) (*Signed, error) {
 			return c, nil
 		}
 	}
-	return nil, fmt.Errorf("%w: %d of %d did", ErrMajority, len(c.Signatures), len(c.Voters))
+	return nil, fmt.Errorf("%w: %d of %d signed", ErrMajority, len(c.Signatures), len(c.Voters))
 }
 
 func (s *Store) signAs(ctx context.Context, voter abi.Address, text string) ([]byte, error) {
@@ -147,7 +148,7 @@ func (s *Store) SignCheckpoint(
 		return sig, fmt.Errorf("%w: %w", ErrSign, err)
 	}
 	if off := s.cfg.Now().Sub(time.UnixMilli(c.AtMS)); off.Abs() > clockSkew {
-		return sig, fmt.Errorf("%w: its time is %s away", ErrSign, off)
+		return sig, fmt.Errorf("%w: its timestamp is off by %s", ErrSign, off)
 	}
 	ctx, cancel := context.WithTimeout(ctx, signTimeout)
 	defer cancel()
@@ -170,15 +171,15 @@ func (s *Store) check(c *receipt.Checkpoint) (behind bool, err error) {
 		behind = size < c.Size
 		switch {
 		case !there || !n.Voter:
-			return fmt.Errorf("%w: it does not vote", ErrSign)
+			return fmt.Errorf("%w: it is not a voter", ErrSign)
 		case v.ClusterID() != c.Cluster:
 			return fmt.Errorf("%w: it belongs to another cluster", ErrSign)
 		case behind:
-			return fmt.Errorf("%w: it knows %d receipts", ErrSign, size)
+			return fmt.Errorf("%w: it has only %d receipts", ErrSign, size)
 		}
 		root, err := v.ReceiptRoot(c.Size)
 		if err != nil || root != c.Root {
-			return fmt.Errorf("%w: %d receipts have another root here", ErrSign, c.Size)
+			return fmt.Errorf("%w: it computes a different root for %d receipts", ErrSign, c.Size)
 		}
 		return nil
 	})

@@ -153,7 +153,7 @@ func (w *where) since(ms int64) uint64 {
 
 // Figures returns the figures of each Brain that had a task, and those of all together under 0.
 func (s *Store) Figures(ctx context.Context) map[abi.BrainID]Figures {
-	s.warn(ctx, "receipts cannot be counted now", s.follow(ctx, false))
+	s.warn(ctx, "counting receipts failed", s.follow(ctx, false))
 	f := &s.figures
 	f.mu.Lock()
 	defer f.mu.Unlock()

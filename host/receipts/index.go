@@ -101,10 +101,10 @@ func (s *Store) index(names abi.Digest, entries []*receipt.Entry) error {
 	// Whoever reads it finds all of it, or nothing.
 	path := s.indexPath(names)
 	if err := os.WriteFile(path+".new", filter, 0o600); err != nil {
-		return fmt.Errorf("write the index of the receipts: %w", err)
+		return fmt.Errorf("write the receipt index: %w", err)
 	}
 	if err := os.Rename(path+".new", path); err != nil {
-		return fmt.Errorf("write the index of the receipts: %w", err)
+		return fmt.Errorf("write the receipt index: %w", err)
 	}
 	return nil
 }
@@ -120,7 +120,7 @@ func (s *Store) Index(ctx context.Context) error {
 		err = os.MkdirAll(s.cfg.Dir, 0o700)
 	}
 	if err != nil {
-		return fmt.Errorf("read the index of the receipts: %w", err)
+		return fmt.Errorf("read the receipt index: %w", err)
 	}
 	old := make(map[string]bool, len(there))
 	for _, f := range there {

@@ -9,7 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
-// Filter chooses receipts. Its zero value chooses all.
+// Filter selects receipts. Its zero value selects all.
 type Filter struct {
 	// Viewer restricts to those that name somebody, or the node that he is; zero for whoever may see
 	// all.
@@ -124,7 +124,7 @@ func (s *Store) Get(ctx context.Context, number uint64) (Numbered, error) {
 		return Numbered{}, err
 	}
 	if number >= w.Size || number < w.oldest() {
-		return Numbered{}, fmt.Errorf("%w: the cluster has those from %d to %d", ErrUnknown, w.oldest(),
+		return Numbered{}, fmt.Errorf("%w: the cluster retains receipts %d to %d", ErrUnknown, w.oldest(),
 			w.Size)
 	}
 	entries, err := s.page(ctx, &w, number/receipt.PageLength)
@@ -156,7 +156,7 @@ func (s *Store) Find(ctx context.Context, task abi.TaskID) (Numbered, error) {
 			}
 		}
 	}
-	return Numbered{}, fmt.Errorf("%w: none is of task %s", ErrUnknown, task)
+	return Numbered{}, fmt.Errorf("%w: task %s has none", ErrUnknown, task)
 }
 
 // leaves returns the hashes of a page if it is sealed, and nil otherwise.
@@ -166,7 +166,7 @@ func (s *Store) leaves(ctx context.Context, number uint64) (*receipt.Leaves, err
 		return nil, err
 	}
 	if number < w.FirstPage {
-		return nil, fmt.Errorf("%w: page %d is not kept any more", ErrUnknown, number)
+		return nil, fmt.Errorf("%w: page %d has been pruned", ErrUnknown, number)
 	}
 	entries, err := s.page(ctx, &w, number)
 	if err != nil {

@@ -23,11 +23,11 @@ func (s *Store) Run(ctx context.Context) {
 	defer tick.Stop()
 	for {
 		if s.cfg.Log.Leading() {
-			s.warn(ctx, "full pages of receipts cannot be stored now", s.Seal(ctx))
-			s.warn(ctx, "names cannot be taken out of old receipts now", s.Erase(ctx))
+			s.warn(ctx, "storing full receipt pages failed", s.Seal(ctx))
+			s.warn(ctx, "erasing names from old receipts failed", s.Erase(ctx))
 		}
-		s.warn(ctx, "old receipts cannot be read now", s.Index(ctx))
-		s.warn(ctx, "old receipts cannot be counted now", s.follow(ctx, true))
+		s.warn(ctx, "indexing old receipts failed", s.Index(ctx))
+		s.warn(ctx, "counting old receipts failed", s.follow(ctx, true))
 		select {
 		case <-ctx.Done():
 			return
@@ -74,7 +74,7 @@ func (s *Store) Seal(ctx context.Context) error {
 		if err != nil && !errors.Is(err, &state.Error{Code: state.CodePageMismatch}) {
 			return err
 		}
-		s.cfg.Messages.InfoContext(ctx, "a page of receipts is full", "page", number)
+		s.cfg.Messages.InfoContext(ctx, "sealed a full page of receipts", "page", number)
 	}
 }
 

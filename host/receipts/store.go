@@ -18,9 +18,9 @@ import (
 
 var (
 	// ErrUnknown is returned for a receipt that is not there, or not any more.
-	ErrUnknown = errors.New("there is no such receipt")
+	ErrUnknown = errors.New("no such receipt")
 	// ErrSign is returned if this node does not sign a checkpoint.
-	ErrSign = errors.New("this node does not sign the checkpoint")
+	ErrSign = errors.New("this node declines to sign the checkpoint")
 	// ErrMajority is returned if too few voters signed a checkpoint.
 	ErrMajority = errors.New("too few voters signed the receipts")
 )
@@ -38,7 +38,7 @@ type Log interface {
 	ReplaceNames(ctx context.Context, m *raftlogv1.ReplaceNames) error
 }
 
-// Config says what a [Store] is made of. All fields are required.
+// Config configures a [Store]. All fields are required.
 type Config struct {
 	Log Log
 	Key *identity.Key

@@ -7,9 +7,9 @@ import (
 	"sync"
 )
 
-// Cache keeps values of known size up to a number of bytes, least recently used out first.
-// A value that somebody still uses stays alive after it left the cache. Each is made by one
-// caller while others wait. It is safe for concurrent use.
+// Cache is an LRU cache with a limit in bytes. An evicted value stays valid for callers that still
+// use it. One caller computes a missing value while the others wait. It is safe for concurrent
+// use.
 type Cache[K comparable, V any] struct {
 	max int64
 
@@ -30,8 +30,8 @@ type cacheEntry[K comparable, V any] struct {
 	done bool
 }
 
-// NewCache returns an empty cache of at most maxBytes. A value that is larger alone is
-// returned and not kept.
+// NewCache returns an empty cache of at most maxBytes. A value that exceeds the limit by itself is
+// returned but not cached.
 func NewCache[K comparable, V any](maxBytes int64) *Cache[K, V] {
 	return &Cache[K, V]{max: maxBytes, entries: make(map[K]*list.Element), order: list.New()}
 }

@@ -19,7 +19,7 @@ type Blobs interface {
 	ReadAll(d abi.Digest, limit int64) ([]byte, error)
 }
 
-// Config is what a [Registry] is made of; all fields but AllowInsecure are required.
+// Config configures a [Registry]. All fields but AllowInsecure are required.
 type Config struct {
 	Sandbox *runtime.Runtime
 	Blobs   Blobs
@@ -113,7 +113,7 @@ func (r *Registry) CheckAt(ctx context.Context, module abi.Digest, level int) (*
 	lacks := func(v squeeze.Version) bool { return !slices.Contains(r.cfg.Versions, v) }
 	versions := slices.DeleteFunc(squeeze.VersionsAt(level), lacks)
 	if len(versions) == 0 {
-		return nil, fmt.Errorf("%w: this node has %v, the cluster of level %d registers with %v",
+		return nil, fmt.Errorf("%w: this node has %v, but a cluster of level %d registers with %v",
 			ErrVersion, r.cfg.Versions, level, squeeze.VersionsAt(level))
 	}
 	many := slices.DeleteFunc(squeeze.ManyAt(level), lacks)

@@ -136,7 +136,7 @@ func (s *Store) evictOldest(ctx context.Context) bool {
 		}
 		gone, err := s.remove(c.digest, holdings.Evicted)
 		if err != nil {
-			s.cfg.Log.WarnContext(ctx, "a cached blob cannot be deleted", "blob", c.digest, "error", err)
+			s.cfg.Log.WarnContext(ctx, "deleting a cached blob failed", "blob", c.digest, "error", err)
 			return false
 		}
 		if gone {

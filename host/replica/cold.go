@@ -197,7 +197,7 @@ func (s *Store) erase(d abi.Digest) error {
 }
 
 var (
-	errCold     = errors.New("the bucket does not delete")
+	errCold     = errors.New("deleting from the bucket failed")
 	errColdRead = errors.New("it does not answer")
 )
 
@@ -222,7 +222,7 @@ func (s *Store) listCold(ctx context.Context) error {
 	defer cancel()
 	blobs, err := s.cfg.Cold.List(ctx)
 	if err != nil {
-		return fmt.Errorf("list the blobs in it: %w", err)
+		return fmt.Errorf("list the blobs in the bucket: %w", err)
 	}
 	for d, size := range blobs {
 		b, known, err := s.cfg.Directory.Blob(d)
@@ -258,11 +258,11 @@ func (s *Store) archiveAlways(ctx context.Context) {
 		}
 		s.archive.note(&s.archive.stuck, err != nil)
 		if err != nil {
-			s.cfg.Log.WarnContext(ctx, "the bucket cannot be used now", "error", err)
+			s.cfg.Log.WarnContext(ctx, "the bucket is unavailable", "error", err)
 		}
 		if err == nil && s.archive.keeps() {
 			if err := s.Collect(ctx); err != nil && ctx.Err() == nil {
-				s.cfg.Log.WarnContext(ctx, "blobs that nobody needs are left for later", "error", err)
+				s.cfg.Log.WarnContext(ctx, "deleting unreferenced blobs failed; will retry", "error", err)
 			}
 		}
 		if retry.Sleep(ctx, s.cfg.RepairInterval) != nil {
@@ -317,7 +317,7 @@ func (s *Store) archiveBlob(ctx context.Context, b Blob) error {
 	s.archive.doubt(b.Digest) // what fails may have arrived
 	err = errors.Join(s.cfg.Cold.Put(ctx, b.Digest, content, size), content.Close())
 	if err != nil {
-		return fmt.Errorf("put %s there: %w", b.Digest, err)
+		return fmt.Errorf("upload %s to the bucket: %w", b.Digest, err)
 	}
 	s.archive.add(b.Digest, size)
 	s.cache.list(b.Digest, size)

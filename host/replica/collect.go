@@ -36,7 +36,7 @@ func (s *Store) Collect(ctx context.Context) error {
 	here := s.digests()
 	unknown, err := s.cfg.Directory.Unknown(ctx, here)
 	if err != nil {
-		return fmt.Errorf("ask which blobs are needed: %w", err)
+		return fmt.Errorf("find unreferenced blobs: %w", err)
 	}
 	now := s.instant()
 	s.collector.mu.Lock()
@@ -87,7 +87,7 @@ func (s *Store) Forgotten(ctx context.Context, digests ...abi.Digest) error {
 	// A later entry may know the blob again.
 	unknown, err := s.cfg.Directory.Unknown(ctx, digests)
 	if err != nil {
-		return fmt.Errorf("ask which blobs are needed: %w", err)
+		return fmt.Errorf("find unreferenced blobs: %w", err)
 	}
 	s.collector.mu.Lock()
 	defer s.collector.mu.Unlock()
@@ -109,7 +109,7 @@ func (s *Store) dropRest(ctx context.Context, d abi.Digest) bool {
 		err = s.note(d, holdings.Lost)
 	}
 	if err != nil {
-		s.complain(ctx, "part of a blob that nobody needs is left", d, err)
+		s.complain(ctx, "deleting part of an unreferenced blob failed", d, err)
 	}
 	return true
 }
@@ -122,7 +122,7 @@ func (s *Store) delete(digests []abi.Digest, now instant, coldFailed bool) error
 			func(d abi.Digest) bool { return slices.Contains(part, d) }))
 		plan = plan[:min(len(plan), planMax)]
 		if err := s.writeFile(planFile, planHeader, plan); err != nil {
-			return fmt.Errorf("plan the deletion of blobs: %w", err)
+			return fmt.Errorf("write the deletion plan: %w", err)
 		}
 		if err := s.execute(part, now, coldFailed); err != nil {
 			s.collector.failed = plan
@@ -132,7 +132,7 @@ func (s *Store) delete(digests []abi.Digest, now instant, coldFailed bool) error
 			continue // the plan stays
 		}
 		if err := s.removeFile(planFile); err != nil {
-			return fmt.Errorf("end the deletion of blobs: %w", err)
+			return fmt.Errorf("remove the deletion plan: %w", err)
 		}
 	}
 	return nil
@@ -214,6 +214,6 @@ func (s *Store) settled(d abi.Digest) {
 // discard deletes a blob that the log refused, unless it has it from somebody else.
 func (s *Store) discard(d abi.Digest) {
 	if err := s.Forgotten(s.life, d); err != nil && s.life.Err() == nil {
-		s.cfg.Log.WarnContext(s.life, "a blob that nobody needs is left", "blob", d, "error", err)
+		s.cfg.Log.WarnContext(s.life, "deleting an unreferenced blob failed", "blob", d, "error", err)
 	}
 }

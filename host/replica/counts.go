@@ -56,10 +56,10 @@ func (s *Store) Stats() Stats {
 
 // accuse records that a node gave something that cannot be right.
 func (s *Store) accuse(ctx context.Context, node abi.Address, b Blob, err error) {
-	what := "a node gave wrong bytes"
+	what := "a node returned corrupt data"
 	if node == coldNode() {
 		s.archive.doubt(b.Digest)
-		what = "the bucket gave wrong bytes"
+		what = "the bucket returned corrupt data"
 		node = s.cfg.Self // what is behind this node's disk is its own
 	}
 	s.counts.mu.Lock()

@@ -232,7 +232,7 @@ func (d *download) ask(
 		case errors.Is(err, blob.ErrSize):
 			err = fmt.Errorf("%w: %w", ErrPeer, err)
 		default:
-			d.store.complain(d.store.life, "the bucket does not give a blob", d.blob.Digest, err)
+			d.store.complain(d.store.life, "reading a blob from the bucket failed", d.blob.Digest, err)
 			err = errColdRead // where the bucket is does not concern whoever asks
 		}
 	} else {

@@ -10,7 +10,7 @@ import (
 // Errors about the node's own store are those of package blob.
 var (
 	// ErrConfig is returned by [New] when a required field is missing.
-	ErrConfig = errors.New("invalid configuration of replicas")
+	ErrConfig = errors.New("invalid replica configuration")
 	// ErrRegion is returned when a blob may not lie where a node stands.
 	ErrRegion = errors.New("the blob may not lie in this region")
 	// ErrCopies is returned when too few nodes took a copy of a blob.

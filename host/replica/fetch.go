@@ -170,7 +170,7 @@ func (s *Store) receive(ctx context.Context, b Blob, from *sources, why holdings
 		}
 	}
 	if err := s.local.DropRest(b.Digest, s.cfg.Self); err != nil {
-		s.complain(ctx, "a damaged copy is left beside the good one", b.Digest, err)
+		s.complain(ctx, "deleting a corrupt copy after its repair failed", b.Digest, err)
 	}
 	s.counts.fetched.Add(1)
 	s.counts.fetchedBytes.Add(b.Bytes)

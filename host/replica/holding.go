@@ -90,7 +90,7 @@ type Question struct {
 	Nodes []abi.Address
 }
 
-// Answer is one node's word about one blob.
+// Answer is one node's statement about one blob.
 type Answer struct {
 	Blob abi.Digest
 	Node abi.Address
@@ -153,7 +153,7 @@ func (s *Store) ask(ctx context.Context, a *Answer) error {
 		return err
 	}
 	if h.Node != a.Node || h.Blob != a.Blob || h.Cluster != cluster.ID {
-		return fmt.Errorf("%w: a holding of %s by %s", ErrPeer, h.Blob, h.Node)
+		return fmt.Errorf("%w: a custody statement about %s by %s", ErrPeer, h.Blob, h.Node)
 	}
 	a.Holding, a.Text, a.Signature = h, bytes.Clone(text), sig
 	return nil

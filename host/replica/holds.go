@@ -89,6 +89,6 @@ func (s *Store) hold(ctx context.Context, digests []abi.Digest, held bool) error
 	if half := len(digests) / 2; half > 0 {
 		return errors.Join(s.hold(ctx, digests[:half], held), s.hold(ctx, digests[half:], held))
 	}
-	s.cfg.Log.WarnContext(ctx, "the log refused a copy", "blob", digests[0], "error", err)
+	s.cfg.Log.WarnContext(ctx, "the log rejected a copy", "blob", digests[0], "error", err)
 	return nil
 }

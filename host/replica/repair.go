@@ -24,7 +24,7 @@ const (
 func (s *Store) mend(d abi.Digest) {
 	s.background(func() {
 		if err := s.fetch(s.life, d, blob.BytesMax, holdings.Repair); err != nil {
-			s.complain(s.life, "a damaged blob was not repaired", d, err)
+			s.complain(s.life, "repairing a corrupt blob failed", d, err)
 		}
 	})
 }
@@ -60,7 +60,7 @@ func (s *Store) complain(ctx context.Context, what string, d abi.Digest, err err
 	case n <= complaintsMax:
 		s.cfg.Log.WarnContext(ctx, what, "blob", d, "error", err)
 	case n == complaintsMax+1:
-		s.cfg.Log.WarnContext(ctx, "more blobs have trouble; the next messages are left out")
+		s.cfg.Log.WarnContext(ctx, "too many blob errors; suppressing further messages this minute")
 	}
 }
 
@@ -68,7 +68,7 @@ func (s *Store) complain(ctx context.Context, what string, d abi.Digest, err err
 func (s *Store) heal(b Blob, node abi.Address) {
 	s.background(func() {
 		if err := s.offer(s.life, b, node); err != nil {
-			s.complain(s.life, "a copy on another node is still wrong", b.Digest,
+			s.complain(s.life, "repairing a copy on another node failed", b.Digest,
 				fmt.Errorf("%s: %w", node, err))
 		}
 	})
@@ -247,9 +247,9 @@ func (s *Store) restore(ctx context.Context, b Blob) {
 	case errors.Is(err, ErrUnavailable):
 		s.counts.lost.Add(1)
 		s.holds.add(b.Digest, false)
-		s.complain(ctx, "a missing copy cannot be replaced", b.Digest, err)
+		s.complain(ctx, "no node can supply a missing copy", b.Digest, err)
 	default:
-		s.complain(ctx, "a missing copy was not replaced", b.Digest, err)
+		s.complain(ctx, "restoring a missing copy failed", b.Digest, err)
 	}
 }
 
@@ -263,7 +263,7 @@ func (s *Store) replenish(ctx context.Context, v *survey, b Blob, missing int) {
 	done, reasons := s.copyTo(ctx, b, rank(b.Digest, others), missing)
 	s.counts.repaired.Add(int64(len(done)))
 	if len(done) < missing {
-		s.complain(ctx, "a blob has too few copies", b.Digest, joined(reasons))
+		s.complain(ctx, "a blob is under-replicated", b.Digest, joined(reasons))
 	}
 }
 
@@ -276,6 +276,6 @@ func (s *Store) moveOut(ctx context.Context, v *survey, b Blob, holders int) {
 	}
 	s.holds.add(b.Digest, false)
 	if _, err := s.remove(b.Digest, holdings.Banned); err != nil {
-		s.complain(ctx, "a blob still lies where it may not", b.Digest, err)
+		s.complain(ctx, "deleting a blob that is outside its regions failed", b.Digest, err)
 	}
 }

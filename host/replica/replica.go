@@ -35,7 +35,7 @@ const (
 	ScrubDefault = 16 << 20
 )
 
-// Config is what a [Store] is made of. Fields without a default are required.
+// Config configures a [Store]. Fields without a default are required.
 type Config struct {
 	// Local is this node's own store, Journal its record of what was in it.
 	Local   *blob.Store
@@ -82,7 +82,7 @@ func (c Config) withDefaults() (Config, error) {
 	return c, nil
 }
 
-// Store is the blobs of the cluster as one node sees them. It is safe for concurrent use.
+// Store gives one node access to all blobs of the cluster. It is safe for concurrent use.
 type Store struct {
 	cfg    Config
 	local  *blob.Store
@@ -111,7 +111,7 @@ type Store struct {
 	work sync.WaitGroup
 }
 
-// New returns the store and brings the journal in line with what is on the disk.
+// New returns the store after reconciling the journal with the disk.
 func New(cfg Config) (*Store, error) {
 	cfg, err := cfg.withDefaults()
 	if err != nil {
@@ -147,7 +147,7 @@ func (s *Store) background(fn func()) {
 func (s *Store) reconcile() error {
 	planned, err := s.readFile(planFile, planHeader)
 	if err != nil {
-		return fmt.Errorf("read the plan of a deletion: %w", err)
+		return fmt.Errorf("read the deletion plan: %w", err)
 	}
 	slices.SortFunc(planned, compareDigests)
 	s.collector.left, s.collector.planned = planned, planned
@@ -316,18 +316,19 @@ func (s *Store) read(
 // damaged records that a blob of this node was moved aside.
 func (s *Store) damaged(ctx context.Context, d abi.Digest, err error) {
 	s.counts.damaged.Add(1)
-	s.cfg.Log.ErrorContext(ctx, "a stored blob is damaged", "blob", d, "error", err)
+	s.cfg.Log.ErrorContext(ctx, "a stored blob is corrupt", "blob", d, "error", err)
 	s.cache.drop(d)
 	if s.archive.has(d) {
 		return // it is still behind the disk
 	}
 	if err := s.note(d, holdings.Damaged); err != nil {
-		s.cfg.Log.ErrorContext(ctx, "the damage was not noted", "blob", d, "error", err)
+		s.cfg.Log.ErrorContext(ctx, "recording the corruption in the journal failed",
+			"blob", d, "error", err)
 	}
 }
 
-// Reader is the store for a part of the node that reads for one reason. Its calls end when
-// the store is closed; whoever can be cancelled calls [Store.Fetch] before.
+// Reader reads from the store for one purpose. Its calls end only when the store is closed; a
+// caller that needs cancellation calls [Store.Fetch] first.
 type Reader struct {
 	store *Store
 	why   holdings.Why

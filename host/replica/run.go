@@ -38,7 +38,8 @@ func (s *Store) tellAll(ctx context.Context) {
 			return
 		}
 		if err := s.tell(ctx); err != nil && ctx.Err() == nil {
-			s.cfg.Log.WarnContext(ctx, "the log does not know this node's copies yet", "error", err)
+			s.cfg.Log.WarnContext(ctx, "reporting this node's copies to the log failed; will retry",
+				"error", err)
 			if retry.Sleep(ctx, s.cfg.RepairInterval) != nil {
 				return
 			}
@@ -50,7 +51,7 @@ func (s *Store) tellAll(ctx context.Context) {
 func (s *Store) repairAlways(ctx context.Context) {
 	for {
 		if err := s.Repair(ctx); err != nil && ctx.Err() == nil {
-			s.cfg.Log.WarnContext(ctx, "blobs cannot be repaired now", "error", err)
+			s.cfg.Log.WarnContext(ctx, "blob repair failed", "error", err)
 		}
 		if retry.Sleep(ctx, s.cfg.RepairInterval) != nil {
 			return

@@ -24,7 +24,8 @@ const (
 func (s *Store) scrub(ctx context.Context) {
 	after, err := s.readFile(scrubFile, scrubHeader)
 	if err != nil {
-		s.cfg.Log.WarnContext(ctx, "the check of blobs begins anew", "error", err)
+		s.cfg.Log.WarnContext(ctx, "reading the scrub position failed; starting from the beginning",
+			"error", err)
 	}
 	var last abi.Digest
 	if len(after) == 1 {
@@ -61,7 +62,7 @@ func (s *Store) scrubFrom(ctx context.Context, last abi.Digest) {
 
 func (s *Store) noteScrub(ctx context.Context, last abi.Digest) {
 	if err := s.writeFile(scrubFile, scrubHeader, []abi.Digest{last}); err != nil {
-		s.cfg.Log.WarnContext(ctx, "the progress of the check is not noted", "error", err)
+		s.cfg.Log.WarnContext(ctx, "saving the scrub position failed", "error", err)
 	}
 }
 
@@ -75,11 +76,11 @@ func (s *Store) check(ctx context.Context, d abi.Digest) {
 	case err == nil || errors.Is(err, blob.ErrUnknown) || ctx.Err() != nil:
 		return
 	case !errors.Is(err, blob.ErrDamaged):
-		s.complain(ctx, "a blob cannot be checked", d, err)
+		s.complain(ctx, "scrubbing a blob failed", d, err)
 		return
 	}
 	s.damaged(ctx, d, err)
 	if err := s.fetch(ctx, d, blob.BytesMax, holdings.Repair); err != nil {
-		s.complain(ctx, "a damaged blob was not repaired", d, err)
+		s.complain(ctx, "repairing a corrupt blob failed", d, err)
 	}
 }

@@ -43,7 +43,7 @@ func (b *Accounts) GetAccount(
 				return a.Payer != who || a.Spender != caller.Address
 			})
 			if len(allowances) == 0 {
-				return api.Refuse(api.PermissionDenied, "address", "the account belongs to somebody else")
+				return api.Refuse(api.PermissionDenied, "address", "the account does not belong to the caller")
 			}
 		}
 		out.Purse = protoPurse(v, v.Purse(who))
@@ -72,7 +72,7 @@ func addressOr(field string, b []byte, otherwise abi.Address) (abi.Address, erro
 	case abi.AddressBytes:
 		return abi.Address(b), nil
 	}
-	return abi.Address{}, api.Refuse(api.InvalidArgument, field, "%d bytes are no address", len(b))
+	return abi.Address{}, api.Refuse(api.InvalidArgument, field, "%d bytes are not an address", len(b))
 }
 
 func protoPurse(v *state.View, p state.Purse) *cerberusv1.Purse {

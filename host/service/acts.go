@@ -64,7 +64,7 @@ func (b *Accounts) admitAct(ctx context.Context, cmd *raftlogv1.Command) error {
 		// Whoever has seen an old one could fill the log with it, which would refuse it each time.
 		if cmd.GetRequest().GetExpiryMs() < v.NowMS() {
 			return &state.Error{
-				Code: state.CodeRequestExpired, Field: "expires", Message: "what was signed has expired",
+				Code: state.CodeRequestExpired, Field: "expires", Message: "the signed transaction has expired",
 			}
 		}
 		if err := state.VerifyAct(v.ClusterID(), cmd); err != nil {
@@ -84,7 +84,8 @@ func (b *Accounts) admitAct(ctx context.Context, cmd *raftlogv1.Command) error {
 func (b *Accounts) prove(ctx context.Context, r *raftlogv1.ReleaseBrain) {
 	resp, err := b.GetCheckpoint(ctx, &cerberusv1.GetCheckpointRequest{})
 	if err != nil {
-		b.Log.WarnContext(ctx, "no checkpoint for the release of a Brain", "brain", r.GetBrain(),
+		b.Log.WarnContext(ctx, "getting a checkpoint for the release of a Brain failed",
+			"brain", r.GetBrain(),
 			"error", err)
 		return
 	}

@@ -79,7 +79,7 @@ func (b *Nodes) RestoreBackup(
 		return api.Refuse(api.InvalidArgument, "digest", "%v", err)
 	}
 	if err == nil {
-		b.Log.Warn("the state of the cluster is that of a backup", "digest",
+		b.Log.Warn("restored the cluster's state from a backup", "digest",
 			abi.Digest(req.GetDigest()), "by", caller.Address)
 	}
 	return refusal(err)

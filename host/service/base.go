@@ -106,7 +106,7 @@ func need(v *state.View, caller api.Caller, role state.Role) error {
 	if v.May(caller.Address, role) {
 		return nil
 	}
-	return api.Refuse(api.PermissionDenied, "", "%s has not the role %s", caller.Address, role)
+	return api.Refuse(api.PermissionDenied, "", "%s lacks the role %s", caller.Address, role)
 }
 
 // permit refuses a caller that has none of some roles before a command of his reaches the log,

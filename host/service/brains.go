@@ -73,7 +73,7 @@ func (b *Brains) RegisterModule(
 		brain, _ := v.Brain(id)
 		i := slices.IndexFunc(brain.Versions, func(x state.Version) bool { return x.Module == module })
 		if i < 0 {
-			return api.Refuse(api.UnknownModule, "", "the version was retired meanwhile")
+			return api.Refuse(api.UnknownModule, "", "the version was retired concurrently")
 		}
 		out.Version = protoVersion(v, id, &brain.Versions[i], true)
 		return nil
@@ -86,8 +86,9 @@ func checkLevel(module, cluster int) error {
 	if module <= cluster {
 		return nil
 	}
-	return api.Refuse(api.Unsupported, "module_digest", "its manifest is for clusters of level %d, "+
-		"this one has level %d: an admin can raise it with `cerberus cluster upgrade`", module, cluster)
+	return api.Refuse(api.Unsupported, "module_digest", "its manifest requires cluster level %d, "+
+		"but this cluster has level %d: an admin can raise it with `cerberus cluster upgrade`",
+		module, cluster)
 }
 
 // registrationRefusal names the field at fault: everything that a module can do wrong is

@@ -70,7 +70,7 @@ func (b *Brains) describe(ctx context.Context, out *cerberusv1.GetBrainResponse)
 	}
 	s, err := b.sections.of(ctx, module, b.blobs.store.ReadAll)
 	if err != nil {
-		b.Log.DebugContext(ctx, "a Brain is told of without its manifest", "error", err)
+		b.Log.DebugContext(ctx, "describing a Brain without its manifest", "error", err)
 		return
 	}
 	out.Manifest, out.About = s.manifest, s.about

@@ -31,7 +31,7 @@ func enclosedInputs(req *cerberusv1.SubmitTaskRequest) (map[abi.Digest]blob.Summ
 		if total += len(data); total > blob.PostedBytes {
 			return nil, &api.Error{
 				Reason: api.BlobSize, Field: field, Fix: "Upload larger inputs before you submit the task.",
-				Message: fmt.Sprintf("a submission has room for %d bytes of inputs", blob.PostedBytes),
+				Message: fmt.Sprintf("a submission can carry at most %d bytes of inputs", blob.PostedBytes),
 			}
 		}
 		summed := blob.Sum(data)
@@ -50,8 +50,9 @@ func (b *Tasks) mayEnclose(v *state.View, req *cerberusv1.SubmitTaskRequest) err
 	if !v.TakesBlobsWithTasks() {
 		return &api.Error{
 			Reason: api.InvalidArgument, Field: "inputs",
-			Message: fmt.Sprintf("a cluster of level %d takes no inputs with a submission", v.Level()),
-			Fix:     "Upload them first, or ask an admin to run `cerberus cluster upgrade`.",
+			Message: fmt.Sprintf("a cluster of level %d does not accept inputs within a submission",
+				v.Level()),
+			Fix: "Upload them first, or ask an admin to run `cerberus cluster upgrade`.",
 		}
 	}
 	return b.blobs.inRegions(v, req.GetRegions())

@@ -45,7 +45,7 @@ func (b *Nodes) RaiseLevel(
 	if _, err := b.Raft.ProposeHere(ctx, cmd); err != nil {
 		return nil, refusal(err)
 	}
-	b.Log.InfoContext(ctx, "the cluster has a higher level: older programs take no part any more",
+	b.Log.InfoContext(ctx, "raised the cluster level: older binaries can no longer participate",
 		"level", level, "by", caller.Address)
 	return &cerberusv1.RaiseLevelResponse{Level: level}, nil
 }
@@ -120,9 +120,9 @@ func (c *census) choose(wanted uint32) (uint32, error) {
 	for _, m := range c.members {
 		switch {
 		case m.silent:
-			behind = append(behind, fmt.Sprintf("%s at %s is silent", m.Address, m.Endpoint))
+			behind = append(behind, fmt.Sprintf("%s at %s sends no heartbeats", m.Address, m.Endpoint))
 		case m.level < level:
-			behind = append(behind, fmt.Sprintf("%s at %s runs version %q, which knows level %d",
+			behind = append(behind, fmt.Sprintf("%s at %s runs version %q, which supports level %d",
 				m.Address, m.Endpoint, m.version, m.level))
 		}
 	}

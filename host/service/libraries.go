@@ -68,7 +68,7 @@ func (b *Libraries) PublishLibrary(
 	}
 	if h.Name != req.GetName() || h.Serial != req.GetSerial() {
 		return nil, api.Refuse(api.InvalidArgument, "header_digest",
-			"the header is that of %q, serial %d", h.Name, h.Serial)
+			"the header belongs to %q, serial %d", h.Name, h.Serial)
 	}
 	cmd := &raftlogv1.PublishLibrary{
 		Name: h.Name, Serial: h.Serial, HeaderDigest: digest[:], PartDigests: partDigests(h),
@@ -86,7 +86,7 @@ func (b *Libraries) PublishLibrary(
 	err = b.read(ctx, func(v *state.View) error {
 		l, e, ok := v.Edition(digest)
 		if !ok {
-			return api.Refuse(api.UnknownLibrary, "", "the library was removed meanwhile")
+			return api.Refuse(api.UnknownLibrary, "", "the library was removed concurrently")
 		}
 		out.Library = protoLibrary(v, &l, &e)
 		return nil
@@ -230,7 +230,7 @@ func (b *Libraries) Scan(
 		l, _, ok := v.Edition(receipt.Header)
 		if !ok {
 			return api.Refuse(api.UnknownLibrary, "header_digest",
-				"no collection with this header is kept")
+				"no collection with this header is available")
 		}
 		receipt.Cluster, newest = v.ClusterID(), l.Newest().Header == receipt.Header
 		return nil
@@ -275,7 +275,7 @@ func (b *Libraries) Hear(e state.Event) {
 		b.shelf.Drop(e.Blob)
 	case newest:
 		b.shelf.Prepare(e.Blob, func(err error) {
-			b.Log.Warn("a library that was published cannot be asked here", "header", e.Blob, "error", err)
+			b.Log.Warn("loading a published library failed", "header", e.Blob, "error", err)
 		})
 	}
 	for header, newest := range kept {

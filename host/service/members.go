@@ -102,7 +102,7 @@ func (b *Nodes) TransferLeadership(
 	var to abi.Address
 	if len(req.GetAddress()) > 0 {
 		if len(req.GetAddress()) != abi.AddressBytes {
-			return api.Refuse(api.InvalidArgument, "address", "%d bytes are no address",
+			return api.Refuse(api.InvalidArgument, "address", "%d bytes are not an address",
 				len(req.GetAddress()))
 		}
 		to = abi.Address(req.GetAddress())

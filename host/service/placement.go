@@ -48,7 +48,7 @@ func (b *Blobs) gather(
 		out[i] = &cerberusv1.Holding{Node: a.Node[:], Digest: a.Blob[:]}
 		if a.Missing != nil {
 			out[i].Missing = "the node gave no word that counts"
-			b.Log.WarnContext(ctx, "a node did not say whether it had a blob", "node", a.Node, "blob",
+			b.Log.WarnContext(ctx, "a node did not report whether it held a blob", "node", a.Node, "blob",
 				a.Blob, "error", a.Missing)
 			continue
 		}

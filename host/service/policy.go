@@ -29,7 +29,7 @@ func (b *Nodes) SetPolicy(
 	}
 	cmd := logcmd.SetPolicy(req)
 	if cmd == nil {
-		return nil, api.Refuse(api.InvalidArgument, "", "the request names no limit")
+		return nil, api.Refuse(api.InvalidArgument, "", "the request sets no limit")
 	}
 	if err := b.needLevel(ctx, level.PartialPolicy); err != nil {
 		return nil, err
@@ -49,7 +49,7 @@ func (c *base) needLevel(ctx context.Context, level int) error {
 		}
 		return &api.Error{
 			Reason:  api.Unsupported,
-			Message: "older programs may take part in the cluster, which do not know this",
+			Message: "the cluster's level admits older binaries, which do not support this",
 			Fix:     "Install this release on all nodes, then run `cerberus cluster upgrade`.",
 		}
 	})

@@ -26,7 +26,7 @@ const replayNonces = 1 << 19
 // ErrStarting is why a node is not ready that has not finished its start.
 var ErrStarting = errors.New("the node is starting")
 
-// Config says what stands behind the API. All fields are required.
+// Config configures a [Service]. All fields are required.
 type Config struct {
 	Book     *logbook.Book
 	Store    *blob.Store
@@ -52,7 +52,7 @@ type Config struct {
 	Serving context.Context //nolint:containedctx // it is the node's life, not a request's
 }
 
-// Service answers the services of the API.
+// Service holds the backends of the API.
 type Service struct {
 	Nodes  *Nodes
 	Blobs  *Blobs
@@ -67,7 +67,7 @@ type Service struct {
 	workers int
 }
 
-// New makes what stands behind the API.
+// New creates the backends of the API.
 func New(cfg Config) *Service {
 	f := &base{Book: cfg.Book, replay: identity.NewReplay(cfg.Book.Now, replayNonces)}
 	blobs := &Blobs{
@@ -118,6 +118,6 @@ func (s *Service) RefuseSignature(w http.ResponseWriter, r *http.Request, err er
 		refused = api.Refuse(api.NotReady, "", "%s", ErrStarting)
 	}
 	if err := api.WriteError(w, r, refused); err != nil {
-		s.base.Log.DebugContext(r.Context(), "answer lost", "error", err)
+		s.base.Log.DebugContext(r.Context(), "writing the response failed", "error", err)
 	}
 }

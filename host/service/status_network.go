@@ -58,7 +58,7 @@ func pageDay(f receipts.Figures) page.Day {
 		P95: time.Duration(f.LatencyP95MS) * time.Millisecond,
 	}
 	for _, r := range []page.Refund{
-		{Reason: "nobody took the task", Tasks: f.Refunds[receipt.NobodyTookIt]},
+		{Reason: "no node took the task", Tasks: f.Refunds[receipt.NobodyTookIt]},
 		{Reason: "the run failed", Tasks: f.Refunds[receipt.RunFailed]},
 		{Reason: "the proof was late", Tasks: f.Refunds[receipt.ProofLate]},
 		{Reason: "validators rejected the proof", Tasks: f.Refunds[receipt.ProofRejected]},
@@ -84,9 +84,9 @@ func pageNetwork(v *state.View, self abi.Address) *page.Network {
 		Preset: v.Terms().PresetName(),
 		Books: []page.Sum{
 			{Place: "Issued", Units: units(books.Issued)},
-			{Place: "To spend", Units: units(books.Free)},
+			{Place: "Spendable", Units: units(books.Free)},
 			{Place: "Held for a day or two", Units: units(books.Held)},
-			{Place: "Behind nodes", Units: units(books.Bonded)},
+			{Place: "Bonded for nodes", Units: units(books.Bonded)},
 			{Place: "Staked for Brains", Units: units(books.Locked)},
 			{Place: "In open tasks", Units: units(books.Open)},
 			{Place: "For validators", Units: units(books.Validators)},
@@ -108,18 +108,19 @@ func unpaid(v *state.View, self abi.Address, b *state.NodeBacking) (why, command
 	bond := fmt.Sprintf("cerberus account bond %s UNITS", self)
 	switch refused.Code {
 	case state.CodePermissionDenied:
-		return "It runs no tasks at all. Give it the role miner in its settings.", ""
+		return "It does not run tasks. Give it the role miner in its settings.", ""
 	case state.CodeNoUnits:
 		return "No Brain has a price. Its owner sets one:", "cerberus brain price BRAIN UNITS"
 	case state.CodeNodeLapsed:
-		return "It did not end a task in time. Its log says what happened. It gets the next one after " +
+		return "It did not finish a task in time; see its log for the cause. " +
+			"It gets the next one after " +
 			time.UnixMilli(b.BarredMS).UTC().Format("2 January, 15:04") + " UTC.", ""
 	case state.CodeBondTooSmall:
 		if b.Bond == 0 {
-			return "No units stand behind it. Put some there:", bond
+			return "It has no bond. Add one:", bond
 		}
-		return "Its bond is too small for more than it has now. Wait until its tasks have ended, or put " +
-			"more behind it:", bond
+		return "Its bond is too small for further tasks. Wait until its tasks have finished, or " +
+			"increase the bond:", bond
 	case state.CodeNoValidator:
 		return "Only its own operator judges proofs. Ask an admin to admit another validator.", ""
 	default:

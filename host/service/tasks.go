@@ -77,7 +77,7 @@ func (b *Tasks) SubmitTask(
 	err = b.read(ctx, func(v *state.View) error {
 		t, ok := v.Task(resp.Task)
 		if !ok {
-			return api.Refuse(api.UnknownTask, "", "task %s was pruned meanwhile", resp.Task)
+			return api.Refuse(api.UnknownTask, "", "task %s was pruned concurrently", resp.Task)
 		}
 		out.Task = waitingTask(v, &t)
 		return nil
@@ -101,7 +101,7 @@ func (b *Tasks) submission(
 		return nil, err
 	}
 	if n := len(req.GetKeySet()); n != 0 && n != abi.DigestBytes {
-		return nil, api.Refuse(api.InvalidArgument, "key_set", "%d bytes are no digest", n)
+		return nil, api.Refuse(api.InvalidArgument, "key_set", "%d bytes are not a digest", n)
 	}
 	cmd, err := logcmd.SubmitTask(b.Cluster(), caller.Address, req)
 	if err != nil {
@@ -230,7 +230,7 @@ func (b *Tasks) prepare(ctx context.Context, t worker.Task) error {
 	err := b.worker.Prepare(ctx, t)
 	var f *worker.Error
 	if errors.As(err, &f) && f.Retryable && ctx.Err() == nil {
-		b.Log.WarnContext(ctx, "inputs could not be looked at", "error", err)
+		b.Log.WarnContext(ctx, "checking the inputs failed", "error", err)
 		return nil
 	}
 	if errors.As(err, &f) && f.Cause == worker.CauseBadInput && f.Field == "key_set" &&
@@ -261,8 +261,8 @@ func (b *Tasks) haveRoom(
 			return &api.Error{
 				Reason: api.BlobQuota, Message: fmt.Sprintf("the task stores about %d bytes, and %s "+
 					"has %d left of %d", room, caller.Address, left, v.Policy().BlobBytesPerOwnerMax),
-				Fix: "Delete tasks that you have read the results of (`cerberus tasks rm`), or ask an admin " +
-					"for a higher limit.",
+				Fix: "Delete tasks whose results you have read (`cerberus tasks rm`), or ask an admin for a " +
+					"higher limit.",
 			}
 		}
 		return nil
@@ -273,7 +273,7 @@ func (b *Tasks) haveRoom(
 func find(v *state.View, caller api.Caller, id []byte) (state.Task, error) {
 	t, ok := v.Task(abi.TaskID(id))
 	if !ok {
-		return state.Task{}, api.Refuse(api.UnknownTask, "id", "no task %x is kept", id)
+		return state.Task{}, api.Refuse(api.UnknownTask, "id", "task %x does not exist or was pruned", id)
 	}
 	if t.Client != caller.Address && !v.May(caller.Address, state.RoleAdmin) {
 		return state.Task{}, api.Refuse(api.PermissionDenied, "id",
@@ -405,7 +405,7 @@ func (b *Tasks) ConfirmTasks(
 		}) {
 			return nil
 		}
-		return api.Refuse(api.UnknownTask, "ids", "no such task of %s is kept", caller.Address)
+		return api.Refuse(api.UnknownTask, "ids", "no such task of %s exists", caller.Address)
 	})
 	if err != nil || !known {
 		return err
@@ -427,7 +427,7 @@ func (b *Tasks) ListTasks(
 	case abi.AddressBytes:
 		filter.Client = abi.Address(req.GetClient())
 	default:
-		return nil, api.Refuse(api.InvalidArgument, "client", "%d bytes are no address", n)
+		return nil, api.Refuse(api.InvalidArgument, "client", "%d bytes are not an address", n)
 	}
 	limit := int(req.GetLimit())
 	if limit == 0 {
@@ -438,7 +438,7 @@ func (b *Tasks) ListTasks(
 		if filter.Client != caller.Address && !v.May(caller.Address, state.RoleAdmin) {
 			return &api.Error{
 				Reason: api.PermissionDenied, Field: "client",
-				Message: "only admins see the tasks of others",
+				Message: "only admins can list the tasks of other clients",
 				Fix:     "Set client to your own address.",
 			}
 		}

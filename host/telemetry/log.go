@@ -8,7 +8,7 @@ import (
 )
 
 // ErrLog is returned for an unknown format or level of the log.
-var ErrLog = errors.New("unknown kind of log")
+var ErrLog = errors.New("invalid log configuration")
 
 // NewLogger returns a logger that writes to w in the format "text" or "json", from the
 // level "debug", "info", "warn" or "error" up. A warning or an error that repeats is written once

@@ -99,21 +99,21 @@ func NewMetrics(procedures []string) (*Metrics, error) {
 			Name: "cerberus_requests_total", Help: "Requests by procedure and HTTP status.",
 		}, []string{"procedure", "status"}),
 		seconds: prometheus.NewHistogramVec(prometheus.HistogramOpts{
-			Name: "cerberus_request_seconds", Help: "Time to answer, by procedure.",
+			Name: "cerberus_request_seconds", Help: "Request latency by procedure.",
 			Buckets: prometheus.ExponentialBuckets(0.0005, 4, 8),
 		}, []string{"procedure"}),
 		tasks: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "cerberus_task_attempts_total", Help: "Attempts at tasks by outcome.",
+			Name: "cerberus_task_attempts_total", Help: "Task attempts by outcome.",
 		}, []string{"outcome"}),
 		phases: prometheus.NewHistogramVec(prometheus.HistogramOpts{
-			Name: "cerberus_task_phase_seconds", Help: "Time of finished tasks by phase.",
+			Name: "cerberus_task_phase_seconds", Help: "Duration of finished tasks by phase.",
 			Buckets: prometheus.ExponentialBuckets(0.0001, 4, 10),
 		}, []string{"phase"}),
 		bytes: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "cerberus_blob_bytes_total", Help: "Bytes of blobs by direction.",
 		}, []string{"direction"}),
 		guests: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "cerberus_guest_runs_total", Help: "Runs of guests by outcome.",
+			Name: "cerberus_guest_runs_total", Help: "Guest runs by outcome.",
 		}, []string{"outcome"}),
 	}
 	m.attestations()
@@ -137,7 +137,7 @@ func (m *Metrics) attestations() {
 		Name: "cerberus_proofs_total", Help: "Proofs of results by outcome.",
 	}, []string{"outcome"})
 	m.proving = prometheus.NewHistogramVec(prometheus.HistogramOpts{
-		Name: "cerberus_proof_phase_seconds", Help: "Time of finished proofs by phase.",
+		Name: "cerberus_proof_phase_seconds", Help: "Duration of finished proofs by phase.",
 		Buckets: prometheus.ExponentialBuckets(0.001, 4, 10),
 	}, []string{"phase"})
 	m.proved = prometheus.NewHistogram(prometheus.HistogramOpts{
@@ -151,7 +151,7 @@ func (m *Metrics) attestations() {
 		Name: "cerberus_proof_bytes_total", Help: "Bytes of the bundles of finished proofs.",
 	})
 	m.verdicts = prometheus.NewCounterVec(prometheus.CounterOpts{
-		Name: "cerberus_verdicts_total", Help: "Verdicts of this node about proofs.",
+		Name: "cerberus_verdicts_total", Help: "This node's verdicts on proofs.",
 	}, []string{"outcome"})
 	m.judging = prometheus.NewHistogram(prometheus.HistogramOpts{
 		Name: "cerberus_verdict_seconds", Help: "Time to verify a proof.",
@@ -311,7 +311,7 @@ func (m *Metrics) Handler() http.Handler {
 	return promhttp.HandlerFor(m.registry, promhttp.HandlerOpts{})
 }
 
-// Truth is a yes or no as a number: 1 or 0.
+// Truth converts a bool to 1 or 0.
 func Truth(so bool) float64 {
 	if so {
 		return 1

@@ -24,8 +24,8 @@ const (
 	turnLabel = "cerberus turn to judge v1"
 )
 
-// Judge judges the proofs that the log has, when it is this node's turn. The log says what there is
-// to do, so that nothing is lost with the process.
+// Judge verifies the proofs in the log when it is this node's turn. All pending work is in the
+// log, so a crash loses none.
 type Judge struct {
 	*logbook.Book
 
@@ -36,7 +36,7 @@ type Judge struct {
 	rests *logbook.Rests
 }
 
-// NewJudge makes a judge that has a validator look at bundles.
+// NewJudge returns a Judge that verifies bundles with a validator.
 func NewJudge(b *logbook.Book, v *Validator, m *telemetry.Metrics) *Judge {
 	return &Judge{
 		Book: b, validator: v, metrics: m, bell: logbook.NewBell(), rests: logbook.NewRests(b.Now),
@@ -113,7 +113,7 @@ func (j *Judge) judge(ctx context.Context, t *state.Task) {
 	if err != nil {
 		if ctx.Err() == nil {
 			j.metrics.Verdict(telemetry.VerdictNone, 0)
-			j.Log.WarnContext(ctx, "nothing can be said about a proof", "task", t.ID, "error", err)
+			j.Log.WarnContext(ctx, "cannot reach a verdict on a proof", "task", t.ID, "error", err)
 			j.rests.Begin(t.Attestation.Bundle)
 		}
 		return
@@ -134,7 +134,7 @@ func (j *Judge) judge(ctx context.Context, t *state.Task) {
 		if errors.Is(err, &state.Error{Code: state.CodeAttestationEnded}) {
 			level = slog.LevelDebug // others were quicker
 		}
-		j.Log.Log(ctx, level, "a verdict was not recorded", "task", t.ID, "error", err)
+		j.Log.Log(ctx, level, "recording a verdict failed", "task", t.ID, "error", err)
 		j.rests.Begin(t.Attestation.Bundle)
 		return
 	}

@@ -51,8 +51,7 @@ type Variants interface {
 	) (*registry.Variant, error)
 }
 
-// Config is what a [Validator] is made of; all fields but AllowDevelopmentSetup are
-// required.
+// Config configures a [Validator]. All fields but AllowDevelopmentSetup are required.
 type Config struct {
 	Blobs    Blobs
 	Variants Variants
@@ -91,7 +90,7 @@ func New(cfg Config) (*Validator, error) {
 	}, nil
 }
 
-// Subject is what the log says of a task and its proof.
+// Subject is the log's record of a task and its proof.
 type Subject struct {
 	Task   [32]byte
 	Module abi.Digest
@@ -202,7 +201,7 @@ func (v *Validator) materials(
 	}
 	if variant.ProgramDigest != s.Program || variant.PlanDigest != s.Plan {
 		// The miner has to prove what is registered; whoever derives something else cannot tell.
-		return m, fmt.Errorf("%w: derived Program %s with Plan %s, registered are %s and %s",
+		return m, fmt.Errorf("%w: derived Program %s with Plan %s, but %s and %s are registered",
 			ErrNoVerdict, variant.ProgramDigest.Short(), variant.PlanDigest.Short(),
 			s.Program.Short(), s.Plan.Short())
 	}
@@ -241,7 +240,7 @@ func (v *Validator) materials(
 			return v.checkCommitments(ctx, plan.Params, s.KeySet, commitments)
 		})
 	if err == nil && m.KeyCommitments.KeySet() != s.KeySet {
-		err = fmt.Errorf("%w: they are of another key set", keyset.ErrKeys)
+		err = fmt.Errorf("%w: they belong to another key set", keyset.ErrKeys)
 	}
 	return m, err
 }

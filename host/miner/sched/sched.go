@@ -53,7 +53,7 @@ type Runner interface {
 	Run(ctx context.Context, lease Lease)
 }
 
-// Config is what a [Scheduler] is made of; all fields are required.
+// Config configures a [Scheduler]. All fields are required.
 type Config struct {
 	Queue  Queue
 	Runner Runner
@@ -146,7 +146,7 @@ func (s *Scheduler) Run(ctx context.Context) {
 	defer s.attempt.Wait()
 	for {
 		if err := s.fill(ctx); err != nil && ctx.Err() == nil {
-			s.cfg.Log.WarnContext(ctx, "tasks cannot be leased now", "error", err)
+			s.cfg.Log.WarnContext(ctx, "leasing tasks failed", "error", err)
 		}
 		select {
 		case <-ctx.Done():

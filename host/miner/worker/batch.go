@@ -38,7 +38,7 @@ type member struct {
 	err     error
 }
 
-// Outcome is what became of one task of a [Batch]. An error is a [*Error].
+// Outcome is the outcome of one task of a [Batch]. An error is an [*Error].
 type Outcome struct {
 	Proof Proof
 	Err   error

@@ -12,8 +12,8 @@ import (
 	"github.com/cerberus-host/cerberus/host/runtime"
 )
 
-// Cause is a stable word for why a task failed; the words are those of the replicated
-// state's failure codes.
+// Cause is a stable code for why a task failed. The codes match the replicated state's failure
+// codes.
 type Cause string
 
 // The causes.
@@ -28,7 +28,7 @@ const (
 	CauseInternal Cause = "internal"
 )
 
-// Error is why an attempt at a task ended without a result.
+// Error describes why a task attempt ended without a result.
 type Error struct {
 	Cause Cause
 	// Field is the part of the task at fault: "inputs.NAME" or "key_set"; "" if none is.

@@ -18,7 +18,7 @@ import (
 	"github.com/cerberus-host/cerberus/proofs/prover"
 )
 
-// Proving is what a miner proves with.
+// Proving configures proof generation.
 type Proving struct {
 	Prover *prover.Prover
 	// Cores run the tasks of a [Batch] again; nil runs one after the other.

@@ -37,7 +37,7 @@ type Engines interface {
 	For(ctx context.Context, p *fhe.Params) (fhe.Engine, error)
 }
 
-// Config is what a [Worker] is made of; all fields are required.
+// Config configures a [Worker]. All fields are required.
 type Config struct {
 	Blobs    Blobs
 	Variants Variants
@@ -76,7 +76,7 @@ func New(cfg Config) *Worker {
 	}
 }
 
-// Task is what a worker has to know about a task.
+// Task describes a task to a worker.
 type Task struct {
 	Module abi.Digest
 	Args   abi.Args
@@ -104,7 +104,7 @@ type Timings struct {
 	Infer, Load, Fetch, Execute, Store time.Duration
 }
 
-// Result is what a run made.
+// Result is the result of a run.
 type Result struct {
 	// Outputs are in the Plan's order.
 	Outputs []Output
