@@ -30,7 +30,7 @@ const (
 	// BlobCacheDefault is enough for the key sets of some dozens of clients.
 	BlobCacheDefault int64 = 16 << 30
 
-	// WorkersMax bounds the tasks that compute at once.
+	// WorkersMax bounds the number of concurrent tasks.
 	WorkersMax = 256
 	// TaskTimeoutMax is the longest lease of the replicated state.
 	TaskTimeoutMax = 24 * time.Hour
@@ -46,31 +46,30 @@ const (
 	RolesDefault = RoleVoter + "," + RoleMiner + "," + RoleValidator
 )
 
-// The words of the setting "roles".
+// Values of the "roles" setting.
 const (
 	// RoleVoter is a node that votes in raft.
 	RoleVoter = "voter"
 	// RoleMiner is a node that runs and proves tasks.
 	RoleMiner = "miner"
-	// RoleValidator is a node that judges proofs.
+	// RoleValidator is a node that verifies proofs.
 	RoleValidator = "validator"
 )
 
-// The words of the setting "engine".
+// Values of the "engine" setting.
 const (
-	// EngineAuto takes the fastest engine that gives the known answers.
+	// EngineAuto selects the fastest engine that passes the known-answer test.
 	EngineAuto = "auto"
-	// EngineNative does so, too, but the node does not start without the native engine.
+	// EngineNative is like EngineAuto, but the node fails to start without the native engine.
 	EngineNative = "native"
-	// EngineCUDA computes on a GPU, and on the processor what the GPU fails at. The node does not
-	// start without a GPU. It is experimental, so that EngineAuto does not take it.
+	// EngineCUDA computes on a GPU, and falls back to the CPU when a run fails. The node fails to
+	// start without a GPU. It is experimental, so EngineAuto never selects it.
 	EngineCUDA = "cuda"
-	// EngineReference is the reference engine alone.
+	// EngineReference selects only the reference engine.
 	EngineReference = "lattigo"
 )
 
-// Config is a node's configuration; [Defaults] and [Load] make one. See [Settings] for what
-// each field means.
+// Config configures a node. [Defaults] and [Load] return one, and [Settings] describes each field.
 type Config struct {
 	DataDir   string
 	Listen    string
@@ -80,7 +79,7 @@ type Config struct {
 	TokenFile string
 	Roles     []string
 	Region    string
-	// Account is for whom the node works; zero for its own address.
+	// Account receives the node's earnings; zero means the node's own address.
 	Account        abi.Address
 	TLSCert        string
 	TLSKey         string
@@ -93,7 +92,7 @@ type Config struct {
 	// LibraryMemoryBytes bounds the collections of texts in memory.
 	LibraryMemoryBytes int64
 	TaskTimeout        time.Duration
-	// MinPrice is what a task has to pay, if it pays anything, for this node to take it.
+	// MinPrice is the lowest price of the paid tasks that this node accepts.
 	MinPrice       typed.Amount
 	StopTimeout    time.Duration
 	TaskRetention  time.Duration
@@ -110,7 +109,7 @@ type Config struct {
 	LogLevel  string
 }
 
-// Defaults returns the configuration of which nothing was set. It lacks a data directory.
+// Defaults returns the default configuration, which lacks a data directory.
 func Defaults() Config {
 	return Config{
 		Listen: ListenDefault, TaskTimeout: TaskTimeoutDefault,
@@ -126,11 +125,11 @@ func Defaults() Config {
 // Has reports whether the node has one of the roles.
 func (c Config) Has(role string) bool { return slices.Contains(c.Roles, role) }
 
-// Validate returns [ErrConfig], with the setting and the fix, for a configuration that a
-// node should not start with.
+// Validate checks the configuration. Its error wraps [ErrConfig] and names the invalid setting
+// and the fix.
 func (c Config) Validate() error {
 	if c.DataDir == "" {
-		return invalid("data_dir", "is missing; say where the node keeps its data")
+		return invalid("data_dir", "is required; set it to the directory for the node's data")
 	}
 	if err := c.validateListen(); err != nil {
 		return err
@@ -143,34 +142,36 @@ func (c Config) Validate() error {
 	}
 	switch {
 	case len(c.Admins) > AdminsMax:
-		return invalid("admins", "has %d addresses, at most %d", len(c.Admins), AdminsMax)
+		return invalid("admins", "has %d addresses; the limit is %d", len(c.Admins), AdminsMax)
 	case slices.ContainsFunc(c.Admins, abi.Address.IsZero):
-		return invalid("admins", "holds the zero address, which is nobody's")
+		return invalid("admins", "must not contain the zero address")
 	case !slices.Contains([]string{EngineAuto, EngineNative, EngineCUDA, EngineReference},
 		c.Engine):
 		return invalid("engine", "is %.40q; choose %s, %s, %s or %s", c.Engine, EngineAuto, EngineNative,
 			EngineCUDA, EngineReference)
 	case c.Workers < 0 || c.Workers > WorkersMax:
-		return invalid("workers", "is %d, outside 0 to %d", c.Workers, WorkersMax)
+		return invalid("workers", "is %d; it must be from 0 to %d", c.Workers, WorkersMax)
 	case c.MemoryBytes < 0:
 		return invalid("memory_bytes", "is negative; 0 lets the node choose")
 	case c.LibraryMemoryBytes < 0:
-		return invalid("library_memory_bytes", "is negative; 0 lets the node choose, 1 keeps libraries out")
+		return invalid("library_memory_bytes",
+			"is negative; 0 lets the node choose, 1 disables libraries")
 	case c.TaskTimeout < time.Second || c.TaskTimeout > TaskTimeoutMax:
-		return invalid("task_timeout", "is %s, outside 1s to %s", c.TaskTimeout, TaskTimeoutMax)
+		return invalid("task_timeout", "is %s; it must be from 1s to %s", c.TaskTimeout, TaskTimeoutMax)
 	case c.StopTimeout < 0 || c.StopTimeout > StopTimeoutMax:
-		return invalid("stop_timeout", "is %s, outside 0s to %s", c.StopTimeout, StopTimeoutMax)
+		return invalid("stop_timeout", "is %s; it must be from 0s to %s", c.StopTimeout, StopTimeoutMax)
 	case c.TaskRetention < time.Minute:
-		return invalid("task_retention", "is %s; clients need a minute at least to fetch results",
+		return invalid("task_retention",
+			"is %s; it must be at least 1m so that clients can fetch results",
 			c.TaskRetention)
 	case c.DiskFloorBytes < 1:
-		return invalid("disk_floor_bytes", "is %d; a log without any reserve cannot even record "+
-			"failures, leave at least 1 byte and better 512 MiB", c.DiskFloorBytes)
+		return invalid("disk_floor_bytes", "is %d; it must be at least 1, and 512 MiB is recommended, "+
+			"because the raft log needs free space to record failures", c.DiskFloorBytes)
 	case c.BlobBytesMax < 0:
 		return invalid("blob_bytes_max", "is negative; 0 means no limit")
 	case c.BlobCacheBytesMax < 1:
-		return invalid("blob_cache_bytes_max", "is %d; a blob that is not held here still has to "+
-			"lie somewhere while it is read", c.BlobCacheBytesMax)
+		return invalid("blob_cache_bytes_max", "is %d; it must be at least 1, because remote blobs are "+
+			"cached on disk while they are read", c.BlobCacheBytesMax)
 	case c.LogFormat != "text" && c.LogFormat != "json":
 		return invalid("log_format", "is %.40q; choose text or json", c.LogFormat)
 	case !slices.Contains([]string{"debug", "info", "warn", "error"}, c.LogLevel):
@@ -187,9 +188,9 @@ func (c Config) validateListen() error {
 		return invalid("listen", "%.80q is not HOST:PORT, such as %s", c.Listen, ListenDefault)
 	}
 	if !loopback(host) && len(c.Admins) == 0 && (len(c.Join) == 0 || c.Expect > 0) {
-		return invalid("listen", "%.80q can be reached from other machines, but no admins are "+
-			"set: set admins to the addresses that may grant roles, those of the first start if there "+
-			"was one, or listen on %s", c.Listen, ListenDefault)
+		return invalid("listen", "%.80q is reachable from other machines, but no admins are set: set "+
+			"admins to the addresses that may grant roles (on a restart, those of the first start), or "+
+			"listen on %s", c.Listen, ListenDefault)
 	}
 	return nil
 }
@@ -197,26 +198,26 @@ func (c Config) validateListen() error {
 // validateOrigins refuses what no browser sends as an origin: it would allow nobody, in silence.
 func (c Config) validateOrigins() error {
 	if len(c.AllowedOrigins) > OriginsMax {
-		return invalid("allowed_origins", "has %d origins, at most %d", len(c.AllowedOrigins), OriginsMax)
+		return invalid("allowed_origins",
+			"has %d origins; the limit is %d", len(c.AllowedOrigins), OriginsMax)
 	}
 	for _, origin := range c.AllowedOrigins {
 		u, err := url.Parse(origin)
 		if err != nil || u.Host == "" || (u.Scheme != "http" && u.Scheme != "https") ||
 			strings.ToLower(u.Scheme+"://"+u.Host) != origin {
-			return invalid("allowed_origins", "holds %.80q; an origin is what a page's address begins "+
-				"with, in small letters and without a slash at the end: https://HOST or https://HOST:PORT",
+			return invalid("allowed_origins", "contains the invalid origin %.80q; use https://HOST or "+
+				"https://HOST:PORT, in lower case and without a trailing slash",
 				origin)
 		}
 	}
 	return nil
 }
 
-// ValidateFirst checks what a node needs for its first start alone: one that belongs to a cluster
-// needs no token to find it.
+// ValidateFirst checks the settings that only a node's first start requires. A node that is
+// already a cluster member needs no join token.
 func (c Config) ValidateFirst() error {
 	if len(c.Join) > 0 && c.TokenFile == "" {
-		return invalid("token_file", "is missing: nodes let nobody in without a token; "+
-			"`cerberus cluster token --help` tells how to get one")
+		return invalid("token_file", "is required to join a cluster; see `cerberus cluster token --help`")
 	}
 	return nil
 }
@@ -225,12 +226,12 @@ func (c Config) ValidateFirst() error {
 func (c Config) validateCluster() error {
 	for _, role := range c.Roles {
 		if role != RoleVoter && role != RoleMiner && role != RoleValidator {
-			return invalid("roles", "holds %.40q; choose among %s", role, RolesDefault)
+			return invalid("roles", "contains the unknown role %.40q; choose from %s", role, RolesDefault)
 		}
 	}
 	for _, endpoint := range append(slices.Clone(c.Join), c.Advertise) {
 		if _, port, err := net.SplitHostPort(endpoint); endpoint != "" && (err != nil || port == "") {
-			return invalid("join and advertise", "name %.80q, which is not HOST:PORT", endpoint)
+			return invalid("join and advertise", "must be HOST:PORT, not %.80q", endpoint)
 		}
 	}
 	if err := c.validateReach(); err != nil {
@@ -238,20 +239,21 @@ func (c Config) validateCluster() error {
 	}
 	switch {
 	case len(c.Roles) == 0:
-		return invalid("roles", "is empty; choose among %s", RolesDefault)
+		return invalid("roles", "is empty; choose from %s", RolesDefault)
 	case len(c.Join) > JoinMax:
-		return invalid("join", "has %d addresses, at most %d", len(c.Join), JoinMax)
+		return invalid("join", "has %d addresses; the limit is %d", len(c.Join), JoinMax)
 	case c.Expect < 0 || c.Expect > VotersMax:
-		return invalid("expect", "is %d, outside 0 to %d; more nodes join later, with a token",
+		return invalid("expect",
+			"is %d; it must be from 0 to %d, and further nodes join later with a token",
 			c.Expect, VotersMax)
 	case c.Expect > 1 && len(c.Join) == 0:
-		return invalid("join", "is empty, but %d nodes are expected: name their addresses", c.Expect)
+		return invalid("join", "is empty, but %d nodes are expected: list their addresses", c.Expect)
 	case c.Expect > 1 && !c.Has(RoleVoter):
-		return invalid("roles", "lacks voter, which every node has that a cluster begins with")
+		return invalid("roles", "must include voter on a founding node")
 	case (c.TLSCert == "") != (c.TLSKey == ""):
-		return invalid("tls_cert and tls_key", "go together; one of them is missing")
+		return invalid("tls_cert and tls_key", "must be set together")
 	case c.Region != "" && !abi.ValidName(c.Region):
-		return invalid("region", "is no name of 1 to %d bytes", abi.NameBytesMax)
+		return invalid("region", "must be a valid name of 1 to %d bytes", abi.NameBytesMax)
 	}
 	return nil
 }
@@ -269,8 +271,8 @@ func (c Config) validateReach() error {
 		return err == nil && !loopback(other)
 	})
 	if wildcard(host) || (away && loopback(host)) {
-		return invalid("advertise", "has to name this machine, as HOST:PORT: other nodes cannot reach "+
-			"it at %s", reach)
+		return invalid("advertise",
+			"must be set to this machine's HOST:PORT: other nodes cannot reach it at %s", reach)
 	}
 	return nil
 }

@@ -1,22 +1,17 @@
-// Package config reads a node's configuration: defaults, then a file, then the environment,
-// then flags, each overruling the one before.
+// Package config loads and validates a node's configuration. Flags override environment
+// variables, which override the configuration file, which overrides the defaults.
 //
-// [Settings] is the one table of what can be set: its rows name the key in the file, the
-// environment variable and the flag, and the command line and the documentation are made
-// from it. [Load] merges the sources and returns a checked [Config].
+// [Settings] lists every setting with its file key, environment variable and flag. The command
+// line and the documentation are generated from that table. [Load] merges the sources and returns
+// a validated [Config].
 //
-// The file is one JSON object. Unknown and repeated keys are errors, so that a misspelled
-// limit is not silently no limit:
+// The file is a single JSON object. Unknown and duplicate keys are errors, so that a misspelled
+// limit is not silently ignored:
 //
 //	{"data_dir": "/var/lib/cerberus", "listen": "127.0.0.1:7411", "workers": 2}
 //
-// # Caveats
+// Limits that all replicas must apply identically (quotas, attempts, who may submit tasks) live in
+// the replicated state. Their settings here are read only when the cluster is created.
 //
-// Limits that every replica must apply alike (quotas, attempts, who may be a client once
-// the cluster exists) live in the replicated state. What is set here for them is used when
-// the cluster is made and not looked at again.
-//
-// # What it is not
-//
-// No secret is configured here; keys are files of their own.
+// The configuration contains no secrets; keys are stored in separate files.
 package config

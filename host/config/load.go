@@ -14,7 +14,7 @@ import (
 // fileBytesMax bounds the configuration file.
 const fileBytesMax = 1 << 20
 
-// Sources are where settings come from, weakest first.
+// Sources lists the sources of settings, lowest precedence first.
 type Sources struct {
 	// File is the path of the JSON file; "" means none.
 	File string
@@ -68,7 +68,7 @@ func (c *Config) apply(values map[string]string, source string) error {
 		}
 	}
 	if known != len(values) {
-		return fmt.Errorf("%w: %s: unknown setting %s; known are %s", ErrConfig, source,
+		return fmt.Errorf("%w: %s: unknown setting %s; valid settings are %s", ErrConfig, source,
 			unknownKey(values), strings.Join(keys(), ", "))
 	}
 	return nil
@@ -109,7 +109,7 @@ func readFile(path string) (map[string]string, error) {
 		return nil, fmt.Errorf("%w: %w", ErrConfig, err)
 	}
 	if len(data) > fileBytesMax {
-		return nil, fmt.Errorf("%w: file %s has more than %d bytes", ErrConfig, path, fileBytesMax)
+		return nil, fmt.Errorf("%w: file %s is larger than %d bytes", ErrConfig, path, fileBytesMax)
 	}
 	text, err := ingest.Text(data)
 	if err != nil {
@@ -127,27 +127,27 @@ func parseFile(text string) (map[string]string, error) {
 	d := json.NewDecoder(strings.NewReader(text))
 	d.UseNumber()
 	if t, err := d.Token(); err != nil || t != json.Delim('{') {
-		return nil, errors.New("it is not one JSON object")
+		return nil, errors.New("expected a single JSON object")
 	}
 	values := make(map[string]string)
 	for d.More() {
 		t, err := d.Token()
 		key, ok := t.(string)
 		if err != nil || !ok {
-			return nil, errors.New("it is not one JSON object")
+			return nil, errors.New("expected a single JSON object")
 		}
 		if _, twice := values[key]; twice {
-			return nil, fmt.Errorf("%.40q is given twice", key)
+			return nil, fmt.Errorf("duplicate key %.40q", key)
 		}
 		if values[key], err = parseValue(d); err != nil {
 			return nil, fmt.Errorf("%.40q: %w", key, err)
 		}
 	}
 	if _, err := d.Token(); err != nil {
-		return nil, errors.New("it is not one JSON object")
+		return nil, errors.New("expected a single JSON object")
 	}
 	if _, err := d.Token(); !errors.Is(err, io.EOF) {
-		return nil, errors.New("something follows the JSON object")
+		return nil, errors.New("unexpected data after the JSON object")
 	}
 	return values, nil
 }
@@ -155,7 +155,7 @@ func parseFile(text string) (map[string]string, error) {
 func parseValue(d *json.Decoder) (string, error) {
 	t, err := d.Token()
 	if err != nil {
-		return "", errors.New("its value is malformed")
+		return "", errors.New("malformed value")
 	}
 	switch v := t.(type) {
 	case string:
@@ -169,7 +169,7 @@ func parseValue(d *json.Decoder) (string, error) {
 			return parseList(d)
 		}
 	}
-	return "", errors.New("its value is no string, number, boolean or array of strings")
+	return "", errors.New("value must be a string, number, boolean or array of strings")
 }
 
 func parseList(d *json.Decoder) (string, error) {
@@ -178,12 +178,12 @@ func parseList(d *json.Decoder) (string, error) {
 		t, err := d.Token()
 		s, ok := t.(string)
 		if err != nil || !ok || strings.Contains(s, ",") {
-			return "", errors.New("its array holds something else than strings without commas")
+			return "", errors.New("array elements must be strings without commas")
 		}
 		list = append(list, s)
 	}
 	if _, err := d.Token(); err != nil {
-		return "", errors.New("its array does not end")
+		return "", errors.New("unterminated array")
 	}
 	return strings.Join(list, ","), nil
 }

@@ -16,9 +16,9 @@ type Setting struct {
 	// Key is the name in the file. The flag is the same with dashes for underscores, the
 	// environment variable the same in capitals after CERBERUS_.
 	Key string
-	// Help is a sentence for people.
+	// Help describes the setting.
 	Help string
-	// Default is shown to people; "" means none.
+	// Default is the default value as the help shows it; "" means none.
 	Default string
 	// List marks a setting that takes several values: an array in the file, separated by
 	// commas elsewhere.
@@ -32,161 +32,158 @@ func (s Setting) Flag() string { return strings.ReplaceAll(s.Key, "_", "-") }
 // Env returns the name of the setting's environment variable.
 func (s Setting) Env() string { return "CERBERUS_" + strings.ToUpper(s.Key) }
 
-// Settings returns the table, in the order in which help shows it.
+// Settings returns the table of all settings.
 func Settings() []Setting {
 	return []Setting{
 		{
-			Key: "data_dir", Help: "directory of keys, log, snapshots and blobs",
+			Key: "data_dir", Help: "directory for keys, the raft log, snapshots and blobs",
 			set: func(c *Config, v string) error { c.DataDir = v; return nil },
 		},
 		{
-			Key: "listen", Help: "address to serve on", Default: ListenDefault,
+			Key: "listen", Help: "address to listen on", Default: ListenDefault,
 			set: func(c *Config, v string) error { c.Listen = v; return nil },
 		},
 		{
 			Key:  "advertise",
-			Help: "HOST:PORT at which other nodes reach this one; the default is listen",
+			Help: "HOST:PORT at which other nodes reach this one; defaults to the listen address",
 			set:  func(c *Config, v string) error { c.Advertise = v; return nil },
 		},
 		{
 			Key: "join", List: true,
-			Help: "addresses of nodes to make or join a cluster with; a member that finds no leader looks " +
-				"there for the others",
+			Help: "addresses of nodes to form or join a cluster with; also tried when a member finds no " +
+				"leader",
 			set: func(c *Config, v string) error { return parseWords(&c.Join, v) },
 		},
 		{
 			Key: "expect", Default: "0",
-			Help: "how many nodes a new cluster begins with; 0 with join enters an existing one",
+			Help: "number of founding nodes of a new cluster; use 0 to join an existing one",
 			set:  func(c *Config, v string) error { return parseInt(&c.Expect, v) },
 		},
 		{
 			Key:  "token_file",
-			Help: "file with the token that lets the node in, see `cerberus cluster token`",
+			Help: "file with the join token; see `cerberus cluster token`",
 			set:  func(c *Config, v string) error { c.TokenFile = v; return nil },
 		},
 		{
 			Key: "roles", List: true, Default: RolesDefault,
-			Help: "what the node does: voter keeps the log's majority, miner runs tasks, validator " +
-				"judges proofs",
-			set: func(c *Config, v string) error { return parseWords(&c.Roles, v) },
+			Help: "node roles: voter votes in raft, miner runs tasks, validator verifies proofs",
+			set:  func(c *Config, v string) error { return parseWords(&c.Roles, v) },
 		},
 		{
 			Key:  "region",
-			Help: "where you declare that the node stands, such as eu-de; tasks can ask for regions",
+			Help: "region that the node declares, such as eu-de; tasks can require a region",
 			set:  func(c *Config, v string) error { c.Region = v; return nil },
 		},
 		{
-			Key: "account",
-			Help: "address that gets what the node earns, and puts up its bond; the default is the " +
-				"node's own",
-			set: func(c *Config, v string) error { return parseAddress(&c.Account, v) },
+			Key:  "account",
+			Help: "account that receives the node's earnings and posts its bond; defaults to the node's own",
+			set:  func(c *Config, v string) error { return parseAddress(&c.Account, v) },
 		},
 		{
-			Key: "tls_cert", Help: "certificate that clients see, PEM; the default is the node's own",
+			Key: "tls_cert", Help: "PEM certificate to present to clients; defaults to the node's own",
 			set: func(c *Config, v string) error { c.TLSCert = v; return nil },
 		},
 		{
-			Key: "tls_key", Help: "private key of tls_cert, PEM",
+			Key: "tls_key", Help: "PEM private key of the TLS certificate",
 			set: func(c *Config, v string) error { c.TLSKey = v; return nil },
 		},
 		{
 			Key: "allowed_origins", List: true,
-			Help: "origins of web pages that may call the node, such as https://app.example; none by " +
-				"default",
-			set: func(c *Config, v string) error { return parseWords(&c.AllowedOrigins, v) },
+			Help: "web origins that may call the node (CORS), such as https://app.example",
+			set:  func(c *Config, v string) error { return parseWords(&c.AllowedOrigins, v) },
 		},
 		{
 			Key: "admins", List: true,
-			Help: "addresses of the first admins, used when the cluster is made",
+			Help: "addresses of the first admins; used only when the cluster is created",
 			set:  func(c *Config, v string) error { return parseAddresses(&c.Admins, v) },
 		},
 		{
 			Key: "open_to_clients", Default: "false",
-			Help: "let every signer submit tasks, used when the cluster is made",
+			Help: "let any account submit tasks; used only when the cluster is created",
 			set:  func(c *Config, v string) error { return parseBool(&c.OpenToClients, v) },
 		},
 		{
 			Key: "engine", Default: EngineAuto,
-			Help: "what computes on ciphertexts: native, lattigo (the reference), auto, the faster one " +
-				"that gives the known answers, or cuda, a GPU (experimental)",
+			Help: "FHE engine: native, lattigo (reference), cuda (GPU, experimental), or auto for the " +
+				"faster CPU engine that passes a self-test",
 			set: func(c *Config, v string) error { c.Engine = v; return nil },
 		},
 		{
 			Key: "workers", Default: "0",
-			Help: "tasks that compute at once; 0 takes one for every two cores",
+			Help: "number of tasks that compute concurrently; 0 means one per two cores",
 			set:  func(c *Config, v string) error { return parseInt(&c.Workers, v) },
 		},
 		{
 			Key: "memory_bytes", Default: "0",
-			Help: "memory for tasks, Plans and keys; 0 takes half of what the machine has free, " +
-				"or half of its container's limit if that is less",
+			Help: "memory for tasks, Plans and keys; 0 means half of the free memory or of the container " +
+				"limit, whichever is less",
 			set: func(c *Config, v string) error { return parseInt64(&c.MemoryBytes, v) },
 		},
 		{
 			Key: "library_memory_bytes", Default: "0",
-			Help: "memory for libraries that can be asked, beside memory_bytes; 0 takes a " +
-				"quarter of it, 1 keeps them out",
+			Help: "additional memory for libraries; 0 means a quarter of the task memory, 1 disables " +
+				"libraries",
 			set: func(c *Config, v string) error { return parseInt64(&c.LibraryMemoryBytes, v) },
 		},
 		{
 			Key: "task_timeout", Default: TaskTimeoutDefault.String(),
-			Help: "longest time of one attempt at a task",
+			Help: "timeout for one attempt at a task",
 			set:  func(c *Config, v string) error { return parseDuration(&c.TaskTimeout, v) },
 		},
 		{
 			Key: "min_price", Default: "0",
-			Help: "units that a task has to pay, if it pays anything; cheaper ones are left to other nodes",
-			set:  func(c *Config, v string) error { return parseAmount(&c.MinPrice, v) },
+			Help: "lowest price, in units, of the paid tasks that this node accepts; free tasks are " +
+				"unaffected",
+			set: func(c *Config, v string) error { return parseAmount(&c.MinPrice, v) },
 		},
 		{
 			Key: "stop_timeout", Default: StopTimeoutDefault.String(),
-			Help: "how long a node that is stopped lets its tasks run on before others take them over",
+			Help: "how long a stopping node lets its tasks run before other nodes take them over",
 			set:  func(c *Config, v string) error { return parseDuration(&c.StopTimeout, v) },
 		},
 		{
 			Key: "task_retention", Default: TaskRetentionDefault.String(),
-			Help: "how long ended tasks and their results are kept",
+			Help: "how long finished tasks and their results are retained",
 			set:  func(c *Config, v string) error { return parseDuration(&c.TaskRetention, v) },
 		},
 		{
 			Key: "disk_floor_bytes", Default: strconv.FormatInt(DiskFloorDefault, 10),
-			Help: "free bytes of the disk below which new work is refused",
+			Help: "free disk space below which new work is rejected",
 			set:  func(c *Config, v string) error { return parseInt64(&c.DiskFloorBytes, v) },
 		},
 		{
 			Key: "blob_bytes_max", Default: "0",
-			Help: "bytes that the blob store may hold; 0 means as much as the disk allows",
+			Help: "size limit of the blob store; 0 means limited only by the disk",
 			set:  func(c *Config, v string) error { return parseInt64(&c.BlobBytesMax, v) },
 		},
 		{
 			Key: "blob_cache_bytes_max", Default: strconv.FormatInt(BlobCacheDefault, 10),
-			Help: "bytes of copies on the disk that other nodes, or the bucket, have for this one",
+			Help: "size limit of the disk cache for blobs stored on other nodes or in the bucket",
 			set:  func(c *Config, v string) error { return parseInt64(&c.BlobCacheBytesMax, v) },
 		},
 		{
 			Key: "bucket",
-			Help: "https://HOST/BUCKET[/PREFIX] of an S3-compatible store for blobs that the disk has " +
-				"no room for; it stands where this node does",
+			Help: "https://HOST/BUCKET[/PREFIX] of an S3-compatible store for blobs that do not fit on " +
+				"disk; it counts as part of the node's region",
 			set: func(c *Config, v string) error { c.Bucket = v; return nil },
 		},
 		{
-			Key: "bucket_credentials",
-			Help: "credentials file of the AWS tools; the default is AWS_ACCESS_KEY_ID and " +
-				"AWS_SECRET_ACCESS_KEY",
-			set: func(c *Config, v string) error { c.BucketCredentials = v; return nil },
+			Key:  "bucket_credentials",
+			Help: "AWS credentials file; defaults to AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY",
+			set:  func(c *Config, v string) error { c.BucketCredentials = v; return nil },
 		},
 		{
 			Key: "setup_dir",
-			Help: "directory of the proving setup, setup.vk and setup.pk; without one the node proves " +
-				"nothing",
+			Help: "directory of the proving setup (setup.vk and setup.pk); without it the node generates " +
+				"no proofs",
 			set: func(c *Config, v string) error { c.SetupDir = v; return nil },
 		},
 		{
-			Key: "log_format", Default: "text", Help: "form of the log: text or json",
+			Key: "log_format", Default: "text", Help: "log format: text or json",
 			set: func(c *Config, v string) error { c.LogFormat = v; return nil },
 		},
 		{
-			Key: "log_level", Default: "info", Help: "least level: debug, info, warn or error",
+			Key: "log_level", Default: "info", Help: "minimum log level: debug, info, warn or error",
 			set: func(c *Config, v string) error { c.LogLevel = v; return nil },
 		},
 	}
@@ -207,7 +204,7 @@ func parseBool(dst *bool, v string) error {
 func parseInt(dst *int, v string) error {
 	n, err := strconv.ParseInt(v, 10, 32)
 	if err != nil {
-		return fmt.Errorf("%.40q is no whole number", v)
+		return fmt.Errorf("%.40q is not an integer", v)
 	}
 	*dst = int(n)
 	return nil
@@ -216,7 +213,7 @@ func parseInt(dst *int, v string) error {
 func parseInt64(dst *int64, v string) error {
 	n, err := strconv.ParseInt(v, 10, 64)
 	if err != nil {
-		return fmt.Errorf("%.40q is no whole number of bytes", v)
+		return fmt.Errorf("%.40q is not a whole number of bytes", v)
 	}
 	*dst = n
 	return nil
@@ -230,7 +227,7 @@ func parseAmount(dst *typed.Amount, v string) (err error) {
 func parseDuration(dst *time.Duration, v string) error {
 	d, err := time.ParseDuration(v)
 	if err != nil {
-		return fmt.Errorf("%.40q is no duration such as 90s or 24h", v)
+		return fmt.Errorf("%.40q is not a duration such as 90s or 24h", v)
 	}
 	*dst = d
 	return nil
@@ -245,7 +242,7 @@ func parseWords(dst *[]string, v string) error {
 	for part := range strings.SplitSeq(v, ",") {
 		word := strings.TrimSpace(part)
 		if word == "" {
-			return errors.New("an element of the list is empty")
+			return errors.New("the list has an empty element")
 		}
 		*dst = append(*dst, word)
 	}
