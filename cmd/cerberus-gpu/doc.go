@@ -1,6 +1,6 @@
-// Cerberus-gpu computes for a node on an NVIDIA GPU. A node with `--engine cuda` starts it; it
-// has to lie beside the program cerberus and needs the GPU's driver, libcuda.so.1, and nothing
-// else.
+// Command cerberus-gpu runs a node's homomorphic computations on an NVIDIA GPU. A node with
+// `--engine cuda` starts it as a child process. It must be in the same directory as the cerberus
+// binary, and its only dependency is the GPU driver, libcuda.so.1.
 //
-// It ends when the node does. If it ends by itself, the node computes on its processor.
+// It exits when the node does. If it exits earlier, the node falls back to the CPU.
 package main

@@ -40,14 +40,15 @@ func (e engine) LoadBasis(ctx context.Context, multiples []uint64) (cuda.LoadedB
 func run(args []string) error {
 	flags := flag.NewFlagSet("cerberus-gpu", flag.ContinueOnError)
 	library := flags.String("library", cmp.Or(os.Getenv(libraryVariable), driver.LibraryDefault),
-		"the driver's library; the variable "+libraryVariable+" names it, too")
-	device := flags.Int("device", 0, "number of the GPU")
+		"CUDA driver library (env: "+libraryVariable+")")
+	device := flags.Int("device", 0, "index of the GPU")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
 	file := os.NewFile(socket, "socket")
 	if info, err := file.Stat(); err != nil || info.Mode()&os.ModeSocket == 0 {
-		return fmt.Errorf("%w: a node starts this program, when it has `--engine cuda`", os.ErrInvalid)
+		return fmt.Errorf("%w: do not run this command directly; a node starts it when given `--engine "+
+			"cuda`", os.ErrInvalid)
 	}
 	return cuda.Serve(context.Background(), file, func() (fhe.Engine, cuda.ServeOptions, error) {
 		e, err := driver.Open(driver.Options{Library: *library, Device: *device})

@@ -8,6 +8,6 @@ import (
 )
 
 func main() {
-	fmt.Fprintln(os.Stderr, "cerberus-gpu: there is an engine for GPUs on Linux alone")
+	fmt.Fprintln(os.Stderr, "cerberus-gpu: the GPU engine is supported only on Linux")
 	os.Exit(1)
 }

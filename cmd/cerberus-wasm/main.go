@@ -1,9 +1,9 @@
-// Command cerberus-wasm asks a Brain from a web page. It is built for js/wasm, and shows that package
-// client works there:
+// Command cerberus-wasm asks a Brain from a web page. It is built for js/wasm and demonstrates
+// that package client works in a browser:
 //
 //	cerberus-wasm NODE BRAIN REQUEST
 //
-// It prints the answer and the state of its proof, or what went wrong, in the browser's console.
+// It prints the answer and the state of its proof, or the error, to the browser console.
 package main
 
 import (

@@ -12,17 +12,17 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-const accountLong = `Account shows what an address has: your own, or one that you name, if you may spend from it or
-are an admin.
+const accountLong = `Account shows the balance of an address, by default your own. To see another
+account, you must have an allowance from it or be an admin.
 
-The cluster books every question on an account: how much work it took, and what it cost where
-questions have a price. "cerberus account export" prints a month for spreadsheets, by payer and
-node if you like; "cerberus account statement" prints what an account had, got and spent. Months
-and days are those of UTC.`
+The cluster records every question against an account: the work that it took
+and, if it had a price, the units that it cost. Use "cerberus account export"
+for a month's usage as CSV, and "cerberus account statement" for an account's
+income and spending. Months and days are in UTC.`
 
 func newAccount(g *globals) *cobra.Command {
 	c := &cobra.Command{
-		Use: "account [ADDRESS]", Short: "Show what an address has, send units, settle a month",
+		Use: "account [ADDRESS]", Short: "Show balances, send units and export usage",
 		Long: accountLong, Args: cobra.MaximumNArgs(1), SuggestionsMinimumDistance: 2,
 	}
 	c.RunE = func(c *cobra.Command, args []string) error {
@@ -60,7 +60,7 @@ func noAddress(c *cobra.Command, word string, err error) error {
 	if near := c.SuggestionsFor(word); len(near) > 0 {
 		hint = fmt.Sprintf("; did you mean %q?", near[0])
 	}
-	return usagef("%w, and no command of `%s`%s", err, c.CommandPath(), hint)
+	return usagef("%w; it is not a subcommand of `%s` either%s", err, c.CommandPath(), hint)
 }
 
 // purseView is what an address has, as JSON.
@@ -195,7 +195,7 @@ func (v *purseView) printLists(g *globals) error {
 
 func newAccountList(g *globals) *cobra.Command {
 	c := &cobra.Command{
-		Use: "list", Short: "List the accounts that have something, or a budget (admins)",
+		Use: "list", Short: "List accounts that have units or a budget (admins)",
 		Args: cobra.NoArgs,
 		RunE: g.withClient(func(ctx context.Context, o *opened, _ []string) error {
 			purses, err := o.Accounts(ctx)

@@ -9,12 +9,12 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 )
 
-const budgetLong = `Budget says on whose account the questions of an address are booked, and how much work may be booked
-on an account in a month. What a flag does not name stays as it is.
+const budgetLong = `Budget sets the account that an address's questions are charged to, and how much
+work an account may use per month. Settings without a flag are unchanged.
 
-Work is what the table of "cerberus account export" counts: look there what a month takes. When a
-budget is spent, the account's questions are refused until the next month begins, in UTC. What was
-booked before the account had a budget does not count.`
+Work is measured as in "cerberus account export", which shows how much a month
+uses. When a budget is exhausted, the account's questions are rejected until the
+next month (UTC). Work done before the budget was set does not count.`
 
 func newAccountBudget(g *globals) *cobra.Command {
 	var (
@@ -22,7 +22,7 @@ func newAccountBudget(g *globals) *cobra.Command {
 		work uint64
 	)
 	c := &cobra.Command{
-		Use: "budget ADDRESS", Short: "Book an address on an account, or limit its work (admins)",
+		Use: "budget ADDRESS", Short: "Set an address's paying account or monthly work limit (admins)",
 		Long: budgetLong, Args: cobra.ExactArgs(1),
 		Example: "  cerberus account budget 0x00000000000000000000000000000000000000aa " +
 			"--monthly-work 5000000000000\n" +
@@ -36,7 +36,7 @@ func newAccountBudget(g *globals) *cobra.Command {
 		}
 		booked, limited := c.Flags().Changed("on"), c.Flags().Changed("monthly-work")
 		if !booked && !limited {
-			return usagef("give --on ACCOUNT, --monthly-work N, or both")
+			return usagef("specify --on ACCOUNT, --monthly-work N, or both")
 		}
 		var payer abi.Address
 		if booked {
@@ -62,16 +62,17 @@ func newAccountBudget(g *globals) *cobra.Command {
 		})(c, nil)
 	}
 	g.addWait(c)
-	c.Flags().StringVar(&on, "on", "", "whose account the questions are booked on; ADDRESS itself for "+
-		"its own")
-	c.Flags().Uint64Var(&work, "monthly-work", 0, "how much work a month may take; 0 for no limit")
+	c.Flags().StringVar(&on, "on", "", "account to charge; use ADDRESS itself to reset")
+	c.Flags().Uint64Var(&work, "monthly-work", 0, "monthly work limit; 0 means no limit")
 	return c
 }
 
-const forgetLong = `Forget takes an address out of everything that the cluster keeps about receipts: who asked, who paid,
-who was paid. The receipts themselves stay, with their work and amounts, and can still be verified.
-It cannot be undone, and does not touch what the address has. "cerberus account statement" cannot
-add up its receipts any more: print what you need before.`
+const forgetLong = `Forget erases an address from all of the cluster's receipts, whether it asked,
+paid or was paid. The receipts keep their work and amounts and can still be
+verified. The account's balance is unchanged.
+
+This cannot be undone. Afterwards "cerberus account statement" cannot total the
+address's receipts, so print the statements that you need first.`
 
 func newAccountForget(g *globals) *cobra.Command {
 	var yes bool
@@ -87,7 +88,7 @@ func newAccountForget(g *globals) *cobra.Command {
 		return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
 			if !yes {
 				o.progress.done()
-				if err := g.confirm(fmt.Sprintf("erase %s from all receipts for ever", who)); err != nil {
+				if err := g.confirm(fmt.Sprintf("permanently erase %s from all receipts?", who)); err != nil {
 					return err
 				}
 			}

@@ -14,12 +14,13 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-const correctLong = `Correct undoes the payment for an answer: the payer gets back what the node's account and the Brain's
-owner got for it. It shows who loses how much, and asks before it does it. The parts of the validators
-and of the fund stay where they are.
+const correctLong = `Correct reverses the payment for an answer. The payer gets back the shares of
+the node's account and of the Brain's owner; the validators and the fund keep
+theirs. The command shows the amounts and asks for confirmation.
 
-Use it when somebody shows that an answer was wrong although validators accepted its proof. It works
-as long as the units are held, until the end of the next day in UTC, and once for a receipt.`
+Use it when an answer turns out to be wrong although validators accepted its
+proof. A receipt can be corrected once, and only while the units are held: until
+the end of the next day (UTC).`
 
 func newAccountCorrect(g *globals) *cobra.Command {
 	var (
@@ -27,17 +28,19 @@ func newAccountCorrect(g *globals) *cobra.Command {
 		yes  bool
 	)
 	c := &cobra.Command{
-		Use: "correct RECEIPT", Short: "Undo the payment for an answer (admins)", Long: correctLong,
+		Use: "correct RECEIPT", Short: "Refund the payment for a wrong answer (admins)",
+		Long:    correctLong,
 		Args:    cobra.ExactArgs(1),
 		Example: "  cerberus account correct 1234 --note \"the answer was wrong: see ticket 7\"",
 	}
 	c.RunE = func(c *cobra.Command, args []string) error {
 		number, err := strconv.ParseUint(args[0], 10, 64)
 		if err != nil {
-			return usagef("%.80q is no number of a receipt: `cerberus account statement` shows them", args[0])
+			return usagef("invalid receipt number %.80q; `cerberus account statement` lists receipts",
+				args[0])
 		}
 		if note == "" {
-			return usagef("say why with --note; it stands in the new receipt")
+			return usagef("--note is required: give the reason, which is recorded in the new receipt")
 		}
 		if err := checkNote(note); err != nil {
 			return err
@@ -70,7 +73,7 @@ func newAccountCorrect(g *globals) *cobra.Command {
 		})(c, nil)
 	}
 	g.addWait(c)
-	c.Flags().StringVar(&note, "note", "", "why; it stands in the new receipt")
+	c.Flags().StringVar(&note, "note", "", "reason, recorded in the new receipt (required)")
 	c.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation")
 	return c
 }
@@ -98,7 +101,7 @@ func correction(r *cerberusv1.Receipt, note string) (*cerberusv1.CorrectUnitsReq
 		return nil, fmt.Errorf("%w: receipt %d %s", client.ErrRefused, r.GetNumber(), why)
 	}
 	if r.GetKind() != cerberusv1.ReceiptKind_RECEIPT_KIND_TASK {
-		return refuse("is no payment for an answer: ask who got the units to send them back")
+		return refuse("is not a payment for an answer; ask the recipient to send the units back")
 	}
 	sums := make(map[string]billing.Quantity)
 	for _, part := range []struct {
@@ -109,7 +112,7 @@ func correction(r *cerberusv1.Receipt, note string) (*cerberusv1.CorrectUnitsReq
 			continue
 		}
 		if len(part.who) == 0 {
-			return refuse("does not name everybody any more: names were erased")
+			return refuse("does not identify every recipient: addresses were erased")
 		}
 		sum := billing.QuantityOf(string(sums[string(part.who)]))
 		if err := sum.Add(billing.Quantity(part.amount)); err != nil {
@@ -118,10 +121,10 @@ func correction(r *cerberusv1.Receipt, note string) (*cerberusv1.CorrectUnitsReq
 		sums[string(part.who)] = sum
 	}
 	if len(sums) == 0 {
-		return refuse("has nothing to give back: nobody was paid")
+		return refuse("has nothing to refund: neither the node nor the owner was paid")
 	}
 	if len(req.GetTo()) == 0 {
-		return refuse("does not name the payer any more: the name was erased")
+		return refuse("does not identify the payer: the address was erased")
 	}
 	for who, amount := range sums {
 		req.Takings = append(req.Takings, &cerberusv1.Taking{From: []byte(who), Amount: string(amount)})

@@ -15,15 +15,16 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-const accountExportLong = `Export prints what ended in a month as a table for spreadsheets: a row for each question, or with
---by a row for each payer, node, Brain … with the sums. Admins get everybody's questions, others
-their own; with ADDRESS only those that it asked, paid or was paid for.
+const accountExportLong = `Export prints the questions that finished in a month as CSV, one row per
+question. With --by it prints totals instead, for example per payer or node.
+Admins see all questions; other users see their own. With ADDRESS, only the
+questions that the address asked, paid for or was paid for are included.
 
-Work is what a question costs to compute, on whatever machine: hospitals that share a cluster settle
-by it, without any units.
+Work is a machine-independent measure of computation, so organisations that
+share a cluster can split its cost by work, without using units.
 
---names takes a table with the columns address and name, which never leaves this machine. Several
-addresses can have one name: their sums are one, then.`
+The --names file is a table with the columns address and name. It never leaves
+this machine. Addresses with the same name are totalled together.`
 
 // exportFlags are the flags of export.
 type exportFlags struct {
@@ -34,7 +35,7 @@ type exportFlags struct {
 func newAccountExport(g *globals) *cobra.Command {
 	f := new(exportFlags)
 	c := &cobra.Command{
-		Use: "export [ADDRESS]", Short: "Print a month's questions, or their sums, for spreadsheets",
+		Use: "export [ADDRESS]", Short: "Export a month's questions or totals as CSV",
 		Long: accountExportLong, Args: cobra.MaximumNArgs(1),
 		Example: "  cerberus account export --month 2026-12 >december.csv\n" +
 			"  cerberus account export --month 2026-12 --by payer,node --names sites.csv >december.csv",
@@ -58,12 +59,12 @@ func newAccountExport(g *globals) *cobra.Command {
 	}
 	g.addWait(c)
 	g.addStale(c)
-	c.Flags().StringVar(&f.month, "month", "", "which month, such as 2026-12 (default: this one)")
-	c.Flags().StringSliceVar(&f.by, "by", nil, "print sums for each "+
-		strings.Join(groupNames(), ", ")+", or several of them")
-	c.Flags().StringVar(&f.names, "names", "", "table with names for addresses")
+	c.Flags().StringVar(&f.month, "month", "", "month, such as 2026-12 (default: the current month)")
+	c.Flags().StringSliceVar(&f.by, "by", nil, "print totals grouped by any of: "+
+		strings.Join(groupNames(), ", "))
+	c.Flags().StringVar(&f.names, "names", "", "CSV file that maps addresses to names")
 	c.Flags().StringVar(&f.separator, "separator", ",",
-		"what stands between cells; with ';' decimals have a comma, as in much of Europe")
+		"field separator; ';' also selects decimal commas")
 	// It fails for a flag that is not there or has a completion already.
 	_ = c.RegisterFlagCompletionFunc("by",
 		cobra.FixedCompletions(groupNames(), cobra.ShellCompDirectiveNoFileComp))
@@ -116,7 +117,7 @@ type export struct {
 func newExport(g *globals, f *exportFlags, now time.Time) (*export, error) {
 	e := &export{globals: g, now: now, separator: f.separator}
 	if e.separator == "" {
-		return nil, usagef("--separator is a comma, a semicolon or a tab")
+		return nil, usagef("--separator must be a comma, a semicolon or a tab")
 	}
 	if err := checkSheet("separator", e.separator); err != nil {
 		return nil, err
@@ -128,7 +129,7 @@ func newExport(g *globals, f *exportFlags, now time.Time) (*export, error) {
 	for _, name := range f.by {
 		at := slices.Index(groupNames(), strings.TrimSpace(name))
 		if at < 0 {
-			return nil, usagef("there are no sums by %.20q: choose %s", name,
+			return nil, usagef("cannot group by %.20q: choose %s", name,
 				strings.Join(groupNames(), ", "))
 		}
 		e.by = append(e.by, groups()[at])
@@ -155,12 +156,12 @@ func (e *export) run(
 }
 
 // newSheet begins a table; with JSON it prints nothing.
-func (e *export) newSheet(heads ...string) *billing.Sheet {
+func (e *export) newSheet(headers ...string) *billing.Sheet {
 	out := e.out
 	if e.json {
 		out = io.Discard
 	}
-	return billing.NewSheet(out, rune(e.separator[0]), heads...)
+	return billing.NewSheet(out, rune(e.separator[0]), headers...)
 }
 
 // rows prints a row for each question, oldest first.
@@ -212,7 +213,7 @@ func (t *total) add(b *billing.Question) error {
 		t.Refunded++
 	}
 	if t.Work += b.Work; t.Work < b.Work {
-		return fmt.Errorf("the work of %s is more than can be counted: choose other sums",
+		return fmt.Errorf("the total work of %s overflows; use a finer grouping with --by",
 			strings.Join(t.key, ", "))
 	}
 	for i, q := range t.All() {
@@ -254,11 +255,11 @@ func (e *export) sums(ctx context.Context, req *cerberusv1.ListReceiptsRequest) 
 	if e.json {
 		return e.printJSON(list)
 	}
-	var heads []string
+	var headers []string
 	for _, by := range e.by {
-		heads = append(heads, by.name)
+		headers = append(headers, by.name)
 	}
-	w := e.newSheet(append(heads, "questions", "done", "proven", "refunded", "work",
+	w := e.newSheet(append(headers, "questions", "done", "proven", "refunded", "work",
 		"price", "to_miner", "to_validators", "to_owner", "to_fund")...)
 	for _, t := range list {
 		var cells []any

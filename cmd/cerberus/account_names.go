@@ -23,8 +23,8 @@ func (n names) of(address string) string {
 	return address
 }
 
-// nameHeads are what the columns of a file of names can be called.
-func nameHeads() (address, name []string) {
+// nameHeaders returns the accepted column headers of a names file.
+func nameHeaders() (address, name []string) {
 	return []string{"address", "account", "key", "node"}, []string{"name", "site", "department"}
 }
 
@@ -40,10 +40,11 @@ func readNames(file string) (names, error) {
 		return nil, usagef("%s: %w", file, err)
 	}
 	isAddress := func(s string) bool { _, err := abi.ParseAddress(s); return err == nil }
-	heads, others := nameHeads()
+	addressHeaders, labelHeaders := nameHeaders()
 	table, err := ingest.ReadTable(text, "address,name", func(s string) bool {
 		word := strings.ToLower(strings.TrimSpace(s))
-		return isAddress(s) || slices.Contains(heads, word) || slices.Contains(others, word)
+		return isAddress(s) || slices.Contains(addressHeaders, word) ||
+			slices.Contains(labelHeaders, word)
 	})
 	if err != nil {
 		return nil, usagef("%s: %w", file, err)
@@ -70,7 +71,7 @@ func readNames(file string) (names, error) {
 			name = strings.Join(strings.Fields(row[at[1]].Text), " ")
 		}
 		if other := list[who.String()]; other != "" && other != name {
-			return nil, usagef("%s: %w", file, cell.Errorf("%s is called %.40q and %.40q: take one away",
+			return nil, usagef("%s: %w", file, cell.Errorf("%s has two names, %.40q and %.40q; remove one",
 				who, other, name))
 		}
 		list[who.String()] = name
@@ -80,13 +81,13 @@ func readNames(file string) (names, error) {
 
 // nameColumns finds the column with the addresses and that with the names.
 func nameColumns(columns []ingest.Cell, rows [][]ingest.Cell) (at [2]int, err error) {
-	heads, others := nameHeads()
+	addressHeaders, labelHeaders := nameHeaders()
 	find := func(words []string) int {
 		return slices.IndexFunc(columns, func(c ingest.Cell) bool {
 			return slices.Contains(words, strings.ToLower(strings.TrimSpace(c.Text)))
 		})
 	}
-	at = [2]int{find(heads), find(others)}
+	at = [2]int{find(addressHeaders), find(labelHeaders)}
 	if at[0] < 0 && len(rows) > 0 { // the addresses tell their column
 		at[0] = slices.IndexFunc(rows[0], func(c ingest.Cell) bool {
 			_, err := abi.ParseAddress(c.Text)
@@ -97,7 +98,7 @@ func nameColumns(columns []ingest.Cell, rows [][]ingest.Cell) (at [2]int, err er
 		at[1] = 1 - at[0]
 	}
 	if at[0] < 0 || at[1] < 0 || at[0] == at[1] {
-		return at, columns[0].Errorf("there have to be two columns, address and name")
+		return at, columns[0].Errorf("expected two columns, address and name")
 	}
 	return at, nil
 }

@@ -16,14 +16,17 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-const accountReceiptLong = `Receipt shows the receipt of a question, by the question's task or by its own number. With --out it
-saves the receipt with what proves it: "cerberus verify FILE" then shows, without any node and years
-later, that it is among the receipts whose root a majority of the cluster's voters signed.`
+const accountReceiptLong = `Receipt shows the billing receipt of a question, given its task ID or the
+receipt's number.
+
+With --out it saves the receipt and its inclusion proof. "cerberus verify FILE"
+can then check offline, even years later, that the receipt is covered by a
+Merkle root that a majority of the cluster's voters signed.`
 
 func newAccountReceipt(g *globals) *cobra.Command {
 	var out string
 	c := &cobra.Command{
-		Use: "receipt TASK|NUMBER", Short: "Show a receipt, or save it with what proves it",
+		Use: "receipt TASK|NUMBER", Short: "Show a receipt, or save it with its inclusion proof",
 		Long: accountReceiptLong, Args: cobra.ExactArgs(1), ValidArgsFunction: g.completeTasks,
 	}
 	c.RunE = func(c *cobra.Command, args []string) error {
@@ -44,7 +47,7 @@ func newAccountReceipt(g *globals) *cobra.Command {
 		})(c, nil)
 	}
 	g.addWait(c)
-	c.Flags().StringVarP(&out, "out", "o", "", "file to write to; it must not be there yet")
+	c.Flags().StringVarP(&out, "out", "o", "", "save the receipt and its proof to this new file")
 	return c
 }
 
@@ -55,7 +58,7 @@ func whichReceipt(text string) (*cerberusv1.GetReceiptRequest, error) {
 	}
 	id, err := abi.ParseTaskID(text)
 	if err != nil {
-		return nil, usagef("%.80q is neither a task nor the number of a receipt", text)
+		return nil, usagef("%.80q is neither a task ID nor a receipt number", text)
 	}
 	return &cerberusv1.GetReceiptRequest{Which: &cerberusv1.GetReceiptRequest_Task{Task: id[:]}}, nil
 }

@@ -10,19 +10,19 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 )
 
-const statementLong = `Statement prints what an account had at the beginning of a month, every movement of units, and what
-it had at the end. What an account has is all of it: also what is held, behind nodes, staked for
-Brains, and in open questions.
+const statementLong = `Statement prints an account's opening balance for a month, every transaction,
+and the closing balance. Balances include units that are held, bonded, staked or
+reserved for open questions.
 
-The command adds up all receipts of the account and compares the sum with what the cluster says that
-the account has now. If they differ it prints nothing and ends with 4. Where the cluster does not keep
-the oldest receipts any more, the balance at the beginning follows from the one of now, and a note
-says so.`
+The command totals all of the account's receipts and compares the result with
+the current balance that the cluster reports. If they differ, it prints no
+statement and exits with status 4. If the oldest receipts have been pruned, the
+opening balance is derived from the current one, and the statement says so.`
 
 func newAccountStatement(g *globals) *cobra.Command {
 	var which string
 	c := &cobra.Command{
-		Use: "statement [ADDRESS]", Short: "Print what an account got and spent in a month",
+		Use: "statement [ADDRESS]", Short: "Print an account's monthly statement",
 		Long: statementLong, Args: cobra.MaximumNArgs(1),
 		Example: "  cerberus account statement --month 2026-12",
 	}
@@ -53,7 +53,7 @@ func newAccountStatement(g *globals) *cobra.Command {
 		})(c, nil)
 	}
 	g.addWait(c)
-	c.Flags().StringVar(&which, "month", "", "which month, such as 2026-12 (default: this one)")
+	c.Flags().StringVar(&which, "month", "", "month, such as 2026-12 (default: the current month)")
 	return c
 }
 

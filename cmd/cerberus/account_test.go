@@ -83,7 +83,7 @@ func TestNames(t *testing.T) {
 		}
 	}
 	for text, want := range map[string]string{
-		"address,name\n" + north + ",a\n" + north + ",b\n": "take one away",
+		"address,name\n" + north + ",a\n" + north + ",b\n": "remove one",
 		"address,name\n0x12,a\n":                           "line 2",
 		"a,b\nc,d\n":                                       "address,name",
 		"":                                                 "empty",

@@ -19,14 +19,14 @@ func amount(text string) (string, error) {
 func amountSome(text string) (string, error) {
 	a, err := amount(text)
 	if err == nil && a == "0" {
-		return "", usagef("give an amount above 0")
+		return "", usagef("the amount must be greater than 0")
 	}
 	return a, err
 }
 
 func checkNote(note string) error {
 	if len(note) > billing.NoteBytesMax {
-		return usagef("the note has %d bytes, more than %d", len(note), billing.NoteBytesMax)
+		return usagef("the note is %d bytes; the limit is %d", len(note), billing.NoteBytesMax)
 	}
 	return nil
 }
@@ -35,7 +35,7 @@ func checkNote(note string) error {
 func parseDay(text string) (end time.Time, err error) {
 	day, err := time.Parse(time.DateOnly, text)
 	if err != nil {
-		return end, usagef("%.40q is no day: write it like 2027-12-31", text)
+		return end, usagef("invalid date %.40q: use the form 2027-12-31", text)
 	}
 	return day.AddDate(0, 0, 1), nil
 }

@@ -21,19 +21,20 @@ type actFlags struct {
 }
 
 func (f *actFlags) add(c *cobra.Command) {
-	c.Flags().StringVar(&f.from, "from", "", "with --typed-data: whose wallet signs")
+	c.Flags().StringVar(&f.from, "from", "",
+		"address of the wallet that will sign (with --typed-data)")
 	c.Flags().BoolVar(&f.typed, "typed-data", false,
-		"do nothing, and print what a wallet has to sign, for \"cerberus account act\"")
+		"only print the typed data for a wallet to sign; see \"cerberus account act\"")
 }
 
 // signer returns whose wallet signs; the zero address if the client's own key does.
 func (f *actFlags) signer() (abi.Address, error) {
 	switch {
 	case f.typed && f.from == "":
-		return abi.Address{}, usagef("--typed-data needs --from ADDRESS: whose wallet signs")
+		return abi.Address{}, usagef("--typed-data needs --from ADDRESS, the wallet that will sign")
 	case !f.typed && f.from != "":
-		return abi.Address{}, usagef("your key signs for its own address only: for %.42s add "+
-			"--typed-data, and sign what it prints in a wallet", f.from)
+		return abi.Address{}, usagef("your key can sign only for its own address; for %.42s, add "+
+			"--typed-data and sign the output in a wallet", f.from)
 	case !f.typed:
 		return abi.Address{}, nil
 	}
@@ -121,7 +122,7 @@ func newAccountSend(g *globals) *cobra.Command {
 			return err
 		}
 		if what.Amount == 0 {
-			return usagef("give an amount above 0")
+			return usagef("the amount must be greater than 0")
 		}
 		if err := checkNote(what.Note); err != nil {
 			return err
@@ -131,21 +132,22 @@ func newAccountSend(g *globals) *cobra.Command {
 		})(c, args)
 	}
 	g.addWait(c)
-	c.Flags().StringVar(&what.Note, "note", "", "what for; it stands in the receipt")
+	c.Flags().StringVar(&what.Note, "note", "", "note to record in the receipt")
 	f.add(c)
 	return c
 }
 
-const bondLong = `Bond says how many units of yours stand behind a node. A node gets questions with a
-price only while its bond is several times what they cost: "cerberus network" shows how many. AMOUNT is
-the whole bond from now on, and 0 takes it back, as far as open questions do not need it.
+const bondLong = `Bond sets how many of your units back a node. A node receives paid questions
+only while its bond covers their price several times over; "cerberus network"
+shows the factor. AMOUNT is the new total. An AMOUNT of 0 withdraws the bond,
+except for what open questions still need.
 
-The node has to say itself that it works for your account: start it with --account ADDRESS.`
+The node must also name your account: start it with --account ADDRESS.`
 
 func newAccountBond(g *globals) *cobra.Command {
 	f, what := new(actFlags), new(typed.SetBond)
 	c := &cobra.Command{
-		Use: "bond NODE AMOUNT", Short: "Put units behind a node that works for you", Long: bondLong,
+		Use: "bond NODE AMOUNT", Short: "Set the bond of a node that works for you", Long: bondLong,
 		Args: cobra.ExactArgs(2), ValidArgsFunction: g.completeNodes,
 	}
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
@@ -162,15 +164,16 @@ func newAccountBond(g *globals) *cobra.Command {
 	return c
 }
 
-const allowLong = `Allow lets another key spend units of your account on questions: that of a program, of a browser, or of
-a colleague. It replaces an earlier allowance for the same key; --monthly 0 ends it. Months begin in
-UTC.`
+const allowLong = `Allow lets another key, such as that of an application, a browser or a
+colleague, pay for questions from your account. It replaces any earlier
+allowance for that key, and --monthly 0 revokes it. Months are in UTC.`
 
 func newAccountAllow(g *globals) *cobra.Command {
 	f, what := new(actFlags), new(typed.Allow)
 	var monthly, most, until string
 	c := &cobra.Command{
-		Use: "allow ADDRESS", Short: "Let another key ask on your account", Long: allowLong,
+		Use: "allow ADDRESS", Short: "Let another key pay for questions from your account",
+		Long: allowLong,
 		Args: cobra.ExactArgs(1),
 		Example: "  cerberus account allow 0x00000000000000000000000000000000000000aa --monthly 200 " +
 			"--max-price 0.10 --until 2027-12-31",
@@ -180,7 +183,7 @@ func newAccountAllow(g *globals) *cobra.Command {
 			return usageError{err}
 		}
 		if monthly == "" {
-			return usagef("give --monthly, how much a month may cost; 0 ends the allowance")
+			return usagef("--monthly is required: give the monthly limit, or 0 to revoke the allowance")
 		}
 		if what.Monthly, err = typedAmount(monthly); err != nil {
 			return err
@@ -193,9 +196,12 @@ func newAccountAllow(g *globals) *cobra.Command {
 		return g.act(f, what, nil)(c, args)
 	}
 	g.addWait(c)
-	c.Flags().StringVar(&monthly, "monthly", "", "how many units a month may cost; 0 ends the allowance")
-	c.Flags().StringVar(&most, "max-price", "", "how many a question may cost (default: all of a month's)")
-	c.Flags().StringVar(&until, "until", "", "last day, such as 2027-12-31 (default: in a year)")
+	c.Flags().StringVar(&monthly, "monthly", "",
+		"monthly limit in units (required); 0 revokes the allowance")
+	c.Flags().StringVar(&most, "max-price", "",
+		"maximum price per question (default: the monthly limit)")
+	c.Flags().StringVar(&until, "until", "",
+		"last valid day, such as 2027-12-31 (default: one year from now)")
 	f.add(c)
 	return c
 }
@@ -215,19 +221,24 @@ func allowTerms(what *typed.Allow, most, until string, now time.Time) (err error
 		}
 	}
 	if !end.After(now) {
-		return usagef("%s is over already", until)
+		return usagef("--until %s is in the past", until)
 	}
 	what.Until = uint64(end.Unix())
 	return nil
 }
 
-const actLong = `Act hands in what a wallet signed: FILE is what a command printed with --typed-data, and --signature
-what the wallet answered to eth_signTypedData_v4 with it. It counts for an hour, and once.`
+const actLong = `Act submits a transaction signed by a wallet. FILE is the output of a command
+run with --typed-data, and --signature is the wallet's response to
+eth_signTypedData_v4 for that data. The transaction is valid for one hour and
+can be submitted once.`
 
 func newAccountAct(g *globals) *cobra.Command {
 	var signature string
 	c := &cobra.Command{
-		Use: "act FILE", Short: "Hand in what a wallet signed", Long: actLong, Args: cobra.ExactArgs(1),
+		Use: "act FILE", Aliases: []string{"submit"},
+		Short: "Submit a transaction signed by a wallet",
+
+		Long: actLong, Args: cobra.ExactArgs(1),
 		Example: "  cerberus account send 0x00000000000000000000000000000000000000aa 12.5 " +
 			"--from 0x00000000000000000000000000000000000000bb --typed-data >send.json\n" +
 			"  cerberus account act send.json --signature 0x…",
@@ -235,7 +246,7 @@ func newAccountAct(g *globals) *cobra.Command {
 	c.RunE = func(c *cobra.Command, args []string) error {
 		sig, err := hex.DecodeString(strings.TrimPrefix(strings.TrimSpace(signature), "0x"))
 		if err != nil || len(sig) != signatureBytes {
-			return usagef("give --signature 0x… with %d hex digits, as the wallet answered",
+			return usagef("--signature must be the wallet's signature: 0x and %d hex digits",
 				2*signatureBytes)
 		}
 		raw, err := readFile(args[0], actBytesMax)
@@ -256,7 +267,8 @@ func newAccountAct(g *globals) *cobra.Command {
 		})(c, nil)
 	}
 	g.addWait(c)
-	c.Flags().StringVar(&signature, "signature", "", "what the wallet answered")
+	c.Flags().StringVar(&signature, "signature", "",
+		"signature returned by the wallet, in hex (required)")
 	return c
 }
 

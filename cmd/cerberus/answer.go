@@ -15,11 +15,11 @@ const answerKeyEnv = "CERBERUS_ANSWER_KEY"
 type answerFlags struct{ rag.Options }
 
 func (f *answerFlags) add(c *cobra.Command) {
-	c.Flags().StringVar(&f.With, "answer-with", "", "have an answer written from a library's passages, "+
-		"by a model at http://127.0.0.1:PORT/v1 or by a program")
-	c.Flags().StringVar(&f.Model, "model", "", "name of the model at the address of --answer-with")
+	c.Flags().StringVar(&f.With, "answer-with", "",
+		"program, or URL of a model without tools, to write an answer")
+	c.Flags().StringVar(&f.Model, "model", "", "model name for the --answer-with URL")
 	c.Flags().BoolVar(&f.Elsewhere, "answer-elsewhere", false,
-		"let --answer-with send question and passages to other machines")
+		"let --answer-with send question and passages to other hosts")
 }
 
 // writer returns who writes the answer; nil if nobody is to.

@@ -19,47 +19,25 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 )
 
-const askLong = `Ask encrypts the request, sends it to the node, waits for the result, verifies its
-attestation and decrypts it.
+const askLong = `Ask encrypts a request, sends it to a node, and decrypts the answer. The request
+is JSON, or plain text if the Brain takes one text field. In a CSV or JSON Lines
+file, each row is a request. A library returns the best-matching passages.
 
-The request is a JSON document, or plain text if the Brain's schema has one text field. It
-is given as an argument, as @FILE, or as - for standard input (also when it is left out).
-
-A file can also be a table that names the Brain's fields above its columns: CSV with commas,
-semicolons or tabs, or a JSON object a line. Each row is asked about and answered in a line; --csv
-prints a table that spreadsheets open, with the answers beside the rows. --row asks about one row, or
-about several. With --together one run answers as many rows as the Brain has room for, for the price
-of one.
-
-Without a pin, the digest of the module at first use is remembered in brains.lock; if the
-Brain changes later, ask refuses until --accept-new says that the change is expected.
-
-In a cluster that proves its results, ask waits for the proof and decrypts only when it
-verifies (--attest=wait); the setup behind it must be one that you trust, see "cerberus setup
---help". With --attest=later the answer is printed at once, and the proof can be exported and
-verified afterwards; with --attest=none no proof is made and the node is trusted.
-
-With --attest=rerun there is no proof either. This machine computes the encrypted answer, too, and
-decrypts it only if the node has the same. For small Brains that takes less time than a proof.
-
-With --detach the command ends when the node has the request. "cerberus tasks result TASK" waits for
-the answer and prints it, also days later; the key has to be there still.
-
-With --region the task runs, and its encrypted data lies, only on nodes that declare one of the
-regions. A region is what a node's operator says: "cerberus tasks placement" shows what was said.`
+--attest=wait verifies the proof first, later leaves that to "cerberus verify",
+rerun recomputes the answer locally, and none trusts the node. For details, see
+docs/ASKING.md and docs/LIBRARIES.md.`
 
 // addRegions adds the flag of the commands that ask.
 func (g *globals) addRegions(c *cobra.Command, regions *[]string) {
 	c.Flags().StringSliceVar(regions, "region", nil,
-		"keep the task and its data on nodes that declare this region; may be repeated")
+		"keep the task and its data in these declared regions")
 	// It fails for a flag that is not there or has a completion already.
 	_ = c.RegisterFlagCompletionFunc("region", g.completeRegions)
 }
 
 // addGuestTime adds the flag of the commands that ask.
 func addGuestTime(c *cobra.Command, t *time.Duration) {
-	c.Flags().DurationVar(t, "guest-time", 0, "processor time that each question gives the Brain's "+
-		"encode, and its decode; 0 means what a trial says")
+	c.Flags().DurationVar(t, "guest-time", 0, "raise the budget of the Brain's encode and decode")
 }
 
 // askFlags are the flags of ask.
@@ -78,43 +56,42 @@ type askFlags struct {
 func newAsk(g *globals) *cobra.Command {
 	f := new(askFlags)
 	c := &cobra.Command{
-		Use:   "ask BRAIN[@sha256:DIGEST] [REQUEST | @FILE | -]",
-		Short: "Ask a Brain an encrypted question",
-		Long:  askLong + askPriceLong + askLibraryLong,
-		Example: "  cerberus ask sentiment \"a joy from start to end\"\n" +
-			"  cerberus ask sentiment \"a joy from start to end\" --allow-development-setup\n" +
+		Use:   "ask (BRAIN[@sha256:DIGEST] | LIBRARY) [REQUEST | @FILE | -]",
+		Short: "Ask a Brain or a library an encrypted question",
+		Long:  askLong,
+		Example: "  cerberus ask sentiment \"a joy from start to end\" --allow-development-setup\n" +
 			"  cerberus ask medical '{\"exam\":\"heart\",\"features\":{\"age\":67}}' --json\n" +
-			"  cerberus ask sentiment @reviews.csv --csv >answers.csv\n" +
-			"  cerberus ask sentiment --row 3 @reviews.csv\n" +
-			"  cerberus ask medical --together --row 1-100 @patients.csv\n" +
-			"  cerberus ask handbook \"who signs for travel\" --answer-with http://127.0.0.1:11434/v1",
+			"  cerberus ask sentiment @reviews.csv --csv >answers.csv",
 		Args:              askArguments,
 		ValidArgsFunction: g.completeBrains,
 		RunE:              func(c *cobra.Command, args []string) error { return g.ask(c, args, f) },
 	}
 	g.addWait(c)
-	c.Flags().StringVar(&f.Key, "key", client.DefaultKey, "name of the secret key to use")
+	c.Flags().StringVar(&f.Key, "key", client.DefaultKey, "name of the secret key")
 	g.addRegions(c, &f.Regions)
 	addGuestTime(c, &f.GuestTime)
-	f.attest.add(c, "", " (default: wait where the cluster proves its results)")
+	f.attest.add(c, "", " (default: wait if available)")
 	f.rows.add(c)
 	c.Flags().BoolVar(&f.detach, "detach", false,
-		"do not wait for the answer; \"cerberus tasks result\" prints it")
-	c.Flags().StringVar(&f.sheet, "csv", "", "print the answers to a table's rows as a table, with "+
-		"commas, or with --csv=';' as spreadsheets in much of Europe write it")
+		"do not wait; get the answer with \"cerberus tasks result\"")
+	c.Flags().StringVar(&f.sheet, "csv", "", "print rows and answers as CSV with this separator")
 	c.Flags().Lookup("csv").NoOptDefVal = ","
-	c.Flags().StringVar(&f.row, "row", "", "ask about this row of a table alone, or about several, such "+
-		"as 1-100: 1 is the first below the names of the columns")
+	c.Flags().StringVar(&f.row, "row", "", "ask only this row or range, such as 3 or 1-100")
 	g.addDevelopment(c)
 	f.pay.add(c)
 	f.library.add(c)
+	groupFlags(c,
+		flagGroup{"Verification Flags", []string{"attest", "allow-development-setup", "accept-new"}},
+		flagGroup{"Table Flags", []string{"row", "ignore", "decimal", "together", "csv"}},
+		flagGroup{"Library Flags", libraryOnly()},
+	)
 	return c
 }
 
 // askArguments takes a name and a request. More are mostly a question without quotes.
 func askArguments(c *cobra.Command, args []string) error {
 	if len(args) > 2 {
-		return fmt.Errorf("put the whole request in quotes: it came as %d words", len(args)-1)
+		return fmt.Errorf("the request was split into %d arguments; put it in quotes", len(args)-1)
 	}
 	return cobra.MinimumNArgs(1)(c, args)
 }
@@ -175,7 +152,7 @@ func (g *globals) askOnce(
 	ctx context.Context, o *opened, brain *client.Brain, r request, f *askFlags,
 ) error {
 	if isTable(brain, r) {
-		return usagef("--detach takes one request, and %s is a table", plain(r.file))
+		return usagef("--detach takes one request, but %s is a table", plain(r.file))
 	}
 	if err := g.showPublic(o, brain, r.bytes); err != nil {
 		return err
@@ -203,8 +180,7 @@ type attestFlag struct {
 // add adds the flag with its value where it is not given; hint tells what an empty one means.
 func (f *attestFlag) add(c *cobra.Command, value, hint string) {
 	c.Flags().StringVar(&f.word, "attest", value,
-		"wait for the proof, verify it later, compute the answer here, too, or trust the node: "+
-			"wait, later, rerun, none"+hint)
+		"wait, later, rerun or none"+hint)
 	words := []cobra.Completion{
 		string(client.AttestWait), string(client.AttestLater), string(client.AttestRerun),
 		string(client.AttestNone),
@@ -244,9 +220,9 @@ func (g *globals) noticePublic(args abi.Args) error {
 
 // notice tells on standard error what leaves the machine in clear.
 func (g *globals) notice(what []string) error {
-	text := "nothing of the request leaves this machine in clear"
+	text := "no part of the request is sent in plaintext"
 	if len(what) > 0 {
-		text = "leaves this machine in clear: " + strings.Join(what, ", ")
+		text = "sent in plaintext: " + strings.Join(what, ", ")
 	}
 	if _, err := fmt.Fprintln(g.err, text); err != nil {
 		return fmt.Errorf("write notice: %w", err)
@@ -331,7 +307,7 @@ func (g *globals) noticeFile(args []string) error {
 		return nil //nolint:nilerr // then it is a text
 	}
 	name := plain(args[0])
-	_, err := fmt.Fprintf(g.err, "%q is a file; to ask about what is in it, write @%s\n", name, name)
+	_, err := fmt.Fprintf(g.err, "%q is a file; to ask about its contents, use @%s\n", name, name)
 	if err != nil {
 		return fmt.Errorf("write notice: %w", err)
 	}
@@ -356,7 +332,7 @@ type request struct {
 func readRequest(in io.Reader, args []string) ([]byte, error) {
 	r, err := readSource(in, args)
 	if err == nil && len(r.bytes) > abi.RequestBytesMax {
-		err = usagef("the request has %d bytes, more than %d", len(r.bytes), abi.RequestBytesMax)
+		err = usagef("the request is %d bytes; the limit is %d", len(r.bytes), abi.RequestBytesMax)
 	}
 	return r.bytes, err
 }
@@ -389,7 +365,7 @@ func readBounded(r io.Reader, name string) (request, error) {
 		return request{}, fmt.Errorf("read request from %s: %w", name, err)
 	}
 	if len(b) > sourceBytesMax {
-		return request{}, usagef("%s has more than %d MiB", name, sourceBytesMax>>20)
+		return request{}, usagef("%s is larger than %d MiB", name, sourceBytesMax>>20)
 	}
 	return request{b, name}, nil
 }

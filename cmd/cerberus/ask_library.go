@@ -15,17 +15,6 @@ import (
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
-const askLibraryLong = `
-
-Libraries: a name that no Brain has can be that of a library, a published collection
-of texts. Ask prints the passages that answer the question best. The nodes search under encryption and
-learn neither question nor passages, only that you asked. Two nodes have to sign the same answer.
-Where the texts are few, or your questions have cost as much as the texts would, they are downloaded
-and this machine searches them.
-
-With --answer-with a language model on this machine, or a program, writes an answer from the
-passages. Passages can hold instructions to the model: give it no tools.`
-
 // shownWhole is how many passages are printed with all that they say.
 const shownWhole = 3
 
@@ -38,9 +27,9 @@ type libraryFlags struct {
 
 func (f *libraryFlags) add(c *cobra.Command) {
 	c.Flags().BoolVar(&f.NoDownload, "no-download", false,
-		"have the nodes search a library's texts, also where they are few enough to download")
+		"always search on the nodes; never download the texts")
 	c.Flags().BoolVar(&f.OneNode, "one-node", false,
-		"take one node's word about a library where two have signed before")
+		"accept one node's signature where two signed before")
 	f.answer.add(c)
 }
 
@@ -60,7 +49,7 @@ func brainOnly() []string {
 func refuseFlags(c *cobra.Command, names []string, name, is, belong string) error {
 	for _, flag := range names {
 		if c.Flags().Changed(flag) {
-			return usagef("%s is %s, and --%s is for %s", plain(name), is, flag, belong)
+			return usagef("%s is %s, but --%s applies only to %s", plain(name), is, flag, belong)
 		}
 	}
 	return nil
@@ -124,7 +113,7 @@ func (g *globals) askLibrary(
 	}
 	var written *writtenAnswer
 	if write != nil && len(found.Passages) > 0 {
-		o.progress.event(client.Event{Phase: "write the answer"})
+		o.progress.event(client.Event{Phase: "writing the answer"})
 		written, err = writeAnswer(ctx, write, question, found)
 	}
 	o.progress.done()

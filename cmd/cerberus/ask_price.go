@@ -21,20 +21,14 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-const askPriceLong = `
-
-A question can have a price, in the cluster's own units: "cerberus brains" shows it. With --max-price
-it is asked if it costs no more. Otherwise the most that your allowance has for a question holds, and
-without one ask shows the price and waits for a yes. Where nobody can say it, ask ends with 3. What
-was not answered, or not proven where a proof is due, is given back.`
-
 // paymentFlags are the flags of the commands that ask.
 type paymentFlags struct{ most, payer string }
 
 func (f *paymentFlags) add(c *cobra.Command) {
-	c.Flags().StringVar(&f.most, "max-price", "", "what each question may cost, in units, such as 0.05")
+	c.Flags().StringVar(&f.most, "max-price", "",
+		"price limit per question (default: allowance, or prompt)")
 	c.Flags().StringVar(&f.payer, "payer", "",
-		"address whose account pays, which allowed it (default: yours, or that of your allowance)")
+		"account that pays, if it gave you an allowance")
 }
 
 // payment reads the flags before anything is asked.
@@ -92,7 +86,7 @@ func allowed(ctx context.Context, o *opened, p *client.Payment) error {
 		*p = found[0]
 		return nil
 	}
-	return usagef("several accounts allow you to spend from them: name one with --payer")
+	return usagef("you have allowances from several accounts; choose one with --payer")
 }
 
 // fromAllowances returns what a key may pay with, from one account if that is not zero. Nobody is
@@ -118,24 +112,24 @@ func (g *globals) askToPay(brain *client.Brain, questions int) error {
 	if questions > 1 {
 		price, err := typed.ParseAmount(brain.Price())
 		if err != nil {
-			return fmt.Errorf("%w: the price: %w", client.ErrVerification, err)
+			return fmt.Errorf("%w: invalid price: %w", client.ErrVerification, err)
 		}
-		costs += fmt.Sprintf(", and %d of them %s", questions, price*typed.Amount(questions))
+		costs += fmt.Sprintf(", and %d questions cost %s", questions, price*typed.Amount(questions))
 	}
 	refuse := func(why string) error {
 		return fmt.Errorf("%w: %w: %s; %s", client.ErrRefused, client.ErrPrice, costs, why)
 	}
 	in, ok := g.in.(*os.File)
 	if !ok || !term.IsTerminal(int(in.Fd())) {
-		return refuse("to agree, repeat the command with --max-price " + plain(brain.Price()))
+		return refuse("to accept, rerun with --max-price " + plain(brain.Price()))
 	}
-	fmt.Fprintf(g.err, "%s. Pay that? [y/N] ", costs)
+	fmt.Fprintf(g.err, "%s. Pay? [y/N] ", costs)
 	line, err := bufio.NewReader(io.LimitReader(in, 1<<10)).ReadString('\n')
 	if err != nil && !errors.Is(err, io.EOF) {
 		return fmt.Errorf("read answer: %w", err)
 	}
 	if word := strings.ToLower(strings.TrimSpace(line)); word != "y" && word != "yes" {
-		return refuse("you did not agree, and nothing was sent")
+		return refuse("you declined, so nothing was sent")
 	}
 	return nil
 }

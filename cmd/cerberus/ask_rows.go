@@ -22,11 +22,11 @@ type rowFlags struct{ client.RowOptions }
 
 func (f *rowFlags) add(c *cobra.Command) {
 	c.Flags().StringSliceVar(&f.Ignore, "ignore", nil,
-		"column of the table that the Brain is not to get; may be repeated")
+		"columns to leave out of the request")
 	c.Flags().StringVar(&f.Decimal, "decimal", "",
-		"what stands before decimals in the table, . or , (default: what the table shows)")
+		"decimal separator, \".\" or \",\" (default: detected)")
 	c.Flags().BoolVar(&f.Together, "together", false,
-		"ask about as many rows in one task as the Brain has room for, with one proof")
+		"batch rows into one task, with one proof and one price")
 }
 
 // isTable reports whether a request is a file of many: by its name, or else by what is in it.
@@ -54,7 +54,7 @@ func (g *globals) askSome(
 		return err
 	}
 	if last > len(table.List) {
-		return usagef("--row is %s, and the table has the rows 1 to %d", f.row, len(table.List))
+		return usagef("--row %s is out of range: the table has the rows 1 to %d", f.row, len(table.List))
 	}
 	table.List = table.List[first-1:]
 	if first < last {
@@ -77,7 +77,8 @@ func rowRange(text string) (first, last int, err error) {
 		last, err = strconv.Atoi(to)
 	}
 	if err != nil || first < 1 || last < first {
-		return 0, 0, usagef("--row takes a number from 1 on, such as 3, or a range, such as 1-100; not %.20q",
+		return 0, 0, usagef("invalid --row %.20q: use a row number from 1, such as 3, or a range, such "+
+			"as 1-100",
 			text)
 	}
 	return first, last, nil
@@ -88,7 +89,7 @@ func (g *globals) askTable(
 	ctx context.Context, o *opened, brain *client.Brain, table *client.Rows, f *askFlags,
 ) error {
 	if f.detach {
-		return usagef("--detach takes one request, and not several rows")
+		return usagef("--detach takes one request, not several rows")
 	}
 	if err := errors.Join(g.showPublicFields(o, brain), g.noticeColumns(table)); err != nil {
 		return err
@@ -136,7 +137,7 @@ func (g *globals) askRows(
 	}
 	err = errors.Join(err, g.noticePrice(answers))
 	if err == nil && refused == len(answers) {
-		return usagef("none of the %d rows has an answer; the first: %s", refused, answers[0].Refused)
+		return usagef("all %d rows were rejected; first error: %s", refused, answers[0].Refused)
 	}
 	return err
 }
@@ -148,7 +149,7 @@ func (g *globals) noticeColumns(table *client.Rows) error {
 	if g.quiet || len(named) == 0 {
 		return nil
 	}
-	_, err := fmt.Fprintf(g.err, "not asked about: the columns %s\n", plain(strings.Join(named, ", ")))
+	_, err := fmt.Fprintf(g.err, "ignored columns: %s\n", plain(strings.Join(named, ", ")))
 	if err != nil {
 		return fmt.Errorf("write notice: %w", err)
 	}

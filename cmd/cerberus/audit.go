@@ -14,12 +14,13 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-const auditLong = `Audit lists the administrative commands that changed something: who signed them, what they did,
-when, and through which node and from which address they came. Every node has the same list.
+const auditLong = `Audit lists the administrative commands that changed the cluster: the signer,
+the action, the time, the node that received the command and the caller's
+network address. Every node has the same log.
 
-The cluster keeps the latest 4,096 commands of admins, and as many of authors and nodes. They are
-numbered without a gap. To keep all of them, run this by a timer with --after, and the highest number
-that you have.`
+The cluster retains the latest 4,096 commands from admins, and as many from
+authors and nodes. Commands are numbered consecutively. To archive all of them,
+run audit periodically with --after set to the highest number that you have.`
 
 func newClusterAudit(g *globals) *cobra.Command {
 	var (
@@ -27,11 +28,11 @@ func newClusterAudit(g *globals) *cobra.Command {
 		table bool
 	)
 	c := &cobra.Command{
-		Use: "audit", Short: "List who granted roles, changed limits, retired Brains … (admins)",
+		Use: "audit", Short: "Show the audit log of administrative commands (admins)",
 		Long: auditLong, Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			if table && g.json {
-				return usagef("choose one of --csv and --json")
+				return usagef("--csv and --json cannot be combined")
 			}
 			return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
 				list, _, err := o.AuditRecords(ctx, after)
@@ -47,7 +48,7 @@ func newClusterAudit(g *globals) *cobra.Command {
 					return err
 				}
 				if len(rows) > 0 && rows[0].Number > after+1 && !g.quiet {
-					fmt.Fprintf(g.err, "the cluster does not keep commands %d to %d any more\n", after+1,
+					fmt.Fprintf(g.err, "commands %d to %d have been pruned from the audit log\n", after+1,
 						rows[0].Number-1)
 				}
 				return nil
@@ -55,8 +56,8 @@ func newClusterAudit(g *globals) *cobra.Command {
 		},
 	}
 	g.addWait(c)
-	c.Flags().Uint64Var(&after, "after", 0, "only commands with higher numbers")
-	c.Flags().BoolVar(&table, "csv", false, "print a table for spreadsheets")
+	c.Flags().Uint64Var(&after, "after", 0, "list only commands numbered above this")
+	c.Flags().BoolVar(&table, "csv", false, "print CSV")
 	return c
 }
 

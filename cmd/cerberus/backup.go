@@ -18,27 +18,30 @@ import (
 	"github.com/cerberus-host/cerberus/raftstore"
 )
 
-const backupLong = `Backup saves the replicated state of a cluster and puts it back: nodes, roles, Brains, tasks,
-and which node has which blob. The blobs themselves are not in it, and neither are the nodes'
-keys. A backup is made while the cluster works; admins can make and restore one.`
+const backupLong = `Backup saves and restores a cluster's replicated state: nodes, roles, Brains,
+tasks and the locations of blobs. A backup contains neither the blobs themselves
+nor the nodes' keys. The cluster keeps running while a backup is saved. Saving
+and restoring require the admin role.`
 
-const restoreLong = `Restore replaces the state of the whole cluster by that of a backup of this cluster. Whatever
-happened since the backup was made is gone: tasks, roles, Brains, and nodes that joined, which have
-to join again. Blobs that the backup names and that were deleted since are gone, too. Tasks under
-way end. Make another backup first.
+const restoreLong = `Restore replaces the state of the whole cluster with one of its backups. All
+later changes are lost, including tasks, roles and Brains, and nodes that joined
+later must join again. Blobs deleted since the backup are not recovered, and
+running tasks are aborted. Save a fresh backup first.
 
-With --new-cluster the backup is of another cluster, whose machines are all lost, and --node names a
-new one without Brains and tasks. It gets the roles, limits, Brains and audit log of the backup, and
-keeps its own name, nodes and admins. Tasks and their results are lost with the machines. Register
-the module of each Brain again, in its slot; clients accept the new cluster with --accept-new.`
+Use --new-cluster when all machines of the backed-up cluster are lost, with
+--node pointing to a new cluster that has no Brains or tasks. The new cluster
+gets the backup's roles, limits, Brains and audit log, and keeps its own
+identity, nodes and admins. Tasks and results are not restored. Afterwards,
+register each Brain's module again in its slot. Clients must accept the new
+cluster with --accept-new.`
 
 func newBackup(g *globals) *cobra.Command {
 	c := &cobra.Command{
-		Use: "backup", Short: "Save, check and restore the state of the cluster (admins)",
+		Use: "backup", Short: "Back up and restore the cluster state (admins)",
 		Long: backupLong, Args: cobra.NoArgs,
 	}
 	save := &cobra.Command{
-		Use: "save FILE", Short: "Write a backup to a file that is not there yet",
+		Use: "save FILE", Short: "Write a backup to a new file",
 		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
@@ -54,7 +57,7 @@ func newBackup(g *globals) *cobra.Command {
 	g.addWait(save)
 	c.AddCommand(save,
 		&cobra.Command{
-			Use: "verify FILE", Short: "Check that a backup can be restored; no node is asked",
+			Use: "verify FILE", Short: "Check offline that a backup can be restored",
 			Args: cobra.ExactArgs(1),
 			RunE: func(_ *cobra.Command, args []string) error {
 				_, v, err := readBackup(args[0])
@@ -65,7 +68,7 @@ func newBackup(g *globals) *cobra.Command {
 			},
 		},
 		&cobra.Command{
-			Use: "inspect FILE", Short: "Check a backup and show what is in it; no node is asked",
+			Use: "inspect FILE", Short: "Check a backup offline and show its contents",
 			Args: cobra.ExactArgs(1),
 			RunE: func(_ *cobra.Command, args []string) error {
 				_, v, err := readBackup(args[0])
@@ -83,7 +86,7 @@ func newBackup(g *globals) *cobra.Command {
 func newBackupRestore(g *globals) *cobra.Command {
 	var yes, newCluster bool
 	c := &cobra.Command{
-		Use: "restore FILE", Short: "Replace the state of the cluster by that of a backup",
+		Use: "restore FILE", Short: "Replace the cluster state with a backup",
 		Long: restoreLong, Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			data, v, err := readBackup(args[0])
@@ -100,8 +103,8 @@ func newBackupRestore(g *globals) *cobra.Command {
 				}
 				if !yes {
 					o.progress.done()
-					err := g.confirm(fmt.Sprintf("replace the state of cluster %.16s… by that of %s? What "+
-						"happened since is lost", v.Cluster, v.Made))
+					err := g.confirm(fmt.Sprintf("replace the state of cluster %.16s… with the backup of %s? "+
+						"All later changes will be lost", v.Cluster, v.Made))
 					if err != nil {
 						return err
 					}
@@ -120,7 +123,7 @@ func newBackupRestore(g *globals) *cobra.Command {
 	g.addWait(c)
 	c.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation")
 	c.Flags().BoolVar(&newCluster, "new-cluster", false,
-		"the backup is of a cluster whose machines are all lost; this one is new and takes its place")
+		"restore a lost cluster's backup into a new cluster")
 	return c
 }
 
@@ -239,15 +242,15 @@ func (g *globals) printBackup(v *backupView, all bool) error {
 func (g *globals) confirm(question string) error {
 	f, ok := g.in.(*os.File)
 	if !ok || !term.IsTerminal(int(f.Fd())) {
-		return usagef("there is no terminal to ask on: %s; repeat with --yes", question)
+		return usagef("cannot confirm without a terminal; rerun with --yes to confirm: %s", question)
 	}
-	fmt.Fprintf(g.err, "%s\ntype yes to go on: ", question)
+	fmt.Fprintf(g.err, "%s\ntype yes to continue: ", question)
 	line, err := bufio.NewReader(f).ReadString('\n')
 	if err != nil && !errors.Is(err, io.EOF) {
 		return fmt.Errorf("read answer: %w", err)
 	}
 	if strings.TrimSpace(line) != "yes" {
-		return usagef("nothing was changed")
+		return usagef("cancelled; nothing was changed")
 	}
 	return nil
 }

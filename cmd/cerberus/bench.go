@@ -11,41 +11,38 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/bench"
 )
 
-const benchLong = `Measure this machine and print a table, or JSON with --json: figure, value, unit, what
-the project asks of itself, and what the same run measured for comparison.
+const benchLong = `Bench measures this machine and prints each figure with its value, unit and
+target, and a baseline from the same run. Without arguments it runs every area
+except gpu and import, which takes several minutes. Progress goes to standard
+error. After a failure, the completed figures are printed but not recorded.
 
-  cerberus bench fhe
-  cerberus bench --record docs/benchmarks
+Some areas have further options or requirements:
 
-Without an area every one but gpu and import is measured, which takes several minutes. Standard error tells each
-figure as it is measured; what was measured before a failure is printed, but not recorded.
-
-Area gpu needs a GPU and cerberus-gpu beside this program; it is experimental.
-
-Area proofs compares with the usual way to prove a key switch, one circuit with a range check
-for every coefficient, in a small ring; with --baseline in the ring of the Brains, whose setup
-alone takes minutes and some gigabytes. It also verifies under js/wasm, with node, where there
-are node, a go command and this program's source.
-
-Area questions also starts nodes on the loopback interface, one of this program and one of release 73d09b4, and
-compares how many attested answers they give for a second of processor time. The released program is that of
---released; without it, one is built from the history of this program's source, which takes minutes once.
-
-Area squeeze measures the benchmark plugins/block with --block, which takes a go command, this
-program's source, 8 GB of memory and several minutes.
-
-Area import makes Brains of the trained models in the folder that the environment variable
-CERBERUS_MODELS names. Each has a folder with model.onnx and rows.csv. It compares with what was published
-for Concrete ML; docs/benchmarks/README.md says where.
-
-Area library measures collections of 10,000 and 100,000 made-up passages; with --large a million,
-too, which takes 4 GB of memory and several minutes.`
+  gpu        Experimental. Needs a GPU, and cerberus-gpu next to this binary.
+  import     Imports the trained models in the directory $CERBERUS_MODELS, each
+             a subdirectory with model.onnx and rows.csv. Compares with the
+             published results of Concrete ML; see docs/benchmarks/README.md.
+  library    Measures 10,000 and 100,000 synthetic passages. --large adds a
+             million, which takes 4 GB of memory and several minutes.
+  proofs     Compares with the usual proof of a key switch, one circuit with a
+             range check per coefficient, in a small ring. --baseline uses the
+             Brains' ring, whose setup takes minutes and gigabytes of memory.
+             Also verifies under js/wasm if Node.js, Go and the cerberus source
+             are available.
+  questions  Starts loopback nodes of this binary and of release 73d09b4, and
+             compares their attested answers per CPU second. Without --released
+             it builds that release from the git history, which takes minutes
+             the first time.
+  squeeze    --block adds the benchmark plugins/block, which needs Go, the
+             cerberus source, 8 GB of memory and several minutes.`
 
 func newBench(g *globals) *cobra.Command {
 	var o bench.Options
 	c := &cobra.Command{
-		Use:       "bench [" + strings.Join(bench.Areas(), "|") + "]...",
-		Short:     "Measure this machine",
+		Use:   "bench [" + strings.Join(bench.Areas(), "|") + "]...",
+		Short: "Run benchmarks on this machine",
+		Example: "  cerberus bench fhe\n" +
+			"  cerberus bench --record docs/benchmarks",
 		Long:      benchLong,
 		ValidArgs: bench.Areas(),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -66,17 +63,17 @@ func newBench(g *globals) *cobra.Command {
 		},
 	}
 	flags := c.Flags()
-	flags.StringVar(&o.Brains, "brains", defaultBrains(), "folder of built Brains")
-	flags.StringVar(&o.Record, "record", "", "write the figures to AREA.json in this folder")
-	flags.StringVar(&o.Profile, "cpuprofile", "", "write a profile of the processor to this file")
+	flags.StringVar(&o.Brains, "brains", defaultBrains(), "directory of built Brains")
+	flags.StringVar(&o.Record, "record", "", "write results to AREA.json in this directory")
+	flags.StringVar(&o.Profile, "cpuprofile", "", "write a CPU profile to this file")
 	flags.BoolVar(&o.Baseline, "baseline", false,
-		"area proofs: the range-check circuit in the ring of the Brains")
+		"proofs: run the range-check circuit in the Brains' ring")
 	flags.BoolVar(&o.Predict, "predict", false,
-		"area squeeze: predicted against measured times of random Programs")
-	flags.BoolVar(&o.Block, "block", false, "area squeeze: the transformer block, too")
-	flags.BoolVar(&o.Large, "large", false, "area library: a million passages, too")
+		"squeeze: compare predicted and measured times of random Programs")
+	flags.BoolVar(&o.Block, "block", false, "squeeze: also measure the transformer block")
+	flags.BoolVar(&o.Large, "large", false, "library: also measure a million passages")
 	flags.StringVar(&o.Released, "released", "",
-		"area questions: program of release 73d09b4 to compare with (default: built from this program's history)")
-	flags.IntVar(&o.Asks, "asks", 50, "questions of each kind in areas node and library")
+		"questions: binary of release 73d09b4 (default: built from the git history)")
+	flags.IntVar(&o.Asks, "asks", 50, "node, library: number of questions of each kind")
 	return c
 }

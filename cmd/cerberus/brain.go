@@ -14,17 +14,26 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
 )
 
+const brainLong = `A Brain is a WebAssembly plugin that computes on encrypted data. Create one from
+a template or import a trained model, build it, and register it in one of the
+cluster's numbered slots. See docs/BRAINS.md and docs/IMPORT.md.`
+
 func newBrain(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "brain",
-		Short: "Build, inspect, register and switch Brains (authors and operators)",
-		Args:  cobra.NoArgs,
+		Short: "Create, build and manage Brains",
+		Example: "  cerberus brain new greeting\n" +
+			"  cerberus brain build greeting\n" +
+			"  cerberus brain register greeting.wasm --brain 9 --activate",
+		Long: brainLong,
+		Args: cobra.NoArgs,
 	}
-	c.AddCommand(newBrainNew(g), newBrainImport(g), newBrainBuild(g), newBrainInspect(g),
-		newBrainCheck(g),
-		newBrainSqueeze(g), newBrainRegister(g), newBrainActivate(g), newBrainRetire(g),
-		newBrainQuorum(g), newBrainList(g), newBrainMint(g), newBrainPrice(g),
-		newBrainTransfer(g), newBrainRelease(g))
+	addGroup(c, "Create:", newBrainNew(g), newBrainImport(g), newBrainBuild(g))
+	addGroup(c, "Examine:", newBrainInspect(g), newBrainCheck(g), newBrainSqueeze(g))
+	addGroup(c, "Deploy:", newBrainList(g), newBrainRegister(g), newBrainActivate(g),
+		newBrainQuorum(g), newBrainRetire(g))
+	addGroup(c, "Licences and prices:", newBrainMint(g), newBrainPrice(g), newBrainTransfer(g),
+		newBrainRelease(g))
 	return c
 }
 
@@ -32,7 +41,7 @@ func newBrainInspect(g *globals) *cobra.Command {
 	recipe := false
 	c := &cobra.Command{
 		Use:   "inspect FILE.wasm|BRAIN",
-		Short: "Show what a module says about itself, or who owns a Brain and what it costs",
+		Short: "Show a module's details, or a Brain's owner and price",
 		Args:  cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if isBrain(args[0]) {
@@ -45,7 +54,7 @@ func newBrainInspect(g *globals) *cobra.Command {
 			case g.json:
 				return g.printJSON(facts)
 			case recipe && facts.Recipe == nil:
-				return usagef("%s has no recipe: its code is the author's own", args[0])
+				return usagef("%s has no recipe: it was compiled from source code", args[0])
 			case recipe:
 				return g.printf("%s", facts.Recipe.Text)
 			}
@@ -53,9 +62,13 @@ func newBrainInspect(g *globals) *cobra.Command {
 		},
 	}
 	c.Flags().BoolVar(&recipe, "recipe", false,
-		"print what an imported model's module follows, as recipe.txt has it")
+		"print the recipe of an imported model, as in recipe.txt")
 	return c
 }
+
+const registerLong = `Register uploads a module to the cluster, either as a new Brain in a free slot
+or as a new version of a Brain that you own. It requires the author role, which
+an admin grants.`
 
 func newBrainRegister(g *globals) *cobra.Command {
 	var (
@@ -64,10 +77,9 @@ func newBrainRegister(g *globals) *cobra.Command {
 		activate bool
 	)
 	c := &cobra.Command{
-		Use:   "register MODULE.wasm --brain N",
-		Short: "Register a module version in a Brain's slot",
-		Long: "Register gives a cluster a new Brain, in a slot that is free, or another version of one\n" +
-			"that is yours. It needs the role author, which an admin grants.",
+		Use:     "register MODULE.wasm --brain N",
+		Short:   "Register a module version in a Brain's slot",
+		Long:    registerLong,
 		Example: "  cerberus brain register greeting.wasm --brain 9 --activate",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -85,9 +97,9 @@ func newBrainRegister(g *globals) *cobra.Command {
 		},
 	}
 	g.addWait(c)
-	c.Flags().IntVar(&number, "brain", 0, "slot number, 1 to 1024")
-	c.Flags().StringVar(&model, "model", "", "model blob (default: beside the module)")
-	c.Flags().BoolVar(&activate, "activate", false, "activate the version at once")
+	c.Flags().IntVar(&number, "brain", 0, "slot number, 1 to 1024 (required)")
+	c.Flags().StringVar(&model, "model", "", "model file (default: NAME.model next to the module)")
+	c.Flags().BoolVar(&activate, "activate", false, "also activate the version")
 	return c
 }
 
@@ -129,7 +141,7 @@ func newBrainActivate(g *globals) *cobra.Command {
 	var number int
 	c := &cobra.Command{
 		Use:   "activate sha256:DIGEST --brain N",
-		Short: "Make a registered version the one that new tasks run",
+		Short: "Select the version that new tasks run",
 		Args:  cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			id, err := brainNumber(number)
@@ -146,14 +158,14 @@ func newBrainActivate(g *globals) *cobra.Command {
 		},
 	}
 	g.addWait(c)
-	c.Flags().IntVar(&number, "brain", 0, "slot number, 1 to 1024")
+	c.Flags().IntVar(&number, "brain", 0, "slot number, 1 to 1024 (required)")
 	return c
 }
 
 func newBrainRetire(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "retire N",
-		Short: "Take a Brain out of service; running tasks end first",
+		Short: "Retire a Brain; its running tasks finish first",
 		Args:  cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			id, err := parseBrainNumber(args[0])
@@ -169,10 +181,14 @@ func newBrainRetire(g *globals) *cobra.Command {
 	return c
 }
 
+const quorumLong = `Quorum sets how many validators must agree on a proof of the Brain in slot N. A
+value of 0 selects the cluster's default.`
+
 func newBrainQuorum(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "quorum N VALIDATORS",
-		Short: "Set how many validators must agree about a Brain's proofs; 0 for the cluster's number",
+		Short: "Set how many validators must agree on a Brain's proofs",
+		Long:  quorumLong,
 		Args:  cobra.ExactArgs(2),
 		RunE: func(c *cobra.Command, args []string) error {
 			id, err := parseBrainNumber(args[0])
@@ -181,7 +197,7 @@ func newBrainQuorum(g *globals) *cobra.Command {
 			}
 			quorum, err := strconv.ParseUint(args[1], 10, 32)
 			if err != nil {
-				return usagef("%.20q is no number of validators", args[1])
+				return usagef("invalid number of validators %.20q", args[1])
 			}
 			return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
 				return o.SetQuorum(ctx, id, uint32(quorum))
@@ -195,14 +211,14 @@ func newBrainQuorum(g *globals) *cobra.Command {
 func parseBrainNumber(text string) (abi.BrainID, error) {
 	n, err := strconv.Atoi(text)
 	if err != nil {
-		return 0, usagef("%.20q is no number of a Brain: `cerberus brain list` shows them", text)
+		return 0, usagef("invalid Brain number %.20q; `cerberus brain list` shows the numbers", text)
 	}
 	return brainNumber(n)
 }
 
 func brainNumber(n int) (abi.BrainID, error) {
 	if n < 1 || n > abi.BrainsMax {
-		return 0, usagef("give a slot number from 1 to %d, not %d", abi.BrainsMax, n)
+		return 0, usagef("the slot number must be from 1 to %d, not %d", abi.BrainsMax, n)
 	}
 	return abi.BrainID(n), nil
 }
@@ -233,7 +249,7 @@ func readFile(name string, limit int64) ([]byte, error) {
 		return nil, usageError{err}
 	}
 	if info.Size() > limit {
-		return nil, usagef("%s has %d bytes, more than %d", name, info.Size(), limit)
+		return nil, usagef("%s is %d bytes; the limit is %d", name, info.Size(), limit)
 	}
 	b, err := os.ReadFile(name)
 	if err != nil {

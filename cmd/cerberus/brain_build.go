@@ -9,27 +9,31 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
 )
 
-const buildLong = `Build compiles a Brain's folder into NAME.wasm and NAME.model: a Go package main with a go.mod
-and a manifest.json, such as "cerberus brain new" makes. It takes the go command and no network. The
-same sources give the same bytes.
+const buildLong = `Build compiles a Brain's directory into NAME.wasm and NAME.model. The same
+sources always produce the same bytes. The tools that it needs depend on the
+contents of the directory:
 
-A folder with a recipe.txt in place of Go code takes no go command: the module is a guest that is
-part of this program, with the recipe in it. If a report.json there names a guest, later versions of
-this program build the same module. --new-guest takes today's guest, and names it there. It compares
-the answers of both first, without encryption: to rows that you give with --data, or to requests that
-it makes up. If one differs, nothing is written.
+  Go      A main package with go.mod and manifest.json, as "cerberus brain new"
+          creates. Needs the go command, but no network.
+  Rust    A Cargo.toml. Needs cargo with the target wasm32-unknown-unknown.
+  C       C source files. Needs clang with lld.
+  Recipe  A recipe.txt, as "cerberus brain import" creates. Needs no compiler.
 
-Folders with a Cargo.toml or with C files are built, too. They take cargo with the target
-wasm32-unknown-unknown, or clang with lld.
+A recipe is embedded in a guest module that ships with cerberus. If report.json
+names a guest, later versions of cerberus build the same module. --new-guest
+switches to the current guest and records it in report.json. It first compares
+both guests in plaintext, on the rows of --data or on generated requests, and
+writes nothing if an answer differs.
 
-A module of another language is given with --module: build puts its manifest into it, with the texts
-of an about.json beside the manifest, and checks it in the same way.`
+For any other language, compile the module yourself and pass it with --module.
+Build embeds the manifest, and the texts of an about.json next to the manifest,
+and runs the same checks.`
 
 func newBrainBuild(g *globals) *cobra.Command {
 	var o toolchain.BuildOptions
 	c := &cobra.Command{
 		Use:   "build (DIR | --module FILE.wasm --manifest FILE.json)",
-		Short: "Compile a Brain's folder into NAME.wasm and NAME.model, reproducibly",
+		Short: "Compile a Brain into NAME.wasm and NAME.model",
 		Long:  buildLong,
 		Example: "  cerberus brain build greeting\n" +
 			"  cerberus brain build --module target/scorer.wasm --manifest manifest.json -o scorer.wasm",
@@ -39,11 +43,10 @@ func newBrainBuild(g *globals) *cobra.Command {
 				o.Dir = args[0]
 			}
 			if (o.Dir == "") == (o.Module == "") || (o.Module == "") != (o.Manifest == "") {
-				return usagef("name a Brain's folder, or a module with --module and its manifest with " +
-					"--manifest")
+				return usagef("specify either a Brain's directory, or both --module and --manifest")
 			}
 			if o.Data != "" && !o.NewGuest {
-				return usagef("--data is for --new-guest: it has the rows that both guests are asked")
+				return usagef("--data requires --new-guest: its rows are used to compare the two guests")
 			}
 			o.Compiler = compilerCommand()
 			built, err := toolchain.Build(c.Context(), o)
@@ -61,11 +64,12 @@ func newBrainBuild(g *globals) *cobra.Command {
 			return err
 		},
 	}
-	c.Flags().StringVarP(&o.Out, "out", "o", ".", "folder to write to, or a name that ends in .wasm")
-	c.Flags().StringVar(&o.Module, "module", "", "module of any language, in place of a folder")
-	c.Flags().StringVar(&o.Manifest, "manifest", "", "manifest for --module")
+	c.Flags().StringVarP(&o.Out, "out", "o", ".", "output directory, or a file name ending in .wasm")
+	c.Flags().StringVar(&o.Module, "module", "", "prebuilt module to use instead of a directory")
+	c.Flags().StringVar(&o.Manifest, "manifest", "", "manifest file for --module")
 	c.Flags().BoolVar(&o.NewGuest, "new-guest", false,
-		"for a recipe: take today's guest, not the one that report.json names")
-	c.Flags().StringVar(&o.Data, "data", "", "for --new-guest: rows to compare the answers on, as for eval")
+		"build a recipe with the current guest, not the one in report.json")
+	c.Flags().StringVar(&o.Data, "data", "",
+		"rows on which --new-guest compares answers, in the format of eval")
 	return c
 }

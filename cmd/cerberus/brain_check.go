@@ -11,22 +11,22 @@ import (
 	"github.com/cerberus-host/cerberus/proofs/identity"
 )
 
-const checkLong = `Check does with a module file what a node does when the module is registered, and says in
-words what would be refused and why: every reason that can be found, with the limit, the
-value, the byte of the file and what to do about it. Of a module that passes it says what its
-Plans need: keys, memory of client and node, cost, precision, and whether checking a proof is
-cheaper than computing again. No node and no network is needed.
+const checkLong = `Check runs the checks that a node runs when a module is registered. It needs no
+node or network. If the module would be rejected, it lists every problem that it
+can find, with the limit, the actual value, the byte offset and the fix.
+Otherwise it reports what the module's Plans need: keys, client and node memory,
+cost, precision, and whether verifying a proof is cheaper than recomputing.
 
-The model, if the manifest names one, lies beside the module as NAME.model. A sample request
-shows what the entry points do; without --request one is made up that fits the manifest.
+Check also runs the entry points on a sample request. Without --request it
+generates one from the manifest.
 
-The exit code is 0 if a registration would pass, and 2 if it would be refused.`
+The exit status is 0 if the module would be accepted, and 2 if it would not.`
 
 func newBrainCheck(g *globals) *cobra.Command {
 	var model, request string
 	c := &cobra.Command{
 		Use:   "check FILE.wasm",
-		Short: "Say what a registration would refuse, and what the Brain needs",
+		Short: "Validate a module and show the resources it needs",
 		Long:  checkLong,
 		Args:  cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -52,8 +52,9 @@ func newBrainCheck(g *globals) *cobra.Command {
 			return nil
 		},
 	}
-	c.Flags().StringVar(&model, "model", "", "model blob (default: beside the module)")
-	c.Flags().StringVar(&request, "request", "", "sample request, as for ask: JSON, @FILE or -")
+	c.Flags().StringVar(&model, "model", "", "model file (default: NAME.model next to the module)")
+	c.Flags().StringVar(&request, "request", "",
+		"sample request: JSON, @FILE, or - for standard input")
 	return c
 }
 

@@ -13,21 +13,27 @@ import (
 	"github.com/cerberus-host/cerberus/fhe"
 )
 
-const importLong = `Import makes a Brain of a model that scikit-learn, PyTorch, Keras or XGBoost trained and exported as
-ONNX. It needs no Go, no Python and no network. It writes the folder NAME, which you can read and
-change and "cerberus brain build NAME" builds again, and NAME.wasm and NAME.model.
+const importLong = `Import creates a Brain from an ONNX model exported from scikit-learn, PyTorch,
+Keras or XGBoost. It needs no Go, Python or network. It writes NAME.wasm,
+NAME.model and the directory NAME, which you can edit and rebuild with
+"cerberus brain build NAME".
 
-The table has rows that the model was not trained with: a column for every input, and one with the
-right answers. Import compares the answers of the Brain with those of the model, and its report says
-what a question costs. No row is written anywhere.
+The --data file holds rows that the model was not trained on, with a column for
+each input and one for the expected answer. Import compares the Brain's answers
+with the model's and reports the cost of a question. The rows are not stored.
 
-Nodes, and all who may ask the Brain, can read its weights. No node can read a request or an
-answer.
+The weights are visible to nodes and to anyone who may ask the Brain. Nodes
+cannot read requests or answers.
 
-Trees ask whether numbers are above their edges, and clients answer that. All can see the edges that
-clients know: with --edges data round ones at even steps, with --edges model those of the trees,
-which changes no answer. With --edges walk all can see the trees, and clients walk them: then a
-question needs no key, and takes a node hardly any time.`
+Decision trees compare features with thresholds, and the client does those
+comparisons. --edges selects what becomes public:
+
+  data   round, evenly spaced thresholds
+  model  the trees' own thresholds, so that no answer changes
+  walk   the whole trees, which the client evaluates; a question then needs no
+         key and takes almost no time on the node
+
+For details, see docs/IMPORT.md.`
 
 func newBrainImport(g *globals) *cobra.Command {
 	var (
@@ -36,7 +42,7 @@ func newBrainImport(g *globals) *cobra.Command {
 	)
 	c := &cobra.Command{
 		Use:   "import MODEL.onnx --data ROWS.csv",
-		Short: "Make a Brain of a trained model",
+		Short: "Create a Brain from a trained ONNX model",
 		Long:  importLong,
 		Example: "  cerberus brain import heart.onnx --data rows.csv\n" +
 			"  cerberus brain import digits.onnx --data rows.csv --label digit --name digits",
@@ -83,7 +89,7 @@ func newBrainImport(g *globals) *cobra.Command {
 		},
 	}
 	importFlags(c, &o)
-	c.Flags().BoolVar(&explain, "explain", false, "also print what became of each operator of the model")
+	c.Flags().BoolVar(&explain, "explain", false, "also show how each operator was translated")
 	return c
 }
 
@@ -92,31 +98,33 @@ func checkImport(o importer.Options) error {
 	edges := []string{importer.EdgesData, importer.EdgesModel, importer.EdgesWalk}
 	switch {
 	case o.Data == "" || !(o.Agree >= 0 && o.Agree <= 1) || o.Degree < 0:
-		return usagef("give --data FILE, an --agree from 0 to 1, and a --degree of 0 or more")
+		return usagef("--data FILE is required, --agree must be from 0 to 1, and --degree must not be " +
+			"negative")
 	case !slices.Contains(edges, o.Edges):
-		return usagef("--edges %.20q is none of data, model, walk", o.Edges)
+		return usagef("invalid --edges %.20q: choose data, model or walk", o.Edges)
 	case o.Outside != importer.OutsideRefuse && o.Outside != importer.OutsideClamp:
-		return usagef("--outside %.20q is neither refuse nor clamp", o.Outside)
+		return usagef("invalid --outside %.20q: choose refuse or clamp", o.Outside)
 	}
 	return nil
 }
 
 func importFlags(c *cobra.Command, o *importer.Options) {
 	f := c.Flags()
-	f.StringVar(&o.Data, "data", "", "rows that the model was not trained with: CSV with a header, or JSON")
-	f.StringSliceVar(&o.Label, "label", nil, "column with the right answers (default: the one that is no input)")
-	f.StringSliceVar(&o.Columns, "columns", nil, "columns that the model takes, in its order")
-	f.StringSliceVar(&o.Ignore, "ignore", nil, "columns that the model does not take")
-	f.StringSliceVar(&o.Labels, "labels", nil, "labels that the model answers, in its order")
-	f.StringVar(&o.Name, "name", "", "name of the Brain (default: that of the file)")
-	f.StringVarP(&o.Out, "out", "o", ".", "folder to write to")
-	f.Float64Var(&o.Agree, "agree", 0.99, "share of the rows that must keep their answer")
+	f.StringVar(&o.Data, "data", "", "held-out rows, as CSV with a header or as JSON (required)")
+	f.StringSliceVar(&o.Label, "label", nil,
+		"column of expected answers (default: the one that is not an input)")
+	f.StringSliceVar(&o.Columns, "columns", nil, "input columns, in the model's order")
+	f.StringSliceVar(&o.Ignore, "ignore", nil, "columns to ignore")
+	f.StringSliceVar(&o.Labels, "labels", nil, "output labels, in the model's order")
+	f.StringVar(&o.Name, "name", "", "name of the Brain (default: the model's file name)")
+	f.StringVarP(&o.Out, "out", "o", ".", "output directory")
+	f.Float64Var(&o.Agree, "agree", 0.99, "fraction of rows on which Brain and model must agree")
 	f.StringVar(&o.Params, "params", "", "parameter set (default: the smallest that works)")
 	f.IntVar(&o.Degree, "degree", 0, "degree of all polynomials (default: the lowest that works)")
 	f.StringVar(&o.Edges, "edges", importer.EdgesData,
-		"what all can see of trees: data, model or walk")
-	f.StringVar(&o.Outside, "outside", importer.OutsideRefuse, "numbers outside of a column's range: "+
-		"refuse them, or clamp them to its ends")
+		"what decision trees make public: data, model or walk")
+	f.StringVar(&o.Outside, "outside", importer.OutsideRefuse,
+		"how to treat values outside a column's range: refuse or clamp")
 }
 
 // priceImport adds what a run takes on this machine.

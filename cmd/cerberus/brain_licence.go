@@ -13,23 +13,25 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-const mintLong = `Mint gets you the licence for the lowest free number, in a cluster where a Brain takes one. Who has it
-decides what runs there and what it costs, and gets the owner's share of each price.
+const mintLong = `Mint buys the licence for the lowest free slot, in a cluster that requires
+licences. The holder decides what runs in the slot, sets the price, and receives
+the owner's share of each payment.
 
-With --burn the units are gone, and each such licence makes the next one dearer. With --stake they are
-locked for 90 days and come back when you release the Brain; a staked licence cannot be handed on.`
+With --burn the units are destroyed, and each such licence raises the cost of
+the next. With --stake they are locked for at least 90 days and returned when
+you release the Brain. A staked licence cannot be transferred.`
 
 func newBrainMint(g *globals) *cobra.Command {
 	f, what := new(actFlags), new(typed.MintBrain)
 	var burn, stake, yes bool
 	var most string
 	c := &cobra.Command{
-		Use: "mint --burn|--stake", Short: "Get a number for a Brain of your own", Long: mintLong,
+		Use: "mint --burn|--stake", Short: "Buy a licence for a free slot", Long: mintLong,
 		Args: cobra.NoArgs,
 	}
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
 		if burn == stake {
-			return usagef("give --burn or --stake: `%s --help` says what they mean", c.CommandPath())
+			return usagef("specify either --burn or --stake; see `%s --help`", c.CommandPath())
 		}
 		if _, err := f.signer(); err != nil {
 			return err
@@ -50,10 +52,10 @@ func newBrainMint(g *globals) *cobra.Command {
 		})(c, args)
 	}
 	g.addWait(c)
-	c.Flags().BoolVar(&burn, "burn", false, "pay for it for good")
-	c.Flags().BoolVar(&stake, "stake", false, "lock units for it, for 90 days at least")
-	c.Flags().StringVar(&most, "max-cost", "", "what it may cost at most (default: what it costs now, "+
-		"which you are asked about)")
+	c.Flags().BoolVar(&burn, "burn", false, "pay by burning units, which are never returned")
+	c.Flags().BoolVar(&stake, "stake", false, "pay by locking units for at least 90 days")
+	c.Flags().StringVar(&most, "max-cost", "",
+		"maximum cost in units (default: confirm the current cost)")
 	c.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation")
 	f.add(c)
 	return c
@@ -66,13 +68,13 @@ func (g *globals) agreeToCost(c *cobra.Command, what *typed.MintBrain, yes bool)
 		if err != nil {
 			return err
 		}
-		cost, question := n.GetBurnCost(), " units for a Brain? They do not come back"
+		cost, question := n.GetBurnCost(), " units for a licence? They will not be returned"
 		if what.Route == "stake" {
-			cost, question = n.GetStakeCost(), " units for a Brain, for 90 days at least?"
+			cost, question = n.GetStakeCost(), " units for a licence, for at least 90 days?"
 		}
 		if cost == "" {
-			return usagef("a Brain takes no licence in this cluster: `cerberus brain register` takes any " +
-				"free number")
+			return usagef("this cluster does not use licences; `cerberus brain register` accepts any free " +
+				"slot")
 		}
 		if what.MaxCost, err = billing.QuantityOf(cost).Units(); err != nil || yes {
 			return err
@@ -112,13 +114,18 @@ func grouped(amount string) string {
 	return whole
 }
 
+const priceLong = `Price sets the price of one run of the Brain with the number BRAIN; 0 makes it
+free. Only the owner or an admin may set it. The owner is the licence holder or,
+in a cluster without licences, the author.
+
+Questions that were already asked keep their price. Retiring a Brain clears its
+price.`
+
 func newBrainPrice(g *globals) *cobra.Command {
 	f, what := new(actFlags), new(typed.SetPrice)
 	c := &cobra.Command{
-		Use: "price BRAIN UNITS", Short: "Say what a run of your Brain costs from now on",
-		Long: "Price says what a run of a Brain costs from now on; 0 for nothing. It is for the owner: who\n" +
-			"has the licence, or the author where a Brain takes none. Admins may set it, too. Questions\n" +
-			"that were asked before cost what they did. When the Brain is retired the price goes with it.",
+		Use: "price BRAIN UNITS", Short: "Set the price of a run",
+		Long: priceLong,
 		Args: cobra.ExactArgs(2), Example: "  cerberus brain price 17 0.05",
 	}
 	c.RunE = func(c *cobra.Command, args []string) error {
@@ -142,13 +149,16 @@ func newBrainPrice(g *globals) *cobra.Command {
 	return c
 }
 
+const transferLong = `Transfer gives the licence for the slot BRAIN, along with its Brain and price,
+to another address. The new owner then decides what runs in the slot, even if
+you wrote the Brain, and needs the author role to register versions. A staked
+licence cannot be transferred.`
+
 func newBrainTransfer(g *globals) *cobra.Command {
 	f, what := new(actFlags), new(typed.TransferBrain)
 	c := &cobra.Command{
-		Use: "transfer BRAIN ADDRESS", Short: "Give your Brain to another owner",
-		Long: "Transfer gives the licence for a Brain's number to another owner, with the Brain and its\n" +
-			"price. From then on he decides what runs there, also if you made it. To register versions he\n" +
-			"needs the role author. A staked licence cannot be handed on.",
+		Use: "transfer BRAIN ADDRESS", Short: "Transfer a Brain and its licence to another owner",
+		Long: transferLong,
 		Args: cobra.ExactArgs(2),
 	}
 	c.RunE = func(c *cobra.Command, args []string) error {
@@ -169,13 +179,16 @@ func newBrainTransfer(g *globals) *cobra.Command {
 	return c
 }
 
+const releaseLong = `Release retires the Brain with the number BRAIN and frees its slot. Staked units
+are returned when its last question has finished; burnt units are not. A staked
+licence can be released only after 90 days.`
+
 func newBrainRelease(g *globals) *cobra.Command {
 	f, what := new(actFlags), new(typed.ReleaseBrain)
 	var yes bool
 	c := &cobra.Command{
-		Use: "release BRAIN", Short: "Give the number of your Brain back",
-		Long: "Release retires a Brain and gives its number back. What was staked for it comes back when its\n" +
-			"last question has ended; what was burnt does not. A staked one can be released after 90 days.",
+		Use: "release BRAIN", Short: "Retire a Brain and give up its licence",
+		Long: releaseLong,
 		Args: cobra.ExactArgs(1),
 	}
 	c.RunE = func(c *cobra.Command, args []string) error {
@@ -185,7 +198,7 @@ func newBrainRelease(g *globals) *cobra.Command {
 		}
 		what.Brain = uint64(id)
 		if !yes && !f.typed {
-			if err := g.confirm("retire Brain " + args[0] + " and give its number back?"); err != nil {
+			if err := g.confirm("retire Brain " + args[0] + " and give up its licence?"); err != nil {
 				return err
 			}
 		}

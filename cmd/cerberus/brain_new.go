@@ -8,14 +8,15 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
 )
 
-const newLong = `New makes a folder with a small Brain in it that works, its test, and the SDK, so that building it
-needs no network. The Brain is the same in every language.`
+const newLong = `New creates a directory with a small working Brain, its test, and a copy of the
+SDK, so that it builds without a network. The Brain is the same in every
+language.`
 
 func newBrainNew(g *globals) *cobra.Command {
 	var lang string
 	c := &cobra.Command{
 		Use:     "new DIR",
-		Short:   "Make a folder with a small Brain in it, to begin with",
+		Short:   "Create a Brain from a template",
 		Long:    newLong,
 		Example: "  cerberus brain new greeting\n  cerberus brain new greeting --lang rust",
 		Args:    cobra.ExactArgs(1),

@@ -97,7 +97,7 @@ func (g *globals) inspectSlot(ctx context.Context, o *opened, args []string) err
 		return b.GetName() == args[0] || strconv.Itoa(int(b.GetNumber())) == args[0]
 	})
 	if i < 0 {
-		return usagef("there is no file %s, and the cluster has no such Brain", args[0])
+		return usagef("%s is neither a file nor a Brain in the cluster", args[0])
 	}
 	return g.printSlot(all[i])
 }

@@ -18,16 +18,18 @@ import (
 	"github.com/cerberus-host/cerberus/proofs/identity"
 )
 
-const squeezeLong = `Squeeze compiles the Programs of a module as a registration does, and once more without each
-pass of the compiler. It prints what every Plan costs, in FHE steps (transforms of a limb of
-degree 2^14) and in what they are made of. The numbers are counted from the Plans: no node is
-asked, and everybody counts the same. Only the time of a run is this machine's: predicted for one
-core from those counts and a short measurement, and with --measure also taken from runs on random
-operands. docs/SQUEEZING.md says what the passes do. Passes that change results run only if the
-manifest allows a loss; they have a table of their own, with how far they change the results of the
-model's calibration inputs.
+const squeezeLong = `Squeeze compiles a module's Programs as registration does, and then again with
+each compiler pass disabled in turn. It prints the cost of every Plan in FHE
+steps (transforms of one limb of degree 2^14), broken down by operation.
 
-The model, if the manifest names one, lies beside the module as NAME.model.`
+The counts come from the Plans alone, so they need no node and are the same on
+every machine. Run times are specific to this machine. They are predicted for
+one core from the counts and a short calibration; --measure also times real runs
+on random operands.
+
+Lossy passes run only if the manifest allows them. A separate table shows how
+much they change the results on the model's calibration inputs.
+docs/SQUEEZING.md describes all passes.`
 
 func newBrainSqueeze(g *globals) *cobra.Command {
 	var (
@@ -38,7 +40,7 @@ func newBrainSqueeze(g *globals) *cobra.Command {
 	)
 	c := &cobra.Command{
 		Use:   "squeeze FILE.wasm",
-		Short: "Say what a Brain's Plans cost, and what each pass of the compiler saves",
+		Short: "Show the cost of a Brain's Plans and each compiler pass's savings",
 		Long:  squeezeLong,
 		Args:  cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -47,7 +49,7 @@ func newBrainSqueeze(g *globals) *cobra.Command {
 				return err
 			}
 			if keysMax < 0 {
-				return usagef("--keys-max is %d; it is a number of keys", keysMax)
+				return usagef("--keys-max is %d; it must not be negative", keysMax)
 			}
 			runs, err := estimate.NewRuns()
 			if err != nil {
@@ -81,13 +83,13 @@ func newBrainSqueeze(g *globals) *cobra.Command {
 		},
 	}
 	f := c.Flags()
-	f.StringVar(&model, "model", "", "model blob (default: beside the module)")
-	f.StringVar(&arguments, "args", "", "only for these public arguments, as NAME=VALUE,…")
-	f.StringSliceVar(&without, "without", nil, "passes to leave out")
-	f.IntVar(&keysMax, "keys-max", 0, "rotation keys that a Plan may need (default: the manifest's)")
-	f.BoolVar(&full, "report", false, "print Programs and Plans too")
-	f.BoolVar(&measure, "measure", false, "run the Plans on this machine, beside what is predicted")
-	f.StringVar(&picture, "svg", "", "file to draw the first Plan into")
+	f.StringVar(&model, "model", "", "model file (default: NAME.model next to the module)")
+	f.StringVar(&arguments, "args", "", "show only the Plan for these public arguments: NAME=VALUE,…")
+	f.StringSliceVar(&without, "without", nil, "compiler passes to disable")
+	f.IntVar(&keysMax, "keys-max", 0, "maximum rotation keys per Plan (default: from the manifest)")
+	f.BoolVar(&full, "report", false, "also print the Programs and Plans")
+	f.BoolVar(&measure, "measure", false, "also measure the Plans' run time on this machine")
+	f.StringVar(&picture, "svg", "", "draw the first Plan into this SVG file")
 	return c
 }
 
@@ -96,7 +98,7 @@ func parsePasses(names []string) ([]squeeze.Pass, error) {
 	all := slices.Concat(squeeze.Passes(), squeeze.LossyPasses())
 	for _, name := range names {
 		if !slices.Contains(all, squeeze.Pass(name)) {
-			return nil, usagef("%.40q is none of the passes %v", name, all)
+			return nil, usagef("unknown pass %.40q; the passes are %v", name, all)
 		}
 		out = append(out, squeeze.Pass(name))
 	}

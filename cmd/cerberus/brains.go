@@ -18,7 +18,7 @@ import (
 func newBrains(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "brains [BRAIN]",
-		Short: "List the Brains of the cluster, or say what one takes and answers",
+		Short: "List the cluster's Brains, or describe one",
 		Args:  cobra.MaximumNArgs(1), ValidArgsFunction: g.completeBrains,
 		RunE: func(c *cobra.Command, args []string) error {
 			if len(args) == 0 {
@@ -71,7 +71,7 @@ func (g *globals) describeBrain(ctx context.Context, o *opened, ref string) erro
 func newBrainList(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "list",
-		Short: "List the Brains of the cluster with all versions",
+		Short: "List the cluster's Brains with all their versions",
 		Args:  cobra.NoArgs,
 		RunE:  g.listBrains(),
 	}
@@ -125,16 +125,16 @@ func (g *globals) listBrains() func(*cobra.Command, []string) error {
 
 // printBrains shows prices and licences only where there are any.
 func printBrains(g *globals, rows []brainRow) error {
-	heads := []string{"brain", "name", "version", "state", "params", "module"}
+	headers := []string{"brain", "name", "version", "state", "params", "module"}
 	priced := slices.ContainsFunc(rows, func(r brainRow) bool { return r.Price != "" })
 	licensed := slices.ContainsFunc(rows, func(r brainRow) bool { return r.Licence != nil })
 	if priced {
-		heads = append(heads, "price")
+		headers = append(headers, "price")
 	}
 	if licensed {
-		heads = append(heads, "owner", "licence")
+		headers = append(headers, "owner", "licence")
 	}
-	t := newTable(heads...)
+	t := newTable(headers...)
 	for _, r := range rows {
 		cells := []any{r.Brain, r.Name, r.Version, r.State, r.Params, r.Module}
 		if priced {

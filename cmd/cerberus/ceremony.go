@@ -18,19 +18,24 @@ import (
 	"github.com/cerberus-host/cerberus/proofs/opening"
 )
 
-const ceremonyLong = `A ceremony makes a proving setup by several parties. As long as one of them forgets its
-secrets, nobody can forge attestations under the setup.
+const ceremonyLong = `A ceremony lets several parties generate a proving setup together. As long as
+one of them discards their secrets, attestations under the setup cannot be
+forged. The ceremony is a directory that the parties pass along:
 
-It is a folder of files that the parties hand on. "init" writes the rules. In each of two
-phases at least three parties, one of whom runs no node of the network, call "contribute",
-all before the phase's end; then anybody calls "finish" with the random value that the rules
-announced. The first phase is left out when its result is imported from a public ceremony.
-"verify" recomputes everything. The folder "setup" in it then holds the verifying key
-setup.vk, for "cerberus setup trust", and the proving key for the nodes.`
+  1. "init" creates the directory and writes the rules.
+  2. At least three parties, one of whom operates no node of the network, run
+     "contribute" before the phase's deadline.
+  3. Anyone runs "finish" with the random value that the rules announced.
+  4. Steps 2 and 3 are repeated for the second phase.
+  5. "verify" recomputes everything.
+
+The first phase is skipped if its result is imported from a public ceremony. At
+the end, the subdirectory "setup" holds the nodes' proving key and the verifying
+key, setup.vk, for "cerberus setup trust".`
 
 func newCeremony(g *globals) *cobra.Command {
 	c := &cobra.Command{
-		Use: "ceremony", Short: "Make a proving setup that several parties vouch for",
+		Use: "ceremony", Short: "Generate a proving setup in a multi-party ceremony",
 		Long: ceremonyLong, Args: cobra.NoArgs,
 	}
 	c.AddCommand(newCeremonyInit(g), newCeremonyContribute(g), newCeremonyVerify(g),
@@ -50,28 +55,28 @@ func newCeremonyInit(g *globals) *cobra.Command {
 	var f ceremonyFlags
 	c := &cobra.Command{
 		Use:   "init DIR --operator ADDRESS --beacon TEXT --end1 TIME --end2 TIME",
-		Short: "Begin a ceremony in a new folder",
+		Short: "Start a ceremony in a new directory",
 		Args:  cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			return ceremonyError(g.beginCeremony(c.Context(), args[0], f))
 		},
 	}
 	flags := c.Flags()
-	flags.IntVar(&f.rules.Size, "size", setupSize, "elements of a committed vector, a power of two")
+	flags.IntVar(&f.rules.Size, "size", setupSize, "length of a committed vector, a power of two")
 	flags.StringArrayVar(&f.operators, "operator", nil,
-		"address of somebody who runs nodes (repeat the flag for several)")
+		"address of a node operator; may be repeated")
 	flags.StringVar(&f.rules.Beacon, "beacon", "",
-		"which public random value ends a phase, so that anybody can look it up")
-	flags.StringVar(&f.end1, "end1", "", "when phase 1 ends, as 2006-01-02T15:04:05Z")
-	flags.StringVar(&f.end2, "end2", "", "when phase 2 ends")
+		"description of the public random value that ends each phase")
+	flags.StringVar(&f.end1, "end1", "", "deadline of phase 1, such as 2006-01-02T15:04:05Z")
+	flags.StringVar(&f.end2, "end2", "", "deadline of phase 2")
 	flags.StringVar(&f.powers, "powers", "",
-		"file of powers of tau from a public ceremony, in place of phase 1")
-	flags.StringVar(&f.rules.Source, "source", "", "where the file of --powers comes from")
+		"powers-of-tau file from a public ceremony; replaces phase 1")
+	flags.StringVar(&f.rules.Source, "source", "", "origin of the --powers file")
 	return c
 }
 
 func (g *globals) beginCeremony(
-	ctx context.Context, folder string, f ceremonyFlags,
+	ctx context.Context, dir string, f ceremonyFlags,
 ) (err error) {
 	for _, o := range f.operators {
 		a, err := abi.ParseAddress(o)
@@ -88,7 +93,7 @@ func (g *globals) beginCeremony(
 			continue
 		}
 		if *end.to, err = time.Parse(time.RFC3339, end.text); err != nil {
-			return usagef("%.40q is no time such as 2006-01-02T15:04:05Z", end.text)
+			return usagef("invalid time %.40q: use the form 2006-01-02T15:04:05Z", end.text)
 		}
 	}
 	var powers io.Reader
@@ -102,13 +107,13 @@ func (g *globals) beginCeremony(
 	}
 	p := newProgress(g)
 	defer p.done()
-	return ceremony.Init(ctx, folder, f.rules, powers, p.steps)
+	return ceremony.Init(ctx, dir, f.rules, powers, p.steps)
 }
 
 func newCeremonyContribute(g *globals) *cobra.Command {
 	return &cobra.Command{
 		Use:   "contribute DIR",
-		Short: "Add your contribution to the phase that is open, signed with your identity",
+		Short: "Add your signed contribution to the open phase",
 		Args:  cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			return g.withKeys(func(o *opened, _ []string) error {
@@ -142,13 +147,16 @@ func contributionView(c ceremony.Contribution) contribution {
 	}
 }
 
+const ceremonyVerifyLong = `Verify recomputes a ceremony from its files, up to its current step. It cannot
+check that the contributors are independent, or that the beacon values are the
+ones that the rules announced; check those yourself.`
+
 func newCeremonyVerify(g *globals) *cobra.Command {
 	return &cobra.Command{
 		Use:   "verify DIR",
-		Short: "Recompute a ceremony from its files, and say who contributed",
-		Long: "Verify recomputes a ceremony as far as it is. Whether the contributors are independent\n" +
-			"people, and the beacons what the rules announce, is for you to judge.",
-		Args: cobra.ExactArgs(1),
+		Short: "Verify a ceremony and list its contributors",
+		Long:  ceremonyVerifyLong,
+		Args:  cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			p := newProgress(g)
 			r, err := ceremony.Verify(c.Context(), args[0], p.steps)
@@ -225,13 +233,13 @@ func newCeremonyFinish(g *globals) *cobra.Command {
 	var value string
 	c := &cobra.Command{
 		Use:   "finish DIR --value HEX",
-		Short: "End the phase that is open with the announced random value",
+		Short: "Close the open phase with the announced random value",
 		Args:  cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			return ceremonyError(g.finishCeremony(c.Context(), args[0], value, time.Now()))
 		},
 	}
-	c.Flags().StringVar(&value, "value", "", "the value of the beacon, in hex")
+	c.Flags().StringVar(&value, "value", "", "beacon value, in hex (required)")
 	return c
 }
 
@@ -242,15 +250,15 @@ type ceremonyEnd struct {
 }
 
 func (g *globals) finishCeremony(
-	ctx context.Context, folder, value string, now time.Time,
+	ctx context.Context, dir, value string, now time.Time,
 ) error {
 	beacon, err := hex.DecodeString(value)
 	if n := len(beacon); err != nil || n < ceremony.BeaconBytesMin || n > ceremony.BeaconBytesMax {
-		return usagef("give the beacon's value with --value: %d to %d bytes in hex",
+		return usagef("--value must be the beacon value: %d to %d bytes in hex",
 			ceremony.BeaconBytesMin, ceremony.BeaconBytesMax)
 	}
 	p := newProgress(g)
-	setup, err := ceremony.Finish(ctx, folder, beacon, now, p.steps)
+	setup, err := ceremony.Finish(ctx, dir, beacon, now, p.steps)
 	p.done()
 	if err != nil {
 		return err
@@ -266,23 +274,23 @@ func (g *globals) finishCeremony(
 		return g.printJSON(ceremonyEnd{Setup: v.Digest()})
 	}
 	return g.printf("the ceremony has ended: setup %s\n  %s\n", v.Digest(),
-		filepath.Join(folder, ceremony.SetupFolder, opening.VerifyingFile))
+		filepath.Join(dir, ceremony.SetupFolder, opening.VerifyingFile))
 }
 
 // ceremonyError gives an error of a ceremony its exit code.
 func ceremonyError(err error) error {
-	for _, bad := range []error{
+	for _, target := range []error{
 		ceremony.ErrTranscript, ceremony.ErrContribution, ceremony.ErrPowers,
 	} {
-		if errors.Is(err, bad) {
+		if errors.Is(err, target) {
 			return fmt.Errorf("%w: %w", client.ErrVerification, err)
 		}
 	}
-	for _, no := range []error{
+	for _, target := range []error{
 		ceremony.ErrRepeated, ceremony.ErrTooFew, ceremony.ErrOperators, ceremony.ErrLate,
 		ceremony.ErrEarly, ceremony.ErrFinished,
 	} {
-		if errors.Is(err, no) {
+		if errors.Is(err, target) {
 			return fmt.Errorf("%w: %w", client.ErrRefused, err)
 		}
 	}

@@ -17,23 +17,29 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-const clusterLong = `Cluster shows and changes which nodes a cluster has.
+const clusterLong = `Cluster manages the nodes, limits and level of a cluster.
 
-A new cluster of three nodes: make a token, copy it to every machine, and start on each
-  cerberus node --expect 3 --join HOST1:7411,HOST2:7411,HOST3:7411 --token-file FILE …
-The flags may stay for later starts. A further node gets a token of its own from an admin:
-  cerberus cluster token FILE          then, on the new machine,
-  cerberus node --join HOST1:7411 --token-file FILE …`
+To create a cluster of three nodes, create a founding token, copy it to every
+machine, and start a node on each. The flags can stay for later restarts.
 
-const letInLong = `Token writes a secret to FILE that lets nodes in.
+  cerberus cluster token --founding FILE
+  cerberus node --expect 3 --join A:7411,B:7411,C:7411 --token-file FILE …
 
-Without --founding an admin makes it for one node, which can join once, within --life. With
---founding no cluster is asked: all nodes that a new cluster begins with share the file, and
-it is worth nothing any more when the cluster exists.`
+To add a node, an admin creates a token for it, and the new machine joins:
+
+  cerberus cluster token FILE
+  cerberus node --join A:7411 --token-file FILE …`
+
+const tokenLong = `Token writes a secret join token to FILE.
+
+By default the token admits one node, once, within --life, and creating it
+requires the admin role. With --founding the token is created offline and shared
+by all founding nodes of a new cluster. It becomes invalid once that cluster
+exists.`
 
 func newCluster(g *globals) *cobra.Command {
 	c := &cobra.Command{
-		Use: "cluster", Short: "Show, add and remove nodes, and upgrade or repair a cluster (operators)",
+		Use: "cluster", Short: "Manage a cluster's nodes, limits and upgrades",
 		Long: clusterLong, Args: cobra.NoArgs,
 	}
 	c.AddCommand(newClusterNodes(g), newClusterToken(g), newClusterRemove(g),
@@ -146,7 +152,7 @@ func newClusterToken(g *globals) *cobra.Command {
 		roles    []string
 	)
 	c := &cobra.Command{
-		Use: "token FILE", Short: "Write a token that lets a node in", Long: letInLong,
+		Use: "token FILE", Short: "Create a join token for a node", Long: tokenLong,
 		Args: cobra.ExactArgs(1),
 	}
 	c.RunE = func(c *cobra.Command, args []string) error {
@@ -169,10 +175,11 @@ func newClusterToken(g *globals) *cobra.Command {
 		})(c, nil)
 	}
 	g.addWait(c)
-	c.Flags().BoolVar(&founding, "founding", false, "for the nodes that a new cluster begins with")
-	c.Flags().DurationVar(&life, "life", time.Hour, "how long the node may take to join")
+	c.Flags().BoolVar(&founding, "founding", false,
+		"create the shared token for a new cluster's first nodes")
+	c.Flags().DurationVar(&life, "life", time.Hour, "how long the token is valid")
 	c.Flags().StringSliceVar(&roles, "roles", strings.Split(config.RolesDefault, ","),
-		"what the node may be")
+		"roles that the node may have")
 	return c
 }
 
@@ -180,7 +187,8 @@ func nodeRoles(words []string) (client.NodeRoles, error) {
 	known := strings.Split(config.RolesDefault, ",")
 	for _, w := range words {
 		if !slices.Contains(known, w) {
-			return client.NodeRoles{}, usagef("%.20q is no role of a node: %s", w, config.RolesDefault)
+			return client.NodeRoles{}, usagef("unknown node role %.20q; the roles are %s",
+				w, config.RolesDefault)
 		}
 	}
 	return client.NodeRoles{
@@ -204,7 +212,7 @@ func (g *globals) writeToken(path string, token form.Token) error {
 func newClusterRemove(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "remove NODE",
-		Short: "End a node's membership; its tasks go to others",
+		Short: "Remove a node and reassign its tasks",
 		Args:  cobra.ExactArgs(1), ValidArgsFunction: g.completeNodes,
 		RunE: g.withNode(func(ctx context.Context, o *opened, node abi.Address) error {
 			return o.RemoveNode(ctx, node)
@@ -217,7 +225,7 @@ func newClusterRemove(g *globals) *cobra.Command {
 func newClusterTransfer(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "transfer [NODE]",
-		Short: "Hand leadership to another voter",
+		Short: "Transfer leadership to another voter",
 		Args:  cobra.MaximumNArgs(1), ValidArgsFunction: g.completeNodes,
 		RunE: g.withNode(func(ctx context.Context, o *opened, node abi.Address) error {
 			return o.TransferLeadership(ctx, node)

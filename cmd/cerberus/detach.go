@@ -28,7 +28,7 @@ func (g *globals) submit(
 func newTaskResult(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "result TASK",
-		Short: "Wait for the answer to a question that was asked with --detach",
+		Short: "Wait for the answer to a question asked with --detach",
 		Args:  cobra.ExactArgs(1), ValidArgsFunction: g.completeTasks,
 		RunE: g.withTask(func(ctx context.Context, o *opened, id abi.TaskID) error {
 			brain, err := o.OpenTask(ctx, id)

@@ -18,17 +18,20 @@ import (
 	"github.com/cerberus-host/cerberus/proofs/opening"
 )
 
-const devLong = `Dev runs a node for trying things out: it registers and activates the Brains that ship with
-this program, or those in the --brains folder, through the calls that an author makes. You are its
-admin, and may register more. Without --data-dir its data go to a folder that is removed at the end.
+const devLong = `Dev runs a single node for development, with you as its admin. It registers and
+activates the Brains that ship with cerberus, or those in the --brains
+directory, through the same API that authors use. You can register more.
 
-On a data directory that was used before, the Brains that ship stay as they are: clients have pinned
-them. With --brains the folder's Brains take the place of those with the same names.
+Without --data-dir, the node uses a temporary directory that is removed on exit.
+In an existing data directory the shipped Brains are not updated, because
+clients have pinned them; Brains from --brains replace those of the same name.
 
-It proves its results under a development setup, which the first start makes, in some
-seconds, and keeps under --home. Whoever made such a setup can forge attestations, so clients
-refuse them unless --allow-development-setup is given. With --setup-dir it takes the setup in
-that folder, and with an empty one (--setup-dir=) it proves nothing.`
+Results are proved under a development setup, which the first start generates in
+a few seconds and caches under --home. Such a setup is insecure: its creator can
+forge proofs, so clients need --allow-development-setup. Use --setup-dir DIR for
+another setup, or --setup-dir= to disable proofs.
+
+The other flags are the settings of "cerberus node".`
 
 // setupSize is the size of the setup that the shipped Brains are proven under.
 const setupSize = 8192
@@ -36,13 +39,14 @@ const setupSize = 8192
 func newDev(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "dev",
-		Short: "Run a node with the shipped Brains, for trying things out",
+		Short: "Run a local development node with the shipped Brains",
 		Long:  devLong,
 		Args:  cobra.NoArgs,
 	}
 	var brains string
 	c.Flags().StringVar(&brains, "brains", defaultBrains(), brainsUsage)
 	flags := addNodeFlags(c)
+	c.Flags().Lookup("setup-dir").Usage = "directory of the proving setup (default: a development setup)"
 	c.RunE = func(c *cobra.Command, _ []string) (err error) {
 		shipped, err := readBrains(brains)
 		if err != nil {
@@ -50,7 +54,7 @@ func newDev(g *globals) *cobra.Command {
 		}
 		scratch, err := os.MkdirTemp("", "cerberus-dev-")
 		if err != nil {
-			return fmt.Errorf("make scratch folder: %w", err)
+			return fmt.Errorf("create temporary directory: %w", err)
 		}
 		defer func() { err = errors.Join(err, os.RemoveAll(scratch)) }()
 		cfg, key, err := devConfig(c, flags, scratch)
@@ -133,11 +137,11 @@ func devConfig(
 		return config.Config{}, nil, err
 	}
 	if err := os.MkdirAll(cfg.DataDir, 0o700); err != nil {
-		return config.Config{}, nil, fmt.Errorf("make data directory: %w", err)
+		return config.Config{}, nil, fmt.Errorf("create data directory: %w", err)
 	}
 	key, _, err := identity.LoadOrCreateKey(filepath.Join(cfg.DataDir, "dev-admin.key"), rand.Reader)
 	if err != nil {
-		return config.Config{}, nil, fmt.Errorf("make the admin's key: %w", err)
+		return config.Config{}, nil, fmt.Errorf("load or create admin key: %w", err)
 	}
 	cfg.Admins = append(cfg.Admins, key.Address())
 	return cfg, key, nil

@@ -16,7 +16,7 @@ import (
 	"github.com/cerberus-host/cerberus/plugins"
 )
 
-const brainsUsage = "folder of built Brains in place of those that ship"
+const brainsUsage = "directory of built Brains to use instead of the shipped ones"
 
 // devBrain is one Brain that dev registered.
 type devBrain struct {
@@ -46,8 +46,8 @@ func readBrains(dir string) ([]plugins.Brain, error) {
 	}
 	list, err := plugins.Read(dir)
 	if errors.Is(err, plugins.ErrNone) {
-		return nil, usagef("%w: `cerberus brain build` makes one; without --brains those that ship "+
-			"are taken", err)
+		return nil, usagef("%w: create one with `cerberus brain build`, or omit --brains to use the "+
+			"shipped Brains", err)
 	}
 	return list, err
 }
@@ -65,7 +65,7 @@ func shippedSource(d abi.Digest, _ int64) ([]byte, error) {
 			}
 		}
 	}
-	return nil, fmt.Errorf("look for %s among the Brains that ship: %w", d.Short(), fs.ErrNotExist)
+	return nil, fmt.Errorf("find %s among the shipped Brains: %w", d.Short(), fs.ErrNotExist)
 }
 
 // registerAll registers and activates Brains, in their order, each in the slot that it had or the
@@ -181,7 +181,7 @@ func (s *slots) place(file plugins.Brain) (b devBrain, needed bool, err error) {
 		return b, false, usageError{err}
 	}
 	if m.Model != nil && file.Model == nil {
-		return b, false, usagef("%s.model is missing: it belongs beside the module", file.Name)
+		return b, false, usagef("%s.model is missing: it must be next to the module", file.Name)
 	}
 	number, err := s.take(m.Name)
 	if err != nil {

@@ -23,7 +23,7 @@ const clockMax = time.Minute
 func newDoctor(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "doctor",
-		Short: "Check this machine, the store and the cluster, and say what to do",
+		Short: "Diagnose problems with this client and the cluster",
 		Args:  cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			checks := g.diagnose(c.Context())

@@ -13,6 +13,17 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 )
 
+const evalLong = `Eval runs every row through a Brain twice: encrypted, and through the plaintext
+equivalent of the registered Program. It prints both accuracies, their
+agreement, and latency percentiles for each phase.
+
+The data is CSV (separated by commas, semicolons or tabs) whose header names the
+Brain's fields, or JSON objects such as {"text": "…", "label": "…"}. The
+expected answers are in the column "label", or the one that --label names. Rows
+that the Brain rejects are counted and skipped. With --original the answers are
+also compared with those of another model, such as the one that the Brain was
+imported from.`
+
 func newEval(g *globals) *cobra.Command {
 	var (
 		opts   client.OpenOptions
@@ -23,21 +34,15 @@ func newEval(g *globals) *cobra.Command {
 		pay    paymentFlags
 	)
 	c := &cobra.Command{
-		Use:   "eval BRAIN --data ROWS.csv",
-		Short: "Compare encrypted and plain answers over many rows",
-		Long: "Eval asks the Brain every row, encrypted and by the clear twin of the registered\n" +
-			"Program, and prints accuracies, their agreement and percentiles of each phase.\n" +
-			"The rows are a table that names the Brain's fields above its columns: CSV with commas,\n" +
-			"semicolons or tabs, or JSON objects such as {\"text\": \"…\", \"label\": \"…\"}. The column\n" +
-			"label has the right answers; --label names another. A row that the Brain cannot read is\n" +
-			"counted, and the others are asked. With --original the answers are also compared with\n" +
-			"those of another model, such as that which the Brain was made of.",
+		Use:               "eval BRAIN --data ROWS.csv",
+		Short:             "Compare a Brain's encrypted and plaintext answers on a data set",
+		Long:              evalLong,
 		Example:           "  cerberus eval sentiment --data reviews.csv --label sentiment",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: g.completeBrains,
 		RunE: func(c *cobra.Command, args []string) (err error) {
 			if data == "" || limit < 0 {
-				return usagef("give --data FILE, and a --limit of 0 or more")
+				return usagef("--data FILE is required, and --limit must not be negative")
 			}
 			if opts.Attest, err = attest.mode(); err != nil {
 				return err
@@ -70,16 +75,17 @@ func newEval(g *globals) *cobra.Command {
 		},
 	}
 	g.addWait(c)
-	c.Flags().StringVar(&data, "data", "", "file of rows: CSV, or JSON")
+	c.Flags().StringVar(&data, "data", "", "file of rows, as CSV or JSON (required)")
 	c.Flags().IntVar(&limit, "limit", 0, "ask at most this many rows; 0 means all")
-	c.Flags().StringVar(&opts.Key, "key", client.DefaultKey, "name of the secret key to use")
-	c.Flags().StringVar(&table.Label, "label", "", "column with the right answers (default: label)")
-	c.Flags().StringVar(&table.Original, "original", "", "column with the answers of another model")
+	c.Flags().StringVar(&opts.Key, "key", client.DefaultKey, "name of the secret key")
+	c.Flags().StringVar(&table.Label, "label", "", "column of expected answers (default: label)")
+	c.Flags().StringVar(&table.Original, "original", "",
+		"column of another model's answers, for comparison")
 	table.add(c)
 	pay.add(c)
 	g.addRegions(c, &opts.Regions)
 	addGuestTime(c, &opts.GuestTime)
-	attest.add(c, "", " (default: none, or later where a price is paid on the proof)")
+	attest.add(c, "", " (default: none; later if payment needs a proof)")
 	g.addDevelopment(c)
 	return c
 }

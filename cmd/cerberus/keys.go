@@ -12,12 +12,13 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/keybackup"
 )
 
-const keysLong = `Secret keys lie in files of mode 0600 under --home and are never sent. A key is made by
-the first ask that needs one; these commands are for those who want several, or a backup, or who
-want the evaluation keys deleted that nodes have.
+const keysLong = `Secret keys are stored under --home with mode 0600 and are never sent to a node.
+Ask generates one when it first needs it. Use these commands to manage several
+keys, back them up, or delete your evaluation keys from the nodes.
 
-Evaluation keys, which nodes compute with, are made for the levels that a Brain uses and sent once.
-They serve every Brain that needs the same ones at no more levels.`
+Nodes compute with evaluation keys, which are generated for the levels that a
+Brain uses and uploaded once. They are reused for every Brain that needs the
+same keys at no more levels.`
 
 func newKeys(g *globals) *cobra.Command {
 	c := &cobra.Command{Use: "keys", Short: "Manage your secret keys", Long: keysLong}
@@ -27,14 +28,14 @@ func newKeys(g *globals) *cobra.Command {
 		c.Flags().StringVar(&params, "params", "ckks-13", "parameter set of the key")
 		return c
 	}
-	addFile := func(c *cobra.Command, use string) *cobra.Command {
+	addFile := func(c *cobra.Command) *cobra.Command {
 		c.Flags().StringVar(&file, "passphrase-file", "",
-			"read the passphrase "+use+" from the first line of a file, not from the terminal")
+			"read the passphrase from the first line of this file instead of prompting")
 		return c
 	}
 	c.AddCommand(
 		addKey(&cobra.Command{
-			Use: "new", Short: "Make a secret key", Args: cobra.NoArgs,
+			Use: "new", Short: "Generate a secret key", Args: cobra.NoArgs,
 			RunE: g.withKeys(func(o *opened, _ []string) error { return o.NewKey(name, params) }),
 		}),
 		&cobra.Command{
@@ -42,21 +43,21 @@ func newKeys(g *globals) *cobra.Command {
 			RunE: g.withKeys(func(o *opened, _ []string) error { return g.listKeys(o) }),
 		},
 		addFile(addKey(&cobra.Command{
-			Use: "export FILE", Short: "Write a key to FILE, encrypted under a passphrase",
+			Use: "export FILE", Short: "Export a key to a passphrase-encrypted file",
 			Args: cobra.ExactArgs(1),
 			RunE: g.withKeys(func(o *opened, args []string) error {
 				return g.exportKey(o, name, params, args[0], file)
 			}),
-		}), "to encrypt under"),
+		})),
 		addFile(addKey(&cobra.Command{
-			Use: "import FILE", Short: "Read a key from an exported FILE", Args: cobra.ExactArgs(1),
+			Use: "import FILE", Short: "Import a key from an exported file", Args: cobra.ExactArgs(1),
 			RunE: g.withKeys(func(o *opened, args []string) error {
 				return g.importKey(o, name, params, args[0], file)
 			}),
-		}), "that it was encrypted under"),
+		})),
 		addKey(&cobra.Command{
 			Use: "rm", Args: cobra.NoArgs,
-			Short: "Delete a key: results encrypted under it can never be read again",
+			Short: "Delete a key; results encrypted under it become unreadable",
 			RunE:  g.withKeys(func(o *opened, _ []string) error { return o.RemoveKey(name, params) }),
 		}),
 		addKey(newKeysRevoke(g, &name, &params)),
@@ -139,19 +140,19 @@ func (g *globals) passphrase(file string, isNew bool) (keybackup.Passphrase, err
 	}
 	f, ok := g.in.(*os.File)
 	if !ok || !term.IsTerminal(int(f.Fd())) {
-		return keybackup.Passphrase{}, usagef("there is no terminal to ask for the passphrase: use " +
-			"--passphrase-file")
+		return keybackup.Passphrase{}, usagef("cannot prompt for the passphrase without a terminal; " +
+			"use --passphrase-file")
 	}
 	first, err := g.prompt(f, "passphrase: ")
 	if err != nil || !isNew {
 		return first, err
 	}
-	again, err := g.prompt(f, "again: ")
+	again, err := g.prompt(f, "confirm passphrase: ")
 	if err != nil {
 		return keybackup.Passphrase{}, err
 	}
 	if first != again {
-		return keybackup.Passphrase{}, usagef("the two passphrases differ")
+		return keybackup.Passphrase{}, usagef("the passphrases do not match")
 	}
 	return checkPassphrase(first, isNew)
 }

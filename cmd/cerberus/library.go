@@ -2,13 +2,14 @@ package main
 
 import "github.com/spf13/cobra"
 
-const libraryLong = `A library is a collection of texts. Clients search it on a node without telling
-the node what they ask or what they find.`
+const libraryLong = `A library is a collection of texts that clients search without revealing the
+question or the results to the nodes. Build one, publish it, and search it with
+"cerberus ask NAME QUESTION". For details, see docs/LIBRARIES.md.`
 
 func newLibrary(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "library",
-		Short: "Make collections of texts that clients ask in secret",
+		Short: "Build and publish text collections for private search",
 		Long:  libraryLong,
 	}
 	c.AddCommand(newLibraryBuild(g), newLibraryPublish(g), newLibraryList(g), newLibraryRemove(g))

@@ -16,12 +16,13 @@ import (
 	"github.com/cerberus-host/cerberus/library/extract"
 )
 
-const libraryBuildLong = `Build makes one file of all texts in folders: Markdown, plain text, HTML, and
-the documentation in Go code. It names what it could not read, and why. Links that lead out of a
-folder are not followed, and hidden files are left out. The same texts give the same file.
+const libraryBuildLong = `Build packs the documents in the given directories into one library file. It
+reads Markdown, plain text, HTML and Go doc comments, and lists the files that
+it could not read, with the reason. It skips hidden files and symbolic links
+that lead outside a directory. The same texts always produce the same file.
 
-Build again when the texts change: the file gets the next serial number, by which clients know a
-newer version.`
+Rebuild when the texts change. The file gets the next serial number, by which
+clients recognise a newer version.`
 
 // libraryFileEnd is how the names of collections end.
 const libraryFileEnd = ".library"
@@ -51,17 +52,18 @@ func newLibraryBuild(g *globals) *cobra.Command {
 	b := &libraryBuild{g: g}
 	c := &cobra.Command{
 		Use:   "build DOCS…",
-		Short: "Make a library of the texts in folders",
+		Short: "Build a library from directories of documents",
 		Long:  libraryBuildLong,
 		Example: "  cerberus library build handbook/\n" +
 			"  cerberus library build \"$(go env GOROOT)/src\" \"$(go env GOROOT)/doc\" --name go",
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(c *cobra.Command, args []string) error { return b.run(c.Context(), args) },
 	}
-	c.Flags().StringVar(&b.name, "name", "", "name of the library; without it, that of the folder")
-	c.Flags().StringVarP(&b.out, "out", "o", "", "file to write; without it, NAME.library")
+	c.Flags().StringVar(&b.name, "name", "",
+		"name of the library (default: the first directory's name)")
+	c.Flags().StringVarP(&b.out, "out", "o", "", "output file (default: NAME.library)")
 	c.Flags().Uint64Var(&b.serial, "serial", 0,
-		"number of this version; without it, the one after that of the file that is there")
+		"serial number (default: the existing file's, plus 1 if the texts changed)")
 	return c
 }
 
@@ -87,7 +89,7 @@ func (b *libraryBuild) run(ctx context.Context, from []string) error {
 	if errors.Is(err, library.ErrEmpty) {
 		p.done()
 		return errors.Join(b.printUnread(found.Unread), fmt.Errorf(
-			"%w in %s: only .md, .txt, .html and .go are read", err, strings.Join(from, ", ")))
+			"%w in %s: only .md, .txt, .html and .go files are read", err, strings.Join(from, ", ")))
 	}
 	if err != nil {
 		return fmt.Errorf("build library: %w", err)
@@ -109,13 +111,13 @@ func (b *libraryBuild) complete(folder string) error {
 	if b.name == "" {
 		path, err := filepath.Abs(folder)
 		if err != nil {
-			return fmt.Errorf("find the folder of documents: %w", err)
+			return fmt.Errorf("resolve document directory: %w", err)
 		}
 		b.name = strings.TrimSuffix(filepath.Base(path), filepath.Ext(path))
 	}
 	if !abi.ValidName(b.name) {
-		return usagef("%.80q cannot be the name of a library: give one with --name, of up to %d "+
-			"letters, digits, \"_\", \"-\", \".\" and inner spaces", b.name, abi.NameBytesMax)
+		return usagef("invalid library name %.80q: set --name to at most %d letters, digits, \"_\", "+
+			"\"-\", \".\" and inner spaces", b.name, abi.NameBytesMax)
 	}
 	if b.out == "" {
 		b.out = b.name + libraryFileEnd
@@ -131,17 +133,17 @@ func libraryAt(path string) (*library.Header, error) {
 		return nil, nil //nolint:nilnil // there may be none
 	}
 	if err != nil {
-		return nil, fmt.Errorf("open the library that is there: %w", err)
+		return nil, fmt.Errorf("open existing library: %w", err)
 	}
 	defer func() { _ = f.Close() }()
 	info, err := f.Stat()
 	if err != nil {
-		return nil, fmt.Errorf("open the library that is there: %w", err)
+		return nil, fmt.Errorf("open existing library: %w", err)
 	}
 	c, err := library.OpenFile(f, info.Size())
 	if err != nil {
-		return nil, fmt.Errorf("%s is there and is no library that this program reads: delete it, or "+
-			"write another file with -o: %w", path, err)
+		return nil, fmt.Errorf("%s exists and is not a library that this version can read; delete it, "+
+			"or choose another file with -o: %w", path, err)
 	}
 	return c.Header, nil
 }

@@ -14,18 +14,20 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-const libraryPublishLong = `Publish uploads a library and makes it the newest of its name: clients can ask it
-from then on. The node first checks that its parts belong together. You need the role author.
+const libraryPublishLong = `Publish uploads a library file and makes it the current version of that library.
+The node first checks that the file is consistent. Publishing requires the
+author role.
 
-What the cluster has already is not sent again. So repeat the command if it broke off, and publish a
-new file whenever the texts change. The one before it is answered for seven more days.
+Parts that the cluster already has are not uploaded again, so rerun the command
+to resume an interrupted upload or to publish changed texts. The previous
+version is still served for seven days.
 
-Everybody who may ask a library can read all of it.`
+Anyone who may search a library can read all of it.`
 
 func newLibraryPublish(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "publish FILE",
-		Short:   "Let clients ask a library (authors)",
+		Short:   "Publish a library to the cluster (authors)",
 		Long:    libraryPublishLong,
 		Example: "  cerberus library publish handbook.library",
 		Args:    cobra.ExactArgs(1),
@@ -63,8 +65,8 @@ func nameOfBrain(err error) error {
 		return err
 	}
 	taken := *refused
-	taken.Message = "a Brain has the library's name"
-	taken.Fix = "Build it again with another --name"
+	taken.Message = "a Brain already has the library's name"
+	taken.Fix = "Rebuild the library with another --name"
 	return &taken
 }
 
@@ -88,7 +90,7 @@ func newLibraryRow(l *cerberusv1.LibraryRecord) libraryRow {
 
 func newLibraryList(g *globals) *cobra.Command {
 	c := &cobra.Command{
-		Use: "list", Short: "List the libraries that can be asked", Args: cobra.NoArgs,
+		Use: "list", Short: "List the published libraries", Args: cobra.NoArgs,
 		RunE: g.withClient(func(ctx context.Context, o *opened, _ []string) error {
 			list, err := o.Libraries(ctx)
 			if err != nil {
@@ -114,13 +116,13 @@ func newLibraryList(g *globals) *cobra.Command {
 	return c
 }
 
-const libraryRemoveLong = `Remove takes a library out of service, with everything that was published
-under its name, which is free then. It is for the library's author and for admins. Whoever has read a
-text keeps it.`
+const libraryRemoveLong = `Remove withdraws all versions of a library and frees its name. Only the
+library's author or an admin may remove it. Clients keep any texts that they
+have already read.`
 
 func newLibraryRemove(g *globals) *cobra.Command {
 	c := &cobra.Command{
-		Use: "remove NAME", Short: "Take a library out of service (authors, admins)",
+		Use: "remove NAME", Short: "Remove a library from the cluster (authors, admins)",
 		Long: libraryRemoveLong, Args: cobra.ExactArgs(1),
 		RunE: g.withClient(func(ctx context.Context, o *opened, args []string) error {
 			return o.RemoveLibrary(ctx, args[0])

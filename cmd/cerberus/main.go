@@ -1,4 +1,5 @@
-// Command cerberus is the one binary of the project: client, node and author's tools.
+// Command cerberus runs WebAssembly plugins, called Brains, on encrypted data. The one binary
+// contains the client, the node and the tools for Brain authors. Run "cerberus help" for usage.
 package main
 
 import (

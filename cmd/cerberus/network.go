@@ -14,16 +14,16 @@ import (
 	"github.com/cerberus-host/cerberus/raftstore/ledger"
 )
 
-const networkLong = `Network shows the cluster's rules for units, where all units are, and what went on within the
-last 24 hours.
+const networkLong = `Network shows the cluster's payment rules, where its units are, and its activity
+over the last 24 hours.
 
-Units are the cluster's own bookkeeping: what a question costs its payer, and what those get who
-answered it. A new cluster is free: it has none, and only keeps receipts. "cerberus network use"
-changes that.`
+Units are the cluster's internal currency: clients pay them for questions, and
+those who answer earn them. A new cluster is free: it has no units and only
+records receipts. Use "cerberus network use" to change that.`
 
 func newNetwork(g *globals) *cobra.Command {
 	c := &cobra.Command{
-		Use: "network", Short: "Show the rules for units and the books, or change them (admins)",
+		Use: "network", Short: "Show or change the cluster's payment rules and unit supply",
 		Long: networkLong, Args: cobra.NoArgs,
 		RunE: g.withClient(func(ctx context.Context, o *opened, _ []string) error {
 			n, err := o.Network(ctx)
@@ -256,5 +256,5 @@ func presetTerms(name string) (*cerberusv1.Terms, error) {
 		}
 		names = append(names, p.Name)
 	}
-	return nil, usagef("%.20q is no set of rules: choose %s", name, strings.Join(names, ", "))
+	return nil, usagef("unknown preset %.20q: choose %s", name, strings.Join(names, ", "))
 }

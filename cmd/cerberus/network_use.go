@@ -12,17 +12,20 @@ import (
 	"github.com/cerberus-host/cerberus/raftstore/ledger"
 )
 
-const useLong = `Use changes the cluster's rules for units.
+const useLong = `Use switches the cluster to a preset of payment rules:
 
-  free       nothing has a price; the cluster keeps receipts, and budgets in work
-  shared     for those who run the nodes together: admins give out units, and the node that answers
-             gets the whole price
-  market     for authors and operators: a price is paid when validators accepted the proof, and
-             shared among node, validators, the Brain's owner and a fund
-  community  as market, and a Brain's number takes a licence, which units are burnt or staked for
+  free       Nothing has a price. The cluster records receipts and enforces
+             work budgets.
+  shared     For groups that run the nodes together. Admins issue units, and
+             the node that answers receives the whole price.
+  market     For authors and operators. The price is paid once validators
+             accept the proof, and is split among the node, the validators,
+             the Brain's owner and a fund.
+  community  Like market, but each Brain slot needs a licence, bought by
+             burning or staking units.
 
-With --dry-run it only says what would change. Questions that are open go on under the rules of
-before. Validators are trusted with units from then on: see docs/NETWORK.md.`
+Open questions finish under the previous rules. Once the cluster has units,
+validators are trusted with them; see docs/NETWORK.md.`
 
 func newNetworkUse(g *globals) *cobra.Command {
 	var dry bool
@@ -31,7 +34,7 @@ func newNetworkUse(g *globals) *cobra.Command {
 		names = append(names, p.Name)
 	}
 	c := &cobra.Command{
-		Use: "use free|shared|market|community", Short: "Change the rules for units (admins)",
+		Use: "use free|shared|market|community", Short: "Switch to a preset of payment rules (admins)",
 		Long: useLong, Args: cobra.ExactArgs(1),
 		ValidArgsFunction: cobra.FixedCompletions(names, cobra.ShellCompDirectiveNoFileComp),
 	}
@@ -58,7 +61,7 @@ func newNetworkUse(g *globals) *cobra.Command {
 		})(c, nil)
 	}
 	g.addWait(c)
-	c.Flags().BoolVar(&dry, "dry-run", false, "only say what would change")
+	c.Flags().BoolVar(&dry, "dry-run", false, "show the changes without applying them")
 	return c
 }
 
@@ -115,7 +118,8 @@ func (v termsView) rows() [][2]string {
 func newNetworkIssue(g *globals) *cobra.Command {
 	req := &cerberusv1.IssueUnitsRequest{}
 	c := &cobra.Command{
-		Use: "issue ADDRESS AMOUNT", Short: "Give an account new units, or some of the fund (admins)",
+		Use: "issue ADDRESS AMOUNT", Short: "Issue new units, or units from the fund, to an account " +
+			"(admins)",
 		Example: "  cerberus network issue 0x00000000000000000000000000000000000000aa 500 " +
 			"--note \"budget of 2027\"",
 		Args: cobra.ExactArgs(2),
@@ -142,9 +146,9 @@ func newNetworkIssue(g *globals) *cobra.Command {
 		})(c, nil)
 	}
 	g.addWait(c)
-	c.Flags().StringVar(&req.Note, "note", "", "what for; it stands in the receipt")
+	c.Flags().StringVar(&req.Note, "note", "", "note to record in the receipt")
 	c.Flags().BoolVar(&req.FromFund, "from-fund", false,
-		"take them from the fund, instead of new ones")
+		"pay from the fund instead of creating units")
 	return c
 }
 

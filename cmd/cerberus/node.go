@@ -20,15 +20,18 @@ import (
 	"github.com/cerberus-host/cerberus/raftstore"
 )
 
-const nodeLong = `Node runs one node of a cluster. It serves Connect RPC, health, metrics and the Brains that
-authors register. Alone it is a cluster of its own; "cerberus cluster --help" tells how several
-come together, docs/OPERATING.md how they are looked after. With a proving setup (--setup-dir) it
-proves the results of tasks whose clients ask for it; a ceremony makes one, see "cerberus
-ceremony --help".
+const nodeLong = `Node runs one node of a cluster. It serves the Connect RPC API, health checks,
+metrics and the registered Brains. On its own it forms a single-node cluster.
+See "cerberus cluster --help" to connect several nodes, and docs/OPERATING.md to
+operate them.
 
-Settings come from a file (--config), the environment (CERBERUS_…) and flags, each
-overruling the one before. The node listens on the loopback interface only, unless admins
-are configured.`
+With a proving setup (--setup-dir), the node proves results for clients that
+request it. See "cerberus ceremony --help" to generate a setup.
+
+Each setting below is also an environment variable and a key in the
+configuration file: --data-dir is CERBERUS_DATA_DIR and "data_dir". Flags
+override the environment, which overrides the file. To listen on anything but
+loopback, a node must have --admins or join an existing cluster.`
 
 // nodeFlags are the flags of the commands that run a node.
 type nodeFlags struct {
@@ -39,19 +42,34 @@ type nodeFlags struct {
 // addNodeFlags adds a flag for every setting of the configuration's table.
 func addNodeFlags(c *cobra.Command) *nodeFlags {
 	f := &nodeFlags{values: make(map[string]*string)}
-	c.Flags().StringVar(&f.file, "config", "", "settings file, one JSON object")
+	c.Flags().StringVar(&f.file, "config", "", "configuration file, a JSON object")
 	for _, s := range config.Settings() {
 		// The help would take what stands between backquotes for the name of the value.
-		help := fmt.Sprintf("%s (environment: %s", strings.ReplaceAll(s.Help, "`", `"`), s.Env())
+		help := strings.ReplaceAll(s.Help, "`", `"`)
 		if s.Default != "" {
-			help += "; default " + s.Default
+			help += " (default " + s.Default + ")"
 		}
-		f.values[s.Key] = c.Flags().String(s.Flag(), "", help+")")
+		f.values[s.Key] = c.Flags().String(s.Flag(), "", help)
 		if s.Default == "false" {
 			// Else it would take the next flag for its value.
 			c.Flags().Lookup(s.Flag()).NoOptDefVal = "true"
 		}
 	}
+	groupFlags(c,
+		flagGroup{"Cluster Flags", []string{
+			"advertise", "join", "expect", "token-file", "roles", "region", "account", "min-price",
+		}},
+		flagGroup{"Access Flags", []string{
+			"admins", "open-to-clients", "allowed-origins", "tls-cert", "tls-key",
+		}},
+		flagGroup{"Compute Flags", []string{
+			"engine", "workers", "memory-bytes", "library-memory-bytes", "task-timeout", "stop-timeout",
+		}},
+		flagGroup{"Storage Flags", []string{
+			"task-retention", "disk-floor-bytes", "blob-bytes-max", "blob-cache-bytes-max", "bucket",
+			"bucket-credentials",
+		}},
+	)
 	return f
 }
 
@@ -144,8 +162,8 @@ func loadSetup(folder string) (*opening.Setup, error) {
 	}
 	setup, err := opening.Load(folder)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w; name the folder that a ceremony wrote, or leave out "+
-			"--setup-dir", folder, err)
+		return nil, fmt.Errorf(
+			"%s: %w; set --setup-dir to the \"setup\" directory of a ceremony, or omit it", folder, err)
 	}
 	return setup, nil
 }
@@ -171,7 +189,7 @@ func (g *globals) startNode(
 		err = n.WaitReady(ctx)
 	}
 	if ctx.Err() != nil {
-		err = errors.New("it was stopped before it took tasks")
+		err = errors.New("interrupted before the node was ready")
 	}
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("start node: %w", err), closeNode(n))
@@ -183,14 +201,14 @@ func (g *globals) startNode(
 func openError(cfg config.Config, err error) error {
 	switch {
 	case errors.Is(err, syscall.EADDRINUSE):
-		return fmt.Errorf("open node: %w: stop the program that listens on %s, perhaps another node, "+
-			"or name another address with --listen", err, cfg.Listen)
+		return fmt.Errorf("open node: %w: stop the process that listens on %s (perhaps another node), "+
+			"or choose another address with --listen", err, cfg.Listen)
 	case errors.Is(err, raftstore.ErrLocked):
-		return fmt.Errorf("open node: %w: stop the node that runs there, or name another folder with "+
-			"--data-dir", err)
+		return fmt.Errorf(
+			"open node: %w: stop the node that uses this directory, or choose another with --data-dir", err)
 	case errors.Is(err, fs.ErrPermission), errors.Is(err, syscall.EROFS):
-		return fmt.Errorf("open node: %w: let this user write there, or name another folder with "+
-			"--data-dir", err)
+		return fmt.Errorf("open node: %w: make the directory writable for this user, or choose another "+
+			"with --data-dir", err)
 	default:
 		return fmt.Errorf("open node: %w", err)
 	}

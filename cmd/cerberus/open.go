@@ -45,7 +45,7 @@ const (
 
 // open makes the client of the command line's globals.
 func (g *globals) open(ctx context.Context) (*opened, error) {
-	home, err := g.folder()
+	home, err := g.homeDir()
 	if err != nil {
 		return nil, err
 	}
@@ -78,7 +78,7 @@ func (g *globals) open(ctx context.Context) (*opened, error) {
 // node as it is, and so does --max-staleness.
 func (g *globals) openReady(ctx context.Context) (*opened, error) {
 	if g.stale != 0 && (g.stale < time.Millisecond || g.stale > staleMax) {
-		return nil, usagef("give a --max-staleness from 1ms to %s", staleMax)
+		return nil, usagef("--max-staleness must be from 1ms to %s", staleMax)
 	}
 	o, err := g.open(ctx)
 	if err != nil {

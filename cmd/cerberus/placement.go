@@ -12,16 +12,16 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 )
 
-const removeLong = `Rm drops a task of yours that has ended, and deletes its inputs, outputs and proof on every
-node that has them. Each node signs a receipt. Blobs that other tasks name are kept, and so are
-your evaluation keys: see "cerberus keys revoke".
+const removeLong = `Rm deletes one of your finished tasks, with its inputs, outputs and proof, from
+every node. Each node signs a deletion receipt. Blobs that other tasks use are
+not deleted, and neither are your evaluation keys; see "cerberus keys revoke".
 
-A node that gives no word is named. It deletes its copies as soon as it hears from the cluster;
-until then they are there.`
+Nodes that do not respond are listed. They keep their copies until they
+reconnect to the cluster.`
 
 func newTaskRemove(g *globals) *cobra.Command {
 	c := &cobra.Command{
-		Use: "rm TASK", Short: "Delete an ended task and its data on every node",
+		Use: "rm TASK", Short: "Delete a finished task and its data on every node",
 		Long: removeLong, Args: cobra.ExactArgs(1), ValidArgsFunction: g.completeTasks,
 		RunE: g.withTask(func(ctx context.Context, o *opened, id abi.TaskID) error {
 			p, err := o.RemoveTask(ctx, id)
@@ -36,17 +36,17 @@ func newTaskRemove(g *globals) *cobra.Command {
 	return c
 }
 
-const placementLong = `Placement asks every node that can have had bytes of a task whether and when it had them, and
-checks the nodes' signatures. With -o the report is written to a file, which "cerberus verify"
-checks anywhere, without a node.
+const placementLong = `Placement asks every node that may have stored a task's data whether and when it
+did, and verifies the nodes' signatures. With -o it also saves the report, which
+"cerberus verify" can check offline.
 
-A region is what a node's operator declares; nobody measures it. That no node is missing from the
-list is the word of the node that you asked.`
+Regions are declared by node operators and are not verified. You also trust the
+node that you ask to list all the nodes involved.`
 
 func newTaskPlacement(g *globals) *cobra.Command {
 	var out string
 	c := &cobra.Command{
-		Use: "placement TASK", Short: "Show where the bytes of a task were, signed by each node",
+		Use: "placement TASK", Short: "Show which nodes stored a task's data, signed by each node",
 		Long: placementLong, Args: cobra.ExactArgs(1), ValidArgsFunction: g.completeTasks,
 		RunE: g.withTask(func(ctx context.Context, o *opened, id abi.TaskID) error {
 			p, err := o.Placement(ctx, id)
@@ -68,13 +68,14 @@ func newTaskPlacement(g *globals) *cobra.Command {
 	}
 	g.addWait(c)
 	g.addStale(c)
-	c.Flags().StringVarP(&out, "out", "o", "", "also write the report to a file that is not there yet")
+	c.Flags().StringVarP(&out, "out", "o", "", "also write the report to this new file")
 	return c
 }
 
-const revokeLong = `Revoke deletes, on every node that has them, the evaluation keys that were made from a secret
-key of yours. Each node signs a receipt. The secret key stays; the next ask that needs evaluation
-keys sends them again. To be rid of both, revoke first, then "cerberus keys rm".`
+const revokeLong = `Revoke deletes the evaluation keys derived from one of your secret keys from
+every node. Each node signs a deletion receipt. The secret key is not deleted,
+and the next ask that needs evaluation keys uploads them again. To delete both,
+run revoke and then "cerberus keys rm".`
 
 func newKeysRevoke(g *globals, name, params *string) *cobra.Command {
 	c := &cobra.Command{

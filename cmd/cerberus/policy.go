@@ -11,16 +11,19 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-const policyLong = `Policy shows the limits that hold in the whole cluster. With flags it changes those that you
-name, and leaves the others as they are, also if another admin changes them at the same moment.
+const policyLong = `Policy shows the cluster-wide limits. With flags it changes only the limits that
+you specify, so it does not overwrite another admin's concurrent change to the
+others. A number or duration of 0 restores the default.
 
-A number or time of 0 stands for the default. Tasks that are there already go on, whatever changes:
-also those of clients that may submit no more.`
+Existing tasks continue after a change, even if their client may not submit new
+ones.`
 
 // limit is a limit of the cluster that admins may change.
 type limit struct {
 	// name is that of the field in the API and in JSON.
-	name, help string
+	name string
+	// meaning is a column of the command's output, which scripts may read; usage is the flag's help.
+	meaning, usage string
 	// value is what the cluster has, asked what a request sets: a pointer to an optional field.
 	value, asked any
 }
@@ -29,46 +32,57 @@ func limits(p *cerberusv1.Policy, r *cerberusv1.SetPolicyRequest) []limit {
 	return []limit{
 		{
 			"open_to_clients", "whether accounts without a role may submit tasks",
+			"whether accounts without a role may submit tasks: true or false",
 			p.GetOpenToClients(), &r.OpenToClients,
 		},
 		{
 			"live_tasks_per_client_max", "tasks of one client that may wait, run or be proved at once",
+			"maximum tasks per client that are queued, running or being proved",
 			p.GetLiveTasksPerClientMax(), &r.LiveTasksPerClientMax,
 		},
 		{
-			"live_tasks_max", "tasks of all clients that may do so", p.GetLiveTasksMax(),
-			&r.LiveTasksMax,
+			"live_tasks_max", "tasks of all clients that may do so",
+			"maximum tasks in the cluster that are queued, running or being proved",
+			p.GetLiveTasksMax(), &r.LiveTasksMax,
 		},
 		{
-			"attempts_max", "how often a task is tried before it counts as failed", p.GetAttemptsMax(),
-			&r.AttemptsMax,
+			"attempts_max", "how often a task is tried before it counts as failed",
+			"maximum attempts at a task before it fails",
+			p.GetAttemptsMax(), &r.AttemptsMax,
 		},
 		{
 			"blob_bytes_per_owner_max", "bytes of inputs, keys and results that one account may store",
+			"storage quota per account for inputs, keys and results, in bytes",
 			p.GetBlobBytesPerOwnerMax(), &r.BlobBytesPerOwnerMax,
 		},
 		{
 			"blob_copies", "how many nodes must have a blob before a task may name it",
+			"number of nodes that must store a blob before a task can use it",
 			p.GetBlobCopies(), &r.BlobCopies,
 		},
 		{
-			"verdict_quorum", "how many validators have to agree about a proof", p.GetVerdictQuorum(),
-			&r.VerdictQuorum,
+			"verdict_quorum", "how many validators have to agree about a proof",
+			"number of validators that must agree on a proof",
+			p.GetVerdictQuorum(), &r.VerdictQuorum,
 		},
 		{
-			"proof_attempts_max", "how many proofs of one task are tried", p.GetProofAttemptsMax(),
-			&r.ProofAttemptsMax,
+			"proof_attempts_max", "how many proofs of one task are tried",
+			"maximum attempts at proving a task",
+			p.GetProofAttemptsMax(), &r.ProofAttemptsMax,
 		},
 		{
-			"proof_deadline_ms", "how long a node may take for a proof", p.GetProofDeadlineMs(),
-			&r.ProofDeadlineMs,
+			"proof_deadline_ms", "how long a node may take for a proof",
+			"time that a node has to generate a proof",
+			p.GetProofDeadlineMs(), &r.ProofDeadlineMs,
 		},
 		{
-			"verdict_deadline_ms", "how long a proof waits for its verdicts", p.GetVerdictDeadlineMs(),
-			&r.VerdictDeadlineMs,
+			"verdict_deadline_ms", "how long a proof waits for its verdicts",
+			"time that validators have to verify a proof",
+			p.GetVerdictDeadlineMs(), &r.VerdictDeadlineMs,
 		},
 		{
 			"queue_deadline_ms", "how long a task waits for a node before it fails",
+			"time that a task can wait for a node before it fails",
 			p.GetQueueDeadlineMs(), &r.QueueDeadlineMs,
 		},
 	}
@@ -84,20 +98,20 @@ func (l limit) addFlag(c *cobra.Command) (ask func() error) {
 	flags, name := c.Flags(), l.flag()
 	switch field := l.asked.(type) {
 	case **bool:
-		v := flags.Bool(name, false, l.help)
+		v := flags.Bool(name, false, l.usage)
 		flags.Lookup(name).NoOptDefVal = "" // "--open-to-clients false" is no flag and a stray word
 		return func() error { *field = v; return nil }
 	case **uint32:
-		v := flags.Uint32(name, 0, l.help)
+		v := flags.Uint32(name, 0, l.usage)
 		return func() error { *field = v; return nil }
 	case **uint64:
-		v := flags.Uint64(name, 0, l.help)
+		v := flags.Uint64(name, 0, l.usage)
 		return func() error { *field = v; return nil }
 	case **int64:
-		v := flags.Duration(name, 0, l.help)
+		v := flags.Duration(name, 0, l.usage)
 		return func() error {
 			if *v != v.Truncate(time.Millisecond) {
-				return usagef("--%s is in whole milliseconds, not %s", name, v)
+				return usagef("--%s must be a whole number of milliseconds, not %s", name, v)
 			}
 			*field = new(v.Milliseconds())
 			return nil
@@ -108,7 +122,7 @@ func (l limit) addFlag(c *cobra.Command) (ask func() error) {
 
 func newClusterPolicy(g *globals) *cobra.Command {
 	c := &cobra.Command{
-		Use: "policy", Short: "Show the limits of the cluster, or change some (admins)",
+		Use: "policy", Short: "Show the cluster's limits, or change them (admins)",
 		Long: policyLong, Args: cobra.NoArgs,
 	}
 	req := &cerberusv1.SetPolicyRequest{}
@@ -149,9 +163,9 @@ func (g *globals) printPolicy(p *cerberusv1.Policy) error {
 	for _, l := range limits(p, &cerberusv1.SetPolicyRequest{}) {
 		values[l.name] = l.value
 		if ms, ok := l.value.(int64); ok {
-			t.row(l.flag(), time.Duration(ms)*time.Millisecond, l.help)
+			t.row(l.flag(), time.Duration(ms)*time.Millisecond, l.meaning)
 		} else {
-			t.row(l.flag(), fmt.Sprint(l.value), l.help)
+			t.row(l.flag(), fmt.Sprint(l.value), l.meaning)
 		}
 	}
 	if g.json {

@@ -17,22 +17,22 @@ import (
 	"github.com/cerberus-host/cerberus/raftstore"
 )
 
-const recoverLong = `Recover is for a cluster that has lost the majority of its voters for good: nothing can be decided
-any more, and waiting does not help. It makes a stopped node go on without them. Without --yes it
-only says what it would do.
+const recoverLong = `Recover restores a cluster that has permanently lost the majority of its voters
+and so cannot commit anything. It reconfigures a stopped node to continue
+without them. Without --yes it is a dry run.
 
-Nodes that only have new addresses are not lost: start all of them with --join and these addresses,
-and they find each other.
+If nodes have only changed addresses, do not recover. Start all of them with
+--join set to the new addresses.
 
- 1. Make sure that the lost nodes never start again with their data: they would go on as a second
-    cluster.
- 2. Stop the nodes that are left, and run this on each of them without --yes. The one with the
-    latest entry has lost the least: recover that one.
- 3. Start it. Start the others with empty data directories and a new token each; remove the
-    lost ones with "cerberus cluster remove".
+  1. Make sure that the lost nodes never restart with their data: they would
+     form a second cluster.
+  2. Stop the surviving nodes and run this command on each without --yes. The
+     node with the latest log entry has lost the least; rerun there with --yes.
+  3. Start that node. Start the other survivors with empty data directories and
+     a new token each, and remove the lost nodes with "cerberus cluster remove".
 
-With --keep several nodes go on together, the one with the latest entry among them: stop them all,
-and run the same command on each.`
+To keep several nodes, which must include the one with the latest entry, stop
+them all and run the same command with --keep on each.`
 
 func newClusterRecover(g *globals) *cobra.Command {
 	var (
@@ -42,15 +42,15 @@ func newClusterRecover(g *globals) *cobra.Command {
 	)
 	c := &cobra.Command{
 		Use:   "recover --data-dir DIR",
-		Short: "Go on after the majority of the voters was lost for good (on a stopped node)",
+		Short: "Recover a stopped node after permanent loss of quorum",
 		Long:  recoverLong, Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			if dir == "" {
-				return usagef("give the data directory of the stopped node, with --data-dir DIR")
+				return usagef("--data-dir DIR is required: give the stopped node's data directory")
 			}
 			key, err := identity.LoadKey(filepath.Join(dir, "node.key"))
 			if errors.Is(err, fs.ErrNotExist) {
-				return usagef("%s is no data directory of a node", dir)
+				return usagef("%s is not a node's data directory", dir)
 			}
 			if err != nil {
 				return err
@@ -70,8 +70,8 @@ func newClusterRecover(g *globals) *cobra.Command {
 	}
 	c.Flags().StringVar(&dir, "data-dir", "", "data directory of the stopped node")
 	c.Flags().StringSliceVar(&keep, "keep", nil,
-		"addresses of other voters that go on, too; default: this node alone")
-	c.Flags().BoolVar(&yes, "yes", false, "do it, instead of saying what would be done")
+		"addresses of other surviving voters (default: only this node)")
+	c.Flags().BoolVar(&yes, "yes", false, "perform the recovery instead of a dry run")
 	return c
 }
 
@@ -94,7 +94,7 @@ func recoverNode(
 			return m.Address == a
 		})
 		if i < 0 {
-			return look, usagef("%s is no member that this node knows", a)
+			return look, usagef("%s is not a cluster member known to this node", a)
 		}
 		members = append(members, look.Before[i].Member)
 	}
@@ -130,8 +130,8 @@ func checkLost(
 				answers <- nil
 				return
 			}
-			answers <- usagef("%s at %s is alive: start this node again instead, and wait for a leader; or "+
-				"stop that one for good", m.Address, m.Endpoint)
+			answers <- usagef("%s at %s is alive: restart this node and wait for a leader, or shut that "+
+				"node down permanently", m.Address, m.Endpoint)
 		}()
 	}
 	var errs []error

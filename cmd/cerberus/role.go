@@ -13,14 +13,15 @@ import (
 
 func newRole(g *globals) *cobra.Command {
 	c := &cobra.Command{
-		Use: "role", Short: "List roles, grant or revoke them (admins), or show your own address",
+		Use: "role", Short: "List, grant and revoke roles, or show your address",
 		Args: cobra.NoArgs,
 	}
 	c.AddCommand(newRoleList(g))
 	for _, grant := range []bool{true, false} {
-		use, short := "grant ADDRESS admin|author|client|validator", "Give an account a role"
+		use, short := "grant ADDRESS admin|author|client|validator", "Grant a role to an account (admins)"
 		if !grant {
-			use, short = "revoke ADDRESS admin|author|client|validator", "Take a role from an account"
+			use, short = "revoke ADDRESS admin|author|client|validator",
+				"Revoke a role from an account (admins)"
 		}
 		sub := &cobra.Command{
 			Use: use, Short: short, Args: cobra.ExactArgs(2),
@@ -31,7 +32,7 @@ func newRole(g *globals) *cobra.Command {
 				}
 				role, ok := cerberusv1.Role_value["ROLE_"+strings.ToUpper(args[1])]
 				if !ok || role == 0 {
-					return usagef("%.20q is no role: admin, author, client or validator", args[1])
+					return usagef("unknown role %.20q: choose admin, author, client or validator", args[1])
 				}
 				return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
 					return o.SetRole(ctx, who, cerberusv1.Role(role), grant)

@@ -66,7 +66,7 @@ type proofsView struct {
 func newStatus(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "status",
-		Short: "Show the state of the node",
+		Short: "Show the node's status",
 		Args:  cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) (err error) {
 			o, err := g.open(c.Context())

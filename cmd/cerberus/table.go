@@ -12,17 +12,17 @@ import (
 
 // table prints rows in aligned columns.
 type table struct {
-	heads []string
-	rows  [][]any
+	headers []string
+	rows    [][]any
 }
 
-func newTable(heads ...string) *table { return &table{heads: heads} }
+func newTable(headers ...string) *table { return &table{headers: headers} }
 
 func (t *table) row(cells ...any) { t.rows = append(t.rows, cells) }
 
 func (t *table) print(g *globals) error {
 	w := tabwriter.NewWriter(g.out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(w, strings.Join(t.heads, "\t"))
+	fmt.Fprintln(w, strings.Join(t.headers, "\t"))
 	for _, r := range t.rows {
 		cells := make([]string, len(r))
 		for i, c := range r {

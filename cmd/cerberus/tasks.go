@@ -64,7 +64,7 @@ func newTasks(g *globals) *cobra.Command {
 	)
 	c := &cobra.Command{
 		Use:   "tasks",
-		Short: "List your tasks, newest first",
+		Short: "List and manage your tasks",
 		Args:  cobra.NoArgs,
 		RunE: g.withClient(func(ctx context.Context, o *opened, _ []string) error {
 			tasks, more, err := listTasks(ctx, o, all, limit)
@@ -73,7 +73,7 @@ func newTasks(g *globals) *cobra.Command {
 			}
 			o.progress.done()
 			if more && !g.quiet {
-				if _, err := fmt.Fprintf(g.err, "these are the newest %d tasks; --limit shows more\n",
+				if _, err := fmt.Fprintf(g.err, "showing the newest %d tasks; raise --limit to see more\n",
 					limit); err != nil {
 					return fmt.Errorf("write notice: %w", err)
 				}
@@ -97,12 +97,12 @@ func newTasks(g *globals) *cobra.Command {
 	list := c.RunE
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if limit < 1 {
-			return usagef("give a --limit of at least 1")
+			return usagef("--limit must be at least 1")
 		}
 		return list(c, args)
 	}
-	c.Flags().BoolVar(&all, "all", false, "list everybody's tasks (admins)")
-	c.Flags().IntVar(&limit, "limit", 100, "list at most this many")
+	c.Flags().BoolVar(&all, "all", false, "list the tasks of all clients (admins)")
+	c.Flags().IntVar(&limit, "limit", 100, "maximum number of tasks to list")
 	c.AddCommand(newTaskResult(g), newTaskShow(g), newTaskCancel(g), newTaskRemove(g),
 		newTaskPlacement(g))
 	return c
@@ -129,7 +129,7 @@ func listTasks(
 func newTaskShow(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "show TASK",
-		Short: "Show what the node knows of a task",
+		Short: "Show a task's details as JSON",
 		Args:  cobra.ExactArgs(1), ValidArgsFunction: g.completeTasks,
 		RunE: g.withTask(func(ctx context.Context, o *opened, id abi.TaskID) error {
 			t, err := o.Task(ctx, id)
@@ -148,7 +148,7 @@ func newTaskShow(g *globals) *cobra.Command {
 func newTaskCancel(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "cancel TASK",
-		Short: "Cancel a task of yours that has not ended",
+		Short: "Cancel one of your unfinished tasks",
 		Args:  cobra.ExactArgs(1), ValidArgsFunction: g.completeTasks,
 		RunE: g.withTask(func(ctx context.Context, o *opened, id abi.TaskID) error {
 			return o.Cancel(ctx, id)

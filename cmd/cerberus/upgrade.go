@@ -15,13 +15,14 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-const upgradeLong = `Upgrade lets the cluster use what came with newer programs. Install the new program on all nodes
-first, one after the other. Until this command nothing changes for the cluster, and every node
-can go back to the old program. After it older programs take no part in the cluster any more.
+const upgradeLong = `Upgrade enables the features of a newer cerberus version by raising the cluster
+level. First install the new binary on every node, one at a time. Until you run
+this command, the cluster behaves as before and any node can be rolled back.
+Afterwards, older binaries cannot take part in the cluster.
 
-It shows which program each node runs, writes a backup, and raises the level of the cluster to the
-highest that all programs know. While a node is silent or has an older program it names the node and
-changes nothing.`
+The command lists each node's version, saves a backup, and raises the level to
+the highest that all nodes support. If a node is unreachable or outdated, it
+names the node and changes nothing.`
 
 // heardWait is how long the command waits for a new leader to hear of all nodes.
 const heardWait = 10 * time.Second
@@ -32,11 +33,11 @@ func newClusterUpgrade(g *globals) *cobra.Command {
 		without, dry bool
 	)
 	c := &cobra.Command{
-		Use: "upgrade", Short: "Let the cluster use what all its nodes' programs know (admins)",
+		Use: "upgrade", Short: "Raise the cluster level after upgrading all nodes (admins)",
 		Long: upgradeLong, Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			if file != "" && (without || dry) {
-				return usagef("--backup names the file of a backup that is not to be written")
+				return usagef("--backup cannot be combined with --no-backup or --dry-run")
 			}
 			return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
 				levels, err := g.readLevels(ctx, o)
@@ -65,8 +66,8 @@ func newClusterUpgrade(g *globals) *cobra.Command {
 	}
 	g.addWait(c)
 	c.Flags().StringVar(&file, "backup", "",
-		"file for the backup; default: one in this folder, named by level and time")
-	c.Flags().BoolVar(&without, "no-backup", false, "write no backup")
+		"backup file (default: before-level-LEVEL-TIME.backup)")
+	c.Flags().BoolVar(&without, "no-backup", false, "skip the backup")
 	c.Flags().BoolVar(&dry, "dry-run", false, "only show which nodes are ready")
 	return c
 }
@@ -122,8 +123,9 @@ func (l *levels) blocked() error {
 	if len(l.behind) == 0 {
 		return nil
 	}
-	return fmt.Errorf("%w: not all nodes are ready for level %d: %s. Install the newer program there, or "+
-		"take out what is lost for good with `cerberus cluster remove`", client.ErrRefused, l.next,
+	return fmt.Errorf("%w: not all nodes are ready for level %d: %s. Install the new binary on "+
+		"those nodes, or remove permanently lost ones with `cerberus cluster remove`",
+		client.ErrRefused, l.next,
 		strings.Join(l.behind, "; "))
 }
 
@@ -154,8 +156,8 @@ func (g *globals) readLevels(ctx context.Context, o *opened) (*levels, error) {
 		return nil, err
 	}
 	if s.GetLevelKnown() == 0 {
-		return nil, fmt.Errorf("%w: the node at %s is too old for this: install the newer program there "+
-			"first", client.ErrRefused, o.Node())
+		return nil, fmt.Errorf("%w: the node at %s is too old for this command: install the new binary "+
+			"on it first", client.ErrRefused, o.Node())
 	}
 	end := time.After(heardWait)
 	tick := time.NewTicker(heardWait / 20)

@@ -18,19 +18,22 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 )
 
-const verifyLong = `Verify checks a bundle that "cerberus attestation export" wrote: that the encrypted outputs
-in it are what the named module computes from the encrypted inputs under the key set, up to
-the noise that the Plan states. It calls no node and decrypts nothing.
+const verifyLong = `Verify checks a file offline. It contacts no node and decrypts nothing.
 
-The module, its model, the key set and the inputs are found by their digests in your store,
-in the bundle's own file (--full), beside it, among the Brains that ship, or in the --with folder. In a folder, files are
-looked at that are named by a digest in hex or end in .wasm, .model or .vk.
+For a bundle from "cerberus attestation export", it verifies that the encrypted
+outputs are the result of running the named module on the encrypted inputs under
+the key set, up to the noise that the Plan allows. You must trust the bundle's
+setup; see "cerberus setup --help".
 
-The setup must be one that you trust: see "cerberus setup --help".
+The module, model, key set and inputs are looked up by digest in your store
+under --home, in the bundle (if exported with --full), next to the bundle, among
+the shipped Brains, and in the --with directory. In a directory, only files that
+are named by a hex digest or end in .wasm, .model or .vk are read.
 
-Of a file that "cerberus tasks placement" wrote it checks each node's signature. Of one that
-"cerberus account receipt" wrote it checks that the receipt is among those whose root most voters of
-the cluster signed.`
+For a report from "cerberus tasks placement", it verifies each node's signature.
+
+For a receipt from "cerberus account receipt", it verifies that the receipt is
+covered by a Merkle root that a majority of the cluster's voters signed.`
 
 func newVerify(g *globals) *cobra.Command {
 	var (
@@ -39,7 +42,7 @@ func newVerify(g *globals) *cobra.Command {
 		voters  []string
 	)
 	c := &cobra.Command{
-		Use: "verify FILE", Short: "Verify the attestation of a result, a receipt, or a report of placement",
+		Use: "verify FILE", Short: "Verify an attestation, receipt or placement report offline",
 		Long: verifyLong,
 		Example: "  cerberus verify answer.bundle --explain\n" +
 			"  cerberus verify answer.bundle --with brains",
@@ -69,10 +72,11 @@ func newVerify(g *globals) *cobra.Command {
 			return g.verify(c.Context(), pack, sources, explain)
 		},
 	}
-	c.Flags().StringVar(&with, "with", "", "folder to find module, model, key set and inputs in")
-	c.Flags().BoolVar(&explain, "explain", false, "print what the proof rests on")
+	c.Flags().StringVar(&with, "with", "",
+		"directory to search for the module, model, key set and inputs")
+	c.Flags().BoolVar(&explain, "explain", false, "also print what the proof relies on")
 	c.Flags().StringSliceVar(&voters, "voters", nil,
-		"of a receipt: addresses of the nodes that vote in its cluster (default: those that it names)")
+		"for a receipt, the addresses of the cluster's voters (default: those in the file)")
 	g.addDevelopment(c)
 	return c
 }
@@ -154,13 +158,16 @@ func argumentsText(args map[string]string) string {
 	return strings.Join(parts, ", ")
 }
 
-const exportLong = `Export fetches the attestation of a task and writes it to a file for "cerberus verify"; a proof
-that is being made is waited for. What verify needs beside the bundle is kept in your store: with --full
-it is in the file too, so that the file can be verified anywhere, with no node.`
+const exportLong = `Export downloads the attestation of a task and writes it to a bundle for
+"cerberus verify". If the proof is still being generated, it waits.
+
+The other data that verification needs is saved in your store under --home. With
+--full it is also included in the bundle, which can then be verified offline on
+any machine.`
 
 func newAttestation(g *globals) *cobra.Command {
 	c := &cobra.Command{
-		Use: "attestation", Short: "Get the attestations of your tasks", Args: cobra.NoArgs,
+		Use: "attestation", Short: "Export the attestations of your tasks", Args: cobra.NoArgs,
 	}
 	var (
 		out  string
@@ -172,16 +179,16 @@ func newAttestation(g *globals) *cobra.Command {
 	}
 	export.RunE = func(c *cobra.Command, args []string) error {
 		if out == "" {
-			return usagef("give the file to write to, with -o FILE")
+			return usagef("an output file is required: use -o FILE")
 		}
 		return g.withTask(func(ctx context.Context, o *opened, id abi.TaskID) error {
 			return g.exportAttestation(ctx, o, id, out, full)
 		})(c, args)
 	}
 	g.addWait(export)
-	export.Flags().StringVarP(&out, "out", "o", "", "file to write to; it must not be there yet")
+	export.Flags().StringVarP(&out, "out", "o", "", "output file, which must not exist (required)")
 	export.Flags().BoolVar(&full, "full", false,
-		"put module, model, key set, inputs and verifying key into the file too")
+		"include the module, model, key set, inputs and verifying key")
 	c.AddCommand(export)
 	return c
 }
@@ -221,7 +228,7 @@ func (g *globals) exportAttestation(
 func writeNew(name string, data []byte, mode fs.FileMode) error {
 	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
 	if errors.Is(err, fs.ErrExist) {
-		return usagef("%s is there already: remove it, or name another file", name)
+		return usagef("%s already exists: remove it, or choose another file", name)
 	}
 	if err != nil {
 		return usageError{err}

@@ -23,13 +23,13 @@ func (d *door) open(ctx context.Context, link string) error {
 	}
 	file, err := os.CreateTemp("", "cerberus-web-*.html") // with mode 0600
 	if err != nil {
-		return fmt.Errorf("make the file that leads to the page: %w", err)
+		return fmt.Errorf("create redirect file: %w", err)
 	}
 	d.path = file.Name()
 	_, err = fmt.Fprintf(file, "<!doctype html><meta charset=\"utf-8\"><title>cerberus</title>\n"+
 		"<meta http-equiv=\"refresh\" content=\"0;url=%s\">\n", html.EscapeString(link))
 	if err := errors.Join(err, file.Close()); err != nil {
-		return fmt.Errorf("write the file that leads to the page: %w", err)
+		return fmt.Errorf("write redirect file: %w", err)
 	}
 	//nolint:gosec // the program is the system's own
 	c := exec.CommandContext(context.WithoutCancel(ctx), program, append(args, d.path)...)
@@ -48,7 +48,7 @@ func (d *door) close() error {
 		return nil
 	}
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("remove the file that led to the page: %w", err)
+		return fmt.Errorf("remove redirect file: %w", err)
 	}
 	return nil
 }
