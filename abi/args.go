@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Arg is one public argument of a task: it leaves the client's machine in clear.
+// Arg is one public argument of a task: it leaves the client's machine as plaintext.
 type Arg struct {
 	Name  string `json:"name"`
 	Value string `json:"value"`

@@ -58,9 +58,9 @@ const (
 // String returns the name in the WebAssembly text format.
 func (v ValueType) String() string { return [...]string{"i32", "i64", "f64"}[v] }
 
-// CostClass groups host functions by what their price depends on. Prices are in units of gas:
-// one is about the time that a plain WebAssembly operator takes, a nanosecond at most. The
-// table of prices is package hostcall's.
+// CostClass groups host functions by what their price depends on. Prices are in units of gas: one
+// is about the time that a plain WebAssembly operator takes, a nanosecond at most. Package hostcall
+// has the price table.
 type CostClass uint8
 
 // The cost classes.

@@ -2,10 +2,10 @@ package abi
 
 import "fmt"
 
-// Handle is what a guest holds of a node of the Program. It packs an index (bits 0-31)
-// and a generation (bits 32-62); the sign bit is clear, so that a negative i64 is an
-// [Errno]. The generation is a fixed function of the run's entry point and the index, so
-// a handle tells a guest nothing that module and public arguments did not fix.
+// Handle is a guest's reference to a node of the Program. It packs an index (bits 0-31) and a
+// generation (bits 32-62); the sign bit is clear, so that a negative i64 is an [Errno]. The
+// generation is a fixed function of the run's entry point and the index, so a handle tells a guest
+// nothing that module and public arguments did not fix.
 type Handle int64
 
 // handleGenerationMask keeps a generation within 31 bits.

@@ -5,9 +5,9 @@ import "slices"
 // ManifestVersion is the version of the manifest's form; do not renumber.
 const ManifestVersion = 1
 
-// Manifest is what a module says about itself. It travels as canonical JSON in the custom
-// section [ManifestSection] of the module, so the module's digest binds it, and it is
-// never the result of running code. [ParseManifest] returns checked values only.
+// Manifest is a module's description of itself. It is stored as canonical JSON in the custom
+// section [ManifestSection] of the module, so the module's digest binds it, and it is never the
+// result of running code. [ParseManifest] returns checked values only.
 type Manifest struct {
 	// Manifest is the version of this form: [ManifestVersion].
 	Manifest int `json:"manifest"`
@@ -96,7 +96,7 @@ type Field struct {
 	Keys map[string][]string `json:"keys,omitempty"`
 }
 
-// Packing says how a vector lies in the ring.
+// Packing specifies how a vector is encoded in the ring.
 type Packing string
 
 // The packings.
@@ -197,7 +197,7 @@ func (t Tensor) Count() int {
 // end is the offset of the first byte behind the tensor; shape and type were checked.
 func (t Tensor) end() int64 { return t.Offset + int64(t.Count())*int64(t.Type.Size()) }
 
-// Answer describes the answer document. Decode has to give all that it describes.
+// Answer describes the answer document. Decode must set everything that it describes.
 type Answer struct {
 	// Labels are the labels that decode may answer.
 	Labels []string `json:"labels,omitempty"`

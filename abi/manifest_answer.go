@@ -13,26 +13,27 @@ func (m *Manifest) checkAnswer() error {
 	a := m.Answer
 	switch {
 	case m.Task != TaskClassify && m.Task != TaskRegress && m.Task != TaskText:
-		return manifestError("task", "%.80q is none of classify, regress, text", m.Task)
+		return manifestError("task", "%.80q is not one of classify, regress, text", m.Task)
 	case m.Task == TaskRegress && len(a.Numbers) == 0:
-		return manifestError("answer.numbers", "is missing: it has the names of the numbers that decode "+
-			"answers, as [\"price\"]")
+		return manifestError("answer.numbers", "is missing: it lists the names of the numbers that "+
+			"decode returns, such as [\"price\"]")
 	case m.Task == TaskText && a.MaxBytes == 0:
-		return manifestError("answer.max_bytes", "is missing: it bounds the text that decode answers")
+		return manifestError("answer.max_bytes", "is missing: it limits the length of the text that "+
+			"decode returns")
 	case m.Task == TaskClassify && len(a.Labels) == 0:
-		return manifestError("answer.labels", "is missing: a Brain without labels has the task regress and "+
-			"answer.numbers, or the task text and answer.max_bytes")
+		return manifestError("answer.labels", "is missing: a Brain without labels needs the task "+
+			"regress and answer.numbers, or the task text and answer.max_bytes")
 	case a.MaxBytes < 0 || a.MaxBytes > answerTextBytesMax:
 		return manifestError("answer.max_bytes", "is %d, outside 1 to %d", a.MaxBytes, answerTextBytesMax)
 	case a.MaxBytes > 0 && a.Labels != nil:
-		return manifestError("answer.max_bytes", "does not go with answer.labels")
+		return manifestError("answer.max_bytes", "cannot be combined with answer.labels")
 	}
 	if a.Numbers != nil {
 		if err := checkLabels("answer.numbers", a.Numbers, answerNumbersMax); err != nil {
 			return err
 		}
 		if i := slices.IndexFunc(a.Numbers, answerMember); i >= 0 {
-			return manifestError("answer.numbers", "%q is the name of something else in an answer",
+			return manifestError("answer.numbers", "%q is a reserved name in an answer",
 				a.Numbers[i])
 		}
 	}
@@ -74,7 +75,7 @@ func (m *Manifest) checkAnswerLabels() error {
 func (f Field) checkName(at, name string) error {
 	switch {
 	case f.Public && !ValidName(name):
-		return manifestError(at, "%.80q %s, as the field is public", name, nameRule)
+		return manifestError(at, "%.80q %s, because the field is public", name, nameRule)
 	case !ValidLabel(name):
 		return manifestError(at, "%.80q %s", name, labelRule)
 	}

@@ -30,12 +30,13 @@ func ParseManifest(b []byte) (*Manifest, error) {
 		return nil, err
 	}
 	if m.ABI != Version {
-		return nil, manifestError("abi", "is %q; this build speaks %q: rebuild the module",
+		return nil, manifestError("abi", "is %q; this build supports %q: rebuild the module",
 			m.ABI, Version)
 	}
 	if m.Model != nil {
 		if m.Model.File != "" {
-			return nil, manifestError("model.file", "belongs to the source, not to a module")
+			return nil, manifestError("model.file", "is allowed only in the source manifest, not in a "+
+				"module")
 		}
 		if m.Model.Digest.IsZero() || m.Model.Bytes <= 0 {
 			return nil, manifestError("model.digest", "and model.bytes must pin the blob")
@@ -65,7 +66,7 @@ func ParseManifestSource(b []byte) (*Manifest, error) {
 		return nil, fmt.Errorf("%w: %w", ErrManifest, placed(b, err))
 	}
 	if _, err := dec.Token(); !errors.Is(err, io.EOF) {
-		return nil, manifestError("manifest", "has bytes after its end")
+		return nil, manifestError("manifest", "has trailing data")
 	}
 	if err := m.Check(); err != nil {
 		return nil, err
@@ -85,13 +86,13 @@ func placed(document []byte, err error) error {
 		return fmt.Errorf("line %d: %w", line(syntax.Offset), err)
 	case errors.As(err, &mismatch):
 		takes := map[reflect.Kind]string{
-			reflect.Int: "a whole number", reflect.Int64: "a whole number", reflect.String: "a string",
+			reflect.Int: "an integer", reflect.Int64: "an integer", reflect.String: "a string",
 			reflect.Bool: "true or false", reflect.Slice: "a list",
 		}[mismatch.Type.Kind()]
 		if takes == "" {
 			takes = "an object"
 		}
-		return fmt.Errorf("line %d: %s takes %s and has the %s", line(mismatch.Offset),
+		return fmt.Errorf("line %d: %s must be %s, got %s", line(mismatch.Offset),
 			mismatch.Field, takes, mismatch.Value)
 	}
 	return err
@@ -124,7 +125,7 @@ func (m *Manifest) Check() error {
 	}
 	if len(m.IntendedUse) == 0 || len(m.IntendedUse) > proseBytesMax ||
 		len(m.LimitsOfUse) > proseBytesMax {
-		return manifestError("intended_use", "must say in 1 to %d bytes of text what it is for",
+		return manifestError("intended_use", "must describe the Brain's purpose in 1 to %d bytes of text",
 			proseBytesMax)
 	}
 	if m.ToleranceBits < 0 || m.ToleranceBits > scaleBitsMax {
@@ -165,7 +166,7 @@ func (m *Manifest) checkRequest() error {
 			combinations *= len(f.Values)
 		}
 		if combinations > PublicCombinationsMax {
-			return manifestError(at+".public", "makes more than %d combinations of public arguments",
+			return manifestError(at+".public", "yields more than %d combinations of public arguments",
 				PublicCombinationsMax)
 		}
 	}
@@ -174,13 +175,13 @@ func (m *Manifest) checkRequest() error {
 
 func (m *Manifest) checkFieldType(at string, f Field) error {
 	if f.Type != FieldText && f.MaxBytes != 0 {
-		return manifestError(at+".max_bytes", "belongs to text fields only")
+		return manifestError(at+".max_bytes", "is allowed only for text fields")
 	}
 	if f.Type != FieldEnum && f.Values != nil {
-		return manifestError(at+".values", "belongs to enum fields only")
+		return manifestError(at+".values", "is allowed only for enum fields")
 	}
 	if f.Type != FieldNumbers && (f.Keys != nil || f.KeysBy != "") {
-		return manifestError(at+".keys", "belongs to numbers fields only")
+		return manifestError(at+".keys", "is allowed only for numbers fields")
 	}
 	switch f.Type {
 	case FieldText:
@@ -201,7 +202,7 @@ func (m *Manifest) checkFieldType(at string, f Field) error {
 	case FieldNumbers:
 		return m.checkSelected(at+".keys", f.KeysBy, f.Keys, FieldKeysMax)
 	default:
-		return manifestError(at+".type", "%.80q is none of text, number, enum, numbers", f.Type)
+		return manifestError(at+".type", "%.80q is not one of text, number, enum, numbers", f.Type)
 	}
 	return nil
 }
@@ -213,7 +214,7 @@ func (m *Manifest) checkSelected(at, by string, sets map[string][]string, most i
 	if by != "" {
 		f, _ := m.Field(by) // one that is not there is not public
 		if !f.Public {
-			return manifestError(at, "is selected by %.80q, which is no public field", by)
+			return manifestError(at, "is selected by %.80q, which is not a public field", by)
 		}
 		want = f.Values
 	}
@@ -296,7 +297,7 @@ func (m *Manifest) checkWhen(at string, when map[string]string) error {
 	for name, value := range when {
 		f, _ := m.Field(name)
 		if !f.Public || !slices.Contains(f.Values, value) {
-			return manifestError(at+".when", "%.80q=%.80q is no value of a public field", name, value)
+			return manifestError(at+".when", "%.80q=%.80q is not a value of a public field", name, value)
 		}
 	}
 	return nil
@@ -312,7 +313,7 @@ func (m *Manifest) checkPerCombination(at string, names func(Args) []string) err
 		}
 		slices.Sort(got)
 		if len(slices.Compact(got)) != len(got) {
-			return manifestError(at, "has a name twice for public arguments %q", args.String())
+			return manifestError(at, "has a duplicate name for public arguments %q", args.String())
 		}
 	}
 	return nil
@@ -341,7 +342,7 @@ func (m *Manifest) checkModel() error {
 		}
 		for _, u := range m.Model.Tensors[:i] {
 			if t.Offset < u.end() && u.Offset < t.end() {
-				return manifestError(at+".offset", "puts it over tensor %q, which has the bytes %d to %d",
+				return manifestError(at+".offset", "makes it overlap tensor %q, which occupies bytes %d to %d",
 					u.Name, u.Offset, u.end()-1)
 			}
 		}
@@ -351,7 +352,7 @@ func (m *Manifest) checkModel() error {
 
 func (m *Model) checkTensor(at string, t Tensor) error {
 	if t.Type.Size() == 0 {
-		return manifestError(at+".type", "%.80q is none of i8, i16, i32, i64", t.Type)
+		return manifestError(at+".type", "%.80q is not one of i8, i16, i32, i64", t.Type)
 	}
 	if t.Frac < 0 || t.Frac > FracBitsMax {
 		return manifestError(at+".frac", "is %d, outside 0 to %d", t.Frac, FracBitsMax)

@@ -27,13 +27,13 @@ func (m *Manifest) checkSqueezing() error {
 		at := fmt.Sprintf("inputs[%d].calibration", i)
 		if m.LossBits == 0 {
 			if in.Calibration != "" {
-				return manifestError(at, "needs loss_bits, which say what the examples are for")
+				return manifestError(at, "requires loss_bits, the loss that is measured on the examples")
 			}
 			continue
 		}
 		t, ok := m.Tensor(in.Calibration)
 		if !ok {
-			return manifestError(at, "%.80q is no tensor of the model; loss_bits need examples for "+
+			return manifestError(at, "%.80q is not a tensor of the model; loss_bits requires examples for "+
 				"every input", in.Calibration)
 		}
 		if len(t.Shape) != 2 || t.Shape[1] != in.Length || t.Shape[0] > examplesMax {

@@ -376,10 +376,10 @@ func wide(b []byte) []byte {
 func TestManifestSourceErrorsHaveLines(t *testing.T) {
 	for text, want := range map[string]string{
 		"{\n\"manifest\": 1,\n}": "line 3: ",
-		"{\n\"outputs\": [\n{\"bound\": 1.5}]}": "line 3: outputs.bound takes a whole number and has the " +
+		"{\n\"outputs\": [\n{\"bound\": 1.5}]}": "line 3: outputs.bound must be an integer, got " +
 			"number 1.5",
-		"{\"answer\":\n[1]}":               "line 2: answer takes an object and has the array",
-		"{\"inputs\": [{\"packing\": 1}]}": "line 1: inputs.packing takes a string and has the number",
+		"{\"answer\":\n[1]}":               "line 2: answer must be an object, got array",
+		"{\"inputs\": [{\"packing\": 1}]}": "line 1: inputs.packing must be a string, got number",
 	} {
 		if _, err := abi.ParseManifestSource([]byte(text)); !errors.Is(err, abi.ErrManifest) ||
 			!strings.Contains(err.Error(), want) {

@@ -21,8 +21,8 @@ func ValidLabel(s string) bool {
 
 // What a refusal says about names.
 const (
-	nameRule = "is not a name: take 1 to 64 letters from a to z, digits, spaces, _, - and ."
+	nameRule = "is not a valid name: use 1 to 64 letters from a to z, digits, spaces, _, - and ."
 	// labelRule is about texts as people have them.
-	labelRule = "cannot be shown as it is: take 1 to 256 bytes of text without line ends, hidden " +
-		"characters, and spaces at the ends"
+	labelRule = "is not printable: use 1 to 256 bytes of text without line breaks, hidden " +
+		"characters, or leading or trailing spaces"
 )

@@ -19,8 +19,8 @@ const (
 // wasmHeader begins every WebAssembly 1 module: magic and version.
 const wasmHeader = "\x00asm\x01\x00\x00\x00"
 
-// ModuleManifest reads the manifest out of a module file of at most [ModuleBytesMax]
-// bytes. It looks at section headers only; the code is the validator's business.
+// ModuleManifest reads the manifest out of a module file of at most [ModuleBytesMax] bytes. It
+// looks at section headers only; it does not validate the code.
 func ModuleManifest(module []byte) (*Manifest, error) {
 	raw, err := CustomSection(module, ManifestSection)
 	if err != nil {

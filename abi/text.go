@@ -5,8 +5,8 @@ import (
 	"unicode"
 )
 
-// Printable makes a text that somebody else wrote fit to be shown: control characters, and those
-// that turn the direction of what follows, become U+FFFD, and what exceeds bytesMax is cut off.
+// Printable sanitises untrusted text for display: control characters and bidirectional overrides
+// become U+FFFD, and the text is truncated to bytesMax.
 func Printable(s string, bytesMax int) string {
 	s = strings.Map(func(r rune) rune {
 		if unicode.IsPrint(r) {

@@ -42,7 +42,7 @@ type Section struct {
 	Languages map[string]Text `json:"languages"`
 }
 
-// Text is what is said in one language. Everything may be left out.
+// Text holds the texts of one language. All fields are optional.
 type Text struct {
 	Title   string `json:"title,omitempty"`
 	Summary string `json:"summary,omitempty"`
@@ -81,8 +81,8 @@ type Input struct {
 	Range
 }
 
-// Read returns the section of a module; of one that has none, a section without languages. An error
-// wraps [ErrSection].
+// Read returns the section of a module, or a section without languages if the module has none. An
+// error wraps [ErrSection].
 func Read(module []byte) (*Section, error) {
 	content, err := abi.CustomSection(module, SectionName)
 	if err != nil {
@@ -108,8 +108,8 @@ func Parse(content []byte) (*Section, error) {
 		return nil, fmt.Errorf("%w: %s", ErrSection, abi.Printable(err.Error(), NameBytesMax))
 	}
 	if s.About != Version {
-		return nil, fmt.Errorf("%w: it has version %d, and this program reads %d", ErrSection, s.About,
-			Version)
+		return nil, fmt.Errorf("%w: it has version %d, but this binary reads version %d",
+			ErrSection, s.About, Version)
 	}
 	maps.DeleteFunc(s.Languages, func(tag string, _ Text) bool { return !validTag(tag) })
 	for tag, text := range s.Languages {

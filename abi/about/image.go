@@ -14,8 +14,9 @@ const (
 	GroundLight = "light"
 )
 
-// Image says which pictures a text field takes. The Brain gets each as text: a plain PGM file,
-// which begins with "P2", of this width and height. Clients make it of the files that people have.
+// Image describes the images that a text field accepts. The Brain receives each as text: a plain
+// PGM file, which begins with "P2", of this width and height. Clients convert the user's image
+// files to it.
 type Image struct {
 	Width  int `json:"width"`
 	Height int `json:"height"`
@@ -31,11 +32,11 @@ type Image struct {
 func (i Image) problem() string {
 	switch {
 	case i.Width < 1 || i.Height < 1 || i.Width > imageSideMax || i.Height > imageSideMax:
-		return "width and height are 1 to 1024"
+		return "width and height must be 1 to 1024"
 	case i.Ground != "" && i.Ground != GroundDark && i.Ground != GroundLight:
-		return `ground is "dark" or "light", or left out`
+		return "ground must be \"dark\" or \"light\", or omitted"
 	case i.Margin < 0 || i.Margin > 0 && i.Ground == "":
-		return "margin is 0 or more, and needs a ground"
+		return "margin must be 0 or more, and requires a ground"
 	case 2*i.Margin >= min(i.Width, i.Height):
 		return "margin leaves no room"
 	}
@@ -69,11 +70,12 @@ func (p *source) image(to **Image, known input) func(path string) error {
 		case err != nil:
 			return err
 		case known.textBytes == 0:
-			return p.errorf("%s: only a text field takes a picture", path)
+			return p.errorf("%s: only a text field accepts an image", path)
 		case i.problem() != "":
 			return p.errorf("%s: %s", path, i.problem())
 		case 2*i.Width*i.Height > known.textBytes:
-			return p.errorf("%s: the field's max_bytes is too small for it: it takes 2 to 4 bytes a pixel",
+			return p.errorf("%s: the field's max_bytes is too small for the image, which takes 2 to 4 "+
+				"bytes per pixel",
 				path)
 		}
 		*to = &i
@@ -90,7 +92,7 @@ func (p *source) count(to *int) func(path string) error {
 		}
 		v, ok := token.(float64)
 		if !ok || v != float64(int32(v)) {
-			return p.errorf("%s takes a whole number", path)
+			return p.errorf("%s must be an integer", path)
 		}
 		*to = int(v)
 		return nil

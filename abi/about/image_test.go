@@ -35,14 +35,14 @@ func TestImages(t *testing.T) {
 		t.Errorf("no section: %+v", got)
 	}
 	for image, problem := range map[string]string{
-		`{"width":10}`:                                       "width and height are 1 to 1024",
-		`{"width":10.5,"height":10}`:                         "takes a whole number",
-		`{"width":1e300,"height":10}`:                        "takes a whole number",
+		`{"width":10}`:                                       "width and height must be 1 to 1024",
+		`{"width":10.5,"height":10}`:                         "must be an integer",
+		`{"width":1e300,"height":10}`:                        "must be an integer",
 		`{"width":10,"height":11}`:                           "max_bytes is too small",
-		`{"width":9,"height":9,"ground":"grey"}`:             `ground is "dark" or "light"`,
-		`{"width":9,"height":9,"margin":1}`:                  "needs a ground",
+		`{"width":9,"height":9,"ground":"grey"}`:             `ground must be "dark" or "light"`,
+		`{"width":9,"height":9,"margin":1}`:                  "requires a ground",
 		`{"width":9,"height":9,"margin":5,"ground":"light"}`: "leaves no room",
-		`{"width":9,"height":9,"colour":true}`:               `no member "colour"`,
+		`{"width":9,"height":9,"colour":true}`:               `unknown member "colour"`,
 	} {
 		if _, err := section(image); !errors.Is(err, about.ErrSource) ||
 			!strings.Contains(err.Error(), problem) {

@@ -11,7 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 )
 
-// Range is what a number of a request may be. The zero value allows every number.
+// Range is the set of allowed values of a number in a request. The zero value allows every number.
 type Range struct {
 	// Min and Max are the smallest and the largest number; nil where there is no limit.
 	Min *float64 `json:"min,omitempty"`
@@ -61,7 +61,7 @@ func (r Range) clean() Range {
 // number writes a number as people do, without an exponent.
 func number(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
 
-// RangeError says which number of a request is outside its range. It wraps [abi.ErrRequest].
+// RangeError reports which number of a request is outside its range. It wraps [abi.ErrRequest].
 type RangeError struct {
 	// Field is the field's name, with the key of a numbers field as "field.key".
 	Field string
@@ -73,7 +73,7 @@ type RangeError struct {
 
 // Error implements error. If the number would be right in another unit, it says what to write.
 func (e *RangeError) Error() string {
-	text := fmt.Sprintf("%v: field %.130q is %s and takes %s", abi.ErrRequest, e.Field,
+	text := fmt.Sprintf("%v: field %.130q is %s but must be %s", abi.ErrRequest, e.Field,
 		number(e.Value), e.Range.Limits())
 	if e.Unit != "" {
 		text += " " + e.Unit

@@ -27,11 +27,11 @@ func TestCheckNumbers(t *testing.T) {
 	}{
 		{"age", 18, ""},
 		{"age", 120, ""},
-		{"age", 670, `"features.age" is 670 and takes 18 to 120 years: check the value and its unit`},
-		{"age", 1e-7, `"features.age" is 0.0000001 and takes 18 to 120 years: check the value and its unit`},
-		{"sex", -1, `"features.sex" is -1 and takes at least 0`},
-		{"pressure", 16, `"features.pressure" is 16 and takes 50 to 300 mmHg; if it is in kPa, write 120`},
-		{"pressure", 16000, `"features.pressure" is 16000 and takes 50 to 300 mmHg; if it is in Pa, write 120`},
+		{"age", 670, `"features.age" is 670 but must be 18 to 120 years: check the value and its unit`},
+		{"age", 1e-7, `"features.age" is 0.0000001 but must be 18 to 120 years: check the value and its unit`},
+		{"sex", -1, `"features.sex" is -1 but must be at least 0`},
+		{"pressure", 16, `"features.pressure" is 16 but must be 50 to 300 mmHg; if it is in kPa, write 120`},
+		{"pressure", 16000, `"features.pressure" is 16000 but must be 50 to 300 mmHg; if it is in Pa, write 120`},
 	} {
 		number := func(field, key string) (float64, bool) {
 			return c.value, field == "features" && key == c.key

@@ -17,9 +17,9 @@ import (
 	"github.com/cerberus-host/cerberus/internal/suggest"
 )
 
-// ParseSource reads the about.json that an author writes beside a manifest. Unlike [Parse], it
-// refuses all that readers would skip or change: an error wraps [ErrSource] and says in which line
-// what is wrong.
+// ParseSource parses the about.json that an author writes next to a manifest. Unlike [Parse], it
+// rejects everything that readers would skip or change. An error wraps [ErrSource] and names the
+// line and the problem.
 func ParseSource(file []byte, m *abi.Manifest) (*Section, error) {
 	if len(file) > BytesMax {
 		return nil, fmt.Errorf("%w: it has %d bytes, more than %d", ErrSource, len(file), BytesMax)
@@ -31,14 +31,14 @@ func ParseSource(file []byte, m *abi.Manifest) (*Section, error) {
 	}
 	if !utf8.Valid(file) {
 		at := bytes.IndexFunc(file, func(r rune) bool { return r == utf8.RuneError })
-		return nil, p.errorAt(int64(at), "there is a character that is not UTF-8")
+		return nil, p.errorAt(int64(at), "invalid UTF-8")
 	}
 	s, err := p.section()
 	if err != nil {
 		return nil, err
 	}
 	if _, err := p.decoder.Token(); !errors.Is(err, io.EOF) {
-		return nil, p.errorf("something follows the end")
+		return nil, p.errorf("unexpected data after the end of the document")
 	}
 	return s, nil
 }
@@ -71,7 +71,7 @@ func (p *source) section() (*Section, error) {
 		"languages": func(path string) error {
 			return p.object(path, func(tag, path string) (err error) {
 				if !validTag(tag) {
-					return p.errorf("%.80q is no tag of a language, such as de or pt-BR", tag)
+					return p.errorf("%.80q is not a language tag, such as de or pt-BR", tag)
 				}
 				s.Languages[tag], err = p.text(path)
 				return err
@@ -84,7 +84,7 @@ func (p *source) section() (*Section, error) {
 	case s.About == 0:
 		return nil, p.errorf("\"about\": %d is missing", Version)
 	case len(s.Languages) == 0:
-		return nil, p.errorf("languages has no language, such as \"en\": {\"title\": \"…\"}")
+		return nil, p.errorf("languages is empty: add one, such as \"en\": {\"title\": \"…\"}")
 	}
 	return s, nil
 }
@@ -102,7 +102,7 @@ func (p *source) text(path string) (Text, error) {
 			}
 			var ok bool
 			if t.Calibrated, ok = token.(bool); !ok {
-				return p.errorf("%s takes true or false", path)
+				return p.errorf("%s must be true or false", path)
 			}
 			return nil
 		},
@@ -128,7 +128,7 @@ func (p *source) text(path string) (Text, error) {
 			t.Numbers = make(map[string]Number)
 			return p.object(path, func(name, path string) error {
 				if !slices.Contains(p.numbers, name) {
-					return p.unknown("answer.numbers of the manifest has no", name, p.numbers)
+					return p.unknown("the manifest's answer.numbers has no entry", name, p.numbers)
 				}
 				var n Number
 				err := p.fields(path, members{
@@ -155,9 +155,9 @@ func (p *source) input(path string, known input) (Input, error) {
 			case slices.Contains(known.values, value), known.number && isNumber(value):
 				return nil
 			case known.number:
-				return p.errorf("%s takes numbers such as 0 and 1.5, not %.80q", path, value)
+				return p.errorf("%s must be keyed by numbers such as 0 and 1.5, not %.80q", path, value)
 			case len(known.values) == 0:
-				return p.errorf("%s: only an enum and a number have values to name", path)
+				return p.errorf("%s: only enum and number inputs can name their values", path)
 			}
 			return p.unknown("the manifest has no value", value, known.values)
 		}),
@@ -179,10 +179,11 @@ func (p *source) checkExample(path string, in Input, known input) error {
 	case known.number:
 		v, err := strconv.ParseFloat(in.Example, 64)
 		if err != nil || !isNumber(in.Example) || !in.Contains(v) {
-			return p.errorf("%s: the example %.80q is no number that the input takes", path, in.Example)
+			return p.errorf("%s: the example %.80q is not a number that the input accepts", path, in.Example)
 		}
 	case len(in.Example) > known.textBytes:
-		return p.errorf("%s: only a text, a number and an enum have an example, which fits max_bytes", path)
+		return p.errorf("%s: only text, number and enum inputs can have an example, and it must fit "+
+			"max_bytes", path)
 	}
 	return nil
 }
@@ -219,16 +220,16 @@ func (p *source) string(to *string, bytesMax int) func(path string) error {
 		text, ok := token.(string)
 		switch {
 		case !ok:
-			return p.errorf("%s takes a text in quotes", path)
+			return p.errorf("%s must be a quoted string", path)
 		case strings.TrimSpace(text) == "":
-			return p.errorf("%s is empty: leave it out", path)
+			return p.errorf("%s is empty: omit it", path)
 		case len(text) > bytesMax:
 			return p.errorf("%s has %d bytes, more than %d", path, len(text), bytesMax)
 		}
 		for _, r := range text {
 			if s := string(r); abi.Printable(s, len(s)) != s {
-				return p.errorf("%s has the character %U, which is not shown: take it out, or put a plain "+
-					"space", path, r)
+				return p.errorf("%s contains the non-printing character %U: remove it, or use a plain space",
+					path, r)
 			}
 		}
 		*to = text
@@ -241,7 +242,7 @@ func (p *source) fields(path string, known members) error {
 	return p.object(path, func(name, path string) error {
 		read, ok := known[name]
 		if !ok {
-			return p.unknown("there is no member", name, slices.Collect(maps.Keys(known)))
+			return p.unknown("unknown member", name, slices.Collect(maps.Keys(known)))
 		}
 		return read(path)
 	})
@@ -254,7 +255,7 @@ func (p *source) object(path string, member func(name, path string) error) error
 		return err
 	}
 	if token != json.Delim('{') {
-		return p.errorf("%s takes an object in braces", cmp.Or(path, "the file"))
+		return p.errorf("%s must be an object in braces", cmp.Or(path, "the file"))
 	}
 	seen := make(map[string]bool)
 	for p.decoder.More() {
@@ -264,7 +265,7 @@ func (p *source) object(path string, member func(name, path string) error) error
 		}
 		name, _ := token.(string) // the decoder lets nothing else pass
 		if seen[name] {
-			return p.errorf("%.80q is there twice", name)
+			return p.errorf("duplicate member %.80q", name)
 		}
 		seen[name] = true
 		if err := member(name, strings.TrimPrefix(path+"."+name, ".")); err != nil {
@@ -278,7 +279,7 @@ func (p *source) object(path string, member func(name, path string) error) error
 func (p *source) token() (json.Token, error) {
 	token, err := p.decoder.Token()
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		return nil, p.errorAt(int64(len(p.file)), "it ends too early: a brace or a quote is missing")
+		return nil, p.errorAt(int64(len(p.file)), "unexpected end of file: a brace or a quote is missing")
 	}
 	if syntax := (*json.SyntaxError)(nil); errors.As(err, &syntax) {
 		return nil, p.errorAt(syntax.Offset, "%s", err.Error())
@@ -294,7 +295,7 @@ func (p *source) unknown(problem, name string, known []string) error {
 	if len(known) == 0 {
 		return p.errorf("%s %.80q", problem, name)
 	}
-	return p.errorf("%s %.80q; the nearest is %q", problem, name, suggest.Name(name, known))
+	return p.errorf("%s %.80q; the closest match is %q", problem, name, suggest.Name(name, known))
 }
 
 // errorf is an error in the line of the last token.

@@ -17,11 +17,12 @@ func (p *source) units(to *map[string]float64, known input) func(path string) er
 		*to = make(map[string]float64)
 		return p.object(path, func(unit, path string) error {
 			if unit == "" || abi.Printable(unit, NameBytesMax) != unit {
-				return p.errorf("%.80q is no unit to show to people", unit)
+				return p.errorf("%.80q is not a printable unit name", unit)
 			}
 			v, err := p.number(path, known)
 			if err == nil && v <= 0 {
-				return p.errorf("%s says what 1 %s is in the input's own unit: more than 0", path, unit)
+				return p.errorf("%s must be the value of 1 %s in the input's own unit, greater than 0",
+					path, unit)
 			}
 			(*to)[unit] = v
 			return err
@@ -35,11 +36,11 @@ func (p *source) number(path string, known input) (float64, error) {
 		return 0, err
 	}
 	if !known.number {
-		return 0, p.errorf("%s: only a number has a range", path)
+		return 0, p.errorf("%s: only a number input can have a range", path)
 	}
 	v, ok := token.(float64)
 	if !ok {
-		return 0, p.errorf("%s takes a number without quotes", path)
+		return 0, p.errorf("%s must be a number without quotes", path)
 	}
 	return v, nil
 }
@@ -47,16 +48,17 @@ func (p *source) number(path string, known input) (float64, error) {
 // checkRange refuses a range that no number is in, and one that another language says otherwise.
 func (p *source) checkRange(path, name string, r Range) error {
 	if !r.limited() && len(r.OtherUnits) > 0 {
-		return p.errorf("%s: other_units explain a range: add min or max", path)
+		return p.errorf("%s: other_units requires a range: add min or max", path)
 	}
 	if !r.limited() {
 		return nil
 	}
 	if r.Min != nil && r.Max != nil && *r.Min > *r.Max {
-		return p.errorf("%s: min is more than max", path)
+		return p.errorf("%s: min is greater than max", path)
 	}
 	if have := p.ranges[name]; have.limited() && !have.equal(r) {
-		return p.errorf("%s has another range than in another language: say it in one of them", path)
+		return p.errorf("%s has a different range in another language: set the range in only one of them",
+			path)
 	}
 	p.ranges[name] = r
 	return nil

@@ -12,7 +12,7 @@ import (
 // fallback is the language for people whose own has no texts.
 const fallback = "en"
 
-// Words are what to show to people about a Brain, in one language.
+// Words holds the display texts of a Brain in one language.
 type Words struct {
 	// Language is the tag of the language, one of Languages; empty for the manifest's own words.
 	Language string `json:"language"`

@@ -47,9 +47,8 @@ type Facts struct {
 	CodeBytes, Charges, NaNSites int
 }
 
-// Admit checks a module file and returns the form in which the runtime may have it. The
-// error is an [*Error], or one of package abi about the manifest; both wrap a sentinel of
-// that package.
+// Admit checks a module file and returns the form that the runtime may execute. The error is an
+// [*Error] or a manifest error of package abi; both wrap a sentinel of that package.
 func Admit(file []byte) (*Module, error) {
 	manifest, err := abi.ModuleManifest(file) // checks size, header and section bounds, too
 	if err != nil {
@@ -83,7 +82,7 @@ func rewrite(code []byte) (meter.Result, error) {
 	if errors.Is(err, meter.ErrLimit) || len(r.Code) > CodeBytesMax {
 		return r, &Error{
 			Section: wasm.SectionCode.String(), Offset: len(code),
-			Problem: fmt.Sprintf("takes more than %d bytes with what counts gas", CodeBytesMax),
+			Problem: fmt.Sprintf("exceeds %d bytes after gas metering is added", CodeBytesMax),
 			Fix:     "make the module smaller, or its code simpler",
 		}
 	}

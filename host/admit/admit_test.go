@@ -131,8 +131,8 @@ func TestHostileBodies(t *testing.T) {
 		{"table.copy", nil, []byte{0xfc, 14, 0, 0}, "changes a table"},
 		{"number of six bytes", nil, []byte{0x20, 0x80, 0x80, 0x80, 0x80, 0x80, 0}, "five bytes"},
 		{"number of 33 bits", nil, []byte{0x20, 0xff, 0xff, 0xff, 0xff, 0x1f}, "32 bits"},
-		{"end inside", nil, []byte{0x0b, 0x01}, "after a function's end"},
-		{"never ends", nil, []byte{0x02, 0x40}, "ends early"},
+		{"end inside", nil, []byte{0x0b, 0x01}, "after the end of a function"},
+		{"never ends", nil, []byte{0x02, 0x40}, "unexpected end"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			refused(t, brainWith(t, c.locals, c.body), "code", c.text)
@@ -176,12 +176,12 @@ func TestMeteredSizeIsBounded(t *testing.T) {
 	// Data counts, too, though nothing is put into it.
 	rest := admit.CodeBytesMax - len(admitted.Code)
 	m.Extra = [][]byte{w.Section(11, []byte{1, 1}, w.U32(rest), make([]byte, rest))}
-	refused(t, w.Attach(t, m.Bytes()), "code", "with what counts gas")
+	refused(t, w.Attach(t, m.Bytes()), "code", "after gas metering is added")
 	m.Extra = nil
 	for range 8 {
 		m.Functions = append(m.Functions, w.Function{Body: body})
 	}
-	refused(t, w.Attach(t, m.Bytes()), "code", "with what counts gas")
+	refused(t, w.Attach(t, m.Bytes()), "code", "after gas metering is added")
 }
 
 func TestTotalsOfManyFunctions(t *testing.T) {
@@ -260,7 +260,7 @@ func TestHostileShapes(t *testing.T) {
 		{"infer out of range", "export", "type () -> ()", func(m *w.Module) {
 			m.Exports[3].Index = 1 << 20
 		}},
-		{"infer twice", "export", "twice", func(m *w.Module) {
+		{"infer twice", "export", "duplicate export", func(m *w.Module) {
 			m.Exports = append(m.Exports, m.Exports[3])
 		}},
 		{"command", "export", "is a command", func(m *w.Module) {

@@ -44,7 +44,7 @@ func (w *walker) body(t wasm.FuncType) error {
 		}
 	}
 	if w.Left() != 0 {
-		return w.errorf("%d bytes after a function's end", w.Left())
+		return w.errorf("%d trailing bytes after the end of a function", w.Left())
 	}
 	return b.weigh(uint64(locals + len(t.Params)))
 }
@@ -99,7 +99,7 @@ func (w *walker) locals() (int, error) {
 		total += uint64(n)
 		if total > LocalsMax {
 			e := w.limited("locals in one function", total, LocalsMax)
-			e.Fix = "split the function, or keep the values in memory"
+			e.Fix = "split the function, or store the values in memory"
 			return 0, e
 		}
 	}
@@ -133,7 +133,7 @@ func (b *bodyWalk) step() error {
 		// An instance could not be restored from a copy of its memory any more.
 		e := b.errorf("%v changes a table", in.Op)
 		e.Offset = in.Start
-		e.Fix = "tables are filled by element segments and then stay as they are"
+		e.Fix = "tables are initialised by element segments and are immutable afterwards"
 		return e
 	}
 	if info.Is(wasm.Bulk) {

@@ -1,30 +1,27 @@
-// Package admit decides whether a module may be given to the WebAssembly runtime, and in
-// which form.
+// Package admit checks untrusted WebAssembly modules and rewrites them into the form that the
+// runtime executes.
 //
 // [Admit] takes a module through three steps before the runtime sees any of it:
 //
-//  1. A walk from the first byte to the last. Every count is checked against the bytes that
-//     are left and against a limit, so reading costs time and memory in proportion to the
-//     file, never to a number in it. What passes has the exports that the ABI asks for,
-//     imports host functions with the table's signatures and nothing else, and cannot make
-//     the runtime's compiler slow or large: see limits.go, each limit with the module that it
-//     stops.
-//  2. Validation of the file as it is, by package validate, so that no change of ours can
-//     make an invalid module valid.
-//  3. Rewriting. The runtime is given [Module.Code], not the file: custom sections are gone,
-//     data segments that nothing can name are joined (data.go), and package meter has put in
-//     what counts gas and the depth of calls, makes computed NaNs canonical and exports the
-//     globals of the module. The result is validated again.
+//  1. A single pass over the file. Every count is checked against the remaining bytes and against a
+//     limit, so time and memory are proportional to the file size, never to a number in the file. A
+//     module that passes has the exports that the ABI requires, imports only host functions with
+//     the signatures of the table, and cannot make the runtime's compiler slow or memory-hungry:
+//     limits.go documents each limit with the module that it stops.
+//  2. Validation of the unmodified file by package validate, so that rewriting cannot make an
+//     invalid module valid.
+//  3. Rewriting. The runtime receives [Module.Code], not the file: custom sections are removed,
+//     data segments that no code can refer to are merged (data.go), and package meter adds gas and
+//     call depth counting, canonicalises computed NaNs and exports the module's globals. The result
+//     is validated again.
 //
-// Package wasm reads the binary format for all of them.
+// Package wasm decodes the binary format for all three steps.
 //
 // # Caveats
 //
-// Limits are start values; raising one is safe, lowering one can refuse modules that are
-// registered already.
+// The limits are initial choices. Raising one is safe; lowering one can reject modules that are
+// already registered.
 //
-// # What it is not
-//
-// It gives no opinion on what a module computes: a hostile module that passes is still
-// hostile, and the host functions treat it so.
+// Admission does not judge what a module computes. A hostile module that passes is still hostile,
+// and the host functions treat it as such.
 package admit

@@ -9,7 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/admit/wasm"
 )
 
-// Error says why a module was refused. It wraps [abi.ErrModule].
+// Error reports why a module was rejected. It wraps [abi.ErrModule].
 type Error struct {
 	// Section is the section in which the module was refused: "header", "type", "code" …
 	Section string

@@ -71,7 +71,7 @@ func importable() map[[2]string]wasm.FuncType {
 	return out
 }
 
-// ImportFix says what the author of a module can do about an import that is not there.
+// ImportFix returns advice for the author of a module with an unknown import.
 func ImportFix(module, name string) string {
 	if module == "env" && name == "abort" {
 		return "build AssemblyScript with --use abort= --exportStart _initialize"

@@ -94,7 +94,7 @@ func TestIndicesOfWhatIsPutIn(t *testing.T) {
 			{"type of a block", "code", "block: type", func(m *w.Module) {
 				m.Functions[2].Body = w.Cat([]byte{0x02}, w.U32(1+n), []byte{0x0b})
 			}},
-			{"local", "code", "there is no local", func(m *w.Module) {
+			{"local", "code", "unknown local", func(m *w.Module) {
 				m.Functions[2].Body = w.Cat([]byte{0x20}, w.U32(n), drop, w.Call(0))
 			}},
 			{"label", "code", "label", func(m *w.Module) {

@@ -5,6 +5,7 @@ import _ "embed" // the digest of the rules
 //go:embed rules.txt
 var rules string
 
-// Rules names what [Admit] does: a digest of its own sources, which a test holds to them. Whatever
-// is kept of an admitted module belongs to these rules alone: others may refuse it.
+// Rules identifies the behaviour of [Admit]: it is a digest of its sources, which a test checks. A
+// cached admission result is valid only under the same rules, because other rules may reject the
+// module.
 func Rules() string { return rules }

@@ -223,7 +223,7 @@ func (w *walker) exports() error {
 		name := string(x.Name)
 		if strings.HasPrefix(name, meter.ReservedPrefix) {
 			e := w.errorf("export %.80q begins with %q", name, meter.ReservedPrefix)
-			e.Fix = "rename it: such names are the host's"
+			e.Fix = "rename it: these names are reserved for the host"
 			return e
 		}
 		w.exported[name] = export{x.Kind, x.Index}

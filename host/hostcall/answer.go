@@ -16,7 +16,7 @@ const (
 	textName  = "text"
 )
 
-// Answer is what decode answered: a label of the manifest's or a text, and finite numbers.
+// Answer is the result of decode: one of the manifest's labels or a text, and finite numbers.
 type Answer struct {
 	// Label is empty if the Brain has none.
 	Label string

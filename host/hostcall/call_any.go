@@ -35,7 +35,7 @@ func callArg(c call) int64 {
 	}
 	v, ok := c.args.Get(name)
 	if !ok {
-		return c.refuse(abi.ErrnoName, "there is no public argument %q", name)
+		return c.refuse(abi.ErrnoName, "unknown public argument %q", name)
 	}
 	return c.give(2, v)
 }

@@ -54,7 +54,7 @@ func (c call) answerText() int64 {
 	text, errno := c.text(0, c.manifest.Answer.MaxBytes)
 	switch {
 	case errno == abi.ErrnoName:
-		return c.refuse(errno, "the text of the answer has more than the manifest's %d bytes",
+		return c.refuse(errno, "the answer text exceeds the manifest's limit of %d bytes",
 			c.manifest.Answer.MaxBytes)
 	case errno != abi.ErrnoNone:
 		return -int64(errno)
@@ -79,9 +79,9 @@ func callAnswerNumber(c call) int64 {
 	declared := c.manifest.Answer.Numbers
 	switch {
 	case declared != nil && !slices.Contains(declared, name):
-		return c.refuse(abi.ErrnoName, "answer.numbers of the manifest has no such name")
+		return c.refuse(abi.ErrnoName, "the name is not in the manifest's answer.numbers")
 	case declared == nil && (!answerName(name) || name == textName && c.manifest.Answer.MaxBytes > 0):
-		return c.refuse(abi.ErrnoName, "an answer's number needs another name")
+		return c.refuse(abi.ErrnoName, "invalid or reserved name for a number of the answer")
 	case twice:
 		return c.refuse(abi.ErrnoName, "a number of the answer is given twice")
 	case !finite(v):

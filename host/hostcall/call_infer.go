@@ -214,7 +214,7 @@ func callOutput(c call) int64 {
 			c.args.String())
 	}
 	if c.infer.made[name] {
-		return c.refuse(abi.ErrnoState, "output %q is made twice", name)
+		return c.refuse(abi.ErrnoState, "output %q is set twice", name)
 	}
 	if want := c.infer.outputs[i].Length; t.Length != want {
 		return c.refuse(abi.ErrnoType, "output %q has %d elements in the manifest, not %d", name,

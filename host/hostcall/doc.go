@@ -1,42 +1,42 @@
-// Package hostcall is the host's side of the ABI: what happens when a guest calls a host
-// function. It knows no WebAssembly runtime; host/runtime binds it to one.
+// Package hostcall implements the host functions of the ABI. It is independent of any WebAssembly
+// runtime; host/runtime binds it to one.
 //
-// A [Run] is the state of one entry point's run: made by [NewEncode], [NewInfer] or
-// [NewDecode], changed by the functions that [Bindings] lists, and asked for its result at
-// the end ([Run.Inputs], [Run.Program], [Run.Answer]). [ParseRequest] checks a client's
-// request against the manifest's schema, and [PublicArgs] copies the public fields out of
-// it: code of the guest has no part in either.
+// A [Run] is the state of one call of an entry point. [NewEncode], [NewInfer] or [NewDecode]
+// creates it, the functions that [Bindings] lists update it, and [Run.Inputs], [Run.Program] or
+// [Run.Answer] returns its result. [ParseRequest] validates a client's request against the
+// manifest's schema, and [PublicArgs] extracts its public fields; neither runs guest code.
 //
-// A module that exports _initialize is run through it first, with a Run of its own
-// ([NewInitialize]) that knows the module and nothing else: neither entry point nor arguments.
-// There the guest may use the system interface, log and fail; every other function answers
-// that this is not its phase. So what _initialize leaves in memory is the same for all runs,
-// and the host may keep a copy instead of running it again.
+// If a module exports _initialize, that runs first, with its own Run ([NewInitialize]) that knows
+// only the module, not the entry point or the arguments. There the guest may use the system
+// interface, log and fail; every other function returns a phase error. The memory that _initialize
+// leaves is therefore the same for all runs, and the host may cache a snapshot instead of running
+// it again.
 //
-// Everything that a guest can observe is a fixed function of the module, the public
-// arguments and, on the client, its own request: handles, error codes, the clock, random
-// numbers. So infer records the same Program on every machine.
+// Everything that a guest can observe (handles, error codes, the clock, random numbers) is a
+// deterministic function of the module, the public arguments and, on the client, its own request.
+// Hence infer records the same Program on every machine.
 //
 // # The system interface
 //
-// Language runtimes expect a few calls of wasi_snapshot_preview1. The shim in wasi.go
-// answers these: the clock starts at a fixed time, moves when it is read, and goes on from
-// where _initialize left it; random bytes come from a seed, for _initialize that of the module,
-// for an entry point one of module, arguments and phase; what is written to standard output
-// and error goes to the run's log; arguments and environment are empty; waiting returns at
-// once; there is no file.
+// Language runtimes expect a few calls of wasi_snapshot_preview1, which the shim in wasi.go
+// implements. The clock starts at a fixed time, advances when it is read, and continues from where
+// _initialize left it. Random bytes come from a seed, which is derived from the module for
+// _initialize, and from the module, arguments and phase for an entry point. Standard output and
+// standard error go to the run's log. Arguments and environment are empty, waiting returns
+// immediately, and there are no files.
 //
 // # Prices
 //
-// Every call has a [Price] and is charged to the run's [Meter] before its work: a base, and
-// units for each byte of the lengths that the guest passes. A refused charge leaves no trace,
-// and the guest must not go on ([Run.Stopped]). What the recorded steps will cost an engine is
-// counted apart ([Run.Recorded]) and has a limit of its own. [PricesDigest] names the table.
+// Every call has a [Price], which is charged to the run's [Meter] before the work is done: a base
+// price plus units for each byte of the lengths that the guest passes. A rejected charge has no
+// effect, and the guest must not continue ([Run.Stopped]). The cost of the recorded steps to an
+// engine is counted separately ([Run.Recorded]) and has its own limit. [PricesDigest] identifies
+// the price table.
 //
 // # Caveats
 //
-// A Run belongs to one goroutine. Memory that a guest passes is read or copied within the
-// call and never kept.
+// A Run is not safe for concurrent use. Memory that a guest passes is read or copied during the
+// call and never retained.
 //
 // The clock and the random bytes carry no information and are not secure.
 package hostcall

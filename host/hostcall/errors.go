@@ -21,9 +21,9 @@ var (
 	ErrArgs = errors.New("public arguments do not fit the manifest")
 )
 
-// DeclinedError says, in the words of the Brain's author, why encode cannot take a request. It is
-// what a module reports with fail there, unless the host refused one of its calls before. It wraps
-// [abi.ErrRequest] and, since older programs look for that, [ErrGuest].
+// DeclinedError reports, in the words of the Brain's author, why encode cannot accept a request. It
+// results when a module calls fail in encode, unless the host rejected an earlier call. It wraps
+// [abi.ErrRequest] and, for compatibility with older callers, [ErrGuest].
 type DeclinedError struct {
 	// Reason may quote the request, so it must not leave the client.
 	Reason string
@@ -35,8 +35,8 @@ func (e *DeclinedError) Error() string { return "the Brain cannot read this requ
 // Unwrap returns what the error is a case of.
 func (e *DeclinedError) Unwrap() []error { return []error{abi.ErrRequest, ErrGuest} }
 
-// RequestError says which field of a request does not fit the schema, never what is in it.
-// It wraps [abi.ErrRequest].
+// RequestError reports which field of a request does not fit the schema, but never its content. It
+// wraps [abi.ErrRequest].
 type RequestError struct {
 	// Field is the field's name, with the key of a numbers field as "field.key"; empty if
 	// the document as a whole is meant.

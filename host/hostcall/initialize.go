@@ -7,9 +7,9 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 )
 
-// Initialized is what a guest did in _initialize that its entry point can notice: how often
-// it called the host and for what price, what it logged, and how far the clock moved. It is
-// immutable, so that any number of runs can go on from it.
+// Initialized records the effects of _initialize that an entry point can observe: the number and
+// price of host calls, the log, and the advance of the clock. It is immutable, so any number of
+// runs can continue from it.
 type Initialized struct {
 	calls   int
 	charged uint64

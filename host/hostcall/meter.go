@@ -6,8 +6,8 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 )
 
-// Meter is what a run's host calls are charged to: the guest's own gas, which the runtime
-// keeps. It is called from the run's goroutine only.
+// Meter is charged for a run's host calls. It is the guest's own gas counter, which the runtime
+// maintains. It is called only from the run's goroutine.
 type Meter interface {
 	// Charge takes that many units and reports whether the run may go on. After false the
 	// guest must not run again; why (no gas left, a deadline) is the meter's knowledge.

@@ -72,8 +72,8 @@ func (r *Request) Number(field, key string) (float64, bool) {
 	return v, ok
 }
 
-// PublicArgs returns the public arguments of a request: its public fields and nothing else.
-// They are what leaves the client's machine in clear.
+// PublicArgs returns the public arguments of a request: its public fields and nothing else. They
+// leave the client's machine as plaintext.
 func PublicArgs(m *abi.Manifest, r *Request) (abi.Args, error) { return r.publicArgs(m) }
 
 func (r *Request) publicArgs(m *abi.Manifest) (abi.Args, error) {
@@ -81,7 +81,8 @@ func (r *Request) publicArgs(m *abi.Manifest) (abi.Args, error) {
 	for _, f := range m.PublicFields() {
 		v, ok := r.texts[f.Name]
 		if !ok || !slices.Contains(f.Values, v) {
-			return nil, requestError(f.Name, "is public and missing, or not of this schema")
+			return nil, requestError(f.Name, "is public but missing, or the request belongs to a different "+
+				"schema")
 		}
 		list = append(list, abi.Arg{Name: f.Name, Value: v})
 	}
@@ -129,7 +130,7 @@ func otherReading(m *abi.Manifest) string {
 	if !ok {
 		return ""
 	}
-	return fmt.Sprintf("; if all of it is the text, write {%q: \"…\"} around it", name)
+	return fmt.Sprintf("; if the whole document is the text, wrap it in {%q: \"…\"}", name)
 }
 
 // plainTextField returns the field that plain text stands for.
@@ -159,7 +160,7 @@ func (r *Request) take(f abi.Field, v value) error {
 		abi.FieldNumbers: kindNumbers,
 	}[f.Type]
 	if v.kind != want {
-		return requestError(f.Name, "is %s; the schema wants %s", v.kind, want)
+		return requestError(f.Name, "is %s; the schema requires %s", v.kind, want)
 	}
 	switch f.Type {
 	case abi.FieldText:
@@ -169,7 +170,7 @@ func (r *Request) take(f abi.Field, v value) error {
 		r.texts[f.Name] = v.text
 	case abi.FieldEnum:
 		if !slices.Contains(f.Values, v.text) {
-			return requestError(f.Name, "is none of %s", strings.Join(f.Values, ", "))
+			return requestError(f.Name, "is not one of %s", strings.Join(f.Values, ", "))
 		}
 		r.texts[f.Name] = v.text
 	case abi.FieldNumber:

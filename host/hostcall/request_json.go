@@ -78,11 +78,11 @@ func checkJSON(doc string) error {
 	hint := ""
 	switch {
 	case strings.ContainsAny(doc[at:min(len(doc), at+3)], quotes[1:]):
-		hint = `; names and texts stand in straight double quotes, as in {"name": "text"}`
+		hint = "; names and strings need straight double quotes, as in {\"name\": \"text\"}"
 	case strings.HasPrefix(strings.TrimSpace(doc), "{") && !strings.Contains(doc, `"`):
-		hint = "; if a shell took the quotes away, write the document into a file and give @FILE"
+		hint = "; if a shell removed the quotes, save the document to a file and pass @FILE"
 	}
-	return requestError("", "%v", ingest.At(doc, int64(at), "it is not JSON from here on%s", hint))
+	return requestError("", "%v", ingest.At(doc, int64(at), "invalid JSON at this position%s", hint))
 }
 
 func (p parser) name(at string) (string, error) {
@@ -110,7 +110,7 @@ func (p parser) member(name string) (value, error) {
 			return p.object(name)
 		}
 	}
-	return value{}, requestError(name, "is %s, which no field can be", kindOther)
+	return value{}, requestError(name, "is %s, which is not a valid field type", kindOther)
 }
 
 func (p parser) object(name string) (value, error) {

@@ -9,7 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe"
 )
 
-// Run is the state of one entry point's run. It belongs to one goroutine.
+// Run is the state of one call of an entry point. It is not safe for concurrent use.
 type Run struct {
 	phase    abi.Phase
 	manifest *abi.Manifest
@@ -126,7 +126,7 @@ func NewDecode(
 
 func newRun(phase abi.Phase, module abi.Digest, m *abi.Manifest, args abi.Args) (*Run, error) {
 	if !slices.ContainsFunc(m.Combinations(), args.Equal) {
-		return nil, fmt.Errorf("%w: %q is no combination of its public fields", ErrArgs,
+		return nil, fmt.Errorf("%w: %q is not a combination of its public fields", ErrArgs,
 			args.String())
 	}
 	// A digest over labelled parts, so that no two runs share a seed by concatenation.
@@ -164,15 +164,15 @@ func (r *Run) Err() error {
 	case r.tooManyCalls():
 		return fmt.Errorf("%w: %s made more than %d", ErrHostCalls, r.where(), abi.HostCallsMax)
 	case r.failure != nil && r.problem != "":
-		return fmt.Errorf("%w: %s: %s (last refused call: %s)", ErrGuest, r.where(), *r.failure,
+		return fmt.Errorf("%w: %s: %s (last rejected call: %s)", ErrGuest, r.where(), *r.failure,
 			r.problem)
 	case r.failure != nil && r.phase == abi.PhaseEncode:
 		return &DeclinedError{Reason: *r.failure}
 	case r.failure != nil:
 		return fmt.Errorf("%w: %s: %s", ErrGuest, r.where(), *r.failure)
 	case r.exited:
-		return fmt.Errorf("%w: %s: the module ended itself with code %d: a panic, or a call of "+
-			"exit; see the run's log", ErrGuest, r.where(), r.code)
+		return fmt.Errorf("%w: %s: the module exited with code %d: a panic, or a call to exit; see the "+
+			"run's log", ErrGuest, r.where(), r.code)
 	default:
 		return nil
 	}
@@ -203,7 +203,7 @@ func (r *Run) Program() (*fhe.Program, error) {
 	}
 	for _, o := range r.infer.outputs {
 		if !r.infer.made[o.Name] {
-			return nil, fmt.Errorf("%w: infer: output %q of the manifest was not made", ErrGuest,
+			return nil, fmt.Errorf("%w: infer: output %q of the manifest was not set", ErrGuest,
 				o.Name)
 		}
 	}
@@ -215,8 +215,8 @@ func (r *Run) Program() (*fhe.Program, error) {
 		if !slices.ContainsFunc(p.Nodes, func(n fhe.Node) bool {
 			return n.Op == fhe.NodeInput && n.Name == in.Name
 		}) {
-			return nil, fmt.Errorf("%w: infer: no output depends on input %q; a client would "+
-				"encrypt it in vain: take it out of the manifest", ErrGuest, in.Name)
+			return nil, fmt.Errorf("%w: infer: no output depends on input %q, so a client would encrypt it "+
+				"for nothing: remove it from the manifest", ErrGuest, in.Name)
 		}
 	}
 	return p, nil
@@ -229,12 +229,12 @@ func (r *Run) Answer() (Answer, error) {
 	}
 	answer := r.manifest.Answer
 	if !r.decode.labelled && (answer.Labels != nil || answer.MaxBytes > 0) {
-		return Answer{}, fmt.Errorf("%w: decode: it set no label", ErrGuest)
+		return Answer{}, fmt.Errorf("%w: decode: no label was set", ErrGuest)
 	}
 	for _, name := range answer.Numbers {
 		if _, ok := r.decode.answer.Get(name); !ok {
-			return Answer{}, fmt.Errorf("%w: decode: it did not answer %q, which answer.numbers of the "+
-				"manifest has", ErrGuest, name)
+			return Answer{}, fmt.Errorf("%w: decode: %q is in the manifest's answer.numbers but was not set",
+				ErrGuest, name)
 		}
 	}
 	return r.decode.answer, nil

@@ -192,7 +192,7 @@ func (b *bodies) own(form wasm.Immediates) error {
 		return nil
 	}
 	if index >= count {
-		return fmt.Errorf("%w: %s names %d of %d", ErrInvalid, in.Op, index, count)
+		return fmt.Errorf("%w: %s uses index %d of %d", ErrInvalid, in.Op, index, count)
 	}
 	return nil
 }

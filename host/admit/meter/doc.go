@@ -1,57 +1,52 @@
-// Package meter rewrites a module so that it counts what it computes, never nests calls
-// without bound, and computes the same on every machine.
+// Package meter instruments a WebAssembly module with gas metering and a call depth limit, and
+// makes its results the same on every machine.
 //
-// [Rewrite] takes a valid module and returns one that behaves alike and, beside that, keeps
-// two numbers in globals of its own, out of reach of the author's code:
+// [Rewrite] takes a valid module and returns an equivalent one that also maintains two counters in
+// its own globals, which the author's code cannot access:
 //
-//   - Gas, exported as [ExportGas]: what is left of the units that the host has granted. It
-//     begins at zero. Code subtracts the price of what it is about to run; where it finds
-//     the number below zero, it calls the import [ImportModule] [ImportRefill], and goes on
-//     when that returns. What a run has used is all that was granted, less what is left.
-//   - Depth, exported as [ExportDepth]: the weight of the calls that are under way. A call
-//     that takes it above [Options.DepthMax] traps and leaves it there, which tells this
-//     trap from others.
+//   - Gas, exported as [ExportGas], is the remainder of the units that the host has granted. It
+//     starts at zero. Code subtracts the price of the operators that it is about to run; when a
+//     check finds the counter below zero, it calls the import [ImportModule] [ImportRefill] and
+//     continues when that returns. The gas used by a run is the total granted minus the remainder.
+//   - Depth, exported as [ExportDepth], is the weight of the active calls. A call that takes it
+//     above [Options.DepthMax] traps and leaves the counter there, which distinguishes this trap
+//     from others.
 //
-// Other changes: every computed float that is NaN becomes the positive canonical NaN before
-// anything can see its sign or payload; memories and tables get a largest size; mutable
-// globals are exported so that an instance can be put back into an earlier state; custom
-// sections are left out.
+// In addition, every computed NaN becomes the positive canonical NaN before its sign or payload can
+// be observed; memories and tables get a maximum size; mutable globals are exported so that an
+// instance can be restored to an earlier state; and custom sections are removed.
 //
-// # Places of charges
+// # Where gas is charged
 //
-// Each operator has a price ([CostDigest] names the table). Operators that run if and only
-// if those before them have run, traps aside, share one charge in front of the first: a
-// stretch. It reaches over blocks and loops that are always left at their end, and over a
-// branch that leaves early: that branch gives back what it does not run. What a loop's head
-// costs is paid by the branches that lead to it if all of them are unconditional. An arm of
-// an if without branches that costs up to foldUnits is paid with the if, taken or not. A
-// call pays for the first entryUnits of the function called.
+// Each operator has a price ([CostDigest] identifies the table). Operators that run if and only if
+// their predecessors have run, traps aside, form a stretch and share one charge before the first of
+// them. A stretch extends over blocks and loops that always exit at their end, and over a branch
+// that exits early: that branch refunds the operators it skips. The branches to a loop header pay
+// for the header if all of them are unconditional. An arm of an if that has no branches and costs
+// up to foldUnits is paid with the if, whether or not it is taken. A call pays for the first
+// entryUnits of the callee.
 //
-// The number is looked at where a stretch begins a function or leads back to the head of a
-// loop, and where the length of a bulk operator is charged. Between two looks lies at most
-// one body's worth of operators and calls of small leaves.
+// The counter is checked where a stretch starts a function or leads back to a loop header, and
+// where the length of a bulk operator is charged. At most one function body's worth of operators
+// and calls to small leaf functions runs between two checks.
 //
-// All of it is a function of the module's bytes alone, so that two engines, or two machines,
-// charge the same. A trap leaves charged what was charged.
+// All charges depend only on the module's bytes, so two engines or two machines charge the same. A
+// trap refunds nothing.
 //
-// # What the host has to do
+// # Requirements on the host
 //
-// A refill must leave the gas at zero or above, or stop the guest by a panic; bulk operators
-// can take it far below zero at once. The last grant has to be cut so that all grants are
-// exactly the allowance: then what a run may use does not depend on the size of the others.
-// Whoever calls an export must find depth zero, and must not go on with an instance after a
-// trap.
+// A refill must leave the gas at zero or above, or stop the guest with a panic; a bulk operator can
+// take it far below zero at once. The last grant must be trimmed so that the grants add up to
+// exactly the allowance; the gas available to a run then does not depend on the grant size. The
+// depth must be zero when an export is called, and an instance must not be used after a trap.
 //
 // # Caveats
 //
-// The module must have been validated before: an invalid one can become valid by what is
-// added, since that adds functions and globals. Rewrite refuses what it notices, and that is
-// not everything.
+// The module must already be validated: Rewrite adds functions and globals, which can make an
+// invalid module valid. Rewrite rejects the errors that it notices, but does not notice all.
 //
-// # What it is not
-//
-// Host functions are not priced here, and their time is not bounded. Gas does not measure
-// time: in compiled code on a core of 2.6 GHz a unit takes a tenth of a nanosecond on
-// average, up to a half for the dearest operators (BenchmarkPrices), and a
-// hundred times that where every load waits for memory.
+// This package does not price host functions or bound their time. Gas does not measure time: in
+// compiled code on a 2.6 GHz core, a unit takes a tenth of a nanosecond on average, up to half a
+// nanosecond for the most expensive operators (BenchmarkPrices), and a hundred times that when
+// every load waits for memory.
 package meter

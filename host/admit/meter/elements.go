@@ -25,7 +25,7 @@ func (m *module) elementSection() ([]byte, error) {
 			return nil, err
 		}
 		if e.Mode == wasm.Active && e.Offset.Op == wasm.OpRefFunc {
-			return nil, fmt.Errorf("%w: an offset is a function", ErrInvalid)
+			return nil, fmt.Errorf("%w: an offset is a function reference", ErrInvalid)
 		}
 		out = append(out, r.Bytes(start, r.Pos())...)
 		for range e.Count {

@@ -12,7 +12,7 @@ var (
 	// may become, or when there is no room for what is added.
 	ErrLimit = errors.New("the module is too large to be metered")
 	// ErrInvalid is returned when a module turns out not to be valid.
-	ErrInvalid = errors.New("the module is not valid")
+	ErrInvalid = errors.New("invalid module")
 	// ErrOptions is returned when options are out of range.
 	ErrOptions = errors.New("metering options are out of range")
 )

@@ -301,7 +301,7 @@ func (m *module) functionSection(routine uint32) []byte {
 func (m *module) code() ([]byte, error) {
 	if m.sections[wasm.SectionCode] == nil {
 		if len(m.ownTypes) != 0 {
-			return nil, fmt.Errorf("%w: %d functions have no code", ErrInvalid, len(m.ownTypes))
+			return nil, fmt.Errorf("%w: %d functions have no body", ErrInvalid, len(m.ownTypes))
 		}
 		return nil, nil
 	}
@@ -413,7 +413,7 @@ func (m *module) memorySection() ([]byte, error) {
 			return fmt.Errorf("%w: at least %d pages of memory, at most %d", ErrInvalid, l.Min, l.Max)
 		}
 		if l.Min > most {
-			return fmt.Errorf("%w: %d pages of memory at the start, at most %d", ErrLimit, l.Min,
+			return fmt.Errorf("%w: %d initial pages of memory, at most %d", ErrLimit, l.Min,
 				most)
 		}
 		out = appendCount(appendCount(append(out, 1), int(l.Min)), int(most))

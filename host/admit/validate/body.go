@@ -145,7 +145,7 @@ func (b *body) local(n uint32) (wasm.ValueType, error) {
 		return 1
 	})
 	if k == len(b.groups) {
-		return 0, b.errorf("there is no local %d", n)
+		return 0, b.errorf("unknown local %d", n)
 	}
 	return b.groups[k].kind, nil
 }
@@ -186,12 +186,12 @@ func (b *body) popType(want wasm.ValueType) error {
 			b.stack = b.stack[:n-1]
 			return nil
 		}
-		return b.errorf("needs %v and finds %v", want, got)
+		return b.errorf("expected %v, found %v", want, got)
 	}
 	if f.unreachable {
 		return nil
 	}
-	return b.errorf("needs %v and finds nothing", want)
+	return b.errorf("expected %v, found an empty stack", want)
 }
 
 // popAll takes operands of these types from the stack, the last one first.
@@ -213,10 +213,10 @@ func (b *body) peekAll(want wasm.Types) error {
 			if f.unreachable {
 				return nil
 			}
-			return b.errorf("needs %v and finds nothing", want.At(k))
+			return b.errorf("expected %v, found an empty stack", want.At(k))
 		}
 		if got := b.stack[at]; got != want.At(k) && got != unknown {
-			return b.errorf("needs %v and finds %v", want.At(k), got)
+			return b.errorf("expected %v, found %v", want.At(k), got)
 		}
 		at--
 	}
@@ -240,7 +240,7 @@ func (b *body) closeFrame() (frame, error) {
 		return f, err
 	}
 	if n := len(b.stack) - f.height; n != 0 {
-		return f, b.errorf("the block leaves %d operands more than its results", n)
+		return f, b.errorf("the block leaves %d more operands than it has results", n)
 	}
 	b.frames = b.frames[:len(b.frames)-1]
 	return f, nil

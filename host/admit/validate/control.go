@@ -54,7 +54,7 @@ func (b *body) enter() error {
 // otherwise ends the first branch of an if and opens the second one.
 func (b *body) otherwise() error {
 	if b.frames[len(b.frames)-1].kind != wasm.OpIf {
-		return b.errorf("stands outside an if")
+		return b.errorf("is outside an if")
 	}
 	f, err := b.closeFrame()
 	if err != nil {

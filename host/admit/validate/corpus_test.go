@@ -77,11 +77,12 @@ func explained(module []byte, ours, theirs error) string {
 	switch {
 	case theirs == nil && said(ours, "type 0x63", "type 0x64", "reference type 0x40"):
 		return "the runtime reads typed function references that are not enabled"
-	case theirs == nil && said(ours, "in a constant expression can change"):
+	case theirs == nil && said(ours, "in a constant expression is mutable"):
 		return "the runtime allows globals that can change in constant expressions"
 	case theirs == nil && said(ours, "unknown block type"):
 		return "the runtime reads the byte of a block type as a number of several bytes"
-	case theirs == nil && said(ours, "needs") && bytes.IndexByte(module, byte(wasm.OpSelectTyped)) > 0:
+	case theirs == nil && said(ours, ": expected ") &&
+		bytes.IndexByte(module, byte(wasm.OpSelectTyped)) > 0:
 		return "the runtime forgets the type of a select in code that is never reached"
 	case ours == nil && said(theirs, "empty module name"):
 		return "the runtime refuses imports from a module without a name"

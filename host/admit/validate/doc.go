@@ -1,27 +1,24 @@
-// Package validate type-checks WebAssembly modules: [Module] returns nil for exactly the
-// modules that the specification calls valid, Core 2.0 without later proposals, within the
-// limits of limits.go.
+// Package validate type-checks WebAssembly modules: [Module] returns nil for exactly the modules
+// that are valid under the Core 2.0 specification, without later proposals, within the limits of
+// limits.go.
 //
-// It is the validation algorithm of the specification's appendix: a stack of the types of
-// operands, polymorphic behind operators that never return, and a stack of the blocks that
-// are open. Every index is compared with its space, constant expressions are held to
-// constants and imported globals, references to functions to declared ones, segments to the
-// data count, limits to their order and to the 65,536 pages of a memory.
+// It implements the validation algorithm of the specification's appendix: a stack of operand types,
+// which is polymorphic after operators that never return, and a stack of open blocks. Every index
+// is checked against its index space. Constant expressions may use only constants and imported
+// globals, function references must be declared, segments must match the data count, and limits
+// must be ordered and within the 65,536 pages of a memory.
 //
 // # Costs
 //
-// The module is read once. Time grows with its bytes, at most times [ArityMax]; memory is
-// that of the entries other than code and data, a small multiple of their bytes, and of two
-// stacks with limits of their own. Locals are never expanded beyond the bytes of the body
-// that uses them.
+// The module is read once. Time is linear in its size, with a factor of at most [ArityMax]. Memory
+// is a small multiple of the size of the entries other than code and data, plus two stacks that
+// have their own limits. Locals are never expanded beyond the size of the body that uses them.
 //
 // # Caveats
 //
-// Validity says nothing about time or memory of a run or of a compiler. Package admit holds
-// the limits for those, narrower than the ones here, and looks before this package does.
+// Validity does not bound the time or memory of a run or of a compiler. Package admit enforces
+// narrower limits for those before it calls this package.
 //
-// # What it is not
-//
-// It changes nothing and keeps nothing: whoever rewrites a module validates it twice, before
-// and after, since indices that are out of range before could be in range after.
+// The package does not modify or retain a module. Code that rewrites a module must validate it both
+// before and after, because an index that was out of range before could be in range after.
 package validate

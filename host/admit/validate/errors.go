@@ -14,7 +14,7 @@ var ErrInvalid = errors.New("invalid WebAssembly module")
 // outside is the Function of errors outside bodies.
 const outside = -1
 
-// Error says why a module is not valid. It wraps [ErrInvalid].
+// Error reports why a module is invalid. It wraps [ErrInvalid].
 type Error struct {
 	// Section is the section: "header", "type", "code" …
 	Section string

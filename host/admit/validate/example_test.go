@@ -16,5 +16,5 @@ func ExampleModule() {
 	if e, ok := errors.AsType[*validate.Error](err); ok {
 		fmt.Printf("function %d, byte %d: %s\n", e.Function, e.Offset, e.Problem)
 	}
-	// Output: function 0, byte 29: i32.add: needs i32 and finds i64
+	// Output: function 0, byte 29: i32.add: expected i32, found i64
 }

@@ -35,8 +35,8 @@ type checker struct {
 	body     body
 }
 
-// Module reports why a module is not valid, nil if it is. The error is an [*Error]. The
-// module is not changed and not kept. It is safe for concurrent use.
+// Module returns nil if a module is valid, and otherwise an [*Error]. The module is not modified or
+// retained. It is safe for concurrent use.
 func Module(module []byte) error {
 	c := &checker{dataCount: noCount, exported: map[string]struct{}{}}
 	sections, err := wasm.Open(module)
@@ -248,7 +248,7 @@ func (c *checker) export() error {
 	}
 	name := string(x.Name)
 	if _, twice := c.exported[name]; twice {
-		return c.errorf("export %.80q is there twice", name)
+		return c.errorf("duplicate export %.80q", name)
 	}
 	c.exported[name] = struct{}{}
 	return nil
@@ -275,7 +275,7 @@ func (c *checker) finish(end int) error {
 		problem = fmt.Sprintf("%d bodies for %d functions", c.bodies, own)
 	} else if c.dataCount != noCount && c.segments != c.dataCount {
 		id = wasm.SectionData
-		problem = fmt.Sprintf("%d data segments, the data count says %d", c.segments, c.dataCount)
+		problem = fmt.Sprintf("%d data segments, but the data count is %d", c.segments, c.dataCount)
 	}
 	if problem == "" {
 		return nil

@@ -38,7 +38,7 @@ func (c *checker) isConstant(in *wasm.Instruction, want wasm.ValueType) error {
 			return err
 		}
 		if c.globals[in.Index].Mutable {
-			return c.errorf("global %d in a constant expression can change", in.Index)
+			return c.errorf("global %d in a constant expression is mutable", in.Index)
 		}
 		got = c.globals[in.Index].Type
 	default:

@@ -14,7 +14,7 @@ const vectorBytes = 16
 func (b *body) step() error {
 	info, ok := wasm.Info(b.in.Op)
 	if !ok {
-		return b.errorf("is no operator")
+		return b.errorf("is not an operator")
 	}
 	if info.Immediates != wasm.ImmNone {
 		if err := b.immediates(&info); err != nil {
@@ -124,7 +124,7 @@ func (b *body) within(what string, n uint32, space int) error {
 
 func (b *body) needsMemory() error {
 	if b.memories == 0 {
-		return b.errorf("there is no memory")
+		return b.errorf("the module has no memory")
 	}
 	return nil
 }
@@ -153,7 +153,7 @@ func (b *body) reference(f uint32) error {
 		return err
 	}
 	if !b.declared[f] {
-		return b.errorf("function %d is named in no export, element segment or global", f)
+		return b.errorf("function %d is not declared in an export, element segment or global", f)
 	}
 	return nil
 }
@@ -169,7 +169,7 @@ func (b *body) special() error {
 		return b.pushOne(b.globals[in.Index].Type)
 	case wasm.OpGlobalSet:
 		if !b.globals[in.Index].Mutable {
-			return b.errorf("global %d cannot change", in.Index)
+			return b.errorf("global %d is immutable", in.Index)
 		}
 		return b.popType(b.globals[in.Index].Type)
 	case wasm.OpCall:
@@ -200,7 +200,7 @@ func (b *body) special() error {
 			return err
 		}
 		if t != unknown && !t.Reference() {
-			return b.errorf("needs a reference and finds %v", t)
+			return b.errorf("expected a reference, found %v", t)
 		}
 		return b.pushOne(wasm.I32)
 	case wasm.OpTableGet, wasm.OpTableSet, wasm.OpTableGrow, wasm.OpTableFill:
@@ -279,10 +279,10 @@ func (b *body) choose() error {
 		return err
 	}
 	if first.Reference() || second.Reference() {
-		return b.errorf("chooses between references without naming their type")
+		return b.errorf("selects between references without a type annotation")
 	}
 	if first != second && first != unknown && second != unknown {
-		return b.errorf("chooses between %v and %v", first, second)
+		return b.errorf("selects between %v and %v", first, second)
 	}
 	if first == unknown {
 		first = second

@@ -115,7 +115,7 @@ func (r *Reader) Constant(in *Instruction) error {
 	return nil
 }
 
-// Mode says what a segment is for.
+// Mode is the mode of a segment.
 type Mode byte
 
 // The modes of segments.
@@ -128,8 +128,8 @@ const (
 	Declared
 )
 
-// Element is the head of an element segment; Count items follow, each an index of a
-// function, or a [Constant] if Expressions is set.
+// Element is the header of an element segment; Count items follow, each an index of a function, or
+// a [Constant] if Expressions is set.
 type Element struct {
 	Mode Mode
 	// Table and Offset, the operator of the expression, belong to active segments.

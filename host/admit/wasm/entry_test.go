@@ -162,10 +162,10 @@ func TestSectionsInOrder(t *testing.T) {
 		"data count too late": {header + "\x0a\x01\x00\x0c\x01\x00", "out of order"},
 		"unknown":             {header + "\x0d\x00", "unknown section 13"},
 		"long":                {header + "\x01\x05\x00", "claims 5 bytes in 1"},
-		"custom without name": {header + "\x00\x00", "ends early"},
+		"custom without name": {header + "\x00\x00", "unexpected end"},
 		"custom's long name":  {header + "\x00\x02\x05a", "bytes of a name"},
 		"no header":           {"\x00asm", "not a WebAssembly module"},
-		"no length":           {header + "\x01", "ends early"},
+		"no length":           {header + "\x01", "unexpected end"},
 	} {
 		s, err := Open([]byte(c.module))
 		for err == nil && s.More() {

@@ -8,7 +8,7 @@ import (
 // ErrMalformed is returned when bytes are not the binary format of WebAssembly Core 2.0.
 var ErrMalformed = errors.New("malformed WebAssembly module")
 
-// Error says where a module is malformed. It wraps [ErrMalformed].
+// Error reports where a module is malformed. It wraps [ErrMalformed].
 type Error struct {
 	// Section is the section: "header", "type", "code" …
 	Section string

@@ -31,7 +31,7 @@ type Instruction struct {
 func (r *Reader) Instruction(in *Instruction) error {
 	*in = Instruction{Start: r.pos, Targets: in.Targets[:0]}
 	if r.pos >= r.end {
-		return r.errorf("ends early")
+		return r.errorf("unexpected end")
 	}
 	b := r.data[r.pos]
 	r.pos++

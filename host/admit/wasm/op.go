@@ -139,7 +139,7 @@ const (
 	TableChange
 )
 
-// OpInfo is what is known of an operator without its module.
+// OpInfo holds the module-independent properties of an operator.
 type OpInfo struct {
 	// Name is the operator's name in the text format.
 	Name string

@@ -5,11 +5,10 @@ import (
 	"unicode/utf8"
 )
 
-// Reader reads a part of a module. Offsets are those of the module, so that whoever patches
-// it or reports on it can name the byte. After an error the position is not defined.
-//
-// The zero value reads nothing; [Section.Reader] and [Reader.Body] make others. A Reader is
-// for one goroutine; copies read on independently.
+// Reader reads a part of a module. Offsets are relative to the module, so that patches and error
+// reports can name the byte. After an error the position is undefined. The zero value is empty;
+// [Section.Reader] and [Reader.Body] create Readers. A Reader is not safe for concurrent use, but
+// copies advance independently.
 type Reader struct {
 	data    []byte
 	pos     int
@@ -53,7 +52,7 @@ func (r *Reader) unknown(start int, format string, args ...any) error {
 // Done returns an error if bytes are left.
 func (r *Reader) Done() error {
 	if r.Left() != 0 {
-		return r.errorf("%d bytes too many", r.Left())
+		return r.errorf("%d trailing bytes", r.Left())
 	}
 	return nil
 }
@@ -61,7 +60,7 @@ func (r *Reader) Done() error {
 // Byte reads a byte.
 func (r *Reader) Byte() (byte, error) {
 	if r.pos >= r.end {
-		return 0, r.errorf("ends early")
+		return 0, r.errorf("unexpected end")
 	}
 	r.pos++
 	return r.data[r.pos-1], nil
@@ -70,7 +69,7 @@ func (r *Reader) Byte() (byte, error) {
 // Skip passes over n bytes.
 func (r *Reader) Skip(n int) error {
 	if n < 0 || n > r.Left() {
-		return r.errorf("ends early")
+		return r.errorf("unexpected end")
 	}
 	r.pos += n
 	return nil
@@ -101,7 +100,7 @@ func (r *Reader) U32() (uint32, error) {
 		value |= uint64(b&0x7f) << shift
 		if b < 0x80 {
 			if value > 1<<32-1 {
-				return 0, r.errorf("a number leaves 32 bits")
+				return 0, r.errorf("a number exceeds 32 bits")
 			}
 			return uint32(value), nil
 		}
@@ -141,7 +140,7 @@ func (r *Reader) signed(bits uint) (int64, error) {
 		if used := bits - shift; used < 7 { // the last byte that may be
 			rest := int8(b<<1) >> used // the sign, and the bits that must repeat it
 			if rest != 0 && rest != -1 {
-				return 0, r.errorf("a number leaves %d bits", bits)
+				return 0, r.errorf("a number exceeds %d bits", bits)
 			}
 		}
 		if shift+7 < 64 && b&0x40 != 0 {
