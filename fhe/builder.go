@@ -14,15 +14,15 @@ const (
 	inputScaleBitsMax = 50
 )
 
-// Builder records a Program node by node and checks every node as it is added: operands
-// exist, kinds and lengths fit, limits hold. A node that was refused leaves no trace. The
-// id of a node is its index in the order of recording. A Builder depends on its calls
-// alone, and is not safe for concurrent use.
+// Builder records a Program node by node and checks every node as it is added: operands exist,
+// kinds and lengths fit, limits hold. A rejected node leaves the Builder unchanged. The id of a
+// node is its index in the order of recording. A Builder depends on its calls alone, and is not
+// safe for concurrent use.
 //
-// All methods that return an id return errors that wrap [ErrRange] for a number outside
-// its range or an id that was not given out, [ErrType] for operands that do not fit the
-// operation, [ErrDepth] when the parameter set cannot have enough levels, and [ErrLimit]
-// when a limit of package abi is reached.
+// All methods that return an id return errors that wrap [ErrRange] for a number outside its range
+// or an id that was not given out, [ErrType] for operands that do not fit the operation, [ErrDepth]
+// when the parameter set cannot have enough levels, and [ErrLimit] when a limit of package abi is
+// reached.
 type Builder struct {
 	params *Params
 	nodes  []Node
@@ -52,7 +52,7 @@ func (b *Builder) Type(id NodeID) (VectorType, error) {
 // refused with [ErrName].
 func (b *Builder) Input(in abi.Input) (NodeID, error) {
 	if !abi.ValidName(in.Name) {
-		return 0, fmt.Errorf("%w: input %.80q is not a name", ErrName, in.Name)
+		return 0, fmt.Errorf("%w: input %.80q is not a valid name", ErrName, in.Name)
 	}
 	n := Node{
 		Op:   NodeInput,
@@ -68,7 +68,7 @@ func (b *Builder) Input(in abi.Input) (NodeID, error) {
 			continue
 		}
 		if have.Type != n.Type || have.Bound != n.Bound || have.ScaleBits != n.ScaleBits {
-			return 0, fmt.Errorf("%w: input %q is declared twice, differently", ErrName, n.Name)
+			return 0, fmt.Errorf("%w: input %q has two conflicting declarations", ErrName, n.Name)
 		}
 		return id, nil
 	}
@@ -152,12 +152,12 @@ func (r ModelRange) check() error {
 	size := int64(r.Type.Size())
 	switch {
 	case size == 0:
-		return fmt.Errorf("%w: model range: number type %.20q is none of i8, i16, i32, i64",
+		return fmt.Errorf("%w: model range: number type %.20q is not one of i8, i16, i32, i64",
 			ErrRange, r.Type)
 	case r.Offset < 0 || r.Offset > abi.ModelBytesMax ||
 		r.Offset+size*int64(r.Count) > abi.ModelBytesMax:
-		return fmt.Errorf("%w: model range of %d numbers from byte %d leaves a model of at "+
-			"most %d bytes", ErrRange, r.Count, r.Offset, abi.ModelBytesMax)
+		return fmt.Errorf("%w: model range of %d numbers from byte %d exceeds the model size limit of "+
+			"%d bytes", ErrRange, r.Count, r.Offset, abi.ModelBytesMax)
 	case r.Digest.IsZero():
 		return fmt.Errorf("%w: model range names no blob", ErrName)
 	}
@@ -189,7 +189,7 @@ func (b *Builder) linear(op NodeOp, x, y NodeID) (NodeID, error) {
 	t, u := b.nodes[x].Type, b.nodes[y].Type
 	switch {
 	case !t.Encrypted && !u.Encrypted:
-		return 0, fmt.Errorf("%w: %s of two constants; compute it before", ErrType, op)
+		return 0, fmt.Errorf("%w: %s of two constants; compute it in advance", ErrType, op)
 	case t.Length != u.Length:
 		return 0, fmt.Errorf("%w: %s of vectors of length %d and %d", ErrType, op, t.Length,
 			u.Length)
@@ -317,15 +317,15 @@ func (b *Builder) MatMul(m, a NodeID, rows, cols, batch int) (NodeID, error) {
 	}
 	slots := b.params.Slots()
 	if batch < 1 || batch&(batch-1) != 0 {
-		return 0, fmt.Errorf("%w: matmul of %d vectors; their number is a power of two", ErrRange,
+		return 0, fmt.Errorf("%w: matmul of %d vectors; the count must be a power of two", ErrRange,
 			batch)
 	}
 	if rows < 1 || rows > slots/batch {
 		return 0, fmt.Errorf("%w: matmul: %d rows, outside 1 to %d", ErrRange, rows, slots/batch)
 	}
 	if cols > slots/batch || cols*batch != t.Length {
-		return 0, fmt.Errorf("%w: matmul of a matrix with %d columns and %d vectors of together "+
-			"%d elements", ErrType, cols, batch, t.Length)
+		return 0, fmt.Errorf("%w: matmul of a matrix with %d columns and %d vectors with %d elements in "+
+			"total", ErrType, cols, batch, t.Length)
 	}
 	if err := b.constant(NodeMatMul, m, rows*cols); err != nil {
 		return 0, err
@@ -390,9 +390,9 @@ func (b *Builder) Output(name string, a NodeID) error {
 	}
 	switch {
 	case !abi.ValidName(name):
-		return fmt.Errorf("%w: output %.80q is not a name", ErrName, name)
+		return fmt.Errorf("%w: output %.80q is not a valid name", ErrName, name)
 	case slices.ContainsFunc(b.outputs, func(o ProgramOutput) bool { return o.Name == name }):
-		return fmt.Errorf("%w: output %q is made twice", ErrName, name)
+		return fmt.Errorf("%w: output %q is set twice", ErrName, name)
 	case t.Packing == abi.PackCoeffs && t.Length != 1:
 		return fmt.Errorf("%w: output %q has coefficient packing and length %d; only length 1 "+
 			"can be a result", ErrType, name, t.Length)
@@ -485,8 +485,8 @@ func (b *Builder) slotVector(op NodeOp, id NodeID) (VectorType, error) {
 		return VectorType{}, err
 	}
 	if t.Packing != abi.PackSlots {
-		return VectorType{}, fmt.Errorf("%w: %s takes a slot vector; with coefficient packing "+
-			"there are add, sub, neg and dot", ErrType, op)
+		return VectorType{}, fmt.Errorf("%w: %s takes a slot vector; coefficient packing supports only "+
+			"add, sub, neg and dot", ErrType, op)
 	}
 	return t, nil
 }

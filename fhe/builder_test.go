@@ -224,7 +224,7 @@ func TestBuilderDepth(t *testing.T) {
 		"poly":      func() (fhe.NodeID, error) { return s.Poly(x, s.three) },
 	} {
 		if _, err := f(); !errors.Is(err, fhe.ErrDepth) || !strings.Contains(err.Error(),
-			"has 3; make it shallower, or name ckks-14 in the manifest, which has 7") {
+			"has 3; reduce its depth, or name ckks-14 in the manifest, which has 7") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

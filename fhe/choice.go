@@ -8,8 +8,9 @@ import (
 	"sync"
 )
 
-// Choice is an engine made of others: each parameter set is served by one of them, and stays with
-// it, so that Plans and keys of one run meet in the same engine. It is safe for concurrent use.
+// Choice is an engine that delegates to other engines. Each parameter set is assigned permanently
+// to one of them, so that the Plan and keys of a run are loaded by the same engine. It is safe for
+// concurrent use.
 type Choice struct {
 	accept  Acceptance
 	engines []Engine
@@ -18,8 +19,9 @@ type Choice struct {
 	sets map[string]*choiceSet
 }
 
-// Acceptance returns nil if an engine may serve a parameter set, and why it may not otherwise. It
-// is asked once for each engine and set, when the set is needed, unless the context ended.
+// Acceptance returns nil if an engine may serve a parameter set, and otherwise the reason why not.
+// It is called once for each engine and set, when the set is first needed, unless the context
+// ended.
 type Acceptance func(ctx context.Context, e Engine, p *Params) error
 
 // choiceSet is the choice for one parameter set.
@@ -29,9 +31,10 @@ type choiceSet struct {
 	engine   Engine
 }
 
-// FirstOf returns the choice of the first engine that accept lets serve a set. The last engine is
-// not put to accept, only asked whether it supports the set: nothing is left to hold it to. A nil
-// accept asks all engines so. There has to be an engine. The last one may be a choice itself.
+// FirstOf returns a Choice that assigns each parameter set to the first engine that accept
+// approves. The last engine only has to support the set, because there is no other engine to
+// compare it with; a nil accept treats all engines that way. At least one engine is required. The
+// last one may itself be a Choice.
 func FirstOf(accept Acceptance, engines ...Engine) *Choice {
 	if accept == nil {
 		accept = func(_ context.Context, e Engine, p *Params) error { return e.Supports(p) }
@@ -124,7 +127,7 @@ func (c *Choice) LoadPlan(ctx context.Context, compiled *Compiled) (LoadedPlan, 
 // LoadKeys implements [Engine].
 func (c *Choice) LoadKeys(ctx context.Context, k *KeySet) (LoadedKeys, error) {
 	if k == nil || k.Params == nil {
-		return nil, fmt.Errorf("%w: a key set needs one", ErrParams)
+		return nil, fmt.Errorf("%w: the key set has none", ErrParams)
 	}
 	e, err := c.For(ctx, k.Params)
 	if err != nil {

@@ -59,7 +59,7 @@ func checkShape(p *Params, packing abi.Packing, length, period int) *FormatError
 		}
 	case abi.PackSlots:
 		if period < length || period > p.Slots() || period&(period-1) != 0 {
-			return formatError("period", "%d is no power of two in [%d, %d]", period, length,
+			return formatError("period", "%d is not a power of two in [%d, %d]", period, length,
 				p.Slots())
 		}
 	default:

@@ -84,9 +84,9 @@ func (c *Compiled) CheckLoss(
 		allowed := math.Ldexp(float64(o.Bound), -lossBits)
 		for i, x := range want[o.Name] {
 			if off := math.Abs(have[o.Name][i] - x); !(off <= allowed*3/4) { // also refuses NaN
-				return fmt.Errorf("%w: element %d of output %q would be off by %.4g, of %.4g that the "+
-					"manifest allows with noise: the request is unlike the examples that the Brain was "+
-					"squeezed for", ErrRange, i, o.Name, off, allowed)
+				return fmt.Errorf("%w: element %d of output %q would be off by %.4g, where the manifest "+
+					"allows %.4g including noise: the request is unlike the examples that the Brain was "+
+					"calibrated on", ErrRange, i, o.Name, off, allowed)
 			}
 		}
 	}
@@ -222,8 +222,8 @@ func (t *clearTwin) node(n Node) ([]float64, error) {
 func (t *clearTwin) factor(values []float64) error {
 	for i, x := range values {
 		if t.factorMax != 0 && !(math.Abs(x) <= t.factorMax) { // also refuses NaN
-			return fmt.Errorf("%w: element %d of a value that the Brain multiplies is %.4g; the "+
-				"precision that it promises holds up to %g", ErrRange, i, x, t.factorMax)
+			return fmt.Errorf("%w: element %d of a value that the Brain multiplies is %.4g; its precision "+
+				"is guaranteed only up to %g", ErrRange, i, x, t.factorMax)
 		}
 	}
 	return nil
@@ -236,8 +236,8 @@ func clearInterval(n Node, a []float64) error {
 	lo, hi := math.Ldexp(float64(n.Lo), -n.Frac), math.Ldexp(float64(n.Hi), -n.Frac)
 	for i, x := range a {
 		if !(math.Abs(2*x-lo-hi) <= (hi-lo)*(1+rounding)) { // also refuses NaN
-			return fmt.Errorf("%w: element %d of the argument of a Chebyshev series is %.4g, the "+
-				"series holds from %.4g to %.4g", ErrRange, i, x, lo, hi)
+			return fmt.Errorf("%w: element %d of the argument of a Chebyshev series is %.4g, but the "+
+				"series is valid from %.4g to %.4g", ErrRange, i, x, lo, hi)
 		}
 	}
 	return nil

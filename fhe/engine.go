@@ -5,10 +5,10 @@ import (
 	"math/big"
 )
 
-// Engine executes Plans. Every engine returns the same bytes for the same Plan, constants,
-// keys and inputs; package fhe/fhetest holds the suite that each must pass. Methods are
-// safe for concurrent use. What an engine loaded belongs to that engine: given to another,
-// it is refused with [ErrForeign].
+// Engine executes Plans. Every engine returns the same bytes for the same Plan, constants, keys and
+// inputs; package fhe/fhetest holds the suite that each must pass. Methods are safe for concurrent
+// use. Loaded Plans and keys belong to the engine that loaded them; another engine rejects them
+// with [ErrForeign].
 type Engine interface {
 	// Name is the word that users choose the engine by.
 	Name() string
@@ -43,7 +43,7 @@ type LoadedKeys interface {
 	Bytes() int64
 }
 
-// RunOptions steer one run. The zero value is a plain run.
+// RunOptions configures one run. The zero value is a plain run.
 type RunOptions struct {
 	// Recorder, if not nil, is told every integer that the run rounded or decomposed. An
 	// engine calls it from one goroutine at a time, in step order and, within a step, digits
@@ -54,7 +54,7 @@ type RunOptions struct {
 	Progress func(done int)
 }
 
-// WireKind says what a recorded integer polynomial is.
+// WireKind identifies the role of a recorded integer polynomial.
 type WireKind uint8
 
 // The wire kinds.

@@ -29,7 +29,7 @@ func Execute(ctx context.Context, plan LoadedPlan, keys LoadedKeys, inputs []Cip
 			missing = keys.Missing(need)
 		}
 		if !missing.IsEmpty() {
-			return nil, fmt.Errorf("%w: %v; make the keys that the plan lists and upload them",
+			return nil, fmt.Errorf("%w: %v; generate the keys that the plan lists and upload them",
 				ErrMissingKey, missing)
 		}
 	}

@@ -7,9 +7,9 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 )
 
-// FormatError says which field of a canonical encoding is wrong and why. It wraps
-// [ErrFormat] unless the field is fine in itself and does not belong here: then it wraps
-// [ErrParams] (another parameter set) or [ErrOperand] (not what the Plan says).
+// FormatError reports which field of a canonical encoding is invalid and why. It wraps [ErrFormat],
+// unless the field is well formed but unexpected: then it wraps [ErrParams] (a different parameter
+// set) or [ErrOperand] (a mismatch with the Plan).
 type FormatError struct {
 	// Field is the name of the field as docs/FORMATS.md has it.
 	Field string
@@ -87,7 +87,7 @@ func (c *cursor) u64(field string) uint64 { return binary.LittleEndian.Uint64(c.
 // them against what is expected.
 func (c *cursor) prefix(magic string, p *Params) {
 	if name := c.named(magic); c.err == nil && name != p.Name() {
-		err := formatError("params", "made for %.64q, wanted %s", name, p)
+		err := formatError("params", "created for %.64q, expected %s", name, p)
 		err.kind = ErrParams
 		c.fail(err)
 	}
@@ -100,7 +100,8 @@ func (c *cursor) named(magic string) string {
 	}
 	newest := max(c.newest, formatV1)
 	if c.version = c.u16("version"); c.err == nil && (c.version < formatV1 || c.version > newest) {
-		c.fail(formatError("version", "%d is unknown, this is version %d", c.version, newest))
+		c.fail(formatError("version", "%d is unknown; the newest supported version is %d",
+			c.version, newest))
 	}
 	n := c.u8("params")
 	if n > paramsMax {

@@ -552,9 +552,9 @@ func TestKeyNeed(t *testing.T) {
 	}
 	few := k.UpTo(1)
 	for levels, want := range []string{
-		"keys for levels up to 2 (those that are there go up to 1)", // 0 stands for all
+		"keys for levels up to 2 (the available keys go up to 1)", // 0 stands for all
 		"", "",
-		"keys for levels up to 2 (those that are there go up to 1)",
+		"keys for levels up to 2 (the available keys go up to 1)",
 	} {
 		if m := few.Missing(fhe.KeyNeed{Galois: []uint64{25}, Levels: levels}); m.String() != want {
 			t.Errorf("%d levels: missing %v", levels, m)

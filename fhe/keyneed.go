@@ -66,7 +66,7 @@ func (n KeyNeed) IsEmpty() bool { return !n.Relin && len(n.Galois) == 0 }
 // set lacks.
 func (n KeyNeed) String() string {
 	if n.made > 0 {
-		return fmt.Sprintf("keys for levels up to %d (those that are there go up to %d)", n.Levels-1,
+		return fmt.Sprintf("keys for levels up to %d (the available keys go up to %d)", n.Levels-1,
 			n.made-1)
 	}
 	const shown = 8

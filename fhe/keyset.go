@@ -133,7 +133,7 @@ func (k *KeySet) Check() error {
 
 func (k *KeySet) checkHeader() error {
 	if k.Params == nil {
-		return fmt.Errorf("%w: a key set needs one", ErrParams)
+		return fmt.Errorf("%w: the key set has none", ErrParams)
 	}
 	level := k.Level()
 	if level < 0 || level > k.Params.MaxLevel() {
@@ -159,13 +159,14 @@ func checkElements(p *Params, elements []uint64) error {
 	}
 	for i, g := range elements {
 		if i > 0 && g <= elements[i-1] {
-			return formatError("elements", "%d follows %d, must ascend", g, elements[i-1])
+			return formatError("elements", "%d follows %d, but the order must be ascending",
+				g, elements[i-1])
 		}
 		if g == RelinElement {
 			continue
 		}
 		if err := p.CheckGalois(g); err != nil {
-			return formatError("elements", "%d is no Galois element of %s", g, p)
+			return formatError("elements", "%d is not a Galois element of %s", g, p)
 		}
 	}
 	return nil

@@ -40,7 +40,7 @@ func (m Model) Values(r ModelRange) ([]int64, error) {
 	}
 	size := int64(r.Type.Size())
 	if r.Offset+size*int64(r.Count) > int64(len(m.blob)) {
-		return nil, fmt.Errorf("%w: %d numbers from byte %d leave the model of %d bytes",
+		return nil, fmt.Errorf("%w: %d numbers from byte %d exceed the model of %d bytes",
 			ErrRange, r.Count, r.Offset, len(m.blob))
 	}
 	out := make([]int64, r.Count)
@@ -70,6 +70,6 @@ func (m Model) ConstantValues(n Node) (values []int64, frac int, err error) {
 		values, err = m.Values(n.Model)
 		return values, n.Model.Frac, err
 	default:
-		return nil, 0, fmt.Errorf("%w: %s is no constant", ErrType, n.Op)
+		return nil, 0, fmt.Errorf("%w: %s is not a constant", ErrType, n.Op)
 	}
 }

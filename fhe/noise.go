@@ -8,8 +8,8 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 )
 
-// Noise says how far the results of a Plan can be from what its Program computes on the
-// client's values, in units of the results' values. See [Compiled.Noise].
+// Noise bounds the difference between the results of a Plan and those of its Program on the
+// client's values, in the units of the results. See [Compiled.Noise].
 type Noise struct {
 	Outputs []OutputNoise
 	// FreshOnly tells that no step rounds and none switches keys: all noise is that of the
@@ -56,9 +56,9 @@ func (n Noise) Check(outputs []abi.Output, toleranceBits int) error {
 			if have >= 0 {
 				lower = fmt.Sprintf("lower it to %d, ", have)
 			}
-			return fmt.Errorf("%w: output %q has %d bits of its bound %d proven (%d on an honest "+
-				"node), tolerance_bits is %d; %sraise the scale_bits of a coeffs input, or take a "+
-				"parameter set with larger primes", ErrNoise, o.Name, have, bound,
+			return fmt.Errorf("%w: output %q has %d bits of its bound %d proven (%d on an honest node), "+
+				"tolerance_bits is %d; %sraise the scale_bits of a coeffs input, or use a parameter set with "+
+				"larger primes", ErrNoise, o.Name, have, bound,
 				o.HonestBits+ofBound, toleranceBits, lower)
 		}
 	}

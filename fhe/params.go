@@ -24,9 +24,9 @@ const insecurePrefix = "insecure-"
 // coefficients, and smaller rings serve no test.
 const minParamsLogN = 4
 
-// Params is a named set of parameters: ring degree, primes and default scale. It is
-// checked when it is made, immutable, and safe for concurrent use. Sets are compared with
-// [Params.Equal]; a name stands for the same primes for ever.
+// Params is a named set of parameters: ring degree, primes and default scale. It is validated on
+// construction, immutable, and safe for concurrent use. Sets are compared with [Params.Equal]; a
+// name stands for the same primes for ever.
 type Params struct {
 	set    rns.PrimeSet
 	logQP  int
@@ -43,7 +43,7 @@ func ParamsByName(name string) (*Params, error) {
 	}
 	set, err := rns.NamedPrimes(name)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %.40q is none of %s", ErrParams, name,
+		return nil, fmt.Errorf("%w: %.40q is not one of %s", ErrParams, name,
 			strings.Join(rns.PrimeSetNames(), ", "))
 	}
 	p, err := NewParams(set)
@@ -74,13 +74,13 @@ func DeeperParams(levels int) []*Params {
 	return out
 }
 
-// DepthAdvice says what the author of a Program that needs that many levels can do about it.
+// DepthAdvice returns advice for the author of a Program that needs that many levels.
 func DepthAdvice(levels int) string {
 	deeper := DeeperParams(levels)
 	if len(deeper) == 0 {
-		return "make it shallower: no parameter set has as many"
+		return "reduce its depth: no parameter set has that many levels"
 	}
-	return fmt.Sprintf("make it shallower, or name %s in the manifest, which has %d",
+	return fmt.Sprintf("reduce its depth, or name %s in the manifest, which has %d",
 		deeper[0].Name(), deeper[0].MaxLevel())
 }
 
@@ -111,7 +111,7 @@ func (p *Params) check() error {
 	}
 	for _, q := range s.QP() {
 		if !rns.IsNTTPrime(q, s.LogN) {
-			return fmt.Errorf("%d is no prime below 2^%d that is 1 modulo 2N", q,
+			return fmt.Errorf("%d is not a prime below 2^%d that is 1 modulo 2N", q,
 				rns.MaxPrimeBits)
 		}
 	}

@@ -78,7 +78,7 @@ type PlanOutput struct {
 	Reg            Reg
 }
 
-// Arrangement says how the values of a constant are laid out before they are encoded.
+// Arrangement specifies how the values of a constant are laid out before they are encoded.
 type Arrangement string
 
 // The arrangements.
@@ -198,8 +198,8 @@ type PlanCost struct {
 	EncodedBytes                            int64
 }
 
-// Compiled is what a compiler returns: a Plan and its encoded constants, whose values
-// Program and model fix and of which the Plan itself holds digests only.
+// Compiled is the output of a compiler: a Plan and its encoded constants. The Program and the model
+// determine their values; the Plan itself holds only their digests.
 type Compiled struct {
 	Plan *Plan
 	// Squeezer names the first version of the compiler that makes the Plan.

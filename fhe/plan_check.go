@@ -63,7 +63,7 @@ func (p *Plan) Check() error {
 
 func (p *Plan) check() error {
 	if p.Params == nil {
-		return fmt.Errorf("%w: a Plan needs one", ErrParams)
+		return fmt.Errorf("%w: the Plan has none", ErrParams)
 	}
 	if p.Program.IsZero() {
 		return errors.New("names no Program")
@@ -115,10 +115,10 @@ func (c *planChecker) inputs() error {
 	p := c.plan
 	for i, in := range p.Inputs {
 		if !abi.ValidName(in.Name) {
-			return fmt.Errorf("%w: input %.80q is not a name", ErrName, in.Name)
+			return fmt.Errorf("%w: input %.80q is not a valid name", ErrName, in.Name)
 		}
 		if slices.ContainsFunc(p.Inputs[:i], func(o PlanInput) bool { return o.Name == in.Name }) {
-			return fmt.Errorf("%w: input %q is there twice", ErrName, in.Name)
+			return fmt.Errorf("%w: duplicate input %q", ErrName, in.Name)
 		}
 		if err := checkShape(p.Params, in.Packing, in.Length, in.Period); err != nil {
 			return fmt.Errorf("input %q: %w", in.Name, err)
@@ -294,9 +294,9 @@ func (c *planChecker) withConstant(s Step, a regState) (regState, error) {
 	case k.Extended != (a.kind == regExtended):
 		return a, errors.New("constant and register are not both extended")
 	case k.Level != a.level:
-		return a, fmt.Errorf("constant of level %d meets level %d", k.Level, a.level)
+		return a, fmt.Errorf("constant of level %d used at level %d", k.Level, a.level)
 	case slots != (k.Arrangement == ArrangeSlots):
-		return a, fmt.Errorf("constant arranged as %s meets packing %s", k.Arrangement, a.packing)
+		return a, fmt.Errorf("constant arranged as %s used with packing %s", k.Arrangement, a.packing)
 	case s.Op == StepMulConst:
 		return a, same(s, a.level, a.scale.Mul(k.Scale))
 	case !k.Scale.Near(a.scale, planScaleBits):
@@ -378,10 +378,10 @@ func (c *planChecker) outputs() error {
 	}
 	for i, o := range p.Outputs {
 		if !abi.ValidName(o.Name) {
-			return fmt.Errorf("%w: output %.80q is not a name", ErrName, o.Name)
+			return fmt.Errorf("%w: output %.80q is not a valid name", ErrName, o.Name)
 		}
 		if slices.ContainsFunc(p.Outputs[:i], func(e PlanOutput) bool { return e.Name == o.Name }) {
-			return fmt.Errorf("%w: output %q is there twice", ErrName, o.Name)
+			return fmt.Errorf("%w: duplicate output %q", ErrName, o.Name)
 		}
 		if err := checkShape(p.Params, o.Packing, o.Length, o.Period); err != nil {
 			return fmt.Errorf("output %q: %w", o.Name, err)
@@ -395,7 +395,7 @@ func (c *planChecker) outputs() error {
 		}
 		if r.kind != regDegree1 || r.packing != o.Packing || r.level != o.Level ||
 			r.scale != o.Scale {
-			return fmt.Errorf("output %q is not what register %d holds", o.Name, o.Reg)
+			return fmt.Errorf("output %q does not match register %d", o.Name, o.Reg)
 		}
 	}
 	return nil
@@ -419,15 +419,15 @@ func (c *planChecker) used() error {
 func (c *planChecker) keys() error {
 	p := c.plan
 	if p.Relin != c.relin {
-		return fmt.Errorf("listed need of a relinearisation key is %t, actual is %t", p.Relin,
-			c.relin)
+		return fmt.Errorf("the Plan lists the need for a relinearisation key as %t, but it is %t",
+			p.Relin, c.relin)
 	}
 	if len(p.Galois) != len(c.galois) {
 		return fmt.Errorf("lists %d rotation keys and uses %d", len(p.Galois), len(c.galois))
 	}
 	for i, g := range p.Galois {
 		if i > 0 && g <= p.Galois[i-1] {
-			return errors.New("rotation keys do not ascend")
+			return errors.New("rotation keys are not in ascending order")
 		}
 		if !c.galois[g] {
 			return fmt.Errorf("lists the rotation key %d, which no step uses", g)

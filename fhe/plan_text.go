@@ -256,7 +256,7 @@ func (f *fieldReader) register(w string) Reg {
 	digits, ok := strings.CutPrefix(w, "r")
 	v, err := strconv.ParseInt(digits, 10, 32)
 	if !ok || err != nil || v < 0 {
-		f.failf("%.20q is no register", w)
+		f.failf("%.20q is not a register", w)
 		return NoReg
 	}
 	return Reg(v)

@@ -29,7 +29,7 @@ const (
 	NodeChebyshev NodeOp = "chebyshev"
 )
 
-// VectorType is the type of a node: what it holds, not what it is worth.
+// VectorType is the type of a node; it describes the vector, not its value.
 type VectorType struct {
 	// Encrypted tells ciphertexts from constants. A constant has no packing of its own: it
 	// takes that of the operand it meets.

@@ -257,7 +257,7 @@ func (f *fieldReader) word() string {
 		return ""
 	}
 	if !f.more {
-		f.failf("ends too early")
+		f.failf("ends unexpectedly")
 		return ""
 	}
 	var w string
@@ -267,7 +267,7 @@ func (f *fieldReader) word() string {
 
 func (f *fieldReader) literal(want string) {
 	if got := f.word(); f.err == nil && got != want {
-		f.failf("%.40q where %q belongs", got, want)
+		f.failf("found %.40q, expected %q", got, want)
 	}
 }
 
@@ -275,7 +275,7 @@ func (f *fieldReader) integer() int64 {
 	w := f.word()
 	v, err := strconv.ParseInt(w, 10, 64)
 	if err != nil {
-		f.failf("%.40q is no integer of 64 bits", w)
+		f.failf("%.40q is not a 64-bit integer", w)
 	}
 	return v
 }
@@ -322,7 +322,7 @@ func (f *fieldReader) digest() abi.Digest {
 // remainder returns the rest of the line, spaces included.
 func (f *fieldReader) remainder() string {
 	if !f.more {
-		f.failf("ends too early")
+		f.failf("ends unexpectedly")
 	}
 	w := f.rest
 	f.rest, f.more = "", false
@@ -339,7 +339,7 @@ func (f *fieldReader) record(node func() (NodeID, error)) {
 // end returns the line's error; fields that are left over are one.
 func (f *fieldReader) end() error {
 	if f.more {
-		f.failf("has %.40q too much", f.rest)
+		f.failf("has trailing text %.40q", f.rest)
 	}
 	return f.err
 }

@@ -7,11 +7,11 @@ import (
 	"sync"
 )
 
-// WithReserve returns an engine that computes with first, and with reserve what first failed at
-// with [ErrDevice]: the run begins again there and has the same result, since engines return the
-// same bytes. It has the name of first and supports what both do. failed, which may be nil, is
-// told of every such failure. What is loaded keeps its source; the reserve loads it when it is
-// needed.
+// WithReserve returns an engine that computes with first and falls back to reserve when first fails
+// with [ErrDevice]. The run is retried there and has the same result, because engines return the
+// same bytes. The engine has the name of first and supports the parameter sets that both support.
+// failed, if not nil, is called for every such failure. Loaded Plans and keys retain their source,
+// so that the reserve can load them on demand.
 func WithReserve(first, reserve Engine, failed func(ctx context.Context, err error)) Engine {
 	if failed == nil {
 		failed = func(context.Context, error) {}

@@ -7,8 +7,8 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/rns"
 )
 
-// Schedule is what an engine needs to know about a Plan before it runs it. It follows from the
-// Plan alone.
+// Schedule holds the analysis of a Plan that an engine needs before it runs it. It depends only on
+// the Plan.
 type Schedule struct {
 	// Inputs is the number of input ciphertexts.
 	Inputs int

@@ -9,7 +9,8 @@ import (
 	"github.com/cerberus-host/cerberus/fhe"
 )
 
-// Basis are points that the program has or gets when it needs them. It is safe for concurrent use.
+// Basis is a list of points that is sent to the engine process on demand. It is safe for concurrent
+// use.
 type Basis struct {
 	engine    *Engine
 	multiples []uint64
@@ -65,13 +66,14 @@ func (b *Basis) Commit(ctx context.Context, integers []int64) (sum [PointWords]u
 			copy(sum[:], m.words[len(integers):])
 			return sum, nil
 		case a.kind != tellMissing:
-			return sum, fmt.Errorf("%w: kind %d answers a commitment", errMessage, a.kind)
+			return sum, fmt.Errorf("%w: unexpected message kind %d in response to a commitment request",
+				errMessage, a.kind)
 		}
 		if err := b.send(ctx, s); err != nil {
 			return sum, err
 		}
 	}
-	return sum, fmt.Errorf("%w: a basis does not fit", fhe.ErrDeviceMemory)
+	return sum, fmt.Errorf("%w: the basis does not fit", fhe.ErrDeviceMemory)
 }
 
 func (b *Basis) send(ctx context.Context, to *seat) error {
@@ -91,7 +93,7 @@ func (s *server) loadBasis(ctx context.Context, m message, with *memory) error {
 	}
 	return s.cache.load(m.keys, func() (loaded, error) {
 		if basisDigest(with) != m.keys {
-			return nil, fmt.Errorf("%w: not the basis that was announced", errMessage)
+			return nil, fmt.Errorf("%w: the basis does not match the announced digest", errMessage)
 		}
 		return committer.LoadBasis(ctx, with.words)
 	})
@@ -106,7 +108,7 @@ func (s *server) commit(ctx context.Context, m message, with *memory) (message, 
 		return message{kind: tellMissing, id: m.id, keys: m.keys}, nil
 	}
 	if len(with.words) < PointWords {
-		return message{}, fmt.Errorf("%w: no room for a sum", errMessage)
+		return message{}, fmt.Errorf("%w: the buffer is too small for the sum", errMessage)
 	}
 	integers := make([]int64, len(with.words)-PointWords)
 	for i := range integers {

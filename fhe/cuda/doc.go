@@ -1,26 +1,26 @@
-// Package cuda is the node's side of the engine for GPUs. The engine itself runs in a program of
-// its own, cerberus-gpu, because whoever loads the GPU's driver is linked dynamically, and
-// because a fault of the driver must not end a node.
+// Package cuda is the node's client of the GPU engine. The engine runs in a separate process,
+// cerberus-gpu, because a binary that loads the GPU driver is dynamically linked, and because a
+// driver crash must not take down a node.
 //
-// [Start] starts the program and returns an [Engine], which is used like any other [fhe.Engine].
-// The program calls [Serve] with the engine that does the work.
+// [Start] starts the process and returns an [Engine], which is used like any other [fhe.Engine].
+// The process calls [Serve] with the engine that does the work.
 //
-// # Between the two
+// # Protocol
 //
-// The two talk over a pair of Unix sockets, a message for each Plan, key set and run (message.go).
-// What is large passes through shared memory, whose descriptor a message carries (memory.go). Plans
-// and key sets are named by their digests: the program keeps what it was given as long as it has
-// memory, and says so if it was asked for something that it does not have any more. So nothing has
-// to be told when either forgets, and a program that was started again gets what it needs.
+// The two processes communicate over a Unix socket pair, with one message for each Plan, key set
+// and run (message.go). Large payloads pass through shared memory, whose descriptor a message
+// carries (memory_linux.go). Plans and key sets are identified by digest: cerberus-gpu caches them
+// while it has memory, and reports a miss when a request names one that it has evicted. Neither
+// side therefore has to announce evictions, and a restarted process is sent whatever it lacks.
 //
-// # When it fails
+// # Failures
 //
-// A program that ended, or that did not answer in time and was killed, fails the runs that it had
-// with [fhe.ErrDevice]; [fhe.WithReserve] does them elsewhere. The next run starts another one,
-// until as many have failed in a row as [Options] allow.
+// If the process exits, or times out and is killed, its runs fail with [fhe.ErrDevice];
+// [fhe.WithReserve] retries them on another engine. The next run starts a new process, up to the
+// number of consecutive failures that [Options] allows.
 //
 // # Caveats
 //
-// The engine supports the parameter sets that have a name, see [fhe.ParamsByName]. It is there on
-// Linux alone.
+// The engine supports only named parameter sets (see [fhe.ParamsByName]) and is available only on
+// Linux.
 package cuda

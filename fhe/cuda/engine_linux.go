@@ -10,10 +10,10 @@ import (
 	"github.com/cerberus-host/cerberus/fhe"
 )
 
-// Engine is an [fhe.Engine] whose work is done by cerberus-gpu, which runs once for each GPU of
-// the machine. A run goes to the GPU that has the fewest. It is safe for concurrent use. What it
-// loaded holds the polynomials in the node's memory, too, so that every program gets what it
-// lacks, also one that was started again.
+// Engine is an [fhe.Engine] that delegates to cerberus-gpu, with one process for each GPU of the
+// machine. A run goes to the GPU with the fewest runs. It is safe for concurrent use. Loaded Plans
+// and keys also stay in the node's memory, so that they can be sent to any process that lacks them,
+// including a restarted one.
 type Engine struct {
 	options Options
 
@@ -31,8 +31,8 @@ type seat struct {
 	failures, runs int
 }
 
-// Start starts the programs and returns the engine. It returns [fhe.ErrDevice] if there is no
-// program or it cannot use the first GPU.
+// Start starts the engine processes and returns the engine. It returns [fhe.ErrDevice] if the
+// binary is missing or cannot use the first GPU.
 func Start(ctx context.Context, o Options) (*Engine, error) {
 	o, err := o.complete()
 	if err != nil {
@@ -88,7 +88,7 @@ func (e *Engine) Supports(p *fhe.Params) error {
 		return fmt.Errorf("%w: none given", fhe.ErrParams)
 	}
 	if known, err := fhe.ParamsByName(p.Name()); err != nil || !known.Equal(p) {
-		return fmt.Errorf("%w: %s is no named parameter set", fhe.ErrUnsupported, p)
+		return fmt.Errorf("%w: %s is not a named parameter set", fhe.ErrUnsupported, p)
 	}
 	return nil
 }
@@ -103,8 +103,8 @@ func (e *Engine) take() (s *seat, done func(), err error) {
 		}
 	}
 	if s == nil || e.closed {
-		return nil, nil, fmt.Errorf("%w: cerberus-gpu failed %d times in a row and is not started any "+
-			"more", fhe.ErrDevice, e.options.FailuresMax)
+		return nil, nil, fmt.Errorf("%w: cerberus-gpu failed %d times in a row and will not be restarted",
+			fhe.ErrDevice, e.options.FailuresMax)
 	}
 	s.runs++
 	return s, func() {
@@ -343,7 +343,7 @@ func (l *loadedPlan) run(
 	}
 	take := func(a answer) error {
 		if opts.Recorder == nil {
-			return fmt.Errorf("%w: a wire that nobody asked for", errMessage)
+			return fmt.Errorf("%w: received a wire for a run that is not recorded", errMessage)
 		}
 		w, err := readWire(a.message, a.with, l.Plan().Params.N())
 		if err != nil {
@@ -364,7 +364,7 @@ func (l *loadedPlan) run(
 		case a.kind == tellDone:
 			return nil
 		case a.kind != tellMissing:
-			return fmt.Errorf("%w: kind %d answers a run", errMessage, a.kind)
+			return fmt.Errorf("%w: unexpected message kind %d in response to a run", errMessage, a.kind)
 		case a.plan == l.digest:
 			err = l.send(ctx, s)
 		case keys != nil && a.keys == keys.digest:
@@ -374,5 +374,5 @@ func (l *loadedPlan) run(
 			return err
 		}
 	}
-	return fmt.Errorf("%w: Plan and keys do not fit at once", fhe.ErrDeviceMemory)
+	return fmt.Errorf("%w: the Plan and the keys do not fit together in memory", fhe.ErrDeviceMemory)
 }

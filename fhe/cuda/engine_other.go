@@ -10,18 +10,19 @@ import (
 	"github.com/cerberus-host/cerberus/fhe"
 )
 
-// Engine is there on Linux alone.
+// Engine is available only on Linux.
 type Engine struct{ fhe.Engine }
 
 // Start returns [fhe.ErrUnsupported].
 func Start(context.Context, Options) (*Engine, error) {
-	return nil, fmt.Errorf("%w: %s has no engine for GPUs", fhe.ErrUnsupported, runtime.GOOS)
+	return nil, fmt.Errorf("%w: the GPU engine is not available on %s",
+		fhe.ErrUnsupported, runtime.GOOS)
 }
 
 // Close does nothing.
 func (e *Engine) Close() error { return nil }
 
-// Basis is there on Linux alone.
+// Basis is available only on Linux.
 type Basis struct{ LoadedBasis }
 
 // NewBasis returns [fhe.ErrUnsupported].

@@ -24,7 +24,7 @@ func newLink(file *os.File) (*link, error) {
 	}
 	c, ok := conn.(*net.UnixConn)
 	if !ok {
-		return nil, errors.Join(fmt.Errorf("%w: no Unix socket", errMessage), conn.Close())
+		return nil, errors.Join(fmt.Errorf("%w: not a Unix socket", errMessage), conn.Close())
 	}
 	return &link{conn: c}, nil
 }
@@ -33,7 +33,7 @@ func newLink(file *os.File) (*link, error) {
 func newPair() (*os.File, *link, error) {
 	fds, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_SEQPACKET|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
-		return nil, nil, fmt.Errorf("make a socket pair: %w", err)
+		return nil, nil, fmt.Errorf("create a socket pair: %w", err)
 	}
 	theirs := os.NewFile(uintptr(fds[1]), "socket")
 	ours, err := newLink(os.NewFile(uintptr(fds[0]), "socket"))

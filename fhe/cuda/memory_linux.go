@@ -26,11 +26,11 @@ func newMemory(words int) (*memory, error) {
 	words = max(words, 1)
 	fd, err := unix.MemfdCreate("cerberus", unix.MFD_CLOEXEC|unix.MFD_ALLOW_SEALING)
 	if err != nil {
-		return nil, fmt.Errorf("make shared memory: %w", err)
+		return nil, fmt.Errorf("create shared memory: %w", err)
 	}
 	file := os.NewFile(uintptr(fd), "shared memory")
 	if err := file.Truncate(int64(words) * wordBytes); err != nil {
-		return nil, errors.Join(fmt.Errorf("make shared memory: %w", err), file.Close())
+		return nil, errors.Join(fmt.Errorf("create shared memory: %w", err), file.Close())
 	}
 	if _, err := unix.FcntlInt(uintptr(fd), unix.F_ADD_SEALS, seals); err != nil {
 		return nil, errors.Join(fmt.Errorf("seal shared memory: %w", err), file.Close())

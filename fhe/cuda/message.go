@@ -68,7 +68,7 @@ func sentinels() [codeCount]error {
 // errProgram is a failure that the program could not name, errCancelled what it answers to
 // askCancel.
 var (
-	errProgram   = errors.New("the program of the engine failed")
+	errProgram   = errors.New("the engine process failed")
 	errCancelled = errors.New("the run was cancelled")
 )
 
@@ -145,8 +145,8 @@ func parseMessage(b []byte) (message, error) {
 	size := word(112)
 	switch {
 	case word(0) != messageVersion:
-		return message{}, fmt.Errorf("%w: version %d, this program speaks %d: install cerberus and "+
-			"cerberus-gpu of one release", errMessage, word(0), messageVersion)
+		return message{}, fmt.Errorf("%w: version %d, but this binary uses %d: install cerberus and "+
+			"cerberus-gpu from the same release", errMessage, word(0), messageVersion)
 	case m.kind == 0 || m.kind >= kindCount || m.code >= codeCount || m.memory > memoryMax:
 		return message{}, fmt.Errorf("%w: kind %d, code %d, %d words", errMessage, m.kind, m.code,
 			m.memory)

@@ -14,7 +14,7 @@ const Name = "cuda"
 // ProgramName is the name of the program that the engine runs in.
 const ProgramName = "cerberus-gpu"
 
-// Options say how the program of the engine is run.
+// Options configures the engine process.
 type Options struct {
 	// Program is the file to execute; empty means [ProgramName] beside this program. Arguments and
 	// Environment are added to what it gets.

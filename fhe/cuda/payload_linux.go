@@ -88,7 +88,7 @@ func readPlan(m *memory, digest abi.Digest) (*fhe.Compiled, error) {
 	}
 	rest := m.words[1+wordsOf(int(size)):]
 	if plan.Digest() != digest || len(rest) != constantWords(plan) {
-		return nil, fmt.Errorf("%w: not the Plan that was announced", errMessage)
+		return nil, fmt.Errorf("%w: the Plan does not match the announced digest", errMessage)
 	}
 	c, r := &fhe.Compiled{Plan: plan}, reader{rest}
 	for _, k := range plan.Constants {
@@ -136,7 +136,7 @@ func readKeys(m *memory, params string) (*fhe.KeySet, error) {
 	if err != nil {
 		return nil, err
 	}
-	bad := fmt.Errorf("%w: %d words are no key set of %s", errMessage, len(m.words), p)
+	bad := fmt.Errorf("%w: %d words is not the size of a key set of %s", errMessage, len(m.words), p)
 	if len(m.words) < keyHead {
 		return nil, bad
 	}

@@ -68,7 +68,7 @@ func startProgram(ctx context.Context, o Options, device int) (*program, error) 
 	case first.kind == tellFailed:
 		err = first.err()
 	case first.kind != tellReady:
-		err = fmt.Errorf("%w: it begins with kind %d", errMessage, first.kind)
+		err = fmt.Errorf("%w: the first message has kind %d", errMessage, first.kind)
 	}
 	if err != nil {
 		p.kill()
@@ -96,7 +96,7 @@ func (p *program) receive() {
 		}
 	}
 	if errors.Is(err, io.EOF) {
-		err = errors.New("it ended")
+		err = errors.New("the process exited")
 	}
 	_ = p.cmd.Process.Kill()
 	_ = p.link.close()
@@ -201,8 +201,8 @@ func (p *program) wait(ctx context.Context, patience time.Duration, from chan an
 	a, err := p.next(limited, from)
 	if err != nil && ctx.Err() == nil && limited.Err() != nil {
 		p.kill()
-		return answer{}, fmt.Errorf("%w: no answer in %s, cerberus-gpu was ended", fhe.ErrDevice,
-			patience)
+		return answer{}, fmt.Errorf("%w: no response within %s, so cerberus-gpu was killed",
+			fhe.ErrDevice, patience)
 	}
 	return a, err
 }

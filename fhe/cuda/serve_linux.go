@@ -12,7 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe"
 )
 
-// ServeOptions say what an engine is served with.
+// ServeOptions configures [Serve].
 type ServeOptions struct {
 	// Device is the name that the node shows, Devices the number of those that this machine has; the
 	// node starts a program for each.
@@ -23,12 +23,11 @@ type ServeOptions struct {
 	MemoryBytes int64
 }
 
-// Serve does for a node what it asks of an engine, until the node closes the socket, which
-// returns nil, or says what it may not. It takes the file of the socket. The node is told why the
-// engine could not be opened, if so. What the engine loads is closed if it is an [io.Closer].
-//
-// It does not wait for what is under way when it returns, because a device may hang: end the
-// process.
+// Serve handles a node's requests with an engine until the node closes the socket, in which case it
+// returns nil, or violates the protocol. It takes ownership of the socket's file. If the engine
+// cannot be opened, the node receives the reason. Values that the engine loads are closed if they
+// implement [io.Closer]. Serve does not wait for runs in progress when it returns, because a device
+// may hang; the caller should exit the process.
 func Serve(ctx context.Context, socket *os.File,
 	open func() (fhe.Engine, ServeOptions, error),
 ) error {
@@ -89,7 +88,7 @@ func (s *server) take(ctx context.Context, m message, with *memory) error {
 	case askPlan, askKeys, askRun, askBasis, askCommit:
 		if run != nil || with == nil {
 			with.close()
-			return fmt.Errorf("%w: question %d is asked already, or has no memory", errMessage, m.id)
+			return fmt.Errorf("%w: request %d is a duplicate or has no shared memory", errMessage, m.id)
 		}
 	case askCancel, askNext:
 		with.close()
@@ -105,7 +104,7 @@ func (s *server) take(ctx context.Context, m message, with *memory) error {
 		return nil
 	default:
 		with.close()
-		return fmt.Errorf("%w: a node says kind %d", errMessage, m.kind)
+		return fmt.Errorf("%w: unexpected message kind %d from the node", errMessage, m.kind)
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	run = &asked{cancel: cancel, next: make(chan struct{}, 1)}
@@ -170,7 +169,7 @@ func (s *server) loadKeys(ctx context.Context, m message, with *memory) error {
 			return nil, err
 		}
 		if keysDigest(k.Params, with) != m.keys {
-			return nil, fmt.Errorf("%w: not the key set that was announced", errMessage)
+			return nil, fmt.Errorf("%w: the key set does not match the announced digest", errMessage)
 		}
 		return s.engine.LoadKeys(ctx, k)
 	})

@@ -12,9 +12,9 @@ import (
 // encoder shift by millions of bits.
 const FracBitsMax = 256
 
-// Encoder encodes constants. It holds the roots of unity of the periods that it has met,
-// which makes encoding faster and never different. It is safe for concurrent use and
-// must not be copied after first use. The zero value is ready.
+// Encoder encodes constants. It caches the roots of unity of each period, which speeds up encoding
+// without changing the result. It is safe for concurrent use and must not be copied after first
+// use. The zero value is ready.
 type Encoder struct {
 	quarters [rns.MaxLogDegree]quarter
 }

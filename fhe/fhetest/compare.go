@@ -102,7 +102,7 @@ func checkProgress(calls []int, steps int) error {
 	}
 	for i, done := range calls {
 		if done != i+1 {
-			return fmt.Errorf("progress call %d says %d steps are done", i, done)
+			return fmt.Errorf("progress call %d reports %d completed steps", i, done)
 		}
 	}
 	return nil

@@ -77,7 +77,8 @@ func KnownAnswers(ctx context.Context, e fhe.Engine) error {
 		}
 	}
 	if ran == 0 {
-		return fmt.Errorf("%w: %s supports no parameter set that has one", known.ErrAnswer, e.Name())
+		return fmt.Errorf("%w: %s supports no parameter set with a known answer",
+			known.ErrAnswer, e.Name())
 	}
 	return nil
 }

@@ -32,7 +32,7 @@ const wiresLogN = 11
 // fewerLevelsAlpha chooses the parameter set that shows what engines do with keys for fewer levels.
 const fewerLevelsAlpha = 3
 
-// Candidate is an engine that is held to the suite.
+// Candidate is an engine under test.
 type Candidate struct {
 	// Name tells candidates apart.
 	Name string
@@ -224,7 +224,7 @@ func refusals(t *testing.T, p *fhe.Params, engine, other fhe.Engine) {
 	}
 	expect("another key", wrong, c.Inputs, fhe.ErrMissingKey)
 	if missing := wrong.Missing(c.Compiled.Plan.KeyNeed()); missing.IsEmpty() {
-		t.Error("a key set without a key does not miss it")
+		t.Error("a key set that lacks a key does not report it as missing")
 	}
 	high := cloneInputs(c.Inputs)
 	high[0].Level = 1
@@ -280,7 +280,7 @@ func fewerLevels(t *testing.T, p *fhe.Params, engine engine) {
 		}
 		higher.Keys = few.Keys
 		_, err = b.answer(ctx, higher, false)
-		text := fmt.Sprintf("levels up to %d (those that are there go up to %d)", level+1, level)
+		text := fmt.Sprintf("levels up to %d (the available keys go up to %d)", level+1, level)
 		if !errors.Is(err, fhe.ErrMissingKey) || !strings.Contains(err.Error(), text) {
 			t.Errorf("%s with keys for lower levels: %v", higher.Name, err)
 		}

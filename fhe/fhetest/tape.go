@@ -43,7 +43,7 @@ func (t *Tape) Diff(o *Tape) error {
 				i, a.Step, a.Kind, a.Index, b.Step, b.Kind, b.Index)
 		}
 		if !slices.EqualFunc(a.Coeffs, b.Coeffs, func(x, y *big.Int) bool { return x.Cmp(y) == 0 }) {
-			return fmt.Errorf("wire %d (step %d, kind %d, index %d) has other integers", i, a.Step,
+			return fmt.Errorf("wire %d (step %d, kind %d, index %d) has different integers", i, a.Step,
 				a.Kind, a.Index)
 		}
 	}

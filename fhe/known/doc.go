@@ -1,13 +1,13 @@
-// Package known holds known answers: Plans with every kind of step, their operands, and the
-// digests of what the reference engine made of them. A node holds an engine to them ([Check])
-// before it lets it serve a parameter set.
+// Package known provides known-answer tests for engines: Plans with every kind of step, their
+// operands, and the digests of the reference engine's results. A node runs them ([Check]) before it
+// lets an engine serve a parameter set.
 //
-// The operands are uniform polynomials with edge residues, expanded from fixed seeds; so are
-// the keys, because an engine cannot tell a key from noise. Plans are written by hand with a
-// [PlanBuilder]; they have no Program and mean nothing. Benchmarks use both.
+// The operands are uniform polynomials with edge-case residues, expanded from fixed seeds; so are
+// the keys, because an engine cannot distinguish a key from noise. Plans are built explicitly with
+// a [PlanBuilder]; they have no Program and compute nothing meaningful. Benchmarks use both.
 //
 // # Caveats
 //
-// A right answer says that an engine computes what the reference computes, for these operands.
-// The conformance suite, package fhe/fhetest, asks for much more; it also makes the answers anew.
+// A correct answer shows only that an engine matches the reference on these operands. The
+// conformance suite, package fhe/fhetest, is much more thorough; it also regenerates the answers.
 package known

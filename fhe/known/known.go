@@ -20,13 +20,13 @@ var answersText string
 
 var (
 	// ErrAnswer is returned when an engine's result is not the known answer: it must not be used.
-	ErrAnswer = errors.New("not the known answer")
+	ErrAnswer = errors.New("result differs from the known answer")
 	// ErrNone is returned when nobody knows the answer.
 	ErrNone = errors.New("no known answer")
 )
 
-// Answer is what a case must yield: the digest of its results and that of the integers that a
-// recorder is told.
+// Answer is the expected result of a case: the digest of its results and the digest of its recorded
+// integers.
 type Answer struct {
 	Results, Wires abi.Digest
 }

@@ -11,19 +11,19 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/rns"
 )
 
-// DecryptVector decrypts one of a Plan's outputs and returns its Length values. Level and
-// scale are the Plan's; a ciphertext that says otherwise is refused with [fhe.ErrOperand],
-// a malformed one with [fhe.ErrFormat], a wiped key with [ErrSecret].
+// DecryptVector decrypts one of a Plan's outputs and returns its Length values. Level and scale are
+// the Plan's; a ciphertext that says otherwise is refused with [fhe.ErrOperand], a malformed one
+// with [fhe.ErrFormat], a wiped key with [ErrSecret].
 //
-// The values are for the holder of the key alone. Whoever sees ciphertexts must never see
-// them, not even rounded: they carry the noise, and with it the secret (IND-CPA-D).
+// The values are for the key holder only. A party that sees ciphertexts must never see them, not
+// even rounded: they carry the noise, and with it the secret (IND-CPA-D).
 func DecryptVector(s *SecretKey, out fhe.PlanOutput, ct fhe.Ciphertext,
 ) (values []float64, err error) {
 	defer guard(&err)
 	p := s.rings.params
 	if ct.Packing != out.Packing || ct.Length != out.Length || ct.Period != out.Period ||
 		ct.Level != out.Level || ct.Scale != out.Scale {
-		return nil, fmt.Errorf("%w: the ciphertext's metadata are not those of output %q",
+		return nil, fmt.Errorf("%w: the ciphertext's metadata do not match output %q",
 			fhe.ErrOperand, out.Name)
 	}
 	if out.Level < 0 || out.Level > p.MaxLevel() || out.Scale.IsZero() ||

@@ -19,8 +19,8 @@ const Name = "lattigo"
 // wordBytes is the memory of one residue.
 const wordBytes = 8
 
-// Engine is the reference engine, an [fhe.Engine]. It keeps the tables of every parameter set
-// it was used with. It is safe for concurrent use.
+// Engine is the reference engine, an [fhe.Engine]. It caches the tables of every parameter set it
+// was used with. It is safe for concurrent use.
 type Engine struct {
 	mu   sync.Mutex
 	sets []*paramSet

@@ -11,9 +11,9 @@ var (
 	ErrLibrary = errors.New("internal error of the FHE library")
 	// ErrSecret is returned when a secret key is malformed, was wiped, or belongs to another
 	// parameter set.
-	ErrSecret = errors.New("unusable secret key")
+	ErrSecret = errors.New("invalid secret key")
 	// ErrRandom is returned when the source of randomness fails or runs dry.
-	ErrRandom = errors.New("source of randomness")
+	ErrRandom = errors.New("random source failed")
 )
 
 // guard turns a panic of Lattigo into an error; call it deferred at every exported entry.

@@ -105,7 +105,7 @@ func addKeys(ctx context.Context, s *SecretKey, have *fhe.KeySet, need fhe.KeyNe
 	err = forEach(ctx, len(elements), func(i int) error {
 		var err error
 		if made[i], err = m.make(elements[i]); err != nil {
-			return fmt.Errorf("make key %d: %w", elements[i], err)
+			return fmt.Errorf("generate key %d: %w", elements[i], err)
 		}
 		done.add(func(n int) {
 			if progress != nil {

@@ -26,8 +26,8 @@ const (
 	tritLimit    = 243
 )
 
-// SecretKey is a client's secret: a ring element with uniform coefficients in {-1, 0, 1}.
-// It is safe for concurrent use; see [SecretKey.Wipe] for its end.
+// SecretKey is a client's secret: a ring element with uniform coefficients in {-1, 0, 1}. It is
+// safe for concurrent use; [SecretKey.Wipe] erases it.
 type SecretKey struct {
 	rings *rings
 	// encoder is Lattigo's float encoder; users take a shallow copy.

@@ -16,8 +16,8 @@ const Name = "native"
 // wordBytes is the memory of one residue.
 const wordBytes = 8
 
-// Options configure an engine. The zero value detects the fastest path and computes on the
-// goroutine of the caller alone.
+// Options configures an engine. The zero value detects the fastest path and computes only on the
+// caller's goroutine.
 type Options struct {
 	// Path is the way to compute; empty means the fastest that there is ([kernel.Detect]).
 	Path kernel.Path
@@ -26,8 +26,8 @@ type Options struct {
 	Cores *cores.Pool
 }
 
-// Engine is the engine for processors, an [fhe.Engine]. It keeps the tables of every parameter set
-// that it was used with. It is safe for concurrent use.
+// Engine is the CPU engine, an [fhe.Engine]. It caches the tables of every parameter set that it
+// was used with. It is safe for concurrent use.
 type Engine struct {
 	path  kernel.Path
 	cores *cores.Pool

@@ -8,9 +8,9 @@ import (
 var (
 	// ErrModulus is returned when a number is no modulus that this package can work
 	// with: not prime, even, or out of the range that the function states.
-	ErrModulus = errors.New("unusable modulus")
+	ErrModulus = errors.New("invalid modulus")
 	// ErrDegree is returned when a ring degree is no power of two in the supported range.
-	ErrDegree = errors.New("unusable ring degree")
+	ErrDegree = errors.New("invalid ring degree")
 	// ErrLength is returned when a slice or a byte string does not have the exact length
 	// that the other arguments imply.
 	ErrLength = errors.New("wrong length")
@@ -31,13 +31,13 @@ var (
 	ErrUnknownSet = errors.New("unknown prime set")
 	// ErrBasis is returned when a list of primes is empty, has a repeated prime, or does
 	// not fit the other basis of the operation.
-	ErrBasis = errors.New("unusable basis")
+	ErrBasis = errors.New("invalid basis")
 	// ErrGalois is returned when a Galois element is even or not below 2N.
-	ErrGalois = errors.New("unusable Galois element")
+	ErrGalois = errors.New("invalid Galois element")
 )
 
-// ResidueError says which residue of a limb is not below the limb's modulus. It does
-// not carry the residue, so that it may be logged. It wraps [ErrResidue].
+// ResidueError reports which residue of a limb is not below the limb's modulus. It does not carry
+// the residue, so that it may be logged. It wraps [ErrResidue].
 type ResidueError struct {
 	// Index is the position of the first offending coefficient in its limb.
 	Index int

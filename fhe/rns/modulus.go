@@ -20,7 +20,7 @@ const maxModulusBits = 62
 // returns [ErrModulus] otherwise.
 func NewModulus(q uint64) (Modulus, error) {
 	if q>>maxModulusBits != 0 || q&1 == 0 || !IsPrime(q) {
-		return Modulus{}, fmt.Errorf("%w: %d is no odd prime below 2^%d",
+		return Modulus{}, fmt.Errorf("%w: %d is not an odd prime below 2^%d",
 			ErrModulus, q, maxModulusBits)
 	}
 	hi, rem := bits.Div64(1, 0, q)

@@ -67,7 +67,7 @@ func NamedPrimes(name string) (PrimeSet, error) {
 			return s, nil
 		}
 	}
-	return PrimeSet{}, fmt.Errorf("%w: %.40q is none of %v", ErrUnknownSet, name, PrimeSetNames())
+	return PrimeSet{}, fmt.Errorf("%w: %.40q is not one of %v", ErrUnknownSet, name, PrimeSetNames())
 }
 
 // GeneratePrimes searches the primes of a shape. It is deterministic. The result has no
@@ -111,7 +111,7 @@ func checkDistinct(primes []uint64) error {
 	sorted := slices.Sorted(slices.Values(primes))
 	for i := 1; i < len(sorted); i++ {
 		if sorted[i] == sorted[i-1] {
-			return fmt.Errorf("%w: prime %d is there twice", ErrBasis, sorted[i])
+			return fmt.Errorf("%w: duplicate prime %d", ErrBasis, sorted[i])
 		}
 	}
 	return nil

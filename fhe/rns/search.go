@@ -164,7 +164,7 @@ func checkSearch(width, logN, count int) error {
 		return fmt.Errorf("%w: primes of %d bits for log2 N = %d", ErrModulus, width, logN)
 	}
 	if count < 0 {
-		return fmt.Errorf("%w: %d primes asked for", ErrLength, count)
+		return fmt.Errorf("%w: %d primes requested", ErrLength, count)
 	}
 	return nil
 }

@@ -6,7 +6,8 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/native/kernel"
 )
 
-// Asker is a client's half: it encrypts vectors for one table. It is safe for concurrent use.
+// Asker is the client side of a scan: it encrypts vectors for one table. It is safe for concurrent
+// use.
 type Asker struct {
 	shape Shape
 	// public is the public half of all questions.
@@ -15,10 +16,9 @@ type Asker struct {
 	hint *matrix
 }
 
-// NewAsker reads the hint of a table. Whoever made it up learns what is asked from how the client
-// takes the answers, so it has to come from somebody who is believed, or from two who agree.
-//
-// It returns [ErrShape] and [ErrHint].
+// NewAsker parses the hint of a table. A party that forges a hint can learn the question from how
+// the client reacts to the answers, so the hint must come from a trusted source or from two sources
+// that agree. It returns [ErrShape] and [ErrHint].
 func NewAsker(s Shape, seed Seed, hint []byte) (*Asker, error) {
 	path, err := kernel.Detect()
 	if err != nil {

@@ -7,14 +7,14 @@ import (
 
 var (
 	// ErrShape is returned for a shape that no table can have.
-	ErrShape = errors.New("unusable shape of a table")
+	ErrShape = errors.New("invalid table shape")
 	// ErrVector is returned for a vector of a table that is longer than [PassageLength].
 	ErrVector = fmt.Errorf("longer than %d", PassageLength)
 	// ErrQuestion is returned for numbers that cannot be asked with, and for bytes that are no
 	// question for the table.
-	ErrQuestion = errors.New("unusable question")
+	ErrQuestion = errors.New("invalid question")
 	// ErrHint is returned for bytes that are no hint of a table of that shape.
-	ErrHint = errors.New("unusable hint")
+	ErrHint = errors.New("invalid hint")
 	// ErrAnswer is returned for bytes that are no answer to the question.
-	ErrAnswer = errors.New("unusable answer")
+	ErrAnswer = errors.New("invalid answer")
 )

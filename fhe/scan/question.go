@@ -7,8 +7,8 @@ import (
 	"io"
 )
 
-// Question is an encrypted vector with the secret that opens its answers. Every vector has a secret
-// of its own: with two under one, a node could subtract them.
+// Question is an encrypted vector with the secret that decrypts its answers. Every vector has its
+// own secret, because a node could subtract two vectors encrypted under the same one.
 type Question struct {
 	shape  Shape
 	hint   *matrix
@@ -43,7 +43,7 @@ func (s Shape) checkNumbers(numbers []int32) (scale int64, err error) {
 	case !s.Exact:
 		return 0, fmt.Errorf("%w: the vector is longer than %d", ErrQuestion, QuestionLength)
 	case sum != 1 || squares != 1:
-		return 0, fmt.Errorf("%w: to fetch, one number is 1 and the others are 0", ErrQuestion)
+		return 0, fmt.Errorf("%w: a fetch vector must have a single 1 and otherwise 0", ErrQuestion)
 	}
 	return unit, nil
 }

@@ -19,7 +19,7 @@ const (
 	domain = "scan"
 )
 
-// Seed is what the public half of questions is made from.
+// Seed is the seed from which the public half of questions is expanded.
 type Seed [rns.SeedBytes]byte
 
 // NewSeed returns the seed for a label, which says what is asked, and the digest of the embedding

@@ -27,7 +27,8 @@ const (
 	manyVectors = 1 << 18
 )
 
-// Shape says how a table lies in polynomials and how exact answers are. Both sides need the same.
+// Shape describes how a table is packed into polynomials and how precise the answers are. Client
+// and node must use the same Shape.
 type Shape struct {
 	// Vectors is how many the table has: passages, or bytes of a row.
 	Vectors int
@@ -67,16 +68,16 @@ func (s Shape) Check() error {
 	case s.Numbers < 1 || s.Numbers > maxNumbers:
 		return fmt.Errorf("%w: %d numbers, not 1 to %d", ErrShape, s.Numbers, maxNumbers)
 	case s.Vectors*s.Numbers > maxEntries:
-		return fmt.Errorf("%w: %d vectors of %d numbers are more than %d entries", ErrShape,
+		return fmt.Errorf("%w: %d vectors of %d numbers exceed %d entries", ErrShape,
 			s.Vectors, s.Numbers, maxEntries)
 	case s.Together < lanes || s.Together > maxTogether || s.Together&(s.Together-1) != 0:
-		return fmt.Errorf("%w: %d vectors together, not a power of two from %d to %d", ErrShape,
+		return fmt.Errorf("%w: %d vectors per group, not a power of two from %d to %d", ErrShape,
 			s.Together, lanes, maxTogether)
 	case s.rows()*secretSize > maxHint:
-		return fmt.Errorf("%w: with %d of %d vectors together the hint is too long", ErrShape,
+		return fmt.Errorf("%w: with groups of %d of %d vectors the hint is too long", ErrShape,
 			s.Together, s.Vectors)
 	case s.Exact && !s.exact():
-		return fmt.Errorf("%w: with %d vectors of %d numbers together answers are not exact",
+		return fmt.Errorf("%w: with groups of %d vectors of %d numbers the answers are not exact",
 			ErrShape, s.Together, s.Numbers)
 	}
 	return nil

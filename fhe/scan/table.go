@@ -7,8 +7,8 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/native/kernel"
 )
 
-// Table is a node's half: a public table of numbers, ready to be multiplied with questions. It is
-// safe for concurrent use.
+// Table is the node side of a scan: a public table of numbers, ready to be multiplied with
+// questions. It is safe for concurrent use.
 type Table struct {
 	shape  Shape
 	matrix *matrix

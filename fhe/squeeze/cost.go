@@ -8,8 +8,8 @@ import (
 // transform of a limb of degree 2^14, 14 layers of 2^13 butterflies.
 const StepWork = 14 << 13
 
-// Counters are what a run of a Plan costs. They follow from the Plan alone: anyone can count
-// again without keys, and no clock is looked at.
+// Counters holds the cost of a run of a Plan. It depends only on the Plan, so anyone can recompute
+// it without keys or a clock.
 type Counters struct {
 	// Work counts products modulo one prime; see [Counters.Steps].
 	Work int64 `json:"work"`

@@ -273,7 +273,7 @@ func (e *emitter) bring(id valueID, level int) fhe.Reg {
 	v := e.low.graph.values[id]
 	have := e.lev.of[id]
 	if have < level || v.pending != 0 {
-		e.fail(fmt.Errorf("%w: value %d of level %d is wanted at level %d", fhe.ErrPlan, id,
+		e.fail(fmt.Errorf("%w: value %d of level %d is needed at level %d", fhe.ErrPlan, id,
 			have, level))
 		return 0
 	}
@@ -300,8 +300,8 @@ func (e *emitter) lift(a fhe.Reg, scale fhe.Scale) fhe.Reg {
 	}
 	factor := scale.Div(e.scales[a]).RoundInt()
 	if !factor.IsInt64() || factor.Int64() < adjustMin || factor.Int64() >= 1<<62 {
-		e.fail(fmt.Errorf("%w: a value of level %d has a scale of 2^%d and is wanted with 2^%d "+
-			"before a rescale; leave out the scale_bits of slot inputs", fhe.ErrRange, e.levels[a],
+		e.fail(fmt.Errorf("%w: a value of level %d has a scale of 2^%d but needs 2^%d before a rescale; "+
+			"omit the scale_bits of slot inputs", fhe.ErrRange, e.levels[a],
 			e.scales[a].Log2Floor(), scale.Log2Floor()))
 		return 0
 	}
@@ -399,7 +399,7 @@ func (e *emitter) encodeOne(enc fhe.ConstantEncoder, i int) (fhe.Poly, error) {
 			c.Scale.Log2Floor(), err)
 	}
 	if len(p.Limbs) != len(c.Moduli(e.prog.Params)) {
-		return p, fmt.Errorf("%w: encoder made %d limbs for level %d", fhe.ErrOperand,
+		return p, fmt.Errorf("%w: the encoder returned %d limbs for level %d", fhe.ErrOperand,
 			len(p.Limbs), c.Level)
 	}
 	c.Encoded, err = c.EncodedDigest(e.prog.Params, p)

@@ -60,7 +60,7 @@ func (r *exactRun) checkpoint(at fhe.NodeID) *checkpoint {
 
 // errExact is returned for numbers that the exact twin has no room for.
 func errExact() error {
-	return fmt.Errorf("%w: on the calibration inputs, a value leaves %d bits; scale it down",
+	return fmt.Errorf("%w: on the calibration inputs, a value exceeds %d bits; scale it down",
 		fhe.ErrRange, exactBits-exactFrac)
 }
 
@@ -105,7 +105,7 @@ func (t *exactTwin) run(prog *fhe.Program, from *checkpoint, pause fhe.NodeID) (
 		r.values[id] = v
 		if r.live += len(v); r.live > exactLiveMax {
 			return nil, nil, paused, fmt.Errorf("%w: with %d examples, more than %d numbers are needed at "+
-				"once; take fewer", fhe.ErrLimit, t.examples, exactLiveMax)
+				"once; use fewer examples", fhe.ErrLimit, t.examples, exactLiveMax)
 		}
 	}
 	for _, o := range prog.Outputs {

@@ -159,7 +159,7 @@ func (f fraction) times(values []int64, frac int) (products []int64, fracOut int
 	frac += f.frac
 	shift := max(0, widest-61, frac-abi.FracBitsMax)
 	if frac < shift {
-		return nil, 0, fmt.Errorf("%w: a constant leaves 62 bits when it is scaled", fhe.ErrRange)
+		return nil, 0, fmt.Errorf("%w: a constant exceeds 62 bits when it is scaled", fhe.ErrRange)
 	}
 	products = make([]int64, len(values))
 	for i, x := range exact {

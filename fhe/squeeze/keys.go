@@ -135,8 +135,8 @@ func (c *composer) removeOne(most int) error {
 	}
 	c.work -= int64(len(c.distances)) * int64(len(c.hops))
 	if c.work < 0 {
-		return fmt.Errorf("%w: the Plan's %d rotations by %d distances are too many to find the best "+
-			"%d keys; allow more", fhe.ErrLimit, len(c.hops), len(c.distances), most)
+		return fmt.Errorf("%w: the Plan's %d rotations by %d distances are too many to find the best %d "+
+			"keys; allow more keys", fhe.ErrLimit, len(c.hops), len(c.distances), most)
 	}
 	removed, first, least := 0, 0, int64(-1)
 	for i, by := range c.distances {
@@ -153,9 +153,9 @@ func (c *composer) removeOne(most int) error {
 	if least < 0 {
 		var ok bool
 		if removed, first, ok = c.multiple(); !ok {
-			return fmt.Errorf("%w: the Plan needs rotations by %d distances that are not made of each "+
-				"other, and %d rotation keys are allowed; allow more", fhe.ErrLimit, len(c.distances),
-				most)
+			return fmt.Errorf("%w: the Plan needs rotations by %d distances that cannot be composed from "+
+				"each other, but only %d rotation keys are allowed; allow more keys",
+				fhe.ErrLimit, len(c.distances), most)
 		}
 	}
 	by := c.distances[removed]

@@ -82,8 +82,8 @@ func (lev *levels) makeChain(prog *fhe.Program, g *graph) error {
 		}
 		declared := inputScaleBits(lev.params, n)
 		if start != 0 && declared != start {
-			return fmt.Errorf("%w: slot inputs %q and %q declare scales of %d and %d bits; slot "+
-				"inputs of one Program share a scale", fhe.ErrRange, first, n.Name, start, declared)
+			return fmt.Errorf("%w: slot inputs %q and %q declare scales of %d and %d bits; slot inputs of "+
+				"one Program must share a scale", fhe.ErrRange, first, n.Name, start, declared)
 		}
 		start, first = declared, n.Name
 	}
@@ -105,8 +105,8 @@ func (lev *levels) makeChain(prog *fhe.Program, g *graph) error {
 		}
 		// A scale of 2^start that a product left a little below has the floor start - 1.
 		if d := s.Log2Floor() - start; d > chainDriftBits || d < -chainDriftBits-1 {
-			return fmt.Errorf("%w: after products the scale of 2^%d becomes 2^%d; leave out the "+
-				"scale_bits of slot inputs, or declare %d", fhe.ErrRange, start, s.Log2Floor(),
+			return fmt.Errorf("%w: after products the scale of 2^%d becomes 2^%d; omit the scale_bits of "+
+				"slot inputs, or declare %d", fhe.ErrRange, start, s.Log2Floor(),
 				lev.params.DefaultScale().Log2Floor())
 		}
 		lev.chain[l-1] = s
@@ -171,8 +171,8 @@ func (lev *levels) checkOutputs(prog *fhe.Program, low *lowered, bounds []int) e
 			fix = "declare smaller scale_bits for the input, use constants with fewer fractional " +
 				"bits, or declare a smaller bound"
 		}
-		return fmt.Errorf("%w: output %q is up to %d at scale 2^%d and needs 2 bits more for "+
-			"sign and noise, which does not fit the %d bits of q_0; %s", fhe.ErrRange, o.Name,
+		return fmt.Errorf("%w: output %q is up to %d at scale 2^%d and needs 2 more bits for sign and "+
+			"noise, which does not fit the %d bits of q_0; %s", fhe.ErrRange, o.Name,
 			bounds[i], scale.Log2Floor(), have, fix)
 	}
 	return nil

@@ -8,9 +8,9 @@ import (
 	"github.com/cerberus-host/cerberus/fhe"
 )
 
-// Allowance is what an author lets the lossy passes cost. All is measured on examples, which may
-// use half of it: the other half is for requests that are a little unlike them. What holds for all
-// others is for the author to find out.
+// Allowance is the error that an author permits the lossy passes to introduce. It is measured on
+// examples, which may use half of it; the other half is a margin for requests that differ slightly
+// from them. The author must evaluate the error on all other requests.
 type Allowance struct {
 	// Bits: no value of an output may change by more than 2^-Bits of the output's bound.
 	Bits int
@@ -94,8 +94,8 @@ func relax(
 	}
 	r.findSites()
 	if r.cost = exactWork(r.prog) * int64(r.twin.examples); r.cost > r.work/4 {
-		return nil, fmt.Errorf("%w: one evaluation of the Program on its %d examples takes %d "+
-			"products; take fewer", fhe.ErrLimit, r.twin.examples, r.cost)
+		return nil, fmt.Errorf("%w: one evaluation of the Program on its %d examples takes %d products; "+
+			"use fewer examples", fhe.ErrLimit, r.twin.examples, r.cost)
 	}
 	r.from, r.points = r.twin.start(r.prog), make(map[fhe.NodeID]*checkpoint)
 	if r.want, r.seen, _, err = r.twin.run(r.prog, r.from, -1); err != nil {
@@ -133,12 +133,12 @@ func newExactTwin(prog *fhe.Program, model fhe.Model, examples map[string]fhe.Mo
 		}
 		count := from.Count / n.Type.Length
 		if count < 1 || from.Count%n.Type.Length != 0 || (t.examples != 0 && t.examples != count) {
-			return nil, fmt.Errorf("%w: input %q has %d numbers as examples, vectors of length %d; "+
-				"give all inputs as many", fhe.ErrType, n.Name, from.Count, n.Type.Length)
+			return nil, fmt.Errorf("%w: input %q has %d example numbers for vectors of length %d; give "+
+				"every input the same number of examples", fhe.ErrType, n.Name, from.Count, n.Type.Length)
 		}
 		t.examples = count
 		if total += from.Count; total > exactLiveMax {
-			return nil, fmt.Errorf("%w: more than %d numbers as examples", fhe.ErrLimit, exactLiveMax)
+			return nil, fmt.Errorf("%w: the examples hold more than %d numbers", fhe.ErrLimit, exactLiveMax)
 		}
 		mantissas, err := model.Values(from)
 		if err != nil {

@@ -160,8 +160,8 @@ func (l *lowerer) findAhead() error {
 func (l *lowerer) values(id, c fhe.NodeID) (values []int64, frac int, err error) {
 	n := l.prog.Nodes[c]
 	if l.reads += n.Type.Length; l.reads > constantReadsMax {
-		return nil, 0, fmt.Errorf("%w: the Program's nodes take more than %d numbers from "+
-			"constants", fhe.ErrLimit, constantReadsMax)
+		return nil, 0, fmt.Errorf("%w: the Program's nodes read more than %d numbers from constants",
+			fhe.ErrLimit, constantReadsMax)
 	}
 	if values, frac, err = l.model.ConstantValues(n); err != nil {
 		return nil, 0, err
@@ -308,8 +308,8 @@ func (l *lowerer) aligned(id fhe.NodeID, n fhe.Node, a, b []valueID) (x, y []val
 	g := l.graph
 	have, want := g.values[a[0]].bits, g.values[b[0]].bits
 	if d := want - have; d > raiseBitsMax || -d > raiseBitsMax {
-		return nil, nil, fmt.Errorf("%w: operands have scales of 2^%d and 2^%d; use constants "+
-			"with a like number of fractional bits", fhe.ErrRange, have, want)
+		return nil, nil, fmt.Errorf("%w: operands have scales of 2^%d and 2^%d; use constants with a "+
+			"similar number of fractional bits", fhe.ErrRange, have, want)
 	}
 	if have < want {
 		a = l.each(a, func(v valueID) valueID { return g.raised(v, want-have) })

@@ -89,7 +89,7 @@ func (r *rules) places(prog *fhe.Program) (int, error) {
 			continue
 		}
 		if n.Type.Packing != abi.PackSlots {
-			return 0, fmt.Errorf("%w: node %d has coefficient packing, which has no room for many "+
+			return 0, fmt.Errorf("%w: node %d has coefficient packing, which leaves no room for multiple "+
 				"questions", fhe.ErrType, id)
 		}
 		longest = max(longest, n.Type.Period())

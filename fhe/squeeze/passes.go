@@ -2,7 +2,7 @@ package squeeze
 
 import "slices"
 
-// Pass names a rewriting that makes a Plan cheaper and can be left out.
+// Pass names an optional optimisation that makes a Plan cheaper.
 type Pass string
 
 // The lossless passes, which change nothing of what a Plan computes but its noise. Without any

@@ -28,7 +28,7 @@ type drawn struct{ stage, level, row int }
 // more than [PictureStepsMax] steps.
 func Picture(p *fhe.Plan) (string, error) {
 	if len(p.Steps) > PictureStepsMax {
-		return "", fmt.Errorf("%w: a picture of %d steps, more than %d", fhe.ErrLimit, len(p.Steps),
+		return "", fmt.Errorf("%w: a diagram of %d steps, more than %d", fhe.ErrLimit, len(p.Steps),
 			PictureStepsMax)
 	}
 	at := make([]drawn, p.Registers)

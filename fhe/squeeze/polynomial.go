@@ -184,7 +184,7 @@ func (e *evaluator) start(x valueID, split int) {
 func (e *evaluator) vector(c *big.Int, frac int) int {
 	if !c.IsInt64() {
 		if e.err == nil {
-			e.err = fmt.Errorf("%w: a coefficient of the divided series leaves 64 bits",
+			e.err = fmt.Errorf("%w: a coefficient of the divided series exceeds 64 bits",
 				fhe.ErrRange)
 		}
 		return 0

@@ -13,10 +13,10 @@ import (
 const EncodedBytesMax int64 = 4 << 30
 
 // ErrMemory is returned for a Plan that is good, but too large for this machine.
-var ErrMemory = errors.New("too little memory for the Plan")
+var ErrMemory = errors.New("not enough memory for the Plan")
 
-// Options steer a compilation. The zero value runs all lossless passes and takes every output to
-// be bounded by 1. Those of a registered Brain are made by [OptionsFor].
+// Options configures a compilation. The zero value runs all lossless passes and assumes that every
+// output is bounded by 1. [OptionsFor] returns the options of a registered Brain.
 type Options struct {
 	// Version is that of the compiler; empty for the newest. A Plan is made the same way for ever
 	// only by a version that is named.
@@ -108,7 +108,7 @@ func CompileWith(prog *fhe.Program, model fhe.Model, enc fhe.ConstantEncoder, op
 	}
 	need := e.plan.Cost().EncodedBytes
 	if opts.ConstantBytesMax != 0 && need > opts.ConstantBytesMax {
-		return nil, fmt.Errorf("compile Program: %w: its constants take %d MiB, there are %d",
+		return nil, fmt.Errorf("compile Program: %w: its constants need %d MiB, but %d MiB are available",
 			ErrMemory, need>>20, opts.ConstantBytesMax>>20)
 	}
 	squeezer := firstMaker(e.plan, prog, model, opts)
@@ -240,7 +240,8 @@ func outputBounds(prog *fhe.Program, declared []abi.Output) ([]int, error) {
 		if !slices.ContainsFunc(prog.Outputs, func(o fhe.ProgramOutput) bool {
 			return o.Name == d.Name
 		}) {
-			return nil, fmt.Errorf("%w: output %q of the manifest is not made", fhe.ErrName, d.Name)
+			return nil, fmt.Errorf("%w: the Program does not produce the manifest's output %q",
+				fhe.ErrName, d.Name)
 		}
 	}
 	return bounds, nil

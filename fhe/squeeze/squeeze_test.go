@@ -265,7 +265,7 @@ func optionRefusals() []refusal {
 				r.output("y", r.id(r.b.MulPlain(r.slots("x", 2), r.constant(20, 1, 2))))
 			},
 			squeeze.Options{ConstantBytesMax: 1 << 12},
-			squeeze.ErrMemory, "too little memory",
+			squeeze.ErrMemory, "not enough memory",
 		},
 	}
 }

@@ -10,15 +10,15 @@ import (
 	"github.com/cerberus-host/cerberus/fhe"
 )
 
-// Version names a version of the compiler. Whoever compiles the same Program with the same version
-// has the same Plan, today and with every later release: registered Brains are known by it.
+// Version identifies a version of the compiler. The same Program and version yield the same Plan in
+// every release, because that Plan identifies a registered Brain.
 type Version string
 
 // Version4 is the compiler of the first release.
 const Version4 Version = "cerberus-squeeze/4"
 
 // ErrVersion is returned for a version of the compiler that this program does not have.
-var ErrVersion = errors.New("unknown version of the compiler")
+var ErrVersion = errors.New("unknown compiler version")
 
 // rules are the decisions in which versions differ. A released version keeps its own for ever, and
 // whatever else decides a Plan is the same in all versions.
@@ -60,7 +60,7 @@ func rules4() *rules {
 	}
 }
 
-// Versions returns the versions that this program has, newest first.
+// Versions returns the versions that this binary supports, newest first.
 func Versions() []Version { return versionsAt(func(int) bool { return true }) }
 
 // VersionsAt returns the versions with which Brains are registered in a cluster of that level,
@@ -88,7 +88,7 @@ func (v Version) rules() (*rules, error) {
 	list := all()
 	i := slices.IndexFunc(list, func(r *rules) bool { return r.version == one })
 	if i < 0 {
-		return nil, fmt.Errorf("%w: %.80q, this program has %v", ErrVersion, v, Versions())
+		return nil, fmt.Errorf("%w: %.80q; this binary supports %v", ErrVersion, v, Versions())
 	}
 	if many {
 		return list[i].forMany(), nil
@@ -154,7 +154,7 @@ func (r *rules) passesWithout(without []Pass) (passes, error) {
 	known := slices.Concat(Passes(), LossyPasses())
 	for _, p := range without {
 		if !slices.Contains(known, p) {
-			return passes{}, fmt.Errorf("%w: pass %.40q is unknown, there are %v", fhe.ErrName, p, known)
+			return passes{}, fmt.Errorf("%w: unknown pass %.40q; the passes are %v", fhe.ErrName, p, known)
 		}
 	}
 	return passes{rules: r, run: less(r.passes, without)}, nil

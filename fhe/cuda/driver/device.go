@@ -11,7 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/cuda/driver/kernels"
 )
 
-// Device is what a GPU says of itself.
+// Device describes a GPU as the driver reports it.
 type Device struct {
 	Name string
 	// Major and Minor are its compute capability.
@@ -64,7 +64,7 @@ func openDevice(l *library, number int, a kernels.Arithmetic) (*device, error) {
 		return nil, fmt.Errorf("%w: %w", ErrLibrary, err)
 	}
 	if number < 0 || number >= int(count) {
-		return nil, fmt.Errorf("%w: number %d of %d", ErrLibrary, number, count)
+		return nil, fmt.Errorf("%w: no device number %d, found %d devices", ErrLibrary, number, count)
 	}
 	d.Devices = int(count)
 	if err := l.call(cuDeviceGet, uintptr(unsafe.Pointer(&handle)), uintptr(number)); err != nil {

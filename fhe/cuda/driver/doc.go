@@ -1,50 +1,51 @@
-// Package driver is the engine for NVIDIA GPUs: it executes Plans with the bytes of fhe/lattigo. It
-// needs the driver's libcuda and no SDK. Only cmd/cerberus-gpu imports it, because whoever does is
-// linked dynamically, and because a fault of the driver ends the process.
+// Package driver implements the engine for NVIDIA GPUs. Its results are byte-identical to those of
+// fhe/lattigo. It needs the driver's libcuda but no SDK. Only cmd/cerberus-gpu imports it, because
+// any importer is dynamically linked, and because a driver crash terminates the process.
 //
-// [Open] loads libcuda and makes an [Engine] of a device, which is used like any other
-// [fhe.Engine]; what it loaded has to be closed to free its memory.
+// [Open] loads libcuda and creates an [Engine] for a device, which is used like any other
+// [fhe.Engine]. Close loaded Plans and keys to free their memory.
 //
-// # The way through the package
+// # Layout
 //
-// Package fhe/native lays a Plan out as operations on vectors ([native.Tape]); program.go turns
-// them into launches of kernels, whose constants are in tables.go. A run (run.go) copies the
-// inputs to the device, launches, and copies the results back, in memory of its own (frame.go).
-// plan.go and keys.go load. library.go binds the functions of libcuda, device.go does what has to
-// be done for every call.
+// Package fhe/native lowers a Plan to operations on vectors ([native.Tape]); program.go turns them
+// into kernel launches, whose constants are in tables.go. A run (run.go) copies the inputs to the
+// device, launches the kernels and copies the results back, using its own memory (frame.go).
+// plan.go and keys.go load Plans and keys. library.go binds the functions of libcuda, and device.go
+// does the work that every call needs.
 //
-// # The kernels
+// # Kernels
 //
-// The folder kernels has their source, CUDA C++ that any C++17 compiler understands as well: for
-// the host a loop stands for the threads of a block. They are committed as PTX, which the driver
-// compiles for the device it finds; `make cuda` writes it. The tests compile the same source for
-// the host and put it behind a libcuda of their own (fhe/cuda/stubtest), so that everything but
-// the GPU itself runs on any machine.
+// The kernels directory holds their source, CUDA C++ that any C++17 compiler also accepts: on the
+// host, a loop replaces the threads of a block. They are committed as PTX, which the driver
+// compiles for the device it finds; `make cuda` regenerates it. The tests compile the same source
+// for the host and put it behind a stub libcuda (fhe/cuda/stubtest), so everything except the GPU
+// itself runs on any machine.
 //
-// # A key switch
+// # Key switching
 //
-// Launches that need each other's results run one after the other, and starting one takes time. A
-// transform needs two, one for the columns of a vector and one for its rows. So whatever can be
-// done with the residues that a block has is done in the same launch, and a key switch takes seven:
+// Dependent launches run sequentially, and each launch has an overhead. A transform needs two, one
+// for the columns of a vector and one for its rows. All work on the residues that a block holds is
+// therefore fused into the same launch, and a key switch takes seven:
 //
-//   - the rows of the inverse transform of the polynomial; that of a product is computed first;
+//   - the rows of the inverse transform of the polynomial; for a product, the polynomial is
+//     computed first;
 //   - its columns, and the factor that prepares residues for other primes;
-//   - for every prime, digits from what was prepared, and the columns of their transforms;
-//   - their rows, the products with the key, and the rows of the inverse transform of those modulo
-//     the special primes;
-//   - its columns, and again the factor;
-//   - for every prime, remainders modulo P from what was prepared, and their columns;
-//   - their rows, the division by P, what is added, and the permutation.
+//   - for every prime, the digits from the prepared residues, and the columns of their transforms;
+//   - their rows, the products with the key, and the rows of the inverse transform of the products
+//     modulo the special primes;
+//   - its columns, and the factor again;
+//   - for every prime, the remainders modulo P from the prepared residues, and their columns;
+//   - their rows, the division by P, the addition, and the permutation.
 //
-// testdata/work.txt has the launches of operations, and what they read and write.
+// testdata/work.txt lists the launches of each operation with their reads and writes.
 //
-// # Runs together
+// # Batching
 //
-// One ciphertext of a small ring does not fill a GPU. So runs that wait while others of the same
-// Plan are under way are done together (batch.go), up to 32 of them: each launch has blocks for
-// every run, with memory and keys of its own. A run that finds none under way begins at once.
-// Recorded runs are done alone.
+// One ciphertext of a small ring does not saturate a GPU. Runs that queue while others of the same
+// Plan are in progress are therefore batched (batch.go), up to 32 at a time: each launch has blocks
+// for every run, and each run has its own memory and keys. A run starts immediately if none is in
+// progress. Recorded runs are not batched.
 //
-// Each batch has a stream and memory, which rest between runs. A Plan repeats the same launches, so
-// they are recorded as graphs the first time.
+// Each batch has a stream and memory, which are pooled between runs. A Plan always issues the same
+// launches, so they are captured as graphs on first use.
 package driver

@@ -24,10 +24,9 @@ type Options struct {
 	Arithmetic kernels.Arithmetic
 }
 
-// Engine is the engine for one GPU, an [fhe.Engine]. It keeps the tables of every parameter set
-// that it was used with. It is safe for concurrent use. Errors of the device wrap
-// [fhe.ErrDevice]; after one that is not for want of memory nothing works any more, and the
-// process should end.
+// Engine is the [fhe.Engine] for one GPU. It caches the tables of every parameter set that it has
+// used. It is safe for concurrent use. Device errors wrap [fhe.ErrDevice]; after any such error
+// other than out of memory, the engine is unusable and the process should exit.
 type Engine struct {
 	device *device
 	// layouts lays out Plans and tells recorders.

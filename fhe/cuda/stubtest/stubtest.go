@@ -34,7 +34,7 @@ func Library(t testing.TB) string {
 		return name
 	}
 	if runtime.GOOS != "linux" || runtime.GOARCH != "amd64" {
-		t.Skip("the stub is built on linux/amd64 alone")
+		t.Skip("the stub is built only on linux/amd64")
 	}
 	compiler, err := exec.LookPath("g++")
 	if err != nil {

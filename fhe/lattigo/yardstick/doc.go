@@ -1,11 +1,9 @@
-// Package yardstick runs Lattigo's own ckks evaluator, for benchmarks that compare an engine
-// with it under the same parameters.
+// Package yardstick is a benchmark baseline: it runs Lattigo's own ckks evaluator, so that
+// benchmarks can compare an engine with it under the same parameters.
 //
-// [New] makes a [Yardstick] with keys and operands of its own; each of its methods runs one
-// operation, into memory that is there already.
+// [New] creates a [Yardstick] with its own keys and operands; each method runs one operation into
+// preallocated memory.
 //
-// # What it is not
-//
-// It is no oracle: the operands are not anybody's, and the results are thrown away. The tests
-// of package fhe/lattigo compare bytes. Nothing but benchmarks imports it.
+// The operands are synthetic and the results are discarded, so the package is not a test oracle;
+// the tests of package fhe/lattigo compare bytes. Only benchmarks import it.
 package yardstick

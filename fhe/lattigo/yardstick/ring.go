@@ -7,8 +7,8 @@ import (
 	"github.com/tuneinsight/lattigo/v5/utils/sampling"
 )
 
-// Ring is Lattigo's arithmetic on polynomials, with operands that nobody else has. It is not safe
-// for concurrent use.
+// Ring is Lattigo's arithmetic on polynomials, with its own operands. It is not safe for concurrent
+// use.
 type Ring struct {
 	ring      *ring.Ring
 	x, y, out ring.Poly

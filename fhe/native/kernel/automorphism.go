@@ -48,7 +48,7 @@ func NewAutomorphism(logN int, g uint64) (*Automorphism, error) {
 func (a *Automorphism) Apply(dst, src []uint64) {
 	check(dst, src)
 	if len(dst) != 8*len(a.blocks) || &dst[0] == &src[0] {
-		broken("the vectors of an automorphism have another length or are one")
+		broken("the vectors of an automorphism have the wrong length or are the same slice")
 	}
 	if a.tally != nil {
 		a.tally[Call{OpPermute, 1}] += int64(len(dst))

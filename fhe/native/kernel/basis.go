@@ -58,7 +58,7 @@ func residue(x *big.Int, m rns.Modulus) uint64 {
 // vector for each prime, and may be x; v is one more.
 func (b *Basis) Split(y [][]uint64, v []uint64, x [][]uint64) {
 	if len(x) != len(b.primes) || len(y) != len(b.primes) {
-		broken("another number of vectors than a basis has primes")
+		broken("the number of vectors differs from the number of primes in the basis")
 	}
 	check(v, x...)
 	check(v, y...)
@@ -101,7 +101,7 @@ func (b *Basis) To(p *Prime) *Conversion {
 // Apply sets dst to the integers that [Basis.Split] prepared, modulo the prime.
 func (c *Conversion) Apply(dst []uint64, y [][]uint64, v []uint64) {
 	if len(y) != len(c.by) {
-		broken("another number of vectors than a basis has primes")
+		broken("the number of vectors differs from the number of primes in the basis")
 	}
 	check(dst, y...)
 	check(dst, v)

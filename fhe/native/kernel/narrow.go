@@ -37,7 +37,7 @@ func NewNarrow(path Path, q uint64) (*Narrow, error) {
 	}
 	const above = 1 << NarrowBits
 	if q > above || q < above/16*15 {
-		return nil, fmt.Errorf("%w: %d is not a little below 2^%d", ErrPrime, q, NarrowBits)
+		return nil, fmt.Errorf("%w: %d is not just below 2^%d", ErrPrime, q, NarrowBits)
 	}
 	return &Narrow{q: q, one: m.Shoup(1), carry: m.Reduce(1 << 32), sum: narrowSums(path)}, nil
 }
@@ -51,7 +51,7 @@ func (n *Narrow) Dot(dst []uint64, x []uint32, y ...[]uint32) {
 		bad = bad || len(v) != len(x)
 	}
 	if bad {
-		broken("narrow vectors of unequal or unusable length")
+		broken("narrow vectors of unequal or invalid length")
 	}
 	n.sum(n, dst, x, y)
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Path is a way to compute, named by the instructions that it uses.
+// Path is an implementation of the kernels, named after the instructions that it uses.
 type Path string
 
 // The paths, fastest first.
@@ -22,7 +22,7 @@ const (
 const PathVariable = "CERBERUS_CPU"
 
 // ErrPath is returned for a path that does not exist or that this processor does not have.
-var ErrPath = errors.New("no such way to compute here")
+var ErrPath = errors.New("unknown or unsupported kernel path")
 
 // Paths lists the paths that this processor has, fastest first.
 func Paths() []Path {
@@ -43,7 +43,7 @@ func Detect() (Path, error) {
 			return p, nil
 		}
 	}
-	return "", fmt.Errorf("%w: %s=%.20q is none of %s, %s, %s", ErrPath, PathVariable, name, IFMA,
+	return "", fmt.Errorf("%w: %s=%.20q is not one of %s, %s, %s", ErrPath, PathVariable, name, IFMA,
 		AVX2, Portable)
 }
 
@@ -56,5 +56,5 @@ func (p Path) Check() error {
 		}
 		names = append(names, string(have))
 	}
-	return fmt.Errorf("%w: %.20q is none of %s", ErrPath, string(p), strings.Join(names, ", "))
+	return fmt.Errorf("%w: %.20q is not one of %s", ErrPath, string(p), strings.Join(names, ", "))
 }

@@ -179,7 +179,7 @@ func (p *Prime) DotTwoRepeated(dst0, dst1 []uint64, a, b0, b1 [][]uint64) {
 	check(dst0, b1...)
 	for _, v := range a {
 		if len(v) != len(dst0)/Repeats {
-			broken("a repeated vector has another length than what it stands for")
+			broken("a repeated vector's length does not match the destination")
 		}
 	}
 	p.do.dotTwoRepeated(dst0, dst1, a, b0, b1)
@@ -188,7 +188,7 @@ func (p *Prime) DotTwoRepeated(dst0, dst1 []uint64, a, b0, b1 [][]uint64) {
 // Combine sets dst to the sum of a[k]*by[k] over 1 to [BasisMax] terms; the constants are reduced.
 func (p *Prime) Combine(dst []uint64, a [][]uint64, by []uint64) {
 	if len(a) == 0 || len(a) != len(by) || len(a) > BasisMax {
-		broken("terms of a combination are missing or too many")
+		broken("a combination has too few or too many terms")
 	}
 	check(dst, a...)
 	for _, c := range by {
@@ -216,7 +216,7 @@ func (p *Prime) SubScaleAdd(dst, a, b []uint64, c uint64, d []uint64) {
 func (p *Prime) Centre(dst, src []uint64, from, edge uint64) {
 	check(dst, src)
 	if from>>PrimeBits != 0 || edge > from {
-		broken("the source of residues is out of range")
+		broken("the source modulus or its threshold is out of range")
 	}
 	p.do.centre(dst, src, from, edge)
 }
@@ -224,7 +224,7 @@ func (p *Prime) Centre(dst, src []uint64, from, edge uint64) {
 // checkDegree panics unless a vector is a polynomial.
 func (p *Prime) checkDegree(v []uint64) {
 	if len(v) != 1<<p.logN {
-		broken("a vector to transform has another length than the ring degree")
+		broken("the length of a vector to transform differs from the ring degree")
 	}
 }
 
@@ -242,13 +242,13 @@ func check(dst []uint64, operands ...[]uint64) {
 		bad = bad || len(o) != len(dst)
 	}
 	if bad {
-		broken("vectors of unequal or unusable length")
+		broken("vectors of unequal or invalid length")
 	}
 }
 
 func checkTerms(a, b [][]uint64) {
 	if len(a) == 0 || len(a) != len(b) || len(a) > TermsMax {
-		broken("terms of an inner product are missing or too many")
+		broken("an inner product has too few or too many terms")
 	}
 }
 

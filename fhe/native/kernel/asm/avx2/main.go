@@ -1,8 +1,8 @@
-// Command avx2 writes the kernels of path AVX2.
+// Command avx2 generates the assembly kernels of the AVX2 path.
 //
-// They multiply residues as 64-bit floats, of whose products a fused multiply-add gives the part
-// that rounding took. How, and why the result is exact, is in number.go, and in sum.go for sums of
-// products. The kernels themselves are in transform.go, product.go and basis.go.
+// They multiply residues as 64-bit floats and recover the rounding error of each product with a
+// fused multiply-add. number.go explains the method and why the result is exact, and sum.go does so
+// for sums of products. The kernels themselves are in transform.go, product.go and basis.go.
 package main
 
 import . "github.com/mmcloughlin/avo/build"

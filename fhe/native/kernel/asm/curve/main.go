@@ -1,14 +1,14 @@
-// Command curve writes the kernels that add points of BN254's G1, eight pairs at a time: run go
-// generate in package proofs/opening.
+// Command curve generates the assembly kernels that add points of BN254's G1, eight pairs at a
+// time: run go generate in package proofs/opening.
 //
 // The sum of two affine points takes the slope of the line through them, and so a division. Many
 // sums share one: the first kernel multiplies all divisors, lane by lane, Go inverts the eight
 // products, and the second kernel goes backwards and takes each divisor's inverse out of them.
 //
-// Coordinates come and go as gnark-crypto has them: times 2^256, below the prime p, in four words.
-// In between they have five limbs of 52 bits, and a product of two is divided by 2^260 (field.go).
-// So that the results are times 2^256 again, slopes are kept times 2^258; Go's inverses see to
-// that.
+// Coordinates enter and leave in gnark-crypto's representation: times 2^256, below the prime p, in
+// four words. In between they have five limbs of 52 bits, and a product of two is divided by 2^260
+// (field.go). Slopes are stored times 2^258, so that the results are times 2^256 again; the
+// inverses computed in Go supply that factor.
 package main
 
 import (
