@@ -1,24 +1,21 @@
-// Package attest holds what nodes sign for clients to check: the [Statement] of the node that
-// ran a task, the [Verdict] of a validator that checked it, the [Holding], a node's word on when it
-// had a blob, and for libraries the [LibraryCopy] and the [ScanReceipt].
+// Package attest defines the statements that nodes sign and clients verify: the [Statement] of the
+// node that ran a task, the [Verdict] of a validator that verified it, the [Holding], in which a
+// node declares when it stored a blob, and, for libraries, the [LibraryCopy] and the [ScanReceipt].
 //
-// Each has one canonical text form; a parser accepts what the printer prints and nothing
-// else. A Statement has two parts. The bound part is what the proof is about: module,
-// Program, Plan, keys, inputs and outputs by digest, what the Plan costs ([Counters]), the
-// setup, the versions that they depend on, the task and its parties. [Statement.Digest] is over
-// this part, and the proof's transcript begins with it. The signed part ([SignedOnly]) says how
-// the node worked; nothing proves it. [Statement.SigningDigest] is over both, under a label of
-// its own.
+// Each has one canonical text form, and the parsers accept only that form. A Statement has two
+// parts. The bound part is the subject of the proof: the digests of module, Program, Plan, keys,
+// inputs and outputs, the cost of the Plan ([Counters]), the setup, the versions that they depend
+// on, and the task and its parties. [Statement.Digest] covers this part, and the proof's transcript
+// starts with it. The signed-only part ([SignedOnly]) describes how the node ran the task and is
+// not proven. [Statement.SigningDigest] covers both parts, under its own label.
 //
-// Keys are made and used by host/identity; [Recover] returns who signed. The texts are in
-// docs/FORMATS.md under "Statements and verdicts", "Holdings" and "Words of nodes about libraries".
+// Package host/identity generates keys and signs with them; [Recover] returns the signer.
+// docs/FORMATS.md specifies the texts under "Statements and verdicts", "Holdings" and "Words of
+// nodes about libraries".
 //
 // # Caveats
 //
-// A valid signature says who made a statement, not that it is true: package bundle checks
-// the proof and compares every field with what the checker derived.
-//
-// # What it is not
-//
-// It knows no ciphertexts, no proofs and no stored state.
+// A valid signature identifies the author of a statement but does not show that it is true: package
+// bundle verifies the proof and compares every field with the values that the verifier derived.
+// This package handles no ciphertexts, proofs or stored state.
 package attest

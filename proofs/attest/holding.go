@@ -20,7 +20,7 @@ const (
 	holdingLabel  = "cerberus holding v1"
 )
 
-// HoldingState is what a node says about a blob at the moment of the holding.
+// HoldingState is the state of a blob that a node declares in a holding.
 type HoldingState string
 
 // The states. Their words are part of the signed text.
@@ -37,7 +37,7 @@ const (
 // knew it, which may lag, and the node's own clock, which may be wrong.
 type Moment struct{ LogMS, ClockMS int64 }
 
-// Change says when and why a blob came to a node or went from it.
+// Change records when and why a node stored or removed a blob.
 type Change struct {
 	Moment
 
@@ -46,16 +46,16 @@ type Change struct {
 	Why string
 }
 
-// Stay is a time during which a node had a blob.
+// Stay is a period during which a node stored a blob.
 type Stay struct {
 	Came Change
 	// Went is zero while the blob is there.
 	Went Change
 }
 
-// Holding is a node's word on whether and when it had a blob, the answer to "where were
-// these bytes" and the receipt of a deletion. A Holding from [ParseHolding] is well-formed;
-// others are checked by [Holding.Check].
+// Holding is a node's declaration of whether and when it stored a blob. It serves as a custody
+// record and as a deletion receipt. A Holding from [ParseHolding] is well-formed; others are
+// checked by [Holding.Check].
 type Holding struct {
 	// Cluster is the cluster's id.
 	Cluster string
@@ -95,11 +95,11 @@ func (h *Holding) Check() error {
 	case h.Node.IsZero():
 		return formatError("node", "is missing")
 	case h.Region != "" && !abi.ValidName(h.Region):
-		return formatError("region", "%.80q is not a name", h.Region)
+		return formatError("region", "%.80q is not a valid name", h.Region)
 	case h.Blob.IsZero():
 		return formatError("blob", "is missing")
 	case len(h.Stays) > StaysMax:
-		return formatError("came", "%d of them, at most %d", len(h.Stays), StaysMax)
+		return formatError("came", "%d entries, at most %d", len(h.Stays), StaysMax)
 	case h.Omitted < 0 || (h.Omitted > 0 && len(h.Stays) == 0):
 		return formatError("omitted", "%d before %d", h.Omitted, len(h.Stays))
 	}

@@ -16,8 +16,8 @@ const (
 	answersLabel   = "cerberus scan answers v1"
 )
 
-// LibraryCopy is a node's word that it has a collection of texts: every part that the header names,
-// and that it made the header's hints from them itself.
+// LibraryCopy is a node's declaration that it stores every part that a collection's header names,
+// and that it recomputed the header's hints from them.
 type LibraryCopy struct {
 	// Cluster is the cluster's id.
 	Cluster string
@@ -46,8 +46,9 @@ func (c *LibraryCopy) Verify(signature []byte) error {
 	return signedBy(c.Node, c.SigningDigest(), signature)
 }
 
-// ScanReceipt is a node's word on what it answered to encrypted questions. Two nodes that got the
-// same questions about the same collection name the same answers, or one of them is wrong.
+// ScanReceipt is a node's declaration of its answers to encrypted questions. Two nodes that
+// received the same questions about the same collection must name the same answers; otherwise one
+// of them is wrong.
 type ScanReceipt struct {
 	// Cluster is the cluster's id.
 	Cluster string

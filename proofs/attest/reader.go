@@ -150,7 +150,7 @@ func (r *reader) toCount(field, word string) int64 {
 	}
 	v, err := strconv.ParseInt(word, 10, 64)
 	if err != nil {
-		r.failf(field, "%.40q is no count", word)
+		r.failf(field, "%.40q is not a count", word)
 	}
 	return v
 }
@@ -158,7 +158,7 @@ func (r *reader) toCount(field, word string) int64 {
 // end returns the first error, or one if something is left.
 func (r *reader) end() error {
 	if r.err == nil && r.rest != "" {
-		r.failf("text", "%d bytes follow its last line", len(r.rest))
+		r.failf("text", "%d trailing bytes after the last line", len(r.rest))
 	}
 	return r.err
 }

@@ -39,7 +39,7 @@ const (
 	signatureLabel = "cerberus statement signature v1"
 )
 
-// NamedDigest names a blob and what it is to the Plan.
+// NamedDigest is the digest of a blob with its name in the Plan.
 type NamedDigest struct {
 	Name   string
 	Digest abi.Digest
@@ -80,7 +80,7 @@ type Statement struct {
 	Signed SignedOnly
 }
 
-// SignedOnly is what a node says about a run without proof.
+// SignedOnly holds a node's unproven claims about a run.
 type SignedOnly struct {
 	// Engine names the engine, Build the program; both like a version.
 	Engine, Build string
@@ -131,7 +131,7 @@ func (s *Statement) Check() error {
 	case s.Node.IsZero():
 		return formatError("node", "is missing")
 	case s.KeySet.IsZero() && !s.KeyCommitments.IsZero():
-		return formatError("key_commitments", "there is no key set")
+		return formatError("key_commitments", "is set without a key set")
 	case min(s.Signed.Gas, s.Signed.ExecuteMicros, s.Signed.ProveMicros) < 0:
 		return formatError(signedHeader, "a count is negative")
 	}
@@ -149,32 +149,32 @@ func (s *Statement) Check() error {
 
 func checkArgs(args abi.Args) error {
 	if len(args) > ArgsMax {
-		return formatError("arg", "%d of them, at most %d", len(args), ArgsMax)
+		return formatError("arg", "%d entries, at most %d", len(args), ArgsMax)
 	}
 	sorted, err := abi.NewArgs(args)
 	if err != nil {
 		return formatError("arg", "%v", err)
 	}
 	if !sorted.Equal(args) {
-		return formatError("arg", "they are not sorted by name")
+		return formatError("arg", "are not sorted by name")
 	}
 	return nil
 }
 
 func checkNamed(what string, list []NamedDigest, most int) error {
 	if len(list) < 1 || len(list) > most {
-		return formatError(what, "%d of them, 1 to %d", len(list), most)
+		return formatError(what, "%d entries, must be 1 to %d", len(list), most)
 	}
 	for i, d := range list {
 		if !abi.ValidName(d.Name) {
-			return formatError(what, "%.80q is not a name", d.Name)
+			return formatError(what, "%.80q is not a valid name", d.Name)
 		}
 		if d.Digest.IsZero() {
 			return formatError(what, "%q lacks its digest", d.Name)
 		}
 		for _, earlier := range list[:i] {
 			if earlier.Name == d.Name {
-				return formatError(what, "%q is there twice", d.Name)
+				return formatError(what, "duplicate name %q", d.Name)
 			}
 		}
 	}

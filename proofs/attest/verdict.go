@@ -22,8 +22,8 @@ const (
 	rejected      = "rejected"
 )
 
-// Verdict is what a validator says about the attestation of a task. A Verdict from
-// [ParseVerdict] is well-formed; others are checked by [Verdict.Check].
+// Verdict is a validator's decision on the attestation of a task. A Verdict from [ParseVerdict] is
+// well-formed; others are checked by [Verdict.Check].
 type Verdict struct {
 	Task [32]byte
 	// Statement is [Statement.Digest], Bundle the digest of the bundle's bytes.
@@ -48,7 +48,7 @@ func (v *Verdict) Check() error {
 	case v.Validator.IsZero():
 		return formatError("validator", "is missing")
 	case v.Accepted && v.Reason != "":
-		return formatError("reason", "an accepted attestation has none")
+		return formatError("reason", "must be empty when the attestation is accepted")
 	case !v.Accepted && !validReason(v.Reason):
 		return formatError("reason", "%.60q is not a word of a-z, 0-9 and _", v.Reason)
 	}

@@ -89,7 +89,8 @@ func Parse(data []byte) (*Bundle, error) {
 		return nil, err
 	}
 	if len(data) != h.bytes() {
-		return nil, fmt.Errorf("%w: %d bytes, its header says %d", ErrFormat, len(data), h.bytes())
+		return nil, fmt.Errorf("%w: %d bytes, but the header declares %d",
+			ErrFormat, len(data), h.bytes())
 	}
 	take := func(n int) []byte {
 		part := rest[:n:n]
@@ -120,7 +121,7 @@ type header struct {
 // parseHeader reads and checks the lengths and returns what follows them.
 func parseHeader(data []byte) (h header, rest []byte, err error) {
 	if len(data) < headerBytes || string(data[:len(magic)]) != magic {
-		return h, nil, fmt.Errorf("%w: it does not begin like one", ErrFormat)
+		return h, nil, fmt.Errorf("%w: invalid magic number", ErrFormat)
 	}
 	fields := data[len(magic):]
 	if v := binary.LittleEndian.Uint16(fields); v != version {

@@ -34,7 +34,7 @@ func checkCounters(s *attest.Statement, system *identity.System) error {
 	counted := count(system).List()
 	for i, c := range s.Counters.List() {
 		if c != counted[i] {
-			return fmt.Errorf("%w: %s is %d, counted from the Plan it is %d", ErrStatement, c.Name,
+			return fmt.Errorf("%w: %s is %d, but the Plan gives %d", ErrStatement, c.Name,
 				c.Value, counted[i].Value)
 		}
 	}

@@ -1,25 +1,24 @@
-// Package bundle makes and checks attestations: the statement of the node that ran a task,
-// its signature, the output ciphertexts, and the proof that they are what the Brain computes
-// from the inputs.
+// Package bundle creates and verifies attestations. An attestation consists of the statement of the
+// node that ran a task, its signature, the output ciphertexts, and the proof that the Brain
+// computes those outputs from the inputs.
 //
-// A [Bundle] is those four in one binary form ([Bundle.Encode], [Parse]). The node makes a
-// statement with [NewStatement], proves it, and signs with [Make]. Whoever checks derives
-// everything that a statement speaks of from its own sources ([Materials]): the Plan from the
-// module, the digests from the blobs, the setup from its own store. [Verify] compares field
-// by field and checks the proof last; a [Report] tells what was shown and how surely.
+// A [Bundle] holds these four parts in one binary encoding ([Bundle.Encode], [Parse]). The node
+// creates a statement with [NewStatement], proves it, and signs it with [Make]. The verifier
+// derives everything that a statement refers to from its own sources ([Materials]): the Plan from
+// the module, the digests from the blobs, and the setup from its own store. [Verify] compares the
+// fields one by one and verifies the proof last; a [Report] describes what was proven and with
+// which soundness.
 //
-// The bytes are in docs/FORMATS.md under "Attestation bundles".
+// docs/FORMATS.md specifies the encoding under "Attestation bundles".
 //
 // # Caveats
 //
-// What is proven holds up to the Plan's proven noise (fhe.Noise), so two bundles with
-// different outputs can be valid for one task. It says nothing about the keys, the inputs, or
-// whether the model is a good one. It convinces the key holder; towards others a key holder
-// and a node could have acted together. A client decrypts only after Verify returned nil.
+// The proof holds up to the Plan's proven noise (fhe.Noise), so two bundles with different outputs
+// can be valid for one task. It says nothing about the keys, the inputs or the quality of the
+// model. It convinces the key holder, but not a third party, because a key holder and a node could
+// collude. A client decrypts only after Verify has succeeded.
 //
-// The part of a statement under Signed is the node's word.
+// The Signed part of a statement is the node's unproven claim.
 //
-// # What it is not
-//
-// It fetches and stores nothing, runs no module and makes no proof.
+// The package does not fetch or store data, run modules or generate proofs.
 package bundle

@@ -10,8 +10,8 @@ import (
 	"github.com/cerberus-host/cerberus/proofs/identity"
 )
 
-// Run is what a node makes a statement from. All fields are required but KeySet, which is
-// zero if the Plan needs no keys, and KeyCommitments, which is zero if the proof does without.
+// Run holds the inputs of [NewStatement]. All fields are required except KeySet, which is zero if
+// the Plan needs no keys, and KeyCommitments, which is zero if the proof does without.
 type Run struct {
 	// System is what the proof is about; it has the Plan.
 	System *identity.System

@@ -13,7 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/proofs/verifier"
 )
 
-// Report tells what a bundle that passed has shown.
+// Report describes what a verified bundle proves.
 type Report struct {
 	Statement *attest.Statement
 	Setup     opening.SetupKind

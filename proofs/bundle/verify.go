@@ -18,7 +18,7 @@ import (
 	"github.com/cerberus-host/cerberus/proofs/verifier"
 )
 
-// Materials are what a checker holds of its own; nothing of it may come from the bundle.
+// Materials holds the verifier's own data; none of it may come from the bundle.
 type Materials struct {
 	// Compiled is the Plan with its constants, which the checker derived from module and
 	// public arguments.
@@ -43,16 +43,16 @@ type Materials struct {
 	Projections *Projections
 }
 
-// Projections keeps the projection matrix of the proof that was checked last. The zero value is
+// Projections caches the projection matrix of the most recently verified proof. The zero value is
 // empty; it is safe for concurrent use.
 type Projections = protocol.Projections
 
-// Systems keeps what was derived of the Plans that were checked last. The zero value is empty; it
-// is safe for concurrent use.
+// Systems caches the data derived from the most recently verified Plans. The zero value is empty;
+// it is safe for concurrent use.
 type Systems = identity.Systems
 
-// Expect is what a checker wants a statement to be about. Module is required; a nil field
-// stands for anything.
+// Expect holds the values that a verifier requires in a statement. Module is required; a nil field
+// matches anything.
 type Expect struct {
 	Module abi.Digest
 	Args   abi.Args
@@ -66,7 +66,7 @@ type Expect struct {
 	NewestVersion identity.Version
 }
 
-// Policy is what a checker tolerates. The zero value is strict.
+// Policy configures what a verifier tolerates. The zero value is strict.
 type Policy struct {
 	// AllowDevelopmentSetup accepts a setup whose maker can forge every attestation.
 	AllowDevelopmentSetup bool
@@ -175,7 +175,7 @@ func (m Materials) check() error {
 			return fmt.Errorf("%w: constant %d: %w", ErrMaterials, i, err)
 		}
 		if d != plan.Constants[i].Encoded {
-			return fmt.Errorf("%w: constant %d is not the plan's", ErrMaterials, i)
+			return fmt.Errorf("%w: constant %d does not match the plan", ErrMaterials, i)
 		}
 	}
 	if err := plan.CheckInputs(m.Inputs); err != nil {
@@ -207,10 +207,10 @@ func (m Materials) committedKeys(
 		return nil, fmt.Errorf("%w: the commitments %s to the key set are missing", ErrMaterials,
 			s.KeyCommitments)
 	case c.Digest() != s.KeyCommitments || c.KeySet() != m.KeySet:
-		return nil, fmt.Errorf("%w: the key commitments %s are not those of this statement",
+		return nil, fmt.Errorf("%w: the key commitments %s do not belong to this statement",
 			ErrMaterials, c.Digest())
 	case c.Version() != version:
-		return nil, fmt.Errorf("%w: its proof is of version %d, its key commitments are for %d",
+		return nil, fmt.Errorf("%w: the proof has version %d, but the key commitments are for version %d",
 			ErrStatement, version, c.Version())
 	}
 	return c, nil
@@ -261,7 +261,7 @@ func checkStatement(
 	s *attest.Statement, version identity.Version, e Expect, m Materials,
 ) error {
 	if e.NewestVersion != 0 && version > e.NewestVersion {
-		return fmt.Errorf("%w: its proof is of version %d, the client can check %d at most",
+		return fmt.Errorf("%w: the proof has version %d, but the client verifies at most version %d",
 			ErrStatement, version, e.NewestVersion)
 	}
 	keys, err := m.keySet()
@@ -273,7 +273,7 @@ func checkStatement(
 		return err
 	}
 	if s.Setup != m.Setup.Digest() {
-		return fmt.Errorf("%w: %s, the trusted one is %s", ErrSetup, s.Setup, m.Setup.Digest())
+		return fmt.Errorf("%w: %s, but the trusted setup is %s", ErrSetup, s.Setup, m.Setup.Digest())
 	}
 	want := derive(version, m.Compiled.Plan, m.Compiled.Squeezer, e.Module, e.Args)
 	for _, f := range []struct{ field, got, want string }{
@@ -289,12 +289,12 @@ func checkStatement(
 		{"key set", s.KeySet.String(), keys.String()},
 	} {
 		if f.got != f.want {
-			return fmt.Errorf("%w: %s is %.100q, derived was %q", ErrStatement, f.field, f.got,
+			return fmt.Errorf("%w: %s is %.100q, expected %q", ErrStatement, f.field, f.got,
 				f.want)
 		}
 	}
 	if !slices.Equal(s.Inputs, inputs) {
-		return fmt.Errorf("%w: other inputs", ErrStatement)
+		return fmt.Errorf("%w: the inputs differ", ErrStatement)
 	}
 	return checkExpected(s, e)
 }
@@ -303,14 +303,14 @@ func checkStatement(
 func checkExpected(s *attest.Statement, e Expect) error {
 	switch {
 	case e.Task != nil && s.Task != *e.Task:
-		return fmt.Errorf("%w: task %s, expected is %s", ErrStatement, abi.TaskID(s.Task),
+		return fmt.Errorf("%w: task %s, expected %s", ErrStatement, abi.TaskID(s.Task),
 			abi.TaskID(*e.Task))
 	case e.Client != nil && s.Client != *e.Client:
-		return fmt.Errorf("%w: client %s, expected is %s", ErrStatement, s.Client, *e.Client)
+		return fmt.Errorf("%w: client %s, expected %s", ErrStatement, s.Client, *e.Client)
 	case e.Node != nil && s.Node != *e.Node:
-		return fmt.Errorf("%w: node %s, expected is %s", ErrStatement, s.Node, *e.Node)
+		return fmt.Errorf("%w: node %s, expected %s", ErrStatement, s.Node, *e.Node)
 	case e.OutputDigests != nil && !slices.Equal(s.Outputs, e.OutputDigests):
-		return fmt.Errorf("%w: other outputs than the task's", ErrStatement)
+		return fmt.Errorf("%w: the outputs differ from the task's", ErrStatement)
 	}
 	return nil
 }
@@ -329,7 +329,7 @@ func (b *Bundle) outputs(plan *fhe.Plan) ([]fhe.Ciphertext, error) {
 			return nil, fmt.Errorf("%w: output %d is %q, not %q", ErrOutput, i, named.Name, o.Name)
 		}
 		if d := abi.SumDigest(b.Outputs[i]); d != named.Digest {
-			return nil, fmt.Errorf("%w: output %q has the digest %s, the statement says %s",
+			return nil, fmt.Errorf("%w: output %q has digest %s, but the statement names %s",
 				ErrOutput, o.Name, d, named.Digest)
 		}
 		ct, err := fhe.ParseOutput(plan.Params, o, b.Outputs[i])
@@ -337,7 +337,7 @@ func (b *Bundle) outputs(plan *fhe.Plan) ([]fhe.Ciphertext, error) {
 			return nil, fmt.Errorf("%w: output %q: %w", ErrOutput, o.Name, err)
 		}
 		if ct.Seeded {
-			return nil, fmt.Errorf("%w: output %q is seeded, which only inputs are", ErrOutput,
+			return nil, fmt.Errorf("%w: output %q is seeded, which is allowed only for inputs", ErrOutput,
 				o.Name)
 		}
 		cts = append(cts, ct)

@@ -153,7 +153,7 @@ func TestFalseCounters(t *testing.T) {
 		t.Helper()
 		err := r.verify(b)
 		if !errors.Is(err, bundle.ErrStatement) || bundle.Reason(err) != "statement" ||
-			!strings.Contains(err.Error(), fmt.Sprintf("%s is %d, counted from the Plan it is %d",
+			!strings.Contains(err.Error(), fmt.Sprintf("%s is %d, but the Plan gives %d",
 				counter.Name, counter.Value+by, counter.Value)) {
 			t.Errorf("%s changed by %d: error %v", counter.Name, by, err)
 		}

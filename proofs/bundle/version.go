@@ -2,8 +2,8 @@ package bundle
 
 import "github.com/cerberus-host/cerberus/proofs/identity"
 
-// NewestVersion is the newest version of proofs that this program can check: what a client says
-// when it asks for one.
+// NewestVersion is the newest proof version that this binary can verify; a client sends it when it
+// requests a proof.
 func NewestVersion() identity.Version { return identity.Versions()[0] }
 
 // Version returns the version of the proof that the statement names, which [Verify] checks it by.

@@ -24,7 +24,7 @@ func TestUnknownVersion(t *testing.T) {
 	next := bundle.NewestVersion() + 1
 	r := newTaskOf(t, 0, func(s *attest.Statement) { s.Protocol = next.String() })
 	err := r.verify(r.copied(t))
-	want := fmt.Sprintf("made with version %d of proofs: use a newer release", next)
+	want := fmt.Sprintf("created with proof version %d: use a newer release", next)
 	if err == nil || err.Error() != want {
 		t.Errorf("error %q, not %q", err, want)
 	}

@@ -30,7 +30,7 @@ func parseBeacon(data []byte, phase int) (abi.Digest, []byte, error) {
 	var digest, value string
 	format := beaconMagic + "phase " + strconv.Itoa(phase) + "\nafter %s\nvalue %s\n"
 	if _, err := fmt.Sscanf(string(data), format, &digest, &value); err != nil {
-		return abi.Digest{}, nil, fmt.Errorf("%w: no beacon of phase %d", ErrTranscript, phase)
+		return abi.Digest{}, nil, fmt.Errorf("%w: not a beacon of phase %d", ErrTranscript, phase)
 	}
 	previous, err := abi.ParseDigest(digest)
 	if err != nil {
@@ -44,14 +44,14 @@ func parseBeacon(data []byte, phase int) (abi.Digest, []byte, error) {
 		return abi.Digest{}, nil, err
 	}
 	if string(encodeBeacon(phase, previous, raw)) != string(data) {
-		return abi.Digest{}, nil, fmt.Errorf("%w: beacon not in its canonical form", ErrTranscript)
+		return abi.Digest{}, nil, fmt.Errorf("%w: the beacon is not in canonical form", ErrTranscript)
 	}
 	return previous, raw, nil
 }
 
 func checkBeacon(value []byte) error {
 	if n := len(value); n < BeaconBytesMin || n > BeaconBytesMax {
-		return fmt.Errorf("%w: a beacon of %d bytes; from %d to %d", ErrTranscript, n,
+		return fmt.Errorf("%w: the beacon has %d bytes, must have %d to %d", ErrTranscript, n,
 			BeaconBytesMin, BeaconBytesMax)
 	}
 	return nil

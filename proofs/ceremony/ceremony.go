@@ -20,17 +20,18 @@ import (
 // a smaller one of the same ceremony where there is one.
 const PowersBytesMax = 256 << 20
 
-// Init begins a ceremony in a new folder. powers is a file of powers of tau, in this
-// package's format or a ptau file, or nil if the parties contribute them. Rules.Powers is
-// computed here and must be zero. With powers it takes some CPU-minute for 8192 elements.
+// Init starts a ceremony in a new directory. powers is a file of powers of tau, in this package's
+// format or a ptau file, or nil if the parties contribute them. Rules.Powers is computed here and
+// must be zero. With powers it takes about a CPU-minute for 8192 elements.
 func Init(
 	ctx context.Context, folder string, rules Rules, powers io.Reader, onProgress opening.Progress,
 ) error {
 	if rules.imported() {
-		return fmt.Errorf("%w: the digest of the powers comes from the file", ErrRules)
+		return fmt.Errorf("%w: the digest of the powers is computed from the file and must not be set",
+			ErrRules)
 	}
 	if entries, err := os.ReadDir(folder); err == nil && len(entries) > 0 {
-		return fmt.Errorf("%w: %s has files", fs.ErrExist, folder)
+		return fmt.Errorf("%w: %s is not empty", fs.ErrExist, folder)
 	}
 	shape, err := newShape(rules.Size)
 	if err != nil {
@@ -97,9 +98,9 @@ func (s *shape) writeStart(folder string, powers *mpcsetup.SrsCommons) error {
 		writeFile(folder, startFile, payload, true))
 }
 
-// Contribute adds the signer's contribution to the phase that is open, with secrets from
-// crypto/rand that nobody keeps. It checks who contributed before, not the arithmetic of
-// what they contributed: that is [Verify]'s.
+// Contribute adds the signer's contribution to the open phase, with secrets from crypto/rand that
+// are then discarded. It checks the identities of earlier contributors but not their arithmetic;
+// [Verify] does that.
 func Contribute(
 	ctx context.Context, folder string, signer Signer, now time.Time,
 ) (*Contribution, error) {
@@ -163,9 +164,9 @@ func (t *transcript) contribute(ctx context.Context, phase int) ([]byte, error) 
 }
 
 // Finish ends the phase that is open with the beacon's value, from 16 to 128 bytes, after it
-// verified everything before. At the end of phase 2 it also writes the setup into the folder
-// [SetupFolder] and returns it; at the end of phase 1 it returns nil. If the ceremony has
-// ended, and with the same value, it writes the setup again if that is missing.
+// verified everything before. At the end of phase 2 it also writes the setup into the directory
+// [SetupFolder] and returns it; at the end of phase 1 it returns nil. If the ceremony has ended,
+// and with the same value, it writes the setup again if that is missing.
 func Finish(
 	ctx context.Context, folder string, beacon []byte, now time.Time, onProgress opening.Progress,
 ) (*opening.Setup, error) {
@@ -231,7 +232,7 @@ func (t *transcript) finishAgain(
 	ctx context.Context, beacon []byte, onProgress opening.Progress,
 ) (*opening.Setup, error) {
 	if string(beacon) != string(t.beacons[1]) {
-		return nil, fmt.Errorf("%w with another beacon", ErrFinished)
+		return nil, fmt.Errorf("%w with a different beacon", ErrFinished)
 	}
 	setup, err := t.compute(ctx, t.head, onProgress)
 	if err != nil {

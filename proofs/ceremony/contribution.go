@@ -26,7 +26,7 @@ type Signer interface {
 	Sign(digest abi.Digest) [attest.SignatureBytes]byte
 }
 
-// Contribution says who contributed when.
+// Contribution records who contributed and when.
 type Contribution struct {
 	// Phase is 1 or 2, Number counts from 1 within the phase.
 	Phase, Number int
@@ -67,21 +67,21 @@ func parseContribution(
 	}
 	rest, ok := bytes.CutPrefix(data, []byte(contributionMagic))
 	if !ok {
-		return fail("no contribution of this version")
+		return fail("not a contribution of this version")
 	}
 	// What follows the file before it can stand in one place only, but should say so.
 	if int(rest[0]) != phase || int(binary.BigEndian.Uint16(rest[1:])) != number {
-		return fail("its place is another")
+		return fail("wrong phase or sequence number")
 	}
 	c := Contribution{Phase: phase, Number: number, Digest: abi.SumDigest(data)}
 	seconds := binary.BigEndian.Uint64(rest[3:])
 	if seconds > 1<<40 {
-		return fail("its time is no time")
+		return fail("invalid timestamp")
 	}
 	c.Time = time.Unix(int64(seconds), 0).UTC()
 	rest = rest[11:]
 	if abi.Digest(rest[:abi.DigestBytes]) != previous {
-		return fail("it follows another file than %s", previous)
+		return fail("its predecessor is not %s", previous)
 	}
 	copy(c.Signer[:], rest[abi.DigestBytes:])
 	signed := data[:len(data)-attest.SignatureBytes]
@@ -104,7 +104,7 @@ func (r *Rules) checkSigners(phase int, list []Contribution) error {
 	}
 	outsider := func(c Contribution) bool { return !slices.Contains(r.Operators, c.Signer) }
 	if !slices.ContainsFunc(list, outsider) {
-		return fmt.Errorf("%w: phase %d needs somebody from outside", ErrOperators, phase)
+		return fmt.Errorf("%w: phase %d needs a contributor who is not an operator", ErrOperators, phase)
 	}
 	return nil
 }

@@ -1,31 +1,29 @@
-// Package ceremony makes the setup of the opening circuit (package opening) by several
-// parties: as long as one of them forgets its secrets, nobody can forge attestations under
-// the setup. The arithmetic is gnark's mpcsetup; this package decides who may contribute, when
-// and how often, because gnark accepts a ceremony to which nobody contributed, whose secrets
-// anybody can compute.
+// Package ceremony runs the multi-party trusted setup ceremony for the opening circuit (package
+// opening). As long as one party discards its secrets, attestations under the setup cannot be
+// forged. The arithmetic is gnark's mpcsetup; this package enforces who may contribute, when and
+// how often, because gnark accepts a ceremony without contributions, whose secrets anyone can
+// compute.
 //
-// A ceremony is a folder of files that parties hand on, each file naming the digest of the
-// one before it:
+// A ceremony is a directory of files that the parties pass on. Each file names the digest of its
+// predecessor:
 //
-//	rules       who the operators are, which size, which beacons and when: [Init]
-//	phase1-001  contributions to the powers of tau, signed: [Contribute]
+//	rules       the operators, the size, and the beacons with their times: [Init]
+//	phase1-001  signed contributions to the powers of tau: [Contribute]
 //	beacon1     the announced random value, which ends the phase: [Finish]
 //	powers      the powers of tau, computed from the above or imported by [Init]
-//	start       the keys before phase 2, computed from them
-//	phase2-001  contributions to the keys, signed: [Contribute]
+//	start       the keys before phase 2, computed from the powers
+//	phase2-001  signed contributions to the keys: [Contribute]
 //	beacon2     ends the ceremony: [Finish]
 //	setup       the setup's two files (opening.Load)
 //
-// With imported powers of tau, phase 1 is somebody else's public ceremony and its files are
-// missing. Each phase that is held here needs [ContributionsMin] contributions by distinct
-// identities, one of whom is no operator, all of them before the beacon's time.
+// With imported powers of tau, phase 1 is an external public ceremony and its files are absent.
+// Each phase that is run here needs [ContributionsMin] contributions from distinct identities, at
+// least one of which is not an operator, all before the beacon's time.
 //
-// [Verify] recomputes everything, down to the setup's digest, and says who contributed. Its
-// reader decides whether those are independent people, and whether the beacons are what the
-// rules announced: a program cannot.
+// [Verify] recomputes everything up to the setup's digest and reports the contributors. Software
+// cannot establish that they are independent people, or that the beacons are the values that the
+// rules announced; the reader of the report must judge both.
 //
-// # What it is not
-//
-// It is no network protocol: files travel as they like. It does not wipe memory; a careful
-// party uses a machine that it switches off afterwards.
+// The package has no network protocol, so the files can be transferred by any means. It does not
+// wipe memory; a careful party uses a machine that it powers off afterwards.
 package ceremony

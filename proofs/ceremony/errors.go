@@ -4,15 +4,15 @@ import "errors"
 
 var (
 	// ErrRules is returned for rules that are malformed or that no ceremony can follow.
-	ErrRules = errors.New("rules of the ceremony are not valid")
+	ErrRules = errors.New("invalid ceremony rules")
 	// ErrTranscript is returned when the folder's files do not make up a ceremony: one is
 	// missing, damaged, too many or out of its place.
-	ErrTranscript = errors.New("transcript of the ceremony is not valid")
+	ErrTranscript = errors.New("invalid ceremony transcript")
 	// ErrContribution is returned for a contribution that is malformed, not signed by whom it
 	// names, or does not build on the one before it.
-	ErrContribution = errors.New("contribution is not valid")
+	ErrContribution = errors.New("invalid contribution")
 	// ErrRepeated is returned when an identity contributes to a phase a second time.
-	ErrRepeated = errors.New("identity has contributed to this phase already")
+	ErrRepeated = errors.New("identity has already contributed to this phase")
 	// ErrTooFew is returned when a phase ends without enough contributions.
 	ErrTooFew = errors.New("too few contributions")
 	// ErrOperators is returned when a phase ends without a contribution by an identity that
@@ -24,7 +24,7 @@ var (
 	ErrEarly = errors.New("beacon comes too early")
 	// ErrPowers is returned for powers of tau that are malformed, trivial, too few or not
 	// powers of one number.
-	ErrPowers = errors.New("powers of tau are not valid")
+	ErrPowers = errors.New("invalid powers of tau")
 	// ErrFinished is returned when something is asked of a ceremony that has ended.
 	ErrFinished = errors.New("ceremony has ended")
 )

@@ -43,7 +43,7 @@ func encodePowers(c *mpcsetup.SrsCommons) ([]byte, error) {
 func parsePowers(data []byte, n int) (*mpcsetup.SrsCommons, error) {
 	rest, ok := bytes.CutPrefix(data, []byte(powersMagic))
 	if !ok || len(data) != powersBytes(n) || binary.BigEndian.Uint64(rest) != uint64(n) {
-		return nil, fmt.Errorf("%w: no file of powers for %d points", ErrPowers, n)
+		return nil, fmt.Errorf("%w: not a file of powers for %d points", ErrPowers, n)
 	}
 	c := &mpcsetup.SrsCommons{}
 	in := bytes.NewReader(rest)
@@ -55,7 +55,7 @@ func parsePowers(data []byte, n int) (*mpcsetup.SrsCommons, error) {
 		return nil, err
 	}
 	if !bytes.Equal(back, data) {
-		return nil, fmt.Errorf("%w: not in their canonical form", ErrPowers)
+		return nil, fmt.Errorf("%w: not in canonical form", ErrPowers)
 	}
 	return c, nil
 }
@@ -88,11 +88,11 @@ func importPowers(data []byte, n int) (*mpcsetup.SrsCommons, error) {
 func powersDomain(data []byte) (int, error) {
 	rest, ok := bytes.CutPrefix(data, []byte(powersMagic))
 	if !ok || len(rest) < domainBytes {
-		return 0, fmt.Errorf("%w: neither of this format nor a ptau file", ErrPowers)
+		return 0, fmt.Errorf("%w: neither a cerberus powers file nor a ptau file", ErrPowers)
 	}
 	n := binary.BigEndian.Uint64(rest)
 	if n > 1<<domainBitsMax || bits.OnesCount64(n) != 1 {
-		return 0, fmt.Errorf("%w: for %d points", ErrPowers, n)
+		return 0, fmt.Errorf("%w: invalid domain size %d", ErrPowers, n)
 	}
 	return int(n), nil
 }
@@ -102,12 +102,12 @@ func powersDomain(data []byte) (int, error) {
 func checkPowers(c *mpcsetup.SrsCommons) error {
 	_, _, g1, g2 := bn254.Generators()
 	if c.G1.Tau[0] != g1 || c.G2.Tau[0] != g2 {
-		return fmt.Errorf("%w: over other generators", ErrPowers)
+		return fmt.Errorf("%w: wrong generators", ErrPowers)
 	}
 	secrets := []bn254.G1Affine{c.G1.Tau[1], c.G1.AlphaTau[0], c.G1.BetaTau[0]}
 	for i, p := range secrets {
 		if p.IsInfinity() || p == g1 || p == secrets[(i+1)%len(secrets)] {
-			return fmt.Errorf("%w: a secret is 0, 1 or another secret", ErrPowers)
+			return fmt.Errorf("%w: a secret is 0, 1 or equal to another secret", ErrPowers)
 		}
 	}
 	err := group.SameRatioMany(c.G1.Tau, c.G2.Tau, c.G1.AlphaTau, c.G1.BetaTau)

@@ -66,7 +66,7 @@ func parsePtau(data []byte, n int) (*mpcsetup.SrsCommons, error) {
 
 // splitPtau returns the sections by number.
 func splitPtau(data []byte) (map[uint32][]byte, error) {
-	bad := fmt.Errorf("%w: the ptau file is damaged", ErrPowers)
+	bad := fmt.Errorf("%w: the ptau file is corrupt", ErrPowers)
 	rest, ok := bytes.CutPrefix(data, []byte(ptauMagic))
 	if !ok || len(rest) < 8 || binary.LittleEndian.Uint32(rest) != ptauVersion {
 		return nil, bad
@@ -98,12 +98,12 @@ func splitPtau(data []byte) (map[uint32][]byte, error) {
 // checkPtauHeader checks the field and that there are powers for n points.
 func checkPtauHeader(header []byte, n int) error {
 	if len(header) != 4+fp.Bytes+8 || binary.LittleEndian.Uint32(header) != fp.Bytes {
-		return fmt.Errorf("%w: the ptau file has another head", ErrPowers)
+		return fmt.Errorf("%w: the ptau file has an unexpected header", ErrPowers)
 	}
 	prime := fp.Modulus().FillBytes(make([]byte, fp.Bytes))
 	for i, b := range header[4 : 4+fp.Bytes] {
 		if b != prime[fp.Bytes-1-i] {
-			return fmt.Errorf("%w: the ptau file is for another curve", ErrPowers)
+			return fmt.Errorf("%w: the ptau file is for a different curve", ErrPowers)
 		}
 	}
 	power := binary.LittleEndian.Uint32(header[4+fp.Bytes:])

@@ -65,27 +65,27 @@ func (r *Rules) Check() error {
 		return fmt.Errorf("%w: %w", ErrRules, err)
 	}
 	if n := len(r.Operators); n == 0 || n > OperatorsMax {
-		return fmt.Errorf("%w: %d operators; from 1 to %d", ErrRules, n, OperatorsMax)
+		return fmt.Errorf("%w: %d operators, must be 1 to %d", ErrRules, n, OperatorsMax)
 	}
 	for i, a := range r.Operators {
 		if a.IsZero() || slices.Contains(r.Operators[:i], a) {
-			return fmt.Errorf("%w: operator %s is nobody or named twice", ErrRules, a)
+			return fmt.Errorf("%w: operator %s is the zero address or a duplicate", ErrRules, a)
 		}
 	}
 	if err := checkText("beacon", r.Beacon); err != nil {
 		return err
 	}
 	if !validTime(r.End2) {
-		return fmt.Errorf("%w: phase 2 has no end", ErrRules)
+		return fmt.Errorf("%w: phase 2 has no valid end time", ErrRules)
 	}
 	if r.imported() {
 		if !r.End1.IsZero() {
-			return fmt.Errorf("%w: an end of phase 1, whose powers are imported", ErrRules)
+			return fmt.Errorf("%w: phase 1 cannot have an end time when its powers are imported", ErrRules)
 		}
 		return checkText("source", r.Source)
 	}
 	if r.Source != "" {
-		return fmt.Errorf("%w: a source of powers that are contributed", ErrRules)
+		return fmt.Errorf("%w: a source is allowed only for imported powers", ErrRules)
 	}
 	if !validTime(r.End1) || !r.End1.Before(r.End2) {
 		return fmt.Errorf("%w: phase 1 must end before phase 2", ErrRules)

@@ -94,16 +94,16 @@ func (s *shape) checkLengths(phase int, payload []byte) error {
 	}
 	if phase == 1 {
 		if binary.BigEndian.Uint64(payload[3*proofBytes:]) != uint64(s.domain) {
-			return fmt.Errorf("%w: powers for another number of points", ErrContribution)
+			return fmt.Errorf("%w: the powers are for a different number of points", ErrContribution)
 		}
 		if payload[len(payload)-challengeBytes] != challengeBytes-1 {
-			return fmt.Errorf("%w: it does not say what it follows", ErrContribution)
+			return fmt.Errorf("%w: it lacks the hash of its predecessor", ErrContribution)
 		}
 		return nil
 	}
 	for _, p := range s.phase2() {
 		if !bytes.HasPrefix(payload, p.prefix) {
-			return fmt.Errorf("%w: a vector has another length", ErrContribution)
+			return fmt.Errorf("%w: a vector has the wrong length", ErrContribution)
 		}
 		payload = payload[p.bytes():]
 	}
@@ -130,7 +130,7 @@ func (s *shape) decode(phase int, payload []byte, into state) error {
 		return err
 	}
 	if !bytes.Equal(back, payload) {
-		return fmt.Errorf("%w: not in its canonical form", ErrContribution)
+		return fmt.Errorf("%w: not in canonical form", ErrContribution)
 	}
 	return nil
 }

@@ -126,7 +126,8 @@ func (t *transcript) loadPhase(phase int, known map[string]bool) error {
 				return fmt.Errorf("%w: phase %d had ended after contribution %d", ErrLate, phase, i)
 			}
 		}
-		return fmt.Errorf("%w: the beacon of phase %d ended another ceremony", ErrTranscript, phase)
+		return fmt.Errorf("%w: the beacon of phase %d belongs to a different ceremony",
+			ErrTranscript, phase)
 	}
 	t.beacons[phase-1], t.head = value, abi.SumDigest(data)
 	return t.rules.checkSigners(phase, t.list[phase-1])
@@ -144,7 +145,7 @@ func (t *transcript) refuseOthers(known map[string]bool) error {
 		ours := strings.HasPrefix(name, "phase") || strings.HasPrefix(name, "beacon") ||
 			name == SetupFolder
 		if ours && !known[name] {
-			return fmt.Errorf("%w: %s follows no file before it", ErrTranscript, name)
+			return fmt.Errorf("%w: %s has no predecessor in the transcript", ErrTranscript, name)
 		}
 	}
 	return nil
@@ -193,7 +194,7 @@ func readFile(folder, name string, limit int) ([]byte, error) {
 func writeFile(folder, name string, data []byte, replace bool) (err error) {
 	target := filepath.Join(folder, name)
 	if _, err := os.Lstat(target); err == nil && !replace {
-		return fmt.Errorf("%w: %s is there already", fs.ErrExist, name)
+		return fmt.Errorf("%w: %s already exists", fs.ErrExist, name)
 	}
 	f, err := os.CreateTemp(folder, ".new-*")
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 	"github.com/cerberus-host/cerberus/proofs/opening"
 )
 
-// Report is what [Verify] found.
+// Report is the result of [Verify].
 type Report struct {
 	// Rules are the ceremony's.
 	Rules Rules
@@ -34,8 +34,9 @@ type Report struct {
 	Setup abi.Digest
 }
 
-// Verify recomputes a ceremony from its files. An open ceremony is checked as far as it is. If
-// it has ended and the folder has the setup's files, they must be what was computed.
+// Verify recomputes a ceremony from its files. An unfinished ceremony is verified up to its last
+// file. If it has ended and the directory holds the setup's files, they must match the computed
+// setup.
 func Verify(ctx context.Context, folder string, onProgress opening.Progress) (*Report, error) {
 	t, err := load(folder)
 	if err != nil {
@@ -59,7 +60,7 @@ func Verify(ctx context.Context, folder string, onProgress opening.Progress) (*R
 	}
 	same, err := sameFiles(written, setup)
 	if err == nil && !same {
-		err = fmt.Errorf("%w: the folder %q has another setup", ErrTranscript, SetupFolder)
+		err = fmt.Errorf("%w: the directory %q holds a different setup", ErrTranscript, SetupFolder)
 	}
 	if err != nil {
 		return nil, err
@@ -145,7 +146,7 @@ func (t *transcript) compute(
 	pk, ok1 := proving.(*groth16.ProvingKey)
 	vk, ok2 := verifying.(*groth16.VerifyingKey)
 	if !ok1 || !ok2 {
-		return nil, fmt.Errorf("%w: keys of another curve", ErrTranscript)
+		return nil, fmt.Errorf("%w: the keys are for a different curve", ErrTranscript)
 	}
 	setup, err := opening.NewSetup(t.rules.Size, opening.SetupCeremony, digest, t.shape.system, pk,
 		vk)
@@ -225,7 +226,8 @@ func (t *transcript) compare(name string, want []byte) error {
 		return nil
 	}
 	if err == nil && !bytes.Equal(data, want) {
-		err = fmt.Errorf("%w: %q is not what the files before it give", ErrTranscript, name)
+		err = fmt.Errorf("%w: %q differs from the result recomputed from the preceding files",
+			ErrTranscript, name)
 	}
 	return err
 }

@@ -17,12 +17,12 @@ const (
 	AdviceRerun = "re-run"
 )
 
-// Advice compares, for one Plan, the ways in which somebody with the inputs can check a
-// result. The figures are microseconds of one core of the machine that docs/benchmarks
-// describes, from counts and fixed prices: equal everywhere, and right within a factor of
-// two. Verify is checking a proof, VerifyCommitted checking one on a committed key set, and
-// Rerun executing the Plan on the reference engine, which everybody can run; `cerberus bench
-// proofs` has the times of the native engine beside them.
+// Advice compares, for one Plan, the ways in which a holder of the inputs can verify a result. The
+// figures are microseconds of one core of the machine that docs/benchmarks describes, from counts
+// and fixed prices: equal everywhere, and right within a factor of two. Verify is checking a proof,
+// VerifyCommitted checking one on a committed key set, and Rerun executing the Plan on the
+// reference engine, which everybody can run; `cerberus bench proofs` has the times of the native
+// engine beside them.
 type Advice struct {
 	Verify, VerifyCommitted, Rerun int64
 }

@@ -105,7 +105,8 @@ func (s *System) Check() error {
 	for _, e := range s.Equations() {
 		group := e.Rows[0].Group
 		if !s.primesDiffer(e.Rows) {
-			return fmt.Errorf("%w: group %d shares a quotient with one of its prime", ErrBound, group)
+			return fmt.Errorf("%w: group %d shares a quotient with another combination of the same prime",
+				ErrBound, group)
 		}
 		quotient := make([]int64, len(e.Quotient))
 		for part, poly := range e.Quotient {

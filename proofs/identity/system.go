@@ -7,7 +7,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe"
 )
 
-// Kind says what a polynomial of a System is. Do not renumber: kinds enter digests.
+// Kind identifies the role of a polynomial in a System. Do not renumber: kinds enter digests.
 type Kind uint8
 
 // The kinds. Input to Key are public: their coefficients are the residues of a canonical
@@ -128,7 +128,7 @@ func (s *System) Committed() (wires int, committed int64) {
 	return len(s.Polys) - s.Wires, committed
 }
 
-// Options steer [Build].
+// Options configures [Build].
 type Options struct {
 	// CommittedKeys makes the evaluation keys committed polynomials, for verifiers that hold
 	// a checked commitment of the key set.

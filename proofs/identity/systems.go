@@ -15,8 +15,8 @@ const (
 	keptPolys = 1 << 16
 )
 
-// Systems keeps the Systems that were asked for last: building one takes up to a hundred times as
-// long as finding it. The zero value is empty, a nil pointer keeps nothing; both are safe for
+// Systems caches the most recently used Systems: building one takes up to a hundred times as long
+// as a lookup. The zero value is empty, and a nil pointer caches nothing; both are safe for
 // concurrent use.
 type Systems struct {
 	mu sync.Mutex

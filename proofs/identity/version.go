@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// Version is a version of the proofs: what a verifier has to do to tell a true proof from a false
-// one. Each is checked for ever, because people keep proofs as evidence. 0 stands for 1, which is
-// the version of everything that names none. proofs/DESIGN.md says how to add one.
+// Version is a version of the proof protocol, which fixes how a proof is verified. Every version
+// stays verifiable, because users retain proofs as evidence. 0 means 1, the version of all data
+// that names none. proofs/DESIGN.md explains how to add one.
 type Version uint32
 
 // released is the newest version that programs of this source offer and accept.
@@ -20,7 +20,7 @@ const Batched Version = 2
 // versionPrefix precedes the number in a version's name.
 const versionPrefix = "cerberus-attestation/"
 
-// Versions returns the versions that this program can check, newest first.
+// Versions returns the versions that this binary can verify, newest first.
 func Versions() []Version {
 	out := make([]Version, newest)
 	for i := range out {
@@ -39,18 +39,18 @@ func (v Version) String() string { return fmt.Sprintf("%s%d", versionPrefix, v.N
 // version.
 func (v Version) Check() error {
 	if v > newest {
-		return fmt.Errorf("made with version %d of proofs: %w", v, ErrVersion)
+		return fmt.Errorf("created with proof version %d: %w", v, ErrVersion)
 	}
 	return nil
 }
 
-// ParseVersion reads what [Version.String] returns. The error wraps [ErrVersion] if this program
-// cannot check proofs of the version.
+// ParseVersion reads what [Version.String] returns. The error wraps [ErrVersion] if this binary
+// cannot verify proofs of the version.
 func ParseVersion(name string) (Version, error) {
 	number, err := strconv.ParseUint(strings.TrimPrefix(name, versionPrefix), 10, 31)
 	v := Version(number)
 	if err != nil || v.String() != name {
-		return 0, fmt.Errorf("made with the protocol %.100q: %w", name, ErrVersion)
+		return 0, fmt.Errorf("created with protocol %.100q: %w", name, ErrVersion)
 	}
 	return v, v.Check()
 }

@@ -107,7 +107,7 @@ func (c *Collector) keep(at int, coeffs []int64) error {
 	}
 	for _, x := range coeffs {
 		if x > p.Bound || x < -p.Bound {
-			return fmt.Errorf("%w: a coefficient of %s is beyond it", ErrWitness, p)
+			return fmt.Errorf("%w: a coefficient of %s exceeds its bound", ErrWitness, p)
 		}
 	}
 	i := at - c.system.Wires
@@ -216,7 +216,7 @@ func (w *Witness) check(s *System) error {
 		}
 		for _, c := range coeffs {
 			if c > p.Bound || c < -p.Bound {
-				return fmt.Errorf("%w: a coefficient of %s is beyond it", ErrWitness, p)
+				return fmt.Errorf("%w: a coefficient of %s exceeds its bound", ErrWitness, p)
 			}
 		}
 	}

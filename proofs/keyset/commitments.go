@@ -20,8 +20,8 @@ import (
 // transcriptLabel separates the challenges of key commitments from those of proofs.
 const transcriptLabel = "cerberus/key-set-commitments/v1"
 
-// Commitments are commitments to a key set under a setup, as made or as read: nobody has
-// checked them against the keys. They are immutable.
+// Commitments holds commitments to a key set under a setup, as computed or parsed; they have not
+// been verified against the keys. They are immutable.
 type Commitments struct {
 	// version is that of the proofs which they stand in, at least 1.
 	version       identity.Version
@@ -39,7 +39,7 @@ func (c *Commitments) KeySet() abi.Digest { return c.keySet }
 // Setup is the digest of the setup that they were made under.
 func (c *Commitments) Setup() abi.Digest { return c.setup }
 
-// Options steer [Commit].
+// Options configures [Commit].
 type Options struct {
 	// Version is that of the proofs which the commitments are for; 0 stands for 1.
 	Version identity.Version
@@ -145,10 +145,10 @@ func (c *Commitments) Check(
 	p := newPolys(keys, setup.Size())
 	switch {
 	case c.keySet != digest:
-		return nil, fmt.Errorf("%w: they say that they are of the key set %s, not of %s", ErrKeys,
+		return nil, fmt.Errorf("%w: they name the key set %s, not %s", ErrKeys,
 			c.keySet, digest)
 	case c.setup != setup.Digest() || c.size != setup.Size():
-		return nil, fmt.Errorf("%w: they are under the setup %s, not under %s", ErrKeys, c.setup,
+		return nil, fmt.Errorf("%w: they use the setup %s, not %s", ErrKeys, c.setup,
 			setup.Digest())
 	case !slices.Equal(c.elements, p.order.elements) || len(c.points) != p.blocks():
 		return nil, fmt.Errorf("%w: %d points for %d keys, the key set has %d blocks of %d keys",
@@ -213,8 +213,8 @@ func (c *Commitments) checked(o order) *Checked {
 	}
 }
 
-// Restore reads commitments that the caller checked before and kept where nobody else
-// writes: it compares their form with the parameters and nothing with any keys. Errors wrap
+// Restore parses commitments that the caller verified earlier and stored where only it can write.
+// It checks their form against the parameters but does not compare them with any keys. Errors wrap
 // [ErrFormat].
 func Restore(p *fhe.Params, data []byte) (*Checked, error) {
 	c, err := Parse(data)
@@ -227,7 +227,7 @@ func Restore(p *fhe.Params, data []byte) (*Checked, error) {
 			return c.checked(o), nil
 		}
 	}
-	return nil, fmt.Errorf("%w: %d points are not those of %d keys at any level", ErrFormat,
+	return nil, fmt.Errorf("%w: %d points do not match %d keys at any level", ErrFormat,
 		len(c.points), len(c.elements))
 }
 
@@ -252,10 +252,10 @@ func (c *Checked) Bytes() []byte { return c.data }
 // lacks a key.
 func (c *Checked) For(s *identity.System, setup opening.Verifier) ([][]bn254.G1Affine, error) {
 	if !s.Plan.Params.Equal(c.order.params) || c.setup != setup.Digest() {
-		return nil, fmt.Errorf("%w: they are for other parameters or another setup", ErrKeys)
+		return nil, fmt.Errorf("%w: they are for different parameters or a different setup", ErrKeys)
 	}
 	if want := s.Options.Version.Number(); c.version.Number() != want {
-		return nil, fmt.Errorf("%w: they are for version %d of proofs, not for %d", ErrKeys,
+		return nil, fmt.Errorf("%w: they are for proof version %d, not %d", ErrKeys,
 			c.version, want)
 	}
 	sh, err := protocol.NewShape(s, setup.Size(), setup.OpeningBytes())
@@ -267,7 +267,7 @@ func (c *Checked) For(s *identity.System, setup opening.Verifier) ([][]bn254.G1A
 		poly := s.Polys[at]
 		k, ok := c.order.at(poly)
 		if !ok {
-			return nil, fmt.Errorf("%w: there is no key %d that reaches prime %d and digit %d",
+			return nil, fmt.Errorf("%w: no key %d covers prime %d and digit %d",
 				ErrKeys, poly.Galois, poly.Limb, poly.Index)
 		}
 		out[i] = c.points[k*c.blocks : (k+1)*c.blocks]

@@ -60,7 +60,7 @@ func appendPoints(out []byte, points []bn254.G1Affine) []byte {
 // compared by [Commitments.Check]. Errors wrap [ErrFormat].
 func Parse(data []byte) (*Commitments, error) {
 	if len(data) < headBytes || len(data) > BytesMax || string(data[:len(magic)]) != magic {
-		return nil, fmt.Errorf("%w: %d bytes that do not begin like some", ErrFormat, len(data))
+		return nil, fmt.Errorf("%w: %d bytes without a valid header", ErrFormat, len(data))
 	}
 	rest := data[len(magic):]
 	take := func(n int) []byte {
@@ -70,7 +70,7 @@ func Parse(data []byte) (*Commitments, error) {
 	}
 	c := &Commitments{version: identity.Version(binary.LittleEndian.Uint16(take(2)))}
 	if c.version == 0 {
-		return nil, fmt.Errorf("%w: there is no version 0", ErrFormat)
+		return nil, fmt.Errorf("%w: invalid version 0", ErrFormat)
 	}
 	if err := c.version.Check(); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrFormat, err)
@@ -83,7 +83,7 @@ func Parse(data []byte) (*Commitments, error) {
 	}
 	want := int64(elements)*8 + int64(points)*pointBytes + 4
 	if int64(len(rest)) < want {
-		return nil, fmt.Errorf("%w: it ends too early", ErrFormat)
+		return nil, fmt.Errorf("%w: truncated", ErrFormat)
 	}
 	c.size = int(size)
 	for range elements {
@@ -94,7 +94,7 @@ func Parse(data []byte) (*Commitments, error) {
 		// SetBytes checks that the point is on the curve, which has prime order.
 		n, err := c.points[i].SetBytes(take(pointBytes))
 		if err != nil || n != pointBytes {
-			return nil, fmt.Errorf("%w: point %d is none", ErrFormat, i)
+			return nil, fmt.Errorf("%w: point %d is invalid", ErrFormat, i)
 		}
 	}
 	_ = take(4) // the length of the opening, which is the rest

@@ -68,11 +68,11 @@ func Compile(size int) (*cs.R1CS, error) {
 	}
 	system, ok := compiled.(*cs.R1CS)
 	if !ok {
-		return nil, fmt.Errorf("%w: constraints of another curve", ErrSetup)
+		return nil, fmt.Errorf("%w: the constraints are for a different curve", ErrSetup)
 	}
 	info, ok := system.CommitmentInfo.(constraint.Groth16Commitments)
 	if !ok || len(info) != 1 || len(info[0].PrivateCommitted) != size+1 {
-		return nil, fmt.Errorf("%w: the circuit does not commit to its vector alone", ErrSetup)
+		return nil, fmt.Errorf("%w: the circuit does not commit to exactly its vector", ErrSetup)
 	}
 	return system, nil
 }

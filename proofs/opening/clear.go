@@ -14,8 +14,8 @@ import (
 // clearDomain separates the basis from every other use of the hash to the curve.
 const clearDomain = "cerberus/clear-opening/v1"
 
-// Clear opens a commitment by showing the vector, over a basis hashed to the curve: no setup,
-// no secret of anybody, 32 bytes an element. It is the oracle of the other opening and the
+// Clear opens a commitment by showing the vector, over a basis hashed to the curve: it needs no
+// setup or secret, and takes 32 bytes per element. It is the oracle of the other opening and the
 // transparent alternative. It is immutable and safe for concurrent use.
 type Clear struct {
 	size   int

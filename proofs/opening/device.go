@@ -10,7 +10,7 @@ import (
 )
 
 // ErrDevice is returned when a device commits to something else than it should.
-var ErrDevice = errors.New("the device commits wrongly")
+var ErrDevice = errors.New("the device returned a wrong commitment")
 
 const (
 	// deviceMultiples is how many multiples of each point a device wants.
@@ -42,8 +42,8 @@ func (s *Setup) Multiples() []uint64 {
 	return words
 }
 
-// WithDevice returns the prover of a setup whose commitments to integers a device makes. Those
-// that it fails at the setup makes itself. It returns [ErrDevice] if the first commitment is
+// WithDevice returns a prover for a setup that computes commitments to integers on a device, and
+// falls back to the setup when the device fails. It returns [ErrDevice] if the first commitment is
 // wrong.
 func WithDevice(s *Setup, commit DeviceCommit) (Prover, error) {
 	d := onDevice{Setup: s, commit: commit}

@@ -89,11 +89,11 @@ func ParseVerifier(data []byte) (Verifier, error) {
 func parseVerifier(data []byte) (*verifier, error) {
 	rest, ok := bytes.CutPrefix(data, []byte(verifyingMagic))
 	if !ok && bytes.HasPrefix(data, []byte(verifyingKind)) {
-		return nil, fmt.Errorf("%w: a verifying file of an unknown version: use a newer release",
+		return nil, fmt.Errorf("%w: unknown verifying file version: use a newer release",
 			ErrSetup)
 	}
 	if !ok || len(rest) < headerBytes {
-		return nil, fmt.Errorf("%w: no verifying file", ErrSetup)
+		return nil, fmt.Errorf("%w: not a verifying file", ErrSetup)
 	}
 	v := &verifier{}
 	for kind, code := range kindCodes() {
@@ -118,7 +118,7 @@ func parseVerifier(data []byte) (*verifier, error) {
 		return nil, err
 	}
 	if v.digest != abi.SumDigest(data) {
-		return nil, fmt.Errorf("%w: not in its canonical form", ErrSetup)
+		return nil, fmt.Errorf("%w: not in canonical form", ErrSetup)
 	}
 	return v, nil
 }
@@ -126,7 +126,7 @@ func parseVerifier(data []byte) (*verifier, error) {
 // checkHeader checks size, kind and origin.
 func (v *verifier) checkHeader() error {
 	if _, ok := kindCodes()[v.kind]; !ok {
-		return fmt.Errorf("%w: of an unknown kind", ErrSetup)
+		return fmt.Errorf("%w: unknown kind", ErrSetup)
 	}
 	if (v.kind == SetupCeremony) == v.origin.IsZero() {
 		return fmt.Errorf("%w: a %s setup with the transcript %s", ErrSetup, v.kind, v.origin)
@@ -178,8 +178,8 @@ func (s *Setup) WriteProver(w io.Writer) error {
 	return nil
 }
 
-// ReadSetup reads both files of a setup. It returns [ErrSetup] if the files are damaged or do
-// not belong together, or if a point is not what its place asks for.
+// ReadSetup reads both files of a setup. It returns [ErrSetup] if the files are corrupt or do not
+// belong together, or if a point is invalid for its position.
 func ReadSetup(verifying []byte, proving io.Reader) (*Setup, error) {
 	v, err := parseVerifier(verifying)
 	if err != nil {
@@ -202,15 +202,15 @@ func ReadSetup(verifying []byte, proving io.Reader) (*Setup, error) {
 		return nil, fmt.Errorf("read proving file: %w", err)
 	}
 	if len(data) != want {
-		return nil, fmt.Errorf("%w: the proving file has not %d bytes", ErrSetup, want)
+		return nil, fmt.Errorf("%w: the proving file is not %d bytes long", ErrSetup, want)
 	}
 	body := data[:want-sha256.Size]
 	if sum := sha256.Sum256(body); !bytes.Equal(sum[:], data[len(body):]) {
-		return nil, fmt.Errorf("%w: the proving file is damaged", ErrSetup)
+		return nil, fmt.Errorf("%w: the proving file is corrupt", ErrSetup)
 	}
 	rest, ok := bytes.CutPrefix(body, []byte(provingMagic))
 	if !ok || !bytes.HasPrefix(rest, v.digest[:]) {
-		return nil, fmt.Errorf("%w: the proving file belongs to another verifying file", ErrSetup)
+		return nil, fmt.Errorf("%w: the proving file belongs to a different verifying file", ErrSetup)
 	}
 	rest = rest[abi.DigestBytes:]
 	for _, p := range g1 {

@@ -38,7 +38,7 @@ func (s *Setup) Save(folder string) error {
 	}
 	if err != nil {
 		if entries, readErr := os.ReadDir(folder); readErr == nil && len(entries) > 0 {
-			err = fmt.Errorf("%w: %s has files", fs.ErrExist, folder)
+			err = fmt.Errorf("%w: %s is not empty", fs.ErrExist, folder)
 		}
 		return errors.Join(fmt.Errorf("save setup: %w", err), os.RemoveAll(temporary))
 	}
@@ -54,8 +54,8 @@ func writeFile(name string, write func(io.Writer) error) error {
 	return errors.Join(write(w), w.Flush(), f.Sync(), f.Close())
 }
 
-// Load reads the setup that [Setup.Save] wrote. The error wraps fs.ErrNotExist if there is
-// none and [ErrSetup] if it is damaged.
+// Load reads the setup that [Setup.Save] wrote. The error wraps fs.ErrNotExist if there is none and
+// [ErrSetup] if it is corrupt.
 func Load(folder string) (*Setup, error) {
 	verifying, err := readVerifying(folder)
 	if err != nil {
@@ -81,9 +81,9 @@ func readVerifying(folder string) ([]byte, error) {
 	return data, nil
 }
 
-// LoadDevelopment returns the setup in the folder, or makes a development setup of that size
-// and keeps it there: see [NewDevelopment] about time and trust. It returns [ErrSetup] if the
-// folder has a damaged setup, or one of another size or kind.
+// LoadDevelopment returns the setup in a directory, or generates a development setup of that size
+// and stores it there; see [NewDevelopment] for time and trust. It returns [ErrSetup] if the
+// directory holds a corrupt setup, or one of a different size or kind.
 func LoadDevelopment(
 	ctx context.Context, folder string, size int, onProgress Progress,
 ) (*Setup, error) {
@@ -97,7 +97,7 @@ func LoadDevelopment(
 		}
 	}
 	if errors.Is(err, ErrSetup) {
-		return nil, fmt.Errorf("%s: %w; remove the folder to make a new setup", folder, err)
+		return nil, fmt.Errorf("%s: %w; remove the directory to generate a new setup", folder, err)
 	}
 	if err != nil {
 		return nil, err

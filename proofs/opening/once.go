@@ -13,9 +13,9 @@ import (
 // openingsKept is how many openings are remembered: the batches of so many miners may come mixed.
 const openingsKept = 64
 
-// Once returns a verifier that does not check again what held lately. All proofs of a batch lead to
-// the same opening, commitment, vector and product, and checking these takes most of the time of
-// each. It is safe for concurrent use if v is.
+// Once returns a verifier that caches recent successful verifications. All proofs of a batch lead
+// to the same opening, commitment, vector and product, and verifying these dominates the time of
+// each proof. It is safe for concurrent use if v is.
 func Once(v Verifier) Verifier { return &once{Verifier: v} }
 
 type once struct {

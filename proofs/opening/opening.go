@@ -9,7 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 )
 
-// SetupKind says what a setup's secrets rest on.
+// SetupKind identifies how a setup's secrets were generated.
 type SetupKind string
 
 // The setup kinds.

@@ -43,13 +43,13 @@ type Setup struct {
 
 var _ Prover = (*Setup)(nil)
 
-// Progress is told how far a long computation is.
+// Progress receives progress reports from a long computation.
 type Progress func(done, total int, what string)
 
-// NewDevelopment makes a setup on this machine, from secrets that it draws from crypto/rand and
-// forgets: a few seconds for 8192 elements. Whoever made a setup might know its secrets, so
-// verifiers refuse a development setup unless told not to. Cancelling takes effect between two
-// steps.
+// NewDevelopment generates a setup on this machine, from secrets that it draws from crypto/rand and
+// discards; this takes a few seconds for 8192 elements. The creator of a setup might know its
+// secrets, so verifiers reject a development setup unless configured to accept it. Cancellation
+// takes effect between steps.
 func NewDevelopment(ctx context.Context, size int, onProgress Progress) (*Setup, error) {
 	tell := func(done int, what string) {
 		if onProgress != nil {
@@ -68,7 +68,7 @@ func NewDevelopment(ctx context.Context, size int, onProgress Progress) (*Setup,
 	var pk groth16.ProvingKey
 	var vk groth16.VerifyingKey
 	if err := groth16.Setup(system, &pk, &vk); err != nil {
-		return nil, fmt.Errorf("make setup: %w", err)
+		return nil, fmt.Errorf("generate setup: %w", err)
 	}
 	if err := ctx.Err(); err != nil {
 		return nil, err
@@ -121,7 +121,7 @@ func sameShape(got, want *groth16.ProvingKey) error {
 		same = same && len(g1[i]) == len(want1[i])
 	}
 	if !same {
-		return fmt.Errorf("%w: a proving key of another circuit", ErrSetup)
+		return fmt.Errorf("%w: the proving key is for a different circuit", ErrSetup)
 	}
 	return nil
 }
@@ -240,7 +240,7 @@ func (v *verifier) finish() error {
 			len(k.G1.K), len(k.CommitmentKeys))
 	}
 	if k.G2.Delta.Equal(&k.G2.Gamma) {
-		return fmt.Errorf("%w: delta equals gamma: nobody contributed", ErrSetup)
+		return fmt.Errorf("%w: delta equals gamma: the setup has no contributions", ErrSetup)
 	}
 	if err := k.Precompute(); err != nil {
 		return fmt.Errorf("%w: %w", ErrSetup, err)

@@ -1,11 +1,10 @@
-// Package prooftest is what tests of proofs have in common: small insecure parameter sets, a
-// few Plans, and [Execute], which runs a Plan on the reference engine and returns the [Run]
-// with all that a prover and a verifier are asked about; and the Programs of the Brains that ship
-// ([Brains]).
+// Package prooftest provides fixtures for tests of proofs: small insecure parameter sets, a few
+// Plans, the Programs of the shipped Brains ([Brains]), and [Execute], which runs a Plan on the
+// reference engine and returns a [Run] with all inputs of a prover and a verifier.
 //
 // # Caveats
 //
-// Everything here fails the test instead of returning errors. Inputs and keys are uniform
-// polynomials unless a test brings its own; a proof cannot tell them from noise. The package
-// makes no proofs and checks none, so that tests of either side can use it.
+// The helpers fail the test instead of returning errors. Inputs and keys are uniform polynomials
+// unless a test supplies its own; a proof cannot distinguish them from noise. The package neither
+// generates nor verifies proofs, so tests of either side can use it.
 package prooftest

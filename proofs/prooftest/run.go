@@ -31,7 +31,7 @@ type Run struct {
 	Keys [][]bn254.G1Affine
 }
 
-// Options say how a Plan is run. The zero value runs it on uniform inputs.
+// Options configures how a Plan is run. The zero value runs it on uniform inputs.
 type Options struct {
 	identity.Options
 

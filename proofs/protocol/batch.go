@@ -25,7 +25,7 @@ type Product struct {
 	S fr.Element
 }
 
-// Place is where a task stands in its batch, with all that its proof needs of the others.
+// Place is a task's position in its batch, with the data that its proof needs from the other tasks.
 type Place struct {
 	// Depth is the number of levels of every tree, Leaf the number of the task's leaf.
 	Depth, Leaf int

@@ -1,13 +1,10 @@
-// Package protocol is what prover and verifier of an attestation share: the transcript that
-// yields the challenges, the layout of a proof's bytes, the projection matrix, and the linear
-// claims that everything is reduced to. proofs/DESIGN.md has the argument.
+// Package protocol holds the parts of the proof protocol that prover and verifier share: the
+// Fiat-Shamir transcript, the proof encoding, the projection matrix, and the linear claims that
+// everything is reduced to. proofs/DESIGN.md gives the argument.
 //
-// [Session] holds the order of messages: both sides put what was sent into it and take the
-// challenges out of it, so that they cannot differ. [Shape] fixes every count from the
-// System, [Proof] is a proof in memory. [Place] ties a proof to others that share its challenges
-// and its opening.
+// [Session] fixes the order of messages: both sides feed it the messages and draw the challenges
+// from it, so they cannot diverge. [Shape] derives every count from the System, and [Proof] is a
+// proof in memory. [Place] links a proof to the others that share its challenges and its opening.
 //
-// # What it is not
-//
-// It makes no proof and checks none: packages prover and verifier do.
+// Packages prover and verifier generate and verify proofs; this package does neither.
 package protocol

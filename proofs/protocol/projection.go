@@ -28,8 +28,8 @@ type Projection struct {
 	vector []fr.Element
 }
 
-// Projections keeps the matrix that was asked for last, for the other proofs of its batch. The zero
-// value is empty, a nil pointer keeps nothing; both are safe for concurrent use.
+// Projections caches the most recently used matrix for the other proofs of its batch. The zero
+// value is empty, and a nil pointer caches nothing; both are safe for concurrent use.
 type Projections struct {
 	mu   sync.Mutex
 	seed [32]byte

@@ -158,7 +158,7 @@ type decoder struct {
 
 func (d *decoder) take(n int) []byte {
 	if d.err == nil && len(d.rest) < n {
-		d.err = fmt.Errorf("%w: ends too early", ErrEncoding)
+		d.err = fmt.Errorf("%w: truncated", ErrEncoding)
 	}
 	if d.err != nil {
 		return nil

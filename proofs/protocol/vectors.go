@@ -10,7 +10,7 @@ import (
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
 )
 
-// Workers is the number of goroutines that work is spread over where nobody says otherwise.
+// Workers is the default number of goroutines for parallel work.
 func Workers() int { return runtime.GOMAXPROCS(0) }
 
 // parallel calls f with consecutive ranges of [0, n) on all cores.

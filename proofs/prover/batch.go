@@ -15,9 +15,9 @@ import (
 // BatchMax is how many tasks a [Batch] has at most.
 const BatchMax = 1 << protocol.DepthMax
 
-// Batch makes the proofs of several tasks with one opening, which takes most of the time where a
-// Plan has few steps. All tasks run one Plan; their Systems are of version 2. Each of them gets a
-// proof of its own, whatever becomes of the others. A Batch is used once.
+// Batch generates the proofs of several tasks with one opening, which dominates the time for a Plan
+// with few steps. All tasks run one Plan, and their Systems have version 2. Each task gets its own
+// proof, even if others fail. A Batch is used once.
 type Batch struct {
 	prover  *Prover
 	ctx     context.Context //nolint:containedctx // lives as long as the batch
@@ -28,7 +28,7 @@ type Batch struct {
 	opening    time.Duration
 }
 
-// Result is what became of one task of a [Batch].
+// Result is the outcome of one task of a [Batch].
 type Result struct {
 	Proof []byte
 	// Stats has durations that count what was done for others meanwhile.
@@ -48,12 +48,12 @@ func (b *Batch) Add(r Request) (place int, err error) {
 	}
 	switch {
 	case !sh.Batched():
-		return 0, fmt.Errorf("%w: proofs of version %d are made one by one", ErrRequest,
+		return 0, fmt.Errorf("%w: proofs of version %d cannot be batched", ErrRequest,
 			r.System.Options.Version.Number())
 	case len(b.members) == BatchMax:
-		return 0, fmt.Errorf("%w: a batch has %d tasks at most", ErrRequest, BatchMax)
+		return 0, fmt.Errorf("%w: a batch has at most %d tasks", ErrRequest, BatchMax)
 	case len(b.members) > 0 && !sameSystem(b.members[0].request.System, r.System):
-		return 0, fmt.Errorf("%w: the tasks of a batch run one Plan", ErrRequest)
+		return 0, fmt.Errorf("%w: all tasks of a batch must run the same Plan", ErrRequest)
 	}
 	m := &member{of: b, request: r, shape: sh}
 	m.ctx, m.drop = context.WithCancel(b.ctx)
@@ -178,7 +178,7 @@ func (b *Batch) blame() {
 	for _, m := range b.members {
 		if m.alive && !b.committed(&m.folded) {
 			m.alive = false
-			m.failure = fmt.Errorf("%w: commitments of other polynomials, maybe of other keys",
+			m.failure = fmt.Errorf("%w: the commitments do not match the polynomials; the keys may differ",
 				ErrRequest)
 		}
 	}

@@ -6,5 +6,5 @@ var (
 	// ErrConfig is returned for a configuration that cannot work.
 	ErrConfig = errors.New("prover is not configured")
 	// ErrRequest is returned for a request that lacks something.
-	ErrRequest = errors.New("nothing to prove")
+	ErrRequest = errors.New("incomplete proof request")
 )

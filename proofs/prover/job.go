@@ -141,7 +141,7 @@ func (j *job) commitments(phase string, polys []int) ([][]bn254.G1Affine, error)
 // recoverTo makes an error of a panic: it ends a proof, not the program or a whole batch.
 func recoverTo(err *error) {
 	if cause := recover(); cause != nil {
-		*err = fmt.Errorf("the prover has a fault: %v", cause)
+		*err = fmt.Errorf("internal prover error: %v", cause)
 	}
 }
 

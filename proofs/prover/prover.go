@@ -35,7 +35,7 @@ const (
 	PhaseOpen = "open"
 )
 
-// Progress tells how far a proof is.
+// Progress reports the progress of a proof.
 type Progress struct {
 	// Phase is one of the constants.
 	Phase string
@@ -43,7 +43,7 @@ type Progress struct {
 	Done, Total int
 }
 
-// Config is what a [Prover] is made of. Setup and Now are required.
+// Config configures a [Prover]. Setup and Now are required.
 type Config struct {
 	Setup opening.Prover
 	// Cores do the work, together with the caller; nil means that the caller works alone. The
@@ -59,7 +59,7 @@ type Config struct {
 	OnProgress func(Progress)
 }
 
-// Prover makes proofs. It is safe for concurrent use.
+// Prover generates proofs. It is safe for concurrent use.
 type Prover struct {
 	cfg  Config
 	path kernel.Path
@@ -110,7 +110,7 @@ func (p *Prover) wordsFor(primes []uint64, logDegree, cosets int) ([]*word, erro
 // Verifier is that of the setup.
 func (p *Prover) Verifier() opening.Verifier { return p.cfg.Setup.Verifier() }
 
-// Request is one task's proof. Nothing of it may change while the proof is made.
+// Request describes the proof of one task. It must not change while the proof is generated.
 type Request struct {
 	System *identity.System
 	// Statement is the digest that the proof is about.
@@ -124,7 +124,7 @@ type Request struct {
 	Keys [][]bn254.G1Affine
 }
 
-// Stats tells what a proof took.
+// Stats reports the cost of a proof.
 type Stats struct {
 	// Wires and Quotients are committed polynomials, CommittedBits the sum of the widths of
 	// their coefficients, a sign included.
@@ -197,7 +197,7 @@ func (p *Prover) shape(r Request) (*protocol.Shape, error) {
 	}
 	version := identity.Version(r.System.Options.Version.Number())
 	if !slices.Contains(Versions(), version) {
-		return nil, fmt.Errorf("%w: this program makes no proofs of version %d",
+		return nil, fmt.Errorf("%w: this binary cannot generate proofs of version %d",
 			ErrRequest, version)
 	}
 	if err := r.System.Check(); err != nil {

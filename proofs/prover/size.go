@@ -23,7 +23,7 @@ func ProofBytes(s *identity.System, openingSize int) (int, error) {
 }
 
 // HeldBytes returns how many bytes each task of a [Batch] holds at most while the others work,
-// beside its witness and its public polynomials: whoever fills a batch has to have them for all.
+// beside its witness and its public polynomials: the caller must budget that much for every task.
 func HeldBytes(s *identity.System) int64 {
 	combinations := 0
 	for _, g := range s.Groups {

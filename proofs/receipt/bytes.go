@@ -62,7 +62,8 @@ func Parse(b []byte) (r Receipt, err error) {
 		return r, fmt.Errorf("%w: %d bytes instead of %d", ErrFormat, len(b), Bytes)
 	}
 	if b[0] != version {
-		return r, fmt.Errorf("%w: it is of version %d, this program knows %d", ErrFormat, b[0], version)
+		return r, fmt.Errorf("%w: it has version %d, but this binary supports %d",
+			ErrFormat, b[0], version)
 	}
 	r.Kind, r.Refund = Kind(b[1]), Refund(b[2])
 	r.Done, r.Proven = b[3]&flagDone != 0, b[3]&flagProven != 0
@@ -120,14 +121,14 @@ func (n *Names) Append(b []byte) []byte {
 func ParseNames(b []byte) (Names, error) {
 	n, rest, err := takeNames(b)
 	if err == nil && len(rest) > 0 {
-		err = fmt.Errorf("%w: %d bytes follow the names", ErrFormat, len(rest))
+		err = fmt.Errorf("%w: %d trailing bytes after the names", ErrFormat, len(rest))
 	}
 	return n, err
 }
 
 // takeNames reads names and returns what follows them.
 func takeNames(b []byte) (n Names, rest []byte, err error) {
-	short := fmt.Errorf("%w: the names end too early", ErrFormat)
+	short := fmt.Errorf("%w: the names are truncated", ErrFormat)
 	if len(b) < SaltBytes+2 {
 		return n, nil, short
 	}
@@ -135,7 +136,7 @@ func takeNames(b []byte) (n Names, rest []byte, err error) {
 	there := b[0]
 	n.Erased = there&namesErased != 0
 	if there&^(namesErased|namesAll) != 0 || (n.Erased && n.Salt != [SaltBytes]byte{}) {
-		return n, nil, fmt.Errorf("%w: the names have impossible flags", ErrFormat)
+		return n, nil, fmt.Errorf("%w: the names have invalid flags", ErrFormat)
 	}
 	b = b[1:]
 	for i, a := range n.addresses() {
@@ -155,7 +156,7 @@ func takeNames(b []byte) (n Names, rest []byte, err error) {
 	end := 1 + int(b[0])
 	n.Note, rest = string(b[1:end]), b[end:]
 	if !ValidNote(n.Note) {
-		return n, nil, fmt.Errorf("%w: the note is too long or no text", ErrFormat)
+		return n, nil, fmt.Errorf("%w: the note is too long or is not valid text", ErrFormat)
 	}
 	return n, rest, nil
 }

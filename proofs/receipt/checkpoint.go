@@ -100,7 +100,7 @@ func (c *Checkpoint) Check(signatures [][]byte, voters []abi.Address) error {
 	return nil
 }
 
-// Proof is a receipt with what proves it without the cluster.
+// Proof is a receipt with the data that verifies it offline.
 type Proof struct {
 	// Number is its place in the tree.
 	Number uint64
@@ -136,7 +136,8 @@ func (p *Proof) Verify(voters []abi.Address) (*Verified, error) {
 		return nil, err
 	}
 	if p.Number >= c.Size {
-		return nil, fmt.Errorf("%w: it has number %d, and there are %d", ErrVerify, p.Number, c.Size)
+		return nil, fmt.Errorf("%w: it has number %d, but the tree has %d receipts",
+			ErrVerify, p.Number, c.Size)
 	}
 	if err := tlog.CheckRecord(hashes(p.Path), int64(c.Size), tlog.Hash(c.Root), int64(p.Number),
 		tlog.RecordHash(p.Leaf)); err != nil {
@@ -150,7 +151,7 @@ func (p *Proof) Verify(voters []abi.Address) (*Verified, error) {
 		return v, err
 	}
 	if n.Digest() != v.Receipt.Names {
-		return nil, fmt.Errorf("%w: receipt %d has other names", ErrVerify, p.Number)
+		return nil, fmt.Errorf("%w: the names do not match receipt %d", ErrVerify, p.Number)
 	}
 	v.Names = &n
 	return v, nil

@@ -1,8 +1,7 @@
-// Package receipt has the records of what ended in a cluster, the tree that they stand in, and the
-// signed roots of that tree. Whoever has a receipt, its path and a checkpoint can verify it without
-// the cluster, years later.
+// Package receipt defines a cluster's receipts, which record completed operations, the Merkle tree
+// that holds them, and the checkpoints, which are signed roots of that tree. A receipt can be
+// verified offline, years later, from its inclusion path and a checkpoint.
 //
-// # What it is not
-//
-// A receipt says what the cluster has booked. That a result is right is the matter of proofs.
+// A receipt shows what the cluster recorded. It does not show that a result is correct; that takes
+// a proof.
 package receipt

@@ -53,7 +53,7 @@ func ParsePage(number uint64, receipts, names []byte) ([]*Entry, error) {
 	}
 	if len(names) < pageHeaderBytes || len(names) > PageNamesBytesMax ||
 		string(names[:pageHeaderBytes]) != string(header(namesMagic, number)) {
-		return nil, fmt.Errorf("%w: it has not the names of page %d", ErrFormat, number)
+		return nil, fmt.Errorf("%w: it does not hold the names of page %d", ErrFormat, number)
 	}
 	receipts, names = receipts[pageHeaderBytes:], names[pageHeaderBytes:]
 	all := make([]Entry, PageLength)
@@ -70,7 +70,7 @@ func ParsePage(number uint64, receipts, names []byte) ([]*Entry, error) {
 		list[i] = e
 	}
 	if len(names) > 0 {
-		return nil, fmt.Errorf("%w: %d bytes follow the names of page %d", ErrFormat, len(names),
+		return nil, fmt.Errorf("%w: %d trailing bytes after the names of page %d", ErrFormat, len(names),
 			number)
 	}
 	return list, nil

@@ -18,8 +18,8 @@ const (
 	Restore    Kind = 9
 )
 
-// Refund is why a payer has its price back; 0 if it was paid, or if there was none. The numbers
-// are those of cerberus.v1.RefundReason.
+// Refund is the reason why a payer was refunded; 0 if it was paid, or if there was none. The
+// numbers are those of cerberus.v1.RefundReason.
 type Refund uint8
 
 // The reasons. Do not renumber.
@@ -32,8 +32,8 @@ const (
 	Cancelled     Refund = 6
 )
 
-// Receipt is what is kept of something that ended. It names nobody but the node: people are in
-// [Names], which can be deleted, and here is their digest.
+// Receipt is the record of a completed operation. It identifies only the node: users are in
+// [Names], which can be deleted, and the receipt holds their digest.
 type Receipt struct {
 	Kind   Kind
 	Refund Refund
@@ -61,7 +61,7 @@ type Receipt struct {
 // SaltBytes is the length of a salt.
 const SaltBytes = 16
 
-// Names are the people of a receipt; zero where there is nobody.
+// Names holds the parties of a receipt; an absent party is zero.
 type Names struct {
 	// Salt keeps everybody from guessing names that were deleted.
 	Salt [SaltBytes]byte

@@ -62,7 +62,7 @@ func (l *Leaves) Root() (abi.Digest, bool) {
 	return abi.Digest(h), ok
 }
 
-// Tree is the Merkle tree of RFC 6962 over all receipts: it keeps the roots of the pages, and the
+// Tree is the Merkle tree of RFC 6962 over all receipts: it stores the roots of the pages, and the
 // leaves of those that are not sealed. The zero value is an empty tree.
 type Tree struct {
 	// pages are the levels from the roots of full pages up.
@@ -210,11 +210,11 @@ func CheckGrowth(earlier, now *Checkpoint, path []abi.Digest) error {
 	case earlier.Size == 0:
 		return nil
 	case earlier.Size > now.Size:
-		return fmt.Errorf("%w: there were %d receipts, now there are %d", ErrVerify, earlier.Size,
+		return fmt.Errorf("%w: the tree shrank from %d receipts to %d", ErrVerify, earlier.Size,
 			now.Size)
 	case earlier.Size == now.Size:
 		if earlier.Root != now.Root {
-			return fmt.Errorf("%w: %d receipts have two roots", ErrVerify, now.Size)
+			return fmt.Errorf("%w: two different roots for the same %d receipts", ErrVerify, now.Size)
 		}
 		return nil
 	}

@@ -15,9 +15,9 @@ const Unit Amount = 1_000_000
 const decimals = 6
 
 // ErrAmount is returned for a text that is no amount.
-var ErrAmount = errors.New("no amount of units")
+var ErrAmount = errors.New("invalid amount of units")
 
-// Amount is a number of micro-units. It has one spelling as a text, because texts are signed.
+// Amount is a number of micro-units. It has exactly one text form, because the text is signed.
 type Amount uint64
 
 // String returns the amount in units: no needless zeros, a point only before decimals.
@@ -34,7 +34,7 @@ func ParseAmount(s string) (Amount, error) {
 	whole, rest, _ := strings.Cut(s, ".")
 	units, err := strconv.ParseUint(whole, 10, 64)
 	if err != nil || len(rest) > decimals || Amount(units) > math.MaxUint64/Unit {
-		return 0, fmt.Errorf("%w: %.40q; write it like 12.5, with six decimals at most", ErrAmount, s)
+		return 0, fmt.Errorf("%w: %.40q; write it like 12.5, with at most six decimals", ErrAmount, s)
 	}
 	var micro uint64
 	if rest != "" {
@@ -42,7 +42,7 @@ func ParseAmount(s string) (Amount, error) {
 	}
 	a := Amount(units)*Unit + Amount(micro)
 	if err != nil || a < Amount(micro) || a.String() != s {
-		return 0, fmt.Errorf("%w: %.40q; write it like 12.5, without a sign or needless zeros",
+		return 0, fmt.Errorf("%w: %.40q; write it like 12.5, without a sign or extra zeros",
 			ErrAmount, s)
 	}
 	return a, nil

@@ -10,12 +10,13 @@ import (
 )
 
 // ErrData is returned for typed data that is none of this package's, or not in its one form.
-var ErrData = errors.New("no typed data of cerberus")
+var ErrData = errors.New("invalid cerberus typed data")
 
 // NonceBytes is the length of a nonce.
 const NonceBytes = 32
 
-// Cluster stands for a cluster in the domain: what is signed for one counts in no other.
+// Cluster identifies a cluster in the EIP-712 domain, so a signature for one cluster is invalid in
+// any other.
 type Cluster [32]byte
 
 // ClusterOf returns what stands for the cluster with that id: the 32 bytes that its 64 hexadecimal
@@ -30,7 +31,7 @@ func ClusterOf(id string) Cluster {
 	return Cluster(abi.SumDigest([]byte(id)))
 }
 
-// Data is what somebody signs: who does what, until when, and once.
+// Data is a transaction to sign: the sender, the action, an expiry time and a nonce against replay.
 type Data struct {
 	Cluster Cluster
 	From    abi.Address
@@ -53,7 +54,7 @@ type Send struct {
 	Note   string
 }
 
-// SetBond says what stands behind a node that works for the account.
+// SetBond sets the bond of a node that works for the account.
 type SetBond struct {
 	Node   abi.Address
 	Amount Amount
@@ -67,7 +68,7 @@ type Allow struct {
 	Until uint64
 }
 
-// MintBrain takes a licence.
+// MintBrain acquires a licence.
 type MintBrain struct {
 	// Route is "burn" or "stake".
 	Route   string
@@ -83,7 +84,7 @@ type TransferBrain struct {
 // ReleaseBrain gives a licence back.
 type ReleaseBrain struct{ Brain uint64 }
 
-// SetPrice says what a run of a Brain costs.
+// SetPrice sets the price of a run of a Brain.
 type SetPrice struct {
 	Brain uint64
 	Price Amount
@@ -179,9 +180,10 @@ func (d *Data) Verify(sig []byte) error {
 // walletParity is what wallets add to the last byte of a signature.
 const walletParity = 27
 
-// Canonical returns a signature as wallets write it in the one form that [Data.Verify] takes: its
-// last byte is 0 or 1. A signature with S in the upper half stays as it is, and is refused: wallets
-// have made none since Ethereum refuses them, and a second form would only help who repeats.
+// Canonical converts a wallet's signature to the only form that [Data.Verify] accepts, in which the
+// last byte is 0 or 1. A signature with S in the upper half is left unchanged and is rejected:
+// wallets do not produce them, because Ethereum rejects them, and a second form would only help
+// replays.
 func Canonical(sig []byte) []byte {
 	if len(sig) != attest.SignatureBytes || sig[len(sig)-1] < walletParity {
 		return sig

@@ -1,7 +1,5 @@
-// Package typed has what people sign about units and licences: typed data as EIP-712 says, which
-// ordinary Ethereum wallets show before they sign it, and the amounts in it.
+// Package typed defines the EIP-712 typed data that users sign for transactions on units and
+// licences, and the amounts in it. Ordinary Ethereum wallets display such data before they sign it.
 //
-// # What it is not
-//
-// It does not know who has how much, and keeps no keys.
+// The package does not track balances or store keys.
 package typed

@@ -67,7 +67,7 @@ func texts(fields []field) map[string]string {
 // else it returns [ErrData].
 func ParseJSON(b []byte) (*Data, error) {
 	if len(b) > jsonBytesMax {
-		return nil, fmt.Errorf("%w: it has %d bytes, the most is %d", ErrData, len(b), jsonBytesMax)
+		return nil, fmt.Errorf("%w: it has %d bytes, the limit is %d", ErrData, len(b), jsonBytesMax)
 	}
 	var p payload
 	decoder := json.NewDecoder(bytes.NewReader(b))
@@ -76,7 +76,7 @@ func ParseJSON(b []byte) (*Data, error) {
 		return nil, fmt.Errorf("%w: %w", ErrData, err)
 	}
 	if decoder.More() {
-		return nil, fmt.Errorf("%w: something follows it", ErrData)
+		return nil, fmt.Errorf("%w: trailing data", ErrData)
 	}
 	d := &Data{}
 	for _, what := range messages() {
@@ -85,7 +85,7 @@ func ParseJSON(b []byte) (*Data, error) {
 		}
 	}
 	if d.What == nil {
-		return nil, fmt.Errorf("%w: %.40q is no type of it", ErrData, p.PrimaryType)
+		return nil, fmt.Errorf("%w: unknown primary type %.40q", ErrData, p.PrimaryType)
 	}
 	_, fields := d.describe()
 	for _, part := range []struct {
@@ -99,7 +99,8 @@ func ParseJSON(b []byte) (*Data, error) {
 		}
 	}
 	if !reflect.DeepEqual(d.payload(), p) {
-		return nil, fmt.Errorf("%w: its types, its domain or the form of its values are others",
+		return nil, fmt.Errorf("%w: its types, its domain or the form of its values are not the "+
+			"expected ones",
 			ErrData)
 	}
 	return d, nil

@@ -6,7 +6,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 )
 
-// Order is what a client wants of a task, besides what [Ask] shows.
+// Order holds the parameters of a task other than those that [Ask] shows.
 type Order struct {
 	Client                      abi.Address
 	Module, KeySet, Plan, Setup abi.Digest

@@ -1,16 +1,14 @@
-// Package verifier checks the proof of an attestation: that the output ciphertexts are what
-// a Plan computes from the inputs under the evaluation keys, up to the Plan's proven noise.
+// Package verifier verifies the proof of an attestation: that a Plan computes the output
+// ciphertexts from the inputs under the evaluation keys, up to the Plan's proven noise.
 //
-// [Verify] takes everything public from its caller, who has derived the Plan and compared
-// digests; of the proof it believes nothing. Package bundle is what does both.
+// [Verify] takes all public values from its caller, which must have derived the Plan and compared
+// the digests; it trusts nothing in the proof. Package bundle does both steps.
 //
 // # Caveats
 //
-// Memory is bounded by a few times the length of the proof, the public vectors (a field
-// element for each coefficient, view and core) and the public polynomials of the caller.
-// What is proven, and under which assumptions, is in proofs/DESIGN.md.
+// Memory is bounded by a few times the length of the proof, the public vectors (one field element
+// per coefficient, view and core) and the caller's public polynomials. proofs/DESIGN.md states what
+// is proven and under which assumptions.
 //
-// # What it is not
-//
-// It has no engine and no prover: a client in a browser runs it.
+// The package includes no engine and no prover, so that a client can run it in a browser.
 package verifier

@@ -9,5 +9,5 @@ var (
 	// wrongly, or the proof belongs to another statement, key set, input or setup.
 	ErrOpening = errors.New("the claims of the proof do not hold")
 	// ErrRequest is returned for a request that lacks something.
-	ErrRequest = errors.New("nothing to verify against")
+	ErrRequest = errors.New("invalid verification request")
 )

@@ -9,7 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/proofs/protocol"
 )
 
-// Report says what was checked and how sure a verifier can be.
+// Report describes what was verified and with which soundness.
 type Report struct {
 	// Wires and Quotients are committed polynomials, Identities what was shown about them,
 	// Combinations what remained after identities were combined.
@@ -33,7 +33,7 @@ type Report struct {
 	Durations   Durations
 }
 
-// Durations tells what a verification took; all are 0 without a clock.
+// Durations holds the timings of a verification; all are 0 without a clock.
 type Durations struct {
 	// Decode includes the checks of what the caller gave, Public the evaluation of inputs,
 	// outputs, constants and keys, Fold that of everything that the opening is checked with.

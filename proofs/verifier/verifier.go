@@ -16,8 +16,8 @@ import (
 	"github.com/cerberus-host/cerberus/proofs/protocol"
 )
 
-// Request is what a proof is checked against. All fields but Keys, Projections and Now are
-// required.
+// Request holds the values that a proof is verified against. All fields except Keys, Projections
+// and Now are required.
 type Request struct {
 	// System is that of the Plan which the caller derived.
 	System *identity.System
