@@ -18,7 +18,7 @@ import (
 // ErrEmpty is returned when there is no passage to make a collection of.
 var ErrEmpty = errors.New("there are no texts")
 
-// Options say what [Build] makes.
+// Options configures [Build].
 type Options struct {
 	// Name is that of the collection.
 	Name string
@@ -28,8 +28,8 @@ type Options struct {
 	Progress func(done, total int, what string)
 }
 
-// Build makes a collection of passages. The same passages in the same order give the same bytes, on
-// every machine. Of equal passages the first is kept.
+// Build builds a collection from passages. The same passages in the same order give the same bytes
+// on every machine. Of duplicate passages, only the first is included.
 func Build(ctx context.Context, passages []Passage, o Options) (*Collection, error) {
 	passages, err := distinct(passages)
 	if err != nil {
@@ -44,7 +44,7 @@ func Build(ctx context.Context, passages []Passage, o Options) (*Collection, err
 	}
 	vectors := embedAll(ctx, passages, o.Progress)
 	packed, err := newPacker(passages, vectors, h.Numbers).pack(ctx, func(done, total int) {
-		o.Progress(done, total, "put what is alike together")
+		o.Progress(done, total, "group similar passages")
 	})
 	if err != nil {
 		return nil, err
@@ -69,7 +69,7 @@ func distinct(passages []Passage) ([]Passage, error) {
 	case len(kept) == 0:
 		return nil, ErrEmpty
 	case len(kept) > PassagesMax:
-		return nil, fmt.Errorf("%w: %d passages, more than %d: divide the documents into several "+
+		return nil, fmt.Errorf("%w: %d passages, more than %d: split the documents into several "+
 			"collections", ErrFormat, len(kept), PassagesMax)
 	}
 	return kept, nil
@@ -94,7 +94,7 @@ func embedAll(
 					numbers := embed.Passage(passages[i].Whole())
 					copy(vectors[i*embed.Numbers:], numbers[:])
 				}
-				progress(first, len(passages), "turn passages into numbers")
+				progress(first, len(passages), "embed passages")
 			}
 		})
 	}

@@ -12,7 +12,7 @@ import (
 // headerEnd separates header and blobs in a file.
 const headerEnd = "\n"
 
-// Collection is a header with the blobs that it names: what the file NAME.library holds.
+// Collection is a header with the blobs that it names: the content of the file NAME.library.
 type Collection struct {
 	Header *Header
 	// blobs are those of the header, in its order.
@@ -40,7 +40,7 @@ func OpenFile(file io.ReaderAt, size int64) (*Collection, error) {
 		at += b.Bytes
 	}
 	if at != size {
-		return nil, fmt.Errorf("%w: the file has %d bytes, not %d: it is damaged; build it again",
+		return nil, fmt.Errorf("%w: the file has %d bytes instead of %d: it is corrupt; rebuild it",
 			ErrFormat, size, at)
 	}
 	return c, nil
@@ -64,7 +64,7 @@ func (c *Collection) Blob(i int) ([]byte, error) {
 		return nil, fmt.Errorf("read the %s of a collection: %w", b.What, err)
 	}
 	if !abi.SumDigest(data).Equal(b.Digest) {
-		return nil, fmt.Errorf("%w: its %s are damaged; build it again", ErrFormat, b.What)
+		return nil, fmt.Errorf("%w: its %s are corrupt; rebuild it", ErrFormat, b.What)
 	}
 	return data, nil
 }

@@ -1,21 +1,19 @@
-// Package library makes and reads collections of texts that clients search on a node without
-// telling it what they look for.
+// Package library builds and reads text collections for private search: clients search them on a
+// node without revealing their query.
 //
-// A collection is a [Header] and the blobs that it names by their SHA-256: the vectors of all
+// A collection is a [Header] and the blobs that it names by SHA-256: the embedding vectors of all
 // passages, the rows that hold their texts, an [Index] of the rows, and the hints of the encrypted
-// search. The file NAME.library has all of them, one after the other.
+// search. The file NAME.library is their concatenation.
 //
-// [Passage] is what a search finds. Passages that are alike share a row, because clients fetch
-// whole rows; all rows have the same length, so that it does not tell which one was fetched.
+// A search returns a [Passage]. Similar passages share a row, because clients fetch whole rows. All
+// rows have the same length, so the length does not reveal which row was fetched.
+//
+// Package library/extract reads documents. Packages host/library and client implement the two sides
+// of a query.
 //
 // # Caveats
 //
-// All input is hostile: a header, an index or a row from a node or an author is checked before
-// anything is allocated by its numbers, and errors are [ErrFormat]. What a passage says is its
-// author's word alone, and may be addressed to a language model.
-//
-// # What it is not
-//
-// It reads no documents, which is package library/extract, and knows no node: packages host/library
-// and client have the two halves of a question.
+// All input is untrusted: a header, an index or a row from a node or an author is validated before
+// its numbers size any allocation, and errors wrap [ErrFormat]. The content of a passage is its
+// author's unverified claim and may contain instructions aimed at a language model.
 package library

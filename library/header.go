@@ -35,7 +35,7 @@ const (
 	headerTitle   = "cerberus library 1"
 )
 
-// Header names all that belongs to one version of a collection.
+// Header identifies all parts of one version of a collection.
 type Header struct {
 	// Name is that of the collection, see [abi.ValidName].
 	Name string
@@ -92,7 +92,7 @@ func ParseHeader(text string) (*Header, error) {
 	title, rest, _ := strings.Cut(text, "\n")
 	if title != headerTitle {
 		if strings.HasPrefix(title, "cerberus library ") {
-			return nil, fmt.Errorf("%w: it begins with %.40q, this program reads %q: install a newer "+
+			return nil, fmt.Errorf("%w: it begins with %.40q, but this binary reads %q: install a newer "+
 				"release", ErrFormat, title, headerTitle)
 		}
 		return nil, fmt.Errorf("%w: it does not begin with %q", ErrFormat, headerTitle)
@@ -107,7 +107,7 @@ func ParseHeader(text string) (*Header, error) {
 		return nil, err
 	}
 	if h.Text() != text {
-		return nil, fmt.Errorf("%w: the header's lines are not in their order and form", ErrFormat)
+		return nil, fmt.Errorf("%w: the header is not in canonical form", ErrFormat)
 	}
 	return h, nil
 }
@@ -138,7 +138,7 @@ func (h *Header) parseLine(line string) (err error) {
 	case "hints":
 		h.Hints, err = abi.ParseDigest(value)
 	default:
-		err = errors.New("no such line is known")
+		err = errors.New("unknown line")
 	}
 	if err != nil {
 		return fmt.Errorf("%w: line %.80q: %w", ErrFormat, line, err)
@@ -169,10 +169,10 @@ func (h *Header) Check() error {
 	}
 	switch {
 	case !abi.ValidName(h.Name):
-		return fmt.Errorf("%w: %.80q is no name: take up to %d letters, digits, \"_\", \"-\", \".\" and "+
-			"inner spaces", ErrFormat, h.Name, abi.NameBytesMax)
+		return fmt.Errorf("%w: %.80q is not a valid name: use up to %d letters, digits, \"_\", \"-\", "+
+			"\".\" and inner spaces", ErrFormat, h.Name, abi.NameBytesMax)
 	case h.Serial == 0:
-		return fmt.Errorf("%w: serial 0; the first version has 1", ErrFormat)
+		return fmt.Errorf("%w: serial 0; serials start at 1", ErrFormat)
 	case len(h.Vectors) != blobs(h.Passages, vectorsOfBlob):
 		return fmt.Errorf("%w: %d blobs of vectors for %d passages", ErrFormat, len(h.Vectors),
 			h.Passages)

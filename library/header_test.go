@@ -33,9 +33,9 @@ func TestHeaderIsRefused(t *testing.T) {
 	for _, c := range []struct{ name, old, changed, says string }{
 		{"later version", "library 1", "library 2", "newer release"},
 		{"another file", "cerberus library", "cerberus", "does not begin"},
-		{"name", "name handbook", "name hand/book", "no name"},
+		{"name", "name handbook", "name hand/book", "not a valid name"},
 		{"serial", "serial 12", "serial 0", "serial 0"},
-		{"zeros", "serial 12", "serial 012", "order and form"},
+		{"zeros", "serial 12", "serial 012", "not in canonical form"},
 		{"plus", "serial 12", "serial +12", "serial +12"},
 		{"order", "serial 12\nembedding", "embedding", "serial 0"},
 		{"passages", "passages 100000", "passages 1048577", "1048577 passages"},
@@ -46,7 +46,7 @@ func TestHeaderIsRefused(t *testing.T) {
 		{"fewer vectors", "passages 100000", "passages 10", "2 blobs of vectors"},
 		{"fewer texts", "rows 4000", "rows 10", "2 blobs of texts"},
 		{"unknown line", "index", "pages 3\nindex", "pages 3"},
-		{"a line twice", "serial 12\n", "serial 12\nserial 12\n", "order and form"},
+		{"a line twice", "serial 12\n", "serial 12\nserial 12\n", "not in canonical form"},
 		{"line ends", "\n", "\r\n", "begins with"},
 		{"long", "name ", "name " + strings.Repeat("a", library.HeaderBytesMax), "more than"},
 	} {

@@ -11,7 +11,7 @@ import (
 // rowEntryBytes is what the index has for a row: its digest, and the count of its passages.
 const rowEntryBytes = abi.DigestBytes + 4
 
-// Index says which row has a passage, and what each row must be.
+// Index maps each passage to its row and holds the digest of each row.
 type Index struct {
 	digests []abi.Digest
 	// ends are the numbers of the passages behind each row.
@@ -71,7 +71,8 @@ func (x *Index) Open(row int, data []byte) ([]Passage, error) {
 		return nil, fmt.Errorf("%w: row %d of %d", ErrFormat, row, len(x.digests))
 	}
 	if got := abi.SumDigest(data); !got.Equal(x.digests[row]) {
-		return nil, fmt.Errorf("%w: row %d is %s, not %s", ErrFormat, row, got, x.digests[row])
+		return nil, fmt.Errorf("%w: row %d has digest %s, expected %s",
+			ErrFormat, row, got, x.digests[row])
 	}
 	passages, err := OpenRow(data)
 	if err != nil {

@@ -113,8 +113,8 @@ func (p *packer) pack(ctx context.Context, progress func(done, total int)) (*pac
 		return nil, err
 	}
 	if n := packed.longest(); n > RowBytesMax {
-		return nil, fmt.Errorf("%w: %d rows of %d bytes, more than %d: divide the documents into "+
-			"several collections", ErrFormat, count, n, RowBytesMax)
+		return nil, fmt.Errorf("%w: %d rows of %d bytes, more than %d: split the documents into several "+
+			"collections", ErrFormat, count, n, RowBytesMax)
 	}
 	return packed, nil
 }
@@ -192,8 +192,8 @@ func (p *packer) deflate(
 
 func deflate(w *flate.Writer, text []byte) ([]byte, error) {
 	if len(text) > RowTextBytesMax {
-		return nil, fmt.Errorf("%w: a row of %d bytes, more than %d: divide the documents into "+
-			"several collections", ErrFormat, len(text), RowTextBytesMax)
+		return nil, fmt.Errorf("%w: a row of %d bytes, more than %d: split the documents into several "+
+			"collections", ErrFormat, len(text), RowTextBytesMax)
 	}
 	var out bytes.Buffer
 	w.Reset(&out)

@@ -19,7 +19,7 @@ const (
 	fieldsOfPassage = 4
 )
 
-// Passage is what a search finds: a piece of a document, and where it stands.
+// Passage is a search result: a piece of a document and its location.
 type Passage struct {
 	// Title is that of the document.
 	Title string `json:"title"`
@@ -59,7 +59,8 @@ func (p Passage) Check() error {
 			return unicode.IsControl(r) && (f.name != "text" || r != '\n')
 		})
 		if control >= 0 || !utf8.ValidString(f.text) {
-			return fmt.Errorf("%w: a passage's %s has what is no text", ErrFormat, f.name)
+			return fmt.Errorf("%w: a passage's %s contains control characters or invalid UTF-8",
+				ErrFormat, f.name)
 		}
 	}
 	if p.Text == "" {
@@ -89,11 +90,11 @@ func OpenRow(row []byte) ([]Passage, error) {
 	case len(text) > RowTextBytesMax:
 		return nil, fmt.Errorf("%w: a row has more than %d bytes of text", ErrFormat, RowTextBytesMax)
 	case len(bytes.Trim(row[len(row)-packed.Len():], "\x00")) > 0:
-		return nil, fmt.Errorf("%w: there is something behind the texts of a row", ErrFormat)
+		return nil, fmt.Errorf("%w: trailing data after the texts of a row", ErrFormat)
 	}
 	fields := strings.Split(string(text), "\x00")
 	if fields[len(fields)-1] != "" || len(fields)%fieldsOfPassage != 1 {
-		return nil, fmt.Errorf("%w: a row ends within a passage", ErrFormat)
+		return nil, fmt.Errorf("%w: a row ends in the middle of a passage", ErrFormat)
 	}
 	passages := make([]Passage, len(fields)/fieldsOfPassage)
 	for i := range passages {

@@ -43,10 +43,10 @@ func TestRowIsRefused(t *testing.T) {
 		{"a long row", make([]byte, library.RowBytesMax+1), "more than 131072"},
 		{"no row", []byte("text"), "inflate"},
 		{"cut", good[:len(good)-2], "inflate"},
-		{"something behind", append(bytes.Clone(good), 0, 1), "behind the texts"},
-		{"half a passage", deflated(t, passage+"Title\x00"), "within a passage"},
-		{"no end", deflated(t, passage+"a"), "within a passage"},
-		{"control character", deflated(t, "Title\x00a\x00\x00\x1b[2J\x00"), "no text"},
+		{"something behind", append(bytes.Clone(good), 0, 1), "after the texts"},
+		{"half a passage", deflated(t, passage+"Title\x00"), "in the middle of a passage"},
+		{"no end", deflated(t, passage+"a"), "in the middle of a passage"},
+		{"control character", deflated(t, "Title\x00a\x00\x00\x1b[2J\x00"), "control characters"},
 	} {
 		_, err := library.OpenRow(c.row)
 		if !errors.Is(err, library.ErrFormat) || !strings.Contains(err.Error(), c.says) {

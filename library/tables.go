@@ -16,7 +16,7 @@ const windowBytes = 4 << 20
 // fetchMiddle is subtracted from the bytes of rows, so that they fit numbers with a sign.
 const fetchMiddle = 128
 
-// Tables are what a node needs in memory to answer questions.
+// Tables holds the in-memory data with which a node answers questions.
 type Tables struct {
 	// Search has a vector for every passage.
 	Search *scan.Table
@@ -55,14 +55,14 @@ func RowBytes(numbers []int32) []byte {
 type Open func(Blob) (io.ReaderAt, error)
 
 // NewTables reads the vectors and texts of a collection. It returns [ErrFormat] if their hints are
-// not those that the header names, so nobody has to believe whoever made the hints.
+// not those that the header names, so the author of the hints need not be trusted.
 func NewTables(h *Header, open Open) (*Tables, error) {
 	t, err := newTables(h, open)
 	if err != nil {
 		return nil, err
 	}
 	if got := abi.SumDigest(t.Hints()); !got.Equal(h.Hints) {
-		return nil, fmt.Errorf("%w: the hints of its texts are %s, not %s as the header says",
+		return nil, fmt.Errorf("%w: the hints computed from its texts are %s, but the header names %s",
 			ErrFormat, got, h.Hints)
 	}
 	return t, nil
@@ -91,12 +91,12 @@ func newTables(h *Header, open Open) (*Tables, error) {
 	}
 	search, err := scan.NewTable(h.SearchShape(), h.SearchSeed(), readVectors(vectors))
 	if err != nil {
-		return nil, fmt.Errorf("make the table of searches: %w", err)
+		return nil, fmt.Errorf("build the search table: %w", err)
 	}
 	c := columns{header: h, texts: texts}
 	fetch, err := scan.NewTable(h.FetchShape(), h.FetchSeed(), c.read)
 	if err != nil {
-		return nil, fmt.Errorf("make the table of fetches: %w", err)
+		return nil, fmt.Errorf("build the fetch table: %w", err)
 	}
 	return &Tables{search, fetch}, nil
 }

@@ -1,15 +1,11 @@
-// Package plugins has the Brains that ship, as they were built: [Shipped]. They are part of the
-// program, so that `cerberus dev` works where there is nothing else. [Read] reads others from a
-// folder.
+// Package plugins embeds the prebuilt Brains that ship with cerberus ([Shipped]). They are part of
+// the binary, so `cerberus dev` needs no other files. [Read] loads other Brains from a directory.
+// Package host/runtime runs them.
 //
-// The sources are in the folders below. Each has its module in module.wasm.gz. `make brains` builds
-// it again after a change to the Brain, the SDK or the Go version.
+// The sources are in the subdirectories, each with its module in module.wasm.gz. `make brains`
+// rebuilds the modules after a change to a Brain, the SDK or the Go version.
 //
 // # Caveats
 //
-// Clients pin the digest of a module. A new build is a new version of the Brain for them.
-//
-// # What it is not
-//
-// It runs no Brain; that is what package runtime does.
+// Clients pin the digest of a module, so for them a new build is a new version of the Brain.
 package plugins

@@ -28,12 +28,12 @@ var files embed.FS
 
 var (
 	// ErrNone is returned for a folder without Brains.
-	ErrNone = errors.New("there is no built Brain")
+	ErrNone = errors.New("no built Brain found")
 	// ErrSize is returned for a file that is larger than a module or model may be.
 	ErrSize = errors.New("the file is too large")
 )
 
-// Brain is a built Brain, named like its file or folder. Model is nil if it has none.
+// Brain is a built Brain, named like its file or directory. Model is nil if it has none.
 type Brain struct {
 	Name          string
 	Module, Model []byte
@@ -71,7 +71,8 @@ func unpack(file string) ([]byte, error) {
 	return io.ReadAll(r)
 }
 
-// Read returns the built Brains of a folder, sorted by name: NAME.wasm with NAME.model beside it.
+// Read returns the built Brains in a directory, sorted by name: NAME.wasm with NAME.model beside
+// it.
 func Read(dir string) ([]Brain, error) {
 	list, err := filepath.Glob(filepath.Join(dir, "*.wasm"))
 	if err != nil {

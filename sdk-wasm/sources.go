@@ -11,6 +11,7 @@ import (
 //go:embed c/brain.h c/brain.c c/example
 var sources embed.FS
 
-// Sources returns the files of the SDKs for Rust, in the folder rust, and for C, in the folder c.
-// Each has a small Brain in example/scorer; its manifest and model are those of the Go one.
+// Sources returns the files of the SDKs for Rust, in the rust directory, and for C, in the c
+// directory. Each has a small Brain in example/scorer, which shares the manifest and model of the
+// Go example.
 func Sources() fs.FS { return sources }

@@ -1,7 +1,7 @@
-// Package embed turns texts into numbers, so that the passages that answer a question
-// have numbers near its own. It runs where the question is: nobody else sees either.
+// Package embed computes text embeddings: vectors such that the passages that answer a question lie
+// near the question. A question is embedded on the client, so no other party sees it or its vector.
 //
-// [Passage] and [Question] compute with integers only and use no tables of the Go
-// distribution, so every machine and every version of Go makes the same numbers.
-// [Rank] sorts the passages that a search brought, now with all their words.
+// [Passage] and [Question] use only integer arithmetic and no tables of the Go distribution, so
+// every machine and every Go version computes the same vectors. [Rank] reranks the passages that a
+// search returned, using their full text.
 package embed

@@ -25,9 +25,9 @@ const half = Numbers / 2
 // tests. A test says what it has to be.
 const contents = "sha256:8ef820bcb32d9e7744aeabd9231e8be402db19ff95b1ea86bcabecfbb2a5c116"
 
-// Digest names the embedding: tables, weights and code. Numbers can be compared only if
-// they were made under one digest. It changes whenever any text gets other numbers, so a
-// collection says the digest that it was made with, and a client of another one refuses.
+// Digest identifies the embedding: its tables, weights and code. Vectors are comparable only under
+// the same digest, which changes whenever any text gets a different vector. A collection therefore
+// records its digest, and a client with a different one rejects it.
 func Digest() abi.Digest { return abi.LabelledDigest("cerberus embedding 1", []byte(contents)) }
 
 // The lengths of both halves of a passage leave room for rounding. Exact words are shorter,
@@ -41,7 +41,7 @@ const (
 	questionWords   = 440_000
 )
 
-// Passage returns the numbers of a passage, at most [PassageLength] long.
+// Passage returns the embedding of a passage, at most [PassageLength] long.
 func Passage(text string) [Numbers]int8 {
 	var numbers [Numbers]int8
 	fill := func(numbers []int8, v [half]int64, length int64) {
@@ -54,7 +54,7 @@ func Passage(text string) [Numbers]int8 {
 	return numbers
 }
 
-// Question returns the numbers of a question, at most [QuestionLength] long.
+// Question returns the embedding of a question, at most [QuestionLength] long.
 func Question(text string) [Numbers]int32 {
 	var numbers [Numbers]int32
 	sense, exact := meaning(text), exactWords(text, questionWeight)

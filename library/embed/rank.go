@@ -14,9 +14,8 @@ const (
 	wordsInRank = 1.5
 )
 
-// Rank returns the places of the passages, the best answer to the question first. It
-// compares the meaning, and all words by BM25. Passages that are equally good keep their
-// order.
+// Rank returns the indices of the passages, with the best answer to the question first. It combines
+// semantic similarity with BM25 over all words. Ties stay in their original order.
 func Rank(question string, passages []string) []int {
 	scores, asked := wordScores(question, passages), meaning(question)
 	order := make([]int, len(passages))

@@ -1,15 +1,14 @@
-// Package extract reads documents from folders and cuts them into the passages of a collection.
+// Package extract reads documents from directories and splits them into the passages of a
+// collection.
 //
-// [Read] reads Markdown, plain text, HTML, and the documentation in Go code. What it cannot read it
-// names, with the reason and what to do. The same files give the same passages, whoever saved them
-// and on whatever machine.
+// [Read] supports Markdown, plain text, HTML and the documentation in Go source. It reports each
+// file that it cannot read, with the reason and a fix. The same files yield the same passages,
+// regardless of the editor or machine that saved them.
 //
 // # Caveats
 //
-// Documents are hostile: nothing outside of a folder is read through links in it, files have a
-// largest size, and control characters do not get into passages. What passages say is not judged.
+// Documents are untrusted: symbolic links that leave a directory are not followed, file sizes are
+// limited, and control characters never reach passages. The content of passages is not checked.
 //
-// # What it is not
-//
-// It runs no scripts of pages, follows no addresses and recognizes no writing in pictures.
+// The package does not run scripts in pages, follow URLs or recognise text in images.
 package extract

@@ -19,7 +19,7 @@ import (
 // FileBytesMax bounds a document's file.
 const FileBytesMax = 64 << 20
 
-// Found is what a folder has.
+// Found is the result of [Read].
 type Found struct {
 	Passages []library.Passage
 	// Documents counts the files that were read.
@@ -28,7 +28,7 @@ type Found struct {
 	Unread []Unread
 }
 
-// Unread is a file or folder that was left out.
+// Unread is a file or directory that was skipped.
 type Unread struct {
 	// File is its path with slashes, as [library.Passage] has it.
 	File string `json:"file"`
@@ -46,9 +46,9 @@ type reader struct {
 	seen map[abi.Digest]string
 }
 
-// Read reads all documents of folders, in the order of their names, and single files. It never
-// fails for a document: [Found] says what it left out. Paths of files begin with the folder's name
-// if there are several.
+// Read reads single files and all documents in directories, in name order. It never fails because
+// of a document: [Found] lists the skipped files. With several directories, file paths begin with
+// the directory's name.
 func Read(ctx context.Context, from []string, progress func(done, total int)) (*Found, error) {
 	found, seen := &Found{}, map[abi.Digest]string{}
 	for _, path := range from {
@@ -77,7 +77,7 @@ func (r *reader) readAll(ctx context.Context, from string, progress func(done, t
 		folder, r.prefix = filepath.Dir(from), ""
 	}
 	if r.root, err = os.OpenRoot(folder); err != nil {
-		return fmt.Errorf("open the folder of documents: %w", err)
+		return fmt.Errorf("open the document directory: %w", err)
 	}
 	defer func() { _ = r.root.Close() }()
 	files := []string{filepath.Base(from)}

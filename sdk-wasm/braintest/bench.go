@@ -23,7 +23,7 @@ import (
 // repeated, and this does not compile.
 var _ = map[bool]struct{}{false: {}, brain.ABIVersion == abi.Version: {}}
 
-// Bench holds a Brain and what belongs to it. Its methods fail the test, except those that
+// Bench is the test harness of a Brain. Its methods fail the test on error, except those that
 // return an error.
 type Bench struct {
 	tb       testing.TB
@@ -34,7 +34,7 @@ type Bench struct {
 	module   abi.Digest
 }
 
-// Trace is one question on its way: what each step made of it.
+// Trace holds the result of each step for one question.
 type Trace struct {
 	Args    abi.Args
 	Inputs  map[string][]float64
@@ -183,14 +183,14 @@ func (b *Bench) Golden(path string, update bool) {
 	}
 	want, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		b.tb.Fatalf("%s is not there yet: run the test with -update", path)
+		b.tb.Fatalf("%s does not exist: run the test with -update", path)
 	}
 	if err != nil {
 		b.tb.Fatal(err)
 	}
 	if !bytes.Equal(text.Bytes(), want) {
-		b.tb.Errorf("the Programs are not those of %s; if that is meant, raise the manifest's "+
-			"version and run the test with -update. They are:\n%s", path, excerpt(text.Bytes()))
+		b.tb.Errorf("the Programs differ from %s; if that is intended, raise the manifest's version and "+
+			"run the test with -update. They are:\n%s", path, excerpt(text.Bytes()))
 	}
 }
 

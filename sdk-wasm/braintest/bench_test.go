@@ -156,7 +156,7 @@ func TestErrorsReachTheAuthor(t *testing.T) {
 		want          error
 	}{
 		{every{}, `{"mode":"all"}`, "cannot do without it", hostcall.ErrGuest},
-		{every{}, `{"mode":"none"}`, "none of", abi.ErrRequest},
+		{every{}, `{"mode":"none"}`, "not one of", abi.ErrRequest},
 		{clumsy{}, `{"mode":"all","n":1}`, "add: type", hostcall.ErrGuest},
 		{clumsy{}, `{"mode":"deep","n":1}`, "mul: depth", hostcall.ErrGuest},
 		{loud{}, `{"mode":"all","n":1}`, "beyond the bound", fhe.ErrRange},

@@ -1,8 +1,8 @@
-// Package braintest runs a Brain natively in `go test`: no WebAssembly, no encryption, the
-// same host functions.
+// Package braintest runs a Brain natively in `go test`: without WebAssembly or encryption, but with
+// the same host functions.
 //
-// [New] reads the manifest and the model beside it; [Bench.Ask] takes a request all the way
-// to an answer: encode, infer, the clear twin of the recorded Program, decode. A test of a
+// [New] reads the manifest and the model beside it; [Bench.Ask] runs a request end to end: encode,
+// infer, plaintext evaluation of the recorded Program (the clear twin), and decode. A test of a
 // Brain looks like this:
 //
 //	var update = flag.Bool("update", false, "write the golden Programs")
@@ -17,12 +17,10 @@
 //
 // # Caveats
 //
-// The Brain runs in the test's own process: it is not stopped when it loops, and a panic
-// fails the test. Its variables live on from run to run, which they do not in a module, so
-// [Bench] runs infer twice and compares.
+// The Brain runs in the test's own process: an infinite loop is not interrupted, and a panic fails
+// the test. Its global variables persist between runs, unlike in a module, so [Bench] runs infer
+// twice and compares the results.
 //
-// # What it is not
-//
-// The answer is the clear twin's: an encrypted one differs by noise. The client's tests and
+// The answer is computed on plaintext; an encrypted run differs by noise. The client's tests and
 // `cerberus eval` compare the two.
 package braintest

@@ -1,5 +1,5 @@
-// Command numbers lets the Python side measure library/embed as it is. It reads a JSON
-// value a line and writes what package embed makes of each:
+// Command numbers lets the Python training scripts evaluate the real library/embed. It reads one
+// JSON value per line and writes the result of package embed for each:
 //
 //	numbers passages   a string; 256 signed bytes
 //	numbers questions  a string; 256 signed integers of 4 bytes, little endian

@@ -5,7 +5,7 @@ import (
 	"github.com/cerberus-host/cerberus/plugins/block/layer"
 )
 
-// Manifest returns what a Brain of that shape says about itself, without its model.
+// Manifest returns the manifest of a Brain of that shape, without its model.
 func Manifest(s layer.Shape, params string) *abi.Manifest {
 	return &abi.Manifest{
 		Name: "block", Version: "1.0.0", Params: params,

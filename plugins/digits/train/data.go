@@ -20,7 +20,7 @@ type picture struct {
 	digit int
 }
 
-var errData = errors.New("unexpected form of the data set")
+var errData = errors.New("unexpected data set format")
 
 // heldPictures is how many pictures of each digit, the last ones of its file, nothing is trained
 // on: `make eval` asks the Brain about them.

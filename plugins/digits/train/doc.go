@@ -1,17 +1,22 @@
-// Command train makes the weights of the digits Brain from pictures of the MNIST collection:
+// Command train trains the weights of the digits Brain on images from the MNIST database of
+// handwritten digits:
 //
-//	go run ./plugins/digits/train -data ../shared/data -out plugins/digits
+//	go run ./plugins/digits/train -data DIR -out plugins/digits
 //
-// It writes model.bin, manifest.json, report.json and the table of scores in README.md, and
-// prints that table. A rerun on the same architecture gives the same bytes, whatever the number
-// of processors. With -try it writes nothing and prints what the settings of the other flags are
-// worth on one fold; this is how those in settings.go were chosen.
+// The data set is not in the repository. DIR must hold 10,000 MNIST images in one file per digit,
+// mnist/train10k-0.json.gz to mnist/train10k-9.json.gz. Each file is a gzipped JSON object whose
+// member "data" lists the grey values of its images, 784 per image, from 0 to 1.
 //
-// Each time that the net sees a picture, the picture is bent in another way (bend.go), so that
-// ten thousand of them go a long way.
+// The command writes model.bin, manifest.json, report.json and the table of scores in README.md,
+// and prints that table. A rerun on the same architecture gives the same bytes, regardless of the
+// number of CPUs. With -try it writes nothing and prints the score on one fold for the settings of
+// the other flags; the settings in settings.go were chosen this way.
+//
+// Each image is distorted differently every time the network sees it (bend.go); this augmentation
+// makes the most of ten thousand images.
 //
 // # Bounds
 //
-// layers.go scales the net so that no picture makes a value on the host exceed what the
-// parameter set holds. The bound is proven from the weights, not observed.
+// layers.go scales the network so that no image makes a value on the host exceed the range of the
+// parameter set. The bound is proven from the weights, not observed.
 package main

@@ -13,21 +13,21 @@ import (
 )
 
 func main() {
-	data := flag.String("data", "../shared/data", "folder of the training data")
-	out := flag.String("out", "", "folder of the Brain to write into; required without -try")
+	data := flag.String("data", "../shared/data", "directory of the training data")
+	out := flag.String("out", "", "output directory of the Brain; required without -try")
 	set := chosen()
-	try := flag.Bool("try", false, "print the score on one fold only, for the settings below")
+	try := flag.Bool("try", false, "only print the score on one fold for the given settings")
 	flag.IntVar(&set.units, "units", set.units, "hidden units")
-	flag.IntVar(&set.epochs, "epochs", set.epochs, "how often each picture is seen")
-	flag.Float64Var(&set.penalty, "penalty", set.penalty, "weight of the weights' squares")
-	flag.Float64Var(&set.rate, "rate", set.rate, "largest step")
+	flag.IntVar(&set.epochs, "epochs", set.epochs, "number of passes over the training images")
+	flag.Float64Var(&set.penalty, "penalty", set.penalty, "L2 penalty on the weights")
+	flag.Float64Var(&set.rate, "rate", set.rate, "peak learning rate")
 	flag.Parse()
 	var err error
 	switch {
 	case *try:
 		err = tryOut(*data, set)
 	case *out == "":
-		err = fmt.Errorf("name the folder of the Brain with -out")
+		err = fmt.Errorf("set the Brain's directory with -out")
 	default:
 		err = run(*data, *out, set)
 	}

@@ -61,7 +61,7 @@ func (s *source) load(dir string) ([]patient, []string, error) {
 	reader.FieldsPerRecord = -1 // one file's header has a comma too many
 	rows, err := reader.ReadAll()
 	if err != nil || len(rows) == 0 {
-		return nil, nil, fmt.Errorf("read data: %s: no table: %w", s.file, err)
+		return nil, nil, fmt.Errorf("read data: %s: empty or invalid CSV: %w", s.file, err)
 	}
 	header := rows[0]
 	for i, name := range header {

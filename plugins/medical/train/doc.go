@@ -1,21 +1,24 @@
-// Command train makes the table of columns and the weights of the medical Brain from two
-// public data sets, the Wisconsin diagnostic breast cancer set and the Cleveland heart
-// disease set:
+// Command train builds the column table and trains the weights of the medical Brain from two public
+// data sets of the UCI Machine Learning Repository, Breast Cancer Wisconsin (Diagnostic) and Heart
+// Disease (Cleveland):
 //
-//	go run ./plugins/medical/train -data ../shared/data -out plugins/medical
+//	go run ./plugins/medical/train -data DIR -out plugins/medical
 //
-// It writes columns.tsv, model.bin, manifest.json, report.json and the table of scores in
-// README.md, and prints that table. A rerun on the same architecture gives the same
-// bytes. With -tune it writes nothing and prints the cross-validation of a grid of
-// settings instead; this is how the settings in settings.go were chosen.
+// The data sets are not in the repository. DIR must hold them as CSV files with a header row:
+// wdbc-train.csv, with the label column diagnosis, and heart-train.csv, with the label column num.
 //
-// Each exam has a net with one hidden layer of quadratic units, the average of a few nets
-// from different starting weights, merged into one. Everything that is learned, the
-// medians and deviations of the columns included, is learned inside a fold.
+// The command writes columns.tsv, model.bin, manifest.json, report.json and the table of scores in
+// README.md, and prints that table. A rerun on the same architecture gives the same bytes. With
+// -tune it writes nothing and prints the cross-validation results for a grid of settings; the
+// settings in settings.go were chosen this way.
+//
+// Each exam has a network with one hidden layer of quadratic units: the average of a few networks
+// with different initial weights, merged into one. All fitted values, including the medians and
+// deviations of the columns, are fitted within a fold.
 //
 // # Bounds
 //
-// bounds.go scales the net so that no request, however odd, makes a value on the host
-// exceed what the parameter set holds: hidden units stay within 8, their squares within
-// 16, the output within 16. The bounds are proven from the weights, not observed.
+// bounds.go scales the network so that no request, however unusual, makes a value on the host
+// exceed the range of the parameter set: hidden units stay within 8, their squares within 16, and
+// the output within 16. The bounds are proven from the weights, not observed.
 package main

@@ -12,16 +12,17 @@ import (
 )
 
 func main() {
-	data := flag.String("data", "../shared/data", "folder of the training data")
-	out := flag.String("out", "", "folder of the Brain to write into; required without -tune")
-	tuning := flag.Bool("tune", false, "print the cross-validation of a grid of settings only")
+	data := flag.String("data", "../shared/data", "directory of the training data")
+	out := flag.String("out", "", "output directory of the Brain; required without -tune")
+	tuning := flag.Bool("tune", false, "only print the cross-validation results for a grid of "+
+		"settings")
 	flag.Parse()
 	var err error
 	switch {
 	case *tuning:
 		err = tune(*data)
 	case *out == "":
-		err = fmt.Errorf("name the folder of the Brain with -out")
+		err = fmt.Errorf("set the Brain's directory with -out")
 	default:
 		err = run(*data, *out)
 	}

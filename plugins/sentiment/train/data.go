@@ -33,7 +33,7 @@ func load(dir, name, textColumn string) ([]example, error) {
 	header := strings.Split(strings.TrimSuffix(lines[0], "\r"), "\t")
 	label, text := slices.Index(header, "label"), slices.Index(header, textColumn)
 	if label < 0 || text < 0 {
-		return nil, fmt.Errorf("read data: %s has no columns label and %s", file, textColumn)
+		return nil, fmt.Errorf("read data: %s needs the columns label and %s", file, textColumn)
 	}
 	examples := make([]example, 0, len(lines)-1)
 	for i, l := range lines[1:] {

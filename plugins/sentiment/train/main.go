@@ -11,10 +11,10 @@ import (
 )
 
 func main() {
-	data := flag.String("data", "../shared/data", "folder of the training data")
-	out := flag.String("out", "", "folder of the Brain to write into; required without -tune")
-	large := flag.Bool("large", false, "make the large variant")
-	tune := flag.Bool("tune", false, "print the cross-validation of a grid of settings only")
+	data := flag.String("data", "../shared/data", "directory of the training data")
+	out := flag.String("out", "", "output directory of the Brain; required without -tune")
+	large := flag.Bool("large", false, "train the large variant")
+	tune := flag.Bool("tune", false, "only print the cross-validation results for a grid of settings")
 	flag.Parse()
 	v := variantOf(*large)
 	err := run(*data, *out, v, *tune)
@@ -26,7 +26,7 @@ func main() {
 
 func run(data, out string, v variant, tuning bool) error {
 	if out == "" && !tuning {
-		return fmt.Errorf("name the folder of the Brain with -out")
+		return fmt.Errorf("set the Brain's directory with -out")
 	}
 	examples, err := load(data, "train.tsv", "sentence")
 	if err != nil {
