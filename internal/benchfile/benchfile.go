@@ -16,7 +16,7 @@ import (
 
 // ErrFile is returned when a file of figures would not be accepted: an area without a name
 // or rows or that is not complete, or a figure that is there twice.
-var ErrFile = errors.New("invalid file of figures")
+var ErrFile = errors.New("invalid benchmark file")
 
 // File is what one area measured, a [Row] for each figure.
 type File = Table[Row]
@@ -141,12 +141,12 @@ func (f *Table[R]) Check() error {
 		return fmt.Errorf("%w: area %q has %d rows", ErrFile, f.Area, len(f.Rows))
 	}
 	if f.Failure != "" {
-		return fmt.Errorf("%w: area %s is not complete: %s", ErrFile, f.Area, f.Failure)
+		return fmt.Errorf("%w: area %s is incomplete: %s", ErrFile, f.Area, f.Failure)
 	}
 	seen := make(map[string]bool, len(f.Rows))
 	for _, r := range f.Rows {
 		if r.name() == "" || seen[r.name()] {
-			return fmt.Errorf("%w: the figure %q of area %s is empty or there twice", ErrFile,
+			return fmt.Errorf("%w: figure %q of area %s is unnamed or a duplicate", ErrFile,
 				r.name(), f.Area)
 		}
 		seen[r.name()] = true

@@ -68,7 +68,7 @@ func plainForm(manifest []byte) ([]byte, findings, error) {
 				replace(strconv.Quote(value), strconv.Quote(string(known)))
 			case abi.NumberType(value).Size() == 0:
 				return nil, found, lineError(manifest, w.decoder.InputOffset(),
-					"%s %.80q is none of i8, i16, i32, i64, f32, f64", w.path(), value)
+					"%s %.80q is not one of i8, i16, i32, i64, f32, f64", w.path(), value)
 			}
 		}
 	}
@@ -96,9 +96,9 @@ func (f *findings) whole(path string, n json.Number) (string, error) {
 	up := math.Ceil(v)
 	switch {
 	case err != nil || math.Abs(v) > exact:
-		return "", fmt.Errorf("%s is %.40s: that is too large", path, n)
+		return "", fmt.Errorf("%s is %.40s, which is too large", path, n)
 	case v != up && !boundPath.MatchString(path):
-		return "", fmt.Errorf("%s takes a whole number and has the number %.40s", path, n)
+		return "", fmt.Errorf("%s must be an integer, got %.40s", path, n)
 	case v != up:
 		f.notes = append(f.notes, fmt.Sprintf("%s is %.40s: the module has %.0f, the next whole number",
 			path, n, up))

@@ -58,8 +58,8 @@ func (b *Brain) quantise(floats map[int]bool) error {
 			// Both steps are exact or rounded once: every machine gets the same integer.
 			n := math.RoundToEven(math.Ldexp(v, frac))
 			if math.Abs(n) > math.MaxInt32 {
-				return fmt.Errorf("%w: tensor %q has %v, which is too large with frac %d: leave out frac, "+
-					"or scale the weights down", ErrModel, t.Name, v, frac)
+				return fmt.Errorf("%w: tensor %q contains %v, which is too large with frac %d: omit frac, or "+
+					"scale the weights down", ErrModel, t.Name, v, frac)
 			}
 			if err := binary.Write(&model, binary.LittleEndian, int32(n)); err != nil {
 				return err
@@ -108,7 +108,7 @@ func floatsOf(t abi.Tensor, model []byte) ([]float64, error) {
 			out[i] = math.Float64frombits(binary.LittleEndian.Uint64(at))
 		}
 		if math.IsNaN(out[i]) || math.IsInf(out[i], 0) {
-			return nil, fmt.Errorf("%w: number %d of tensor %q is %v", ErrModel, i, t.Name, out[i])
+			return nil, fmt.Errorf("%w: element %d of tensor %q is %v", ErrModel, i, t.Name, out[i])
 		}
 	}
 	return out, nil

@@ -45,7 +45,7 @@ func Read(manifest []byte, open func(file string) ([]byte, error)) (*Brain, erro
 		return b, m.Check()
 	}
 	if !filepath.IsLocal(m.Model.File) {
-		return nil, fmt.Errorf("%w: model.file %.80q is not a path inside the folder", ErrModel,
+		return nil, fmt.Errorf("%w: model.file %.80q is not a path inside the directory", ErrModel,
 			m.Model.File)
 	}
 	if b.Model, err = open(m.Model.File); err != nil {

@@ -93,15 +93,15 @@ func TestErrors(t *testing.T) {
 	for _, c := range []struct{ old, new, want string }{
 		{
 			`"length": 3.0`, `"length": 3.5`,
-			"line 4: inputs[0].length takes a whole number and has the number 3.5",
+			"line 4: inputs[0].length must be an integer, got 3.5",
 		},
-		{`"length": 3.0`, `"length": 1e300`, "line 4: inputs[0].length is 1e300: that is too large"},
+		{`"length": 3.0`, `"length": 1e300`, "line 4: inputs[0].length is 1e300, which is too large"},
 		{`"bound": 0.5`, `"bound": -0.5`, "inputs[0].bound is 0, outside 1"},
-		{`"float32"`, `"bfloat16"`, `line 7: model.tensors[0].type "bfloat16" is none of i8,`},
+		{`"float32"`, `"bfloat16"`, `line 7: model.tensors[0].type "bfloat16" is not one of i8,`},
 		{`"offset": 12`, `"offset": 6`, `puts it over tensor "w", which has the bytes 0 to 11`},
 		{`"offset": 16, "shape": [2]`, `"offset": 16, "shape": [9]`, "beyond the model's"},
-		{`"shape": [3]`, `"shape": [3], "frac": 31`, `tensor "w" has 1, which is too large with frac 31`},
-		{`"model.bin"`, `"../model.bin"`, "not a path inside the folder"},
+		{`"shape": [3]`, `"shape": [3], "frac": 31`, `tensor "w" contains 1, which is too large with frac 31`},
+		{`"model.bin"`, `"../model.bin"`, "not a path inside the directory"},
 		{`"tolerance_bits": 8,`, "\"tolerance_bits\": 8,,", "line 10: invalid character"},
 	} {
 		text := strings.Replace(manifest, c.old, c.new, 1)
@@ -113,7 +113,7 @@ func TestErrors(t *testing.T) {
 	weights[1] = float32(math.NaN())
 	_, err := brainsrc.Read([]byte(manifest), model(weights, int32(0), []float64{1, 2}))
 	if !errors.Is(err, brainsrc.ErrModel) ||
-		!strings.Contains(err.Error(), `number 1 of tensor "w" is NaN`) {
+		!strings.Contains(err.Error(), `element 1 of tensor "w" is NaN`) {
 		t.Error(err)
 	}
 }

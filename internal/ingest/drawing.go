@@ -39,7 +39,7 @@ func (g *grey) drawing() (*grey, error) {
 	}
 	ink := g.ink()
 	if ink == nil {
-		return nil, inputError("nothing is drawn in the picture: all of it is equally dark")
+		return nil, inputError("the image is blank: all pixels have the same brightness")
 	}
 	box := ink.clean()
 	out := newGrey(box.right-box.left+1, box.bottom-box.top+1)

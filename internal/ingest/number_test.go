@@ -45,11 +45,11 @@ func TestNumbers(t *testing.T) {
 	}
 	for text, problem := range map[string]string{
 		"1,234": "1234 or 1.234", "-12.345": "12345 or 12.345",
-		"": "no number", "67 years": "no number", "1,23,4": "no number", "12%": "no number",
-		"1.2.3": "no number", "1,23.4": "no number", "1.234,567.8": "no number",
-		"1 23": "no number", "0x10": "no number", "1_000": "no number", "Inf": "no number",
-		".": "no number", "5-": "no number", "1e999": "too large", "²": "no number",
-		"1,234 567": "no number",
+		"": "not a number", "67 years": "not a number", "1,23,4": "not a number", "12%": "not a number",
+		"1.2.3": "not a number", "1,23.4": "not a number", "1.234,567.8": "not a number",
+		"1 23": "not a number", "0x10": "not a number", "1_000": "not a number", "Inf": "not a number",
+		".": "not a number", "5-": "not a number", "1e999": "too large", "²": "not a number",
+		"1,234 567": "not a number",
 	} {
 		if got, err := ingest.Number(text, 0); err == nil || !strings.Contains(err.Error(), problem) {
 			t.Errorf("%q: %v, %v", text, got, err)

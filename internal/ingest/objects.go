@@ -21,7 +21,7 @@ func IsJSON(text string) bool {
 // "features.age".
 func ReadObjects(text string) (*Table, error) {
 	if len(text) > TableBytesMax {
-		return nil, inputError("the table has more than %d MiB: split it", TableBytesMax>>20)
+		return nil, inputError("the table is larger than %d MiB: split it", TableBytesMax>>20)
 	}
 	r := &objects{
 		text: text, decoder: json.NewDecoder(strings.NewReader(text)), places: cutter{text: text},
@@ -39,7 +39,7 @@ func ReadObjects(text string) (*Table, error) {
 			_, err := r.token() // the bracket that closes
 			if err == nil {
 				if _, end := r.decoder.Token(); !errors.Is(end, io.EOF) {
-					err = r.errorf("something follows the end of the list")
+					err = r.errorf("unexpected data after the end of the array")
 				}
 			}
 			return r.table(err)
@@ -52,7 +52,7 @@ func ReadObjects(text string) (*Table, error) {
 			return nil, r.notJSON()
 		}
 		if token != json.Delim('{') {
-			return nil, r.errorf("a row is an object, such as {\"text\": \"…\"}")
+			return nil, r.errorf("a row must be an object, such as {\"text\": \"…\"}")
 		}
 		r.begins = append(r.begins, r.places.place(int(r.decoder.InputOffset())))
 		row := make(map[int]Cell)
@@ -84,7 +84,7 @@ func (r *objects) token() (json.Token, error) {
 	return token, nil
 }
 
-func (r *objects) notJSON() error { return r.errorf("it is not JSON from here on") }
+func (r *objects) notJSON() error { return r.errorf("invalid JSON") }
 
 func (r *objects) errorf(format string, args ...any) error {
 	return At(r.text, r.decoder.InputOffset(), format, args...)
@@ -114,7 +114,7 @@ func (r *objects) object(row map[int]Cell, path string, depth int) error {
 			cell.Text = map[bool]string{true: "true", false: "false"}[v]
 		case json.Delim:
 			if v != '{' || depth == depthMax {
-				return cell.Errorf("a row holds texts and numbers, no lists")
+				return cell.Errorf("a row may contain only strings and numbers, not arrays or objects")
 			}
 			if err := r.object(row, name+".", depth+1); err != nil {
 				return err
@@ -128,7 +128,7 @@ func (r *objects) object(row map[int]Cell, path string, depth int) error {
 			r.names = append(r.names, Cell{Text: name, Line: cell.Line, Column: cell.Column})
 		}
 		if _, twice := row[at]; twice {
-			return cell.Errorf("%.80q is there twice in a row", name)
+			return cell.Errorf("duplicate key %.80q in a row", name)
 		}
 		row[at] = cell
 		if r.cells++; r.cells > CellsMax {
@@ -147,7 +147,8 @@ func (r *objects) table(err error) (*Table, error) {
 	case len(r.names) == 0:
 		return nil, inputError("the table is empty")
 	case len(r.rows)*len(r.names) > CellsMax:
-		return nil, inputError("the rows have %d names in all: give them the same", len(r.names))
+		return nil, inputError("the rows have %d different keys in total: use the same keys in every row",
+			len(r.names))
 	}
 	t := &Table{Columns: r.names, Rows: make([][]Cell, len(r.rows))}
 	for i, row := range r.rows {

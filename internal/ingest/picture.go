@@ -56,11 +56,11 @@ type Frame struct {
 // ground.
 func Picture(raw []byte, f Frame, bytesMax int) (string, error) {
 	if len(raw) > PictureBytesMax {
-		return "", inputError("the picture has more than %d MiB", PictureBytesMax>>20)
+		return "", inputError("the image is larger than %d MiB", PictureBytesMax>>20)
 	}
 	read := readerOf(raw)
 	if read == nil {
-		return "", inputError("it is no PNG, JPEG or PGM picture")
+		return "", inputError("not a PNG, JPEG or PGM image")
 	}
 	img, err := read(raw)
 	if err != nil {
@@ -98,7 +98,7 @@ func Picture(raw []byte, f Frame, bytesMax int) (string, error) {
 func bounded(c image.Config, bytesAPixel int) error {
 	pixels := int64(c.Width) * int64(c.Height)
 	if c.Width < 1 || c.Height < 1 || pixels > PixelsMax || pixels*int64(bytesAPixel) > memoryMax {
-		return inputError("the picture is %d by %d pixels: make it smaller, to 4000 by 4000 or less",
+		return inputError("the image is %d by %d pixels: scale it down to 4000 by 4000 or less",
 			c.Width, c.Height)
 	}
 	return nil
@@ -148,7 +148,7 @@ func decodeJPEG(raw []byte) (image.Image, error) {
 
 func damaged(kind string, err error) error {
 	if errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, io.EOF) {
-		return inputError("the %s picture ends too early: copy it again", kind)
+		return inputError("the %s image is truncated: copy it again", kind)
 	}
-	return inputError("the %s picture cannot be read: %v", kind, err)
+	return inputError("the %s image cannot be read: %v", kind, err)
 }

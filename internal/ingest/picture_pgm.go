@@ -15,7 +15,8 @@ func decodePGM(raw []byte) (image.Image, error) {
 	w := pgmWords{rest: raw[2:]}
 	width, height, white := w.number(), w.number(), w.number()
 	if w.failed || white < 1 || white > whiteMax {
-		return nil, inputError("the PGM picture does not begin with its width, height and number of white")
+		return nil, inputError("the PGM image does not begin with its width, height and maximum grey " +
+			"value")
 	}
 	if err := bounded(image.Config{Width: width, Height: height}, 1); err != nil {
 		return nil, err
@@ -29,7 +30,7 @@ func decodePGM(raw []byte) (image.Image, error) {
 		w.rest = w.rest[1:] // one white space is before the pixels
 	}
 	if isRaw && len(w.rest) < count*size || !isRaw && len(w.rest) < 2*count-1 {
-		return nil, inputError("the PGM picture ends too early: it needs %d grey values", count)
+		return nil, inputError("the PGM image is truncated: it needs %d grey values", count)
 	}
 	img := image.NewGray(image.Rect(0, 0, width, height))
 	for i := range img.Pix {
@@ -43,12 +44,12 @@ func decodePGM(raw []byte) (image.Image, error) {
 			v = int(w.rest[2*i])<<8 | int(w.rest[2*i+1])
 		}
 		if w.failed || v > white {
-			return nil, inputError("the PGM picture needs %d grey values from 0 to %d", count, white)
+			return nil, inputError("the PGM image needs %d grey values from 0 to %d", count, white)
 		}
 		img.Pix[i] = uint8((v*255 + white/2) / white)
 	}
 	if !isRaw && w.word() != "" {
-		return nil, inputError("the PGM picture has more than %d grey values", count)
+		return nil, inputError("the PGM image has more than %d grey values", count)
 	}
 	return img, nil
 }
@@ -105,6 +106,6 @@ func (g *grey) plain(bytesMax int) (string, error) {
 			return text, nil
 		}
 	}
-	return "", inputError("the Brain's field is too small for a picture of %d by %d pixels", g.width,
+	return "", inputError("the Brain's field is too small for an image of %d by %d pixels", g.width,
 		g.height)
 }

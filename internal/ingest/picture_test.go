@@ -184,17 +184,17 @@ func TestPicturesAreRefused(t *testing.T) {
 		raw     []byte
 		problem string
 	}{
-		"blank":    {asPNG(t, blank), "nothing is drawn"},
-		"bomb":     {bomb, "65536 by 65536 pixels: make it smaller"},
-		"GIF":      {animated.Bytes(), "no PNG, JPEG or PGM"},
+		"blank":    {asPNG(t, blank), "is blank"},
+		"bomb":     {bomb, "65536 by 65536 pixels: scale it down"},
+		"GIF":      {animated.Bytes(), "not a PNG, JPEG or PGM"},
 		"cut":      {asPNG(t, blank)[:100], "cannot be read"},
-		"cut JPEG": {asJPEG(t, blank)[:300], "too early"},
+		"cut JPEG": {asJPEG(t, blank)[:300], "truncated"},
 		"short":    {[]byte("P5 12 12 255 abc"), "needs 144 grey values"},
 		"word":     {[]byte("P2 2 2 9 1 2 3 x"), "4 grey values from 0 to 9"},
 		"more":     {[]byte("P2 2 2 9 1 2 3 4 5"), "more than 4"},
 		"no size":  {[]byte("P2 two 2 9"), "does not begin with its width"},
-		"large":    {[]byte("P5 99999 99999 255 "), "make it smaller"},
-		"empty":    {nil, "no PNG"},
+		"large":    {[]byte("P5 99999 99999 255 "), "scale it down"},
+		"empty":    {nil, "not a PNG"},
 	} {
 		_, err := ingest.Picture(c.raw, ingest.Frame{Width: 12, Height: 12, Drawing: true}, 1000)
 		if err == nil || !strings.Contains(err.Error(), c.problem) {

@@ -49,7 +49,7 @@ type Table struct {
 // header that is missing shows example.
 func ReadTable(text, example string, known func(name string) bool) (*Table, error) {
 	if len(text) > TableBytesMax {
-		return nil, inputError("the table has more than %d MiB: split it", TableBytesMax>>20)
+		return nil, inputError("the table is larger than %d MiB: split it", TableBytesMax>>20)
 	}
 	t := new(Table)
 	from, first := 0, strings.TrimSpace(text[:max(0, strings.IndexByte(text, '\n'))])
@@ -89,7 +89,8 @@ func ReadTable(text, example string, known func(name string) bool) (*Table, erro
 		return nil, inputError("the table is empty")
 	}
 	if best == 0 {
-		return nil, rows[0][0].Errorf("no line names the columns: put one above the rows, such as %s",
+		return nil, rows[0][0].Errorf("the table has no header: add a first line with the column "+
+			"names, such as %s",
 			example)
 	}
 	t.Columns = trimmed(rows[skip])
@@ -199,8 +200,7 @@ func (c *cutter) cell() (Cell, error) {
 			c.at, cell.Text = after, quoted
 			return cell, nil
 		case !closed && c.separator != '\t': // programs write tabs without any quoting
-			return Cell{}, c.place(open).Errorf("a quote begins here and never ends; a quote within a " +
-				"text is written twice")
+			return Cell{}, c.place(open).Errorf("unterminated quote; write a quote inside a cell twice")
 		}
 	}
 	c.at, cell.Text = end, text

@@ -60,12 +60,11 @@ func decode(raw []byte) (string, error) {
 		if halfEmpty(raw) {
 			return "", inputError("it is UTF-16 without a byte order mark: save it as UTF-8")
 		}
-		return "", At(text, int64(at), "there is a NUL byte, which no text has: it is a binary file, or "+
-			"damaged")
+		return "", At(text, int64(at), "unexpected NUL byte: the file is binary or corrupt")
 	}
 	if at := invalidAt(text); at >= 0 {
-		return "", At(text, int64(at), "there is a character that is not UTF-8: the file is in an older "+
-			"encoding, such as Windows-1252; save it as UTF-8 (in a spreadsheet: \"CSV UTF-8\")")
+		return "", At(text, int64(at), "a character is not UTF-8: the file is in an older encoding, "+
+			"such as Windows-1252; save it as UTF-8 (in a spreadsheet: \"CSV UTF-8\")")
 	}
 	return text, nil
 }
@@ -86,7 +85,8 @@ func invalidAt(text string) int {
 func wide(raw []byte, size int, order binary.ByteOrder) (string, error) {
 	name := map[int]string{2: "UTF-16", 4: "UTF-32"}[size]
 	if len(raw)%size != 0 {
-		return "", inputError("it is %s and ends within a character: it is damaged; save it again", name)
+		return "", inputError("it is %s and ends in the middle of a character: it is corrupt; save it "+
+			"again", name)
 	}
 	text := make([]byte, 0, len(raw))
 	var high rune
@@ -109,8 +109,8 @@ func wide(raw []byte, size int, order binary.ByteOrder) (string, error) {
 			continue
 		}
 		if r == 0 || !utf8.ValidRune(r) {
-			return "", At(string(text), int64(len(text)), "there is what is no character in %s: it is "+
-				"damaged; save it again as UTF-8", name)
+			return "", At(string(text), int64(len(text)), "invalid %s character: the file is corrupt; "+
+				"save it again as UTF-8", name)
 		}
 		text = utf8.AppendRune(text, r)
 	}
@@ -138,12 +138,12 @@ func kindOf(raw []byte) string {
 		{"PK\x03\x04", "an Excel, Word or ZIP file (in a spreadsheet, save the table as CSV)"},
 		{"\xd0\xcf\x11\xe0", "an old Excel or Word file (in a spreadsheet, save the table as CSV)"},
 		{"%PDF-", "a PDF file (copy the text out of it)"},
-		{"\x89PNG", "a PNG picture"},
-		{"\xff\xd8\xff", "a JPEG picture"},
-		{"GIF87a", "a GIF picture (save it as PNG)"},
-		{"GIF89a", "a GIF picture (save it as PNG)"},
-		{"II*\x00", "a TIFF picture (save it as PNG)"},
-		{"MM\x00*", "a TIFF picture (save it as PNG)"},
+		{"\x89PNG", "a PNG image"},
+		{"\xff\xd8\xff", "a JPEG image"},
+		{"GIF87a", "a GIF image (save it as PNG)"},
+		{"GIF89a", "a GIF image (save it as PNG)"},
+		{"II*\x00", "a TIFF image (save it as PNG)"},
+		{"MM\x00*", "a TIFF image (save it as PNG)"},
 		{"\x1f\x8b", "a compressed file (unpack it first)"},
 		{"\x00asm", "a WebAssembly module"},
 	} {
@@ -156,11 +156,11 @@ func kindOf(raw []byte) string {
 	}
 	switch {
 	case string(raw[:4]) == "RIFF" && string(raw[8:12]) == "WEBP":
-		return "a WebP picture (save it as PNG)"
+		return "a WebP image (save it as PNG)"
 	case raw[0] == 0 && string(raw[4:8]) == "ftyp":
-		return "a HEIC picture or a film (save a picture as JPEG or PNG)"
+		return "a HEIC image or a video (save an image as JPEG or PNG)"
 	case string(raw[:2]) == "BM" && string(raw[6:10]) == "\x00\x00\x00\x00":
-		return "a BMP picture (save it as PNG)"
+		return "a BMP image (save it as PNG)"
 	}
 	return ""
 }

@@ -59,7 +59,7 @@ func WriteScores(file, table string) error {
 	before, rest, found := strings.Cut(string(b), scoresBegin)
 	_, after, ended := strings.Cut(rest, scoresEnd)
 	if !found || !ended {
-		return fmt.Errorf("write scores: %s lacks the marks %q and %q", filepath.Base(file),
+		return fmt.Errorf("write scores: %s lacks the markers %q and %q", filepath.Base(file),
 			scoresBegin, scoresEnd)
 	}
 	text := before + scoresBegin + "\n\n" + table + "\n" + scoresEnd + after

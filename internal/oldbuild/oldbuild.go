@@ -34,11 +34,11 @@ func Program(ctx context.Context, source, commit, program string) (err error) {
 		return fmt.Errorf("%w: %s", ErrCommit, commit)
 	}
 	if program, err = filepath.Abs(program); err != nil {
-		return fmt.Errorf("find the program: %w", err)
+		return fmt.Errorf("find the binary: %w", err)
 	}
 	folder, err := os.MkdirTemp("", "cerberus-earlier-")
 	if err != nil {
-		return fmt.Errorf("make a folder: %w", err)
+		return fmt.Errorf("create directory: %w", err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(folder)) }()
 	tree := filepath.Join(folder, "tree")
@@ -55,7 +55,7 @@ func Program(ctx context.Context, source, commit, program string) (err error) {
 		return err
 	}
 	if err := os.Rename(program+".part", program); err != nil {
-		return fmt.Errorf("keep the program: %w", err)
+		return fmt.Errorf("cache the binary: %w", err)
 	}
 	return nil
 }

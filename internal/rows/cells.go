@@ -61,13 +61,13 @@ func (r *reader) row(cells []ingest.Cell) Row {
 		out.Cells = append(out.Cells, c.Text)
 	}
 	if len(cells) > len(r.table.Columns) {
-		out.Err = cells[len(r.table.Columns)].Errorf("the row has %d cells, and there are %d columns: put "+
-			"a text with the separator in it into quotes", len(cells), len(r.table.Columns))
+		out.Err = cells[len(r.table.Columns)].Errorf("the row has %d cells, but there are %d columns: "+
+			"quote any cell that contains the separator", len(cells), len(r.table.Columns))
 		return out
 	}
 	var errLabel, errOriginal error
-	out.Label, errLabel = r.answer(cells, r.label, "the right answer")
-	out.Original, errOriginal = r.answer(cells, r.original, "the other model's answer")
+	out.Label, errLabel = r.answer(cells, r.label, "the true label")
+	out.Original, errOriginal = r.answer(cells, r.original, "the other model's prediction")
 	if out.Err = errors.Join(errLabel, errOriginal); out.Err == nil {
 		out.Request, out.Err = r.request(cells)
 	}
@@ -142,7 +142,7 @@ func (r *reader) cell(f abi.Field, to place, c ingest.Cell) (v any, there bool, 
 		}
 		v, ok := r.value(f, c.Text)
 		if !ok {
-			return nil, false, c.Errorf("%s is none of %s", f.Name, strings.Join(f.Values, ", "))
+			return nil, false, c.Errorf("%s is not one of %s", f.Name, strings.Join(f.Values, ", "))
 		}
 		return v, true, nil
 	case abi.FieldNumber, abi.FieldNumbers:

@@ -36,7 +36,7 @@ func Pictures(request []byte, m *abi.Manifest, texts *about.Section) ([]byte, er
 	if !ingest.IsPicture(request) {
 		text, err := ingest.Text(request)
 		if err != nil {
-			return nil, fmt.Errorf("%w; the Brain takes a PNG, JPEG or PGM picture", err)
+			return nil, fmt.Errorf("%w; the Brain expects a PNG, JPEG or PGM image", err)
 		}
 		if strings.HasPrefix(strings.TrimSpace(text), "{") {
 			return fieldPictures([]byte(text), m, images)
@@ -44,8 +44,8 @@ func Pictures(request []byte, m *abi.Manifest, texts *about.Section) ([]byte, er
 		request = []byte(strings.TrimSpace(text))
 	}
 	if len(images) > 1 {
-		return nil, fmt.Errorf("%w: there are %d, and a picture alone says not for which: give a JSON "+
-			"document", ErrPicture, len(images))
+		return nil, fmt.Errorf("%w: the Brain has %d image fields, so an image alone is ambiguous: "+
+			"send a JSON document", ErrPicture, len(images))
 	}
 	text, err := Picture(string(request), images[field.Name], field.MaxBytes)
 	if err != nil {
@@ -102,7 +102,7 @@ func Picture(file string, image *about.Image, bytesMax int) (string, error) {
 		_, code, _ := strings.Cut(rest, ";base64,")
 		raw, err := base64.StdEncoding.DecodeString(code)
 		if err != nil {
-			return "", fmt.Errorf("%w: its address is damaged", ErrPicture)
+			return "", fmt.Errorf("%w: its data URL is invalid", ErrPicture)
 		}
 		file = string(raw)
 	}

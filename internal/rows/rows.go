@@ -51,7 +51,7 @@ type Row struct {
 	Err             error
 }
 
-// Read reads a table in any form that package intake knows, for a Brain with that manifest and
+// Read reads a table in any form that package ingest knows, for a Brain with that manifest and
 // those texts, which may be nil. An error is about the table as a whole.
 func Read(raw []byte, m *abi.Manifest, texts *about.Section, o Options) (*List, error) {
 	text, err := ingest.Text(raw)
@@ -66,7 +66,7 @@ func Read(raw []byte, m *abi.Manifest, texts *about.Section, o Options) (*List, 
 		return nil, err
 	}
 	if len(r.table.Rows) == 0 {
-		return nil, r.table.Columns[0].Errorf("no rows follow the names of the columns")
+		return nil, r.table.Columns[0].Errorf("no rows follow the header")
 	}
 	if err := r.sortColumns(); err != nil {
 		return nil, err
@@ -131,7 +131,7 @@ func (r *reader) sortColumns() error {
 		case !known:
 			unknown = append(unknown, i)
 		case taken[to] != "":
-			return c.Errorf("%.80q and %.80q are both the Brain's %q: take one away", taken[to], c.Text, to)
+			return c.Errorf("%.80q and %.80q both match the Brain's %q: remove one", taken[to], c.Text, to)
 		default:
 			r.places[i], taken[to] = to, c.Text
 		}
@@ -140,14 +140,14 @@ func (r *reader) sortColumns() error {
 	for _, i := range unknown {
 		c := r.table.Columns[i]
 		if len(open) > 0 {
-			return c.Errorf("the Brain takes no column %.80q; the nearest is %q. Correct the name, or leave "+
-				"the column out with --ignore %.80q", c.Text, suggest.Name(c.Text, open), c.Text)
+			return c.Errorf("the Brain takes no column %.80q; the closest match is %q. Correct the name, "+
+				"or skip the column with --ignore %.80q", c.Text, suggest.Name(c.Text, open), c.Text)
 		}
 		r.ignored = append(r.ignored, c.Text)
 	}
 	if o.Original != "" && r.original < 0 {
-		return r.table.Columns[0].Errorf("there is no column %.80q, which has to have another model's "+
-			"answers", o.Original)
+		return r.table.Columns[0].Errorf("there is no column %.80q with the other model's predictions",
+			o.Original)
 	}
 	return r.missing()
 }

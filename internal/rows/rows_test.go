@@ -122,9 +122,9 @@ func TestWrongCells(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i, want := range []string{
-		"line 2, column 7: age: 1,234 can be 1234 or 1.234: say with --decimal",
-		"line 3, column 7: age: it is no number", "line 4, column 1: exam is none of heart, eye",
-		"line 5, column 14: the row has 5 cells, and there are 4 columns", "",
+		"line 2, column 7: age: 1,234 can be 1234 or 1.234: set the decimal separator with --decimal",
+		"line 3, column 7: age: not a number", "line 4, column 1: exam is not one of heart, eye",
+		"line 5, column 14: the row has 5 cells, but there are 4 columns", "",
 	} {
 		if err := list.Rows[i].Err; want == "" && err != nil ||
 			want != "" && (err == nil || !strings.Contains(err.Error(), want)) {
@@ -141,15 +141,15 @@ func TestWrongCells(t *testing.T) {
 // TestWrongColumns: what a table lacks, or has too much, is told before anything is asked.
 func TestWrongColumns(t *testing.T) {
 	for _, c := range []struct{ manifest, text, want string }{
-		{reviews, "txet,label\na,b\n", `line 1, column 1: the Brain takes no column "txet"; the nearest is "text"`},
-		{reviews, "a joy,positive\n", "line 1, column 1: no line names the columns: put one above the rows, such as text"},
+		{reviews, "txet,label\na,b\n", `line 1, column 1: the Brain takes no column "txet"; the closest match is "text"`},
+		{reviews, "a joy,positive\n", "line 1, column 1: the table has no header: add a first line with the column names, such as text"},
 		{reviews, "text,label\n", "no rows follow"},
 		{reviews, "label\npositive\n", "there is no column text, with texts"},
-		{reviews, "text,Text\na,b\n", `"text" and "Text" are both the Brain's "text"`},
-		{reviews, "text;label\n\"a;b\n", "line 2, column 1: a quote begins here"},
+		{reviews, "text,Text\na,b\n", `"text" and "Text" both match the Brain's "text"`},
+		{reviews, "text;label\n\"a;b\n", "line 2, column 1: unterminated quote"},
 		{exams, "age,sex\n1,2\n", "there is no column exam, with heart or eye"},
 		{exams, "exam\nheart\n", "there is no column age, sex, blood pressure_max, with numbers"},
-		{exams, "exam,age,sx\nheart,1,2\n", `"sx"; the nearest is "sex"`},
+		{exams, "exam,age,sx\nheart,1,2\n", `"sx"; the closest match is "sex"`},
 		{exams, "exam,age,id\nheart,1,2\n", "--ignore \"id\""},
 		{reviews, "PK\x03\x04", "save the table as CSV"},
 	} {

@@ -69,7 +69,7 @@ class RefusalTest(unittest.TestCase):
         self.refused("two columns are called 'a'", self.model, frame, self.y)
         frame = pd.DataFrame({"day": pd.to_datetime(["2026-01-02"] * 60)})
         self.refused("column 'day' has times", self.model, frame, self.y)
-        self.refused("fewer than 30", self.model, self.X[:20], self.y[:20])
+        self.refused("at least 30", self.model, self.X[:20], self.y[:20])
         self.refused("no model of scikit-learn", "model", self.X, self.y)
 
 

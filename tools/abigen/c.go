@@ -17,7 +17,7 @@ const (
 )
 
 // errRegion is returned for a header without the lines that what is generated stands between.
-var errRegion = errors.New("the header has no place for what is generated")
+var errRegion = errors.New("the header lacks the markers for generated code")
 
 // cHeader puts what follows from the table into the header at path.
 func cHeader(path string, rows []row, docs map[string]string) ([]byte, error) {

@@ -95,7 +95,7 @@ func arguments(f abi.Function) ([]argument, error) {
 		}
 		switch {
 		case p.Type != abi.I32:
-			return nil, fmt.Errorf("%w: %s.%s is no i32", errShape, f.Name, p.Name)
+			return nil, fmt.Errorf("%w: %s.%s is not an i32", errShape, f.Name, p.Name)
 		case base == "out":
 			out = append(out, argument{
 				base, shapePlace, "*float64",
@@ -121,7 +121,7 @@ func arguments(f abi.Function) ([]argument, error) {
 			})
 			i++
 		default:
-			return nil, fmt.Errorf("%w: %s.%s has no length beside it", errShape, f.Name, p.Name)
+			return nil, fmt.Errorf("%w: %s.%s is not followed by a length", errShape, f.Name, p.Name)
 		}
 	}
 	return out, nil

@@ -27,7 +27,7 @@ import (
 var errNotReproducible = errors.New("two builds of the same sources differ")
 
 func main() {
-	out := flag.String("out", "dist", "folder to write the archives to")
+	out := flag.String("out", "dist", "directory to write the archives to")
 	version := flag.String("version", "", "version to stamp (default: git describe)")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
@@ -53,7 +53,7 @@ func run(ctx context.Context, out, version string) error {
 	}
 	scratch, err := os.MkdirTemp("", "cerberus-release-")
 	if err != nil {
-		return fmt.Errorf("scratch folder: %w", err)
+		return fmt.Errorf("scratch directory: %w", err)
 	}
 	defer func() { _ = os.RemoveAll(scratch) }()
 
@@ -66,7 +66,7 @@ func run(ctx context.Context, out, version string) error {
 		folder: sources, cache: filepath.Join(scratch, "cache"), version: version, stamp: stamp,
 	}
 	if err := os.MkdirAll(out, 0o755); err != nil {
-		return fmt.Errorf("output folder: %w", err)
+		return fmt.Errorf("output directory: %w", err)
 	}
 	return writeAll(ctx, out, here, there)
 }
@@ -102,7 +102,7 @@ func writeAll(ctx context.Context, out string, here, there builder) error {
 	fmt.Print(line)
 	name := filepath.Join(out, "SHA256SUMS")
 	if err := os.WriteFile(name, []byte(sums.String()), 0o644); err != nil {
-		return fmt.Errorf("write sums: %w", err)
+		return fmt.Errorf("write checksums: %w", err)
 	}
 	fmt.Printf("%d archives and a Python package, each built twice with equal bytes, in %s\n",
 		len(platforms()), out)

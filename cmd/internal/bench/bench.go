@@ -84,7 +84,7 @@ func Run(ctx context.Context, o Options) (err error) {
 		}
 	}
 	if b.scratch, err = os.MkdirTemp("", "cerberus-bench-"); err != nil {
-		return fmt.Errorf("make scratch folder: %w", err)
+		return fmt.Errorf("create scratch directory: %w", err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(b.scratch)) }()
 	if o.Profile != "" {
@@ -212,7 +212,7 @@ func chooseAreas(names []string) ([]area, error) {
 	for _, name := range names {
 		i := slices.IndexFunc(areas(), func(a area) bool { return a.name == name })
 		if i < 0 {
-			return nil, fmt.Errorf("%w: %.40q is none of %s", ErrArea, name,
+			return nil, fmt.Errorf("%w: %.40q is not one of %s", ErrArea, name,
 				strings.Join(Areas(), ", "))
 		}
 		chosen = append(chosen, areas()[i])

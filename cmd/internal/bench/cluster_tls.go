@@ -19,7 +19,7 @@ import (
 )
 
 // errNotMeasured is what a node of the benchmark answers that only keeps the log.
-var errNotMeasured = errors.New("this node only keeps the log")
+var errNotMeasured = errors.New("this node only stores the log")
 
 // secured connects nodes as in production: mutual TLS on one port, Connect for calls.
 type secured struct {

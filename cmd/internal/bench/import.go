@@ -28,7 +28,8 @@ const (
 func measureImport(ctx context.Context, b *bench, f *benchfile.Imports) error {
 	files, err := filepath.Glob(filepath.Join(os.Getenv(ModelsFolder), "*", "model.onnx"))
 	if err != nil || os.Getenv(ModelsFolder) == "" || len(files) == 0 {
-		return fmt.Errorf("%s names no folder with models: each needs model.onnx and rows.csv", ModelsFolder)
+		return fmt.Errorf("%s does not name a directory of models: each needs model.onnx and rows.csv",
+			ModelsFolder)
 	}
 	runs, err := estimate.NewRuns()
 	if err != nil {

@@ -87,7 +87,7 @@ func askLibrary(
 				return err
 			}
 			if len(found.Signed) != librarians || found.RowsRefused > 0 || len(found.Passages) == 0 {
-				return fmt.Errorf("%d nodes signed, %d rows were refused, %d passages came",
+				return fmt.Errorf("%d nodes signed, %d rows were rejected, %d passages were returned",
 					len(found.Signed), found.RowsRefused, len(found.Passages))
 			}
 			// Now and then a later question has the nodes search for nothing, too.
@@ -156,7 +156,7 @@ func (d *doors) dial(ctx context.Context, network, name string) (net.Conn, error
 	addr := d.at[name]
 	d.mu.Unlock()
 	if addr == "" {
-		return nil, fmt.Errorf("%s does not listen yet", name)
+		return nil, fmt.Errorf("%s is not listening yet", name)
 	}
 	return new(net.Dialer).DialContext(ctx, network, addr)
 }

@@ -199,7 +199,7 @@ func do[B state.Body](n *network, by *identity.Key, body B) error {
 func (n *network) apply(entries [][]byte) error {
 	for _, entry := range entries {
 		if resp, _ := n.s.Apply(n.s.Index()+1, entry); resp.Code != state.CodeOK {
-			return fmt.Errorf("entry %d is refused: %w", resp.Index, resp.Err())
+			return fmt.Errorf("entry %d was rejected: %w", resp.Index, resp.Err())
 		}
 	}
 	return nil

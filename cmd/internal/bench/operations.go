@@ -58,7 +58,7 @@ const operationsMore = 8
 const racesMax = 5
 
 // ErrBusy is returned when a machine does too much else to be measured.
-var ErrBusy = errors.New("the machine is too busy to be measured; stop what else runs, try again")
+var ErrBusy = errors.New("the machine is too busy to benchmark; stop other processes and retry")
 
 // plan is a Plan that does the operation count times. All of them add the same number of results up
 // and multiply and rotate the sum, so that they need the same keys.
@@ -173,7 +173,7 @@ func (c *contender) race(
 			return max(ours, 1), theirs, nil
 		}
 	}
-	return 0, nil, fmt.Errorf("%w: %s for one operation, and its transforms alone take %s", ErrBusy,
+	return 0, nil, fmt.Errorf("%w: one operation took %s, but its transforms alone take %s", ErrBusy,
 		ours, floor)
 }
 

@@ -46,7 +46,7 @@ func (b *bench) keepForJS(label string, a *attested, setup *opening.Setup, p *pr
 	}
 	file := filepath.Join(b.scratch, fmt.Sprintf("proof-%d", len(b.forJS)))
 	if err := os.WriteFile(file, data.Bytes(), 0o600); err != nil {
-		return fmt.Errorf("keep a proof: %w", err)
+		return fmt.Errorf("save proof: %w", err)
 	}
 	b.forJS = append(b.forJS, jsCase{
 		label: label, file: file, degree: plan.Params.N(), native: p.checks,
@@ -144,7 +144,7 @@ func parseNanoseconds(text string) (samples, error) {
 		s = append(s, time.Duration(n))
 	}
 	if len(s) == 0 {
-		return nil, errors.New("durations: there are none")
+		return nil, errors.New("no durations were printed")
 	}
 	return s, nil
 }

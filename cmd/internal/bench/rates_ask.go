@@ -208,7 +208,7 @@ func (a *asker) measureWaits(ctx context.Context, url string) error {
 			})
 		})
 		if err != nil {
-			return fmt.Errorf("%s, %d at once: %w", r.label, crowdSize, err)
+			return fmt.Errorf("%s, %d concurrently: %w", r.label, crowdSize, err)
 		}
 		a.addWait(fmt.Sprintf("%s, %d at once with --attest=wait", r.label, crowdSize), r.asked, c)
 	}

@@ -112,7 +112,7 @@ func (b *bench) releasedProgram(ctx context.Context) (string, error) {
 	}
 	source, err := runGo(ctx, "", nil, "list", "-f", "{{.Module.Dir}}", benchPackage)
 	if err != nil {
-		return "", fmt.Errorf("find this program's source: %w", err)
+		return "", fmt.Errorf("find this binary's source: %w", err)
 	}
 	program := filepath.Join(source, "bin", "upgrade", "cerberus-"+oldbuild.Release)
 	if _, err := os.Stat(program); err != nil {
@@ -141,7 +141,7 @@ func readMetrics(ctx context.Context, url string) (map[string]float64, error) {
 		}
 	}
 	if _, ok := values[workMetric]; !ok && lines.Err() == nil {
-		return nil, fmt.Errorf("the node does not tell its processor time (%s)", workMetric)
+		return nil, fmt.Errorf("the node does not report its CPU time (%s)", workMetric)
 	}
 	return values, lines.Err()
 }

@@ -66,15 +66,15 @@ func (b *bench) measureSpec(ctx context.Context, f *benchfile.File) error {
 func specFolder(ctx context.Context) (string, error) {
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
-		return "", errors.New("the program does not say what it was built from")
+		return "", errors.New("the binary has no build information")
 	}
 	i := slices.IndexFunc(info.Deps, func(m *debug.Module) bool { return m.Path == runtimeModule })
 	if i < 0 {
-		return "", fmt.Errorf("the program was built without %s", runtimeModule)
+		return "", fmt.Errorf("the binary was built without %s", runtimeModule)
 	}
 	cache, err := exec.CommandContext(ctx, "go", "env", "GOMODCACHE").Output()
 	if err != nil {
-		return "", fmt.Errorf("there is no go command: %w", err)
+		return "", fmt.Errorf("go command not found: %w", err)
 	}
 	folder := filepath.Join(strings.TrimSpace(string(cache)), runtimeModule+"@"+info.Deps[i].Version,
 		"internal", "integration_test", "spectest")

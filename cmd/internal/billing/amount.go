@@ -15,11 +15,11 @@ func ReadAmount(text string) (typed.Amount, error) {
 	}
 	a, err := typed.ParseAmount(short)
 	if err != nil && strings.Contains(text, ",") {
-		return 0, fmt.Errorf("%.40q is no amount of units: write decimals after a point and no marks "+
-			"between thousands, like 1250.5", text)
+		return 0, fmt.Errorf("%.40q is not a valid amount: use a decimal point and no thousands "+
+			"separators, like 1250.5", text)
 	}
 	if err != nil {
-		return 0, fmt.Errorf("%.40q is no amount of units: write it like 12.5, with six decimals at most",
+		return 0, fmt.Errorf("%.40q is not a valid amount: write it like 12.5, with at most six decimals",
 			text)
 	}
 	return a, nil
@@ -40,7 +40,7 @@ func QuantityOf(text string) Quantity {
 func (q Quantity) Units() (typed.Amount, error) {
 	a, err := typed.ParseAmount(string(q))
 	if err != nil {
-		return 0, fmt.Errorf("what the node says: %w", err)
+		return 0, fmt.Errorf("parse the amount from the node: %w", err)
 	}
 	return a, nil
 }
@@ -56,7 +56,7 @@ func (q *Quantity) Add(other Quantity) error {
 		return err
 	}
 	if a+b < a {
-		return fmt.Errorf("%s and %s are more units than can be counted", a, b)
+		return fmt.Errorf("the sum of %s and %s units overflows", a, b)
 	}
 	*q = Quantity((a + b).String())
 	return nil

@@ -14,7 +14,7 @@ func ParseMonth(text string, now time.Time) (Month, error) {
 	if text != "" {
 		var err error
 		if begin, err = time.Parse("2006-01", text); err != nil {
-			return Month{}, fmt.Errorf("%.40q is no month: write it like 2026-12", text)
+			return Month{}, fmt.Errorf("%.40q is not a valid month: write it like 2026-12", text)
 		}
 	}
 	if begin.After(now) {

@@ -146,8 +146,8 @@ func (s *Statement) close(purse *cerberusv1.Purse, gone bool) error {
 	}
 	s.Complete = !gone
 	if sum := s.before + s.within + s.after; s.Complete && sum != now {
-		return fmt.Errorf("%w has %s units, and the receipts that name it make %s; who was erased from "+
-			"receipts has no statement any more", errMoved, signed(now), signed(sum))
+		return fmt.Errorf("%w has %s units, but its receipts add up to %s; an account that was erased "+
+			"from receipts has no statement", errMoved, signed(now), signed(sum))
 	}
 	at := now - s.after - s.within
 	s.Opening = Quantity(signed(at))
@@ -155,7 +155,7 @@ func (s *Statement) close(purse *cerberusv1.Purse, gone bool) error {
 	for i := range s.Rows {
 		at += s.Rows[i].micro
 		if at < 0 {
-			return fmt.Errorf("%w had less than nothing after receipt %d", errMoved, s.Rows[i].Receipt)
+			return fmt.Errorf("%w had a negative balance after receipt %d", errMoved, s.Rows[i].Receipt)
 		}
 		s.Rows[i].Balance = Quantity(signed(at))
 	}

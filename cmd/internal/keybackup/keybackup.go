@@ -53,7 +53,7 @@ func NewPassphrase(raw []byte) Passphrase {
 // Check returns [ErrShort] for a passphrase that no new file should have.
 func (p Passphrase) Check() error {
 	if n := len(p.normal); n < PassphraseBytesMin {
-		return fmt.Errorf("%w: it has %d bytes; give at least %d", ErrShort, n, PassphraseBytesMin)
+		return fmt.Errorf("%w: it has %d bytes; use at least %d", ErrShort, n, PassphraseBytesMin)
 	}
 	return nil
 }

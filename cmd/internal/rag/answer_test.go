@@ -154,9 +154,9 @@ func TestModelErrorsSayWhatToDo(t *testing.T) {
 		reply            func(http.ResponseWriter)
 	}{
 		{"path", "", "end in /v1", says("")},
-		{"nothing", "/v1", "wrote nothing", says(" \n")},
-		{"too much", "/v1", "more than", says(strings.Repeat("a", BytesMax))},
-		{"no JSON", "/v1", "not of the form", func(w http.ResponseWriter) {
+		{"nothing", "/v1", "empty answer", says(" \n")},
+		{"too much", "/v1", "exceeds", says(strings.Repeat("a", BytesMax))},
+		{"no JSON", "/v1", "not in the format", func(w http.ResponseWriter) {
 			_, _ = io.WriteString(w, "<html>")
 		}},
 		{"refusal", "/v1", "no \ufffd[31mmodel", func(w http.ResponseWriter) {
@@ -197,7 +197,7 @@ func TestProgramAnswers(t *testing.T) {
 	if _, err := write(t, script("yes")); err == nil || !strings.Contains(err.Error(), "more than") {
 		t.Errorf("%v", err)
 	}
-	if _, err := write(t, script("")); err == nil || !strings.Contains(err.Error(), "has to print") {
+	if _, err := write(t, script("")); err == nil || !strings.Contains(err.Error(), "must print") {
 		t.Errorf("%v", err)
 	}
 	endless := script("sleep 60")

@@ -60,7 +60,7 @@ func (m *model) Write(
 	}
 	resp, err := m.client.Do(r)
 	if err != nil {
-		return Written{}, fmt.Errorf("no model answers; is its server running? %w", err)
+		return Written{}, fmt.Errorf("cannot reach the model; is its server running? %w", err)
 	}
 	defer func() { _ = resp.Body.Close() }()
 	data, err := io.ReadAll(io.LimitReader(resp.Body, BytesMax+1))
@@ -74,15 +74,15 @@ func (m *model) Write(
 func (m *model) read(resp *http.Response, data []byte) (Written, error) {
 	switch code := resp.StatusCode; {
 	case len(data) > BytesMax:
-		return Written{}, fmt.Errorf("the model at %s answered more than %d bytes", m.at, BytesMax)
+		return Written{}, fmt.Errorf("the response of the model at %s exceeds %d bytes", m.at, BytesMax)
 	case code/100 == http.StatusMultipleChoices/100: // a redirect
-		return Written{}, fmt.Errorf("%s sends the question on to %.200q, which was not followed; name that "+
-			"address if you trust it", m.at, resp.Header.Get("Location"))
+		return Written{}, fmt.Errorf("%s redirects to %.200q, which was not followed; use that address "+
+			"if you trust it", m.at, resp.Header.Get("Location"))
 	case code == http.StatusNotFound:
-		return Written{}, fmt.Errorf("%s is not there: does the address end in /v1, and is the model installed? "+
-			"The server says: %s", m.at, plain(shorten(data)))
+		return Written{}, fmt.Errorf("%s was not found: does the address end in /v1, and is the model "+
+			"installed? The server responded: %s", m.at, plain(shorten(data)))
 	case code != http.StatusOK:
-		return Written{}, fmt.Errorf("the model at %s answered %s: %s", m.at, plain(resp.Status),
+		return Written{}, fmt.Errorf("the model at %s responded with %s: %s", m.at, plain(resp.Status),
 			plain(shorten(data)))
 	}
 	var answer struct {
@@ -92,10 +92,12 @@ func (m *model) read(resp *http.Response, data []byte) (Written, error) {
 		} `json:"choices"`
 	}
 	if err := json.Unmarshal(data, &answer); err != nil {
-		return Written{}, fmt.Errorf("the answer of %s is not of the form that OpenAI's API has: %w", m.at, err)
+		return Written{}, fmt.Errorf("the response from %s is not in the format of the OpenAI API: %w",
+			m.at, err)
 	}
 	if len(answer.Choices) == 0 || strings.TrimSpace(answer.Choices[0].Message.Content) == "" {
-		return Written{}, fmt.Errorf("the model at %s wrote nothing; ask again, or take another model", m.at)
+		return Written{}, fmt.Errorf("the model at %s returned an empty answer; retry, or use another "+
+			"model", m.at)
 	}
 	return Written{
 		Text: answer.Choices[0].Message.Content, Elsewhere: m.elsewhere,

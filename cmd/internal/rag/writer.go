@@ -65,7 +65,7 @@ type Options struct {
 func New(o Options) (Writer, error) {
 	switch {
 	case o.With == "" && (o.Model != "" || o.Elsewhere):
-		return nil, errors.New("--model and --answer-elsewhere belong to --answer-with")
+		return nil, errors.New("--model and --answer-elsewhere require --answer-with")
 	case o.With == "":
 		return nil, nil //nolint:nilnil // nobody is to write
 	case !strings.Contains(o.With, "://"):
@@ -102,12 +102,12 @@ func staysHere(at *url.URL, model string) error {
 	ip, err := netip.ParseAddr(at.Hostname())
 	if err != nil || !ip.Unmap().IsLoopback() {
 		return fmt.Errorf("--answer-with %s may be another machine, which would see your question and "+
-			"the passages; give an address of this one, such as http://127.0.0.1:PORT/v1, or allow it with "+
+			"the passages; use a local address such as http://127.0.0.1:PORT/v1, or allow it with "+
 			"--answer-elsewhere", plain(at.Redacted()))
 	}
 	if strings.Contains(strings.ToLower(model), "cloud") {
-		return fmt.Errorf("the model %s is computed on machines of others, which would see your "+
-			"question and the passages; take a model that runs here, or allow it with --answer-elsewhere",
+		return fmt.Errorf("the model %s runs on third-party machines, which would see your question "+
+			"and the passages; use a local model, or allow it with --answer-elsewhere",
 			plain(model))
 	}
 	return nil
@@ -121,16 +121,16 @@ type program struct {
 
 func newProgram(o Options) (Writer, error) {
 	if o.Model != "" || o.Elsewhere {
-		return nil, fmt.Errorf("--model and --answer-elsewhere belong to an address, and "+
-			"--answer-with %s is a program", plain(o.With))
+		return nil, fmt.Errorf("--model and --answer-elsewhere apply only to a URL, but --answer-with "+
+			"%s is a program", plain(o.With))
 	}
 	path, err := exec.LookPath(o.With)
 	if err != nil {
 		if info, here := os.Stat(o.With); here == nil && info.Mode().IsRegular() {
-			return nil, fmt.Errorf("--answer-with %s cannot be run: %w; write the path with its folder, "+
-				"such as ./answer, and make the file executable", plain(o.With), errors.Unwrap(err))
+			return nil, fmt.Errorf("--answer-with %s cannot be run: %w; include the directory in the "+
+				"path, such as ./answer, and make the file executable", plain(o.With), errors.Unwrap(err))
 		}
-		return nil, fmt.Errorf("--answer-with is neither a program nor an address with http://: %w",
+		return nil, fmt.Errorf("--answer-with is neither a program nor an http:// URL: %w",
 			err)
 	}
 	return &program{o.With, path, o.Errors}, nil
@@ -155,7 +155,8 @@ func (p *program) Write(
 		return Written{}, fmt.Errorf("%s wrote no answer: %w", plain(p.name), errors.Join(out.err, err))
 	}
 	if strings.TrimSpace(out.text.String()) == "" {
-		return Written{}, fmt.Errorf("%s wrote no answer: it has to print one", plain(p.name))
+		return Written{}, fmt.Errorf("%s wrote no answer: it must print one to standard output",
+			plain(p.name))
 	}
 	return Written{Text: out.text.String(), By: filepath.Base(p.name), Program: true}, nil
 }

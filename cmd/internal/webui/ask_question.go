@@ -93,7 +93,8 @@ func (q question) ask(ctx context.Context, b *client.Brain) (*client.Result, err
 }
 
 // errMoved is returned when a Brain changed while its form was filled in.
-var errMoved = errors.New("the Brain has another version than its form: look at the form again")
+var errMoved = errors.New("the Brain's version changed after the form was opened: review the " +
+	"form again")
 
 // outdated reports whether a Brain has to be opened again: the node refused its version or setup,
 // or the form is that of another version.
@@ -140,7 +141,7 @@ func (s *Server) askAgain(v *visit) (part, error) {
 }
 
 // errGone is returned for a question that the program no longer has.
-var errGone = errors.New("the program no longer has this question: ask it again")
+var errGone = errors.New("this question has been discarded: ask it again")
 
 // The steps of a question, in their order.
 const (

@@ -11,7 +11,7 @@ import (
 )
 
 // errFaults is returned for a form that cannot be sent as it is. Its fields say why.
-var errFaults = errors.New("the form has faults")
+var errFaults = errors.New("the form has errors")
 
 // request reads what was filled in. If it returns [errFaults], the fields say what is wrong.
 func (f *form) request() ([]byte, error) {

@@ -164,15 +164,15 @@ func (g *Guard) stranger(r *http.Request) string {
 	hosts := []string{g.name, "127.0.0.1", "localhost", "[::1]"}
 	host, found := strings.CutSuffix(r.Host, ":"+g.port)
 	if !found || !slices.Contains(hosts, host) {
-		return "This page answers under this machine's own address only. " + here
+		return "This page is only served at this machine's own address. " + here
 	}
 	for name := range r.Header {
 		if name == "Forwarded" || name == "Via" || strings.HasPrefix(name, "X-Forwarded-") {
-			return "A proxy stands before this page, and could read what you type. " + here
+			return "This page is behind a proxy, which could read what you type. " + here
 		}
 	}
 	if origin := r.Header.Get("Origin"); origin != "" && origin != "http://"+r.Host {
-		return "Another page asked for this. " + here
+		return "This request came from another site. " + here
 	}
 	return ""
 }

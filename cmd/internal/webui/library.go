@@ -172,7 +172,7 @@ func (s *Server) postLibrary(v *visit) (part, error) {
 	case len(form.Question) > client.QuestionBytesMax:
 		form.Problem = "library.long"
 	case !abi.ValidName(form.Library):
-		return part{}, fmt.Errorf("%w: %.80q is no name of a library", client.ErrUsage, form.Library)
+		return part{}, fmt.Errorf("%w: %.80q is not a valid library name", client.ErrUsage, form.Library)
 	}
 	if form.Problem != "" {
 		return part{template: "library-form", data: form, status: http.StatusUnprocessableEntity}, nil

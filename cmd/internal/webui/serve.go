@@ -80,7 +80,7 @@ func listen(ctx context.Context, port uint16) (net.Listener, error) {
 	at := net.JoinHostPort("127.0.0.1", strconv.Itoa(int(port)))
 	l, err := new(net.ListenConfig).Listen(ctx, "tcp", at)
 	if err != nil {
-		return nil, fmt.Errorf("the page cannot have port %d, leave out --port for a free one: %w",
+		return nil, fmt.Errorf("cannot listen on port %d; omit --port to use a free one: %w",
 			port, err)
 	}
 	return l, nil

@@ -171,7 +171,7 @@ func static(path string) ([]byte, error) {
 func (s *Server) enter(w http.ResponseWriter, r *http.Request) {
 	b, ok := s.guard.enter(r.Header.Get("Cerberus-Code"))
 	if !ok {
-		http.Error(w, "This link was used, or is too old.", http.StatusUnauthorized)
+		http.Error(w, "This link has been used or has expired.", http.StatusUnauthorized)
 		return
 	}
 	writeJSON(w, map[string]string{"id": b.id, "key": b.key})

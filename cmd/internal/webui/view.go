@@ -39,12 +39,12 @@ func readWords() (words, error) {
 	all := make(words)
 	names, err := fs.Glob(files, "files/words/*.json")
 	if err != nil {
-		return nil, fmt.Errorf("list the words of the page: %w", err)
+		return nil, fmt.Errorf("list the page's translations: %w", err)
 	}
 	for _, name := range names {
 		raw, err := files.ReadFile(name)
 		if err != nil {
-			return nil, fmt.Errorf("read the words of the page: %w", err)
+			return nil, fmt.Errorf("read the page's translations: %w", err)
 		}
 		var part words
 		if err := json.Unmarshal(raw, &part); err != nil {

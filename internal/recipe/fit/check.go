@@ -11,7 +11,7 @@ import (
 )
 
 // ErrFit is returned when a recipe does not fit its manifest. The error has a line for each reason.
-var ErrFit = errors.New("the recipe does not fit the manifest")
+var ErrFit = errors.New("the recipe does not match the manifest")
 
 const (
 	// reasonsMax bounds how many reasons an error names, excerptBytes how much of a line.
@@ -29,10 +29,11 @@ func Check(r *recipe.Recipe, m *abi.Manifest) error {
 func Program(r *recipe.Recipe, m *abi.Manifest) (*fhe.Program, error) {
 	c := &checker{manifest: m}
 	if size := len(r.Text()); size > recipe.BytesMax {
-		c.wrongf(nil, "it has %d bytes, and may have %d: have fewer terms or edges", size, recipe.BytesMax)
+		c.wrongf(nil, "it has %d bytes; the limit is %d: use fewer terms or thresholds",
+			size, recipe.BytesMax)
 	}
 	if len(m.PublicFields()) > 0 {
-		c.wrongf(nil, "a Brain with a recipe has no public fields")
+		c.wrongf(nil, "a Brain with a recipe cannot have public fields")
 	}
 	c.encode(r.Encode)
 	program := c.infer(r.Infer)

@@ -38,7 +38,7 @@ func (c *checker) decode(lines []recipe.Line) {
 	}
 	a := c.manifest.Answer
 	if a.MaxBytes > 0 {
-		c.wrongf(nil, "a Brain with a recipe answers no text")
+		c.wrongf(nil, "a Brain with a recipe cannot answer with text")
 	}
 	for _, label := range a.Labels {
 		if !slices.Contains(d.labels, label) {
@@ -57,7 +57,7 @@ func (d *decoding) line(line recipe.Line) {
 		return
 	}
 	if _, first := line.(*recipe.Scores); !first && d.scores == 0 {
-		d.wrongf(line, "there are no scores yet: the line scores comes before")
+		d.wrongf(line, "there are no scores yet: a scores line must come first")
 		return
 	}
 	switch l := line.(type) {
@@ -65,7 +65,7 @@ func (d *decoding) line(line recipe.Line) {
 		d.scores += d.output(l, l.Output)
 	case *recipe.Over:
 		if n := d.output(l, l.Output); n > 1 {
-			d.wrongf(l, "the output has %d numbers, and has to have one", n)
+			d.wrongf(l, "the output has %d elements, expected one", n)
 		}
 	case *recipe.PlusNumbers:
 		d.count(l, len(l.Numbers))
@@ -103,7 +103,7 @@ func (d *decoding) output(l recipe.Line, name string) int {
 
 func (d *decoding) count(l recipe.Line, have int) {
 	if have != d.scores {
-		d.wrongf(l, "there are %d scores, and the line has %d", d.scores, have)
+		d.wrongf(l, "there are %d scores, but the line has %d", d.scores, have)
 	}
 }
 
@@ -111,7 +111,7 @@ func (d *decoding) form(l *recipe.Form) {
 	switch l.Form {
 	case recipe.Sigmoid, recipe.Margin:
 		if d.scores != 1 {
-			d.wrongf(l, "it needs one score, and there are %d", d.scores)
+			d.wrongf(l, "it needs one score, but there are %d", d.scores)
 		}
 		d.scores = 2
 	}
@@ -123,7 +123,7 @@ func (d *decoding) form(l *recipe.Form) {
 func (d *decoding) answer(l *recipe.Labels) {
 	d.count(l, len(l.Labels))
 	if len(d.labels) > 0 {
-		d.wrongf(l, "there are two lines with labels")
+		d.wrongf(l, "duplicate labels line")
 	}
 	d.labels = l.Labels
 	for _, label := range l.Labels {
@@ -142,7 +142,8 @@ func (d *decoding) number(l recipe.Line, name string) {
 	case declared != nil && !slices.Contains(declared, name):
 		d.wrongf(l, "the answer of the manifest has no number %q", name)
 	case declared == nil && !plainNumber(name):
-		d.wrongf(l, "list the numbers in answer.numbers of the manifest: %q is no name without that", name)
+		d.wrongf(l, "list the numbers in answer.numbers of the manifest: otherwise %q is not a valid "+
+			"name", name)
 	case len(d.numbers) == numbersMax:
 		d.wrongf(l, "an answer has at most %d numbers", numbersMax)
 		return

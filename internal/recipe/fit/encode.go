@@ -38,7 +38,7 @@ func (c *checker) encode(lines []recipe.Line) {
 			e.vector(l)
 		case *recipe.Tokens:
 			if _, twice := e.tokens[l.Field]; twice {
-				c.wrongf(l, "the field has such a line already")
+				c.wrongf(l, "the field already has such a line")
 			}
 			e.tokens[l.Field] = l
 		case *recipe.Question:
@@ -49,7 +49,7 @@ func (c *checker) encode(lines []recipe.Line) {
 	}
 	for _, in := range c.manifest.Inputs {
 		if e.filled[in.Name] == nil {
-			c.wrongf(nil, "inputs of the manifest: encode has no line: vector %s %d", in.Name, in.Length)
+			c.wrongf(nil, "inputs of the manifest: encode lacks the line: vector %s %d", in.Name, in.Length)
 		}
 	}
 	for _, line := range lines {
@@ -59,7 +59,7 @@ func (c *checker) encode(lines []recipe.Line) {
 
 func (e *encoding) vector(l *recipe.Vector) {
 	if e.filled[l.Name] != nil {
-		e.wrongf(l, "there are two such vectors")
+		e.wrongf(l, "duplicate vector")
 		return
 	}
 	for _, in := range e.manifest.Inputs {
@@ -69,11 +69,11 @@ func (e *encoding) vector(l *recipe.Vector) {
 		e.filled[l.Name] = make([]bool, in.Length)
 		switch {
 		case in.Length != l.Length:
-			e.wrongf(l, "the input has the length %d in the manifest", in.Length)
+			e.wrongf(l, "the input has length %d in the manifest", in.Length)
 		case in.Bound != 1:
-			e.wrongf(l, "the input has the bound %d in the manifest, and with a recipe it is 1", in.Bound)
+			e.wrongf(l, "the input has bound %d in the manifest, but a recipe requires 1", in.Bound)
 		case in.When != nil:
-			e.wrongf(l, "the input has a when in the manifest, which a recipe cannot follow")
+			e.wrongf(l, "the input has a when condition in the manifest, which recipes do not support")
 		}
 		return
 	}
@@ -104,7 +104,7 @@ func (e *encoding) line(line recipe.Line) {
 	case *recipe.Clamp:
 		e.value(l, l.Of)
 		if e.clamped[l.Of] || l.Least > l.Most {
-			e.wrongf(l, "LEAST is above MOST, or the value has such a line already")
+			e.wrongf(l, "LEAST is above MOST, or the value already has such a line")
 		}
 		e.clamped[l.Of] = true
 	case *recipe.Tokens:
@@ -118,7 +118,7 @@ func (e *encoding) line(line recipe.Line) {
 	case *recipe.Picture:
 		e.field(l, l.Field, abi.FieldText)
 		if l.Width < 1 || l.Height < 1 || l.Width > abi.VectorLengthMax/l.Height {
-			e.wrongf(l, "a picture has 1 to %d pixels", abi.VectorLengthMax)
+			e.wrongf(l, "an image must have 1 to %d pixels", abi.VectorLengthMax)
 			return
 		}
 		e.fill(l, l.To, l.Width*l.Height)
@@ -131,7 +131,7 @@ func (e *encoding) line(line recipe.Line) {
 		e.fill(l, l.To, l.Count)
 	case *recipe.TimesElements:
 		if e.inside(l, l.At, l.Count) && len(l.Numbers) != 1 && len(l.Numbers) != l.Count {
-			e.wrongf(l, "there are %d elements and %d numbers", l.Count, len(l.Numbers))
+			e.wrongf(l, "there are %d elements but %d numbers", l.Count, len(l.Numbers))
 		}
 	case *recipe.Question:
 		e.value(l, l.Of)
@@ -147,9 +147,10 @@ func (e *encoding) inside(l recipe.Line, at recipe.Place, count int) bool {
 	have := e.filled[at.Vector]
 	switch {
 	case have == nil:
-		e.wrongf(l, "there is no line: vector %.64s LENGTH", at.Vector)
+		e.wrongf(l, "missing line: vector %.64s LENGTH", at.Vector)
 	case count < 1 || at.Slot < 0 || at.Slot > len(have) || count > len(have)-at.Slot:
-		e.wrongf(l, "%d elements from %d on are outside of %s, which has %d", count, at.Slot, at.Vector,
+		e.wrongf(l, "%d elements at offset %d are out of range for %s, which has %d",
+			count, at.Slot, at.Vector,
 			len(have))
 	default:
 		return true
@@ -165,7 +166,7 @@ func (e *encoding) fill(l recipe.Line, to recipe.Place, count int) {
 	have := e.filled[to.Vector][to.Slot:][:count]
 	for i, taken := range have {
 		if taken {
-			e.wrongf(l, "another line puts element %d of %s, too", to.Slot+i, to.Vector)
+			e.wrongf(l, "another line also sets element %d of %s", to.Slot+i, to.Vector)
 			return
 		}
 		have[i] = true
@@ -184,7 +185,7 @@ func (e *encoding) field(
 	if slices.Contains(types, f.Type) {
 		return f, true
 	}
-	e.wrongf(l, "the field has the type %s in the manifest, and the line needs %s", f.Type,
+	e.wrongf(l, "the field has type %s in the manifest, but the line needs %s", f.Type,
 		types[0])
 	return f, false
 }
@@ -195,7 +196,7 @@ func (e *encoding) value(l recipe.Line, of recipe.Value) {
 	switch {
 	case !ok:
 	case f.Type == abi.FieldNumber && of.Key != "":
-		e.wrongf(l, `the field is one number: KEY is ""`)
+		e.wrongf(l, `the field is a single number: KEY must be ""`)
 	case f.Type == abi.FieldNumbers && !slices.Contains(f.Keys[""], of.Key):
 		e.wrongf(l, "the field has no key %q in the manifest", of.Key)
 	}
@@ -205,7 +206,7 @@ func (e *encoding) optional(l *recipe.Missing) {
 	f, _ := e.manifest.Field(l.Of.Field)
 	if f.Type == abi.FieldText || f.Type == abi.FieldEnum {
 		if l.Of.Key != "" {
-			e.wrongf(l, `the field has no keys: KEY is ""`)
+			e.wrongf(l, `the field has no keys: KEY must be ""`)
 		}
 	} else {
 		e.value(l, l.Of)
@@ -226,7 +227,7 @@ func (e *encoding) one(l *recipe.One) {
 	}
 	for _, v := range l.Values {
 		if !seen[v] {
-			e.wrongf(l, "%q is no value of the field in the manifest, or is there twice", v)
+			e.wrongf(l, "%q is not a value of the field in the manifest, or is listed twice", v)
 		}
 		seen[v] = false
 	}
@@ -239,14 +240,14 @@ func (e *encoding) terms(l *recipe.Terms) {
 	}
 	tokens := e.tokens[l.Field]
 	if tokens == nil {
-		e.wrongf(l, "there is no line: tokens %s", l.Field)
+		e.wrongf(l, "missing line: tokens %s", l.Field)
 		return
 	}
 	seen := make(map[string]bool, len(l.Terms))
 	for _, term := range l.Terms {
 		switch {
 		case seen[term]:
-			e.wrongf(l, "%q is there twice", term)
+			e.wrongf(l, "%q is listed twice", term)
 		case term == "":
 			e.wrongf(l, "a term is empty")
 		case tokens.Most != 1 && strings.Count(term, " ") >= togetherMax,

@@ -12,7 +12,7 @@ import (
 
 // errUnknown is that of a line which names what an earlier mistake kept from being made. It is not
 // told.
-var errUnknown = errors.New("made by a line that is wrong")
+var errUnknown = errors.New("defined by an invalid line")
 
 // recording makes a Program of the lines of infer.
 type recording struct {
@@ -48,7 +48,7 @@ func (c *checker) infer(lines []recipe.Line) *fhe.Program {
 			node = unknown
 		}
 		if _, twice := r.nodes[result]; twice {
-			c.wrongf(line, "an earlier line made %q", result)
+			c.wrongf(line, "an earlier line already defines %q", result)
 		}
 		if result != "" {
 			r.nodes[result] = node
@@ -56,7 +56,7 @@ func (c *checker) infer(lines []recipe.Line) *fhe.Program {
 	}
 	for _, o := range c.manifest.Outputs {
 		if !r.made[o.Name] {
-			c.wrongf(nil, "outputs of the manifest: infer has no line: %s output A", o.Name)
+			c.wrongf(nil, "outputs of the manifest: infer lacks the line: %s output A", o.Name)
 		}
 	}
 	if len(c.reasons) > 0 {
@@ -101,7 +101,7 @@ func (r *recording) record(line recipe.Line) (result string, node fhe.NodeID, er
 	case *recipe.Output:
 		return "", 0, r.output(l)
 	default:
-		return "", 0, fmt.Errorf("%T is no line of infer", line)
+		return "", 0, fmt.Errorf("%T is not valid in infer", line)
 	}
 }
 
@@ -109,7 +109,7 @@ func (r *recording) node(name string) (fhe.NodeID, error) {
 	id, ok := r.nodes[name]
 	switch {
 	case !ok:
-		return 0, fmt.Errorf("no earlier line made %.80q", name)
+		return 0, fmt.Errorf("no earlier line defines %.80q", name)
 	case id == unknown:
 		return 0, errUnknown
 	}
@@ -132,7 +132,8 @@ func (r *recording) weights(w recipe.Weights, count int) (fhe.NodeID, error) {
 		return 0, fmt.Errorf("the model has no tensor %.80q", w.Tensor)
 	}
 	if have := t.Count(); count < 1 || w.Offset < 0 || w.Offset > have || count > have-w.Offset {
-		return 0, fmt.Errorf("the tensor %s has %d numbers, and not %d from %d on", w.Tensor, have, count,
+		return 0, fmt.Errorf("tensor %s has %d elements, so %d at offset %d are out of range",
+			w.Tensor, have, count,
 			w.Offset)
 	}
 	digest := r.manifest.Model.Digest
@@ -147,7 +148,7 @@ func (r *recording) weights(w recipe.Weights, count int) (fhe.NodeID, error) {
 
 func (r *recording) matrix(l *recipe.Matrix) (fhe.NodeID, error) {
 	if l.Rows < 1 || l.Columns < 1 || l.Rows > abi.VectorLengthMax/l.Columns {
-		return 0, fmt.Errorf("a matrix has 1 to %d numbers", abi.VectorLengthMax)
+		return 0, fmt.Errorf("a matrix must have 1 to %d elements", abi.VectorLengthMax)
 	}
 	m, err := r.weights(l.Weights, l.Rows*l.Columns)
 	if err != nil {
@@ -200,7 +201,7 @@ func (r *recording) output(l *recipe.Output) error {
 		return err
 	}
 	if want := r.manifest.Outputs[i].Length; t.Length != want {
-		return fmt.Errorf("the output has the length %d in the manifest, and %s has %d", want, l.A,
+		return fmt.Errorf("the output has length %d in the manifest, but %s has %d", want, l.A,
 			t.Length)
 	}
 	return r.builder.Output(l.Output, a)

@@ -10,7 +10,7 @@ import (
 // question notes the name of one that trees can ask.
 func (e *encoding) question(l recipe.Line, name string) {
 	if e.asked[name] || name == recipe.Leaf {
-		e.wrongf(l, "the name is taken")
+		e.wrongf(l, "the name is already in use")
 	}
 	e.asked[name] = true
 }
@@ -27,12 +27,13 @@ func (e *encoding) is(l *recipe.Is) {
 func (e *encoding) tree(l *recipe.Tree) {
 	leaves, whole := l.Leaves()
 	if !whole {
-		e.wrongf(l, "its steps are not one tree: behind each question come two, or leaves")
+		e.wrongf(l, "its steps do not form one tree: each question needs two children, each a question "+
+			"or a leaf")
 		return
 	}
 	for _, step := range l.Steps {
 		if step != recipe.Leaf && !e.asked[step] {
-			e.wrongf(l, "there is no line: question %.64s", step)
+			e.wrongf(l, "missing line: question %.64s", step)
 			return
 		}
 	}
@@ -44,7 +45,7 @@ func (e *encoding) twice(l recipe.Line, texts []string) {
 	seen := make(map[string]bool, len(texts))
 	for _, text := range texts {
 		if seen[text] {
-			e.wrongf(l, "%.80q is there twice", text)
+			e.wrongf(l, "%.80q is listed twice", text)
 			return
 		}
 		seen[text] = true

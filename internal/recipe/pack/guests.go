@@ -14,7 +14,7 @@ import (
 )
 
 // ErrGuest is returned for a guest that is not in this program.
-var ErrGuest = errors.New("this program does not have the guest")
+var ErrGuest = errors.New("this binary does not include the guest")
 
 const (
 	folder = "guests"

@@ -19,7 +19,7 @@ var errNoRoom = errors.New("the guest has no room for a recipe")
 func Put(guest []byte, r *recipe.Recipe) ([]byte, error) {
 	text := r.Text()
 	if len(text) > recipe.BytesMax {
-		return nil, fmt.Errorf("%w: it has %d bytes, and may have %d", recipe.ErrRecipe, len(text),
+		return nil, fmt.Errorf("%w: it has %d bytes; the limit is %d", recipe.ErrRecipe, len(text),
 			recipe.BytesMax)
 	}
 	return put(guest, []byte(text))

@@ -42,7 +42,7 @@ func Run(m *testing.M) int {
 	return status
 }
 
-func complain(err error) { _, _ = fmt.Fprintf(os.Stderr, "run tests apart: %v\n", err) }
+func complain(err error) { _, _ = fmt.Fprintf(os.Stderr, "run tests in isolation: %v\n", err) }
 
 // Missing returns what this machine or user lacks for a box, or nil.
 func Missing() error {
@@ -94,7 +94,7 @@ func furnish(scratch string) error {
 		return fmt.Errorf("mount /proc: %w", err)
 	}
 	if err := syscall.Mount("scratch", scratch, "tmpfs", 0, "mode=700"); err != nil {
-		return fmt.Errorf("mount scratch folder: %w", err)
+		return fmt.Errorf("mount scratch directory: %w", err)
 	}
 	return LoopbackUp()
 }
@@ -112,7 +112,7 @@ func LoopbackUp() error {
 	}
 	r.SetUint16(unix.IFF_UP)
 	if err := unix.IoctlIfreq(s, unix.SIOCSIFFLAGS, r); err != nil {
-		return fmt.Errorf("switch on loopback interface: %w", err)
+		return fmt.Errorf("bring up loopback interface: %w", err)
 	}
 	return nil
 }

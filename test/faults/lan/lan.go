@@ -64,7 +64,7 @@ type host struct {
 // New makes a network. The caller closes it.
 func New(hosts int) (*Network, error) {
 	if hosts < 1 || hosts > HostsMax {
-		return nil, fmt.Errorf("a network has 1 to %d hosts, not %d", HostsMax, hosts)
+		return nil, fmt.Errorf("a network must have 1 to %d hosts, got %d", HostsMax, hosts)
 	}
 	n := &Network{cut: map[link]bool{}}
 	for i := range hosts {
@@ -131,7 +131,7 @@ func attach(address netip.Addr) (_ *os.File, err error) {
 		request uint
 		set     func(r *unix.Ifreq) error
 	}{
-		{"make interface", fd, unix.TUNSETIFF, func(r *unix.Ifreq) error {
+		{"create interface", fd, unix.TUNSETIFF, func(r *unix.Ifreq) error {
 			r.SetUint16(unix.IFF_TUN | unix.IFF_NO_PI)
 			return nil
 		}},
@@ -141,11 +141,11 @@ func attach(address netip.Addr) (_ *os.File, err error) {
 		{"set netmask", s, unix.SIOCSIFNETMASK, func(r *unix.Ifreq) error {
 			return r.SetInet4Addr([]byte{255, 255, 255, 0})
 		}},
-		{"set size of packets", s, unix.SIOCSIFMTU, func(r *unix.Ifreq) error {
+		{"set MTU", s, unix.SIOCSIFMTU, func(r *unix.Ifreq) error {
 			r.SetUint32(mtu)
 			return nil
 		}},
-		{"switch on interface", s, unix.SIOCSIFFLAGS, func(r *unix.Ifreq) error {
+		{"bring up interface", s, unix.SIOCSIFFLAGS, func(r *unix.Ifreq) error {
 			r.SetUint16(unix.IFF_UP | unix.IFF_RUNNING)
 			return nil
 		}},

@@ -97,15 +97,15 @@ func (c *column) categoryProblem() Problem {
 	case c.values == nil:
 	case len(c.values) == 0:
 		return Problem{
-			fmt.Sprintf("the column %q has texts, and the model has no list of those that it knows", c.name),
+			fmt.Sprintf("column %q is categorical, but the model does not list its categories", c.name),
 			"encode it with a OneHotEncoder or an OrdinalEncoder",
 		}
 	}
 	for _, v := range c.values {
 		if !abi.ValidLabel(v) {
 			return Problem{
-				fmt.Sprintf("the column %q has the category %q, which cannot be shown as it is", c.name, v),
-				"give it a name without hidden characters and spaces at its ends",
+				fmt.Sprintf("column %q has the category %q, which cannot be displayed safely", c.name, v),
+				"rename the category without invisible characters or leading and trailing spaces",
 			}
 		}
 	}

@@ -32,7 +32,8 @@ func (c *client) countWords(m *onnx.Model, rows [][]cell) (*onnx.Model, error) {
 	for _, w := range c.words {
 		counts := gridOf(values[w.made])
 		if counts.cols != len(w.terms) {
-			return nil, Problem{What: fmt.Sprintf("%s counts %d terms and knows %d", w.node.Name,
+			return nil, Problem{What: fmt.Sprintf("%s outputs %d term counts, but its vocabulary has %d "+
+				"terms", w.node.Name,
 				counts.cols, len(w.terms))}
 		}
 		if w.log {
@@ -113,8 +114,8 @@ func (w *words) weigh(m *onnx.Model, to string) error {
 	w.log = follows(math.Log1p) || follows(func(n float64) float64 { return 1 + math.Log(n) })
 	if !w.log && !follows(func(n float64) float64 { return n }) {
 		return Problem{
-			fmt.Sprintf("what is done with the counts of %s before their norm is taken is not supported",
-				w.node.Name), "take a TfidfVectorizer, or a CountVectorizer",
+			fmt.Sprintf("the transformation of the counts of %s before normalisation is not supported",
+				w.node.Name), "use a TfidfVectorizer or a CountVectorizer",
 		}
 	}
 	weights := out.row(0)

@@ -48,14 +48,15 @@ func (c *client) readable() error {
 		return nil
 	}
 	p := Problem{
-		fmt.Sprintf("what clients have to know of the model are %d KB, and %d KB can be", size>>10,
-			(recipe.BytesMax-restBytes)>>10), "put rare categories together, as min_frequency of OneHotEncoder does",
+		fmt.Sprintf("the client's part of the model takes %d KB; the limit is %d KB", size>>10,
+			(recipe.BytesMax-restBytes)>>10), "merge rare categories, for example with min_frequency of " +
+			"OneHotEncoder",
 	}
 	switch {
 	case c.walk != nil:
-		p.Try = "fewer and smaller trees, such as 50 with max_leaf_nodes=100, are mostly as good"
+		p.Try = "use fewer and smaller trees; 50 with max_leaf_nodes=100 are usually as accurate"
 	case c.words != nil:
-		p.Try = "count fewer words, as TfidfVectorizer(max_features=5000) does"
+		p.Try = "use a smaller vocabulary, such as TfidfVectorizer(max_features=5000)"
 	}
 	return p
 }
@@ -113,8 +114,8 @@ func (s *search) matrices(
 		return d, compiled, costs, err
 	}
 	return nil, nil, Costs{}, Problem{
-		What: "a layer has more numbers than any parameter set has slots",
-		Try:  "smaller pictures, fewer channels or a larger stride can be imported",
+		What: "a layer has more values than any parameter set has slots",
+		Try:  "use smaller images, fewer channels or a larger stride",
 	}
 }
 

@@ -80,14 +80,15 @@ func look(whole *onnx.Model, t *table) (*view, error) {
 	v.model = m
 	a := answerOf(m)
 	if len(a.outputs()) == 0 {
-		return v, Problem{What: "the model has no output", Try: "export it with its answers"}
+		return v, Problem{What: "the model has no output", Try: "export it with its predictions as " +
+			"outputs"}
 	}
 	if v.values, err = evaluate(m, t, a); err != nil {
 		return v, err
 	}
 	var ok bool
 	if v.ending, ok = findEnding(m, a, v.values); !ok {
-		return v, Problem{What: "what follows the last weights of the model is not known"}
+		return v, Problem{What: "the operators after the model's last weights are not supported"}
 	}
 	v.found = analyse(m, v.ending.scores, v.shape)
 	return v, nil

@@ -96,7 +96,8 @@ func allHold(depth int) []float64 {
 // lowerTrees finds the layers of a model with trees.
 func (s *search) lowerTrees(m *mapper, n *onnx.Node, t *table) (*fitted, error) {
 	if m.shape(n.Outputs[0]) == nil {
-		return nil, Problem{What: fmt.Sprintf("the trees of %s have no rows of answers", n.Name)}
+		return nil, Problem{What: fmt.Sprintf("the trees of %s do not output one prediction per row",
+			n.Name)}
 	}
 	sources, err := m.sourcesOf(n)
 	if err != nil {
@@ -109,14 +110,14 @@ func (s *search) lowerTrees(m *mapper, n *onnx.Node, t *table) (*fitted, error) 
 	after = after.mixed(s.ending)
 	if asksWords(sources) {
 		return nil, Problem{
-			fmt.Sprintf("the trees of %s ask how often a word is in a text", n.Name),
-			"a linear model of the words can be imported",
+			fmt.Sprintf("the trees of %s split on word counts", n.Name),
+			"use a linear model for text features",
 		}
 	}
 	if len(after.parts) != 1 {
 		return nil, Problem{
-			fmt.Sprintf("the answer does not follow from the trees of %s alone", n.Name),
-			"one forest, or gradient boosting, can be imported in place of several models",
+			fmt.Sprintf("the prediction does not depend on the trees of %s alone", n.Name),
+			"use a single forest or gradient boosting instead of several models",
 		}
 	}
 	if s.options.Edges == EdgesWalk {
@@ -131,10 +132,10 @@ func (s *search) lowerTrees(m *mapper, n *onnx.Node, t *table) (*fitted, error) 
 	}
 	if deepest > depthMax || leaves > leavesMax {
 		return nil, Problem{
-			fmt.Sprintf("the trees of %s are %d deep and have %d leaves, and at most %d and %d can be", n.Name,
+			fmt.Sprintf("the trees of %s have depth %d and %d leaves; the limits are %d and %d", n.Name,
 				deepest, leaves, depthMax, leavesMax),
-			"train them with max_depth=6, or boosted ones with max_depth=3, which are mostly as good, or let " +
-				"all see the trees with --edges walk",
+			"train them with max_depth=6 (max_depth=3 if boosted), which is usually as accurate, or make " +
+				"the trees public with --edges walk",
 		}
 	}
 	// More edges make keys and constants larger, and answers more like the original's.
@@ -157,9 +158,10 @@ func (s *search) lowerTrees(m *mapper, n *onnx.Node, t *table) (*fitted, error) 
 		}
 	}
 	return nil, Problem{
-		fmt.Sprintf("with edges at even steps %.1f %% of the answers stay the same", 100*same.Share),
-		fmt.Sprintf("take those of the trees with --edges model, which all can see then, or accept it with "+
-			"--agree %.3f", max(0, same.Share-0.0005)),
+		fmt.Sprintf("with evenly spaced thresholds, %.1f %% of the predictions stay the same",
+			100*same.Share),
+		fmt.Sprintf("use the trees' own thresholds with --edges model, which makes them public, or "+
+			"accept the loss with --agree %.3f", max(0, same.Share-0.0005)),
 	}
 }
 

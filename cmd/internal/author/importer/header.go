@@ -55,8 +55,8 @@ func checkHeader(header *ingest.Table) error {
 			continue
 		}
 		return Problem{
-			fmt.Sprintf("no line names the columns: the first has the number %.40q", c.Text),
-			"put a line with the names above the rows",
+			fmt.Sprintf("the table has no header: its first line contains the number %.40q", c.Text),
+			"add a first line with the column names",
 		}
 	}
 	return nil

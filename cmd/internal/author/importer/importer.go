@@ -124,8 +124,8 @@ func nameOf(o Options) (string, error) {
 	if o.Name != "" {
 		if !abi.ValidName(o.Name) || strings.Trim(o.Name, ". ") == "" {
 			return "", Problem{
-				fmt.Sprintf("%q cannot be the name of a Brain", o.Name),
-				"take up to 64 letters from a to z, digits, spaces, _, - and .",
+				fmt.Sprintf("%q is not a valid Brain name", o.Name),
+				"use up to 64 letters from a to z, digits, spaces, _, - and .",
 			}
 		}
 		return o.Name, nil
@@ -146,7 +146,7 @@ func readBounded(path string, limit int64) ([]byte, error) {
 		return nil, err
 	}
 	if !info.Mode().IsRegular() || info.Size() > limit {
-		return nil, fmt.Errorf("%w: %s is no file of at most %d MB", ErrModel, path, limit>>20)
+		return nil, fmt.Errorf("%w: %s is not a regular file of at most %d MB", ErrModel, path, limit>>20)
 	}
 	return os.ReadFile(path)
 }
@@ -234,7 +234,7 @@ func evaluate(m *onnx.Model, t *table, a answer) (map[string]*onnx.Tensor, error
 	values, err := m.Run(given, want...)
 	if err != nil {
 		return nil, Problem{
-			fmt.Sprintf("the model cannot be run: %v", err), "see whether onnxruntime runs it",
+			fmt.Sprintf("the model cannot be evaluated: %v", err), "check that onnxruntime can run it",
 		}
 	}
 	maps.Copy(values, given)

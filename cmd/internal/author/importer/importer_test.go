@@ -95,9 +95,9 @@ func TestWrongOrder(t *testing.T) {
 		name, header, want string
 		columns, labels    []string
 	}{
-		{name: "labels reversed", labels: []string{"krank", ">50 % (gut)"}, want: "no better than always answering"},
-		{name: "columns sorted", columns: []string{"chol", "Alter (Jahre)"}, want: "no better than always answering"},
-		{name: "an id column", header: "id,Alter,chol,disease", want: "the model takes 2 columns, and the rows have 4"},
+		{name: "labels reversed", labels: []string{"krank", ">50 % (gut)"}, want: "no better than always predicting"},
+		{name: "columns sorted", columns: []string{"chol", "Alter (Jahre)"}, want: "no better than always predicting"},
+		{name: "an id column", header: "id,Alter,chol,disease", want: "the model expects 2 columns, but the table has 4"},
 		{name: "a name that is missing", columns: []string{"Alter (Jahre)", "col"}, want: `no column "col"`},
 		{name: "right", labels: []string{">50 % (gut)", "krank"}},
 	} {
@@ -177,7 +177,7 @@ func TestNames(t *testing.T) {
 func TestFewRows(t *testing.T) {
 	model := file(t, 2, risk())
 	_, err := importer.Import(t.Context(), options(t, model, people(t, 20, header)))
-	if !errors.Is(err, importer.ErrModel) || !strings.Contains(err.Error(), "fewer than 30") {
+	if !errors.Is(err, importer.ErrModel) || !strings.Contains(err.Error(), "at least 30") {
 		t.Errorf("20 rows: %v", err)
 	}
 	r, err := importer.Import(t.Context(), options(t, model, people(t, 90, header)))
@@ -210,14 +210,14 @@ func TestRefusals(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, line := range []string{
-		`Softmax +my Softmax +2 +refused: a mean`, `Floor +my Floor +2 +curve`, `Add +my Add +2 +lost`,
+		`Softmax +my Softmax +2 +refused: use a mean`, `Floor +my Floor +2 +curve`, `Add +my Add +2 +lost`,
 		`LinearClassifier +my LinearClassifier +2 +lost, tail`,
 	} {
 		if !regexp.MustCompile("(?m)^" + line).MatchString(graph) {
 			t.Errorf("the graph has no line %q:\n%s", line, graph)
 		}
 	}
-	for _, want := range []string{"Softmax (my Softmax)", "Max (my Max)", "can be imported"} {
+	for _, want := range []string{"Softmax (my Softmax)", "Max (my Max)", "instead of attention"} {
 		if !strings.Contains(err.Error(), want) {
 			t.Errorf("%v does not say %q", err, want)
 		}

@@ -38,8 +38,8 @@ func newJudge(
 	if len(o.Labels) > 0 {
 		if a.names != nil && !slices.Equal(a.names, o.Labels) && !codes(a.names) {
 			return nil, Problem{
-				fmt.Sprintf("--labels has another order or other names than the model itself, which has %s",
-					list(a.names)), "leave --labels out",
+				fmt.Sprintf("--labels differs in order or names from the model's own classes, which are %s",
+					list(a.names)), "omit --labels",
 			}
 		}
 		j.labels = o.Labels
@@ -95,9 +95,10 @@ func newJudge(
 func (j *judge) findTruth(texts, columns []string, classes int) error {
 	if len(j.labels) != classes {
 		return Problem{
-			What: fmt.Sprintf("the model tells %d labels apart, and there are %d: %s", classes, len(j.labels),
+			What: fmt.Sprintf("the model has %d classes, but there are %d labels: %s",
+				classes, len(j.labels),
 				list(j.labels)),
-			Try: "name all in the model's order with --labels",
+			Try: "list all classes in the model's order with --labels",
 		}
 	}
 	for _, text := range texts {
@@ -107,13 +108,14 @@ func (j *judge) findTruth(texts, columns []string, classes int) error {
 		return nil
 	}
 	p := Problem{
-		fmt.Sprintf("the column %q has %s, and the model answers %s", columns[0], list(different(texts)),
+		fmt.Sprintf("column %q contains %s, but the model predicts %s",
+			columns[0], list(different(texts)),
 			list(j.labels)),
-		"write the right answers as the model does, or name their column with --label",
+		"write the true labels as the model does, or name their column with --label",
 	}
 	if codes(j.labels) {
-		p.Try = "say with --labels what these numbers stand for, or name the column with the right answers " +
-			"with --label"
+		p.Try = "name the classes that these numbers stand for with --labels, or name the target " +
+			"column with --label"
 	}
 	return p
 }
@@ -202,9 +204,9 @@ func (j *judge) guessOrder(truth []string, classes int) error {
 	})
 	if len(j.labels) != classes {
 		return Problem{
-			What: fmt.Sprintf("the model tells %d labels apart, and the rows have %d: %s", classes,
+			What: fmt.Sprintf("the model has %d classes, but the rows have %d: %s", classes,
 				len(j.labels), list(j.labels)),
-			Try: "name all in the model's order with --labels",
+			Try: "list all classes in the model's order with --labels",
 		}
 	}
 	j.note = "the file does not name the labels: they are in the order of the alphabet, which the rows " +
@@ -240,8 +242,9 @@ func (j *judge) nameNumbers(a answer, t *table) error {
 			v, err := ingest.Number(text, '.')
 			if err != nil {
 				return Problem{
-					What: fmt.Sprintf("the column %q has %.80q, and the model answers numbers", t.labels[c], text),
-					Try:  "name the column with the right numbers with --label",
+					What: fmt.Sprintf("column %q contains %.80q, but the model predicts numbers",
+						t.labels[c], text),
+					Try: "name the numeric target column with --label",
 				}
 			}
 			j.right.row(i)[c] = v

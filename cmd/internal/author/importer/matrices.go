@@ -83,9 +83,10 @@ const (
 
 func tooMany(tensor string, rows, cols int) error {
 	return Problem{
-		fmt.Sprintf("the layer that leads to %s has %d inputs and %d outputs, too many to find their weights",
+		fmt.Sprintf("the layer that produces %s has %d inputs and %d outputs, too many to extract its "+
+			"weights",
 			tensor, cols, rows),
-		"smaller pictures, fewer channels or a larger stride can be imported",
+		"use smaller images, fewer channels or a larger stride",
 	}
 }
 

@@ -24,10 +24,10 @@ func (t *table) dropEmpty(m *onnx.Model) error {
 				rows, truth = append(rows, row), append(truth, t.truth[at])
 			}
 		}
-		gone := fmt.Sprintf("%q is empty in %d rows, and the model has nothing that stands in for a number",
+		gone := fmt.Sprintf("%q is empty in %d rows, and the model does not impute missing values",
 			col.name, len(t.rows)-len(rows))
 		if len(rows) < rowsMin {
-			return Problem{gone, "fill the cells, or train the model with a SimpleImputer"}
+			return Problem{gone, "fill in the cells, or train the model with a SimpleImputer"}
 		}
 		t.rows, t.truth, t.unread = rows, truth, append(t.unread, gone)
 	}

@@ -41,7 +41,7 @@ func (m *mapper) layersOf(a *analysis, values func(tensor string) grid) (*networ
 				return nil, err
 			}
 			if len(affine.parts) == 0 {
-				return nil, fmt.Errorf("%w: %s does not depend on the columns", ErrModel, arg)
+				return nil, fmt.Errorf("%w: %s does not depend on the input features", ErrModel, arg)
 			}
 			for i, p := range affine.parts {
 				if len(a.steps) == 1 || p.rows*p.cols <= abi.VectorLengthMax {

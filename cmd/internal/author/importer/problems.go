@@ -54,58 +54,58 @@ func (Problems) Unwrap() error { return ErrModel }
 // place.
 func reasons() map[string]Problem {
 	steps := Problem{
-		"a recurrent layer takes about 9 levels for each step, and there are 17",
-		"a 1-D convolution over the steps can be imported",
+		"a recurrent layer needs about 9 levels per time step, and only 17 are available",
+		"use a 1-D convolution over the time steps",
 	}
 	divides := Problem{
-		"it divides by encrypted numbers", "a BatchNormalization in its place can be imported",
+		"it divides by encrypted values", "use a BatchNormalization instead",
 	}
 	tops := Problem{
-		"a maximum of encrypted numbers takes too many levels",
-		"put an AveragePool in its place and train a few epochs more",
+		"a maximum of encrypted values needs too many levels",
+		"replace it with an AveragePool and train for a few more epochs",
 	}
 	shapes := Problem{
-		"it changes numbers in a way that would have to be done on encrypted ones",
-		"a StandardScaler in place of a PowerTransformer, QuantileTransformer or Binarizer can be imported",
+		"this transformation cannot be computed on encrypted values",
+		"use a StandardScaler instead of a PowerTransformer, QuantileTransformer or Binarizer",
 	}
 	return map[string]Problem{
 		"Less": shapes, "Greater": shapes, "Where": shapes, "Pow": shapes, "Binarizer": shapes,
 		"ReduceProd": {
-			"it multiplies columns with each other, as PolynomialFeatures does",
-			"put the products into the rows as columns of their own, or take a network with one hidden layer",
+			"it multiplies features with each other, as PolynomialFeatures does",
+			"add the products to the data as separate columns, or use a network with one hidden layer",
 		},
 		"ArgMax": {
-			"it takes the label of a model within the model, as AdaBoost and hard voting do",
-			"gradient boosting, a random forest, or voting=\"soft\" can be imported",
+			"it uses the predicted class of an inner model, as AdaBoost and hard voting do",
+			"use gradient boosting, a random forest, or voting=\"soft\"",
 		},
 		"MaxPool": tops, "GlobalMaxPool": tops, "Max": tops, "ReduceMax": tops, "TopK": tops,
 		"GRU": steps, "LSTM": steps, "RNN": steps, "Loop": steps,
 		"Scan": {
-			"it repeats a part of the model, as nearest neighbours and recurrent layers do",
-			"a network with one hidden layer can be imported",
+			"it loops over a subgraph, as nearest neighbours and recurrent layers do",
+			"use a network with one hidden layer",
 		},
 		"LayerNormalization": divides, "InstanceNormalization": divides, "GroupNormalization": divides,
 		"LpNormalization": divides,
 		"Normalizer": {
 			"it divides each row by its norm, which is encrypted",
-			"a StandardScaler in its place can be imported",
+			"use a StandardScaler instead",
 		},
 		"Div": {
-			"it divides by encrypted numbers", "a fixed number, or a BatchNormalization, can be imported",
+			"it divides by encrypted values", "divide by a constant, or use a BatchNormalization",
 		},
 		"Softmax": {
-			"within the model it divides by encrypted numbers",
-			"a mean over the steps in place of attention can be imported",
+			"in a hidden layer it divides by encrypted values",
+			"use a mean over the time steps instead of attention",
 		},
 		"MatMul": {
 			"it multiplies two encrypted matrices, as attention does",
-			"a mean over the steps in place of attention can be imported",
+			"use a mean over the time steps instead of attention",
 		},
 		"SVMClassifier": {
-			"its kernel is not supported", "a linear SVM, or a network with one hidden layer, can be imported",
+			"its kernel is not supported", "use a linear SVM or a network with one hidden layer",
 		},
 		"SVMRegressor": {
-			"its kernel is not supported", "a linear SVR, or a network with one hidden layer, can be imported",
+			"its kernel is not supported", "use a linear SVR or a network with one hidden layer",
 		},
 	}
 }
@@ -122,8 +122,8 @@ func problemOf(n *onnx.Node) Problem {
 	}
 	if p.What == "" {
 		p = Problem{
-			"it cannot be computed on encrypted numbers",
-			"a linear model, a small network or trees can be",
+			"it cannot be computed on encrypted values",
+			"use a linear model, a small network or decision trees",
 		}
 	}
 	p.What = fmt.Sprintf("%s (%s): %s", op, n.Name, p.What)

@@ -221,11 +221,12 @@ func (j *judge) plausible() error {
 	if !ok {
 		return nil
 	}
-	order := "check that the columns are in the order and the units of the training, and name them with " +
-		"--columns"
+	order := "check that the columns have the same order and units as in training, and name them " +
+		"with --columns"
 	if j.labels == nil {
 		if q < 0 {
-			return Problem{"the model itself answers worse than the mean of the right answers would", order}
+			return Problem{"the original model is less accurate than predicting the mean of the targets",
+				order}
 		}
 		return nil
 	}
@@ -248,14 +249,14 @@ func (j *judge) plausible() error {
 	usual := float64(count[top]) / float64(len(j.truth))
 	const chance = 1.1 // times what guessing gives
 	if q <= usual && recall/float64(max(1, seen)) < chance/float64(max(1, seen)) {
-		order += "; name the labels in its order with --labels"
+		order += "; list the classes in the model's order with --labels"
 		if names, share := j.likely(); share > (1+usual)/2 {
-			order = fmt.Sprintf("with --labels %q it is right on %.1f %%: see whether that is the order of the "+
-				"training", strings.Join(names, ","), 100*share)
+			order = fmt.Sprintf("with --labels %q its accuracy is %.1f %%: check whether that is the "+
+				"class order used in training", strings.Join(names, ","), 100*share)
 		}
 		return Problem{
-			fmt.Sprintf("the model itself is right on %.1f %% of the rows, no better than always answering %s "+
-				"(%.1f %%)", 100*q, j.labels[top], 100*usual), order,
+			fmt.Sprintf("the original model has an accuracy of %.1f %% on the rows, no better than always "+
+				"predicting %s (%.1f %%)", 100*q, j.labels[top], 100*usual), order,
 		}
 	}
 	return nil

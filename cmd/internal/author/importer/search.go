@@ -197,8 +197,9 @@ func (s *search) curves() (choice, error) {
 	all := s.candidates()
 	if len(all) == 0 {
 		return choice{}, Problem{
-			What: "the model has too many layers: even with degree 3 it needs more levels than there are",
-			Try:  "one with fewer hidden layers can be imported",
+			What: "the model has too many layers: even with degree 3 it needs more levels than are " +
+				"available",
+			Try: "use fewer hidden layers",
 		}
 	}
 	best, good := -1.0, choice{}
@@ -233,9 +234,11 @@ func (s *search) curves() (choice, error) {
 		}
 	}
 	return good, Problem{
-		What: fmt.Sprintf("with polynomials in place of its curves at most %.1f %% of the answers stay the same",
+		What: fmt.Sprintf("with polynomials in place of its activations, at most %.1f %% of the "+
+			"predictions stay the same",
 			100*best),
-		Try: fmt.Sprintf("accept that with --agree %.3f, or take a model with one hidden layer", max(0, best-0.0005)),
+		Try: fmt.Sprintf("accept that with --agree %.3f, or use a model with one hidden layer",
+			max(0, best-0.0005)),
 	}
 }
 
@@ -349,8 +352,8 @@ func (s *search) deploy(d *draft, levels int) (*fhe.Compiled, Costs, error) {
 		}
 	}
 	return nil, Costs{}, Problem{
-		What: "no parameter set has room for the model",
-		Try:  "a lower --degree needs fewer levels; a model with fewer hidden layers, too",
+		What: "no parameter set is large enough for the model",
+		Try:  "use a lower --degree or fewer hidden layers; both need fewer levels",
 	}
 }
 
@@ -369,7 +372,7 @@ func (s *search) deployDots(d *draft, frac int) (*fhe.Compiled, Costs, error) {
 			return compiled, costs, nil
 		}
 	}
-	return nil, Costs{}, fmt.Errorf("%w: no scale has room for the scores: %w", ErrModel, err)
+	return nil, Costs{}, fmt.Errorf("%w: the scores do not fit at any scale: %w", ErrModel, err)
 }
 
 // dotScaleMin is the smallest scale that leaves something of a number, in bits.

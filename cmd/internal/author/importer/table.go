@@ -64,7 +64,7 @@ func (h *heads) take(name, what string) (string, error) {
 	i := findName(name, h.left)
 	if i < 0 {
 		return "", Problem{
-			What: fmt.Sprintf("the rows have no column %q, which %s", name, what),
+			What: fmt.Sprintf("the table has no column %q, which %s", name, what),
 			Try:  "the columns are " + list(h.names),
 		}
 	}
@@ -119,21 +119,21 @@ func assign(header *ingest.Table, m *onnx.Model, o Options) (*table, error) {
 	if len(chosen) != len(places) {
 		return nil, countProblem(len(places), len(chosen), h.left, t.labels)
 	}
-	if chosen, err = h.takeAll(chosen, "the model takes"); err != nil {
+	if chosen, err = h.takeAll(chosen, "the model expects"); err != nil {
 		return nil, err
 	}
 	for i, name := range chosen {
 		if !abi.ValidLabel(name) {
 			return nil, Problem{
-				What: fmt.Sprintf("the column %q cannot be shown as it is", name),
-				Try:  "give it a name of at most 256 bytes without hidden characters",
+				What: fmt.Sprintf("the name of column %q cannot be displayed safely", name),
+				Try:  "give it a name of at most 256 bytes without invisible characters",
 			}
 		}
 		places[i].name = name
 	}
 	t.client.columns = places
 	if found := h.labelled(header, labelsIn(m)); len(t.labels) == 0 && len(found) == 1 {
-		if t.labels, err = h.takeAll(found, "has the right answers"); err != nil {
+		if t.labels, err = h.takeAll(found, "holds the targets"); err != nil {
 			return nil, err
 		}
 	}
@@ -183,9 +183,9 @@ func (t *table) checkNumbers(header *ingest.Table, names []string) error {
 		return nil
 	}
 	return Problem{
-		fmt.Sprintf("the model takes numbers, and %s", list(texts)),
-		"write numbers without units; name the columns that the model takes with --columns, and that with " +
-			"the right answers with --label, or see whether one is missing",
+		fmt.Sprintf("the model expects numbers, but %s", list(texts)),
+		"write numbers without units; name the feature columns with --columns and the target column " +
+			"with --label, or check whether a column is missing",
 	}
 }
 
@@ -257,11 +257,13 @@ func countProblem(takes, have int, left, labels []string) Problem {
 		have = len(left)
 	}
 	p := Problem{
-		What: fmt.Sprintf("the model takes %d columns, and the rows have %d: %s", takes, have, list(left)),
-		Try:  "leave out others with --ignore, or name those that the model takes, in its order, with --columns",
+		What: fmt.Sprintf("the model expects %d columns, but the table has %d: %s",
+			takes, have, list(left)),
+		Try: "exclude extra columns with --ignore, or list the feature columns in the model's order " +
+			"with --columns",
 	}
 	if len(labels) > 0 {
-		p.What += ", beside " + list(labels)
+		p.What += ", besides " + list(labels)
 	}
 	return p
 }
@@ -308,14 +310,15 @@ func (t *table) read(raw []byte, header []ingest.Cell) error {
 	}
 	if all := len(t.rows) + len(t.unread); len(t.rows) < rowsMin && all >= rowsMin {
 		return Problem{
-			fmt.Sprintf("%d of %d rows can be read; the first that cannot: %s", len(t.rows), all, t.unread[0]),
-			"write the rows as those that the model was trained with",
+			fmt.Sprintf("only %d of %d rows can be read; the first error is: %s",
+				len(t.rows), all, t.unread[0]),
+			"use the same format as in the training data",
 		}
 	}
 	if len(t.rows) < rowsMin {
 		return Problem{
-			fmt.Sprintf("there are %d rows, and fewer than %d show nothing", len(t.rows), rowsMin),
-			"give rows that the model was not trained with, 900 or more if you have them",
+			fmt.Sprintf("the table has %d rows, but at least %d are needed", len(t.rows), rowsMin),
+			"provide rows that the model was not trained on, 900 or more if you have them",
 		}
 	}
 	for i := range t.client.columns {
@@ -348,7 +351,8 @@ func (c *client) take(r rows.Row) ([]cell, error) {
 				return nil, fmt.Errorf("line %d: %s is empty", r.Line, col.name)
 			}
 			if col.values != nil && !slices.Contains(col.values, row[i].text) {
-				return nil, fmt.Errorf("line %d: %s is %.80q, which the model does not know", r.Line, col.name,
+				return nil, fmt.Errorf("line %d: %s is %.80q, which is not one of the model's categories",
+					r.Line, col.name,
 					row[i].text)
 			}
 			continue

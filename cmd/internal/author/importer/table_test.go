@@ -38,14 +38,14 @@ func TestTables(t *testing.T) {
 		name, want string
 		change     func([]string) []string
 	}{
-		{"no header", "no line names the columns", func(r []string) []string { return r[1:] }},
+		{"no header", "the table has no header", func(r []string) []string { return r[1:] }},
 		{"a unit", `"chol" has "`, func(r []string) []string {
 			for i := range r[1:] {
 				r[i+1] = strings.Replace(r[i+1], ",", ",mg ", 1)
 			}
 			return r
 		}},
-		{"other labels", "the model answers >50 % (gut), krank; write", replaced("krank", "1", ">50 % (gut)", "0")},
+		{"other labels", "the model predicts >50 % (gut), krank; write", replaced("krank", "1", ">50 % (gut)", "0")},
 		{"no label and a column less", `"disease" has "`, func(r []string) []string {
 			for i := range r {
 				r[i] = r[i][strings.Index(r[i], ",")+1:]
@@ -60,7 +60,7 @@ func TestTables(t *testing.T) {
 	}
 	o := options(t, file(t, 2, unnamed()), changed(t, replaced(">50 % (gut)", "well")))
 	if _, err := importer.Import(t.Context(), o); err == nil ||
-		!strings.Contains(err.Error(), `with --labels "well,krank" it is right on 100.0 %`) {
+		!strings.Contains(err.Error(), `with --labels "well,krank" its accuracy is 100.0 %`) {
 		t.Errorf("labels in another order: %v", err)
 	}
 }

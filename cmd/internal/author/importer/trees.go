@@ -109,8 +109,9 @@ func (m *mapper) sourcesOf(n *onnx.Node) ([]source, error) {
 			s := m.client.slots[c]
 			if out[i].column >= 0 && out[i].column != s.column {
 				return nil, Problem{
-					fmt.Sprintf("the trees of %s ask about mixtures of columns, as a PCA makes them", n.Name),
-					"train the trees on the columns themselves",
+					fmt.Sprintf("the trees of %s split on combinations of features, such as those of a PCA",
+						n.Name),
+					"train the trees on the original features",
 				}
 			}
 			out[i].column = s.column

@@ -43,7 +43,7 @@ func (c *client) findWords(m *onnx.Model) error {
 		}
 		if w.tokens.Characters == "" {
 			return Problem{
-				fmt.Sprintf("%s gets no words", n.Name), "export the vectorizer with its tokenizer",
+				fmt.Sprintf("%s has no tokenizer", n.Name), "export the vectorizer with its tokenizer",
 			}
 		}
 		if err := w.findColumn(m, c); err != nil {
@@ -81,14 +81,14 @@ func (w *words) findColumn(m *onnx.Model, c *client) error {
 	if at < 0 {
 		return Problem{
 			fmt.Sprintf("%s counts the words of several columns together", w.node.Name),
-			"take a vectorizer for each column, in a ColumnTransformer",
+			"use one vectorizer per column, in a ColumnTransformer",
 		}
 	}
 	col := &c.columns[at]
 	if col.text {
 		return Problem{
-			fmt.Sprintf("%s is the second that counts the words of %q", w.node.Name, col.name),
-			"take one vectorizer for each column",
+			fmt.Sprintf("%s is a second vectorizer for column %q", w.node.Name, col.name),
+			"use one vectorizer per column",
 		}
 	}
 	col.values, col.text, w.column = nil, true, at
@@ -109,8 +109,8 @@ func (w *words) cut(n *onnx.Node) error {
 		}
 		if len(n.Texts("stopwords")) > 0 {
 			return Problem{
-				fmt.Sprintf("%s leaves words out of the text", n.Name),
-				"leave them out of the vocabulary instead, as TfidfVectorizer(stop_words=...) does",
+				fmt.Sprintf("%s removes stop words from the text", n.Name),
+				"remove them from the vocabulary instead, as TfidfVectorizer(stop_words=...) does",
 			}
 		}
 	case "Tokenizer":
@@ -135,8 +135,8 @@ func (w *words) cut(n *onnx.Node) error {
 			return nil
 		}
 		return Problem{
-			fmt.Sprintf("%s cuts texts by the expression %q", n.Name, pattern),
-			"take a token_pattern such as [a-zA-Z0-9_]+",
+			fmt.Sprintf("%s tokenizes with the unsupported pattern %q", n.Name, pattern),
+			"use a token_pattern such as [a-zA-Z0-9_]+",
 		}
 	}
 	return nil
@@ -152,7 +152,7 @@ func (w *words) list() error {
 	pool, starts, places := n.Texts("pool_strings"), n.Ints("ngram_counts"), n.Ints("ngram_indexes")
 	if n.Text("mode", "TF") != "TF" || n.Int("max_skip_count", 0) != 0 || len(pool) == 0 {
 		return Problem{
-			fmt.Sprintf("%s counts in a way that is not supported", n.Name), "count words one by one",
+			fmt.Sprintf("%s uses an unsupported counting mode", n.Name), "count words one by one",
 		}
 	}
 	w.terms = make([]string, len(places))
@@ -164,7 +164,7 @@ func (w *words) list() error {
 		}
 		for at := start; at+i < end; at += i + 1 {
 			if next >= len(places) || places[next] < 0 || places[next] >= len(w.terms) {
-				return Problem{What: fmt.Sprintf("%s has terms without a place", n.Name)}
+				return Problem{What: fmt.Sprintf("%s has terms without a valid output index", n.Name)}
 			}
 			w.terms[places[next]] = strings.Join(pool[at:at+i+1], between)
 			next++

@@ -41,9 +41,9 @@ func (w *writer) network(f *fitted, slots int) error {
 	spreads := f.spreads(slots)
 	if spreads == len(f.layers) {
 		return Problem{
-			What: fmt.Sprintf("the model has %d answers, too many after a layer of this size",
+			What: fmt.Sprintf("the model has %d outputs, too many after a layer of this size",
 				len(f.layers[spreads-1].arguments[0].offset)),
-			Try: "one with fewer can be imported",
+			Try: "use a model with fewer outputs",
 		}
 	}
 	if spreads > 0 {
@@ -120,7 +120,7 @@ func times(values []float64, by float64) []float64 {
 }
 
 // errRoom is returned if a layer has no place in so many slots.
-var errRoom = errors.New("a layer has more numbers than there are slots")
+var errRoom = errors.New("a layer has more values than there are slots")
 
 // weighted writes a line that does something with as many weights as there are.
 func (w *writer) weighted(do string, values []float64, of string) string {

@@ -113,7 +113,7 @@ func readLabelEncoder(r *reader, s *source) error {
 		}
 	}
 	if keys == nil || values == nil || count(keys.Shape) != count(values.Shape) {
-		return errors.New("its keys and values do not fit together")
+		return errors.New("its keys and values do not match")
 	}
 	otherwise := s.Tensor("default_tensor")
 	switch {
@@ -127,7 +127,7 @@ func readLabelEncoder(r *reader, s *source) error {
 		otherwise = &Tensor{Values: []float64{s.Float("default_float", 0)}}
 	}
 	if count(otherwise.Shape) != 1 || (otherwise.Texts != nil) != (values.Texts != nil) {
-		return errors.New("its default does not fit its values")
+		return errors.New("its default does not match its values")
 	}
 	s.Op = "LabelEncoder"
 	s.attributes = map[string]any{
@@ -155,7 +155,7 @@ func (r *reader) transform(s *source, x string) (string, error) {
 	case "SOFTMAX":
 		return r.op(s, "Softmax", nil, x)
 	default:
-		return "", fmt.Errorf("post_transform %s is not read", post)
+		return "", fmt.Errorf("post_transform %s is not supported", post)
 	}
 }
 
@@ -357,13 +357,14 @@ func readMachineRegressor(r *reader, s *source) error {
 	number := s.Int("n_supports", 0)
 	coefficients, vectors := s.Floats("coefficients"), s.Floats("support_vectors")
 	if s.Int("one_class", 0) != 0 {
-		return errors.New("a model of one class is not read")
+		return errors.New("a model with a single class is not supported")
 	}
 	x := s.input(0)
 	var err error
 	if number > 0 {
 		if len(vectors) == 0 || len(vectors)%number != 0 || len(coefficients) != number {
-			return fmt.Errorf("%d support vectors, %d numbers for them and %d coefficients", number,
+			return fmt.Errorf("mismatched sizes: %d support vectors, %d vector elements and %d coefficients",
+				number,
 				len(vectors), len(coefficients))
 		}
 		if x, err = r.kernel(s, vectors, number); err != nil {
@@ -404,7 +405,8 @@ func readMachineClassifier(r *reader, s *source) error {
 	if classes < 2 || classes > 4096 || len(sizes) != classes || len(vectors) == 0 ||
 		len(vectors)%number != 0 || len(coefficients) != (classes-1)*number || len(rho) != pairs ||
 		pairs > (1<<26)/number {
-		return fmt.Errorf("its lists do not fit %d classes and %d support vectors", classes, number)
+		return fmt.Errorf("its attributes do not match %d classes and %d support vectors",
+			classes, number)
 	}
 	x, err := r.kernel(s, vectors, number)
 	if err != nil {
@@ -463,7 +465,8 @@ func (r *reader) decide(s *source, x string, classes int) error {
 		return r.answer(s, won, x, s.classes())
 	}
 	if len(a) != len(b) || len(a) != classes*(classes-1)/2 {
-		return fmt.Errorf("%d and %d numbers for probabilities of %d classes", len(a), len(b), classes)
+		return fmt.Errorf("prob_a and prob_b have %d and %d values for %d classes",
+			len(a), len(b), classes)
 	}
 	slopes, shifts := make([]float64, len(a)), make([]float64, len(b))
 	for i := range a {

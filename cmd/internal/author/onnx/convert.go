@@ -73,7 +73,7 @@ func rewrites() map[string]rewrite {
 	}
 }
 
-func unknownHere(*reader, *source) error { return errors.New("this operator is not known") }
+func unknownHere(*reader, *source) error { return errors.New("unsupported operator") }
 
 // plainly takes an operator of another domain as the one of the table with the same meaning.
 func plainly(op string) rewrite {
@@ -136,7 +136,7 @@ func readConstant(r *reader, s *source) error {
 		}
 	}
 	if t == nil {
-		return errors.New("its value is of a kind that is not read")
+		return errors.New("its value has an unsupported type")
 	}
 	r.model.Constants[s.output(0)] = t
 	r.types[s.output(0)] = kind
@@ -272,7 +272,7 @@ func readReshape(r *reader, s *source) error {
 	return r.emit(s.Node)
 }
 
-const forTraining = "the model was exported for training: export it in its mode for answers " +
+const forTraining = "the model was exported in training mode: export it in inference mode " +
 	"(torch: call model.eval() first)"
 
 func readDropout(r *reader, s *source) error {
@@ -352,8 +352,8 @@ const graphsMax = 8
 func readIf(r *reader, s *source) error {
 	answer := r.model.Constants[s.input(0)]
 	if answer == nil || len(answer.Values) != 1 {
-		return errors.New("what it asks depends on the rows: export the model without branches " +
-			"(torch: dynamo=True, or jit.trace in place of jit.script)")
+		return errors.New("its condition depends on the input: export the model without branches " +
+			"(torch: dynamo=True, or jit.trace instead of jit.script)")
 	}
 	name := "else_branch"
 	if answer.Values[0] != 0 {

@@ -211,8 +211,8 @@ func not(x float64) float64 { return truth(x == 0) }
 // noDropout refuses the one use of Dropout that is not the identity.
 func noDropout(_ *runner, _ *Node, in []*Tensor) ([]*Tensor, error) {
 	if in[2] != nil && len(in[2].Values) == 1 && in[2].Values[0] != 0 {
-		return nil, fmt.Errorf("the model was exported for training: export it in its mode for " +
-			"answers (torch: model.eval())")
+		return nil, fmt.Errorf("the model was exported in training mode: export it in inference mode " +
+			"(torch: model.eval())")
 	}
 	return []*Tensor{in[0]}, nil
 }

@@ -33,7 +33,7 @@ func elementOf(code int32) (element, error) {
 		return element{Type: Text}, nil
 	default:
 		name := format.TensorProto_DataType(code).String()
-		return element{}, fmt.Errorf("elements of the type %s are not read; export float32", name)
+		return element{}, fmt.Errorf("element type %s is not supported; export float32", name)
 	}
 }
 
@@ -44,8 +44,8 @@ func (r *runner) decode(p *format.TensorProto) (*Tensor, element, error) {
 		return nil, kind, err
 	}
 	if p.GetDataLocation() == format.TensorProto_EXTERNAL || len(p.GetExternalData()) > 0 {
-		return nil, kind, errors.New("its numbers are in another file: export one file " +
-			"(torch: external_data=False; onnx: save_as_external_data=False)")
+		return nil, kind, errors.New("its data is in an external file: export a single file (torch: " +
+			"external_data=False; onnx: save_as_external_data=False)")
 	}
 	if len(p.GetDims()) > rankMax {
 		return nil, kind, fmt.Errorf("it has %d axes", len(p.GetDims()))
@@ -59,7 +59,7 @@ func (r *runner) decode(p *format.TensorProto) (*Tensor, element, error) {
 		return nil, kind, err
 	}
 	if have := elements(p); have != size {
-		return nil, kind, fmt.Errorf("the shape %v needs %d elements, and there are %d", shape, size,
+		return nil, kind, fmt.Errorf("shape %v needs %d elements, got %d", shape, size,
 			have)
 	}
 	r.alive += size
@@ -227,7 +227,7 @@ func (r *runner) attributesOf(p *format.NodeProto) (map[string]any, error) {
 		case format.AttributeProto_GRAPH:
 			continue
 		default:
-			return nil, fmt.Errorf("its attribute %q has a type that is not read", a.GetName())
+			return nil, fmt.Errorf("its attribute %q has an unsupported type", a.GetName())
 		}
 		list[a.GetName()] = value
 	}

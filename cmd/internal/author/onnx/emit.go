@@ -46,7 +46,7 @@ func (r *reader) node(p *format.NodeProto, depth int) {
 	}
 	for _, name := range n.Inputs {
 		if !r.has(name) {
-			r.problem("%s: its input %.80q is made by no node", n.title(), name)
+			r.problem("%s: no node produces its input %.80q", n.title(), name)
 			return
 		}
 	}
@@ -97,7 +97,7 @@ func (r *reader) strange(n *Node, domain string) {
 func (r *reader) emit(n *Node) error {
 	does, known := r.table[n.Op]
 	if !known {
-		return fmt.Errorf("the operator %q has no form here", n.Op)
+		return fmt.Errorf("operator %q is not implemented", n.Op)
 	}
 	n.does = does
 	most := does.most
@@ -133,7 +133,7 @@ func (r *reader) emit(n *Node) error {
 			continue
 		}
 		if i >= len(outputs) {
-			return fmt.Errorf("it has no output %d here", i+1)
+			return fmt.Errorf("its output %d is not supported", i+1)
 		}
 		r.model.Constants[name] = outputs[i]
 		r.types[name] = r.gives(n)

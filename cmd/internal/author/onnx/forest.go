@@ -21,7 +21,7 @@ func forest(r *runner, n *Node, in []*Tensor) ([]*Tensor, error) {
 		x = x.as(1, x.Shape[0])
 	}
 	if len(x.Shape) != 2 || x.Shape[1] < f.Columns {
-		return nil, fmt.Errorf("the trees need %d columns, and the shape is %v", f.Columns, x.Shape)
+		return nil, fmt.Errorf("the trees need %d features, got shape %v", f.Columns, x.Shape)
 	}
 	to, err := r.tensor(x.Shape[0], f.Targets)
 	if err != nil {
@@ -101,7 +101,7 @@ func testOf(mode string) (string, error) {
 	case "LEAF":
 		return "", nil
 	default:
-		return "", fmt.Errorf("a branch asks %q, which is not known", mode)
+		return "", fmt.Errorf("unknown node mode %q", mode)
 	}
 }
 
@@ -114,20 +114,21 @@ type leafWeight struct {
 // newForest puts the lists of a file together.
 func newForest(nodes []treeNode, weights []leafWeight, targets int) (*Forest, error) {
 	if targets < 1 || len(nodes) == 0 || targets > (1<<26)/len(nodes) {
-		return nil, fmt.Errorf("%d targets of %d branches", targets, len(nodes))
+		return nil, fmt.Errorf("invalid ensemble size: %d targets and %d nodes", targets, len(nodes))
 	}
 	at := make(map[[2]int]int, len(nodes))
 	for i, n := range nodes {
 		key := [2]int{n.tree, n.id}
 		if _, twice := at[key]; twice {
-			return nil, fmt.Errorf("branch %d of tree %d is there twice", n.id, n.tree)
+			return nil, fmt.Errorf("duplicate node %d in tree %d", n.id, n.tree)
 		}
 		at[key] = i
 	}
 	for _, w := range weights {
 		i, ok := at[[2]int{w.tree, w.id}]
 		if !ok || nodes[i].branch.Test != "" || w.target < 0 || w.target >= targets {
-			return nil, fmt.Errorf("a weight belongs to no leaf: branch %d of tree %d", w.id, w.tree)
+			return nil, fmt.Errorf("a weight refers to node %d of tree %d, which is not a leaf",
+				w.id, w.tree)
 		}
 		leaf := &nodes[i].branch
 		if leaf.Adds == nil {
@@ -145,7 +146,8 @@ func newForest(nodes []treeNode, weights []leafWeight, targets int) (*Forest, er
 				continue // a tree of one leaf is written as a question without a choice
 			}
 			if !ok || nodes[i].child {
-				return nil, fmt.Errorf("branch %d of tree %d leads nowhere, or in a circle", n.id, n.tree)
+				return nil, fmt.Errorf("node %d of tree %d has a missing child or is part of a cycle",
+					n.id, n.tree)
 			}
 			nodes[i].child = true
 		}
@@ -158,7 +160,7 @@ func newForest(nodes []treeNode, weights []leafWeight, targets int) (*Forest, er
 	}
 	for i := range nodes {
 		if !nodes[i].visited {
-			return nil, errors.New("the branches of a tree lead in a circle")
+			return nil, errors.New("the nodes of a tree form a cycle")
 		}
 	}
 	return f, nil

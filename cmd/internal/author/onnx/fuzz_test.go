@@ -120,11 +120,11 @@ func TestSmallFileAsksForMuch(t *testing.T) {
 		Initializer: []*format.TensorProto{long},
 		Node:        []*format.NodeProto{nodeOf("ConstantOfShape", "y", "n")},
 	})
-	refused(t, filled, "my ConstantOfShape", "67108864 numbers are the most")
+	refused(t, filled, "my ConstantOfShape", "more than 67108864 elements")
 	refused(t, modelOf(t, &format.GraphProto{
 		Initializer: []*format.TensorProto{weightsOf("w", []int64{1 << 40, 1 << 40})},
 		Node:        []*format.NodeProto{nodeOf("Relu", "y", "w")},
-	}), `the weights "w"`, "numbers are the most")
+	}), `the weights "w"`, "has more than 67108864 elements")
 	// Two bytes are an empty node, which takes hundreds in memory.
 	many := make([]*format.NodeProto, nodesMax+1)
 	for i := range many {
@@ -135,7 +135,7 @@ func TestSmallFileAsksForMuch(t *testing.T) {
 	weights := protowire.AppendBytes(protowire.AppendTag(nil, 5, protowire.BytesType), nil)
 	empty := bytes.Repeat(weights, 3<<20)
 	refused(t, protowire.AppendBytes(protowire.AppendTag(nil, 7, protowire.BytesType), empty),
-		"more than 1024 MB in memory")
+		"more than 1024 MB of memory")
 	nested := &format.GraphProto{}
 	for range 30 {
 		nested = &format.GraphProto{Node: []*format.NodeProto{{
@@ -192,11 +192,11 @@ func TestMemoryIsCounted(t *testing.T) {
 func TestErrorsNameAllCauses(t *testing.T) {
 	strange := graphOf(t, nodeOf("NoSuchThing", "a", "x"), nodeOf("Relu", "b", "a"),
 		nodeOf("Neither", "y", "b"))
-	refused(t, strange, `NoSuchThing ("my NoSuchThing"): this operator is not known`,
+	refused(t, strange, `NoSuchThing ("my NoSuchThing"): unsupported operator`,
 		`Neither ("my Neither")`)
-	refused(t, graphOf(t, nodeOf("Relu", "y", "z")), `"z" is made by no node`)
+	refused(t, graphOf(t, nodeOf("Relu", "y", "z")), `no node produces its input "z"`)
 	refused(t, graphOf(t, nodeOf("Relu", "a", "b"), nodeOf("Relu", "b", "a"),
-		nodeOf("Relu", "y", "a")), "in a circle")
+		nodeOf("Relu", "y", "a")), "has a cycle")
 	external := weightsOf("w", []int64{3})
 	external.ExternalData = []*format.StringStringEntryProto{
 		{Key: new("location"), Value: new("w.bin")},
@@ -204,8 +204,8 @@ func TestErrorsNameAllCauses(t *testing.T) {
 	refused(t, modelOf(t, &format.GraphProto{
 		Initializer: []*format.TensorProto{external},
 		Node:        []*format.NodeProto{nodeOf("Relu", "y", "w")},
-	}), "in another file", "external_data=False")
-	refused(t, []byte("{\"this\": \"is JSON\"}"), "no ONNX file")
+	}), "in an external file", "external_data=False")
+	refused(t, []byte("{\"this\": \"is JSON\"}"), "not an ONNX file")
 	refused(t, nil, "no graph")
 	nameless := &format.GraphProto{
 		Input:  []*format.ValueInfoProto{valueOf("x", &sample{Type: 1})},

@@ -34,7 +34,7 @@ func transposed(r *runner, n *Node, in []*Tensor) ([]*Tensor, error) {
 		}
 	}
 	if sorted, err := axesOf(order, rank); err != nil || len(sorted) != rank {
-		return nil, fmt.Errorf("the order %v does not fit the shape %v", order, in[0].Shape)
+		return nil, fmt.Errorf("permutation %v does not match shape %v", order, in[0].Shape)
 	}
 	for i := range order {
 		order[i] = (order[i] + rank) % rank
@@ -49,17 +49,17 @@ func reshape(_ *runner, n *Node, in []*Tensor) ([]*Tensor, error) {
 		switch {
 		case v == 0 && n.Int("allowzero", 0) == 0:
 			if i >= len(in[0].Shape) {
-				return nil, fmt.Errorf("the shape %v keeps an axis that %v has not", shape, in[0].Shape)
+				return nil, fmt.Errorf("shape %v copies an axis that %v lacks", shape, in[0].Shape)
 			}
 			shape[i] = in[0].Shape[i]
 		case v == -1 && open < 0:
 			open = i
 			continue
 		case v < 0 || v > integerMax/2:
-			return nil, fmt.Errorf("the shape %v is not possible", shape)
+			return nil, fmt.Errorf("invalid shape %v", shape)
 		}
 		if shape[i] > 0 && size > integerMax/shape[i] {
-			return nil, fmt.Errorf("the shape %v is not possible", shape)
+			return nil, fmt.Errorf("invalid shape %v", shape)
 		}
 		size *= shape[i]
 	}
@@ -69,7 +69,7 @@ func reshape(_ *runner, n *Node, in []*Tensor) ([]*Tensor, error) {
 		size = have
 	}
 	if size != have || (open >= 0 && shape[open] < 0) {
-		return nil, fmt.Errorf("%d elements of the shape %v cannot have the shape %v", have,
+		return nil, fmt.Errorf("cannot reshape %d elements of shape %v to %v", have,
 			in[0].Shape, shape)
 	}
 	return []*Tensor{in[0].as(shape...)}, nil
@@ -79,7 +79,7 @@ func reshape(_ *runner, n *Node, in []*Tensor) ([]*Tensor, error) {
 func flatten(_ *runner, n *Node, in []*Tensor) ([]*Tensor, error) {
 	axis, rank := n.Int("axis", 1), len(in[0].Shape)
 	if axis < -rank || axis > rank {
-		return nil, fmt.Errorf("there is no axis %d in %d", axis, rank)
+		return nil, fmt.Errorf("axis %d is out of range for rank %d", axis, rank)
 	}
 	if axis < 0 {
 		axis += rank
@@ -98,7 +98,7 @@ func squeeze(_ *runner, _ *Node, in []*Tensor) ([]*Tensor, error) {
 		gone := size == 1 && in[1] == nil
 		if slices.Contains(axes, d) {
 			if size != 1 {
-				return nil, fmt.Errorf("axis %d of the shape %v is not 1", d, in[0].Shape)
+				return nil, fmt.Errorf("axis %d of shape %v does not have size 1", d, in[0].Shape)
 			}
 			gone = true
 		}
@@ -151,7 +151,7 @@ func split(r *runner, n *Node, in []*Tensor) ([]*Tensor, error) {
 	list, at := make([]*Tensor, len(sizes)), 0
 	for i, size := range sizes {
 		if size < 0 || size > whole-at {
-			return nil, fmt.Errorf("the parts %v are more than %d", sizes, whole)
+			return nil, fmt.Errorf("split sizes %v exceed the axis size %d", sizes, whole)
 		}
 		shape[axis] = size
 		if list[i], err = r.view(in[0], shape, own, at*own[axis]); err != nil {
@@ -228,7 +228,7 @@ func (r *runner) take(x, index *Tensor, axis int) (*Tensor, error) {
 		return nil, err
 	}
 	if index.Texts != nil {
-		return nil, errors.New("an index is a text")
+		return nil, errors.New("an index is a string")
 	}
 	to, err := r.like(x, slices.Concat(x.Shape[:axis], index.Shape, x.Shape[axis+1:])...)
 	if err != nil {
@@ -243,7 +243,7 @@ func (r *runner) take(x, index *Tensor, axis int) (*Tensor, error) {
 				k += size
 			}
 			if k < 0 || k >= size {
-				return nil, fmt.Errorf("index %d of %d", toInt(v), size)
+				return nil, fmt.Errorf("index %d is out of range for size %d", toInt(v), size)
 			}
 			paste(to, at, x, (i*size+k)*inner, inner)
 			at += inner
@@ -265,7 +265,7 @@ func gatherElements(r *runner, n *Node, in []*Tensor) ([]*Tensor, error) {
 		fit = fit && (d == axis || index.Shape[d] <= x.Shape[d])
 	}
 	if !fit {
-		return nil, fmt.Errorf("the shapes %v and %v do not fit together", x.Shape, index.Shape)
+		return nil, fmt.Errorf("incompatible shapes %v and %v", x.Shape, index.Shape)
 	}
 	to, err := r.like(x, index.Shape...)
 	if err != nil {
@@ -278,7 +278,7 @@ func gatherElements(r *runner, n *Node, in []*Tensor) ([]*Tensor, error) {
 			k += x.Shape[axis]
 		}
 		if k < 0 || k >= x.Shape[axis] {
-			return nil, fmt.Errorf("index %d of %d", toInt(v), x.Shape[axis])
+			return nil, fmt.Errorf("index %d is out of range for size %d", toInt(v), x.Shape[axis])
 		}
 		from := k * own[axis]
 		for d := range own {
@@ -295,7 +295,7 @@ func gatherElements(r *runner, n *Node, in []*Tensor) ([]*Tensor, error) {
 func features(r *runner, _ *Node, in []*Tensor) ([]*Tensor, error) {
 	x := in[0]
 	if len(x.Shape) == 0 {
-		return nil, errors.New("a row of values is needed")
+		return nil, errors.New("expected at least one axis, got a scalar")
 	}
 	if len(x.Shape) == 1 {
 		x = x.as(1, x.Shape[0])
@@ -320,7 +320,7 @@ func expanded(r *runner, _ *Node, in []*Tensor) ([]*Tensor, error) {
 func tile(r *runner, _ *Node, in []*Tensor) ([]*Tensor, error) {
 	repeats := in[1].whole()
 	if len(repeats) != len(in[0].Shape) {
-		return nil, fmt.Errorf("%d repeats for the shape %v", len(repeats), in[0].Shape)
+		return nil, fmt.Errorf("%d repeats for shape %v", len(repeats), in[0].Shape)
 	}
 	shape, apart := make([]int, 0, 2*len(repeats)), make([]int, 0, 2*len(repeats))
 	final := make([]int, len(repeats))

@@ -15,7 +15,7 @@ func matMul(r *runner, _ *Node, in []*Tensor) ([]*Tensor, error) {
 
 func (r *runner) matMul(a, b *Tensor) (*Tensor, error) {
 	if len(a.Shape) == 0 || len(b.Shape) == 0 {
-		return nil, fmt.Errorf("a matrix is needed, not one number")
+		return nil, fmt.Errorf("expected a matrix, got a scalar")
 	}
 	left, right := a.Shape, b.Shape
 	if len(left) == 1 {
@@ -26,7 +26,7 @@ func (r *runner) matMul(a, b *Tensor) (*Tensor, error) {
 	}
 	m, k, n := left[len(left)-2], left[len(left)-1], right[len(right)-1]
 	if right[len(right)-2] != k {
-		return nil, fmt.Errorf("the shapes %v and %v do not fit together", a.Shape, b.Shape)
+		return nil, fmt.Errorf("incompatible shapes %v and %v", a.Shape, b.Shape)
 	}
 	outerA, outerB := left[:len(left)-2], right[:len(right)-2]
 	outer, err := broadcast(outerA, outerB)

@@ -37,7 +37,7 @@ func broadcast(a, b []int) ([]int, error) {
 		case shape[at] == 1:
 			shape[at] = n
 		default:
-			return nil, fmt.Errorf("the shapes %v and %v do not fit together", a, b)
+			return nil, fmt.Errorf("incompatible shapes %v and %v", a, b)
 		}
 	}
 	return shape, nil
@@ -227,7 +227,7 @@ func truth(is bool) float64 {
 // sameTexts is Equal for texts.
 func (r *runner) sameTexts(a, b *Tensor) (*Tensor, error) {
 	if a.Texts == nil || b.Texts == nil {
-		return nil, fmt.Errorf("texts are compared to numbers")
+		return nil, fmt.Errorf("cannot compare strings with numbers")
 	}
 	shape, err := broadcast(a.Shape, b.Shape)
 	if err != nil {
@@ -299,7 +299,7 @@ func where(r *runner, _ *Node, in []*Tensor) ([]*Tensor, error) {
 	}
 	yes, no := all[1], all[2]
 	if (yes.Texts != nil) != (no.Texts != nil) || all[0].Texts != nil {
-		return nil, fmt.Errorf("texts and numbers are mixed")
+		return nil, fmt.Errorf("cannot mix strings and numbers")
 	}
 	to, err := r.like(yes, shape...)
 	if err != nil {

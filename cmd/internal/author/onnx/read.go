@@ -52,7 +52,7 @@ func read(file []byte, l limits) (*Model, error) {
 	var p format.ModelProto
 	options := proto.UnmarshalOptions{DiscardUnknown: true, RecursionLimit: 2 * depthMax}
 	if err := options.Unmarshal(file, &p); err != nil {
-		return nil, fmt.Errorf("%w: it is no ONNX file: %w", ErrFile, err)
+		return nil, fmt.Errorf("%w: not an ONNX file: %w", ErrFile, err)
 	}
 	if len(p.GetGraph().GetNode()) == 0 {
 		return nil, fmt.Errorf("%w: it has no graph; is it an ONNX file?", ErrFile)
@@ -133,7 +133,7 @@ func (r *reader) has(name string) bool {
 
 func (r *reader) weights(g *format.GraphProto) {
 	if len(g.GetSparseInitializer()) > 0 {
-		r.problem("weights are stored as sparse tensors: export them as plain ones")
+		r.problem("weights are stored as sparse tensors: export them as dense tensors")
 	}
 	for _, p := range g.GetInitializer() {
 		t, kind, err := r.budget.decode(p)
@@ -154,9 +154,9 @@ func (r *reader) input(v *format.ValueInfoProto) {
 	}
 	switch {
 	case batch > 1:
-		r.problem("the input %.80q takes exactly %d rows at a time: export the model with an open "+
-			"batch (torch: dynamic_axes={%.80q: {0: \"batch\"}}, or dynamic_shapes; keras: no "+
-			"batch_size)", v.GetName(), batch, v.GetName())
+		r.problem("the input %.80q has a fixed batch size of %d: export the model with a dynamic batch "+
+			"size (torch: dynamic_axes={%.80q: {0: \"batch\"}}, or dynamic_shapes; keras: no batch_size)",
+			v.GetName(), batch, v.GetName())
 	case batch == 1:
 		r.model.single = true
 	}
@@ -171,7 +171,7 @@ func (r *reader) output(v *format.ValueInfoProto) {
 		return
 	}
 	if !r.has(name) {
-		r.problem("the output %.80q is made by no node", name)
+		r.problem("no node produces the output %.80q", name)
 		return
 	}
 	_, value, _, err := describe(v)
@@ -190,7 +190,7 @@ func (r *reader) output(v *format.ValueInfoProto) {
 func describe(v *format.ValueInfoProto) (element, Value, int, error) {
 	t := v.GetType().GetTensorType()
 	if t == nil {
-		return element{}, Value{}, 0, errors.New("it is no tensor")
+		return element{}, Value{}, 0, errors.New("it is not a tensor")
 	}
 	kind, err := elementOf(t.GetElemType())
 	if err != nil {
@@ -228,7 +228,7 @@ func sorted(nodes []*format.NodeProto, has func(string) bool) ([]*format.NodePro
 	for _, n := range nodes {
 		for _, name := range n.GetOutput() {
 			if name != "" && (made[name] || has(name)) {
-				return nil, fmt.Errorf("the tensor %.80q is made twice", name)
+				return nil, fmt.Errorf("tensor %.80q is produced twice", name)
 			}
 			made[name] = true
 		}
@@ -256,7 +256,7 @@ func sorted(nodes []*format.NodeProto, has func(string) bool) ([]*format.NodePro
 		}
 	}
 	if len(order) < len(nodes) {
-		return nil, errors.New("nodes of the graph wait for each other in a circle")
+		return nil, errors.New("the graph has a cycle")
 	}
 	list := make([]*format.NodeProto, len(nodes))
 	for at, i := range inOrder(nodes, order, has) {
@@ -311,7 +311,7 @@ func (r *reader) checkUnknown() {
 		return
 	}
 	for _, n := range r.unknown {
-		r.problem("%s: this operator is not known", n.title())
+		r.problem("%s: unsupported operator", n.title())
 	}
 }
 

@@ -22,10 +22,10 @@ func recurrent(gates int) operation {
 	return func(r *runner, n *Node, in []*Tensor) ([]*Tensor, error) {
 		x := in[0]
 		if len(x.Shape) != 3 || len(in[1].Shape) != 3 || len(in[2].Shape) != 3 {
-			return nil, errors.New("three-dimensional inputs and weights are needed")
+			return nil, errors.New("expected three-dimensional inputs and weights")
 		}
 		if n.Int("layout", 0) == 1 || (gates == 4 && in[7] != nil) || n.Float("clip", 0) != 0 {
-			return nil, errors.New("layout, clip and peepholes are not read")
+			return nil, errors.New("layout, clip and peepholes are not supported")
 		}
 		steps, batch, directions, hidden := x.Shape[0], x.Shape[1], in[1].Shape[0], in[2].Shape[2]
 		if err := recurrentShapes(in, gates, directions, hidden); err != nil {
@@ -86,12 +86,12 @@ func recurrentShapes(in []*Tensor, gates, directions, hidden int) error {
 			len(t.Values) == directions*hidden)
 	}
 	if !fit {
-		return fmt.Errorf("the weights do not fit the shape %v", in[0].Shape)
+		return fmt.Errorf("the weights do not match shape %v", in[0].Shape)
 	}
 	if in[4] != nil {
 		for _, length := range in[4].Values {
 			if toInt(length) != in[0].Shape[0] {
-				return errors.New("sequences of different lengths are not read")
+				return errors.New("sequences of different lengths are not supported")
 			}
 		}
 	}
@@ -147,7 +147,7 @@ func cellOf(n *Node, in []*Tensor, gates, direction int) (*cell, error) {
 			"Sigmoid": sigmoid, "Tanh": math.Tanh, "Relu": relu, "HardSigmoid": hardSigmoid(&Node{}),
 		}[name]
 		if *f == nil {
-			return nil, fmt.Errorf("the activation %q is not known", name)
+			return nil, fmt.Errorf("unsupported activation %q", name)
 		}
 	}
 	return c, nil

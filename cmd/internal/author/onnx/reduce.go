@@ -264,11 +264,11 @@ func standardize(epsilon float64) func(line []float64) {
 func instanceNormalization(r *runner, n *Node, in []*Tensor) ([]*Tensor, error) {
 	x := in[0]
 	if len(x.Shape) < 3 {
-		return nil, fmt.Errorf("a picture is needed, not the shape %v", x.Shape)
+		return nil, fmt.Errorf("expected an image tensor, got shape %v", x.Shape)
 	}
 	channels := x.Shape[1]
 	if len(in[1].Values) != channels || len(in[2].Values) != channels {
-		return nil, fmt.Errorf("%d and %d parameters for %d channels", len(in[1].Values),
+		return nil, fmt.Errorf("%d scales and %d biases for %d channels", len(in[1].Values),
 			len(in[2].Values), channels)
 	}
 	flat, err := r.lines(x.as(x.Shape[0], channels, count(x.Shape[2:])), 2,
@@ -328,7 +328,7 @@ func argument(better func(a, b float64) bool) operation {
 			return nil, err
 		}
 		if in[0].Shape[axis] == 0 {
-			return nil, fmt.Errorf("there is nothing to choose from along axis %d", axis)
+			return nil, fmt.Errorf("axis %d is empty", axis)
 		}
 		last := n.Int("select_last_index", 0) == 1
 		f := func(line []float64) float64 {
@@ -353,7 +353,7 @@ func topK(r *runner, n *Node, in []*Tensor) ([]*Tensor, error) {
 		return nil, err
 	}
 	if keep < 0 || keep > x.Shape[axis] {
-		return nil, fmt.Errorf("%d of %d elements", keep, x.Shape[axis])
+		return nil, fmt.Errorf("k = %d is out of range for %d elements", keep, x.Shape[axis])
 	}
 	down := n.Int("largest", 1) == 1
 	order := func(line []float64) []int {

@@ -9,7 +9,7 @@ import (
 
 // ErrLimit is wrapped by errors about a step that would take more memory or time than a model
 // may.
-var ErrLimit = errors.New("onnx: the model asks for too much")
+var ErrLimit = errors.New("onnx: the model exceeds a resource limit")
 
 // limits bound what one evaluation may take. Each is checked before the step that would pass it.
 type limits struct {
@@ -44,7 +44,7 @@ func (m *Model) Run(given map[string]*Tensor, want ...string) (map[string]*Tenso
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		t := given[name]
 		if err := t.check(); err != nil {
-			return nil, fmt.Errorf("onnx: the given tensor %q: %w", name, err)
+			return nil, fmt.Errorf("onnx: input tensor %q: %w", name, err)
 		}
 		if len(t.Shape) > 0 {
 			rows = t.Shape[0]
@@ -174,7 +174,7 @@ func (m *Model) run(
 // step runs one node on inputs that it may ask for by index up to its most.
 func (r *runner) step(n *Node, inputs []*Tensor) ([]*Tensor, error) {
 	if n.does.run == nil {
-		return nil, errors.New("this operator is not known, so nothing behind it can be evaluated")
+		return nil, errors.New("unsupported operator: nodes that depend on it cannot be evaluated")
 	}
 	for i := range n.does.least {
 		if inputs[i] == nil {
@@ -184,14 +184,14 @@ func (r *runner) step(n *Node, inputs []*Tensor) ([]*Tensor, error) {
 	if !n.does.texts {
 		for i, t := range inputs {
 			if t != nil && t.Texts != nil {
-				return nil, fmt.Errorf("input %d has texts where numbers are needed", i+1)
+				return nil, fmt.Errorf("input %d contains strings, expected numbers", i+1)
 			}
 		}
 	}
 	outputs, err := n.does.run(r, n, inputs)
 	for _, t := range outputs {
 		if t != nil && len(t.Shape) > rankMax {
-			return nil, fmt.Errorf("%d axes, and %d are the most", len(t.Shape), rankMax)
+			return nil, fmt.Errorf("%d axes exceed the limit of %d", len(t.Shape), rankMax)
 		}
 	}
 	return outputs, err
@@ -209,7 +209,7 @@ func (m *Model) plan(given map[string]*Tensor, want []string) ([]int, error) {
 	needed := map[int]bool{}
 	seen := map[string]bool{}
 	if slices.Contains(want, "") {
-		return nil, errors.New("onnx: a tensor without a name is wanted")
+		return nil, errors.New("onnx: a requested tensor has an empty name")
 	}
 	open := slices.Clone(want)
 	for len(open) > 0 {
@@ -221,7 +221,7 @@ func (m *Model) plan(given map[string]*Tensor, want []string) ([]int, error) {
 		seen[name] = true
 		i, ok := m.maker[name]
 		if !ok {
-			return nil, fmt.Errorf("onnx: %q is needed and was not given", name)
+			return nil, fmt.Errorf("onnx: required tensor %q was not provided", name)
 		}
 		if !needed[i] {
 			needed[i] = true
@@ -260,21 +260,21 @@ func (r *runner) texts(shape ...int) (*Tensor, error) {
 // allow returns the size of a shape, or an error where that is more than may be.
 func (r *runner) allow(shape []int) (int, error) {
 	if len(shape) > rankMax {
-		return 0, fmt.Errorf("%d axes, and %d are the most", len(shape), rankMax)
+		return 0, fmt.Errorf("%d axes exceed the limit of %d", len(shape), rankMax)
 	}
 	size := 1
 	for _, n := range shape {
 		if n < 0 {
-			return 0, fmt.Errorf("a size is %d", n)
+			return 0, fmt.Errorf("invalid dimension %d", n)
 		}
 		if n > 0 && size > r.limits.tensor/n {
-			return 0, fmt.Errorf("%w: a tensor of the shape %v, and %d numbers are the most",
+			return 0, fmt.Errorf("%w: a tensor of shape %v has more than %d elements",
 				ErrLimit, shape, r.limits.tensor)
 		}
 		size *= n
 	}
 	if r.alive+size > r.limits.alive {
-		return 0, fmt.Errorf("%w: more than %d numbers at a time; ask for fewer rows at once",
+		return 0, fmt.Errorf("%w: more than %d elements in memory; use a smaller batch",
 			ErrLimit, r.limits.alive)
 	}
 	return size, nil

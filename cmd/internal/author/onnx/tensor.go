@@ -22,17 +22,17 @@ func (t *Tensor) check() error {
 		return errors.New("it is nil")
 	}
 	if t.Values != nil && t.Texts != nil {
-		return errors.New("it has numbers and texts")
+		return errors.New("it contains both numbers and strings")
 	}
 	size, have := 1, max(len(t.Values), len(t.Texts))
 	for _, n := range t.Shape {
 		if n < 0 || (n > 0 && size > math.MaxInt32*64/n) {
-			return fmt.Errorf("the shape %v is not possible", t.Shape)
+			return fmt.Errorf("invalid shape %v", t.Shape)
 		}
 		size *= n
 	}
 	if size != have {
-		return fmt.Errorf("the shape %v needs %d elements, and there are %d", t.Shape, size, have)
+		return fmt.Errorf("shape %v needs %d elements, got %d", t.Shape, size, have)
 	}
 	return nil
 }
@@ -77,7 +77,7 @@ func (t *Tensor) scalar(otherwise float64) (float64, error) {
 	case t == nil:
 		return otherwise, nil
 	case len(t.Values) != 1:
-		return 0, fmt.Errorf("one number is needed, not the shape %v", t.Shape)
+		return 0, fmt.Errorf("expected a scalar, got shape %v", t.Shape)
 	default:
 		return t.Values[0], nil
 	}
@@ -86,7 +86,7 @@ func (t *Tensor) scalar(otherwise float64) (float64, error) {
 // axisOf returns an axis counted from the front; negative ones count from the back.
 func axisOf(axis, rank int) (int, error) {
 	if axis < -rank || axis >= rank {
-		return 0, fmt.Errorf("there is no axis %d in %d", axis, rank)
+		return 0, fmt.Errorf("axis %d is out of range for rank %d", axis, rank)
 	}
 	if axis < 0 {
 		axis += rank
@@ -97,7 +97,7 @@ func axisOf(axis, rank int) (int, error) {
 // axesOf returns several axes, sorted, each once.
 func axesOf(axes []int, rank int) ([]int, error) {
 	if len(axes) > rank {
-		return nil, fmt.Errorf("%d axes are named, and there are %d", len(axes), rank)
+		return nil, fmt.Errorf("%d axes given for rank %d", len(axes), rank)
 	}
 	list := make([]int, 0, len(axes))
 	for _, axis := range axes {
@@ -106,7 +106,7 @@ func axesOf(axes []int, rank int) ([]int, error) {
 			return nil, err
 		}
 		if slices.Contains(list, at) {
-			return nil, fmt.Errorf("axis %d is named twice", axis)
+			return nil, fmt.Errorf("duplicate axis %d", axis)
 		}
 		list = append(list, at)
 	}
@@ -194,7 +194,7 @@ func paste(to *Tensor, at int, from *Tensor, first, n int) {
 // join puts tensors one behind the other along an axis.
 func (r *runner) join(list []*Tensor, axis int) (*Tensor, error) {
 	if len(list) == 0 {
-		return nil, errors.New("there is nothing to join")
+		return nil, errors.New("no tensors to concatenate")
 	}
 	shape := slices.Clone(list[0].Shape)
 	axis, err := axisOf(axis, len(shape))
@@ -208,7 +208,7 @@ func (r *runner) join(list []*Tensor, axis int) (*Tensor, error) {
 			same = same && (d == axis || t.Shape[d] == shape[d])
 		}
 		if !same {
-			return nil, fmt.Errorf("the shapes %v and %v do not fit together", list[0].Shape, t.Shape)
+			return nil, fmt.Errorf("incompatible shapes %v and %v", list[0].Shape, t.Shape)
 		}
 		shape[axis] += t.Shape[axis]
 	}

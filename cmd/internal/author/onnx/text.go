@@ -41,7 +41,7 @@ func (r *runner) toNumbers(t *Tensor) (*Tensor, error) {
 	}
 	for i, text := range t.Texts {
 		if to.Values[i], err = strconv.ParseFloat(strings.TrimSpace(text), 64); err != nil {
-			return nil, fmt.Errorf("the text %.40q is no number", text)
+			return nil, fmt.Errorf("string %.40q is not a number", text)
 		}
 	}
 	return to, nil
@@ -128,20 +128,20 @@ func cutter(n *Node) (func(string) []string, error) {
 	if pattern := n.Text("tokenexp", ""); pattern != "" {
 		words, err := regexp.Compile(pattern)
 		if err != nil {
-			return nil, fmt.Errorf("the expression for words is not understood: %w", err)
+			return nil, fmt.Errorf("invalid token pattern: %w", err)
 		}
 		return func(s string) []string { return words.FindAllString(s, -1) }, nil
 	}
 	separators := n.Texts("separators")
 	if len(separators) == 0 {
-		return nil, errors.New("it has neither an expression for words nor separators")
+		return nil, errors.New("it has neither a token pattern nor separators")
 	}
 	if len(separators) == 1 && separators[0] == "" {
 		return func(s string) []string { return strings.Split(s, "") }, nil
 	}
 	pattern, err := regexp.Compile(strings.Join(separators, "|"))
 	if err != nil {
-		return nil, fmt.Errorf("the separators are not understood: %w", err)
+		return nil, fmt.Errorf("invalid separators: %w", err)
 	}
 	return func(s string) []string {
 		return slices.DeleteFunc(pattern.Split(s, -1), func(w string) bool { return w == "" })
@@ -167,7 +167,8 @@ func gramsOf(n *Node) (*grams, error) {
 	}
 	starts, columns := n.Ints("ngram_counts"), n.Ints("ngram_indexes")
 	if g.min < 1 || g.max < g.min || g.max > 32 || g.skip < 0 || g.skip > 32 {
-		return nil, fmt.Errorf("runs of %d to %d words with %d left out", g.min, g.max, g.skip)
+		return nil, fmt.Errorf("unsupported n-gram range %d to %d with skip count %d",
+			g.min, g.max, g.skip)
 	}
 	next := 0
 	for i, start := range starts {
@@ -176,11 +177,11 @@ func gramsOf(n *Node) (*grams, error) {
 			end = starts[i+1]
 		}
 		if start < 0 || end > len(pool) || end < start || (end-start)%length != 0 {
-			return nil, errors.New("the list of known words has the wrong length")
+			return nil, errors.New("the vocabulary has the wrong length")
 		}
 		for at := start; at < end; at += length {
 			if next >= len(columns) || columns[next] < 0 || columns[next] >= 1<<26 {
-				return nil, errors.New("a known word has no column")
+				return nil, errors.New("a vocabulary entry has no output index")
 			}
 			g.columns[strings.Join(pool[at:at+length], "\x00")] = columns[next]
 			g.width = max(g.width, columns[next]+1)
@@ -271,7 +272,7 @@ func (t *Tensor) key(i int) any {
 func labelEncoder(r *runner, n *Node, in []*Tensor) ([]*Tensor, error) {
 	keys, values, otherwise := n.Tensor("keys"), n.Tensor("values"), n.Tensor("default")
 	if (keys.Texts != nil) != (in[0].Texts != nil) {
-		return nil, errors.New("texts are looked up among numbers, or numbers among texts")
+		return nil, errors.New("the input and the keys differ in type: one is strings, the other numbers")
 	}
 	index := make(map[any]int, count(keys.Shape))
 	for i := range count(keys.Shape) {
@@ -295,7 +296,8 @@ func labelEncoder(r *runner, n *Node, in []*Tensor) ([]*Tensor, error) {
 func oneHotEncoder(r *runner, n *Node, in []*Tensor) ([]*Tensor, error) {
 	keys := n.Tensor("keys")
 	if (keys.Texts != nil) != (in[0].Texts != nil) {
-		return nil, errors.New("texts are looked up among numbers, or numbers among texts")
+		return nil, errors.New("the input and the categories differ in type: one is strings, the other " +
+			"numbers")
 	}
 	width := count(keys.Shape)
 	index := make(map[any]int, width)
@@ -311,7 +313,7 @@ func oneHotEncoder(r *runner, n *Node, in []*Tensor) ([]*Tensor, error) {
 		if ok {
 			to.Values[i*width+k] = 1
 		} else if n.Int("zeros", 1) == 0 {
-			return nil, fmt.Errorf("the category %.40q is not known", fmt.Sprint(in[0].key(i)))
+			return nil, fmt.Errorf("unknown category %.40q", fmt.Sprint(in[0].key(i)))
 		}
 	}
 	return []*Tensor{to}, nil
@@ -323,7 +325,7 @@ func imputer(r *runner, n *Node, in []*Tensor) ([]*Tensor, error) {
 	x, values, gone := in[0], n.Floats("values"), n.Float("missing", math.NaN())
 	if len(x.Shape) == 0 || len(values) == 0 ||
 		(len(values) > 1 && len(values) != x.Shape[len(x.Shape)-1]) {
-		return nil, fmt.Errorf("%d values for the shape %v", len(values), x.Shape)
+		return nil, fmt.Errorf("%d imputed values for shape %v", len(values), x.Shape)
 	}
 	to, err := r.tensor(x.Shape...)
 	if err != nil {

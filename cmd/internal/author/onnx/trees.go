@@ -16,7 +16,7 @@ func (s *source) branches() ([]treeNode, error) {
 	}
 	for _, n := range []int{len(ids), len(columns), len(modes), len(yes), len(no), len(edges)} {
 		if n != len(trees) {
-			return nil, errors.New("the lists of its branches differ in length")
+			return nil, errors.New("its node attributes differ in length")
 		}
 	}
 	list := make([]treeNode, len(trees))
@@ -26,7 +26,7 @@ func (s *source) branches() ([]treeNode, error) {
 			return nil, err
 		}
 		if test != "" && (columns[i] < 0 || columns[i] > 1<<26) {
-			return nil, fmt.Errorf("a branch asks for column %d", columns[i])
+			return nil, fmt.Errorf("a node splits on invalid feature %d", columns[i])
 		}
 		list[i] = treeNode{tree: trees[i], id: ids[i], branch: Branch{
 			Test: test, Column: columns[i], Edge: edges[i], Yes: yes[i], No: no[i],
@@ -44,7 +44,7 @@ func (s *source) leaves(word string) ([]leafWeight, []float64, error) {
 		values = t.Values
 	}
 	if len(ids) != len(trees) || len(targets) != len(trees) || len(values) != len(trees) {
-		return nil, nil, errors.New("the lists of its leaves differ in length")
+		return nil, nil, errors.New("its leaf attributes differ in length")
 	}
 	list := make([]leafWeight, len(trees))
 	for i := range list {
@@ -68,7 +68,7 @@ func (r *reader) grow(s *source, f *Forest) (string, error) {
 		return n.Outputs[0], err
 	}
 	if len(base) != 1 && len(base) != f.Targets {
-		return "", fmt.Errorf("%d values to start from for %d targets", len(base), f.Targets)
+		return "", fmt.Errorf("%d base values for %d targets", len(base), f.Targets)
 	}
 	return r.op(s, "Add", nil, n.Outputs[0], r.constant(s, base))
 }
@@ -114,7 +114,7 @@ func (f *Forest) aggregate(function string) error {
 		}
 		return nil
 	default:
-		return fmt.Errorf("trees of which the %s counts are not read", function)
+		return fmt.Errorf("aggregate function %s is not supported", function)
 	}
 }
 
@@ -167,13 +167,13 @@ func readTrees(r *reader, s *source) error {
 	roots, targets, weights := s.Ints("tree_roots"), s.Ints("leaf_targetids"), s.Tensor("leaf_weights")
 	if modes == nil || splits == nil || weights == nil || len(weights.Values) != len(targets) ||
 		len(roots) == 0 {
-		return errors.New("it lacks a list of its branches or leaves")
+		return errors.New("a node or leaf attribute is missing")
 	}
 	for _, n := range []int{
 		len(modes.Values), len(splits.Values), len(yes), len(no), len(yesLeaf), len(noLeaf),
 	} {
 		if n != len(columns) {
-			return errors.New("the lists of its branches differ in length")
+			return errors.New("its node attributes differ in length")
 		}
 	}
 	names := []string{"BRANCH_LEQ", "BRANCH_LT", "BRANCH_GTE", "BRANCH_GT", "BRANCH_EQ", "BRANCH_NEQ"}
@@ -181,7 +181,7 @@ func readTrees(r *reader, s *source) error {
 	for i := range list {
 		mode := toInt(modes.Values[i])
 		if mode < 0 || mode >= len(names) || columns[i] < 0 || columns[i] > 1<<26 {
-			return fmt.Errorf("a branch has the mode %d and asks for column %d", mode, columns[i])
+			return fmt.Errorf("invalid node: mode %d, feature %d", mode, columns[i])
 		}
 		test, _ := testOf(names[mode])
 		b := Branch{Test: test, Column: columns[i], Edge: splits.Values[i], Yes: yes[i], No: no[i]}

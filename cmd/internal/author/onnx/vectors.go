@@ -37,7 +37,7 @@ func votes(r *runner, n *Node, in []*Tensor) ([]*Tensor, error) {
 func pairClasses(n *Node, x *Tensor) (int, error) {
 	classes := n.Int("classes", 0)
 	if classes < 2 || classes > 4096 || len(x.Shape) != 2 || x.Shape[1] != classes*(classes-1)/2 {
-		return 0, fmt.Errorf("%d classes for scores of the shape %v", classes, x.Shape)
+		return 0, fmt.Errorf("%d classes for scores of shape %v", classes, x.Shape)
 	}
 	return classes, nil
 }

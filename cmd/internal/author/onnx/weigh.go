@@ -24,7 +24,7 @@ type scales struct {
 
 func weigh(file []byte) error {
 	if len(file) > fileMax {
-		return fmt.Errorf("the file has %d MB, and %d are the most", len(file)>>20, fileMax>>20)
+		return fmt.Errorf("the file is %d MB; the limit is %d MB", len(file)>>20, fileMax>>20)
 	}
 	return new(scales).message(file, new(format.ModelProto).ProtoReflect().Descriptor(), 0)
 }
@@ -32,7 +32,7 @@ func weigh(file []byte) error {
 func (s *scales) add(bytes int) error {
 	s.memory += bytes
 	if s.memory > memoryMax {
-		return fmt.Errorf("it would take more than %d MB in memory", memoryMax>>20)
+		return fmt.Errorf("it would need more than %d MB of memory", memoryMax>>20)
 	}
 	return nil
 }
@@ -54,12 +54,12 @@ func (s *scales) message(data []byte, kind protoreflect.MessageDescriptor, depth
 	for len(data) > 0 {
 		number, wire, n := protowire.ConsumeTag(data)
 		if n < 0 {
-			return fmt.Errorf("it is no ONNX file: %w", protowire.ParseError(n))
+			return fmt.Errorf("not an ONNX file: %w", protowire.ParseError(n))
 		}
 		data = data[n:]
 		length := protowire.ConsumeFieldValue(number, wire, data)
 		if length < 0 {
-			return fmt.Errorf("it is no ONNX file, or it was cut off: %w", protowire.ParseError(length))
+			return fmt.Errorf("not an ONNX file, or truncated: %w", protowire.ParseError(length))
 		}
 		if field := fields.ByNumber(number); field != nil {
 			if err := s.field(data[:length], wire, field, depth); err != nil {
@@ -79,7 +79,7 @@ func (s *scales) field(
 	}
 	value, n := protowire.ConsumeBytes(data)
 	if n < 0 {
-		return fmt.Errorf("it is no ONNX file: %w", protowire.ParseError(n))
+		return fmt.Errorf("not an ONNX file: %w", protowire.ParseError(n))
 	}
 	switch field.Kind() {
 	case protoreflect.MessageKind:

@@ -18,10 +18,11 @@ type window struct {
 func windowOf(n *Node, shape, kernel []int) (*window, error) {
 	rank := len(shape) - 2
 	if rank < 1 || rank > 3 {
-		return nil, fmt.Errorf("a picture of 1 to 3 dimensions is needed, not the shape %v", shape)
+		return nil, fmt.Errorf("expected an image tensor with 1 to 3 spatial dimensions, got shape %v",
+			shape)
 	}
 	if len(kernel) != rank {
-		return nil, fmt.Errorf("the kernel %v does not fit the shape %v", kernel, shape)
+		return nil, fmt.Errorf("kernel %v does not match shape %v", kernel, shape)
 	}
 	w := &window{rank: rank}
 	strides, gaps, pads := n.Ints("strides"), n.Ints("dilations"), n.Ints("pads")
@@ -60,7 +61,7 @@ func windowOf(n *Node, shape, kernel []int) (*window, error) {
 func (w *window) place(i int, n *Node) error {
 	for _, v := range []int{w.kernel[i], w.stride[i], w.gaps[i]} {
 		if v < 1 || v > 1<<26 {
-			return fmt.Errorf("a kernel, stride or dilation is %d", v)
+			return fmt.Errorf("invalid kernel size, stride or dilation %d", v)
 		}
 	}
 	if min(w.before[i], w.after[i]) < 0 || max(w.before[i], w.after[i]) > 1<<26 {
@@ -79,11 +80,11 @@ func (w *window) place(i int, n *Node) error {
 			w.before[i], w.after[i] = w.after[i], w.before[i]
 		}
 	default:
-		return fmt.Errorf("auto_pad %q is not known", auto)
+		return fmt.Errorf("unknown auto_pad %q", auto)
 	}
 	room := w.size[i] + w.before[i] + w.after[i] - reach
 	if room < 0 {
-		return fmt.Errorf("a kernel of %d does not fit into a picture of %d", reach, w.size[i])
+		return fmt.Errorf("kernel size %d exceeds input size %d", reach, w.size[i])
 	}
 	w.out[i] = room/w.stride[i] + 1
 	if n.Int("ceil_mode", 0) == 1 && room%w.stride[i] != 0 &&
@@ -105,7 +106,7 @@ func volume(sizes [3]int) int { return sizes[0] * sizes[1] * sizes[2] }
 func conv(r *runner, n *Node, in []*Tensor) ([]*Tensor, error) {
 	x, weights := in[0], in[1]
 	if len(x.Shape) < 3 || len(weights.Shape) != len(x.Shape) {
-		return nil, fmt.Errorf("the shapes %v and %v do not fit together", x.Shape, weights.Shape)
+		return nil, fmt.Errorf("incompatible shapes %v and %v", x.Shape, weights.Shape)
 	}
 	w, err := windowOf(n, x.Shape, weights.Shape[2:])
 	if err != nil {
@@ -113,7 +114,7 @@ func conv(r *runner, n *Node, in []*Tensor) ([]*Tensor, error) {
 	}
 	groups, out, depth := n.Int("group", 1), weights.Shape[0], weights.Shape[1]
 	if groups < 1 || out%groups != 0 || x.Shape[1]%groups != 0 || x.Shape[1]/groups != depth {
-		return nil, fmt.Errorf("%d groups do not fit the shapes %v and %v", groups, x.Shape,
+		return nil, fmt.Errorf("%d groups do not match shapes %v and %v", groups, x.Shape,
 			weights.Shape)
 	}
 	if in[2] != nil && len(in[2].Values) != out {
@@ -269,7 +270,7 @@ func globalPool(f func(line []float64) float64) operation {
 	return func(r *runner, _ *Node, in []*Tensor) ([]*Tensor, error) {
 		rank := len(in[0].Shape)
 		if rank < 3 {
-			return nil, fmt.Errorf("a picture is needed, not the shape %v", in[0].Shape)
+			return nil, fmt.Errorf("expected an image tensor, got shape %v", in[0].Shape)
 		}
 		axes := make([]int, 0, rank-2)
 		for d := 2; d < rank; d++ {
@@ -283,7 +284,7 @@ func globalPool(f func(line []float64) float64) operation {
 func batchNormalization(r *runner, n *Node, in []*Tensor) ([]*Tensor, error) {
 	x := in[0]
 	if len(x.Shape) < 2 {
-		return nil, fmt.Errorf("a batch of vectors or pictures is needed, not the shape %v", x.Shape)
+		return nil, fmt.Errorf("expected a batch of vectors or images, got shape %v", x.Shape)
 	}
 	channels := x.Shape[1]
 	for _, t := range in[1:5] {

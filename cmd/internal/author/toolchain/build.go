@@ -151,7 +151,7 @@ func Build(ctx context.Context, o BuildOptions) (*Built, error) {
 	}
 	if !code.guest.IsZero() {
 		if err := nameGuest(o.Dir, code.guest); err != nil {
-			return nil, fmt.Errorf("name the guest: %w", err)
+			return nil, fmt.Errorf("record the guest digest: %w", err)
 		}
 	}
 	return b, nil
@@ -261,12 +261,12 @@ func readBounded(path string, limit int64) ([]byte, error) {
 		return nil, err
 	}
 	if !info.Mode().IsRegular() || info.Size() > limit {
-		return nil, fmt.Errorf("%w: %s is no file of at most %d bytes", ErrSource, path, limit)
+		return nil, fmt.Errorf("%w: %s is not a regular file of at most %d bytes", ErrSource, path, limit)
 	}
 	return os.ReadFile(path)
 }
 
-// readText reads a text file in any form that package intake knows. It can have twice limit bytes,
+// readText reads a text file in any form that package ingest knows. It can have twice limit bytes,
 // as UTF-16 needs: who parses it checks its length.
 func readText(path string, limit int64) ([]byte, error) {
 	raw, err := readBounded(path, 2*limit)

@@ -51,14 +51,14 @@ func strangeCalls() []strangeCall {
 			imports: `os|io/ioutil`, refused: true,
 			names: `Open.*|Create.*|ReadFile|WriteFile|ReadDir|DirFS|L?[sS]tat|Mkdir.*|Remove.*|Rename|` +
 				`CopyFS|Chdir|Getwd|TempFile|TempDir`,
-			says: "a Brain has no files; put the file into the code with go:embed, or make its numbers the " +
+			says: "a Brain has no file system; embed the file with go:embed, or store its numbers in the " +
 				"model",
 		},
 		{
 			imports: `net|net/http|os/exec`, refused: true,
 			names: `Dial.*|Listen.*|Lookup.*|Resolve.*|Get|Head|Post.*|Client|DefaultClient|New.*Request.*|` +
 				`Command.*|LookPath`,
-			says: "a Brain reaches no network and no other program; the request has all that it learns",
+			says: "a Brain cannot use the network or run other programs; the request is its only input",
 		},
 	}
 }

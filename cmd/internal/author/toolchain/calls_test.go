@@ -37,7 +37,7 @@ func TestBuildTellsStrangeCalls(t *testing.T) {
 		Dir: dir, Out: t.TempDir(), Compiler: compileonce.Command(t),
 	})
 	if !errors.Is(err, abi.ErrModule) || !strings.Contains(err.Error(),
-		"more.go:5 uses os.ReadFile: a Brain has no files; put the file into the code with go:embed") {
+		"more.go:5 uses os.ReadFile: a Brain has no file system; embed the file with go:embed") {
 		t.Errorf("error %v", err)
 	}
 }

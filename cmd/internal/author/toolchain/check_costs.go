@@ -125,11 +125,11 @@ func (c *checker) answer(
 	declared := module.Manifest().OutputsFor(v.Args)
 	results, err := fhe.EvalWithin(v.Program, c.model, inputs, declared, v.Compiled.FactorMax)
 	if err != nil {
-		return a, fmt.Errorf("a client refuses it: %w", err)
+		return a, fmt.Errorf("a client would reject it: %w", err)
 	}
 	bits := module.Manifest().LossBits
 	if err := v.Compiled.CheckLoss(c.model, inputs, results, declared, bits); err != nil {
-		return a, fmt.Errorf("a client refuses it: %w", err)
+		return a, fmt.Errorf("a client would reject it: %w", err)
 	}
 	a, err = module.RunDecode(ctx, v.Args, results)
 	*memory, p.Gas.Decode = max(*memory, c.last.MemoryBytes), c.last.Gas

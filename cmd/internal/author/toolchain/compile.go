@@ -27,7 +27,7 @@ func Compile(ctx context.Context, o BuildOptions) ([]byte, error) {
 	defer func() { _ = os.RemoveAll(temporary) }()
 	var (
 		module string
-		advice = "use fewer libraries, and put tables of numbers into the model"
+		advice = "use fewer libraries, and move numeric tables into the model"
 	)
 	switch languageOf(dir) {
 	case Rust:
@@ -46,7 +46,7 @@ func Compile(ctx context.Context, o BuildOptions) ([]byte, error) {
 		return nil, fmt.Errorf("build: %w", err)
 	}
 	if info.Size() > abi.ModuleBytesMax {
-		return nil, fmt.Errorf("%w: its code has %s and may have %s: %s", abi.ErrModule,
+		return nil, fmt.Errorf("%w: its code is %s, over the limit of %s: %s", abi.ErrModule,
 			quantity(info.Size()), quantity(abi.ModuleBytesMax), advice)
 	}
 	return os.ReadFile(module)

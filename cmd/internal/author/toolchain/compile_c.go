@@ -52,7 +52,7 @@ func explainClang(err error, install string) error {
 	if err == nil {
 		return nil
 	}
-	const library = "a Brain has no standard library of C: brain.h of the SDK has all that there is"
+	const library = "a Brain has no C standard library: only the SDK's brain.h is available"
 	for _, m := range []struct{ text, says string }{
 		{"unable to execute", install},       // there is no wasm-ld
 		{"unable to create target", install}, // this clang is for other machines

@@ -44,7 +44,7 @@ func compileRust(ctx context.Context, dir string) (string, error) {
 	out, err := c.run(ctx, "build", "--lib", "--release", "--offline", "--target", rustTarget,
 		"--message-format=json-render-diagnostics")
 	if err != nil && strings.Contains(err.Error(), "--offline") {
-		return "", fmt.Errorf("%w\nbuild uses no network: run `cargo fetch` in %s first", err, dir)
+		return "", fmt.Errorf("%w\nthe build runs offline: run `cargo fetch` in %s first", err, dir)
 	}
 	if err != nil {
 		return "", err
@@ -57,7 +57,7 @@ func compileRust(ctx context.Context, dir string) (string, error) {
 			break
 		}
 		if err != nil {
-			return "", fmt.Errorf("%w: read what cargo printed: %w", ErrToolchain, err)
+			return "", fmt.Errorf("%w: parse cargo output: %w", ErrToolchain, err)
 		}
 		for _, name := range m.Filenames {
 			if m.Reason == "compiler-artifact" && filepath.Ext(name) == ".wasm" {
@@ -66,8 +66,8 @@ func compileRust(ctx context.Context, dir string) (string, error) {
 		}
 	}
 	if module == "" {
-		return "", fmt.Errorf("%w: cargo made no module: Cargo.toml needs `crate-type = [\"cdylib\"]` "+
-			"under [lib]", ErrSource)
+		return "", fmt.Errorf("%w: cargo produced no module: Cargo.toml needs `crate-type = "+
+			"[\"cdylib\"]` under [lib]", ErrSource)
 	}
 	return module, nil
 }

@@ -29,11 +29,11 @@ func Create(dir string, language Language) error {
 	name := filepath.Base(full)
 	// It becomes the name of a Go module, too.
 	if !abi.ValidName(name) || strings.ContainsRune(name, ' ') || strings.HasPrefix(name, ".") {
-		return fmt.Errorf("%w: %.80q is no name for a Brain: take letters, digits, _, . and -",
+		return fmt.Errorf("%w: %.80q is not a valid Brain name: use letters, digits, _, . and -",
 			ErrSource, name)
 	}
 	if err := os.Mkdir(dir, dirMode); errors.Is(err, fs.ErrExist) {
-		return fmt.Errorf("%w: %s is there already: name a new folder", ErrSource, dir)
+		return fmt.Errorf("%w: %s already exists: name a new directory", ErrSource, dir)
 	} else if err != nil {
 		return err
 	}

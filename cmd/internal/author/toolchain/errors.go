@@ -4,7 +4,7 @@ import "errors"
 
 var (
 	// ErrSource is returned when the folder is not that of a Brain.
-	ErrSource = errors.New("not a Brain's folder")
+	ErrSource = errors.New("not a Brain directory")
 	// ErrLanguage is returned for a language that Brains are not written in.
 	ErrLanguage = errors.New("there is no SDK")
 	// ErrToolchain is returned when there is no usable toolchain, or when it refused the

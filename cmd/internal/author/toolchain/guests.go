@@ -19,7 +19,8 @@ import (
 
 // ErrAnswers is returned when a new guest does not answer as the one before did, as far as requests
 // show.
-var ErrAnswers = errors.New("the new guest is not shown to answer as the one before, so nothing was written")
+var ErrAnswers = errors.New("the new guest could not be shown to give the same answers as the " +
+	"previous one, so nothing was written")
 
 const (
 	// guestRows bounds the requests that two guests are compared on.
@@ -132,17 +133,19 @@ func (c comparison) all(ctx context.Context, requests [][]byte, what string) (st
 			continue
 		}
 		if differ++; differ == 1 {
-			first = fmt.Sprintf("That to number %d was %s, and would be %s", i+1, shown(old, refusal),
+			first = fmt.Sprintf("The answer to request %d was %s and would become %s",
+				i+1, shown(old, refusal),
 				shown(fresh, refused))
 		}
 	}
 	if differ > 0 {
-		return "", fmt.Errorf("%w: %d of %d %s have another answer. %s. Build without --new-guest to keep the "+
-			"answers, or take \"guest\" out of %s to have the new ones", ErrAnswers, differ, len(requests), what,
+		return "", fmt.Errorf("%w: %d of %d %s get a different answer. %s. Build without --new-guest "+
+			"to keep the answers, or remove \"guest\" from %s to accept the new ones",
+			ErrAnswers, differ, len(requests), what,
 			first, ReportFile)
 	}
 	if answered == 0 {
-		return "", fmt.Errorf("%w: none of %d %s is answered; give rows with --data", ErrAnswers,
+		return "", fmt.Errorf("%w: none of %d %s could be answered; provide rows with --data", ErrAnswers,
 			len(requests), what)
 	}
 	note := fmt.Sprintf("the new guest answers %d %s as the one before did", answered, what)

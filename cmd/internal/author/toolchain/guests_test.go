@@ -37,7 +37,7 @@ func TestCompareModules(t *testing.T) {
 	o := BuildOptions{Compiler: compiler, Data: table}
 	note, err = compareModules(t.Context(), o, b, nil, old, builtModule(t, brain.Write(t)))
 	if !errors.Is(err, ErrAnswers) || !strings.Contains(err.Error(), "3 of 4 rows of "+table) ||
-		!strings.Contains(err.Error(), "That to number 1 was") {
+		!strings.Contains(err.Error(), "The answer to request 1 was") {
 		t.Errorf("another recipe: note %q, error %v", note, err)
 	}
 }

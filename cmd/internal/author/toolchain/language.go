@@ -27,8 +27,8 @@ func ParseLanguage(name string) (Language, error) {
 			return l, nil
 		}
 	}
-	return "", fmt.Errorf("%w for %.40q: take go, rust or c; a module that another compiler made is "+
-		"for `cerberus brain build --module`", ErrLanguage, name)
+	return "", fmt.Errorf("%w for %.40q: use go, rust or c; for a module from another compiler, use "+
+		"`cerberus brain build --module`", ErrLanguage, name)
 }
 
 // languageOf tells in which language the Brain in a folder is written. It is Go if there is any.

@@ -32,7 +32,7 @@ func hasRecipe(dir string) (bool, error) {
 		return false, nil
 	}
 	if code, err := filepath.Glob(filepath.Join(dir, "*.go")); err != nil || len(code) > 0 {
-		return false, fmt.Errorf("%w: %s has both %s and %s: move one of them away", ErrSource, dir,
+		return false, fmt.Errorf("%w: %s has both %s and %s: remove one of them", ErrSource, dir,
 			RecipeFile, filepath.Base(code[0]))
 	}
 	return true, nil
@@ -58,8 +58,8 @@ func packRecipe(o BuildOptions, m *abi.Manifest) (c code, err error) {
 	}
 	c.module, c.guest, err = pack.Guest(c.guest)
 	if errors.Is(err, pack.ErrGuest) {
-		return c, fmt.Errorf("%w, which %s names: build with the program that made the folder, "+
-			"or take today's guest with --new-guest", err, ReportFile)
+		return c, fmt.Errorf("%w, which %s names: build with the binary that created the directory, or "+
+			"switch to the current guest with --new-guest", err, ReportFile)
 	}
 	if err != nil {
 		return c, err

@@ -50,8 +50,8 @@ func record(
 			programs, err = compileAll(found, model, b)
 		}
 		if errors.Is(err, fhe.ErrNoise) {
-			err = fmt.Errorf("%w: the fractional bits of the weights leave no room: lower frac, or keep the "+
-				"weights as f32 and leave frac out", err)
+			err = fmt.Errorf("%w: the weights have too many fractional bits: lower frac, or keep the "+
+				"weights as f32 and omit frac", err)
 		}
 	}
 	return file, programs, err

@@ -43,10 +43,10 @@ func main() {
 }
 
 func run() (err error) {
-	list := flag.String("clients", "64,256,1024", "numbers of clients, each waits for its answer")
-	seconds := flag.Int("seconds", 3, "how long each number is measured")
+	list := flag.String("clients", "64,256,1024", "numbers of clients; each waits for its response")
+	seconds := flag.Int("seconds", 3, "seconds to measure each number of clients")
 	entries := flag.Int("append", 64, "entries that share one write; 64 is the library's default")
-	dir := flag.String("dir", "", "folder for the nodes' files; empty for a temporary one")
+	dir := flag.String("dir", "", "directory for the nodes' files; empty for a temporary one")
 	flag.Parse()
 	scratch, err := os.MkdirTemp(*dir, "baseline-")
 	if err != nil {

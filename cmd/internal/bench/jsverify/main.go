@@ -32,7 +32,7 @@ func run(args []string) error {
 	}
 	count, err := strconv.Atoi(args[1])
 	if err != nil {
-		return fmt.Errorf("number of times: %w", err)
+		return fmt.Errorf("parse COUNT: %w", err)
 	}
 	data, err := os.ReadFile(args[0])
 	if err != nil {

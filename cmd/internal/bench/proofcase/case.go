@@ -64,7 +64,7 @@ func (c *Case) Write(w io.Writer) error {
 	}
 	f.Keys, f.Setup = keys.Bytes(), setup.Bytes()
 	if err := gob.NewEncoder(w).Encode(f); err != nil {
-		return fmt.Errorf("write a proof to check: %w", err)
+		return fmt.Errorf("write proof case: %w", err)
 	}
 	return nil
 }
@@ -73,7 +73,7 @@ func (c *Case) Write(w io.Writer) error {
 func Read(r io.Reader) (*verifier.Request, []byte, error) {
 	var f file
 	if err := gob.NewDecoder(r).Decode(&f); err != nil {
-		return nil, nil, fmt.Errorf("read a proof to check: %w", err)
+		return nil, nil, fmt.Errorf("read proof case: %w", err)
 	}
 	plan, err := fhe.ParsePlan(f.Plan)
 	if err != nil {
@@ -99,7 +99,7 @@ func Read(r io.Reader) (*verifier.Request, []byte, error) {
 // public reads the public polynomials of a Plan.
 func (f *file) public(plan *fhe.Plan) (*identity.Publics, error) {
 	if len(f.Inputs) != len(plan.Inputs) || len(f.Outputs) != len(plan.Outputs) {
-		return nil, fmt.Errorf("read a proof to check: %d inputs and %d outputs of another plan",
+		return nil, fmt.Errorf("read proof case: %d inputs and %d outputs do not match the Plan",
 			len(f.Inputs), len(f.Outputs))
 	}
 	p := &identity.Publics{Params: plan.Params, Constants: f.Constants}

@@ -31,7 +31,7 @@ type Instance struct {
 // from a seed. It returns [ErrInstance] for other parameters.
 func NewInstance(p *fhe.Params, level int, seed uint64) (*Instance, error) {
 	if p.PCount() != 1 || p.Alpha() != 1 || level < 0 || level > p.MaxLevel() {
-		return nil, fmt.Errorf("%w: %s, level %d: digits of one prime are asked for", ErrInstance,
+		return nil, fmt.Errorf("%w: %s, level %d: single-prime digits are required", ErrInstance,
 			p.Name(), level)
 	}
 	in := &Instance{n: p.N()}

@@ -86,7 +86,7 @@ func (p *Proof) Verify() error {
 	}
 	vector, ok := public.Vector().(fr.Vector)
 	if !ok {
-		return fmt.Errorf("%w: a witness of another curve", ErrInstance)
+		return fmt.Errorf("%w: the witness is for another curve", ErrInstance)
 	}
 	if err := groth16.Verify(p.proof, &p.circuit.keys.verifying, vector); err != nil {
 		return fmt.Errorf("verify range-check circuit: %w", err)
@@ -108,7 +108,7 @@ func compile(in *Instance) (*cs.R1CS, error) {
 	}
 	system, ok := compiled.(*cs.R1CS)
 	if !ok {
-		return nil, fmt.Errorf("%w: constraints of another curve", ErrInstance)
+		return nil, fmt.Errorf("%w: the constraints are for another curve", ErrInstance)
 	}
 	return system, nil
 }

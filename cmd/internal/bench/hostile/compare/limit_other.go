@@ -4,4 +4,4 @@ package main
 
 import "errors"
 
-func limitAddressSpace(uint64) error { return errors.New("only Linux can do that here") }
+func limitAddressSpace(uint64) error { return errors.New("only supported on Linux") }

@@ -67,7 +67,7 @@ func run() error {
 	engines := map[string]engine{"wazero": runWazero, "extism": runExtism}
 	e, ok := engines[*name]
 	if !ok {
-		return fmt.Errorf("no engine %q", *name)
+		return fmt.Errorf("unknown engine %q", *name)
 	}
 	if *addressSpace > 0 {
 		if err := limitAddressSpace(*addressSpace); err != nil {

@@ -7,6 +7,6 @@ import (
 	"os"
 )
 
-func limitAddressSpace(uint64) error { return errors.New("only Linux can do that here") }
+func limitAddressSpace(uint64) error { return errors.New("only supported on Linux") }
 
 func peakBytes(*os.ProcessState) int64 { return 0 }

@@ -44,12 +44,12 @@ func run() error {
 	defer stop()
 	var t tabler
 	child := flag.Bool("child", false,
-		"run the files that are named under cerberus; the table's own use")
-	entry := flag.String("entry", "infer", "the export that a child calls")
-	flag.StringVar(&t.compare, "compare", "", "the program with the other hosts")
+		"run the named files under cerberus; for internal use")
+	entry := flag.String("entry", "infer", "the export that a child process calls")
+	flag.StringVar(&t.compare, "compare", "", "the binary that runs the other hosts")
 	page := flag.String("write", "", "the page whose table is replaced; empty prints it")
 	group := flag.Int("group", 0, "only this group; 0 for all")
-	modules := flag.String("modules", "", "write every module into this folder and do nothing else")
+	modules := flag.String("modules", "", "write every module to this directory and exit")
 	flag.Parse()
 	if *child {
 		return runChild(ctx, *entry, flag.Args())
@@ -58,7 +58,8 @@ func run() error {
 		return writeModules(*modules)
 	}
 	if t.compare == "" {
-		return fmt.Errorf("say with -compare where the other hosts are: see `make sandbox-compare`")
+		return fmt.Errorf("-compare must name the binary that runs the other hosts: see `make " +
+			"sandbox-compare`")
 	}
 	var err error
 	if t.self, err = os.Executable(); err != nil {

@@ -210,7 +210,7 @@ func replaceTable(path, text string) error {
 	before, rest, ok := strings.Cut(string(page), tableBegin)
 	_, after, ok2 := strings.Cut(rest, tableEnd)
 	if !ok || !ok2 {
-		return errors.New(path + " has no place for the table")
+		return errors.New(path + " lacks the markers for the table")
 	}
 	page = []byte(before + tableBegin + "\n" + text + "\n" + tableEnd + after)
 	return os.WriteFile(path, page, 0o644)

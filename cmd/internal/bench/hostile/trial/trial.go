@@ -14,7 +14,7 @@ import (
 )
 
 // ErrUnexpected is returned when a case does not end as it must.
-var ErrUnexpected = errors.New("not as it must end")
+var ErrUnexpected = errors.New("unexpected outcome")
 
 // Config says how cases are run. Now is required.
 type Config struct {
@@ -140,7 +140,7 @@ func (t *Trial) file(ctx context.Context, c hostile.Case, file []byte, r *Result
 	case c.Want != hostile.Ends && ended != c.Want:
 		return fmt.Errorf("%w: %s: %s instead of %s: %s", ErrUnexpected, c.Name, ended, c.Want, r.Text)
 	case !strings.Contains(r.Text, c.Says):
-		return fmt.Errorf("%w: %s: %q does not say %q", ErrUnexpected, c.Name, r.Text, c.Says)
+		return fmt.Errorf("%w: %s: %q does not contain %q", ErrUnexpected, c.Name, r.Text, c.Says)
 	}
 	return nil
 }
