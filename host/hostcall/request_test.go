@@ -174,8 +174,8 @@ func TestBracesInText(t *testing.T) {
 		"// exported\n{\"text\":\"a joy\"}":  "line 1, column 1: invalid JSON",
 		`{"txet":"a joy"}`:                   `wrap it in {"text": "…"}`,
 		`{"text":"a joy","other":1}`:         `wrap it in {"text": "…"}`,
-		"\x89PNG\r\n":                        "PNG picture",
-		"a jo\xff":                           "column 5: there is a character that is not UTF-8",
+		"\x89PNG\r\n":                        "PNG image",
+		"a jo\xff":                           "column 5: a character is not UTF-8",
 	} {
 		if _, err := hostcall.ParseRequest(m, []byte(doc)); err == nil ||
 			!strings.Contains(err.Error(), problem) {

@@ -98,7 +98,7 @@ func TestErrors(t *testing.T) {
 		{`"length": 3.0`, `"length": 1e300`, "line 4: inputs[0].length is 1e300, which is too large"},
 		{`"bound": 0.5`, `"bound": -0.5`, "inputs[0].bound is 0, outside 1"},
 		{`"float32"`, `"bfloat16"`, `line 7: model.tensors[0].type "bfloat16" is not one of i8,`},
-		{`"offset": 12`, `"offset": 6`, `puts it over tensor "w", which has the bytes 0 to 11`},
+		{`"offset": 12`, `"offset": 6`, `makes it overlap tensor "w", which occupies bytes 0 to 11`},
 		{`"offset": 16, "shape": [2]`, `"offset": 16, "shape": [9]`, "beyond the model's"},
 		{`"shape": [3]`, `"shape": [3], "frac": 31`, `tensor "w" contains 1, which is too large with frac 31`},
 		{`"model.bin"`, `"../model.bin"`, "not a path inside the directory"},

@@ -30,7 +30,7 @@ func asserting(
 }
 
 // notMade is what the host says of an infer that ended without having made its output.
-const notMade = "not made"
+const notMade = "not set"
 
 // handles is group 31. A handle is index and generation; that of node 0 is 2^32.
 func handles() []Case {

@@ -197,7 +197,7 @@ func encodings() []Case {
 		longer := slices.Clone(sections)
 		longer[i].payload = append(slices.Clone(s.payload), 0)
 		add(fmt.Sprintf("section %d with a byte more", s.id), "has a stray byte in a section",
-			Refused, "too many", join(longer))
+			Refused, "trailing bytes", join(longer))
 	}
 	return out
 }

@@ -222,7 +222,7 @@ func bulk() []Case {
 				"\x01\x01"+u32(1<<20)+times("x", 1<<20))
 		},
 	}, Case{
-		Group: 22, Name: "lengths that need a host call to know", Want: Failed, Says: "not made",
+		Group: 22, Name: "lengths that need a host call to know", Want: Failed, Says: "not set",
 		Does:   "copies what a host function said is there",
 		Module: lengthFromHost,
 	})
@@ -345,7 +345,7 @@ func ends() []Case {
 		for _, code := range []int{0, 1, -1} {
 			out = append(out, Case{
 				Group: 26, Name: fmt.Sprintf("exit %d in %s", code, place.name), Phase: place.phase,
-				Does: "ends itself in the middle", Again: true, Want: Failed, Says: "ended itself",
+				Does: "ends itself in the middle", Again: true, Want: Failed, Says: "exited with",
 				Module: func() []byte {
 					m := initialize(brain("", "", "", ""))
 					exit := m.Import(w.Import{
