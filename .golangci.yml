@@ -1,6 +1,5 @@
-# All linters are on. Each one that is off, and each exclusion, says why. What a
-# linter cannot see (the whole import table, links, figures) is checked by
-# tools/internal/lint, which also owns the limits on sizes.
+# All linters are enabled. Each disabled linter and each exclusion has its reason. Layers,
+# indirect dependencies and links are checked by tools/internal/lint.
 version: "2"
 
 run:
@@ -27,13 +26,10 @@ linters:
     # Superseded by another rule of ours.
     - gomodguard_v2 # depguard and docs/RATIONALE.md decide about modules
     - goheader # LICENSE covers the tree; files carry no header
-    # Sizes and complexity: tools/internal/lint counts lines of functions and files, with its
-    # own list of exceptions; a second score of the same thing only invites tricks.
+    # funlen limits the size of a function; a second score only invites workarounds.
     - cyclop
-    - funlen
     - gocognit
     - gocyclo
-    - lll
     - maintidx
     - nestif
     # Taste that the standard library does not share, or that code review decides.
@@ -58,35 +54,80 @@ linters:
     - varnamelen # the length of a name follows its scope, as in the literature
     - wrapcheck # context is added once, where the caller knows what was tried
     - wsl_v5 # blank lines follow paragraphs of thought
-    - godox # tools/internal/lint bans the marks of unfinished work in every kind of file
     - tagliatelle # names in JSON are part of published formats
   settings:
     depguard:
       rules:
-        # The whole table is in tools/internal/lint/imports_table.go; these rules say its
-        # "only here" lines early, in the editor.
         lattigo:
           files: ["!**/fhe/lattigo/**"]
           deny:
             - pkg: github.com/tuneinsight/lattigo
-              desc: only fhe/lattigo knows the FHE library
+              desc: only fhe/lattigo uses the FHE library
         wazero:
-          files: ["!**/host/runtime/**", "!**/internal/{bench,hostile/compare,simulate}/**", "!$test"]
+          files: ["!**/host/runtime/**", "!**/cmd/internal/bench/**", "!**/test/simulate/**", "!$test"]
           deny:
             - pkg: github.com/tetratelabs/wazero
-              desc: only host/runtime knows the Wasm runtime; the benchmarks race it
+              desc: only host/runtime uses the Wasm runtime; benchmarks and simulation run it directly
         raft:
-          files: ["!**/raftstore/*.go", "!**/internal/{hostile/*_test.go,bench/baseline/*.go}"]
+          files: ["!**/raftstore/*.go", "!**/cmd/internal/bench/{hostile/*_test.go,baseline/*.go}"]
           deny:
             - pkg: github.com/hashicorp/raft
-              desc: only raftstore knows raft
+              desc: only raftstore uses raft
             - pkg: go.etcd.io/bbolt
-              desc: only raftstore knows bbolt
+              desc: only raftstore uses bbolt
         programs:
-          files: ["!**/cmd/**"]
+          files: ["!**/cmd/cerberus/**"]
           deny:
             - pkg: github.com/spf13/cobra
               desc: only programs have command lines
+        deterministic:
+          files: ["**/{raftstore/state,raftstore/ledger,proofs/receipt,internal/order,internal/errcodes}/*.go", "!$test"]
+          deny:
+            - {pkg: crypto/rand, desc: &pure replicas must compute the same state on every machine}
+            - {pkg: net$, desc: *pure}
+            - {pkg: net/http, desc: *pure}
+            - {pkg: os, desc: *pure}
+            - {pkg: time, desc: *pure}
+        state:
+          files: ["**/raftstore/state/*.go", "!$test"]
+          list-mode: strict
+          allow:
+            - $gostd
+            - google.golang.org/protobuf
+            - github.com/cerberus-host/cerberus/abi$
+            - github.com/cerberus-host/cerberus/internal/errcodes
+            - github.com/cerberus-host/cerberus/internal/level
+            - github.com/cerberus-host/cerberus/internal/order
+            - github.com/cerberus-host/cerberus/proofs/attest
+            - github.com/cerberus-host/cerberus/proofs/receipt
+            - github.com/cerberus-host/cerberus/proofs/typed
+            - github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog
+            - github.com/cerberus-host/cerberus/raftstore/ledger
+        verifier:
+          files: ["**/proofs/{verifier,protocol,identity,bundle,keyset}/*.go", "!$test"]
+          deny:
+            - {pkg: github.com/cerberus-host/cerberus/fhe/native, desc: verification must not trust an FHE kernel}
+        client:
+          files: ["${config-path}/client/**", "!$test"]
+          list-mode: lax
+          allow:
+            - github.com/cerberus-host/cerberus/host/admit
+            - github.com/cerberus-host/cerberus/host/hostcall
+            - github.com/cerberus-host/cerberus/host/identity
+            - github.com/cerberus-host/cerberus/host/runtime
+          deny:
+            - pkg: github.com/cerberus-host/cerberus/host
+              desc: a client shares only the sandbox and the signing keys with a node
+        sdk:
+          files: ["**/sdk-wasm/go/**", "!$test"]
+          list-mode: strict
+          allow: [$gostd, github.com/cerberus-host/cerberus/sdk-wasm/go]
+        random:
+          # The simulation and the benchmarks' texts are derived from a seed.
+          files: ["!$test", "!**/test/simulate/engine.go", "!**/cmd/internal/bench/library_texts.go"]
+          deny:
+            - pkg: math/rand/v2
+              desc: use crypto/rand, or take the source as a parameter
         everywhere:
           deny:
             - pkg: math/rand$
@@ -111,6 +152,25 @@ linters:
           msg: return an error
         - pattern: ^os\.Exit$
           msg: only main ends the process
+        - pattern: ^time\.(Now|Since|Until)$
+          pkg: ^time$
+          msg: take the clock as a parameter
+        - pattern: ^time\.Sleep$
+          msg: wait for the event itself, with a context
+        - pattern: ^rand\.(N|Int|Uint|Float|Norm|Exp|Perm|Shuffle)\w*$
+          pkg: ^math/rand/v2$
+          msg: the global source is not reproducible; use rand.New with a fixed seed
+        - pattern: ^flag\.Bool$
+          msg: golden files share the flag -update of internal/goldentest
+    funlen:
+      lines: 70
+      statements: -1
+      ignore-comments: false
+    godox:
+      keywords: [TODO, FIXME, XXX, HACK]
+    lll:
+      line-length: 100
+      tab-width: 1
     gosec:
       excludes:
         # errcheck does this one, with fewer false alarms.
@@ -147,6 +207,9 @@ linters:
         - name: error-return
         - name: error-strings
         - name: exported
+        - name: file-length-limit
+          arguments: [{max: 600}]
+          exclude: [TEST]
         - name: import-shadowing
           disabled: true # short names such as key and path are the best names locally
         - name: indent-error-flow
@@ -176,7 +239,6 @@ linters:
         linters:
           - containedctx
           - errcheck
-          - forbidigo
           - forcetypeassert
           - gochecknoglobals
           - gosec
@@ -186,11 +248,37 @@ linters:
       - path: ^host/admit/.*_test\.go$
         linters:
           - dupword
-      # Programs print and exit.
-      - path: ^(cmd|internal/(abigen|apilist/write|bench|demo|hostile/(compare|table)|release|simulate|upgrade|webui/browser/askwasm)|library/train|plugins/[a-z-]+/train)/
+      - path: _test\.go$
         linters:
           - forbidigo
-        text: (a library prints nothing|only main ends the process)
+        text: (prints nothing|structured logs|return an error|ends the process|clock as a parameter)
+      - path-except: _test\.go$
+        linters:
+          - forbidigo
+        text: golden files share
+      # Programs print, exit and read the clock.
+      - path: ^(cmd/cerberus[a-z-]*|cmd/internal/bench|test|tools/[a-z]+|library/train|plugins/[a-z-]+/train)/
+        linters:
+          - forbidigo
+        text: (prints nothing|ends the process|clock as a parameter)
+      # The default of Config.Now.
+      - path: ^client/client\.go$
+        linters:
+          - forbidigo
+        text: clock as a parameter
+      # Measuring time is this package's purpose.
+      - path: ^cmd/internal/author/estimate/
+        linters:
+          - forbidigo
+        text: clock as a parameter
+      # Wrapping makes these lines worse: a long string, a URL, a table in a comment or a test.
+      - linters:
+          - lll
+        source: '"([^"\\]|\\.){30,}"|`[^`]{30,}|://|^\s*// \|'
+      - path: _test\.go$
+        linters:
+          - lll
+        source: '^\s*[{"].{0,117}\},$'
       # A message to a terminal that is gone has no remedy.
       - path: ^cmd/
         linters:
@@ -198,7 +286,7 @@ linters:
         text: fmt\.Fprint
       # Tools of developers and authors call go and git with arguments of their own, and
       # read and write source files, which everyone may read.
-      - path: ^(internal/(abigen|apilist|bench|compileonce|demo|goldentest|hostile|kit|learn|release|simulate|tidy|upgrade)|sdk-wasm/braintest)/
+      - path: ^(tools|test/(simulate|upgrade)|cmd/internal/(bench|compileonce|author/toolchain)|internal/(goldentest|learn)|sdk-wasm/braintest)/
         linters:
           - gosec
         text: G(204|301|306|703)
@@ -217,8 +305,10 @@ linters:
         linters:
           - gosec
         text: G118
-      # Kernels cannot fail on data; see the exceptions of tools/internal/lint.
-      - path: ^(fhe/native/kernel/prime|internal/cores/pool)\.go$
+      # A kernel panics before assembly can touch a vector of the wrong length, and the engine
+      # recovers. The pool rethrows a worker's panic. A panic is wazero's only way to stop a guest
+      # from a host function.
+      - path: ^(fhe/native/kernel/prime|internal/cores/pool|host/runtime/bind)\.go$
         linters:
           - forbidigo
         text: panic
@@ -230,6 +320,10 @@ linters:
       - path: ^abi/errno\.go$
         linters:
           - errname
+
+issues:
+  max-issues-per-linter: 0
+  max-same-issues: 0
 
 formatters:
   enable:

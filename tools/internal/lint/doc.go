@@ -1,19 +1,11 @@
-// Package lint checks the rules of this repository that no linter knows: who may
-// import whom, how long a function may be, that a link leads somewhere, that a
-// figure in the README is the figure that was measured.
+// Package lint checks the repository rules that golangci-lint cannot: the order of layers,
+// forbidden indirect dependencies, Markdown links, the rationale of each dependency, and the
+// freshness of generated code.
 //
-// Load reads the tree once; each Check function looks at one family of rules and
-// returns Findings. The tests of this package run every check on the repository and
-// fail on each Finding that Exceptions does not name, and on each exception that is
-// no longer needed, so the list cannot rot. Other tests feed every rule a small tree
-// that breaks it, because a check that cannot fail checks nothing.
+// [Load] reads the tree once, and each Check function returns the findings of one family of rules.
+// The tests run every check on the repository, and on small trees that break each rule. Imports are
+// checked separately for Linux, Windows, js/wasm and wasip1, because build constraints give each a
+// different import graph.
 //
-// The import table (imports_table.go) is docs/ARCHITECTURE.md as code. It is tested
-// for the native build, for js/wasm and for wasip1 apart, because build tags make
-// three different programs of one tree.
-//
-// One test holds the public API to what was released: see package tools/internal/apilist.
-//
-// Caveats: the checks read source text and ask the go command for imports; they do
-// not check types. What needs types is left to golangci-lint (.golangci.yml).
+// TestPublicAPI compares the public API with the releases; see package apilist.
 package lint

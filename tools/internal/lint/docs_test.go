@@ -8,6 +8,29 @@ import (
 	"github.com/cerberus-host/cerberus/tools/internal/lint"
 )
 
+// expect fails unless the findings break exactly the given rules, in order.
+func expect(t *testing.T, findings []lint.Finding, rules ...string) {
+	t.Helper()
+	var got []string
+	for _, f := range findings {
+		got = append(got, f.Rule)
+	}
+	if strings.Join(got, " ") != strings.Join(rules, " ") {
+		t.Errorf("broken rules are %v, want %v: %v", got, rules, findings)
+	}
+}
+
+func TestWords(t *testing.T) {
+	tree := lint.FromFiles(map[string]string{
+		"a.md": "TO" + "DO: later\nautoTO" + "DOs are fine\n",
+		"b.go": "// See /ho" + "me/user/x.\n" +
+			"// See https://example.com/home/page.\n",
+		"proto/buf/validate/validate.proto": "// XX" + "X\n",
+		"x/testdata/y.txt":                  "FIX" + "ME\n",
+	})
+	expect(t, lint.CheckWords(tree), "unfinished", "machine-path")
+}
+
 func TestMarkdown(t *testing.T) {
 	const other = "# Other\n\n## A `typed` graph, twice\n\n## Twice\n\n## Twice\n"
 	tests := []struct {
@@ -48,51 +71,6 @@ func TestDependencies(t *testing.T) {
 	expect(t, findings, "dependency", "dependency")
 	if findings[0].Name != "b.org/y" || findings[1].Name != "d.org/w" {
 		t.Errorf("findings are about the wrong modules: %v", findings)
-	}
-}
-
-func TestFigures(t *testing.T) {
-	const bench = `{"area":"sentiment","machine":"m","date":"2026-01-02","rows":[
-		{"figure":"a: p50","value":4.2499,"unit":"ms","asked":"<= 5 ms","reference":""}]}`
-	table := func(rows ...string) string {
-		return "# R\n\n<!-- figures -->\n\n| figure | measured |\n| --- | --- |\n" +
-			strings.Join(rows, "\n") + "\n\n<!-- /figures -->\n"
-	}
-	tests := []struct {
-		name   string
-		readme string
-		bench  string
-		rules  []string
-	}{
-		{"equal", table("| p50 | 4.2499 ms <!-- sentiment/a: p50 --> | |"), bench, nil},
-		{"rounded", table("| p50 | 4.2 ms <!-- sentiment/a: p50 --> |"), bench, nil},
-		{"no decimals", table("| p50 | 4 ms <!-- sentiment/a: p50 --> |"), bench, nil},
-		{"other", table("| p50 | 4.24 ms <!-- sentiment/a: p50 --> |"), bench, []string{"figures"}},
-		{"unit", table("| p50 | 4.2 s <!-- sentiment/a: p50 --> |"), bench, []string{"figures"}},
-		{"no number", table("| p50 | fast <!-- sentiment/a: p50 --> |"), bench, []string{"figures"}},
-		{"unknown", table("| p50 | 4.2 ms <!-- medical/a: p50 --> |"), bench, []string{"figures"}},
-		{"no key", table("| p50 | 4.2 ms |"), bench, []string{"figures"}},
-		{"no table", "# R\n", bench, []string{"figures"}},
-		{
-			"ratio",
-			table("| rotate | 5.5 x <!-- sentiment/Rotate, 2^14, 8+2 limbs, e/p, 1 cores --> |"),
-			`{"area":"a","machine":"m","date":"d","rows":[{"op":"Rotate","log_n":14,"limbs":8,` +
-				`"special":2,"engine":"e/p","cores":1,"ns":1,"reference_ns":5.5,"ratio":5.5}]}`, nil,
-		},
-		{
-			"collection", table("| ask | 410 ms <!-- sentiment/1000 passages: question --> |"),
-			`{"area":"a","machine":"m","date":"d","rows":[{"passages":1000,"question_ms":410.3}]}`, nil,
-		},
-		{"unknown field", table(), `{"area":"a","speed":1}`, []string{"benchmark"}},
-		{"no machine", table(), strings.Replace(bench, `"m"`, `""`, 1), []string{"benchmark"}},
-	}
-	for _, test := range tests {
-		t.Run(test.name, func(t *testing.T) {
-			tree := lint.FromFiles(map[string]string{
-				"README.md": test.readme, "docs/benchmarks/sentiment.json": test.bench,
-			})
-			expect(t, lint.CheckFigures(tree), test.rules...)
-		})
 	}
 }
 

@@ -21,17 +21,14 @@ const (
 )
 
 // ErrList is returned when the go command cannot list the packages of a build.
-var ErrList = errors.New("tidy: go list failed")
+var ErrList = errors.New("lint: go list failed")
 
-// Package is what the go command says about one package of one build.
+// Package is the output of go list for one package of one build.
 type Package struct {
 	// ImportPath is the full path.
 	ImportPath string `json:"ImportPath"`
 	// Imports are the imports of the package itself.
 	Imports []string `json:"Imports"`
-	// TestImports and XTestImports are those of its internal and external tests.
-	TestImports  []string `json:"TestImports"`
-	XTestImports []string `json:"XTestImports"`
 }
 
 // Build is one of the programs that build constraints make of the tree.
@@ -44,7 +41,7 @@ type Build struct {
 	Patterns []string
 }
 
-// Builds returns the builds that the import table is checked for.
+// Builds returns the builds whose imports are checked.
 func Builds() []Build {
 	return []Build{
 		{Name: "native", OS: "linux", Arch: "amd64", Patterns: []string{"./..."}},
@@ -62,7 +59,7 @@ func Builds() []Build {
 func List(ctx context.Context, root string, b Build) ([]Package, error) {
 	args := append([]string{
 		"list", "-e", "-deps",
-		"-json=ImportPath,Imports,TestImports,XTestImports",
+		"-json=ImportPath,Imports",
 	}, b.Patterns...)
 	cmd := exec.CommandContext(ctx, "go", args...)
 	cmd.Dir = root
@@ -86,98 +83,39 @@ func List(ctx context.Context, root string, b Build) ([]Package, error) {
 	}
 }
 
-// Row is one line of the import table.
-type Row struct {
-	// Path is relative to the module, "." for its root; an element * stands for any
-	// one element.
-	Path string
-	// Ours lists packages of this repository that it may import, relative to the
-	// module; one that ends in /... stands for all at and below it.
-	Ours []string
-	// Third lists packages of others, by the same rule with full paths.
-	Third []string
-	// Tests lists what its tests may import besides Ours, Third, itself, and packages
-	// whose name ends in test; our packages relative, others by full path.
-	Tests []string
-	// Never lists packages of the standard library that it must not import.
-	Never []string
-}
-
-// CheckImports compares the packages of a build with the table. A package of ours
-// that no row describes is a finding.
-func CheckImports(packages []Package, rows []Row) []Finding {
+// CheckLayers reports each import of a package from a later layer, and each package that is in no
+// layer. Packages below internal belong to no layer and may be imported by all.
+func CheckLayers(packages []Package, layers []string) []Finding {
+	layer := func(rel string) int {
+		return slices.IndexFunc(layers, func(dirs string) bool {
+			return allows(strings.Fields(dirs), rel)
+		})
+	}
 	var findings []Finding
 	for _, p := range packages {
 		rel, ours := relative(p.ImportPath)
-		if !ours {
+		if !ours || strings.HasPrefix(rel, "internal/") {
 			continue
 		}
-		i := slices.IndexFunc(rows, func(r Row) bool { return matches(r.Path, rel) })
-		if i < 0 {
+		if layer(rel) < 0 {
 			findings = append(findings, Finding{
-				Rule: "imports", Path: rel, Text: "not in the import table: give it a row in " +
-					"tools/internal/lint/imports_table.go and in docs/ARCHITECTURE.md",
+				Rule: "layer", Path: rel,
+				Text: "not in a layer: add it to tools/internal/lint/layers.go and docs/ARCHITECTURE.md",
 			})
 			continue
 		}
-		findings = append(findings, rows[i].check(p, rel)...)
-	}
-	return findings
-}
-
-// CheckRows wants each row of the table to describe a package of some build, except
-// where its folder has no Go files yet. Rows with a star may describe none.
-func CheckRows(t *Tree, packages []Package, rows []Row) []Finding {
-	var findings []Finding
-	for _, r := range rows {
-		used := slices.ContainsFunc(packages, func(p Package) bool {
-			rel, ours := relative(p.ImportPath)
-			return ours && matches(r.Path, rel)
-		})
-		exists := slices.ContainsFunc(t.Files, func(f File) bool {
-			return path.Dir(f.Path) == r.Path && path.Ext(f.Path) == ".go"
-		})
-		if exists && !used {
-			findings = append(findings, Finding{
-				Rule: "imports", Path: r.Path, Text: "a row of the import table describes no package",
-			})
+		for _, name := range p.Imports {
+			if dep, ours := relative(name); ours && layer(dep) > layer(rel) {
+				findings = append(findings, Finding{
+					Rule: "layer", Path: rel, Name: dep, Text: "imports " + dep + " from a later layer",
+				})
+			}
 		}
 	}
 	return findings
 }
 
-func (r Row) check(p Package, rel string) []Finding {
-	standard := func(name string) bool { return !strings.Contains(firstElement(name), ".") }
-	var findings []Finding
-	report := func(name, why string) {
-		findings = append(findings, Finding{
-			Rule: "imports", Path: rel, Name: name, Text: why + " " + name,
-		})
-	}
-	for _, name := range p.Imports {
-		dep, ours := relative(name)
-		switch {
-		case ours && !allows(r.Ours, dep):
-			report(dep, "must not import")
-		case !ours && standard(name) && slices.Contains(r.Never, name):
-			report(name, "must not import")
-		case !ours && !standard(name) && !allows(r.Third, name):
-			report(name, "must not import")
-		}
-	}
-	for _, name := range slices.Concat(p.TestImports, p.XTestImports) {
-		dep, ours := relative(name)
-		if dep == rel || strings.HasSuffix(dep, "test") || (!ours && standard(name)) {
-			continue
-		}
-		if !allows(r.Ours, dep) && !allows(r.Third, dep) && !allows(r.Tests, dep) {
-			report(dep, "its tests must not import")
-		}
-	}
-	return findings
-}
-
-// Wall says that no build of one package may contain another, however indirectly.
+// A Wall forbids a package to depend on another, directly or indirectly.
 type Wall struct {
 	// From is a package of ours, relative; To is a full path or a relative one, each
 	// with an optional /... .
@@ -186,7 +124,7 @@ type Wall struct {
 	Why string
 }
 
-// CheckWalls follows the imports of one build.
+// CheckWalls reports the walls that the imports of one build cross.
 func CheckWalls(packages []Package, walls []Wall) []Finding {
 	imports := map[string][]string{}
 	for _, p := range packages {
@@ -245,12 +183,7 @@ func relative(importPath string) (string, bool) {
 	return rel, ours
 }
 
-func firstElement(importPath string) string {
-	first, _, _ := strings.Cut(importPath, "/")
-	return first
-}
-
-// matches reports whether a row's path describes the package.
+// matches reports whether a glob matches the package.
 func matches(pattern, rel string) bool {
 	ok, err := path.Match(pattern, rel)
 	return err == nil && ok

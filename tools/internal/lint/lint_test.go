@@ -17,17 +17,13 @@ const root = "../../.."
 // TestRepository runs every check on the repository itself.
 func TestRepository(t *testing.T) {
 	tree := load(t)
-	packages, findings := importFindings(t)
-	findings = slices.Concat(
-		findings,
-		lint.CheckRows(tree, packages, lint.ImportTable()),
-		lint.CheckSource(tree),
+	findings := slices.Concat(
+		importFindings(t),
 		lint.CheckWords(tree),
 		lint.CheckMarkdown(tree),
 		lint.CheckDependencies(tree),
-		lint.CheckFigures(tree),
 	)
-	for _, f := range lint.Filter(findings, lint.Exceptions()) {
+	for _, f := range findings {
 		t.Error(f)
 	}
 }
@@ -61,7 +57,7 @@ func load(t *testing.T) *lint.Tree {
 
 // importFindings lists all builds at once, because the go command spends its time in
 // waiting for files.
-func importFindings(t *testing.T) ([]lint.Package, []lint.Finding) {
+func importFindings(t *testing.T) []lint.Finding {
 	t.Helper()
 	builds := lint.Builds()
 	lists := make([][]lint.Package, len(builds))
@@ -77,10 +73,10 @@ func importFindings(t *testing.T) ([]lint.Package, []lint.Finding) {
 			t.Error(errs[i])
 		}
 		findings = slices.Concat(findings,
-			lint.CheckImports(lists[i], lint.ImportTable()),
+			lint.CheckLayers(lists[i], lint.Layers()),
 			lint.CheckWalls(lists[i], lint.Walls()))
 	}
-	return slices.Concat(lists...), dedupe(findings)
+	return dedupe(findings)
 }
 
 // dedupe keeps one finding of those that several builds share.

@@ -17,16 +17,16 @@ const fileBytesMax = 1 << 20
 
 // Finding is one place that breaks a rule.
 type Finding struct {
-	// Rule is the name of the rule, as Exceptions uses it.
+	// Rule is the name of the rule.
 	Rule string
 	// Path is relative to the root of the tree, with slashes.
 	Path string
 	// Line counts from 1; 0 means the file as a whole.
 	Line int
-	// Name is what an exception names besides the path: a function, an import path.
+	// Name is the offending item, such as an import path.
 	// It is empty where the file as a whole breaks the rule.
 	Name string
-	// Text says what is wrong and what to do.
+	// Text describes the problem and its fix.
 	Text string
 }
 
@@ -46,16 +46,16 @@ type File struct {
 // Tree is the repository as the checks see it: sorted, without what is built,
 // fetched or binary. It is safe for concurrent use once made.
 type Tree struct {
-	// Root is the folder that holds go.mod.
+	// Root is the directory that holds go.mod.
 	Root string
 	// Files are the text files, sorted by path.
 	Files []File
 
-	paths map[string]bool // every file and folder, also those not read
+	paths map[string]bool // every file and directory, also those not read
 }
 
 // Load reads the tree below root. It leaves out what .gitignore leaves out and the
-// folders of package managers.
+// directories of package managers.
 func Load(root string) (*Tree, error) {
 	t := &Tree{Root: root, paths: map[string]bool{".": true}}
 	err := filepath.WalkDir(root, func(full string, entry fs.DirEntry, err error) error {
@@ -88,19 +88,8 @@ func FromFiles(files map[string]string) *Tree {
 	return t
 }
 
-// Has reports whether the tree has a file or folder at the path.
+// Has reports whether the tree has a file or directory at the path.
 func (t *Tree) Has(name string) bool { return t.paths[path.Clean(name)] }
-
-// Under returns the files below a folder, in order.
-func (t *Tree) Under(folder string) []File {
-	var found []File
-	for _, f := range t.Files {
-		if strings.HasPrefix(f.Path, folder+"/") {
-			found = append(found, f)
-		}
-	}
-	return found
-}
 
 // File returns the file at the path, or nil.
 func (t *Tree) File(name string) *File {
@@ -115,7 +104,7 @@ func (t *Tree) File(name string) *File {
 
 func (t *Tree) add(full, rel string, entry fs.DirEntry) error {
 	if entry.IsDir() {
-		if skipFolder(rel) {
+		if skipDir(rel) {
 			return filepath.SkipDir
 		}
 		t.paths[rel] = true
@@ -125,7 +114,7 @@ func (t *Tree) add(full, rel string, entry fs.DirEntry) error {
 		return nil
 	}
 	t.paths[rel] = true
-	if !isText(rel) {
+	if !isText(rel) && !generatedInput(rel) {
 		return nil
 	}
 	info, err := entry.Info()
@@ -143,7 +132,7 @@ func (t *Tree) add(full, rel string, entry fs.DirEntry) error {
 	return nil
 }
 
-func skipFolder(rel string) bool {
+func skipDir(rel string) bool {
 	return rel == "bin" || rel == "dist" || rel == ".git" || path.Base(rel) == "node_modules"
 }
 
