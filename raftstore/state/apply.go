@@ -138,101 +138,19 @@ func (s *State) checkRequest(cmd *command) *Error {
 	return nil
 }
 
-// dispatch applies the body. A handler checks everything before it changes anything.
+// dispatch applies the body with the handler that the command table lists for its type.
 func (c *call) dispatch(cmd *command) *Error {
 	if c.clusterID == "" && cmd.kind != raftlogv1.CommandType_COMMAND_TYPE_BOOTSTRAP {
 		return refuse(CodeNotBootstrapped, "", "the cluster has no id yet")
 	}
-	if c.level < Level && typeLevel(cmd.kind) > c.level {
+	r, ok := commandIndex().byKind[cmd.kind]
+	if !ok || r.level > c.level {
 		return unknownType(cmd.kind)
 	}
-	if done, bad := c.dispatchTrial(cmd); done {
-		return bad
+	err := r.apply(c, cmd.body)
+	// A raise beyond this binary's level stops the replica, and keeps its own refusal.
+	if err != nil && r.has(unknownAtLevel0) && c.level == 0 && c.beyond == 0 {
+		return unknownType(cmd.kind)
 	}
-	switch cmd.kind {
-	case raftlogv1.CommandType_COMMAND_TYPE_UNSPECIFIED:
-	case raftlogv1.CommandType_COMMAND_TYPE_BOOTSTRAP:
-		return run(c, cmd.body, &raftlogv1.Bootstrap{}, (*call).bootstrap)
-	case raftlogv1.CommandType_COMMAND_TYPE_SET_ROLE:
-		return run(c, cmd.body, &raftlogv1.SetRole{}, (*call).setRole)
-	case raftlogv1.CommandType_COMMAND_TYPE_SET_POLICY:
-		return run(c, cmd.body, &raftlogv1.SetPolicy{}, (*call).setPolicy)
-	case raftlogv1.CommandType_COMMAND_TYPE_COMMIT_BLOB:
-		return run(c, cmd.body, &raftlogv1.CommitBlob{}, (*call).commitBlob)
-	case raftlogv1.CommandType_COMMAND_TYPE_FORGET_BLOB:
-		return run(c, cmd.body, &raftlogv1.ForgetBlob{}, (*call).forgetBlob)
-	case raftlogv1.CommandType_COMMAND_TYPE_EXPIRE_BLOBS:
-		return run(c, cmd.body, &raftlogv1.ExpireBlobs{}, (*call).expireBlobs)
-	case raftlogv1.CommandType_COMMAND_TYPE_REGISTER_MODULE:
-		return run(c, cmd.body, &raftlogv1.RegisterModule{}, (*call).registerModule)
-	case raftlogv1.CommandType_COMMAND_TYPE_ACTIVATE_MODULE:
-		return run(c, cmd.body, &raftlogv1.ActivateModule{}, (*call).activateModule)
-	case raftlogv1.CommandType_COMMAND_TYPE_RETIRE_BRAIN:
-		return run(c, cmd.body, &raftlogv1.RetireBrain{}, (*call).retireBrain)
-	case raftlogv1.CommandType_COMMAND_TYPE_SUBMIT_TASK:
-		return run(c, cmd.body, &raftlogv1.SubmitTask{}, (*call).submitTask)
-	case raftlogv1.CommandType_COMMAND_TYPE_LEASE_TASK:
-		return run(c, cmd.body, &raftlogv1.LeaseTask{}, (*call).leaseTask)
-	case raftlogv1.CommandType_COMMAND_TYPE_FINISH_TASK:
-		return run(c, cmd.body, &raftlogv1.FinishTask{}, (*call).finishTask)
-	case raftlogv1.CommandType_COMMAND_TYPE_FAIL_TASK:
-		return run(c, cmd.body, &raftlogv1.FailTask{}, (*call).failTask)
-	case raftlogv1.CommandType_COMMAND_TYPE_CANCEL_TASK:
-		return run(c, cmd.body, &raftlogv1.CancelTask{}, (*call).cancelTask)
-	case raftlogv1.CommandType_COMMAND_TYPE_EXPIRE_LEASES:
-		return run(c, cmd.body, &raftlogv1.ExpireLeases{}, (*call).expireLeases)
-	case raftlogv1.CommandType_COMMAND_TYPE_PRUNE_TASKS:
-		return run(c, cmd.body, &raftlogv1.PruneTasks{}, (*call).pruneTasks)
-	case raftlogv1.CommandType_COMMAND_TYPE_SET_SETUP:
-		return run(c, cmd.body, &raftlogv1.SetSetup{}, (*call).setSetup)
-	case raftlogv1.CommandType_COMMAND_TYPE_ATTEST_TASK:
-		return run(c, cmd.body, &raftlogv1.AttestTask{}, (*call).attestTask)
-	case raftlogv1.CommandType_COMMAND_TYPE_JUDGE_TASK:
-		return run(c, cmd.body, &raftlogv1.JudgeTask{}, (*call).judgeTask)
-	default:
-		return c.dispatchCluster(cmd)
-	}
-	return unknownType(cmd.kind)
-}
-
-// dispatchCluster is dispatch for what came with clusters of several nodes.
-func (c *call) dispatchCluster(cmd *command) *Error {
-	switch cmd.kind {
-	case raftlogv1.CommandType_COMMAND_TYPE_ADD_TOKEN:
-		return run(c, cmd.body, &raftlogv1.AddToken{}, (*call).addToken)
-	case raftlogv1.CommandType_COMMAND_TYPE_JOIN_NODE:
-		return run(c, cmd.body, &raftlogv1.JoinNode{}, (*call).joinNode)
-	case raftlogv1.CommandType_COMMAND_TYPE_CHANGE_NODE:
-		return run(c, cmd.body, &raftlogv1.ChangeNode{}, (*call).changeNode)
-	case raftlogv1.CommandType_COMMAND_TYPE_REMOVE_NODE:
-		return run(c, cmd.body, &raftlogv1.RemoveNode{}, (*call).removeNode)
-	case raftlogv1.CommandType_COMMAND_TYPE_RELEASE_NODE:
-		return run(c, cmd.body, &raftlogv1.ReleaseNode{}, (*call).releaseNode)
-	case raftlogv1.CommandType_COMMAND_TYPE_HOLD_BLOBS:
-		return run(c, cmd.body, &raftlogv1.HoldBlobs{}, (*call).holdBlobs)
-	case raftlogv1.CommandType_COMMAND_TYPE_REVOKE_BLOB:
-		return run(c, cmd.body, &raftlogv1.RevokeBlob{}, (*call).revokeBlob)
-	case raftlogv1.CommandType_COMMAND_TYPE_SET_BRAIN_QUORUM:
-		return run(c, cmd.body, &raftlogv1.SetBrainQuorum{}, (*call).setBrainQuorum)
-	case raftlogv1.CommandType_COMMAND_TYPE_REMOVE_TASK:
-		return run(c, cmd.body, &raftlogv1.RemoveTask{}, (*call).removeTask)
-	case raftlogv1.CommandType_COMMAND_TYPE_CONFIRM_TASKS:
-		return run(c, cmd.body, &raftlogv1.ConfirmTasks{}, (*call).confirmTasks)
-	case raftlogv1.CommandType_COMMAND_TYPE_ISSUE_CHALLENGE:
-		return run(c, cmd.body, &raftlogv1.IssueChallenge{}, (*call).issueChallenge)
-	case raftlogv1.CommandType_COMMAND_TYPE_ANSWER_CHALLENGE:
-		return run(c, cmd.body, &raftlogv1.AnswerChallenge{}, (*call).answerChallenge)
-	case raftlogv1.CommandType_COMMAND_TYPE_SETTLE_CHALLENGE:
-		return run(c, cmd.body, &raftlogv1.SettleChallenge{}, (*call).settleChallenge)
-	case raftlogv1.CommandType_COMMAND_TYPE_RAISE_LEVEL:
-		return c.raise(cmd)
-	case raftlogv1.CommandType_COMMAND_TYPE_NOTE_ACTION:
-		return run(c, cmd.body, &raftlogv1.NoteAction{}, (*call).noteAction)
-	case raftlogv1.CommandType_COMMAND_TYPE_PUBLISH_LIBRARY:
-		return run(c, cmd.body, &raftlogv1.PublishLibrary{}, (*call).publishLibrary)
-	case raftlogv1.CommandType_COMMAND_TYPE_REMOVE_LIBRARY:
-		return run(c, cmd.body, &raftlogv1.RemoveLibrary{}, (*call).removeLibrary)
-	default:
-	}
-	return c.dispatchNetwork(cmd)
+	return err
 }

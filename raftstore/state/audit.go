@@ -169,11 +169,10 @@ func (v *View) Audit(after uint64, limit int) (list []AuditRecord, latest uint64
 	return list, v.s.audit.latest
 }
 
-// Audited reports whether the audit log may name commands of a type that people sign: only with
-// these goes the address of the caller into the log.
+// Audited reports whether the audit log may record user-signed commands of this type. Only such
+// commands carry the caller's network address into the log.
 func Audited(kind raftlogv1.CommandType) bool {
-	return kind != raftlogv1.CommandType_COMMAND_TYPE_SUBMIT_TASK &&
-		kind != raftlogv1.CommandType_COMMAND_TYPE_COMMIT_BLOB
+	return !commandIndex().byKind[kind].has(unaudited)
 }
 
 // roleWords lists what a node is to be.

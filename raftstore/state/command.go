@@ -2,6 +2,7 @@ package state
 
 import (
 	"fmt"
+	"reflect"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -20,7 +21,7 @@ type Request struct {
 	ExpiryMS int64
 }
 
-// Body is the set of messages that a command can carry.
+// Body is the set of messages that a command can carry. Each has a row in the command table.
 type Body interface {
 	*raftlogv1.Bootstrap | *raftlogv1.SetRole | *raftlogv1.SetPolicy |
 		*raftlogv1.CommitBlob | *raftlogv1.ForgetBlob | *raftlogv1.ExpireBlobs |
@@ -54,7 +55,7 @@ func NewCommand[B Body](r Request, body B) (*raftlogv1.Command, error) {
 			BodyBytesMax)
 	}
 	return &raftlogv1.Command{
-		Type: commandType(body),
+		Type: commandIndex().byMessage[reflect.TypeFor[B]()].kind,
 		Request: &raftlogv1.Request{
 			Signer: r.Signer[:], Nonce: r.Nonce, ExpiryMs: r.ExpiryMS,
 		},
@@ -78,92 +79,6 @@ func EncodeCommand(cmd *raftlogv1.Command, logTimeMS int64) ([]byte, error) {
 			EntryBytesMax)
 	}
 	return b, nil
-}
-
-// commandType returns the type that goes with a body's message.
-func commandType(body proto.Message) raftlogv1.CommandType {
-	switch body.(type) {
-	case *raftlogv1.Bootstrap:
-		return raftlogv1.CommandType_COMMAND_TYPE_BOOTSTRAP
-	case *raftlogv1.SetRole:
-		return raftlogv1.CommandType_COMMAND_TYPE_SET_ROLE
-	case *raftlogv1.SetPolicy:
-		return raftlogv1.CommandType_COMMAND_TYPE_SET_POLICY
-	case *raftlogv1.CommitBlob:
-		return raftlogv1.CommandType_COMMAND_TYPE_COMMIT_BLOB
-	case *raftlogv1.ForgetBlob:
-		return raftlogv1.CommandType_COMMAND_TYPE_FORGET_BLOB
-	case *raftlogv1.ExpireBlobs:
-		return raftlogv1.CommandType_COMMAND_TYPE_EXPIRE_BLOBS
-	case *raftlogv1.RegisterModule:
-		return raftlogv1.CommandType_COMMAND_TYPE_REGISTER_MODULE
-	case *raftlogv1.ActivateModule:
-		return raftlogv1.CommandType_COMMAND_TYPE_ACTIVATE_MODULE
-	case *raftlogv1.RetireBrain:
-		return raftlogv1.CommandType_COMMAND_TYPE_RETIRE_BRAIN
-	case *raftlogv1.SubmitTask:
-		return raftlogv1.CommandType_COMMAND_TYPE_SUBMIT_TASK
-	case *raftlogv1.LeaseTask:
-		return raftlogv1.CommandType_COMMAND_TYPE_LEASE_TASK
-	case *raftlogv1.FinishTask:
-		return raftlogv1.CommandType_COMMAND_TYPE_FINISH_TASK
-	case *raftlogv1.FailTask:
-		return raftlogv1.CommandType_COMMAND_TYPE_FAIL_TASK
-	case *raftlogv1.CancelTask:
-		return raftlogv1.CommandType_COMMAND_TYPE_CANCEL_TASK
-	case *raftlogv1.ExpireLeases:
-		return raftlogv1.CommandType_COMMAND_TYPE_EXPIRE_LEASES
-	case *raftlogv1.PruneTasks:
-		return raftlogv1.CommandType_COMMAND_TYPE_PRUNE_TASKS
-	case *raftlogv1.SetSetup:
-		return raftlogv1.CommandType_COMMAND_TYPE_SET_SETUP
-	case *raftlogv1.AttestTask:
-		return raftlogv1.CommandType_COMMAND_TYPE_ATTEST_TASK
-	case *raftlogv1.JudgeTask:
-		return raftlogv1.CommandType_COMMAND_TYPE_JUDGE_TASK
-	}
-	return clusterCommandType(body)
-}
-
-// clusterCommandType is commandType for what came with clusters of several nodes.
-func clusterCommandType(body proto.Message) raftlogv1.CommandType {
-	switch body.(type) {
-	case *raftlogv1.AddToken:
-		return raftlogv1.CommandType_COMMAND_TYPE_ADD_TOKEN
-	case *raftlogv1.JoinNode:
-		return raftlogv1.CommandType_COMMAND_TYPE_JOIN_NODE
-	case *raftlogv1.ChangeNode:
-		return raftlogv1.CommandType_COMMAND_TYPE_CHANGE_NODE
-	case *raftlogv1.RemoveNode:
-		return raftlogv1.CommandType_COMMAND_TYPE_REMOVE_NODE
-	case *raftlogv1.ReleaseNode:
-		return raftlogv1.CommandType_COMMAND_TYPE_RELEASE_NODE
-	case *raftlogv1.HoldBlobs:
-		return raftlogv1.CommandType_COMMAND_TYPE_HOLD_BLOBS
-	case *raftlogv1.RevokeBlob:
-		return raftlogv1.CommandType_COMMAND_TYPE_REVOKE_BLOB
-	case *raftlogv1.SetBrainQuorum:
-		return raftlogv1.CommandType_COMMAND_TYPE_SET_BRAIN_QUORUM
-	case *raftlogv1.ConfirmTasks:
-		return raftlogv1.CommandType_COMMAND_TYPE_CONFIRM_TASKS
-	case *raftlogv1.RemoveTask:
-		return raftlogv1.CommandType_COMMAND_TYPE_REMOVE_TASK
-	case *raftlogv1.IssueChallenge:
-		return raftlogv1.CommandType_COMMAND_TYPE_ISSUE_CHALLENGE
-	case *raftlogv1.AnswerChallenge:
-		return raftlogv1.CommandType_COMMAND_TYPE_ANSWER_CHALLENGE
-	case *raftlogv1.SettleChallenge:
-		return raftlogv1.CommandType_COMMAND_TYPE_SETTLE_CHALLENGE
-	case *raftlogv1.RaiseLevel:
-		return raftlogv1.CommandType_COMMAND_TYPE_RAISE_LEVEL
-	case *raftlogv1.NoteAction:
-		return raftlogv1.CommandType_COMMAND_TYPE_NOTE_ACTION
-	case *raftlogv1.PublishLibrary:
-		return raftlogv1.CommandType_COMMAND_TYPE_PUBLISH_LIBRARY
-	case *raftlogv1.RemoveLibrary:
-		return raftlogv1.CommandType_COMMAND_TYPE_REMOVE_LIBRARY
-	}
-	return networkCommandType(body)
 }
 
 // run decodes a body strictly and hands it to its handler.

@@ -39,17 +39,6 @@ func (v *View) HasLibraries() bool { return v.s.level >= level.Libraries }
 // its members have written what older programs cannot read.
 func (s *State) KeepLevel(level int) { s.level = max(s.level, level) }
 
-// raise applies RaiseLevel. Replicas of level 0 refuse it as a type that they do not know. So
-// where it has no effect it is refused in the same way: a refusal is part of the state.
-func (c *call) raise(cmd *command) *Error {
-	before := c.level
-	bad := run(c, cmd.body, &raftlogv1.RaiseLevel{}, (*call).raiseLevel)
-	if bad != nil && before == 0 && c.beyond == 0 {
-		return unknownType(cmd.kind)
-	}
-	return bad
-}
-
 func (c *call) raiseLevel(m *raftlogv1.RaiseLevel) *Error {
 	if bad := c.need(RoleAdmin); bad != nil {
 		return bad
@@ -76,7 +65,7 @@ func unknownType(kind raftlogv1.CommandType) *Error {
 	return refuse(CodeUnsupported, "type", "command type %d is unknown", kind)
 }
 
-// typeLevel returns the level from which on a type of command may be in the log.
+// typeLevel returns the lowest level that accepts a command type, as the schema declares it.
 func typeLevel(kind raftlogv1.CommandType) int {
 	v := commandTypes().Values().ByNumber(kind.Number())
 	if v == nil {
@@ -85,7 +74,7 @@ func typeLevel(kind raftlogv1.CommandType) int {
 	return optionLevel(v.Options(), raftlogv1.E_CommandLevel)
 }
 
-// fieldLevel returns the level from which on a field may be in the log.
+// fieldLevel returns the lowest level that accepts a field, as the schema declares it.
 func fieldLevel(f protoreflect.FieldDescriptor) int {
 	return optionLevel(f.Options(), raftlogv1.E_Level)
 }

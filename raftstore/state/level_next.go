@@ -54,16 +54,15 @@ func NewRemark(r Request, remark string) (*raftlogv1.Command, error) {
 	return cmd, err
 }
 
-func (c *call) dispatchTrial(cmd *command) (done bool, bad *Error) {
-	switch cmd.kind {
-	case remarkType:
-		return true, run(c, cmd.body, &wrapperspb.StringValue{}, (*call).setRemark)
-	case raftlogv1.CommandType_COMMAND_TYPE_SET_POLICY:
+// trialRows adds the command that sets the remark, and replaces the row of SetPolicy with one that
+// decodes the extended message.
+func trialRows() []commandRow {
+	policy := newRow(raftlogv1.CommandType_COMMAND_TYPE_SET_POLICY, (*call).setPolicy, signed)
+	policy.apply = func(c *call, body []byte) *Error {
 		m := dynamicpb.NewMessage(trialSchema().Messages().ByName("SetPolicy"))
-		return true, run(c, cmd.body, m, (*call).setPolicyAndRemark)
-	default:
-		return false, nil
+		return run(c, body, m, (*call).setPolicyAndRemark)
 	}
+	return []commandRow{newRow(remarkType, (*call).setRemark, 0), policy}
 }
 
 func (c *call) setRemark(m *wrapperspb.StringValue) *Error {

@@ -19,8 +19,8 @@ type trial struct{}
 
 func (*trial) code(*coder) {}
 
-// dispatchTrial applies a command that only such a program knows, and reports whether it did.
-func (*call) dispatchTrial(*command) (done bool, bad *Error) { return false, nil }
+// trialRows returns the command rows that only such a binary has.
+func trialRows() []commandRow { return nil }
 
 // commandTypes lists the types of commands.
 func commandTypes() protoreflect.EnumDescriptor { return raftlogv1.CommandType(0).Descriptor() }

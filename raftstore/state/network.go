@@ -5,7 +5,6 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/internal/level"
-	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	"github.com/cerberus-host/cerberus/raftstore/ledger"
 )
 
@@ -65,53 +64,6 @@ func (s *State) checkNetwork() error {
 		return err
 	}
 	return s.checkPrices()
-}
-
-// dispatchNetwork is dispatch for receipts, units and licences.
-func (c *call) dispatchNetwork(cmd *command) *Error {
-	switch cmd.kind {
-	case raftlogv1.CommandType_COMMAND_TYPE_ACT:
-		return run(c, cmd.body, &raftlogv1.Act{}, (*call).act)
-	case raftlogv1.CommandType_COMMAND_TYPE_SET_NETWORK:
-		return run(c, cmd.body, &raftlogv1.SetNetwork{}, (*call).setNetwork)
-	case raftlogv1.CommandType_COMMAND_TYPE_ISSUE_UNITS:
-		return run(c, cmd.body, &raftlogv1.IssueUnits{}, (*call).issueUnits)
-	case raftlogv1.CommandType_COMMAND_TYPE_CORRECT_UNITS:
-		return run(c, cmd.body, &raftlogv1.CorrectUnits{}, (*call).correctUnits)
-	case raftlogv1.CommandType_COMMAND_TYPE_SET_BUDGET:
-		return run(c, cmd.body, &raftlogv1.SetBudget{}, (*call).setBudget)
-	case raftlogv1.CommandType_COMMAND_TYPE_SEAL_PAGE:
-		return run(c, cmd.body, &raftlogv1.SealPage{}, (*call).sealPage)
-	case raftlogv1.CommandType_COMMAND_TYPE_ERASE_NAMES:
-		return run(c, cmd.body, &raftlogv1.EraseNames{}, (*call).eraseNames)
-	case raftlogv1.CommandType_COMMAND_TYPE_REPLACE_NAMES:
-		return run(c, cmd.body, &raftlogv1.ReplaceNames{}, (*call).replaceNames)
-	default:
-	}
-	return unknownType(cmd.kind)
-}
-
-// networkCommandType is commandType for receipts, units and licences.
-func networkCommandType(body any) raftlogv1.CommandType {
-	switch body.(type) {
-	case *raftlogv1.Act:
-		return raftlogv1.CommandType_COMMAND_TYPE_ACT
-	case *raftlogv1.SetNetwork:
-		return raftlogv1.CommandType_COMMAND_TYPE_SET_NETWORK
-	case *raftlogv1.IssueUnits:
-		return raftlogv1.CommandType_COMMAND_TYPE_ISSUE_UNITS
-	case *raftlogv1.CorrectUnits:
-		return raftlogv1.CommandType_COMMAND_TYPE_CORRECT_UNITS
-	case *raftlogv1.SetBudget:
-		return raftlogv1.CommandType_COMMAND_TYPE_SET_BUDGET
-	case *raftlogv1.SealPage:
-		return raftlogv1.CommandType_COMMAND_TYPE_SEAL_PAGE
-	case *raftlogv1.EraseNames:
-		return raftlogv1.CommandType_COMMAND_TYPE_ERASE_NAMES
-	case *raftlogv1.ReplaceNames:
-		return raftlogv1.CommandType_COMMAND_TYPE_REPLACE_NAMES
-	}
-	return raftlogv1.CommandType_COMMAND_TYPE_UNSPECIFIED
 }
 
 func codeTerms(c *coder, t *ledger.Terms) {

@@ -49,7 +49,7 @@ func NewSignedCommand[B Body](
 func SignBeside(
 	cmd *raftlogv1.Command, cluster string, sign func(abi.Digest) attest.Signature,
 ) {
-	if !signedBeside(cmd.GetType()) {
+	if !commandIndex().byKind[cmd.GetType()].has(signed) {
 		return
 	}
 	r := cmd.GetRequest()
@@ -70,27 +70,4 @@ func signTyped(
 	copy(data.Nonce[:], r.Nonce)
 	sig := sign(data.Digest())
 	return sig[:]
-}
-
-// signedBeside reports whether replicas may ask for a signature beside a command of this type.
-func signedBeside(kind raftlogv1.CommandType) bool {
-	switch kind {
-	case raftlogv1.CommandType_COMMAND_TYPE_SET_ROLE,
-		raftlogv1.CommandType_COMMAND_TYPE_SET_POLICY,
-		raftlogv1.CommandType_COMMAND_TYPE_ADD_TOKEN,
-		raftlogv1.CommandType_COMMAND_TYPE_SET_SETUP,
-		raftlogv1.CommandType_COMMAND_TYPE_CHANGE_NODE,
-		raftlogv1.CommandType_COMMAND_TYPE_REMOVE_NODE,
-		raftlogv1.CommandType_COMMAND_TYPE_SET_BRAIN_QUORUM,
-		raftlogv1.CommandType_COMMAND_TYPE_ACTIVATE_MODULE,
-		raftlogv1.CommandType_COMMAND_TYPE_RETIRE_BRAIN,
-		raftlogv1.CommandType_COMMAND_TYPE_SET_NETWORK,
-		raftlogv1.CommandType_COMMAND_TYPE_ISSUE_UNITS,
-		raftlogv1.CommandType_COMMAND_TYPE_CORRECT_UNITS,
-		raftlogv1.CommandType_COMMAND_TYPE_SET_BUDGET,
-		raftlogv1.CommandType_COMMAND_TYPE_ERASE_NAMES:
-		return true
-	default:
-	}
-	return false
 }
