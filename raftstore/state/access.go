@@ -153,28 +153,28 @@ func (p Policy) check() *Error {
 
 // bootstrap names the cluster, its first admin and the nodes that it begins with, once.
 func (c *call) bootstrap(m *raftlogv1.Bootstrap) *Error {
-	if bad := parseName("cluster_id", m.GetClusterId()); bad != nil {
-		return bad
+	if err := parseName("cluster_id", m.GetClusterId()); err != nil {
+		return err
 	}
-	admin, bad := parseAddress("admin", m.GetAdmin())
-	if bad != nil {
-		return bad
+	admin, err := parseAddress("admin", m.GetAdmin())
+	if err != nil {
+		return err
 	}
-	node, bad := parseAddress("node", m.GetNode())
-	if bad != nil {
-		return bad
+	node, err := parseAddress("node", m.GetNode())
+	if err != nil {
+		return err
 	}
-	policy, bad := parsePolicy(m.GetPolicy())
-	if bad != nil {
-		return bad
+	policy, err := parsePolicy(m.GetPolicy())
+	if err != nil {
+		return err
 	}
-	founders, bad := c.parseFounders(m, node)
-	if bad != nil {
-		return bad
+	founders, err := c.parseFounders(m, node)
+	if err != nil {
+		return err
 	}
-	admins, bad := parseAdmins(admin, m.GetAdmins())
-	if bad != nil {
-		return bad
+	admins, err := parseAdmins(admin, m.GetAdmins())
+	if err != nil {
+		return err
 	}
 	if c.signer != node {
 		return refuse(CodePermissionDenied, "signer", "%s is not the node %s", c.signer, node)
@@ -207,9 +207,9 @@ func parseAdmins(first abi.Address, more [][]byte) ([]abi.Address, *Error) {
 	}
 	list := []abi.Address{first}
 	for _, raw := range more {
-		a, bad := parseAddress("admins", raw)
-		if bad != nil {
-			return nil, bad
+		a, err := parseAddress("admins", raw)
+		if err != nil {
+			return nil, err
 		}
 		list = append(list, a)
 	}
@@ -228,10 +228,10 @@ func (c *call) parseFounders(m *raftlogv1.Bootstrap, self abi.Address) ([]Node, 
 	var list []Node
 	voters, there := 0, false
 	for i, record := range m.GetNodes() {
-		r, bad := parseNode("nodes", record)
+		r, err := parseNode("nodes", record)
 		switch {
-		case bad != nil:
-			return nil, bad
+		case err != nil:
+			return nil, err
 		case i > 0 && compareAddresses(list[i-1].Address, r.Address) >= 0:
 			return nil, refuse(CodeInvalidArgument, "nodes", "they are not sorted and unique")
 		case r.Endpoint == "" && len(m.GetNodes()) > 1:
@@ -254,15 +254,15 @@ func (c *call) parseFounders(m *raftlogv1.Bootstrap, self abi.Address) ([]Node, 
 
 // setRole grants or takes a role.
 func (c *call) setRole(m *raftlogv1.SetRole) *Error {
-	if bad := c.need(RoleAdmin); bad != nil {
-		return bad
+	if err := c.need(RoleAdmin); err != nil {
+		return err
 	}
-	if bad := c.needSigned(); bad != nil {
-		return bad
+	if err := c.needSigned(); err != nil {
+		return err
 	}
-	who, bad := parseAddress("address", m.GetAddress())
-	if bad != nil {
-		return bad
+	who, err := parseAddress("address", m.GetAddress())
+	if err != nil {
+		return err
 	}
 	if m.GetRole() < 0 || m.GetRole() > raftlogv1.Role_ROLE_VALIDATOR || !Role(m.GetRole()).Valid() {
 		return refuse(CodeInvalidArgument, "role", "role %d is unknown", m.GetRole())

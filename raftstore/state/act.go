@@ -11,8 +11,8 @@ import (
 
 // act does what the owner of units or of a licence signed.
 func (c *call) act(m *raftlogv1.Act) *Error {
-	if bad := c.checkAct(m); bad != nil {
-		return bad
+	if err := c.checkAct(m); err != nil {
+		return err
 	}
 	switch what := m.GetWhat().(type) {
 	case *raftlogv1.Act_Send:
@@ -35,9 +35,9 @@ func (c *call) act(m *raftlogv1.Act) *Error {
 
 // checkAct refuses what its signer has not signed.
 func (c *call) checkAct(m *raftlogv1.Act) *Error {
-	what, bad := signedAct(m)
-	if bad != nil {
-		return bad
+	what, err := signedAct(m)
+	if err != nil {
+		return err
 	}
 	return c.checkSigned(what, m.GetSignature(), typed.NonceBytes, actPauseMS)
 }
@@ -47,19 +47,19 @@ func (c *call) checkAct(m *raftlogv1.Act) *Error {
 func signedAct(m *raftlogv1.Act) (typed.What, *Error) {
 	switch what := m.GetWhat().(type) {
 	case *raftlogv1.Act_Send:
-		to, bad := parseAddress("to", what.Send.GetTo())
+		to, err := parseAddress("to", what.Send.GetTo())
 		return &typed.Send{
 			To: to, Amount: typed.Amount(what.Send.GetAmount()), Note: what.Send.GetNote(),
-		}, bad
+		}, err
 	case *raftlogv1.Act_SetBond:
-		node, bad := parseAddress("node", what.SetBond.GetNode())
-		return &typed.SetBond{Node: node, Amount: typed.Amount(what.SetBond.GetAmount())}, bad
+		node, err := parseAddress("node", what.SetBond.GetNode())
+		return &typed.SetBond{Node: node, Amount: typed.Amount(what.SetBond.GetAmount())}, err
 	case *raftlogv1.Act_Allow:
-		spender, bad := parseAddress("spender", what.Allow.GetSpender())
+		spender, err := parseAddress("spender", what.Allow.GetSpender())
 		return &typed.Allow{
 			Spender: spender, Monthly: typed.Amount(what.Allow.GetMonthly()),
 			MaxPrice: typed.Amount(what.Allow.GetMaxPrice()), Until: what.Allow.GetUntil(),
-		}, bad
+		}, err
 	case *raftlogv1.Act_MintBrain:
 		route, ok := mintRoutes()[what.MintBrain.GetRoute()]
 		if !ok {
@@ -70,8 +70,8 @@ func signedAct(m *raftlogv1.Act) (typed.What, *Error) {
 			Route: route, MaxCost: typed.Amount(what.MintBrain.GetMaxCost()),
 		}, nil
 	case *raftlogv1.Act_TransferBrain:
-		to, bad := parseAddress("to", what.TransferBrain.GetTo())
-		return &typed.TransferBrain{Brain: uint64(what.TransferBrain.GetBrain()), To: to}, bad
+		to, err := parseAddress("to", what.TransferBrain.GetTo())
+		return &typed.TransferBrain{Brain: uint64(what.TransferBrain.GetBrain()), To: to}, err
 	case *raftlogv1.Act_ReleaseBrain:
 		return &typed.ReleaseBrain{Brain: uint64(what.ReleaseBrain.GetBrain())}, nil
 	case *raftlogv1.Act_SetPrice:
@@ -120,8 +120,8 @@ const (
 func (c *call) checkSigned(
 	what typed.What, signature []byte, nonceBytes int, pauseMS int64,
 ) *Error {
-	if bad := verifySigned(c.clusterID, c.cmd, what, signature, nonceBytes); bad != nil {
-		return bad
+	if err := verifySigned(c.clusterID, c.cmd, what, signature, nonceBytes); err != nil {
+		return err
 	}
 	if r := c.network.restoredMS; r > 0 && c.cmd.expiryMS <= r+pauseMS {
 		return refuse(CodeRestored, "expiry_ms", "it was signed too soon after the restore")
@@ -170,14 +170,14 @@ func VerifyAct(cluster string, cmd *raftlogv1.Command) error {
 	if err := proto.Unmarshal(cmd.GetBody(), act); err != nil {
 		return refuse(CodeUndecodable, "body", "it is no act")
 	}
-	what, bad := signedAct(act)
-	if bad == nil {
-		bad = verifySigned(cluster, &command{
+	what, refused := signedAct(act)
+	if refused == nil {
+		refused = verifySigned(cluster, &command{
 			key: newRequestKey(abi.Address(r.GetSigner()), r.GetNonce()), expiryMS: r.GetExpiryMs(),
 		}, what, act.GetSignature(), typed.NonceBytes)
 	}
-	if bad != nil {
-		return bad
+	if refused != nil {
+		return refused
 	}
 	return nil
 }

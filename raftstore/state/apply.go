@@ -78,9 +78,9 @@ func (s *State) Apply(index Index, entry []byte) (Response, []Event) {
 		return refusal(index, refuse(CodeUnsupported, "level", "%s", err)), nil
 	}
 	s.index = index
-	cmd, bad := decodeCommand(entry, s.level)
-	if bad != nil {
-		return refusal(index, bad), nil
+	cmd, refused := decodeCommand(entry, s.level)
+	if refused != nil {
+		return refusal(index, refused), nil
 	}
 	s.nowMS = max(s.nowMS, cmd.logTimeMS)
 	c := &call{State: s, cmd: &cmd, signer: cmd.key.signer, resp: Response{Index: index}}
@@ -95,12 +95,12 @@ func (s *State) Apply(index Index, entry []byte) (Response, []Event) {
 		}
 		return seen.replay(), nil
 	}
-	if bad := s.checkRequest(&cmd); bad != nil {
-		return refusal(index, bad), nil
+	if refused := s.checkRequest(&cmd); refused != nil {
+		return refusal(index, refused), nil
 	}
-	if bad := c.dispatch(&cmd); bad != nil {
-		c.resp, c.events = refusal(index, bad), nil
-		if bad.Code == CodeNotSigned {
+	if refused := c.dispatch(&cmd); refused != nil {
+		c.resp, c.events = refusal(index, refused), nil
+		if refused.Code == CodeNotSigned {
 			// Remembered, it would take the nonce from whoever the request only claims to be from.
 			return c.resp, nil
 		}

@@ -9,13 +9,13 @@ import (
 
 // setSetup changes what new tasks are proved under.
 func (c *call) setSetup(m *raftlogv1.SetSetup) *Error {
-	digest, bad := parseDigest("digest", m.GetDigest())
-	if bad != nil {
-		return bad
+	digest, err := parseDigest("digest", m.GetDigest())
+	if err != nil {
+		return err
 	}
-	key, bad := parseDigest("key_blob", m.GetKeyBlob())
-	if bad != nil {
-		return bad
+	key, err := parseDigest("key_blob", m.GetKeyBlob())
+	if err != nil {
+		return err
 	}
 	if m.GetKind() <= raftlogv1.SetupKind_SETUP_KIND_UNSPECIFIED ||
 		m.GetKind() > raftlogv1.SetupKind_SETUP_KIND_CEREMONY {
@@ -24,15 +24,15 @@ func (c *call) setSetup(m *raftlogv1.SetSetup) *Error {
 	setup := Setup{Digest: digest, Kind: SetupKind(m.GetKind()), Key: key}
 	// A cluster's first setup comes with the nodes that it begins with.
 	first := c.trusted() && (c.setup.IsZero() || c.setup == setup)
-	if bad := c.need(RoleAdmin); bad != nil && !first {
-		return bad
+	if err := c.need(RoleAdmin); err != nil && !first {
+		return err
 	}
 	// A node that is alone brings its operator's setup: there is nobody whom it could deceive.
-	if bad := c.needSigned(); bad != nil && !first && len(c.nodes) > 1 {
-		return bad
+	if err := c.needSigned(); err != nil && !first && len(c.nodes) > 1 {
+		return err
 	}
-	if bad := c.holdPublic("key_blob", key, BlobSetup); bad != nil {
-		return bad
+	if err := c.holdPublic("key_blob", key, BlobSetup); err != nil {
+		return err
 	}
 	if setup == c.setup {
 		c.resp.Existing = true
@@ -72,21 +72,21 @@ func (c *call) finishAgain(t Task, result Result) {
 
 // attestTask records a proof. The same one of the same lease again is no error.
 func (c *call) attestTask(m *raftlogv1.AttestTask) *Error {
-	old, bad := c.checkLease(m.GetTaskId(), m.GetNode(), m.GetFence())
-	if bad != nil {
-		return bad
+	old, err := c.checkLease(m.GetTaskId(), m.GetNode(), m.GetFence())
+	if err != nil {
+		return err
 	}
-	bundle, bad := parseDigest("bundle_digest", m.GetBundleDigest())
-	if bad != nil {
-		return bad
+	bundle, err := parseDigest("bundle_digest", m.GetBundleDigest())
+	if err != nil {
+		return err
 	}
-	statement, bad := parseDigest("statement_digest", m.GetStatementDigest())
-	if bad != nil {
-		return bad
+	statement, err := parseDigest("statement_digest", m.GetStatementDigest())
+	if err != nil {
+		return err
 	}
-	timings, bad := parseTimings(m.GetTimings())
-	if bad != nil {
-		return bad
+	timings, err := parseTimings(m.GetTimings())
+	if err != nil {
+		return err
 	}
 	t := *old
 	a := &t.Attestation
@@ -94,8 +94,8 @@ func (c *call) attestTask(m *raftlogv1.AttestTask) *Error {
 		c.resp.Task, c.resp.Brain, c.resp.Existing = t.ID, t.Brain, true
 		return nil
 	}
-	if bad := c.checkAwaited(&t, m, bundle); bad != nil {
-		return bad
+	if err := c.checkAwaited(&t, m, bundle); err != nil {
+		return err
 	}
 	a.State = AttestProved
 	a.Bundle, a.Statement, a.Timings = bundle, statement, timings
@@ -126,9 +126,9 @@ func (c *call) checkAwaited(t *Task, m *raftlogv1.AttestTask, bundle abi.Digest)
 	case slices.Contains(a.Rejected, bundle):
 		return refuse(CodeProofRejected, "bundle_digest", "%s was rejected", bundle)
 	}
-	setup, bad := parseDigest("setup_digest", m.GetSetupDigest())
-	if bad != nil {
-		return bad
+	setup, err := parseDigest("setup_digest", m.GetSetupDigest())
+	if err != nil {
+		return err
 	}
 	if setup != a.Setup.Digest {
 		return refuse(CodeSetupMismatch, "setup_digest", "the task's setup is %s", a.Setup.Digest)

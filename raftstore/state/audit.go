@@ -115,8 +115,8 @@ func (c *call) noteFor(owner abi.Address, action string, pairs ...any) {
 
 // noteAction names what an admin does that is no command.
 func (c *call) noteAction(m *raftlogv1.NoteAction) *Error {
-	if bad := c.need(RoleAdmin); bad != nil {
-		return bad
+	if err := c.need(RoleAdmin); err != nil {
+		return err
 	}
 	switch m.GetAction() {
 	case raftlogv1.Action_ACTION_MAKE_BACKUP:
@@ -125,9 +125,9 @@ func (c *call) noteAction(m *raftlogv1.NoteAction) *Error {
 		}
 		c.note("make_backup")
 	case raftlogv1.Action_ACTION_RESTORE_BACKUP:
-		d, bad := parseDigest("subject", m.GetSubject())
-		if bad != nil {
-			return bad
+		d, err := parseDigest("subject", m.GetSubject())
+		if err != nil {
+			return err
 		}
 		c.note("restore_backup", "digest", d)
 	case raftlogv1.Action_ACTION_TRANSFER_LEADERSHIP:
@@ -135,9 +135,9 @@ func (c *call) noteAction(m *raftlogv1.NoteAction) *Error {
 			c.note("transfer_leadership")
 			return nil
 		}
-		who, bad := parseAddress("subject", m.GetSubject())
-		if bad != nil {
-			return bad
+		who, err := parseAddress("subject", m.GetSubject())
+		if err != nil {
+			return err
 		}
 		c.note("transfer_leadership", "node", who)
 	case raftlogv1.Action_ACTION_UNSPECIFIED:

@@ -12,17 +12,17 @@ import (
 // commitBlob records a durable blob. The same content again keeps its first owner and its
 // regions; it gains the kind, the holders and the later of the two expiries.
 func (c *call) commitBlob(m *raftlogv1.CommitBlob) *Error {
-	blob, bad := c.parseBlob(m)
-	if bad != nil {
-		return bad
+	blob, err := c.parseBlob(m)
+	if err != nil {
+		return err
 	}
 	if len(blob.Holders) == 0 && (c.alone() || len(c.nodes) == 1) {
 		blob.Holders = c.everyNode(blob.Regions)
 	}
 	old, ok := c.blobs[blob.Digest]
 	if ok {
-		if bad := c.commitAgain(old, &blob); bad != nil || !old.revoked {
-			return bad
+		if err := c.commitAgain(old, &blob); err != nil || !old.revoked {
+			return err
 		}
 	}
 	if !ok && len(c.blobs) >= c.share(c.signer, BlobsMax) {
@@ -64,8 +64,8 @@ func (c *call) commitAgain(old, blob *Blob) *Error {
 	}
 	blob.Regions = old.Regions
 	for _, who := range blob.Holders {
-		if bad := c.mayHold("holders", who, old.Regions); bad != nil {
-			return bad
+		if err := c.mayHold("holders", who, old.Regions); err != nil {
+			return err
 		}
 	}
 	if old.revoked {
@@ -96,13 +96,13 @@ func (c *call) parseBlob(m *raftlogv1.CommitBlob) (Blob, *Error) {
 		!c.may(c.signer, RoleNode) {
 		return Blob{}, refuse(CodePermissionDenied, "signer", "%s has no role", c.signer)
 	}
-	digest, bad := parseDigest("digest", m.GetDigest())
-	if bad != nil {
-		return Blob{}, bad
+	digest, err := parseDigest("digest", m.GetDigest())
+	if err != nil {
+		return Blob{}, err
 	}
-	owner, bad := parseAddress("owner", m.GetOwner())
-	if bad != nil {
-		return Blob{}, bad
+	owner, err := parseAddress("owner", m.GetOwner())
+	if err != nil {
+		return Blob{}, err
 	}
 	if c.signer != owner && !c.trusted() && !c.worksFor(owner) && !c.prolongs(digest) {
 		return Blob{}, refuse(CodePermissionDenied, "owner", "%s may not commit for %s", c.signer,
@@ -116,22 +116,22 @@ func (c *call) parseBlob(m *raftlogv1.CommitBlob) (Blob, *Error) {
 		m.GetKind() > raftlogv1.BlobKind(newestKind(c.level)) {
 		return Blob{}, refuse(CodeInvalidArgument, "kind", "kind %d is unknown", m.GetKind())
 	}
-	if bad := c.mayCommit(BlobKind(m.GetKind())); bad != nil {
-		return Blob{}, bad
+	if err := c.mayCommit(BlobKind(m.GetKind())); err != nil {
+		return Blob{}, err
 	}
 	if e := m.GetExpiresMs(); e != 0 && (e <= c.nowMS || e > timeMaxMS) {
 		return Blob{}, refuse(CodeInvalidArgument, "expires_ms", "%d is not after now, %d", e,
 			c.nowMS)
 	}
-	regions, bad := parseRegions(m.GetRegions())
-	if bad != nil {
-		return Blob{}, bad
+	regions, err := parseRegions(m.GetRegions())
+	if err != nil {
+		return Blob{}, err
 	}
-	holders, bad := c.parseHolders(m.GetHolders(), regions)
+	holders, err := c.parseHolders(m.GetHolders(), regions)
 	return Blob{
 		Digest: digest, SizeBytes: m.GetSizeBytes(), Kinds: 1 << m.GetKind(), Owner: owner,
 		ExpiresMS: m.GetExpiresMs(), Holders: holders, Regions: regions,
-	}, bad
+	}, err
 }
 
 // worksFor reports whether the signer runs a task of a client, or owes its proof: its outputs
@@ -177,17 +177,17 @@ func (s *State) blobBytesLeft(owner abi.Address) uint64 {
 
 // forgetBlob drops a blob that nothing refers to.
 func (c *call) forgetBlob(m *raftlogv1.ForgetBlob) *Error {
-	digest, bad := parseDigest("digest", m.GetDigest())
-	if bad != nil {
-		return bad
+	digest, err := parseDigest("digest", m.GetDigest())
+	if err != nil {
+		return err
 	}
 	blob, ok := c.blobs[digest]
 	if !ok {
 		return refuse(CodeUnknownBlob, "digest", "no blob has digest %s", digest)
 	}
 	if c.signer != blob.Owner {
-		if bad := c.needTrusted(); bad != nil {
-			return bad
+		if err := c.needTrusted(); err != nil {
+			return err
 		}
 	}
 	if n := c.refs[digest].all; n > 0 {
@@ -217,12 +217,12 @@ func (s *State) own(blob *Blob, sign int64) {
 
 // expireBlobs forgets blobs whose time is over, the longest expired first.
 func (c *call) expireBlobs(m *raftlogv1.ExpireBlobs) *Error {
-	if bad := c.needTrusted(); bad != nil {
-		return bad
+	if err := c.needTrusted(); err != nil {
+		return err
 	}
-	limit, bad := parseLimit(m.GetLimit())
-	if bad != nil {
-		return bad
+	limit, err := parseLimit(m.GetLimit())
+	if err != nil {
+		return err
 	}
 	c.endEditions()
 	c.endPages()

@@ -13,18 +13,18 @@ import (
 // setNetwork changes the rules for units. Open tasks are paid for what they were to be paid for
 // when they were asked; the shares are those of the day on which they end.
 func (c *call) setNetwork(m *raftlogv1.SetNetwork) *Error {
-	if bad := c.need(RoleAdmin); bad != nil {
-		return bad
+	if err := c.need(RoleAdmin); err != nil {
+		return err
 	}
-	if bad := c.needSignedAlways(); bad != nil {
-		return bad
+	if err := c.needSignedAlways(); err != nil {
+		return err
 	}
-	terms, bad := parseTerms(m.GetTerms())
-	if bad != nil {
-		return bad
+	terms, err := parseTerms(m.GetTerms())
+	if err != nil {
+		return err
 	}
-	if bad := c.mayUse(terms); bad != nil {
-		return bad
+	if err := c.mayUse(terms); err != nil {
+		return err
 	}
 	if terms == c.network.terms {
 		c.resp.Existing = true
@@ -92,18 +92,18 @@ func (c *call) mayUse(t ledger.Terms) *Error {
 
 // issueUnits makes units, or pays them from the fund.
 func (c *call) issueUnits(m *raftlogv1.IssueUnits) *Error {
-	if bad := c.need(RoleAdmin); bad != nil {
-		return bad
+	if err := c.need(RoleAdmin); err != nil {
+		return err
 	}
-	if bad := c.needSignedAlways(); bad != nil {
-		return bad
+	if err := c.needSignedAlways(); err != nil {
+		return err
 	}
-	to, bad := parseAddress("to", m.GetTo())
-	if bad != nil {
-		return bad
+	to, err := parseAddress("to", m.GetTo())
+	if err != nil {
+		return err
 	}
-	if bad := c.checkTransfer(m.GetAmount(), m.GetNote()); bad != nil {
-		return bad
+	if err := c.checkTransfer(m.GetAmount(), m.GetNote()); err != nil {
+		return err
 	}
 	b := &c.network.books
 	switch {
@@ -149,15 +149,15 @@ func (c *call) book(r receipt.Receipt, people receipt.Names) {
 
 // correctUnits undoes a payment that nobody can have spent yet.
 func (c *call) correctUnits(m *raftlogv1.CorrectUnits) *Error {
-	if bad := c.need(RoleAdmin); bad != nil {
-		return bad
+	if err := c.need(RoleAdmin); err != nil {
+		return err
 	}
-	if bad := c.needSignedAlways(); bad != nil {
-		return bad
+	if err := c.needSignedAlways(); err != nil {
+		return err
 	}
-	to, bad := parseAddress("to", m.GetTo())
-	if bad != nil {
-		return bad
+	to, err := parseAddress("to", m.GetTo())
+	if err != nil {
+		return err
 	}
 	b := &c.network.books
 	i, done := slices.BinarySearch(b.corrected, m.GetReceipt())
@@ -173,9 +173,9 @@ func (c *call) correctUnits(m *raftlogv1.CorrectUnits) *Error {
 	case !b.hasRoom(to, PursesMax):
 		return refuse(CodePurseTableFull, "to", "%d accounts have units", len(b.purses))
 	}
-	takings, bad := c.parseTakings(m)
-	if bad != nil {
-		return bad
+	takings, err := c.parseTakings(m)
+	if err != nil {
+		return err
 	}
 	for _, x := range takings {
 		b.take(x, to)
@@ -213,15 +213,15 @@ func (c *call) parseTakings(m *raftlogv1.CorrectUnits) ([]taking, *Error) {
 	}
 	var takings []taking
 	for i, x := range m.GetTakings() {
-		from, bad := parseAddress("takings.from", x.GetFrom())
-		if bad != nil {
-			return nil, bad
+		from, err := parseAddress("takings.from", x.GetFrom())
+		if err != nil {
+			return nil, err
 		}
 		if i > 0 && compareAddresses(takings[i-1].from.who, from) >= 0 {
 			return nil, refuse(CodeInvalidArgument, "takings", "they are not sorted and unique")
 		}
-		if bad := c.checkTransfer(x.GetAmount(), m.GetNote()); bad != nil {
-			return nil, bad
+		if err := c.checkTransfer(x.GetAmount(), m.GetNote()); err != nil {
+			return nil, err
 		}
 		next := taking{place{day, from}, x.GetAmount()}
 		if held := c.network.books.has(next.from); held < next.amount {

@@ -12,12 +12,12 @@ import (
 
 // send gives units of the signer to another account.
 func (c *call) send(m *raftlogv1.Send) *Error {
-	to, bad := parseAddress("to", m.GetTo())
-	if bad != nil {
-		return bad
+	to, err := parseAddress("to", m.GetTo())
+	if err != nil {
+		return err
 	}
-	if bad := c.checkTransfer(m.GetAmount(), m.GetNote()); bad != nil {
-		return bad
+	if err := c.checkTransfer(m.GetAmount(), m.GetNote()); err != nil {
+		return err
 	}
 	b := &c.network.books
 	_, there := b.purses[to]
@@ -70,9 +70,9 @@ func findAllowance(list []Allowance, spender abi.Address) (int, bool) {
 
 // allow lets another key spend of the signer's account.
 func (c *call) allow(m *raftlogv1.Allow) *Error {
-	spender, bad := parseAddress("spender", m.GetSpender())
-	if bad != nil {
-		return bad
+	spender, err := parseAddress("spender", m.GetSpender())
+	if err != nil {
+		return err
 	}
 	b := &c.network.books
 	_, there := b.purses[c.signer]

@@ -11,28 +11,28 @@ import (
 
 // registerModule adds a verified version to a slot, and takes the slot if it is free.
 func (c *call) registerModule(m *raftlogv1.RegisterModule) *Error {
-	version, bad := c.parseVersion(m)
-	if bad != nil {
-		return bad
+	version, err := c.parseVersion(m)
+	if err != nil {
+		return err
 	}
-	if bad := parseName("name", m.GetName()); bad != nil {
-		return bad
+	if err := parseName("name", m.GetName()); err != nil {
+		return err
 	}
 	if _, taken := c.libraries[m.GetName()]; taken {
 		return refuse(CodeNameOfLibrary, "name", "a library is named %q", m.GetName())
 	}
-	if bad := c.holdVersion(&version); bad != nil {
-		return bad
+	if err := c.holdVersion(&version); err != nil {
+		return err
 	}
-	id, bad := c.chooseSlot(m.GetBrain(), m.GetName())
-	if bad != nil {
-		return bad
+	id, err := c.chooseSlot(m.GetBrain(), m.GetName())
+	if err != nil {
+		return err
 	}
-	if bad := c.needSlot(c.signer, id); bad != nil {
-		if bad.Code == CodeBrainTaken && m.GetBrain() == 0 {
+	if err := c.needSlot(c.signer, id); err != nil {
+		if err.Code == CodeBrainTaken && m.GetBrain() == 0 {
 			return refuse(CodeNameTaken, "name", "slot %d is named %q", id, m.GetName())
 		}
-		return bad
+		return err
 	}
 	brain := Brain{ID: id, Name: m.GetName(), Author: version.Author}
 	if c.inUse(id) {
@@ -143,36 +143,36 @@ func (c *call) emitModule(id abi.BrainID, v *Version) {
 
 // parseVersion reads a registration and checks that the signer may make it.
 func (c *call) parseVersion(m *raftlogv1.RegisterModule) (Version, *Error) {
-	author, bad := parseAddress("author", m.GetAuthor())
-	if bad != nil {
-		return Version{}, bad
+	author, err := parseAddress("author", m.GetAuthor())
+	if err != nil {
+		return Version{}, err
 	}
-	if bad := c.need(RoleAuthor); bad != nil {
-		return Version{}, bad
+	if err := c.need(RoleAuthor); err != nil {
+		return Version{}, err
 	}
-	if bad := c.needSelfOrAdmin(author); bad != nil {
-		return Version{}, bad
+	if err := c.needSelfOrAdmin(author); err != nil {
+		return Version{}, err
 	}
 	v := Version{Author: author, Params: m.GetParams(), Name: m.GetVersion()}
-	if v.Module, bad = parseDigest("module_digest", m.GetModuleDigest()); bad != nil {
-		return Version{}, bad
+	if v.Module, err = parseDigest("module_digest", m.GetModuleDigest()); err != nil {
+		return Version{}, err
 	}
-	if v.Manifest, bad = parseDigest("manifest_digest", m.GetManifestDigest()); bad != nil {
-		return Version{}, bad
+	if v.Manifest, err = parseDigest("manifest_digest", m.GetManifestDigest()); err != nil {
+		return Version{}, err
 	}
-	if v.Model, bad = parseOptionalDigest("model_digest", m.GetModelDigest()); bad != nil {
-		return Version{}, bad
+	if v.Model, err = parseOptionalDigest("model_digest", m.GetModelDigest()); err != nil {
+		return Version{}, err
 	}
-	if bad := parseName("params", v.Params); bad != nil {
-		return Version{}, bad
+	if err := parseName("params", v.Params); err != nil {
+		return Version{}, err
 	}
 	if v.Name != "" {
-		if bad := parseName("version", v.Name); bad != nil {
-			return Version{}, bad
+		if err := parseName("version", v.Name); err != nil {
+			return Version{}, err
 		}
 	}
-	v.Variants, bad = parseVariants(m.GetVariants(), c.level)
-	return v, bad
+	v.Variants, err = parseVariants(m.GetVariants(), c.level)
+	return v, err
 }
 
 func parseVariants(list []*raftlogv1.Variant, level int) ([]Variant, *Error) {
@@ -182,9 +182,9 @@ func parseVariants(list []*raftlogv1.Variant, level int) ([]Variant, *Error) {
 	}
 	out := make([]Variant, 0, len(list))
 	for i, m := range list {
-		v, bad := parseVariant(m)
-		if bad != nil {
-			return nil, bad
+		v, err := parseVariant(m)
+		if err != nil {
+			return nil, err
 		}
 		if i > 0 && !follows(out, &v, level) {
 			return nil, refuse(CodeInvalidArgument, "variants",
@@ -196,25 +196,25 @@ func parseVariants(list []*raftlogv1.Variant, level int) ([]Variant, *Error) {
 }
 
 func parseVariant(m *raftlogv1.Variant) (Variant, *Error) {
-	args, bad := parseArgs("variants.args", m.GetArgs())
-	if bad != nil {
-		return Variant{}, bad
+	args, err := parseArgs("variants.args", m.GetArgs())
+	if err != nil {
+		return Variant{}, err
 	}
 	v := Variant{Args: args, NeedsKeys: m.GetNeedsKeys()}
-	if v.Program, bad = parseDigest("variants.program_digest", m.GetProgramDigest()); bad != nil {
-		return Variant{}, bad
+	if v.Program, err = parseDigest("variants.program_digest", m.GetProgramDigest()); err != nil {
+		return Variant{}, err
 	}
-	if v.Plan, bad = parseDigest("variants.plan_digest", m.GetPlanDigest()); bad != nil {
-		return Variant{}, bad
+	if v.Plan, err = parseDigest("variants.plan_digest", m.GetPlanDigest()); err != nil {
+		return Variant{}, err
 	}
 	if n := len(m.GetConstantsDigests()); n > ConstantsMax {
 		return Variant{}, refuse(CodeInvalidArgument, "variants.constants_digests",
 			"%d constants, the most is %d", n, ConstantsMax)
 	}
 	for _, b := range m.GetConstantsDigests() {
-		d, bad := parseDigest("variants.constants_digests", b)
-		if bad != nil {
-			return Variant{}, bad
+		d, err := parseDigest("variants.constants_digests", b)
+		if err != nil {
+			return Variant{}, err
 		}
 		v.Constants = append(v.Constants, d)
 	}
@@ -234,24 +234,24 @@ func compareArgs(a, b abi.Args) int {
 
 // holdVersion refuses a version whose blobs are not all committed.
 func (c *call) holdVersion(v *Version) *Error {
-	if bad := c.holdPublic("module_digest", v.Module, BlobModule); bad != nil {
-		return bad
+	if err := c.holdPublic("module_digest", v.Module, BlobModule); err != nil {
+		return err
 	}
 	if !v.Model.IsZero() {
-		if bad := c.holdPublic("model_digest", v.Model, BlobModel); bad != nil {
-			return bad
+		if err := c.holdPublic("model_digest", v.Model, BlobModel); err != nil {
+			return err
 		}
 	}
 	for _, x := range v.Variants {
-		if bad := c.holdPublic("variants.program_digest", x.Program, BlobProgram); bad != nil {
-			return bad
+		if err := c.holdPublic("variants.program_digest", x.Program, BlobProgram); err != nil {
+			return err
 		}
-		if bad := c.holdPublic("variants.plan_digest", x.Plan, BlobPlan); bad != nil {
-			return bad
+		if err := c.holdPublic("variants.plan_digest", x.Plan, BlobPlan); err != nil {
+			return err
 		}
 		for _, d := range x.Constants {
-			if bad := c.holdPublic("variants.constants_digests", d, BlobConstants); bad != nil {
-				return bad
+			if err := c.holdPublic("variants.constants_digests", d, BlobConstants); err != nil {
+				return err
 			}
 		}
 	}
@@ -265,24 +265,24 @@ func (c *call) ownBrain(number uint32) (Brain, *Error) {
 		return Brain{}, refuse(CodeUnknownBrain, "brain", "slot %d is free", number)
 	}
 	if c.signer == c.ownerOf(b) {
-		if bad := c.need(RoleAuthor); bad != nil {
-			return Brain{}, bad
+		if err := c.need(RoleAuthor); err != nil {
+			return Brain{}, err
 		}
-	} else if bad := c.need(RoleAdmin); bad != nil {
-		return Brain{}, bad
+	} else if err := c.need(RoleAdmin); err != nil {
+		return Brain{}, err
 	}
 	return b.clone(), c.needSigned()
 }
 
 // activateModule swaps the active version; the old one drains.
 func (c *call) activateModule(m *raftlogv1.ActivateModule) *Error {
-	module, bad := parseDigest("module_digest", m.GetModuleDigest())
-	if bad != nil {
-		return bad
+	module, err := parseDigest("module_digest", m.GetModuleDigest())
+	if err != nil {
+		return err
 	}
-	brain, bad := c.ownBrain(m.GetBrain())
-	if bad != nil {
-		return bad
+	brain, err := c.ownBrain(m.GetBrain())
+	if err != nil {
+		return err
 	}
 	c.resp.Brain = brain.ID
 	c.note("activate_module", "brain", brain.ID, "name", brain.Name, "module", module)
@@ -332,9 +332,9 @@ func (c *call) removeVersion(v *Version) {
 // retireBrain takes every version out of service. The slot and its name are free when
 // the last version is removed.
 func (c *call) retireBrain(m *raftlogv1.RetireBrain) *Error {
-	brain, bad := c.ownBrain(m.GetBrain())
-	if bad != nil {
-		return bad
+	brain, err := c.ownBrain(m.GetBrain())
+	if err != nil {
+		return err
 	}
 	c.resp.Brain = brain.ID
 	c.note("retire_brain", "brain", brain.ID, "name", brain.Name)
@@ -375,9 +375,9 @@ func (c *call) releaseName(b *Brain) {
 
 // setBrainQuorum sets how many validators have to agree about proofs of a Brain's tasks.
 func (c *call) setBrainQuorum(m *raftlogv1.SetBrainQuorum) *Error {
-	brain, bad := c.ownBrain(m.GetBrain())
-	if bad != nil {
-		return bad
+	brain, err := c.ownBrain(m.GetBrain())
+	if err != nil {
+		return err
 	}
 	if m.GetVerdictQuorum() > VerdictQuorumCeiling {
 		return refuse(CodeInvalidArgument, "verdict_quorum", "%d is above %d", m.GetVerdictQuorum(),

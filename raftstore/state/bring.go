@@ -14,7 +14,7 @@ func (v *View) TakesBlobsWithTasks() bool { return v.s.level >= level.InlineBlob
 // bring commits the ciphertexts that a command brings along, each of which it has to name, and then
 // applies the rest of the command. If anything is refused, none of them stays.
 func (c *call) bring(blobs []*raftlogv1.CommitBlob, named []NamedBlob, rest func() *Error) (
-	bad *Error,
+	err *Error,
 ) {
 	if len(blobs) > len(named) {
 		return refuse(CodeInvalidArgument, "blobs", "%d blobs for %d names", len(blobs), len(named))
@@ -28,12 +28,12 @@ func (c *call) bring(blobs []*raftlogv1.CommitBlob, named []NamedBlob, rest func
 				m.GetDigest())
 		}
 		before := c.blobs[named[at].Digest]
-		if bad := c.commitBlob(m); bad != nil {
-			return bad
+		if err := c.commitBlob(m); err != nil {
+			return err
 		}
 		after := c.blobs[named[at].Digest]
 		defer func() { // all are taken back at the end, the last one first
-			if bad != nil {
+			if err != nil {
 				c.uncommit(before, after)
 			}
 		}()

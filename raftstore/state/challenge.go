@@ -10,9 +10,9 @@ import (
 
 // issueChallenge has the log begin to time a miner.
 func (c *call) issueChallenge(m *raftlogv1.IssueChallenge) *Error {
-	x, bad := c.parseChallenge(m)
-	if bad != nil {
-		return bad
+	x, err := c.parseChallenge(m)
+	if err != nil {
+		return err
 	}
 	validator, miner := c.nodes[x.Validator], c.nodes[x.Miner]
 	switch {
@@ -59,25 +59,25 @@ func (s *State) otherJudge(self abi.Address) bool {
 }
 
 // parseChallenge reads a challenge that is asked now.
-func (c *call) parseChallenge(m *raftlogv1.IssueChallenge) (x Challenge, bad *Error) {
+func (c *call) parseChallenge(m *raftlogv1.IssueChallenge) (x Challenge, err *Error) {
 	x = Challenge{Rounds: m.GetRounds(), IssuedMS: c.nowMS, DeadlineMS: m.GetDeadlineMs()}
-	if x.ID, bad = parseChallengeID("id", m.GetId()); bad != nil {
-		return x, bad
+	if x.ID, err = parseChallengeID("id", m.GetId()); err != nil {
+		return x, err
 	}
-	if x.Validator, bad = parseAddress("validator", m.GetValidator()); bad != nil {
-		return x, bad
+	if x.Validator, err = parseAddress("validator", m.GetValidator()); err != nil {
+		return x, err
 	}
-	if x.Miner, bad = parseAddress("miner", m.GetMiner()); bad != nil {
-		return x, bad
+	if x.Miner, err = parseAddress("miner", m.GetMiner()); err != nil {
+		return x, err
 	}
-	if x.Plan, bad = parseDigest("plan_digest", m.GetPlanDigest()); bad != nil {
-		return x, bad
+	if x.Plan, err = parseDigest("plan_digest", m.GetPlanDigest()); err != nil {
+		return x, err
 	}
-	if x.Seed, bad = parseDigest("seed", m.GetSeed()); bad != nil {
-		return x, bad
+	if x.Seed, err = parseDigest("seed", m.GetSeed()); err != nil {
+		return x, err
 	}
-	if x.Commitment, bad = parseDigest("commitment", m.GetCommitment()); bad != nil {
-		return x, bad
+	if x.Commitment, err = parseDigest("commitment", m.GetCommitment()); err != nil {
+		return x, err
 	}
 	if x.Rounds == 0 || x.Rounds > RoundsMax {
 		return x, refuse(CodeInvalidArgument, "rounds", "%d is not in 1 to %d", x.Rounds, RoundsMax)
@@ -89,7 +89,7 @@ func (c *call) parseChallenge(m *raftlogv1.IssueChallenge) (x Challenge, bad *Er
 	return x, nil
 }
 
-func parseChallengeID(field string, b []byte) (id [ChallengeIDBytes]byte, bad *Error) {
+func parseChallengeID(field string, b []byte) (id [ChallengeIDBytes]byte, err *Error) {
 	if len(b) != ChallengeIDBytes || isZero(b) {
 		return id, refuse(CodeInvalidArgument, field, "%d bytes instead of %d", len(b),
 			ChallengeIDBytes)
@@ -101,13 +101,13 @@ func parseChallengeID(field string, b []byte) (id [ChallengeIDBytes]byte, bad *E
 func (c *call) findChallenge(
 	id []byte, field string, who []byte, turn func(*Challenge) abi.Address,
 ) (*Challenge, *Error) {
-	key, bad := parseChallengeID("id", id)
-	if bad != nil {
-		return nil, bad
+	key, err := parseChallengeID("id", id)
+	if err != nil {
+		return nil, err
 	}
-	self, bad := parseAddress(field, who)
-	if bad != nil {
-		return nil, bad
+	self, err := parseAddress(field, who)
+	if err != nil {
+		return nil, err
 	}
 	x, ok := c.challenges[key]
 	switch {
@@ -124,14 +124,14 @@ func (c *call) findChallenge(
 
 // answerChallenge stops the time. Then the validator has as long as the miner could have had.
 func (c *call) answerChallenge(m *raftlogv1.AnswerChallenge) *Error {
-	x, bad := c.findChallenge(m.GetId(), "miner", m.GetMiner(),
+	x, err := c.findChallenge(m.GetId(), "miner", m.GetMiner(),
 		func(x *Challenge) abi.Address { return x.Miner })
-	if bad != nil {
-		return bad
+	if err != nil {
+		return err
 	}
-	answer, bad := parseDigest("answer", m.GetAnswer())
-	if bad != nil {
-		return bad
+	answer, err := parseDigest("answer", m.GetAnswer())
+	if err != nil {
+		return err
 	}
 	if x.AnsweredMS != 0 {
 		if x.Answer != answer {
@@ -151,18 +151,18 @@ func (c *call) answerChallenge(m *raftlogv1.AnswerChallenge) *Error {
 // settleChallenge opens the commitment and ends the challenge. A right answer sets the miner's
 // speed; of a wrong one it is counted that there was one.
 func (c *call) settleChallenge(m *raftlogv1.SettleChallenge) *Error {
-	x, bad := c.findChallenge(m.GetId(), "validator", m.GetValidator(),
+	x, err := c.findChallenge(m.GetId(), "validator", m.GetValidator(),
 		func(x *Challenge) abi.Address { return x.Validator })
-	if bad != nil {
-		return bad
+	if err != nil {
+		return err
 	}
-	salt, bad := parseChallengeID("salt", m.GetSalt())
-	if bad != nil {
-		return bad
+	salt, err := parseChallengeID("salt", m.GetSalt())
+	if err != nil {
+		return err
 	}
-	answer, bad := parseDigest("answer", m.GetAnswer())
-	if bad != nil {
-		return bad
+	answer, err := parseDigest("answer", m.GetAnswer())
+	if err != nil {
+		return err
 	}
 	if x.AnsweredMS == 0 {
 		return refuse(CodeChallengeOpen, "id", "%s has not answered yet", x.Miner)

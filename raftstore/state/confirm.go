@@ -12,13 +12,13 @@ func (c *call) confirmTasks(m *raftlogv1.ConfirmTasks) *Error {
 		return refuse(CodeInvalidArgument, "task_ids", "%d tasks, it takes 1 to %d", n, ConfirmMax)
 	}
 	for _, id := range m.GetTaskIds() {
-		if _, bad := parseTaskID(id); bad != nil {
+		if _, err := parseTaskID(id); err != nil {
 			return refuse(CodeInvalidArgument, "task_ids", "%d bytes are no task", len(id))
 		}
 	}
 	for _, id := range m.GetTaskIds() {
-		old, bad := c.findTask(id)
-		if bad != nil || old.Client != c.signer || !old.State.Ended() || old.Confirmed {
+		old, err := c.findTask(id)
+		if err != nil || old.Client != c.signer || !old.State.Ended() || old.Confirmed {
 			continue
 		}
 		c.countUnfetched(old, -1)

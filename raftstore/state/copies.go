@@ -29,15 +29,15 @@ func (c *call) parseHolders(list [][]byte, regions []string) ([]abi.Address, *Er
 	}
 	var out []abi.Address
 	for i, b := range list {
-		who, bad := parseAddress("holders", b)
-		if bad != nil {
-			return nil, bad
+		who, err := parseAddress("holders", b)
+		if err != nil {
+			return nil, err
 		}
 		if i > 0 && compareAddresses(out[i-1], who) >= 0 {
 			return nil, refuse(CodeInvalidArgument, "holders", "they are not sorted and unique")
 		}
-		if bad := c.mayHold("holders", who, regions); bad != nil {
-			return nil, bad
+		if err := c.mayHold("holders", who, regions); err != nil {
+			return nil, err
 		}
 		out = append(out, who)
 	}
@@ -71,9 +71,9 @@ func (s *State) everyNode(regions []string) []abi.Address {
 
 // holdBlobs records which copies the signer has, or has no longer.
 func (c *call) holdBlobs(m *raftlogv1.HoldBlobs) *Error {
-	who, bad := parseAddress("node", m.GetNode())
-	if bad != nil {
-		return bad
+	who, err := parseAddress("node", m.GetNode())
+	if err != nil {
+		return err
 	}
 	if c.signer != who {
 		return refuse(CodePermissionDenied, "node", "%s may not speak for %s", c.signer, who)
@@ -87,17 +87,17 @@ func (c *call) holdBlobs(m *raftlogv1.HoldBlobs) *Error {
 	var changed []*Blob
 	var last abi.Digest
 	for _, b := range m.GetDigests() {
-		d, bad := parseDigest("digests", b)
-		if bad != nil {
-			return bad
+		d, err := parseDigest("digests", b)
+		if err != nil {
+			return err
 		}
 		if compareDigests(last, d) >= 0 {
 			return refuse(CodeInvalidArgument, "digests", "they are not sorted and unique")
 		}
 		last = d
-		next, bad := c.heldBy(who, d, m.GetHeld())
-		if bad != nil {
-			return bad
+		next, err := c.heldBy(who, d, m.GetHeld())
+		if err != nil {
+			return err
 		}
 		if next != nil {
 			changed = append(changed, next)
@@ -129,8 +129,8 @@ func (c *call) heldBy(who abi.Address, d abi.Digest, held bool) (*Blob, *Error) 
 		next.Holders = slices.Delete(slices.Clone(old.Holders), i, i+1)
 		return &next, nil
 	}
-	if bad := c.mayHold("digests", who, old.Regions); bad != nil {
-		return nil, bad
+	if err := c.mayHold("digests", who, old.Regions); err != nil {
+		return nil, err
 	}
 	if len(old.Holders) >= HoldersMax {
 		return nil, refuse(CodeHolderLimit, "digests", "%d nodes hold %s", len(old.Holders), d)
@@ -172,16 +172,16 @@ func (c *call) takeCopies(who abi.Address) {
 // revokeBlob has every holder delete a key set or ciphertext. As long as tasks that ended name
 // it, the record stays and says that it is gone.
 func (c *call) revokeBlob(m *raftlogv1.RevokeBlob) *Error {
-	digest, bad := parseDigest("digest", m.GetDigest())
-	if bad != nil {
-		return bad
+	digest, err := parseDigest("digest", m.GetDigest())
+	if err != nil {
+		return err
 	}
 	blob, ok := c.blobs[digest]
 	if !ok {
 		return refuse(CodeUnknownBlob, "digest", "no blob has digest %s", digest)
 	}
-	if bad := c.needSelfOrAdmin(blob.Owner); bad != nil {
-		return bad
+	if err := c.needSelfOrAdmin(blob.Owner); err != nil {
+		return err
 	}
 	c.noteFor(blob.Owner, "revoke_blob", "digest", digest)
 	n := c.refs[digest]

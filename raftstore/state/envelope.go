@@ -159,25 +159,25 @@ func decodeCommand(entry []byte, level int) (command, *Error) {
 	if len(entry) > EntryBytesMax {
 		return command{}, refuse(CodeUndecodable, "", "the entry has %d bytes", len(entry))
 	}
-	e, bad := readEnvelope(entry, level)
-	if bad != nil {
-		return command{}, bad
+	e, err := readEnvelope(entry, level)
+	if err != nil {
+		return command{}, err
 	}
 	switch {
 	case e.logTimeMS <= 0 || e.logTimeMS > timeMaxMS:
-		bad = refuse(CodeInvalidArgument, "log_time_ms", "%d is no time", e.logTimeMS)
+		err = refuse(CodeInvalidArgument, "log_time_ms", "%d is no time", e.logTimeMS)
 	case len(e.signer) != abi.AddressBytes || isZero(e.signer):
-		bad = refuse(CodeInvalidArgument, "signer", "the signer is no address")
+		err = refuse(CodeInvalidArgument, "signer", "the signer is no address")
 	case len(e.nonce) < NonceBytesMin || len(e.nonce) > NonceBytesMax:
-		bad = refuse(CodeInvalidArgument, "nonce", "the nonce has %d bytes instead of %d to %d",
+		err = refuse(CodeInvalidArgument, "nonce", "the nonce has %d bytes instead of %d to %d",
 			len(e.nonce), NonceBytesMin, NonceBytesMax)
 	case len(e.body) > BodyBytesMax:
-		bad = refuse(CodeInvalidArgument, "body", "the body has %d bytes", len(e.body))
+		err = refuse(CodeInvalidArgument, "body", "the body has %d bytes", len(e.body))
 	case !e.origin.valid():
-		bad = refuse(CodeInvalidArgument, "origin", "it names no node, or no address of a caller")
+		err = refuse(CodeInvalidArgument, "origin", "it names no node, or no address of a caller")
 	}
-	if bad != nil {
-		return command{}, bad
+	if err != nil {
+		return command{}, err
 	}
 	kind := uint32(e.kind)
 	return command{

@@ -38,21 +38,21 @@ type Booking struct {
 
 // setBudget books the questions of somebody elsewhere, or limits what is booked on him.
 func (c *call) setBudget(m *raftlogv1.SetBudget) *Error {
-	if bad := c.need(RoleAdmin); bad != nil {
-		return bad
+	if err := c.need(RoleAdmin); err != nil {
+		return err
 	}
-	if bad := c.needSigned(); bad != nil {
-		return bad
+	if err := c.needSigned(); err != nil {
+		return err
 	}
-	who, bad := parseAddress("address", m.GetAddress())
-	if bad != nil {
-		return bad
+	who, err := parseAddress("address", m.GetAddress())
+	if err != nil {
+		return err
 	}
 	b, there := c.network.journal.budgets[who]
 	next := Budget{MonthlyWork: m.GetMonthlyWork(), Month: b.Month, Used: b.Used}
 	if len(m.GetPayer()) > 0 {
-		if next.Payer, bad = parseAddress("payer", m.GetPayer()); bad != nil {
-			return bad
+		if next.Payer, err = parseAddress("payer", m.GetPayer()); err != nil {
+			return err
 		}
 	}
 	if next.Payer == who {

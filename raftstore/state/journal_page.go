@@ -11,8 +11,8 @@ import (
 // sealPage takes the oldest full page out of the state, once enough nodes have its blobs. What has
 // to be in them the state knows itself.
 func (c *call) sealPage(m *raftlogv1.SealPage) *Error {
-	if bad := c.needTrusted(); bad != nil {
-		return bad
+	if err := c.needTrusted(); err != nil {
+		return err
 	}
 	j := &c.network.journal
 	number := uint64(len(j.roots))
@@ -21,12 +21,12 @@ func (c *call) sealPage(m *raftlogv1.SealPage) *Error {
 			number, len(j.open), receipt.PageLength)
 	}
 	page := Page{EndedMS: j.open[receipt.PageLength-1].EndedMS}
-	var bad *Error
-	if page.Receipts, bad = c.holdPage("receipts_digest", m.GetReceiptsDigest()); bad != nil {
-		return bad
+	var err *Error
+	if page.Receipts, err = c.holdPage("receipts_digest", m.GetReceiptsDigest()); err != nil {
+		return err
 	}
-	if page.Names, bad = c.holdPage("names_digest", m.GetNamesDigest()); bad != nil {
-		return bad
+	if page.Names, err = c.holdPage("names_digest", m.GetNamesDigest()); err != nil {
+		return err
 	}
 	entries := j.open[:receipt.PageLength]
 	receipts := abi.SumDigest(receipt.AppendPage(nil, number, entries))
@@ -43,12 +43,12 @@ func (c *call) sealPage(m *raftlogv1.SealPage) *Error {
 
 // holdPage finds a blob of a page that is safe.
 func (c *call) holdPage(field string, digest []byte) (abi.Digest, *Error) {
-	d, bad := parseDigest(field, digest)
-	if bad != nil {
-		return d, bad
+	d, err := parseDigest(field, digest)
+	if err != nil {
+		return d, err
 	}
-	if bad := c.hold(field, d, BlobReceipts); bad != nil {
-		return d, bad
+	if err := c.hold(field, d, BlobReceipts); err != nil {
+		return d, err
 	}
 	b := c.blobs[d]
 	if want := c.copiesWanted(b.Regions); len(b.Holders) < want {
@@ -61,25 +61,25 @@ func (c *call) holdPage(field string, digest []byte) (abi.Digest, *Error) {
 // eraseNames takes an address out of the receipts that the state has, and marks it until the sealed
 // pages are without it, too.
 func (c *call) eraseNames(m *raftlogv1.EraseNames) *Error {
-	who, bad := parseAddress("address", m.GetAddress())
-	if bad != nil {
-		return bad
+	who, err := parseAddress("address", m.GetAddress())
+	if err != nil {
+		return err
 	}
 	j := &c.network.journal
 	if before := m.GetDoneBefore(); before > 0 {
-		if bad := c.needTrusted(); bad != nil {
-			return bad
+		if err := c.needTrusted(); err != nil {
+			return err
 		}
 		if j.erased[who] == before {
 			delete(j.erased, who)
 		}
 		return nil
 	}
-	if bad := c.need(RoleAdmin); bad != nil {
-		return bad
+	if err := c.need(RoleAdmin); err != nil {
+		return err
 	}
-	if bad := c.needSigned(); bad != nil { // names prove who was paid, and are gone for ever
-		return bad
+	if err := c.needSigned(); err != nil { // names prove who was paid, and are gone for ever
+		return err
 	}
 	if _, marked := j.erased[who]; !marked && len(j.erased) >= erasuresMax {
 		return refuse(CodeAccountTableFull, "", "%d names are being erased: try again later",
@@ -101,8 +101,8 @@ func (c *call) eraseNames(m *raftlogv1.EraseNames) *Error {
 
 // replaceNames puts another blob of names in the place of one that had somebody who was erased.
 func (c *call) replaceNames(m *raftlogv1.ReplaceNames) *Error {
-	if bad := c.needTrusted(); bad != nil {
-		return bad
+	if err := c.needTrusted(); err != nil {
+		return err
 	}
 	j := &c.network.journal
 	first := uint64(len(j.roots) - len(j.pages))
@@ -110,18 +110,18 @@ func (c *call) replaceNames(m *raftlogv1.ReplaceNames) *Error {
 		return refuse(CodePageMismatch, "page", "the pages from %d to %d have names", first,
 			len(j.roots))
 	}
-	old, bad := parseDigest("old_digest", m.GetOldDigest())
-	if bad != nil {
-		return bad
+	old, err := parseDigest("old_digest", m.GetOldDigest())
+	if err != nil {
+		return err
 	}
 	i := m.GetPage() - first
 	if j.pages[i].Names != old {
 		return refuse(CodePageMismatch, "old_digest", "the names of page %d are %s", m.GetPage(),
 			j.pages[i].Names)
 	}
-	next, bad := c.holdPage("new_digest", m.GetNewDigest())
-	if bad != nil {
-		return bad
+	next, err := c.holdPage("new_digest", m.GetNewDigest())
+	if err != nil {
+		return err
 	}
 	if next == old {
 		c.resp.Existing = true

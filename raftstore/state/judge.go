@@ -11,43 +11,43 @@ import (
 // judgeTask records a verdict. One that comes too late is refused; one about nothing that
 // was ever to be judged is refused and counted.
 func (c *call) judgeTask(m *raftlogv1.JudgeTask) *Error {
-	validator, bad := parseAddress("validator", m.GetValidator())
-	if bad != nil {
-		return bad
+	validator, err := parseAddress("validator", m.GetValidator())
+	if err != nil {
+		return err
 	}
-	if bad := c.need(RoleValidator); bad != nil {
-		return bad
+	if err := c.need(RoleValidator); err != nil {
+		return err
 	}
 	if c.signer != validator {
 		return refuse(CodePermissionDenied, "validator", "%s may not judge for %s", c.signer,
 			validator)
 	}
-	bad = c.judge(m, validator)
-	if bad != nil && bad.Code != CodeAttestationEnded && bad.Code != CodeSeatLimit &&
-		bad.Code != CodeWrongRegion && bad.Code != CodeNotSigned {
+	err = c.judge(m, validator)
+	if err != nil && err.Code != CodeAttestationEnded && err.Code != CodeSeatLimit &&
+		err.Code != CodeWrongRegion && err.Code != CodeNotSigned {
 		c.totals.VerdictsRefused++
 		c.conduct(validator, func(k *Conduct) { k.VerdictsRefused++ })
 	}
-	return bad
+	return err
 }
 
 func (c *call) judge(m *raftlogv1.JudgeTask, validator abi.Address) *Error {
-	old, bad := c.findTask(m.GetTaskId())
-	if bad != nil {
-		return bad
+	old, err := c.findTask(m.GetTaskId())
+	if err != nil {
+		return err
 	}
-	verdict, bad := parseVerdict(m)
-	if bad != nil {
-		return bad
+	verdict, err := parseVerdict(m)
+	if err != nil {
+		return err
 	}
 	verdict.Validator, verdict.AtMS = validator, c.nowMS
 	t := *old
 	a := &t.Attestation
-	if bad := checkSubject(&t, m); bad != nil {
-		return bad
+	if err := checkSubject(&t, m); err != nil {
+		return err
 	}
-	if bad := checkVerdict(&t, &verdict); bad != nil {
-		return bad
+	if err := checkVerdict(&t, &verdict); err != nil {
+		return err
 	}
 	if i := a.verdict(validator); i >= 0 {
 		if first := a.Verdicts[i]; first.Accepted != verdict.Accepted {
@@ -61,12 +61,12 @@ func (c *call) judge(m *raftlogv1.JudgeTask, validator abi.Address) *Error {
 		return refuse(CodeAttestationEnded, "task_id", "the attestation of task %s is %s", t.ID,
 			a.State)
 	}
-	if bad := c.mayJudge(&t, validator); bad != nil {
-		return bad
+	if err := c.mayJudge(&t, validator); err != nil {
+		return err
 	}
 	row := seatRow{brain: t.Brain, validators: true}
-	if bad := c.needSeat(row, validator); bad != nil {
-		return bad
+	if err := c.needSeat(row, validator); err != nil {
+		return err
 	}
 	c.takeSeat(row, validator)
 	a.Verdicts = append(slices.Clone(a.Verdicts), verdict)
@@ -145,13 +145,13 @@ func validReason(s string) bool {
 
 // checkSubject refuses a verdict that is not about the task's proof.
 func checkSubject(t *Task, m *raftlogv1.JudgeTask) *Error {
-	bundle, bad := parseDigest("bundle_digest", m.GetBundleDigest())
-	if bad != nil {
-		return bad
+	bundle, err := parseDigest("bundle_digest", m.GetBundleDigest())
+	if err != nil {
+		return err
 	}
-	statement, bad := parseDigest("statement_digest", m.GetStatementDigest())
-	if bad != nil {
-		return bad
+	statement, err := parseDigest("statement_digest", m.GetStatementDigest())
+	if err != nil {
+		return err
 	}
 	a := &t.Attestation
 	switch {

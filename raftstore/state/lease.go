@@ -11,16 +11,16 @@ import (
 // may have. The entry's index is the fence: it grows with every lease, so that a result of an
 // earlier lease can be told apart.
 func (c *call) leaseTask(m *raftlogv1.LeaseTask) *Error {
-	old, bad := c.findTask(m.GetTaskId())
-	if bad != nil && (bad.Code != CodeUnknownTask || len(m.GetAlternatives()) == 0) {
-		return bad
+	old, err := c.findTask(m.GetTaskId())
+	if err != nil && (err.Code != CodeUnknownTask || len(m.GetAlternatives()) == 0) {
+		return err
 	}
-	node, bad := parseAddress("node", m.GetNode())
-	if bad != nil {
-		return bad
+	node, err := parseAddress("node", m.GetNode())
+	if err != nil {
+		return err
 	}
-	if bad := c.need(RoleNode); bad != nil {
-		return bad
+	if err := c.need(RoleNode); err != nil {
+		return err
 	}
 	if c.signer != node {
 		return refuse(CodePermissionDenied, "node", "%s may not lease for %s", c.signer, node)
@@ -29,8 +29,8 @@ func (c *call) leaseTask(m *raftlogv1.LeaseTask) *Error {
 		return refuse(CodeInvalidArgument, "deadline_ms", "%d is not within %d ms from now, %d", d,
 			LeaseMaxMS, c.nowMS)
 	}
-	if old, bad = c.chooseTask(old, node, m); bad != nil {
-		return bad
+	if old, err = c.chooseTask(old, node, m); err != nil {
+		return err
 	}
 	t := *old
 	t.Attempts++
@@ -85,9 +85,9 @@ func (c *call) chooseTask(first *Task, who abi.Address, m *raftlogv1.LeaseTask) 
 		}
 	}
 	for _, id := range m.GetAlternatives() {
-		tid, bad := parseTaskID(id)
-		if bad != nil {
-			return nil, bad
+		tid, err := parseTaskID(id)
+		if err != nil {
+			return nil, err
 		}
 		if t, ok := c.tasks[tid]; ok && c.mayLease(t, node, m.GetPromise()) == nil {
 			return t, nil
@@ -108,8 +108,8 @@ func (s *State) mayLease(t *Task, n *Node, promise bool) *Error {
 		return refuse(CodeNodeBarred, "node", "a proof of %s for task %s was rejected", n.Address,
 			t.ID)
 	}
-	if bad := s.mayEarn(t, n); bad != nil {
-		return bad
+	if err := s.mayEarn(t, n); err != nil {
+		return err
 	}
 	return s.needSeat(seatRow{brain: t.Brain}, n.Address)
 }
@@ -141,13 +141,13 @@ func (s *State) failed(t *Task, miner abi.Address) bool {
 // checkLease finds a task and refuses whoever holds neither the lease of its result nor
 // that of its proof.
 func (c *call) checkLease(id, node []byte, fence uint64) (*Task, *Error) {
-	t, bad := c.findTask(id)
-	if bad != nil {
-		return nil, bad
+	t, err := c.findTask(id)
+	if err != nil {
+		return nil, err
 	}
-	holder, bad := parseAddress("node", node)
-	if bad != nil {
-		return nil, bad
+	holder, err := parseAddress("node", node)
+	if err != nil {
+		return nil, err
 	}
 	switch {
 	case c.signer != holder:
@@ -169,9 +169,9 @@ func (l Lease) holds(node abi.Address, fence uint64) bool {
 // failTask ends an attempt at a result or a proof. The task waits for another one if that
 // may help.
 func (c *call) failTask(m *raftlogv1.FailTask) *Error {
-	old, bad := c.checkLease(m.GetTaskId(), m.GetNode(), m.GetFence())
-	if bad != nil {
-		return bad
+	old, err := c.checkLease(m.GetTaskId(), m.GetNode(), m.GetFence())
+	if err != nil {
+		return err
 	}
 	if m.GetCode() <= raftlogv1.FailureCode_FAILURE_CODE_UNSPECIFIED ||
 		m.GetCode() >= raftlogv1.FailureCode_FAILURE_CODE_ATTEMPTS {
@@ -228,12 +228,12 @@ func (c *call) requeue(t Task) {
 // time, then the attestations that too few validators judged in time, then what no node took; of
 // each the oldest submissions first. Challenges come last.
 func (c *call) expireLeases(m *raftlogv1.ExpireLeases) *Error {
-	if bad := c.needTrusted(); bad != nil {
-		return bad
+	if err := c.needTrusted(); err != nil {
+		return err
 	}
-	limit, bad := parseLimit(m.GetLimit())
-	if bad != nil {
-		return bad
+	limit, err := parseLimit(m.GetLimit())
+	if err != nil {
+		return err
 	}
 	due := c.overdue(c.nowMS, limit)
 	for _, old := range due {

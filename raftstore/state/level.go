@@ -40,8 +40,8 @@ func (v *View) HasLibraries() bool { return v.s.level >= level.Libraries }
 func (s *State) KeepLevel(level int) { s.level = max(s.level, level) }
 
 func (c *call) raiseLevel(m *raftlogv1.RaiseLevel) *Error {
-	if bad := c.need(RoleAdmin); bad != nil {
-		return bad
+	if err := c.need(RoleAdmin); err != nil {
+		return err
 	}
 	level := int(m.GetLevel())
 	switch {

@@ -66,8 +66,8 @@ func trialRows() []commandRow {
 }
 
 func (c *call) setRemark(m *wrapperspb.StringValue) *Error {
-	if bad := c.need(RoleAdmin); bad != nil {
-		return bad
+	if err := c.need(RoleAdmin); err != nil {
+		return err
 	}
 	if len(m.GetValue()) > remarkBytesMax {
 		return refuse(CodeInvalidArgument, "value", "the remark is too long")
@@ -93,8 +93,8 @@ func (c *call) setPolicyAndRemark(m *dynamicpb.Message) *Error {
 	if err != nil {
 		return refuse(CodeUndecodable, "", "%s", err)
 	}
-	if bad := c.setPolicy(released); bad != nil || remark == "" {
-		return bad
+	if refused := c.setPolicy(released); refused != nil || remark == "" {
+		return refused
 	}
 	return c.setRemark(wrapperspb.String(remark))
 }

@@ -70,9 +70,9 @@ func compareLibraries(a, b *Library) int { return strings.Compare(a.Name, b.Name
 
 // publishLibrary makes a collection the newest one of a name.
 func (c *call) publishLibrary(m *raftlogv1.PublishLibrary) *Error {
-	next, bad := c.parseEdition(m)
-	if bad != nil {
-		return bad
+	next, err := c.parseEdition(m)
+	if err != nil {
+		return err
 	}
 	if slot, taken := c.names[m.GetName()]; taken {
 		return refuse(CodeNameTaken, "name", "slot %d is named %q", slot, m.GetName())
@@ -110,21 +110,21 @@ func (c *call) publishLibrary(m *raftlogv1.PublishLibrary) *Error {
 // parseEdition reads a collection and checks that the signer may publish it, and that its blobs are
 // there.
 func (c *call) parseEdition(m *raftlogv1.PublishLibrary) (Edition, *Error) {
-	if bad := c.need(RoleAuthor); bad != nil {
-		return Edition{}, bad
+	if err := c.need(RoleAuthor); err != nil {
+		return Edition{}, err
 	}
-	if bad := parseName("name", m.GetName()); bad != nil {
-		return Edition{}, bad
+	if err := parseName("name", m.GetName()); err != nil {
+		return Edition{}, err
 	}
 	if m.GetSerial() == 0 {
 		return Edition{}, refuse(CodeInvalidArgument, "serial", "0 is no serial number")
 	}
-	header, bad := parseDigest("header_digest", m.GetHeaderDigest())
-	if bad != nil {
-		return Edition{}, bad
+	header, err := parseDigest("header_digest", m.GetHeaderDigest())
+	if err != nil {
+		return Edition{}, err
 	}
-	if bad := c.holdPublic("header_digest", header, BlobLibrary); bad != nil {
-		return Edition{}, bad
+	if err := c.holdPublic("header_digest", header, BlobLibrary); err != nil {
+		return Edition{}, err
 	}
 	if n := len(m.GetPartDigests()); n == 0 || n > PartsMax {
 		return Edition{}, refuse(CodeInvalidArgument, "part_digests", "%d parts instead of 1 to %d", n,
@@ -132,16 +132,16 @@ func (c *call) parseEdition(m *raftlogv1.PublishLibrary) (Edition, *Error) {
 	}
 	e := Edition{Serial: m.GetSerial(), Header: header, PublishedMS: c.nowMS}
 	for i, b := range m.GetPartDigests() {
-		d, bad := parseDigest("part_digests", b)
-		if bad != nil {
-			return Edition{}, bad
+		d, err := parseDigest("part_digests", b)
+		if err != nil {
+			return Edition{}, err
 		}
 		if i > 0 && compareDigests(e.Parts[i-1], d) >= 0 {
 			return Edition{}, refuse(CodeInvalidArgument, "part_digests",
 				"they are not sorted and unique")
 		}
-		if bad := c.holdPublic("part_digests", d, BlobLibrary); bad != nil {
-			return Edition{}, bad
+		if err := c.holdPublic("part_digests", d, BlobLibrary); err != nil {
+			return Edition{}, err
 		}
 		e.Parts = append(e.Parts, d)
 	}
@@ -150,19 +150,19 @@ func (c *call) parseEdition(m *raftlogv1.PublishLibrary) (Edition, *Error) {
 
 // removeLibrary frees a name. Its blobs go when their time is over.
 func (c *call) removeLibrary(m *raftlogv1.RemoveLibrary) *Error {
-	if bad := parseName("name", m.GetName()); bad != nil {
-		return bad
+	if err := parseName("name", m.GetName()); err != nil {
+		return err
 	}
 	library, ok := c.libraries[m.GetName()]
 	if !ok {
 		return refuse(CodeUnknownLibrary, "name", "no library is named %q", m.GetName())
 	}
 	if c.signer == library.Author {
-		if bad := c.need(RoleAuthor); bad != nil {
-			return bad
+		if err := c.need(RoleAuthor); err != nil {
+			return err
 		}
-	} else if bad := c.need(RoleAdmin); bad != nil {
-		return bad
+	} else if err := c.need(RoleAdmin); err != nil {
+		return err
 	}
 	c.note("remove_library", "name", library.Name, "author", library.Author)
 	delete(c.libraries, library.Name)

@@ -33,8 +33,8 @@ func (c *call) mintBrain(m *raftlogv1.MintBrain) *Error {
 		l.LockedUntilMS = c.nowMS + StakeLockMS
 		r.Kind, names.Payee, into = receipt.Stake, c.signer, potLocked
 	}
-	if bad := c.spend(c.signer, cost, into); bad != nil {
-		return bad
+	if err := c.spend(c.signer, cost, into); err != nil {
+		return err
 	}
 	c.network.licences[id] = l
 	c.book(r, names)
@@ -46,14 +46,14 @@ func (c *call) mintBrain(m *raftlogv1.MintBrain) *Error {
 
 // transferBrain gives a licence to another owner, with the Brain and its price.
 func (c *call) transferBrain(m *raftlogv1.TransferBrain) *Error {
-	to, bad := parseAddress("to", m.GetTo())
-	if bad != nil {
-		return bad
+	to, err := parseAddress("to", m.GetTo())
+	if err != nil {
+		return err
 	}
-	id, l, bad := c.ownLicence(m.GetBrain())
+	id, l, err := c.ownLicence(m.GetBrain())
 	switch {
-	case bad != nil:
-		return bad
+	case err != nil:
+		return err
 	case l.Route == RouteStake:
 		return refuse(CodeLicenceLocked, "brain", "licence %d is staked for: it stays with its owner, "+
 			"who can give it back", id)
@@ -75,9 +75,9 @@ func (c *call) transferBrain(m *raftlogv1.TransferBrain) *Error {
 // releaseBrain gives a licence back. The Brain is retired, and the number is free when its last
 // task has ended.
 func (c *call) releaseBrain(m *raftlogv1.ReleaseBrain) *Error {
-	id, l, bad := c.ownLicence(m.GetBrain())
-	if bad != nil {
-		return bad
+	id, l, err := c.ownLicence(m.GetBrain())
+	if err != nil {
+		return err
 	}
 	c.resp.Brain = id
 	if l.Released {
@@ -85,8 +85,8 @@ func (c *call) releaseBrain(m *raftlogv1.ReleaseBrain) *Error {
 		return nil
 	}
 	if l.Route == RouteStake {
-		if bad := c.checkLockEnded(l.LockedUntilMS, m); bad != nil {
-			return bad
+		if err := c.checkLockEnded(l.LockedUntilMS, m); err != nil {
+			return err
 		}
 	}
 	c.note("release_brain", "brain", id)

@@ -9,15 +9,15 @@ import (
 
 // addToken lets one node join. Tokens whose time is over give way.
 func (c *call) addToken(m *raftlogv1.AddToken) *Error {
-	if bad := c.need(RoleAdmin); bad != nil {
-		return bad
+	if err := c.need(RoleAdmin); err != nil {
+		return err
 	}
-	if bad := c.needSigned(); bad != nil {
-		return bad
+	if err := c.needSigned(); err != nil {
+		return err
 	}
-	digest, bad := parseDigest("secret_digest", m.GetSecretDigest())
-	if bad != nil {
-		return bad
+	digest, err := parseDigest("secret_digest", m.GetSecretDigest())
+	if err != nil {
+		return err
 	}
 	if e := m.GetExpiresMs(); e <= c.nowMS || e > c.nowMS+TokenLifeMaxMS {
 		return refuse(CodeInvalidArgument, "expires_ms", "%d is not within %d ms from now, %d", e,
@@ -57,9 +57,9 @@ func (c *call) addToken(m *raftlogv1.AddToken) *Error {
 // joinNode makes the signer a member and uses up its token. A member that joins again, because
 // it never got its answer or was started again, changes nothing.
 func (c *call) joinNode(m *raftlogv1.JoinNode) *Error {
-	record, bad := c.checkJoin(m)
-	if bad != nil {
-		return bad
+	record, err := c.checkJoin(m)
+	if err != nil {
+		return err
 	}
 	if c.signer != record.Address {
 		return refuse(CodePermissionDenied, "node", "%s may not join for %s", c.signer,
@@ -85,12 +85,12 @@ func (c *call) joinNode(m *raftlogv1.JoinNode) *Error {
 // checkJoin reads a node's record and refuses one that may not join, or that is a member with
 // another record.
 func (s *State) checkJoin(m *raftlogv1.JoinNode) (NodeRecord, *Error) {
-	record, bad := parseNode("node", m.GetNode())
-	if bad != nil {
-		return record, bad
+	record, err := parseNode("node", m.GetNode())
+	if err != nil {
+		return record, err
 	}
-	if bad := s.parseOperator("node", m.GetNode(), &record); bad != nil {
-		return record, bad
+	if err := s.parseOperator("node", m.GetNode(), &record); err != nil {
+		return record, err
 	}
 	if old, ok := s.nodes[record.Address]; ok {
 		if old.NodeRecord != record {
@@ -195,19 +195,19 @@ func (c *call) putNode(n Node) {
 // takes an admin, as it does for another region of a node that does not vote. A node that was
 // released and speaks for itself is there again.
 func (c *call) changeNode(m *raftlogv1.ChangeNode) *Error {
-	record, bad := parseNode("node", m.GetNode())
-	if bad != nil {
-		return bad
+	record, err := parseNode("node", m.GetNode())
+	if err != nil {
+		return err
 	}
 	old, ok := c.nodes[record.Address]
 	if !ok {
 		return refuse(CodeUnknownNode, "node", "%s is no member", record.Address)
 	}
-	if bad := c.needSelfOrAdmin(record.Address); bad != nil {
-		return bad
+	if err := c.needSelfOrAdmin(record.Address); err != nil {
+		return err
 	}
-	if bad := c.parseOperator("node", m.GetNode(), &record); bad != nil {
-		return bad
+	if err := c.parseOperator("node", m.GetNode(), &record); err != nil {
+		return err
 	}
 	if m.GetMoved() {
 		endpoint := record.Endpoint
@@ -276,17 +276,17 @@ func (c *call) leave(n *Node) {
 
 // removeNode ends a membership.
 func (c *call) removeNode(m *raftlogv1.RemoveNode) *Error {
-	who, bad := parseAddress("address", m.GetAddress())
-	if bad != nil {
-		return bad
+	who, err := parseAddress("address", m.GetAddress())
+	if err != nil {
+		return err
 	}
 	if c.signer != who {
-		if bad := c.needTrusted(); bad != nil {
-			return bad
+		if err := c.needTrusted(); err != nil {
+			return err
 		}
 	}
-	if bad := c.needSigned(); bad != nil {
-		return bad
+	if err := c.needSigned(); err != nil {
+		return err
 	}
 	if n, ok := c.nodes[who]; ok {
 		c.note("remove_node", "node", who, "endpoint", n.Endpoint)
@@ -318,12 +318,12 @@ func (c *call) dropNode(who abi.Address) *Error {
 
 // releaseNode has others run what a silent node has leased.
 func (c *call) releaseNode(m *raftlogv1.ReleaseNode) *Error {
-	if bad := c.needTrusted(); bad != nil {
-		return bad
+	if err := c.needTrusted(); err != nil {
+		return err
 	}
-	who, bad := parseAddress("address", m.GetAddress())
-	if bad != nil {
-		return bad
+	who, err := parseAddress("address", m.GetAddress())
+	if err != nil {
+		return err
 	}
 	old, ok := c.nodes[who]
 	if !ok {

@@ -16,9 +16,9 @@ func (s *State) parseOperator(field string, m *raftlogv1.NodeRecord, r *NodeReco
 	}
 	since := m.GetAccountSinceMs()
 	if len(m.GetAccount()) > 0 {
-		account, bad := parseAddress(field, m.GetAccount())
-		if bad != nil {
-			return bad
+		account, err := parseAddress(field, m.GetAccount())
+		if err != nil {
+			return err
 		}
 		r.Account = account
 	}

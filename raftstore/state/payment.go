@@ -44,9 +44,9 @@ func (c *call) charge(t *Task, m *raftlogv1.SubmitTask) *Error {
 	}
 	payer := t.Client
 	if len(m.GetPayer()) > 0 {
-		var bad *Error
-		if payer, bad = parseAddress("payer", m.GetPayer()); bad != nil {
-			return bad
+		var err *Error
+		if payer, err = parseAddress("payer", m.GetPayer()); err != nil {
+			return err
 		}
 	}
 	paidOn := c.network.terms.PaidOn
@@ -64,15 +64,15 @@ func (c *call) charge(t *Task, m *raftlogv1.SubmitTask) *Error {
 		return refuse(CodeNoValidator, "",
 			"too few operators judge proofs%s beside the one whose nodes run it", inWords(t.Regions))
 	}
-	if bad := c.checkOrder(m); bad != nil {
-		return bad
+	if err := c.checkOrder(m); err != nil {
+		return err
 	}
 	if c.network.books.has(place{potFree, payer}) < price {
 		return c.tooFew(payer, price)
 	}
 	if payer != t.Client {
-		if bad := c.useAllowance(payer, t.Client, price); bad != nil {
-			return bad
+		if err := c.useAllowance(payer, t.Client, price); err != nil {
+			return err
 		}
 	}
 	t.Charge = Charge{Price: price, Payer: payer, PaidOn: paidOn}

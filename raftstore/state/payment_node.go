@@ -32,9 +32,9 @@ const (
 
 // setBond says how many units of the signer stand behind a node.
 func (c *call) setBond(m *raftlogv1.SetBond) *Error {
-	node, bad := parseAddress("node", m.GetNode())
-	if bad != nil {
-		return bad
+	node, err := parseAddress("node", m.GetNode())
+	if err != nil {
+		return err
 	}
 	b := &c.network.books
 	old := b.backings[node]
@@ -50,8 +50,8 @@ func (c *call) setBond(m *raftlogv1.SetBond) *Error {
 		c.resp.Existing = true
 		return nil
 	case m.GetAmount() > old.Bond:
-		if bad := c.spend(c.signer, m.GetAmount()-old.Bond, potBonds); bad != nil {
-			return bad
+		if err := c.spend(c.signer, m.GetAmount()-old.Bond, potBonds); err != nil {
+			return err
 		}
 	default:
 		if need := c.bondFor(c.taken[node]); m.GetAmount() < need {

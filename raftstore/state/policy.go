@@ -78,19 +78,19 @@ func (c *call) notePolicy(next Policy) {
 // setPolicy replaces the policy, or the fields that an admin names: so two admins who change
 // different ones at the same moment do not undo what the other did.
 func (c *call) setPolicy(m *raftlogv1.SetPolicy) *Error {
-	if bad := c.need(RoleAdmin); bad != nil {
-		return bad
+	if err := c.need(RoleAdmin); err != nil {
+		return err
 	}
-	if bad := c.needSigned(); bad != nil {
-		return bad
+	if err := c.needSigned(); err != nil {
+		return err
 	}
-	next, bad := parsePolicy(m.GetPolicy())
-	if bad != nil {
-		return bad
+	next, err := parsePolicy(m.GetPolicy())
+	if err != nil {
+		return err
 	}
-	policy, bad := c.policy.with(next, m.GetChanged())
-	if bad != nil {
-		return bad
+	policy, err := c.policy.with(next, m.GetChanged())
+	if err != nil {
+		return err
 	}
 	c.notePolicy(policy)
 	c.resp.Existing = policy == c.policy

@@ -8,12 +8,12 @@ const pruneEventsMax = 4096
 
 // pruneTasks drops tasks that are not open any more, the oldest submissions first.
 func (c *call) pruneTasks(m *raftlogv1.PruneTasks) *Error {
-	if bad := c.needTrusted(); bad != nil {
-		return bad
+	if err := c.needTrusted(); err != nil {
+		return err
 	}
-	limit, bad := parseLimit(m.GetLimit())
-	if bad != nil {
-		return bad
+	limit, err := parseLimit(m.GetLimit())
+	if err != nil {
+		return err
 	}
 	if m.GetEndedBeforeMs() < 0 {
 		return refuse(CodeInvalidArgument, "ended_before_ms", "%d is no time",
@@ -45,12 +45,12 @@ func (c *call) pruneTasks(m *raftlogv1.PruneTasks) *Error {
 
 // removeTask drops one task at its client's wish.
 func (c *call) removeTask(m *raftlogv1.RemoveTask) *Error {
-	t, bad := c.findTask(m.GetTaskId())
-	if bad != nil {
-		return bad
+	t, err := c.findTask(m.GetTaskId())
+	if err != nil {
+		return err
 	}
-	if bad := c.needSelfOrAdmin(t.Client); bad != nil {
-		return bad
+	if err := c.needSelfOrAdmin(t.Client); err != nil {
+		return err
 	}
 	if t.Attestation.Promised() {
 		c.breakPromise(t, FailureBlob, "its client removed the task")

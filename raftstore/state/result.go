@@ -10,13 +10,13 @@ import (
 // finishTask records a task's result. The same result of the same lease again is no
 // error, so that a node whose first report was lost on the way may repeat it.
 func (c *call) finishTask(m *raftlogv1.FinishTask) *Error {
-	old, bad := c.checkLease(m.GetTaskId(), m.GetNode(), m.GetFence())
-	if bad != nil {
-		return bad
+	old, err := c.checkLease(m.GetTaskId(), m.GetNode(), m.GetFence())
+	if err != nil {
+		return err
 	}
-	result, bad := parseResult(m)
-	if bad != nil {
-		return bad
+	result, err := parseResult(m)
+	if err != nil {
+		return err
 	}
 	if old.State == TaskDone && slices.Equal(old.reported(Index(m.GetFence())), result.Outputs) {
 		c.resp.Task, c.resp.Brain, c.resp.Existing = old.ID, old.Brain, true
@@ -26,15 +26,15 @@ func (c *call) finishTask(m *raftlogv1.FinishTask) *Error {
 	if old.State != TaskRunning && !again {
 		return refuse(CodeTaskEnded, "task_id", "task %s is %s", old.ID, old.State)
 	}
-	if bad := c.bring(m.GetBlobs(), result.Outputs, func() *Error {
+	if err := c.bring(m.GetBlobs(), result.Outputs, func() *Error {
 		for _, b := range result.Outputs {
-			if bad := c.holdWithin("outputs", b.Digest, BlobCiphertext, old.Regions); bad != nil {
-				return bad
+			if err := c.holdWithin("outputs", b.Digest, BlobCiphertext, old.Regions); err != nil {
+				return err
 			}
 		}
 		return nil
-	}); bad != nil {
-		return bad
+	}); err != nil {
+		return err
 	}
 	t := *old
 	c.keepSeat(seatRow{brain: t.Brain}, c.signer)
@@ -72,12 +72,12 @@ func (t *Task) reported(fence Index) []NamedBlob {
 }
 
 // parseResult reads a result.
-func parseResult(m *raftlogv1.FinishTask) (r Result, bad *Error) {
-	if r.Outputs, bad = parseNamedBlobs("outputs", m.GetOutputs(), abi.OutputsMax); bad != nil {
-		return r, bad
+func parseResult(m *raftlogv1.FinishTask) (r Result, err *Error) {
+	if r.Outputs, err = parseNamedBlobs("outputs", m.GetOutputs(), abi.OutputsMax); err != nil {
+		return r, err
 	}
-	if r.Timings, bad = parseTimings(m.GetTimings()); bad != nil {
-		return r, bad
+	if r.Timings, err = parseTimings(m.GetTimings()); err != nil {
+		return r, err
 	}
 	if n := len(m.GetCounters()); n > CountersMax {
 		return r, refuse(CodeInvalidArgument, "counters", "%d counters, the most is %d", n,

@@ -20,9 +20,9 @@ func NewSignedCommand[B Body](
 	over := func(what typed.What) []byte { return signTyped(r, cluster, sign, what) }
 	switch m := any(body).(type) {
 	case *raftlogv1.Act:
-		what, bad := signedAct(m)
-		if bad != nil {
-			return nil, fmt.Errorf("%w: %w", ErrCommand, bad)
+		what, refused := signedAct(m)
+		if refused != nil {
+			return nil, fmt.Errorf("%w: %w", ErrCommand, refused)
 		}
 		m.Signature = over(what)
 	case *raftlogv1.SubmitTask:

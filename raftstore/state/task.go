@@ -10,17 +10,17 @@ import (
 // submitTask queues a task. The same idempotency key with the same content names the
 // task that exists already.
 func (c *call) submitTask(m *raftlogv1.SubmitTask) *Error {
-	t, bad := c.parseTask(m)
-	if bad != nil {
-		return bad
+	t, err := c.parseTask(m)
+	if err != nil {
+		return err
 	}
 	return c.bring(m.GetBlobs(), t.Inputs, func() *Error { return c.queueTask(t, m) })
 }
 
 // queueTask queues a task whose blobs are committed.
 func (c *call) queueTask(t *Task, m *raftlogv1.SubmitTask) *Error {
-	if bad := c.placeTask(t); bad != nil {
-		return bad
+	if err := c.placeTask(t); err != nil {
+		return err
 	}
 	if t.IdempotencyKey != "" {
 		if id, ok := c.keys[taskKey{t.Client, t.IdempotencyKey}]; ok {
@@ -30,28 +30,28 @@ func (c *call) queueTask(t *Task, m *raftlogv1.SubmitTask) *Error {
 	if old, ok := c.tasks[t.ID]; ok {
 		return c.submitAgain(old, t, CodeTaskConflict, "task_id")
 	}
-	if bad := c.resolveVersion(t, m); bad != nil {
-		return bad
+	if err := c.resolveVersion(t, m); err != nil {
+		return err
 	}
-	if bad := c.checkSetup(t); bad != nil {
-		return bad
+	if err := c.checkSetup(t); err != nil {
+		return err
 	}
 	for _, b := range t.Inputs {
-		if bad := c.hold("inputs", b.Digest, BlobCiphertext); bad != nil {
-			return bad
+		if err := c.hold("inputs", b.Digest, BlobCiphertext); err != nil {
+			return err
 		}
 	}
-	if bad := c.checkCopies(t); bad != nil {
-		return bad
+	if err := c.checkCopies(t); err != nil {
+		return err
 	}
-	if bad := c.checkQuota(t.Client); bad != nil {
-		return bad
+	if err := c.checkQuota(t.Client); err != nil {
+		return err
 	}
-	if bad := c.checkBudget(t); bad != nil {
-		return bad
+	if err := c.checkBudget(t); err != nil {
+		return err
 	}
-	if bad := c.charge(t, m); bad != nil {
-		return bad
+	if err := c.charge(t, m); err != nil {
+		return err
 	}
 	t.ProofLater = t.ProofLater && t.Charge.Price == 0
 	t.Detached = t.Detached && c.mayAwait(t.Client)
@@ -84,15 +84,15 @@ func (c *call) submitAgain(old, t *Task, conflict Code, field string) *Error {
 
 // parseTask reads a submission and checks that the signer may make it.
 func (c *call) parseTask(m *raftlogv1.SubmitTask) (*Task, *Error) {
-	client, bad := parseAddress("client", m.GetClient())
-	if bad != nil {
-		return nil, bad
+	client, err := parseAddress("client", m.GetClient())
+	if err != nil {
+		return nil, err
 	}
-	if bad := c.need(RoleClient); bad != nil {
-		return nil, bad
+	if err := c.need(RoleClient); err != nil {
+		return nil, err
 	}
-	if bad := c.needSelfOrAdmin(client); bad != nil {
-		return nil, bad
+	if err := c.needSelfOrAdmin(client); err != nil {
+		return nil, err
 	}
 	t := &Task{
 		Client: client, IdempotencyKey: string(m.GetIdempotencyKey()),
@@ -102,27 +102,27 @@ func (c *call) parseTask(m *raftlogv1.SubmitTask) (*Task, *Error) {
 		return nil, refuse(CodeInvalidArgument, "idempotency_key", "%d bytes, the most is %d",
 			len(t.IdempotencyKey), IdempotencyKeyBytesMax)
 	}
-	if t.ID, bad = parseTaskID(m.GetTaskId()); bad != nil {
-		return nil, bad
+	if t.ID, err = parseTaskID(m.GetTaskId()); err != nil {
+		return nil, err
 	}
 	if m.GetBrain() == 0 || m.GetBrain() > abi.BrainsMax {
 		return nil, refuse(CodeUnknownBrain, "brain", "%d is no slot", m.GetBrain())
 	}
 	t.Brain = abi.BrainID(m.GetBrain())
-	if t.Module, bad = parseDigest("module_digest", m.GetModuleDigest()); bad != nil {
-		return nil, bad
+	if t.Module, err = parseDigest("module_digest", m.GetModuleDigest()); err != nil {
+		return nil, err
 	}
-	if t.Args, bad = parseArgs("args", m.GetArgs()); bad != nil {
-		return nil, bad
+	if t.Args, err = parseArgs("args", m.GetArgs()); err != nil {
+		return nil, err
 	}
-	if t.Inputs, bad = parseNamedBlobs("inputs", m.GetInputs(), abi.InputsMax); bad != nil {
-		return nil, bad
+	if t.Inputs, err = parseNamedBlobs("inputs", m.GetInputs(), abi.InputsMax); err != nil {
+		return nil, err
 	}
-	if t.KeySet, bad = parseOptionalDigest("keyset_digest", m.GetKeysetDigest()); bad != nil {
-		return nil, bad
+	if t.KeySet, err = parseOptionalDigest("keyset_digest", m.GetKeysetDigest()); err != nil {
+		return nil, err
 	}
-	if t.Regions, bad = parseRegions(m.GetRegions()); bad != nil {
-		return nil, bad
+	if t.Regions, err = parseRegions(m.GetRegions()); err != nil {
+		return nil, err
 	}
 	return t, parseAsked(m, t)
 }
@@ -184,9 +184,9 @@ func (c *call) checkCopies(t *Task) *Error {
 
 // parseAsked reads whether a proof is asked for, and under which setup.
 func parseAsked(m *raftlogv1.SubmitTask, t *Task) *Error {
-	pinned, bad := parseOptionalDigest("setup_digest", m.GetSetupDigest())
-	if bad != nil {
-		return bad
+	pinned, err := parseOptionalDigest("setup_digest", m.GetSetupDigest())
+	if err != nil {
+		return err
 	}
 	switch m.GetAttestation() {
 	case raftlogv1.AttestationPolicy_ATTESTATION_POLICY_UNSPECIFIED,
@@ -238,22 +238,22 @@ func (c *call) resolveVersion(t *Task, m *raftlogv1.SubmitTask) *Error {
 		return refuse(CodeModuleNotActive, "module_digest", "version %s of slot %d is %s",
 			t.Module, t.Brain, b.Versions[i].State)
 	}
-	plan, bad := parseOptionalDigest("plan_digest", m.GetPlanDigest())
+	plan, err := parseOptionalDigest("plan_digest", m.GetPlanDigest())
 	variant, ok := b.Versions[i].variant(t.Args, plan)
 	if !ok {
 		return refuse(CodeUnknownArguments, "args", "version %s has no variant for %q", t.Module,
 			t.Args)
 	}
 	switch {
-	case bad != nil:
-		return bad
+	case err != nil:
+		return err
 	case !plan.IsZero() && plan != variant.Plan:
 		return refuse(CodePlanMismatch, "plan_digest", "the registered Plan is %s", variant.Plan)
 	case variant.NeedsKeys && t.KeySet.IsZero():
 		return refuse(CodeKeySetRequired, "keyset_digest", "Plan %s needs keys", variant.Plan)
 	case !t.KeySet.IsZero():
-		if bad := c.hold("keyset_digest", t.KeySet, BlobKeySet); bad != nil {
-			return bad
+		if err := c.hold("keyset_digest", t.KeySet, BlobKeySet); err != nil {
+			return err
 		}
 	}
 	t.Program, t.Plan = variant.Program, variant.Plan
@@ -308,9 +308,9 @@ func (c *call) putTask(t Task) {
 
 // findTask finds a task by the bytes of its id.
 func (c *call) findTask(id []byte) (*Task, *Error) {
-	tid, bad := parseTaskID(id)
-	if bad != nil {
-		return nil, bad
+	tid, err := parseTaskID(id)
+	if err != nil {
+		return nil, err
 	}
 	t, ok := c.tasks[tid]
 	if !ok {
@@ -322,12 +322,12 @@ func (c *call) findTask(id []byte) (*Task, *Error) {
 // cancelTask ends a task that has no result. Its node learns it when its fence is
 // refused.
 func (c *call) cancelTask(m *raftlogv1.CancelTask) *Error {
-	t, bad := c.findTask(m.GetTaskId())
-	if bad != nil {
-		return bad
+	t, err := c.findTask(m.GetTaskId())
+	if err != nil {
+		return err
 	}
-	if bad := c.needSelfOrAdmin(t.Client); bad != nil {
-		return bad
+	if err := c.needSelfOrAdmin(t.Client); err != nil {
+		return err
 	}
 	if t.State == TaskCancelled {
 		c.resp.Task, c.resp.Brain, c.resp.Existing = t.ID, t.Brain, true

@@ -81,12 +81,12 @@ func parseNamedBlobs(field string, list []*raftlogv1.NamedDigest, most int) ([]N
 	}
 	out := make([]NamedBlob, 0, len(list))
 	for i, b := range list {
-		if bad := parseName(field, b.GetName()); bad != nil {
-			return nil, bad
+		if err := parseName(field, b.GetName()); err != nil {
+			return nil, err
 		}
-		d, bad := parseDigest(field, b.GetDigest())
-		if bad != nil {
-			return nil, bad
+		d, err := parseDigest(field, b.GetDigest())
+		if err != nil {
+			return nil, err
 		}
 		if i > 0 && out[i-1].Name >= b.GetName() {
 			return nil, refuse(CodeInvalidArgument, field, "the names are not sorted and unique")
@@ -114,9 +114,9 @@ func validRegions(list []string) bool {
 
 // parseNode reads what a node says about itself.
 func parseNode(field string, m *raftlogv1.NodeRecord) (NodeRecord, *Error) {
-	who, bad := parseAddress(field, m.GetAddress())
-	if bad != nil {
-		return NodeRecord{}, bad
+	who, err := parseAddress(field, m.GetAddress())
+	if err != nil {
+		return NodeRecord{}, err
 	}
 	r := NodeRecord{
 		Address: who, Endpoint: m.GetEndpoint(), Voter: m.GetVoter(), Miner: m.GetMiner(),
@@ -129,8 +129,8 @@ func parseNode(field string, m *raftlogv1.NodeRecord) (NodeRecord, *Error) {
 	if r.Region == "" && len(m.GetRegionSignature()) == 0 {
 		return r, nil
 	}
-	if bad := parseName(field, r.Region); bad != nil {
-		return r, bad
+	if err := parseName(field, r.Region); err != nil {
+		return r, err
 	}
 	if len(m.GetRegionSignature()) != SignatureBytes || isZero(m.GetRegionSignature()) {
 		return r, refuse(CodeInvalidArgument, field, "%d bytes are no signature of the region",
@@ -186,8 +186,8 @@ func (s *State) hold(field string, d abi.Digest, kind BlobKind) *Error {
 
 // holdPublic is hold for what every node has to have.
 func (s *State) holdPublic(field string, d abi.Digest, kind BlobKind) *Error {
-	if bad := s.hold(field, d, kind); bad != nil {
-		return bad
+	if err := s.hold(field, d, kind); err != nil {
+		return err
 	}
 	if regions := s.blobs[d].Regions; len(regions) > 0 {
 		return refuse(CodeWrongRegion, field, "the %s is bound to %q", kind, regions)
@@ -197,8 +197,8 @@ func (s *State) holdPublic(field string, d abi.Digest, kind BlobKind) *Error {
 
 // holdWithin is hold for what a task makes: it may not lie beyond the task's regions.
 func (s *State) holdWithin(field string, d abi.Digest, kind BlobKind, regions []string) *Error {
-	if bad := s.hold(field, d, kind); bad != nil {
-		return bad
+	if err := s.hold(field, d, kind); err != nil {
+		return err
 	}
 	if b := s.blobs[d]; !within(b.Regions, regions) {
 		return refuse(CodeWrongRegion, field, "%s may lie in %q, the task is bound to %q", d,

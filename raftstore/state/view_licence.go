@@ -31,8 +31,8 @@ func (v *View) LicenceCost(route Route) (uint64, bool) {
 // MayRegister returns the [*Error] that a registration in a slot is refused with because the slot
 // is not the author's, or nil.
 func (v *View) MayRegister(author abi.Address, id abi.BrainID) error {
-	if bad := v.s.needSlot(author, id); bad != nil {
-		return bad
+	if refused := v.s.needSlot(author, id); refused != nil {
+		return refused
 	}
 	return nil
 }
@@ -54,8 +54,8 @@ func (v *View) WhyUnpaid(node abi.Address) error {
 	if t.Charge.Price == 0 {
 		return refuse(CodeNoUnits, "", "no Brain has a price")
 	}
-	if bad := v.s.mayEarn(t, n); bad != nil {
-		return bad
+	if refused := v.s.mayEarn(t, n); refused != nil {
+		return refused
 	}
 	return nil
 }

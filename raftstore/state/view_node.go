@@ -28,8 +28,8 @@ func (v *View) Nodes() []Node {
 // CheckJoin returns nil if a node could join now, or is a member with the same record, and an
 // [*Error] otherwise: nobody outside the cluster should be able to fill the log with refusals.
 func (v *View) CheckJoin(m *raftlogv1.JoinNode) error {
-	if _, bad := v.s.checkJoin(m); bad != nil {
-		return bad
+	if _, refused := v.s.checkJoin(m); refused != nil {
+		return refused
 	}
 	return nil
 }
