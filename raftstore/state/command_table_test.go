@@ -3,7 +3,7 @@ package state
 import (
 	"go/ast"
 	"go/parser"
-	"go/token"
+	gotoken "go/token"
 	"slices"
 	"strings"
 	"testing"
@@ -52,7 +52,7 @@ func TestBodyListsTheMessagesOfTheRows(t *testing.T) {
 // bodyMembers reads the members of Body from the source: reflection cannot see a constraint.
 func bodyMembers(t *testing.T) []string {
 	t.Helper()
-	file, err := parser.ParseFile(token.NewFileSet(), "command.go", nil, parser.SkipObjectResolution)
+	file, err := parser.ParseFile(gotoken.NewFileSet(), "command.go", nil, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
