@@ -26,8 +26,8 @@ const (
 	VotersFloor = 3
 )
 
-// Autopilot says how far the members of raft follow the replicated table of nodes by
-// themselves. The zero value is its default.
+// Autopilot configures how raft membership automatically follows the replicated node table. The
+// zero value is the default.
 type Autopilot struct {
 	// Voters is how many nodes vote at most, 1 to 7; 0 is VotersDefault. Those that vote
 	// already stay.
@@ -172,10 +172,10 @@ func count(seats []seat, without *seat) (voters, living int) {
 	return voters, living
 }
 
-// Autopilot keeps the members of raft as the replicated table of nodes wants them, whenever
-// this node leads: nodes that joined get the log, vote when they have been healthy for ten
-// seconds, are found where they moved to, and are dropped when they were removed or are dead.
-// It makes one change at a time and returns when the context ends or the node is closed.
+// Autopilot reconciles raft membership with the replicated node table while this node is the
+// leader. New nodes receive the log and become voters after ten healthy seconds, endpoints are
+// updated, and removed or dead nodes are dropped. It makes one change at a time and returns when
+// the context is done or the node is closed.
 func (n *Node) Autopilot(ctx context.Context, p Autopilot) {
 	if p.Voters == 0 {
 		p.Voters = VotersDefault
@@ -203,13 +203,14 @@ func (n *Node) Autopilot(ctx context.Context, p Autopilot) {
 		if c.kind == changeNone {
 			continue
 		}
-		n.cfg.Log.Info("the members follow the table of nodes", "change", string(c.kind), "node",
+		n.cfg.Log.Info("changing raft membership to match the node table", "change", string(c.kind),
+			"node",
 			c.member.Address, "endpoint", c.member.Endpoint)
 		if c.kind == changeRemove {
 			dropped[c.member.Address] = true
 		}
 		if err := n.apply(ctx, c); err != nil {
-			n.cfg.Log.Warn("the members were not changed", "change", string(c.kind), "node",
+			n.cfg.Log.Warn("raft membership change failed", "change", string(c.kind), "node",
 				c.member.Address, "error", err)
 		}
 	}
@@ -224,7 +225,7 @@ func (n *Node) warnEven(seats []seat, warned int) int {
 		}
 	}
 	if voters%2 == 0 && voters != warned {
-		n.cfg.Log.Warn("an even number of voters survives no more failures than one less",
+		n.cfg.Log.Warn("an even number of voters tolerates no more failures than one voter fewer",
 			"voters", voters)
 	}
 	return voters

@@ -126,7 +126,7 @@ func readBackup(r io.ReaderAt, sizeBytes int64) (Backup, *state.State, error) {
 	}
 	fixed := make([]byte, backupFixedBytes)
 	if sizeBytes < backupFixedBytes+sha256.Size {
-		return refused("it is too short")
+		return refused("the file is too short")
 	}
 	if _, err := r.ReadAt(fixed, 0); err != nil {
 		return Backup{}, nil, fmt.Errorf("read backup: %w", err)
@@ -135,9 +135,9 @@ func readBackup(r io.ReaderAt, sizeBytes int64) (Backup, *state.State, error) {
 	end := sizeBytes - sha256.Size
 	switch {
 	case string(fixed[:8]) != backupMagic:
-		return refused("it is no backup")
+		return refused("the file is not a backup")
 	case binary.BigEndian.Uint16(fixed[8:]) != backupVersion:
-		return refused("it is of a later version")
+		return refused("the file has a newer format version")
 	case name == 0 || name > abi.NameBytesMax || backupFixedBytes+name > end:
 		return refused("the header is malformed")
 	}
@@ -149,7 +149,7 @@ func readBackup(r io.ReaderAt, sizeBytes int64) (Backup, *state.State, error) {
 		return Backup{}, nil, fmt.Errorf("read backup: %w", err)
 	}
 	if !bytes.Equal(sum.Sum(nil), want) {
-		return refused("the checksum is wrong: it is damaged or cut off")
+		return refused("checksum mismatch: the file is corrupt or truncated")
 	}
 	id := make([]byte, name)
 	if _, err := r.ReadAt(id, backupFixedBytes); err != nil {
@@ -182,7 +182,8 @@ func readBackup(r io.ReaderAt, sizeBytes int64) (Backup, *state.State, error) {
 func (n *Node) Restore(ctx context.Context, r io.ReaderAt, sizeBytes int64, foreign bool) error {
 	return n.restore(ctx, r, sizeBytes, func(b *Backup, restored *state.State, p present) error {
 		if p.cluster != "" && p.cluster != b.ClusterID && !foreign {
-			return fmt.Errorf("%w: it is of cluster %q, this is %q", ErrBackup, b.ClusterID, p.cluster)
+			return fmt.Errorf("%w: it belongs to cluster %q, but this is %q", ErrBackup, b.ClusterID,
+				p.cluster)
 		}
 		restored.KeepLevel(p.level)
 		if p.cluster == b.ClusterID {
@@ -197,7 +198,7 @@ func (n *Node) Restore(ctx context.Context, r io.ReaderAt, sizeBytes int64, fore
 func (n *Node) RestoreNew(ctx context.Context, r io.ReaderAt, sizeBytes int64) error {
 	return n.restore(ctx, r, sizeBytes, func(b *Backup, restored *state.State, p present) error {
 		if p.cluster == "" || p.cluster == b.ClusterID {
-			return fmt.Errorf("%w: it is this cluster's own, and no new one is needed", ErrBackup)
+			return fmt.Errorf("%w: it belongs to this cluster, so no new cluster is needed", ErrBackup)
 		}
 		if err := restored.Succeed(p.state); err != nil {
 			return fmt.Errorf("%w: %w", ErrBackup, err)
@@ -241,7 +242,7 @@ func (n *Node) restore(
 	defer n.raising.Unlock()
 	now := n.present()
 	if now.cluster != "" && b.Level > now.level {
-		return fmt.Errorf("%w: its level is %d, the cluster's %d; raise the cluster's level first",
+		return fmt.Errorf("%w: its level is %d, but the cluster's is %d; raise the cluster's level first",
 			ErrBackup, b.Level, now.level)
 	}
 	if err := fit(&b, restored, now); err != nil {

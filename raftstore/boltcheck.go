@@ -79,14 +79,14 @@ func verifyPages(path string) (err error) {
 	}
 	if first.pageBytes != second.pageBytes ||
 		(first.commit+1 != second.commit && second.commit+1 != first.commit) {
-		return damagedPage(0, "the meta pages do not go together")
+		return damagedPage(0, "the meta pages are inconsistent")
 	}
 	newest := first
 	if second.commit > first.commit {
 		newest = second
 	}
 	if newest.freelist != noFreelist || newest.pages > uint64(info.Size())/uint64(newest.pageBytes) {
-		return damagedPage(newest.commit%2, "the file is shorter than it says")
+		return damagedPage(newest.commit%2, "the file is shorter than its meta page declares")
 	}
 	c := &boltCheck{f: f, meta: newest, seen: map[uint64]bool{}}
 	return c.tree(newest.root, 0)
@@ -96,7 +96,7 @@ func verifyPages(path string) (err error) {
 func readMeta(f *os.File, page uint64, pageBytes uint32) (boltMeta, error) {
 	b := make([]byte, pageHeaderBytes+metaBytes)
 	if _, err := f.ReadAt(b, int64(page)*int64(pageBytes)); err != nil {
-		return boltMeta{}, errors.Join(damagedPage(page, "it is missing"), err)
+		return boltMeta{}, errors.Join(damagedPage(page, "the page is missing"), err)
 	}
 	m, u32, u64 := b[pageHeaderBytes:], binary.NativeEndian.Uint32, binary.NativeEndian.Uint64
 	sum := fnv.New64a()
@@ -107,7 +107,7 @@ func readMeta(f *os.File, page uint64, pageBytes uint32) (boltMeta, error) {
 	}
 	if u32(m) != metaMagic || u64(m[metaBytes-8:]) != sum.Sum64() || u64(b) != page ||
 		meta.pageBytes < pageBytesMin || meta.pageBytes > pageBytesMax {
-		return boltMeta{}, damagedPage(page, "the meta has a wrong checksum")
+		return boltMeta{}, damagedPage(page, "the meta page has a wrong checksum")
 	}
 	return meta, nil
 }
@@ -129,7 +129,7 @@ func (c *boltCheck) read(page uint64) ([]byte, error) {
 	size := int64(c.meta.pageBytes)
 	header := make([]byte, pageHeaderBytes)
 	if page < 2 || page >= c.meta.pages {
-		return nil, damagedPage(page, "it is no page of the file")
+		return nil, damagedPage(page, "the page number is out of range")
 	}
 	if _, err := c.f.ReadAt(header, int64(page)*size); err != nil {
 		return nil, err
@@ -141,7 +141,7 @@ func (c *boltCheck) read(page uint64) ([]byte, error) {
 	}
 	for p := page; p <= page+follow; p++ {
 		if c.seen[p] {
-			return nil, damagedPage(p, "it is there twice")
+			return nil, damagedPage(p, "the page is referenced twice")
 		}
 		c.seen[p] = true
 	}
@@ -155,7 +155,7 @@ func (c *boltCheck) read(page uint64) ([]byte, error) {
 // elements checks the elements of a page, which may be one inside a bucket's value.
 func (c *boltCheck) elements(page uint64, b []byte, depth int) error {
 	if len(b) < pageHeaderBytes {
-		return damagedPage(page, "it is too short")
+		return damagedPage(page, "the file is too short")
 	}
 	flags := binary.NativeEndian.Uint16(b[8:])
 	count := int(binary.NativeEndian.Uint16(b[10:]))
@@ -181,7 +181,7 @@ func (c *boltCheck) elements(page uint64, b []byte, depth int) error {
 func (c *boltCheck) branchElement(page uint64, e []byte, depth int) error {
 	u32 := binary.NativeEndian.Uint32
 	if uint64(u32(e))+uint64(u32(e[4:])) > uint64(len(e)) {
-		return damagedPage(page, "a key lies outside of it")
+		return damagedPage(page, "a key extends beyond the page")
 	}
 	return c.tree(binary.NativeEndian.Uint64(e[8:]), depth+1)
 }
@@ -190,7 +190,7 @@ func (c *boltCheck) leafElement(page uint64, e []byte, depth int) error {
 	u32 := binary.NativeEndian.Uint32
 	start := uint64(u32(e[4:])) + uint64(u32(e[8:]))
 	if start+uint64(u32(e[12:])) > uint64(len(e)) {
-		return damagedPage(page, "a value lies outside of it")
+		return damagedPage(page, "a value extends beyond the page")
 	}
 	value := e[start : start+uint64(u32(e[12:]))]
 	switch u32(e) {

@@ -25,7 +25,7 @@ func (n *Node) checkContinuity() error {
 			"ends at %d", ErrCorrupt, log.first, index), damage)
 	}
 	if damage != nil {
-		n.cfg.Log.Warn("a snapshot is damaged; an older one and the log replace it", "error",
+		n.cfg.Log.Warn("snapshot is corrupt: recovering from an older snapshot and the log", "error",
 			damage)
 	}
 	if !log.empty() && log.last < index {

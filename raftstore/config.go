@@ -30,8 +30,8 @@ const (
 	SnapshotIntervalDefault = 2 * time.Minute
 )
 
-// Config says how a node keeps its state. Dir or Disk, NodeID, Now and OnFatal are required; the
-// zero value of every other field is its default.
+// Config configures a [Node]. Dir or Disk, NodeID, Now and OnFatal are required; the zero value of
+// every other field selects its default.
 type Config struct {
 	// Dir is the directory of the log and the snapshots; it is made if it is missing, and
 	// belongs to one process at a time. It is not used with a Disk.
@@ -119,7 +119,7 @@ func (c *Config) validatePeers() error {
 		}
 		for _, other := range c.Members[:i] {
 			if m.Address == other.Address || m.Endpoint == other.Endpoint {
-				return fmt.Errorf("%w: Members[%d] is there twice", ErrConfig, i)
+				return fmt.Errorf("%w: Members[%d] is a duplicate", ErrConfig, i)
 			}
 		}
 	}

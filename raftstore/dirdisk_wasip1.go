@@ -4,5 +4,5 @@ import "fmt"
 
 // openDir has nothing to open: bbolt needs a memory map, which this system lacks.
 func openDir(string, Faults) (Disk, error) {
-	return nil, fmt.Errorf("%w: Disk is nil, and this system has none of its own", ErrConfig)
+	return nil, fmt.Errorf("%w: Disk is nil, and this platform has no default", ErrConfig)
 }

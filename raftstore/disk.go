@@ -2,9 +2,8 @@ package raftstore
 
 import "io"
 
-// Disk is where a node keeps what it must not lose: its log in tables, its snapshots in
-// files. The default is a directory of the operating system; a simulation brings a disk of
-// its own. A Disk serves one node at a time.
+// Disk is a node's durable storage: tables for the log and files for the snapshots. The default is
+// an operating system directory; a simulation provides its own. A Disk serves one node at a time.
 type Disk interface {
 	// OpenTables opens the tables, or returns ErrLocked if another process has them. Where
 	// there are none it makes them, with what fill writes; a crash on the way leaves none.

@@ -1,31 +1,29 @@
-// Package raftstore keeps the cluster's state: it appends signed commands to a replicated
-// log, applies them to the state machine of package state, and answers reads.
+// Package raftstore replicates the cluster's state with raft. It appends signed commands to the
+// log, applies them to the state machine of package state, and serves linearizable reads.
 //
-// The main type is [Node]. [Node.Propose] returns when a command is on stable storage of a
-// majority and applied, [Node.Read] shows a state that no acknowledged command is missing
-// from, and [Node.Watch] streams what changed. All three work on every node, whoever leads.
-// [Members] changes who keeps the log. Nodes reach each other through [Peers]; without it a
-// node is a cluster of its own.
+// The main type is [Node]. [Node.Propose] returns once a command is on stable storage on a
+// majority of the voters and has been applied. [Node.Read] provides a state that includes every
+// acknowledged command, and [Node.Watch] streams changes. All three work on leaders and followers.
+// [Members] changes the membership. Nodes communicate through [Peers]; without it, a node is a
+// single-node cluster.
 //
 //	node, err := raftstore.Open(cfg)
 //	…
 //	resp, err := node.Propose(ctx, cmd)
 //
-// A refusal by the state machine is a [*state.Error]. After [ErrMaybeApplied] the caller
-// repeats the same command, with the same nonce: it is applied once.
+// A refusal by the state machine is a [*state.Error]. After [ErrMaybeApplied] the caller retries
+// the same command with the same nonce, and it is applied once.
+//
+// Blobs never enter the log; commands refer to them by digest. Callers verify a request's
+// signature before they propose its command. Consensus tolerates crashes, not Byzantine faults.
 //
 // # Caveats
 //
-// A read on a node that does not lead waits for the leader's latest entries, 25 to 50 ms while
-// nothing else happens; see [Config.CommitPause].
+// A read on a follower waits for the leader's latest entries, which takes 25 to 50 ms in an idle
+// cluster; see [Config.CommitPause].
 //
-// A failed write or fsync of the log is fatal: the node stops itself, reports through
-// [Config.OnFatal] and must be restarted, because after a failed fsync nobody knows what is on
-// the disk. Damage of any file is detected when the node opens and is never served; see
-// DESIGN.md for the formats.
-//
-// # What it is not
-//
-// Blobs never enter the log; commands name them by digest. Signatures are checked before a
-// command is proposed, not here. Consensus tolerates crashes, not lies.
+// A failed write or fsync of the log is fatal, because the content of the disk is unknown
+// afterwards. The node stops, calls [Config.OnFatal] and must be restarted. Corruption of any file
+// is detected when the node opens, and corrupt data is never served; see DESIGN.md for the
+// formats.
 package raftstore

@@ -6,7 +6,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Figures are what operators watch over time. Counts begin with the start of the node.
+// Figures are the node's metrics. Counters start at zero when the node starts.
 type Figures struct {
 	// LeaderChanges counts how often this node heard of another leader.
 	LeaderChanges uint64

@@ -124,7 +124,7 @@ func (f *fsm) Restore(r io.ReadCloser) error {
 	begin := f.now()
 	snapshot := unwrapSnapshot(r)
 	if snapshot == nil {
-		return fmt.Errorf("%w: restore state: it is no snapshot of this node", ErrCorrupt)
+		return fmt.Errorf("%w: restore state: not a snapshot of this node", ErrCorrupt)
 	}
 	s, err := state.Decode(r)
 	if err != nil {

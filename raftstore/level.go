@@ -15,8 +15,8 @@ import (
 // errNoSnapshot is returned while the cluster's level is in the log only.
 var errNoSnapshot = errors.New("there is no snapshot of the cluster's level yet")
 
-// Level returns the level of the cluster as this node knows it; it never sinks. It is cheap, and
-// safe to call at any moment. Watchers get a [state.EventLevel], or ErrCompacted.
+// Level returns the cluster's level as this node knows it; it never decreases. It is cheap and
+// safe to call at any time. Watchers receive a [state.EventLevel] or ErrCompacted when it changes.
 func (n *Node) Level() int { return int(n.fsm.level.Load()) }
 
 // levelError is why a node stops that does not know the cluster's level. To callers it is as
@@ -103,7 +103,7 @@ func (n *Node) secureLevel() error {
 	}
 	if !reached || len(older) > 0 {
 		if err := n.replaceSnapshots(level, older); err != nil {
-			return fmt.Errorf("keep the cluster's level: %w", err)
+			return fmt.Errorf("persist the cluster's level: %w", err)
 		}
 	}
 	n.secured = level
@@ -141,7 +141,8 @@ func (n *Node) reaches(level int) (bool, error) {
 func (n *Node) trySecure() bool {
 	err := n.secureLevel()
 	if err != nil && n.usable() == nil {
-		n.cfg.Log.Warn("an older program could still go on from this directory", "error", err)
+		n.cfg.Log.Warn("persisting the cluster's level failed: an older binary could still start from "+
+			"this directory", "error", err)
 	}
 	return err == nil
 }
@@ -168,8 +169,9 @@ func (n *Node) raiseHere(ctx context.Context, cmd *raftlogv1.Command) (state.Res
 		return state.Response{}, fmt.Errorf("%w: %w", state.ErrCommand, err)
 	}
 	if level := int(m.GetLevel()); level > state.Level {
-		return state.Response{}, fmt.Errorf("%w: this program knows no level %d, the highest is %d",
-			state.ErrCommand, level, state.Level)
+		return state.Response{},
+			fmt.Errorf("%w: this binary does not support level %d, the highest is %d",
+				state.ErrCommand, level, state.Level)
 	}
 	// A backup that is restored meanwhile would take the level back.
 	n.raising.Lock()

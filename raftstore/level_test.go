@@ -157,7 +157,8 @@ func TestCrashBetweenRaiseAndSnapshot(t *testing.T) {
 
 func wantTooOld(t *testing.T, err error) {
 	t.Helper()
-	text := fmt.Sprintf("the cluster's level is %d, this program knows %d: install a newer release",
+	text := fmt.Sprintf(
+		"the cluster's level is %d, but this binary supports only %d: install a newer release",
 		state.Level+1, state.Level)
 	if !errors.Is(err, state.ErrLevel) || !strings.Contains(err.Error(), text) ||
 		errors.Is(err, ErrCorrupt) || strings.Contains(err.Error(), "storage") {

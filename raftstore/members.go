@@ -13,10 +13,9 @@ import (
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
-// Members are the nodes that keep the log, as the log itself says. Changes are for the leader
-// alone; elsewhere they return ErrNotLeader. Each takes effect when a majority has it, and may
-// be repeated. After ErrMaybeApplied the list tells what became of it. All methods are safe
-// for concurrent use.
+// Members manages the raft membership. Only the leader can change it; other nodes return
+// ErrNotLeader. A change takes effect once a majority has it, and may be retried. After
+// ErrMaybeApplied, List shows the outcome. All methods are safe for concurrent use.
 type Members struct {
 	node *Node
 	// one change is made at a time, because each begins with a look at the list.
@@ -89,7 +88,7 @@ func (m *Members) correctSelf(l *library) {
 		}
 		m.node.workers.Go(func() {
 			if err := m.Add(context.Background(), self); err != nil {
-				m.node.cfg.Log.Warn("the endpoint was not corrected", "error", err)
+				m.node.cfg.Log.Warn("updating the node's endpoint failed", "error", err)
 			}
 		})
 	}
@@ -150,7 +149,7 @@ func (m *Members) change(ctx context.Context, ask func(*raft.Raft) raft.IndexFut
 		}
 		future := ask(l.raft)
 		if future == nil {
-			done <- fmt.Errorf("%w: it is no member", ErrMembership)
+			done <- fmt.Errorf("%w: the node is not a member", ErrMembership)
 			return
 		}
 		done <- m.changeError(l.answer(func() raft.Future { return future }))
@@ -200,7 +199,7 @@ func (m *Members) Lead(ctx context.Context, id abi.Address) error {
 	}
 	heir, ok := m.heir(id)
 	if !ok {
-		return fmt.Errorf("%w: no voter that answers can take over", ErrUnavailable)
+		return fmt.Errorf("%w: no responsive voter can take over", ErrUnavailable)
 	}
 	done := make(chan error, 1)
 	go func() {
@@ -217,7 +216,7 @@ func (m *Members) Lead(ctx context.Context, id abi.Address) error {
 	select {
 	case err := <-done:
 		if err != nil {
-			return fmt.Errorf("%w: hand over to %s: %w", ErrUnavailable, heir.Address, err)
+			return fmt.Errorf("%w: transfer leadership to %s: %w", ErrUnavailable, heir.Address, err)
 		}
 		return nil
 	case <-ctx.Done():
@@ -264,7 +263,7 @@ func (n *Node) handOver() {
 	ctx, cancel := context.WithTimeout(context.Background(), 2*n.cfg.Heartbeat)
 	defer cancel()
 	if err := n.members.Lead(ctx, abi.Address{}); err != nil {
-		n.cfg.Log.Warn("leadership was not handed over", "error", err)
+		n.cfg.Log.Warn("leadership transfer failed", "error", err)
 	}
 }
 

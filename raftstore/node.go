@@ -169,7 +169,7 @@ func (n *Node) watchLeadership(l *library) {
 func (n *Node) becomeReady(l *library) {
 	term := l.raft.CurrentTerm()
 	if err := n.takeOver(l); err != nil {
-		n.cfg.Log.Warn("leadership was lost before it began", "error", err)
+		n.cfg.Log.Warn("leadership was lost before the node became ready", "error", err)
 		return
 	}
 	for !n.trySecure() {

@@ -37,7 +37,7 @@ func encodeFormat() []byte {
 // its checksum.
 func (s *logStore) load(view TablesView) error {
 	if string(view.Get(TableMeta, []byte(keyFormat))) != string(encodeFormat()) {
-		return fmt.Errorf("%w: it is no log of format %d", ErrCorrupt, logFormatVersion)
+		return fmt.Errorf("%w: not a log of format %d", ErrCorrupt, logFormatVersion)
 	}
 	var err error
 	if s.bounds, err = decodeBounds(view.Get(TableMeta, []byte(keyBounds))); err != nil {

@@ -13,12 +13,12 @@ import (
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
-// Propose has the leader, be it this node or another one, record a command, and returns its
-// response when it is on stable storage of a majority and applied. A command that the state
-// machine refuses gives both the response and an [*state.Error]. All other errors say whether
-// the command may have been applied: only ErrMaybeApplied, and ErrFailed together with it,
-// leave that open. The caller then proposes the same command again, to whichever node: it is
-// applied once. ErrUnavailable means that there is no leader to be found at the moment.
+// Propose submits a command through the leader, and returns its response once it is on stable
+// storage on a majority and has been applied. If the state machine refuses the command, Propose
+// returns both the response and an [*state.Error]. After any other error the command was not
+// applied, except for ErrMaybeApplied (alone or with ErrFailed), which leaves the outcome unknown.
+// The caller then retries the same command on any node, and it is applied once. ErrUnavailable
+// means that no leader is currently available.
 func (n *Node) Propose(ctx context.Context, cmd *raftlogv1.Command) (state.Response, error) {
 	if n.cfg.Peers == nil || n.leads() {
 		resp, err := n.ProposeHere(ctx, cmd)
@@ -115,7 +115,7 @@ func (n *Node) proposeHere(ctx context.Context, cmd *raftlogv1.Command) (state.R
 	select {
 	case n.proposals <- struct{}{}:
 	default:
-		return state.Response{}, fmt.Errorf("%w: %d proposals are under way", ErrUnavailable,
+		return state.Response{}, fmt.Errorf("%w: %d proposals are in flight", ErrUnavailable,
 			proposalsMax)
 	}
 	return n.await(ctx, l, command)
@@ -192,7 +192,7 @@ func (n *Node) checkDisk(kind raftlogv1.CommandType) error {
 		floor /= floorHard
 	}
 	if free < floor {
-		return fmt.Errorf("%w: %d bytes are free, the floor is %d", ErrDiskFull, free, floor)
+		return fmt.Errorf("%w: %d bytes are free, the minimum is %d", ErrDiskFull, free, floor)
 	}
 	return nil
 }

@@ -15,13 +15,13 @@ import (
 // askHeartbeats is how long another node has to answer as the leader, in heartbeats.
 const askHeartbeats = 2
 
-// Read runs fn on a state that no command is missing from that was acknowledged, by
-// whichever node, before the call. fn must be quick, because entries wait for it, must
-// not keep the view, and must not call the node. The error of fn is returned as it is. All
-// others mean that fn did not run; after ErrUnavailable the caller may try again.
+// Read runs fn on a state that includes every command that any node acknowledged before the call.
+// fn must be fast because it blocks entries, must not retain the view, and must not call the node.
+// Its error is returned unchanged. Any other error means that fn did not run; after ErrUnavailable
+// the caller may retry.
 //
-// The leader gives an index that no acknowledged command lies beyond, this node waits until
-// it has applied that entry, and reads its own state. Calls that wait share one question.
+// The node requests a read index from the leader, waits until it has applied that entry, and reads
+// its own state. Concurrent calls share one request.
 func (n *Node) Read(ctx context.Context, fn func(*state.View) error) error {
 	if err := n.usable(); err != nil {
 		return err
@@ -58,8 +58,8 @@ func (n *Node) ReadIndexHere(ctx context.Context) (LogIndex, error) {
 	return n.here.get(ctx, n.stopped)
 }
 
-// ReadStale runs fn on the state of this node, which may lack the latest commands, however
-// long ago it heard from the others. The rules for fn are those of [Node.Read].
+// ReadStale runs fn on this node's state, which may be arbitrarily stale. The rules for fn are
+// those of [Node.Read].
 func (n *Node) ReadStale(fn func(*state.View) error) error { return n.fsm.view(fn) }
 
 // ReadWithin runs fn on the state of this node if it holds every command that was
@@ -152,7 +152,7 @@ func (n *Node) askLeader(ctx context.Context) (LogIndex, error) {
 	}
 	index, err := n.cfg.Peers.ReadIndex(ctx, n.locate(leader))
 	if err != nil {
-		n.cfg.Log.Debug("the leader gave no read index", "leader", leader, "error", err)
+		n.cfg.Log.Debug("read index request failed", "leader", leader, "error", err)
 		n.lead.guess(abi.Address{})
 		return 0, errNoAnswer
 	}

@@ -43,7 +43,7 @@ func indexKey(index uint64) []byte { return binary.BigEndian.AppendUint64(nil, i
 func encodeRecord(l *raft.Log) ([]byte, error) {
 	n := recordHeaderBytes + len(l.Data) + len(l.Extensions)
 	if n > recordBytesMax {
-		return nil, fmt.Errorf("log entry %d has %d bytes, the most is %d", l.Index, n,
+		return nil, fmt.Errorf("log entry %d has %d bytes, the limit is %d", l.Index, n,
 			recordBytesMax)
 	}
 	b := make([]byte, recordHeaderBytes, n)
@@ -75,7 +75,7 @@ func decodeRecord(index uint64, b []byte, l *raft.Log) error {
 	extBytes := uint64(binary.BigEndian.Uint32(b[28:]))
 	if b[0] != recordVersion || b[2] != 0 || b[3] != 0 ||
 		dataBytes+extBytes != uint64(len(b)-recordHeaderBytes) {
-		return fmt.Errorf("%w: log entry %d is of another version", ErrCorrupt, index)
+		return fmt.Errorf("%w: log entry %d has an unsupported version", ErrCorrupt, index)
 	}
 	*l = raft.Log{
 		Index: index, Type: raft.LogType(b[1]), Term: binary.BigEndian.Uint64(b[8:]),

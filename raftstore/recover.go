@@ -68,7 +68,7 @@ func Recover(dir string, self abi.Address, members []Member, dry bool) (r Recove
 	}
 	tables, ok := log.tables.(*boltTables)
 	if !ok {
-		return r, fmt.Errorf("recover: %w: it is no directory of a node", ErrCorrupt)
+		return r, fmt.Errorf("recover: %w: not a node's data directory", ErrCorrupt)
 	}
 	r.Copy = filepath.Join(dir, fmt.Sprintf("%s.before-%d-%d", logFileName, r.LastIndex, r.LastTerm))
 	if err := copyTables(tables, r.Copy); err != nil {

@@ -211,7 +211,7 @@ func verifySnapshot(f io.ReaderAt, total int64, id string) (*raft.SnapshotMeta, 
 		return nil, 0, err
 	}
 	if string(want) != string(sum.Sum(nil)) {
-		return nil, 0, damaged("the checksum is wrong")
+		return nil, 0, damaged("checksum mismatch")
 	}
 	meta := &raft.SnapshotMeta{
 		Version: 1, ID: id, Index: binary.BigEndian.Uint64(fixed[10:]),

@@ -15,7 +15,7 @@ const (
 )
 
 // errStalled is why a node with a hanging disk does not speak as the leader.
-var errStalled = errors.New("a write to the disk hangs")
+var errStalled = errors.New("a disk write is stalled")
 
 // stall watches the one write to the disk that is under way. The raft library does not: its
 // heartbeats touch no disk, so that a leader whose disk hangs would lead for ever, and nothing
@@ -104,7 +104,7 @@ func (s *stall) begun() <-chan struct{} {
 	return s.hangs
 }
 
-// Stalled reports whether a write to the disk has been under way for more than two seconds,
-// and since when, by Config.Now. Such a node does not lead, votes for nobody and acknowledges
-// nothing; after 30 seconds it fails. A liveness probe should fail with it.
+// Stalled reports whether a disk write has been in progress for more than two seconds, and since
+// when according to Config.Now. A stalled node does not lead, vote or acknowledge entries, and
+// fails after 30 seconds. A liveness probe should fail while it is stalled.
 func (n *Node) Stalled() (since time.Time, stalled bool) { return n.log.stall.current() }

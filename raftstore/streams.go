@@ -55,7 +55,7 @@ func (n *Node) accept() {
 			return
 		case <-time.After(pause):
 			pause = min(2*pause, acceptPauseMax)
-			n.cfg.Log.Warn("no connection could be accepted", "error", err)
+			n.cfg.Log.Warn("accepting a connection failed", "error", err)
 		}
 	}
 }
@@ -118,7 +118,7 @@ func (s *streamLayer) Accept() (net.Conn, error) {
 			if err == nil {
 				return &inStream{stream: in}, nil
 			}
-			s.node.cfg.Log.Warn("a connection is refused", "error", err)
+			s.node.cfg.Log.Warn("rejected a connection", "error", err)
 		case <-s.ctx.Done():
 			return nil, errStreams
 		}

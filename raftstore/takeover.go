@@ -26,6 +26,6 @@ func (n *Node) takeOver(l *library) error {
 			return fmt.Errorf("%w: raft stopped", ErrUnavailable)
 		}
 	}
-	n.restart("it does not end a handover")
-	return fmt.Errorf("%w: a handover does not end", ErrUnavailable)
+	n.restart("a leadership transfer is stuck")
+	return fmt.Errorf("%w: a leadership transfer is stuck", ErrUnavailable)
 }

@@ -166,7 +166,7 @@ func (t *transport) receive() {
 
 func (t *transport) handle(rpc raft.RPC) {
 	if err := checkRequest(&rpc); err != nil {
-		t.node.cfg.Log.Warn("a member's request is refused", "error", err)
+		t.node.cfg.Log.Warn("rejected a member's request", "error", err)
 		go refuse(rpc)
 		return
 	}
@@ -199,7 +199,7 @@ func (t *transport) handle(rpc raft.RPC) {
 		}
 		t.node.settle(rpc.Command, answer.Response)
 		if t.wedge.saw(rpc.Command, answer) {
-			t.node.restart("it cannot use the snapshots that it gets")
+			t.node.restart("the follower cannot use the snapshots that it receives")
 		}
 		rpc.RespChan <- answer
 	case <-t.ended:

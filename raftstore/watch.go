@@ -74,7 +74,7 @@ func (h *eventHub) after(index state.Index) ([]state.Event, <-chan struct{}, err
 		return nil, nil, ErrClosed
 	}
 	if index < h.floor {
-		return nil, nil, fmt.Errorf("%w: asked for those after %d, kept are those after %d",
+		return nil, nil, fmt.Errorf("%w: requested events after %d, but only those after %d remain",
 			ErrCompacted, index, h.floor)
 	}
 	i := sort.Search(len(h.events), func(i int) bool { return h.events[i].Index > index })

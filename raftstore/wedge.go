@@ -50,9 +50,9 @@ func (n *Node) restartWedged() {
 		case <-n.stopped:
 			return
 		case why := <-n.wedged:
-			n.cfg.Log.Warn("raft is started again", "why", why)
+			n.cfg.Log.Warn("restarting raft", "why", why)
 			if err := n.restartLibrary(); err != nil && n.usable() == nil {
-				n.onFatal(fmt.Errorf("%w: start raft again: %w", ErrFailed, err))
+				n.onFatal(fmt.Errorf("%w: restart raft: %w", ErrFailed, err))
 			}
 		}
 	}

@@ -2,7 +2,7 @@ package errcodes
 
 import "slices"
 
-// Status is the code of Connect and gRPC that a refused call ends with.
+// Status is the Connect and gRPC status code of a refused call.
 type Status uint32
 
 // The codes that refusals have, with their numbers in gRPC.

@@ -5,17 +5,17 @@ func requests() []Row {
 	return []Row{
 		{
 			1, "invalid_argument", InvalidArgument,
-			"A field breaks the schema or a limit.",
+			"A field violates the schema or a limit.",
 			"Correct the named field.",
 		},
 		{
 			2, "undecodable", Internal,
-			"The log refused the form of a command.",
+			"The log could not decode the command.",
 			"Send a command that this version writes.",
 		},
 		{
 			3, "unsupported", Unimplemented,
-			"The cluster does not know the command yet.",
+			"The cluster does not support the command yet.",
 			"Upgrade every node before using a newer command.",
 		},
 		{
@@ -25,22 +25,22 @@ func requests() []Row {
 		},
 		{
 			5, "already_bootstrapped", FailedPrecondition,
-			"The cluster has another id.",
+			"The cluster has a different id.",
 			"Use the cluster's own id and roles, or an empty data directory.",
 		},
 		{
 			6, "request_expired", Unauthenticated,
 			"The request expired before it was applied.",
-			"Check the clock, look whether the request took effect, and sign it again.",
+			"Check the clock and whether the request took effect, then sign it again.",
 		},
 		{
 			7, "nonce_reused", Unauthenticated,
-			"The signer used the nonce for another request, or repeated a call that may not be.",
+			"The signer used the nonce for another request, or replayed a call that may not be retried.",
 			"Sign the request again with a fresh nonce.",
 		},
 		{
 			8, "request_table_full", ResourceExhausted,
-			"Too many requests are remembered.",
+			"The table of recent requests is full.",
 			"Try again in a few minutes.",
 		},
 		{
@@ -56,7 +56,7 @@ func requests() []Row {
 		{
 			11, "account_table_full", ResourceExhausted,
 			"Too many addresses hold roles.",
-			"Take roles that nobody uses any more.",
+			"Revoke unused roles.",
 		},
 	}
 }
@@ -67,21 +67,21 @@ func blobs() []Row {
 		{
 			20, "unknown_blob", NotFound,
 			"No such blob is committed as that kind.",
-			"Upload the blob, then repeat the request.",
+			"Upload the blob, then retry the request.",
 		},
 		{
 			21, "blob_conflict", InvalidArgument,
-			"The digest belongs to another size.",
-			"Check the size that goes with the digest.",
+			"The digest was committed with a different size.",
+			"Check the size of the blob with that digest.",
 		},
 		{
 			22, "blob_in_use", FailedPrecondition,
-			"Something refers to the blob.",
+			"The blob is still referenced.",
 			"Retire the module or prune the tasks that use it.",
 		},
 		{
 			23, "blob_quota", ResourceExhausted,
-			"The owner has too many bytes.",
+			"The owner's storage quota is exceeded.",
 			"Forget blobs that are no longer needed.",
 		},
 		{
@@ -96,18 +96,18 @@ func blobs() []Row {
 		},
 		{
 			26, "too_few_copies", Unavailable,
-			"Too few nodes hold the blob: it could be lost with one.",
-			"Repeat the request when more nodes have copied the blob.",
+			"Too few nodes hold the blob: a node failure could lose it.",
+			"Retry the request when more nodes have copied the blob.",
 		},
 		{
 			27, "holder_limit", ResourceExhausted,
-			"Enough nodes hold the blob already.",
+			"Enough nodes already hold the blob.",
 			"Delete the copy; enough nodes have one.",
 		},
 		{
 			28, "wrong_region", FailedPrecondition,
-			"A blob or node is not in the regions that were asked for.",
-			"Use blobs and nodes of the regions that were asked for.",
+			"A blob or node is not in the requested regions.",
+			"Use blobs and nodes in the requested regions.",
 		},
 		{
 			29, "region_conflict", AlreadyExists,
@@ -147,7 +147,7 @@ func brains() []Row {
 		},
 		{
 			45, "module_exists", AlreadyExists,
-			"The version is registered otherwise.",
+			"The version is already registered with different digests or parameters.",
 			"Retire the version before changing it.",
 		},
 		{
@@ -188,7 +188,7 @@ func tasks() []Row {
 		},
 		{
 			63, "task_conflict", AlreadyExists,
-			"The task id belongs to other content.",
+			"The task id was already used for different content.",
 			"Sign the submission again with a fresh nonce.",
 		},
 		{
@@ -203,22 +203,22 @@ func tasks() []Row {
 		},
 		{
 			66, "queue_full", ResourceExhausted,
-			"Too many tasks wait.",
+			"The task queue is full.",
 			"Try again when the queue is shorter.",
 		},
 		{
 			67, "task_table_full", ResourceExhausted,
-			"Too many tasks are kept.",
-			"Try again when old tasks were pruned.",
+			"The task table is full.",
+			"Try again after old tasks have been pruned.",
 		},
 		{
 			68, "unknown_task", NotFound,
-			"No such task is kept.",
+			"The task does not exist.",
 			"Check the id; old tasks are pruned.",
 		},
 		{
 			69, "task_not_queued", FailedPrecondition,
-			"The task does not wait any more.",
+			"The task is no longer queued.",
 			"Choose another task.",
 		},
 		{
@@ -233,18 +233,18 @@ func tasks() []Row {
 		},
 		{
 			72, "task_open", FailedPrecondition,
-			"Something is still to happen to the task.",
+			"The task or its attestation is still in progress.",
 			"Cancel the task, or wait until it and its attestation end.",
 		},
 		{
 			73, "node_barred", FailedPrecondition,
-			"A proof of the node for this task was rejected.",
+			"The node's proof for this task was rejected.",
 			"Leave the task to another node.",
 		},
 		{
 			74, "lease_limit", ResourceExhausted,
 			"The node has leased too many tasks.",
-			"Finish or fail what the node has leased.",
+			"Finish or fail the tasks that the node has leased.",
 		},
 	}
 }
@@ -254,42 +254,42 @@ func proofs() []Row {
 	return []Row{
 		{
 			80, "no_setup", FailedPrecondition,
-			"The cluster has no setup to prove under.",
-			"Ask an admin to set a setup, or ask for no proof.",
+			"The cluster has no setup for proofs.",
+			"Ask an admin to configure a setup, or do not request a proof.",
 		},
 		{
 			81, "setup_mismatch", FailedPrecondition,
-			"The cluster proves under another setup.",
+			"The cluster uses a different setup for proofs.",
 			"Compare the cluster's setup with the one that you trust.",
 		},
 		{
 			82, "proof_not_awaited", FailedPrecondition,
-			"The task waits for no proof.",
-			"Drop the proof; nobody waits for it.",
+			"The task is not waiting for a proof.",
+			"Discard the proof; it is not needed.",
 		},
 		{
 			83, "proof_rejected", FailedPrecondition,
-			"Validators rejected this bundle before.",
-			"Run the task again and make another proof.",
+			"Validators already rejected this bundle.",
+			"Run the task again and generate a new proof.",
 		},
 		{
 			84, "no_proof", FailedPrecondition,
-			"The verdict is about no proof of the task.",
+			"The verdict does not refer to a proof of the task.",
 			"Judge the bundle and statement that the task names.",
 		},
 		{
 			85, "verdict_conflict", AlreadyExists,
-			"The validator judged the bundle otherwise before.",
-			"Nothing is left to do; the first one counts.",
+			"The validator already gave a different verdict on the bundle.",
+			"Nothing is left to do; the first verdict counts.",
 		},
 		{
 			86, "own_proof", PermissionDenied,
-			"The validator made the proof itself.",
+			"The validator generated the proof itself.",
 			"Leave the verdict to the other validators.",
 		},
 		{
 			87, "attestation_ended", FailedPrecondition,
-			"The proof was judged already.",
+			"The proof was already judged.",
 			"Nothing is left to do; the attestation has ended.",
 		},
 	}
@@ -300,13 +300,13 @@ func nodes() []Row {
 	return []Row{
 		{
 			100, "token_refused", PermissionDenied,
-			"The token is unknown, used, expired, or for something else.",
-			"Ask an admin for a new token for what the node does.",
+			"The token is unknown, used, expired, or for different roles.",
+			"Ask an admin for a new token that grants the node's roles.",
 		},
 		{
 			101, "token_table_full", ResourceExhausted,
-			"Too many tokens are waiting.",
-			"Try again when a token was used or has expired.",
+			"Too many tokens are unused.",
+			"Try again after a token has been used or has expired.",
 		},
 		{
 			102, "unknown_node", NotFound,
@@ -315,7 +315,7 @@ func nodes() []Row {
 		},
 		{
 			103, "node_conflict", AlreadyExists,
-			"The node is a member with another record.",
+			"The node is already a member with a different record.",
 			"Change the node's record instead of joining again.",
 		},
 		{
@@ -330,8 +330,8 @@ func nodes() []Row {
 		},
 		{
 			106, "last_voter", FailedPrecondition,
-			"Nobody would be left to vote.",
-			"Let another node vote first.",
+			"No voter would remain.",
+			"Make another node a voter first.",
 		},
 		{
 			107, "seat_limit", ResourceExhausted,
@@ -361,8 +361,8 @@ func challenges() []Row {
 		},
 		{
 			123, "commitment_mismatch", InvalidArgument,
-			"Salt and answer are not what the validator committed to.",
-			"Open the commitment with the salt and answer that it was made of.",
+			"The salt and answer do not match the validator's commitment.",
+			"Open the commitment with the salt and answer that it was computed from.",
 		},
 	}
 }
@@ -372,8 +372,8 @@ func libraries() []Row {
 	return []Row{
 		{
 			140, "unknown_library", NotFound,
-			"No such library is published, or the collection is kept no longer.",
-			"List the libraries; ask the newest collection of one of them.",
+			"No such library is published, or the collection has expired.",
+			"List the libraries and query the newest collection of one of them.",
 		},
 		{
 			141, "library_taken", PermissionDenied,
@@ -382,13 +382,13 @@ func libraries() []Row {
 		},
 		{
 			142, "serial_used", AlreadyExists,
-			"The library has this serial number or a higher one already.",
+			"The library already has this serial number or a higher one.",
 			"Build the collection again with a serial number above the newest one.",
 		},
 		{
 			143, "library_limit", ResourceExhausted,
 			"Too many libraries are published.",
-			"Remove libraries that nobody asks any more.",
+			"Remove unused libraries.",
 		},
 		{
 			144, "name_of_library", AlreadyExists,
@@ -403,89 +403,88 @@ func network() []Row {
 	return []Row{
 		{
 			160, "too_few_units", ResourceExhausted,
-			"The account has too few units that it can spend.",
-			"Look at the account: `cerberus account`. Units that were earned today are held " +
-				"for a day.",
+			"The account has too few spendable units.",
+			"Check the account: `cerberus account`. Units earned today are held for a day.",
 		},
 		{
 			161, "price_rose", FailedPrecondition,
 			"The run costs more than the order allows.",
-			"Look at the Brain's price and order again.",
+			"Check the Brain's price and order again.",
 		},
 		{
 			162, "no_units", FailedPrecondition,
 			"This cluster has no units, or its terms do not allow this.",
-			"Look at its terms: `cerberus network`. An admin can change them.",
+			"Check its terms: `cerberus network`. An admin can change them.",
 		},
 		{
 			163, "not_signed", Unauthenticated,
-			"The typed data that goes with the command is not signed by its signer.",
+			"The command's typed data lacks a valid signature from its signer.",
 			"Use a newer release of the client, which signs it; a wallet has to show " +
 				"exactly the fields of the call.",
 		},
 		{
 			164, "allowance_spent", ResourceExhausted,
-			"The account does not allow the signer to spend this, or not this much this month.",
+			"The signer has no allowance from the account, or this payment would exceed it.",
 			"Ask the owner of the account for an allowance: `cerberus account allow`.",
 		},
 		{
 			165, "no_validator", FailedPrecondition,
-			"Too few validators of other operators stand where the task may run, so that its " +
-				"proof could not be judged.",
-			"Ask an admin to let a node of another operator judge: `cerberus cluster token`. " +
-				"A question that is bound to regions may find one in more of them.",
+			"Too few validators of other operators are in the task's regions to judge its proof.",
+			"Ask an admin to add a validator of another operator: `cerberus cluster token`. If the " +
+				"question is bound to regions, allowing more regions may help.",
 		},
 		{
 			166, "bond_too_small", FailedPrecondition,
-			"The bond does not cover the prices of what the node has open.",
+			"The bond does not cover the prices of the node's open tasks.",
 			"Put up a larger bond: `cerberus account bond`.",
 		},
 		{
 			167, "node_lapsed", FailedPrecondition,
-			"The node let the lease of a priced task lapse, and gets none for a while.",
-			"Look at the node's log; it gets priced tasks again later by itself.",
+			"The node let the lease of a priced task expire, and is temporarily barred from priced tasks.",
+			"Check the node's log; the bar is lifted automatically.",
 		},
 		{
 			168, "licence_needed", PermissionDenied,
-			"The slot takes a licence, which belongs to somebody else or to nobody.",
+			"The slot requires a licence that the signer does not own.",
 			"Get one with `cerberus brain mint`, or use the number of one that you have.",
 		},
 		{
 			169, "licence_locked", FailedPrecondition,
-			"The licence cannot be given away or back yet.",
+			"The licence cannot be transferred or released yet.",
 			"`cerberus brain list` shows until when it is locked.",
 		},
 		{
 			170, "budget_spent", ResourceExhausted,
-			"The account has booked all the work that it may in this month.",
+			"The account has used up its work budget for this month.",
 			"Wait for the next month, or ask an admin for a larger budget: `cerberus " +
 				"account budget`.",
 		},
 		{
 			171, "not_held", FailedPrecondition,
-			"The payment is not held any more, or was corrected already.",
-			"Payments can be undone for a day; ask who got the units to send them back.",
+			"The payment is no longer held, or was already corrected.",
+			"Payments can be undone for a day; ask the recipient to send the units back.",
 		},
 		{
 			172, "page_mismatch", FailedPrecondition,
-			"The page of receipts is not the one that the state has.",
-			"Look at the node's log; it makes the page anew.",
+			"The page of receipts does not match the state.",
+			"Check the node's log; the node rebuilds the page.",
 		},
 		{
 			173, "restored", FailedPrecondition,
-			"The cluster was restored from a backup, and this was signed too soon after it: " +
-				"it may have been done before.",
-			"Sign it again later; an hour after the restore everything goes on as before.",
+			"The request was signed too soon after the cluster was restored from a backup: it may " +
+				"already have been applied.",
+			"Sign it again later; the restriction ends an hour after the restore.",
 		},
 		{
 			174, "purse_table_full", ResourceExhausted,
-			"Too many accounts have units, or too many allowances are kept.",
-			"Send units to an account that has some; end allowances that nobody needs.",
+			"Too many accounts have units, or there are too many allowances.",
+			"Send units to an account that already has some, or end unused allowances.",
 		},
 		{
 			175, "receipts_wait", ResourceExhausted,
-			"Too many receipts wait until enough nodes have stored them.",
-			"Ask an admin to look at the nodes' logs: some are gone, or have no room. Then try again.",
+			"Too many receipts are waiting for enough nodes to store them.",
+			"Ask an admin to check the nodes' logs: some nodes are down or out of disk space. Then try " +
+				"again.",
 		},
 		{
 			176, "not_operator", PermissionDenied,

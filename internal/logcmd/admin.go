@@ -43,8 +43,8 @@ func publicName(logged protoreflect.Name) protoreflect.Name {
 	return logged
 }
 
-// AddToken lets one node join. The token's life begins with the end of the call's, so that a call
-// that is repeated after a lost answer asks for the same command.
+// AddToken lets one node join. The token's lifetime starts at the call's expiry, so that a retry
+// after a lost response produces the same command.
 func AddToken(req *cerberusv1.AddTokenRequest, expiryMS int64) *raftlogv1.AddToken {
 	return &raftlogv1.AddToken{
 		SecretDigest: req.GetSecretDigest(), ExpiresMs: expiryMS + req.GetLifeMs(),
@@ -57,7 +57,7 @@ func RemoveNode(req *cerberusv1.RemoveNodeRequest) *raftlogv1.RemoveNode {
 	return &raftlogv1.RemoveNode{Address: req.GetAddress()}
 }
 
-// ActivateModule has a version answer.
+// ActivateModule makes a version the active one.
 func ActivateModule(req *cerberusv1.ActivateModuleRequest) *raftlogv1.ActivateModule {
 	return &raftlogv1.ActivateModule{Brain: req.GetBrain(), ModuleDigest: req.GetModuleDigest()}
 }
@@ -67,7 +67,7 @@ func RetireBrain(req *cerberusv1.RetireBrainRequest) *raftlogv1.RetireBrain {
 	return &raftlogv1.RetireBrain{Brain: req.GetBrain()}
 }
 
-// SetBrainQuorum says how many validators have to agree about a Brain's proofs.
+// SetBrainQuorum sets how many validators must agree on a Brain's proofs.
 func SetBrainQuorum(req *cerberusv1.SetBrainQuorumRequest) *raftlogv1.SetBrainQuorum {
 	return &raftlogv1.SetBrainQuorum{
 		Brain: req.GetBrain(), VerdictQuorum: req.GetVerdictQuorum(),

@@ -7,9 +7,9 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// Administer returns the type of the command that a call asks for, and the body with exactly the
-// bytes that it has in the log. It is false for calls that their client need not sign for the log,
-// and for those that ask for nothing. expiryMS is that of the signed call.
+// Administer returns the type of the command that a call requests, and its body exactly as it is
+// encoded in the log. It returns false for calls that the client need not sign for the log, and
+// for calls that request nothing. expiryMS is the expiry of the signed call.
 func Administer(req any, expiryMS int64) (raftlogv1.CommandType, []byte, bool) {
 	kind, cmd := administer(req, expiryMS)
 	if kind == raftlogv1.CommandType_COMMAND_TYPE_UNSPECIFIED {

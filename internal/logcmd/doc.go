@@ -1,9 +1,7 @@
-// Package logcmd says which command of the log a signed call of the public API asks for, as far
-// as the call alone decides that. The node proposes the command, the leader checks that the client
-// asked for it, and the client itself signs it where every replica wants to know.
+// Package logcmd converts signed calls of the public API to raft log commands, as far as the call
+// alone determines the command. The node proposes the command, the leader verifies that the client
+// requested it, and the client signs it where every replica needs to verify that.
 //
-// # What it is not
-//
-// It does not know what a node finds out on its own, such as the Plans of a module, and decides
-// about no permission.
+// The package does not fill in fields that the node computes, such as the Plans of a module, and
+// does not check permissions.
 package logcmd

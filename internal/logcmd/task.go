@@ -53,8 +53,8 @@ func SubmitTask(
 // taskLabel separates task ids from every other digest.
 const taskLabel = "cerberus task v1"
 
-// TaskID returns the id of a task that a client submits to the cluster with that id. It
-// follows from the idempotency key, so that a repeated submission is the same task.
+// TaskID returns the id of a task that a client submits to the given cluster. It is derived from
+// the idempotency key, so that a retried submission is the same task.
 func TaskID(cluster []byte, client abi.Address, idempotencyKey []byte) abi.TaskID {
 	return abi.TaskID(abi.LabelledDigest(taskLabel, cluster, client[:], idempotencyKey))
 }

@@ -1,7 +1,5 @@
-// Package order says what a client signs when it orders a task with a price. The client does, and
-// every replica checks it.
+// Package order builds the typed data that a client signs to order a task with a price. The client
+// and every replica derive it from the same command.
 //
-// # What it is not
-//
-// It signs nothing, and does not know what a task costs.
+// The package does not sign or compute prices.
 package order

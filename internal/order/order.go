@@ -6,7 +6,7 @@ import (
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 )
 
-// Ask returns the typed data that a task follows from. Every field of the task is in there.
+// Ask returns the typed data that the client signs for a task.
 func Ask(m *raftlogv1.SubmitTask) *typed.Ask {
 	o := typed.Order{
 		Client: address(m.GetClient()),

@@ -1,7 +1,5 @@
-// Package ledger has the arithmetic of a cluster's units: shares, prices of licences, months. It is
-// exact, in integers, and the same on every machine.
+// Package ledger implements the arithmetic of a cluster's units: shares, licence prices and
+// calendar months. It uses exact integer arithmetic, so results are the same on every machine.
 //
-// # What it is not
-//
-// It keeps nothing: the books are in package state.
+// It stores nothing; the balances are in package state.
 package ledger

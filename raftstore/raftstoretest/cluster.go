@@ -265,7 +265,7 @@ func (c *Cluster) Agree(nodes ...abi.Address) {
 				c.tb.Fatal(err)
 			}
 			if other, ok := states[index]; ok && other != digest {
-				c.tb.Fatalf("node %s has another state than others at command %d", id, index)
+				c.tb.Fatalf("the state of node %s differs from the other nodes' at command %d", id, index)
 			}
 			states[index] = digest
 		}

@@ -1,8 +1,7 @@
 // Package raftstoretest runs clusters of raftstore nodes inside one test process.
 //
-// [Network] connects nodes in memory and loses what they say to each other on request.
-// [Cluster] opens nodes on such a network, each with a directory of its own, and stops and
-// starts them again:
+// [Network] connects nodes in memory and drops their messages on request. [Cluster] opens nodes on
+// such a network, each with its own directory, and stops and restarts them:
 //
 //	c := raftstoretest.NewCluster(t, 3)
 //	leader := c.Leader()
@@ -11,6 +10,6 @@
 //
 // # Caveats
 //
-// Elections take real time, a few heartbeats each. A test waits for what it needs by
-// [raftstore.Node.WaitReady] or a read, never by sleeping.
+// Elections take real time, a few heartbeats each. A test waits with [raftstore.Node.WaitReady] or
+// a read, never by sleeping.
 package raftstoretest

@@ -99,9 +99,10 @@ func (a *Auditor) note(e raftstore.Entry, value []byte, before uint64) error {
 		a.entries[at] = noted{value, e.Commands, before}
 		return nil
 	case !bytes.Equal(known.value, value):
-		return fmt.Errorf("%w: two entries are at %d of term %d", ErrDiverged, e.Index, e.Term)
+		return fmt.Errorf("%w: two different entries at index %d of term %d", ErrDiverged, e.Index,
+			e.Term)
 	case before != 0 && known.before != 0 && before != known.before:
-		return fmt.Errorf("%w: before entry %d of term %d come terms %d and %d", ErrDiverged,
+		return fmt.Errorf("%w: entry %d of term %d is preceded by terms %d and %d", ErrDiverged,
 			e.Index, e.Term, before, known.before)
 	case known.before == 0 && before != 0:
 		known.before = before

@@ -1,14 +1,13 @@
-// Package sim is the world around a simulated cluster of raftstore nodes: machines with disks
-// and clocks, the network between them, and all that can go wrong with these.
+// Package sim simulates the environment of a raftstore cluster, with fault injection: machines
+// with disks and clocks, and the network between them.
 //
-// A [World] has [Machine]s; each has a [Disk], which is a raftstore.Disk that remembers what was
-// synced and what only the system's cache holds, and runs one [Process] at a time. Faults are
-// arranged by the caller and counted by [Tally] when they make a difference. An [Auditor] reads
-// the logs on the disks and finds places where they contradict each other.
+// A [World] has [Machine]s. Each runs one [Process] at a time and has a [Disk], a raftstore.Disk
+// that distinguishes synced data from data in the page cache. The caller injects faults, and
+// [Tally] counts those that have an effect. An [Auditor] reads the logs on the disks and reports
+// where they diverge.
 //
-// The package has no randomness and no clock of its own: both come from [Config] and from
-// package time. Whoever wants a run to repeat itself runs it where the clock is virtual and one
-// thread does all the work, as test/simulate does.
+// Randomness comes from [Config] and time from package time. A run is reproducible if the clock is
+// virtual and one thread does all the work, as in test/simulate.
 //
-// It is not for nodes that serve: nothing here is durable.
+// Nothing here is durable, so the package is not for production nodes.
 package sim

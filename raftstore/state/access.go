@@ -33,7 +33,7 @@ func (s *State) share(signer abi.Address, limit int) int {
 // need refuses a signer that may not act in a role.
 func (c *call) need(r Role) *Error {
 	if !c.may(c.signer, r) {
-		return refuse(CodePermissionDenied, "signer", "%s has not the role %s", c.signer, r)
+		return refuse(CodePermissionDenied, "signer", "%s lacks the role %s", c.signer, r)
 	}
 	return nil
 }
@@ -41,7 +41,7 @@ func (c *call) need(r Role) *Error {
 // needSelfOrAdmin refuses a signer that is neither the address nor an admin.
 func (c *call) needSelfOrAdmin(a abi.Address) *Error {
 	if c.signer != a && !c.may(c.signer, RoleAdmin) {
-		return refuse(CodePermissionDenied, "signer", "%s is neither %s nor has the role admin",
+		return refuse(CodePermissionDenied, "signer", "%s is not %s and lacks the role admin",
 			c.signer, a)
 	}
 	return nil
@@ -57,7 +57,7 @@ func (c *call) trusted() bool {
 // needTrusted refuses a signer that is neither admin nor voter.
 func (c *call) needTrusted() *Error {
 	if !c.trusted() {
-		return refuse(CodePermissionDenied, "signer", "%s is neither admin nor voter", c.signer)
+		return refuse(CodePermissionDenied, "signer", "%s is neither an admin nor a voter", c.signer)
 	}
 	return nil
 }
@@ -118,34 +118,34 @@ func parsePolicy(m *raftlogv1.Policy) (Policy, *Error) {
 func (p Policy) check() *Error {
 	switch {
 	case p.LiveTasksMax == 0 || p.LiveTasksMax > LiveTasksCeiling:
-		return refuse(CodeInvalidArgument, "live_tasks_max", "%d is above %d", p.LiveTasksMax,
+		return refuse(CodeInvalidArgument, "live_tasks_max", "%d exceeds the limit of %d", p.LiveTasksMax,
 			LiveTasksCeiling)
 	case p.LiveTasksPerClientMax == 0 || p.LiveTasksPerClientMax > LiveTasksCeiling:
-		return refuse(CodeInvalidArgument, "live_tasks_per_client_max", "%d is above %d",
+		return refuse(CodeInvalidArgument, "live_tasks_per_client_max", "%d exceeds the limit of %d",
 			p.LiveTasksPerClientMax, LiveTasksCeiling)
 	case p.AttemptsMax == 0 || p.AttemptsMax > AttemptsCeiling:
-		return refuse(CodeInvalidArgument, "attempts_max", "%d is above %d", p.AttemptsMax,
+		return refuse(CodeInvalidArgument, "attempts_max", "%d exceeds the limit of %d", p.AttemptsMax,
 			AttemptsCeiling)
 	case p.BlobBytesPerOwnerMax == 0 || p.BlobBytesPerOwnerMax > BlobBytesMax:
-		return refuse(CodeInvalidArgument, "blob_bytes_per_owner_max", "%d is above %d",
+		return refuse(CodeInvalidArgument, "blob_bytes_per_owner_max", "%d exceeds the limit of %d",
 			p.BlobBytesPerOwnerMax, uint64(BlobBytesMax))
 	case p.VerdictQuorum == 0 || p.VerdictQuorum > VerdictQuorumCeiling:
-		return refuse(CodeInvalidArgument, "verdict_quorum", "%d is above %d", p.VerdictQuorum,
-			VerdictQuorumCeiling)
+		return refuse(CodeInvalidArgument, "verdict_quorum", "%d exceeds the limit of %d",
+			p.VerdictQuorum, VerdictQuorumCeiling)
 	case p.ProofDeadlineMS <= 0 || p.ProofDeadlineMS > LeaseMaxMS:
-		return refuse(CodeInvalidArgument, "proof_deadline_ms", "%d is not in 1 to %d",
+		return refuse(CodeInvalidArgument, "proof_deadline_ms", "%d is not between 1 and %d",
 			p.ProofDeadlineMS, LeaseMaxMS)
 	case p.VerdictDeadlineMS <= 0 || p.VerdictDeadlineMS > LeaseMaxMS:
-		return refuse(CodeInvalidArgument, "verdict_deadline_ms", "%d is not in 1 to %d",
+		return refuse(CodeInvalidArgument, "verdict_deadline_ms", "%d is not between 1 and %d",
 			p.VerdictDeadlineMS, LeaseMaxMS)
 	case p.ProofAttemptsMax == 0 || p.ProofAttemptsMax > ProofAttemptsCeiling:
-		return refuse(CodeInvalidArgument, "proof_attempts_max", "%d is above %d",
+		return refuse(CodeInvalidArgument, "proof_attempts_max", "%d exceeds the limit of %d",
 			p.ProofAttemptsMax, ProofAttemptsCeiling)
 	case p.QueueDeadlineMS <= 0 || p.QueueDeadlineMS > QueueDeadlineMaxMS:
-		return refuse(CodeInvalidArgument, "queue_deadline_ms", "%d is not in 1 to %d",
+		return refuse(CodeInvalidArgument, "queue_deadline_ms", "%d is not between 1 and %d",
 			p.QueueDeadlineMS, int64(QueueDeadlineMaxMS))
 	case p.BlobCopies == 0 || p.BlobCopies > BlobCopiesCeiling:
-		return refuse(CodeInvalidArgument, "blob_copies", "%d is above %d", p.BlobCopies,
+		return refuse(CodeInvalidArgument, "blob_copies", "%d exceeds the limit of %d", p.BlobCopies,
 			BlobCopiesCeiling)
 	}
 	return nil
@@ -181,7 +181,7 @@ func (c *call) bootstrap(m *raftlogv1.Bootstrap) *Error {
 	}
 	if c.clusterID != "" {
 		if c.clusterID != m.GetClusterId() || !c.may(node, RoleNode) {
-			return refuse(CodeAlreadyBootstrapped, "cluster_id", "the cluster is %q",
+			return refuse(CodeAlreadyBootstrapped, "cluster_id", "the cluster id is already %q",
 				c.clusterID)
 		}
 		c.resp.Existing = true
@@ -202,7 +202,7 @@ func (c *call) bootstrap(m *raftlogv1.Bootstrap) *Error {
 // parseAdmins reads who administers the cluster from the beginning.
 func parseAdmins(first abi.Address, more [][]byte) ([]abi.Address, *Error) {
 	if len(more) >= FirstAdminsMax {
-		return nil, refuse(CodeInvalidArgument, "admins", "%d besides the first, the most is %d",
+		return nil, refuse(CodeInvalidArgument, "admins", "%d additional admins, the limit is %d",
 			len(more), FirstAdminsMax-1)
 	}
 	list := []abi.Address{first}
@@ -223,7 +223,7 @@ func (c *call) parseFounders(m *raftlogv1.Bootstrap, self abi.Address) ([]Node, 
 		return []Node{{NodeRecord: NodeRecord{Address: self, Voter: true, Miner: true}}}, nil
 	}
 	if n := len(m.GetNodes()); n > NodesMax {
-		return nil, refuse(CodeInvalidArgument, "nodes", "%d nodes, the most is %d", n, NodesMax)
+		return nil, refuse(CodeInvalidArgument, "nodes", "%d nodes, the limit is %d", n, NodesMax)
 	}
 	var list []Node
 	voters, there := 0, false
@@ -233,9 +233,10 @@ func (c *call) parseFounders(m *raftlogv1.Bootstrap, self abi.Address) ([]Node, 
 		case err != nil:
 			return nil, err
 		case i > 0 && compareAddresses(list[i-1].Address, r.Address) >= 0:
-			return nil, refuse(CodeInvalidArgument, "nodes", "they are not sorted and unique")
+			return nil, refuse(CodeInvalidArgument, "nodes", "the list is not sorted or has duplicates")
 		case r.Endpoint == "" && len(m.GetNodes()) > 1:
-			return nil, refuse(CodeInvalidArgument, "nodes", "other nodes cannot reach %s", r.Address)
+			return nil, refuse(CodeInvalidArgument, "nodes",
+				"%s has no endpoint, so other nodes cannot reach it", r.Address)
 		}
 		if r.Voter {
 			voters++
@@ -244,10 +245,10 @@ func (c *call) parseFounders(m *raftlogv1.Bootstrap, self abi.Address) ([]Node, 
 		list = append(list, Node{NodeRecord: r, JoinedMS: c.nowMS})
 	}
 	if !there {
-		return nil, refuse(CodeInvalidArgument, "nodes", "%s is not among them", self)
+		return nil, refuse(CodeInvalidArgument, "nodes", "%s is not in the list", self)
 	}
 	if voters == 0 || voters > VotersMax {
-		return nil, refuse(CodeVoterLimit, "nodes", "%d voters instead of 1 to %d", voters, VotersMax)
+		return nil, refuse(CodeVoterLimit, "nodes", "%d voters, expected 1 to %d", voters, VotersMax)
 	}
 	return list, nil
 }

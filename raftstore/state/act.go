@@ -30,7 +30,7 @@ func (c *call) act(m *raftlogv1.Act) *Error {
 	case *raftlogv1.Act_SetPrice:
 		return c.setPrice(what.SetPrice)
 	}
-	return refuse(CodeInvalidArgument, "what", "it says not what to do")
+	return refuse(CodeInvalidArgument, "what", "no action is set")
 }
 
 // checkAct refuses what its signer has not signed.
@@ -63,7 +63,7 @@ func signedAct(m *raftlogv1.Act) (typed.What, *Error) {
 	case *raftlogv1.Act_MintBrain:
 		route, ok := mintRoutes()[what.MintBrain.GetRoute()]
 		if !ok {
-			return nil, refuse(CodeInvalidArgument, "route", "%d is no way to a licence",
+			return nil, refuse(CodeInvalidArgument, "route", "%d is not a valid mint route",
 				what.MintBrain.GetRoute())
 		}
 		return &typed.MintBrain{
@@ -79,7 +79,7 @@ func signedAct(m *raftlogv1.Act) (typed.What, *Error) {
 			Brain: uint64(what.SetPrice.GetBrain()), Price: typed.Amount(what.SetPrice.GetPrice()),
 		}, nil
 	}
-	return nil, refuse(CodeInvalidArgument, "what", "it says not what to do")
+	return nil, refuse(CodeInvalidArgument, "what", "no action is set")
 }
 
 // mintRoutes are the ways to a licence as they are signed.
@@ -124,7 +124,7 @@ func (c *call) checkSigned(
 		return err
 	}
 	if r := c.network.restoredMS; r > 0 && c.cmd.expiryMS <= r+pauseMS {
-		return refuse(CodeRestored, "expiry_ms", "it was signed too soon after the restore")
+		return refuse(CodeRestored, "expiry_ms", "the request was signed too soon after the restore")
 	}
 	return nil
 }
@@ -137,11 +137,11 @@ func verifySigned(
 ) *Error {
 	nonce := cmd.key.nonce()
 	if len(signature) == 0 {
-		return refuse(CodeNotSigned, "signature", "nobody has signed the typed data of this")
+		return refuse(CodeNotSigned, "signature", "the typed data signature is missing")
 	}
 	if len(nonce) != nonceBytes || cmd.expiryMS%millisPerSecond != 0 {
 		return refuse(CodeNotSigned, "nonce",
-			"what is signed has a nonce of %d bytes and expires on a whole second", nonceBytes)
+			"signed data must have a nonce of %d bytes and expire on a whole second", nonceBytes)
 	}
 	data := typed.Data{
 		Cluster: typed.ClusterOf(cluster), From: cmd.key.signer, What: what,
@@ -160,15 +160,15 @@ func (c *call) checkOrder(m *raftlogv1.SubmitTask) *Error {
 	return c.checkSigned(order.Ask(m), m.GetOrderSignature(), NonceBytesMin, callPauseMS)
 }
 
-// VerifyAct returns nil if the signer of an act has signed it for the cluster with that id. The log
-// decides again: this keeps away from it what anybody could make up.
+// VerifyAct returns nil if a signed transaction has a valid signature for the given cluster.
+// Replicas verify it again; this check keeps forged transactions out of the log.
 func VerifyAct(cluster string, cmd *raftlogv1.Command) error {
 	r, act := cmd.GetRequest(), &raftlogv1.Act{}
 	if len(r.GetSigner()) != abi.AddressBytes || len(r.GetNonce()) > NonceBytesMax {
-		return refuse(CodeInvalidArgument, "signer", "the request names nobody, or has no nonce")
+		return refuse(CodeInvalidArgument, "signer", "the request has an invalid signer or nonce")
 	}
 	if err := proto.Unmarshal(cmd.GetBody(), act); err != nil {
-		return refuse(CodeUndecodable, "body", "it is no act")
+		return refuse(CodeUndecodable, "body", "the body is not a signed transaction")
 	}
 	what, refused := signedAct(act)
 	if refused == nil {

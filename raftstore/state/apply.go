@@ -6,7 +6,8 @@ import (
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 )
 
-// Response is what a command answers. It is recorded and given again to a repetition.
+// Response is the result of a command. It is recorded, without its message, and returned again
+// when the request is retried.
 type Response struct {
 	// Index is the entry that took effect; of a repetition, the first one's.
 	Index Index
@@ -64,14 +65,13 @@ func (c *call) emit(e Event) {
 	c.events = append(c.events, e)
 }
 
-// Apply applies the entry at an index, which must be greater than every index before.
-// Any bytes are allowed: what is not a command is answered with a refusal. The exception is an
-// entry that raises the level beyond this program; see [State.Err]. A refused
-// command changes the index, the time and the table of requests only; of a refused verdict
-// it is also counted that there was one.
+// Apply applies the entry at an index, which must be greater than every earlier index. It accepts
+// any bytes and refuses those that are not a command. The exception is an entry that raises the
+// level above [Level]; see [State.Err]. A refused command changes only the index, the time and the
+// request table; a refused verdict is also counted.
 func (s *State) Apply(index Index, entry []byte) (Response, []Event) {
 	if index <= s.index {
-		return refusal(index, refuse(CodeUndecodable, "index", "entry %d was applied already",
+		return refusal(index, refuse(CodeUndecodable, "index", "entry %d was already applied",
 			index)), nil
 	}
 	if err := s.Err(); err != nil {
@@ -129,10 +129,10 @@ func (s *State) checkRequest(cmd *command) *Error {
 			s.nowMS-cmd.expiryMS)
 	case cmd.expiryMS > s.nowMS+RequestTTLMaxMS:
 		return refuse(CodeInvalidArgument, "expiry_ms",
-			"the request expires in %d ms, the most is %d", cmd.expiryMS-s.nowMS,
+			"the request expires in %d ms, the limit is %d", cmd.expiryMS-s.nowMS,
 			RequestTTLMaxMS)
 	case s.requests.len() >= s.share(cmd.key.signer, RequestsMax):
-		return refuse(CodeRequestTableFull, "", "%d requests are remembered",
+		return refuse(CodeRequestTableFull, "", "the request table is full with %d requests",
 			s.requests.len())
 	}
 	return nil

@@ -115,13 +115,13 @@ func (c *call) checkAwaited(t *Task, m *raftlogv1.AttestTask, bundle abi.Digest)
 		return refuse(CodeProofNotAwaited, "task_id", "the attestation of task %s is %s", t.ID,
 			a.State)
 	case a.Lease.Fence != Index(m.GetFence()):
-		return refuse(CodeStaleFence, "fence", "fence %d, the proof is of %d", m.GetFence(),
-			a.Lease.Fence)
+		return refuse(CodeStaleFence, "fence", "fence %d does not match the proof's fence %d",
+			m.GetFence(), a.Lease.Fence)
 	case !a.Open():
 		return refuse(CodeAttestationEnded, "task_id", "the attestation of task %s is %s", t.ID,
 			a.State)
 	case !a.Proving():
-		return refuse(CodeProofNotAwaited, "task_id", "task %s has no new result or is proved",
+		return refuse(CodeProofNotAwaited, "task_id", "task %s has no new result or is already proved",
 			t.ID)
 	case slices.Contains(a.Rejected, bundle):
 		return refuse(CodeProofRejected, "bundle_digest", "%s was rejected", bundle)

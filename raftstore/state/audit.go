@@ -209,13 +209,13 @@ func (l *auditLog) check() error {
 		kinds[r.Admin]++
 		if r.Number <= last || r.Number > l.latest || r.Signer.IsZero() || r.TimeMS <= 0 ||
 			!abi.ValidName(r.Action) || !validRemote(r.Remote) || (r.Remote != "" && r.Node.IsZero()) {
-			return broken("audit record %d has impossible fields", r.Number)
+			return broken("audit record %d has invalid fields", r.Number)
 		}
 		last = r.Number
 		names := map[string]bool{}
 		for _, d := range r.Details {
 			if !abi.ValidName(d.Name) || names[d.Name] || auditText(d.Value) != d.Value {
-				return broken("audit record %d has impossible details", r.Number)
+				return broken("audit record %d has invalid details", r.Number)
 			}
 			names[d.Name] = true
 		}

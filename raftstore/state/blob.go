@@ -30,12 +30,13 @@ func (c *call) commitBlob(m *raftlogv1.CommitBlob) *Error {
 	}
 	if len(blob.Holders) == 0 && len(c.nodes) > 0 {
 		if len(c.nodes) == 1 {
-			return refuse(CodeWrongRegion, "regions", "the node is not in %q", blob.Regions)
+			return refuse(CodeWrongRegion, "regions", "the node is not in the regions %q", blob.Regions)
 		}
-		return refuse(CodeInvalidArgument, "holders", "nobody has the blob")
+		return refuse(CodeInvalidArgument, "holders", "no node holds the blob")
 	}
 	if left := c.blobBytesLeft(blob.Owner); blob.SizeBytes > left {
-		return refuse(CodeBlobQuota, "size_bytes", "%d bytes, %s has %d left of %d",
+		return refuse(CodeBlobQuota, "size_bytes",
+			"the blob has %d bytes, but %s has %d left of a quota of %d",
 			blob.SizeBytes, blob.Owner, left, c.policy.BlobBytesPerOwnerMax)
 	}
 	blob.CommittedMS = c.nowMS
@@ -109,7 +110,7 @@ func (c *call) parseBlob(m *raftlogv1.CommitBlob) (Blob, *Error) {
 			owner)
 	}
 	if m.GetSizeBytes() == 0 || m.GetSizeBytes() > BlobBytesMax {
-		return Blob{}, refuse(CodeInvalidArgument, "size_bytes", "%d is not in 1 to %d",
+		return Blob{}, refuse(CodeInvalidArgument, "size_bytes", "%d is not between 1 and %d",
 			m.GetSizeBytes(), uint64(BlobBytesMax))
 	}
 	if m.GetKind() < raftlogv1.BlobKind_BLOB_KIND_MODULE ||
@@ -120,8 +121,8 @@ func (c *call) parseBlob(m *raftlogv1.CommitBlob) (Blob, *Error) {
 		return Blob{}, err
 	}
 	if e := m.GetExpiresMs(); e != 0 && (e <= c.nowMS || e > timeMaxMS) {
-		return Blob{}, refuse(CodeInvalidArgument, "expires_ms", "%d is not after now, %d", e,
-			c.nowMS)
+		return Blob{}, refuse(CodeInvalidArgument, "expires_ms", "%d is not after the current time, %d",
+			e, c.nowMS)
 	}
 	regions, err := parseRegions(m.GetRegions())
 	if err != nil {
@@ -191,7 +192,7 @@ func (c *call) forgetBlob(m *raftlogv1.ForgetBlob) *Error {
 		}
 	}
 	if n := c.refs[digest].all; n > 0 {
-		return refuse(CodeBlobInUse, "digest", "%d things refer to %s", n, digest)
+		return refuse(CodeBlobInUse, "digest", "%d references to %s remain", n, digest)
 	}
 	c.dropBlob(blob)
 	return nil

@@ -148,7 +148,7 @@ func (c *call) spend(from abi.Address, amount uint64, into pot) *Error {
 }
 
 func (c *call) tooFew(who abi.Address, need uint64) *Error {
-	return refuse(CodeTooFewUnits, "", "%s has %s units to spend, %s are needed", who,
+	return refuse(CodeTooFewUnits, "", "%s has %s units to spend but needs %s", who,
 		typed.Amount(c.network.books.has(place{potFree, who})), typed.Amount(need))
 }
 
@@ -163,7 +163,7 @@ func (s *State) checkBooks() error {
 	copy(sums[ownPots:], b.pots[ownPots:])
 	for who, x := range b.purses {
 		if who.IsZero() || x == (purse{}) {
-			return broken("an account has nothing, or nobody has it")
+			return broken("an account is empty or has no address")
 		}
 		for i, n := range x.has {
 			sums[i] += n
@@ -174,12 +174,12 @@ func (s *State) checkBooks() error {
 		total += n
 	}
 	if sums != b.pots || total != b.issued || total > UnitsMax {
-		return broken("%d micro-units were issued, and %d are there: %v instead of %v", b.issued,
+		return broken("%d micro-units were issued, but the balances total %d: %v instead of %v", b.issued,
 			total, sums, b.pots)
 	}
 	if b.firstBefore > b.firstToday || b.firstToday > s.network.journal.size ||
 		!slices.IsSorted(b.corrected) {
-		return broken("the books have impossible days")
+		return broken("the ledger has invalid day boundaries")
 	}
 	if err := s.checkAllowances(); err != nil {
 		return err

@@ -65,7 +65,7 @@ func parseTerms(m *raftlogv1.Terms) (ledger.Terms, *Error) {
 	}
 	if t.BondPrices > bondPricesMax || (t.BondPrices > 0 && t.PaidOn == ledger.PaidOnNothing) {
 		return t, refuse(CodeInvalidArgument, "terms.bond_prices",
-			"%d prices; the most is %d, and 0 where nothing has a price", t.BondPrices, bondPricesMax)
+			"a bond of %d prices; the limit is %d, or 0 if nothing has a price", t.BondPrices, bondPricesMax)
 	}
 	return t, nil
 }
@@ -80,12 +80,12 @@ func (c *call) mayUse(t ledger.Terms) *Error {
 	switch {
 	case t.Free() && owned+b.pots[potValidators] > 0:
 		return refuse(CodeInvalidArgument, "terms",
-			"accounts have %s units, which would be lost: the terms \"shared\" cost nothing while no "+
-				"Brain has a price", typed.Amount(owned+b.pots[potValidators]))
+			"accounts have %s units, which would be lost: under the terms \"shared\", tasks are free "+
+				"while no Brain has a price", typed.Amount(owned+b.pots[potValidators]))
 	case t.PaidOn == ledger.PaidOnNothing && b.pots[potOpen] > 0:
 		return refuse(CodeInvalidArgument, "terms.paid_on", "tasks with a price are open")
 	case !t.Licences && b.pots[potLocked] > 0:
-		return refuse(CodeInvalidArgument, "terms.licences", "licences are staked for")
+		return refuse(CodeInvalidArgument, "terms.licences", "units are staked for licences")
 	}
 	return nil
 }
@@ -115,7 +115,7 @@ func (c *call) issueUnits(m *raftlogv1.IssueUnits) *Error {
 				typed.Amount(b.pots[potFund]))
 		}
 	case m.GetAmount() > UnitsMax-b.issued:
-		return refuse(CodeInvalidArgument, "amount", "%s units are there; the most is %s",
+		return refuse(CodeInvalidArgument, "amount", "%s units are already issued; the limit is %s",
 			typed.Amount(b.issued), typed.Amount(UnitsMax))
 	default:
 		b.issued += m.GetAmount()
@@ -134,9 +134,9 @@ func (c *call) checkTransfer(amount uint64, note string) *Error {
 	case c.network.terms.Free():
 		return refuse(CodeNoUnits, "", "this cluster has no units")
 	case amount == 0:
-		return refuse(CodeInvalidArgument, "amount", "nothing is moved")
+		return refuse(CodeInvalidArgument, "amount", "the amount is zero")
 	case !receipt.ValidNote(note):
-		return refuse(CodeInvalidArgument, "note", "it is no text of at most %d bytes",
+		return refuse(CodeInvalidArgument, "note", "the note must be text of at most %d bytes",
 			receipt.NoteBytesMax)
 	}
 	return nil
@@ -163,13 +163,13 @@ func (c *call) correctUnits(m *raftlogv1.CorrectUnits) *Error {
 	i, done := slices.BinarySearch(b.corrected, m.GetReceipt())
 	switch {
 	case done:
-		return refuse(CodeNotHeld, "receipt", "receipt %d was corrected already", m.GetReceipt())
+		return refuse(CodeNotHeld, "receipt", "receipt %d was already corrected", m.GetReceipt())
 	case m.GetReceipt() < b.firstBefore || m.GetReceipt() >= c.network.journal.size:
-		return refuse(CodeNotHeld, "receipt", "receipt %d is not of today or the day before",
+		return refuse(CodeNotHeld, "receipt", "receipt %d is not from today or yesterday",
 			m.GetReceipt())
 	case len(b.corrected) >= CorrectionsMax:
-		return refuse(CodeNotHeld, "receipt", "%d payments of these two days were corrected",
-			len(b.corrected))
+		return refuse(CodeNotHeld, "receipt",
+			"%d payments from today and yesterday were already corrected", len(b.corrected))
 	case !b.hasRoom(to, PursesMax):
 		return refuse(CodePurseTableFull, "to", "%d accounts have units", len(b.purses))
 	}
@@ -204,7 +204,7 @@ func (b *books) take(x taking, to abi.Address) {
 // parseTakings reads who is to give how much of what he earned on the day of the receipt.
 func (c *call) parseTakings(m *raftlogv1.CorrectUnits) ([]taking, *Error) {
 	if n := len(m.GetTakings()); n == 0 || n > TakingsMax {
-		return nil, refuse(CodeInvalidArgument, "takings", "%d of them instead of 1 to %d", n,
+		return nil, refuse(CodeInvalidArgument, "takings", "%d entries, expected 1 to %d", n,
 			TakingsMax)
 	}
 	day := potBefore
@@ -218,7 +218,7 @@ func (c *call) parseTakings(m *raftlogv1.CorrectUnits) ([]taking, *Error) {
 			return nil, err
 		}
 		if i > 0 && compareAddresses(takings[i-1].from.who, from) >= 0 {
-			return nil, refuse(CodeInvalidArgument, "takings", "they are not sorted and unique")
+			return nil, refuse(CodeInvalidArgument, "takings", "the list is not sorted or has duplicates")
 		}
 		if err := c.checkTransfer(x.GetAmount(), m.GetNote()); err != nil {
 			return nil, err

@@ -23,15 +23,15 @@ func (c *call) send(m *raftlogv1.Send) *Error {
 	_, there := b.purses[to]
 	switch {
 	case !c.network.terms.Transfers:
-		return refuse(CodeNoUnits, "", "accounts do not send each other units in this cluster")
+		return refuse(CodeNoUnits, "", "transfers between accounts are disabled in this cluster")
 	case to == c.signer:
-		return refuse(CodeInvalidArgument, "to", "it is the same account")
+		return refuse(CodeInvalidArgument, "to", "the recipient is the sender")
 	case len(c.network.journal.open) >= ReceiptsOpenMax:
 		return c.receiptsWait()
 	case !there && m.GetAmount() < ledger.Unit:
 		// Otherwise dust would fill the table.
-		return refuse(CodeInvalidArgument, "amount", "%s has no account, and opening one takes a unit",
-			to)
+		return refuse(CodeInvalidArgument, "amount",
+			"%s has no account, and opening one requires at least one unit", to)
 	case !b.hasRoom(to, c.share(c.signer, PursesMax)):
 		return refuse(CodePurseTableFull, "to", "%d accounts have units", len(b.purses))
 	case !b.move(m.GetAmount(), place{potFree, c.signer}, place{potFree, to}):
@@ -82,7 +82,7 @@ func (c *call) allow(m *raftlogv1.Allow) *Error {
 	case c.network.terms.Free():
 		return refuse(CodeNoUnits, "", "this cluster has no units")
 	case spender == c.signer:
-		return refuse(CodeInvalidArgument, "spender", "it is the account's own key")
+		return refuse(CodeInvalidArgument, "spender", "the spender is the account's own key")
 	case !there && !known: // one that is known can be ended before there is something to spend again
 		return c.tooFew(c.signer, 1)
 	}
@@ -97,11 +97,11 @@ func (c *call) allow(m *raftlogv1.Allow) *Error {
 	}
 	if !next.valid() || next.Until <= uint64(c.nowMS/ledger.SecondMS) {
 		return refuse(CodeInvalidArgument, "max_price",
-			"an allowance is for tasks that cost something, and ends later than now")
+			"an allowance must cover tasks with a price and expire in the future")
 	}
 	if !known && (len(old) >= AllowancesPerPayerMax ||
 		b.countAllowances() >= c.share(c.signer, AllowancesMax)) {
-		return refuse(CodePurseTableFull, "spender", "%d allowances of %s are kept, %d in all",
+		return refuse(CodePurseTableFull, "spender", "too many allowances: %d from %s, %d in total",
 			len(old), c.signer, b.countAllowances())
 	}
 	list := slices.Clone(old)
@@ -141,18 +141,20 @@ func (c *call) useAllowance(payer, spender abi.Address, price uint64) *Error {
 	old := c.network.books.allowances[payer]
 	i, known := findAllowance(old, spender)
 	if !known {
-		return refuse(CodeAllowanceSpent, "payer", "%s may not spend of %s", spender, payer)
+		return refuse(CodeAllowanceSpent, "payer", "%s has no allowance from %s", spender, payer)
 	}
 	a, month := old[i], ledger.Month(c.nowMS)
 	used := a.usedIn(month)
 	switch {
 	case a.Until <= uint64(c.nowMS/ledger.SecondMS):
-		return refuse(CodeAllowanceSpent, "payer", "the allowance of %s ended", spender)
+		return refuse(CodeAllowanceSpent, "payer", "the allowance of %s has expired", spender)
 	case price > a.MaxPrice:
-		return refuse(CodeAllowanceSpent, "payer", "a task costs %s, the allowance has %s for one",
+		return refuse(CodeAllowanceSpent, "payer",
+			"the task costs %s, but the allowance permits %s per task",
 			typed.Amount(price), typed.Amount(a.MaxPrice))
 	case price > a.Monthly || used > a.Monthly-price:
-		return refuse(CodeAllowanceSpent, "payer", "%s of %s are spent in this month, %s are needed",
+		return refuse(CodeAllowanceSpent, "payer",
+			"%s of %s units are already spent this month, and %s more are needed",
 			typed.Amount(used), typed.Amount(a.Monthly), typed.Amount(price))
 	}
 	c.network.books.setUsed(payer, i, month, used+price)
@@ -181,7 +183,7 @@ func (s *State) checkAllowances() error {
 		for i := range list {
 			if !list[i].valid() || payer.IsZero() || len(list) > AllowancesPerPayerMax ||
 				(i > 0 && compareAddresses(list[i-1].Spender, list[i].Spender) >= 0) {
-				return broken("%s has impossible allowances", payer)
+				return broken("%s has invalid allowances", payer)
 			}
 		}
 	}

@@ -52,7 +52,7 @@ func (c *call) registerModule(m *raftlogv1.RegisterModule) *Error {
 // that the signer has a licence for and no Brain in.
 func (c *call) chooseSlot(number uint32, name string) (abi.BrainID, *Error) {
 	if number > abi.BrainsMax {
-		return 0, refuse(CodeBrainLimit, "brain", "slot %d is beyond the last, %d", number,
+		return 0, refuse(CodeBrainLimit, "brain", "slot %d exceeds the last slot, %d", number,
 			abi.BrainsMax)
 	}
 	holder, taken := c.names[name]
@@ -90,7 +90,7 @@ func (c *call) addVersion(brain *Brain, version Version) *Error {
 					return nil
 				}
 				return refuse(CodeModuleExists, "module_digest",
-					"slot %d has the module with other digests or parameters", brain.ID)
+					"slot %d already has the module with different digests or parameters", brain.ID)
 			}
 			c.resp.Existing = true
 			return nil
@@ -177,7 +177,7 @@ func (c *call) parseVersion(m *raftlogv1.RegisterModule) (Version, *Error) {
 
 func parseVariants(list []*raftlogv1.Variant, level int) ([]Variant, *Error) {
 	if most := variantsMax(level); len(list) == 0 || len(list) > most {
-		return nil, refuse(CodeInvalidArgument, "variants", "%d variants instead of 1 to %d",
+		return nil, refuse(CodeInvalidArgument, "variants", "%d variants, expected 1 to %d",
 			len(list), most)
 	}
 	out := make([]Variant, 0, len(list))
@@ -188,7 +188,7 @@ func parseVariants(list []*raftlogv1.Variant, level int) ([]Variant, *Error) {
 		}
 		if i > 0 && !follows(out, &v, level) {
 			return nil, refuse(CodeInvalidArgument, "variants",
-				"the variants are not sorted by arguments and unique")
+				"the variants are not sorted by arguments or have duplicates")
 		}
 		out = append(out, v)
 	}
@@ -209,7 +209,7 @@ func parseVariant(m *raftlogv1.Variant) (Variant, *Error) {
 	}
 	if n := len(m.GetConstantsDigests()); n > ConstantsMax {
 		return Variant{}, refuse(CodeInvalidArgument, "variants.constants_digests",
-			"%d constants, the most is %d", n, ConstantsMax)
+			"%d constants, the limit is %d", n, ConstantsMax)
 	}
 	for _, b := range m.GetConstantsDigests() {
 		d, err := parseDigest("variants.constants_digests", b)
@@ -380,8 +380,8 @@ func (c *call) setBrainQuorum(m *raftlogv1.SetBrainQuorum) *Error {
 		return err
 	}
 	if m.GetVerdictQuorum() > VerdictQuorumCeiling {
-		return refuse(CodeInvalidArgument, "verdict_quorum", "%d is above %d", m.GetVerdictQuorum(),
-			VerdictQuorumCeiling)
+		return refuse(CodeInvalidArgument, "verdict_quorum", "%d exceeds the limit of %d",
+			m.GetVerdictQuorum(), VerdictQuorumCeiling)
 	}
 	c.resp.Brain = brain.ID
 	c.note("set_brain_quorum", "brain", brain.ID, "name", brain.Name, "verdict_quorum",

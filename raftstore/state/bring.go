@@ -24,7 +24,7 @@ func (c *call) bring(blobs []*raftlogv1.CommitBlob, named []NamedBlob, rest func
 			return bytes.Equal(x.Digest[:], m.GetDigest())
 		})
 		if at < 0 || m.GetKind() != raftlogv1.BlobKind_BLOB_KIND_CIPHERTEXT {
-			return refuse(CodeInvalidArgument, "blobs", "%.32x is no ciphertext of the task",
+			return refuse(CodeInvalidArgument, "blobs", "%.32x is not a ciphertext of the task",
 				m.GetDigest())
 		}
 		before := c.blobs[named[at].Digest]

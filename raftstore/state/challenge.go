@@ -17,17 +17,18 @@ func (c *call) issueChallenge(m *raftlogv1.IssueChallenge) *Error {
 	validator, miner := c.nodes[x.Validator], c.nodes[x.Miner]
 	switch {
 	case c.signer != x.Validator:
-		return refuse(CodePermissionDenied, "validator", "%s may not ask for %s", c.signer,
-			x.Validator)
+		return refuse(CodePermissionDenied, "validator", "%s may not issue a challenge on behalf of %s",
+			c.signer, x.Validator)
 	case validator == nil || !validator.Validator:
-		return refuse(CodePermissionDenied, "validator", "%s is no node that judges", x.Validator)
+		return refuse(CodePermissionDenied, "validator", "%s is not a validator node", x.Validator)
 	case miner == nil || !miner.Miner:
-		return refuse(CodeUnknownNode, "miner", "%s is no node that runs tasks", x.Miner)
+		return refuse(CodeUnknownNode, "miner", "%s is not a miner node", x.Miner)
 	case x.Validator == x.Miner && c.otherJudge(x.Miner):
-		return refuse(CodePermissionDenied, "miner", "%s may not time itself", x.Miner)
+		return refuse(CodePermissionDenied, "miner", "%s may not challenge itself", x.Miner)
 	}
 	if old, ok := c.challenges[x.ID]; ok {
-		return refuse(CodeChallengeOpen, "id", "%s has asked %s by this id", old.Validator, old.Miner)
+		return refuse(CodeChallengeOpen, "id", "%s has already challenged %s with this id", old.Validator,
+			old.Miner)
 	}
 	own := 0
 	for _, old := range c.challenges {
@@ -35,13 +36,13 @@ func (c *call) issueChallenge(m *raftlogv1.IssueChallenge) *Error {
 			continue
 		}
 		if own++; old.Miner == x.Miner {
-			return refuse(CodeChallengeOpen, "miner", "%s has not settled the last one with %s",
+			return refuse(CodeChallengeOpen, "miner", "%s has not settled its previous challenge to %s",
 				x.Validator, x.Miner)
 		}
 	}
 	if own >= ChallengesPerValidatorMax || len(c.challenges) >= ChallengesMax {
-		return refuse(CodeChallengeLimit, "", "%d challenges are open, %d of %s", len(c.challenges),
-			own, x.Validator)
+		return refuse(CodeChallengeLimit, "", "%d challenges are open, %d of them from %s",
+			len(c.challenges), own, x.Validator)
 	}
 	c.challenges[x.ID] = &x
 	c.emit(Event{Kind: EventChallenge, Node: x.Miner})
@@ -80,11 +81,11 @@ func (c *call) parseChallenge(m *raftlogv1.IssueChallenge) (x Challenge, err *Er
 		return x, err
 	}
 	if x.Rounds == 0 || x.Rounds > RoundsMax {
-		return x, refuse(CodeInvalidArgument, "rounds", "%d is not in 1 to %d", x.Rounds, RoundsMax)
+		return x, refuse(CodeInvalidArgument, "rounds", "%d is not between 1 and %d", x.Rounds, RoundsMax)
 	}
 	if d := x.DeadlineMS; d <= c.nowMS || d > c.nowMS+ChallengeMaxMS {
-		return x, refuse(CodeInvalidArgument, "deadline_ms", "%d is not within %d ms from now, %d", d,
-			ChallengeMaxMS, c.nowMS)
+		return x, refuse(CodeInvalidArgument, "deadline_ms",
+			"%d is not within %d ms after the current time, %d", d, ChallengeMaxMS, c.nowMS)
 	}
 	return x, nil
 }
@@ -112,7 +113,7 @@ func (c *call) findChallenge(
 	x, ok := c.challenges[key]
 	switch {
 	case c.signer != self:
-		return nil, refuse(CodePermissionDenied, field, "%s may not speak for %s", c.signer, self)
+		return nil, refuse(CodePermissionDenied, field, "%s may not act on behalf of %s", c.signer, self)
 	case !ok || x.DeadlineMS < c.nowMS:
 		return nil, refuse(CodeChallengeEnded, "id", "no challenge %x is open", key)
 	case turn(x) != self:
@@ -135,7 +136,7 @@ func (c *call) answerChallenge(m *raftlogv1.AnswerChallenge) *Error {
 	}
 	if x.AnsweredMS != 0 {
 		if x.Answer != answer {
-			return refuse(CodeChallengeEnded, "answer", "%s gave another answer before", x.Miner)
+			return refuse(CodeChallengeEnded, "answer", "%s already gave a different answer", x.Miner)
 		}
 		c.resp.Existing = true
 		return nil

@@ -63,7 +63,7 @@ func (s *State) Check() error {
 		if k.signer.IsZero() || k.nonceBytes < NonceBytesMin || r.expiryMS < s.nowMS ||
 			r.expiryMS > s.nowMS+RequestTTLMaxMS || !r.code.Valid() || r.index == 0 ||
 			r.index > s.index {
-			return broken("a remembered request of %s has impossible fields", k.signer)
+			return broken("a remembered request of %s has invalid fields", k.signer)
 		}
 	}
 	return nil
@@ -89,14 +89,14 @@ func (s *State) checkCluster() error {
 		return nil
 	}
 	if !abi.ValidName(s.clusterID) {
-		return broken("the cluster id is no name")
+		return broken("the cluster id is not a valid name")
 	}
 	if s.policy.check() != nil {
-		return broken("the policy is beyond the ceilings")
+		return broken("the policy exceeds its limits")
 	}
 	for a, held := range s.roles {
 		if a.IsZero() || held == 0 || held&^rolesAll != 0 {
-			return broken("account %s has impossible roles", a)
+			return broken("account %s has invalid roles", a)
 		}
 	}
 	if s.adminCount() == 0 {
@@ -111,7 +111,7 @@ func (s *State) checkCluster() error {
 func (s *State) checkBrain(b *Brain) error {
 	if !b.ID.Valid() || !abi.ValidName(b.Name) || b.Author.IsZero() || b.ChangeIndex > s.index ||
 		len(b.Versions) == 0 || b.Quorum > VerdictQuorumCeiling {
-		return broken("slot %d has impossible fields", b.ID)
+		return broken("slot %d has invalid fields", b.ID)
 	}
 	active := 0
 	for i := range b.Versions {
@@ -137,7 +137,7 @@ func (s *State) checkVersion(b *Brain, v *Version) error {
 		(v.Name != "" && !abi.ValidName(v.Name)) || v.RegisterIndex == 0 ||
 		v.RegisterIndex > s.index || len(v.Variants) == 0 ||
 		v.State < ModuleVerified || v.State > ModuleRemoved {
-		return broken("version %s of slot %d has impossible fields", v.Module, b.ID)
+		return broken("version %s of slot %d has invalid fields", v.Module, b.ID)
 	}
 	open := s.open[versionKey{b.ID, v.Module}]
 	if (v.State == ModuleDraining && open == 0) || (v.State == ModuleRemoved && open > 0) {
@@ -148,7 +148,7 @@ func (s *State) checkVersion(b *Brain, v *Version) error {
 		if !validArgs(x.Args) || x.Program.IsZero() || x.Plan.IsZero() ||
 			slices.Contains(x.Constants, abi.Digest{}) ||
 			(i > 0 && !follows(v.Variants[:i], &x, s.level)) {
-			return broken("version %s of slot %d has impossible variants", v.Module, b.ID)
+			return broken("version %s of slot %d has invalid variants", v.Module, b.ID)
 		}
 	}
 	if v.State == ModuleRemoved {
@@ -156,7 +156,7 @@ func (s *State) checkVersion(b *Brain, v *Version) error {
 	}
 	for _, d := range v.blobs() {
 		if _, ok := s.blobs[d]; !ok {
-			return broken("version %s of slot %d misses blob %s", v.Module, b.ID, d)
+			return broken("version %s of slot %d is missing blob %s", v.Module, b.ID, d)
 		}
 	}
 	return nil
@@ -166,7 +166,7 @@ func (s *State) checkTask(t *Task) error {
 	if !t.Brain.Valid() || t.ID == (abi.TaskID{}) || t.Module.IsZero() || t.Program.IsZero() ||
 		t.Plan.IsZero() || t.Client.IsZero() || t.SubmitIndex == 0 ||
 		t.SubmitIndex > t.ChangeIndex || t.ChangeIndex > s.index || len(t.Inputs) == 0 {
-		return broken("task %s has impossible fields", t.ID)
+		return broken("task %s has invalid fields", t.ID)
 	}
 	leased := t.Lease != Lease{}
 	if t.State < TaskQueued || t.State > TaskCancelled ||
@@ -175,12 +175,12 @@ func (s *State) checkTask(t *Task) error {
 		leased != (t.LeasedMS != 0) || t.Lease.Fence > t.ChangeIndex ||
 		t.State.Ended() != (t.EndedMS != 0) ||
 		(t.State == TaskDone) != (len(t.Outputs) > 0) {
-		return broken("task %s is %s with impossible fields", t.ID, t.State)
+		return broken("task %s is %s with invalid fields", t.ID, t.State)
 	}
 	if (t.State == TaskFailed && t.Failure.Code == 0) || t.Failure.Code > FailureNotTaken ||
 		(t.State == TaskDone && t.Failure != Failure{}) ||
 		(t.State != TaskDone && len(t.Timings)+len(t.Counters)+len(t.Engine) > 0) {
-		return broken("task %s is %s with an impossible result", t.ID, t.State)
+		return broken("task %s is %s with an invalid result", t.ID, t.State)
 	}
 	if !validArgs(t.Args) || !validNamed(t.Inputs) || !validNamed(t.Outputs) || !t.wellFormed() {
 		return broken("task %s has unsorted or malformed names", t.ID)
@@ -193,7 +193,7 @@ func (s *State) checkTask(t *Task) error {
 	}
 	for _, d := range t.blobs() {
 		if b, ok := s.blobs[d]; !ok || (b.revoked && t.Open()) {
-			return broken("task %s misses blob %s", t.ID, d)
+			return broken("task %s is missing blob %s", t.ID, d)
 		}
 	}
 	if err := s.checkPlace(t); err != nil {

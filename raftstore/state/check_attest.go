@@ -23,15 +23,15 @@ func (s *State) checkAttestation(t *Task) error {
 		a.State == AttestNone && (leased || len(a.Rejected) > 0 || a.Failure != Failure{}),
 		uint32(len(a.Rejected)) > a.Attempts || slices.Contains(a.Rejected, abi.Digest{}),
 		(a.EndedMS != 0) != (a.State > AttestProved):
-		return broken("the attestation of task %s is %s with impossible fields", t.ID, a.State)
+		return broken("the attestation of task %s is %s with invalid fields", t.ID, a.State)
 	case a.Bundle.IsZero() != a.Statement.IsZero() || a.Bundle.IsZero() != (a.ProvedMS == 0) ||
 		(judged && a.Bundle.IsZero()) || (a.State == AttestPending && !a.Bundle.IsZero()) ||
 		(!a.Bundle.IsZero() && !a.Reported) || slices.Contains(a.Rejected, a.Bundle) ||
 		(a.Bundle.IsZero() && len(a.Verdicts)+len(a.Timings) > 0):
-		return broken("the attestation of task %s is %s with an impossible proof", t.ID, a.State)
+		return broken("the attestation of task %s is %s with an invalid proof", t.ID, a.State)
 	case a.Failure.Code > FailureNotTaken || (judged && a.Failure != Failure{}) ||
 		(a.State == AttestFailed && a.Failure.Code == 0):
-		return broken("the attestation of task %s is %s with an impossible failure", t.ID, a.State)
+		return broken("the attestation of task %s is %s with an invalid failure", t.ID, a.State)
 	}
 	if err := checkRerun(t); err != nil {
 		return err
@@ -50,7 +50,7 @@ func checkRerun(t *Task) error {
 	}
 	if len(r.Outputs) == 0 || slices.Equal(r.Outputs, t.Outputs) || !a.Reported ||
 		a.State == AttestSettled {
-		return broken("task %s has an impossible second result", t.ID)
+		return broken("task %s has an invalid second result", t.ID)
 	}
 	return nil
 }
@@ -61,7 +61,7 @@ func checkVerdicts(t *Task) error {
 	a := &t.Attestation
 	for i := range a.Verdicts {
 		if v := &a.Verdicts[i]; !v.valid() || a.verdict(v.Validator) != i {
-			return broken("the attestation of task %s has impossible verdicts", t.ID)
+			return broken("the attestation of task %s has invalid verdicts", t.ID)
 		}
 	}
 	accepting, rejecting := a.tally()
@@ -87,19 +87,19 @@ func (s *State) checkConduct(k *Conduct) error {
 	none := Conduct{Address: k.Address}
 	if k.Address.IsZero() || uint64(len(k.Marks)) != min(k.ProofsRejected, MarksKept) ||
 		(len(k.Marks) == 0 && k.counts() == none.counts()) {
-		return broken("the record of %s has impossible fields", k.Address)
+		return broken("the record of %s has invalid fields", k.Address)
 	}
 	for i := range k.Marks {
 		m := &k.Marks[i]
 		if m.Task == (abi.TaskID{}) || m.Bundle.IsZero() || m.Statement.IsZero() ||
 			m.Index == 0 || m.Index > s.index || len(m.Verdicts) == 0 ||
 			m.Reason != m.Verdicts[0].Reason || (i > 0 && k.Marks[i-1].Index >= m.Index) {
-			return broken("%s has an impossible slash mark", k.Address)
+			return broken("%s has an invalid slash mark", k.Address)
 		}
 		seen := Attestation{Verdicts: m.Verdicts}
 		for j := range m.Verdicts {
 			if v := &m.Verdicts[j]; !v.valid() || v.Accepted || seen.verdict(v.Validator) != j {
-				return broken("a slash mark of %s has impossible verdicts", k.Address)
+				return broken("a slash mark of %s has invalid verdicts", k.Address)
 			}
 		}
 	}

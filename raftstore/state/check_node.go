@@ -12,14 +12,14 @@ func (s *State) checkNodes() error {
 	for who, n := range s.nodes {
 		held := s.roles[who]
 		if !held.Has(RoleNode) || held.Has(RoleValidator) != n.Validator {
-			return broken("node %s has other roles than its record", who)
+			return broken("the roles of node %s differ from its record", who)
 		}
 		if (n.Endpoint != "" && !validEndpoint(n.Endpoint)) ||
 			(n.Region != "" && !abi.ValidName(n.Region)) ||
 			(n.Region == "") != (n.RegionSignature == [SignatureBytes]byte{}) ||
 			(n.SpeedMS == 0 && n.SpeedMilli != 0) ||
 			(n.AccountSinceMS == 0 && !n.Account.IsZero()) {
-			return broken("node %s has impossible fields", who)
+			return broken("node %s has invalid fields", who)
 		}
 	}
 	for who, held := range s.roles {
@@ -32,12 +32,12 @@ func (s *State) checkNodes() error {
 	}
 	for client, last := range s.served {
 		if _, waits := s.waiting[client]; !waits || last == 0 || last > s.index {
-			return broken("%s has an impossible latest lease", client)
+			return broken("%s has an invalid latest lease", client)
 		}
 	}
 	for _, t := range s.tokens {
 		if t.digest.IsZero() || t.expiresMS == 0 || (!t.voter && !t.miner && !t.validator) {
-			return broken("a token has impossible fields")
+			return broken("a token has invalid fields")
 		}
 	}
 	if err := s.checkSeats(); err != nil {
@@ -59,7 +59,7 @@ func (s *State) checkSeats() error {
 				may = s.roles[who].Has(RoleValidator)
 			}
 			if !may || used == 0 || used > s.nowMS {
-				return broken("%s has an impossible seat at slot %d", who, row.brain)
+				return broken("%s has an invalid seat at slot %d", who, row.brain)
 			}
 		}
 	}
@@ -74,7 +74,7 @@ func (s *State) checkChallenges() error {
 		p := pair{x.Validator, x.Miner}
 		if validator == nil || !validator.Validator || miner == nil || !miner.Miner || asked[p] ||
 			own[x.Validator] >= ChallengesPerValidatorMax {
-			return broken("challenge %x is between impossible nodes", x.ID)
+			return broken("challenge %x is between invalid nodes", x.ID)
 		}
 		asked[p] = true
 		own[x.Validator]++
@@ -82,7 +82,7 @@ func (s *State) checkChallenges() error {
 			x.Rounds == 0 || x.Rounds > RoundsMax || x.IssuedMS == 0 || x.IssuedMS > s.nowMS ||
 			x.DeadlineMS == 0 || x.Answer.IsZero() != (x.AnsweredMS == 0) ||
 			(x.AnsweredMS != 0 && (x.AnsweredMS < x.IssuedMS || x.AnsweredMS > s.nowMS)) {
-			return broken("challenge %x has impossible fields", x.ID)
+			return broken("challenge %x has invalid fields", x.ID)
 		}
 	}
 	return nil
@@ -93,12 +93,12 @@ func (s *State) checkChallenges() error {
 func (s *State) checkBlob(b *Blob) error {
 	if b.Digest.IsZero() || b.SizeBytes == 0 || b.SizeBytes > BlobBytesMax || b.Kinds == 0 ||
 		b.Kinds&^blobKindsAll(s.level) != 0 || b.Owner.IsZero() || !validRegions(b.Regions) {
-		return broken("blob %s has impossible fields", b.Digest)
+		return broken("blob %s has invalid fields", b.Digest)
 	}
 	for i, who := range b.Holders {
 		if (i > 0 && compareAddresses(b.Holders[i-1], who) >= 0) ||
 			s.mayHold("", who, b.Regions) != nil {
-			return broken("blob %s has impossible holders", b.Digest)
+			return broken("blob %s has invalid holders", b.Digest)
 		}
 	}
 	if n := s.refs[b.Digest]; b.revoked && (n.all == 0 || n.firm > 0 || len(b.Holders) > 0) {
@@ -112,11 +112,11 @@ func (s *State) checkBlob(b *Blob) error {
 // else, and whoever works on it is a member that stands there.
 func (s *State) checkPlace(t *Task) error {
 	if !validRegions(t.Regions) {
-		return broken("task %s has impossible regions", t.ID)
+		return broken("task %s has invalid regions", t.ID)
 	}
 	for _, x := range t.needs() {
 		if b := s.blobs[x.Digest]; len(b.Regions) > 0 && !within(t.Regions, b.Regions) {
-			return broken("task %s may run where its blob %s may not lie", t.ID, x.Digest)
+			return broken("task %s may run in a region where its blob %s may not be stored", t.ID, x.Digest)
 		}
 	}
 	made := slices.Concat(t.Outputs, t.Attestation.Rerun.Outputs)
@@ -125,12 +125,12 @@ func (s *State) checkPlace(t *Task) error {
 	}
 	for _, x := range made {
 		if b := s.blobs[x.Digest]; !within(b.Regions, t.Regions) {
-			return broken("task %s made %s, which may lie anywhere", t.ID, x.Digest)
+			return broken("task %s created %s, which is not bound to regions", t.ID, x.Digest)
 		}
 	}
 	if who := t.worker(); !who.IsZero() {
 		if n, ok := s.nodes[who]; !ok || !InRegions(t.Regions, n.Region) {
-			return broken("task %s is leased to %s, who may not have it", t.ID, who)
+			return broken("task %s is leased to %s, which may not run it", t.ID, who)
 		}
 	}
 	return nil

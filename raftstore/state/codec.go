@@ -50,7 +50,7 @@ func (c *coder) fixed(b []byte) {
 		_, err = io.ReadFull(c.r, b)
 		if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 			clear(b)
-			c.failf("it ends too early")
+			c.failf("the data is truncated")
 			return
 		}
 	} else {
@@ -60,7 +60,7 @@ func (c *coder) fixed(b []byte) {
 		if c.reading {
 			clear(b)
 		}
-		c.err = fmt.Errorf("code state: %w", err)
+		c.err = fmt.Errorf("encode or decode state: %w", err)
 		return
 	}
 	c.sum.Write(b)
@@ -114,7 +114,7 @@ func (c *coder) time(v *int64) {
 	u := uint64(*v)
 	c.u64(&u)
 	if u > timeMaxMS {
-		c.failf("%d is no time", u)
+		c.failf("%d is not a valid time", u)
 		u = 0
 	}
 	if c.reading {
@@ -129,7 +129,7 @@ func (c *coder) boolean(v *bool) {
 	}
 	c.u8(&b)
 	if b > 1 {
-		c.failf("%d is no truth value", b)
+		c.failf("%d is not a boolean", b)
 	}
 	if c.reading {
 		*v = b == 1
@@ -156,7 +156,7 @@ func (c *coder) length(n, limit int) int {
 		return 0
 	}
 	if int64(u) > int64(limit) {
-		c.failf("a length of %d is above %d", u, limit)
+		c.failf("length %d exceeds the limit of %d", u, limit)
 		return 0
 	}
 	return int(u)
@@ -200,20 +200,20 @@ func (c *coder) finish() error {
 			return c.err
 		}
 		if err := c.w.Flush(); err != nil {
-			return fmt.Errorf("code state: %w", err)
+			return fmt.Errorf("encode or decode state: %w", err)
 		}
 		return nil
 	}
 	got := make([]byte, len(sum))
 	c.fixed(got)
 	if c.err == nil && string(got) != string(sum) {
-		c.failf("the checksum is wrong")
+		c.failf("checksum mismatch")
 	}
 	if c.err != nil {
 		return c.err
 	}
 	if _, err := c.r.ReadByte(); !errors.Is(err, io.EOF) {
-		c.failf("something follows its end")
+		c.failf("trailing bytes follow the state")
 	}
 	return c.err
 }

@@ -42,16 +42,15 @@ type Body interface {
 	proto.Message
 }
 
-// NewCommand puts a body into an envelope. The leader stamps the log time when it
-// proposes the command. A request that is repeated must have the same body, field by
-// field; it is then applied once.
+// NewCommand wraps a body in an envelope. The leader sets the log time when it proposes the
+// command. A retried request must have an identical body; it is then applied once.
 func NewCommand[B Body](r Request, body B) (*raftlogv1.Command, error) {
 	b, err := proto.MarshalOptions{Deterministic: true}.Marshal(body)
 	if err != nil {
 		return nil, fmt.Errorf("%w: encode the body: %w", ErrCommand, err)
 	}
 	if len(b) > BodyBytesMax {
-		return nil, fmt.Errorf("%w: the body has %d bytes, the most is %d", ErrCommand, len(b),
+		return nil, fmt.Errorf("%w: the body has %d bytes, the limit is %d", ErrCommand, len(b),
 			BodyBytesMax)
 	}
 	return &raftlogv1.Command{
@@ -75,7 +74,7 @@ func EncodeCommand(cmd *raftlogv1.Command, logTimeMS int64) ([]byte, error) {
 	}
 	b := e.append(nil)
 	if len(b) > EntryBytesMax {
-		return nil, fmt.Errorf("%w: the entry has %d bytes, the most is %d", ErrCommand, len(b),
+		return nil, fmt.Errorf("%w: the entry has %d bytes, the limit is %d", ErrCommand, len(b),
 			EntryBytesMax)
 	}
 	return b, nil

@@ -9,11 +9,11 @@ import (
 // does not change by it for those who watch.
 func (c *call) confirmTasks(m *raftlogv1.ConfirmTasks) *Error {
 	if n := len(m.GetTaskIds()); n == 0 || n > ConfirmMax {
-		return refuse(CodeInvalidArgument, "task_ids", "%d tasks, it takes 1 to %d", n, ConfirmMax)
+		return refuse(CodeInvalidArgument, "task_ids", "%d tasks, expected 1 to %d", n, ConfirmMax)
 	}
 	for _, id := range m.GetTaskIds() {
 		if _, err := parseTaskID(id); err != nil {
-			return refuse(CodeInvalidArgument, "task_ids", "%d bytes are no task", len(id))
+			return refuse(CodeInvalidArgument, "task_ids", "invalid task id of %d bytes", len(id))
 		}
 	}
 	for _, id := range m.GetTaskIds() {

@@ -24,7 +24,7 @@ func (s *State) copiesWanted(regions []string) int {
 // stands for the one node of a cluster that has no other.
 func (c *call) parseHolders(list [][]byte, regions []string) ([]abi.Address, *Error) {
 	if len(list) > HoldersMax {
-		return nil, refuse(CodeInvalidArgument, "holders", "%d holders, the most is %d", len(list),
+		return nil, refuse(CodeInvalidArgument, "holders", "%d holders, the limit is %d", len(list),
 			HoldersMax)
 	}
 	var out []abi.Address
@@ -34,7 +34,7 @@ func (c *call) parseHolders(list [][]byte, regions []string) ([]abi.Address, *Er
 			return nil, err
 		}
 		if i > 0 && compareAddresses(out[i-1], who) >= 0 {
-			return nil, refuse(CodeInvalidArgument, "holders", "they are not sorted and unique")
+			return nil, refuse(CodeInvalidArgument, "holders", "the list is not sorted or has duplicates")
 		}
 		if err := c.mayHold("holders", who, regions); err != nil {
 			return nil, err
@@ -48,10 +48,10 @@ func (c *call) parseHolders(list [][]byte, regions []string) ([]abi.Address, *Er
 func (s *State) mayHold(field string, who abi.Address, regions []string) *Error {
 	n, ok := s.nodes[who]
 	if !ok {
-		return refuse(CodeUnknownNode, field, "%s is no member", who)
+		return refuse(CodeUnknownNode, field, "%s is not a member", who)
 	}
 	if !InRegions(regions, n.Region) {
-		return refuse(CodeWrongRegion, field, "%s stands in region %q, the blob is bound to %q", who,
+		return refuse(CodeWrongRegion, field, "%s is in region %q, but the blob is bound to %q", who,
 			n.Region, regions)
 	}
 	return nil
@@ -76,13 +76,13 @@ func (c *call) holdBlobs(m *raftlogv1.HoldBlobs) *Error {
 		return err
 	}
 	if c.signer != who {
-		return refuse(CodePermissionDenied, "node", "%s may not speak for %s", c.signer, who)
+		return refuse(CodePermissionDenied, "node", "%s may not act on behalf of %s", c.signer, who)
 	}
 	if _, ok := c.nodes[who]; !ok {
-		return refuse(CodeUnknownNode, "node", "%s is no member", who)
+		return refuse(CodeUnknownNode, "node", "%s is not a member", who)
 	}
 	if n := len(m.GetDigests()); n == 0 || n > HoldingsMax {
-		return refuse(CodeInvalidArgument, "digests", "%d blobs instead of 1 to %d", n, HoldingsMax)
+		return refuse(CodeInvalidArgument, "digests", "%d blobs, expected 1 to %d", n, HoldingsMax)
 	}
 	var changed []*Blob
 	var last abi.Digest
@@ -92,7 +92,7 @@ func (c *call) holdBlobs(m *raftlogv1.HoldBlobs) *Error {
 			return err
 		}
 		if compareDigests(last, d) >= 0 {
-			return refuse(CodeInvalidArgument, "digests", "they are not sorted and unique")
+			return refuse(CodeInvalidArgument, "digests", "the list is not sorted or has duplicates")
 		}
 		last = d
 		next, err := c.heldBy(who, d, m.GetHeld())
@@ -190,9 +190,9 @@ func (c *call) revokeBlob(m *raftlogv1.RevokeBlob) *Error {
 		c.resp.Existing = true
 		return nil
 	case !blob.Kinds.Has(BlobKeySet) && !blob.Kinds.Has(BlobCiphertext):
-		return refuse(CodeInvalidArgument, "digest", "%s is neither key set nor ciphertext", digest)
+		return refuse(CodeInvalidArgument, "digest", "%s is neither a key set nor a ciphertext", digest)
 	case n.firm > 0 && !c.breakPromises(digest, n.firm):
-		return refuse(CodeBlobInUse, "digest", "%d things need %s", n.firm, digest)
+		return refuse(CodeBlobInUse, "digest", "%d references still need %s", n.firm, digest)
 	case n.all == 0:
 		c.dropBlob(blob)
 		return nil

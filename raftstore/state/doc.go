@@ -1,30 +1,26 @@
-// Package state is the replicated state machine of a cerberus cluster: which nodes there are,
-// who may do what, which blobs exist and who has them, which module version each Brain runs,
-// whose turn it is, and what became of every task and of the proof of its result.
+// Package state is the replicated state machine of a cerberus cluster. It records the nodes,
+// roles, blobs and their holders, the module version of each Brain, the task queue, and the
+// outcome of every task and its proof.
 //
-// [State.Apply] takes the index and the bytes of one log entry and returns a [Response]
-// and the [Event] values for watchers. It is a pure function of the state and the entry:
-// it reads no clock (time is the leader's stamp in the entry, made monotonic), draws no
-// randomness, lets no map order reach an output and does no input or output. Whatever is
-// slow or can fail for a local reason (compiling a module, checking a signature, fetching
-// a blob) happens before a command is proposed; Apply only records.
+// [State.Apply] takes the index and the bytes of one log entry and returns a [Response] and the
+// [Event] values for watchers. It is a pure function of the state and the entry: it reads no clock
+// (time is the leader's timestamp in the entry, made monotonic), uses no randomness, never depends
+// on map order and does no I/O. Work that is slow or can fail for a local reason (compiling a
+// module, authenticating a call, fetching a blob) happens before a command is proposed; Apply only
+// records the result.
 //
-// The main types are [State] (the tables), [View] (read access; what it returns are
-// copies) and [Frozen] (a consistent picture that can be encoded while Apply goes on).
-// Commands are messages of package cerberus.raftlog.v1, put into an envelope by
-// [NewCommand]. A refused command answers with a [Code], which [Response.Err] turns into
-// an [*Error].
+// The main types are [State] (the tables), [View] (read access that returns copies) and [Frozen]
+// (a consistent snapshot that can be encoded while Apply continues). Commands are messages of
+// package cerberus.raftlog.v1, wrapped in an envelope by [NewCommand]. A refused command returns a
+// [Code], which [Response.Err] converts to an [*Error].
+//
+// The package does not verify proofs or the content of blobs, transfer blobs or detect failed
+// nodes. It verifies only token secrets and the signatures that are stored in commands. It does
+// not schedule either: it returns the order in which a node should take tasks, the node proposes a
+// lease, and the index of that entry is the fencing token that rejects a late result.
 //
 // # Caveats
 //
-// A State is not safe for concurrent use; package raftstore guards it. A replica must
-// never skip an entry: an entry that cannot be decoded changes the index and nothing
-// else, on every replica alike.
-//
-// # What it is not
-//
-// It does not verify signatures, digests or proofs (the secret of a token is all that it
-// checks), does not move blobs, and does not know who is alive. It schedules nothing: it says
-// in which order a node should take tasks, the node proposes the lease, and the index of that
-// entry is the fence that a late result is refused by.
+// A State is not safe for concurrent use; package raftstore guards it. A replica must never skip
+// an entry: an entry that cannot be decoded changes only the index, identically on every replica.
 package state

@@ -165,16 +165,16 @@ func decodeCommand(entry []byte, level int) (command, *Error) {
 	}
 	switch {
 	case e.logTimeMS <= 0 || e.logTimeMS > timeMaxMS:
-		err = refuse(CodeInvalidArgument, "log_time_ms", "%d is no time", e.logTimeMS)
+		err = refuse(CodeInvalidArgument, "log_time_ms", "%d is not a valid time", e.logTimeMS)
 	case len(e.signer) != abi.AddressBytes || isZero(e.signer):
-		err = refuse(CodeInvalidArgument, "signer", "the signer is no address")
+		err = refuse(CodeInvalidArgument, "signer", "the signer is not a valid address")
 	case len(e.nonce) < NonceBytesMin || len(e.nonce) > NonceBytesMax:
-		err = refuse(CodeInvalidArgument, "nonce", "the nonce has %d bytes instead of %d to %d",
+		err = refuse(CodeInvalidArgument, "nonce", "the nonce has %d bytes, expected %d to %d",
 			len(e.nonce), NonceBytesMin, NonceBytesMax)
 	case len(e.body) > BodyBytesMax:
 		err = refuse(CodeInvalidArgument, "body", "the body has %d bytes", len(e.body))
 	case !e.origin.valid():
-		err = refuse(CodeInvalidArgument, "origin", "it names no node, or no address of a caller")
+		err = refuse(CodeInvalidArgument, "origin", "the origin has an invalid node or caller address")
 	}
 	if err != nil {
 		return command{}, err

@@ -9,8 +9,8 @@ import (
 )
 
 var (
-	// ErrSnapshot is returned when a snapshot is damaged, of another version, not
-	// canonical, or breaks a limit or an invariant.
+	// ErrSnapshot is returned when a snapshot is corrupt, of another version, not
+	// canonical, or violates a limit or an invariant.
 	ErrSnapshot = errors.New("invalid state snapshot")
 	// ErrCommand is returned when a command cannot be built: too long, or not encodable.
 	ErrCommand = errors.New("invalid command")
@@ -20,7 +20,7 @@ var (
 // snapshots and in recorded responses: do not renumber.
 type Code uint16
 
-// The codes. What each means is in package refusals.
+// The codes. Package errcodes describes each of them.
 const (
 	CodeOK                  Code = 0
 	CodeInvalidArgument     Code = 1
@@ -120,7 +120,7 @@ const (
 	CodeNotOperator    Code = 176
 )
 
-// row finds what package refusals says about a code; an unknown code has an empty row.
+// row returns the code's row in package errcodes; an unknown code has an empty row.
 func (c Code) row() errcodes.Row {
 	for _, r := range errcodes.Rows() {
 		if Code(r.Number) == c {
@@ -171,7 +171,8 @@ type Error struct {
 	Code Code
 	// Field is the field of the command at fault, "" if none is.
 	Field string
-	// Message says what was wrong, for people.
+	// Message describes the problem for people. Unlike Code and Field it is not part of the
+	// replicated state, so its wording may differ between releases.
 	Message string
 }
 
@@ -192,7 +193,7 @@ func (e *Error) Is(target error) bool {
 	return ok && t.Code == e.Code
 }
 
-// messageBytesMax bounds a message, because responses are kept and replayed.
+// messageBytesMax bounds a message, which may quote the command.
 const messageBytesMax = 256
 
 // refuse builds the refusal of a command.

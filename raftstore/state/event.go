@@ -65,8 +65,8 @@ func (k EventKind) String() string {
 	return fmt.Sprintf("event_%d", uint8(k))
 }
 
-// Event tells watchers what an entry changed. It names the thing; its record is to be
-// read through a [View]. Events are the same on every replica.
+// Event reports to watchers what an entry changed. It identifies the record, which can be read
+// through a [View]. Events are the same on every replica.
 type Event struct {
 	// Index is the entry's index; one entry may have several events.
 	Index       Index

@@ -108,13 +108,13 @@ func (s *State) checkJournal() error {
 	for i := range j.pages {
 		for _, d := range j.pages[i].blobs() {
 			if _, ok := s.blobs[d]; !ok {
-				return broken("a page of receipts misses blob %s", d)
+				return broken("a page of receipts is missing blob %s", d)
 			}
 		}
 	}
 	for who, before := range j.erased {
 		if who.IsZero() || before > j.size {
-			return broken("%s is erased from receipts that are not there", who)
+			return broken("%s is erased from receipts that do not exist", who)
 		}
 	}
 	return s.checkBudgets()
@@ -165,8 +165,8 @@ func (s *State) appendReceipt(r receipt.Receipt, people receipt.Names, secret []
 
 // receiptsWait refuses what would add a receipt while the full pages cannot leave the state.
 func (c *call) receiptsWait() *Error {
-	return refuse(CodeReceiptsWait, "", "%d receipts wait until nodes have their pages as blobs",
-		len(c.network.journal.open))
+	return refuse(CodeReceiptsWait, "",
+		"%d receipts are waiting for nodes to store their pages as blobs", len(c.network.journal.open))
 }
 
 // enterTask appends the receipt of a task that is not open any more.

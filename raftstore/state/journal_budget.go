@@ -103,8 +103,9 @@ func (c *call) checkBudget(t *Task) *Error {
 	}
 	b := c.network.journal.budgets[t.Booking.Payer].at(c.nowMS)
 	if b.MonthlyWork > 0 && (b.Used >= b.MonthlyWork || t.Booking.Work > b.MonthlyWork-b.Used) {
-		return refuse(CodeBudgetSpent, "", "%s may have work of %d booked in a month: %d is booked, and the "+
-			"question takes %d", t.Booking.Payer, b.MonthlyWork, b.Used, t.Booking.Work)
+		return refuse(CodeBudgetSpent, "",
+			"%s has a monthly work budget of %d: %d is used, and the question needs %d", t.Booking.Payer,
+			b.MonthlyWork, b.Used, t.Booking.Work)
 	}
 	return nil
 }
@@ -188,7 +189,7 @@ func (s *State) variantOf(t *Task) *Variant {
 func (s *State) checkBudgets() error {
 	for who, b := range s.network.journal.budgets {
 		if who.IsZero() || b.Payer == who || (b.Payer.IsZero() && b.MonthlyWork == 0) {
-			return broken("%s has an impossible budget", who)
+			return broken("%s has an invalid budget", who)
 		}
 	}
 	return nil

@@ -17,7 +17,7 @@ func (c *call) sealPage(m *raftlogv1.SealPage) *Error {
 	j := &c.network.journal
 	number := uint64(len(j.roots))
 	if m.GetPage() != number || len(j.open) < receipt.PageLength {
-		return refuse(CodePageMismatch, "page", "page %d is the next, and has %d of %d receipts",
+		return refuse(CodePageMismatch, "page", "the next page is %d, and it has %d of %d receipts",
 			number, len(j.open), receipt.PageLength)
 	}
 	page := Page{EndedMS: j.open[receipt.PageLength-1].EndedMS}
@@ -52,8 +52,8 @@ func (c *call) holdPage(field string, digest []byte) (abi.Digest, *Error) {
 	}
 	b := c.blobs[d]
 	if want := c.copiesWanted(b.Regions); len(b.Holders) < want {
-		return d, refuse(CodeTooFewCopies, field, "%d nodes hold %s instead of %d", len(b.Holders), d,
-			want)
+		return d, refuse(CodeTooFewCopies, field, "%d nodes hold %s, but %d are required", len(b.Holders),
+			d, want)
 	}
 	return d, nil
 }
@@ -107,7 +107,7 @@ func (c *call) replaceNames(m *raftlogv1.ReplaceNames) *Error {
 	j := &c.network.journal
 	first := uint64(len(j.roots) - len(j.pages))
 	if m.GetPage() < first || m.GetPage() >= uint64(len(j.roots)) {
-		return refuse(CodePageMismatch, "page", "the pages from %d to %d have names", first,
+		return refuse(CodePageMismatch, "page", "only the pages from %d to %d have names", first,
 			len(j.roots))
 	}
 	old, err := parseDigest("old_digest", m.GetOldDigest())

@@ -19,8 +19,8 @@ func (c *call) judgeTask(m *raftlogv1.JudgeTask) *Error {
 		return err
 	}
 	if c.signer != validator {
-		return refuse(CodePermissionDenied, "validator", "%s may not judge for %s", c.signer,
-			validator)
+		return refuse(CodePermissionDenied, "validator", "%s may not submit a verdict on behalf of %s",
+			c.signer, validator)
 	}
 	err = c.judge(m, validator)
 	if err != nil && err.Code != CodeAttestationEnded && err.Code != CodeSeatLimit &&
@@ -51,8 +51,8 @@ func (c *call) judge(m *raftlogv1.JudgeTask, validator abi.Address) *Error {
 	}
 	if i := a.verdict(validator); i >= 0 {
 		if first := a.Verdicts[i]; first.Accepted != verdict.Accepted {
-			return refuse(CodeVerdictConflict, "accepted", "%s judged this bundle otherwise before",
-				validator)
+			return refuse(CodeVerdictConflict, "accepted",
+				"%s already gave a different verdict on this bundle", validator)
 		}
 		c.resp.Task, c.resp.Brain, c.resp.Existing = t.ID, t.Brain, true
 		return nil
@@ -85,10 +85,10 @@ func (c *call) judge(m *raftlogv1.JudgeTask, validator abi.Address) *Error {
 func (s *State) mayJudge(t *Task, validator abi.Address) *Error {
 	switch {
 	case !InRegions(t.Regions, s.regionOf(validator)):
-		return refuse(CodeWrongRegion, "validator", "%s stands in region %q, task %s is bound to %q",
+		return refuse(CodeWrongRegion, "validator", "%s is in region %q, but task %s is bound to %q",
 			validator, s.regionOf(validator), t.ID, t.Regions)
 	case t.Attestation.Lease.Node == validator && s.otherValidator(t):
-		return refuse(CodeOwnProof, "validator", "%s made the proof itself", validator)
+		return refuse(CodeOwnProof, "validator", "%s generated the proof itself", validator)
 	}
 	return s.mayJudgeForPay(t, validator)
 }
@@ -116,14 +116,15 @@ func (s *State) otherValidator(t *Task) bool {
 func parseVerdict(m *raftlogv1.JudgeTask) (Verdict, *Error) {
 	v := Verdict{Accepted: m.GetAccepted(), Reason: m.GetReason()}
 	if v.Accepted && v.Reason != "" {
-		return Verdict{}, refuse(CodeInvalidArgument, "reason", "an accepting verdict has none")
+		return Verdict{}, refuse(CodeInvalidArgument, "reason",
+			"an accepting verdict must not have a reason")
 	}
 	if !v.Accepted && !validReason(v.Reason) {
 		return Verdict{}, refuse(CodeInvalidArgument, "reason",
 			"%.60q is not a word of a-z, 0-9 and _", v.Reason)
 	}
 	if len(m.GetSignature()) != SignatureBytes || isZero(m.GetSignature()) {
-		return Verdict{}, refuse(CodeInvalidArgument, "signature", "%d bytes are no signature",
+		return Verdict{}, refuse(CodeInvalidArgument, "signature", "invalid signature of %d bytes",
 			len(m.GetSignature()))
 	}
 	v.Signature = [SignatureBytes]byte(m.GetSignature())
@@ -156,7 +157,7 @@ func checkSubject(t *Task, m *raftlogv1.JudgeTask) *Error {
 	a := &t.Attestation
 	switch {
 	case slices.Contains(a.Rejected, bundle):
-		return refuse(CodeAttestationEnded, "bundle_digest", "%s was rejected already", bundle)
+		return refuse(CodeAttestationEnded, "bundle_digest", "%s was already rejected", bundle)
 	case a.Bundle != bundle:
 		return refuse(CodeNoProof, "bundle_digest", "task %s has no proof in bundle %s", t.ID,
 			bundle)

@@ -26,8 +26,8 @@ func (c *call) leaseTask(m *raftlogv1.LeaseTask) *Error {
 		return refuse(CodePermissionDenied, "node", "%s may not lease for %s", c.signer, node)
 	}
 	if d := m.GetDeadlineMs(); d <= c.nowMS || d > c.nowMS+LeaseMaxMS {
-		return refuse(CodeInvalidArgument, "deadline_ms", "%d is not within %d ms from now, %d", d,
-			LeaseMaxMS, c.nowMS)
+		return refuse(CodeInvalidArgument, "deadline_ms",
+			"%d is not within %d ms after the current time, %d", d, LeaseMaxMS, c.nowMS)
 	}
 	if old, err = c.chooseTask(old, node, m); err != nil {
 		return err
@@ -68,12 +68,12 @@ func (c *call) leaseTask(m *raftlogv1.LeaseTask) *Error {
 // the first one; that is nil if it is not there.
 func (c *call) chooseTask(first *Task, who abi.Address, m *raftlogv1.LeaseTask) (*Task, *Error) {
 	if n := len(m.GetAlternatives()); n > AlternativesMax {
-		return nil, refuse(CodeInvalidArgument, "alternatives", "%d tasks, the most is %d", n,
+		return nil, refuse(CodeInvalidArgument, "alternatives", "%d tasks, the limit is %d", n,
 			AlternativesMax)
 	}
 	node := c.nodes[who]
 	if !node.Miner {
-		return nil, refuse(CodePermissionDenied, "node", "%s is no miner", who)
+		return nil, refuse(CodePermissionDenied, "node", "%s is not a miner", who)
 	}
 	if n := len(c.leases[who]); n >= LeasesPerNodeMax {
 		return nil, refuse(CodeLeaseLimit, "node", "%s has leased %d tasks", who, n)
@@ -102,7 +102,7 @@ func (s *State) mayLease(t *Task, n *Node, promise bool) *Error {
 	case promise && !t.Attestation.Promised(), !promise && !t.Leasable():
 		return refuse(CodeTaskNotQueued, "task_id", "task %s is %s", t.ID, t.State)
 	case !InRegions(t.Regions, n.Region):
-		return refuse(CodeWrongRegion, "node", "%s stands in region %q, task %s is bound to %q",
+		return refuse(CodeWrongRegion, "node", "%s is in region %q, but task %s is bound to %q",
 			n.Address, n.Region, t.ID, t.Regions)
 	case s.barred(t, n):
 		return refuse(CodeNodeBarred, "node", "a proof of %s for task %s was rejected", n.Address,
@@ -157,8 +157,8 @@ func (c *call) checkLease(id, node []byte, fence uint64) (*Task, *Error) {
 		return t, nil
 	}
 	now := t.Current()
-	return nil, refuse(CodeStaleFence, "fence", "fence %d of %s, the task has %d of %s", fence,
-		holder, now.Fence, now.Node)
+	return nil, refuse(CodeStaleFence, "fence",
+		"got fence %d from %s, but the task has fence %d from %s", fence, holder, now.Fence, now.Node)
 }
 
 // holds reports whether it is the lease of a node and a fence.
@@ -178,7 +178,7 @@ func (c *call) failTask(m *raftlogv1.FailTask) *Error {
 		return refuse(CodeInvalidArgument, "code", "failure %d is unknown", m.GetCode())
 	}
 	if n := len(m.GetMessage()); n > FailureBytesMax {
-		return refuse(CodeInvalidArgument, "message", "%d bytes, the most is %d", n,
+		return refuse(CodeInvalidArgument, "message", "%d bytes, the limit is %d", n,
 			FailureBytesMax)
 	}
 	t := *old

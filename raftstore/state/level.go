@@ -20,7 +20,8 @@ func CheckLevel(level int) error {
 	if level <= Level {
 		return nil
 	}
-	return fmt.Errorf("the cluster's level is %d, this program knows %d: %w", level, Level, ErrLevel)
+	return fmt.Errorf("the cluster's level is %d, but this binary supports only %d: %w", level, Level,
+		ErrLevel)
 }
 
 // Err returns [ErrLevel] after an entry that raises the cluster's level above [Level]. That
@@ -46,7 +47,7 @@ func (c *call) raiseLevel(m *raftlogv1.RaiseLevel) *Error {
 	level := int(m.GetLevel())
 	switch {
 	case level == 0:
-		return refuse(CodeInvalidArgument, "level", "0 is no level to raise to")
+		return refuse(CodeInvalidArgument, "level", "cannot raise the level to 0")
 	case level > Level:
 		c.beyond = level
 		return refuse(CodeUnsupported, "level", "%s", c.Err())

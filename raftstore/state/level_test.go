@@ -26,7 +26,8 @@ func TestLevelBeyondThisProgram(t *testing.T) {
 			t.Errorf("%s: %s", line, got)
 		}
 	}
-	want := fmt.Sprintf("the cluster's level is %d, this program knows %d: install a newer release",
+	want := fmt.Sprintf(
+		"the cluster's level is %d, but this binary supports only %d: install a newer release",
 		Level+1, Level)
 	if err := x.s.Err(); !errors.Is(err, ErrLevel) || err.Error() != want {
 		t.Errorf("the replica says %v", err)
@@ -41,7 +42,7 @@ func TestSnapshotBeyondThisProgram(t *testing.T) {
 	b := encode(t, levelState(t))
 	binary.BigEndian.PutUint16(b[len(snapshotMagic):], snapshotNewest+1)
 	_, err := Decode(bytes.NewReader(resum(b)))
-	want := fmt.Sprintf("the cluster's level is %d, this program knows %d", Level+1, Level)
+	want := fmt.Sprintf("the cluster's level is %d, but this binary supports only %d", Level+1, Level)
 	if !errors.Is(err, ErrLevel) || !errors.Is(err, ErrSnapshot) ||
 		!strings.Contains(err.Error(), want) {
 		t.Errorf("got %v", err)

@@ -88,15 +88,16 @@ func (c *call) publishLibrary(m *raftlogv1.PublishLibrary) *Error {
 			return nil
 		}
 		if newest.Serial >= next.Serial {
-			return refuse(CodeSerialUsed, "serial", "%d is not above %d, the newest of %q", next.Serial,
-				newest.Serial, old.Name)
+			return refuse(CodeSerialUsed, "serial", "%d is not above %d, the newest serial number of %q",
+				next.Serial, newest.Serial, old.Name)
 		}
 		library = old.clone()
 	} else if len(c.libraries) >= LibrariesMax {
 		return refuse(CodeLibraryLimit, "name", "%d libraries are published", len(c.libraries))
 	}
 	if other, _, ok := c.edition(next.Header); ok {
-		return refuse(CodeInvalidArgument, "header_digest", "it is that of %q already", other.Name)
+		return refuse(CodeInvalidArgument, "header_digest", "the header already belongs to %q",
+			other.Name)
 	}
 	c.note("publish_library", "name", library.Name, "serial", next.Serial, "header", next.Header)
 	library.Editions = append(library.Editions, next)
@@ -117,7 +118,7 @@ func (c *call) parseEdition(m *raftlogv1.PublishLibrary) (Edition, *Error) {
 		return Edition{}, err
 	}
 	if m.GetSerial() == 0 {
-		return Edition{}, refuse(CodeInvalidArgument, "serial", "0 is no serial number")
+		return Edition{}, refuse(CodeInvalidArgument, "serial", "0 is not a valid serial number")
 	}
 	header, err := parseDigest("header_digest", m.GetHeaderDigest())
 	if err != nil {
@@ -127,7 +128,7 @@ func (c *call) parseEdition(m *raftlogv1.PublishLibrary) (Edition, *Error) {
 		return Edition{}, err
 	}
 	if n := len(m.GetPartDigests()); n == 0 || n > PartsMax {
-		return Edition{}, refuse(CodeInvalidArgument, "part_digests", "%d parts instead of 1 to %d", n,
+		return Edition{}, refuse(CodeInvalidArgument, "part_digests", "%d parts, expected 1 to %d", n,
 			PartsMax)
 	}
 	e := Edition{Serial: m.GetSerial(), Header: header, PublishedMS: c.nowMS}
@@ -138,7 +139,7 @@ func (c *call) parseEdition(m *raftlogv1.PublishLibrary) (Edition, *Error) {
 		}
 		if i > 0 && compareDigests(e.Parts[i-1], d) >= 0 {
 			return Edition{}, refuse(CodeInvalidArgument, "part_digests",
-				"they are not sorted and unique")
+				"the list is not sorted or has duplicates")
 		}
 		if err := c.holdPublic("part_digests", d, BlobLibrary); err != nil {
 			return Edition{}, err
@@ -233,19 +234,19 @@ func (s *State) checkLibraries(brains map[string]bool) error {
 	for name, l := range s.libraries {
 		if l.Name != name || !abi.ValidName(name) || l.Author.IsZero() || brains[name] ||
 			len(l.Editions) == 0 || len(l.Editions) > EditionsMax {
-			return broken("library %q has impossible fields", name)
+			return broken("library %q has invalid fields", name)
 		}
 		for i := range l.Editions {
 			e := &l.Editions[i]
 			if e.Serial == 0 || headers[e.Header] || len(e.Parts) == 0 || e.PublishedMS > s.nowMS ||
 				(i > 0 && (l.Editions[i-1].Serial >= e.Serial ||
 					l.Editions[i-1].PublishedMS > e.PublishedMS)) {
-				return broken("library %q has an impossible collection %d", name, e.Serial)
+				return broken("library %q has an invalid collection %d", name, e.Serial)
 			}
 			headers[e.Header] = true
 			for j, d := range e.blobs() {
 				if b, ok := s.blobs[d]; !ok || !b.Kinds.Has(BlobLibrary) {
-					return broken("collection %d of library %q misses blob %s", e.Serial, name, d)
+					return broken("collection %d of library %q is missing blob %s", e.Serial, name, d)
 				}
 				if j > 1 && compareDigests(e.Parts[j-2], d) >= 0 {
 					return broken("collection %d of library %q has unsorted parts", e.Serial, name)

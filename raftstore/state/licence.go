@@ -84,9 +84,9 @@ func (s *State) needSlot(author abi.Address, id abi.BrainID) *Error {
 	case !s.network.terms.Licences:
 		return nil
 	case !ok:
-		return refuse(CodeLicenceNeeded, "brain", "nobody has a licence for slot %d", id)
+		return refuse(CodeLicenceNeeded, "brain", "no account has a licence for slot %d", id)
 	case l.Released:
-		return refuse(CodeLicenceNeeded, "brain", "the licence for slot %d was given back", id)
+		return refuse(CodeLicenceNeeded, "brain", "the licence for slot %d was released", id)
 	case l.Owner != author && !admin:
 		return refuse(CodeLicenceNeeded, "brain", "%s has the licence for slot %d", l.Owner, id)
 	}
@@ -108,7 +108,7 @@ func (c *call) ownLicence(number uint32) (abi.BrainID, Licence, *Error) {
 	id := abi.BrainID(min(number, abi.BrainsMax+1))
 	l, ok := c.network.licences[id]
 	if !ok || l.Owner != c.signer {
-		return 0, l, refuse(CodeLicenceNeeded, "brain", "%s has no licence %d", c.signer, number)
+		return 0, l, refuse(CodeLicenceNeeded, "brain", "%s does not own licence %d", c.signer, number)
 	}
 	return id, l, nil
 }
@@ -153,18 +153,18 @@ func (s *State) checkLicences() error {
 			(l.Paid == 0) != (l.Route == RouteGranted) || l.SinceMS > s.nowMS ||
 			(l.LockedUntilMS != 0) != (l.Route == RouteStake) ||
 			(l.Released && (!s.inUse(id) || !s.brains[id].Retired)) {
-			return broken("licence %d has impossible fields", id)
+			return broken("licence %d has invalid fields", id)
 		}
 		if l.Route == RouteStake {
 			locked += l.Paid
 		}
 	}
 	if n := s.network.books.pots[potLocked]; n != locked {
-		return broken("%d micro-units are locked, and %d were staked", n, locked)
+		return broken("%d micro-units are locked, but %d were staked", n, locked)
 	}
 	if !s.network.terms.Licences {
 		if n := len(s.network.licences); n > 0 {
-			return broken("%d licences are there without a use", n)
+			return broken("%d licences exist although the terms require none", n)
 		}
 		return nil
 	}

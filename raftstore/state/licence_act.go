@@ -15,9 +15,9 @@ func (c *call) mintBrain(m *raftlogv1.MintBrain) *Error {
 	id := c.freeNumber()
 	switch {
 	case !c.network.terms.Licences:
-		return refuse(CodeNoUnits, "", "a slot takes no licence in this cluster")
+		return refuse(CodeNoUnits, "", "slots do not require a licence in this cluster")
 	case route != RouteBurn && route != RouteStake:
-		return refuse(CodeInvalidArgument, "route", "%d is no way to a licence", m.GetRoute())
+		return refuse(CodeInvalidArgument, "route", "%d is not a valid mint route", m.GetRoute())
 	case id == 0:
 		return refuse(CodeBrainLimit, "", "all %d licences are taken", abi.BrainsMax)
 	}
@@ -55,10 +55,10 @@ func (c *call) transferBrain(m *raftlogv1.TransferBrain) *Error {
 	case err != nil:
 		return err
 	case l.Route == RouteStake:
-		return refuse(CodeLicenceLocked, "brain", "licence %d is staked for: it stays with its owner, "+
-			"who can give it back", id)
+		return refuse(CodeLicenceLocked, "brain",
+			"licence %d is staked: its owner can release it but not transfer it", id)
 	case l.Released:
-		return refuse(CodeLicenceLocked, "brain", "licence %d was given back", id)
+		return refuse(CodeLicenceLocked, "brain", "licence %d was released", id)
 	}
 	c.resp.Brain = id
 	if to == l.Owner {

@@ -33,13 +33,13 @@ func (c *call) setPrice(m *raftlogv1.SetPrice) *Error {
 	case !c.inUse(id):
 		return refuse(CodeUnknownBrain, "brain", "slot %d is free", m.GetBrain())
 	case m.GetPrice() > UnitsMax:
-		return refuse(CodeInvalidArgument, "price", "%s units are more than there can be",
+		return refuse(CodeInvalidArgument, "price", "%s units exceed the maximum supply",
 			typed.Amount(m.GetPrice()))
 	}
 	b := c.brains[id]
 	if owner := c.ownerOf(b); c.signer != owner && !c.may(c.signer, RoleAdmin) {
-		return refuse(CodePermissionDenied, "", "Brain %d belongs to %s, and %s is no admin", id, owner,
-			c.signer)
+		return refuse(CodePermissionDenied, "", "Brain %d belongs to %s, and %s is not an admin", id,
+			owner, c.signer)
 	}
 	c.resp.Brain = id
 	if c.network.prices[id] == m.GetPrice() {
@@ -59,7 +59,7 @@ func (c *call) setPrice(m *raftlogv1.SetPrice) *Error {
 func (s *State) checkPrices() error {
 	for id, price := range s.network.prices {
 		if !s.inUse(id) || price == 0 || price > UnitsMax {
-			return broken("slot %d has an impossible price", id)
+			return broken("slot %d has an invalid price", id)
 		}
 	}
 	return nil

@@ -20,15 +20,15 @@ func (c *call) addToken(m *raftlogv1.AddToken) *Error {
 		return err
 	}
 	if e := m.GetExpiresMs(); e <= c.nowMS || e > c.nowMS+TokenLifeMaxMS {
-		return refuse(CodeInvalidArgument, "expires_ms", "%d is not within %d ms from now, %d", e,
-			TokenLifeMaxMS, c.nowMS)
+		return refuse(CodeInvalidArgument, "expires_ms",
+			"%d is not within %d ms after the current time, %d", e, TokenLifeMaxMS, c.nowMS)
 	}
 	t := token{
 		digest: digest, expiresMS: m.GetExpiresMs(), voter: m.GetVoter(), miner: m.GetMiner(),
 		validator: m.GetValidator(),
 	}
 	if !t.voter && !t.miner && !t.validator {
-		return refuse(CodeInvalidArgument, "voter", "the token is for a node that does nothing")
+		return refuse(CodeInvalidArgument, "voter", "the token grants no role")
 	}
 	old, known := c.tokens[digest]
 	if known && old == t {
@@ -42,7 +42,7 @@ func (c *call) addToken(m *raftlogv1.AddToken) *Error {
 		}
 	}
 	if waiting >= TokensMax {
-		return refuse(CodeTokenTableFull, "", "%d tokens are waiting", waiting)
+		return refuse(CodeTokenTableFull, "", "%d tokens are still unused", waiting)
 	}
 	for d, old := range c.tokens {
 		if old.expiresMS < c.nowMS {
@@ -94,7 +94,7 @@ func (s *State) checkJoin(m *raftlogv1.JoinNode) (NodeRecord, *Error) {
 	}
 	if old, ok := s.nodes[record.Address]; ok {
 		if old.NodeRecord != record {
-			return record, refuse(CodeNodeConflict, "node", "%s is a member with another record",
+			return record, refuse(CodeNodeConflict, "node", "%s is already a member with a different record",
 				record.Address)
 		}
 		return record, nil
@@ -108,11 +108,12 @@ func (s *State) checkJoin(m *raftlogv1.JoinNode) (NodeRecord, *Error) {
 		return record, refuse(CodeTokenRefused, "token_secret", "the token expired %d ms ago",
 			s.nowMS-t.expiresMS)
 	case record.Endpoint == "":
-		return record, refuse(CodeInvalidArgument, "node", "other nodes cannot reach it")
+		return record, refuse(CodeInvalidArgument, "node",
+			"the node has no endpoint, so other nodes cannot reach it")
 	case record.Voter && !t.voter, record.Miner && !t.miner,
 		record.Validator && !t.validator && !s.roles[record.Address].Has(RoleValidator):
-		return record, refuse(CodeTokenRefused, "node", "the token does not let %s do all of that",
-			record.Address)
+		return record, refuse(CodeTokenRefused, "node",
+			"the token does not grant %s all the requested roles", record.Address)
 	case record.Voter && s.voters() >= VotersMax:
 		return record, refuse(CodeVoterLimit, "node", "%d nodes vote", s.voters())
 	}
@@ -201,7 +202,7 @@ func (c *call) changeNode(m *raftlogv1.ChangeNode) *Error {
 	}
 	old, ok := c.nodes[record.Address]
 	if !ok {
-		return refuse(CodeUnknownNode, "node", "%s is no member", record.Address)
+		return refuse(CodeUnknownNode, "node", "%s is not a member", record.Address)
 	}
 	if err := c.needSelfOrAdmin(record.Address); err != nil {
 		return err
@@ -227,13 +228,14 @@ func (c *call) changeNode(m *raftlogv1.ChangeNode) *Error {
 		return c.needSigned()
 	case record.Region != old.Region && !c.trusted():
 		// Moving costs a look at every blob, and gives access to what is bound to a region.
-		return refuse(CodePermissionDenied, "node", "%s may not move by itself", c.signer)
+		return refuse(CodePermissionDenied, "node", "%s may not change its own region", c.signer)
 	case record.Voter && !old.Voter && c.voters() >= VotersMax:
 		return refuse(CodeVoterLimit, "node", "%d nodes vote", c.voters())
 	case !record.Voter && old.Voter && c.voters() == 1:
 		return refuse(CodeLastVoter, "node", "%s is the only voter", record.Address)
 	case record.Endpoint == "" && old.Endpoint != "":
-		return refuse(CodeInvalidArgument, "node", "other nodes could not reach it any more")
+		return refuse(CodeInvalidArgument, "node",
+			"without an endpoint, other nodes could not reach the node")
 	}
 	c.noteFor(record.Address, "change_node", "node", record.Address, "endpoint", record.Endpoint,
 		"roles", roleWords(record.Voter, record.Miner, record.Validator), "region", record.Region)
@@ -299,7 +301,7 @@ func (c *call) dropNode(who abi.Address) *Error {
 	n, ok := c.nodes[who]
 	switch {
 	case !ok:
-		return refuse(CodeUnknownNode, "address", "%s is no member", who)
+		return refuse(CodeUnknownNode, "address", "%s is not a member", who)
 	case n.Voter && c.voters() == 1:
 		return refuse(CodeLastVoter, "address", "%s is the only voter", who)
 	}
@@ -327,7 +329,7 @@ func (c *call) releaseNode(m *raftlogv1.ReleaseNode) *Error {
 	}
 	old, ok := c.nodes[who]
 	if !ok {
-		return refuse(CodeUnknownNode, "address", "%s is no member", who)
+		return refuse(CodeUnknownNode, "address", "%s is not a member", who)
 	}
 	if old.Released {
 		// It has leased nothing since: that would have cleared the mark.

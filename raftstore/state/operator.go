@@ -24,9 +24,9 @@ func (s *State) parseOperator(field string, m *raftlogv1.NodeRecord, r *NodeReco
 	}
 	switch {
 	case since < 0 || since > timeMaxMS:
-		return refuse(CodeInvalidArgument, field, "%d is no time", since)
+		return refuse(CodeInvalidArgument, field, "%d is not a valid time", since)
 	case since == 0 && len(m.GetAccount())+len(m.GetAccountSignature()) > 0:
-		return refuse(CodeInvalidArgument, field, "it says not since when it works for an account")
+		return refuse(CodeInvalidArgument, field, "the operator account has no start time")
 	case since > 0 && !s.signedAccount(r.Address, r.Account, since, m.GetAccountSignature()):
 		return refuse(CodeNotSigned, field, "%s has not signed that it works for %s", r.Address,
 			r.Account)

@@ -55,14 +55,16 @@ func (c *call) charge(t *Task, m *raftlogv1.SubmitTask) *Error {
 		return refuse(CodePriceRose, "max_price", "a run costs %s units, the order allows %s",
 			typed.Amount(price), typed.Amount(m.GetMaxPrice()))
 	case c.signer != t.Client:
-		return refuse(CodePermissionDenied, "client", "nobody orders for %s what costs something",
-			t.Client)
+		return refuse(CodePermissionDenied, "client",
+			"only %s itself may order its tasks that have a price", t.Client)
 	case paidOn == ledger.PaidOnProof && !t.Attestation.Asked():
 		return refuse(CodeInvalidArgument, "attestation",
-			"runs are paid here when their proof was accepted: ask for one, as `--attest later` does")
+			"this cluster pays for a run once its proof is accepted: request a proof, for example with "+
+				"`--attest later`")
 	case paidOn == ledger.PaidOnProof && !c.canBeJudged(t.Regions):
 		return refuse(CodeNoValidator, "",
-			"too few operators judge proofs%s beside the one whose nodes run it", inWords(t.Regions))
+			"too few operators validate proofs%s besides the one whose nodes run the task",
+			inWords(t.Regions))
 	}
 	if err := c.checkOrder(m); err != nil {
 		return err
@@ -167,7 +169,7 @@ func (s *State) checkPayments() error {
 			(x.Price == 0) != x.Payer.IsZero() ||
 			(x.Price > 0 && !t.Current().Node.IsZero() && x.Operator.IsZero()) ||
 			!slices.IsSortedFunc(x.Against, compareAddresses) {
-			return broken("task %s has an impossible price", t.ID)
+			return broken("task %s has an invalid price", t.ID)
 		}
 		if t.Open() {
 			open[x.Payer] += x.Price
@@ -175,7 +177,7 @@ func (s *State) checkPayments() error {
 	}
 	for node, x := range b.backings {
 		if _, there := s.nodes[node]; !there || x == (Backing{}) || (x.Bond > 0) != !x.Owner.IsZero() {
-			return broken("node %s has an impossible bond", node)
+			return broken("node %s has an invalid bond", node)
 		}
 		bonds[x.Owner] += x.Bond
 	}

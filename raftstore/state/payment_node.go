@@ -42,7 +42,7 @@ func (c *call) setBond(m *raftlogv1.SetBond) *Error {
 	case c.network.terms.Free():
 		return refuse(CodeNoUnits, "", "this cluster has no units")
 	case !member:
-		return refuse(CodeUnknownNode, "node", "%s is no member", node)
+		return refuse(CodeUnknownNode, "node", "%s is not a member", node)
 	case c.operatorOf(node) != c.signer:
 		return refuse(CodeNotOperator, "node", "%s works for %s, not for %s", node,
 			c.operatorOf(node), c.signer)
@@ -103,15 +103,15 @@ func (s *State) mayEarn(t *Task, n *Node) *Error {
 	need := s.bondFor(s.taken[n.Address] + t.Charge.Price)
 	switch {
 	case backing.BarredMS > s.nowMS:
-		return refuse(CodeNodeLapsed, "node", "%s let %d leases lapse; it may take the next one at %d",
+		return refuse(CodeNodeLapsed, "node", "%s let %d leases expire; it may take the next one at %d",
 			n.Address, backing.Lapses, backing.BarredMS)
 	case need > backing.Bond:
-		return refuse(CodeBondTooSmall, "node", "%s units stand behind %s, %s are needed",
+		return refuse(CodeBondTooSmall, "node", "%s units are bonded for %s, but %s are needed",
 			typed.Amount(backing.Bond), n.Address, typed.Amount(need))
 	case slices.Contains(t.Charge.Against, operator):
 		return refuse(CodeNodeBarred, "node", "%s rejected a proof of task %s", operator, t.ID)
 	case t.Charge.PaidOn == ledger.PaidOnProof && !s.canJudge(operator, t.Regions):
-		return refuse(CodeNoValidator, "node", "too few operators beside %s judge proofs%s", operator,
+		return refuse(CodeNoValidator, "node", "too few operators besides %s validate proofs%s", operator,
 			inWords(t.Regions))
 	}
 	return nil
@@ -223,7 +223,8 @@ func (s *State) mayJudgeForPay(t *Task, validator abi.Address) *Error {
 	}
 	for i := range t.Attestation.Verdicts {
 		if who := t.Attestation.Verdicts[i].Validator; s.operatorOf(who) == operator {
-			return refuse(CodeAttestationEnded, "validator", "%s judged it for %s", who, operator)
+			return refuse(CodeAttestationEnded, "validator", "%s already gave a verdict for %s", who,
+				operator)
 		}
 	}
 	return nil

@@ -21,7 +21,8 @@ func (p Policy) with(next Policy, changed []uint32) (Policy, *Error) {
 	to, from := p.fields(), next.fields()
 	for i, number := range changed {
 		if number == 0 || int(number) > len(to) || (i > 0 && changed[i-1] >= number) {
-			return p, refuse(CodeInvalidArgument, "changed", "%d is no field, or out of order", number)
+			return p, refuse(CodeInvalidArgument, "changed", "field number %d is unknown or out of order",
+				number)
 		}
 		copyField(to[number-1], from[number-1])
 	}

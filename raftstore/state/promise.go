@@ -112,7 +112,7 @@ func (s *State) countPromise(old, t *Task) {
 func checkPromise(t *Task) error {
 	a := &t.Attestation
 	if t.ProofLater && (!a.Asked() || t.Charge.Price > 0) {
-		return broken("task %s has an impossible promise", t.ID)
+		return broken("task %s has an invalid promise", t.ID)
 	}
 	if t.Confirmed && !t.State.Ended() {
 		return broken("task %s is %s, and its client has the answer", t.ID, t.State)

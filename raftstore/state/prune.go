@@ -16,7 +16,7 @@ func (c *call) pruneTasks(m *raftlogv1.PruneTasks) *Error {
 		return err
 	}
 	if m.GetEndedBeforeMs() < 0 {
-		return refuse(CodeInvalidArgument, "ended_before_ms", "%d is no time",
+		return refuse(CodeInvalidArgument, "ended_before_ms", "%d is not a valid time",
 			m.GetEndedBeforeMs())
 	}
 	scope := PruneScope(m.GetScope())

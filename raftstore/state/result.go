@@ -80,20 +80,21 @@ func parseResult(m *raftlogv1.FinishTask) (r Result, err *Error) {
 		return r, err
 	}
 	if n := len(m.GetCounters()); n > CountersMax {
-		return r, refuse(CodeInvalidArgument, "counters", "%d counters, the most is %d", n,
+		return r, refuse(CodeInvalidArgument, "counters", "%d counters, the limit is %d", n,
 			CountersMax)
 	}
 	last := ""
 	for _, x := range m.GetCounters() {
 		if !abi.ValidName(x.GetName()) || x.GetName() <= last {
-			return r, refuse(CodeInvalidArgument, "counters", "the names are not sorted and unique")
+			return r, refuse(CodeInvalidArgument, "counters",
+				"the names are invalid, not sorted or not unique")
 		}
 		last = x.GetName()
 		r.Counters = append(r.Counters, Counter{x.GetName(), x.GetValue()})
 	}
 	r.Engine = m.GetEngine()
 	if r.Engine != "" && !validEngine(r.Engine) {
-		return r, refuse(CodeInvalidArgument, "engine", "%.80q is no engine's name", r.Engine)
+		return r, refuse(CodeInvalidArgument, "engine", "%.80q is not a valid engine name", r.Engine)
 	}
 	return r, nil
 }
@@ -101,14 +102,15 @@ func parseResult(m *raftlogv1.FinishTask) (r Result, err *Error) {
 // parseTimings reads timings that are sorted by name already.
 func parseTimings(list []*raftlogv1.PhaseTiming) ([]Timing, *Error) {
 	if n := len(list); n > TimingsMax {
-		return nil, refuse(CodeInvalidArgument, "timings", "%d timings, the most is %d", n,
+		return nil, refuse(CodeInvalidArgument, "timings", "%d timings, the limit is %d", n,
 			TimingsMax)
 	}
 	var out []Timing
 	last := ""
 	for _, x := range list {
 		if !abi.ValidName(x.GetName()) || x.GetName() <= last {
-			return nil, refuse(CodeInvalidArgument, "timings", "the names are not sorted and unique")
+			return nil, refuse(CodeInvalidArgument, "timings",
+				"the names are invalid, not sorted or not unique")
 		}
 		last = x.GetName()
 		out = append(out, Timing{x.GetName(), x.GetMicros()})

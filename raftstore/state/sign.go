@@ -10,10 +10,11 @@ import (
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 )
 
-// NewSignedCommand is [NewCommand] for somebody who has his key at hand, in the cluster with that
-// id. It signs what replicas check: an act, an order with a price, a verdict, and, beside the body,
-// what only admins and owners of Brains may do. The nonce of an act has [NonceBytesMax] bytes, any
-// other has [NonceBytesMin]; it expires on a whole second.
+// NewSignedCommand is [NewCommand] for a caller that holds the signer's key. It signs, for the
+// given cluster, the data that replicas verify: a signed transaction, an order with a price, a
+// verdict, and the commands reserved for admins and Brain owners. The nonce of a signed
+// transaction has [NonceBytesMax] bytes and any other has [NonceBytesMin]. The expiry must be a
+// whole second.
 func NewSignedCommand[B Body](
 	r Request, cluster string, sign func(abi.Digest) attest.Signature, body B,
 ) (*raftlogv1.Command, error) {
@@ -44,8 +45,8 @@ func NewSignedCommand[B Body](
 	return cmd, err
 }
 
-// SignBeside adds to a command what its signer signs beside the body, if replicas may ask for that.
-// It is for clusters whose level has receipts: others refuse the signature.
+// SignBeside adds the signer's detached signature to a command if replicas may require one. Use it
+// only in clusters whose level has receipts; lower levels refuse the signature.
 func SignBeside(
 	cmd *raftlogv1.Command, cluster string, sign func(abi.Digest) attest.Signature,
 ) {

@@ -164,7 +164,7 @@ func Decode(r io.Reader) (*State, error) {
 		s.adoptNodes()
 	}
 	if len(s.tasks) != len(im.tasks) {
-		c.failf("a task id is there twice")
+		c.failf("duplicate task id")
 		return nil, c.err
 	}
 	s.rebuild()
@@ -182,7 +182,7 @@ const PrefixBytes = len(snapshotMagic) + 2
 func EncodedLevel(prefix [PrefixBytes]byte) (int, error) {
 	version := binary.BigEndian.Uint16(prefix[len(snapshotMagic):])
 	if string(prefix[:len(snapshotMagic)]) != snapshotMagic || version < snapshotOldest {
-		return 0, fmt.Errorf("%w: it does not begin as a state does", ErrSnapshot)
+		return 0, fmt.Errorf("%w: the header is invalid", ErrSnapshot)
 	}
 	return levelOf(version), nil
 }
@@ -215,7 +215,7 @@ func (im *image) code(c *coder) {
 	switch {
 	case c.err != nil:
 	case string(magic) != snapshotMagic || c.version < snapshotOldest:
-		c.failf("it is no state of version %d to %d", snapshotOldest, snapshotNewest)
+		c.failf("not a state of version %d to %d", snapshotOldest, snapshotNewest)
 	case c.version > snapshotNewest:
 		c.failf("%w", CheckLevel(levelOf(c.version)))
 	}

@@ -290,8 +290,8 @@ func addCount[K comparable](m map[K]uint32, k K, delta int) {
 	m[k] = uint32(n)
 }
 
-// Freeze returns a picture of the state that later entries do not change. It copies
-// pointers only: about 50 ns for each record.
+// Freeze returns a snapshot of the state that later entries do not change. It copies only
+// pointers, which takes about 50 ns per record.
 func (s *State) Freeze() *Frozen {
 	return &Frozen{
 		index: s.index, nowMS: s.nowMS, level: s.level, clusterID: s.clusterID, policy: s.policy,
@@ -306,8 +306,7 @@ func (s *State) Freeze() *Frozen {
 	}
 }
 
-// Frozen is a consistent picture of a [State]. It is immutable and safe for concurrent
-// use.
+// Frozen is a consistent snapshot of a [State]. It is immutable and safe for concurrent use.
 type Frozen struct {
 	index     Index
 	nowMS     int64

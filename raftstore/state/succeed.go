@@ -10,7 +10,7 @@ import (
 )
 
 // ErrSucceed is returned by [State.Succeed] for a cluster that is in use.
-var ErrSucceed = errors.New("a backup of another cluster is for a new one")
+var ErrSucceed = errors.New("a backup of another cluster can only be restored into a new cluster")
 
 // Succeed makes a state from the backup of a cluster whose machines are all lost that of a new
 // cluster, which has nodes and admins and nothing else. Who holds which role, the policy, the
@@ -19,7 +19,7 @@ var ErrSucceed = errors.New("a backup of another cluster is for a new one")
 // level stay those of the new cluster: clients see that it is another one.
 func (s *State) Succeed(now *Frozen) error {
 	if len(now.brains)+len(now.tasks)+len(now.libraries) > 0 {
-		return fmt.Errorf("%w: this one has %d Brains, %d tasks and %d libraries already", ErrSucceed,
+		return fmt.Errorf("%w: this one already has %d Brains, %d tasks and %d libraries", ErrSucceed,
 			len(now.brains), len(now.tasks), len(now.libraries))
 	}
 	s.clusterID, s.level = now.clusterID, max(s.level, now.level)

@@ -99,14 +99,14 @@ func (c *call) parseTask(m *raftlogv1.SubmitTask) (*Task, *Error) {
 		ProofVersion: m.GetProofVersion(), ProofLater: m.GetProofLater(), Detached: m.GetDetached(),
 	}
 	if len(t.IdempotencyKey) > IdempotencyKeyBytesMax {
-		return nil, refuse(CodeInvalidArgument, "idempotency_key", "%d bytes, the most is %d",
+		return nil, refuse(CodeInvalidArgument, "idempotency_key", "%d bytes, the limit is %d",
 			len(t.IdempotencyKey), IdempotencyKeyBytesMax)
 	}
 	if t.ID, err = parseTaskID(m.GetTaskId()); err != nil {
 		return nil, err
 	}
 	if m.GetBrain() == 0 || m.GetBrain() > abi.BrainsMax {
-		return nil, refuse(CodeUnknownBrain, "brain", "%d is no slot", m.GetBrain())
+		return nil, refuse(CodeUnknownBrain, "brain", "%d is not a valid slot", m.GetBrain())
 	}
 	t.Brain = abi.BrainID(m.GetBrain())
 	if t.Module, err = parseDigest("module_digest", m.GetModuleDigest()); err != nil {
@@ -149,8 +149,8 @@ func (c *call) placeTask(t *Task) *Error {
 			continue
 		}
 		if !within(b.Regions, asked) {
-			return refuse(CodeWrongRegion, x.Name, "%s may lie in %q, the task is bound to %q",
-				x.Digest, b.Regions, asked)
+			return refuse(CodeWrongRegion, x.Name,
+				"%s may only be stored in %q, but the task is bound to %q", x.Digest, b.Regions, asked)
 		}
 		if len(b.Regions) == 0 {
 			continue
@@ -163,8 +163,8 @@ func (c *call) placeTask(t *Task) *Error {
 			t.Regions = b.Regions
 		}
 		if len(t.Regions) == 0 {
-			return refuse(CodeWrongRegion, x.Name, "no region may have %s and the rest of the task",
-				x.Digest)
+			return refuse(CodeWrongRegion, x.Name,
+				"no region is allowed for both %s and the rest of the task", x.Digest)
 		}
 	}
 	return nil
@@ -175,7 +175,7 @@ func (c *call) checkCopies(t *Task) *Error {
 	for _, x := range t.needs() {
 		b := c.blobs[x.Digest]
 		if want := c.copiesWanted(b.Regions); len(b.Holders) < want {
-			return refuse(CodeTooFewCopies, x.Name, "%d nodes hold %s instead of %d",
+			return refuse(CodeTooFewCopies, x.Name, "%d nodes hold %s, but %d are required",
 				len(b.Holders), x.Digest, want)
 		}
 	}
@@ -192,10 +192,10 @@ func parseAsked(m *raftlogv1.SubmitTask, t *Task) *Error {
 	case raftlogv1.AttestationPolicy_ATTESTATION_POLICY_UNSPECIFIED,
 		raftlogv1.AttestationPolicy_ATTESTATION_POLICY_NONE:
 		if !pinned.IsZero() {
-			return refuse(CodeInvalidArgument, "setup_digest", "no proof is asked for")
+			return refuse(CodeInvalidArgument, "setup_digest", "the task does not request a proof")
 		}
 		if t.ProofLater {
-			return refuse(CodeInvalidArgument, "proof_later", "no proof is asked for")
+			return refuse(CodeInvalidArgument, "proof_later", "the task does not request a proof")
 		}
 		return nil
 	case raftlogv1.AttestationPolicy_ATTESTATION_POLICY_PROOF:
@@ -266,11 +266,11 @@ func (c *call) checkQuota(client abi.Address) *Error {
 	case len(c.network.journal.open) >= ReceiptsOpenMax:
 		return c.receiptsWait()
 	case len(c.tasks) >= c.share(client, TasksMax):
-		return refuse(CodeTaskTableFull, "", "%d tasks are kept", len(c.tasks))
+		return refuse(CodeTaskTableFull, "", "the task table holds %d tasks", len(c.tasks))
 	case int(c.liveTotal) >= live:
-		return refuse(CodeQueueFull, "", "%d tasks are open, the most is %d", c.liveTotal, live)
+		return refuse(CodeQueueFull, "", "%d tasks are open, the limit is %d", c.liveTotal, live)
 	case c.live[client] >= c.policy.LiveTasksPerClientMax:
-		return refuse(CodeClientQuota, "client", "%d tasks of %s are open, the most is %d",
+		return refuse(CodeClientQuota, "client", "%d tasks of %s are open, the limit is %d",
 			c.live[client], client, c.policy.LiveTasksPerClientMax)
 	}
 	return nil
@@ -338,7 +338,8 @@ func (c *call) cancelTask(m *raftlogv1.CancelTask) *Error {
 	}
 	if t.Charge.Price > 0 && t.State != TaskQueued {
 		return refuse(CodeTaskNotQueued, "task_id",
-			"a node runs task %s for its price; it can be cancelled only as long as it waits", t.ID)
+			"a node is running task %s, which has a price; it can be cancelled only while it is queued",
+			t.ID)
 	}
 	c.noteFor(t.Client, "cancel_task", "task", t.ID)
 	c.endTask(*t, TaskCancelled)

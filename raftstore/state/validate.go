@@ -27,7 +27,7 @@ func validEngine(s string) bool {
 func parseDigest(field string, b []byte) (abi.Digest, *Error) {
 	d, err := abi.DigestFromBytes(b)
 	if err != nil || d.IsZero() {
-		return abi.Digest{}, refuse(CodeInvalidArgument, field, "%d bytes are no digest", len(b))
+		return abi.Digest{}, refuse(CodeInvalidArgument, field, "invalid digest of %d bytes", len(b))
 	}
 	return d, nil
 }
@@ -42,7 +42,7 @@ func parseOptionalDigest(field string, b []byte) (abi.Digest, *Error) {
 
 func parseTaskID(b []byte) (abi.TaskID, *Error) {
 	if len(b) != abi.DigestBytes || isZero(b) {
-		return abi.TaskID{}, refuse(CodeInvalidArgument, "task_id", "%d bytes are no task id",
+		return abi.TaskID{}, refuse(CodeInvalidArgument, "task_id", "invalid task id of %d bytes",
 			len(b))
 	}
 	return abi.TaskID(b), nil
@@ -50,7 +50,7 @@ func parseTaskID(b []byte) (abi.TaskID, *Error) {
 
 func parseAddress(field string, b []byte) (abi.Address, *Error) {
 	if len(b) != abi.AddressBytes || isZero(b) {
-		return abi.Address{}, refuse(CodeInvalidArgument, field, "%d bytes are no address", len(b))
+		return abi.Address{}, refuse(CodeInvalidArgument, field, "invalid address of %d bytes", len(b))
 	}
 	return abi.Address(b), nil
 }
@@ -58,7 +58,7 @@ func parseAddress(field string, b []byte) (abi.Address, *Error) {
 // parseArgs reads public arguments that are sorted by name already.
 func parseArgs(field string, list []*raftlogv1.Arg) (abi.Args, *Error) {
 	if len(list) > ArgsMax {
-		return nil, refuse(CodeInvalidArgument, field, "%d arguments, the most is %d", len(list),
+		return nil, refuse(CodeInvalidArgument, field, "%d arguments, the limit is %d", len(list),
 			ArgsMax)
 	}
 	var args abi.Args
@@ -68,7 +68,7 @@ func parseArgs(field string, list []*raftlogv1.Arg) (abi.Args, *Error) {
 	sorted, err := abi.NewArgs(args)
 	if err != nil || !slices.Equal(sorted, args) {
 		return nil, refuse(CodeInvalidArgument, field,
-			"the arguments are not names, sorted and without repetition")
+			"the argument names are invalid, not sorted or not unique")
 	}
 	return args, nil
 }
@@ -76,7 +76,7 @@ func parseArgs(field string, list []*raftlogv1.Arg) (abi.Args, *Error) {
 // parseNamedBlobs reads blobs that are sorted by name already.
 func parseNamedBlobs(field string, list []*raftlogv1.NamedDigest, most int) ([]NamedBlob, *Error) {
 	if len(list) == 0 || len(list) > most {
-		return nil, refuse(CodeInvalidArgument, field, "%d blobs instead of 1 to %d", len(list),
+		return nil, refuse(CodeInvalidArgument, field, "%d blobs, expected 1 to %d", len(list),
 			most)
 	}
 	out := make([]NamedBlob, 0, len(list))
@@ -89,7 +89,7 @@ func parseNamedBlobs(field string, list []*raftlogv1.NamedDigest, most int) ([]N
 			return nil, err
 		}
 		if i > 0 && out[i-1].Name >= b.GetName() {
-			return nil, refuse(CodeInvalidArgument, field, "the names are not sorted and unique")
+			return nil, refuse(CodeInvalidArgument, field, "the names are invalid, not sorted or not unique")
 		}
 		out = append(out, NamedBlob{b.GetName(), d})
 	}
@@ -99,11 +99,12 @@ func parseNamedBlobs(field string, list []*raftlogv1.NamedDigest, most int) ([]N
 // parseRegions reads regions that are sorted already.
 func parseRegions(list []string) ([]string, *Error) {
 	if len(list) > RegionsMax {
-		return nil, refuse(CodeInvalidArgument, "regions", "%d regions, the most is %d", len(list),
+		return nil, refuse(CodeInvalidArgument, "regions", "%d regions, the limit is %d", len(list),
 			RegionsMax)
 	}
 	if !validRegions(list) {
-		return nil, refuse(CodeInvalidArgument, "regions", "they are not names, sorted and unique")
+		return nil, refuse(CodeInvalidArgument, "regions",
+			"the region names are invalid, not sorted or not unique")
 	}
 	return slices.Clip(slices.Clone(list)), nil
 }
@@ -133,7 +134,7 @@ func parseNode(field string, m *raftlogv1.NodeRecord) (NodeRecord, *Error) {
 		return r, err
 	}
 	if len(m.GetRegionSignature()) != SignatureBytes || isZero(m.GetRegionSignature()) {
-		return r, refuse(CodeInvalidArgument, field, "%d bytes are no signature of the region",
+		return r, refuse(CodeInvalidArgument, field, "invalid region signature of %d bytes",
 			len(m.GetRegionSignature()))
 	}
 	r.RegionSignature = [SignatureBytes]byte(m.GetRegionSignature())
@@ -167,7 +168,7 @@ func validEndpoint(s string) bool {
 
 func parseLimit(limit uint32) (int, *Error) {
 	if limit == 0 || limit > BatchMax {
-		return 0, refuse(CodeInvalidArgument, "limit", "%d is not in 1 to %d", limit, BatchMax)
+		return 0, refuse(CodeInvalidArgument, "limit", "%d is not between 1 and %d", limit, BatchMax)
 	}
 	return int(limit), nil
 }
@@ -201,8 +202,8 @@ func (s *State) holdWithin(field string, d abi.Digest, kind BlobKind, regions []
 		return err
 	}
 	if b := s.blobs[d]; !within(b.Regions, regions) {
-		return refuse(CodeWrongRegion, field, "%s may lie in %q, the task is bound to %q", d,
-			b.Regions, regions)
+		return refuse(CodeWrongRegion, field, "%s may only be stored in %q, but the task is bound to %q",
+			d, b.Regions, regions)
 	}
 	return nil
 }

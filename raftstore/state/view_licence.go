@@ -42,7 +42,7 @@ func (v *View) MayRegister(author abi.Address, id abi.BrainID) error {
 func (v *View) WhyUnpaid(node abi.Address) error {
 	n, ok := v.s.nodes[node]
 	if !ok || !n.Miner {
-		return refuse(CodePermissionDenied, "node", "%s runs no tasks", node)
+		return refuse(CodePermissionDenied, "node", "%s is not a miner", node)
 	}
 	t := &Task{}
 	t.Charge.PaidOn = v.s.network.terms.PaidOn

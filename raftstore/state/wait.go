@@ -51,8 +51,8 @@ func (c *call) giveUp(t Task) {
 	c.endTask(t, TaskFailed)
 }
 
-// whyNotTaken says what kept nodes from taking a task, as far as the state knows. The texts are
-// part of the state.
+// whyNotTaken returns why no node took a task, as far as the state shows. The texts are part of
+// the state and must not change; errcodes.FailureTexts has their display wording.
 func (s *State) whyNotTaken(t *Task) string {
 	there, alive := false, false
 	for _, n := range s.nodes {

@@ -67,13 +67,13 @@ func newEngine(ctx context.Context, root string) (*engine, error) {
 	if dir, err := os.UserCacheDir(); err == nil {
 		cache, err := wazero.NewCompilationCacheWithDir(filepath.Join(dir, "cerberus", "simulate"))
 		if err != nil {
-			return nil, fmt.Errorf("keep what is compiled: %w", err)
+			return nil, fmt.Errorf("open the compilation cache: %w", err)
 		}
 		config = config.WithCompilationCache(cache)
 	}
 	e := &engine{runtime: wazero.NewRuntimeWithConfig(ctx, config)}
 	if _, err := wasi_snapshot_preview1.Instantiate(ctx, e.runtime); err != nil {
-		return nil, fmt.Errorf("offer WASI: %w", err)
+		return nil, fmt.Errorf("instantiate WASI: %w", err)
 	}
 	e.module, err = e.runtime.CompileModule(experimental.WithCompilationWorkers(ctx, compilers),
 		binary)

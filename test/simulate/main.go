@@ -1,7 +1,7 @@
-// Command simulate plays clusters of nodes through faults, each decided by a seed, and says
-// whether any of them lost, doubled or mixed up something. `make sim` calls it.
+// Command simulate runs deterministic simulations of clusters under injected faults, and reports
+// whether any run lost, duplicated or reordered data. `make sim` runs it.
 //
-// A seed always gives the same run, on every machine: -story tells it, line by line.
+// A seed produces the same run on every machine; -story prints its event trace.
 package main
 
 import (
@@ -32,12 +32,12 @@ func main() {
 func command(ctx context.Context, args []string, out io.Writer) error {
 	c := campaign{out: out, now: time.Now}
 	flags := flag.NewFlagSet("simulate", flag.ContinueOnError)
-	flags.IntVar(&c.seeds, "seeds", 20, "how many seeds")
+	flags.IntVar(&c.seeds, "seeds", 20, "number of seeds to run")
 	flags.Uint64Var(&c.start, "start", 1, "the first seed")
 	flags.IntVar(&c.seconds, "seconds", secondsDefault, "virtual seconds with faults")
 	flags.StringVar(&c.bug, "bug", "",
-		"plant a mistake: no-fsync, no-fence or no-dedupe")
-	story := flags.Bool("story", false, "tell what happens with the first seed, and run no other")
+		"inject a bug: no-fsync, no-fence or no-dedupe")
+	story := flags.Bool("story", false, "run only the first seed and print its event trace")
 	if err := flags.Parse(args); err != nil {
 		return fmt.Errorf("read flags: %w", err)
 	}

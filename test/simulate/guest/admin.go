@@ -119,7 +119,7 @@ func (r *run) change(alter func(context.Context, *raftstore.Members) error) bool
 		if err == nil && l.process.Pass() == nil {
 			return true
 		}
-		r.story.tell(fmt.Sprintf("%s does not change the members: %v", l.machine.Name(), err))
+		r.story.tell(fmt.Sprintf("%s failed to change the membership: %v", l.machine.Name(), err))
 	}
 	return false
 }

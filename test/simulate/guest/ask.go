@@ -37,7 +37,7 @@ func ask[B state.Body](ctx context.Context, r *run, via *life, signer abi.Addres
 ) (state.Response, bool) {
 	cmd, err := command(r, signer, body)
 	if err != nil {
-		r.brokenf("a command of the simulation is refused: %w", err)
+		r.brokenf("a command of the simulation was refused: %w", err)
 		return state.Response{}, false
 	}
 	floor := r.judge.begin()

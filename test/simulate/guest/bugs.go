@@ -30,7 +30,7 @@ func parseBug(s string) (bug, error) {
 	case bugNoFsync, bugNoFence, bugNoDedupe:
 		return b, nil
 	}
-	return "", fmt.Errorf("there is no bug %q", s)
+	return "", fmt.Errorf("unknown bug %q", s)
 }
 
 // spoil makes a disk lie.

@@ -108,7 +108,7 @@ func (r *run) raiseLevel() {
 	case !ok:
 		return
 	case resp.Code != state.CodeOK:
-		r.brokenf("the level is not raised: %w", resp.Err())
+		r.brokenf("raise the level: %w", resp.Err())
 		return
 	}
 	r.count("level raised")

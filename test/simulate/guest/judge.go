@@ -85,7 +85,7 @@ func (j *judge) answered(cmd *raftlogv1.Command, floor state.Index, resp state.R
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if resp.Index <= floor {
-		j.run.brokenf("a new command took effect as %d, before %d, which was known already",
+		j.run.brokenf("a new command took effect as %d, before %d, which was already observed",
 			resp.Index, floor)
 	}
 	j.known = max(j.known, resp.Index)
@@ -97,7 +97,7 @@ func (j *judge) saw(where string, floor, index state.Index) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if index < floor {
-		j.run.brokenf("%s showed the state after %d when %d was known already", where, index, floor)
+		j.run.brokenf("%s served the state after %d when %d was already observed", where, index, floor)
 	}
 	j.known = max(j.known, index)
 }
@@ -130,7 +130,7 @@ func (j *judge) repeat(cmd *raftlogv1.Command, first state.Response) {
 				continue
 			}
 			if !resp.Replayed || resp.Index != first.Index || resp.Code != first.Code {
-				j.run.brokenf("a command took effect as %d and, repeated, as %d: %s, %s", first.Index,
+				j.run.brokenf("a command took effect as %d and, when retried, as %d: %s, %s", first.Index,
 					resp.Index, first.Code, resp.Code)
 			}
 			return
@@ -186,7 +186,7 @@ func (j *judge) conclude() {
 		tally: newTally(),
 	}
 	if err := j.auditor.Replay(lives[0].machine.Disk, h.visit); err != nil {
-		j.run.brokenf("the log does not explain what was seen: %w", err)
+		j.run.brokenf("the log does not explain the observed history: %w", err)
 		return
 	}
 	if err := h.end(); err != nil {
@@ -257,7 +257,7 @@ func (h *history) compareDigests(s *state.State) error {
 		d := h.digests[0]
 		h.digests = h.digests[1:]
 		if d.index < index {
-			return fmt.Errorf("%s had a state after %d, which ends no entry", d.where, d.index)
+			return fmt.Errorf("%s had a state after %d, which is not the end of an entry", d.where, d.index)
 		}
 		if want.IsZero() {
 			var b bytes.Buffer
@@ -267,7 +267,7 @@ func (h *history) compareDigests(s *state.State) error {
 			want = abi.SumDigest(b.Bytes())
 		}
 		if d.sum != want {
-			return fmt.Errorf("%s had another state after %d than the log gives", d.where, index)
+			return fmt.Errorf("the state of %s after %d differs from a replay of the log", d.where, index)
 		}
 	}
 	return nil
@@ -288,7 +288,7 @@ func (h *history) checkFence(cmd *raftlogv1.Command, resp state.Response) error 
 		}
 		want := outputOf(resp.Task, h.fences[resp.Task])
 		if !bytes.Equal(m.GetOutputs()[0].GetDigest(), want[:]) {
-			return fmt.Errorf("task %s: the result that was taken is not of its latest lease, %d",
+			return fmt.Errorf("task %s: the accepted result is not from its latest lease, %d",
 				resp.Task, h.fences[resp.Task])
 		}
 	default:
@@ -318,7 +318,7 @@ func (h *history) end() error {
 		told, took := a.resp, d.resp
 		told.Replayed, told.Message, took.Message = false, "", ""
 		if !ok || !proto.Equal(d.cmd.GetRequest(), a.cmd.GetRequest()) || told != took {
-			return fmt.Errorf("a client was told %+v, the log says %+v", told, took)
+			return fmt.Errorf("a client received %+v, but the log has %+v", told, took)
 		}
 	}
 	if err := h.tally.compare(h.last.View()); err != nil {

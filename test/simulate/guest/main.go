@@ -1,10 +1,10 @@
-// Command guest runs one simulated cluster, from its beginning to a verdict. It is built for
-// wasip1 and run by test/simulate, which decides its clock and its randomness: the same
-// arguments then give the same bytes on standard output.
+// Command guest runs one simulated cluster and checks the outcome. It is built for wasip1 and run
+// by test/simulate, which controls its clock and randomness, so the same arguments produce the
+// same bytes on standard output.
 //
 //	guest SEED SECONDS [BUG]
 //
-// Standard output tells what happened, line by line; standard error is one JSON object, the
+// Standard output is the event trace, one event per line. Standard error is one JSON object, the
 // [Report].
 package main
 

@@ -150,7 +150,7 @@ func (m *member) refuse(err error) {
 	m.refused = true
 	m.run.mu.Unlock()
 	if !rotten {
-		m.run.brokenf("%s refuses a disk that nobody damaged: %w", m.machine.Name(), err)
+		m.run.brokenf("%s rejects a disk that was not corrupted: %w", m.machine.Name(), err)
 		return
 	}
 	m.run.count("damaged disk refused")

@@ -134,13 +134,13 @@ func (r *run) checkRestored(saved *backup, before uint64) error {
 			want = sum
 		}
 		if sum != want {
-			return fmt.Errorf("%s has another state", l.machine.Name())
+			return fmt.Errorf("%s has a different state", l.machine.Name())
 		}
 		if err := l.node.ReadStale(func(v *state.View) error {
 			b, list := v.Books(), v.OpenReceipts()
 			if b.Issued != saved.books.Issued || b.Open != 0 || b.Free+b.Held+b.Bonded+b.Locked+
 				b.Validators+b.Fund+b.Burnt != b.Issued {
-				return fmt.Errorf("the books are %+v, the backup had %+v", b, saved.books)
+				return fmt.Errorf("the ledger is %+v, but the backup had %+v", b, saved.books)
 			}
 			if v.Level() == state.Level && (list[saved.receipts].Kind != receipt.Restore ||
 				list[saved.receipts].Work != before) {

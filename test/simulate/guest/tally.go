@@ -127,7 +127,7 @@ func (t *tally) entry(v *state.View) error {
 	b := v.Books()
 	if sum := b.Free + b.Held + b.Bonded + b.Locked + b.Open + b.Validators + b.Fund +
 		b.Burnt; sum != b.Issued {
-		return fmt.Errorf("%d were issued, and %d are there", b.Issued, sum)
+		return fmt.Errorf("%d were issued, but the balances total %d", b.Issued, sum)
 	}
 	return nil
 }
@@ -174,7 +174,7 @@ func (t *tally) compare(v *state.View) error {
 	for _, p := range v.Purses(abi.Address{}, 1<<10) {
 		has := p.Free + p.Held + p.Bonded + p.Locked + p.Open
 		if has != uint64(t.worth[p.Address]) {
-			return fmt.Errorf("%s has %+v; a simple model says %d", p.Address, p, t.worth[p.Address])
+			return fmt.Errorf("%s has %+v, but the model predicts %d", p.Address, p, t.worth[p.Address])
 		}
 		delete(t.worth, p.Address)
 		sum += has
@@ -185,7 +185,7 @@ func (t *tally) compare(v *state.View) error {
 		}
 	}
 	if sum != b.Issued {
-		return fmt.Errorf("%d were issued, and %d are there", b.Issued, sum)
+		return fmt.Errorf("%d were issued, but the balances total %d", b.Issued, sum)
 	}
 	return t.checkTree(v, tasks)
 }
