@@ -11,6 +11,9 @@ MAKEFLAGS   += --warn-undefined-variables --no-builtin-rules --no-print-director
 # The product is pure Go and static; only `race` needs cgo, and says so.
 export CGO_ENABLED := 0
 
+# No target passes compiler flags that are part of the build cache's key, so make, .ci/run and a
+# plain go command share their compiled packages. `make release` builds with -trimpath.
+
 TOOLS      := bin/tools
 TOOL_LIST  := .ci/tools.txt
 TOOL_NAMES := $(shell awk '!/^\#/ && NF == 3 { print $$1 }' $(TOOL_LIST))
@@ -42,14 +45,14 @@ help: ## List the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  %-12s %s\n", $$1, $$2 }' Makefile
 
 .PHONY: deps
-deps: $(addprefix $(TOOLS)/,$(TOOL_NAMES)) ## Fetch the modules and build the linter: what check and test need a network for
+deps: $(addprefix $(TOOLS)/,$(TOOL_NAMES)) ## Download the modules and install the linter
 	go mod download
 	(cd $(FAULTS) && go mod download)
 
 .PHONY: build
 build: ## Build bin/cerberus, bin/cerberus-gpu and the Brains that ship, in bin/brains
-	go build -trimpath -o bin/cerberus ./cmd/cerberus
-	go build -trimpath -o bin/cerberus-gpu ./cmd/cerberus-gpu
+	go build -o bin/cerberus ./cmd/cerberus
+	go build -o bin/cerberus-gpu ./cmd/cerberus-gpu
 	rm -rf bin/brains
 	mkdir -p bin/brains
 	for manifest in plugins/*/manifest.json; do
@@ -58,19 +61,19 @@ build: ## Build bin/cerberus, bin/cerberus-gpu and the Brains that ship, in bin/
 
 .PHONY: demo
 demo: build ## Start a node, ask the Brains real questions under encryption, stop
-	go run ./internal/demo
+	examples/quickstart.sh
 
 .PHONY: demo-library
-demo-library: build ## Start three nodes, ask Go's documentation without telling them what, look at their disks
-	go run ./internal/demo -library
+demo-library: build ## Start three nodes, search Go's documentation privately, check their disks for the query
+	examples/library.sh
 
 .PHONY: demo-network
 demo-network: build ## Start three nodes, pay one question on its proof while the leader dies, refund another
-	go run ./internal/demo -network
+	examples/network.sh
 
 .PHONY: demo-cluster
 demo-cluster: build ## Make a setup with three parties, start three nodes, kill their leader
-	go run ./internal/demo -cluster
+	examples/cluster.sh
 
 # The build tag `next` makes a program of the next level, with the next version of whatever has
 # versions, to test what an upgrade will do. These packages have files of their own for it; those
@@ -82,24 +85,38 @@ TEST_NEXT     = go test -vet=off -tags next -run 'Compilers|Golden|Later|Level|N
 # Twice as many packages at once as there are cores: tests of clusters wait much of their time.
 PARALLEL = $(shell echo $$((2 * $$(getconf _NPROCESSORS_ONLN))))
 
-# The timeout is for tests that hang; a busy machine may take more than the 10 minutes that are usual.
-# The linters vet all code, with more checks than `go test` would.
+# The revision that `make quick` compares the working tree with.
+BASE ?= HEAD
+
+.PHONY: quick
+quick: $(TOOLS)/golangci-lint ## Test and lint the packages that changed since BASE (HEAD)
+	tools/quick.sh $(BASE)
+
+# The timeout catches hanging tests; a busy machine can exceed the default of 10 minutes. The
+# linters run vet, with more checks than `go test` does.
 .PHONY: test
 test: ## Run the tests (small rings, a few minutes)
-	go test -vet=off -p $(PARALLEL) -timeout 40m ./...
-	$(TEST_NEXT) $(NEXT_PACKAGES)
-	echo 'not run: make test-faults, which breaks disks and networks (root, /dev/fuse)'
+	[[ -d ../shared/data ]] ||
+		echo 'skipped: the tests that retrain the shipped Brains (no data sets in ../shared/data)'
+	[[ -n $${CERBERUS_MODELS-} ]] ||
+		echo 'skipped: the tests that import a directory of trained models (CERBERUS_MODELS)'
 	[[ -d $$(rustc --print target-libdir --target wasm32-unknown-unknown 2>/dev/null) ]] ||
-		echo 'not run: the SDK for Rust (cargo with the target wasm32-unknown-unknown)'
+		echo 'skipped: the SDK for Rust (cargo with the target wasm32-unknown-unknown)'
 	{ command -v clang && command -v wasm-ld; } >/dev/null ||
-		echo 'not run: the SDK for C (clang and lld)'
+		echo 'skipped: the SDK for C (clang and lld)'
+	{
+		status=0
+		go test -vet=off -p $(PARALLEL) -timeout 40m ./... || status=$$?
+		$(TEST_NEXT) $(NEXT_PACKAGES) || status=$$?
+		exit $$status
+	} 2>&1 | awk -f tools/summary.awk
 
 .PHONY: test-next
-test-next: ## Run all tests of levels and versions with a program of the next ones
+test-next: ## Run the tests of levels and versions with the build tag next
 	$(TEST_NEXT) ./proofs/... ./fhe/squeeze ./raftstore/... ./client ./host/...
 
 .PHONY: test-slow
-test-slow: test-next ## Run also the tests that take long: full parameter sets, every crash point
+test-slow: test-next ## Also run the slow tests: full parameter sets, every crash point
 	go test -tags slow -timeout 120m ./...
 
 .PHONY: test-s3
@@ -117,7 +134,7 @@ test-web: ## Use the page of `cerberus web` in Chromium, beside a node of its ow
 	wait $$!
 
 .PHONY: web-pictures
-web-pictures: ## Put pictures of every page of `cerberus web` into bin/pictures (needs npm and Chromium)
+web-pictures: ## Put screenshots of every page of `cerberus web` into bin/pictures (needs npm and Chromium)
 	go build -o bin/cerberus ./cmd/cerberus
 	cd cmd/internal/webui/browser
 	npm ci --silent
@@ -132,12 +149,13 @@ test-web-client: ## Ask with package client from a web page in Chromium (builds 
 	npm ci --silent
 	CERBERUS_BINARY=$(CURDIR)/bin/cerberus CERBERUS_WASM=$(CURDIR)/bin node --test-reporter=spec origin.js
 
-# Empty runs all steps; CI runs 1 to 3. A shallow clone lacks the commit of the released program.
+# Empty values run all steps from every release. A shallow clone lacks the releases' commits.
 STEPS ?=
+FROM  ?=
 
 .PHONY: test-upgrade
-test-upgrade: ## Replace a cluster of the released program by today's, node by node, and go back
-	go run ./test/upgrade $(if $(STEPS),-steps $(STEPS))
+test-upgrade: ## Upgrade a cluster from each release (or FROM), node by node, and roll it back
+	go run ./test/upgrade $(if $(STEPS),-steps $(STEPS)) $(if $(FROM),-from $(FROM))
 
 # Nodes are processes of their own there, on disks and in networks that fail.
 .PHONY: test-faults
@@ -150,7 +168,7 @@ test-faults: build ## Break disks, network and processes under real nodes (needs
 	CERBERUS_BINARY=$(CURDIR)/bin/cerberus go test -count=1 -p 1 -timeout 30m -v ./...
 
 .PHONY: sim
-sim: ## Play clusters through faults: SEEDS (200) seeds from START (1)
+sim: ## Simulate clusters with faults: SEEDS (200) seeds from START (1)
 	go run ./test/simulate -seeds $(SEEDS) -start $(START)
 
 .PHONY: check
@@ -170,10 +188,14 @@ check: $(addprefix $(TOOLS)/,$(TOOL_NAMES)) ## Formatting, linters, generated co
 		exit 1
 	fi
 
+.PHONY: check-scripts
+check-scripts: ## Lint the shell scripts (needs shellcheck)
+	shellcheck -x -P SCRIPTDIR .ci/run examples/*.sh tools/*.sh
+
 # What passes here is recorded beside the generated code, by digest. So `make check` notices every
 # schema that did not pass, without the minutes that it takes to build buf.
 .PHONY: generate
-generate: $(addprefix $(TOOLS)/,$(GENERATORS)) ## Check the schemas, write the generated code again, record its digests
+generate: $(addprefix $(TOOLS)/,$(GENERATORS)) ## Check the schemas, regenerate the code and record its digests
 	$(TOOLS)/buf lint
 	$(TOOLS)/buf format --path proto/cerberus --diff --exit-code
 	$(TOOLS)/buf breaking --against proto/image.binpb
@@ -192,14 +214,14 @@ api: $(TOOLS)/buf ## Record the public API of a release: RELEASE=v0.2.0
 
 # One package at a time, because several write to the same page.
 .PHONY: golden
-golden: ## Write all golden files anew; look at the difference before you commit it
+golden: ## Regenerate all golden files; review the diff before you commit it
 	list=$$(go list -f '{{.ImportPath}} {{.TestImports}} {{.XTestImports}}' ./... |
 		awk '/internal\/goldentest/ { print $$1 }')
 	go test -p 1 $$list -update
 
 # Also after a rebase that meets another such change: take either file, and run this.
 .PHONY: brains
-brains: ## Build the Brains that are part of the program again, after a change to their sources
+brains: ## Rebuild the Brains that are embedded in the binary
 	go test -count=1 -run '^Test(Shipped|Guest)$$' ./cmd/internal/author/toolchain -update
 
 KERNELS    := fhe/cuda/driver/kernels
@@ -258,7 +280,7 @@ sandbox-compare: ## Run hostile modules in other hosts, too, and write the table
 
 .PHONY: eval
 eval: build ## Score the Brains on their held-out data, plain and encrypted
-	go run ./internal/demo -eval
+	go run ./tools/eval
 
 .PHONY: race
 race: ## Run the short tests under the race detector (needs a C compiler)
@@ -295,7 +317,7 @@ PYTHON ?= python3
 
 .PHONY: test-python
 test-python: ## Import models from Python; PYTHON has scikit-learn skl2onnx onnxmltools onnxruntime xgboost lightgbm pandas torch onnxscript keras, and perhaps tensorflow tf2onnx
-	go build -trimpath -o bin/cerberus ./cmd/cerberus
+	go build -o bin/cerberus ./cmd/cerberus
 	export PATH="$(CURDIR)/bin:$$PATH" PYTHONPATH=python
 	for part in refusals sklearn torch; do
 		$(PYTHON) -W ignore "python/tests/test_$$part.py"

@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
@@ -52,6 +53,7 @@ func TestCrashChild(t *testing.T) {
 // TestCrashAtEveryStep kills a child before and after every change of a file and starts
 // again from what it left: every acknowledged command is there, and applied once.
 func TestCrashAtEveryStep(t *testing.T) {
+	slowtest.Heavy(t)
 	if *crashDir != "" {
 		t.Skip("this is the child")
 	}

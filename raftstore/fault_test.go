@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
@@ -16,6 +17,7 @@ import (
 // The node stops itself, says so once, answers with typed errors, and what it had
 // acknowledged is there when it is started again.
 func TestErrorAtEveryStep(t *testing.T) {
+	slowtest.Heavy(t)
 	forEveryStep(t, func(k int) bool {
 		var fatals atomic.Int32
 		var failed atomic.Value

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
 // testDisk is the disk that a node has in a directory.
@@ -198,6 +200,7 @@ func TestOpenLogLocked(t *testing.T) {
 // TestDamagedLog flips every byte that is in use, and cuts the file: either the log is
 // refused as damaged, or what was flipped holds nothing.
 func TestDamagedLog(t *testing.T) {
+	slowtest.Heavy(t)
 	dir := t.TempDir()
 	s := openTestLog(t, dir)
 	if err := s.StoreLogs(entries(1, 60)); err != nil {

@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
+
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
 // endpointsMax is how many nodes a script can have.
@@ -23,6 +25,7 @@ const endpointsMax = 4
 //	ready N…           wait until nodes take tasks; $AN is then the address of node N
 //	halt N, crash N    end a node, in order or not
 func TestClusterScripts(t *testing.T) {
+	slowtest.Heavy(t)
 	built := brains(t)
 	testscript.Run(t, testscript.Params{
 		Dir:                 filepath.Join("testdata", "cluster"),

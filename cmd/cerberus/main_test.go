@@ -17,6 +17,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
 // TestMain lets the test binary stand in for cerberus: children that are started under that
@@ -68,6 +69,7 @@ func buildBrains(scratch string) (*testBrains, error) {
 
 func brains(tb testing.TB) *testBrains {
 	tb.Helper()
+	slowtest.Heavy(tb)
 	b, err := built()
 	if err != nil {
 		tb.Fatal(err)
@@ -118,6 +120,7 @@ func startDevWith(tb testing.TB, setupDir string, env ...string) *devNode {
 // until the node is ready.
 func launch(tb testing.TB, env []string, command string, args ...string) *devNode {
 	tb.Helper()
+	slowtest.Heavy(tb)
 	n := &devNode{log: new(strings.Builder), ready: make(chan error, 1)}
 	n.cmd = exec.CommandContext(tb.Context(), "cerberus",
 		append([]string{command, "--json", "--log-level", "debug"}, args...)...)

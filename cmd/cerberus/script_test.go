@@ -47,6 +47,7 @@ func TestProvingScripts(t *testing.T) {
 // runScripts runs the scripts of a folder against a node.
 func runScripts(t *testing.T, folder string, node *devNode) {
 	t.Helper()
+	slowtest.Heavy(t)
 	built := brains(t)
 	src, err := filepath.Abs(filepath.Join("testdata", "brain"))
 	if err != nil {
@@ -88,6 +89,7 @@ const developmentSize = 1024
 // made for the first test that needs one.
 func developmentSetup(tb testing.TB) string {
 	tb.Helper()
+	slowtest.Heavy(tb)
 	folder := filepath.Join(filepath.Dir(brains(tb).dir), "setup")
 	if _, err := opening.LoadDevelopment(tb.Context(), folder, developmentSize, nil); err != nil {
 		tb.Fatal(err)
@@ -98,6 +100,7 @@ func developmentSetup(tb testing.TB) string {
 // smallSetup writes the verifying key of a small development setup to a file.
 func smallSetup(t *testing.T) string {
 	t.Helper()
+	slowtest.Heavy(t)
 	s, err := opening.NewDevelopment(t.Context(), 256, nil)
 	if err != nil {
 		t.Fatal(err)

@@ -12,6 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/encode"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
 // requestWithin draws a request whose numbers are at most so large, half of them exactly.
@@ -43,6 +44,7 @@ func declaredOutputs(prog *fhe.Program, bound int) []abi.Output {
 // TestLossOfOtherRequests asks what no example has shown, up to the inputs' bounds, under
 // encryption: a result is within the loss that was declared, or the request is refused.
 func TestLossOfOtherRequests(t *testing.T) {
+	slowtest.Heavy(t)
 	const lossBits, bound = 4, 8
 	allowed := math.Ldexp(bound, -lossBits)
 	answered, wrong := 0, 0
@@ -87,6 +89,7 @@ func TestLossOfOtherRequests(t *testing.T) {
 // TestLossThatDoesNotFit: the best short polynomials can have large coefficients that cancel, for
 // which the modulus has no room. What compiles without a loss compiles with one.
 func TestLossThatDoesNotFit(t *testing.T) {
+	slowtest.Heavy(t)
 	coefficients := make([]int64, 24)
 	for i := range coefficients {
 		coefficients[i] = 1 << 10 / int64(i+1)
@@ -139,6 +142,7 @@ func TestExamplesAreAnswered(t *testing.T) {
 // TestLargeIntermediates adds x to a value of a random Program, far beyond what fits where results
 // are, and takes that value away again. Inputs at their bounds make it large.
 func TestLargeIntermediates(t *testing.T) {
+	slowtest.Heavy(t)
 	const most, room = 1 << 14, 1 << 5 // q_0 has 46 bits, a scale 40
 	p, err := fhe.ParamsByName("insecure-10-8")
 	if err != nil {

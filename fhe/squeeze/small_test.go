@@ -9,6 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/encode"
 	"github.com/cerberus-host/cerberus/fhe/rns"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
 // smallParams returns a set with small scales.
@@ -41,6 +42,7 @@ func meanSquare(got, want map[string][]float64) float64 {
 
 // TestSampledNoiseIsMeasured holds the noise that the compiler counts on to that of encrypted runs.
 func TestSampledNoiseIsMeasured(t *testing.T) {
+	slowtest.Heavy(t)
 	p := smallParams(t, 10, 8)
 	s := newSession(t, p)
 	runs, logs := 0, 0.0
@@ -78,6 +80,7 @@ func TestSampledNoiseIsMeasured(t *testing.T) {
 // TestScalesGetSmaller moves Programs to a smaller ring, where their results stay within the
 // allowance, and only where they do.
 func TestScalesGetSmaller(t *testing.T) {
+	slowtest.Heavy(t)
 	small := smallParams(t, 10, 8)
 	for _, c := range lossyPrograms() {
 		prog := programOf(t, "insecure-11-8", c)

@@ -15,6 +15,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/encode"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
 func compile(t testing.TB, prog *fhe.Program) *fhe.Compiled {
@@ -105,6 +106,7 @@ func TestSparseMatrices(t *testing.T) {
 }
 
 func TestPolynomialDepth(t *testing.T) {
+	slowtest.Heavy(t)
 	for degree := 1; degree <= abi.PolyDegreeMax; degree++ {
 		if degree >= 10 && degree%degreeDistance() != 0 {
 			continue
@@ -419,6 +421,7 @@ func TestConstantsAreLimited(t *testing.T) {
 
 // TestReadsAreLimited names the same long constant again and again.
 func TestReadsAreLimited(t *testing.T) {
+	slowtest.Heavy(t)
 	const length = abi.VectorLengthMax
 	model := fhe.ReadModel(make([]byte, length))
 	r := record(t, "ckks-13")

@@ -16,6 +16,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe/lattigo"
 	"github.com/cerberus-host/cerberus/internal/retry"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
@@ -42,6 +43,7 @@ type cluster struct {
 // newCluster begins with validator 1 and some miners, numbered from 2 on.
 func newCluster(t *testing.T, miners int) *cluster {
 	t.Helper()
+	slowtest.Heavy(t)
 	c := &cluster{t: t, state: state.New()}
 	boot := &raftlogv1.Bootstrap{ClusterId: "test", Policy: &raftlogv1.Policy{}}
 	for i := range 1 + miners {
@@ -221,6 +223,7 @@ func TestMinersAreMeasured(t *testing.T) {
 
 // TestOrderIsNotPredictable: with other randomness others are asked, at other moments.
 func TestOrderIsNotPredictable(t *testing.T) {
+	slowtest.Heavy(t)
 	solver, _ := solverOn(t, lattigo.New(), smallRing)
 	run := func(seed byte) (c *cluster) {
 		synctest.Test(t, func(t *testing.T) {

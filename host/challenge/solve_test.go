@@ -10,6 +10,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/encode"
 	"github.com/cerberus-host/cerberus/fhe/lattigo"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
 // smallRing is for tests that are not about the real one.
@@ -41,6 +42,7 @@ func solve(t testing.TB, s *Solver, spec Spec) abi.Digest {
 // TestGoldens pins the Plan and an answer. Another Plan makes old speeds incomparable with new
 // ones, and nodes of both versions unable to measure each other: that is for a release note.
 func TestGoldens(t *testing.T) {
+	slowtest.Heavy(t)
 	for _, c := range []struct{ params, plan, answer string }{
 		{
 			smallRing,
@@ -118,6 +120,7 @@ func TestOperandsAreCanonical(t *testing.T) {
 
 // TestChainHasNoShortcut: every round needs all of the output before it.
 func TestChainHasNoShortcut(t *testing.T) {
+	slowtest.Heavy(t)
 	liar := &liar{Engine: lattigo.New(), round: -1}
 	s, spec := solverOn(t, liar, smallRing)
 	want := solve(t, s, spec)

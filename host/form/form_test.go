@@ -18,6 +18,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/form"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/host/peer"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 	peerv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/peer/v1"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 )
@@ -76,6 +77,7 @@ func TestOneNodeNeedsNobody(t *testing.T) {
 // Whatever fails, and whenever, no node is ever claimed by two clusters (contact reports it),
 // and once things work again there is one.
 func TestNeverTwoClusters(t *testing.T) {
+	slowtest.Heavy(t)
 	for seed := range uint64(seeds()) {
 		synctest.Test(t, func(t *testing.T) {
 			count := 3 + int(seed%3) // more nodes than are expected

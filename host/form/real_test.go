@@ -16,6 +16,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/host/peer"
 	"github.com/cerberus-host/cerberus/host/port"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	"github.com/cerberus-host/cerberus/raftstore"
 	"github.com/cerberus-host/cerberus/raftstore/state"
@@ -53,6 +54,7 @@ func startReal(
 	t *testing.T, dir, listen string, endpoints []string, expect int, token form.Token,
 ) *realNode {
 	t.Helper()
+	slowtest.Heavy(t)
 	key, _, err := identity.LoadOrCreateKey(filepath.Join(dir, "node.key"), rand.Reader)
 	if err != nil {
 		t.Fatal(err)

@@ -17,6 +17,7 @@ import (
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/form"
 	"github.com/cerberus-host/cerberus/host/identity"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -53,6 +54,7 @@ func StartCluster(
 	tb testing.TB, now func() time.Time, n int, change func(i int, o *host.Options),
 ) *Cluster {
 	tb.Helper()
+	slowtest.Heavy(tb)
 	c := &Cluster{tb: tb, admin: Key(tb), now: now, wires: newWires(), change: change}
 	tb.TempDir() // the first call decides that directories are removed after the nodes have ended
 	tb.Cleanup(c.close)

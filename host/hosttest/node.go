@@ -16,6 +16,7 @@ import (
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/config"
 	"github.com/cerberus-host/cerberus/host/identity"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 	"github.com/cerberus-host/cerberus/proofs/opening"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
@@ -65,6 +66,7 @@ const SetupSize = 1024
 // Setup returns the development setup that the tests of a package share: making one takes seconds.
 func Setup(tb testing.TB) *opening.Setup {
 	tb.Helper()
+	slowtest.Heavy(tb)
 	s, err := sharedSetup()
 	if err != nil {
 		tb.Fatal(err)
@@ -82,6 +84,7 @@ func newSetup() (*opening.Setup, error) {
 // AnotherSetup makes a development setup that is not that of [Setup].
 func AnotherSetup(tb testing.TB) *opening.Setup {
 	tb.Helper()
+	slowtest.Heavy(tb)
 	s, err := newSetup()
 	if err != nil {
 		tb.Fatal(err)
@@ -116,6 +119,7 @@ func Start(tb testing.TB, now func() time.Time, change func(*host.Options)) *Nod
 
 func start(tb testing.TB, opts host.Options, admin *identity.Key) *Node {
 	tb.Helper()
+	slowtest.Heavy(tb)
 	ctx, stop := context.WithTimeout(tb.Context(), readyTimeout)
 	defer stop()
 	n, err := host.Open(ctx, opts)

@@ -15,6 +15,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/host/receipts"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 	"github.com/cerberus-host/cerberus/proofs/receipt"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	"github.com/cerberus-host/cerberus/raftstore/state"
@@ -39,6 +40,7 @@ var _ receipts.Log = (*world)(nil)
 
 func newWorld(t *testing.T) *world {
 	t.Helper()
+	slowtest.Heavy(t)
 	w := &world{t: t, state: state.New(), nowMS: startMS, blobs: map[abi.Digest][]byte{}}
 	for i := range 3 {
 		key, err := identity.GenerateKey(bytes.NewReader(bytes.Repeat([]byte{byte(i + 1), 5}, 99)))

@@ -20,6 +20,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/holdings"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/host/replica"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 	"github.com/cerberus-host/cerberus/proofs/attest"
 )
 
@@ -85,6 +86,7 @@ type member struct {
 // newWorld makes a cluster with a node for each region.
 func newWorld(t testing.TB, copies int, regions ...string) *world {
 	t.Helper()
+	slowtest.Heavy(t)
 	w := &world{
 		t: t, copies: copies, blobs: make(map[abi.Digest]replica.Blob), calls: make(map[string]int),
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/miner/worker"
 	"github.com/cerberus-host/cerberus/host/registry"
 	"github.com/cerberus-host/cerberus/host/validator"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 	"github.com/cerberus-host/cerberus/proofs/attest"
 	"github.com/cerberus-host/cerberus/proofs/bundle"
 	"github.com/cerberus-host/cerberus/proofs/identity"
@@ -279,6 +280,7 @@ func (b *bench) foreign(t *testing.T) []judged {
 // TestVerdicts: an honest result with an honest proof is accepted, with a broken one it is
 // rejected, and so is every other bundle that does not prove this task's result.
 func TestVerdicts(t *testing.T) {
+	slowtest.Heavy(t)
 	b := newBench(t)
 	cases := append(b.changed(t), b.foreign(t)...)
 	for _, c := range append(cases, judged{"honest", b.subject, ""}) {
@@ -297,6 +299,7 @@ func TestVerdicts(t *testing.T) {
 // TestKeyCommitments: a validator takes commitments to the task's key set and no others, and
 // says nothing if they are not there.
 func TestKeyCommitments(t *testing.T) {
+	slowtest.Heavy(t)
 	b := newBench(t)
 	commit := func(keys *fhe.KeySet) *keyset.Commitments {
 		c, err := keyset.Commit(t.Context(), keys, b.job.KeySet, b.prover, keyset.Options{})

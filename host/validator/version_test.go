@@ -3,12 +3,14 @@ package validator_test
 import (
 	"testing"
 
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 	"github.com/cerberus-host/cerberus/proofs/identity"
 )
 
 // TestProofVersion: a miner is paid for a proof that the task's client can check, and not for a
 // newer one.
 func TestProofVersion(t *testing.T) {
+	slowtest.Heavy(t)
 	b := newBench(t)
 	newest := identity.Versions()[0]
 	for _, made := range []identity.Version{newest - 1, newest} {

@@ -1,6 +1,8 @@
-// Package slowtest tells tests whether they may take long: if they were built with the tag slow, as
-// `make test-slow` does. [Only] skips a test otherwise, [Or] chooses how much a test tries.
+// Package slowtest selects how much a test does.
 //
-// Files with that tag would do the same, but then linters and tests would each compile their own
-// build of every package that has such files.
+// [Only] skips a test unless it was built with the tag slow, as in `make test-slow`, and [Or]
+// chooses a size by that tag. [Heavy] skips a test in `make quick`.
+//
+// The tag is read at run time. With build constraints, the linters and the tests would each compile
+// their own variant of every package that has slow tests.
 package slowtest

@@ -1,6 +1,7 @@
 package slowtest
 
 import (
+	"os"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -15,18 +16,29 @@ func Asked() bool {
 	})
 }
 
-// Only skips a test unless it may take long.
+// Only skips a test unless it was built with the tag slow.
 func Only(tb testing.TB) {
 	tb.Helper()
 	if !Asked() {
-		tb.Skip("it takes long: run it with -tags slow")
+		tb.Skip("slow test: run it with -tags slow")
 	}
 }
 
-// Or returns what suits: the first value if the tests are to be quick.
+// Or returns thorough if the test was built with the tag slow, and quick otherwise.
 func Or[T any](quick, thorough T) T {
 	if Asked() {
 		return thorough
 	}
 	return quick
+}
+
+// Heavy skips a test under `make quick`, which sets CERBERUS_QUICK. Helpers call it before they
+// start a node or a process, build a guest or generate a setup.
+//
+// It ignores -short, because other modules use some of these helpers, and `make race` needs them.
+func Heavy(tb testing.TB) {
+	tb.Helper()
+	if os.Getenv("CERBERUS_QUICK") != "" {
+		tb.Skip("too heavy for make quick")
+	}
 }

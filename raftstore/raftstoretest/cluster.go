@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	"github.com/cerberus-host/cerberus/raftstore"
 	"github.com/cerberus-host/cerberus/raftstore/state"
@@ -48,6 +49,7 @@ type member struct {
 // nil, changes the configuration of each node before it is opened.
 func NewCluster(tb testing.TB, voters int, change func(*raftstore.Config)) *Cluster {
 	tb.Helper()
+	slowtest.Heavy(tb)
 	c := &Cluster{
 		Network: NewNetwork(), tb: tb, change: change, members: map[abi.Address]*member{},
 	}

@@ -6,11 +6,13 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/internal/benchfile"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
 // TestLibrary goes the whole way with a small collection, and the short one that a million passages
 // go.
 func TestLibrary(t *testing.T) {
+	slowtest.Heavy(t)
 	const passages = 500
 	type plain benchfile.Library
 	b := &bench{scratch: t.TempDir(), asks: 5, log: t.Output()}

@@ -5,10 +5,12 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/internal/benchfile"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
 // TestNetwork plays a short day.
 func TestNetwork(t *testing.T) {
+	slowtest.Heavy(t)
 	b := &bench{log: t.Output()}
 	f := benchfile.New("network", time.Unix(0, 0))
 	if err := b.measureTasks(t.Context(), f, 2, 20); err != nil {

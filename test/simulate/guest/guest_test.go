@@ -53,6 +53,7 @@ func TestClustersSurvive(t *testing.T) {
 
 // TestPlantedBugsAreFound: a simulation that finds nothing proves something only if it would.
 func TestPlantedBugsAreFound(t *testing.T) {
+	slowtest.Heavy(t)
 	for _, planted := range []bug{bugNoFsync, bugNoFence, bugNoDedupe} {
 		seed := uint64(0)
 		for ; seed < bugSeedsMax; seed++ {

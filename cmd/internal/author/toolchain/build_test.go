@@ -9,11 +9,13 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
 	"github.com/cerberus-host/cerberus/cmd/internal/compileonce"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
 // TestBuildWithoutPromise: a Brain that promises no precision is built, to be measured. Its author
 // learns that no node takes it.
 func TestBuildWithoutPromise(t *testing.T) {
+	slowtest.Heavy(t)
 	dir := author(t)
 	editManifest(t, dir, `"scale_bits": 20`, `"scale_bits": 1`) // nothing is left after the point
 	editManifest(t, dir, `"tolerance_bits": 8`, `"tolerance_bits": 0`)

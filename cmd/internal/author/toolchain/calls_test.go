@@ -10,11 +10,13 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
 	"github.com/cerberus-host/cerberus/cmd/internal/compileonce"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
 // TestBuildTellsStrangeCalls: what the standard library does otherwise in a Brain is told with the
 // place in the author's code, also in a package beside, and why a module is refused.
 func TestBuildTellsStrangeCalls(t *testing.T) {
+	slowtest.Heavy(t)
 	dir := author(t)
 	if err := os.Mkdir(filepath.Join(dir, "season"), 0o755); err != nil {
 		t.Fatal(err)

@@ -12,11 +12,13 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/compileonce"
 	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/internal/recipe/sample"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
 // TestCompareModules: made-up requests are answered the same by a module with the same recipe, and
 // the rows of a table otherwise by one that takes another number from the age.
 func TestCompareModules(t *testing.T) {
+	slowtest.Heavy(t)
 	table := filepath.Join(t.TempDir(), "rows.csv")
 	rows := "age (years),sex,truth\n49,male,x\n50,fe male,y\n,male,z\n80,male,x\n"
 	if err := os.WriteFile(table, []byte(rows), 0o600); err != nil {
@@ -45,6 +47,7 @@ func TestCompareModules(t *testing.T) {
 // builtModule builds the module of a folder with a recipe.
 func builtModule(t *testing.T, dir string) []byte {
 	t.Helper()
+	slowtest.Heavy(t)
 	built, err := Build(t.Context(), BuildOptions{Dir: dir, Out: t.TempDir()})
 	if err != nil {
 		t.Fatal(err)

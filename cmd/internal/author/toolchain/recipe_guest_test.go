@@ -13,6 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
 	"github.com/cerberus-host/cerberus/internal/goldentest"
 	"github.com/cerberus-host/cerberus/internal/recipe/pack"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
 const (
@@ -23,6 +24,7 @@ const (
 // TestGuest compares the newest guest with what its sources make. With -update it writes that, and
 // takes away the one before unless a release has it.
 func TestGuest(t *testing.T) {
+	slowtest.Heavy(t)
 	made, err := toolchain.Compile(t.Context(), toolchain.BuildOptions{Dir: recipeDir + "/guest"})
 	if err != nil {
 		t.Fatal(err)

@@ -15,10 +15,12 @@ import (
 	"github.com/cerberus-host/cerberus/internal/recipe/fit"
 	"github.com/cerberus-host/cerberus/internal/recipe/pack"
 	"github.com/cerberus-host/cerberus/internal/recipe/sample"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
 // TestBuildRecipe builds a folder without a toolchain, twice, and takes the recipe out again.
 func TestBuildRecipe(t *testing.T) {
+	slowtest.Heavy(t)
 	t.Setenv("PATH", "")
 	brain := sample.Affine()
 	first, second := build(t, brain.Write(t)), build(t, brain.Write(t))
@@ -79,6 +81,7 @@ func TestBuildRefusesRecipes(t *testing.T) {
 
 // TestNewGuest: a folder keeps its guest until somebody asks for another.
 func TestNewGuest(t *testing.T) {
+	slowtest.Heavy(t)
 	dir, gone := sample.Affine().Write(t), abi.SumDigest(nil).String()
 	report := filepath.Join(dir, "report.json")
 	write(t, report, `{"accuracy": 0.9, "guest": "`+gone+`"}`)

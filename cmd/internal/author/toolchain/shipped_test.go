@@ -12,6 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
 	"github.com/cerberus-host/cerberus/internal/goldentest"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 	"github.com/cerberus-host/cerberus/plugins"
 )
 
@@ -62,6 +63,7 @@ func same(t *testing.T, module, shipped []byte) bool {
 
 func buildModule(t *testing.T, dir string) []byte {
 	t.Helper()
+	slowtest.Heavy(t)
 	built, err := toolchain.Build(t.Context(), toolchain.BuildOptions{Dir: dir, Out: t.TempDir()})
 	if err != nil {
 		t.Fatal(err)

@@ -20,6 +20,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/host/registry"
 	"github.com/cerberus-host/cerberus/host/runtime"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
 func TestMain(m *testing.M) { os.Exit(compileonce.Main(m)) }
@@ -51,6 +52,7 @@ func write(t *testing.T, path, text string) {
 
 func build(t *testing.T, dir string) *toolchain.Built {
 	t.Helper()
+	slowtest.Heavy(t)
 	b, err := toolchain.Build(context.Background(), toolchain.BuildOptions{
 		Dir: dir, Out: t.TempDir(), Compiler: compileonce.Command(t),
 	})
@@ -175,6 +177,7 @@ func beyondModulus(t *testing.T, dir string) {
 }
 
 func TestBuildErrors(t *testing.T) {
+	slowtest.Heavy(t)
 	remove := func(name string) func(string) {
 		return func(dir string) {
 			if err := os.Remove(filepath.Join(dir, name)); err != nil {
