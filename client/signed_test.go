@@ -40,7 +40,7 @@ func TestUnitsNeedSignatures(t *testing.T) {
 	}
 	author.Grant = false
 	_, err = node.As(older).Nodes.SetRole(ctx, author)
-	if err == nil || !strings.Contains(err.Error(), "nobody has signed") {
+	if err == nil || !strings.Contains(err.Error(), "the typed data signature is missing") {
 		t.Errorf("an older program is told: %v", err)
 	}
 	if err := admin.SetRole(ctx, somebody, cerberusv1.Role_ROLE_AUTHOR, false); err != nil {

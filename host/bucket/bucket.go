@@ -122,7 +122,7 @@ func unheardOf(err error) bool {
 
 func failed(doing string, err error) error {
 	if minio.ToErrorResponse(err).StatusCode == http.StatusForbidden {
-		err = fmt.Errorf("the credentials are wrong or do not allow it: %w", err)
+		err = fmt.Errorf("the credentials are invalid or lack the permission: %w", err)
 	}
 	return fmt.Errorf("%w: %s: %w", ErrBucket, doing, err)
 }

@@ -13,5 +13,5 @@ var (
 	// and does not say so to who asks as S3 does.
 	ErrSoftDelete = errors.New("Google Cloud Storage retains deleted objects for 7 days by default")
 	// ErrBucket is returned when the store does not do what it was asked.
-	ErrBucket = errors.New("the bucket failed")
+	ErrBucket = errors.New("bucket request failed")
 )

@@ -93,7 +93,7 @@ func Open(cfg Config) (*Journal, error) {
 		return j, j.rewrite()
 	}
 	if err != nil {
-		return nil, fmt.Errorf("open journal of holdings: %w", err)
+		return nil, fmt.Errorf("open custody journal: %w", err)
 	}
 	j.file, j.full = f, cfg.RecordsMax
 	sound, err := j.load(f)
@@ -138,7 +138,7 @@ func (j *Journal) load(f blob.File) (bool, error) {
 			break
 		}
 		if err != nil && !errors.Is(err, io.ErrUnexpectedEOF) {
-			return false, fmt.Errorf("read journal of holdings: %w", err)
+			return false, fmt.Errorf("read custody journal: %w", err)
 		}
 		j.records++
 		e, ok := parseRecord(b, j.records)
@@ -245,10 +245,10 @@ func (j *Journal) append(events []Event) error {
 		b = appendRecord(b, e, j.records+1+int64(i))
 	}
 	if _, err := j.file.WriteAt(b, (j.records+1)*recordBytes); err != nil {
-		return fmt.Errorf("write journal of holdings: %w", err)
+		return fmt.Errorf("write custody journal: %w", err)
 	}
 	if err := j.file.Sync(); err != nil {
-		return j.failed("sync journal of holdings", err)
+		return j.failed("sync custody journal", err)
 	}
 	j.records += int64(len(events))
 	return nil
@@ -307,17 +307,17 @@ func (j *Journal) rewrite() error {
 	}
 	// Not every system lets go of the name of an open file.
 	if err := j.closeFile(); err != nil {
-		return j.failed("close journal of holdings", err)
+		return j.failed("close custody journal", err)
 	}
 	if err := j.cfg.FS.Rename(j.path(tempName), j.path(fileName)); err != nil {
-		return j.failed("name journal of holdings", err)
+		return j.failed("rename custody journal", err)
 	}
 	if err := j.cfg.FS.SyncDir(j.cfg.Dir); err != nil {
 		return j.failed("sync directory", err)
 	}
 	f, err := j.cfg.FS.OpenWrite(j.path(fileName))
 	if err != nil {
-		return j.failed("open journal of holdings", err)
+		return j.failed("open custody journal", err)
 	}
 	j.file, j.records = f, records
 	j.full = max(j.cfg.RecordsMax, 2*records)
@@ -327,17 +327,17 @@ func (j *Journal) rewrite() error {
 func (j *Journal) writeTemp(b []byte) error {
 	temp := j.path(tempName)
 	if err := j.cfg.FS.Remove(temp); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("remove old journal of holdings: %w", err)
+		return fmt.Errorf("remove old custody journal: %w", err)
 	}
 	f, err := j.cfg.FS.Create(temp)
 	if err != nil {
-		return fmt.Errorf("make journal of holdings: %w", err)
+		return fmt.Errorf("create custody journal: %w", err)
 	}
 	if _, err := f.WriteAt(b, 0); err != nil {
-		return errors.Join(fmt.Errorf("write journal of holdings: %w", err), f.Close())
+		return errors.Join(fmt.Errorf("write custody journal: %w", err), f.Close())
 	}
 	if err := f.Sync(); err != nil {
-		return errors.Join(j.failed("sync journal of holdings", err), f.Close())
+		return errors.Join(j.failed("sync custody journal", err), f.Close())
 	}
 	return f.Close()
 }

@@ -69,11 +69,11 @@ func (c *Certificates) Current() (*tls.Certificate, error) {
 func (k *Key) certify(now time.Time) (*tls.Certificate, error) {
 	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return nil, fmt.Errorf("make key of certificate: %w", err)
+		return nil, fmt.Errorf("generate certificate key: %w", err)
 	}
 	public, err := x509.MarshalPKIXPublicKey(private.Public())
 	if err != nil {
-		return nil, fmt.Errorf("encode key of certificate: %w", err)
+		return nil, fmt.Errorf("encode certificate key: %w", err)
 	}
 	binding, err := k.signKey(public)
 	if err != nil {
@@ -87,11 +87,11 @@ func (k *Key) certify(now time.Time) (*tls.Certificate, error) {
 	}
 	raw, err := x509.CreateCertificate(rand.Reader, template, template, private.Public(), private)
 	if err != nil {
-		return nil, fmt.Errorf("make certificate: %w", err)
+		return nil, fmt.Errorf("create certificate: %w", err)
 	}
 	leaf, err := x509.ParseCertificate(raw)
 	if err != nil {
-		return nil, fmt.Errorf("make certificate: %w", err)
+		return nil, fmt.Errorf("create certificate: %w", err)
 	}
 	return &tls.Certificate{Certificate: [][]byte{raw}, PrivateKey: private, Leaf: leaf}, nil
 }
@@ -111,10 +111,10 @@ func PeerAddress(chain []*x509.Certificate, now time.Time) (abi.Address, error) 
 	cert := chain[0]
 	switch {
 	case now.Before(cert.NotBefore):
-		return abi.Address{}, fmt.Errorf("%w: it is good from %s on, and here it is %s; compare the "+
+		return abi.Address{}, fmt.Errorf("%w: it is not valid before %s, and the local time is %s; compare the "+
 			"clocks", ErrCertificate, stamp(cert.NotBefore), stamp(now))
 	case now.After(cert.NotAfter):
-		return abi.Address{}, fmt.Errorf("%w: it was good until %s, and here it is %s; compare the "+
+		return abi.Address{}, fmt.Errorf("%w: it expired at %s, and the local time is %s; compare the "+
 			"clocks", ErrCertificate, stamp(cert.NotAfter), stamp(now))
 	case len(cert.Extensions) != 1 || !cert.Extensions[0].Id.Equal(signedKeyID()):
 		return abi.Address{}, fmt.Errorf("%w: it is not bound to an account", ErrCertificate)
@@ -124,7 +124,7 @@ func PeerAddress(chain []*x509.Certificate, now time.Time) (abi.Address, error) 
 	}
 	err := cert.CheckSignature(cert.SignatureAlgorithm, cert.RawTBSCertificate, cert.Signature)
 	if err != nil {
-		return abi.Address{}, fmt.Errorf("%w: its key has not signed it", ErrCertificate)
+		return abi.Address{}, fmt.Errorf("%w: it is not signed by its own key", ErrCertificate)
 	}
 	return verifySignedKey(cert.Extensions[0].Value, cert.RawSubjectPublicKeyInfo)
 }

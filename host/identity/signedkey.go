@@ -65,7 +65,7 @@ func verifySignedKey(extension, info []byte) (abi.Address, error) {
 	}
 	public, err := secp256k1.ParsePubKey(point)
 	if err != nil {
-		return abi.Address{}, fmt.Errorf("%w: it is bound to no point of the curve", ErrCertificate)
+		return abi.Address{}, fmt.Errorf("%w: it is bound to an invalid curve point", ErrCertificate)
 	}
 	signature, err := ecdsa.ParseDERSignature(s.Signature)
 	if err != nil {

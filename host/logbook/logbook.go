@@ -177,7 +177,7 @@ func (b *Book) Member(a abi.Address) (raftstore.Member, error) {
 	err := b.Raft.ReadStale(func(v *state.View) error {
 		n, ok := v.Node(a)
 		if !ok {
-			return fmt.Errorf("%w: %s is no member", peer.ErrUnreachable, a)
+			return fmt.Errorf("%w: %s is not a member", peer.ErrUnreachable, a)
 		}
 		m.Endpoint = n.Endpoint
 		return nil

@@ -187,7 +187,7 @@ func (a *attester) record(ctx, limited context.Context, t *state.Task, m made) {
 			refused.Code != state.CodeAttestationEnded {
 			// The same proof would be refused again.
 			m.failure = &worker.Error{
-				Cause: worker.CauseInternal, Err: fmt.Errorf("the proof was refused: %w", err),
+				Cause: worker.CauseInternal, Err: fmt.Errorf("the proof was rejected: %w", err),
 			}
 		}
 	}
@@ -217,7 +217,7 @@ func (a *attester) guard(
 		if cause := recover(); cause != nil {
 			a.Log.ErrorContext(ctx, "a proof panicked", "task", t.ID, "cause", cause)
 			failure = &worker.Error{
-				Cause: worker.CauseInternal, Err: errors.New("the node's own code failed"),
+				Cause: worker.CauseInternal, Err: errors.New("internal error in the node"),
 			}
 		}
 	}()
@@ -238,7 +238,7 @@ func (a *attester) job(ctx context.Context, t *state.Task) (worker.Proven, error
 	if t.Attestation.Setup.Digest != a.setup {
 		return job, &worker.Error{
 			Cause: worker.CauseInternal, Retryable: true, Err: fmt.Errorf(
-				"the node has not the setup %s to prove under", t.Attestation.Setup.Digest.Short()),
+				"the node lacks the setup %s that the proof requires", t.Attestation.Setup.Digest.Short()),
 		}
 	}
 	if err := a.fetch(ctx, t); err != nil {

@@ -41,9 +41,9 @@ func (m *Miner) HandBack(ctx context.Context) error {
 
 // release gives back those of the node's leases that match.
 func (m *Miner) release(ctx context.Context, stops bool, match func(*state.Task) bool) error {
-	message := "the node was started again"
+	message := "the node was restarted"
 	if stops {
-		message = "the node stops"
+		message = "the node is stopping"
 	}
 	self := m.Self()
 	var held []state.Task

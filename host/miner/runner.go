@@ -98,7 +98,7 @@ func (r *taskRunner) attempt(
 		if cause := recover(); cause != nil {
 			r.Log.ErrorContext(ctx, "a task panicked", "task", t.ID, "cause", cause)
 			failure = &worker.Error{
-				Cause: worker.CauseInternal, Err: errors.New("the node's own code failed"),
+				Cause: worker.CauseInternal, Err: errors.New("internal error in the node"),
 			}
 		}
 	}()

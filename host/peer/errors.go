@@ -17,11 +17,11 @@ var (
 	ErrConfig = errors.New("invalid peer service configuration")
 	// ErrRefused is returned when a node does not do what it was asked, because the caller is
 	// no member, the request is malformed, or nobody has signed for it. Nothing was changed.
-	ErrRefused = errors.New("another node refused the request")
+	ErrRefused = errors.New("another node rejected the request")
 	// ErrAnswer is returned for an answer that no node gives that works as it should.
-	ErrAnswer = errors.New("another node gave a malformed answer")
+	ErrAnswer = errors.New("another node sent a malformed response")
 	// ErrUnreachable is returned when a node does not answer.
-	ErrUnreachable = errors.New("another node does not answer")
+	ErrUnreachable = errors.New("another node is unreachable")
 )
 
 // Sentinel is an error that crosses the wire as a word.

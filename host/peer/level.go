@@ -58,7 +58,7 @@ func (c *currency) check(ctx context.Context, from abi.Address, level uint32) er
 			"rejected: install a newer one there",
 			"node", from, "knows_level", level, "cluster_level", needed)
 	}
-	err := fmt.Errorf("%w: the cluster has level %d, the program of %s knows %d: install a newer one",
+	err := fmt.Errorf("%w: the cluster has level %d, the binary of %s supports %d: install a newer one",
 		raftstore.ErrUnavailable, needed, from, level)
 	if level > 0 { // others do not know the word
 		err = errors.Join(err, port.ErrOutdated)

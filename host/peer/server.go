@@ -137,7 +137,7 @@ func NewServer(cfg ServerConfig) (*http.Server, error) {
 }
 
 // errInternal is what another node hears of an error that nobody foresaw.
-var errInternal = errors.New("the node failed; its log says why")
+var errInternal = errors.New("internal error; see the node's log")
 
 // service answers PeerService.
 type service struct {
@@ -174,10 +174,10 @@ func (s *service) guard(next http.Handler) http.Handler {
 				next.ServeHTTP(w, r)
 				return
 			default:
-				err = fmt.Errorf("%w: too many nodes ask at once", raftstore.ErrUnavailable)
+				err = fmt.Errorf("%w: too many concurrent requests", raftstore.ErrUnavailable)
 			}
 		default:
-			err = fmt.Errorf("%w: %s is no member of the cluster", ErrRefused, caller)
+			err = fmt.Errorf("%w: %s is not a member of the cluster", ErrRefused, caller)
 		}
 		if err := refuse.Write(w, r, s.words.encode(err)); err != nil {
 			s.Messages.DebugContext(r.Context(), "writing the response failed", "error", err)
@@ -204,7 +204,7 @@ func (s *service) failed(ctx context.Context, err error) error {
 		return known
 	}
 	if ctx.Err() != nil {
-		return connect.NewError(connect.CodeDeadlineExceeded, errors.New("the request took too long"))
+		return connect.NewError(connect.CodeDeadlineExceeded, errors.New("the request timed out"))
 	}
 	s.Messages.ErrorContext(ctx, "another node's request failed", "error", err)
 	return connect.NewError(connect.CodeInternal, errInternal)

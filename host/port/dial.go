@@ -83,7 +83,7 @@ func (d *Dialer) DialPlain(ctx context.Context, network, endpoint string) (net.C
 func (d *Dialer) TLS(want abi.Address, protocols ...string) *tls.Config {
 	return d.TLSToAny(func(got abi.Address) error {
 		if !want.IsZero() && got != want {
-			return fmt.Errorf("%w: %s answers, %s was wanted", ErrStranger, got, want)
+			return fmt.Errorf("%w: got %s, want %s", ErrStranger, got, want)
 		}
 		return nil
 	}, protocols...)

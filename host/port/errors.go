@@ -9,5 +9,5 @@ var (
 	// not the one that was wanted.
 	ErrStranger = errors.New("unexpected node")
 	// ErrOutdated is returned when the program of a node is too old for the cluster's level.
-	ErrOutdated = errors.New("a program is too old for the cluster")
+	ErrOutdated = errors.New("a binary is too old for the cluster")
 )

@@ -83,7 +83,7 @@ func levelOf(protocol string) uint32 {
 // check refuses a node that answered with the protocol of an older program than the cluster takes.
 func (l *Levels) check(node abi.Address, protocol string) error {
 	if level := levelOf(protocol); level < l.Needed() {
-		return fmt.Errorf("%w: that of %s knows level %d, the cluster has level %d: install a newer "+
+		return fmt.Errorf("%w: %s supports level %d, the cluster has level %d: install a newer "+
 			"one there", ErrOutdated, node, level, l.Needed())
 	}
 	return nil

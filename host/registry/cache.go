@@ -114,7 +114,7 @@ func (c *Cache[K, V]) build(
 	e.value, e.bytes, e.err = build(ctx)
 }
 
-var errNotMade = errors.New("the value could not be made")
+var errNotMade = errors.New("the value could not be computed")
 
 // evict drops what was used least recently until the rest fits. The caller holds mu.
 func (c *Cache[K, V]) evict() {

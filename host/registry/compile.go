@@ -58,7 +58,7 @@ func (r *Registry) mayBe(key madeKey, plan abi.Digest) bool {
 }
 
 func (r *Registry) missing(module, plan abi.Digest) error {
-	return fmt.Errorf("%w: %v do not make the Plan %s of module %s; install the release that it was "+
+	return fmt.Errorf("%w: %v do not reproduce the Plan %s of module %s; install the release that it was "+
 		"registered with, or a newer one", ErrVersion, r.cfg.Versions, plan.Short(), module.Short())
 }
 

@@ -265,7 +265,7 @@ func CheckParams(name string) error {
 func paramsOf(name string, allowInsecure bool) (*fhe.Params, error) {
 	p, err := fhe.ParamsByName(name)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %.40q is none of %s", ErrParams, name, secureNames())
+		return nil, fmt.Errorf("%w: %.40q is not one of %s", ErrParams, name, secureNames())
 	}
 	if !p.Secure() && !allowInsecure {
 		return nil, fmt.Errorf("%w: %s; secure ones are %s", ErrInsecure, name, secureNames())
@@ -303,7 +303,7 @@ func (r *Registry) model(m *abi.Model) (fhe.Model, error) {
 		return fhe.Model{}, fmt.Errorf("%w: %w", ErrModel, err)
 	}
 	if int64(len(data)) != m.Bytes {
-		return fhe.Model{}, fmt.Errorf("%w: it has %d bytes, the manifest says %d", ErrModel,
+		return fhe.Model{}, fmt.Errorf("%w: it has %d bytes, the manifest declares %d", ErrModel,
 			len(data), m.Bytes)
 	}
 	return fhe.ReadModel(data), nil
@@ -323,7 +323,7 @@ func allowed(m *abi.Manifest, args abi.Args) bool {
 // client would send it for nothing.
 func checkProgram(prog *fhe.Program, m *loaded, args abi.Args) error {
 	if !prog.Params.Equal(m.params) {
-		return fmt.Errorf("%w: parameter set %s, declared is %s", ErrProgram, prog.Params, m.params)
+		return fmt.Errorf("%w: parameter set %s, but %s is declared", ErrProgram, prog.Params, m.params)
 	}
 	used := make(map[string]fhe.Node)
 	for _, n := range prog.Nodes {
@@ -335,11 +335,11 @@ func checkProgram(prog *fhe.Program, m *loaded, args abi.Args) error {
 	for _, in := range declared {
 		n, ok := used[in.Name]
 		if !ok {
-			return fmt.Errorf("%w: input %q is declared and not used", ErrProgram, in.Name)
+			return fmt.Errorf("%w: input %q is declared but not used", ErrProgram, in.Name)
 		}
 		if n.Type.Packing != in.Packing || n.Type.Length != in.Length || n.Bound != in.Bound ||
 			n.ScaleBits != in.ScaleBits {
-			return fmt.Errorf("%w: input %q has another shape than declared", ErrProgram, in.Name)
+			return fmt.Errorf("%w: input %q does not have the declared shape", ErrProgram, in.Name)
 		}
 	}
 	if len(used) != len(declared) {

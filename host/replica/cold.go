@@ -198,7 +198,7 @@ func (s *Store) erase(d abi.Digest) error {
 
 var (
 	errCold     = errors.New("deleting from the bucket failed")
-	errColdRead = errors.New("it does not answer")
+	errColdRead = errors.New("it does not respond")
 )
 
 // sourceError says why a node, or what is behind this one, gives nothing.

@@ -12,16 +12,16 @@ var (
 	// ErrConfig is returned by [New] when a required field is missing.
 	ErrConfig = errors.New("invalid replica configuration")
 	// ErrRegion is returned when a blob may not lie where a node stands.
-	ErrRegion = errors.New("the blob may not lie in this region")
+	ErrRegion = errors.New("the blob may not be stored in this region")
 	// ErrCopies is returned when too few nodes took a copy of a blob.
 	ErrCopies = errors.New("too few copies of the blob")
 	// ErrUnavailable is returned when no node that has a blob could give it. It wraps
 	// [blob.ErrUnknown]: for whoever reads, it is not there.
-	ErrUnavailable = fmt.Errorf("%w: no holder can give it", blob.ErrUnknown)
+	ErrUnavailable = fmt.Errorf("%w: no holder can serve it", blob.ErrUnknown)
 	// ErrPeer is returned for an answer of another node that cannot be right.
-	ErrPeer = errors.New("another node gave a wrong answer")
+	ErrPeer = errors.New("another node sent an invalid response")
 	// ErrRefused is what a [Record] and [Directory.Hold] wrap when the log will never take the
 	// entry. A blob that is refused is deleted at once; after any other error it stays for
 	// [Config.Grace].
-	ErrRefused = errors.New("the log refused the blob")
+	ErrRefused = errors.New("the log rejected the blob")
 )

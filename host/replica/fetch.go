@@ -81,7 +81,7 @@ func (s *Store) mayHold(b Blob) (Cluster, error) {
 		return c, err
 	}
 	if self, _ := c.node(s.cfg.Self); !b.allowed(self.Region) {
-		return c, fmt.Errorf("%w: %s is for %q, and this node stands in %q", ErrRegion, b.Digest,
+		return c, fmt.Errorf("%w: %s is restricted to %q, and this node is in %q", ErrRegion, b.Digest,
 			b.Regions, self.Region)
 	}
 	return c, nil

@@ -90,7 +90,7 @@ func (s *Store) mayGive(ctx context.Context, d abi.Digest, to abi.Address) error
 		return err
 	}
 	if n, _ := cluster.node(to); !b.allowed(n.Region) {
-		return fmt.Errorf("%w: %s is for %q, and %s stands in %q", ErrRegion, d, b.Regions, to,
+		return fmt.Errorf("%w: %s is restricted to %q, and %s is in %q", ErrRegion, d, b.Regions, to,
 			n.Region)
 	}
 	return nil

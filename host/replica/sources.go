@@ -94,7 +94,7 @@ func joined(list []error) error {
 	return err
 }
 
-var errNobody = errors.New("nobody else has it")
+var errNobody = errors.New("no other node has it")
 
 func (q *sources) find(node abi.Address) *source {
 	i := slices.IndexFunc(q.list, func(s *source) bool { return s.node == node })

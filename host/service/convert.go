@@ -6,6 +6,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/logbook"
+	"github.com/cerberus-host/cerberus/internal/errcodes"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -173,5 +174,5 @@ func protoFailure(f state.Failure) (*cerberusv1.ErrorDetail, string) {
 		detail.Field = field
 		return detail, rest
 	}
-	return detail, f.Message
+	return detail, errcodes.FailureText(f.Message)
 }

@@ -132,7 +132,7 @@ func (b *Batch) Prove() []Outcome {
 func (b *Batch) record(m *member) {
 	defer func() {
 		if cause := recover(); cause != nil {
-			m.err = &Error{Cause: CauseInternal, Err: errors.New("the node's own code failed")}
+			m.err = &Error{Cause: CauseInternal, Err: errors.New("internal error in the node")}
 		}
 	}()
 	m.draft, m.err = b.worker.draft(m.ctx, m.task, m.subject, b.with)

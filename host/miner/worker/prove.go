@@ -290,7 +290,7 @@ func (w *Worker) statement(
 		i := slices.IndexFunc(t.Outputs, func(b attest.NamedDigest) bool { return b.Name == o.Name })
 		if i < 0 || t.Outputs[i].Digest != o.Digest {
 			return nil, nil, &Error{Cause: CauseEngine, Retryable: true, Err: fmt.Errorf(
-				"the second run gave another output %s than was reported", o.Name)}
+				"output %s of the second run differs from the reported one", o.Name)}
 		}
 	}
 	return s, outputs, nil

@@ -197,7 +197,7 @@ func (w *Worker) variant(ctx context.Context, t Task) (*registry.Variant, error)
 	}
 	if v.ProgramDigest != t.Program || v.PlanDigest != t.Plan {
 		return nil, &Error{Cause: CauseProgram, Retryable: true, Err: fmt.Errorf(
-			"the module records Program %s with Plan %s, registered are %s and %s",
+			"the module records Program %s with Plan %s, but %s and %s are registered",
 			v.ProgramDigest.Short(), v.PlanDigest.Short(), t.Program.Short(), t.Plan.Short())}
 	}
 	return v, nil
@@ -262,7 +262,7 @@ func (w *Worker) readKeys(
 	if size > w.cfg.KeyBytesMax {
 		return nil, 0, errors.Join(&Error{
 			Cause: CauseResource, Field: "key_set",
-			Err: fmt.Errorf("it has %d bytes, the node has room for %d", size, w.cfg.KeyBytesMax),
+			Err: fmt.Errorf("it has %d bytes, the node's limit is %d", size, w.cfg.KeyBytesMax),
 		}, r.Close())
 	}
 	set, err := fhe.ReadKeySet(r, params)
