@@ -37,7 +37,7 @@ func (g *globals) addRegions(c *cobra.Command, regions *[]string) {
 
 // addGuestTime adds the flag of the commands that ask.
 func addGuestTime(c *cobra.Command, t *time.Duration) {
-	c.Flags().DurationVar(t, "guest-time", 0, "raise the budget of the Brain's encode and decode")
+	c.Flags().DurationVar(t, "guest-time", 0, "set the time and gas budget of encode and decode")
 }
 
 // askFlags are the flags of ask.
