@@ -1,7 +1,7 @@
-// Api adds the file of a release to the folder api: the lines of the public Go packages
+// Command api writes the file of a release to the directory api: the lines of the public Go API
 // that no earlier release has.
 //
-//	go run ./tools/api -release v0.2.0 [-from folder]
+//	go run ./tools/api -release v0.2.0 [-from dir]
 package main
 
 import (
@@ -18,11 +18,11 @@ import (
 	"github.com/cerberus-host/cerberus/tools/internal/apilist"
 )
 
-var errName = errors.New("say which release, for example -release v0.2.0")
+var errName = errors.New("name the release, for example -release v0.2.0")
 
 func main() {
 	release := flag.String("release", "", "name of the release; the file gets it")
-	from := flag.String("from", ".", "folder with the sources of the release")
+	from := flag.String("from", ".", "directory with the sources of the release")
 	flag.Parse()
 	if err := run(context.Background(), *release, *from); err != nil {
 		fmt.Fprintf(os.Stderr, "api: %v\n", err)

@@ -93,6 +93,11 @@ func TestLost(t *testing.T) {
 			"method (T) M()",
 		},
 		{"method of a value", "type T int; func (*T) M() {}", "type T int; func (T) M() {}", ""},
+		{"wider union", "type I interface { int | uint }", "type I interface { int | uint | bool }", ""},
+		{
+			"narrower union", "type I interface { ~int | uint }", "type I interface { int | uint }",
+			"type I interface, allows ~int",
+		},
 		{"new method", "type T int", "type T int; func (T) M() {}", ""},
 		{
 			"method of an interface", "type I interface { A() }", "type I interface { A(); B() }",

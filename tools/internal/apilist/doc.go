@@ -1,11 +1,11 @@
-// Package apilist lists what the public Go packages export, one line each, and finds what
-// a later version takes away.
+// Package apilist lists the exported API of every importable package, one declaration per line,
+// and finds the lines that a later version breaks.
 //
-// The folder api holds one file of lines for each release. [Load] reads today's packages,
-// [API.Lost] names the released lines that are no longer true. A test of tools/internal/lint
-// refuses to lose one, unless api/except.txt gives a reason.
+// The directory api holds one file of lines per release. [Load] reads the current packages, and
+// [API.Lost] returns the released lines that are no longer true. A test in tools/internal/lint
+// fails on each of them, unless api/except.txt gives a reason.
 //
-// # What a line says
+// # Lines
 //
 //	pkg abi, const NameBytesMax untyped int
 //	pkg abi, func ValidName(string) bool
@@ -13,19 +13,17 @@
 //	pkg fhe, type Params struct, LogN int
 //	pkg fhe, method (*Params) Digest() abi.Digest
 //
-// Names of parameters are left out. So are the values of constants that are versions or
-// limits. An interface that others can implement is one line, because a new method breaks
-// them; of any other interface, each method is a line. The generated interfaces of calls
-// count as others: they grow with the schema, and a server embeds the generated
-// Unimplemented type.
+// Parameter names are omitted, as are the values of constants that are versions or limits. An
+// interface that other modules can implement is one line, because a new method breaks them. Any
+// other interface has a line per method, and a constraint has a line per type. Generated RPC
+// interfaces may grow with the schema, because a server embeds the generated Unimplemented type.
 //
-// # Types that move
+// # Moved types
 //
-// A type may move to another package if an alias stays behind. The alias gets the lines
-// of the type, and released lines that use the old name are read with the new one.
+// A type may move to another package if an alias stays behind. The alias gets the lines of the
+// type, and released lines that use the old name are read with the new one.
 //
 // # Caveats
 //
-// Lines are about what compiles. They do not tell whether a function still does what it
-// did. A struct that can no longer be compared with == is not found either.
+// The lines describe types, not behaviour. They also miss a struct that stops being comparable.
 package apilist

@@ -148,9 +148,22 @@ func embedded(f *types.Var) *types.Struct {
 	return nil
 }
 
-// methodsOf lists an interface: whole if others can implement it.
+// methodsOf lists an interface. One that other modules can implement is a single line. A
+// constraint has a line for each type of its union, because adding a type breaks no caller.
 func (d declarer) methodsOf(name string, t *types.Interface) {
 	sealed := generated(d.pkg)
+	for e := range t.EmbeddedTypes() {
+		if union, ok := e.(*types.Union); ok {
+			sealed = true
+			for term := range union.Terms() {
+				tilde := ""
+				if term.Tilde() {
+					tilde = "~"
+				}
+				d.line("type ", name, " interface, allows ", tilde, typeText(term.Type()))
+			}
+		}
+	}
 	for m := range t.Methods() {
 		sealed = sealed || !m.Exported()
 	}
