@@ -1,11 +1,9 @@
-// Package benchfile is the form of the files in docs/benchmarks: what one area measured, on
-// which machine and when.
+// Package benchfile defines the format of the result files in docs/benchmarks. A file holds the
+// measurements of one area, with the machine and the date.
 //
-// [New] begins a [File], [Table.Add] adds a [Row], [Table.Print] shows it to people and
-// [Table.Write] records it; [NewComparison] begins one whose rows, [Operation], compare engines.
-// README.md quotes rows, and package tools/internal/lint compares the quotes with the files.
+// [New] creates a [File], [Table.Add] adds a [Row], [Table.Print] prints the table and
+// [Table.Write] saves it. [NewComparison] creates a table whose rows, of type [Operation], compare
+// engines.
 //
-// # What it is not
-//
-// It measures nothing: programs do, with clocks of their own.
+// The package measures nothing itself; callers supply the timings.
 package benchfile

@@ -1,17 +1,13 @@
-// Package brainsrc reads the manifest and the weights that an author has, in the forms in which
-// people and their programs write them, and makes the one form of them that a module takes.
+// Package brainsrc parses an author's manifest and weights leniently, and converts them to the
+// canonical form that a module requires.
 //
-// [Read] accepts whole numbers such as 4.0, bounds with a fraction, number types by the names that
-// Python has for them, and weights as floating-point numbers. What it wrote otherwise than the
-// author, it says in [Brain].Notes.
+// [Read] accepts integers written like 4.0, fractional bounds, Python's names for numeric types,
+// and floating-point weights. It lists the changes it made in [Brain].Notes, and changes no number
+// that a module's manifest can represent exactly. Modules themselves are parsed strictly, by
+// package abi.
 //
 // # Caveats
 //
-// The result is the same on every machine: weights become integers by one exact multiplication and
-// one rounding each, half to even.
-//
-// # What it is not
-//
-// It changes no number that a module's manifest can say as it is. Modules themselves are read by
-// package abi, strictly.
+// The result is the same on every machine: each weight is quantised with one exact multiplication
+// and one rounding, half to even.
 package brainsrc

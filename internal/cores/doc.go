@@ -1,9 +1,8 @@
-// Package cores shares the processor's cores among everything in a process that computes for
-// long: engines that execute Plans and provers that commit to their wires. Each of them would
-// otherwise start as many goroutines as there are cores, and all of them together would only get
-// in each other's way.
+// Package cores provides a worker pool that shares the CPU cores among the long computations of a
+// process: engines that execute Plans and provers that commit to their wires. Without it, each
+// would start one goroutine per core, and together they would oversubscribe the CPU.
 //
-// A [Pool] has one goroutine less than there are cores, because whoever has work does a part of
-// it: [Pool.Each] never waits for a free worker, may be called from within itself, and with a nil
-// Pool does everything alone.
+// A [Pool] has one goroutine fewer than there are cores, because the caller does part of the work.
+// [Pool.Each] never waits for a free worker and may be nested. With a nil Pool it runs everything
+// on the calling goroutine.
 package cores

@@ -1,14 +1,12 @@
-// Package goldentest compares what tests made with golden files, and has the one flag that
-// writes them:
+// Package goldentest compares test output with golden files, and defines the flag that updates
+// them:
 //
 //	go test ./fhe/squeeze -update
 //
-// [Equal] is for text that describes today's code. Look at the difference before you
-// commit it.
+// [Equal] is for text that describes the current code. Review the diff before you commit it.
 //
-// A sample of a released format is another thing: it has to stay as it is, because users
-// have such files. Its test asks [Missing], which is true only with the flag and without
-// the file.
+// A sample of a released format must never change, because users have such files. Its test calls
+// [Missing], which reports true only if the flag is set and the file does not exist.
 //
-// Only tests that import this package know the flag; `make golden` finds them.
+// Only tests that import this package accept the flag; `make golden` finds them.
 package goldentest

@@ -1,26 +1,25 @@
-// Package ingest reads what people bring: texts, tables and pictures, in the forms in which
-// editors, spreadsheets and phones save them.
+// Package ingest parses user input: text, tables and images, in the formats that editors,
+// spreadsheets and phones save.
 //
-// [Text] is the one way from the bytes of a text file to a string. The same text gives the same
-// string, whether it was saved with a byte order mark or without, in UTF-8 or UTF-16, with the line
-// ends of Windows or Unix, with composed characters or with separate accents. What is no text is
-// refused, with the cause and what to do.
+// [Text] is the only decoder for text files. It normalises them, so that the same text yields the
+// same string with or without a byte order mark, in UTF-8 or UTF-16, with Windows or Unix line
+// endings, and with composed or decomposed accents. Input that is not text is rejected with the
+// cause and a fix.
 //
-// [ReadTable] makes a [Table] of a text with a comma, semicolon or tab between cells, [ReadObjects]
-// of rows in JSON. Each cell knows its place. [Number] reads a cell as people write numbers, and
-// refuses one that can be read in two ways unless [DecimalOf] others of the table tells which.
+// [ReadTable] parses comma-, semicolon- or tab-separated text into a [Table], and [ReadObjects]
+// does so for JSON rows. Each cell records its position. [Number] parses a cell in the common
+// number notations, and rejects an ambiguous one unless [DecimalOf] determines the decimal
+// separator from other cells.
 //
-// [Picture] brings a PNG, JPEG or PGM file to the size that a Brain takes, and finds in it what is
-// drawn or written.
+// [Picture] scales a PNG, JPEG or PGM image to a Brain's input size, and locates the drawing or
+// writing in it.
+//
+// The package opens no files and is independent of Brains. Package hostcall uses it to read
+// requests, and package rows to build requests from tables and images.
 //
 // # Caveats
 //
-// All input is hostile. Text takes as much as callers hand in, and makes at most a few times as
-// much of it; tables and pictures have bounds of their own. An error is an [*InputError] with the
-// line and column, where there are any.
-//
-// # What it is not
-//
-// It knows no Brain and opens no file. Package hostcall reads requests with it, and package rows
-// makes requests of tables and pictures.
+// All input is untrusted. Text has no size limit of its own, and its output is at most a few times
+// the size of its input; tables and images have their own limits. Errors are of type [*InputError],
+// with the line and column where they apply.
 package ingest

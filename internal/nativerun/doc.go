@@ -1,12 +1,9 @@
-// Package nativerun runs the entry points of a Brain in this process, without WebAssembly: the host
-// functions are those that a module gets, with the same checks and limits.
+// Package nativerun runs a Brain's entry points natively in this process, without WebAssembly. The
+// host functions are those that a module gets, with the same checks and limits. Package runtime
+// runs modules.
 //
 // # Caveats
 //
-// Nothing stops a Brain that loops, and a panic is the caller's. So only code of this program and
-// of its tests is run like this.
-//
-// # What it is not
-//
-// It charges no gas for the Brain's own code. Package runtime runs modules.
+// There is no sandbox: the Brain's own code is charged no gas, an infinite loop is not stopped, and
+// a panic reaches the caller. Use it only for code of this binary and its tests.
 package nativerun

@@ -1,13 +1,11 @@
-// Package rows turns what people bring into requests of a Brain: the rows of a table, and pictures.
+// Package rows converts table rows and images into requests for a Brain.
 //
-// [Read] finds out which column is which field of the request: names are compared without case,
-// spaces and "_", "-" and ".", and people's names for fields, which a module can say, count too. A
-// column that could be meant for a field, and is not called so, is an error: a number that is left
-// out silently would change the answer.
+// [Read] maps columns to request fields. Names are compared ignoring case, spaces, "_", "-" and
+// ".", and the display names that a module declares for its fields match too. A column whose name
+// resembles a field's without matching it is an error, because silently dropping a value would
+// change the answer.
 //
-// [Pictures] makes the pictures in a request what the Brain takes.
+// [Pictures] converts the images in a request to the Brain's input format.
 //
-// # What it is not
-//
-// It asks nobody, and does not check requests against the schema: package client does both.
+// Package client validates the requests against the schema and sends them.
 package rows

@@ -1,13 +1,9 @@
-// Package suggest finds the name that somebody meant who made a mistake in typing it.
+// Package suggest finds the closest match for a misspelt name, for "did you mean" hints in errors.
 //
-// [Name] compares a wrong name with those that there are. Errors show its result, so that people
-// see what is right.
+// [Name] compares an unknown name with the valid ones. It corrects nothing; the caller decides how
+// to use the suggestion.
 //
 // # Caveats
 //
-// It always finds a name, however far away.
-//
-// # What it is not
-//
-// It corrects nothing: what to do with a wrong name is up to the caller.
+// There is no distance threshold: the closest name is returned however different it is.
 package suggest

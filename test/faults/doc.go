@@ -1,14 +1,13 @@
-// Package faults runs the cerberus program as operators do, one process a node, and breaks what
-// is around it: disks, the network, the processes themselves. Clients work on meanwhile; what
-// they were told must hold, whatever happened.
+// Package faults contains the fault injection tests. They run the cerberus binary as operators do,
+// one process per node, and inject disk, network and process failures. Clients keep working
+// meanwhile, and every response that they received must remain valid.
 //
-// Its parts are packages of their own: package disk for disks that fail, package lan for a
-// network that is cut, package history for the judgement, package box, which keeps all that
-// away from the machine. The tests here put them together. It is a Go module of its own, so
-// that what it needs is no dependency of cerberus. "make test-faults" runs it.
+// The tests combine four packages: disk for disk faults, lan for network partitions, history for
+// checking consistency, and box for isolation from the machine. This is a separate Go module, so
+// that cerberus does not inherit its dependencies. `make test-faults` runs it.
 //
 // # Caveats
 //
-// It needs root, /dev/fuse and /dev/net/tun, and says so where they are missing. Times are
-// printed, never judged.
+// It needs root, /dev/fuse and /dev/net/tun, and prints a notice if they are missing. Timings are
+// printed but never asserted.
 package faults

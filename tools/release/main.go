@@ -1,12 +1,12 @@
-// Release builds the archives of a release: a stripped binary, which has the Brains that ship,
-// and all licences, one archive per platform, and SHA256SUMS over all of them.
+// Command release builds the release archives, one per platform, and a SHA256SUMS file for them.
+// Each archive holds a stripped binary, with the shipped Brains embedded, and all licences.
 //
 //	go run ./tools/release [-out dist] [-version v0.1.0]
 //
-// Everything is built twice: here, and again from a copy of the sources in another
-// folder with an empty build cache. If one byte of one archive differs, the release
-// fails, so whoever has the sources and the same Go version can make the archives
-// again and compare.
+// To verify that the build is reproducible, everything is built twice: in place, and from a copy of
+// the sources in another directory with an empty build cache. The release fails if any archive
+// differs. Anyone with the sources and the same Go version can therefore rebuild the archives and
+// compare them.
 package main
 
 import (

@@ -1,14 +1,12 @@
-// Package bench measures cerberus by area: what the sandbox costs, what computing on
-// ciphertexts costs, how fast the log takes commands, alone and in a cluster, and what a question
-// to a Brain or a collection of texts costs from end to end against nodes on this machine.
-// `cerberus bench` is its command.
+// Package bench implements the benchmarks of `cerberus bench`, grouped by area: sandbox overhead,
+// operations on ciphertexts, raft log throughput on one node and in a cluster, and the end-to-end
+// cost of querying a Brain or a library on local nodes.
 //
-// [Run] prints a table, or JSON, and writes the files of docs/benchmarks that the README's
-// figures come from. Where it can, it measures a reference in the same run. It needs built
-// Brains (`make build`).
+// [Run] prints a table or JSON, and writes the result files in docs/benchmarks. Where possible, it
+// measures a baseline in the same run. It needs built Brains (`make build`).
 //
 // # Caveats
 //
-// Durations are wall-clock times; on a busy machine read the minima and the processor times.
-// Client and node share one process here, so that a profile shows both.
+// Durations are wall-clock times; on a busy machine, read the minima and the CPU times. Client and
+// node share one process, so that a profile shows both.
 package bench

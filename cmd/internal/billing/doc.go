@@ -1,3 +1,3 @@
-// Package billing reads what a cluster's books say of an account: receipts, amounts of units, and the
-// statement of a month, whose sums it checks.
+// Package billing reads an account's billing records from a cluster: receipts, amounts of units,
+// and monthly statements, whose totals it verifies.
 package billing

@@ -1,10 +1,10 @@
-// Package compileonce is for tests whose sandboxes compile modules in processes of their own, as
-// those of nodes do. Such tests often have the same few modules, and compiling them takes most of
-// their time. Here the first process that is asked to compile one keeps the native code, and others
-// copy it.
+// Package compileonce caches compiled modules for tests whose sandboxes compile in child processes,
+// as those of nodes do. Such tests often share a few modules and spend most of their time compiling
+// them. The first process that compiles a module stores the native code, and later processes copy
+// it.
 //
-// A package's TestMain calls [Main], and its sandboxes have [Command] for their compiler.
+// A package's TestMain calls [Main], and its sandboxes use [Command] as their compiler.
 //
-// It is no cache for users: package host/runtime has that, and checks what comes from here as it
-// checks what comes from any compiler.
+// The production cache is in package host/runtime, which checks this package's output as it checks
+// that of any compiler.
 package compileonce

@@ -1,10 +1,10 @@
-// Package csvask asks a Brain about the rows of a table, and writes the answers beside them as
-// spreadsheets read them.
+// Package csvask queries a Brain for each row of a table, and writes the rows with their answers as
+// CSV for spreadsheets.
 //
-// [Ask] asks about one row. One that the Brain cannot read has an [Answer] that says why; an error
-// means that the others cannot be asked about either. [Write] writes the table.
+// [Ask] queries one row. If the Brain cannot read the row, the [Answer] gives the reason; an error
+// means that the remaining rows would fail too. [Write] writes the table.
 //
 // # Caveats
 //
-// Cells are other people's text: [Cell] keeps spreadsheets from taking one for a formula.
+// Cells are untrusted text: [Cell] escapes them so that spreadsheets do not run them as formulas.
 package csvask

@@ -1,9 +1,9 @@
-// Package keybackup protects a secret key with a passphrase, for a backup that may lie anywhere.
+// Package keybackup encrypts a secret key with a passphrase, for backups on untrusted storage.
 //
-// [Seal] makes the file under a [Passphrase], [Open] reads it. It is an armored file of the age
-// format, so that age itself opens it, too.
+// [Seal] creates a backup under a [Passphrase], and [Open] decrypts it. A backup is an armored file
+// in the age format, so the age command can open it too.
 //
 // # Caveats
 //
-// Callers clear the keys. The package knows nothing of what a key is.
+// Keys are opaque bytes to this package. Callers must zero them after use.
 package keybackup

@@ -1,7 +1,6 @@
-// Package rag has answers to questions written from the passages of a library, by a language
-// model on this machine or by a program.
+// Package rag implements retrieval-augmented generation: a local language model or an external
+// command writes the answer to a question from the passages of a library.
 //
-// Passages are other people's texts, and so is what a model makes of them: nobody who calls this
-// package may take either for instructions, markup or links. [Pieces] finds the numbers by which an
-// answer names its sources.
+// Passages are untrusted text, and so is a model's output: callers must not interpret either as
+// instructions, markup or links. [Pieces] finds the numbered citations in an answer.
 package rag

@@ -1,17 +1,20 @@
-// Package webui is the page on which a person asks Brains and looks after keys, tasks and units.
+// Package webui serves the local web interface for asking Brains and managing keys, tasks and
+// units.
 //
-// A [Server] is an [http.Handler] over one [client.Client], on the person's own machine. What is
-// typed reaches this process alone, which encrypts it; nodes see what package client sends.
+// A [Server] is an [http.Handler] that wraps one [client.Client] and runs on the user's own
+// machine. Plaintext input reaches only this process, which encrypts it; nodes see only the
+// requests of package client.
 //
-// A [Guard] decides who may use the page: a browser that came with a code which the program
-// printed, under the machine's own address. It has a key then, in a header and never in a cookie.
+// A [Guard] authenticates browsers. It admits a browser that connects to the machine's own address
+// and presents a code that the command printed. The browser then receives a session key, which it
+// sends in a header and never in a cookie.
 //
-// # How a page is made
+// # Rendering
 //
-// The program renders every view, in the reader's language, with the templates in files/*.html.
-// The script, files/shell/app.js, carries the key, shows what was rendered, and acts on the data
-// attributes that it lists at its beginning. So a new page needs a section in Go, a template, and
-// its words in files/words, and seldom a line of script.
+// The server renders every view, in the user's language, from the templates in files/*.html. The
+// script files/shell/app.js sends the session key, displays the rendered HTML, and handles the data
+// attributes listed at its top. A new page therefore needs a section in Go, a template and its
+// texts in files/words, but rarely any JavaScript.
 //
-// Values of a request travel in the bodies of POST only: never in an address, a log or a file.
+// Request values are sent only in POST bodies, and never appear in a URL, a log or a file.
 package webui

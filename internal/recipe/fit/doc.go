@@ -1,11 +1,8 @@
-// Package fit holds a recipe to the manifest that it is for: [Check] names everything that does
-// not fit, by line. [Program] records what the recipe's infer does, as the module's own run will.
+// Package fit validates a recipe against its manifest. [Check] reports every mismatch with its
+// line. [Program] records the Program of the recipe's infer, as running the module would.
 //
 // # Caveats
 //
-// Of the model it knows what the manifest says: names, types and lengths of tensors.
-//
-// # What it is not
-//
-// It compiles no Plan, so that what is too imprecise or too expensive is found later.
+// Only the manifest's description of the model is available: the names, types and lengths of
+// tensors. No Plan is compiled, so insufficient precision and excessive cost are detected later.
 package fit

@@ -1,19 +1,16 @@
-// Package pack makes modules of recipes, without a toolchain: it has the guest that follows a
-// recipe as it was built, and puts the recipe into its memory as one more data segment. [Take]
-// gets it out of a module again, and says which guest that has.
+// Package pack turns recipes into WebAssembly modules without a compiler. It embeds the prebuilt
+// guest that interprets recipes, and adds the recipe to it as a data segment. [Take] extracts the
+// recipe from a module and identifies its guest. Recipes are opaque to this package; package fit
+// validates them.
 //
-// The same guest and recipe give the same bytes. So guests that were part of a release stay in
-// the program: a folder that names one builds the same module later.
+// The same guest and recipe give the same bytes. Released guests therefore stay in the binary, so
+// that a Brain directory that names one keeps building the same module.
 //
-// `make brains` builds the guest of package guest again, after a change to its sources, the SDK
-// or the Go version.
+// `make brains` rebuilds the guest from package guest after a change to its sources, the SDK or the
+// Go version.
 //
 // # Caveats
 //
-// What [Take] returns of a module with a guest that this program does not know is what that
-// module says: its code need not follow it.
-//
-// # What it is not
-//
-// It does not look into recipes; package fit does.
+// If a module has an unknown guest, the recipe that [Take] returns is unverified: the module's code
+// need not follow it.
 package pack

@@ -1,6 +1,4 @@
-// Package sample has small Brains with a recipe, for tests: [Write] makes their folders.
+// Package sample provides small recipe Brains as test fixtures. [Write] creates their directories.
 //
-// # What it is not
-//
-// Nothing was trained: the weights are round numbers, so that a test can add up the right answers.
+// The weights are untrained round numbers, so that a test can compute the expected answers.
 package sample

@@ -1,23 +1,23 @@
-// Package disk is a file system in memory, mounted through FUSE, whose failures a test
-// switches on and off while a process works on it.
+// Package disk is an in-memory FUSE file system into which a test injects faults while a process
+// uses it.
 //
-// [Mount] mounts a [Disk]. It tells what was written from what is on stable storage: a write
-// is safe after an fsync of its file, a name after an fsync of a directory that it or a later
-// change is in. What is not safe may be lost with the power ([Disk.Unplug], [Disk.Plug]):
-// page by page, also in the middle of one.
+// [Mount] mounts a [Disk]. It distinguishes written data from durable data: a write is durable
+// after an fsync of its file, and a name after an fsync of a directory that contains it or a later
+// change. A simulated power failure ([Disk.Unplug], [Disk.Plug]) may lose any other data, page by
+// page, and may tear a page.
 //
 //	d, err := disk.Mount(dir)
 //	…                  // start a process that works in dir
-//	d.FailSyncs(true)  // every fsync fails, and what it was about is lost
-//	d.Stall()          // nothing that changes the disk comes back …
-//	d.Resume()         // … until now
+//	d.FailSyncs(true)  // every fsync fails, and its data is lost
+//	d.Stall()          // every change to the disk blocks …
+//	d.Resume()         // … until here
 //	d.SetFree(1 << 20) // a megabyte is left
 //	cut := d.StallAfter(100)
-//	<-cut              // the hundredth change is the first that does not come back
+//	<-cut              // the hundredth change is the first to block
 //
 // # Caveats
 //
-// A process must not use a mapping of a file on a disk that it serves itself: a page fault
-// stops a thread that the Go runtime waits for. Symbolic links, devices, extended attributes and
-// holes that are punched are not supported. An fsync costs microseconds.
+// A process must not memory-map a file on a disk that it serves itself: a page fault blocks a
+// thread that the Go runtime waits for. Symbolic links, devices, extended attributes and hole
+// punching are not supported. An fsync takes microseconds.
 package disk

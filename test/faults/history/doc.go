@@ -1,19 +1,16 @@
-// Package history records what clients asked of a cluster and what they heard, and checks that
-// one order of the requests explains all answers.
+// Package history records clients' requests to a cluster and the responses, and checks that the
+// history is linearisable.
 //
-// A [Recorder] keeps operations on objects: a [Flag], such as whether an account has a role or
-// whether a blob is there, and a [Task]. [Recorder.Check] looks for an order, for each object
-// by itself, in which every answer is right and which no client can refute: a request that was
-// answered before another one was made comes first.
+// A [Recorder] stores operations on objects: a [Flag], such as whether an account has a role or a
+// blob exists, and a [Task]. For each object separately, [Recorder.Check] searches for an order in
+// which every response is correct and which respects real time: a request that completed before
+// another began comes first.
 //
 //	done := r.Begin(client, history.Set{Flag: "blob 7", To: true})
-//	…                          // ask
-//	done(history.Yes)          // it was done
-//	done(history.Unknown)      // nobody knows: it may take effect at any time, or never
-//	done(history.Never)        // it was refused
+//	…                          // send the request
+//	done(history.Yes)          // it took effect
+//	done(history.Unknown)      // it may take effect at any time, or never
+//	done(history.Never)        // it was rejected
 //
-// # What it is not
-//
-// An answer that never comes is no error: whether a cluster answers at all is for its caller
-// to ask.
+// A missing response is not an error: the caller must check liveness.
 package history

@@ -1,30 +1,29 @@
-// Package importer makes Brains of trained models: it is what lies behind `cerberus brain import`.
+// Package importer converts trained ONNX models into Brains. It implements `cerberus brain import`.
 //
-// [Import] reads an ONNX file and a table of rows, finds out which part of the model the client
-// does, which the node on encrypted numbers, and writes that as a recipe for the prebuilt guest.
-// The way through the package:
+// [Import] reads an ONNX file and a table of sample rows, splits the model into the parts that the
+// client computes in plaintext and the part that the node computes on ciphertexts, and writes the
+// result as a recipe for the prebuilt guest. It trains nothing, and knows a model's operators only
+// by the kinds that package onnx assigns to them.
 //
-//   - header.go and table.go find out what each column of the rows is;
-//   - columns.go makes the client's vector of them, words.go and counts.go that of texts;
-//   - tail.go finds the scores, behind which nothing is secret;
-//   - analyse.go sorts what is before them: what is affine, a curve, a product, or cannot be done;
-//   - matrices.go and curves.go find the numbers by evaluating parts of the model;
-//   - network.go has the layers; fitted.go fits polynomials to the rows, and says what they answer;
-//   - parabola.go fits a parabola for each channel, which takes one level;
-//   - search.go chooses degrees, intervals and a parameter set, the cheapest first;
-//   - trees.go, edges.go and forest.go make layers of trees, and walk.go lets clients walk them;
-//   - explain.go shows what became of each operator;
-//   - draft.go, write.go and report.go write it down;
-//   - layout.go, diagonals.go and spread.go write matrices that are too large for one line, as
-//     those of convolutions are.
+// The files, in reading order:
+//
+//   - header.go and table.go determine the meaning of each column;
+//   - columns.go builds the client's input vector from columns, words.go and counts.go from text;
+//   - tail.go finds the scores, after which the model runs in plaintext;
+//   - analyse.go classifies the operators before them: affine, curve, product or unsupported;
+//   - matrices.go and curves.go recover coefficients by evaluating parts of the model;
+//   - network.go defines the layers; fitted.go fits polynomials to the rows and evaluates them;
+//   - parabola.go fits one quadratic per channel, which consumes one level;
+//   - search.go chooses degrees, intervals and a parameter set, cheapest first;
+//   - trees.go, edges.go and forest.go turn decision trees into layers, and walk.go lets clients
+//     traverse them;
+//   - explain.go reports how each operator was translated;
+//   - draft.go, write.go and report.go write the output;
+//   - layout.go, diagonals.go and spread.go write matrices that are too large for one line, such as
+//     those of convolutions.
 //
 // # Caveats
 //
-// What is written follows from the files and options alone. No row of the table is written: a
-// number that follows from rows is a bound with room, or one of many that many rows made together.
-//
-// # What it is not
-//
-// It trains nothing, and knows the operators of a model only as far as package onnx says what kind
-// each is.
+// The output depends only on the input files and the options. It contains no row of the table: a
+// number derived from the rows is either a bound with a margin or an aggregate of many rows.
 package importer

@@ -1,26 +1,23 @@
-// Package toolchain is what lies behind `cerberus brain build`, `inspect` and `check`.
+// Package toolchain builds, inspects and checks Brains. It implements `cerberus brain build`,
+// `inspect` and `check`.
 //
-// [Create] makes the folder of a small Brain in Go, Rust or C. [Build] compiles a Brain's folder
-// with the toolchain of the machine (the go command, cargo or clang) and the SDK that is embedded
-// in this program or lies in the folder, attaches the manifest, admits the result as a node would,
-// runs its infer, and writes NAME.wasm and NAME.model. It needs no network: a Brain that
-// uses nothing but the standard library and the SDK builds from an empty module cache.
+// [Create] generates the directory of a small Brain in Go, Rust or C. [Build] compiles a Brain's
+// directory with the installed compiler (the go command, cargo or clang) and the SDK, which is
+// embedded in the binary or found in the directory. It then attaches the manifest, admits the
+// module as a node would, runs its infer, and writes NAME.wasm and NAME.model. It needs no network:
+// a Brain that uses only the standard library and the SDK builds from an empty module cache. A
+// module from any other compiler is passed to [Build] as a file; the steps after compilation are
+// the same.
 //
-// The result is a function of the sources, the toolchain's version and the SDK: paths,
-// version control and build ids stay out of it. [Inspect] tells what a module file says
-// about itself.
+// Builds are reproducible: the result depends on the sources, the compiler's version and the SDK,
+// and contains no paths, version control data or build IDs. [Inspect] reports a module's metadata.
 //
-// [Check] does with a module file what a node does at its registration, through the same
-// package registry, so that it refuses what a node refuses. Beyond the node's one reason it
-// looks for more, and it adds up what the Plans need.
+// [Check] validates a module with package registry, as a node does at registration, so it rejects
+// the modules that a node rejects. A node reports one reason; Check looks for further problems, and
+// sums the resources that the Plans need.
 //
 // # Caveats
 //
-// Building runs the toolchain on the author's code, as `go build` does. Of that code nothing runs
-// outside the sandbox but the build scripts and macros that a Rust package may have.
-//
-// # What it is not
-//
-// It is no build system: a module of any other compiler is given to [Build] as a file, and is
-// attached its manifest; everything after that is the same.
+// Building runs the compiler on the author's code, as `go build` does. None of that code runs
+// outside the sandbox, except the build scripts and macros of a Rust package.
 package toolchain

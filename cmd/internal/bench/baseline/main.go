@@ -1,11 +1,11 @@
-// Command baseline measures how many durable commands a second three nodes of the usual store
-// take, raft-boltdb on the raft library, all in this process and connected by TCP on loopback.
-// It prints a line of JSON for each number of clients. `cerberus bench cluster` runs it beside
-// cerberus's own store.
+// Command baseline measures the throughput, in durable commands per second, of three raft nodes
+// that use the usual log store, raft-boltdb. The nodes run in this process and connect over
+// loopback TCP. It prints one line of JSON for each number of clients. `cerberus bench cluster`
+// runs it for comparison with cerberus's own store.
 //
 //	baseline -clients 64,256,1024 -seconds 3 -append 64
 //
-// It is a Go module of its own, so that what is compared with is no dependency of cerberus.
+// It is a separate Go module, so that cerberus does not depend on raft-boltdb.
 package main
 
 import (

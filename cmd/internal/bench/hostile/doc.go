@@ -1,26 +1,22 @@
-// Package hostile is a collection of modules that try to hurt the host that runs them: to
-// kill it, to freeze it, to take its memory, to outlive their deadline, to see or to leave
-// what is not theirs.
+// Package hostile is a corpus of malicious WebAssembly modules. They try to crash or hang their
+// host, exhaust its memory, outlive their deadline, read data that is not theirs, or leave state
+// behind.
 //
-// [Cases] lists them, each a [Case] with its group, what it does in words, and how it must
-// end. The groups are those of docs/SANDBOX.md; [Groups] names all of them, also those that
-// no module can play alone, such as a damaged cache. Package trial runs cases against the
-// sandbox and measures what they cost; docs/SANDBOX.md shows what they do to other hosts.
+// [Cases] lists them. Each [Case] has a group, a description and an expected outcome. The groups
+// are those of docs/SANDBOX.md; [Groups] lists all of them, including those that a module alone
+// cannot exercise, such as a corrupt cache. Package trial runs cases against the sandbox and
+// measures their cost; docs/SANDBOX.md shows their effect on other hosts.
 //
 //	for _, c := range hostile.Cases() {
 //		fmt.Println(c.Group, c.Name, c.Want)
 //	}
 //
-// Every module is assembled from parts by a few lines of Go, so that a reader sees what is
-// wrong with it; there is no binary in this package.
+// Every module is assembled by a few lines of Go, so that a reader can see the attack; the package
+// contains no binaries. A case exercises the whole sandbox. The validator and the rewriter have
+// their own table tests and fuzz targets.
 //
 // # Caveats
 //
-// The modules do what they say. Given to a WebAssembly runtime as they are, some end the
-// process and some take all memory: run them in a child process with limits.
-//
-// # What it is not
-//
-// It is not the tests of the validator or the rewriter, which have their own tables and fuzz
-// targets; a case here goes through the whole sandbox.
+// The attacks are real. In an unprotected WebAssembly runtime, some modules crash the process and
+// some exhaust memory: run them in a child process with resource limits.
 package hostile

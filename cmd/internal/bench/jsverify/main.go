@@ -1,10 +1,10 @@
-// Command jsverify times the verification of a proof that package bench wrote: what a client
-// in a browser would wait for. It is built for js/wasm and run by node:
+// Command jsverify times the verification of a proof written by package bench, to estimate the
+// latency of a client in a browser. It is built for js/wasm and run by Node.js:
 //
 //	jsverify FILE COUNT
 //
-// It prints COUNT durations in nanoseconds, a line each. The polynomials that keys are
-// expanded to are kept from one time to the next, so the first is the longest.
+// It prints COUNT durations in nanoseconds, one per line. The polynomials expanded from the keys
+// are cached between runs, so the first run is the slowest.
 package main
 
 import (

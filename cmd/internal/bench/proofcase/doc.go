@@ -1,9 +1,8 @@
-// Package proofcase puts a proof and all that it is checked against into one file, so that
-// another program, on another kind of machine, can time the check: package bench writes
-// [Case] values, and its program jsverify reads them under js/wasm.
+// Package proofcase serialises a proof and its verification inputs into one file, so that another
+// binary, on another platform, can time the verification. Package bench writes [Case] values, and
+// the command jsverify reads them under js/wasm.
 //
-// # What it is not
-//
-// It is no format to keep or to exchange: writer and reader are of one build, and what the
-// file says is believed. Attestations travel as package proofs/bundle has them.
+// The format is not for storage or exchange: writer and reader must come from the same build, and
+// the file's contents are trusted. Package proofs/bundle defines the exchange format for
+// attestations.
 package proofcase

@@ -1,15 +1,15 @@
-// Package rangecircuit states one key switch the usual way, as one Groth16 circuit with a
-// range check for every coefficient, so that benchmarks can say what the attestations of
-// package prover save instead of claiming it.
+// Package rangecircuit is the benchmark baseline for the attestations of package prover. It
+// expresses one key switch in the conventional way, as one Groth16 circuit with a range check for
+// every coefficient.
 //
-// [Instance] is one key switch with digits of one prime: digits, both remainders modulo the
-// special prime, outputs and quotients are private and held to their ranges by gnark's
-// std/rangecheck; the identities are checked at one point that the commitment to all of them
-// yields. [Compile] states it; the methods of [Circuit] are what there is to time.
+// [Instance] is one key switch with single-prime digits. The digits, both remainders modulo the
+// special prime, the outputs and the quotients are private and range-checked with gnark's
+// std/rangecheck; the identities are checked at one point derived from the commitment to all of
+// them. [Compile] builds the circuit, and the methods of [Circuit] are the operations to time.
 //
-// # What it is not
+// # Caveats
 //
-// It is no part of the product and secure against nobody: keys and the switched ciphertext
-// are constants of the circuit, and outputs are not bound to anything. All of that makes it
-// cheaper than a circuit that could be used.
+// The circuit is insecure and serves only for benchmarks: the keys and the switched ciphertext are
+// circuit constants, and the outputs are not bound to anything. This makes it cheaper than a usable
+// circuit.
 package rangecircuit

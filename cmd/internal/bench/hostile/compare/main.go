@@ -1,10 +1,11 @@
-// Command compare runs modules under stock wazero or under Extism's Go SDK, each with the
-// limits that it has, and prints how they ended: one line of JSON for each file. It is run by
-// cmd/internal/bench/hostile/table, in a process of its own for each module, because some end it.
+// Command compare runs modules under stock wazero or Extism's Go SDK, each with the limits that it
+// offers, and prints the outcome as one line of JSON per file. The command
+// cmd/internal/bench/hostile/table starts one process per module, because some modules crash it.
 //
 //	compare -engine wazero -entry infer -deadline 500ms module.wasm
 //
-// It is a Go module of its own, so that what is compared with is no dependency of cerberus.
+// It is a separate Go module, so that cerberus does not depend on the hosts that it is compared
+// with.
 package main
 
 import (

@@ -1,15 +1,15 @@
-// Command table runs the cases of package hostile against cerberus, stock wazero and
-// Extism's Go SDK, each case in a process of its own, and prints how each host fares: the
-// table of docs/SANDBOX.md. `make sandbox-compare` calls it.
+// Command table runs the cases of package hostile against cerberus, stock wazero and Extism's Go
+// SDK, each case in its own process, and prints the comparison table of docs/SANDBOX.md. `make
+// sandbox-compare` runs it.
 //
 //	go run ./cmd/internal/bench/hostile/table -compare bin/compare -write docs/SANDBOX.md
 //	go run ./cmd/internal/bench/hostile/table -modules bin/hostile
 //
-// The second form writes the modules, for `cerberus brain check` and for other hosts.
+// The second form writes the modules to files, for `cerberus brain check` and for other hosts.
 //
-// The other hosts are in the program that -compare names, which is built from the Go module
-// cmd/internal/bench/hostile/compare. Every process is limited in address space and killed when it has
-// taken too long.
+// The other hosts run in the binary that -compare names, which is built from the Go module
+// cmd/internal/bench/hostile/compare. Every process has an address space limit and is killed after
+// a timeout.
 package main
 
 import (
