@@ -1,4 +1,4 @@
-"""Makes cerberus Brains of trained models, which answer encrypted questions."""
+"""Export trained models as cerberus Brains, which answer encrypted questions."""
 
 from cerberus.brain import export
 from cerberus.problem import ExportError

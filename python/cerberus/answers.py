@@ -1,4 +1,4 @@
-"""Compares what the exported file answers with what the model does."""
+"""Compare the predictions of the exported ONNX file with those of the model."""
 
 from pathlib import Path
 from typing import Any
@@ -9,12 +9,12 @@ from cerberus.exporters import library_of
 from cerberus.problem import ExportError, need
 from cerberus.table import Table, is_text
 
-# Files compute with 24 bits where models may have 53.
+# ONNX files compute in float32, while models may use float64.
 NEAR = 1e-4
 
 
 def check(model: Any, X: Any, table: Table, path: Path, exporter: str) -> None:
-    """Refuse a file that answers a row differently."""
+    """Raise ExportError if the file's prediction for any row differs from the model's."""
     label, numbers = answers_of_file(path, table)
     answer, shares = answers_of_model(model, X)
     pairs = [(answer, numbers)] if label is None else [(answer, label), (shares, numbers)]
@@ -24,13 +24,14 @@ def check(model: Any, X: Any, table: Table, path: Path, exporter: str) -> None:
         row = first_difference(np.asarray(want), got)
         if row is not None:
             raise ExportError(
-                f"row {row} of X: the model answers {show(want[row])}, and the file of {exporter} "
-                f"{show(got[row])}; try another version of {exporter} or of onnxruntime"
+                f"row {row} of X: the model predicts {show(want[row])}, but the file from "
+                f"{exporter} predicts {show(got[row])}; "
+                f"try another version of {exporter} or of onnxruntime"
             )
 
 
 def answers_of_model(model: Any, X: Any) -> tuple[Any, Any]:
-    """Return what the model answers, and its probabilities if it has some."""
+    """Return the model's predictions, and its probabilities if it provides them."""
     library = library_of(model)
     if library == "torch":
         torch = need("torch")
@@ -46,10 +47,10 @@ def answers_of_model(model: Any, X: Any) -> tuple[Any, Any]:
 
 
 def answers_of_file(path: Path, table: Table) -> tuple[np.ndarray | None, np.ndarray | None]:
-    """Return the labels and the numbers that the file answers."""
+    """Return the labels and the numbers that the ONNX file predicts."""
     runtime = need("onnxruntime")
     quiet = runtime.SessionOptions()
-    quiet.log_severity_level = 3  # errors; exporters write some shapes wrong
+    quiet.log_severity_level = 3  # errors only; exporters declare some shapes incorrectly
     session = runtime.InferenceSession(str(path), quiet, providers=["CPUExecutionProvider"])
     inputs = session.get_inputs()
     given = {}
@@ -83,5 +84,5 @@ def first_difference(want: np.ndarray, got: np.ndarray) -> int | None:
 
 
 def show(answer: Any) -> str:
-    """Return an answer as a message shows it."""
+    """Format a prediction for an error message."""
     return np.array2string(np.asarray(answer), precision=6, threshold=8)

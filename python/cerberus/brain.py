@@ -1,4 +1,4 @@
-"""From a model to a Brain: export, check, `cerberus brain import`."""
+"""Convert a model to a Brain: export it, check the export, and run `cerberus brain import`."""
 
 import shutil
 import subprocess
@@ -21,21 +21,21 @@ def export(
     program: str | Path = "cerberus",
     options: Sequence[str] = (),
 ) -> Path:
-    """Make a Brain of a trained model, and return the path of its module.
+    """Convert a trained model to a Brain, and return the path of its module.
 
-    X and y are rows that the model was not trained with, and their right answers. labels are what
-    the model tells apart, in its order, if its library does not know. options are further flags of
-    `cerberus brain import`, such as "--agree=0.95". No row is left in a file.
+    X and y are held-out rows and their targets. labels are the class names in the model's output
+    order, for models that do not record them. options are additional flags for
+    `cerberus brain import`, such as "--agree=0.95". No rows are left on disk.
     """
     found = shutil.which(program)
     if found is None:
-        raise ExportError(f"there is no program {str(program)!r}; give its path as program=...")
+        raise ExportError(f"executable {str(program)!r} not found; pass its path as program=...")
     need("numpy")
     from cerberus import answers, exporters, table
 
     rows = table.read_table(X, y)
-    with tempfile.TemporaryDirectory(prefix="cerberus-") as folder:
-        file, data = Path(folder, "model.onnx"), Path(folder, "rows.json")
+    with tempfile.TemporaryDirectory(prefix="cerberus-") as directory:
+        file, data = Path(directory, "model.onnx"), Path(directory, "rows.json")
         exporter = exporters.write_onnx(model, X, rows, file)
         answers.check(model, X, rows, file, exporter)
         rows.write(data)
@@ -48,8 +48,8 @@ def export(
 
 
 def run(command: list[str]) -> None:
-    """Run the program, show its report, and raise what it refuses."""
+    """Run the command and print its report, or raise ExportError if it fails."""
     done = subprocess.run(command, capture_output=True, text=True, encoding="utf-8", check=False)
     if done.returncode:
-        raise ExportError(done.stderr.strip() or f"{command[0]} ended with {done.returncode}")
+        raise ExportError(done.stderr.strip() or f"{command[0]}: exit status {done.returncode}")
     print(done.stdout, end="")

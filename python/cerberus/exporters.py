@@ -1,4 +1,4 @@
-"""Turns a model into an ONNX file, with the exporter that its library has."""
+"""Export a model to an ONNX file with its library's exporter."""
 
 from pathlib import Path
 from typing import Any
@@ -8,19 +8,19 @@ import numpy as np
 from cerberus.problem import ExportError, need
 from cerberus.table import Table, is_text
 
-# The newest versions that exporters and importer both know.
+# The newest opset that both the exporters and the importer support.
 OPSET = 17
 
 
 def library_of(model: Any) -> str:
-    """Return the library that a model is of."""
+    """Return the name of the library that a model belongs to."""
     bases = {c.__module__.split(".")[0] for c in type(model).__mro__}
     for name in ("xgboost", "lightgbm", "torch", "keras", "sklearn"):
         if name in bases:
             return name
     raise ExportError(
-        f"{type(model).__name__} is no model of scikit-learn, PyTorch, Keras, XGBoost or LightGBM; "
-        "export it as ONNX yourself and run: cerberus brain import"
+        f"{type(model).__name__} is not a scikit-learn, PyTorch, Keras, XGBoost or LightGBM "
+        "model; export it as ONNX yourself and run: cerberus brain import"
     )
 
 
@@ -44,7 +44,7 @@ def write_onnx(model: Any, X: Any, table: Table, path: Path) -> str:
 
 
 def from_sklearn(model: Any, table: Table) -> Any:
-    """Export a model or pipeline of scikit-learn."""
+    """Export a scikit-learn model or pipeline."""
     skl2onnx = need("skl2onnx")
     types = need("skl2onnx.common.data_types")
     parts = model.get_params(deep=True).values()
@@ -64,7 +64,7 @@ def from_sklearn(model: Any, table: Table) -> Any:
 
 
 def from_xgboost(model: Any, table: Table) -> Any:
-    """Export a model of XGBoost. The exporter takes no names of columns, so a copy goes without."""
+    """Export an XGBoost model. The exporter rejects feature names, so they are unset meanwhile."""
     onnxmltools = need("onnxmltools", "skl2onnx")
     types = need("onnxmltools.convert.common.data_types")
     booster = model.get_booster()
@@ -80,7 +80,7 @@ def from_xgboost(model: Any, table: Table) -> Any:
 
 
 def from_lightgbm(model: Any, table: Table) -> Any:
-    """Export a model of LightGBM."""
+    """Export a LightGBM model."""
     onnxmltools = need("onnxmltools", "skl2onnx")
     types = need("onnxmltools.convert.common.data_types")
     return onnxmltools.convert_lightgbm(
@@ -91,7 +91,7 @@ def from_lightgbm(model: Any, table: Table) -> Any:
 
 
 def write_torch(model: Any, X: Any, path: Path) -> None:
-    """Export a module of PyTorch, for any number of rows."""
+    """Export a PyTorch module with a dynamic batch size."""
     torch = need("torch", "onnx")
     row = torch.as_tensor(np.asarray(X)[:1], dtype=torch.float32)
     was_training = model.training
@@ -112,7 +112,7 @@ def write_torch(model: Any, X: Any, path: Path) -> None:
 
 
 def write_keras(model: Any, path: Path) -> None:
-    """Export a model of Keras 3, which has an exporter for each of its backends."""
+    """Export a Keras 3 model with the exporter for its backend."""
     torch = need("keras").config.backend() == "torch"
     need("onnxscript" if torch else "tf2onnx")
     model.export(str(path), format="onnx", verbose=False)

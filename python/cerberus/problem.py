@@ -1,15 +1,15 @@
-"""What goes wrong for a reason that the caller can change."""
+"""Errors that the caller can fix."""
 
 import importlib
 from types import ModuleType
 
 
 class ExportError(Exception):
-    """Says why a model did not become a Brain, and what helps."""
+    """A model could not be exported. The message gives the cause and a fix."""
 
 
 def need(module: str, *others: str) -> ModuleType:
-    """Import a module, and others that it needs; if one is missing, say how to install them."""
+    """Import a module and its dependencies; if one is missing, report how to install them."""
     try:
         for other in others:
             importlib.import_module(other)

@@ -1,4 +1,4 @@
-"""What cannot become a Brain is refused with a reason, and nothing is left behind."""
+"""Invalid input is rejected with a reason, and no files are left behind."""
 
 import sys
 import tempfile
@@ -16,10 +16,10 @@ from cerberus import exporters
 
 
 class RefusalTest(unittest.TestCase):
-    """Each test has a folder for results, and one for all temporary files."""
+    """Each test has a directory for results, and one for all temporary files."""
 
     def setUp(self) -> None:
-        """Make the folders, rows and a model."""
+        """Create the directories, rows and a model."""
         folder = tempfile.TemporaryDirectory()
         self.addCleanup(folder.cleanup)
         self.out, scratch = Path(folder.name, "out"), Path(folder.name, "scratch")
@@ -32,20 +32,20 @@ class RefusalTest(unittest.TestCase):
         self.model = Ridge(0.01).fit(self.X, self.y)
 
     def refused(self, reason: str, model: Any, X: Any, y: Any, **more: Any) -> None:
-        """Expect a refusal that says the reason."""
+        """Expect an ExportError that matches the reason."""
         with self.assertRaisesRegex(cerberus.ExportError, reason):
             cerberus.export(model, X, y, "refused", out=self.out, **more)
         self.assertEqual([*self.out.iterdir(), *self.scratch.iterdir()], [])
 
     def test_wrong_file(self) -> None:
-        """A file that answers one row differently is named with that row."""
+        """If the file's prediction differs for a row, the error names that row."""
         convert = exporters.from_sklearn
         wrong = Ridge(0.01).fit(self.X, self.y)
         wrong.coef_[2] += 0.5
         X = self.X.copy()
         X[:7, 2] = 0
         with mock.patch.object(exporters, "from_sklearn", lambda _, t: convert(wrong, t)):
-            self.refused("row 7 of X: the model answers", self.model, X, self.y)
+            self.refused("row 7 of X: the model predicts", self.model, X, self.y)
 
     def test_wrong_label(self) -> None:
         """Labels are compared too."""
@@ -54,23 +54,23 @@ class RefusalTest(unittest.TestCase):
         convert = exporters.from_sklearn
         wrong = LogisticRegression().fit(self.X, y[::-1])
         with mock.patch.object(exporters, "from_sklearn", lambda _, t: convert(wrong, t)):
-            self.refused("row [0-9]+ of X: the model answers '?(high|low)", model, self.X, y)
+            self.refused("row [0-9]+ of X: the model predicts '?(high|low)", model, self.X, y)
 
     def test_missing(self) -> None:
-        """What is not installed is named with the command that installs it."""
+        """The error for a missing dependency says how to provide it."""
         with mock.patch.dict(sys.modules, {"skl2onnx": None}):
             self.refused("pip install skl2onnx", self.model, self.X, self.y)
-        self.refused("no program", self.model, self.X, self.y, program="no-such-cerberus")
+        self.refused("executable .* not found", self.model, self.X, self.y, program="no-cerberus")
 
     def test_rows(self) -> None:
-        """Rows that mean nothing to the model."""
-        self.refused("a row for each other", self.model, self.X, self.y[:50])
+        """Invalid rows are rejected."""
+        self.refused("the same number of rows", self.model, self.X, self.y[:50])
         frame = pd.DataFrame(self.X, columns=["a", "b", "a"])
         self.refused("two columns are called 'a'", self.model, frame, self.y)
         frame = pd.DataFrame({"day": pd.to_datetime(["2026-01-02"] * 60)})
-        self.refused("column 'day' has times", self.model, frame, self.y)
+        self.refused("column 'day' contains times", self.model, frame, self.y)
         self.refused("at least 30", self.model, self.X[:20], self.y[:20])
-        self.refused("no model of scikit-learn", "model", self.X, self.y)
+        self.refused("is not a scikit-learn", "model", self.X, self.y)
 
 
 if __name__ == "__main__":

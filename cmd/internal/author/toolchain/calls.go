@@ -31,21 +31,21 @@ func strangeCalls() []strangeCall {
 	return []strangeCall{
 		{
 			imports: `time`, names: `Now|Since|Until|After|AfterFunc|Tick|NewTimer|NewTicker|Sleep`,
-			says: "a Brain has no clock, for it the time is always the same moment of 2022; let the request " +
-				"say what the time is",
+			says: "a Brain has no clock: the time is fixed at one instant in 2022; pass the current " +
+				"time in the request",
 		},
 		{
 			imports: `math/rand|math/rand/v2`,
 			names:   `U?[iI]nt.*|Float.*|Perm|Shuffle|N|NormFloat64|ExpFloat64|Read`,
-			says:    "for a Brain random numbers are the same in every run",
+			says:    "random numbers in a Brain are the same in every run",
 		},
 		{
 			imports: `crypto/rand`, names: `.*`,
-			says: "for a Brain random numbers are the same in every run, and no secret",
+			says: "random numbers in a Brain are the same in every run, and are not secret",
 		},
 		{
 			imports: `os`, names: `Getenv|LookupEnv|Environ|ExpandEnv|Args|Hostname`,
-			says: "a Brain sees nothing of the machine; public settings belong into the request",
+			says: "a Brain cannot read the machine's environment; pass public settings in the request",
 		},
 		{
 			imports: `os|io/ioutil`, refused: true,
