@@ -96,7 +96,7 @@ func TestFormOutlivesItsNode(t *testing.T) {
 		"brain": {"square"}, "module": {version}, "f0": {"a question"},
 	})
 	if !strings.Contains(page, "a question</textarea>") ||
-		!strings.Contains(v.last(page), "No node answers") {
+		!strings.Contains(v.last(page), "No node is responding") {
 		t.Errorf("%s, then %s", plainText(page), plainText(v.last(page)))
 	}
 }
@@ -125,8 +125,8 @@ func TestNothingWasSent(t *testing.T) {
 	}
 	few := map[string]string{"reason": "too_few_units"}
 	for want, p := range map[string]client.Problem{
-		"another node":  {Code: client.ProblemMisdescribed},
-		"too few units": {Code: client.ProblemRefused, Values: few},
+		"another node":          {Code: client.ProblemMisdescribed},
+		"not have enough units": {Code: client.ProblemRefused, Values: few},
 	} {
 		if why := v.server.explain("en", p); !strings.Contains(why.Text, want) {
 			t.Errorf("%s: %s", p.Code, why.Text)

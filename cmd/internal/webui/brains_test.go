@@ -88,8 +88,8 @@ func TestBrain(t *testing.T) {
 	_, page := v.call("GET /view/brains?brain=brain-1", nil)
 	text := plainText(page)
 	for _, want := range []string{
-		"sent readable heart, eye", "Numbers for “heart”: 2", "Numbers for “eye”: 1",
-		"a text of at most 40 B", "One of these: good, <img", "Numbers: trust",
+		"sent unencrypted heart, eye", "Numbers for “heart”: 2", "Numbers for “eye”: 1",
+		"text of at most 40 B", "One of these: good, <img", "Numbers: trust",
 		"another version before",
 	} {
 		if !strings.Contains(text, want) {

@@ -96,13 +96,13 @@ func TestFormFaults(t *testing.T) {
 	for _, c := range []struct{ name, value, want string }{
 		{"f1", " \n", "Write something"},
 		{"f1", strings.Repeat("é", 21), "has 42 B"},
-		{"f2", "NaN", "no number"},
-		{"f2", "Inf", "no number"},
-		{"f2", "1e999", "no number"},
+		{"f2", "NaN", "not a number"},
+		{"f2", "Inf", "not a number"},
+		{"f2", "1e999", "not a number"},
 		{"f2", "1,234", "1.234 or 1234"},
 		{"f4/age", "400", "18 to 120 years"},
 		{"f4/age", "", "at least one"},
-		{"f4/age", "<b>", "no number"},
+		{"f4/age", "<b>", "not a number"},
 	} {
 		f := s.newForm("en", clinic(t), fill(append(slices.Clone(good), c.name, c.value)...))
 		request, err := f.request()
@@ -113,7 +113,7 @@ func TestFormFaults(t *testing.T) {
 	}
 	f := s.newForm("en", clinic(t), fill("f0", "eye", "f1", "Fine.", "f4/pressure, left", "2"))
 	if _, err := f.request(); err == nil ||
-		!strings.Contains(faults(f)["f4/pressure, left"], "in kPa, write 15") {
+		!strings.Contains(faults(f)["f4/pressure, left"], "in kPa, enter 15") {
 		t.Errorf("another unit: %v, %q", err, faults(f))
 	}
 }
@@ -180,7 +180,7 @@ func TestTextFiles(t *testing.T) {
 	for _, c := range []struct{ name, content, value, fault string }{
 		{"UTF-8", "\ufeffgut", "gut", ""},
 		{"UTF-16", "\xff\xfeg\x00u\x00t\x00", "gut", ""},
-		{"Shift JIS", "\x89\xc2", "", "Choose the form"},
+		{"Shift JIS", "\x89\xc2", "", "Choose the version"},
 		{"zip", "PK\x03\x04\x00\x00", "", "not a text file"},
 		{"NUL", "a\x00b", "", "not a text file"},
 		{"large", strings.Repeat("a", 200), "", "too large"},

@@ -179,14 +179,14 @@ func TestPinsChange(t *testing.T) {
 	}
 	v.lang = "en"
 	pins.err = errors.New("no route " + hostile)
-	if _, page := v.call("GET /view/keys", nil); !strings.Contains(page, "does not answer") ||
+	if _, page := v.call("GET /view/keys", nil); !strings.Contains(page, "is not responding") ||
 		!strings.Contains(page, "poet") || strings.Contains(page, "<img") {
 		t.Errorf("no node: %s", page)
 	}
 	pins.err = fmt.Errorf("%w: %w", client.ErrChanged, client.Problem{
 		Code: client.ProblemCertificateChanged, Values: map[string]string{"node": hostile, "new": "x"},
 	})
-	if _, page := v.call("GET /view/keys", nil); !strings.Contains(page, "Another node answers") ||
+	if _, page := v.call("GET /view/keys", nil); !strings.Contains(page, "different node responds") ||
 		strings.Contains(page, "<img") {
 		t.Errorf("another node: %s", page)
 	}

@@ -121,7 +121,7 @@ func TestTaskList(t *testing.T) {
 	}
 	odd := url.Values{"brain": {`"><img>`}, "state": {`"><img>`}}
 	if _, page := rows("POST /tasks/list", odd); strings.Contains(page, "<img") ||
-		!strings.Contains(page, "No task fits") {
+		!strings.Contains(page, "No task matches") {
 		t.Errorf("an odd filter: %s", page)
 	}
 }
@@ -140,7 +140,7 @@ func TestTask(t *testing.T) {
 	}
 	v.lang = "en"
 	_, page := v.call("POST "+taskPath(1)+"/verify", nil)
-	if text := plainText(v.last(page)); !strings.Contains(text, "The proof holds") ||
+	if text := plainText(v.last(page)); !strings.Contains(text, "The proof is valid") ||
 		!strings.Contains(text, "could forge it") {
 		t.Errorf("verified: %s", text)
 	}
@@ -181,7 +181,7 @@ func TestTaskIsRemoved(t *testing.T) {
 	for _, want := range []string{
 		"This task was removed", "0x01000000… <img src=x>",
 		"encrypted question, encrypted answer Deleted",
-		"0x02000000… not declared encrypted question No word", "keys for computing",
+		"0x02000000… not declared encrypted question No statement", "evaluation keys",
 	} {
 		if !strings.Contains(text, want) {
 			t.Errorf("%q is not in %s", want, text)

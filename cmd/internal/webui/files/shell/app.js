@@ -23,7 +23,7 @@ const policy = /** @type {any} */ (window).trustedTypes?.createPolicy('views', {
 
 const texts = {
   en: {
-    locked: ['This browser is not let in yet', 'Open the newest link that the program printed in its window. Each link works once.'],
+    locked: ['This browser is not signed in yet', 'Open the newest link that the program printed in its window. Each link works once.'],
     gone: ['The program behind this page has ended', 'Start cerberus web again, and open the link that it prints. Nothing that you type here goes anywhere.'],
     yes: 'Yes', no: 'No',
   },
