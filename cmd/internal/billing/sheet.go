@@ -21,11 +21,11 @@ type Sheet struct {
 
 // NewSheet begins a table, with a comma, a semicolon or a tab between cells. The mark at its
 // beginning tells spreadsheets that it is UTF-8.
-func NewSheet(out io.Writer, separator rune, heads ...string) *Sheet {
+func NewSheet(out io.Writer, separator rune, headers ...string) *Sheet {
 	s := &Sheet{w: csv.NewWriter(out), comma: separator == ';'}
 	s.w.Comma = separator
-	heads[0] = csvask.ByteOrderMark + heads[0]
-	s.write(heads)
+	headers[0] = csvask.ByteOrderMark + headers[0]
+	s.write(headers)
 	return s
 }
 

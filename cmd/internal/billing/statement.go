@@ -114,13 +114,13 @@ func (s *Statement) take(r *cerberusv1.Receipt) error {
 // effect returns what a receipt did to all that an account has.
 func effect(r *cerberusv1.Receipt, who abi.Address) (int64, error) {
 	var sum int64
-	var bad error
+	var errs error
 	add := func(whose []byte, amount string, sign int64) {
 		if string(whose) != string(who[:]) || amount == "" {
 			return
 		}
 		a, err := Quantity(amount).Units()
-		bad = errors.Join(bad, err)
+		errs = errors.Join(errs, err)
 		sum += sign * int64(a)
 	}
 	switch r.GetKind() {
@@ -134,7 +134,7 @@ func effect(r *cerberusv1.Receipt, who abi.Address) (int64, error) {
 		add(r.GetPayer(), r.GetAmount(), -1)
 		add(r.GetPayee(), r.GetAmount(), 1)
 	}
-	return sum, bad
+	return sum, errs
 }
 
 // close finds the balances, and compares what receipts say with what the account has. gone tells
@@ -171,8 +171,8 @@ func balance(p *cerberusv1.Purse) (sum int64, err error) {
 	for _, part := range []string{
 		p.GetFree(), p.GetHeld(), p.GetBonded(), p.GetLocked(), p.GetOpen(),
 	} {
-		a, bad := QuantityOf(part).Units()
-		err = errors.Join(err, bad)
+		a, partErr := QuantityOf(part).Units()
+		err = errors.Join(err, partErr)
 		sum += int64(a)
 	}
 	return sum, err

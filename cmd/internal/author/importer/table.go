@@ -56,11 +56,11 @@ func readTable(raw []byte, m *onnx.Model, o Options) (*table, error) {
 	return t, t.dropEmpty(m)
 }
 
-// heads are the names of a table's columns, and which of them have no meaning yet.
-type heads struct{ names, left []string }
+// headers are the names of a table's columns, and which of them have no meaning yet.
+type headers struct{ names, left []string }
 
 // take gives a column its meaning.
-func (h *heads) take(name, what string) (string, error) {
+func (h *headers) take(name, what string) (string, error) {
 	i := findName(name, h.left)
 	if i < 0 {
 		return "", Problem{
@@ -73,7 +73,7 @@ func (h *heads) take(name, what string) (string, error) {
 	return name, nil
 }
 
-func (h *heads) takeAll(names []string, what string) (taken []string, err error) {
+func (h *headers) takeAll(names []string, what string) (taken []string, err error) {
 	for _, name := range names {
 		if name, err = h.take(name, what); err != nil {
 			return nil, err
@@ -86,7 +86,7 @@ func (h *heads) takeAll(names []string, what string) (taken []string, err error)
 // assign finds out what each column is.
 func assign(header *ingest.Table, m *onnx.Model, o Options) (*table, error) {
 	t := &table{client: &client{inputs: m.Inputs, outside: o.Outside}}
-	h := &heads{}
+	h := &headers{}
 	for _, c := range header.Columns {
 		h.names = append(h.names, strings.TrimSpace(c.Text))
 	}
@@ -156,7 +156,7 @@ func labelsIn(m *onnx.Model) (out []string) {
 }
 
 // labelled returns the columns that have nothing but labels of the model.
-func (h *heads) labelled(header *ingest.Table, labels []string) (found []string) {
+func (h *headers) labelled(header *ingest.Table, labels []string) (found []string) {
 	for _, name := range h.left {
 		at := slices.Index(h.names, name)
 		other := func(row []ingest.Cell) bool {
@@ -206,7 +206,7 @@ func (c *client) places() []column {
 
 // guessLabels finds the columns with the right answers where the model does not name its inputs:
 // the one column with texts, or else the last ones.
-func (h *heads) guessLabels(
+func (h *headers) guessLabels(
 	header *ingest.Table, inputs int, m *onnx.Model,
 ) (labels, rest []string) {
 	left := h.left
