@@ -122,7 +122,7 @@ func TestWhatIsLeftOutIsNamed(t *testing.T) {
 	want := map[string]string{
 		"b.txt": "the same as a.txt", "empty.md": "larger than 64 MiB", "scan.PDF": "cannot be read yet",
 		"photo.txt": "PNG", "old.txt": "Windows-1252", "table.csv": "only .md", "bad.go": "read Go",
-		"file.txt": "out of the folder", "folder": "out of the folder", "up.txt": "out of the folder",
+		"file.txt": "out of the directory", "folder": "out of the directory", "up.txt": "out of the directory",
 		"nowhere.txt": "nowhere", "void.txt": "no text", "void2.txt": "no text",
 	}
 	for _, u := range found.Unread {

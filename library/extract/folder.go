@@ -121,11 +121,11 @@ func (r *reader) list() []string {
 		case e.Type()&fs.ModeSymlink != 0:
 			// What a link inside the folder leads to is read where it is.
 			if _, err := r.root.Stat(name); err != nil {
-				r.leaveOut(name, "it is a link that leads out of the folder, or nowhere: copy the file here")
+				r.leaveOut(name, "it is a broken link, or leads out of the directory: copy the file here")
 			}
 		case e.IsDir():
 		case !e.Type().IsRegular():
-			r.leaveOut(name, "it is no file")
+			r.leaveOut(name, "it is not a regular file")
 		default:
 			files = append(files, name)
 		}

@@ -42,7 +42,7 @@ func (c *Checkpoint) SigningDigest() abi.Digest {
 
 // ParseCheckpoint reads a checkpoint from its canonical text.
 func ParseCheckpoint(text string) (*Checkpoint, error) {
-	bad := fmt.Errorf("%w: it is no checkpoint", ErrFormat)
+	bad := fmt.Errorf("%w: not a checkpoint", ErrFormat)
 	if len(text) > CheckpointBytesMax {
 		return nil, bad
 	}
