@@ -37,12 +37,14 @@ func (c *Client) upload(
 	}
 }
 
-// endedElsewhere reports whether an upload was gone when this client came to it: another
-// process of the same account sends the same blob, shares the upload and was first. To
-// start again finds the blob there.
+// endedElsewhere reports whether the node lost the chunks that this client sent. Processes of one
+// account that send the same blob share an upload. Nodes of earlier releases forget it when the
+// first process commits it, and a third process may have reopened it empty. A retry finds the blob
+// stored, or sends the missing chunks.
 func endedElsewhere(err error) bool {
 	var e *RPCError
-	return errors.As(wrapRPC("", err), &e) && e.Reason == "unknown_upload"
+	return errors.As(wrapRPC("", err), &e) &&
+		(e.Reason == "unknown_upload" || e.Reason == "upload_incomplete")
 }
 
 // uploadMissing makes one attempt at an upload.

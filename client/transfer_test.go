@@ -294,3 +294,38 @@ func TestDownloadRefusesOversizedMessages(t *testing.T) {
 		t.Errorf("%v", err)
 	}
 }
+
+// sharedNode is a node of an earlier release at which other clients of the account upload the same
+// blob: just before the first commit, one of them commits it and another one starts it again.
+type sharedNode struct {
+	blobNode
+
+	t       *testing.T
+	commits int
+}
+
+func (n *sharedNode) CommitUpload(
+	ctx context.Context, req *cerberusv1.CommitUploadRequest,
+) (*cerberusv1.CommitUploadResponse, error) {
+	n.mu.Lock()
+	n.commits++
+	first := n.commits == 1
+	if first {
+		clear(n.chunks)
+	}
+	n.mu.Unlock()
+	if first {
+		return nil, refusal(n.t, connect.CodeFailedPrecondition, "upload_incomplete")
+	}
+	return n.blobNode.CommitUpload(ctx, req)
+}
+
+func TestUploadRestartedByAnotherClient(t *testing.T) {
+	n := &sharedNode{t: t, blobNode: blobNode{chunks: make(map[int32][]byte)}}
+	mux := http.NewServeMux()
+	mux.Handle(cerberusv1connect.NewBlobServiceHandler(n))
+	data := pattern(95)
+	if _, err := n.upload(t, dial(t, mux), data); err != nil || !bytes.Equal(n.content(), data) {
+		t.Errorf("%v; the node has %d bytes", err, len(n.content()))
+	}
+}

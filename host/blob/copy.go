@@ -109,7 +109,8 @@ func (s *Store) DropRest(d abi.Digest, owner abi.Address) error {
 // store too. It returns an error that wraps [ErrFailed].
 func (s *Store) Fail(doing string, err error) error { return s.fail(doing, err) }
 
-// Describe returns what was announced about an open upload of that owner, or [ErrUpload].
+// Describe returns the description of an open or recently committed upload of that owner, or
+// [ErrUpload].
 func (s *Store) Describe(id UploadID, owner abi.Address) (Upload, error) {
 	u, err := s.find(id, owner)
 	if err != nil {

@@ -88,6 +88,8 @@ type Store struct {
 	blobs   map[abi.Digest]*entry
 	bytes   int64
 	uploads map[UploadID]*upload
+	// committed holds the client uploads that were committed last, oldest first.
+	committed []*upload
 	// shards tells the directories of blobs whose names are durable.
 	shards  [256]bool
 	puts    uint64

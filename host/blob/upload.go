@@ -21,10 +21,12 @@ const (
 	putSuffix   = ".tmp"
 )
 
-// upload is an open upload. mu serialises its file operations; the store's mu guards
-// touched and present.
+// upload is an open or recently committed upload. mu serialises its file operations; the store's mu
+// guards touched and present.
 type upload struct {
 	Upload
+
+	id UploadID
 
 	mu sync.Mutex
 	// chunks has the digest of each chunk that arrived, zero for the others.
@@ -33,6 +35,8 @@ type upload struct {
 	trusted bool
 	// done is set when the upload was committed or dropped.
 	done bool
+	// committed is set when a client's upload was committed. It has no files and no chunks then.
+	committed bool
 
 	touched time.Time
 	// present is the number of bytes that arrived.
@@ -70,9 +74,9 @@ func (s *Store) missing() int64 {
 }
 
 // Start opens an upload, or finds the one that was opened with the same description, and
-// tells what is missing. ownerBytes is what the owner holds already and ownerBytesMax what
-// it may hold in all, open uploads included. It returns [ErrSize], [ErrQuota] or
-// [ErrDiskFull].
+// reports the missing chunks. None are missing from a Posted upload that was committed recently
+// and whose blob is still stored. ownerBytes is the owner's current usage and ownerBytesMax its
+// quota, open uploads included. It returns [ErrSize], [ErrQuota] or [ErrDiskFull].
 func (s *Store) Start(u Upload, ownerBytes, ownerBytesMax int64) (Progress, error) {
 	if u.Bytes < 1 || u.Bytes > BytesMax {
 		return Progress{}, fmt.Errorf("%w: %d bytes, 1 to %d are accepted", ErrSize, u.Bytes,
@@ -80,7 +84,7 @@ func (s *Store) Start(u Upload, ownerBytes, ownerBytesMax int64) (Progress, erro
 	}
 	id := u.ID()
 	s.mu.Lock()
-	up, ok := s.uploads[id]
+	up, ok := s.lookUp(id)
 	if !ok {
 		var err error
 		if up, err = s.reserve(u, ownerBytes, ownerBytesMax); err != nil {
@@ -104,6 +108,9 @@ func (s *Store) Start(u Upload, ownerBytes, ownerBytesMax int64) (Progress, erro
 	}
 	up.mu.Lock()
 	defer up.mu.Unlock()
+	if up.committed {
+		return Progress{ID: id, ChunkBytes: int(up.chunkMax())}, nil
+	}
 	if up.done {
 		return Progress{}, fmt.Errorf("%w: it ended meanwhile", ErrUpload)
 	}
@@ -134,7 +141,7 @@ func (s *Store) reserve(u Upload, ownerBytes, ownerBytesMax int64) (*upload, err
 	if err := s.admit(u.Bytes); err != nil {
 		return nil, err
 	}
-	return &upload{Upload: u, chunks: make([]abi.Digest, u.chunks()), trusted: true}, nil
+	return &upload{Upload: u, id: u.ID(), chunks: make([]abi.Digest, u.chunks()), trusted: true}, nil
 }
 
 func (s *Store) uploadPath(id UploadID, suffix string) string {
@@ -200,9 +207,12 @@ func (u *upload) checkChunk(index int, data []byte) error {
 
 // putChunk stores a chunk that fits.
 func (s *Store) putChunk(u *upload, index int, data []byte, digest abi.Digest) error {
-	id := u.ID()
+	id := u.id
 	u.mu.Lock()
 	defer u.mu.Unlock()
+	if u.committed {
+		return nil
+	}
 	if u.done {
 		return fmt.Errorf("%w: it ended meanwhile", ErrUpload)
 	}
@@ -269,7 +279,7 @@ func (s *Store) arrived(u *upload, index int, digest abi.Digest) {
 func (s *Store) find(id UploadID, owner abi.Address) (*upload, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	u, ok := s.uploads[id]
+	u, ok := s.lookUp(id)
 	if !ok || u.Owner != owner {
 		return nil, fmt.Errorf("%w: %x of %s", ErrUpload, id[:], owner)
 	}
@@ -323,13 +333,14 @@ func (u *upload) missingRanges() []Range {
 
 // Commit checks size and digest of a finished upload, makes it durable and returns what it
 // is; the blob can be read from then on. It returns [ErrIncomplete], or [ErrMismatch] and
-// drops the upload.
+// drops the upload. Committing a Posted upload again succeeds while the store remembers it.
 func (s *Store) Commit(id UploadID, owner abi.Address) (Upload, error) {
 	return s.Finish(id, owner, func() {})
 }
 
 // Finish is Commit for a caller that has something to do as soon as it is certain that the
-// content has its digest: matched is called then, before the content is durable.
+// content has its digest: matched is called then, before the content is durable. It is not called
+// for an upload that is already committed.
 func (s *Store) Finish(id UploadID, owner abi.Address, matched func()) (Upload, error) {
 	u, err := s.find(id, owner)
 	if err != nil {
@@ -337,6 +348,9 @@ func (s *Store) Finish(id UploadID, owner abi.Address, matched func()) (Upload, 
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
+	if u.committed {
+		return u.Upload, nil
+	}
 	if u.done {
 		return Upload{}, fmt.Errorf("%w: it ended meanwhile", ErrUpload)
 	}
@@ -373,6 +387,7 @@ func (s *Store) finish(u *upload, matched func()) error {
 	if err := s.publish(f, name, u.Digest, u.Bytes); err != nil {
 		return err
 	}
+	s.rememberCommitted(u) // first, so that the id is never unknown
 	s.dropUpload(u)
 	return nil
 }
@@ -521,7 +536,7 @@ func (s *Store) loadUpload(base string, f fs.DirEntry) error {
 	if hex.EncodeToString(id[:]) != base {
 		return fmt.Errorf("%w: a sidecar under another name", ErrLayout)
 	}
-	u := &upload{Upload: up, chunks: chunks, touched: info.ModTime()}
+	u := &upload{Upload: up, id: id, chunks: chunks, touched: info.ModTime()}
 	for i, d := range chunks {
 		if !d.IsZero() {
 			u.present += int64(up.chunkBytes(i))
