@@ -199,7 +199,20 @@ func (c *Client) keySet(ctx context.Context, k *keys, o keyOrder) (level int, er
 	k.digest = abi.SumDigest(buf.Bytes())
 	buf.Write(k.digest[:])
 	k.set = buf.Bytes()[:n:n]
-	return least, c.store.Write(o.file(k.mark, least), buf.Bytes())
+	return least, c.storeKeySet(k, o.file(k.mark, least), buf.Bytes())
+}
+
+// storeKeySet stores a new key set. If another process stored one first, it loads that one into k
+// instead: key sets are random, and an overwritten one could be neither revoked nor used to verify
+// a proof. A corrupt file is replaced.
+func (c *Client) storeKeySet(k *keys, file string, data []byte) error {
+	if err := c.store.Create(file, data); !errors.Is(err, fs.ErrExist) {
+		return err
+	}
+	if found, err := c.loadKeySet(k, file); found || err != nil {
+		return err
+	}
+	return c.store.Write(file, data)
 }
 
 // loadKeySet loads a key set into k, if it is there. The file ends with the digest of what is
