@@ -200,13 +200,11 @@ func TestRefusedConnectionIsUnreachable(t *testing.T) {
 	if _, err := c.Brains(t.Context()); !errors.Is(err, ErrUnreachable) {
 		t.Errorf("%v", err)
 	}
-	ctx, stop := context.WithTimeout(t.Context(), 2*time.Second)
-	defer stop()
-	if err := c.WaitReady(ctx); !errors.Is(err, ErrUnreachable) ||
+	if err := c.WaitReady(deadlineAfterWaits(t, c, 1)); !errors.Is(err, ErrUnreachable) ||
 		!strings.Contains(err.Error(), "refused") {
 		t.Errorf("%v", err)
 	}
-	ctx, stop = context.WithCancel(t.Context())
+	ctx, stop := context.WithCancel(t.Context())
 	stop()
 	if err := c.WaitReady(ctx); !errors.Is(err, context.Canceled) || errors.Is(err, ErrUnreachable) {
 		t.Errorf("%v", err)
@@ -223,9 +221,7 @@ func TestWaitReadyWaits(t *testing.T) {
 		t.Errorf("%v", err)
 	}
 	n.starting.Store(1 << 30)
-	ctx, stop := context.WithTimeout(t.Context(), 2*time.Second)
-	defer stop()
-	if err := c.WaitReady(ctx); !errors.Is(err, ErrUnreachable) ||
+	if err := c.WaitReady(deadlineAfterWaits(t, c, 2)); !errors.Is(err, ErrUnreachable) ||
 		!strings.Contains(err.Error(), "the node is starting") {
 		t.Errorf("%v", err)
 	}

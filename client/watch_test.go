@@ -9,7 +9,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"connectrpc.com/connect"
 
@@ -112,14 +111,12 @@ func TestWatchEnds(t *testing.T) {
 	}}
 	c, _ := n.dial(t)
 	task := &cerberusv1.Task{Id: bytes.Repeat([]byte{7}, 32)}
-	ctx, stop := context.WithTimeout(t.Context(), 2*time.Second)
-	defer stop()
-	_, err := c.watch(ctx, task, false)
+	_, err := c.watch(deadlineAfterWaits(t, c, 3), task, false)
 	if !errors.Is(err, context.DeadlineExceeded) || !errors.Is(err, ErrUnreachable) ||
-		!strings.Contains(err.Error(), "the node is starting") || n.count() < 2 || n.count() > 5 {
+		!strings.Contains(err.Error(), "the node is starting") || n.count() != 3 {
 		t.Errorf("%d streams, %v", n.count(), err)
 	}
-	ctx, stop = context.WithCancel(t.Context())
+	ctx, stop := context.WithCancel(t.Context())
 	c.onEvent = func(Event) { stop() }
 	if _, err = c.watch(ctx, task, false); !errors.Is(err, context.Canceled) ||
 		errors.Is(err, ErrUnreachable) {

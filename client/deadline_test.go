@@ -1,0 +1,39 @@
+package client
+
+import (
+	"context"
+	"sync"
+	"testing"
+)
+
+// manualDeadline is a context whose deadline passes when a test says so.
+type manualDeadline struct {
+	context.Context //nolint:containedctx // it is a context
+
+	done chan struct{}
+}
+
+func (d manualDeadline) Done() <-chan struct{} { return d.done }
+
+func (d manualDeadline) Err() error {
+	select {
+	case <-d.done:
+		return context.DeadlineExceeded
+	default:
+		return nil
+	}
+}
+
+// deadlineAfterWaits returns a context that expires when c has reported n times that it waits for
+// the node, however long that takes.
+func deadlineAfterWaits(t *testing.T, c *Client, n int) context.Context {
+	t.Helper()
+	d := manualDeadline{context.WithoutCancel(t.Context()), make(chan struct{})}
+	expire := sync.OnceFunc(func() { close(d.done) })
+	c.onEvent = func(e Event) {
+		if n -= count(e.Phase == "wait for the node"); n <= 0 {
+			expire()
+		}
+	}
+	return d
+}
