@@ -79,7 +79,7 @@ func (b *Brain) Ask(ctx context.Context, request []byte) (_ *Result, err error) 
 	watch := stopwatch{now: b.client.now, last: b.client.now()}
 	started := watch.last
 
-	enc, err := b.encode(ctx, request)
+	enc, err := b.encode(ctx, request, false)
 	if err != nil {
 		return nil, err
 	}
@@ -239,7 +239,7 @@ func (b *Brain) compute(
 // machine: nothing is encrypted and nothing is sent. It is the yardstick for [Brain.Ask].
 func (b *Brain) Plain(ctx context.Context, request []byte) (_ Answer, err error) {
 	defer b.client.closing(ctx, &err)
-	enc, err := b.encode(ctx, request)
+	enc, err := b.encode(ctx, request, true)
 	if err != nil {
 		return Answer{}, err
 	}

@@ -27,9 +27,10 @@ type OpenOptions struct {
 	// Regions are where requests may run and their blobs may lie, as the nodes' operators
 	// declare; nil means everywhere.
 	Regions []string
-	// GuestTime is how much processor time each question takes for the module's encode, and again for
-	// its decode, so that nobody can tell from the time what they saw. 0 means what the client finds
-	// out with a long request that it makes up.
+	// GuestTime is the CPU time to which each run of the module's encode and decode is padded, to
+	// hide the request from a node that measures time. It also sets the gas limit of a run, at four
+	// units per nanosecond; only gas decides whether a run is stopped. 0 means that the client
+	// calibrates both on long synthetic requests.
 	GuestTime time.Duration
 	// AllowDevelopmentSetup takes attestations of this Brain's results that were made under a
 	// development setup, as [Config.AllowDevelopmentSetup] does for all.

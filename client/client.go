@@ -123,6 +123,9 @@ type Client struct {
 	acceptNodes []string
 	direct      map[string]*failover
 
+	// paddingMu serialises updates of the padding levels in the store.
+	paddingMu sync.Mutex
+
 	// answers are those that the cluster need not keep any longer.
 	answers confirming
 

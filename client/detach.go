@@ -36,7 +36,7 @@ func (b *Brain) Submit(ctx context.Context, request []byte) (_ *Submitted, err e
 		return nil, fmt.Errorf("%w: a question that nobody waits for cannot be computed again, "+
 			"since its inputs are not kept: use wait or later", ErrUsage)
 	}
-	enc, err := b.encode(ctx, request)
+	enc, err := b.encode(ctx, request, false)
 	if err != nil {
 		return nil, err
 	}

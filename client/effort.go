@@ -21,7 +21,7 @@ type clockWork struct {
 
 func beginClockWork(now func() time.Time) effort { return clockWork{now, now()} }
 
-// spent estimates the time from the gas: guests must not be stopped because a machine is busy.
+// spent estimates the time from the gas, because wall-clock time includes waiting for a CPU.
 func (clockWork) spent(gas uint64) time.Duration { return time.Duration(gas / 2) }
 
 func (w clockWork) useUp(ctx context.Context, budget time.Duration) {

@@ -20,12 +20,14 @@ type encoded struct {
 	// refused is why the module made no inputs. Then they are zero, and the question takes its
 	// whole way all the same: that there was none would tell a node of the request.
 	refused error
+	// local is set for [Brain.Plain], which sends nothing.
+	local bool
 }
 
 // encode checks the request against the schema, copies the public arguments out of it and
 // runs the module's encode in the sandbox.
-func (b *Brain) encode(ctx context.Context, request []byte) (*encoded, error) {
-	list, err := b.encodeAll(ctx, [][]byte{request})
+func (b *Brain) encode(ctx context.Context, request []byte, local bool) (*encoded, error) {
+	list, err := b.encodeAll(ctx, [][]byte{request}, local)
 	if err != nil {
 		return nil, err
 	}
@@ -33,7 +35,7 @@ func (b *Brain) encode(ctx context.Context, request []byte) (*encoded, error) {
 }
 
 // encodeAll does so for requests with the same public arguments. Their runs share a budget.
-func (b *Brain) encodeAll(ctx context.Context, requests [][]byte) ([]*encoded, error) {
+func (b *Brain) encodeAll(ctx context.Context, requests [][]byte, local bool) ([]*encoded, error) {
 	b.client.event(ctx, Event{Phase: "encode"})
 	var args abi.Args
 	parsed := make([]*hostcall.Request, len(requests))
@@ -48,9 +50,9 @@ func (b *Brain) encodeAll(ctx context.Context, requests [][]byte) ([]*encoded, e
 		return nil, err
 	}
 	list := make([]*encoded, len(requests))
-	b.paced(ctx, d.pace.Encode, len(requests), func(s *share) {
+	b.paced(ctx, d.pace, series{abi.PhaseEncode, len(requests), local}, func(s *share) {
 		for i, req := range parsed {
-			list[i] = &encoded{derived: d, args: args}
+			list[i] = &encoded{derived: d, args: args, local: local}
 			if err = b.encodeOne(ctx, s, req, list[i]); err != nil {
 				return
 			}
@@ -109,7 +111,7 @@ func (b *Brain) decode(
 	ctx context.Context, enc *encoded, values map[string][]float64, refused error,
 ) (answer hostcall.Answer, err error) {
 	b.client.event(ctx, Event{Phase: "decode"})
-	b.paced(ctx, enc.pace.Decode, 1, func(s *share) {
+	b.paced(ctx, enc.pace, series{abi.PhaseDecode, 1, enc.local}, func(s *share) {
 		answer, err = s.decode(ctx, enc, values, refused)
 	})
 	return answer, err

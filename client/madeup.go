@@ -16,7 +16,11 @@ func longRequest(
 	m *abi.Manifest, texts *about.Section, args abi.Args, text func(bytes int) string,
 ) ([]byte, error) {
 	doc := make(map[string]any, len(m.Request))
-	room := abi.RequestBytesMax / 2 / max(1, len(m.Request))
+	textFields := 0
+	for _, f := range m.Request {
+		textFields += count(f.Type == abi.FieldText)
+	}
+	room := abi.RequestBytesMax / 2 / max(1, textFields)
 	for _, f := range m.Request {
 		switch f.Type {
 		case abi.FieldText:

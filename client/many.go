@@ -74,9 +74,8 @@ func (d *derived) places() int { return squeeze.Places(d.program, d.plan) }
 // number.
 //
 // A request that the module or its ranges refuse has an error in its place, and the others are
-// answered. They share a budget of processor time: a module that has used it up for some requests
-// has none for those after them. A document that is no request at all is an error before anything
-// is sent.
+// answered. The requests share a gas limit: if the module exhausts it on some of them, the later
+// ones are refused. A document that is not a valid request is an error before anything is sent.
 func (b *Brain) AskMany(ctx context.Context, requests [][]byte) (_ *Replies, err error) {
 	defer b.client.closing(ctx, &err)
 	if err := b.agreed(); err != nil {
@@ -123,7 +122,7 @@ func (b *Brain) decodeAll(
 			parts[place][name] = squeeze.Separate(v, place, all.places())
 		}
 	}
-	b.paced(ctx, all.pace.Decode, len(parts), func(s *share) {
+	b.paced(ctx, all.pace, series{phase: abi.PhaseDecode, count: len(parts)}, func(s *share) {
 		for place, one := range all.questions {
 			answer, err := s.decode(ctx, one, parts[place], all.refused[place])
 			list = append(list, Reply{answer, err})
@@ -160,7 +159,7 @@ func (b *Brain) gather(ctx context.Context, requests [][]byte) (*gathered, error
 			len(requests), b.name, most)
 	}
 	all := &gathered{encoded: encoded{derived: d, args: args}}
-	if all.questions, err = b.encodeAll(ctx, requests); err != nil {
+	if all.questions, err = b.encodeAll(ctx, requests, false); err != nil {
 		return nil, err
 	}
 	var fit *encoded

@@ -15,105 +15,149 @@ import (
 	"github.com/cerberus-host/cerberus/host/runtime"
 )
 
-// A module that sees a request or an answer could tell a node of it by how long it takes. So each
-// run that sees one gets a budget of processor time, which follows from the module, the public
-// arguments and this machine. A guest that needs more is stopped. Of what one leaves, the client
-// uses up the rest on the same thread: then a busy machine delays both alike, as it would not if
-// the client slept until a moment.
+// A module that sees a request or a result could signal it to a node through its running time. Each
+// such run therefore has a budget, calibrated on synthetic requests, with two independent parts:
 //
-// Runs for one task share a budget, so that a node sees only when all of them are over. The first
-// may take what a run alone may; each further one adds what it takes where nothing goes wrong. So a
-// few may need a new instance or more time than others. A module that has used up everything is not
-// called for the rest.
+//   - A gas limit decides whether the run is stopped. Gas is the same on every machine and at any
+//     load, so the same request is always answered or always refused.
+//   - A CPU time decides how long the run appears to take. The client spins on the same thread for
+//     the time that the run leaves; unlike sleeping, spinning is delayed by load as the guest is.
+//     A run that overruns the time is not stopped: see padding.go.
+//
+// The runs for one task share a budget, so a node sees only when the last one ends. The first run
+// contributes the budget of a single run and each further one a smaller amount. Once the shared gas
+// is exhausted, the module is not called for the remaining requests.
 
 const (
-	// encodeRoom and decodeRoom are what a guest may take beside twice the time of the one that its
-	// budget is made by, and requestRoom what encode may for each byte that a request can have: a
-	// module may do more with a text that has the form that it expects.
+	// encodeRoom and decodeRoom are added to twice the calibrated time, and requestRoom is added to
+	// encodeRoom for each byte that a request can have: a module may do more work for a text that
+	// has the form that it expects.
 	encodeRoom, decodeRoom = 5 * time.Millisecond, 3 * time.Millisecond
 	requestRoom            = 100 * time.Nanosecond
-	// againRoom is what a further run may take beside twice the time of a measured one.
+	// againRoom is the same for each further run of a shared budget.
 	againRoom = time.Millisecond
-	// endingRoom is for what follows when a guest is stopped.
+	// endingRoom covers the cleanup after a guest is stopped.
 	endingRoom = time.Millisecond
-	// slowestUnit is about how long a guest can make a unit of gas last, if it looks for memory
-	// that no cache holds.
-	slowestUnit = 100 * time.Nanosecond
-	// unitsMin is the least that a guest may use before the time is looked at.
-	unitsMin = 2_000
+	// gasFactor multiplies the calibrated gas. It is far above the factor for time, because too
+	// little gas refuses a valid request, while too little time only lengthens the padding.
+	gasFactor = 16
+	// gasPerNanosecond converts room and [OpenOptions.GuestTime] to gas. It is a constant, about the
+	// speed of simple code on a fast CPU.
+	gasPerNanosecond = 4
 )
 
-// errSlow is why a guest was stopped that needed more than its budget.
-var errSlow = errors.New("the module takes longer for this than a question gives it, so that nobody " +
-	"can tell requests apart by the time; if its author says how much it needs, use --guest-time")
+// errGasLimit stops a guest that exceeds the gas of its budget.
+var errGasLimit = errors.New("the module exceeded its gas limit for a question")
+
+// gasFor returns the gas that corresponds to a CPU time. An hour is beyond the sandbox's own limit.
+func gasFor(t time.Duration) uint64 { return uint64(min(t, time.Hour)) * gasPerNanosecond }
 
 // pace holds the budgets of a module for some public arguments.
 type pace struct {
-	// Day is when they were made, in days since 1970.
+	// Day is when they were calibrated, in days since 1970.
 	Day    int64  `json:"day"`
 	Encode budget `json:"encode"`
 	Decode budget `json:"decode"`
 }
 
-// budget is what a run takes: the guest at most, and with everything around it always.
+// budget is the gas limit and the padded CPU time of one entry point.
 type budget struct {
+	// Guest is the time for the guest, and Around for instantiating it and cleaning up.
 	Guest  time.Duration `json:"guest"`
 	Around time.Duration `json:"around"`
-	// Again is what each further run adds if several share a budget.
+	// Again is the time that each further run adds to a shared budget.
 	Again time.Duration `json:"again"`
+	// Gas is the limit of one run, without _initialize. It is 0 in the files of earlier releases.
+	Gas uint64 `json:"gas"`
+	// GasAgain is the gas that each further run adds to a shared budget.
+	GasAgain uint64 `json:"gas_again"`
 }
 
-// share is the budget that runs of one entry point share. They follow each other on one thread.
+// series describes consecutive runs of one entry point that share a budget.
+type series struct {
+	phase abi.Phase
+	count int
+	// local is set for [Brain.Plain], whose runs lead to no task.
+	local bool
+}
+
+// share tracks the gas of a series. Its runs follow each other on one thread.
 type share struct {
-	brain       *Brain
-	each        budget
-	total, used time.Duration
+	brain *Brain
+	// each is the limit of one run, and left what remains for all of them.
+	each, left uint64
+	// charged is the gas of all runs so far, _initialize included.
+	charged uint64
 }
 
-// paced has so many runs made and returns when all of their budget is used up.
-func (b *Brain) paced(ctx context.Context, limit budget, count int, runs func(*share)) {
+// paced calls runs and returns when the padded time of the series is over.
+func (b *Brain) paced(ctx context.Context, p *pace, of series, runs func(*share)) {
+	limit := p.Encode
+	if of.phase == abi.PhaseDecode {
+		limit = p.Decode
+	}
+	further := of.count - 1
+	total := limit.Guest + limit.Around + time.Duration(further)*limit.Again
+	s := &share{brain: b, each: limit.Gas, left: limit.Gas + uint64(further)*limit.GasAgain}
+	name := b.paddingName(of)
+	level := b.client.loadPadding(name).level()
+
 	goruntime.LockOSThread()
 	defer goruntime.UnlockOSThread()
-	total := limit.Guest + limit.Around + time.Duration(count-1)*limit.Again
-	defer b.client.effort().useUp(ctx, total) // it begins here
-	runs(&share{brain: b, each: limit, total: total})
+	work := b.client.effort()
+	runs(s)
+	needed := levelFor(work.spent(s.charged), total)
+	work.useUp(ctx, total<<max(level, needed))
+	if needed <= level {
+		needed = 0 // it did not show, so it must not affect later questions
+	}
+	b.client.advancePadding(name, needed)
 }
 
-// run runs what may call a guest, by a module that keeps to the budget.
+// run calls run with a module that is stopped at the gas limit.
 func (s *share) run(run func(*runtime.Module) error) error {
-	most := min(s.each.Guest, s.total-s.used-s.each.Around)
-	if most <= 0 {
-		return errSlow
+	limit := min(s.each, s.left)
+	if limit == 0 {
+		return s.exceeded()
 	}
-	work, began, last := s.brain.client.effort(), time.Duration(-1), uint64(0)
-	defer func() { s.used += work.spent(last) }()
+	// began is the gas at the first check, when _initialize is over.
+	began := uint64(math.MaxUint64)
 	return run(s.brain.sandbox.Supervised(func(gas uint64) (uint64, error) {
-		last = gas
-		now := work.spent(gas)
-		if began < 0 {
-			began = now
+		began = min(began, gas)
+		if gas-began >= limit {
+			return 0, s.exceeded()
 		}
-		left := most - (now - began)
-		if left <= 0 {
-			return 0, errSlow
-		}
-		return max(unitsMin, uint64(left/slowestUnit)), nil
+		return limit - (gas - began), nil
+	}).Observed(func(r runtime.Report) {
+		s.charged += r.Gas
+		s.left -= min(limit, r.Gas-min(began, r.Gas))
 	}))
 }
 
-// paceOf returns the budgets for public arguments. What was found out is kept for a day: then the
-// machine may be another, or less busy.
+// exceeded returns the error of a run that lacks gas.
+func (s *share) exceeded() error {
+	now := time.Duration(s.each / gasPerNanosecond).Round(time.Microsecond)
+	if s.left < s.each {
+		return fmt.Errorf("%w, which the requests of one task share; ask this request alone, or set "+
+			"--guest-time to at least %v", errGasLimit, now)
+	}
+	return fmt.Errorf("%w, which restricts what its running time can reveal; if you trust it to need "+
+		"more, set --guest-time above %v", errGasLimit, now)
+}
+
+// paceOf returns the budgets for public arguments. They are cached for a day, after which the
+// machine or its load may have changed.
 func (b *Brain) paceOf(ctx context.Context, args abi.Args) (*pace, error) {
 	name, today := b.planName(planKey{args: args.String()})+".pace", b.client.now().Unix()/(24*60*60)
-	p, err := b.keptPace(name)
-	if err != nil || p.Day != today || p.Encode.Again == 0 {
-		if p, err = b.rehearse(ctx, args); err != nil {
+	p, err := b.cachedPace(name)
+	if err != nil || p.Day != today || p.Encode.Gas == 0 {
+		if p, err = b.calibrate(ctx, args); err != nil {
 			return nil, err
 		}
 		p.Day = today
 		text, err := json.Marshal(p)
 		if err != nil {
-			return nil, fmt.Errorf("keep the module's budgets: %w", err)
+			return nil, fmt.Errorf("cache the module's budgets: %w", err)
 		}
 		digest := abi.SumDigest(text)
 		if err := b.client.store.Write(name, append(digest[:], text...)); err != nil {
@@ -123,13 +167,14 @@ func (b *Brain) paceOf(ctx context.Context, args abi.Args) (*pace, error) {
 	if t := b.guestTime; t > 0 {
 		for _, limit := range []*budget{&p.Encode, &p.Decode} {
 			limit.Guest, limit.Again = t, t+limit.Around
+			limit.Gas, limit.GasAgain = gasFor(t), gasFor(t)
 		}
 	}
 	return p, nil
 }
 
-// keptPace reads what paceOf wrote: a digest and what it is of.
-func (b *Brain) keptPace(name string) (*pace, error) {
+// cachedPace reads the file that paceOf wrote: a digest, then the JSON that it covers.
+func (b *Brain) cachedPace(name string) (*pace, error) {
 	raw, err := b.client.store.Read(name)
 	if err != nil {
 		return nil, err
@@ -142,44 +187,61 @@ func (b *Brain) keptPace(name string) (*pace, error) {
 	return p, json.Unmarshal(text, p)
 }
 
-// rehearse makes the budgets from runs on long requests that are made up, and on results that are
-// zero. What the module makes of them is of no interest.
-func (b *Brain) rehearse(ctx context.Context, args abi.Args) (*pace, error) {
+// calibrate derives the budgets from runs on long synthetic requests and on results that are zero.
+// It ignores what the module returns, but fails if a run was interrupted: the gas of such a run
+// depends on the load.
+func (b *Brain) calibrate(ctx context.Context, args abi.Args) (*pace, error) {
+	var interrupted error
+	note := func(_ any, err error) {
+		if errors.Is(err, runtime.ErrDeadline) || errors.Is(err, runtime.ErrClosed) {
+			interrupted = err
+		}
+	}
 	results := make(map[string][]float64)
 	for _, o := range b.manifest.OutputsFor(args) {
 		results[o.Name] = make([]float64, o.Length)
 	}
-	decode := func(m *runtime.Module) { _, _ = m.RunDecode(ctx, args, results) }
-	b.measure(decode, 0) // a module's first run does what later ones need not
+	decode := func(m *runtime.Module) { note(m.RunDecode(ctx, args, results)) }
+	b.measure(decode, 0) // a module's first run does work that later ones skip
 	p := &pace{Decode: b.measure(decode, decodeRoom)}
 	for _, text := range []func(int) string{numberedWords, commonWords} {
 		doc, err := longRequest(b.manifest, b.texts, args, text)
 		if err != nil {
-			return nil, fmt.Errorf("make up a request: %w", err)
+			return nil, fmt.Errorf("generate a synthetic request: %w", err)
 		}
 		req, err := hostcall.ParseRequest(b.manifest, doc)
 		if err != nil {
-			return nil, fmt.Errorf("%w: make up a request: %w", ErrRefused, err)
+			return nil, fmt.Errorf("%w: generate a synthetic request: %w", ErrRefused, err)
 		}
-		encode := func(m *runtime.Module) { _, _ = m.RunEncode(ctx, args, req) }
-		got := b.measure(encode, encodeRoom+requestRoom*time.Duration(len(doc)))
-		p.Encode.Guest = max(p.Encode.Guest, got.Guest)
-		p.Encode.Around = max(p.Encode.Around, got.Around)
-		p.Encode.Again = max(p.Encode.Again, got.Again)
+		encode := func(m *runtime.Module) { note(m.RunEncode(ctx, args, req)) }
+		p.Encode.cover(b.measure(encode, encodeRoom+requestRoom*time.Duration(len(doc))))
 	}
 	if err := ctx.Err(); err != nil {
-		return nil, fmt.Errorf("rehearse with the module: %w", err)
+		return nil, fmt.Errorf("calibrate the module's budgets: %w", err)
+	}
+	if interrupted != nil {
+		return nil, fmt.Errorf("%w: calibrate the module's budgets: %w", ErrRefused, interrupted)
 	}
 	return p, nil
 }
 
-// measure makes the budget of a run from what it takes in a new instance, which runs get after one
-// that failed, and that of a further run from what it takes after one that did not. The guest may
-// have room beside that.
+// cover raises each part of the budget to that of another.
+func (l *budget) cover(other budget) {
+	l.Guest, l.Around = max(l.Guest, other.Guest), max(l.Around, other.Around)
+	l.Again = max(l.Again, other.Again)
+	l.Gas, l.GasAgain = max(l.Gas, other.Gas), max(l.GasAgain, other.GasAgain)
+}
+
+// measure returns the budget for run, with room added. A single run is measured in a new instance,
+// which is what follows a failed run; a further run is measured in a reused instance.
 func (b *Brain) measure(run func(*runtime.Module), room time.Duration) budget {
 	goruntime.LockOSThread()
 	defer goruntime.UnlockOSThread()
-	run(b.sandbox.Supervised(func(uint64) (uint64, error) { return 0, errSlow }))
+	initGas := uint64(0)
+	run(b.sandbox.Supervised(func(gas uint64) (uint64, error) {
+		initGas = gas
+		return 0, errGasLimit // discards the instance
+	}))
 	work, began, ended := b.client.effort(), time.Duration(0), time.Duration(0)
 	run(b.sandbox.Supervised(func(gas uint64) (uint64, error) {
 		if began == 0 {
@@ -189,8 +251,10 @@ func (b *Brain) measure(run func(*runtime.Module), room time.Duration) budget {
 	}).Observed(func(r runtime.Report) { ended = work.spent(r.Gas) }))
 	again, gas := b.client.effort(), uint64(0)
 	run(b.sandbox.Observed(func(r runtime.Report) { gas = r.Gas }))
+	guestGas := gasFactor * (gas - min(gas, initGas))
 	return budget{
 		Guest: 2*(ended-began) + room, Around: began*3/2 + endingRoom,
 		Again: 2*again.spent(gas) + againRoom,
+		Gas:   guestGas + gasFor(room), GasAgain: guestGas + gasFor(againRoom),
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -14,11 +15,12 @@ import (
 	w "github.com/cerberus-host/cerberus/host/wasmtest"
 )
 
-// ticks is a clock that only guests move, and the client where it works for nothing: a unit of gas
-// is a nanosecond.
+// ticks is a CPU clock that only guests and padding advance. Four units of gas take a nanosecond.
 type ticks struct {
 	mu  sync.Mutex
 	now time.Duration
+	// slowdown multiplies the time that gas takes, as load or a hostile guest can; 0 means 1.
+	slowdown atomic.Int64
 }
 
 // reach moves the clock to a time, unless it is later already, and returns what it shows.
@@ -39,7 +41,8 @@ func (c *ticks) begin() client.Effort { return &work{c, c.reach(0)} }
 
 // Spent implements client.Effort.
 func (w *work) Spent(gas uint64) time.Duration {
-	return w.ticks.reach(w.began+time.Duration(gas)) - w.began
+	took := time.Duration(int64(gas) * max(1, w.ticks.slowdown.Load()) / 4)
+	return w.ticks.reach(w.began+took) - w.began
 }
 
 // UseUp implements client.Effort.

@@ -183,7 +183,7 @@ func newUserWith(tb testing.TB, url string, store client.Store, development bool
 // newUserBy makes a client that has a sandbox of its own and takes insecure parameter sets.
 func newUserBy(tb testing.TB, cfg client.Config) *user {
 	tb.Helper()
-	sandbox, err := runtime.New(tb.Context(), runtime.Config{RunTimeout: 5 * time.Second})
+	sandbox, err := runtime.New(tb.Context(), runtime.Config{RunTimeout: time.Hour})
 	if err != nil {
 		tb.Fatal(err)
 	}
