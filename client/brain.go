@@ -71,7 +71,7 @@ type Brain struct {
 	sandbox  *runtime.Module
 	model    fhe.Model
 
-	mu    turn
+	mu    ctxMutex
 	plans map[planKey]*derived
 	again repeater
 }
@@ -138,8 +138,8 @@ func (c *Client) Open(ctx context.Context, ref string, opts OpenOptions) (_ *Bra
 		attest: opts.Attest, regions: regions, cluster: status.id, setup: status.setup,
 		development: opts.AllowDevelopmentSetup, guestTime: opts.GuestTime,
 		level: status.status.GetLevel(),
-		price: found.GetBrain().GetPrice(), payment: opts.Payment, mu: newTurn(),
-		plans: make(map[planKey]*derived), again: repeater{turn: newTurn()}, usual: usualOf(found),
+		price: found.GetBrain().GetPrice(), payment: opts.Payment, usual: usualOf(found),
+		mu: newCtxMutex(), plans: make(map[planKey]*derived), again: repeater{ctxMutex: newCtxMutex()},
 	}
 	if err := b.load(ctx); err != nil {
 		return nil, err
@@ -181,7 +181,7 @@ func (b *Brain) load(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := b.client.said.check(b.name, b.module, module); err != nil {
+	if err := b.client.described.check(b.name, b.module, module); err != nil {
 		return err
 	}
 	if _, err := b.client.params(b.manifest.Params); err != nil {

@@ -129,10 +129,10 @@ type Client struct {
 	// answers are those that the cluster need not keep any longer.
 	answers confirming
 
-	// said is what nodes told of Brains that were not opened yet.
-	said said
+	// described holds the nodes' descriptions of Brains that were not opened yet.
+	described describedModules
 
-	keysMu turn
+	keysMu ctxMutex
 	// keys holds what was loaded, by the name of the key set; nil once the client is closed.
 	keys map[string]*keys
 }
@@ -152,7 +152,7 @@ func New(cfg Config) (*Client, error) {
 		node: cfg.Node, addresses: addresses(nodes), store: tellingStore{cfg.Store}, sandbox: cfg.Sandbox,
 		rand: cfg.Rand, now: cfg.Now, onEvent: cfg.OnEvent,
 		insecure:    cfg.AllowInsecureParams,
-		development: cfg.AllowDevelopmentSetup, keysMu: newTurn(), keys: make(map[string]*keys),
+		development: cfg.AllowDevelopmentSetup, keysMu: newCtxMutex(), keys: make(map[string]*keys),
 		direct: make(map[string]*failover), downloadedAtOnce: downloadedAtOnce,
 		checkOneIn: checkOneIn,
 	}

@@ -5,22 +5,22 @@ import (
 	"fmt"
 )
 
-// turn is a mutex for what takes seconds to make: a request that waits for another one's keys or
-// Plan still ends with its context.
-type turn chan struct{}
+// ctxMutex is a mutex whose wait can be cancelled: a request that waits seconds for another one's
+// keys or Plan still ends with its context.
+type ctxMutex chan struct{}
 
-func newTurn() turn { return make(turn, 1) }
+func newCtxMutex() ctxMutex { return make(ctxMutex, 1) }
 
 // Lock implements sync.Locker.
-func (t turn) Lock() { t <- struct{}{} }
+func (m ctxMutex) Lock() { m <- struct{}{} }
 
 // Unlock implements sync.Locker.
-func (t turn) Unlock() { <-t }
+func (m ctxMutex) Unlock() { <-m }
 
 // lock is Lock for as long as ctx lasts.
-func (t turn) lock(ctx context.Context) error {
+func (m ctxMutex) lock(ctx context.Context) error {
 	select {
-	case t <- struct{}{}:
+	case m <- struct{}{}:
 		return nil
 	case <-ctx.Done():
 		return fmt.Errorf("wait for another request: %w", ctx.Err())

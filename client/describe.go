@@ -66,7 +66,7 @@ func (c *Client) Describe(ctx context.Context, ref string) (_ *Description, err 
 	}
 	if len(found.GetManifest()) > 0 {
 		// First, so that whoever opens the Brain meanwhile finds it.
-		c.said.add(b.module, found.GetManifest(), found.GetAbout())
+		c.described.add(b.module, found.GetManifest(), found.GetAbout())
 	}
 	_, missing := c.held(b.module, abi.ModuleBytesMax)
 	if missing != nil && len(found.GetManifest()) > 0 {

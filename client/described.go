@@ -7,17 +7,17 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 )
 
-// said remembers what nodes told of modules that this client had not read. People may have filled
-// in a form because of it.
-type said struct {
+// describedModules records how nodes described modules that this client had not read. A user may
+// have filled in a form based on such a description.
+type describedModules struct {
 	mu sync.Mutex
 	// of has a digest of what was told by that of the module; zero if different things were.
 	of map[abi.Digest]abi.Digest
 }
 
 // add remembers the sections of a module as a node told them.
-func (s *said) add(module abi.Digest, manifest, about []byte) {
-	told := saidDigest(manifest, about)
+func (s *describedModules) add(module abi.Digest, manifest, about []byte) {
+	told := descriptionDigest(manifest, about)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.of == nil {
@@ -31,7 +31,7 @@ func (s *said) add(module abi.Digest, manifest, about []byte) {
 
 // check refuses a module of which something false was told. That lasts as long as the client: a
 // form may still be open somewhere.
-func (s *said) check(name string, digest abi.Digest, module []byte) error {
+func (s *describedModules) check(name string, digest abi.Digest, module []byte) error {
 	s.mu.Lock()
 	told, known := s.of[digest]
 	s.mu.Unlock()
@@ -46,7 +46,7 @@ func (s *said) check(name string, digest abi.Digest, module []byte) error {
 	if err != nil || len(about) > abi.AboutBytesMax {
 		about = nil // no reader takes it
 	}
-	if told == saidDigest(manifest, about) {
+	if told == descriptionDigest(manifest, about) {
 		return nil
 	}
 	return explain(fmt.Errorf("%w: a node said something else about Brain %s than its module does, "+
@@ -54,6 +54,6 @@ func (s *said) check(name string, digest abi.Digest, module []byte) error {
 		"program again", ErrVerification, name), ProblemMisdescribed, "brain", name)
 }
 
-func saidDigest(manifest, about []byte) abi.Digest {
+func descriptionDigest(manifest, about []byte) abi.Digest {
 	return abi.LabelledDigest("cerberus client description v1", manifest, about)
 }

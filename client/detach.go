@@ -181,8 +181,8 @@ func (c *Client) OpenTask(ctx context.Context, id abi.TaskID) (_ *Brain, err err
 	}
 	b := &Brain{
 		client: c, number: abi.BrainID(found.GetBrain().GetNumber()), name: r.Brain, keyName: r.Key,
-		module: r.Module, cluster: status.id, setup: status.setup, mu: newTurn(),
-		plans: make(map[planKey]*derived), again: repeater{turn: newTurn()}, development: r.Development,
+		module: r.Module, cluster: status.id, setup: status.setup, development: r.Development,
+		mu: newCtxMutex(), plans: make(map[planKey]*derived), again: repeater{ctxMutex: newCtxMutex()},
 	}
 	for _, v := range found.GetBrain().GetVersions() {
 		if bytes.Equal(v.GetModuleDigest(), r.Module[:]) {

@@ -35,7 +35,7 @@ type Library struct {
 	alone string
 
 	// mu guards what is made at the first question.
-	mu    turn
+	mu    ctxMutex
 	state libraryState
 	parts *libraryParts
 }
@@ -58,7 +58,7 @@ func (c *Client) Library(
 	if err != nil {
 		return nil, err
 	}
-	l := &Library{client: c, opts: opts, cluster: conn.cluster, mu: newTurn()}
+	l := &Library{client: c, opts: opts, cluster: conn.cluster, mu: newCtxMutex()}
 	if err := l.meet(ctx, name, conn.id); err != nil {
 		return nil, err
 	}

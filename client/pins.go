@@ -50,8 +50,8 @@ func repin[V comparable](
 	pins map[string]V, name string, p Problem, read func(string) (V, error),
 ) error {
 	was, err := read(p.Values["old"])
-	is, bad := read(p.Values["new"])
-	if err := cmp.Or(err, bad); err != nil {
+	is, newErr := read(p.Values["new"])
+	if err := cmp.Or(err, newErr); err != nil {
 		return fmt.Errorf("%w: %w", ErrUsage, err)
 	}
 	if now, seen := pins[name]; !seen || now != was {

@@ -82,8 +82,8 @@ func troubles(t *testing.T) map[string]trouble {
 			return hasProof(new(cerberusv1.Task))
 		}, ErrUnproven, nil},
 		ProblemMisdescribed: {func(_ *testing.T, c *Client) error {
-			c.said.add(one, []byte("{}"), nil)
-			return c.said.check("exam", one, []byte("\x00asm\x01\x00\x00\x00"))
+			c.described.add(one, []byte("{}"), nil)
+			return c.described.check("exam", one, []byte("\x00asm\x01\x00\x00\x00"))
 		}, ErrVerification, map[string]string{"brain": "exam"}},
 		ProblemPrice: {func(*testing.T, *Client) error {
 			return (&Brain{name: "exam", price: "0.05"}).agreed()

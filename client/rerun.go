@@ -15,7 +15,7 @@ import (
 // repeater computes here what nodes computed. It keeps what it loaded last: most questions have the
 // Plan and the keys of the one before.
 type repeater struct {
-	turn
+	ctxMutex
 
 	engines *fhe.Choice
 	plan    fhe.LoadedPlan
