@@ -1,14 +1,11 @@
 package client
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"fmt"
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -101,138 +98,6 @@ func (b *Brain) Ask(ctx context.Context, request []byte) (_ *Result, err error) 
 	r.Timings.Total = millis(b.client.now().Sub(started))
 	b.client.settle(ctx, r.Task, &r.Cost)
 	return r, nil
-}
-
-// exchange encrypts what was encoded, has a node compute with it and returns the keys and the
-// encrypted outputs. While the node is busy it does something else.
-func (b *Brain) exchange(
-	ctx context.Context, enc *encoded, watch *stopwatch, r *Result, meanwhile func(),
-) (*keys, map[string]fhe.Ciphertext, error) {
-	proof, err := b.proving(ctx)
-	if err != nil {
-		return nil, nil, err
-	}
-	watch.skip()
-
-	set, err := b.keysFor(ctx, enc.plan)
-	if err != nil {
-		return nil, nil, err
-	}
-	watch.lap(&r.Timings.Keygen)
-
-	blobs, err := b.encrypt(ctx, enc, set)
-	if err != nil {
-		return nil, nil, err
-	}
-	watch.lap(&r.Timings.Encrypt)
-
-	enclosed, err := b.uploadAll(ctx, set, blobs, &r.Bytes)
-	if err != nil {
-		return nil, nil, b.whereTo(ctx, err)
-	}
-
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		meanwhile()
-	}()
-	s := &sending{encoded: enc, keys: set, inputs: blobs, proof: proof, submitted: func() {
-		enclosed()
-		watch.lap(&r.Timings.Upload)
-	}}
-	outputs, err := b.compute(ctx, s, watch, r)
-	<-done // it must not outlast the request
-	if err != nil {
-		return nil, nil, b.whereTo(ctx, err)
-	}
-	return set, outputs, nil
-}
-
-// sending is a request whose blobs the node has, or gets with the submission.
-type sending struct {
-	*encoded
-
-	keys   *keys
-	inputs []blob
-	// proof is nil if none is asked for.
-	proof *proving
-	// detached says that the result is fetched later, perhaps by another process.
-	detached bool
-	// submitted is called when the node has taken the task.
-	submitted func()
-}
-
-// ciphertexts returns the inputs that were sent, one after the other.
-func (s *sending) ciphertexts() (list []fhe.Ciphertext, err error) {
-	for i, in := range s.plan.Inputs {
-		if list, err = appendInput(list, s.plan, in, s.inputs[i].data); err != nil {
-			return nil, err
-		}
-	}
-	return list, nil
-}
-
-// keySet returns the evaluation keys that were sent; nil if the Plan needs none.
-func (s *sending) keySet() (*fhe.KeySet, error) {
-	if s.keys.set == nil {
-		return nil, nil //nolint:nilnil // engines and proofs take nil for a Plan without keys
-	}
-	set, err := fhe.ReadKeySet(bytes.NewReader(s.keys.set), s.plan.Params)
-	if err != nil {
-		return nil, fmt.Errorf("%w: key set: %w", ErrStore, err)
-	}
-	return set, nil
-}
-
-// compute lets the node run the task and returns the encrypted outputs, those that the
-// attestation vouches for if one was to be waited for.
-func (b *Brain) compute(
-	ctx context.Context, s *sending, watch *stopwatch, r *Result,
-) (map[string]fhe.Ciphertext, error) {
-	var ready *preparation
-	if s.proof != nil {
-		r.Attestation = Attestation{State: AttestationUnverified, Setup: s.proof.digest.String()}
-		if s.proof.setup != nil {
-			ready = b.prepare(ctx, s)
-			defer ready.close()
-		}
-	}
-	again := b.rerun(ctx, s)
-	defer again.close()
-	task, err := b.run(ctx, s)
-	if err != nil {
-		return nil, err
-	}
-	r.Task = fmt.Sprintf("%x", task.GetId())
-	r.Engine, r.Gas, r.Cost = clean(task.GetEngine()), task.GetGas(), costOf(task)
-	nodeTimings(task, &r.Timings)
-	watch.skip()
-	if ready != nil {
-		outputs, err := b.attested(ctx, s, task, ready, r)
-		watch.lap(&r.Timings.Attest)
-		return outputs, err
-	}
-	if again != nil {
-		r.Attestation.State = AttestationRerun
-		outputs, err := again.same(s.plan, task)
-		r.Attestation.VerifyMS = millis(again.took)
-		watch.lap(&r.Timings.Attest)
-		if err == nil {
-			b.client.answered(ctx, task)
-		}
-		return outputs, err
-	}
-	outputs, n, err := b.fetchOutputs(ctx, s.plan, task)
-	switch {
-	case err != nil:
-	case s.proof != nil:
-		err = b.keepOutputs(s, task)
-	default:
-		b.client.answered(ctx, task)
-	}
-	r.Bytes.Download = n
-	watch.lap(&r.Timings.Download)
-	return outputs, err
 }
 
 // Plain answers the request with the clear twin of the registered Program, on this

@@ -40,32 +40,16 @@ func (b *Brain) Submit(ctx context.Context, request []byte) (_ *Submitted, err e
 	if err != nil {
 		return nil, err
 	}
-	proof, err := b.proving(ctx)
+	s, sent := &sending{encoded: enc, detached: true}, new(Result)
+	task, err := b.send(ctx, s, &stopwatch{now: b.client.now}, sent, func() {})
 	if err != nil {
 		return nil, err
 	}
-	set, err := b.keysFor(ctx, enc.plan)
-	if err != nil {
-		return nil, err
+	id := abi.TaskID(task.GetId())
+	out := &Submitted{
+		Task: id.String(), Brain: b.name, Module: b.module, PublicArguments: argsMap(enc.args),
+		Bytes: sent.Bytes, Cost: costOf(task),
 	}
-	blobs, err := b.encrypt(ctx, enc, set)
-	if err != nil {
-		return nil, err
-	}
-	out := &Submitted{Brain: b.name, Module: b.module, PublicArguments: argsMap(enc.args)}
-	s := &sending{encoded: enc, keys: set, inputs: blobs, proof: proof, detached: true}
-	if s.submitted, err = b.uploadAll(ctx, set, blobs, &out.Bytes); err != nil {
-		return nil, b.whereTo(ctx, err)
-	}
-	once, id, err := b.newTask()
-	if err != nil {
-		return nil, err
-	}
-	task, err := b.submit(ctx, s, once, id)
-	if err != nil {
-		return nil, b.whereTo(ctx, err)
-	}
-	out.Task, out.Cost = id.String(), costOf(task)
 	// The request is gone when the result comes, so what only it can tell is kept now.
 	if _, refused := b.twin(ctx, enc); refused != nil {
 		r := b.receipt(s, id)
@@ -131,19 +115,20 @@ func (b *Brain) Result(ctx context.Context, id abi.TaskID) (_ *Result, err error
 			receipt.Plan, d.digest)
 	}
 	task, err := c.Task(ctx, id)
-	if err == nil {
-		task, err = c.watch(ctx, task, !receipt.Wait)
-	}
 	if err != nil {
 		return nil, err
 	}
 	r := &Result{
-		Task: id.String(), Brain: b.name, Module: b.module, PublicArguments: argsMap(args),
-		Work: squeeze.Work(d.plan), Engine: clean(task.GetEngine()), Gas: task.GetGas(),
-		Attestation: Attestation{State: AttestationNone}, Cost: costOf(task),
+		Brain: b.name, Module: b.module, PublicArguments: argsMap(args), Work: squeeze.Work(d.plan),
+		Attestation: Attestation{State: AttestationNone},
 	}
-	nodeTimings(task, &r.Timings)
-	outputs, err := b.submittedOutputs(ctx, receipt, d.plan, task, r)
+	outputs, err := b.collect(ctx, task, r, collecting{
+		detached: true, inline: !receipt.Wait,
+		outputs: func(task *cerberusv1.Task) (map[string]fhe.Ciphertext, error) {
+			r.Task = id.String() // not the node's word for it
+			return b.submittedOutputs(ctx, receipt, d.plan, task, r)
+		},
+	})
 	if err != nil {
 		return nil, err
 	}

@@ -90,26 +90,6 @@ func (b *Brain) uploadAll(
 	return func() {}, nil
 }
 
-// run submits the task and waits until it has ended. If ctx ends first, the task is
-// cancelled, also where the node's answer to the submission did not come.
-func (b *Brain) run(ctx context.Context, s *sending) (*cerberusv1.Task, error) {
-	once, id, err := b.newTask()
-	if err != nil {
-		return nil, err
-	}
-	task, err := b.submit(ctx, s, once, id)
-	if err == nil {
-		// A proof has the outputs in it, and who computes again needs only their digests.
-		fetched := b.attest != AttestRerun && (s.proof == nil || s.proof.setup == nil)
-		task, err = b.client.watch(ctx, task, fetched)
-	}
-	if err != nil && ctx.Err() != nil {
-		// Nobody waits for the result any more.
-		b.client.cancelTask(ctx, id[:])
-	}
-	return task, err
-}
-
 // submit submits the task, whose id must be this one, and keeps its receipt.
 func (b *Brain) submit(
 	ctx context.Context, s *sending, once []byte, id abi.TaskID,

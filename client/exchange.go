@@ -1,0 +1,218 @@
+package client
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+
+	"github.com/cerberus-host/cerberus/fhe"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+)
+
+// Every question takes one path: encode, send, collect, decrypt, decode. Ask and AskMany take all
+// of it through exchange. Submit stops after send, and Result begins at collect. Neither send nor
+// collect may depend on whether the module refused the request, because a node would notice.
+
+// sending is an encoded request on its way to a node.
+type sending struct {
+	*encoded
+
+	// detached means that the result is collected later, perhaps by another process.
+	detached bool
+
+	// send sets the remaining fields.
+	keys   *keys
+	inputs []blob
+	// proof is nil if none is requested.
+	proof *proving
+	// submitted is called when the node has accepted the task.
+	submitted func()
+}
+
+// send encrypts a request, uploads it and submits its task. It calls uploaded just before the
+// submission, to start work that overlaps the node's. Bytes and timings are added to r.
+func (b *Brain) send(
+	ctx context.Context, s *sending, watch *stopwatch, r *Result, uploaded func(),
+) (_ *cerberusv1.Task, err error) {
+	if s.proof, err = b.proving(ctx); err != nil {
+		return nil, err
+	}
+	watch.skip()
+
+	if s.keys, err = b.keysFor(ctx, s.plan); err != nil {
+		return nil, err
+	}
+	watch.lap(&r.Timings.Keygen)
+
+	if s.inputs, err = b.encrypt(ctx, s.encoded, s.keys); err != nil {
+		return nil, err
+	}
+	watch.lap(&r.Timings.Encrypt)
+
+	enclosed, err := b.uploadAll(ctx, s.keys, s.inputs, &r.Bytes)
+	if err != nil {
+		return nil, b.whereTo(ctx, err)
+	}
+	s.submitted = func() {
+		enclosed()
+		watch.lap(&r.Timings.Upload)
+	}
+	uploaded()
+
+	once, id, err := b.newTask()
+	if err != nil {
+		return nil, err
+	}
+	task, err := b.submit(ctx, s, once, id)
+	if err != nil {
+		if !s.detached && ctx.Err() != nil {
+			b.client.cancelTask(ctx, id[:]) // the node may have the task although no response came
+		}
+		return nil, b.whereTo(ctx, err)
+	}
+	return task, nil
+}
+
+// collecting says how the result of a task is collected.
+type collecting struct {
+	// detached means that the task goes on when the caller's context ends.
+	detached bool
+	// inline asks the node to send the outputs with the task's final state.
+	inline bool
+	// outputs returns the outputs of the finished task, checked as the question asked.
+	outputs func(*cerberusv1.Task) (map[string]fhe.Ciphertext, error)
+}
+
+// collect waits for a task, copies the node's record of it to r and returns the encrypted outputs.
+func (b *Brain) collect(
+	ctx context.Context, task *cerberusv1.Task, r *Result, how collecting,
+) (map[string]fhe.Ciphertext, error) {
+	done, err := b.client.watch(ctx, task, how.inline)
+	if err != nil {
+		if !how.detached && ctx.Err() != nil {
+			b.client.cancelTask(ctx, task.GetId())
+		}
+		return nil, err
+	}
+	r.Task = fmt.Sprintf("%x", done.GetId())
+	r.Engine, r.Gas, r.Cost = clean(done.GetEngine()), done.GetGas(), costOf(done)
+	nodeTimings(done, &r.Timings)
+	return how.outputs(done)
+}
+
+// exchange sends a request and collects its result. It returns the keys and the encrypted outputs,
+// and runs meanwhile concurrently with the node's work.
+func (b *Brain) exchange(
+	ctx context.Context, enc *encoded, watch *stopwatch, r *Result, meanwhile func(),
+) (*keys, map[string]fhe.Ciphertext, error) {
+	s := &sending{encoded: enc}
+	var local localWork
+	defer local.close()
+	task, err := b.send(ctx, s, watch, r, func() { local.start(ctx, b, s, meanwhile) })
+	if err != nil {
+		return nil, nil, err
+	}
+	if s.proof != nil {
+		r.Attestation = Attestation{State: AttestationUnverified, Setup: s.proof.digest.String()}
+	}
+	outputs, err := b.collect(ctx, task, r, collecting{
+		// A proof contains the outputs, and a rerun needs only their digests.
+		inline: local.ready == nil && local.again == nil,
+		outputs: func(task *cerberusv1.Task) (map[string]fhe.Ciphertext, error) {
+			return b.checkedOutputs(ctx, s, task, &local, watch, r)
+		},
+	})
+	if err != nil {
+		return nil, nil, b.whereTo(ctx, err)
+	}
+	return s.keys, outputs, nil
+}
+
+// localWork is what the client computes while the node runs the task.
+type localWork struct {
+	// done is closed when the caller's own work is over; nil before start.
+	done chan struct{}
+	// ready is nil unless the proof is waited for, and again is nil unless the task is rerun.
+	ready *preparation
+	again *rerun
+}
+
+func (w *localWork) start(ctx context.Context, b *Brain, s *sending, meanwhile func()) {
+	w.done = make(chan struct{})
+	go func() {
+		defer close(w.done)
+		meanwhile()
+	}()
+	if s.proof != nil && s.proof.setup != nil {
+		w.ready = b.prepare(ctx, s)
+	}
+	w.again = b.rerun(ctx, s)
+}
+
+// close ends the work and waits for it, so that nothing outlasts the request.
+func (w *localWork) close() {
+	w.again.close()
+	if w.ready != nil {
+		w.ready.close()
+	}
+	if w.done != nil {
+		<-w.done
+	}
+}
+
+// checkedOutputs returns the encrypted outputs of a finished task: those that its proof or a rerun
+// vouches for, if the question waits for either.
+func (b *Brain) checkedOutputs(
+	ctx context.Context, s *sending, task *cerberusv1.Task, local *localWork, watch *stopwatch,
+	r *Result,
+) (map[string]fhe.Ciphertext, error) {
+	watch.skip()
+	if local.ready != nil {
+		outputs, err := b.attested(ctx, s, task, local.ready, r)
+		watch.lap(&r.Timings.Attest)
+		return outputs, err
+	}
+	if local.again != nil {
+		r.Attestation.State = AttestationRerun
+		outputs, err := local.again.same(s.plan, task)
+		r.Attestation.VerifyMS = millis(local.again.took)
+		watch.lap(&r.Timings.Attest)
+		if err == nil {
+			b.client.answered(ctx, task)
+		}
+		return outputs, err
+	}
+	outputs, n, err := b.fetchOutputs(ctx, s.plan, task)
+	switch {
+	case err != nil:
+	case s.proof != nil:
+		err = b.keepOutputs(s, task)
+	default:
+		b.client.answered(ctx, task)
+	}
+	r.Bytes.Download = n
+	watch.lap(&r.Timings.Download)
+	return outputs, err
+}
+
+// ciphertexts returns the inputs that were sent, one after the other.
+func (s *sending) ciphertexts() (list []fhe.Ciphertext, err error) {
+	for i, in := range s.plan.Inputs {
+		if list, err = appendInput(list, s.plan, in, s.inputs[i].data); err != nil {
+			return nil, err
+		}
+	}
+	return list, nil
+}
+
+// keySet returns the evaluation keys that were sent; nil if the Plan needs none.
+func (s *sending) keySet() (*fhe.KeySet, error) {
+	if s.keys.set == nil {
+		return nil, nil //nolint:nilnil // engines and proofs take nil for a Plan without keys
+	}
+	set, err := fhe.ReadKeySet(bytes.NewReader(s.keys.set), s.plan.Params)
+	if err != nil {
+		return nil, fmt.Errorf("%w: key set: %w", ErrStore, err)
+	}
+	return set, nil
+}
