@@ -1,22 +1,32 @@
 package main
 
 import (
+	"encoding/csv"
 	"encoding/json"
 	"fmt"
 	"maps"
+	"math/big"
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/cerberus-host/cerberus/internal/fixtures"
 )
 
-// TestReleased opens what users stored with released versions: for each of them there is a script
-// in testdata/released. It runs in a copy of what package released has, with the data directory of
-// the node as node-1, and has the commands of [TestClusterScripts].
+// TestReleased opens the data that each release stored, with one script per release in
+// testdata/released. A script runs in the unpacked archive from package fixtures, with the node's
+// data directory renamed to node-1. It has the commands of [TestClusterScripts], and also:
+//
+//	keeps FILE [PATH…]     compare the last output with older JSON; see [cmdKeeps]
+//	cells FILE             compare the last output with an older CSV table
+//	sum TOTAL PATH…        check the sum of amounts in the last output
+//	[before:YYYY-MM-DD]    a condition for checks of data that the cluster expires on that day
 func TestReleased(t *testing.T) {
 	versions, err := fixtures.Versions()
 	if err != nil {
@@ -27,11 +37,11 @@ func TestReleased(t *testing.T) {
 		files = append(files, filepath.Join("testdata", "released", v+".txt"))
 	}
 	commands := clusterCommands()
-	commands["keeps"] = cmdKeeps
+	commands["keeps"], commands["cells"], commands["sum"] = cmdKeeps, cmdCells, cmdSum
 	testscript.Run(t, testscript.Params{
 		Files:               files,
 		RequireExplicitExec: true,
-		Condition:           slowCondition,
+		Condition:           releasedCondition,
 		Setup: func(e *testscript.Env) error {
 			version := filepath.Base(e.WorkDir)[len("script-"):]
 			if err := fixtures.Unpack(version, e.WorkDir); err != nil {
@@ -47,47 +57,134 @@ func TestReleased(t *testing.T) {
 	})
 }
 
-// cmdKeeps compares the last output with an older one, in a file: it has every member of that
-// one's JSON object, of the same type, and at the given paths the same value.
-func cmdKeeps(ts *testscript.TestScript, neg bool, args []string) {
-	if neg || len(args) < 1 {
-		ts.Fatalf("usage: keeps FILE [PATH…]")
+func releasedCondition(name string) (bool, error) {
+	day, ok := strings.CutPrefix(name, "before:")
+	if !ok {
+		return slowCondition(name)
 	}
-	was, is := leaves(ts, args[0]), leaves(ts, "stdout")
-	for _, path := range slices.Sorted(maps.Keys(was)) {
-		now, ok := is[path]
-		switch {
-		case !ok:
-			ts.Fatalf("%s is gone", path)
-		case fmt.Sprintf("%T", now) != fmt.Sprintf("%T", was[path]):
-			ts.Fatalf("%s was %v and is %v", path, was[path], now)
+	end, err := time.Parse(time.DateOnly, day)
+	return time.Now().Before(end), err
+}
+
+// cmdSum checks that the decimal amounts at the given paths of the last output add up to a total.
+func cmdSum(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) < 2 {
+		ts.Fatalf("usage: sum TOTAL PATH…")
+	}
+	parse := func(text string) *big.Rat {
+		amount, ok := new(big.Rat).SetString(text)
+		if !ok {
+			ts.Fatalf("invalid amount %q", text)
 		}
+		return amount
 	}
+	sum := new(big.Rat)
 	for _, path := range args[1:] {
-		before, ok := was[path]
-		if !ok || is[path] != before {
-			ts.Fatalf("%s was %v and is %v", path, before, is[path])
+		sum.Add(sum, parse(fmt.Sprint(find(ts, path))))
+	}
+	if sum.Cmp(parse(args[0])) != 0 {
+		ts.Fatalf("the sum is %s, want %s", sum.FloatString(6), args[0])
+	}
+}
+
+// cmdCells checks that the last output has the rows of the CSV table in a file. The output may have
+// more columns after the old ones.
+func cmdCells(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) != 1 {
+		ts.Fatalf("usage: cells FILE")
+	}
+	read := func(file string) [][]string {
+		rows, err := csv.NewReader(strings.NewReader(ts.ReadFile(file))).ReadAll()
+		ts.Check(err)
+		return rows
+	}
+	want, got := read(args[0]), read("stdout")
+	if len(got) != len(want) {
+		ts.Fatalf("got %d rows, want %d", len(got), len(want))
+	}
+	for i, row := range want {
+		if len(got[i]) < len(row) || !slices.Equal(got[i][:len(row)], row) {
+			ts.Fatalf("row %d is %q, want the prefix %q", i+1, got[i], row)
 		}
 	}
 }
 
-// leaves returns the values of a JSON object in a file, however deep, by their paths (a.b).
+// cmdKeeps checks that the last output has every member of the JSON value in a file, with the same
+// type. The remaining arguments refine the check:
+//
+//	PATH     the values at and below PATH must be equal; . selects all values
+//	-PATH    the values at and below PATH may differ
+//	?PATH    the members at and below PATH may differ or be absent
+//
+// A path is a list of member names and array indices, separated by dots, in which * matches any one
+// element. The length of an array is its member "length". If several paths match, the last applies.
+func cmdKeeps(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) < 1 {
+		ts.Fatalf("usage: keeps FILE [PATH…]")
+	}
+	want, got := leaves(ts, args[0]), leaves(ts, "stdout")
+	rules := make(map[string]byte) // the first byte of the last argument that matches a path
+	for _, arg := range args[1:] {
+		matched := false
+		for path := range want {
+			if pathSelects(strings.TrimLeft(arg, "-?"), path) {
+				rules[path], matched = arg[0], true
+			}
+		}
+		if !matched {
+			ts.Fatalf("%s matches nothing in %s", arg, args[0])
+		}
+	}
+	for _, path := range slices.Sorted(maps.Keys(want)) {
+		value, present := got[path]
+		rule, selected := rules[path]
+		switch {
+		case rule == '?':
+		case !present:
+			ts.Fatalf("%s is missing", path)
+		case fmt.Sprintf("%T", value) != fmt.Sprintf("%T", want[path]),
+			selected && rule != '-' && value != want[path]:
+			ts.Fatalf("%s is %#v, want %#v", path, value, want[path])
+		}
+	}
+}
+
+// pathSelects reports whether path is at or below pattern.
+func pathSelects(pattern, path string) bool {
+	if pattern == "." {
+		return true
+	}
+	prefix, names := strings.Split(pattern, "."), strings.Split(path, ".")
+	return len(prefix) <= len(names) && slices.EqualFunc(prefix, names[:len(prefix)],
+		func(p, name string) bool { return p == "*" || p == name })
+}
+
+// leaves flattens the first JSON value in a file to a map from paths to scalars. An object adds an
+// entry of its own, so that an empty one is checked too.
 func leaves(ts *testscript.TestScript, file string) map[string]any {
-	var object map[string]any
-	if err := json.Unmarshal([]byte(ts.ReadFile(file)), &object); err != nil {
+	var root any
+	if err := json.NewDecoder(strings.NewReader(ts.ReadFile(file))).Decode(&root); err != nil {
 		ts.Fatalf("%s: %v", file, err)
 	}
 	found := make(map[string]any)
-	var walk func(prefix string, object map[string]any)
-	walk = func(prefix string, object map[string]any) {
-		for name, value := range object {
-			if inner, ok := value.(map[string]any); ok {
-				walk(prefix+name+".", inner)
-				continue
+	var walk func(prefix string, value any)
+	walk = func(prefix string, value any) {
+		path := strings.TrimSuffix(prefix, ".")
+		switch v := value.(type) {
+		case map[string]any:
+			found[path] = struct{}{}
+			for name, member := range v {
+				walk(prefix+name+".", member)
 			}
-			found[prefix+name] = value
+		case []any:
+			found[prefix+"length"] = len(v)
+			for i, element := range v {
+				walk(prefix+strconv.Itoa(i)+".", element)
+			}
+		default:
+			found[path] = v
 		}
 	}
-	walk("", object)
+	walk("", root)
 	return found
 }

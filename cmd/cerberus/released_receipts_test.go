@@ -1,0 +1,84 @@
+package main
+
+import (
+	"encoding/hex"
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/host"
+	"github.com/cerberus-host/cerberus/host/hosttest"
+	"github.com/cerberus-host/cerberus/internal/fixtures"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+)
+
+// TestReleasedReceipts checks that the receipts stored by 43a815d match its export and verify. The
+// node's and the client's clocks are set to the day after the archive, so the receipts never expire.
+func TestReleasedReceipts(t *testing.T) {
+	dir := t.TempDir()
+	if err := fixtures.Unpack("43a815d", dir); err != nil {
+		t.Fatal(err)
+	}
+	c, voter := openReleasedAt(t, dir, time.Date(2026, time.December, 26, 12, 0, 0, 0, time.UTC))
+	export, err := os.ReadFile(filepath.Join(dir, "json", "account-export.json"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	type row struct {
+		Receipt, Work uint64
+		Task, Price   string
+	}
+	var rows []row
+	if err := json.Unmarshal(export, &rows); err != nil || len(rows) != 9 {
+		t.Fatalf("the export has %d rows, want 9: %v", len(rows), err)
+	}
+	for _, want := range rows {
+		req := &cerberusv1.GetReceiptRequest{
+			Which: &cerberusv1.GetReceiptRequest_Number{Number: want.Receipt},
+		}
+		resp, err := c.BookedReceipt(t.Context(), req)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r := resp.GetReceipt()
+		got := row{r.GetNumber(), r.GetWork(), hex.EncodeToString(r.GetTask()), r.GetAmount()}
+		if !r.GetDone() {
+			got.Price = "0" // the amount was refunded
+		}
+		if got != want {
+			t.Errorf("got receipt %+v, want %+v", got, want)
+		}
+		booked, err := c.Booked(t.Context(), req)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := booked.Verify([]abi.Address{voter}); err != nil {
+			t.Errorf("receipt %d: %v", want.Receipt, err)
+		}
+	}
+}
+
+// openReleasedAt starts the node of an unpacked archive with a clock that starts at the given time.
+// It returns a client with the archive's home directory and the same clock, and the node's address.
+func openReleasedAt(t *testing.T, dir string, at time.Time) (*client.Client, abi.Address) {
+	t.Helper()
+	start := time.Now()
+	now := func() time.Time { return at.Add(time.Since(start)) }
+	node := hosttest.Start(t, now, func(o *host.Options) {
+		o.Config.DataDir = filepath.Join(dir, "node")
+	})
+	store, err := client.NewDirStore(filepath.Join(dir, "home"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	c, err := client.New(client.Config{Node: node.URL, Store: store, Now: now})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(c.Close)
+	return c, node.Address()
+}
