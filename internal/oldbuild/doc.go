@@ -1,8 +1,6 @@
-// Package oldbuild builds the program of an earlier commit from the history of this repository:
-// [Program]. `make test-upgrade` replaces its nodes by today's, and `cerberus bench questions`
-// compares with it.
+// Package oldbuild builds the cerberus binary of an earlier commit from this repository's history;
+// see [Program]. `make test-upgrade` upgrades clusters from such binaries, and `cerberus bench
+// questions` uses one as its baseline.
 //
-// # Caveats
-//
-// It needs git, the go command and a clone that has the commit.
+// It requires git, the go command and a clone that contains the commit.
 package oldbuild

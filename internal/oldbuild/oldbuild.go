@@ -10,13 +10,14 @@ import (
 	"path/filepath"
 )
 
-// Release is the commit of the released program.
+// Release is the commit of the first release, the baseline of the benchmarks.
 const Release = "73d09b4"
 
-// ErrCommit is returned where the history lacks the commit.
+// ErrCommit is returned when the commit is missing from the history.
 var ErrCommit = errors.New("this clone lacks the commit; get it with: git fetch --unshallow")
 
-// Known reports whether the repository around a folder has a commit. A shallow clone may lack it.
+// Known reports whether the repository that contains source has a commit. A shallow clone may lack
+// it.
 func Known(ctx context.Context, source, commit string) bool {
 	//nolint:gosec // callers name commits of this repository
 	cmd := exec.CommandContext(ctx, "git", "cat-file", "-e", commit+"^{commit}")
@@ -24,8 +25,8 @@ func Known(ctx context.Context, source, commit string) bool {
 	return cmd.Run() == nil
 }
 
-// Program builds the program of a commit, from a worktree that is removed then. That of a commit
-// never changes: a file that is there already is left as it is.
+// Program builds the binary of a commit in a temporary worktree and writes it to the path program.
+// An existing file is treated as a cached build and left unchanged.
 func Program(ctx context.Context, source, commit, program string) (err error) {
 	if _, err := os.Stat(program); err == nil {
 		return nil
@@ -50,7 +51,7 @@ func Program(ctx context.Context, source, commit, program string) (err error) {
 			tree)
 		err = errors.Join(err, removal)
 	}()
-	// Under another name first: half a program must not be taken for one.
+	// Build under a temporary name, so that a partial file is never mistaken for a cached build.
 	if err := Compile(ctx, tree, program+".part"); err != nil {
 		return err
 	}
@@ -60,22 +61,22 @@ func Program(ctx context.Context, source, commit, program string) (err error) {
 	return nil
 }
 
-// Compile builds the program of a source tree, without what only debuggers read.
+// Compile builds the binary of a source tree, without debug information.
 func Compile(ctx context.Context, tree, program string, flags ...string) error {
 	args := append([]string{"build", "-buildvcs=false", "-ldflags=-s -w", "-o", program}, flags...)
 	_, err := Run(ctx, tree, "go", append(args, "./cmd/cerberus")...)
 	return err
 }
 
-// Run runs a program in a folder and returns its standard output; if it fails, the error has what
-// it wrote to standard error.
+// Run runs a command in a directory and returns its standard output. If the command fails, the
+// error includes its standard error.
 func Run(ctx context.Context, dir, name string, args ...string) ([]byte, error) {
 	cmd := exec.CommandContext(ctx, name, args...) //nolint:gosec // git, go and what they built
 	cmd.Dir = dir
 	return Output(cmd)
 }
 
-// Output does so for a command.
+// Output is like [Run] for a prepared command.
 func Output(cmd *exec.Cmd) ([]byte, error) {
 	var out, errs bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &errs

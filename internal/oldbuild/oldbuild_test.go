@@ -9,7 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/internal/oldbuild"
 )
 
-// TestProgram: a program that is there stays as it is, and one of an unknown commit is refused.
+// TestProgram checks that an unknown commit is rejected and a cached binary is left unchanged.
 func TestProgram(t *testing.T) {
 	program := filepath.Join(t.TempDir(), "program")
 	err := oldbuild.Program(t.Context(), ".", "0000000000", program)

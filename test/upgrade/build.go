@@ -9,20 +9,24 @@ import (
 	"github.com/cerberus-host/cerberus/internal/oldbuild"
 )
 
-// build makes the programs. That of a commit never changes: it is kept for the next run.
+// build builds the released and the current binary. The released one is cached between runs.
 func (t *trial) build(ctx context.Context) error {
-	if err := oldbuild.Program(ctx, ".", release, t.old); err != nil {
+	if err := oldbuild.Program(ctx, ".", t.from.commit, t.old); err != nil {
 		return err
 	}
-	return compile(ctx, ".", t.today)
+	return t.compile(ctx, t.current)
 }
 
-// compile builds the program of a source tree and says how long it took.
-func compile(ctx context.Context, tree, program string, flags ...string) error {
+// compile builds a binary from the working tree, once for all trials, and prints how long it took.
+func (t *trial) compile(ctx context.Context, binary string, flags ...string) error {
+	if t.built[binary] {
+		return nil
+	}
 	start := time.Now()
-	if err := oldbuild.Compile(ctx, tree, program, flags...); err != nil {
+	if err := oldbuild.Compile(ctx, ".", binary, flags...); err != nil {
 		return err
 	}
-	fmt.Printf("   %s: %.1f s\n", filepath.Base(program), time.Since(start).Seconds())
+	t.built[binary] = true
+	fmt.Printf("   %s: %.1f s\n", filepath.Base(binary), time.Since(start).Seconds())
 	return nil
 }

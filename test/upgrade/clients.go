@@ -15,30 +15,30 @@ import (
 	"github.com/cerberus-host/cerberus/internal/oldbuild"
 )
 
-// question is what everybody asks, and expected the label of its answer.
+// Every client sends this question to this Brain and expects this label.
 const (
 	brain    = "sentiment"
 	question = "a joy from start to end"
 	expected = "positive"
 )
 
-// person is somebody who uses one program with a folder of their own.
-type person struct {
-	program, home, nodes string
+// user is a command-line client: a binary with its own home directory.
+type user struct {
+	binary, home, nodes string
 }
 
 // cerberus runs one command and returns its standard output.
-func (p person) cerberus(ctx context.Context, args ...string) ([]byte, error) {
-	cmd := exec.CommandContext(ctx, p.program, args...)
+func (p user) cerberus(ctx context.Context, args ...string) ([]byte, error) {
+	cmd := exec.CommandContext(ctx, p.binary, args...)
 	cmd.Env = append(environment(), "CERBERUS_HOME="+p.home, "CERBERUS_NODE="+p.nodes)
 	out, err := oldbuild.Output(cmd)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", filepath.Base(p.program), err)
+		return nil, fmt.Errorf("%s: %w", filepath.Base(p.binary), err)
 	}
 	return out, nil
 }
 
-// answer is the part of `cerberus ask --json` that is looked at.
+// answer holds the checked fields of the output of `cerberus ask --json`.
 type answer struct {
 	Task   string `json:"task"`
 	Answer struct {
@@ -49,8 +49,8 @@ type answer struct {
 	} `json:"attestation"`
 }
 
-// ask asks the one question and checks the answer.
-func (p person) ask(ctx context.Context, flags ...string) (answer, error) {
+// ask sends the question and checks the answer.
+func (p user) ask(ctx context.Context, flags ...string) (answer, error) {
 	out, err := p.cerberus(ctx, append([]string{"ask", brain, question, "--json"}, flags...)...)
 	if err != nil {
 		return answer{}, err
@@ -65,26 +65,26 @@ func (p person) ask(ctx context.Context, flags ...string) (answer, error) {
 	return a, nil
 }
 
-// crowd is people who ask without pause, each with a program of their own.
-type crowd struct {
+// workload is a set of clients that send questions continuously, each with a different binary.
+type workload struct {
 	cancel context.CancelFunc
 	ended  sync.WaitGroup
 
 	mu sync.Mutex
-	// tasks are the acknowledged ones, by the program that asked.
+	// tasks lists the acknowledged tasks by the name of the client's binary.
 	tasks    map[string][]string
 	failures []error
 }
 
-// startCrowd has people ask until stop.
-func startCrowd(ctx context.Context, people ...person) *crowd {
+// startWorkload makes the users send questions until stop is called.
+func startWorkload(ctx context.Context, users ...user) *workload {
 	ctx, cancel := context.WithCancel(ctx)
-	c := &crowd{cancel: cancel, tasks: make(map[string][]string)}
-	for _, p := range people {
-		c.tasks[filepath.Base(p.program)] = nil
+	c := &workload{cancel: cancel, tasks: make(map[string][]string)}
+	for _, p := range users {
+		c.tasks[filepath.Base(p.binary)] = nil
 		c.ended.Go(func() {
 			for ctx.Err() == nil {
-				// A question that was begun is brought to its end.
+				// A question in flight runs to completion.
 				a, err := p.ask(context.WithoutCancel(ctx))
 				c.note(p, a, err)
 			}
@@ -93,19 +93,19 @@ func startCrowd(ctx context.Context, people ...person) *crowd {
 	return c
 }
 
-func (c *crowd) note(p person, a answer, err error) {
+func (c *workload) note(p user, a answer, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if err != nil {
 		c.failures = append(c.failures, err)
 		return
 	}
-	name := filepath.Base(p.program)
+	name := filepath.Base(p.binary)
 	c.tasks[name] = append(c.tasks[name], a.Task)
 }
 
-// counts returns how many answers each program got, and the errors of questions without one.
-func (c *crowd) counts() (map[string]int, error) {
+// counts returns the number of answers for each binary, and the errors of failed questions.
+func (c *workload) counts() (map[string]int, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	counts := make(map[string]int)
@@ -115,9 +115,10 @@ func (c *crowd) counts() (map[string]int, error) {
 	return counts, errors.Join(c.failures...)
 }
 
-// hear waits until each program got another answer, and says how many there are.
-func (c *crowd) hear(ctx context.Context) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+// awaitAnswers waits until every client has received another answer, and returns the counts as
+// text.
+func (c *workload) awaitAnswers(ctx context.Context) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	before, err := c.counts()
 	for err == nil {
@@ -126,7 +127,7 @@ func (c *crowd) hear(ctx context.Context) (string, error) {
 		var parts []string
 		for _, name := range slices.Sorted(maps.Keys(now)) {
 			if now[name] > before[name] {
-				parts = append(parts, fmt.Sprintf("%d of %s", now[name], name))
+				parts = append(parts, fmt.Sprintf("%d to %s", now[name], name))
 			}
 		}
 		if len(parts) == len(before) {
@@ -136,17 +137,17 @@ func (c *crowd) hear(ctx context.Context) (string, error) {
 			err = rest(ctx)
 		}
 	}
-	return "", fmt.Errorf("a question got no answer: %w", err)
+	return "", fmt.Errorf("wait for answers: %w", err)
 }
 
-// stop returns when the last question has its answer. It may be called twice.
-func (c *crowd) stop() {
+// stop waits for the questions in flight. It may be called twice.
+func (c *workload) stop() {
 	c.cancel()
 	c.ended.Wait()
 }
 
 // missing returns the acknowledged tasks that the cluster does not list as done.
-func (c *crowd) missing(ctx context.Context, admin person) ([]string, error) {
+func (c *workload) missing(ctx context.Context, admin user) ([]string, error) {
 	out, err := admin.cerberus(ctx, "tasks", "--all", "--limit", "1000", "--json")
 	if err != nil {
 		return nil, err

@@ -17,20 +17,20 @@ import (
 )
 
 const (
-	// size is how many nodes the cluster has: one can be away.
+	// size is the number of nodes. The cluster tolerates the loss of one.
 	size = 3
-	// patience bounds what a node may need on a busy machine to start or to end.
-	patience = 2 * time.Minute
+	// timeout bounds each wait, such as for a node to start or stop on a busy machine.
+	timeout = 2 * time.Minute
 	// logBytes is how much of a node's log is printed after a failure.
 	logBytes = 3000
 )
 
-// cluster is a number of nodes on this machine.
+// cluster is a set of nodes on this machine.
 type cluster struct {
 	nodes []*node
 }
 
-// node is one of them: a process, and before and after it others on the same data directory.
+// node is a data directory and the process that currently runs on it.
 type node struct {
 	number   int
 	endpoint string
@@ -38,13 +38,13 @@ type node struct {
 	args []string
 	log  string
 	cmd  *exec.Cmd
-	// url is where the node says that clients find it.
+	// url is the client URL that the node reported.
 	url string
 }
 
-// newCluster prepares nodes that will make a cluster when they start.
-func newCluster(ctx context.Context, folder string, admin person) (*cluster, error) {
-	token := filepath.Join(folder, "token")
+// newCluster configures nodes that form a cluster when they start.
+func newCluster(ctx context.Context, dir string, admin user) (*cluster, error) {
+	token := filepath.Join(dir, "token")
 	if _, err := admin.cerberus(ctx, "cluster", "token", "--founding", token); err != nil {
 		return nil, err
 	}
@@ -58,7 +58,7 @@ func newCluster(ctx context.Context, folder string, admin person) (*cluster, err
 	}
 	c := new(cluster)
 	for i, endpoint := range endpoints {
-		name := filepath.Join(folder, fmt.Sprintf("node-%d", i+1))
+		name := filepath.Join(dir, fmt.Sprintf("node-%d", i+1))
 		c.nodes = append(c.nodes, &node{
 			number: i + 1, endpoint: endpoint, log: name + ".log",
 			args: []string{
@@ -71,7 +71,7 @@ func newCluster(ctx context.Context, folder string, admin person) (*cluster, err
 	return c, nil
 }
 
-// freeEndpoints finds addresses of the loopback interface that nobody listens on.
+// freeEndpoints returns unused loopback addresses.
 func freeEndpoints(ctx context.Context, count int) ([]string, error) {
 	var list []string
 	for range count {
@@ -85,7 +85,7 @@ func freeEndpoints(ctx context.Context, count int) ([]string, error) {
 	return list, nil
 }
 
-// urls names all nodes, for clients.
+// urls returns the URLs of all nodes, in the form that clients accept.
 func (c *cluster) urls() string {
 	var list []string
 	for _, n := range c.nodes {
@@ -94,11 +94,11 @@ func (c *cluster) urls() string {
 	return strings.Join(list, ",")
 }
 
-// start runs the same program on all nodes and waits until they take tasks.
-func (c *cluster) start(ctx context.Context, program string) error {
+// start runs the same binary on all nodes and waits until they are ready.
+func (c *cluster) start(ctx context.Context, binary string) error {
 	ready := make(chan error, len(c.nodes))
 	for _, n := range c.nodes {
-		go func() { ready <- n.start(ctx, program) }()
+		go func() { ready <- n.start(ctx, binary) }()
 	}
 	var errs []error
 	for range c.nodes {
@@ -107,35 +107,35 @@ func (c *cluster) start(ctx context.Context, program string) error {
 	return errors.Join(errs...)
 }
 
-// start runs a program on the node's data and waits until it takes tasks.
-func (n *node) start(ctx context.Context, program string) error {
-	ready, err := n.launch(ctx, program)
+// start runs a binary on the node's data and waits until it is ready.
+func (n *node) start(ctx context.Context, binary string) error {
+	ready, err := n.launch(ctx, binary)
 	if err != nil {
 		return err
 	}
 	select {
 	case err = <-ready:
-	case <-time.After(patience):
-		err = fmt.Errorf("not ready after %s", patience)
+	case <-time.After(timeout):
+		err = fmt.Errorf("not ready after %s", timeout)
 	case <-ctx.Done():
 		err = ctx.Err()
 	}
 	if err != nil {
-		return fmt.Errorf("start node %d with %s: %w", n.number, filepath.Base(program), err)
+		return fmt.Errorf("start node %d with %s: %w", n.number, filepath.Base(binary), err)
 	}
 	return nil
 }
 
-// launch runs a program on the node's data. The channel tells when it takes tasks, or that it
-// ended before.
-func (n *node) launch(ctx context.Context, program string) (<-chan error, error) {
+// launch runs a binary on the node's data. The channel receives nil when the node is ready, or an
+// error if it exits first.
+func (n *node) launch(ctx context.Context, binary string) (<-chan error, error) {
 	log, err := os.OpenFile(n.log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
 		return nil, fmt.Errorf("start node: %w", err)
 	}
 	defer func() { _ = log.Close() }() // the node has its own copy
-	// The node outlives ctx: it is stopped in order, by stop.
-	n.cmd = exec.CommandContext(context.WithoutCancel(ctx), program, append(n.args, "--json")...)
+	// The node outlives ctx, so that stop can shut it down gracefully.
+	n.cmd = exec.CommandContext(context.WithoutCancel(ctx), binary, append(n.args, "--json")...)
 	n.cmd.Env = append(environment(), "CERBERUS_HOME="+n.log+".home") // only dev uses it
 	n.cmd.Stderr = log
 	stdout, err := n.cmd.StdoutPipe()
@@ -158,7 +158,7 @@ func (n *node) launch(ctx context.Context, program string) (<-chan error, error)
 	return ready, nil
 }
 
-// stop ends the node in order. It may be called twice.
+// stop shuts the node down gracefully. It may be called twice.
 func (n *node) stop() error {
 	if n.cmd == nil || n.cmd.Process == nil || n.cmd.ProcessState != nil {
 		return nil
@@ -167,7 +167,7 @@ func (n *node) stop() error {
 		!errors.Is(err, os.ErrProcessDone) {
 		return fmt.Errorf("stop node %d: %w", n.number, err)
 	}
-	kill := time.AfterFunc(patience, func() { _ = n.cmd.Process.Kill() })
+	kill := time.AfterFunc(timeout, func() { _ = n.cmd.Process.Kill() })
 	defer kill.Stop()
 	if err := n.cmd.Wait(); err != nil {
 		return fmt.Errorf("stop node %d: %w", n.number, err)
@@ -175,7 +175,7 @@ func (n *node) stop() error {
 	return nil
 }
 
-// stop ends all nodes.
+// stop shuts all nodes down.
 func (c *cluster) stop() error {
 	var errs []error
 	for _, n := range c.nodes {
@@ -191,10 +191,10 @@ func (c *cluster) printLogs() {
 			continue // it has not been started
 		}
 		log = bytes.TrimSpace(log[max(0, len(log)-logBytes):])
-		fmt.Printf("\nthe end of the log of node %d:\n%s\n", n.number, log)
+		fmt.Printf("\ntail of the log of node %d:\n%s\n", n.number, log)
 	}
 }
 
-// environment is that of every process. One processor each is enough here: else they would take
-// them from each other.
+// environment returns the environment of every child process. Each is limited to one CPU, so that
+// they do not starve each other.
 func environment() []string { return append(os.Environ(), "GOMAXPROCS=1") }

@@ -1,8 +1,13 @@
-// Command upgrade tries what operators do when a new version comes: it starts a cluster of the
-// released program, replaces it node by node while clients of both versions ask, goes back, and
-// opens what the released program stored. `make test-upgrade` calls it.
+// Command upgrade tests rolling upgrades from each release to the working tree. It starts a cluster
+// of the released binary, upgrades it node by node while clients of both versions send questions,
+// rolls it back, raises the cluster level, and opens the data that the release stored.
+// `make test-upgrade` runs it.
 //
-// Nodes and clients are processes of their own, on ports of the loopback interface.
+// Usage:
+//
+//	go run ./test/upgrade [-from COMMIT] [-steps N] [-programs DIR]
+//
+// Nodes and clients are separate processes on loopback ports.
 package main
 
 import (
@@ -19,9 +24,6 @@ import (
 	"github.com/cerberus-host/cerberus/internal/oldbuild"
 )
 
-// release is the commit of the released program that today's has to work with.
-const release = oldbuild.Release
-
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	err := run(ctx, os.Args[1:])
@@ -32,18 +34,21 @@ func main() {
 	}
 }
 
-// trial is one run of the program: what its steps hand on.
+// trial is the state that the steps share while they test the upgrade from one release.
 type trial struct {
-	// folder is for the run alone, and removed at its end.
-	folder string
-	// old is the released program, today is that of the working tree, and next knows one more level:
-	// it stands for the one that comes after.
-	old, today, next string
-	cluster          *cluster
-	crowd            *crowd
+	from release
+	// dir is a temporary directory, which is removed when the trial ends.
+	dir string
+	// old is the released binary and current that of the working tree. next supports one more
+	// cluster level, and stands in for a future release.
+	old, current, next string
+	// built records the binaries of the working tree that are up to date. All trials share it.
+	built    map[string]bool
+	cluster  *cluster
+	workload *workload
 }
 
-// step is a part of the trial that says what it did.
+// step is one stage of a trial. It depends on the steps before it.
 type step struct {
 	title string
 	run   func(t *trial, ctx context.Context) error
@@ -51,37 +56,71 @@ type step struct {
 
 func steps() []step {
 	return []step{
-		{"build the programs", (*trial).build},
-		{"three nodes of " + release, (*trial).begin},
-		{"every node becomes today's, and old again, while clients ask", (*trial).thereAndBack},
-		{"every node becomes today's, and the level is raised", (*trial).raise},
-		{"every node becomes the next program, and the level is raised again", (*trial).raiseNext},
-		{"what " + release + " stored, and its client", (*trial).stored},
+		{"build the binaries", (*trial).build},
+		{"start three nodes of the release", (*trial).begin},
+		{"upgrade every node and roll it back, under load", (*trial).upgradeAndRollBack},
+		{"upgrade every node and raise the level, if there is a higher one", (*trial).raise},
+		{"upgrade every node to the next binary and raise the level", (*trial).raiseNext},
+		{"open the release's stored data, and prove a result to its client", (*trial).stored},
 	}
 }
 
-func run(ctx context.Context, args []string) (err error) {
+func run(ctx context.Context, args []string) error {
 	flags := flag.NewFlagSet("upgrade", flag.ContinueOnError)
-	count := flags.Int("steps", len(steps()), "how many steps to run")
-	programs := flags.String("programs", filepath.Join("bin", "upgrade"),
-		"folder for the programs; the released one is built only if it is not there")
+	from := flags.String("from", "", "`commit` of the release to upgrade from (default: each release)")
+	count := flags.Int("steps", len(steps()), "number of steps to run")
+	binaries := flags.String("programs", filepath.Join("bin", "upgrade"),
+		"`directory` for the binaries; released ones are cached there")
 	if err := flags.Parse(args); err != nil {
-		return fmt.Errorf("read flags: %w", err)
+		return fmt.Errorf("parse flags: %w", err)
 	}
 	if *count < 1 || *count > len(steps()) {
-		return fmt.Errorf("there are steps 1 to %d, not %d", len(steps()), *count)
+		return fmt.Errorf("-steps must be between 1 and %d, not %d", len(steps()), *count)
 	}
-	if !oldbuild.Known(ctx, ".", release) {
-		fmt.Printf("upgrade: skipped: this clone has no commit %s, whose program it needs. "+
-			"Get it with: git fetch --unshallow\n", release)
-		return nil
-	}
-	t, err := newTrial(*programs)
+	selected, err := selectReleases(*from)
 	if err != nil {
 		return err
 	}
+	built := make(map[string]bool)
+	for _, r := range selected {
+		if !oldbuild.Known(ctx, ".", r.commit) {
+			fmt.Printf("upgrade from %s: skipped: this clone lacks the commit. "+
+				"Get it with: git fetch --unshallow\n", r.commit)
+			continue
+		}
+		fmt.Printf("upgrade from %s\n", r.commit)
+		t, err := newTrial(r, *binaries, built)
+		if err != nil {
+			return err
+		}
+		if err := t.run(ctx, steps()[:*count]); err != nil {
+			return fmt.Errorf("from %s: %w", r.commit, err)
+		}
+	}
+	return nil
+}
+
+func newTrial(from release, binaries string, built map[string]bool) (*trial, error) {
+	binaries, err := filepath.Abs(binaries)
+	if err != nil {
+		return nil, fmt.Errorf("resolve the directory of the binaries: %w", err)
+	}
+	dir, err := os.MkdirTemp("", "cerberus-upgrade-")
+	if err != nil {
+		return nil, fmt.Errorf("create a temporary directory: %w", err)
+	}
+	return &trial{
+		from: from, dir: dir, built: built,
+		old:     filepath.Join(binaries, "cerberus-"+from.commit),
+		current: filepath.Join(binaries, "cerberus-current"),
+		next:    filepath.Join(binaries, "cerberus-next"),
+	}, nil
+}
+
+// run runs the steps until one fails, and cleans up.
+func (t *trial) run(ctx context.Context, list []step) (err error) {
 	defer func() { err = errors.Join(err, t.end(err != nil)) }()
-	for i, s := range steps()[:*count] {
+	for i, s := range list {
 		start := time.Now()
 		fmt.Printf("%d. %s\n", i+1, s.title)
 		if err := s.run(t, ctx); err != nil {
@@ -92,29 +131,12 @@ func run(ctx context.Context, args []string) (err error) {
 	return nil
 }
 
-func newTrial(programs string) (*trial, error) {
-	programs, err := filepath.Abs(programs)
-	if err != nil {
-		return nil, fmt.Errorf("find the programs: %w", err)
-	}
-	folder, err := os.MkdirTemp("", "cerberus-upgrade-")
-	if err != nil {
-		return nil, fmt.Errorf("make a folder: %w", err)
-	}
-	return &trial{
-		folder: folder,
-		old:    filepath.Join(programs, "cerberus-"+release),
-		today:  filepath.Join(programs, "cerberus-today"),
-		next:   filepath.Join(programs, "cerberus-next"),
-	}, nil
-}
-
-// end stops what runs and removes the folder. After a failure it prints the ends of the nodes'
-// logs first.
+// end stops all processes and removes the temporary directory. After a failure it first prints the
+// tail of each node's log.
 func (t *trial) end(failed bool) error {
 	var errs []error
-	if t.crowd != nil {
-		t.crowd.stop()
+	if t.workload != nil {
+		t.workload.stop()
 	}
 	if t.cluster != nil {
 		errs = append(errs, t.cluster.stop())
@@ -122,5 +144,5 @@ func (t *trial) end(failed bool) error {
 			t.cluster.printLogs()
 		}
 	}
-	return errors.Join(append(errs, os.RemoveAll(t.folder))...)
+	return errors.Join(append(errs, os.RemoveAll(t.dir))...)
 }

@@ -4,22 +4,38 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"os"
 	"path/filepath"
+
+	"github.com/cerberus-host/cerberus/internal/fixtures"
 )
 
-// other is a Brain for whose Programs the next compiler makes another Plan than today's. Clients of
-// all programs ask it the same question.
+// other is a Brain for which the next compiler generates different Plans than the current one.
+// Clients of all versions send it the same question.
 const (
 	other         = "medical"
 	otherNumber   = "2"
 	otherQuestion = `{"exam": "heart", "features": {"age": 67, "sex": 1, "cp": 4}}`
 )
 
-// registerOther registers the module, or gives it the Plans that are new since the last time, and
-// returns how many it has.
-func (t *trial) registerOther(ctx context.Context, program string) (int, error) {
-	module := filepath.Join(t.folder, "brains", other+".wasm")
-	out, err := t.person(program, "admin").cerberus(ctx, "brain", "register", module, "--brain",
+// unpackOther unpacks the first release's archive, the only one that contains the module.
+func (t *trial) unpackOther() error {
+	dir := filepath.Join(t.dir, firstRelease)
+	if err := os.Mkdir(dir, 0o700); err != nil {
+		return fmt.Errorf("unpack %s: %w", other, err)
+	}
+	return fixtures.Unpack(firstRelease, dir)
+}
+
+func (t *trial) otherModule() string {
+	return filepath.Join(t.dir, firstRelease, "brains", other+".wasm")
+}
+
+// registerOther registers the module, or adds the Plans that are new since its last registration,
+// and returns its number of Plans.
+func (t *trial) registerOther(ctx context.Context, binary string) (int, error) {
+	module := t.otherModule()
+	out, err := t.user(binary, "admin").cerberus(ctx, "brain", "register", module, "--brain",
 		otherNumber, "--activate", "--json")
 	if err != nil {
 		return 0, err
@@ -28,7 +44,7 @@ func (t *trial) registerOther(ctx context.Context, program string) (int, error) 
 		Plans int `json:"plans"`
 	}
 	if err := json.Unmarshal(out, &registered); err != nil {
-		return 0, fmt.Errorf("read what was registered: %w", err)
+		return 0, fmt.Errorf("read the registration: %w", err)
 	}
 	if registered.Plans == 0 {
 		return 0, fmt.Errorf("%s was registered without a Plan", other)
@@ -36,21 +52,20 @@ func (t *trial) registerOther(ctx context.Context, program string) (int, error) 
 	return registered.Plans, nil
 }
 
-// secondPlans gives a Brain that the program of before registered the Plans of the next compiler.
-// Clients with any of the programs still get the same answer.
+// secondPlans adds the next compiler's Plans to a Brain that the current binary registered, and
+// checks that clients of all versions get the same answer.
 func (t *trial) secondPlans(ctx context.Context, before int) error {
 	now, err := t.registerOther(ctx, t.next)
 	if err != nil {
 		return err
 	}
 	if now != 2*before {
-		return fmt.Errorf("%s has %d Plans after %d: each should have got a second one", other, now,
-			before)
+		return fmt.Errorf("%s has %d Plans, want twice the previous %d", other, now, before)
 	}
 	var labels [3]string
-	for i, program := range []string{t.old, t.today, t.next} {
-		// A folder of its own: what one client has learned does not help another.
-		client := t.person(program, fmt.Sprintf("patient-%d", i))
+	for i, binary := range []string{t.old, t.current, t.next} {
+		// Each client has its own home directory, so that they share no cache.
+		client := t.user(binary, fmt.Sprintf("patient-%d", i))
 		out, err := client.cerberus(ctx, "ask", other, otherQuestion, "--json")
 		if err != nil {
 			return err
@@ -62,9 +77,9 @@ func (t *trial) secondPlans(ctx context.Context, before int) error {
 		labels[i] = a.Answer.Label
 	}
 	if labels[0] == "" || labels[1] != labels[0] || labels[2] != labels[0] {
-		return fmt.Errorf("clients of different programs got the answers %q", labels)
+		return fmt.Errorf("clients of different versions got the answers %q", labels)
 	}
-	fmt.Printf("   %s has %d Plans, were %d; clients of all programs get the same answer\n", other, now,
-		before)
+	fmt.Printf("   %s has %d Plans, up from %d; clients of all versions get the same answer\n",
+		other, now, before)
 	return nil
 }

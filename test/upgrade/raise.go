@@ -13,53 +13,118 @@ import (
 	"github.com/cerberus-host/cerberus/internal/oldbuild"
 )
 
-// raise lets the cluster use what today's program knows. From then on the released one takes no
-// part, but its clients go on.
+// raise upgrades every node and raises the cluster to the current binary's level. If that is higher
+// than the release's, the released binary must be rejected as a node; otherwise it must still be
+// accepted. Its clients keep working in both cases.
 func (t *trial) raise(ctx context.Context) error {
-	t.crowd = startCrowd(ctx, t.clients()...)
-	if err := t.replace(ctx, t.today); err != nil {
-		return err
-	}
-	last := t.cluster.nodes[size-1]
-	stale, err := last.copyOf(ctx, t.today)
+	from, to, err := t.upgradeNodes(ctx, t.current)
 	if err != nil {
 		return err
 	}
-	if err := t.whole(ctx); err != nil {
+	if from == to {
+		return t.keepLevel(ctx, to)
+	}
+	last := t.cluster.nodes[size-1]
+	stale, err := last.copyOf(ctx, t.current)
+	if err != nil {
 		return err
 	}
-	if err := t.lift(ctx, t.today); err != nil {
+	if err := t.awaitHealthy(ctx); err != nil {
+		return err
+	}
+	if err := t.raiseLevel(ctx, t.current, from, to); err != nil {
 		return err
 	}
 	if err := last.stop(); err != nil {
 		return err
 	}
 	if err := last.start(ctx, t.old); err == nil {
-		return errors.New("the released program started on a state that it cannot read")
+		return errors.New("the released binary started on a state that it cannot read")
 	}
-	_ = last.stop() // it ended by itself, with an error
-	fmt.Printf("   %s does not start on a node of the raised cluster\n", filepath.Base(t.old))
-	if err := t.keptOut(ctx, stale); err != nil {
+	_ = last.stop() // it has already exited with an error
+	fmt.Printf("   %s refuses to start at level %d\n", filepath.Base(t.old), to)
+	if err := t.checkRejected(ctx, stale); err != nil {
 		return err
 	}
-	return t.goOn(ctx, last, t.today)
+	return t.rejoin(ctx, last, t.current)
 }
 
-// raiseNext does the same with the program that comes after today's. Today's says why it cannot
-// take part any more.
-func (t *trial) raiseNext(ctx context.Context) error {
-	if err := compile(ctx, ".", t.next, "-tags=next"); err != nil {
+// keepLevel handles a release that supports the same level as the current binary: `cerberus cluster
+// upgrade` must leave the level alone, and a node can still be rolled back afterwards.
+func (t *trial) keepLevel(ctx context.Context, level int) error {
+	if err := t.raiseLevel(ctx, t.current, level, level); err != nil {
 		return err
 	}
-	plans, err := t.registerOther(ctx, t.today)
+	last := t.cluster.nodes[size-1]
+	if err := t.replaceNode(ctx, last, t.old); err != nil {
+		return err
+	}
+	if err := last.stop(); err != nil {
+		return err
+	}
+	return t.rejoin(ctx, last, t.current)
+}
+
+// upgradeNodes starts the workload and moves every node to a binary. It returns the highest level
+// that the nodes support before and after.
+func (t *trial) upgradeNodes(ctx context.Context, binary string) (from, to int, err error) {
+	if from, err = t.supportedLevel(ctx); err != nil {
+		return 0, 0, err
+	}
+	t.workload = startWorkload(ctx, t.clients()...)
+	if err := t.replace(ctx, binary); err != nil {
+		return 0, 0, err
+	}
+	if to, err = t.supportedLevel(ctx); err != nil {
+		return 0, 0, err
+	}
+	if to < from {
+		return 0, 0, fmt.Errorf("%s supports level %d, but its predecessor supports %d",
+			filepath.Base(binary), to, from)
+	}
+	return from, to, nil
+}
+
+// supportedLevel returns the highest level that the nodes' binary reports, or 0 if the binary
+// predates levels. All nodes must run the same binary.
+func (t *trial) supportedLevel(ctx context.Context) (int, error) {
+	out, err := t.user(t.current, "admin").cerberus(ctx, "status", "--json")
+	if err != nil {
+		return 0, err
+	}
+	var status struct {
+		Level *int `json:"level_known"`
+	}
+	if err := json.Unmarshal(out, &status); err != nil {
+		return 0, fmt.Errorf("read status: %w", err)
+	}
+	if status.Level == nil {
+		return 0, errors.New("the status lacks level_known")
+	}
+	return *status.Level, nil
+}
+
+// raiseNext upgrades to the next binary and raises the level. The current binary must then refuse
+// to start, and log the reason.
+func (t *trial) raiseNext(ctx context.Context) error {
+	if err := t.compile(ctx, t.next, "-tags=next"); err != nil {
+		return err
+	}
+	if err := t.unpackOther(); err != nil {
+		return err
+	}
+	plans, err := t.registerOther(ctx, t.current)
 	if err != nil {
 		return err
 	}
-	t.crowd = startCrowd(ctx, t.clients()...)
-	if err := t.replace(ctx, t.next); err != nil {
+	from, to, err := t.upgradeNodes(ctx, t.next)
+	if err != nil {
 		return err
 	}
-	if err := t.lift(ctx, t.next); err != nil {
+	if from == to {
+		return fmt.Errorf("the next binary adds no level to %d", from)
+	}
+	if err := t.raiseLevel(ctx, t.next, from, to); err != nil {
 		return err
 	}
 	if err := t.secondPlans(ctx, plans); err != nil {
@@ -69,41 +134,42 @@ func (t *trial) raiseNext(ctx context.Context) error {
 	if err := last.stop(); err != nil {
 		return err
 	}
-	if err := last.start(ctx, t.today); err == nil {
-		return errors.New("today's program started on a state of the next level")
+	if err := last.start(ctx, t.current); err == nil {
+		return errors.New("the current binary started on a state of the next level")
 	}
-	_ = last.stop() // it ended by itself, with an error
+	_ = last.stop() // it has already exited with an error
 	const reason = "install a newer release"
 	if err := logged(ctx, reason, last); err != nil {
 		return err
 	}
-	fmt.Printf("   %s does not start there: %s\n", filepath.Base(t.today), reason)
-	return t.goOn(ctx, last, t.next)
+	fmt.Printf("   %s refuses to start at level %d: %s\n", filepath.Base(t.current), to, reason)
+	return t.rejoin(ctx, last, t.next)
 }
 
-// goOn brings a node back with a program that knows the level, and ends the asking.
-func (t *trial) goOn(ctx context.Context, n *node, program string) error {
-	if err := n.start(ctx, program); err != nil {
+// rejoin restarts a node with a binary that supports the level, and stops the workload.
+func (t *trial) rejoin(ctx context.Context, n *node, binary string) error {
+	if err := n.start(ctx, binary); err != nil {
 		return err
 	}
-	if err := t.whole(ctx); err != nil {
+	if err := t.awaitHealthy(ctx); err != nil {
 		return err
 	}
-	if err := t.cluster.sameStates(ctx, t.person(program, "admin")); err != nil {
+	if err := t.cluster.sameStates(ctx, t.user(binary, "admin")); err != nil {
 		return err
 	}
-	answered, err := t.crowd.hear(ctx)
+	answered, err := t.workload.awaitAnswers(ctx)
 	if err != nil {
 		return err
 	}
-	fmt.Printf("   clients of both go on; answers so far: %s\n", answered)
+	fmt.Printf("   clients of both versions still work; answers so far: %s\n", answered)
 	return t.nothingLost(ctx)
 }
 
-// lift raises the level, as an admin does.
-func (t *trial) lift(ctx context.Context, program string) error {
-	out, err := t.person(program, "admin").cerberus(ctx, "cluster", "upgrade", "--json", "--backup",
-		filepath.Join(t.folder, "before-"+filepath.Base(program)+".backup"))
+// raiseLevel runs `cerberus cluster upgrade` and checks that it takes the cluster from one given
+// level to the other.
+func (t *trial) raiseLevel(ctx context.Context, binary string, from, to int) error {
+	out, err := t.user(binary, "admin").cerberus(ctx, "cluster", "upgrade", "--json", "--backup",
+		filepath.Join(t.dir, "before-"+filepath.Base(binary)+".backup"))
 	if err != nil {
 		return err
 	}
@@ -114,16 +180,17 @@ func (t *trial) lift(ctx context.Context, program string) error {
 	if err := json.Unmarshal(out, &level); err != nil {
 		return fmt.Errorf("read the level: %w", err)
 	}
-	if level.Now <= level.Before {
-		return fmt.Errorf("the level was %d and is %d", level.Before, level.Now)
+	if level.Before != from || level.Now != to {
+		return fmt.Errorf("the level went from %d to %d, want from %d to %d", level.Before, level.Now,
+			from, to)
 	}
 	fmt.Printf("   the level was %d and is %d\n", level.Before, level.Now)
 	return nil
 }
 
-// copyOf stops the node, copies its data directory, and starts it again. The copy is a node that
-// never heard of what comes after.
-func (n *node) copyOf(ctx context.Context, program string) (*node, error) {
+// copyOf stops the node, copies its data directory and restarts it. The copy is a stale replica
+// that misses all later commands.
+func (n *node) copyOf(ctx context.Context, binary string) (*node, error) {
 	if err := n.stop(); err != nil {
 		return nil, err
 	}
@@ -134,12 +201,13 @@ func (n *node) copyOf(ctx context.Context, program string) (*node, error) {
 	if _, err := oldbuild.Run(ctx, ".", "cp", "-Rp", n.args[at], stale.args[at]); err != nil {
 		return nil, err
 	}
-	return &stale, n.start(ctx, program)
+	return &stale, n.start(ctx, binary)
 }
 
-// keptOut runs the released program on data from before the level was raised, as if an old disk
-// came back: it could read them, but the others do not let it take part, and say so in their logs.
-func (t *trial) keptOut(ctx context.Context, stale *node) error {
+// checkRejected runs the released binary on data from before the level was raised, as if an old
+// disk had been restored. The binary can read that data, but the other nodes must reject it and log
+// the reason.
+func (t *trial) checkRejected(ctx context.Context, stale *node) error {
 	ready, err := stale.launch(ctx, t.old)
 	if err != nil {
 		return err
@@ -148,20 +216,20 @@ func (t *trial) keptOut(ctx context.Context, stale *node) error {
 	select {
 	case ended := <-ready:
 		if ended == nil {
-			err = errors.Join(err, errors.New("a node that does not know the level takes part"))
+			err = errors.Join(err, errors.New("a node that lacks the cluster's level was accepted"))
 		}
 	default:
 	}
-	_ = stale.stop() // it never got as far as to end in order
+	_ = stale.stop() // it never became ready, so it exits with an error
 	if err == nil {
-		fmt.Println("   with data from before, the others keep it out")
+		fmt.Println("   on stale data it is rejected by the other nodes")
 	}
 	return err
 }
 
-// logged waits until one of the nodes writes a text to its log.
+// logged waits until the log of one of the nodes contains text.
 func logged(ctx context.Context, text string, nodes ...*node) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	for {
 		for _, n := range nodes {
@@ -174,7 +242,7 @@ func logged(ctx context.Context, text string, nodes ...*node) error {
 			}
 		}
 		if err := rest(ctx); err != nil {
-			return fmt.Errorf("no log says %q: %w", text, err)
+			return fmt.Errorf("no log contains %q: %w", text, err)
 		}
 	}
 }

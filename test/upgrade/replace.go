@@ -9,24 +9,24 @@ import (
 	"github.com/cerberus-host/cerberus/internal/fixtures"
 )
 
-// pause is between two looks at a cluster that is not whole yet.
-const pause = 200 * time.Millisecond
+// pollInterval is the delay between two checks of a condition.
+const pollInterval = 200 * time.Millisecond
 
-// person returns somebody with a folder of that name.
-func (t *trial) person(program, name string) person {
-	p := person{program: program, home: filepath.Join(t.folder, name)}
+// user returns a client with the named home directory.
+func (t *trial) user(binary, name string) user {
+	p := user{binary: binary, home: filepath.Join(t.dir, name)}
 	if t.cluster != nil {
 		p.nodes = t.cluster.urls()
 	}
 	return p
 }
 
-// begin starts a cluster of released nodes with a Brain that was built then.
+// begin starts a cluster of the released binary and registers a Brain built by that release.
 func (t *trial) begin(ctx context.Context) error {
-	if err := fixtures.Unpack(release, t.folder); err != nil {
+	if err := fixtures.Unpack(t.from.commit, t.dir); err != nil {
 		return err
 	}
-	c, err := newCluster(ctx, t.folder, t.person(t.old, "admin"))
+	c, err := newCluster(ctx, t.dir, t.user(t.old, "admin"))
 	if err != nil {
 		return err
 	}
@@ -34,8 +34,8 @@ func (t *trial) begin(ctx context.Context) error {
 	if err := c.start(ctx, t.old); err != nil {
 		return err
 	}
-	module := filepath.Join(t.folder, "brains", brain+".wasm")
-	_, err = t.person(t.old, "admin").cerberus(ctx, "brain", "register", module, "--brain", "1",
+	module := filepath.Join(t.dir, "brains", brain+".wasm")
+	_, err = t.user(t.old, "admin").cerberus(ctx, "brain", "register", module, "--brain", "1",
 		"--activate")
 	if err != nil {
 		return err
@@ -44,97 +44,106 @@ func (t *trial) begin(ctx context.Context) error {
 		if _, err := p.ask(ctx); err != nil {
 			return err
 		}
-		fmt.Printf("   a client of %s got its answer\n", filepath.Base(p.program))
+		fmt.Printf("   a client of %s got its answer\n", filepath.Base(p.binary))
 	}
 	return nil
 }
 
-// clients are those who ask: each has the program and the folder of one version.
-func (t *trial) clients() []person {
-	return []person{t.person(t.old, "old-client"), t.person(t.today, "new-client")}
+// clients returns one client of the release and one of the current binary.
+func (t *trial) clients() []user {
+	return []user{t.user(t.old, "old-client"), t.user(t.current, "new-client")}
 }
 
-// thereAndBack replaces the program of every node while people ask, and takes it back.
-func (t *trial) thereAndBack(ctx context.Context) error {
-	t.crowd = startCrowd(ctx, t.clients()...)
-	for _, program := range []string{t.today, t.old} {
-		if err := t.replace(ctx, program); err != nil {
+// upgradeAndRollBack upgrades every node under load, then rolls every node back.
+func (t *trial) upgradeAndRollBack(ctx context.Context) error {
+	t.workload = startWorkload(ctx, t.clients()...)
+	for _, binary := range []string{t.current, t.old} {
+		if err := t.replace(ctx, binary); err != nil {
 			return err
 		}
 	}
 	if err := t.nothingLost(ctx); err != nil {
 		return err
 	}
-	// The clients' folders go there and back, too.
-	for _, p := range []person{t.person(t.today, "old-client"), t.person(t.old, "new-client")} {
+	// Each binary must also accept the home directory that the other one wrote.
+	for _, p := range []user{t.user(t.current, "old-client"), t.user(t.old, "new-client")} {
 		if _, err := p.ask(ctx); err != nil {
-			return fmt.Errorf("with the folder of the other program: %w", err)
+			return fmt.Errorf("with the home directory of the other binary: %w", err)
 		}
 	}
 	return nil
 }
 
-// nothingLost ends the asking, and looks for the task of every answer.
+// nothingLost stops the workload and checks that the cluster lists every answered task.
 func (t *trial) nothingLost(ctx context.Context) error {
-	t.crowd.stop()
-	if _, err := t.crowd.counts(); err != nil {
+	t.workload.stop()
+	if _, err := t.workload.counts(); err != nil {
 		return err
 	}
-	lost, err := t.crowd.missing(ctx, t.person(t.old, "admin"))
+	lost, err := t.workload.missing(ctx, t.user(t.old, "admin"))
 	if err != nil {
 		return err
 	}
 	if len(lost) > 0 {
-		return fmt.Errorf("tasks that were answered are gone: %v", lost)
+		return fmt.Errorf("answered tasks were lost: %v", lost)
 	}
-	fmt.Println("   every question was answered, and all of their tasks are there")
+	fmt.Println("   every question was answered, and no task was lost")
 	return nil
 }
 
-// replace gives the nodes another program, one after the other, as docs/OPERATING.md has it.
-func (t *trial) replace(ctx context.Context, program string) error {
+// replace restarts the nodes with another binary, one at a time, as docs/OPERATING.md describes.
+func (t *trial) replace(ctx context.Context, binary string) error {
 	for _, n := range t.cluster.nodes {
-		if err := n.stop(); err != nil {
+		if err := t.replaceNode(ctx, n, binary); err != nil {
 			return err
 		}
-		if err := n.start(ctx, program); err != nil {
-			return err
-		}
-		if err := t.whole(ctx); err != nil {
-			return err
-		}
-		if err := t.cluster.sameStates(ctx, t.person(program, "admin")); err != nil {
-			return err
-		}
-		answered, err := t.crowd.hear(ctx)
-		if err != nil {
-			return fmt.Errorf("while node %d became %s: %w", n.number, filepath.Base(program), err)
-		}
-		fmt.Printf("   node %d runs %s, all states are equal; answers so far: %s\n", n.number,
-			filepath.Base(program), answered)
 	}
 	return nil
 }
 
-// whole waits until the cluster can lose a node again.
-func (t *trial) whole(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+// replaceNode restarts one node with another binary. It checks that the cluster recovers, that all
+// states are equal, and that the clients get answers.
+func (t *trial) replaceNode(ctx context.Context, n *node, binary string) error {
+	if err := n.stop(); err != nil {
+		return err
+	}
+	if err := n.start(ctx, binary); err != nil {
+		return err
+	}
+	if err := t.awaitHealthy(ctx); err != nil {
+		return err
+	}
+	if err := t.cluster.sameStates(ctx, t.user(binary, "admin")); err != nil {
+		return err
+	}
+	answered, err := t.workload.awaitAnswers(ctx)
+	if err != nil {
+		return fmt.Errorf("after node %d switched to %s: %w", n.number, filepath.Base(binary), err)
+	}
+	fmt.Printf("   node %d runs %s, all states are equal; answers so far: %s\n", n.number,
+		filepath.Base(binary), answered)
+	return nil
+}
+
+// awaitHealthy waits until the cluster can tolerate the loss of a node again.
+func (t *trial) awaitHealthy(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	for {
-		_, err := t.person(t.today, "admin").cerberus(ctx, "doctor")
+		_, err := t.user(t.current, "admin").cerberus(ctx, "doctor")
 		if err == nil {
 			return nil
 		}
 		if ended := rest(ctx); ended != nil {
-			return fmt.Errorf("the cluster did not become whole: %w", err)
+			return fmt.Errorf("the cluster did not become healthy: %w", err)
 		}
 	}
 }
 
-// rest waits for a moment, or returns why there is no more time.
+// rest waits for one poll interval, or returns the context's error.
 func rest(ctx context.Context) error {
 	select {
-	case <-time.After(pause):
+	case <-time.After(pollInterval):
 		return nil
 	case <-ctx.Done():
 		return ctx.Err()

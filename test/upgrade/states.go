@@ -13,19 +13,19 @@ import (
 )
 
 const (
-	// stateMagic begins the replicated state in a backup; its version and the index of the last
-	// command follow, and behind the state the backup's checksum.
+	// stateMagic starts the replicated state in a backup. The state's version and the index of the
+	// last command follow it, and the backup's checksum follows the state.
 	stateMagic = "CERBSTAT"
 	indexAt    = len(stateMagic) + 2
 	sumBytes   = 32
-	// tries is how often the nodes are asked for their states at the same moment.
+	// tries limits the attempts to catch the nodes at the same log index.
 	tries = 500
 )
 
-// sameStates compares the states of the nodes, byte for byte. Every node writes a backup of its
-// own copy; two that end with the same command have to be equal. A backup is itself a command, so
-// the nodes are asked at once, until every one was compared with another.
-func (c *cluster) sameStates(ctx context.Context, admin person) error {
+// sameStates compares the states of the nodes byte for byte. Every node writes a backup of its own
+// replica, and two backups at the same log index must be equal. A backup is itself a command, so
+// the requests are concurrent, and are retried until every node has been compared with another.
+func (c *cluster) sameStates(ctx context.Context, admin user) error {
 	key, err := identity.LoadKey(filepath.Join(admin.home, "identity.key"))
 	if err != nil {
 		return fmt.Errorf("compare states: %w", err)
@@ -57,11 +57,11 @@ func (c *cluster) sameStates(ctx context.Context, admin person) error {
 			return nil
 		}
 	}
-	return errors.New("the nodes were never found at the same command: nothing was compared")
+	return errors.New("cannot compare states: too few nodes were ever at the same log index")
 }
 
-// compare notes which nodes have the same state, and returns an error if two differ although the
-// same command was their last.
+// compare records which pairs of nodes have the same state, and returns an error if two states
+// differ at the same log index.
 func compare(states [][]byte, same map[[2]int]bool) error {
 	for i, one := range states {
 		for j, other := range states[:i] {
@@ -79,7 +79,7 @@ func compare(states [][]byte, same map[[2]int]bool) error {
 	return nil
 }
 
-// backups asks all nodes at once and returns the state of each.
+// backups requests a backup from all nodes concurrently and returns the state in each.
 func backups(ctx context.Context, clients []*client.Client) ([][]byte, error) {
 	states, errs := make([][]byte, len(clients)), make([]error, len(clients))
 	done := make(chan struct{})
@@ -92,7 +92,7 @@ func backups(ctx context.Context, clients []*client.Client) ([][]byte, error) {
 			}
 			at := bytes.Index(backup, []byte(stateMagic))
 			if at < 0 || len(backup) < at+indexAt+8+sumBytes {
-				errs[i] = errors.New("a backup without a state")
+				errs[i] = errors.New("the backup contains no state")
 				return
 			}
 			states[i] = backup[at : len(backup)-sumBytes]

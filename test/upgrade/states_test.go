@@ -16,6 +16,6 @@ func TestCompare(t *testing.T) {
 		t.Errorf("nodes 1 and 3 are equal: %v, %v", same, err)
 	}
 	if err := compare([][]byte{state(7, "a"), state(8, "b"), state(8, "c")}, same); err == nil {
-		t.Error("nodes 2 and 3 differ, and nobody said so")
+		t.Error("nodes 2 and 3 differ, but compare returned no error")
 	}
 }

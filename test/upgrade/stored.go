@@ -7,17 +7,16 @@ import (
 	"path/filepath"
 )
 
-// alone describes a node that is a cluster of its own.
+// alone configures a single-node cluster.
 func (t *trial) alone(name string, args ...string) *node {
 	return &node{
-		number: 1, log: filepath.Join(t.folder, name+".log"),
+		number: 1, log: filepath.Join(t.dir, name+".log"),
 		args: append(args, "--listen", "127.0.0.1:0"),
 	}
 }
 
-// stored opens with today's program what the released one left on the disk: the folders of a node
-// and of its client, a bundle and a backup. Then a client of the released program checks a new
-// proof.
+// stored opens the release's data with the current binary: the directories of a node and its
+// client, a bundle and a backup. A client of the release then verifies a new proof.
 func (t *trial) stored(ctx context.Context) error {
 	if err := t.openStored(ctx); err != nil {
 		return err
@@ -26,28 +25,28 @@ func (t *trial) stored(ctx context.Context) error {
 }
 
 func (t *trial) openStored(ctx context.Context) (err error) {
-	n := t.alone("stored", "node", "--data-dir", filepath.Join(t.folder, "node"))
+	n := t.alone("stored", "node", "--data-dir", filepath.Join(t.dir, "node"))
+	n.args = append(n.args, t.from.nodeFlags...)
 	defer func() { err = errors.Join(err, n.stop()) }()
-	if err := n.start(ctx, t.today); err != nil {
+	if err := n.start(ctx, t.current); err != nil {
 		return err
 	}
-	bundle := filepath.Join(t.folder, brain+".bundle")
-	for _, program := range []string{t.old, t.today} {
-		client := t.person(program, "home")
+	verify := append([]string{"verify", filepath.Join(t.dir, t.from.bundle)}, t.from.verifyFlags...)
+	for _, binary := range []string{t.old, t.current} {
+		client := t.user(binary, "home")
 		client.nodes = n.url
-		// Its setup lies elsewhere, so the node proves nothing.
+		// The node runs without a setup, so it cannot prove.
 		if _, err := client.ask(ctx, "--attest=none"); err != nil {
 			return err
 		}
-		_, err := client.cerberus(ctx, "verify", bundle, "--allow-development-setup")
-		if err != nil {
+		if _, err := client.cerberus(ctx, verify...); err != nil {
 			return err
 		}
 	}
 	fmt.Println("   the node starts and answers old and new clients; its bundle verifies")
-	admin := t.person(t.today, "home")
+	admin := t.user(t.current, "home")
 	admin.nodes = n.url
-	_, err = admin.cerberus(ctx, "backup", "restore", filepath.Join(t.folder, "cluster.backup"),
+	_, err = admin.cerberus(ctx, "backup", "restore", filepath.Join(t.dir, "cluster.backup"),
 		"--yes")
 	if err != nil {
 		return err
@@ -59,15 +58,15 @@ func (t *trial) openStored(ctx context.Context) (err error) {
 	return nil
 }
 
-// proveToOld has a node of today's program prove a result to a client of the released one.
+// proveToOld has a node of the current binary prove a result to a client of the release.
 func (t *trial) proveToOld(ctx context.Context) (err error) {
-	n := t.alone("prover", "dev", "--data-dir", filepath.Join(t.folder, "prover"),
-		"--brains", filepath.Join(t.folder, "brains"))
+	n := t.alone("prover", "dev", "--data-dir", filepath.Join(t.dir, "prover"),
+		"--brains", filepath.Join(t.dir, "brains"))
 	defer func() { err = errors.Join(err, n.stop()) }()
-	if err := n.start(ctx, t.today); err != nil {
+	if err := n.start(ctx, t.current); err != nil {
 		return err
 	}
-	client := t.person(t.old, "verifier")
+	client := t.user(t.old, "verifier")
 	client.nodes = n.url
 	a, err := client.ask(ctx, "--allow-development-setup")
 	if err != nil {

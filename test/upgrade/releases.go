@@ -1,0 +1,51 @@
+package main
+
+import (
+	"fmt"
+	"strings"
+)
+
+// firstRelease is the commit of the oldest release.
+const firstRelease = "73d09b4"
+
+// release describes a released version and its archive in package fixtures.
+type release struct {
+	commit string
+	// nodeFlags are the flags that the archived node needs besides its data directory.
+	nodeFlags []string
+	// verifyFlags are the flags that `cerberus verify` needs for the archived bundle.
+	verifyFlags []string
+	bundle      string
+}
+
+// releases lists the releases, oldest first.
+func releases() []release {
+	return []release{
+		{
+			commit: firstRelease,
+			bundle: "sentiment.bundle", verifyFlags: []string{"--allow-development-setup"},
+		},
+		{
+			commit: "43a815d",
+			bundle: "batched.bundle",
+			nodeFlags: []string{
+				"--region", "eu-de", "--account", "0xe8749a35bc39c6ed4d89ddb01b24adfc288e9839",
+			},
+		},
+	}
+}
+
+// selectReleases returns the release with the given commit, or all releases if commit is empty.
+func selectReleases(commit string) ([]release, error) {
+	if commit == "" {
+		return releases(), nil
+	}
+	var known []string
+	for _, r := range releases() {
+		if r.commit == commit {
+			return []release{r}, nil
+		}
+		known = append(known, r.commit)
+	}
+	return nil, fmt.Errorf("unknown release %q: -from accepts %s", commit, strings.Join(known, ", "))
+}
