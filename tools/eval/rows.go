@@ -130,7 +130,7 @@ func tableRows(file, exam, target string, label func(string) string) (_ []row, e
 	}
 }
 
-// columnName takes the parentheses, and what follows them, off the heart file's names.
+// columnName strips the parentheses and any text after them from a heart-train.csv header.
 func columnName(head string) string {
 	name := strings.TrimPrefix(strings.TrimSpace(head), "(")
 	name, _, _ = strings.Cut(name, ")")

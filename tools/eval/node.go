@@ -15,41 +15,32 @@ import (
 )
 
 const (
-	// readyWait bounds the start of the node, registration of the Brains included.
+	// readyWait is the timeout for starting the node and registering the Brains.
 	readyWait = 3 * time.Minute
-	// stopWait bounds its orderly end.
+	// stopWait is the timeout for a graceful shutdown.
 	stopWait = 20 * time.Second
 )
-
-// authorHome is the folder of who started the node, and may publish.
-const authorHome = "dev"
 
 // node is a running `cerberus dev`.
 type node struct {
 	binary string
 	home   string
 	cmd    *exec.Cmd
-	// facts is what the node said when it was ready.
+	// facts is the JSON object that the node prints when it is ready.
 	facts struct {
-		Node    string `json:"node"`
-		DataDir string `json:"data_dir"`
-		Brains  []struct {
-			Number int    `json:"number"`
-			Name   string `json:"name"`
-			Module string `json:"module"`
-		} `json:"brains"`
+		Node string `json:"node"`
 	}
 }
 
 // startNode runs `cerberus dev --json` on a free port of the loopback interface and waits
-// until it says that it is ready.
+// until it is ready.
 func startNode(ctx context.Context, o options, dir string) (*node, error) {
 	n := &node{binary: o.binary, home: filepath.Join(dir, "client")}
-	// The node outlives ctx: it is stopped in order, by stop.
+	// The node outlives ctx: stop shuts it down gracefully.
 	n.cmd = exec.CommandContext(context.WithoutCancel(ctx), o.binary, "dev", "--json",
 		"--log-level", "error", "--listen", "127.0.0.1:0",
 		"--data-dir", filepath.Join(dir, "node"), "--brains", o.brains)
-	n.cmd.Env = append(os.Environ(), "CERBERUS_HOME="+filepath.Join(dir, authorHome))
+	n.cmd.Env = append(os.Environ(), "CERBERUS_HOME="+filepath.Join(dir, "dev"))
 	n.cmd.Stderr = os.Stderr
 	stdout, err := n.cmd.StdoutPipe()
 	if err != nil {
@@ -78,11 +69,8 @@ func startNode(ctx context.Context, o options, dir string) (*node, error) {
 	return n, nil
 }
 
-// stop ends the node in order, and by force if it takes too long. It may be called twice.
+// stop shuts the node down gracefully, and kills it after stopWait.
 func (n *node) stop() error {
-	if n.cmd.ProcessState != nil {
-		return nil
-	}
 	if err := n.cmd.Process.Signal(syscall.SIGTERM); err != nil {
 		return fmt.Errorf("stop node: %w", err)
 	}

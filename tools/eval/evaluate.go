@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"os"
 	"time"
 
 	"github.com/cerberus-host/cerberus/internal/benchfile"
@@ -28,7 +27,7 @@ type evaluation struct {
 	name  string
 	brain string
 	rows  func(dir string) ([]row, error)
-	// asked are the bounds that the project sets itself, by the name of the figure.
+	// asked holds the project's targets, keyed by figure name.
 	asked map[string]string
 }
 
@@ -49,7 +48,7 @@ func evaluations() []evaluation {
 		{"sentiment-large, SST-2 dev", "sentiment-large", sentimentRows, map[string]string{
 			accuracyFigure: ">= 81.6 %", agreementFigure: "100 %", uploadFigure: "<= 1500 KB",
 		}},
-		// Accuracy on rows that the weights were fitted to is asked for nowhere.
+		// These rows are training data, so their accuracy has no target.
 		{"medical, breast (training rows)", "medical", breastRows, medical},
 		{"medical, heart (training rows)", "medical", heartRows, medical},
 		{"digits, held-out pictures", "digits", digitRows, map[string]string{
@@ -59,9 +58,6 @@ func evaluations() []evaluation {
 }
 
 func evaluate(ctx context.Context, n *node, o options) error {
-	if _, err := os.Stat(o.data); err != nil {
-		return fmt.Errorf("the data sets are not at %s: name their folder with -data: %w", o.data, err)
-	}
 	file := benchfile.New("inference", time.Now())
 	for _, e := range evaluations() {
 		r, err := evaluateOne(ctx, n, o, e)
@@ -93,7 +89,7 @@ func evaluateOne(ctx context.Context, n *node, o options, e evaluation) (*report
 	}
 	r := new(report)
 	if err := json.Unmarshal(out, r); err != nil {
-		return nil, fmt.Errorf("read report: %w", err)
+		return nil, fmt.Errorf("parse report: %w", err)
 	}
 	return r, nil
 }
@@ -111,7 +107,7 @@ func printReport(name string, r *report) {
 	}
 }
 
-// addRows records what a report says about one data set.
+// addRows records the results for one data set.
 func addRows(f *benchfile.File, e evaluation, r *report) {
 	put := func(name string, value float64, unit string) {
 		f.Add(benchfile.Row{

@@ -10,30 +10,30 @@ import (
 	"strings"
 )
 
-// heldPictures is how many pictures of each digit, the last ones of their file, the digits
-// Brain was not trained on.
-const heldPictures = 50
+// heldImages is the number of images at the end of each digit's file that were held out from
+// training.
+const heldImages = 50
 
-// pictureSide is the width and height of a picture.
-const pictureSide = 28
+// imageSide is the width and height of an image, in pixels.
+const imageSide = 28
 
-// digitRows reads the pictures of the MNIST files that no weight was fitted to, digits in
-// turns.
+// digitRows reads the held-out MNIST images, interleaving the ten digits.
 func digitRows(dir string) ([]row, error) {
 	const digits = 10
-	rows := make([]row, heldPictures*digits)
+	rows := make([]row, heldImages*digits)
 	for digit := range digits {
 		file := filepath.Join(dir, "mnist", fmt.Sprintf("train10k-%d.json.gz", digit))
 		grey, err := greyValues(file)
 		if err != nil {
 			return nil, err
 		}
-		const pixels = pictureSide * pictureSide
-		if len(grey) < heldPictures*pixels {
-			return nil, fmt.Errorf("read data: %d numbers in %s", len(grey), file)
+		const pixels = imageSide * imageSide
+		if len(grey) < heldImages*pixels {
+			return nil, fmt.Errorf("read data: %s has %d pixel values, want at least %d", file,
+				len(grey), heldImages*pixels)
 		}
-		grey = grey[len(grey)-heldPictures*pixels:]
-		for i := range heldPictures {
+		grey = grey[len(grey)-heldImages*pixels:]
+		for i := range heldImages {
 			rows[i*digits+digit] = row{
 				Request: request{Image: plainPGM(grey[i*pixels : (i+1)*pixels])},
 				Label:   fmt.Sprint(digit),
@@ -62,10 +62,10 @@ func greyValues(file string) (_ []float64, err error) {
 	return content.Data, nil
 }
 
-// plainPGM writes a picture of values from 0 to 1 as the digits Brain reads it.
+// plainPGM encodes grey values from 0 to 1 as a plain PGM image for the digits Brain.
 func plainPGM(grey []float64) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "P2 %d %d 255", pictureSide, pictureSide)
+	fmt.Fprintf(&b, "P2 %d %d 255", imageSide, imageSide)
 	for _, v := range grey {
 		fmt.Fprintf(&b, " %.0f", 255*v)
 	}
