@@ -5,6 +5,9 @@ set -euo pipefail
 # shellcheck source-path=SCRIPTDIR
 source "$(dirname "$0")/lib.sh"
 
+# A real ceremony uses public random values that are unknown until each phase has ended.
+beacon=5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a
+
 # ceremony SECONDS runs a ceremony in ./ceremony. Parties 1 and 2 operate nodes; party 3 does not.
 # Phase 2 is twice as long as phase 1, because it starts by verifying phase 1.
 ceremony() {
@@ -22,13 +25,12 @@ ceremony() {
     done
     echo "Waiting for the phase to end at $(jq -nr "$end | todate")."
     while (($(date +%s) <= end)); do sleep 1; done
-    # A real ceremony uses a public random value that is unknown until the phase has ended.
     as party-1
-    cerberus ceremony finish ceremony --value "$(printf '5a%.0s' {1..32})" || return
+    cerberus ceremony finish ceremony --value "$beacon" || return
   done
 }
 
-say "Three parties generate a proving setup. It is secure if any one of them is honest."
+say "Three parties generate a proving setup. In practice each uses a separate machine."
 phase=${PHASE:-45}
 for attempt in 1 2 3 4; do
   ceremony "$phase" && break

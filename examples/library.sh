@@ -30,12 +30,11 @@ leaks=$(grep -rlsF "$question" node-* || true)
 [[ -z $leaks ]] || die "the question is in $leaks"
 echo "None of the $(find node-* -type f | grep -c .) files contains it."
 
-say "Flip one bit in every node's copy of the hints, which clients need to decode results."
+say "Flip one bit in every stored copy of the hints, which clients need to decode results."
 digest=$(LC_ALL=C grep -a -m 1 '^hints sha256:' go.library | cut -d : -f 2)
-copies() { find node-? -type f -name "*$digest*"; }
-replicated() { (($(copies | wc -l) >= 3)); }
-wait_for "three copies of the hints" replicated
-for file in $(copies); do
+copies=$(find node-? -type f -name "$digest")
+[[ -n $copies ]] || die "no node stores the hints"
+for file in $copies; do
   offset=$(($(wc -c <"$file") / 2))
   byte=$(od -An -tu1 -j "$offset" -N 1 "$file")
   chmod u+w "$file"

@@ -60,4 +60,4 @@ cerberus verify answer.bundle --allow-development-setup --json >verified.json
 check verified.json ".task == \"$task\" and (.own | not)"
 jq -r '"  \(.brain), task \(.task): \(.attestation.state)"' verified.json
 
-say "Done. The creator of a development setup can forge proofs; cluster.sh generates a real one."
+say "Done. The creator of a development setup can forge proofs; see cluster.sh for a ceremony."
