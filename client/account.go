@@ -25,7 +25,8 @@ func (c *Client) Account(ctx context.Context, who abi.Address) (*cerberusv1.Purs
 		return nil, wrapRPC("read account "+who.String(), err)
 	}
 	if !bytes.Equal(resp.GetPurse().GetAddress(), who[:]) {
-		return nil, fmt.Errorf("%w: asked for account %s, the node tells of %.20x", ErrVerification, who,
+		return nil, fmt.Errorf("%w: requested account %s, but the node returned %.20x",
+			ErrVerification, who,
 			resp.GetPurse().GetAddress())
 	}
 	if n := len(resp.GetPurse().GetPayer()); n != 0 && n != abi.AddressBytes {
@@ -137,5 +138,5 @@ func isAsked(req *cerberusv1.GetReceiptRequest, number uint64, task []byte) erro
 		len(req.GetTask()) == 0 && number == req.GetNumber() {
 		return nil
 	}
-	return fmt.Errorf("%w: the node sent receipt %d, which was not asked for", ErrVerification, number)
+	return fmt.Errorf("%w: the node sent receipt %d, which was not requested", ErrVerification, number)
 }

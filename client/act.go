@@ -39,7 +39,7 @@ func (c *Client) TypedData(
 		Expires: uint64(c.now().Add(signedActFor).Unix()),
 	}
 	if _, err := io.ReadFull(c.rand, d.Nonce[:]); err != nil {
-		return nil, fmt.Errorf("draw nonce: %w", err)
+		return nil, fmt.Errorf("generate nonce: %w", err)
 	}
 	return d, nil
 }
@@ -56,10 +56,11 @@ func (c *Client) ActSigned(
 	signature = typed.Canonical(signature)
 	switch now := uint64(c.now().Unix()); {
 	case d.Cluster != conn.id:
-		return nil, fmt.Errorf("%w: this was signed for cluster %x, and the node belongs to %x", ErrUsage,
+		return nil, fmt.Errorf("%w: the transaction was signed for cluster %x, but the node belongs to "+
+			"%x", ErrUsage,
 			d.Cluster, conn.id)
 	case d.Expires <= now:
-		return nil, fmt.Errorf("%w: this counted until %s: make it and sign it again", ErrUsage,
+		return nil, fmt.Errorf("%w: the signed data expired at %s: create and sign it again", ErrUsage,
 			time.Unix(int64(d.Expires), 0).UTC().Format(time.RFC3339))
 	}
 	if err := d.Verify(signature); err != nil {
@@ -93,7 +94,7 @@ func doing(what typed.What) string {
 	case *typed.SetPrice:
 		return "set the price"
 	default:
-		return "do what was signed"
+		return "submit the signed transaction"
 	}
 }
 
@@ -130,7 +131,7 @@ func writeAct(req *cerberusv1.ActRequest, what typed.What) error {
 			Brain: uint32(w.Brain), Price: w.Price.String(),
 		}}
 	default:
-		return fmt.Errorf("%w: %T goes with a call of its own", ErrUsage, what)
+		return fmt.Errorf("%w: %T must be submitted through its own call", ErrUsage, what)
 	}
 	return nil
 }

@@ -60,11 +60,11 @@ type Result struct {
 	Cost
 }
 
-// Ask takes one request all the way: encode, encrypt, upload, submit, wait, verify the
+// Ask answers one request: encode, encrypt, upload, submit, wait, verify the
 // attestation, decrypt, decode. The request is a JSON document, or plain text if the Brain's
 // schema has exactly one text field. When a result's attestation was to be waited for
 // ([OpenOptions]) and does not verify, nothing is decrypted. If the module refuses the request, the
-// question takes its whole way, and the error comes at its end. Safe for concurrent use.
+// task still runs, and the error is returned at the end. Ask is safe for concurrent use.
 func (b *Brain) Ask(ctx context.Context, request []byte) (_ *Result, err error) {
 	defer b.client.closing(ctx, &err)
 	if err := b.agreed(); err != nil {
@@ -100,8 +100,8 @@ func (b *Brain) Ask(ctx context.Context, request []byte) (_ *Result, err error) 
 	return r, nil
 }
 
-// Plain answers the request with the clear twin of the registered Program, on this
-// machine: nothing is encrypted and nothing is sent. It is the yardstick for [Brain.Ask].
+// Plain answers the request by evaluating the registered Program on plaintext, on this
+// machine: nothing is encrypted and nothing is sent. It is the reference for [Brain.Ask].
 func (b *Brain) Plain(ctx context.Context, request []byte) (_ Answer, err error) {
 	defer b.client.closing(ctx, &err)
 	enc, err := b.encode(ctx, request, true)

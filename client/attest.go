@@ -38,7 +38,7 @@ func ParseAttestMode(word string) (AttestMode, error) {
 	case AttestWait, AttestLater, AttestNone, AttestRerun:
 		return m, nil
 	default:
-		return "", fmt.Errorf("%w: %.20q is none of wait, later, rerun and none", ErrUsage, word)
+		return "", fmt.Errorf("%w: %.20q is not one of wait, later, rerun and none", ErrUsage, word)
 	}
 }
 

@@ -57,10 +57,10 @@ func ParseBooked(data []byte) (*Booked, error) {
 	}
 	b := new(Booked)
 	if err := json.Unmarshal(data, b); err != nil {
-		return nil, fmt.Errorf("%w: this is no receipt: %w", ErrVerification, err)
+		return nil, fmt.Errorf("%w: invalid receipt: %w", ErrVerification, err)
 	}
 	if b.Format != bookedFormat {
-		return nil, fmt.Errorf("%w: this is no %s", ErrVerification, bookedFormat)
+		return nil, fmt.Errorf("%w: the file is not a %s", ErrVerification, bookedFormat)
 	}
 	return b, nil
 }
@@ -112,6 +112,6 @@ func (c *Client) Booked(
 		}
 		return b, isAsked(req, b.Number, v.Receipt.Task[:])
 	}
-	return nil, fmt.Errorf("%w: the nodes name different roots of the receipts: ask one of them alone",
+	return nil, fmt.Errorf("%w: the nodes report different receipt roots: query a single node",
 		ErrVerification)
 }

@@ -15,12 +15,12 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// OpenOptions steer [Client.Open].
+// OpenOptions configure [Client.Open].
 type OpenOptions struct {
-	// AcceptNew accepts a cluster, setup or module that differs from the one of first use. That a
-	// cluster proves nothing any more it accepts only with AttestNone and AttestRerun.
+	// AcceptNew accepts a cluster, setup or module that differs from the one of first use. A
+	// cluster that has stopped proving is accepted only with AttestNone and AttestRerun.
 	AcceptNew bool
-	// Key names the secret key to use; empty means "default". It is made when missing.
+	// Key names the secret key to use; empty means "default". It is generated if missing.
 	Key string
 	// Attest says what requests do about attestations.
 	Attest AttestMode
@@ -107,7 +107,7 @@ func (c *Client) Open(ctx context.Context, ref string, opts OpenOptions) (_ *Bra
 		return nil, err
 	}
 	if opts.GuestTime < 0 {
-		return nil, fmt.Errorf("%w: OpenOptions.GuestTime is below zero", ErrUsage)
+		return nil, fmt.Errorf("%w: OpenOptions.GuestTime is negative", ErrUsage)
 	}
 	regions, err := parseRegions(opts.Regions)
 	if err := cmp.Or(err, opts.Payment.check()); err != nil {
@@ -239,7 +239,7 @@ func cacheName(d abi.Digest) string { return "cache/blobs/" + hexName(d) }
 func parseRef(ref string) (string, *abi.Digest, error) {
 	name, pinText, pinned := strings.Cut(ref, "@")
 	if !abi.ValidName(name) {
-		return "", nil, fmt.Errorf("%w: %.80q is no name or number of a Brain", ErrUsage, name)
+		return "", nil, fmt.Errorf("%w: %.80q is not a valid Brain name or number", ErrUsage, name)
 	}
 	if n, err := strconv.ParseUint(name, 10, 64); err == nil && (n < 1 || n > abi.BrainsMax) {
 		return "", nil, fmt.Errorf("%w: Brains are numbered 1 to %d", ErrUsage, abi.BrainsMax)
@@ -260,7 +260,7 @@ func sameBrain(ref string, found *cerberusv1.Brain) error {
 	if err == nil && uint64(found.GetNumber()) == n || err != nil && found.GetName() == ref {
 		return nil
 	}
-	return fmt.Errorf("%w: asked for Brain %s, the node tells of %d, %s", ErrVerification, ref,
+	return fmt.Errorf("%w: requested Brain %s, but the node returned %d, %s", ErrVerification, ref,
 		found.GetNumber(), clean(found.GetName()))
 }
 

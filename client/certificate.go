@@ -137,10 +137,10 @@ func (c *Client) pinNode(node, who string) error {
 	case seen && who != byAuthority && !accepted:
 		before := "was node " + old
 		if old == byAuthority {
-			before = "had a certificate of an authority"
+			before = "had a certificate from an authority"
 		}
-		return &strangerError{explain(fmt.Errorf("%w: %w: %s is node %s now, and %s at first contact: "+
-			"somebody may have taken its place; if you expected that, repeat with --accept-new",
+		return &strangerError{explain(fmt.Errorf("%w: %w: %s is node %s now, but %s at first contact: "+
+			"it may be an impostor; if you expected the change, retry with --accept-new",
 			ErrRefused, ErrChanged, node, who, before),
 			ProblemCertificateChanged, "node", node, "old", old, "new", who)}
 	}

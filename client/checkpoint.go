@@ -85,7 +85,7 @@ func (c *Client) checkpointSince(
 ) (*Checkpoint, error) {
 	resp, err := c.accounts.GetCheckpoint(ctx, &cerberusv1.GetCheckpointRequest{Since: last.Size})
 	if err != nil {
-		return nil, wrapRPC("ask for the root of the receipts", err)
+		return nil, wrapRPC("get the receipt root", err)
 	}
 	now, err := receipt.ParseCheckpoint(resp.GetCheckpoint().GetText())
 	if err != nil {
@@ -101,7 +101,7 @@ func (c *Client) checkpointSince(
 		return nil, fmt.Errorf("%w: %w", ErrVerification, err)
 	}
 	if now.Cluster != cluster {
-		return nil, fmt.Errorf("%w: the receipts are those of cluster %s", ErrVerification, now.Cluster)
+		return nil, fmt.Errorf("%w: the receipts belong to cluster %s", ErrVerification, now.Cluster)
 	}
 	if last.Size == 0 {
 		return out, nil
@@ -111,8 +111,8 @@ func (c *Client) checkpointSince(
 		err = receipt.CheckGrowth(last, now, path)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w: the cluster's receipts do not continue those that were there "+
-			"before, %d with the root %s: %w. If an admin says that it was restored from a backup, remove %s",
+		return nil, fmt.Errorf("%w: %w: the cluster's receipts do not extend the %d seen before, with "+
+			"root %s: %w. If an admin confirms that it was restored from a backup, remove %s",
 			ErrVerification, ErrChanged, last.Size, last.Root, err, checkpointsLock)
 	}
 	return out, nil
@@ -143,5 +143,6 @@ func (c *Client) readCheckpoints() (map[string]string, error) {
 }
 
 func damagedCheckpoints(err error) error {
-	return fmt.Errorf("%w: %s is damaged: %w; remove it to begin anew", ErrStore, checkpointsLock, err)
+	return fmt.Errorf("%w: %s is corrupt: %w; remove it to start again",
+		ErrStore, checkpointsLock, err)
 }

@@ -37,7 +37,7 @@ const clusterIDBytes = 32
 // readyPause is the time between two looks at a node that is not ready yet.
 const readyPause = 200 * time.Millisecond
 
-// Config is what a [Client] is made of. Every field may be left out.
+// Config configures a [Client]. Every field is optional.
 type Config struct {
 	// Node is the base URL of any node of the cluster, or of several, separated by commas: when
 	// one cannot be reached, the client goes on with the next. Empty means [DefaultNode].
@@ -58,14 +58,14 @@ type Config struct {
 	// Compilers are the versions of the compiler that the client tries, newest first; nil means all;
 	// for tests.
 	Compilers []squeeze.Version
-	// AllowDevelopmentSetup takes attestations that were made under a development setup,
-	// whose maker can forge them; for trying things out. [OpenOptions] allow it for one Brain.
+	// AllowDevelopmentSetup accepts attestations under a development setup, whose creator
+	// can forge them; for trying things out. [OpenOptions] allow it for one Brain.
 	AllowDevelopmentSetup bool
-	// MaxStaleness, if not 0, takes answers of a node that may lack the changes of that long ago,
-	// at most a day: also of one that finds no leader. Requests that change something are always
-	// made in the newest state. It is counted in milliseconds.
+	// MaxStaleness, if not 0, allows reads that are stale by up to that long, at most a day, also
+	// from a node without a leader. Writes always use the newest state. The resolution is a
+	// millisecond.
 	MaxStaleness time.Duration
-	// OnEvent, if not nil, is told what the client does, for all requests together. It may be called
+	// OnEvent, if not nil, receives the progress events of all requests. It may be called
 	// concurrently, and must not call the client. [WithEvents] is for one request.
 	OnEvent func(Event)
 }
@@ -137,8 +137,8 @@ type Client struct {
 	keys map[string]*keys
 }
 
-// New makes a client; it makes the client's signing key if the store has none, and calls
-// nobody.
+// New creates a client, and generates its signing key if the store has none. It does not contact
+// a node.
 func New(cfg Config) (*Client, error) {
 	cfg.Node = cmp.Or(cfg.Node, DefaultNode)
 	nodes, err := parseNodes(cfg.Node)

@@ -37,7 +37,7 @@ func (c *Client) AddToken(
 		SecretDigest: secret[:], LifeMs: life.Milliseconds(), Voter: roles.Voter,
 		Miner: roles.Miner, Validator: roles.Validator,
 	})
-	return wrapRPC("make token", err)
+	return wrapRPC("create token", err)
 }
 
 // RemoveNode ends a node's membership. It needs the admin role.
@@ -90,7 +90,7 @@ func (c *Client) Backup(ctx context.Context) ([]byte, error) {
 	}
 	resp, err := c.nodes.CreateBackup(ctx, &cerberusv1.CreateBackupRequest{})
 	if err != nil {
-		return nil, wrapRPC("make backup", err)
+		return nil, wrapRPC("create backup", err)
 	}
 	digest, err := abi.DigestFromBytes(resp.GetDigest())
 	if err != nil {

@@ -141,9 +141,9 @@ func TestWrongRegionNamesANode(t *testing.T) {
 	c := dialAll(t, (&placedNode{region: "here"}).handler(t))
 	refused := wrapRPC("upload", refusal(t, connect.CodeFailedPrecondition, wrongRegion))
 	for region, want := range map[string]string{
-		"there":   "upload: no. Go to a node that is there: --node https://10.0.0.2:7411 (there)",
-		"beside":  "upload: no. Go to a node that is there: --node http://127.0.0.1:7412 (beside)",
-		"gone":    "upload: no. The nodes that are there do not answer: 10.0.0.3:7411",
+		"there":   "upload: no. Use a node in that region: --node https://10.0.0.2:7411 (there)",
+		"beside":  "upload: no. Use a node in that region: --node http://127.0.0.1:7412 (beside)",
+		"gone":    "upload: no. The nodes in that region do not respond: 10.0.0.3:7411",
 		"nowhere": "upload: no. No node declares nowhere; there are beside, gone, here, there",
 		"":        "upload: no. Its own.",
 	} {

@@ -158,7 +158,7 @@ func (b *Brain) constants(ctx context.Context, args abi.Args, d *derived) (*fhe.
 	}
 	again, err := b.compile(ctx, args, d.key.many, func(_ abi.Args, again *derived) error {
 		if !again.digest.Equal(d.digest) {
-			return fmt.Errorf("%w: the cached Plan is %s, the module makes %s: clear the cache",
+			return fmt.Errorf("%w: the cached Plan is %s, but the module compiles to %s: clear the cache",
 				ErrStore, d.digest, again.digest)
 		}
 		return nil

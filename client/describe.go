@@ -112,6 +112,6 @@ func (b *Brain) sameName() error {
 	if b.manifest.Name == b.name {
 		return nil
 	}
-	return fmt.Errorf("%w: Brain %s runs a module that calls itself %s", ErrVerification,
+	return fmt.Errorf("%w: Brain %s runs a module named %s", ErrVerification,
 		clean(b.name), b.manifest.Name)
 }

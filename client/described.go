@@ -49,9 +49,9 @@ func (s *describedModules) check(name string, digest abi.Digest, module []byte) 
 	if told == descriptionDigest(manifest, about) {
 		return nil
 	}
-	return explain(fmt.Errorf("%w: a node said something else about Brain %s than its module does, "+
-		"so that what was filled in may not be meant for it: go to another node, and start this "+
-		"program again", ErrVerification, name), ProblemMisdescribed, "brain", name)
+	return explain(fmt.Errorf("%w: a node's description of Brain %s differs from its module, so the "+
+		"form may have been filled in wrongly: use another node and restart this program",
+		ErrVerification, name), ProblemMisdescribed, "brain", name)
 }
 
 func descriptionDigest(manifest, about []byte) abi.Digest {

@@ -14,7 +14,7 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// Submitted is a question that nobody waits for.
+// Submitted describes a detached question.
 type Submitted struct {
 	Task            string            `json:"task"`
 	Brain           string            `json:"brain"`
@@ -33,8 +33,8 @@ func (b *Brain) Submit(ctx context.Context, request []byte) (_ *Submitted, err e
 		return nil, err
 	}
 	if b.attest == AttestRerun {
-		return nil, fmt.Errorf("%w: a question that nobody waits for cannot be computed again, "+
-			"since its inputs are not kept: use wait or later", ErrUsage)
+		return nil, fmt.Errorf("%w: a detached question cannot be rerun, because its inputs are not "+
+			"stored: use wait or later", ErrUsage)
 	}
 	enc, err := b.encode(ctx, request, false)
 	if err != nil {
@@ -64,7 +64,7 @@ func (b *Brain) Submit(ctx context.Context, request []byte) (_ *Submitted, err e
 func (b *Brain) newTask() (once []byte, id abi.TaskID, err error) {
 	once = make([]byte, 16)
 	if _, err := io.ReadFull(b.client.rand, once); err != nil {
-		return nil, id, fmt.Errorf("make idempotency key: %w", err)
+		return nil, id, fmt.Errorf("generate idempotency key: %w", err)
 	}
 	self := b.client.Address()
 	return once, abi.TaskID(abi.LabelledDigest(taskLabel, b.cluster[:], self[:], once)), nil
@@ -79,7 +79,8 @@ func (c *Client) submitted(id abi.TaskID) (*Receipt, error) {
 	case err != nil:
 		return nil, err
 	case receipt.Key == "":
-		return nil, fmt.Errorf("%w: the answer to task %s was waited for when it was asked; ask again",
+		return nil, fmt.Errorf("%w: task %s was not detached, so its answer cannot be fetched later; "+
+			"ask again",
 			ErrUsage, id)
 	case receipt.Refused != "":
 		return nil, fmt.Errorf("%w: %s", ErrRefused, clean(receipt.Refused))
@@ -99,7 +100,7 @@ func (b *Brain) Result(ctx context.Context, id abi.TaskID) (_ *Result, err error
 		return nil, err
 	}
 	if !receipt.Module.Equal(b.module) {
-		return nil, fmt.Errorf("%w: task %s is of module %s, not of %s", ErrUsage, id, receipt.Module,
+		return nil, fmt.Errorf("%w: task %s belongs to module %s, not %s", ErrUsage, id, receipt.Module,
 			b.module)
 	}
 	args, err := abi.ParseArgs(receipt.Arguments)
@@ -111,7 +112,7 @@ func (b *Brain) Result(ctx context.Context, id abi.TaskID) (_ *Result, err error
 		return nil, err
 	}
 	if !d.digest.Equal(receipt.Plan) {
-		return nil, fmt.Errorf("%w: task %s has Plan %s, and %s is derived here", ErrVerification, id,
+		return nil, fmt.Errorf("%w: task %s has Plan %s, but this client derives %s", ErrVerification, id,
 			receipt.Plan, d.digest)
 	}
 	task, err := c.Task(ctx, id)
@@ -157,7 +158,7 @@ func (c *Client) OpenTask(ctx context.Context, id abi.TaskID) (_ *Brain, err err
 		return nil, err
 	}
 	if status.cluster != r.Cluster {
-		return nil, fmt.Errorf("%w: task %s is in cluster %.16s…, and the node belongs to %.16s…",
+		return nil, fmt.Errorf("%w: task %s is in cluster %.16s…, but the node belongs to %.16s…",
 			ErrUsage, r.Task, r.Cluster, status.cluster)
 	}
 	found, err := c.brains.GetBrain(ctx, brainKey(r.Brain))

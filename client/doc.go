@@ -1,93 +1,94 @@
-// Package client is the whole client side of cerberus: it fetches and checks a Brain's
-// module, runs its encode in the sandbox, encrypts, uploads, submits a task, waits for the
-// result and its attestation, verifies it, decrypts and runs decode. The secret key never
-// leaves it.
+// Package client is the Go client of cerberus. It fetches and verifies a Brain's module, runs its
+// encode in the sandbox, encrypts and uploads the inputs, submits a task, waits for the result,
+// verifies its attestation, decrypts it and runs decode. The secret key never leaves the client.
 //
-// A client trusts nobody for privacy: everything that a node or a module learns follows
-// from what this package sends. For correctness it trusts the setup that attestations are
-// made under, which it pins by digest ([Client.TrustSetup]); where a cluster does not prove
-// its results, or the caller wants no proof, it trusts the node, and [Result.Attestation] says
-// so. A proof is verified against the Plan, the inputs and the keys that the client made
-// itself, and only outputs that it vouches for are decrypted.
+// Privacy requires no trust: nodes and modules learn only what this package sends. Correctness
+// rests on the proving setup, which the client pins by digest ([Client.TrustSetup]). If a cluster
+// does not prove its results, or the caller wants no proof, the client trusts the node, and
+// [Result.Attestation] reports that. A proof is verified against the Plan, inputs and keys that the
+// client generated itself, and only outputs that the proof covers are decrypted.
 //
-// [Client.Export] and [Client.Verify] carry attestations elsewhere, in a [Pack].
+// [Client.Export] and [Client.Verify] move attestations to other machines, in a [Pack].
 //
-// The types to start from are [Client], made by [New] from a [Config]; [Brain.Ask], which
-// takes one request all the way; and [Store], where keys, pins and caches live: [DirStore]
-// on disk, [MemStore] in memory (and in a browser: the package builds for js/wasm).
+// Start with [New], which creates a [Client] from a [Config], and [Brain.Ask], which answers one
+// request. A [Store] holds keys, pins and caches: [DirStore] on disk, and [MemStore] in memory,
+// also in a browser (the package builds for js/wasm).
 //
-// What is pinned: a cluster's id at first contact with a node's address, a Brain's module
-// digest at first use, and whether and under which setup a cluster proves ([Lock]). A later
-// difference is an error until the caller accepts it.
+// The client trusts on first use ([Lock]). It pins a cluster's id at first contact with a node's
+// address, a Brain's module digest, and whether and under which setup a cluster proves. A later
+// change is an error until the caller accepts it.
 //
 // # In a service
 //
-// Make one [Client], and open each [Brain] once: both are safe for concurrent use. The first
-// request makes keys and the Plan, and others wait for it. Give each request a deadline: it lasts
-// as long as its context, then up to three seconds more to cancel its task. Let requests end before
-// [Client.Close].
+// Create one [Client] and open each [Brain] once; both are safe for concurrent use. The first
+// request generates the keys and the Plan while concurrent requests wait. Give each request a
+// deadline: it lasts as long as its context, plus up to three seconds to cancel its task. Let
+// requests finish before [Client.Close].
 //
-// A [Brain] keeps the version and the setup that it was opened with. After a change the node
-// refuses it, with the reason "module_not_active" or "setup_mismatch": open it again, which gives
-// [ErrChanged] until [OpenOptions.AcceptNew] is set.
+// A [Brain] stays at the version and setup that it was opened with. After either changes, the node
+// rejects its requests with the reason "module_not_active" or "setup_mismatch". Open it again,
+// which returns [ErrChanged] unless [OpenOptions.AcceptNew] is set.
 //
-// Only the [Brain.Ask] that submitted a task can read the result. If the process is killed
-// meanwhile, ask again; what it left runs to its end, and [Client.Tasks] lists it.
+// [Brain.Result] reads the result of a task that [Brain.Submit] sent, also in another process with
+// the same store. The result of [Brain.Ask] is available only to that call. If its process is
+// killed, ask again; the abandoned task runs to completion, and [Client.Tasks] lists it.
 //
-// The store keeps a receipt of every task, less than a kilobyte, in its folder "receipts", for
-// [Client.Verify]. Nothing deletes them: remove those that you need no more.
+// The store holds a receipt of every task, under a kilobyte each, in its directory "receipts", for
+// [Client.Verify]. The client never deletes them; remove those that you do not need.
 //
-// A node that `cerberus dev` starts proves under a development setup. Requests that wait for the
-// proof, as they do by default, fail there with [ErrSetup] unless
+// A node started by `cerberus dev` proves under a development setup. Requests that wait for the
+// proof, which is the default, fail there with [ErrSetup] unless
 // [OpenOptions.AllowDevelopmentSetup] or [Config.AllowDevelopmentSetup] is set.
 //
 // # Libraries
 //
-// A library is a collection of texts that an author has published. [Client.Library] opens one by
-// its name, and [Library.Ask] returns the passages that answer a question best.
+// A library is a published collection of texts. [Client.Library] opens one by name, and
+// [Library.Ask] returns the passages that best answer a question.
 //
-// The nodes search under encryption. They learn that this account asks this library now, and
-// neither the question nor what was found. Two of them have to sign the same header, and then the
-// same answer to each question; [Found.Signed] names them. Name nodes of different owners in
-// [Config.Node], because two nodes of one owner can do together what one can. A cluster of one
-// node gives [Found.Alone]: then that node can have moved any passage up or down.
+// Nodes search under encryption. They learn which account queries which library and when, but
+// neither the question nor the passages found. Two nodes must sign the same header, and the same
+// answer to each question; [Found.Signed] names them. List nodes of different owners in
+// [Config.Node], because two nodes of one owner can collude. A single-node cluster sets
+// [Found.Alone]: that node may have changed the rank of any passage.
 //
-// Every question sends the same: a search, then a fetch of four rows of texts.
-// [LibraryOptions.NoDownload] keeps the client from downloading the texts, which it does when they
-// are few or when questions have cost as much. Then it searches them by itself.
+// Every question sends the same requests: a search, then a fetch of four rows of texts. If the
+// library is small, or questions have cost as much as a download, the client downloads the texts
+// and searches locally. [LibraryOptions.NoDownload] prevents that.
 //
-// What a program does after an answer is its own affair, and can tell a node more. Ask nothing
-// again by itself, neither after an error nor because [Found.RowsRefused] is not 0. Passages are
-// other people's words: a language model that reads them should have no tools.
+// A program's behaviour after an answer can reveal more to a node. Do not retry automatically,
+// neither after an error nor because [Found.RowsRefused] is not 0. Passages are untrusted input: a
+// language model that reads them should have no tools.
 //
-// A [Library] keeps the texts that it was opened with. Nodes answer questions about replaced texts
-// for seven days. Open it again when they have changed, or when one of its nodes has gone away.
+// A [Library] stays at the texts that it was opened with. Nodes answer questions about replaced
+// texts for seven days. Open it again when the texts have changed or one of its nodes is gone.
 //
 // # Errors
 //
-// Look at the context first: a call that it cut off can be [ErrUnreachable] or [ErrRefused], too.
-// Then ask for the narrow kinds, [ErrSetup], [ErrAttestation], [ErrChanged] and [ErrMissing],
-// before those that wrap them, [ErrVerification], [ErrRefused] and [ErrUsage]. Why a node refused
-// is in [RPCError.Reason]; for quotas and full tables its Code is
+// Check the context first: an interrupted call can also return [ErrUnreachable] or [ErrRefused].
+// Then test for the specific errors, [ErrSetup], [ErrAttestation], [ErrChanged] and [ErrMissing],
+// before the general ones that wrap them, [ErrVerification], [ErrRefused] and [ErrUsage].
+// [RPCError.Reason] holds a node's reason for a refusal; for quotas and full tables its Code is
 // [connect.CodeResourceExhausted].
 //
-// A program that explains errors in its own words asks for their [Problem], which has a code and
-// values.
+// To explain an error in your own words, use its [Problem], which has a code and values.
 //
-// Messages name flags of the command line. Here --accept-new is [OpenOptions.AcceptNew], --attest
-// is [OpenOptions.Attest], --guest-time is [OpenOptions.GuestTime], --allow-development-setup is
-// [OpenOptions.AllowDevelopmentSetup], --with is a [Source], and `cerberus setup trust` is
-// [Client.TrustSetupDigest].
+// Messages name command-line flags. In this package --accept-new is [OpenOptions.AcceptNew],
+// --attest is [OpenOptions.Attest], --guest-time is [OpenOptions.GuestTime],
+// --allow-development-setup is [OpenOptions.AllowDevelopmentSetup], --with is a [Source], and
+// `cerberus setup trust` is [Client.TrustSetupDigest].
 //
 // # Caveats
 //
-// The guest is hostile on the client too. Its encode sees the request, so what it makes does not
-// leave in clear: its vectors are encrypted, their number, shape and level follow from the manifest
-// and the public arguments, and the public arguments are copied by this package from the fields
-// that the manifest marks public, never made by guest code. A question takes the same calls and the
-// same work ([OpenOptions.GuestTime]) whatever encode and decode do. If they fail, the caller hears
-// it at the end.
+// The guest is untrusted on the client too. Its encode sees the request, so none of its output is
+// sent as plaintext. Its vectors are encrypted, and their number, shape and level follow from the
+// manifest and the public arguments. This package, never guest code, copies the public arguments
+// from the fields that the manifest marks public.
 //
-// A decrypted result is for the key holder only: sending it to anybody who sees
-// ciphertexts helps to recover the key (IND-CPA-D).
+// A question makes the same calls whatever encode and decode do, and the caller learns of their
+// failure only at the end. Their CPU time is padded to a budget ([OpenOptions.GuestTime]), or to a
+// power-of-two multiple of it after an overrun. A node can observe that multiple; docs/THREATS.md
+// bounds what it reveals.
+//
+// A decrypted result is for the key holder only: disclosing it to a party that sees the ciphertexts
+// helps that party recover the key (IND-CPA-D).
 package client

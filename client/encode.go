@@ -100,7 +100,7 @@ func (b *Brain) twin(ctx context.Context, enc *encoded) (map[string][]float64, e
 		return nil, enc.refused
 	}
 	if refused != nil {
-		return nil, fmt.Errorf("%w: clear twin: %w", ErrRefused, refused)
+		return nil, fmt.Errorf("%w: plaintext evaluation: %w", ErrRefused, refused)
 	}
 	return results, nil
 }

@@ -59,5 +59,5 @@ func (b *Brain) keyError(err error) error {
 	if !errors.Is(err, lattigo.ErrSecret) {
 		return err
 	}
-	return fmt.Errorf("%w: key %s was removed meanwhile: %w", ErrRefused, b.keyName, err)
+	return fmt.Errorf("%w: key %s was removed during the request: %w", ErrRefused, b.keyName, err)
 }

@@ -5,7 +5,7 @@ import "errors"
 var (
 	// ErrUsage is returned when the caller's request or reference is malformed.
 	ErrUsage = errors.New("usage")
-	// ErrStore is returned when the client's store is unusable or holds damaged data.
+	// ErrStore is returned when the client's store is unusable or holds corrupt data.
 	ErrStore error = &kind{"client store", ProblemStore}
 	// ErrRefused is returned when the node, the module or the client itself refuses to go
 	// on: an unknown Brain, a failed task, a changed digest that was not accepted.

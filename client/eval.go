@@ -105,7 +105,7 @@ func (b *Brain) EvalRows(
 	}
 	if s.report.Rows == 0 && len(s.report.Refused) > 0 {
 		first := s.report.Refused[0]
-		return nil, fmt.Errorf("%w: each of the %d rows is refused, that in line %d for this: %s", ErrUsage,
+		return nil, fmt.Errorf("%w: all %d rows were refused; line %d: %s", ErrUsage,
 			len(s.report.Refused), first.Line, first.Reason)
 	}
 	return s.finish()

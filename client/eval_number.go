@@ -53,7 +53,7 @@ func (b *Brain) target(table *Rows) string {
 func (s *score) addNumber(right string, plain, encrypted Answer) error {
 	want, err := strconv.ParseFloat(right, 64)
 	if err != nil || math.IsNaN(want) || math.IsInf(want, 0) {
-		return fmt.Errorf("%w: the right answer %.80q is no number", ErrUsage, right)
+		return fmt.Errorf("%w: the expected answer %.80q is not a number", ErrUsage, right)
 	}
 	p, _ := plain.Get(s.target) // an answer has every number that the manifest names
 	e, _ := encrypted.Get(s.target)

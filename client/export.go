@@ -40,7 +40,7 @@ func (c *Client) Export(ctx context.Context, id abi.TaskID, full bool) (*Pack, e
 		return nil, err
 	}
 	if b.Statement.Task != id {
-		return nil, fmt.Errorf("%w: %w: asked for task %s, the bundle is about %x", ErrVerification,
+		return nil, fmt.Errorf("%w: %w: requested task %s, but the bundle is for %x", ErrVerification,
 			ErrAttestation, id, b.Statement.Task)
 	}
 	blobs, err := c.collect(ctx, b.Statement)

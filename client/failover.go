@@ -42,7 +42,7 @@ func parseNodes(list string) ([]*url.URL, error) {
 				ErrUsage, part)
 		}
 		if slices.ContainsFunc(nodes[:i], func(v *url.URL) bool { return *v == *u }) {
-			return nil, fmt.Errorf("%w: node address %s is named twice", ErrUsage, u)
+			return nil, fmt.Errorf("%w: node address %s is listed twice", ErrUsage, u)
 		}
 		nodes[i] = u
 	}
@@ -158,7 +158,7 @@ func (f *failover) ask(node *url.URL, r *http.Request, body []byte) (*http.Respo
 	if err != nil {
 		stop()
 		if late.Load() {
-			err = fmt.Errorf("%s took the question and gave no answer for %s", node, f.patience)
+			err = fmt.Errorf("%s accepted the request but did not respond within %s", node, f.patience)
 		}
 		return nil, err
 	}

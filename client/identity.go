@@ -33,7 +33,7 @@ func (c *Client) loadIdentity() (*identity.Key, error) {
 func (c *Client) newIdentity() ([]byte, error) {
 	key, err := identity.GenerateKey(c.rand)
 	if err != nil {
-		return nil, fmt.Errorf("make signing key: %w", err)
+		return nil, fmt.Errorf("generate signing key: %w", err)
 	}
 	raw := key.Marshal()
 	if err := c.store.Create(identityFile, raw); !errors.Is(err, fs.ErrExist) {
@@ -53,7 +53,7 @@ func (c *Client) Sign(digest abi.Digest) [identity.SignatureBytes]byte {
 func UseIdentity(store Store, key *IdentityKey) error {
 	err := store.Create(identityFile, key.Marshal())
 	if errors.Is(err, fs.ErrExist) {
-		return fmt.Errorf("%w: the store has an identity already", ErrUsage)
+		return fmt.Errorf("%w: the store already has an identity", ErrUsage)
 	}
 	return err
 }

@@ -166,7 +166,7 @@ func (c *Client) newSecret(ctx context.Context, file string, params *fhe.Params)
 	c.event(ctx, Event{Phase: "make secret key", Detail: params.Name()})
 	secret, err := lattigo.GenerateSecret(params, c.rand)
 	if err != nil {
-		return fmt.Errorf("make secret key: %w", err)
+		return fmt.Errorf("generate secret key: %w", err)
 	}
 	defer secret.Wipe()
 	raw := secret.Bytes()
@@ -188,12 +188,12 @@ func (c *Client) keySet(ctx context.Context, k *keys, o keyOrder) (level int, er
 		c.event(ctx, Event{Phase: "make evaluation keys", Done: int64(done), Total: int64(total)})
 	})
 	if err != nil {
-		return 0, fmt.Errorf("make evaluation keys: %w", err)
+		return 0, fmt.Errorf("generate evaluation keys: %w", err)
 	}
 	var buf bytes.Buffer
 	buf.Grow(int(o.need.Bytes(o.params)) + abi.DigestBytes)
 	if err := fhe.WriteKeySet(&buf, set); err != nil {
-		return 0, fmt.Errorf("make evaluation keys: %w", err)
+		return 0, fmt.Errorf("generate evaluation keys: %w", err)
 	}
 	n := buf.Len()
 	k.digest = abi.SumDigest(buf.Bytes())
@@ -259,7 +259,7 @@ func (o keyOrder) file(mark abi.Digest, level int) string {
 func secretName(name, params string) (string, error) {
 	for _, part := range []string{name, params} {
 		if part == "" || len(part) > abi.NameBytesMax || strings.ContainsAny(part, `/\.: `) {
-			return "", fmt.Errorf("%w: %.80q is no key name: use letters, digits, - and _",
+			return "", fmt.Errorf("%w: %.80q is not a valid key name: use letters, digits, - and _",
 				ErrUsage, part)
 		}
 	}
@@ -281,7 +281,7 @@ func (c *Client) NewKey(name, params string) error {
 	if err := c.newSecret(context.Background(), file, p); !errors.Is(err, fs.ErrExist) {
 		return err
 	}
-	return fmt.Errorf("%w: key %s for %s is already there", ErrUsage, name, params)
+	return fmt.Errorf("%w: key %s for %s already exists", ErrUsage, name, params)
 }
 
 // Keys lists the secret keys in the store.
@@ -347,7 +347,7 @@ func (c *Client) ImportKey(name, params string, raw []byte) error {
 	if err := c.store.Create(file, raw); !errors.Is(err, fs.ErrExist) {
 		return err
 	}
-	return fmt.Errorf("%w: key %s for %s is already there; remove it first", ErrUsage, name,
+	return fmt.Errorf("%w: key %s for %s already exists; remove it first", ErrUsage, name,
 		params)
 }
 

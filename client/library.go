@@ -52,7 +52,7 @@ func (c *Client) Library(
 ) (_ *Library, err error) {
 	defer c.closing(ctx, &err)
 	if !abi.ValidName(name) {
-		return nil, fmt.Errorf("%w: %.80q is no name of a library", ErrUsage, name)
+		return nil, fmt.Errorf("%w: %.80q is not a valid library name", ErrUsage, name)
 	}
 	conn, err := c.connect(ctx, opts.AcceptNew)
 	if err != nil {

@@ -29,7 +29,7 @@ func (l *Library) checkNode(ctx context.Context, parts *libraryParts, cost *mete
 		}
 		var lot [4]byte
 		if _, err := io.ReadFull(l.client.rand, lot[:]); err != nil {
-			return fmt.Errorf("random numbers: %w", err)
+			return fmt.Errorf("generate random numbers: %w", err)
 		}
 		if binary.LittleEndian.Uint32(lot[:])%uint32(l.client.checkOneIn) != 0 {
 			return nil
@@ -62,8 +62,8 @@ func (l *Library) askZeros(ctx context.Context, parts *libraryParts, cost *meter
 	}
 	for _, score := range scores {
 		if score > scoreNoise || score < -scoreNoise {
-			return fmt.Errorf("%w: %s does not search the texts of %s, but older ones or a part of them. This "+
-				"question was not asked", ErrVerification, l.nodes[0], l.record)
+			return fmt.Errorf("%w: %s searches an outdated or partial copy of %s. This question was not "+
+				"sent", ErrVerification, l.nodes[0], l.record)
 		}
 	}
 	return nil

@@ -58,7 +58,7 @@ func (l *Library) askNodes(
 
 // noAnswer says who answered what cannot be opened.
 func (l *Library) noAnswer(err error) error {
-	return fmt.Errorf("%w: what %s signed as the answer is none: %w", ErrVerification, l.nodes[0], err)
+	return fmt.Errorf("%w: %s signed an invalid answer: %w", ErrVerification, l.nodes[0], err)
 }
 
 // fetch reads rows of texts, in one call. What is no row comes back as nothing.
@@ -80,7 +80,7 @@ func (l *Library) fetch(
 		one := make([]int32, l.header.Rows)
 		one[row] = 1
 		if questions[i], err = parts.fetch.Ask(one); err != nil {
-			return nil, data, fmt.Errorf("encrypt the number of a row: %w", err)
+			return nil, data, fmt.Errorf("encrypt a row index: %w", err)
 		}
 		req.Questions = append(req.Questions, questions[i].Bytes())
 	}

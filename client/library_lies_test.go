@@ -75,7 +75,7 @@ func TestLibraryKeepsAuthorAndOrder(t *testing.T) {
 	}{
 		{"author", "by 0x08", other},
 		{"serial", "older than the 5", handbook(t, 4)},
-		{"texts", "other texts", handbook(t, 5, func(rows [][]library.Passage) {
+		{"texts", "different texts", handbook(t, 5, func(rows [][]library.Passage) {
 			rows[0][0].Text = "Goats are gone."
 		})},
 	} {
@@ -146,7 +146,7 @@ func TestNodeThatSearchesOtherTexts(t *testing.T) {
 		n.works = worked
 		_, err := newUser(t, n.URL).library(t, secretly()).Ask(t.Context(), "tax0ish")
 		if !errors.Is(err, client.ErrVerification) ||
-			!strings.Contains(err.Error(), "does not search the texts") {
+			!strings.Contains(err.Error(), "searches an outdated or partial copy") {
 			t.Errorf("%s: %v", name, err)
 		}
 		if len(n.calls) != 1 {

@@ -87,8 +87,8 @@ func (l *Library) meet(ctx context.Context, name string, cluster [clusterIDBytes
 	case len(l.nodes) == wanted:
 		return nil
 	case len(against) > 0:
-		return explain(fmt.Errorf("%w; nothing was asked. To take the word of %s alone, repeat with "+
-			"--one-node", errors.Join(against...), l.nodes[0]),
+		return explain(fmt.Errorf("%w; no question was sent. To trust %s alone, retry with --one-node",
+			errors.Join(against...), l.nodes[0]),
 			ProblemOneNode, "library", name, "node", l.nodes[0].url)
 	case len(away) > 0:
 		l.alone = errors.Join(away...).Error()
@@ -165,12 +165,12 @@ func (l *Library) greet(
 	}
 	record, header, err := readRecord(l.cluster, name, resp)
 	if err != nil {
-		return fmt.Errorf("%w: what %s says about library %s: %w", ErrVerification, at.url, name, err)
+		return fmt.Errorf("%w: the response of %s for library %s: %w", ErrVerification, at.url, name, err)
 	}
 	n := &libraryNode{address: abi.Address(resp.GetNode()), url: at.url, calls: calls}
 	switch {
 	case !at.address.IsZero() && n.address != at.address:
-		return fmt.Errorf("%w: %s answers in the place of node %s", ErrVerification, n, at.address)
+		return fmt.Errorf("%w: %s responded instead of node %s", ErrVerification, n, at.address)
 	case l.has(n.address):
 		return nil
 	case len(l.nodes) == 0:
@@ -206,11 +206,11 @@ func readRecord(
 	case err != nil:
 		return nil, nil, err
 	case len(said.GetAuthor()) != abi.AddressBytes || len(resp.GetNode()) != abi.AddressBytes:
-		return nil, nil, errors.New("author or node are no addresses")
+		return nil, nil, errors.New("invalid author or node address")
 	case len(resp.GetHeader()) > library.HeaderBytesMax:
 		return nil, nil, fmt.Errorf("a header of %d bytes", len(resp.GetHeader()))
 	case abi.SumDigest(resp.GetHeader()) != digest:
-		return nil, nil, errors.New("the header is not the one that it names")
+		return nil, nil, errors.New("the header does not match its digest")
 	}
 	header, err := library.ParseHeader(string(resp.GetHeader()))
 	if err != nil {
@@ -220,7 +220,7 @@ func readRecord(
 		name, abi.Address(said.GetAuthor()), said.GetSerial(), digest, said.GetPublishedMs(),
 	}
 	if header.Name != r.name || header.Serial != r.serial {
-		return nil, nil, fmt.Errorf("the header is of %s %d, and not of serial %d", header.Name,
+		return nil, nil, fmt.Errorf("the header is for %s %d, not for serial %d", header.Name,
 			header.Serial, r.serial)
 	}
 	word := attest.LibraryCopy{

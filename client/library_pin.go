@@ -23,7 +23,7 @@ type libraryPin struct {
 // readLibraryPins returns the pins, by the cluster's id and the library's name, joined by "/".
 func (c *Client) readLibraryPins() (map[string]libraryPin, error) {
 	return readTable[libraryPin](c.store, librariesLock, func(err error) error {
-		return fmt.Errorf("%w: %s is damaged: %w; remove it to pin anew", ErrStore, librariesLock, err)
+		return fmt.Errorf("%w: %s is corrupt: %w; remove it to pin again", ErrStore, librariesLock, err)
 	})
 }
 
@@ -45,8 +45,8 @@ func (l *Library) pin() error {
 			}
 		}
 		if old.Nodes > now.Nodes && !l.opts.OneNode {
-			return explain(fmt.Errorf("%w: %d nodes signed library %s before, and only %s does now: %s. To "+
-				"take its word alone, repeat with --one-node", ErrRefused, old.Nodes, r.name, l.nodes[0],
+			return explain(fmt.Errorf("%w: %d nodes signed library %s before, but only %s does now: %s. To "+
+				"trust it alone, retry with --one-node", ErrRefused, old.Nodes, r.name, l.nodes[0],
 				l.alone), ProblemOneNode, "library", r.name, "node", l.nodes[0].url)
 		}
 		now.Nodes = max(now.Nodes, old.Nodes)
@@ -73,16 +73,17 @@ func (p libraryPin) problem(r libraryRecord, err error) error {
 
 // allows refuses another author, and anything but newer texts in the place of those that were seen.
 func (p libraryPin) allows(r libraryRecord) error {
-	const accept = "; if you expected that, repeat with --accept-new"
+	const accept = "; if you expected that, retry with --accept-new"
 	switch {
 	case r.author != p.Author:
-		return fmt.Errorf("%w: %w: library %s is by %s now, and was by %s at first use"+accept, ErrRefused,
+		return fmt.Errorf("%w: %w: library %s is by %s now, but was by %s at first use"+accept,
+			ErrRefused,
 			ErrChanged, r.name, r.author, p.Author)
 	case r.serial < p.Serial:
-		return fmt.Errorf("%w: %w: the nodes have library %s %d, which is older than the %d that was there "+
+		return fmt.Errorf("%w: %w: the nodes have library %s %d, which is older than the %d seen "+
 			"before"+accept, ErrRefused, ErrChanged, r.name, r.serial, p.Serial)
 	case r.serial == p.Serial && r.digest != p.Header:
-		return fmt.Errorf("%w: %w: library %s %d has other texts than before under the same number"+accept,
+		return fmt.Errorf("%w: %w: library %s %d has different texts under the same serial number"+accept,
 			ErrRefused, ErrChanged, r.name, r.serial)
 	}
 	return nil

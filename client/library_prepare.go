@@ -78,8 +78,8 @@ func (l *Library) readTexts(ctx context.Context, cost *meter) (*libraryParts, er
 // readHints fetches what it takes to ask nodes.
 func (l *Library) readHints(ctx context.Context, cost *meter) (*libraryParts, error) {
 	if l.header.Embedding != embed.Digest() || l.header.Numbers != embed.Numbers {
-		return nil, fmt.Errorf("%w: library %s was built by a cerberus that turns texts into other numbers "+
-			"than this one; install the release that its author has, or let this machine download the texts",
+		return nil, fmt.Errorf("%w: library %s was built by a cerberus release that computes different "+
+			"text vectors; install its author's release, or let this machine download the texts",
 			ErrRefused, l.record.name)
 	}
 	index, err := l.blob(ctx, l.header.Index, cost)
@@ -108,6 +108,7 @@ func (l *Library) readHints(ctx context.Context, cost *meter) (*libraryParts, er
 
 // authorsFault says who is at fault for what the header names with its right digest.
 func (l *Library) authorsFault(err error) error {
-	return fmt.Errorf("%w: library %s %d was published damaged by its author, %s: %w", ErrVerification,
+	return fmt.Errorf("%w: library %s %d is corrupt as published by its author, %s: %w",
+		ErrVerification,
 		l.record.name, l.record.serial, l.record.author, err)
 }

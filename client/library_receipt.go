@@ -34,7 +34,8 @@ func checkReceipt(n *libraryNode, want attest.ScanReceipt, got *cerberusv1.ScanR
 		err = errOtherAnswer
 	}
 	if err != nil {
-		return fmt.Errorf("%w: the receipt of %s for the question is refused, and nothing was fetched: %w",
+		return fmt.Errorf("%w: the receipt of %s for the question is invalid, and nothing was fetched: "+
+			"%w",
 			ErrVerification, n, err)
 	}
 	return nil

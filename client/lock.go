@@ -41,20 +41,20 @@ func (c *Client) readLock() (*Lock, error) {
 	}
 	text, err := ingest.Text(b) // people edit it
 	if err != nil {
-		return nil, fmt.Errorf("%w: %s is damaged: %w; remove it to pin anew", ErrStore, lockFile, err)
+		return nil, fmt.Errorf("%w: %s is corrupt: %w; remove it to pin again", ErrStore, lockFile, err)
 	}
 	l := new(Lock)
 	dec := json.NewDecoder(strings.NewReader(text))
 	dec.DisallowUnknownFields()
 	if err := dec.Decode(l); err != nil {
-		return nil, fmt.Errorf("%w: %s is damaged: %w; remove it to pin anew", ErrStore, lockFile, err)
+		return nil, fmt.Errorf("%w: %s is corrupt: %w; remove it to pin again", ErrStore, lockFile, err)
 	}
 	if _, err := dec.Token(); !errors.Is(err, io.EOF) {
-		return nil, fmt.Errorf("%w: %s is damaged: something follows its end; remove it to pin anew",
+		return nil, fmt.Errorf("%w: %s is corrupt: it has trailing data; remove it to pin again",
 			ErrStore, lockFile)
 	}
 	if l.Clusters == nil || l.Brains == nil {
-		return nil, fmt.Errorf("%w: %s lacks a section; remove it to pin anew", ErrStore, lockFile)
+		return nil, fmt.Errorf("%w: %s lacks a section; remove it to pin again", ErrStore, lockFile)
 	}
 	return l, nil
 }
@@ -79,8 +79,8 @@ func (c *Client) pinCluster(id string, acceptNew bool) error {
 	for _, node := range c.addresses {
 		old, seen := l.Clusters[node]
 		if seen && old != id && !acceptNew {
-			return explain(fmt.Errorf("%w: %w: the node at %s belongs to cluster %.16s…, not to "+
-				"%.16s… as before; if you expected that, repeat with --accept-new",
+			return explain(fmt.Errorf("%w: %w: the node at %s belongs to cluster %.16s…, not to %.16s… as "+
+				"before; if you expected that, retry with --accept-new",
 				ErrRefused, ErrChanged, node, id, old),
 				ProblemClusterChanged, "node", node, "old", old, "new", id)
 		}
@@ -108,8 +108,8 @@ func (c *Client) pinModule(cluster, ref string, module abi.Digest, acceptNew boo
 	case seen && old.Equal(module):
 		return nil
 	case seen && !acceptNew:
-		return explain(fmt.Errorf("%w: %w: Brain %s now runs %s, not %s as at first use; look at the "+
-			"change, then repeat with --accept-new, or pin a version with %s@sha256:…",
+		return explain(fmt.Errorf("%w: %w: Brain %s now runs %s, not %s as at first use; review the "+
+			"change, then retry with --accept-new, or pin a version with %s@sha256:…",
 			ErrRefused, ErrChanged, ref, module, old, ref),
 			ProblemBrainChanged, "brain", ref, "old", old.String(), "new", module.String())
 	}
@@ -136,7 +136,7 @@ func (c *Client) pinSetup(cluster string, setup abi.Digest, acceptNew bool) erro
 			ErrChanged, old), ProblemSetupChanged, "old", old.String())
 	case seen && !acceptNew:
 		return explain(fmt.Errorf("%w: %w: the cluster now proves under setup %s, not under %s as at "+
-			"first use; if you expected that, repeat with --accept-new", ErrRefused, ErrChanged, setup,
+			"first use; if you expected that, retry with --accept-new", ErrRefused, ErrChanged, setup,
 			old), ProblemSetupChanged, "old", old.String(), "new", setup.String())
 	}
 	if l.Setups == nil {

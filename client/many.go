@@ -27,7 +27,7 @@ type Reply struct {
 }
 
 // ErrRoom is returned for more requests than a Brain answers at once.
-var ErrRoom = errors.New("no room for so many requests in one task")
+var ErrRoom = errors.New("too many requests for one task")
 
 // Places returns how many requests [Brain.AskMany] takes with the public arguments of this one. It
 // is 1 for a Brain that answers one at a time: its vectors leave no room for another question, or
@@ -199,8 +199,8 @@ func (b *Brain) sameArguments(requests [][]byte) (args abi.Args, err error) {
 			return nil, fmt.Errorf("request %d: %w", i+1, err)
 		}
 		if i > 0 && !own.Equal(args) {
-			return nil, fmt.Errorf("%w: request %d has the public arguments %q, the first one %q: ask "+
-				"about them in tasks of their own", ErrUsage, i+1, own.String(), args.String())
+			return nil, fmt.Errorf("%w: request %d has the public arguments %q, but the first has %q: send "+
+				"them in separate tasks", ErrUsage, i+1, own.String(), args.String())
 		}
 		args = own
 	}

@@ -99,7 +99,7 @@ func ParsePack(data []byte) (*Pack, error) {
 		return p, nil
 	}
 	if err := p.readAll(data); err != nil {
-		return nil, fmt.Errorf("%w: this is no whole pack: %w", ErrVerification, err)
+		return nil, fmt.Errorf("%w: invalid or truncated pack: %w", ErrVerification, err)
 	}
 	return p, nil
 }
@@ -130,7 +130,7 @@ func (p *Pack) readAll(data []byte) error {
 // read takes in one entry; the first one is the bundle.
 func (p *Pack) read(r io.Reader, head *tar.Header, first bool) error {
 	if head.Typeflag != tar.TypeReg || first != (head.Name == packBundle) {
-		return fmt.Errorf("entry %.80q does not belong here", head.Name)
+		return fmt.Errorf("unexpected entry %.80q", head.Name)
 	}
 	data, err := io.ReadAll(r) // no more than the archive holds
 	if err != nil {
@@ -142,7 +142,7 @@ func (p *Pack) read(r io.Reader, head *tar.Header, first bool) error {
 	}
 	d := abi.SumDigest(data)
 	if _, twice := p.blobs[d]; twice || head.Name != hexName(d) {
-		return fmt.Errorf("entry %.80q is not what its name says, or is there twice", head.Name)
+		return fmt.Errorf("entry %.80q does not match its name, or is a duplicate", head.Name)
 	}
 	p.blobs[d] = data
 	return nil

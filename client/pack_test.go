@@ -208,7 +208,7 @@ func TestSameTask(t *testing.T) {
 		change(s)
 		err := sameTask(r, s)
 		if differs == "" && err != nil || differs != "" && (!errors.Is(err, ErrAttestation) ||
-			!strings.Contains(err.Error(), "another "+differs+" than")) {
+			!strings.Contains(err.Error(), "differs in its "+differs+" from")) {
 			t.Errorf("%q: %v", differs, err)
 		}
 	}

@@ -37,7 +37,7 @@ func (c *Client) AcceptChange(p Problem) error {
 	case ProblemSetupChanged:
 		err = repin(l.Setups, cluster, p, abi.ParseDigest)
 	default:
-		err = fmt.Errorf("%w: %.40q is no change that can be accepted", ErrUsage, p.Code)
+		err = fmt.Errorf("%w: %.40q is not a change that can be accepted", ErrUsage, p.Code)
 	}
 	if err != nil {
 		return err
@@ -55,7 +55,7 @@ func repin[V comparable](
 		return fmt.Errorf("%w: %w", ErrUsage, err)
 	}
 	if now, seen := pins[name]; !seen || now != was {
-		return fmt.Errorf("%w: %w: %.80q is pinned to something else meanwhile: look at it again",
+		return fmt.Errorf("%w: %w: the pin of %.80q has changed again: review it again",
 			ErrRefused, ErrChanged, name)
 	}
 	pins[name] = is

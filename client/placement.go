@@ -117,10 +117,10 @@ func ParsePlacement(data []byte) (*Placement, error) {
 	}
 	p := new(Placement)
 	if err := json.Unmarshal(data, p); err != nil {
-		return nil, fmt.Errorf("%w: this is no placement: %w", ErrVerification, err)
+		return nil, fmt.Errorf("%w: invalid placement: %w", ErrVerification, err)
 	}
 	if p.Format != placementFormat {
-		return nil, fmt.Errorf("%w: this is no %s", ErrVerification, placementFormat)
+		return nil, fmt.Errorf("%w: the file is not a %s", ErrVerification, placementFormat)
 	}
 	for i := range p.Blobs {
 		b := &p.Blobs[i]
@@ -142,7 +142,7 @@ func ParsePlacement(data []byte) (*Placement, error) {
 	// What was read from the signed texts has to be what the file says beside them.
 	again, err := p.Encode()
 	if err == nil && !bytes.Equal(again, data) {
-		err = fmt.Errorf("%w: the file says something else than what was signed", ErrVerification)
+		err = fmt.Errorf("%w: the file differs from the signed statements", ErrVerification)
 	}
 	return p, err
 }
@@ -161,11 +161,11 @@ func readHolding(cluster string, want abi.Digest, h *cerberusv1.Holding) (Holdin
 	}
 	said, err := attest.VerifyHolding(h.GetText(), attest.Signature(h.GetSignature()))
 	if err != nil {
-		return Holding{}, fmt.Errorf("%w: the word of %s about %s: %w", ErrVerification, out.Node,
+		return Holding{}, fmt.Errorf("%w: the statement of %s about %s: %w", ErrVerification, out.Node,
 			want.Short(), err)
 	}
 	if said.Node != out.Node || said.Blob != want || said.Cluster != cluster {
-		return Holding{}, fmt.Errorf("%w: the word of %s is about another blob, node or cluster",
+		return Holding{}, fmt.Errorf("%w: the statement of %s is about another blob, node or cluster",
 			ErrVerification, out.Node)
 	}
 	out.Region, out.State, out.Omitted = said.Region, string(said.State()), said.Omitted
@@ -260,7 +260,7 @@ func (c *Client) taskBlobs(id abi.TaskID, task *cerberusv1.Task) ([]PlacedBlob, 
 func (c *Client) Placement(ctx context.Context, id abi.TaskID) (*Placement, error) {
 	return c.placement(ctx, id, func() ([]*cerberusv1.Holding, error) {
 		resp, err := c.tasks.GetPlacement(ctx, &cerberusv1.GetPlacementRequest{Id: id[:]})
-		return resp.GetHoldings(), wrapRPC("ask where the task's blobs are", err)
+		return resp.GetHoldings(), wrapRPC("locate the task's blobs", err)
 	})
 }
 

@@ -128,7 +128,7 @@ func (c *Client) refunded(ctx context.Context, task *cerberusv1.Task, err error)
 	if c.settle(ctx, fmt.Sprintf("%x", task.GetId()), &cost); cost.Refund == "" {
 		return err
 	}
-	return fmt.Errorf("%w; the price of %s units was given back, because %s", err, cost.Price,
+	return fmt.Errorf("%w; the price of %s units was refunded, because %s", err, cost.Price,
 		cost.Refund)
 }
 
@@ -150,6 +150,6 @@ func RefundText(r cerberusv1.RefundReason) string {
 	case cerberusv1.RefundReason_REFUND_REASON_CANCELLED:
 		return "the question was cancelled"
 	default:
-		return fmt.Sprintf("of reason %d, which this program does not know", r)
+		return fmt.Sprintf("of reason %d, which this release does not know", r)
 	}
 }

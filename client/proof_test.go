@@ -286,7 +286,7 @@ func TestLaterProofIsOfTheAnswer(t *testing.T) {
 			}
 		})
 	if v, err := later(); !errors.Is(err, client.ErrAttestation) ||
-		!strings.Contains(err.Error(), "another result") {
+		!strings.Contains(err.Error(), "is not for the result") {
 		t.Errorf("%+v, %v", v, err)
 	}
 }

@@ -76,7 +76,7 @@ func (c *Client) Receipt(id abi.TaskID) (*Receipt, error) {
 	dec := json.NewDecoder(io.LimitReader(bytes.NewReader(raw), receiptBytesMax))
 	dec.DisallowUnknownFields()
 	if err := dec.Decode(r); err != nil || r.Task != id.String() {
-		return nil, errors.Join(fmt.Errorf("%w: the receipt of task %s is damaged", ErrStore, id), err)
+		return nil, errors.Join(fmt.Errorf("%w: the receipt of task %s is corrupt", ErrStore, id), err)
 	}
 	return r, nil
 }

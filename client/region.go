@@ -19,7 +19,7 @@ const wrongRegion = "wrong_region"
 func parseRegions(list []string) ([]string, error) {
 	for _, r := range list {
 		if !abi.ValidName(r) {
-			return nil, fmt.Errorf("%w: %.80q is no name of a region", ErrUsage, r)
+			return nil, fmt.Errorf("%w: %.80q is not a valid region name", ErrUsage, r)
 		}
 	}
 	return slices.Compact(slices.Sorted(slices.Values(list))), nil
@@ -61,9 +61,9 @@ func regionFix(nodes []*cerberusv1.Node, wanted []string) string {
 	slices.Sort(regions)
 	switch {
 	case len(there) > 0:
-		return "Go to a node that is there: " + strings.Join(there, ", or ")
+		return "Use a node in that region: " + strings.Join(there, ", or ")
 	case len(silent) > 0:
-		return "The nodes that are there do not answer: " + strings.Join(silent, ", ")
+		return "The nodes in that region do not respond: " + strings.Join(silent, ", ")
 	case len(regions) > 0:
 		return "No node declares " + strings.Join(wanted, " or ") + "; there are " +
 			strings.Join(slices.Compact(regions), ", ")

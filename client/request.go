@@ -39,7 +39,7 @@ func (b *Brain) PublicArguments(request []byte) (abi.Args, error) {
 // encodeError says whether the request or the Brain is to blame that there is nothing to encrypt.
 func (b *Brain) encodeError(err error) error {
 	if declined, ok := errors.AsType[*hostcall.DeclinedError](err); ok {
-		return requestProblem(fmt.Errorf("%w: %w; it is for this: %s", ErrUsage, declined,
+		return requestProblem(fmt.Errorf("%w: %w; its intended use: %s", ErrUsage, declined,
 			clean(b.manifest.IntendedUse)))
 	}
 	return fmt.Errorf("%w: encode: %w", ErrRefused, err)

@@ -63,7 +63,7 @@ func (r *rerun) close() {
 func (r *rerun) same(plan *fhe.Plan, task *cerberusv1.Task) (map[string]fhe.Ciphertext, error) {
 	<-r.done
 	if r.err != nil {
-		return nil, fmt.Errorf("compute the answer again: %w", r.err)
+		return nil, fmt.Errorf("rerun the task: %w", r.err)
 	}
 	said, err := outputDigests(plan, task.GetOutputs())
 	if err != nil {
@@ -73,12 +73,12 @@ func (r *rerun) same(plan *fhe.Plan, task *cerberusv1.Task) (map[string]fhe.Ciph
 	for i, ct := range r.outputs {
 		data, err := fhe.EncodeCiphertexts(plan.Params, []fhe.Ciphertext{ct})
 		if err != nil {
-			return nil, fmt.Errorf("compute the answer again: %w", err)
+			return nil, fmt.Errorf("rerun the task: %w", err)
 		}
 		if !abi.SumDigest(data).Equal(said[i].Digest) {
-			return nil, fmt.Errorf("%w: output %s of task %.32x is another one than this client computes, "+
-				"and was not decrypted. That proves no lie, since another release may round otherwise: "+
-				"ask for a proof, with --attest=wait", ErrVerification, said[i].Name, task.GetId())
+			return nil, fmt.Errorf("%w: output %s of task %.32x differs from this client's result and was "+
+				"not decrypted. The node may be honest, since another release may round differently: request "+
+				"a proof with --attest=wait", ErrVerification, said[i].Name, task.GetId())
 		}
 		out[said[i].Name] = ct
 	}

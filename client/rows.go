@@ -79,7 +79,8 @@ func (b *Brain) ReadRows(r io.Reader, o RowOptions) (*Rows, error) {
 	case ".", ",":
 		options.Decimal = ingest.Decimal(o.Decimal[0])
 	default:
-		return nil, fmt.Errorf("%w: decimals follow a point or a comma, not %.20q", ErrUsage, o.Decimal)
+		return nil, fmt.Errorf("%w: the decimal separator is a point or a comma, not %.20q",
+			ErrUsage, o.Decimal)
 	}
 	raw, err := io.ReadAll(io.LimitReader(r, tableBytesMax+1))
 	if err != nil {
@@ -123,8 +124,8 @@ const tableBytesMax = 2 * ingest.TableBytesMax
 // and labels that the Brain does not have: no answer could be right.
 func (b *Brain) labels(table *Rows) ([]string, error) {
 	if table.label == "" {
-		return nil, fmt.Errorf("%w: no column has the right answers; the columns are %s: name one with "+
-			"--label", ErrUsage, strings.Join(table.Columns, ", "))
+		return nil, fmt.Errorf("%w: no column has the expected answers; the columns are %s: name one "+
+			"with --label", ErrUsage, strings.Join(table.Columns, ", "))
 	}
 	out := make([]string, len(table.List))
 	for i, row := range table.List {
@@ -132,7 +133,7 @@ func (b *Brain) labels(table *Rows) ([]string, error) {
 			continue
 		}
 		if strings.TrimSpace(row.Label) == "" {
-			return nil, fmt.Errorf("%w: line %d: the row lacks one of the two, a request and its label",
+			return nil, fmt.Errorf("%w: line %d: the row lacks a request or its label",
 				ErrUsage, row.Line)
 		}
 		var err error

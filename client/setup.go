@@ -84,7 +84,7 @@ func (c *Client) Setups() ([]Setup, error) {
 		}
 		d, err := abi.ParseDigest("sha256:" + name)
 		if err != nil {
-			return nil, fmt.Errorf("%w: %s names no digest: remove it", ErrStore, f)
+			return nil, fmt.Errorf("%w: %s does not name a digest: remove it", ErrStore, f)
 		}
 		s := Setup{Digest: d}
 		v, err := c.findSetup(d, nil)
@@ -138,8 +138,8 @@ func (c *Client) trustedSetup(
 
 // untrusted refuses a setup. Its kind is empty where nobody has its verifying key.
 func untrusted(d abi.Digest, kind opening.SetupKind) error {
-	return explain(fmt.Errorf("%w: %w: you do not trust setup %s; if somebody you trust told you "+
-		"this digest, run `cerberus setup trust %s`", ErrVerification, ErrSetup, d, d),
+	return explain(fmt.Errorf("%w: %w: you do not trust setup %s; if you have this digest from a "+
+		"trusted source, run `cerberus setup trust %s`", ErrVerification, ErrSetup, d, d),
 		ProblemSetupUntrusted, "digest", d.String(), "kind", string(kind))
 }
 
@@ -148,8 +148,8 @@ func allowed(v opening.Verifier, development bool) error {
 	if v.Kind() != opening.SetupDevelopment || development {
 		return nil
 	}
-	return explain(fmt.Errorf("%w: %w: %s is a development setup: whoever made it can forge "+
-		"attestations; to try things out, repeat with --allow-development-setup", ErrVerification,
+	return explain(fmt.Errorf("%w: %w: %s is a development setup: its creator can forge "+
+		"attestations; to try things out, retry with --allow-development-setup", ErrVerification,
 		ErrSetup, v.Digest()),
 		ProblemDevelopmentSetup, "digest", v.Digest().String(), "kind", string(v.Kind()))
 }
@@ -178,7 +178,7 @@ func (c *Client) findSetup(d abi.Digest, sources []Source) (opening.Verifier, er
 		return v, nil
 	}
 	return nil, fmt.Errorf("%w: the verifying key of setup %s is neither in the client's store, nor "+
-		"beside the bundle, nor in a --with folder", ErrMissing, d)
+		"beside the bundle, nor in a --with directory", ErrMissing, d)
 }
 
 func (c *Client) pinTrust(d abi.Digest) error {

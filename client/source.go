@@ -88,7 +88,7 @@ func (c *Client) held(d abi.Digest, limit int64) ([]byte, error) {
 		return nil, err
 	}
 	if int64(len(data)) > limit || !abi.SumDigest(data).Equal(d) {
-		return nil, fmt.Errorf("%s in the cache is damaged: %w", d.Short(), fs.ErrNotExist)
+		return nil, fmt.Errorf("%s in the cache is corrupt: %w", d.Short(), fs.ErrNotExist)
 	}
 	return data, nil
 }
@@ -107,7 +107,7 @@ func (c *Client) find(d abi.Digest, limit int64, sources []Source) ([]byte, erro
 		}
 	}
 	return nil, fmt.Errorf("%w: %s is neither in the client's store, nor beside the bundle, nor in a "+
-		"--with folder", ErrMissing, d)
+		"--with directory", ErrMissing, d)
 }
 
 // findKeySet looks for an encoded key set, among those that this client made first.

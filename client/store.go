@@ -12,8 +12,8 @@ import (
 	"sync"
 )
 
-// Store keeps what a client remembers: its identity and secret keys, pins, and caches that
-// it can make again. Names are slash-separated relative paths. Methods are safe for
+// Store holds a client's persistent state: its identity and secret keys, pins, and caches that
+// it can rebuild. Names are slash-separated relative paths. Methods are safe for
 // concurrent use within a process.
 type Store interface {
 	// Read returns the content of name, or an error that wraps fs.ErrNotExist.
@@ -25,7 +25,7 @@ type Store interface {
 	Create(name string, data []byte) error
 	// Remove deletes name; a name that is not there is no error.
 	Remove(name string) error
-	// List returns the names below the folder prefix, sorted.
+	// List returns the names below the directory prefix, sorted.
 	List(prefix string) ([]string, error)
 }
 
@@ -35,13 +35,13 @@ const (
 	tmpPrefix = ".tmp-"
 )
 
-// DirStore is a Store in a folder: files of mode 0600 in folders of mode 0700.
+// DirStore is a Store in a directory: files of mode 0600 in directories of mode 0700.
 type DirStore struct {
 	root string
 }
 
-// NewDirStore opens the folder, making it if needed. A folder that others can write to is
-// refused, since its secret keys could be replaced.
+// NewDirStore opens the directory, creating it if needed. A directory that other users can write
+// to is rejected, since its secret keys could be replaced.
 func NewDirStore(root string) (*DirStore, error) {
 	if err := os.MkdirAll(root, storeDirMode); err != nil {
 		return nil, fmt.Errorf("open client store: %w", err)
@@ -51,23 +51,23 @@ func NewDirStore(root string) (*DirStore, error) {
 		return nil, fmt.Errorf("open client store: %w", err)
 	}
 	if !info.IsDir() {
-		return nil, fmt.Errorf("%w: %s is not a folder", ErrStore, root)
+		return nil, fmt.Errorf("%w: %s is not a directory", ErrStore, root)
 	}
 	if isWorldWritable(info.Mode()) {
-		return nil, fmt.Errorf("%w: others can write to %s: run chmod 700 on it", ErrStore, root)
+		return nil, fmt.Errorf("%w: other users can write to %s: run chmod 700 on it", ErrStore, root)
 	}
 	return &DirStore{root: root}, nil
 }
 
-// Path returns where name lies on disk.
+// Path returns the path of name on disk.
 func (d *DirStore) Path(name string) (string, error) {
 	if !fs.ValidPath(name) || name == "." {
-		return "", fmt.Errorf("%w: %q is no relative path", ErrStore, name)
+		return "", fmt.Errorf("%w: %q is not a relative path", ErrStore, name)
 	}
 	return filepath.Join(d.root, filepath.FromSlash(name)), nil
 }
 
-// Root returns the folder.
+// Root returns the directory.
 func (d *DirStore) Root() string { return d.root }
 
 // Read implements [Store]. A file that others may read or change is refused with
@@ -90,7 +90,7 @@ func (d *DirStore) Read(name string) (_ []byte, err error) {
 		return nil, fmt.Errorf("%w: %s is not a file", ErrStore, path)
 	}
 	if isShared(info.Mode()) {
-		return nil, fmt.Errorf("%w: others can read or change %s: run chmod 600 on it", ErrStore,
+		return nil, fmt.Errorf("%w: other users can read or change %s: run chmod 600 on it", ErrStore,
 			path)
 	}
 	b, err := io.ReadAll(f)
@@ -226,7 +226,7 @@ func (m *MemStore) Read(name string) ([]byte, error) {
 // Write implements [Store].
 func (m *MemStore) Write(name string, data []byte) error {
 	if !fs.ValidPath(name) || name == "." {
-		return fmt.Errorf("%w: %q is no relative path", ErrStore, name)
+		return fmt.Errorf("%w: %q is not a relative path", ErrStore, name)
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -237,7 +237,7 @@ func (m *MemStore) Write(name string, data []byte) error {
 // Create implements [Store].
 func (m *MemStore) Create(name string, data []byte) error {
 	if !fs.ValidPath(name) || name == "." {
-		return fmt.Errorf("%w: %q is no relative path", ErrStore, name)
+		return fmt.Errorf("%w: %q is not a relative path", ErrStore, name)
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -101,7 +101,7 @@ func (b *Brain) submit(
 	s.submitted()
 	task := resp.GetTask()
 	if !bytes.Equal(task.GetId(), id[:]) {
-		return nil, fmt.Errorf("%w: submitted task %s, the node answers with %.32x", ErrVerification, id,
+		return nil, fmt.Errorf("%w: submitted task %s, but the node returned %.32x", ErrVerification, id,
 			task.GetId())
 	}
 	return task, b.client.keepReceipt(b.receipt(s, id))
@@ -232,7 +232,7 @@ func waitOf(t *cerberusv1.Task) string {
 	if wait < time.Second {
 		return ""
 	}
-	return "its proof is there in about " + wait.Round(time.Second).String()
+	return "its proof is expected in about " + wait.Round(time.Second).String()
 }
 
 // fetchOutputs downloads the encrypted outputs, checks their digests and decodes them;

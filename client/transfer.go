@@ -96,7 +96,7 @@ func (c *Client) uploadMissing(
 		return sent, fmt.Errorf("commit upload of %s: %w", digest.Short(), err)
 	}
 	if !bytes.Equal(done.GetDigest(), digest[:]) {
-		return sent, fmt.Errorf("%w: the node committed another digest than %s",
+		return sent, fmt.Errorf("%w: the node committed a digest other than %s",
 			ErrVerification, digest)
 	}
 	return sent, nil
@@ -142,7 +142,7 @@ func (c *Client) downloadTelling(
 			break
 		}
 		if len(part.GetData()) == 0 {
-			return nil, fmt.Errorf("%w: blob %s ends early", ErrVerification, digest.Short())
+			return nil, fmt.Errorf("%w: blob %s is truncated", ErrVerification, digest.Short())
 		}
 	}
 	if err := checkDigest(data, digest); err != nil {

@@ -203,13 +203,13 @@ func sameTask(r *Receipt, st *attest.Statement) error {
 	case !r.Setup.Equal(st.Setup):
 		differs = "setup"
 	case len(r.Outputs) > 0 && !slices.Equal(r.Outputs, digestsOf(st.Outputs)):
-		return fmt.Errorf("%w: %w: the proof is of another result than the one that the answer of task "+
-			"%s was decrypted from: do not rely on that answer, ask again", ErrVerification,
+		return fmt.Errorf("%w: %w: the proof is not for the result that the answer of task %s was "+
+			"decrypted from: do not rely on that answer, ask again", ErrVerification,
 			ErrAttestation, r.Task)
 	default:
 		return nil
 	}
-	return fmt.Errorf("%w: %w: the statement has another %s than the task %s that you submitted",
+	return fmt.Errorf("%w: %w: the statement differs in its %s from the task %s that you submitted",
 		ErrVerification, ErrAttestation, differs, r.Task)
 }
 
@@ -266,8 +266,8 @@ func (c *Client) findModule(
 	}
 	d, err := compile(program, m, model, st.Args, squeeze.Version(st.Squeezer))
 	if errors.Is(err, squeeze.ErrVersion) {
-		return nil, fmt.Errorf("%w: the Plan was made by the compiler %s, and this release has %v: "+
-			"verify the bundle with a release that has it", ErrMissing, st.Squeezer, squeeze.Versions())
+		return nil, fmt.Errorf("%w: the Plan comes from compiler %s, but this release has %v: verify "+
+			"the bundle with a release that has it", ErrMissing, st.Squeezer, squeeze.Versions())
 	}
 	if err != nil {
 		return nil, err

@@ -61,7 +61,7 @@ func (c *Client) until(
 		case now != nil:
 			task, pause, trouble = now, watchPause, nil
 		case err == nil:
-			return nil, fmt.Errorf("%w: the node told nothing of task %x", ErrVerification, id)
+			return nil, fmt.Errorf("%w: the node sent no state for task %x", ErrVerification, id)
 		case !silent(err):
 			return nil, wrapRPC("watch task", err)
 		default:
@@ -111,7 +111,7 @@ func (c *Client) follow(
 		timer.Reset(silenceMax)
 		task := stream.Msg().GetTask()
 		if !bytes.Equal(task.GetId(), id) {
-			err := fmt.Errorf("%w: the node tells of task %.32x instead of %x", ErrVerification,
+			err := fmt.Errorf("%w: the node reported task %.32x instead of %x", ErrVerification,
 				task.GetId(), id)
 			return nil, errors.Join(err, stream.Close())
 		}
@@ -122,7 +122,7 @@ func (c *Client) follow(
 }
 
 // errSilent ends a stream that told nothing for a long time.
-var errSilent = errors.New("the node fell silent")
+var errSilent = errors.New("the node stopped responding")
 
 // silence gives an error that follows from the end of a silent stream its real cause.
 func silence(ctx context.Context, err error) error {

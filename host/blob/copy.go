@@ -100,7 +100,7 @@ func (s *Store) DropRest(d abi.Digest, owner abi.Address) error {
 	}
 	err := s.fs.Remove(filepath.Join(s.damagedDir(), filepath.Base(s.path(d))))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("delete damaged blob: %w", err)
+		return fmt.Errorf("delete corrupt blob: %w", err)
 	}
 	return nil
 }

@@ -6,7 +6,7 @@ var (
 	// ErrUnknown is returned when no blob has the digest.
 	ErrUnknown = errors.New("unknown blob")
 	// ErrDamaged is returned when a blob's bytes on disk no longer have its digest.
-	ErrDamaged = errors.New("damaged blob")
+	ErrDamaged = errors.New("corrupt blob")
 	// ErrDiskFull is returned when a write would leave less than the floor of free bytes,
 	// or when the disk itself is full.
 	ErrDiskFull = errors.New("disk full")

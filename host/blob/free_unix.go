@@ -12,7 +12,7 @@ import (
 func freeBytes(dir string) (int64, error) {
 	var s syscall.Statfs_t
 	if err := syscall.Statfs(dir, &s); err != nil {
-		return 0, fmt.Errorf("ask for free space: %w", err)
+		return 0, fmt.Errorf("get free space: %w", err)
 	}
 	blocks, size := s.Bavail, uint64(s.Bsize)
 	if size != 0 && blocks > math.MaxInt64/size {

@@ -89,7 +89,7 @@ func (d Disk) open(name string, flag int) (File, error) {
 		return nil, err
 	}
 	if !before.Mode().IsRegular() {
-		return nil, fmt.Errorf("%w: %s is no plain file", ErrLayout, filepath.Base(name))
+		return nil, fmt.Errorf("%w: %s is not a regular file", ErrLayout, filepath.Base(name))
 	}
 	f, err := os.OpenFile(name, flag, 0)
 	if err != nil {

@@ -29,7 +29,7 @@ func (s *Store) ReadRange(d abi.Digest, offset int64, limit int) ([]byte, int64,
 	data := make([]byte, min(int64(limit), total-offset))
 	_, err = f.ReadAt(data, offset)
 	if errors.Is(err, io.EOF) {
-		err = fmt.Errorf("%w: %s is shorter than it was", ErrDamaged, d)
+		err = fmt.Errorf("%w: %s is truncated", ErrDamaged, d)
 	}
 	if err := errors.Join(err, f.Close()); err != nil {
 		return nil, 0, fmt.Errorf("read blob: %w", err)
@@ -131,7 +131,8 @@ func (s *Store) quarantine(d abi.Digest) error {
 	s.unlist(d)
 	s.mu.Unlock()
 	path := s.path(d)
-	err := fmt.Errorf("%w: %s; it was moved to damaged, upload it again", ErrDamaged, d)
+	err := fmt.Errorf("%w: %s; it was moved to the directory \"damaged\", upload it again",
+		ErrDamaged, d)
 	if moved := s.fs.Rename(path, filepath.Join(s.damagedDir(), filepath.Base(path))); moved != nil &&
 		!errors.Is(moved, fs.ErrNotExist) {
 		return errors.Join(err, moved)

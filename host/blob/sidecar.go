@@ -107,7 +107,7 @@ func parseSidecar(b []byte) (Upload, []abi.Digest, error) {
 		Posted: string(b[:len(sidecarMagic)]) == sidecarMagic,
 	}
 	if u.Bytes < 1 || u.Bytes > BytesMax || !bytes.Equal(b[:sidecarHeaderBytes], u.header()) {
-		return Upload{}, nil, fmt.Errorf("%w: a sidecar with a damaged header", ErrLayout)
+		return Upload{}, nil, fmt.Errorf("%w: a sidecar with a corrupt header", ErrLayout)
 	}
 	rest := b[sidecarHeaderBytes:]
 	if len(rest) != u.chunks()*abi.DigestBytes {

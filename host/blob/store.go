@@ -35,7 +35,7 @@ const (
 	UploadAgeDefault = 24 * time.Hour
 )
 
-// Config is what a [Store] is made of. Dir and Now are required; zero limits take their
+// Config configures a [Store]. Dir and Now are required; zero limits take their
 // defaults, and zero bytes mean "no such limit".
 type Config struct {
 	// Dir is the store's own directory; it is made if it is missing.
@@ -107,13 +107,13 @@ func Open(cfg Config) (*Store, error) {
 	}
 	for _, dir := range []string{s.blobDir(), s.uploadDir(), s.damagedDir()} {
 		if err := s.fs.MkdirAll(dir); err != nil {
-			return nil, fmt.Errorf("make blob store: %w", err)
+			return nil, fmt.Errorf("create blob store: %w", err)
 		}
 	}
 	// A blob is as durable as the names of the directories above it.
 	for _, dir := range []string{cfg.Dir, filepath.Dir(cfg.Dir)} {
 		if err := s.fs.SyncDir(dir); err != nil {
-			return nil, fmt.Errorf("make blob store: %w", err)
+			return nil, fmt.Errorf("create blob store: %w", err)
 		}
 	}
 	if err := s.loadBlobs(); err != nil {
@@ -274,7 +274,7 @@ func (s *Store) admit(bytes int64) error {
 		return err
 	}
 	if free-s.cfg.FloorBytes-bytes < s.missing() {
-		return fmt.Errorf("%w: %d bytes are free, %d must stay so", ErrDiskFull, free,
+		return fmt.Errorf("%w: %d bytes are free, and %d must stay free", ErrDiskFull, free,
 			s.cfg.FloorBytes)
 	}
 	return nil

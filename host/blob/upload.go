@@ -112,7 +112,7 @@ func (s *Store) Start(u Upload, ownerBytes, ownerBytesMax int64) (Progress, erro
 		return Progress{ID: id, ChunkBytes: int(up.chunkMax())}, nil
 	}
 	if up.done {
-		return Progress{}, fmt.Errorf("%w: it ended meanwhile", ErrUpload)
+		return Progress{}, fmt.Errorf("%w: it was committed or dropped concurrently", ErrUpload)
 	}
 	if err := s.recheck(up); err != nil {
 		return Progress{}, err
@@ -188,7 +188,7 @@ func (s *Store) PutChunk(
 		return err
 	}
 	if abi.SumDigest(data) != digest {
-		return fmt.Errorf("%w: chunk %d does not have its digest", ErrChunk, index)
+		return fmt.Errorf("%w: chunk %d does not match its digest", ErrChunk, index)
 	}
 	return s.putChunk(u, index, data, digest)
 }
@@ -214,7 +214,7 @@ func (s *Store) putChunk(u *upload, index int, data []byte, digest abi.Digest) e
 		return nil
 	}
 	if u.done {
-		return fmt.Errorf("%w: it ended meanwhile", ErrUpload)
+		return fmt.Errorf("%w: it was committed or dropped concurrently", ErrUpload)
 	}
 	if u.chunks[index] == digest && u.trusted {
 		return nil
@@ -245,7 +245,7 @@ func (s *Store) admitChunk(n int) error {
 		return err
 	}
 	if free-s.cfg.FloorBytes < int64(n) {
-		return fmt.Errorf("%w: %d bytes are free, %d must stay so", ErrDiskFull, free,
+		return fmt.Errorf("%w: %d bytes are free, and %d must stay free", ErrDiskFull, free,
 			s.cfg.FloorBytes)
 	}
 	return nil
@@ -352,13 +352,13 @@ func (s *Store) Finish(id UploadID, owner abi.Address, matched func()) (Upload, 
 		return u.Upload, nil
 	}
 	if u.done {
-		return Upload{}, fmt.Errorf("%w: it ended meanwhile", ErrUpload)
+		return Upload{}, fmt.Errorf("%w: it was committed or dropped concurrently", ErrUpload)
 	}
 	if err := s.recheck(u); err != nil {
 		return Upload{}, err
 	}
 	if missing := u.missingRanges(); len(missing) > 0 {
-		return Upload{}, fmt.Errorf("%w: chunks %d to %d and maybe others are missing",
+		return Upload{}, fmt.Errorf("%w: at least chunks %d to %d are missing",
 			ErrIncomplete, missing[0].First, missing[0].End-1)
 	}
 	if err := s.finish(u, matched); err != nil {
@@ -404,7 +404,7 @@ func (s *Store) publish(f File, name string, d abi.Digest, bytes int64) error {
 		return err
 	}
 	if err := s.fs.Rename(name, s.path(d)); err != nil {
-		return writeError("name blob", err)
+		return writeError("rename blob", err)
 	}
 	if err := s.fs.SyncDir(s.shard(d)); err != nil {
 		return s.fail("sync directory", err)
@@ -427,7 +427,7 @@ func (s *Store) makeShard(d abi.Digest) error {
 		return nil
 	}
 	if err := s.fs.MkdirAll(s.shard(d)); err != nil {
-		return writeError("make directory", err)
+		return writeError("create directory", err)
 	}
 	if err := s.fs.SyncDir(s.blobDir()); err != nil {
 		return s.fail("sync directory", err)
@@ -534,7 +534,7 @@ func (s *Store) loadUpload(base string, f fs.DirEntry) error {
 	}
 	id := up.ID()
 	if hex.EncodeToString(id[:]) != base {
-		return fmt.Errorf("%w: a sidecar under another name", ErrLayout)
+		return fmt.Errorf("%w: a sidecar whose name does not match its upload", ErrLayout)
 	}
 	u := &upload{Upload: up, id: id, chunks: chunks, touched: info.ModTime()}
 	for i, d := range chunks {

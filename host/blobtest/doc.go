@@ -1,17 +1,13 @@
-// Package blobtest is a disk in memory for tests of what the node keeps in files.
+// Package blobtest provides an in-memory file system for crash tests of a node's storage.
 //
-// A [Disk] is the FS of host/blob. It knows what is on stable storage and what is not:
-// [Disk.Kill] ends the process that uses it, and everything written survives;
-// [Disk.PowerLoss] keeps what was synced, and of the rest whatever a real disk might have
-// written: any prefix of the changes of names, any pages of the files. [Disk.DieAfter] lets
-// either happen after a numbered change, so that a test can try every one.
+// A [Disk] implements the FS interface of host/blob and tracks which data is on stable storage.
+// [Disk.Kill] simulates a process crash, which all written data survives. [Disk.PowerLoss]
+// preserves synced data and, of the rest, anything that a real disk might have written: any prefix
+// of the directory operations and any pages of the files. [Disk.DieAfter] triggers either after a
+// given number of operations, so that a test can try every crash point.
 //
 // # Caveats
 //
-// Names change in the order in which they were changed, as on a journaling file system. A
-// renamed file is never under both names, or under neither.
-//
-// # What it is not
-//
-// It is not fast, and has no links, owners or permissions.
+// Directory operations persist in order, as on a journaling file system. A rename is atomic: the
+// file has exactly one of its two names. A Disk is slow, and has no links, owners or permissions.
 package blobtest

@@ -66,7 +66,7 @@ func moduleDir(root string, m *admit.Module) cacheDir {
 func newStage(root string) (cacheDir, error) {
 	dir, err := os.MkdirTemp(root, stagePattern)
 	if err != nil {
-		return "", fmt.Errorf("make directory for compiled code: %w", err)
+		return "", fmt.Errorf("create directory for compiled code: %w", err)
 	}
 	if root != "" {
 		sweepStages(root, dir)
@@ -94,7 +94,7 @@ func sweepStages(root, made string) {
 func (d cacheDir) sub(name string) (cacheDir, error) {
 	path := filepath.Join(string(d), name)
 	if err := os.Mkdir(path, cacheDirMode); err != nil {
-		return "", fmt.Errorf("make directory for compiled code: %w", err)
+		return "", fmt.Errorf("create directory for compiled code: %w", err)
 	}
 	return cacheDir(path), nil
 }

@@ -23,7 +23,7 @@ const DefaultCompileTimeout = 2 * time.Minute
 const childExitDelay = time.Second
 
 // errNoCompiler is the end of a child that has no compiler for this processor.
-var errNoCompiler = errors.New("there is no compiler for this processor")
+var errNoCompiler = errors.New("there is no compiler for this CPU")
 
 // compileChild compiles a module in a child process and returns its native code. An error
 // that wraps ErrCompile refuses the module; others are about this machine.
@@ -87,15 +87,15 @@ func (r *Runtime) childEnd(ctx context.Context, err error, last *lastWords) erro
 	}
 	switch exit.ExitCode() {
 	case childRefused:
-		return fmt.Errorf("%w: it is not valid", ErrCompile)
+		return fmt.Errorf("%w: it is invalid", ErrCompile)
 	case childFailed:
-		return errors.New("compile in a process: it could not read the module, write the code " +
-			"or limit itself: is the disk full?")
+		return errors.New("compile in a process: it could not read the module, write the code or set " +
+			"its limits: is the disk full?")
 	case childNoCode:
 		return errNoCompiler
 	}
 	if outOfTime(exit.ProcessState) {
-		return fmt.Errorf("%w: %w: it takes more than %d seconds of processor time", ErrCompile,
+		return fmt.Errorf("%w: %w: it takes more than %d seconds of CPU time", ErrCompile,
 			ErrCompileLimit, CompileCPUSeconds*slowdown)
 	}
 	if last.outOfMemory() {

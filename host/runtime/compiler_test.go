@@ -310,7 +310,7 @@ func TestChildren(t *testing.T) {
 			if testing.Short() {
 				continue
 			}
-			want, text = runtime.ErrCompileLimit, "processor time"
+			want, text = runtime.ErrCompileLimit, "CPU time"
 		case "child-memory":
 			want, text = runtime.ErrCompileLimit, "memory"
 		case "child-panic":

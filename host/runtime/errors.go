@@ -14,17 +14,17 @@ var (
 	// memory than a module may.
 	ErrCompileLimit = errors.New("compiling it reached a limit")
 	// ErrCompileCrash is returned, with ErrCompile, when the process that compiled a module
-	// died of it, or left what is not compiled code.
-	ErrCompileCrash = errors.New("the compiler broke on it")
-	// ErrBusy is returned when the machine had no processor time left to compile a module; that
+	// crashed or wrote invalid output.
+	ErrCompileCrash = errors.New("the compiler crashed")
+	// ErrBusy is returned when the machine had no CPU time left to compile a module; that
 	// says nothing about the module.
 	ErrBusy = errors.New("the machine is too busy to compile")
 	// ErrGas is returned when a run needs more gas than it may use. That does not depend on
 	// the machine: it happens everywhere or nowhere.
-	ErrGas = errors.New("the module's gas is used up")
+	ErrGas = errors.New("the module ran out of gas")
 	// ErrDepth is returned when a run nested more calls than it may. That does not depend on
 	// the machine either.
-	ErrDepth = errors.New("the module's calls are nested too deep")
+	ErrDepth = errors.New("the module's calls are nested too deeply")
 	// ErrTrap is returned when the guest trapped: an unreachable operator, an access outside
 	// its memory, a division by zero.
 	ErrTrap = errors.New("the module trapped")

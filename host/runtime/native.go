@@ -24,15 +24,15 @@ const (
 )
 
 var (
-	errNotPlain = errors.New("not a plain file, or too large")
-	errNative   = errors.New("what the compiler left is not native code of the module")
+	errNotPlain = errors.New("not a regular file, or too large")
+	errNative   = errors.New("the compiler's output is not native code for the module")
 )
 
 // collect reads the one file that a compiler has left. What is there may be anything: links
 // are not followed out of the directory, and nothing but a plain file is opened.
 func collect(dir string) (*native, error) {
 	if info, err := os.Lstat(dir); err != nil || !info.IsDir() {
-		return nil, fmt.Errorf("%w: its directory is gone", errNative)
+		return nil, fmt.Errorf("%w: its directory is missing", errNative)
 	}
 	root, err := os.OpenRoot(dir)
 	if err != nil {
@@ -45,7 +45,7 @@ func collect(dir string) (*native, error) {
 		return nil, err
 	}
 	if !folder.IsDir() {
-		return nil, fmt.Errorf("%w: there is a file instead of a folder", errNative)
+		return nil, fmt.Errorf("%w: found a file instead of a directory", errNative)
 	}
 	file, err := onlyEntry(files, folder.Name())
 	if err != nil {
@@ -53,7 +53,7 @@ func collect(dir string) (*native, error) {
 	}
 	n := &native{path: path.Join(folder.Name(), file.Name())}
 	if ok, err := path.Match(nativePattern, n.path); err != nil || !ok {
-		return nil, fmt.Errorf("%w: its name is not", errNative)
+		return nil, fmt.Errorf("%w: unexpected file name", errNative)
 	}
 	n.content, err = readPlain(files, n.path)
 	return n, err
@@ -72,7 +72,7 @@ func onlyEntry(files fs.FS, folder string) (fs.DirEntry, error) {
 	}
 	entries, err := list.ReadDir(2)
 	if err != nil || len(entries) != 1 {
-		return nil, fmt.Errorf("%w: there is not one file", errNative)
+		return nil, fmt.Errorf("%w: expected exactly one file", errNative)
 	}
 	return entries[0], nil
 }
@@ -112,32 +112,32 @@ func (n *native) check(code []byte) error {
 	rest, ok := n.content, len(n.content) > len(nativeMagic) &&
 		string(n.content[:len(nativeMagic)]) == nativeMagic
 	if !ok {
-		return fmt.Errorf("%w: its first bytes are not", errNative)
+		return fmt.Errorf("%w: invalid magic number", errNative)
 	}
 	rest = rest[len(nativeMagic):]
 	version := 1 + int(rest[0])
 	if len(rest) < version+4 || uint64(binary.LittleEndian.Uint32(rest[version:])) != functions {
-		return fmt.Errorf("%w: it has another number of functions", errNative)
+		return fmt.Errorf("%w: wrong number of functions", errNative)
 	}
 	rest = rest[version+4:]
 	if uint64(len(rest)) < 8*(functions+1) {
-		return fmt.Errorf("%w: it is cut short", errNative)
+		return fmt.Errorf("%w: it is truncated", errNative)
 	}
 	offsets, rest := rest[:8*functions], rest[8*functions:]
 	const tailBytes = 4 + 1 + 4
 	bytes, rest := binary.LittleEndian.Uint64(rest), rest[8:]
 	if uint64(len(rest)) < tailBytes || bytes != uint64(len(rest)-tailBytes) {
-		return fmt.Errorf("%w: it has another length than it says", errNative)
+		return fmt.Errorf("%w: its length differs from the declared one", errNative)
 	}
 	for last := uint64(0); len(offsets) > 0; offsets = offsets[8:] {
 		offset := binary.LittleEndian.Uint64(offsets)
 		if offset < last || offset >= bytes {
-			return fmt.Errorf("%w: a function lies outside", errNative)
+			return fmt.Errorf("%w: a function offset is out of range", errNative)
 		}
 		last = offset
 	}
 	if tail := rest[bytes+4:]; string(tail) != "\x00\x00\x00\x00\x00" {
-		return fmt.Errorf("%w: it has parts that no module here has", errNative)
+		return fmt.Errorf("%w: it has unexpected sections", errNative)
 	}
 	return nil
 }

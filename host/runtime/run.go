@@ -233,7 +233,7 @@ func (c *call) outcome(trap error) error {
 		return err
 	}
 	if c.deep {
-		return fmt.Errorf("%w: let it recurse less, or keep its own stack", ErrDepth)
+		return fmt.Errorf("%w: reduce recursion, or use an explicit stack", ErrDepth)
 	}
 	if trap != nil {
 		// What follows the first line is a trace of indices, which says nothing here.

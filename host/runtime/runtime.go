@@ -57,7 +57,7 @@ type Config struct {
 	PoolBytesMax int64
 	// Interpreter does without native code: a run takes three times as long if it mostly
 	// sets up, a hundred times in a tight loop. Where the compiler has no support for the
-	// processor, this is so anyway.
+	// CPU, the interpreter is always used.
 	Interpreter bool
 	// Observe, if set, is called after every run, from the goroutine that ran it.
 	Observe func(Report)
@@ -100,7 +100,7 @@ type Runtime struct {
 	itself bool
 }
 
-// New makes a Runtime. It touches nothing but the cache directory.
+// New creates a Runtime. It touches nothing but the cache directory.
 func New(_ context.Context, c Config) (*Runtime, error) {
 	if c.MemoryPages == 0 {
 		c.MemoryPages = abi.MemoryPagesMax

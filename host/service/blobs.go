@@ -99,7 +99,7 @@ func (b *Blobs) inRegions(v *state.View, regions []string) error {
 	if state.InRegions(regions, self.Region) {
 		return nil
 	}
-	return api.Refuse(api.WrongRegion, "regions", "this node stands in %q", self.Region)
+	return api.Refuse(api.WrongRegion, "regions", "this node is in region %q", self.Region)
 }
 
 // uploader is the role that may upload a kind.
