@@ -157,7 +157,7 @@ linters:
           msg: take the clock as a parameter
         - pattern: ^time\.Sleep$
           msg: wait for the event itself, with a context
-        - pattern: ^rand\.(N|Int|Uint|Float|Norm|Exp|Perm|Shuffle)\w*$
+        - pattern: ^rand\.(N|(Int|Uint|Float|Norm|Exp)\w*|Perm|Shuffle)$
           pkg: ^math/rand/v2$
           msg: the global source is not reproducible; use rand.New with a fixed seed
         - pattern: ^flag\.Bool$
@@ -271,6 +271,11 @@ linters:
         linters:
           - forbidigo
         text: clock as a parameter
+      # These functions only return a table, which has no control flow to keep in view.
+      - linters:
+          - funlen
+        text: "'(operators|invalids|primeSets|programs|sizeRefusals|Settings|rules|tasks|network)'"
+        source: '^func \w+\(.*\) (\[\]|map\[)'
       # Wrapping makes these lines worse: a long string, a URL, a table in a comment or a test.
       - linters:
           - lll
@@ -278,7 +283,7 @@ linters:
       - path: _test\.go$
         linters:
           - lll
-        source: '^\s*[{"].{0,117}\},$'
+        source: '^\s*[{"].{0,117}[}`)],$|^\w+ by='
       # A message to a terminal that is gone has no remedy.
       - path: ^cmd/
         linters:
@@ -306,9 +311,8 @@ linters:
           - gosec
         text: G118
       # A kernel panics before assembly can touch a vector of the wrong length, and the engine
-      # recovers. The pool rethrows a worker's panic. A panic is wazero's only way to stop a guest
-      # from a host function.
-      - path: ^(fhe/native/kernel/prime|internal/cores/pool|host/runtime/bind)\.go$
+      # recovers. The pool rethrows a worker's panic.
+      - path: ^(fhe/native/kernel/prime|internal/cores/pool)\.go$
         linters:
           - forbidigo
         text: panic

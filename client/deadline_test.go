@@ -8,7 +8,7 @@ import (
 
 // manualDeadline is a context whose deadline passes when a test says so.
 type manualDeadline struct {
-	context.Context //nolint:containedctx // it is a context
+	context.Context
 
 	done chan struct{}
 }

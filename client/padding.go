@@ -69,9 +69,9 @@ func (c *Client) advancePadding(name string, level int) {
 	c.paddingMu.Lock()
 	defer c.paddingMu.Unlock()
 	old := c.loadPadding(name)
-	switch next := max(old-1, padding(min(level, paddingLevelMax)*paddingDecay)); {
-	case next == old:
-	case next == 0:
+	switch next := max(old-1, padding(min(level, paddingLevelMax)*paddingDecay)); next {
+	case old:
+	case 0:
 		_ = c.store.Remove(name)
 	default:
 		_ = c.store.Write(name, strconv.AppendInt(nil, int64(next), 10))

@@ -44,7 +44,7 @@ func importedText(t *testing.T) []byte {
 // costlyRequests returns requests of the greatest length that are unlike those of the calibration.
 func costlyRequests(t *testing.T, b *Brain, args abi.Args) (list [][]byte) {
 	t.Helper()
-	for _, word := range []string{"a ", "A", "not good ", "!?", "Ä ", "É", "最", "𐐀", "255 "} {
+	for _, word := range []string{"a ", "A", "not good ", "!?", "Ä ", "É", "\u6700", "𐐀", "255 "} {
 		doc, err := longRequest(b.manifest, b.texts, args, func(n int) string {
 			return strings.Repeat(word, n/len(word))
 		})

@@ -117,8 +117,8 @@ func newPurseView(p *cerberusv1.Purse) *purseView {
 	}
 	for _, b := range p.GetBonds() {
 		v.Bonds = append(v.Bonds, bondView{
-			billing.AddressText(b.GetNode()), billing.QuantityOf(b.GetAmount()), billing.QuantityOf(b.GetNeeded()),
-			billing.TimeText(b.GetBarredUntilMs()),
+			billing.AddressText(b.GetNode()), billing.QuantityOf(b.GetAmount()),
+			billing.QuantityOf(b.GetNeeded()), billing.TimeText(b.GetBarredUntilMs()),
 		})
 	}
 	return v

@@ -117,13 +117,15 @@ type receiptView struct {
 
 func newReceiptView(r *cerberusv1.Receipt) *receiptView {
 	v := &receiptView{
-		Number: r.GetNumber(), Kind: billing.KindWord(r.GetKind()), Asked: billing.TimeText(r.GetAskedMs()),
-		Ended: billing.TimeText(r.GetEndedMs()), Brain: r.GetBrain(), Node: billing.AddressText(r.GetNode()),
+		Number: r.GetNumber(), Kind: billing.KindWord(r.GetKind()),
+		Asked: billing.TimeText(r.GetAskedMs()), Ended: billing.TimeText(r.GetEndedMs()),
+		Brain: r.GetBrain(), Node: billing.AddressText(r.GetNode()),
 		Done: r.GetDone(), Proven: r.GetProven(), Refund: billing.RefundWord(r.GetRefund()),
 		Work:   r.GetWork(),
 		Amount: billing.QuantityOf(r.GetAmount()), ToMiner: billing.QuantityOf(r.GetToMiner()),
-		ToValidators: billing.QuantityOf(r.GetToValidators()), ToOwner: billing.QuantityOf(r.GetToOwner()),
-		ToFund: billing.QuantityOf(r.GetToFund()), Client: billing.AddressText(r.GetClient()),
+		ToValidators: billing.QuantityOf(r.GetToValidators()),
+		ToOwner:      billing.QuantityOf(r.GetToOwner()),
+		ToFund:       billing.QuantityOf(r.GetToFund()), Client: billing.AddressText(r.GetClient()),
 		Payer: billing.AddressText(r.GetPayer()), Payee: billing.AddressText(r.GetPayee()),
 		Owner: billing.AddressText(r.GetOwner()), Note: r.GetNote(), Erased: r.GetErased(),
 		refund: r.GetRefund(),

@@ -16,7 +16,7 @@ contents of the directory:
   Go      A main package with go.mod and manifest.json, as "cerberus brain new"
           creates. Needs the go command, but no network.
   Rust    A Cargo.toml. Needs cargo with the target wasm32-unknown-unknown.
-  C       C source files. Needs clang with lld.
+  C       Files named *.c. Needs clang with lld.
   Recipe  A recipe.txt, as "cerberus brain import" creates. Needs no compiler.
 
 A recipe is embedded in a guest module that ships with cerberus. If report.json

@@ -32,7 +32,8 @@ func newBrainNew(g *globals) *cobra.Command {
 				return g.printJSON(map[string]string{"folder": args[0]})
 			}
 			code := map[toolchain.Language]string{
-				toolchain.Go: "main.go, its test", toolchain.Rust: "src/lib.rs, Cargo.toml", toolchain.C: "main.c, its test",
+				toolchain.Go: "main.go, its test", toolchain.Rust: "src/lib.rs, Cargo.toml",
+				toolchain.C: "main.c, its test",
 			}
 			name := filepath.Base(args[0])
 			return g.printf("%s has %s, manifest.json and model.bin\nnext:  cerberus brain build %s\n"+

@@ -30,6 +30,7 @@ To add a node, an admin creates a token for it, and the new machine joins:
   cerberus cluster token FILE
   cerberus node --join A:7411 --token-file FILE …`
 
+//nolint:gosec // help text, not a token
 const tokenLong = `Token writes a secret join token to FILE.
 
 By default the token admits one node, once, within --life, and creating it

@@ -17,7 +17,7 @@ import (
 )
 
 // TestReleasedReceipts checks that the receipts stored by 43a815d match its export and verify. The
-// node's and the client's clocks are set to the day after the archive, so the receipts never expire.
+// node's and the client's clocks are set to the day after the archive, so nothing expires.
 func TestReleasedReceipts(t *testing.T) {
 	dir := t.TempDir()
 	if err := fixtures.Unpack("43a815d", dir); err != nil {
@@ -29,8 +29,10 @@ func TestReleasedReceipts(t *testing.T) {
 		t.Fatal(err)
 	}
 	type row struct {
-		Receipt, Work uint64
-		Task, Price   string
+		Receipt uint64 `json:"receipt"`
+		Work    uint64 `json:"work"`
+		Task    string `json:"task"`
+		Price   string `json:"price"`
 	}
 	var rows []row
 	if err := json.Unmarshal(export, &rows); err != nil || len(rows) != 9 {

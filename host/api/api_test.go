@@ -380,7 +380,7 @@ func TestReasonsAreComplete(t *testing.T) {
 	}
 }
 
-// TestReleasedReasonsStay: programs read the words, and people the texts that go with them.
+// TestReleasedReasonsStay checks the reasons and codes that released programs match on.
 func TestReleasedReasonsStay(t *testing.T) {
 	released, err := os.ReadFile("testdata/reasons.txt")
 	if err != nil {
@@ -388,11 +388,11 @@ func TestReleasedReasonsStay(t *testing.T) {
 	}
 	have := map[string]bool{}
 	for _, r := range api.Reasons() {
-		have[strings.Join([]string{string(r.Reason), r.Code.String(), r.Meaning, r.Fix}, "\t")] = true
+		have[string(r.Reason)+"\t"+r.Code.String()] = true
 	}
 	for line := range strings.Lines(string(released)) {
 		if line = strings.TrimSuffix(line, "\n"); !have[line] {
-			t.Errorf("no reason has this word, code, meaning and fix any more: %s", line)
+			t.Errorf("this reason is gone or has another code: %s", line)
 		}
 	}
 }

@@ -11,7 +11,7 @@ var (
 	ErrVersioned = errors.New("the bucket retains versions of deleted objects")
 	// ErrSoftDelete is returned for a store that keeps what is deleted unless it is told otherwise,
 	// and does not say so to who asks as S3 does.
-	ErrSoftDelete = errors.New("Google Cloud Storage retains deleted objects for 7 days by default")
+	ErrSoftDelete = errors.New("by default, Google Cloud Storage retains deleted objects for 7 days")
 	// ErrBucket is returned when the store does not do what it was asked.
 	ErrBucket = errors.New("bucket request failed")
 )

@@ -122,8 +122,9 @@ func TestWhatIsLeftOutIsNamed(t *testing.T) {
 	want := map[string]string{
 		"b.txt": "the same as a.txt", "empty.md": "larger than 64 MiB", "scan.PDF": "cannot be read yet",
 		"photo.txt": "PNG", "old.txt": "Windows-1252", "table.csv": "only .md", "bad.go": "read Go",
-		"file.txt": "out of the directory", "folder": "out of the directory", "up.txt": "out of the directory",
-		"nowhere.txt": "nowhere", "void.txt": "no text", "void2.txt": "no text",
+		"file.txt": "out of the directory", "folder": "out of the directory",
+		"up.txt":      "out of the directory",
+		"nowhere.txt": "broken link", "void.txt": "no text", "void2.txt": "no text",
 	}
 	for _, u := range found.Unread {
 		if says, ok := want[u.File]; !ok || !strings.Contains(u.Reason, says) {

@@ -7,9 +7,9 @@ import (
 	"github.com/cerberus-host/cerberus/internal/level"
 )
 
-// A module may have several Plans for the same arguments, one of each version of the compiler that
-// makes another: from [level.MultiplePlans] on, and at most PlansMax. Those of the oldest version come
-// first, as clients from before there were several look at no other.
+// At [level.MultiplePlans] and above, a module may have up to PlansMax Plans for the same
+// arguments, one per compiler version that produces a different Plan. Those of the oldest version
+// come first, because older clients read only the first.
 const (
 	// PlansMax bounds the Plans of a module for the same public arguments.
 	PlansMax = 4

@@ -47,7 +47,8 @@ about.json in the same directory.
 
 - A negative result is a negated error code. A non-negative i64 result is a handle.
 - A parameter whose name ends in ` + "`_ptr`" + ` is an offset into the module's memory. The next
-  parameter limits the length read or written, except for ` + "`out_ptr`" + `, which receives one f64.
+  parameter limits the length read or written, except for ` + "`out_ptr`" + `,
+  which receives one f64.
 - Reads follow (buf_ptr, buf_cap) -> full length: the host writes as much as fits, and a caller
   whose buffer was too small retries with the returned length.
 - Arrays of f64 and i64 are little-endian, eight bytes per element, at any alignment.

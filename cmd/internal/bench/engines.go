@@ -96,7 +96,9 @@ func (l *contest) run(
 	ctx context.Context, count int, pool *cores.Pool, f *benchfile.Comparison,
 ) error {
 	for _, path := range kernel.Paths() {
-		c := &contender{path: path, cores: count, pool: pool, clock: estimate.WallClock(), budget: l.budget}
+		c := &contender{
+			path: path, cores: count, pool: pool, clock: estimate.WallClock(), budget: l.budget,
+		}
 		if c.reference = estimate.CPUTime; estimate.CPUTime() == 0 {
 			c.reference = c.clock
 		}

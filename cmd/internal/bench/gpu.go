@@ -125,7 +125,9 @@ func measureGPUOperation(ctx context.Context, o known.Operation, gpu, alone fhe.
 	return nil
 }
 
-func gpuRow(op string, p *fhe.Params, ours, theirs time.Duration, asked string) benchfile.Operation {
+func gpuRow(
+	op string, p *fhe.Params, ours, theirs time.Duration, asked string,
+) benchfile.Operation {
 	return benchfile.Operation{
 		Op: op, LogN: p.LogN(), Limbs: p.QCount(), Special: p.PCount(), Engine: cuda.Name, Cores: 1,
 		NS: float64(ours.Nanoseconds()), ReferenceNS: float64(theirs.Nanoseconds()),

@@ -46,7 +46,9 @@ func measureImport(ctx context.Context, b *bench, f *benchfile.Imports) error {
 }
 
 // importModel makes a Brain of one model, and measures a run of its Plan.
-func (b *bench) importModel(ctx context.Context, runs *estimate.Runs, file string) (benchfile.Import, error) {
+func (b *bench) importModel(
+	ctx context.Context, runs *estimate.Runs, file string,
+) (benchfile.Import, error) {
 	dir := filepath.Dir(file)
 	row := benchfile.Import{Model: filepath.Base(dir)}
 	var (

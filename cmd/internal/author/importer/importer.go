@@ -302,7 +302,9 @@ func (d *draft) write(ctx context.Context, o Options) (*Report, error) {
 		return nil, err
 	}
 	o.Progress("building")
-	built, err := toolchain.Build(ctx, toolchain.BuildOptions{Dir: dir, Out: o.Out, Compiler: o.Compiler})
+	built, err := toolchain.Build(ctx, toolchain.BuildOptions{
+		Dir: dir, Out: o.Out, Compiler: o.Compiler,
+	})
 	if err != nil {
 		return nil, err
 	}

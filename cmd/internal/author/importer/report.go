@@ -225,8 +225,10 @@ func (j *judge) plausible() error {
 		"with --columns"
 	if j.labels == nil {
 		if q < 0 {
-			return Problem{"the original model is less accurate than predicting the mean of the targets",
-				order}
+			return Problem{
+				"the original model is less accurate than predicting the mean of the targets",
+				order,
+			}
 		}
 		return nil
 	}

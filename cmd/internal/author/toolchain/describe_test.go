@@ -30,10 +30,12 @@ func TestDescribe(t *testing.T) {
   request  features: numbers for eye pressure; for heart age, sex
   answers  low, high
 ` + fmt.Sprintf(example, `1,"sex":1`)},
-		{`{"about":1,"languages":{"de":{"title":"Risiko","not_for":"Nicht für Pferde.","inputs":{
+		{
+			`{"about":1,"languages":{"de":{"title":"Risiko","not_for":"Nicht für Pferde.","inputs":{
 			"exam":{"label":"Organ","values":{"eye":"Auge"}},
 			"age":{"label":"Alter","unit":"Jahre","min":18,"max":120,"help":"Geschätzt genügt."},
-			"sex":{"values":{"10":"andere","2":"weiblich"}}},"labels":{"high":"hoch"}}}}`, `risk 1.0.0: Risiko
+			"sex":{"values":{"10":"andere","2":"weiblich"}}},"labels":{"high":"hoch"}}}}`,
+			`risk 1.0.0: Risiko
   about    Tests.
   limits   Nicht für Pferde.
   request  exam: enum of heart, eye, PUBLIC: it leaves the client's machine in clear
@@ -45,7 +47,8 @@ func TestDescribe(t *testing.T) {
              age  Alter (18 to 120 Jahre); Geschätzt genügt.
              sex  2 = weiblich, 10 = andere
   answers  low, high (hoch)
-` + fmt.Sprintf(example, `46,"sex":2`) + "  texts    de\n"},
+` + fmt.Sprintf(example, `46,"sex":2`) + "  texts    de\n",
+		},
 	} {
 		s, err := about.Parse([]byte(c.texts))
 		if err != nil {
