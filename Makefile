@@ -96,7 +96,7 @@ quick: $(TOOLS)/golangci-lint ## Test and lint the packages that changed since B
 # linters run vet, with more checks than `go test` does.
 .PHONY: test
 test: ## Run the tests (small rings, a few minutes)
-	[[ -d ../shared/data ]] ||
+	@[[ -d ../shared/data ]] ||
 		echo 'skipped: the tests that retrain the shipped Brains (no data sets in ../shared/data)'
 	[[ -n $${CERBERUS_MODELS-} ]] ||
 		echo 'skipped: the tests that import a directory of trained models (CERBERUS_MODELS)'

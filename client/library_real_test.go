@@ -33,6 +33,7 @@ func manuals(tb testing.TB) []library.Passage {
 			tb.Fatal(err)
 		}
 		for i, paragraph := range strings.Split(string(text), "\n\n") {
+			paragraph = strings.ReplaceAll(paragraph, "\t", " ") // a passage has no control characters
 			if words := len(strings.Fields(paragraph)); words < 20 || words > 200 {
 				continue
 			}

@@ -196,6 +196,8 @@ func vectorsOf(ctx context.Context, passages int) []byte {
 // heap is how much memory is in use.
 func heap() int64 {
 	var m runtime.MemStats
+	// Objects in a sync.Pool or with a finalizer survive the first collection.
+	runtime.GC()
 	runtime.GC()
 	runtime.ReadMemStats(&m)
 	return int64(m.HeapAlloc)

@@ -16,11 +16,12 @@ func TestLibrary(t *testing.T) {
 	const passages = 500
 	type plain benchfile.Library
 	b := &bench{scratch: t.TempDir(), asks: 5, log: t.Output()}
-	nodes, err := b.measureLibrary(t.Context(), passages, "")
+	// Memory is a difference of heap sizes, so it is measured before any node leaves garbage.
+	tables, err := b.measureMillion(t.Context(), passages, 300)
 	if err != nil {
 		t.Fatal(err)
 	}
-	tables, err := b.measureMillion(t.Context(), passages, 300)
+	nodes, err := b.measureLibrary(t.Context(), passages, "")
 	if err != nil {
 		t.Fatal(err)
 	}
