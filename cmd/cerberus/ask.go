@@ -90,6 +90,9 @@ func newAsk(g *globals) *cobra.Command {
 
 // askArguments takes a name and a request. More are mostly a question without quotes.
 func askArguments(c *cobra.Command, args []string) error {
+	if len(args) == 3 && c.Flags().Changed("csv") && len(args[2]) == 1 {
+		return fmt.Errorf("--csv takes its separator after an equals sign: --csv=%q", args[2])
+	}
 	if len(args) > 2 {
 		return fmt.Errorf("the request was split into %d arguments; put it in quotes", len(args)-1)
 	}

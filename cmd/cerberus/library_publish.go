@@ -41,6 +41,10 @@ func newLibraryPublish(g *globals) *cobra.Command {
 			if err != nil {
 				return fmt.Errorf("open library: %w", err)
 			}
+			if info.IsDir() {
+				return usageError{fmt.Errorf("%s is a directory: pass the .library file that "+
+					"`cerberus library build` writes", args[0])}
+			}
 			record, err := o.PublishLibrary(ctx, f, info.Size())
 			if err != nil {
 				return nameOfBrain(err)

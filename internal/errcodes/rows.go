@@ -373,7 +373,7 @@ func libraries() []Row {
 		{
 			140, "unknown_library", NotFound,
 			"No such library is published, or the collection has expired.",
-			"List the libraries and query the newest collection of one of them.",
+			"Check the name with `cerberus library list`, and use the current version.",
 		},
 		{
 			141, "library_taken", PermissionDenied,
