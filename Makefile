@@ -104,12 +104,12 @@ test: ## Run the tests (small rings, a few minutes)
 		echo 'skipped: the SDK for Rust (cargo with the target wasm32-unknown-unknown)'
 	{ command -v clang && command -v wasm-ld; } >/dev/null ||
 		echo 'skipped: the SDK for C (clang and lld)'
-	{
-		status=0
-		go test -vet=off -p $(PARALLEL) -timeout 40m ./... || status=$$?
-		$(TEST_NEXT) $(NEXT_PACKAGES) || status=$$?
-		exit $$status
-	} 2>&1 | awk -f tools/summary.awk
+	mkdir -p bin
+	status=0
+	go test -vet=off -p $(PARALLEL) -timeout 40m ./... 2>&1 | tee bin/test.log || status=$$?
+	$(TEST_NEXT) $(NEXT_PACKAGES) 2>&1 | tee -a bin/test.log || status=$$?
+	awk -f tools/summary.awk bin/test.log
+	exit $$status
 
 .PHONY: test-next
 test-next: ## Run the tests of levels and versions with the build tag next

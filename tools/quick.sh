@@ -42,6 +42,7 @@ fi
 echo "quick: ${changed[*]}, and $((${#tested[@]} - ${#changed[@]})) importers"
 bin/tools/golangci-lint run "${changed[@]}" &
 status=0
-CERBERUS_QUICK=1 go test -short -vet=off "${tested[@]}" 2>&1 | awk -f tools/summary.awk || status=$?
+CERBERUS_QUICK=1 go test -short -vet=off "${tested[@]}" 2>&1 | tee bin/quick.log || status=$?
 wait $! || status=$?
+awk -f tools/summary.awk bin/quick.log
 exit "$status"

@@ -1,8 +1,4 @@
-# Copies the output of `go test`, then prints the slowest packages and the tests that failed.
-{
-	print
-	fflush()
-}
+# Reads the output of `go test`, and prints the slowest packages and the tests that failed.
 
 /^ *--- FAIL: / { tests[++pending] = $3 }
 
