@@ -74,8 +74,8 @@ func costlyRequests(t *testing.T, b *Brain, args abi.Args) (list [][]byte) {
 	return append(list, doc)
 }
 
-// TestHonestBrainsHaveGasToSpare: for costly requests, shipped and imported Brains need at most half
-// of the gas that a request adds to a shared budget. So neither it nor a table of it is refused.
+// TestHonestBrainsHaveGasToSpare checks that, on costly requests, shipped and imported Brains use
+// at most half of the gas that a request adds to a shared budget, so that no table is refused.
 func TestHonestBrainsHaveGasToSpare(t *testing.T) {
 	if testing.Short() {
 		t.Skip("compiles the shipped modules")
