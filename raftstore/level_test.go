@@ -99,6 +99,24 @@ func TestRaiseLevel(t *testing.T) {
 	}
 }
 
+// The snapshot that secures a level reaps the oldest one, which is also on the list to discard.
+func TestDiscardReapedSnapshot(t *testing.T) {
+	n := openNode(t, testConfig(t, t.TempDir()))
+	c := &commander{}
+	withSnapshots(t, n, c)
+	older, err := n.snapshots.ids()
+	if err != nil {
+		t.Fatal(err)
+	}
+	propose(t, n, c.request(nodeAddr), blobBody(2, raftlogv1.BlobKind_BLOB_KIND_MODEL))
+	if err := n.Snapshot(); err != nil {
+		t.Fatal(err)
+	}
+	if err := n.snapshots.discard(older); err != nil || len(snapshotLevels(t, n)) != 1 {
+		t.Errorf("discard: %v; %d snapshots remain, want 1", err, len(snapshotLevels(t, n)))
+	}
+}
+
 // noSnapshots fails every new snapshot while it is set.
 type noSnapshots struct{ atomic.Bool }
 

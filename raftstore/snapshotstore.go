@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"hash"
 	"io"
+	"io/fs"
 	"slices"
 	"strings"
 
@@ -352,10 +353,10 @@ func (s *snapshotSink) commit() error {
 	return step(s.store.faults, StepSnapshotSyncDir, s.store.files.SyncNames)
 }
 
-// discard removes snapshots for good.
+// discard durably removes snapshots. A newer snapshot may have reaped some since they were listed.
 func (s *snapshotStore) discard(ids []string) error {
 	for _, id := range ids {
-		if err := s.remove(id + snapshotSuffix); err != nil {
+		if err := s.remove(id + snapshotSuffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("remove snapshot: %w", err)
 		}
 	}
