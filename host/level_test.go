@@ -96,6 +96,7 @@ func TestUpgradingACluster(t *testing.T) {
 	refused("with an old program",
 		fmt.Sprintf(`runs version "test", which supports level %d`, state.Level-1))
 	c.Stop(2)
+	c.Await("a leader that is running", func() bool { return c.Leader(0) != 2 })
 	refused("with a silent node", "sends no heartbeats")
 	c.Restart(2, current)
 	if _, err := raise(t.Context(), c.Node(2).Stranger(), 0); connect.CodeOf(err) !=

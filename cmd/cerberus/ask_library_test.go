@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/spf13/cobra"
+
 	"github.com/cerberus-host/cerberus/client"
 )
 
@@ -78,7 +80,7 @@ func TestFoundIsPrintedWithWhatItRestsOn(t *testing.T) {
 
 func TestLibraryRefusalsSayWhatToDo(t *testing.T) {
 	for want, err := range map[string]error{
-		"in quotes": askArguments(nil, []string{"handbook", "who", "signs"}),
+		"in quotes": askArguments(&cobra.Command{}, []string{"handbook", "who", "signs"}),
 		"--name":    nameOfBrain(&client.RPCError{Reason: "name_taken", Field: "name"}),
 	} {
 		if err == nil || !strings.Contains(err.Error(), want) {

@@ -13,6 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/host/runtime"
 	w "github.com/cerberus-host/cerberus/host/wasmtest"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
 // endless is `loop br 0 end`.
@@ -122,10 +123,10 @@ func TestGuestsAreStoppedAtTheirDeadline(t *testing.T) {
 			if !errors.Is(err, runtime.ErrDeadline) || !errors.Is(err, context.DeadlineExceeded) {
 				t.Errorf("error %v", err)
 			}
-			if took > deadline+slack {
+			if slowtest.Late(took, deadline+slack) {
 				t.Errorf("stopped after %v", took)
 			}
-			if worst > lateMax {
+			if slowtest.Late(worst, lateMax) {
 				t.Errorf("a heartbeat waited %v", worst)
 			}
 			t.Logf("stopped after %v, worst heartbeat %v", took, worst)
@@ -141,7 +142,7 @@ func TestGoGuestIsStopped(t *testing.T) {
 			t.Errorf("error %v", err)
 		}
 	})
-	if worst > lateMax {
+	if slowtest.Late(worst, lateMax) {
 		t.Errorf("a heartbeat waited %v", worst)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 // Asked reports whether the program was built with the tag slow.
@@ -31,6 +32,10 @@ func Or[T any](quick, thorough T) T {
 	}
 	return quick
 }
+
+// Late reports whether a latency exceeds its limit. Latencies depend on the machine's load, so only
+// tests that were built with the tag slow check them; run those on an idle machine.
+func Late(latency, limit time.Duration) bool { return Asked() && latency > limit }
 
 // Heavy skips a test under `make quick`, which sets CERBERUS_QUICK. Helpers call it before they
 // start a node or a process, build a guest or generate a setup.

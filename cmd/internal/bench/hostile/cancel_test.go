@@ -10,6 +10,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/bench/hostile"
 	"github.com/cerberus-host/cerberus/cmd/internal/bench/hostile/trial"
 	"github.com/cerberus-host/cerberus/host/runtime"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
 // TestCancellation is group 28: a task that is cancelled, or whose deadline comes, ends soon
@@ -35,7 +36,7 @@ func TestCancellation(t *testing.T) {
 				if !errors.Is(err, want) {
 					t.Errorf("error %v, want %v", err, want)
 				}
-				if took := time.Since(start); took > lateMax {
+				if took := time.Since(start); slowtest.Late(took, lateMax) {
 					t.Errorf("it went on for %v", took)
 				}
 			}

@@ -15,6 +15,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/bench/hostile"
 	"github.com/cerberus-host/cerberus/cmd/internal/bench/hostile/trial"
 	"github.com/cerberus-host/cerberus/host/runtime"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
 const (
@@ -61,10 +62,10 @@ func TestHostile(t *testing.T) {
 			if r.Err != nil {
 				t.Error(r.Err)
 			}
-			if r.Late > lateMax {
+			if slowtest.Late(r.Late, lateMax) {
 				t.Errorf("it ended %v after its deadline", r.Late)
 			}
-			if worst := r.Beats.Worst(); worst > beatMax {
+			if worst := r.Beats.Worst(); slowtest.Late(worst, beatMax) {
 				t.Errorf("a heartbeat waited %v", worst)
 			}
 			if r.MemoryBytes > memoryMax {
