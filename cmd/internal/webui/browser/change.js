@@ -96,6 +96,11 @@ async function change(w) {
   await writeFile(changed, Buffer.concat([module, Buffer.from([0, 2, 1, 0x78])]))
   const model = new URL('model.bin', sentiment).pathname
   const as = ['--node', w.node.url, '--home', w.node.home]
-  const to = ['--brain', '3', '--model', model, '--activate']
+  // The slot depends on whether `make build` has put Brains beside the binary.
+  const listed = await run(w.binary, ['brain', 'list', '--json', ...as])
+  /** @type {{ brain: number, name: string }[]} */
+  const brains = JSON.parse(listed.stdout)
+  const slot = String(brains.find((b) => b.name === 'sentiment')?.brain)
+  const to = ['--brain', slot, '--model', model, '--activate']
   await run(w.binary, ['brain', 'register', changed, ...to, ...as])
 }
