@@ -17,6 +17,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/cerberus-host/cerberus/internal/fixtures"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
 // TestReleased opens the data that each release stored, with one script per release in
@@ -28,6 +29,7 @@ import (
 //	sum TOTAL PATH…        check the sum of amounts in the last output
 //	[before:YYYY-MM-DD]    a condition for checks of data that the cluster expires on that day
 func TestReleased(t *testing.T) {
+	slowtest.Heavy(t)
 	versions, err := fixtures.Versions()
 	if err != nil {
 		t.Fatal(err)

@@ -14,6 +14,7 @@ import (
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/hosttest"
 	"github.com/cerberus-host/cerberus/host/identity"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
@@ -25,6 +26,7 @@ import (
 //	stop N     end a node, counted from 1
 //	renew N    start it again with the new program
 func TestUpgradeScript(t *testing.T) {
+	slowtest.Heavy(t)
 	home := t.TempDir()
 	admin, _, err := identity.LoadOrCreateKey(filepath.Join(home, "identity.key"), rand.Reader)
 	if err != nil {
