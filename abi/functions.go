@@ -119,6 +119,7 @@ func Functions() []Function {
 	out = append(out, encodeFunctions()...)
 	out = append(out, inferFunctions()...)
 	out = append(out, decodeFunctions()...)
+	out = append(out, languageFunctions()...)
 	for i := range out {
 		out[i].Since = Version
 	}

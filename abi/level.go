@@ -16,6 +16,9 @@ func (m *Manifest) Level() int {
 		!m.plainNames() {
 		need = max(need, level.ExtendedManifests)
 	}
+	if m.IsLanguage() {
+		need = max(need, level.Language)
+	}
 	return need
 }
 

@@ -11,6 +11,12 @@ const (
 	ManifestBytesMax = 256 << 10
 	// ModelBytesMax bounds the model blob beside a module.
 	ModelBytesMax = 256 << 20
+	// ModelPartsMax bounds the blobs of a language model, each of at most [ModelBytesMax] bytes.
+	ModelPartsMax = 64
+	// ContextMax bounds the slots of a language Brain's input.
+	ContextMax = 1 << 15
+	// TokenTextBytesMax bounds the text of one token.
+	TokenTextBytesMax = 1024
 	// RequestBytesMax bounds a client's request document.
 	RequestBytesMax = 1 << 20
 	// AnswerBytesMax bounds the answer document that decode makes.

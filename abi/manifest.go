@@ -16,7 +16,8 @@ type Manifest struct {
 	// Name and Version are the author's; Name is also what people type.
 	Name    string `json:"name"`
 	Version string `json:"version"`
-	// Task is the kind of task: [TaskClassify], [TaskRegress] or [TaskText].
+	// Task is the kind of task: [TaskClassify], [TaskRegress] or [TaskText]; a language Brain may
+	// also have [TaskChat] or [TaskEmbed].
 	Task string `json:"task"`
 	// Params names the parameter set that the Brain computes under. With LossBits and without
 	// ToleranceBits, its Plans may take one with smaller scales.
@@ -31,6 +32,8 @@ type Manifest struct {
 	Model *Model `json:"model,omitempty"`
 	// Answer describes what decode may answer.
 	Answer Answer `json:"answer"`
+	// Chat describes the answers of a Brain with the task [TaskChat]; nil for other tasks.
+	Chat *Chat `json:"chat,omitempty"`
 	// ToleranceBits is the precision that the author asks for: the error of an output must
 	// stay below 2^-ToleranceBits of its bound. Registration holds the Plan's proven noise to
 	// it: the largest error that an attestation leaves possible, not only that of an honest
@@ -59,6 +62,11 @@ const (
 	TaskRegress = "regress"
 	// TaskText answers a text.
 	TaskText = "text"
+	// TaskChat continues a conversation. Its output is the logits of the next token, from which the
+	// client samples; decode is not called.
+	TaskChat = "chat"
+	// TaskEmbed answers its output vector, such as a sentence embedding; decode is not called.
+	TaskEmbed = "embed"
 )
 
 // FieldType is the type of a request field.
@@ -107,6 +115,10 @@ const (
 	// PackCoeffs puts a vector into polynomial coefficients, N to a ciphertext, as many
 	// ciphertexts as needed.
 	PackCoeffs Packing = "coeffs"
+	// PackTokens marks the input of a language Brain. Each element is a slot that holds a token plus
+	// one, or 0 if it is dead. The input's length is the context size, and its bound the size of the
+	// vocabulary.
+	PackTokens Packing = "tokens"
 )
 
 // Input is one encrypted vector. Its shape follows from the manifest and the public
@@ -139,15 +151,19 @@ type Output struct {
 // Model describes the weights blob.
 type Model struct {
 	// File is the path of the blob beside the manifest's source. `cerberus brain build`
-	// reads it and leaves it out of the module.
+	// reads it and leaves it out of the module. For tensors with [Tensor.From], it is a safetensors
+	// file or a directory of them.
 	File string `json:"file,omitempty"`
 	// Digest and Bytes pin the blob; `cerberus brain build` fills them in.
 	Digest  Digest   `json:"digest"`
 	Bytes   int64    `json:"bytes"`
 	Tensors []Tensor `json:"tensors"`
+	// Parts are the further blobs of a language model that exceeds [ModelBytesMax]. The model is the
+	// first blob followed by these, and a tensor may span several.
+	Parts []Part `json:"parts,omitempty"`
 }
 
-// NumberType is the storage type of a tensor: a signed little-endian integer.
+// NumberType is the storage type of a tensor: a signed little-endian integer, or [Rows8].
 type NumberType string
 
 // The number types.
@@ -156,12 +172,15 @@ const (
 	Int16 NumberType = "i16"
 	Int32 NumberType = "i32"
 	Int64 NumberType = "i64"
+	// Rows8 is a matrix of a language Brain: one signed byte for each number, row by row, followed by
+	// the scale of each row as a little-endian float32.
+	Rows8 NumberType = "rows8"
 )
 
 // Size returns the bytes of one number, 0 for an unknown type.
 func (t NumberType) Size() int {
 	switch t {
-	case Int8:
+	case Int8, Rows8:
 		return 1
 	case Int16:
 		return 2
@@ -183,6 +202,15 @@ type Tensor struct {
 	Offset int64 `json:"offset"`
 	Shape  []int `json:"shape"`
 	Frac   int   `json:"frac"`
+	// From names the tensors in the safetensors of [Model.File] that `cerberus brain build` stacks
+	// and quantises to this one. It then fills in offset, shape and frac. From, Transpose and Centre
+	// are allowed only in a source manifest.
+	From []string `json:"from,omitempty"`
+	// Transpose transposes each tensor of From first.
+	Transpose bool `json:"transpose,omitempty"`
+	// Centre subtracts the mean row from every row. This shifts all results of a product equally,
+	// which does not change a softmax over them and lets the rows be quantised more finely.
+	Centre bool `json:"centre,omitempty"`
 }
 
 // Count returns the number of elements; the shape was checked.
@@ -194,8 +222,17 @@ func (t Tensor) Count() int {
 	return n
 }
 
-// end is the offset of the first byte behind the tensor; shape and type were checked.
-func (t Tensor) end() int64 { return t.Offset + int64(t.Count())*int64(t.Type.Size()) }
+// Bytes returns the size of the tensor in the model; shape and type were checked.
+func (t Tensor) Bytes() int64 {
+	size := int64(t.Count()) * int64(t.Type.Size())
+	if t.Type == Rows8 {
+		size += 4 * int64(t.Shape[0])
+	}
+	return size
+}
+
+// end is the offset of the first byte behind the tensor.
+func (t Tensor) end() int64 { return t.Offset + t.Bytes() }
 
 // Answer describes the answer document. Decode must set everything that it describes.
 type Answer struct {

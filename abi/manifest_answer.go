@@ -12,8 +12,12 @@ const (
 func (m *Manifest) checkAnswer() error {
 	a := m.Answer
 	switch {
+	case m.Task == TaskChat || m.Task == TaskEmbed:
+		if !m.IsLanguage() {
+			return manifestError("task", "%q needs an input with the packing tokens", m.Task)
+		}
 	case m.Task != TaskClassify && m.Task != TaskRegress && m.Task != TaskText:
-		return manifestError("task", "%.80q is not one of classify, regress, text", m.Task)
+		return manifestError("task", "%.80q is not one of classify, regress, text, chat, embed", m.Task)
 	case m.Task == TaskRegress && len(a.Numbers) == 0:
 		return manifestError("answer.numbers", "is missing: it lists the names of the numbers that "+
 			"decode returns, such as [\"price\"]")

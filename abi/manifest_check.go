@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"reflect"
 	"slices"
 )
@@ -40,6 +41,10 @@ func ParseManifest(b []byte) (*Manifest, error) {
 		}
 		if m.Model.Digest.IsZero() || m.Model.Bytes <= 0 {
 			return nil, manifestError("model.digest", "and model.bytes must pin the blob")
+		}
+		if slices.ContainsFunc(m.Model.Tensors, Tensor.sourced) {
+			return nil, manifestError("model.tensors", "may have from, transpose and centre only in the "+
+				"source manifest, not in a module")
 		}
 	}
 	canonical, err := m.Canonical()
@@ -134,7 +139,7 @@ func (m *Manifest) Check() error {
 	}
 	for _, check := range []func() error{
 		m.checkRequest, m.checkInputs, m.checkOutputs, m.checkModel, m.checkSqueezing,
-		m.checkAnswer,
+		m.checkAnswer, m.checkLanguage,
 	} {
 		if err := check(); err != nil {
 			return err
@@ -239,8 +244,8 @@ func (m *Manifest) checkInputs() error {
 		if !ValidName(in.Name) {
 			return manifestError(at+".name", "%.80q %s", in.Name, nameRule)
 		}
-		if in.Packing != PackSlots && in.Packing != PackCoeffs {
-			return manifestError(at+".packing", "%.80q is neither slots nor coeffs", in.Packing)
+		if in.Packing != PackSlots && in.Packing != PackCoeffs && in.Packing != PackTokens {
+			return manifestError(at+".packing", "%.80q is not one of slots, coeffs, tokens", in.Packing)
 		}
 		if in.Length < 1 || in.Length > VectorLengthMax {
 			return manifestError(at+".length", "is %d, outside 1 to %d", in.Length, VectorLengthMax)
@@ -329,6 +334,13 @@ func (m *Manifest) checkModel() error {
 	if n := len(m.Model.Tensors); n == 0 || n > TensorsMax {
 		return manifestError("model.tensors", "has %d entries, outside 1 to %d", n, TensorsMax)
 	}
+	if err := m.checkParts(); err != nil {
+		return err
+	}
+	limit := int64(ModelBytesMax)
+	if m.IsLanguage() {
+		limit *= ModelPartsMax
+	}
 	for i, t := range m.Model.Tensors {
 		at := fmt.Sprintf("model.tensors[%d]", i)
 		if !ValidName(t.Name) {
@@ -337,11 +349,17 @@ func (m *Manifest) checkModel() error {
 		if slices.ContainsFunc(m.Model.Tensors[:i], func(u Tensor) bool { return u.Name == t.Name }) {
 			return manifestError(at+".name", "%q is given twice", t.Name)
 		}
-		if err := m.Model.checkTensor(at, t); err != nil {
+		if err := m.checkLanguageTensor(at, t); err != nil {
+			return err
+		}
+		if t.sourced() {
+			continue // it has no place yet
+		}
+		if err := m.Model.checkTensor(at, t, limit); err != nil {
 			return err
 		}
 		for _, u := range m.Model.Tensors[:i] {
-			if t.Offset < u.end() && u.Offset < t.end() {
+			if !u.sourced() && t.Offset < u.end() && u.Offset < t.end() {
 				return manifestError(at+".offset", "makes it overlap tensor %q, which occupies bytes %d to %d",
 					u.Name, u.Offset, u.end()-1)
 			}
@@ -350,7 +368,7 @@ func (m *Manifest) checkModel() error {
 	return nil
 }
 
-func (m *Model) checkTensor(at string, t Tensor) error {
+func (m *Model) checkTensor(at string, t Tensor, limit int64) error {
 	if t.Type.Size() == 0 {
 		return manifestError(at+".type", "%.80q is not one of i8, i16, i32, i64", t.Type)
 	}
@@ -360,20 +378,19 @@ func (m *Model) checkTensor(at string, t Tensor) error {
 	if len(t.Shape) < 1 || len(t.Shape) > 4 {
 		return manifestError(at+".shape", "has %d dimensions, outside 1 to 4", len(t.Shape))
 	}
-	count := 1
+	count := int64(1)
 	for _, d := range t.Shape {
-		if d < 1 || count > ModelBytesMax/d {
+		if d < 1 || count > min(limit, math.MaxInt32)/int64(d) {
 			return manifestError(at+".shape", "has a dimension %d outside the limits", d)
 		}
-		count *= d
+		count *= int64(d)
 	}
-	if t.Offset < 0 || t.Offset > ModelBytesMax || t.end() > ModelBytesMax {
-		return manifestError(at+".offset", "puts the tensor outside a model of at most %d bytes",
-			ModelBytesMax)
+	if t.Offset < 0 || t.Offset > limit || t.end() > limit {
+		return manifestError(at+".offset", "puts the tensor outside a model of at most %d bytes", limit)
 	}
-	if m.Bytes > 0 && t.end() > m.Bytes {
+	if m.Bytes > 0 && t.end() > m.Size() {
 		return manifestError(at+".offset", "puts the tensor's end at %d, beyond the model's %d bytes",
-			t.end(), m.Bytes)
+			t.end(), m.Size())
 	}
 	return nil
 }

@@ -91,7 +91,7 @@ func priceOf(prices []Price, module string, f abi.Function) (Price, bool) {
 
 // functions returns the implementations of the table, by name.
 func functions() map[string]implementation {
-	return map[string]implementation{
+	return withGraph(map[string]implementation{
 		"log": callLog, "fail": callFail, "arg": callArg,
 
 		"request_text": callRequestText, "request_number": callRequestNumber,
@@ -105,7 +105,7 @@ func functions() map[string]implementation {
 
 		"result": callResult, "answer_label": callAnswerLabel,
 		"answer_number": callAnswerNumber,
-	}
+	})
 }
 
 // guarded counts the call, charges for it, checks the phase, and turns a panic into an error

@@ -57,6 +57,9 @@ func (c call) field() (abi.Field, abi.Errno) {
 		return abi.Field{}, errno
 	}
 	f, ok := c.manifest.Field(name)
+	if !ok && c.manifest.IsLanguage() {
+		f, ok = messageField(name)
+	}
 	if !ok {
 		c.refuse(abi.ErrnoName, "the schema has no field %q", name)
 		return abi.Field{}, abi.ErrnoName

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/internal/language/graph"
 )
 
 // handleFor makes the handle of a node. The generation tells the guest nothing: it follows
@@ -44,7 +45,7 @@ func (c call) record(n recordedNode, build func() (fhe.NodeID, error)) int64 {
 	return int64(handleFor(id))
 }
 
-// errnoOf is the one map from errors of package fhe to codes of the ABI.
+// errnoOf is the one map from errors of packages fhe and graph to codes of the ABI.
 func errnoOf(err error) abi.Errno {
 	for _, m := range []struct {
 		target error
@@ -55,6 +56,11 @@ func errnoOf(err error) abi.Errno {
 		{fhe.ErrName, abi.ErrnoName},
 		{fhe.ErrLimit, abi.ErrnoLimit},
 		{fhe.ErrDepth, abi.ErrnoDepth},
+		{graph.ErrHandle, abi.ErrnoHandle},
+		{graph.ErrType, abi.ErrnoType},
+		{graph.ErrRange, abi.ErrnoRange},
+		{graph.ErrName, abi.ErrnoName},
+		{graph.ErrLimit, abi.ErrnoLimit},
 	} {
 		if errors.Is(err, m.target) {
 			return m.code
@@ -156,13 +162,24 @@ func callInput(c call) int64 {
 }
 
 func callConstant(c call) int64 {
+	values, code := c.mantissas()
+	if code < 0 {
+		return code
+	}
+	return c.record(nodeOf(fhe.NodeConstant), func() (fhe.NodeID, error) {
+		return c.infer.builder.Constant(values, int(c.i32(2)))
+	})
+}
+
+// mantissas reads the values of a constant, which are valid until the next call, or returns a code.
+func (c call) mantissas() ([]int64, int64) {
 	count := c.u32(1)
 	if count > abi.InlineValuesMax {
-		return c.refuse(abi.ErrnoRange, "a constant has at most %d values", abi.InlineValuesMax)
+		return nil, c.refuse(abi.ErrnoRange, "a constant has at most %d values", abi.InlineValuesMax)
 	}
 	raw, ok := c.bytes(0, 8)
 	if !ok {
-		return -int64(abi.ErrnoFault)
+		return nil, -int64(abi.ErrnoFault)
 	}
 	// One buffer for all constants of a run: the Builder copies what it keeps, and a guest can
 	// make it refuse large ones for as long as its gas lasts.
@@ -171,9 +188,7 @@ func callConstant(c call) int64 {
 	for i := range values {
 		values[i] = int64(binary.LittleEndian.Uint64(raw[8*i:]))
 	}
-	return c.record(nodeOf(fhe.NodeConstant), func() (fhe.NodeID, error) {
-		return c.infer.builder.Constant(values, int(c.i32(2)))
-	})
+	return values, 0
 }
 
 func callModel(c call) int64 {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/internal/language/graph"
 )
 
 // Run is the state of one call of an entry point. It is not safe for concurrent use.
@@ -41,7 +42,9 @@ type encodeState struct {
 }
 
 type inferState struct {
+	// A language Brain records to graph, and any other to builder.
 	builder *fhe.Builder
+	graph   *graph.Builder
 	inputs  []abi.Input
 	outputs []abi.Output
 	tensors map[string]abi.Tensor
@@ -80,6 +83,10 @@ func NewInfer(module abi.Digest, m *abi.Manifest, args abi.Args) (*Run, error) {
 	r, err := newRun(abi.PhaseInfer, module, m, args)
 	if err != nil {
 		return nil, err
+	}
+	if m.IsLanguage() {
+		r.infer = inferState{graph: graph.NewBuilder(m)}
+		return r, nil
 	}
 	params, err := fhe.ParamsByName(m.Params)
 	if err != nil {
@@ -200,6 +207,9 @@ func (r *Run) Inputs() (map[string][]float64, error) {
 func (r *Run) Program() (*fhe.Program, error) {
 	if err := r.Err(); err != nil {
 		return nil, err
+	}
+	if r.infer.graph != nil {
+		return nil, fmt.Errorf("%w: infer: a language Brain records a graph, not a Program", ErrGuest)
 	}
 	for _, o := range r.infer.outputs {
 		if !r.infer.made[o.Name] {

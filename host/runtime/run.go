@@ -11,6 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/host/hostcall"
+	"github.com/cerberus-host/cerberus/internal/language/graph"
 )
 
 // RunEncode runs encode on a request that was parsed with this module's manifest, and
@@ -50,6 +51,23 @@ func (m *Module) RunInfer(ctx context.Context, args abi.Args) (*fhe.Program, err
 		return nil, m.failedRun(run, err)
 	}
 	return program, nil
+}
+
+// RunGraph runs infer of a language Brain and returns the graph that it recorded. It depends on the
+// module alone.
+func (m *Module) RunGraph(ctx context.Context) (*graph.Graph, error) {
+	run, err := hostcall.NewInfer(m.admitted.Digest, m.admitted.Manifest, nil)
+	if err != nil {
+		return nil, m.failed(abi.PhaseInfer, "", err)
+	}
+	if err := m.run(ctx, run, abi.ExportInfer); err != nil {
+		return nil, err
+	}
+	g, err := run.Graph()
+	if err != nil {
+		return nil, m.failedRun(run, err)
+	}
+	return g, nil
 }
 
 // RunDecode runs decode on decrypted output vectors, which must be those of the manifest

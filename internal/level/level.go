@@ -50,3 +50,11 @@ const (
 	// BatchProofs is version 2 of proofs.
 	BatchProofs = 4
 )
+
+// Features of level 5.
+const (
+	// Language allows language Brains, and models that are stored in several blobs.
+	Language = 5
+	// Vouchers books calls that are served outside the log.
+	Vouchers = 5
+)
