@@ -233,6 +233,49 @@ int32_t cerberus1_answer_label(const char *name, int32_t name_len);
 BRAIN_IMPORT(answer_number)
 int32_t cerberus1_answer_number(const char *name, int32_t name_len, double value);
 
+// Callable in infer. Looks up a row of table, a whole rows8 tensor, for each slot of ids,
+// which is the input tokens or positions. A graph has at most four lookups. For language
+// Brains. Errors: handle, type, range, limit.
+BRAIN_IMPORT(embed)
+int64_t cerberus1_embed(int64_t table, int64_t ids);
+
+// Callable in infer. Divides each run of group numbers of a by sqrt(mean square + epsilon),
+// which is RMSNorm without weights. If centred is 1, it subtracts the run's mean first,
+// which is LayerNorm. For language Brains. Errors: handle, type, range, limit.
+BRAIN_IMPORT(norm)
+int64_t cerberus1_norm(int64_t a, int32_t group, int32_t centred, double epsilon);
+
+// Callable in infer. Rotary position embedding. With n frequencies, a constant in radians
+// per position, a consists of heads of 2n numbers; numbers i and i + n of each head are
+// rotated by the slot's position times frequency i. For language Brains. Errors: handle,
+// type, range, limit.
+BRAIN_IMPORT(rotary)
+int64_t cerberus1_rotary(int64_t a, int64_t positions, int64_t frequencies);
+
+// Callable in infer. Scaled dot-product attention over the live slots; if causal is 1, only
+// over those up to the query's. k and v may have fewer heads than q; each then serves a run
+// of query heads. The host keeps the cache of keys and values. For language Brains. Errors:
+// handle, type, range, limit.
+BRAIN_IMPORT(attention)
+int64_t cerberus1_attention(int64_t q, int64_t k, int64_t v, int32_t head_size, int32_t causal);
+
+// Callable in infer. Applies a function to every number of a: 0 SiLU, 1 GELU, 2 GELU
+// approximated with tanh, 3 ReLU, 4 tanh. For language Brains. Errors: handle, type, range,
+// limit.
+BRAIN_IMPORT(activation)
+int64_t cerberus1_activation(int64_t a, int32_t kind);
+
+// Callable in infer. Returns count numbers of each row of a, starting at the offset from.
+// For language Brains. Errors: handle, type, range, limit.
+BRAIN_IMPORT(slice)
+int64_t cerberus1_slice(int64_t a, int32_t from, int32_t count);
+
+// Callable in infer. Reduces the rows of the live slots to one row: 0 the first, 1 the
+// last, 2 their mean. The output must be computed from pooled values. For language Brains.
+// Errors: handle, type, range, limit.
+BRAIN_IMPORT(pool)
+int64_t cerberus1_pool(int64_t a, int32_t kind);
+
 // End of what is generated.
 
 // What an author writes.

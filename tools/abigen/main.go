@@ -58,6 +58,8 @@ func generate(root string) ([]file, error) {
 		{"sdk-wasm/go/host_gen.go", hostInterface},
 		{"sdk-wasm/go/abi_gen.go", sdkConstants},
 		{"sdk-wasm/go/imports_gen_wasip1.go", importStubs},
+		{"sdk-wasm/go/language_gen.go", languageInterface},
+		{"sdk-wasm/go/language_gen_wasip1.go", languageStubs},
 		{"sdk-wasm/rust/src/abi_gen.rs", rustConstants},
 		{"sdk-wasm/rust/src/host_gen.rs", rustImports},
 		{"sdk-wasm/c/brain.h", func(rows []row, docs map[string]string) ([]byte, error) {

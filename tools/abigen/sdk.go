@@ -43,14 +43,45 @@ func hostInterface(rows []row, _ map[string]string) ([]byte, error) {
 		"zero is a negated [Errno]. In a module the host itself stands behind it; natively "+
 		"package braintest does. It exists for decoupling, not for other implementations, "+
 		"so functions may be added.")
-	b.WriteString("type Host interface {\n")
+	general, _ := splitRows(rows)
+	writeInterface(&b, "Host", general)
+	return source(&b)
+}
+
+// languageInterface makes the Go form of the functions that only language Brains use.
+func languageInterface(rows []row, _ map[string]string) ([]byte, error) {
+	var b bytes.Buffer
+	b.WriteString(header + "package brain\n\n")
+	writeComment(&b, "", "LanguageHost holds the host functions that only a language Brain "+
+		"uses. A [Host] that runs a language Brain natively must also implement it.")
+	_, language := splitRows(rows)
+	writeInterface(&b, "LanguageHost", language)
+	return source(&b)
+}
+
+// splitRows separates the functions of the interface Host from those of LanguageHost. They have
+// separate types in a guest too, because the linker keeps the method table of every type that a
+// module uses: another method would change the digest of every Brain.
+func splitRows(rows []row) (general, language []row) {
 	for _, r := range rows {
-		writeComment(&b, "\t", fmt.Sprintf("%s is host function %q, callable in %s. %s",
+		switch r.Name {
+		case "embed", "norm", "rotary", "attention", "activation", "slice", "pool":
+			language = append(language, r)
+		default:
+			general = append(general, r)
+		}
+	}
+	return general, language
+}
+
+func writeInterface(b *bytes.Buffer, name string, rows []row) {
+	fmt.Fprintf(b, "type %s interface {\n", name)
+	for _, r := range rows {
+		writeComment(b, "\t", fmt.Sprintf("%s is host function %q, callable in %s. %s",
 			r.method, r.Name, r.Phases, r.Doc))
-		fmt.Fprintf(&b, "\t%s\n", signature(r))
+		fmt.Fprintf(b, "\t%s\n", signature(r))
 	}
 	b.WriteString("}\n")
-	return source(&b)
 }
 
 // sdkConstants makes the error codes, the limits and the version.
@@ -92,19 +123,36 @@ func importStubs(rows []row, _ map[string]string) ([]byte, error) {
 	var b bytes.Buffer
 	b.WriteString(header + "package brain\n\nimport \"unsafe\"\n\n")
 	writeComment(&b, "", "guestHost is the Host of a module: each method is one import.")
-	b.WriteString("type guestHost struct{}\n")
+	general, _ := splitRows(rows)
+	writeStubs(&b, "guestHost", general)
+	return source(&b)
+}
+
+// languageStubs is like importStubs for the functions that only language Brains use.
+func languageStubs(rows []row, _ map[string]string) ([]byte, error) {
+	var b bytes.Buffer
+	b.WriteString(header + "package brain\n\n")
+	writeComment(&b, "", "guestLanguageHost is the LanguageHost of a module: each method is one "+
+		"import.")
+	_, language := splitRows(rows)
+	writeStubs(&b, "guestLanguageHost", language)
+	return source(&b)
+}
+
+// writeStubs writes a type with one method and one import for each row.
+func writeStubs(b *bytes.Buffer, name string, rows []row) {
+	fmt.Fprintf(b, "type %s struct{}\n", name)
 	for _, r := range rows {
 		var raw, pass []string
 		for _, a := range r.args {
 			raw = append(raw, a.raw...)
 			pass = append(pass, a.pass...)
 		}
-		fmt.Fprintf(&b, "\n//go:wasmimport %s %s\n//go:noescape\n", abi.ImportModule, r.Name)
-		fmt.Fprintf(&b, "func import%s(%s) %s\n\n", r.method, strings.Join(raw, ", "), r.result)
-		fmt.Fprintf(&b, "func (guestHost) %s {\n", signature(r))
-		fmt.Fprintf(&b, "\treturn import%s(%s)\n}\n", r.method, strings.Join(pass, ", "))
+		fmt.Fprintf(b, "\n//go:wasmimport %s %s\n//go:noescape\n", abi.ImportModule, r.Name)
+		fmt.Fprintf(b, "func import%s(%s) %s\n\n", r.method, strings.Join(raw, ", "), r.result)
+		fmt.Fprintf(b, "func (%s) %s {\n", name, signature(r))
+		fmt.Fprintf(b, "\treturn import%s(%s)\n}\n", r.method, strings.Join(pass, ", "))
 	}
-	return source(&b)
 }
 
 // versionMarker names a constant after the ABI's major version: "cerberus/v1" gives
@@ -117,7 +165,7 @@ func versionMarker() string {
 func signature(r row) string {
 	args := make([]string, len(r.args))
 	for i, a := range r.args {
-		args[i] = a.name + " " + a.goType
+		args[i] = lowerCamel(a.name) + " " + a.goType
 	}
 	return fmt.Sprintf("%s(%s) %s", r.method, strings.Join(args, ", "), r.result)
 }

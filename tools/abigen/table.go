@@ -83,9 +83,9 @@ func arguments(f abi.Function) ([]argument, error) {
 		p := f.Params[i]
 		base, isPointer := strings.CutSuffix(p.Name, "_ptr")
 		if !isPointer {
-			t := goNumber(p.Type)
+			name, t := lowerCamel(p.Name), goNumber(p.Type)
 			out = append(out, argument{
-				p.Name, shapeNumber, t, []string{p.Name + " " + t}, []string{p.Name},
+				p.Name, shapeNumber, t, []string{name + " " + t}, []string{name},
 			})
 			continue
 		}
@@ -139,6 +139,9 @@ func camel(name string) string {
 	}
 	return b.String()
 }
+
+// lowerCamel turns a name of the ABI into that of a Go parameter.
+func lowerCamel(name string) string { return name[:1] + camel(name)[1:] }
 
 // constantDocs reads the doc comments of the constants of package abi, by name.
 func constantDocs(dir string) (map[string]string, error) {

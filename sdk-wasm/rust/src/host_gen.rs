@@ -45,6 +45,13 @@ mod import {
         pub fn result(name_ptr: *const u8, name_len: i32, buf_ptr: *mut f64, buf_cap: i32) -> i32;
         pub fn answer_label(name_ptr: *const u8, name_len: i32) -> i32;
         pub fn answer_number(name_ptr: *const u8, name_len: i32, value: f64) -> i32;
+        pub fn embed(table: i64, ids: i64) -> i64;
+        pub fn norm(a: i64, group: i32, centred: i32, epsilon: f64) -> i64;
+        pub fn rotary(a: i64, positions: i64, frequencies: i64) -> i64;
+        pub fn attention(q: i64, k: i64, v: i64, head_size: i32, causal: i32) -> i64;
+        pub fn activation(a: i64, kind: i32) -> i64;
+        pub fn slice(a: i64, from: i32, count: i32) -> i64;
+        pub fn pool(a: i64, kind: i32) -> i64;
     }
 }
 
@@ -243,4 +250,54 @@ pub fn answer_label(name: &str) -> i32 {
 /// classifier: "confidence"). Returns 0. Errors: fault, name, range, state, limit.
 pub fn answer_number(name: &str, value: f64) -> i32 {
     unsafe { import::answer_number(name.as_ptr(), name.len() as i32, value) }
+}
+
+/// Callable in infer. Looks up a row of table, a whole rows8 tensor, for each slot of ids,
+/// which is the input tokens or positions. A graph has at most four lookups. For language
+/// Brains. Errors: handle, type, range, limit.
+pub fn embed(table: i64, ids: i64) -> i64 {
+    unsafe { import::embed(table, ids) }
+}
+
+/// Callable in infer. Divides each run of group numbers of a by sqrt(mean square +
+/// epsilon), which is RMSNorm without weights. If centred is 1, it subtracts the run's mean
+/// first, which is LayerNorm. For language Brains. Errors: handle, type, range, limit.
+pub fn norm(a: i64, group: i32, centred: i32, epsilon: f64) -> i64 {
+    unsafe { import::norm(a, group, centred, epsilon) }
+}
+
+/// Callable in infer. Rotary position embedding. With n frequencies, a constant in radians
+/// per position, a consists of heads of 2n numbers; numbers i and i + n of each head are
+/// rotated by the slot's position times frequency i. For language Brains. Errors: handle,
+/// type, range, limit.
+pub fn rotary(a: i64, positions: i64, frequencies: i64) -> i64 {
+    unsafe { import::rotary(a, positions, frequencies) }
+}
+
+/// Callable in infer. Scaled dot-product attention over the live slots; if causal is 1,
+/// only over those up to the query's. k and v may have fewer heads than q; each then serves
+/// a run of query heads. The host keeps the cache of keys and values. For language Brains.
+/// Errors: handle, type, range, limit.
+pub fn attention(q: i64, k: i64, v: i64, head_size: i32, causal: i32) -> i64 {
+    unsafe { import::attention(q, k, v, head_size, causal) }
+}
+
+/// Callable in infer. Applies a function to every number of a: 0 SiLU, 1 GELU, 2 GELU
+/// approximated with tanh, 3 ReLU, 4 tanh. For language Brains. Errors: handle, type,
+/// range, limit.
+pub fn activation(a: i64, kind: i32) -> i64 {
+    unsafe { import::activation(a, kind) }
+}
+
+/// Callable in infer. Returns count numbers of each row of a, starting at the offset from.
+/// For language Brains. Errors: handle, type, range, limit.
+pub fn slice(a: i64, from: i32, count: i32) -> i64 {
+    unsafe { import::slice(a, from, count) }
+}
+
+/// Callable in infer. Reduces the rows of the live slots to one row: 0 the first, 1 the
+/// last, 2 their mean. The output must be computed from pooled values. For language Brains.
+/// Errors: handle, type, range, limit.
+pub fn pool(a: i64, kind: i32) -> i64 {
+    unsafe { import::pool(a, kind) }
 }

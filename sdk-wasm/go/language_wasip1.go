@@ -1,0 +1,4 @@
+package brain
+
+// languageHost returns the module's imports.
+func languageHost(Host) LanguageHost { return guestLanguageHost{} }
