@@ -11,6 +11,6 @@ var newest = VersionNext //nolint:gochecknoglobals // tests of released versions
 
 func unreleased() []*rules {
 	r := rules4()
-	r.version, r.level, r.passes = VersionNext, 5, less(r.passes, []Pass{PassHoist})
+	r.version, r.level, r.passes = VersionNext, 6, less(r.passes, []Pass{PassHoist})
 	return []*rules{r}
 }

@@ -186,7 +186,7 @@ func registerModule(
 		Brain: req.GetBrain(), ModuleDigest: req.GetModuleDigest(), Author: g.Address[:],
 		Name: got.GetName(), ManifestDigest: got.GetManifestDigest(),
 		ModelDigest: got.GetModelDigest(), Params: got.GetParams(), Variants: got.GetVariants(),
-		Version: got.GetVersion(),
+		Version: got.GetVersion(), ModelParts: got.GetModelParts(),
 	}
 }
 

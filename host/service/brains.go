@@ -120,6 +120,9 @@ func (b *Brains) registration(
 	}
 	if m := c.Manifest.Model; m != nil {
 		cmd.ModelDigest = m.Digest[:]
+		for _, part := range m.Parts {
+			cmd.ModelParts = append(cmd.ModelParts, part.Digest[:])
+		}
 	}
 	for _, v := range c.Variants {
 		if err := b.storeVariant(ctx, v); err != nil {

@@ -129,7 +129,7 @@ func publicField(field string) string {
 		return "id"
 	case "size_bytes":
 		return "bytes"
-	case "name", "params", "version", "manifest_digest", "model_digest", "variants":
+	case "name", "params", "version", "manifest_digest", "model_digest", "model_parts", "variants":
 		// All of these are in the module.
 		return "module_digest"
 	}

@@ -129,7 +129,8 @@ func sameVersion(a, b *Version) bool {
 
 func sameModule(a, b *Version) bool {
 	return a.Module == b.Module && a.Manifest == b.Manifest && a.Model == b.Model &&
-		a.Params == b.Params && a.Name == b.Name && a.Author == b.Author
+		slices.Equal(a.ModelParts, b.ModelParts) && a.Params == b.Params &&
+		a.Name == b.Name && a.Author == b.Author
 }
 
 func (c *call) putBrain(b Brain) {
@@ -170,6 +171,13 @@ func (c *call) parseVersion(m *raftlogv1.RegisterModule) (Version, *Error) {
 		if err := parseName("version", v.Name); err != nil {
 			return Version{}, err
 		}
+	}
+	if c.level >= level.Language && v.Params == abi.ParamsMasked {
+		return v, parseLanguage(m, &v)
+	}
+	if len(m.GetModelParts()) > 0 {
+		return Version{}, refuse(CodeInvalidArgument, "model_parts",
+			"only the model of a language Brain may have parts")
 	}
 	v.Variants, err = parseVariants(m.GetVariants(), c.level)
 	return v, err
@@ -239,6 +247,11 @@ func (c *call) holdVersion(v *Version) *Error {
 	}
 	if !v.Model.IsZero() {
 		if err := c.holdPublic("model_digest", v.Model, BlobModel); err != nil {
+			return err
+		}
+	}
+	for _, part := range v.ModelParts {
+		if err := c.holdPublic("model_parts", part, BlobModel); err != nil {
 			return err
 		}
 	}

@@ -135,7 +135,7 @@ func (s *State) checkBrain(b *Brain) error {
 func (s *State) checkVersion(b *Brain, v *Version) error {
 	if v.Module.IsZero() || v.Manifest.IsZero() || v.Author.IsZero() || !abi.ValidName(v.Params) ||
 		(v.Name != "" && !abi.ValidName(v.Name)) || v.RegisterIndex == 0 ||
-		v.RegisterIndex > s.index || len(v.Variants) == 0 ||
+		v.RegisterIndex > s.index || !v.validKind(s.level) ||
 		v.State < ModuleVerified || v.State > ModuleRemoved {
 		return broken("version %s of slot %d has invalid fields", v.Module, b.ID)
 	}

@@ -240,6 +240,13 @@ func (x *script) registration(f fields) *raftlogv1.RegisterModule {
 		ManifestDigest: x.digest("manifest of " + f["module"]), ModelDigest: x.digest(f["model"]),
 		Params: "n13", Author: x.address(author), Version: f["version"],
 	}
+	m.Params = cmp.Or(f["params"], m.GetParams())
+	for part := range strings.FieldsFuncSeq(f["parts"], func(r rune) bool { return r == ',' }) {
+		m.ModelParts = append(m.ModelParts, x.digest(part))
+	}
+	if f["variants"] == "none" {
+		return m
+	}
 	plan := cmp.Or(f["plan"], "plan")
 	for v := range strings.SplitSeq(f["variants"], ";") {
 		variant := &raftlogv1.Variant{

@@ -324,6 +324,9 @@ func codeVersion(c *coder, v *Version) {
 	c.time(&v.RegisteredMS)
 	c.index(&v.RegisterIndex)
 	list(c, &v.Variants, variantsMax(levelOf(c.version)), codeVariant)
+	if c.version >= snapshotLanguage {
+		list(c, &v.ModelParts, partsMax, func(c *coder, d *abi.Digest) { c.fixed(d[:]) })
+	}
 }
 
 func codeVariant(c *coder, v *Variant) {

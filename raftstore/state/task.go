@@ -237,6 +237,9 @@ func (c *call) resolveVersion(t *Task, m *raftlogv1.SubmitTask) *Error {
 	case b.Versions[i].State != ModuleActive:
 		return refuse(CodeModuleNotActive, "module_digest", "version %s of slot %d is %s",
 			t.Module, t.Brain, b.Versions[i].State)
+	case b.Versions[i].IsLanguage():
+		return refuse(CodeUnsupported, "brain",
+			"%q is a language Brain and takes no tasks: use `cerberus chat` or `cerberus ask`", b.Name)
 	}
 	plan, err := parseOptionalDigest("plan_digest", m.GetPlanDigest())
 	variant, ok := b.Versions[i].variant(t.Args, plan)

@@ -261,8 +261,10 @@ type Version struct {
 	Module   abi.Digest
 	Manifest abi.Digest
 	// Model is zero for a module without a model.
-	Model  abi.Digest
-	Params string
+	Model abi.Digest
+	// ModelParts lists the blobs that follow Model, in order. Only a language Brain has any.
+	ModelParts []abi.Digest
+	Params     string
 	// Name is the version's name for people.
 	Name     string
 	Author   abi.Address
@@ -279,7 +281,7 @@ func (v *Version) blobs() []abi.Digest {
 	if !v.Model.IsZero() {
 		list = append(list, v.Model)
 	}
-	return append(list, v.planBlobs()...)
+	return slices.Concat(list, v.ModelParts, v.planBlobs())
 }
 
 // planBlobs lists those of the variants.
@@ -334,7 +336,7 @@ func (b *Brain) clone() Brain {
 	c.Versions = slices.Clone(b.Versions)
 	for i := range c.Versions {
 		v := &c.Versions[i]
-		v.Variants = slices.Clone(v.Variants)
+		v.ModelParts, v.Variants = slices.Clone(v.ModelParts), slices.Clone(v.Variants)
 		for j := range v.Variants {
 			v.Variants[j].Args = slices.Clone(v.Variants[j].Args)
 			v.Variants[j].Constants = slices.Clone(v.Variants[j].Constants)

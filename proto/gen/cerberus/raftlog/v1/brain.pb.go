@@ -176,10 +176,14 @@ type RegisterModule struct {
 	Params string `protobuf:"bytes,6,opt,name=params,proto3" json:"params,omitempty"`
 	// The version's author, 20 bytes: the signer, or anybody when an admin signs.
 	Author []byte `protobuf:"bytes,7,opt,name=author,proto3" json:"author,omitempty"`
-	// One per combination of public arguments, sorted by arguments, at least one.
+	// One per combination of public arguments, sorted by arguments, at least one. From level 5 on, a
+	// language Brain, whose params are "masked-11", has none.
 	Variants []*Variant `protobuf:"bytes,8,rep,name=variants,proto3" json:"variants,omitempty"`
 	// The version's name for people, from the manifest.
-	Version       string `protobuf:"bytes,9,opt,name=version,proto3" json:"version,omitempty"`
+	Version string `protobuf:"bytes,9,opt,name=version,proto3" json:"version,omitempty"`
+	// Digests of the blobs that follow model_digest in the model of a language Brain, in order: at
+	// most 63 committed blobs.
+	ModelParts    [][]byte `protobuf:"bytes,10,rep,name=model_parts,json=modelParts,proto3" json:"model_parts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -275,6 +279,13 @@ func (x *RegisterModule) GetVersion() string {
 		return x.Version
 	}
 	return ""
+}
+
+func (x *RegisterModule) GetModelParts() [][]byte {
+	if x != nil {
+		return x.ModelParts
+	}
+	return nil
 }
 
 // ActivateModule makes a verified or draining version the active one.
@@ -438,7 +449,7 @@ var File_cerberus_raftlog_v1_brain_proto protoreflect.FileDescriptor
 
 const file_cerberus_raftlog_v1_brain_proto_rawDesc = "" +
 	"\n" +
-	"\x1fcerberus/raftlog/v1/brain.proto\x12\x13cerberus.raftlog.v1\"/\n" +
+	"\x1fcerberus/raftlog/v1/brain.proto\x12\x13cerberus.raftlog.v1\x1a\x1fcerberus/raftlog/v1/level.proto\"/\n" +
 	"\x03Arg\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value\"\xcb\x01\n" +
@@ -449,7 +460,7 @@ const file_cerberus_raftlog_v1_brain_proto_rawDesc = "" +
 	"planDigest\x12+\n" +
 	"\x11constants_digests\x18\x04 \x03(\fR\x10constantsDigests\x12\x1d\n" +
 	"\n" +
-	"needs_keys\x18\x05 \x01(\bR\tneedsKeys\"\xaf\x02\n" +
+	"needs_keys\x18\x05 \x01(\bR\tneedsKeys\"\xd6\x02\n" +
 	"\x0eRegisterModule\x12\x14\n" +
 	"\x05brain\x18\x01 \x01(\rR\x05brain\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12#\n" +
@@ -459,7 +470,10 @@ const file_cerberus_raftlog_v1_brain_proto_rawDesc = "" +
 	"\x06params\x18\x06 \x01(\tR\x06params\x12\x16\n" +
 	"\x06author\x18\a \x01(\fR\x06author\x128\n" +
 	"\bvariants\x18\b \x03(\v2\x1c.cerberus.raftlog.v1.VariantR\bvariants\x12\x18\n" +
-	"\aversion\x18\t \x01(\tR\aversion\"K\n" +
+	"\aversion\x18\t \x01(\tR\aversion\x12%\n" +
+	"\vmodel_parts\x18\n" +
+	" \x03(\fB\x04\xa0\xbb\x18\x05R\n" +
+	"modelParts\"K\n" +
 	"\x0eActivateModule\x12\x14\n" +
 	"\x05brain\x18\x01 \x01(\rR\x05brain\x12#\n" +
 	"\rmodule_digest\x18\x02 \x01(\fR\fmoduleDigest\"#\n" +
@@ -505,6 +519,7 @@ func file_cerberus_raftlog_v1_brain_proto_init() {
 	if File_cerberus_raftlog_v1_brain_proto != nil {
 		return
 	}
+	file_cerberus_raftlog_v1_level_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
