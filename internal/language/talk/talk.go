@@ -1,5 +1,10 @@
-// Package talk has the rules of LanguageService.Talk that client and node share: the size of a frame
-// and the price of a call.
+// Package talk implements LanguageService.Talk for client and node: its frames and the price of a
+// call.
+//
+// One token takes a round trip for each matrix, so the package encodes the messages TalkRequest and
+// TalkResponse itself. A frame is one write, and its data is read straight into the caller's buffer.
+// A node can also check the header of a call before it reads any of its data. The bytes are those
+// that a generated client sends and expects.
 package talk
 
 import (
