@@ -128,7 +128,7 @@ func (b *Brain) exchange(
 	return s.keys, outputs, nil
 }
 
-// localWork is what the client computes while the node runs the task.
+// localWork is the computation that the client does while the node runs the task.
 type localWork struct {
 	// done is closed when the caller's own work is over; nil before start.
 	done chan struct{}
