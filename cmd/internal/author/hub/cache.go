@@ -1,0 +1,85 @@
+package hub
+
+import (
+	"encoding/json"
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+const (
+	// recordVersion is the version of the format of a record.
+	recordVersion = 1
+	// recordBytesMax bounds a stored record.
+	recordBytesMax = 1 << 20
+)
+
+// A cache is the directory of one model. It has a directory for each commit, and in "revisions" a
+// record for each revision that was downloaded completely.
+type cache string
+
+// A record lists the files of a commit.
+type record struct {
+	Version int    `json:"version"`
+	Commit  string `json:"commit"`
+	Licence string `json:"licence"`
+	Files   []file `json:"files"`
+}
+
+func (c cache) dir(commit string) string { return filepath.Join(string(c), commit) }
+
+func (c cache) path(commit, name string) string {
+	return filepath.Join(c.dir(commit), filepath.FromSlash(name))
+}
+
+func (c cache) recordPath(revision string) string {
+	return filepath.Join(string(c), "revisions", strings.ReplaceAll(revision, "/", "+")+".json")
+}
+
+// load returns the record that pins a revision. A damaged record counts as none.
+func (c cache) load(revision string) (record, bool) {
+	in, err := os.Open(c.recordPath(revision))
+	if err != nil {
+		return record{}, false
+	}
+	defer in.Close() //nolint:errcheck // The file is only read.
+	var r record
+	err = json.NewDecoder(io.LimitReader(in, recordBytesMax)).Decode(&r)
+	return r, err == nil && r.Version == recordVersion && isHex(r.Commit, commitDigits) &&
+		r.Licence == cleanLicence(r.Licence) && len(r.Files) > 0 &&
+		!slices.ContainsFunc(r.Files, func(f file) bool { return f.check() != nil })
+}
+
+// store pins a revision, and makes its commit available under the commit's own hash too.
+func (c cache) store(revision string, r record) error {
+	data, err := json.MarshalIndent(r, "", "\t")
+	if err != nil {
+		return err
+	}
+	if err := replace(c.recordPath(r.Commit), data); err != nil {
+		return err
+	}
+	return replace(c.recordPath(revision), data)
+}
+
+// replace writes a file atomically.
+func replace(path string, data []byte) error {
+	if err := os.MkdirAll(filepath.Dir(path), 0o750); err != nil {
+		return err
+	}
+	out, err := os.CreateTemp(filepath.Dir(path), ".record")
+	if err != nil {
+		return err
+	}
+	_, err = out.Write(data)
+	if err = errors.Join(err, out.Sync(), out.Close()); err == nil {
+		err = os.Rename(out.Name(), path)
+	}
+	if err != nil {
+		return errors.Join(err, os.Remove(out.Name()))
+	}
+	return nil
+}
