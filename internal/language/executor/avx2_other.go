@@ -1,0 +1,5 @@
+//go:build !amd64
+
+package executor
+
+func fastestKernels() (kernels, error) { return portable{}, nil }
