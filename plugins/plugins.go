@@ -84,18 +84,32 @@ func Read(dir string) ([]Brain, error) {
 	slices.Sort(list)
 	var out []Brain
 	for _, file := range list {
-		base := strings.TrimSuffix(file, ".wasm")
-		b := Brain{Name: filepath.Base(base)}
-		if b.Module, err = readFile(file, abi.ModuleBytesMax); err != nil {
-			return nil, err
-		}
-		b.Model, err = readFile(base+".model", abi.ModelBytesMax)
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		b, err := ReadBrain(file)
+		if err != nil {
 			return nil, err
 		}
 		out = append(out, b)
 	}
 	return out, nil
+}
+
+// ReadBrain returns the built Brain of the file NAME.wasm, with NAME.model if that is beside it. The
+// model of a language Brain is the concatenation of all its parts.
+func ReadBrain(file string) (Brain, error) {
+	module, err := readFile(file, abi.ModuleBytesMax)
+	if err != nil {
+		return Brain{}, err
+	}
+	limit := int64(abi.ModelBytesMax)
+	if m, err := abi.ModuleManifest(module); err == nil && m.Model != nil {
+		limit = max(limit, m.Model.Size())
+	}
+	base := strings.TrimSuffix(file, ".wasm")
+	model, err := readFile(base+".model", limit)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return Brain{}, err
+	}
+	return Brain{Name: filepath.Base(base), Module: module, Model: model}, nil
 }
 
 func readFile(name string, limit int64) ([]byte, error) {

@@ -13,10 +13,17 @@ import (
 	"github.com/cerberus-host/cerberus/fhe"
 )
 
-const importLong = `Import creates a Brain from an ONNX model exported from scikit-learn, PyTorch,
-Keras or XGBoost. It needs no Go, Python or network. It writes NAME.wasm,
-NAME.model and the directory NAME, which you can edit and rebuild with
-"cerberus brain build NAME".
+const importLong = `Import creates a Brain from a trained model, and writes NAME.wasm and NAME.model.
+It needs no Go or Python.
+
+A language model is a name on the Hugging Face Hub, optionally with @REVISION, or
+a directory with config.json, a tokenizer and safetensors. Llama, Qwen2, GPT-2,
+BERT and DistilBERT are supported. Downloads are cached under --home, and honour
+HF_ENDPOINT and HF_TOKEN. Only --name and --out apply.
+
+An ONNX model is a file exported from scikit-learn, PyTorch, Keras or XGBoost.
+For it, import also writes the directory NAME, which you can edit and rebuild
+with "cerberus brain build NAME".
 
 The --data file holds rows that the model was not trained on, with a column for
 each input and one for the expected answer. Import compares the Brain's answers
@@ -41,13 +48,17 @@ func newBrainImport(g *globals) *cobra.Command {
 		explain bool
 	)
 	c := &cobra.Command{
-		Use:   "import MODEL.onnx --data ROWS.csv",
-		Short: "Create a Brain from a trained ONNX model",
+		Use:   "import {OWNER/NAME | DIRECTORY | MODEL.onnx --data ROWS.csv}",
+		Short: "Create a Brain from a language model or an ONNX model",
 		Long:  importLong,
-		Example: "  cerberus brain import heart.onnx --data rows.csv\n" +
+		Example: "  cerberus brain import HuggingFaceTB/SmolLM2-135M-Instruct\n" +
+			"  cerberus brain import heart.onnx --data rows.csv\n" +
 			"  cerberus brain import digits.onnx --data rows.csv --label digit --name digits",
 		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
+			if o.Data == "" && isLanguageModel(args[0]) {
+				return g.importLanguageModel(c, args[0], o.Name, o.Out)
+			}
 			if err := checkImport(o); err != nil {
 				return err
 			}
@@ -110,13 +121,13 @@ func checkImport(o importer.Options) error {
 
 func importFlags(c *cobra.Command, o *importer.Options) {
 	f := c.Flags()
-	f.StringVar(&o.Data, "data", "", "held-out rows, as CSV with a header or as JSON (required)")
+	f.StringVar(&o.Data, "data", "", "held-out rows, as CSV with a header or as JSON (required for ONNX)")
 	f.StringSliceVar(&o.Label, "label", nil,
 		"column of expected answers (default: the one that is not an input)")
 	f.StringSliceVar(&o.Columns, "columns", nil, "input columns, in the model's order")
 	f.StringSliceVar(&o.Ignore, "ignore", nil, "columns to ignore")
 	f.StringSliceVar(&o.Labels, "labels", nil, "output labels, in the model's order")
-	f.StringVar(&o.Name, "name", "", "name of the Brain (default: the model's file name)")
+	f.StringVar(&o.Name, "name", "", "name of the Brain (default: derived from the model's)")
 	f.StringVarP(&o.Out, "out", "o", ".", "output directory")
 	f.Float64Var(&o.Agree, "agree", 0.99, "fraction of rows on which Brain and model must agree")
 	f.StringVar(&o.Params, "params", "", "parameter set (default: the smallest that works)")

@@ -22,9 +22,13 @@ const devLong = `Dev runs a single node for development, with you as its admin. 
 activates the Brains that ship with cerberus, or those in the --brains
 directory, through the same API that authors use. You can register more.
 
+With --model, it also registers a language model. The first start downloads and
+imports it as "cerberus brain import" does, and caches the result under --home.
+
 Without --data-dir, the node uses a temporary directory that is removed on exit.
 In an existing data directory the shipped Brains are not updated, because
-clients have pinned them; Brains from --brains replace those of the same name.
+clients have pinned them; Brains from --brains and --model replace those of the
+same name.
 
 Results are proved under a development setup, which the first start generates in
 a few seconds and caches under --home. Such a setup is insecure: its creator can
@@ -45,53 +49,69 @@ func newDev(g *globals) *cobra.Command {
 	}
 	var brains string
 	c.Flags().StringVar(&brains, "brains", defaultBrains(), brainsUsage)
+	var sources []string
+	c.Flags().StringArrayVar(&sources, "model", nil, modelUsage)
 	flags := addNodeFlags(c)
 	c.Flags().Lookup("setup-dir").Usage = "directory of the proving setup (default: a development setup)"
-	c.RunE = func(c *cobra.Command, _ []string) (err error) {
-		shipped, err := readBrains(brains)
-		if err != nil {
-			return err
-		}
-		scratch, err := os.MkdirTemp("", "cerberus-dev-")
-		if err != nil {
-			return fmt.Errorf("create temporary directory: %w", err)
-		}
-		defer func() { err = errors.Join(err, os.RemoveAll(scratch)) }()
-		cfg, key, err := devConfig(c, flags, scratch)
-		if err != nil {
-			return err
-		}
-		err = g.withKeys(func(o *opened, _ []string) error {
-			cfg.Admins = append(cfg.Admins, o.Address())
-			return nil
-		})(c, nil)
-		if err != nil {
-			return err
-		}
-		setup, err := g.devSetup(c.Context(), cfg, flags.given(c, "setup_dir"))
-		if err != nil {
-			return err
-		}
-		prepared := make(chan struct{})
-		n, err := g.startNode(c.Context(), cfg, setup, prepared)
-		if err != nil {
-			return err
-		}
-		defer func() { err = errors.Join(err, closeNode(n)) }()
-		if err := g.meet(c.Context(), nodeURL(n)); err != nil {
-			return err
-		}
-		list, err := registerAll(c.Context(), nodeURL(n), key, shipped, c.Flags().Changed("brains"))
-		if err != nil {
-			return err
-		}
-		close(prepared)
-		if err := g.announce(n, cfg.DataDir, list, setup); err != nil {
-			return err
-		}
-		return waitNode(c.Context(), n)
-	}
+	c.RunE = func(c *cobra.Command, _ []string) error { return g.runDev(c, flags, brains, sources) }
 	return c
+}
+
+// runDev starts the node, registers the Brains of a directory and the models, and waits.
+func (g *globals) runDev(
+	c *cobra.Command, flags *nodeFlags, brains string, sources []string,
+) (err error) {
+	shipped, err := readBrains(brains)
+	if err != nil {
+		return err
+	}
+	scratch, err := os.MkdirTemp("", "cerberus-dev-")
+	if err != nil {
+		return fmt.Errorf("create temporary directory: %w", err)
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(scratch)) }()
+	cfg, key, err := devConfig(c, flags, scratch)
+	if err != nil {
+		return err
+	}
+	err = g.withKeys(func(o *opened, _ []string) error {
+		cfg.Admins = append(cfg.Admins, o.Address())
+		return nil
+	})(c, nil)
+	if err != nil {
+		return err
+	}
+	models, err := g.readModels(c.Context(), sources, shipped)
+	if err != nil {
+		return err
+	}
+	setup, err := g.devSetup(c.Context(), cfg, flags.given(c, "setup_dir"))
+	if err != nil {
+		return err
+	}
+	prepared := make(chan struct{})
+	n, err := g.startNode(c.Context(), cfg, setup, prepared)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, closeNode(n)) }()
+	if err := g.meet(c.Context(), nodeURL(n)); err != nil {
+		return err
+	}
+	list, err := registerAll(c.Context(), nodeURL(n), key, shipped, c.Flags().Changed("brains"))
+	if err == nil && len(models) > 0 {
+		var more []devBrain
+		more, err = registerAll(c.Context(), nodeURL(n), key, models, true)
+		list = append(list, more...)
+	}
+	if err != nil {
+		return err
+	}
+	close(prepared)
+	if err := g.announce(n, cfg.DataDir, list, setup); err != nil {
+		return err
+	}
+	return waitNode(c.Context(), n)
 }
 
 // meet has the user's client take the node for what it is: another cluster than the last one that
@@ -182,6 +202,9 @@ func (g *globals) announce(
 		if development {
 			try += " --allow-development-setup"
 		}
+	}
+	if i := slices.IndexFunc(list, func(b devBrain) bool { return b.chat }); i >= 0 {
+		try = "chat " + list[i].Name
 	}
 	if url != client.DefaultNode {
 		try = "--node " + url + " " + try

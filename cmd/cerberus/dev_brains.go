@@ -23,6 +23,8 @@ type devBrain struct {
 	Number abi.BrainID `json:"number"`
 	Name   string      `json:"name"`
 	Module abi.Digest  `json:"module"`
+	// chat reports whether the Brain's task is chat.
+	chat bool
 }
 
 // defaultBrains is the folder of Brains beside this program, as `make build` makes one. It is empty
@@ -188,6 +190,7 @@ func (s *slots) place(file plugins.Brain) (b devBrain, needed bool, err error) {
 		return b, false, err
 	}
 	b = devBrain{Number: number, Name: m.Name, Module: abi.SumDigest(file.Module)}
+	b.chat = m.Task == abi.TaskChat
 	if active := s.active[number]; active == b.Module || !active.IsZero() && !s.replace {
 		b.Module = active
 		return b, false, nil

@@ -23,6 +23,9 @@ import (
 // TestMain lets the test binary stand in for cerberus: children that are started under that
 // name run main.
 func TestMain(m *testing.M) {
+	if len(os.Args) == 2 && os.Args[1] == renderTemplate { // started by an import in this process
+		main()
+	}
 	testscript.Main(suite{m}, map[string]func(){"cerberus": mainOnce})
 }
 
