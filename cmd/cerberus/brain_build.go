@@ -27,7 +27,10 @@ writes nothing if an answer differs.
 
 For any other language, compile the module yourself and pass it with --module.
 Build embeds the manifest, and the texts of an about.json next to the manifest,
-and runs the same checks.`
+and runs the same checks.
+
+The manifest of a language Brain names safetensors, which build quantises into
+NAME.model. docs/BRAINS.md has an example.`
 
 func newBrainBuild(g *globals) *cobra.Command {
 	var o toolchain.BuildOptions
@@ -58,6 +61,9 @@ func newBrainBuild(g *globals) *cobra.Command {
 			}
 			err = g.printf("%s\n  module %s  %d bytes\n", built.ModulePath, built.Module,
 				built.ModuleBytes)
+			if built.Language != nil {
+				err = errors.Join(err, g.printf("\n%s", toolchain.CostText(*built.Language)))
+			}
 			for _, note := range built.Notes {
 				err = errors.Join(err, g.printf("  note: %s\n", plain(note)))
 			}

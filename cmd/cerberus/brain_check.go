@@ -16,6 +16,7 @@ node or network. If the module would be rejected, it lists every problem that it
 can find, with the limit, the actual value, the byte offset and the fix.
 Otherwise it reports what the module's Plans need: keys, client and node memory,
 cost, precision, and whether verifying a proof is cheaper than recomputing.
+For a language Brain it reports its graph, memory, and traffic per token.
 
 Check also runs the entry points on a sample request. Without --request it
 generates one from the manifest.

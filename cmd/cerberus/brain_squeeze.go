@@ -63,6 +63,9 @@ func newBrainSqueeze(g *globals) *cobra.Command {
 				},
 				Commit: commitmentOf,
 			})
+			if errors.Is(err, toolchain.ErrNoPlan) {
+				return usagef("%v", err)
+			}
 			if err != nil {
 				return fmt.Errorf("squeeze Brain: %w", err)
 			}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
 )
@@ -14,10 +15,11 @@ var ErrModel = errors.New("the model cannot be used")
 
 // Brain is what the files beside a Brain's code say.
 type Brain struct {
-	// Manifest is complete: its model is pinned.
+	// Manifest is complete: its model is pinned. The exception is a language Brain whose tensors name
+	// safetensors. Its model.file is still set, and the caller converts the weights.
 	Manifest *abi.Manifest
 	// Model is the blob that the manifest pins; nil if the Brain has none, or if the manifest gives a
-	// digest and names no file.
+	// digest and names no file, or if the weights are in safetensors.
 	Model []byte
 	// Notes tell the author what is not as the files have it.
 	Notes []string
@@ -47,6 +49,9 @@ func Read(manifest []byte, open func(file string) ([]byte, error)) (*Brain, erro
 	if !filepath.IsLocal(m.Model.File) {
 		return nil, fmt.Errorf("%w: model.file %.80q is not a path inside the directory", ErrModel,
 			m.Model.File)
+	}
+	if slices.ContainsFunc(m.Model.Tensors, func(t abi.Tensor) bool { return t.From != nil }) {
+		return b, nil
 	}
 	if b.Model, err = open(m.Model.File); err != nil {
 		return nil, fmt.Errorf("read model: %w", err)

@@ -62,6 +62,9 @@ func New(tb testing.TB, b brain.Brain, manifestPath string) *Bench {
 		tb.Fatal(err)
 	}
 	m := read.Manifest
+	if m.IsLanguage() {
+		tb.Fatalf("%s is the manifest of a language Brain: use braintest.NewLanguage", manifestPath)
+	}
 	bench := &Bench{tb: tb, brain: b, manifest: m, module: abi.SumDigest(manifest)}
 	if m.Model != nil {
 		bench.model, m.Model.File = fhe.ReadModel(read.Model), modelFile

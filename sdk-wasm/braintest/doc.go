@@ -15,6 +15,8 @@
 //		}
 //	}
 //
+// [NewLanguage] runs a language Brain with the weights that `cerberus brain build` quantised.
+//
 // # Caveats
 //
 // The Brain runs in the test's own process: an infinite loop is not interrupted, and a panic fails

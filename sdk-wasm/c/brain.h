@@ -487,6 +487,123 @@ static inline void brain_output(const char *name, brain_vector a) {
     }
 }
 
+// In brain_infer of a language Brain. Its vectors have one row of numbers for each slot of the
+// context until they are pooled. Of the functions above it can use brain_input, brain_constant,
+// brain_model, brain_add, brain_mul, brain_mul_plain, brain_matvec and brain_output.
+
+enum brain_activation_kind { BRAIN_SILU, BRAIN_GELU, BRAIN_GELU_TANH, BRAIN_RELU, BRAIN_TANH };
+enum brain_pool_kind { BRAIN_POOL_FIRST, BRAIN_POOL_LAST, BRAIN_POOL_MEAN };
+
+// The row of table, a whole rows8 tensor, that each slot of the input ids selects.
+static inline brain_vector brain_embed(brain_vector table, brain_vector ids) {
+    return brain_node("embed", NULL,
+                      brain_failed() ? 0 : cerberus1_embed(table.handle, ids.handle));
+}
+
+// RMSNorm without weights of each run of group numbers, or LayerNorm if centred is true.
+static inline brain_vector brain_norm(brain_vector a, int32_t group, bool centred, double epsilon) {
+    return brain_node("norm", NULL,
+                      brain_failed() ? 0 : cerberus1_norm(a.handle, group, centred, epsilon));
+}
+
+// The rotary position embedding of a. With a constant of n frequencies, a head has 2n numbers, and
+// numbers i and i + n are rotated by the slot's position times frequency i.
+static inline brain_vector brain_rotary(brain_vector a, brain_vector positions,
+                                        brain_vector frequencies) {
+    if (brain_failed()) {
+        return brain_node("rotary", NULL, 0);
+    }
+    return brain_node("rotary", NULL,
+                      cerberus1_rotary(a.handle, positions.handle, frequencies.handle));
+}
+
+// Scaled dot-product attention over the live slots; if causal is true, only over those up to the
+// query's. k and v may have fewer heads than q.
+static inline brain_vector brain_attention(brain_vector q, brain_vector k, brain_vector v,
+                                           int32_t head_size, bool causal) {
+    if (brain_failed()) {
+        return brain_node("attention", NULL, 0);
+    }
+    return brain_node("attention", NULL,
+                      cerberus1_attention(q.handle, k.handle, v.handle, head_size, causal));
+}
+
+// A function applied to every number of a.
+static inline brain_vector brain_activation(brain_vector a, enum brain_activation_kind kind) {
+    return brain_node("activation", NULL,
+                      brain_failed() ? 0 : cerberus1_activation(a.handle, (int32_t)kind));
+}
+
+// count numbers of each row of a, starting at the offset from.
+static inline brain_vector brain_slice(brain_vector a, int32_t from, int32_t count) {
+    return brain_node("slice", NULL, brain_failed() ? 0 : cerberus1_slice(a.handle, from, count));
+}
+
+// The rows of the live slots, reduced to one. The output must be computed from pooled values.
+static inline brain_vector brain_pool(brain_vector a, enum brain_pool_kind kind) {
+    return brain_node("pool", NULL, brain_failed() ? 0 : cerberus1_pool(a.handle, (int32_t)kind));
+}
+
+// In brain_encode of a language Brain. brain_request_text reads the message's "text".
+
+// The role of a message. Open and close request the tokens before and after a generated answer.
+enum brain_role {
+    BRAIN_ROLE_SYSTEM,
+    BRAIN_ROLE_USER,
+    BRAIN_ROLE_ASSISTANT,
+    BRAIN_ROLE_OPEN,
+    BRAIN_ROLE_CLOSE,
+};
+
+// One message of a conversation. docs/ABI.md says which tokens each role needs.
+typedef struct {
+    enum brain_role role;
+    // Whether this is the first message, whose tokens include the start of the conversation.
+    bool first;
+    // The number of tokens that the message may have.
+    int32_t slots;
+} brain_message;
+
+// Reads the message that brain_encode was called for.
+static inline brain_message brain_read_message(void) {
+    static const char *const roles[] = {"system", "user", "assistant", "open", "close"};
+    char role[16];
+    double first, slots;
+    brain_request_text("role", role, sizeof role);
+    brain_request_number("first", &first);
+    brain_request_number("slots", &slots);
+    for (int i = BRAIN_ROLE_SYSTEM; i <= BRAIN_ROLE_CLOSE; i++) {
+        int n = 0;
+        while (role[n] != 0 && role[n] == roles[i][n]) {
+            n++;
+        }
+        if (role[n] == roles[i][n]) {
+            const brain_message message = {(enum brain_role)i, first == 1, (int32_t)slots};
+            return message;
+        }
+    }
+    brain_fail("the message has an unknown role");
+    const brain_message none = {BRAIN_ROLE_SYSTEM, false, 0};
+    return none;
+}
+
+// Writes the count tokens of a message, of which the first before and the last after belong to the
+// template. If they exceed the message's slots, it drops the end of the text between them and
+// reports the truncation to the host.
+static inline void brain_put_message(brain_message message, const int32_t *tokens, int32_t count,
+                                     int32_t before, int32_t after) {
+    const int32_t text = count - before - after, excess = count - message.slots;
+    const int32_t dropped = excess < 0 ? 0 : excess < text ? excess : text;
+    const int32_t kept = count - dropped;
+    for (int32_t slot = 0; slot < kept + (dropped > 0) && slot <= message.slots; slot++) {
+        double value = 1; // any token beyond the slots signals truncation
+        if (slot < kept) {
+            value += tokens[slot < kept - after ? slot : slot + dropped]; // 0 marks a dead slot
+        }
+        brain_put("tokens", slot, &value, 1);
+    }
+}
+
 // In brain_decode.
 
 // Reads an output vector into values, which has room for count numbers, and returns its whole

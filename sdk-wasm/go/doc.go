@@ -67,6 +67,11 @@
 // entry point returns, so that a Brain's code stays straight. [Call.Err] tells whether it
 // has happened. An error that the entry point itself returns comes before it.
 //
+// # Language Brains
+//
+// A language Brain records a neural network over tokens instead of a Program. Its Encode uses
+// [ReadMessage] and [Message.Put], and its Infer uses a [Transformer].
+//
 // # Caveats
 //
 // Serve must be called from an init function or a package variable: main never runs in a

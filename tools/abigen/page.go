@@ -95,6 +95,7 @@ func referencePage(rows []row, docs map[string]string) ([]byte, error) {
 		fmt.Fprintf(&b, "In %s. Cost: %s. Since %s.\n\n%s\n",
 			strings.ReplaceAll(r.Phases.String(), "+", ", "), r.Cost, r.Since, fold(r.Doc))
 	}
+	writeLanguageSection(&b)
 	b.WriteString("\n## Error codes\n\n| code | name | |\n| ---: | --- | --- |\n")
 	for _, e := range abi.Errnos() {
 		doc := strings.TrimPrefix(docs["Errno"+camel(e.String())], "Errno"+camel(e.String())+" is ")

@@ -5,11 +5,11 @@ use crate::{host, Errno, HostError, Result, FRAC_BITS_MAX};
 
 /// An encrypted node of the Program. It has no value, only a type: a packing and a length.
 #[derive(Clone, Copy, Debug)]
-pub struct Vector(i64);
+pub struct Vector(pub(crate) i64);
 
 /// A public vector of the Program: numbers of the model, or of the code.
 #[derive(Clone, Copy, Debug)]
-pub struct Constant(i64);
+pub struct Constant(pub(crate) i64);
 
 /// A [`Vector`] or a [`Constant`].
 pub trait Operand: sealed::Handle {}

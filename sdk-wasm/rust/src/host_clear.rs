@@ -273,3 +273,35 @@ pub fn answer_number(name: &str, value: f64) -> i32 {
         },
     )
 }
+
+/// The result of the functions of language Brains. This host computes Programs only, and a node
+/// returns the same code when a Program uses them.
+const NOT_A_PROGRAM: i64 = -(Errno::Type as i64);
+
+pub fn embed(_table: i64, _ids: i64) -> i64 {
+    NOT_A_PROGRAM
+}
+
+pub fn norm(_a: i64, _group: i32, _centred: i32, _epsilon: f64) -> i64 {
+    NOT_A_PROGRAM
+}
+
+pub fn rotary(_a: i64, _positions: i64, _frequencies: i64) -> i64 {
+    NOT_A_PROGRAM
+}
+
+pub fn attention(_q: i64, _k: i64, _v: i64, _head_size: i32, _causal: i32) -> i64 {
+    NOT_A_PROGRAM
+}
+
+pub fn activation(_a: i64, _kind: i32) -> i64 {
+    NOT_A_PROGRAM
+}
+
+pub fn slice(_a: i64, _from: i32, _count: i32) -> i64 {
+    NOT_A_PROGRAM
+}
+
+pub fn pool(_a: i64, _kind: i32) -> i64 {
+    NOT_A_PROGRAM
+}

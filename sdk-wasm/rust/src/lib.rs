@@ -43,7 +43,8 @@
 //!
 //! # Tests
 //!
-//! [`testing`] asks a Brain on this machine, in the clear, with `cargo test`.
+//! [`testing`] asks a Brain on this machine, in the clear, with `cargo test`. It does not
+//! execute the graph of a language Brain; `cerberus brain check` does.
 //!
 //! # Caveats
 //!
@@ -58,6 +59,7 @@ mod call;
 mod decode;
 mod encode;
 mod graph;
+mod language;
 
 // Both have the same functions: in a module they are its imports, elsewhere those of a test.
 #[cfg(target_arch = "wasm32")]
@@ -75,6 +77,7 @@ pub use call::{arg, log, Error, HostError, Result};
 pub use decode::{Answer, Outputs};
 pub use encode::{Encoder, Request};
 pub use graph::{Constant, Graph, Operand, Vector};
+pub use language::{Activation, Message, Pooling, Role};
 
 /// What an author writes.
 pub trait Brain {

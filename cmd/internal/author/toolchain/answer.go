@@ -40,6 +40,12 @@ func sixDigits(v float64) string {
 
 // describeAnswer says what a Brain answers, and what people call it.
 func describeAnswer(m *abi.Manifest, words about.Words) string {
+	switch m.Task {
+	case abi.TaskChat:
+		return "the next message of a conversation"
+	case abi.TaskEmbed:
+		return fmt.Sprintf("a vector of %d numbers", m.Outputs[0].Length)
+	}
 	var answers []string
 	for _, label := range m.Answer.Labels {
 		answers = append(answers, beside(label, words.Named(label)))

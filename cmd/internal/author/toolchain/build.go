@@ -16,6 +16,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/internal/brainsrc"
 	"github.com/cerberus-host/cerberus/internal/ingest"
+	"github.com/cerberus-host/cerberus/internal/language/cost"
 	brain "github.com/cerberus-host/cerberus/sdk-wasm/go"
 )
 
@@ -61,12 +62,15 @@ type Built struct {
 	Module      abi.Digest `json:"module"`
 	ModulePath  string     `json:"module_path"`
 	ModuleBytes int        `json:"module_bytes"`
-	// ModelPath and Model are empty for a Brain without a model.
+	// ModelPath and Model are empty for a Brain without a model. Model is the digest of its first
+	// part, and ModelBytes the size of all parts.
 	ModelPath  string     `json:"model_path,omitempty"`
 	Model      abi.Digest `json:"model"`
 	ModelBytes int64      `json:"model_bytes"`
 	// Programs are what infer records, one for each combination of public arguments.
 	Programs []BuiltProgram `json:"programs"`
+	// Language describes the graph of a language Brain, which has no Programs; nil for other Brains.
+	Language *cost.Summary `json:"language,omitempty"`
 	// Guest is the code that follows the Brain's recipe; zero for other Brains.
 	Guest abi.Digest `json:"guest,omitzero"`
 	// Notes tell what the module has otherwise than the author wrote it.
@@ -94,6 +98,9 @@ func Build(ctx context.Context, o BuildOptions) (*Built, error) {
 	read, err := readSource(path)
 	if err != nil {
 		return nil, err
+	}
+	if read.Manifest.IsLanguage() {
+		return buildLanguage(ctx, o, read, filepath.Dir(path))
 	}
 	if err := findModel(read, filepath.Dir(path)); err != nil {
 		return nil, err
@@ -127,10 +134,7 @@ func Build(ctx context.Context, o BuildOptions) (*Built, error) {
 	for _, c := range calls {
 		read.Notes = append(read.Notes, c.text)
 	}
-	name := strings.TrimSuffix(o.Out, ".wasm")
-	if name == o.Out {
-		name = filepath.Join(o.Out, manifest.Name)
-	}
+	name := o.outputName(manifest)
 	b := &Built{
 		Name: manifest.Name, Module: abi.SumDigest(file), ModuleBytes: len(file),
 		ModulePath: name + ".wasm", Programs: programs, Guest: code.guest,
@@ -155,6 +159,14 @@ func Build(ctx context.Context, o BuildOptions) (*Built, error) {
 		}
 	}
 	return b, nil
+}
+
+// outputName returns the path of the module without its extension.
+func (o BuildOptions) outputName(m *abi.Manifest) string {
+	if name, ok := strings.CutSuffix(o.Out, ".wasm"); ok {
+		return name
+	}
+	return filepath.Join(o.Out, m.Name)
 }
 
 // code is a module without manifest and texts.
@@ -281,7 +293,16 @@ func readText(path string, limit int64) ([]byte, error) {
 }
 
 // replaceFile writes a file so that a reader sees the old one or the new one.
-func replaceFile(path string, content []byte) (err error) {
+func replaceFile(path string, content []byte) error {
+	return replaceWith(path, func(f *os.File) error {
+		_, err := f.Write(content)
+		return err
+	})
+}
+
+// replaceWith is like replaceFile for the content that write produces. If write fails, the old file
+// stays.
+func replaceWith(path string, write func(*os.File) error) (err error) {
 	f, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*.tmp")
 	if err != nil {
 		return err
@@ -291,8 +312,7 @@ func replaceFile(path string, content []byte) (err error) {
 			_ = os.Remove(f.Name())
 		}
 	}()
-	_, err = f.Write(content)
-	if err = errors.Join(err, f.Chmod(fileMode), f.Close()); err != nil {
+	if err = errors.Join(write(f), f.Chmod(fileMode), f.Close()); err != nil {
 		return err
 	}
 	return os.Rename(f.Name(), path)

@@ -1,6 +1,7 @@
 package toolchain
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -53,6 +54,8 @@ type CheckReport struct {
 	// Recipe is what an imported model's module follows; nil for others.
 	Recipe *RecipeFacts  `json:"recipe,omitempty"`
 	Plans  []CheckedPlan `json:"plans"`
+	// Language describes a language Brain, which has no Plans; nil for other Brains.
+	Language *CheckedLanguage `json:"language,omitempty"`
 
 	manifest *abi.Manifest
 }
@@ -181,6 +184,9 @@ func (c *checker) run(ctx context.Context) error {
 		c.report.Name, c.report.Version = manifest.Name, manifest.Version
 		c.report.Params, c.report.Tolerance = manifest.Params, manifest.ToleranceBits
 		c.report.manifest = manifest
+		if manifest.IsLanguage() {
+			return c.runLanguage(ctx)
+		}
 		blobs.model, blobs.modelErr = readModelOf(manifest, c.options.Module, c.options.Model)
 	}
 	c.model = fhe.ReadModel(blobs.model)
@@ -223,9 +229,7 @@ func readModelOf(m *abi.Manifest, module, path string) ([]byte, error) {
 	if m.Model == nil {
 		return nil, nil
 	}
-	if path == "" {
-		path = strings.TrimSuffix(module, ".wasm") + ".model"
-	}
+	path = modelPath(module, path)
 	model, err := readBounded(path, abi.ModelBytesMax)
 	if err != nil {
 		return nil, err
@@ -234,6 +238,11 @@ func readModelOf(m *abi.Manifest, module, path string) ([]byte, error) {
 		return nil, fmt.Errorf("%s is %s, the manifest pins %s", path, have, m.Model.Digest)
 	}
 	return model, nil
+}
+
+// modelPath returns path, or if that is empty the path of the model beside a module.
+func modelPath(module, path string) string {
+	return cmp.Or(path, strings.TrimSuffix(module, ".wasm")+".model")
 }
 
 // checkedBlobs holds the two files, as the store of a node would.

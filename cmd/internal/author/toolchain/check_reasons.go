@@ -12,6 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/registry"
 	"github.com/cerberus-host/cerberus/host/runtime"
+	"github.com/cerberus-host/cerberus/internal/language/mask"
 )
 
 // Reason is one thing for which a registration would be refused.
@@ -95,6 +96,10 @@ func fixOf(word api.Reason, err error) string {
 	switch {
 	case word == api.ModuleRefused:
 		return "correct it and build again; docs/LIMITS.md lists the limits"
+	case errors.Is(err, mask.ErrLongRow):
+		return "name the tensor's safetensors in \"from\" and build again, which shortens its rows"
+	case errors.Is(err, errTexts):
+		return "give every token of the vocabulary a uvarint length and its bytes, and build again"
 	case word == api.ModelMismatch:
 		return "put the model that the module was built with next to it, or name it with --model"
 	case word == api.PlanFailed && errors.Is(err, fhe.ErrRange):

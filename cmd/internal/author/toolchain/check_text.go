@@ -39,6 +39,10 @@ func (r *CheckReport) Text() string {
 	} else {
 		line("verdict", "a registration of this file would pass")
 	}
+	if r.Language != nil {
+		b.WriteString("\n" + CostText(r.Language.Summary))
+		line("sample", "%s", r.Language.Sample.text(r.manifest))
+	}
 	if len(r.Plans) > 0 {
 		r.writePlans(&b)
 	}

@@ -16,6 +16,9 @@
 // the modules that a node rejects. A node reports one reason; Check looks for further problems, and
 // sums the resources that the Plans need.
 //
+// A language Brain records a graph instead of Programs. [Build] quantises its weights from
+// safetensors, and both Build and [Check] validate the graph, the model and the bounds on its rows.
+//
 // # Caveats
 //
 // Building runs the compiler on the author's code, as `go build` does. None of that code runs

@@ -7,6 +7,9 @@ var (
 	ErrSource = errors.New("not a Brain directory")
 	// ErrLanguage is returned for a language that Brains are not written in.
 	ErrLanguage = errors.New("there is no SDK")
+	// ErrNoPlan is returned by [Squeeze] for a language Brain.
+	ErrNoPlan = errors.New("squeezing does not apply to a language Brain, which has no Plan; " +
+		"`cerberus brain check` shows its cost")
 	// ErrToolchain is returned when there is no usable toolchain, or when it refused the
 	// sources; its output is part of the message.
 	ErrToolchain = errors.New("compile")

@@ -54,20 +54,10 @@ func (f *Facts) Text() string {
 	}
 	line("module", "%s", f.Module)
 	line("name", "%s %s (%s, %s)", m.Name, m.Version, m.Task, m.ABI)
-	line("parameters", "%s, tolerance 2^-%d of the bound", m.Params, m.ToleranceBits)
-	for _, x := range m.Request {
-		line("request", "%s", describeField(x, nil))
-	}
-	for _, in := range m.Inputs {
-		line("input", "%s: %d %s within ±%d%s", in.Name, in.Length, in.Packing, in.Bound,
-			describeWhen(in.When))
-	}
-	for _, o := range m.Outputs {
-		line("output", "%s: %d within ±%d%s", o.Name, o.Length, o.Bound, describeWhen(o.When))
-	}
-	if m.Model != nil {
-		line("model", "%s, %d bytes, %d tensors", m.Model.Digest, m.Model.Bytes,
-			len(m.Model.Tensors))
+	if m.IsLanguage() {
+		describeLanguage(line, m)
+	} else {
+		describeVectors(line, m)
 	}
 	if len(m.Answer.Labels) > 0 {
 		line("labels", "%s", strings.Join(m.Answer.Labels, ", "))
@@ -88,6 +78,38 @@ func (f *Facts) Text() string {
 		f.Counts.Bytes, f.Counts.Functions, f.Counts.Imports, f.Counts.MemoryPagesMin)
 	line("host calls", "%s", strings.Join(f.Counts.HostFunctions, ", "))
 	return b.String()
+}
+
+// describeVectors lists the request, vectors and model of a Brain that records Programs.
+func describeVectors(line func(label, format string, args ...any), m *abi.Manifest) {
+	line("parameters", "%s, tolerance 2^-%d of the bound", m.Params, m.ToleranceBits)
+	for _, x := range m.Request {
+		line("request", "%s", describeField(x, nil))
+	}
+	for _, in := range m.Inputs {
+		line("input", "%s: %d %s within ±%d%s", in.Name, in.Length, in.Packing, in.Bound,
+			describeWhen(in.When))
+	}
+	for _, o := range m.Outputs {
+		line("output", "%s: %d within ±%d%s", o.Name, o.Length, o.Bound, describeWhen(o.When))
+	}
+	if m.Model != nil {
+		line("model", "%s, %d bytes, %d tensors", m.Model.Digest, m.Model.Bytes,
+			len(m.Model.Tensors))
+	}
+}
+
+// describeLanguage lists the request, sizes and model of a language Brain.
+func describeLanguage(line func(label, format string, args ...any), m *abi.Manifest) {
+	in, out := m.Inputs[0], m.Outputs[0]
+	line("parameters", "%s", m.Params)
+	line("request", "%s", describeField(m.Request[0], nil))
+	line("input", "%s: %d slots, a vocabulary of %d", in.Name, in.Length, in.Bound)
+	line("output", "%s: %d numbers", out.Name, out.Length)
+	line("model", "%d bytes, %d tensors", m.Model.Size(), len(m.Model.Tensors))
+	for _, part := range m.Model.Blobs() {
+		line("model part", "%s, %d bytes", part.Digest, part.Bytes)
+	}
 }
 
 // describeWhen names the public arguments that an input or output belongs to.

@@ -118,6 +118,9 @@ func Squeeze(ctx context.Context, o SqueezeOptions) (r *SqueezeReport, err error
 		return nil, err
 	}
 	m := module.Manifest()
+	if m.IsLanguage() {
+		return nil, ErrNoPlan
+	}
 	model, err := readModelOf(m, o.Module, o.Model)
 	if err != nil {
 		return nil, err
