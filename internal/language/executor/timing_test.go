@@ -146,19 +146,50 @@ func TestAssemblyHasOnlyConstantTimeInstructions(t *testing.T) {
 	}
 }
 
-// sameTime fails if the best times of the tasks differ by more than a tenth. It interleaves them, so
-// that load affects all alike.
+// sameTime fails if a task is typically more than 3% faster or slower than the first. It compares
+// the tasks within each round, so that a change of load affects all alike.
 func sameTime(t *testing.T, name string, tasks ...func()) {
-	best := slices.Repeat([]time.Duration{time.Hour}, len(tasks))
-	for range 300 {
-		for i, task := range tasks {
+	const rounds = 301
+	r, ratios := rand.New(rand.NewPCG(1, 1)), make([][]float64, len(tasks))
+	for range rounds {
+		times := make([]float64, len(tasks))
+		for _, i := range r.Perm(len(tasks)) {
 			start := time.Now()
-			task()
-			best[i] = min(best[i], time.Since(start))
+			tasks[i]()
+			times[i] = time.Since(start).Seconds()
+		}
+		for i := range tasks {
+			ratios[i] = append(ratios[i], times[i]/times[0])
 		}
 	}
-	if t.Logf("%s: %v", name, best); slices.Max(best) > slices.Min(best)*11/10 {
-		t.Errorf("the time of %s depends on the data: %v", name, best)
+	var medians []float64
+	for _, list := range ratios {
+		slices.Sort(list)
+		medians = append(medians, list[rounds/2])
+	}
+	if t.Logf("%s: %.3f", name, medians); slices.Min(medians) < 0.97 || slices.Max(medians) > 1.03 {
+		t.Errorf("the time of %s depends on the data", name)
+	}
+}
+
+// replay returns a task that feeds slots to s. It copies the results of products from a first run,
+// because a client does not compute them either.
+func replay(t *testing.T, s *State, slots []int32) func() {
+	var results [][]int32
+	first, next := s.multiplier, 0
+	s.multiplier = multiplierFunc(func(matrix int, y, x []int32) (err error) {
+		if next == len(results) {
+			err = first.Multiply(t.Context(), matrix, y, x)
+			results = append(results, slices.Clone(y))
+		}
+		copy(y, results[next])
+		next++
+		return err
+	})
+	return func() {
+		next = 0
+		s.Rewind(Mark{})
+		feed(t, s, slots)
 	}
 }
 
@@ -169,12 +200,9 @@ func TestTimeIsIndependentOfSecrets(t *testing.T) {
 		for _, hostile := range []bool{false, true} {
 			n := newNetwork(t, 1, 50, 100)
 			n.hostile = hostile
-			s := n.transformer(small).state(k, nil)
+			n.transformer(small)
 			for _, slots := range [][]int32{n.prompt(32), make([]int32, 32), n.withDead(n.prompt(16), 16)} {
-				blocks = append(blocks, func() {
-					s.Rewind(Mark{})
-					feed(t, s, slots)
-				})
+				blocks = append(blocks, replay(t, n.state(k, nil), slots))
 			}
 		}
 		sameTime(t, fmt.Sprintf("a block with %T", k), blocks...)
