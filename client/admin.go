@@ -1,17 +1,29 @@
 package client
 
 import (
+	"bytes"
 	"context"
+	"errors"
 	"fmt"
+	"io"
+	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
 // Register uploads a built module and its model and registers them in a Brain's slot. It
-// needs the author role.
+// needs the author role. The model of a language Brain is the concatenation of its parts.
 func (c *Client) Register(
 	ctx context.Context, number abi.BrainID, module, model []byte,
+) (*cerberusv1.ModuleVersion, error) {
+	return c.RegisterFrom(ctx, number, module, bytes.NewReader(model))
+}
+
+// RegisterFrom is [Client.Register] for a model that may be too large for memory. It reads one part
+// at a time, and reads nothing for a module without a model.
+func (c *Client) RegisterFrom(
+	ctx context.Context, number abi.BrainID, module []byte, model io.Reader,
 ) (*cerberusv1.ModuleVersion, error) {
 	m, err := abi.ModuleManifest(module)
 	if err != nil {
@@ -21,14 +33,8 @@ func (c *Client) Register(
 		return nil, err
 	}
 	if m.Model != nil {
-		if d := abi.SumDigest(model); !d.Equal(m.Model.Digest) {
-			return nil, fmt.Errorf("%w: the model is %s, the manifest pins %s: build again",
-				ErrUsage, d, m.Model.Digest)
-		}
-		_, err := c.upload(ctx, cerberusv1.BlobKind_BLOB_KIND_MODEL, m.Model.Digest, model,
-			nil, c.transfer(ctx, "upload model"))
-		if err != nil {
-			return nil, wrapRPC("upload model", err)
+		if err := c.uploadModel(ctx, m.Model, model); err != nil {
+			return nil, err
 		}
 	}
 	digest := abi.SumDigest(module)
@@ -45,6 +51,35 @@ func (c *Client) Register(
 		return nil, wrapRPC("register module", err)
 	}
 	return resp.GetVersion(), nil
+}
+
+// uploadModel uploads each part of a model after checking it against the manifest.
+func (c *Client) uploadModel(ctx context.Context, m *abi.Model, model io.Reader) error {
+	progress, done := c.transfer(ctx, "upload model"), int64(0)
+	var buffer []byte
+	for i, part := range m.Blobs() {
+		// One more byte at the end reveals a model that is too long.
+		size := int(part.Bytes)
+		if i == len(m.Parts) {
+			size++
+		}
+		buffer = slices.Grow(buffer[:0], int(part.Bytes)+1)
+		n, err := io.ReadFull(model, buffer[:size])
+		if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {
+			return fmt.Errorf("read model: %w", err)
+		}
+		if !abi.SumDigest(buffer[:n]).Equal(part.Digest) {
+			return fmt.Errorf("%w: the model does not match %s, which the manifest pins: build again",
+				ErrUsage, part.Digest)
+		}
+		_, err = c.upload(ctx, cerberusv1.BlobKind_BLOB_KIND_MODEL, part.Digest, buffer[:n], nil,
+			func(sent, total int64) { progress(done+sent, m.Size()-part.Bytes+total) })
+		if err != nil {
+			return wrapRPC("upload model", err)
+		}
+		done += part.Bytes
+	}
+	return nil
 }
 
 // Activate makes a registered version the one that new tasks run.

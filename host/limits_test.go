@@ -259,6 +259,7 @@ func TestLimitsPage(t *testing.T) {
 		{"Modules", "at most", moduleLimits()},
 		{"Programs and Plans", "at most", programLimits()},
 		{"Libraries", "at most", libraryLimits()},
+		{"Language Brains", "at most", languageLimits()},
 		{"The replicated state", "at most", stateLimits()},
 		{"Prices of host calls", "units of gas", callPrices()},
 		{"Settings of a node", "default", settings()},

@@ -214,7 +214,8 @@ func (f freeFS) Free(string) (int64, error) { return f.free() }
 func (n *Node) wire(metrics *telemetry.Metrics) (handler http.Handler, err error) {
 	reg := registry.New(registry.Config{
 		Sandbox: n.sandbox, Blobs: n.replicas.For(holdings.Run), Encoder: encode.New(),
-		Supports: n.engines.Supports, AllowInsecure: n.opts.AllowInsecureParams,
+		ReadRange: n.readModel,
+		Supports:  n.engines.Supports, AllowInsecure: n.opts.AllowInsecureParams,
 		CompiledBytesMax: n.opts.share(), RunBytes: n.engines.RunBytes,
 		// An engine has them in its own form, too.
 		ConstantBytesMax: 2 * n.opts.share(), Versions: n.opts.Compilers,

@@ -134,6 +134,9 @@ func (o Options) withDefaults() (Options, error) {
 	if o.Config.LibraryMemoryBytes == 0 {
 		o.Config.LibraryMemoryBytes = max(1, o.Config.MemoryBytes/4)
 	}
+	if o.Config.LanguageMemoryBytes == 0 {
+		o.Config.LanguageMemoryBytes = max(1, o.Config.MemoryBytes/2)
+	}
 	return o, nil
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"strconv"
 	"strings"
@@ -87,12 +88,13 @@ func newBrainRegister(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			module, modelBytes, err := readModule(args[0], model)
+			module, weights, err := openModule(args[0], model)
 			if err != nil {
 				return err
 			}
+			defer func() { _ = weights.Close() }() // nothing was written
 			return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
-				return g.register(ctx, o, id, module, modelBytes, activate)
+				return g.register(ctx, o, id, module, weights, activate)
 			})(c, nil)
 		},
 	}
@@ -104,9 +106,9 @@ func newBrainRegister(g *globals) *cobra.Command {
 }
 
 func (g *globals) register(
-	ctx context.Context, o *opened, id abi.BrainID, module, model []byte, activate bool,
+	ctx context.Context, o *opened, id abi.BrainID, module []byte, model io.Reader, activate bool,
 ) error {
-	v, err := o.Register(ctx, id, module, model)
+	v, err := o.RegisterFrom(ctx, id, module, model)
 	if err != nil {
 		return err
 	}
@@ -125,6 +127,9 @@ func (g *globals) register(
 	state := ""
 	if activate {
 		state = ", active"
+	}
+	if v.GetParams() == abi.ParamsMasked {
+		return g.printf("Brain %d: registered %s, a language Brain%s\n", id, digest, state)
 	}
 	return g.printf("Brain %d: registered %s, Plans: %d%s\n", id, digest, len(v.GetPlans()), state)
 }
@@ -223,8 +228,9 @@ func brainNumber(n int) (abi.BrainID, error) {
 	return abi.BrainID(n), nil
 }
 
-// readModule reads a built module and its model, which by default lies beside it.
-func readModule(file, modelFile string) (module, model []byte, err error) {
+// openModule reads a built module and opens its model, which by default lies beside it. The model of
+// a module that has none is empty.
+func openModule(file, modelFile string) (module []byte, model io.ReadCloser, err error) {
 	module, err = readFile(file, abi.ModuleBytesMax)
 	if err != nil {
 		return nil, nil, err
@@ -234,13 +240,15 @@ func readModule(file, modelFile string) (module, model []byte, err error) {
 		return nil, nil, usageError{err}
 	}
 	if m.Model == nil {
-		return module, nil, nil
+		return module, io.NopCloser(strings.NewReader("")), nil
 	}
 	if modelFile == "" {
 		modelFile = strings.TrimSuffix(file, ".wasm") + ".model"
 	}
-	model, err = readFile(modelFile, abi.ModelBytesMax)
-	return module, model, err
+	if model, err = os.Open(modelFile); err != nil {
+		return nil, nil, usageError{err}
+	}
+	return module, model, nil
 }
 
 func readFile(name string, limit int64) ([]byte, error) {

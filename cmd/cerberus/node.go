@@ -63,7 +63,8 @@ func addNodeFlags(c *cobra.Command) *nodeFlags {
 			"admins", "open-to-clients", "allowed-origins", "tls-cert", "tls-key",
 		}},
 		flagGroup{"Compute Flags", []string{
-			"engine", "workers", "memory-bytes", "library-memory-bytes", "task-timeout", "stop-timeout",
+			"engine", "workers", "memory-bytes", "library-memory-bytes", "language-memory-bytes",
+			"task-timeout", "stop-timeout",
 		}},
 		flagGroup{"Storage Flags", []string{
 			"task-retention", "disk-floor-bytes", "blob-bytes-max", "blob-cache-bytes-max", "bucket",

@@ -29,6 +29,8 @@ type Config struct {
 	// Accounts and Network answer for units, licences and receipts.
 	Accounts Accounts
 	Network  Network
+	// Language computes the products of language Brains. Without it, LanguageService is not served.
+	Language Language
 	// Authenticate wraps a handler with the check of signatures: it refuses what is forged
 	// and puts the caller into the context, where Caller finds it.
 	Authenticate func(http.Handler) http.Handler
@@ -79,7 +81,7 @@ func New(cfg Config) (http.Handler, error) {
 	reflector := grpcreflect.NewStaticReflector(serviceNames()...)
 	mux.Handle(grpcreflect.NewHandlerV1(reflector, limits))
 	mux.Handle(grpcreflect.NewHandlerV1Alpha(reflector, limits))
-	return cfg.guard(cfg.Authenticate(mux)), nil
+	return cfg.withLanguage(cfg.guard(cfg.Authenticate(mux)), mux, limits, options), nil
 }
 
 func serviceNames() []string {
@@ -87,7 +89,7 @@ func serviceNames() []string {
 		cerberusv1connect.NodeServiceName, cerberusv1connect.BlobServiceName,
 		cerberusv1connect.BrainServiceName, cerberusv1connect.TaskServiceName,
 		cerberusv1connect.LibraryServiceName, cerberusv1connect.AccountServiceName,
-		cerberusv1connect.NetworkServiceName,
+		cerberusv1connect.NetworkServiceName, cerberusv1connect.LanguageServiceName,
 	}
 }
 

@@ -136,6 +136,7 @@ func Reasons() []ReasonRow {
 	rows = append(rows, moduleReasons()...)
 	rows = append(rows, taskReasons()...)
 	rows = append(rows, libraryReasons()...)
+	rows = append(rows, languageReasons()...)
 	rows = append(rows, receiptReasons()...)
 	for _, r := range errcodes.Rows() {
 		rows = append(rows, ReasonRow{Reason(r.Word), connect.Code(r.Status), r.Meaning, r.Fix})

@@ -39,7 +39,11 @@ func NewServer(h http.Handler, now func() time.Time) *http.Server {
 		IdleTimeout:       idleTimeout,
 		MaxHeaderBytes:    headerBytesMax,
 		Protocols:         protocols,
-		HTTP2:             &http.HTTP2Config{MaxConcurrentStreams: streamsPerConnectionMax},
+		HTTP2: &http.HTTP2Config{
+			MaxConcurrentStreams: streamsPerConnectionMax,
+			// The deadline of a stream cannot interrupt a write to a peer that has stopped reading.
+			WriteByteTimeout: writeTimeout,
+		},
 	}
 }
 
@@ -53,17 +57,24 @@ func (cfg Config) guard(next http.Handler) http.Handler {
 		if streams(r.URL.Path) {
 			seats = watches
 		}
-		select {
-		case seats <- struct{}{}:
-			defer func() { <-seats }()
-			limited.ServeHTTP(w, r)
-		default:
-			err := WriteError(w, r, Refuse(Busy, "", "%d requests are in flight", cap(seats)))
-			if err != nil {
-				cfg.Log.DebugContext(r.Context(), "writing the response failed", "error", err)
-			}
-		}
+		cfg.seat(seats, limited, w, r)
 	})
+}
+
+// seat serves a request if one of the seats is free, and refuses it otherwise.
+func (cfg Config) seat(
+	seats chan struct{}, next http.Handler, w http.ResponseWriter, r *http.Request,
+) {
+	select {
+	case seats <- struct{}{}:
+		defer func() { <-seats }()
+		next.ServeHTTP(w, r)
+	default:
+		err := WriteError(w, r, Refuse(Busy, "", "%d requests are in flight", cap(seats)))
+		if err != nil {
+			cfg.Log.DebugContext(r.Context(), "writing the response failed", "error", err)
+		}
+	}
 }
 
 func orDefault(n, otherwise int) int {
@@ -84,6 +95,12 @@ func streams(procedure string) bool {
 func bodyDeadline(next http.Handler, now func() time.Time) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		control := http.NewResponseController(w)
+		if isTalk(r) {
+			// The backend replaces this deadline, which bounds the refusal of a stream.
+			_ = control.SetWriteDeadline(now().Add(writeTimeout))
+			next.ServeHTTP(w, r)
+			return
+		}
 		if r.Body != nil && r.Body != http.NoBody && !strings.HasPrefix(r.URL.Path, "/grpc.") {
 			// A writer without deadlines is one of a test; it needs none.
 			_ = control.SetReadDeadline(now().Add(bodyTimeout))

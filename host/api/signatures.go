@@ -24,6 +24,8 @@ func openProcedures() []string {
 		cerberusv1connect.LibraryServiceListLibrariesProcedure,
 		cerberusv1connect.NetworkServiceGetNetworkProcedure,
 		cerberusv1connect.AccountServiceGetCheckpointProcedure,
+		// Each of its calls carries the token of a session.
+		cerberusv1connect.LanguageServiceTalkProcedure,
 		// It carries a signature of its own.
 		cerberusv1connect.AccountServiceActProcedure,
 	}

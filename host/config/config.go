@@ -91,7 +91,9 @@ type Config struct {
 	MemoryBytes    int64
 	// LibraryMemoryBytes bounds the collections of texts in memory.
 	LibraryMemoryBytes int64
-	TaskTimeout        time.Duration
+	// LanguageMemoryBytes bounds the matrices of language Brains in memory, with their hints.
+	LanguageMemoryBytes int64
+	TaskTimeout         time.Duration
 	// MinPrice is the lowest price of the paid tasks that this node accepts.
 	MinPrice       typed.Amount
 	StopTimeout    time.Duration
@@ -156,6 +158,9 @@ func (c Config) Validate() error {
 	case c.LibraryMemoryBytes < 0:
 		return invalid("library_memory_bytes",
 			"is negative; 0 lets the node choose, 1 disables libraries")
+	case c.LanguageMemoryBytes < 0:
+		return invalid("language_memory_bytes",
+			"is negative; 0 lets the node choose, 1 disables language models")
 	case c.TaskTimeout < time.Second || c.TaskTimeout > TaskTimeoutMax:
 		return invalid("task_timeout", "is %s; it must be from 1s to %s", c.TaskTimeout, TaskTimeoutMax)
 	case c.StopTimeout < 0 || c.StopTimeout > StopTimeoutMax:

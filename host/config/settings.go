@@ -126,6 +126,12 @@ func Settings() []Setting {
 			set: func(c *Config, v string) error { return parseInt64(&c.LibraryMemoryBytes, v) },
 		},
 		{
+			Key: "language_memory_bytes", Default: "0",
+			Help: "additional memory for language models; 0 means half of the task memory, 1 disables " +
+				"them",
+			set: func(c *Config, v string) error { return parseInt64(&c.LanguageMemoryBytes, v) },
+		},
+		{
 			Key: "task_timeout", Default: TaskTimeoutDefault.String(),
 			Help: "timeout for one attempt at a task",
 			set:  func(c *Config, v string) error { return parseDuration(&c.TaskTimeout, v) },

@@ -11,6 +11,10 @@
 // it on a cache miss, for example after a restart. It tries the compiler versions, newest
 // first, until one reproduces the registered digest.
 //
+// A language Brain has a graph instead of Programs. Check records it twice, and streams the parts
+// of the model to check their sizes and the rows of the matrices. [Registry.Language] returns the
+// graph.
+//
 // Programs and Plans are blobs. Their content is the preimage of their digest ([ProgramBlob],
 // [PlanBlob]), so the digest that all parties compare is also the content address.
 //

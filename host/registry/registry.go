@@ -10,6 +10,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
+	"github.com/cerberus-host/cerberus/host/internal/language"
 	"github.com/cerberus-host/cerberus/host/runtime"
 )
 
@@ -23,7 +24,10 @@ type Blobs interface {
 type Config struct {
 	Sandbox *runtime.Runtime
 	Blobs   Blobs
-	Encoder fhe.ConstantEncoder
+	// ReadRange returns at most limit bytes of a verified blob from an offset, and the blob's size.
+	// Without it, language Brains are refused.
+	ReadRange func(ctx context.Context, d abi.Digest, offset int64, limit int) ([]byte, int64, error)
+	Encoder   fhe.ConstantEncoder
 	// Supports is the engine's: nil if it can run the parameter set.
 	Supports func(*fhe.Params) error
 	// RunBytes is an engine's estimate of the memory that a run takes. Where it is nil or fails, the
@@ -45,7 +49,8 @@ type Registry struct {
 	cache *Cache[variantKey, *Variant]
 	// made remembers which Plan a version of the compiler makes, also when the Plan itself is not
 	// kept.
-	made *Cache[madeKey, abi.Digest]
+	made      *Cache[madeKey, abi.Digest]
+	languages *Cache[abi.Digest, *language.Model]
 	// checks has one seat: a check occupies a core and much memory.
 	checks chan struct{}
 }
@@ -64,8 +69,9 @@ func New(cfg Config) *Registry {
 	cfg.Versions = squeeze.WithMany(cfg.Versions)
 	return &Registry{
 		cfg: cfg, cache: NewCache[variantKey, *Variant](cfg.CompiledBytesMax),
-		made:   NewCache[madeKey, abi.Digest](madeBytesMax),
-		checks: make(chan struct{}, 1),
+		made:      NewCache[madeKey, abi.Digest](madeBytesMax),
+		languages: NewCache[abi.Digest, *language.Model](languageBytesMax),
+		checks:    make(chan struct{}, 1),
 	}
 }
 
@@ -95,6 +101,7 @@ type Checked struct {
 	// Variants are those of each combination of the manifest, in its order: one for each version of
 	// the compiler that makes another Plan, the oldest first, and one for many questions behind them.
 	// They are without their encoded constants: together these could take more memory than there is.
+	// A language Brain has none.
 	Variants []*Variant
 }
 
@@ -134,6 +141,12 @@ func (r *Registry) check(
 		return nil, err
 	}
 	c := &Checked{Module: module, ModuleBytes: m.bytes, Manifest: m.guest.Manifest()}
+	if c.Manifest.IsLanguage() {
+		if err := r.checkLanguage(ctx, m.guest); err != nil {
+			return nil, err
+		}
+		return c, nil
+	}
 	for _, args := range c.Manifest.Combinations() {
 		list, err := r.variants(ctx, m, args, versions)
 		if err == nil {
@@ -227,7 +240,7 @@ func (r *Registry) again(ctx context.Context, m *loaded, v *Variant) error {
 	return nil
 }
 
-// loaded is an admitted module with its model and parameter set.
+// loaded is an admitted module with its model and parameter set, unless it is a language Brain.
 type loaded struct {
 	guest  *runtime.Module
 	bytes  int64
@@ -235,19 +248,28 @@ type loaded struct {
 	model  fhe.Model
 }
 
-func (r *Registry) load(ctx context.Context, module abi.Digest) (*loaded, error) {
+// admit returns a stored module and the size of its file.
+func (r *Registry) admit(ctx context.Context, module abi.Digest) (*runtime.Module, int64, error) {
 	file, err := r.cfg.Blobs.ReadAll(module, abi.ModuleBytesMax)
 	if err != nil {
-		return nil, fmt.Errorf("read module: %w", err)
+		return nil, 0, fmt.Errorf("read module: %w", err)
 	}
 	guest, err := r.cfg.Sandbox.Load(ctx, file)
 	if errors.Is(err, runtime.ErrCompile) {
 		err = fmt.Errorf("%w: %w", abi.ErrModule, err)
 	}
+	return guest, int64(len(file)), err
+}
+
+func (r *Registry) load(ctx context.Context, module abi.Digest) (*loaded, error) {
+	guest, bytes, err := r.admit(ctx, module)
 	if err != nil {
 		return nil, err
 	}
-	m := &loaded{guest: guest, bytes: int64(len(file))}
+	m := &loaded{guest: guest, bytes: bytes}
+	if guest.Manifest().IsLanguage() {
+		return m, nil
+	}
 	if m.params, err = r.params(guest.Manifest().Params); err != nil {
 		return nil, err
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/blob"
 	"github.com/cerberus-host/cerberus/host/identity"
+	"github.com/cerberus-host/cerberus/host/internal/language"
 	"github.com/cerberus-host/cerberus/host/library"
 	"github.com/cerberus-host/cerberus/host/miner/worker"
 	"github.com/cerberus-host/cerberus/host/peer"
@@ -15,6 +16,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/registry"
 	"github.com/cerberus-host/cerberus/host/replica"
 	"github.com/cerberus-host/cerberus/host/runtime"
+	"github.com/cerberus-host/cerberus/internal/language/talk"
 	"github.com/cerberus-host/cerberus/raftstore"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
@@ -66,6 +68,14 @@ func sentinelReasons() []sentinelReason {
 		{library.ErrMemory, api.LibraryMemory},
 		{library.ErrLimit, api.QuestionLimit},
 		{library.ErrQuestion, api.InvalidArgument},
+
+		{language.ErrCall, api.InvalidArgument},
+		{language.ErrMemory, api.LanguageMemory},
+		{language.ErrBusy, api.Busy},
+		{language.ErrTimeout, api.DeadlineExceeded},
+		{language.ErrBroken, api.Cancelled},
+		{language.ErrClosed, api.NotReady},
+		{talk.ErrFrame, api.Malformed},
 
 		{receipts.ErrUnknown, api.UnknownReceipt},
 		{receipts.ErrMajority, api.ReceiptsUnsigned},

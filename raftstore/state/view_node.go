@@ -86,3 +86,11 @@ func (v *View) Challenges(node abi.Address) []Challenge {
 	slices.SortFunc(list, func(a, b Challenge) int { return compareChallenges(&a, &b) })
 	return list
 }
+
+// MayMine returns an error unless a node has a miner's seat at a Brain or could take one.
+func (v *View) MayMine(node abi.Address, id abi.BrainID) error {
+	if refused := v.s.needSeat(seatRow{brain: id}, node); refused != nil {
+		return refused
+	}
+	return nil
+}
