@@ -1,0 +1,134 @@
+package main
+
+import (
+	. "github.com/mmcloughlin/avo/build"
+	. "github.com/mmcloughlin/avo/operand"
+	. "github.com/mmcloughlin/avo/reg"
+)
+
+const (
+	// blockRows is the distance between the sums of two vectors, in int32.
+	blockRows = 32
+	// groupRows is the number of rows that are multiplied at once, by two vectors.
+	groupRows = 4
+	// stepCols is the number of columns in one turn of a loop: two registers of int16.
+	stepCols = 32
+)
+
+// group has the sums of groupRows rows with each of two vectors.
+type group [2][]VecVirtual
+
+func newGroup() group {
+	g := group{registers(groupRows), registers(groupRows)}
+	for _, sums := range g {
+		for _, sum := range sums {
+			VPXOR(sum, sum, sum)
+		}
+	}
+	return g
+}
+
+// add multiplies 16 columns. row loads the weights of a row as int16.
+func (g group) add(x0, x1 Mem, row func(i int) VecVirtual) {
+	first, second := fetch(x0), fetch(x1)
+	for i := range groupRows {
+		w, product := row(i), YMM()
+		VPMADDWD(first, w, product)
+		VPMADDWD(second, w, w)
+		VPADDD(product, g[0][i], g[0][i])
+		VPADDD(w, g[1][i], g[1][i])
+	}
+}
+
+// store adds the lanes of each sum, and writes the totals.
+func (g group) store(to Mem) {
+	for v, s := range g {
+		upper := XMM()
+		VPHADDD(s[1], s[0], s[0])
+		VPHADDD(s[3], s[2], s[2])
+		VPHADDD(s[2], s[0], s[0])
+		VEXTRACTI128(U8(1), s[0], upper)
+		VPADDD(s[0].AsX(), upper, upper)
+		VMOVDQU(upper, to.Offset(4*blockRows*v))
+	}
+}
+
+// duplicate returns a copy of a register.
+func duplicate(r Register) Register {
+	to := GP64()
+	MOVQ(r, to)
+	return to
+}
+
+// groupAt returns the addresses of the rows of a group, given stride and three times that.
+func groupAt(first Mem, stride, triple Register) []Mem {
+	return []Mem{first, first.Idx(stride, 1), first.Idx(stride, 2), first.Idx(triple, 1)}
+}
+
+func tripled(r Register) Register {
+	to := GP64()
+	LEAQ(Mem{Base: r, Index: r, Scale: 2}, to)
+	return to
+}
+
+// dotPair is limited by the speed of memory, so it fetches the weights well ahead.
+func dotPair() {
+	text("avx2DotPair", "func(sums []int32, block []byte, x []int16, stride, cols int)",
+		"multiplies a block of rows by two vectors.")
+	sums, block, vectors := base("sums"), base("block"), base("x")
+	stride, cols, rows := argument(Param("stride")), argument(Param("cols")), GP64()
+	triple := tripled(stride)
+	MOVQ(U32(blockRows), rows)
+	repeat("group", rows, groupRows, func() {
+		w, x := Mem{Base: duplicate(block.Base)}, Mem{Base: duplicate(vectors.Base)}
+		g, at, ahead := newGroup(), groupAt(w, stride, triple), Mem{Base: GP64()}
+		LEAQ(block.Idx(stride, groupRows), block.Base)
+		LEAQ(block.Offset(2048), ahead.Base)
+		repeat("next", duplicate(cols), stepCols, func() {
+			for half := range 2 {
+				PREFETCHT0(ahead.Offset(64 * half))
+				x := x.Offset(registerBytes * half)
+				g.add(x, x.Idx(stride, 2), func(i int) VecVirtual {
+					v := YMM()
+					VPMOVSXBW(at[i].Offset(16*half), v)
+					return v
+				})
+			}
+		}, cursor{w, stepCols}, cursor{x, 2 * stepCols}, cursor{ahead, groupRows * stepCols})
+		g.store(sums)
+	}, cursor{sums, 4 * groupRows})
+	leave()
+}
+
+// dotMany is limited by the multipliers, so it widens the weights only once.
+func dotMany() {
+	text("avx2DotMany",
+		"func(sums []int32, rows []byte, x []int16, stride, cols, vectors int, scratch []int16)",
+		"multiplies four rows by an even number of vectors.")
+	stride, cols, scratch := argument(Param("stride")), argument(Param("cols")), base("scratch")
+	rows, wide := base("rows"), Mem{Base: duplicate(scratch.Base)}
+	at := groupAt(rows, stride, tripled(stride))
+	repeat("widen", duplicate(cols), 16, func() {
+		for i, v := range registers(groupRows) {
+			VPMOVSXBW(at[i], v)
+			VMOVDQU(v, wide.Offset(registerBytes*i))
+		}
+	}, cursor{rows, 16}, cursor{wide, groupRows * registerBytes})
+
+	sums, vectors := base("sums"), base("x")
+	repeat("pair", argument(Param("vectors")), 2, func() {
+		w, x := Mem{Base: duplicate(scratch.Base)}, Mem{Base: duplicate(vectors.Base)}
+		g := newGroup()
+		repeat("next", duplicate(cols), stepCols, func() {
+			for half := range 2 {
+				x := x.Offset(registerBytes * half)
+				g.add(x, x.Idx(stride, 2), func(i int) VecVirtual {
+					return fetch(w.Offset(registerBytes * (groupRows*half + i)))
+				})
+			}
+		}, cursor{w, 2 * groupRows * registerBytes}, cursor{x, 2 * stepCols})
+		g.store(sums)
+		LEAQ(vectors.Idx(stride, 4), vectors.Base)
+	}, cursor{sums, 2 * 4 * blockRows})
+	leave()
+}

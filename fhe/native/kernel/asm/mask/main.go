@@ -1,0 +1,97 @@
+// Command mask generates the AVX2 kernels of internal/language/mask.
+//
+// Residues modulo the one prime q are integers held in 64-bit floats, as in the kernels of command
+// avx2; residue.go has the arithmetic and its bounds. bytes.go packs residues, and dot.go
+// multiplies int8 weights by int16 vectors. No kernel has a branch or an address that depends on
+// its operands' values.
+package main
+
+import (
+	"fmt"
+	"math"
+
+	"github.com/mmcloughlin/avo/attr"
+	. "github.com/mmcloughlin/avo/build"
+	"github.com/mmcloughlin/avo/gotypes"
+	. "github.com/mmcloughlin/avo/operand"
+	. "github.com/mmcloughlin/avo/reg"
+)
+
+const registerBytes = 32
+
+func main() {
+	c := constants{}
+	c.pack()
+	c.unpack()
+	c.addNoise()
+	c.load()
+	c.store()
+	loadWeights()
+	c.split()
+	c.join()
+	c.mulAdd()
+	c.accumulate()
+	dotPair()
+	dotMany()
+	Generate()
+}
+
+// constants defines each constant once, as read-only data that fills a register.
+type constants map[[4]uint64]Mem
+
+// words returns the address of four words.
+func (c constants) words(w [4]uint64) Mem {
+	if _, ok := c[w]; !ok {
+		c[w] = GLOBL(fmt.Sprint("constant", len(c)), attr.RODATA|attr.NOPTR)
+		for i, word := range w {
+			DATA(8*i, U64(word))
+		}
+	}
+	return c[w]
+}
+
+func (c constants) integer(x uint64) Mem { return c.words([4]uint64{x, x, x, x}) }
+
+func (c constants) float(x float64) Mem { return c.integer(math.Float64bits(x)) }
+
+// text begins a function.
+func text(name, signature, doc string) {
+	TEXT(name, attr.NOSPLIT, signature)
+	Pragma("noescape")
+	Doc(name + " " + doc)
+}
+
+// argument loads a parameter.
+func argument(c gotypes.Component) Register { return Load(c, GP64()) }
+
+// base loads the address of a slice parameter.
+func base(name string) Mem { return Mem{Base: argument(Param(name).Base())} }
+
+// fetch loads a register.
+func fetch(from Mem) VecVirtual {
+	v := YMM()
+	VMOVDQU(from, v)
+	return v
+}
+
+// cursor is an address that a loop advances by some bytes in each turn.
+type cursor struct {
+	at    Mem
+	bytes int
+}
+
+// repeat runs body once for every step that count, which it uses up, holds.
+func repeat(label string, count Register, step int, body func(), cursors ...cursor) {
+	Label(label)
+	body()
+	for _, c := range cursors {
+		ADDQ(U32(c.bytes), c.at.Base)
+	}
+	SUBQ(U32(step), count)
+	JG(LabelRef(label))
+}
+
+func leave() {
+	VZEROUPPER()
+	RET()
+}
