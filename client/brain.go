@@ -62,6 +62,7 @@ type Brain struct {
 	// price is what a question costs; empty for nothing.
 	price   string
 	payment Payment
+	signed  *signedTotal
 	usual   Usual
 
 	manifest *abi.Manifest
@@ -139,7 +140,8 @@ func (c *Client) Open(ctx context.Context, ref string, opts OpenOptions) (_ *Bra
 		development: opts.AllowDevelopmentSetup, guestTime: opts.GuestTime,
 		level: status.status.GetLevel(),
 		price: found.GetBrain().GetPrice(), payment: opts.Payment, usual: usualOf(found),
-		mu: newCtxMutex(), plans: make(map[planKey]*derived), again: repeater{ctxMutex: newCtxMutex()},
+		signed: new(signedTotal),
+		mu:     newCtxMutex(), plans: make(map[planKey]*derived), again: repeater{ctxMutex: newCtxMutex()},
 	}
 	if err := b.load(ctx); err != nil {
 		return nil, err

@@ -95,8 +95,10 @@ func repeatable(spec connect.Spec) bool {
 		return false
 	case cerberusv1connect.BlobServiceStartUploadProcedure,
 		cerberusv1connect.BlobServicePutChunkProcedure,
-		cerberusv1connect.LibraryServiceScanProcedure,    // the same bytes again tell nothing new
-		cerberusv1connect.AccountServiceActProcedure,     // what is signed counts once
+		cerberusv1connect.LibraryServiceScanProcedure, // the same bytes again tell nothing new
+		cerberusv1connect.AccountServiceActProcedure,  // what is signed counts once
+		cerberusv1connect.VoucherServicePayProcedure,
+		cerberusv1connect.VoucherServiceCloseSessionProcedure,
 		cerberusv1connect.TaskServiceSubmitTaskProcedure: // it has an idempotency key
 		return true
 	}

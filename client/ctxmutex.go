@@ -17,6 +17,16 @@ func (m ctxMutex) Lock() { m <- struct{}{} }
 // Unlock implements sync.Locker.
 func (m ctxMutex) Unlock() { <-m }
 
+// tryLock locks m if it is free, and reports whether it did.
+func (m ctxMutex) tryLock() bool {
+	select {
+	case m <- struct{}{}:
+		return true
+	default:
+		return false
+	}
+}
+
 // lock is Lock for as long as ctx lasts.
 func (m ctxMutex) lock(ctx context.Context) error {
 	select {

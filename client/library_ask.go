@@ -79,20 +79,20 @@ type Traffic struct {
 	Received int64 `json:"received"`
 }
 
-// meter adds up traffic of concurrent calls.
-type meter struct {
+// trafficSum adds up traffic of concurrent calls.
+type trafficSum struct {
 	mu  sync.Mutex
 	all Traffic
 }
 
-func (m *meter) add(sent, received int64) {
+func (m *trafficSum) add(sent, received int64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.all.Sent += sent
 	m.all.Received += received
 }
 
-func (m *meter) total() Traffic {
+func (m *trafficSum) total() Traffic {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.all
@@ -113,7 +113,7 @@ func (l *Library) Ask(ctx context.Context, question string) (_ *Found, err error
 		return nil, fmt.Errorf("%w: the question has %d bytes, more than %d: ask in fewer words",
 			ErrUsage, len(question), QuestionBytesMax)
 	}
-	cost := new(meter)
+	cost := new(trafficSum)
 	parts, err := l.prepare(ctx, cost)
 	if err != nil {
 		return nil, err

@@ -20,7 +20,7 @@ const checkOneIn = 16
 // checkNode checks a node before its first question about a version. A node can guess that, and
 // answer only then from the right texts; so it is checked again before others, which chance
 // chooses and nothing else.
-func (l *Library) checkNode(ctx context.Context, parts *libraryParts, cost *meter) error {
+func (l *Library) checkNode(ctx context.Context, parts *libraryParts, cost *trafficSum) error {
 	node := l.nodes[0].address
 	known := slices.Contains(l.state.Checked, node)
 	if known {
@@ -45,7 +45,7 @@ func (l *Library) checkNode(ctx context.Context, parts *libraryParts, cost *mete
 // askZeros asks for the scores of a question of zeros, which looks like any other. All are zero if
 // the node searches the texts that the hints belong to. A real question is never looked at in this
 // way: a node that adds to one score could see by what follows whether the question is near it.
-func (l *Library) askZeros(ctx context.Context, parts *libraryParts, cost *meter) error {
+func (l *Library) askZeros(ctx context.Context, parts *libraryParts, cost *trafficSum) error {
 	l.client.event(ctx, Event{Phase: "check the nodes"})
 	q, err := parts.search.Ask(make([]int32, scan.SearchNumbers))
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 // askNodes searches, and fetches four rows. From the moment that the search is signed, no answer
 // changes what is sent: what is wrong with one is told at the end.
 func (l *Library) askNodes(
-	ctx context.Context, parts *libraryParts, question string, found *Found, cost *meter,
+	ctx context.Context, parts *libraryParts, question string, found *Found, cost *trafficSum,
 ) ([]library.Passage, error) {
 	l.client.event(ctx, Event{Phase: "search"})
 	numbers := embed.Question(question)
@@ -63,7 +63,7 @@ func (l *Library) noAnswer(err error) error {
 
 // fetch reads rows of texts, in one call. What is no row comes back as nothing.
 func (l *Library) fetch(
-	ctx context.Context, parts *libraryParts, rows [rowsFetched]int, cost *meter,
+	ctx context.Context, parts *libraryParts, rows [rowsFetched]int, cost *trafficSum,
 ) (from *libraryNode, data [rowsFetched][]byte, err error) {
 	req := &cerberusv1.ScanRequest{
 		HeaderDigest: l.record.digest[:], Table: cerberusv1.ScanTable_SCAN_TABLE_FETCH,

@@ -24,7 +24,7 @@ type libraryParts struct {
 
 // prepare returns the parts. The first question fetches them, and checks the nodes with a question
 // whose answer is known. When questions have cost as much as the texts, it fetches those.
-func (l *Library) prepare(ctx context.Context, cost *meter) (*libraryParts, error) {
+func (l *Library) prepare(ctx context.Context, cost *trafficSum) (*libraryParts, error) {
 	if err := l.mu.lock(ctx); err != nil {
 		return nil, err
 	}
@@ -53,7 +53,7 @@ func (l *Library) prepare(ctx context.Context, cost *meter) (*libraryParts, erro
 }
 
 // readTexts downloads all texts.
-func (l *Library) readTexts(ctx context.Context, cost *meter) (*libraryParts, error) {
+func (l *Library) readTexts(ctx context.Context, cost *trafficSum) (*libraryParts, error) {
 	texts := make([]library.Passage, 0, l.header.Passages)
 	for _, d := range l.header.Texts {
 		data, err := l.blob(ctx, d, cost)
@@ -76,7 +76,7 @@ func (l *Library) readTexts(ctx context.Context, cost *meter) (*libraryParts, er
 }
 
 // readHints fetches what it takes to ask nodes.
-func (l *Library) readHints(ctx context.Context, cost *meter) (*libraryParts, error) {
+func (l *Library) readHints(ctx context.Context, cost *trafficSum) (*libraryParts, error) {
 	if l.header.Embedding != embed.Digest() || l.header.Numbers != embed.Numbers {
 		return nil, fmt.Errorf("%w: library %s was built by a cerberus release that computes different "+
 			"text vectors; install its author's release, or let this machine download the texts",

@@ -12,7 +12,7 @@ import (
 
 // scan has a node answer encrypted questions, or sign for the answers only.
 func (n *libraryNode) scan(
-	ctx context.Context, req *cerberusv1.ScanRequest, cost *meter,
+	ctx context.Context, req *cerberusv1.ScanRequest, cost *trafficSum,
 ) (*cerberusv1.ScanResponse, error) {
 	resp, err := n.calls.Scan(ctx, req)
 	cost.add(int64(proto.Size(req)), int64(proto.Size(resp)))
@@ -24,7 +24,7 @@ func (n *libraryNode) scan(
 // they answer to two encryptions could not be compared. It returns the answer only if both have
 // signed it, and then whatever it is.
 func (l *Library) search(
-	ctx context.Context, question []byte, cost *meter,
+	ctx context.Context, question []byte, cost *trafficSum,
 ) (answer []byte, err error) {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()

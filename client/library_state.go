@@ -73,7 +73,7 @@ func (l *Library) named(d abi.Digest) library.Blob {
 }
 
 // blob returns a blob that the header names, from the cache where it is.
-func (l *Library) blob(ctx context.Context, d abi.Digest, cost *meter) ([]byte, error) {
+func (l *Library) blob(ctx context.Context, d abi.Digest, cost *trafficSum) ([]byte, error) {
 	c, b := l.client, l.named(d)
 	data, err := c.store.Read(cacheName(d))
 	if err == nil && abi.SumDigest(data).Equal(d) {

@@ -14,18 +14,22 @@ import (
 // Payment says what questions may cost, and who pays.
 type Payment struct {
 	// MaxPrice is what each question may cost at most, in units, such as "0.05"; empty for nothing.
+	// For a language Brain it bounds the price of a unit of work, which is a block of 64 tokens.
 	MaxPrice string
 	// Payer is whose account pays; zero for the client's own. Another one has to allow it.
 	Payer abi.Address
+	// MaxTotal bounds the sum of all vouchers that are signed for a language Brain under this Payment,
+	// in units; empty for no limit. Beyond it, calls fail with [ErrPrice]. Tasks do not count.
+	MaxTotal string
 }
 
 // check returns [ErrUsage] for a price that is no amount in its one spelling, which is signed.
 func (p Payment) check() error {
-	if p.MaxPrice == "" {
-		return nil
-	}
-	if _, err := typed.ParseAmount(p.MaxPrice); err != nil {
+	if _, err := typed.ParseAmount(cmp.Or(p.MaxPrice, "0")); err != nil {
 		return fmt.Errorf("%w: Payment.MaxPrice: %w", ErrUsage, err)
+	}
+	if _, err := typed.ParseAmount(cmp.Or(p.MaxTotal, "0")); err != nil {
+		return fmt.Errorf("%w: Payment.MaxTotal: %w", ErrUsage, err)
 	}
 	return nil
 }
@@ -39,7 +43,7 @@ func (b *Brain) Paying(p Payment) (*Brain, error) {
 		return nil, err
 	}
 	other := *b // keys and Plans are behind pointers, and shared
-	other.payment = p
+	other.payment, other.signed = p, new(signedTotal)
 	return &other, nil
 }
 
@@ -149,6 +153,8 @@ func RefundText(r cerberusv1.RefundReason) string {
 		return "too few validators judged the proof in time"
 	case cerberusv1.RefundReason_REFUND_REASON_CANCELLED:
 		return "the question was cancelled"
+	case cerberusv1.RefundReason_REFUND_REASON_NOT_COVERED:
+		return "the payer's balance or allowance did not cover the calls"
 	default:
 		return fmt.Sprintf("of reason %d, which this release does not know", r)
 	}

@@ -67,6 +67,7 @@ func (n *Node) boot(ctx context.Context) error {
 	n.work.Go(func() { n.chores.Collect(ctx) })
 	n.work.Go(func() { n.chores.ExpireLeases(ctx) })
 	n.work.Go(func() { n.receipts.Run(ctx) })
+	n.work.Go(func() { n.vouchers.Run(ctx) })
 	n.work.Go(func() { n.nameAccount(ctx) })
 	n.work.Go(func() { n.measures.Run(ctx) })
 	n.work.Go(func() { n.miner.Prove(ctx) })

@@ -18,6 +18,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/engines"
 	"github.com/cerberus-host/cerberus/host/form"
 	"github.com/cerberus-host/cerberus/host/holdings"
+	"github.com/cerberus-host/cerberus/host/internal/voucher"
 	"github.com/cerberus-host/cerberus/host/library"
 	"github.com/cerberus-host/cerberus/host/logbook"
 	"github.com/cerberus-host/cerberus/host/miner"
@@ -76,6 +77,8 @@ type Node struct {
 	receipts *receipts.Store
 	service  *service.Service
 	miner    *miner.Miner
+	// vouchers has the sessions of calls outside the log.
+	vouchers *voucher.Book
 	// judge is nil without a setup.
 	judge    *validator.Judge
 	measures *challenge.Measures

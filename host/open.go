@@ -237,7 +237,7 @@ func (n *Node) wire(metrics *telemetry.Metrics) (handler http.Handler, err error
 		Blobs: service.LibraryBlobs{Store: n.replicas}, Now: n.opts.Now,
 		MemoryBytesMax: n.opts.Config.LibraryMemoryBytes,
 	})
-	n.receipts = n.openReceipts()
+	n.receipts, n.vouchers = n.openReceipts(), n.openVouchers()
 	workers := 0
 	if n.opts.Config.Has(config.RoleMiner) {
 		workers = n.opts.Config.Workers
@@ -274,7 +274,7 @@ func (n *Node) serve(metrics *telemetry.Metrics) (http.Handler, error) {
 		Nodes: n.service.Nodes, Blobs: n.service.Blobs, Brains: n.service.Brains,
 		Tasks: n.service.Tasks, Libraries: n.service.Libraries,
 		Accounts: n.service.Accounts, Network: n.service.Network, Authenticate: verifier.Wrap,
-		Caller: service.Signer, Log: n.opts.Log,
+		Caller: service.Signer, Log: n.opts.Log, Vouchers: n.service.Vouchers(n.vouchers),
 		Ready: func() bool { return n.ready() == nil },
 	})
 	if err != nil {

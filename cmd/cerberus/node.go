@@ -58,6 +58,7 @@ func addNodeFlags(c *cobra.Command) *nodeFlags {
 	groupFlags(c,
 		flagGroup{"Cluster Flags", []string{
 			"advertise", "join", "expect", "token-file", "roles", "region", "account", "min-price",
+			"credit",
 		}},
 		flagGroup{"Access Flags", []string{
 			"admins", "open-to-clients", "allowed-origins", "tls-cert", "tls-key",

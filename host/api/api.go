@@ -31,6 +31,8 @@ type Config struct {
 	Network  Network
 	// Language computes the products of language Brains. Without it, LanguageService is not served.
 	Language Language
+	// Vouchers takes payments for calls outside the log; nil leaves the service out.
+	Vouchers Vouchers
 	// Authenticate wraps a handler with the check of signatures: it refuses what is forged
 	// and puts the caller into the context, where Caller finds it.
 	Authenticate func(http.Handler) http.Handler
@@ -77,6 +79,9 @@ func New(cfg Config) (http.Handler, error) {
 	mux.Handle(cerberusv1connect.NewLibraryServiceHandler(libraryService{c, cfg.Libraries}, options))
 	mux.Handle(cerberusv1connect.NewAccountServiceHandler(accountService{c, cfg.Accounts}, options))
 	mux.Handle(cerberusv1connect.NewNetworkServiceHandler(networkService{c, cfg.Network}, options))
+	if cfg.Vouchers != nil {
+		mux.Handle(cerberusv1connect.NewVoucherServiceHandler(voucherService{c, cfg.Vouchers}, options))
+	}
 	mux.Handle(grpchealth.NewHandler(healthChecker{cfg.Ready}, limits))
 	reflector := grpcreflect.NewStaticReflector(serviceNames()...)
 	mux.Handle(grpcreflect.NewHandlerV1(reflector, limits))
@@ -90,6 +95,7 @@ func serviceNames() []string {
 		cerberusv1connect.BrainServiceName, cerberusv1connect.TaskServiceName,
 		cerberusv1connect.LibraryServiceName, cerberusv1connect.AccountServiceName,
 		cerberusv1connect.NetworkServiceName, cerberusv1connect.LanguageServiceName,
+		cerberusv1connect.VoucherServiceName,
 	}
 }
 

@@ -95,7 +95,9 @@ type Config struct {
 	LanguageMemoryBytes int64
 	TaskTimeout         time.Duration
 	// MinPrice is the lowest price of the paid tasks that this node accepts.
-	MinPrice       typed.Amount
+	MinPrice typed.Amount
+	// Credit bounds the vouchers of one account that this node has accepted and not yet redeemed.
+	Credit         typed.Amount
 	StopTimeout    time.Duration
 	TaskRetention  time.Duration
 	DiskFloorBytes int64
@@ -111,6 +113,9 @@ type Config struct {
 	LogLevel  string
 }
 
+// CreditDefault is the default of [Config.Credit].
+const CreditDefault = 10 * typed.Unit
+
 // Defaults returns the default configuration, which lacks a data directory.
 func Defaults() Config {
 	return Config{
@@ -118,6 +123,7 @@ func Defaults() Config {
 		StopTimeout: StopTimeoutDefault, TaskRetention: TaskRetentionDefault,
 		DiskFloorBytes:    DiskFloorDefault,
 		BlobCacheBytesMax: BlobCacheDefault,
+		Credit:            CreditDefault,
 		Engine:            EngineAuto,
 		LogFormat:         "text", LogLevel: "info",
 		Roles: []string{RoleVoter, RoleMiner, RoleValidator},

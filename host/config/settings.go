@@ -143,6 +143,11 @@ func Settings() []Setting {
 			set: func(c *Config, v string) error { return parseAmount(&c.MinPrice, v) },
 		},
 		{
+			Key: "credit", Default: CreditDefault.String(),
+			Help: "most units that one account may owe this node for calls to language Brains",
+			set:  func(c *Config, v string) error { return parseAmount(&c.Credit, v) },
+		},
+		{
 			Key: "stop_timeout", Default: StopTimeoutDefault.String(),
 			Help: "how long a stopping node lets its tasks run before other nodes take them over",
 			set:  func(c *Config, v string) error { return parseDuration(&c.StopTimeout, v) },

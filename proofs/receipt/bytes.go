@@ -67,7 +67,7 @@ func Parse(b []byte) (r Receipt, err error) {
 	}
 	r.Kind, r.Refund = Kind(b[1]), Refund(b[2])
 	r.Done, r.Proven = b[3]&flagDone != 0, b[3]&flagProven != 0
-	if r.Kind < Task || r.Kind > Restore || r.Refund > Cancelled || b[3]&^flagsAll != 0 {
+	if !r.validKind() || b[3]&^flagsAll != 0 {
 		return r, fmt.Errorf("%w: kind %d, refund %d and flags %d", ErrFormat, b[1], b[2], b[3])
 	}
 	b = b[4:]
@@ -91,6 +91,14 @@ func Parse(b []byte) (r Receipt, err error) {
 	}
 	copy(r.Names[:], b)
 	return r, nil
+}
+
+// validKind reports whether the kind is known and allows the receipt's refund and flags.
+func (r *Receipt) validKind() bool {
+	if r.Kind == Calls {
+		return (r.Refund == 0 || r.Refund == NotCovered) && !r.Done && !r.Proven
+	}
+	return r.Kind >= Task && r.Kind <= Restore && r.Refund <= Cancelled
 }
 
 // addresses lists the fields in the order of the canonical form.

@@ -16,6 +16,8 @@ const (
 	Correction Kind = 7
 	Validating Kind = 8
 	Restore    Kind = 9
+	// Calls books a session of calls that a node served outside the log. It is never proven.
+	Calls Kind = 10
 )
 
 // Refund is the reason why a payer was refunded; 0 if it was paid, or if there was none. The
@@ -30,6 +32,9 @@ const (
 	ProofRejected Refund = 4
 	NoVerdicts    Refund = 5
 	Cancelled     Refund = 6
+	// NotCovered marks [Calls] whose payer could not pay in full. Nothing is refunded: the amount is
+	// the part that was paid.
+	NotCovered Refund = 7
 )
 
 // Receipt is the record of a completed operation. It identifies only the node: users are in

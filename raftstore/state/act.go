@@ -123,7 +123,12 @@ func (c *call) checkSigned(
 	if err := verifySigned(c.clusterID, c.cmd, what, signature, nonceBytes); err != nil {
 		return err
 	}
-	if r := c.network.restoredMS; r > 0 && c.cmd.expiryMS <= r+pauseMS {
+	return c.checkRestored(c.cmd.expiryMS, pauseMS)
+}
+
+// checkRestored refuses signed data that may have been applied before the state came from a backup.
+func (s *State) checkRestored(expiryMS, pauseMS int64) *Error {
+	if r := s.network.restoredMS; r > 0 && expiryMS <= r+pauseMS {
 		return refuse(CodeRestored, "expiry_ms", "the request was signed too soon after the restore")
 	}
 	return nil

@@ -147,9 +147,9 @@ func (c *call) spend(from abi.Address, amount uint64, into pot) *Error {
 	return nil
 }
 
-func (c *call) tooFew(who abi.Address, need uint64) *Error {
+func (s *State) tooFew(who abi.Address, need uint64) *Error {
 	return refuse(CodeTooFewUnits, "", "%s has %s units to spend but needs %s", who,
-		typed.Amount(c.network.books.has(place{potFree, who})), typed.Amount(need))
+		typed.Amount(s.network.books.has(place{potFree, who})), typed.Amount(need))
 }
 
 // payBack makes units free that are in another pot of an account.

@@ -72,6 +72,7 @@ func commandRows() []commandRow {
 		newRow(raftlogv1.CommandType_COMMAND_TYPE_SEAL_PAGE, (*call).sealPage, 0),
 		newRow(raftlogv1.CommandType_COMMAND_TYPE_ERASE_NAMES, (*call).eraseNames, signed),
 		newRow(raftlogv1.CommandType_COMMAND_TYPE_REPLACE_NAMES, (*call).replaceNames, 0),
+		newRow(raftlogv1.CommandType_COMMAND_TYPE_REDEEM, (*call).redeem, 0),
 	}
 }
 

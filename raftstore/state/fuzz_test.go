@@ -38,12 +38,13 @@ func FuzzApply(f *testing.F) {
 	})
 }
 
-// fuzzBases are states with a record in every table: of one node, of several, of levels 1 to 4.
+// fuzzBases are states with a record in every table: of one node, of several, of levels 1 to 5.
 func fuzzBases(f *testing.F) [][]byte {
 	f.Helper()
 	return [][]byte{
 		encode(f, attestedState(f)), encode(f, clusterState(f)), encode(f, levelState(f)),
 		encode(f, libraryState(f)), encode(f, networkState(f)), encode(f, promiseState(f)),
+		encode(f, goldenStateOf(f, languageScript)),
 	}
 }
 

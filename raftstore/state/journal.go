@@ -97,6 +97,9 @@ func codeEntry(c *coder, e *receipt.Entry) {
 	if err != nil {
 		c.failf("%w", err)
 	}
+	if e.Kind == receipt.Calls && c.version < snapshotVouchers {
+		c.failf("a receipt of calls is newer than the state")
+	}
 }
 
 func (s *State) checkJournal() error {
@@ -164,9 +167,9 @@ func (s *State) appendReceipt(r receipt.Receipt, people receipt.Names, secret []
 }
 
 // receiptsWait refuses what would add a receipt while the full pages cannot leave the state.
-func (c *call) receiptsWait() *Error {
+func (s *State) receiptsWait() *Error {
 	return refuse(CodeReceiptsWait, "",
-		"%d receipts are waiting for nodes to store their pages as blobs", len(c.network.journal.open))
+		"%d receipts are waiting for nodes to store their pages as blobs", len(s.network.journal.open))
 }
 
 // enterTask appends the receipt of a task that is not open any more.

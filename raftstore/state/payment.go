@@ -122,9 +122,19 @@ func (c *call) settlePrice(t *Task) payment {
 		amount: x.Price, from: x.Payer, payee: x.Operator,
 		ownedBy: c.ownerOf(c.brains[t.Brain]),
 	}
-	parts := ledger.Split(x.Price, c.network.terms.Shares())
+	b := &c.network.books
+	b.share(&p, c.network.terms, place{potOpen, x.Payer})
+	if backing := b.backings[t.credited()]; backing.Lapses > 0 {
+		backing.Lapses = 0
+		b.setBacking(t.credited(), backing)
+	}
+	return p
+}
+
+// share moves the amount of a payment from a place to its recipients, and records their parts.
+func (b *books) share(p *payment, terms ledger.Terms, from place) {
+	parts := ledger.Split(p.amount, terms.Shares())
 	p.miner, p.validators, p.owner, p.fund = parts[0], parts[1], parts[2], parts[3]
-	b, from := &c.network.books, place{potOpen, x.Payer}
 	if !b.pay(p.payee, p.miner, from) {
 		p.miner, p.fund = 0, p.fund+p.miner
 	}
@@ -133,11 +143,6 @@ func (c *call) settlePrice(t *Task) payment {
 	}
 	b.move(p.validators, from, place{pot: potValidators})
 	b.move(parts[3], from, place{pot: potFund})
-	if backing := b.backings[t.credited()]; backing.Lapses > 0 {
-		backing.Lapses = 0
-		b.setBacking(t.credited(), backing)
-	}
-	return p
 }
 
 // refund says why a task was not paid.

@@ -15,6 +15,8 @@ func (x *script) buildReceipts(verb string, f fields) (*raftlogv1.Command, error
 			Address: x.address(f["who"]), Payer: x.address(f["payer"]),
 			MonthlyWork: uint64(f.num("work", 0)),
 		})
+	case "redeem":
+		return x.redemption(f)
 	case "seal":
 		return NewCommand(x.request(f), &raftlogv1.SealPage{
 			Page: page, ReceiptsDigest: x.digest(f["receipts"]), NamesDigest: x.digest(f["names"]),

@@ -310,6 +310,8 @@ func (x *script) show(what string, f fields) string {
 	switch what {
 	case "books":
 		return x.showBooks()
+	case "calls":
+		return x.showCalls(f)
 	case "licences":
 		return x.showLicences()
 	case "counts":

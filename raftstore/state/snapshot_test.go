@@ -18,7 +18,7 @@ import (
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 )
 
-// The golden files are states as versions 1 to 7 wrote them. They stay, and stay readable.
+// The golden files are states as versions 1 to 8 wrote them. They stay, and stay readable.
 const (
 	goldenFile1 = "testdata/formats/v1/state.bin"
 	goldenFile2 = "testdata/formats/v2/state.bin"
@@ -27,6 +27,7 @@ const (
 	goldenFile5 = "testdata/formats/v5/state.bin"
 	goldenFile6 = "testdata/formats/v6/state.bin"
 	goldenFile7 = "testdata/formats/v7/state.bin"
+	goldenFile8 = "testdata/formats/v8/state.bin"
 )
 
 // goldenScript makes the state of the golden file: every table has a record.
@@ -266,7 +267,7 @@ func smallStates(t testing.TB) [][]byte {
 	var list [][]byte
 	for _, text := range []string{
 		goldenScript + attestedScript,
-		clusterScript + levelScript + libraryScript + networkScript + promiseScript,
+		languageScript,
 	} {
 		x := runScript(t, text)
 		x.nowMS += 61_000
@@ -322,6 +323,10 @@ func TestGoldenSnapshots(t *testing.T) {
 		}},
 		{goldenFile7, 7, promiseState(t), Counts{
 			Accounts: 12, Blobs: 17, Brains: 1, Tasks: 13, Queued: 4, Running: 2, Requests: 114,
+			Proving: 1, Conducts: 3, Nodes: 7, Tokens: 1, Seats: 6, Challenges: 2,
+		}},
+		{goldenFile8, 8, goldenStateOf(t, languageScript), Counts{
+			Accounts: 13, Blobs: 20, Brains: 2, Tasks: 13, Queued: 4, Running: 2, Requests: 124,
 			Proving: 1, Conducts: 3, Nodes: 7, Tokens: 1, Seats: 6, Challenges: 2,
 		}},
 	} {
@@ -496,6 +501,7 @@ const (
 	goldenEntries5 = "testdata/formats/v5/entries.txt"
 	goldenEntries6 = "testdata/formats/v6/entries.txt"
 	goldenEntries7 = "testdata/formats/v7/entries.txt"
+	goldenEntries8 = "testdata/formats/v8/entries.txt"
 )
 
 func TestGoldenEntries(t *testing.T) {
@@ -535,6 +541,10 @@ func TestGoldenEntries(t *testing.T) {
 			goldenEntries7,
 			clusterScript + levelScript + libraryScript + networkScript + promiseScript, 7,
 			"sha256:e96e8eb2427bcced513353cd69661d02ea0fb7ad0531fac49b7d0e72d3242318",
+		},
+		{
+			goldenEntries8, languageScript, 8,
+			"sha256:f634e0990e2f153de1a5cf5270a072e41a7c5766b5ca99a14f8f815cbb2ec483",
 		},
 	} {
 		if goldentest.Missing(g.file) {
@@ -586,6 +596,7 @@ func writeGoldenEntries(t *testing.T, file, lines string) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		x.signBeside(f, cmd)
 		entry, err := EncodeCommand(cmd, x.nowMS)
 		if err != nil {
 			t.Fatal(err)

@@ -43,21 +43,25 @@ const (
 	ReceiptKind_RECEIPT_KIND_VALIDATING ReceiptKind = 8
 	// The state was replaced by that of a backup; the receipt names the tree before.
 	ReceiptKind_RECEIPT_KIND_RESTORE ReceiptKind = 9
+	// A node redeemed a voucher for the calls of one session. It names the Brain, the module and the
+	// node, and is never proven.
+	ReceiptKind_RECEIPT_KIND_CALLS ReceiptKind = 10
 )
 
 // Enum value maps for ReceiptKind.
 var (
 	ReceiptKind_name = map[int32]string{
-		0: "RECEIPT_KIND_UNSPECIFIED",
-		1: "RECEIPT_KIND_TASK",
-		2: "RECEIPT_KIND_ISSUE",
-		3: "RECEIPT_KIND_SEND",
-		4: "RECEIPT_KIND_BURN",
-		5: "RECEIPT_KIND_STAKE",
-		6: "RECEIPT_KIND_RELEASE",
-		7: "RECEIPT_KIND_CORRECTION",
-		8: "RECEIPT_KIND_VALIDATING",
-		9: "RECEIPT_KIND_RESTORE",
+		0:  "RECEIPT_KIND_UNSPECIFIED",
+		1:  "RECEIPT_KIND_TASK",
+		2:  "RECEIPT_KIND_ISSUE",
+		3:  "RECEIPT_KIND_SEND",
+		4:  "RECEIPT_KIND_BURN",
+		5:  "RECEIPT_KIND_STAKE",
+		6:  "RECEIPT_KIND_RELEASE",
+		7:  "RECEIPT_KIND_CORRECTION",
+		8:  "RECEIPT_KIND_VALIDATING",
+		9:  "RECEIPT_KIND_RESTORE",
+		10: "RECEIPT_KIND_CALLS",
 	}
 	ReceiptKind_value = map[string]int32{
 		"RECEIPT_KIND_UNSPECIFIED": 0,
@@ -70,6 +74,7 @@ var (
 		"RECEIPT_KIND_CORRECTION":  7,
 		"RECEIPT_KIND_VALIDATING":  8,
 		"RECEIPT_KIND_RESTORE":     9,
+		"RECEIPT_KIND_CALLS":       10,
 	}
 )
 
@@ -112,6 +117,9 @@ const (
 	RefundReason_REFUND_REASON_PROOF_REJECTED RefundReason = 4
 	RefundReason_REFUND_REASON_NO_VERDICTS    RefundReason = 5
 	RefundReason_REFUND_REASON_CANCELLED      RefundReason = 6
+	// Of calls only, and not a refund: the payer's balance or allowance covered less than their price.
+	// The amount is the part that was paid.
+	RefundReason_REFUND_REASON_NOT_COVERED RefundReason = 7
 )
 
 // Enum value maps for RefundReason.
@@ -124,6 +132,7 @@ var (
 		4: "REFUND_REASON_PROOF_REJECTED",
 		5: "REFUND_REASON_NO_VERDICTS",
 		6: "REFUND_REASON_CANCELLED",
+		7: "REFUND_REASON_NOT_COVERED",
 	}
 	RefundReason_value = map[string]int32{
 		"REFUND_REASON_UNSPECIFIED":    0,
@@ -133,6 +142,7 @@ var (
 		"REFUND_REASON_PROOF_REJECTED": 4,
 		"REFUND_REASON_NO_VERDICTS":    5,
 		"REFUND_REASON_CANCELLED":      6,
+		"REFUND_REASON_NOT_COVERED":    7,
 	}
 )
 
@@ -697,7 +707,7 @@ func (x *ReleaseBrain) GetBrain() uint32 {
 type SetPrice struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Brain uint32                 `protobuf:"varint,1,opt,name=brain,proto3" json:"brain,omitempty"`
-	// For one run; "0" for nothing.
+	// For one run, or for one unit of work of a language Brain; "0" for nothing.
 	Price         string `protobuf:"bytes,2,opt,name=price,proto3" json:"price,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2423,7 +2433,7 @@ const file_cerberus_v1_account_proto_rawDesc = "" +
 	"\x11SetBudgetResponse\"6\n" +
 	"\x11EraseNamesRequest\x12!\n" +
 	"\aaddress\x18\x01 \x01(\fB\a\xbaH\x04z\x02h\x14R\aaddress\"\x14\n" +
-	"\x12EraseNamesResponse*\x8e\x02\n" +
+	"\x12EraseNamesResponse*\xa6\x02\n" +
 	"\vReceiptKind\x12\x1c\n" +
 	"\x18RECEIPT_KIND_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11RECEIPT_KIND_TASK\x10\x01\x12\x16\n" +
@@ -2434,7 +2444,9 @@ const file_cerberus_v1_account_proto_rawDesc = "" +
 	"\x14RECEIPT_KIND_RELEASE\x10\x06\x12\x1b\n" +
 	"\x17RECEIPT_KIND_CORRECTION\x10\a\x12\x1b\n" +
 	"\x17RECEIPT_KIND_VALIDATING\x10\b\x12\x18\n" +
-	"\x14RECEIPT_KIND_RESTORE\x10\t*\xe9\x01\n" +
+	"\x14RECEIPT_KIND_RESTORE\x10\t\x12\x16\n" +
+	"\x12RECEIPT_KIND_CALLS\x10\n" +
+	"*\x88\x02\n" +
 	"\fRefundReason\x12\x1d\n" +
 	"\x19REFUND_REASON_UNSPECIFIED\x10\x00\x12 \n" +
 	"\x1cREFUND_REASON_NOBODY_TOOK_IT\x10\x01\x12\x1c\n" +
@@ -2442,7 +2454,8 @@ const file_cerberus_v1_account_proto_rawDesc = "" +
 	"\x18REFUND_REASON_PROOF_LATE\x10\x03\x12 \n" +
 	"\x1cREFUND_REASON_PROOF_REJECTED\x10\x04\x12\x1d\n" +
 	"\x19REFUND_REASON_NO_VERDICTS\x10\x05\x12\x1b\n" +
-	"\x17REFUND_REASON_CANCELLED\x10\x062\x9e\x05\n" +
+	"\x17REFUND_REASON_CANCELLED\x10\x06\x12\x1d\n" +
+	"\x19REFUND_REASON_NOT_COVERED\x10\a2\x9e\x05\n" +
 	"\x0eAccountService\x128\n" +
 	"\x03Act\x12\x17.cerberus.v1.ActRequest\x1a\x18.cerberus.v1.ActResponse\x12R\n" +
 	"\n" +

@@ -121,6 +121,8 @@ const (
 	CommandType_COMMAND_TYPE_ERASE_NAMES CommandType = 76
 	// Body: ReplaceNames.
 	CommandType_COMMAND_TYPE_REPLACE_NAMES CommandType = 77
+	// Body: Redeem.
+	CommandType_COMMAND_TYPE_REDEEM CommandType = 78
 )
 
 // Enum value maps for CommandType.
@@ -171,6 +173,7 @@ var (
 		75: "COMMAND_TYPE_SEAL_PAGE",
 		76: "COMMAND_TYPE_ERASE_NAMES",
 		77: "COMMAND_TYPE_REPLACE_NAMES",
+		78: "COMMAND_TYPE_REDEEM",
 	}
 	CommandType_value = map[string]int32{
 		"COMMAND_TYPE_UNSPECIFIED":      0,
@@ -218,6 +221,7 @@ var (
 		"COMMAND_TYPE_SEAL_PAGE":        75,
 		"COMMAND_TYPE_ERASE_NAMES":      76,
 		"COMMAND_TYPE_REPLACE_NAMES":    77,
+		"COMMAND_TYPE_REDEEM":           78,
 	}
 )
 
@@ -481,7 +485,7 @@ const file_cerberus_raftlog_v1_command_proto_rawDesc = "" +
 	"\aRequest\x12\x16\n" +
 	"\x06signer\x18\x01 \x01(\fR\x06signer\x12\x14\n" +
 	"\x05nonce\x18\x02 \x01(\fR\x05nonce\x12\x1b\n" +
-	"\texpiry_ms\x18\x03 \x01(\x03R\bexpiryMs*\xac\v\n" +
+	"\texpiry_ms\x18\x03 \x01(\x03R\bexpiryMs*\xcb\v\n" +
 	"\vCommandType\x12\x1c\n" +
 	"\x18COMMAND_TYPE_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16COMMAND_TYPE_BOOTSTRAP\x10\x01\x12\x19\n" +
@@ -528,7 +532,8 @@ const file_cerberus_raftlog_v1_command_proto_rawDesc = "" +
 	"\x17COMMAND_TYPE_SET_BUDGET\x10J\x1a\x04\xa0\xbb\x18\x03\x12 \n" +
 	"\x16COMMAND_TYPE_SEAL_PAGE\x10K\x1a\x04\xa0\xbb\x18\x03\x12\"\n" +
 	"\x18COMMAND_TYPE_ERASE_NAMES\x10L\x1a\x04\xa0\xbb\x18\x03\x12$\n" +
-	"\x1aCOMMAND_TYPE_REPLACE_NAMES\x10M\x1a\x04\xa0\xbb\x18\x03BKZIgithub.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1;raftlogv1b\x06proto3"
+	"\x1aCOMMAND_TYPE_REPLACE_NAMES\x10M\x1a\x04\xa0\xbb\x18\x03\x12\x1d\n" +
+	"\x13COMMAND_TYPE_REDEEM\x10N\x1a\x04\xa0\xbb\x18\x05BKZIgithub.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1;raftlogv1b\x06proto3"
 
 var (
 	file_cerberus_raftlog_v1_command_proto_rawDescOnce sync.Once

@@ -1,0 +1,174 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"sync"
+	"time"
+
+	"connectrpc.com/connect"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/host/identity"
+	"github.com/cerberus-host/cerberus/internal/order"
+	"github.com/cerberus-host/cerberus/proofs/typed"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
+)
+
+const (
+	// voucherValidity is how long the vouchers of a session are valid. The limit is an hour, and the
+	// rest allows for a clock that is ahead.
+	voucherValidity = 55 * time.Minute
+	// Each session lets a node keep the work that was paid ahead, so a meter rejects sessions that are
+	// promised fewer than sessionCountMin units or less time than lifetimeMin.
+	sessionCountMin = 4
+	lifetimeMin     = 5 * time.Minute
+
+	// unknownSession is the reason for which a node refuses the token of a session that has ended.
+	unknownSession = "unknown_session"
+)
+
+// A till signs the vouchers of a Brain and sends them to one node.
+type till struct {
+	brain *Brain
+	node  candidate
+	// calls is nil before the first request.
+	calls cerberusv1connect.VoucherServiceClient
+}
+
+// newSession returns a session that the node does not know yet.
+func (t *till) newSession(now time.Time) (*voucherSession, error) {
+	s := &voucherSession{expires: uint64(now.Add(voucherValidity).Unix())}
+	if _, err := io.ReadFull(t.brain.client.rand, s.id[:]); err != nil {
+		return nil, fmt.Errorf("generate a session: %w", err)
+	}
+	return s, nil
+}
+
+// pay sends a voucher for the count ahead. If the payment options or the payer's account do not
+// allow that much, it sends one for the count needed. It returns the count that the node accepted.
+func (t *till) pay(
+	ctx context.Context, s *voucherSession, needed, ahead uint64,
+) (uint64, *cerberusv1.PayResponse, error) {
+	resp, err := t.send(ctx, s, ahead)
+	if needed < ahead && (errors.Is(err, ErrPrice) || refusedFor(err, "too_few_units") ||
+		refusedFor(err, "allowance_spent") || refusedFor(err, "budget_spent")) {
+		resp, err = t.send(ctx, s, needed)
+		return needed, resp, err
+	}
+	return ahead, resp, err
+}
+
+// send signs a voucher for count units and sends it.
+func (t *till) send(ctx context.Context, s *voucherSession, count uint64) (*cerberusv1.PayResponse, error) {
+	b := t.brain
+	if err := b.agreed(); err != nil {
+		return nil, err
+	}
+	price, err := typed.ParseAmount(cmp.Or(b.price, "0"))
+	amount, ok := order.Times(count, uint64(price))
+	if err != nil || !ok {
+		return nil, fmt.Errorf("%w: Brain %s has an invalid price", ErrVerification, b.name)
+	}
+	more := typed.Amount(count-min(count, s.signed)) * price
+	if err := b.signed.add(more, b); err != nil {
+		return nil, err
+	}
+	if err := t.connect(ctx); err != nil {
+		b.signed.undo(more)
+		return nil, err
+	}
+	s.signed = max(s.signed, count)
+	v := &typed.Voucher{
+		Payer: b.client.Address(), Node: t.node.address, Brain: uint64(b.number), Subject: b.module,
+		Count: count, Work: count * order.LanguageWork(uint64(b.manifest.Model.Size())),
+		Amount: typed.Amount(amount),
+	}
+	if price > 0 && !b.payment.Payer.IsZero() {
+		v.Payer = b.payment.Payer
+	}
+	data := typed.Data{
+		Cluster: b.cluster, From: b.client.Address(), What: v, Expires: s.expires, Nonce: s.id,
+	}
+	signature := b.client.identity.Sign(data.Digest())
+	resp, err := t.calls.Pay(ctx, &cerberusv1.PayRequest{Token: s.token, Voucher: &cerberusv1.Voucher{
+		Session: s.id[:], Payer: v.Payer[:], Brain: uint32(b.number), Subject: v.Subject[:],
+		Count: count, Work: v.Work, Amount: v.Amount.String(), Expires: s.expires,
+		Signature: signature[:],
+	}})
+	return resp, wrapRPC("pay "+t.node.url+" for "+b.name, err)
+}
+
+// closeSession ends a session once the node has served the given work; 0 ends it at once.
+func (t *till) closeSession(ctx context.Context, token []byte, await uint64) error {
+	_, err := t.calls.CloseSession(ctx, &cerberusv1.CloseSessionRequest{Token: token, AwaitWork: await})
+	return wrapRPC("close the session at "+t.node.url, err)
+}
+
+// connect prepares the requests to the node and learns its address, once.
+func (t *till) connect(ctx context.Context) error {
+	if t.calls != nil {
+		return nil
+	}
+	c := t.brain.client
+	nodes, err := parseNodes(t.node.url)
+	if err != nil {
+		return err
+	}
+	via := c.directTo(nodes[0])
+	signer := identity.NewTransport(via, c.identity, c.now, c.rand)
+	signer.SetCluster(t.brain.cluster[:])
+	httpClient, url := &http.Client{Transport: signer, CheckRedirect: stay}, nodes[0].String()
+	options := connect.WithClientOptions(
+		connect.WithReadMaxBytes(readBytesMax), connect.WithInterceptors(policy{via}))
+	if t.node.address.IsZero() {
+		status, err := cerberusv1connect.NewNodeServiceClient(httpClient, url, options).
+			GetStatus(ctx, &cerberusv1.GetStatusRequest{})
+		if err != nil {
+			return wrapRPC("ask "+url+" for its status", err)
+		}
+		if len(status.GetNodeAddress()) != abi.AddressBytes {
+			return fmt.Errorf("%w: %s reports an invalid address", ErrVerification, url)
+		}
+		t.node.address = abi.Address(status.GetNodeAddress())
+	}
+	t.calls = cerberusv1connect.NewVoucherServiceClient(httpClient, url, options)
+	return nil
+}
+
+// signedTotal sums the vouchers that were signed under one [Payment], at all nodes. It counts the
+// highest voucher of every session in full, because a node could redeem it in full.
+type signedTotal struct {
+	mu     sync.Mutex
+	amount typed.Amount
+}
+
+// add adds to the total, or returns [ErrPrice] if that would exceed the Brain's Payment.MaxTotal.
+func (t *signedTotal) add(more typed.Amount, b *Brain) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if b.payment.MaxTotal != "" {
+		limit, err := typed.ParseAmount(b.payment.MaxTotal)
+		if err != nil {
+			return fmt.Errorf("%w: Payment.MaxTotal: %w", ErrUsage, err)
+		}
+		if more > limit-t.amount {
+			return fmt.Errorf("%w: %w: %s units are signed for %s, and %s more would exceed the limit of %s",
+				ErrRefused, ErrPrice, t.amount, b.name, more, limit)
+		}
+	}
+	t.amount += more
+	return nil
+}
+
+// undo removes an amount that was added but not signed.
+func (t *signedTotal) undo(amount typed.Amount) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.amount -= amount
+}

@@ -1,0 +1,215 @@
+package voucher
+
+import (
+	"context"
+	"crypto/subtle"
+	"errors"
+	"io"
+	"iter"
+	"log/slog"
+	"sync"
+	"time"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/host/api"
+	"github.com/cerberus-host/cerberus/internal/order"
+	"github.com/cerberus-host/cerberus/proofs/typed"
+	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
+	"github.com/cerberus-host/cerberus/raftstore/state"
+)
+
+const (
+	// Lifetime is how long a session lasts after it was opened.
+	Lifetime = 10 * time.Minute
+	// checkInterval is how often a session in use is checked against the node's replica, and how
+	// often expired sessions are ended.
+	checkInterval = time.Second
+	// A token is the session's identifier followed by a secret.
+	secretBytes = 32
+	tokenBytes  = typed.NonceBytes + secretBytes
+)
+
+// Log is the part of the replicated log that a [Book] uses.
+type Log interface {
+	Read(ctx context.Context, fn func(*state.View) error) error
+	ReadStale(fn func(*state.View) error) error
+	Propose(ctx context.Context, cmd *raftlogv1.Command) (state.Response, error)
+}
+
+// Config configures a [Book]. All fields but the amounts are required.
+type Config struct {
+	Log Log
+	// Self is the node's address.
+	Self abi.Address
+	Now  func() time.Time
+	// Random is the source of tokens.
+	Random   io.Reader
+	Messages *slog.Logger
+	// Last bounds redemptions. It ends after the context of [Book.Run].
+	Last context.Context //nolint:containedctx // redemptions outlive the calls that start them
+	// Ready returns nil, or the reason why the node opens no sessions now.
+	Ready func() error
+	// Credit bounds the unredeemed vouchers of one account. The bound is never less than the price of
+	// 16 units of work.
+	Credit typed.Amount
+	// MinPrice is the lowest price other than 0 for which the node serves a unit of work.
+	MinPrice typed.Amount
+}
+
+// Session describes the calls that a token authorises.
+type Session struct {
+	// Account is the payer's address.
+	Account abi.Address
+	Brain   abi.BrainID
+	Module  abi.Digest
+}
+
+// Book holds the sessions of a node. It is safe for concurrent use.
+type Book struct {
+	cfg Config
+
+	// mu guards the fields below and the sessions. It may be locked inside a view of the log, so the
+	// log must not be called while it is held.
+	mu sync.Mutex
+	// sessions holds each session until its redemption has ended.
+	sessions map[sessionID]*session
+	stopped  bool
+
+	redemptions sync.WaitGroup
+}
+
+type sessionID = [typed.NonceBytes]byte
+
+// session is the node's record of a session.
+type session struct {
+	// voucher is the latest one.
+	voucher *voucher
+	token   []byte
+	// countMax is the highest count that the node has promised to accept.
+	countMax uint64
+	// used is the work that was served, and limit the most that will be.
+	used, limit uint64
+	deadline    time.Time
+	// checked is when the replica last showed that the session is covered.
+	checked time.Time
+
+	// closing is set once the session takes no more vouchers, and ended once it takes no more calls.
+	closing, ended bool
+	// done is closed when the session has left the book. Only then may receipt and err be read.
+	done    chan struct{}
+	receipt *uint64
+	err     error
+}
+
+// New returns an empty Book. The caller must call [Book.Run].
+func New(cfg Config) *Book { return &Book{cfg: cfg, sessions: make(map[sessionID]*session)} }
+
+// Spend deducts the work of a call, in 2^-32 units, from the session with the given token. It
+// contacts no other node. A refusal is an [*api.Error] and deducts nothing.
+func (b *Book) Spend(ctx context.Context, token []byte, work uint64) (Session, error) {
+	if err := ctx.Err(); err != nil {
+		return Session{}, err
+	}
+	return b.spend(token, work)
+}
+
+// Lookup is like [Book.Spend], but deducts nothing.
+func (b *Book) Lookup(token []byte) (Session, error) { return b.spend(token, 0) }
+
+func (b *Book) spend(token []byte, work uint64) (found Session, err error) {
+	now := b.cfg.Now()
+	b.mu.Lock()
+	s, err := b.find(token, now)
+	if err == nil && now.Sub(s.checked).Abs() >= checkInterval {
+		b.mu.Unlock()
+		if err := b.recheck(s, now); err != nil {
+			return Session{}, err
+		}
+		b.mu.Lock()
+		s, err = b.find(token, now)
+	}
+	defer b.mu.Unlock()
+	if err != nil {
+		return Session{}, err
+	}
+	if work > s.limit-s.used {
+		return Session{}, api.Refuse(api.SessionSpent, "",
+			"the call exceeds the %d units of work that the session has paid for", s.voucher.Count)
+	}
+	if s.used += work; s.closing && s.used == s.limit {
+		b.end(s)
+	}
+	v := s.voucher
+	return Session{Account: v.Payer, Brain: abi.BrainID(v.Brain), Module: v.Subject}, nil
+}
+
+// find returns the session with a token, if it still takes calls. b.mu must be held.
+func (b *Book) find(token []byte, now time.Time) (*session, error) {
+	s := b.match(token)
+	if s == nil || s.ended || !now.Before(s.deadline) {
+		return nil, errUnknownSession()
+	}
+	return s, nil
+}
+
+// match returns the session with a token, or nil. b.mu must be held.
+func (b *Book) match(token []byte) *session {
+	if len(token) != tokenBytes {
+		return nil
+	}
+	s := b.sessions[sessionID(token)]
+	if s == nil || subtle.ConstantTimeCompare(s.token, token) != 1 {
+		return nil
+	}
+	return s
+}
+
+func errUnknownSession() error {
+	return api.Refuse(api.UnknownSession, "", "this node has no open session with that token")
+}
+
+// recheck ends a session if the node's replica shows that it is no longer covered.
+func (b *Book) recheck(s *session, now time.Time) error {
+	return refusal(b.cfg.Log.ReadStale(func(view *state.View) error {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		_, err := view.Rate(abi.BrainID(s.voucher.Brain), s.voucher.Subject)
+		if err == nil {
+			err = view.CheckClaim(b.cfg.Self, s.voucher.claim(s.limit), b.claims())
+		}
+		if s.checked = now; err != nil {
+			b.end(s)
+		}
+		return err
+	}))
+}
+
+// claims yields the claims of all sessions. b.mu must be held.
+func (b *Book) claims() iter.Seq[state.Claim] {
+	return func(yield func(state.Claim) bool) {
+		for _, s := range b.sessions {
+			if !yield(s.voucher.claim(s.limit)) {
+				return
+			}
+		}
+	}
+}
+
+// reserved returns how much of its payer's credit the session takes.
+func (s *session) reserved() uint64 {
+	if s.closing {
+		return order.Prorate(uint64(s.voucher.Amount), s.limit, s.voucher.Count)
+	}
+	return s.countMax * s.voucher.price()
+}
+
+// refusal turns an error of the state or of a local read into an [*api.Error].
+func refusal(err error) error {
+	if _, ok := errors.AsType[*api.Error](err); ok || err == nil {
+		return err
+	}
+	if e, ok := errors.AsType[*state.Error](err); ok {
+		return &api.Error{Reason: api.Reason(e.Code.String()), Message: e.Message, Fix: e.Fix()}
+	}
+	return api.Refuse(api.NotReady, "", "%s", err)
+}

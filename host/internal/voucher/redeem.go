@@ -1,0 +1,127 @@
+package voucher
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/host/logbook"
+	"github.com/cerberus-host/cerberus/internal/retry"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+	"github.com/cerberus-host/cerberus/raftstore/state"
+)
+
+// awaitMax bounds how long a closed session waits for calls that are on their way.
+const awaitMax = time.Minute
+
+// Close ends a session of a client. If the request names no work to await, Close waits for the
+// redemption until ctx ends; the redemption continues regardless.
+func (b *Book) Close(
+	ctx context.Context, client abi.Address, req *cerberusv1.CloseSessionRequest,
+) (*cerberusv1.CloseSessionResponse, error) {
+	s := b.close(client, req.GetToken(), req.GetAwaitWork())
+	switch {
+	case s == nil:
+		return nil, errUnknownSession()
+	case req.GetAwaitWork() > 0:
+		return &cerberusv1.CloseSessionResponse{}, nil
+	}
+	select {
+	case <-s.done:
+		return &cerberusv1.CloseSessionResponse{Receipt: s.receipt}, s.err
+	case <-ctx.Done():
+		return &cerberusv1.CloseSessionResponse{}, nil
+	}
+}
+
+// close lets a session serve calls up to a total of await, and returns it. It returns nil if the
+// client has no session with the token.
+func (b *Book) close(client abi.Address, token []byte, await uint64) *session {
+	latest := b.cfg.Now().Add(awaitMax)
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	s := b.match(token)
+	if s == nil || s.voucher.client != client {
+		return nil
+	}
+	s.closing, s.limit = true, max(s.used, min(s.limit, await))
+	if latest.Before(s.deadline) {
+		s.deadline = latest
+	}
+	if s.used == s.limit {
+		b.end(s)
+	}
+	return s
+}
+
+// Run ends sessions as they expire. When ctx is done, it ends all of them and returns after their
+// redemptions.
+func (b *Book) Run(ctx context.Context) {
+	for retry.Sleep(ctx, checkInterval) == nil {
+		b.expire()
+	}
+	b.mu.Lock()
+	for _, s := range b.sessions {
+		b.end(s)
+	}
+	b.stopped = true
+	b.mu.Unlock()
+	b.redemptions.Wait()
+}
+
+func (b *Book) expire() {
+	now := b.cfg.Now()
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for _, s := range b.sessions {
+		if !now.Before(s.deadline) {
+			b.end(s)
+		}
+	}
+}
+
+// end stops serving a session and starts its redemption, once. b.mu must be held.
+func (b *Book) end(s *session) {
+	if s.ended {
+		return
+	}
+	s.closing, s.ended, s.limit = true, true, s.used
+	v, used := s.voucher, s.used
+	b.redemptions.Go(func() {
+		if used > 0 {
+			s.receipt, s.err = b.redeem(v, used)
+		}
+		b.mu.Lock()
+		delete(b.sessions, v.session)
+		b.mu.Unlock()
+		close(s.done)
+	})
+}
+
+// redeem books the work of a session and returns the number of its receipt. It retries the same
+// command, which takes effect once, until the voucher expires.
+func (b *Book) redeem(v *voucher, used uint64) (*uint64, error) {
+	ctx, cancel := context.WithTimeout(b.cfg.Last, v.expiry.Sub(b.cfg.Now()))
+	defer cancel()
+	var resp state.Response
+	cmd, err := v.command(used)
+	if err == nil {
+		err = logbook.RetryWhile(ctx, isRetryable, func() (err error) {
+			resp, err = b.cfg.Log.Propose(ctx, cmd)
+			return err
+		})
+	}
+	if err != nil {
+		b.cfg.Messages.WarnContext(ctx, "redeeming a voucher failed", "payer", v.Payer, "brain", v.Brain,
+			"amount", v.Amount, "error", err)
+		return nil, fmt.Errorf("redeem the voucher: %w", err)
+	}
+	number, _ := resp.Receipt()
+	return &number, nil
+}
+
+func isRetryable(err error) bool {
+	return logbook.IsRetryable(err) || errors.Is(err, &state.Error{Code: state.CodeRequestTableFull})
+}
