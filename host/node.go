@@ -79,6 +79,8 @@ type Node struct {
 	miner    *miner.Miner
 	// vouchers has the sessions of calls outside the log.
 	vouchers *voucher.Book
+	// language computes the products of language Brains.
+	language *service.Language
 	// judge is nil without a setup.
 	judge    *validator.Judge
 	measures *challenge.Measures
@@ -314,6 +316,9 @@ func (n *Node) release() error {
 		n.endWork()
 	}
 	n.endLast()
+	if n.language != nil {
+		n.language.Close()
+	}
 	if n.shelf != nil {
 		n.shelf.Close()
 	}

@@ -248,6 +248,9 @@ func (n *Node) wire(metrics *telemetry.Metrics) (handler http.Handler, err error
 		Metrics: metrics, Version: n.opts.Version, Engines: n.engines.Names(), Ready: n.ready,
 		Uploaded: func(d abi.Digest) { n.miner.CommitKeys(d) }, Serving: n.serving, Workers: workers,
 	})
+	if err := n.openLanguage(metrics); err != nil {
+		return nil, err
+	}
 	if err := n.wireWork(reg, w, records, metrics); err != nil {
 		return nil, err
 	}
@@ -275,7 +278,7 @@ func (n *Node) serve(metrics *telemetry.Metrics) (http.Handler, error) {
 		Tasks: n.service.Tasks, Libraries: n.service.Libraries,
 		Accounts: n.service.Accounts, Network: n.service.Network, Authenticate: verifier.Wrap,
 		Caller: service.Signer, Log: n.opts.Log, Vouchers: n.service.Vouchers(n.vouchers),
-		Ready: func() bool { return n.ready() == nil },
+		Language: n.language, Ready: func() bool { return n.ready() == nil },
 	})
 	if err != nil {
 		return nil, err

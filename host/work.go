@@ -77,7 +77,7 @@ func (n *Node) wireJudge(reg *registry.Registry, metrics *telemetry.Metrics) err
 
 // listeners are the parts that do something about what the log decides.
 func (n *Node) listeners() []chores.Listener {
-	list := []chores.Listener{n.miner, n.measures, n.service.Libraries}
+	list := []chores.Listener{n.miner, n.measures, n.service.Libraries, n.language}
 	if n.judge != nil {
 		list = append(list, n.judge)
 	}
