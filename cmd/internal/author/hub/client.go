@@ -96,7 +96,7 @@ func (c *client) get(
 	if offset > 0 {
 		request.Header.Set("Range", fmt.Sprintf("bytes=%d-", offset))
 	}
-	response, err := c.http.Do(request)
+	response, err := c.http.Do(request) //nolint:bodyclose // It is closed below.
 	if err != nil {
 		return connectionError(err)
 	}

@@ -19,7 +19,9 @@ const partialSuffix = ".partial"
 //
 // It needs no lock. Processes that download the same file write the same bytes at the same offsets,
 // and the first to finish gives the file its name.
-func (f *fetch) download(ctx context.Context, commit string, file file, progress func(int64)) error {
+func (f *fetch) download(
+	ctx context.Context, commit string, file file, progress func(int64),
+) error {
 	path := f.cache.path(commit, file.Path)
 	if err := os.MkdirAll(filepath.Dir(path), 0o750); err != nil {
 		return err

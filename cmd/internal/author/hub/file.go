@@ -35,7 +35,9 @@ func smallFiles() []string {
 	}
 }
 
-func isWeights(path string) bool { return isSegment(path) && strings.HasSuffix(path, ".safetensors") }
+func isWeights(path string) bool {
+	return isSegment(path) && strings.HasSuffix(path, ".safetensors")
+}
 
 // isWanted reports whether a file of the given path may be downloaded.
 func isWanted(path string) bool {

@@ -70,8 +70,8 @@ type Snapshot struct {
 	Bytes int64
 }
 
-// Fetch returns the snapshot of the model OWNER/NAME or OWNER/NAME@REVISION, where the revision is a
-// branch, a tag or a commit. It verifies every file, also those in the cache, and downloads those
+// Fetch returns the snapshot of the model OWNER/NAME or OWNER/NAME@REVISION, where the revision is
+// a branch, a tag or a commit. It verifies every file, also those in the cache, and downloads those
 // that are missing or damaged. After an error, the next call resumes the download.
 func Fetch(ctx context.Context, name string, opts Options) (Snapshot, error) {
 	repository, revision, ok := parseName(name)

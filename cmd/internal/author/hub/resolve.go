@@ -99,7 +99,9 @@ func (f *fetch) list(ctx context.Context, commit string) (map[string]file, error
 
 // weights returns the paths of the weights. If they are sharded, it downloads their index, and
 // returns its path too.
-func (f *fetch) weights(ctx context.Context, commit string, listing map[string]file) ([]string, error) {
+func (f *fetch) weights(
+	ctx context.Context, commit string, listing map[string]file,
+) ([]string, error) {
 	if _, ok := listing[weightsFile]; ok {
 		return []string{weightsFile}, nil
 	}
