@@ -4,7 +4,8 @@ package tokens
 // calls between for each stretch of text around them, with first set if it begins the text.
 func (e *encoder) cutAdded(section int, text string, between func(text string, first bool)) {
 	added := e.trie(section)
-	done := 0
+	done := 0     // the end of the text that is encoded
+	spaceEnd := 0 // the end of the last run of white space, which is measured only once
 	for at := 0; at < len(text) && len(added) > 0; {
 		length, value := added.longest(text[at:])
 		if length == 0 || len(value) < 4 {
@@ -25,11 +26,11 @@ func (e *encoder) cutAdded(section int, text string, between func(text string, f
 			between(text[done:start], done == 0)
 		}
 		e.out = append(e.out, int32(uint24(value, 0)))
-		switch {
-		case flags&AddedStripRight == 0:
-			done = at
-		case at > done: // Otherwise the token lies in white space that is absorbed already.
-			done = at + e.span(text[at:], Space, Space)
+		if done = at; flags&AddedStripRight != 0 {
+			if at > spaceEnd {
+				spaceEnd = at + e.span(text[at:], Space, Space)
+			}
+			done = spaceEnd
 		}
 	}
 	if done < len(text) {

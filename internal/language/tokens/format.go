@@ -120,10 +120,10 @@ const (
 	Consonant
 	Linker
 	ConjunctExtend
-
-	// CombiningShift is the position of the canonical combining class.
-	CombiningShift = iota
 )
+
+// CombiningShift is the position of the canonical combining class in a [Class].
+const CombiningShift = 24
 
 // uint24 returns the little-endian number at b[at:], or 0 if b is too short for it.
 func uint24(b []byte, at int) int {

@@ -76,6 +76,9 @@ func readBERT(fsys fs.FS) (*description, error) {
 	if err := d.addBERTTokens(config); err != nil {
 		return nil, err
 	}
+	if _, err := fs.Stat(fsys, "added_tokens.json"); err == nil && len(config.Added) == 0 {
+		return nil, unsupported("added_tokens.json without tokenizer.json")
+	}
 	return d, d.setUnknown(string(config.Unknown))
 }
 

@@ -1,6 +1,7 @@
 package vocabulary
 
 import (
+	"bytes"
 	"encoding/json"
 	"math"
 	"strconv"
@@ -12,6 +13,7 @@ import (
 func (d *description) readModel(data []byte) error {
 	var model struct {
 		typed
+		Vocab  json.RawMessage `json:"vocab"`
 		Merges json.RawMessage `json:"merges"`
 	}
 	if err := json.Unmarshal(data, &model); err != nil {
@@ -22,19 +24,12 @@ func (d *description) readModel(data []byte) error {
 		return d.readBPE(data)
 	case d.byteLevel():
 		return unsupported("the type %.40q with ByteLevel", kind)
-	case kind == "Unigram", kind == "" && isUnigram(data):
+	case kind == "Unigram", kind == "" && bytes.HasPrefix(model.Vocab, []byte("[")):
 		return d.readUnigram(data)
 	case kind == "WordPiece", kind == "":
 		return d.readWordPiece(data)
 	}
 	return unsupported("the type %.40q", model.Type)
-}
-
-// isUnigram reports whether a model's vocabulary is a list, which only Unigram's is.
-func isUnigram(data []byte) bool {
-	return json.Unmarshal(data, new(struct {
-		Vocab []struct{ json.RawMessage } `json:"vocab"`
-	})) == nil
 }
 
 // A merge is the contents of two tokens. Older files write it as one string with a space.
