@@ -56,6 +56,12 @@ type Result struct {
 	// Place is where the task's vectors have the question if it answered several: see
 	// [Brain.AskMany]. The first one has 0.
 	Place int `json:"place,omitempty"`
+	// Vector is the answer of a language Brain with the task embed.
+	Vector []float32 `json:"vector,omitempty"`
+	// Truncated reports that a language Brain saw only the start of the text.
+	Truncated bool `json:"truncated,omitempty"`
+	// Warnings are those of [LanguageUsage].
+	Warnings []string `json:"warnings,omitempty"`
 	// Cost is what the cluster booked for the question.
 	Cost
 }
@@ -65,8 +71,13 @@ type Result struct {
 // schema has exactly one text field. When a result's attestation was to be waited for
 // ([OpenOptions]) and does not verify, nothing is decrypted. If the module refuses the request, the
 // task still runs, and the error is returned at the end. Ask is safe for concurrent use.
+//
+// A language Brain answers without a task and without a proof, as in [Language.Ask].
 func (b *Brain) Ask(ctx context.Context, request []byte) (_ *Result, err error) {
 	defer b.client.closing(ctx, &err)
+	if b.language != nil {
+		return b.askLanguage(ctx, request, false)
+	}
 	if err := b.agreed(); err != nil {
 		return nil, err
 	}
@@ -104,6 +115,13 @@ func (b *Brain) Ask(ctx context.Context, request []byte) (_ *Result, err error) 
 // machine: nothing is encrypted and nothing is sent. It is the reference for [Brain.Ask].
 func (b *Brain) Plain(ctx context.Context, request []byte) (_ Answer, err error) {
 	defer b.client.closing(ctx, &err)
+	if b.language != nil {
+		r, err := b.askLanguage(ctx, request, true)
+		if err != nil {
+			return Answer{}, err
+		}
+		return r.Answer, nil
+	}
 	enc, err := b.encode(ctx, request, true)
 	if err != nil {
 		return Answer{}, err

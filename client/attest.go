@@ -55,6 +55,11 @@ const (
 	AttestationVerified = "verified"
 	// AttestationRerun: this client computed the same, before it decrypted. There is no proof.
 	AttestationRerun = "rerun"
+	// AttestationChecked: this client checked every matrix product of a language Brain before it used
+	// the product. There is no proof that would convince a third party.
+	AttestationChecked = "checked"
+	// AttestationLocal: this client computed the answer of a language Brain without a node.
+	AttestationLocal = "local"
 )
 
 // Attestation tells what vouches for a result.

@@ -71,6 +71,8 @@ type Brain struct {
 	textsErr error
 	sandbox  *runtime.Module
 	model    fhe.Model
+	// language is nil unless this is a language Brain, which has no model above and no plans.
+	language *languageBrain
 
 	mu    ctxMutex
 	plans map[planKey]*derived
@@ -185,6 +187,9 @@ func (b *Brain) load(ctx context.Context) error {
 	}
 	if err := b.client.described.check(b.name, b.module, module); err != nil {
 		return err
+	}
+	if b.manifest.IsLanguage() {
+		return b.loadGraph(ctx, module)
 	}
 	if _, err := b.client.params(b.manifest.Params); err != nil {
 		return err

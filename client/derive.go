@@ -48,6 +48,10 @@ func (b *Brain) derive(ctx context.Context, args abi.Args) (*derived, error) {
 
 // deriveFor is derive for one question or for many at once.
 func (b *Brain) deriveFor(ctx context.Context, args abi.Args, many bool) (*derived, error) {
+	if b.language != nil {
+		return nil, fmt.Errorf("%w: Brain %s is a language model, which answers without tasks: it cannot "+
+			"answer later or several requests together", ErrUsage, b.name)
+	}
 	if err := b.mu.lock(ctx); err != nil {
 		return nil, err
 	}

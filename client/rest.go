@@ -8,6 +8,9 @@ func (b *Brain) Rest() {
 	for _, d := range b.plans {
 		d.compiled = nil
 	}
+	if l := b.language; l != nil {
+		l.hidden, l.weights = nil, nil
+	}
 	b.mu.Unlock()
 	b.again.rest()
 	b.client.keysMu.Lock()

@@ -205,16 +205,12 @@ func (b *Brain) calibrate(ctx context.Context, args abi.Args) (*pace, error) {
 	b.measure(decode, 0) // a module's first run does work that later ones skip
 	p := &pace{Decode: b.measure(decode, decodeRoom)}
 	for _, text := range []func(int) string{numberedWords, commonWords} {
-		doc, err := longRequest(b.manifest, b.texts, args, text)
+		req, size, err := b.syntheticRequest(args, text)
 		if err != nil {
-			return nil, fmt.Errorf("generate a synthetic request: %w", err)
-		}
-		req, err := hostcall.ParseRequest(b.manifest, doc)
-		if err != nil {
-			return nil, fmt.Errorf("%w: generate a synthetic request: %w", ErrRefused, err)
+			return nil, err
 		}
 		encode := func(m *runtime.Module) { note(m.RunEncode(ctx, args, req)) }
-		p.Encode.cover(b.measure(encode, encodeRoom+requestRoom*time.Duration(len(doc))))
+		p.Encode.cover(b.measure(encode, encodeRoom+requestRoom*time.Duration(size)))
 	}
 	if err := ctx.Err(); err != nil {
 		return nil, fmt.Errorf("calibrate the module's budgets: %w", err)
@@ -225,6 +221,25 @@ func (b *Brain) calibrate(ctx context.Context, args abi.Args) (*pace, error) {
 	return p, nil
 }
 
+// syntheticRequest returns a long request and its size in bytes.
+func (b *Brain) syntheticRequest(
+	args abi.Args, text func(bytes int) string,
+) (*hostcall.Request, int, error) {
+	if b.language != nil {
+		req, size := longMessage(b.manifest, text)
+		return req, size, nil
+	}
+	doc, err := longRequest(b.manifest, b.texts, args, text)
+	if err != nil {
+		return nil, 0, fmt.Errorf("generate a synthetic request: %w", err)
+	}
+	req, err := hostcall.ParseRequest(b.manifest, doc)
+	if err != nil {
+		return nil, 0, fmt.Errorf("%w: generate a synthetic request: %w", ErrRefused, err)
+	}
+	return req, len(doc), nil
+}
+
 // cover raises each part of the budget to that of another.
 func (l *budget) cover(other budget) {
 	l.Guest, l.Around = max(l.Guest, other.Guest), max(l.Around, other.Around)
@@ -233,7 +248,7 @@ func (l *budget) cover(other budget) {
 }
 
 // measure returns the budget for run, with room added. A single run is measured in a new instance,
-// which is what follows a failed run; a further run is measured in a reused instance.
+// as after a failed run; a further run is measured in a reused instance.
 func (b *Brain) measure(run func(*runtime.Module), room time.Duration) budget {
 	goruntime.LockOSThread()
 	defer goruntime.UnlockOSThread()

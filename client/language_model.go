@@ -1,0 +1,312 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"path"
+	"slices"
+
+	"github.com/cerberus-host/cerberus/client/internal/answer"
+	"github.com/cerberus-host/cerberus/client/internal/enrol"
+	"github.com/cerberus-host/cerberus/internal/cores"
+	"github.com/cerberus-host/cerberus/internal/language/executor"
+	"github.com/cerberus-host/cerberus/internal/language/mask"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+)
+
+// languageBrain is the part of a [Brain] that only language Brains have. The Brain's mutex guards
+// the fields below built.
+type languageBrain struct {
+	enrol.Model
+	// built is the model of a Brain that was opened without a cluster.
+	built []byte
+
+	// weights is the whole model once it has been used locally, and hidden the enrolled model.
+	weights   []byte
+	hidden    *languageModel
+	pace      *pace
+	templates map[templateKey][]int32
+}
+
+// languageModel is a loaded model. It has either keys or local.
+type languageModel struct {
+	model *executor.Model
+	// texts is nil unless the task is chat.
+	texts *answer.Texts
+	keys  []*mask.Key
+	local executor.Multiplier
+}
+
+// LanguageCost describes the resources that a language Brain takes on the client.
+type LanguageCost struct {
+	// Context is the number of slots that a conversation or a request can fill.
+	Context int `json:"context"`
+	// ModelBytes is read once, to enrol with the model or to run it locally. Enrolled and Downloaded
+	// report whether the store shows that this has happened.
+	ModelBytes int64 `json:"model_bytes"`
+	Enrolled   bool  `json:"enrolled"`
+	Downloaded bool  `json:"downloaded"`
+	// TokenBytes is the traffic for one slot with its output, and Products the number of round trips.
+	TokenBytes int64 `json:"token_bytes"`
+	Products   int   `json:"products"`
+	// HintBytes is the size of the files of [LanguageOptions.KeepHints].
+	HintBytes int64 `json:"hint_bytes"`
+	// MemoryBytes and LocalMemoryBytes estimate the memory with and without a node, for a full context.
+	MemoryBytes      int64 `json:"memory_bytes"`
+	LocalMemoryBytes int64 `json:"local_memory_bytes"`
+}
+
+// LanguageCost returns the cost of a language Brain, and [ErrUsage] for any other.
+func (b *Brain) LanguageCost() (LanguageCost, error) {
+	if b.language == nil {
+		return LanguageCost{}, b.notLanguage()
+	}
+	m := b.language.Model
+	state := executor.StateBytes(nil, m.Graph, m.Graph.Context)
+	cost := LanguageCost{
+		Context: m.Graph.Context, ModelBytes: m.Manifest.Model.Size(),
+		Enrolled:    b.client.stored(b.languageFile(secretFile)),
+		Downloaded:  b.language.built != nil || b.client.stored(cacheName(m.Manifest.Model.Digest)),
+		MemoryBytes: m.PublicBytes() + state, LocalMemoryBytes: m.Manifest.Model.Size() + state,
+	}
+	buffer := int64(0)
+	for i, matrix := range m.Graph.Matrices {
+		uses := matrix.PerSlot + matrix.PerOutput
+		request, result, hint := m.Shape(i).PrepareBytes()
+		vector, product := m.Shape(i).MultiplyBytes(1)
+		cost.Products += uses
+		cost.TokenBytes += int64(uses) * int64((request+result+hint)/mask.Batch+vector+product)
+		cost.HintBytes += int64(hint)
+		// Two batches of 4-byte products, and a key, which is smaller than a request.
+		cost.MemoryBytes += int64(uses+1)*mask.Batch*4*int64(matrix.Rows) + int64(request)
+		buffer = max(buffer, int64(3*request+result+hint))
+	}
+	cost.MemoryBytes += prepareWorkers * buffer
+	return cost, nil
+}
+
+// stored reports whether the store has a file, without reading it.
+func (c *Client) stored(name string) bool {
+	names, err := c.store.List(path.Dir(name))
+	return err == nil && slices.Contains(names, name)
+}
+
+// loadGraph compiles a language Brain's module and records its graph.
+func (b *Brain) loadGraph(ctx context.Context, module []byte) (err error) {
+	b.client.event(ctx, Event{Phase: "compile module"})
+	if b.sandbox, err = b.client.sandbox.Load(ctx, module); err != nil {
+		return fmt.Errorf("%w: load module: %w", ErrRefused, err)
+	}
+	g, err := b.sandbox.RunGraph(ctx)
+	if err != nil {
+		return fmt.Errorf("%w: infer: %w", ErrRefused, err)
+	}
+	b.language = &languageBrain{
+		Model:     enrol.Model{Module: b.module, Manifest: b.manifest, Graph: g},
+		templates: make(map[templateKey][]int32),
+	}
+	return nil
+}
+
+// loadLanguage returns the model for local or for hidden use. The Brain caches its data.
+func (b *Brain) loadLanguage(
+	ctx context.Context, pool *cores.Pool, local bool,
+) (_ *languageModel, err error) {
+	if err := b.mu.lock(ctx); err != nil {
+		return nil, err
+	}
+	defer b.mu.Unlock()
+	l := b.language
+	if l.pace == nil {
+		if l.pace, err = b.paceOf(ctx, nil); err != nil {
+			return nil, err
+		}
+	}
+	switch {
+	case local:
+		return b.loadLocal(ctx, pool)
+	case l.built != nil:
+		err = fmt.Errorf("%w: a Brain from a file runs only locally: add --local, or register it with a "+
+			"cluster", ErrUsage)
+	case l.hidden == nil:
+		l.hidden, err = b.loadHidden(ctx)
+	}
+	return l.hidden, err
+}
+
+func (b *Brain) loadLocal(ctx context.Context, pool *cores.Pool) (*languageModel, error) {
+	if b.language.weights == nil {
+		var err error
+		if b.language.weights, err = b.wholeModel(ctx); err != nil {
+			return nil, fmt.Errorf("fetch model: %w", err)
+		}
+	}
+	model := b.language.weights
+	m, products, err := executor.NewLocal(pool, b.language.Graph, b.manifest, model)
+	if err != nil {
+		return nil, fmt.Errorf("%w: Brain %s: %w", ErrRefused, b.name, err)
+	}
+	texts, err := b.tokenTexts(func(i int) []byte {
+		t := b.manifest.Model.Tensors[i]
+		return model[t.Offset:][:t.Bytes()]
+	})
+	if err != nil {
+		return nil, err
+	}
+	return &languageModel{model: m, texts: texts, local: products}, nil
+}
+
+// wholeModel returns all parts of the model, from the cache or from a node.
+func (b *Brain) wholeModel(ctx context.Context) ([]byte, error) {
+	if b.language.built != nil {
+		return b.language.built, nil
+	}
+	var model []byte
+	size := b.manifest.Model.Size()
+	for _, part := range b.manifest.Model.Blobs() {
+		data, err := b.client.held(part.Digest, part.Bytes)
+		if err != nil {
+			data, err = b.client.downloadTelling(ctx, part.Digest, part.Bytes, func(done, _ int64) {
+				b.client.event(ctx, Event{Phase: "fetch model", Done: int64(len(model)) + done, Total: size})
+			})
+			if err == nil {
+				err = b.client.store.Write(cacheName(part.Digest), data)
+			} else {
+				err = wrapRPC("read the model", err)
+			}
+		}
+		switch {
+		case err != nil:
+			return nil, err
+		case int64(len(data)) != part.Bytes:
+			return nil, fmt.Errorf("%w: the manifest has the wrong size for %s", ErrRefused, part.Digest)
+		case part.Bytes == size:
+			return data, nil
+		}
+		model = append(slices.Grow(model, int(size)-len(model)), data...)
+	}
+	return model, nil
+}
+
+// The files of an enrolment.
+const (
+	secretFile = "keys"
+	publicFile = "tensors"
+)
+
+// languageFile returns the name of one of the module's files in the store.
+func (b *Brain) languageFile(name string) string {
+	return "cache/language/" + hexName(b.module) + "/" + name
+}
+
+func (b *Brain) loadHidden(ctx context.Context) (*languageModel, error) {
+	e, err := b.storedEnrolment()
+	if errors.Is(err, ErrStore) {
+		return nil, err // other users could read the keys
+	}
+	if err != nil {
+		if e, err = b.enrol(ctx); err != nil {
+			return nil, err
+		}
+	}
+	m, err := executor.NewModel(b.language.Graph, e.Weights)
+	if err != nil {
+		return nil, fmt.Errorf("%w: Brain %s: %w", ErrRefused, b.name, err)
+	}
+	texts, err := b.tokenTexts(func(i int) []byte { return e.Weights.Data[i] })
+	if err != nil {
+		return nil, err
+	}
+	return &languageModel{model: m, texts: texts, keys: e.Keys}, nil
+}
+
+func (b *Brain) storedEnrolment() (*enrol.Enrolment, error) {
+	secret, err := b.client.store.Read(b.languageFile(secretFile))
+	if err != nil {
+		return nil, err
+	}
+	defer clear(secret)
+	public, err := b.client.store.Read(b.languageFile(publicFile))
+	if err != nil {
+		return nil, err
+	}
+	return enrol.Parse(b.language.Model, secret, public)
+}
+
+// enrol reads the model from a node and stores the enrolment.
+func (b *Brain) enrol(ctx context.Context) (*enrol.Enrolment, error) {
+	e, err := enrol.New(b.language.Model, b.modelReader(ctx))
+	switch {
+	case errors.Is(err, enrol.ErrDigest):
+		return nil, fmt.Errorf("%w: the node at %s sent other weights than Brain %s pins: %w; try another "+
+			"node", ErrVerification, b.client.Node(), b.name, err)
+	case errors.Is(err, mask.ErrLongRow):
+		return nil, fmt.Errorf("%w: Brain %s cannot run hidden: %w; its author must quantise it with "+
+			"`cerberus brain build`", ErrRefused, b.name, err)
+	case err != nil:
+		return nil, wrapRPC("read the model", err)
+	}
+	secret, public := e.Files(b.language.Model)
+	defer clear(secret)
+	if err := b.client.store.Write(b.languageFile(publicFile), public); err != nil {
+		return nil, err
+	}
+	return e, b.client.store.Write(b.languageFile(secretFile), secret)
+}
+
+// tokenTexts parses the texts of a chat Brain's tokens; tensor returns the bytes of a tensor.
+func (b *Brain) tokenTexts(tensor func(index int) []byte) (texts *answer.Texts, err error) {
+	if chat := b.manifest.Chat; chat != nil {
+		data := tensor(b.language.TensorIndex(chat.Texts))
+		if texts, err = answer.ParseTexts(data, b.language.Graph.Vocabulary); err != nil {
+			return nil, fmt.Errorf("%w: Brain %s: %w", ErrRefused, b.name, err)
+		}
+	}
+	return texts, nil
+}
+
+// modelReader streams the model's parts from a node. It does not check them.
+func (b *Brain) modelReader(ctx context.Context) io.Reader {
+	parts, size := b.manifest.Model.Blobs(), b.manifest.Model.Size()
+	var offset, done int64
+	return &chunkReader{next: func() ([]byte, error) {
+		if len(parts) == 0 {
+			return nil, io.EOF
+		}
+		resp, err := b.client.blobs.ReadBlob(ctx, &cerberusv1.ReadBlobRequest{
+			Digest: parts[0].Digest[:], Offset: offset, Limit: readChunkBytes,
+		})
+		if err != nil {
+			return nil, err
+		}
+		data := resp.GetData()
+		data = data[:min(int64(len(data)), parts[0].Bytes-offset)]
+		if len(data) == 0 {
+			return nil, io.EOF
+		}
+		offset, done = offset+int64(len(data)), done+int64(len(data))
+		if offset == parts[0].Bytes {
+			parts, offset = parts[1:], 0
+		}
+		b.client.event(ctx, Event{Phase: "enrol", Done: done, Total: size})
+		return data, nil
+	}}
+}
+
+// chunkReader is an io.Reader for the chunks that a function returns.
+type chunkReader struct {
+	next  func() ([]byte, error)
+	chunk []byte
+}
+
+// Read implements io.Reader.
+func (r *chunkReader) Read(p []byte) (n int, err error) {
+	if len(r.chunk) == 0 {
+		r.chunk, err = r.next()
+	}
+	n = copy(p, r.chunk)
+	r.chunk = r.chunk[n:]
+	return n, err
+}

@@ -1,0 +1,149 @@
+package client
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/host/hostcall"
+	"github.com/cerberus-host/cerberus/host/runtime"
+	"github.com/cerberus-host/cerberus/internal/language/mask"
+)
+
+// The tokeniser is the author's code, so the number of tokens that it yields must not reach a node.
+// Each message therefore gets a number of slots that follows from its bytes; those that it leaves
+// are dead, and tokens beyond them are dropped.
+
+// boundarySlots allows for a template and a text that tokenise less well together than apart.
+const boundarySlots = 2
+
+// slotsFor returns the slots for a text: half a slot for each ASCII byte, and one for any other.
+func slotsFor(text string) int {
+	halves := len(text)
+	for i := range len(text) {
+		halves += int(text[i] >> 7)
+	}
+	return (halves+1)/2 + boundarySlots
+}
+
+// wholeBlocks rounds a number of slots up to blocks.
+func wholeBlocks(slots int) int { return (slots + mask.Batch - 1) / mask.Batch * mask.Batch }
+
+// templateKey selects a part of the chat template.
+type templateKey struct {
+	role  string
+	first bool
+}
+
+// template returns the slots of a message without text. They depend on the module alone.
+func (b *Brain) template(ctx context.Context, role string, first bool) ([]int32, error) {
+	if err := b.mu.lock(ctx); err != nil {
+		return nil, err
+	}
+	defer b.mu.Unlock()
+	key := templateKey{role, first}
+	if slots, ok := b.language.templates[key]; ok {
+		return slots, nil
+	}
+	room := b.language.Graph.Context - 1
+	inputs, err := b.sandbox.RunEncode(ctx, nil,
+		hostcall.Message{Role: role, First: first, Slots: room}.Request())
+	if err != nil {
+		return nil, fmt.Errorf("%w: encode a message with the role %s: %w", ErrRefused, role, err)
+	}
+	slots := make([]int32, room)
+	toSlots(slots, inputs[abi.InputTokens])
+	slots = slices.Clone(withoutDead(slots))
+	b.language.templates[key] = slots
+	return slots, nil
+}
+
+// toSlots converts the start of encode's vector to slots, and reports whether the rest has a token.
+func toSlots(slots []int32, values []float64) (truncated bool) {
+	for i := range slots {
+		slots[i] = int32(values[i])
+	}
+	beyond := uint64(0)
+	for _, v := range values[len(slots):] {
+		beyond |= math.Float64bits(v)
+	}
+	return beyond != 0
+}
+
+// withoutDead removes the dead slots in place. Its result must not reach a node.
+func withoutDead(slots []int32) []int32 {
+	return slices.DeleteFunc(slots, func(s int32) bool { return s == 0 })
+}
+
+// prompt is the input of one answer. Only its length may be observable.
+type prompt struct {
+	slots     []int32
+	truncated bool
+	// refused is the first error of encode. A refused message has the slots of an empty one.
+	refused error
+}
+
+// plannedMessage is a message with its template.
+type plannedMessage struct {
+	hostcall.Message
+	template []int32
+}
+
+// planMessage gives a message the slots for its template and its bytes.
+func (b *Brain) planMessage(
+	ctx context.Context, role, text string, first bool,
+) (plannedMessage, error) {
+	if limit := b.manifest.Request[0].MaxBytes; len(text) > limit {
+		return plannedMessage{}, fmt.Errorf("%w: a message has %d bytes, and Brain %s takes %d; shorten "+
+			"it", ErrUsage, len(text), b.name, limit)
+	}
+	template, err := b.template(ctx, role, first)
+	return plannedMessage{
+		hostcall.Message{Role: role, Text: text, First: first, Slots: len(template) + slotsFor(text)},
+		template,
+	}, err
+}
+
+// encodeMessages appends the slots of messages to a prompt, in a padded time unless it is for local
+// use. It returns an error only if ctx or the client has ended.
+func (l *Language) encodeMessages(ctx context.Context, p *prompt, list []plannedMessage) error {
+	b := l.brain
+	runs := func(s *share) {
+		for _, m := range list {
+			var inputs map[string][]float64
+			err := s.run(func(module *runtime.Module) (err error) {
+				inputs, err = module.RunEncode(ctx, nil, m.Request())
+				return err
+			})
+			slots := make([]int32, m.Slots)
+			if err == nil {
+				p.truncated = toSlots(slots, inputs[abi.InputTokens]) || p.truncated
+			} else if copy(slots, m.template); p.refused == nil {
+				p.refused = b.encodeError(err)
+			}
+			p.slots = append(p.slots, slots...)
+		}
+	}
+	limit := b.language.pace.Encode.Gas
+	if l.Local() {
+		runs(&share{brain: b, each: limit, left: limit * uint64(len(list))})
+	} else {
+		b.paced(ctx, b.language.pace, series{phase: abi.PhaseEncode, count: len(list)}, runs)
+	}
+	if err := ctx.Err(); err != nil {
+		return fmt.Errorf("encode: %w", err)
+	}
+	return nil
+}
+
+// longMessage returns the request on which a language Brain's encode is calibrated.
+func longMessage(m *abi.Manifest, text func(bytes int) string) (*hostcall.Request, int) {
+	size := m.Request[0].MaxBytes
+	// Slots beyond the context are of no use, and words have a few bytes for each token.
+	size = min(size, 8*m.Inputs[0].Length)
+	return hostcall.Message{
+		Role: abi.RoleUser, Text: text(size), First: true, Slots: m.Inputs[0].Length - 1,
+	}.Request(), size
+}

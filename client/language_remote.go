@@ -1,0 +1,251 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/cerberus-host/cerberus/client/internal/supply"
+	"github.com/cerberus-host/cerberus/internal/language/mask"
+	"github.com/cerberus-host/cerberus/internal/language/talk"
+	"github.com/cerberus-host/cerberus/proofs/typed"
+)
+
+const (
+	// prepareWorkers is the number of concurrent preparations: the client encrypts or checks one while
+	// the node computes another.
+	prepareWorkers = 2
+	// clockJump is the change of the wall clock against the monotonic clock at which all masks are
+	// discarded. It indicates that the machine was suspended, and a copy of it may have the same masks.
+	clockJump = 2 * time.Second
+)
+
+// remote computes matrix products with the help of nodes. It implements executor.Multiplier.
+type remote struct {
+	brain     *Brain
+	stocks    []*mask.Stock
+	supply    *supply.Supply
+	stop      context.CancelFunc
+	keepHints bool
+	// skew returns how far the wall clock has moved against the monotonic clock; lastSkew is its value
+	// when the masks were last checked.
+	skew     func() time.Duration
+	lastSkew time.Duration
+
+	products, sent, received atomic.Int64
+
+	// placing is held while matrices are assigned to nodes.
+	placing ctxMutex
+	// mu guards the fields below, and the failures and idle streams of the nodes.
+	mu sync.Mutex
+	// owners has the node of each matrix, or nil.
+	owners   []*productNode
+	nodes    []*productNode
+	warnings []string
+}
+
+func newRemote(ctx context.Context, b *Brain, keys []*mask.Key, keepHints bool) *remote {
+	start := b.client.now()
+	r := &remote{
+		brain: b, keepHints: keepHints, placing: newCtxMutex(), owners: make([]*productNode, len(keys)),
+		skew: func() time.Duration {
+			now := b.client.now()
+			return now.Round(0).Sub(start.Round(0)) - now.Sub(start)
+		},
+	}
+	for _, key := range keys {
+		r.stocks = append(r.stocks, mask.NewStock(key))
+	}
+	ctx, r.stop = context.WithCancel(context.WithoutCancel(ctx))
+	r.supply = supply.New(ctx, b.language.Graph.Matrices, r, prepareWorkers)
+	return r
+}
+
+// expect announces the most slots and outputs that follow. Nodes that failed before get another
+// chance, unless they answered wrongly.
+func (r *remote) expect(slots, outputs int) {
+	r.checkClock()
+	r.closeIdle()
+	r.mu.Lock()
+	for _, n := range r.nodes {
+		if !errors.Is(n.failure, ErrVerification) {
+			n.failure = nil
+		}
+	}
+	r.mu.Unlock()
+	r.supply.Expect(slots, outputs)
+}
+
+// settle ends the preparations, so that no call follows.
+func (r *remote) settle(ctx context.Context) {
+	r.supply.Expect(0, 0)
+	_ = r.supply.Wait(ctx) // the masks are not needed yet
+	r.closeIdle()
+}
+
+func (r *remote) checkClock() {
+	if skew := r.skew(); (skew - r.lastSkew).Abs() > clockJump {
+		r.lastSkew = skew
+		for _, s := range r.stocks {
+			s.Clear()
+		}
+	}
+}
+
+// Multiply implements executor.Multiplier. Each attempt takes new masks.
+func (r *remote) Multiply(ctx context.Context, matrix int, y, x []int32) error {
+	count := len(x) / r.brain.language.Graph.Matrices[matrix].Cols
+	err := r.attempt(ctx, matrix, func(n *productNode) error {
+		r.checkClock()
+		if err := r.supply.Await(ctx, matrix, count); err != nil {
+			return finalError{err}
+		}
+		return r.call(ctx, n, talk.Header{Matrix: matrix, Vectors: count}, func(send sender) error {
+			return r.stocks[matrix].Multiply(y, x, func(request, response []byte) error {
+				return send(request, response)
+			})
+		})
+	})
+	if err == nil {
+		r.supply.Used(matrix, count)
+		r.products.Add(int64(count))
+	}
+	return err
+}
+
+// Len implements supply.Stocks.
+func (r *remote) Len(matrix int) int { return r.stocks[matrix].Len() }
+
+// Prepare implements supply.Stocks.
+func (r *remote) Prepare(ctx context.Context, matrix int) error {
+	store, name := r.brain.client.store, r.brain.languageFile("hints/"+strconv.Itoa(matrix))
+	return r.attempt(ctx, matrix, func(n *productNode) error {
+		if r.keepHints {
+			// A stored hint is checked like a node's. If the check fails, the node must send its own.
+			_, _, size := r.brain.language.Shape(matrix).PrepareBytes()
+			if hint, err := store.Read(name); err == nil && len(hint) == size {
+				if err := r.prepare(ctx, n, matrix, hint, nil); !errors.Is(err, mask.ErrCheck) {
+					return err
+				}
+			}
+			return r.prepare(ctx, n, matrix, nil, func(hint []byte) error { return store.Write(name, hint) })
+		}
+		return r.prepare(ctx, n, matrix, nil, nil)
+	})
+}
+
+// prepare makes one preparation. It uses the stored hint unless that is nil. If keep is not nil, it
+// gets the node's hint once that is checked.
+func (r *remote) prepare(
+	ctx context.Context, n *productNode, matrix int, stored []byte, keep func([]byte) error,
+) error {
+	var received []byte
+	header := talk.Header{Matrix: matrix, OmitHint: stored != nil}
+	err := r.call(ctx, n, header, func(send sender) error {
+		return r.stocks[matrix].Prepare(func(request, result, hint []byte) error {
+			if stored != nil {
+				copy(hint, stored)
+				return send(request, result)
+			}
+			err := send(request, result, hint)
+			if keep != nil {
+				received = slices.Clone(hint)
+			}
+			return err
+		})
+	})
+	if err != nil || keep == nil {
+		return err
+	}
+	if err := keep(received); err != nil {
+		return finalError{err}
+	}
+	return nil
+}
+
+// finalError marks an error that another attempt or another node cannot avoid.
+type finalError struct{ error }
+
+// attempt calls try with the node of a matrix until it succeeds. A node gets a few attempts, or one
+// if it answers wrongly; then its matrices go to other nodes. Whether a check fails does not depend
+// on the prompt, so a retry tells the nodes nothing.
+func (r *remote) attempt(ctx context.Context, matrix int, try func(*productNode) error) error {
+	var last *productNode
+	for attempts := 0; ; {
+		n, err := r.owner(ctx, matrix)
+		if err != nil {
+			return err
+		}
+		if n != last {
+			last, attempts = n, 0
+		}
+		if err = try(n); err == nil {
+			return nil
+		}
+		attempts++
+		if final, ok := errors.AsType[finalError](err); ok {
+			return final.error
+		}
+		switch {
+		case ctx.Err() != nil:
+			return fmt.Errorf("call %s: %w", n, ctx.Err())
+		case errors.Is(err, ErrPrice) || r.brain.client.via.closed.Load():
+			return err
+		case errors.Is(err, mask.ErrCheck):
+			r.dismiss(n, fmt.Errorf("%w: %s returned a wrong product, which was not used; tell its "+
+				"operator, and choose another node with --node", ErrVerification, n))
+		case attempts == attemptsMax || errors.Is(err, errStalled):
+			r.dismiss(n, err)
+		default:
+			rest(ctx, time.Duration(attempts-1)*retryPause)
+		}
+	}
+}
+
+func (r *remote) usage() LanguageUsage {
+	u := LanguageUsage{
+		Products: r.products.Load(), Sent: r.sent.Load(), Received: r.received.Load(),
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	u.Warnings = slices.Clone(r.warnings)
+	sum := typed.Amount(0)
+	for _, n := range r.nodes {
+		if n.meter == nil {
+			continue
+		}
+		blocks, text := n.meter.paid()
+		amount, _ := typed.ParseAmount(text) // it is empty for a free Brain
+		u.Blocks, sum = u.Blocks+blocks, sum+amount
+	}
+	if sum > 0 {
+		u.Amount = sum.String()
+	}
+	return u
+}
+
+// close ends the preparations and the sessions, and discards the masks.
+func (r *remote) close(ctx context.Context) error {
+	r.stop()
+	ctx, stop := context.WithTimeout(context.WithoutCancel(ctx), dialPatience)
+	defer stop()
+	r.settle(ctx)
+	for _, s := range r.stocks {
+		s.Clear()
+	}
+	r.mu.Lock()
+	nodes := slices.Clone(r.nodes)
+	r.mu.Unlock()
+	var errs []error
+	for _, n := range nodes {
+		if err := n.close(ctx); err != nil && r.failure(n) == nil {
+			errs = append(errs, err)
+		}
+	}
+	return errors.Join(errs...)
+}
