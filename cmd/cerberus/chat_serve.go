@@ -1,0 +1,111 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"os"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/loopback"
+	"github.com/cerberus-host/cerberus/cmd/internal/openai"
+)
+
+const (
+	// apiKeyEnv names the variable that holds the key of `cerberus chat --serve`.
+	apiKeyEnv        = "CERBERUS_API_KEY" //nolint:gosec // it is a name, not a key
+	defaultAPIListen = "127.0.0.1:7480"
+)
+
+// serveFlags are the flags of `cerberus chat --serve`.
+type serveFlags struct{ listen string }
+
+func (f *serveFlags) add(c *cobra.Command) {
+	c.Flags().StringVar(&f.listen, "listen", defaultAPIListen,
+		"loopback address for --serve (the API key is generated, or read from "+apiKeyEnv+")")
+}
+
+// servedModel adapts a Language to package openai.
+type servedModel struct{ *client.Language }
+
+// NewChat implements openai.Model.
+func (m servedModel) NewChat() (openai.Chat, error) { return m.Language.NewChat() }
+
+// serveChat serves an OpenAI-compatible API for l until ctx ends. defaults apply where a request
+// sets no value.
+func (g *globals) serveChat(
+	ctx context.Context, l *client.Language, defaults client.ChatOptions, f serveFlags,
+) error {
+	if _, err := l.NewChat(); err != nil {
+		return err
+	}
+	given := os.Getenv(apiKeyEnv)
+	if strings.ContainsFunc(given, func(r rune) bool { return r <= ' ' || r > '~' }) {
+		return usagef("%s must be printable ASCII without spaces; unset it to generate a key", apiKeyEnv)
+	}
+	listener, port, err := loopback.Listen(ctx, f.listen)
+	if errors.Is(err, loopback.ErrAddress) {
+		return usagef("--listen: %w: the API carries your prompts in plaintext; to use it from another "+
+			"machine, forward the port with ssh -L", err)
+	}
+	if err != nil {
+		return fmt.Errorf("%w; choose another port with --listen", err)
+	}
+	var mu sync.Mutex
+	config := openai.Config{
+		Model: servedModel{l}, Name: l.Brain().Name(), Key: cmp.Or(given, "sk-"+rand.Text()), Port: port,
+		Defaults: defaults, Now: time.Now,
+		Warn: func(warning string) {
+			mu.Lock()
+			defer mu.Unlock()
+			fmt.Fprintf(g.err, "warning: %s\n", warning)
+		},
+	}
+	at := endpoint{BaseURL: "http://" + listener.Addr().String() + "/v1", Model: config.Name}
+	if given == "" {
+		at.Key = config.Key
+	}
+	if err := g.printEndpoint(at); err != nil {
+		return errors.Join(err, listener.Close())
+	}
+	return openai.Serve(ctx, listener, config)
+}
+
+// endpoint tells a program how to call the API.
+type endpoint struct {
+	BaseURL string `json:"base_url"`
+	// Key is empty if it came from the environment.
+	Key   string `json:"api_key,omitempty"`
+	Model string `json:"model"`
+}
+
+const endpointText = `base URL  %[1]s
+API key   %[2]s
+model     %[3]s
+
+In Python:
+  import %[4]s; client = openai.OpenAI(base_url=%[1]q, api_key=%[5]s)
+  print(client.chat.completions.create(model=%[3]q, messages=[{"role": "user", "content": "Hello"}]).choices[0].message.content)
+
+Press Ctrl-C to stop.
+`
+
+func (g *globals) printEndpoint(e endpoint) error {
+	switch {
+	case g.json:
+		return g.printJSON(e)
+	case e.Key == "":
+		return g.printf(endpointText, e.BaseURL, "the value of "+apiKeyEnv, e.Model, "openai, os",
+			`os.environ["`+apiKeyEnv+`"]`)
+	default:
+		return g.printf(endpointText, e.BaseURL, e.Key, e.Model, "openai", strconv.Quote(e.Key))
+	}
+}

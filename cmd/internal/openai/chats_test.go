@@ -1,0 +1,43 @@
+package openai
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
+)
+
+func TestConversationsKeepTheirCaches(t *testing.T) {
+	model := &fakeModel{reply: says(client.ChatReply{Text: "!", PromptTokens: 7, Tokens: 3}, nil)}
+	var all chats
+	for _, step := range []struct {
+		// texts alternate between the user and the assistant.
+		texts        string
+		chat, cached int
+	}{
+		{"a", 1, 0},
+		{"b", 2, 0},
+		{"a ! a2", 1, 10},
+		{"b ! b2", 2, 10},
+		{"a ! a2 ! a3", 1, 20},
+		{"a ! edited", 1, 10},
+		{"a", 3, 0},
+		{"a ! other", 3, 10}, // Chat 1 has this prefix too, but would lose a turn.
+		{"a ! other !", 3, 20},
+		{"a ! other !! more", 3, 30},
+		{"b changed b2", 4, 0},
+		{"c", 2, 0}, // It is the least recently used.
+		{"a ! edited ! a3", 1, 20},
+	} {
+		var messages []client.Message
+		for i, text := range strings.Fields(step.texts) {
+			role := []string{abi.RoleUser, abi.RoleAssistant}[i%2]
+			messages = append(messages, client.Message{Role: role, Content: text})
+		}
+		_, cached, err := all.reply(t.Context(), model, messages, client.ChatOptions{})
+		if err != nil || model.used != step.chat || cached != step.cached {
+			t.Fatalf("%+v: Chat %d with %d cached tokens, %v", step, model.used, cached, err)
+		}
+	}
+}

@@ -1,0 +1,177 @@
+package openai
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"io"
+	"net/http"
+
+	"github.com/cerberus-host/cerberus/client"
+)
+
+// completion is a response, or one chunk of a streamed response.
+type completion struct {
+	ID      string   `json:"id"`
+	Object  string   `json:"object"`
+	Created int64    `json:"created"`
+	Model   string   `json:"model"`
+	Choices []choice `json:"choices"`
+	Usage   *usage   `json:"usage,omitempty"`
+	Report  *report  `json:"cerberus,omitempty"`
+}
+
+type choice struct {
+	Index        int      `json:"index"`
+	Message      *message `json:"message,omitempty"`
+	Delta        *message `json:"delta,omitempty"`
+	FinishReason *string  `json:"finish_reason"`
+}
+
+type message struct {
+	Role    string  `json:"role,omitempty"`
+	Content *string `json:"content,omitempty"`
+	Refusal string  `json:"refusal,omitempty"`
+}
+
+type usage struct {
+	PromptTokens     int `json:"prompt_tokens"`
+	CompletionTokens int `json:"completion_tokens"`
+	TotalTokens      int `json:"total_tokens"`
+	Details          struct {
+		CachedTokens int `json:"cached_tokens"`
+	} `json:"prompt_tokens_details"`
+}
+
+// report has the facts about an answer for which OpenAI's format has no field.
+type report struct {
+	PromptTruncated bool `json:"prompt_truncated"`
+	// Slots is [client.ChatReply.Slots].
+	Slots    int      `json:"slots"`
+	Warnings []string `json:"warnings,omitempty"`
+}
+
+// truncatedWarning explains [client.ChatReply.Truncated].
+const truncatedWarning = "the prompt was truncated: a message has more tokens than the slots reserved " +
+	"for it, and the model saw only its start; reserve more with prompt_tokens in the request or with " +
+	"--prompt-tokens, or shorten the message"
+
+// result is a finished answer.
+type result struct {
+	text, refusal, finishReason string
+	usage                       usage
+	report                      report
+}
+
+func newResult(reply *client.ChatReply, cached int, warnings []string) *result {
+	r := &result{
+		text: reply.Text, finishReason: "stop",
+		usage:  usage{PromptTokens: cached + reply.PromptTokens, CompletionTokens: reply.Tokens},
+		report: report{PromptTruncated: reply.Truncated, Slots: reply.Slots, Warnings: warnings},
+	}
+	r.usage.TotalTokens = r.usage.PromptTokens + r.usage.CompletionTokens
+	r.usage.Details.CachedTokens = cached
+	if reply.Truncated {
+		r.report.Warnings = append(r.report.Warnings, truncatedWarning)
+	}
+	switch {
+	case reply.Refused != nil:
+		r.finishReason, r.refusal = "content_filter", reply.Refused.Error()
+	case reply.Cut, reply.Truncated:
+		r.finishReason = "length"
+	}
+	return r
+}
+
+// complete handles a request for a chat completion.
+func (s *server) complete(life context.Context, w http.ResponseWriter, r *http.Request) {
+	select {
+	case s.admitted <- struct{}{}:
+		defer func() { <-s.admitted }()
+	default:
+		s.fail(w, newError(http.StatusTooManyRequests, "rate_limit_exceeded", "%d requests are in "+
+			"progress, and answers are computed one at a time; retry later", requestsMax))
+		return
+	}
+	req, err := s.read(w, r)
+	if err != nil {
+		s.fail(w, err)
+		return
+	}
+	head := completion{
+		ID: "chatcmpl-" + rand.Text(), Object: "chat.completion", Created: s.Now().Unix(), Model: s.Name,
+	}
+	if req.stream {
+		out := s.newStream(w, head, req.includeUsage)
+		if !req.options.Strict {
+			req.options.OnText = out.add
+		}
+		out.finish(s.answer(life, r.Context().Done(), req))
+		return
+	}
+	res, err := s.answer(life, r.Context().Done(), req)
+	if err != nil {
+		s.fail(w, err)
+		return
+	}
+	head.Choices = []choice{{
+		Message:      &message{Role: "assistant", Content: &res.text, Refusal: res.refusal},
+		FinishReason: &res.finishReason,
+	}}
+	head.Usage, head.Report = &res.usage, &res.report
+	s.send(w, http.StatusOK, head)
+}
+
+func (s *server) read(w http.ResponseWriter, r *http.Request) (*request, error) {
+	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, bodyBytesMax))
+	if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
+		return nil, newError(http.StatusRequestEntityTooLarge, "request_too_large", "the request "+
+			"exceeds %d bytes; shorten the conversation", bodyBytesMax)
+	}
+	if err != nil {
+		return nil, newError(http.StatusBadRequest, "invalid_request", "read the request: %v", err)
+	}
+	req, err := parseRequest(body, s.Defaults)
+	if err == nil && req.model != "" && req.model != s.Name {
+		return nil, unknownModel(req.model, s.Name)
+	}
+	return req, err
+}
+
+// answer waits for its turn and computes an answer. gone is closed when the caller disconnects,
+// which withdraws the request only while it is queued.
+func (s *server) answer(life context.Context, gone <-chan struct{}, req *request) (*result, error) {
+	select {
+	case s.turn <- struct{}{}:
+	case <-gone:
+		return nil, context.Canceled
+	case <-life.Done():
+		return nil, life.Err()
+	}
+	res, err := s.compute(life, req)
+	<-s.turn // before anything that can block
+	if err != nil {
+		if asError(err).status >= http.StatusInternalServerError && life.Err() == nil {
+			s.Warn(err.Error())
+		}
+		return nil, err
+	}
+	for _, warning := range res.report.Warnings {
+		s.Warn(warning)
+	}
+	return res, nil
+}
+
+// compute computes an answer. The caller holds the turn.
+func (s *server) compute(ctx context.Context, req *request) (*result, error) {
+	reply, cached, err := s.chats.reply(ctx, s.Model, req.messages, req.options)
+	if err != nil {
+		return nil, err
+	}
+	if !req.options.Strict {
+		s.Model.Warm()
+	}
+	warnings := s.Model.Usage().Warnings[s.warned:]
+	s.warned += len(warnings)
+	return newResult(reply, cached, warnings), nil
+}

@@ -1,0 +1,83 @@
+package openai
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+
+	"github.com/cerberus-host/cerberus/client"
+)
+
+// apiError is an error in OpenAI's format.
+type apiError struct {
+	Message string  `json:"message"`
+	Type    string  `json:"type"`
+	Param   *string `json:"param"`
+	Code    string  `json:"code"`
+
+	status int
+}
+
+// errorBody is the body of a failed response, and the last event of a failed stream.
+type errorBody struct {
+	Error *apiError `json:"error"`
+}
+
+// Error implements error.
+func (e *apiError) Error() string { return e.Message }
+
+func newError(status int, code, format string, args ...any) *apiError {
+	e := &apiError{
+		Message: fmt.Sprintf(format, args...), Type: "invalid_request_error", Code: code, status: status,
+	}
+	if status >= http.StatusInternalServerError {
+		e.Type = "server_error"
+	}
+	return e
+}
+
+// at names the parameter that caused the error.
+func (e *apiError) at(param string) *apiError {
+	e.Param = &param
+	return e
+}
+
+func invalid(param, want string) error {
+	return newError(http.StatusBadRequest, "invalid_value", "%s must be %s", param, want).at(param)
+}
+
+func unsupported(param, fix string) error {
+	return newError(http.StatusBadRequest, "unsupported_parameter", "%s is not supported; %s", param,
+		fix).at(param)
+}
+
+func unknownModel(name, served string) error {
+	return newError(http.StatusNotFound, "model_not_found", "the model %.80q is not served here; use "+
+		"%q", name, served).at("model")
+}
+
+// asError converts an error of package client.
+func asError(err error) *apiError {
+	if e, ok := errors.AsType[*apiError](err); ok {
+		return e
+	}
+	status, code := http.StatusInternalServerError, "internal_error"
+	switch {
+	case errors.Is(err, client.ErrContext):
+		return newError(http.StatusBadRequest, "context_length_exceeded", "%v", err).at("messages")
+	case errors.Is(err, client.ErrVerification):
+		status, code = http.StatusBadGateway, "verification_failed"
+	case errors.Is(err, client.ErrUsage):
+		status, code = http.StatusBadRequest, "invalid_request"
+	case errors.Is(err, client.ErrUnreachable):
+		status, code = http.StatusServiceUnavailable, "node_unreachable"
+	case errors.Is(err, context.Canceled), errors.Is(err, client.ErrClosed):
+		return newError(http.StatusServiceUnavailable, "shutting_down", "the server is shutting down")
+	case errors.Is(err, client.ErrPrice):
+		status, code = http.StatusPaymentRequired, "price_exceeded"
+	case errors.Is(err, client.ErrRefused):
+		status, code = http.StatusBadGateway, "node_refused"
+	}
+	return newError(status, code, "%v", err)
+}

@@ -1,0 +1,170 @@
+package openai
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"time"
+
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/loopback"
+)
+
+const (
+	// requestsMax bounds the completions that are being read, queued, computed or written.
+	requestsMax = 16
+	// ioTimeout bounds the reading of a request and each write of a response.
+	ioTimeout = 30 * time.Second
+	// shutdownTimeout is how long callers have to read their errors when the server stops.
+	shutdownTimeout = 2 * time.Second
+	headerBytesMax  = 64 << 10
+)
+
+// Model is the part of a [client.Language] that the server uses.
+type Model interface {
+	NewChat() (Chat, error)
+	Warm()
+	Usage() client.LanguageUsage
+}
+
+// Chat is implemented by [client.Chat].
+type Chat interface {
+	Reply(
+		ctx context.Context, messages []client.Message, opts client.ChatOptions,
+	) (*client.ChatReply, error)
+}
+
+// Config configures [Serve].
+type Config struct {
+	Model Model
+	// Name is the model's name in requests and responses.
+	Name string
+	// Key is the bearer token that every request must have.
+	Key string
+	// Port is the listener's port, which the Host header of a request must name.
+	Port string
+	// Defaults apply where a request sets no value. A request cannot change Strict.
+	Defaults client.ChatOptions
+	Now      func() time.Time
+	// Warn receives the warnings of each response and the errors of nodes. It may be called
+	// concurrently.
+	Warn func(string)
+}
+
+// server handles the requests.
+type server struct {
+	Config
+	started time.Time
+	// admitted has an element for each completion in progress.
+	admitted chan struct{}
+	// turn has an element while an answer is computed, and guards the fields below.
+	turn  chan struct{}
+	chats chats
+	// warned is the number of the model's warnings that were reported.
+	warned int
+}
+
+func newServer(c Config) *server {
+	return &server{
+		Config: c, started: c.Now(),
+		admitted: make(chan struct{}, requestsMax), turn: make(chan struct{}, 1),
+	}
+}
+
+// Serve answers requests on l until ctx ends, which also cancels a running answer. It closes l.
+func Serve(ctx context.Context, l net.Listener, c Config) error {
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	web := &http.Server{
+		Handler: newServer(c).routes(ctx), ReadTimeout: ioTimeout, MaxHeaderBytes: headerBytesMax,
+	}
+	c.Model.Warm()
+	failed := make(chan error, 1)
+	go func() { failed <- web.Serve(l) }()
+	select {
+	case err := <-failed:
+		return errors.Join(fmt.Errorf("serve the API: %w", err), web.Close())
+	case <-ctx.Done():
+	}
+	grace, cancel := context.WithTimeout(context.WithoutCancel(ctx), shutdownTimeout)
+	defer cancel()
+	if web.Shutdown(grace) != nil {
+		return web.Close()
+	}
+	return nil
+}
+
+// routes returns the handler of all requests. Answers are computed under life.
+func (s *server) routes(life context.Context) http.Handler {
+	mux := http.NewServeMux()
+	mux.HandleFunc("POST /v1/chat/completions", func(w http.ResponseWriter, r *http.Request) {
+		s.complete(life, w, r)
+	})
+	mux.HandleFunc("GET /v1/models", func(w http.ResponseWriter, _ *http.Request) {
+		s.send(w, http.StatusOK, map[string]any{"object": "list", "data": []modelInfo{s.info()}})
+	})
+	mux.HandleFunc("GET /v1/models/{name...}", func(w http.ResponseWriter, r *http.Request) {
+		if name := r.PathValue("name"); name != s.Name {
+			s.fail(w, unknownModel(name, s.Name))
+			return
+		}
+		s.send(w, http.StatusOK, s.info())
+	})
+	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
+		s.fail(w, newError(http.StatusNotFound, "unknown_url", "%.10s %.80q is not supported; this "+
+			"server has POST /v1/chat/completions and GET /v1/models", r.Method, r.URL.Path))
+	})
+	guard := loopback.Guard{Port: s.Port}
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Cache-Control", "no-store")
+		w.Header().Set("X-Content-Type-Options", "nosniff")
+		switch err := guard.Check(r); {
+		case err != nil:
+			s.fail(w, newError(http.StatusForbidden, "not_local", "%v; connect directly to the base URL "+
+				"that `cerberus chat --serve` printed, from a program on this machine", err))
+		case !loopback.Authorized(r, s.Key):
+			w.Header().Set("WWW-Authenticate", "Bearer")
+			s.fail(w, newError(http.StatusUnauthorized, "invalid_api_key", "the API key is missing or "+
+				"wrong; use the key that `cerberus chat --serve` printed or read from CERBERUS_API_KEY"))
+		default:
+			mux.ServeHTTP(w, r)
+		}
+	})
+}
+
+// modelInfo is an entry of /v1/models.
+type modelInfo struct {
+	ID      string `json:"id"`
+	Object  string `json:"object"`
+	Created int64  `json:"created"`
+	OwnedBy string `json:"owned_by"`
+}
+
+func (s *server) info() modelInfo {
+	return modelInfo{ID: s.Name, Object: "model", Created: s.started.Unix(), OwnedBy: "cerberus"}
+}
+
+// send writes a whole response.
+func (s *server) send(w http.ResponseWriter, status int, body any) {
+	w.Header().Set("Content-Type", "application/json")
+	s.extendDeadline(w)
+	w.WriteHeader(status)
+	_ = json.NewEncoder(w).Encode(body) //nolint:errchkjson // it fails only if the caller is gone
+}
+
+// fail writes an error as a whole response.
+func (s *server) fail(w http.ResponseWriter, err error) {
+	e := asError(err)
+	if e.status == http.StatusBadGateway {
+		w.Header().Set("X-Should-Retry", "false") // OpenAI's libraries retry every 5xx otherwise
+	}
+	s.send(w, e.status, errorBody{e})
+}
+
+// extendDeadline keeps a caller that does not read from occupying its place for ever.
+func (s *server) extendDeadline(w http.ResponseWriter) {
+	_ = http.NewResponseController(w).SetWriteDeadline(s.Now().Add(ioTimeout)) // the write fails too
+}
