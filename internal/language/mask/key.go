@@ -2,6 +2,7 @@ package mask
 
 import (
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"io"
 )
@@ -96,6 +97,9 @@ func (k *Key) combine(r io.Reader) error {
 		first := out * g.high
 		count := min(g.high, k.shape.Rows-first)
 		if _, err := io.ReadFull(r, buffer[:count*cols]); err != nil {
+			if errors.Is(err, io.EOF) {
+				err = io.ErrUnexpectedEOF
+			}
 			return fmt.Errorf("read row %d of %d: %w", first, k.shape.Rows, err)
 		}
 		for i := range count {

@@ -160,7 +160,9 @@ func (p *ringProduct) place(poly *[degree]uint64, in int) {
 		for lane := 0; lane < Batch; lane += accumulateLanes {
 			at, from := (point*Batch+lane)*width, point*terms*Batch+lane
 			for j := range terms {
-				*(*strip)(to[at+j*accumulateLanes:]) = strip(poly[from+j*Batch:])
+				// Through a variable, the copy needs no call of memmove.
+				lanes := strip(poly[from+j*Batch:])
+				*(*strip)(to[at+j*accumulateLanes:]) = lanes
 			}
 		}
 	}

@@ -16,7 +16,11 @@ type stream struct{ cipher cipher.Stream }
 // because AES in software reads tables at secret addresses. A stream never leaves its process, so
 // machines need not agree.
 func newStream(seed *[32]byte) (stream, error) {
-	if !cpu.X86.HasAES && !cpu.ARM64.HasAES {
+	return newCipherStream(seed, cpu.X86.HasAES || cpu.ARM64.HasAES)
+}
+
+func newCipherStream(seed *[32]byte, useAES bool) (stream, error) {
+	if !useAES {
 		c, err := chacha20.NewUnauthenticatedCipher(seed[:], make([]byte, chacha20.NonceSize))
 		return stream{c}, err
 	}
