@@ -2,8 +2,10 @@
 
 package brain
 
-// languageHost returns h as a LanguageHost, or nil if it is not one.
-func languageHost(h Host) LanguageHost {
-	language, _ := h.(LanguageHost)
-	return language
+type languageHost = LanguageHost
+
+// languageHostOf returns h as a LanguageHost, or false if it is not one.
+func languageHostOf(h Host) (languageHost, bool) {
+	language, ok := h.(LanguageHost)
+	return language, ok
 }

@@ -44,17 +44,17 @@ const (
 type Transformer struct {
 	*Graph
 
-	language LanguageHost
+	language languageHost
 }
 
 // NewTransformer returns a Transformer that records into g. If g's host does not support language
 // Brains, the run fails with [ErrnoType].
 func NewTransformer(g *Graph) *Transformer {
-	t := &Transformer{Graph: g, language: languageHost(g.host)}
-	if t.language == nil {
+	language, ok := languageHostOf(g.host)
+	if !ok {
 		g.check("input", InputTokens, -int64(ErrnoType))
 	}
-	return t
+	return &Transformer{Graph: g, language: language}
 }
 
 // Embed returns the row of table that each slot of ids selects. The table is a whole rows8 tensor
@@ -104,10 +104,13 @@ func (t *Transformer) Activation(a Vector, kind Activation) Vector {
 
 // Slice returns count numbers of each row of a, starting at the offset from.
 func (t *Transformer) Slice(a Vector, from, count int) Vector {
-	if !t.fits("slice", "", from, count) {
+	// The runtime has the literal "slice" too. The same literal here would move it in every module,
+	// and so change the digests of Brains that never call this method.
+	name := "slice."[:len("slice")]
+	if !t.fits(name, "", from, count) {
 		return Vector{}
 	}
-	return t.node("slice", "", func() int64 {
+	return t.node(name, "", func() int64 {
 		return t.language.Slice(a.handle, int32(from), int32(count))
 	})
 }
