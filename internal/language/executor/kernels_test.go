@@ -1,12 +1,17 @@
 package executor
 
 import (
+	"bytes"
 	"math"
 	"math/rand/v2"
+	"os"
+	"os/exec"
+	"regexp"
 	"slices"
 	"testing"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
 func TestClamp(t *testing.T) {
@@ -87,5 +92,19 @@ func TestKernelsAgree(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+// The compiler fuses products with additions on arm64, which would change the bits there.
+func TestCompilerFusesNothing(t *testing.T) {
+	slowtest.Only(t)
+	build := exec.Command("go", "build", "-gcflags=-S", ".")
+	build.Env = append(os.Environ(), "GOOS=linux", "GOARCH=arm64")
+	listing, err := build.CombinedOutput()
+	if err != nil || !bytes.Contains(listing, []byte("FMULS")) {
+		t.Fatalf("%v\n%.2000s", err, listing)
+	}
+	for _, line := range regexp.MustCompile(`.*\tFN?M(ADD|SUB)[SD]\t.*`).FindAll(listing, -1) {
+		t.Errorf("%s", line)
 	}
 }
