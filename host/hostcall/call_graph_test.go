@@ -53,7 +53,8 @@ func (g *guest) node(name string, params ...uint64) uint64 {
 
 func TestInferRecordsAGraph(t *testing.T) {
 	g := newGraphInfer(t)
-	tokens, positions := g.node("input", g.named("tokens")...), g.node("input", g.named("positions")...)
+	tokens := g.node("input", g.named("tokens")...)
+	positions := g.node("input", g.named("positions")...)
 	w, bias := g.node("model", g.named("w", 0, 32)...), g.node("model", g.named("b", 1, 8)...)
 	binary.LittleEndian.PutUint64(g.memory[100:], 3)
 	c := g.node("constant", 100, 1, 2)
@@ -140,7 +141,8 @@ func TestEncodeReadsAMessage(t *testing.T) {
 		}
 		for field, want := range map[string]int{abi.MessageFirst: first, abi.MessageSlots: m.Slots} {
 			g.node("request_number", g.named(field, 0, 0, 100)...)
-			if got := math.Float64frombits(binary.LittleEndian.Uint64(g.memory[100:])); got != float64(want) {
+			got := math.Float64frombits(binary.LittleEndian.Uint64(g.memory[100:]))
+			if got != float64(want) {
 				t.Errorf("%s is %v, want %d", field, got, want)
 			}
 		}

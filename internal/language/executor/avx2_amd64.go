@@ -4,7 +4,7 @@ import "github.com/cerberus-host/cerberus/fhe/native/kernel"
 
 //go:generate go -C ../../../fhe/native/kernel/asm run ./executor -out ../../../../internal/language/executor/avx2_amd64.s -stubs ../../../../internal/language/executor/avx2_stubs_amd64.go -pkg executor
 
-// fastestKernels returns the fastest kernels that the CPU supports and [kernel.PathVariable] allows.
+// fastestKernels returns the best kernels that the CPU supports and [kernel.PathVariable] allows.
 func fastestKernels() (kernels, error) {
 	path, err := kernel.Detect()
 	if err != nil {

@@ -7,15 +7,18 @@ const lanes = 8
 // only on the lengths of the slices. The first slice sets the length, and dst may be the same slice
 // as an operand. Operands and results are clamped numbers unless a comment says otherwise.
 type kernels interface {
+	elementKernels
+	sumKernels
+}
+
+// elementKernels compute each number of dst independently.
+type elementKernels interface {
 	// limit clamps arbitrary bit patterns.
 	limit(dst, a []float32)
 	add(dst, a, b []float32)
 	mul(dst, a, b []float32)
 	// affine computes (a + shift) * factor. The operands need not be clamped.
 	affine(dst, a []float32, shift, factor float32)
-	// sum and squares return the sum of the numbers and of their squares, without clamping.
-	sum(a []float32) float32
-	squares(a []float32) float32
 
 	// quantise rounds a * factor to integers.
 	quantise(dst []int32, a []float32, factor float32)
@@ -27,7 +30,13 @@ type kernels interface {
 	relu(dst, a []float32)
 	// turn computes a * cos + b * sin.
 	turn(dst, a, b, cos, sin []float32)
+}
 
+// sumKernels are the reductions and the steps of a softmax.
+type sumKernels interface {
+	// sum and squares return the sum of the numbers and of their squares, without clamping.
+	sum(a []float32) float32
+	squares(a []float32) float32
 	// combine adds weights[i] * rows[i*stride:] to sums, in the order of i and without clamping.
 	combine(sums, weights, rows []float32, stride int)
 	// maximum returns the largest score whose mask in live is all ones, or -2^100 if there is none.

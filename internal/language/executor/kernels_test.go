@@ -69,7 +69,7 @@ func exercise(k kernels, n int, hostile bool) map[string][]float32 {
 	results["reductions"] = []float32{k.sum(a), k.squares(a), k.maximum(a, live)}
 	k.quantise(integers, a, 0.5)
 	count, mass := k.tally(weights, 1<<28)
-	for _, x := range append(integers, int32(count), int32(mass), int32(mass>>32)) {
+	for _, x := range slices.Concat(integers, []int32{int32(count), int32(mass), int32(mass >> 32)}) {
 		results["integers"] = append(results["integers"], math.Float32frombits(uint32(x)))
 	}
 	return results

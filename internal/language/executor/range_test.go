@@ -64,7 +64,8 @@ func (c inspector) Err() error {
 func checkRange(t testing.TB, buffers ...[]float32) {
 	for _, buffer := range buffers {
 		for _, x := range buffer {
-			if size := math.Abs(float64(x)); math.Float32bits(x) != 0 && !(size >= 0x1p-30 && size <= 0x1p30) {
+			size := math.Abs(float64(x))
+			if math.Float32bits(x) != 0 && !(size >= 0x1p-30 && size <= 0x1p30) {
 				t.Fatalf("stored the value %g", x)
 			}
 		}
@@ -132,7 +133,7 @@ func FuzzRange(f *testing.F) {
 	})
 }
 
-// In the widest row, small squares after large ones are lost to rounding, which lengthens the input.
+// Small squares after large ones are lost to rounding, which lengthens the input.
 func TestWidestInputKeepsItsLength(t *testing.T) {
 	const cols = graph.ColumnsMax
 	n := newNetwork(t, 1, 1, 1)

@@ -69,7 +69,8 @@ func (n *network) element(node graph.Node, args [][][]float64, slots []int32, ro
 		if node.Centred {
 			mean = sumOf(node.Group, func(j int) float64 { return run[j] }) / size
 		}
-		variance := sumOf(node.Group, func(j int) float64 { return math.Pow(run[j]-mean, 2) }) / size
+		square := func(j int) float64 { return (run[j] - mean) * (run[j] - mean) }
+		variance := sumOf(node.Group, square) / size
 		return (a[i] - mean) / math.Sqrt(variance+node.Epsilon)
 	case graph.OpRotary:
 		half := len(args[1][0])
@@ -124,7 +125,7 @@ func referenceActivation(kind abi.Activation, x float64) float64 {
 	}[kind]
 }
 
-// checkReference compares the output for a prompt with the reference, relative to its largest number.
+// checkReference compares a prompt's output with the reference, relative to its largest number.
 func (n *network) checkReference(length int, tolerance float64) {
 	n.t.Helper()
 	slots := n.prompt(length)

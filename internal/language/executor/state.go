@@ -21,7 +21,8 @@ type Multiplier interface {
 	Multiply(ctx context.Context, matrix int, y, x []int32) error
 }
 
-// State is a sequence of slots with its cache of keys and values. It is not safe for concurrent use.
+// State is a sequence of slots with its cache of keys and values. It is not safe for concurrent
+// use.
 type State struct {
 	model      *Model
 	pool       *cores.Pool

@@ -208,7 +208,9 @@ func TestStateBytes(t *testing.T) {
 	}
 	deep := small
 	deep.layers = 30
-	arena := func(s shape) int { return newPlan(newNetwork(t, 1, 9, 9).transformer(s).graph).slots.width }
+	arena := func(s shape) int {
+		return newPlan(newNetwork(t, 1, 9, 9).transformer(s).graph).slots.width
+	}
 	if arena(deep) != arena(small) {
 		t.Errorf("the arena grows with the layers, from %d to %d", arena(small), arena(deep))
 	}

@@ -91,8 +91,8 @@ func TestCoverageIsIndependentOfSecrets(t *testing.T) {
 	}
 }
 
-// Coverage does not count the branches inside package math, in min and max or in a condition, and it
-// does not show divisions.
+// Coverage does not count the branches inside package math, in min and max or in a condition, and
+// it does not show divisions.
 func TestArithmeticHasNoHiddenBranch(t *testing.T) {
 	forbidden := regexp.MustCompile(`^(m(in|ax)|math\..*|bits\.(Div|Rem).*|/=?|%=?|&&|\|\|)$`)
 	allowed := regexp.MustCompile(`^math\.Float(32|64)(from)?bits$`)

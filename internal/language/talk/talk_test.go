@@ -31,7 +31,8 @@ func TestWorkIsRoundedUpAtTheLimits(t *testing.T) {
 	largest := graph.Matrix{Rows: 1 << 20, Cols: graph.ColumnsMax, PerSlot: 1}
 	frequent := largest
 	frequent.PerSlot = graph.ProductsMax - 1
-	for _, matrices := range [][]graph.Matrix{{largest}, {frequent, {Rows: 1, Cols: 1, PerOutput: 1}}} {
+	smallest := graph.Matrix{Rows: 1, Cols: 1, PerOutput: 1}
+	for _, matrices := range [][]graph.Matrix{{largest}, {frequent, smallest}} {
 		g := &graph.Graph{Matrices: matrices}
 		for i, m := range matrices {
 			for vectors, quarters := range map[int]int64{0: 192, 1: 1, 63: 63, 64: 64} {

@@ -89,7 +89,9 @@ func (g *generator) magnitude(x Op, limit float32) VecVirtual {
 }
 
 // withSign returns the magnitude m with the sign of x.
-func (g *generator) withSign(m, x Op) VecVirtual { return integer(VPOR, m, and(x, g.bits(signBit))) }
+func (g *generator) withSign(m, x Op) VecVirtual {
+	return integer(VPOR, m, and(x, g.bits(signBit)))
+}
 
 func (g *generator) clamp(x Op) VecVirtual {
 	m := g.magnitude(x, 0x1p30)
