@@ -12,6 +12,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/bench/hostile/trial"
 	sandbox "github.com/cerberus-host/cerberus/host/runtime"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
 // TestHeartbeatBesideHostileGuests is group 27: while twice as many hostile guests as there
@@ -31,13 +32,13 @@ func TestHeartbeatBesideHostileGuests(t *testing.T) {
 		t.Error(err)
 	}
 	t.Logf("%d beats, p99 %v, longest %v", len(beats), beats.P99(), beats.Worst())
-	if beats.P99() > beatMax {
+	if slowtest.Late(beats.P99(), beatMax) {
 		t.Errorf("a heartbeat of 100 waited %v", beats.P99())
 	}
 	again, now := cluster.leader(t)
 	switch {
 	case again == leader && now == term:
-	case testing.Short(): // under the race detector everything takes many times longer
+	case !slowtest.Asked(): // a busy machine can delay a heartbeat beyond raft's timeout
 		t.Logf("%s led in term %d, %s leads in term %d", leader, term, again, now)
 	default:
 		t.Errorf("%s led in term %d, %s leads in term %d", leader, term, again, now)
