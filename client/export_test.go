@@ -30,3 +30,12 @@ func (c *Client) CheckOneIn(questions int) { c.checkOneIn = questions }
 
 // DownloadAtOnce sets up to how many bytes the texts of a library are downloaded at once.
 func (c *Client) DownloadAtOnce(size int64) { c.downloadedAtOnce = size }
+
+// JumpClock makes the wall clock jump against the monotonic clock, as after a suspension.
+func (l *Language) JumpClock(by time.Duration) {
+	skew := l.remote.skew
+	l.remote.skew = func() time.Duration { return skew() + by }
+}
+
+// CachedSlots returns the number of slots that attention runs over, which shows in its time.
+func (c *Chat) CachedSlots() int { return c.state.Slots() }

@@ -100,11 +100,14 @@ func (r *remote) checkClock() {
 // Multiply implements executor.Multiplier. Each attempt takes new masks.
 func (r *remote) Multiply(ctx context.Context, matrix int, y, x []int32) error {
 	count := len(x) / r.brain.language.Graph.Matrices[matrix].Cols
+	announce := count
 	err := r.attempt(ctx, matrix, func(n *productNode) error {
 		r.checkClock()
 		if err := r.supply.Await(ctx, matrix, count); err != nil {
 			return finalError{err}
 		}
+		r.supply.Use(matrix, announce)
+		announce = 0
 		return r.call(ctx, n, talk.Header{Matrix: matrix, Vectors: count}, func(send sender) error {
 			return r.stocks[matrix].Multiply(y, x, func(request, response []byte) error {
 				return send(request, response)
@@ -112,7 +115,6 @@ func (r *remote) Multiply(ctx context.Context, matrix int, y, x []int32) error {
 		})
 	})
 	if err == nil {
-		r.supply.Used(matrix, count)
 		r.products.Add(int64(count))
 	}
 	return err

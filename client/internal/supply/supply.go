@@ -43,6 +43,7 @@ type Supply struct {
 	wanted  []int
 	busy    []bool
 	next    int // the matrix that is preferred among equals
+	last    int // the matrix of the last product
 	workers int
 	err     error
 }
@@ -78,14 +79,16 @@ func (s *Supply) Await(ctx context.Context, matrix, count int) error {
 	})
 }
 
-// Used reports a completed product with so many vectors.
-func (s *Supply) Used(matrix, count int) {
+// Use announces that a product is about to take so many masks. Call it before they are taken, or
+// the stock would look too small for the products that are still expected.
+func (s *Supply) Use(matrix, count int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.wanted[matrix] = max(0, s.wanted[matrix]-count)
-	if s.low(matrix) {
+	if s.low(s.last) {
 		s.start()
 	}
+	s.last = matrix
 }
 
 // Pace is called before each step of an answer. It waits for a share of the due preparations, so

@@ -56,10 +56,10 @@ func TestPaceSpreadsPreparations(t *testing.T) {
 			err := s.Pace(t.Context())
 			for i := range matrices {
 				err = errors.Join(err, s.Await(t.Context(), i, 1))
+				s.Use(i, 1)
 				if st.add(i, -1) < 0 || err != nil {
 					t.Fatalf("step %d, matrix %d: no mask; %v", step, i, err)
 				}
-				s.Used(i, 1)
 			}
 			if step > 0 {
 				longest = max(longest, time.Since(start))

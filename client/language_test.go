@@ -1,0 +1,253 @@
+package client_test
+
+import (
+	"errors"
+	"net/http"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/host/hosttest"
+	"github.com/cerberus-host/cerberus/internal/language/languagetest"
+	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
+)
+
+func TestLanguage(t *testing.T) {
+	r := newLanguageRig(t, startNode(t))
+	r.install(t, languagetest.Options{PartBytes: 10_000})
+	r.install(t, languagetest.Options{Name: "judge", Task: abi.TaskClassify, Context: 128})
+	r.install(t, languagetest.Options{Name: "encoder", Task: abi.TaskEmbed})
+	for name, test := range map[string]func(*testing.T, *languageRig){
+		"ask": languageAnswersQuestions, "enrolment": enrolmentIsCheckedAndKept,
+		"liar": liarShowsNoText, "hints": hintsAreKeptAndChecked,
+	} {
+		t.Run(name, func(t *testing.T) { test(t, r) })
+	}
+}
+
+func languageAnswersQuestions(t *testing.T, r *languageRig) {
+	t.Helper()
+	u := r.talker(t, nil)
+	judge, err := u.Open(t.Context(), "judge", client.OpenOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var calls [][]productCall
+	for _, text := range []string{"a fine film", "a dull film", strings.Repeat("long ", 100)} {
+		got, err := judge.Ask(t.Context(), []byte(text))
+		if err != nil {
+			t.Fatal(err)
+		}
+		products, _ := u.take()
+		calls = append(calls, products)
+		want, err := judge.Plain(t.Context(), []byte(text))
+		if err != nil || got.Answer.Label != want.Label || !slices.Equal(got.Answer.Numbers, want.Numbers) ||
+			got.Attestation.State != client.AttestationChecked || got.Truncated != (len(text) > 256) {
+			t.Errorf("%.20s: %+v, want %+v, %v", text, got, want, err)
+		}
+	}
+	_, err = judge.Ask(t.Context(), []byte("refuse this"))
+	if products, _ := u.take(); err == nil || !slices.Equal(products, calls[0]) ||
+		!slices.Equal(calls[0], calls[1]) {
+		t.Errorf("%v; %d products, and %d and %d for texts of the same length", err, len(products),
+			len(calls[0]), len(calls[1]))
+	}
+	if _, err := judge.Submit(t.Context(), []byte("later")); !errors.Is(err, client.ErrUsage) {
+		t.Errorf("Submit: %v", err)
+	}
+
+	var vectors [][]float32
+	for _, local := range []bool{false, true} {
+		l := u.language(t, "encoder", client.LanguageOptions{Local: local})
+		result, err := l.Ask(t.Context(), []byte("a sentence"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		vectors = append(vectors, result.Vector)
+		if _, err := l.NewChat(); !errors.Is(err, client.ErrUsage) {
+			t.Errorf("NewChat: %v", err)
+		}
+	}
+	if len(vectors[0]) == 0 || !slices.Equal(vectors[0], vectors[1]) {
+		t.Errorf("hidden and local vectors: %v", vectors)
+	}
+	_, err = u.tryLanguage(t, "encoder", client.LanguageOptions{MemoryBytes: 1000})
+	if !errors.Is(err, client.ErrRefused) {
+		t.Errorf("beyond the memory limit: %v", err)
+	}
+}
+
+func enrolmentIsCheckedAndKept(t *testing.T, r *languageRig) {
+	t.Helper()
+	dir := t.TempDir()
+	store, err := client.NewDirStore(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	u := r.talker(t, store)
+	b, err := u.Open(t.Context(), "tiny", client.OpenOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	changeBlobs := func(r *http.Request) bool {
+		return r.URL.Path == cerberusv1connect.BlobServiceReadBlobProcedure
+	}
+	u.set(func() { u.corrupt = changeBlobs })
+	for _, local := range []bool{false, true} {
+		_, err := b.Language(t.Context(), client.LanguageOptions{Local: local})
+		if cost, _ := b.LanguageCost(); !errors.Is(err, client.ErrVerification) || cost.Enrolled {
+			t.Fatalf("local %t, changed weights: %v, %+v", local, err, cost)
+		}
+	}
+	opts := client.ChatOptions{MaxTokens: 3}
+	answer := func(u *talker) string {
+		return newDialogue(t, u.language(t, "tiny", client.LanguageOptions{})).say(t, "hello", opts).Text
+	}
+	want := answer(r.talker(t, store))
+	if got := answer(u); got != want { // it would fail if it read the model again
+		t.Errorf("with the stored enrolment: %q, want %q", got, want)
+	}
+
+	files, err := filepath.Glob(filepath.Join(dir, "cache", "language", "*", "*"))
+	if err != nil || len(files) != 2 {
+		t.Fatalf("files %v, %v", files, err)
+	}
+	for _, file := range files {
+		data, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		data[len(data)/2] ^= 0x40
+		if err := os.WriteFile(file, data, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := u.tryLanguage(t, "tiny", client.LanguageOptions{}); err == nil {
+			t.Errorf("a corrupt %s was used", filepath.Base(file))
+		}
+		if got := answer(r.talker(t, store)); got != want {
+			t.Errorf("after a corrupt %s: %q, want %q", filepath.Base(file), got, want)
+		}
+	}
+	if err := os.Chmod(files[0], 0o644); err != nil || runtime.GOOS == "windows" {
+		return
+	}
+	_, err = r.talker(t, store).tryLanguage(t, "tiny", client.LanguageOptions{})
+	if !errors.Is(err, client.ErrStore) {
+		t.Errorf("keys that others can read: %v", err)
+	}
+}
+
+func liarShowsNoText(t *testing.T, r *languageRig) {
+	t.Helper()
+	opts := client.ChatOptions{MaxTokens: 20}
+	u := r.talker(t, nil)
+	want := newDialogue(t, u.language(t, "tiny", client.LanguageOptions{})).say(t, "hello", opts).Text
+	all, _ := u.take()
+	for _, honest := range []int{0, len(all) / 2} {
+		d, products, shown := newDialogue(t, u.language(t, "tiny", client.LanguageOptions{})), 0, ""
+		u.set(func() {
+			u.onCall = func(c productCall) { products += count(c.vectors > 0) }
+			u.corrupt = func(r *http.Request) bool { return isTalk(r) && products >= honest }
+		})
+		opts.OnText = func(s string) { shown += s }
+		_, err := d.try(t, "hello", opts)
+		if !errors.Is(err, client.ErrVerification) || !strings.Contains(err.Error(), r.urls) ||
+			!strings.HasPrefix(want, shown) || len(shown) > len(want)/2 {
+			t.Errorf("a lie after %d products: %v; %q was shown of %q", honest, err, shown, want)
+		}
+		u.set(func() { u.corrupt = nil })
+		if _, err := d.try(t, "hello", opts); !errors.Is(err, client.ErrVerification) {
+			t.Errorf("the liar was asked again: %v", err)
+		}
+	}
+}
+
+func hintsAreKeptAndChecked(t *testing.T, r *languageRig) {
+	t.Helper()
+	u := r.talker(t, nil)
+	run := func() (string, int64) {
+		l := u.language(t, "tiny", client.LanguageOptions{KeepHints: true})
+		reply := newDialogue(t, l).say(t, "hello", client.ChatOptions{MaxTokens: 1})
+		return reply.Text, l.Usage().Received
+	}
+	want, first := run()
+	b, err := u.Open(t.Context(), "tiny", client.OpenOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	cost, _ := b.LanguageCost()
+	if got, second := run(); got != want || first-second != cost.HintBytes {
+		t.Errorf("%q after %d bytes, then %q after %d; hints have %d", want, first, got, second,
+			cost.HintBytes)
+	}
+	names, _ := u.store.List("cache/language")
+	name := names[slices.IndexFunc(names, func(n string) bool { return strings.Contains(n, "hints") })]
+	hint, _ := u.store.Read(name)
+	hint[100] ^= 1
+	if err := u.store.Write(name, hint); err != nil {
+		t.Fatal(err)
+	}
+	if got, _ := run(); got != want {
+		t.Errorf("with a corrupt hint: %q, want %q", got, want)
+	}
+}
+
+// TestChatSurvivesNodes: within one answer the first node lies and the second one dies.
+func TestChatSurvivesNodes(t *testing.T) {
+	c := hosttest.StartCluster(t, time.Now, 3, nil)
+	leader := c.Leader(0)
+	liar, victim := c.Others(leader)[0], c.Others(leader)[1]
+	r := newLanguageRig(t, c.Node(liar), c.Node(victim), c.Node(leader))
+	r.install(t, languagetest.Options{PartBytes: 10_000})
+	u := r.talker(t, nil)
+	opts := client.ChatOptions{MaxTokens: 40}
+	local := newDialogue(t, u.language(t, "tiny", client.LanguageOptions{Local: true}))
+	l := u.language(t, "tiny", client.LanguageOptions{})
+	hidden := newDialogue(t, l)
+
+	host := func(i int) string { return strings.TrimPrefix(c.Node(i).URL, "http://") }
+	liarHost, victimHost := host(liar), host(victim)
+	products, kill, killed := map[string]int{}, make(chan struct{}), make(chan struct{})
+	u.set(func() {
+		u.onCall = func(call productCall) {
+			if products[call.host]++; call.host == victimHost && products[call.host] == 50 {
+				close(kill)
+				<-killed
+			}
+		}
+		u.corrupt = func(r *http.Request) bool {
+			return isTalk(r) && r.URL.Host == liarHost && products[liarHost] > 50
+		}
+	})
+	type outcome struct {
+		reply *client.ChatReply
+		err   error
+	}
+	done := make(chan outcome, 1)
+	go func() {
+		reply, err := hidden.try(t, "hello", opts)
+		done <- outcome{reply, err}
+	}()
+	select {
+	case <-kill:
+		c.Kill(victim)
+		close(killed)
+	case o := <-done:
+		t.Fatalf("the answer ended before the second node had work: %v", o.err)
+	}
+	if got, want := <-done, local.say(t, "hello", opts); got.err != nil || got.reply.Text != want.Text {
+		t.Fatalf("%+v, %v; want %q", got.reply, got.err, want.Text)
+	}
+	if got, want := hidden.say(t, "again", opts), local.say(t, "again", opts); got.Text != want.Text {
+		t.Errorf("the next answer is %q, want %q", got.Text, want.Text)
+	}
+	if w := l.Usage().Warnings; len(w) != 2 || !strings.Contains(w[0], "wrong product") {
+		t.Errorf("warnings %q", w)
+	}
+}
