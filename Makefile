@@ -63,6 +63,10 @@ build: ## Build bin/cerberus, bin/cerberus-gpu and the Brains that ship, in bin/
 demo: build ## Start a node, ask the Brains real questions under encryption, stop
 	examples/quickstart.sh
 
+.PHONY: demo-chat
+demo-chat: build ## Download SmolLM2-135M, chat with it on a node that cannot read the prompt (270 MB)
+	examples/chat.sh
+
 .PHONY: demo-library
 demo-library: build ## Start three nodes, search Go's documentation privately, check their disks for the query
 	examples/library.sh

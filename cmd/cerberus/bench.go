@@ -13,8 +13,9 @@ import (
 
 const benchLong = `Bench measures this machine and prints each figure with its value, unit and
 target, and a baseline from the same run. Without arguments it runs every area
-except gpu and import, which takes several minutes. Progress goes to standard
-error. After a failure, the completed figures are printed but not recorded.
+except gpu, import and language, which takes several minutes. Progress goes to
+standard error. After a failure, the completed figures are printed but not
+recorded.
 
 Some areas have further options or requirements:
 
@@ -22,6 +23,9 @@ Some areas have further options or requirements:
   import     Imports the trained models in the directory $CERBERUS_MODELS, each
              a subdirectory with model.onnx and rows.csv. Compares with the
              published results of Concrete ML; see docs/benchmarks/README.md.
+  language   Starts a loopback node with each --model, and chats with it over
+             TLS. MODEL=FILE.gguf also measures that file with llama-bench,
+             which comes with llama.cpp.
   library    Measures 10,000 and 100,000 synthetic passages. --large adds a
              million, which takes 4 GB of memory and several minutes.
   proofs     Compares with the usual proof of a key switch, one circuit with a
@@ -38,6 +42,7 @@ Some areas have further options or requirements:
 
 func newBench(g *globals) *cobra.Command {
 	var o bench.Options
+	var models []string
 	c := &cobra.Command{
 		Use:   "bench [" + strings.Join(bench.Areas(), "|") + "]...",
 		Short: "Run benchmarks on this machine",
@@ -47,6 +52,10 @@ func newBench(g *globals) *cobra.Command {
 		ValidArgs: bench.Areas(),
 		RunE: func(c *cobra.Command, args []string) error {
 			o.Areas, o.JSON, o.Out, o.Now = args, g.json, g.out, time.Now
+			for _, m := range models {
+				source, gguf, _ := strings.Cut(m, "=")
+				o.Models = append(o.Models, bench.Model{Source: source, GGUF: gguf})
+			}
 			o.Compiler = compilerCommand()
 			if o.Compiler != nil {
 				o.Program = o.Compiler[0]
@@ -74,6 +83,8 @@ func newBench(g *globals) *cobra.Command {
 	flags.BoolVar(&o.Large, "large", false, "library: also measure a million passages")
 	flags.StringVar(&o.Released, "released", "",
 		"questions: binary of release 73d09b4 (default: built from the git history)")
+	flags.StringArrayVar(&models, "model", nil,
+		"language: hub name or directory (default: SmolLM2-135M-Instruct)")
 	flags.IntVar(&o.Asks, "asks", 50, "node, library: number of questions of each kind")
 	return c
 }

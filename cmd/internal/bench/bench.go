@@ -49,6 +49,8 @@ type Options struct {
 	// Released is the released program that they are compared with; empty means one that is built
 	// from the history of this program's source, if that is here.
 	Released string
+	// Models are those of area language; none means SmolLM2-135M-Instruct.
+	Models []Model
 	// JSON prints each area as one JSON document in place of a table.
 	JSON bool
 	// Compiler is the command of a process that compiles a module, as in the sandbox's
@@ -76,7 +78,7 @@ func Run(ctx context.Context, o Options) (err error) {
 	}
 	b := &bench{
 		asks: o.Asks, baseline: o.Baseline, block: o.Block, large: o.Large, compiler: o.Compiler,
-		program: o.Program, released: o.Released, log: o.Log,
+		program: o.Program, released: o.Released, models: o.Models, log: o.Log,
 	}
 	if slices.ContainsFunc(chosen, func(a area) bool { return !a.plain }) {
 		if b.brains, err = readBrains(o.Brains); err != nil {
@@ -146,6 +148,7 @@ type bench struct {
 	block    bool
 	large    bool
 	compiler []string
+	models   []Model
 	// program and released are the commands whose nodes area questions asks.
 	program, released string
 	log               io.Writer
@@ -190,6 +193,7 @@ func areas() []area {
 		{name: "node", measure: measureNode},
 		{name: "library", search: measureLibraries, plain: true},
 		{name: "network", measure: measureNetwork, plain: true},
+		{name: "language", measure: measureLanguage, plain: true, named: true},
 		{name: "gpu", compare: measureGPU, named: true},
 		{name: "import", models: measureImport, plain: true, named: true},
 	}

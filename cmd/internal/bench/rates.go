@@ -135,7 +135,7 @@ func (a *asker) onNode(
 	ctx context.Context, program, brains, name string, ask func(context.Context, string) error,
 ) (err error) {
 	a.sayf("start a node: %s", name)
-	n, err := a.startDev(ctx, program, brains, name)
+	n, err := a.startDev(ctx, program, name, "--brains", brains)
 	if err != nil {
 		return err
 	}

@@ -36,16 +36,18 @@ type devNode struct {
 	cmd *exec.Cmd
 }
 
-// startDev starts a program's node with the Brains in a folder. Nodes share their home, and so the
+// startDev starts a program's node with further flags. Nodes share their home, and so the
 // development setup, which is made once.
-func (b *bench) startDev(ctx context.Context, program, brains, name string) (*devNode, error) {
+func (b *bench) startDev(ctx context.Context, program, name string, flags ...string) (*devNode, error) {
 	log, err := os.Create(filepath.Join(b.scratch, name+".log"))
 	if err != nil {
 		return nil, fmt.Errorf("start a node: %w", err)
 	}
 	defer func() { _ = log.Close() }() // the node has its own copy
-	n := &devNode{cmd: exec.CommandContext(ctx, program, "dev", "--json", "--listen", "127.0.0.1:0",
-		"--data-dir", filepath.Join(b.scratch, name), "--brains", brains)}
+	flags = append([]string{
+		"dev", "--json", "--listen", "127.0.0.1:0", "--data-dir", filepath.Join(b.scratch, name),
+	}, flags...)
+	n := &devNode{cmd: exec.CommandContext(ctx, program, flags...)}
 	n.cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool {
 		return strings.HasPrefix(v, "CERBERUS_")
 	})
