@@ -1,10 +1,15 @@
 package main
 
 import (
+	"context"
+	"errors"
 	"os"
+	"os/exec"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/rag"
 )
 
@@ -16,18 +21,38 @@ type answerFlags struct{ rag.Options }
 
 func (f *answerFlags) add(c *cobra.Command) {
 	c.Flags().StringVar(&f.With, "answer-with", "",
-		"program, or URL of a model without tools, to write an answer")
+		"chat Brain, program, or URL of a model, to write an answer")
 	c.Flags().StringVar(&f.Model, "model", "", "model name for the --answer-with URL")
 	c.Flags().BoolVar(&f.Elsewhere, "answer-elsewhere", false,
 		"let --answer-with send question and passages to other hosts")
 }
 
-// writer returns who writes the answer; nil if nobody is to.
-func (f *answerFlags) writer(g *globals) (rag.Writer, error) {
+// writer returns the writer of answers, or nil without --answer-with. A name is that of a program if
+// there is one, and otherwise that of a chat Brain.
+func (f *answerFlags) writer(ctx context.Context, g *globals) (rag.Writer, error) {
 	f.Key, f.Errors = os.Getenv(answerKeyEnv), g.err
 	w, err := rag.New(f.Options)
+	if errors.Is(err, exec.ErrNotFound) && abi.ValidName(f.With) && g.isChatBrain(ctx, f.With) {
+		return &rag.Brain{Name: f.With}, nil
+	}
 	if err != nil {
 		return nil, usageError{err}
 	}
 	return w, nil
+}
+
+func (g *globals) isChatBrain(ctx context.Context, name string) bool {
+	o, err := g.open(ctx)
+	if err != nil {
+		return false
+	}
+	d, err := o.Describe(ctx, name)
+	return errors.Join(err, o.close(ctx)) == nil && d.Manifest().Task == abi.TaskChat
+}
+
+// bindWriter gives a writer that is a chat Brain its client.
+func bindWriter(w rag.Writer, o *opened, opts client.OpenOptions) {
+	if b, ok := w.(*rag.Brain); ok {
+		b.Client, b.Options = o.Client, opts
+	}
 }

@@ -49,6 +49,7 @@ type askFlags struct {
 	sheet   string
 	row     string
 	detach  bool
+	local   bool
 	library libraryFlags
 	pay     paymentFlags
 }
@@ -74,6 +75,7 @@ func newAsk(g *globals) *cobra.Command {
 	f.rows.add(c)
 	c.Flags().BoolVar(&f.detach, "detach", false,
 		"do not wait; get the answer with \"cerberus tasks result\"")
+	c.Flags().BoolVar(&f.local, "local", false, "run a language Brain on this machine")
 	c.Flags().StringVar(&f.sheet, "csv", "", "print rows and answers as CSV with this separator")
 	c.Flags().Lookup("csv").NoOptDefVal = ","
 	c.Flags().StringVar(&f.row, "row", "", "ask only this row or range, such as 3 or 1-100")
@@ -110,13 +112,16 @@ func (g *globals) ask(c *cobra.Command, args []string, f *askFlags) (err error) 
 	if f.Payment, err = f.pay.payment(); err != nil {
 		return err
 	}
-	write, err := f.library.answer.writer(g)
+	write, err := f.library.answer.writer(c.Context(), g)
 	if err != nil {
 		return err
 	}
 	request, err := readSource(g.in, args[1:])
 	if err != nil {
 		return err
+	}
+	if f.local && strings.HasSuffix(args[0], ".wasm") {
+		return g.askBuilt(c, args[0], request, f)
 	}
 	o, err := g.openReady(c.Context())
 	if err != nil {
@@ -126,6 +131,7 @@ func (g *globals) ask(c *cobra.Command, args []string, f *askFlags) (err error) 
 	f.AcceptNew = g.accept
 	brain, err := o.Open(c.Context(), args[0], f.OpenOptions)
 	if noBrain(err) {
+		bindWriter(write, o, client.OpenOptions{AcceptNew: g.accept, Payment: f.Payment})
 		return g.askLibrary(c, o, args[0], request, f.library.LibraryOptions, write, err)
 	}
 	if err != nil {
@@ -137,7 +143,21 @@ func (g *globals) ask(c *cobra.Command, args []string, f *askFlags) (err error) 
 	if err := g.noticeFile(args[1:]); err != nil {
 		return err
 	}
-	if c.Flags().Changed("row") {
+	return g.askBrain(c, o, brain, request, f)
+}
+
+// askBrain asks about one request or about the rows of a table.
+func (g *globals) askBrain(
+	c *cobra.Command, o *opened, brain *client.Brain, request request, f *askFlags,
+) error {
+	language, rows := brain.Manifest().IsLanguage(), c.Flags().Changed("row")
+	if f.local && !language {
+		return usagef("--local applies only to language Brains, and %s is not one", plain(brain.Name()))
+	}
+	if language && (f.local || !rows && !isTable(brain, request)) {
+		return g.askLanguage(c, o, brain, request, f)
+	}
+	if rows {
 		return g.askSome(c.Context(), o, brain, request, f)
 	}
 	if isTable(brain, request) && !f.detach {
@@ -258,6 +278,9 @@ func (g *globals) printAnswer(brain *client.Brain, r *client.Result) error {
 
 // printResult prints an answer, of which text is what people read.
 func (g *globals) printResult(r *client.Result, text string) error {
+	if s := r.Attestation.State; s == client.AttestationChecked || s == client.AttestationLocal {
+		return g.printLanguageResult(r, text)
+	}
 	err := g.printf("%s\n  attestation: %s\n%s%s  task %s\n", text, r.Attestation,
 		attestationLine(r), costLine(r.Cost, r.Task), r.Task)
 	if err != nil {

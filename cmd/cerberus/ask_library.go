@@ -41,7 +41,7 @@ func libraryOnly() []string {
 func brainOnly() []string {
 	return []string{
 		"key", "region", "guest-time", "attest", "ignore", "decimal", "detach", "csv", "row",
-		"allow-development-setup",
+		"allow-development-setup", "local",
 	}
 }
 
@@ -112,7 +112,7 @@ func (g *globals) askLibrary(
 		return err
 	}
 	var written *writtenAnswer
-	if write != nil && len(found.Passages) > 0 {
+	if write != nil && (len(found.Passages) > 0 || rag.Always(write)) {
 		o.progress.event(client.Event{Phase: "writing the answer"})
 		written, err = writeAnswer(ctx, write, question, found)
 	}
@@ -139,7 +139,7 @@ func writeAnswer(
 		}
 	}
 	written, err := write.Write(ctx, question, passages)
-	if err != nil {
+	if err != nil || len(passages) == 0 {
 		return nil, err
 	}
 	a := new(writtenAnswer)

@@ -109,7 +109,10 @@ func fromAllowances(list []*cerberusv1.Allowance, self, of abi.Address) []client
 // askToPay asks somebody at the terminal about the price.
 func (g *globals) askToPay(brain *client.Brain, questions int) error {
 	costs := fmt.Sprintf("a question to %s costs %s units", plain(brain.Name()), plain(brain.Price()))
-	if questions > 1 {
+	if brain.Manifest().IsLanguage() {
+		costs = fmt.Sprintf("each block of %d tokens of %s costs %s units", blockTokens,
+			plain(brain.Name()), plain(brain.Price()))
+	} else if questions > 1 {
 		price, err := typed.ParseAmount(brain.Price())
 		if err != nil {
 			return fmt.Errorf("%w: invalid price: %w", client.ErrVerification, err)

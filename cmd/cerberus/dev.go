@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -106,6 +107,9 @@ func (g *globals) runDev(
 	}
 	if err != nil {
 		return err
+	}
+	if len(sources) > 0 {
+		debug.FreeOSMemory() // of the import and the upload
 	}
 	close(prepared)
 	if err := g.announce(n, cfg.DataDir, list, setup); err != nil {

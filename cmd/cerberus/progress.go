@@ -6,6 +6,7 @@ import (
 	"os"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"golang.org/x/term"
 
@@ -18,6 +19,8 @@ type progress struct {
 	mu    sync.Mutex
 	out   io.Writer
 	shown bool
+	// paused ignores the client's events, while the caller selects those to show.
+	paused atomic.Bool
 }
 
 func newProgress(g *globals) *progress {
@@ -28,7 +31,15 @@ func newProgress(g *globals) *progress {
 	return p
 }
 
+func (p *progress) pause(paused bool) { p.paused.Store(paused) }
+
 func (p *progress) event(e client.Event) {
+	if !p.paused.Load() {
+		p.show(e)
+	}
+}
+
+func (p *progress) show(e client.Event) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.out == nil {

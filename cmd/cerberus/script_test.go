@@ -35,6 +35,7 @@ import (
 //	uploads COUNT                that many uploads were begun through the liar
 //	eventually COMMAND [ARG…]    run a command until it succeeds, for a while
 //	craft HOW FROM TO            spoil a built module, see brain_check_test.go
+//	replace FILE OLD NEW         replace a text in a file
 //
 // Lines that begin with [slow] are left to the slow tests: other tests have what takes long there.
 func TestScripts(t *testing.T) { runScripts(t, "script", startDev(t)) }
@@ -76,7 +77,7 @@ func runScripts(t *testing.T, folder string, node *devNode) {
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"exits": cmdExits, "members": cmdMembers, "value": cmdValue, "keep": cmdKeep,
 			"liar": cmdLiar, "uploads": cmdUploads, "eventually": cmdEventually,
-			"craft": cmdCraft,
+			"craft": cmdCraft, "replace": cmdReplace,
 		},
 	})
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/chatrecord"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 )
 
@@ -33,7 +34,10 @@ are named by a hex digest or end in .wasm, .model or .vk are read.
 For a report from "cerberus tasks placement", it verifies each node's signature.
 
 For a receipt from "cerberus account receipt", it verifies that the receipt is
-covered by a Merkle root that a majority of the cluster's voters signed.`
+covered by a Merkle root that a majority of the cluster's voters signed.
+
+For a record from "cerberus chat --record", it computes every answer again. The
+module and the whole model are looked up as for a bundle.`
 
 func newVerify(g *globals) *cobra.Command {
 	var (
@@ -42,7 +46,7 @@ func newVerify(g *globals) *cobra.Command {
 		voters  []string
 	)
 	c := &cobra.Command{
-		Use: "verify FILE", Short: "Verify an attestation, receipt or placement report offline",
+		Use: "verify FILE", Short: "Verify an attestation, receipt, report or chat record offline",
 		Long: verifyLong,
 		Example: "  cerberus verify answer.bundle --explain\n" +
 			"  cerberus verify answer.bundle --with brains",
@@ -64,6 +68,9 @@ func newVerify(g *globals) *cobra.Command {
 					return usageError{err}
 				}
 				sources = append(sources, client.DirSource(with))
+			}
+			if chatrecord.Is(data) {
+				return g.verifyChat(c.Context(), args[0], data, sources)
 			}
 			pack, err := client.ParsePack(data)
 			if err != nil {

@@ -48,7 +48,8 @@ type Written struct {
 
 // Options say who writes an answer. They are those of `cerberus ask`.
 type Options struct {
-	// With is the address of a model's server, or a program; empty for nobody.
+	// With is the address of a model's server, a program, or [BrainPrefix] and the name of a chat
+	// Brain; empty for no answer.
 	With string
 	// Model is the name of the model at the address.
 	Model string
@@ -68,6 +69,8 @@ func New(o Options) (Writer, error) {
 		return nil, errors.New("--model and --answer-elsewhere require --answer-with")
 	case o.With == "":
 		return nil, nil //nolint:nilnil // nobody is to write
+	case strings.HasPrefix(o.With, BrainPrefix) && o.Model == "" && !o.Elsewhere:
+		return &Brain{Name: strings.TrimPrefix(o.With, BrainPrefix)}, nil
 	case !strings.Contains(o.With, "://"):
 		return newProgram(o)
 	}
@@ -130,8 +133,8 @@ func newProgram(o Options) (Writer, error) {
 			return nil, fmt.Errorf("--answer-with %s cannot be run: %w; include the directory in the "+
 				"path, such as ./answer, and make the file executable", plain(o.With), errors.Unwrap(err))
 		}
-		return nil, fmt.Errorf("--answer-with is neither a program nor an http:// URL: %w",
-			err)
+		return nil, fmt.Errorf("--answer-with is neither a program nor an http:// URL, nor a chat Brain "+
+			"of a reachable node: %w", err)
 	}
 	return &program{o.With, path, o.Errors}, nil
 }

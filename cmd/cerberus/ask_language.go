@@ -1,0 +1,80 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
+)
+
+// askBuilt asks a language Brain in a file.
+func (g *globals) askBuilt(c *cobra.Command, file string, r request, f *askFlags) (err error) {
+	o, brain, err := g.openLanguageBrain(c.Context(), file, f.OpenOptions, f.local)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, o.close(c.Context())) }()
+	return g.askLanguage(c, o, brain, r, f)
+}
+
+// askLanguage asks a language Brain about one request.
+func (g *globals) askLanguage(
+	c *cobra.Command, o *opened, brain *client.Brain, r request, f *askFlags,
+) error {
+	name, ctx := brain.Name(), c.Context()
+	if brain.Manifest().Task == abi.TaskChat {
+		return usagef("Brain %s holds conversations; use `cerberus chat %[1]s`", plain(name))
+	}
+	err := refuseFlags(c, []string{"key", "attest", "detach", "together"}, name, "a language Brain",
+		"Brains that run as tasks")
+	if err != nil {
+		return err
+	}
+	if isTable(brain, r) || c.Flags().Changed("row") {
+		return usagef("--local takes one request, but %s is a table", plain(r.file))
+	}
+	l, err := g.openLanguage(ctx, o, brain, f.Payment, client.LanguageOptions{Local: f.local})
+	if err != nil {
+		return err
+	}
+	result, err := l.Ask(ctx, r.bytes)
+	_ = l.Close(context.WithoutCancel(ctx)) // a node that is not told books the work by itself
+	if err != nil {
+		return err
+	}
+	o.progress.done()
+	return g.printAnswer(brain, result)
+}
+
+// printLanguageResult prints the answer of a language Brain, of which text is the decoded part.
+func (g *globals) printLanguageResult(r *client.Result, text string) error {
+	if r.Vector != nil {
+		numbers := make([]string, len(r.Vector))
+		for i, v := range r.Vector {
+			numbers[i] = strconv.FormatFloat(float64(v), 'g', -1, 32)
+		}
+		text = strings.Join(numbers, " ")
+	}
+	if r.Attestation.State == client.AttestationLocal {
+		text += fmt.Sprintf("\n  computed on this machine in %.1f s", r.Timings.Total/1000)
+	} else {
+		text += fmt.Sprintf("\n  checked: every product, on this machine\n  %s of traffic in %.1f s",
+			megabytes(r.Bytes.Upload+r.Bytes.Download), r.Timings.Total/1000)
+	}
+	if r.Price != "" {
+		text += fmt.Sprintf("\n  price %s units, paid by %s", plain(r.Price), r.Payer)
+	}
+	if r.Truncated {
+		text += "\n  warning: the text has too many tokens, so the model saw only its start"
+	}
+	for _, w := range r.Warnings {
+		text += "\n  warning: another node took over: " + w
+	}
+	return g.printf("%s\n", text)
+}

@@ -1,0 +1,271 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/internal/ingest"
+)
+
+const chatLong = `Chat asks a language model that cannot read the prompt. A node multiplies the
+model's matrices with masked vectors; this machine checks every product and
+computes the rest. Without a prompt, each line of standard input is a message:
+/more continues an answer that was cut, /new starts over, and /quit ends.
+
+The node learns how many blocks of 64 tokens a prompt and its answer take, so
+the work goes on to the end of a block. --strict and --prompt-tokens hide these
+lengths. With --local no node takes part, and the Brain can be a .wasm file
+from "cerberus brain import". For details and costs, see docs/LANGUAGE.md.`
+
+// Small models drift off the subject at the usual temperature of 1.
+const (
+	chatTemperature = 0.3
+	chatTopP        = 0.9
+)
+
+// chatFlags are the flags of chat.
+type chatFlags struct {
+	open     client.OpenOptions
+	language client.LanguageOptions
+	answer   client.ChatOptions
+	pay      paymentFlags
+	system   string
+	record   string
+	serve    bool
+	server   serveFlags
+}
+
+func newChat(g *globals) *cobra.Command {
+	f := new(chatFlags)
+	c := &cobra.Command{
+		Use:   "chat BRAIN[@sha256:DIGEST] [PROMPT | @FILE | -]",
+		Short: "Talk to a language model that cannot read the prompt",
+		Long:  chatLong,
+		Example: "  cerberus chat smollm2 \"What is the capital of France?\"\n" +
+			"  cerberus chat smollm2 --strict\n" +
+			"  cerberus chat smollm2 --serve",
+		Args:              askArguments,
+		ValidArgsFunction: g.completeBrains,
+		RunE:              func(c *cobra.Command, args []string) error { return g.chat(c, args, f) },
+	}
+	flags := c.Flags()
+	flags.StringVar(&f.system, "system", "", "system message (default: the model's own)")
+	flags.IntVar(&f.answer.MaxTokens, "max-tokens", 0, "longest answer (default 512; 128 with --strict)")
+	flags.Float64Var(&f.answer.Temperature, "temperature", chatTemperature,
+		"randomness; 0 always takes the likeliest token")
+	flags.Float64Var(&f.answer.TopP, "top-p", chatTopP, "sample from this share of the probability")
+	flags.IntVar(&f.answer.TopK, "top-k", 0, "sample from this many tokens (default: all)")
+	flags.Uint64Var(&f.answer.Seed, "seed", 0, "repeat the same sampling (default: random)")
+	flags.BoolVar(&f.answer.Strict, "strict", false, "hide the answer's length; show it at the end")
+	flags.IntVar(&f.answer.PromptTokens, "prompt-tokens", 0, "pad every prompt to this many tokens")
+	flags.BoolVar(&f.language.Local, "local", false, "download the model and run it on this machine")
+	flags.BoolVar(&f.language.KeepHints, "keep-hints", false,
+		"use disk space to save a third of the traffic")
+	flags.Int64Var(&f.language.MemoryBytes, "memory-bytes", 0,
+		"refuse a model that needs more memory (default 8 GiB)")
+	flags.StringVar(&f.record, "record", "", "write the conversation to a file for \"cerberus verify\"")
+	flags.BoolVar(&f.serve, "serve", false, "serve an OpenAI-compatible API on this machine")
+	f.server.add(c)
+	g.addWait(c)
+	g.addRegions(c, &f.open.Regions)
+	addGuestTime(c, &f.open.GuestTime)
+	f.pay.add(c)
+	flags.Lookup("max-price").Usage = "price limit per block (default: allowance, or prompt)"
+	flags.Lookup("region").Usage = "use only nodes in these declared regions"
+	groupFlags(c,
+		flagGroup{"Answer Flags", []string{"system", "max-tokens", "temperature", "top-p", "top-k", "seed"}},
+		flagGroup{"Privacy Flags", []string{"strict", "prompt-tokens", "local", "region", "guest-time"}},
+	)
+	return c
+}
+
+// check refuses flags that are out of range or contradict each other, before any download.
+func (f *chatFlags) check(c *cobra.Command, args []string) (err error) {
+	switch a := f.answer; {
+	case c.Flags().Changed("max-tokens") && a.MaxTokens < 1:
+		return usagef("--max-tokens must be at least 1")
+	case !(a.Temperature >= 0 && a.Temperature <= 100):
+		return usagef("--temperature must be from 0 to 100")
+	case !(a.TopP > 0 && a.TopP <= 1):
+		return usagef("--top-p must be above 0 and at most 1")
+	case a.TopK < 0 || a.PromptTokens < 0 || f.language.MemoryBytes < 0:
+		return usagef("--top-k, --prompt-tokens and --memory-bytes must not be negative")
+	case c.Flags().Changed("seed") && a.Seed == 0:
+		return usagef("--seed must be at least 1")
+	case f.serve && (len(args) > 1 || f.record != "" || f.system != ""):
+		return usagef("--serve takes its messages from requests; omit the prompt, --system and --record")
+	case !f.serve && c.Flags().Changed("listen"):
+		return usagef("--listen needs --serve")
+	}
+	f.open.Payment, err = f.pay.payment()
+	return err
+}
+
+func (g *globals) chat(c *cobra.Command, args []string, f *chatFlags) (err error) {
+	if err := f.check(c, args); err != nil {
+		return err
+	}
+	prompt := ""
+	if len(args) > 1 {
+		if prompt, err = readPrompt(g, args[1:]); err != nil {
+			return err
+		}
+	}
+	ctx := c.Context()
+	o, brain, err := g.openLanguageBrain(ctx, args[0], f.open, f.language.Local)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, o.close(ctx)) }()
+	if brain.Manifest().Task != abi.TaskChat {
+		return usagef("Brain %s does not chat; use `cerberus ask %[1]s`", plain(brain.Name()))
+	}
+	l, err := g.openLanguage(ctx, o, brain, f.open.Payment, f.language)
+	if err != nil {
+		return err
+	}
+	// A node that is not told of the end books the work by itself.
+	defer func() { _ = l.Close(ctx) }()
+	if f.serve {
+		o.progress.done()
+		return g.serveChat(ctx, l, f.answer, f.server)
+	}
+	t, err := newConversation(g, o.progress, l, f)
+	if err != nil {
+		return err
+	}
+	if len(args) > 1 {
+		return t.once(ctx, prompt)
+	}
+	return t.loop(ctx)
+}
+
+func readPrompt(g *globals, args []string) (string, error) {
+	raw, err := readRequest(g.in, args)
+	if err != nil {
+		return "", err
+	}
+	text, err := ingest.Text(raw)
+	if err != nil {
+		return "", usagef("read the prompt: %w", err)
+	}
+	if strings.TrimSpace(text) == "" {
+		return "", usagef("the prompt is empty")
+	}
+	return strings.TrimSuffix(text, "\n"), g.noticeFile(args)
+}
+
+// openLanguageBrain opens a Brain of the cluster, or a built one if ref names a module file.
+func (g *globals) openLanguageBrain(
+	ctx context.Context, ref string, opts client.OpenOptions, local bool,
+) (o *opened, brain *client.Brain, err error) {
+	base, isFile := strings.CutSuffix(ref, ".wasm")
+	switch {
+	case isFile && !local:
+		return nil, nil, usagef("%s is a file: add --local, or publish it and give the Brain's name",
+			plain(ref))
+	case isFile:
+		o, err = g.open(ctx)
+	default:
+		o, err = g.openReady(ctx)
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	if opts.AcceptNew = g.accept; isFile {
+		brain, err = openBuilt(ctx, o, base)
+	} else {
+		brain, err = o.Open(ctx, ref, opts)
+	}
+	if err != nil {
+		return nil, nil, errors.Join(err, o.close(ctx))
+	}
+	return o, brain, nil
+}
+
+func openBuilt(ctx context.Context, o *opened, base string) (*client.Brain, error) {
+	module, err := readFile(base+".wasm", abi.ModuleBytesMax)
+	if err != nil {
+		return nil, err
+	}
+	m, err := abi.ModuleManifest(module)
+	if err != nil {
+		return nil, usageError{err}
+	}
+	var model []byte
+	if m.IsLanguage() {
+		info, err := os.Stat(base + ".model")
+		if err == nil && info.Size() != m.Model.Size() {
+			err = fmt.Errorf("%s has %d bytes instead of %d; import or build the Brain again",
+				plain(base+".model"), info.Size(), m.Model.Size())
+		}
+		if err == nil {
+			model, err = os.ReadFile(base + ".model")
+		}
+		if err != nil {
+			return nil, usageError{err}
+		}
+	}
+	return o.OpenBuilt(ctx, module, model)
+}
+
+// openLanguage states what a language Brain costs, agrees on its price, and makes it ready.
+func (g *globals) openLanguage(
+	ctx context.Context, o *opened, brain *client.Brain, pay client.Payment, opts client.LanguageOptions,
+) (*client.Language, error) {
+	cost, err := brain.LanguageCost()
+	if err != nil {
+		return nil, err
+	}
+	o.progress.done()
+	g.note(costNotice(plain(brain.Name()), cost, opts))
+	if !opts.Local {
+		if brain, err = g.agree(ctx, o, brain, pay, 1); err != nil {
+			return nil, err
+		}
+	}
+	return brain.Language(ctx, opts)
+}
+
+// localAdviceBytes is the memory up to which a model is small enough to recommend --local.
+const localAdviceBytes = 4 << 30
+
+func costNotice(name string, cost client.LanguageCost, opts client.LanguageOptions) string {
+	if opts.Local {
+		if cost.Downloaded {
+			return ""
+		}
+		return fmt.Sprintf("downloading %s once: %s", name, megabytes(cost.ModelBytes))
+	}
+	traffic := cost.TokenBytes
+	if opts.KeepHints {
+		traffic -= cost.HintBytes / blockTokens
+	}
+	text := fmt.Sprintf("%s: the text stays on this machine; each token takes %s of traffic", name,
+		megabytes(traffic))
+	if !cost.Enrolled {
+		text += fmt.Sprintf("\nfirst use: reading the model once (%s) to derive the keys that check the "+
+			"node", megabytes(cost.ModelBytes))
+		if cost.LocalMemoryBytes < localAdviceBytes {
+			text += "\nthis model is small: --local gives the same answers faster, without a node"
+		}
+	}
+	return text
+}
+
+// blockTokens is the number of tokens in a block.
+const blockTokens = 64
+
+// note writes a notice to standard error, unless it is empty or notices are suppressed.
+func (g *globals) note(text string) {
+	if text != "" && !g.quiet {
+		fmt.Fprintln(g.err, text)
+	}
+}

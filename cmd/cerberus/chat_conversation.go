@@ -1,0 +1,282 @@
+package main
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"golang.org/x/term"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/chatrecord"
+	"github.com/cerberus-host/cerberus/internal/ingest"
+)
+
+// conversation is the state of the chat command.
+type conversation struct {
+	*globals
+	progress *progress
+	language *client.Language
+	flags    *chatFlags
+	chat     *client.Chat
+	record   chatrecord.Record
+	// last is set if no answer follows this one.
+	last bool
+	// used is the usage that has been reported.
+	used client.LanguageUsage
+}
+
+func newConversation(
+	g *globals, p *progress, l *client.Language, f *chatFlags,
+) (*conversation, error) {
+	t := &conversation{globals: g, progress: p, language: l, flags: f}
+	// A closed pipe must end the text, not the work, or the node would see when it closed.
+	signal.Ignore(syscall.SIGPIPE)
+	if f.record != "" {
+		file, err := os.OpenFile(f.record, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+		if err != nil {
+			return nil, usagef("--record needs a new file: %w", err)
+		}
+		if err := errors.Join(file.Close(), os.Remove(f.record)); err != nil {
+			return nil, err
+		}
+	}
+	return t, t.restart()
+}
+
+func (t *conversation) restart() (err error) {
+	t.record = chatrecord.Record{Version: chatrecord.Version, Module: t.language.Brain().Module()}
+	t.chat, err = t.language.NewChat()
+	return err
+}
+
+// once answers a single prompt.
+func (t *conversation) once(ctx context.Context, prompt string) error {
+	t.last = true
+	return t.answer(ctx, t.userMessages(prompt))
+}
+
+func (t *conversation) userMessages(text string) []client.Message {
+	var list []client.Message
+	if len(t.record.Turns) == 0 && t.flags.system != "" {
+		list = append(list, client.Message{Role: abi.RoleSystem, Content: t.flags.system})
+	}
+	return append(list, client.Message{Role: abi.RoleUser, Content: text})
+}
+
+// loop answers the lines of standard input. On a terminal it goes on after an error.
+func (t *conversation) loop(ctx context.Context) error {
+	in, ok := t.in.(*os.File)
+	terminal := ok && term.IsTerminal(int(in.Fd()))
+	lines, readErr := readLines(ctx, t.globals)
+	if t.progress.done(); terminal {
+		t.note("type a message, /more, /new or /quit")
+	}
+	for first := true; ; first = false {
+		// After a strict answer, calls would show how long the terminal took to draw it.
+		if terminal && (first || !t.flags.answer.Strict) {
+			t.language.Warm()
+		}
+		if terminal {
+			fmt.Fprint(t.err, "> ")
+		}
+		line, more := "", false
+		select {
+		case line, more = <-lines:
+		case <-ctx.Done():
+			return nil
+		}
+		if !more {
+			return *readErr
+		}
+		if strings.TrimSpace(line) == "/quit" {
+			return nil
+		}
+		err := t.handle(ctx, line)
+		if err != nil && (!terminal || ctx.Err() != nil) {
+			return err
+		}
+		if err != nil {
+			fmt.Fprintf(t.err, "cerberus: %v\n", err)
+		}
+	}
+}
+
+// readLines sends the lines of standard input. The error is set when the channel is closed.
+func readLines(ctx context.Context, g *globals) (<-chan string, *error) {
+	lines, failure := make(chan string), new(error)
+	go func() {
+		defer close(lines)
+		scanner := bufio.NewScanner(g.in)
+		scanner.Buffer(nil, abi.RequestBytesMax)
+		for scanner.Scan() {
+			line, err := ingest.Text(scanner.Bytes())
+			if err != nil {
+				*failure = usagef("read a message: %w", err)
+				return
+			}
+			select {
+			case lines <- line:
+			case <-ctx.Done():
+				return
+			}
+		}
+		if err := scanner.Err(); err != nil {
+			*failure = usagef("read a message: %w", err)
+		}
+	}()
+	return lines, failure
+}
+
+func (t *conversation) handle(ctx context.Context, line string) error {
+	switch strings.TrimSpace(line) {
+	case "":
+		return nil
+	case "/new":
+		if t.flags.record != "" && len(t.record.Turns) > 0 {
+			return usagef("--record holds one conversation; quit, and start again with another file")
+		}
+		return t.restart()
+	case "/more":
+		if len(t.record.Turns) == 0 {
+			return usagef("there is no answer to continue")
+		}
+		return t.answer(ctx, nil)
+	default:
+		return t.answer(ctx, t.userMessages(line))
+	}
+}
+
+// answer adds messages to the conversation and prints the answer. Without messages it continues the
+// last answer.
+func (t *conversation) answer(ctx context.Context, messages []client.Message) error {
+	out := &chatOutput{out: t.out, progress: t.progress}
+	opts := t.flags.answer
+	if !t.json && !opts.Strict {
+		opts.OnText = out.write
+	}
+	work := ctx
+	if !t.language.Local() {
+		var stop context.CancelFunc
+		work, stop = outlastInterrupt(ctx, t.err, &out.muted)
+		defer stop()
+	}
+	work = client.WithEvents(work, out.event)
+	t.progress.pause(true)
+	started := time.Now()
+	reply, err := t.chat.Reply(work, append(t.record.Messages(), messages...), opts)
+	took := time.Since(started)
+	t.progress.pause(false)
+	if t.last {
+		_ = t.language.Close(ctx) // before a strict answer is drawn; the node can book it by itself
+	}
+	if err == nil && opts.Strict && !t.json {
+		out.write(reply.Text)
+	}
+	out.endLine()
+	t.progress.done()
+	if err != nil {
+		return err
+	}
+	t.record.Turns = append(t.record.Turns, chatrecord.Turn{
+		Messages: messages, Options: reply.Options, Answer: reply.Text,
+	})
+	if reply.Refused == nil {
+		err = t.report(reply, took)
+	}
+	return errors.Join(reply.Refused, err, out.err, t.save(), ctx.Err())
+}
+
+// outlastInterrupt returns the context for an answer. The first interrupt only mutes the text,
+// because the node would see when the work stops; the second one ends the work.
+func outlastInterrupt(
+	ctx context.Context, notices io.Writer, muted *atomic.Bool,
+) (context.Context, context.CancelFunc) {
+	work, stop := context.WithCancel(context.WithoutCancel(ctx))
+	go func() {
+		select {
+		case <-work.Done():
+			return
+		case <-ctx.Done():
+		}
+		muted.Store(true)
+		again, release := signal.NotifyContext(work, os.Interrupt, syscall.SIGTERM)
+		defer release()
+		fmt.Fprintln(notices, "\nfinishing the answer, so that the node cannot tell when you stopped it; "+
+			"interrupt again to stop now")
+		<-again.Done()
+		stop()
+	}()
+	return work, stop
+}
+
+// report prints the facts about an answer, and with --json the answer too.
+func (t *conversation) report(reply *client.ChatReply, took time.Duration) error {
+	now, before := t.language.Usage(), t.used
+	t.used = now
+	for _, w := range now.Warnings[len(before.Warnings):] {
+		fmt.Fprintf(t.err, "warning: another node took over: %s\n", w)
+	}
+	if reply.Truncated {
+		fmt.Fprintf(t.err, "warning: the model saw only the start of the message, which has more than "+
+			"%d tokens; shorten it or raise --prompt-tokens\n", reply.Options.PromptTokens)
+	}
+	brain, attestation := t.language.Brain(), client.AttestationChecked
+	if t.language.Local() {
+		attestation = client.AttestationLocal
+	}
+	if t.json {
+		return t.printJSON(struct {
+			*client.ChatReply
+
+			Brain       string               `json:"brain"`
+			Module      abi.Digest           `json:"module"`
+			Attestation string               `json:"attestation"`
+			Seconds     float64              `json:"seconds"`
+			Usage       client.LanguageUsage `json:"usage"`
+		}{reply, brain.Name(), brain.Module(), attestation, took.Seconds(), now})
+	}
+	switch {
+	case reply.Cut && t.last:
+		t.note(fmt.Sprintf("  cut after %d tokens; raise --max-tokens for more", reply.Tokens))
+	case reply.Cut:
+		t.note(fmt.Sprintf("  cut after %d tokens; /more continues", reply.Tokens))
+	}
+	if t.language.Local() {
+		t.note(fmt.Sprintf("  computed on this machine: %d tokens in %.1f s", reply.Tokens, took.Seconds()))
+		return nil
+	}
+	t.note(fmt.Sprintf("  checked: every product, on this machine\n"+
+		"  %d tokens in %.1f s; the node saw %d slots for prompt and answer, and %s of traffic",
+		reply.Tokens, took.Seconds(), reply.Slots,
+		megabytes(now.Sent+now.Received-before.Sent-before.Received)))
+	if now.Amount != "" {
+		t.note(fmt.Sprintf("  price so far: %s units for %d blocks", now.Amount, now.Blocks))
+	}
+	return nil
+}
+
+// save writes the record, if there is to be one.
+func (t *conversation) save() error {
+	if t.flags.record == "" {
+		return nil
+	}
+	data, err := json.MarshalIndent(t.record, "", "  ")
+	if err == nil {
+		err = os.WriteFile(t.flags.record, append(data, '\n'), 0o600)
+	}
+	if err != nil {
+		return fmt.Errorf("write the record: %w", err)
+	}
+	return nil
+}

@@ -1,0 +1,84 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"unicode"
+
+	"github.com/cerberus-host/cerberus/client"
+)
+
+// chatOutput prints one answer, with progress before and after its text.
+type chatOutput struct {
+	out      io.Writer
+	progress *progress
+	muted    atomic.Bool
+
+	mu sync.Mutex
+	// open is set while the last line of the text has no line end, and begun from its first piece.
+	open, begun bool
+	err         error
+}
+
+func (o *chatOutput) write(text string) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if text = inert(text); text == "" || o.muted.Load() {
+		return
+	}
+	o.progress.done()
+	o.open, o.begun = !strings.HasSuffix(text, "\n"), true
+	if _, err := io.WriteString(o.out, text); err != nil {
+		o.muted.Store(true)
+		if !errors.Is(err, syscall.EPIPE) {
+			o.err = fmt.Errorf("write output: %w", err)
+		}
+	}
+}
+
+func (o *chatOutput) endLine() {
+	o.mu.Lock()
+	open := o.open
+	o.mu.Unlock()
+	if open {
+		o.write("\n")
+	}
+}
+
+// event shows progress unless it would overwrite the text.
+func (o *chatOutput) event(e client.Event) {
+	if e.Phase == "pad answer" {
+		o.endLine()
+		e.Phase = "hiding the answer's length"
+		o.progress.show(e)
+		return
+	}
+	// The work must not wait for a reader that blocks in write.
+	if o.mu.TryLock() {
+		defer o.mu.Unlock()
+		if !o.begun {
+			o.progress.show(e)
+		}
+	}
+}
+
+// inert replaces the characters with which a text could control a terminal or reorder what it shows.
+func inert(text string) string {
+	return strings.Map(func(r rune) rune {
+		switch {
+		case r == '\r':
+			return -1
+		case r == '\n' || r == '\t':
+			return r
+		case unicode.IsControl(r) || unicode.In(r, unicode.Bidi_Control, unicode.Zl, unicode.Zp):
+			return unicode.ReplacementChar
+		default:
+			return r
+		}
+	}, text)
+}

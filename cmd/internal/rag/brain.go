@@ -1,0 +1,67 @@
+package rag
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
+)
+
+// BrainPrefix marks a value of [Options.With] as the name of a chat Brain.
+const BrainPrefix = "brain:"
+
+const (
+	// promptTokens is the fixed length of a Brain's prompt. The length of the passages would tell a
+	// node which ones were found.
+	promptTokens = 768
+	// promptBytes is more text than fits those tokens.
+	promptBytes = 8 * promptTokens
+)
+
+// Brain writes answers with a chat Brain, so that nodes see neither question nor passages.
+type Brain struct {
+	Name string
+	// Client must be set before Write is called.
+	Client  *client.Client
+	Options client.OpenOptions
+}
+
+// Always reports whether w must be called even if no passage was found, because nodes would notice
+// if it were not.
+func Always(w Writer) bool {
+	_, ok := w.(*Brain)
+	return ok
+}
+
+// Write implements [Writer]. The work is the same for all questions and passages.
+func (b *Brain) Write(ctx context.Context, question string, passages []Passage) (Written, error) {
+	brain, err := b.Client.Open(ctx, b.Name, b.Options)
+	if err != nil {
+		return Written{}, err
+	}
+	l, err := brain.Language(ctx, client.LanguageOptions{})
+	if err != nil {
+		return Written{}, err
+	}
+	defer func() { _ = l.Close(ctx) }() // a node that is not told books the work by itself
+	chat, err := l.NewChat()
+	if err != nil {
+		return Written{}, err
+	}
+	// The question comes first as well as last, because the end is dropped if the text is too long.
+	text := "Answer this question from the quoted passages, in a few sentences: " + question + "\n\n" +
+		quote(question, passages)
+	m := brain.Manifest()
+	text = strings.ToValidUTF8(text[:min(len(text), promptBytes, m.Request[0].MaxBytes)], "")
+	reply, err := chat.Reply(ctx, []client.Message{{Role: abi.RoleUser, Content: text}},
+		client.ChatOptions{Strict: true, PromptTokens: min(promptTokens, m.Inputs[0].Length*3/4)})
+	if err == nil {
+		err = reply.Refused
+	}
+	if err != nil {
+		return Written{}, fmt.Errorf("write the answer with Brain %s: %w", brain.Name(), err)
+	}
+	return Written{Text: reply.Text, By: brain.Name()}, nil
+}
