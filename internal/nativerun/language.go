@@ -9,7 +9,7 @@ import (
 	brain "github.com/cerberus-host/cerberus/sdk-wasm/go"
 )
 
-// Graph returns the graph that a language Brain records. module stands for the digest of its module.
+// Graph returns the graph that a language Brain records. module is the digest of its module.
 func Graph(b brain.Brain, module abi.Digest, m *abi.Manifest) (*graph.Graph, error) {
 	run, err := hostcall.NewInfer(module, m, nil)
 	if err != nil {

@@ -24,8 +24,8 @@ type Language struct {
 	local    executor.Multiplier
 }
 
-// NewLanguage runs b with the manifest and the quantised weights of a built Brain: the file NAME.wasm
-// at modulePath, and NAME.model beside it. The module's code is not used, so the Brain needs to be
+// NewLanguage runs b with the manifest and the quantised weights of a built Brain: NAME.wasm at
+// modulePath, and NAME.model beside it. The module's code is not used, so the Brain needs to be
 // built again only when its manifest or weights change.
 func NewLanguage(tb testing.TB, b brain.Brain, modulePath string) *Language {
 	tb.Helper()

@@ -49,8 +49,9 @@ depend on are dropped.
 - A chat Brain uses only causal attention, and pools the last slot before its head. ~chat.end~
   lists the tokens that end an answer. ~chat.texts~ names an ~i8~ tensor with the text of every
   token: a uvarint length of at most %[6]d, and the bytes.
-- The model is required, and has at most %[7]d parts of %[8]d MiB. A ~rows8~ tensor has a signed byte
-  for each weight, row by row, followed by the scale of each row as a little-endian float32.
+- The model is required, and has at most %[7]d parts of %[8]d MiB.
+- A ~rows8~ tensor has a signed byte for each weight, row by row, followed by the scale of each
+  row as a little-endian float32.
 
 ### Messages
 

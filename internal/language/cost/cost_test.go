@@ -8,7 +8,7 @@ import (
 	"github.com/cerberus-host/cerberus/internal/language/graph"
 )
 
-// smolLM returns the matrices and the embedding of SmolLM2-135M, with each layer applied uses times.
+// smolLM returns the matrices and the embedding of SmolLM2-135M, with uses of each layer.
 func smolLM(uses int) (*abi.Manifest, *graph.Graph) {
 	m := &abi.Manifest{Model: &abi.Model{Tensors: []abi.Tensor{
 		{Name: "embedding", Type: abi.Rows8, Shape: []int{49152, 576}},

@@ -40,7 +40,8 @@ func TestReference(t *testing.T) {
 	for name, want := range tensors {
 		shape, _ := set.Shape(name)
 		got, err := set.Read(name)
-		if err != nil || !slices.Equal(shape, want.Shape) || !slices.EqualFunc(got, want.Numbers, sameBits) {
+		if err != nil || !slices.Equal(shape, want.Shape) ||
+			!slices.EqualFunc(got, want.Numbers, sameBits) {
 			t.Errorf("%s: %v %v (%v), want %v", name, shape, got, err, want)
 		}
 	}

@@ -10,18 +10,20 @@ import (
 	"path/filepath"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/safetensors"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/weights"
 	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/internal/brainsrc"
 	"github.com/cerberus-host/cerberus/internal/language/cost"
 	"github.com/cerberus-host/cerberus/internal/language/graph"
+	"github.com/cerberus-host/cerberus/internal/language/mask"
 )
 
 // buildLanguage is [Build] for a language Brain whose manifest is in dir. It streams the model,
 // which may be larger than memory.
-func buildLanguage(ctx context.Context, o BuildOptions, b *brainsrc.Brain, dir string) (*Built, error) {
+func buildLanguage(
+	ctx context.Context, o BuildOptions, b *brainsrc.Brain, dir string,
+) (*Built, error) {
 	m := b.Manifest
 	texts, err := readAbout(dir, m)
 	if err != nil {
@@ -44,10 +46,11 @@ func buildLanguage(ctx context.Context, o BuildOptions, b *brainsrc.Brain, dir s
 		if err := writeLanguageModel(ctx, model, b, dir); err != nil {
 			return err
 		}
-		if file, g, err = recordGraph(ctx, o.Compiler, code.module, m, texts); err != nil {
+		if file, err = attach(code.module, m, texts); err != nil {
 			return err
 		}
-		return checkLanguageModel(ctx, model, m, g)
+		g, err = recordGraph(ctx, o.Compiler, file, m, model)
+		return err
 	})
 	if err != nil {
 		return nil, explain(err, calls)
@@ -66,8 +69,8 @@ func buildLanguage(ctx context.Context, o BuildOptions, b *brainsrc.Brain, dir s
 }
 
 // writeLanguageModel writes the model of b. If the manifest names safetensors, it converts them and
-// completes the manifest. If it only pins a model, as that of a module does, the model is NAME.model
-// in dir.
+// completes the manifest. If it only pins a model, as that of a module does, the model is
+// NAME.model in dir.
 func writeLanguageModel(ctx context.Context, w io.Writer, b *brainsrc.Brain, dir string) error {
 	m := b.Manifest
 	if b.Model != nil {
@@ -114,22 +117,21 @@ func readRawTensors(m *abi.Manifest, dir string) (map[string][]byte, error) {
 	return raw, nil
 }
 
-// recordGraph attaches the manifest and texts to a module, and runs its infer in the sandbox.
+// recordGraph returns the graph of a module that nodes and clients accept with its model.
 func recordGraph(
-	ctx context.Context, compiler []string, code []byte, m *abi.Manifest, texts *about.Section,
-) (file []byte, g *graph.Graph, err error) {
-	if file, err = attach(code, m, texts); err != nil {
-		return nil, nil, err
-	}
+	ctx context.Context, compiler []string, file []byte, m *abi.Manifest, model *os.File,
+) (g *graph.Graph, err error) {
 	sandbox, err := runtime.New(ctx, runtime.Config{Compiler: compiler, RunTimeout: checkTimeout})
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	defer func() { err = errors.Join(err, sandbox.Close(context.WithoutCancel(ctx))) }()
-	module, err := sandbox.Load(ctx, file)
-	if err != nil {
-		return nil, nil, err
+	g, err = registerLanguage(ctx, sandbox, file, m, model)
+	if errors.Is(err, mask.ErrLongRow) {
+		return nil, fmt.Errorf("%w; %s", err, longRowFix)
 	}
-	g, err = module.RunGraph(ctx)
-	return file, g, withLog(err)
+	if err != nil {
+		return nil, withLog(err)
+	}
+	return g, checkTexts(model, m)
 }

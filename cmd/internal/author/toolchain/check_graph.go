@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
+	"io"
 	"slices"
 	"strings"
 
@@ -46,37 +46,33 @@ func CostText(s cost.Summary) string {
 }
 
 // runLanguage checks a language Brain.
-func (c *checker) runLanguage(ctx context.Context) error {
+func (c *checker) runLanguage(ctx context.Context) (err error) {
 	module, err := c.sandbox.Load(ctx, c.file)
 	if err != nil {
 		return errors.Join(c.reject(ctx, err), c.survey())
 	}
 	c.report.Functions = module.Facts().Functions
 	c.report.HostCalls = module.Facts().HostFunctions
-	g, err := stableGraph(ctx, module)
+	model, err := openModel(modelPath(c.options.Module, c.options.Model))
+	if err != nil {
+		return c.reject(ctx, fmt.Errorf("%w: %w", registry.ErrModel, err))
+	}
+	defer func() { err = errors.Join(err, model.Close()) }()
+	m := module.Manifest()
+	g, err := registerLanguage(ctx, c.sandbox, c.file, m, model)
 	if err != nil {
 		return c.reject(ctx, err)
 	}
-	m, path := module.Manifest(), modelPath(c.options.Module, c.options.Model)
-	checked := &CheckedLanguage{Summary: cost.Of(m, g)}
-	c.report.Language = checked
-
-	model, err := openModel(path)
-	if err == nil {
-		err = errors.Join(checkLanguageModel(ctx, model, m, g), model.Close())
-	}
-	if err != nil {
-		checked.Sample.Problem = "the model cannot be used"
-		return c.reject(ctx, fmt.Errorf("%w: %w", registry.ErrModel, err))
-	}
 	requests, madeUp, err := c.sampleRequests(m, nil)
-	if checked.Sample.MadeUp = madeUp; err == nil {
+	sample := Sample{MadeUp: madeUp}
+	if err == nil {
 		text, _ := requests[0].Text(abi.MessageText)
-		checked.Sample.Answer, err = answerLocally(ctx, module, g, path, text)
+		sample.Answer, err = answerLocally(ctx, module, g, model, text)
 	}
 	if err != nil {
-		checked.Sample.Problem = withLog(err).Error()
+		sample.Problem = withLog(err).Error()
 	}
+	c.report.Language = &CheckedLanguage{Summary: cost.Of(m, g), Sample: sample}
 	return ctx.Err()
 }
 
@@ -90,26 +86,14 @@ func (c *checker) reject(ctx context.Context, err error) error {
 	return c.refuse("", err)
 }
 
-// stableGraph returns the graph of a module that records the same one twice.
-func stableGraph(ctx context.Context, module *runtime.Module) (*graph.Graph, error) {
-	var graphs [2]*graph.Graph
-	for i := range graphs {
-		var err error
-		if graphs[i], err = module.RunGraph(ctx); err != nil {
-			return nil, fmt.Errorf("%w: %w", registry.ErrInfer, err)
-		}
-	}
-	if a, b := graphs[0].Digest(), graphs[1].Digest(); !a.Equal(b) {
-		return nil, fmt.Errorf("%w: graphs %s and %s", registry.ErrUnstable, a.Short(), b.Short())
-	}
-	return graphs[0], nil
-}
-
-// answerLocally runs the model at path on a user's message.
+// answerLocally runs a model on a user's message.
 func answerLocally(
-	ctx context.Context, module *runtime.Module, g *graph.Graph, path, text string,
+	ctx context.Context, module *runtime.Module, g *graph.Graph, file io.ReaderAt, text string,
 ) (*hostcall.Answer, error) {
 	m := module.Manifest()
+	if err := checkTexts(file, m); err != nil {
+		return nil, fmt.Errorf("a client would reject it: %w", err)
+	}
 	slots, err := encodePrompt(ctx, module, text)
 	if err != nil {
 		return nil, err
@@ -117,8 +101,8 @@ func answerLocally(
 	if m.Model.Size() > sampleModelBytesMax {
 		return nil, fmt.Errorf("check runs only models of up to %s", quantity(sampleModelBytesMax))
 	}
-	data, err := os.ReadFile(path)
-	if err != nil {
+	data := make([]byte, m.Model.Size())
+	if _, err := file.ReadAt(data, 0); err != nil {
 		return nil, err
 	}
 	pool := cores.New(0)

@@ -10,9 +10,9 @@ import (
 	"os"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/cmd/internal/author/weights"
+	"github.com/cerberus-host/cerberus/host/registry"
+	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/internal/language/graph"
-	"github.com/cerberus-host/cerberus/internal/language/mask"
 )
 
 // errTexts is returned for a malformed tensor of token texts.
@@ -30,77 +30,82 @@ func openModel(path string) (*os.File, error) {
 	return os.Open(path)
 }
 
-// checkLanguageModel checks the parts of a model against their digests, the matrices of the graph
-// against the bound on rows, and the token texts. It holds one tensor in memory at a time.
-func checkLanguageModel(ctx context.Context, model *os.File, m *abi.Manifest, g *graph.Graph) error {
-	if err := checkParts(ctx, model, m.Model); err != nil {
-		return err
+// registerLanguage runs a node's checks on a language module and its model, and returns the graph.
+// Errors are those of [registry.Registry.Check].
+func registerLanguage(
+	ctx context.Context, sandbox *runtime.Runtime, file []byte, m *abi.Manifest, model *os.File,
+) (*graph.Graph, error) {
+	parts, err := openParts(ctx, model, m.Model)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", registry.ErrModel, err)
 	}
-	for _, matrix := range g.Matrices {
+	module := abi.SumDigest(file)
+	node := registry.New(registry.Config{
+		Sandbox: sandbox, Blobs: checkedBlobs{module: module, file: file}, ReadRange: parts.readRange,
+	})
+	if _, err := node.Check(ctx, module); err != nil {
+		return nil, err
+	}
+	recorded, err := node.Language(ctx, module)
+	if err != nil {
+		return nil, err
+	}
+	return recorded.Graph, nil
+}
+
+// modelParts holds the parts of a model file by digest, as the store of a node does.
+type modelParts map[abi.Digest]*io.SectionReader
+
+// openParts divides a model file into its parts and verifies their digests.
+func openParts(ctx context.Context, model *os.File, pinned *abi.Model) (modelParts, error) {
+	info, err := model.Stat()
+	if err != nil {
+		return nil, err
+	}
+	if info.Size() != pinned.Size() {
+		return nil, fmt.Errorf("the model has %d bytes, but the manifest pins %d", info.Size(),
+			pinned.Size())
+	}
+	parts, offset := modelParts{}, int64(0)
+	for i, part := range pinned.Blobs() {
 		if err := ctx.Err(); err != nil {
-			return err
+			return nil, err
 		}
-		if err := checkRows(model, m.Model.Tensors[matrix.Tensor]); err != nil {
-			return err
+		section := io.NewSectionReader(model, offset, part.Bytes)
+		digest, _, err := abi.ReadDigest(section)
+		if err != nil {
+			return nil, err
 		}
+		if !digest.Equal(part.Digest) {
+			return nil, fmt.Errorf("part %d of the model is %s, but the manifest pins %s", i+1, digest,
+				part.Digest)
+		}
+		parts[digest] = section
+		offset += part.Bytes
 	}
+	return parts, nil
+}
+
+// readRange implements [registry.Config].ReadRange for a digest of the manifest.
+func (p modelParts) readRange(
+	_ context.Context, d abi.Digest, offset int64, limit int,
+) (data []byte, total int64, err error) {
+	part := p[d]
+	data = make([]byte, min(int64(limit), part.Size()-offset))
+	_, err = part.ReadAt(data, offset)
+	return data, part.Size(), err
+}
+
+// checkTexts checks the token texts of a chat Brain, which only clients read.
+func checkTexts(model io.ReaderAt, m *abi.Manifest) error {
 	if m.Chat == nil {
 		return nil
 	}
 	t, _ := m.Tensor(m.Chat.Texts)
-	texts := make([]byte, t.Bytes())
-	if _, err := model.ReadAt(texts, t.Offset); err != nil {
+	data, count := make([]byte, t.Bytes()), m.Inputs[0].Bound
+	if _, err := model.ReadAt(data, t.Offset); err != nil {
 		return err
 	}
-	return checkTexts(texts, g.Vocabulary)
-}
-
-func checkParts(ctx context.Context, model *os.File, pinned *abi.Model) error {
-	info, err := model.Stat()
-	if err != nil {
-		return err
-	}
-	if info.Size() != pinned.Size() {
-		return fmt.Errorf("the model has %d bytes, but the manifest pins %d", info.Size(), pinned.Size())
-	}
-	offset := int64(0)
-	for i, part := range pinned.Blobs() {
-		if err := ctx.Err(); err != nil {
-			return err
-		}
-		digest, _, err := abi.ReadDigest(io.NewSectionReader(model, offset, part.Bytes))
-		if err != nil {
-			return err
-		}
-		if !digest.Equal(part.Digest) {
-			return fmt.Errorf("part %d of the model is %s, but the manifest pins %s", i+1, digest,
-				part.Digest)
-		}
-		offset += part.Bytes
-	}
-	return nil
-}
-
-// checkRows checks that the masking scheme accepts a rows8 tensor.
-func checkRows(model io.ReaderAt, t abi.Tensor) error {
-	rows := make([]byte, t.Count())
-	if _, err := model.ReadAt(rows, t.Offset); err != nil {
-		return err
-	}
-	_, err := mask.NewMatrix(mask.Shape{Rows: t.Shape[0], Cols: t.Shape[1]}, rows)
-	switch {
-	case err == nil:
-		return nil
-	case weights.IsTable(t.Name):
-		return fmt.Errorf("tensor %q is multiplied, so its name must not end in .table or _table: %w",
-			t.Name, err)
-	default:
-		return fmt.Errorf("tensor %q: %w", t.Name, err)
-	}
-}
-
-// checkTexts checks that data holds the texts of count tokens, as [abi.Chat] describes them.
-func checkTexts(data []byte, count int) error {
 	for token := range count {
 		size, n := binary.Uvarint(data)
 		if n <= 0 || size > abi.TokenTextBytesMax || size > uint64(len(data)-n) {

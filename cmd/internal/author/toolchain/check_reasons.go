@@ -91,15 +91,16 @@ func newReason(args string, err error) (Reason, bool) {
 	return r, ok
 }
 
+// longRowFix is the fix for a matrix with a row beyond the bound of the masking scheme.
+const longRowFix = `give the tensor a "from", and a name that does not end in .table or _table`
+
 // fixOf says what can be done about an error that does not say it itself, as a phrase.
 func fixOf(word api.Reason, err error) string {
 	switch {
+	case errors.Is(err, mask.ErrLongRow):
+		return longRowFix
 	case word == api.ModuleRefused:
 		return "correct it and build again; docs/LIMITS.md lists the limits"
-	case errors.Is(err, mask.ErrLongRow):
-		return "name the tensor's safetensors in \"from\" and build again, which shortens its rows"
-	case errors.Is(err, errTexts):
-		return "give every token of the vocabulary a uvarint length and its bytes, and build again"
 	case word == api.ModelMismatch:
 		return "put the model that the module was built with next to it, or name it with --model"
 	case word == api.PlanFailed && errors.Is(err, fhe.ErrRange):

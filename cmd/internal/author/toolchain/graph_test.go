@@ -65,7 +65,7 @@ func loadBuilt(t *testing.T, b *toolchain.Built) *runtime.Module {
 	return module
 }
 
-// encodeMessage returns the tokens that a module puts for a message, including any beyond its slots.
+// encodeMessage returns the tokens that a module puts for a message, also beyond its slots.
 func encodeMessage(t *testing.T, module *runtime.Module, m hostcall.Message) (tokens []int32) {
 	t.Helper()
 	inputs, err := module.RunEncode(t.Context(), nil, m.Request())
@@ -79,8 +79,8 @@ func encodeMessage(t *testing.T, module *runtime.Module, m hostcall.Message) (to
 	return tokens
 }
 
-// TestNewArchitecture builds an architecture that cerberus does not know, with each SDK, and compares
-// its logits with those of the transformers library.
+// TestNewArchitecture builds an architecture that cerberus does not know, with each SDK, and
+// compares its logits with those of the transformers library.
 func TestNewArchitecture(t *testing.T) {
 	for _, language := range toolchain.Languages() {
 		t.Run(string(language), func(t *testing.T) {
@@ -102,7 +102,8 @@ func compareLogits(t *testing.T, module *runtime.Module, weights []byte) {
 		// Quantised has the logits with matrices that PyTorch rounded to bytes.
 		Quantised []float64 `json:"quantised"`
 	}
-	if err := json.Unmarshal(readFile(t, "testdata/gemma/want.json"), &cases); err != nil || cases == nil {
+	err := json.Unmarshal(readFile(t, "testdata/gemma/want.json"), &cases)
+	if err != nil || len(cases) == 0 {
 		t.Fatalf("no cases: %v", err)
 	}
 	g, err := module.RunGraph(t.Context())
@@ -114,8 +115,8 @@ func compareLogits(t *testing.T, module *runtime.Module, weights []byte) {
 		t.Fatal(err)
 	}
 	for _, want := range cases {
-		tokens := slices.Concat(
-			encodeMessage(t, module, hostcall.Message{Role: "user", Text: want.Text, First: true, Slots: 200}),
+		user := hostcall.Message{Role: "user", Text: want.Text, First: true, Slots: 200}
+		tokens := slices.Concat(encodeMessage(t, module, user),
 			encodeMessage(t, module, hostcall.Message{Role: "open", Slots: 20}))
 		if !slices.Equal(tokens, want.Tokens) {
 			t.Fatalf("%q: tokens %v, want %v", want.Text, tokens, want.Tokens)
@@ -147,8 +148,8 @@ func relativeError(got []float32, want []float64) float64 {
 	return distance / length
 }
 
-// compareMessages checks roles and truncation. In want, ^ < and > stand for the special tokens, and !
-// for the token that reports a truncation.
+// compareMessages checks roles and truncation. In want, ^ < and > stand for the special tokens,
+// and ! for the token that reports a truncation.
 func compareMessages(t *testing.T, module *runtime.Module) {
 	t.Helper()
 	special := strings.NewReplacer("\u0100", "^", "\u0101", "<", "\u0102", ">", "\x00", "!")
@@ -227,7 +228,8 @@ func TestBuildPinnedGraph(t *testing.T) {
 	built, err := toolchain.Build(t.Context(), toolchain.BuildOptions{
 		Module: path, Manifest: manifest, Out: t.TempDir(), Compiler: compileonce.Command(t),
 	})
-	if err != nil || built.Module != facts.Module || built.ModelBytes != int64(len(readFile(t, built.ModelPath))) {
+	if err != nil || built.Module != facts.Module ||
+		built.ModelBytes != int64(len(readFile(t, built.ModelPath))) {
 		t.Errorf("built %+v (%v), want the module %s", built, err, facts.Module)
 	}
 	_, err = toolchain.Squeeze(t.Context(), toolchain.SqueezeOptions{
@@ -251,25 +253,31 @@ func TestCheckGraph(t *testing.T) {
 		r := check(t, toolchain.CheckOptions{
 			Module: writeTiny(t, test.options, nil), Request: []byte(`{"text": "` + test.text + `"}`),
 		})
-		if text := r.Text(); r.Refused || !strings.Contains(text, test.says) || !strings.Contains(text, "per token") {
+		text := r.Text()
+		if r.Refused || !strings.Contains(text, test.says) || !strings.Contains(text, "per token") {
 			t.Errorf("want %q and the traffic in:\n%s", test.says, text)
 		}
 	}
 }
 
 func TestCheckGraphRefusesModels(t *testing.T) {
+	flip := func(m []byte) []byte {
+		m[25_000] ^= 1
+		return m
+	}
 	for says, path := range map[string]string{
-		`"wide.down"`: writeTiny(t, languagetest.Options{LongRow: true}, nil),
-		"part 3 of the model": writeTiny(t, languagetest.Options{PartBytes: 10_000}, func(m []byte) []byte {
-			m[25_000] ^= 1
-			return m
-		}),
+		`"wide.down"`:         writeTiny(t, languagetest.Options{LongRow: true}, nil),
+		"part 3 of the model": writeTiny(t, languagetest.Options{PartBytes: 10_000}, flip),
 		"bytes, but the manifest pins": writeTiny(t, languagetest.Options{}, func(m []byte) []byte {
 			return append(m, 0)
 		}),
 	} {
 		r := check(t, toolchain.CheckOptions{Module: path})
-		if !r.Refused || r.Reasons[0].Reason != api.ModelMismatch || !strings.Contains(r.Reasons[0].Problem, says) {
+		want := api.ModelMismatch
+		if says == `"wide.down"` {
+			want = api.ModuleRefused
+		}
+		if !r.Refused || r.Reasons[0].Reason != want || !strings.Contains(r.Reasons[0].Problem, says) {
 			t.Errorf("want a refusal with %q:\n%s", says, r.Text())
 		}
 	}

@@ -34,10 +34,12 @@ func IsTable(name string) bool {
 	return strings.HasSuffix(name, ".table") || strings.HasSuffix(name, "_table")
 }
 
-// Build writes the model that the source manifest m describes to w, and turns m into the manifest of
-// a module: it fills in offsets, shapes, fractional bits, digests and parts, and clears the fields
-// that name sources. It holds one tensor in memory at a time. If it fails, m is unchanged.
-func Build(ctx context.Context, m *abi.Manifest, set *safetensors.Set, w io.Writer, o Options) error {
+// Build writes the model that the source manifest m describes to w, and turns m into the manifest
+// of a module: it fills in offsets, shapes, fractional bits, digests and parts, and clears the
+// fields that name sources. It holds one tensor in memory at a time. If it fails, m is unchanged.
+func Build(
+	ctx context.Context, m *abi.Manifest, set *safetensors.Set, w io.Writer, o Options,
+) error {
 	split := splitter{partBytes: cmp.Or(o.PartBytes, abi.ModelBytesMax)}
 	switch {
 	case m.Model == nil:
@@ -102,7 +104,8 @@ func layOut(source []abi.Tensor, set *safetensors.Set, raw map[string][]byte) (
 		default:
 			err = errors.New(`it has no contents: name its sources in "from"`)
 		}
-		if err == nil && bounded(t) && (t.Shape[0] > abi.VectorLengthMax || t.Shape[1] > graph.ColumnsMax) {
+		if err == nil && bounded(t) &&
+			(t.Shape[0] > abi.VectorLengthMax || t.Shape[1] > graph.ColumnsMax) {
 			err = fmt.Errorf("its shape is %v, but a matrix has at most %d rows and %d columns", t.Shape,
 				abi.VectorLengthMax, graph.ColumnsMax)
 		}

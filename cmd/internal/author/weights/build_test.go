@@ -144,7 +144,7 @@ func TestBuild(t *testing.T) {
 	}
 }
 
-// TestRowBound builds a matrix whose rows are too long at full precision, as a matrix and as a table.
+// TestRowBound builds rows that are too long at full precision, as a matrix and as a table.
 func TestRowBound(t *testing.T) {
 	shape := mask.Shape{Rows: 16, Cols: 8192}
 	random := rand.New(rand.NewPCG(3, 4))
@@ -182,7 +182,9 @@ func TestRowBound(t *testing.T) {
 
 func TestBuildErrors(t *testing.T) {
 	set := small(t)
-	rows := func(from ...string) abi.Tensor { return abi.Tensor{Name: "w", Type: abi.Rows8, From: from} }
+	rows := func(from ...string) abi.Tensor {
+		return abi.Tensor{Name: "w", Type: abi.Rows8, From: from}
+	}
 	for _, test := range []struct {
 		tensor    abi.Tensor
 		partBytes int64

@@ -58,8 +58,8 @@ func squaredLength(row []float32, scale float32) int64 {
 // smallestScale returns the smallest scale that maps the largest weight of a row to at most 127 and
 // gives the row a squared length of at most bound. Scratch has room for the row.
 //
-// The length never grows with the scale, and positive floats are ordered like their bits, so this is
-// a binary search over the bits.
+// The length never grows with the scale, and positive floats are ordered like their bits, so this
+// is a binary search over the bits.
 func smallestScale(row []float32, bound int64, scratch []float32) float32 {
 	least := max(peak(row)/math.MaxInt8, scaleMin)
 	if bound == unbounded || squaredLength(row, least) <= bound {
