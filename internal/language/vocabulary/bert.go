@@ -61,7 +61,8 @@ func readBERT(fsys fs.FS) (*description, error) {
 	d := &description{model: tokens.ModelWordPiece, prefix: "##", wordMax: 100}
 	d.pieces = map[string]int{}
 	count := 0
-	for line := range strings.Lines(string(data)) {
+	// Editors leave blank lines at the end, which are not tokens.
+	for line := range strings.Lines(strings.TrimRight(string(data), " \t\r\n")) {
 		if count == tokensMax {
 			return nil, unsupported("a vocabulary of more than %d tokens", tokensMax)
 		}

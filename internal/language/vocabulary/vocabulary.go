@@ -6,6 +6,7 @@
 package vocabulary
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -74,7 +75,7 @@ func readFile(fsys fs.FS, name string) ([]byte, error) {
 	if len(data) > fileBytesMax {
 		return nil, unsupported("a file of more than %d MiB", fileBytesMax>>20)
 	}
-	return data, err
+	return bytes.TrimPrefix(data, []byte("\ufeff")), err // Some editors write a byte order mark.
 }
 
 // Table returns the table for [tokens.Open], which the caller must not change. The same files

@@ -1,6 +1,7 @@
 package language
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"os"
@@ -38,7 +39,10 @@ func change(t *testing.T, dir, name, members string) {
 	if err := json.Unmarshal([]byte("{"+members+"}"), &object); err != nil {
 		t.Fatal(err)
 	}
-	text, _ := json.Marshal(object)
+	text, err := json.Marshal(object)
+	if err != nil {
+		t.Fatal(err)
+	}
 	writeTestFile(t, dir, name, string(text))
 }
 
@@ -115,6 +119,22 @@ func TestRefusedFiles(t *testing.T) {
 	os.Rename(filepath.Join(dir, "model.safetensors"), filepath.Join(dir, "pytorch_model.bin"))
 	checkRefused(t, dir, "pickle")
 	checkRefused(t, t.TempDir(), "no config.json")
+}
+
+// TestEditedFiles imports files as an editor on Windows saves them.
+func TestEditedFiles(t *testing.T) {
+	dir, o := copyModel(t, "distilbert"), Options{Name: "tone", Out: t.TempDir()}
+	want, err := Import(t.Context(), dir, o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range []string{ConfigFile, "vocab.txt"} {
+		text, _ := os.ReadFile(filepath.Join(dir, name))
+		writeTestFile(t, dir, name, "\ufeff"+strings.ReplaceAll(string(text)+" \n\n", "\n", "\r\n"))
+	}
+	if got, err := Import(t.Context(), dir, o); err != nil || !bytes.Equal(got.Module, want.Module) {
+		t.Errorf("the edited files give another module: error %v", err)
+	}
 }
 
 // TestOlderConfig reads the rotary embedding as version 4 of transformers writes it.
