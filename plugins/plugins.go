@@ -93,8 +93,8 @@ func Read(dir string) ([]Brain, error) {
 	return out, nil
 }
 
-// ReadBrain returns the built Brain of the file NAME.wasm, with NAME.model if that is beside it. The
-// model of a language Brain is the concatenation of all its parts.
+// ReadBrain returns the built Brain of the file NAME.wasm, with NAME.model if that is beside it.
+// The model of a language Brain is the concatenation of all its parts.
 func ReadBrain(file string) (Brain, error) {
 	module, err := readFile(file, abi.ModuleBytesMax)
 	if err != nil {

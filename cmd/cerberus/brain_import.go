@@ -17,7 +17,7 @@ const importLong = `Import creates a Brain from a trained model, and writes NAME
 It needs no Go or Python.
 
 A language model is a name on the Hugging Face Hub, optionally with @REVISION, or
-a directory with config.json, a tokenizer and safetensors. Llama, Qwen2, GPT-2,
+a directory with config.json, a tokeniser and safetensors. Llama, Qwen2, GPT-2,
 BERT and DistilBERT are supported. Downloads are cached under --home, and honour
 HF_ENDPOINT and HF_TOKEN. Only --name and --out apply.
 

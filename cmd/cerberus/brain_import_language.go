@@ -112,7 +112,8 @@ func importError(err error) error {
 // importLanguageModel is `brain import` for a language model.
 func (g *globals) importLanguageModel(c *cobra.Command, source, name, out string) error {
 	for _, flag := range []string{
-		"label", "columns", "ignore", "labels", "agree", "params", "degree", "edges", "outside", "explain",
+		"label", "columns", "ignore", "labels", "agree", "params", "degree", "edges", "outside",
+		"explain",
 	} {
 		if c.Flags().Changed(flag) {
 			return usagef("--%s applies only to an ONNX model, with --data", flag)

@@ -45,7 +45,11 @@ func (g *globals) readModels(
 // readModel reads a built Brain, or imports a model into the cache under --home.
 func (g *globals) readModel(ctx context.Context, source string) (plugins.Brain, error) {
 	if filepath.Ext(source) == ".wasm" {
-		return plugins.ReadBrain(source)
+		b, err := plugins.ReadBrain(source)
+		if err != nil {
+			return b, usageError{err}
+		}
+		return b, nil
 	}
 	home, err := g.homeDir()
 	if err != nil {

@@ -2,7 +2,7 @@
 // BERT and DistilBERT, and turns messages into tokens.
 //
 // It is not a Brain by itself: `cerberus brain import` embeds a prebuilt copy, and adds a manifest
-// and the model's description and tokenizer. `make brains` rebuilds that copy.
+// and the model's description and tokeniser. `make brains` rebuilds that copy.
 package main
 
 import (
@@ -22,7 +22,10 @@ var buffer [spec.BytesMax]byte //nolint:gochecknoglobals // part of the module's
 var locator = struct { //nolint:gochecknoglobals // as buffer
 	mark   [len(spec.Mark)]byte
 	buffer *[spec.BytesMax]byte
-}{[...]byte{0xce, 'c', 'e', 'r', 'b', 'e', 'r', 'u', 's', ' ', 't', 'o', 'k', 'e', 'n', 's'}, &buffer}
+}{
+	[...]byte{0xce, 'c', 'e', 'r', 'b', 'e', 'r', 'u', 's', ' ', 't', 'o', 'k', 'e', 'n', 's'},
+	&buffer,
+}
 
 type model struct{}
 
@@ -37,7 +40,7 @@ func (model) Encode(req *brain.Request, enc *brain.Encoder) error {
 	if err != nil {
 		return err
 	}
-	tokenizer, err := tokens.Open(table)
+	tokeniser, err := tokens.Open(table)
 	if err != nil {
 		return err
 	}
@@ -53,7 +56,7 @@ func (model) Encode(req *brain.Request, enc *brain.Encoder) error {
 		return err
 	}
 	limit := max(int(slots), 0)
-	ids, truncated := part.Tokens(tokenizer, text, limit)
+	ids, truncated := part.Tokens(tokeniser, text, limit)
 	values := make([]float64, len(ids))
 	for i, id := range ids {
 		values[i] = float64(id + 1)

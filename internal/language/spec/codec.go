@@ -9,7 +9,7 @@ import (
 var ErrDamaged = errors.New("the module has no valid model description: create it with " +
 	"`cerberus brain import`")
 
-// Pack encodes a spec, followed by a tokenizer table.
+// Pack encodes a spec, followed by a tokeniser table.
 func Pack(s *Spec, table []byte) []byte {
 	c := codec{}
 	c.spec(s)
@@ -29,8 +29,8 @@ func Unpack(data []byte) (s *Spec, table []byte, err error) {
 	return s, table, nil
 }
 
-// A codec either appends values to data or consumes data to fill them in, so that one list of fields
-// defines both directions.
+// A codec either appends values to data or consumes data to fill them in, so that one list of
+// fields defines both directions.
 type codec struct {
 	data             []byte
 	decoding, failed bool

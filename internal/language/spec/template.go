@@ -51,14 +51,14 @@ func (t *Template) Part(role string, first bool) (*Part, error) {
 	return part, nil
 }
 
-// Tokenizer appends the tokens of a text to dst.
-type Tokenizer interface {
+// Tokeniser appends the tokens of a text to dst.
+type Tokeniser interface {
 	Encode(dst []int32, text string) []int32
 }
 
 // Tokens returns at most limit tokens for a message. If it needs more, Tokens drops the end of the
 // text, keeps the template whole if that fits, and reports the truncation.
-func (p *Part) Tokens(t Tokenizer, text string, limit int) (ids []int32, truncated bool) {
+func (p *Part) Tokens(t Tokeniser, text string, limit int) (ids []int32, truncated bool) {
 	if p.Trim {
 		text = strings.TrimSpace(text)
 	}

@@ -31,7 +31,8 @@ func Cached(ctx context.Context, cache, dir string, o Options) (modulePath strin
 	}
 	o.Out = filepath.Join(cache, abi.SumDigest([]byte(source)).Short())
 	base, stampPath := filepath.Join(o.Out, o.Name), filepath.Join(o.Out, stampFile)
-	inputs := fmt.Appendf(nil, "%s %q %q %q\n", abi.SumDigest(packedGuest), o.Name, o.Commit, o.Licence)
+	inputs := fmt.Appendf(nil, "%s %q %q %q\n", abi.SumDigest(packedGuest), o.Name, o.Commit,
+		o.Licence)
 	if inputs, err = appendListing(inputs, dir); err != nil {
 		return "", fmt.Errorf("read the model: %w", err)
 	}

@@ -61,7 +61,7 @@ func readModel(fsys fs.FS) (*model, error) {
 	}
 	for _, key := range []string{"num_local_experts", "num_experts", "n_routed_experts"} {
 		if get(c, key, 0) > 1 {
-			c.refuse(key, "a mixture of experts is not supported, because the choice of experts "+
+			c.refusef(key, "a mixture of experts is not supported, because the choice of experts "+
 				"would reveal the prompt")
 		}
 	}
@@ -73,7 +73,7 @@ func readModel(fsys fs.FS) (*model, error) {
 	c.forbid("quantization_config", "a model that is already quantised")
 	require(c, "add_cross_attention", false, "cross-attention")
 	if len(c.object("pruned_heads").members) > 0 {
-		c.refuse("pruned_heads", "pruning is not supported")
+		c.refusef("pruned_heads", "pruning is not supported")
 	}
 	m := &model{architecture: a.class, task: a.task}
 	m.Vocabulary = c.count("vocab_size", 0, abi.VectorLengthMax)
@@ -102,13 +102,13 @@ func findArchitecture(c settings) (architecture, bool) {
 	for _, a := range architectures() {
 		if slices.Equal(classes, []string{a.class}) {
 			if get(c, "model_type", a.modelType) != a.modelType {
-				c.refuse("model_type", "the architecture %s needs %q", a.class, a.modelType)
+				c.refusef("model_type", "the architecture %s needs %q", a.class, a.modelType)
 			}
 			return a, true
 		}
 		known = append(known, a.class)
 	}
-	c.refuse("architectures", "the supported architectures are %s", strings.Join(known, ", "))
+	c.refusef("architectures", "the supported architectures are %s", strings.Join(known, ", "))
 	return architecture{}, false
 }
 
@@ -122,7 +122,7 @@ func (m *model) readSizes(c settings, layers, width, heads, positions string) {
 	if m.Family == spec.Llama && c.has("head_dim") {
 		m.HeadSize = c.count("head_dim", 0, graph.HeadSizeMax)
 	} else if m.Width%m.Heads != 0 || m.HeadSize > graph.HeadSizeMax {
-		c.refuse(heads, "it must divide %s into heads of at most %d numbers", width, graph.HeadSizeMax)
+		c.refusef(heads, "it must divide %s into heads of at most %d numbers", width, graph.HeadSizeMax)
 	}
 }
 
@@ -137,7 +137,7 @@ func readActivation(c settings, key, fallback string) int {
 	case "relu":
 		return int(abi.ActivationReLU)
 	default:
-		c.refuse(key, "the supported activations are silu, gelu, gelu_new and relu")
+		c.refusef(key, "the supported activations are silu, gelu, gelu_new and relu")
 		return 0
 	}
 }
@@ -148,10 +148,11 @@ func (m *model) readLlama(c settings) {
 		"max_position_embeddings")
 	m.Inner = c.count("intermediate_size", 0, graph.ColumnsMax)
 	if m.KeyHeads = c.count("num_key_value_heads", m.Heads, m.Heads); m.Heads%m.KeyHeads != 0 {
-		c.refuse("num_key_value_heads", "it must divide num_attention_heads")
+		c.refusef("num_key_value_heads", "it must divide num_attention_heads")
 	}
 	if m.HeadSize%2 != 0 {
-		c.refuse("num_attention_heads", "rotary positions need heads of an even size, not %d", m.HeadSize)
+		c.refusef("num_attention_heads", "rotary positions need heads of an even size, not %d",
+			m.HeadSize)
 	}
 	m.Activation = readActivation(c, "hidden_act", "silu")
 	m.Epsilon = c.number("rms_norm_eps", 1e-6, 0, 1)
@@ -160,11 +161,11 @@ func (m *model) readLlama(c settings) {
 	m.tied = get(c, "tie_word_embeddings", false)
 	m.Rope = readRope(c)
 	if get(c, "use_sliding_window", false) {
-		c.refuse("use_sliding_window", "sliding-window attention is not supported")
+		c.refusef("use_sliding_window", "sliding-window attention is not supported")
 	}
 	for _, kind := range get[[]string](c, "layer_types", nil) {
 		if kind != "full_attention" {
-			c.refuse("layer_types", "only full_attention is supported, not %.40q", kind)
+			c.refusef("layer_types", "only full_attention is supported, not %.40q", kind)
 		}
 	}
 }
@@ -174,8 +175,8 @@ func (m *model) readQwen2(c settings) {
 	m.QKVBias, m.ProjectionBias, m.FeedForwardBias = true, false, false
 }
 
-// readRope reads the rotary embedding. Version 5 of transformers moved rope_theta and the members of
-// rope_scaling into rope_parameters.
+// readRope reads the rotary embedding. Version 5 of transformers moved rope_theta and the members
+// of rope_scaling into rope_parameters.
 func readRope(c settings) spec.Rope {
 	const thetaMax, factorMax = 1e12, 1 << 16
 	p := c.object("rope_parameters")
@@ -200,10 +201,10 @@ func readRope(c settings) spec.Rope {
 		r.Context = float64(p.count("original_max_position_embeddings", 0, math.MaxInt32))
 		r.Low = p.number("low_freq_factor", -1, 0, factorMax)
 		if r.High = p.number("high_freq_factor", -1, 0, factorMax); r.High <= r.Low {
-			p.refuse("high_freq_factor", "it must be greater than low_freq_factor")
+			p.refusef("high_freq_factor", "it must be greater than low_freq_factor")
 		}
 	default:
-		p.refuse(key, "the supported types are default, linear and llama3")
+		p.refusef(key, "the supported types are default, linear and llama3")
 	}
 	return r
 }
@@ -234,7 +235,7 @@ func (m *model) readBERT(c settings) {
 	require(c, "is_decoder", false, "BERT as a decoder")
 }
 
-// readDistilBERT ignores sinusoidal_pos_embds, which only initialises a table that the weights have.
+// readDistilBERT ignores sinusoidal_pos_embds, which only initialises a table of the weights.
 func (m *model) readDistilBERT(c settings) {
 	m.Family, m.layout = spec.BERT, distilBERTLayout()
 	m.readSizes(c, "n_layers", "dim", "n_heads", "max_position_embeddings")
@@ -250,7 +251,7 @@ func (m *model) readLabels(c settings) {
 	require(c, "problem_type", "single_label_classification", "anything but one label for each text")
 	names := get(c, "id2label", map[string]string{"0": "LABEL_0", "1": "LABEL_1"})
 	if len(names) < 2 || len(names) > abi.LabelsMax {
-		c.refuse("id2label", "a classifier needs 2 to %d labels", abi.LabelsMax)
+		c.refusef("id2label", "a classifier needs 2 to %d labels", abi.LabelsMax)
 		return
 	}
 	e := &m.Encoder
@@ -258,7 +259,7 @@ func (m *model) readLabels(c settings) {
 	for i := range len(names) {
 		label := names[strconv.Itoa(i)]
 		if !abi.ValidLabel(label) || slices.Contains(e.Labels, label) {
-			c.refuse("id2label", "class %d needs a printable label of its own", i)
+			c.refusef("id2label", "class %d needs a printable label of its own", i)
 		}
 		e.Labels = append(e.Labels, label)
 	}

@@ -1,7 +1,7 @@
 // Package language imports a language model in the Hugging Face format as a Brain, without a
 // compiler.
 //
-// [Import] reads the model's configuration, tokenizer, chat template and safetensors. It quantises
+// [Import] reads the model's configuration, tokeniser, chat template and safetensors. It quantises
 // the weights, and adds a description of the model to a prebuilt copy of plugins/language. The same
 // files and options give the same Brain on every machine.
 //

@@ -25,7 +25,7 @@ func guest() ([]byte, error) {
 	return io.ReadAll(r)
 }
 
-// code returns the guest with the model's description and tokenizer table, but no manifest.
+// code returns the guest with the model's description and tokeniser table, but no manifest.
 func (m *model) code(table []byte) ([]byte, error) {
 	code, err := guest()
 	if err != nil {
@@ -33,7 +33,7 @@ func (m *model) code(table []byte) ([]byte, error) {
 	}
 	data := spec.Pack(&m.Spec, table)
 	if limit := min(spec.BytesMax, abi.ModuleBytesMax-len(code)); len(data) > limit {
-		return nil, refusef("the tokenizer takes %d bytes, but a module has room for %d", len(data), limit)
+		return nil, refusef("the tokeniser takes %d bytes, but a module has room for %d", len(data), limit)
 	}
 	return wasmdata.Put(code, spec.Mark, data)
 }

@@ -81,7 +81,7 @@ func Import(ctx context.Context, dir string, o Options) (*Brain, error) {
 		return nil, refusef("%w", err)
 	}
 	if v.Size() > m.Vocabulary {
-		return nil, refusef("the tokenizer has %d tokens, but vocab_size in %s is %d", v.Size(),
+		return nil, refusef("the tokeniser has %d tokens, but vocab_size in %s is %d", v.Size(),
 			ConfigFile, m.Vocabulary)
 	}
 	if err := m.readTemplate(ctx, fsys, v, o.Renderer); err != nil {

@@ -2,6 +2,7 @@ package language
 
 import (
 	"bytes"
+	"errors"
 	"math"
 	"os"
 	"path/filepath"
@@ -12,6 +13,8 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/host/runtime"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
+	"github.com/cerberus-host/cerberus/plugins"
 )
 
 // interpreted avoids compiling the guest, which takes longer than these tests.
@@ -95,7 +98,7 @@ func TestMessages(t *testing.T) {
 	}
 }
 
-// TestProvenance checks that a Brain depends on the model's files and origin, but not on their path.
+// TestProvenance checks that a Brain depends on the model's files and origin, not on their path.
 func TestProvenance(t *testing.T) {
 	o := Options{
 		Out: t.TempDir(), Source: "example/Tiny2-1M-Instruct", Licence: "mit",
@@ -109,8 +112,8 @@ func TestProvenance(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if written, _ := os.ReadFile(filepath.Join(o.Out, "tiny2.wasm")); !bytes.Equal(a.Module, written) ||
-		!bytes.Equal(a.Module, b.Module) {
+	written, _ := os.ReadFile(filepath.Join(o.Out, "tiny2.wasm"))
+	if !bytes.Equal(a.Module, written) || !bytes.Equal(a.Module, b.Module) {
 		t.Error("two imports of the same files differ")
 	}
 	for _, want := range []string{o.Source, o.Commit, o.Licence} {
@@ -167,5 +170,30 @@ func TestDefaultName(t *testing.T) {
 		if got := DefaultName(source); got != want {
 			t.Errorf("DefaultName(%q) = %q, want %q", source, got, want)
 		}
+	}
+}
+
+// TestReadLargeModel checks that a built Brain is read up to the size that its manifest pins.
+func TestReadLargeModel(t *testing.T) {
+	slowtest.Heavy(t)
+	b, err := Import(t.Context(), "testdata/bert", Options{Out: t.TempDir()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	b.Manifest.Model.Parts = []abi.Part{{Digest: abi.SumDigest(nil), Bytes: abi.ModelBytesMax}}
+	code, _ := abi.RemoveSection(b.Module, abi.ManifestSection)
+	module, err := abi.AttachManifest(code, b.Manifest)
+	if err != nil {
+		t.Fatal(err)
+	}
+	writeTestFile(t, "", b.ModulePath, string(module))
+	size := b.Manifest.Model.Size()
+	os.Truncate(b.ModelPath, size+1)
+	if _, err := plugins.ReadBrain(b.ModulePath); !errors.Is(err, plugins.ErrSize) {
+		t.Errorf("a model beyond its manifest: error %v", err)
+	}
+	os.Truncate(b.ModelPath, size)
+	if got, err := plugins.ReadBrain(b.ModulePath); err != nil || int64(len(got.Model)) != size {
+		t.Errorf("read %d of %d bytes, error %v", len(got.Model), size, err)
 	}
 }

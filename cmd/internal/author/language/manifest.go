@@ -13,10 +13,11 @@ const (
 	textsTensor = "texts"
 	// outputBound is the largest value that the executor produces.
 	outputBound = 1 << 30
-	// A message may have this many bytes for each token of the context, and at least textBytesMin.
-	// Texts that need more tokens are truncated.
+	// A message may have this many bytes for each token of the context, within the two bounds.
+	// Tokenising textBytesMax bytes takes up to half of the gas that encode may use.
 	textBytesPerToken = 32
 	textBytesMin      = 64 << 10
+	textBytesMax      = 256 << 10
 )
 
 // manifest returns the source manifest, whose tensors still refer to the safetensors.
@@ -27,7 +28,7 @@ func (m *model) manifest(o Options, tensors []abi.Tensor) *abi.Manifest {
 		Task:    m.task, Params: abi.ParamsMasked,
 		Request: []abi.Field{{
 			Name: abi.MessageText, Type: abi.FieldText,
-			MaxBytes: min(max(textBytesPerToken*m.context, textBytesMin), abi.RequestBytesMax),
+			MaxBytes: min(max(textBytesPerToken*m.context, textBytesMin), textBytesMax),
 		}},
 		Inputs: []abi.Input{{
 			Name: abi.InputTokens, Packing: abi.PackTokens, Length: m.context, Bound: m.Vocabulary,
@@ -42,7 +43,8 @@ func (m *model) manifest(o Options, tensors []abi.Tensor) *abi.Manifest {
 	case abi.TaskChat:
 		manifest.Outputs[0].Length = m.Vocabulary
 		manifest.Chat = &abi.Chat{End: m.end, Texts: textsTensor}
-		manifest.Model.Tensors = append(tensors, abi.Tensor{Name: textsTensor, Type: abi.Int8})
+		texts := abi.Tensor{Name: textsTensor, Type: abi.Int8}
+		manifest.Model.Tensors = append(manifest.Model.Tensors, texts)
 	case abi.TaskClassify:
 		manifest.Outputs[0].Length = len(m.Encoder.Labels)
 		manifest.Answer.Labels = m.Encoder.Labels

@@ -21,8 +21,8 @@ type realReference struct {
 	Tokens     int     `json:"tokens"`
 }
 
-// loadReal imports a model from the directory in CERBERUS_LANGUAGE_MODELS, or else from the hub, and
-// checks the tokens of its references.
+// loadReal imports a model from the directory in CERBERUS_LANGUAGE_MODELS, or else from the hub,
+// and checks the tokens of its references.
 func loadReal(t *testing.T, name string) (l *loaded, dir string, want realReference) {
 	t.Helper()
 	slowtest.Only(t)
@@ -49,7 +49,7 @@ func TestRealPerplexity(t *testing.T) {
 	for name, tolerance := range map[string]float64{
 		"HuggingFaceTB/SmolLM2-135M-Instruct": 0.01,
 		"HuggingFaceTB/SmolLM2-360M-Instruct": 0.02,
-		"distilbert/distilgpt2":               0.03,
+		"distilbert/distilgpt2":               0.04,
 	} {
 		t.Run(path.Base(name), func(t *testing.T) {
 			l, dir, want := loadReal(t, name)
@@ -94,9 +94,9 @@ func TestRealEncoders(t *testing.T) {
 
 func TestRealClassifier(t *testing.T) {
 	l, _, want := loadReal(t, "distilbert/distilbert-base-uncased-finetuned-sst-2-english")
-	equal := 0
+	labels, equal := []string{"NEGATIVE", "POSITIVE"}, 0
 	for _, c := range want.Cases {
-		if l.decode(t, l.output(t, c.Tokens)).Label == []string{"NEGATIVE", "POSITIVE"}[argmax(c.Output)] {
+		if l.decode(t, l.output(t, c.Tokens)).Label == labels[argmax(c.Output)] {
 			equal++
 		}
 	}

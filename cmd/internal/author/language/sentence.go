@@ -41,7 +41,7 @@ func (m *model) readSentenceModules(fsys fs.FS) error {
 	}
 	c := readSettings(fsys, "sentence_bert_config.json")
 	m.context = min(m.context, c.count("max_seq_length", m.context, math.MaxInt32))
-	require(c, "do_lower_case", false, "lower-casing outside the tokenizer")
+	require(c, "do_lower_case", false, "lower-casing outside the tokeniser")
 	if c.err() != nil {
 		return c.err()
 	}

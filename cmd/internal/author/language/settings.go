@@ -83,8 +83,8 @@ func (s settings) has(key string) bool {
 	return ok && string(raw) != "null"
 }
 
-// refuse records that the value of key cannot be imported.
-func (s settings) refuse(key, format string, args ...any) {
+// refusef records that the value of key cannot be imported.
+func (s settings) refusef(key, format string, args ...any) {
 	if *s.first != nil {
 		return
 	}
@@ -103,7 +103,7 @@ func get[T any](s settings, key string, fallback T) T {
 	}
 	var v T
 	if err := json.Unmarshal(s.members[key], &v); err != nil {
-		s.refuse(key, "expected %s", map[reflect.Kind]string{
+		s.refusef(key, "expected %s", map[reflect.Kind]string{
 			reflect.Bool: "true or false", reflect.Int: "an integer", reflect.Float64: "a number",
 			reflect.String: "a string", reflect.Slice: "a list of names", reflect.Map: "an object",
 		}[reflect.TypeFor[T]().Kind()])
@@ -115,14 +115,14 @@ func get[T any](s settings, key string, fallback T) T {
 // require refuses any other value of key than want, which is also its default.
 func require[T comparable](s settings, key string, want T, feature string) {
 	if get(s, key, want) != want {
-		s.refuse(key, "%s is not supported", feature)
+		s.refusef(key, "%s is not supported", feature)
 	}
 }
 
 // forbid refuses any value of key.
 func (s settings) forbid(key, feature string) {
 	if s.has(key) {
-		s.refuse(key, "%s is not supported", feature)
+		s.refusef(key, "%s is not supported", feature)
 	}
 }
 
@@ -130,7 +130,7 @@ func (s settings) forbid(key, feature string) {
 func (s settings) count(key string, fallback, limit int) int {
 	n := get(s, key, fallback)
 	if n < 1 || n > limit {
-		s.refuse(key, "expected an integer from 1 to %d", limit)
+		s.refusef(key, "expected an integer from 1 to %d", limit)
 		return 1
 	}
 	return n
@@ -140,7 +140,7 @@ func (s settings) count(key string, fallback, limit int) int {
 func (s settings) number(key string, fallback, low, high float64) float64 {
 	v := get(s, key, fallback)
 	if v < low || v > high {
-		s.refuse(key, "expected a number from %g to %g", low, high)
+		s.refusef(key, "expected a number from %g to %g", low, high)
 		return high
 	}
 	return v
@@ -159,7 +159,7 @@ func (s settings) tokenIDs(key string, vocabulary int) []int {
 	}
 	for _, id := range ids {
 		if id < 0 || id >= vocabulary {
-			s.refuse(key, "the model's tokens are 0 to %d", vocabulary-1)
+			s.refusef(key, "the model's tokens are 0 to %d", vocabulary-1)
 			return nil
 		}
 	}

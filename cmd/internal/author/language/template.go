@@ -114,7 +114,7 @@ func defaultTemplate(c settings) string {
 			return t.Template
 		}
 	}
-	c.refuse(key, "none of the templates is named default")
+	c.refusef(key, "none of the templates is named default")
 	return ""
 }
 

@@ -108,7 +108,8 @@ func TestRenderLimits(t *testing.T) {
 		"memory": {"{{ ('x' * 400000000) | length }}", "1h"},
 		"stack":  {"{% macro f() %}{{ f() }}{% endmacro %}{{ f() }}", "1h"},
 	} {
-		if _, _, err := derive(t, test.template, renderer(t, test.timeout)); !errors.Is(err, errRenderLimit) {
+		_, _, err := derive(t, test.template, renderer(t, test.timeout))
+		if !errors.Is(err, errRenderLimit) {
 			t.Errorf("%s: error %v, want %v", name, err, errRenderLimit)
 		}
 	}

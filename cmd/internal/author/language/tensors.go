@@ -79,7 +79,9 @@ func (l *tensorList) norm(name, module string) {
 }
 
 // linear stacks the matrices of several modules, of which number i has rows[i] rows.
-func (l *tensorList) linear(name, prefix string, modules []string, rows []int, cols int, bias bool) {
+func (l *tensorList) linear(
+	name, prefix string, modules []string, rows []int, cols int, bias bool,
+) {
 	var matrices, biases []string
 	for i, module := range modules {
 		shape := []int{rows[i], cols}
