@@ -23,11 +23,14 @@ func TestLinearMemory(t *testing.T) {
 			if uint64(len(b)) != size || old > 0 && b[old-1] != 0xa5 || b[len(b)-1] != 0 {
 				t.Fatalf("from %d to %d bytes: wrong bytes", old, size)
 			}
+			if size <= snapshotBytesMax && cap(b) > snapshotBytesMax {
+				t.Fatalf("a memory of %d bytes, which may be pooled, has room for %d", size, cap(b))
+			}
 			if cap(b) != room {
 				copies, left, room = copies+1, left+room, cap(b)
 			}
 		}
-		if copies > 9 || left >= 4*doubledBytesMax || uint64(cap(b)) > maximum {
+		if copies > 9 || left >= 4*doubledBytesMax+snapshotBytesMax || uint64(cap(b)) > maximum {
 			t.Errorf("from %d bytes on: %d copies, %d bytes left behind, room for %d", start, copies,
 				left, cap(b))
 		}

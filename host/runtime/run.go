@@ -197,7 +197,9 @@ func (m *Module) begin(ctx context.Context, e *entry, c *call) (*instance, error
 	c.gauge.rebase()
 	c.run = run
 	c.run.Continue(done)
-	if p.pooled && p.snapshot.Load() == nil && i.memory.Size() <= snapshotBytesMax {
+	// The graph of a language Brain is recorded once, so its instance is not worth keeping.
+	once := run.Phase() == abi.PhaseInfer && m.admitted.Manifest.IsLanguage()
+	if p.pooled && !once && p.snapshot.Load() == nil && i.memory.Size() <= snapshotBytesMax {
 		s := i.snapshot(c.gauge.base, done)
 		if p.snapshot.CompareAndSwap(nil, s) {
 			m.runtime.cache.grow(e, int64(len(s.memory)))

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime/debug"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -22,6 +23,9 @@ const (
 	HeaderTimeout            = 10 * time.Second
 	StreamTimeout            = 2 * time.Minute
 )
+
+// collectBytes is how much a request must load to be followed by a garbage collection.
+const collectBytes = 64 << 20
 
 // Limits bounds the streams of a [Server]. A field that is 0 has its default.
 type Limits struct {
@@ -138,6 +142,12 @@ func (s *Server) Load(ctx context.Context, model *Model, first, count int) (int,
 	if n := len(model.Graph.Matrices); first < 0 || count < 1 || count > n-first {
 		return 0, fmt.Errorf("%w: the Brain has %d matrices", ErrCall, n)
 	}
+	defer func(before int64) {
+		// Computing hints leaves garbage that a quiet node would keep for minutes.
+		if s.store.loadedBytes()-before >= collectBytes {
+			debug.FreeOSMemory()
+		}
+	}(s.store.loadedBytes())
 	for i := range count {
 		m, err := s.store.acquire(ctx, model, first+i)
 		if i > 0 && errors.Is(err, ErrMemory) {

@@ -76,6 +76,21 @@ func TestProductsAreExactAndPaid(t *testing.T) {
 	})
 }
 
+func TestLargeBufferIsMappedForOneCall(t *testing.T) {
+	b, account := buffers{quota: newQuota(1, 1)}, abi.Address{1}
+	for _, size := range []int{1 << pooledClassMax, 1<<pooledClassMax + 1} {
+		buffer, err := b.get(t.Context(), account, size)
+		if want(t, err, nil); len(*buffer) != size || b.quota.used() != int64(size) {
+			t.Fatalf("%d bytes got %d, and count as %d", size, len(*buffer), b.quota.used())
+		}
+		(*buffer)[size-1] = 1
+		b.put(account, buffer)
+	}
+	if b.quota.used() != 0 {
+		t.Errorf("%d bytes are still counted", b.quota.used())
+	}
+}
+
 func TestHintCanBeOmitted(t *testing.T) {
 	bubble(t, Limits{}, func(t *testing.T, _ *world, s *Server) {
 		p, h := dial(t, s), header(1, 0, 0)
