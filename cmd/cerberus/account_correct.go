@@ -100,7 +100,7 @@ func correction(r *cerberusv1.Receipt, note string) (*cerberusv1.CorrectUnitsReq
 	refuse := func(why string) (*cerberusv1.CorrectUnitsRequest, error) {
 		return nil, fmt.Errorf("%w: receipt %d %s", client.ErrRefused, r.GetNumber(), why)
 	}
-	if r.GetKind() != cerberusv1.ReceiptKind_RECEIPT_KIND_TASK {
+	if !billing.IsWork(r) {
 		return refuse("is not a payment for an answer; ask the recipient to send the units back")
 	}
 	sums := make(map[string]billing.Quantity)

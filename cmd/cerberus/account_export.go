@@ -203,13 +203,13 @@ type total struct {
 
 func (t *total) add(b *billing.Question) error {
 	t.Questions++
-	if b.State == "done" {
+	if b.State == "done" || b.State == billing.StateCalls {
 		t.Done++
 	}
 	if b.Proof == "accepted" {
 		t.Proven++
 	}
-	if b.Reason != "" {
+	if b.Reason != "" && b.State != billing.StateCalls {
 		t.Refunded++
 	}
 	if t.Work += b.Work; t.Work < b.Work {

@@ -131,7 +131,10 @@ func newReceiptView(r *cerberusv1.Receipt) *receiptView {
 		refund: r.GetRefund(),
 	}
 	if r.GetKind() == cerberusv1.ReceiptKind_RECEIPT_KIND_TASK {
-		v.Task, v.Module = fmt.Sprintf("%x", r.GetTask()), digestText(r.GetModuleDigest())
+		v.Task = fmt.Sprintf("%x", r.GetTask())
+	}
+	if billing.IsWork(r) {
+		v.Module = digestText(r.GetModuleDigest())
 	}
 	return v
 }
@@ -172,8 +175,12 @@ func (g *globals) printReceipt(v *receiptView) error {
 	if v.Proven {
 		state += ", proof accepted"
 	}
+	refund := [2]string{"refund", client.RefundText(v.refund)}
+	if v.Kind == "calls" {
+		state, refund[0] = "served, without a proof", "unpaid"
+	}
 	lines := [][2]string{{"ended", v.Ended}}
-	if v.Kind == "task" {
+	if v.Module != "" {
 		lines = append(lines, [][2]string{
 			{"task", v.Task},
 			{"state", state},
@@ -188,7 +195,7 @@ func (g *globals) printReceipt(v *receiptView) error {
 		{"paid", v.Payee},
 		{"owner", v.Owner},
 		{"units", v.amountText()},
-		{"refund", client.RefundText(v.refund)},
+		refund,
 		{"note", v.Note},
 	}...)
 	if v.Erased {

@@ -66,8 +66,10 @@ func (g *globals) agree(
 		}
 		p.MaxPrice = brain.Price()
 	}
-	if err := g.noticeBonds(ctx, o, brain.Price()); err != nil {
-		return nil, err
+	if !brain.Manifest().IsLanguage() { // vouchers need no bond
+		if err := g.noticeBonds(ctx, o, brain.Price()); err != nil {
+			return nil, err
+		}
 	}
 	return brain.Paying(p)
 }
@@ -83,7 +85,7 @@ func allowed(ctx context.Context, o *opened, p *client.Payment) error {
 	case 0:
 		return nil
 	case 1:
-		*p = found[0]
+		p.MaxPrice, p.Payer = found[0].MaxPrice, found[0].Payer
 		return nil
 	}
 	return usagef("you have allowances from several accounts; choose one with --payer")

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 	"github.com/cerberus-host/cerberus/proofs/typed"
@@ -73,10 +74,18 @@ func (g *globals) noticeBonds(ctx context.Context, o *opened, price string) erro
 	return nil
 }
 
+// takesVouchers reports whether a Brain's active version is paid with vouchers, which need no bond.
+func takesVouchers(b *cerberusv1.Brain) bool {
+	return slices.ContainsFunc(b.GetVersions(), func(v *cerberusv1.ModuleVersion) bool {
+		return v.GetState() == cerberusv1.ModuleState_MODULE_STATE_ACTIVE &&
+			v.GetParams() == abi.ParamsMasked
+	})
+}
+
 // checkBonds looks for Brains whose price no node's bond covers.
 func checkBonds(n *cerberusv1.GetNetworkResponse, brains []*cerberusv1.Brain) error {
 	for _, b := range brains {
-		if b.GetPrice() == "" {
+		if b.GetPrice() == "" || takesVouchers(b) {
 			continue
 		}
 		why, err := uncovered(n, b.GetPrice())

@@ -118,6 +118,9 @@ const priceLong = `Price sets the price of one run of the Brain with the number 
 free. Only the owner or an admin may set it. The owner is the licence holder or,
 in a cluster without licences, the author.
 
+For a language Brain it is the price of a block of 64 tokens, paid without a
+proof.
+
 Questions that were already asked keep their price. Retiring a Brain clears its
 price.`
 

@@ -92,3 +92,40 @@ func TestNoStatement(t *testing.T) {
 		t.Errorf("%+v, %v after %d looks", s, err, c.looks)
 	}
 }
+
+func TestCalls(t *testing.T) {
+	payer, operator, owner := abi.Address{1}, abi.Address{2}, abi.Address{3}
+	r := &cerberusv1.Receipt{
+		Kind: cerberusv1.ReceiptKind_RECEIPT_KIND_CALLS, Brain: 7, Task: make([]byte, 32), Work: 5,
+		Refund: cerberusv1.RefundReason_REFUND_REASON_NOT_COVERED, Node: []byte{9}, Payer: payer[:],
+		Payee: operator[:], Owner: owner[:], Amount: "1", ToMiner: "0.8", ToOwner: "0.1", ToFund: "0.1",
+	}
+	for who, want := range map[abi.Address]string{
+		payer:    "-1 calls to Brain 7, not fully covered",
+		operator: "0.8 calls served for Brain 7 on node 0x09, not fully covered",
+		owner:    "0.1 your part as owner of Brain 7, not fully covered",
+	} {
+		micro, err := effect(r, who)
+		if m := newMoved(r, micro, who); err != nil || m.Amount+" "+m.What != want {
+			t.Errorf("got %s %s, %v, want %s", m.Amount, m.What, err, want)
+		}
+	}
+	e := Export{
+		Name: func(address string) string { return address },
+		Receipts: func(
+			_ context.Context, _ *cerberusv1.ListReceiptsRequest, each func(*cerberusv1.Receipt) error,
+		) (uint64, error) {
+			return 0, each(r)
+		},
+	}
+	var q Question
+	err := e.Each(t.Context(), &cerberusv1.ListReceiptsRequest{}, time.Time{}, time.Time{},
+		func(row *Question) error {
+			q = *row
+			return nil
+		})
+	if err != nil || q.State != StateCalls || q.Reason != "not_covered" || q.Proof != "none" ||
+		q.Task != "" || q.Work != 5 || q.Price != "1" {
+		t.Errorf("the export has %+v, %v", q, err)
+	}
+}

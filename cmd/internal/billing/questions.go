@@ -10,7 +10,11 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// Question is a question that ended, as a row. The order of its members is that of the columns.
+// StateCalls is the state of a row for the calls of a session.
+const StateCalls = "calls"
+
+// Question is a question or a session of calls that ended, as a row. The order of its members is
+// that of the columns.
 type Question struct {
 	Ended   string `json:"ended"`
 	Receipt uint64 `json:"receipt"`
@@ -21,7 +25,8 @@ type Question struct {
 	Payer   string `json:"payer"`
 	Node    string `json:"node"`
 	Region  string `json:"region"`
-	// State is done, failed or cancelled; Reason why the payer has the price back.
+	// State is done, failed, cancelled or calls. Reason is why the payer has the price back, or
+	// not_covered for calls that were not paid in full.
 	State  string `json:"state"`
 	Reason string `json:"reason"`
 	// Proof is "accepted" or "none".
@@ -94,7 +99,7 @@ func (e *Export) Each(
 ) error {
 	req.FromMs, req.UntilMs = from.UnixMilli(), until.UnixMilli()
 	_, err := e.Receipts(ctx, req, func(r *cerberusv1.Receipt) error {
-		if r.GetKind() != cerberusv1.ReceiptKind_RECEIPT_KIND_TASK {
+		if !IsWork(r) {
 			return nil
 		}
 		return take(e.question(r))
@@ -126,9 +131,12 @@ func (e *Export) question(r *cerberusv1.Receipt) *Question {
 	if b.Brain == "" { // it is retired
 		b.Brain, b.Version = fmt.Sprint(r.GetBrain()), module
 	}
-	if r.GetDone() {
+	switch {
+	case IsCalls(r):
+		b.State, b.Task = StateCalls, ""
+	case r.GetDone():
 		b.State = "done"
-	} else if r.GetRefund() == cerberusv1.RefundReason_REFUND_REASON_CANCELLED {
+	case r.GetRefund() == cerberusv1.RefundReason_REFUND_REASON_CANCELLED:
 		b.State = "cancelled"
 	}
 	if r.GetProven() {

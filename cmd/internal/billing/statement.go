@@ -1,6 +1,7 @@
 package billing
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -78,7 +79,7 @@ type Moved struct {
 	// What tells it in words.
 	What string `json:"what"`
 	Task string `json:"task,omitempty"`
-	// Reason is why a price came back.
+	// Reason is why a price came back, or not_covered for calls that were not paid in full.
 	Reason string `json:"refund,omitempty"`
 	Note   string `json:"note,omitempty"`
 	// Amount is below zero for what the account spent, Balance what it had then.
@@ -104,7 +105,7 @@ func (s *Statement) take(r *cerberusv1.Receipt) error {
 		s.after += micro
 	default:
 		s.within += micro
-		if micro != 0 || r.GetRefund() != 0 || r.GetKind() != cerberusv1.ReceiptKind_RECEIPT_KIND_TASK {
+		if micro != 0 || r.GetRefund() != 0 || !IsWork(r) {
 			s.Rows = append(s.Rows, newMoved(r, micro, s.who))
 		}
 	}
@@ -124,7 +125,7 @@ func effect(r *cerberusv1.Receipt, who abi.Address) (int64, error) {
 		sum += sign * int64(a)
 	}
 	switch r.GetKind() {
-	case cerberusv1.ReceiptKind_RECEIPT_KIND_TASK:
+	case cerberusv1.ReceiptKind_RECEIPT_KIND_TASK, cerberusv1.ReceiptKind_RECEIPT_KIND_CALLS:
 		add(r.GetPayer(), r.GetAmount(), -1)
 		add(r.GetPayee(), r.GetToMiner(), 1)
 		add(r.GetOwner(), r.GetToOwner(), 1)
@@ -210,7 +211,16 @@ func movedText(r *cerberusv1.Receipt, who abi.Address) string {
 	spent := string(r.GetPayer()) == string(who[:])
 	switch r.GetKind() {
 	case cerberusv1.ReceiptKind_RECEIPT_KIND_TASK:
-		return questionText(r, spent, who)
+		if r.GetRefund() != cerberusv1.RefundReason_REFUND_REASON_UNSPECIFIED {
+			return fmt.Sprintf("question to Brain %d, price given back: %s", r.GetBrain(),
+				client.RefundText(r.GetRefund()))
+		}
+		return workText(r, who, "question to", "answer of")
+	case cerberusv1.ReceiptKind_RECEIPT_KIND_CALLS:
+		if r.GetRefund() == cerberusv1.RefundReason_REFUND_REASON_NOT_COVERED {
+			return callsText(r, who) + ", not fully covered"
+		}
+		return callsText(r, who)
 	case cerberusv1.ReceiptKind_RECEIPT_KIND_ISSUE:
 		return "given by an admin"
 	case cerberusv1.ReceiptKind_RECEIPT_KIND_SEND:
@@ -233,21 +243,25 @@ func movedText(r *cerberusv1.Receipt, who abi.Address) string {
 	}
 }
 
-// questionText tells what a question was to an account.
-func questionText(r *cerberusv1.Receipt, spent bool, who abi.Address) string {
-	about := fmt.Sprintf("Brain %d", r.GetBrain())
-	if r.GetRefund() != cerberusv1.RefundReason_REFUND_REASON_UNSPECIFIED {
-		return "question to " + about + ", price given back: " + client.RefundText(r.GetRefund())
-	}
+// callsText describes calls from the side of an account, which may be a client that did not pay.
+func callsText(r *cerberusv1.Receipt, who abi.Address) string {
+	return cmp.Or(workText(r, who, "calls to", "calls served for"),
+		fmt.Sprintf("calls to Brain %d", r.GetBrain()))
+}
+
+// workText lists the roles of an account in a receipt of work. paid and served precede the Brain in
+// the texts of the payer and the payee.
+func workText(r *cerberusv1.Receipt, who abi.Address, paid, served string) string {
+	about := fmt.Sprintf(" Brain %d", r.GetBrain())
 	var parts []string
-	if spent {
-		parts = append(parts, "question to "+about)
+	if string(r.GetPayer()) == string(who[:]) {
+		parts = append(parts, paid+about)
 	}
 	if string(r.GetPayee()) == string(who[:]) {
-		parts = append(parts, "answer of "+about+" on node "+AddressText(r.GetNode()))
+		parts = append(parts, served+about+" on node "+AddressText(r.GetNode()))
 	}
 	if string(r.GetOwner()) == string(who[:]) {
-		parts = append(parts, "your part as owner of "+about)
+		parts = append(parts, "your part as owner of"+about)
 	}
 	return strings.Join(parts, "; ")
 }

@@ -35,6 +35,16 @@ func RefundWord(r cerberusv1.RefundReason) string {
 	return strings.ToLower(strings.TrimPrefix(r.String(), "REFUND_REASON_"))
 }
 
+// IsWork reports whether a receipt books the work of a Brain: a task, or the calls of a session.
+func IsWork(r *cerberusv1.Receipt) bool {
+	return r.GetKind() == cerberusv1.ReceiptKind_RECEIPT_KIND_TASK || IsCalls(r)
+}
+
+// IsCalls reports whether a receipt books the calls of a session.
+func IsCalls(r *cerberusv1.Receipt) bool {
+	return r.GetKind() == cerberusv1.ReceiptKind_RECEIPT_KIND_CALLS
+}
+
 // KindWord is what a receipt is of.
 func KindWord(k cerberusv1.ReceiptKind) string {
 	return strings.ToLower(strings.TrimPrefix(k.String(), "RECEIPT_KIND_"))

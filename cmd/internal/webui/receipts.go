@@ -219,7 +219,7 @@ func (s *Server) month(
 		if seen++; seen > receiptsMax {
 			return errEnough
 		}
-		if r.GetKind() != cerberusv1.ReceiptKind_RECEIPT_KIND_TASK {
+		if !billing.IsWork(r) {
 			return nil
 		}
 		if sums[r.GetBrain()] == nil {
@@ -243,7 +243,7 @@ func (s *Server) month(
 	return out, nil
 }
 
-// add adds the receipt of a question.
+// add adds the receipt of a question, or of a session of calls, which counts as one question.
 func (b *brainSum) add(r *cerberusv1.Receipt, who abi.Address) error {
 	if string(r.GetClient()) == string(who[:]) {
 		b.Asked++
@@ -270,6 +270,20 @@ func (b *brainSum) add(r *cerberusv1.Receipt, who abi.Address) error {
 	return nil
 }
 
+// callsKey returns the key of the words for a receipt of calls.
+func callsKey(r *cerberusv1.Receipt, who abi.Address) string {
+	switch self := string(who[:]); {
+	case r.GetRefund() == cerberusv1.RefundReason_REFUND_REASON_NOT_COVERED:
+		return "receipts.uncovered"
+	case string(r.GetPayer()) == self:
+		return "receipts.called"
+	case string(r.GetPayee()) == self:
+		return "receipts.served"
+	default:
+		return "receipts.owned"
+	}
+}
+
 // moved says what a movement of units was.
 func (s *Server) moved(lang string, m billing.Moved) string {
 	r, who := m.Booked, s.units.Address()
@@ -293,6 +307,8 @@ func (s *Server) moved(lang string, m billing.Moved) string {
 		default:
 			return say("receipts.owned", r.GetBrain())
 		}
+	case cerberusv1.ReceiptKind_RECEIPT_KIND_CALLS:
+		return say(callsKey(r, who), r.GetBrain())
 	case cerberusv1.ReceiptKind_RECEIPT_KIND_ISSUE:
 		return say("receipts.issued")
 	case cerberusv1.ReceiptKind_RECEIPT_KIND_SEND:
