@@ -80,3 +80,9 @@ func (n *Node) SealReceipts(ctx context.Context) (sealed uint64, err error) {
 	})
 	return sealed, err
 }
+
+// Spend deducts the work of a call from a session, as a service that takes vouchers does.
+func (n *Node) Spend(ctx context.Context, token []byte, work uint64) error {
+	_, err := n.vouchers.Spend(ctx, token, work)
+	return err
+}

@@ -4,6 +4,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/internal/language"
+	"github.com/cerberus-host/cerberus/host/internal/voucher"
 	"github.com/cerberus-host/cerberus/internal/language/graph"
 	"github.com/cerberus-host/cerberus/internal/language/mask"
 	"github.com/cerberus-host/cerberus/internal/language/talk"
@@ -31,5 +32,8 @@ func languageLimits() []limit {
 		{"buffers of one account's calls, likewise", bytesOf(language.BufferBytesPerAccountMax)},
 		{"time until the first call of a stream", language.HeaderTimeout},
 		{"idle time of a stream, and duration of each step of a call", language.StreamTimeout},
+		{"sessions of a node; half as many for addresses without a role", voucher.SessionsMax},
+		{"sessions of one payer at a node", voucher.AccountSessionsMax},
+		{"duration of a session", voucher.Lifetime},
 	}
 }

@@ -115,6 +115,7 @@ func TestValidateNamesTheSetting(t *testing.T) {
 		{"task_timeout", "25h"},
 		{"stop_timeout", "-1s"},
 		{"min_price", "0.50"},
+		{"credit", "-1"},
 		{"account", "0x12"},
 		{"task_retention", "1s"},
 		{"disk_floor_bytes", "0"},

@@ -141,3 +141,20 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+// TestKindsLimitFlags checks that no receipt of calls can claim a proof or a refund.
+func TestKindsLimitFlags(t *testing.T) {
+	for r, valid := range map[receipt.Receipt]bool{
+		{Kind: receipt.Calls}:                             true,
+		{Kind: receipt.Calls, Refund: receipt.NotCovered}: true,
+		{Kind: receipt.Calls, Proven: true}:               false,
+		{Kind: receipt.Calls, Done: true}:                 false,
+		{Kind: receipt.Calls, Refund: receipt.RunFailed}:  false,
+		{Kind: receipt.Task, Refund: receipt.NotCovered}:  false,
+		{Kind: receipt.Calls + 1}:                         false,
+	} {
+		if _, err := receipt.Parse(r.Append(nil)); (err == nil) != valid {
+			t.Errorf("kind %d, refund %d, done %t, proven %t: %v", r.Kind, r.Refund, r.Done, r.Proven, err)
+		}
+	}
+}

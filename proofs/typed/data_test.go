@@ -59,7 +59,7 @@ func readAgain(t testing.TB, d *typed.Data) *typed.Data {
 
 func TestVectors(t *testing.T) {
 	list := vectors(t)
-	if len(list) != 9 {
+	if len(list) != 10 {
 		t.Fatalf("%d vectors", len(list))
 	}
 	for _, v := range list {

@@ -47,6 +47,9 @@ func (v *View) WhyUnpaid(node abi.Address) error {
 	t := &Task{}
 	t.Charge.PaidOn = v.s.network.terms.PaidOn
 	for id := range v.s.network.prices {
+		if active, _ := v.s.brains[id].Active(); active.IsLanguage() {
+			continue // it takes no tasks
+		}
 		if price := v.s.priceOf(id); t.Charge.Price == 0 || price < t.Charge.Price {
 			t.Charge.Price = price
 		}

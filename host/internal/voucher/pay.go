@@ -17,9 +17,9 @@ import (
 )
 
 const (
-	// accountSessionsMax bounds the sessions of one payer, and sessionsMax those of all.
-	accountSessionsMax = 32
-	sessionsMax        = 4096
+	// AccountSessionsMax bounds the sessions of one payer, and SessionsMax those of all.
+	AccountSessionsMax = 32
+	SessionsMax        = 4096
 	// sessionCountMin and sessionCountMax bound the highest count that a session is promised.
 	sessionCountMin = 4
 	sessionCountMax = 1 << 16
@@ -156,7 +156,7 @@ func (b *Book) newSession(view *state.View, v *voucher, now time.Time) (*session
 // payer's credit. b.mu must be held.
 func (b *Book) grant(view *state.View, v *voucher) (uint64, error) {
 	// In an open cluster addresses cost nothing, so those without a role get half of the table.
-	if n := len(b.sessions); n >= sessionsMax || (n >= sessionsMax/2 && view.Roles(v.client) == 0) {
+	if n := len(b.sessions); n >= SessionsMax || (n >= SessionsMax/2 && view.Roles(v.client) == 0) {
 		return 0, api.Refuse(api.Busy, "", "%d sessions are open", n)
 	}
 	credit, ok := order.Times(creditShare*sessionCountMin, v.price())
@@ -172,7 +172,7 @@ func (b *Book) grant(view *state.View, v *voucher) (uint64, error) {
 		}
 	}
 	switch {
-	case open >= accountSessionsMax:
+	case open >= AccountSessionsMax:
 		return 0, api.Refuse(api.SessionLimit, "", "%s has %d sessions at this node", v.Payer, open)
 	case v.price() == 0:
 		return sessionCountMax, nil

@@ -79,7 +79,7 @@ func (r *run) setUp(founders []*member) bool {
 	for _, kind := range []raftlogv1.BlobKind{
 		raftlogv1.BlobKind_BLOB_KIND_MODULE, raftlogv1.BlobKind_BLOB_KIND_PROGRAM,
 		raftlogv1.BlobKind_BLOB_KIND_PLAN, raftlogv1.BlobKind_BLOB_KIND_SETUP,
-		raftlogv1.BlobKind_BLOB_KIND_CIPHERTEXT,
+		raftlogv1.BlobKind_BLOB_KIND_CIPHERTEXT, raftlogv1.BlobKind_BLOB_KIND_MODEL,
 	} {
 		if !must(r, admin, &raftlogv1.CommitBlob{
 			Digest: blobOf(kind), SizeBytes: 1, Kind: kind, Owner: admin[:],

@@ -48,13 +48,17 @@ func (r *run) meet(name string) *person {
 // command makes a command as its signer would: once the cluster knows signatures, with them.
 func command[B state.Body](r *run, signer abi.Address, body B) (*raftlogv1.Command, error) {
 	request := r.request(signer)
-	if _, act := any(body).(*raftlogv1.Act); act {
+	voucher, redeems := any(body).(*raftlogv1.Redeem)
+	if _, act := any(body).(*raftlogv1.Act); act || redeems {
 		request.Nonce = append(request.Nonce, make([]byte, state.NonceBytesMax-len(request.Nonce))...)
 	}
 	r.mu.Lock()
 	signs, who := r.signs, r.people[signer]
+	if redeems {
+		signVoucher(voucher, request, r.people[abi.Address(voucher.GetClient())])
+	}
 	r.mu.Unlock()
-	if !signs {
+	if !signs || redeems {
 		return state.NewCommand(request, body)
 	}
 	return state.NewSignedCommand(request, clusterID, who.sign, body)

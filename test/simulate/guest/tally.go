@@ -22,6 +22,8 @@ type tally struct {
 	// orders are the tasks with a price, moves the receipts that there must be beside those of tasks.
 	orders map[abi.TaskID]order
 	moves  int
+	// vouchers are the redeemed ones, by the number of their receipt.
+	vouchers map[uint64]order
 	// counted are the tasks that need no receipt any more: those that have one, and those that ended
 	// below the level that has receipts. Some of unsure ended in the entry that raised it.
 	counted, unsure map[abi.TaskID]bool
@@ -36,7 +38,7 @@ type order struct {
 
 func newTally() *tally {
 	return &tally{
-		worth: map[abi.Address]int64{}, orders: map[abi.TaskID]order{},
+		worth: map[abi.Address]int64{}, orders: map[abi.TaskID]order{}, vouchers: map[uint64]order{},
 		counted: map[abi.TaskID]bool{}, unsure: map[abi.TaskID]bool{},
 	}
 }
@@ -83,6 +85,14 @@ func (t *tally) visit(cmd *raftlogv1.Command, resp state.Response) error {
 			}
 			t.orders[abi.TaskID(m.GetTaskId())] = order{abi.Address(payer), t.price}
 		}
+	case raftlogv1.CommandType_COMMAND_TYPE_REDEEM:
+		m := &raftlogv1.Redeem{}
+		if err := proto.Unmarshal(cmd.GetBody(), m); err != nil {
+			return err
+		}
+		number, _ := resp.Receipt()
+		t.vouchers[number] = order{abi.Address(m.GetPayer()), (m.GetUsed() >> 32) * blockPrice}
+		t.moves++
 	case raftlogv1.CommandType_COMMAND_TYPE_ACT:
 		m := &raftlogv1.Act{}
 		if err := proto.Unmarshal(cmd.GetBody(), m); err != nil {
@@ -99,7 +109,9 @@ func (t *tally) act(by []byte, m *raftlogv1.Act) {
 	case *raftlogv1.Act_Send:
 		t.move(by, what.Send.GetTo(), what.Send.GetAmount())
 	case *raftlogv1.Act_SetPrice:
-		t.price = what.SetPrice.GetPrice()
+		if what.SetPrice.GetBrain() != languageBrain {
+			t.price = what.SetPrice.GetPrice()
+		}
 	case *raftlogv1.Act_MintBrain:
 		if what.MintBrain.GetRoute() == raftlogv1.MintRoute_MINT_ROUTE_BURN {
 			t.move(by, nil, (1000+200*t.burnt)*unit)
@@ -158,6 +170,10 @@ func (t *tally) compare(v *state.View) error {
 			t.worth[e.People.Payee] += int64(e.ToValidators)
 			validators -= int64(e.ToValidators)
 			t.moves++
+		case receipt.Calls:
+			if err := t.countCalls(uint64(i), e); err != nil {
+				return fmt.Errorf("receipt %d: %w", i, err)
+			}
 		case receipt.Task:
 			tasks++
 			if err := t.checkReceipt(v, e); err != nil {

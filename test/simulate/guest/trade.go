@@ -41,7 +41,7 @@ func (r *run) openBooks() {
 			terms = p.Terms
 		}
 	}
-	if !must(r, admin, &raftlogv1.SetNetwork{Terms: &raftlogv1.Terms{
+	if !r.registerLanguage() || !must(r, admin, &raftlogv1.SetNetwork{Terms: &raftlogv1.Terms{
 		PaidOn: raftlogv1.PaidOn(terms.PaidOn), MinerShare: terms.Miner,
 		ValidatorShare: terms.Validators, OwnerShare: terms.Owner, FundShare: terms.Fund,
 		BondPrices: terms.BondPrices, Licences: terms.Licences, Transfers: terms.Transfers,
@@ -53,7 +53,8 @@ func (r *run) openBooks() {
 			return
 		}
 	}
-	if !must(r, admin, priceOf(runPrice)) {
+	if !must(r, admin, priceOf(1, runPrice)) ||
+		!must(r, admin, priceOf(languageBrain, blockPrice)) {
 		return
 	}
 	close(r.trades)
@@ -67,9 +68,9 @@ func (r *run) issue(to abi.Address, amount uint64) bool {
 	return must(r, admin, &raftlogv1.IssueUnits{To: to[:], Amount: amount, Note: "to begin with"})
 }
 
-func priceOf(amount uint64) *raftlogv1.Act {
+func priceOf(brain uint32, amount uint64) *raftlogv1.Act {
 	return &raftlogv1.Act{What: &raftlogv1.Act_SetPrice{
-		SetPrice: &raftlogv1.SetPrice{Brain: 1, Price: amount},
+		SetPrice: &raftlogv1.SetPrice{Brain: brain, Price: amount},
 	}}
 }
 
@@ -108,7 +109,7 @@ func (r *run) trade(client int) {
 	for pause(r.busy, r.rand.Between(0, tradePause)) {
 		var act *raftlogv1.Act
 		done, signer := "units sent", self
-		switch r.rand.IntN(7) {
+		switch r.rand.IntN(9) {
 		case 0, 1:
 			act = &raftlogv1.Act{What: &raftlogv1.Act_Send{Send: &raftlogv1.Send{
 				To: other[:], Amount: 1 + uint64(r.rand.IntN(clientUnits/2)), Note: "here you are",
@@ -132,7 +133,10 @@ func (r *run) trade(client int) {
 			}}}
 		case 5:
 			done, signer = "prices", admin
-			act = priceOf(runPrice + 100*uint64(r.rand.IntN((priceMax-runPrice)/100)))
+			act = priceOf(1, runPrice+100*uint64(r.rand.IntN((priceMax-runPrice)/100)))
+		case 6, 7:
+			r.redeem(self, other)
+			continue
 		default:
 			r.correct()
 			continue
