@@ -62,6 +62,12 @@
 // A [Library] stays at the texts that it was opened with. Nodes answer questions about replaced
 // texts for seven days. Open it again when the texts have changed or one of its nodes is gone.
 //
+// # Language models
+//
+// [Brain.Language] prepares a language Brain, and [Chat.Reply] answers a conversation. Nodes
+// multiply masked vectors and the client checks every product, so these Brains need no setup and
+// have no tasks or attestations. They need HTTP/2, and in a browser run only locally.
+//
 // # Errors
 //
 // Check the context first: an interrupted call can also return [ErrUnreachable] or [ErrRefused].

@@ -26,6 +26,10 @@ import "context"
 //
 // "wait for the node" comes whenever it does not answer or is not ready. Detail says why.
 //
+// A language Brain has "enrol" or "fetch model" at first use, where Done counts bytes, and "load the
+// model on the nodes". An answer has "encode" and "read prompt", where Done counts slots, and then
+// "answer" for each token of a strict answer, or "pad answer" for each slot after the text has ended.
+//
 // A question to a library has "fetch the PARTS of library NAME", where Done counts bytes, and
 // "check the nodes" at first, then "search" and "read passages".
 type Event struct {
