@@ -60,7 +60,8 @@ func (avx2) accumulate(sums []uint64, sumStride int, w []uint64, wStride int, c 
 
 func (avx2) dot(sums []int32, block []byte, x []int16, stride, cols int, scratch []int16) {
 	vectors := len(sums) / blockRows
-	_, _, _ = block[(blockRows-1)*stride+cols-1], x[(vectors-1)*stride+cols-1], scratch[4*cols-1]
+	_, _ = block[(blockRows-1)*stride+cols-1], x[(vectors-1)*stride+cols-1]
+	_ = scratch[4*cols-1]
 	if vectors == 2 {
 		avx2DotPair(sums, block, x, stride, cols)
 		return

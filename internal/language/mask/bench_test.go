@@ -16,7 +16,10 @@ var smolLM2 = []struct {
 	Shape
 	count int
 }{
-	{Shape{960, 576}, 30}, {Shape{576, 576}, 30}, {Shape{3072, 576}, 30}, {Shape{576, 1536}, 30},
+	{Shape{960, 576}, 30},
+	{Shape{576, 576}, 30},
+	{Shape{3072, 576}, 30},
+	{Shape{576, 1536}, 30},
 	{Shape{49152, 576}, 1},
 }
 

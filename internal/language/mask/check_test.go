@@ -11,7 +11,7 @@ import (
 
 // tamperPrepare runs a Prepare whose answer is changed, and returns its error. If that is not nil,
 // nothing may have been decrypted.
-func (p *pair) tamperPrepare(tb *testing.T, change func(result, hint []byte)) error {
+func (p *pair) tamperPrepare(tb testing.TB, change func(result, hint []byte)) error {
 	tb.Helper()
 	p.Clear()
 	products := make([]uint32, Batch*p.shape.Rows)
@@ -28,7 +28,7 @@ func (p *pair) tamperPrepare(tb *testing.T, change func(result, hint []byte)) er
 
 // tamperMultiply runs a Multiply whose response is changed, and returns its error. If that is not
 // nil, the output must be untouched.
-func (p *pair) tamperMultiply(tb *testing.T, vectors int, change func(response []byte)) error {
+func (p *pair) tamperMultiply(tb testing.TB, vectors int, change func(response []byte)) error {
 	tb.Helper()
 	p.fill(tb, vectors)
 	y := slices.Repeat([]int32{t}, vectors*p.shape.Rows)
@@ -42,7 +42,7 @@ func (p *pair) tamperMultiply(tb *testing.T, vectors int, change func(response [
 	return err
 }
 
-func expectCheck(tb *testing.T, err error, what ...any) {
+func expectCheck(tb testing.TB, err error, what ...any) {
 	tb.Helper()
 	if !errors.Is(err, ErrCheck) {
 		tb.Errorf("%v: %v, want ErrCheck", what, err)
@@ -115,7 +115,7 @@ func TestEveryChangedNumberIsCaught(tb *testing.T) {
 // Every number that a matrix of zeros answers is 0, and has a second form that fits the field.
 func TestModulusForZeroIsCaught(tb *testing.T) {
 	s := Shape{70, 40}
-	eachPath(tb, func(tb *testing.T, e *engine) {
+	eachPath(tb, func(tb testing.TB, e *engine) {
 		p := newPairOn(e, s, make([]byte, s.Rows*s.Cols))
 		for _, at := range []int{0, 1, 2, 3, 4, 69} {
 			expectCheck(tb, p.tamperPrepare(tb, func(result, _ []byte) {

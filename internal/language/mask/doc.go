@@ -5,7 +5,7 @@
 // smaller, and keeps a [Stock] of one-time masks. There are two stateless calls:
 //
 //   - Prepare: the client encrypts [Batch] random masks r under Ring-LWE, and the node multiplies
-//     them by the matrix W under encryption. The client checks the answer, decrypts it and keeps Wr.
+//     them by the matrix W under encryption. The client checks and decrypts Wr, and keeps it.
 //   - Multiply: the client sends x+r, and the node returns W(x+r). The client checks the answer and
 //     subtracts Wr.
 //

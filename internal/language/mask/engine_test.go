@@ -72,7 +72,7 @@ func TestScalarArithmetic(tb *testing.T) {
 }
 
 func TestPacking(tb *testing.T) {
-	eachPath(tb, func(tb *testing.T, e *engine) {
+	eachPath(tb, func(tb testing.TB, e *engine) {
 		residues := extremes(Batch, seeded(15))
 		want := append(must(rns.AppendPacked(nil, residues, q)), "untouched"...)
 		got := append(make([]byte, wideBytes(Batch)), "untouched"...)
@@ -94,7 +94,7 @@ func TestPacking(tb *testing.T) {
 }
 
 func TestAddNoise(tb *testing.T) {
-	eachPath(tb, func(tb *testing.T, e *engine) {
+	eachPath(tb, func(tb testing.TB, e *engine) {
 		rng := seeded(16)
 		x, coins := extremes(degree, rng), extremes(degree, rng)
 		got := slices.Clone(x)
@@ -110,7 +110,7 @@ func TestAddNoise(tb *testing.T) {
 // A polynomial in Z has the same value in each run of Batch positions of the ring's transform.
 func TestTransforms(tb *testing.T) {
 	table := must(rns.NewTable(must(rns.NewModulus(q)), logDegree))
-	eachPath(tb, func(tb *testing.T, e *engine) {
+	eachPath(tb, func(tb testing.TB, e *engine) {
 		for points := 1; points <= tileSize; points *= 2 {
 			x := extremes(points*Batch, seeded(points))
 			values := loaded(e, x)
@@ -136,7 +136,7 @@ func TestTransforms(tb *testing.T) {
 }
 
 func TestMulAdd(tb *testing.T) {
-	eachPath(tb, func(tb *testing.T, e *engine) {
+	eachPath(tb, func(tb testing.TB, e *engine) {
 		rng := seeded(17)
 		sum, want := make([]uint64, 128), make([]uint64, 128)
 		for range 100 {
@@ -155,7 +155,7 @@ func TestMulAdd(tb *testing.T) {
 // TestAccumulateAtItsBounds repeats one term, so that products and rounding errors all have one
 // sign. Its weights have the greatest size that five levels of split can give them.
 func TestAccumulateAtItsBounds(tb *testing.T) {
-	eachPath(tb, func(tb *testing.T, e *engine) {
+	eachPath(tb, func(tb testing.TB, e *engine) {
 		rng := seeded(18)
 		const n = accumulateRows * termsMax
 		for trial := range 200 {
@@ -185,7 +185,7 @@ func TestAccumulateAtItsBounds(tb *testing.T) {
 }
 
 func TestDotWrapsAlike(tb *testing.T) {
-	eachPath(tb, func(tb *testing.T, e *engine) {
+	eachPath(tb, func(tb testing.TB, e *engine) {
 		rng := seeded(19)
 		const stride, cols = 1088, 1056
 		for _, vectors := range []int{2, 4, 6} {

@@ -22,6 +22,7 @@ func patch(message []byte, at uint16, change []byte) bool {
 }
 
 func addPatches(f *testing.F) {
+	f.Helper()
 	f.Add(uint16(0), []byte{})
 	f.Add(uint16(0), []byte{1})
 	f.Add(uint16(25), []byte{0x80, 0, 3})
@@ -82,8 +83,11 @@ func FuzzParseKey(f *testing.F) {
 		copy(patched[len(patched)-sha256.Size:], key.tag(patched))
 		for _, data := range [][]byte{patched, change} {
 			parsed, err := ParseKey(testPublic, testSecret, fuzzShape, data)
-			if err == nil && !bytes.Equal(parsed.Append(nil), data) || err != nil && !errors.Is(err, ErrKey) {
-				tb.Errorf("the key is not canonical, or the error is %v", err)
+			if err == nil && !bytes.Equal(parsed.Append(nil), data) {
+				tb.Error("a key that is not canonical opened")
+			}
+			if err != nil && !errors.Is(err, ErrKey) {
+				tb.Error(err)
 			}
 		}
 	})

@@ -135,7 +135,8 @@ func (p *pair) expectExact(tb testing.TB, x []int32) {
 	p.matrix.Product(p.pool, plain, x)
 	for i := range want {
 		if int64(masked[i]) != want[i] || int64(plain[i]) != want[i] {
-			tb.Fatalf("product %d is %d masked and %d in plaintext, want %d", i, masked[i], plain[i], want[i])
+			tb.Fatalf("product %d is %d masked and %d in plaintext, want %d",
+				i, masked[i], plain[i], want[i])
 		}
 	}
 }
@@ -155,26 +156,26 @@ func (p *pair) alongRows(vectors int) []int32 {
 	return x
 }
 
-func eachPath(tb *testing.T, test func(tb *testing.T, e *engine)) {
+func eachPath(t *testing.T, test func(tb testing.TB, e *engine)) {
 	for _, path := range kernel.Paths() {
-		tb.Run(string(path), func(tb *testing.T) { test(tb, must(newEngine(path))) })
+		t.Run(string(path), func(t *testing.T) { test(t, must(newEngine(path))) })
 	}
 }
 
 func TestProductsAreExact(tb *testing.T) {
 	heights := map[int]bool{}
-	eachPath(tb, func(tb *testing.T, e *engine) {
-		for _, s := range shapes {
-			heights[s.tiling().high] = true
-			tb.Run(fmt.Sprint(s), func(tb *testing.T) {
+	for _, s := range shapes {
+		heights[s.tiling().high] = true
+		tb.Run(fmt.Sprint(s), func(tb *testing.T) {
+			eachPath(tb, func(tb testing.TB, e *engine) {
 				p := newPairOn(e, s, longRows(s, seeded(1)))
 				// The last call takes masks from two batches.
 				for _, vectors := range []int{1, 2, 3, Batch} {
 					p.expectExact(tb, p.alongRows(vectors))
 				}
 			})
-		}
-	})
+		})
+	}
 	if len(heights) != 6 {
 		tb.Errorf("the shapes have only the heights %v", heights)
 	}
@@ -185,7 +186,7 @@ func TestWidestRows(tb *testing.T) {
 	s := Shape{2, colsMax}
 	weights := slices.Concat(bytes.Repeat([]byte{24}, s.Cols), bytes.Repeat([]byte{0x80}, 1225),
 		make([]byte, s.Cols-1225))
-	eachPath(tb, func(tb *testing.T, e *engine) {
+	eachPath(tb, func(tb testing.TB, e *engine) {
 		p := newPairOn(e, s, weights)
 		p.expectExact(tb, p.alongRows(4))
 
@@ -255,7 +256,8 @@ func TestLongRowIsRefused(tb *testing.T) {
 		}
 		matrix, key := must(NewMatrix(s, weights)), must(keyOf(s, weights))
 		if matrix.RowSquare() != s.RowSquareMax() || key.RowSquare() != s.RowSquareMax() {
-			tb.Errorf("%v: squares %d and %d, want %d", s, matrix.RowSquare(), key.RowSquare(), s.RowSquareMax())
+			tb.Errorf("%v: squares %d and %d, want %d",
+				s, matrix.RowSquare(), key.RowSquare(), s.RowSquareMax())
 		}
 		row[s.Cols-1] = 1
 		if _, err := NewMatrix(s, weights); !errors.Is(err, ErrLongRow) {
@@ -292,7 +294,7 @@ func TestInvalidShapesAreRefused(tb *testing.T) {
 func TestMalformedRequestsAreRefused(tb *testing.T) {
 	s := Shape{5, 70}
 	prepareBytes, _, _ := s.PrepareBytes()
-	eachPath(tb, func(tb *testing.T, e *engine) {
+	eachPath(tb, func(tb testing.TB, e *engine) {
 		m := newPairOn(e, s, make([]byte, s.Rows*s.Cols)).matrix
 		refused := func(name string) func([]byte, error) {
 			return func(dst []byte, err error) {
@@ -359,7 +361,7 @@ func TestPrepareStopsWithItsContext(tb *testing.T) {
 
 // TestGolden pins the messages, which client and node must compute alike on every machine.
 func TestGolden(tb *testing.T) {
-	eachPath(tb, func(tb *testing.T, e *engine) {
+	eachPath(tb, func(tb testing.TB, e *engine) {
 		var text strings.Builder
 		for _, s := range shapes {
 			p, g := newPairOn(e, s, longRows(s, seeded(4))), s.tiling()

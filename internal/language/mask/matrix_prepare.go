@@ -49,7 +49,8 @@ var (
 
 // Prepare multiplies the matrix by a request's encrypted masks, and appends the result to dst. It
 // returns [ErrMessage] for a malformed request. About every millisecond it yields the processor and
-// returns if the context has ended.
+// returns if the context has ended. The runtime seldom polls the network while every processor has
+// work, so a server should not let calls of Prepare occupy all of them.
 func (m *Matrix) Prepare(
 	ctx context.Context, pool *cores.Pool, dst, request []byte,
 ) ([]byte, error) {

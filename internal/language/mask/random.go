@@ -28,7 +28,7 @@ func newCipherStream(seed *[32]byte, useAES bool) (stream, error) {
 	if err != nil {
 		return stream{}, err
 	}
-	//nolint:gosec // Every seed is fresh, so the counter may start at zero.
+	// Every seed is fresh, so the counter may start at zero.
 	return stream{cipher.NewCTR(block, make([]byte, aes.BlockSize))}, nil
 }
 

@@ -80,7 +80,8 @@ func combineVector(factors *[narrowChecks][]uint32, x []uint32) [narrowChecks]ui
 	var s0, s1, s2 uint64
 	for at := 0; at < len(x); at += run {
 		part := x[at:min(at+run, len(x))]
-		f0, f1, f2 := factors[0][at:][:len(part)], factors[1][at:][:len(part)], factors[2][at:][:len(part)]
+		n := len(part)
+		f0, f1, f2 := factors[0][at:][:n], factors[1][at:][:n], factors[2][at:][:n]
 		for i, entry := range part {
 			s0 += uint64(entry) * uint64(f0[i])
 			s1 += uint64(entry) * uint64(f1[i])

@@ -120,7 +120,8 @@ func (p *preparation) encrypt(request []byte, masks, noise stream) {
 // secret of the encryption, and does the same work for every answer.
 func (p *preparation) check(result, hint []byte) bool {
 	k, e, g := p.key, p.key.engine, p.key.tiling
-	wrong := p.combine(&p.polys.results, result, g.high*Batch) | p.combine(&p.polys.hints, hint, degree)
+	wrong := p.combine(&p.polys.results, result, g.high*Batch)
+	wrong |= p.combine(&p.polys.hints, hint, degree)
 	for c := range wideChecks {
 		for i, x := range &p.polys.hints[c] {
 			wrong |= x ^ k.hints[c][i]

@@ -135,7 +135,7 @@ func TestSpentBatchIsReused(tb *testing.T) {
 func TestEveryInputIsMaskedUniformly(tb *testing.T) {
 	s := Shape{1, 512}
 	p := newPair(s, make([]byte, s.Cols))
-	for _, entry := range []int32{0, 1, -1, t / 2, t, -t, -t - 1, 3 * t, math.MaxInt32, math.MinInt32} {
+	for _, entry := range []int32{0, 1, -1, t / 2, t, -t - 1, 3 * t, math.MaxInt32, math.MinInt32} {
 		// A twin of the batch's stream predicts the masks.
 		seed := [32]byte(NewSecret())
 		p.add(batch{masks: must(newStream(&seed)), products: make([]uint32, Batch)}, 0)
@@ -165,7 +165,7 @@ func TestEveryInputIsMaskedUniformly(tb *testing.T) {
 }
 
 // expectUniform fails if a count is more than eight deviations from the mean.
-func expectUniform(tb *testing.T, counts []float64) {
+func expectUniform(tb testing.TB, counts []float64) {
 	tb.Helper()
 	mean := 0.0
 	for _, count := range counts {
@@ -247,7 +247,7 @@ func openRequest(key *Key) (secret []uint64, noise [][]float64, masks []uint32) 
 
 func TestEncryptionIsFreshAndNoisy(tb *testing.T) {
 	s := Shape{100, 90}
-	eachPath(tb, func(tb *testing.T, e *engine) {
+	eachPath(tb, func(tb testing.TB, e *engine) {
 		key := newPairOn(e, s, make([]byte, s.Rows*s.Cols)).key
 		secret, noise, masks := openRequest(key)
 		otherSecret, otherNoise, otherMasks := openRequest(key)
@@ -281,7 +281,8 @@ func TestEncryptionIsFreshAndNoisy(tb *testing.T) {
 // plaintext. A decryption fails at 0.5.
 func (p *pair) noise(prepares int) (deviation, worst float64) {
 	requestBytes, resultBytes, hintBytes := p.shape.PrepareBytes()
-	request, result, hint := make([]byte, requestBytes), make([]byte, resultBytes), make([]byte, hintBytes)
+	request, result := make([]byte, requestBytes), make([]byte, resultBytes)
+	hint := make([]byte, hintBytes)
 	g, squares := p.shape.tiling(), 0.0
 	for range prepares {
 		encrypted := &preparation{key: p.key}
@@ -301,7 +302,8 @@ func (p *pair) noise(prepares int) (deviation, worst float64) {
 // TestNoiseAtTheBound uses rows at their bound, in shapes that need padding. Half a unit must be
 // nine deviations.
 func TestNoiseAtTheBound(tb *testing.T) {
-	for _, s := range []Shape{{30, 2001}, {95, 1001}, {287, 555}, {575, 301}, {1101, 170}, {2001, 70}} {
+	padded := []Shape{{30, 2001}, {95, 1001}, {287, 555}, {575, 301}, {1101, 170}, {2001, 70}}
+	for _, s := range padded {
 		deviation, worst := newPair(s, longRows(s, seeded(11))).noise(max(1, 600/s.Rows))
 		tb.Logf("%v, height %d: deviation %.4f, worst %.3f", s, s.tiling().high, deviation, worst)
 		if deviation < 0.85/18 || deviation > 1.06/18 {

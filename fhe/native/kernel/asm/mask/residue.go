@@ -175,8 +175,8 @@ func (c constants) join() {
 	leave()
 }
 
-// mulAdd is times, except that the sum joins the rounding error, and the multiple of q is chosen for
-// the total.
+// mulAdd is times, except that the sum joins the rounding error, and the multiple of q is chosen
+// for the total.
 func (c constants) mulAdd() {
 	text("avx2MulAdd", "func(sum, x, factors []uint64, run int)",
 		"adds each run of x, times its canonical factor, to sum.")
