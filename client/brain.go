@@ -142,8 +142,8 @@ func (c *Client) Open(ctx context.Context, ref string, opts OpenOptions) (_ *Bra
 		development: opts.AllowDevelopmentSetup, guestTime: opts.GuestTime,
 		level: status.status.GetLevel(),
 		price: found.GetBrain().GetPrice(), payment: opts.Payment, usual: usualOf(found),
-		signed: new(signedTotal),
-		mu:     newCtxMutex(), plans: make(map[planKey]*derived), again: repeater{ctxMutex: newCtxMutex()},
+		signed: new(signedTotal), mu: newCtxMutex(), plans: make(map[planKey]*derived),
+		again: repeater{ctxMutex: newCtxMutex()},
 	}
 	if err := b.load(ctx); err != nil {
 		return nil, err

@@ -15,9 +15,9 @@ import (
 // pays again when less than one unit is left.
 const aheadUnits = 2
 
-// A meter pays one node for the calls of a Brain, with vouchers. It pays ahead in the background and
-// moves to a new session before the node ends the current one. Its requests depend only on the work
-// that was spent and on the clock. It is safe for concurrent use.
+// A meter pays one node for the calls of a Brain, with vouchers. It pays ahead in the background
+// and moves to a new session before the node ends the current one. Its requests depend only on the
+// work that was spent and on the clock. It is safe for concurrent use.
 type meter struct {
 	brain *Brain
 	// paying is held by the one goroutine that sends requests, and guards till.

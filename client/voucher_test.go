@@ -85,7 +85,9 @@ func voucherRefusal(reason string) error {
 	return err
 }
 
-func (n *cashier) Pay(_ context.Context, req *cerberusv1.PayRequest) (*cerberusv1.PayResponse, error) {
+func (n *cashier) Pay(
+	_ context.Context, req *cerberusv1.PayRequest,
+) (*cerberusv1.PayResponse, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	v, token := req.GetVoucher(), string(req.GetToken())
@@ -149,8 +151,8 @@ func (n *cashier) serve(token []byte, work uint64) bool {
 	return s.used <= s.limit
 }
 
-// call spends quarters of a unit, lets the node serve them, and then pauses for a second. It returns
-// how long spend took.
+// call spends quarters of a unit, lets the node serve them, and then pauses for a second. It
+// returns how long spend took.
 func (n *cashier) call(t *testing.T, m *meter, quarters uint64) time.Duration {
 	t.Helper()
 	start := time.Now()

@@ -65,7 +65,9 @@ func (t *till) pay(
 }
 
 // send signs a voucher for count units and sends it.
-func (t *till) send(ctx context.Context, s *voucherSession, count uint64) (*cerberusv1.PayResponse, error) {
+func (t *till) send(
+	ctx context.Context, s *voucherSession, count uint64,
+) (*cerberusv1.PayResponse, error) {
 	b := t.brain
 	if err := b.agreed(); err != nil {
 		return nil, err
@@ -106,7 +108,8 @@ func (t *till) send(ctx context.Context, s *voucherSession, count uint64) (*cerb
 
 // closeSession ends a session once the node has served the given work; 0 ends it at once.
 func (t *till) closeSession(ctx context.Context, token []byte, await uint64) error {
-	_, err := t.calls.CloseSession(ctx, &cerberusv1.CloseSessionRequest{Token: token, AwaitWork: await})
+	_, err := t.calls.CloseSession(ctx,
+		&cerberusv1.CloseSessionRequest{Token: token, AwaitWork: await})
 	return wrapRPC("close the session at "+t.node.url, err)
 }
 

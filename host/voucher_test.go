@@ -17,8 +17,8 @@ import (
 	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
 )
 
-// pricedLanguage puts a language Brain with a model of 5 bytes into slot 1, at 0.1 units for a unit of
-// work, and gives the payer one unit. n must be the leader.
+// pricedLanguage puts a language Brain with a model of 5 bytes into slot 1, at 0.1 units for a unit
+// of work, and gives the payer one unit. n must be the leader.
 func pricedLanguage(t *testing.T, n *hosttest.Node, payer abi.Address) (module abi.Digest) {
 	t.Helper()
 	ctx, key, author := t.Context(), n.Admin.Key, n.Admin.Key.Address()
@@ -63,8 +63,8 @@ func firstVoucher(
 	}}
 }
 
-// TestVouchersAtAFollower checks that a follower redeems its sessions although the leader fails, and
-// when it stops.
+// TestVouchersAtAFollower checks that a follower redeems its sessions although the leader fails,
+// and when it stops.
 func TestVouchersAtAFollower(t *testing.T) {
 	t.Parallel()
 	ctx, key := t.Context(), hosttest.Key(t)
@@ -96,7 +96,8 @@ func TestVouchersAtAFollower(t *testing.T) {
 	want(t, "a voucher for another node", err, api.InvalidSignature, "voucher.signature")
 	token := serve(3 << 31)
 	c.Kill(leader)
-	if _, err := vouchers.CloseSession(ctx, &cerberusv1.CloseSessionRequest{Token: token}); err != nil {
+	_, err = vouchers.CloseSession(ctx, &cerberusv1.CloseSessionRequest{Token: token})
+	if err != nil {
 		t.Fatal(err)
 	}
 	asker := c.Node(third).As(key)

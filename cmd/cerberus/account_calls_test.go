@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// TestVoucherScripts runs testdata/vouchers against a node of its own, because they change its terms.
+// TestVoucherScripts runs testdata/vouchers against its own node, whose terms they change.
 func TestVoucherScripts(t *testing.T) {
 	llama := filepath.Join("..", "internal", "author", "language", "testdata", "llama")
 	runScripts(t, "vouchers", startDevWithModels(t, llama))

@@ -130,7 +130,7 @@ func brainRows(t testing.TB) []row {
 				Brain: 7, ModuleDigest: fill(1, 32), Author: client[:], Name: "mood",
 			},
 			[]protoreflect.Name{
-				"name", "manifest_digest", "model_digest", "params", "variants", "version",
+				"name", "manifest_digest", "model_digest", "model_parts", "params", "variants", "version",
 			},
 		},
 		{

@@ -9,7 +9,9 @@ import (
 )
 
 // Vouchers returns the backend of VoucherService for a node's sessions.
-func (s *Service) Vouchers(sessions *voucher.Book) api.Vouchers { return &vouchers{s.base, sessions} }
+func (s *Service) Vouchers(sessions *voucher.Book) api.Vouchers {
+	return &vouchers{s.base, sessions}
+}
 
 type vouchers struct {
 	*base

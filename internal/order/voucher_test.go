@@ -22,7 +22,8 @@ func FuzzArithmetic(f *testing.F) {
 			t.Errorf("Prorate(%d, %d, %d) = %d, want %d", total, used, count, got, part)
 		}
 		product := new(big.Int).Mul(wide(count), wide(total))
-		if got, ok := order.Times(count, total); ok != product.IsInt64() || ok && got != product.Uint64() {
+		got, ok := order.Times(count, total)
+		if ok != product.IsInt64() || ok && got != product.Uint64() {
 			t.Errorf("Times(%d, %d) = %d, %t, want %d", count, total, got, ok, product)
 		}
 	})

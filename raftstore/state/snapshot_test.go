@@ -270,7 +270,7 @@ func smallStates(t testing.TB) [][]byte {
 		languageScript,
 	} {
 		x := runScript(t, text)
-		x.nowMS += 61_000
+		x.nowMS += RequestTTLMaxMS
 		x.command("forget by=alice name=nothing")
 		if n := x.s.View().Counts().Requests; n != 1 {
 			t.Fatalf("%d requests are remembered", n)

@@ -17,8 +17,8 @@ type Rate struct {
 	Work uint64
 }
 
-// Rate returns the cost of the calls that a Brain serves with the module whose digest is subject. It
-// returns an [*Error] if the Brain takes no vouchers for that module.
+// Rate returns the cost of the calls that a Brain serves with the module whose digest is subject.
+// It returns an [*Error] if the Brain takes no vouchers for that module.
 func (v *View) Rate(id abi.BrainID, subject abi.Digest) (Rate, error) {
 	if v.s.level < level.Vouchers {
 		return Rate{}, refuse(CodeUnsupported, "", "vouchers require cluster level %d, but this cluster "+
@@ -60,7 +60,9 @@ func (v *View) Redeemed(node abi.Address, session [typed.NonceBytes]byte) bool {
 
 // CheckSession returns an [*Error] if a node should not open a session whose vouchers expire at
 // expiryMS, because it could not redeem them or their receipt would find no room.
-func (v *View) CheckSession(node abi.Address, session [typed.NonceBytes]byte, expiryMS int64) error {
+func (v *View) CheckSession(
+	node abi.Address, session [typed.NonceBytes]byte, expiryMS int64,
+) error {
 	_, member := v.s.nodes[node]
 	switch {
 	case !member:

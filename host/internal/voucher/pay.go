@@ -17,9 +17,10 @@ import (
 )
 
 const (
-	// AccountSessionsMax bounds the sessions of one payer, and SessionsMax those of all.
+	// AccountSessionsMax bounds the sessions of one payer.
 	AccountSessionsMax = 32
-	SessionsMax        = 4096
+	// SessionsMax bounds the sessions of a node.
+	SessionsMax = 4096
 	// sessionCountMin and sessionCountMax bound the highest count that a session is promised.
 	sessionCountMin = 4
 	sessionCountMax = 1 << 16

@@ -24,7 +24,9 @@ type voucher struct {
 
 // parse checks that client has signed the voucher for the given cluster and node. The message must
 // have been validated against the schema.
-func parse(m *cerberusv1.Voucher, cluster typed.Cluster, client, node abi.Address) (*voucher, error) {
+func parse(
+	m *cerberusv1.Voucher, cluster typed.Cluster, client, node abi.Address,
+) (*voucher, error) {
 	amount, err := typed.ParseAmount(m.GetAmount())
 	if err != nil {
 		return nil, api.Refuse(api.InvalidArgument, "voucher.amount", "%s", err)

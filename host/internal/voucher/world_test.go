@@ -270,7 +270,8 @@ func (s *tab) close(await uint64) error {
 // want checks the reason of a refusal; "" expects no error.
 func (w *world) want(err error, reason api.Reason) {
 	w.t.Helper()
-	if (reason == "") != (err == nil) || (err != nil && !errors.Is(refusal(err), &api.Error{Reason: reason})) {
+	if (reason == "") != (err == nil) ||
+		(err != nil && !errors.Is(refusal(err), &api.Error{Reason: reason})) {
 		w.t.Errorf("got %v, want %q", err, reason)
 	}
 }
