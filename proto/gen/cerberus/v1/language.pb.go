@@ -153,7 +153,8 @@ func (x *LoadMatricesResponse) GetNeededBytes() int64 {
 }
 
 // A frame of a call. The first frame has the header; the sizes of a call and of its response follow
-// from the header and the shape of the matrix.
+// from the header and the shape of the matrix. A node checks the header before it reads the data, so
+// it accepts only the binary encoding, with the fields in order and no others.
 type TalkRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Header *TalkHeader            `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"`
