@@ -121,9 +121,10 @@ type speaker struct {
 }
 
 func newSpeaker(t *testing.T, n *hosttest.Node, b *languageBrain, scheme string) *speaker {
+	trusting := &tls.Config{InsecureSkipVerify: true}
 	s := &speaker{
 		t: t, node: n, brain: b, key: hosttest.Key(t), url: scheme + "://" + n.Addr().String(),
-		transport: talk.NewTransport(&http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}),
+		transport: talk.NewTransport(&http.Transport{TLSClientConfig: trusting}),
 	}
 	t.Cleanup(s.transport.CloseIdleConnections)
 	signer := identity.NewTransport(s.transport, s.key, time.Now, rand.Reader)
@@ -171,7 +172,8 @@ func (s *speaker) dial() *talk.Stream {
 func (s *speaker) checkProducts(stream *talk.Stream, token []byte, matrix int) {
 	t, shape := s.t, s.brain.shape(matrix)
 	rows := s.brain.model[s.brain.matrices[matrix].Offset:][:shape.Rows*shape.Cols]
-	key, err := mask.NewKey(mask.NewPublic(s.brain.digest), mask.NewSecret(), shape, bytes.NewReader(rows))
+	public := mask.NewPublic(s.brain.digest)
+	key, err := mask.NewKey(public, mask.NewSecret(), shape, bytes.NewReader(rows))
 	succeed(t, err)
 	stock, h := mask.NewStock(key), talk.Header{Session: token, Matrix: matrix}
 	succeed(t, stock.Prepare(func(request, result, hint []byte) error {
@@ -270,7 +272,9 @@ func TestLanguageRegistrationRefusals(t *testing.T) {
 
 	changed := slices.Clone(b.model)
 	changed[30_000]++
-	for _, model := range [][]byte{nil, b.model[:len(b.model)-1], append(slices.Clone(b.model), 0), changed} {
+	for _, model := range [][]byte{
+		nil, b.model[:len(b.model)-1], append(slices.Clone(b.model), 0), changed,
+	} {
 		if _, err := author.Register(t.Context(), 1, b.module, model); !errors.Is(err, client.ErrUsage) {
 			t.Errorf("a wrong model of %d bytes: %v", len(model), err)
 		}
@@ -367,7 +371,8 @@ func TestLanguageServiceRefusals(t *testing.T) {
 func (s *speaker) checkProtocols(token []byte) {
 	t := s.t
 	size, responseBytes := s.brain.shape(0).MultiplyBytes(1)
-	call := func(stream *connect.BidiStreamForClientSimple[cerberusv1.TalkRequest, cerberusv1.TalkResponse],
+	call := func(
+		stream *connect.BidiStreamForClientSimple[cerberusv1.TalkRequest, cerberusv1.TalkResponse],
 		vectors uint32,
 	) (*cerberusv1.TalkResponse, error) {
 		stream.Send(&cerberusv1.TalkRequest{
@@ -417,7 +422,7 @@ func assertAbsent(t *testing.T, dir string, texts []string, secrets ...[]byte) {
 	for _, secret := range secrets {
 		for _, form := range []string{
 			string(secret), hex.EncodeToString(secret), base64.StdEncoding.EncodeToString(secret[:12]),
-			strings.Trim(fmt.Sprint(secret), "[]"),
+			strings.Trim(fmt.Sprintf("%d", secret), "[]"),
 		} {
 			if slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(text, form) }) {
 				t.Errorf("%q was written", form)

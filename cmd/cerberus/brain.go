@@ -228,8 +228,8 @@ func brainNumber(n int) (abi.BrainID, error) {
 	return abi.BrainID(n), nil
 }
 
-// openModule reads a built module and opens its model, which by default lies beside it. The model of
-// a module that has none is empty.
+// openModule reads a built module and opens its model, which by default lies beside it. The model
+// of a module that has none is empty.
 func openModule(file, modelFile string) (module []byte, model io.ReadCloser, err error) {
 	module, err = readFile(file, abi.ModuleBytesMax)
 	if err != nil {

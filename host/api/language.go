@@ -106,8 +106,8 @@ func (s languageService) LoadMatrices(
 	return s.backend.LoadMatrices(ctx, s.caller(ctx), req)
 }
 
-// withLanguage adds LanguageService to mux if it has a backend. It returns a handler that serves the
-// streams of Talk and passes other requests to next. Such a stream has no end that a signature
+// withLanguage adds LanguageService to mux if it has a backend. It returns a handler that serves
+// the streams of Talk and passes other requests to next. Such a stream has no end that a signature
 // could cover, and no limit on its length.
 func (cfg Config) withLanguage(
 	next http.Handler, mux *http.ServeMux, limits, options connect.HandlerOption,

@@ -2,7 +2,6 @@ package api_test
 
 import (
 	"context"
-	"io"
 	"net"
 	"net/http"
 	"testing"
@@ -37,10 +36,8 @@ func (sink) Talk(_ context.Context, stream api.Stream) error {
 func TestTalkHasItsOwnLimits(t *testing.T) {
 	handler, err := api.New(api.Config{
 		Language: sink{}, WatchesMax: 1,
-		Caller: func(context.Context) api.Caller { return api.Caller{} },
-		Authenticate: func(http.Handler) http.Handler {
-			return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "signed") })
-		},
+		Caller:       func(context.Context) api.Caller { return api.Caller{} },
+		Authenticate: func(http.Handler) http.Handler { return http.NotFoundHandler() },
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -11,15 +11,15 @@ import (
 	"github.com/cerberus-host/cerberus/internal/language/mask"
 )
 
-// A cached language model takes about entryBytes for each node of its graph and for each tensor, and
-// all together take languageBytesMax.
+// A cached language model takes about entryBytes for each node of its graph and for each tensor,
+// and all together take languageBytesMax.
 const (
 	entryBytes       = 1 << 8
 	languageBytesMax = 64 << 20
 )
 
-// Language returns the manifest and the graph of a stored language module, from the cache or recorded
-// now. It reads no weights.
+// Language returns the manifest and the graph of a stored language module, from the cache or
+// recorded now. It reads no weights.
 func (r *Registry) Language(ctx context.Context, module abi.Digest) (*language.Model, error) {
 	return r.languages.Get(ctx, module, func(ctx context.Context) (*language.Model, int64, error) {
 		guest, _, err := r.admit(ctx, module)
@@ -27,7 +27,8 @@ func (r *Registry) Language(ctx context.Context, module abi.Digest) (*language.M
 			return nil, 0, err
 		}
 		if !guest.Manifest().IsLanguage() {
-			return nil, 0, fmt.Errorf("%w: %s is not a language Brain", language.ErrCall, guest.Manifest().Name)
+			return nil, 0, fmt.Errorf("%w: %s is not a language Brain", language.ErrCall,
+				guest.Manifest().Name)
 		}
 		m, err := recordLanguage(ctx, guest)
 		if err != nil {
@@ -49,7 +50,8 @@ func recordLanguage(ctx context.Context, guest *runtime.Module) (*language.Model
 	return &language.Model{Module: guest.Digest(), Manifest: guest.Manifest(), Graph: g}, nil
 }
 
-// checkLanguage records the graph of a language Brain in two fresh instances, and checks its weights.
+// checkLanguage records the graph of a language Brain in two fresh instances, and checks its
+// weights.
 func (r *Registry) checkLanguage(ctx context.Context, guest *runtime.Module) error {
 	if r.cfg.ReadRange == nil {
 		return fmt.Errorf("%w: this registry cannot read language models", ErrEngine)

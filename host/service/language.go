@@ -22,8 +22,8 @@ type Language struct {
 
 var _ api.Language = (*Language)(nil)
 
-// NewLanguage returns the backend of LanguageService. It sets the field Brains of the configuration.
-// The caller must close the backend after [Config.Serving] has ended.
+// NewLanguage returns the backend of LanguageService. It sets the field Brains of the
+// configuration. The caller must close the backend after [Config.Serving] has ended.
 func (s *Service) NewLanguage(cfg language.Config) *Language {
 	brains := languageBrains{Brains: s.Brains, mines: s.workers > 0}
 	cfg.Brains = brains
@@ -134,8 +134,8 @@ func (b languageBrains) Serves(id abi.BrainID, module abi.Digest) error {
 // serves refuses unless this node may mine for a Brain and the module is its active version.
 func (b languageBrains) serves(v *state.View, id abi.BrainID, module abi.Digest) error {
 	if found, _ := v.ModuleState(id, module); found != state.ModuleActive {
-		return api.Refuse(api.ModuleNotActive, "module_digest", "%s is not the active version of Brain %d",
-			module, id)
+		return api.Refuse(api.ModuleNotActive, "module_digest",
+			"%s is not the active version of Brain %d", module, id)
 	}
 	if node, _ := v.Node(b.Self()); !b.mines || !node.Miner {
 		return &api.Error{

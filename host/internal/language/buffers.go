@@ -9,8 +9,9 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 )
 
-// pooledClassMax is the binary logarithm of the largest buffer that is reused. Larger ones are rare,
-// and are mapped for a single call so that they neither linger nor raise the collector's target.
+// pooledClassMax is the binary logarithm of the largest buffer that is reused. Larger ones are
+// rare, and are mapped for a single call so that they neither linger nor raise the collector's
+// target.
 const pooledClassMax = 22
 
 // buffers lends the memory for calls, within a quota.

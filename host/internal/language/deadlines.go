@@ -10,8 +10,8 @@ import (
 // farewellTimeout is how long after a read deadline the error can still be sent.
 const farewellTimeout = 5 * time.Second
 
-// Stream is the body of a request and of its response. A write is sent at once. A write deadline that
-// passes also cancels the request's context.
+// Stream is the body of a request and of its response. A write is sent at once. A write deadline
+// that passes also cancels the request's context.
 type Stream interface {
 	io.ReadWriter
 	SetReadDeadline(t time.Time) error
@@ -47,7 +47,8 @@ func (d *deadlines) extend(timeout time.Duration) {
 	}
 }
 
-// watch makes reads fail once the context is done. The returned function ends the use of the stream.
+// watch makes reads fail once the context is done. The returned function ends the use of the
+// stream.
 func (d *deadlines) watch(ctx context.Context) (end func()) {
 	stop := context.AfterFunc(ctx, func() {
 		d.mu.Lock()

@@ -67,7 +67,8 @@ func (w *world) add(shapes ...mask.Shape) *Model {
 		w.blobs[abi.SumDigest(part)] = part
 		model.Parts = append(model.Parts, abi.Part{Digest: abi.SumDigest(part), Bytes: int64(len(part))})
 	}
-	model.Digest, model.Bytes, model.Parts = model.Parts[0].Digest, model.Parts[0].Bytes, model.Parts[1:]
+	model.Digest, model.Bytes = model.Parts[0].Digest, model.Parts[0].Bytes
+	model.Parts = model.Parts[1:]
 	w.models, w.weights = append(w.models, m), append(w.weights, data)
 	return m
 }
@@ -78,7 +79,9 @@ func (w *world) rows(m *Model, matrix int) []byte {
 	return w.weights[m.Module[0]][m.tensor(matrix).Offset:][:s.Rows*s.Cols]
 }
 
-func (w *world) read(_ context.Context, d abi.Digest, offset int64, limit int) ([]byte, int64, error) {
+func (w *world) read(
+	_ context.Context, d abi.Digest, offset int64, limit int,
+) ([]byte, int64, error) {
 	w.reads.Add(1)
 	data, ok := w.blobs[d]
 	if !ok || limit > chunkBytes {

@@ -12,8 +12,8 @@ import (
 // chunkBytes bounds how much of a model is read at once. It holds many rows of any matrix.
 const chunkBytes = 1 << 20
 
-// ReadRange returns at most limit bytes of a blob from an offset, and the size of the whole blob. It
-// fetches the blob from another node if necessary, and returns only bytes that match the digest.
+// ReadRange returns at most limit bytes of a blob from an offset, and the size of the whole blob.
+// It fetches the blob from another node if necessary, and returns only bytes that match the digest.
 type ReadRange func(
 	ctx context.Context, d abi.Digest, offset int64, limit int,
 ) (data []byte, total int64, err error)

@@ -103,7 +103,9 @@ func New(cfg Config) *Server {
 			blobs: cfg.Blobs, cores: cfg.Cores, now: cfg.Now, limit: cfg.MemoryBytes,
 			loading: make(chan struct{}, 1), matrices: map[matrixKey]*matrix{},
 		},
-		streams: newQuota(cmp.Or(l.StreamsPerAccount, StreamsPerAccountMax), cmp.Or(l.Streams, StreamsMax)),
+		streams: newQuota(
+			cmp.Or(l.StreamsPerAccount, StreamsPerAccountMax), cmp.Or(l.Streams, StreamsMax),
+		),
 		buffers: buffers{quota: newQuota(
 			cmp.Or(l.BufferBytesPerAccount, BufferBytesPerAccountMax), cmp.Or(l.BufferBytes, BufferBytesMax),
 		)},
@@ -132,8 +134,8 @@ func (s *Server) Close() {
 	s.Retain(func(abi.Digest) bool { return false })
 }
 
-// Load loads count matrices of a model, starting with first, and returns how many of them are ready.
-// It stops at the first one that does not fit, and returns [ErrMemory] if that leaves none.
+// Load loads count matrices of a model, starting with first, and returns how many of them are
+// ready. It stops at the first one that does not fit, and returns [ErrMemory] if that leaves none.
 func (s *Server) Load(ctx context.Context, model *Model, first, count int) (int, error) {
 	if err := s.begin(); err != nil {
 		return 0, err

@@ -121,8 +121,8 @@ func (s *store) load(ctx context.Context, model *Model, m *matrix) (err error) {
 	return nil
 }
 
-// reserve counts the bytes of a matrix of the model. It evicts idle matrices, the least recently used
-// first, but none if that would not be enough.
+// reserve counts the bytes of a matrix of the model. It evicts idle matrices, the least recently
+// used first, but none if that would not be enough.
 func (s *store) reserve(model *Model, bytes int64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -42,7 +42,8 @@ func TestProductsAreExactAndPaid(t *testing.T) {
 		p := dial(t, s)
 		for matrix := range 2 {
 			shape, rows := model.shape(matrix), w.rows(model, matrix)
-			key, err := mask.NewKey(mask.NewPublic(model.Module), mask.NewSecret(), shape, bytes.NewReader(rows))
+			public := mask.NewPublic(model.Module)
+			key, err := mask.NewKey(public, mask.NewSecret(), shape, bytes.NewReader(rows))
 			want(t, err, nil)
 			stock := mask.NewStock(key)
 			want(t, stock.Prepare(func(request, result, hint []byte) error {
@@ -121,7 +122,7 @@ func badCalls() map[string]badCall {
 		"unknown matrix":   {frame(header(1, 2, 1), data), ErrCall},
 		"huge matrix":      {frame(header(1, -1, 1), data), ErrCall},
 		"too many vectors": {frame(header(1, 0, mask.Batch+1), data), ErrCall},
-		"too much data":    {frame(h, append(data, 0)), talk.ErrFrame},
+		"too much data":    {frame(h, make([]byte, size+1)), talk.ErrFrame},
 		"too little data":  {frame(h, data[1:]), talk.ErrFrame},
 		"second header":    {append(frame(h, data[1:]), frame(h, data[:1])...), talk.ErrFrame},
 		"empty data":       {slices.Concat(frame(h, nil), envelope([]byte{0x12, 0}), frame(nil, data)), talk.ErrFrame},
@@ -231,7 +232,8 @@ func TestStreamsAreLimited(t *testing.T) {
 
 func TestCallsWaitForBuffers(t *testing.T) {
 	// A call needs 256 bytes, which exceeds the limit of an account.
-	bubble(t, Limits{BufferBytesPerAccount: 100, BufferBytes: 512}, func(t *testing.T, _ *world, s *Server) {
+	limits := Limits{BufferBytesPerAccount: 100, BufferBytes: 512}
+	bubble(t, limits, func(t *testing.T, _ *world, s *Server) {
 		var stalled []*peer
 		for _, c := range []struct{ account, bytes int }{{1, 256}, {1, 256}, {2, 512}, {3, 512}} {
 			p := dial(t, s)

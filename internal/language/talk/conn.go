@@ -54,7 +54,8 @@ type Header struct {
 
 func (h *Header) append(dst []byte) []byte {
 	dst = protowire.AppendBytes(protowire.AppendTag(dst, fieldSession, protowire.BytesType), h.Session)
-	for i, v := range [...]uint64{uint64(h.Matrix), uint64(h.Vectors), protowire.EncodeBool(h.OmitHint)} {
+	values := [...]uint64{uint64(h.Matrix), uint64(h.Vectors), protowire.EncodeBool(h.OmitHint)}
+	for i, v := range values {
 		dst = protowire.AppendTag(dst, protowire.Number(fieldMatrix+i), protowire.VarintType)
 		dst = protowire.AppendVarint(dst, v)
 	}
@@ -214,11 +215,11 @@ func (c *Conn) WriteData(data []byte) error { return c.write(nil, data) }
 // write sends data in frames. The first one has the header unless that is nil.
 func (c *Conn) write(h *Header, data []byte) error {
 	for part := range slices.Chunk(data, writeBytes) {
-		frame := append(c.frame[:0], make([]byte, envelopeBytes)...)
+		c.frame = append(c.frame[:0], make([]byte, envelopeBytes)...)
 		if h != nil {
-			frame, h = protowire.AppendBytes(append(frame, tagHeader), h.append(c.header[:0])), nil
+			c.frame, h = protowire.AppendBytes(append(c.frame, tagHeader), h.append(c.header[:0])), nil
 		}
-		c.frame = protowire.AppendBytes(append(frame, c.writeTag), part)
+		c.frame = protowire.AppendBytes(append(c.frame, c.writeTag), part)
 		binary.BigEndian.PutUint32(c.frame[1:], uint32(len(c.frame)-envelopeBytes))
 		if _, err := c.w.Write(c.frame); err != nil {
 			return err

@@ -61,7 +61,7 @@ func Dial(ctx context.Context, transport http.RoundTripper, baseURL string) (*St
 	}
 	req.Header.Set("Content-Type", contentType)
 	defer context.AfterFunc(ctx, abort)()
-	resp, err := transport.RoundTrip(req)
+	resp, err := transport.RoundTrip(req) //nolint:bodyclose // Stream.Close closes it
 	if err != nil {
 		abort()
 		return nil, failure(ctx, err)

@@ -2,9 +2,9 @@
 // call.
 //
 // One token takes a round trip for each matrix, so the package encodes the messages TalkRequest and
-// TalkResponse itself. A frame is one write, and its data is read straight into the caller's buffer.
-// A node can also check the header of a call before it reads any of its data. The bytes are those
-// that a generated client sends and expects.
+// TalkResponse itself. A frame is one write, and its data is read straight into the caller's
+// buffer. A node can also check the header of a call before it reads any of its data. The bytes are
+// those that a generated client sends and expects.
 package talk
 
 import (
