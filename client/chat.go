@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/internal/language/executor"
@@ -177,8 +178,12 @@ func (o ChatOptions) complete() (ChatOptions, error) {
 	return o, nil
 }
 
-// extend returns the digest of a conversation with one more message.
+// extend returns the digest of a conversation with one more message. It ignores white space around an
+// answer, which many programs remove: the author could otherwise choose whether the cache is hit.
 func extend(d abi.Digest, m Message) abi.Digest {
+	if m.Role == abi.RoleAssistant {
+		m.Content = strings.TrimSpace(m.Content)
+	}
 	return abi.LabelledDigest("cerberus/chat-turn/v1", d[:], []byte(m.Role), []byte(m.Content))
 }
 
@@ -219,19 +224,19 @@ func (g *generation) continueAnswer() error {
 func (g *generation) encode(ctx context.Context) error {
 	b, from := g.language.brain, g.turn
 	if from.count > 0 {
-		closing, err := b.template(ctx, abi.RoleClose, false)
+		closing, err := b.template(abi.RoleClose, false)
 		if err != nil {
 			return err
 		}
 		g.slots = append([]int32{from.pending}, closing...)
 	}
-	opening, err := b.template(ctx, abi.RoleOpen, false)
+	opening, err := b.template(abi.RoleOpen, false)
 	if err != nil {
 		return err
 	}
 	var list []plannedMessage
 	for i, m := range g.messages[from.count:] {
-		p, err := b.planMessage(ctx, m.Role, m.Content, from.count+i == 0)
+		p, err := b.planMessage(m.Role, m.Content, from.count+i == 0)
 		if err != nil {
 			return err
 		}

@@ -182,21 +182,30 @@ func editedHistoryTakesFullLength(t *testing.T, r *languageRig) {
 	l := u.language(t, "tiny", client.LanguageOptions{})
 	opts := client.ChatOptions{Strict: true, MaxTokens: 80}
 	var slots []int
-	for _, edited := range []string{"", strings.Repeat("long ", 30)} {
+	for _, edited := range []string{"", strings.Repeat("long ", 30), strings.Repeat("long ", 15_000)} {
 		d := newDialogue(t, l)
 		d.say(t, "first", opts)
 		d.messages[1].Content = edited
 		reply := d.say(t, "second", opts)
 		slots = append(slots, reply.Slots, d.CachedSlots())
 
+		if reply.Truncated {
+			continue
+		}
 		local := newDialogue(t, u.language(t, "tiny", client.LanguageOptions{Local: true}))
 		local.messages = d.messages[:2]
 		if want := local.say(t, "second", opts); reply.Text != want.Text {
 			t.Errorf("after an edit the answer is %q, want %q", reply.Text, want.Text)
 		}
 	}
-	if !slices.Equal(slots[:2], slots[2:]) {
+	if !slices.Equal(slots[:2], slots[2:4]) || !slices.Equal(slots[:2], slots[4:]) {
 		t.Errorf("slots %v", slots)
+	}
+	d := newDialogue(t, l)
+	first := d.say(t, "first", opts)
+	d.messages[1].Content += "\n"
+	if reply := d.say(t, "second", opts); reply.Slots != first.Slots {
+		t.Errorf("white space behind an answer misses the cache: %d slots", reply.Slots)
 	}
 }
 

@@ -39,3 +39,10 @@ func (l *Language) JumpClock(by time.Duration) {
 
 // CachedSlots returns the number of slots that attention runs over, which shows in its time.
 func (c *Chat) CachedSlots() int { return c.state.Slots() }
+
+// AssignToLiar reports the error of giving a matrix to a node that was dismissed meanwhile.
+func (l *Language) AssignToLiar() error {
+	n := l.remote.owners[0]
+	l.remote.dismiss(n, ErrVerification)
+	return l.remote.assign(n, 0, 1)
+}

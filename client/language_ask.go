@@ -71,7 +71,7 @@ func (l *Language) compute(ctx context.Context, request []byte) (*question, erro
 		return nil, err
 	}
 	text, _ := req.Text(abi.MessageText)
-	m, err := b.planMessage(ctx, abi.RoleUser, text, true)
+	m, err := b.planMessage(abi.RoleUser, text, true)
 	if err != nil {
 		return nil, err
 	}

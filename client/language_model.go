@@ -11,6 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/client/internal/answer"
 	"github.com/cerberus-host/cerberus/client/internal/enrol"
 	"github.com/cerberus-host/cerberus/internal/cores"
+	"github.com/cerberus-host/cerberus/internal/language/cost"
 	"github.com/cerberus-host/cerberus/internal/language/executor"
 	"github.com/cerberus-host/cerberus/internal/language/mask"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -27,7 +28,7 @@ type languageBrain struct {
 	weights   []byte
 	hidden    *languageModel
 	pace      *pace
-	templates map[templateKey][]int32
+	templates map[templateKey]template
 }
 
 // languageModel is a loaded model. It has either keys or local.
@@ -64,27 +65,26 @@ func (b *Brain) LanguageCost() (LanguageCost, error) {
 		return LanguageCost{}, b.notLanguage()
 	}
 	m := b.language.Model
+	summary := cost.Of(m.Manifest, m.Graph)
 	state := executor.StateBytes(nil, m.Graph, m.Graph.Context)
-	cost := LanguageCost{
-		Context: m.Graph.Context, ModelBytes: m.Manifest.Model.Size(),
-		Enrolled:    b.client.stored(b.languageFile(secretFile)),
-		Downloaded:  b.language.built != nil || b.client.stored(cacheName(m.Manifest.Model.Digest)),
-		MemoryBytes: m.PublicBytes() + state, LocalMemoryBytes: m.Manifest.Model.Size() + state,
+	c := LanguageCost{
+		Context: summary.Context, ModelBytes: summary.ModelBytes,
+		Enrolled:   b.client.stored(b.languageFile(secretFile)),
+		Downloaded: b.language.built != nil || b.client.stored(cacheName(m.Manifest.Model.Digest)),
+		TokenBytes: summary.TokenBytes, Products: summary.Products,
 	}
-	buffer := int64(0)
+	var buffer, weights int64
 	for i, matrix := range m.Graph.Matrices {
-		uses := matrix.PerSlot + matrix.PerOutput
 		request, result, hint := m.Shape(i).PrepareBytes()
-		vector, product := m.Shape(i).MultiplyBytes(1)
-		cost.Products += uses
-		cost.TokenBytes += int64(uses) * int64((request+result+hint)/mask.Batch+vector+product)
-		cost.HintBytes += int64(hint)
-		// Two batches of 4-byte products, and a key, which is smaller than a request.
-		cost.MemoryBytes += int64(uses+1)*mask.Batch*4*int64(matrix.Rows) + int64(request)
+		c.HintBytes += int64(hint)
 		buffer = max(buffer, int64(3*request+result+hint))
+		weights += int64(matrix.Rows) * int64(matrix.Cols)
 	}
-	cost.MemoryBytes += prepareWorkers * buffer
-	return cost, nil
+	c.MemoryBytes = summary.ClientBytes + state + prepareWorkers*buffer
+	// Locally a matrix is copied if it needs padding.
+	padded := summary.NodeBytes - c.HintBytes
+	c.LocalMemoryBytes = summary.ModelBytes + state + padded*int64(count(padded > weights))
+	return c, nil
 }
 
 // stored reports whether the store has a file, without reading it.
@@ -103,10 +103,7 @@ func (b *Brain) loadGraph(ctx context.Context, module []byte) (err error) {
 	if err != nil {
 		return fmt.Errorf("%w: infer: %w", ErrRefused, err)
 	}
-	b.language = &languageBrain{
-		Model:     enrol.Model{Module: b.module, Manifest: b.manifest, Graph: g},
-		templates: make(map[templateKey][]int32),
-	}
+	b.language = &languageBrain{Model: enrol.Model{Module: b.module, Manifest: b.manifest, Graph: g}}
 	return nil
 }
 
@@ -120,6 +117,9 @@ func (b *Brain) loadLanguage(
 	defer b.mu.Unlock()
 	l := b.language
 	if l.pace == nil {
+		if l.templates, err = b.readTemplates(ctx); err != nil {
+			return nil, err
+		}
 		if l.pace, err = b.paceOf(ctx, nil); err != nil {
 			return nil, err
 		}

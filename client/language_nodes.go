@@ -38,6 +38,8 @@ type productNode struct {
 	lanes [2]lane
 	// failure is why the node is not used.
 	failure error
+	// retries counts the calls that were repeated during the current answer.
+	retries int
 }
 
 // lane is a connection to a node and its streams without a call.
@@ -158,10 +160,9 @@ func (r *remote) owner(ctx context.Context, matrix int) (*productNode, error) {
 func (r *remote) dismiss(n *productNode, why error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if n.failure != nil && (errors.Is(n.failure, ErrVerification) || !errors.Is(why, ErrVerification)) {
-		return
+	if n.failure == nil || errors.Is(why, ErrVerification) {
+		n.failure = why
 	}
-	n.failure = why
 	if slices.Contains(r.owners, n) && !slices.Contains(r.warnings, why.Error()) {
 		r.warnings = append(r.warnings, why.Error())
 	}
@@ -263,16 +264,27 @@ func (r *remote) fill(ctx context.Context, n *productNode) error {
 			return wrapRPC("load Brain "+b.name+" on "+n.String(), err)
 		}
 		taken := int(min(resp.GetCount(), uint32(count)))
-		r.mu.Lock()
-		for i := range taken {
-			r.owners[first+i] = n
+		if err := r.assign(n, first, taken); err != nil {
+			return err
 		}
-		r.mu.Unlock()
 		if taken < count {
 			return fmt.Errorf("%w: Brain %s does not fit the memory of the nodes: %s needs %d MB and "+
 				"allows %d MB; raise --language-memory-bytes there, add a miner, or use --local", ErrRefused,
 				b.name, n, resp.GetNeededBytes()/1e6+1, resp.GetLimitBytes()/1e6)
 		}
+	}
+	return nil
+}
+
+// assign gives matrices to a node, unless it was dismissed while it loaded them.
+func (r *remote) assign(n *productNode, first, count int) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if n.failure != nil {
+		return n.failure
+	}
+	for i := range count {
+		r.owners[first+i] = n
 	}
 	return nil
 }

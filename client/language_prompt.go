@@ -37,27 +37,50 @@ type templateKey struct {
 	first bool
 }
 
+// template has the slots of a message without text, or the reason why the Brain has no such message.
+type template struct {
+	slots []int32
+	err   error
+}
+
+// readTemplates encodes an empty message for each role. The runs are not padded, so they must precede
+// every prompt: the state that a prompt leaves in the sandbox would show in their time.
+func (b *Brain) readTemplates(ctx context.Context) (map[templateKey]template, error) {
+	keys := []templateKey{{abi.RoleUser, true}}
+	if b.manifest.Task == abi.TaskChat {
+		keys = append(keys, []templateKey{
+			{abi.RoleUser, false},
+			{abi.RoleSystem, true},
+			{abi.RoleSystem, false},
+			{abi.RoleAssistant, true},
+			{abi.RoleAssistant, false},
+			{abi.RoleOpen, false},
+			{abi.RoleClose, false},
+		}...)
+	}
+	templates, room := make(map[templateKey]template), b.language.Graph.Context-1
+	for _, key := range keys {
+		inputs, err := b.sandbox.RunEncode(ctx, nil,
+			hostcall.Message{Role: key.role, First: key.first, Slots: room}.Request())
+		if ctx.Err() != nil {
+			return nil, fmt.Errorf("encode: %w", ctx.Err())
+		}
+		if err != nil {
+			templates[key] = template{err: fmt.Errorf("%w: Brain %s takes no message with the role %s "+
+				"there: %w", ErrUsage, b.name, key.role, err)}
+			continue
+		}
+		slots := make([]int32, room)
+		toSlots(slots, inputs[abi.InputTokens])
+		templates[key] = template{slots: slices.Clone(withoutDead(slots))}
+	}
+	return templates, nil
+}
+
 // template returns the slots of a message without text. They depend on the module alone.
-func (b *Brain) template(ctx context.Context, role string, first bool) ([]int32, error) {
-	if err := b.mu.lock(ctx); err != nil {
-		return nil, err
-	}
-	defer b.mu.Unlock()
-	key := templateKey{role, first}
-	if slots, ok := b.language.templates[key]; ok {
-		return slots, nil
-	}
-	room := b.language.Graph.Context - 1
-	inputs, err := b.sandbox.RunEncode(ctx, nil,
-		hostcall.Message{Role: role, First: first, Slots: room}.Request())
-	if err != nil {
-		return nil, fmt.Errorf("%w: encode a message with the role %s: %w", ErrRefused, role, err)
-	}
-	slots := make([]int32, room)
-	toSlots(slots, inputs[abi.InputTokens])
-	slots = slices.Clone(withoutDead(slots))
-	b.language.templates[key] = slots
-	return slots, nil
+func (b *Brain) template(role string, first bool) ([]int32, error) {
+	t := b.language.templates[templateKey{role, first}]
+	return t.slots, t.err
 }
 
 // toSlots converts the start of encode's vector to slots, and reports whether the rest has a token.
@@ -92,14 +115,17 @@ type plannedMessage struct {
 }
 
 // planMessage gives a message the slots for its template and its bytes.
-func (b *Brain) planMessage(
-	ctx context.Context, role, text string, first bool,
-) (plannedMessage, error) {
-	if limit := b.manifest.Request[0].MaxBytes; len(text) > limit {
+func (b *Brain) planMessage(role, text string, first bool) (plannedMessage, error) {
+	limit := b.manifest.Request[0].MaxBytes
+	if role == abi.RoleAssistant {
+		// The author chooses the length of an answer, so it must not decide whether there are calls.
+		text = text[:min(len(text), limit)]
+	}
+	if len(text) > limit {
 		return plannedMessage{}, fmt.Errorf("%w: a message has %d bytes, and Brain %s takes %d; shorten "+
 			"it", ErrUsage, len(text), b.name, limit)
 	}
-	template, err := b.template(ctx, role, first)
+	template, err := b.template(role, first)
 	return plannedMessage{
 		hostcall.Message{Role: role, Text: text, First: first, Slots: len(template) + slotsFor(text)},
 		template,

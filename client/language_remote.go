@@ -20,6 +20,8 @@ const (
 	// prepareWorkers is the number of concurrent preparations: the client encrypts or checks one while
 	// the node computes another.
 	prepareWorkers = 2
+	// retriesMax bounds the retries at one node during one answer.
+	retriesMax = 12
 	// clockJump is the change of the wall clock against the monotonic clock at which all masks are
 	// discarded. It indicates that the machine was suspended, and a copy of it may have the same masks.
 	clockJump = 2 * time.Second
@@ -73,7 +75,7 @@ func (r *remote) expect(slots, outputs int) {
 	r.closeIdle()
 	r.mu.Lock()
 	for _, n := range r.nodes {
-		if !errors.Is(n.failure, ErrVerification) {
+		if n.retries = 0; !errors.Is(n.failure, ErrVerification) {
 			n.failure = nil
 		}
 	}
@@ -201,12 +203,22 @@ func (r *remote) attempt(ctx context.Context, matrix int, try func(*productNode)
 		case errors.Is(err, mask.ErrCheck):
 			r.dismiss(n, fmt.Errorf("%w: %s returned a wrong product, which was not used; tell its "+
 				"operator, and choose another node with --node", ErrVerification, n))
-		case attempts == attemptsMax || errors.Is(err, errStalled):
+		case attempts >= attemptsMax || errors.Is(err, errStalled) ||
+			errors.Is(err, ErrVerification) || !r.mayRetry(n):
 			r.dismiss(n, err)
 		default:
 			rest(ctx, time.Duration(attempts-1)*retryPause)
 		}
 	}
+}
+
+// mayRetry counts a retry at a node and reports whether the answer has any left. Failed calls are
+// paid too, so a node must not be able to fail each of them once.
+func (r *remote) mayRetry(n *productNode) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	n.retries++
+	return n.retries <= retriesMax
 }
 
 func (r *remote) usage() LanguageUsage {

@@ -41,6 +41,8 @@ type spy struct {
 	// onCall is told of each call, and corrupt decides whether to change the responses to a request.
 	onCall  func(productCall)
 	corrupt func(*http.Request) bool
+	// drop decides whether a call breaks its stream instead of reaching the node.
+	drop func(productCall) bool
 }
 
 func newSpy(t *testing.T) *spy {
@@ -74,20 +76,21 @@ func (s *spy) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	resp, err := base.RoundTrip(r)
 	if err == nil {
-		resp.Body = &tappedBody{ReadCloser: resp.Body, tap: func(b []byte) {
+		resp.Body = &tappedBody{ReadCloser: resp.Body, tap: func(b []byte) error {
 			s.mu.Lock()
 			defer s.mu.Unlock()
 			if s.corrupt != nil && s.corrupt(r) && len(b) > 64 {
 				b[len(b)-32] ^= 1
 			}
+			return nil
 		}}
 	}
 	return resp, err
 }
 
-func (s *spy) recorder(r *http.Request) func([]byte) {
+func (s *spy) recorder(r *http.Request) func([]byte) error {
 	var frames []byte
-	return func(b []byte) {
+	return func(b []byte) error {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.sent.Write(b)
@@ -100,9 +103,13 @@ func (s *spy) recorder(r *http.Request) func([]byte) {
 				if s.calls = append(s.calls, call); s.onCall != nil {
 					s.onCall(call)
 				}
+				if s.drop != nil && s.drop(call) {
+					return errors.New("dropped")
+				}
 			}
 			frames = frames[end:]
 		}
+		return nil
 	}
 }
 
@@ -125,12 +132,14 @@ func (s *spy) set(change func()) {
 type tappedBody struct {
 	io.ReadCloser
 
-	tap func([]byte)
+	tap func([]byte) error
 }
 
 func (b *tappedBody) Read(p []byte) (int, error) {
 	n, err := b.ReadCloser.Read(p)
-	b.tap(p[:n])
+	if err := b.tap(p[:n]); err != nil {
+		return 0, err
+	}
 	return n, err
 }
 

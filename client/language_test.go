@@ -26,6 +26,7 @@ func TestLanguage(t *testing.T) {
 	for name, test := range map[string]func(*testing.T, *languageRig){
 		"ask": languageAnswersQuestions, "enrolment": enrolmentIsCheckedAndKept,
 		"liar": liarShowsNoText, "hints": hintsAreKeptAndChecked,
+		"retries": retriesAreBounded,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, r) })
 	}
@@ -166,6 +167,28 @@ func liarShowsNoText(t *testing.T, r *languageRig) {
 			t.Errorf("the liar was asked again: %v", err)
 		}
 	}
+	if err := u.language(t, "tiny", client.LanguageOptions{}).AssignToLiar(); err == nil {
+		t.Error("a node that lied while it loaded matrices got them")
+	}
+}
+
+// retriesAreBounded: failed calls are paid too, so a node must not fail every product once.
+func retriesAreBounded(t *testing.T, r *languageRig) {
+	t.Helper()
+	u := r.talker(t, nil)
+	d, products := newDialogue(t, u.language(t, "tiny", client.LanguageOptions{})), 0
+	u.set(func() {
+		u.drop = func(c productCall) bool {
+			products += count(c.vectors > 0)
+			return c.vectors > 0 && products%2 == 0
+		}
+	})
+	_, err := d.try(t, "hello", client.ChatOptions{MaxTokens: 20})
+	if calls, _ := u.take(); !errors.Is(err, client.ErrUnreachable) || len(calls) > 30 {
+		t.Errorf("%v after %d products", err, len(calls))
+	}
+	u.set(func() { u.drop = nil })
+	d.say(t, "hello", client.ChatOptions{MaxTokens: 1}) // the node gets another chance
 }
 
 func hintsAreKeptAndChecked(t *testing.T, r *languageRig) {

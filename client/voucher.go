@@ -15,11 +15,16 @@ import (
 // pays again when less than one unit is left.
 const aheadUnits = 2
 
+// excessUnits is the number of units of work that a meter may lose to sessions that end early.
+const excessUnits = 8
+
 // A meter pays one node for the calls of a Brain, with vouchers. It pays ahead in the background
 // and moves to a new session before the node ends the current one. Its requests depend only on the
 // work that was spent and on the clock. It is safe for concurrent use.
 type meter struct {
 	brain *Brain
+	// started is the wall-clock time at which the meter was created.
+	started time.Time
 	// paying is held by the one goroutine that sends requests, and guards till.
 	paying ctxMutex
 	till   till
@@ -58,7 +63,9 @@ type voucherSession struct {
 // newMeter returns a meter for the calls to one node. If the node's address is zero, the meter asks
 // the node for it. Nothing is sent before the first call of spend.
 func (b *Brain) newMeter(node candidate) *meter {
-	return &meter{brain: b, paying: newCtxMutex(), till: till{brain: b, node: node}}
+	return &meter{
+		brain: b, started: b.client.now().Round(0), paying: newCtxMutex(), till: till{brain: b, node: node},
+	}
 }
 
 // spend accounts for the work of a call, in 2^-32 units, and returns the token that the call must
@@ -155,6 +162,9 @@ func wholeUnits(work uint64) uint64 { return work/order.Unit + min(work%order.Un
 // m.paying must be held.
 func (m *meter) open(ctx context.Context, needed, ahead uint64) error {
 	start := m.brain.client.now().Round(0)
+	if err := m.checkExcess(start); err != nil {
+		return err
+	}
 	s, err := m.till.newSession(start)
 	if err != nil {
 		return err
@@ -178,6 +188,20 @@ func (m *meter) open(ctx context.Context, needed, ahead uint64) error {
 	m.retire()
 	m.current = s
 	return nil
+}
+
+// checkExcess refuses to open a session with a node that has collected far more vouchers than work.
+// A node can redeem every session in full, so it would profit from ending them early.
+func (m *meter) checkExcess(now time.Time) error {
+	m.mu.Lock()
+	spent := wholeUnits(m.spent)
+	m.mu.Unlock()
+	renewals := uint64(max(0, now.Sub(m.started)) / lifetimeMin)
+	if m.till.signed <= 2*spent+excessUnits+renewals*2*aheadUnits {
+		return nil
+	}
+	return fmt.Errorf("%w: %s keeps ending sessions that are paid ahead: it has vouchers for %d blocks "+
+		"and did the work of %d; use another node", ErrVerification, m.till.node.url, m.till.signed, spent)
 }
 
 // raise raises a session to the count ahead, or else to the count needed. m.paying must be held.

@@ -343,3 +343,19 @@ func BenchmarkMeterSpend(b *testing.B) {
 		}
 	}
 }
+
+// TestMeterStopsPayingANodeThatEndsSessions: each new session is paid ahead, and the node keeps that.
+func TestMeterStopsPayingANodeThatEndsSessions(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newCashier(t, "0.05", Payment{MaxPrice: "0.05"})
+		m := n.meter()
+		var err error
+		for i := 0; err == nil && i < 100; i++ {
+			_, err = m.spend(t.Context(), 1)
+			m.reset()
+		}
+		if !errors.Is(err, ErrVerification) || n.opened > 6 {
+			t.Errorf("%v after %d sessions", err, n.opened)
+		}
+	})
+}

@@ -37,6 +37,8 @@ const (
 type till struct {
 	brain *Brain
 	node  candidate
+	// signed sums the highest count of every session.
+	signed uint64
 	// calls is nil before the first request.
 	calls cerberusv1connect.VoucherServiceClient
 }
@@ -85,6 +87,7 @@ func (t *till) send(
 		b.signed.undo(more)
 		return nil, err
 	}
+	t.signed += count - min(count, s.signed)
 	s.signed = max(s.signed, count)
 	v := &typed.Voucher{
 		Payer: b.client.Address(), Node: t.node.address, Brain: uint64(b.number), Subject: b.module,

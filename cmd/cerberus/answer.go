@@ -50,9 +50,9 @@ func (g *globals) isChatBrain(ctx context.Context, name string) bool {
 	return errors.Join(err, o.close(ctx)) == nil && d.Manifest().Task == abi.TaskChat
 }
 
-// bindWriter gives a writer that is a chat Brain its client.
-func bindWriter(w rag.Writer, o *opened, opts client.OpenOptions) {
+// bindWriter gives a writer that is a chat Brain its client; last is [rag.Brain.Last].
+func bindWriter(w rag.Writer, o *opened, opts client.OpenOptions, last bool) {
 	if b, ok := w.(*rag.Brain); ok {
-		b.Client, b.Options = o.Client, opts
+		b.Client, b.Options, b.Last = o.Client, opts, last
 	}
 }

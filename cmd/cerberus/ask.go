@@ -131,7 +131,7 @@ func (g *globals) ask(c *cobra.Command, args []string, f *askFlags) (err error) 
 	f.AcceptNew = g.accept
 	brain, err := o.Open(c.Context(), args[0], f.OpenOptions)
 	if noBrain(err) {
-		bindWriter(write, o, client.OpenOptions{AcceptNew: g.accept, Payment: f.Payment})
+		bindWriter(write, o, client.OpenOptions{AcceptNew: g.accept, Payment: f.Payment}, true)
 		return g.askLibrary(c, o, args[0], request, f.library.LibraryOptions, write, err)
 	}
 	if err != nil {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"runtime/debug"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -30,12 +31,16 @@ const (
 	chatTopP        = 0.9
 )
 
+// chatGCPercent bounds the garbage of a conversation, relative to its live memory.
+const chatGCPercent = 20
+
 // chatFlags are the flags of chat.
 type chatFlags struct {
 	open     client.OpenOptions
 	language client.LanguageOptions
 	answer   client.ChatOptions
 	pay      paymentFlags
+	maxTotal string
 	system   string
 	record   string
 	serve    bool
@@ -77,6 +82,7 @@ func newChat(g *globals) *cobra.Command {
 	g.addRegions(c, &f.open.Regions)
 	addGuestTime(c, &f.open.GuestTime)
 	f.pay.add(c)
+	flags.StringVar(&f.maxTotal, "max-total", "", "price limit for the whole command (default: none)")
 	flags.Lookup("max-price").Usage = "price limit per block (default: allowance, or prompt)"
 	flags.Lookup("region").Usage = "use only nodes in these declared regions"
 	groupFlags(c,
@@ -104,8 +110,13 @@ func (f *chatFlags) check(c *cobra.Command, args []string) (err error) {
 	case !f.serve && c.Flags().Changed("listen"):
 		return usagef("--listen needs --serve")
 	}
-	f.open.Payment, err = f.pay.payment()
-	return err
+	if f.open.Payment, err = f.pay.payment(); err != nil || f.maxTotal == "" {
+		return err
+	}
+	if f.open.Payment.MaxTotal, err = amount(f.maxTotal); err != nil {
+		return fmt.Errorf("--max-total: %w", err)
+	}
+	return nil
 }
 
 func (g *globals) chat(c *cobra.Command, args []string, f *chatFlags) (err error) {
@@ -118,7 +129,10 @@ func (g *globals) chat(c *cobra.Command, args []string, f *chatFlags) (err error
 			return err
 		}
 	}
-	ctx := c.Context()
+	// Masks and tables fill the heap, and have no pointers to scan.
+	debug.SetGCPercent(chatGCPercent)
+	ctx, held := c.Context(), new(heldOutput)
+	defer func() { err = errors.Join(held.release(), err) }() // after the connections are closed
 	o, brain, err := g.openLanguageBrain(ctx, args[0], f.open, f.language.Local)
 	if err != nil {
 		return err
@@ -140,6 +154,9 @@ func (g *globals) chat(c *cobra.Command, args []string, f *chatFlags) (err error
 	t, err := newConversation(g, o.progress, l, f)
 	if err != nil {
 		return err
+	}
+	if f.answer.Strict && !l.Local() && (len(args) > 1 || !t.terminal()) {
+		t.held = held
 	}
 	if len(args) > 1 {
 		return t.once(ctx, prompt)

@@ -32,6 +32,10 @@ type conversation struct {
 	record   chatrecord.Record
 	// last is set if no answer follows this one.
 	last bool
+	// held is nil if answers are printed at once.
+	held *heldOutput
+	// refused joins the Brain's refusals. They do not end the conversation, which a node would see.
+	refused error
 	// used is the usage that has been reported.
 	used client.LanguageUsage
 }
@@ -63,7 +67,14 @@ func (t *conversation) restart() (err error) {
 // once answers a single prompt.
 func (t *conversation) once(ctx context.Context, prompt string) error {
 	t.last = true
-	return t.answer(ctx, t.userMessages(prompt))
+	err := t.answer(ctx, t.userMessages(prompt))
+	return errors.Join(t.refused, err)
+}
+
+// terminal reports whether a person types the messages.
+func (t *conversation) terminal() bool {
+	in, ok := t.in.(*os.File)
+	return ok && term.IsTerminal(int(in.Fd()))
 }
 
 func (t *conversation) userMessages(text string) []client.Message {
@@ -75,9 +86,9 @@ func (t *conversation) userMessages(text string) []client.Message {
 }
 
 // loop answers the lines of standard input. On a terminal it goes on after an error.
-func (t *conversation) loop(ctx context.Context) error {
-	in, ok := t.in.(*os.File)
-	terminal := ok && term.IsTerminal(int(in.Fd()))
+func (t *conversation) loop(ctx context.Context) (err error) {
+	defer func() { err = errors.Join(t.refused, err) }()
+	terminal := t.terminal()
 	lines, readErr := readLines(ctx, t.globals)
 	if t.progress.done(); terminal {
 		t.note("type a message, /more, /new or /quit")
@@ -106,8 +117,9 @@ func (t *conversation) loop(ctx context.Context) error {
 		if err != nil && (!terminal || ctx.Err() != nil) {
 			return err
 		}
-		if err != nil {
+		if err = errors.Join(t.refused, err); terminal && err != nil {
 			fmt.Fprintf(t.err, "cerberus: %v\n", err)
+			t.refused = nil
 		}
 	}
 }
@@ -177,24 +189,26 @@ func (t *conversation) answer(ctx context.Context, messages []client.Message) er
 	reply, err := t.chat.Reply(work, append(t.record.Messages(), messages...), opts)
 	took := time.Since(started)
 	t.progress.pause(false)
-	if t.last {
-		_ = t.language.Close(ctx) // before a strict answer is drawn; the node can book it by itself
-	}
-	if err == nil && opts.Strict && !t.json {
-		out.write(reply.Text)
-	}
 	out.endLine()
 	t.progress.done()
 	if err != nil {
 		return err
 	}
+	t.refused = errors.Join(t.refused, reply.Refused)
 	t.record.Turns = append(t.record.Turns, chatrecord.Turn{
 		Messages: messages, Options: reply.Options, Answer: reply.Text,
 	})
-	if reply.Refused == nil {
-		err = t.report(reply, took)
-	}
-	return errors.Join(reply.Refused, err, out.err, t.save(), ctx.Err())
+	usage := t.language.Usage()
+	return errors.Join(ctx.Err(), t.held.add(func() (err error) {
+		if opts.Strict && !t.json {
+			out.write(reply.Text)
+			out.endLine()
+		}
+		if reply.Refused == nil {
+			err = t.report(reply, usage, took)
+		}
+		return errors.Join(err, out.err, t.save())
+	}))
 }
 
 // outlastInterrupt returns the context for an answer. The first interrupt only mutes the text,
@@ -221,8 +235,10 @@ func outlastInterrupt(
 }
 
 // report prints the facts about an answer, and with --json the answer too.
-func (t *conversation) report(reply *client.ChatReply, took time.Duration) error {
-	now, before := t.language.Usage(), t.used
+func (t *conversation) report(
+	reply *client.ChatReply, now client.LanguageUsage, took time.Duration,
+) error {
+	before := t.used
 	t.used = now
 	for _, w := range now.Warnings[len(before.Warnings):] {
 		fmt.Fprintf(t.err, "warning: another node took over: %s\n", w)

@@ -67,6 +67,27 @@ func (o *chatOutput) event(e client.Event) {
 	}
 }
 
+// heldOutput postpones the printing of strict answers until the client has no more contact with a
+// node. The author chooses the length of an answer, and so the time that printing takes.
+type heldOutput struct{ prints []func() error }
+
+// add calls show, or postpones it unless h is nil.
+func (h *heldOutput) add(show func() error) error {
+	if h == nil {
+		return show()
+	}
+	h.prints = append(h.prints, show)
+	return nil
+}
+
+func (h *heldOutput) release() error {
+	var errs []error
+	for _, show := range h.prints {
+		errs = append(errs, show())
+	}
+	return errors.Join(errs...)
+}
+
 // inert replaces the characters with which a text could control a terminal or reorder what it shows.
 func inert(text string) string {
 	return strings.Map(func(r rune) rune {

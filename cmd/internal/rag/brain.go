@@ -26,6 +26,9 @@ type Brain struct {
 	// Client must be set before Write is called.
 	Client  *client.Client
 	Options client.OpenOptions
+	// Last closes the client before Write returns, so that a node cannot see how long the caller takes
+	// to print the answer.
+	Last bool
 }
 
 // Always reports whether w must be called even if no passage was found, because nodes would notice
@@ -37,6 +40,9 @@ func Always(w Writer) bool {
 
 // Write implements [Writer]. The work is the same for all questions and passages.
 func (b *Brain) Write(ctx context.Context, question string, passages []Passage) (Written, error) {
+	if b.Last {
+		defer b.Client.Close()
+	}
 	brain, err := b.Client.Open(ctx, b.Name, b.Options)
 	if err != nil {
 		return Written{}, err

@@ -230,11 +230,13 @@ func (s *Server) search(ctx context.Context, j *job, q search, lang string) {
 		return
 	}
 	q.Found = found
-	if s.library.writer != nil && len(found.Passages) > 0 {
+	if w := s.library.writer; w != nil && (len(found.Passages) > 0 || rag.Always(w)) {
 		q.Step = "library.writing"
 		j.show(q)
 		q.Answer, err = s.write(ctx, q.Question, found)
-		if err != nil {
+		if len(found.Passages) == 0 {
+			q.Answer = nil
+		} else if err != nil {
 			q.Unwritten = &trouble{Detail: err.Error()}
 		}
 	}

@@ -25,7 +25,7 @@ type Builder struct {
 	nodes    []Node
 	output   *ID
 
-	embeds, products, numbers, inline int
+	embeds, heads, products, numbers, inline int
 }
 
 // NewBuilder returns a Builder for the checked manifest of a language Brain.
@@ -347,6 +347,10 @@ func (b *Builder) append(n Node) (ID, error) {
 		return 0, fmt.Errorf("%w: more than %d lookups", ErrLimit, EmbedsMax)
 	case n.Op == OpMatVec && b.products == ProductsMax:
 		return 0, fmt.Errorf("%w: more than %d matrix products", ErrLimit, ProductsMax)
+	case n.Op == OpAttention && b.heads+n.Width/n.Group > HeadsMax:
+		return 0, fmt.Errorf("%w: more than %d attention heads", ErrLimit, HeadsMax)
+	case n.Op == OpAttention:
+		b.heads += n.Width / n.Group
 	case n.Op == OpEmbed:
 		b.embeds++
 	case n.Op == OpMatVec:

@@ -138,6 +138,9 @@ func TestBuilderKeepsItsLimits(t *testing.T) {
 		"lookups": {graph.EmbedsMax - 1, func(b *graph.Builder) (graph.ID, error) {
 			return b.Embed(table, tokens)
 		}},
+		"heads": {graph.HeadsMax / 8, func(b *graph.Builder) (graph.ID, error) {
+			return b.Attention(x, x, x, 1, true)
+		}},
 		"products": {graph.ProductsMax, func(b *graph.Builder) (graph.ID, error) {
 			return b.MatVec(square, x, 8, 8)
 		}},

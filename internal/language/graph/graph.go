@@ -14,6 +14,8 @@ const (
 	ColumnsMax = 1 << 15
 	// HeadSizeMax bounds the size of an attention head.
 	HeadSizeMax = 512
+	// HeadsMax bounds the query heads of all layers, and so the work of attention for a pair of slots.
+	HeadsMax = 1 << 14
 	// ProductsMax bounds the matrix products, each of which is a round trip to a node.
 	ProductsMax = 1024
 	// NumbersMax bounds the sum of the widths of all computed values and of all constants.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/cerberus-host/cerberus/host/runtime"
-	"github.com/cerberus-host/cerberus/internal/language/mask"
+	"github.com/cerberus-host/cerberus/internal/language/cost"
 )
 
 // Costs are the resources that a Brain needs when a node multiplies for a client.
@@ -39,14 +39,9 @@ func measure(ctx context.Context, module []byte) (c Costs, err error) {
 	if err != nil {
 		return c, fmt.Errorf("record the model's graph: %w", err)
 	}
-	c.Weights, c.CacheBytes = g.Weights(), g.CacheBytes()
-	for _, m := range g.Matrices {
-		shape, products := mask.Shape{Rows: m.Rows, Cols: m.Cols}, m.PerSlot+m.PerOutput
-		masks, results, hint := shape.PrepareBytes()
-		request, response := shape.MultiplyBytes(1)
-		c.Products += products
-		c.NodeBytes += shape.NodeBytes()
-		c.TrafficBytes += int64(products) * int64((masks+results+hint)/mask.Batch+request+response)
-	}
-	return c, nil
+	sum := cost.Of(loaded.Manifest(), g)
+	return Costs{
+		Weights: sum.Weights, Products: sum.Products, NodeBytes: sum.NodeBytes,
+		CacheBytes: sum.SlotBytes, TrafficBytes: sum.TokenBytes,
+	}, nil
 }
