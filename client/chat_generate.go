@@ -12,6 +12,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client/internal/answer"
+	"github.com/cerberus-host/cerberus/client/internal/supply"
 	"github.com/cerberus-host/cerberus/internal/language/executor"
 	"github.com/cerberus-host/cerberus/internal/language/mask"
 )
@@ -83,7 +84,9 @@ func (g *generation) run(ctx context.Context) (*ChatReply, error) {
 func (g *generation) generate(ctx context.Context, queue chan<- int32) error {
 	l, limit := g.language, g.opts.MaxTokens
 	if l.remote != nil {
-		l.remote.expect(len(g.slots)+limit-1, limit)
+		// Masks beyond the reserve are prepared after the first token, so that they do not delay it.
+		soon := min(limit, supply.Reserve)
+		l.remote.expect(len(g.slots)+min(limit-1, soon), soon)
 	}
 	done := 0
 	for block := range slices.Chunk(g.slots, mask.Batch) {
@@ -100,6 +103,9 @@ func (g *generation) generate(ctx context.Context, queue chan<- int32) error {
 			return err
 		}
 		queue <- g.turn.pending
+		if step == 1 && l.remote != nil {
+			l.remote.supply.Expect(limit-1, limit-1)
+		}
 		if g.opts.Strict && !l.Local() {
 			l.brain.client.event(ctx, Event{Phase: "answer", Done: int64(step), Total: int64(limit)})
 		}

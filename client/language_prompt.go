@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/hostcall"
@@ -18,6 +19,9 @@ import (
 
 // boundarySlots allows for a template and a text that tokenise less well together than apart.
 const boundarySlots = 2
+
+// slotBytesMax bounds the text that encode gets for each slot, and so its time. Few tokens are longer.
+const slotBytesMax = 8
 
 // slotsFor returns the slots for a text: half a slot for each ASCII byte, and one for any other.
 func slotsFor(text string) int {
@@ -138,6 +142,9 @@ func (l *Language) encodeMessages(ctx context.Context, p *prompt, list []planned
 	b := l.brain
 	runs := func(s *share) {
 		for _, m := range list {
+			if limit := slotBytesMax * m.Slots; len(m.Text) > limit {
+				m.Text, p.truncated = m.Text[:limit], true
+			}
 			var inputs map[string][]float64
 			err := s.run(func(module *runtime.Module) (err error) {
 				inputs, err = module.RunEncode(ctx, nil, m.Request())
@@ -156,7 +163,7 @@ func (l *Language) encodeMessages(ctx context.Context, p *prompt, list []planned
 	if l.Local() {
 		runs(&share{brain: b, each: limit, left: limit * uint64(len(list))})
 	} else {
-		b.paced(ctx, b.language.pace, series{phase: abi.PhaseEncode, count: len(list)}, runs)
+		b.paced(ctx, b.paceFor(list), series{phase: abi.PhaseEncode, count: len(list)}, runs)
 	}
 	if err := ctx.Err(); err != nil {
 		return fmt.Errorf("encode: %w", err)
@@ -164,11 +171,20 @@ func (l *Language) encodeMessages(ctx context.Context, p *prompt, list []planned
 	return nil
 }
 
+// paceFor scales the time of encode, which is calibrated on a full context, to the messages' slots.
+func (b *Brain) paceFor(list []plannedMessage) *pace {
+	p, slots := *b.language.pace, 0
+	for _, m := range list {
+		slots += m.Slots
+	}
+	share := time.Duration(slots) * p.Encode.Guest / time.Duration(b.language.Graph.Context)
+	p.Encode.Guest, p.Encode.Again = share+encodeRoom, encodeRoom
+	return &p
+}
+
 // longMessage returns the request on which a language Brain's encode is calibrated.
 func longMessage(m *abi.Manifest, text func(bytes int) string) (*hostcall.Request, int) {
-	size := m.Request[0].MaxBytes
-	// Slots beyond the context are of no use, and words have a few bytes for each token.
-	size = min(size, 8*m.Inputs[0].Length)
+	size := min(m.Request[0].MaxBytes, slotBytesMax*m.Inputs[0].Length)
 	return hostcall.Message{
 		Role: abi.RoleUser, Text: text(size), First: true, Slots: m.Inputs[0].Length - 1,
 	}.Request(), size

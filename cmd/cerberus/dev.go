@@ -108,9 +108,7 @@ func (g *globals) runDev(
 	if err != nil {
 		return err
 	}
-	if len(sources) > 0 {
-		debug.FreeOSMemory() // of the import and the upload
-	}
+	debug.FreeOSMemory() // of the imports and the uploads
 	close(prepared)
 	if err := g.announce(n, cfg.DataDir, list, setup); err != nil {
 		return err

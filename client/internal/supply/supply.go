@@ -13,9 +13,9 @@ import (
 	"github.com/cerberus-host/cerberus/internal/language/mask"
 )
 
-// reserve is the number of steps for which [Supply.Pace] wants masks before it lets an answer go
+// Reserve is the number of steps for which [Supply.Pace] wants masks before it lets an answer go
 // on. It turns the pause of an empty stock into a later start.
-const reserve = 16
+const Reserve = 16
 
 // Stocks holds the masks of a graph's matrices. Its methods are called concurrently, but Prepare
 // never for the same matrix.
@@ -95,7 +95,7 @@ func (s *Supply) Use(matrix, count int) {
 // that they are spread evenly over the steps that the stocks last for, instead of stalling the
 // answer when the stocks run out.
 func (s *Supply) Pace(ctx context.Context) error {
-	if err := s.wait(ctx, func() bool { return s.steps() >= reserve }); err != nil {
+	if err := s.wait(ctx, func() bool { return s.steps() >= Reserve }); err != nil {
 		return err
 	}
 	s.mu.Lock()
@@ -104,7 +104,7 @@ func (s *Supply) Pace(ctx context.Context) error {
 	if due > s.seen {
 		s.allowed = due
 	}
-	s.allowed = s.allowed * max(0, steps-reserve) / max(1, steps-reserve+1)
+	s.allowed = s.allowed * max(0, steps-Reserve) / max(1, steps-Reserve+1)
 	return s.wait(ctx, func() bool {
 		s.seen = s.due()
 		return s.seen <= s.allowed

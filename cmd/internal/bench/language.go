@@ -34,7 +34,7 @@ type Model struct {
 	GGUF string
 }
 
-// measureLanguage measures each model on a node of its own, which is reached over TLS.
+// measureLanguage measures each model on a node without other Brains, which is reached over TLS.
 func measureLanguage(ctx context.Context, b *bench, f *benchfile.File) error {
 	if b.program == "" {
 		return errors.New("there is no binary to start a node with")
@@ -45,8 +45,15 @@ func measureLanguage(ctx context.Context, b *bench, f *benchfile.File) error {
 	}
 	for i, m := range models {
 		b.sayf("import %s and start a node", m.Source)
-		n, err := b.startDev(ctx, b.program, "language-"+strconv.Itoa(i), "--setup-dir=",
-			"--model", m.Source)
+		name := "language-" + strconv.Itoa(i)
+		brains := filepath.Join(b.scratch, name+"-brains")
+		//nolint:gosec // it runs this binary
+		out, err := exec.CommandContext(ctx, b.program, "brain", "import", m.Source, "--out", brains).
+			CombinedOutput()
+		if err != nil {
+			return fmt.Errorf("import %s: %w: %s", m.Source, err, out)
+		}
+		n, err := b.startDev(ctx, b.program, name, "--setup-dir=", "--brains", brains)
 		if err != nil {
 			return err
 		}
