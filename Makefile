@@ -104,6 +104,8 @@ test: ## Run the tests (small rings, a few minutes)
 		echo 'skipped: the tests that retrain the shipped Brains (no data sets in ../shared/data)'
 	[[ -n $${CERBERUS_MODELS-} ]] ||
 		echo 'skipped: the tests that import a directory of trained models (CERBERUS_MODELS)'
+	[[ -n $${CERBERUS_PYTHON-} ]] ||
+		echo "skipped: the test with OpenAI's Python package (make test-openai)"
 	[[ -d $$(rustc --print target-libdir --target wasm32-unknown-unknown 2>/dev/null) ]] ||
 		echo 'skipped: the SDK for Rust (cargo with the target wasm32-unknown-unknown)'
 	{ command -v clang && command -v wasm-ld; } >/dev/null ||
@@ -317,7 +319,7 @@ fuzz: ## Run every fuzz target for FUZZ_TIME (30s)
 		go test -run '^$$' -fuzz "^$$target\$$" -fuzztime $(FUZZ_TIME) -fuzzminimizetime 1x "$$package" </dev/null
 	done
 
-# The interpreter that has the packages which `make test-python` needs.
+# The interpreter that has the packages which `make test-python` and `make test-openai` need.
 PYTHON ?= python3
 
 .PHONY: test-python
@@ -330,6 +332,10 @@ test-python: ## Import models from Python; PYTHON has scikit-learn skl2onnx onnx
 	for backend in torch tensorflow; do
 		KERAS_BACKEND=$$backend $(PYTHON) -W ignore python/tests/test_keras.py
 	done
+
+.PHONY: test-openai
+test-openai: ## Call `cerberus chat --serve` from Python; PYTHON has openai
+	CERBERUS_PYTHON=$$(command -v $(PYTHON)) go test -count=1 -v -run '^TestServeWithOpenAIPackage$$' ./cmd/cerberus
 
 .PHONY: release
 release: ## Write stripped, reproducible archives and their checksums to dist

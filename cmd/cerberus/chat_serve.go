@@ -21,7 +21,7 @@ import (
 
 const (
 	// apiKeyEnv names the variable that holds the key of `cerberus chat --serve`.
-	apiKeyEnv        = "CERBERUS_API_KEY" //nolint:gosec // it is a name, not a key
+	apiKeyEnv        = "CERBERUS_API_KEY"
 	defaultAPIListen = "127.0.0.1:7480"
 )
 
@@ -93,7 +93,8 @@ model     %[3]s
 
 In Python:
   import %[4]s; client = openai.OpenAI(base_url=%[1]q, api_key=%[5]s)
-  print(client.chat.completions.create(model=%[3]q, messages=[{"role": "user", "content": "Hello"}]).choices[0].message.content)
+  print(client.chat.completions.create(model=%[3]q, ` +
+	`messages=[{"role": "user", "content": "Hello"}]).choices[0].message.content)
 
 Press Ctrl-C to stop.
 `

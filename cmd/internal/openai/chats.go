@@ -33,8 +33,8 @@ type turn struct {
 	tokens int
 }
 
-// reply answers in the conversation that has most of the messages cached. It also returns the number
-// of tokens that were cached.
+// reply answers in the conversation that has most of the messages cached. It also returns the
+// number of tokens that were cached.
 func (all *chats) reply(
 	ctx context.Context, model Model, messages []client.Message, opts client.ChatOptions,
 ) (reply *client.ChatReply, cached int, err error) {

@@ -47,9 +47,9 @@ func invalid(param, want string) error {
 	return newError(http.StatusBadRequest, "invalid_value", "%s must be %s", param, want).at(param)
 }
 
-func unsupported(param, fix string) error {
-	return newError(http.StatusBadRequest, "unsupported_parameter", "%s is not supported; %s", param,
-		fix).at(param)
+func unsupported(param string) error {
+	return newError(http.StatusBadRequest, "unsupported_parameter", "%s is not supported; omit it",
+		param).at(param)
 }
 
 func unknownModel(name, served string) error {

@@ -127,7 +127,7 @@ func refuse(name string, value json.RawMessage) error {
 	case "modalities":
 		neutral = []string{`["text"]`}
 	default:
-		return unsupported(abi.Printable(name, abi.NameBytesMax), "omit it")
+		return unsupported(abi.Printable(name, abi.NameBytesMax))
 	}
 	for _, text := range neutral {
 		var got, want any
@@ -201,11 +201,11 @@ func (m inputMessage) convert(at string) (_ client.Message, err error) {
 	case m.Role != abi.RoleSystem && m.Role != abi.RoleUser && m.Role != abi.RoleAssistant:
 		err = invalid(at+".role", fmt.Sprintf("system, developer, user or assistant, not %.40q", m.Role))
 	case len(m.ToolCalls) > 0:
-		err = unsupported(at+".tool_calls", "omit it")
+		err = unsupported(at + ".tool_calls")
 	case !absent(m.FunctionCall):
-		err = unsupported(at+".function_call", "omit it")
+		err = unsupported(at + ".function_call")
 	case !absent(m.Audio):
-		err = unsupported(at+".audio", "omit it")
+		err = unsupported(at + ".audio")
 	case !absent(m.Content) || m.Role != abi.RoleAssistant:
 		out.Content, err = parseContent(at+".content", m.Content)
 	}

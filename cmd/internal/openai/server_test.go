@@ -31,16 +31,15 @@ const (
 type replyFunc func(context.Context, client.ChatOptions) (*client.ChatReply, error)
 
 type fakeModel struct {
-	reply    replyFunc
-	warnings []string
-	warmed   atomic.Int32
-	chats    int
+	reply  replyFunc
+	warmed atomic.Int32
+	chats  int
 	// used is the number of the Chat that replied last.
 	used int
 }
 
 func (m *fakeModel) Warm()                       { m.warmed.Add(1) }
-func (m *fakeModel) Usage() client.LanguageUsage { return client.LanguageUsage{Warnings: m.warnings} }
+func (m *fakeModel) Usage() client.LanguageUsage { return client.LanguageUsage{} }
 
 func (m *fakeModel) NewChat() (Chat, error) {
 	m.chats++
@@ -175,7 +174,7 @@ func TestErrors(t *testing.T) {
 			t.Errorf("a failed stream ends as if it were complete: %s", w.Body)
 		}
 	}
-	c := config(new(fakeModel))
+	c := config(&fakeModel{reply: says(client.ChatReply{}, nil)})
 	wantParts(t, post(t, c, strings.Repeat(" ", bodyBytesMax)+hello), 413, "request_too_large")
 	wantParts(t, post(t, c, `{"model": "other", `+hello[1:]), 404, "model_not_found")
 }
