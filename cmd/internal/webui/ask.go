@@ -32,6 +32,8 @@ type askView struct {
 type brainEntry struct {
 	Name, Title, Summary string
 	Chosen               bool
+	// Chat reports that the Brain belongs on the Chat page.
+	Chat bool
 }
 
 // panel is what belongs to one Brain: its form, and the latest question to it.
@@ -45,6 +47,8 @@ type panel struct {
 	Example bool
 	Table   tableView
 	Trouble *trouble
+	// Chat is set instead of the other fields for a chat Brain.
+	Chat *brainEntry
 }
 
 // showAsk shows the Brains, and the form of one.
@@ -59,7 +63,12 @@ func (s *Server) showAsk(v *visit) (part, error) {
 	if len(brains) == 0 {
 		return part{template: "ask", data: askView{}}, nil
 	}
-	chosen := cmp.Or(v.URL.Query().Get("brain"), brains[0].GetName())
+	chats := make(map[string]bool)
+	for _, b := range s.chatBrains(v.Context(), brains) {
+		chats[b.Manifest().Name] = true
+	}
+	first := slices.IndexFunc(brains, func(b *cerberusv1.Brain) bool { return !chats[b.GetName()] })
+	chosen := cmp.Or(v.URL.Query().Get("brain"), brains[max(first, 0)].GetName())
 	out := askView{More: len(brains) > rowsMax}
 	if out.Panel, err = s.panel(v, chosen); err != nil {
 		why := s.explain(v.lang, err)
@@ -68,6 +77,7 @@ func (s *Server) showAsk(v *visit) (part, error) {
 	s.learn(v.Context(), brains)
 	for _, b := range brains[:min(len(brains), rowsMax)] {
 		e := brainEntry{Name: b.GetName(), Title: b.GetName(), Chosen: b.GetName() == chosen}
+		e.Chat = chats[e.Name]
 		if known := s.ask.known(b); known != nil {
 			words := known.About(v.lang)
 			e.Title, e.Summary = words.Title, sentence(words.Summary)
@@ -83,6 +93,10 @@ func (s *Server) panel(v *visit, name string) (*panel, error) {
 	b, err := s.describe(v.Context(), name)
 	if err != nil {
 		return nil, err
+	}
+	if m := b.Manifest(); m.Task == abi.TaskChat {
+		words := b.About(v.lang)
+		return &panel{Chat: &brainEntry{Name: m.Name, Title: words.Title, Summary: words.Summary}}, nil
 	}
 	s.makeReady(v.Context(), name)
 	var values filled
@@ -159,6 +173,7 @@ func (s *Server) postAsk(v *visit) (part, error) {
 		return part{template: "ask-panel", data: p, status: http.StatusUnprocessableEntity}, nil
 	}
 	q := question{server: s, request: request, values: p.Form.kept(), price: p.Form.Price}
+	q.steps.language = b.Manifest().IsLanguage()
 	view, _ := s.question(b.Manifest().Name, q).view()
 	p.Job = &view
 	return part{template: "ask-panel", data: p}, nil

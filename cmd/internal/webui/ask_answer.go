@@ -3,7 +3,9 @@ package webui
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
@@ -29,6 +31,8 @@ type answerView struct {
 	Proof string
 	// Readable are the fields that left this computer as they are.
 	Readable []readableView
+	// Embedding is the answer of a sentence encoder, as a JSON array.
+	Embedding string
 }
 
 type numberView struct{ Label, Value, Unit string }
@@ -51,6 +55,9 @@ func viewAnswer(b schema, r *client.Result, lang string) *answerView {
 	}
 	if r.Answer.Label != "" {
 		v.Label = words.Named(r.Answer.Label)
+	}
+	if r.Vector != nil {
+		v.Embedding = strings.ReplaceAll(fmt.Sprint(r.Vector), " ", ", ")
 	}
 	v.Sure, v.Says = r.Answer.Confidence()
 	v.Calibrated = words.Calibrated
@@ -78,6 +85,8 @@ const confidence = "confidence"
 // proofOf names what vouches for an answer.
 func proofOf(a client.Attestation) string {
 	switch {
+	case a.State == client.AttestationChecked:
+		return "checked"
 	case a.State != client.AttestationVerified:
 		return "none"
 	case a.Kind == "development":

@@ -89,6 +89,7 @@ func (q question) ask(ctx context.Context, b *client.Brain) (*client.Result, err
 	if err != nil {
 		return nil, err
 	}
+	defer q.server.memory.allow(b, false)()
 	return b.Ask(ctx, q.request)
 }
 
@@ -136,6 +137,7 @@ func (s *Server) askAgain(v *visit) (part, error) {
 	}
 	view, _ := s.question(name, question{
 		server: s, request: q.request, values: q.values, price: q.price,
+		steps: steps{language: q.steps.language},
 	}).view()
 	return part{template: "question-job", data: &view}, nil
 }
@@ -155,7 +157,9 @@ const (
 
 // steps are how far a question has come.
 type steps struct {
-	at int
+	// language reports a language Brain, which has only stepEncrypt and stepCompute.
+	language bool
+	at       int
 	// begun is when each step began, after the question did; 0 for one that has not.
 	begun [stepCount]time.Duration
 	ended time.Duration
@@ -166,7 +170,7 @@ type steps struct {
 // event takes note of what the client does.
 func (s *steps) event(e client.Event, now time.Duration) {
 	s.last = e
-	if step := stepOf(e.Phase); step > s.at {
+	if step := stepOf(e.Phase); step > s.at && (!s.language || step == stepCompute) {
 		s.at = step
 		s.begun[step] = now
 	}

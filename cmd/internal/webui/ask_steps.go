@@ -14,6 +14,7 @@ func stepOf(phase string) int {
 	}{
 		{"upload", stepSend},
 		{"task", stepCompute},
+		{"compute", stepCompute},
 		{"attestation", stepProve},
 		{"verify", stepCheck},
 		{"decrypt", stepCheck},
@@ -71,6 +72,10 @@ func (q question) Steps(seconds int) []stepView {
 		}
 		until = q.steps.begun[i]
 	}
+	if q.steps.language {
+		views[stepEncrypt].Key, views[stepCompute].Key = "prepare", "multiply"
+		return []stepView{views[stepEncrypt], views[stepCompute]}
+	}
 	return views
 }
 
@@ -79,6 +84,8 @@ func noteOf(phase string) string {
 	for _, known := range []struct{ prefix, key string }{
 		{"fetch", "open"},
 		{"compile", "open"},
+		{"enrol", "enrol"},
+		{"load the model", "load"},
 		{"make", "keys"},
 		{"upload evaluation", "send-keys"},
 		{"wait for the node", "wait"},

@@ -145,6 +145,7 @@ func (s *Server) askRows(name, lang string, rows *client.Rows, price string) *jo
 		if q.brain, q.err = q.brain.Paying(client.Payment{MaxPrice: price}); q.err != nil {
 			return
 		}
+		defer s.memory.allow(q.brain, false)()
 		for i := range rows.List {
 			var a csvask.Answer
 			if a, q.err = csvask.Ask(ctx, q.brain, rows, i, lang); q.err != nil {

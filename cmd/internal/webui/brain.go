@@ -15,6 +15,8 @@ import (
 type brainView struct {
 	brainRow
 
+	// Chat reports that the Brain belongs on the Chat page.
+	Chat    bool
 	NotFor  string
 	Takes   []takeView
 	Answers answersView
@@ -49,7 +51,7 @@ func (s *Server) showBrain(v *visit, name string) (part, error) {
 		out.Trouble = &why
 		return part{template: "brain", data: out}, nil
 	}
-	out.NotFor = d.About(v.lang).NotFor
+	out.NotFor, out.Chat = d.About(v.lang).NotFor, d.Manifest().Task == abi.TaskChat
 	out.Takes, out.Answers = s.takesOf(v.lang, d), answersOf(v.lang, d)
 	tracks, err := s.tracks(v.Context())
 	if err != nil {
@@ -127,7 +129,7 @@ type answersView struct {
 
 func answersOf(lang string, b schema) answersView {
 	m, words := b.Manifest(), b.About(lang)
-	out := answersView{Text: m.Answer.MaxBytes > 0}
+	out := answersView{Text: m.Answer.MaxBytes > 0 || m.Task == abi.TaskChat}
 	for _, args := range m.Combinations() {
 		for _, label := range m.LabelsFor(args) {
 			out.Labels = appendNew(out.Labels, words.Named(label))

@@ -65,6 +65,8 @@ type brainRow struct {
 	Version, Price       string
 	// Owner is who has the licence; empty where there is none.
 	Owner string
+	// PerBlock reports that the price is for a block of tokens.
+	PerBlock bool
 	track
 }
 
@@ -130,6 +132,7 @@ func newBrainRow(lang string, b *cerberusv1.Brain, d schema) brainRow {
 		Version: abi.Printable(activeVersion(b).GetVersion(), abi.NameBytesMax),
 		Price:   abi.Printable(b.GetPrice(), abi.NameBytesMax),
 	}
+	r.PerBlock = activeVersion(b).GetParams() == abi.ParamsMasked
 	if l := b.GetLicence(); l != nil {
 		r.Owner = nodeText(l.GetOwner())
 	}

@@ -1,5 +1,5 @@
-// Package webui serves the local web interface for asking Brains and managing keys, tasks and
-// units.
+// Package webui serves the local web interface for asking Brains, chatting with them, and managing
+// keys, tasks and units.
 //
 // A [Server] is an [http.Handler] that wraps one [client.Client] and runs on the user's own
 // machine. Plaintext input reaches only this process, which encrypts it; nodes see only the

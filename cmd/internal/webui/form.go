@@ -32,6 +32,11 @@ type form struct {
 	Agree field
 	// Usual is how long an answer with its proof took the nodes lately; empty if nobody knows.
 	Usual string
+	// ModelBytes is the size of a language Brain's model, and 0 for other Brains. The price of a
+	// language Brain is for a block of tokens.
+	ModelBytes int64
+	// Table reports whether the Brain can answer the rows of a table for a known sum.
+	Table bool
 	// Fault is what is wrong with the form as a whole.
 	Fault string
 
@@ -91,6 +96,10 @@ func (s *Server) newForm(lang string, b schema, values filled) *form {
 			return s.words.text(lang, "form."+key, args...)
 		},
 	}
+	if m.IsLanguage() {
+		f.ModelBytes = m.Model.Size()
+	}
+	f.Table = !m.IsLanguage() || f.Price == "" && m.Task != abi.TaskEmbed
 	if usual := b.Usual(); usual.Result > 0 {
 		f.Usual = duration(usual.Result + usual.Proof)
 	}

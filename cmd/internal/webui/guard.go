@@ -4,13 +4,15 @@ import (
 	"crypto/hmac"
 	"crypto/rand"
 	"crypto/sha256"
-	"crypto/subtle"
 	"encoding/hex"
+	"errors"
 	"net/http"
 	"slices"
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/loopback"
 )
 
 const (
@@ -79,7 +81,7 @@ func (g *Guard) valid() bool { return g.code != "" && g.now().Sub(g.made) <= cod
 func (g *Guard) enter(code string) (browser, bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if !g.valid() || !equal(code, g.code) {
+	if !g.valid() || !loopback.Equal(code, g.code) {
 		return browser{}, false
 	}
 	g.code = ""
@@ -122,24 +124,18 @@ func (g *Guard) touch() {
 
 // knows reports whether a request has the key of a browser that was let in.
 func (g *Guard) knows(r *http.Request) bool {
-	key, ok := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
-	if !ok {
-		return false
-	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	known := false
 	for _, b := range g.browsers {
-		known = equal(b.key, key) || known
+		known = loopback.Authorized(r, b.key) || known
 	}
 	return known
 }
 
-func equal(a, b string) bool { return subtle.ConstantTimeCompare([]byte(a), []byte(b)) == 1 }
-
 // around puts the checks of every request before a handler.
 func (g *Guard) around(next http.Handler) http.Handler {
-	own := http.NewCrossOriginProtection().Handler(next)
+	own := loopback.Guard{Port: g.port, Names: []string{g.name}}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		head := w.Header()
 		head.Set("Content-Security-Policy", policy)
@@ -148,33 +144,29 @@ func (g *Guard) around(next http.Handler) http.Handler {
 		head.Set("X-Content-Type-Options", "nosniff")
 		head.Set("Cross-Origin-Opener-Policy", "same-origin")
 		head.Set("Cross-Origin-Resource-Policy", "same-origin")
-		if why := g.stranger(r); why != "" {
-			http.Error(w, why, http.StatusMisdirectedRequest)
-			return
+		switch err := own.Check(r); {
+		case errors.Is(err, loopback.ErrCrossSite):
+			http.Error(w, g.refusal(err), http.StatusForbidden)
+		case err != nil:
+			http.Error(w, g.refusal(err), http.StatusMisdirectedRequest)
+		default:
+			next.ServeHTTP(w, r)
 		}
-		own.ServeHTTP(w, r)
 	})
 }
 
-// stranger says why a request does not come from a page of this program, in a browser here.
-func (g *Guard) stranger(r *http.Request) string {
-	here := "Open http://127.0.0.1:" + g.port + " instead. Through ssh use the same port at both ends: " +
-		"ssh -L " + g.port + ":127.0.0.1:" + g.port + " HOST. What you type is then encrypted on HOST, " +
-		"not on your computer."
-	hosts := []string{g.name, "127.0.0.1", "localhost", "[::1]"}
-	host, found := strings.CutSuffix(r.Host, ":"+g.port)
-	if !found || !slices.Contains(hosts, host) {
-		return "This page is only served at this machine's own address. " + here
+// refusal explains an error of [loopback.Guard.Check] to the user.
+func (g *Guard) refusal(err error) string {
+	why := "This request came from another site."
+	switch {
+	case errors.Is(err, loopback.ErrHost):
+		why = "This page is only served at this machine's own address."
+	case errors.Is(err, loopback.ErrProxy):
+		why = "This page is behind a proxy, which could read what you type."
 	}
-	for name := range r.Header {
-		if name == "Forwarded" || name == "Via" || strings.HasPrefix(name, "X-Forwarded-") {
-			return "This page is behind a proxy, which could read what you type. " + here
-		}
-	}
-	if origin := r.Header.Get("Origin"); origin != "" && origin != "http://"+r.Host {
-		return "This request came from another site. " + here
-	}
-	return ""
+	return why + " Open http://127.0.0.1:" + g.port + " instead. Through ssh use the same port at " +
+		"both ends: ssh -L " + g.port + ":127.0.0.1:" + g.port + " HOST. What you type is then " +
+		"encrypted on HOST, not on your computer."
 }
 
 // private keeps a handler for browsers that have a key.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/keybackup"
+	"github.com/cerberus-host/cerberus/cmd/internal/loopback"
 )
 
 // passphraseBytesMax bounds what a person types as a passphrase.
@@ -139,7 +140,7 @@ func (s *Server) saveBackup(w http.ResponseWriter, r *http.Request) {
 	s.keys.mu.Lock()
 	id, backup := s.keys.id, s.keys.backup
 	s.keys.mu.Unlock()
-	if id == "" || !equal(id, r.PathValue("id")) {
+	if id == "" || !loopback.Equal(id, r.PathValue("id")) {
 		s.refuse(w, r, fmt.Errorf("%w: this backup was replaced by a newer one", client.ErrUsage))
 		return
 	}

@@ -195,6 +195,9 @@ type search struct {
 	Step        string
 	Done, Total int64
 	Found       *client.Found
+	// Committed reports that a chat Brain writes the answer. It does so even without passages, and
+	// cannot be cancelled, because a node would notice either.
+	Committed bool
 	// Answer is what was written from the passages; Unwritten is why nothing was.
 	Answer    *writtenAnswer
 	Unwritten *trouble
@@ -230,7 +233,10 @@ func (s *Server) search(ctx context.Context, j *job, q search, lang string) {
 		return
 	}
 	q.Found = found
-	if w := s.library.writer; w != nil && (len(found.Passages) > 0 || rag.Always(w)) {
+	if q.Committed = rag.Always(s.library.writer); q.Committed {
+		ctx = s.chat.runner.life
+	}
+	if q.Committed || s.library.writer != nil && len(found.Passages) > 0 {
 		q.Step = "library.writing"
 		j.show(q)
 		q.Answer, err = s.write(ctx, q.Question, found)

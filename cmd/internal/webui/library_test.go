@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/cerberus-host/cerberus/client"
@@ -162,5 +164,36 @@ func TestLibraryPage(t *testing.T) {
 	}
 	if len(shelf.asked) != 0 {
 		t.Errorf("a faulty question was asked: %q", shelf.asked)
+	}
+}
+
+// emptyShelf is a library in which no passage matches.
+type emptyShelf struct{ *fakeShelf }
+
+func (emptyShelf) Search(
+	context.Context, string, string, client.LibraryOptions,
+) (*client.Found, error) {
+	return new(client.Found), nil
+}
+
+// TestBrainIsCalledWithoutPassages checks that a node cannot tell from the absence of calls that
+// the search found nothing.
+func TestBrainIsCalledWithoutPassages(t *testing.T) {
+	var called atomic.Bool
+	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		called.Store(true)
+		http.NotFound(w, r)
+	}))
+	defer node.Close()
+	c, err := client.New(client.Config{Node: node.URL, Store: client.NewMemStore()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	v := newVisitor(t)
+	v.server.library.shelf = emptyShelf{}
+	v.server.AnswerWith(&rag.Brain{Name: "tiny", Client: c})
+	if text := plainText(ask(v)); !called.Load() {
+		t.Errorf("the Brain was not opened: %s", text)
 	}
 }

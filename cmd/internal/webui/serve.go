@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/loopback"
 	"github.com/cerberus-host/cerberus/cmd/internal/rag"
 )
 
@@ -39,19 +40,16 @@ type Options struct {
 
 // Run serves the page of a client until ctx ends, or nobody uses it any more. It never ends during
 // a question, nor before somebody saw its answer.
-func Run(ctx context.Context, c *client.Client, o Options) error {
-	l, err := listen(ctx, o.Port)
+func Run(ctx context.Context, c *client.Client, o Options) (err error) {
+	l, port, err := loopback.Listen(ctx, "127.0.0.1:"+strconv.Itoa(int(o.Port)))
 	if err != nil {
-		return err
-	}
-	_, port, err := net.SplitHostPort(l.Addr().String())
-	if err != nil {
-		return fmt.Errorf("listen: %w", err)
+		return fmt.Errorf("cannot listen on port %d; omit --port to use a free one: %w", o.Port, err)
 	}
 	s, err := New(c, NewGuard(port, o.Now))
 	if err != nil {
 		return errors.Join(err, l.Close())
 	}
+	defer func() { err = errors.Join(err, s.Close()) }()
 	s.AnswerWith(o.Write)
 	if o.Trials {
 		s.ask.allowTrials()
@@ -73,17 +71,6 @@ func Run(ctx context.Context, c *client.Client, o Options) error {
 		return errors.Join(fmt.Errorf("serve the page: %w", err), <-ended)
 	}
 	return <-ended
-}
-
-// listen takes a port of this machine that nobody reaches from elsewhere.
-func listen(ctx context.Context, port uint16) (net.Listener, error) {
-	at := net.JoinHostPort("127.0.0.1", strconv.Itoa(int(port)))
-	l, err := new(net.ListenConfig).Listen(ctx, "tcp", at)
-	if err != nil {
-		return nil, fmt.Errorf("cannot listen on port %d; omit --port to use a free one: %w",
-			port, err)
-	}
-	return l, nil
 }
 
 // look invites browsers, until ctx ends or nobody uses the page any more.

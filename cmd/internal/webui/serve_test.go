@@ -2,24 +2,11 @@ package webui
 
 import (
 	"context"
-	"net"
 	"testing"
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
 )
-
-// TestListensOnLoopbackOnly: nobody else can read what is typed.
-func TestListensOnLoopbackOnly(t *testing.T) {
-	l, err := listen(t.Context(), 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	if at, ok := l.Addr().(*net.TCPAddr); !ok || !at.IP.IsLoopback() {
-		t.Errorf("it listens on %s", l.Addr())
-	}
-}
 
 // TestEndsWhenIdle: a forgotten program does not wait for ever.
 func TestEndsWhenIdle(t *testing.T) {

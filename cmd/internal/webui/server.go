@@ -31,6 +31,8 @@ type Server struct {
 	jobs    jobs
 	heart   heart
 	ask     asking
+	chat    chatPage
+	memory  memoryLimit
 	library libraryPage
 	tasks   taskKeeper
 	keys    keysPage
@@ -56,6 +58,7 @@ type section struct {
 func (s *Server) sections() []section {
 	return []section{
 		s.askSection(),
+		s.chatSection(),
 		s.librarySection(),
 		s.tasksSection(),
 		s.brainsSection(),
@@ -85,7 +88,7 @@ type part struct {
 	next string
 }
 
-// New returns the page of a client.
+// New returns the page of a client. The caller must call [Server.Close].
 func New(c *client.Client, guard *Guard) (*Server, error) {
 	w, err := readWords()
 	if err != nil {
@@ -99,10 +102,13 @@ func New(c *client.Client, guard *Guard) (*Server, error) {
 	s.library.shelf = &librarian{Client: c}
 	s.keys.pins, s.keys.work = c, keybackup.Work
 	s.brains = brainReader{s}
+	s.chat = chatPage{
+		open: s.openChat, runner: newChatRunner(), conversations: make(map[string]*conversation),
+	}
 	mux := http.NewServeMux()
 	for path, kind := range map[string]string{
 		"/{$}": "text/html", "/app.js": "text/javascript", "/ask.js": "text/javascript",
-		"/style.css": "text/css", "/icon.svg": "image/svg+xml",
+		"/chat.js": "text/javascript", "/style.css": "text/css", "/icon.svg": "image/svg+xml",
 	} {
 		body, err := static(path)
 		if err != nil {
@@ -133,6 +139,9 @@ func New(c *client.Client, guard *Guard) (*Server, error) {
 
 // ServeHTTP implements http.Handler.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) { s.mux.ServeHTTP(w, r) }
+
+// Close cancels a chat answer that is being computed, and asks the nodes to book the work.
+func (s *Server) Close() error { return s.chat.runner.close() }
 
 // Idle is how long nobody has used the page; 0 while it works, or has an answer that nobody saw.
 func (s *Server) Idle() time.Duration {

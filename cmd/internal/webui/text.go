@@ -16,8 +16,10 @@ func size(bytes int64) string {
 		return fmt.Sprintf("%d B", bytes)
 	case bytes < 1_000_000:
 		return fmt.Sprintf("%d KB", bytes/1_000)
-	default:
+	case bytes < 1_000_000_000:
 		return fmt.Sprintf("%.1f MB", float64(bytes)/1e6)
+	default:
+		return fmt.Sprintf("%.1f GB", float64(bytes)/1e9)
 	}
 }
 

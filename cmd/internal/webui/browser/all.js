@@ -2,6 +2,7 @@
 import { after, before, describe } from 'node:test'
 import { asking } from './ask.js'
 import { changing } from './change.js'
+import { chatting } from './chat.js'
 import { findChromium } from './chromium.js'
 import { entering } from './enter.js'
 import { guarding } from './guard.js'
@@ -23,6 +24,7 @@ describe('the page in Chromium', { timeout: 900_000, skip }, () => {
   describe('at once', { concurrency: 3 }, () => {
     entering(world)
     asking(world)
+    chatting(world)
     guarding(world)
     looking(world)
   })

@@ -172,7 +172,7 @@ async function drop(page, selector, text) {
  * @param {World} w
  * @param {string} text
  */
-async function traces(w, text) {
+export async function traces(w, text) {
   const found = []
   if ([...w.addresses].some((a) => decodeURIComponent(a).includes(text))) found.push('an address')
   if (w.page.output().includes(text)) found.push('what the page wrote')

@@ -7,7 +7,10 @@ import { desktop, phone } from './world.js'
 
 /** @typedef {import('playwright-core').Page} Page */
 
-const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8')
+export const axe = readFileSync(
+  createRequire(import.meta.url).resolve('axe-core/axe.min.js'),
+  'utf8',
+)
 
 /** Each value of each setting comes once or twice. @type {[string, import('./world.js').Options][]} */
 const readers = [

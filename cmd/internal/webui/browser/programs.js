@@ -86,7 +86,7 @@ async function start(binary, args, home, ready) {
 export async function startNode(binary, folder, more = [], listen = undefined) {
   const at = listen ?? `127.0.0.1:${await freePort()}`
   const args = ['dev', '--listen', at, '--data-dir', join(folder, 'node'), ...more]
-  return start(binary, args, join(folder, 'node-home'), /--node (\S+) ask/)
+  return start(binary, args, join(folder, 'node-home'), /--node (\S+) (?:ask|chat)/)
 }
 
 /**

@@ -4,6 +4,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { findChromium, startChromium } from './chromium.js'
+import { modelFlags } from './models.js'
 import { freePort, links, startNode, startPage, until } from './programs.js'
 
 /**
@@ -45,6 +46,7 @@ export class World {
       world.browser = await startChromium(path)
       world.allowed = await freePort()
       const flags = ['--allowed-origins', `http://127.0.0.1:${world.allowed}`]
+      flags.push(...(await modelFlags(world.folder)))
       if (!elsewhere) world.node = await startNode(binary, world.folder, flags)
       world.page = await startPage(binary, world.folder, elsewhere ?? world.node.url)
       await world.enter()

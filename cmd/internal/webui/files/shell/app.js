@@ -49,6 +49,7 @@ function show(place, html) {
   made.innerHTML = policy ? policy.createHTML(html) : html
   place.replaceChildren(made.content)
   if (place.querySelector('[data-ask]')) import('/ask.js').then((ask) => ask.ready(place))
+  if (place.querySelector('[data-chat]')) import('/chat.js')
 }
 
 /** @param {'locked' | 'gone'} why @returns {never} */

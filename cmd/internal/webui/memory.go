@@ -1,0 +1,35 @@
+package webui
+
+import (
+	"math"
+	"runtime/debug"
+	"sync"
+
+	"github.com/cerberus-host/cerberus/client"
+)
+
+// memoryLimit adjusts the runtime's soft memory limit. `cerberus web` sets a low one, which a
+// language model exceeds, so the garbage collector would run all the time.
+type memoryLimit struct{ mu sync.Mutex }
+
+// allow raises the limit for a language Brain until restore is called. It does nothing for another
+// Brain.
+func (m *memoryLimit) allow(b *client.Brain, local bool) (restore func()) {
+	cost, _ := b.LanguageCost() // it is zero for another Brain
+	bytes := cost.MemoryBytes
+	if local {
+		bytes = cost.LocalMemoryBytes
+	}
+	added := m.add(2 * bytes) // half of it is for garbage
+	return func() { m.add(-added) }
+}
+
+// add changes the limit without overflow, and returns the change.
+func (m *memoryLimit) add(bytes int64) int64 {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	limit := debug.SetMemoryLimit(-1)
+	bytes = min(bytes, math.MaxInt64-limit)
+	debug.SetMemoryLimit(limit + bytes)
+	return bytes
+}
