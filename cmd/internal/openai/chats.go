@@ -3,6 +3,7 @@ package openai
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
@@ -63,8 +64,12 @@ func (all *chats) reply(
 	return reply, from.tokens, nil
 }
 
-// extend returns the digest of a conversation with one more message.
+// extend returns the digest of a conversation with one more message. Like [client.Chat], it
+// ignores white space around an answer, which many programs remove.
 func extend(d abi.Digest, m client.Message) abi.Digest {
+	if m.Role == abi.RoleAssistant {
+		m.Content = strings.TrimSpace(m.Content)
+	}
 	return abi.LabelledDigest("cerberus/api-turn/v1", d[:], []byte(m.Role), []byte(m.Content))
 }
 

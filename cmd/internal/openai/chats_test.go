@@ -9,10 +9,10 @@ import (
 )
 
 func TestConversationsKeepTheirCaches(t *testing.T) {
-	model := &fakeModel{reply: says(client.ChatReply{Text: "!", PromptTokens: 7, Tokens: 3}, nil)}
+	model := &fakeModel{reply: says(client.ChatReply{Text: "!\n", PromptTokens: 7, Tokens: 3}, nil)}
 	var all chats
 	for _, step := range []struct {
-		// texts alternate between the user and the assistant.
+		// texts alternate between the user and the assistant, whose answers are trimmed.
 		texts        string
 		chat, cached int
 	}{
