@@ -66,7 +66,7 @@
 //
 // [Brain.Language] prepares a language Brain, and [Chat.Reply] answers a conversation. Nodes
 // multiply masked vectors and the client checks every product, so these Brains need no setup and
-// have no tasks or attestations. They need HTTP/2, and in a browser run only locally.
+// have no tasks or attestations. In a browser they run only with [LanguageOptions.Local].
 //
 // # Errors
 //

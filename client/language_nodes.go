@@ -36,13 +36,16 @@ type productNode struct {
 	meter *meter
 	// lanes has the connection for preparations and the one for multiplications.
 	lanes [2]lane
+	// upgrader gives each stream its own connection, which is faster than a lane's. It is nil if the
+	// caller's transport or a proxy does not allow that.
+	upgrader *http.Transport
 	// failure is why the node is not used.
 	failure error
 	// retries counts the calls that were repeated during the current answer.
 	retries int
 }
 
-// lane is a connection to a node and its streams without a call.
+// lane is an HTTP/2 connection to a node and its streams without a call.
 type lane struct {
 	transport http.RoundTripper
 	idle      []*talk.Stream
@@ -109,7 +112,18 @@ func (r *remote) stream(ctx context.Context, n *productNode, l *lane) (*talk.Str
 		l.idle = l.idle[:last]
 		return s, nil
 	}
+	upgrader := n.upgrader
 	r.mu.Unlock()
+	if upgrader != nil {
+		s, err := talk.Upgrade(ctx, upgrader, n.url)
+		if !errors.Is(err, talk.ErrNoUpgrade) {
+			return s, err
+		}
+		upgrader.CloseIdleConnections()
+		r.mu.Lock()
+		n.upgrader = nil
+		r.mu.Unlock()
+	}
 	return talk.Dial(ctx, l.transport, n.url)
 }
 
@@ -322,22 +336,21 @@ func (r *remote) reach(ctx context.Context, n *productNode) (same bool, err erro
 	}) {
 		return true, nil
 	}
-	for i := range n.lanes {
-		n.lanes[i].transport = streamTransport(via.base, n.url)
-	}
+	n.setTransports(via.base)
 	n.calls = cerberusv1connect.NewLanguageServiceClient(signed, n.url, limit)
 	n.meter = r.brain.newMeter(n.candidate)
 	return false, nil
 }
 
-// streamTransport returns a transport with its own connection to a node. A caller's transport of
-// another type is used as it is, and must support HTTP/2.
-func streamTransport(base http.RoundTripper, url string) http.RoundTripper {
+// setTransports derives the transports for streams. A caller's transport of another type than
+// http.Transport is used as it is, and must support HTTP/2.
+func (n *productNode) setTransports(base http.RoundTripper) {
 	if own, ok := base.(routes); ok {
-		base = own[url]
+		base = own[n.url]
 	}
+	n.lanes[0].transport, n.lanes[1].transport = base, base
 	if t, ok := base.(*http.Transport); ok {
-		return talk.NewTransport(t)
+		n.lanes[0].transport, n.lanes[1].transport = talk.NewTransport(t), talk.NewTransport(t)
+		n.upgrader = talk.NewUpgrader(t)
 	}
-	return base
 }

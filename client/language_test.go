@@ -13,8 +13,10 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/hosttest"
 	"github.com/cerberus-host/cerberus/internal/language/languagetest"
+	"github.com/cerberus-host/cerberus/internal/language/mask"
 	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
 )
 
@@ -234,8 +236,8 @@ func TestChatSurvivesNodes(t *testing.T) {
 	l := u.language(t, "tiny", client.LanguageOptions{})
 	hidden := newDialogue(t, l)
 
-	host := func(i int) string { return strings.TrimPrefix(c.Node(i).URL, "http://") }
-	liarHost, victimHost := host(liar), host(victim)
+	hostOf := func(i int) string { return strings.TrimPrefix(c.Node(i).URL, "http://") }
+	liarHost, victimHost := hostOf(liar), hostOf(victim)
 	products, kill, killed := map[string]int{}, make(chan struct{}), make(chan struct{})
 	u.set(func() {
 		u.onCall = func(call productCall) {
@@ -272,5 +274,39 @@ func TestChatSurvivesNodes(t *testing.T) {
 	}
 	if w := l.Usage().Warnings; len(w) != 2 || !strings.Contains(w[0], "wrong product") {
 		t.Errorf("warnings %q", w)
+	}
+}
+
+// TestModelIsSpreadOverNodes: no node has the memory for the whole model, and then too few are left.
+func TestModelIsSpreadOverNodes(t *testing.T) {
+	module, _ := languagetest.Build(t, languagetest.Options{})
+	manifest, err := abi.ModuleManifest(module)
+	if err != nil {
+		t.Fatal(err)
+	}
+	need := int64(0)
+	for _, tensor := range manifest.Model.Tensors {
+		if tensor.Type == abi.Rows8 && !strings.HasSuffix(tensor.Name, "table") {
+			need += mask.Shape{Rows: tensor.Shape[0], Cols: tensor.Shape[1]}.NodeBytes()
+		}
+	}
+	c := hosttest.StartCluster(t, time.Now, 2, func(_ int, o *host.Options) {
+		o.Config.LanguageMemoryBytes = need * 3 / 4
+	})
+	r := newLanguageRig(t, c.Node(0), c.Node(1))
+	r.install(t, languagetest.Options{})
+	u, opts := r.talker(t, nil), client.ChatOptions{MaxTokens: 5}
+	want := newDialogue(t, u.language(t, "tiny", client.LanguageOptions{Local: true})).say(t, "hi", opts)
+	got := newDialogue(t, u.language(t, "tiny", client.LanguageOptions{})).say(t, "hi", opts)
+	products, _ := u.take()
+	if got.Text != want.Text || products[0].host == products[len(products)-1].host {
+		t.Errorf("%q, want %q; first and last call: %v, %v", got.Text, want.Text, products[0],
+			products[len(products)-1])
+	}
+
+	r.urls = c.Node(0).URL // the spy does not reach the endpoints that the cluster lists
+	_, err = r.talker(t, nil).tryLanguage(t, "tiny", client.LanguageOptions{})
+	if !errors.Is(err, client.ErrRefused) || !strings.Contains(err.Error(), "--language-memory-bytes") {
+		t.Errorf("with one node: %v", err)
 	}
 }

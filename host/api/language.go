@@ -58,13 +58,14 @@ func (s rawStream) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// rawStreamKey is where the context of a call of Talk has its rawStream.
+// rawStreamKey is where the context of a call of Talk has its [Stream].
 type rawStreamKey struct{}
 
 // isTalk reports whether a request opens a stream of LanguageService.Talk. Any other request for
 // that path is subject to the usual limits and is rejected.
 func isTalk(r *http.Request) bool {
-	return r.URL.Path == cerberusv1connect.LanguageServiceTalkProcedure && r.ProtoMajor == 2
+	return r.URL.Path == cerberusv1connect.LanguageServiceTalkProcedure &&
+		(r.ProtoMajor == 2 || isUpgrade(r))
 }
 
 // talkHandler serves LanguageService.Talk. Connect negotiates the protocol and ends the stream, but
@@ -74,6 +75,10 @@ func (cfg Config) talkHandler(limits connect.HandlerOption) http.Handler {
 	handler := connect.NewBidiStreamHandler(procedure, cfg.talk, limits,
 		connect.WithInterceptors(&errorInterceptor{log: cfg.Log}))
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if isUpgrade(r) {
+			serveUpgrade(handler, w, r)
+			return
+		}
 		stream := rawStream{r.Body, http.NewResponseController(w), w}
 		handler.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), rawStreamKey{}, stream)))
 	})
@@ -82,7 +87,7 @@ func (cfg Config) talkHandler(limits connect.HandlerOption) http.Handler {
 func (cfg Config) talk(
 	ctx context.Context, s *connect.BidiStream[cerberusv1.TalkRequest, cerberusv1.TalkResponse],
 ) error {
-	stream, ok := ctx.Value(rawStreamKey{}).(rawStream)
+	stream, ok := ctx.Value(rawStreamKey{}).(Stream)
 	if !ok || strings.Contains(s.RequestHeader().Get("Content-Type"), "json") {
 		return Refuse(Unimplemented, "", "Talk supports only binary Protobuf messages")
 	}

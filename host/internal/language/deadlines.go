@@ -47,14 +47,15 @@ func (d *deadlines) extend(timeout time.Duration) {
 	}
 }
 
-// watch makes reads fail once the context is done. The returned function ends the use of the
-// stream.
+// watch makes reads fail once the context is done, and writes soon after. The returned function ends
+// the use of the stream.
 func (d *deadlines) watch(ctx context.Context) (end func()) {
 	stop := context.AfterFunc(ctx, func() {
 		d.mu.Lock()
 		defer d.mu.Unlock()
 		if d.interrupted = true; !d.ended {
 			_ = d.stream.SetReadDeadline(time.Unix(1, 0))
+			_ = d.stream.SetWriteDeadline(d.now().Add(farewellTimeout))
 		}
 	})
 	return func() {

@@ -78,6 +78,10 @@ type Config struct {
 
 // Server answers the calls of language Brains. It is safe for concurrent use.
 type Server struct {
+	// closing is done once Close has been called.
+	closing    context.Context //nolint:containedctx // it only signals
+	endStreams context.CancelFunc
+
 	cfg      Config
 	store    store
 	computer *computer
@@ -97,7 +101,9 @@ func New(cfg Config) *Server {
 	l := &cfg.Limits
 	l.HeaderTimeout = cmp.Or(l.HeaderTimeout, HeaderTimeout)
 	l.StreamTimeout = cmp.Or(l.StreamTimeout, StreamTimeout)
+	closing, endStreams := context.WithCancel(context.Background())
 	return &Server{
+		closing: closing, endStreams: endStreams,
 		cfg: cfg, computer: newComputer(cfg.Cores, cfg.Now),
 		store: store{
 			blobs: cfg.Blobs, cores: cfg.Cores, now: cfg.Now, limit: cfg.MemoryBytes,
@@ -123,9 +129,10 @@ func (s *Server) begin() error {
 	return nil
 }
 
-// Close waits for the requests in progress, whose contexts the caller must cancel, and frees all
-// matrices. It must be called only once.
+// Close ends the streams, waits for the other requests, whose contexts the caller must cancel, and
+// frees all matrices. It must be called only once.
 func (s *Server) Close() {
+	s.endStreams()
 	s.mu.Lock()
 	s.closed = true
 	s.mu.Unlock()

@@ -25,6 +25,10 @@ type talker struct {
 
 // Talk answers calls until the client closes the stream, a call fails, or the context is done.
 func (s *Server) Talk(ctx context.Context, stream Stream) error {
+	// An HTTP server does not cancel a request whose connection was upgraded.
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(s.closing, cancel)()
 	t := &talker{
 		Server: s, conn: talk.NewConn(stream, stream),
 		deadlines: deadlines{stream: stream, now: s.cfg.Now},

@@ -53,13 +53,11 @@ func Dial(ctx context.Context, transport http.RoundTripper, baseURL string) (*St
 	body, calls := io.Pipe()
 	// The transport ignores the context while it waits for more of the body.
 	abort := func() { cancel(); calls.CloseWithError(context.Canceled) }
-	url := strings.TrimRight(baseURL, "/") + cerberusv1connect.LanguageServiceTalkProcedure
-	req, err := http.NewRequestWithContext(life, http.MethodPost, url, body)
+	req, err := newRequest(life, baseURL, body)
 	if err != nil {
 		abort()
 		return nil, connect.NewError(connect.CodeInvalidArgument, err)
 	}
-	req.Header.Set("Content-Type", contentType)
 	defer context.AfterFunc(ctx, abort)()
 	resp, err := transport.RoundTrip(req) //nolint:bodyclose // Stream.Close closes it
 	if err != nil {
@@ -80,6 +78,15 @@ func Dial(ctx context.Context, transport http.RoundTripper, baseURL string) (*St
 			fmt.Errorf("the response is not a stream; its HTTP status is %d", resp.StatusCode))
 	}
 	return s, nil
+}
+
+func newRequest(ctx context.Context, baseURL string, body io.Reader) (*http.Request, error) {
+	url := strings.TrimRight(baseURL, "/") + cerberusv1connect.LanguageServiceTalkProcedure
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, url, body)
+	if err == nil {
+		req.Header.Set("Content-Type", contentType)
+	}
+	return req, err
 }
 
 // Call sends a request, which must not be empty, and fills each of the responses in turn: the

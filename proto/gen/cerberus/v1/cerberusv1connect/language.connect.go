@@ -45,8 +45,10 @@ type LanguageServiceClient interface {
 	// Loads consecutive matrices of a Brain's active version, as many as fit the node's memory, and
 	// returns when they are ready. Signed by a client.
 	LoadMatrices(context.Context, *v1.LoadMatricesRequest) (*v1.LoadMatricesResponse, error)
-	// Answers calls, one after the other, until the client closes the stream. It needs HTTP/2. The
-	// stream is not signed: each call carries the token of a paid session.
+	// Answers calls, one after the other, until the client closes the stream. It needs HTTP/2, or
+	// an HTTP/1.1 request with "Upgrade: cerberus-talk", after which the connection carries both
+	// bodies of the Connect protocol. The stream is not signed: each call carries the token of a paid
+	// session.
 	Talk(context.Context) (*connect.BidiStreamForClientSimple[v1.TalkRequest, v1.TalkResponse], error)
 }
 
@@ -101,8 +103,10 @@ type LanguageServiceHandler interface {
 	// Loads consecutive matrices of a Brain's active version, as many as fit the node's memory, and
 	// returns when they are ready. Signed by a client.
 	LoadMatrices(context.Context, *v1.LoadMatricesRequest) (*v1.LoadMatricesResponse, error)
-	// Answers calls, one after the other, until the client closes the stream. It needs HTTP/2. The
-	// stream is not signed: each call carries the token of a paid session.
+	// Answers calls, one after the other, until the client closes the stream. It needs HTTP/2, or
+	// an HTTP/1.1 request with "Upgrade: cerberus-talk", after which the connection carries both
+	// bodies of the Connect protocol. The stream is not signed: each call carries the token of a paid
+	// session.
 	Talk(context.Context, *connect.BidiStream[v1.TalkRequest, v1.TalkResponse]) error
 }
 
