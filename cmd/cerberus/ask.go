@@ -61,7 +61,6 @@ func newAsk(g *globals) *cobra.Command {
 		Short: "Ask a Brain or a library an encrypted question",
 		Long:  askLong,
 		Example: "  cerberus ask sentiment \"a joy from start to end\" --allow-development-setup\n" +
-			"  cerberus ask medical '{\"exam\":\"heart\",\"features\":{\"age\":67}}' --json\n" +
 			"  cerberus ask sentiment @reviews.csv --csv >answers.csv",
 		Args:              askArguments,
 		ValidArgsFunction: g.completeBrains,

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -12,6 +13,8 @@ import (
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
+
+	"github.com/cerberus-host/cerberus/internal/language/languagetest"
 )
 
 // startDevWithModels starts a node with the test Brains and with language models.
@@ -70,6 +73,38 @@ func cmdReplace(ts *testscript.TestScript, _ bool, args []string) {
 		ts.Fatalf("%s lacks %q", args[0], args[1])
 	}
 	ts.Check(os.WriteFile(ts.MkAbs(args[0]), []byte(strings.ReplaceAll(text, args[1], args[2])), 0o600))
+}
+
+// TestStrictConversationOutlastsARefusal: the Brain refuses the first message. The second is answered
+// all the same, and nothing is printed before the input has ended.
+func TestStrictConversationOutlastsARefusal(t *testing.T) {
+	module, model := languagetest.Build(t, languagetest.Options{Reply: "yes"})
+	base := filepath.Join(t.TempDir(), "tiny")
+	if err := errors.Join(os.WriteFile(base+".wasm", module, 0o600),
+		os.WriteFile(base+".model", model, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	n := startDevWithModels(t, base+".wasm")
+	var out, messages strings.Builder
+	in := io.MultiReader(strings.NewReader("refuse this\nsecond\n\n\n"), readerFunc(func() {
+		if out.Len() > 0 {
+			t.Errorf("%q was printed before the end of the input", &out)
+		}
+	}))
+	code := run(t.Context(), []string{
+		"chat", "tiny", "--strict", "--max-tokens", "5", "--node", n.URL, "--home", t.TempDir(),
+	}, streams{in, &out, &messages})
+	if code != exitUsage || out.String() != "yes\n" || !strings.Contains(messages.String(), "refused") {
+		t.Errorf("exit code %d, output %q, messages %q", code, &out, &messages)
+	}
+}
+
+// readerFunc is an empty reader that calls itself when it is read.
+type readerFunc func()
+
+func (f readerFunc) Read([]byte) (int, error) {
+	f()
+	return 0, io.EOF
 }
 
 func TestAnswerIsInertInTerminals(t *testing.T) {

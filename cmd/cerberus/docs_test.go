@@ -149,7 +149,7 @@ func TestDocumentedMetrics(t *testing.T) {
 		t.Fatal(err)
 	}
 	var source strings.Builder
-	for _, folder := range []string{"host/engines", "host/gauges", "host/telemetry"} {
+	for _, folder := range []string{"host", "host/engines", "host/gauges", "host/telemetry"} {
 		files, err := filepath.Glob(filepath.Join(root, filepath.FromSlash(folder), "*.go"))
 		if err != nil {
 			t.Fatal(err)
