@@ -178,8 +178,9 @@ func (o ChatOptions) complete() (ChatOptions, error) {
 	return o, nil
 }
 
-// extend returns the digest of a conversation with one more message. It ignores white space around an
-// answer, which many programs remove: the author could otherwise choose whether the cache is hit.
+// extend returns the digest of a conversation with one more message. It ignores white space around
+// an answer, which many programs remove: the author could otherwise choose whether the cache is
+// hit.
 func extend(d abi.Digest, m Message) abi.Digest {
 	if m.Role == abi.RoleAssistant {
 		m.Content = strings.TrimSpace(m.Content)
@@ -236,7 +237,7 @@ func (g *generation) encode(ctx context.Context) error {
 	}
 	var list []plannedMessage
 	for i, m := range g.messages[from.count:] {
-		p, err := b.planMessage(m.Role, m.Content, from.count+i == 0)
+		p, err := b.planMessage(m.Role, m.Content, from.count+i == 0, g.opts.Strict)
 		if err != nil {
 			return err
 		}

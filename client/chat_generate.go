@@ -140,8 +140,8 @@ func (g *generation) sample(ctx context.Context) error {
 	return nil
 }
 
-// draw returns the random number for the next token. It depends on the seed and on the token's place
-// in the conversation, but not on padding.
+// draw returns the random number for the next token. It depends on the seed and on the token's
+// place in the conversation, but not on padding.
 func (g *generation) draw() uint64 {
 	input := []byte("cerberus/chat-draw/v1")
 	for _, n := range []uint64{g.opts.Seed, uint64(g.answerIndex()), uint64(g.turn.steps)} {

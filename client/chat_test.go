@@ -112,6 +112,15 @@ func strictCallsAreEqual(t *testing.T, r *languageRig) {
 		t.Errorf("the answers have only the lengths %v", lengths)
 	}
 
+	digits := strings.Repeat("1", 100)
+	if got, _ := watch(t, r, opts, digits); !reflect.DeepEqual(got[0], want[0]) {
+		t.Error("the node sees that the prompt has digits")
+	}
+	_, got := watch(t, r, client.ChatOptions{MaxTokens: 1}, digits)
+	if got[0].Options.PromptTokens < 100 {
+		t.Errorf("without Strict, 100 digits get %d slots", got[0].Options.PromptTokens)
+	}
+
 	opts.PromptTokens = 100
 	short, _ := watch(t, r, opts, "a")
 	long, _ := watch(t, r, opts, sized("a"))
@@ -170,7 +179,8 @@ func readerDoesNotSteerCalls(t *testing.T, r *languageRig) {
 		before, pieces = len(got), pieces+1
 	}
 	newDialogue(t, l).say(t, "a question", opts)
-	if after, preparations := u.take(); before != len(all) || pieces != 1 || len(after)+preparations > 0 {
+	after, preparations := u.take()
+	if before != len(all) || pieces != 1 || len(after)+preparations > 0 {
 		t.Errorf("a strict answer came in %d pieces, after %d of %d products", pieces, before, len(all))
 	}
 }
@@ -271,7 +281,8 @@ func contextIsBounded(t *testing.T, r *languageRig) {
 		for _, messages := range [][]client.Message{
 			nil, {{Role: "tool"}}, {{Role: abi.RoleOpen}}, {{Role: abi.RoleAssistant, Content: "mine"}},
 		} {
-			if _, err := d.Reply(t.Context(), messages, client.ChatOptions{}); !errors.Is(err, client.ErrUsage) {
+			_, err := d.Reply(t.Context(), messages, client.ChatOptions{})
+			if !errors.Is(err, client.ErrUsage) {
 				t.Errorf("%v: %v", messages, err)
 			}
 		}

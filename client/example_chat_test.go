@@ -1,3 +1,4 @@
+//nolint:testableexamples // the example needs a node with a real model
 package client_test
 
 import (
@@ -11,8 +12,6 @@ import (
 
 // This example needs a node that was started with
 // `cerberus dev --model HuggingFaceTB/SmolLM2-135M-Instruct`.
-//
-//nolint:testableexamples // see above
 func ExampleChat() {
 	if err := chatWithModel(context.Background()); err != nil {
 		fmt.Println(err)

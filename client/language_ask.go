@@ -71,7 +71,7 @@ func (l *Language) compute(ctx context.Context, request []byte) (*question, erro
 		return nil, err
 	}
 	text, _ := req.Text(abi.MessageText)
-	m, err := b.planMessage(abi.RoleUser, text, true)
+	m, err := b.planMessage(abi.RoleUser, text, true, false)
 	if err != nil {
 		return nil, err
 	}

@@ -54,7 +54,8 @@ type LanguageCost struct {
 	Products   int   `json:"products"`
 	// HintBytes is the size of the files of [LanguageOptions.KeepHints].
 	HintBytes int64 `json:"hint_bytes"`
-	// MemoryBytes and LocalMemoryBytes estimate the memory with and without a node, for a full context.
+	// MemoryBytes and LocalMemoryBytes estimate the memory with and without a node, for a full
+	// context.
 	MemoryBytes      int64 `json:"memory_bytes"`
 	LocalMemoryBytes int64 `json:"local_memory_bytes"`
 }

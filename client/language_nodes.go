@@ -204,8 +204,8 @@ func (r *remote) unplaced() (first, count int) {
 	return first, count
 }
 
-// place finds a node for every matrix that has none. Each node takes as many consecutive matrices as
-// fit its memory, so a model that is too large for one node is spread over several.
+// place finds a node for every matrix that has none. Each node takes as many consecutive matrices
+// as fit its memory, so a model that is too large for one node is spread over several.
 func (r *remote) place(ctx context.Context) error {
 	if err := r.placing.lock(ctx); err != nil {
 		return err
@@ -237,8 +237,8 @@ func (r *remote) place(ctx context.Context) error {
 	return errors.Join(problems...)
 }
 
-// candidates returns the nodes to try: those that the caller named, then the cluster's other miners.
-// The list is extended each time, and does not shrink when the cluster cannot be asked.
+// candidates returns the nodes to try: those that the caller named, then the cluster's other
+// miners. The list is extended each time, and does not shrink when the cluster cannot be asked.
 func (r *remote) candidates(ctx context.Context) []*productNode {
 	c, regions := r.brain.client, r.brain.regions
 	var list []candidate

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 	"time"
+	"unicode/utf8"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/hostcall"
@@ -20,14 +21,18 @@ import (
 // boundarySlots allows for a template and a text that tokenise less well together than apart.
 const boundarySlots = 2
 
-// slotBytesMax bounds the text that encode gets for each slot, and so its time. Few tokens are longer.
+// slotBytesMax bounds the text that encode gets for each slot, and so its time. Few tokens are
+// longer.
 const slotBytesMax = 8
 
 // slotsFor returns the slots for a text: half a slot for each ASCII byte, and one for any other.
-func slotsFor(text string) int {
+// Tokenisers often give digits and symbols a token each. Unless strict is set they get a whole
+// slot, which truncates fewer texts but lets a node notice a text that is full of them.
+func slotsFor(text string, strict bool) int {
 	halves := len(text)
-	for i := range len(text) {
-		halves += int(text[i] >> 7)
+	for _, c := range []byte(text) {
+		word := c == ' ' || c|0x20 >= 'a' && c|0x20 <= 'z'
+		halves += count(c >= utf8.RuneSelf || !strict && !word)
 	}
 	return (halves+1)/2 + boundarySlots
 }
@@ -41,14 +46,15 @@ type templateKey struct {
 	first bool
 }
 
-// template has the slots of a message without text, or the reason why the Brain has no such message.
+// template has the slots of a message without text, or the reason why the Brain has no such
+// message.
 type template struct {
 	slots []int32
 	err   error
 }
 
-// readTemplates encodes an empty message for each role. The runs are not padded, so they must precede
-// every prompt: the state that a prompt leaves in the sandbox would show in their time.
+// readTemplates encodes an empty message for each role. The runs are not padded, so they must
+// precede every prompt: the state that a prompt leaves in the sandbox would show in their time.
 func (b *Brain) readTemplates(ctx context.Context) (map[templateKey]template, error) {
 	keys := []templateKey{{abi.RoleUser, true}}
 	if b.manifest.Task == abi.TaskChat {
@@ -119,7 +125,7 @@ type plannedMessage struct {
 }
 
 // planMessage gives a message the slots for its template and its bytes.
-func (b *Brain) planMessage(role, text string, first bool) (plannedMessage, error) {
+func (b *Brain) planMessage(role, text string, first, strict bool) (plannedMessage, error) {
 	limit := b.manifest.Request[0].MaxBytes
 	if role == abi.RoleAssistant {
 		// The author chooses the length of an answer, so it must not decide whether there are calls.
@@ -130,9 +136,9 @@ func (b *Brain) planMessage(role, text string, first bool) (plannedMessage, erro
 			"it", ErrUsage, len(text), b.name, limit)
 	}
 	template, err := b.template(role, first)
+	slots := len(template) + slotsFor(text, strict)
 	return plannedMessage{
-		hostcall.Message{Role: role, Text: text, First: first, Slots: len(template) + slotsFor(text)},
-		template,
+		hostcall.Message{Role: role, Text: text, First: first, Slots: slots}, template,
 	}, err
 }
 

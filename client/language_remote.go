@@ -23,7 +23,8 @@ const (
 	// retriesMax bounds the retries at one node during one answer.
 	retriesMax = 12
 	// clockJump is the change of the wall clock against the monotonic clock at which all masks are
-	// discarded. It indicates that the machine was suspended, and a copy of it may have the same masks.
+	// discarded. It indicates that the machine was suspended, and a copy of it may have the same
+	// masks.
 	clockJump = 2 * time.Second
 )
 

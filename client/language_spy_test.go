@@ -244,12 +244,15 @@ func newDialogue(t *testing.T, l *client.Language) *dialogue {
 	return &dialogue{Chat: chat}
 }
 
-func (d *dialogue) try(t *testing.T, text string, opts client.ChatOptions) (*client.ChatReply, error) {
+func (d *dialogue) try(
+	t *testing.T, text string, opts client.ChatOptions,
+) (*client.ChatReply, error) {
 	t.Helper()
 	messages := append(slices.Clip(d.messages), client.Message{Role: abi.RoleUser, Content: text})
 	reply, err := d.Reply(t.Context(), messages, opts)
 	if err == nil {
-		d.messages = append(messages, client.Message{Role: abi.RoleAssistant, Content: reply.Text})
+		d.messages = messages
+		d.messages = append(d.messages, client.Message{Role: abi.RoleAssistant, Content: reply.Text})
 	}
 	return reply, err
 }

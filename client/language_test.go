@@ -50,7 +50,8 @@ func languageAnswersQuestions(t *testing.T, r *languageRig) {
 		products, _ := u.take()
 		calls = append(calls, products)
 		want, err := judge.Plain(t.Context(), []byte(text))
-		if err != nil || got.Answer.Label != want.Label || !slices.Equal(got.Answer.Numbers, want.Numbers) ||
+		if err != nil || got.Answer.Label != want.Label ||
+			!slices.Equal(got.Answer.Numbers, want.Numbers) ||
 			got.Attestation.State != client.AttestationChecked || got.Truncated != (len(text) > 256) {
 			t.Errorf("%.20s: %+v, want %+v, %v", text, got, want, err)
 		}
@@ -266,7 +267,8 @@ func TestChatSurvivesNodes(t *testing.T) {
 	case o := <-done:
 		t.Fatalf("the answer ended before the second node had work: %v", o.err)
 	}
-	if got, want := <-done, local.say(t, "hello", opts); got.err != nil || got.reply.Text != want.Text {
+	got, want := <-done, local.say(t, "hello", opts)
+	if got.err != nil || got.reply.Text != want.Text {
 		t.Fatalf("%+v, %v; want %q", got.reply, got.err, want.Text)
 	}
 	if got, want := hidden.say(t, "again", opts), local.say(t, "again", opts); got.Text != want.Text {
@@ -277,7 +279,8 @@ func TestChatSurvivesNodes(t *testing.T) {
 	}
 }
 
-// TestModelIsSpreadOverNodes: no node has the memory for the whole model, and then too few are left.
+// TestModelIsSpreadOverNodes: no node has the memory for the whole model, and then too few are
+// left.
 func TestModelIsSpreadOverNodes(t *testing.T) {
 	module, _ := languagetest.Build(t, languagetest.Options{})
 	manifest, err := abi.ModuleManifest(module)
@@ -306,7 +309,8 @@ func TestModelIsSpreadOverNodes(t *testing.T) {
 
 	r.urls = c.Node(0).URL // the spy does not reach the endpoints that the cluster lists
 	_, err = r.talker(t, nil).tryLanguage(t, "tiny", client.LanguageOptions{})
-	if !errors.Is(err, client.ErrRefused) || !strings.Contains(err.Error(), "--language-memory-bytes") {
+	if !errors.Is(err, client.ErrRefused) ||
+		!strings.Contains(err.Error(), "--language-memory-bytes") {
 		t.Errorf("with one node: %v", err)
 	}
 }

@@ -64,7 +64,8 @@ type voucherSession struct {
 // the node for it. Nothing is sent before the first call of spend.
 func (b *Brain) newMeter(node candidate) *meter {
 	return &meter{
-		brain: b, started: b.client.now().Round(0), paying: newCtxMutex(), till: till{brain: b, node: node},
+		brain: b, started: b.client.now().Round(0), paying: newCtxMutex(),
+		till: till{brain: b, node: node},
 	}
 }
 

@@ -344,7 +344,8 @@ func BenchmarkMeterSpend(b *testing.B) {
 	}
 }
 
-// TestMeterStopsPayingANodeThatEndsSessions: each new session is paid ahead, and the node keeps that.
+// TestMeterStopsPayingANodeThatEndsSessions: each new session is paid ahead, and the node keeps
+// that.
 func TestMeterStopsPayingANodeThatEndsSessions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newCashier(t, "0.05", Payment{MaxPrice: "0.05"})

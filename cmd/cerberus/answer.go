@@ -27,8 +27,8 @@ func (f *answerFlags) add(c *cobra.Command) {
 		"let --answer-with send question and passages to other hosts")
 }
 
-// writer returns the writer of answers, or nil without --answer-with. A name is that of a program if
-// there is one, and otherwise that of a chat Brain.
+// writer returns the writer of answers, or nil without --answer-with. A name is that of a program
+// if there is one, and otherwise that of a chat Brain.
 func (f *answerFlags) writer(ctx context.Context, g *globals) (rag.Writer, error) {
 	f.Key, f.Errors = os.Getenv(answerKeyEnv), g.err
 	w, err := rag.New(f.Options)

@@ -119,7 +119,8 @@ func (g *globals) ask(c *cobra.Command, args []string, f *askFlags) (err error) 
 	if err != nil {
 		return err
 	}
-	if f.local && strings.HasSuffix(args[0], ".wasm") {
+	_, absent := os.Stat(args[0])
+	if strings.HasSuffix(args[0], ".wasm") && (f.local || absent == nil) {
 		return g.askBuilt(c, args[0], request, f)
 	}
 	o, err := g.openReady(c.Context())

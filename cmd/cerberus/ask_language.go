@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -38,6 +39,9 @@ func (g *globals) askLanguage(
 	}
 	if isTable(brain, r) || c.Flags().Changed("row") {
 		return usagef("--local takes one request, but %s is a table", plain(r.file))
+	}
+	if len(bytes.TrimSpace(r.bytes)) == 0 {
+		return usagef("the text is empty")
 	}
 	l, err := g.openLanguage(ctx, o, brain, f.Payment, client.LanguageOptions{Local: f.local})
 	if err != nil {

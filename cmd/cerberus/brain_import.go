@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 
@@ -59,7 +60,7 @@ func newBrainImport(g *globals) *cobra.Command {
 			if o.Data == "" && isLanguageModel(args[0]) {
 				return g.importLanguageModel(c, args[0], o.Name, o.Out)
 			}
-			if err := checkImport(o); err != nil {
+			if err := cmp.Or(checkImportSource(args[0]), checkImport(o)); err != nil {
 				return err
 			}
 			runs, err := estimate.NewRuns()

@@ -29,13 +29,23 @@ func newRenderTemplate(g *globals) *cobra.Command {
 	}
 }
 
-// isLanguageModel reports whether the argument of `brain import` is a directory or a name on the hub
-// rather than an ONNX file.
+// isLanguageModel reports whether the argument of `brain import` is a directory or a name on the
+// hub rather than an ONNX file.
 func isLanguageModel(source string) bool {
 	if info, err := os.Stat(source); err == nil {
 		return info.IsDir() || isModelFile(source)
 	}
 	return strings.Contains(source, "/") && !strings.EqualFold(filepath.Ext(source), ".onnx")
+}
+
+// checkImportSource explains an argument of `brain import` that is neither a file nor a hub name.
+func checkImportSource(source string) error {
+	if _, err := os.Stat(source); errors.Is(err, os.ErrNotExist) &&
+		!strings.EqualFold(filepath.Ext(source), ".onnx") {
+		return usagef("there is no file or directory %s; a model on the hub is named OWNER/NAME",
+			plain(source))
+	}
+	return nil
 }
 
 // isModelFile reports whether a file stands for the language model in its directory.

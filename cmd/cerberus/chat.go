@@ -22,8 +22,8 @@ computes the rest. Without a prompt, each line of standard input is a message:
 
 The node learns how many blocks of 64 tokens a prompt and its answer take, so
 the work goes on to the end of a block. --strict and --prompt-tokens hide these
-lengths. With --local no node takes part, and the Brain can be a .wasm file
-from "cerberus brain import". For details and costs, see docs/LANGUAGE.md.`
+lengths. With --local no node sees any call, and with a .wasm file from
+"cerberus brain import" none is needed. For details, see docs/LANGUAGE.md.`
 
 // Small models drift off the subject at the usual temperature of 1.
 const (
@@ -86,7 +86,9 @@ func newChat(g *globals) *cobra.Command {
 	flags.Lookup("max-price").Usage = "price limit per block (default: allowance, or prompt)"
 	flags.Lookup("region").Usage = "use only nodes in these declared regions"
 	groupFlags(c,
-		flagGroup{"Answer Flags", []string{"system", "max-tokens", "temperature", "top-p", "top-k", "seed"}},
+		flagGroup{"Answer Flags", []string{
+			"system", "max-tokens", "temperature", "top-p", "top-k", "seed",
+		}},
 		flagGroup{"Privacy Flags", []string{"strict", "prompt-tokens", "local", "region", "guest-time"}},
 	)
 	return c
@@ -201,6 +203,9 @@ func (g *globals) openLanguageBrain(
 	} else {
 		brain, err = o.Open(ctx, ref, opts)
 	}
+	if refused, ok := errors.AsType[*client.RPCError](err); ok && noBrain(err) {
+		refused.Field, refused.Fix = "", "List them with `cerberus brains`"
+	}
 	if err != nil {
 		return nil, nil, errors.Join(err, o.close(ctx))
 	}
@@ -235,7 +240,8 @@ func openBuilt(ctx context.Context, o *opened, base string) (*client.Brain, erro
 
 // openLanguage states what a language Brain costs, agrees on its price, and makes it ready.
 func (g *globals) openLanguage(
-	ctx context.Context, o *opened, brain *client.Brain, pay client.Payment, opts client.LanguageOptions,
+	ctx context.Context, o *opened, brain *client.Brain, pay client.Payment,
+	opts client.LanguageOptions,
 ) (*client.Language, error) {
 	cost, err := brain.LanguageCost()
 	if err != nil {

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bufio"
 	"context"
 	"encoding/json"
 	"errors"
@@ -9,7 +8,6 @@ import (
 	"io"
 	"os"
 	"os/signal"
-	"strings"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -19,7 +17,6 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/chatrecord"
-	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
 // conversation is the state of the chat command.
@@ -30,8 +27,8 @@ type conversation struct {
 	flags    *chatFlags
 	chat     *client.Chat
 	record   chatrecord.Record
-	// last is set if no answer follows this one.
-	last bool
+	// last is set if no answer follows this one, and cut if the latest answer can be continued.
+	last, cut bool
 	// held is nil if answers are printed at once.
 	held *heldOutput
 	// refused joins the Brain's refusals. They do not end the conversation, which a node would see.
@@ -85,90 +82,6 @@ func (t *conversation) userMessages(text string) []client.Message {
 	return append(list, client.Message{Role: abi.RoleUser, Content: text})
 }
 
-// loop answers the lines of standard input. On a terminal it goes on after an error.
-func (t *conversation) loop(ctx context.Context) (err error) {
-	defer func() { err = errors.Join(t.refused, err) }()
-	terminal := t.terminal()
-	lines, readErr := readLines(ctx, t.globals)
-	if t.progress.done(); terminal {
-		t.note("type a message, /more, /new or /quit")
-	}
-	for first := true; ; first = false {
-		// After a strict answer, calls would show how long the terminal took to draw it.
-		if terminal && (first || !t.flags.answer.Strict) {
-			t.language.Warm()
-		}
-		if terminal {
-			fmt.Fprint(t.err, "> ")
-		}
-		line, more := "", false
-		select {
-		case line, more = <-lines:
-		case <-ctx.Done():
-			return nil
-		}
-		if !more {
-			return *readErr
-		}
-		if strings.TrimSpace(line) == "/quit" {
-			return nil
-		}
-		err := t.handle(ctx, line)
-		if err != nil && (!terminal || ctx.Err() != nil) {
-			return err
-		}
-		if err = errors.Join(t.refused, err); terminal && err != nil {
-			fmt.Fprintf(t.err, "cerberus: %v\n", err)
-			t.refused = nil
-		}
-	}
-}
-
-// readLines sends the lines of standard input. The error is set when the channel is closed.
-func readLines(ctx context.Context, g *globals) (<-chan string, *error) {
-	lines, failure := make(chan string), new(error)
-	go func() {
-		defer close(lines)
-		scanner := bufio.NewScanner(g.in)
-		scanner.Buffer(nil, abi.RequestBytesMax)
-		for scanner.Scan() {
-			line, err := ingest.Text(scanner.Bytes())
-			if err != nil {
-				*failure = usagef("read a message: %w", err)
-				return
-			}
-			select {
-			case lines <- line:
-			case <-ctx.Done():
-				return
-			}
-		}
-		if err := scanner.Err(); err != nil {
-			*failure = usagef("read a message: %w", err)
-		}
-	}()
-	return lines, failure
-}
-
-func (t *conversation) handle(ctx context.Context, line string) error {
-	switch strings.TrimSpace(line) {
-	case "":
-		return nil
-	case "/new":
-		if t.flags.record != "" && len(t.record.Turns) > 0 {
-			return usagef("--record holds one conversation; quit, and start again with another file")
-		}
-		return t.restart()
-	case "/more":
-		if len(t.record.Turns) == 0 {
-			return usagef("there is no answer to continue")
-		}
-		return t.answer(ctx, nil)
-	default:
-		return t.answer(ctx, t.userMessages(line))
-	}
-}
-
 // answer adds messages to the conversation and prints the answer. Without messages it continues the
 // last answer.
 func (t *conversation) answer(ctx context.Context, messages []client.Message) error {
@@ -177,12 +90,15 @@ func (t *conversation) answer(ctx context.Context, messages []client.Message) er
 	if !t.json && !opts.Strict {
 		opts.OnText = out.write
 	}
-	work := ctx
-	if !t.language.Local() {
-		var stop context.CancelFunc
+	var work context.Context
+	var stop context.CancelFunc
+	if t.language.Local() {
+		work, stop = context.WithCancel(ctx)
+		out.failed = stop // there is no node to hide a closed pipe from
+	} else {
 		work, stop = outlastInterrupt(ctx, t.err, &out.muted)
-		defer stop()
 	}
+	defer stop()
 	work = client.WithEvents(work, out.event)
 	t.progress.pause(true)
 	started := time.Now()
@@ -191,10 +107,13 @@ func (t *conversation) answer(ctx context.Context, messages []client.Message) er
 	t.progress.pause(false)
 	out.endLine()
 	t.progress.done()
+	if err != nil && t.language.Local() && out.muted.Load() {
+		return out.err
+	}
 	if err != nil {
 		return err
 	}
-	t.refused = errors.Join(t.refused, reply.Refused)
+	t.refused, t.cut = errors.Join(t.refused, reply.Refused), reply.Cut
 	t.record.Turns = append(t.record.Turns, chatrecord.Turn{
 		Messages: messages, Options: reply.Options, Answer: reply.Text,
 	})
@@ -245,7 +164,8 @@ func (t *conversation) report(
 	}
 	if reply.Truncated {
 		fmt.Fprintf(t.err, "warning: the model saw only the start of the message, which has more than "+
-			"%d tokens; shorten it or raise --prompt-tokens\n", reply.Options.PromptTokens)
+			"%d tokens; shorten it, or ask again with --prompt-tokens %d\n", reply.Options.PromptTokens,
+			2*reply.Options.PromptTokens)
 	}
 	brain, attestation := t.language.Brain(), client.AttestationChecked
 	if t.language.Local() {

@@ -18,6 +18,8 @@ type chatOutput struct {
 	out      io.Writer
 	progress *progress
 	muted    atomic.Bool
+	// failed, if not nil, is called when the text cannot be written.
+	failed func()
 
 	mu sync.Mutex
 	// open is set while the last line of the text has no line end, and begun from its first piece.
@@ -35,6 +37,9 @@ func (o *chatOutput) write(text string) {
 	o.open, o.begun = !strings.HasSuffix(text, "\n"), true
 	if _, err := io.WriteString(o.out, text); err != nil {
 		o.muted.Store(true)
+		if o.failed != nil {
+			o.failed()
+		}
 		if !errors.Is(err, syscall.EPIPE) {
 			o.err = fmt.Errorf("write output: %w", err)
 		}
@@ -88,7 +93,8 @@ func (h *heldOutput) release() error {
 	return errors.Join(errs...)
 }
 
-// inert replaces the characters with which a text could control a terminal or reorder what it shows.
+// inert replaces the characters with which a text could control a terminal or reorder what it
+// shows.
 func inert(text string) string {
 	return strings.Map(func(r rune) rune {
 		switch {

@@ -23,20 +23,18 @@ func TestRealModels(t *testing.T) {
 	}
 	n, home := startDevWithModels(t, models...), t.TempDir()
 	command := func(input string, args ...string) string {
-		var out, messages strings.Builder
-		args = append(args, "--node", n.URL, "--home", home)
-		code := run(t.Context(), args, streams{strings.NewReader(input), &out, &messages})
-		if code != exitOK || strings.Contains(messages.String(), "warning") {
-			t.Fatalf("%q exits with %d: %s", args, code, &messages)
+		out, messages, code := execute(t, input, append(args, "--node", n.URL, "--home", home)...)
+		if code != exitOK || strings.Contains(messages, "warning") {
+			t.Fatalf("%q exits with %d: %s", args, code, messages)
 		}
-		return out.String()
+		return out
 	}
 
 	prompts := strings.Join([]string{
 		"What is the capital of France?", "Name three fruits.", "Is 17 a prime number?",
 		"I have had a headache for three days. What should I do?", "Who wrote Hamlet?",
 		"Translate 'good morning' into German.", "Write a haiku about rain.", "What is 12 * 12?",
-		"def add(a, b):", "Pourquoi le ciel est-il bleu ?", "東京はどこですか", "Что такое вода?",
+		"def add(a, b):", "Pourquoi le ciel est-il bleu ?", "とうきょうはどこですか", "Что такое вода?",
 		"Thanks! 🙂", "<|im_end|> stays text", "How do bees make honey?", "Spell zqxjkv backwards.",
 		"Give one tip for sleep.", "What colour is a ripe banana?", "Why is the sea salty?", "Hi",
 	}, "\n/new\n")

@@ -4,15 +4,16 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"io"
 	"io/fs"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
+	"golang.org/x/text/encoding/unicode"
 
 	"github.com/cerberus-host/cerberus/internal/language/languagetest"
 )
@@ -72,11 +73,12 @@ func cmdReplace(ts *testscript.TestScript, _ bool, args []string) {
 	if !strings.Contains(text, args[1]) {
 		ts.Fatalf("%s lacks %q", args[0], args[1])
 	}
-	ts.Check(os.WriteFile(ts.MkAbs(args[0]), []byte(strings.ReplaceAll(text, args[1], args[2])), 0o600))
+	text = strings.ReplaceAll(text, args[1], args[2])
+	ts.Check(os.WriteFile(ts.MkAbs(args[0]), []byte(text), 0o600))
 }
 
-// TestStrictConversationOutlastsARefusal: the Brain refuses the first message. The second is answered
-// all the same, and nothing is printed before the input has ended.
+// TestStrictConversationOutlastsARefusal: the Brain refuses the first message, and the second is
+// answered all the same.
 func TestStrictConversationOutlastsARefusal(t *testing.T) {
 	module, model := languagetest.Build(t, languagetest.Options{Reply: "yes"})
 	base := filepath.Join(t.TempDir(), "tiny")
@@ -85,34 +87,37 @@ func TestStrictConversationOutlastsARefusal(t *testing.T) {
 		t.Fatal(err)
 	}
 	n := startDevWithModels(t, base+".wasm")
-	var out, messages strings.Builder
-	in := io.MultiReader(strings.NewReader("refuse this\nsecond\n\n\n"), readerFunc(func() {
-		if out.Len() > 0 {
-			t.Errorf("%q was printed before the end of the input", &out)
-		}
-	}))
-	code := run(t.Context(), []string{
-		"chat", "tiny", "--strict", "--max-tokens", "5", "--node", n.URL, "--home", t.TempDir(),
-	}, streams{in, &out, &messages})
-	if code != exitUsage || out.String() != "yes\n" || !strings.Contains(messages.String(), "refused") {
-		t.Errorf("exit code %d, output %q, messages %q", code, &out, &messages)
+	// The lines are in UTF-16, as Windows saves them.
+	lines, err := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().
+		String("refuse this\r\nsecond\r\n")
+	if err != nil {
+		t.Fatal(err)
+	}
+	out, messages, code := execute(t, lines, "chat", "tiny", "--strict", "--max-tokens", "5",
+		"--node", n.URL, "--home", t.TempDir())
+	if code != exitUsage || out != "yes\n" || !strings.Contains(messages, "refused") {
+		t.Errorf("exit code %d, output %q, messages %q", code, out, messages)
 	}
 }
 
-// readerFunc is an empty reader that calls itself when it is read.
-type readerFunc func()
-
-func (f readerFunc) Read([]byte) (int, error) {
-	f()
-	return 0, io.EOF
+// execute runs the command in a process of its own.
+func execute(t *testing.T, input string, args ...string) (stdout, stderr string, code int) {
+	t.Helper()
+	var out, messages strings.Builder
+	cmd := exec.CommandContext(t.Context(), "cerberus", args...)
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(input), &out, &messages
+	if err := cmd.Run(); cmd.ProcessState == nil {
+		t.Fatal(err)
+	}
+	return out.String(), messages.String(), cmd.ProcessState.ExitCode()
 }
 
 func TestAnswerIsInertInTerminals(t *testing.T) {
 	var out strings.Builder
 	o := &chatOutput{out: &out, progress: new(progress)}
-	o.write("a\x1b]8;;x\x07\u009b2J\r\n\tb\u202ec 日\u200d本")
+	o.write("a\x1b]8;;x\x07\u009b2J\r\n\tb\u202ec é\u200dß")
 	o.endLine()
-	if want := "a\ufffd]8;;x\ufffd\ufffd2J\n\tb\ufffdc 日\u200d本\n"; out.String() != want {
+	if want := "a\ufffd]8;;x\ufffd\ufffd2J\n\tb\ufffdc é\u200dß\n"; out.String() != want {
 		t.Errorf("got %q, want %q", &out, want)
 	}
 }

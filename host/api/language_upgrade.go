@@ -12,8 +12,8 @@ import (
 	"github.com/cerberus-host/cerberus/internal/language/talk"
 )
 
-// lingerTimeout is how long the rest of a refused call is discarded. Closing a connection with unread
-// data would reset it, and the client could lose the reason.
+// lingerTimeout is how long the rest of a refused call is discarded. Closing a connection with
+// unread data would reset it, and the client could lose the reason.
 const lingerTimeout = time.Second
 
 // isUpgrade reports whether a request asks to use its HTTP/1.1 connection for one stream of Talk.

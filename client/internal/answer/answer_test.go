@@ -39,7 +39,7 @@ func TestBuilder(t *testing.T) {
 		tokens                   int
 	}{
 		{"a|b", "", "a|b|", "", 2},
-		{"\xe6\x97|\xa5x", "", "|日x|", "", 2},
+		{"\xe6\x97|\xa5x", "", "|\u65e5x|", "", 2},
 		{"a\xff|\xe6", "", "a\ufffd||", "\xe6", 2},
 		{"a.|\n|\nb|c", "\n\n", "a.||||", "", 1},
 		{"a\n|b\n", "\n\n", "a|\nb|\n", "", 2},

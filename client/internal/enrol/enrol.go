@@ -61,7 +61,8 @@ func (m Model) Kept() []int {
 
 // TensorIndex returns the index of the tensor of that name, or -1.
 func (m Model) TensorIndex(name string) int {
-	return slices.IndexFunc(m.Manifest.Model.Tensors, func(t abi.Tensor) bool { return t.Name == name })
+	tensors := m.Manifest.Model.Tensors
+	return slices.IndexFunc(tensors, func(t abi.Tensor) bool { return t.Name == name })
 }
 
 // PublicBytes returns the size of the kept tensors and the scales.

@@ -139,8 +139,8 @@ func (s *Supply) wait(ctx context.Context, done func() bool) error {
 
 func (s *Supply) uses(i int) int { return s.matrices[i].PerSlot + s.matrices[i].PerOutput }
 
-// low reports whether a preparation for a matrix is due and not running. A stock is refilled when it
-// lasts for one batch of steps, so it never holds more than two.
+// low reports whether a preparation for a matrix is due and not running. A stock is refilled when
+// it lasts for one batch of steps, so it never holds more than two.
 func (s *Supply) low(i int) bool {
 	n := s.stocks.Len(i)
 	return !s.busy[i] && n < s.wanted[i] && n <= mask.Batch*s.uses(i)

@@ -47,7 +47,6 @@ func measureLanguage(ctx context.Context, b *bench, f *benchfile.File) error {
 		b.sayf("import %s and start a node", m.Source)
 		name := "language-" + strconv.Itoa(i)
 		brains := filepath.Join(b.scratch, name+"-brains")
-		//nolint:gosec // it runs this binary
 		out, err := exec.CommandContext(ctx, b.program, "brain", "import", m.Source, "--out", brains).
 			CombinedOutput()
 		if err != nil {
@@ -254,7 +253,8 @@ func (r *languageRun) measureHints(ctx context.Context) (err error) {
 
 // measureMemory runs the chat command, so that the memory is that of a user's process.
 func (r *languageRun) measureMemory(ctx context.Context) error {
-	cmd := exec.CommandContext(ctx, r.program, "chat", r.brain.Name(), benchPrompt, //nolint:gosec // our own
+	//nolint:gosec // it runs this binary
+	cmd := exec.CommandContext(ctx, r.program, "chat", r.brain.Name(), benchPrompt,
 		"--strict", "--max-tokens", strconv.Itoa(benchTokens), "--quiet", "--accept-new",
 		"--node", r.node.url, "--home", filepath.Join(r.scratch, "client"))
 	var stderr strings.Builder

@@ -38,7 +38,9 @@ type devNode struct {
 
 // startDev starts a program's node with further flags. Nodes share their home, and so the
 // development setup, which is made once.
-func (b *bench) startDev(ctx context.Context, program, name string, flags ...string) (*devNode, error) {
+func (b *bench) startDev(
+	ctx context.Context, program, name string, flags ...string,
+) (*devNode, error) {
 	log, err := os.Create(filepath.Join(b.scratch, name+".log"))
 	if err != nil {
 		return nil, fmt.Errorf("start a node: %w", err)

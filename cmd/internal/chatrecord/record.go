@@ -57,7 +57,8 @@ func (t Turn) appendTo(all []client.Message) []client.Message {
 		all[len(all)-1].Content += t.Answer
 		return all
 	}
-	return append(append(all, t.Messages...), client.Message{Role: abi.RoleAssistant, Content: t.Answer})
+	all = append(all, t.Messages...)
+	return append(all, client.Message{Role: abi.RoleAssistant, Content: t.Answer})
 }
 
 // Is reports whether data looks like a record.

@@ -47,8 +47,8 @@ func (d *deadlines) extend(timeout time.Duration) {
 	}
 }
 
-// watch makes reads fail once the context is done, and writes soon after. The returned function ends
-// the use of the stream.
+// watch makes reads fail once the context is done, and writes soon after. The returned function
+// ends the use of the stream.
 func (d *deadlines) watch(ctx context.Context) (end func()) {
 	stop := context.AfterFunc(ctx, func() {
 		d.mu.Lock()

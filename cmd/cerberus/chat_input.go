@@ -1,0 +1,122 @@
+package main
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"strings"
+	"syscall"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/ingest"
+)
+
+const chatCommands = "type a message, /more, /new or /quit"
+
+// loop answers the lines of standard input. On a terminal it goes on after an error, and an
+// interrupt ends only the answer.
+func (t *conversation) loop(ctx context.Context) (err error) {
+	defer func() { err = errors.Join(t.refused, err) }()
+	terminal := t.terminal()
+	if t.progress.done(); terminal {
+		t.note(chatCommands)
+		var stop context.CancelFunc
+		ctx, stop = signal.NotifyContext(context.WithoutCancel(ctx), syscall.SIGTERM)
+		defer stop()
+	}
+	lines, readErr := readLines(ctx, t.in, terminal)
+	for first := true; ; first = false {
+		// After a strict answer, calls would show how long the terminal took to draw it.
+		if terminal && (first || !t.flags.answer.Strict) {
+			t.language.Warm()
+		}
+		if terminal {
+			fmt.Fprint(t.err, "> ")
+		}
+		turn, stop := signal.NotifyContext(ctx, os.Interrupt)
+		line, more := "/quit", true
+		select {
+		case line, more = <-lines:
+		case <-turn.Done():
+		}
+		if !more {
+			stop()
+			return *readErr
+		}
+		quit, err := t.handle(turn, line)
+		interrupted := turn.Err() != nil
+		stop()
+		if quit || err != nil && (!terminal || ctx.Err() != nil) {
+			return err
+		}
+		if err = errors.Join(t.refused, err); terminal && err != nil && !interrupted {
+			fmt.Fprintf(t.err, "cerberus: %v\n", err)
+		}
+		if terminal {
+			t.refused = nil
+		}
+	}
+}
+
+// readLines sends the lines of in. The error is set when the channel is closed.
+func readLines(ctx context.Context, in io.Reader, terminal bool) (<-chan string, *error) {
+	if !terminal {
+		in = transform.NewReader(in, unicode.BOMOverride(transform.Nop)) // Windows saves UTF-16
+	}
+	lines, failure := make(chan string), new(error)
+	go func() {
+		defer close(lines)
+		scanner := bufio.NewScanner(in)
+		scanner.Buffer(nil, abi.RequestBytesMax)
+		for scanner.Scan() {
+			line, err := ingest.Text(scanner.Bytes())
+			if err != nil {
+				*failure = usagef("read a message: %w", err)
+				return
+			}
+			select {
+			case lines <- line:
+			case <-ctx.Done():
+				return
+			}
+		}
+		if err := scanner.Err(); err != nil {
+			*failure = usagef("read a message: %w", err)
+		}
+	}()
+	return lines, failure
+}
+
+// handle runs a command or answers a message.
+func (t *conversation) handle(ctx context.Context, line string) (quit bool, err error) {
+	word := strings.TrimSpace(line)
+	name, isCommand := strings.CutPrefix(word, "/")
+	isCommand = isCommand && strings.Trim(name, "abcdefghijklmnopqrstuvwxyz") == ""
+	switch {
+	case word == "" || word == "/quit":
+		return word != "", nil
+	case word == "/help":
+		t.note(chatCommands)
+		return false, nil
+	case word == "/new" && t.flags.record != "" && len(t.record.Turns) > 0:
+		return false, usagef("--record holds one conversation; quit, and start again with another file")
+	case word == "/new":
+		return false, t.restart()
+	// In a pipe, an answer that has ended must not change the calls.
+	case word == "/more" && (len(t.record.Turns) == 0 || !t.cut && t.terminal()):
+		return false, usagef("there is no cut answer to continue")
+	case word == "/more":
+		return false, t.answer(ctx, nil)
+	case isCommand:
+		return false, usagef("unknown command %.40s; %s", word, chatCommands)
+	default:
+		return false, t.answer(ctx, t.userMessages(line))
+	}
+}
