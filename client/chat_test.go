@@ -316,6 +316,7 @@ func masksAreNotWasted(t *testing.T, r *languageRig) {
 	}
 	for _, jump := range []bool{false, true} {
 		l = u.language(t, "moody", client.LanguageOptions{})
+		newDialogue(t, l).say(t, "a question", opts) // it leaves one mask of each matrix
 		l.Warm()
 		if err := l.WaitWarm(t.Context()); err != nil {
 			t.Fatal(err)

@@ -9,7 +9,6 @@ import (
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/internal/cores"
 	"github.com/cerberus-host/cerberus/internal/language/executor"
-	"github.com/cerberus-host/cerberus/internal/language/mask"
 )
 
 // languageMemoryDefault is the default of [LanguageOptions.MemoryBytes].
@@ -161,7 +160,7 @@ func (l *Language) Warm() {
 	case l.mu <- struct{}{}:
 		defer l.mu.Unlock()
 		if l.remote != nil && !l.closed {
-			l.remote.expect(2*mask.Batch, mask.Batch)
+			l.remote.warm()
 		}
 	default:
 	}

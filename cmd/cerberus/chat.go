@@ -32,7 +32,7 @@ const (
 )
 
 // chatGCPercent bounds the garbage of a conversation, relative to its live memory.
-const chatGCPercent = 20
+const chatGCPercent = 10
 
 // chatFlags are the flags of chat.
 type chatFlags struct {

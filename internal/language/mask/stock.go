@@ -58,6 +58,17 @@ func (s *Stock) Clear() {
 	s.epoch++
 }
 
+// Trim drops the oldest batch if it has fewer than fewest masks left, to make room for another.
+func (s *Stock) Trim(fewest int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(s.batches) > 0 && Batch-s.batches[0].used < fewest {
+		clear(s.batches[0].products)
+		s.spare = s.batches[0].products
+		s.batches = slices.Delete(s.batches, 0, 1)
+	}
+}
+
 func (s *Stock) currentEpoch() uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
