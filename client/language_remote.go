@@ -84,8 +84,8 @@ func (r *remote) expect(slots, outputs int) {
 	r.supply.Expect(slots, outputs)
 }
 
-// warm prepares for a prompt of one block and the start of its answer. A stock holds two batches, so
-// one that is nearly spent would leave too few masks for that.
+// warm prepares for a prompt of one block and the start of its answer. A stock holds two batches,
+// so one that is nearly spent would leave too few masks for that.
 func (r *remote) warm() {
 	for _, s := range r.stocks {
 		s.Trim(supply.Reserve)

@@ -253,7 +253,6 @@ func (r *languageRun) measureHints(ctx context.Context) (err error) {
 
 // measureMemory runs the chat command, so that the memory is that of a user's process.
 func (r *languageRun) measureMemory(ctx context.Context) error {
-	//nolint:gosec // it runs this binary
 	cmd := exec.CommandContext(ctx, r.program, "chat", r.brain.Name(), benchPrompt,
 		"--strict", "--max-tokens", strconv.Itoa(benchTokens), "--quiet", "--accept-new",
 		"--node", r.node.url, "--home", filepath.Join(r.scratch, "client"))

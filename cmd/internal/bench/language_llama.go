@@ -14,7 +14,6 @@ func llamaBench(ctx context.Context, file string) (rate float64, kind string, er
 	if _, err := os.Stat(file); err != nil {
 		return 0, "", err
 	}
-	//nolint:gosec // the user names the file
 	out, err := exec.CommandContext(ctx, "llama-bench", "-m", file, "-p", "0",
 		"-n", strconv.Itoa(benchTokens), "-d", "64", "-r", "2", "-o", "json").Output()
 	if err != nil {
