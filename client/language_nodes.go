@@ -73,6 +73,9 @@ func (r *remote) call(
 		}
 	}()
 	h.Session, err = n.meter.spend(ctx, talk.Work(r.brain.language.Graph, h.Matrix, h.Vectors))
+	if errors.Is(err, ErrRefused) && !errors.Is(err, ErrPrice) {
+		r.dismiss(n, err) // a retry would only sign more vouchers
+	}
 	if err != nil {
 		return err
 	}

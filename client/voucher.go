@@ -201,6 +201,9 @@ func (m *meter) checkExcess(now time.Time) error {
 	if m.till.signed <= 2*spent+excessUnits+renewals*2*aheadUnits {
 		return nil
 	}
+	if m.till.refusal != nil {
+		return m.till.refusal // the excess consists of refused vouchers
+	}
 	return fmt.Errorf("%w: %s keeps ending sessions that are paid ahead: it has vouchers for %d blocks "+
 		"and did the work of %d; use another node", ErrVerification, m.till.node.url, m.till.signed, spent)
 }

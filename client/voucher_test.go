@@ -360,3 +360,19 @@ func TestMeterStopsPayingANodeThatEndsSessions(t *testing.T) {
 		}
 	})
 }
+
+func TestMeterKeepsTheReasonOfRefusedVouchers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newCashier(t, "0.05", Payment{MaxPrice: "0.05"})
+		n.covered = 0
+		m := n.meter()
+		for i := range 20 {
+			if _, err := m.spend(t.Context(), 1); !refusedFor(err, "too_few_units") {
+				t.Fatalf("attempt %d: %v", i, err)
+			}
+		}
+		if len(n.requests) > 10 {
+			t.Errorf("%d vouchers were signed", len(n.requests))
+		}
+	})
+}

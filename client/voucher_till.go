@@ -39,6 +39,8 @@ type till struct {
 	node  candidate
 	// signed sums the highest count of every session.
 	signed uint64
+	// refusal is the error of the latest voucher, or nil if the node accepted it.
+	refusal error
 	// calls is nil before the first request.
 	calls cerberusv1connect.VoucherServiceClient
 }
@@ -106,7 +108,8 @@ func (t *till) send(
 		Count: count, Work: v.Work, Amount: v.Amount.String(), Expires: s.expires,
 		Signature: signature[:],
 	}})
-	return resp, wrapRPC("pay "+t.node.url+" for "+b.name, err)
+	t.refusal = wrapRPC("pay "+t.node.url+" for "+b.name, err)
+	return resp, t.refusal
 }
 
 // closeSession ends a session once the node has served the given work; 0 ends it at once.
