@@ -1,6 +1,7 @@
 package hub
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"io"
@@ -8,6 +9,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/rogpeppe/go-internal/lockedfile"
 )
 
 const (
@@ -37,6 +40,32 @@ func (c cache) path(commit, name string) string {
 
 func (c cache) recordPath(revision string) string {
 	return filepath.Join(string(c), "revisions", strings.ReplaceAll(revision, "/", "+")+".json")
+}
+
+// lock waits until no other process downloads into the cache. The operating system releases the
+// lock of a process that dies.
+func (c cache) lock(ctx context.Context) (unlock func(), err error) {
+	type result struct {
+		unlock func()
+		err    error
+	}
+	locked := make(chan result)
+	go func() {
+		unlock, err := lockedfile.MutexAt(filepath.Join(string(c), "lock")).Lock()
+		select {
+		case locked <- result{unlock, err}:
+		case <-ctx.Done():
+			if err == nil {
+				unlock()
+			}
+		}
+	}()
+	select {
+	case r := <-locked:
+		return r.unlock, r.err
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
 }
 
 // load returns the record that pins a revision. A damaged record counts as none.

@@ -16,9 +16,7 @@ import (
 const partialSuffix = ".partial"
 
 // download puts a verified file into the cache, and tells progress how many of its bytes are there.
-//
-// It needs no lock. Processes that download the same file write the same bytes at the same offsets,
-// and the first to finish gives the file its name.
+// Processes that download the same model take turns.
 func (f *fetch) download(
 	ctx context.Context, commit string, file file, progress func(int64),
 ) error {
@@ -26,12 +24,20 @@ func (f *fetch) download(
 	if err := os.MkdirAll(filepath.Dir(path), 0o750); err != nil {
 		return err
 	}
+	unlock, err := f.cache.lock(ctx)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	if file.verify(ctx, path) == nil {
+		progress(file.Size)
+		return nil
+	}
 	t := &transfer{
 		client: f.client, size: file.Size, progress: progress,
 		address: f.client.address(f.repository, "resolve", commit, file.Path),
 	}
 	partial := path + partialSuffix
-	var err error
 	// The second round starts from nothing, in case the bytes of an earlier run were at fault.
 	for range 2 {
 		if err = t.complete(ctx, partial); err == nil {
@@ -39,9 +45,6 @@ func (f *fetch) download(
 		}
 		if err == nil {
 			err = os.Rename(partial, path)
-		}
-		if errors.Is(err, fs.ErrNotExist) {
-			err = file.verify(ctx, path)
 		}
 		if !errors.Is(err, errMismatch) && !errors.Is(err, errRange) {
 			break

@@ -181,6 +181,25 @@ func TestConcurrentFetches(t *testing.T) {
 	checkFiles(t, filepath.Join(s.opts.CacheDir, model, commit), s.files)
 }
 
+func TestFetchWaitsForAnotherDownload(t *testing.T) {
+	s := newServer(t)
+	dir := filepath.Join(s.opts.CacheDir, model)
+	if err := os.MkdirAll(dir, 0o750); err != nil {
+		t.Fatal(err)
+	}
+	unlock, err := cache(dir).lock(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, stop := context.WithTimeout(t.Context(), 200*time.Millisecond)
+	defer stop()
+	if _, err := Fetch(ctx, model, s.opts); !errors.Is(err, context.DeadlineExceeded) {
+		t.Errorf("Fetch of a locked model returned %v, want a timeout", err)
+	}
+	unlock()
+	checkFiles(t, s.fetch(t, model).Dir, s.files)
+}
+
 func TestCallerStopsTheDownload(t *testing.T) {
 	s := newServer(t)
 	declined := errors.New("declined")
