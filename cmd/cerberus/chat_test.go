@@ -77,16 +77,22 @@ func cmdReplace(ts *testscript.TestScript, _ bool, args []string) {
 	ts.Check(os.WriteFile(ts.MkAbs(args[0]), []byte(text), 0o600))
 }
 
-// TestStrictConversationOutlastsARefusal: the Brain refuses the first message, and the second is
-// answered all the same.
-func TestStrictConversationOutlastsARefusal(t *testing.T) {
-	module, model := languagetest.Build(t, languagetest.Options{Reply: "yes"})
+// startDevWithReply starts a node with the chat Brain "tiny", which always gives the same answer.
+func startDevWithReply(t *testing.T, reply string) *devNode {
+	t.Helper()
+	module, model := languagetest.Build(t, languagetest.Options{Reply: reply})
 	base := filepath.Join(t.TempDir(), "tiny")
 	if err := errors.Join(os.WriteFile(base+".wasm", module, 0o600),
 		os.WriteFile(base+".model", model, 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	n := startDevWithModels(t, base+".wasm")
+	return startDevWithModels(t, base+".wasm")
+}
+
+// TestStrictConversationOutlastsARefusal: the Brain refuses the first message, and the second is
+// answered all the same.
+func TestStrictConversationOutlastsARefusal(t *testing.T) {
+	n := startDevWithReply(t, "yes")
 	// The lines are in UTF-16, as Windows saves them.
 	lines, err := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().
 		String("refuse this\r\nsecond\r\n")
