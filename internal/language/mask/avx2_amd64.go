@@ -2,9 +2,6 @@ package mask
 
 //go:generate go -C ../../../fhe/native/kernel/asm run ./mask -pkg mask -out ../../../../internal/language/mask/avx2_amd64.s -stubs ../../../../internal/language/mask/avx2_stubs_amd64.go
 
-// vectorise selects the AVX2 kernels. Every processor with AVX-512 has them too.
-func (e *engine) vectorise() { e.converter, e.arithmetic, e.multiplier = avx2{}, avx2{}, avx2{} }
-
 // avx2 implements the kernels in assembly. Its working form is an integer in a float64; the
 // generator explains why the arithmetic is exact. The assembly checks no bounds, so each method
 // indexes the last element that its kernel touches.

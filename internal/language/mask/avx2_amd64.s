@@ -788,6 +788,7 @@ group:
 
 next:
 	PREFETCHT0   (R11)
+	PREFETCHT0   64(R11)
 	VMOVDQU      (R10), Y8
 	VMOVDQU      (R10)(BX*2), Y9
 	VPMOVSXBW    (R9), Y10
@@ -810,7 +811,6 @@ next:
 	VPMADDWD     Y9, Y10, Y10
 	VPADDD       Y8, Y3, Y3
 	VPADDD       Y10, Y7, Y7
-	PREFETCHT0   64(R11)
 	VMOVDQU      32(R10), Y8
 	VMOVDQU      32(R10)(BX*2), Y9
 	VPMOVSXBW    16(R9), Y10

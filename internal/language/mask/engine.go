@@ -90,9 +90,7 @@ func newEngine(path kernel.Path) (*engine, error) {
 		return nil, err
 	}
 	e := &engine{converter: portable{}, arithmetic: portable{}, multiplier: portable{}, ring: ring}
-	if path != kernel.Portable {
-		e.vectorise()
-	}
+	e.vectorise(path)
 	return e, e.setRoots(ring.Modulus())
 }
 

@@ -2,5 +2,7 @@
 
 package mask
 
+import "github.com/cerberus-host/cerberus/fhe/native/kernel"
+
 // vectorise does nothing: only amd64 has vector kernels.
-func (*engine) vectorise() {}
+func (*engine) vectorise(kernel.Path) {}

@@ -20,7 +20,7 @@ const (
 
 // table returns a register whose byte i of each half is entry(half, i).
 func (c constants) table(entry func(half, i int) int) VecVirtual {
-	var bytes [registerBytes]byte
+	var bytes [32]byte
 	for i := range bytes {
 		bytes[i] = byte(entry(i/16, i%16))
 	}
@@ -35,11 +35,11 @@ func (c constants) table(entry func(half, i int) int) VecVirtual {
 func (c constants) halfBytes() VecVirtual { return fetch(c.words([4]uint64{0, 4, 0, 4})) }
 
 func (c constants) pack() {
-	text("avx2Pack", "func(dst []byte, src []uint64)",
+	text("Pack", "func(dst []byte, src []uint64)",
 		"packs residues, four at a time, and overwrites the five bytes after them.")
 	dst, src, count := base("dst"), base("src"), argument(Param("src").Len())
 	shifts := c.halfBytes()
-	move := func(from, to int) VecVirtual {
+	place := func(from, to int) VecVirtual {
 		return c.table(func(_, i int) int {
 			if i < to || i > to+secondByte {
 				return zeroByte
@@ -47,7 +47,7 @@ func (c constants) pack() {
 			return from + i - to
 		})
 	}
-	first, second := move(0, 0), move(8, secondByte)
+	first, second := place(0, 0), place(8, secondByte)
 	repeat("next", count, 4, func() {
 		x, y := fetch(src), YMM()
 		VPSLLVQ(shifts, x, x)
@@ -83,7 +83,7 @@ func (c constants) unpacker(bits int) func(src Mem) VecVirtual {
 }
 
 func (c constants) unpack() {
-	text("avx2Unpack", "func(dst []uint64, src []byte) uint64",
+	text("Unpack", "func(dst []uint64, src []byte) uint64",
 		"unpacks residues, and returns 0 if all are canonical.")
 	dst, src, count := base("dst"), base("src"), argument(Param("dst").Len())
 	read, greatest, invalid := c.unpacker(qBits), fetch(c.integer(q-1)), YMM()
@@ -104,7 +104,7 @@ func (c constants) unpack() {
 }
 
 func (c constants) addNoise() {
-	text("avx2AddNoise", "func(x []uint64, random []byte)",
+	text("AddNoise", "func(x []uint64, random []byte)",
 		"adds centred binomial errors to canonical residues.")
 	x, random, count := base("x"), base("random"), argument(Param("x").Len())
 	read := c.unpacker(noiseCoins)

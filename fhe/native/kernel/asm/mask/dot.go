@@ -11,7 +11,7 @@ const (
 	blockRows = 32
 	// groupRows is the number of rows that are multiplied at once, by two vectors.
 	groupRows = 4
-	// stepCols is the number of columns in one turn of a loop: two registers of int16.
+	// stepCols is the number of columns in one turn of a loop.
 	stepCols = 32
 )
 
@@ -22,17 +22,26 @@ func newGroup() group {
 	g := group{registers(groupRows), registers(groupRows)}
 	for _, sums := range g {
 		for _, sum := range sums {
-			VPXOR(sum, sum, sum)
+			xor(sum, sum, sum)
 		}
 	}
 	return g
 }
 
-// add multiplies 16 columns. row loads the weights of a row as int16.
+// registerCols is the number of int16 in a register.
+func registerCols() int { return registerBytes / 2 }
+
+// add multiplies one register of columns. row loads the weights of a row as int16.
 func (g group) add(x0, x1 Mem, row func(i int) VecVirtual) {
 	first, second := fetch(x0), fetch(x1)
 	for i := range groupRows {
-		w, product := row(i), YMM()
+		w := row(i)
+		if *avx512 {
+			VPDPWSSD(first, w, g[0][i])
+			VPDPWSSD(second, w, g[1][i])
+			continue
+		}
+		product := vector()
 		VPMADDWD(first, w, product)
 		VPMADDWD(second, w, w)
 		VPADDD(product, g[0][i], g[0][i])
@@ -42,8 +51,11 @@ func (g group) add(x0, x1 Mem, row func(i int) VecVirtual) {
 
 // store adds the lanes of each sum, and writes the totals.
 func (g group) store(to Mem) {
-	for v, s := range g {
-		upper := XMM()
+	for v, sums := range g {
+		s, upper := make([]VecVirtual, len(sums)), XMM()
+		for i, sum := range sums {
+			s[i] = foldToYMM(sum)
+		}
 		VPHADDD(s[1], s[0], s[0])
 		VPHADDD(s[3], s[2], s[2])
 		VPHADDD(s[2], s[0], s[0])
@@ -73,7 +85,7 @@ func tripled(r Register) Register {
 
 // dotPair is limited by the speed of memory, so it fetches the weights well ahead.
 func dotPair() {
-	text("avx2DotPair", "func(sums []int32, block []byte, x []int16, stride, cols int)",
+	text("DotPair", "func(sums []int32, block []byte, x []int16, stride, cols int)",
 		"multiplies a block of rows by two vectors.")
 	sums, block, vectors := base("sums"), base("block"), base("x")
 	stride, cols, rows := argument(Param("stride")), argument(Param("cols")), GP64()
@@ -85,12 +97,13 @@ func dotPair() {
 		LEAQ(block.Idx(stride, groupRows), block.Base)
 		LEAQ(block.Offset(2048), ahead.Base)
 		repeat("next", duplicate(cols), stepCols, func() {
-			for half := range 2 {
-				PREFETCHT0(ahead.Offset(64 * half))
-				x := x.Offset(registerBytes * half)
+			PREFETCHT0(ahead)
+			PREFETCHT0(ahead.Offset(64))
+			for part := range stepCols / registerCols() {
+				x := x.Offset(registerBytes * part)
 				g.add(x, x.Idx(stride, 2), func(i int) VecVirtual {
-					v := YMM()
-					VPMOVSXBW(at[i].Offset(16*half), v)
+					v := vector()
+					VPMOVSXBW(at[i].Offset(registerCols()*part), v)
 					return v
 				})
 			}
@@ -102,31 +115,31 @@ func dotPair() {
 
 // dotMany is limited by the multipliers, so it widens the weights only once.
 func dotMany() {
-	text("avx2DotMany",
+	text("DotMany",
 		"func(sums []int32, rows []byte, x []int16, stride, cols, vectors int, scratch []int16)",
 		"multiplies four rows by an even number of vectors.")
 	stride, cols, scratch := argument(Param("stride")), argument(Param("cols")), base("scratch")
 	rows, wide := base("rows"), Mem{Base: duplicate(scratch.Base)}
 	at := groupAt(rows, stride, tripled(stride))
-	repeat("widen", duplicate(cols), 16, func() {
+	repeat("widen", duplicate(cols), registerCols(), func() {
 		for i, v := range registers(groupRows) {
 			VPMOVSXBW(at[i], v)
-			VMOVDQU(v, wide.Offset(registerBytes*i))
+			move(v, wide.Offset(registerBytes*i))
 		}
-	}, cursor{rows, 16}, cursor{wide, groupRows * registerBytes})
+	}, cursor{rows, registerCols()}, cursor{wide, groupRows * registerBytes})
 
 	sums, vectors := base("sums"), base("x")
 	repeat("pair", argument(Param("vectors")), 2, func() {
 		w, x := Mem{Base: duplicate(scratch.Base)}, Mem{Base: duplicate(vectors.Base)}
 		g := newGroup()
 		repeat("next", duplicate(cols), stepCols, func() {
-			for half := range 2 {
-				x := x.Offset(registerBytes * half)
+			for part := range stepCols / registerCols() {
+				x := x.Offset(registerBytes * part)
 				g.add(x, x.Idx(stride, 2), func(i int) VecVirtual {
-					return fetch(w.Offset(registerBytes * (groupRows*half + i)))
+					return fetch(w.Offset(registerBytes * (groupRows*part + i)))
 				})
 			}
-		}, cursor{w, 2 * groupRows * registerBytes}, cursor{x, 2 * stepCols})
+		}, cursor{w, 2 * groupRows * stepCols}, cursor{x, 2 * stepCols})
 		g.store(sums)
 		LEAQ(vectors.Idx(stride, 4), vectors.Base)
 	}, cursor{sums, 2 * 4 * blockRows})

@@ -1,12 +1,14 @@
-// Command mask generates the AVX2 kernels of internal/language/mask.
+// Command mask generates the AVX2 kernels of internal/language/mask, or with -avx512 the kernels
+// for AVX-512.
 //
 // Residues modulo the one prime q are integers held in 64-bit floats, as in the kernels of command
 // avx2; residue.go has the arithmetic and its bounds. bytes.go packs residues, and dot.go
 // multiplies int8 weights by int16 vectors. No kernel has a branch or an address that depends on
-// its operands' values.
+// its operands' values. width.go has the instructions that differ between the two.
 package main
 
 import (
+	"flag"
 	"fmt"
 	"math"
 
@@ -17,13 +19,16 @@ import (
 	. "github.com/mmcloughlin/avo/reg"
 )
 
-const registerBytes = 32
-
 func main() {
+	flag.Parse()
 	c := constants{}
-	c.pack()
-	c.unpack()
-	c.addNoise()
+	if *avx512 {
+		registerBytes, prefix = 64, "avx512"
+	} else {
+		c.pack()
+		c.unpack()
+		c.addNoise()
+	}
 	c.load()
 	c.store()
 	loadWeights()
@@ -39,12 +44,12 @@ func main() {
 // constants defines each constant once, as read-only data that fills a register.
 type constants map[[4]uint64]Mem
 
-// words returns the address of four words.
+// words returns the address of four words, repeated to fill a register.
 func (c constants) words(w [4]uint64) Mem {
 	if _, ok := c[w]; !ok {
 		c[w] = GLOBL(fmt.Sprint("constant", len(c)), attr.RODATA|attr.NOPTR)
-		for i, word := range w {
-			DATA(8*i, U64(word))
+		for i := range lanes() {
+			DATA(8*i, U64(w[i%len(w)]))
 		}
 	}
 	return c[w]
@@ -56,9 +61,9 @@ func (c constants) float(x float64) Mem { return c.integer(math.Float64bits(x)) 
 
 // text begins a function.
 func text(name, signature, doc string) {
-	TEXT(name, attr.NOSPLIT, signature)
+	TEXT(prefix+name, attr.NOSPLIT, signature)
 	Pragma("noescape")
-	Doc(name + " " + doc)
+	Doc(prefix + name + " " + doc)
 }
 
 // argument loads a parameter.
@@ -69,8 +74,8 @@ func base(name string) Mem { return Mem{Base: argument(Param(name).Base())} }
 
 // fetch loads a register.
 func fetch(from Mem) VecVirtual {
-	v := YMM()
-	VMOVDQU(from, v)
+	v := vector()
+	move(from, v)
 	return v
 }
 
