@@ -1,15 +1,11 @@
 package importer
 
 import (
-	"bytes"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"math"
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -33,32 +29,6 @@ func (s *search) draft(t *table, f *fitted, c choice) (*draft, error) {
 	}
 	d.report = s.report(t, f, c, costs)
 	return d, nil
-}
-
-// restBytes is what a recipe needs for the node's lines and for those behind them.
-const restBytes = 16 << 10
-
-// readable refuses a model whose trees, words and categories are more than clients read.
-func (c *client) readable() error {
-	size := 0
-	for _, l := range c.lines(len(c.slots)) {
-		size += len(recipe.AppendLine(nil, l)) + 1
-	}
-	if size <= recipe.BytesMax-restBytes {
-		return nil
-	}
-	p := Problem{
-		fmt.Sprintf("the client's part of the model takes %d KB; the limit is %d KB", size>>10,
-			(recipe.BytesMax-restBytes)>>10), "merge rare categories, for example with min_frequency of " +
-			"OneHotEncoder",
-	}
-	switch {
-	case c.walk != nil:
-		p.Try = "use fewer and smaller trees; 50 with max_leaf_nodes=100 are usually as accurate"
-	case c.words != nil:
-		p.Try = "use a smaller vocabulary, such as TfidfVectorizer(max_features=5000)"
-	}
-	return p
 }
 
 // price finds the cheapest way to write the network.
@@ -205,186 +175,4 @@ func (f *fitted) round(bits int) *fitted {
 		out.layers = append(out.layers, l)
 	}
 	return out
-}
-
-func (s *search) manifest(t *table, f *fitted, w *writer) *abi.Manifest {
-	m := &abi.Manifest{
-		Manifest: abi.ManifestVersion, Name: s.options.Name, Version: "1.0.0", Task: abi.TaskClassify,
-		Request: t.client.request(),
-		Inputs: []abi.Input{{
-			Name: inputVector, Packing: abi.PackSlots, Length: max(w.length, len(t.client.slots)), Bound: 1,
-		}},
-		Outputs: []abi.Output{{
-			Name: scoreVector, Length: len(f.layers[len(f.layers)-1].arguments[0].offset),
-			Bound: bound(f.limit),
-		}},
-		Model:  &abi.Model{File: "model.bin", Tensors: w.tensors},
-		Answer: abi.Answer{Labels: s.judge.labels, Numbers: s.judge.numbers},
-		IntendedUse: fmt.Sprintf("Answers what the trained model %s does. Say here what it is for.",
-			s.options.Name),
-	}
-	if s.judge.labels == nil {
-		m.Task = abi.TaskRegress
-	} else if s.judge.named() && slices.ContainsFunc(m.Answer.Labels, func(l string) bool {
-		return !abi.ValidName(l)
-	}) {
-		m.Answer.Numbers = slices.Clone(m.Answer.Labels) // names of any other kind have to be declared
-		if s.judge.ending.shares() {
-			m.Answer.Numbers = append(m.Answer.Numbers, "confidence")
-		}
-	}
-	return m
-}
-
-// lines say how the client makes its vector, which has that length.
-func (c *client) lines(length int) []recipe.Line {
-	out := []recipe.Line{&recipe.Vector{Name: inputVector, Length: length}}
-	for i, s := range c.slots {
-		to := recipe.Place{Vector: inputVector, Slot: i}
-		name := c.columns[s.column].name
-		value := recipe.Value{Field: numbersField, Key: name}
-		switch s.kind {
-		case slotNumber:
-			out = append(out, &recipe.Number{To: to, Shift: s.shift, Of: value, Middle: s.middle})
-		case slotEmpty:
-			out = append(out, &recipe.Missing{To: to, Of: value})
-		case slotValue:
-			out = oneOf(out, to, name, s.value, c.columns[s.column].long())
-		case slotLeaf:
-			if s.of == 0 {
-				out = append(out, c.walk.lines(c)...)
-			}
-		case slotTerm:
-			if s.of == 0 {
-				out = append(out, c.wordsOf(s.column).lines(name, i)...)
-			}
-		case slotSquare:
-			if c.columns[s.column].text {
-				continue // words have a line for all
-			}
-			from := recipe.Place{Vector: inputVector, Slot: s.of}
-			if last, ok := out[len(out)-1].(*recipe.Squares); ok && last.From.Slot+last.Count == s.of {
-				last.Count++
-				continue
-			}
-			out = append(out, &recipe.Squares{To: to, Count: 1, From: from})
-		case slotStep:
-			edge, comparison := s.edge, recipe.Above
-			if s.reached {
-				edge, comparison = after(edge), recipe.AtLeast
-			}
-			if last, ok := out[len(out)-1].(*recipe.Steps); ok && last.Of == value {
-				last.Edges = append(last.Edges, edge)
-				continue
-			}
-			out = append(out, &recipe.Steps{
-				To: to, Of: value, Comparison: comparison, Edges: []float32{edge},
-			})
-		}
-	}
-	return out
-}
-
-// oneOf adds a category to the line for those of a field.
-func oneOf(out []recipe.Line, to recipe.Place, field, value string, text bool) []recipe.Line {
-	switch last := out[len(out)-1].(type) {
-	case *recipe.One:
-		if last.Field == field {
-			last.Values = append(last.Values, value)
-			return out
-		}
-	case *recipe.Only:
-		if last.Field == field {
-			last.Values = append(last.Values, value)
-			return out
-		}
-	}
-	line := recipe.One{To: to, Field: field, Values: []string{value}}
-	if text {
-		return append(out, &recipe.Only{One: line})
-	}
-	return append(out, &line)
-}
-
-// clamps let a number outside of its column's range count as the nearer end, if that was asked for.
-func (c *client) clamps() (out []recipe.Line) {
-	for _, col := range c.columns {
-		if c.outside == OutsideClamp && col.values == nil && !col.text {
-			out = append(out, &recipe.Clamp{
-				Of: recipe.Value{Field: numbersField, Key: col.name}, Least: col.low, Most: col.high,
-			})
-		}
-	}
-	return out
-}
-
-// namedMax is how many labels have their number in an answer.
-const namedMax = 16
-
-// named reports whether an answer has the number of each label.
-func (j *judge) named() bool { return len(j.labels) <= namedMax && !j.ending.alone }
-
-// lines say how the client reads the scores.
-func (j *judge) lines(f *fitted, outputs []abi.Output) []recipe.Line {
-	var out []recipe.Line
-	for _, o := range outputs {
-		if o.Name != sumVector {
-			out = append(out, &recipe.Scores{Output: o.Name, Gain: f.gain})
-		}
-	}
-	if f.over != nil {
-		out = append(out, &recipe.Over{Output: sumVector, Gain: f.over.gain, Least: f.over.least},
-			&recipe.PlusNumbers{Numbers: f.over.offset})
-	}
-	for _, form := range j.ending.forms {
-		out = append(out, &recipe.Form{Form: form})
-	}
-	if j.labels == nil {
-		return append(out, &recipe.Numbers{Names: j.numbers})
-	}
-	if j.named() {
-		out = append(out, &recipe.Numbers{Names: j.labels})
-	}
-	if j.ending.least {
-		out = append(out, &recipe.Form{Form: recipe.Minus})
-	}
-	out = append(out, &recipe.Labels{Labels: j.labels})
-	if j.ending.shares() {
-		out = append(out, &recipe.Confidence{})
-	}
-	return out
-}
-
-// shares reports whether the numbers are probabilities of the labels.
-func (e ending) shares() bool {
-	return len(e.forms) > 0 && !e.least && slices.Contains(
-		[]string{recipe.Softmax, recipe.Sigmoid, recipe.Shares}, e.forms[len(e.forms)-1])
-}
-
-// about has the range of each number, for the author to correct and to add units to. Clients refuse
-// what is outside, so there is none if that is clamped. Pixels have none either, nor has any of
-// more than rangesMax columns: what is too large for the vector is refused in any case.
-func (c *client) about(name string) *about.Section {
-	text := about.Text{Title: name, Inputs: make(map[string]about.Input)}
-	limited := c.outside != OutsideClamp && !c.pictures() && len(c.columns) <= rangesMax
-	for _, col := range c.columns {
-		if limited && col.values == nil && !col.text {
-			text.Inputs[col.name] = about.Input{Range: about.Range{Min: &col.low, Max: &col.high}}
-		}
-	}
-	return &about.Section{About: about.Version, Languages: map[string]about.Text{"en": text}}
-}
-
-// rangesMax is how many ranges there is room for in a module's texts.
-const rangesMax = 500
-
-func indented(v any) ([]byte, error) {
-	var b bytes.Buffer
-	enc := json.NewEncoder(&b)
-	enc.SetEscapeHTML(false)
-	enc.SetIndent("", "  ")
-	if err := enc.Encode(v); err != nil {
-		return nil, err
-	}
-	return b.Bytes(), nil
 }

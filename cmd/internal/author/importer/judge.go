@@ -345,3 +345,30 @@ func (j *judge) quality(numbers func(row int) []float64, rows []int) (float64, b
 	}
 	return worst, true
 }
+
+// surely is how many rows can show that 99 % of all answers stay the same.
+const surely = 300
+
+// enough reports whether the answers stay the same as often as was asked for.
+func (s *search) enough(a agreement) bool {
+	return a.Share >= s.options.Agree && (a.worst >= s.options.Agree || a.Rows < surely)
+}
+
+// parts are the rows' places: intervals come from the first, choices from the first two, and the
+// report is about the last.
+type parts struct{ fit, choose, report []int }
+
+func cut(rows int) parts {
+	var p parts
+	for i := range rows {
+		switch i % 3 {
+		case 0:
+			p.fit = append(p.fit, i)
+		case 1:
+			p.choose = append(p.choose, i)
+		default:
+			p.report = append(p.report, i)
+		}
+	}
+	return p
+}

@@ -46,10 +46,6 @@ type search struct {
 	good *choice
 }
 
-// parts are the rows' places: intervals come from the first, choices from the first two, and the
-// report is about the last.
-type parts struct{ fit, choose, report []int }
-
 // all returns the places of all rows.
 func (s *search) all() []int {
 	out := make([]int, s.judge.original.rows)
@@ -57,21 +53,6 @@ func (s *search) all() []int {
 		out[i] = i
 	}
 	return out
-}
-
-func cut(rows int) parts {
-	var p parts
-	for i := range rows {
-		switch i % 3 {
-		case 0:
-			p.fit = append(p.fit, i)
-		case 1:
-			p.choose = append(p.choose, i)
-		default:
-			p.report = append(p.report, i)
-		}
-	}
-	return p
 }
 
 // candidates returns the degrees of the curves that are worth a try, those with the fewest levels
@@ -274,14 +255,6 @@ func (s *search) surer(c choice, all [][]int, same agreement) (choice, error) {
 		}
 	}
 	return c, nil
-}
-
-// surely is how many rows can show that 99 % of all answers stay the same.
-const surely = 300
-
-// enough reports whether the answers stay the same as often as was asked for.
-func (s *search) enough(a agreement) bool {
-	return a.Share >= s.options.Agree && (a.worst >= s.options.Agree || a.Rows < surely)
 }
 
 // try returns how many answers of the first two parts stay the same, and the share of the second
