@@ -33,8 +33,16 @@ type Options struct {
 	Labels []string
 	// Name is that of the Brain, Out the folder that its own is written to.
 	Name, Out string
-	// Agree is the share of the rows that must keep their answer.
+	// Original names the columns with the trained model's own answers, which then replace the file's
+	// outputs as the reference: its label, its numbers in the model's order, or both.
+	Original []string
+	// Agree is the share of the rows that must keep their label.
 	Agree float64
+	// MaxError limits the error of every number in 95 % of the rows, in the number's unit. Zero
+	// selects a default for each number.
+	MaxError float64
+	// Pool is "average" to replace max pooling with average pooling, which changes the model.
+	Pool string
 	// Params and Degree fix what is searched otherwise.
 	Params string
 	Degree int
@@ -110,7 +118,7 @@ func Import(ctx context.Context, o Options) (*Report, error) {
 	if v, err = look(model, t); err != nil {
 		return nil, err
 	}
-	d, err := lower(v, t, o)
+	d, err := lower(ctx, v, t, o)
 	if err != nil {
 		return nil, err
 	}
@@ -160,32 +168,6 @@ type draft struct {
 	recipe   *recipe.Recipe
 	model    []byte
 	report   *Report
-}
-
-// lower finds a recipe that answers what the model does.
-func lower(v *view, t *table, o Options) (*draft, error) {
-	m, e, found := v.model, v.ending, v.found
-	j, err := newJudge(m, e, v.values, t, o)
-	if err != nil {
-		return nil, err
-	}
-	if err := j.plausible(); err != nil {
-		return nil, err
-	}
-	if len(found.problems) > 0 {
-		return nil, grouped(found.problems)
-	}
-	mapper := &mapper{model: m, client: t.client, shape: v.shape}
-	s := &search{judge: j, parts: cut(len(t.rows)), options: o, ending: e}
-	j.ending.mix = nil // the node does that
-	if n := forestNode(m, e.scores); n != nil {
-		f, err := s.lowerTrees(mapper, n, t)
-		if err != nil {
-			return nil, err
-		}
-		return s.draft(t, f, choice{})
-	}
-	return s.lowerNetwork(mapper, v, t)
 }
 
 // evaluate runs the model on all rows, and returns all its tensors.

@@ -26,6 +26,18 @@ type judge struct {
 	right grid
 	// note says how the labels got their order, if the file does not say it.
 	note string
+	// agree is the share of rows that must keep their label, and limits has the limit on the error of
+	// each number.
+	agree  float64
+	limits []float64
+}
+
+// answered returns the names of the numbers that the Brain answers, in the model's order.
+func (j *judge) answered() []string {
+	if j.labels != nil && j.named() {
+		return j.labels
+	}
+	return j.numbers
 }
 
 // newJudge finds out what the model answers: labels or numbers.
@@ -253,66 +265,6 @@ func (j *judge) nameNumbers(a answer, t *table) error {
 	return nil
 }
 
-// agreement says how many rows keep their answer.
-type agreement struct {
-	// Share is that of the rows with the label of the original. For numbers it is the share of their
-	// variance that is kept.
-	Share float64 `json:"share"`
-	Rows  int     `json:"rows"`
-	// Differ is how many rows have another label.
-	Differ int `json:"differ"`
-	// worst is the share of the label that keeps the fewest.
-	worst float64
-}
-
-// compare holds scores to the original's answers. rows has the place of each among all rows.
-func (j *judge) compare(scores grid, rows []int) agreement {
-	a := agreement{Rows: len(rows), worst: 1}
-	if j.labels == nil {
-		a.Share = j.kept(scores, rows)
-		a.worst = a.Share
-		return a
-	}
-	of, differ := make([]int, len(j.labels)), make([]int, len(j.labels))
-	for i, at := range rows {
-		label := j.label[at]
-		of[label]++
-		if j.ending.best(j.ending.numbers(scores.row(i))) != label {
-			differ[label]++
-			a.Differ++
-		}
-	}
-	a.Share = 1 - float64(a.Differ)/float64(max(1, a.Rows))
-	for i, n := range of {
-		if differ[i] > 1 { // one alone shows nothing
-			a.worst = min(a.worst, 1-float64(differ[i])/float64(n))
-		}
-	}
-	return a
-}
-
-// kept returns which share of the variance of the original's numbers is in the given ones.
-func (j *judge) kept(scores grid, rows []int) float64 {
-	out := 1.0
-	for c := range j.original.cols {
-		mean := 0.0
-		for _, at := range rows {
-			mean += j.original.row(at)[c] / float64(len(rows))
-		}
-		off, all := 0.0, 0.0
-		for i, at := range rows {
-			want := j.original.row(at)[c]
-			d := j.ending.numbers(scores.row(i))[c] - want
-			off += d * d
-			all += (want - mean) * (want - mean)
-		}
-		if all > 0 {
-			out = min(out, 1-off/all)
-		}
-	}
-	return out
-}
-
 // quality is the accuracy of labels, or R2 of the worst of several numbers; false without the
 // truth.
 func (j *judge) quality(numbers func(row int) []float64, rows []int) (float64, bool) {
@@ -348,11 +300,6 @@ func (j *judge) quality(numbers func(row int) []float64, rows []int) (float64, b
 
 // surely is how many rows can show that 99 % of all answers stay the same.
 const surely = 300
-
-// enough reports whether the answers stay the same as often as was asked for.
-func (s *search) enough(a agreement) bool {
-	return a.Share >= s.options.Agree && (a.worst >= s.options.Agree || a.Rows < surely)
-}
 
 // parts are the rows' places: intervals come from the first, choices from the first two, and the
 // report is about the last.

@@ -1,0 +1,196 @@
+package importer
+
+import (
+	"math"
+	"slices"
+)
+
+// agreement compares a Brain's answers to some rows with the reference.
+type agreement struct {
+	// Share is the share of rows with the reference's label. For a regression it is the share of the
+	// reference's variance that the Brain reproduces.
+	Share float64 `json:"share"`
+	// Rows is the number of rows compared, and Differ the number with another label.
+	Rows   int `json:"rows"`
+	Differ int `json:"differ"`
+	// Numbers has the errors of each number of the answer.
+	Numbers []NumberError `json:"numbers,omitempty"`
+
+	// labels has a tally for each label of the reference.
+	labels []tally
+	// agree is the share of rows that must keep their label.
+	agree float64
+}
+
+// tally counts the rows that have one label in the reference, and those of them that lose it.
+type tally struct {
+	label        string
+	rows, differ int
+}
+
+// NumberError describes the absolute errors of one number of the answer, in the number's unit.
+type NumberError struct {
+	Name string `json:"name"`
+	// Typical is the median, P95 the 95th percentile and Largest the maximum.
+	Typical float64 `json:"typical"`
+	P95     float64 `json:"p95"`
+	Largest float64 `json:"largest"`
+	// Limit is the largest P95 that is accepted, and Over the number of rows with a larger error.
+	Limit float64 `json:"limit"`
+	Over  int     `json:"over"`
+}
+
+// overMax is the share of rows in which a number's error may exceed its limit. The single worst row
+// would depend on the size of the table more than on the Brain.
+const overMax = 0.05
+
+// compare measures the answers that follow from scores against the reference. Row i of scores
+// belongs to row rows[i] of the table.
+func (j *judge) compare(scores grid, rows []int) agreement {
+	numbers, labels := newGrid(len(rows), j.original.cols), make([]int, len(rows))
+	for i := range rows {
+		copy(numbers.row(i), j.ending.numbers(scores.row(i)))
+		labels[i] = j.ending.best(numbers.row(i))
+	}
+	return j.measure(numbers, labels, rows)
+}
+
+// measure is like [judge.compare] for finished answers.
+func (j *judge) measure(numbers grid, labels, rows []int) agreement {
+	a := agreement{Share: 1, Rows: len(rows), agree: j.agree}
+	if len(rows) == 0 {
+		return a
+	}
+	for c, name := range j.answered() {
+		errs, want := make([]float64, len(rows)), make([]float64, len(rows))
+		for i, at := range rows {
+			want[i] = j.original.row(at)[c]
+			errs[i] = distance(numbers.row(i)[c], want[i])
+		}
+		a.Numbers = append(a.Numbers, summarise(name, errs, j.limits[c]))
+		if j.labels == nil {
+			a.Share = min(a.Share, explained(errs, want))
+		}
+	}
+	if j.labels == nil {
+		return a
+	}
+	for _, label := range j.labels {
+		a.labels = append(a.labels, tally{label: label})
+	}
+	for i, at := range rows {
+		t := &a.labels[j.label[at]]
+		t.rows++
+		if labels[i] != j.label[at] {
+			t.differ++
+			a.Differ++
+		}
+	}
+	a.Share = 1 - float64(a.Differ)/float64(a.Rows)
+	return a
+}
+
+// errorMax stands for an error that is not finite, which JSON cannot represent.
+const errorMax = math.MaxFloat32
+
+// distance returns the absolute difference of two numbers, at most [errorMax].
+func distance(have, want float64) float64 {
+	if d := math.Abs(have - want); d < errorMax {
+		return d
+	}
+	if have == want {
+		return 0
+	}
+	return errorMax
+}
+
+// summarise returns the statistics of errors, of which there is at least one.
+func summarise(name string, errs []float64, limit float64) NumberError {
+	sorted := slices.Sorted(slices.Values(errs))
+	n := len(sorted)
+	e := NumberError{
+		Name: name, Typical: sorted[n/2], P95: sorted[n-1-int(overMax*float64(n))],
+		Largest: sorted[n-1], Limit: limit,
+	}
+	for _, v := range sorted {
+		e.Over += btoi(v > limit)
+	}
+	return e
+}
+
+// variance returns the variance of values.
+func variance(values []float64) float64 {
+	mean, squares, n := 0.0, 0.0, float64(len(values))
+	for _, v := range values {
+		mean += v / n
+	}
+	for _, v := range values {
+		squares += float64((v - mean) * (v - mean))
+	}
+	return squares / n
+}
+
+// explained returns the coefficient of determination, R2, of predictions of want that have the
+// given errors. It is 1 if want is constant.
+func explained(errs, want []float64) float64 {
+	total, squares := variance(want), 0.0
+	if !(total > 0 && total < math.Inf(1)) {
+		return 1
+	}
+	for _, e := range errs {
+		squares += float64(e * e)
+	}
+	return max(-errorMax, 1-squares/float64(len(errs))/total)
+}
+
+// Excess returns the largest ratio of a measured error to its limit. The limits hold if it is at
+// most 1.
+func (a agreement) Excess() float64 {
+	return max(a.labelExcess(), a.numberExcess())
+}
+
+func (a agreement) labelExcess() float64 { return ratio(a.loss(), 1-a.agree+slack) }
+
+func (a agreement) numberExcess() (excess float64) {
+	for _, n := range a.Numbers {
+		excess = max(excess, ratio(n.P95, n.Limit))
+	}
+	return excess
+}
+
+// slack absorbs the rounding of 1 - agree.
+const slack = 1e-9
+
+func ratio(measured, limit float64) float64 {
+	if measured == 0 {
+		return 0
+	}
+	return measured / limit
+}
+
+// labelFactor is how many times the permitted share of changed labels a single label may lose. The
+// overall share alone would accept a Brain that never answers a rare label.
+const labelFactor = 10
+
+// loss returns the smallest value of 1 - agree that the labels satisfy.
+func (a agreement) loss() float64 {
+	return max(float64(a.Differ)/float64(max(1, a.Rows)), a.weakest().loss()/labelFactor)
+}
+
+// weakest returns the label that loses the largest share of its rows.
+func (a agreement) weakest() (worst tally) {
+	for _, t := range a.labels {
+		if t.loss() > worst.loss() {
+			worst = t
+		}
+	}
+	return worst
+}
+
+// loss returns the share of the rows that lose the label. A single row is no evidence.
+func (t tally) loss() float64 {
+	if t.differ < 2 {
+		return 0
+	}
+	return float64(t.differ) / float64(t.rows)
+}
