@@ -1,24 +1,23 @@
 package recipe
 
+import "slices"
+
 //nolint:gochecknoglobals // a table
-var encodeKinds = [...]kind{
+var encodeKinds = slices.Concat(columnKinds[:], textKinds[:], treeKinds[:])
+
+// columnKinds are the lines of encode that declare vectors and put numbers and categories in them.
+//
+//nolint:gochecknoglobals // a table
+var columnKinds = [...]kind{
 	{"vector VECTOR LENGTH", func() Line { return new(Vector) }},
 	{"number VECTOR SLOT SHIFT FIELD KEY [MIDDLE]", func() Line { return new(Number) }},
 	{"missing VECTOR SLOT FIELD KEY", func() Line { return new(Missing) }},
 	{"clamp FIELD KEY LEAST MOST", func() Line { return new(Clamp) }},
-	{"steps VECTOR SLOT FIELD KEY COMPARISON EDGE...", func() Line { return new(Steps) }},
 	{"one VECTOR SLOT FIELD VALUE...", func() Line { return new(One) }},
 	{"only VECTOR SLOT FIELD VALUE...", func() Line { return new(Only) }},
-	{"tokens FIELD CASE CHARACTERS LEAST MOST", func() Line { return new(Tokens) }},
-	{"terms VECTOR SLOT SHIFT FIELD TERM...", func() Line { return new(Terms) }},
 	{"picture VECTOR SLOT FIELD WIDTH HEIGHT", func() Line { return new(Picture) }},
-	{"each VECTOR SLOT COUNT FUNCTION", func() Line { return new(Each) }},
-	{"norm VECTOR SLOT COUNT NORM", func() Line { return new(Norm) }},
 	{"squares VECTOR SLOT COUNT FROM FIRST", func() Line { return new(Squares) }},
 	{"times VECTOR SLOT COUNT NUMBER...", func() Line { return new(TimesElements) }},
-	{"question QUESTION FIELD KEY COMPARISON EDGE [missing]", func() Line { return new(Question) }},
-	{"is QUESTION FIELD VALUE...", func() Line { return new(Is) }},
-	{"tree VECTOR SLOT STEP...", func() Line { return new(Tree) }},
 }
 
 // Vector declares an input vector.
@@ -95,29 +94,6 @@ func (l *Clamp) words(c *codec) {
 	c.real(&l.Most)
 }
 
-// What [Steps] and [Question] can ask of a value; only questions can ask for one that is equal.
-const (
-	Above   = ">"
-	AtLeast = ">="
-	Equal   = "="
-)
-
-// Steps puts 1 for each edge that the value is above.
-type Steps struct {
-	To         Place
-	Of         Value
-	Comparison string
-	Edges      []float32
-}
-
-func (l *Steps) words(c *codec) {
-	c.keyword("steps")
-	l.To.words(c)
-	l.Of.words(c)
-	c.choice(&l.Comparison, Above, AtLeast)
-	c.floats(&l.Edges)
-}
-
 // One puts 1 for the value that an enum has.
 type One struct {
 	To     Place
@@ -144,43 +120,6 @@ func (l *Only) words(c *codec) {
 	l.rest(c)
 }
 
-// The cases of [Tokens].
-const (
-	Lower = "lower"
-	Exact = "exact"
-)
-
-// Tokens says how the text of a field is cut.
-type Tokens struct {
-	Field, Case, Characters string
-	Least, Most             int
-}
-
-func (l *Tokens) words(c *codec) {
-	c.keyword("tokens")
-	c.name(&l.Field)
-	c.choice(&l.Case, Lower, Exact)
-	c.text(&l.Characters)
-	c.whole(&l.Least)
-	c.whole(&l.Most)
-}
-
-// Terms puts how often each term is in a text, times 2^-Shift.
-type Terms struct {
-	To    Place
-	Shift int
-	Field string
-	Terms []string
-}
-
-func (l *Terms) words(c *codec) {
-	c.keyword("terms")
-	l.To.words(c)
-	c.whole(&l.Shift)
-	c.name(&l.Field)
-	c.texts(&l.Terms)
-}
-
 // Picture puts the grey values of a picture.
 type Picture struct {
 	To            Place
@@ -194,47 +133,6 @@ func (l *Picture) words(c *codec) {
 	c.name(&l.Field)
 	c.whole(&l.Width)
 	c.whole(&l.Height)
-}
-
-// The functions of [Each].
-const (
-	Once = "once"
-	Log  = "log"
-)
-
-// Each replaces elements that are not 0 by a function of them.
-type Each struct {
-	At       Place
-	Count    int
-	Function string
-}
-
-func (l *Each) words(c *codec) {
-	c.keyword("each")
-	l.At.words(c)
-	c.whole(&l.Count)
-	c.choice(&l.Function, Once, Log)
-}
-
-// The norms of [Norm].
-const (
-	NormL1  = "l1"
-	NormL2  = "l2"
-	NormMax = "max"
-)
-
-// Norm divides elements by their norm.
-type Norm struct {
-	At    Place
-	Count int
-	Norm  string
-}
-
-func (l *Norm) words(c *codec) {
-	c.keyword("norm")
-	l.At.words(c)
-	c.whole(&l.Count)
-	c.choice(&l.Norm, NormL1, NormL2, NormMax)
 }
 
 // Squares puts the squares of elements.

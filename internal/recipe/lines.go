@@ -21,7 +21,7 @@ func (k kind) keyword() string {
 func kindsOf(s Section) []kind {
 	switch s {
 	case Encode:
-		return encodeKinds[:]
+		return encodeKinds
 	case Infer:
 		return inferKinds[:]
 	default:

@@ -2,50 +2,36 @@ package fit
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
-const (
-	// numberShiftMax and termsShiftMax bound the powers of two that values are divided by.
-	numberShiftMax = 1000
-	termsShiftMax  = 30
-	// togetherMax bounds the tokens of a term.
-	togetherMax = 16
-)
+// numberShiftMax bounds the power of two that a number is divided by.
+const numberShiftMax = 1000
 
 // encoding knows what the lines of encode have declared and filled.
 type encoding struct {
 	*checker
+	textState
+	treeState
 	// filled has for each vector which elements have a line.
 	filled map[string][]bool
-	tokens map[string]*recipe.Tokens
-	// clamped has the values with a line clamp, asked the questions, in any order.
+	// clamped has the values with a line clamp.
 	clamped map[recipe.Value]bool
-	asked   map[string]bool
 }
 
 func (c *checker) encode(lines []recipe.Line) {
 	e := &encoding{
-		checker: c, filled: make(map[string][]bool), tokens: make(map[string]*recipe.Tokens),
-		clamped: make(map[recipe.Value]bool), asked: make(map[string]bool),
+		checker: c, filled: make(map[string][]bool),
+		clamped: make(map[recipe.Value]bool), textState: newTextState(), treeState: newTreeState(),
 	}
 	for _, line := range lines {
-		switch l := line.(type) {
-		case *recipe.Vector:
+		if l, ok := line.(*recipe.Vector); ok {
 			e.vector(l)
-		case *recipe.Tokens:
-			if _, twice := e.tokens[l.Field]; twice {
-				c.wrongf(l, "the field already has such a line")
-			}
-			e.tokens[l.Field] = l
-		case *recipe.Question:
-			e.question(l, l.Name)
-		case *recipe.Is:
-			e.question(l, l.Name)
 		}
+		e.declareText(line)
+		e.declareTree(line)
 	}
 	for _, in := range c.manifest.Inputs {
 		if e.filled[in.Name] == nil {
@@ -91,9 +77,6 @@ func (e *encoding) line(line recipe.Line) {
 	case *recipe.Missing:
 		e.fill(l, l.To, 1)
 		e.optional(l)
-	case *recipe.Steps:
-		e.fill(l, l.To, len(l.Edges))
-		e.value(l, l.Of)
 	case *recipe.One:
 		e.fill(l, l.To, len(l.Values))
 		e.one(l)
@@ -107,14 +90,6 @@ func (e *encoding) line(line recipe.Line) {
 			e.wrongf(l, "LEAST is above MOST, or the value already has such a line")
 		}
 		e.clamped[l.Of] = true
-	case *recipe.Tokens:
-		e.field(l, l.Field, abi.FieldText)
-		if l.Least < 0 || l.Most < 0 || l.Most > 0 && l.Least > l.Most {
-			e.wrongf(l, "LEAST and MOST exclude all tokens")
-		}
-	case *recipe.Terms:
-		e.fill(l, l.To, len(l.Terms))
-		e.terms(l)
 	case *recipe.Picture:
 		e.field(l, l.Field, abi.FieldText)
 		if l.Width < 1 || l.Height < 1 || l.Width > abi.VectorLengthMax/l.Height {
@@ -122,10 +97,6 @@ func (e *encoding) line(line recipe.Line) {
 			return
 		}
 		e.fill(l, l.To, l.Width*l.Height)
-	case *recipe.Each:
-		e.inside(l, l.At, l.Count)
-	case *recipe.Norm:
-		e.inside(l, l.At, l.Count)
 	case *recipe.Squares:
 		e.inside(l, l.From, l.Count)
 		e.fill(l, l.To, l.Count)
@@ -133,12 +104,9 @@ func (e *encoding) line(line recipe.Line) {
 		if e.inside(l, l.At, l.Count) && len(l.Numbers) != 1 && len(l.Numbers) != l.Count {
 			e.wrongf(l, "there are %d elements but %d numbers", l.Count, len(l.Numbers))
 		}
-	case *recipe.Question:
-		e.value(l, l.Of)
-	case *recipe.Is:
-		e.is(l)
-	case *recipe.Tree:
-		e.tree(l)
+	default:
+		e.textLine(line)
+		e.treeLine(line)
 	}
 }
 
@@ -230,33 +198,5 @@ func (e *encoding) one(l *recipe.One) {
 			e.wrongf(l, "%q is not a value of the field in the manifest, or is listed twice", v)
 		}
 		seen[v] = false
-	}
-}
-
-func (e *encoding) terms(l *recipe.Terms) {
-	e.field(l, l.Field, abi.FieldText)
-	if l.Shift < 0 || l.Shift > termsShiftMax {
-		e.wrongf(l, "SHIFT is outside 0 to %d", termsShiftMax)
-	}
-	tokens := e.tokens[l.Field]
-	if tokens == nil {
-		e.wrongf(l, "missing line: tokens %s", l.Field)
-		return
-	}
-	seen := make(map[string]bool, len(l.Terms))
-	for _, term := range l.Terms {
-		switch {
-		case seen[term]:
-			e.wrongf(l, "%q is listed twice", term)
-		case term == "":
-			e.wrongf(l, "a term is empty")
-		case tokens.Most != 1 && strings.Count(term, " ") >= togetherMax,
-			tokens.Most == 1 && len([]rune(term)) > togetherMax:
-			e.wrongf(l, "%.80q has more than %d tokens", term, togetherMax)
-		default:
-			seen[term] = true
-			continue
-		}
-		return
 	}
 }

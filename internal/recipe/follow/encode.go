@@ -11,6 +11,8 @@ import (
 
 // encoder fills the vectors of one request.
 type encoder struct {
+	textState
+	treeState
 	req     *brain.Request
 	lines   []recipe.Line
 	vectors map[string][]float64
@@ -18,11 +20,9 @@ type encoder struct {
 	names []string
 	// optional has the values that a request may leave out.
 	optional map[recipe.Value]bool
-	texts    map[string]*text
 	// words has the fields that are no numbers.
-	words     map[string]bool
-	clamps    map[recipe.Value]*recipe.Clamp
-	questions map[string]recipe.Line
+	words  map[string]bool
+	clamps map[recipe.Value]*recipe.Clamp
 	// unknown is why a text is refused that is none of those that the model knows. All lines are
 	// followed before, so that a run takes as long as others.
 	unknown error
@@ -36,9 +36,9 @@ func (f follower) Encode(req *brain.Request, enc *brain.Encoder) error {
 	}
 	e := &encoder{
 		req: req, lines: lines, vectors: make(map[string][]float64),
-		optional: make(map[recipe.Value]bool), texts: make(map[string]*text),
-		words: make(map[string]bool), clamps: make(map[recipe.Value]*recipe.Clamp),
-		questions: make(map[string]recipe.Line),
+		optional: make(map[recipe.Value]bool),
+		words:    make(map[string]bool), clamps: make(map[recipe.Value]*recipe.Clamp),
+		textState: newTextState(), treeState: newTreeState(),
 	}
 	for _, line := range lines {
 		e.declare(line)
@@ -72,9 +72,6 @@ func (e *encoder) declare(line recipe.Line) {
 		e.names = append(e.names, l.Name)
 	case *recipe.Missing:
 		e.optional[l.Of] = true
-	case *recipe.Tokens:
-		e.texts[l.Field] = newText(l)
-		e.words[l.Field] = true
 	case *recipe.One:
 		e.words[l.Field] = true
 	case *recipe.Only:
@@ -83,17 +80,15 @@ func (e *encoder) declare(line recipe.Line) {
 		e.words[l.Field] = true
 	case *recipe.Clamp:
 		e.clamps[l.Of] = l
-	case *recipe.Question:
-		e.questions[l.Name] = l
-	case *recipe.Is:
-		e.questions[l.Name] = l
-		e.words[l.Field] = true
+	default:
+		e.declareText(line)
+		e.declareTree(line)
 	}
 }
 
 func (e *encoder) follow(line recipe.Line) error {
 	switch l := line.(type) {
-	case *recipe.Vector, *recipe.Tokens, *recipe.Clamp, *recipe.Question, *recipe.Is:
+	case *recipe.Vector, *recipe.Clamp:
 		return nil
 	case *recipe.Number:
 		v, ok, err := e.number(l.Of)
@@ -106,43 +101,33 @@ func (e *encoder) follow(line recipe.Line) error {
 			e.at(l.To)[0] = 1
 		}
 		return nil
-	case *recipe.Steps:
-		return e.steps(l)
 	case *recipe.One:
 		_, err := e.one(l)
 		return err
 	case *recipe.Only:
 		return e.only(l)
-	case *recipe.Terms:
-		return e.terms(l)
 	case *recipe.Picture:
 		v, ok, err := e.word(l.Field)
 		if !ok {
 			return err
 		}
 		return readPicture(v, l.Width, l.Height, e.at(l.To))
-	case *recipe.Each:
-		each(e.at(l.At)[:l.Count], l.Function)
-		return nil
-	case *recipe.Norm:
-		norm(e.at(l.At)[:l.Count], l.Norm)
-		return nil
 	case *recipe.TimesElements:
 		for i := range l.Count {
 			e.at(l.At)[i] *= l.Numbers[min(i, len(l.Numbers)-1)]
 		}
 		return nil
-	case *recipe.Tree:
-		return e.tree(l)
 	case *recipe.Squares:
 		to, from := e.at(l.To), e.at(l.From)
 		for i := range l.Count {
 			to[i] = from[i] * from[i]
 		}
 		return nil
-	default:
-		return errRecipe
 	}
+	if known, err := e.followText(line); known {
+		return err
+	}
+	return e.followTree(line)
 }
 
 // at returns the elements of a vector from a place on.
@@ -192,56 +177,6 @@ func (e *encoder) missing(of recipe.Value) bool {
 	}
 	_, ok := e.req.NumberIn(of.Field, of.Key)
 	return !ok
-}
-
-func (e *encoder) steps(l *recipe.Steps) error {
-	v, ok, err := e.number(l.Of)
-	if !ok {
-		return err
-	}
-	to, rounded := e.at(l.To), float32(v)
-	for i, edge := range l.Edges {
-		if rounded > edge || rounded == edge && l.Comparison == recipe.AtLeast {
-			to[i] = 1
-		}
-	}
-	return nil
-}
-
-// each replaces the elements that are not 0.
-func each(x []float64, function string) {
-	for i, v := range x {
-		switch {
-		case v == 0:
-		case function == recipe.Once:
-			x[i] = 1
-		default:
-			x[i] = 1 + math.Log(v)
-		}
-	}
-}
-
-func norm(x []float64, kind string) {
-	size := 0.0
-	for _, v := range x {
-		switch kind {
-		case recipe.NormL1:
-			size += math.Abs(v)
-		case recipe.NormL2:
-			size += v * v
-		default:
-			size = max(size, math.Abs(v))
-		}
-	}
-	if kind == recipe.NormL2 {
-		size = math.Sqrt(size)
-	}
-	if size == 0 {
-		return
-	}
-	for i := range x {
-		x[i] /= size
-	}
 }
 
 // checkRange refuses a request of which an element is too large, and says which value that is.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
+	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
 // numbersField is the field of a request that has all numbers; texts have fields of their own.
@@ -26,6 +27,14 @@ type column struct {
 	empty bool
 	text  bool
 	bytes int
+}
+
+// value returns the name by which a recipe refers to the column's value.
+func (c *column) value() recipe.Value {
+	if c.values != nil || c.text {
+		return recipe.Value{Field: c.name}
+	}
+	return recipe.Value{Field: numbersField, Key: c.name}
 }
 
 // slotKind says what an element of the client's vector is.
@@ -143,16 +152,8 @@ type cell struct {
 // vector returns what the client encrypts of a row.
 func (c *client) vector(row []cell) []float64 {
 	out := make([]float64, len(c.slots))
-	for _, w := range c.words {
-		if w.hidden {
-			row = slices.Clone(row)
-			row[w.column].counts = w.plain(row[w.column].counts)
-		}
-	}
-	var leaves []bool
-	if c.walk != nil {
-		leaves = c.walk.reached(row)
-	}
+	c.putTerms(row, out)
+	c.putTrees(row, out)
 	for i, s := range c.slots {
 		v := row[s.column]
 		switch s.kind {
@@ -168,16 +169,9 @@ func (c *client) vector(row []cell) []float64 {
 			if v.text == s.value {
 				out[i] = 1
 			}
-		case slotTerm:
-			out[i] = math.Ldexp(v.counts[s.of], -s.shift)
 		case slotSquare:
 			out[i] = out[s.of] * out[s.of]
-		case slotStep:
-			if float32(v.number) > s.edge {
-				out[i] = 1
-			}
-		case slotLeaf:
-			out[i] = float64(btoi(leaves[s.of]))
+		default:
 		}
 	}
 	return out

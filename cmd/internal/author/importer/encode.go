@@ -1,36 +1,8 @@
 package importer
 
 import (
-	"fmt"
-
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
-
-// restBytes is what a recipe needs for the node's lines and for those behind them.
-const restBytes = 16 << 10
-
-// readable refuses a model whose trees, words and categories are more than clients read.
-func (c *client) readable() error {
-	size := 0
-	for _, l := range c.lines(len(c.slots)) {
-		size += len(recipe.AppendLine(nil, l)) + 1
-	}
-	if size <= recipe.BytesMax-restBytes {
-		return nil
-	}
-	p := Problem{
-		fmt.Sprintf("the client's part of the model takes %d KB; the limit is %d KB", size>>10,
-			(recipe.BytesMax-restBytes)>>10), "merge rare categories, for example with min_frequency of " +
-			"OneHotEncoder",
-	}
-	switch {
-	case c.walk != nil:
-		p.Try = "use fewer and smaller trees; 50 with max_leaf_nodes=100 are usually as accurate"
-	case c.words != nil:
-		p.Try = "use a smaller vocabulary, such as TfidfVectorizer(max_features=5000)"
-	}
-	return p
-}
 
 // lines say how the client makes its vector, which has that length.
 func (c *client) lines(length int) []recipe.Line {
@@ -38,7 +10,7 @@ func (c *client) lines(length int) []recipe.Line {
 	for i, s := range c.slots {
 		to := recipe.Place{Vector: inputVector, Slot: i}
 		name := c.columns[s.column].name
-		value := recipe.Value{Field: numbersField, Key: name}
+		value := c.columns[s.column].value()
 		switch s.kind {
 		case slotNumber:
 			out = append(out, &recipe.Number{To: to, Shift: s.shift, Of: value, Middle: s.middle})
@@ -46,14 +18,6 @@ func (c *client) lines(length int) []recipe.Line {
 			out = append(out, &recipe.Missing{To: to, Of: value})
 		case slotValue:
 			out = oneOf(out, to, name, s.value, c.columns[s.column].long())
-		case slotLeaf:
-			if s.of == 0 {
-				out = append(out, c.walk.lines(c)...)
-			}
-		case slotTerm:
-			if s.of == 0 {
-				out = append(out, c.wordsOf(s.column).lines(name, i)...)
-			}
 		case slotSquare:
 			if c.columns[s.column].text {
 				continue // words have a line for all
@@ -64,18 +28,10 @@ func (c *client) lines(length int) []recipe.Line {
 				continue
 			}
 			out = append(out, &recipe.Squares{To: to, Count: 1, From: from})
-		case slotStep:
-			edge, comparison := s.edge, recipe.Above
-			if s.reached {
-				edge, comparison = after(edge), recipe.AtLeast
-			}
-			if last, ok := out[len(out)-1].(*recipe.Steps); ok && last.Of == value {
-				last.Edges = append(last.Edges, edge)
-				continue
-			}
-			out = append(out, &recipe.Steps{
-				To: to, Of: value, Comparison: comparison, Edges: []float32{edge},
-			})
+		case slotTerm:
+			out = c.termLines(out, i)
+		default:
+			out = c.treeLines(out, i)
 		}
 	}
 	return out
