@@ -120,6 +120,7 @@ func Functions() []Function {
 	out = append(out, inferFunctions()...)
 	out = append(out, decodeFunctions()...)
 	out = append(out, languageFunctions()...)
+	out = append(out, curvesFunction())
 	for i := range out {
 		out[i].Since = Version
 	}
@@ -239,6 +240,19 @@ func inferFunctions() []Function {
 			Doc: "Makes a the output vector of that name; its length must be the manifest's. " +
 				"Returns 0. Errors: fault, name, handle, type, state, limit.",
 		},
+	}
+}
+
+// curvesFunction returns the row of "curves". It comes last so that the others keep their places.
+func curvesFunction() Function {
+	return Function{
+		Name: "curves", Params: with(handles("a", "table"), Param{"degree", I32}), Result: I64,
+		Phases: PhaseInfer, Cost: CostNode,
+		Doc: "Evaluates a separate polynomial at each of the n elements of the slot vector a, which " +
+			"must lie in [-2, 2]. The degree d is 2, 4 or 8 and takes log2(d) levels. Element i of " +
+			"the result is C_d(a[i]) plus the sum of table[(k-1)*n + i] * C_k(a[i]) for k from 1 to " +
+			"d-1, where C_k(x) = 2 T_k(x/2) and T_k is the Chebyshev polynomial. A module that " +
+			"imports it needs cluster level 5. Errors: handle, type, range, depth, limit.",
 	}
 }
 

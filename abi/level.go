@@ -19,7 +19,24 @@ func (m *Manifest) Level() int {
 	if m.IsLanguage() {
 		need = max(need, level.Language)
 	}
+	if m.NeedsRerun() {
+		need = max(need, level.Reruns)
+	}
 	return need
+}
+
+// FunctionLevel returns the level that a cluster must have before a module that imports the named
+// host function can be registered. Members of a lower level refuse such a module, even if it never
+// calls the function.
+func FunctionLevel(name string) int {
+	switch {
+	case name == "curves":
+		return level.Curves
+	case slices.ContainsFunc(languageFunctions(), func(f Function) bool { return f.Name == name }):
+		return level.Language
+	default:
+		return 0
+	}
 }
 
 // plainNames reports whether every name is a [ValidName].

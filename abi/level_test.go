@@ -45,3 +45,24 @@ func TestLabels(t *testing.T) {
 		}
 	}
 }
+
+func TestRerunNeedsLevel5(t *testing.T) {
+	m := sampleManifest(t)
+	m.CheckedBy, m.ToleranceBits = abi.CheckRerun, 0
+	read, err := abi.ParseManifest(canonical(t, m))
+	if err != nil || !read.NeedsRerun() || read.Level() != 5 {
+		t.Fatalf("read %+v: %v", read, err)
+	}
+	refuses(t, map[string]func(*abi.Manifest){
+		"check":          func(m *abi.Manifest) { m.CheckedBy, m.ToleranceBits = "proof", 0 },
+		"tolerance_bits": func(m *abi.Manifest) { m.CheckedBy, m.ToleranceBits = abi.CheckRerun, 1 },
+	})
+}
+
+func TestFunctionLevel(t *testing.T) {
+	for name, want := range map[string]int{"chebyshev": 0, "fd_write": 0, "pool": 5, "curves": 5} {
+		if got := abi.FunctionLevel(name); got != want {
+			t.Errorf("FunctionLevel(%q) = %d, want %d", name, got, want)
+		}
+	}
+}

@@ -39,6 +39,9 @@ type Manifest struct {
 	// it: the largest error that an attestation leaves possible, not only that of an honest
 	// node. With 0 a module is built whatever its precision is, which serves measurements.
 	ToleranceBits int `json:"tolerance_bits"`
+	// CheckedBy is [CheckRerun] for a Brain whose results are checked by running the Plan again. It is
+	// empty for a Brain whose results can be proven.
+	CheckedBy string `json:"check,omitempty"`
 	// LossBits is what the author lets the compiler's lossy passes cost: on the calibration
 	// inputs, no value of an output may change by more than 2^-LossBits of the output's bound.
 	// With 0 no such pass runs. It needs [Input.Calibration].
@@ -53,6 +56,14 @@ type Manifest struct {
 	// has its level in [Manifest.Level].
 	next
 }
+
+// CheckRerun is the value of [Manifest.CheckedBy] for a Brain without a proven precision. A proof
+// would leave a node room to change its answers, so nodes make none. Clients and validators run the
+// Plan themselves and compare the bytes of the outputs.
+const CheckRerun = "rerun"
+
+// NeedsRerun reports whether the Brain's results are checked by running the Plan again.
+func (m *Manifest) NeedsRerun() bool { return m.CheckedBy == CheckRerun }
 
 // The kinds of tasks. Each has its member of [Answer].
 const (

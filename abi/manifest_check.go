@@ -139,11 +139,27 @@ func (m *Manifest) Check() error {
 	}
 	for _, check := range []func() error{
 		m.checkRequest, m.checkInputs, m.checkOutputs, m.checkModel, m.checkSqueezing,
-		m.checkAnswer, m.checkLanguage,
+		m.checkAnswer, m.checkLanguage, m.checkRerun,
 	} {
 		if err := check(); err != nil {
 			return err
 		}
+	}
+	return nil
+}
+
+// checkRerun checks the field "check" and the fields that it rules out.
+func (m *Manifest) checkRerun() error {
+	switch {
+	case m.CheckedBy == "":
+		return nil
+	case !m.NeedsRerun():
+		return manifestError("check", "is %.80q; it must be %q or absent", m.CheckedBy, CheckRerun)
+	case m.IsLanguage():
+		return manifestError("check", "is not allowed for a language Brain, which has no Plan")
+	case m.ToleranceBits != 0:
+		return manifestError("tolerance_bits", "must be 0 if check is %q, because no precision is "+
+			"proven", CheckRerun)
 	}
 	return nil
 }

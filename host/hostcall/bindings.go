@@ -101,7 +101,7 @@ func functions() map[string]implementation {
 		"add": callAdd, "sub": callSub, "mul": callMul, "mul_plain": callMulPlain,
 		"neg": callNeg, "rotate": callRotate, "sum": callSum, "dot": callDot,
 		"matvec": callMatVec, "matmul": callMatMul, "poly": callPoly,
-		"chebyshev": callChebyshev, "output": callOutput,
+		"chebyshev": callChebyshev, "curves": callCurves, "output": callOutput,
 
 		"result": callResult, "answer_label": callAnswerLabel,
 		"answer_number": callAnswerNumber,

@@ -244,3 +244,5 @@ func callOutput(c call) int64 {
 	c.infer.made[name] = true
 	return 0
 }
+
+func callCurves(c call) int64 { return c.refuse(abi.ErrnoType, "the compiler has no curves") }

@@ -101,6 +101,7 @@ func Prices() []Price {
 		{brain, "activation", baseNode, 0, nil},
 		{brain, "slice", baseNode, 0, nil},
 		{brain, "pool", baseNode, 0, nil},
+		{brain, "curves", baseNode, 0, nil},
 		{system, "args_get", baseSystem, 0, nil},
 		{system, "args_sizes_get", baseSystem, 0, nil},
 		{system, "environ_get", baseSystem, 0, nil},

@@ -57,4 +57,10 @@ const (
 	Language = 5
 	// Vouchers books calls that are served outside the log.
 	Vouchers = 5
+	// Curves allows modules that import the host function "curves".
+	Curves = 5
+	// Reruns allows Brains whose results are checked by running the Plan again instead of by a proof.
+	Reruns = 5
+	// MixedPrimes allows the parameter set whose levels have primes of two sizes.
+	MixedPrimes = 5
 )

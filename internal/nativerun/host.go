@@ -17,7 +17,10 @@ type host struct {
 	memory    memory
 }
 
-var _ brain.Host = (*host)(nil)
+var (
+	_ brain.Host       = (*host)(nil)
+	_ brain.CurvesHost = (*host)(nil)
+)
 
 func newHost(run *hostcall.Run) (*host, error) {
 	bindings, err := hostcall.Bindings()
@@ -163,6 +166,10 @@ func (h *host) Matmul(m, a int64, rows, cols, batch int32) int64 {
 
 func (h *host) Chebyshev(a, c, lo, hi int64, frac int32) int64 {
 	return h.call("chebyshev", uint64(a), uint64(c), uint64(lo), uint64(hi), i32(frac))
+}
+
+func (h *host) Curves(a, table int64, degree int32) int64 {
+	return h.call("curves", uint64(a), uint64(table), i32(degree))
 }
 
 func (h *host) Output(name string, a int64) int32 {

@@ -276,6 +276,14 @@ int64_t cerberus1_slice(int64_t a, int32_t from, int32_t count);
 BRAIN_IMPORT(pool)
 int64_t cerberus1_pool(int64_t a, int32_t kind);
 
+// Callable in infer. Evaluates a separate polynomial at each of the n elements of the slot
+// vector a, which must lie in [-2, 2]. The degree d is 2, 4 or 8 and takes log2(d) levels.
+// Element i of the result is C_d(a[i]) plus the sum of table[(k-1)*n + i] * C_k(a[i]) for k
+// from 1 to d-1, where C_k(x) = 2 T_k(x/2) and T_k is the Chebyshev polynomial. A module
+// that imports it needs cluster level 5. Errors: handle, type, range, depth, limit.
+BRAIN_IMPORT(curves)
+int64_t cerberus1_curves(int64_t a, int64_t table, int32_t degree);
+
 // End of what is generated.
 
 // What an author writes.
@@ -478,6 +486,14 @@ static inline brain_vector brain_chebyshev(brain_vector a, brain_vector c, int64
     }
     return brain_node("chebyshev", NULL,
                       cerberus1_chebyshev(a.handle, c.handle, low, high, frac));
+}
+
+// A separate polynomial at each of the n elements of the slot vector a, which must lie in [-2, 2].
+// The degree is 2, 4 or 8, and the table is a constant of degree - 1 rows of n coefficients;
+// docs/ABI.md has the formula. A module that calls it needs cluster level 5.
+static inline brain_vector brain_curves(brain_vector a, brain_vector table, int32_t degree) {
+    return brain_node("curves", NULL,
+                      brain_failed() ? 0 : cerberus1_curves(a.handle, table.handle, degree));
 }
 
 // Makes a the output vector of that name. Every output of the manifest has to be made once.

@@ -43,8 +43,7 @@ func hostInterface(rows []row, _ map[string]string) ([]byte, error) {
 		"zero is a negated [Errno]. In a module the host itself stands behind it; natively "+
 		"package braintest does. It exists for decoupling, not for other implementations, "+
 		"so functions may be added.")
-	general, _ := splitRows(rows)
-	writeInterface(&b, "Host", general)
+	writeInterface(&b, "Host", rowsOf(rows, "Host"))
 	return source(&b)
 }
 
@@ -54,24 +53,38 @@ func languageInterface(rows []row, _ map[string]string) ([]byte, error) {
 	b.WriteString(header + "package brain\n\n")
 	writeComment(&b, "", "LanguageHost holds the host functions that only a language Brain "+
 		"uses. A [Host] that runs a language Brain natively must also implement it.")
-	_, language := splitRows(rows)
-	writeInterface(&b, "LanguageHost", language)
+	writeInterface(&b, "LanguageHost", rowsOf(rows, "LanguageHost"))
 	return source(&b)
 }
 
-// splitRows separates the functions of the interface Host from those of LanguageHost. They have
-// separate types in a guest too, because the linker keeps the method table of every type that a
-// module uses: another method would change the digest of every Brain.
-func splitRows(rows []row) (general, language []row) {
+// curvesInterface makes the Go form of the function "curves".
+func curvesInterface(rows []row, _ map[string]string) ([]byte, error) {
+	var b bytes.Buffer
+	b.WriteString(header + "package brain\n\n")
+	writeComment(&b, "", "CurvesHost holds the host function behind [Curves]. A [Host] that runs "+
+		"a Brain with curves natively must also implement it.")
+	writeInterface(&b, "CurvesHost", rowsOf(rows, "CurvesHost"))
+	return source(&b)
+}
+
+// rowsOf returns the functions of the named interface of the SDK. The interfaces have separate
+// types in a guest too, because the linker keeps the method table of every type that a module uses:
+// another method would change the digest of every Brain.
+func rowsOf(rows []row, name string) []row {
+	var out []row
 	for _, r := range rows {
+		in := "Host"
 		switch r.Name {
 		case "embed", "norm", "rotary", "attention", "activation", "slice", "pool":
-			language = append(language, r)
-		default:
-			general = append(general, r)
+			in = "LanguageHost"
+		case "curves":
+			in = "CurvesHost"
+		}
+		if in == name {
+			out = append(out, r)
 		}
 	}
-	return general, language
+	return out
 }
 
 func writeInterface(b *bytes.Buffer, name string, rows []row) {
@@ -123,8 +136,7 @@ func importStubs(rows []row, _ map[string]string) ([]byte, error) {
 	var b bytes.Buffer
 	b.WriteString(header + "package brain\n\nimport \"unsafe\"\n\n")
 	writeComment(&b, "", "guestHost is the Host of a module: each method is one import.")
-	general, _ := splitRows(rows)
-	writeStubs(&b, "guestHost", general)
+	writeStubs(&b, "guestHost", rowsOf(rows, "Host"))
 	return source(&b)
 }
 
@@ -134,8 +146,16 @@ func languageStubs(rows []row, _ map[string]string) ([]byte, error) {
 	b.WriteString(header + "package brain\n\n")
 	writeComment(&b, "", "guestLanguageHost is the LanguageHost of a module: each method is one "+
 		"import.")
-	_, language := splitRows(rows)
-	writeStubs(&b, "guestLanguageHost", language)
+	writeStubs(&b, "guestLanguageHost", rowsOf(rows, "LanguageHost"))
+	return source(&b)
+}
+
+// curvesStubs is like importStubs for the function "curves".
+func curvesStubs(rows []row, _ map[string]string) ([]byte, error) {
+	var b bytes.Buffer
+	b.WriteString(header + "package brain\n\n")
+	writeComment(&b, "", "guestCurvesHost is the CurvesHost of a module: its method is one import.")
+	writeStubs(&b, "guestCurvesHost", rowsOf(rows, "CurvesHost"))
 	return source(&b)
 }
 

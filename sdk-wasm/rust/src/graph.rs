@@ -173,6 +173,14 @@ impl Graph {
         vector("chebyshev", "", host::chebyshev(a.0, c.0, low, high, frac))
     }
 
+    /// Evaluates a separate polynomial at each of the n elements of the slot vector a, which must
+    /// lie in [-2, 2]. The degree is 2, 4 or 8, and the table has degree - 1 rows of n
+    /// coefficients; docs/ABI.md has the formula. A module that calls it needs cluster level 5.
+    pub fn curves(&self, a: Vector, table: Constant, degree: usize) -> Result<Vector, HostError> {
+        let degree = fit("curves", "", degree)?;
+        vector("curves", "", host::curves(a.0, table.0, degree))
+    }
+
     /// Makes a the output vector of that name; its length must be the manifest's. Every output that
     /// the manifest lists for the run's public arguments must be made once.
     pub fn output(&self, name: &str, a: Vector) -> Result<(), HostError> {

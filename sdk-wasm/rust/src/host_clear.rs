@@ -238,6 +238,27 @@ pub fn chebyshev(a: i64, c: i64, lo: i64, hi: i64, frac: i32) -> i64 {
     })
 }
 
+/// An argument outside [-2, 2] is refused, as it is by clients.
+pub fn curves(a: i64, table: i64, degree: i32) -> i64 {
+    binary(a, table, |a, table| {
+        if ![2, 4, 8].contains(&degree) || a.iter().any(|x| x.abs() > 2.0 + 1e-9) {
+            return Err(Errno::Range);
+        }
+        if table.len() != (degree as usize - 1) * a.len() {
+            return Err(Errno::Type);
+        }
+        let element = |(i, x): (usize, &f64)| {
+            let (mut previous, mut current, mut total) = (2.0, *x, 0.0);
+            for row in table.chunks(a.len()) {
+                total += row[i] * current;
+                (previous, current) = (current, x * current - previous);
+            }
+            total + current
+        };
+        Ok(a.iter().enumerate().map(element).collect())
+    })
+}
+
 pub fn output(name: &str, a: i64) -> i32 {
     with(|run| {
         let values = run.get(a)?.clone();

@@ -52,6 +52,7 @@ mod import {
         pub fn activation(a: i64, kind: i32) -> i64;
         pub fn slice(a: i64, from: i32, count: i32) -> i64;
         pub fn pool(a: i64, kind: i32) -> i64;
+        pub fn curves(a: i64, table: i64, degree: i32) -> i64;
     }
 }
 
@@ -300,4 +301,13 @@ pub fn slice(a: i64, from: i32, count: i32) -> i64 {
 /// Errors: handle, type, range, limit.
 pub fn pool(a: i64, kind: i32) -> i64 {
     unsafe { import::pool(a, kind) }
+}
+
+/// Callable in infer. Evaluates a separate polynomial at each of the n elements of the slot
+/// vector a, which must lie in [-2, 2]. The degree d is 2, 4 or 8 and takes log2(d) levels.
+/// Element i of the result is C_d(a[i]) plus the sum of table[(k-1)*n + i] * C_k(a[i]) for
+/// k from 1 to d-1, where C_k(x) = 2 T_k(x/2) and T_k is the Chebyshev polynomial. A module
+/// that imports it needs cluster level 5. Errors: handle, type, range, depth, limit.
+pub fn curves(a: i64, table: i64, degree: i32) -> i64 {
+    unsafe { import::curves(a, table, degree) }
 }
