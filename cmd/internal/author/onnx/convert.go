@@ -234,8 +234,8 @@ func readCompare(r *reader, s *source) error {
 	return r.emit(s.Node)
 }
 
-// readReshape opens the batch of a shape that an exporter wrote down for one row, or computed
-// from the number of rows.
+// readReshape opens the batch axis of a shape that an exporter wrote for a fixed batch size, or
+// computed from the number of rows.
 func readReshape(r *reader, s *source) error {
 	if shape := s.Ints("shape"); shape != nil && len(s.Inputs) == 1 {
 		s.Inputs = append(s.Inputs, r.whole(s, shape))
@@ -259,11 +259,15 @@ func readReshape(r *reader, s *source) error {
 		return r.emit(s.Node)
 	}
 	target := r.model.Constants[s.Inputs[1]]
-	if !r.model.single || target == nil || len(target.Values) == 0 || target.Values[0] != 1 ||
+	if target == nil || len(target.Values) == 0 || target.Values[0] != float64(r.model.batch) ||
 		slices.Contains(target.Values, 0) {
 		return r.emit(s.Node)
 	}
-	if t := r.trial(s.Inputs[0], 2); t != nil && len(t.Shape) > 0 && t.Shape[0] == 2 {
+	batched := func(rows int) bool {
+		t := r.trial(s.Inputs[0], rows)
+		return t != nil && len(t.Shape) > 0 && t.Shape[0] == rows
+	}
+	if batched(2) && batched(3) {
 		open := target.whole()
 		open[0] = 0
 		s.Inputs[1] = r.whole(s, open)

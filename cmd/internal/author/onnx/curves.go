@@ -26,6 +26,9 @@ func (r *runner) each(t *Tensor, f func(x float64) float64) (*Tensor, error) {
 		return nil, err
 	}
 	for i, x := range t.Values {
+		if i%(1<<16) == 0 && r.stopped() != nil {
+			return nil, r.stopped()
+		}
 		to.Values[i] = f(x)
 	}
 	return to, nil

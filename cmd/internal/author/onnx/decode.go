@@ -2,7 +2,6 @@ package onnx
 
 import (
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"math"
 
@@ -38,14 +37,10 @@ func elementOf(code int32) (element, error) {
 }
 
 // decode returns the tensor that a file holds, within the limits.
-func (r *runner) decode(p *format.TensorProto) (*Tensor, element, error) {
+func (r *reader) decode(p *format.TensorProto) (*Tensor, element, error) {
 	kind, err := elementOf(p.GetDataType())
 	if err != nil {
 		return nil, kind, err
-	}
-	if p.GetDataLocation() == format.TensorProto_EXTERNAL || len(p.GetExternalData()) > 0 {
-		return nil, kind, errors.New("its data is in an external file: export a single file (torch: " +
-			"external_data=False; onnx: save_as_external_data=False)")
 	}
 	if len(p.GetDims()) > rankMax {
 		return nil, kind, fmt.Errorf("it has %d axes", len(p.GetDims()))
@@ -54,15 +49,22 @@ func (r *runner) decode(p *format.TensorProto) (*Tensor, element, error) {
 	for i, n := range p.GetDims() {
 		shape[i] = int(n)
 	}
-	size, err := r.allow(shape)
+	size, err := r.budget.allow(shape)
 	if err != nil {
 		return nil, kind, err
+	}
+	if isExternal(p) && kind.Type != Text {
+		raw, err := r.external.read(p, size*width(p.GetDataType()))
+		if err != nil {
+			return nil, kind, err
+		}
+		p = &format.TensorProto{DataType: p.DataType, RawData: raw}
 	}
 	if have := elements(p); have != size {
 		return nil, kind, fmt.Errorf("shape %v needs %d elements, got %d", shape, size,
 			have)
 	}
-	r.alive += size
+	r.budget.alive += size
 	t := &Tensor{Shape: shape}
 	if kind.Type == Text {
 		t.Texts = make([]string, size)
@@ -97,7 +99,7 @@ func width(code int32) int {
 
 // elements counts what the file really holds.
 func elements(p *format.TensorProto) int {
-	if raw := p.GetRawData(); len(raw) > 0 {
+	if raw := p.GetRawData(); len(raw) > 0 && p.GetDataType() != int32(format.TensorProto_STRING) {
 		if len(raw)%width(p.GetDataType()) != 0 {
 			return -1
 		}
@@ -196,7 +198,7 @@ func half(bits uint16) float64 {
 }
 
 // attributesOf returns the attributes of a node in types that Node knows. Graphs are left out.
-func (r *runner) attributesOf(p *format.NodeProto) (map[string]any, error) {
+func (r *reader) attributesOf(p *format.NodeProto) (map[string]any, error) {
 	list := make(map[string]any, len(p.GetAttribute()))
 	for _, a := range p.GetAttribute() {
 		var value any

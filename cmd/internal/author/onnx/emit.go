@@ -55,7 +55,7 @@ func (r *reader) node(p *format.NodeProto, depth int) {
 		return
 	}
 	var err error
-	if n.attributes, err = r.budget.attributesOf(p); err != nil {
+	if n.attributes, err = r.attributesOf(p); err != nil {
 		r.problem("%s: %v", n.title(), err)
 		return
 	}

@@ -21,7 +21,7 @@ func FuzzRead(f *testing.F) {
 		f.Add(c.file(f))
 	}
 	f.Fuzz(func(t *testing.T, file []byte) {
-		m, err := read(file, smallLimits())
+		m, err := read(file, "", newRunner(smallLimits(), 1))
 		if err != nil {
 			if !errors.Is(err, ErrFile) {
 				t.Fatalf("an error of another kind: %v", err)
@@ -66,15 +66,10 @@ func FuzzRead(f *testing.F) {
 // graphOf returns the file of a model with one input x of 3 columns and the output y.
 func graphOf(t *testing.T, nodes ...*format.NodeProto) []byte {
 	t.Helper()
-	shape := &sample{Type: int32(format.TensorProto_FLOAT), Shape: []int64{1, 3}}
-	return modelOf(t, &format.GraphProto{
-		Node:   nodes,
-		Input:  []*format.ValueInfoProto{valueOf("x", shape)},
-		Output: []*format.ValueInfoProto{valueOf("y", shape)},
-	})
+	return graphWith(t, 0, nil, nodes...)
 }
 
-func modelOf(t *testing.T, graph *format.GraphProto) []byte {
+func modelOf(t testing.TB, graph *format.GraphProto) []byte {
 	t.Helper()
 	data, err := proto.Marshal(&format.ModelProto{
 		Graph: graph, OpsetImport: []*format.OperatorSetIdProto{{Version: new(int64(18))}},
@@ -204,7 +199,7 @@ func TestErrorsNameAllCauses(t *testing.T) {
 	refused(t, modelOf(t, &format.GraphProto{
 		Initializer: []*format.TensorProto{external},
 		Node:        []*format.NodeProto{nodeOf("Relu", "y", "w")},
-	}), "in an external file", "external_data=False")
+	}), `the file "w.bin"`, "external_data=False")
 	refused(t, []byte("{\"this\": \"is JSON\"}"), "not an ONNX file")
 	refused(t, nil, "no graph")
 	nameless := &format.GraphProto{
@@ -268,7 +263,7 @@ func TestOpenSizes(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if width == 3 && m.single {
+		if width == 3 && m.batch != 0 {
 			t.Error("a shape for one row was not opened")
 		}
 		x := &Tensor{Shape: []int{2, 3}, Values: []float64{1, 1, 1, 0, 0, 2}}

@@ -42,9 +42,12 @@ func (r *runner) matMul(a, b *Tensor) (*Tensor, error) {
 	}
 	if len(to.Values) > 0 && k > 0 {
 		if count(outerB) == 1 {
-			multiply(to.Values, a.Values, b.Values, count(outer)*m, k, n)
+			err = r.multiply(to.Values, a.Values, b.Values, count(outer)*m, k, n)
 		} else {
-			stacks(to.Values, a, b, outer, outerA, outerB, m, k, n)
+			err = r.stacks(to.Values, a, b, outer, outerA, outerB, m, k, n)
+		}
+		if err != nil {
+			return nil, err
 		}
 	}
 	shape := outer
@@ -58,12 +61,16 @@ func (r *runner) matMul(a, b *Tensor) (*Tensor, error) {
 }
 
 // stacks multiplies the matrices of two stacks one by one.
-func stacks(to []float64, a, b *Tensor, outer, outerA, outerB []int, m, k, n int) {
+func (r *runner) stacks(
+	to []float64, a, b *Tensor, outer, outerA, outerB []int, m, k, n int,
+) error {
 	apartA, apartB := stretched(outerA, outer), stretched(outerB, outer)
 	index := make([]int, len(outer))
 	ia, ib := 0, 0
 	for at := 0; at < len(to); at += m * n {
-		multiply(to[at:at+m*n], a.Values[ia*m*k:(ia+1)*m*k], b.Values[ib*k*n:(ib+1)*k*n], m, k, n)
+		if err := r.multiply(to[at:], a.Values[ia*m*k:], b.Values[ib*k*n:], m, k, n); err != nil {
+			return err
+		}
 		for d := len(outer) - 1; d >= 0; d-- {
 			ia += apartA[d]
 			ib += apartB[d]
@@ -76,6 +83,19 @@ func stacks(to []float64, a, b *Tensor, outer, outerA, outerB []int, m, k, n int
 			index[d] = 0
 		}
 	}
+	return nil
+}
+
+// multiply is the function [multiply] in blocks of rows, between which it can be cancelled.
+func (r *runner) multiply(to, a, b []float64, m, k, n int) error {
+	block := 2 * (1 + (1<<22)/(1+k*n))
+	for i := 0; i < m; i += block {
+		if err := r.stopped(); err != nil {
+			return err
+		}
+		multiply(to[i*n:], a[i*k:], b, min(block, m-i), k, n)
+	}
+	return nil
 }
 
 // multiply adds the product of a, of m rows and k columns, and b, of k rows and n columns.

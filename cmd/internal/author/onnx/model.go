@@ -14,8 +14,8 @@ type Model struct {
 	// that has such nodes before its last weights.
 	Unknown []*Node
 
-	maker  map[string]int // the node that makes a tensor
-	single bool           // the file fixes the batch to one row
+	maker map[string]int // the node that makes a tensor
+	batch int            // the number of rows that the graph needs at a time; 0 for any
 }
 
 // Type says what the elements of a tensor are.

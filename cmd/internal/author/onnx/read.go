@@ -1,8 +1,11 @@
 package onnx
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -34,18 +37,43 @@ type reader struct {
 	unknown   []*Node
 	made      map[string]int // how many tensors a node got that the file does not have
 	budget    *runner        // for what is computed while reading
+	external  external
 	trials    map[int]map[string]*Tensor
 	inlined   int // nodes that came from functions and branches
 }
 
-// Read reads an ONNX file. All limits are checked before anything is allocated. The error lists
-// every operator that is not known, with its node. If nothing else is wrong the model comes with
-// it: its graph can be shown, and not be run.
-func Read(file []byte) (*Model, error) {
-	return read(file, limits{tensor: 1 << 26, alive: 1 << 28, work: 1 << 32})
+// ReadFile reads an ONNX file and the data files that it names, which must be in or below its
+// directory. It is otherwise like [Read].
+func ReadFile(ctx context.Context, path string) (*Model, error) {
+	info, err := os.Stat(path)
+	if err != nil {
+		return nil, err
+	}
+	if !info.Mode().IsRegular() || info.Size() > fileMax {
+		return nil, fmt.Errorf("%w: %s is not a regular file of at most %d MB",
+			ErrFile, path, fileMax>>20)
+	}
+	file, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	budget := newRunner(readLimits(), 1)
+	budget.stopped = ctx.Err
+	m, err := read(file, filepath.Dir(path), budget)
+	if ctx.Err() != nil {
+		return nil, ctx.Err()
+	}
+	return m, err
 }
 
-func read(file []byte, l limits) (*Model, error) {
+// Read reads a model that has no data files. Limits are checked before anything is allocated. The
+// error lists every unsupported operator with its node. If nothing else is wrong, the model is
+// returned with that error: its graph can be shown, but not run.
+func Read(file []byte) (*Model, error) { return read(file, "", newRunner(readLimits(), 1)) }
+
+func readLimits() limits { return limits{tensor: 1 << 26, alive: 1 << 28, work: 1 << 32} }
+
+func read(file []byte, dir string, budget *runner) (*Model, error) {
 	if err := weigh(file); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrFile, err)
 	}
@@ -68,7 +96,8 @@ func read(file []byte, l limits) (*Model, error) {
 		still:     map[string]bool{},
 		made:      map[string]int{},
 		trials:    map[int]map[string]*Tensor{},
-		budget:    newRunner(l, 1),
+		budget:    budget,
+		external:  external{dir: dir, left: fileMax - len(file)},
 	}
 	for _, set := range p.GetOpsetImport() {
 		r.versions[domainOf(set.GetDomain())] = int(set.GetVersion())
@@ -95,17 +124,21 @@ func domainOf(name string) string {
 }
 
 func (r *reader) problem(text string, arguments ...any) {
-	if len(r.problems) < 100 {
-		r.problems = append(r.problems, fmt.Sprintf(text, arguments...))
+	text = fmt.Sprintf(text, arguments...)
+	if len(r.problems) < 100 && !slices.Contains(r.problems, text) {
+		r.problems = append(r.problems, text)
 	}
 }
 
 func (r *reader) graph(g *format.GraphProto) {
 	r.weights(g)
 	for _, v := range g.GetInput() {
-		if r.model.Constants[v.GetName()] == nil {
+		if len(r.problems) == 0 && r.model.Constants[v.GetName()] == nil {
 			r.input(v)
 		}
+	}
+	if len(r.problems) > 0 {
+		return // every node that uses the missing tensors would be reported too
 	}
 	nodes, err := sorted(g.GetNode(), r.has)
 	if err != nil {
@@ -120,8 +153,8 @@ func (r *reader) graph(g *format.GraphProto) {
 	}
 	r.widen()
 	r.checkUnknown()
-	if len(r.problems) == 0 && r.model.single {
-		r.checkSingle()
+	if len(r.problems) == 0 && r.model.batch > 0 {
+		r.openBatch()
 	}
 }
 
@@ -136,7 +169,11 @@ func (r *reader) weights(g *format.GraphProto) {
 		r.problem("weights are stored as sparse tensors: export them as dense tensors")
 	}
 	for _, p := range g.GetInitializer() {
-		t, kind, err := r.budget.decode(p)
+		t, kind, err := r.decode(p)
+		if errors.As(err, new(dataFileError)) {
+			r.problem("%v", err)
+			continue
+		}
 		if err != nil {
 			r.problem("the weights %.80q: %v", p.GetName(), err)
 			continue
@@ -152,14 +189,11 @@ func (r *reader) input(v *format.ValueInfoProto) {
 		r.problem("the input %.80q: %v", v.GetName(), err)
 		return
 	}
-	switch {
-	case batch > 1:
-		r.problem("the input %.80q has a fixed batch size of %d: export the model with a dynamic batch "+
-			"size (torch: dynamic_axes={%.80q: {0: \"batch\"}}, or dynamic_shapes; keras: no batch_size)",
-			v.GetName(), batch, v.GetName())
-	case batch == 1:
-		r.model.single = true
+	if batch > 0 && r.model.batch > 0 && batch != r.model.batch {
+		r.problem("the input %.80q has a fixed batch size of %d, and another input one of %d: export "+
+			"the model with the batch as the first axis of every input", v.GetName(), batch, r.model.batch)
 	}
+	r.model.batch = max(r.model.batch, batch)
 	r.model.Inputs = append(r.model.Inputs, value)
 	r.types[v.GetName()] = kind
 }

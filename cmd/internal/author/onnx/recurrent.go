@@ -63,6 +63,9 @@ func recurrent(gates int) operation {
 			}
 			back := d == 1 || n.Text("direction", "forward") == "reverse"
 			for step := range steps {
+				if err := r.stopped(); err != nil {
+					return nil, err
+				}
 				if back {
 					step = steps - 1 - step
 				}

@@ -25,93 +25,30 @@ func runLimits() limits { return limits{tensor: 1 << 26, alive: 1 << 28, work: 1
 
 // runner evaluates nodes, and counts what they take.
 type runner struct {
-	limits limits
-	rows   int
-	alive  int
-	work   int
-	stores map[*float64]*store
-	fresh  []*float64 // allocated by the node that runs now
+	limits  limits
+	rows    int
+	alive   int
+	peak    int // the largest value of alive
+	work    int
+	stopped func() error // reports cancellation; long loops call it
+	stores  map[*float64]*store
+	fresh   []*float64 // allocated by the node that runs now
 }
 
 // store is the memory of one tensor, and of those that are only another shape of it.
 type store struct{ size, users int }
 
-// Run evaluates the part of the graph that leads from the given tensors to the wanted ones, for
-// a batch of rows. Given tensors may be inputs or anything within the graph. No tensor of the
-// answer may be changed: it can share its numbers with a constant or a given one.
-func (m *Model) Run(given map[string]*Tensor, want ...string) (map[string]*Tensor, error) {
-	rows := 1
-	for _, name := range slices.Sorted(maps.Keys(given)) {
-		t := given[name]
-		if err := t.check(); err != nil {
-			return nil, fmt.Errorf("onnx: input tensor %q: %w", name, err)
-		}
-		if len(t.Shape) > 0 {
-			rows = t.Shape[0]
-		}
-	}
-	if m.single && rows > 1 {
-		return m.runEach(given, rows, want)
-	}
-	r := newRunner(runLimits(), rows)
-	return m.run(r, given, want)
-}
-
 func newRunner(l limits, rows int) *runner {
-	return &runner{limits: l, rows: rows, stores: map[*float64]*store{}}
+	return &runner{
+		limits: l, rows: rows, stores: map[*float64]*store{}, stopped: func() error { return nil },
+	}
 }
 
-// next returns a runner without tensors, which counts the work on.
+// next returns a runner without tensors that continues to count the work.
 func (r *runner) next(rows int) *runner {
 	after := newRunner(r.limits, rows)
-	after.work = r.work
+	after.work, after.stopped = r.work, r.stopped
 	return after
-}
-
-// runEach evaluates the rows one by one, for a model whose batch is fixed to one row.
-func (m *Model) runEach(
-	given map[string]*Tensor, rows int, want []string,
-) (map[string]*Tensor, error) {
-	parts := map[string][]*Tensor{}
-	r := newRunner(runLimits(), 1)
-	for i := range rows {
-		one := make(map[string]*Tensor, len(given))
-		for name, t := range given {
-			one[name] = t.row(i, rows)
-		}
-		answer, err := m.run(r, one, want)
-		if err != nil {
-			return nil, err
-		}
-		for name, t := range answer {
-			parts[name] = append(parts[name], t)
-		}
-		r = r.next(1)
-	}
-	all := make(map[string]*Tensor, len(want))
-	for name, list := range parts {
-		joined, err := r.join(list, 0)
-		if err != nil {
-			return nil, fmt.Errorf("onnx: the rows of %q: %w", name, err)
-		}
-		all[name] = joined
-	}
-	return all, nil
-}
-
-// row returns the i-th of so many rows, or the whole tensor where it has no such batch.
-func (t *Tensor) row(i, rows int) *Tensor {
-	if len(t.Shape) == 0 || t.Shape[0] != rows {
-		return t
-	}
-	one := &Tensor{Shape: append([]int{1}, t.Shape[1:]...)}
-	size := count(t.Shape[1:])
-	if t.Texts != nil {
-		one.Texts = t.Texts[i*size : (i+1)*size]
-	} else {
-		one.Values = t.Values[i*size : (i+1)*size]
-	}
-	return one
 }
 
 func (m *Model) run(
@@ -175,6 +112,9 @@ func (m *Model) run(
 func (r *runner) step(n *Node, inputs []*Tensor) ([]*Tensor, error) {
 	if n.does.run == nil {
 		return nil, errors.New("unsupported operator: nodes that depend on it cannot be evaluated")
+	}
+	if err := r.stopped(); err != nil {
+		return nil, err
 	}
 	for i := range n.does.least {
 		if inputs[i] == nil {
@@ -277,6 +217,7 @@ func (r *runner) allow(shape []int) (int, error) {
 		return 0, fmt.Errorf("%w: more than %d elements in memory; use a smaller batch",
 			ErrLimit, r.limits.alive)
 	}
+	r.peak = max(r.peak, r.alive+size)
 	return size, nil
 }
 

@@ -153,9 +153,9 @@ func (r *reader) widthOf(n *Node) int {
 	return 0
 }
 
-// checkSingle finds out whether a model whose batch is fixed to one row works for several all
-// the same. Most do, once the sizes in Reshape are open; else Run goes row by row.
-func (r *reader) checkSingle() {
+// openBatch finds out whether a model with a fixed batch size works for any number of rows. Most
+// do, once the batch axis of each Reshape is open.
+func (r *reader) openBatch() {
 	const rows = 3
 	given := map[string]*Tensor{}
 	state := uint32(1)
@@ -182,7 +182,7 @@ func (r *reader) checkSingle() {
 	for i := range rows {
 		alone := map[string]*Tensor{}
 		for name, t := range given {
-			alone[name] = t.row(i, rows)
+			alone[name] = t.rows(i, 1)
 		}
 		run.rows = 1
 		apart, err := r.model.run(run, alone, want)
@@ -191,12 +191,12 @@ func (r *reader) checkSingle() {
 		}
 		for name, t := range apart {
 			if len(together[name].Shape) == 0 || together[name].Shape[0] != rows ||
-				!alike(t, together[name].row(i, rows)) {
+				!alike(t, together[name].rows(i, 1)) {
 				return
 			}
 		}
 	}
-	r.model.single = false
+	r.model.batch = 0
 }
 
 func alike(a, b *Tensor) bool {

@@ -145,8 +145,10 @@ func conv(r *runner, n *Node, in []*Tensor) ([]*Tensor, error) {
 			}
 		}
 		w.lay(patch.Values, x.Values[i*picture:(i+1)*picture], depth)
-		multiply(part, weights.Values[first*under:(first+share)*under], patch.Values,
-			share, under, places)
+		err := r.multiply(part, weights.Values[first*under:], patch.Values, share, under, places)
+		if err != nil {
+			return nil, err
+		}
 	}
 	return []*Tensor{to}, nil
 }
@@ -222,6 +224,9 @@ func pool(largest bool) operation {
 		for i := range x.Shape[0] * x.Shape[1] {
 			plane, part := x.Values[i*picture:(i+1)*picture], to.Values[i*places:(i+1)*places]
 			for k := range part {
+				if k%64 == 0 && r.stopped() != nil {
+					return nil, r.stopped()
+				}
 				part[k] = w.pool(plane, k, largest, padded)
 			}
 		}
