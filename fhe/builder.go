@@ -380,6 +380,33 @@ func (b *Builder) polynomial(n Node) (NodeID, error) {
 	return b.append(n, depth)
 }
 
+// CurveBound is the largest absolute value that an element of the argument of [Builder.Curves] may
+// have.
+const CurveBound = 2
+
+// Curves evaluates a different polynomial at each of the n elements of the slot vector a. The
+// degree d is 2, 4 or 8, and the constant table has d-1 rows of n coefficients. With the monic
+// Chebyshev polynomials C_k(x) = 2 T_k(x/2), element i of the result is
+//
+//	C_d(a[i]) + sum over 0 < k < d of table[(k-1)*n + i] * C_k(a[i]).
+//
+// The node takes log2(d) levels. Every element of a must be within [CurveBound], which
+// [EvalRequest] checks.
+func (b *Builder) Curves(a, table NodeID, degree int) (NodeID, error) {
+	t, err := b.slotVector(NodeCurves, a)
+	if err != nil {
+		return 0, err
+	}
+	if degree != 2 && degree != 4 && degree != 8 {
+		return 0, fmt.Errorf("%w: curves of degree %d; the degree must be 2, 4 or 8", ErrRange, degree)
+	}
+	if err := b.constant(NodeCurves, table, (degree-1)*t.Length); err != nil {
+		return 0, err
+	}
+	n := Node{Op: NodeCurves, A: a, B: table, Degree: degree, Type: t}
+	return b.append(n, b.depth[a]+bits.TrailingZeros(uint(degree)))
+}
+
 // Output makes node a the result of that name. Coefficient-packed results have length 1.
 // It returns [ErrName] for a malformed or repeated name, [ErrType] for a constant and for a
 // longer coefficient-packed vector, [ErrLimit] beyond [abi.OutputsMax] results.

@@ -351,6 +351,8 @@ func FuzzParseProgram(f *testing.F) {
 		"scale 0 name x\n1 chebyshev 0 0 lo -1 hi 1 frac 0\noutput 0 name y\n"))
 	f.Add([]byte("cerberus program 1\nparams ckks-13\n0 input coeffs length 9 bound 8 scale 20 " +
 		"name x\n1 constant frac 3 values 1 2 3 4 5 6 7 8 9\n2 dot 0 1\noutput 2 name y\n"))
+	f.Add([]byte("cerberus program 1\nparams ckks-13\n0 input slots length 1 bound 2 scale 0 " +
+		"name x\n1 constant frac 3 values 1 2 3\n2 curves 0 1 degree 4\noutput 2 name y\n"))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		p, err := fhe.ParseProgram(text)
 		if err != nil {

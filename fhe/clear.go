@@ -26,10 +26,10 @@ func EvalClear(prog *Program, model Model, inputs map[string][]float64) (
 // EvalRequest is [EvalClear] for a request that is to be encrypted. It returns [ErrRange], too, if
 // a value leaves the range that a Plan is made for.
 //
-// The argument of a Chebyshev series must keep the interval that the series is declared on:
-// outside of it a series soon grows beyond measure, and the figures of [Compiled.Noise] hold
-// inside only. An output must keep the bound that outputs, those of the manifest, declare for it:
-// a Plan has room for no more, and a larger value comes back as another number.
+// The argument of a Chebyshev series must stay in the declared interval, and that of curves within
+// [CurveBound]: a polynomial grows quickly outside its interval, and the figures of
+// [Compiled.Noise] hold only inside it. An output must stay within the bound that outputs, those of
+// the manifest, declare for it: a larger value would wrap around the modulus.
 func EvalRequest(
 	prog *Program, model Model, inputs map[string][]float64, outputs []abi.Output,
 ) (map[string][]float64, error) {
@@ -100,7 +100,7 @@ type clearTwin struct {
 	model  Model
 	values [][]float64
 	users  []int
-	// strict refuses arguments outside of the intervals of Chebyshev series.
+	// strict refuses arguments outside the intervals of Chebyshev series and curves.
 	strict bool
 	// factorMax, if not 0, bounds the values that are multiplied with each other.
 	factorMax float64
@@ -208,7 +208,10 @@ func (t *clearTwin) node(n Node) ([]float64, error) {
 		return nil, err
 	}
 	if t.strict && n.Op == NodeChebyshev {
-		t.refuse(clearInterval(n, a))
+		lo, hi := n.interval()
+		t.refuse(clearInterval("a Chebyshev series", lo, hi, a))
+	} else if t.strict && n.Op == NodeCurves {
+		t.refuse(clearInterval("an activation curve", -CurveBound, CurveBound, a))
 	}
 	if n.Op == NodeMul {
 		t.refuse(errors.Join(t.factor(a), t.factor(b)))
@@ -229,15 +232,19 @@ func (t *clearTwin) factor(values []float64) error {
 	return nil
 }
 
-// clearInterval holds the arguments of a Chebyshev series to its interval, but for the rounding
-// of floats.
-func clearInterval(n Node, a []float64) error {
+// interval returns the ends of a Chebyshev node's interval.
+func (n Node) interval() (lo, hi float64) {
+	return math.Ldexp(float64(n.Lo), -n.Frac), math.Ldexp(float64(n.Hi), -n.Frac)
+}
+
+// clearInterval checks that the arguments of a series are in its interval, up to the rounding of
+// floats.
+func clearInterval(series string, lo, hi float64, a []float64) error {
 	const rounding = 0x1p-30
-	lo, hi := math.Ldexp(float64(n.Lo), -n.Frac), math.Ldexp(float64(n.Hi), -n.Frac)
 	for i, x := range a {
 		if !(math.Abs(2*x-lo-hi) <= (hi-lo)*(1+rounding)) { // also refuses NaN
-			return fmt.Errorf("%w: element %d of the argument of a Chebyshev series is %.4g, but the "+
-				"series is valid from %.4g to %.4g", ErrRange, i, x, lo, hi)
+			return fmt.Errorf("%w: element %d of the argument of %s is %.4g, but the "+
+				"series is valid from %.4g to %.4g", ErrRange, i, series, x, lo, hi)
 		}
 	}
 	return nil
@@ -285,8 +292,18 @@ func clearBinary(n Node, a, b []float64) []float64 {
 		})
 	case NodePoly:
 		return clearMap(a, func(i int) float64 { return clearHorner(b, a[i]) })
+	case NodeCurves:
+		return clearMap(a, func(i int) float64 {
+			// C_(k+1) = x C_k - C_(k-1), with C_0 = 2.
+			total, previous, power := 0.0, 2.0, a[i]
+			for at := i; at < len(b); at += len(a) {
+				total += b[at] * power
+				previous, power = power, a[i]*power-previous
+			}
+			return total + power
+		})
 	default: // NodeChebyshev
-		lo, hi := math.Ldexp(float64(n.Lo), -n.Frac), math.Ldexp(float64(n.Hi), -n.Frac)
+		lo, hi := n.interval()
 		return clearMap(a, func(i int) float64 {
 			return clearClenshaw(b, (2*a[i]-lo-hi)/(hi-lo))
 		})

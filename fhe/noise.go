@@ -32,6 +32,8 @@ type OutputNoise struct {
 	// ProvenBits: whatever node passed the attestation, the error of every value is at most
 	// 2^-ProvenBits, except with probability 2^-40 over the client's secret and errors.
 	ProvenBits int
+	// Proven is that bound before it is rounded up to a power of two.
+	Proven float64
 }
 
 // Check returns [ErrNoise] unless the proven error of every output is at most 2^-toleranceBits
@@ -167,9 +169,10 @@ func (c *Compiled) noise(constants map[int]constantSlots) (Noise, error) {
 	for _, o := range c.Plan.Outputs {
 		r := w.regs[o.Reg]
 		honest, proven := r.variance.most(o.Length).sqrt(), r.proven.most(o.Length)
-		fresh := r.fresh.sqrt().mul(magOf(tailCoeffs, 0))
+		proven = proven.add(r.fresh.sqrt().mul(magOf(tailCoeffs, 0)))
 		n.Outputs = append(n.Outputs, OutputNoise{
-			Name: o.Name, HonestBits: honest.precision(), ProvenBits: proven.add(fresh).precision(),
+			Name: o.Name, HonestBits: honest.precision(), ProvenBits: proven.precision(),
+			Proven: proven.float(),
 		})
 	}
 	return n, nil

@@ -1,6 +1,7 @@
 package fhe
 
 import (
+	"math"
 	"math/big"
 	"math/bits"
 )
@@ -136,6 +137,9 @@ func (a mag) precision() int {
 	}
 	return -(a.e + magBits)
 }
+
+// float returns a exactly, or the largest float64 if a is larger.
+func (a mag) float() float64 { return min(math.Ldexp(float64(a.m), a.e), math.MaxFloat64) }
 
 // unitsMax bounds what [mag.units] returns.
 const unitsMax = 1 << 50

@@ -254,8 +254,14 @@ func (p *Params) ScaleBits() int { return p.set.ScaleBits }
 // many levels, each with less precision.
 func (p *Params) SmallScales() bool { return p.set.Small() }
 
+// MixedPrimes reports whether some levels of the set have short primes, which serve only for
+// products with constants. Such a set fits only Programs that multiply ciphertexts at the other
+// levels.
+func (p *Params) MixedPrimes() bool { return p.set.Mixed() }
+
 // DefaultScale returns the scale that inputs have unless their Program says otherwise. Every
-// prime of Q but the first is close to it: within 2^-16 of it, or some percent with small scales.
+// prime of Q but the first and the short ones ([Params.MixedPrimes]) is close to it: within 2^-16
+// of it, or some percent with small scales.
 func (p *Params) DefaultScale() Scale { return ScaleOfBits(p.set.ScaleBits) }
 
 // GaloisElement returns the element of the automorphism that rotates slots to the left by

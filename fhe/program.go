@@ -27,6 +27,7 @@ const (
 	NodeMatMul    NodeOp = "matmul"
 	NodePoly      NodeOp = "poly"
 	NodeChebyshev NodeOp = "chebyshev"
+	NodeCurves    NodeOp = "curves"
 )
 
 // VectorType is the type of a node; it describes the vector, not its value.
@@ -81,6 +82,8 @@ type Node struct {
 	Rows, Cols, Batch int
 	// Lo and Hi are a Chebyshev interval's ends, in units of 2^-Frac.
 	Lo, Hi int64
+	// Degree is the degree of the polynomials of a curves node.
+	Degree int
 }
 
 // Operands returns the nodes that n takes, in order: none, A, or A and B.

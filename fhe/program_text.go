@@ -69,6 +69,8 @@ func (n Node) appendAttributes(b []byte) []byte {
 		return fmt.Appendf(b, " rows %d cols %d batch %d", n.Rows, n.Cols, n.Batch)
 	case NodeChebyshev:
 		return fmt.Appendf(b, " lo %d hi %d frac %d", n.Lo, n.Hi, n.Frac)
+	case NodeCurves:
+		return fmt.Appendf(b, " degree %d", n.Degree)
 	default:
 		return b
 	}
@@ -195,6 +197,9 @@ func parseBinary(b *Builder, f *fieldReader, op NodeOp) {
 		hi := f.integer()
 		frac := f.labelled("frac")
 		f.record(func() (NodeID, error) { return b.Chebyshev(x, y, lo, hi, frac) })
+	case NodeCurves:
+		degree := f.labelled("degree")
+		f.record(func() (NodeID, error) { return b.Curves(x, y, degree) })
 	default:
 		f.failf("node kind %.20q is unknown", op)
 	}

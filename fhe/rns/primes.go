@@ -2,6 +2,7 @@ package rns
 
 import (
 	"fmt"
+	"math/bits"
 	"slices"
 )
 
@@ -33,6 +34,12 @@ const smallScaleBits = 32
 // Small reports whether the set has small scales. There are few primes of few bits that fit a
 // large ring, so that they lie as far as some percent from the scale.
 func (s PrimeSet) Small() bool { return s.ScaleBits < smallScaleBits }
+
+// Mixed reports whether some primes of Q are much shorter than the scale. At their levels, a
+// ciphertext can be multiplied by a constant but not by another ciphertext.
+func (s PrimeSet) Mixed() bool {
+	return slices.ContainsFunc(s.Q, func(q uint64) bool { return bits.Len64(q) < s.ScaleBits-1 })
+}
 
 // PrimeShape is the recipe from which the primes of a set were found.
 type PrimeShape struct {

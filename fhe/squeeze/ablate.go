@@ -81,10 +81,16 @@ func planDeeper(prog *fhe.Program, model fhe.Model, opts Options) (*emitter, err
 
 // counted returns the variant that a Plan of these passes is. Its constants need not be encoded.
 func (e *emitter) counted(passes []Pass) Variant {
+	return Variant{Passes: passes, Counters: Count(e.plan), Plan: e.unencoded()}
+}
+
+// unencoded returns the Plan with the digests of the constants' values in place of those of their
+// encodings.
+func (e *emitter) unencoded() *fhe.Plan {
 	for i := range e.plan.Constants {
 		e.plan.Constants[i].Encoded = e.plan.Constants[i].Values
 	}
-	return Variant{Passes: passes, Counters: Count(e.plan), Plan: e.plan}
+	return e.plan
 }
 
 // Ratio returns the work of a variant over that of the baseline.

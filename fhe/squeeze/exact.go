@@ -164,6 +164,8 @@ func (r *exactRun) node(id fhe.NodeID, n fhe.Node) ([]int64, error) {
 		return r.matrix(n)
 	case fhe.NodePoly, fhe.NodeChebyshev:
 		return r.polynomial(id, n)
+	case fhe.NodeCurves:
+		return r.curves(id, n)
 	default:
 	}
 	a, err := r.operand(n.A)
@@ -317,10 +319,7 @@ func (r *exactRun) polynomial(id fhe.NodeID, n fhe.Node) ([]int64, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := span{a[0], a[0]}
-	for _, v := range a {
-		s.lo, s.hi = min(s.lo, v), max(s.hi, v)
-	}
+	s := span{slices.Min(a), slices.Max(a)}
 	values, frac, err := r.model.ConstantValues(r.prog.Nodes[n.B])
 	if err != nil {
 		return nil, err
@@ -335,6 +334,31 @@ func (r *exactRun) polynomial(id fhe.NodeID, n fhe.Node) ([]int64, error) {
 		place := s.place(a[i])
 		seen.count(place)
 		return clenshaw(c, place)
+	})
+}
+
+// curves evaluates a curves node by the recurrence C_(k+1) = x C_k - C_(k-1).
+func (r *exactRun) curves(id fhe.NodeID, n fhe.Node) ([]int64, error) {
+	a, err := r.operand(n.A)
+	if err != nil {
+		return nil, err
+	}
+	table, frac, err := r.model.ConstantValues(r.prog.Nodes[n.B])
+	if err != nil {
+		return nil, err
+	}
+	r.seen[id] = &spread{span: span{slices.Min(a), slices.Max(a)}}
+	return each(len(a), func(i int) (int64, bool) {
+		total, previous, power := int64(0), int64(2<<exactFrac), a[i]
+		for at := i % n.Type.Length; at < len(table); at += n.Type.Length {
+			term, termFits := productOf(table[at], power).rounded(frac)
+			product, productFits := productOf(a[i], power).rounded(exactFrac)
+			total, previous, power = total+term, power, product-previous
+			if !termFits || !productFits || !fitsExact(total) || !fitsExact(power) {
+				return 0, false
+			}
+		}
+		return total + power, fitsExact(total + power)
 	})
 }
 

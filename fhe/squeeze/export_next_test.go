@@ -9,6 +9,6 @@ import (
 
 // TestMain lets the golden files be those of the newest released version.
 func TestMain(m *testing.M) {
-	newest = Version4
+	newest = Version5
 	os.Exit(m.Run())
 }

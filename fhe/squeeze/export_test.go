@@ -15,21 +15,34 @@ func Sample(prog *fhe.Program, inputs map[string][]float64, seed uint64) (
 	if err != nil {
 		return nil, err
 	}
-	numbers := make(map[string][]int64)
+	values, err := e.sample(fixedPoint(inputs), seed)
+	return floats(prog, values), err
+}
+
+// EvalExact evaluates a Program as the lossy passes do.
+func EvalExact(prog *fhe.Program, inputs map[string][]float64) (map[string][]float64, error) {
+	twin := &exactTwin{examples: 1, inputs: fixedPoint(inputs)}
+	values, _, _, err := twin.run(prog, twin.start(prog), -1)
+	return floats(prog, values), err
+}
+
+func fixedPoint(inputs map[string][]float64) map[string][]int64 {
+	out := make(map[string][]int64)
 	for name, in := range inputs {
 		for _, v := range in {
-			numbers[name] = append(numbers[name], int64(math.Ldexp(v, exactFrac)))
+			out[name] = append(out[name], int64(math.Ldexp(v, exactFrac)))
 		}
 	}
-	values, err := e.sample(numbers, seed)
-	if err != nil {
-		return nil, err
-	}
+	return out
+}
+
+func floats(prog *fhe.Program, outputs [][]int64) map[string][]float64 {
 	out := make(map[string][]float64)
-	for i, o := range e.plan.Outputs {
-		for _, v := range values[i] {
-			out[o.Name] = append(out[o.Name], math.Ldexp(float64(v), -exactFrac))
+	for i, values := range outputs {
+		name := prog.Outputs[i].Name
+		for _, v := range values {
+			out[name] = append(out[name], math.Ldexp(float64(v), -exactFrac))
 		}
 	}
-	return out, nil
+	return out
 }

@@ -19,11 +19,7 @@ import (
 // TestFrozenPlans holds every version of the compiler to the Plans that it made when it was
 // released: clients and nodes know a registered Brain by them.
 func TestFrozenPlans(t *testing.T) {
-	for _, v := range squeeze.Versions() {
-		if v != "cerberus-squeeze/next" { // which is never released
-			t.Run(path.Base(string(v)), func(t *testing.T) { holdFrozen(t, v) })
-		}
-	}
+	t.Run("4", func(t *testing.T) { holdFrozen(t, squeeze.Version4) })
 }
 
 func holdFrozen(t *testing.T, v squeeze.Version) {

@@ -178,6 +178,8 @@ func exactWork(prog *fhe.Program) int64 {
 		case fhe.NodePoly, fhe.NodeChebyshev:
 			terms := int64(prog.Nodes[n.B].Type.Length)
 			w = w*terms + terms*terms*curveWork
+		case fhe.NodeCurves:
+			w *= 2 * int64(n.Degree)
 		default: // one for every element
 		}
 		total += w
@@ -252,10 +254,14 @@ func (r *relaxer) try(s site, values []int64, frac int) (t trial, ok bool) {
 // they were there before it. Clients refuse requests on which one leaves it.
 func (r *relaxer) keepsIntervals(seen []*spread) bool {
 	for id, n := range r.prog.Nodes {
-		if n.Op != fhe.NodeChebyshev || seen[id] == nil {
+		if n.Op == fhe.NodePoly || seen[id] == nil {
 			continue
 		}
-		ends, err := toExact([]int64{n.Lo, n.Hi}, n.Frac)
+		interval := []int64{n.Lo, n.Hi}
+		if n.Op == fhe.NodeCurves {
+			interval = []int64{-fhe.CurveBound, fhe.CurveBound}
+		}
+		ends, err := toExact(interval, n.Frac)
 		if err != nil {
 			continue // wider than the numbers' range
 		}

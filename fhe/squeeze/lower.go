@@ -146,6 +146,8 @@ func (l *lowerer) findAhead() error {
 				return fmt.Errorf("node %d, %s: %w", id, n.Op, err)
 			}
 			depth = series.depth()
+		case fhe.NodeCurves:
+			depth = ceilLog2(n.Degree)
 		default: // the other kinds add
 		}
 		for _, operand := range n.Operands() {
@@ -221,6 +223,9 @@ func (l *lowerer) slots(id fhe.NodeID, n fhe.Node) ([]valueID, error) {
 		}
 		split := l.polynomialSplit(series, l.ahead[id])
 		y, err := series.evaluate(l.graph, x, n.Type.Length*l.places, period, split)
+		return []valueID{y}, err
+	case fhe.NodeCurves:
+		y, err := l.curves(id, n, x)
 		return []valueID{y}, err
 	default:
 		return nil, fmt.Errorf("%w: node kind %.20q is unknown", fhe.ErrType, n.Op)

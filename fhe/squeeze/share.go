@@ -16,6 +16,7 @@ type nodeKey struct {
 	frac, by   int
 	rows, cols int
 	batch      int
+	degree     int
 	lo, hi     int64
 }
 
@@ -26,7 +27,7 @@ func shareNodes(prog *fhe.Program) []fhe.NodeID {
 	for id, n := range prog.Nodes {
 		key := nodeKey{
 			op: n.Op, name: n.Name, model: n.Model, frac: n.Frac, by: n.By, rows: n.Rows,
-			cols: n.Cols, batch: n.Batch, lo: n.Lo, hi: n.Hi,
+			cols: n.Cols, batch: n.Batch, lo: n.Lo, hi: n.Hi, degree: n.Degree,
 		}
 		if n.Op == fhe.NodeConstant {
 			key.values = fhe.ConstantDigest(n.Values)

@@ -96,9 +96,10 @@ func Compile(prog *fhe.Program, model fhe.Model, enc fhe.ConstantEncoder) (*fhe.
 // declare scales that do not go together, [fhe.ErrName] or [fhe.ErrType] if the Program does
 // not make the declared outputs or a pass is unknown, [fhe.ErrLimit] if the Plan would
 // exceed a limit or need more rotation keys than allowed, [ErrMemory] if this machine lacks the
-// memory for its constants, [ErrVersion] if this program lacks the version of the compiler, and are
-// those of [fhe.Model.Values] if the model does not fit. With an [Allowance], examples that are
-// missing or malformed are errors of the same kinds.
+// memory for its constants, [ErrVersion] if this program lacks the version of the compiler,
+// [ErrTooOld] if the Program needs a newer one, and are those of [fhe.Model.Values] if the model
+// does not fit. With an [Allowance], examples that are missing or malformed are errors of the same
+// kinds.
 func CompileWith(prog *fhe.Program, model fhe.Model, enc fhe.ConstantEncoder, opts Options) (
 	*fhe.Compiled, error,
 ) {
@@ -123,6 +124,17 @@ func CompileWith(prog *fhe.Program, model fhe.Model, enc fhe.ConstantEncoder, op
 	return c, nil
 }
 
+// Preview returns the Plan that [CompileWith] would make, without the cost of encoding its
+// constants. The Plan can be counted and priced but not run, and it has another digest. Errors are
+// those of CompileWith, except that a constant that exceeds the modulus is not detected.
+func Preview(prog *fhe.Program, model fhe.Model, opts Options) (*fhe.Plan, error) {
+	e, err := plan(prog, model, opts)
+	if err != nil {
+		return nil, fmt.Errorf("compile Program: %w", err)
+	}
+	return e.unencoded(), nil
+}
+
 func plan(prog *fhe.Program, model fhe.Model, opts Options) (*emitter, error) {
 	e, _, err := relaxedPlan(prog, model, opts)
 	return e, err
@@ -130,7 +142,7 @@ func plan(prog *fhe.Program, model fhe.Model, opts Options) (*emitter, error) {
 
 // relaxedPlan makes a Plan and says what the lossy passes did for it.
 func relaxedPlan(prog *fhe.Program, model fhe.Model, opts Options) (*emitter, *relaxer, error) {
-	rules, err := opts.Version.rules()
+	rules, err := opts.Version.rulesFor(prog)
 	if err != nil {
 		return nil, nil, err
 	}

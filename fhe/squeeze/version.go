@@ -17,8 +17,50 @@ type Version string
 // Version4 is the compiler of the first release.
 const Version4 Version = "cerberus-squeeze/4"
 
-// ErrVersion is returned for a version of the compiler that this program does not have.
-var ErrVersion = errors.New("unknown compiler version")
+// Version5 adds the node [fhe.NodeCurves] and parameter sets with mixed primes, and compiles
+// Programs that use either for a smaller proven error. For all other Programs it is [Version4].
+const Version5 Version = "cerberus-squeeze/5"
+
+// levelCurves is the cluster level of [Version5].
+const levelCurves = 5
+
+var (
+	// ErrVersion is returned for a version of the compiler that this program does not have.
+	ErrVersion = errors.New("unknown compiler version")
+	// ErrTooOld is returned if a Program needs a newer version of the compiler than the one named.
+	ErrTooOld = errors.New("compiler version too old")
+)
+
+// ParamsLevel returns the lowest cluster level at which a Brain may use the parameter set.
+func ParamsLevel(p *fhe.Params) int {
+	if p.MixedPrimes() {
+		return levelCurves
+	}
+	return 0
+}
+
+// ProgramLevel returns the lowest cluster level at which a version of the compiler accepts the
+// Program's nodes and parameter set.
+func ProgramLevel(prog *fhe.Program) int {
+	if slices.ContainsFunc(prog.Nodes, func(n fhe.Node) bool { return n.Op == fhe.NodeCurves }) {
+		return levelCurves
+	}
+	return ParamsLevel(prog.Params)
+}
+
+// For returns the version whose rules v applies to a Program: [Version4] in place of [Version5] if
+// the Program does not need the latter. Both make the same Plan then, so one compilation is enough.
+func (v Version) For(prog *fhe.Program) Version {
+	v = cmp.Or(v, newest)
+	switch one, many := v.one(); {
+	case one != Version5 || ProgramLevel(prog) >= levelCurves:
+		return v
+	case many:
+		return Version4.Many()
+	default:
+		return Version4
+	}
+}
 
 // rules are the decisions in which versions differ. A released version keeps its own for ever, and
 // whatever else decides a Plan is the same in all versions.
@@ -43,10 +85,18 @@ type rules struct {
 	sets []string
 	// many tells that Plans are for many questions at once, see [Version.Many].
 	many bool
+	// precise selects the choices that keep the proven error small. See [Version.rulesFor].
+	precise bool
 }
 
 // all returns the rules of every version, newest first.
-func all() []*rules { return append(unreleased(), rules4()) }
+func all() []*rules { return append(unreleased(), rules5(), rules4()) }
+
+func rules5() *rules {
+	r := rules4()
+	r.version, r.level = Version5, levelCurves
+	return r
+}
 
 func rules4() *rules {
 	return &rules{
@@ -96,11 +146,31 @@ func (v Version) rules() (*rules, error) {
 	return list[i], nil
 }
 
+// rulesFor returns the rules by which a version compiles a Program. They are precise only for
+// Programs that [Version4] refuses, so that all others keep their Plans and bounds.
+func (v Version) rulesFor(prog *fhe.Program) (*rules, error) {
+	r, err := v.rules()
+	if err != nil {
+		return nil, err
+	}
+	level := ProgramLevel(prog)
+	if level > r.level {
+		feature := "the node curves"
+		if ParamsLevel(prog.Params) > r.level {
+			feature = "the parameter set " + prog.Params.Name()
+		}
+		return nil, fmt.Errorf("%w: %s needs %s and a cluster of level %d, but the compiler is %s",
+			ErrTooOld, feature, Version5, level, r.version)
+	}
+	r.precise = level >= levelCurves
+	return r, nil
+}
+
 // firstMaker returns the oldest version that makes the same Plan as the options' one did, of which
 // the constants are not encoded yet. So everybody gives a Plan the same name, whichever versions
 // they have and try, and a new version changes it only for the Plans that it changes.
 func firstMaker(made *fhe.Plan, prog *fhe.Program, model fhe.Model, opts Options) Version {
-	maker := cmp.Or(opts.Version, newest)
+	maker := opts.Version.For(prog)
 	one, many := maker.one()
 	text := made.Text()
 	for _, older := range slices.Backward(all()) {

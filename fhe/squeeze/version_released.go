@@ -3,6 +3,6 @@
 package squeeze
 
 // newest is the version of [Options] that name none.
-const newest = Version4
+const newest = Version5
 
 func unreleased() []*rules { return nil }

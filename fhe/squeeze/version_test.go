@@ -24,7 +24,7 @@ func TestVersions(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if want := string(v); c.Squeezer != want && want != "" || c.Squeezer == "" {
+		if c.Squeezer != string(v.For(prog)) {
 			t.Errorf("asked for %q, the Plan is of %q", v, c.Squeezer)
 		}
 	}
