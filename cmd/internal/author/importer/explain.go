@@ -3,7 +3,6 @@ package importer
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 	"text/tabwriter"
@@ -58,48 +57,6 @@ func GraphText(graph []Operator) string {
 	}
 	_ = w.Flush()
 	return b.String()
-}
-
-// view is what is known of a model's graph.
-type view struct {
-	// whole is the model of the file, model what is left behind the texts that clients count.
-	whole, model *onnx.Model
-	values       map[string]*onnx.Tensor
-	ending       ending
-	found        *analysis
-}
-
-// look runs the model on all rows, and sorts its operators.
-func look(whole *onnx.Model, t *table) (*view, error) {
-	v := &view{whole: whole, model: whole}
-	m, err := t.client.countWords(whole, t.rows)
-	if err != nil {
-		return v, err
-	}
-	t.client.layOut()
-	v.model = m
-	a := answerOf(m)
-	if len(a.outputs()) == 0 {
-		return v, Problem{What: "the model has no output", Try: "export it with its predictions as " +
-			"outputs"}
-	}
-	if v.values, err = evaluate(m, t, a); err != nil {
-		return v, err
-	}
-	var ok bool
-	if v.ending, ok = findEnding(m, a, v.values); !ok {
-		return v, Problem{What: "the operators after the model's last weights are not supported"}
-	}
-	v.found = analyse(m, v.ending.scores, v.shape)
-	return v, nil
-}
-
-// shape is that of a tensor without its batch; nil if it is not known.
-func (v *view) shape(tensor string) []int {
-	if t := v.values[tensor]; t != nil && len(t.Shape) > 0 {
-		return t.Shape[1:]
-	}
-	return nil
 }
 
 // graph says what each operator became. Where the rows could not be used, others are made up.
@@ -179,21 +136,4 @@ func (a *analysis) became(n *onnx.Node) string {
 		return BecomesProduct
 	}
 	return BecomesMatrix
-}
-
-// madeUp has rows for a model of which no others can be read.
-func madeUp(m *onnx.Model) *table {
-	t := &table{client: &client{inputs: m.Inputs}}
-	t.client.columns = t.client.places()
-	if t.client.findWords(m) != nil {
-		t.client.words = nil
-	}
-	for i := range rowsMin {
-		row := make([]cell, len(t.client.columns))
-		for c := range row {
-			row[c].number = math.Sin(float64(i*len(row) + c))
-		}
-		t.rows = append(t.rows, row)
-	}
-	return t
 }

@@ -168,6 +168,8 @@ type draft struct {
 	recipe   *recipe.Recipe
 	model    []byte
 	report   *Report
+	// notes are added to those of the report.
+	notes []string
 }
 
 // evaluate runs the model on all rows, and returns all its tensors.
