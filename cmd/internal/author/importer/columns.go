@@ -284,7 +284,6 @@ func (c *column) measure(values []float64) {
 	c.whole = true
 	for _, v := range values {
 		if math.IsNaN(v) {
-			c.empty = true
 			continue
 		}
 		low, high = min(low, v), max(high, v)

@@ -15,7 +15,7 @@ func readHeader(text string, m *onnx.Model, o Options) (*ingest.Table, error) {
 	if ingest.IsJSON(text) {
 		return ingest.ReadObjects(text)
 	}
-	named := slices.Concat(o.Columns, o.Label)
+	named := slices.Concat(o.Columns, o.Label, o.Original)
 	if len(m.Inputs) > 1 {
 		for _, in := range m.Inputs {
 			named = append(named, in.Name)

@@ -13,23 +13,21 @@ import (
 func (t *table) dropEmpty(m *onnx.Model) error {
 	for i := range t.client.columns {
 		col := &t.client.columns[i]
-		if !col.empty || t.client.copes(m, t.rows[0], i) {
+		gap := func(row []cell) bool { return math.IsNaN(row[i].number) }
+		if !slices.ContainsFunc(t.rows, gap) {
 			continue
 		}
-		col.empty = false
-		var rows [][]cell
-		var truth [][]string
-		for at, row := range t.rows {
-			if !math.IsNaN(row[i].number) {
-				rows, truth = append(rows, row), append(truth, t.truth[at])
-			}
+		if col.empty = t.client.copes(m, t.rows[0], i); col.empty {
+			continue
 		}
+		before := len(t.rows)
+		t.keep(func(row int) bool { return !gap(t.rows[row]) })
 		gone := fmt.Sprintf("%q is empty in %d rows, and the model does not impute missing values",
-			col.name, len(t.rows)-len(rows))
-		if len(rows) < rowsMin {
+			col.name, before-len(t.rows))
+		if len(t.rows) < rowsMin {
 			return Problem{gone, "fill in the cells, or train the model with a SimpleImputer"}
 		}
-		t.rows, t.truth, t.unread = rows, truth, append(t.unread, gone)
+		t.unread = append(t.unread, gone)
 	}
 	return nil
 }

@@ -24,5 +24,4 @@ func (c *client) shareRange() {
 	for i := range c.columns {
 		c.columns[i].low, c.columns[i].high = low, high
 	}
-	c.layOut()
 }

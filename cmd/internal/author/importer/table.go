@@ -20,8 +20,12 @@ type table struct {
 	rows   [][]cell
 	// truth has the right answers: for each row, a text for each column of them.
 	truth [][]string
-	// labels are the names of these columns, ignored those that nobody needs.
-	labels, ignored []string
+	// original has the trained model's answers in the same form, and places each row's index in the
+	// file.
+	original [][]string
+	places   []int
+	// labels and originals are the names of those columns. The Brain needs none of the ignored ones.
+	labels, originals, ignored []string
 	// unread are rows that the Brain would refuse, with why.
 	unread []string
 }
@@ -53,7 +57,40 @@ func readTable(raw []byte, m *onnx.Model, o Options) (*table, error) {
 	if err := t.read(raw, header.Columns); err != nil {
 		return nil, err
 	}
-	return t, t.dropEmpty(m)
+	if err := t.dropEmpty(m); err != nil {
+		return nil, err
+	}
+	t.keep(func(row int) bool { return row < rowsMax })
+	t.measure()
+	return t, nil
+}
+
+// keep drops the rows for which wanted is false.
+func (t *table) keep(wanted func(row int) bool) {
+	n := 0
+	for i := range t.rows {
+		if wanted(i) {
+			t.rows[n], t.truth[n], t.original[n], t.places[n] = t.rows[i], t.truth[i], t.original[i],
+				t.places[i]
+			n++
+		}
+	}
+	t.rows, t.truth, t.original, t.places = t.rows[:n], t.truth[:n], t.original[:n], t.places[:n]
+}
+
+// measure sets the ranges of the columns from the rows that are not held out.
+func (t *table) measure() {
+	p := cut(len(t.rows))
+	for i := range t.client.columns {
+		if col := &t.client.columns[i]; col.values == nil && !col.text {
+			var values []float64
+			for _, at := range slices.Concat(p.fit, p.choose) {
+				values = append(values, t.rows[at][i].number)
+			}
+			col.measure(values)
+		}
+	}
+	t.client.shareRange()
 }
 
 // headers are the names of a table's columns, and which of them have no meaning yet.
@@ -93,6 +130,9 @@ func assign(header *ingest.Table, m *onnx.Model, o Options) (*table, error) {
 	h.left = slices.Clone(h.names)
 	var err error
 	if t.labels, err = h.takeAll(o.Label, "--label names"); err != nil {
+		return nil, err
+	}
+	if t.originals, err = h.takeAll(o.Original, "--original names"); err != nil {
 		return nil, err
 	}
 	if t.ignored, err = h.takeAll(o.Ignore, "--ignore names"); err != nil {
@@ -284,29 +324,29 @@ func list(names []string) string {
 // read reads the rows as the requests that they will be.
 func (t *table) read(raw []byte, header []ingest.Cell) error {
 	m := &abi.Manifest{Request: t.client.request()}
-	options := rows.Options{Label: "\x00", Ignore: slices.Concat(t.ignored, t.labels)}
+	options := rows.Options{Label: "\x00", Ignore: slices.Concat(t.ignored, t.labels, t.originals)}
 	found, err := rows.Read(raw, m, nil, options)
 	if err != nil {
 		return err
 	}
-	var labels []int
-	for _, l := range t.labels {
-		labels = append(labels, slices.IndexFunc(header, func(c ingest.Cell) bool {
-			return strings.TrimSpace(c.Text) == l
-		}))
+	cellsOf := func(r rows.Row, names []string) (out []string) {
+		for _, name := range names {
+			at := slices.IndexFunc(header, func(c ingest.Cell) bool {
+				return strings.TrimSpace(c.Text) == name
+			})
+			out = append(out, strings.TrimSpace(r.Cells[at]))
+		}
+		return out
 	}
-	for _, r := range found.Rows {
+	for place, r := range found.Rows {
 		row, err := t.client.take(r)
 		if err != nil {
 			t.unread = append(t.unread, err.Error())
 			continue
 		}
-		t.rows = append(t.rows, row)
-		var truth []string
-		for _, at := range labels {
-			truth = append(truth, strings.TrimSpace(r.Cells[at]))
-		}
-		t.truth = append(t.truth, truth)
+		t.rows, t.places = append(t.rows, row), append(t.places, place)
+		t.truth = append(t.truth, cellsOf(r, t.labels))
+		t.original = append(t.original, cellsOf(r, t.originals))
 	}
 	if all := len(t.rows) + len(t.unread); len(t.rows) < rowsMin && all >= rowsMin {
 		return Problem{
@@ -319,15 +359,6 @@ func (t *table) read(raw []byte, header []ingest.Cell) error {
 		return Problem{
 			fmt.Sprintf("the table has %d rows, but at least %d are needed", len(t.rows), rowsMin),
 			"provide rows that the model was not trained on, 900 or more if you have them",
-		}
-	}
-	for i := range t.client.columns {
-		if col := &t.client.columns[i]; col.values == nil && !col.text {
-			values := make([]float64, len(t.rows))
-			for r, row := range t.rows {
-				values[r] = row[i].number
-			}
-			col.measure(values)
 		}
 	}
 	return nil
