@@ -8,6 +8,7 @@ var inferKinds = [...]kind{
 	{"RESULT plus WEIGHTS COUNT A", func() Line { return &Weighted{Do: Plus} }},
 	{"RESULT scale WEIGHTS COUNT A", func() Line { return &Weighted{Do: Scale} }},
 	{"RESULT curve WEIGHTS COUNT A", func() Line { return &Weighted{Do: Curve} }},
+	{"RESULT curves WEIGHTS COUNT DEGREE A", func() Line { return new(Curves) }},
 	{"RESULT add A B", func() Line { return &Pair{Do: Add} }},
 	{"RESULT times A B", func() Line { return &Pair{Do: Times} }},
 	{"RESULT rotate BY A", func() Line { return new(Rotate) }},
@@ -72,6 +73,24 @@ func (l *Weighted) words(c *codec) {
 	c.keyword(l.Do)
 	c.weights(&l.Weights)
 	c.whole(&l.Count)
+	c.name(&l.A)
+}
+
+// Curves evaluates a separate polynomial at each element of a vector. The Count weights are a table
+// with Degree - 1 rows and a column for each element.
+type Curves struct {
+	Result        string
+	Weights       Weights
+	Count, Degree int
+	A             string
+}
+
+func (l *Curves) words(c *codec) {
+	c.name(&l.Result)
+	c.keyword("curves")
+	c.weights(&l.Weights)
+	c.whole(&l.Count)
+	c.whole(&l.Degree)
 	c.name(&l.A)
 }
 

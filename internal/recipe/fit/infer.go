@@ -81,6 +81,9 @@ func (r *recording) record(line recipe.Line) (result string, node fhe.NodeID, er
 	case *recipe.Weighted:
 		node, err = r.weighted(l)
 		return l.Result, node, err
+	case *recipe.Curves:
+		node, err = r.curves(l)
+		return l.Result, node, err
 	case *recipe.Pair:
 		do := r.builder.Add
 		if l.Do == recipe.Times {
