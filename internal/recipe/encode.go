@@ -3,7 +3,7 @@ package recipe
 import "slices"
 
 //nolint:gochecknoglobals // a table
-var encodeKinds = slices.Concat(columnKinds[:], textKinds[:], treeKinds[:])
+var encodeKinds = slices.Concat(columnKinds[:], textKinds[:], treeKinds[:], networkKinds[:])
 
 // columnKinds are the lines of encode that declare vectors and put numbers and categories in them.
 //

@@ -97,6 +97,8 @@ func (e *encoding) line(line recipe.Line) {
 			return
 		}
 		e.fill(l, l.To, l.Width*l.Height)
+	case *recipe.Sphere:
+		e.sphere(l)
 	case *recipe.Squares:
 		e.inside(l, l.From, l.Count)
 		e.fill(l, l.To, l.Count)

@@ -117,6 +117,8 @@ func (e *encoder) follow(line recipe.Line) error {
 			e.at(l.At)[i] *= l.Numbers[min(i, len(l.Numbers)-1)]
 		}
 		return nil
+	case *recipe.Sphere:
+		return e.sphere(l)
 	case *recipe.Squares:
 		to, from := e.at(l.To), e.at(l.From)
 		for i := range l.Count {

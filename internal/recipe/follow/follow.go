@@ -36,6 +36,8 @@ func (f follower) Infer(g *brain.Graph) error {
 			}
 		case *recipe.Weighted:
 			v[l.Result] = weighted(g, l, v[l.A])
+		case *recipe.Curves:
+			v[l.Result] = curves(g, l, v[l.A])
 		case *recipe.Pair:
 			if l.Do == recipe.Times {
 				v[l.Result] = g.Mul(v[l.A], v[l.B])
