@@ -12,7 +12,9 @@ import (
 const (
 	// rowsUnsplit is the number of rows up to which measuring a row costs more than it saves.
 	rowsUnsplit = 16
-	// batchElements and batchWork bound the live elements and the multiplications of one batch.
+	// A batch is bounded by its rows, since texts differ in length, by its live elements and by its
+	// multiplications.
+	batchRows     = 256
 	batchElements = 1 << 20
 	batchWork     = 1 << 25
 )
@@ -72,7 +74,7 @@ func (m *Model) batchSize(r *runner, given map[string]*Tensor, want []string) in
 	if err != nil {
 		return r.rows // the whole evaluation reports the error, if it has one too
 	}
-	return max(2, min(batchElements/(1+trial.peak), batchWork/(1+trial.work)))
+	return max(2, min(batchRows, batchElements/(1+trial.peak), batchWork/(1+trial.work)))
 }
 
 // runBatches evaluates size rows at a time. The last batch is filled up to the model's fixed batch

@@ -13,6 +13,12 @@ import (
 func readScaler(r *reader, s *source) error {
 	x := s.input(0)
 	var err error
+	if r.types[x].Type != Number {
+		if x, err = r.op(s, "Identity", nil, x); err != nil {
+			return err
+		}
+		r.types[x] = element{}
+	}
 	if offset := s.Floats("offset"); len(offset) > 0 {
 		if x, err = r.op(s, "Sub", nil, x, r.constant(s, offset)); err != nil {
 			return err
@@ -23,24 +29,53 @@ func readScaler(r *reader, s *source) error {
 			return err
 		}
 	}
-	return r.finish(s, x, s.output(0))
+	return r.finishSingle(s, x)
 }
 
-func readBinarizer(r *reader, s *source) error {
-	edge := r.constant(s, []float64{s.Float("threshold", 0)})
-	is, err := r.op(s, "Greater", map[string]any{"single": 1}, s.input(0), edge)
-	if err != nil {
-		return err
-	}
-	err = r.finish(s, is, s.output(0))
+// finishSingle is finish for an operator whose only output is float32, whatever its input is.
+func (r *reader) finishSingle(s *source, made string) error {
+	err := r.finish(s, made, s.output(0))
 	r.types[s.output(0)] = element{}
 	return err
 }
 
+func readBinarizer(r *reader, s *source) error {
+	x := s.input(0)
+	threshold := r.constant(s, []float64{s.Float("threshold", 0)})
+	above, err := r.op(s, "Greater", map[string]any{"single": r.single(x)}, x, threshold)
+	if err != nil {
+		return err
+	}
+	return r.finishSingle(s, above)
+}
+
+// single returns the attribute "single" of a node that compares the tensor x: 1 for float32.
+func (r *reader) single(x string) int { return int(truth(r.types[x].single())) }
+
+// readFeatureVectorizer joins its inputs, each cut or padded with zeros to its stated width.
 func readFeatureVectorizer(r *reader, s *source) error {
-	s.Op = "Concat"
-	s.attributes = map[string]any{"axis": -1}
-	return r.emit(s.Node)
+	widths := s.Ints("inputdimensions")
+	if len(widths) != len(s.Inputs) {
+		return fmt.Errorf("%d input dimensions for %d inputs", len(widths), len(s.Inputs))
+	}
+	parts := slices.Clone(s.Inputs)
+	for i, x := range s.Inputs {
+		var err error
+		switch t := r.trial(x, 2); {
+		case t == nil || len(t.Shape) != 2: // any other width is an error
+			parts[i], err = r.op(s, "Reshape", nil, x, r.whole(s, []int{0, widths[i]}))
+		case t.Shape[1] != widths[i]:
+			parts[i], err = r.op(s, "Pad", nil, x, r.whole(s, []int{0, 0, 0, widths[i] - t.Shape[1]}))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	joined, err := r.op(s, "Concat", map[string]any{"axis": 1}, parts...)
+	if err != nil {
+		return err
+	}
+	return r.finishSingle(s, joined)
 }
 
 // readZipMap keeps the tensor, and the names of its columns.
@@ -60,7 +95,7 @@ func readImputer(r *reader, s *source) error {
 		values = converted64(s.Ints("imputed_value_int64s"))
 		missing = float64(s.Int("replaced_value_int64", 0))
 	}
-	s.attributes = map[string]any{"values": values, "missing": missing}
+	s.attributes = map[string]any{"values": values, "missing": missing, "single": r.single(s.input(0))}
 	return r.emit(s.Node)
 }
 
@@ -81,35 +116,25 @@ func (s *source) listOf(names ...string) *Tensor {
 	return nil
 }
 
-// typeOf returns the type of what a list of values has, by the attribute it came from.
-func (s *source) typeOf(wholes ...string) Type {
-	for _, name := range wholes {
-		if s.attributes[name] != nil {
-			return Whole
-		}
-	}
-	return Number
-}
-
+// readLabelEncoder reads all versions of LabelEncoder, and CategoryMapper.
 func readLabelEncoder(r *reader, s *source) error {
 	keys := s.listOf("keys_tensor", "keys_strings", "keys_int64s", "keys_floats")
 	values := s.listOf("values_tensor", "values_strings", "values_int64s", "values_floats")
-	kind := s.typeOf("values_int64s")
-	if t, ok := s.attributes["values_tensor type"].(element); ok {
-		kind = t.Type
+	kind, _ := s.attributes["values_tensor type"].(element)
+	if s.Ints("values_int64s") != nil {
+		kind.Type = Whole
 	}
-	if classes := s.Texts("classes_strings"); classes != nil { // version 1, and CategoryMapper
-		index := make([]int, len(classes))
-		for i := range index {
-			index[i] = i
+	// Version 1 and CategoryMapper map strings to integers, or integers to strings.
+	if names := s.listOf("classes_strings", "cats_strings"); names != nil {
+		keys, values, kind = names, s.listOf("cats_int64s"), element{Type: Whole}
+		if s.From == "LabelEncoder" {
+			values = &Tensor{Shape: names.Shape, Values: make([]float64, count(names.Shape))}
+			for i := range values.Values {
+				values.Values[i] = float64(i)
+			}
 		}
-		if ids := s.Ints("cats_int64s"); ids != nil {
-			index = ids
-		}
-		keys, kind = s.listOf("classes_strings", "cats_strings"), Whole
-		values = &Tensor{Shape: []int{len(index)}, Values: converted64(index)}
 		if r.types[s.input(0)].Type != Text {
-			keys, values, kind = values, keys, Text
+			keys, values = values, keys
 		}
 	}
 	if keys == nil || values == nil || count(keys.Shape) != count(values.Shape) {
@@ -119,9 +144,9 @@ func readLabelEncoder(r *reader, s *source) error {
 	switch {
 	case otherwise != nil:
 	case values.Texts != nil:
-		kind = Text
+		kind.Type = Text
 		otherwise = &Tensor{Texts: []string{s.Text("default_string", "_Unused")}}
-	case kind == Whole:
+	case kind.Type == Whole:
 		otherwise = &Tensor{Values: []float64{float64(s.Int("default_int64", -1))}}
 	default:
 		otherwise = &Tensor{Values: []float64{s.Float("default_float", 0)}}
@@ -129,9 +154,14 @@ func readLabelEncoder(r *reader, s *source) error {
 	if count(otherwise.Shape) != 1 || (otherwise.Texts != nil) != (values.Texts != nil) {
 		return errors.New("its default does not match its values")
 	}
+	// skl2onnx writes no default for an encoder that rejects unknown categories.
+	strict := s.attributes["default_tensor"] == nil && s.attributes["default_string"] == nil &&
+		s.attributes["default_int64"] == nil && s.attributes["default_float"] == nil
 	s.Op = "LabelEncoder"
 	s.attributes = map[string]any{
-		"keys": keys, "values": values, "default": otherwise, "to": int(kind),
+		"keys": keys, "values": values, "default": otherwise, "to": int(kind.Type),
+		"wide": int(truth(kind.wide)), "single": r.single(s.input(0)),
+		"strict": int(truth(strict)),
 	}
 	return r.emit(s.Node)
 }
@@ -141,7 +171,9 @@ func readOneHotEncoder(r *reader, s *source) error {
 	if keys == nil {
 		return errors.New("it has no categories")
 	}
-	s.attributes = map[string]any{"keys": keys, "zeros": s.Int("zeros", 1)}
+	s.attributes = map[string]any{
+		"keys": keys, "zeros": s.Int("zeros", 1), "single": r.single(s.input(0)),
+	}
 	return r.emit(s.Node)
 }
 
@@ -166,7 +198,7 @@ func (r *reader) affine(
 	if targets < 1 || len(coefficients) == 0 || len(coefficients)%targets != 0 {
 		return "", fmt.Errorf("%d coefficients for %d targets", len(coefficients), targets)
 	}
-	if len(intercepts) > 1 && len(intercepts) != targets {
+	if len(intercepts) > 0 && len(intercepts) != targets {
 		return "", fmt.Errorf("%d intercepts for %d targets", len(intercepts), targets)
 	}
 	columns := len(coefficients) / targets
@@ -180,7 +212,12 @@ func (r *reader) affine(
 }
 
 func readLinearRegressor(r *reader, s *source) error {
-	x, err := r.affine(s, s.Floats("coefficients"), s.Floats("intercepts"), s.Int("targets", 1))
+	targets := s.Int("targets", 1)
+	if post := s.Text("post_transform", "NONE"); targets == 1 && post != "NONE" {
+		// The specification applies it, and onnxruntime does not.
+		return fmt.Errorf("post_transform %.80s of one target is not supported", post)
+	}
+	x, err := r.affine(s, s.Floats("coefficients"), s.Floats("intercepts"), targets)
 	if err != nil {
 		return err
 	}
@@ -238,8 +275,12 @@ func (r *reader) classify(s *source, x string, width int, kind single) error {
 }
 
 func (r *reader) classifyTwo(s *source, x string, kind single) error {
-	if s.Text("post_transform", "NONE") == "LOGISTIC" {
+	switch s.Text("post_transform", "NONE") {
+	case "LOGISTIC":
 		kind = share
+	case "SOFTMAX":
+		return errors.New("post_transform SOFTMAX of one score for two classes is not supported: " +
+			"export the model with LOGISTIC, or with a score for each class")
 	}
 	x, err := r.transform(s, x)
 	if err != nil {
@@ -356,9 +397,6 @@ func (r *reader) bell(s *source, near string, lengths []float64, gamma float64) 
 func readMachineRegressor(r *reader, s *source) error {
 	number := s.Int("n_supports", 0)
 	coefficients, vectors := s.Floats("coefficients"), s.Floats("support_vectors")
-	if s.Int("one_class", 0) != 0 {
-		return errors.New("a model with a single class is not supported")
-	}
 	x := s.input(0)
 	var err error
 	if number > 0 {
@@ -378,10 +416,7 @@ func readMachineRegressor(r *reader, s *source) error {
 	if x, err = r.op(s, "Add", nil, x, r.constant(s, s.Floats("rho"))); err != nil {
 		return err
 	}
-	if x, err = r.transform(s, x); err != nil {
-		return err
-	}
-	return r.finish(s, x, s.output(0))
+	return r.finishSingle(s, x)
 }
 
 func readMachineClassifier(r *reader, s *source) error {
@@ -395,7 +430,10 @@ func readMachineClassifier(r *reader, s *source) error {
 		number += n
 	}
 	if number == 0 {
-		x, err := r.affine(s, s.Floats("coefficients"), rho[:min(1, len(rho))], classes)
+		if classes < 3 || len(rho) == 0 {
+			return errors.New("it has no support vectors: export the model as a LinearClassifier")
+		}
+		x, err := r.affine(s, s.Floats("coefficients"), slices.Repeat(rho[:1], classes), classes)
 		if err != nil {
 			return err
 		}
@@ -453,12 +491,8 @@ func (r *reader) decide(s *source, x string, classes int) error {
 	}
 	a, b := s.Floats("prob_a"), s.Floats("prob_b")
 	if len(a) == 0 {
-		if classes == 2 { // the score is that of the first class
-			other, err := r.op(s, "Neg", nil, x)
-			if err != nil {
-				return err
-			}
-			if x, err = r.op(s, "Concat", map[string]any{"axis": 1}, x, other); err != nil {
+		if classes == 2 { // onnxruntime puts the score second, although it favours the first class
+			if x, err = r.both(s, x, false); err != nil {
 				return err
 			}
 		}

@@ -15,7 +15,8 @@ func rewrites() map[string]rewrite {
 		"Gemm":               readGemm,
 		"Cast":               readCast,
 		"CastLike":           readCastLike,
-		"Div":                readDiv,
+		"Div":                readTruncating,
+		"Pow":                readTruncating,
 		"Less":               readCompare,
 		"LessOrEqual":        readCompare,
 		"Greater":            readCompare,
@@ -39,10 +40,10 @@ func rewrites() map[string]rewrite {
 		"Clip":            withInputs("min", "max"),
 		"TopK":            withInputs("k"),
 		"ReduceSum":       withInputs("axes"),
-		"ReduceMean":      withInputs("axes"),
+		"ReduceMean":      readReduction,
 		"ReduceProd":      withInputs("axes"),
-		"ReduceMax":       withInputs("axes"),
-		"ReduceMin":       withInputs("axes"),
+		"ReduceMax":       readReduction,
+		"ReduceMin":       readReduction,
 		"ReduceLogSumExp": withInputs("axes"),
 		"ReduceSumSquare": readNorm,
 		"ReduceL1":        readNorm,
@@ -219,16 +220,25 @@ func (r *reader) cast(s *source, to element) error {
 	return err
 }
 
-func readDiv(r *reader, s *source) error {
-	if r.types[s.input(0)].Type == Whole && r.types[s.input(1)].Type == Whole {
+// readTruncating marks an operator whose result has no fraction if its input is an integer.
+func readTruncating(r *reader, s *source) error {
+	if r.types[s.input(0)].Type == Whole {
 		s.attributes["whole"] = 1
 	}
 	return r.emit(s.Node)
 }
 
+// readReduction marks a reduction whose result is an integer or a truth value.
+func readReduction(r *reader, s *source) error {
+	if r.types[s.input(0)].Type != Number {
+		s.attributes["whole"] = 1
+	}
+	return withInputs("axes")(r, s)
+}
+
+// readCompare sets the attribute "single" of a node that compares in float32.
 func readCompare(r *reader, s *source) error {
-	a, b := r.types[s.input(0)], r.types[s.input(1)]
-	if a.Type == Number && b.Type == Number && !a.wide && !b.wide {
+	if r.types[s.input(0)].single() {
 		s.attributes["single"] = 1
 	}
 	return r.emit(s.Node)
@@ -281,7 +291,9 @@ const forTraining = "the model was exported in training mode: export it in infer
 
 func readDropout(r *reader, s *source) error {
 	training := r.model.Constants[s.input(2)]
-	if training != nil && !slices.Equal(training.Values, []float64{0}) {
+	ratio := r.model.Constants[s.input(1)]
+	isZero := func(t *Tensor) bool { return t != nil && slices.Equal(t.Values, []float64{0}) }
+	if s.input(2) != "" && !isZero(training) && !isZero(ratio) {
 		return errors.New(forTraining)
 	}
 	s.Op, s.Inputs = "Identity", s.Inputs[:min(1, len(s.Inputs))]
@@ -298,7 +310,7 @@ func readBatchNormalization(r *reader, s *source) error {
 
 func readConstantOfShape(r *reader, s *source) error {
 	kind, _ := s.attributes["value type"].(element)
-	s.attributes["to"] = int(kind.Type)
+	s.attributes["to"], s.attributes["wide"] = int(kind.Type), int(truth(kind.wide))
 	return r.emit(s.Node)
 }
 
@@ -403,7 +415,9 @@ func (r *reader) inner(nodes []*format.NodeProto, depth int) error {
 }
 
 // function puts the nodes of a function of the file in the place of a call.
-func (r *reader) function(f *format.FunctionProto, n *Node, call *format.NodeProto, depth int) {
+func (r *reader) function(
+	f *format.FunctionProto, n *Node, call *format.NodeProto, depth int,
+) error {
 	prefix := n.Name + "/"
 	names := map[string]string{"": ""}
 	for i, name := range f.GetInput() {
@@ -440,9 +454,7 @@ func (r *reader) function(f *format.FunctionProto, n *Node, call *format.NodePro
 			Output: rename(p.GetOutput()), Attribute: bound(p.GetAttribute(), given),
 		}
 	}
-	if err := r.inner(nodes, depth); err != nil {
-		r.problem("%s: %v", n.title(), err)
-	}
+	return r.inner(nodes, depth)
 }
 
 // bound replaces attributes that refer to those of the call.

@@ -1,9 +1,6 @@
 package onnx
 
-import (
-	"fmt"
-	"math"
-)
+import "math"
 
 // each runs an operator that applies one function to every element.
 func each(f func(x float64) float64) operation {
@@ -148,7 +145,16 @@ func gelu(n *Node) func(float64) float64 {
 	return func(x float64) float64 { return x / 2 * (1 + math.Erf(x/math.Sqrt2)) }
 }
 
-// power is Pow. Small whole exponents are multiplications, so that a square is exact.
+// raise is Pow. The power of an integer is an integer.
+func raise(r *runner, n *Node, in []*Tensor) ([]*Tensor, error) {
+	t, err := r.pairs(in[0], in[1], power)
+	if err != nil || n.Int("whole", 0) == 0 {
+		return one(t, err)
+	}
+	return one(r.each(t, math.Trunc))
+}
+
+// power raises a to b. Small whole exponents are multiplications, so that a square is exact.
 func power(to, a, b []float64, sa, sb int) {
 	f := math.Pow
 	if sb == 0 {
@@ -188,14 +194,20 @@ func clip(r *runner, _ *Node, in []*Tensor) ([]*Tensor, error) {
 // cast is Cast between kinds of elements; between kinds of floating point it became Identity.
 func cast(r *runner, n *Node, in []*Tensor) ([]*Tensor, error) {
 	t := in[0]
-	switch to := Type(n.Int("to", int(Number))); {
-	case to == Text:
+	to := Type(n.Int("to", int(Number)))
+	if to == Text {
 		return one(r.toText(t, n.Int("whole", 0) == 1))
-	case t.Texts != nil:
-		return one(r.toNumbers(t))
-	case to == Whole:
+	}
+	if t.Texts != nil {
+		var err error
+		if t, err = r.toNumbers(t); err != nil {
+			return nil, err
+		}
+	}
+	switch to {
+	case Whole:
 		return one(r.each(t, math.Trunc))
-	case to == Truth:
+	case Truth:
 		return one(r.each(t, func(x float64) float64 { return truth(x != 0) }))
 	default:
 		return []*Tensor{t}, nil
@@ -210,12 +222,3 @@ func isInf(n *Node) func(float64) float64 {
 }
 
 func not(x float64) float64 { return truth(x == 0) }
-
-// noDropout refuses the one use of Dropout that is not the identity.
-func noDropout(_ *runner, _ *Node, in []*Tensor) ([]*Tensor, error) {
-	if in[2] != nil && len(in[2].Values) == 1 && in[2].Values[0] != 0 {
-		return nil, fmt.Errorf("the model was exported in training mode: export it in inference mode " +
-			"(torch: model.eval())")
-	}
-	return []*Tensor{in[0]}, nil
-}

@@ -8,19 +8,23 @@ import (
 	format "github.com/cerberus-host/cerberus/proto/gen/onnx"
 )
 
-// element is the type of a tensor's elements; wide tells float64 from what is narrower.
+// element is the type of a tensor's elements. Its zero value is float32.
 type element struct {
-	Type Type
-	wide bool
+	Type   Type
+	wide   bool // float64
+	digits int  // the significant bits of a floating-point number of 16 bits
 }
 
 func elementOf(code int32) (element, error) {
 	switch code {
 	case int32(format.TensorProto_DOUBLE):
 		return element{Type: Number, wide: true}, nil
-	case int32(format.TensorProto_FLOAT), int32(format.TensorProto_FLOAT16),
-		int32(format.TensorProto_BFLOAT16):
+	case int32(format.TensorProto_FLOAT):
 		return element{Type: Number}, nil
+	case int32(format.TensorProto_FLOAT16):
+		return element{Type: Number, digits: 11}, nil
+	case int32(format.TensorProto_BFLOAT16):
+		return element{Type: Number, digits: 8}, nil
 	case int32(format.TensorProto_INT8), int32(format.TensorProto_INT16),
 		int32(format.TensorProto_INT32), int32(format.TensorProto_INT64),
 		int32(format.TensorProto_UINT8), int32(format.TensorProto_UINT16),

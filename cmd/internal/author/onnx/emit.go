@@ -36,7 +36,6 @@ func (s *source) output(i int) string {
 
 // node reads one node of the file.
 func (r *reader) node(p *format.NodeProto, depth int) {
-	domain := domainOf(p.GetDomain())
 	n := &Node{
 		Op: p.GetOpType(), From: p.GetOpType(), Name: p.GetName(),
 		Inputs: p.GetInput(), Outputs: p.GetOutput(),
@@ -44,44 +43,61 @@ func (r *reader) node(p *format.NodeProto, depth int) {
 	if n.Name == "" && len(n.Outputs) > 0 {
 		n.Name = n.Outputs[0]
 	}
+	if slices.ContainsFunc(n.Inputs, func(name string) bool { return r.lost[name] }) {
+		r.lose(n) // the cause has been reported
+		return
+	}
+	if err := r.translate(n, p, depth); err != nil {
+		r.problem("%s: %v", n.title(), err)
+		r.lose(n)
+	}
+}
+
+// lose records that a node could not be read.
+func (r *reader) lose(n *Node) {
+	for _, name := range n.Outputs {
+		if name != "" {
+			r.types[name], r.lost[name] = element{}, true
+		}
+	}
+}
+
+// translate adds the nodes that stand for a node of the file.
+func (r *reader) translate(n *Node, p *format.NodeProto, depth int) (err error) {
 	for _, name := range n.Inputs {
 		if !r.has(name) {
-			r.problem("%s: no node produces its input %.80q", n.title(), name)
-			return
+			return fmt.Errorf("no node produces its input %.80q", name)
 		}
 	}
+	domain := domainOf(p.GetDomain())
 	if f := r.functions[domain+"."+n.Op]; f != nil {
-		r.function(f, n, p, depth)
-		return
+		return r.function(f, n, p, depth)
 	}
-	var err error
 	if n.attributes, err = r.attributesOf(p); err != nil {
-		r.problem("%s: %v", n.title(), err)
-		return
+		return err
 	}
-	s := &source{Node: n, version: r.versions[domain], proto: p, depth: depth}
 	key := n.Op
-	switch domain {
-	case "", classicDomain:
-	case microsoftDomain:
-		key = microsoftDomain + "." + n.Op
-	default:
+	if domain != "" && domain != classicDomain {
+		key = domain + "." + n.Op
+	}
+	change := r.rewrites[key]
+	if _, known := r.table[key]; !known && change == nil {
 		r.strange(n, domain)
-		return
+		return nil
 	}
-	if change := r.rewrites[key]; change != nil {
-		err = change(r, s)
-	} else if _, known := r.table[key]; known {
-		err = r.emit(n)
-	} else {
-		r.strange(n, domain)
+	version, latest := r.versions[domain], latestVersion(domain)
+	if version > latest {
+		return fmt.Errorf("it is from version %d of its operator set, and the latest supported "+
+			"version is %d: export the model for that one (skl2onnx: target_opset; torch: opset_version)",
+			version, latest)
 	}
-	if err != nil {
-		r.problem("%s: %v", n.title(), err)
-		for _, name := range n.Outputs { // so that what follows can be judged too
-			r.types[name] = element{}
-		}
+	if err := r.checkAttributes(n); err != nil {
+		return err
 	}
+	if change == nil {
+		return r.emit(n)
+	}
+	return change(r, &source{Node: n, version: version, proto: p, depth: depth})
 }
 
 // strange adds a node that cannot be evaluated.
@@ -120,11 +136,9 @@ func (r *reader) emit(n *Node) error {
 		}
 		return nil
 	}
-	inputs := make([]*Tensor, max(len(n.Inputs), does.most))
-	for i, name := range n.Inputs {
-		inputs[i] = r.model.Constants[name]
-	}
-	outputs, err := r.budget.step(n, inputs)
+	outputs, err := r.model.perform(r.budget, task{Node: n}, func(v variant) *Tensor {
+		return r.model.Constants[v.name]
+	})
 	if err != nil {
 		return err
 	}
@@ -132,11 +146,8 @@ func (r *reader) emit(n *Node) error {
 		if name == "" {
 			continue
 		}
-		if i >= len(outputs) {
-			return fmt.Errorf("its output %d is not supported", i+1)
-		}
 		r.model.Constants[name] = outputs[i]
-		r.types[name] = r.gives(n)
+		r.types[name] = r.gives(n, i)
 		r.budget.hold(outputs[i])
 	}
 	r.budget.sweep()
@@ -152,10 +163,10 @@ func (r *reader) add(n *Node) {
 			n.does.kind = Other // an index or an exponent that follows from the rows
 		}
 	}
-	for _, name := range n.Outputs {
+	for i, name := range n.Outputs {
 		if name != "" {
 			r.model.maker[name] = len(r.model.Nodes)
-			r.types[name] = r.gives(n)
+			r.types[name] = r.gives(n, i)
 			r.still[name] = still
 		}
 	}
@@ -172,8 +183,11 @@ func (n *Node) parameters() bool {
 	}
 }
 
-// gives returns the type of a node's outputs.
-func (r *reader) gives(n *Node) element {
+// gives returns the type of one of a node's outputs.
+func (r *reader) gives(n *Node, output int) element {
+	if n.Op == "TopK" && output == 1 {
+		return element{Type: Whole}
+	}
 	of := func(i int) element {
 		if i < len(n.Inputs) {
 			return r.types[n.Inputs[i]]
@@ -190,7 +204,7 @@ func (r *reader) gives(n *Node) element {
 	case truths:
 		return element{Type: Truth}
 	case byNode:
-		return element{Type: Type(n.Int("to", int(Number)))}
+		return element{Type: Type(n.Int("to", int(Number))), wide: n.Int("wide", 0) == 1}
 	default:
 		return of(0)
 	}
@@ -244,7 +258,7 @@ func (r *reader) finish(s *source, made, name string) error {
 		return nil
 	}
 	last := len(r.model.Nodes) - 1
-	if last >= 0 && r.model.maker[made] == last &&
+	if last >= 0 && r.model.maker[made] == last && !slices.Contains(s.Inputs, made) &&
 		slices.Equal(r.model.Nodes[last].Outputs, []string{made}) {
 		r.model.Nodes[last].Outputs = []string{name}
 		r.model.maker[name] = last

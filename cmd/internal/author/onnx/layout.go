@@ -345,6 +345,9 @@ func shapeOf(r *runner, n *Node, in []*Tensor) ([]*Tensor, error) {
 			shape = append(shape, size+each[i]*r.rows)
 		}
 	} else {
+		if in[0] == nil {
+			return nil, errors.New("input 1 is missing")
+		}
 		rank := len(in[0].Shape)
 		start, end := within(n.Int("start", 0), rank, 0, rank), within(n.Int("end", rank), rank, 0, rank)
 		shape = in[0].Shape[start:max(start, end)]
@@ -435,11 +438,16 @@ func pad(r *runner, n *Node, in []*Tensor) ([]*Tensor, error) {
 	return []*Tensor{x}, nil
 }
 
-// padAxis pads one axis; negative paddings cut off.
+// padAxis pads one axis. Negative paddings remove elements before any are repeated.
 func (r *runner) padAxis(
 	x *Tensor, axis, before, after int, mode string, value float64,
 ) (*Tensor, error) {
 	size := x.Shape[axis]
+	first := max(0, -before)
+	kept := size - first - max(0, -after)
+	if kept <= 0 && mode != "constant" && size+before+after > 0 {
+		return nil, fmt.Errorf("mode %s has no elements to repeat", mode)
+	}
 	shape := slices.Clone(x.Shape)
 	shape[axis] = size + before + after
 	to, err := r.tensor(shape...)
@@ -449,9 +457,9 @@ func (r *runner) padAxis(
 	inner, at := count(shape[axis+1:]), 0
 	for i := range count(shape[:axis]) {
 		for k := range shape[axis] {
-			from, ok := origin(k-before, size, mode)
+			from, ok := origin(k-max(0, before), kept, mode)
 			if ok {
-				copy(to.Values[at:at+inner], x.Values[(i*size+from)*inner:])
+				copy(to.Values[at:at+inner], x.Values[(i*size+first+from)*inner:])
 			} else {
 				fill(to.Values[at:at+inner], value)
 			}
@@ -467,17 +475,15 @@ func origin(k, size int, mode string) (int, bool) {
 		return k, true
 	}
 	switch {
-	case size == 0:
+	case mode == "constant":
 		return 0, false
-	case mode == "edge":
+	case mode == "edge" || size == 1:
 		return max(0, min(size-1, k)), true
 	case mode == "wrap":
 		return (k%size + size) % size, true
-	case mode == "reflect" && size > 1:
+	default: // reflect
 		period := 2 * (size - 1)
 		k = (k%period + period) % period
 		return min(k, period-k), true
-	default:
-		return 0, false
 	}
 }

@@ -15,7 +15,8 @@ type Model struct {
 	Unknown []*Node
 
 	maker map[string]int // the node that makes a tensor
-	batch int            // the number of rows that the graph needs at a time; 0 for any
+	types map[string]element
+	batch int // the number of rows that the graph needs at a time; 0 for any
 }
 
 // Type says what the elements of a tensor are.

@@ -30,7 +30,6 @@ type operator struct {
 func operators() map[string]operator {
 	return map[string]operator{
 		"Identity":  {kind: Linear, least: 1, most: 1, texts: true, run: identity},
-		"Dropout":   {kind: Linear, least: 1, most: 3, run: noDropout},
 		"Reshape":   {kind: Linear, least: 2, most: 2, texts: true, run: reshape},
 		"Flatten":   {kind: Linear, least: 1, most: 1, texts: true, run: flatten},
 		"Squeeze":   {kind: Linear, least: 1, most: 2, texts: true, run: squeeze},
@@ -104,7 +103,7 @@ func operators() map[string]operator {
 		"Acosh":           {kind: Curve, least: 1, most: 1, run: each(math.Acosh)},
 		"Atanh":           {kind: Curve, least: 1, most: 1, run: each(math.Atanh)},
 		"PRelu":           {kind: Curve, least: 2, most: 2, run: pairs(each2(slope))},
-		"Pow":             {kind: Curve, least: 2, most: 2, run: pairs(power)},
+		"Pow":             {kind: Curve, least: 2, most: 2, run: raise},
 		"Clip":            {kind: Curve, least: 1, most: 3, run: clip},
 		"Mod":             {kind: Curve, least: 2, most: 2, run: remainder},
 		"Cast":            {kind: Curve, least: 1, most: 1, gives: byNode, texts: true, run: cast},

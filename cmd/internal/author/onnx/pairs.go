@@ -200,20 +200,13 @@ func remainder(r *runner, n *Node, in []*Tensor) ([]*Tensor, error) {
 	return one(r.pairs(in[0], in[1], each2(f)))
 }
 
-// compare answers 1 or 0. Where the file compares float32, so does this: a value of 0.1 in a
-// table must meet a threshold of 0.1 as it did in training.
+// compare answers 1 or 0.
 func compare(f func(a, b float64) bool) operation {
-	return func(r *runner, n *Node, in []*Tensor) ([]*Tensor, error) {
+	return func(r *runner, _ *Node, in []*Tensor) ([]*Tensor, error) {
 		if in[0].Texts != nil || in[1].Texts != nil {
 			return one(r.sameTexts(in[0], in[1]))
 		}
-		single := n.Int("single", 0) == 1
-		return one(r.pairs(in[0], in[1], each2(func(a, b float64) float64 {
-			if single {
-				a, b = float64(float32(a)), float64(float32(b))
-			}
-			return truth(f(a, b))
-		})))
+		return one(r.pairs(in[0], in[1], each2(func(a, b float64) float64 { return truth(f(a, b)) })))
 	}
 }
 

@@ -25,21 +25,23 @@ const (
 
 // reader builds a model. What is wrong is collected, so that people learn all of it at once.
 type reader struct {
-	model     *Model
-	table     map[string]operator
-	rewrites  map[string]rewrite
-	versions  map[string]int // of the operators of each domain
-	functions map[string]*format.FunctionProto
-	types     map[string]element
-	labels    map[string][]string
-	still     map[string]bool // depends on the number of rows, not on their content
-	problems  []string
-	unknown   []*Node
-	made      map[string]int // how many tensors a node got that the file does not have
-	budget    *runner        // for what is computed while reading
-	external  external
-	trials    map[int]map[string]*Tensor
-	inlined   int // nodes that came from functions and branches
+	model      *Model
+	table      map[string]operator
+	rewrites   map[string]rewrite
+	attributes map[string]string // see knownAttributes
+	versions   map[string]int    // of the operators of each domain
+	functions  map[string]*format.FunctionProto
+	types      map[string]element
+	labels     map[string][]string
+	still      map[string]bool // depends on the number of rows, not on their content
+	lost       map[string]bool // follows from a node that could not be read
+	problems   []string
+	unknown    []*Node
+	made       map[string]int // how many tensors a node got that the file does not have
+	budget     *runner        // for what is computed while reading
+	external   external
+	trials     map[int]map[string]*Tensor
+	inlined    int // nodes that came from functions and branches
 }
 
 // ReadFile reads an ONNX file and the data files that it names, which must be in or below its
@@ -86,24 +88,31 @@ func read(file []byte, dir string, budget *runner) (*Model, error) {
 		return nil, fmt.Errorf("%w: it has no graph; is it an ONNX file?", ErrFile)
 	}
 	r := &reader{
-		model:     &Model{Constants: map[string]*Tensor{}, maker: map[string]int{}},
-		table:     operators(),
-		rewrites:  rewrites(),
-		versions:  map[string]int{},
-		functions: map[string]*format.FunctionProto{},
-		types:     map[string]element{},
-		labels:    map[string][]string{},
-		still:     map[string]bool{},
-		made:      map[string]int{},
-		trials:    map[int]map[string]*Tensor{},
-		budget:    budget,
-		external:  external{dir: dir, left: fileMax - len(file)},
+		model:      &Model{Constants: map[string]*Tensor{}, maker: map[string]int{}},
+		table:      operators(),
+		rewrites:   rewrites(),
+		attributes: knownAttributes(),
+		versions:   map[string]int{},
+		functions:  map[string]*format.FunctionProto{},
+		types:      map[string]element{},
+		labels:     map[string][]string{},
+		still:      map[string]bool{},
+		lost:       map[string]bool{},
+		made:       map[string]int{},
+		trials:     map[int]map[string]*Tensor{},
+		budget:     budget,
+		external:   external{dir: dir, left: fileMax - len(file)},
 	}
+	r.model.types = r.types
 	for _, set := range p.GetOpsetImport() {
 		r.versions[domainOf(set.GetDomain())] = int(set.GetVersion())
 	}
 	for _, f := range p.GetFunctions() {
-		r.functions[domainOf(f.GetDomain())+"."+f.GetName()] = f
+		name := domainOf(f.GetDomain()) + "." + f.GetName()
+		if r.functions[name] != nil {
+			r.problem("the function %.80q is overloaded: inline the model's functions (onnx.inliner)", name)
+		}
+		r.functions[name] = f
 	}
 	r.graph(p.GetGraph())
 	if len(r.problems) > 0 {

@@ -24,8 +24,8 @@ func recurrent(gates int) operation {
 		if len(x.Shape) != 3 || len(in[1].Shape) != 3 || len(in[2].Shape) != 3 {
 			return nil, errors.New("expected three-dimensional inputs and weights")
 		}
-		if n.Int("layout", 0) == 1 || (gates == 4 && in[7] != nil) || n.Float("clip", 0) != 0 {
-			return nil, errors.New("layout, clip and peepholes are not supported")
+		if gates == 4 && in[7] != nil {
+			return nil, errors.New("peepholes are not supported")
 		}
 		steps, batch, directions, hidden := x.Shape[0], x.Shape[1], in[1].Shape[0], in[2].Shape[2]
 		if err := recurrentShapes(in, gates, directions, hidden); err != nil {

@@ -2,6 +2,7 @@ package onnx
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -59,7 +60,14 @@ func reduction(f func(line []float64) float64) operation {
 				axes = append(axes, d)
 			}
 		}
-		return one(r.reduce(in[0], axes, n.Int("keepdims", 1) == 1, f))
+		result := f
+		if n.Int("whole", 0) == 1 {
+			if len(in[0].Values) == 0 {
+				return nil, errors.New("its input has no elements")
+			}
+			result = func(line []float64) float64 { return math.Trunc(f(line)) }
+		}
+		return one(r.reduce(in[0], axes, n.Int("keepdims", 1) == 1, result))
 	}
 }
 
@@ -187,7 +195,8 @@ func hardmax(*Node) func(line []float64) {
 	}
 }
 
-// normalizer is the Normalizer of scikit-learn, for the last axis.
+// normalizer is Normalizer, along the last axis. Its norm MAX is the largest absolute value, as in
+// scikit-learn and in ONNX's reference implementation; onnxruntime takes the largest value.
 func normalizer(n *Node) func(line []float64) {
 	norm := n.Text("norm", "MAX")
 	return func(line []float64) {

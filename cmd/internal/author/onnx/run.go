@@ -1,6 +1,7 @@
 package onnx
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -51,61 +52,80 @@ func (r *runner) next(rows int) *runner {
 	return after
 }
 
+// variant names a tensor: either its precise value, or the one that the file's types give.
+type variant struct {
+	name    string
+	rounded bool
+}
+
+// task is the evaluation of a node for one variant of its outputs.
+type task struct {
+	*Node
+	rounded bool
+}
+
+func (t task) input(i int) variant { return variant{t.Inputs[i], t.rounded || t.decides()} }
+
+func (t task) output(i int) variant { return variant{t.Outputs[i], t.rounded} }
+
+// run evaluates one batch, and frees each tensor after its last use.
 func (m *Model) run(
 	r *runner, given map[string]*Tensor, want []string,
 ) (map[string]*Tensor, error) {
-	steps, err := m.plan(given, want)
+	tasks, err := m.plan(given, want)
 	if err != nil {
 		return nil, err
 	}
-	last := map[string]int{} // the step that needs a tensor last
-	for at, i := range steps {
-		for _, name := range m.Nodes[i].Inputs {
-			last[name] = at
+	last := map[variant]int{}
+	for at, t := range tasks {
+		for i := range t.Inputs {
+			last[t.input(i)] = at
 		}
 	}
 	for _, name := range want {
-		last[name] = len(steps)
+		last[variant{name: name}] = len(tasks)
 	}
-	made := make(map[string]*Tensor, len(steps)+len(want))
-	find := func(name string) *Tensor {
-		if t := given[name]; t != nil {
-			return t
-		}
-		if t := made[name]; t != nil {
-			return t
-		}
-		return m.Constants[name]
-	}
-	for at, i := range steps {
-		n := m.Nodes[i]
-		inputs := make([]*Tensor, max(len(n.Inputs), n.does.most))
-		for k, name := range n.Inputs {
-			inputs[k] = find(name)
-		}
-		outputs, err := r.step(n, inputs)
+	made := make(map[variant]*Tensor, len(tasks))
+	find := func(v variant) *Tensor { return cmp.Or(given[v.name], made[v], m.Constants[v.name]) }
+	for at, t := range tasks {
+		outputs, err := m.perform(r, t, find)
 		if err != nil {
-			return nil, n.fail(err)
+			return nil, t.fail(err)
 		}
-		for k, name := range n.Outputs {
-			if name != "" && k < len(outputs) {
-				made[name] = outputs[k]
-				r.hold(outputs[k])
+		for i, name := range t.Outputs {
+			if name != "" && last[t.output(i)] > at {
+				made[t.output(i)] = outputs[i]
+				r.hold(outputs[i])
 			}
 		}
 		r.sweep()
-		for _, name := range slices.Concat(n.Inputs, n.Outputs) {
-			if t := made[name]; t != nil && last[name] <= at {
-				r.drop(t)
-				delete(made, name)
+		for i := range t.Inputs {
+			if v := t.input(i); made[v] != nil && last[v] == at {
+				r.drop(made[v])
+				delete(made, v)
 			}
 		}
 	}
 	answer := make(map[string]*Tensor, len(want))
 	for _, name := range want {
-		answer[name] = find(name)
+		answer[name] = find(variant{name: name})
 	}
 	return answer, nil
+}
+
+// perform evaluates a task. Tensors are rounded where they are used.
+func (m *Model) perform(r *runner, t task, find func(variant) *Tensor) ([]*Tensor, error) {
+	inputs := make([]*Tensor, max(len(t.Inputs), t.does.most))
+	for i, name := range t.Inputs {
+		inputs[i] = find(t.input(i))
+		if t.input(i).rounded || t.ranks() {
+			var err error
+			if inputs[i], err = r.rounded(inputs[i], m.types[name]); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return r.step(t.Node, inputs)
 }
 
 // step runs one node on inputs that it may ask for by index up to its most.
@@ -116,8 +136,8 @@ func (r *runner) step(n *Node, inputs []*Tensor) ([]*Tensor, error) {
 	if err := r.stopped(); err != nil {
 		return nil, err
 	}
-	for i := range n.does.least {
-		if inputs[i] == nil {
+	for i, t := range inputs {
+		if t == nil && (i < n.does.least || n.does.most == 0) {
 			return nil, fmt.Errorf("input %d is missing", i+1)
 		}
 	}
@@ -129,12 +149,20 @@ func (r *runner) step(n *Node, inputs []*Tensor) ([]*Tensor, error) {
 		}
 	}
 	outputs, err := n.does.run(r, n, inputs)
+	if err != nil {
+		return nil, err
+	}
+	for i, name := range n.Outputs {
+		if name != "" && i >= len(outputs) {
+			return nil, fmt.Errorf("its output %d is not supported", i+1)
+		}
+	}
 	for _, t := range outputs {
 		if t != nil && len(t.Shape) > rankMax {
 			return nil, fmt.Errorf("%d axes exceed the limit of %d", len(t.Shape), rankMax)
 		}
 	}
-	return outputs, err
+	return outputs, nil
 }
 
 func (n *Node) fail(err error) error {
@@ -144,31 +172,39 @@ func (n *Node) fail(err error) error {
 // title names a node for people: its operator in the file, then its name.
 func (n *Node) title() string { return fmt.Sprintf("%s (%q)", n.From, n.Name) }
 
-// plan returns the indexes of the nodes to run, in order.
-func (m *Model) plan(given map[string]*Tensor, want []string) ([]int, error) {
-	needed := map[int]bool{}
-	seen := map[string]bool{}
-	if slices.Contains(want, "") {
-		return nil, errors.New("onnx: a requested tensor has an empty name")
+// plan returns the tasks that lead to the wanted tensors, in the order of the nodes.
+func (m *Model) plan(given map[string]*Tensor, want []string) ([]task, error) {
+	var open []variant
+	for _, name := range want {
+		if name == "" {
+			return nil, errors.New("onnx: a requested tensor has an empty name")
+		}
+		open = append(open, variant{name: name})
 	}
-	open := slices.Clone(want)
+	needed := map[int]task{}
 	for len(open) > 0 {
-		name := open[len(open)-1]
+		v := open[len(open)-1]
 		open = open[:len(open)-1]
-		if name == "" || seen[name] || given[name] != nil || m.Constants[name] != nil {
+		if v.name == "" || given[v.name] != nil || m.Constants[v.name] != nil {
 			continue
 		}
-		seen[name] = true
-		i, ok := m.maker[name]
+		i, ok := m.maker[v.name]
 		if !ok {
-			return nil, fmt.Errorf("onnx: required tensor %q was not provided", name)
+			return nil, fmt.Errorf("onnx: required tensor %q was not provided", v.name)
 		}
-		if !needed[i] {
-			needed[i] = true
-			open = append(open, m.Nodes[i].Inputs...)
+		t, order := task{m.Nodes[i], v.rounded}, 2*i+int(truth(v.rounded))
+		if needed[order] != t {
+			needed[order] = t
+			for k := range t.Inputs {
+				open = append(open, t.input(k))
+			}
 		}
 	}
-	return slices.Sorted(maps.Keys(needed)), nil
+	tasks := make([]task, 0, len(needed))
+	for _, order := range slices.Sorted(maps.Keys(needed)) {
+		tasks = append(tasks, needed[order])
+	}
+	return tasks, nil
 }
 
 // tensor returns a new tensor of zeros, if the limits allow it.

@@ -1,15 +1,17 @@
 package onnx
 
 import (
+	"cmp"
 	"math"
 	"slices"
 )
 
 // settle replaces a node that depends on sizes alone, and reports whether it did. Exporters ask
-// for the shape of a tensor and compute with it; the answers follow from the number of rows. So
-// each such node is run for two and for three rows. What is the same both times is a constant,
-// and a list of sizes that grow becomes a Shape without inputs. Then any part of the graph can be
-// run without the tensors whose shapes it asks for.
+// for the shape of a tensor and compute with it, and the results follow from the number of rows.
+// So each such node is run for two and for three rows, and the line through these results is
+// checked for a third number of rows. A result that does not change becomes a constant, and a list
+// of sizes that grow becomes a Shape without inputs. Then any part of the graph can be run without
+// the tensors whose shapes it asks for.
 func (r *reader) settle(n *Node) bool {
 	asks := n.Op == "Shape" || n.Op == "Size"
 	for _, name := range n.Inputs {
@@ -24,13 +26,23 @@ func (r *reader) settle(n *Node) bool {
 	if two == nil || three == nil || two.Texts != nil || !slices.Equal(two.Shape, three.Shape) {
 		return false
 	}
+	rows := cmp.Or(r.model.batch, 7)
+	line := &Tensor{Shape: two.Shape, Values: slices.Clone(two.Values)}
+	for i, v := range two.Values {
+		if three.Values[i] != v {
+			line.Values[i] += float64(rows-2) * (three.Values[i] - v)
+		}
+	}
+	if third := r.attempt(n, rows); third == nil || !alike(line, third) {
+		return false
+	}
 	name := n.Outputs[0]
 	if slices.Equal(two.Values, three.Values) {
 		r.model.Constants[name] = two
-		r.types[name] = r.gives(n)
+		r.types[name] = r.gives(n, 0)
 		return true
 	}
-	if len(two.Shape) > 1 || r.gives(n).Type != Whole {
+	if len(two.Shape) > 1 || r.gives(n, 0).Type != Whole {
 		return false
 	}
 	each, fixed := make([]int, len(two.Values)), make([]int, len(two.Values))

@@ -1,6 +1,7 @@
 package onnx
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -8,9 +9,10 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 )
 
-// toText writes numbers as the original does: seven digits for floating point.
+// toText writes numbers as onnxruntime does: eight digits for floating point.
 func (r *runner) toText(t *Tensor, whole bool) (*Tensor, error) {
 	if t.Texts != nil {
 		return t, nil
@@ -28,7 +30,7 @@ func (r *runner) toText(t *Tensor, whole bool) (*Tensor, error) {
 		case math.IsInf(x, 0):
 			to.Texts[i] = strings.TrimPrefix(strings.ToUpper(fmt.Sprintf("%f", x)), "+")
 		default:
-			to.Texts[i] = strconv.FormatFloat(x, 'g', 7, 64)
+			to.Texts[i] = strconv.FormatFloat(x, 'g', 8, 64)
 		}
 	}
 	return to, nil
@@ -96,8 +98,11 @@ func tokenizer(r *runner, n *Node, in []*Tensor) ([]*Tensor, error) {
 	least, marks := n.Int("mincharnum", 1), n.Int("mark", 0) == 1
 	all, most := make([][]string, len(in[0].Texts)), 0
 	for i, text := range in[0].Texts {
+		if err := cmp.Or(r.stopped(), r.spend(len(text), 64)); err != nil {
+			return nil, err
+		}
 		for _, word := range cut(text) {
-			if len([]rune(word)) >= least {
+			if utf8.RuneCountInString(word) >= least {
 				all[i] = append(all[i], word)
 			}
 		}
@@ -125,11 +130,15 @@ func fillText(to []string, value string) {
 
 // cutter returns what finds the words of a text: an expression for words, or one for separators.
 func cutter(n *Node) (func(string) []string, error) {
+	if split, ok := n.attributes["split"].(func(string) []string); ok {
+		return split, nil
+	}
 	if pattern := n.Text("tokenexp", ""); pattern != "" {
 		words, err := regexp.Compile(pattern)
 		if err != nil {
 			return nil, fmt.Errorf("invalid token pattern: %w", err)
 		}
+		words.Longest() // as in onnxruntime
 		return func(s string) []string { return words.FindAllString(s, -1) }, nil
 	}
 	separators := n.Texts("separators")
@@ -188,6 +197,9 @@ func gramsOf(n *Node) (*grams, error) {
 			next++
 		}
 	}
+	if next != len(columns) {
+		return nil, fmt.Errorf("%d output indexes for %d vocabulary entries", len(columns), next)
+	}
 	return g, nil
 }
 
@@ -231,16 +243,18 @@ func tfIdf(r *runner, n *Node, in []*Tensor) ([]*Tensor, error) {
 	if len(weights) > 0 && len(weights) != len(n.Ints("ngram_indexes")) {
 		return nil, errors.New("the list of weights has the wrong length")
 	}
-	weight := make([]float64, g.width)
-	fill(weight, 1)
+	to, err := r.tensor(shape...)
+	if err != nil || len(to.Values) == 0 {
+		return one(to, err)
+	}
+	weight := slices.Repeat([]float64{1}, g.width)
 	for i, w := range weights {
 		weight[n.Ints("ngram_indexes")[i]] = w
 	}
-	to, err := r.tensor(shape...)
-	if err != nil {
-		return nil, err
-	}
 	for i := range rows {
+		if err := cmp.Or(r.stopped(), r.spend(length, g.max, g.max, g.skip+1)); err != nil {
+			return nil, err
+		}
 		line := to.Values[i*g.width : (i+1)*g.width]
 		g.count(x.Texts[i*length:(i+1)*length], line)
 		for k, times := range line {
@@ -275,7 +289,7 @@ func labelEncoder(r *runner, n *Node, in []*Tensor) ([]*Tensor, error) {
 		return nil, errors.New("the input and the keys differ in type: one is strings, the other numbers")
 	}
 	index := make(map[any]int, count(keys.Shape))
-	for i := range count(keys.Shape) {
+	for i := count(keys.Shape) - 1; i >= 0; i-- { // the first of equal keys counts
 		index[keys.key(i)] = i
 	}
 	to, err := r.like(values, in[0].Shape...)
@@ -309,8 +323,11 @@ func oneHotEncoder(r *runner, n *Node, in []*Tensor) ([]*Tensor, error) {
 		return nil, err
 	}
 	for i := range count(in[0].Shape) {
-		k, ok := index[in[0].key(i)]
-		if ok {
+		key := in[0].key(i)
+		if x, ok := key.(float64); ok {
+			key = math.Trunc(x) // the categories are integers
+		}
+		if k, ok := index[key]; ok {
 			to.Values[i*width+k] = 1
 		} else if n.Int("zeros", 1) == 0 {
 			return nil, fmt.Errorf("unknown category %.40q", fmt.Sprint(in[0].key(i)))
@@ -331,11 +348,15 @@ func imputer(r *runner, n *Node, in []*Tensor) ([]*Tensor, error) {
 	if err != nil {
 		return nil, err
 	}
+	single := n.Int("single", 0) == 1
 	for i, v := range x.Values {
-		if v == gone || (math.IsNaN(v) && math.IsNaN(gone)) {
-			v = values[i%len(values)]
+		if single {
+			v = float64(float32(v))
 		}
-		to.Values[i] = v
+		to.Values[i] = x.Values[i]
+		if v == gone || (math.IsNaN(v) && math.IsNaN(gone)) {
+			to.Values[i] = values[i%len(values)]
+		}
 	}
 	return []*Tensor{to}, nil
 }

@@ -220,6 +220,10 @@ func pool(largest bool) operation {
 			return []*Tensor{to}, nil
 		}
 		padded := n.Int("count_include_pad", 0) == 1
+		if padded && n.Int("ceil_mode", 0) == 1 && volume(w.gaps) != 1 {
+			// ONNX's test cases and onnxruntime divide by different counts.
+			return nil, errors.New("count_include_pad with ceil_mode and dilations is not supported")
+		}
 		picture, places := volume(w.size), volume(w.out)
 		for i := range x.Shape[0] * x.Shape[1] {
 			plane, part := x.Values[i*picture:(i+1)*picture], to.Values[i*places:(i+1)*places]

@@ -308,6 +308,29 @@ def text() -> None:
          ngram_counts=[0, 3], ngram_indexes=[0, 2, 1, 3, 4], pool_strings=["a", "b", "c", "a", "b", "b", "c"])
 
 
+def rare() -> None:
+    """Forms that few exporters write."""
+    ml = "ai.onnx.ml"
+    x = numbers(2, 5)
+    case("CategoryMapper", texts("a", "b", "x"), domain=ml, cats_strings=["b", "a"], cats_int64s=[7, 3],
+         default_int64=9)
+    case("CategoryMapper", whole(3, 7, 0), domain=ml, cats_strings=["b", "a"], cats_int64s=[7, 3],
+         default_string="none")
+    case("FeatureVectorizer", x, numbers(2, 2), domain=ml, inputdimensions=[3, 4])
+    case("LabelEncoder", whole(1, 2), domain=ml, keys_int64s=[1, 1], values_int64s=[4, 5])
+    case("OneHotEncoder", np.array([1.7, -0.5], np.float32), domain=ml, cats_int64s=[0, 1])
+    for mode in ("wrap", "reflect", "edge"):
+        case("Pad", x, whole(0, -1, 0, 2), mode=mode, fixed=1, version=19)
+    case("Cast", texts("1.7", "-2"), to=TensorProto.INT64)
+    case("Pow", whole(2, 3), np.float32(0.5))
+    case("ReduceMean", whole(1, 2, 2))
+    case("Tokenizer", np.array(["abc"], object), domain="com.microsoft", tokenexp="a|ab", mark=0,
+         mincharnum=1, pad_value="#")
+    case("SVMClassifier", x, domain=ml, outputs=2, classlabels_ints=[0, 1], kernel_type="LINEAR",
+         coefficients=[1.0, -1.0], kernel_params=[0.3, 0.2, 2.0], rho=[0.1],
+         support_vectors=numbers(10).tolist(), vectors_per_class=[1, 1])
+
+
 if __name__ == "__main__":
-    for group in (curves, pairs, products, reductions, layouts, recurrents, classics, text):
+    for group in (curves, pairs, products, reductions, layouts, recurrents, classics, text, rare):
         group()
