@@ -135,6 +135,14 @@ func callChebyshev(c call) int64 {
 	})
 }
 
+func callCurves(c call) int64 {
+	degree := int(c.i32(2))
+	n := recordedNode{op: fhe.NodeCurves, degree: degree}
+	return c.binary(n, func(a, table fhe.NodeID) (fhe.NodeID, error) {
+		return c.infer.builder.Curves(a, table, degree)
+	})
+}
+
 func nodeOf(op fhe.NodeOp) recordedNode { return recordedNode{op: op} }
 
 func callInput(c call) int64 {
@@ -244,5 +252,3 @@ func callOutput(c call) int64 {
 	c.infer.made[name] = true
 	return 0
 }
-
-func callCurves(c call) int64 { return c.refuse(abi.ErrnoType, "the compiler has no curves") }

@@ -48,11 +48,12 @@ func newSteps(p *fhe.Params) steps {
 }
 
 // recordedNode is what a node's price depends on: its kind, the types of its operands (of
-// the vector and the constant, where there is one) and the shape of a matrix.
+// the vector and the constant, where there is one), the shape of a matrix and the degree of curves.
 type recordedNode struct {
 	op         fhe.NodeOp
 	a, b       fhe.VectorType
 	rows, cols int
+	degree     int
 }
 
 // Prices need a name for two things that are no nodes.
@@ -91,6 +92,8 @@ func (s steps) cost(n recordedNode) uint64 {
 		return s.matVec(n)
 	case fhe.NodePoly, fhe.NodeChebyshev:
 		return s.polynomial(n)
+	case fhe.NodeCurves:
+		return s.curves(n.degree)
 	default: // constants are encoded when the Program is compiled
 		return 0
 	}
@@ -134,6 +137,13 @@ func (s steps) polynomial(n recordedNode) uint64 {
 	baby := uint64(1) << ((log2(terms-1) + 2) / 2)
 	products := min(uint64(max(terms-2, 0)), baby+uint64(terms)/baby+log2(terms))
 	return products*(s.times()+2*s.add) + (uint64(terms)+1)*(s.product+s.rescale+s.add)
+}
+
+// curves bounds the node by one product of ciphertexts and one with a constant for each row of the
+// table.
+func (s steps) curves(degree int) uint64 {
+	terms := uint64(min(max(degree, 1), abi.PolyDegreeMax) - 1)
+	return terms * (s.times() + s.product + s.rescale + 3*s.add)
 }
 
 // log2 returns the logarithm of n, rounded up; 0 for n below 2.
