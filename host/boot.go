@@ -71,9 +71,7 @@ func (n *Node) boot(ctx context.Context) error {
 	n.work.Go(func() { n.nameAccount(ctx) })
 	n.work.Go(func() { n.measures.Run(ctx) })
 	n.work.Go(func() { n.miner.Prove(ctx) })
-	if n.judge != nil {
-		n.work.Go(func() { n.judge.Run(ctx) })
-	}
+	n.work.Go(func() { n.judge.Run(ctx) })
 	if n.opts.Config.Has(config.RoleMiner) {
 		n.work.Go(func() { n.miner.Run(ctx) })
 	}

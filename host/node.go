@@ -81,7 +81,6 @@ type Node struct {
 	vouchers *voucher.Book
 	// language computes the products of language Brains.
 	language *service.Language
-	// judge is nil without a setup.
 	judge    *validator.Judge
 	measures *challenge.Measures
 	chores   *chores.Chores

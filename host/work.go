@@ -44,9 +44,9 @@ func (n *Node) wireWork(
 			MemoryBytes: n.opts.share(), KeysDir: n.opts.path("keycommitments"),
 			SpoolDir: n.opts.path("spool"), Build: n.opts.Version,
 		}
-		if err := n.wireJudge(reg, metrics); err != nil {
-			return err
-		}
+	}
+	if err := n.wireJudge(reg, w, metrics); err != nil {
+		return err
 	}
 	if n.miner, err = miner.New(cfg); err != nil {
 		return err
@@ -62,13 +62,20 @@ func (n *Node) wireWork(
 	return err
 }
 
-// wireJudge connects what judges proofs under the node's setup.
-func (n *Node) wireJudge(reg *registry.Registry, metrics *telemetry.Metrics) error {
-	v, err := validator.New(validator.Config{
-		Blobs: n.replicas.For(holdings.Verification), Variants: reg, Setup: n.opts.Setup.Verifier(),
+// wireJudge connects the validator, which repeats runs and, if the node has a setup, verifies
+// proofs.
+func (n *Node) wireJudge(
+	reg *registry.Registry, w *worker.Worker, metrics *telemetry.Metrics,
+) error {
+	cfg := validator.Config{
+		Blobs: n.replicas.For(holdings.Verification), Variants: reg, Runner: w,
 		Self: n.book.Self(), Now: n.opts.Now,
 		AllowDevelopmentSetup: true, KeyBytesMax: n.opts.share(), // who configured it accepts it
-	})
+	}
+	if n.opts.Setup != nil {
+		cfg.Setup = n.opts.Setup.Verifier()
+	}
+	v, err := validator.New(cfg)
 	if err == nil {
 		n.judge = validator.NewJudge(n.book, v, metrics)
 	}
@@ -77,9 +84,5 @@ func (n *Node) wireJudge(reg *registry.Registry, metrics *telemetry.Metrics) err
 
 // listeners are the parts that do something about what the log decides.
 func (n *Node) listeners() []chores.Listener {
-	list := []chores.Listener{n.miner, n.measures, n.service.Libraries, n.language}
-	if n.judge != nil {
-		list = append(list, n.judge)
-	}
-	return list
+	return []chores.Listener{n.miner, n.measures, n.service.Libraries, n.language, n.judge}
 }

@@ -317,7 +317,8 @@ func moduleReasons() []ReasonRow {
 		{
 			PlanImprecise, connect.CodeInvalidArgument,
 			"An attested result could be off by more than the manifest's tolerance_bits allow.",
-			"Lower tolerance_bits, raise scale_bits, or use a parameter set with larger primes.",
+			"Lower tolerance_bits, raise scale_bits, or use a parameter set with larger primes. If no " +
+				`precision can be proven, set "check": "rerun" and a tolerance_bits of 0.`,
 		},
 		{
 			EngineUnsupported, connect.CodeFailedPrecondition,

@@ -76,7 +76,7 @@ func (a *attester) coming(v *state.View, first *state.Task) bool {
 	next := slices.Concat(v.LeasedTasks(a.Self()),
 		v.LeasableTasks(state.LeaseFilter{Node: a.Self()}, promisesNamed))
 	return slices.ContainsFunc(next, func(t state.Task) bool {
-		return t.State != state.TaskDone && t.Plan == first.Plan && t.Attestation.Asked()
+		return t.State != state.TaskDone && t.Plan == first.Plan && t.Attestation.OfProof()
 	})
 }
 

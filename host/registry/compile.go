@@ -107,7 +107,7 @@ func (rec *recorded) key(plan abi.Digest) variantKey {
 }
 
 func (rec *recorded) madeBy(version squeeze.Version) madeKey {
-	return madeKey{rec.module, rec.args.String(), version}
+	return madeKey{rec.module, rec.args.String(), version.For(rec.prog)}
 }
 
 // record runs infer once and holds the Program to the manifest.
@@ -161,9 +161,12 @@ func (r *Registry) compile(rec *recorded, version squeeze.Version) (*Variant, in
 	v := &Variant{
 		Args: rec.args, Program: rec.prog, Compiled: compiled, ProgramDigest: rec.prog.Digest(),
 		PlanDigest: plan, NeedsKeys: !compiled.Plan.KeyNeed().IsEmpty(), Gas: rec.gas,
+		NeedsRerun: rec.guest.Manifest().NeedsRerun(),
 	}
-	if v.Noise, err = compiled.Noise(); err != nil {
-		return nil, 0, fmt.Errorf("%w: %w", ErrPlan, err)
+	if !v.NeedsRerun {
+		if v.Noise, err = compiled.Noise(); err != nil {
+			return nil, 0, fmt.Errorf("%w: %w", ErrPlan, err)
+		}
 	}
 	cost := compiled.Plan.Cost()
 	v.PeakBytes = cost.Peak

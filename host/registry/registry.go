@@ -84,7 +84,11 @@ type Variant struct {
 	ProgramDigest, PlanDigest abi.Digest
 	// NeedsKeys tells whether a task needs a key set.
 	NeedsKeys bool
-	// Noise is how far results can be from what the Program computes.
+	// NeedsRerun reports that the Brain's results are checked by running the Plan again, and must not
+	// be proven.
+	NeedsRerun bool
+	// Noise is how far results can be from what the Program computes. It has no outputs if NeedsRerun
+	// is set.
 	Noise fhe.Noise
 	// PeakBytes is an estimate of the memory that a run takes.
 	PeakBytes int64
@@ -170,10 +174,15 @@ func (r *Registry) variants(
 		return nil, err
 	}
 	var list []*Variant
+	tried := make(map[squeeze.Version]bool)
 	for _, version := range slices.Backward(versions) {
 		if len(list) == 0 && version.IsMany() {
 			break
 		}
+		if tried[version.For(rec.prog)] {
+			continue
+		}
+		tried[version.For(rec.prog)] = true
 		var v *Variant
 		if v, err = r.checked(ctx, rec, version); ctx.Err() != nil {
 			return nil, ctx.Err()

@@ -51,13 +51,7 @@ func (b *Brains) RegisterModule(
 	if err != nil {
 		return nil, err
 	}
-	checked, err := b.registry.CheckAt(ctx, module, level)
-	if err != nil {
-		return nil, registrationRefusal(err)
-	}
-	err = b.read(ctx, func(v *state.View) error {
-		return checkLevel(checked.Manifest.Level(), v.Level())
-	})
+	checked, err := b.check(ctx, module, level)
 	if err != nil {
 		return nil, err
 	}
@@ -81,12 +75,31 @@ func (b *Brains) RegisterModule(
 	return out, err
 }
 
+// check checks a module for a cluster of the given level. The module's own level comes first,
+// because the compiler of a lower level may not know its Program.
+func (b *Brains) check(
+	ctx context.Context, module abi.Digest, level int,
+) (*registry.Checked, error) {
+	need, err := b.registry.Level(ctx, module)
+	if err != nil {
+		return nil, registrationRefusal(err)
+	}
+	if err := checkLevel(need, level); err != nil {
+		return nil, err
+	}
+	checked, err := b.registry.CheckAt(ctx, module, level)
+	if err != nil {
+		return nil, registrationRefusal(err)
+	}
+	return checked, nil
+}
+
 // checkLevel refuses a module that older members of the cluster could not read.
 func checkLevel(module, cluster int) error {
 	if module <= cluster {
 		return nil
 	}
-	return api.Refuse(api.Unsupported, "module_digest", "its manifest requires cluster level %d, "+
+	return api.Refuse(api.Unsupported, "module_digest", "the module requires cluster level %d, "+
 		"but this cluster has level %d: an admin can raise it with `cerberus cluster upgrade`",
 		module, cluster)
 }

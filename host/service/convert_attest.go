@@ -14,12 +14,16 @@ func protoAttestation(v *state.View, t *state.Task) *cerberusv1.Attestation {
 		return nil
 	}
 	out := &cerberusv1.Attestation{
-		State: cerberusv1.AttestationState(a.State), Setup: protoSetup(a.Setup),
-		Attempts: a.Attempts, ProvedMs: a.ProvedMS, EndedMs: a.EndedMS,
+		State: cerberusv1.AttestationState(shownState(a)), Setup: protoSetup(a.Setup),
+		Attempts: a.Attempts, EndedMs: a.EndedMS, ByRerun: a.ByRerun,
 	}
-	if !a.Bundle.IsZero() {
+	switch {
+	case a.Bundle.IsZero():
+	case a.ByRerun:
+		out.RunDigest, out.StatementDigest = a.Bundle[:], a.Statement[:]
+	default:
 		out.BundleDigest, out.StatementDigest = a.Bundle[:], a.Statement[:]
-		out.BundleBytes = blobBytes(v, a.Bundle)
+		out.BundleBytes, out.ProvedMs = blobBytes(v, a.Bundle), a.ProvedMS
 	}
 	if !a.Lease.Node.IsZero() {
 		out.Miner = a.Lease.Node[:]
@@ -43,6 +47,15 @@ func protoAttestation(v *state.View, t *state.Task) *cerberusv1.Attestation {
 		out.Outputs = protoBlobs(v, a.Rerun.Outputs)
 	}
 	return out
+}
+
+// shownState returns the state of an attestation as clients see it. Outputs that wait for a rerun
+// are pending, because nothing was proved.
+func shownState(a *state.Attestation) state.AttestState {
+	if a.ByRerun && a.State == state.AttestProved {
+		return state.AttestPending
+	}
+	return a.State
 }
 
 // protoSetup shows a setup; nil for none.

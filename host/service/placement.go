@@ -20,7 +20,10 @@ func taskBlobs(v *state.View, t *state.Task) []replica.Question {
 		worked = append(worked, x.Validator)
 	}
 	worked = slices.DeleteFunc(worked, abi.Address.IsZero)
-	blobs := append([]abi.Digest{t.KeySet, t.Attestation.Bundle}, t.Attestation.Rejected...)
+	blobs := []abi.Digest{t.KeySet}
+	if t.Attestation.OfProof() {
+		blobs = append(append(blobs, t.Attestation.Bundle), t.Attestation.Rejected...)
+	}
 	for _, b := range slices.Concat(t.Inputs, t.Outputs, t.Attestation.Rerun.Outputs) {
 		blobs = append(blobs, b.Digest)
 	}

@@ -84,8 +84,8 @@ func New(cfg Config) *Service {
 			base: f, registry: cfg.Registry, blobs: blobs, sections: newSectionCache(),
 		},
 		Tasks: &Tasks{
-			base: f, blobs: blobs, worker: cfg.Worker, prepares: make(chan struct{}, preparesMax),
-			serving: cfg.Serving,
+			base: f, blobs: blobs, worker: cfg.Worker, registry: cfg.Registry,
+			prepares: make(chan struct{}, preparesMax), serving: cfg.Serving,
 		},
 		Libraries: &Libraries{base: f, shelf: cfg.Shelf},
 		Accounts:  &Accounts{base: f, receipts: cfg.Receipts},

@@ -78,7 +78,7 @@ func describe(v *state.View, figures map[abi.BrainID]receipts.Figures, out *page
 	for _, t := range v.Tasks(state.TaskFilter{}, latestTasks) {
 		out.Tasks.Latest = append(out.Tasks.Latest, page.Task{
 			ID: t.ID, Brain: t.Brain, State: t.State.String(),
-			Attestation: t.Attestation.State.String(), Submitted: time.UnixMilli(t.SubmittedMS),
+			Attestation: shownState(&t.Attestation).String(), Submitted: time.UnixMilli(t.SubmittedMS),
 		})
 	}
 	out.Attestations = page.Attestations{

@@ -9,6 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/miner/worker"
+	"github.com/cerberus-host/cerberus/host/registry"
 	"github.com/cerberus-host/cerberus/internal/level"
 	"github.com/cerberus-host/cerberus/internal/logcmd"
 	"github.com/cerberus-host/cerberus/proofs/attest"
@@ -30,8 +31,9 @@ const (
 type Tasks struct {
 	*base
 
-	blobs  *Blobs
-	worker *worker.Worker
+	blobs    *Blobs
+	worker   *worker.Worker
+	registry *registry.Registry
 	// prepares has a seat for each submission whose inputs are being looked at.
 	prepares chan struct{}
 	// serving ends when the node stops; streams end with it.
@@ -60,6 +62,9 @@ func (b *Tasks) SubmitTask(
 		task.Enclosed = nil // nothing is stored for a task that is there, or will be refused
 	} else {
 		if err := b.prepare(ctx, task); err != nil {
+			return nil, err
+		}
+		if err := b.checkPolicy(ctx, task, req.GetAttestation()); err != nil {
 			return nil, err
 		}
 		// The proof of a task with a price is its node's.
@@ -216,6 +221,28 @@ func inputsKnown(
 	}
 	found, ok := v.Blob(t.KeySet)
 	return ok && found.Kinds.Has(state.BlobKeySet), nil
+}
+
+// checkPolicy refuses an attestation that the task's Brain does not offer. If this node cannot
+// derive the Plan, the node that runs the task refuses the proof instead.
+func (b *Tasks) checkPolicy(
+	ctx context.Context, t worker.Task, policy cerberusv1.AttestationPolicy,
+) error {
+	proof := policy == cerberusv1.AttestationPolicy_ATTESTATION_POLICY_PROOF
+	if !proof && policy != cerberusv1.AttestationPolicy_ATTESTATION_POLICY_RERUN {
+		return nil
+	}
+	v, err := b.registry.Variant(ctx, t.Module, t.Args, t.Plan)
+	switch {
+	case err != nil || v.NeedsRerun != proof:
+		return ctx.Err()
+	case proof:
+		return api.Refuse(api.InvalidArgument, "attestation", "the Brain has no proven precision, so "+
+			"nodes do not prove its results: request a rerun or no attestation")
+	default:
+		return api.Refuse(api.InvalidArgument, "attestation", "validators do not rerun a Brain whose "+
+			"results can be proven: request a proof or no attestation")
+	}
 }
 
 // prepare looks at inputs and keys, a few submissions at a time. A failure that another

@@ -67,7 +67,8 @@ func (j *Judge) next(ctx context.Context) bool {
 		judges := v.Validators()
 		list = slices.DeleteFunc(list, func(t state.Task) bool {
 			wait := judgeDelay * time.Duration(j.before(judges, &t, int(v.Quorum(t.Brain))))
-			return j.Now().Before(time.UnixMilli(t.Attestation.ProvedMS).Add(wait))
+			return !j.validator.judges(t.Attestation.ByRerun) ||
+				j.Now().Before(time.UnixMilli(t.Attestation.ProvedMS).Add(wait))
 		})
 		return nil
 	})
@@ -138,14 +139,27 @@ func (j *Judge) judge(ctx context.Context, t *state.Task) {
 		j.rests.Begin(t.Attestation.Bundle)
 		return
 	}
-	if verdict.Accepted {
-		j.metrics.Verdict(telemetry.VerdictAccepted, took)
-		j.Log.InfoContext(ctx, "a proof was accepted", "task", t.ID, "seconds", took.Seconds())
-		return
+	j.report(ctx, t, verdict, took)
+}
+
+// report counts and logs a recorded verdict.
+func (j *Judge) report(ctx context.Context, t *state.Task, v attest.Verdict, took time.Duration) {
+	outcome, a := telemetry.VerdictRejected, &t.Attestation
+	if v.Accepted {
+		outcome = telemetry.VerdictAccepted
 	}
-	j.metrics.Verdict(telemetry.VerdictRejected, took)
-	j.Log.WarnContext(ctx, "a proof was rejected", "task", t.ID, "miner",
-		t.Attestation.Lease.Node, "bundle", verdict.Bundle, "reason", verdict.Reason)
+	j.metrics.Verdict(outcome, took)
+	switch {
+	case a.ByRerun && v.Accepted:
+		j.Log.InfoContext(ctx, "a rerun gave the same outputs", "task", t.ID, "seconds", took.Seconds())
+	case a.ByRerun:
+		j.Log.WarnContext(ctx, "a rerun gave other outputs", "task", t.ID, "miner", a.Lease.Node)
+	case v.Accepted:
+		j.Log.InfoContext(ctx, "a proof was accepted", "task", t.ID, "seconds", took.Seconds())
+	default:
+		j.Log.WarnContext(ctx, "a proof was rejected", "task", t.ID, "miner", a.Lease.Node, "bundle",
+			v.Bundle, "reason", v.Reason)
+	}
 }
 
 // verdict never panics: a bundle is anybody's bytes.
@@ -164,5 +178,6 @@ func (j *Judge) verdict(
 		Inputs: logbook.NamedDigests(t.Inputs), Outputs: logbook.NamedDigests(t.Proven().Outputs),
 		Bundle: t.Attestation.Bundle, Statement: t.Attestation.Statement,
 		Setup: t.Attestation.Setup.Digest, ProofVersion: identity.Version(t.ProofVersion),
+		ByRerun: t.Attestation.ByRerun,
 	})
 }

@@ -27,11 +27,16 @@ var (
 	ErrNoVerdict = errors.New("no verdict")
 )
 
+// errUnprovable is returned for the materials of a Brain that is checked by a rerun.
+var errUnprovable = errors.New("the Brain has no proven precision")
+
 // reasonFormat and the others are this package's words beside those of bundle.Reason.
 const (
 	reasonFormat    = "format"
 	reasonStatement = "statement"
 	reasonKeys      = "key_commitments"
+	// reasonUnprovable rejects any proof for a Brain that is checked by a rerun.
+	reasonUnprovable = "unprovable"
 )
 
 // commitmentsBytes is how much of key commitments that were checked is kept.
@@ -51,12 +56,15 @@ type Variants interface {
 	) (*registry.Variant, error)
 }
 
-// Config configures a [Validator]. All fields but AllowDevelopmentSetup are required.
+// Config configures a [Validator]. It needs Setup or Runner, and all other fields but
+// AllowDevelopmentSetup.
 type Config struct {
 	Blobs    Blobs
 	Variants Variants
-	// Setup is the one that this validator trusts.
+	// Setup is the one that this validator trusts. Without it, proofs get no verdict.
 	Setup opening.Verifier
+	// Runner repeats the runs of Brains that are checked by a rerun. Without it, they get no verdict.
+	Runner Runner
 	// AllowDevelopmentSetup lets Setup be one whose maker can forge.
 	AllowDevelopmentSetup bool
 	// Self is the validator's account.
@@ -79,11 +87,13 @@ type Validator struct {
 
 // New checks a configuration.
 func New(cfg Config) (*Validator, error) {
-	if cfg.Blobs == nil || cfg.Variants == nil || cfg.Setup == nil || cfg.Now == nil ||
-		cfg.Self.IsZero() || cfg.KeyBytesMax <= 0 {
+	if cfg.Blobs == nil || cfg.Variants == nil || cfg.Setup == nil && cfg.Runner == nil ||
+		cfg.Now == nil || cfg.Self.IsZero() || cfg.KeyBytesMax <= 0 {
 		return nil, fmt.Errorf("%w: a field is missing", ErrConfig)
 	}
-	cfg.Setup = opening.Once(cfg.Setup)
+	if cfg.Setup != nil {
+		cfg.Setup = opening.Once(cfg.Setup)
+	}
 	return &Validator{
 		cfg:         cfg,
 		commitments: registry.NewCache[abi.Digest, *keyset.Checked](commitmentsBytes),
@@ -106,17 +116,24 @@ type Subject struct {
 	Setup abi.Digest
 	// ProofVersion is the newest version of proofs that the client can check; 0 stands for 1.
 	ProofVersion identity.Version
+	// ByRerun is set if there is no proof, and the outputs are checked by running the Plan again.
+	// Bundle and Statement are then the digests by which the log identifies the run.
+	ByRerun bool
 }
 
-// Judge verifies a proof and says what it found; the caller signs. It returns an error that
-// wraps [ErrNoVerdict], or the context's, if there is nothing to say.
+// judges reports whether the validator has the means for the given kind of attestation.
+func (v *Validator) judges(byRerun bool) bool {
+	if byRerun {
+		return v.cfg.Runner != nil
+	}
+	return v.cfg.Setup != nil
+}
+
+// Judge verifies a proof or repeats a run, and returns a verdict for the caller to sign. The error
+// wraps [ErrNoVerdict], or is the context's, if it cannot reach one.
 func (v *Validator) Judge(ctx context.Context, s Subject) (attest.Verdict, error) {
 	verdict := attest.Verdict{
 		Task: s.Task, Statement: s.Statement, Bundle: s.Bundle, Validator: v.cfg.Self,
-	}
-	if s.Setup != v.cfg.Setup.Digest() {
-		return verdict, fmt.Errorf("%w: the proof is under setup %s, this validator trusts %s",
-			ErrNoVerdict, s.Setup.Short(), v.cfg.Setup.Digest().Short())
 	}
 	reason, err := v.check(ctx, s)
 	if err != nil {
@@ -128,6 +145,15 @@ func (v *Validator) Judge(ctx context.Context, s Subject) (attest.Verdict, error
 
 // check returns the word for what is wrong, "" if nothing is.
 func (v *Validator) check(ctx context.Context, s Subject) (string, error) {
+	switch {
+	case !v.judges(s.ByRerun):
+		return "", fmt.Errorf("%w: this validator is not configured for such attestations", ErrNoVerdict)
+	case s.ByRerun:
+		return checkRerun(ctx, v.cfg.Runner, s)
+	case s.Setup != v.cfg.Setup.Digest():
+		return "", fmt.Errorf("%w: the proof is under setup %s, this validator trusts %s",
+			ErrNoVerdict, s.Setup.Short(), v.cfg.Setup.Digest().Short())
+	}
 	b, err := v.bundle(s.Bundle)
 	if errors.Is(err, bundle.ErrFormat) {
 		return reasonFormat, nil
@@ -141,6 +167,9 @@ func (v *Validator) check(ctx context.Context, s Subject) (string, error) {
 	m, err := v.materials(ctx, s, b.Statement.KeyCommitments)
 	if errors.Is(err, keyset.ErrFormat) || errors.Is(err, keyset.ErrKeys) {
 		return reasonKeys, nil
+	}
+	if errors.Is(err, errUnprovable) {
+		return reasonUnprovable, nil
 	}
 	if err != nil {
 		return "", err
@@ -204,6 +233,9 @@ func (v *Validator) materials(
 		return m, fmt.Errorf("%w: derived Program %s with Plan %s, but %s and %s are registered",
 			ErrNoVerdict, variant.ProgramDigest.Short(), variant.PlanDigest.Short(),
 			s.Program.Short(), s.Plan.Short())
+	}
+	if variant.NeedsRerun {
+		return m, errUnprovable
 	}
 	plan := variant.Compiled.Plan
 	m = bundle.Materials{

@@ -50,7 +50,8 @@ type Receipt struct {
 	AskedMS, AnsweredMS, EndedMS int64
 	Task                         abi.TaskID
 	Module                       abi.Digest
-	// Statement is the digest of what was proven. Of a [Restore] it is the root of the tree before.
+	// Statement is the digest of what was proven, or of the outputs that validators checked by a
+	// rerun. Of a [Restore] it is the root of the tree before.
 	Statement abi.Digest
 	// Node is the one whose result counts.
 	Node abi.Address

@@ -48,8 +48,13 @@ func (c *call) setSetup(m *raftlogv1.SetSetup) *Error {
 	return nil
 }
 
-// awaitProof begins the time that the holder of the lease has for the proof.
-func (c *call) awaitProof(a *Attestation) {
+// awaitProof begins the time that the holder of the lease has for the proof of a task, a copy.
+func (c *call) awaitProof(t *Task) {
+	a := &t.Attestation
+	if a.ByRerun {
+		c.awaitRerun(t)
+		return
+	}
 	a.Reported = true
 	a.Lease.DeadlineMS = c.nowMS + c.policy.ProofDeadlineMS
 }
@@ -63,7 +68,7 @@ func (c *call) finishAgain(t Task, result Result) {
 		a.Rerun = result
 		c.totals.Mismatches++
 	}
-	c.awaitProof(a)
+	c.awaitProof(&t)
 	c.putTask(t)
 	if len(a.Rerun.Outputs) > 0 {
 		c.emit(Event{Kind: EventMismatch, Task: t.ID, Brain: t.Brain, Node: a.Lease.Node})
@@ -155,7 +160,7 @@ func (c *call) runAgain(t Task) {
 	}
 	t.Attestation = Attestation{
 		State: AttestPending, Setup: a.Setup, Attempts: a.Attempts, Rejected: a.Rejected,
-		Failure: a.Failure,
+		Failure: a.Failure, ByRerun: a.ByRerun,
 	}
 	t.repromise(&old)
 	c.putTask(t)

@@ -15,7 +15,7 @@ func (s *State) checkAttestation(t *Task) error {
 	leased := a.Lease != Lease{}
 	judged := a.State == AttestProved || a.State == AttestSettled || a.State == AttestRejected
 	switch {
-	case a.State > AttestFailed || !a.Setup.valid() ||
+	case a.State > AttestFailed || a.Setup.valid() == a.ByRerun ||
 		(t.State == TaskDone) != (a.State >= AttestPending) ||
 		(t.State == TaskDone) != (a.Attempts > 0) && !t.unhurried(),
 		a.Lease.Fence > t.ChangeIndex || leased != !a.Lease.Node.IsZero() ||
@@ -34,6 +34,9 @@ func (s *State) checkAttestation(t *Task) error {
 		return broken("the attestation of task %s is %s with an invalid failure", t.ID, a.State)
 	}
 	if err := checkRerun(t); err != nil {
+		return err
+	}
+	if err := checkByRerun(t); err != nil {
 		return err
 	}
 	return checkVerdicts(t)

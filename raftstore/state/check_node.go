@@ -120,7 +120,7 @@ func (s *State) checkPlace(t *Task) error {
 		}
 	}
 	made := slices.Concat(t.Outputs, t.Attestation.Rerun.Outputs)
-	if !t.Attestation.Bundle.IsZero() {
+	if t.Attestation.OfProof() && !t.Attestation.Bundle.IsZero() {
 		made = append(made, NamedBlob{Digest: t.Attestation.Bundle})
 	}
 	for _, x := range made {

@@ -66,7 +66,7 @@ const (
 func (p PruneScope) has(t *Task) bool {
 	switch p {
 	case PruneConfirmed:
-		return t.Confirmed && !t.Attestation.Asked()
+		return t.Confirmed && !t.Attestation.OfProof()
 	case PruneFetched:
 		return !t.awaitsClient()
 	case PruneAll:

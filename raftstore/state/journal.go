@@ -178,14 +178,14 @@ func (c *call) enterTask(t *Task, p payment) {
 		p.from = t.Booking.Payer
 	}
 	c.settleBooking(t)
-	answered := int64(0)
+	a, answered := &t.Attestation, int64(0)
 	if t.State == TaskDone {
 		answered = t.EndedMS
 	}
 	c.enter(receipt.Receipt{
 		Kind: receipt.Task, Refund: p.refund, Done: t.State == TaskDone, AnsweredMS: answered,
-		Proven: t.Attestation.State == AttestSettled, Brain: t.Brain, AskedMS: t.SubmittedMS,
-		Task: t.ID, Module: t.Module, Statement: t.Attestation.Statement, Node: t.credited(),
+		Proven: a.State == AttestSettled && !a.ByRerun, Brain: t.Brain, AskedMS: t.SubmittedMS,
+		Task: t.ID, Module: t.Module, Statement: a.Statement, Node: t.credited(),
 		Work: t.work(), Amount: p.amount, ToMiner: p.miner, ToValidators: p.validators,
 		ToOwner: p.owner, ToFund: p.fund,
 	}, receipt.Names{Client: t.Client, Payer: p.from, Payee: p.payee, Owner: p.ownedBy})

@@ -48,7 +48,7 @@ func (c *call) leaseTask(m *raftlogv1.LeaseTask) *Error {
 		t.Attestation.Lease = lease
 	}
 	if m.GetPromise() {
-		c.awaitProof(&t.Attestation)
+		c.awaitProof(&t)
 	}
 	c.putTask(t)
 	// Logs of before there were clusters lead to states without this.

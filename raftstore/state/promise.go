@@ -17,7 +17,7 @@ func (t *Task) unhurried() bool { return t.ProofLater && t.State == TaskDone }
 
 // owes reports whether a node that runs the task, which waits for one, owes its proof then.
 func (t *Task) owes() bool {
-	return t.Attestation.Asked() && (!t.ProofLater || t.State != TaskQueued)
+	return t.Attestation.OfProof() && (!t.ProofLater || t.State != TaskQueued)
 }
 
 // mayPromise reports whether the attestation may have no lease although there are outputs to prove.

@@ -53,7 +53,7 @@ func (c *call) finishTask(m *raftlogv1.FinishTask) *Error {
 		t.Attestation.State = AttestPending
 		t.Attestation.Attempts = 1
 		t.Attestation.Lease = t.Lease
-		c.awaitProof(&t.Attestation)
+		c.awaitProof(&t)
 	}
 	c.endTask(t, TaskDone)
 	return nil

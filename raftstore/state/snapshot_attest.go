@@ -32,6 +32,9 @@ func codeAttestation(c *coder, a *Attestation) {
 		return
 	}
 	codeSetup(c, &a.Setup)
+	if c.reading { // only an attestation by rerun has no setup
+		a.ByRerun = c.version >= snapshotReruns && a.Setup.IsZero()
+	}
 	c.u32(&a.Attempts)
 	codeLease(c, &a.Lease)
 	c.boolean(&a.Reported)

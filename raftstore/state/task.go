@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/level"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 )
 
@@ -58,7 +59,7 @@ func (c *call) queueTask(t *Task, m *raftlogv1.SubmitTask) *Error {
 	t.State = TaskQueued
 	t.SubmittedMS = c.nowMS
 	t.SubmitIndex = c.index
-	if t.Attestation.Asked() {
+	if t.Attestation.OfProof() {
 		t.Attestation.Setup = c.setup
 	}
 	if t.IdempotencyKey != "" {
@@ -124,7 +125,7 @@ func (c *call) parseTask(m *raftlogv1.SubmitTask) (*Task, *Error) {
 	if t.Regions, err = parseRegions(m.GetRegions()); err != nil {
 		return nil, err
 	}
-	return t, parseAsked(m, t)
+	return t, c.parseAsked(m, t)
 }
 
 // needs lists the inputs of a task and its key set, with their fields.
@@ -182,28 +183,30 @@ func (c *call) checkCopies(t *Task) *Error {
 	return nil
 }
 
-// parseAsked reads whether a proof is asked for, and under which setup.
-func parseAsked(m *raftlogv1.SubmitTask, t *Task) *Error {
+// parseAsked reads which attestation is asked for, and under which setup.
+func (c *call) parseAsked(m *raftlogv1.SubmitTask, t *Task) *Error {
 	pinned, err := parseOptionalDigest("setup_digest", m.GetSetupDigest())
 	if err != nil {
 		return err
 	}
-	switch m.GetAttestation() {
-	case raftlogv1.AttestationPolicy_ATTESTATION_POLICY_UNSPECIFIED,
-		raftlogv1.AttestationPolicy_ATTESTATION_POLICY_NONE:
-		if !pinned.IsZero() {
-			return refuse(CodeInvalidArgument, "setup_digest", "the task does not request a proof")
-		}
-		if t.ProofLater {
-			return refuse(CodeInvalidArgument, "proof_later", "the task does not request a proof")
-		}
-		return nil
-	case raftlogv1.AttestationPolicy_ATTESTATION_POLICY_PROOF:
+	switch policy := m.GetAttestation(); {
+	case policy == raftlogv1.AttestationPolicy_ATTESTATION_POLICY_PROOF:
 		t.Attestation.State = AttestNone
 		t.Attestation.Setup.Digest = pinned
 		return nil
+	case policy == raftlogv1.AttestationPolicy_ATTESTATION_POLICY_RERUN && c.level >= level.Reruns:
+		t.Attestation.State, t.Attestation.ByRerun = AttestNone, true
+	case policy != raftlogv1.AttestationPolicy_ATTESTATION_POLICY_UNSPECIFIED &&
+		policy != raftlogv1.AttestationPolicy_ATTESTATION_POLICY_NONE:
+		return refuse(CodeInvalidArgument, "attestation", "policy %d is unknown", policy)
 	}
-	return refuse(CodeInvalidArgument, "attestation", "policy %d is unknown", m.GetAttestation())
+	if !pinned.IsZero() {
+		return refuse(CodeInvalidArgument, "setup_digest", "the task does not request a proof")
+	}
+	if t.ProofLater {
+		return refuse(CodeInvalidArgument, "proof_later", "the task does not request a proof")
+	}
+	return nil
 }
 
 // checkSetup refuses a task whose proof could not be made, or that its client would not
@@ -211,7 +214,7 @@ func parseAsked(m *raftlogv1.SubmitTask, t *Task) *Error {
 func (c *call) checkSetup(t *Task) *Error {
 	pinned := t.Attestation.Setup.Digest
 	switch {
-	case !t.Attestation.Asked():
+	case !t.Attestation.OfProof():
 		return nil
 	case c.setup.IsZero():
 		return refuse(CodeNoSetup, "attestation", "the cluster has no setup")

@@ -60,7 +60,8 @@ const (
 	// it again; see [Attestation.Waiting], [Attestation.Rerunning], [Attestation.Proving] and
 	// [Attestation.Promised].
 	AttestPending AttestState = 2
-	// AttestProved: the proof is there and waits for verdicts.
+	// AttestProved: the proof is there and waits for verdicts. With [Attestation.ByRerun] the outputs
+	// do.
 	AttestProved AttestState = 3
 	// AttestSettled: a quorum accepted the proof.
 	AttestSettled AttestState = 4
@@ -109,6 +110,10 @@ type Verdict struct {
 // a task whose client asked for no proof.
 type Attestation struct {
 	State AttestState
+	// ByRerun is set if no proof is made, and validators run the Plan again instead. There is then no
+	// Setup. Bundle and Rejected identify runs and are not blobs, and Statement covers the digests of
+	// the outputs. From level 5 on.
+	ByRerun bool
 	// Setup is the one to prove under: the cluster's when the task was submitted.
 	Setup Setup
 	// Attempts counts the proofs that were tried, this one included.
@@ -142,8 +147,11 @@ type Attestation struct {
 	EndedMS  int64
 }
 
-// Asked reports whether the client wants a proof.
+// Asked reports whether the client wants a proof, or a rerun by validators.
 func (a *Attestation) Asked() bool { return a.State != 0 }
+
+// OfProof reports whether the client wants a proof.
+func (a *Attestation) OfProof() bool { return a.Asked() && !a.ByRerun }
 
 // Open reports whether something is still to come: a proof or verdicts.
 func (a *Attestation) Open() bool {
@@ -199,14 +207,14 @@ func (a *Attestation) clone() Attestation {
 // blobs lists the blobs that the attestation refers to. Rejected bundles are evidence and
 // stay as long as the task does.
 func (a *Attestation) blobs() []abi.Digest {
-	if !a.Asked() {
-		return nil
+	var list []abi.Digest
+	if a.OfProof() {
+		list = append([]abi.Digest{a.Setup.Key}, a.Rejected...)
 	}
-	list := append([]abi.Digest{a.Setup.Key}, a.Rejected...)
 	for _, b := range a.Rerun.Outputs {
 		list = append(list, b.Digest)
 	}
-	if !a.Bundle.IsZero() {
+	if a.OfProof() && !a.Bundle.IsZero() {
 		list = append(list, a.Bundle)
 	}
 	return list

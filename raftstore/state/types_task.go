@@ -261,6 +261,7 @@ func (t *Task) sameSubmission(o *Task) bool {
 		t.IdempotencyKey == o.IdempotencyKey && slices.Equal(t.Regions, o.Regions) &&
 		max(t.ProofVersion, 1) <= max(o.ProofVersion, 1) &&
 		t.Attestation.Asked() == o.Attestation.Asked() &&
+		t.Attestation.ByRerun == o.Attestation.ByRerun &&
 		(o.Attestation.Setup.Digest.IsZero() ||
 			t.Attestation.Setup.Digest == o.Attestation.Setup.Digest)
 }

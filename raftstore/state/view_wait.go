@@ -10,7 +10,7 @@ const proofSpanMS = 60_000
 // is 0 if that is not known, and for a task without a proof or whose client does not wait for it.
 func (v *View) ProofWait(t *Task) int64 {
 	a := &t.Attestation
-	if !a.Asked() || t.ProofLater || a.State > AttestPending || (t.State.Ended() && !t.Open()) {
+	if !a.OfProof() || t.ProofLater || a.State > AttestPending || (t.State.Ended() && !t.Open()) {
 		return 0
 	}
 	took, atOnce := v.proofTimes()
@@ -23,7 +23,7 @@ func (v *View) ProofWait(t *Task) int64 {
 			if r.submit >= t.SubmitIndex {
 				break
 			}
-			if x := v.s.tasks[r.id]; x.Attestation.Asked() && !x.ProofLater {
+			if x := v.s.tasks[r.id]; x.Attestation.OfProof() && !x.ProofLater {
 				total += took[x.Plan]
 			}
 		}

@@ -115,6 +115,11 @@ func (w *Worker) subject(ctx context.Context, t Task, with Proving) (s subject, 
 	if s.variant, err = w.variant(ctx, t); err != nil {
 		return s, err
 	}
+	if s.variant.NeedsRerun {
+		return s, &Error{
+			Cause: CauseProgram, Err: errors.New("the Brain is checked by a rerun, and has no proofs"),
+		}
+	}
 	plan := s.variant.Compiled.Plan
 	s.keys = with.keyCommitments(plan, t.KeySet)
 	s.system, err = w.systems.Build(plan, identity.Options{

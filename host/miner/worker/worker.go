@@ -119,14 +119,31 @@ type Result struct {
 
 // Run executes a task. An error is a [*Error].
 func (w *Worker) Run(ctx context.Context, t Task) (Result, error) {
-	r, err := w.run(ctx, t)
+	r, err := w.run(ctx, t, w.cfg.Blobs.Put)
 	if err != nil {
 		return Result{}, classify(ctx, err)
 	}
 	return r, nil
 }
 
-func (w *Worker) run(ctx context.Context, t Task) (Result, error) {
+// Rerun executes a task and returns the digests of its outputs, which it does not store. An error
+// is a [*Error].
+func (w *Worker) Rerun(ctx context.Context, t Task) ([]attest.NamedDigest, error) {
+	r, err := w.run(ctx, t, func(data []byte) (abi.Digest, error) { return abi.SumDigest(data), nil })
+	if err != nil {
+		return nil, classify(ctx, err)
+	}
+	digests := make([]attest.NamedDigest, len(r.Outputs))
+	for i, o := range r.Outputs {
+		digests[i] = attest.NamedDigest{Name: o.Name, Digest: o.Digest}
+	}
+	return digests, nil
+}
+
+// putFunc takes an encoded output and returns its digest.
+type putFunc func(data []byte) (abi.Digest, error)
+
+func (w *Worker) run(ctx context.Context, t Task, put putFunc) (Result, error) {
 	r := Result{}
 	watch := stopwatch{now: w.cfg.Now, last: w.cfg.Now()}
 	v, err := w.variant(ctx, t)
@@ -163,7 +180,7 @@ func (w *Worker) run(ctx context.Context, t Task) (Result, error) {
 	if t.Executed != nil {
 		t.Executed()
 	}
-	r.Outputs, err = w.store(v.Compiled.Plan, outputs)
+	r.Outputs, err = putOutputs(v.Compiled.Plan, outputs, put)
 	watch.lap(&r.Timings.Store)
 	r.Steps, r.Gas = len(v.Compiled.Plan.Steps), v.Gas
 	return r, err
@@ -323,15 +340,15 @@ func (w *Worker) input(
 	return cts, nil
 }
 
-// store encodes the outputs and makes them durable.
-func (w *Worker) store(plan *fhe.Plan, cts []fhe.Ciphertext) ([]Output, error) {
+// putOutputs encodes the outputs and passes each to put.
+func putOutputs(plan *fhe.Plan, cts []fhe.Ciphertext, put putFunc) ([]Output, error) {
 	out := make([]Output, len(cts))
 	for i, ct := range cts {
 		data, err := fhe.EncodeCiphertexts(plan.Params, []fhe.Ciphertext{ct})
 		if err != nil {
 			return nil, &Error{Cause: CauseEngine, Err: fmt.Errorf("encode output: %w", err)}
 		}
-		d, err := w.cfg.Blobs.Put(data)
+		d, err := put(data)
 		if err != nil {
 			return nil, fmt.Errorf("store output: %w", err)
 		}

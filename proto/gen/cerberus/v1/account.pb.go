@@ -1321,7 +1321,8 @@ type Receipt struct {
 	Done   bool         `protobuf:"varint,9,opt,name=done,proto3" json:"done,omitempty"`
 	Proven bool         `protobuf:"varint,10,opt,name=proven,proto3" json:"proven,omitempty"`
 	Refund RefundReason `protobuf:"varint,11,opt,name=refund,proto3,enum=cerberus.v1.RefundReason" json:"refund,omitempty"`
-	// The digest of what was proven; empty without a proof.
+	// The digest of what was proven, or of the outputs that validators checked by a rerun; empty
+	// without either.
 	StatementDigest []byte `protobuf:"bytes,12,opt,name=statement_digest,json=statementDigest,proto3" json:"statement_digest,omitempty"`
 	// What the task cost in work, whoever computed it and however well the Plan is squeezed.
 	Work uint64 `protobuf:"varint,13,opt,name=work,proto3" json:"work,omitempty"`

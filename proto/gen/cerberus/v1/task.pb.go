@@ -88,6 +88,9 @@ const (
 	AttestationPolicy_ATTESTATION_POLICY_NONE        AttestationPolicy = 1
 	// A node proves its result, and validators judge the proof.
 	AttestationPolicy_ATTESTATION_POLICY_PROOF AttestationPolicy = 2
+	// Validators run the Plan again and judge the digests of the outputs. This is the only attestation
+	// of a Brain whose manifest has "check": "rerun", and no other Brain has it.
+	AttestationPolicy_ATTESTATION_POLICY_RERUN AttestationPolicy = 3
 )
 
 // Enum value maps for AttestationPolicy.
@@ -96,11 +99,13 @@ var (
 		0: "ATTESTATION_POLICY_UNSPECIFIED",
 		1: "ATTESTATION_POLICY_NONE",
 		2: "ATTESTATION_POLICY_PROOF",
+		3: "ATTESTATION_POLICY_RERUN",
 	}
 	AttestationPolicy_value = map[string]int32{
 		"ATTESTATION_POLICY_UNSPECIFIED": 0,
 		"ATTESTATION_POLICY_NONE":        1,
 		"ATTESTATION_POLICY_PROOF":       2,
+		"ATTESTATION_POLICY_RERUN":       3,
 	}
 )
 
@@ -554,7 +559,12 @@ type Attestation struct {
 	EndedMs        int64        `protobuf:"varint,13,opt,name=ended_ms,json=endedMs,proto3" json:"ended_ms,omitempty"`
 	// The outputs that the proof is about, if they are not the task's: another run gave other
 	// ciphertexts. They become the task's when the proof is settled.
-	Outputs       []*NamedBlob `protobuf:"bytes,14,rep,name=outputs,proto3" json:"outputs,omitempty"`
+	Outputs []*NamedBlob `protobuf:"bytes,14,rep,name=outputs,proto3" json:"outputs,omitempty"`
+	// Whether validators run the Plan again. There is then no setup and no bundle, and the state is
+	// never PROVED: it stays PENDING until they have decided.
+	ByRerun bool `protobuf:"varint,15,opt,name=by_rerun,json=byRerun,proto3" json:"by_rerun,omitempty"`
+	// With by_rerun, the digest that verdicts have in place of a bundle's.
+	RunDigest     []byte `protobuf:"bytes,16,opt,name=run_digest,json=runDigest,proto3" json:"run_digest,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -683,6 +693,20 @@ func (x *Attestation) GetEndedMs() int64 {
 func (x *Attestation) GetOutputs() []*NamedBlob {
 	if x != nil {
 		return x.Outputs
+	}
+	return nil
+}
+
+func (x *Attestation) GetByRerun() bool {
+	if x != nil {
+		return x.ByRerun
+	}
+	return false
+}
+
+func (x *Attestation) GetRunDigest() []byte {
+	if x != nil {
+		return x.RunDigest
 	}
 	return nil
 }
@@ -1675,7 +1699,7 @@ const file_cerberus_v1_task_proto_rawDesc = "" +
 	"\aregions\x18\x16 \x03(\tR\aregions\x12\x14\n" +
 	"\x05price\x18\x17 \x01(\tR\x05price\x12\x14\n" +
 	"\x05payer\x18\x18 \x01(\fR\x05payer\x12\"\n" +
-	"\rproof_wait_ms\x18\x19 \x01(\x03R\vproofWaitMs\"\xaf\x04\n" +
+	"\rproof_wait_ms\x18\x19 \x01(\x03R\vproofWaitMs\"\xe9\x04\n" +
 	"\vAttestation\x123\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x1d.cerberus.v1.AttestationStateR\x05state\x12#\n" +
 	"\rbundle_digest\x18\x02 \x01(\fR\fbundleDigest\x12!\n" +
@@ -1691,7 +1715,10 @@ const file_cerberus_v1_task_proto_rawDesc = "" +
 	"\x0ffailure_message\x18\v \x01(\tR\x0efailureMessage\x12\x1b\n" +
 	"\tproved_ms\x18\f \x01(\x03R\bprovedMs\x12\x19\n" +
 	"\bended_ms\x18\r \x01(\x03R\aendedMs\x12:\n" +
-	"\aoutputs\x18\x0e \x03(\v2\x16.cerberus.v1.NamedBlobB\b\xbaH\x05\x92\x01\x02\x10\x10R\aoutputs\"\x92\x01\n" +
+	"\aoutputs\x18\x0e \x03(\v2\x16.cerberus.v1.NamedBlobB\b\xbaH\x05\x92\x01\x02\x10\x10R\aoutputs\x12\x19\n" +
+	"\bby_rerun\x18\x0f \x01(\bR\abyRerun\x12\x1d\n" +
+	"\n" +
+	"run_digest\x18\x10 \x01(\fR\trunDigest\"\x92\x01\n" +
 	"\aVerdict\x12\x1c\n" +
 	"\tvalidator\x18\x01 \x01(\fR\tvalidator\x12\x1a\n" +
 	"\baccepted\x18\x02 \x01(\bR\baccepted\x12\x16\n" +
@@ -1758,11 +1785,12 @@ const file_cerberus_v1_task_proto_rawDesc = "" +
 	"\x12TASK_STATE_RUNNING\x10\x02\x12\x13\n" +
 	"\x0fTASK_STATE_DONE\x10\x03\x12\x15\n" +
 	"\x11TASK_STATE_FAILED\x10\x04\x12\x18\n" +
-	"\x14TASK_STATE_CANCELLED\x10\x05*r\n" +
+	"\x14TASK_STATE_CANCELLED\x10\x05*\x90\x01\n" +
 	"\x11AttestationPolicy\x12\"\n" +
 	"\x1eATTESTATION_POLICY_UNSPECIFIED\x10\x00\x12\x1b\n" +
 	"\x17ATTESTATION_POLICY_NONE\x10\x01\x12\x1c\n" +
-	"\x18ATTESTATION_POLICY_PROOF\x10\x02*\xeb\x01\n" +
+	"\x18ATTESTATION_POLICY_PROOF\x10\x02\x12\x1c\n" +
+	"\x18ATTESTATION_POLICY_RERUN\x10\x03*\xeb\x01\n" +
 	"\x10AttestationState\x12!\n" +
 	"\x1dATTESTATION_STATE_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16ATTESTATION_STATE_NONE\x10\x01\x12\x1d\n" +

@@ -116,6 +116,8 @@ const (
 	AttestationPolicy_ATTESTATION_POLICY_NONE AttestationPolicy = 1
 	// A proof, judged by validators.
 	AttestationPolicy_ATTESTATION_POLICY_PROOF AttestationPolicy = 2
+	// From level 5 on: no proof; validators run the Plan again and judge the digests of the outputs.
+	AttestationPolicy_ATTESTATION_POLICY_RERUN AttestationPolicy = 3
 )
 
 // Enum value maps for AttestationPolicy.
@@ -124,11 +126,13 @@ var (
 		0: "ATTESTATION_POLICY_UNSPECIFIED",
 		1: "ATTESTATION_POLICY_NONE",
 		2: "ATTESTATION_POLICY_PROOF",
+		3: "ATTESTATION_POLICY_RERUN",
 	}
 	AttestationPolicy_value = map[string]int32{
 		"ATTESTATION_POLICY_UNSPECIFIED": 0,
 		"ATTESTATION_POLICY_NONE":        1,
 		"ATTESTATION_POLICY_PROOF":       2,
+		"ATTESTATION_POLICY_RERUN":       3,
 	}
 )
 
@@ -1086,9 +1090,9 @@ type JudgeTask struct {
 	TaskId []byte `protobuf:"bytes,1,opt,name=task_id,json=taskId,proto3" json:"task_id,omitempty"`
 	// Who judges, 20 bytes; the signer.
 	Validator []byte `protobuf:"bytes,2,opt,name=validator,proto3" json:"validator,omitempty"`
-	// The bundle that was verified.
+	// The bundle that was verified, or the digest of the run that was repeated.
 	BundleDigest []byte `protobuf:"bytes,3,opt,name=bundle_digest,json=bundleDigest,proto3" json:"bundle_digest,omitempty"`
-	// The statement inside it.
+	// The statement inside the bundle, or that of the run.
 	StatementDigest []byte `protobuf:"bytes,4,opt,name=statement_digest,json=statementDigest,proto3" json:"statement_digest,omitempty"`
 	// Whether the proof holds.
 	Accepted bool `protobuf:"varint,5,opt,name=accepted,proto3" json:"accepted,omitempty"`
@@ -1455,11 +1459,12 @@ const file_cerberus_raftlog_v1_task_proto_rawDesc = "" +
 	"\x15FAILURE_CODE_INTERNAL\x10\b\x12\x19\n" +
 	"\x15FAILURE_CODE_ATTEMPTS\x10\t\x12\x1a\n" +
 	"\x16FAILURE_CODE_NOT_TAKEN\x10\n" +
-	"*r\n" +
+	"*\x90\x01\n" +
 	"\x11AttestationPolicy\x12\"\n" +
 	"\x1eATTESTATION_POLICY_UNSPECIFIED\x10\x00\x12\x1b\n" +
 	"\x17ATTESTATION_POLICY_NONE\x10\x01\x12\x1c\n" +
-	"\x18ATTESTATION_POLICY_PROOF\x10\x02*]\n" +
+	"\x18ATTESTATION_POLICY_PROOF\x10\x02\x12\x1c\n" +
+	"\x18ATTESTATION_POLICY_RERUN\x10\x03*]\n" +
 	"\n" +
 	"PruneScope\x12\x1b\n" +
 	"\x17PRUNE_SCOPE_UNSPECIFIED\x10\x00\x12\x19\n" +

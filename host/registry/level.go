@@ -1,0 +1,32 @@
+package registry
+
+import (
+	"context"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/fhe/squeeze"
+)
+
+// Level returns the level that a cluster must have before a stored module can be registered. It
+// follows from the manifest, the imported host functions and the parameter set.
+func (r *Registry) Level(ctx context.Context, module abi.Digest) (int, error) {
+	select {
+	case r.checks <- struct{}{}:
+		defer func() { <-r.checks }()
+	case <-ctx.Done():
+		return 0, ctx.Err()
+	}
+	guest, _, err := r.admit(ctx, module)
+	if err != nil {
+		return 0, err
+	}
+	need := guest.Manifest().Level()
+	for _, name := range guest.Facts().HostFunctions {
+		need = max(need, abi.FunctionLevel(name))
+	}
+	if p, err := fhe.ParamsByName(guest.Manifest().Params); err == nil { // Check refuses other names
+		need = max(need, squeeze.ParamsLevel(p))
+	}
+	return need, nil
+}

@@ -1,0 +1,63 @@
+package state
+
+import (
+	"encoding/binary"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/level"
+)
+
+// snapshotReruns is the first snapshot version with attestations by rerun.
+const snapshotReruns = snapshotClustered + level.Reruns
+
+// The labels separate the digests of an attestation by rerun from those of a proof, so that a
+// verdict on one cannot pass for a verdict on the other.
+const (
+	rerunStatementLabel = "cerberus rerun statement v1"
+	rerunBlobsLabel     = "cerberus rerun blobs v1"
+	rerunRunLabel       = "cerberus rerun run v1"
+)
+
+// awaitRerun submits the reported outputs of a task, a copy, to the validators. The outputs take
+// the place of a proof, so the attestation goes straight to [AttestProved].
+func (c *call) awaitRerun(t *Task) {
+	a := &t.Attestation
+	a.State, a.Reported, a.Failure = AttestProved, true, Failure{}
+	a.Statement, a.Bundle = t.rerunDigests()
+	a.ProvedMS = c.nowMS
+	a.Lease.DeadlineMS = c.nowMS + c.policy.VerdictDeadlineMS
+}
+
+// rerunDigests returns the two digests that validators sign about the latest run of a task. The
+// statement says that the Plan turns the task's inputs into the reported outputs. The second digest
+// also names the lease, so that a verdict on one run does not count for the next.
+func (t *Task) rerunDigests() (statement, run abi.Digest) {
+	inputs, outputs := sumNamed(t.Inputs), sumNamed(t.Proven().Outputs)
+	statement = abi.LabelledDigest(rerunStatementLabel, t.ID[:], t.Plan[:], t.KeySet[:], inputs[:],
+		outputs[:])
+	lease := t.Attestation.Lease
+	return statement, abi.LabelledDigest(rerunRunLabel, statement[:], lease.Node[:],
+		binary.BigEndian.AppendUint64(nil, uint64(lease.Fence)))
+}
+
+func sumNamed(list []NamedBlob) abi.Digest {
+	parts := make([][]byte, 0, 2*len(list))
+	for i := range list {
+		parts = append(parts, []byte(list[i].Name), list[i].Digest[:])
+	}
+	return abi.LabelledDigest(rerunBlobsLabel, parts...)
+}
+
+// checkByRerun returns ErrSnapshot if an attestation by rerun awaits a proof, or if its digests are
+// not those of the task's outputs.
+func checkByRerun(t *Task) error {
+	a := &t.Attestation
+	if !a.ByRerun {
+		return nil
+	}
+	statement, run := t.rerunDigests()
+	if t.ProofLater || a.Reported && (a.Statement != statement || a.Bundle != run) {
+		return broken("task %s has an invalid attestation by rerun", t.ID)
+	}
+	return nil
+}
