@@ -46,6 +46,8 @@ type Result struct {
 	PublicArguments map[string]string `json:"public_arguments"`
 	Bytes           Bytes             `json:"bytes"`
 	Timings         Timings           `json:"timings_ms"`
+	// Precision is nil unless the answer was verified or rerun by the call that asked for it.
+	Precision *Precision `json:"precision,omitempty"`
 	// Engine is what the node says it computed with, Gas what it says the task cost; it signed both
 	// if the attestation is verified.
 	Engine string `json:"engine"`
@@ -69,8 +71,10 @@ type Result struct {
 // Ask answers one request: encode, encrypt, upload, submit, wait, verify the
 // attestation, decrypt, decode. The request is a JSON document, or plain text if the Brain's
 // schema has exactly one text field. When a result's attestation was to be waited for
-// ([OpenOptions]) and does not verify, nothing is decrypted. If the module refuses the request, the
-// task still runs, and the error is returned at the end. Ask is safe for concurrent use.
+// ([OpenOptions]) and does not verify, nothing is decrypted. Ask is safe for concurrent use.
+//
+// A request that the module or its ranges refuse is not sent. So that the node cannot tell, a task
+// runs on zeros in its place, and the error is returned at the end.
 //
 // A language Brain answers without a task and without a proof, as in [Language.Ask].
 func (b *Brain) Ask(ctx context.Context, request []byte) (_ *Result, err error) {
@@ -91,20 +95,23 @@ func (b *Brain) Ask(ctx context.Context, request []byte) (_ *Result, err error) 
 	if err != nil {
 		return nil, err
 	}
+	if err := b.check(ctx, enc); err != nil {
+		return nil, err
+	}
 	r.PublicArguments, r.Work = argsMap(enc.args), squeeze.Work(enc.plan)
 	watch.lap(&r.Timings.Encode)
 
-	// Only the caller is to know whether the inputs are fit for an answer.
-	var refused error
-	set, outputs, err := b.exchange(ctx, enc, &watch, r, func() { _, refused = b.twin(ctx, enc) })
+	sent, outputs, err := b.exchange(ctx, enc, &watch, r)
 	if err != nil {
 		return nil, err
 	}
-	values, err := b.decrypt(ctx, enc.plan, set, outputs)
-	r.Answer, err = b.decode(ctx, enc, values, cmp.Or(refused, err))
-	if err != nil {
-		return nil, err
+	values, err := b.decrypt(ctx, enc.plan, sent.keys, outputs)
+	enc.refused = cmp.Or(enc.refused, err)
+	reply := b.decodeAll(ctx, []*encoded{enc}, []scores{values}, sent.evidence)[0]
+	if reply.Err != nil {
+		return nil, reply.Err
 	}
+	r.Answer, r.Precision = reply.Answer, reply.Precision
 	watch.lap(&r.Timings.Decrypt)
 	r.Timings.Total = millis(b.client.now().Sub(started))
 	b.client.settle(ctx, r.Task, &r.Cost)

@@ -17,7 +17,8 @@ type AttestMode string
 
 const (
 	// AttestDefault is AttestWait in a cluster that proves, AttestNone in one that has no
-	// setup and never had one.
+	// setup and never had one. For a Brain whose manifest has [abi.CheckRerun] it is AttestRerun, and
+	// AttestWait and AttestLater are usage errors.
 	AttestDefault AttestMode = ""
 	// AttestWait asks for a proof, waits for it and verifies it before anything is decrypted.
 	// A cluster without a setup is refused.
@@ -247,6 +248,7 @@ func (b *Brain) attested(
 		return nil, err
 	}
 	r.Attestation = verified(report)
+	s.evidence.bounds = b.provenBounds(s.args, m.Compiled, report.Noise)
 	// The record may be of an earlier run, and nobody signed it.
 	said := report.Statement.Signed
 	r.Engine, r.Gas = clean(said.Engine), uint64(said.Gas)
@@ -282,6 +284,9 @@ func pending(task *cerberusv1.Task) bool {
 // hasProof returns [ErrUnproven] for a task whose attestation has no bundle to verify.
 func hasProof(task *cerberusv1.Task) error {
 	a := task.GetAttestation()
+	if a.GetByRerun() {
+		return fmt.Errorf("%w: the Brain of task %.32x is checked by a rerun", ErrUnproven, task.GetId())
+	}
 	switch state := a.GetState(); state {
 	case cerberusv1.AttestationState_ATTESTATION_STATE_PROVED,
 		cerberusv1.AttestationState_ATTESTATION_STATE_SETTLED:

@@ -148,6 +148,9 @@ func (c *Client) Open(ctx context.Context, ref string, opts OpenOptions) (_ *Bra
 	if err := b.load(ctx); err != nil {
 		return nil, err
 	}
+	if err := b.resolveAttest(); err != nil {
+		return nil, err
+	}
 	return b, nil
 }
 

@@ -87,10 +87,15 @@ func (b *Brain) compile(
 	}
 	var d *derived
 	var failed error
+	tried := make(map[squeeze.Version]bool)
 	for _, version := range b.client.compilers {
 		if many {
 			version = version.Many()
 		}
+		if tried[version.For(program)] {
+			continue
+		}
+		tried[version.For(program)] = true
 		made, err := compile(program, b.manifest, b.model, args, version)
 		if err == nil {
 			err = check(args, made)
@@ -135,19 +140,27 @@ func compile(
 	if err != nil {
 		return nil, fmt.Errorf("%w: compile: %w", ErrRefused, err)
 	}
-	// A proof leaves a node as much room as the Plan has noise. That registration held it to the
-	// manifest is that node's word.
-	noise, err := compiled.Noise()
-	if err == nil {
-		err = noise.Check(m.OutputsFor(args), m.ToleranceBits)
-	}
-	if err != nil {
+	if err := checkPrecision(compiled, m, args); err != nil {
 		return nil, fmt.Errorf("%w: Brain %s: %w", ErrRefused, m.Name, err)
 	}
 	return &derived{
 		program: program, plan: compiled.Plan, digest: compiled.Plan.Digest(), compiled: compiled,
 		factorMax: compiled.FactorMax,
 	}, nil
+}
+
+// checkPrecision holds a Plan to the manifest's tolerance. A proof leaves a node as much room as the
+// Plan has noise, and the client does not rely on the node's check at registration. A Brain that is
+// checked by a rerun has no proofs.
+func checkPrecision(compiled *fhe.Compiled, m *abi.Manifest, args abi.Args) error {
+	if m.NeedsRerun() {
+		return nil
+	}
+	noise, err := compiled.Noise()
+	if err != nil {
+		return err
+	}
+	return noise.Check(m.OutputsFor(args), m.ToleranceBits)
 }
 
 // constants returns the Plan with its encoded constants, which a cached Plan is without:

@@ -33,11 +33,18 @@ func (b *Brain) Submit(ctx context.Context, request []byte) (_ *Submitted, err e
 		return nil, err
 	}
 	if b.attest == AttestRerun {
+		fix := "use wait or later"
+		if b.manifest.NeedsRerun() {
+			fix = "wait for the answer, or trust the node with --attest=none"
+		}
 		return nil, fmt.Errorf("%w: a detached question cannot be rerun, because its inputs are not "+
-			"stored: use wait or later", ErrUsage)
+			"stored: %s", ErrUsage, fix)
 	}
 	enc, err := b.encode(ctx, request, false)
 	if err != nil {
+		return nil, err
+	}
+	if err := b.check(ctx, enc); err != nil {
 		return nil, err
 	}
 	s, sent := &sending{encoded: enc, detached: true}, new(Result)
@@ -51,10 +58,10 @@ func (b *Brain) Submit(ctx context.Context, request []byte) (_ *Submitted, err e
 		Bytes: sent.Bytes, Cost: costOf(task),
 	}
 	// The request is gone when the result comes, so what only it can tell is kept now.
-	if _, refused := b.twin(ctx, enc); refused != nil {
+	if enc.refused != nil {
 		r := b.receipt(s, id)
-		r.Refused = refused.Error()
-		return nil, errors.Join(refused, b.client.keepReceipt(r))
+		r.Refused = enc.refused.Error()
+		return nil, errors.Join(enc.refused, b.client.keepReceipt(r))
 	}
 	return out, nil
 }

@@ -8,6 +8,10 @@
 // [Result.Attestation] reports that. A proof is verified against the Plan, inputs and keys that the
 // client generated itself, and only outputs that the proof covers are decrypted.
 //
+// A Brain without a proven precision is checked by a rerun instead: the client repeats the
+// encrypted computation and decrypts only if the node got the same bytes. After either check,
+// [Result.Precision] says how far the answer can be from the plain result.
+//
 // [Client.Export] and [Client.Verify] move attestations to other machines, in a [Pack].
 //
 // Start with [New], which creates a [Client] from a [Config], and [Brain.Ask], which answers one

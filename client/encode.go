@@ -17,8 +17,10 @@ type encoded struct {
 	*derived
 	args   abi.Args
 	inputs map[string][]float64
-	// refused is why the module made no inputs. Then they are zero, and the question takes its
-	// whole way all the same: that there was none would tell a node of the request.
+	// plain has the results of the clear twin, once check has passed the request.
+	plain scores
+	// refused is the reason why the request gets no answer. The inputs are then zero, and the task runs
+	// all the same, because its absence would tell a node something about the request.
 	refused error
 	// local is set for [Brain.Plain], which sends nothing.
 	local bool
@@ -50,7 +52,8 @@ func (b *Brain) encodeAll(ctx context.Context, requests [][]byte, local bool) ([
 		return nil, err
 	}
 	list := make([]*encoded, len(requests))
-	b.paced(ctx, d.pace, series{abi.PhaseEncode, len(requests), local}, func(s *share) {
+	of := series{phase: abi.PhaseEncode, count: len(requests), local: local}
+	b.paced(ctx, d.pace, of, func(s *share) {
 		for i, req := range parsed {
 			list[i] = &encoded{derived: d, args: args, local: local}
 			if err = b.encodeOne(ctx, s, req, list[i]); err != nil {
@@ -76,9 +79,27 @@ func (b *Brain) encodeOne(
 	if ctx.Err() != nil || errors.Is(err, runtime.ErrClosed) {
 		return err
 	}
-	enc.refused, enc.inputs = err, make(map[string][]float64)
+	b.refuse(enc, err)
+	return nil
+}
+
+// refuse records why a request gets no answer, and replaces its inputs with zeros.
+func (b *Brain) refuse(enc *encoded, why error) {
+	enc.refused, enc.inputs = why, make(map[string][]float64)
 	for _, in := range b.manifest.InputsFor(enc.args) {
 		enc.inputs[in.Name] = make([]float64, in.Length)
+	}
+}
+
+// check runs the clear twin before anything is encrypted, and refuses a request that leaves a range
+// of the Plan. It returns an error only if the context has ended.
+func (b *Brain) check(ctx context.Context, enc *encoded) error {
+	plain, refused := b.twin(ctx, enc)
+	if ctx.Err() != nil {
+		return fmt.Errorf("check the request: %w", ctx.Err())
+	}
+	if enc.plain = plain; refused != nil {
+		b.refuse(enc, refused)
 	}
 	return nil
 }
@@ -111,13 +132,37 @@ func (b *Brain) decode(
 	ctx context.Context, enc *encoded, values map[string][]float64, refused error,
 ) (answer hostcall.Answer, err error) {
 	b.client.event(ctx, Event{Phase: "decode"})
-	b.paced(ctx, enc.pace, series{abi.PhaseDecode, 1, enc.local}, func(s *share) {
+	b.paced(ctx, enc.pace, series{phase: abi.PhaseDecode, count: 1, local: enc.local}, func(s *share) {
 		answer, err = s.decode(ctx, enc, values, refused)
 	})
 	return answer, err
 }
 
-// decode does so within a shared budget.
+// decodeAll decodes the results of the requests of one task, and finds the precision of each
+// answer. All runs share a budget, in which the answers come first.
+func (b *Brain) decodeAll(
+	ctx context.Context, questions []*encoded, values []scores, e evidence,
+) []Reply {
+	b.client.event(ctx, Event{Phase: "decode"})
+	first, list := questions[0], make([]Reply, len(questions))
+	of := series{
+		phase: abi.PhaseDecode, count: len(questions),
+		extra: len(questions) * e.runs(b.manifest.OutputsFor(first.args)),
+	}
+	b.paced(ctx, first.pace, of, func(s *share) {
+		for i, enc := range questions {
+			list[i].Answer, list[i].Err = s.decode(ctx, enc, values[i], enc.refused)
+		}
+		for i, enc := range questions {
+			if list[i].Err == nil {
+				list[i].Precision = s.precision(ctx, enc, e, values[i], list[i].Answer)
+			}
+		}
+	})
+	return list
+}
+
+// decode runs the module's decode within a shared budget, unless the request was refused.
 func (s *share) decode(
 	ctx context.Context, enc *encoded, values map[string][]float64, refused error,
 ) (answer hostcall.Answer, err error) {

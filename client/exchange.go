@@ -9,9 +9,9 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// Every question takes one path: encode, send, collect, decrypt, decode. Ask and AskMany take all
-// of it through exchange. Submit stops after send, and Result begins at collect. Neither send nor
-// collect may depend on whether the module refused the request, because a node would notice.
+// Every question takes one path: encode, check, send, collect, decrypt, decode. Ask and AskMany take
+// all of it through exchange. Submit stops after send, and Result begins at collect. Neither send
+// nor collect may depend on whether the request was refused, because a node would notice.
 
 // sending is an encoded request on its way to a node.
 type sending struct {
@@ -27,6 +27,9 @@ type sending struct {
 	proof *proving
 	// submitted is called when the node has accepted the task.
 	submitted func()
+
+	// evidence is set when the outputs have passed their check.
+	evidence evidence
 }
 
 // send encrypts a request, uploads it and submits its task. It calls uploaded just before the
@@ -100,15 +103,15 @@ func (b *Brain) collect(
 	return how.outputs(done)
 }
 
-// exchange sends a request and collects its result. It returns the keys and the encrypted outputs,
-// and runs meanwhile concurrently with the node's work.
+// exchange sends a request and collects its result. It returns what was sent, and the encrypted
+// outputs.
 func (b *Brain) exchange(
-	ctx context.Context, enc *encoded, watch *stopwatch, r *Result, meanwhile func(),
-) (*keys, map[string]fhe.Ciphertext, error) {
+	ctx context.Context, enc *encoded, watch *stopwatch, r *Result,
+) (*sending, map[string]fhe.Ciphertext, error) {
 	s := &sending{encoded: enc}
 	var local localWork
 	defer local.close()
-	task, err := b.send(ctx, s, watch, r, func() { local.start(ctx, b, s, meanwhile) })
+	task, err := b.send(ctx, s, watch, r, func() { local.start(ctx, b, s) })
 	if err != nil {
 		return nil, nil, err
 	}
@@ -125,24 +128,17 @@ func (b *Brain) exchange(
 	if err != nil {
 		return nil, nil, b.whereTo(ctx, err)
 	}
-	return s.keys, outputs, nil
+	return s, outputs, nil
 }
 
 // localWork is the computation that the client does while the node runs the task.
 type localWork struct {
-	// done is closed when the caller's own work is over; nil before start.
-	done chan struct{}
 	// ready is nil unless the proof is waited for, and again is nil unless the task is rerun.
 	ready *preparation
 	again *rerun
 }
 
-func (w *localWork) start(ctx context.Context, b *Brain, s *sending, meanwhile func()) {
-	w.done = make(chan struct{})
-	go func() {
-		defer close(w.done)
-		meanwhile()
-	}()
+func (w *localWork) start(ctx context.Context, b *Brain, s *sending) {
 	if s.proof != nil && s.proof.setup != nil {
 		w.ready = b.prepare(ctx, s)
 	}
@@ -154,9 +150,6 @@ func (w *localWork) close() {
 	w.again.close()
 	if w.ready != nil {
 		w.ready.close()
-	}
-	if w.done != nil {
-		<-w.done
 	}
 }
 
@@ -174,10 +167,11 @@ func (b *Brain) checkedOutputs(
 	}
 	if local.again != nil {
 		r.Attestation.State = AttestationRerun
-		outputs, err := local.again.same(s.plan, task)
+		outputs, err := local.again.same(b.manifest, s.plan, task)
 		r.Attestation.VerifyMS = millis(local.again.took)
 		watch.lap(&r.Timings.Attest)
 		if err == nil {
+			s.evidence.rerun = true
 			b.client.answered(ctx, task)
 		}
 		return outputs, err

@@ -21,7 +21,7 @@ func (c *Client) Export(ctx context.Context, id abi.TaskID, full bool) (*Pack, e
 	if err != nil {
 		return nil, err
 	}
-	if pending(task) {
+	if pending(task) && !task.GetAttestation().GetByRerun() {
 		req := &cerberusv1.WatchTaskRequest{Id: task.GetId(), UntilSettled: true}
 		task, err = c.until(ctx, task, req, func(t *cerberusv1.Task) bool { return !pending(t) })
 		if err != nil {

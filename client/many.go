@@ -22,7 +22,9 @@ type Replies struct {
 // Reply is the answer to one of several requests.
 type Reply struct {
 	Answer Answer `json:"answer"`
-	// Err says why there is none.
+	// Precision is that of the answer, as in [Result].
+	Precision *Precision `json:"precision,omitempty"`
+	// Err says why there is no answer.
 	Err error `json:"-"`
 }
 
@@ -92,15 +94,15 @@ func (b *Brain) AskMany(ctx context.Context, requests [][]byte) (_ *Replies, err
 	}
 	r.PublicArguments, r.Work = argsMap(all.args), squeeze.Work(all.plan)
 	watch.lap(&r.Timings.Encode)
-	set, outputs, err := b.exchange(ctx, &all.encoded, &watch, &r.Result, func() {})
+	sent, outputs, err := b.exchange(ctx, &all.encoded, &watch, &r.Result)
 	if err != nil {
 		return nil, err
 	}
-	values, err := b.decrypt(ctx, all.plan, set, outputs)
+	values, err := b.decrypt(ctx, all.plan, sent.keys, outputs)
 	if err != nil {
 		return nil, err
 	}
-	r.List = b.decodeAll(ctx, all, values)
+	r.List = b.decodeAll(ctx, all.questions, all.separate(values), sent.evidence)
 	if ctx.Err() != nil {
 		return nil, fmt.Errorf("decode answers: %w", ctx.Err())
 	}
@@ -110,34 +112,23 @@ func (b *Brain) AskMany(ctx context.Context, requests [][]byte) (_ *Replies, err
 	return r, nil
 }
 
-// decodeAll makes the answers of the results. Their runs share a budget.
-func (b *Brain) decodeAll(
-	ctx context.Context, all *gathered, values map[string][]float64,
-) (list []Reply) {
-	b.client.event(ctx, Event{Phase: "decode"})
-	parts := make([]map[string][]float64, len(all.questions))
-	for place := range parts {
-		parts[place] = make(map[string][]float64, len(values))
-		for name, v := range values {
-			parts[place][name] = squeeze.Separate(v, place, all.places())
-		}
-	}
-	b.paced(ctx, all.pace, series{phase: abi.PhaseDecode, count: len(parts)}, func(s *share) {
-		for place, one := range all.questions {
-			answer, err := s.decode(ctx, one, parts[place], all.refused[place])
-			list = append(list, Reply{answer, err})
-		}
-	})
-	return list
-}
-
 // gathered are several requests in the vectors of one Plan.
 type gathered struct {
 	encoded
 
 	questions []*encoded
-	// refused says why a question has no answer, and is nil for the others.
-	refused []error
+}
+
+// separate returns the results of each request.
+func (g *gathered) separate(values scores) []scores {
+	parts := make([]scores, len(g.questions))
+	for place := range parts {
+		parts[place] = make(scores, len(values))
+		for name, v := range values {
+			parts[place][name] = squeeze.Separate(v, place, g.places())
+		}
+	}
+	return parts
 }
 
 // gather encodes all requests and checks them: a value for which the Plan has no room would spoil
@@ -165,14 +156,12 @@ func (b *Brain) gather(ctx context.Context, requests [][]byte) (*gathered, error
 	var fit *encoded
 	for _, one := range all.questions {
 		one.derived = d
-		_, refused := b.twin(ctx, one)
-		if ctx.Err() != nil {
-			return nil, fmt.Errorf("check requests: %w", ctx.Err())
+		if err := b.check(ctx, one); err != nil {
+			return nil, err
 		}
-		if refused == nil {
+		if one.refused == nil {
 			fit = one
 		}
-		all.refused = append(all.refused, refused)
 	}
 	if fit == nil {
 		fit = all.questions[0]
@@ -182,7 +171,7 @@ func (b *Brain) gather(ctx context.Context, requests [][]byte) (*gathered, error
 		vectors := make([][]float64, d.places())
 		for place := range vectors {
 			vectors[place] = fit.inputs[name]
-			if place < len(requests) && all.refused[place] == nil {
+			if place < len(requests) && all.questions[place].refused == nil {
 				vectors[place] = all.questions[place].inputs[name]
 			}
 		}

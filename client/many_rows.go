@@ -42,7 +42,7 @@ func (b *Brain) AskRow(ctx context.Context, table *Rows, i int) (*Result, error)
 			continue
 		}
 		result := replies.Result
-		result.Answer, result.Place = reply.Answer, k
+		result.Answer, result.Precision, result.Place = reply.Answer, reply.Precision, k
 		table.ahead[rows[k]] = rowReply{result: &result}
 		replies.Cost = Cost{}
 	}

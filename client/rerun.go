@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -11,6 +12,19 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/native"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
+
+// resolveAttest makes a rerun the default of a Brain without a proven precision, and refuses the
+// modes that ask for a proof of it.
+func (b *Brain) resolveAttest() error {
+	if !b.manifest.NeedsRerun() {
+		return nil
+	}
+	if b.attest = cmp.Or(b.attest, AttestRerun); b.attest.unproven() {
+		return nil
+	}
+	return fmt.Errorf("%w: Brain %s has no proven precision, so nodes do not prove its answers: use "+
+		"--attest=rerun, which is its default, or --attest=none", ErrUsage, b.name)
+}
 
 // repeater computes here what nodes computed. It keeps what it loaded last: most questions have the
 // Plan and the keys of the one before.
@@ -60,7 +74,9 @@ func (r *rerun) close() {
 
 // same returns the outputs if the node has the same ones, byte for byte. They are not downloaded:
 // the cluster's record has their digests.
-func (r *rerun) same(plan *fhe.Plan, task *cerberusv1.Task) (map[string]fhe.Ciphertext, error) {
+func (r *rerun) same(
+	m *abi.Manifest, plan *fhe.Plan, task *cerberusv1.Task,
+) (map[string]fhe.Ciphertext, error) {
 	<-r.done
 	if r.err != nil {
 		return nil, fmt.Errorf("rerun the task: %w", r.err)
@@ -76,9 +92,13 @@ func (r *rerun) same(plan *fhe.Plan, task *cerberusv1.Task) (map[string]fhe.Ciph
 			return nil, fmt.Errorf("rerun the task: %w", err)
 		}
 		if !abi.SumDigest(data).Equal(said[i].Digest) {
+			fix := "request a proof with --attest=wait"
+			if m.NeedsRerun() {
+				fix = "install the node's release here, or ask another node"
+			}
 			return nil, fmt.Errorf("%w: output %s of task %.32x differs from this client's result and was "+
-				"not decrypted. The node may be honest, since another release may round differently: request "+
-				"a proof with --attest=wait", ErrVerification, said[i].Name, task.GetId())
+				"not decrypted. The node may be honest, since another release may round differently: %s",
+				ErrVerification, said[i].Name, task.GetId(), fix)
 		}
 		out[said[i].Name] = ct
 	}

@@ -134,6 +134,10 @@ func (b *Brain) submission(s *sending, once []byte) *cerberusv1.SubmitTaskReques
 			req.ProofVersion = v
 		}
 	}
+	if b.manifest.NeedsRerun() && b.price != "" {
+		// The validators' rerun settles the price. A free task does without, as it doubles the work.
+		req.Attestation = cerberusv1.AttestationPolicy_ATTESTATION_POLICY_RERUN
+	}
 	b.order(req)
 	return req
 }

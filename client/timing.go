@@ -77,6 +77,9 @@ type budget struct {
 type series struct {
 	phase abi.Phase
 	count int
+	// extra counts further runs, which find the precision of the answers. Each adds its calibrated
+	// time to the budget, but no room.
+	extra int
 	// local is set for [Brain.Plain], whose runs lead to no task.
 	local bool
 }
@@ -98,7 +101,8 @@ func (b *Brain) paced(ctx context.Context, p *pace, of series, runs func(*share)
 	}
 	further := of.count - 1
 	total := limit.Guest + limit.Around + time.Duration(further)*limit.Again
-	s := &share{brain: b, each: limit.Gas, left: limit.Gas + uint64(further)*limit.GasAgain}
+	total += time.Duration(of.extra) * max(limit.Again-againRoom, 0)
+	s := &share{brain: b, each: limit.Gas, left: limit.Gas + uint64(further+of.extra)*limit.GasAgain}
 	name := b.paddingName(of)
 	level := b.client.loadPadding(name).level()
 

@@ -240,6 +240,10 @@ func (c *Client) findModule(
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrVerification, err)
 	}
+	if m.NeedsRerun() {
+		return nil, fmt.Errorf("%w: %w: module %s has no proven precision, so a proof says nothing "+
+			"about its answers", ErrVerification, ErrAttestation, m.Name)
+	}
 	if _, err := c.params(m.Params); err != nil {
 		return nil, err
 	}

@@ -24,7 +24,8 @@ is JSON, or plain text if the Brain takes one text field. In a CSV or JSON Lines
 file, each row is a request. A library returns the best-matching passages.
 
 --attest=wait verifies the proof first, later leaves that to "cerberus verify",
-rerun recomputes the answer locally, and none trusts the node. For details, see
+rerun recomputes the answer locally, and none trusts the node. A Brain without a
+proven precision has no proofs, and rerun is its default. For details, see
 docs/ASKING.md and docs/LIBRARIES.md.`
 
 // addRegions adds the flag of the commands that ask.
@@ -273,16 +274,16 @@ func (g *globals) printAnswer(brain *client.Brain, r *client.Result) error {
 	} else {
 		name = ""
 	}
-	return g.printResult(r, answerText(brain, r, name))
+	return g.printResult(r, answerText(brain, r, name), precisionLine(words, r))
 }
 
-// printResult prints an answer, of which text is what people read.
-func (g *globals) printResult(r *client.Result, text string) error {
+// printResult prints an answer, of which text is what people read, and its precision line.
+func (g *globals) printResult(r *client.Result, text, precision string) error {
 	if s := r.Attestation.State; s == client.AttestationChecked || s == client.AttestationLocal {
 		return g.printLanguageResult(r, text)
 	}
-	err := g.printf("%s\n  attestation: %s\n%s%s  task %s\n", text, r.Attestation,
-		attestationLine(r), costLine(r.Cost, r.Task), r.Task)
+	err := g.printf("%s\n  attestation: %s\n%s%s%s  task %s\n", text, r.Attestation,
+		attestationLine(r), precision, costLine(r.Cost, r.Task), r.Task)
 	if err != nil {
 		return err
 	}
@@ -314,6 +315,9 @@ func attestationLine(r *client.Result) string {
 	case client.AttestationVerified:
 		return fmt.Sprintf("  proved in %.1f ms, verified in %.1f ms; precision %d bits proven, %d if "+
 			"the node was honest\n", a.ProveMS, a.VerifyMS, a.ProvenBits, a.HonestBits)
+	case client.AttestationRerun:
+		return "  this computer did the same encrypted work and got the same bytes; there is no proof " +
+			"to show to others\n"
 	case client.AttestationUnverified:
 		return "  verify it with: cerberus attestation export " + r.Task +
 			" -o answer.bundle && cerberus verify answer.bundle\n"

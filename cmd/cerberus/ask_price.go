@@ -174,7 +174,7 @@ func costLine(r client.Cost, task string) string {
 		return fmt.Sprintf("  price %s units, paid by %s: receipt %d\n", plain(r.Price), r.Payer,
 			*r.Receipt)
 	default:
-		return fmt.Sprintf("  price %s units of %s: paid when validators accepted the proof, and given "+
-			"back otherwise;\n  see `cerberus account receipt %s`\n", plain(r.Price), r.Payer, task)
+		return fmt.Sprintf("  price %s units of %s: paid when validators accepted the result, and "+
+			"given back otherwise;\n  see `cerberus account receipt %s`\n", plain(r.Price), r.Payer, task)
 	}
 }

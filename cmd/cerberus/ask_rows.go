@@ -172,6 +172,10 @@ func (g *globals) printRow(brain *client.Brain, a csvask.Answer) error {
 	if a.LabelName != "" {
 		name = " (" + plain(a.LabelName) + ")"
 	}
+	checked := a.Attestation.String()
+	if note := labelWarning(a.Precision); note != "" {
+		checked += "; " + note
+	}
 	return g.printf("line %d: %s  attestation: %s\n", a.Line, plain(answerText(brain, a.Result, name)),
-		a.Attestation)
+		checked)
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
@@ -13,16 +12,16 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// attestRows returns what eval asks for when nobody said it: no proof, unless the Brain's price is
-// paid on one. Nobody waits for it then.
+// attestRows returns the default mode of eval. It asks for no proof unless the Brain's price is paid
+// on one, and does not wait for it then. A Brain that is checked by a rerun keeps that default.
 func attestRows(ctx context.Context, o *opened, ref string) (client.AttestMode, error) {
-	brains, err := o.Brains(ctx)
-	if err != nil {
+	brain, err := o.Describe(ctx, ref)
+	switch {
+	case err != nil:
 		return "", err
-	}
-	name, _, _ := strings.Cut(ref, "@")
-	i := slices.IndexFunc(brains, func(b *cerberusv1.Brain) bool { return b.GetName() == name })
-	if i < 0 || brains[i].GetPrice() == "" {
+	case brain.Manifest().NeedsRerun():
+		return client.AttestRerun, nil
+	case brain.Price() == "":
 		return client.AttestNone, nil
 	}
 	n, err := o.Network(ctx)

@@ -85,7 +85,7 @@ func newEval(g *globals) *cobra.Command {
 	pay.add(c)
 	g.addRegions(c, &opts.Regions)
 	addGuestTime(c, &opts.GuestTime)
-	attest.add(c, "", " (default: none; later if payment needs a proof)")
+	attest.add(c, "", " (default: none; later or rerun if the Brain needs it)")
 	g.addDevelopment(c)
 	return c
 }

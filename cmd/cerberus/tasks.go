@@ -35,13 +35,23 @@ type taskRow struct {
 // proofRow is the attestation of a task in the listing.
 type proofRow struct {
 	// State is none, pending, proved, settled, rejected or failed.
-	State    string       `json:"state"`
+	State string `json:"state"`
+	// ByRerun is set if there is no proof, and validators run the Plan again.
+	ByRerun  bool         `json:"by_rerun,omitempty"`
 	Setup    string       `json:"setup,omitempty"`
 	Bundle   string       `json:"bundle,omitempty"`
 	Bytes    int64        `json:"bytes,omitempty"`
 	ProveMS  float64      `json:"prove_ms,omitempty"`
 	Failure  string       `json:"failure,omitempty"`
 	Verdicts []verdictRow `json:"verdicts,omitempty"`
+}
+
+// text is the attestation's cell in a table.
+func (r proofRow) text() string {
+	if r.ByRerun {
+		return "rerun " + r.State
+	}
+	return r.State
 }
 
 // verdictRow is what one validator thinks of a proof.
@@ -87,7 +97,7 @@ func newTasks(g *globals) *cobra.Command {
 			}
 			t := newTable("task", "brain", "state", "attestation", "execute ms", "engine", "submitted")
 			for _, r := range rows {
-				t.row(r.ID, r.Brain, r.State, r.Attestation.State, r.ExecuteMS, r.Engine, r.Submitted)
+				t.row(r.ID, r.Brain, r.State, r.Attestation.text(), r.ExecuteMS, r.Engine, r.Submitted)
 			}
 			return t.print(g)
 		}),
@@ -195,6 +205,7 @@ func newProofRow(a *cerberusv1.Attestation) proofRow {
 	r := proofRow{
 		State: client.AttestationWord(a.GetState()), Bytes: a.GetBundleBytes(),
 		ProveMS: float64(a.GetProveUs()) / 1000, Failure: a.GetFailureMessage(),
+		ByRerun: a.GetByRerun(),
 	}
 	if d := a.GetSetup().GetDigest(); len(d) > 0 {
 		r.Setup = digestText(d)

@@ -29,6 +29,8 @@ type answerView struct {
 	CoinToss         bool
 	// Proof is the name of what vouches for the answer, among the page's words.
 	Proof string
+	// Doubt is the name of a warning about the label, among the page's words; empty if there is none.
+	Doubt string
 	// Readable are the fields that left this computer as they are.
 	Readable []readableView
 	// Embedding is the answer of a sentence encoder, as a JSON array.
@@ -55,6 +57,9 @@ func viewAnswer(b schema, r *client.Result, lang string) *answerView {
 	}
 	if r.Answer.Label != "" {
 		v.Label = words.Named(r.Answer.Label)
+	}
+	if p := r.Precision; p != nil && p.Label != "" && p.Label != client.LabelSettled {
+		v.Doubt = "label-" + p.Label
 	}
 	if r.Vector != nil {
 		v.Embedding = strings.ReplaceAll(fmt.Sprint(r.Vector), " ", ", ")
@@ -87,6 +92,8 @@ func proofOf(a client.Attestation) string {
 	switch {
 	case a.State == client.AttestationChecked:
 		return "checked"
+	case a.State == client.AttestationRerun:
+		return "rerun"
 	case a.State != client.AttestationVerified:
 		return "none"
 	case a.Kind == "development":

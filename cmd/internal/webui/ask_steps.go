@@ -2,6 +2,7 @@ package webui
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 )
@@ -75,6 +76,10 @@ func (q question) Steps(seconds int) []stepView {
 	if q.steps.language {
 		views[stepEncrypt].Key, views[stepCompute].Key = "prepare", "multiply"
 		return []stepView{views[stepEncrypt], views[stepCompute]}
+	}
+	if q.brain != nil && q.brain.Manifest().NeedsRerun() {
+		views[stepCheck].Key = "compare"
+		return slices.Delete(views, stepProve, stepProve+1)
 	}
 	return views
 }

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/client"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -105,7 +104,7 @@ func (s *Server) tracks(ctx context.Context) (map[uint32]track, error) {
 		now := out[t.GetBrain()]
 		now.Asked++
 		now.times = append(now.times, max(0, t.GetEndedMs()-t.GetSubmittedMs()))
-		switch client.AttestationWord(t.GetAttestation().GetState()) {
+		switch proofWord(t.GetAttestation()) {
 		case "proved", "settled":
 			now.Proven++
 			now.Wanted++

@@ -100,13 +100,30 @@ func (v *taskView) tell(w words, lang string, t *cerberusv1.Task, own bool) {
 		computedStep(w, lang, t),
 	}
 	a := t.GetAttestation()
-	v.Proven = a.GetState() == cerberusv1.AttestationState_ATTESTATION_STATE_PROVED ||
-		a.GetState() == cerberusv1.AttestationState_ATTESTATION_STATE_SETTLED
 	v.Ended = t.GetEndedMs() > 0
-	if a != nil {
-		v.Steps = append(v.Steps, provenStep(w, lang, a), settledStep(w, lang, a))
-	} else {
+	switch {
+	case a == nil:
 		v.Steps = append(v.Steps, taskStep{State: "ahead", Text: "tasks.unasked"})
+	case a.GetByRerun():
+		v.Steps = append(v.Steps, rerunStep(a))
+	default:
+		v.Proven = a.GetState() == cerberusv1.AttestationState_ATTESTATION_STATE_PROVED ||
+			a.GetState() == cerberusv1.AttestationState_ATTESTATION_STATE_SETTLED
+		v.Steps = append(v.Steps, provenStep(w, lang, a), settledStep(w, lang, a))
+	}
+}
+
+// rerunStep is the verdict of the validators that run a task again.
+func rerunStep(a *cerberusv1.Attestation) taskStep {
+	switch a.GetState() {
+	case cerberusv1.AttestationState_ATTESTATION_STATE_SETTLED:
+		return taskStep{State: "done", Text: "tasks.rerun-settled", When: a.GetEndedMs()}
+	case cerberusv1.AttestationState_ATTESTATION_STATE_REJECTED:
+		return taskStep{State: "bad", Text: "tasks.rerun-rejected", When: a.GetEndedMs()}
+	case cerberusv1.AttestationState_ATTESTATION_STATE_PENDING:
+		return taskStep{State: "now", Text: "tasks.rerunning"}
+	default:
+		return taskStep{State: "ahead", Text: "tasks.unsettled"}
 	}
 }
 

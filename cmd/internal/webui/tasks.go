@@ -97,9 +97,17 @@ func newTaskRow(t *cerberusv1.Task) taskRow {
 	return taskRow{
 		ID: hex.EncodeToString(t.GetId()), Brain: abi.Printable(t.GetBrainName(), abi.NameBytesMax),
 		When: t.GetSubmittedMs(), State: stateWord(t.GetState()),
-		Proof: client.AttestationWord(t.GetAttestation().GetState()),
+		Proof: proofWord(t.GetAttestation()),
 		Price: abi.Printable(t.GetPrice(), abi.NameBytesMax),
 	}
+}
+
+// proofWord is the state of a task's proof, or "rerun" if validators check the task without one.
+func proofWord(a *cerberusv1.Attestation) string {
+	if a.GetByRerun() {
+		return "rerun"
+	}
+	return client.AttestationWord(a.GetState())
 }
 
 // File is the name for the proof on the person's disk.

@@ -259,6 +259,9 @@ func withLog(err error) error {
 
 // checkPrecision holds a Plan to what the manifest promises, as registration does.
 func checkPrecision(c *fhe.Compiled, m *abi.Manifest, args abi.Args) error {
+	if m.NeedsRerun() {
+		return nil
+	}
 	noise, err := c.Noise()
 	if err != nil {
 		return err

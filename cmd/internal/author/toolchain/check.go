@@ -43,10 +43,12 @@ type CheckReport struct {
 	Refused bool     `json:"refused"`
 	Reasons []Reason `json:"reasons"`
 	// What follows is as much as could be found out.
-	Name      string   `json:"name,omitempty"`
-	Version   string   `json:"version,omitempty"`
-	Params    string   `json:"params,omitempty"`
-	Tolerance int      `json:"tolerance_bits,omitempty"`
+	Name      string `json:"name,omitempty"`
+	Version   string `json:"version,omitempty"`
+	Params    string `json:"params,omitempty"`
+	Tolerance int    `json:"tolerance_bits,omitempty"`
+	// CheckedBy is that of the manifest. A Brain that is checked by a rerun has no precision figures.
+	CheckedBy string   `json:"check,omitempty"`
 	Functions int      `json:"functions,omitempty"`
 	HostCalls []string `json:"host_functions,omitempty"`
 	// About has the texts for people, of which a registration takes no notice.
@@ -183,7 +185,7 @@ func (c *checker) run(ctx context.Context) error {
 	if err == nil {
 		c.report.Name, c.report.Version = manifest.Name, manifest.Version
 		c.report.Params, c.report.Tolerance = manifest.Params, manifest.ToleranceBits
-		c.report.manifest = manifest
+		c.report.CheckedBy, c.report.manifest = manifest.CheckedBy, manifest
 		if manifest.IsLanguage() {
 			return c.runLanguage(ctx)
 		}
@@ -303,7 +305,7 @@ func checkedPlan(v *registry.Variant, m *abi.Manifest) CheckedPlan {
 		},
 		UploadBytes: cost.InputBytes, DownloadBytes: cost.OutputBytes,
 		Work: squeeze.Work(plan), Intervals: v.Noise.Intervals, FactorMax: v.Noise.FactorMax,
-		variant: v,
+		Precision: []Precision{}, variant: v,
 	}
 	for _, o := range v.Noise.Outputs {
 		p.Precision = append(p.Precision, precisionOf(o, m.OutputsFor(v.Args)))

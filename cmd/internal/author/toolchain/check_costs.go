@@ -52,7 +52,7 @@ func (c *checker) costs(ctx context.Context, module *runtime.Module, p *CheckedP
 	// A loaded key has both polynomials; while it is made, one of them is a seed.
 	p.NodeMemoryBytes = host.MemoryBytes + loaded.Bytes() + 2*keys + v.PeakBytes
 	p.ClientMemoryBytes = client + plan.Cost().EncodedBytes + keys + inputMemory(plan)
-	if c.options.Advise == nil {
+	if c.options.Advise == nil || v.NeedsRerun {
 		return nil
 	}
 	a, err := c.options.Advise(plan)

@@ -10,6 +10,9 @@ import (
 	"github.com/cerberus-host/cerberus/abi/about"
 )
 
+// rerunText describes the answers of a Brain whose manifest has "check": "rerun".
+const rerunText = "rerun: no precision is proven, so the client repeats the encrypted work"
+
 // Text renders the report for a terminal.
 func (r *CheckReport) Text() string {
 	var b strings.Builder
@@ -25,6 +28,9 @@ func (r *CheckReport) Text() string {
 		for _, text := range r.About.lines(r.manifest) {
 			line("about", "%s", text)
 		}
+	}
+	if r.CheckedBy == abi.CheckRerun {
+		line("check", rerunText)
 	}
 	if r.Recipe != nil {
 		line("recipe", "%s", r.Recipe.line())
@@ -89,6 +95,18 @@ func (r *CheckReport) writePlans(b *strings.Builder) {
 		t.row(p.arguments(), p.Gas.Encode, p.Gas.Infer, p.Gas.Steps, p.Gas.Decode,
 			p.Gas.Infer+p.Gas.Steps, p.Work)
 	}
+	if r.CheckedBy != abi.CheckRerun {
+		r.writeProofs(t)
+	}
+	t.head("SAMPLE", "answer")
+	for _, p := range r.Plans {
+		t.row(p.arguments(), p.Sample.text(r.manifest))
+	}
+	t.flush()
+}
+
+// writeProofs writes the precision that a proof guarantees, and the cost of checking one.
+func (r *CheckReport) writeProofs(t *columns) {
 	t.head("PRECISION", "output", "bound", "asked", "proven", "honest node")
 	for _, p := range r.Plans {
 		for _, x := range p.Precision {
@@ -98,12 +116,12 @@ func (r *CheckReport) writePlans(b *strings.Builder) {
 	}
 	if slices.ContainsFunc(r.Plans, func(p CheckedPlan) bool { return p.Intervals }) {
 		t.flush()
-		b.WriteString(intervalsNote)
+		t.out.WriteString(intervalsNote)
 	}
 	for _, p := range r.Plans {
 		if p.FactorMax != 0 {
 			t.flush()
-			fmt.Fprintf(b, factorsNote, p.arguments(), p.FactorMax)
+			fmt.Fprintf(t.out, factorsNote, p.arguments(), p.FactorMax)
 		}
 	}
 	if r.Plans[0].Attested != nil {
@@ -115,11 +133,6 @@ func (r *CheckReport) writePlans(b *strings.Builder) {
 			}
 		}
 	}
-	t.head("SAMPLE", "answer")
-	for _, p := range r.Plans {
-		t.row(p.arguments(), p.Sample.text(r.manifest))
-	}
-	t.flush()
 }
 
 // columns writes tables under one another.

@@ -36,6 +36,9 @@ func Describe(m *abi.Manifest, words about.Words) (string, error) {
 		describeKeys(&b, f, words.Inputs)
 	}
 	line("answers", describeAnswer(m, words))
+	if m.NeedsRerun() {
+		line("check", rerunText)
+	}
 	line("example", string(example))
 	if len(words.Languages) > 0 {
 		line("texts", strings.Join(words.Languages, ", "))

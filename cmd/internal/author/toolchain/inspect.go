@@ -82,7 +82,12 @@ func (f *Facts) Text() string {
 
 // describeVectors lists the request, vectors and model of a Brain that records Programs.
 func describeVectors(line func(label, format string, args ...any), m *abi.Manifest) {
-	line("parameters", "%s, tolerance 2^-%d of the bound", m.Params, m.ToleranceBits)
+	if m.NeedsRerun() {
+		line("parameters", "%s", m.Params)
+		line("check", rerunText)
+	} else {
+		line("parameters", "%s, tolerance 2^-%d of the bound", m.Params, m.ToleranceBits)
+	}
 	for _, x := range m.Request {
 		line("request", "%s", describeField(x, nil))
 	}

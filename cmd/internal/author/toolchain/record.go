@@ -121,7 +121,7 @@ func compileAll(found []recorded, model fhe.Model, b *brainsrc.Brain) ([]BuiltPr
 		err = checkPrecision(compiled, m, r.args)
 		if errors.Is(err, fhe.ErrNoise) && m.ToleranceBits == 0 {
 			b.Notes = append(b.Notes, "tolerance_bits is 0, which promises no precision: this Brain can be "+
-				"measured, and a node refuses it: "+err.Error())
+				`measured, and a node refuses it unless the manifest has "check": "rerun": `+err.Error())
 		} else if err != nil {
 			return nil, fmt.Errorf("precision of the Program for %q: %w", r.args.String(), err)
 		}

@@ -1,0 +1,74 @@
+package main
+
+import (
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/client"
+)
+
+// numbersShownMax is how many numbers of an answer have their precision printed. With more, the
+// line is about the scores.
+const numbersShownMax = 3
+
+// precisionLine says how far an answer can be from the plain result; it is empty if that is unknown.
+func precisionLine(words about.Words, r *client.Result) string {
+	p := r.Precision
+	if p == nil {
+		return ""
+	}
+	text := "each score is within " + roundUp(p.Scores)
+	if n := len(p.Numbers); n > 0 && n <= numbersShownMax {
+		var parts []string
+		for _, name := range slices.Sorted(maps.Keys(p.Numbers)) {
+			_, unit := words.Quantity(name)
+			parts = append(parts,
+				plain(strings.TrimSpace(name+" is within "+roundUp(p.Numbers[name])+" "+unit)))
+		}
+		text = strings.Join(parts, " and ")
+	}
+	text += " of the plain result"
+	verified := r.Attestation.State == client.AttestationVerified
+	if verified {
+		text = "whatever the node did, " + text
+	}
+	if note := labelWarning(p); note != "" {
+		text += "; " + note
+	} else if verified && p.Label == client.LabelSettled {
+		text += "; that settles the label"
+	}
+	return "  " + text + "\n"
+}
+
+// labelWarning says why a label may not be that of the plain result; it is empty if there is no such
+// doubt.
+func labelWarning(p *client.Precision) string {
+	switch {
+	case p == nil:
+		return ""
+	case p.Label == client.LabelOpen:
+		return "the proof does not settle the label: ask with --attest=rerun"
+	case p.Label == client.LabelDiffers:
+		return "the noise of encryption has changed the label"
+	default:
+		return ""
+	}
+}
+
+// roundUp formats a bound with two significant digits and no exponent. It never understates it.
+func roundUp(bound float64) string {
+	if bound == 0 {
+		return "0"
+	}
+	exponent := int(math.Floor(math.Log10(bound))) - 1
+	digits := math.Ceil(bound / math.Pow10(exponent))
+	text := strconv.FormatFloat(digits*math.Pow10(exponent), 'f', max(0, -exponent), 64)
+	if exponent < 0 {
+		text = strings.TrimRight(strings.TrimRight(text, "0"), ".")
+	}
+	return text
+}
