@@ -139,6 +139,9 @@ func (t *clearTwin) eval(inputs map[string][]float64) (map[string][]float64, err
 		if err != nil {
 			return nil, err
 		}
+		for i, x := range t.values[id] {
+			t.values[id][i] = flushed(x)
+		}
 	}
 	if used != len(inputs) {
 		return nil, fmt.Errorf("%w: %d inputs given, the Program has %d", ErrName, len(inputs),
@@ -149,6 +152,16 @@ func (t *clearTwin) eval(inputs map[string][]float64) (map[string][]float64, err
 		out[o.Name] = append([]float64(nil), t.values[o.Node]...)
 	}
 	return out, nil
+}
+
+// flushed returns 0 in place of a number so small that a product with it could be subnormal. Such
+// products are far slower than others, so a Program could make the time of an evaluation, which a
+// node may observe, depend on the inputs.
+func flushed(x float64) float64 {
+	if math.Abs(x) < 0x1p-200 {
+		return 0
+	}
+	return x
 }
 
 // operand returns the value of a node to one of its users, the last of which frees it.
@@ -179,7 +192,7 @@ func clearInput(n Node, inputs map[string][]float64) ([]float64, error) {
 				i, n.Name, n.Bound)
 		}
 	}
-	return v, nil
+	return slices.Clone(v), nil
 }
 
 func clearConstant(n Node, model Model) ([]float64, error) {
@@ -329,7 +342,7 @@ func clearDot(a, b []float64) float64 {
 func clearHorner(c []float64, x float64) float64 {
 	y := 0.0
 	for _, coefficient := range slices.Backward(c) {
-		y = y*x + coefficient
+		y = flushed(y*x + coefficient)
 	}
 	return y
 }

@@ -199,6 +199,17 @@ func TestRequestKeepsIntervals(t *testing.T) {
 	}
 }
 
+// TestEvalClearFlushesTinyNumbers: no operation of the clear twin sees a subnormal number, and the
+// caller's inputs stay as they are.
+func TestEvalClearFlushesTinyNumbers(t *testing.T) {
+	prog := recorded(t, func(s sample) (fhe.NodeID, error) { return s.Mul(s.x, s.x) })
+	x := []float64{0x1p-1070, 0x1p-150, 0x1p-90}
+	out, err := fhe.EvalClear(prog, fhe.Model{}, map[string][]float64{"x": x})
+	if got := out["out"]; err != nil || got[1] != 0 || got[2] != 0x1p-180 || x[0] == 0 {
+		t.Errorf("the squares of %v are %v, %v", x, got, err)
+	}
+}
+
 func TestModelValues(t *testing.T) {
 	m := fhe.ReadModel([]byte{0xff, 0x80, 0xfe, 0xff, 0xff, 0xff, 0xff, 0xff, 0x7f, 0x01})
 	for _, c := range []struct {
