@@ -16,7 +16,7 @@ type Noise struct {
 	// client's own encryption and of encoded constants, and a node has no room for more.
 	FreshOnly bool
 	// Intervals tells that the figures hold for inputs on which the Program keeps the intervals
-	// of its Chebyshev series, and say nothing of others. See [EvalRequest].
+	// of its Chebyshev series and curves, and say nothing of others. See [EvalRequest].
 	Intervals bool
 	// FactorMax is that of [Compiled]: the figures hold for inputs on which the values that the
 	// Program multiplies keep within it. 0 stands for all inputs.
@@ -127,12 +127,12 @@ const (
 // may push any slot by N times that bound, once plain and once times the secret, which the
 // node does not know; a digit counts by its share of P, times key errors. Bounds of later
 // products use the largest values that the inputs' bounds allow, and that the intervals of
-// Chebyshev series leave.
+// Chebyshev series and curves leave.
 //
-// It returns [ErrPlan] if the constants are not the Plan's in number or shape, or a register of
-// Unit is none. The Plan must be valid.
+// It returns [ErrPlan] if the constants or their values are not the Plan's in number or shape, a
+// register of Unit does not exist, or a [Curve] is malformed. The Plan must be valid.
 func (c *Compiled) Noise() (Noise, error) {
-	if f := c.found; f.of == c.Plan && f.of != nil && f.units == len(c.Unit) &&
+	if f := c.found; f.of == c.Plan && f.of != nil && f.units == len(c.Unit)+len(c.Curves) &&
 		f.noise.FactorMax == c.FactorMax {
 		n := f.noise
 		n.Outputs = slices.Clone(n.Outputs)
@@ -141,7 +141,7 @@ func (c *Compiled) Noise() (Noise, error) {
 	return c.noise(nil)
 }
 
-// foundNoise is the noise of a Plan with so many registers in Unit.
+// foundNoise is the noise of a Plan with so many registers in Unit and Curves.
 type foundNoise struct {
 	of    *Plan
 	units int
@@ -165,7 +165,9 @@ func (c *Compiled) noise(constants map[int]constantSlots) (Noise, error) {
 			}
 		}
 	}
-	n := Noise{FreshOnly: w.freshOnly, Intervals: len(c.Unit) > 0, FactorMax: c.FactorMax}
+	n := Noise{
+		FreshOnly: w.freshOnly, Intervals: len(c.Unit)+len(c.Curves) > 0, FactorMax: c.FactorMax,
+	}
 	for _, o := range c.Plan.Outputs {
 		r := w.regs[o.Reg]
 		honest, proven := r.variance.most(o.Length).sqrt(), r.proven.most(o.Length)

@@ -130,8 +130,7 @@ func (l lifted) slots(roots func(order int) (*roots, error)) (intervals, error) 
 	// Y = w^(5^j) with w = exp(2 pi i / (4 period)).
 	points := len(l.coeffs)
 	if points == 1 {
-		c := l.coeffs[0]
-		return intervals{around(magOf(uint64(abs(c)), l.shift), c < 0, magOf(1, l.shift))}, nil
+		return intervals{aroundInt(l.coeffs[0], l.shift, magOf(1, l.shift))}, nil
 	}
 	re, im := make([]int64, points), make([]int64, points)
 	r, err := roots(2 * points)
@@ -149,7 +148,7 @@ func (l lifted) slots(roots func(order int) (*roots, error)) (intervals, error) 
 		at := power / 2 // the value at w^(2t+1) is at t
 		// The transform is off by a few units for each of its stages.
 		radius := magOf(uint64(abs(im[at]))+transformError, l.shift+grow)
-		out[j] = around(magOf(uint64(abs(re[at])), l.shift+grow), re[at] < 0, radius)
+		out[j] = aroundInt(re[at], l.shift+grow, radius)
 		power = power * 5 % (2 * points)
 	}
 	return out, nil

@@ -35,7 +35,7 @@ func (c *Compiled) BoundFactors(outputs []abi.Output, toleranceBits int) error {
 			return false, err
 		}
 		if err == nil {
-			c.found = foundNoise{c.Plan, len(c.Unit), noise}
+			c.found = foundNoise{c.Plan, len(c.Unit) + len(c.Curves), noise}
 		}
 		return err == nil, nil
 	}

@@ -17,11 +17,24 @@ func around(centre mag, neg bool, radius mag) interval {
 	return interval{centre, neg && centre.m != 0, radius.add(centre.shift(-looseBits))}
 }
 
+// aroundInt returns the interval around m * 2^e.
+func aroundInt(m int64, e int, radius mag) interval {
+	return around(magOf(uint64(abs(m)), e), m < 0, radius)
+}
+
 // within returns the interval of the numbers of at most that absolute value.
 func within(size mag) interval { return interval{radius: size} }
 
 // size bounds the absolute value.
 func (a interval) size() mag { return a.centre.add(a.radius) }
+
+// smaller returns the one of two intervals around the same number that has the smaller size.
+func (a interval) smaller(b interval) interval {
+	if b.size().less(a.size()) {
+		return b
+	}
+	return a
+}
 
 func (a interval) negated() interval {
 	a.neg = !a.neg && a.centre.m != 0

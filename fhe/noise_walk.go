@@ -3,6 +3,7 @@ package fhe
 import (
 	"fmt"
 	"math/big"
+	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
 )
@@ -34,7 +35,7 @@ type noiseWalk struct {
 	// absolute value.
 	turn map[uint64]int
 	// most has what [Compiled] knows of a register's values: they are at most so large.
-	most  map[Reg]interval
+	most  map[Reg]intervals
 	roots map[int]*roots
 	// constants has the slots of constants, if several walks share them.
 	constants map[int]constantSlots
@@ -45,9 +46,12 @@ type noiseWalk struct {
 	short mag
 }
 
-// constantSlots is what a constant does to slots. The encoder rounded so many coefficients.
+// constantSlots is what a constant does to slots.
 type constantSlots struct {
-	slots  intervals
+	// slots are its values, sizes bounds the encoded slots, and errors the difference of both.
+	slots         intervals
+	sizes, errors profile
+	// coeffs is the number of coefficients that the encoder rounded.
 	coeffs int
 }
 
@@ -56,6 +60,9 @@ func newNoiseWalk(c *Compiled, constants map[int]constantSlots) (*noiseWalk, err
 	if len(c.Encoded) != len(plan.Constants) {
 		return nil, fmt.Errorf("%w: %d constants instead of %d", ErrPlan, len(c.Encoded),
 			len(plan.Constants))
+	}
+	if c.Values != nil && !slices.EqualFunc(c.Values, plan.Constants, fillsPeriod) {
+		return nil, fmt.Errorf("%w: the values are not those of the constants", ErrPlan)
 	}
 	for i, k := range plan.Constants {
 		if err := c.Encoded[i].Check(plan.Params.N(), k.Moduli(plan.Params)); err != nil {
@@ -80,18 +87,34 @@ func newNoiseWalk(c *Compiled, constants map[int]constantSlots) (*noiseWalk, err
 	return w, nil
 }
 
+// fillsPeriod reports whether a slot constant has one value for each slot of its period.
+func fillsPeriod(values []int64, k PlanConstant) bool {
+	return k.Arrangement != ArrangeSlots || len(values) == k.Period
+}
+
 // known returns the registers whose values [EvalWithin] bounds, with these bounds.
-func (c *Compiled) known() (map[Reg]interval, error) {
-	slack, out := magOf(1<<unitSlackBits+1, -unitSlackBits), make(map[Reg]interval)
+func (c *Compiled) known() (map[Reg]intervals, error) {
+	slack, out := magOf(1<<unitSlackBits+1, -unitSlackBits), make(map[Reg]intervals)
+	add := func(r Reg, bounds intervals) {
+		if have, ok := out[r]; ok {
+			bounds = have.with(bounds, interval.smaller)
+		}
+		out[r] = bounds
+	}
 	for _, r := range c.Unit {
-		out[r] = within(slack)
+		add(r, intervals{within(slack)})
 	}
 	for _, f := range c.Factors {
-		most := within(slack.mul(magOf(uint64(c.FactorMax), 0)).shift(f.Shift))
-		have, ok := out[f.Reg]
-		if c.FactorMax > 0 && (!ok || most.size().less(have.size())) {
-			out[f.Reg] = most
+		if c.FactorMax > 0 {
+			add(f.Reg, intervals{within(slack.mul(magOf(uint64(c.FactorMax), 0)).shift(f.Shift))})
 		}
+	}
+	for _, curve := range c.Curves {
+		bounds, err := curve.ranges()
+		if err != nil {
+			return nil, err
+		}
+		add(curve.Reg, bounds)
 	}
 	for r := range out {
 		if r < 0 || int(r) >= c.Plan.Registers {
@@ -149,14 +172,18 @@ func (w *noiseWalk) inputs() {
 // set sets a register.
 func (w *noiseWalk) set(r Reg, s noiseState) {
 	if most, ok := w.most[r]; ok {
-		s.value = s.value.each(func(v interval) interval {
-			if most.size().less(v.size()) {
-				return most
-			}
-			return v
-		})
+		s.value = s.value.with(most, interval.smaller)
 	}
+	s.value, s.proven, s.variance = onePeriod(s.value), onePeriod(s.proven), onePeriod(s.variance)
 	w.regs[r] = s
+}
+
+// onePeriod returns the shortest prefix that the slots repeat, which saves work in later steps.
+func onePeriod[S ~[]E, E comparable](slots S) S {
+	for half := len(slots) / 2; half > 0 && slices.Equal(slots[:half], slots[half:]); half /= 2 {
+		slots = slots[:half]
+	}
+	return slots
 }
 
 // step sets the register that a step makes.
@@ -169,7 +196,7 @@ func (w *noiseWalk) step(s Step) error {
 	case StepAddConst, StepMulConst:
 		a, err = w.constant(s, a)
 	case StepMulInt:
-		a = mulIntNoise(s, a)
+		a = w.mulInt(s, a)
 	case StepNeg:
 		a.value = a.value.each(interval.negated)
 	case StepTensor:
@@ -226,12 +253,15 @@ func sumNoise(s Step, a, b noiseState) noiseState {
 	return out
 }
 
-func mulIntNoise(s Step, a noiseState) noiseState {
+func (w *noiseWalk) mulInt(s Step, a noiseState) noiseState {
 	by := magOf(uint64(abs(s.Int)), 0)
 	if !a.scale.Near(s.Scale, planScaleBits) {
 		// The scale grows by a factor of which Int is the nearest integer.
 		off := a.scale.mag().mul(s.Scale.inverse()).shift(-1)
 		a.proven = combine(a.value.sizes(), a.proven, func(v, p mag) mag {
+			if w.compiled.Values != nil { // other Plans keep their released bounds
+				v = v.add(p)
+			}
 			return p.add(v.mul(off))
 		})
 		return a
@@ -329,14 +359,13 @@ func (w *noiseWalk) constant(s Step, a noiseState) (noiseState, error) {
 		if err != nil {
 			return a, err
 		}
-		// The encoder rounds each coefficient by at most a half.
-		rounds := magOf(uint64(c.coeffs), -1).mul(unit)
 		variance := magRatio(1, 12).mul(magOf(uint64(c.coeffs), 0)).mul(unit.square())
 		if s.Op == StepAddConst {
 			a.value = a.value.with(c.slots, interval.plus)
-			return a.plus(rounds, variance), nil
+			a.proven = combine(a.proven, c.errors, mag.add)
+			return a.plus(mag{}, variance), nil
 		}
-		return a.timesSlots(c.slots, rounds, variance), nil
+		return a.timesSlots(c, variance), nil
 	}
 	l, err := w.compiled.lift(s.Const)
 	if err != nil {
@@ -380,9 +409,17 @@ func (w *noiseWalk) slotsOf(constant int, unit mag) (constantSlots, error) {
 	if err != nil {
 		return constantSlots{}, err
 	}
-	c := constantSlots{
-		slots:  slots.each(func(v interval) interval { return v.scaled(unit) }),
-		coeffs: len(l.coeffs),
+	encoded := slots.each(func(v interval) interval { return v.scaled(unit) })
+	c := constantSlots{slots: encoded, sizes: encoded.sizes(), coeffs: len(l.coeffs)}
+	if values := w.compiled.Values; values == nil {
+		// The encoder rounds each coefficient by at most a half.
+		c.errors = profile{magOf(uint64(c.coeffs), -1).mul(unit)}
+	} else {
+		c.slots = make(intervals, len(values[constant]))
+		for i, v := range values[constant] {
+			c.slots[i] = aroundInt(v, -w.compiled.Plan.Constants[constant].Frac, mag{})
+		}
+		c.errors = encoded.with(c.slots.each(interval.negated), interval.plus).sizes()
 	}
 	if w.constants != nil {
 		w.constants[constant] = c
@@ -400,13 +437,13 @@ func (w *noiseWalk) rootsOf(order int) (*roots, error) {
 	return r, err
 }
 
-// timesSlots multiplies with a constant, slot by slot, whose own error is rounds.
-func (a noiseState) timesSlots(slots intervals, rounds, variance mag) noiseState {
-	out, size, value := a, slots.sizes(), a.value.sizes()
-	out.value = a.value.with(slots, interval.times)
-	out.proven = combine(a.proven, size, mag.mul)
-	out.proven = combine(out.proven, value, func(p, v mag) mag { return p.add(v.mul(rounds)) })
-	out.variance = combine(a.variance, size, func(v, c mag) mag { return v.mul(c.square()) })
+// timesSlots multiplies by a constant, slot by slot: (x + e)(c + d) = x c + e (c + d) + x d.
+func (a noiseState) timesSlots(c constantSlots, variance mag) noiseState {
+	out, value := a, a.value.sizes()
+	out.value = a.value.with(c.slots, interval.times)
+	out.proven = combine(a.proven, c.sizes, mag.mul)
+	out.proven = combine(out.proven, combine(value, c.errors, mag.mul), mag.add)
+	out.variance = combine(a.variance, c.sizes, func(v, k mag) mag { return v.mul(k.square()) })
 	out.variance = combine(out.variance, value, func(p, v mag) mag {
 		return p.add(v.square().mul(variance))
 	})

@@ -34,8 +34,9 @@ type Params struct {
 }
 
 // ParamsByName returns the set of that name: "ckks-13" to "ckks-16" reach 128-bit security
-// at ring degree 2^13 to 2^16, and so does "ckks-14s26" with small scales; names that begin with
-// "insecure-" do not and serve tests. It returns [ErrParams] for any other name.
+// at ring degree 2^13 to 2^16, and so do "ckks-14s26" with small scales and "ckks-14m32" with mixed
+// primes; names that begin with "insecure-" do not and serve tests. It returns [ErrParams] for any
+// other name.
 func ParamsByName(name string) (*Params, error) {
 	known, _ := named.Load(name)
 	if p, ok := known.(*Params); ok {
@@ -61,12 +62,12 @@ var named sync.Map //nolint:gochecknoglobals // a name stands for the same prime
 func ParamsNames() []string { return rns.PrimeSetNames() }
 
 // DeeperParams returns the secure sets with at least that many levels and scales of the usual size,
-// those with fewest levels first.
+// those with fewest levels first. Sets with mixed primes fit few Programs and are left out.
 func DeeperParams(levels int) []*Params {
 	var out []*Params
 	for _, name := range ParamsNames() {
 		p, err := ParamsByName(name)
-		if err == nil && p.Secure() && !p.SmallScales() && p.MaxLevel() >= levels {
+		if err == nil && p.Secure() && !p.SmallScales() && !p.MixedPrimes() && p.MaxLevel() >= levels {
 			out = append(out, p)
 		}
 	}
@@ -241,6 +242,10 @@ func (p *Params) DigitRange(d, level int) (lo, hi int) {
 	return lo, min(lo+p.Alpha(), level+1)
 }
 
+// ShortPrime reports whether prime i of the modulus chain is one of the short primes of a set with
+// [Params.MixedPrimes].
+func (p *Params) ShortPrime(i int) bool { return p.set.Short(p.set.Q[i]) }
+
 // LogQP returns the width in bits of the product of all primes, which security depends on.
 func (p *Params) LogQP() int { return p.logQP }
 
@@ -257,7 +262,7 @@ func (p *Params) SmallScales() bool { return p.set.Small() }
 // MixedPrimes reports whether some levels of the set have short primes, which serve only for
 // products with constants. Such a set fits only Programs that multiply ciphertexts at the other
 // levels.
-func (p *Params) MixedPrimes() bool { return p.set.Mixed() }
+func (p *Params) MixedPrimes() bool { return slices.ContainsFunc(p.set.Q, p.set.Short) }
 
 // DefaultScale returns the scale that inputs have unless their Program says otherwise. Every
 // prime of Q but the first and the short ones ([Params.MixedPrimes]) is close to it: within 2^-16

@@ -1,6 +1,8 @@
 package fhe
 
 import (
+	"fmt"
+
 	"github.com/cerberus-host/cerberus/abi"
 )
 
@@ -57,6 +59,8 @@ type PlanInput struct {
 	// Length is the number of elements; Period the power of two that slots repeat with
 	// (0 with coefficient packing).
 	Length, Period int
+	// Spread, if not zero, arranges the elements in the slots of a period.
+	Spread Spread
 	// Bound is the largest absolute value of an element.
 	Bound int
 	Level int
@@ -65,6 +69,35 @@ type PlanInput struct {
 	// ceil(Length / N) with coefficient packing.
 	Reg   Reg
 	Count int
+}
+
+// Spread is an arrangement of an input that saves a matrix most of its rotations. The vector is cut
+// into runs of Run elements, and each run is repeated through a block of Block slots. Both are
+// powers of two. The zero value puts element i into slot i.
+type Spread struct{ Run, Block int }
+
+// Element returns the index of the element in a slot of the period. The slot is zero if the index
+// is beyond the vector's length.
+func (s Spread) Element(slot int) int {
+	if s.Run == 0 {
+		return slot
+	}
+	return slot/s.Block*s.Run + slot%s.Run
+}
+
+// CheckSpread returns [ErrRange] unless the input's Spread is zero, or is well-formed and places
+// every element within the period.
+func (in PlanInput) CheckSpread() error {
+	s := in.Spread
+	if s == (Spread{}) {
+		return nil
+	}
+	if s.Run < 1 || s.Run&(s.Run-1) != 0 || s.Block < s.Run || s.Block&(s.Block-1) != 0 ||
+		in.Packing != abi.PackSlots || in.Period/s.Block*s.Run < in.Length {
+		return fmt.Errorf("%w: runs of %d in blocks of %d do not arrange %d elements in %d slots",
+			ErrRange, s.Run, s.Block, in.Length, in.Period)
+	}
+	return nil
 }
 
 // PlanOutput is a named result. With coefficient packing a result has length 1 and is
@@ -217,6 +250,13 @@ type Compiled struct {
 	// on which the Program keeps them within ±FactorMax ([EvalWithin]).
 	Factors   []Factor
 	FactorMax int
+	// Curves are the registers that hold the arguments, factors and results of curves nodes. Like
+	// Unit, they are known from the Program and hold for the inputs that [EvalRequest] accepts.
+	Curves []Curve
+	// Values, if not nil, has the mantissas of each constant of the Plan. [Compiled.Noise] then
+	// measures the error of each encoded slot instead of assuming the largest possible one. They are
+	// shared and must not be changed.
+	Values [][]int64
 	// Relaxed is the Program that the Plan computes if a compiler that may lose accuracy made
 	// another one of the recorded Program, or chose another parameter set; else it is nil.
 	Relaxed *Program
@@ -229,6 +269,19 @@ type Compiled struct {
 type Factor struct {
 	Reg   Reg
 	Shift int
+}
+
+// Curve is a register whose slots are known polynomials of arguments within [CurveBound]. With the
+// polynomials C_k of [Builder.Curves], slot i holds
+//
+//	(Coeffs[0][i] + sum over k > 0 of Coeffs[k][i] * C_k(x_i)) * 2^-Frac
+//
+// for some such x_i. There are two to nine rows of coefficients. They have the same length, a power
+// of two, and repeat through the slots.
+type Curve struct {
+	Reg    Reg
+	Coeffs [][]int64
+	Frac   int
 }
 
 // ConstantEncoder encodes the values of one constant, deterministically and identically on

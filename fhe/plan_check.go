@@ -123,6 +123,9 @@ func (c *planChecker) inputs() error {
 		if err := checkShape(p.Params, in.Packing, in.Length, in.Period); err != nil {
 			return fmt.Errorf("input %q: %w", in.Name, err)
 		}
+		if err := in.CheckSpread(); err != nil {
+			return fmt.Errorf("input %q: %w", in.Name, err)
+		}
 		if in.Bound < 1 || in.Bound > inputBoundMax {
 			return fmt.Errorf("input %q: bound %d is outside 1 to %d", in.Name, in.Bound,
 				inputBoundMax)

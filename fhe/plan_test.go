@@ -50,6 +50,11 @@ func TestPlanTextRefusals(t *testing.T) {
 		"scale":           {"scale 0x8000", "scale 0x7000", fhe.ErrFormat},
 		"scale digits":    {"scale 0x8000", "scale 0x8p", fhe.ErrFormat},
 		"constant number": {"constant 1 slots", "constant 2 slots", fhe.ErrFormat},
+		"empty spread":    {" bound ", " run 0 block 0 bound ", fhe.ErrFormat},
+		"no run":          {" bound ", " run 0 block 4 bound ", fhe.ErrRange},
+		"uneven run":      {" bound ", " run 3 block 4 bound ", fhe.ErrRange},
+		"short block":     {" bound ", " run 4 block 0 bound ", fhe.ErrRange},
+		"lost elements":   {" bound ", " run 2 block 4 bound ", fhe.ErrRange},
 		"galois":          {"galois 5", "galois -5", fhe.ErrPlan},
 		"last line":       {"name score\n", "name score", fhe.ErrFormat},
 		"name":            {"name score\n", "name score \n", fhe.ErrName},
@@ -185,6 +190,7 @@ func FuzzParsePlan(f *testing.F) {
 	for _, name := range []string{"linear", "levels-meet", "coeffs-rescaled"} {
 		f.Add([]byte(planText(f, name)))
 	}
+	f.Add([]byte(strings.Replace(planText(f, "linear"), "8 bound", "16 run 2 block 4 bound", 1)))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		p, err := fhe.ParsePlan(text)
 		if err != nil {

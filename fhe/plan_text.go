@@ -81,9 +81,13 @@ func (p *Plan) Text() []byte {
 		b = append(b, '\n')
 	}
 	for _, in := range p.Inputs {
-		b = fmt.Appendf(b, "input r%d count %d %s length %d period %d bound %d level %d "+
-			"scale %s name %s\n", in.Reg, in.Count, in.Packing, in.Length, in.Period, in.Bound,
-			in.Level, in.Scale, in.Name)
+		b = fmt.Appendf(b, "input r%d count %d %s length %d period %d", in.Reg, in.Count, in.Packing,
+			in.Length, in.Period)
+		if in.Spread != (Spread{}) {
+			b = fmt.Appendf(b, " run %d block %d", in.Spread.Run, in.Spread.Block)
+		}
+		b = fmt.Appendf(b, " bound %d level %d scale %s name %s\n", in.Bound, in.Level, in.Scale,
+			in.Name)
 	}
 	for i, c := range p.Constants {
 		b = fmt.Appendf(b, "constant %d %s period %d frac %d level %d scale %s values %s "+
@@ -187,6 +191,9 @@ func parsePlanInput(f *fieldReader) PlanInput {
 	in.Count = f.labelled("count")
 	in.Packing = abi.Packing(f.word())
 	in.Length, in.Period = f.labelled("length"), f.labelled("period")
+	if strings.HasPrefix(f.rest, "run ") {
+		in.Spread = Spread{Run: f.labelled("run"), Block: f.labelled("block")}
+	}
 	in.Bound = f.labelled("bound")
 	in.Level, in.Scale = f.levelScale()
 	f.literal("name")

@@ -23,9 +23,9 @@ const encodedMax = 1 << 62
 
 // EncryptVector encrypts the values of one of a Plan's inputs, seeded: the ciphertexts
 // travel with a seed in place of C[1]. With slot packing, element i lies in slots i,
-// i+period, …, elements beyond the length are zero; with coefficient packing, ciphertext
-// k holds elements k*N to (k+1)*N-1. Seed and errors are drawn from rand, which must be a
-// cryptographic source; no polynomial is ever expanded twice.
+// i+period, …, or where the input's [fhe.Spread] puts it, and elements beyond the length are zero;
+// with coefficient packing, ciphertext k holds elements k*N to (k+1)*N-1. Seed and errors are drawn
+// from rand, which must be a cryptographic source; no polynomial is ever expanded twice.
 //
 // It returns [fhe.ErrOperand] if there are not exactly Length values, [fhe.ErrRange] if
 // one is not finite or beyond the input's bound, or if the bound at the input's scale does
@@ -98,6 +98,9 @@ func (s *SecretKey) checkInput(in fhe.PlanInput, values []float64) error {
 		return fmt.Errorf("%w: input %q has %d values of period %d", fhe.ErrOperand, in.Name,
 			in.Length, in.Period)
 	}
+	if err := in.CheckSpread(); err != nil {
+		return fmt.Errorf("%w: input %q: %w", fhe.ErrOperand, in.Name, err)
+	}
 	for i, v := range values {
 		// The comparison is false for a number that is none.
 		if !(math.Abs(v) <= float64(in.Bound)) {
@@ -135,8 +138,12 @@ func (s *SecretKey) encode(in fhe.PlanInput, k int, values []float64, message ri
 	}
 	pt := s.plaintext(in.Level, in.Period, in.Scale, message)
 	padded := make([]float64, in.Period)
-	copy(padded, values)
 	defer clear(padded)
+	for slot := range padded {
+		if i := in.Spread.Element(slot); i < len(values) {
+			padded[slot] = values[i]
+		}
+	}
 	if err := s.encoder.ShallowCopy().Encode(padded, pt); err != nil {
 		return fmt.Errorf("%w: encode: %w", ErrLibrary, err)
 	}

@@ -3,12 +3,15 @@ package lattigo_test
 import (
 	"math"
 	"math/cmplx"
+	"slices"
 	"testing"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/encode"
 	"github.com/cerberus-host/cerberus/fhe/fhetest"
 	"github.com/cerberus-host/cerberus/fhe/lattigo"
+	"github.com/cerberus-host/cerberus/fhe/squeeze"
 )
 
 // noiseRun is a Plan of one input and one output with what its slots should hold.
@@ -279,6 +282,188 @@ func TestProvenNoiseCoversAttacks(t *testing.T) {
 				t.Errorf("N = %d, %s: the bound is %.1f bits beyond the attack", n, name,
 					attacked-float64(proven))
 			}
+		}
+	}
+}
+
+// steepNetwork returns a Program with two layers of curves and an input on which it is as steep as
+// it can be: all weights and coefficients are positive, and every argument is 2.
+func steepNetwork(t *testing.T, p *fhe.Params) (prog *fhe.Program, x []float64) {
+	t.Helper()
+	const units, frac = 4, 8
+	b := fhe.NewBuilder(p)
+	node := func(id fhe.NodeID, err error) fhe.NodeID {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+		return id
+	}
+	h := node(b.Input(abi.Input{Name: "x", Packing: abi.PackSlots, Length: units, Bound: 2}))
+	for layer, degree := range []int{8, 4} {
+		// The first curves map 2 to 4, so the weights of the second layer sum to a half.
+		weights, table := make([]int64, units*units), make([]int64, (degree-1)*units)
+		for i := range units {
+			weights[i*units+i], weights[i*units+(i+1)%units] = 240>>layer, 16>>layer
+			table[i], table[units+i], table[2*units+i] = 128, 64, 64
+		}
+		h = node(b.MatVec(node(b.Constant(weights, frac)), h, units, units))
+		h = node(b.Curves(h, node(b.Constant(table, frac)), degree))
+	}
+	if err := b.Output("y", h); err != nil {
+		t.Fatal(err)
+	}
+	prog, err := b.Finish()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return prog, slices.Repeat([]float64{2}, units)
+}
+
+// shifted returns z * X^k, which turns the value in slot 0 by the angle k pi/N.
+func shifted(z []int64, k int) []int64 {
+	n := len(z)
+	out := make([]int64, n)
+	for i, c := range z {
+		at := (i + k) & (2*n - 1)
+		if at >= n {
+			c = -c
+		}
+		out[at%n] = c
+	}
+	return out
+}
+
+// cheating returns the Plan as a node runs it that adds push(factor) to both components after every
+// step that rounds, where factor is the room that the projections leave. The Plan has a second
+// input, for the ciphertext (1, 1), and its output has every slot.
+func cheating(t *testing.T, c *fhe.Compiled, push func(factor float64) []int64) *fhe.Compiled {
+	t.Helper()
+	plan, p, one := *c.Plan, c.Plan.Params, fhe.ScaleOfBits(0)
+	m := &fhe.Compiled{Plan: &plan, Encoded: slices.Clone(c.Encoded)}
+	emit := func(s fhe.Step) fhe.Reg {
+		s.Out = fhe.Reg(plan.Registers)
+		plan.Steps, plan.Registers = append(plan.Steps, s), plan.Registers+1
+		return s.Out
+	}
+	ones := plan.Inputs[0]
+	ones.Name, ones.Reg, ones.Scale = "ones", fhe.Reg(plan.Registers), one
+	plan.Inputs, plan.Registers = []fhe.PlanInput{plan.Inputs[0], ones}, plan.Registers+1
+	plan.Steps, plan.Constants = nil, slices.Clone(plan.Constants)
+	room := map[fhe.StepOp]float64{
+		fhe.StepRescale: 1.79, fhe.StepModDown: 2.5, fhe.StepRelin: 2.5, fhe.StepRotate: 2.5,
+	}
+	for _, s := range c.Plan.Steps {
+		if room[s.Op] == 0 {
+			plan.Steps = append(plan.Steps, s)
+			continue
+		}
+		z, err := encode.New().Coeffs(p, s.Level, push(room[s.Op]), 0, one)
+		if err != nil {
+			t.Fatal(err)
+		}
+		k := fhe.PlanConstant{
+			Arrangement: fhe.ArrangeSlots, Period: p.Slots(), Level: s.Level, Scale: s.Scale,
+			Values: plan.Program,
+		}
+		if k.Encoded, err = k.EncodedDigest(p, z); err != nil {
+			t.Fatal(err)
+		}
+		honest, by := emit(s), ones.Reg
+		if s.Level < ones.Level {
+			by = emit(fhe.Step{Op: fhe.StepDrop, A: by, B: fhe.NoReg, Level: s.Level, Scale: one})
+		}
+		by = emit(fhe.Step{
+			Op: fhe.StepMulConst, A: by, B: fhe.NoReg, Const: len(plan.Constants), Level: s.Level,
+			Scale: s.Scale,
+		})
+		plan.Constants, m.Encoded = append(plan.Constants, k), append(m.Encoded, z)
+		plan.Steps = append(plan.Steps, fhe.Step{
+			Op: fhe.StepAdd, Out: s.Out, A: honest, B: by, Level: s.Level, Scale: s.Scale,
+		})
+	}
+	plan.Outputs = slices.Clone(plan.Outputs)
+	plan.Outputs[0].Length, plan.Outputs[0].Period = p.Slots(), p.Slots()
+	return m
+}
+
+// complexSlot runs a Plan of [cheating] and returns one slot of its result.
+func (b *bench) complexSlot(t *testing.T, c *fhe.Compiled, x []float64, slot int) complex128 {
+	t.Helper()
+	in, err := lattigo.EncryptVector(b.secret, c.Plan.Inputs[0], x, stream(9))
+	if err != nil {
+		t.Fatal(err)
+	}
+	ones := in[0]
+	ones.Seeded, ones.Scale = false, c.Plan.Inputs[1].Scale
+	ones.C[0], err = encode.New().Coeffs(b.params, ones.Level, []int64{1}, 0, ones.Scale)
+	if err != nil {
+		t.Fatal(err)
+	}
+	ones.C[1] = ones.C[0]
+	loaded, err := b.engine.LoadPlan(t.Context(), c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	out, err := fhe.Execute(t.Context(), loaded, b.loaded, append(in, ones), fhe.RunOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var parts [2]float64
+	for i := range parts {
+		got, err := lattigo.DecryptVector(b.secret, c.Plan.Outputs[0], out[0])
+		if err != nil {
+			t.Fatal(err)
+		}
+		parts[i] = got[slot]
+		// A product with -X^(N/2) moves the imaginary part of every slot to the real one.
+		for _, poly := range out[0].C {
+			limb, q := poly.Limbs[0], b.params.Q(0)
+			for low, high := 0, len(limb)/2; high < len(limb); low, high = low+1, high+1 {
+				limb[low], limb[high] = limb[high], (q-limb[low])%q
+			}
+		}
+	}
+	return complex(parts[0], parts[1])
+}
+
+// TestProvenNoiseCoversAimedRoundings plays a node that knows the secret and aims every rounding of
+// a network at one score, with real, imaginary and mixed errors.
+func TestProvenNoiseCoversAimedRoundings(t *testing.T) {
+	p := named(t, "insecure-10-8")
+	b, n := newBench(t, p, 1), p.N()
+	prog, x := steepNetwork(t, p)
+	c, err := squeeze.Compile(prog, fhe.Model{}, encode.New())
+	if err != nil {
+		t.Fatal(err)
+	}
+	noise, err := c.Noise()
+	if err != nil {
+		t.Fatal(err)
+	}
+	want, err := fhe.EvalRequest(prog, fhe.Model{}, map[string][]float64{"x": x}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	slot, gain := 0, complex(0, 0)
+	for i := range p.Slots() {
+		if g := 1 + b.secretAt(n, i); cmplx.Abs(g) > cmplx.Abs(gain) {
+			slot, gain = i, g
+		}
+	}
+	for _, angle := range []float64{0, math.Pi, math.Pi / 2, -math.Pi / 4} {
+		turn := int(math.Round((angle - cmplx.Phase(gain)) * float64(n) / math.Pi))
+		attacked := cheating(t, c, func(factor float64) []int64 {
+			return turnTo(shifted(aligned(n, factor), turn), slot)
+		})
+		off := b.complexSlot(t, attacked, x, slot) - complex(want["y"][slot%len(x)], 0)
+		share := cmplx.Abs(off) / noise.Outputs[0].Proven
+		t.Logf("angle %.2f: error %.3g, %.2f of the bound", angle, off, share)
+		if share > 1 {
+			t.Errorf("angle %.2f: the error is %.2f times the proven one", angle, share)
+		}
+		if aimed := real(off*cmplx.Rect(1, -angle)) / noise.Outputs[0].Proven; aimed < 1./8 {
+			t.Errorf("angle %.2f: the attack reaches only %.3f of the bound", angle, aimed)
 		}
 	}
 }

@@ -15,8 +15,8 @@ type PrimeSet struct {
 	Name string
 	// LogN is log2 of the ring degree N.
 	LogN int
-	// ScaleBits is the width b such that every prime of Q but the first lies next to
-	// 2^b, in the order of [RescalePrimes]: a scale of 2^b that is squared and rescaled
+	// ScaleBits is the width b such that every prime of Q but the first and the short ones lies
+	// next to 2^b, in the order of [RescalePrimes]: a scale of 2^b that is squared and rescaled
 	// at every level stays within one part in 2^16 of 2^b, or 2^5 if the set is small.
 	ScaleBits int
 	// Q are the ciphertext primes; a ciphertext at level l uses Q[0] to Q[l]. Q[0] has
@@ -35,11 +35,9 @@ const smallScaleBits = 32
 // large ring, so that they lie as far as some percent from the scale.
 func (s PrimeSet) Small() bool { return s.ScaleBits < smallScaleBits }
 
-// Mixed reports whether some primes of Q are much shorter than the scale. At their levels, a
-// ciphertext can be multiplied by a constant but not by another ciphertext.
-func (s PrimeSet) Mixed() bool {
-	return slices.ContainsFunc(s.Q, func(q uint64) bool { return bits.Len64(q) < s.ScaleBits-1 })
-}
+// Short reports whether a prime of Q is much shorter than the scale. At its level, a ciphertext can
+// be multiplied by a constant but not by another ciphertext.
+func (s PrimeSet) Short(q uint64) bool { return bits.Len64(q) < s.ScaleBits-1 }
 
 // PrimeShape is the recipe from which the primes of a set were found.
 type PrimeShape struct {

@@ -24,6 +24,7 @@ func namedShapes() map[string]rns.PrimeShape {
 		"ckks-16": shape(16, 50, 44, 50, 24, 6),
 
 		"ckks-14s26": shape(14, 31, 26, 30, 14, 2),
+		"ckks-14m32": shape(14, 46, 40, 44, 6, 2), // and the short primes
 
 		"insecure-10-4":  shape(10, 46, 40, 50, 4, 1),
 		"insecure-10-8":  shape(10, 46, 40, 50, 8, 2),
@@ -54,6 +55,15 @@ func TestNamedPrimesAreFoundAgain(t *testing.T) {
 		got, err := rns.GeneratePrimes(shape)
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
+		}
+		if name == "ckks-14m32" {
+			short, err := rns.PrimesBelow(32, shape.LogN, 3)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for i, level := range []int{1, 4, 8} {
+				got.Q = slices.Insert(got.Q, level, short[i])
+			}
 		}
 		if got.LogN != want.LogN || got.ScaleBits != want.ScaleBits ||
 			!slices.Equal(got.Q, want.Q) || !slices.Equal(got.P, want.P) {
@@ -119,6 +129,9 @@ func TestScaleDrift(t *testing.T) {
 		ideal := new(big.Rat).SetInt(new(big.Int).Lsh(big.NewInt(1), uint(set.ScaleBits)))
 		scale := new(big.Float).SetPrec(256).SetRat(ideal)
 		for level := len(set.Q) - 1; level > 0; level-- {
+			if set.Short(set.Q[level]) {
+				continue // a product with a constant keeps the scale
+			}
 			scale.Mul(scale, scale)
 			scale.Quo(scale, new(big.Float).SetUint64(set.Q[level]))
 			drift := new(big.Float).SetPrec(256).SetRat(ideal)
@@ -133,6 +146,7 @@ func TestScaleDrift(t *testing.T) {
 func TestSetWidths(t *testing.T) {
 	want := map[string]int{
 		"ckks-13": 214, "ckks-14": 426, "ckks-15": 867, "ckks-16": 1362, "ckks-14s26": 430,
+		"ckks-14m32": 430,
 	}
 	for name, width := range want {
 		if got := named(t, name).LogQP(); got != width {

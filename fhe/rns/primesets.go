@@ -64,6 +64,19 @@ func primeSets() []PrimeSet {
 			},
 		},
 		{
+			// The short primes are at the levels of the three matrices of a network whose curves have
+			// degrees 8 and 4.
+			Name: "ckks-14m32", LogN: 14, ScaleBits: 40,
+			Q: []uint64{
+				70368743587841, 4294475777, 1099508121601, 1099514314753,
+				4293918721, 1099512938497, 1099510054913, 1099511922689,
+				4293230593,
+			},
+			P: []uint64{
+				17592183914497, 17592183390209,
+			},
+		},
+		{
 			Name: "insecure-10-4", LogN: 10, ScaleBits: 40,
 			Q: []uint64{
 				70368744067073, 1099511678977, 1099511683073, 1099511592961,

@@ -60,10 +60,24 @@ func (l *lowerer) curves(id fhe.NodeID, n fhe.Node, x valueID) (valueID, error) 
 		zero: make([]int64, length), one: slices.Repeat([]int64{1 << frac}, length),
 	}
 	minusTwo := slices.Repeat([]int64{-2 << frac}, length)
-	for k := 2; k < n.Degree; k *= 2 {
-		e.basis[k] = e.plus(l.graph.product(e.basis[k/2], e.basis[k/2]), minusTwo)
+	for k := 1; k < n.Degree; k *= 2 {
+		if k > 1 {
+			e.basis[k] = e.plus(l.graph.product(e.basis[k/2], e.basis[k/2]), minusTwo)
+		}
+		e.known(e.basis[k], append(slices.Repeat(slotSeries{e.zero}, k), e.one))
 	}
-	return e.eval(slices.Concat(slotSeries{e.zero}, chunks(table, length), slotSeries{e.one})), nil
+	s := slices.Concat(slotSeries{e.zero}, chunks(table, length), slotSeries{e.one})
+	return e.known(e.eval(s), s), nil
+}
+
+// known records that v is the series s of the argument, for the noise bound, and returns v.
+func (e *curveEvaluator) known(v valueID, s slotSeries) valueID {
+	curve := make(knownCurve, len(s))
+	for k, c := range s {
+		curve[k] = e.slotsValues(c, e.period, e.frac)
+	}
+	e.graph.curves[v] = curve
+	return v
 }
 
 // eval evaluates a series of degree 1 or more.
@@ -77,7 +91,7 @@ func (e *curveEvaluator) eval(s slotSeries) valueID {
 	}
 	m := 1 << (ceilLog2(degree) - 1)
 	q, r := s.divide(m)
-	product := g.product(e.eval(q), e.basis[m])
+	product := g.product(e.known(e.eval(q), q), e.basis[m])
 	if m == 1 {
 		return e.plus(product, r[0])
 	}

@@ -24,6 +24,9 @@ import (
 type delayer struct {
 	from, to *graph
 	op       opKind
+	// precise moves every rotation of a product before its rescale, whatever that costs. The
+	// rounding of a key switch is then divided by the prime, and a fold adds up no roundings.
+	precise bool
 	// extended tells which values [PassDouble] could compute extended before their rescale: sums of
 	// rotated products. It is nil without that pass.
 	extended []bool
@@ -43,9 +46,9 @@ type delayed struct {
 
 // delay rewrites a graph so that op comes after sums. The values to keep have their users
 // outside; see [passes.rewrite].
-func delay(g *graph, op opKind, keep []valueID, base int, double bool) (*graph, []valueID) {
+func delay(g *graph, op opKind, keep []valueID, base int, passes passes) (*graph, []valueID) {
 	d := &delayer{
-		from: g, to: g.emptyCopy(), op: op, level: needLevels(g, keep),
+		from: g, to: g.emptyCopy(), op: op, precise: passes.precise, level: needLevels(g, keep),
 		uses: make([]int, len(g.values)), user: make([]valueID, len(g.values)),
 		sums: make([]delayed, len(g.values)), multiplied: make([]bool, g.params.QCount()),
 	}
@@ -67,7 +70,7 @@ func delay(g *graph, op opKind, keep []valueID, base int, double bool) (*graph, 
 	for _, v := range keep {
 		d.uses[v] += 2 // never taken apart
 	}
-	if double {
+	if passes.has(PassDouble) {
 		d.findExtended()
 	}
 	for id, v := range g.values {
@@ -76,7 +79,7 @@ func delay(g *graph, op opKind, keep []valueID, base int, double bool) (*graph, 
 		}
 		sum := d.value(valueID(id), v)
 		d.sums[id] = sum
-		if d.uses[id] != 1 {
+		if d.uses[id] != 1 && !d.foldsLate(valueID(id), sum) {
 			d.sums[id] = delayed{rest: partial{d.whole(valueID(id)), true}}
 		}
 	}
@@ -135,15 +138,34 @@ func (d *delayer) lifted(sum, operand valueID, other delayed) delayed {
 	return s
 }
 
-// turnsLate reports whether a rotation had better come before the rescale: it is added to
-// something, and has a limb more to switch keys for, which costs less than the rescale that a
-// common one saves.
-func (d *delayer) turnsLate(id valueID, a delayed) bool {
-	if d.op != opRescale || !a.late.some || a.rest.some || len(a.constants) > 0 ||
-		d.uses[id] != 1 {
+// onlyRescale reports whether a rescale is all that a value lacks.
+func (d *delayer) onlyRescale(a delayed) bool {
+	return d.op == opRescale && a.late.some && !a.rest.some && len(a.constants) == 0
+}
+
+// foldsLate reports whether the rescale of a value x can wait although x is used twice: both uses
+// are in x + rot(x), a step of a fold.
+func (d *delayer) foldsLate(id valueID, a delayed) bool {
+	sum := d.from.values[d.user[id]]
+	if !d.precise || !d.onlyRescale(a) || d.uses[id] != 2 || sum.op != opAdd ||
+		sum.a != id && sum.b != id {
 		return false
 	}
-	if user := d.from.values[d.user[id]].op; user != opAdd && user != opSub {
+	other := sum.a + sum.b - id
+	return d.from.values[other].op == opRotate && d.from.values[other].a == id && d.uses[other] == 1
+}
+
+// turnsLate reports whether a rotation should come before the rescale. With precise rules it always
+// should. Otherwise it must be added to something, and switching keys for one more limb must cost
+// less than the rescale that this saves.
+func (d *delayer) turnsLate(id valueID, a delayed) bool {
+	if !d.onlyRescale(a) {
+		return false
+	}
+	if d.precise {
+		return true
+	}
+	if user := d.from.values[d.user[id]].op; d.uses[id] != 1 || user != opAdd && user != opSub {
 		return false
 	}
 	low, high := workAt(d.from.params, d.level[id]), workAt(d.from.params, d.level[id]+1)

@@ -28,8 +28,12 @@ type doubler struct {
 // doublerRounds bounds how often the values are gone through.
 const doublerRounds = 8
 
-// extend decides which values of a graph are computed extended. The outputs are not.
-func extend(g *graph, lev *levels, hoisted rotationCounts, outputs []valueID) *doubler {
+// extend decides which values of a graph are computed extended. The outputs are not. With precise
+// rules, a product of a rotation and a constant always is: dividing the rotation first would round
+// at the smaller scale.
+func extend(
+	g *graph, lev *levels, hoisted rotationCounts, outputs []valueID, precise bool,
+) *doubler {
 	n := len(g.values)
 	d := &doubler{
 		graph: g, lev: lev, hoisted: hoisted, extended: make([]bool, n),
@@ -47,7 +51,8 @@ func extend(g *graph, lev *levels, hoisted rotationCounts, outputs []valueID) *d
 	for range doublerRounds {
 		changed := false
 		for id := n - 1; id >= 0; id-- {
-			changed = d.extended[id] && d.putBack(valueID(id)) || changed
+			pinned := precise && g.values[id].op == opMulConst
+			changed = d.extended[id] && !pinned && d.putBack(valueID(id)) || changed
 		}
 		if !changed {
 			break
@@ -205,6 +210,14 @@ func (e *emitter) note(id valueID, r fhe.Reg) {
 	}
 	if shift, ok := e.low.graph.factors[id]; ok {
 		e.factors = append(e.factors, fhe.Factor{Reg: r, Shift: shift})
+	}
+	if rows, ok := e.low.graph.curves[id]; ok {
+		curve := fhe.Curve{Reg: r}
+		for _, k := range rows {
+			c := e.low.graph.constants[k]
+			curve.Coeffs, curve.Frac = append(curve.Coeffs, c.values), c.frac
+		}
+		e.curves = append(e.curves, curve)
 	}
 }
 

@@ -44,6 +44,8 @@ type emitter struct {
 	unit []fhe.Reg
 	// factors are those of [fhe.Compiled.Factors].
 	factors []fhe.Factor
+	// curves are those of [fhe.Compiled.Curves].
+	curves []fhe.Curve
 	// relaxed is as in [fhe.Compiled.Relaxed].
 	relaxed *fhe.Program
 	err     error
@@ -106,9 +108,16 @@ func (e *emitter) compiled(enc fhe.ConstantEncoder) (*fhe.Compiled, error) {
 		return nil, fmt.Errorf("%w: the Plan's text has %d bytes, more than %d", fhe.ErrLimit, n,
 			fhe.PlanBytesMax)
 	}
-	return &fhe.Compiled{
-		Plan: e.plan, Encoded: encoded, Unit: e.unit, Factors: e.factors, Relaxed: e.relaxed,
-	}, nil
+	c := &fhe.Compiled{
+		Plan: e.plan, Encoded: encoded, Unit: e.unit, Factors: e.factors, Curves: e.curves,
+		Relaxed: e.relaxed,
+	}
+	if e.low.precise {
+		for _, k := range e.from {
+			c.Values = append(c.Values, e.low.graph.constants[k].values)
+		}
+	}
+	return c, nil
 }
 
 // inputs gives registers to the ciphertexts of all inputs, in the Program's order. An input
@@ -132,7 +141,8 @@ func (e *emitter) inputs() {
 			Count: len(vector),
 		}
 		if in.Packing == abi.PackSlots {
-			in.Period = n.Type.Period() * e.low.places
+			in.Spread = e.low.spreads[fhe.NodeID(id)]
+			in.Period = spreadPeriod(in.Spread, n.Type.Period()) * e.low.places
 		}
 		for _, v := range vector {
 			e.lev.of[v] = level

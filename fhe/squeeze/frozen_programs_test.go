@@ -257,3 +257,18 @@ func frozenLossy(t testing.TB, d *dice) frozenCase {
 	}
 	return c
 }
+
+// frozenCurves is a network with two layers of curves, with or without a budget of keys.
+func frozenCurves(t testing.TB, d *dice) frozenCase {
+	t.Helper()
+	g := frozenRecorder(t, d, "insecure-10-8")
+	cols := 1 + d.roll(120)
+	x := g.input(abi.Input{Name: "x", Packing: abi.PackSlots, Length: cols, Bound: 1})
+	for _, degree := range []int{2 << d.roll(3), 2 << d.roll(2)} {
+		rows := 1 + d.roll(32)
+		x = g.id(g.b.Add(g.id(g.b.MatVec(g.small(rows*cols), x, rows, cols)), g.small(rows)))
+		x, cols = g.id(g.b.Curves(x, g.small((degree-1)*rows), degree)), rows
+	}
+	g.output("y", x)
+	return frozenCase{program: g.finish(), options: squeeze.Options{RotationKeysMax: 3 * d.roll(4)}}
+}

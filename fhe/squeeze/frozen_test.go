@@ -20,21 +20,51 @@ import (
 // released: clients and nodes know a registered Brain by them.
 func TestFrozenPlans(t *testing.T) {
 	t.Run("4", func(t *testing.T) { holdFrozen(t, squeeze.Version4) })
+	for _, v := range squeeze.WithMany([]squeeze.Version{squeeze.Version5}) {
+		t.Run(path.Base(string(v)), func(t *testing.T) {
+			holdFamily(t, v, frozenFamily{"curves", 16, frozenCurves})
+		})
+	}
+}
+
+// TestFrozenBounds holds version 4 to the noise bounds of its release, on which registration and
+// the clients' checks depend. It asks for version 5, which must not differ on these Programs.
+func TestFrozenBounds(t *testing.T) {
+	var cases []frozenCase
+	for _, family := range frozenFamilies() {
+		for i := range 8 {
+			d := dice(i)
+			cases = append(cases, family.make(t, &d))
+		}
+	}
+	for _, name := range []string{"medical", "sentiment"} {
+		cases = append(cases, shippedBrain(t, squeeze.Version5, name)[0].frozenCase)
+	}
+	var text strings.Builder
+	for i, c := range cases {
+		c.options.Version = squeeze.Version5
+		compiled, err := squeeze.CompileWith(c.program, c.model, encode.New(), c.options)
+		if err != nil {
+			continue // TestFrozenPlans has the refusals
+		}
+		noise, err := compiled.Noise()
+		if err != nil {
+			t.Fatal(err)
+		}
+		fmt.Fprintf(&text, "%d: Plan %x of %s, factors %d", i, short(compiled.Plan.Digest()),
+			compiled.Squeezer, noise.FactorMax)
+		for _, o := range noise.Outputs {
+			fmt.Fprintf(&text, ", honest %d proven %x", o.HonestBits, o.Proven)
+		}
+		text.WriteByte('\n')
+	}
+	frozen(t, squeeze.Version4, "bounds", text.String())
 }
 
 func holdFrozen(t *testing.T, v squeeze.Version) {
 	t.Helper()
 	for _, family := range frozenFamilies() {
-		t.Run(family.name, func(t *testing.T) {
-			var text strings.Builder
-			for i := range family.cases {
-				d := dice(i)
-				c := family.make(t, &d)
-				fmt.Fprintf(&text, "%d: Program %x, %s\n", i, short(c.program.Digest()),
-					frozenPlan(t, v, c))
-			}
-			frozen(t, v, family.name, text.String())
-		})
+		t.Run(family.name, func(t *testing.T) { holdFamily(t, v, family) })
 	}
 	t.Run("brains", func(t *testing.T) {
 		var text strings.Builder
@@ -46,6 +76,17 @@ func holdFrozen(t *testing.T, v squeeze.Version) {
 		}
 		frozen(t, v, "brains", text.String())
 	})
+}
+
+func holdFamily(t *testing.T, v squeeze.Version, family frozenFamily) {
+	t.Helper()
+	var text strings.Builder
+	for i := range family.cases {
+		d := dice(i)
+		c := family.make(t, &d)
+		fmt.Fprintf(&text, "%d: Program %x, %s\n", i, short(c.program.Digest()), frozenPlan(t, v, c))
+	}
+	frozen(t, v, family.name, text.String())
 }
 
 // frozen compares text with what a version of the compiler made when it was released. It writes

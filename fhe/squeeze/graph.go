@@ -103,14 +103,19 @@ type graph struct {
 	unit map[valueID]bool
 	// factors are those that [fhe.Compiled.Factors] speaks of, with their shifts.
 	factors map[valueID]int
-	err     error
+	// curves are those that [fhe.Compiled.Curves] speaks of.
+	curves map[valueID]knownCurve
+	err    error
 }
+
+// knownCurve is a [fhe.Curve] whose rows of coefficients are constants of the graph.
+type knownCurve []int
 
 func newGraph(params *fhe.Params) *graph {
 	return &graph{
 		params: params, shared: make(map[value]valueID), known: make(map[constantKey]int),
 		products: make(map[value]valueID), unit: make(map[valueID]bool),
-		factors: make(map[valueID]int),
+		factors: make(map[valueID]int), curves: make(map[valueID]knownCurve),
 	}
 }
 
@@ -128,6 +133,14 @@ func (g *graph) sameAs(v valueID, from *graph, old valueID) {
 	}
 	if shift, ok := from.factors[old]; ok {
 		g.factor(v, shift)
+	}
+	g.sameCurve(v, from, old)
+}
+
+// sameCurve is the part of [graph.sameAs] that concerns curves.
+func (g *graph) sameCurve(v valueID, from *graph, old valueID) {
+	if curve, ok := from.curves[old]; ok {
+		g.curves[v] = curve
 	}
 }
 

@@ -15,11 +15,13 @@ const keyWorkMax = 1 << 26
 type keyBudget struct {
 	// most is the number of keys, baby that of the baby steps of matrices.
 	most, baby int
+	// pendingOnly allows only those rotations to be composed that come before a rescale. Each part of
+	// a composed rotation rounds, which is negligible only at the larger scale.
+	pendingOnly bool
 }
 
-// planWithKeys makes the cheapest Plan that it finds with that many rotation keys. Fewer baby steps
-// need fewer keys from the outset, and more of them can be made of others: what is better depends
-// on the Program, so both are tried.
+// planWithKeys makes the cheapest Plan that it finds with that many rotation keys. With precise
+// rules, baby steps are composed only if there is no other way.
 func planWithKeys(
 	prog *fhe.Program, model fhe.Model, passes passes, bounds []int, most int,
 ) (*emitter, error) {
@@ -27,12 +29,30 @@ func planWithKeys(
 	if most == 0 || err != nil || len(best.plan.Galois) <= most {
 		return best, err
 	}
-	best, err = assemble(prog, model, passes, bounds, keyBudget{most: most})
+	if passes.precise {
+		budget := keyBudget{most: most, pendingOnly: true}
+		if best, err = composedPlan(prog, model, passes, bounds, budget); err == nil {
+			return best, nil
+		}
+	}
+	return composedPlan(prog, model, passes, bounds, keyBudget{most: most})
+}
+
+// composedPlan makes a Plan within a budget of keys. Fewer baby steps need fewer keys from the
+// outset, and more of them can be composed from others: which is better depends on the Program, so
+// both are tried.
+func composedPlan(
+	prog *fhe.Program, model fhe.Model, passes passes, bounds []int, keys keyBudget,
+) (*emitter, error) {
+	best, err := assemble(prog, model, passes, bounds, keys)
 	if !passes.has(PassSplit) || (err != nil && !errors.Is(err, fhe.ErrLimit)) {
 		return best, err
 	}
-	for baby := babyMax; baby >= 1; baby /= 2 {
-		e, tried := assemble(prog, model, passes, bounds, keyBudget{most, baby})
+	for keys.baby = babyMax; keys.baby >= 1; keys.baby /= 2 {
+		if keys.pendingOnly && keys.baby > keys.most {
+			continue // the baby steps alone would exceed the budget
+		}
+		e, tried := assemble(prog, model, passes, bounds, keys)
 		if tried == nil && (err != nil || Work(e.plan) < Work(best.plan)) {
 			best, err = e, nil
 		}
@@ -68,17 +88,20 @@ type composer struct {
 	// used counts the hops of every distance, distances lists those that have any, ascending.
 	used      []int
 	distances []int
+	// fixed marks the distances that keep their keys because of pendingOnly, see [keyBudget].
+	fixed       []bool
+	pendingOnly bool
 	// work is what is left of keyWorkMax.
 	work int64
 }
 
-// composeRotations rewrites a graph so that it has rotations by most distances; see
+// composeRotations rewrites a graph so that its rotations keep a budget of keys; see
 // [passes.rewrite] for the values to keep.
-func composeRotations(g *graph, keep []valueID, most int) (*graph, []valueID) {
+func composeRotations(g *graph, keep []valueID, keys keyBudget) (*graph, []valueID) {
 	levels := needLevels(g, keep)
-	c := newComposer(g, levels)
-	for g.err == nil && len(c.distances) > most {
-		if err := c.removeOne(most); err != nil {
+	c := newComposer(g, levels, keys.pendingOnly)
+	for g.err == nil && len(c.distances) > keys.most {
+		if err := c.removeOne(keys.most); err != nil {
 			g.fail(err)
 		}
 	}
@@ -88,16 +111,17 @@ func composeRotations(g *graph, keep []valueID, most int) (*graph, []valueID) {
 	return c.rebuild(g, levels, keep)
 }
 
-func newComposer(g *graph, levels []int) *composer {
+func newComposer(g *graph, levels []int, pendingOnly bool) *composer {
 	c := &composer{
 		slots: g.params.Slots(), at: make(map[turn]int), used: make([]int, g.params.Slots()),
-		work: keyWorkMax,
+		fixed: make([]bool, g.params.Slots()), pendingOnly: pendingOnly, work: keyWorkMax,
 	}
 	for id, v := range g.values {
 		if v.op != opRotate || levels[id] == notNeeded {
 			continue
 		}
 		by := v.by % c.slots
+		c.fixed[by] = c.fixed[by] || pendingOnly && v.pending == 0
 		w := workAt(g.params, min(levels[id], g.params.MaxLevel())).keySwitch()
 		if i, ok := c.at[turn{v.a, by}]; ok {
 			c.hops[i].work = max(c.hops[i].work, w)
@@ -141,11 +165,11 @@ func (c *composer) removeOne(most int) error {
 	removed, first, least := 0, 0, int64(-1)
 	for i, by := range c.distances {
 		for _, a := range c.distances {
-			b := (by - a) & (c.slots - 1)
-			if a == by || b == by || c.used[b] == 0 {
+			extra := c.extraHops(by, a)
+			if extra == 0 {
 				continue
 			}
-			if w := c.extraWork(hopsOf[i], a); least < 0 || w < least {
+			if w := int64(extra) * c.extraWork(hopsOf[i], a); least < 0 || w < least {
 				removed, first, least = i, a, w
 			}
 		}
@@ -168,6 +192,22 @@ func (c *composer) removeOne(most int) error {
 	return nil
 }
 
+// extraHops returns how many hops are added if one by a distance begins with a hop by a, or 0 if
+// that is no way to remove the distance. With few distances to choose from, because the others are
+// fixed, a short multiple is often the cheapest way.
+func (c *composer) extraHops(by, a int) int {
+	switch rest := (by - a) & (c.slots - 1); {
+	case c.fixed[by] || a == by || rest == by:
+		return 0
+	case c.used[rest] > 0:
+		return 1
+	case c.pendingOnly && a < by && by%a == 0 && by/a <= multipleMax:
+		return by/a - 1
+	default:
+		return 0
+	}
+}
+
 // multipleMax bounds the rotations that take the place of one by a multiple of their distance.
 const multipleMax = 32
 
@@ -177,7 +217,7 @@ func (c *composer) multiple() (at, of int, ok bool) {
 	least := multipleMax + 1
 	for i, by := range c.distances {
 		for _, a := range c.distances[:i] {
-			if by%a == 0 && by/a < least {
+			if !c.fixed[by] && by%a == 0 && by/a < least {
 				at, of, least = i, a, by/a
 			}
 		}
@@ -245,6 +285,7 @@ func (c *composer) rebuild(g *graph, levels []int, keep []valueID) (*graph, []va
 		}
 		if v.op == opRotate {
 			moved[id] = c.turned(to, moved[v.a], turn{v.a, v.by & (c.slots - 1)}, made)
+			to.sameCurve(moved[id], g, valueID(id))
 			continue
 		}
 		if operands := v.operands(); len(operands) > 0 {

@@ -13,10 +13,10 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 )
 
-// session is a client's secret key and the reference engine.
+// session is a client's secret key and an engine, at first the reference one.
 type session struct {
 	secret *lattigo.SecretKey
-	engine *lattigo.Engine
+	engine fhe.Engine
 	rng    *rand.ChaCha8
 }
 

@@ -29,7 +29,8 @@ type levels struct {
 }
 
 // assignLevels gives every value its level and every level its scale. It returns
-// [fhe.ErrDepth] if a value needs more than the highest level there is.
+// [fhe.ErrDepth] if a value needs more than the highest level there is, or a product of
+// ciphertexts falls on a level with a short prime.
 func assignLevels(prog *fhe.Program, low *lowered) (*levels, error) {
 	g := low.graph
 	lev := &levels{params: g.params, of: needLevels(g, low.outputs(prog))}
@@ -100,6 +101,11 @@ func (lev *levels) makeChain(prog *fhe.Program, g *graph) error {
 	}
 	for l := top; l > 0; l-- {
 		s := lev.chain[l]
+		if multiplied[l] && lev.params.ShortPrime(l) {
+			return fmt.Errorf("%w: the Program multiplies ciphertexts at level %d, where %s allows only "+
+				"products with constants; name another parameter set in the manifest", fhe.ErrDepth, l,
+				lev.params.Name())
+		}
 		if multiplied[l] {
 			s = s.Mul(s).DivInt(lev.params.Q(l))
 		}

@@ -28,6 +28,10 @@ type lowered struct {
 	// places is the number of questions that every slot vector holds, see many.go: an element takes
 	// as many slots, one for each.
 	places int
+	// spreads has the arrangement of each input that is spread. It is only looked up.
+	spreads map[fhe.NodeID]fhe.Spread
+	// precise is that of the rules.
+	precise bool
 }
 
 // outputs returns the ciphertexts of the Program's results, in order.
@@ -41,7 +45,7 @@ func (l *lowered) outputs(prog *fhe.Program) []valueID {
 
 // rewrite runs passes on the graph and composes rotations if keys, their number, are bounded.
 // Afterwards only inputs and results have ciphertexts.
-func (l *lowered) rewrite(prog *fhe.Program, passes passes, keys int) error {
+func (l *lowered) rewrite(prog *fhe.Program, passes passes, keys keyBudget) error {
 	var keep []valueID
 	for id, n := range prog.Nodes {
 		if n.Op == fhe.NodeInput {
@@ -50,7 +54,7 @@ func (l *lowered) rewrite(prog *fhe.Program, passes passes, keys int) error {
 	}
 	keep = append(keep, l.outputs(prog)...)
 	l.graph, keep = passes.rewrite(l.graph, keep, 0)
-	if keys > 0 {
+	if keys.most > 0 {
 		l.graph, keep = composeRotations(l.graph, keep, keys)
 	}
 	vectors := make([][]valueID, len(l.vectors))
@@ -94,7 +98,8 @@ func lower(prog *fhe.Program, model fhe.Model, passes passes, baby int) (*lowere
 	l := &lowerer{
 		lowered: lowered{
 			graph: newGraph(prog.Params), vectors: make([][]valueID, len(prog.Nodes)),
-			water: make([]int, len(prog.Nodes)), places: places,
+			water: make([]int, len(prog.Nodes)), places: places, spreads: passes.spreads,
+			precise: passes.precise,
 		},
 		prog: prog, model: model, passes: passes, baby: baby, same: shareNodes(prog),
 	}

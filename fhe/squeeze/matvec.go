@@ -1,6 +1,7 @@
 package squeeze
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/cerberus-host/cerberus/fhe"
@@ -13,11 +14,17 @@ type matrix struct {
 	r, c       int
 	// batch is the number of interleaved vectors, a power of two.
 	batch int
+	// spread is the arrangement of the vector. If it is not zero, c is the period of its slots, and
+	// each column stands for the element in that slot.
+	spread fhe.Spread
 }
+
+// count returns the number of diagonals, including those that are zero.
+func (m matrix) count() int { return cmp.Or(m.spread.Run, min(m.r, m.c)) }
 
 // at returns an element of the padded matrix, indices taken modulo r and c.
 func (m matrix) at(row, col int) int64 {
-	row, col = row&(m.r-1), col&(m.c-1)
+	row, col = row&(m.r-1), m.spread.Element(col&(m.c-1))
 	if row >= m.rows || col >= m.cols {
 		return 0
 	}
@@ -64,6 +71,9 @@ func (m matrix) diagonal(d, turn int) []int64 {
 // For several interleaved vectors an element is a run of as many slots, one for each vector:
 // all distances are that many times as long, and a diagonal has every element that many times.
 //
+// A spread vector (see spread.go) has blocks of r slots and needs only as many diagonals as a run
+// has elements.
+//
 // n1 is what [lowerer.matrixSplit] says. Diagonals that are zero are left out, except the main
 // one of a zero matrix.
 func (l *lowerer) matVec(id fhe.NodeID, n fhe.Node, x valueID) ([]valueID, error) {
@@ -71,14 +81,12 @@ func (l *lowerer) matVec(id fhe.NodeID, n fhe.Node, x valueID) ([]valueID, error
 	if err != nil {
 		return nil, err
 	}
-	m := matrix{
-		values: values, rows: n.Rows, cols: n.Cols,
-		r: fhe.VectorType{Length: n.Rows}.Period(), c: fhe.VectorType{Length: n.Cols}.Period(),
-		batch: max(n.Batch, 1) * l.places,
-	}
+	m := paddedMatrix(n, values)
+	m.spread = l.spreads[n.B]
+	m.c, m.batch = spreadPeriod(m.spread, m.c), m.batch*l.places
 	g := l.graph
 	diagonals := m.diagonals()
-	baby := l.matrixSplit(id, diagonals)
+	baby := l.matrixSplit(id, diagonals, m.count())
 	var steps []giantStep
 	for len(diagonals) > 0 && g.err == nil {
 		step := giantStep{by: diagonals[0] - diagonals[0]%baby}
@@ -97,10 +105,10 @@ func (l *lowerer) matVec(id fhe.NodeID, n fhe.Node, x valueID) ([]valueID, error
 
 // diagonals returns the numbers of those that are not zero, ascending; at least one.
 func (m matrix) diagonals() []int {
-	seen := make([]bool, min(m.r, m.c))
+	seen := make([]bool, m.count())
 	for row := range m.rows {
 		for col, v := range m.values[row*m.cols : (row+1)*m.cols] {
-			// Diagonal d has M[i mod r][(i+d) mod c], and min(r, c) divides r and c.
+			// Diagonal d has M[i mod r][(i+d) mod c], and the count divides r and c.
 			if v != 0 {
 				seen[(col-row)&(len(seen)-1)] = true
 			}

@@ -1,6 +1,10 @@
 package squeeze
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/cerberus-host/cerberus/fhe"
+)
 
 // Pass names an optional optimisation that makes a Plan cheaper.
 type Pass string
@@ -13,6 +17,7 @@ const (
 	// PassFold multiplies numbers into constants that are there already, and saves levels.
 	PassFold Pass = "fold"
 	// PassSplit chooses the baby and giant steps of matrices and polynomials by what they cost.
+	// From [Version5] on it also spreads inputs where that is cheaper.
 	PassSplit Pass = "split"
 	// PassKeys turns all giant steps of a matrix by the same distance, with one key.
 	PassKeys Pass = "keys"
@@ -52,6 +57,8 @@ type passes struct {
 	*rules
 
 	run []Pass
+	// spreads are the inputs to spread, see [cheapestPlan].
+	spreads map[fhe.NodeID]fhe.Spread
 }
 
 func (p passes) has(pass Pass) bool { return slices.Contains(p.run, pass) }
@@ -75,7 +82,7 @@ func (p passes) rewrite(g *graph, keep []valueID, level int) (*graph, []valueID)
 		// With coefficient packing a value can wait for several rescales.
 		for before := -1; g.err == nil && g.count(pass.op) != before; {
 			before = g.count(pass.op)
-			g, keep = delay(g, pass.op, keep, level, p.has(PassDouble))
+			g, keep = delay(g, pass.op, keep, level, p)
 		}
 	}
 	return g, keep

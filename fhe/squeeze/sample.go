@@ -33,7 +33,7 @@ func (e *emitter) sample(inputs map[string][]int64, seed uint64) ([][]int64, err
 	for i, in := range e.plan.Inputs {
 		x := make([]int64, slots)
 		for k := range x {
-			if at := k & (in.Period - 1); at < in.Length {
+			if at := in.Spread.Element(k & (in.Period - 1)); at < in.Length {
 				x[k] = inputs[in.Name][at]
 			}
 			x[k] += s.draw(s.errors.Inputs[i])

@@ -57,7 +57,13 @@ func (s *shadow) encrypt(t testing.TB, in fhe.PlanInput, values []float64) []fhe
 		var p fhe.Poly
 		var err error
 		if in.Packing == abi.PackSlots {
-			p, err = e.Slots(s.params, in.Level, mantissas, frac, in.Period, in.Scale)
+			slots := make([]int64, in.Period)
+			for slot := range slots {
+				if i := in.Spread.Element(slot); i < len(mantissas) {
+					slots[slot] = mantissas[i]
+				}
+			}
+			p, err = e.Slots(s.params, in.Level, slots, frac, in.Period, in.Scale)
 		} else {
 			n := min(len(mantissas), s.params.N())
 			p, err = e.Coeffs(s.params, in.Level, mantissas[:n], frac, in.Scale)

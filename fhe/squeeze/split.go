@@ -8,12 +8,11 @@ import (
 )
 
 // matrixSplit returns the number of baby steps for a matrix with these diagonals: in the
-// baseline 2^ceil(log2(D)/2) for D diagonals, zeros included, and with [PassSplit] what is
+// baseline 2^ceil(log2(count)/2), where count includes zeros, and with [PassSplit] what is
 // cheapest at the level of the vector. Matrices that are multiplied with the same vector
 // share their baby steps.
-func (l *lowerer) matrixSplit(id fhe.NodeID, diagonals []int) int {
+func (l *lowerer) matrixSplit(id fhe.NodeID, diagonals []int, count int) int {
 	n := l.prog.Nodes[id]
-	count := min(fhe.VectorType{Length: n.Rows}.Period(), fhe.VectorType{Length: n.Cols}.Period())
 	fixed := 1 << ((ceilLog2(count) + 1) / 2)
 	if !l.passes.has(PassSplit) {
 		return fixed

@@ -159,7 +159,7 @@ func relaxedPlan(prog *fhe.Program, model fhe.Model, opts Options) (*emitter, *r
 		return nil, nil, err
 	}
 	plan := func(prog *fhe.Program) (*emitter, error) {
-		return planWithKeys(prog, model, passes, bounds, opts.RotationKeysMax)
+		return cheapestPlan(prog, model, passes, bounds, opts.RotationKeysMax)
 	}
 	e, err := plan(relaxed.prog)
 	if err == nil && changedBy(relaxed.changes, PassDegree) && !e.constantsFit() {
@@ -185,7 +185,7 @@ func assemble(
 	prog *fhe.Program, model fhe.Model, passes passes, bounds []int, keys keyBudget,
 ) (*emitter, error) {
 	best, err := planWith(prog, model, passes, bounds, keys)
-	if !passes.has(PassDouble) {
+	if !passes.has(PassDouble) || passes.precise && err == nil { // the pass also saves roundings
 		return best, err
 	}
 	// The pass saves transforms, and has longer constants and often more keys to read.
@@ -205,7 +205,7 @@ func planWith(
 	if err != nil {
 		return nil, err
 	}
-	if err := low.rewrite(prog, passes, keys.most); err != nil {
+	if err := low.rewrite(prog, passes, keys); err != nil {
 		return nil, err
 	}
 	lev, err := assignLevels(prog, low)
@@ -221,7 +221,7 @@ func planWith(
 	}
 	var double *doubler
 	if passes.has(PassDouble) {
-		double = extend(low.graph, lev, hoisted, low.outputs(prog))
+		double = extend(low.graph, lev, hoisted, low.outputs(prog), passes.precise)
 	}
 	return emit(prog, low, lev, hoisted, double)
 }
