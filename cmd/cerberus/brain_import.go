@@ -2,8 +2,12 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"errors"
+	"fmt"
+	"math"
 	"slices"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -27,8 +31,17 @@ For it, import also writes the directory NAME, which you can edit and rebuild
 with "cerberus brain build NAME".
 
 The --data file holds rows that the model was not trained on, with a column for
-each input and one for the expected answer. Import compares the Brain's answers
-with the model's and reports the cost of a question. The rows are not stored.
+each input and one for the expected answer. The rows are not stored. Import holds
+out a third of them, asks the finished Brain, and compares its labels and numbers
+with the file's. It refuses a Brain that misses --agree or --max-error.
+
+An exported file can differ from the trained model. To compare with the model
+itself, add its answers to the rows and name those columns with --original: the
+label, if it has one, and then all its probabilities or numbers, or none.
+
+By default --max-error is 0.05 for a probability, and less if its class is rare;
+a fifth of the standard deviation for a regression; and a twentieth of the span
+for other scores.
 
 The weights are visible to nodes and to anyone who may ask the Brain. Nodes
 cannot read requests or answers.
@@ -69,8 +82,7 @@ func newBrainImport(g *globals) *cobra.Command {
 			}
 			p := newProgress(g)
 			defer p.done()
-			o.Model, o.Compiler = args[0], compilerCommand()
-			o.Progress = func(text string) { p.event(client.Event{Phase: text}) }
+			o.Model, o.Compiler, o.Progress = args[0], compilerCommand(), importProgress(g, p)
 			o.Price = func(compiled *fhe.Compiled, costs *importer.Costs) error {
 				return priceImport(runs, compiled, costs)
 			}
@@ -78,8 +90,11 @@ func newBrainImport(g *globals) *cobra.Command {
 			if explain {
 				o.Explain = func(g []importer.Operator) { graph = g }
 			}
-			report, err := importer.Import(c.Context(), o)
+			report, err := importUntilDone(c.Context(), o)
 			p.done()
+			if err != nil && c.Context().Err() != nil {
+				return err
+			}
 			if graph != nil && !g.json {
 				err = errors.Join(err, g.printf("%s\n", importer.GraphText(graph)))
 			}
@@ -105,13 +120,49 @@ func newBrainImport(g *globals) *cobra.Command {
 	return c
 }
 
-// checkImport refuses flags that say nothing.
+// importUntilDone is [importer.Import], but returns as soon as ctx is done. The compiler's passes
+// take seconds for a large model and cannot be interrupted; they end with the process.
+func importUntilDone(ctx context.Context, o importer.Options) (*importer.Report, error) {
+	var report *importer.Report
+	done := make(chan error, 1)
+	go func() {
+		var err error
+		report, err = importer.Import(ctx, o)
+		done <- err
+	}()
+	select {
+	case err := <-done:
+		return report, err
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
+
+// progressPause is the least time before and between the lines of progress in a log.
+const progressPause = 3 * time.Second
+
+// importProgress returns the function that shows an import's progress on standard error. Where that
+// is not a terminal, a long import writes a line now and then.
+func importProgress(g *globals, p *progress) func(string) {
+	last := time.Now()
+	return func(text string) {
+		p.event(client.Event{Phase: text})
+		if p.out == nil && !g.quiet && time.Since(last) >= progressPause {
+			fmt.Fprintln(g.err, text)
+			last = time.Now()
+		}
+	}
+}
+
+// checkImport refuses invalid flags.
 func checkImport(o importer.Options) error {
 	edges := []string{importer.EdgesData, importer.EdgesModel, importer.EdgesWalk}
 	switch {
 	case o.Data == "" || !(o.Agree >= 0 && o.Agree <= 1) || o.Degree < 0:
 		return usagef("--data FILE is required, --agree must be from 0 to 1, and --degree must not be " +
 			"negative")
+	case !(o.MaxError >= 0 && o.MaxError <= math.MaxFloat32):
+		return usagef("invalid --max-error %v: it must be a positive number", o.MaxError)
 	case !slices.Contains(edges, o.Edges):
 		return usagef("invalid --edges %.20q: choose data, model or walk", o.Edges)
 	case o.Outside != importer.OutsideRefuse && o.Outside != importer.OutsideClamp:
@@ -130,7 +181,12 @@ func importFlags(c *cobra.Command, o *importer.Options) {
 	f.StringSliceVar(&o.Labels, "labels", nil, "output labels, in the model's order")
 	f.StringVar(&o.Name, "name", "", "name of the Brain (default: derived from the model's)")
 	f.StringVarP(&o.Out, "out", "o", ".", "output directory")
-	f.Float64Var(&o.Agree, "agree", 0.99, "fraction of rows on which Brain and model must agree")
+	f.StringSliceVar(&o.Original, "original", nil,
+		"columns with the trained model's own answers (default: compare with the file)")
+	f.Float64Var(&o.Agree, "agree", importer.DefaultAgree,
+		"fraction of rows that must keep their label")
+	f.Float64Var(&o.MaxError, "max-error", 0,
+		"limit on each number's error in 95 % of the rows, in the number's unit")
 	f.StringVar(&o.Params, "params", "", "parameter set (default: the smallest that works)")
 	f.IntVar(&o.Degree, "degree", 0, "degree of all polynomials (default: the lowest that works)")
 	f.StringVar(&o.Edges, "edges", importer.EdgesData,

@@ -7,6 +7,9 @@ var decodeKinds = [...]kind{
 	{"plus NUMBER...", func() Line { return new(PlusNumbers) }},
 	{"times NUMBER...", func() Line { return new(TimesNumbers) }},
 	{"form FORM", func() Line { return new(Form) }},
+	{"apply SCORE FUNCTION [NUMBER...]", func() Line { return new(Apply) }},
+	{"average CLASSES", func() Line { return new(Average) }},
+	{"ties TOLERANCE", func() Line { return new(Ties) }},
 	{"numbers NAME...", func() Line { return new(Numbers) }},
 	{"labels LABEL...", func() Line { return new(Labels) }},
 	{"confidence", func() Line { return new(Confidence) }},
@@ -65,6 +68,8 @@ const (
 	Exp       = "exp"
 	Logarithm = "log"
 	Positive  = "positive"
+
+	LogSoftmax = "logsoftmax"
 )
 
 // Form turns the scores into others.
@@ -73,7 +78,52 @@ type Form struct{ Form string }
 func (l *Form) words(c *codec) {
 	c.keyword("form")
 	c.choice(&l.Form, Softmax, Sigmoid, Sigmoids, Shares, Margin, Roots, Minus, Exp, Logarithm,
-		Positive)
+		Positive, LogSoftmax)
+}
+
+// The functions of [Apply]. [Exp], [Logarithm] and [Sigmoid] are functions too.
+const (
+	ApplyAbs         = "abs"
+	ApplyAffine      = "affine"
+	ApplyClip        = "clip"
+	ApplyInterpolate = "interpolate"
+	ApplyPower       = "power"
+	ApplySoftplus    = "softplus"
+	ApplyTanh        = "tanh"
+)
+
+// Apply replaces one score with a function of it. Numbers are the function's parameters.
+type Apply struct {
+	Score    int
+	Function string
+	Numbers  []float64
+}
+
+func (l *Apply) words(c *codec) {
+	c.keyword("apply")
+	c.whole(&l.Score)
+	c.choice(&l.Function, ApplyAbs, ApplyAffine, ApplyClip, Exp, ApplyInterpolate, Logarithm,
+		ApplyPower, Sigmoid, ApplySoftplus, ApplyTanh)
+	if c.more(len(l.Numbers) > 0) {
+		c.reals(&l.Numbers)
+	}
+}
+
+// Average turns consecutive groups of Classes scores into probabilities, and averages the groups. A
+// group of one score is the probability of the second of two classes.
+type Average struct{ Classes int }
+
+func (l *Average) words(c *codec) {
+	c.keyword("average")
+	c.whole(&l.Classes)
+}
+
+// Ties raises every score that is at most Within below the largest to the largest.
+type Ties struct{ Within float64 }
+
+func (l *Ties) words(c *codec) {
+	c.keyword("ties")
+	c.real(&l.Within)
 }
 
 // Numbers answers the scores.

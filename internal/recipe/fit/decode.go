@@ -73,6 +73,14 @@ func (d *decoding) line(line recipe.Line) {
 		d.count(l, len(l.Numbers))
 	case *recipe.Form:
 		d.form(l)
+	case *recipe.Apply:
+		d.apply(l)
+	case *recipe.Average:
+		d.average(l)
+	case *recipe.Ties:
+		if l.Within < 0 {
+			d.wrongf(l, "the tolerance is negative")
+		}
 	case *recipe.Numbers:
 		d.count(l, len(l.Names))
 		for _, name := range l.Names {
@@ -118,6 +126,36 @@ func (d *decoding) form(l *recipe.Form) {
 	d.probabilities = slices.Contains([]string{
 		recipe.Sigmoid, recipe.Sigmoids, recipe.Softmax, recipe.Shares,
 	}, l.Form)
+}
+
+func (d *decoding) apply(l *recipe.Apply) {
+	d.probabilities = false
+	if l.Score < 0 || l.Score >= d.scores {
+		d.wrongf(l, "the scores are numbered from 0 to %d", d.scores-1)
+	}
+	if l.Function != recipe.ApplyInterpolate {
+		want := map[string]int{recipe.ApplyAffine: 2, recipe.ApplyClip: 2, recipe.ApplyPower: 1}
+		if len(l.Numbers) != want[l.Function] {
+			d.wrongf(l, "%s takes %d numbers, but the line has %d", l.Function, want[l.Function],
+				len(l.Numbers))
+		}
+		return
+	}
+	valid := len(l.Numbers) > 0 && len(l.Numbers)%2 == 0
+	for i := 2; i < len(l.Numbers); i += 2 {
+		valid = valid && l.Numbers[i-2] <= l.Numbers[i]
+	}
+	if !valid {
+		d.wrongf(l, "it needs pairs of x and y, in ascending order of x")
+	}
+}
+
+func (d *decoding) average(l *recipe.Average) {
+	if l.Classes < 1 || d.scores%l.Classes != 0 {
+		d.wrongf(l, "%d scores cannot be divided into groups of %d", d.scores, l.Classes)
+		return
+	}
+	d.scores, d.probabilities = max(2, l.Classes), true
 }
 
 func (d *decoding) answer(l *recipe.Labels) {

@@ -2,6 +2,7 @@ package follow
 
 import (
 	"math"
+	"slices"
 
 	"github.com/cerberus-host/cerberus/internal/recipe"
 	brain "github.com/cerberus-host/cerberus/sdk-wasm/go"
@@ -24,16 +25,6 @@ func (f follower) Decode(res *brain.Result, ans *brain.Answer) error {
 			if v := res.Values(l.Output); len(v) == 1 {
 				over(s, v[0]*l.Gain, l.Least)
 			}
-		case *recipe.PlusNumbers:
-			for i := range s {
-				s[i] += l.Numbers[i]
-			}
-		case *recipe.TimesNumbers:
-			for i := range s {
-				s[i] *= l.Numbers[i]
-			}
-		case *recipe.Form:
-			s = form(l.Form, s)
 		case *recipe.Numbers:
 			for i := range s {
 				ans.Number(l.Names[i], s[i])
@@ -43,13 +34,104 @@ func (f follower) Decode(res *brain.Result, ans *brain.Answer) error {
 		case *recipe.Confidence:
 			ans.Number("confidence", s[largest(s)])
 		default:
-			return errRecipe
+			if s = Transform(line, s); s == nil {
+				return errRecipe
+			}
 		}
 		if res.Err() != nil {
 			return res.Err()
 		}
 	}
 	return nil
+}
+
+// Transform applies a line of the decode section that computes scores from scores. It may modify s.
+// It returns nil for any other line.
+func Transform(line recipe.Line, s []float64) []float64 {
+	switch l := line.(type) {
+	case *recipe.PlusNumbers:
+		for i := range s {
+			s[i] += l.Numbers[i]
+		}
+	case *recipe.TimesNumbers:
+		for i := range s {
+			s[i] *= l.Numbers[i]
+		}
+	case *recipe.Form:
+		return form(l.Form, s)
+	case *recipe.Apply:
+		s[l.Score] = applied(l.Function, l.Numbers, s[l.Score])
+	case *recipe.Average:
+		return average(s, l.Classes)
+	case *recipe.Ties:
+		top := s[largest(s)]
+		for i, v := range s {
+			if top-v <= l.Within {
+				s[i] = top
+			}
+		}
+	default:
+		return nil
+	}
+	return s
+}
+
+// applied returns a function of the line apply at x.
+func applied(function string, p []float64, x float64) float64 {
+	switch function {
+	case recipe.ApplyAbs:
+		return math.Abs(x)
+	case recipe.ApplyAffine:
+		return float64(p[0]*x) + p[1]
+	case recipe.ApplyClip:
+		return min(max(x, p[0]), p[1])
+	case recipe.Exp:
+		return math.Exp(x)
+	case recipe.ApplyInterpolate:
+		return interpolated(p, x)
+	case recipe.Logarithm:
+		return math.Log(x)
+	case recipe.ApplyPower:
+		return math.Pow(x, p[0])
+	case recipe.Sigmoid:
+		return sigmoid(x)
+	case recipe.ApplySoftplus:
+		return max(x, 0) + math.Log1p(math.Exp(-math.Abs(x)))
+	default:
+		return math.Tanh(x)
+	}
+}
+
+// interpolated evaluates the polyline through points, which alternate between x and y. It is
+// constant beyond the first and the last point.
+func interpolated(points []float64, x float64) float64 {
+	if x <= points[0] {
+		return points[1]
+	}
+	for ; len(points) > 2; points = points[2:] {
+		if x0, y0, x1, y1 := points[0], points[1], points[2], points[3]; x < x1 {
+			return y0 + (y1-y0)*(x-x0)/(x1-x0)
+		}
+	}
+	return points[1]
+}
+
+// average implements [recipe.Average]. A group of zeros gives every class the same probability.
+func average(s []float64, classes int) []float64 {
+	out := make([]float64, max(2, classes))
+	groups := float64(len(s) / classes)
+	for group := range slices.Chunk(s, classes) {
+		if classes == 1 {
+			group = []float64{1 - group[0], group[0]}
+		}
+		if group[largest(group)] == 0 {
+			group = slices.Repeat([]float64{1}, classes)
+		}
+		for i, v := range shares(group) {
+			out[i] += v / groups
+		}
+	}
+	return out
 }
 
 func largest(s []float64) int {
@@ -85,6 +167,15 @@ func form(name string, s []float64) []float64 {
 			s[i] = math.Exp(s[i] - most)
 		}
 		return shares(s)
+	case recipe.LogSoftmax:
+		most, sum := s[largest(s)], 0.0
+		for _, v := range s {
+			sum += math.Exp(v - most)
+		}
+		for i := range s {
+			s[i] -= most + math.Log(sum)
+		}
+		return s
 	case recipe.Shares:
 		return shares(s)
 	}

@@ -44,28 +44,43 @@ type NumberError struct {
 // would depend on the size of the table more than on the Brain.
 const overMax = 0.05
 
+// reply is the answer to one row.
+type reply struct {
+	// label is an index into the judge's labels, and numbers are those that [judge.answered] names.
+	label   int
+	numbers []float64
+	// refused, if not nil, is the reason why there is no answer.
+	refused error
+}
+
 // compare measures the answers that follow from scores against the reference. Row i of scores
 // belongs to row rows[i] of the table.
 func (j *judge) compare(scores grid, rows []int) agreement {
-	numbers, labels := newGrid(len(rows), j.original.cols), make([]int, len(rows))
+	answers := make([]reply, len(rows))
 	for i := range rows {
-		copy(numbers.row(i), j.ending.numbers(scores.row(i)))
-		labels[i] = j.ending.best(numbers.row(i))
+		numbers := j.ending.numbers(scores.row(i))
+		answers[i] = reply{label: j.ending.best(numbers), numbers: j.shown(numbers)}
 	}
-	return j.measure(numbers, labels, rows)
+	return j.measure(answers, rows)
 }
 
-// measure is like [judge.compare] for finished answers.
-func (j *judge) measure(numbers grid, labels, rows []int) agreement {
+// measure is like [judge.compare] for finished answers. It leaves out refused rows.
+func (j *judge) measure(all []reply, places []int) agreement {
+	var answers []reply
+	var rows []int
+	for i, answer := range all {
+		if answer.refused == nil {
+			answers, rows = append(answers, answer), append(rows, places[i])
+		}
+	}
 	a := agreement{Share: 1, Rows: len(rows), agree: j.agree}
 	if len(rows) == 0 {
 		return a
 	}
 	for c, name := range j.answered() {
-		errs, want := make([]float64, len(rows)), make([]float64, len(rows))
-		for i, at := range rows {
-			want[i] = j.original.row(at)[c]
-			errs[i] = distance(numbers.row(i)[c], want[i])
+		errs, want := make([]float64, len(rows)), j.values(c, rows)
+		for i, answer := range answers {
+			errs[i] = distance(answer.numbers[c], want[i])
 		}
 		a.Numbers = append(a.Numbers, summarise(name, errs, j.limits[c]))
 		if j.labels == nil {
@@ -81,13 +96,22 @@ func (j *judge) measure(numbers grid, labels, rows []int) agreement {
 	for i, at := range rows {
 		t := &a.labels[j.label[at]]
 		t.rows++
-		if labels[i] != j.label[at] {
+		if answers[i].label != j.label[at] {
 			t.differ++
 			a.Differ++
 		}
 	}
 	a.Share = 1 - float64(a.Differ)/float64(a.Rows)
 	return a
+}
+
+// values returns the reference's values in some rows of number c of [judge.answered].
+func (j *judge) values(c int, rows []int) []float64 {
+	out := make([]float64, len(rows))
+	for i, at := range rows {
+		out[i] = j.shown(j.original.row(at))[c]
+	}
+	return out
 }
 
 // errorMax stands for an error that is not finite, which JSON cannot represent.
@@ -156,6 +180,21 @@ func (a agreement) numberExcess() (excess float64) {
 		excess = max(excess, ratio(n.P95, n.Limit))
 	}
 	return excess
+}
+
+// significance is the probability below which a miss of a limit is not attributed to chance.
+const significance = 0.05
+
+// missed reports whether the rows miss a limit by more than chance explains.
+func (a agreement) missed() bool {
+	unlikely := func(k, n int, share float64) bool { return atLeast(k, n, share) < significance }
+	return unlikely(a.Differ, a.Rows, 1-a.agree) ||
+		slices.ContainsFunc(a.labels, func(t tally) bool {
+			return t.loss() > 0 && unlikely(t.differ, t.rows, labelFactor*(1-a.agree))
+		}) ||
+		slices.ContainsFunc(a.Numbers, func(n NumberError) bool {
+			return unlikely(n.Over, a.Rows, overMax)
+		})
 }
 
 // slack absorbs the rounding of 1 - agree.

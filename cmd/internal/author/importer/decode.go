@@ -7,13 +7,38 @@ import (
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
-// namedMax is how many labels have their number in an answer.
+// namedMax is the largest number of labels for which an answer has the number of each.
 const namedMax = 16
+
+// confidence is the name of the number that [recipe.Confidence] answers.
+const confidence = "confidence"
 
 // named reports whether an answer has the number of each label.
 func (j *judge) named() bool { return len(j.labels) <= namedMax && !j.ending.alone }
 
-// lines say how the client reads the scores.
+// answered returns the names of the numbers that are compared with the reference. A confidence is
+// among them unless it repeats another number.
+func (j *judge) answered() []string {
+	switch {
+	case j.labels == nil:
+		return j.numbers
+	case j.named():
+		return j.labels
+	case j.ending.shares() && !j.ending.alone:
+		return []string{confidence}
+	}
+	return nil
+}
+
+// shown returns those of the model's numbers for a row that [judge.answered] names.
+func (j *judge) shown(numbers []float64) []float64 {
+	if j.labels == nil || j.named() {
+		return numbers
+	}
+	return []float64{slices.Max(numbers)}[:len(j.answered())]
+}
+
+// lines returns the decode section of the recipe.
 func (j *judge) lines(f *fitted, outputs []abi.Output) []recipe.Line {
 	var out []recipe.Line
 	for _, o := range outputs {
@@ -25,27 +50,23 @@ func (j *judge) lines(f *fitted, outputs []abi.Output) []recipe.Line {
 		out = append(out, &recipe.Over{Output: sumVector, Gain: f.over.gain, Least: f.over.least},
 			&recipe.PlusNumbers{Numbers: f.over.offset})
 	}
-	for _, form := range j.ending.forms {
-		out = append(out, &recipe.Form{Form: form})
-	}
+	e := j.ending
+	out = append(out, e.steps...)
 	if j.labels == nil {
 		return append(out, &recipe.Numbers{Names: j.numbers})
 	}
 	if j.named() {
 		out = append(out, &recipe.Numbers{Names: j.labels})
 	}
-	if j.ending.least {
+	if e.bias != nil {
+		out = append(out, &recipe.PlusNumbers{Numbers: e.bias})
+	}
+	if e.least {
 		out = append(out, &recipe.Form{Form: recipe.Minus})
 	}
 	out = append(out, &recipe.Labels{Labels: j.labels})
-	if j.ending.shares() {
+	if e.shares() && !e.alone {
 		out = append(out, &recipe.Confidence{})
 	}
 	return out
-}
-
-// shares reports whether the numbers are probabilities of the labels.
-func (e ending) shares() bool {
-	return len(e.forms) > 0 && !e.least && slices.Contains(
-		[]string{recipe.Softmax, recipe.Sigmoid, recipe.Shares}, e.forms[len(e.forms)-1])
 }

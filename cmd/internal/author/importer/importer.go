@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -71,61 +72,70 @@ const (
 	inputVector, scoreVector = "x", "score"
 )
 
-// Import makes a Brain of a trained model: a folder that people can read and change, and what
-// [toolchain.Build] makes of it.
+// Import converts a trained model into a Brain. It writes a directory that people can read and
+// edit, and builds it with [toolchain.Build].
 func Import(ctx context.Context, o Options) (*Report, error) {
 	var err error
 	if o.Name, err = nameOf(o); err != nil {
 		return nil, err
 	}
-	file, err := readBounded(o.Model, fileMax)
-	if err != nil {
-		return nil, err
-	}
-	raw, err := readBounded(o.Data, fileMax)
-	if err != nil {
-		return nil, err
-	}
 	if o.Progress == nil {
 		o.Progress = func(string) {}
 	}
-	model, err := onnx.Read(file)
-	v := &view{whole: model, model: model}
-	if o.Explain != nil && model != nil {
-		defer func() { o.Explain(v.graph()) }()
-	}
-	if err != nil && model != nil {
-		var problems []Problem
-		for _, n := range model.Unknown {
-			problems = append(problems, problemOf(n))
-		}
-		return nil, grouped(problems)
-	}
-	if err != nil && filepath.Ext(o.Model) != ".onnx" {
-		return nil, fmt.Errorf("%w; export the model as ONNX, with skl2onnx or torch.onnx for example", err)
+	d, err := attempt(ctx, o)
+	if missed, ok := errors.AsType[*limitError](err); ok {
+		return nil, advise(ctx, o, missed)
 	}
 	if err != nil {
 		return nil, err
+	}
+	return d.write(ctx, o)
+}
+
+// attempt reads the files, and returns a draft that meets the limits.
+func attempt(ctx context.Context, o Options) (*draft, error) {
+	o.Progress("reading the model")
+	model, err := onnx.ReadFile(ctx, o.Model)
+	if model == nil {
+		if errors.Is(err, onnx.ErrFile) && filepath.Ext(o.Model) != ".onnx" {
+			err = fmt.Errorf("%w; export the model as ONNX, with skl2onnx or torch.onnx for example", err)
+		}
+		return nil, err
+	}
+	raw, failed := readBounded(o.Data, fileMax)
+	if failed != nil {
+		return nil, failed
+	}
+	var notes []string
+	if err == nil {
+		model, notes = settleOutputs(ctx, model)
+	}
+	v := &view{whole: model, model: model}
+	if o.Explain != nil {
+		defer func() { o.Explain(v.graph()) }()
+	}
+	if err != nil {
+		return nil, unknownOperators(model, err)
 	}
 	t, err := readTable(raw, model, o)
 	if err != nil {
 		return nil, err
 	}
-	t.client.shareRange()
-	if len(t.rows) > rowsMax {
-		t.rows, t.truth = t.rows[:rowsMax], t.truth[:rowsMax]
+	o.Progress("evaluating the model")
+	file, err := runFile(ctx, model, t)
+	if err != nil {
+		return nil, err
 	}
 	if v, err = look(model, t); err != nil {
 		return nil, err
 	}
+	v.file = file
 	d, err := lower(ctx, v, t, o)
 	if err != nil {
 		return nil, err
 	}
-	if err := ctx.Err(); err != nil {
-		return nil, err
-	}
-	return d.write(ctx, o)
+	d.notes = append(d.notes, notes...)
+	return d, d.examine(ctx, t, raw, o)
 }
 
 // nameOf returns the name of the Brain, which is that of its folder, too: without another what the
@@ -170,24 +180,9 @@ type draft struct {
 	report   *Report
 	// notes are added to those of the report.
 	notes []string
-}
-
-// evaluate runs the model on all rows, and returns all its tensors.
-func evaluate(m *onnx.Model, t *table, a answer) (map[string]*onnx.Tensor, error) {
-	given := t.client.given(t.rows)
-	var want []string
-	for _, n := range needed(m, a.outputs()...) {
-		want = append(want, n.Outputs...)
-	}
-	want = slices.DeleteFunc(want, func(t string) bool { return t == "" })
-	values, err := m.Run(given, want...)
-	if err != nil {
-		return nil, Problem{
-			fmt.Sprintf("the model cannot be evaluated: %v", err), "check that onnxruntime can run it",
-		}
-	}
-	maps.Copy(values, given)
-	return values, nil
+	// factorMax is that of the compiled Plan, see [fhe.Compiled].
+	factorMax int
+	judge     *judge
 }
 
 // mixed returns the one score that an ending makes of several.
@@ -207,34 +202,38 @@ func (a affineMap) mixed(e ending) affineMap {
 	return out
 }
 
-func write(dir, name string, content []byte) error {
-	//nolint:gosec // for everybody to read
-	return os.WriteFile(filepath.Join(dir, name), content, 0o644)
+// The files of a Brain's directory that a [twin] reads by name.
+const (
+	manifestFile = "manifest.json"
+	aboutFile    = "about.json"
+)
+
+// files returns the contents of the Brain's directory.
+func (d *draft) files() (map[string][]byte, error) {
+	manifest, errManifest := indented(d.manifest)
+	texts, errTexts := indented(d.about)
+	report, errReport := indented(d.report)
+	return map[string][]byte{
+		manifestFile: manifest, aboutFile: texts, "report.json": report,
+		"recipe.txt": []byte(d.recipe.Text()), "model.bin": d.model,
+	}, errors.Join(errManifest, errTexts, errReport)
 }
 
-// write writes the folder, and builds it.
+// write writes the Brain's directory, and builds it.
 func (d *draft) write(ctx context.Context, o Options) (*Report, error) {
+	files, err := d.files()
+	if err != nil {
+		return nil, err
+	}
 	dir := filepath.Join(o.Out, o.Name)
 	if err := os.MkdirAll(dir, 0o755); err != nil { //nolint:gosec // for everybody to read
 		return nil, err
 	}
-	files := map[string]any{
-		"manifest.json": d.manifest, "about.json": d.about, "report.json": d.report,
-	}
 	for _, name := range slices.Sorted(maps.Keys(files)) {
-		content, err := indented(files[name])
-		if err != nil {
+		//nolint:gosec // for everybody to read
+		if err := os.WriteFile(filepath.Join(dir, name), files[name], 0o644); err != nil {
 			return nil, err
 		}
-		if err := write(dir, name, content); err != nil {
-			return nil, err
-		}
-	}
-	if err := write(dir, "recipe.txt", []byte(d.recipe.Text())); err != nil {
-		return nil, err
-	}
-	if err := write(dir, "model.bin", d.model); err != nil {
-		return nil, err
 	}
 	o.Progress("building")
 	built, err := toolchain.Build(ctx, toolchain.BuildOptions{

@@ -185,7 +185,7 @@ func TestFewRows(t *testing.T) {
 		t.Fatal(err)
 	}
 	text := r.Text()
-	if !strings.Contains(text, "all of 30 rows") || !strings.Contains(text, "90.5 %") ||
+	if !strings.Contains(text, "all of 30 held-out rows") || !strings.Contains(text, "90.4 %") ||
 		!strings.Contains(text, "can read the weights") {
 		t.Errorf("%s", text)
 	}

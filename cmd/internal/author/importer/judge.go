@@ -1,118 +1,160 @@
 package importer
 
 import (
+	"cmp"
 	"fmt"
-	"math"
 	"slices"
 	"strconv"
 	"strings"
 
-	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
-// judge compares answers with those of the original model, and with the truth.
+// judge compares answers with the reference, and with the correct answers in the table.
 type judge struct {
+	reference
 	ending ending
-	// labels are what the Brain answers; nil if it answers numbers, whose names are in numbers.
+	// labels are the labels that the Brain answers. They are nil for a regression, and numbers has
+	// the names of its numbers.
 	labels, numbers []string
-	// original has what the model answers to each row: the numbers, and the place of the label.
-	original grid
-	label    []int
-	// truth has the right labels, -1 for one that the model does not know; right has the right
-	// numbers.
+	// truth has the index of each row's correct label, or -1 if the model does not know it. right has
+	// the correct numbers of a regression. Both are empty if the table has no correct answers.
 	truth []int
 	right grid
-	// note says how the labels got their order, if the file does not say it.
-	note string
 	// agree is the share of rows that must keep their label, and limits has the limit on the error of
-	// each number.
+	// each number that [judge.answered] names.
 	agree  float64
 	limits []float64
+	// notes and warnings are for the report.
+	notes, warnings []string
 }
 
-// answered returns the names of the numbers that the Brain answers, in the model's order.
-func (j *judge) answered() []string {
-	if j.labels != nil && j.named() {
-		return j.labels
+// newJudge determines what the Brain answers, and the reference for it. It refuses a model that is
+// implausible on the table, or whose file differs from the trained model.
+func newJudge(v *view, t *table, o Options) (*judge, error) {
+	j := &judge{ending: v.ending}
+	if err := j.name(v, t, o); err != nil {
+		return nil, err
 	}
-	return j.numbers
-}
-
-// newJudge finds out what the model answers: labels or numbers.
-func newJudge(
-	m *onnx.Model, e ending, values map[string]*onnx.Tensor, t *table, o Options,
-) (*judge, error) {
-	a := answerOf(m)
-	scores := gridOf(values[e.scores])
-	j := &judge{ending: e, labels: a.names}
-	if len(o.Labels) > 0 {
-		if a.names != nil && !slices.Equal(a.names, o.Labels) && !codes(a.names) {
-			return nil, Problem{
-				fmt.Sprintf("--labels differs in order or names from the model's own classes, which are %s",
-					list(a.names)), "omit --labels",
-			}
-		}
-		j.labels = o.Labels
+	file, err := j.referToFile(v.file)
+	if err != nil {
+		return nil, err
 	}
-	texts := t.column()
-	if len(o.Labels) == 0 && stands(texts, a.names) {
-		j.labels = []string{}
-	}
-	if e.alone {
-		j.note = "the Brain answers the label alone: the model's probabilities do not follow from its scores in a " +
-			"way that a client can do"
-	}
-	classes := len(e.numbers(scores.row(0)))
-	if a.label == "" && a.names == nil && len(o.Labels) == 0 && classifies(texts, classes) {
-		j.labels = []string{}
-	}
-	if j.labels != nil && classes == 1 {
-		j.ending.forms = append(slices.Clone(e.forms), recipe.Margin)
-		classes = 2
-	}
-	j.original = newGrid(scores.rows, classes)
-	for i := range scores.rows {
-		row := j.ending.numbers(scores.row(i))
-		copy(j.original.row(i), row)
-		j.label = append(j.label, j.ending.best(row))
-	}
-	if j.labels == nil && a.label == "" {
-		return j, j.nameNumbers(a, t)
-	}
-	if j.labels == nil {
-		a.names = j.seenLabels(values[a.label], classes)
-		j.labels = a.names
-	}
-	if len(j.labels) == 0 || len(o.Labels) == 0 && stands(texts, a.names) {
-		if err := j.guessOrder(texts, classes); err != nil {
+	j.reference = file
+	if len(t.originals) > 0 {
+		if j.reference, err = j.referToColumns(t, file); err != nil {
 			return nil, err
 		}
 	}
-	if a.names == nil {
-		a.names = j.labels
+	if err := j.findTruth(t); err != nil {
+		return nil, err
 	}
-	for i := range j.label {
-		if a.label != "" { // it need not be that of the largest number
-			if at := slices.Index(a.names, textOf(values[a.label], i)); at >= 0 {
-				j.label[i] = at
-			}
-		}
+	j.setLimits(o, cut(len(t.rows)))
+	j.ending.mix = nil // The node computes the mix.
+	if len(t.originals) > 0 {
+		return j, j.faithful(file, v.lostGaps())
 	}
-	return j, j.findTruth(texts, t.labels, classes)
+	if v.lostGaps() {
+		j.notes = append(j.notes, lostGaps+"; compare with the trained model's answers to be sure")
+	}
+	return j, j.plausible(t, o)
 }
 
-// findTruth finds the right answers among the labels.
-func (j *judge) findTruth(texts, columns []string, classes int) error {
-	if len(j.labels) != classes {
+// lostGaps describes the models for which [view.lostGaps] is true.
+const lostGaps = "the rows have empty cells, which the file's trees all send the same way: " +
+	"skl2onnx does not export the direction that a forest has learned"
+
+// faithful refuses a file whose own outputs miss the limits against the trained model's answers.
+func (j *judge) faithful(file reference, gaps bool) error {
+	rows := sequence(file.original.rows)
+	a := j.measure(j.replies(file, rows), rows)
+	if !a.missed() {
+		return nil
+	}
+	err := a.refusal(1)
+	err.what = "the file does not answer as the trained model does: " + err.what
+	err.try = []string{"check the order and the units of the columns, or export the model again"}
+	if gaps {
+		err.what += "; " + lostGaps
+		err.try = []string{"train the model with a SimpleImputer"}
+	}
+	return err
+}
+
+// name decides whether the Brain answers labels or numbers, and names them.
+func (j *judge) name(v *view, t *table, o Options) error {
+	a, truth := answerOf(v.model), t.column()
+	own := j.ending.classes
+	if own == nil {
+		own = a.names
+	}
+	if len(o.Labels) > 0 && own != nil && !slices.Equal(own, o.Labels) && !codes(own) {
 		return Problem{
-			What: fmt.Sprintf("the model has %d classes, but there are %d labels: %s",
-				classes, len(j.labels),
-				list(j.labels)),
-			Try: "list all classes in the model's order with --labels",
+			"--labels differs in order or names from the model's own classes, which are " + list(own),
+			"omit --labels",
 		}
 	}
+	classes := len(j.ending.numbers(gridOf(v.values[j.ending.scores]).row(0)))
+	if own == nil && len(o.Labels) == 0 && !classifies(truth, classes, v.file.numbers) {
+		j.nameNumbers(a, t, v.file.numbers.cols)
+		return nil
+	}
+	if classes == 1 {
+		var both recipe.Line = &recipe.Form{Form: recipe.Margin}
+		if probabilities(v.file.numbers) {
+			both = &recipe.Average{Classes: 1}
+		}
+		j.ending.steps, classes = append(slices.Clone(j.ending.steps), both), 2
+	}
+	switch j.labels = own; {
+	case len(o.Labels) > 0:
+		j.labels = o.Labels
+	case own == nil || stands(truth, own):
+		j.labels = sortedLabels(truth)
+		j.notes = append(j.notes, "the file does not name its classes, so they are the labels of the "+
+			"rows in sorted order")
+	}
+	if len(j.labels) != classes {
+		return Problem{
+			fmt.Sprintf("the model has %d classes, but there are %d labels: %s", classes, len(j.labels),
+				list(j.labels)),
+			"list all classes in the model's order with --labels",
+		}
+	}
+	if j.ending.alone {
+		j.notes = append(j.notes, "the Brain answers the label alone, because the file has no "+
+			"probabilities that a client could compute from the scores")
+	}
+	return nil
+}
+
+// nameNumbers names the n numbers of a regression.
+func (j *judge) nameNumbers(a answer, t *table, n int) {
+	if steps := j.ending.steps; n == 1 && len(steps) == 1 && isForm(steps[0], recipe.Sigmoid) {
+		j.ending.steps = forms(recipe.Sigmoids) // There is no first class.
+	}
+	switch {
+	case len(t.labels) == n:
+		j.numbers = slices.Clone(t.labels)
+	case n == 1:
+		j.numbers = []string{a.numbers}
+	default:
+		for i := range n {
+			j.numbers = append(j.numbers, fmt.Sprintf("%s %d", a.numbers, i+1))
+		}
+	}
+}
+
+// findTruth reads the correct answers.
+func (j *judge) findTruth(t *table) (err error) {
+	if j.labels == nil {
+		if len(t.labels) == len(j.numbers) {
+			j.right, err = numbersIn(t.truth, t.labels, 0)
+		}
+		return err
+	}
+	texts := t.column()
 	for _, text := range texts {
 		j.truth = append(j.truth, findLabel(text, j.labels))
 	}
@@ -120,10 +162,9 @@ func (j *judge) findTruth(texts, columns []string, classes int) error {
 		return nil
 	}
 	p := Problem{
-		fmt.Sprintf("column %q contains %s, but the model predicts %s",
-			columns[0], list(different(texts)),
-			list(j.labels)),
-		"write the true labels as the model does, or name their column with --label",
+		fmt.Sprintf("column %q contains %s, but the model predicts %s", t.labels[0],
+			list(different(texts)), list(j.labels)),
+		"write the correct labels as the model does, or name their column with --label",
 	}
 	if codes(j.labels) {
 		p.Try = "name the classes that these numbers stand for with --labels, or name the target " +
@@ -132,7 +173,12 @@ func (j *judge) findTruth(texts, columns []string, classes int) error {
 	return p
 }
 
-// codes reports whether labels are whole numbers.
+// probabilities reports whether all numbers lie between 0 and 1, up to rounding.
+func probabilities(numbers grid) bool {
+	return !slices.ContainsFunc(numbers.v, func(v float64) bool { return v < -exact || v > 1+exact })
+}
+
+// codes reports whether labels are integers.
 func codes(labels []string) bool {
 	return len(labels) > 0 && !slices.ContainsFunc(labels, func(l string) bool {
 		_, err := strconv.Atoi(l)
@@ -140,12 +186,12 @@ func codes(labels []string) bool {
 	})
 }
 
-// different returns the texts that there are, sorted.
+// different returns the distinct texts, sorted.
 func different(texts []string) []string {
 	return slices.Compact(slices.Sorted(slices.Values(texts)))
 }
 
-// stands reports whether a model answers numbers that stand for the right answers.
+// stands reports whether a model's labels are integers that stand for the names in the table.
 func stands(truth, labels []string) bool {
 	names := different(truth)
 	number := func(name string) bool {
@@ -155,7 +201,7 @@ func stands(truth, labels []string) bool {
 	return codes(labels) && len(names) == len(labels) && !slices.ContainsFunc(names, number)
 }
 
-// column returns the right answers if they are one column.
+// column returns the correct answers if they are one column.
 func (t *table) column() []string {
 	if len(t.labels) != 1 {
 		return nil
@@ -167,19 +213,31 @@ func (t *table) column() []string {
 	return out
 }
 
-// classifies reports whether right answers are labels, of which the model tells so many apart.
-func classifies(truth []string, classes int) bool {
+// classifies reports whether a model without a label is a classifier, given the correct answers and
+// its own numbers. A single number that predicts two values is a regression, and not a logit.
+func classifies(truth []string, classes int, numbers grid) bool {
 	names := different(truth)
 	if len(names) == 0 {
 		return false
 	}
-	if _, err := ingest.Number(names[0], '.'); err != nil {
-		return true
+	want, errs := make([]float64, len(truth)), make([]float64, len(truth))
+	for i, text := range truth {
+		var err error
+		if want[i], err = ingest.Number(text, '.'); err != nil {
+			if want[i], err = ingest.Number(text, ','); err != nil {
+				return classes > 1 || len(names) == 2
+			}
+		}
+		errs[i] = numbers.row(i)[0] - want[i]
 	}
-	return len(names) <= max(2, classes) && (classes > 1 || len(names) == 2)
+	if classes > 1 {
+		return len(names) <= classes
+	}
+	return len(names) == 2 && explained(errs, want) <= 0
 }
 
-// findLabel returns the place of the label that a text means: 1.0 is 1, and case does not count.
+// findLabel returns the index of the label that a text means, or -1. It ignores case, and takes 1.0
+// for 1.
 func findLabel(text string, labels []string) int {
 	if i := slices.Index(labels, text); i >= 0 {
 		return i
@@ -191,39 +249,18 @@ func findLabel(text string, labels []string) int {
 	})
 }
 
-// seenLabels names the classes by what the model answers where the file has no names for them.
-func (j *judge) seenLabels(label *onnx.Tensor, classes int) []string {
-	out := make([]string, classes)
-	for i := range out {
-		out[i] = fmt.Sprintf("class %d", i)
-	}
-	for i, at := range j.label {
-		out[at] = textOf(label, i)
-	}
-	return out
-}
-
-// guessOrder takes the right answers for the labels: sorted, as the libraries do that train models.
-func (j *judge) guessOrder(truth []string, classes int) error {
-	j.labels = different(truth)
-	slices.SortStableFunc(j.labels, func(a, b string) int {
+// sortedLabels returns the distinct labels in the order in which training libraries number them.
+func sortedLabels(truth []string) []string {
+	labels := different(truth)
+	slices.SortStableFunc(labels, func(a, b string) int {
 		x, errX := strconv.ParseFloat(a, 64)
 		y, errY := strconv.ParseFloat(b, 64)
 		if errX != nil || errY != nil {
 			return 0
 		}
-		return int(math.Copysign(1, x-y)) * btoi(x != y)
+		return cmp.Compare(x, y)
 	})
-	if len(j.labels) != classes {
-		return Problem{
-			What: fmt.Sprintf("the model has %d classes, but the rows have %d: %s", classes,
-				len(j.labels), list(j.labels)),
-			Try: "list all classes in the model's order with --labels",
-		}
-	}
-	j.note = "the file does not name the labels: they are in the order of the alphabet, which the rows " +
-		"confirm"
-	return nil
+	return labels
 }
 
 func btoi(b bool) int {
@@ -233,76 +270,8 @@ func btoi(b bool) int {
 	return 0
 }
 
-// nameNumbers names the numbers that a regression answers.
-func (j *judge) nameNumbers(a answer, t *table) error {
-	switch n := j.original.cols; {
-	case len(t.labels) == n:
-		j.numbers = slices.Clone(t.labels)
-	case n == 1:
-		j.numbers = []string{a.numbers}
-	default:
-		for i := range n {
-			j.numbers = append(j.numbers, fmt.Sprintf("%s %d", a.numbers, i+1))
-		}
-	}
-	if len(t.labels) != j.original.cols {
-		return nil
-	}
-	j.right = newGrid(len(t.truth), len(t.labels))
-	for i, row := range t.truth {
-		for c, text := range row {
-			v, err := ingest.Number(text, '.')
-			if err != nil {
-				return Problem{
-					What: fmt.Sprintf("column %q contains %.80q, but the model predicts numbers",
-						t.labels[c], text),
-					Try: "name the numeric target column with --label",
-				}
-			}
-			j.right.row(i)[c] = v
-		}
-	}
-	return nil
-}
-
-// quality is the accuracy of labels, or R2 of the worst of several numbers; false without the
-// truth.
-func (j *judge) quality(numbers func(row int) []float64, rows []int) (float64, bool) {
-	if j.labels != nil {
-		right := 0
-		for i, at := range rows {
-			if j.truth == nil {
-				return 0, false
-			}
-			right += btoi(j.ending.best(numbers(i)) == j.truth[at])
-		}
-		return float64(right) / float64(len(rows)), true
-	}
-	if j.right.v == nil {
-		return 0, false
-	}
-	worst := 1.0
-	for c := range j.right.cols {
-		mean, off, all := 0.0, 0.0, 0.0
-		for _, at := range rows {
-			mean += j.right.row(at)[c] / float64(len(rows))
-		}
-		for i, at := range rows {
-			want := j.right.row(at)[c]
-			wrong, spread := numbers(i)[c]-want, want-mean
-			off += wrong * wrong
-			all += spread * spread
-		}
-		worst = min(worst, 1-off/all)
-	}
-	return worst, true
-}
-
-// surely is how many rows can show that 99 % of all answers stay the same.
-const surely = 300
-
-// parts are the rows' places: intervals come from the first, choices from the first two, and the
-// report is about the last.
+// parts divides the rows of a table. Only fit and choose may influence the Brain, and the report is
+// about the held-out rows in report.
 type parts struct{ fit, choose, report []int }
 
 func cut(rows int) parts {

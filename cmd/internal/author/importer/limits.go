@@ -1,12 +1,16 @@
 package importer
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
 	"strconv"
 	"strings"
 )
+
+// DefaultAgree is the usual value of [Options.Agree].
+const DefaultAgree = 0.99
 
 // The default limits on the error of a number.
 const (
@@ -22,30 +26,31 @@ const (
 // setLimits chooses the limit on the error of each number from the rows that are not held out.
 func (j *judge) setLimits(o Options, p parts) {
 	j.agree = o.Agree
-	known := j.original.some(slices.Concat(p.fit, p.choose))
-	j.limits = make([]float64, known.cols)
+	known := slices.Concat(p.fit, p.choose)
+	all := j.original.some(known)
+	j.limits = make([]float64, len(j.answered()))
 	for c := range j.limits {
-		values := make([]float64, known.rows)
-		for i := range values {
-			values[i] = known.row(i)[c]
-		}
+		values := j.values(c, known)
 		limit := deviationShare * math.Sqrt(variance(values))
 		switch {
 		case o.MaxError > 0:
 			j.limits[c] = o.MaxError
 			continue
-		case j.labels != nil && j.ending.shares():
+		case j.labels != nil && probabilities(all):
 			limit = min(probabilityError, max(limit, probabilityError/10))
 		case j.labels != nil:
-			limit = spanShare * (slices.Max(known.v) - slices.Min(known.v))
+			limit = spanShare * (slices.Max(all.v) - slices.Min(all.v))
 		}
-		j.limits[c] = roundUp(max(limit, exact*max(1, most(values))))
+		j.limits[c] = roundUp(max(limit, float32Error*most(values), exact))
 	}
 }
 
 // roundUp rounds a positive number up to two significant digits.
 func roundUp(v float64) float64 {
-	if !(v < errorMax) {
+	switch {
+	case v == 0:
+		return 0
+	case !(v < errorMax):
 		return errorMax
 	}
 	digits, exponent, _ := strings.Cut(strconv.FormatFloat(v, 'e', 9, 64), "e")
@@ -64,32 +69,57 @@ func (s *search) enough(a agreement) bool {
 }
 
 // shortfall returns the refusal of a model whose best candidate is not [search.enough].
-func (s *search) shortfall(best agreement) error {
-	var what, flags []string
-	if best.labelExcess() > 1 {
-		what = append(what, best.lostLabels())
-		flags = append(flags, "--agree "+number(math.Floor((1-best.loss())*1000)/1000))
+func (s *search) shortfall(best agreement) error { return best.refusal(numberMargin) }
+
+// limitError reports that a Brain misses the limits on its answers.
+type limitError struct {
+	// what names the labels or numbers that fail, and try has advice other than looser limits.
+	what string
+	try  []string
+	// agree and maxError are limits that the rows meet. They are unset where the given limit holds.
+	agree    *float64
+	maxError float64
+}
+
+func (e *limitError) Error() string { return e.what }
+
+func (*limitError) Unwrap() error { return ErrModel }
+
+// refusal describes the limits that are missed when numbers may use only the part margin of theirs.
+func (a agreement) refusal(margin float64) *limitError {
+	e := &limitError{}
+	var what []string
+	if a.labelExcess() > 1 {
+		what = append(what, a.lostLabels())
+		e.agree = new(math.Floor((1-a.loss())*1000) / 1000)
 	}
-	if best.numberExcess() > numberMargin {
-		worst, largest := best.Numbers[0], 0.0
-		for _, n := range best.Numbers {
-			if ratio(n.P95, n.Limit) > ratio(worst.P95, worst.Limit) {
-				worst = n
-			}
-			largest = max(largest, n.P95)
+	if a.numberExcess() > margin {
+		worst := slices.MaxFunc(a.Numbers, func(m, n NumberError) int {
+			return cmp.Compare(ratio(m.P95, m.Limit), ratio(n.P95, n.Limit))
+		})
+		relation := "and the limit is"
+		if worst.P95 <= worst.Limit {
+			relation = "which leaves no margin to the limit of"
 		}
-		what = append(what, fmt.Sprintf("the error of %q reaches %.2g in 5 %% of the rows, and the "+
-			"limit is %g", worst.Name, worst.P95, worst.Limit))
-		flags = append(flags, "--max-error "+number(roundUp(largest/numberMargin)))
+		what = append(what, fmt.Sprintf("the number %q is off by %s or more in 5 %% of %d rows, %s %s",
+			worst.Name, brief(worst.P95), a.Rows, relation, number(worst.Limit)))
+		for _, n := range a.Numbers {
+			e.maxError = max(e.maxError, roundUp(n.P95/numberMargin))
+		}
 	}
-	return Problem{strings.Join(what, "; "), "accept that with " + strings.Join(flags, " ")}
+	e.what = strings.Join(what, "; ")
+	return e
 }
 
 // lostLabels describes the share of labels that misses its limit by the most.
 func (a agreement) lostLabels() string {
 	if t := a.weakest(); t.loss()/labelFactor > 1-a.Share {
-		return fmt.Sprintf("only %d of the %d rows with the label %q keep it", t.rows-t.differ, t.rows,
-			t.label)
+		return fmt.Sprintf("only %d of the %d rows with the label %q keep it, and the limit for one "+
+			"label is %s", t.rows-t.differ, t.rows, t.label, percent(1-labelFactor*(1-a.agree)))
 	}
-	return fmt.Sprintf("only %.1f %% of %d rows keep their label", 100*a.Share, a.Rows)
+	return fmt.Sprintf("only %s of %d rows keep their label, and the limit is %s", percent(a.Share),
+		a.Rows, percent(a.agree))
 }
+
+// surely is the number of rows that can show that 99 % of all labels stay the same.
+const surely = 300

@@ -1,7 +1,10 @@
 package importer
 
 import (
+	"fmt"
+	"maps"
 	"math"
+	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
@@ -13,6 +16,8 @@ type view struct {
 	values       map[string]*onnx.Tensor
 	ending       ending
 	found        *analysis
+	// file has the outputs of the whole model, as [runFile] computed them.
+	file outputs
 }
 
 // look runs the model on all rows, and sorts its operators.
@@ -32,11 +37,10 @@ func look(whole *onnx.Model, t *table) (*view, error) {
 	if v.values, err = evaluate(m, t, a); err != nil {
 		return v, err
 	}
-	var ok bool
-	if v.ending, ok = findEnding(m, a, v.values); !ok {
-		return v, Problem{What: "the operators after the model's last weights are not supported"}
+	if err := v.findEnding(len(t.rows)); err != nil {
+		return v, err
 	}
-	v.found = analyse(m, v.ending.scores, v.shape)
+	v.found = analyse(v.model, v.ending.scores, v.shape)
 	return v, nil
 }
 
@@ -63,4 +67,22 @@ func madeUp(m *onnx.Model) *table {
 		t.rows = append(t.rows, row)
 	}
 	return t
+}
+
+// evaluate runs the model on all rows, and returns all its tensors.
+func evaluate(m *onnx.Model, t *table, a answer) (map[string]*onnx.Tensor, error) {
+	given := t.client.given(t.rows)
+	var want []string
+	for _, n := range needed(m, a.outputs()...) {
+		want = append(want, n.Outputs...)
+	}
+	want = slices.DeleteFunc(want, func(t string) bool { return t == "" })
+	values, err := m.Run(given, want...)
+	if err != nil {
+		return nil, Problem{
+			fmt.Sprintf("the model cannot be evaluated: %v", err), "check that onnxruntime can run it",
+		}
+	}
+	maps.Copy(values, given)
+	return values, nil
 }

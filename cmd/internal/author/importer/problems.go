@@ -130,6 +130,18 @@ func problemOf(n *onnx.Node) Problem {
 	return p
 }
 
+// unknownOperators returns the refusal of a model that [onnx.ReadFile] returned with an error.
+func unknownOperators(m *onnx.Model, err error) error {
+	if len(m.Unknown) == 0 {
+		return err
+	}
+	var problems []Problem
+	for _, n := range m.Unknown {
+		problems = append(problems, problemOf(n))
+	}
+	return grouped(problems)
+}
+
 // grouped says once what is the same for several nodes of one kind, with the name of the first.
 func grouped(problems []Problem) Problems {
 	var out Problems

@@ -3,28 +3,42 @@ package importer
 import (
 	"fmt"
 	"math"
-	"slices"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
 )
 
-// Report says what an imported model costs, and whether its answers stay the same.
+// Report describes an imported model: its costs, and how its answers differ from the reference.
 type Report struct {
 	Name string `json:"name"`
 	// Columns and Kind say what the model is.
 	Columns int    `json:"columns"`
 	Kind    string `json:"kind"`
-	// Original and Imported are the accuracies on the rows of the report, or R2 of a regression; nil
-	// without right answers.
+	// Reference is [ReferenceFile] or [ReferenceOriginal].
+	Reference string `json:"reference"`
+	// Original and Imported are the accuracies of the reference and the Brain on the held-out rows, or
+	// R2 of a regression. They are nil if the table has no correct answers.
 	Original *float64 `json:"original"`
 	Imported *float64 `json:"imported"`
-	// Regression says that the answers are numbers alone.
+	// Regression reports that the answers have no label.
 	Regression bool `json:"regression,omitempty"`
-	// Same is about the rows that the search did not look at; All about all.
-	Same    agreement `json:"same"`
-	All     agreement `json:"all"`
-	Outside int       `json:"outside"`
+	// Probabilities reports that the numbers of the answers are the probabilities of the labels.
+	Probabilities bool `json:"probabilities,omitempty"`
+	// Same compares the answers to the held-out rows with the reference, and All those to all rows.
+	// Both include the usual error of encryption.
+	Same agreement `json:"same"`
+	All  agreement `json:"all"`
+	// HeldOut is the number of held-out rows, of which clients refuse Refused. Outside is the number
+	// of refused rows in the whole table.
+	HeldOut int    `json:"held_out"`
+	Refused int    `json:"refused"`
+	Outside int    `json:"outside"`
+	Bounds  Bounds `json:"bounds"`
+	// Settled is the share of held-out answers whose label no node can change without failing the
+	// proof. It is nil for a regression, and for a Brain that is checked by running it again.
+	Settled *float64 `json:"settled,omitempty"`
+	// Warnings name the limits that the held-out rows miss by no more than chance explains.
+	Warnings []string `json:"warnings,omitempty"`
 	// Clamped tells that numbers outside of a column's range are taken as its nearer end.
 	Clamped bool     `json:"clamped,omitempty"`
 	Degrees []int    `json:"degrees,omitempty"`
@@ -41,92 +55,7 @@ type Report struct {
 	ModulePath string     `json:"-"`
 }
 
-// report evaluates what the recipe says on the rows that nothing was chosen by.
-func (s *search) report(t *table, f *fitted, c choice, costs Costs) *Report {
-	r := &Report{
-		Name: s.options.Name, Columns: len(t.client.columns), Kind: s.kind(t.client), Degrees: c.degrees,
-		Bits: c.bits, Costs: costs, Ignored: t.ignored, Tried: s.tried, Regression: s.judge.labels == nil,
-		Clamped: t.client.outside == OutsideClamp,
-	}
-	if len(t.unread) > 0 {
-		r.Unread = t.unread[:min(len(t.unread), 5)]
-	}
-	scores, outside := f.answers(s.x)
-	for _, v := range outside {
-		r.Outside += btoi(v > 1)
-	}
-	r.All = s.judge.compare(scores, s.all())
-	part := s.parts.report
-	some := scores.some(part)
-	r.Same = s.judge.compare(some, part)
-	own := func(i int) []float64 { return s.judge.original.row(part[i]) }
-	if q, ok := s.judge.quality(own, part); ok {
-		r.Original = &q
-	}
-	if q, ok := s.judge.quality(func(i int) []float64 {
-		return s.judge.ending.numbers(some.row(i))
-	}, part); ok {
-		r.Imported = &q
-	}
-	if s.judge.note != "" {
-		r.Notes = append(r.Notes, s.judge.note)
-	}
-	r.Notes = append(r.Notes, t.client.notes()...)
-	return r
-}
-
-// notes say what of the model is public beside names and ranges of columns, and what is not as in
-// the file.
-func (c *client) notes() (out []string) {
-	if c.walk != nil {
-		out = append(out, "the trees are public, as clients walk them; what the leaves add is not in the recipe")
-	}
-	for _, w := range c.words {
-		if w.log {
-			out = append(out, fmt.Sprintf("a word of %q that is there n times counts 1 + ln(n), as in scikit-learn; "+
-				"skl2onnx writes ln(1 + n) into the file", c.columns[w.column].name))
-		}
-		if w.weights != nil && !w.hidden {
-			out = append(out, fmt.Sprintf("how much each word of %q counts is public (idf), as clients multiply "+
-				"with it", c.columns[w.column].name))
-		}
-	}
-	return out
-}
-
-// kind says in a few words what the model is.
-func (s *search) kind(c *client) string {
-	if s.network == nil {
-		return "trees"
-	}
-	if len(c.words) == len(c.columns) && len(s.network.layers) == 1 {
-		return "counted words"
-	}
-	if len(c.words) > 0 {
-		return s.layers() + ", with counted words"
-	}
-	return s.layers()
-}
-
-// layers says what the network is like.
-func (s *search) layers() string {
-	curves, products := 0, 0
-	for _, l := range s.network.layers {
-		curves += btoi(l.kind == stepCurve)
-		products += btoi(l.kind == stepProduct)
-	}
-	switch {
-	case curves+products == 0:
-		return "linear"
-	case products > 0:
-		return fmt.Sprintf("%d layers with curves, %d with products", curves, products)
-	case curves == 1:
-		return "one layer with curves"
-	}
-	return fmt.Sprintf("%d layers with curves", curves)
-}
-
-// Text is the report for people.
+// Text formats the report for people.
 func (r *Report) Text() string {
 	var b strings.Builder
 	line := func(label, format string, args ...any) {
@@ -134,19 +63,7 @@ func (r *Report) Text() string {
 	}
 	fmt.Fprintf(&b, "%s: %s, %s. Nodes and all who may ask can read the weights.\n", r.Name,
 		some(r.Columns, "column"), r.Kind)
-	if r.Original != nil {
-		what := "right"
-		if r.Regression {
-			what = "of the variance explained (R2)"
-		}
-		line("original", "%.3f %s on %d rows", *r.Original, what, r.Same.Rows)
-		line("imported", "%.3f", *r.Imported)
-	}
-	line("same answer", "%s", r.Same.text())
-	if r.Outside > 0 {
-		line("refused", "%d of %d rows: a client refuses numbers that the polynomials were not made for",
-			r.Outside, r.All.Rows)
-	}
+	r.answersText(line)
 	if r.Clamped {
 		line("clamped", "a number outside of its column's range counts as the nearer end: nobody learns that "+
 			"a unit is wrong")
@@ -159,7 +76,7 @@ func (r *Report) Text() string {
 		line("time", "about %.2g s of one core of this machine; a proof about %.2g s",
 			float64(k.RunUS)/1e6, float64(k.ProveUS)/1e6)
 	}
-	line("precision", "2^-%d of the largest score is proven, 2^-%d usual", k.ProvenBits, k.HonestBits)
+	line("precision", "%s", r.precisionText())
 	if len(r.Degrees) > 0 {
 		line("curves", "polynomials of degree %s", strings.Trim(fmt.Sprint(r.Degrees), "[]"))
 	}
@@ -175,7 +92,73 @@ func (r *Report) Text() string {
 	for _, t := range r.Tried {
 		line("also tried", "%s", t.text())
 	}
+	for _, w := range r.Warnings {
+		line("warning", "%s", w)
+	}
 	return b.String()
+}
+
+// textConfidence is the confidence of what the text concludes about other rows.
+const textConfidence = 0.95
+
+// answersText writes the lines about the held-out rows.
+func (r *Report) answersText(line func(label, format string, args ...any)) {
+	reference, same := "the file", r.Same
+	if r.Reference == ReferenceOriginal {
+		reference = "original"
+	}
+	if r.Original != nil {
+		what := "right"
+		if r.Regression {
+			what = "of the variance explained (R2)"
+		}
+		line(reference, "%.3f %s on %d held-out rows", *r.Original, what, r.HeldOut)
+		line("imported", "%.3f", *r.Imported)
+	}
+	if !r.Regression {
+		share := "all"
+		if same.Differ > 0 {
+			share = percent(same.Share)
+		}
+		line("same label", "as the %s in %s of %d held-out rows: so in more than %s of others",
+			r.Reference, share, same.Rows,
+			percent(1-upperShare(same.Differ, same.Rows, textConfidence)))
+	}
+	numbers := same.Numbers
+	if !r.Regression && len(numbers) > 0 {
+		all := NumberError{Name: "a score"}
+		if r.Probabilities {
+			all.Name = "a probability"
+		}
+		for _, n := range numbers {
+			all.Typical, all.P95 = max(all.Typical, n.Typical), max(all.P95, n.P95)
+			all.Largest = max(all.Largest, n.Largest)
+		}
+		numbers = []NumberError{all}
+	}
+	for _, n := range numbers {
+		line("error", "of %s: typically %s, within %s in 95 %% of the rows, at most %s", n.Name,
+			brief(n.Typical), brief(n.P95), brief(n.Largest))
+	}
+	refused := "none"
+	if r.Refused > 0 {
+		refused = fmt.Sprintf("%d (%s)", r.Refused, percent(float64(r.Refused)/float64(r.HeldOut)))
+	}
+	line("refused", "%s of %d held-out rows: so fewer than %s of others", refused, r.HeldOut,
+		percent(upperShare(r.Refused, r.HeldOut, textConfidence)))
+}
+
+// precisionText describes the error that encryption adds to the errors of the conversion.
+func (r *Report) precisionText() string {
+	text := fmt.Sprintf("of encryption alone: usually 2^%d of the largest score", -r.Costs.HonestBits)
+	if r.Costs.ProvenBits < 1 {
+		return text + "; no bound is proven"
+	}
+	text += fmt.Sprintf(", 2^%d proven", -r.Costs.ProvenBits)
+	if r.Settled != nil {
+		text += fmt.Sprintf("; a proof settles the label in %s of the rows", percent(*r.Settled))
+	}
+	return text
 }
 
 func (t Tried) text() string {
@@ -185,14 +168,17 @@ func (t Tried) text() string {
 	return fmt.Sprintf("degree %s: %.1f %%", strings.Trim(fmt.Sprint(t.Degrees), "[]"), 100*t.Share)
 }
 
-// text says what the rows can show: with none of n that differ, the true share is above 0.05^(1/n)
-// in 19 of 20 cases.
-func (a agreement) text() string {
-	if a.Differ == 0 && a.Rows > 0 && a.Share == 1 {
-		return fmt.Sprintf("all of %d rows that nothing was chosen by: so more than %.1f %% of others", a.Rows,
-			100*math.Pow(0.05, 1/float64(a.Rows)))
+// percent formats a share with one decimal. It rounds down, so that only 1 is 100.0 %.
+func percent(share float64) string {
+	return fmt.Sprintf("%.1f %%", math.Floor(1000*share+slack)/10)
+}
+
+// brief formats an error with two significant digits, rounded up.
+func brief(v float64) string {
+	if v = roundUp(v); v != 0 && (v < 1e-4 || v >= 1e12) {
+		return fmt.Sprintf("%.1e", v)
 	}
-	return fmt.Sprintf("%.1f %% on %d rows that nothing was chosen by", 100*a.Share, a.Rows)
+	return number(v)
 }
 
 // some counts things.
@@ -208,78 +194,4 @@ func size(n int64) string {
 		return fmt.Sprintf("%d KB", (n+999)/1000)
 	}
 	return fmt.Sprintf("%.3g MB", float64(n)/1e6)
-}
-
-// plausible refuses a model that answers no better than by chance: then columns or labels are in
-// another order than it was trained with.
-func (j *judge) plausible() error {
-	rows := make([]int, j.original.rows)
-	for i := range rows {
-		rows[i] = i
-	}
-	q, ok := j.quality(func(i int) []float64 { return j.original.row(i) }, rows)
-	if !ok {
-		return nil
-	}
-	order := "check that the columns have the same order and units as in training, and name them " +
-		"with --columns"
-	if j.labels == nil {
-		if q < 0 {
-			return Problem{
-				"the original model is less accurate than predicting the mean of the targets",
-				order,
-			}
-		}
-		return nil
-	}
-	count := make([]int, len(j.labels))
-	right := make([]int, len(j.labels))
-	for i, t := range j.truth {
-		if t >= 0 {
-			count[t]++
-			right[t] += btoi(j.label[i] == t)
-		}
-	}
-	recall, seen := 0.0, 0
-	for i, n := range count {
-		if n > 0 {
-			recall += float64(right[i]) / float64(n)
-			seen++
-		}
-	}
-	top := slices.Index(count, slices.Max(count))
-	usual := float64(count[top]) / float64(len(j.truth))
-	const chance = 1.1 // times what guessing gives
-	if q <= usual && recall/float64(max(1, seen)) < chance/float64(max(1, seen)) {
-		order += "; list the classes in the model's order with --labels"
-		if names, share := j.likely(); share > (1+usual)/2 {
-			order = fmt.Sprintf("with --labels %q its accuracy is %.1f %%: check whether that is the "+
-				"class order used in training", strings.Join(names, ","), 100*share)
-		}
-		return Problem{
-			fmt.Sprintf("the original model has an accuracy of %.1f %% on the rows, no better than always "+
-				"predicting %s (%.1f %%)", 100*q, j.labels[top], 100*usual), order,
-		}
-	}
-	return nil
-}
-
-// likely returns the labels in the order in which the model would be right most often, and how
-// often that is.
-func (j *judge) likely() (names []string, share float64) {
-	for at := range j.labels {
-		count := make([]int, len(j.labels))
-		for i, t := range j.truth {
-			if t >= 0 && j.label[i] == at {
-				count[t]++
-			}
-		}
-		best := slices.Max(count)
-		name := j.labels[slices.Index(count, best)]
-		if slices.Contains(names, name) {
-			return nil, 0
-		}
-		names, share = append(names, name), share+float64(best)/float64(len(j.truth))
-	}
-	return names, share
 }

@@ -6,41 +6,116 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/internal/recipe"
+	"github.com/cerberus-host/cerberus/internal/recipe/follow"
 )
 
-// ending is what the client does with the scores: from them on, nothing in the model is secret.
+// ending is the part of a model that the client computes after it has decrypted the scores.
 type ending struct {
-	// scores is the tensor that is computed on encrypted numbers.
+	// scores is the last tensor that is computed on encrypted numbers.
 	scores string
-	// mix, if not nil, makes one number of the scores: their sum, each times a number, plus another.
+	// mix, if not nil, has the weights of a sum that replaces the scores, and plus is its constant.
 	mix  []float64
 	plus float64
-	// forms lead from the scores to the numbers that the model answers.
-	forms []string
-	// least tells that the smallest number is that of the label.
+	// steps lead from the scores to the numbers that the model answers.
+	steps []recipe.Line
+	// The label is that of the largest number, or of the smallest if least is set. bias, if not nil,
+	// is added to the numbers for that decision alone.
 	least bool
-	// near is how near the numbers come to the model's, if they are not the same.
-	near float64
-	// alone tells that the model's numbers are left out.
+	bias  []float64
+	// classes has the file's label for each number, or is nil if the file outputs no label.
+	classes []string
+	// alone reports that the Brain answers the label without the numbers.
 	alone bool
 }
 
-// endings are the ways from scores to numbers that are tried, the most usual first.
-func endings() [][]string {
-	return [][]string{
-		{},
-		{recipe.Softmax},
-		{recipe.Sigmoid},
-		{recipe.Sigmoids},
-		{recipe.Sigmoids, recipe.Shares},
-		{recipe.Margin},
-		{recipe.Roots},
-		{recipe.Exp},
-		{recipe.Positive},
+// forms returns the lines that apply the named forms.
+func forms(names ...string) []recipe.Line {
+	var out []recipe.Line
+	for _, name := range names {
+		out = append(out, &recipe.Form{Form: name})
+	}
+	return out
+}
+
+// endings returns the usual steps from scores to numbers, in the order in which they are tried.
+func endings() [][]recipe.Line {
+	return [][]recipe.Line{
+		nil,
+		forms(recipe.Softmax),
+		forms(recipe.Sigmoid),
+		forms(recipe.Sigmoids),
+		forms(recipe.Sigmoids, recipe.Shares),
+		forms(recipe.LogSoftmax),
+		forms(recipe.Margin),
+		forms(recipe.Roots),
+		forms(recipe.Exp),
+		forms(recipe.Positive),
 	}
 }
 
-// cuts returns the tensors that everything behind them follows from, in order.
+// isForm reports whether a line applies one of the named forms.
+func isForm(line recipe.Line, names ...string) bool {
+	form, ok := line.(*recipe.Form)
+	return ok && slices.Contains(names, form.Form)
+}
+
+// numbers returns the numbers that the client computes from the scores of one row, or nil if the
+// steps do not apply to so many scores.
+func (e ending) numbers(scores []float64) []float64 {
+	s := slices.Clone(scores)
+	if e.mix != nil {
+		s = []float64{e.plus}
+		for i, by := range e.mix {
+			s[0] += float64(by * scores[i])
+		}
+	}
+	for _, line := range e.steps {
+		if len(s) != 1 && isForm(line, recipe.Sigmoid, recipe.Margin) {
+			return nil
+		}
+		s = follow.Transform(line, s)
+	}
+	return s
+}
+
+// merit returns the value by which class i competes for the label.
+func (e ending) merit(numbers []float64, i int) float64 {
+	v := numbers[i]
+	if e.bias != nil {
+		v += e.bias[i]
+	}
+	if e.least {
+		return -v
+	}
+	return v
+}
+
+// tie is the relative difference up to which two classes are tied. It covers the rounding of a
+// file's 32-bit weights.
+const tie = 1e-6
+
+// best returns the index of the label. Of tied classes it is the first, as in scikit-learn.
+func (e ending) best(numbers []float64) int {
+	at := 0
+	for i := range numbers {
+		if top := e.merit(numbers, at); e.merit(numbers, i)-top > tie*math.Abs(top) {
+			at = i
+		}
+	}
+	return at
+}
+
+// shares reports whether the numbers are probabilities of which the largest is that of the label.
+func (e ending) shares() bool {
+	if len(e.steps) == 0 || e.least || e.bias != nil {
+		return false
+	}
+	last := e.steps[len(e.steps)-1]
+	_, average := last.(*recipe.Average)
+	return average || isForm(last, recipe.Softmax, recipe.Sigmoid, recipe.Shares)
+}
+
+// cuts returns, in order, the tensors through which all paths to the outputs lead.
 func cuts(m *onnx.Model, outputs ...string) []string {
 	nodes := needed(m, outputs...)
 	last := make(map[string]int) // the last node that takes a tensor
@@ -81,139 +156,105 @@ func cuts(m *onnx.Model, outputs ...string) []string {
 	return slices.Compact(out)
 }
 
-// apply does with scores what the recipe's line form does.
-func apply(form string, x []float64) []float64 {
-	sigmoid := func(v float64) float64 { return 1 / (1 + math.Exp(-v)) }
-	each := func(f func(float64) float64) []float64 {
-		out := make([]float64, len(x))
-		for i, v := range x {
-			out[i] = f(v)
-		}
-		return out
-	}
-	share := func(x []float64) []float64 {
-		sum := 0.0
-		for _, v := range x {
-			sum += v
-		}
-		for i := range x {
-			x[i] /= sum
-		}
-		return x
-	}
-	switch form {
-	case recipe.Softmax:
-		top := slices.Max(x)
-		return share(each(func(v float64) float64 { return math.Exp(v - top) }))
-	case recipe.Sigmoid:
-		return []float64{sigmoid(-x[0]), sigmoid(x[0])}
-	case recipe.Sigmoids:
-		return each(sigmoid)
-	case recipe.Shares:
-		return share(each(func(v float64) float64 { return v }))
-	case recipe.Margin:
-		return []float64{-x[0], x[0]}
-	case recipe.Roots:
-		return each(func(v float64) float64 { return math.Sqrt(max(0, v)) })
-	case recipe.Minus:
-		return each(func(v float64) float64 { return -v })
-	case recipe.Exp:
-		return each(math.Exp)
-	case recipe.Positive:
-		return each(func(v float64) float64 { return max(0, v) })
-	}
-	return x
+// tail searches for the ending of a model. It tests candidates against the model's outputs.
+type tail struct {
+	*view
+	answer answer
+	want   outputs
 }
 
-func applyAll(forms []string, x []float64) []float64 {
-	for _, f := range forms {
-		x = apply(f, x)
+// findEnding sets the view's ending. Its values must be those of n rows. If the scores are spread
+// over several tensors, the view's model gets a tensor that joins them.
+func (v *view) findEnding(n int) error {
+	t := &tail{view: v, answer: answerOf(v.model)}
+	var err error
+	if t.want, err = outputsOf(t.answer, v.values, n); err != nil {
+		return err
 	}
-	return x
-}
-
-// answer is what a model promises.
-type answer struct {
-	// numbers and label are outputs; one of them may be empty.
-	numbers, label string
-	// names are the labels in the order of the numbers; nil if the file has none.
-	names []string
-}
-
-// answerOf finds the label and the numbers among a model's outputs.
-func answerOf(m *onnx.Model) answer {
-	var a answer
-	for _, o := range m.Outputs {
-		whole := o.Type == onnx.Text || o.Type == onnx.Whole
-		switch {
-		case whole && a.label == "" && width(o.Shape) == 1:
-			a.label = o.Name
-		case !whole && a.numbers == "":
-			a.numbers, a.names = o.Name, o.Labels
+	var ok bool
+	if t.answer.numbers != "" {
+		if v.ending, ok = t.search(); ok {
+			return t.extend()
 		}
 	}
-	return a
+	if t.answer.label != "" {
+		t.answer.numbers, t.want.numbers = "", grid{rows: n}
+		if v.ending, ok = t.search(); ok {
+			v.ending.alone = true
+			return nil
+		}
+	}
+	if problems := analyse(v.model, t.answer.outputs()[0], v.shape).problems; problems != nil {
+		return grouped(problems)
+	}
+	return Problem{
+		"the model's outputs do not follow from one list of scores for each row",
+		"export the model with its scores or probabilities as the only output",
+	}
 }
 
-func (a answer) outputs() []string {
-	return slices.DeleteFunc([]string{a.numbers, a.label}, func(t string) bool { return t == "" })
-}
-
-// findEnding returns the first tensor from which a form leads to what the model answers, on all
-// rows. There is always one: the numbers themselves.
-func findEnding(m *onnx.Model, a answer, values map[string]*onnx.Tensor) (ending, bool) {
-	all := cuts(m, a.outputs()...)
-	if a.numbers == "" {
-		slices.Reverse(all) // a label alone says nothing of an offset that is still missing
+// search returns an ending that reproduces the outputs on all rows. It takes the earliest tensor
+// from which one of [endings] does.
+func (t *tail) search() (ending, bool) {
+	all := cuts(t.model, t.answer.outputs()...)
+	if t.answer.numbers == "" {
+		slices.Reverse(all) // A label alone does not show that an offset is still missing.
+	} else if !slices.Contains(all, t.answer.numbers) {
+		all = append(all, t.answer.numbers)
 	}
 	for _, cut := range all {
-		t := values[cut]
-		if t == nil || t.Values == nil || len(t.Shape) == 0 || a.numbers == "" && !computable(m, cut) {
+		scores, ok := t.rowsOf(cut)
+		if !ok || t.answer.numbers == "" && !computable(t.model, cut) {
 			continue
 		}
-		scores := gridOf(t)
 		for _, mix := range [][]float64{{0, 1}, {-1, 1}, nil} {
 			if mix != nil && scores.cols != 2 {
 				continue
 			}
-			for _, forms := range endings() {
-				e := ending{scores: cut, mix: mix, forms: forms}
-				if e.fits(scores, a, values) {
-					return e, true
-				}
-				if e.least = true; a.label != "" && e.fits(scores, a, values) {
-					return e, true
+			for _, steps := range endings() {
+				for _, least := range []bool{false, true} {
+					e := ending{scores: cut, mix: mix, steps: steps, least: least}
+					if t.fits(&e, scores, exact) {
+						return e, true
+					}
 				}
 			}
 		}
-		if e, ok := calibrated(cut, scores, a, values); ok {
+		if e, ok := t.platt(cut, scores); ok {
 			return e, true
 		}
 	}
-	if a.numbers == "" || a.label == "" {
-		return ending{}, false
-	}
-	e, ok := findEnding(m, answer{label: a.label, names: a.names}, values)
-	e.alone = ok
-	return e, ok
+	return ending{}, false
 }
 
-// computable reports whether nothing before a tensor is of a kind that cannot be computed.
+// rowsOf returns the values of a tensor that has numbers for each row.
+func (t *tail) rowsOf(tensor string) (grid, bool) {
+	v := t.values[tensor]
+	if v == nil || len(v.Values) == 0 || len(v.Shape) == 0 || v.Shape[0] != t.want.numbers.rows {
+		return grid{}, false
+	}
+	return gridOf(v), true
+}
+
+func gridOf(t *onnx.Tensor) grid { return grid{t.Shape[0], width(t.Shape[1:]), t.Values} }
+
+// computable reports whether the client or the node can compute every operator before a tensor.
 func computable(m *onnx.Model, tensor string) bool {
 	return !slices.ContainsFunc(needed(m, tensor), func(n *onnx.Node) bool {
 		return n.Kind() == onnx.Other && !prepares(n) && n.Forest == nil
 	})
 }
 
-// calibrated finds probabilities that are a sigmoid of a score times a number, plus another.
-func calibrated(
-	cut string, scores grid, a answer, values map[string]*onnx.Tensor,
-) (ending, bool) {
-	if scores.cols != 1 || a.numbers == "" || gridOf(values[a.numbers]).cols != 2 {
+// platt finds the probabilities of a support vector machine with two classes, which are a sigmoid
+// of an affine function of its score. The label follows the sign of the score, so it is not always
+// that of the larger probability.
+func (t *tail) platt(cut string, scores grid) (ending, bool) {
+	p := t.want.numbers
+	svm := func(n *onnx.Node) bool { return n.From == "SVMClassifier" }
+	if scores.cols != 1 || p.cols != 2 || !slices.ContainsFunc(t.model.Nodes, svm) {
 		return ending{}, false
 	}
-	p := gridOf(values[a.numbers])
-	// A line through the logits; sure answers say little of it.
+	// Fit a line to the logits. Those of confident answers are imprecise, and weigh little.
 	var all, x, y, xx, xy float64
 	for i, s := range scores.v {
 		no, yes := p.row(i)[0], p.row(i)[1]
@@ -224,101 +265,74 @@ func calibrated(
 	}
 	factor := (all*xy - x*y) / (all*xx - x*x)
 	e := ending{
-		scores: cut, forms: []string{recipe.Sigmoid}, mix: []float64{factor}, plus: (y - factor*x) / all,
-		near: coupled,
+		scores: cut, steps: forms(recipe.Sigmoid), mix: []float64{factor}, plus: (y - factor*x) / all,
 	}
-	if !e.fits(scores, answer{numbers: a.numbers}, values) {
-		return e, false
+	unbiased := e
+	atZero := e.numbers([]float64{0})
+	e.bias = []float64{atZero[1], atZero[0]}
+	if t.fits(&e, scores, coupled) {
+		return e, true
 	}
-	differ := 0 // the library takes the label of the score, not of the probability
-	for i := range scores.rows {
-		at := e.best(e.numbers(scores.row(i)))
-		differ += btoi(a.label != "" && a.names != nil && a.names[at] != textOf(values[a.label], i))
-	}
-	return e, float64(differ) <= calibratedMax*float64(scores.rows)
+	ok := t.fits(&unbiased, scores, coupled)
+	return unbiased, ok
 }
 
-// calibratedMax is how many rows may have another label than that of their larger probability.
-const calibratedMax = 0.01
-
-func gridOf(t *onnx.Tensor) grid { return grid{t.Shape[0], width(t.Shape[1:]), t.Values} }
-
 const (
-	// exact is how near a form must come to the model's numbers: both are computed in float64.
+	// exact is the relative error up to which an ending reproduces the model's numbers.
 	exact = 1e-5
-	// coupled is the same for probabilities that a library approaches in steps.
+	// coupled is the same for probabilities that libsvm approximates iteratively.
 	coupled = 5e-3
 )
 
-// numbers returns what the client makes of the scores of one row.
-func (e ending) numbers(scores []float64) []float64 {
-	if e.mix != nil {
-		sum := e.plus
-		for i, by := range e.mix {
-			sum += by * scores[i]
-		}
-		scores = []float64{sum}
+// fits reports whether an ending reproduces the outputs on all rows. If so, it sets the ending's
+// classes.
+func (t *tail) fits(e *ending, scores grid, tolerance float64) bool {
+	within := func(have, want float64) bool { // false for NaN
+		return have == want || math.Abs(have-want) <= tolerance*max(1, math.Abs(want))
 	}
-	if len(e.forms) > 0 && (e.forms[0] == recipe.Sigmoid || e.forms[0] == recipe.Margin) &&
-		len(scores) != 1 {
-		return nil
-	}
-	return applyAll(e.forms, scores)
-}
-
-// best returns the place of the label among the numbers.
-func (e ending) best(numbers []float64) int {
-	at := 0
-	for i, v := range numbers {
-		if v > numbers[at] && !e.least || v < numbers[at] && e.least {
-			at = i
-		}
-	}
-	return at
-}
-
-func (e ending) fits(scores grid, a answer, values map[string]*onnx.Tensor) bool {
-	var want grid
-	if a.numbers != "" {
-		want = gridOf(values[a.numbers])
-	}
-	names := a.names
+	var numbers [][]float64
 	for i := range scores.rows {
-		have := e.numbers(scores.row(i))
-		if have == nil {
-			return false
+		have, want := e.numbers(scores.row(i)), t.want.numbers.row(i)
+		numbers = append(numbers, have)
+		if len(have) == 2 && len(want) == 1 { // The second of two classes stands for both.
+			have = have[1:]
 		}
-		if a.numbers != "" {
-			if len(have) == 2 && want.cols == 1 { // the second of two classes stands for both
-				have = have[1:]
-			}
-			if len(have) != want.cols {
-				return false
-			}
-			for j, v := range want.row(i) {
-				if !(math.Abs(have[j]-v) <= max(exact, e.near)*max(1, math.Abs(v))) { // also refuses NaN
-					return false
-				}
-			}
-		}
-		if a.label == "" {
-			continue
-		}
-		full := e.numbers(scores.row(i))
-		if len(full) < 2 || names != nil && len(names) != len(full) {
-			return false
-		}
-		if names != nil && names[e.best(full)] != textOf(values[a.label], i) {
+		if have == nil || len(want) > 0 && !slices.EqualFunc(have, want, within) {
 			return false
 		}
 	}
+	if t.want.labels == nil {
+		return !e.least
+	}
+	classes := t.classes(*e, numbers)
+	if len(classes) < 2 || len(classes) != len(numbers[0]) {
+		return false
+	}
+	for i, row := range numbers {
+		at, top := slices.Index(classes, t.want.labels[i]), e.merit(row, e.best(row))
+		if at < 0 || !(top-e.merit(row, at) <= exact*max(1, math.Abs(top))) {
+			return false
+		}
+	}
+	e.classes = classes
 	return true
 }
 
-// textOf returns an element of a tensor of labels as text.
-func textOf(t *onnx.Tensor, i int) string {
-	if t.Texts != nil {
-		return t.Texts[i]
+// classes returns the file's label for each number. If the graph does not show them, they are the
+// labels that the file outputs when an ending picks that number.
+func (t *tail) classes(e ending, numbers [][]float64) []string {
+	if t.answer.names != nil {
+		return t.answer.names
 	}
-	return number(t.Values[i])
+	names := indices(len(numbers[0]))
+	if t.answer.indexed {
+		return names
+	}
+	for i := range names {
+		names[i] = "class " + names[i]
+	}
+	for i, row := range numbers {
+		names[e.best(row)] = t.want.labels[i]
+	}
+	return names
 }

@@ -126,7 +126,7 @@ func keepsAnswers(
 	if err != nil {
 		t.Fatal(err)
 	}
-	if r.All.Share < o.Agree || r.Same.Share < o.Agree || r.All.Rows != len(answers) || r.Outside > 0 {
+	if r.All.Share < o.Agree || r.Same.Share < o.Agree || r.All.Rows+r.Outside != len(answers) {
 		t.Errorf("%d answers: %s", len(answers), r.Text())
 	}
 	folder := filepath.Join(o.Out, o.Name)
@@ -136,9 +136,14 @@ func keepsAnswers(
 	}
 	brain := follow.New(func() string { return string(text) })
 	bench := braintest.New(t, brain, filepath.Join(folder, "manifest.json"))
-	differ := 0
+	differ, refused := 0, 0
 	for i, request := range requests(t, bench, data) {
-		a := bench.Ask(request)
+		trace, err := bench.Trace([]byte(request))
+		if err != nil {
+			refused++
+			continue
+		}
+		a := trace.Answer
 		if a.Label != "" {
 			differ += btoi(a.Label != answers[i])
 			continue
@@ -147,6 +152,9 @@ func keepsAnswers(
 		if err != nil || len(a.Numbers) != 1 || math.Abs(a.Numbers[0].Value-want) > 1e-3*math.Abs(want) {
 			t.Errorf("row %d: %+v, want %s, %v", i+1, a, answers[i], err)
 		}
+	}
+	if refused != r.Outside {
+		t.Errorf("%d rows are refused, and the report has %d", refused, r.Outside)
 	}
 	if differ != r.All.Differ {
 		t.Errorf("%d answers differ from the original's, and the report has %d", differ, r.All.Differ)

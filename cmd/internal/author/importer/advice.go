@@ -1,0 +1,75 @@
+package importer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+)
+
+// relaxationsMax bounds how often [advise] loosens the limits.
+const relaxationsMax = 5
+
+// advise turns a miss of the limits into a refusal whose advice works. Looser limits can lead the
+// search to a cheaper Brain that misses them too, so it imports the model with every flag that it
+// recommends.
+func advise(ctx context.Context, o Options, missed *limitError) error {
+	progress := o.Progress
+	o.Explain, o.Price = nil, nil
+	o.Progress = func(text string) { progress("the limits are missed; trying other flags: " + text) }
+	try := missed.try
+	if free, flags := o.unforced(); flags != "" {
+		if _, err := attempt(ctx, free); err == nil {
+			try = append(try, "omit "+flags)
+		}
+	}
+	looser, next := o, missed
+	for range relaxationsMax {
+		if next.agree != nil {
+			looser.Agree = min(looser.Agree, *next.agree)
+		}
+		looser.MaxError = max(looser.MaxError, next.maxError)
+		_, err := attempt(ctx, looser)
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		if err == nil {
+			try = append(try, "accept that with "+looser.limitFlags(o))
+			break
+		}
+		if !errors.As(err, &next) {
+			return fmt.Errorf("%s; with looser limits: %w", missed.what, err)
+		}
+	}
+	if try == nil {
+		try = []string{"provide more rows, or train a smaller model"}
+	}
+	return Problem{missed.what, strings.Join(try, ", or ")}
+}
+
+// unforced returns the options without those that can cost accuracy, and their flags.
+func (o Options) unforced() (Options, string) {
+	var flags []string
+	if o.Edges == EdgesData {
+		o.Edges, flags = "", append(flags, "--edges")
+	}
+	if o.Degree != 0 {
+		o.Degree, flags = 0, append(flags, "--degree")
+	}
+	if o.Params != "" {
+		o.Params, flags = "", append(flags, "--params")
+	}
+	return o, strings.Join(flags, " and ")
+}
+
+// limitFlags returns the flags that set the limits in which o differs from given.
+func (o Options) limitFlags(given Options) string {
+	var flags []string
+	if o.Agree != given.Agree {
+		flags = append(flags, "--agree "+number(o.Agree))
+	}
+	if o.MaxError != given.MaxError {
+		flags = append(flags, "--max-error "+number(o.MaxError))
+	}
+	return strings.Join(flags, " ")
+}

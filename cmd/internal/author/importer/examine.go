@@ -1,0 +1,205 @@
+package importer
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/cerberus-host/cerberus/internal/rows"
+)
+
+// examination asks a finished Brain every row of a table, and compares its answers with the
+// reference.
+type examination struct {
+	*judge
+	twin  *twin
+	costs Costs
+	// noise has, for each number, the largest change that the usual error of encryption causes.
+	noise []float64
+}
+
+// examine completes the draft's report from the answers of its recipe. It refuses a Brain that
+// misses the limits. raw is the file that t was read from.
+func (d *draft) examine(ctx context.Context, t *table, raw []byte, o Options) error {
+	w, err := newTwin(d)
+	if err != nil {
+		return fmt.Errorf("%w: %w", ErrModel, err)
+	}
+	list, err := rows.Read(raw, w.manifest, w.texts, rows.Options{
+		Label: "\x00", Ignore: slices.Concat(t.ignored, t.labels, t.originals),
+		Limit: t.places[len(t.places)-1] + 1,
+	})
+	if err != nil {
+		return fmt.Errorf("%w: the Brain cannot read the table: %w", ErrModel, err)
+	}
+	j, r := d.judge, d.report
+	e := &examination{judge: j, twin: w, costs: r.Costs, noise: make([]float64, len(j.answered()))}
+	heldOut := cut(len(t.rows)).report
+	var all, held []reply
+	settled := 0
+	for i, place := range t.places {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		if i%progressRows == 0 {
+			o.Progress(fmt.Sprintf("asking the Brain row %d of %d", i+1, len(t.places)))
+		}
+		answer, results := e.ask(list.Rows[place], i)
+		all = append(all, answer)
+		r.Outside += btoi(answer.refused != nil)
+		if _, ok := slices.BinarySearch(heldOut, i); ok {
+			held = append(held, answer)
+			settled += btoi(answer.refused == nil && j.labels != nil && e.settles(results))
+		}
+	}
+	r.All, r.Same = j.measure(all, sequence(len(all))), j.measure(held, heldOut)
+	r.HeldOut, r.Refused = len(held), len(held)-r.Same.Rows
+	if 2*r.Refused > r.HeldOut {
+		first := held[slices.IndexFunc(held, func(a reply) bool { return a.refused != nil })]
+		return Problem{
+			fmt.Sprintf("clients would refuse %d of %d held-out rows, the first because: %v", r.Refused,
+				r.HeldOut, first.refused),
+			"provide more rows, so that the Brain's ranges cover the data",
+		}
+	}
+	r.Original = j.quality(j.replies(j.reference, heldOut), heldOut)
+	r.Imported = j.quality(held, heldOut)
+	if j.labels != nil && !w.manifest.NeedsRerun() {
+		r.Settled = new(float64(settled) / float64(r.Same.Rows))
+	}
+	r.Reference, r.Bounds = ReferenceFile, e.bounds(r)
+	if len(t.originals) > 0 {
+		r.Reference = ReferenceOriginal
+	}
+	r.Probabilities = j.labels != nil && !j.ending.alone && probabilities(j.original)
+	r.Notes, r.Warnings = slices.Concat(j.notes, r.Notes, d.notes), j.warnings
+	return r.verdict()
+}
+
+// progressRows is the number of rows between two reports of progress.
+const progressRows = 100
+
+// ask returns the answer to a row, which is row at of the reference, and the node's results. The
+// answer is the worst that the usual error of encryption makes of those results.
+func (e *examination) ask(row rows.Row, at int) (reply, map[string][]float64) {
+	if row.Err != nil {
+		return reply{refused: row.Err}, nil
+	}
+	results, err := e.twin.results(row.Request)
+	if err != nil {
+		return reply{refused: err}, nil
+	}
+	plain := e.decode(results)
+	if plain.refused != nil {
+		return plain, nil
+	}
+	worst, want := plain, e.shown(e.original.row(at))
+	worst.numbers = slices.Clone(plain.numbers)
+	for _, variant := range e.twin.disturbed(results, e.costs.HonestBits, plain.label) {
+		noisy := e.decode(variant)
+		if noisy.refused != nil {
+			return noisy, nil
+		}
+		if e.label != nil && noisy.label != e.label[at] {
+			worst.label = noisy.label
+		}
+		for c, v := range noisy.numbers {
+			e.noise[c] = max(e.noise[c], distance(v, plain.numbers[c]))
+			if distance(v, want[c]) > distance(worst.numbers[c], want[c]) {
+				worst.numbers[c] = v
+			}
+		}
+	}
+	return worst, results
+}
+
+// decode returns the client's answer to the node's results.
+func (e *examination) decode(results map[string][]float64) reply {
+	answer, err := e.twin.decode(results)
+	if err != nil {
+		return reply{refused: err}
+	}
+	r := reply{label: max(0, slices.Index(e.labels, answer.Label))}
+	for _, name := range e.answered() {
+		v, ok := answer.Get(name)
+		if !ok {
+			v = math.NaN()
+		}
+		r.numbers = append(r.numbers, v)
+	}
+	return r
+}
+
+// settles reports whether the label is the same for all results that a proof admits.
+func (e *examination) settles(results map[string][]float64) bool {
+	label := e.decode(results).label
+	return !slices.ContainsFunc(e.twin.disturbed(results, e.costs.ProvenBits, label),
+		func(variant map[string][]float64) bool {
+			r := e.decode(variant)
+			return r.refused != nil || r.label != label
+		})
+}
+
+// Bounds extends the measurements on the held-out rows to other rows from the same source. Each
+// share holds with the stated confidence.
+type Bounds struct {
+	Confidence float64 `json:"confidence"`
+	// Refused bounds the share of rows that clients refuse, and Differ the share of the other rows
+	// that get another label than from the reference.
+	Refused float64 `json:"refused"`
+	Differ  float64 `json:"differ"`
+	// Beyond bounds the share of answers in which a number is off by more than its entry in Errors.
+	Beyond float64            `json:"beyond"`
+	Errors map[string]float64 `json:"errors,omitempty"`
+}
+
+const (
+	boundsConfidence = 0.999
+	// noiseDeviations is how many times its usual size the error of encryption can be.
+	noiseDeviations = 6
+	// float32Error allows for a trained model that computes with 32 bits. It is relative to the
+	// largest value of a number.
+	float32Error = 1e-4
+)
+
+func (e *examination) bounds(r *Report) Bounds {
+	b := Bounds{
+		Confidence: boundsConfidence, Refused: upperShare(r.Refused, r.HeldOut, boundsConfidence),
+		Beyond: upperShare(0, r.Same.Rows, boundsConfidence), Errors: make(map[string]float64),
+	}
+	if e.labels != nil {
+		b.Differ = upperShare(r.Same.Differ, r.Same.Rows, boundsConfidence)
+	}
+	largest := e.original.largest()
+	for c, n := range r.Same.Numbers {
+		size := largest[c]
+		if e.labels != nil {
+			size = slices.Max(largest)
+		}
+		b.Errors[n.Name] = roundUp(n.Largest + noiseDeviations*e.noise[c] + float32Error*size)
+	}
+	return b
+}
+
+// refusedUsual is the share of refused rows above which the report warns.
+const refusedUsual = 0.05
+
+// verdict refuses a Brain that misses a limit by more than chance explains, and warns of a smaller
+// miss.
+func (r *Report) verdict() error {
+	switch {
+	case r.Same.missed():
+		return r.Same.refusal(numberMargin)
+	case r.All.missed():
+		return r.All.refusal(numberMargin)
+	case r.Same.Excess() > 1:
+		r.Warnings = append(r.Warnings, r.Same.refusal(1).what+
+			"; chance can explain that on so few rows, and more rows would tell")
+	}
+	if float64(r.Refused) > refusedUsual*float64(r.HeldOut) {
+		r.Warnings = append(r.Warnings, "clients will refuse many ordinary requests; more rows give "+
+			"the Brain wider ranges")
+	}
+	return nil
+}

@@ -1,0 +1,4 @@
+package importer
+
+// AtLeast is the upper tail of the binomial distribution.
+var AtLeast = atLeast

@@ -1,0 +1,174 @@
+package importer
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
+)
+
+// answer names the outputs of a model that a Brain reproduces.
+type answer struct {
+	// numbers and label are outputs; one of them may be empty.
+	numbers, label string
+	// names are the labels in the order of the numbers, or nil if the file does not list them.
+	names []string
+	// indexed reports that the label is the index of a number.
+	indexed bool
+}
+
+// answerOf finds the label and the numbers among a model's outputs.
+func answerOf(m *onnx.Model) answer {
+	var a answer
+	for _, o := range m.Outputs {
+		whole := o.Type == onnx.Text || o.Type == onnx.Whole
+		switch {
+		case whole && a.label == "" && width(o.Shape) == 1:
+			a.label = o.Name
+		case !whole && a.numbers == "":
+			a.numbers, a.names = o.Name, o.Labels
+		}
+	}
+	if a.names != nil {
+		return a
+	}
+	made := producers(m)
+	n := made[a.label]
+	for n != nil && slices.Contains([]string{"Identity", "Cast", "Reshape", "Squeeze"}, n.Op) {
+		n = made[n.Inputs[0]]
+	}
+	switch {
+	case n == nil:
+	case n.Op == "ArgMax" || n.Op == "ArgMin":
+		a.indexed = true
+	case n.Op == "Gather" || n.Op == "ArrayFeatureExtractor":
+		if classes := m.Constants[n.Inputs[0]]; classes != nil {
+			a.names = textsOf(classes)
+		}
+	}
+	return a
+}
+
+func (a answer) outputs() []string {
+	return slices.DeleteFunc([]string{a.numbers, a.label}, func(t string) bool { return t == "" })
+}
+
+// producers maps each tensor to the node that computes it.
+func producers(m *onnx.Model) map[string]*onnx.Node {
+	made := make(map[string]*onnx.Node)
+	for _, n := range m.Nodes {
+		for _, out := range n.Outputs {
+			if out != "" {
+				made[out] = n
+			}
+		}
+	}
+	return made
+}
+
+// textsOf returns the elements of a tensor of labels as texts.
+func textsOf(t *onnx.Tensor) []string {
+	if t.Texts != nil {
+		return t.Texts
+	}
+	out := make([]string, len(t.Values))
+	for i, v := range t.Values {
+		out[i] = number(v)
+	}
+	return out
+}
+
+// indices returns the first n natural numbers as texts.
+func indices(n int) []string {
+	out := make([]string, n)
+	for i := range out {
+		out[i] = strconv.Itoa(i)
+	}
+	return out
+}
+
+// outputs has the values of an [answer] for the rows of a table.
+type outputs struct {
+	// numbers has no columns, and labels is nil, if the model lacks that output.
+	numbers grid
+	labels  []string
+}
+
+// outputsOf reads an answer's outputs from the tensors that a model computed for n rows.
+func outputsOf(a answer, values map[string]*onnx.Tensor, n int) (outputs, error) {
+	out := outputs{numbers: grid{rows: n}}
+	if a.numbers != "" {
+		// skl2onnx flattens the outputs of a network into one column, so the shape is no guide.
+		v := values[a.numbers].Values
+		if len(v) == 0 || len(v)%n != 0 {
+			return out, notPerRow(a.numbers)
+		}
+		out.numbers = grid{n, len(v) / n, v}
+	}
+	if a.label != "" {
+		if out.labels = textsOf(values[a.label]); len(out.labels) != n {
+			return out, notPerRow(a.label)
+		}
+	}
+	return out, nil
+}
+
+func notPerRow(output string) error {
+	return Problem{
+		fmt.Sprintf("the output %q does not have one answer for each row", output),
+		"export the model with the rows along the first axis of its inputs and outputs",
+	}
+}
+
+// settleOutputs returns the model with the outputs that a Brain will reproduce, and notes on how
+// they differ from those of the file.
+func settleOutputs(ctx context.Context, m *onnx.Model) (_ *onnx.Model, notes []string) {
+	m, isotonic := m.Interpolated()
+	if isotonic {
+		notes = append(notes, "the isotonic calibration interpolates between its points, as in "+
+			"scikit-learn; skl2onnx writes the nearest point into the file")
+	}
+	a := answerOf(m)
+	var names, others []string
+	scalars := a.label == ""
+	for _, o := range m.Outputs {
+		names = append(names, o.Name)
+		scalars = scalars && o.Type == onnx.Number && width(o.Shape) == 1
+		if !slices.Contains(a.outputs(), o.Name) {
+			others = append(others, o.Name)
+		}
+	}
+	switch {
+	case scalars && len(names) > 1:
+		var joined string
+		m, joined = m.Joined(names, sequence(len(names)))
+		m.Outputs = []onnx.Value{{Name: joined, Shape: []int{len(names)}}}
+	case scalars && len(names) == 1:
+		m.Outputs = []onnx.Value{{Name: a.numbers, Shape: []int{trueWidth(ctx, m, a)}}}
+	case others != nil:
+		notes = append(notes, "the Brain leaves out these outputs of the file: "+list(others))
+	}
+	return m, notes
+}
+
+// trueWidth returns how many numbers a model computes for a row although it declares one.
+func trueWidth(ctx context.Context, m *onnx.Model, a answer) int {
+	const rows = 2
+	t := madeUp(m)
+	values, err := m.RunContext(ctx, t.client.given(t.rows[:rows]), a.numbers)
+	if err != nil {
+		return 1 // The model may accept only real rows, which are evaluated later.
+	}
+	return max(1, len(values[a.numbers].Values)/rows)
+}
+
+// sequence returns the first n natural numbers.
+func sequence(n int) []int {
+	out := make([]int, n)
+	for i := range out {
+		out[i] = i
+	}
+	return out
+}

@@ -1,0 +1,187 @@
+package importer
+
+import (
+	"cmp"
+	"encoding/csv"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// quality returns the accuracy of the answers to some rows, or the smallest R2 of a regression's
+// numbers. It returns nil if the table has no correct answers. A refused row counts as a wrong
+// label, and is left out of R2.
+func (j *judge) quality(answers []reply, rows []int) *float64 {
+	if j.truth != nil {
+		right := 0
+		for i, at := range rows {
+			right += btoi(answers[i].refused == nil && answers[i].label == j.truth[at])
+		}
+		return new(float64(right) / float64(len(rows)))
+	}
+	if j.right.v == nil {
+		return nil
+	}
+	worst := 1.0
+	for c := range j.right.cols {
+		var errs, want []float64
+		for i, at := range rows {
+			if answers[i].refused == nil {
+				want = append(want, j.right.row(at)[c])
+				errs = append(errs, distance(answers[i].numbers[c], j.right.row(at)[c]))
+			}
+		}
+		worst = min(worst, explained(errs, want))
+	}
+	return &worst
+}
+
+// replies returns the reference's answers to some rows.
+func (j *judge) replies(r reference, rows []int) []reply {
+	out := make([]reply, len(rows))
+	for i, at := range rows {
+		out[i].numbers = j.shown(r.original.row(at))
+		if r.label != nil {
+			out[i].label = r.label[at]
+		}
+	}
+	return out
+}
+
+const (
+	// chanceRecall is the factor by which a classifier's mean recall must exceed that of guessing.
+	chanceRecall = 1.1
+	// If one class has at least the share dominant of the rows, a useful classifier may always answer
+	// it. The area under its ROC curve must then reach rankingMin.
+	dominant   = 2.0 / 3
+	rankingMin = 0.6
+	// A regression with a negative R2 may only be poorly trained, if its R2 is at least undertrained
+	// and its answers correlate with the targets by correlationMin.
+	undertrained   = -10
+	correlationMin = 0.2
+)
+
+// plausible refuses a model that is no better on the table than a constant answer. The usual cause
+// is that columns or labels are in another order than in training.
+func (j *judge) plausible(t *table, o Options) error {
+	rows := sequence(j.original.rows)
+	q := j.quality(j.replies(j.reference, rows), rows)
+	if q == nil || j.labels == nil && *q >= 0 {
+		return nil
+	}
+	const order = "check that the columns have the order and the units of the training data"
+	anyway := "; to import the model without this check, pass --ignore " + commas(t.labels)
+	if j.labels != nil && len(o.Labels) == 0 && !slices.Equal(j.labels, j.ending.classes) {
+		anyway += " --labels " + commas(j.labels)
+	}
+	if len(o.Label) > 0 {
+		anyway += " and omit --label"
+	}
+	if j.labels == nil {
+		const what = "the model is less accurate than the mean of the targets"
+		if *q < undertrained || j.correlation() < correlationMin {
+			return Problem{what, order + anyway}
+		}
+		j.warnings = append(j.warnings, what+"; "+order)
+		return nil
+	}
+	count, right := make([]int, len(j.labels)), make([]int, len(j.labels))
+	for i, at := range j.truth {
+		if at >= 0 {
+			count[at]++
+			right[at] += btoi(j.label[i] == at)
+		}
+	}
+	recalls := 0.0 // Guessing gives a sum of 1.
+	for i, n := range count {
+		recalls += float64(right[i]) / float64(max(1, n))
+	}
+	top := slices.Index(count, slices.Max(count))
+	usual := float64(count[top]) / float64(len(rows))
+	if *q > usual || recalls >= chanceRecall || usual >= dominant && j.ranking(top) >= rankingMin {
+		return nil
+	}
+	try := order
+	if names, share := j.likely(); share > (1+usual)/2 && !namedClasses(j.ending.classes) {
+		try = fmt.Sprintf("if that is the order of its classes, pass --labels %s, with which the "+
+			"accuracy is %.1f %%", commas(names), 100*share)
+	}
+	return Problem{
+		fmt.Sprintf("the model has an accuracy of %.1f %% on the rows, no better than always "+
+			"predicting %s (%.1f %%)", 100**q, j.labels[top], 100*usual), try + anyway,
+	}
+}
+
+// namedClasses reports whether a file names its classes, so that --labels cannot reorder them.
+func namedClasses(classes []string) bool { return classes != nil && !codes(classes) }
+
+// commas returns names as the value of a flag that takes a list.
+func commas(names []string) string {
+	var b strings.Builder
+	w := csv.NewWriter(&b)
+	_ = w.Write(names) // A strings.Builder does not fail.
+	w.Flush()
+	return strconv.Quote(strings.TrimSuffix(b.String(), "\n"))
+}
+
+// ranking returns the area under the ROC curve of one class: the probability that one of its rows
+// has a better score for it than a row of another class. It is 1 if there is no other class.
+func (j *judge) ranking(class int) float64 {
+	merit := func(row int) float64 { return j.ending.merit(j.original.row(row), class) }
+	rows := sequence(j.original.rows)
+	slices.SortFunc(rows, func(a, b int) int { return cmp.Compare(merit(a), merit(b)) })
+	var own, others, wins float64
+	for len(rows) > 0 {
+		tied, tiedOwn := 0, 0.0
+		for ; tied < len(rows) && merit(rows[tied]) == merit(rows[0]); tied++ {
+			tiedOwn += float64(btoi(j.truth[rows[tied]] == class))
+		}
+		tiedOthers := float64(tied) - tiedOwn
+		wins += tiedOwn * (others + tiedOthers/2)
+		own, others, rows = own+tiedOwn, others+tiedOthers, rows[tied:]
+	}
+	if others == 0 {
+		return 1
+	}
+	return wins / (own * others)
+}
+
+// correlation returns the smallest correlation between a number of a regression and its target.
+func (j *judge) correlation() float64 {
+	rows, least := sequence(j.right.rows), 1.0
+	for c := range j.right.cols {
+		have, want, sums := j.values(c, rows), make([]float64, len(rows)), make([]float64, len(rows))
+		for i := range rows {
+			want[i] = j.right.row(i)[c]
+			sums[i] = have[i] + want[i]
+		}
+		a, b := variance(have), variance(want)
+		if a == 0 || b == 0 {
+			return 0
+		}
+		least = min(least, (variance(sums)-a-b)/(2*math.Sqrt(a*b)))
+	}
+	return least
+}
+
+// likely returns the order of the labels with which the model would be right most often, and its
+// accuracy then.
+func (j *judge) likely() (names []string, share float64) {
+	for at := range j.labels {
+		count := make([]int, len(j.labels))
+		for i, t := range j.truth {
+			if t >= 0 && j.label[i] == at {
+				count[t]++
+			}
+		}
+		best := slices.Max(count)
+		name := j.labels[slices.Index(count, best)]
+		if slices.Contains(names, name) {
+			return nil, 0
+		}
+		names, share = append(names, name), share+float64(best)/float64(len(j.truth))
+	}
+	return names, share
+}

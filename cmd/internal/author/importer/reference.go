@@ -1,0 +1,255 @@
+package importer
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
+	"github.com/cerberus-host/cerberus/internal/ingest"
+	"github.com/cerberus-host/cerberus/internal/recipe"
+)
+
+// The references that a report can compare a Brain with.
+const (
+	// ReferenceFile is the outputs of the ONNX file.
+	ReferenceFile = "file"
+	// ReferenceOriginal is the trained model's answers in the columns of [Options.Original].
+	ReferenceOriginal = "original"
+)
+
+// runFile evaluates the whole file on the rows of a table. It must run before [look], and shares
+// nothing with the analysis of the graph.
+func runFile(ctx context.Context, m *onnx.Model, t *table) (outputs, error) {
+	a := answerOf(m)
+	if len(a.outputs()) == 0 {
+		return outputs{}, Problem{"the model has no output", "export it with its predictions as outputs"}
+	}
+	values, err := widenThresholds(ctx, m, t).RunContext(ctx, t.client.given(t.rows), a.outputs()...)
+	if ctx.Err() != nil {
+		return outputs{}, ctx.Err()
+	}
+	if err != nil {
+		return outputs{}, Problem{
+			fmt.Sprintf("the model cannot be evaluated: %v", err), "check that onnxruntime can run it",
+		}
+	}
+	out, err := outputsOf(a, values, len(t.rows))
+	if err != nil {
+		return out, err
+	}
+	for i, v := range out.numbers.v {
+		if !(math.Abs(v) < errorMax) {
+			return out, Problem{
+				fmt.Sprintf("the model's output for row %d is %v", t.places[i/out.numbers.cols]+1, v),
+				"correct or remove that row",
+			}
+		}
+	}
+	return out, nil
+}
+
+// rounding bounds the relative error of a feature that a scaler computes with 32-bit constants.
+const rounding = 0x1p-22
+
+// widenThresholds returns the model with trees that take a scaled feature within rounding error of
+// a threshold as equal to it.
+//
+// XGBoost's thresholds are values of the training data, so many rows lie exactly on one. The file
+// rounds the constants of a scaler, which would send those rows to either side at random.
+func widenThresholds(ctx context.Context, m *onnx.Model, t *table) *onnx.Model {
+	probes := [][]cell{slices.Clone(t.rows[0]), slices.Clone(t.rows[0])}
+	for i, col := range t.client.columns {
+		if col.values == nil && !col.text {
+			probes[0][i].number, probes[1][i].number = 0, 1
+		}
+	}
+	out := *m
+	out.Nodes = slices.Clone(m.Nodes)
+	for i, n := range m.Nodes {
+		if n.Forest == nil {
+			continue
+		}
+		values, err := m.RunContext(ctx, t.client.given(probes), n.Inputs[0])
+		if err != nil || len(values[n.Inputs[0]].Values) < 2*n.Forest.Columns {
+			continue // The model accepts only real rows, and keeps its thresholds.
+		}
+		features := values[n.Inputs[0]].Values
+		node, forest := *n, *n.Forest
+		node.Forest, out.Nodes[i], forest.Trees = &forest, &node, nil
+		for _, tree := range n.Forest.Trees {
+			forest.Trees = append(forest.Trees, widened(tree, grid{2, len(features) / 2, features}))
+		}
+	}
+	return &out
+}
+
+// widened is [widenThresholds] for one tree. The two rows of features are those for columns that
+// are all 0 and all 1.
+func widened(tree onnx.Tree, features grid) onnx.Tree {
+	tree = slices.Clone(tree)
+	for i := range tree {
+		b := &tree[i]
+		if b.Test == "" {
+			continue
+		}
+		offset, one := features.row(0)[b.Column], features.row(1)[b.Column]
+		by := rounding * (math.Abs(b.Edge) + math.Abs(offset))
+		switch {
+		case offset == 0 && one == 1 || !(by < errorMax):
+		case b.Test == "<" || b.Test == ">=":
+			b.Edge -= by
+		case b.Test == "<=" || b.Test == ">":
+			b.Edge += by
+		}
+	}
+	return tree
+}
+
+// lostGaps reports whether missing values reach trees that send all of them the same way. skl2onnx
+// writes such trees for forests that learned a direction at each split.
+func (v *view) lostGaps() bool {
+	sendsYes := func(tree onnx.Tree) bool {
+		return slices.ContainsFunc(tree, func(b onnx.Branch) bool { return b.MissingYes })
+	}
+	return slices.ContainsFunc(v.model.Nodes, func(n *onnx.Node) bool {
+		if n.Forest == nil || slices.ContainsFunc(n.Forest.Trees, sendsYes) {
+			return false
+		}
+		features := v.values[n.Inputs[0]]
+		return features != nil && slices.ContainsFunc(features.Values, math.IsNaN)
+	})
+}
+
+// reference has the answers that a Brain should give.
+type reference struct {
+	// original has the numbers of each row, and label the index of its label.
+	original grid
+	label    []int
+}
+
+// referToFile returns the file's outputs as a reference.
+func (j *judge) referToFile(file outputs) (reference, error) {
+	r := reference{original: j.bothClasses(file.numbers)}
+	if j.labels == nil {
+		return r, nil
+	}
+	if j.ending.alone {
+		r.original = newGrid(file.numbers.rows, len(j.labels))
+	}
+	for i := range r.original.rows {
+		numbers := r.original.row(i)
+		at := j.ending.best(numbers)
+		if file.labels != nil {
+			own := slices.Index(j.ending.classes, file.labels[i])
+			if own < 0 {
+				return r, Problem{
+					fmt.Sprintf("the model answers %.80q, which is none of its classes", file.labels[i]),
+					"export the model with its scores or probabilities as the only output",
+				}
+			}
+			// Rounding decides a tie in the file, but not in the library that trained the model.
+			top := j.ending.merit(numbers, at)
+			if j.ending.alone || math.Abs(j.ending.merit(numbers, own)-top) > tie*math.Abs(top) {
+				at = own
+			}
+		}
+		if j.ending.alone {
+			numbers[at] = 1
+		}
+		r.label = append(r.label, at)
+	}
+	return r, nil
+}
+
+// bothClasses adds the first of two classes to numbers that have only the second.
+func (j *judge) bothClasses(numbers grid) grid {
+	if len(j.labels) != 2 || numbers.cols != 1 {
+		return numbers
+	}
+	sum := 1.0
+	if steps := j.ending.steps; len(steps) > 0 && isForm(steps[len(steps)-1], recipe.Margin) {
+		sum = 0
+	}
+	both := newGrid(numbers.rows, 2)
+	for i, v := range numbers.v {
+		both.v[2*i], both.v[2*i+1] = sum-v, v
+	}
+	return both
+}
+
+// referToColumns returns the reference in the columns of [Options.Original]. If they have only the
+// label, the numbers remain those of the file.
+func (j *judge) referToColumns(t *table, file reference) (reference, error) {
+	r, names := reference{original: file.original}, t.originals
+	complete := func(n int) bool { return n == file.original.cols || n == 1 && len(j.labels) == 2 }
+	first := 0
+	if j.labels != nil && (len(names) == 1 || complete(len(names)-1)) {
+		for _, row := range t.original {
+			r.label = append(r.label, j.findClass(row[0]))
+		}
+		if at := slices.Index(r.label, -1); at < 0 {
+			first = 1
+		} else if _, err := ingest.Number(t.original[at][0], '.'); err != nil || !complete(len(names)) {
+			return r, Problem{
+				fmt.Sprintf("column %q contains %.80q, but the model predicts %s", names[0],
+					t.original[at][0], list(j.labels)),
+				"write the trained model's labels as the model names them",
+			}
+		}
+	}
+	if first == 1 && (len(names) == 1 || j.ending.alone) {
+		return r, nil
+	}
+	if !complete(len(names)-first) || j.ending.alone {
+		return r, Problem{
+			fmt.Sprintf("--original names %s, but the model answers %s", some(len(names), "column"),
+				some(file.original.cols, "number")),
+			"name the column of its label, if it has one, and then all its numbers or none",
+		}
+	}
+	numbers, err := numbersIn(t.original, names, first)
+	r.original = j.bothClasses(numbers)
+	if first == 0 && j.labels != nil {
+		r.label = nil
+		for i := range r.original.rows {
+			r.label = append(r.label, j.ending.best(r.original.row(i)))
+		}
+	}
+	return r, err
+}
+
+// findClass returns the index of the class that a text names, by the file's label or by the
+// Brain's. It returns -1 if there is none.
+func (j *judge) findClass(text string) int {
+	if at := findLabel(text, j.ending.classes); at >= 0 {
+		return at
+	}
+	if at := findLabel(text, j.labels); at >= 0 || j.ending.classes != nil {
+		return at
+	}
+	return findLabel(text, indices(len(j.labels)))
+}
+
+// numbersIn parses the cells of the named columns, from the column first on.
+func numbersIn(cells [][]string, names []string, first int) (grid, error) {
+	out := newGrid(len(cells), len(names)-first)
+	for i, row := range cells {
+		for c, text := range row[first:] {
+			v, err := ingest.Number(text, '.')
+			if err != nil {
+				v, err = ingest.Number(text, ',')
+			}
+			if err != nil || !(math.Abs(v) < errorMax) {
+				return out, Problem{
+					fmt.Sprintf("column %q contains %.80q, but the model predicts numbers",
+						names[first+c], text),
+					"correct that cell, or name another column",
+				}
+			}
+			out.row(i)[c] = v
+		}
+	}
+	return out, nil
+}

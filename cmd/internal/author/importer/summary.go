@@ -1,0 +1,65 @@
+package importer
+
+import "fmt"
+
+// report returns the part of the report that describes the Brain. [draft.examine] adds the part
+// about its answers.
+func (s *search) report(t *table, _ *fitted, c choice, costs Costs) *Report {
+	return &Report{
+		Name: s.options.Name, Columns: len(t.client.columns), Kind: s.kind(t.client), Degrees: c.degrees,
+		Bits: c.bits, Costs: costs, Ignored: t.ignored, Tried: s.tried, Regression: s.judge.labels == nil,
+		Clamped: t.client.outside == OutsideClamp, Unread: t.unread[:min(len(t.unread), 5)],
+		Notes: t.client.notes(),
+	}
+}
+
+// notes say what of the model is public beside names and ranges of columns, and what is not as in
+// the file.
+func (c *client) notes() (out []string) {
+	if c.walk != nil {
+		out = append(out, "the trees are public, as clients walk them; what the leaves add is not in the recipe")
+	}
+	for _, w := range c.words {
+		if w.log {
+			out = append(out, fmt.Sprintf("a word of %q that is there n times counts 1 + ln(n), as in scikit-learn; "+
+				"skl2onnx writes ln(1 + n) into the file", c.columns[w.column].name))
+		}
+		if w.weights != nil && !w.hidden {
+			out = append(out, fmt.Sprintf("how much each word of %q counts is public (idf), as clients multiply "+
+				"with it", c.columns[w.column].name))
+		}
+	}
+	return out
+}
+
+// kind says in a few words what the model is.
+func (s *search) kind(c *client) string {
+	if s.network == nil {
+		return "trees"
+	}
+	if len(c.words) == len(c.columns) && len(s.network.layers) == 1 {
+		return "counted words"
+	}
+	if len(c.words) > 0 {
+		return s.layers() + ", with counted words"
+	}
+	return s.layers()
+}
+
+// layers says what the network is like.
+func (s *search) layers() string {
+	curves, products := 0, 0
+	for _, l := range s.network.layers {
+		curves += btoi(l.kind == stepCurve)
+		products += btoi(l.kind == stepProduct)
+	}
+	switch {
+	case curves+products == 0:
+		return "linear"
+	case products > 0:
+		return fmt.Sprintf("%d layers with curves, %d with products", curves, products)
+	case curves == 1:
+		return "one layer with curves"
+	}
+	return fmt.Sprintf("%d layers with curves", curves)
+}

@@ -1,0 +1,267 @@
+package importer
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
+	"github.com/cerberus-host/cerberus/internal/recipe"
+)
+
+// element is one number of each row of a tensor.
+type element struct {
+	tensor string
+	at     int
+}
+
+// chain computes an element from an earlier one with functions of one number.
+type chain struct {
+	from  element
+	steps []recipe.Apply
+}
+
+// chainsMax bounds the number of scores that the client transforms one by one, and the width of the
+// tensors through which they are traced.
+const chainsMax = 256
+
+// extend moves to the client the functions that the model applies to single scores after its last
+// weights: calibrations, and the inverse of a transformed target.
+func (t *tail) extend() error {
+	e := t.ending
+	scores, _ := t.rowsOf(e.scores)
+	if e.mix != nil || scores.cols > chainsMax {
+		return nil
+	}
+	r := &tracer{tail: t, made: producers(t.model), sources: make(map[*onnx.Node][]*chain)}
+	if ends := r.calibrators(e.scores, make(map[string]bool)); len(ends) > 0 {
+		group := scores.cols
+		if group == 2 {
+			group = 1
+		}
+		if len(ends)%group == 0 && len(ends) <= chainsMax {
+			if ok, err := r.adopt(ends, &recipe.Average{Classes: group}); ok || err != nil {
+				return err
+			}
+		}
+	}
+	ends := make([]element, scores.cols)
+	for i := range ends {
+		ends[i] = element{e.scores, i}
+	}
+	_, err := r.adopt(ends)
+	return err
+}
+
+// tracer follows elements backwards through a model's graph.
+type tracer struct {
+	*tail
+	made map[string]*onnx.Node
+	// sources caches the results of [tracer.probe].
+	sources map[*onnx.Node][]*chain
+}
+
+// adopt replaces the view's ending with one that starts at the chains that lead to ends, and
+// continues with the given lines. It reports whether that ending computes more than the present one
+// and reproduces the outputs.
+func (r *tracer) adopt(ends []element, then ...recipe.Line) (bool, error) {
+	var (
+		steps    []recipe.Line
+		tensors  []string
+		elements []int
+		total    int
+	)
+	given, first := make(map[string]*onnx.Tensor), make(map[string]int)
+	for i, end := range ends {
+		c := r.trace(end)
+		for _, step := range c.steps {
+			step.Score = i
+			steps = append(steps, &step)
+		}
+		if name := c.from.tensor; given[name] == nil {
+			given[name], first[name], tensors = r.values[name], total, append(tensors, name)
+			total += width(r.shape(name))
+		}
+		elements = append(elements, first[c.from.tensor]+c.from.at)
+	}
+	if steps == nil {
+		return false, nil
+	}
+	e := r.ending
+	m, name := r.model.Joined(tensors, elements)
+	e.scores, e.steps = name, slices.Concat(steps, then, e.steps)
+	var want []string
+	for _, n := range m.Nodes[len(r.model.Nodes):] {
+		want = append(want, n.Outputs[0])
+	}
+	joined, err := m.Run(given, want...)
+	if err != nil {
+		return false, fmt.Errorf("%w: join the scores: %w", ErrModel, err)
+	}
+	if !r.fits(&e, gridOf(joined[name]), exact) {
+		return false, nil
+	}
+	r.model, r.ending = m, e
+	for _, tensor := range want {
+		r.values[tensor] = joined[tensor]
+	}
+	return true, nil
+}
+
+// calibrators returns the outputs of the calibrators that a tensor depends on, in the order of the
+// operators' inputs. That is by classifier, and then by class.
+func (r *tracer) calibrators(tensor string, seen map[string]bool) (ends []element) {
+	n := r.made[tensor]
+	if n == nil || seen[tensor] || hasWeights(n) {
+		return nil
+	}
+	seen[tensor] = true
+	if g, ok := r.rowsOf(tensor); ok && g.cols == 1 &&
+		(n.Op == "Interpolate" || n.Op == "Div" && r.model.Constants[n.Inputs[0]] != nil) {
+		return []element{{tensor, 0}}
+	}
+	for _, in := range n.Inputs {
+		ends = append(ends, r.calibrators(in, seen)...)
+	}
+	return ends
+}
+
+// hasWeights reports whether a node must not move to the client even if it acts on single elements.
+func hasWeights(n *onnx.Node) bool {
+	return n.Op == "MatMul" || n.Op == "Conv" || n.Forest != nil
+}
+
+// trace returns the longest chain that ends at an element and begins with a function that is not
+// affine. The node computes the affine steps before that at no cost.
+func (r *tracer) trace(end element) chain {
+	longest, c := chain{from: end}, chain{from: end}
+	for {
+		n := r.made[c.from.tensor]
+		if n == nil || hasWeights(n) || n.Outputs[0] != c.from.tensor {
+			return longest
+		}
+		if argument, steps := r.function(n); steps != nil {
+			c = chain{element{argument, c.from.at}, append(steps, c.steps...)}
+			longest = c
+			continue
+		}
+		if _, ok := r.sources[n]; !ok {
+			r.sources[n] = r.probe(n)
+		}
+		if r.sources[n] == nil || r.sources[n][c.from.at] == nil {
+			return longest
+		}
+		source := r.sources[n][c.from.at]
+		c = chain{source.from, slices.Concat(source.steps, c.steps)}
+	}
+}
+
+// call returns the step that applies a function, or nil if a recipe cannot hold its parameters.
+func call(function string, numbers ...float64) []recipe.Apply {
+	if !(most(numbers) <= math.MaxFloat64) {
+		return nil
+	}
+	return []recipe.Apply{{Function: function, Numbers: numbers}}
+}
+
+// function returns the steps of a node that applies one function to each element of its argument.
+func (r *tracer) function(n *onnx.Node) (argument string, steps []recipe.Apply) {
+	if len(n.Inputs) == 0 {
+		return "", nil
+	}
+	// scalar returns NaN for an input that is not one constant number.
+	scalar := func(input int, otherwise float64) float64 {
+		if input >= len(n.Inputs) || n.Inputs[input] == "" {
+			return otherwise
+		}
+		if c := r.model.Constants[n.Inputs[input]]; c != nil && len(c.Values) == 1 {
+			return max(-math.MaxFloat64, min(c.Values[0], math.MaxFloat64))
+		}
+		return math.NaN()
+	}
+	argument, positive := n.Inputs[0], call(recipe.ApplyClip, 0, math.MaxFloat64)
+	switch n.Op {
+	case "Abs", "Exp", "Log", "Sigmoid", "Softplus", "Tanh":
+		steps = call(strings.ToLower(n.Op))
+	case "Relu":
+		steps = positive
+	case "Sqrt": // Noise can make a small argument negative.
+		steps = append(positive, call(recipe.ApplyPower, 0.5)...)
+	case "Reciprocal":
+		steps = call(recipe.ApplyPower, -1)
+	case "Pow":
+		steps = call(recipe.ApplyPower, scalar(1, 1))
+	case "Clip":
+		steps = call(recipe.ApplyClip, scalar(1, -math.MaxFloat64), scalar(2, math.MaxFloat64))
+	case "Mul":
+		if n.Inputs[1] == argument {
+			steps = call(recipe.ApplyPower, 2)
+		}
+	case "Div":
+		if scale := call(recipe.ApplyAffine, scalar(0, 1), 0); scale != nil {
+			argument, steps = n.Inputs[1], append(call(recipe.ApplyPower, -1), scale...)
+		}
+	case "Interpolate":
+		var points []float64
+		for i, x := range n.Floats("x") {
+			points = append(points, x, n.Floats("y")[i])
+		}
+		steps = call(recipe.ApplyInterpolate, points...)
+	}
+	if _, ok := r.rowsOf(argument); !ok || width(r.shape(argument)) != width(r.shape(n.Outputs[0])) {
+		return "", nil
+	}
+	return argument, steps
+}
+
+// probe evaluates an affine node on unit vectors. For each element of its output that depends on
+// exactly one element of its inputs, it returns the chain from that element.
+func (r *tracer) probe(n *onnx.Node) []*chain {
+	var from []element
+	var open []string
+	for _, in := range n.Inputs {
+		if g, ok := r.rowsOf(in); ok && !slices.Contains(open, in) {
+			open = append(open, in)
+			for at := range min(g.cols, chainsMax+1) {
+				from = append(from, element{in, at})
+			}
+		}
+	}
+	scales := n.Kind() == onnx.Product && len(open) == 1 && n.Inputs[0] != n.Inputs[1] &&
+		!divides(n, open[0])
+	cols := width(r.shape(n.Outputs[0]))
+	if n.Kind() != onnx.Linear && !scales || from == nil || max(len(from), cols) > chainsMax {
+		return nil
+	}
+	rows := 1 + len(from) // The first row has only zeros.
+	given := make(map[string]*onnx.Tensor)
+	for _, in := range open {
+		shape := append([]int{rows}, r.shape(in)...)
+		given[in] = &onnx.Tensor{Shape: shape, Values: make([]float64, width(shape))}
+	}
+	for i, e := range from {
+		gridOf(given[e.tensor]).row(1 + i)[e.at] = 1
+	}
+	values, err := r.model.Run(given, n.Outputs[0])
+	if err != nil || len(values[n.Outputs[0]].Values) != rows*cols {
+		return nil
+	}
+	g := grid{rows, cols, values[n.Outputs[0]].Values}
+	out := make([]*chain, cols)
+	for c, offset := range g.row(0) {
+		count := 0
+		for i, e := range from {
+			if factor := g.row(1 + i)[c] - offset; factor != 0 {
+				out[c], count = &chain{from: e}, count+1
+				if factor != 1 || offset != 0 {
+					out[c].steps = call(recipe.ApplyAffine, factor, offset)
+				}
+			}
+		}
+		if count > 1 {
+			out[c] = nil
+		}
+	}
+	return out
+}

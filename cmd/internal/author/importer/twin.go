@@ -1,0 +1,124 @@
+package importer
+
+import (
+	"math"
+	"slices"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/host/hostcall"
+	"github.com/cerberus-host/cerberus/internal/brainsrc"
+	"github.com/cerberus-host/cerberus/internal/nativerun"
+	"github.com/cerberus-host/cerberus/internal/recipe"
+	"github.com/cerberus-host/cerberus/internal/recipe/follow"
+	brain "github.com/cerberus-host/cerberus/sdk-wasm/go"
+)
+
+// twin answers requests as a client of the finished Brain does, but without encryption. It knows
+// only the files of the Brain's directory.
+type twin struct {
+	manifest *abi.Manifest
+	texts    *about.Section
+	model    fhe.Model
+	program  *fhe.Program
+	// encoder and decoder each follow one section of the recipe, which saves parsing the others.
+	encoder, decoder brain.Brain
+	factorMax        int
+}
+
+func newTwin(d *draft) (*twin, error) {
+	files, err := d.files()
+	if err != nil {
+		return nil, err
+	}
+	source, err := brainsrc.Read(files[manifestFile], func(name string) ([]byte, error) {
+		return files[name], nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	follower := func(r recipe.Recipe) brain.Brain {
+		text := r.Text()
+		return follow.New(func() string { return text })
+	}
+	w := &twin{
+		manifest: source.Manifest, model: fhe.ReadModel(source.Model), factorMax: d.factorMax,
+		encoder: follower(recipe.Recipe{Encode: d.recipe.Encode}),
+		decoder: follower(recipe.Recipe{Decode: d.recipe.Decode}),
+	}
+	if w.texts, err = about.ParseSource(files[aboutFile], w.manifest); err != nil {
+		return nil, err
+	}
+	w.program, err = nativerun.Infer(follower(*d.recipe), abi.Digest{}, w.manifest, nil)
+	return w, err
+}
+
+// results returns what the node computes for a request, or why a client refuses the request.
+func (w *twin) results(request []byte) (map[string][]float64, error) {
+	parsed, err := hostcall.ParseRequest(w.manifest, request)
+	if err != nil {
+		return nil, err
+	}
+	if err := w.texts.CheckNumbers(w.manifest, parsed.Number); err != nil {
+		return nil, err
+	}
+	run, err := hostcall.NewEncode(abi.Digest{}, w.manifest, nil, parsed)
+	if err != nil {
+		return nil, err
+	}
+	if err := nativerun.Run(run, w.encoder, brain.RunEncode); err != nil {
+		return nil, err
+	}
+	inputs, err := run.Inputs()
+	if err != nil {
+		return nil, err
+	}
+	return fhe.EvalWithin(w.program, w.model, inputs, w.manifest.Outputs, w.factorMax)
+}
+
+// decode returns the answer that the client makes of the node's results.
+func (w *twin) decode(results map[string][]float64) (hostcall.Answer, error) {
+	run, err := hostcall.NewDecode(abi.Digest{}, w.manifest, nil, results)
+	if err != nil {
+		return hostcall.Answer{}, err
+	}
+	if err := nativerun.Run(run, w.decoder, brain.RunDecode); err != nil {
+		return hostcall.Answer{}, err
+	}
+	return run.Answer()
+}
+
+// disturbed returns variants of the results in which every element is off by 2^-bits of its bound.
+// The signs are those that matter most: all scores move together, or the scores of the given label
+// move against the others, while the divisor of the scores moves either way.
+func (w *twin) disturbed(results map[string][]float64, bits, label int) []map[string][]float64 {
+	classes := max(1, len(w.manifest.Answer.Labels))
+	signs := [][3]float64{{1, 1, 1}, {-1, -1, 1}, {1, -1, 1}, {-1, 1, 1}} // label, others, divisor
+	if classes == 1 {
+		signs = signs[:2]
+	}
+	if results[sumVector] != nil {
+		for _, s := range signs {
+			signs = append(signs, [3]float64{s[0], s[1], -1})
+		}
+	}
+	var out []map[string][]float64
+	for _, s := range signs {
+		variant, score := make(map[string][]float64), 0
+		for _, o := range w.manifest.Outputs {
+			values := slices.Clone(results[o.Name])
+			for i := range values {
+				sign := s[2]
+				if o.Name != sumVector {
+					sign = s[btoi(score%classes != label)]
+					score++
+				}
+				values[i] += math.Ldexp(sign*float64(o.Bound), -bits)
+			}
+			variant[o.Name] = values
+		}
+		out = append(out, variant)
+	}
+	return out
+}
