@@ -76,35 +76,6 @@ const (
 	Curve
 )
 
-// Forest are the decision trees of a TreeEnsemble, whose only output has Targets numbers a row:
-// the sum of what the leaves say.
-type Forest struct {
-	Trees   []Tree
-	Targets int
-	// Columns is one more than the largest column that a branch asks for.
-	Columns int
-	// Exact is false where the model compares in float32, as nearly all do: then the value is
-	// rounded to float32 before it meets an edge.
-	Exact bool
-}
-
-// Tree is a decision tree. It starts at its first branch.
-type Tree []Branch
-
-// Branch is a question about one column, or a leaf.
-type Branch struct {
-	// Test is "<=", "<", ">", ">=", "==" or "!=", and "" for a leaf.
-	Test   string
-	Column int
-	Edge   float64
-	// Yes and No are the branches to go to. MissingYes sends a missing value, which is NaN,
-	// to Yes.
-	Yes, No    int
-	MissingYes bool
-	// Adds is what a leaf adds to each target; nil for a question.
-	Adds []float64
-}
-
 // Tensor is an array of numbers or texts, row-major. The first size of Shape is the batch for
 // everything that depends on an input.
 type Tensor struct {
