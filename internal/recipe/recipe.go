@@ -10,8 +10,8 @@ import (
 const (
 	// Version is the version of the format that this package reads and writes.
 	Version = 1
-	// BytesMax bounds a recipe.
-	BytesMax = 1<<18 - 1
+	// BytesMax bounds a recipe. Together with the guest it must fit into a module.
+	BytesMax = 1<<22 - 1
 	// firstLine is that of every recipe of this version.
 	firstLine = "cerberus recipe 1"
 )

@@ -8,6 +8,8 @@ var treeKinds = [...]kind{
 	{"question QUESTION FIELD KEY COMPARISON EDGE [missing]", func() Line { return new(Question) }},
 	{"is QUESTION FIELD VALUE...", func() Line { return new(Is) }},
 	{"tree VECTOR SLOT STEP...", func() Line { return new(Tree) }},
+	{"feature KIND SOURCE...", func() Line { return new(Feature) }},
+	{"walk VECTOR SLOT NODES", func() Line { return new(Walk) }},
 }
 
 // What [Steps] and [Question] can ask of a value; only questions can ask for one that is equal.

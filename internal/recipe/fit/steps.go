@@ -6,6 +6,8 @@ import "github.com/cerberus-host/cerberus/internal/recipe"
 type treeState struct {
 	// asked has the names of the questions.
 	asked map[string]bool
+	// features has a zero for each feature line so far.
+	features []float32
 }
 
 func newTreeState() treeState { return treeState{asked: make(map[string]bool)} }
@@ -29,8 +31,28 @@ func (e *encoding) treeLine(line recipe.Line) {
 	case *recipe.Question:
 		e.value(l, l.Of)
 	case *recipe.Is:
-		e.is(l)
+		e.among(l, l.Field, l.Values)
 	case *recipe.Tree:
 		e.tree(l)
+	case *recipe.Feature:
+		e.feature(l)
+	case *recipe.Walk:
+		if _, slots, ok := l.Leaf(e.features); ok {
+			e.fill(l, l.To, slots)
+		} else {
+			e.wrongf(l, "NODES is not a tree over the %d features before it", len(e.features))
+		}
+	}
+}
+
+func (e *encoding) feature(l *recipe.Feature) {
+	e.features = append(e.features, 0)
+	switch l.Kind {
+	case recipe.FeatureCategory:
+		e.among(l, l.Of.Field, l.Values)
+	case recipe.FeatureElement:
+		e.inside(l, l.From, 1)
+	default:
+		e.value(l, l.Of)
 	}
 }

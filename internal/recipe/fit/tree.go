@@ -15,9 +15,10 @@ func (e *encoding) question(l recipe.Line, name string) {
 	e.asked[name] = true
 }
 
-func (e *encoding) is(l *recipe.Is) {
-	f, ok := e.field(l, l.Field, abi.FieldEnum, abi.FieldText)
-	for _, v := range l.Values {
+// among checks that a field can have the values.
+func (e *encoding) among(l recipe.Line, field string, values []string) {
+	f, ok := e.field(l, field, abi.FieldEnum, abi.FieldText)
+	for _, v := range values {
 		if ok && f.Type == abi.FieldEnum && !slices.Contains(f.Values, v) {
 			e.wrongf(l, "the field has no value %q in the manifest", v)
 		}

@@ -1,10 +1,17 @@
 package follow
 
-import "github.com/cerberus-host/cerberus/internal/recipe"
+import (
+	"math"
+	"slices"
+
+	"github.com/cerberus-host/cerberus/internal/recipe"
+)
 
 // treeState holds the declarations of the lines that serve decision trees.
 type treeState struct {
 	questions map[string]recipe.Line
+	// features holds the values of the feature lines so far, with NaN for a missing one.
+	features []float32
 }
 
 func newTreeState() treeState { return treeState{questions: make(map[string]recipe.Line)} }
@@ -17,6 +24,10 @@ func (e *encoder) declareTree(line recipe.Line) {
 	case *recipe.Is:
 		e.questions[l.Name] = l
 		e.words[l.Field] = true
+	case *recipe.Feature:
+		if l.Kind == recipe.FeatureCategory {
+			e.words[l.Of.Field] = true
+		}
 	}
 }
 
@@ -29,6 +40,17 @@ func (e *encoder) followTree(line recipe.Line) error {
 		return e.steps(l)
 	case *recipe.Tree:
 		return e.tree(l)
+	case *recipe.Feature:
+		v, err := e.feature(l)
+		e.features = append(e.features, float32(v))
+		return err
+	case *recipe.Walk:
+		slot, _, ok := l.Leaf(e.features)
+		if !ok {
+			return errRecipe
+		}
+		e.at(l.To)[slot] = 1
+		return nil
 	default:
 		return errRecipe
 	}
@@ -46,4 +68,21 @@ func (e *encoder) steps(l *recipe.Steps) error {
 		}
 	}
 	return nil
+}
+
+// feature returns the value of a feature, or NaN if it is missing.
+func (e *encoder) feature(l *recipe.Feature) (float64, error) {
+	switch l.Kind {
+	case recipe.FeatureCategory:
+		v, _, err := e.word(l.Of.Field)
+		return float64(slices.Index(l.Values, v)), err
+	case recipe.FeatureElement:
+		return math.Ldexp(e.at(l.From)[0], l.Shift), nil
+	default:
+		v, ok, err := e.number(l.Of)
+		if !ok {
+			return math.NaN(), err
+		}
+		return v, nil
+	}
 }

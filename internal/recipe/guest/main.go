@@ -4,6 +4,7 @@ package main
 
 import (
 	"bytes"
+	"unsafe"
 
 	"github.com/cerberus-host/cerberus/internal/recipe"
 	"github.com/cerberus-host/cerberus/internal/recipe/follow"
@@ -18,11 +19,11 @@ var room [recipe.BytesMax + 1]byte //nolint:gochecknoglobals // memory that a mo
 var sign = struct { //nolint:gochecknoglobals // as room
 	mark [16]byte
 	at   *[recipe.BytesMax + 1]byte
-}{[16]byte{0xce, 'c', 'e', 'r', 'b', 'e', 'r', 'u', 's', ' ', 'r', 'e', 'c', 'i', 'p', 'e'}, &room}
+}{[16]byte{0xce, 'r', 'e', 'c', 'i', 'p', 'e', ' ', 'o', 'f', ' ', '4', ' ', 'M', 'i', 'B'}, &room}
 
 func text() string {
 	end := bytes.IndexByte(sign.at[:], 0)
-	return string(sign.at[:max(end, 0)])
+	return unsafe.String(&sign.at[0], max(end, 0)) //nolint:gosec // The guest never writes to room.
 }
 
 func init() { brain.Serve(follow.New(text)) }

@@ -2,6 +2,7 @@ package pack
 
 import (
 	"bytes"
+	"errors"
 	"strings"
 	"testing"
 
@@ -62,4 +63,23 @@ func FuzzTake(f *testing.F) {
 			t.Fatalf("%v in\n%s", err, text)
 		}
 	})
+}
+
+// TestPutFirstGuest checks that a recipe cannot overwrite the memory behind the first guest's
+// smaller buffer.
+func TestPutFirstGuest(t *testing.T) {
+	first, _, err := Guest(Guests()[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := put(first, make([]byte, firstBytesMax)); err != nil {
+		t.Error(err)
+	}
+	large := make([]byte, firstBytesMax+1)
+	if _, err := put(first, large); !errors.Is(err, recipe.ErrRecipe) {
+		t.Errorf("the error is %v, want ErrRecipe", err)
+	}
+	if _, err := put(guestWith(segmentOf(8, mark+"\x01")), large); err != nil {
+		t.Error(err)
+	}
 }

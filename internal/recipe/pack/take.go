@@ -7,7 +7,6 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/admit/wasm"
 	"github.com/cerberus-host/cerberus/internal/recipe"
-	"github.com/cerberus-host/cerberus/internal/wasmdata"
 )
 
 // Taken is what a module was made of.
@@ -73,7 +72,7 @@ func guestOf(module, text []byte) abi.Digest {
 		if err != nil {
 			continue
 		}
-		if made, err := wasmdata.Put(code, mark, text); err == nil && bytes.Equal(made, module) {
+		if made, err := put(code, text); err == nil && bytes.Equal(made, module) {
 			return d
 		}
 	}

@@ -28,6 +28,8 @@ type requestMaker struct {
 	edges       map[recipe.Value][]float64
 	spans       map[recipe.Value][2]float64
 	words, only map[string][]string
+	// features are the values that walk lines test, by their numbers.
+	features []recipe.Value
 }
 
 // madeUp returns requests for a module with a recipe, the same every time.
@@ -70,6 +72,15 @@ func (r *requestMaker) read(line recipe.Line) {
 		}
 	case *recipe.Question:
 		r.edges[l.Of] = append(r.edges[l.Of], float64(l.Edge))
+	case *recipe.Feature:
+		r.features = append(r.features, l.Of)
+		r.only[l.Of.Field] = append(r.only[l.Of.Field], l.Values...)
+	case *recipe.Walk:
+		l.Thresholds(func(feature int, threshold float32) {
+			if edge := float64(threshold); feature < len(r.features) && math.Abs(edge) <= math.MaxFloat32 {
+				r.edges[r.features[feature]] = append(r.edges[r.features[feature]], edge)
+			}
+		})
 	case *recipe.Terms:
 		r.words[l.Field] = append(r.words[l.Field], l.Terms...)
 	case *recipe.Only:
