@@ -15,8 +15,8 @@
 //  1. Equal nodes are shared (share.go), and factors are folded into constants (fold.go,
 //     [PassFold]).
 //  2. Nodes are lowered to primitive operations on single ciphertexts (lower.go, matvec.go,
-//     polynomial.go), which form a graph without levels (graph.go). split.go chooses the step sizes
-//     ([PassSplit], [PassKeys]).
+//     polynomial.go, curves.go), which form a graph without levels (graph.go). split.go chooses the
+//     step sizes ([PassSplit], [PassKeys]), and spread.go the arrangement of inputs.
 //  3. Sums of products are rescaled and relinearised once (delay.go, [PassRescale],
 //     [PassRelinearise]), and rotations are composed from others if there are fewer keys than
 //     distances (keys.go).
