@@ -57,8 +57,8 @@ func TestParseRefuses(t *testing.T) {
 	for _, c := range []struct{ old, mistake, want string }{
 		{"recipe 1", "recipe 2", "line 1: a recipe that this program can read begins with"},
 		{"\nencode", "", "line 3: the line encode comes first"},
-		{"\ninfer", "", `line 25: "x" is none of`},
-		{"\ndecode", "", "line 38: "},
+		{"\ninfer", "", `"x" is none of vector`},
+		{"\ndecode", "", `"score" is none of input`},
 		{"vector x 57", "vector x", "the line is vector VECTOR LENGTH"},
 		{"vector x 57", "vector x 57 1", "the line is vector VECTOR LENGTH"},
 		{"vector x 57", "vector x 999999999999", `"999999999999" is no whole number`},

@@ -5,15 +5,20 @@ package recipe
 //nolint:gochecknoglobals // a table
 var textKinds = [...]kind{
 	{"tokens FIELD CASE CHARACTERS LEAST MOST", func() Line { return new(Tokens) }},
+	{"words FIELD CASE LEAST [CHARACTERS]", func() Line { return new(Words) }},
+	{"characters FIELD CASE", func() Line { return new(Characters) }},
+	{"skip FIELD WORD...", func() Line { return new(Skip) }},
 	{"terms VECTOR SLOT SHIFT FIELD TERM...", func() Line { return new(Terms) }},
 	{"each VECTOR SLOT COUNT FUNCTION", func() Line { return new(Each) }},
 	{"norm VECTOR SLOT COUNT NORM", func() Line { return new(Norm) }},
 }
 
-// The cases of [Tokens].
+// The cases of [Tokens], [Words] and [Characters].
 const (
-	Lower = "lower"
-	Exact = "exact"
+	// Lower maps each character by itself. LowerFull is Unicode's full mapping, as Python has it.
+	Lower     = "lower"
+	LowerFull = "lower-full"
+	Exact     = "exact"
 )
 
 // Tokens says how the text of a field is cut.
@@ -25,10 +30,51 @@ type Tokens struct {
 func (l *Tokens) words(c *codec) {
 	c.keyword("tokens")
 	c.name(&l.Field)
-	c.choice(&l.Case, Lower, Exact)
+	c.choice(&l.Case, Lower, LowerFull, Exact)
 	c.text(&l.Characters)
 	c.whole(&l.Least)
 	c.whole(&l.Most)
+}
+
+// Words splits the text of a field as scikit-learn does: into runs of at least Least letters,
+// numbers and underscores of any script. If Characters is not empty, words with other characters
+// are left out.
+type Words struct {
+	Field, Case string
+	Least       int
+	Characters  string
+}
+
+func (l *Words) words(c *codec) {
+	c.keyword("words")
+	c.name(&l.Field)
+	c.choice(&l.Case, Lower, LowerFull, Exact)
+	c.whole(&l.Least)
+	if c.more(l.Characters != "") {
+		c.text(&l.Characters)
+	}
+}
+
+// Characters splits the text of a field into characters as scikit-learn does: a run of two or more
+// white-space characters becomes one space.
+type Characters struct{ Field, Case string }
+
+func (l *Characters) words(c *codec) {
+	c.keyword("characters")
+	c.name(&l.Field)
+	c.choice(&l.Case, Lower, LowerFull, Exact)
+}
+
+// Skip removes stop words from the tokens of a field, before terms are formed.
+type Skip struct {
+	Field string
+	Words []string
+}
+
+func (l *Skip) words(c *codec) {
+	c.keyword("skip")
+	c.name(&l.Field)
+	c.texts(&l.Words)
 }
 
 // Terms puts how often each term is in a text, times 2^-Shift.

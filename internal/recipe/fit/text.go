@@ -16,18 +16,27 @@ const (
 
 // textState records how the text of each field is split into tokens.
 type textState struct {
-	tokens map[string]*recipe.Tokens
+	// characters has the fields that a line splits, and whether their tokens are single characters.
+	characters map[string]bool
 }
 
-func newTextState() textState { return textState{tokens: make(map[string]*recipe.Tokens)} }
+func newTextState() textState { return textState{characters: make(map[string]bool)} }
 
 // declareText records a line that other lines for texts refer to.
 func (e *encoding) declareText(line recipe.Line) {
-	if l, ok := line.(*recipe.Tokens); ok {
-		if _, twice := e.tokens[l.Field]; twice {
-			e.wrongf(l, "the field already has such a line")
+	declare := func(field string, characters bool) {
+		if _, twice := e.characters[field]; twice {
+			e.wrongf(line, "the field already has such a line")
 		}
-		e.tokens[l.Field] = l
+		e.characters[field] = characters
+	}
+	switch l := line.(type) {
+	case *recipe.Tokens:
+		declare(l.Field, l.Most == 1)
+	case *recipe.Words:
+		declare(l.Field, false)
+	case *recipe.Characters:
+		declare(l.Field, true)
 	}
 }
 
@@ -39,6 +48,15 @@ func (e *encoding) textLine(line recipe.Line) {
 		if l.Least < 0 || l.Most < 0 || l.Most > 0 && l.Least > l.Most {
 			e.wrongf(l, "LEAST and MOST exclude all tokens")
 		}
+	case *recipe.Words:
+		e.field(l, l.Field, abi.FieldText)
+		if l.Least < 1 {
+			e.wrongf(l, "LEAST is below 1")
+		}
+	case *recipe.Characters:
+		e.field(l, l.Field, abi.FieldText)
+	case *recipe.Skip:
+		e.isSplit(l, l.Field)
 	case *recipe.Terms:
 		e.fill(l, l.To, len(l.Terms))
 		e.terms(l)
@@ -49,16 +67,24 @@ func (e *encoding) textLine(line recipe.Line) {
 	}
 }
 
+// isSplit checks that a line splits the text of a field.
+func (e *encoding) isSplit(l recipe.Line, field string) bool {
+	_, ok := e.characters[field]
+	if !ok {
+		e.wrongf(l, "missing line: tokens %s, words %[1]s or characters %[1]s", field)
+	}
+	return ok
+}
+
 func (e *encoding) terms(l *recipe.Terms) {
 	e.field(l, l.Field, abi.FieldText)
 	if l.Shift < 0 || l.Shift > termsShiftMax {
 		e.wrongf(l, "SHIFT is outside 0 to %d", termsShiftMax)
 	}
-	tokens := e.tokens[l.Field]
-	if tokens == nil {
-		e.wrongf(l, "missing line: tokens %s", l.Field)
+	if !e.isSplit(l, l.Field) {
 		return
 	}
+	characters := e.characters[l.Field]
 	seen := make(map[string]bool, len(l.Terms))
 	for _, term := range l.Terms {
 		switch {
@@ -66,8 +92,8 @@ func (e *encoding) terms(l *recipe.Terms) {
 			e.wrongf(l, "%q is listed twice", term)
 		case term == "":
 			e.wrongf(l, "a term is empty")
-		case tokens.Most != 1 && strings.Count(term, " ") >= togetherMax,
-			tokens.Most == 1 && len([]rune(term)) > togetherMax:
+		case !characters && strings.Count(term, " ") >= togetherMax,
+			characters && len([]rune(term)) > togetherMax:
 			e.wrongf(l, "%.80q has more than %d tokens", term, togetherMax)
 		default:
 			seen[term] = true

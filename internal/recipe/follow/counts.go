@@ -6,25 +6,29 @@ import (
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
-// textState holds the texts whose terms are counted, by field.
+// textState holds the texts whose terms are counted, and their stop words, by field.
 type textState struct {
 	texts map[string]*text
+	stop  map[string][]string
 }
 
-func newTextState() textState { return textState{texts: make(map[string]*text)} }
+func newTextState() textState {
+	return textState{texts: make(map[string]*text), stop: make(map[string][]string)}
+}
 
 // declareText records a line that other lines for texts refer to.
 func (e *encoder) declareText(line recipe.Line) {
-	if l, ok := line.(*recipe.Tokens); ok {
-		e.texts[l.Field] = newText(l)
-		e.words[l.Field] = true
+	if l, ok := line.(*recipe.Skip); ok {
+		e.stop[l.Field] = append(e.stop[l.Field], l.Words...)
+	} else if field, t := newText(line); t != nil {
+		e.texts[field], e.words[field] = t, true
 	}
 }
 
 // followText follows a line if it is one of those that count the terms of a text.
 func (e *encoder) followText(line recipe.Line) (known bool, err error) {
 	switch l := line.(type) {
-	case *recipe.Tokens:
+	case *recipe.Tokens, *recipe.Words, *recipe.Characters, *recipe.Skip:
 	case *recipe.Terms:
 		return true, e.terms(l)
 	case *recipe.Each:

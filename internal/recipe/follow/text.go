@@ -1,11 +1,12 @@
 package follow
 
 import (
+	"slices"
 	"strings"
-	"unicode"
 	"unicode/utf8"
 
 	"github.com/cerberus-host/cerberus/internal/recipe"
+	"github.com/cerberus-host/cerberus/internal/recipe/pytext"
 )
 
 // characters is a set of them.
@@ -50,59 +51,118 @@ func (c *characters) has(r rune) bool {
 	return c.not
 }
 
-// text is a field's text, cut into tokens when the first line asks for them.
+// text is the text of a field. It is split into tokens when the first line asks for them.
 type text struct {
-	tokens *recipe.Tokens
-	set    *characters
-	list   []string
-	cut    bool
+	split func(s string) []string
+	// between joins the tokens of a term: a space, or nothing if they are characters.
+	between string
+	list    []string
+	cut     bool
 }
 
-func newText(l *recipe.Tokens) *text { return &text{tokens: l, set: newCharacters(l.Characters)} }
+// newText returns the field that a line splits, and its text. For other lines that is nil.
+func newText(line recipe.Line) (field string, t *text) {
+	switch l := line.(type) {
+	case *recipe.Tokens:
+		t = &text{split: func(s string) []string { return splitTokens(l, s) }, between: " "}
+		if l.Most == 1 {
+			t.between = ""
+		}
+		return l.Field, t
+	case *recipe.Words:
+		return l.Field, &text{split: func(s string) []string { return splitWords(l, s) }, between: " "}
+	case *recipe.Characters:
+		return l.Field, &text{split: func(s string) []string { return splitCharacters(l, s) }}
+	default:
+		return "", nil
+	}
+}
 
-// split cuts what the request says.
-func (t *text) split(s string) {
-	if t.cut {
-		return
+func inCase(letterCase, s string) string {
+	switch letterCase {
+	case recipe.Lower:
+		return strings.ToLower(s)
+	case recipe.LowerFull:
+		return pytext.Lower(s)
+	default:
+		return s
 	}
-	t.cut = true
-	if t.tokens.Case == recipe.Lower {
-		s = strings.Map(unicode.ToLower, s)
+}
+
+func splitTokens(l *recipe.Tokens, s string) []string {
+	return runs(inCase(l.Case, s), newCharacters(l.Characters).has, l.Least, l.Most)
+}
+
+func splitWords(l *recipe.Words, s string) []string {
+	words := runs(inCase(l.Case, s), pytext.IsWord, l.Least, 0)
+	if l.Characters == "" {
+		return words
 	}
+	set := newCharacters(l.Characters)
+	return slices.DeleteFunc(words, func(word string) bool {
+		return strings.ContainsFunc(word, func(r rune) bool { return !set.has(r) })
+	})
+}
+
+func splitCharacters(l *recipe.Characters, s string) []string {
+	s = inCase(l.Case, s)
+	list := make([]string, 0, utf8.RuneCountInString(s))
+	afterSpace := false
+	for s != "" {
+		r, size := utf8.DecodeRuneInString(s)
+		space := pytext.IsSpace(r)
+		if space && afterSpace {
+			list[len(list)-1] = " "
+		} else {
+			list = append(list, s[:size])
+		}
+		s, afterSpace = s[size:], space
+	}
+	return list
+}
+
+// runs returns the runs of characters of a set. Those longer than most are cut into several, unless
+// most is 0; then those shorter than least are left out.
+func runs(s string, has func(rune) bool, least, most int) (list []string) {
 	begin, length := 0, 0 // of the present run, in bytes and in characters
 	end := func(at int) {
-		if length > 0 && length >= t.tokens.Least {
-			t.list = append(t.list, s[begin:at])
+		if length > 0 && length >= least {
+			list = append(list, s[begin:at])
 		}
 		begin, length = at, 0
 	}
 	for i, r := range s {
-		if !t.set.has(r) {
+		if !has(r) {
 			end(i)
 			continue
 		}
 		if length == 0 {
 			begin = i
 		}
-		if length == t.tokens.Most && length > 0 {
+		if length == most && length > 0 {
 			end(i)
 		}
 		length++
 	}
 	end(len(s))
+	return list
 }
 
-// between is what joins the tokens of a term.
-func (t *text) between() string {
-	if t.tokens.Most == 1 {
-		return ""
+// without removes the stop words from a list of tokens.
+func without(list, stop []string) []string {
+	if len(stop) == 0 {
+		return list
 	}
-	return " "
+	is := make(map[string]bool, len(stop))
+	for _, word := range stop {
+		is[word] = true
+	}
+	return slices.DeleteFunc(list, func(token string) bool { return is[token] })
 }
 
 // together returns how many tokens a term has.
 func (t *text) together(term string) int {
-	if t.tokens.Most == 1 {
+	if t.between == "" {
 		return utf8.RuneCountInString(term)
 	}
 	return 1 + strings.Count(term, " ")
@@ -118,7 +178,9 @@ func (e *encoder) terms(l *recipe.Terms) error {
 	if !ok {
 		return err
 	}
-	t.split(s)
+	if !t.cut {
+		t.list, t.cut = without(t.split(s), e.stop[l.Field]), true
+	}
 	slots, most := make(map[string]int, len(l.Terms)), 1
 	for i, term := range l.Terms {
 		slots[term] = i
@@ -133,7 +195,7 @@ func (e *encoder) terms(l *recipe.Terms) error {
 		joined = joined[:0]
 		for n, token := range t.list[i:min(i+most, len(t.list))] {
 			if n > 0 {
-				joined = append(joined, t.between()...)
+				joined = append(joined, t.between...)
 			}
 			joined = append(joined, token...)
 			if slot, known := slots[string(joined)]; known {

@@ -29,13 +29,12 @@ func TestSplit(t *testing.T) {
 			for i := range text {
 				text[i] = signs[random.IntN(len(signs))]
 			}
-			cut := newText(&recipe.Tokens{
+			got := splitTokens(&recipe.Tokens{
 				Case: recipe.Exact, Characters: c.characters, Least: c.least, Most: c.most,
-			})
-			cut.split(string(text))
+			}, string(text))
 			want := regexp.MustCompile(c.expression).FindAllString(string(text), -1)
-			if !slices.Equal(cut.list, want) {
-				t.Fatalf("%s of %q: %q, not %q", c.expression, string(text), cut.list, want)
+			if !slices.Equal(got, want) {
+				t.Fatalf("%s of %q: %q, not %q", c.expression, string(text), got, want)
 			}
 		}
 	}

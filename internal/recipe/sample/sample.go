@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 )
 
@@ -161,6 +162,16 @@ labels "no" "yes"
 `,
 		Weights: []float32{-1, 0, 1, -1, 1, 1, 1, 0, -1, .25, .5, .25, -1, -1, 1},
 	}
+}
+
+// Words is [Text] for words of any script, with a stop word.
+func Words() Brain {
+	b := Text()
+	b.Recipe = strings.NewReplacer(
+		`tokens text lower "a-zA-Z0-9_" 1 0`, "words text lower-full 2\nskip text \"the\"",
+		`"a film"`, `"οδος film"`,
+	).Replace(b.Recipe)
+	return b
 }
 
 // Text compares texts with two topics, as TF-IDF and a linear model do: the length of the weighed

@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -19,11 +20,16 @@ func (c *client) countWords(m *onnx.Model, rows [][]cell) (*onnx.Model, error) {
 	var made []onnx.Value
 	var names []string
 	for _, w := range c.words {
+		texts := make([]string, len(rows))
+		for i, row := range rows {
+			texts[i] = row[w.column].text
+		}
+		w.findStopWords(texts)
 		if err := w.settle(m); err != nil {
 			return nil, err
 		}
 		made = append(made, onnx.Value{Name: w.made, Shape: []int{len(w.terms)}})
-		names = append(names, w.made, w.node.Outputs[0])
+		names = append(names, w.made)
 	}
 	values, err := m.Run(c.given(rows), names...)
 	if err != nil {
@@ -36,9 +42,6 @@ func (c *client) countWords(m *onnx.Model, rows [][]cell) (*onnx.Model, error) {
 				"terms", w.node.Name,
 				counts.cols, len(w.terms))}
 		}
-		if w.log {
-			counts = w.sublinear(gridOf(values[w.node.Outputs[0]]))
-		}
 		for i, row := range rows {
 			row[w.column].counts = counts.row(i)
 		}
@@ -49,25 +52,70 @@ func (c *client) countWords(m *onnx.Model, rows [][]cell) (*onnx.Model, error) {
 	return m, nil
 }
 
-// settle finds out what follows from the counts alone up to where they are divided by their norm.
+// settle finds the steps behind the counts that the client takes: those that treat each count by
+// itself, up to a norm, or else up to the last one that is not linear.
 func (w *words) settle(m *onnx.Model) error {
 	w.made = w.node.Outputs[0]
-	follows := map[string]bool{w.made: true}
-	for _, n := range m.Nodes {
-		if slices.ContainsFunc(n.Inputs, func(in string) bool {
-			return in != "" && !follows[in] && m.Constants[in] == nil
-		}) || !slices.ContainsFunc(n.Inputs, func(in string) bool { return follows[in] }) {
-			continue
+	before := w.node
+	for {
+		n := onlyUser(m, before.Outputs[0])
+		if n == nil {
+			break
 		}
 		if norm := normOf(n); norm != "" {
 			w.norm, w.made = norm, n.Outputs[0]
 			return w.weigh(m, n.Inputs[0])
 		}
-		for _, out := range n.Outputs {
-			follows[out] = true
+		switch n.Op {
+		case "Log":
+			w.repairLog(m, before, n)
+			w.made = n.Outputs[0]
+		case "Cast":
+			w.made = n.Outputs[0]
+		case "Identity", "Concat", "Reshape", "Flatten", "Add", "Sub", "Mul", "Div", "Max":
+		default:
+			return w.weigh(m, w.made)
 		}
+		before = n
 	}
-	return nil
+	return w.weigh(m, w.made)
+}
+
+// onlyUser returns the node that takes a tensor, if there is only one, its other inputs are
+// constants, and it has one output.
+func onlyUser(m *onnx.Model, tensor string) (user *onnx.Node) {
+	other := func(in string) bool { return in != "" && in != tensor && m.Constants[in] == nil }
+	for _, n := range m.Nodes {
+		if !slices.Contains(n.Inputs, tensor) {
+			continue
+		}
+		if user != nil || slices.ContainsFunc(n.Inputs, other) || len(n.Outputs) != 1 {
+			return nil
+		}
+		user = n
+	}
+	return user
+}
+
+// repairLog replaces ln(1 + n), which skl2onnx writes for sublinear_tf, by scikit-learn's 1 + ln(n).
+func (w *words) repairLog(m *onnx.Model, before, log *onnx.Node) {
+	if before.Op != "Add" {
+		return
+	}
+	added := cmp.Or(m.Constants[before.Inputs[1]], m.Constants[before.Inputs[0]])
+	if added == nil || slices.ContainsFunc(added.Values, func(v float64) bool { return v != 1 }) {
+		return
+	}
+	log.SetCurve(func(sum float64) float64 { return sublinear(sum - 1) })
+	w.notes = append(w.notes, fmt.Sprintf("a term that occurs n times in %q counts 1 + ln(n), as in "+
+		"scikit-learn; skl2onnx writes ln(1 + n) into the file", w.field))
+}
+
+func sublinear(count float64) float64 {
+	if count == 0 {
+		return 0
+	}
+	return 1 + math.Log(count)
 }
 
 // normOf returns the norm that a node divides by.
@@ -85,75 +133,57 @@ func normOf(n *onnx.Node) string {
 	return ""
 }
 
-// weigh finds out by what each count is multiplied on the way to a tensor. The same for all needs
-// no weights, as the norm takes it out.
+// weigh finds the function and the weights that lead from the counts to a tensor. Equal weights are
+// left out, since the norm cancels them.
 func (w *words) weigh(m *onnx.Model, to string) error {
 	from, n := w.node.Outputs[0], len(w.terms)
 	if to == from {
 		return nil
 	}
-	t := &onnx.Tensor{Shape: []int{2, n}, Values: make([]float64, 2*n)}
+	counts := newGrid(3, n)
 	for i := range n {
-		t.Values[i], t.Values[n+i] = 1, float64(i+2)
+		counts.row(0)[i], counts.row(1)[i] = 1, float64(i+2)
 	}
-	values, err := m.Run(map[string]*onnx.Tensor{from: t}, to)
+	values, err := m.Run(map[string]*onnx.Tensor{from: {Shape: []int{3, n}, Values: counts.v}}, to)
 	if err != nil {
 		return err
 	}
 	out := gridOf(values[to])
 	follows := func(f func(count float64) float64) bool {
-		for i, v := range out.row(0) {
-			want := v * f(float64(i+2)) / f(1)
-			if out.cols != n || !(v > 0) || math.Abs(out.row(1)[i]-want) > exact*want {
+		if out.rows != 3 || out.cols != n {
+			return false
+		}
+		for i, count := range counts.v {
+			weight := out.v[i%n]
+			if !(weight > 0 && math.Abs(out.v[i]-weight*f(count)) <= exact*weight*f(count)) ||
+				w.norm == "" && math.Abs(weight-1) > exact {
 				return false
 			}
 		}
 		return true
 	}
-	// skl2onnx writes ln(1 + n) where scikit-learn has 1 + ln(n).
-	w.log = follows(math.Log1p) || follows(func(n float64) float64 { return 1 + math.Log(n) })
-	if !w.log && !follows(func(n float64) float64 { return n }) {
+	switch {
+	case follows(func(count float64) float64 { return count }):
+	case follows(func(count float64) float64 { return min(count, 1) }):
+		w.function = recipe.Once
+	case follows(sublinear):
+		w.function = recipe.Log
+	case w.norm == "":
+		w.made = from // the node may be able to compute it
+		return nil
+	default:
 		return Problem{
 			fmt.Sprintf("the transformation of the counts of %s before normalisation is not supported",
 				w.node.Name), "use a TfidfVectorizer or a CountVectorizer",
 		}
 	}
-	weights := out.row(0)
+	weights := slices.Clone(out.row(0))
 	first := weights[0]
 	for i, v := range weights { // a recipe has room for few digits
 		weights[i], _ = strconv.ParseFloat(strconv.FormatFloat(v/first, 'g', 6, 64), 64)
 	}
-	if slices.Max(weights) != slices.Min(weights) {
+	if w.norm != "" && slices.Max(weights) != slices.Min(weights) {
 		w.weights = weights
 	}
 	return nil
-}
-
-// sublinear does with counts what the lines of a recipe do.
-func (w *words) sublinear(counts grid) grid {
-	out := newGrid(counts.rows, counts.cols)
-	for i := range out.rows {
-		sum, row := 0.0, out.row(i)
-		for c, v := range counts.row(i) {
-			if v == 0 {
-				continue
-			}
-			row[c] = 1 + math.Log(v)
-			if w.weights != nil {
-				row[c] *= w.weights[c]
-			}
-			switch w.norm {
-			case recipe.NormL1:
-				sum += row[c]
-			case recipe.NormL2:
-				sum = math.Hypot(sum, row[c])
-			default:
-				sum = max(sum, row[c])
-			}
-		}
-		for c := range row {
-			row[c] /= max(sum, 0x1p-100)
-		}
-	}
-	return out
 }

@@ -19,17 +19,7 @@ func (c *client) notes() (out []string) {
 	if c.walk != nil {
 		out = append(out, "the trees are public, as clients walk them; what the leaves add is not in the recipe")
 	}
-	for _, w := range c.words {
-		if w.log {
-			out = append(out, fmt.Sprintf("a word of %q that is there n times counts 1 + ln(n), as in scikit-learn; "+
-				"skl2onnx writes ln(1 + n) into the file", c.columns[w.column].name))
-		}
-		if w.weights != nil && !w.hidden {
-			out = append(out, fmt.Sprintf("how much each word of %q counts is public (idf), as clients multiply "+
-				"with it", c.columns[w.column].name))
-		}
-	}
-	return out
+	return append(out, c.wordNotes()...)
 }
 
 // kind says in a few words what the model is.

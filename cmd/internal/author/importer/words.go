@@ -3,9 +3,10 @@ package importer
 import (
 	"fmt"
 	"math"
-	"regexp"
 	"slices"
 	"strings"
+
+	"golang.org/x/text/unicode/norm"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/internal/recipe"
@@ -13,38 +14,38 @@ import (
 
 // words are the terms that a model counts in a column of texts.
 type words struct {
-	node   *onnx.Node
-	column int
-	terms  []string
-	tokens recipe.Tokens
-	// made is the tensor that the client makes, which stands for the text in the model: the counts,
-	// or if norm is not "" the counts times the weights, divided by that norm together.
-	made    string
-	norm    string
-	weights []float64
-	// log tells that 1 + ln(n) stands for a count n before that.
-	log bool
-	// hidden tells that the node has the weights: then the client divides the plain counts by their
-	// norm, and sends the squares, too.
+	// node counts the terms among the tokens that tokenizer makes.
+	node, tokenizer *onnx.Node
+	normalizers     []*onnx.Node
+	column          int
+	field           string
+	terms           []string
+	splitter        splitter
+	stop            []string
+	// made is the tensor that the client computes, which stands for the text in the model. It holds
+	// the counts, or a function of each. If norm is not "", they are then multiplied by the weights
+	// and divided by that norm.
+	made     string
+	function string // "", [recipe.Once] or [recipe.Log]
+	norm     string
+	weights  []float64
+	// hidden reports that the weights stay on the node. The client then divides the plain counts by
+	// their norm, and sends the squares too.
 	hidden bool
+	// notes say where the Brain follows scikit-learn instead of the file.
+	notes []string
 }
 
-// findWords finds the nodes that count the terms of texts, and how they cut them.
+// findWords finds the nodes that count the terms of texts. Where the file only approximates how
+// scikit-learn splits a text, it repairs the model.
 func (c *client) findWords(m *onnx.Model) error {
 	for _, n := range m.Nodes {
 		if n.Op != "TfIdfVectorizer" {
 			continue
 		}
-		w := &words{node: n, tokens: recipe.Tokens{Case: recipe.Exact}}
-		for _, earlier := range needed(m, n.Inputs[0]) {
-			if err := w.cut(earlier); err != nil {
-				return err
-			}
-		}
-		if w.tokens.Characters == "" {
-			return Problem{
-				fmt.Sprintf("%s has no tokenizer", n.Name), "export the vectorizer with its tokenizer",
-			}
+		w := &words{node: n}
+		if err := w.findTokenizer(m); err != nil {
+			return err
 		}
 		if err := w.findColumn(m, c); err != nil {
 			return err
@@ -52,27 +53,56 @@ func (c *client) findWords(m *onnx.Model) error {
 		if err := w.list(); err != nil {
 			return err
 		}
+		if err := w.matchVocabulary(); err != nil {
+			return err
+		}
+		w.repair()
 		c.words = append(c.words, w)
 	}
 	return nil
 }
 
-// findColumn finds out which text is counted: each column has its own number in place of one.
-func (w *words) findColumn(m *onnx.Model, c *client) error {
-	var cutter *onnx.Node
+// findTokenizer reads the nodes that prepare a text for counting.
+func (w *words) findTokenizer(m *onnx.Model) (err error) {
+	lower := false
 	for _, n := range needed(m, w.node.Inputs[0]) {
-		if n.Op == "Tokenizer" {
-			cutter = n
+		switch action := n.Text("case_change_action", "NONE"); {
+		case n.Op == "Tokenizer" && w.tokenizer == nil:
+			w.tokenizer = n
+			if w.splitter, err = splitterOf(n); err != nil {
+				return err
+			}
+		case n.Op == "StringNormalizer" && w.tokenizer == nil && action != "UPPER":
+			// Before the tokenizer its stop words could only remove whole rows, which scikit-learn
+			// never does. The repaired tokenizer changes the case.
+			lower = lower || action == "LOWER"
+			w.normalizers = append(w.normalizers, n)
+		case n.Op == "Tokenizer" || n.Op == "StringNormalizer":
+			return Problem{
+				fmt.Sprintf("%s prepares text in an unsupported way", n.Name),
+				"use a TfidfVectorizer or a CountVectorizer",
+			}
 		}
 	}
-	given := c.given([][]cell{c.marks()})
-	read := given[cutter.Inputs[0]]
-	if read == nil {
-		values, err := m.Run(given, cutter.Inputs[0])
-		if err != nil {
-			return fmt.Errorf("evaluate %s: %w", cutter.Inputs[0], err)
+	if w.tokenizer == nil {
+		return Problem{
+			fmt.Sprintf("%s has no tokenizer", w.node.Name), "export the vectorizer with its tokenizer",
 		}
-		read = values[cutter.Inputs[0]]
+	}
+	w.splitter.lower = lower
+	return nil
+}
+
+// findColumn finds out which text is counted: each column has its own number in place of one.
+func (w *words) findColumn(m *onnx.Model, c *client) error {
+	given := c.given([][]cell{c.marks()})
+	read := given[w.tokenizer.Inputs[0]]
+	if read == nil {
+		values, err := m.Run(given, w.tokenizer.Inputs[0])
+		if err != nil {
+			return fmt.Errorf("evaluate %s: %w", w.tokenizer.Inputs[0], err)
+		}
+		read = values[w.tokenizer.Inputs[0]]
 	}
 	at := -1
 	if len(read.Texts) == 1 {
@@ -91,54 +121,7 @@ func (w *words) findColumn(m *onnx.Model, c *client) error {
 			"use one vectorizer per column",
 		}
 	}
-	col.values, col.text, w.column = nil, true, at
-	return nil
-}
-
-var (
-	runPattern  = regexp.MustCompile(`^(?:\\b)?(?:\(\?u\))?(?:\\b)?\[([^\[\]\\]+)\]\+(?:\\b)?$`)
-	wordPattern = regexp.MustCompile(`^(?:\(\?u\))?(?:\\b)?((?:\\w)+)\+(?:\\b)?$`)
-)
-
-// cut takes over how a node prepares a text.
-func (w *words) cut(n *onnx.Node) error {
-	switch n.Op {
-	case "StringNormalizer":
-		if n.Text("case_change_action", "NONE") == "LOWER" {
-			w.tokens.Case = recipe.Lower
-		}
-		if len(n.Texts("stopwords")) > 0 {
-			return Problem{
-				fmt.Sprintf("%s removes stop words from the text", n.Name),
-				"remove them from the vocabulary instead, as TfidfVectorizer(stop_words=...) does",
-			}
-		}
-	case "Tokenizer":
-		w.tokens.Least = n.Int("mincharnum", 1)
-		pattern := n.Text("tokenexp", "")
-		if run := runPattern.FindStringSubmatch(pattern); run != nil {
-			w.tokens.Characters = run[1]
-			return nil
-		}
-		if run := wordPattern.FindStringSubmatch(pattern); run != nil {
-			w.tokens.Characters = "a-zA-Z0-9_"
-			w.tokens.Least = max(w.tokens.Least, len(run[1])/len(`\w`))
-			return nil
-		}
-		separators := n.Texts("separators")
-		if pattern == "" && len(separators) == 1 && separators[0] == "" {
-			w.tokens.Characters, w.tokens.Most = "^", 1 // each character by itself
-			return nil
-		}
-		if pattern == "" && !slices.ContainsFunc(separators, func(s string) bool { return len(s) != 1 }) {
-			w.tokens.Characters = "^" + strings.Join(separators, "")
-			return nil
-		}
-		return Problem{
-			fmt.Sprintf("%s tokenizes with the unsupported pattern %q", n.Name, pattern),
-			"use a token_pattern such as [a-zA-Z0-9_]+",
-		}
-	}
+	col.values, col.text, w.column, w.field = nil, true, at, col.name
 	return nil
 }
 
@@ -146,7 +129,7 @@ func (w *words) cut(n *onnx.Node) error {
 func (w *words) list() error {
 	n := w.node
 	between := " "
-	if w.tokens.Most == 1 {
+	if w.splitter.characters() {
 		between = ""
 	}
 	pool, starts, places := n.Texts("pool_strings"), n.Ints("ngram_counts"), n.Ints("ngram_indexes")
@@ -156,11 +139,15 @@ func (w *words) list() error {
 		}
 	}
 	w.terms = make([]string, len(places))
+	shortest, longest := n.Int("min_gram_length", 1), n.Int("max_gram_length", 1)
 	next := 0
 	for i, start := range starts {
 		end := len(pool)
 		if i+1 < len(starts) {
 			end = starts[i+1]
+		}
+		if start < 0 || end > len(pool) || start < end && (i+1 < shortest || i+1 > longest) {
+			return Problem{What: fmt.Sprintf("%s has terms of an invalid length", n.Name)}
 		}
 		for at := start; at+i < end; at += i + 1 {
 			if next >= len(places) || places[next] < 0 || places[next] >= len(w.terms) {
@@ -173,15 +160,95 @@ func (w *words) list() error {
 	return nil
 }
 
-// countShift is that of counts that are not divided by their norm: none may be above 1.
-const countShift = 8
-
-// shift is that of what the client makes of the counts.
-func (w *words) shift() int {
-	if w.norm != "" {
-		return 0
+// matchVocabulary makes sure that the splitter can produce every term. If the file's pattern is a
+// substitute for scikit-learn's default, it takes that default.
+func (w *words) matchVocabulary() error {
+	if size := len(strings.Join(w.terms, `" "`)); size > recipe.BytesMax {
+		return Problem{
+			fmt.Sprintf("the vocabulary of %q takes %d KB; the limit is %d KB", w.field, size>>10,
+				recipe.BytesMax>>10), "use a smaller vocabulary, such as TfidfVectorizer(max_features=5000)",
+		}
 	}
-	return countShift
+	if slices.ContainsFunc(w.terms, func(term string) bool { return strings.Count(term, " ") >= 16 }) {
+		return Problem{
+			fmt.Sprintf("the vocabulary of %q has terms of more than 16 words", w.field),
+			"use a smaller ngram_range",
+		}
+	}
+	term, unreachable := w.splitter.unreachable(w.terms)
+	standard := splitter{kind: splitWords, lower: w.splitter.lower, least: 2}
+	other, unexplained := standard.unreachable(w.terms)
+	pattern := w.tokenizer.Text("tokenexp", "")
+	const train = "train the vectorizer with its default tokenizer, on text in Unicode's form NFC"
+	switch {
+	case !unexplained && !w.splitter.characters() && (unreachable || pattern == exportedPattern):
+		why := "the file's pattern " + pattern + " is the exporter's substitute for that"
+		if unreachable {
+			why = fmt.Sprintf("the file's own tokenizer cannot produce the term %.80q", term)
+		}
+		w.splitter = standard
+		w.notes = append(w.notes, fmt.Sprintf("%q is split as scikit-learn does, into words of two or "+
+			"more letters or digits of any script: %s", w.field, why))
+	case unreachable:
+		if _, both := w.splitter.unreachable([]string{other}); both && unexplained {
+			term = other
+		}
+		return Problem{
+			fmt.Sprintf("the vocabulary of %q has the term %.80q, which the file's tokenizer cannot "+
+				"produce, and scikit-learn's default one does not explain the vocabulary either", w.field, term),
+			train,
+		}
+	}
+	for _, term := range w.terms {
+		if !w.splitter.characters() && !norm.NFC.IsNormalString(term) {
+			return Problem{
+				fmt.Sprintf("the vocabulary of %q has the term %+.80q, which cannot occur, since clients "+
+					"normalise text", w.field, term), train,
+			}
+		}
+	}
+	return nil
+}
+
+// repair makes the model split and count as the splitter and the terms say. The terms are set too,
+// because skl2onnx stores an n-gram as one token if one of its words is not a term.
+func (w *words) repair() {
+	for _, n := range w.normalizers {
+		n.Bypass()
+	}
+	w.tokenizer.SetSplit(w.splitter.function())
+	if w.splitter.kind != splitWords {
+		return
+	}
+	terms := make([][]string, len(w.terms))
+	for i, term := range w.terms {
+		terms[i] = strings.Split(term, " ")
+	}
+	w.node.SetTerms(terms)
+}
+
+// wordNotes returns the report's notes on counted words.
+func (c *client) wordNotes() (notes []string) {
+	for _, w := range c.words {
+		notes = append(notes, w.notes...)
+		if w.weights != nil && !w.hidden {
+			notes = append(notes, fmt.Sprintf("the weight of each term of %q (idf) is public, because "+
+				"clients multiply by it", w.field))
+		}
+	}
+	return notes
+}
+
+// shift returns the power of two that brings the client's numbers for the terms into [-1, 1].
+func (w *words) shift() int {
+	switch {
+	case w.norm != "" || w.function == recipe.Once:
+		return 0
+	case w.function == recipe.Log:
+		return 4 // no text has e^15 words
+	default:
+		return 8
+	}
 }
 
 // slots are those of the terms, and of their squares if the node needs them.
@@ -201,13 +268,22 @@ func (w *words) slots() []slot {
 // lines say how the client counts, from a slot on.
 func (w *words) lines(field string, first int) []recipe.Line {
 	n := len(w.terms)
-	w.tokens.Field = field
 	to := recipe.Place{Vector: inputVector, Slot: first}
-	out := []recipe.Line{
-		&w.tokens, &recipe.Terms{To: to, Shift: w.shift(), Field: field, Terms: w.terms},
+	out := []recipe.Line{w.splitter.line(field)}
+	if w.stop != nil {
+		out = append(out, &recipe.Skip{Field: field, Words: w.stop})
 	}
-	if w.log {
-		out = append(out, &recipe.Each{At: to, Count: n, Function: recipe.Log})
+	terms := &recipe.Terms{To: to, Field: field, Terms: w.terms}
+	out = append(out, terms)
+	if w.function == "" {
+		terms.Shift = w.shift()
+	} else {
+		out = append(out, &recipe.Each{At: to, Count: n, Function: w.function})
+	}
+	if shift := w.shift() - terms.Shift; shift != 0 {
+		out = append(out, &recipe.TimesElements{
+			At: to, Count: n, Numbers: []float64{math.Ldexp(1, -shift)},
+		})
 	}
 	if w.weights != nil && !w.hidden {
 		out = append(out, &recipe.TimesElements{At: to, Count: n, Numbers: w.weights})
@@ -272,6 +348,6 @@ func (s *search) hideWeights(t *table) *fitted {
 	score := affineMap{parts: []matrix{last}, offset: make([]float64, len(after.offset))}
 	f.layers = []fittedLayer{{kind: stepScores, arguments: []affineMap{score}}}
 	s.x = t.client.vectors(t.rows)
-	f.fitScores(s.x)
+	f.fitScores(s.x.some(slices.Concat(s.parts.fit, s.parts.choose)))
 	return f
 }

@@ -1,14 +1,21 @@
-// Package onnx reads trained models in the ONNX format and evaluates them in float64.
+// Package onnx reads trained models in the ONNX format and evaluates them.
 //
-// [Read] returns a [Model]: its nodes in topological order, and its constants. Equivalent forms are
-// normalised: scikit-learn's classifiers and scalers become MatMul, Add and the like, all forms of
-// trees become TreeEnsemble with a [Forest], and operators are converted to one recent version of
-// the format. [Model.Run] evaluates any subgraph for a batch of rows, so a caller can try a model
-// with polynomials in place of its activations, or recover the matrix of an affine subgraph.
+// [ReadFile] returns a [Model]: its nodes in topological order, and its constants. Equivalent forms
+// are normalised: scikit-learn's classifiers and scalers become MatMul, Add and the like, all forms
+// of trees become TreeEnsemble with a [Forest], and operators are converted to one recent version
+// of the format. A node with an attribute that is not implemented is refused.
+//
+// [Model.RunContext] evaluates any subgraph, so a caller can try a model with polynomials in place
+// of its activations, or recover the matrix of an affine subgraph. It computes in float64. Values
+// that select a branch are computed in the file's own types, so that the branch is the one that
+// onnxruntime takes, unless it depends on the order of a sum.
+//
+// In two cases the evaluator follows ONNX's reference and scikit-learn instead of onnxruntime: the
+// norm MAX of a Normalizer is the largest absolute value, and NaN matches a key NaN in every
+// version of LabelEncoder.
 //
 // Files are untrusted input. Sizes are checked before anything is allocated, and the values and
 // multiplications of each step are counted before it runs.
 //
-// The evaluator is unsuitable for large models: it computes in float64 on one core, without a graph
-// compiler.
+// The evaluator is unsuitable for large models: it computes on one core, without a graph compiler.
 package onnx

@@ -3,6 +3,8 @@ package onnx
 import (
 	"bytes"
 	"errors"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -20,8 +22,15 @@ func FuzzRead(f *testing.F) {
 	for _, c := range operatorCases(f) {
 		f.Add(c.file(f))
 	}
+	for _, file := range graphSeeds(f) {
+		f.Add(file)
+	}
+	dir := f.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "w"), make([]byte, 16), 0o600); err != nil {
+		f.Fatal(err)
+	}
 	f.Fuzz(func(t *testing.T, file []byte) {
-		m, err := read(file, "", newRunner(smallLimits(), 1))
+		m, err := read(file, dir, newRunner(smallLimits(), 1))
 		if err != nil {
 			if !errors.Is(err, ErrFile) {
 				t.Fatalf("an error of another kind: %v", err)
@@ -51,6 +60,7 @@ func FuzzRead(f *testing.F) {
 		for _, v := range m.Outputs {
 			want = append(want, v.Name)
 		}
+		_, _ = m.runBatches(r.next(2), given, want, max(1, m.batch)) // it must not panic
 		answer, err := m.run(r, given, want)
 		for name, tensor := range answer {
 			if err := tensor.check(); err != nil {
@@ -61,6 +71,23 @@ func FuzzRead(f *testing.F) {
 			t.Fatal("there is no answer, and no error")
 		}
 	})
+}
+
+// graphSeeds returns files with several nodes: with external data, with a fixed batch size, with a
+// branch behind arithmetic, and with sizes that are computed.
+func graphSeeds(f *testing.F) [][]byte {
+	weights := []*format.TensorProto{
+		storedIn("w", []int64{3}, "location", "w", "offset", "4", "length", "12"),
+		integersOf("flat", 12), integersOf("back", 4, 3),
+	}
+	return [][]byte{
+		graphWith(f, 1, weights, nodeOf("MatMul", "y", "x", "w")),
+		graphWith(f, 4, weights, nodeOf("Reshape", "a", "x", "flat"), nodeOf("Reshape", "y", "a", "back")),
+		graphWith(f, 0, weights, nodeOf("Sub", "a", "x", "w"), nodeOf("Less", "b", "a", "w"),
+			nodeOf("Where", "y", "b", "a", "x")),
+		graphWith(f, 0, weights, nodeOf("Shape", "s", "x"), nodeOf("Expand", "y", "w", "s")),
+		graphWith(f, 0, weights, nodeOf("Concat", "a", "x", ""), nodeOf("Shape", "y", "")),
+	}
 }
 
 // graphOf returns the file of a model with one input x of 3 columns and the output y.

@@ -1,17 +1,14 @@
 package onnx
 
-import (
-	"maps"
-	"slices"
-)
+import "maps"
 
 // Exporters approximate some steps that ONNX cannot express. The methods in this file let a caller
 // who knows the original step restore it. They must not be called while the model runs.
 
 // SetSplit makes a Tokenizer split texts with a function in place of its pattern.
 func (n *Node) SetSplit(split func(text string) []string) {
-	// The padding is not valid UTF-8, so it cannot be part of a term.
-	n.attributes = map[string]any{"split": split, "pad_value": "\xff"}
+	n.attributes["split"] = split
+	n.attributes["pad_value"] = "\xff" // invalid UTF-8, so it is part of no term
 }
 
 // SetTerms replaces the vocabulary of a TfIdfVectorizer in the mode TF. Each term is a list of
@@ -19,9 +16,10 @@ func (n *Node) SetSplit(split func(text string) []string) {
 func (n *Node) SetTerms(terms [][]string) {
 	var pool []string
 	var starts, columns []int
-	for length := 1; slices.ContainsFunc(terms, func(t []string) bool { return len(t) >= length }); length++ {
+	for length, longest := 1, 1; length <= longest; length++ {
 		starts = append(starts, len(pool))
 		for column, term := range terms {
+			longest = max(longest, len(term))
 			if len(term) == length {
 				pool, columns = append(pool, term...), append(columns, column)
 			}
@@ -37,7 +35,4 @@ func (n *Node) SetTerms(terms [][]string) {
 func (n *Node) SetCurve(f func(x float64) float64) { n.does.run = each(f) }
 
 // Bypass makes a node pass on its first input unchanged.
-func (n *Node) Bypass() {
-	n.Op, n.attributes = "Identity", nil
-	n.does = operators()[n.Op]
-}
+func (n *Node) Bypass() { n.does.run = identity }

@@ -95,17 +95,13 @@ func tokenizer(r *runner, n *Node, in []*Tensor) ([]*Tensor, error) {
 	if err != nil {
 		return nil, err
 	}
-	least, marks := n.Int("mincharnum", 1), n.Int("mark", 0) == 1
+	marks := n.Int("mark", 0) == 1
 	all, most := make([][]string, len(in[0].Texts)), 0
 	for i, text := range in[0].Texts {
 		if err := cmp.Or(r.stopped(), r.spend(len(text), 64)); err != nil {
 			return nil, err
 		}
-		for _, word := range cut(text) {
-			if utf8.RuneCountInString(word) >= least {
-				all[i] = append(all[i], word)
-			}
-		}
+		all[i] = cut(text)
 		if marks {
 			all[i] = append(append([]string{"\x02"}, all[i]...), "\x03")
 		}
@@ -115,24 +111,26 @@ func tokenizer(r *runner, n *Node, in []*Tensor) ([]*Tensor, error) {
 	if err != nil {
 		return nil, err
 	}
-	fillText(to.Texts, n.Text("pad_value", ""))
+	fill(to.Texts, n.Text("pad_value", ""))
 	for i, words := range all {
 		copy(to.Texts[i*most:], words)
 	}
 	return []*Tensor{to}, nil
 }
 
-func fillText(to []string, value string) {
-	for i := range to {
-		to[i] = value
-	}
-}
-
-// cutter returns what finds the words of a text: an expression for words, or one for separators.
+// cutter returns the function that splits a text into the tokens of a Tokenizer.
 func cutter(n *Node) (func(string) []string, error) {
 	if split, ok := n.attributes["split"].(func(string) []string); ok {
 		return split, nil
 	}
+	split, err := splitter(n)
+	least := max(1, n.Int("mincharnum", 1))
+	short := func(token string) bool { return utf8.RuneCountInString(token) < least }
+	return func(s string) []string { return slices.DeleteFunc(split(s), short) }, err
+}
+
+// splitter compiles the pattern of a Tokenizer: either one for tokens, or one for separators.
+func splitter(n *Node) (func(string) []string, error) {
 	if pattern := n.Text("tokenexp", ""); pattern != "" {
 		words, err := regexp.Compile(pattern)
 		if err != nil {
@@ -152,9 +150,7 @@ func cutter(n *Node) (func(string) []string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("invalid separators: %w", err)
 	}
-	return func(s string) []string {
-		return slices.DeleteFunc(pattern.Split(s, -1), func(w string) bool { return w == "" })
-	}, nil
+	return func(s string) []string { return pattern.Split(s, -1) }, nil
 }
 
 // grams are the known runs of words of a TfIdfVectorizer, and the column that counts each.

@@ -153,7 +153,7 @@ func conv(r *runner, n *Node, in []*Tensor) ([]*Tensor, error) {
 	return []*Tensor{to}, nil
 }
 
-func fill(to []float64, value float64) {
+func fill[T any](to []T, value T) {
 	for i := range to {
 		to[i] = value
 	}
