@@ -82,7 +82,7 @@ func newBrainImport(g *globals) *cobra.Command {
 			}
 			p := newProgress(g)
 			defer p.done()
-			o.Model, o.Compiler, o.Progress = args[0], compilerCommand(), importProgress(g, p)
+			o.Model, o.Compiler, o.Progress = args[0], compilerCommand(), importProgress(g, p, time.Now)
 			o.Price = func(compiled *fhe.Compiled, costs *importer.Costs) error {
 				return priceImport(runs, compiled, costs)
 			}
@@ -143,13 +143,13 @@ const progressPause = 3 * time.Second
 
 // importProgress returns the function that shows an import's progress on standard error. Where that
 // is not a terminal, a long import writes a line now and then.
-func importProgress(g *globals, p *progress) func(string) {
-	last := time.Now()
+func importProgress(g *globals, p *progress, now func() time.Time) func(string) {
+	last := now()
 	return func(text string) {
 		p.event(client.Event{Phase: text})
-		if p.out == nil && !g.quiet && time.Since(last) >= progressPause {
+		if p.out == nil && !g.quiet && now().Sub(last) >= progressPause {
 			fmt.Fprintln(g.err, text)
-			last = time.Now()
+			last = now()
 		}
 	}
 }

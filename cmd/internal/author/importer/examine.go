@@ -20,8 +20,9 @@ type examination struct {
 }
 
 // examine completes the draft's report from the answers of its recipe. It refuses a Brain that
-// misses the limits. raw is the file that t was read from.
-func (d *draft) examine(ctx context.Context, t *table, raw []byte, o Options) error {
+// misses the limits. raw is the file that the table was read from.
+func (d *draft) examine(ctx context.Context, raw []byte, progress func(string)) error {
+	j, r, t := d.judge, d.report, d.judge.table
 	w, err := newTwin(d)
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrModel, err)
@@ -33,7 +34,6 @@ func (d *draft) examine(ctx context.Context, t *table, raw []byte, o Options) er
 	if err != nil {
 		return fmt.Errorf("%w: the Brain cannot read the table: %w", ErrModel, err)
 	}
-	j, r := d.judge, d.report
 	e := &examination{judge: j, twin: w, costs: r.Costs, noise: make([]float64, len(j.answered()))}
 	heldOut := cut(len(t.rows)).report
 	var all, held []reply
@@ -43,18 +43,17 @@ func (d *draft) examine(ctx context.Context, t *table, raw []byte, o Options) er
 			return err
 		}
 		if i%progressRows == 0 {
-			o.Progress(fmt.Sprintf("asking the Brain row %d of %d", i+1, len(t.places)))
+			progress(fmt.Sprintf("asking the Brain row %d of %d", i+1, len(t.places)))
 		}
 		answer, results := e.ask(list.Rows[place], i)
 		all = append(all, answer)
-		r.Outside += btoi(answer.refused != nil)
 		if _, ok := slices.BinarySearch(heldOut, i); ok {
 			held = append(held, answer)
 			settled += btoi(answer.refused == nil && j.labels != nil && e.settles(results))
 		}
 	}
 	r.All, r.Same = j.measure(all, sequence(len(all))), j.measure(held, heldOut)
-	r.HeldOut, r.Refused = len(held), len(held)-r.Same.Rows
+	r.HeldOut, r.Refused, r.Outside = len(held), len(held)-r.Same.Rows, len(all)-r.All.Rows
 	if 2*r.Refused > r.HeldOut {
 		first := held[slices.IndexFunc(held, func(a reply) bool { return a.refused != nil })]
 		return Problem{

@@ -21,18 +21,18 @@ import (
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
-// Options say what to import.
+// Options configure an import.
 type Options struct {
-	// Model is an ONNX file, Data a table of rows that the model was not trained with.
+	// Model is an ONNX file, and Data a table of rows that the model was not trained on.
 	Model, Data string
-	// Label are the columns with the right answers, Columns those that the model takes, in its order;
-	// empty where the table shows it.
+	// Label names the columns with the correct answers, and Columns the model's inputs in its order.
+	// Both may be empty if the table shows them.
 	Label, Columns []string
-	// Ignore are columns that are neither.
+	// Ignore names columns to skip.
 	Ignore []string
-	// Labels are what the model answers, in its order; empty where the file says it.
+	// Labels names the model's classes in its order. It may be empty if the file or the table does.
 	Labels []string
-	// Name is that of the Brain, Out the folder that its own is written to.
+	// Name is the name of the Brain, and Out the parent of its directory.
 	Name, Out string
 	// Original names the columns with the trained model's own answers, which then replace the file's
 	// outputs as the reference: its label, its numbers in the model's order, or both.
@@ -44,29 +44,29 @@ type Options struct {
 	MaxError float64
 	// Pool is "average" to replace max pooling with average pooling, which changes the model.
 	Pool string
-	// Params and Degree fix what is searched otherwise.
+	// Params and Degree, if set, fix the parameter set and the degree of all polynomials.
 	Params string
 	Degree int
-	// Edges is [EdgesData] or [EdgesModel], for models with trees.
+	// Edges is [EdgesModel], [EdgesWalk] or [EdgesData]. If it is empty, the importer chooses.
 	Edges string
-	// Outside is [OutsideRefuse], as is "", or [OutsideClamp].
+	// Outside says how clients treat a number outside its column's range. If it is empty, they warn
+	// where the model still answers accurately, and otherwise refuse.
 	Outside string
 	// Compiler is as in [toolchain.BuildOptions].
 	Compiler []string
-	// Price, if set, adds to the costs what this machine needs for a run, and for its proof.
+	// Price, if set, adds to the costs the time that this machine needs for a run and its proof.
 	Price func(*fhe.Compiled, *Costs) error
-	// Progress, if set, is told what is being done.
+	// Progress, if set, receives a description of each step.
 	Progress func(string)
-	// Explain, if set, is told what each operator of the model became, also if it is refused.
+	// Explain, if set, receives the translation of each operator, even if the model is refused.
 	Explain func([]Operator)
 }
 
 const (
-	// rowsMin is how many rows show anything at all.
+	// rowsMin is the smallest number of rows that is accepted. Rows after rowsMax are skipped.
 	rowsMin = 30
-	// rowsMax is how many are looked at: more change nothing.
 	rowsMax = 3000
-	// fileMax bounds a model's file.
+	// fileMax bounds the size of a table's file.
 	fileMax = 256 << 20
 
 	inputVector, scoreVector = "x", "score"
@@ -82,14 +82,20 @@ func Import(ctx context.Context, o Options) (*Report, error) {
 	if o.Progress == nil {
 		o.Progress = func(string) {}
 	}
-	d, err := attempt(ctx, o)
-	if missed, ok := errors.AsType[*limitError](err); ok {
-		return nil, advise(ctx, o, missed)
-	}
+	d, err := convert(ctx, o)
 	if err != nil {
 		return nil, err
 	}
 	return d.write(ctx, o)
+}
+
+// convert is [attempt] with advice for a model that misses the limits.
+func convert(ctx context.Context, o Options) (*draft, error) {
+	d, err := attempt(ctx, o)
+	if missed, ok := errors.AsType[*limitError](err); ok {
+		return nil, advise(ctx, o, missed)
+	}
+	return d, err
 }
 
 // attempt reads the files, and returns a draft that meets the limits.
@@ -122,20 +128,18 @@ func attempt(ctx context.Context, o Options) (*draft, error) {
 		return nil, err
 	}
 	o.Progress("evaluating the model")
-	file, err := runFile(ctx, model, t)
-	if err != nil {
-		return nil, err
+	inputs := t.fileInputs()
+	v, err = look(model, t)
+	// The file's own failure is the truer cause, so it comes first.
+	if v.file, failed = inputs.run(ctx, model); failed != nil || err != nil {
+		return nil, cmp.Or(failed, err)
 	}
-	if v, err = look(model, t); err != nil {
-		return nil, err
-	}
-	v.file = file
 	d, err := lower(ctx, v, t, o)
 	if err != nil {
 		return nil, err
 	}
 	d.notes = append(d.notes, notes...)
-	return d, d.examine(ctx, t, raw, o)
+	return d, d.examine(ctx, raw, o.Progress)
 }
 
 // nameOf returns the name of the Brain, which is that of its folder, too: without another what the
@@ -221,8 +225,9 @@ func (d *draft) files() (map[string][]byte, error) {
 
 // write writes the Brain's directory, and builds it.
 func (d *draft) write(ctx context.Context, o Options) (*Report, error) {
+	o.Progress("building")
 	files, err := d.files()
-	if err != nil {
+	if err = cmp.Or(ctx.Err(), err); err != nil {
 		return nil, err
 	}
 	dir := filepath.Join(o.Out, o.Name)
@@ -235,7 +240,6 @@ func (d *draft) write(ctx context.Context, o Options) (*Report, error) {
 			return nil, err
 		}
 	}
-	o.Progress("building")
 	built, err := toolchain.Build(ctx, toolchain.BuildOptions{
 		Dir: dir, Out: o.Out, Compiler: o.Compiler,
 	})

@@ -14,6 +14,7 @@ import (
 // judge compares answers with the reference, and with the correct answers in the table.
 type judge struct {
 	reference
+	table  *table
 	ending ending
 	// labels are the labels that the Brain answers. They are nil for a regression, and numbers has
 	// the names of its numbers.
@@ -33,7 +34,15 @@ type judge struct {
 // newJudge determines what the Brain answers, and the reference for it. It refuses a model that is
 // implausible on the table, or whose file differs from the trained model.
 func newJudge(v *view, t *table, o Options) (*judge, error) {
-	j := &judge{ending: v.ending}
+	scores := gridOf(v.values[v.ending.scores])
+	if slices.Equal(scores.v[scores.cols:], scores.v[:len(scores.v)-scores.cols]) {
+		return nil, Problem{
+			"the model gives the same scores for all rows",
+			"check that the rows differ in the columns that it uses, and have the units of the " +
+				"training data",
+		}
+	}
+	j := &judge{table: t, ending: v.ending}
 	if err := j.name(v, t, o); err != nil {
 		return nil, err
 	}
@@ -119,7 +128,7 @@ func (j *judge) name(v *view, t *table, o Options) error {
 		return Problem{
 			fmt.Sprintf("the model has %d classes, but there are %d labels: %s", classes, len(j.labels),
 				list(j.labels)),
-			"list all classes in the model's order with --labels",
+			fmt.Sprintf("list all %d classes in the model's order with --labels", classes),
 		}
 	}
 	if j.ending.alone {
@@ -166,9 +175,8 @@ func (j *judge) findTruth(t *table) (err error) {
 			list(different(texts)), list(j.labels)),
 		"write the correct labels as the model does, or name their column with --label",
 	}
-	if codes(j.labels) {
-		p.Try = "name the classes that these numbers stand for with --labels, or name the target " +
-			"column with --label"
+	if codes(j.labels) && len(different(texts)) <= len(j.labels) {
+		p.Try = "name the classes that these numbers stand for with --labels"
 	}
 	return p
 }

@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"context"
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
@@ -16,11 +17,7 @@ const (
 
 // KindOf says what the classifier in a file is, of which a report said that it has trees or curves.
 func KindOf(path, reported string) (string, error) {
-	file, err := readBounded(path, fileMax)
-	if err != nil {
-		return "", err
-	}
-	m, err := onnx.Read(file)
+	m, err := onnx.ReadFile(context.Background(), path)
 	if err != nil {
 		return "", err
 	}

@@ -16,7 +16,7 @@ type view struct {
 	values       map[string]*onnx.Tensor
 	ending       ending
 	found        *analysis
-	// file has the outputs of the whole model, as [runFile] computed them.
+	// file has the outputs of the whole model, as [fileInputs.run] computed them.
 	file outputs
 }
 

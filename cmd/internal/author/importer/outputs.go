@@ -99,6 +99,11 @@ type outputs struct {
 // outputsOf reads an answer's outputs from the tensors that a model computed for n rows.
 func outputsOf(a answer, values map[string]*onnx.Tensor, n int) (outputs, error) {
 	out := outputs{numbers: grid{rows: n}}
+	for _, name := range a.outputs() {
+		if values[name] == nil {
+			return out, notPerRow(name) // It is a constant.
+		}
+	}
 	if a.numbers != "" {
 		// skl2onnx flattens the outputs of a network into one column, so the shape is no guide.
 		v := values[a.numbers].Values

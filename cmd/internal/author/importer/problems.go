@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strconv"
@@ -9,14 +10,14 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
-// ErrModel is wrapped by the errors about a model, its rows or what was asked of them.
+// ErrModel is wrapped by errors about a model, its rows or the options.
 var ErrModel = errors.New("the model cannot be imported")
 
 // Problem is one reason why a model cannot be imported.
 //
 //nolint:errname // people read it as what is wrong with their model
 type Problem struct {
-	// What names the part and says why; Try is the nearest thing that works.
+	// What names the cause, and Try the smallest change that removes it.
 	What string `json:"what"`
 	Try  string `json:"try,omitempty"`
 }
@@ -50,82 +51,80 @@ func (p Problems) Error() string {
 // Unwrap returns [ErrModel].
 func (Problems) Unwrap() error { return ErrModel }
 
-// reasons say why an operator cannot be computed on encrypted numbers, and what to take in its
-// place.
+// reasons maps an operator to why a node cannot compute it, and to a replacement.
 func reasons() map[string]Problem {
-	steps := Problem{
+	const network = "use a linear model, decision trees or a network with one hidden layer"
+	recurrent := Problem{
 		"a recurrent layer needs about 9 levels per time step, and only 17 are available",
 		"use a 1-D convolution over the time steps",
 	}
-	divides := Problem{
+	normalises := Problem{
 		"it divides by encrypted values", "use a BatchNormalization instead",
 	}
-	tops := Problem{
+	pools := Problem{
 		"a maximum of encrypted values needs too many levels",
-		"replace it with an AveragePool and train for a few more epochs",
+		"replace it with average pooling and train for a few more epochs",
 	}
-	shapes := Problem{
-		"this transformation cannot be computed on encrypted values",
-		"use a StandardScaler instead of a PowerTransformer, QuantileTransformer or Binarizer",
+	maximum := Problem{pools.What, "use a mean instead, or Relu or Clip for a constant bound"}
+	compares := Problem{
+		"it compares encrypted values",
+		"use a smooth activation instead, or apply the step to the table and train without it",
+	}
+	inner := Problem{
+		"it selects among encrypted values, as nearest neighbours, AdaBoost and hard voting do",
+		network,
 	}
 	return map[string]Problem{
-		"Less": shapes, "Greater": shapes, "Where": shapes, "Pow": shapes, "Binarizer": shapes,
+		"Less": compares, "LessOrEqual": compares, "Greater": compares, "GreaterOrEqual": compares,
+		"Equal": compares, "Where": compares, "Binarizer": compares,
+		"ArgMax": inner, "ArgMin": inner, "TopK": inner, "Scan": {
+			"it loops over a subgraph, as nearest neighbours and Gaussian processes do", network,
+		},
+		"MaxPool": pools, "GlobalMaxPool": pools,
+		"Max": maximum, "Min": maximum, "ReduceMax": maximum, "ReduceMin": maximum,
+		"GRU": recurrent, "LSTM": recurrent, "RNN": recurrent, "Loop": recurrent,
+		"LayerNormalization": normalises, "InstanceNormalization": normalises,
+		"GroupNormalization": normalises, "LpNormalization": normalises,
 		"ReduceProd": {
-			"it multiplies features with each other, as PolynomialFeatures does",
-			"add the products to the data as separate columns, or use a network with one hidden layer",
+			"it multiplies encrypted features with each other",
+			"add the products to the table as columns and train without this step",
 		},
-		"ArgMax": {
-			"it uses the predicted class of an inner model, as AdaBoost and hard voting do",
-			"use gradient boosting, a random forest, or voting=\"soft\"",
-		},
-		"MaxPool": tops, "GlobalMaxPool": tops, "Max": tops, "ReduceMax": tops, "TopK": tops,
-		"GRU": steps, "LSTM": steps, "RNN": steps, "Loop": steps,
-		"Scan": {
-			"it loops over a subgraph, as nearest neighbours and recurrent layers do",
-			"use a network with one hidden layer",
-		},
-		"LayerNormalization": divides, "InstanceNormalization": divides, "GroupNormalization": divides,
-		"LpNormalization": divides,
 		"Normalizer": {
-			"it divides each row by its norm, which is encrypted",
-			"use a StandardScaler instead",
+			"it divides each row by its norm, which is encrypted", "use a StandardScaler instead",
 		},
 		"Div": {
 			"it divides by encrypted values", "divide by a constant, or use a BatchNormalization",
 		},
 		"Softmax": {
-			"in a hidden layer it divides by encrypted values",
-			"use a mean over the time steps instead of attention",
+			"it divides by encrypted values unless it is the model's last step",
+			"use a mean instead of attention, or one classifier instead of an ensemble",
 		},
 		"MatMul": {
 			"it multiplies two encrypted matrices, as attention does",
 			"use a mean over the time steps instead of attention",
 		},
 		"SVMClassifier": {
-			"its kernel is not supported", "use a linear SVM or a network with one hidden layer",
+			"a node cannot compute its kernel or its votes",
+			"use LinearSVC or a network with one hidden layer",
 		},
 		"SVMRegressor": {
-			"its kernel is not supported", "use a linear SVR or a network with one hidden layer",
+			"a node cannot compute its kernel", "use LinearSVR or a network with one hidden layer",
 		},
 	}
 }
 
-// problemOf says why a node cannot be imported.
+// problemOf returns why a node cannot be imported.
 func problemOf(n *onnx.Node) Problem {
-	op := n.From
-	if op == "" {
-		op = n.Op
-	}
-	p, ok := reasons()[op]
-	if !ok {
-		p = reasons()[n.Op]
-	}
-	if p.What == "" {
-		p = Problem{
-			"it cannot be computed on encrypted values",
-			"use a linear model, a small network or decision trees",
-		}
-	}
+	return problemOr(n, Problem{
+		"it cannot be computed on encrypted values",
+		"build this step from sums, products and element-wise activations",
+	})
+}
+
+// problemOr is [problemOf] with the reason for an operator that has none of its own.
+func problemOr(n *onnx.Node, otherwise Problem) Problem {
+	op := cmp.Or(n.From, n.Op)
+	p := cmp.Or(reasons()[op], reasons()[n.Op], otherwise)
 	p.What = fmt.Sprintf("%s (%s): %s", op, n.Name, p.What)
 	return p
 }
@@ -137,12 +136,15 @@ func unknownOperators(m *onnx.Model, err error) error {
 	}
 	var problems []Problem
 	for _, n := range m.Unknown {
-		problems = append(problems, problemOf(n))
+		problems = append(problems, problemOr(n, Problem{
+			"the importer does not know this operator",
+			"export the model with standard operators, or without this step",
+		}))
 	}
 	return grouped(problems)
 }
 
-// grouped says once what is the same for several nodes of one kind, with the name of the first.
+// grouped merges the problems of nodes with the same operator and reason, and names the first node.
 func grouped(problems []Problem) Problems {
 	var out Problems
 	more := make(map[string]int)
@@ -164,5 +166,5 @@ func grouped(problems []Problem) Problems {
 	return out
 }
 
-// number writes a number as people do.
+// number formats a number without an exponent.
 func number(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }

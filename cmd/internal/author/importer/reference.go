@@ -19,14 +19,30 @@ const (
 	ReferenceOriginal = "original"
 )
 
-// runFile evaluates the whole file on the rows of a table. It must run before [look], and shares
-// nothing with the analysis of the graph.
-func runFile(ctx context.Context, m *onnx.Model, t *table) (outputs, error) {
-	a := answerOf(m)
-	if len(a.outputs()) == 0 {
-		return outputs{}, Problem{"the model has no output", "export it with its predictions as outputs"}
+// fileInputs are the inputs of the whole file. They must be taken from a table before [look] adapts
+// it to the part of the model that the node computes.
+type fileInputs struct {
+	// rows has the rows of the table, and places their indices in its file.
+	rows   map[string]*onnx.Tensor
+	places []int
+	// probes has one row whose numeric columns are all 0, and one where they are all 1.
+	probes map[string]*onnx.Tensor
+}
+
+func (t *table) fileInputs() fileInputs {
+	probes := [][]cell{slices.Clone(t.rows[0]), slices.Clone(t.rows[0])}
+	for i, col := range t.client.columns {
+		if col.values == nil && !col.text {
+			probes[0][i].number, probes[1][i].number = 0, 1
+		}
 	}
-	values, err := widenThresholds(ctx, m, t).RunContext(ctx, t.client.given(t.rows), a.outputs()...)
+	return fileInputs{t.client.given(t.rows), t.places, t.client.given(probes)}
+}
+
+// run evaluates the whole file. It uses no result of the analysis of the graph.
+func (in fileInputs) run(ctx context.Context, m *onnx.Model) (outputs, error) {
+	a := answerOf(m)
+	values, err := widenThresholds(ctx, m, in.probes).RunContext(ctx, in.rows, a.outputs()...)
 	if ctx.Err() != nil {
 		return outputs{}, ctx.Err()
 	}
@@ -35,14 +51,14 @@ func runFile(ctx context.Context, m *onnx.Model, t *table) (outputs, error) {
 			fmt.Sprintf("the model cannot be evaluated: %v", err), "check that onnxruntime can run it",
 		}
 	}
-	out, err := outputsOf(a, values, len(t.rows))
+	out, err := outputsOf(a, values, len(in.places))
 	if err != nil {
 		return out, err
 	}
 	for i, v := range out.numbers.v {
 		if !(math.Abs(v) < errorMax) {
 			return out, Problem{
-				fmt.Sprintf("the model's output for row %d is %v", t.places[i/out.numbers.cols]+1, v),
+				fmt.Sprintf("the model's output for row %d is %v", in.places[i/out.numbers.cols]+1, v),
 				"correct or remove that row",
 			}
 		}
@@ -58,20 +74,16 @@ const rounding = 0x1p-22
 //
 // XGBoost's thresholds are values of the training data, so many rows lie exactly on one. The file
 // rounds the constants of a scaler, which would send those rows to either side at random.
-func widenThresholds(ctx context.Context, m *onnx.Model, t *table) *onnx.Model {
-	probes := [][]cell{slices.Clone(t.rows[0]), slices.Clone(t.rows[0])}
-	for i, col := range t.client.columns {
-		if col.values == nil && !col.text {
-			probes[0][i].number, probes[1][i].number = 0, 1
-		}
-	}
+func widenThresholds(
+	ctx context.Context, m *onnx.Model, probes map[string]*onnx.Tensor,
+) *onnx.Model {
 	out := *m
 	out.Nodes = slices.Clone(m.Nodes)
 	for i, n := range m.Nodes {
 		if n.Forest == nil {
 			continue
 		}
-		values, err := m.RunContext(ctx, t.client.given(probes), n.Inputs[0])
+		values, err := m.RunContext(ctx, probes, n.Inputs[0])
 		if err != nil || len(values[n.Inputs[0]].Values) < 2*n.Forest.Columns {
 			continue // The model accepts only real rows, and keeps its thresholds.
 		}

@@ -22,6 +22,12 @@ type chain struct {
 	steps []recipe.Apply
 }
 
+func (c chain) affine() bool {
+	return !slices.ContainsFunc(c.steps, func(s recipe.Apply) bool {
+		return s.Function != recipe.ApplyAffine
+	})
+}
+
 // chainsMax bounds the number of scores that the client transforms one by one, and the width of the
 // tensors through which they are traced.
 const chainsMax = 256
@@ -71,10 +77,12 @@ func (r *tracer) adopt(ends []element, then ...recipe.Line) (bool, error) {
 		tensors  []string
 		elements []int
 		total    int
+		gained   bool
 	)
 	given, first := make(map[string]*onnx.Tensor), make(map[string]int)
 	for i, end := range ends {
 		c := r.trace(end)
+		gained = gained || !c.affine()
 		for _, step := range c.steps {
 			step.Score = i
 			steps = append(steps, &step)
@@ -85,7 +93,7 @@ func (r *tracer) adopt(ends []element, then ...recipe.Line) (bool, error) {
 		}
 		elements = append(elements, first[c.from.tensor]+c.from.at)
 	}
-	if steps == nil {
+	if !gained {
 		return false, nil
 	}
 	e := r.ending
@@ -132,28 +140,30 @@ func hasWeights(n *onnx.Node) bool {
 	return n.Op == "MatMul" || n.Op == "Conv" || n.Forest != nil
 }
 
-// trace returns the longest chain that ends at an element and begins with a function that is not
-// affine. The node computes the affine steps before that at no cost.
+// trace returns the longest chain that ends at an element. It leaves the affine steps before the
+// first other function to the node, which computes them at no cost.
 func (r *tracer) trace(end element) chain {
-	longest, c := chain{from: end}, chain{from: end}
+	kept, c := chain{from: end}, chain{from: end}
 	for {
 		n := r.made[c.from.tensor]
 		if n == nil || hasWeights(n) || n.Outputs[0] != c.from.tensor {
-			return longest
+			return kept
 		}
 		if argument, steps := r.function(n); steps != nil {
 			c = chain{element{argument, c.from.at}, append(steps, c.steps...)}
-			longest = c
+			kept = c
 			continue
 		}
 		if _, ok := r.sources[n]; !ok {
 			r.sources[n] = r.probe(n)
 		}
 		if r.sources[n] == nil || r.sources[n][c.from.at] == nil {
-			return longest
+			return kept
 		}
 		source := r.sources[n][c.from.at]
-		c = chain{source.from, slices.Concat(source.steps, c.steps)}
+		if c = (chain{source.from, slices.Concat(source.steps, c.steps)}); c.steps == nil {
+			kept = c // The tensor that this element was copied to may hold functions of others.
+		}
 	}
 }
 
