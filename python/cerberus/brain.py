@@ -2,12 +2,13 @@
 
 import shutil
 import subprocess
+import sys
 import tempfile
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
-from cerberus.problem import ExportError, need
+from cerberus.problem import ExportError, explained, need
 
 
 def export(
@@ -23,9 +24,10 @@ def export(
 ) -> Path:
     """Convert a trained model to a Brain, and return the path of its module.
 
-    X and y are held-out rows and their targets. labels are the class names in the model's output
-    order, for models that do not record them. options are additional flags for
-    `cerberus brain import`, such as "--agree=0.95". No rows are left on disk.
+    X and y are held-out rows and their targets; y is None for a clustering. labels are the class
+    names in the model's output order, for models that do not record them. options are additional
+    flags for `cerberus brain import`, such as "--agree=0.95". The model is not modified, and no
+    rows are left on disk. Every failure is an ExportError.
     """
     found = shutil.which(program)
     if found is None:
@@ -34,13 +36,21 @@ def export(
     from cerberus import answers, exporters, table
 
     rows = table.read_table(X, y)
-    with tempfile.TemporaryDirectory(prefix="cerberus-") as directory:
+    if not exporters.can_drop_columns(model):
+        rows.reject_times()
+    expected = answers.of_model(model, X, rows)
+    with (
+        explained("the model cannot be imported", "Check program=..., and the space in TMPDIR."),
+        tempfile.TemporaryDirectory(prefix="cerberus-") as directory,
+    ):
         file, data = Path(directory, "model.onnx"), Path(directory, "rows.json")
         exporter = exporters.write_onnx(model, X, rows, file)
-        answers.check(model, X, rows, file, exporter)
+        rows = answers.check(expected, rows, file, exporter)
         rows.write(data)
         command = [found, "brain", "import", str(file), f"--data={data}", f"--name={name}"]
-        command += [f"--out={out}", f"--label={table.listed(rows.answers)}"]
+        command += ["--quiet", f"--out={out}", f"--original={table.listed(rows.original)}"]
+        if rows.answers:
+            command.append(f"--label={table.listed(rows.answers)}")
         if len(labels):
             command.append(f"--labels={table.listed(labels)}")
         run([*command, *options])
@@ -51,5 +61,10 @@ def run(command: list[str]) -> None:
     """Run the command and print its report, or raise ExportError if it fails."""
     done = subprocess.run(command, capture_output=True, text=True, encoding="utf-8", check=False)
     if done.returncode:
-        raise ExportError(done.stderr.strip() or f"{command[0]}: exit status {done.returncode}")
-    print(done.stdout, end="")
+        message = done.stderr.strip() or f"{command[0]}: exit status {done.returncode}"
+        if " --" in message:
+            message += '\nPass flags to export as options=["--flag=value"].'
+        raise ExportError(message)
+    # A console's encoding may lack the script of a column name.
+    encoding = getattr(sys.stdout, "encoding", None) or "utf-8"
+    print(done.stdout.encode(encoding, "replace").decode(encoding), end="")

@@ -1,22 +1,39 @@
 """Export a model to an ONNX file with its library's exporter."""
 
+from collections.abc import Iterator
+from contextlib import contextmanager
+from functools import partial
 from pathlib import Path
 from typing import Any
 
 import numpy as np
 
-from cerberus.problem import ExportError, need
-from cerberus.table import Table, is_text
+from cerberus.problem import ExportError, explained, need
+from cerberus.table import Table
 
 # The newest opset that both the exporters and the importer support.
 OPSET = 17
 
+# The exporter of each library. XGBoost and LightGBM come first, because their models also derive
+# from scikit-learn's classes.
+EXPORTERS = {
+    "xgboost": "onnxmltools",
+    "lightgbm": "onnxmltools",
+    "torch": "torch.onnx",
+    "keras": "Keras",
+    "sklearn": "skl2onnx",
+}
+
+
+def libraries_of(model: Any) -> set[str]:
+    """Return the packages that define a model's class and its base classes."""
+    return {c.__module__.split(".")[0] for c in type(model).__mro__}
+
 
 def library_of(model: Any) -> str:
     """Return the name of the library that a model belongs to."""
-    bases = {c.__module__.split(".")[0] for c in type(model).__mro__}
-    for name in ("xgboost", "lightgbm", "torch", "keras", "sklearn"):
-        if name in bases:
+    for name in EXPORTERS:
+        if name in libraries_of(model):
             return name
     raise ExportError(
         f"{type(model).__name__} is not a scikit-learn, PyTorch, Keras, XGBoost or LightGBM "
@@ -24,91 +41,84 @@ def library_of(model: Any) -> str:
     )
 
 
+def can_drop_columns(model: Any) -> bool:
+    """Report whether a model contains a ColumnTransformer."""
+    parts = model.get_params().values() if hasattr(model, "get_params") else []
+    return any(type(part).__name__ == "ColumnTransformer" for part in [model, *parts])
+
+
 def write_onnx(model: Any, X: Any, table: Table, path: Path) -> str:
     """Write the model to a file, and return the exporter's name."""
     library = library_of(model)
-    if library == "torch":
-        write_torch(model, X, path)
-        return "torch.onnx"
-    if library == "keras":
-        write_keras(model, path)
-        return "Keras"
-    exporter = "skl2onnx" if library == "sklearn" else "onnxmltools"
-    convert = {"sklearn": from_sklearn, "xgboost": from_xgboost, "lightgbm": from_lightgbm}[library]
-    try:
-        made = convert(model, table)
-    except (RuntimeError, ValueError, NotImplementedError, TypeError) as err:
-        raise ExportError(f"{exporter} cannot export this model: {err}") from err
-    path.write_bytes(made.SerializeToString())
+    exporter = EXPORTERS[library]
+    with explained(
+        f"{exporter} cannot export this model",
+        "Replace the step or layer that it names, or apply that step to X and export the rest.",
+    ):
+        if library == "torch":
+            write_torch(model, X, path)
+        elif library == "keras":
+            write_keras(model, path)
+        elif hasattr(model, "get_params"):
+            path.write_bytes(from_sklearn(model, X, table).SerializeToString())
+        else:
+            path.write_bytes(from_booster(model, table).SerializeToString())
     return exporter
 
 
-def from_sklearn(model: Any, table: Table) -> Any:
-    """Export a scikit-learn model or pipeline."""
-    skl2onnx = need("skl2onnx")
-    types = need("skl2onnx.common.data_types")
-    parts = model.get_params(deep=True).values()
-    by_name = any(type(p).__name__ == "ColumnTransformer" for p in [model, *parts])
-    if by_name or any(map(is_text, table.inputs.values())):
-        text, number = types.StringTensorType([None, 1]), types.FloatTensorType([None, 1])
-        inputs = [(name, text if is_text(c) else number) for name, c in table.inputs.items()]
-    else:
-        inputs = [("x", types.FloatTensorType([None, len(table.inputs)]))]
-    shares = need("sklearn.base").is_classifier(model) and hasattr(model, "predict_proba")
-    return skl2onnx.convert_sklearn(
-        model,
-        initial_types=inputs,
-        target_opset={"": OPSET, "ai.onnx.ml": 3},
-        options={"zipmap": False} if shares else None,
-    )
+def from_sklearn(model: Any, X: Any, table: Table) -> Any:
+    """Export a model or pipeline that has scikit-learn's interface."""
+    need("skl2onnx")
+    from cerberus import pipelines
+
+    return pipelines.convert(model, X, table)
 
 
-def from_xgboost(model: Any, table: Table) -> Any:
-    """Export an XGBoost model. The exporter rejects feature names, so they are unset meanwhile."""
+def from_booster(model: Any, table: Table) -> Any:
+    """Export a Booster of LightGBM's own interface."""
     onnxmltools = need("onnxmltools", "skl2onnx")
     types = need("onnxmltools.convert.common.data_types")
-    booster = model.get_booster()
-    names = booster.feature_names
-    booster.feature_names = None
-    try:
-        return onnxmltools.convert_xgboost(
-            model,
-            initial_types=[("x", types.FloatTensorType([None, len(table.inputs)]))],
-        )
-    finally:
-        booster.feature_names = names
-
-
-def from_lightgbm(model: Any, table: Table) -> Any:
-    """Export a LightGBM model."""
-    onnxmltools = need("onnxmltools", "skl2onnx")
-    types = need("onnxmltools.convert.common.data_types")
-    return onnxmltools.convert_lightgbm(
-        model,
-        initial_types=[("x", types.FloatTensorType([None, len(table.inputs)]))],
-        zipmap=False,
-    )
+    inputs = [("x", types.FloatTensorType([None, len(table.inputs)]))]
+    return onnxmltools.convert_lightgbm(model, initial_types=inputs, zipmap=False)
 
 
 def write_torch(model: Any, X: Any, path: Path) -> None:
-    """Export a PyTorch module with a dynamic batch size."""
+    """Export a PyTorch module with a dynamic batch size.
+
+    PyTorch's default exporter needs onnxscript and rejects some modules, such as scripted ones.
+    The older TorchScript exporter is the fallback.
+    """
     torch = need("torch", "onnx")
-    row = torch.as_tensor(np.asarray(X)[:1], dtype=torch.float32)
-    was_training = model.training
-    model.eval()
+    # The default exporter takes a dimension of size 1 for a constant.
+    rows = (as_tensor(X)[:2],)
+    export = partial(
+        torch.onnx.export, model, rows, str(path), input_names=["x"], output_names=["scores"]
+    )
+    with evaluating(model):
+        try:
+            need("onnxscript")
+            export(dynamo=True, dynamic_shapes=({0: "rows"},), external_data=False, verbose=False)
+        except Exception:
+            axes = {"x": {0: "rows"}, "scores": {0: "rows"}}
+            export(dynamo=False, dynamic_axes=axes, opset_version=OPSET)
+
+
+def as_tensor(X: Any) -> Any:
+    """Return rows as the input of a PyTorch module."""
+    array = X.detach().cpu().numpy() if hasattr(X, "detach") else X
+    return need("torch").from_numpy(np.array(array, dtype=np.float32))
+
+
+@contextmanager
+def evaluating(module: Any) -> Iterator[None]:
+    """Put a PyTorch module in evaluation mode, and restore the mode of each layer afterwards."""
+    modes = [(layer, layer.training) for layer in module.modules()]
+    module.eval()
     try:
-        torch.onnx.export(
-            model,
-            (row,),
-            str(path),
-            input_names=["x"],
-            output_names=["scores"],
-            dynamic_axes={"x": {0: "rows"}, "scores": {0: "rows"}},
-            opset_version=OPSET,
-            dynamo=False,
-        )
+        yield
     finally:
-        model.train(was_training)
+        for layer, training in modes:
+            layer.training = training
 
 
 def write_keras(model: Any, path: Path) -> None:

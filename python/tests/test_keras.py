@@ -13,6 +13,7 @@ import cerberus
 BACKEND = os.environ.setdefault("KERAS_BACKEND", "torch")
 
 
+@unittest.skipUnless(importlib.util.find_spec("keras"), "Keras is not installed")
 @unittest.skipUnless(importlib.util.find_spec(BACKEND), f"{BACKEND} is not installed")
 class KerasTest(unittest.TestCase):
     """A small network that is trained here."""

@@ -9,10 +9,16 @@ from unittest import mock
 
 import numpy as np
 import pandas as pd
+from sklearn.ensemble import HistGradientBoostingRegressor, RandomForestRegressor
+from sklearn.impute import SimpleImputer
 from sklearn.linear_model import LogisticRegression, Ridge
+from sklearn.pipeline import make_pipeline
+from sklearn.preprocessing import FunctionTransformer
+from sklearn.tree import DecisionTreeClassifier
 
 import cerberus
-from cerberus import exporters
+from cerberus import exporters, repairs
+from cerberus.table import read_table
 
 
 class RefusalTest(unittest.TestCase):
@@ -44,7 +50,7 @@ class RefusalTest(unittest.TestCase):
         wrong.coef_[2] += 0.5
         X = self.X.copy()
         X[:7, 2] = 0
-        with mock.patch.object(exporters, "from_sklearn", lambda _, t: convert(wrong, t)):
+        with mock.patch.object(exporters, "from_sklearn", lambda _, *a: convert(wrong, *a)):
             self.refused("row 7 of X: the model predicts", self.model, X, self.y)
 
     def test_wrong_label(self) -> None:
@@ -53,7 +59,7 @@ class RefusalTest(unittest.TestCase):
         model = LogisticRegression().fit(self.X, y)
         convert = exporters.from_sklearn
         wrong = LogisticRegression().fit(self.X, y[::-1])
-        with mock.patch.object(exporters, "from_sklearn", lambda _, t: convert(wrong, t)):
+        with mock.patch.object(exporters, "from_sklearn", lambda _, *a: convert(wrong, *a)):
             self.refused("row [0-9]+ of X: the model predicts '?(high|low)", model, self.X, y)
 
     def test_missing(self) -> None:
@@ -69,8 +75,37 @@ class RefusalTest(unittest.TestCase):
         self.refused("two columns are called 'a'", self.model, frame, self.y)
         frame = pd.DataFrame({"day": pd.to_datetime(["2026-01-02"] * 60)})
         self.refused("column 'day' contains times", self.model, frame, self.y)
+        self.refused("cannot be read: ValueError", self.model, [[1, 2], [3]], self.y)
         self.refused("at least 30", self.model, self.X[:20], self.y[:20])
         self.refused("is not a scikit-learn", "model", self.X, self.y)
+
+    def test_failures_of_libraries(self) -> None:
+        """The exceptions of the model, the exporter and onnxruntime come with a fix."""
+        self.refused("cannot predict X: NotFittedError.*\nPass a trained", Ridge(), self.X, self.y)
+        self.refused("cannot predict X: ValueError", self.model, self.X[:, :2], self.y)
+        model = make_pipeline(FunctionTransformer(np.sin), Ridge()).fit(self.X, self.y)
+        self.refused("skl2onnx cannot export.*\nReplace the step", model, self.X, self.y)
+        made = exporters.from_sklearn(self.model, self.X, read_table(self.X, self.y))
+        made.graph.node[0].op_type = "Unknown"
+        with mock.patch.object(exporters, "from_sklearn", lambda *_: made):
+            self.refused("onnxruntime cannot run.*\nTry another", self.model, self.X, self.y)
+
+    def test_wrong_trees(self) -> None:
+        """Only rows on a threshold are excused when a file with trees differs."""
+        X = np.where(self.X < 0.2, np.nan, self.X)
+        model = RandomForestRegressor(5, random_state=1).fit(X, self.y)
+        with mock.patch.dict(repairs.CONVERTERS, clear=True):
+            self.refused("row [0-9]+ of X: the model predicts", model, X, self.y)
+
+    def test_settings(self) -> None:
+        """Settings that no file can express are named."""
+        model = make_pipeline(SimpleImputer(add_indicator=True), Ridge()).fit(self.X, self.y)
+        self.refused("SimpleImputer with add_indicator", model, self.X, self.y)
+        frame = pd.DataFrame({"kind": pd.Categorical(self.X[:, 0] > 0.5), "size": self.X[:, 1]})
+        model = HistGradientBoostingRegressor(max_iter=2).fit(frame, self.y)
+        self.refused("categorical features; encode them", model, frame, self.y)
+        model = DecisionTreeClassifier().fit(self.X, self.X > 0.5)
+        self.refused("one classifier for each target", model, self.X, self.X > 0.5)
 
 
 if __name__ == "__main__":

@@ -1,9 +1,11 @@
 """Models of PyTorch become Brains."""
 
+import sys
 import tempfile
 import unittest
 from pathlib import Path
 from typing import Any
+from unittest import mock
 
 import torch
 
@@ -39,6 +41,12 @@ class NetworkTest(unittest.TestCase):
             optimiser.step()
         self.export(model, self.X[300:], self.y[300:])
         self.assertTrue(model.training)
+
+    def test_older_exporter(self) -> None:
+        """Without onnxscript, which PyTorch's default exporter needs, the older one is used."""
+        model = torch.nn.Linear(6, 1)
+        with mock.patch.dict(sys.modules, {"onnxscript": None}):
+            self.export(model, self.X, model(self.X))
 
 
 if __name__ == "__main__":

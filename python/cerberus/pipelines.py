@@ -1,0 +1,168 @@
+"""Export scikit-learn models and pipelines, including those that end in XGBoost or LightGBM."""
+
+import copy
+from collections.abc import Iterator
+from typing import Any
+
+import numpy as np
+import onnx
+import skl2onnx
+from skl2onnx.common._registration import get_converter
+from skl2onnx.common.data_types import FloatTensorType, StringTensorType
+from sklearn.base import is_regressor
+from sklearn.compose import ColumnTransformer, TransformedTargetRegressor
+from sklearn.pipeline import Pipeline
+from sklearn.preprocessing import StandardScaler
+
+from cerberus import boosters, repairs, thresholds
+from cerberus.exporters import OPSET
+from cerberus.problem import ExportError
+from cerberus.table import Table, is_text
+
+
+def convert(model: Any, X: Any, table: Table) -> Any:
+    """Return the ONNX model. Its inputs are one matrix, or the columns that it reads, by name."""
+    # The converters need changes to the estimators, which the caller must not see.
+    model = copy.deepcopy(getattr(model, "best_estimator_", model))
+    targets = np.asarray(model.predict(X)).size // len(table) if is_regressor(model) else 1
+    inverse = []
+    if isinstance(model, TransformedTargetRegressor):
+        model, inverse = model.regressor_, inverse_of(model.transformer_)
+    model = boosters.prepare(model, X, table)
+    # The converters change estimators, after which they cannot transform rows.
+    scaled = thresholds.scaled_features(model, X, table)
+    by_name = any(map(is_text, table.inputs.values()))
+    for part in parts(model):
+        boosters.register(part)
+        check_supported(part)
+        if isinstance(part, ColumnTransformer) and hasattr(part, "transformers_"):
+            select_by_position(part)
+            by_name = True
+    names = column_order(model, table)
+    inputs = [(f"column{i}_", type_of(table.inputs.get(name))) for i, name in enumerate(names)]
+    made = skl2onnx.convert_sklearn(
+        model,
+        initial_types=inputs if by_name else [("x", FloatTensorType([None, len(names)]))],
+        target_opset={"": OPSET, "ai.onnx.ml": 3},
+        options=without_zipmap(boosters.last_step(model)),
+        custom_conversion_functions=repairs.CONVERTERS,
+    )
+    thresholds.separate(made.graph, scaled)
+    if by_name:
+        name_inputs(made.graph, names)
+    if targets > 1:
+        widen_output(made.graph, targets)
+    for operator, constant in inverse:
+        append_node(made, operator, constant)
+    return made
+
+
+def without_zipmap(last: Any) -> dict[int, dict[str, bool]]:
+    """Return the options that make a classifier's probabilities a matrix instead of maps."""
+    try:
+        allowed = get_converter(skl2onnx.get_model_alias(type(last))).get_allowed_options()
+    except RuntimeError:  # The conversion reports an unknown estimator.
+        return {}
+    return {id(last): {"zipmap": False} if "zipmap" in (allowed or {}) else {}}
+
+
+def parts(value: Any) -> Iterator[Any]:
+    """Yield an estimator and the estimators in its public attributes."""
+    if isinstance(value, (list, tuple)):
+        for element in value:
+            yield from parts(element)
+    elif hasattr(value, "get_params") and not isinstance(value, type):
+        yield value
+        yield from parts([v for name, v in vars(value).items() if not name.startswith("_")])
+
+
+def check_supported(part: Any) -> None:
+    """Reject the settings that skl2onnx ignores, and for which it writes a different model."""
+    setting = advice = None
+    if getattr(part, "is_categorical_", None) is not None:
+        setting, advice = "categorical features", "encode them with a OneHotEncoder"
+    elif getattr(part, "add_indicator", False):
+        setting, advice = "add_indicator=True", "train without it, or add the indicators to X"
+    elif getattr(part, "stop_words", None) not in (None, "english") and part.ngram_range[1] > 1:
+        setting, advice = "n-grams and a list of stop_words", "use max_df in place of the list"
+    if setting:
+        raise ExportError(f"skl2onnx cannot export {type(part).__name__} with {setting}; {advice}")
+
+
+def select_by_position(columns: ColumnTransformer) -> None:
+    """Replace names, masks and slices of columns with positions, which skl2onnx always reads."""
+    positions = columns._transformer_to_input_indices
+    columns.transformers_ = [
+        (name, step, [int(i) for i in positions[name]]) for name, step, _ in columns.transformers_
+    ]
+
+
+def column_order(model: Any, table: Table) -> list[str]:
+    """Return the columns in training order. A ColumnTransformer accepts them in any order."""
+    while isinstance(model, Pipeline):
+        model = model[0]
+    if not isinstance(model, ColumnTransformer):
+        return list(table.inputs)
+    trained = list(getattr(model, "feature_names_in_", []))
+    return trained if set(trained) & set(table.inputs) else list(table.inputs)
+
+
+def type_of(column: np.ndarray | None) -> Any:
+    """Return the ONNX type of a column. X may lack a column that the model drops."""
+    numbers = column is not None and not is_text(column)
+    return FloatTensorType([None, 1]) if numbers else StringTensorType([None, 1])
+
+
+def name_inputs(graph: Any, names: list[str]) -> None:
+    """Give the inputs the names of their columns, and remove those that no node reads."""
+    # A column may have the name of another tensor, such as "label".
+    onnx.compose.add_prefix_graph(graph, "model/", rename_nodes=False, inplace=True)
+    original = {value.name: name for value, name in zip(graph.input, names, strict=True)}
+    used = {name for node in graph.node for name in node.input}
+    for value in list(graph.input):
+        if value.name in used:
+            value.name = original[value.name]
+        else:
+            graph.input.remove(value)
+    for node in graph.node:
+        node.input[:] = [original.get(name, name) for name in node.input]
+
+
+def widen_output(graph: Any, targets: int) -> None:
+    """Give a regression one column for each target. skl2onnx often declares a single column."""
+    output = graph.output[0]
+    output.type.tensor_type.shape.dim[-1].dim_value = targets
+    last = next(node for node in graph.node if output.name in node.output)
+    if last.op_type == "Reshape":
+        last.input[1] = f"{output.name}/shape"
+        graph.initializer.append(
+            onnx.numpy_helper.from_array(np.array([-1, targets], np.int64), last.input[1])
+        )
+
+
+def inverse_of(transformer: Any) -> list[tuple[str, Any]]:
+    """Return the operators, with their constants, that undo the transformation of a target."""
+    function = getattr(transformer, "inverse_func", None)
+    if function is np.exp:
+        return [("Exp", None)]
+    if function is np.expm1:
+        return [("Exp", None), ("Add", -1)]
+    if isinstance(transformer, StandardScaler) and transformer.with_mean and transformer.with_std:
+        return [("Mul", transformer.scale_), ("Add", transformer.mean_)]
+    raise ExportError(
+        "a TransformedTargetRegressor needs inverse_func=np.exp or np.expm1, or a StandardScaler; "
+        "otherwise export its regressor_, and transform the answers yourself"
+    )
+
+
+def append_node(made: Any, operator: str, constant: Any) -> None:
+    """Apply an element-wise operator to the output of a regression."""
+    output = made.graph.output[0]
+    inputs, output.name = [output.name], f"{output.name}/{operator}"
+    if constant is not None:
+        inputs.append(f"{output.name}/constant")
+        value = np.array(constant, np.float32, ndmin=1)
+        made.graph.initializer.append(onnx.numpy_helper.from_array(value, inputs[1]))
+    made.graph.node.append(onnx.helper.make_node(operator, inputs, [output.name]))
+    if all(opset.domain for opset in made.opset_import):
+        made.opset_import.append(onnx.helper.make_opsetid("", OPSET))
