@@ -36,7 +36,7 @@ FUZZ_TIME ?= 30s
 # What `make api` records.
 RELEASE ?=
 
-# The seeds that `make sim` plays, and the first of them.
+# The seeds that `make sim` plays, and the first of them, which is also that of `make test-python`.
 SEEDS ?= 200
 START ?= 1
 
@@ -198,6 +198,20 @@ check: $(addprefix $(TOOLS)/,$(TOOL_NAMES)) ## Formatting, linters, generated co
 check-scripts: ## Lint the shell scripts (needs shellcheck)
 	shellcheck -x -P SCRIPTDIR .ci/run examples/*.sh tools/*.sh
 
+PYTHON_TOOLS := $(TOOLS)/python
+
+$(PYTHON_TOOLS)/installed: .ci/python-tools.txt
+	@echo "install" $$(grep -v '^#' $<)
+	python3 -m venv $(PYTHON_TOOLS)
+	$(PYTHON_TOOLS)/bin/python -m pip install --quiet --no-compile -r $<
+	touch $@
+
+.PHONY: check-python
+check-python: $(PYTHON_TOOLS)/installed ## Lint the Python package and check its types (installs ruff and mypy)
+	$(PYTHON_TOOLS)/bin/ruff format --no-cache --diff --quiet python
+	$(PYTHON_TOOLS)/bin/ruff check --no-cache python
+	$(PYTHON_TOOLS)/bin/mypy --config-file python/pyproject.toml --cache-dir bin/mypy-cache python/cerberus
+
 # What passes here is recorded beside the generated code, by digest. So `make check` notices every
 # schema that did not pass, without the minutes that it takes to build buf.
 .PHONY: generate
@@ -320,18 +334,32 @@ fuzz: ## Run every fuzz target for FUZZ_TIME (30s)
 	done
 
 # The interpreter that has the packages which `make test-python` and `make test-openai` need.
-PYTHON ?= python3
+PYTHON_ENV := bin/python-env
+PYTHON     ?= $(firstword $(wildcard $(CURDIR)/$(PYTHON_ENV)/bin/python) python3)
+
+# How many random pipelines `make test-python` tests, from the seed START. Empty is one of each kind.
+PIPELINES ?=
+
+.PHONY: python-env
+python-env: ## Install the packages of `make test-python` into bin/python-env (Python 3.12, several GB)
+	$(PYTHON) -m venv $(PYTHON_ENV)
+	$(PYTHON_ENV)/bin/python -m pip install -r python/requirements.txt
 
 .PHONY: test-python
-test-python: ## Import models from Python; PYTHON has scikit-learn skl2onnx onnxmltools onnxruntime xgboost lightgbm pandas torch onnxscript keras, and perhaps tensorflow tf2onnx
-	go build -o bin/cerberus ./cmd/cerberus
-	export PATH="$(CURDIR)/bin:$$PATH" PYTHONPATH=python
-	for part in refusals sklearn torch; do
-		$(PYTHON) -W ignore "python/tests/test_$$part.py"
-	done
-	for backend in torch tensorflow; do
-		KERAS_BACKEND=$$backend $(PYTHON) -W ignore python/tests/test_keras.py
-	done
+test-python: ## Import models from Python, and PIPELINES random ones from START (needs `make python-env`)
+	if ! $(PYTHON) -c 'import lightgbm, onnxmltools, onnxruntime, onnxscript, pandas, skl2onnx, torch, xgboost'; then
+		echo 'test-python needs the packages in python/requirements.txt:' >&2
+		echo 'run `make python-env`, or set PYTHON to an interpreter that has them' >&2
+		exit 1
+	fi
+	go build -o bin/ ./cmd/cerberus ./test/answers
+	CERBERUS_PYTHON=$$(command -v $(PYTHON)) go test -count=1 -v -run WithPython \
+		./cmd/internal/author/onnx ./internal/recipe/follow
+	# The models are so small that threads only cost time.
+	export PATH="$(CURDIR)/bin:$$PATH" PYTHONPATH=python OMP_NUM_THREADS=1
+	KERAS_BACKEND=torch PIPELINES=$(PIPELINES) START=$(START) \
+		$(PYTHON) -W ignore -m unittest discover --start-directory python/tests
+	KERAS_BACKEND=tensorflow $(PYTHON) -W ignore python/tests/test_keras.py
 
 .PHONY: test-openai
 test-openai: ## Call `cerberus chat --serve` from Python; PYTHON has openai

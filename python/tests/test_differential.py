@@ -1,0 +1,281 @@
+"""Imported Brains answer later rows as their trained models do, within what their reports state.
+
+PIPELINES is the number of random pipelines, and START the first seed. A seed always gives the same
+table and model. The files of a failed seed are kept, and the failure names their directory.
+
+Every claim of a report is tested on rows that the import has not seen. A claim fails if rows from
+the same source would contradict it that often with a probability below CHANCE: by the binomial
+distribution for a stated bound, and by Fisher's exact test for a measured figure. A Brain without
+polynomials must in addition agree on every row, including rows of kinds that the import has not
+seen, except where rounding decides the model's own answer.
+"""
+
+import io
+import json
+import os
+import re
+import shlex
+import shutil
+import tempfile
+import unittest
+from collections import Counter
+from contextlib import redirect_stdout, suppress
+from pathlib import Path
+from unittest import mock
+
+import lightgbm
+import numpy as np
+import onnxmltools
+import pandas as pd
+import skl2onnx
+import torch
+import xgboost
+from scipy import stats
+from skl2onnx.common.data_types import FloatTensorType, StringTensorType
+from sklearn.compose import ColumnTransformer
+from sklearn.pipeline import Pipeline
+
+import brains
+import cerberus
+from random_models import KINDS, make_case, predict
+from random_tables import IMPORT, TRAIN, unusual_rows
+
+PIPELINES = int(os.environ.get("PIPELINES") or len(KINDS))
+START = int(os.environ.get("START") or 1)
+
+# A report makes about ten claims, so 300 correct imports fail by chance less than once in 300 runs.
+CHANCE = 1e-6
+
+# Seeds that are multiples of these are also asked under encryption, or are exported with the
+# library's own exporter. Neither has a factor in common with the number of kinds.
+ENCRYPTED, PLAIN = 11, 5
+
+HELD_OUT, LATER = slice(TRAIN, TRAIN + IMPORT), slice(TRAIN + IMPORT, None)
+
+
+class DifferentialTest(unittest.TestCase):
+    """Each seed is a subtest."""
+
+    def test_pipelines(self):
+        """Every model imports with default flags, and its Brain keeps to its report."""
+        self.node, self.counts = None, Counter()
+        for seed in range(START, START + PIPELINES):
+            directory = Path(tempfile.mkdtemp(prefix=f"cerberus-seed-{seed}-"))
+            with self.subTest(seed=seed, directory=str(directory)):
+                self.check_seed(seed, directory)
+                shutil.rmtree(directory)
+        for outcome, count in sorted(self.counts.items()):
+            print(f"{count:6} {outcome}")
+
+    def check_seed(self, seed, directory):
+        """Train, import and ask one model."""
+        kind, case = make_case(seed)
+        (directory / "model.txt").write_text(repr(case.model), encoding="utf-8")
+        plain = seed % PLAIN in (0, 3) and case.plain and export_plain(case, directory)
+        try:
+            module = import_case(case, f"seed{seed}", directory, plain)
+        except cerberus.ExportError as err:
+            cause = re.sub(r'"[^"]*"|[0-9][0-9.]*', "_", str(err).splitlines()[0])
+            self.counts[f"refused, {kind}: {cause[:120]}"] += 1
+            if case.exact or "--max-error" not in str(err):
+                self.fail(f"{kind} was refused: {err}")
+            return
+        self.counts[f"imported, {kind}"] += 1
+        self.counts["imported from the library's own exporter"] += plain
+        report = json.loads((module.with_suffix("") / "report.json").read_text(encoding="utf-8"))
+        later = case.data.X[LATER]
+        unusual = answerable(case, seed, plain) if case.exact else {}
+        answers = brains.ask_clear(module, pd.concat([later, *unusual.values()]))
+        found = Comparison(case, report, later, answers[: len(later)])
+        faults = found.against_report()
+        self.counts["later rows answered"] += len(found.rows)
+        self.counts["later rows refused"] += found.refused
+        if case.exact:
+            faults += found.disagreements(report["bounds"]["errors"])
+        for (what, row), answer in zip(unusual.items(), answers[len(later) :], strict=True):
+            faults += check_unusual(case, report, what, row, answer)
+        if seed % ENCRYPTED == 0 and not faults:
+            faults += self.check_encrypted(module, report, later[:10], answers[:10])
+        if faults:
+            self.fail(f"{kind}:\n" + "\n".join(faults))
+
+    def check_encrypted(self, module, report, rows, clear):
+        """Return the differences between a node's answers and those in the clear."""
+        if self.node is None:
+            directory = self.enterContext(tempfile.TemporaryDirectory())
+            self.node = self.enterContext(brains.start_node(Path(directory)))
+        self.counts["asked under encryption"] += 1
+        errors, faults = report["bounds"].get("errors", {}), []
+        for want, got in zip(clear, self.node.ask(module, rows), strict=True):
+            if isinstance(want, str) or isinstance(got, str):
+                same = isinstance(want, str) and isinstance(got, str)
+            else:
+                same = all(abs(want[name] - got[name]) <= e for name, e in errors.items())
+                if want["label"] != got["label"]:
+                    lead = abs(want[want["label"]] - want[got["label"]])
+                    same &= lead <= errors[want["label"]] + errors[got["label"]]
+            if not same:
+                faults.append(f"encrypted {got}, but in the clear {want}")
+        return faults
+
+
+def export_plain(case, directory):
+    """Write model.onnx as the library's documentation does, and report whether that works."""
+    model, X, path = case.model, case.data.X, directory / "model.onnx"
+    if isinstance(model, torch.nn.Module):
+        torch.onnx.export(model, (torch.zeros(1, X.shape[1]),), path, verbose=False)
+        return True
+    inputs = [("input", FloatTensorType([None, X.shape[1]]))]
+    convert = skl2onnx.convert_sklearn
+    if isinstance(model, Pipeline) and isinstance(model[0], ColumnTransformer):
+        types = {True: FloatTensorType, False: StringTensorType}
+        inputs = [(name, types[name in case.data.numbers]([None, 1])) for name in X]
+    elif isinstance(model, (xgboost.XGBModel, lightgbm.LGBMModel)):
+        inputs = [
+            ("input", onnxmltools.convert.common.data_types.FloatTensorType(inputs[0][1].shape))
+        ]
+        light = isinstance(model, lightgbm.LGBMModel)
+        convert = onnxmltools.convert_lightgbm if light else onnxmltools.convert_xgboost
+        if not light:  # The exporter rejects the names of columns.
+            model = type(model)(**model.get_params()).fit(X[:TRAIN].to_numpy(float), case.y[:TRAIN])
+    try:
+        path.write_bytes(convert(model, initial_types=inputs).SerializeToString())
+    except (NotImplementedError, NameError):  # An imputer of strings, or a LinearSVC.
+        return False
+    return True
+
+
+def import_case(case, name, directory, plain):
+    """Import the model with default flags, and keep the command and its files in the directory."""
+    X, y = case.data.X[HELD_OUT], None if case.y is None else case.y[HELD_OUT]
+    run = cerberus.brain.run
+
+    def record(command):
+        source = Path(command[3]).parent
+        if source != directory:
+            shutil.copytree(source, directory, dirs_exist_ok=True)
+        line = shlex.join(command).replace(str(source), str(directory))
+        (directory / "import.sh").write_text(f"{line}\n", encoding="utf-8")
+        run(command)
+
+    with redirect_stdout(io.StringIO()), mock.patch.object(cerberus.brain, "run", record):
+        if not plain:
+            return cerberus.export(case.model, X, y, name, out=directory)
+        pd.concat([X, y], axis=1).to_csv(directory / "rows.csv", index=False)
+        flags = [f"--data={directory}/rows.csv", f"--name={name}", f"--out={directory}"]
+        record(["cerberus", "brain", "import", f"{directory}/model.onnx", "--quiet", *flags])
+    return directory / f"{name}.wasm"
+
+
+def answerable(case, seed, plain):
+    """Return the unusual rows that the trained model answers."""
+    rows = {}
+    for what, row in unusual_rows(
+        np.random.default_rng(seed), case.data, case.data.X[LATER]
+    ).items():
+        # skl2onnx does not record what forests and encoders do with a missing value.
+        if not (plain and what.startswith("gap")):
+            with suppress(ValueError, xgboost.core.XGBoostError):
+                predict(case, row)
+                rows[what] = row
+    return rows
+
+
+def check_unusual(case, report, what, row, answer):
+    """Return the faults in the answer to an unusual row. A number out of range may be refused."""
+    if isinstance(answer, str):
+        return [] if what.startswith("far") else [f"{what}: refused: {answer}"]
+    limits = {number["name"]: number["limit"] for number in report["same"].get("numbers", [])}
+    return [f"{what}: {d}" for d in Comparison(case, report, row, [answer]).disagreements(limits)]
+
+
+class Comparison:
+    """The answers of a Brain beside those of the trained model."""
+
+    def __init__(self, case, report, rows, answers):
+        """Compare the rows that the Brain has answered."""
+        answered = [not isinstance(answer, str) for answer in answers]
+        self.case, self.report = case, report
+        self.refusals = [answer for answer in answers if isinstance(answer, str)]
+        self.refused = len(self.refusals)
+        assert any(answered), f"all rows were refused: {self.refusals[0]}"
+        self.rows = rows[answered]
+        self.answers = [answer for answer in answers if not isinstance(answer, str)]
+        self.labels, self.numbers = predict(case, self.rows)
+        self.names = [number["name"] for number in report["same"].get("numbers", [])]
+        assert len(self.names) == self.numbers.shape[1], f"the report has the numbers {self.names}"
+        got = np.array([[answer[name] for name in self.names] for answer in self.answers])
+        self.errors = np.abs(got - self.numbers)
+        self.differ = np.array([self.differs(i) for i in range(len(self.answers))])
+
+    def differs(self, row):
+        """Report whether the Brain's label is neither the model's nor tied with it."""
+        if self.labels is None:
+            return False
+        want, got = (self.names.index(x) for x in (self.labels[row], self.answers[row]["label"]))
+        return not np.isclose(self.numbers[row, want], self.numbers[row, got], 1e-6, 1e-6)
+
+    def against_report(self):
+        """Return the claims of the report that these rows contradict."""
+        report, same, bounds = self.report, self.report["same"], self.report["bounds"]
+        rows, asked = len(self.rows), len(self.rows) + self.refused
+        refused = f"refused ({self.refusals[:1]})"
+        stated = [
+            ("another label", self.differ.sum(), rows, bounds.get("differ", 0)),
+            (refused, self.refused, asked, bounds["refused"]),
+        ]
+        measured = [
+            ("another label", self.differ.sum(), rows, same["differ"], same["rows"]),
+            (refused, self.refused, asked, report["refused"], report["held_out"]),
+        ]
+        for number, errors in zip(same["numbers"], self.errors.T, strict=True):
+            name, bound = number["name"], bounds["errors"][number["name"]]
+            beyond = (errors > bound).sum()
+            stated.append((f"{name} is off by more than {bound}", beyond, rows, bounds["beyond"]))
+            # Errors that are measured against the file lack the file's own rounding.
+            if report["reference"] == "original" or not self.case.exact:
+                for figure, above in {"typical": 0.5, "p95": 0.05, "largest": 0}.items():
+                    count = (errors > number[figure] * (1 + 1e-6) + 1e-12).sum()
+                    what = f"{name} is off by more than the {figure} error {number[figure]}"
+                    measured.append(
+                        (what, count, rows, np.ceil(above * same["rows"]), same["rows"])
+                    )
+        return [
+            f"{what}: {k} of {n} rows, but the report's bound is {share}"
+            for what, k, n, share in stated
+            if stats.binom.sf(k - 1, n, share) < CHANCE
+        ] + [
+            f"{what}: {k} of {n} rows, but {j} of {m} in the report"
+            for what, k, n, j, m in measured
+            if stats.hypergeom.sf(k - 1, n + m, int(k + j), n) < CHANCE
+        ]
+
+    def disagreements(self, limits):
+        """Return the rows with another label, or a number that is off by more than its limit."""
+        limit = np.array([limits[name] for name in self.names])
+        wrong = self.differ | (self.errors > limit).any(axis=1)
+        return [
+            f"row {self.rows.index[i]}: the model answers {self.numbers[i]}, the Brain "
+            f"{self.answers[i]}, and the limits are {limit}"
+            for i in np.flatnonzero(wrong)
+            if not self.rounding_decides(i, limit)
+        ][:3]
+
+    def rounding_decides(self, row, limit):
+        """Report whether the model's answer changes if a number moves by its float32 rounding."""
+        X, names = self.case.data.X, self.case.data.numbers
+        changes = [(n, sign) for n in names if X[n].dtype != bool for sign in (-1, 1)]
+        if not changes:
+            return False
+        copies = self.rows.iloc[[row] * len(changes)].reset_index(drop=True)
+        copies = copies.astype({name: float for name, _ in changes})
+        for i, (name, sign) in enumerate(changes):
+            size = abs(copies.loc[i, name]) + abs(X[name].mean())
+            copies.loc[i, name] += sign * size * 2.0**-22
+        labels, numbers = predict(self.case, copies)
+        other_label = labels is not None and (labels != self.labels[row]).any()
+        return other_label or (np.abs(numbers - self.numbers[row]) > limit).any()
+
+
+if __name__ == "__main__":
+    unittest.main()
