@@ -52,7 +52,16 @@
 //	tokens FIELD CASE CHARACTERS LEAST MOST
 //	  Says how a text is cut: into runs of CHARACTERS, such as a-zA-Z0-9_, or ^ and those that
 //	  are none. A run longer than MOST is cut into several, unless MOST is 0; then what is
-//	  shorter than LEAST is left out. CASE is lower or exact.
+//	  shorter than LEAST is left out. CASE is exact; lower, which maps each character by itself; or
+//	  lower-full, which is Python's str.lower and also handles a final sigma and a dotted I.
+//	words FIELD CASE LEAST [CHARACTERS]
+//	  Splits a text as scikit-learn does: into runs of at least LEAST letters, numbers and
+//	  underscores of any script. With CHARACTERS, words that have other characters are left out.
+//	characters FIELD CASE
+//	  Splits a text into characters, after each run of two or more white-space characters has
+//	  become one space. The tokens of a term are joined without a space.
+//	skip FIELD WORD...
+//	  Removes these tokens before terms are formed.
 //	terms VECTOR SLOT SHIFT FIELD TERM...
 //	  Puts how often each term is in the text, times 2^-SHIFT, from SLOT on. A term is a token,
 //	  or several that follow each other: with a space between them, unless MOST is 1.
