@@ -3,7 +3,9 @@ package recipe
 import "slices"
 
 //nolint:gochecknoglobals // a table
-var encodeKinds = slices.Concat(columnKinds[:], textKinds[:], treeKinds[:], networkKinds[:])
+var encodeKinds = slices.Concat(
+	columnKinds[:], valueKinds[:], textKinds[:], treeKinds[:], networkKinds[:],
+)
 
 // columnKinds are the lines of encode that declare vectors and put numbers and categories in them.
 //
@@ -94,7 +96,7 @@ func (l *Clamp) words(c *codec) {
 	c.real(&l.Most)
 }
 
-// One puts 1 for the value that an enum has.
+// One puts 1 for the value that an enum or a text has.
 type One struct {
 	To     Place
 	Field  string

@@ -13,6 +13,7 @@ const numberShiftMax = 1000
 // encoding knows what the lines of encode have declared and filled.
 type encoding struct {
 	*checker
+	valueState
 	textState
 	treeState
 	// filled has for each vector which elements have a line.
@@ -24,12 +25,14 @@ type encoding struct {
 func (c *checker) encode(lines []recipe.Line) {
 	e := &encoding{
 		checker: c, filled: make(map[string][]bool),
-		clamped: make(map[recipe.Value]bool), textState: newTextState(), treeState: newTreeState(),
+		clamped: make(map[recipe.Value]bool), valueState: newValueState(),
+		textState: newTextState(), treeState: newTreeState(),
 	}
 	for _, line := range lines {
 		if l, ok := line.(*recipe.Vector); ok {
 			e.vector(l)
 		}
+		e.declareValue(line)
 		e.declareText(line)
 		e.declareTree(line)
 	}
@@ -76,7 +79,9 @@ func (e *encoding) line(line recipe.Line) {
 		}
 	case *recipe.Missing:
 		e.fill(l, l.To, 1)
-		e.optional(l)
+		e.optional(l, l.Of)
+	case *recipe.Optional:
+		e.optional(l, l.Of)
 	case *recipe.One:
 		e.fill(l, l.To, len(l.Values))
 		e.one(l)
@@ -143,7 +148,7 @@ func (e *encoding) fill(l recipe.Line, to recipe.Place, count int) {
 	}
 }
 
-// field returns the field of that name and type.
+// field returns the field of that name and type. The values of an enum include its default.
 func (e *encoding) field(
 	l recipe.Line, name string, types ...abi.FieldType,
 ) (f abi.Field, ok bool) {
@@ -151,6 +156,9 @@ func (e *encoding) field(
 	if !ok {
 		e.wrongf(l, "the manifest has no field %q", name)
 		return f, false
+	}
+	if v, ok := e.defaults[recipe.Value{Field: name}]; ok && f.Type == abi.FieldEnum {
+		f.Values = append(slices.Clip(f.Values), v)
 	}
 	if slices.Contains(types, f.Type) {
 		return f, true
@@ -160,8 +168,8 @@ func (e *encoding) field(
 	return f, false
 }
 
-// value checks the name of a number.
-func (e *encoding) value(l recipe.Line, of recipe.Value) {
+// input checks the name of a number of the request.
+func (e *encoding) input(l recipe.Line, of recipe.Value) {
 	f, ok := e.field(l, of.Field, abi.FieldNumber, abi.FieldNumbers)
 	switch {
 	case !ok:
@@ -172,14 +180,14 @@ func (e *encoding) value(l recipe.Line, of recipe.Value) {
 	}
 }
 
-func (e *encoding) optional(l *recipe.Missing) {
-	f, _ := e.manifest.Field(l.Of.Field)
+func (e *encoding) optional(l recipe.Line, of recipe.Value) {
+	f, _ := e.manifest.Field(of.Field)
 	if f.Type == abi.FieldText || f.Type == abi.FieldEnum {
-		if l.Of.Key != "" {
+		if of.Key != "" {
 			e.wrongf(l, `the field has no keys: KEY must be ""`)
 		}
 	} else {
-		e.value(l, l.Of)
+		e.value(l, of)
 	}
 	if f.Name != "" && f.Type != abi.FieldNumbers && !f.Optional {
 		e.wrongf(l, "the field is never missing: make it optional in the manifest")
@@ -187,8 +195,9 @@ func (e *encoding) optional(l *recipe.Missing) {
 }
 
 func (e *encoding) one(l *recipe.One) {
-	f, ok := e.field(l, l.Field, abi.FieldEnum)
-	if !ok {
+	f, ok := e.field(l, l.Field, abi.FieldEnum, abi.FieldText)
+	if !ok || f.Type == abi.FieldText {
+		e.twice(l, l.Values)
 		return
 	}
 	seen := make(map[string]bool)

@@ -1,6 +1,7 @@
 package follow
 
 import (
+	"cmp"
 	"errors"
 	"math"
 	"strconv"
@@ -11,6 +12,7 @@ import (
 
 // encoder fills the vectors of one request.
 type encoder struct {
+	valueState
 	textState
 	treeState
 	req     *brain.Request
@@ -18,11 +20,8 @@ type encoder struct {
 	vectors map[string][]float64
 	// names has the vectors in their order.
 	names []string
-	// optional has the values that a request may leave out.
-	optional map[recipe.Value]bool
 	// words has the fields that are no numbers.
 	words  map[string]bool
-	clamps map[recipe.Value]*recipe.Clamp
 	// unknown is why a text is refused that is none of those that the model knows. All lines are
 	// followed before, so that a run takes as long as others.
 	unknown error
@@ -36,12 +35,14 @@ func (f follower) Encode(req *brain.Request, enc *brain.Encoder) error {
 	}
 	e := &encoder{
 		req: req, lines: lines, vectors: make(map[string][]float64),
-		optional: make(map[recipe.Value]bool),
-		words:    make(map[string]bool), clamps: make(map[recipe.Value]*recipe.Clamp),
+		words: make(map[string]bool), valueState: newValueState(),
 		textState: newTextState(), treeState: newTreeState(),
 	}
 	for _, line := range lines {
 		e.declare(line)
+	}
+	if err := e.compute(); err != nil {
+		return cmp.Or(req.Err(), err)
 	}
 	for _, line := range lines {
 		err := e.follow(line)
@@ -72,6 +73,12 @@ func (e *encoder) declare(line recipe.Line) {
 		e.names = append(e.names, l.Name)
 	case *recipe.Missing:
 		e.optional[l.Of] = true
+	case *recipe.Optional:
+		e.optional[l.Of] = true
+	case *recipe.Default:
+		e.defaults[l.Of] = l.Value
+	case *recipe.Lookup:
+		e.words[l.Field] = true
 	case *recipe.One:
 		e.words[l.Field] = true
 	case *recipe.Only:
@@ -88,7 +95,8 @@ func (e *encoder) declare(line recipe.Line) {
 
 func (e *encoder) follow(line recipe.Line) error {
 	switch l := line.(type) {
-	case *recipe.Vector, *recipe.Clamp:
+	case *recipe.Vector, *recipe.Clamp, *recipe.Optional, *recipe.Default, *recipe.Known,
+		*recipe.Other, *recipe.Read, *recipe.Lookup, *recipe.Table, *recipe.Let:
 		return nil
 	case *recipe.Number:
 		v, ok, err := e.number(l.Of)
@@ -135,52 +143,6 @@ func (e *encoder) follow(line recipe.Line) error {
 // at returns the elements of a vector from a place on.
 func (e *encoder) at(p recipe.Place) []float64 { return e.vectors[p.Vector][p.Slot:] }
 
-// number returns a value; ok is false for one that may be missing, and is.
-func (e *encoder) number(of recipe.Value) (v float64, ok bool, err error) {
-	v, ok = e.req.NumberIn(of.Field, of.Key)
-	if !ok {
-		err = e.absent(of)
-	}
-	if c := e.clamps[of]; c != nil {
-		v = min(max(v, c.Least), c.Most)
-	}
-	return v, ok, err
-}
-
-// word is number for texts and enums.
-func (e *encoder) word(field string) (v string, ok bool, err error) {
-	v, ok = e.req.Text(field)
-	if !ok {
-		err = e.absent(recipe.Value{Field: field})
-	}
-	return v, ok, err
-}
-
-func (e *encoder) absent(of recipe.Value) error {
-	if e.optional[of] {
-		return nil
-	}
-	return errors.New(called(of) + " is missing: the model needs it")
-}
-
-// called names a value to people.
-func called(of recipe.Value) string {
-	if of.Key != "" {
-		return of.Key
-	}
-	return of.Field
-}
-
-// missing reports whether the request leaves a value out.
-func (e *encoder) missing(of recipe.Value) bool {
-	if e.words[of.Field] {
-		_, ok := e.req.Text(of.Field)
-		return !ok
-	}
-	_, ok := e.req.NumberIn(of.Field, of.Key)
-	return !ok
-}
-
 // checkRange refuses a request of which an element is too large, and says which value that is.
 func (e *encoder) checkRange() error {
 	for _, name := range e.names {
@@ -197,9 +159,12 @@ func (e *encoder) outside(at recipe.Place) error {
 	for _, line := range e.lines {
 		switch l := line.(type) {
 		case *recipe.Number:
+			if l.To == at && l.Of.Field == "" {
+				return errors.New("this " + e.called(l.Of) + " is outside of what the model was made for")
+			}
 			if l.To == at {
 				reach := math.Ldexp(1, l.Shift)
-				return errors.New(called(l.Of) + " is outside of what the model was made for: it takes " +
+				return errors.New(e.called(l.Of) + " is outside of what the model was made for: it takes " +
 					decimal(l.Middle-reach) + " to " + decimal(l.Middle+reach))
 			}
 		case *recipe.Terms:
