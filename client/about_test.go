@@ -41,6 +41,24 @@ func TestAboutOfABrain(t *testing.T) {
 		}
 	}
 	checkRanges(t, node)
+	checkNotices(t, node)
+}
+
+// checkNotices asks with a number outside an advisory range, which is answered with a notice.
+func checkNotices(t *testing.T, node *hosttest.Node) {
+	t.Helper()
+	m := hosttest.SquareManifest("notices")
+	m.Request = []abi.Field{{Name: "chol", Type: abi.FieldNumber}}
+	module, err := abi.AppendSection(guest(t, m, honest()), about.SectionName,
+		[]byte(`{"about":1,"languages":{"en":{"inputs":{"chol":{"min":50,"advisory":true}}}}}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	node.Install(10, module)
+	r := ask(t, newUser(t, node.URL), "notices", `{"chol":7.4}`)
+	if r.Answer.Label != "yes" || len(r.Notices) != 1 || !strings.Contains(r.Notices[0], "is 7.4") {
+		t.Errorf("got %+v with the notices %q", r.Answer, r.Notices)
+	}
 }
 
 // checkRanges asks with a number outside its range: the client refuses it before it looks for the

@@ -64,6 +64,9 @@ type Result struct {
 	Truncated bool `json:"truncated,omitempty"`
 	// Warnings are those of [LanguageUsage].
 	Warnings []string `json:"warnings,omitempty"`
+	// Notices are those of [Brain.Notices]. The result of a detached question has none: see
+	// [Submitted].
+	Notices []string `json:"notices,omitempty"`
 	// Cost is what the cluster booked for the question.
 	Cost
 }
@@ -111,7 +114,7 @@ func (b *Brain) Ask(ctx context.Context, request []byte) (_ *Result, err error) 
 	if reply.Err != nil {
 		return nil, reply.Err
 	}
-	r.Answer, r.Precision = reply.Answer, reply.Precision
+	r.Answer, r.Precision, r.Notices = reply.Answer, reply.Precision, enc.notices
 	watch.lap(&r.Timings.Decrypt)
 	r.Timings.Total = millis(b.client.now().Sub(started))
 	b.client.settle(ctx, r.Task, &r.Cost)

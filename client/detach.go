@@ -21,6 +21,8 @@ type Submitted struct {
 	Module          abi.Digest        `json:"module"`
 	PublicArguments map[string]string `json:"public_arguments"`
 	Bytes           Bytes             `json:"bytes"`
+	// Notices are those of [Brain.Notices].
+	Notices []string `json:"notices,omitempty"`
 	// Cost is what the question costs.
 	Cost
 }
@@ -55,7 +57,7 @@ func (b *Brain) Submit(ctx context.Context, request []byte) (_ *Submitted, err e
 	id := abi.TaskID(task.GetId())
 	out := &Submitted{
 		Task: id.String(), Brain: b.name, Module: b.module, PublicArguments: argsMap(enc.args),
-		Bytes: sent.Bytes, Cost: costOf(task),
+		Bytes: sent.Bytes, Notices: enc.notices, Cost: costOf(task),
 	}
 	// The request is gone when the result comes, so what only it can tell is kept now.
 	if enc.refused != nil {

@@ -22,6 +22,8 @@ type encoded struct {
 	// refused is the reason why the request gets no answer. The inputs are then zero, and the task runs
 	// all the same, because its absence would tell a node something about the request.
 	refused error
+	// notices are those of [Brain.Notices].
+	notices []string
 	// local is set for [Brain.Plain], which sends nothing.
 	local bool
 }
@@ -55,7 +57,9 @@ func (b *Brain) encodeAll(ctx context.Context, requests [][]byte, local bool) ([
 	of := series{phase: abi.PhaseEncode, count: len(requests), local: local}
 	b.paced(ctx, d.pace, of, func(s *share) {
 		for i, req := range parsed {
-			list[i] = &encoded{derived: d, args: args, local: local}
+			list[i] = &encoded{
+				derived: d, args: args, local: local, notices: b.texts.Notices(b.manifest, req),
+			}
 			if err = b.encodeOne(ctx, s, req, list[i]); err != nil {
 				return
 			}

@@ -6,6 +6,17 @@ import (
 	"github.com/cerberus-host/cerberus/host/hostcall"
 )
 
+// Notices returns the reasons to distrust the answer to a request: missing inputs, unknown
+// categories, and numbers outside their usual range. They are found on this machine and sent nowhere.
+// An invalid request has none.
+func (b *Brain) Notices(request []byte) []string {
+	req, _, err := b.parse(request)
+	if err != nil {
+		return nil
+	}
+	return b.texts.Notices(b.manifest, req)
+}
+
 // checkRanges refuses a request with a number that makes no sense to the Brain, such as one in
 // another unit: its answer would be wrong without a word. It comes before anything is encrypted.
 func (b *Brain) checkRanges(req *hostcall.Request) error {

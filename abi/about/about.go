@@ -51,6 +51,9 @@ type Text struct {
 	// Calibrated says that an answer's "confidence" is a probability: of the answers with 0.9, nine in
 	// ten are right. It holds in every language.
 	Calibrated bool `json:"calibrated,omitempty"`
+	// WarnMissing asks clients to warn of the inputs that a request leaves out. It holds in every
+	// language.
+	WarnMissing bool `json:"warn_missing,omitempty"`
 	// Inputs describes what a request holds: fields, and the keys of fields that hold several
 	// numbers, by the names that the manifest gives them.
 	Inputs map[string]Input `json:"inputs,omitempty"`
@@ -77,6 +80,9 @@ type Input struct {
 	Image *Image `json:"image,omitempty"`
 	// Values has the names of an enum's values, and of numbers that are codes.
 	Values map[string]string `json:"values,omitempty"`
+	// Categories lists the values of a text or a number that the model was trained on. Clients warn
+	// of any other. It holds in every language.
+	Categories []string `json:"categories,omitempty"`
 	// Range is that of a number, in Unit. It holds in every language.
 	Range
 }

@@ -19,14 +19,27 @@ type Range struct {
 	// OtherUnits has units that people may take by mistake, and what one of each is in the unit of
 	// the input: beside mg/dl of cholesterol, "mmol/l" is 38.67. They serve to explain a refusal.
 	OtherUnits map[string]float64 `json:"other_units,omitempty"`
+	// Advisory makes clients answer a number outside the range with a warning instead of refusing it.
+	Advisory bool `json:"advisory,omitempty"`
+	// Missing is a number that stands for a missing value, such as -99.9, and is always allowed.
+	Missing *float64 `json:"missing,omitempty"`
 }
 
 // limited reports whether there is a limit.
 func (r Range) limited() bool { return r.Min != nil || r.Max != nil }
 
-// Contains reports whether a number is in the range, its limits included.
+// Contains reports whether a number is in the range, its limits included, or stands for a
+// missing value.
 func (r Range) Contains(v float64) bool {
-	return (r.Min == nil || v >= *r.Min) && (r.Max == nil || v <= *r.Max)
+	return (r.Min == nil || v >= *r.Min) && (r.Max == nil || v <= *r.Max) || r.meansMissing(v)
+}
+
+// Accepts reports whether clients answer a request with the number.
+func (r Range) Accepts(v float64) bool { return r.Advisory || r.Contains(v) }
+
+// meansMissing compares in 32 bits, as models do.
+func (r Range) meansMissing(v float64) bool {
+	return r.Missing != nil && float32(v) == float32(*r.Missing)
 }
 
 // Limits says the range in words, such as "18 to 120"; empty if every number is allowed.
@@ -44,7 +57,8 @@ func (r Range) Limits() string {
 
 func (r Range) equal(o Range) bool {
 	same := func(a, b *float64) bool { return a == b || a != nil && b != nil && *a == *b }
-	return same(r.Min, o.Min) && same(r.Max, o.Max) && maps.Equal(r.OtherUnits, o.OtherUnits)
+	return same(r.Min, o.Min) && same(r.Max, o.Max) && same(r.Missing, o.Missing) &&
+		r.Advisory == o.Advisory && maps.Equal(r.OtherUnits, o.OtherUnits)
 }
 
 // clean makes a range fit to be shown and used, whoever wrote it.
@@ -104,17 +118,17 @@ func (e *RangeError) Unwrap() error { return abi.ErrRequest }
 
 // CheckNumbers refuses a request with a number that is outside its range, with a [*RangeError].
 // number returns the number of a field, and of a key of a numbers field, or false if there is none.
-// A nil Section has no ranges.
+// An advisory range refuses nothing, and a nil Section has no ranges.
 func (s *Section) CheckNumbers(
 	m *abi.Manifest, number func(field, key string) (float64, bool),
 ) error {
-	known := s.ranges()
+	known := s.rules()
 	check := func(at, field, key string) error {
 		in := known[cmp.Or(key, field)]
 		if !in.limited() {
 			return nil
 		}
-		if v, ok := number(field, key); ok && !in.Contains(v) {
+		if v, ok := number(field, key); ok && !in.Accepts(v) {
 			return &RangeError{Field: at, Value: v, Unit: in.Unit, Range: in.Range}
 		}
 		return nil
@@ -136,18 +150,27 @@ func (s *Section) CheckNumbers(
 	return nil
 }
 
-// ranges returns the range and the unit of the inputs that have any. They hold in every language,
-// though one alone says them: English is asked first, then the others by their tags.
-func (s *Section) ranges() map[string]Input {
+// tags returns the languages in the order in which they are asked for what holds in all of them:
+// English first, then the others by their tags.
+func (s *Section) tags() []string {
+	return append([]string{fallback}, slices.Sorted(maps.Keys(s.Languages))...)
+}
+
+// rules returns the range, the unit and the categories of the inputs that have any. They hold in
+// every language, though one alone says them.
+func (s *Section) rules() map[string]Input {
 	out := make(map[string]Input)
 	if s == nil {
 		return out
 	}
-	for _, tag := range append([]string{fallback}, slices.Sorted(maps.Keys(s.Languages))...) {
+	for _, tag := range s.tags() {
 		for name, in := range s.Languages[tag].Inputs {
 			have := out[name]
 			if !have.limited() {
 				have.Range = in.Range
+			}
+			if len(have.Categories) == 0 {
+				have.Categories = in.Categories
 			}
 			have.Unit = cmp.Or(have.Unit, in.Unit)
 			out[name] = have

@@ -92,20 +92,10 @@ func (p *source) section() (*Section, error) {
 func (p *source) text(path string) (Text, error) {
 	var t Text
 	err := p.fields(path, members{
-		"title":   p.string(&t.Title, NameBytesMax),
-		"summary": p.string(&t.Summary, ProseBytesMax),
-		"not_for": p.string(&t.NotFor, ProseBytesMax),
-		"calibrated": func(path string) error {
-			token, err := p.token()
-			if err != nil {
-				return err
-			}
-			var ok bool
-			if t.Calibrated, ok = token.(bool); !ok {
-				return p.errorf("%s must be true or false", path)
-			}
-			return nil
-		},
+		"title":      p.string(&t.Title, NameBytesMax),
+		"summary":    p.string(&t.Summary, ProseBytesMax),
+		"not_for":    p.string(&t.NotFor, ProseBytesMax),
+		"calibrated": p.truth(&t.Calibrated), "warn_missing": p.truth(&t.WarnMissing),
 		"inputs": func(path string) error {
 			t.Inputs = make(map[string]Input)
 			return p.object(path, func(name, path string) error {
@@ -163,6 +153,8 @@ func (p *source) input(path string, known input) (Input, error) {
 		}),
 		"min": p.limit(&in.Min, known), "max": p.limit(&in.Max, known),
 		"other_units": p.units(&in.OtherUnits, known),
+		"advisory":    p.truth(&in.Advisory), "missing": p.limit(&in.Missing, known),
+		"categories": p.categories(&in.Categories, known),
 	})
 	return in, cmp.Or(err, p.checkExample(path, in, known))
 }
@@ -234,6 +226,45 @@ func (p *source) string(to *string, bytesMax int) func(path string) error {
 		}
 		*to = text
 		return nil
+	}
+}
+
+// truth returns a reader of true or false.
+func (p *source) truth(to *bool) func(path string) error {
+	return func(path string) error {
+		token, err := p.token()
+		if err != nil {
+			return err
+		}
+		var ok bool
+		if *to, ok = token.(bool); !ok {
+			return p.errorf("%s must be true or false", path)
+		}
+		return nil
+	}
+}
+
+// categories returns a reader of a list of values that an input accepts.
+func (p *source) categories(to *[]string, known input) func(path string) error {
+	return func(path string) error {
+		token, err := p.token()
+		if err == nil && token != json.Delim('[') {
+			err = p.errorf("%s must be a list in brackets", path)
+		}
+		for err == nil && p.decoder.More() {
+			if token, err = p.token(); err != nil {
+				break
+			}
+			value, ok := token.(string)
+			if !ok || !(known.number && isNumber(value) || value != "" && len(value) <= known.textBytes) {
+				return p.errorf("%s must list quoted values that a text or number input accepts", path)
+			}
+			*to = append(*to, value)
+		}
+		if err == nil {
+			_, err = p.token() // the closing bracket
+		}
+		return err
 	}
 }
 

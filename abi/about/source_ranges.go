@@ -50,6 +50,9 @@ func (p *source) checkRange(path, name string, r Range) error {
 	if !r.limited() && len(r.OtherUnits) > 0 {
 		return p.errorf("%s: other_units requires a range: add min or max", path)
 	}
+	if !r.limited() && (r.Advisory || r.Missing != nil) {
+		return p.errorf("%s: advisory and missing require a range: add min or max", path)
+	}
 	if !r.limited() {
 		return nil
 	}

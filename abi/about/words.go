@@ -31,9 +31,9 @@ func (s *Section) Words(language string, m *abi.Manifest) Words {
 	if s == nil {
 		return w
 	}
-	known := s.ranges()
+	known := s.rules()
 	for name, in := range w.Inputs {
-		in.Range = known[name].Range
+		in.Range, in.Categories = known[name].Range, known[name].Categories
 		w.Inputs[name] = in
 	}
 	w.Languages = slices.AppendSeq(w.Languages, maps.Keys(s.Languages))
@@ -46,6 +46,7 @@ func (s *Section) Words(language string, m *abi.Manifest) Words {
 	}
 	for _, text := range s.Languages {
 		w.Calibrated = w.Calibrated || text.Calibrated
+		w.WarnMissing = w.WarnMissing || text.WarnMissing
 	}
 	for name, in := range w.Inputs {
 		in.Image = s.Image(name)

@@ -282,8 +282,8 @@ func (g *globals) printResult(r *client.Result, text, precision string) error {
 	if s := r.Attestation.State; s == client.AttestationChecked || s == client.AttestationLocal {
 		return g.printLanguageResult(r, text)
 	}
-	err := g.printf("%s\n  attestation: %s\n%s%s%s  task %s\n", text, r.Attestation,
-		attestationLine(r), precision, costLine(r.Cost, r.Task), r.Task)
+	err := g.printf("%s\n%s  attestation: %s\n%s%s%s  task %s\n", text, noticeLines(r.Notices),
+		r.Attestation, attestationLine(r), precision, costLine(r.Cost, r.Task), r.Task)
 	if err != nil {
 		return err
 	}
@@ -296,6 +296,14 @@ func (g *globals) printResult(r *client.Result, text, precision string) error {
 		kilobytes(r.Bytes.Upload), kilobytes(r.Bytes.Keys), kilobytes(r.Bytes.Download),
 		t.Encode, t.Keygen, t.Encrypt, t.Upload, t.Queue, t.Infer, t.Execute, t.Attest, t.Download,
 		t.Decrypt)
+}
+
+// noticeLines returns an indented line for each notice about a request.
+func noticeLines(notices []string) (text string) {
+	for _, n := range notices {
+		text += "  warning: " + plain(n) + "\n"
+	}
+	return text
 }
 
 // answerText returns an answer as people read it; note follows its label. Only a text that the

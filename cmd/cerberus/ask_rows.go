@@ -134,6 +134,7 @@ func (g *globals) askRows(
 	}()
 	if separator != "" {
 		err = errors.Join(csvask.Write(g.out, table, answers, rune(separator[0])), err)
+		err = errors.Join(err, g.noticeRows(answers))
 	}
 	err = errors.Join(err, g.noticePrice(answers))
 	if err == nil && refused == len(answers) {
@@ -152,6 +153,20 @@ func (g *globals) noticeColumns(table *client.Rows) error {
 	_, err := fmt.Fprintf(g.err, "ignored columns: %s\n", plain(strings.Join(named, ", ")))
 	if err != nil {
 		return fmt.Errorf("write notice: %w", err)
+	}
+	return nil
+}
+
+// noticeRows prints the notices about rows whose answers went into a spreadsheet.
+func (g *globals) noticeRows(answers []csvask.Answer) error {
+	for _, a := range answers {
+		if a.Result == nil || len(a.Notices) == 0 || g.quiet {
+			continue
+		}
+		_, err := fmt.Fprintf(g.err, "line %d: %s\n", a.Line, plain(strings.Join(a.Notices, "; ")))
+		if err != nil {
+			return fmt.Errorf("write notice: %w", err)
+		}
 	}
 	return nil
 }
@@ -176,6 +191,6 @@ func (g *globals) printRow(brain *client.Brain, a csvask.Answer) error {
 	if note := labelWarning(a.Precision); note != "" {
 		checked += "; " + note
 	}
-	return g.printf("line %d: %s  attestation: %s\n", a.Line, plain(answerText(brain, a.Result, name)),
-		checked)
+	return g.printf("line %d: %s  attestation: %s\n%s", a.Line,
+		plain(answerText(brain, a.Result, name)), checked, noticeLines(a.Notices))
 }

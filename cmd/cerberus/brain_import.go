@@ -165,8 +165,10 @@ func checkImport(o importer.Options) error {
 		return usagef("invalid --max-error %v: it must be a positive number", o.MaxError)
 	case !slices.Contains(edges, o.Edges):
 		return usagef("invalid --edges %.20q: choose data, model or walk", o.Edges)
-	case o.Outside != importer.OutsideRefuse && o.Outside != importer.OutsideClamp:
-		return usagef("invalid --outside %.20q: choose refuse or clamp", o.Outside)
+	case !slices.Contains([]string{
+		"", importer.OutsideWarn, importer.OutsideRefuse, importer.OutsideClamp,
+	}, o.Outside):
+		return usagef("invalid --outside %.20q: choose warn, refuse or clamp", o.Outside)
 	}
 	return nil
 }
@@ -191,8 +193,8 @@ func importFlags(c *cobra.Command, o *importer.Options) {
 	f.IntVar(&o.Degree, "degree", 0, "degree of all polynomials (default: the lowest that works)")
 	f.StringVar(&o.Edges, "edges", importer.EdgesData,
 		"what decision trees make public: data, model or walk")
-	f.StringVar(&o.Outside, "outside", importer.OutsideRefuse,
-		"how to treat values outside a column's range: refuse or clamp")
+	f.StringVar(&o.Outside, "outside", "",
+		"for a number outside its column's range: warn, refuse or clamp (default: by model)")
 }
 
 // priceImport adds what a run takes on this machine.

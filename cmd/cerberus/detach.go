@@ -21,8 +21,8 @@ func (g *globals) submit(
 	if g.json {
 		return g.printJSON(s)
 	}
-	return g.printf("task %s\n%s  answer: cerberus tasks result %s\n", s.Task,
-		costLine(s.Cost, s.Task), s.Task)
+	return g.printf("task %s\n%s%s  answer: cerberus tasks result %s\n", s.Task,
+		noticeLines(s.Notices), costLine(s.Cost, s.Task), s.Task)
 }
 
 func newTaskResult(g *globals) *cobra.Command {

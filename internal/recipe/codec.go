@@ -17,6 +17,8 @@ type codec struct {
 	list    []string
 	// quoted has for each written word whether it is a text of people, which is always in quotes.
 	quoted []bool
+	// keywords has the written words that belong to the format itself.
+	keywords []string
 	// at is the next word to read, wrong why a word cannot be read.
 	at    int
 	wrong string
@@ -54,6 +56,7 @@ func (c *codec) fail(w, reason string) {
 func (c *codec) keyword(w string) {
 	if c.writing {
 		c.put(w, false)
+		c.keywords = append(c.keywords, w)
 		return
 	}
 	c.take()
@@ -74,7 +77,9 @@ func (c *codec) word(p *string, quoted bool) {
 // choice is one of several words.
 func (c *codec) choice(p *string, words ...string) {
 	c.word(p, false)
-	if !c.writing && !slices.Contains(words, *p) {
+	if c.writing {
+		c.keywords = append(c.keywords, *p)
+	} else if !slices.Contains(words, *p) {
 		c.fail(*p, "is none of "+strings.Join(words, ", "))
 	}
 }

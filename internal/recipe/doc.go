@@ -46,9 +46,28 @@
 //	  or, if an edge counts as above itself, >=. Values and edges are rounded to 32-bit floats
 //	  before.
 //	one VECTOR SLOT FIELD VALUE...
-//	  Puts 1 into the slot of the value that an enum has, from SLOT on.
+//	  Puts 1 into the slot of the value that an enum or a text has, from SLOT on.
 //	only VECTOR SLOT FIELD VALUE...
 //	  The same for a text: one that is none of the values is refused. An enum has 64 at most.
+//	optional FIELD KEY
+//	  Allows the value to be missing, as the line missing does, but without a slot.
+//	default FIELD KEY VALUE
+//	  Supplies a number or a text that the request leaves out.
+//	known FIELD VALUE...
+//	  Refuses a text that is none of the values.
+//	other FIELD OTHER VALUE...
+//	  Replaces a text that is none of the values with OTHER, in all lines.
+//	read NAME FIELD KEY
+//	  Names a number of the request for the line let. A missing number is NaN.
+//	lookup NAME FIELD OTHERWISE [VALUE NUMBER]...
+//	  Names the NUMBER for the value that an enum or a text has, or else OTHERWISE.
+//	table NAME NUMBER...
+//	  Names a list of 32-bit floats for the line let.
+//	let NAME WORD...
+//	  Names the result of a formula in postfix notation, such as "dose 1 + log". A word is a
+//	  number, a NAME from an earlier line, or an [Operator]. The name of a table takes an index
+//	  from 0 and yields that element, or NaN. Other lines refer to a value named by let, read or
+//	  lookup with the FIELD "" and the name as KEY. They take NaN as missing, and refuse infinity.
 //	tokens FIELD CASE CHARACTERS LEAST MOST
 //	  Says how a text is cut: into runs of CHARACTERS, such as a-zA-Z0-9_, or ^ and those that
 //	  are none. A run longer than MOST is cut into several, unless MOST is 0; then what is

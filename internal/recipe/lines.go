@@ -29,6 +29,14 @@ func kindsOf(s Section) []kind {
 	}
 }
 
+// Keywords returns the word that names a line's type, and then the words that the line chose from
+// fixed lists.
+func Keywords(l Line) []string {
+	c := codec{writing: true}
+	l.words(&c)
+	return c.keywords
+}
+
 // parseLine reads the words of a line; reason says why it cannot.
 func parseLine(s Section, words []string) (l Line, reason string) {
 	at := 0

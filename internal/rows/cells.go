@@ -135,7 +135,14 @@ func (r *reader) request(cells []ingest.Cell) ([]byte, error) {
 func (r *reader) cell(f abi.Field, to place, c ingest.Cell) (v any, there bool, err error) {
 	switch f.Type {
 	case abi.FieldText:
-		return c.Text, c.Text != "" || !f.Optional, nil
+		known := r.texts.Categories(f.Name)
+		if known == nil {
+			return c.Text, c.Text != "" || !f.Optional, nil
+		}
+		if category, ok := match(c.Text, known, func(string) []string { return nil }); ok {
+			return category, true, nil
+		}
+		return c.Text, strings.TrimSpace(c.Text) != "", nil
 	case abi.FieldEnum:
 		if strings.TrimSpace(c.Text) == "" {
 			return nil, false, nil

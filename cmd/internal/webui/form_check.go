@@ -112,7 +112,7 @@ func (f *form) number(text string, in about.Input) (v float64, fault string) {
 		}
 		return 0, f.say("either", text, figure(min(point, comma)), figure(max(point, comma)))
 	}
-	if in.Contains(v) {
+	if in.Accepts(v) {
 		return v, ""
 	}
 	outside := &about.RangeError{Value: v, Range: in.Range}

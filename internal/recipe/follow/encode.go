@@ -21,7 +21,7 @@ type encoder struct {
 	// names has the vectors in their order.
 	names []string
 	// words has the fields that are no numbers.
-	words  map[string]bool
+	words map[string]bool
 	// unknown is why a text is refused that is none of those that the model knows. All lines are
 	// followed before, so that a run takes as long as others.
 	unknown error

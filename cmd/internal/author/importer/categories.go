@@ -7,50 +7,51 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
+	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
-// findCategories gives each column with texts the categories that the model knows. Which column an
-// encoder reads shows when each has its own number in the place of a text.
-func (c *client) findCategories(m *onnx.Model) error {
+// findCategories gives each column of texts the categories that the model knows, and finds out what
+// the model does with a missing or an unknown one.
+func (c *client) findCategories(m *onnx.Model, rows *ingest.Table) error {
 	if !slices.ContainsFunc(c.columns, func(col column) bool { return col.values != nil }) {
 		return nil
 	}
+	encoders, err := c.encoders(m)
+	if err != nil {
+		return err
+	}
+	for i := range c.columns {
+		if col := &c.columns[i]; encoders[i] != nil {
+			col.learn(m, encoders[i], cellsOf(rows, col.name))
+		}
+	}
+	return nil
+}
+
+// encoders returns the nodes that look up each column's category. To tell the columns apart, each
+// has its index in place of a text.
+func (c *client) encoders(m *onnx.Model) (map[int][]*onnx.Node, error) {
+	out := make(map[int][]*onnx.Node)
 	given := c.given([][]cell{c.marks()})
 	for _, n := range m.Nodes {
-		known := categories(n)
-		if len(known) == 0 {
+		if len(categories(n)) == 0 {
 			continue
 		}
 		read := given[n.Inputs[0]]
 		if read == nil {
 			values, err := m.Run(given, n.Inputs[0])
 			if err != nil {
-				return fmt.Errorf("evaluate %s: %w", n.Inputs[0], err)
+				return nil, fmt.Errorf("evaluate %s: %w", n.Inputs[0], err)
 			}
 			read = values[n.Inputs[0]]
 		}
 		for _, mark := range read.Texts {
-			at := c.marked(mark)
-			if at < 0 || c.columns[at].text {
-				continue
-			}
-			for _, v := range known {
-				if !slices.Contains(c.columns[at].values, v) {
-					c.columns[at].values = append(c.columns[at].values, v)
-				}
+			if at := c.marked(mark); at >= 0 && c.columns[at].values != nil {
+				out[at] = append(out[at], n)
 			}
 		}
 	}
-	var problems Problems
-	for _, col := range c.columns {
-		if p := col.categoryProblem(); p.What != "" {
-			problems = append(problems, p)
-		}
-	}
-	if len(problems) > 0 {
-		return problems
-	}
-	return nil
+	return out, nil
 }
 
 // marks is a row in which each column has its own number.
@@ -71,19 +72,6 @@ func (c *client) marked(mark string) int {
 	return at
 }
 
-// long reports whether a column has more categories than an enum may: requests have a text then,
-// and the client refuses all that are none of them.
-func (c *column) long() bool { return len(c.values) > abi.EnumValuesMax }
-
-// sent are the categories that have an element in the client's vector. Without one is the first, as
-// no element says so; but a text has to be one of those in the recipe.
-func (c *column) sent() []string {
-	if c.long() {
-		return c.values
-	}
-	return c.values[1:]
-}
-
 // categories returns the texts that an encoder knows.
 func categories(n *onnx.Node) []string {
 	if keys := n.Tensor("keys"); keys != nil && prepares(n) {
@@ -92,22 +80,112 @@ func categories(n *onnx.Node) []string {
 	return nil
 }
 
-func (c *column) categoryProblem() Problem {
-	switch {
-	case c.values == nil:
-	case len(c.values) == 0:
-		return Problem{
-			fmt.Sprintf("column %q is categorical, but the model does not list its categories", c.name),
-			"encode it with a OneHotEncoder or an OrdinalEncoder",
-		}
-	}
-	for _, v := range c.values {
-		if !abi.ValidLabel(v) {
-			return Problem{
-				fmt.Sprintf("column %q has the category %q, which cannot be displayed safely", c.name, v),
-				"rename the category without invisible characters or leading and trailing spaces",
+// learn sets a column's categories from the nodes that read it. cells are its cells in the table.
+func (c *column) learn(m *onnx.Model, nodes []*onnx.Node, cells []string) {
+	var encoders []*onnx.Node
+	known := make(map[string]bool)
+	for _, n := range nodes {
+		for _, key := range categories(n) {
+			if !known[key] {
+				c.values, known[key] = append(c.values, key), true
 			}
 		}
+		if keys := categories(n); len(keys) == 1 && feeds(m, n, "Cast", "Where") {
+			c.empty, c.absent = true, keys[0] // The node is the test of an imputer.
+		} else {
+			encoders = append(encoders, n)
+		}
 	}
-	return Problem{}
+	// scikit-learn sorts a missing value last, and exporters write it as Python prints it.
+	last := c.values[len(c.values)-1]
+	switch {
+	case known[""]:
+		c.empty, c.absent = true, ""
+	case !c.empty && (last == "nan" || last == "None" && !slices.Contains(cells, last)):
+		c.empty, c.absent = true, last
+	}
+	switch {
+	case !slices.ContainsFunc(encoders, rejects):
+		unseen := "?"
+		for known[unseen] {
+			unseen += "?"
+		}
+		c.values, c.open, c.invented = slices.Insert(c.values, 0, unseen), true, true
+	case len(encoders) == 1 && feeds(m, encoders[0], "Split", "ReduceSum"):
+		// The infrequent categories come last and are added up. An unseen one is among them.
+		keys := categories(encoders[0])
+		at := slices.Index(c.values, keys[len(keys)-1])
+		c.values[0], c.values[at], c.open = c.values[at], c.values[0], true
+	}
+	if c.open && !c.empty {
+		c.empty, c.absent = true, c.values[0]
+	}
+}
+
+// feeds reports whether a node's result passes through the given operators, in their order.
+func feeds(m *onnx.Model, from *onnx.Node, ops ...string) bool {
+	nodes := []*onnx.Node{from}
+	for _, op := range ops {
+		var outputs []string
+		for _, n := range nodes {
+			outputs = append(outputs, n.Outputs...)
+		}
+		nodes = slices.DeleteFunc(slices.Clone(m.Nodes), func(n *onnx.Node) bool {
+			return n.Op != op || len(n.Inputs) == 0 || !slices.Contains(outputs, n.Inputs[0])
+		})
+	}
+	return len(nodes) > 0
+}
+
+// checkCategories refuses a column of texts that the model uses without an encoder.
+func (c *client) checkCategories() error {
+	var problems Problems
+	for i := range c.columns {
+		switch col := &c.columns[i]; {
+		case col.values == nil || len(col.values) > 0:
+		case col.use == columnUnused:
+			col.values = nil
+		default:
+			problems = append(problems, Problem{
+				fmt.Sprintf("column %q is categorical, but the model does not list its categories", col.name),
+				"encode it with a OneHotEncoder or an OrdinalEncoder",
+			})
+		}
+	}
+	if problems != nil {
+		return problems
+	}
+	return nil
+}
+
+// trained returns the categories that the model was trained on.
+func (c *column) trained() []string { return c.values[btoi(c.invented):] }
+
+// choices returns the sorted categories that people can write.
+func (c *column) choices() []string {
+	return slices.DeleteFunc(slices.Sorted(slices.Values(c.trained())), func(v string) bool {
+		return v == ""
+	})
+}
+
+// long reports whether a request has the category in a text field, because an enum cannot list all
+// that the column accepts.
+func (c *column) long() bool {
+	choices := c.choices()
+	return c.open || len(choices) == 0 || len(choices) > abi.EnumValuesMax ||
+		slices.ContainsFunc(choices, func(v string) bool { return !abi.ValidLabel(v) })
+}
+
+// categoryField returns the field of a request that has the column's category.
+func (c *column) categoryField() abi.Field {
+	if !c.long() {
+		return abi.Field{Name: c.name, Type: abi.FieldEnum, Values: c.choices(), Optional: c.empty}
+	}
+	longest := abi.LabelBytesMax
+	for _, v := range c.values {
+		longest = max(longest, len(v))
+	}
+	return abi.Field{
+		Name: c.name, Type: abi.FieldText, MaxBytes: min(longest, abi.RequestBytesMax), Optional: c.empty,
+	}
 }

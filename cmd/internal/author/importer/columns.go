@@ -12,29 +12,59 @@ import (
 // numbersField is the field of a request that has all numbers; texts have fields of their own.
 const numbersField = "features"
 
-// column is a column of the rows that the model takes.
+// column is a column of the table that the model takes, or a number that the client computes from
+// such columns.
 type column struct {
 	name string
-	// input is the model's input, and at the place in it.
-	input string
-	at    int
-	// values are the categories of a column that has some: the first is sent as zeros.
-	values []string
-	// low and high are the ends of what is taken; whole tells that all numbers are.
+	// input is the model's input, and at the place in it. A computed column has a formula instead.
+	input   string
+	at      int
+	formula *formula
+	use     columnUse
+	// values are the categories of a column that has some: the first is sent as zeros. If open is
+	// set, an unknown category counts as the first, which may have been invented for that.
+	values         []string
+	open, invented bool
+	// codes are the numbers that an encoder knows as categories.
+	codes []float64
+	// low and high are the ends of the range, and whole is set if all numbers are integers.
 	low, high float64
 	whole     bool
-	// empty tells that cells can be empty, text that they are texts of at most so many bytes.
-	empty bool
+	// empty is set if the value may be missing. absent is the category or the sentinel that the
+	// model then takes; a number without a sentinel is NaN.
+	empty  bool
+	absent string
+	// text is set for free text of at most so many bytes.
 	text  bool
 	bytes int
 }
 
+// columnUse says what the client does with a column.
+type columnUse int
+
+const (
+	// columnSent has slots in the client's vector.
+	columnSent columnUse = iota
+	// columnRead serves only to compute other columns.
+	columnRead
+	// columnUnused has no effect on the answer.
+	columnUnused
+)
+
+func (c *column) numeric() bool { return c.values == nil && !c.text }
+
+// asked reports whether requests have the column.
+func (c *column) asked() bool { return c.formula == nil && c.use != columnUnused }
+
 // value returns the name by which a recipe refers to the column's value.
 func (c *column) value() recipe.Value {
-	if c.values != nil || c.text {
-		return recipe.Value{Field: c.name}
+	switch {
+	case c.formula != nil:
+		return recipe.Computed(c.name)
+	case c.numeric():
+		return recipe.Value{Field: numbersField, Key: c.name}
 	}
-	return recipe.Value{Field: numbersField, Key: c.name}
+	return recipe.Value{Field: c.name}
 }
 
 // slotKind says what an element of the client's vector is.
@@ -81,15 +111,24 @@ type client struct {
 	words []*words
 	// walk is nil unless the client walks the trees of a model.
 	walk *walk
-	// outside is as in [Options].
-	outside string
+	// front has the steps that the client computes.
+	front front
+	// outside is as in [Options]. extrapolates is set if the model answers numbers outside the ranges,
+	// and spare is the headroom for them.
+	outside      string
+	extrapolates bool
+	spare        int
+	// picture is set if the columns form a picture or a series, whose numbers are all of one kind.
+	picture bool
 }
 
-// What a client can do with a number outside of its column's range.
-const (
-	OutsideRefuse = "refuse"
-	OutsideClamp  = "clamp"
-)
+// asked returns how many columns a request has.
+func (c *client) asked() (n int) {
+	for _, col := range c.columns {
+		n += btoi(col.asked())
+	}
+	return n
+}
 
 // width returns the numbers of one row of a tensor.
 func width(shape []int) int {
@@ -104,24 +143,19 @@ func width(shape []int) int {
 func (c *client) layOut() {
 	c.slots = nil
 	for i, col := range c.columns {
-		if col.text {
+		switch {
+		case col.use != columnSent:
+		case col.text:
 			c.slots = append(c.slots, c.wordsOf(i).slots()...)
-			continue
-		}
-		if col.values != nil {
-			for _, v := range col.sent() {
+		case col.values != nil:
+			for _, v := range col.values[1:] {
 				c.slots = append(c.slots, slot{kind: slotValue, column: i, value: v})
 			}
-			continue
-		}
-		largest := max(math.Abs(col.low), math.Abs(col.high))
-		s := slot{kind: slotNumber, column: i, shift: shiftFor(largest)}
-		if half := shiftFor((col.high - col.low) / 2); half < s.shift-1 {
-			s.shift, s.middle = half, (col.low+col.high)/2 // years, say
-		}
-		c.slots = append(c.slots, s)
-		if col.empty {
-			c.slots = append(c.slots, slot{kind: slotEmpty, column: i})
+		default:
+			c.slots = append(c.slots, c.numberSlot(i))
+			if col.empty && col.absent == "" {
+				c.slots = append(c.slots, slot{kind: slotEmpty, column: i})
+			}
 		}
 	}
 }
@@ -212,10 +246,13 @@ func (c *client) cells(vector []float64) []cell {
 	return row
 }
 
-// given returns rows as the model's inputs.
-func (c *client) given(rows [][]cell) map[string]*onnx.Tensor {
+// given returns rows as the model's inputs. A row that is nil stands for zeros.
+func (c *client) given(rows [][]cell) map[string]*onnx.Tensor { return c.givenTo(c.inputs, rows) }
+
+// givenTo is [client.given] for the inputs of the whole model, or of the part behind some steps.
+func (c *client) givenTo(inputs []onnx.Value, rows [][]cell) map[string]*onnx.Tensor {
 	out := make(map[string]*onnx.Tensor)
-	for _, in := range c.inputs {
+	for _, in := range inputs {
 		n := len(rows) * width(in.Shape)
 		t := &onnx.Tensor{Shape: append([]int{len(rows)}, in.Shape...)}
 		if in.Type == onnx.Text {
@@ -223,16 +260,19 @@ func (c *client) given(rows [][]cell) map[string]*onnx.Tensor {
 		} else {
 			t.Values = make([]float64, n)
 		}
-		out[in.Name] = t
+		if out[in.Name] = t; c.front.feeds[in.Name] != nil {
+			c.front.feeds[in.Name].read(rows, t.Values)
+		}
 	}
 	for at, col := range c.columns {
 		t := out[col.input]
+		if t == nil {
+			continue
+		}
 		step := width(t.Shape[1:])
 		for i, row := range rows {
-			if row == nil { // a row of zeros
-				continue
-			}
 			switch {
+			case row == nil:
 			case t.Texts != nil:
 				t.Texts[i*step+col.at] = row[at].text
 			case col.text:
@@ -250,24 +290,15 @@ func (c *client) request() []abi.Field {
 	var numbers []string
 	var fields []abi.Field
 	for _, col := range c.columns {
-		if col.text {
+		switch {
+		case !col.asked():
+		case col.text:
 			fields = append(fields, abi.Field{Name: col.name, Type: abi.FieldText, MaxBytes: col.bytes})
-			continue
-		}
-		if col.values == nil {
+		case col.values != nil:
+			fields = append(fields, col.categoryField())
+		default:
 			numbers = append(numbers, col.name)
-			continue
 		}
-		if col.long() {
-			longest := 0
-			for _, v := range col.values {
-				longest = max(longest, len(v))
-			}
-			fields = append(fields, abi.Field{Name: col.name, Type: abi.FieldText, MaxBytes: longest})
-			continue
-		}
-		values := slices.Sorted(slices.Values(col.values))
-		fields = append(fields, abi.Field{Name: col.name, Type: abi.FieldEnum, Values: values})
 	}
 	if numbers == nil {
 		return fields
@@ -275,50 +306,4 @@ func (c *client) request() []abi.Field {
 	return append([]abi.Field{{
 		Name: numbersField, Type: abi.FieldNumbers, Keys: map[string][]string{"": numbers},
 	}}, fields...)
-}
-
-// measure finds out what a column's numbers are like. The ends are round numbers with some room, so
-// that they say little of the rows.
-func (c *column) measure(values []float64) {
-	low, high := math.Inf(1), math.Inf(-1)
-	c.whole = true
-	for _, v := range values {
-		if math.IsNaN(v) {
-			continue
-		}
-		low, high = min(low, v), max(high, v)
-		c.whole = c.whole && v == math.Trunc(v)
-	}
-	if low > high {
-		low, high = 0, 0
-	}
-	const codes = 10 // whole numbers from so few are rather codes than quantities
-	if c.whole && high-low < codes {
-		c.low, c.high = low, high
-		return
-	}
-	step := roundStep(high - low)
-	c.low = roundTo((math.Floor(low/step)-1)*step, step)
-	c.high = roundTo((math.Ceil(high/step)+1)*step, step)
-	if low >= 0 {
-		c.low = max(c.low, 0)
-	}
-	if high <= 0 {
-		c.high = min(c.high, 0)
-	}
-}
-
-// roundStep returns 1, 2 or 5 times a power of ten, 5 to 12 of which make the span.
-func roundStep(span float64) float64 {
-	if span == 0 {
-		return 1
-	}
-	step := math.Pow(10, math.Floor(math.Log10(span))-1)
-	for _, more := range []float64{2, 2.5, 2} {
-		if span/step <= 12 {
-			break
-		}
-		step *= more
-	}
-	return step
 }

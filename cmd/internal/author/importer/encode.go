@@ -7,9 +7,9 @@ import (
 // lines say how the client makes its vector, which has that length.
 func (c *client) lines(length int) []recipe.Line {
 	out := []recipe.Line{&recipe.Vector{Name: inputVector, Length: length}}
+	out = append(append(out, c.requestLines()...), c.formulaLines()...)
 	for i, s := range c.slots {
 		to := recipe.Place{Vector: inputVector, Slot: i}
-		name := c.columns[s.column].name
 		value := c.columns[s.column].value()
 		switch s.kind {
 		case slotNumber:
@@ -17,7 +17,7 @@ func (c *client) lines(length int) []recipe.Line {
 		case slotEmpty:
 			out = append(out, &recipe.Missing{To: to, Of: value})
 		case slotValue:
-			out = oneOf(out, to, name, s.value, c.columns[s.column].long())
+			out = oneOf(out, to, value.Field, s.value)
 		case slotSquare:
 			if c.columns[s.column].text {
 				continue // words have a line for all
@@ -37,35 +37,38 @@ func (c *client) lines(length int) []recipe.Line {
 	return out
 }
 
-// oneOf adds a category to the line for those of a field.
-func oneOf(out []recipe.Line, to recipe.Place, field, value string, text bool) []recipe.Line {
-	switch last := out[len(out)-1].(type) {
-	case *recipe.One:
-		if last.Field == field {
-			last.Values = append(last.Values, value)
-			return out
-		}
-	case *recipe.Only:
-		if last.Field == field {
-			last.Values = append(last.Values, value)
-			return out
-		}
+// requestLines say which values a request may leave out, and which categories it may have.
+func (c *client) requestLines() (out []recipe.Line) {
+	marked := make(map[int]bool) // A line missing makes these optional.
+	for _, s := range c.slots {
+		marked[s.column] = marked[s.column] || s.kind == slotEmpty
 	}
-	line := recipe.One{To: to, Field: field, Values: []string{value}}
-	if text {
-		return append(out, &recipe.Only{One: line})
-	}
-	return append(out, &line)
-}
-
-// clamps let a number outside of its column's range count as the nearer end, if that was asked for.
-func (c *client) clamps() (out []recipe.Line) {
-	for _, col := range c.columns {
-		if c.outside == OutsideClamp && col.values == nil && !col.text {
-			out = append(out, &recipe.Clamp{
-				Of: recipe.Value{Field: numbersField, Key: col.name}, Least: col.low, Most: col.high,
-			})
+	for i, col := range c.columns {
+		if col.use == columnUnused {
+			continue
+		}
+		switch {
+		case col.empty && (col.values != nil || col.absent != ""):
+			out = append(out, &recipe.Default{Of: col.value(), Value: col.absent})
+		case col.empty && !marked[i]:
+			out = append(out, &recipe.Optional{Of: col.value()})
+		}
+		switch {
+		case col.open:
+			out = append(out, &recipe.Other{Field: col.name, Other: col.values[0], Values: col.trained()})
+		case col.values != nil && col.long():
+			out = append(out, &recipe.Known{Field: col.name, Values: col.values})
 		}
 	}
 	return out
+}
+
+// oneOf adds a category to the line for those of a field.
+func oneOf(out []recipe.Line, to recipe.Place, field, value string) []recipe.Line {
+	last, ok := out[len(out)-1].(*recipe.One)
+	if ok && last.Field == field && last.To.Slot+len(last.Values) == to.Slot {
+		last.Values = append(last.Values, value)
+		return out
+	}
+	return append(out, &recipe.One{To: to, Field: field, Values: []string{value}})
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/internal/ingest"
@@ -26,7 +27,7 @@ func readHeader(text string, m *onnx.Model, o Options) (*ingest.Table, error) {
 		example = strings.Join(named, ",")
 	}
 	t, err := ingest.ReadTable(text, example, func(name string) bool {
-		return findName(name, named) >= 0
+		return findName(name, named) >= 0 || slices.Contains(named, exported(name))
 	})
 	if err == nil {
 		return t, nil
@@ -69,6 +70,41 @@ func findName(name string, names []string) int {
 		return i
 	}
 	return slices.IndexFunc(names, func(other string) bool { return plain(other) == plain(name) })
+}
+
+// columnsFor returns the columns that an input of the model can stand for. Exporters rename columns,
+// and other programs change their case and their marks.
+func columnsFor(input string, inputs []onnx.Value, columns []string) []string {
+	others := slices.DeleteFunc(slices.Clone(columns), func(name string) bool {
+		return name != input && slices.ContainsFunc(inputs, func(in onnx.Value) bool {
+			return in.Name == name
+		})
+	})
+	for _, form := range []func(string) string{
+		exported, func(name string) string { return plain(exported(name)) },
+	} {
+		found := slices.DeleteFunc(slices.Clone(others), func(name string) bool {
+			return form(name) != form(input)
+		})
+		if len(found) > 0 {
+			return found
+		}
+	}
+	return nil
+}
+
+// exported returns the name that skl2onnx and onnxmltools give the input for a column.
+func exported(name string) string {
+	name = strings.Map(func(r rune) rune {
+		if unicode.IsLetter(r) || unicode.IsNumber(r) || r == '+' {
+			return r
+		}
+		return '_'
+	}, name)
+	if name != "" && name[0] >= '0' && name[0] <= '9' {
+		return "_" + name
+	}
+	return name
 }
 
 func plain(name string) string {

@@ -11,7 +11,7 @@ import (
 
 // view is what is known of a model's graph.
 type view struct {
-	// whole is the model of the file, model what is left behind the texts that clients count.
+	// whole is the model of the file, model what is left behind the client's steps.
 	whole, model *onnx.Model
 	values       map[string]*onnx.Tensor
 	ending       ending
@@ -23,7 +23,7 @@ type view struct {
 // look runs the model on all rows, and sorts its operators.
 func look(whole *onnx.Model, t *table) (*view, error) {
 	v := &view{whole: whole, model: whole}
-	m, err := t.client.countWords(whole, t.rows)
+	m, err := t.client.countWords(t.client.cutFront(whole), t.rows)
 	if err != nil {
 		return v, err
 	}
@@ -41,6 +41,7 @@ func look(whole *onnx.Model, t *table) (*view, error) {
 		return v, err
 	}
 	v.found = analyse(v.model, v.ending.scores, v.shape)
+	t.client.allowOutside(forestNode(v.model, v.ending.scores) != nil, len(v.found.steps) == 1)
 	return v, nil
 }
 

@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -19,10 +20,9 @@ func (s *search) manifest(t *table, f *fitted, w *writer) *abi.Manifest {
 			Name: scoreVector, Length: len(f.layers[len(f.layers)-1].arguments[0].offset),
 			Bound: bound(f.limit),
 		}},
-		Model:  &abi.Model{File: "model.bin", Tensors: w.tensors},
-		Answer: abi.Answer{Labels: s.judge.labels, Numbers: s.judge.numbers},
-		IntendedUse: fmt.Sprintf("Answers what the trained model %s does. Say here what it is for.",
-			s.options.Name),
+		Model:       &abi.Model{File: "model.bin", Tensors: w.tensors},
+		Answer:      abi.Answer{Labels: s.judge.labels, Numbers: s.judge.numbers},
+		IntendedUse: fmt.Sprintf("Gives the answers of the trained model %s.", s.options.Name),
 	}
 	if s.judge.labels == nil {
 		m.Task = abi.TaskRegress
@@ -37,19 +37,56 @@ func (s *search) manifest(t *table, f *fitted, w *writer) *abi.Manifest {
 	return m
 }
 
-// about has the range of each number, for the author to correct and to add units to. Clients refuse
-// what is outside, so there is none if that is clamped. Pixels have none either, nor has any of
-// more than rangesMax columns: what is too large for the vector is refused in any case.
+// about describes the inputs, for the author to correct and to add units to. Clients take their
+// warnings from it, and refuse a number outside a range that is not advisory. If the section would
+// be too large, it goes without the longest descriptions.
 func (c *client) about(name string) *about.Section {
 	text := about.Text{Title: name, Inputs: make(map[string]about.Input)}
-	limited := c.outside != OutsideClamp && !c.pictures() && len(c.columns) <= rangesMax
+	var described []string
+	sizes := make(map[string]int)
 	for _, col := range c.columns {
-		if limited && col.values == nil && !col.text {
-			text.Inputs[col.name] = about.Input{Range: about.Range{Min: &col.low, Max: &col.high}}
+		if !col.asked() {
+			continue
+		}
+		text.WarnMissing = text.WarnMissing || col.empty
+		if in := c.describe(&col); in.Min != nil || in.Categories != nil {
+			text.Inputs[col.name], described = in, append(described, col.name)
+			sizes[col.name] = len(in.Categories)
 		}
 	}
-	return &about.Section{About: about.Version, Languages: map[string]about.Text{"en": text}}
+	slices.SortStableFunc(described, func(a, b string) int { return cmp.Compare(sizes[a], sizes[b]) })
+	section := &about.Section{About: about.Version, Languages: map[string]about.Text{"en": text}}
+	for _, name := range slices.Backward(described) {
+		if file, err := indented(section); err == nil && len(file) <= about.BytesMax {
+			break
+		}
+		delete(text.Inputs, name)
+	}
+	return section
 }
 
 // rangesMax is how many ranges there is room for in a module's texts.
 const rangesMax = 500
+
+// describe returns a column's range or categories. There is no range for clamped numbers, which
+// clients must not refuse, nor for pixels or very many columns. A number that is too large for the
+// vector is refused in any case.
+func (c *client) describe(col *column) (in about.Input) {
+	if col.ranged() && c.outside != OutsideClamp && !c.picture && c.asked() <= rangesMax {
+		in.Range = about.Range{Min: &col.low, Max: &col.high, Advisory: c.warns()}
+		if v, ok := col.sentinel(); ok {
+			in.Missing = &v
+		}
+	}
+	for _, code := range col.codes {
+		in.Categories = append(in.Categories, number(code))
+	}
+	if col.values != nil && col.long() && len(col.choices()) > 0 {
+		in.Categories = col.choices()
+		in.Help = abi.Printable("The model was trained on "+list(in.Categories)+".", about.ProseBytesMax)
+		if abi.ValidLabel(in.Categories[0]) {
+			in.Example = in.Categories[0]
+		}
+	}
+	return in
+}

@@ -4,47 +4,161 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strconv"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
-// dropEmpty leaves out the rows without a number that the model needs: it answers nothing to them,
-// and clients will refuse such a request.
-func (t *table) dropEmpty(m *onnx.Model) error {
-	for i := range t.client.columns {
-		col := &t.client.columns[i]
-		gap := func(row []cell) bool { return math.IsNaN(row[i].number) }
-		if !slices.ContainsFunc(t.rows, gap) {
+// setSentinel records the number that an imputer takes for a missing value. The file has it in
+// float32, so its shortest decimal is the number that people write.
+func (c *column) setSentinel(v float64) {
+	bits := 64
+	if v == float64(float32(v)) {
+		bits = 32
+	}
+	c.empty, c.absent = true, strconv.FormatFloat(v, 'g', -1, bits)
+}
+
+// sentinel returns the number that stands for a missing value in the column, if there is one.
+func (c *column) sentinel() (v float64, ok bool) {
+	v, err := strconv.ParseFloat(c.absent, 64)
+	return v, err == nil && c.numeric()
+}
+
+// missingNumber returns the number that the model takes for a missing one.
+func (c *column) missingNumber() float64 {
+	if v, ok := c.sentinel(); ok {
+		return v
+	}
+	return math.NaN()
+}
+
+// findOptional asks the model which numbers may be missing. A number may if imputers or trees
+// handle it wherever it leads.
+func (t *table) findOptional() {
+	c := t.client
+	base := t.completeRow()
+	handled := t.handled(base)
+	for i := range c.columns {
+		if col := &c.columns[i]; col.formula != nil {
+			col.empty = handled[i]
+		}
+	}
+	for i := range c.columns {
+		col := &c.columns[i]
+		if !col.numeric() || !col.asked() || col.empty || col.use == columnSent && !handled[i] {
 			continue
 		}
-		if col.empty = t.client.copes(m, t.rows[0], i); col.empty {
-			continue
+		plain := slices.Clone(base)
+		plain[i].number = math.NaN()
+		wary := slices.Clone(plain)
+		c.compute(plain, false)
+		c.compute(wary, true)
+		col.empty = true
+		for k := range c.columns {
+			if computed, v := &c.columns[k], plain[k].number; computed.formula != nil &&
+				!(identical(v, wary[k].number) && (identical(v, base[k].number) || computed.takes(v))) {
+				col.empty = false
+			}
 		}
+	}
+}
+
+// completeRow returns the first row, with numbers from other rows in its gaps.
+func (t *table) completeRow() []cell {
+	row := slices.Clone(t.rows[0])
+	for i := range row {
+		row[i].number = 0
+		known := func(other []cell) bool { return finiteNumber(other[i].number) }
+		if at := slices.IndexFunc(t.rows, known); at >= 0 {
+			row[i].number = t.rows[at][i].number
+		}
+	}
+	t.client.compute(row, false)
+	return row
+}
+
+// handled returns the columns in which the model behind the client's steps answers NaN.
+func (t *table) handled(base []cell) map[int]bool {
+	c, m := t.client, t.client.front.rest
+	if !slices.ContainsFunc(m.Nodes, t.handlesGaps) {
+		return nil
+	}
+	var columns []int
+	var rows [][]cell
+	for i, col := range c.columns {
+		if col.numeric() && col.use == columnSent {
+			row := slices.Clone(base)
+			row[i].number = math.NaN()
+			columns, rows = append(columns, i), append(rows, row)
+		}
+	}
+	var answers grid
+	if numbers := answerOf(m).numbers; numbers != "" && rows != nil {
+		values, err := m.Run(c.givenTo(m.Inputs, rows), numbers)
+		if err != nil || len(values[numbers].Shape) == 0 || values[numbers].Shape[0] != len(rows) {
+			return nil
+		}
+		answers = gridOf(values[numbers])
+	}
+	handled := make(map[int]bool)
+	for row, i := range columns {
+		handled[i] = answers.v == nil || !slices.ContainsFunc(answers.row(row), math.IsNaN)
+	}
+	return handled
+}
+
+// handlesGaps reports whether a node treats a missing value as the trained model does. Trees send
+// it somewhere in any case, but skl2onnx does not record where. So the direction counts only if the
+// file sets one, if the test is that of XGBoost, or if the table has gaps, on which it is judged.
+func (t *table) handlesGaps(n *onnx.Node) bool {
+	if n.Forest == nil {
+		return n.Op == "Imputer"
+	}
+	directed := func(b onnx.Branch) bool { return b.MissingYes || b.Test == "<" }
+	gap := func(c cell) bool { return math.IsNaN(c.number) }
+	return slices.ContainsFunc(n.Forest.Trees, func(tree onnx.Tree) bool {
+		return slices.ContainsFunc(tree, directed)
+	}) || slices.ContainsFunc(t.rows, func(row []cell) bool { return slices.ContainsFunc(row, gap) })
+}
+
+// takes reports whether the model answers a row with that number in the column.
+func (c *column) takes(v float64) bool { return finiteNumber(v) || math.IsNaN(v) && c.empty }
+
+// dropUnanswered leaves out the rows that the model has no answer to, which clients will refuse.
+func (t *table) dropUnanswered() error {
+	for i, col := range t.client.columns {
 		before := len(t.rows)
-		t.keep(func(row int) bool { return !gap(t.rows[row]) })
-		gone := fmt.Sprintf("%q is empty in %d rows, and the model does not impute missing values",
-			col.name, before-len(t.rows))
-		if len(t.rows) < rowsMin {
-			return Problem{gone, "fill in the cells, or train the model with a SimpleImputer"}
+		t.keep(func(row int) bool { return col.takes(t.rows[row][i].number) })
+		if len(t.rows) == before {
+			continue
 		}
-		t.unread = append(t.unread, gone)
+		p := Problem{
+			fmt.Sprintf("%q is empty in %d rows, and the model does not impute missing values", col.name,
+				before-len(t.rows)),
+			"fill in the cells, or train the model with a SimpleImputer",
+		}
+		if col.formula != nil {
+			p = Problem{
+				fmt.Sprintf("the model is not defined for the values of %s in %d rows",
+					list(t.client.readBy(col.formula)), before-len(t.rows)),
+				"use the same units and categories as in the training data",
+			}
+		}
+		if len(t.rows) < rowsMin {
+			return p
+		}
+		t.unread = append(t.unread, p.What)
 	}
 	return nil
 }
 
-// copes reports whether a model answers a row that has no number in a column.
-func (c *client) copes(m *onnx.Model, like []cell, column int) bool {
-	row := slices.Clone(like)
-	for i, col := range c.columns {
-		if math.IsNaN(row[i].number) {
-			row[i].number = (col.low + col.high) / 2
+// readBy returns the names of the columns that a formula reads.
+func (c *client) readBy(root *formula) (names []string) {
+	for _, f := range inOrder([]*formula{root}) {
+		if f.column >= 0 && !slices.Contains(names, c.columns[f.column].name) {
+			names = append(names, c.columns[f.column].name)
 		}
 	}
-	row[column].number = math.NaN()
-	numbers := answerOf(m).numbers
-	if numbers == "" {
-		return true
-	}
-	values, err := m.Run(c.given([][]cell{row}), numbers)
-	return err != nil || !slices.ContainsFunc(values[numbers].Values, math.IsNaN)
+	return names
 }

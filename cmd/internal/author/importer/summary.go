@@ -6,10 +6,10 @@ import "fmt"
 // about its answers.
 func (s *search) report(t *table, _ *fitted, c choice, costs Costs) *Report {
 	return &Report{
-		Name: s.options.Name, Columns: len(t.client.columns), Kind: s.kind(t.client), Degrees: c.degrees,
+		Name: s.options.Name, Columns: t.client.asked(), Kind: s.kind(t.client), Degrees: c.degrees,
 		Bits: c.bits, Costs: costs, Ignored: t.ignored, Tried: s.tried, Regression: s.judge.labels == nil,
 		Clamped: t.client.outside == OutsideClamp, Unread: t.unread[:min(len(t.unread), 5)],
-		Notes: t.client.notes(),
+		Notes: append(t.client.notes(), t.client.frontNotes()...),
 	}
 }
 
@@ -27,7 +27,7 @@ func (s *search) kind(c *client) string {
 	if s.network == nil {
 		return "trees"
 	}
-	if len(c.words) == len(c.columns) && len(s.network.layers) == 1 {
+	if len(c.words) == c.asked() && len(s.network.layers) == 1 {
 		return "counted words"
 	}
 	if len(c.words) > 0 {

@@ -44,6 +44,9 @@ func compareGuest(
 		return fmt.Sprintf("no answers were compared: this program does not have the guest %s, which the "+
 			"folder was built with", named), nil
 	}
+	if errors.Is(err, pack.ErrOldGuest) {
+		return fmt.Sprintf("no answers were compared: the guest %s cannot follow the recipe", named), nil
+	}
 	if err != nil {
 		return "", err
 	}

@@ -66,6 +66,8 @@ func packRecipe(o BuildOptions, m *abi.Manifest) (c code, err error) {
 	}
 	if all := pack.Guests(); c.guest == all[len(all)-1] { // it does what this program does
 		c.known = follow.New(r.Text)
+	} else if err := pack.CheckLines(c.guest, r); err != nil {
+		return c, fmt.Errorf("%s: %w; switch to the current guest with --new-guest", RecipeFile, err)
 	}
 	c.module, err = pack.Put(c.module, r)
 	return c, err

@@ -1,0 +1,108 @@
+package about
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/abi"
+)
+
+// Request gives access to the inputs of a request. Its methods return false for an input that the
+// request leaves out.
+type Request interface {
+	// Number returns a number field, whose key is "", or a key of a numbers field.
+	Number(field, key string) (float64, bool)
+	// Text returns a text or enum field.
+	Text(field string) (string, bool)
+}
+
+// namedMax is how many missing inputs a notice names.
+const namedMax = 8
+
+// Notices returns a sentence for each reason to distrust the answer to a request that the Brain
+// accepts: a number outside an advisory range, an unknown category, or missing inputs. The sentences
+// quote the request, so they are as private as it is. A nil Section has none.
+func (s *Section) Notices(m *abi.Manifest, r Request) []string {
+	if s == nil {
+		return nil
+	}
+	var notices, missing []string
+	known := s.rules()
+	for _, f := range m.Request {
+		if f.Type == abi.FieldText || f.Type == abi.FieldEnum {
+			if text, ok := r.Text(f.Name); !ok {
+				missing = append(missing, f.Name)
+			} else if known[f.Name].unseen(text) {
+				notices = append(notices, unseenNotice(f.Name, fmt.Sprintf("%.80q", text)))
+			}
+			continue
+		}
+		for _, key := range keysOf(f, r) {
+			name := cmp.Or(key, f.Name)
+			in := known[name]
+			switch v, ok := r.Number(f.Name, key); {
+			case !ok || in.meansMissing(v):
+				missing = append(missing, name)
+			case in.unseen(number(v)):
+				notices = append(notices, unseenNotice(name, number(v)))
+			case !in.Contains(v):
+				notices = append(notices, in.outsideNotice(name, v))
+			}
+		}
+	}
+	warns := func(t Text) bool { return t.WarnMissing }
+	if missing != nil && slices.ContainsFunc(slices.Collect(maps.Values(s.Languages)), warns) {
+		notices = append(notices, missingNotice(missing))
+	}
+	return notices
+}
+
+// keysOf returns the keys that a request can have in a field of numbers.
+func keysOf(f abi.Field, r Request) []string {
+	if f.Type == abi.FieldNumber {
+		return []string{""}
+	}
+	selected, _ := r.Text(f.KeysBy)
+	return f.Keys[selected]
+}
+
+func (in Input) unseen(value string) bool {
+	return len(in.Categories) > 0 && !slices.Contains(in.Categories, value)
+}
+
+func unseenNotice(name, value string) string {
+	return fmt.Sprintf("%s is %s, a category that the model was not trained on", name, value)
+}
+
+func (in Input) outsideNotice(name string, v float64) string {
+	return fmt.Sprintf("%s is %s, outside its usual range of %s: check the value and its unit", name,
+		number(v), strings.TrimSpace(in.Limits()+" "+in.Unit))
+}
+
+func missingNotice(names []string) string {
+	if len(names) == 1 {
+		return names[0] + " is missing, so the model answered without it"
+	}
+	list := strings.Join(names[:min(len(names), namedMax)], ", ")
+	if len(names) > namedMax {
+		list += fmt.Sprintf(" and %d more", len(names)-namedMax)
+	}
+	return list + " are missing, so the model answered without them"
+}
+
+// Categories returns the values that the model behind an input was trained on, or nil if the
+// section does not list them. A nil Section has none.
+func (s *Section) Categories(name string) []string {
+	if s == nil {
+		return nil
+	}
+	for _, tag := range s.tags() {
+		if list := s.Languages[tag].Inputs[name].Categories; len(list) > 0 {
+			return list
+		}
+	}
+	return nil
+}

@@ -1,0 +1,281 @@
+package importer
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
+	"github.com/cerberus-host/cerberus/internal/ingest"
+)
+
+// headers are the names of a table's columns.
+type headers struct {
+	// left are the names that have no meaning yet. spared are inputs that the model ignores and the
+	// table lacks.
+	names, left, spared []string
+}
+
+// take gives a column its meaning.
+func (h *headers) take(name, what string) (string, error) {
+	i := findName(name, h.left)
+	if i < 0 {
+		return "", Problem{
+			What: fmt.Sprintf("the table has no column %q, which %s", name, what),
+			Try:  "the columns are " + list(h.names),
+		}
+	}
+	name = h.left[i]
+	h.left = slices.Delete(h.left, i, i+1)
+	return name, nil
+}
+
+func (h *headers) takeAll(names []string, what string) (taken []string, err error) {
+	for _, name := range names {
+		if name, err = h.take(name, what); err != nil {
+			return nil, err
+		}
+		taken = append(taken, name)
+	}
+	return taken, nil
+}
+
+// assign finds out what each column is.
+func assign(header *ingest.Table, m *onnx.Model, o Options) (*table, error) {
+	t := &table{client: &client{inputs: m.Inputs, outside: o.Outside}}
+	h := &headers{}
+	for _, c := range header.Columns {
+		h.names = append(h.names, strings.TrimSpace(c.Text))
+	}
+	h.left = slices.Clone(h.names)
+	var err error
+	if t.labels, err = h.takeAll(o.Label, "--label names"); err != nil {
+		return nil, err
+	}
+	if t.originals, err = h.takeAll(o.Original, "--original names"); err != nil {
+		return nil, err
+	}
+	if t.ignored, err = h.takeAll(o.Ignore, "--ignore names"); err != nil {
+		return nil, err
+	}
+	if len(h.left) > 0 && isIndex(h.left[0]) && findName(h.left[0], o.Columns) < 0 {
+		t.ignored, h.left = append(t.ignored, h.left[0]), h.left[1:]
+	}
+	places := t.client.places()
+	chosen := o.Columns
+	if len(chosen) == 0 && len(places) == len(m.Inputs) {
+		if chosen, err = h.inputNames(m); err != nil {
+			return nil, err
+		}
+	}
+	if len(chosen) == 0 {
+		if len(t.labels) == 0 {
+			t.labels, h.left = h.guessLabels(header, len(places), m)
+		}
+		if len(h.left) == len(places) {
+			chosen = slices.Clone(h.left)
+		}
+	}
+	if len(chosen) != len(places) {
+		return nil, countProblem(len(places), len(chosen), h.left, t.labels)
+	}
+	if err := h.name(places, chosen); err != nil {
+		return nil, err
+	}
+	t.client.columns = places
+	if found := h.labelled(header, labelsIn(m)); len(t.labels) == 0 && len(found) == 1 {
+		if t.labels, err = h.takeAll(found, "holds the targets"); err != nil {
+			return nil, err
+		}
+	}
+	if len(t.labels) == 0 && len(h.left) == 1 {
+		t.labels, h.left = h.left, nil
+	}
+	t.ignored = append(t.ignored, h.left...)
+	return t, nil
+}
+
+// inputNames returns the column for each input of a model whose inputs are single columns. It
+// returns nil for a lone input whose name is not that of a column.
+func (h *headers) inputNames(m *onnx.Model) ([]string, error) {
+	var outputs, names []string
+	for _, o := range m.Outputs {
+		outputs = append(outputs, o.Name)
+	}
+	used := make(map[string]bool)
+	for _, n := range needed(m, outputs...) {
+		for _, in := range n.Inputs {
+			used[in] = true
+		}
+	}
+	for _, in := range m.Inputs {
+		switch found := columnsFor(in.Name, m.Inputs, h.left); {
+		case len(found) == 1:
+			names = append(names, found[0])
+		case len(found) > 1:
+			return nil, Problem{
+				fmt.Sprintf("the columns %q and %q both match the model's input %q", found[0], found[1],
+					in.Name),
+				"list the feature columns in the model's order with --columns",
+			}
+		case len(m.Inputs) == 1:
+			return nil, nil
+		case !used[in.Name]:
+			h.spared, names = append(h.spared, in.Name), append(names, in.Name)
+		default:
+			names = append(names, in.Name)
+		}
+	}
+	return names, nil
+}
+
+// name gives the model's columns the names that they have in the table.
+func (h *headers) name(columns []column, chosen []string) error {
+	for i, name := range chosen {
+		if columns[i].name = name; slices.Contains(h.spared, name) {
+			continue
+		}
+		name, err := h.take(name, "the model expects")
+		if err != nil {
+			return err
+		}
+		if !abi.ValidLabel(name) {
+			return Problem{
+				fmt.Sprintf("the name of column %q cannot be displayed safely", name),
+				"give it a name of at most 256 bytes without invisible characters",
+			}
+		}
+		if slices.Contains(h.left, name) {
+			return Problem{fmt.Sprintf("the table has two columns called %q", name), "rename one of them"}
+		}
+		columns[i].name = name
+	}
+	return nil
+}
+
+// labelsIn returns the texts that a model can answer, in no order.
+func labelsIn(m *onnx.Model) (out []string) {
+	if names := answerOf(m).names; names != nil {
+		return names
+	}
+	for _, c := range m.Constants {
+		out = append(out, c.Texts...)
+	}
+	return out
+}
+
+// labelled returns the columns that have nothing but labels of the model.
+func (h *headers) labelled(header *ingest.Table, labels []string) (found []string) {
+	for _, name := range h.left {
+		at := slices.Index(h.names, name)
+		other := func(row []ingest.Cell) bool {
+			return at >= len(row) || findLabel(strings.TrimSpace(row[at].Text), labels) < 0
+		}
+		if labels != nil && !slices.ContainsFunc(header.Rows, other) {
+			found = append(found, name)
+		}
+	}
+	return found
+}
+
+// checkNumbers refuses columns with texts where the model takes numbers.
+func (t *table) checkNumbers(header *ingest.Table) error {
+	var texts []string
+	for _, col := range t.client.columns {
+		if !col.asked() || !col.numeric() {
+			continue
+		}
+		example := textIn(header.Rows, columnIn(header, col.name))
+		if _, truth := ingest.Truth(example); example != "" && !truth {
+			texts = append(texts, fmt.Sprintf("%q has %.40q", col.name, example))
+		}
+	}
+	if texts == nil {
+		return nil
+	}
+	return Problem{
+		fmt.Sprintf("the model expects numbers, but %s", list(texts)),
+		"write numbers without units; name the feature columns with --columns and the target column " +
+			"with --label, or check whether a column is missing",
+	}
+}
+
+// places returns a column without a name for each element of the model's inputs.
+func (c *client) places() []column {
+	var out []column
+	for _, in := range c.inputs {
+		for at := range width(in.Shape) {
+			col := column{input: in.Name, at: at}
+			if in.Type == onnx.Text {
+				col.values = []string{}
+			}
+			out = append(out, col)
+		}
+	}
+	return out
+}
+
+// guessLabels finds the columns with the right answers where the model does not name its inputs:
+// the one column with texts, or else the last ones.
+func (h *headers) guessLabels(
+	header *ingest.Table, inputs int, m *onnx.Model,
+) (labels, rest []string) {
+	left := h.left
+	more := len(left) - inputs
+	answers := 1
+	if a := answerOf(m); a.label == "" && a.numbers != "" {
+		for _, o := range m.Outputs {
+			if o.Name == a.numbers {
+				answers = width(o.Shape)
+			}
+		}
+	}
+	if more < 1 || more > 1 && more != answers {
+		return nil, left
+	}
+	isText := func(name string) bool {
+		return textIn(header.Rows, slices.Index(h.names, name)) != ""
+	}
+	text := func(in onnx.Value) bool { return in.Type == onnx.Text }
+	if more == 1 && !slices.ContainsFunc(m.Inputs, text) && !isText(left[inputs]) {
+		if i := slices.IndexFunc(left, isText); i >= 0 {
+			return []string{left[i]}, slices.Delete(slices.Clone(left), i, i+1)
+		}
+	}
+	if more > 1 && slices.ContainsFunc(left[inputs:], isText) {
+		return nil, left
+	}
+	return left[inputs:], left[:inputs]
+}
+
+// textIn returns the first cell with something in it, if that is no number.
+func textIn(rows [][]ingest.Cell, column int) string {
+	for _, row := range rows {
+		if column < len(row) && !ingest.Missing(row[column].Text) {
+			_, point := ingest.Number(row[column].Text, '.')
+			_, comma := ingest.Number(row[column].Text, ',')
+			if point == nil || comma == nil {
+				return ""
+			}
+			return row[column].Text
+		}
+	}
+	return ""
+}
+
+func countProblem(takes, have int, left, labels []string) Problem {
+	if have == 0 {
+		have = len(left)
+	}
+	p := Problem{
+		What: fmt.Sprintf("the model expects %d columns, but the table has %d: %s",
+			takes, have, list(left)),
+		Try: "exclude extra columns with --ignore, or list the feature columns in the model's order " +
+			"with --columns",
+	}
+	if len(labels) > 0 {
+		p.What += ", besides " + list(labels)
+	}
+	return p
+}

@@ -1,0 +1,266 @@
+package importer
+
+import (
+	"math"
+	"slices"
+
+	"github.com/cerberus-host/cerberus/internal/recipe"
+)
+
+// formulaKind is a kind of [formula].
+type formulaKind int
+
+const (
+	formulaConstant formulaKind = iota
+	// formulaColumn is the number in a column.
+	formulaColumn
+	// formulaCode is a number that depends on the category in one column.
+	formulaCode
+	// formulaText is a text that is constant or depends on the category in one column.
+	formulaText
+	// formulaPick is the element of a table whose index is the only operand.
+	formulaPick
+	formulaOperation
+)
+
+// formula is one element of a tensor as a function of a row.
+type formula struct {
+	kind formulaKind
+	// column is -1 unless the formula reads one itself.
+	column int
+	// number is a constant, or the code of the categories that codes does not list.
+	number float64
+	codes  map[string]float64
+	// text is nil for a column of free text.
+	text     func(category string) string
+	table    *[]float32
+	op       recipe.Operator
+	operands []*formula
+}
+
+// code returns the value of a constant or a code for a category.
+func (f *formula) code(category string) float64 {
+	if v, ok := f.codes[category]; ok {
+		return v
+	}
+	return f.number
+}
+
+// finite reports whether all values of a constant or a code are finite.
+func (f *formula) finite() bool {
+	for _, v := range f.codes {
+		if !finiteNumber(v) {
+			return false
+		}
+	}
+	return finiteNumber(f.number)
+}
+
+func finiteNumber(v float64) bool { return !math.IsNaN(v) && !math.IsInf(v, 0) }
+
+func identical(a, b float64) bool { return a == b || math.IsNaN(a) && math.IsNaN(b) }
+
+// is reports whether the formula is the constant v.
+func (f *formula) is(v float64) bool { return f.kind == formulaConstant && f.number == v }
+
+// formulaKey identifies a constant, a pick or an operation.
+type formulaKey struct {
+	bits     uint64
+	table    *[]float32
+	op       recipe.Operator
+	operands [3]*formula
+}
+
+// algebra builds formulas. It shares equal ones and folds those that depend on no more than one
+// category.
+type algebra struct {
+	known   map[formulaKey]*formula
+	singles map[*formula]*formula
+	// work counts the formulas and codes that were asked for.
+	work int
+}
+
+func newAlgebra() algebra {
+	return algebra{known: make(map[formulaKey]*formula), singles: make(map[*formula]*formula)}
+}
+
+func (a *algebra) shared(f formula) *formula {
+	key := formulaKey{bits: math.Float64bits(f.number), table: f.table, op: f.op}
+	copy(key.operands[:], f.operands)
+	a.work++
+	if a.known[key] == nil {
+		f.column = -1
+		a.known[key] = &f
+	}
+	return a.known[key]
+}
+
+func (a *algebra) constant(v float64) *formula { return a.shared(formula{number: v}) }
+
+func (a *algebra) pick(table *[]float32, index *formula) *formula {
+	return a.shared(formula{kind: formulaPick, table: table, operands: []*formula{index}})
+}
+
+func (a *algebra) not(x *formula) *formula { return a.apply(recipe.OpEqual, x, a.constant(0)) }
+
+// apply returns the formula of an operation on numbers.
+func (a *algebra) apply(op recipe.Operator, x ...*formula) *formula {
+	if f := a.fold(op, x); f != nil {
+		return f
+	}
+	switch {
+	case op == recipe.OpIf && x[0].is(0):
+		return x[2]
+	case op == recipe.OpIf && x[0].kind == formulaConstant,
+		op == recipe.OpAdd && x[0].is(0), op == recipe.OpMul && x[0].is(1):
+		return x[1]
+	case (op == recipe.OpAdd || op == recipe.OpSub) && x[1].is(0),
+		(op == recipe.OpMul || op == recipe.OpDiv || op == recipe.OpPow) && x[1].is(1):
+		return x[0]
+	case op == recipe.OpEqual && x[0] == x[1]:
+		return a.not(a.apply(recipe.OpMissing, x[0]))
+	}
+	return a.shared(formula{kind: formulaOperation, op: op, operands: slices.Clone(x)})
+}
+
+// fold computes an operation whose operands are constants or codes of one column. It returns nil
+// for others.
+func (a *algebra) fold(op recipe.Operator, x []*formula) *formula {
+	column := -1
+	for _, f := range x {
+		if f.kind != formulaConstant && (f.kind != formulaCode || column >= 0 && f.column != column) {
+			return nil
+		}
+		column = max(column, f.column)
+	}
+	values := make([]float64, len(x))
+	for i, f := range x {
+		values[i] = f.number
+	}
+	otherwise, codes := op.Apply(values), make(map[string]float64)
+	for _, f := range x {
+		a.work += len(f.codes)
+		for category := range f.codes {
+			for i, operand := range x {
+				values[i] = operand.code(category)
+			}
+			if v := op.Apply(values); !identical(v, otherwise) {
+				codes[category] = v
+			}
+		}
+	}
+	return a.coded(column, codes, otherwise)
+}
+
+// coded returns the formula with a number for each category of a column.
+func (a *algebra) coded(column int, codes map[string]float64, otherwise float64) *formula {
+	if len(codes) == 0 {
+		return a.constant(otherwise)
+	}
+	return &formula{kind: formulaCode, column: column, codes: codes, number: otherwise}
+}
+
+// single returns the formula as a model in float32 computes it, with each result rounded. Only then
+// does a value meet a threshold exactly as it does in the model.
+func (a *algebra) single(f *formula) *formula {
+	if known := a.singles[f]; known != nil {
+		return known
+	}
+	out := f
+	switch f.op {
+	case recipe.OpSingle, recipe.OpMissing, recipe.OpLess, recipe.OpAtMost, recipe.OpEqual:
+	case recipe.OpIf:
+		out = a.apply(f.op, f.operands[0], a.single(f.operands[1]), a.single(f.operands[2]))
+	case "":
+		if f.kind != formulaPick {
+			out = a.apply(recipe.OpSingle, f)
+		}
+	default:
+		var operands []*formula
+		for _, operand := range f.operands {
+			operands = append(operands, a.single(operand))
+		}
+		out = a.apply(recipe.OpSingle, a.apply(f.op, operands...))
+	}
+	a.singles[f] = out
+	return out
+}
+
+// inOrder returns the formulas and all that they are made of, each once and after its operands.
+func inOrder(roots []*formula) []*formula {
+	var out []*formula
+	seen := make(map[*formula]bool)
+	var visit func(f *formula)
+	visit = func(f *formula) {
+		if seen[f] {
+			return
+		}
+		seen[f] = true
+		for _, operand := range f.operands {
+			visit(operand)
+		}
+		out = append(out, f)
+	}
+	for _, f := range roots {
+		visit(f)
+	}
+	return out
+}
+
+// calculator evaluates formulas for rows.
+type calculator struct {
+	order []*formula
+	index map[*formula]int
+	// operands has the indexes of each formula's operands, and values its latest result.
+	operands [][]int
+	values   []float64
+}
+
+func newCalculator(roots []*formula) *calculator {
+	c := &calculator{order: inOrder(roots), index: make(map[*formula]int)}
+	for i, f := range c.order {
+		c.index[f] = i
+		var operands []int
+		for _, operand := range f.operands {
+			operands = append(operands, c.index[operand])
+		}
+		c.operands = append(c.operands, operands)
+	}
+	c.values = make([]float64, len(c.order))
+	return c
+}
+
+// run evaluates all formulas. If wary is set, a missing operand makes the result missing unless the
+// formula tests for that. A comparison is then not simply false.
+func (c *calculator) run(row []cell, wary bool) {
+	x := make([]float64, 0, 3)
+	for i, f := range c.order {
+		x = x[:0]
+		for _, at := range c.operands[i] {
+			x = append(x, c.values[at])
+		}
+		switch {
+		case f.kind == formulaOperation && wary && f.op != recipe.OpMissing &&
+			(math.IsNaN(x[0]) || len(x) == 2 && math.IsNaN(x[1])):
+			c.values[i] = math.NaN()
+		case f.kind == formulaOperation:
+			c.values[i] = f.op.Apply(x)
+		case f.kind == formulaPick:
+			c.values[i] = recipe.Pick(*f.table, x[0])
+		default:
+			c.values[i] = f.read(row)
+		}
+	}
+}
+
+// read returns the value of a constant, a column or a code in a row.
+func (f *formula) read(row []cell) float64 {
+	switch f.kind {
+	case formulaColumn:
+		return row[f.column].number
+	case formulaCode:
+		return f.code(row[f.column].text)
+	default:
+		return f.number
+	}
+}

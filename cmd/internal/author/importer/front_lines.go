@@ -1,0 +1,90 @@
+package importer
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+
+	"github.com/cerberus-host/cerberus/internal/recipe"
+)
+
+// formulaWriter writes the formulas of the computed columns as lines of a recipe. A formula gets a
+// line of its own if it is a column or is used more than once.
+type formulaWriter struct {
+	columns []column
+	lines   []recipe.Line
+	names   map[*formula]string
+	tables  map[*[]float32]string
+}
+
+// formulaLines returns the lines that compute the computed columns.
+func (c *client) formulaLines() []recipe.Line {
+	if c.front.calculator == nil {
+		return nil
+	}
+	w := &formulaWriter{
+		columns: c.columns, names: make(map[*formula]string), tables: make(map[*[]float32]string),
+	}
+	for _, col := range c.columns {
+		if col.formula != nil && col.use == columnSent {
+			w.names[col.formula] = col.name
+		}
+	}
+	uses := make(map[*formula]int)
+	for _, f := range c.front.calculator.order {
+		for _, operand := range f.operands {
+			uses[operand]++
+		}
+	}
+	for _, f := range c.front.calculator.order {
+		if w.names[f] == "" && (f.column >= 0 || f.operands != nil && uses[f] > 1) {
+			w.names[f] = "u" + strconv.Itoa(len(w.lines)+1)
+		}
+		if w.names[f] != "" {
+			line := w.define(f) // It may add tables.
+			w.lines = append(w.lines, line)
+		}
+	}
+	return w.lines
+}
+
+func (w *formulaWriter) define(f *formula) recipe.Line {
+	switch f.kind {
+	case formulaColumn:
+		return &recipe.Read{Name: w.names[f], Of: w.columns[f.column].value()}
+	case formulaCode:
+		l := &recipe.Lookup{
+			Name: w.names[f], Field: w.columns[f.column].name, Otherwise: literal(f.number),
+		}
+		for _, category := range slices.Sorted(maps.Keys(f.codes)) {
+			l.Cases = append(l.Cases, recipe.Case{Value: category, Number: literal(f.codes[category])})
+		}
+		return l
+	default:
+		return &recipe.Let{Name: w.names[f], Words: w.postfix(nil, f)}
+	}
+}
+
+// postfix appends the words of an operation or a pick.
+func (w *formulaWriter) postfix(words []string, f *formula) []string {
+	for _, operand := range f.operands {
+		switch {
+		case operand.kind == formulaConstant:
+			words = append(words, literal(operand.number))
+		case w.names[operand] != "":
+			words = append(words, w.names[operand])
+		default:
+			words = w.postfix(words, operand)
+		}
+	}
+	if f.kind != formulaPick {
+		return append(words, string(f.op))
+	}
+	if w.tables[f.table] == "" {
+		w.tables[f.table] = "t" + strconv.Itoa(len(w.tables)+1)
+		w.lines = append(w.lines, &recipe.Table{Name: w.tables[f.table], Numbers: *f.table})
+	}
+	return append(words, w.tables[f.table])
+}
+
+func literal(v float64) string { return strconv.FormatFloat(v, 'g', -1, 64) }

@@ -1,0 +1,230 @@
+package importer_test
+
+import (
+	"fmt"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	format "github.com/cerberus-host/cerberus/proto/gen/onnx"
+)
+
+func trial(t *testing.T, model, data, outside string) *importer.Trial {
+	t.Helper()
+	trial, err := importer.Try(t.Context(), importer.Options{
+		Model: model, Data: data, Agree: importer.DefaultAgree, Outside: outside,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return trial
+}
+
+func pipeline(t *testing.T, name, outside string) *importer.Trial {
+	t.Helper()
+	dir := filepath.Join("testdata", "steps", name)
+	return trial(t, filepath.Join(dir, "model.onnx"), filepath.Join(dir, "rows.csv"), outside)
+}
+
+func tableFile(t *testing.T, content string) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "rows.csv")
+	if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+// TestPipelines compares the answers to later rows with those of scikit-learn. The first later rows
+// have values that the rows of the import lack, and must come with a notice.
+func TestPipelines(t *testing.T) {
+	t.Parallel()
+	const unseen = ", a category that the model was not trained on"
+	for name, c := range map[string]struct {
+		ignored, notices []string
+		public           string
+	}{
+		"numbers": {[]string{"children", "id"}, []string{"age (years) is 150, outside"}, "ReduceProd"},
+		"categories": {nil, []string{
+			`town is "Hull"` + unseen, "sales-channel", `sales-channel is "fax"` + unseen,
+			`id is "c9"` + unseen, "children is 7" + unseen, "age (years) is missing",
+			"age (years) is 900, outside its usual range",
+		}, "Imputer"},
+		"trees": {nil, []string{
+			`town is "Hull"` + unseen, "age (years) is missing", "1st income is 1000000000, outside",
+		}, "MatMul"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			brain := pipeline(t, name, "")
+			r := brain.Report
+			if !slices.Equal(r.Ignored, c.ignored) || r.Refused > 0 ||
+				!strings.Contains(strings.Join(r.Notes, "\n"), c.public) {
+				t.Error(r.Text())
+			}
+			later, err := brain.Read(read(t, filepath.Join("testdata", "steps", name, "later.csv")))
+			if err != nil {
+				t.Fatal(err)
+			}
+			for i, row := range later.Rows {
+				answer, notices, err := brain.Ask(row.Request)
+				have, _ := answer.Get("yes")
+				want, _ := strconv.ParseFloat(row.Label, 64)
+				if err != nil || math.Abs(have-want) > 2e-3 {
+					t.Errorf("line %d: got %v, %v; want %v", row.Line, have, err, want)
+				}
+				if i < len(c.notices) && !strings.Contains(strings.Join(notices, "\n"), c.notices[i]) {
+					t.Errorf("line %d: got the notices %q, want %q", row.Line, notices, c.notices[i])
+				}
+			}
+		})
+	}
+}
+
+// TestWhatIsAnswered checks that the model and --outside decide which requests are refused.
+func TestWhatIsAnswered(t *testing.T) {
+	t.Parallel()
+	const usual = `{"features": {"age (years)": 40, "погода": 1, "children": 1}, "town": "York",
+		"sales-channel": "web", "plan": "small", "id": "c1"}`
+	brains := map[string]*importer.Trial{}
+	for _, outside := range []string{"", importer.OutsideRefuse, importer.OutsideClamp} {
+		brains[outside] = pipeline(t, "categories", outside)
+	}
+	ask := func(outside, old, other string) (float64, string) {
+		answer, notices, err := brains[outside].Ask([]byte(strings.Replace(usual, old, other, 1)))
+		if err != nil {
+			return math.NaN(), "refused: " + err.Error()
+		}
+		v, _ := answer.Get("yes")
+		return v, strings.Join(notices, "; ")
+	}
+	for _, c := range []struct{ outside, old, other, want string }{
+		{"", `"small"`, `"huge"`, "is not one of large, small"},
+		{"", `"plan": "small", `, "", `"plan" is missing`},
+		{"", "40", "4e6", "refused: "},
+		{"", `"town": "York",`, "", "town is missing, so the model answered without it"},
+		{importer.OutsideRefuse, "40", "900", "is 900 but must be"},
+		{importer.OutsideRefuse, `"погода": 1`, `"погода": -50`, "is -50 but must be"},
+		{importer.OutsideRefuse, `"children": 1`, `"children": 7`, "not trained on"},
+	} {
+		if _, said := ask(c.outside, c.old, c.other); !strings.Contains(said, c.want) {
+			t.Errorf("--outside %q, %s: got %q, want %q", c.outside, c.other, said, c.want)
+		}
+	}
+	for outside, brain := range brains {
+		if _, said := ask(outside, "", ""); said != "" || strings.Contains(brain.IntendedUse(), "Say") {
+			t.Errorf("--outside %q: a usual request gets %q; the use is %q", outside, said, brain.IntendedUse())
+		}
+		sentinel, said := ask(outside, `"погода": 1`, `"погода": -99.9`)
+		if absent, _ := ask(outside, `"погода": 1,`, ""); sentinel != absent {
+			t.Errorf("--outside %q: got %v for the sentinel (%s), and %v without a number", outside,
+				sentinel, said, absent)
+		}
+	}
+	far, _ := ask(importer.OutsideClamp, "40", "4e6")
+	if near, _ := ask(importer.OutsideClamp, "40", "900"); far != near {
+		t.Errorf("two clamped ages give %v and %v", far, near)
+	}
+}
+
+// TestMissingNeedsAnImputer checks a file in which a missing number would pass a comparison and
+// yield an answer, although scikit-learn refuses it.
+func TestMissingNeedsAnImputer(t *testing.T) {
+	t.Parallel()
+	edge := &format.AttributeProto{
+		Name: new("threshold"), Type: format.AttributeProto_FLOAT.Enum(), F: new(float32(50)),
+	}
+	model := file(t, 2, node("Binarizer", "ai.onnx.ml", []string{"X"}, []string{"in"}, edge),
+		summing(1, 0, 0, 1))
+	brain := trial(t, model, pairs(t, func(i int) string { return fmt.Sprint(i, ",", 90-i) }), "")
+	_, _, err := brain.Ask([]byte(`{"features": {"a": 1}}`))
+	if err == nil || !strings.Contains(err.Error(), "b is missing") {
+		t.Errorf("got %v", err)
+	}
+}
+
+// summing returns the node that multiplies the tensor "in" with two rows of weights.
+func summing(weights ...float32) *format.NodeProto {
+	return node("LinearRegressor", "ai.onnx.ml", []string{"in"}, []string{"p"},
+		floats("coefficients", weights...), &format.AttributeProto{
+			Name: new("targets"), Type: format.AttributeProto_INT.Enum(), I: new(int64(2)),
+		})
+}
+
+// pairs writes a table of the columns a and b.
+func pairs(t *testing.T, row func(i int) string) string {
+	t.Helper()
+	content := "a,b\n"
+	for i := range 90 {
+		content += row(i) + "\n"
+	}
+	return tableFile(t, content)
+}
+
+// TestLogarithmAndIndicator has the steps that skl2onnx does not export by itself.
+func TestLogarithmAndIndicator(t *testing.T) {
+	t.Parallel()
+	number := func(name string, v int64) *format.AttributeProto {
+		return &format.AttributeProto{Name: &name, Type: format.AttributeProto_INT.Enum(), I: &v}
+	}
+	nan := &format.AttributeProto{
+		Name: new("replaced_value_float"), Type: format.AttributeProto_FLOAT.Enum(),
+		F: new(float32(math.NaN())),
+	}
+	model := file(t, 2,
+		node("Imputer", "ai.onnx.ml", []string{"X"}, []string{"full"},
+			floats("imputed_value_floats", 3, 1e6), nan),
+		node("Scaler", "ai.onnx.ml", []string{"full"}, []string{"more"}, floats("offset", -1)),
+		node("Log", "", []string{"more"}, []string{"log"}),
+		node("IsNaN", "", []string{"X"}, []string{"gap"}),
+		node("Cast", "", []string{"gap"}, []string{"flag"}, number("to", 1)),
+		node("Concat", "", []string{"log", "flag"}, []string{"in"}, number("axis", 1)),
+		summing(1, 0, 10, 0, 0, 1, 0, 10))
+	table := pairs(t, func(i int) string { return fmt.Sprint(i, ",", i*i) })
+	brain := trial(t, model, table, "")
+	answer, notices, err := brain.Ask([]byte(`{"features": {"a": 6}}`))
+	if err != nil || len(notices) != 1 || math.Abs(answer.Numbers[0].Value-math.Log1p(6)) > 0.01 ||
+		math.Abs(answer.Numbers[1].Value-math.Log1p(1e6)-10) > 0.01 {
+		t.Errorf("got %+v, %q, %v", answer, notices, err)
+	}
+	_, _, err = brain.Ask([]byte(`{"features": {"a": -2}}`))
+	if err == nil || !strings.Contains(err.Error(), "not defined for this value of a") {
+		t.Errorf("the logarithm of a negative number: %v", err)
+	}
+}
+
+// TestRangesIgnoreHeldOutRows puts the only large number into a held-out row.
+func TestRangesIgnoreHeldOutRows(t *testing.T) {
+	t.Parallel()
+	model := file(t, 2, node("Identity", "", []string{"X"}, []string{"in"}), summing(1, 0, 0, 1))
+	table := pairs(t, func(i int) string { return fmt.Sprint(i+400*btoi(i == 2), ",", i%17) })
+	for outside, want := range map[string]int{"": 0, importer.OutsideRefuse: 1} {
+		if r := trial(t, model, table, outside).Report; r.Refused != want {
+			t.Errorf("--outside %q: %s", outside, r.Text())
+		}
+	}
+}
+
+// TestColumnNames changes the header of a table whose names the exporter has rewritten.
+func TestColumnNames(t *testing.T) {
+	t.Parallel()
+	const dir = "testdata/steps/numbers/"
+	lines := strings.Split(strings.TrimSpace(string(read(t, dir+"rows.csv"))), "\n")
+	var twice, fewer string
+	for i, line := range lines {
+		twice += []string{"age [years],", "1,"}[min(i, 1)] + line + "\n"
+		fewer += strings.Join(slices.Delete(strings.Split(line, ","), 5, 6), ",") + "\n"
+	}
+	_, err := importer.Try(t.Context(), options(t, dir+"model.onnx", tableFile(t, twice)))
+	if want := `"age [years]" and "age (years)" both match`; !strings.Contains(fmt.Sprint(err), want) {
+		t.Errorf("got %v, want %s", err, want)
+	}
+	if r := trial(t, dir+"model.onnx", tableFile(t, fewer), "").Report; r.Columns != 4 {
+		t.Errorf("without the column id: %s", r.Text())
+	}
+}

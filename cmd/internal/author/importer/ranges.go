@@ -1,0 +1,250 @@
+package importer
+
+import (
+	"math"
+	"slices"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
+	"github.com/cerberus-host/cerberus/internal/recipe"
+)
+
+// What a client can do with a number outside of its column's range.
+const (
+	OutsideWarn   = "warn"
+	OutsideRefuse = "refuse"
+	OutsideClamp  = "clamp"
+)
+
+// headroomBits says by how many powers of two a linear model's numbers may exceed their ranges. Each
+// costs a bit of precision.
+const headroomBits = 4
+
+// measure sets the ranges of the columns from the rows that are not held out.
+func (t *table) measure(m *onnx.Model) {
+	c, p := t.client, cut(len(t.rows))
+	var rows [][]cell
+	for _, at := range slices.Concat(p.fit, p.choose) {
+		rows = append(rows, t.rows[at])
+	}
+	for i := range c.columns {
+		col := &c.columns[i]
+		if !col.numeric() {
+			continue
+		}
+		values := finiteIn(rows, i)
+		if v, ok := col.sentinel(); ok && col.use != columnSent {
+			values = slices.DeleteFunc(values, func(x float64) bool { return float32(x) == float32(v) })
+		}
+		col.measure(append(values, col.codes...))
+	}
+	convolves := slices.ContainsFunc(m.Nodes, func(n *onnx.Node) bool { return n.Op == "Conv" })
+	c.picture = len(c.inputs) == 1 && (len(c.inputs[0].Shape) > 1 || convolves)
+	if c.picture || c.saturates(rows) {
+		c.shareRange()
+	}
+	c.widenComputed(rows)
+}
+
+// finiteIn returns the finite numbers of a column.
+func finiteIn(rows [][]cell, column int) (values []float64) {
+	for _, row := range rows {
+		if v := row[column].number; finiteNumber(v) {
+			values = append(values, v)
+		}
+	}
+	return values
+}
+
+// measure sets a column's range from its numbers. The ends are round numbers with some room, so
+// that they say little of the rows.
+func (c *column) measure(values []float64) {
+	if len(values) == 0 {
+		values = []float64{0}
+	}
+	low, high := slices.Min(values), slices.Max(values)
+	c.whole = !slices.ContainsFunc(values, func(v float64) bool { return v != math.Trunc(v) })
+	const codes = 10 // So few whole numbers are codes rather than quantities.
+	if c.whole && high-low < codes {
+		c.low, c.high = low, high
+		return
+	}
+	step := roundStep(high - low)
+	c.low = roundTo((math.Floor(low/step)-1)*step, step)
+	c.high = roundTo((math.Ceil(high/step)+1)*step, step)
+	if low >= 0 {
+		c.low = max(c.low, 0)
+	}
+	if high <= 0 {
+		c.high = min(c.high, 0)
+	}
+}
+
+// roundStep returns 1, 2 or 5 times a power of ten, 5 to 12 of which make the span.
+func roundStep(span float64) float64 {
+	if span == 0 {
+		return 1
+	}
+	step := math.Pow(10, math.Floor(math.Log10(span))-1)
+	for _, more := range []float64{2, 2.5, 2} {
+		if span/step <= 12 {
+			break
+		}
+		step *= more
+	}
+	return step
+}
+
+// saturates reports whether the columns look like the pixels of a flattened picture: there are many,
+// and a good part of them reach the smallest and the largest number of all.
+func (c *client) saturates(rows [][]cell) bool {
+	const fewest, part, near = 32, 4, 0.05
+	var lows, highs []float64
+	for i, col := range c.columns {
+		if values := finiteIn(rows, i); col.asked() && values != nil {
+			lows, highs = append(lows, slices.Min(values)), append(highs, slices.Max(values))
+		}
+	}
+	if len(c.inputs) != 1 || len(lows) < fewest {
+		return false
+	}
+	low, high, reach := slices.Min(lows), slices.Max(highs), 0
+	for i := range lows {
+		reach += btoi(highs[i]-lows[i] >= (1-near)*(high-low))
+	}
+	return part*reach >= len(lows)
+}
+
+// shareRange gives all pixels of a picture the same range. The rows alone would refuse a picture
+// with something in a corner where they have nothing.
+func (c *client) shareRange() {
+	low, high := math.Inf(1), math.Inf(-1)
+	for _, col := range c.columns {
+		if !col.numeric() {
+			return
+		}
+		if col.formula == nil {
+			low, high = min(low, col.low), max(high, col.high)
+		}
+	}
+	for i := range c.columns {
+		if col := &c.columns[i]; col.formula == nil {
+			col.low, col.high = low, high
+		}
+	}
+}
+
+// widenComputed extends the ranges of the computed columns to requests that the rows lack: those
+// with a rare category, a missing value, or numbers at the ends of their ranges.
+func (c *client) widenComputed(rows [][]cell) {
+	if len(c.front.calculator.order) == 0 {
+		return
+	}
+	rare, extreme := c.unusualRows(rows)
+	for i := range c.columns {
+		col := &c.columns[i]
+		if col.formula == nil {
+			continue
+		}
+		// A step such as a logarithm can be far steeper at the end of a range than among the rows.
+		// Following it there would cost all rows their precision.
+		const spans = 2
+		room := spans * (col.high - col.low)
+		values := slices.Concat(finiteIn(rows, i), finiteIn(rare, i))
+		for _, v := range finiteIn(extreme, i) {
+			if room > 0 {
+				v = min(max(v, col.low-room), col.high+room)
+			}
+			values = append(values, v)
+		}
+		if col.measure(values); col.low == col.high {
+			col.low, col.high = min(col.low, 0), max(col.high, 1)
+		}
+	}
+}
+
+// unusualRows varies the rows. The rare ones have all categories and missing values between them,
+// and the extreme ones have numbers at the ends of their ranges.
+func (c *client) unusualRows(rows [][]cell) (rare, extreme [][]cell) {
+	const phases, fewest, most = 4, 32, 1024
+	count := fewest
+	for _, col := range c.columns {
+		if col.use == columnRead {
+			count = max(count, min(len(col.values)+len(col.codes), most))
+		}
+	}
+	for n := range count {
+		odd, far := slices.Clone(rows[n%len(rows)]), slices.Clone(rows[n%len(rows)])
+		for i, col := range c.columns {
+			phase := (n + i*(n/phases)) % phases
+			switch {
+			case col.values != nil:
+				odd[i].text = col.values[n%len(col.values)]
+			case col.codes != nil:
+				odd[i].number = col.codes[n%len(col.codes)]
+			case phase == 0:
+				far[i].number = col.low
+			case phase == 1:
+				far[i].number = col.high
+			case phase == 2 && col.empty:
+				odd[i].number = col.missingNumber()
+			}
+		}
+		c.compute(odd, false)
+		if rare = append(rare, odd); n < fewest {
+			c.compute(far, false)
+			extreme = append(extreme, far)
+		}
+	}
+	return rare, extreme
+}
+
+// allowOutside decides whether the model answers numbers outside the ranges. Trees and linear models
+// answer them exactly; a linear model needs headroom in the vector for that.
+func (c *client) allowOutside(trees, linear bool) {
+	c.extrapolates = trees || linear
+	number := func(s slot) bool { return s.kind == slotNumber }
+	if linear && !trees && c.warns() && !c.picture && slices.ContainsFunc(c.slots, number) {
+		c.spare = headroomBits
+		c.layOut()
+	}
+}
+
+// warns reports whether clients answer a number outside its range, with a warning.
+func (c *client) warns() bool { return c.outside == OutsideWarn || c.outside == "" && c.extrapolates }
+
+// headroom returns by how many powers of two the numbers of a request may exceed their ranges.
+func (c *client) headroom() int { return c.spare }
+
+// numberSlot returns the slot that holds a column's range, and the headroom, within [-1, 1].
+func (c *client) numberSlot(at int) slot {
+	col := &c.columns[at]
+	largest := max(math.Abs(col.low), math.Abs(col.high))
+	s := slot{kind: slotNumber, column: at, shift: shiftFor(largest)}
+	switch half := shiftFor((col.high - col.low) / 2); {
+	case c.spare > 0 && col.low == col.high:
+		s.shift = max(s.shift, 0)
+	case half < s.shift-1: // The numbers are far from 0, as years are.
+		s.shift, s.middle = half, (col.low+col.high)/2
+	}
+	if indicator := col.formula != nil && col.whole && col.low == 0 && col.high == 1; !indicator {
+		s.shift += c.spare
+	}
+	return s
+}
+
+// ranged reports whether the column's range applies to requests. Numbers that only select a category
+// have none.
+func (c *column) ranged() bool {
+	return c.numeric() && c.use != columnUnused && (c.codes == nil || c.use == columnSent)
+}
+
+// clamps let a number outside of its column's range count as the nearer end, if that was asked for.
+// A column with a sentinel is clamped only after the imputer, as a computed column.
+func (c *client) clamps() (out []recipe.Line) {
+	for _, col := range c.columns {
+		if _, sentinel := col.sentinel(); c.outside == OutsideClamp && col.ranged() && !sentinel {
+			out = append(out, &recipe.Clamp{Of: col.value(), Least: col.low, Most: col.high})
+		}
+	}
+	return out
+}

@@ -1,0 +1,31 @@
+package pack_test
+
+import (
+	"errors"
+	"testing"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/recipe"
+	"github.com/cerberus-host/cerberus/internal/recipe/pack"
+	"github.com/cerberus-host/cerberus/internal/recipe/sample"
+)
+
+func TestCheckLines(t *testing.T) {
+	const head = "cerberus recipe 1\nencode\ninfer\n"
+	for text, old := range map[string]bool{
+		sample.Affine().Recipe: true, sample.Hidden().Recipe: true, sample.Tree().Recipe: true,
+		sample.Text().Recipe: true, sample.Walk().Recipe: true, sample.Values().Recipe: false,
+		head + "decode\nform logsoftmax": false, head + "u curves w 3 4 h\ndecode": false,
+	} {
+		r, err := recipe.Parse(text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := pack.CheckLines(pack.Guests()[0], r); errors.Is(err, pack.ErrOldGuest) == old {
+			t.Errorf("the first guest: %v, for\n%s", err, text)
+		}
+		if err := pack.CheckLines(abi.SumDigest(nil), r); err != nil {
+			t.Errorf("another guest: %v", err)
+		}
+	}
+}
