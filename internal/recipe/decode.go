@@ -9,6 +9,7 @@ var decodeKinds = [...]kind{
 	{"form FORM", func() Line { return new(Form) }},
 	{"apply SCORE FUNCTION [NUMBER...]", func() Line { return new(Apply) }},
 	{"average CLASSES", func() Line { return new(Average) }},
+	{"votes CLASSES", func() Line { return new(Votes) }},
 	{"ties TOLERANCE", func() Line { return new(Ties) }},
 	{"numbers NAME...", func() Line { return new(Numbers) }},
 	{"labels LABEL...", func() Line { return new(Labels) }},
@@ -115,6 +116,14 @@ type Average struct{ Classes int }
 
 func (l *Average) words(c *codec) {
 	c.keyword("average")
+	c.whole(&l.Classes)
+}
+
+// Votes turns one score for each pair of classes into the number of pairs that each class wins.
+type Votes struct{ Classes int }
+
+func (l *Votes) words(c *codec) {
+	c.keyword("votes")
 	c.whole(&l.Classes)
 }
 

@@ -147,7 +147,22 @@
 //	  Turns all scores into others: softmax; sigmoid, of one score the probabilities of two
 //	  classes; sigmoids, of each score by itself; shares, which add up to 1; margin, of one
 //	  score x the scores -x and x; roots, the square roots, of what is below 0 the number 0;
-//	  minus; exp; log; positive, which makes 0 of what is below.
+//	  minus; exp; log; positive, which makes 0 of what is below; logsoftmax, the logarithms of
+//	  softmax.
+//	apply SCORE FUNCTION [NUMBER...]
+//	  Replaces the score with that index, counted from 0, with a function of it: abs; exp; log;
+//	  sigmoid; softplus; tanh; power EXPONENT; affine FACTOR OFFSET; clip LEAST MOST; or
+//	  interpolate X Y X Y..., the polyline through these points, which is constant beyond them.
+//	average CLASSES
+//	  Divides the scores into consecutive groups of CLASSES, scales each group to a sum of 1, and
+//	  replaces the scores with the mean of the groups. A group of zeros gives every class the same
+//	  probability. If CLASSES is 1, each score is the probability of the second of two classes.
+//	votes CLASSES
+//	  Replaces the scores of the pairs of classes (0, 1), (0, 2), ..., (1, 2), ... with the number
+//	  of pairs that each class wins. The first class of a pair wins if its score is positive.
+//	ties TOLERANCE
+//	  Raises each score that is within TOLERANCE of the largest to the largest, so that labels
+//	  answers the first of them.
 //	numbers NAME...
 //	  Answers the scores as numbers with these names.
 //	labels LABEL...

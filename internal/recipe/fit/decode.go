@@ -77,6 +77,12 @@ func (d *decoding) line(line recipe.Line) {
 		d.apply(l)
 	case *recipe.Average:
 		d.average(l)
+	case *recipe.Votes:
+		if l.Classes < 2 || l.Classes > d.scores+1 || l.Classes*(l.Classes-1)/2 != d.scores {
+			d.wrongf(l, "%d scores are not one for each pair of %d classes", d.scores, l.Classes)
+			return
+		}
+		d.scores, d.probabilities = l.Classes, false
 	case *recipe.Ties:
 		if l.Within < 0 {
 			d.wrongf(l, "the tolerance is negative")

@@ -12,7 +12,7 @@ import (
 // TestDecodeSteps checks lines that replace the softmax of three scores.
 func TestDecodeSteps(t *testing.T) {
 	for lines, want := range map[string]string{
-		"apply 2 interpolate 0 0 0 1\naverage 3\nties 0": "",
+		"apply 2 interpolate 0 0 0 1\nvotes 3\naverage 3\nties 0": "",
 
 		"apply 3 exp":                 "numbered from 0 to 2",
 		"apply -1 exp":                "numbered from 0 to 2",
@@ -26,6 +26,8 @@ func TestDecodeSteps(t *testing.T) {
 		"average 0":                   "groups of 0",
 		"average 2":                   "3 scores cannot be divided into groups of 2",
 		"average 1":                   "there are 2 scores, but the line has 3",
+		"votes 2":                     "3 scores are not one for each pair of 2 classes",
+		"votes -2":                    "each pair of -2 classes",
 		"ties -1":                     "the tolerance is negative",
 	} {
 		b := sample.Affine()

@@ -63,6 +63,8 @@ func Transform(line recipe.Line, s []float64) []float64 {
 		s[l.Score] = applied(l.Function, l.Numbers, s[l.Score])
 	case *recipe.Average:
 		return average(s, l.Classes)
+	case *recipe.Votes:
+		return votes(s, l.Classes)
 	case *recipe.Ties:
 		top := s[largest(s)]
 		for i, v := range s {
@@ -132,6 +134,21 @@ func average(s []float64, classes int) []float64 {
 		}
 	}
 	return out
+}
+
+// votes implements [recipe.Votes].
+func votes(s []float64, classes int) []float64 {
+	won := make([]float64, classes)
+	for first := range classes {
+		for second := first + 1; second < classes; second, s = second+1, s[1:] {
+			if s[0] > 0 {
+				won[first]++
+			} else {
+				won[second]++
+			}
+		}
+	}
+	return won
 }
 
 func largest(s []float64) int {

@@ -25,6 +25,7 @@ func TestTransform(t *testing.T) {
 		{"apply 0" + polyline + "apply 1" + polyline, []float64{-0.5, 1}, []float64{0.125, 0.75}},
 		{"average 1", []float64{0, 0.5, 1, 1}, []float64{0.375, 0.625}},
 		{"average 2", []float64{1, 3, 0, 0}, []float64{0.375, 0.625}},
+		{"votes 3", []float64{-1, 0, 2}, []float64{0, 2, 1}},
 		{"ties 0.25", []float64{0.5, 0.875, 1}, []float64{0.5, 1, 1}},
 	} {
 		lines, err := recipe.ParseSection("cerberus recipe 1\nencode\ninfer\ndecode\n"+c.lines,

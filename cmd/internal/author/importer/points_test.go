@@ -5,6 +5,7 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -23,7 +24,9 @@ type plane struct{ nodes []*format.NodeProto }
 // is a name, a constant number, or a constant list.
 func (p *plane) op(op string, arguments ...any) string {
 	n := node(op, "", nil, nil)
-	if strings.HasPrefix(op, "TreeEnsemble") || op == "ArrayFeatureExtractor" || op == "Scaler" {
+	if slices.Contains([]string{
+		"ArrayFeatureExtractor", "Scaler", "SVMClassifier", "TreeEnsembleRegressor",
+	}, op) {
 		n.Domain = new("ai.onnx.ml")
 	}
 	for _, argument := range arguments {

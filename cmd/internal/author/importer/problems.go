@@ -104,7 +104,7 @@ func reasons() map[string]Problem {
 			"use a mean over the time steps instead of attention",
 		},
 		"SVMClassifier": {
-			"a node cannot compute its kernel or its votes",
+			"a node cannot compute its kernel",
 			"use LinearSVC or a network with one hidden layer",
 		},
 		"SVMRegressor": {

@@ -172,6 +172,9 @@ func (v *view) findEnding(n int) error {
 		return err
 	}
 	var ok bool
+	if v.ending, ok = t.votes(); ok {
+		return nil
+	}
 	if t.answer.numbers != "" {
 		if v.ending, ok = t.search(); ok {
 			return t.extend()
@@ -243,6 +246,23 @@ func computable(m *onnx.Model, tensor string) bool {
 	return !slices.ContainsFunc(needed(m, tensor), func(n *onnx.Node) bool {
 		return n.Kind() == onnx.Other && !prepares(n) && n.Forest == nil
 	})
+}
+
+// votes finds the label of a support vector machine with more than two classes, which has a score
+// for each pair of them.
+func (t *tail) votes() (ending, bool) {
+	labelOnly := *t
+	labelOnly.want.numbers = grid{rows: t.want.numbers.rows}
+	for _, n := range needed(t.model, t.answer.label) {
+		if classes := n.Int("classes", 0); n.Op == "Votes" && classes > 2 && t.want.labels != nil {
+			steps := []recipe.Line{&recipe.Votes{Classes: classes}}
+			e := ending{scores: n.Inputs[0], steps: steps, alone: true}
+			scores, ok := t.rowsOf(e.scores)
+			ok = ok && labelOnly.fits(&e, scores, exact)
+			return e, ok
+		}
+	}
+	return ending{}, false
 }
 
 // platt finds the probabilities of a support vector machine with two classes, which are a sigmoid

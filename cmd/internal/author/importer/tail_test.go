@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
 )
 
 // calibrator adds skl2onnx's form of an isotonic calibrator with the points (-1, 0), (0, 0.2) and
@@ -141,5 +143,39 @@ func TestSeveralNumbers(t *testing.T) {
 		if math.Abs(sum-1.25) > 1e-5 || math.Abs(difference-0.75) > 1e-5 {
 			t.Errorf("outputs %q: got %+v", outputs, a)
 		}
+	}
+}
+
+// machine returns a linear support vector machine with one support vector for each class.
+func machine(t *testing.T, classes []string, attributes ...any) *importer.Draft {
+	p := &plane{}
+	label := p.op("SVMClassifier", append(attributes, "X", texts("classlabels_strings", classes...),
+		wholes("vectors_per_class", slices.Repeat([]int64{1}, len(classes))...))...)
+	last := p.nodes[len(p.nodes)-1]
+	last.Output = append(last.Output, "numbers")
+	return converted(t, p.options(t, tableOf(scatter(90), "", nil), label, "numbers"))
+}
+
+// TestVotes imports a machine whose three classes are the nearest of three points.
+func TestVotes(t *testing.T) {
+	t.Parallel()
+	d := machine(t, []string{"east", "north", "west"}, floats("support_vectors", 1, 0, 0, 1, -1, 0),
+		floats("coefficients", 1, -1, -1, 1, 1, -1), floats("rho", 0, 0, 0))
+	for want, at := range map[string][2]float64{"east": {1, 0.5}, "north": {-0.5, 1}, "west": {-1, -1}} {
+		if a := askAt(t, d, at[0], at[1]); a.Label != want || len(a.Numbers) > 0 {
+			t.Errorf("at %v: got %+v, want only the label %s", at, a, want)
+		}
+	}
+}
+
+// TestLabelAgainstProbability imports a machine whose probabilities favour the other class near its
+// boundary.
+func TestLabelAgainstProbability(t *testing.T) {
+	t.Parallel()
+	d := machine(t, []string{"east", "west"}, floats("support_vectors", 1, 0, -1, 0),
+		floats("coefficients", 1, -1), floats("rho", 0), floats("prob_a", -1), floats("prob_b", 1))
+	a := askAt(t, d, 0.25, 0)
+	if east, _ := a.Get("east"); a.Label != "east" || math.Abs(east-logistic(-0.5)) > 0.005 {
+		t.Errorf("got %+v", a)
 	}
 }
