@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
@@ -90,11 +91,12 @@ func (w *twin) decode(results map[string][]float64) (hostcall.Answer, error) {
 }
 
 // disturbed returns variants of the results in which every element is off by 2^-bits of its bound.
-// The signs are those that matter most: all scores move together, or the scores of the given label
-// move against the others, while the divisor of the scores moves either way.
+// The signs are those that matter most: all scores move together, the scores of the given label
+// move against the others, or all move towards zero. The divisor of the scores moves either way.
 func (w *twin) disturbed(results map[string][]float64, bits, label int) []map[string][]float64 {
 	classes := max(1, len(w.manifest.Answer.Labels))
-	signs := [][3]float64{{1, 1, 1}, {-1, -1, 1}, {1, -1, 1}, {-1, 1, 1}} // label, others, divisor
+	// The signs are for the label's scores, the other scores and the divisor; 0 is towards zero.
+	signs := [][3]float64{{1, 1, 1}, {-1, -1, 1}, {1, -1, 1}, {-1, 1, 1}, {0, 0, 1}}
 	if classes == 1 {
 		signs = signs[:2]
 	}
@@ -111,7 +113,7 @@ func (w *twin) disturbed(results map[string][]float64, bits, label int) []map[st
 			for i := range values {
 				sign := s[2]
 				if o.Name != sumVector {
-					sign = s[btoi(score%classes != label)]
+					sign = cmp.Or(s[btoi(score%classes != label)], math.Copysign(1, -values[i]))
 					score++
 				}
 				values[i] += math.Ldexp(sign*float64(o.Bound), -bits)
