@@ -171,6 +171,9 @@ func (c *Compiled) noise(constants map[int]constantSlots) (Noise, error) {
 	for _, o := range c.Plan.Outputs {
 		r := w.regs[o.Reg]
 		honest, proven := r.variance.most(o.Length).sqrt(), r.proven.most(o.Length)
+		if c.precise() { // an error in the padding can wrap around the modulus, too
+			proven = r.proven.most(len(r.proven))
+		}
 		proven = proven.add(r.fresh.sqrt().mul(magOf(tailCoeffs, 0)))
 		n.Outputs = append(n.Outputs, OutputNoise{
 			Name: o.Name, HonestBits: honest.precision(), ProvenBits: proven.precision(),

@@ -19,15 +19,21 @@ const (
 	curveRounding = 64
 )
 
-// ranges returns the interval in which each slot of the register lies.
-func (c Curve) ranges() (intervals, error) {
-	if err := c.check(); err != nil {
-		return nil, err
+// curvesByRegister checks the Curves and returns the one of each register.
+func (c *Compiled) curvesByRegister() (map[Reg]Curve, error) {
+	out := make(map[Reg]Curve, len(c.Curves))
+	for _, curve := range c.Curves {
+		if err := curve.check(c.Plan.Registers); err != nil {
+			return nil, err
+		}
+		out[curve.Reg] = curve
 	}
-	roots, err := newRoots(2 * curveSteps)
-	if err != nil {
-		return nil, err
-	}
+	return out, nil
+}
+
+// ranges returns the interval in which each slot of the register lies. The Curve must be valid, and
+// the roots must have the order 2 * curveSteps.
+func (c Curve) ranges(roots *roots) intervals {
 	out := make(intervals, len(c.Coeffs[0]))
 	coeffs, previous := make([]int64, len(c.Coeffs)), make([]int64, len(c.Coeffs))
 	for i := range out {
@@ -41,10 +47,13 @@ func (c Curve) ranges() (intervals, error) {
 		copy(previous, coeffs)
 		out[i] = curveRange(coeffs, c.Frac, roots)
 	}
-	return out, nil
+	return out
 }
 
-func (c Curve) check() error {
+func (c Curve) check(registers int) error {
+	if c.Reg < 0 || int(c.Reg) >= registers {
+		return fmt.Errorf("%w: register %d of %d is declared a curve", ErrPlan, c.Reg, registers)
+	}
 	if len(c.Coeffs) < 2 || len(c.Coeffs) > curveDegreeMax+1 {
 		return fmt.Errorf("%w: the curve in register %d has degree %d, outside 1 to %d", ErrPlan,
 			c.Reg, len(c.Coeffs)-1, curveDegreeMax)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"math"
 	"math/rand/v2"
+	"runtime"
 	"slices"
 	"testing"
 )
@@ -16,10 +17,11 @@ func checkRange(t *testing.T, coeffs []int64, frac int) {
 	for _, c := range coeffs {
 		curve.Coeffs = append(curve.Coeffs, []int64{c})
 	}
-	ranges, err := curve.ranges()
+	roots, err := newRoots(2 * curveSteps)
 	if err != nil {
 		t.Fatal(err)
 	}
+	ranges := curve.ranges(roots)
 	centre, radius := ranges[0].centre.float(), ranges[0].radius.float()
 	if ranges[0].neg {
 		centre = -centre
@@ -72,8 +74,34 @@ func TestMalformedCurves(t *testing.T) {
 		"no rows": nil, "empty rows": {{}, {}}, "uneven rows": {{1, 2}, {1}},
 		"no period": {{1, 2, 3}, {1, 2, 3}}, "degree 9": slices.Repeat([][]int64{{1}}, 10),
 	} {
-		if _, err := (Curve{Coeffs: coeffs}).ranges(); !errors.Is(err, ErrPlan) {
+		if err := (Curve{Coeffs: coeffs}).check(1); !errors.Is(err, ErrPlan) {
 			t.Errorf("%s: error %v", name, err)
 		}
+	}
+	c := &Compiled{Plan: &Plan{Registers: 1}, Curves: []Curve{{Reg: 1, Coeffs: [][]int64{{1}, {1}}}}}
+	if _, err := c.curvesByRegister(); !errors.Is(err, ErrPlan) {
+		t.Errorf("no such register: error %v", err)
+	}
+}
+
+// TestRangesAreNotComputedAhead starts the walk of a Plan with many curves. A short Program can
+// have so many that their ranges together would exhaust the memory.
+func TestRangesAreNotComputedAhead(t *testing.T) {
+	p, err := ParamsByName("ckks-14")
+	if err != nil {
+		t.Fatal(err)
+	}
+	c, row := &Compiled{Plan: &Plan{Params: p, Registers: 256}}, make([]int64, p.Slots())
+	for r := range Reg(c.Plan.Registers) {
+		c.Curves = append(c.Curves, Curve{Reg: r, Coeffs: [][]int64{row, row}})
+	}
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	if _, err := newNoiseWalk(c, nil); err != nil {
+		t.Fatal(err)
+	}
+	runtime.ReadMemStats(&after)
+	if bytes := after.TotalAlloc - before.TotalAlloc; bytes > 8<<20 {
+		t.Errorf("%d bytes are allocated before the first step", bytes)
 	}
 }

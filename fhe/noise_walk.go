@@ -35,8 +35,12 @@ type noiseWalk struct {
 	// absolute value.
 	turn map[uint64]int
 	// most has what [Compiled] knows of a register's values: they are at most so large.
-	most  map[Reg]intervals
-	roots map[int]*roots
+	most map[Reg]interval
+	// curves has the polynomials in a register. Their ranges are computed when the register is set,
+	// because those of all registers together may not fit in memory.
+	curves     map[Reg]Curve
+	curveRoots *roots
+	roots      map[int]*roots
 	// constants has the slots of constants, if several walks share them.
 	constants map[int]constantSlots
 	freshOnly bool
@@ -61,7 +65,7 @@ func newNoiseWalk(c *Compiled, constants map[int]constantSlots) (*noiseWalk, err
 		return nil, fmt.Errorf("%w: %d constants instead of %d", ErrPlan, len(c.Encoded),
 			len(plan.Constants))
 	}
-	if c.Values != nil && !slices.EqualFunc(c.Values, plan.Constants, fillsPeriod) {
+	if c.precise() && !slices.EqualFunc(c.Values, plan.Constants, fillsPeriod) {
 		return nil, fmt.Errorf("%w: the values are not those of the constants", ErrPlan)
 	}
 	for i, k := range plan.Constants {
@@ -78,6 +82,12 @@ func newNoiseWalk(c *Compiled, constants map[int]constantSlots) (*noiseWalk, err
 		turn: make(map[uint64]int, len(plan.Galois)), most: most, freshOnly: true,
 		roots: make(map[int]*roots), constants: constants,
 	}
+	if w.curves, err = c.curvesByRegister(); err != nil {
+		return nil, err
+	}
+	if w.curveRoots, err = newRoots(2 * curveSteps); err != nil {
+		return nil, err
+	}
 	w.short = w.n.mul(magRatio(shortNum, shortDen))
 	w.short = w.short.add(w.short.shift(-partsShift))
 	w.secret = w.n.mul(w.secretVar).sqrt().mul(magOf(tailSlots, 0))
@@ -87,34 +97,27 @@ func newNoiseWalk(c *Compiled, constants map[int]constantSlots) (*noiseWalk, err
 	return w, nil
 }
 
+// precise reports whether the bound follows the rules that came with [Compiled.Values]. Other Plans
+// keep their released bounds.
+func (c *Compiled) precise() bool { return c.Values != nil }
+
 // fillsPeriod reports whether a slot constant has one value for each slot of its period.
 func fillsPeriod(values []int64, k PlanConstant) bool {
 	return k.Arrangement != ArrangeSlots || len(values) == k.Period
 }
 
 // known returns the registers whose values [EvalWithin] bounds, with these bounds.
-func (c *Compiled) known() (map[Reg]intervals, error) {
-	slack, out := magOf(1<<unitSlackBits+1, -unitSlackBits), make(map[Reg]intervals)
-	add := func(r Reg, bounds intervals) {
-		if have, ok := out[r]; ok {
-			bounds = have.with(bounds, interval.smaller)
-		}
-		out[r] = bounds
-	}
+func (c *Compiled) known() (map[Reg]interval, error) {
+	slack, out := magOf(1<<unitSlackBits+1, -unitSlackBits), make(map[Reg]interval)
 	for _, r := range c.Unit {
-		add(r, intervals{within(slack)})
+		out[r] = within(slack)
 	}
 	for _, f := range c.Factors {
-		if c.FactorMax > 0 {
-			add(f.Reg, intervals{within(slack.mul(magOf(uint64(c.FactorMax), 0)).shift(f.Shift))})
+		most := within(slack.mul(magOf(uint64(c.FactorMax), 0)).shift(f.Shift))
+		have, ok := out[f.Reg]
+		if c.FactorMax > 0 && (!ok || most.size().less(have.size())) {
+			out[f.Reg] = most
 		}
-	}
-	for _, curve := range c.Curves {
-		bounds, err := curve.ranges()
-		if err != nil {
-			return nil, err
-		}
-		add(curve.Reg, bounds)
 	}
 	for r := range out {
 		if r < 0 || int(r) >= c.Plan.Registers {
@@ -159,6 +162,10 @@ func (w *noiseWalk) inputs() {
 				s.variance = profile{variance.mul(w.n)}
 				tail := sub.mul(w.n).sqrt().mul(magOf(tailSlots, 0))
 				s.proven[0] = s.proven[0].add(tail)
+				if w.compiled.precise() {
+					// The encoder rounds 2 * Period coefficients, which can all err towards one slot.
+					s.proven[0] = s.proven[0].add(magOf(uint64(in.Period), 0).mul(unit))
+				}
 			} else {
 				s.fresh, s.white = sub, true
 				s.sources = new(big.Int).SetBit(new(big.Int), source, 1)
@@ -172,7 +179,10 @@ func (w *noiseWalk) inputs() {
 // set sets a register.
 func (w *noiseWalk) set(r Reg, s noiseState) {
 	if most, ok := w.most[r]; ok {
-		s.value = s.value.with(most, interval.smaller)
+		s.value = s.value.with(intervals{most}, interval.smaller)
+	}
+	if curve, ok := w.curves[r]; ok {
+		s.value = s.value.with(curve.ranges(w.curveRoots), interval.smaller)
 	}
 	s.value, s.proven, s.variance = onePeriod(s.value), onePeriod(s.proven), onePeriod(s.variance)
 	w.regs[r] = s
@@ -259,7 +269,7 @@ func (w *noiseWalk) mulInt(s Step, a noiseState) noiseState {
 		// The scale grows by a factor of which Int is the nearest integer.
 		off := a.scale.mag().mul(s.Scale.inverse()).shift(-1)
 		a.proven = combine(a.value.sizes(), a.proven, func(v, p mag) mag {
-			if w.compiled.Values != nil { // other Plans keep their released bounds
+			if w.compiled.precise() {
 				v = v.add(p)
 			}
 			return p.add(v.mul(off))
@@ -411,13 +421,15 @@ func (w *noiseWalk) slotsOf(constant int, unit mag) (constantSlots, error) {
 	}
 	encoded := slots.each(func(v interval) interval { return v.scaled(unit) })
 	c := constantSlots{slots: encoded, sizes: encoded.sizes(), coeffs: len(l.coeffs)}
-	if values := w.compiled.Values; values == nil {
+	if !w.compiled.precise() {
 		// The encoder rounds each coefficient by at most a half.
 		c.errors = profile{magOf(uint64(c.coeffs), -1).mul(unit)}
 	} else {
-		c.slots = make(intervals, len(values[constant]))
-		for i, v := range values[constant] {
-			c.slots[i] = aroundInt(v, -w.compiled.Plan.Constants[constant].Frac, mag{})
+		// The compiler may have rounded the values: the scale of a Chebyshev interval is a quotient.
+		values, rounding := w.compiled.Values[constant], magOf(1, -abi.FracBitsMax)
+		c.slots = make(intervals, len(values))
+		for i, v := range values {
+			c.slots[i] = aroundInt(v, -w.compiled.Plan.Constants[constant].Frac, rounding)
 		}
 		c.errors = encoded.with(c.slots.each(interval.negated), interval.plus).sizes()
 	}

@@ -254,8 +254,9 @@ type Compiled struct {
 	// Unit, they are known from the Program and hold for the inputs that [EvalRequest] accepts.
 	Curves []Curve
 	// Values, if not nil, has the mantissas of each constant of the Plan. [Compiled.Noise] then
-	// measures the error of each encoded slot instead of assuming the largest possible one. They are
-	// shared and must not be changed.
+	// measures the error of each encoded slot instead of assuming the largest possible one, and
+	// follows the other rules of "The bound for curves" in DESIGN.md. The values are shared and must
+	// not be changed.
 	Values [][]int64
 	// Relaxed is the Program that the Plan computes if a compiler that may lose accuracy made
 	// another one of the recorded Program, or chose another parameter set; else it is nil.

@@ -286,6 +286,65 @@ func TestProvenNoiseCoversAttacks(t *testing.T) {
 	}
 }
 
+// babyStep returns a Plan that multiplies an extended rotation by a large weight. With forged, it
+// has a second input u, and adds 8 rot(u) - rot(8 u) to the rotation. If a digit of u is z q/8, the
+// result is that of a node that adds z q to this digit.
+func babyStep(t *testing.T, p *fhe.Params, forged bool) *fhetest.PlanBuilder {
+	t.Helper()
+	m, scale := newPlan(p), fhe.ScaleOfInt(p.Q(1))
+	rotate := func(a fhe.Reg) fhe.Reg { return m.RotateExtended(a, fhe.NoReg, p.GaloisElement(1)) }
+	times8 := func(a fhe.Reg) fhe.Reg {
+		for range 3 {
+			a = m.Binary(fhe.StepAdd, a, a)
+		}
+		return a
+	}
+	y := rotate(m.Input(1, p.ScaleBits()))
+	if forged {
+		u := m.Input(1, p.ScaleBits())
+		y = m.Binary(fhe.StepAdd, y, m.Binary(fhe.StepSub, times8(rotate(u)), rotate(times8(u))))
+	}
+	weight, err := encode.New().EncodeConstant(p, fhe.PlanConstant{
+		Arrangement: fhe.ArrangeSlots, Period: 1, Level: 1, Scale: scale, Extended: true,
+	}, []int64{1024})
+	if err != nil {
+		t.Fatal(err)
+	}
+	k, err := m.ExtendedConstant(weight, scale)
+	if err != nil {
+		t.Fatal(err)
+	}
+	y = m.Do(fhe.Step{Op: fhe.StepMulConst, A: y, Const: k})
+	m.Output(m.Unary(fhe.StepRescale, m.Unary(fhe.StepModDown, y)))
+	return m
+}
+
+// TestProvenNoiseCoversForgedDigits plays a node that makes a digit of a baby step as long as the
+// projections allow, and aims it at one slot. The key's error and the weight multiply that digit.
+func TestProvenNoiseCoversForgedDigits(t *testing.T) {
+	p := shaped(t, 10, 2, 1)
+	b, q := newBench(t, p, 1), int64(p.Q(0))
+	r := noiseRun{plan: babyStep(t, p, true), want: make([]float64, p.Slots())}
+	in, err := lattigo.EncryptVector(b.secret, r.plan.Plan.Inputs[0], r.want, stream(9))
+	if err != nil {
+		t.Fatal(err)
+	}
+	u, worst := in[0], 0.0
+	u.Seeded, u.C = false, [2]fhe.Poly{fhe.NewPoly(p.N(), 2), fhe.NewPoly(p.N(), 2)}
+	for slot := range 16 { // the node has to guess where the key's error is large
+		for i, z := range turnTo(aligned(p.N(), 1.77), slot) {
+			u.C[1].Limbs[0][i] = uint64((z*(q/8) + q) % q)
+		}
+		bits, _ := b.errorBits(t, r, b.execute(t, r.plan, fhe.RunOptions{}, in[0], u)[0])
+		worst = max(worst, math.Exp2(-bits))
+	}
+	share := worst / noiseOf(t, babyStep(t, p, false)).Proven
+	t.Logf("the error is %.2f of the bound", share)
+	if share > 1 || share < 1./16 {
+		t.Errorf("the error is %.3f times the proven one, want 1/16 to 1", share)
+	}
+}
+
 // steepNetwork returns a Program with two layers of curves and an input on which it is as steep as
 // it can be: all weights and coefficients are positive, and every argument is 2.
 func steepNetwork(t *testing.T, p *fhe.Params) (prog *fhe.Program, x []float64) {
@@ -351,7 +410,7 @@ func cheating(t *testing.T, c *fhe.Compiled, push func(factor float64) []int64) 
 	plan.Inputs, plan.Registers = []fhe.PlanInput{plan.Inputs[0], ones}, plan.Registers+1
 	plan.Steps, plan.Constants = nil, slices.Clone(plan.Constants)
 	room := map[fhe.StepOp]float64{
-		fhe.StepRescale: 1.79, fhe.StepModDown: 2.5, fhe.StepRelin: 2.5, fhe.StepRotate: 2.5,
+		fhe.StepRescale: 1.79, fhe.StepModDown: 3.58, fhe.StepRelin: 3.58, fhe.StepRotate: 3.58,
 	}
 	for _, s := range c.Plan.Steps {
 		if room[s.Op] == 0 {

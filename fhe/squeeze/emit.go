@@ -113,8 +113,9 @@ func (e *emitter) compiled(enc fhe.ConstantEncoder) (*fhe.Compiled, error) {
 		Relaxed: e.relaxed,
 	}
 	if e.low.precise {
-		for _, k := range e.from {
-			c.Values = append(c.Values, e.low.graph.constants[k].values)
+		c.Values = make([][]int64, len(e.from)) // not nil even without constants
+		for i, k := range e.from {
+			c.Values[i] = e.low.graph.constants[k].values
 		}
 	}
 	return c, nil

@@ -36,14 +36,15 @@ type folds struct {
 }
 
 // findFolds goes through the polynomials, the last one first, since a polynomial can take a
-// factor into its own coefficients.
+// factor into its own coefficients. The precise rules fold nothing: the products are rounded, and
+// the noise bound cannot see a term that was rounded to zero.
 func (l *lowerer) findFolds() error {
 	count := len(l.prog.Nodes)
 	l.folds = folds{
 		factor: make([]fraction, count), argument: make([]fraction, count),
 		uses: make([]int, count),
 	}
-	if !l.passes.has(PassFold) {
+	if !l.passes.has(PassFold) || l.passes.precise {
 		return nil
 	}
 	for id, n := range l.prog.Nodes {

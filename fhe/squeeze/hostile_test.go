@@ -41,7 +41,7 @@ func (e *extremes) step() {
 	t, _ := e.b.Type(a)
 	var id fhe.NodeID
 	var err error
-	switch e.rng.IntN(11) {
+	switch e.rng.IntN(13) {
 	case 0:
 		id, err = e.b.Add(a, b)
 	case 1:
@@ -59,6 +59,14 @@ func (e *extremes) step() {
 		id, err = e.b.MatVec(e.constant(rows*t.Length), a, rows, t.Length)
 	case 7, 8:
 		id, err = e.b.Poly(a, e.constant(2+e.rng.IntN(3)))
+	case 9, 10:
+		degree := pick(e.rng, 2, 4, 8)
+		table := make([]int64, (degree-1)*t.Length)
+		for i := range table {
+			table[i] = e.number() / 9 // below 2^60, beyond which the compiler refuses the table
+		}
+		k, _ := e.b.Constant(table, e.frac())
+		id, err = e.b.Curves(a, k, degree)
 	default:
 		id, err = e.b.Chebyshev(a, e.constant(2+e.rng.IntN(8)), e.number(), e.number(), e.frac())
 	}

@@ -28,8 +28,8 @@ func checkNoise(t *testing.T, c *fhe.Compiled, got, want map[string][]float64) {
 		worst := compare(t, map[string][]float64{o.Name: got[o.Name]},
 			map[string][]float64{o.Name: want[o.Name]})
 		bits := -math.Log2(worst)
-		if bits < float64(o.ProvenBits) {
-			t.Errorf("output %s is off by 2^%.1f, proven are 2^%d", o.Name, -bits, -o.ProvenBits)
+		if worst > o.Proven {
+			t.Errorf("output %s is off by %g, the proven bound is %g", o.Name, worst, o.Proven)
 		}
 		if bits < float64(o.HonestBits-maxOverRMS) {
 			t.Errorf("output %s is off by 2^%.1f on an honest node, estimated are 2^%d rms", o.Name,

@@ -14,7 +14,8 @@ type Pass string
 // sizes, polynomials with the fewest products at minimal depth, a decomposition for every
 // rotation, a relinearisation and a rescale after every product.
 const (
-	// PassFold multiplies numbers into constants that are there already, and saves levels.
+	// PassFold multiplies numbers into constants that are there already, and saves levels. It
+	// skips Programs that need [Version5].
 	PassFold Pass = "fold"
 	// PassSplit chooses the baby and giant steps of matrices and polynomials by what they cost.
 	// From [Version5] on it also spreads inputs where that is cheaper.

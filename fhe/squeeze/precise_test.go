@@ -191,6 +191,64 @@ func TestEncodingErrorsAreMeasured(t *testing.T) {
 	}
 }
 
+// TestBoundCoversPadding puts a large error into a slot beyond the output's length. Such an error
+// can make the coefficients wrap around the modulus, which corrupts the other slots.
+func TestBoundCoversPadding(t *testing.T) {
+	r := record(t, "insecure-10-4")
+	r.output("y", r.curves(r.slots("x", 3), 2))
+	c := compile(t, r.finish())
+	last := len(c.Encoded) - 1 // it is added to the result
+	k, values := c.Plan.Constants[last], slices.Clone(c.Values[last])
+	values[3] = 100 << k.Frac
+	var err error
+	if c.Encoded[last], err = encode.New().EncodeConstant(c.Plan.Params, k, values); err != nil {
+		t.Fatal(err)
+	}
+	noise, err := c.Noise()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if have := noise.Outputs[0].Proven; have < 100 {
+		t.Errorf("the padding is off by 100, but the bound is %g", have)
+	}
+}
+
+// checkBound runs a Program under encryption and holds the result to its proven bound.
+func checkBound(t *testing.T, prog *fhe.Program, inputs map[string][]float64) {
+	t.Helper()
+	want, err := fhe.EvalRequest(prog, fhe.Model{}, inputs, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := compile(t, prog)
+	checkNoise(t, c, newSession(t, prog.Params).run(t, c, inputs), want)
+}
+
+// TestBoundCoversRoundedInputs encrypts a vector whose coefficients are all rounded to zero, so
+// that the roundings add up in one slot.
+func TestBoundCoversRoundedInputs(t *testing.T) {
+	r := record(t, "ckks-14m32")
+	x := make([]float64, 8192)
+	x[0] = 4090 * 0x1p-40
+	r.output("y", r.slots("x", len(x)))
+	checkBound(t, r.finish(), map[string][]float64{"x": x})
+}
+
+// TestBoundCoversRoundedConstants takes Chebyshev intervals so wide that their scales do not fit
+// the compiler's fixed-point numbers.
+func TestBoundCoversRoundedConstants(t *testing.T) {
+	for name, end := range map[string]int64{"zero": 5 << 59, "one unit": 3 << 58} {
+		t.Run(name, func(t *testing.T) {
+			r := record(t, "insecure-10-4")
+			x := r.input(abi.Input{Name: "x", Packing: abi.PackSlots, Length: 1, Bound: 1 << 20})
+			x = r.id(r.b.MulPlain(x, r.constant(0, 1<<39)))
+			r.output("y", r.id(r.b.Chebyshev(x, r.constant(0, 0, 1), -end, end, 0)))
+			r.output("curves", r.curves(r.slots("z", 1), 2))
+			checkBound(t, r.finish(), map[string][]float64{"x": {1 << 20}, "z": {0}})
+		})
+	}
+}
+
 func TestMixedPrimes(t *testing.T) {
 	fits := network(t, "ckks-14m32", 20, 8, 4)
 	if plan, err := squeeze.Preview(fits, fhe.Model{}, squeeze.Options{}); err != nil {
