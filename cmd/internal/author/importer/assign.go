@@ -41,6 +41,33 @@ func (h *headers) takeAll(names []string, what string) (taken []string, err erro
 	return taken, nil
 }
 
+// columnsMax bounds the numbers and texts that a model takes for one row.
+const columnsMax = 1 << 16
+
+// checkInputs refuses a model whose inputs do not have a fixed, moderate number of columns.
+func checkInputs(m *onnx.Model) error {
+	total := 0
+	for _, in := range m.Inputs {
+		count := 1
+		for _, size := range in.Shape {
+			if size < 1 {
+				return Problem{
+					fmt.Sprintf("the file leaves the size of the input %q open", in.Name),
+					"export the model with fixed sizes for all axes but the first",
+				}
+			}
+			count = min(count*size, columnsMax+1)
+		}
+		if total += count; total > columnsMax {
+			return Problem{
+				fmt.Sprintf("the model takes more than %d values for a row", columnsMax),
+				"use fewer features or smaller images",
+			}
+		}
+	}
+	return nil
+}
+
 // assign finds out what each column is.
 func assign(header *ingest.Table, m *onnx.Model, o Options) (*table, error) {
 	t := &table{client: &client{inputs: m.Inputs, outside: o.Outside}}
@@ -144,6 +171,12 @@ func (h *headers) name(columns []column, chosen []string) error {
 			return Problem{
 				fmt.Sprintf("the name of column %q cannot be displayed safely", name),
 				"give it a name of at most 256 bytes without invisible characters",
+			}
+		}
+		if name == numbersField && columns[i].values != nil && len(columns) > 1 {
+			return Problem{
+				fmt.Sprintf("a column of texts is called %q, as is the field for a request's numbers", name),
+				"rename it in the table, and list the feature columns in the model's order with --columns",
 			}
 		}
 		if slices.Contains(h.left, name) {

@@ -1,47 +1,34 @@
 package importer
 
 import (
-	"context"
-
+	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/internal/rows"
 )
 
-// Trial is an imported Brain that answers without a module having been built.
-type Trial struct {
-	Report *Report
-	twin   *twin
-}
-
-// Try imports a model without writing it.
-func Try(ctx context.Context, o Options) (*Trial, error) {
-	o.Name, o.Progress = "trial", func(string) {}
-	d, err := attempt(ctx, o)
-	if err != nil {
-		return nil, err
-	}
-	w, err := newTwin(d)
-	return &Trial{d.report, w}, err
-}
-
 // IntendedUse returns the text that a refusal quotes.
-func (t *Trial) IntendedUse() string { return t.twin.manifest.IntendedUse }
+func (d *Draft) IntendedUse() string { return d.draft.manifest.IntendedUse }
 
 // Read reads a table as a client does.
-func (t *Trial) Read(table []byte) (*rows.List, error) {
-	return rows.Read(table, t.twin.manifest, t.twin.texts, rows.Options{})
+func (d *Draft) Read(table []byte) (*rows.List, error) {
+	return rows.Read(table, d.draft.manifest, d.draft.about, rows.Options{})
 }
 
-// Ask returns the answer to a request, and the client's notices.
-func (t *Trial) Ask(request []byte) (answer hostcall.Answer, notices []string, err error) {
-	results, err := t.twin.results(request)
+// Notices returns what a client says about a request.
+func (d *Draft) Notices(request string) []string {
+	parsed, err := hostcall.ParseRequest(d.draft.manifest, []byte(request))
 	if err != nil {
-		return answer, nil, err
+		return nil
 	}
-	parsed, err := hostcall.ParseRequest(t.twin.manifest, request)
-	if err != nil {
-		return answer, nil, err
+	return d.draft.about.Notices(d.draft.manifest, parsed)
+}
+
+// WriteFront reads a table for a model, and writes the client's lines.
+func WriteFront(m *onnx.Model, table []byte) error {
+	t, err := readTable(table, m, Options{})
+	if err == nil {
+		t.client.requestLines()
+		t.client.formulaLines()
 	}
-	answer, err = t.twin.decode(results)
-	return answer, t.twin.texts.Notices(t.twin.manifest, parsed), err
+	return err
 }

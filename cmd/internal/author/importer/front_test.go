@@ -11,21 +11,22 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	format "github.com/cerberus-host/cerberus/proto/gen/onnx"
 )
 
-func trial(t *testing.T, model, data, outside string) *importer.Trial {
+func trial(t *testing.T, model, data, outside string) *importer.Draft {
 	t.Helper()
-	trial, err := importer.Try(t.Context(), importer.Options{
+	brain, err := importer.Convert(t.Context(), importer.Options{
 		Model: model, Data: data, Agree: importer.DefaultAgree, Outside: outside,
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return trial
+	return brain
 }
 
-func pipeline(t *testing.T, name, outside string) *importer.Trial {
+func pipeline(t *testing.T, name, outside string) *importer.Draft {
 	t.Helper()
 	dir := filepath.Join("testdata", "steps", name)
 	return trial(t, filepath.Join(dir, "model.onnx"), filepath.Join(dir, "rows.csv"), outside)
@@ -49,7 +50,7 @@ func TestPipelines(t *testing.T) {
 		ignored, notices []string
 		public           string
 	}{
-		"numbers": {[]string{"children", "id"}, []string{"age (years) is 150, outside"}, "ReduceProd"},
+		"numbers": {[]string{"children", "id"}, []string{"age (years) is 150, outside"}, "Binarizer"},
 		"categories": {nil, []string{
 			`town is "Hull"` + unseen, "sales-channel", `sales-channel is "fax"` + unseen,
 			`id is "c9"` + unseen, "children is 7" + unseen, "age (years) is missing",
@@ -72,7 +73,8 @@ func TestPipelines(t *testing.T) {
 				t.Fatal(err)
 			}
 			for i, row := range later.Rows {
-				answer, notices, err := brain.Ask(row.Request)
+				answer, err := brain.Ask(string(row.Request))
+				notices := brain.Notices(string(row.Request))
 				have, _ := answer.Get("yes")
 				want, _ := strconv.ParseFloat(row.Label, 64)
 				if err != nil || math.Abs(have-want) > 2e-3 {
@@ -91,17 +93,18 @@ func TestWhatIsAnswered(t *testing.T) {
 	t.Parallel()
 	const usual = `{"features": {"age (years)": 40, "погода": 1, "children": 1}, "town": "York",
 		"sales-channel": "web", "plan": "small", "id": "c1"}`
-	brains := map[string]*importer.Trial{}
+	brains := map[string]*importer.Draft{}
 	for _, outside := range []string{"", importer.OutsideRefuse, importer.OutsideClamp} {
 		brains[outside] = pipeline(t, "categories", outside)
 	}
 	ask := func(outside, old, other string) (float64, string) {
-		answer, notices, err := brains[outside].Ask([]byte(strings.Replace(usual, old, other, 1)))
+		request := strings.Replace(usual, old, other, 1)
+		answer, err := brains[outside].Ask(request)
 		if err != nil {
 			return math.NaN(), "refused: " + err.Error()
 		}
 		v, _ := answer.Get("yes")
-		return v, strings.Join(notices, "; ")
+		return v, strings.Join(brains[outside].Notices(request), "; ")
 	}
 	for _, c := range []struct{ outside, old, other, want string }{
 		{"", `"small"`, `"huge"`, "is not one of large, small"},
@@ -142,7 +145,7 @@ func TestMissingNeedsAnImputer(t *testing.T) {
 	model := file(t, 2, node("Binarizer", "ai.onnx.ml", []string{"X"}, []string{"in"}, edge),
 		summing(1, 0, 0, 1))
 	brain := trial(t, model, pairs(t, func(i int) string { return fmt.Sprint(i, ",", 90-i) }), "")
-	_, _, err := brain.Ask([]byte(`{"features": {"a": 1}}`))
+	_, err := brain.Ask(`{"features": {"a": 1}}`)
 	if err == nil || !strings.Contains(err.Error(), "b is missing") {
 		t.Errorf("got %v", err)
 	}
@@ -187,12 +190,12 @@ func TestLogarithmAndIndicator(t *testing.T) {
 		summing(1, 0, 10, 0, 0, 1, 0, 10))
 	table := pairs(t, func(i int) string { return fmt.Sprint(i, ",", i*i) })
 	brain := trial(t, model, table, "")
-	answer, notices, err := brain.Ask([]byte(`{"features": {"a": 6}}`))
-	if err != nil || len(notices) != 1 || math.Abs(answer.Numbers[0].Value-math.Log1p(6)) > 0.01 ||
+	answer, err := brain.Ask(`{"features": {"a": 6}}`)
+	if err != nil || math.Abs(answer.Numbers[0].Value-math.Log1p(6)) > 0.01 ||
 		math.Abs(answer.Numbers[1].Value-math.Log1p(1e6)-10) > 0.01 {
-		t.Errorf("got %+v, %q, %v", answer, notices, err)
+		t.Errorf("got %+v, %v", answer, err)
 	}
-	_, _, err = brain.Ask([]byte(`{"features": {"a": -2}}`))
+	_, err = brain.Ask(`{"features": {"a": -2}}`)
 	if err == nil || !strings.Contains(err.Error(), "not defined for this value of a") {
 		t.Errorf("the logarithm of a negative number: %v", err)
 	}
@@ -210,6 +213,53 @@ func TestRangesIgnoreHeldOutRows(t *testing.T) {
 	}
 }
 
+// TestFlatPicture checks that pixels share their range, although the rows leave a corner empty.
+func TestFlatPicture(t *testing.T) {
+	t.Parallel()
+	const pixels = 32
+	var names, request []string
+	for i := range pixels {
+		names, request = append(names, fmt.Sprint("p", i)), append(request, fmt.Sprintf(`"p%d": 9`, i))
+	}
+	content := strings.Join(names, ",") + "\n"
+	for row := range 30 {
+		content += "0"
+		for i := 1; i < pixels; i++ {
+			content += fmt.Sprint(",", (row+i)%17)
+		}
+		content += "\n"
+	}
+	model := file(t, pixels, node("Identity", "", []string{"X"}, []string{"in"}),
+		summing(slices.Repeat([]float32{1}, 2*pixels)...))
+	brain := trial(t, model, tableFile(t, content), importer.OutsideRefuse)
+	if _, err := brain.Ask(`{"features": {` + strings.Join(request, ",") + "}}"); err != nil {
+		t.Error(err)
+	}
+}
+
+// FuzzFront traces changed pipelines. The result must be lines of a recipe, or an error.
+func FuzzFront(f *testing.F) {
+	var tables [][]byte
+	for i, name := range []string{"numbers", "categories", "trees"} {
+		model, err := os.ReadFile(filepath.Join("testdata", "steps", name, "model.onnx"))
+		table, other := os.ReadFile(filepath.Join("testdata", "steps", name, "rows.csv"))
+		if err != nil || other != nil {
+			f.Fatal(err, other)
+		}
+		tables = append(tables, table)
+		f.Add(model, uint8(i))
+	}
+	f.Fuzz(func(t *testing.T, model []byte, table uint8) {
+		m, err := onnx.Read(model)
+		if err != nil {
+			return
+		}
+		if err := importer.WriteFront(m, tables[int(table)%len(tables)]); err != nil && err.Error() == "" {
+			t.Error("the error has no text")
+		}
+	})
+}
+
 // TestColumnNames changes the header of a table whose names the exporter has rewritten.
 func TestColumnNames(t *testing.T) {
 	t.Parallel()
@@ -220,7 +270,7 @@ func TestColumnNames(t *testing.T) {
 		twice += []string{"age [years],", "1,"}[min(i, 1)] + line + "\n"
 		fewer += strings.Join(slices.Delete(strings.Split(line, ","), 5, 6), ",") + "\n"
 	}
-	_, err := importer.Try(t.Context(), options(t, dir+"model.onnx", tableFile(t, twice)))
+	_, err := importer.Convert(t.Context(), options(t, dir+"model.onnx", tableFile(t, twice)))
 	if want := `"age [years]" and "age (years)" both match`; !strings.Contains(fmt.Sprint(err), want) {
 		t.Errorf("got %v, want %s", err, want)
 	}

@@ -42,6 +42,9 @@ func readTable(raw []byte, m *onnx.Model, o Options) (*table, error) {
 	if err := checkHeader(header); err != nil {
 		return nil, err
 	}
+	if err := checkInputs(m); err != nil {
+		return nil, err
+	}
 	t, err := assign(header, m, o)
 	if err != nil {
 		return nil, err

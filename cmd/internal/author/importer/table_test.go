@@ -60,7 +60,7 @@ func TestTables(t *testing.T) {
 	}
 	o := options(t, file(t, 2, unnamed()), changed(t, replaced(">50 % (gut)", "well")))
 	if _, err := importer.Import(t.Context(), o); err == nil ||
-		!strings.Contains(err.Error(), `with --labels "well,krank" its accuracy is 100.0 %`) {
+		!strings.Contains(err.Error(), `--labels "well,krank", with which the accuracy is 100.0 %`) {
 		t.Errorf("labels in another order: %v", err)
 	}
 }

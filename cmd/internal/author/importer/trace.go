@@ -14,7 +14,7 @@ const (
 	// symbolsMax bounds the elements of a traced tensor, and traceWorkMax the work of a whole trace.
 	// A node that exceeds either is left to the model.
 	symbolsMax   = 1 << 17
-	traceWorkMax = 1 << 22
+	traceWorkMax = 1 << 20
 )
 
 // symbols is a tensor for one row, with a formula for each element.
