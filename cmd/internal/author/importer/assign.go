@@ -282,19 +282,29 @@ func (h *headers) guessLabels(
 	return left[inputs:], left[:inputs]
 }
 
-// textIn returns the first cell with something in it, if that is no number.
+// textIn returns a cell of a column that is not a number, if most of the first ones are not. A single
+// such cell makes only its own row unreadable.
 func textIn(rows [][]ingest.Cell, column int) string {
+	const sample = 15
+	var texts []string
+	seen := 0
 	for _, row := range rows {
-		if column < len(row) && !ingest.Missing(row[column].Text) {
-			_, point := ingest.Number(row[column].Text, '.')
-			_, comma := ingest.Number(row[column].Text, ',')
-			if point == nil || comma == nil {
-				return ""
-			}
-			return row[column].Text
+		if seen == sample {
+			break
+		}
+		if column >= len(row) || ingest.Missing(row[column].Text) {
+			continue
+		}
+		seen++
+		_, point := ingest.Number(row[column].Text, '.')
+		if _, comma := ingest.Number(row[column].Text, ','); point != nil && comma != nil {
+			texts = append(texts, row[column].Text)
 		}
 	}
-	return ""
+	if 2*len(texts) <= seen {
+		return ""
+	}
+	return texts[0]
 }
 
 func countProblem(takes, have int, left, labels []string) Problem {

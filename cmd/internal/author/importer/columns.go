@@ -25,6 +25,8 @@ type column struct {
 	// set, an unknown category counts as the first, which may have been invented for that.
 	values         []string
 	open, invented bool
+	// unseen has the unknown categories of the table, once for each row.
+	unseen []string
 	// codes are the numbers that an encoder knows as categories.
 	codes []float64
 	// low and high are the ends of the range, and whole is set if all numbers are integers.

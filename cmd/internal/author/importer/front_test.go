@@ -213,6 +213,25 @@ func TestRangesIgnoreHeldOutRows(t *testing.T) {
 	}
 }
 
+// TestOddCells checks that the report points out a bad number, a line of totals and an empty column.
+func TestOddCells(t *testing.T) {
+	t.Parallel()
+	const dir = "testdata/steps/categories/"
+	lines := strings.Split(strings.TrimSpace(string(read(t, dir+"rows.csv"))), "\n")
+	lines = append(slices.Insert(lines, 1, "#DIV/0!,1,1,York,web,small,c1,yes"), "9,1,1,Total,,small,c1,no")
+	for i := 1; i < len(lines); i++ {
+		cells := strings.Split(lines[i], ",")
+		cells[6] = ""
+		lines[i] = strings.Join(cells, ",")
+	}
+	text := trial(t, dir+"model.onnx", tableFile(t, strings.Join(lines, "\n")), "").Text()
+	for _, want := range []string{"line 2", `in 1 row, such as "Total"`, `"id" has no known value`} {
+		if !strings.Contains(text, want) {
+			t.Errorf("the report lacks %s:\n%s", want, text)
+		}
+	}
+}
+
 // TestFlatPicture checks that pixels share their range, although the rows leave a corner empty.
 func TestFlatPicture(t *testing.T) {
 	t.Parallel()

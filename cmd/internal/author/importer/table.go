@@ -194,7 +194,7 @@ func (c *client) take(r rows.Row) ([]cell, error) {
 			}
 		default:
 			var err error
-			if row[i].text, err = col.textOf(request); err != nil {
+			if row[i].text, err = c.columns[i].textOf(request); err != nil {
 				return nil, fmt.Errorf("line %d: %w", r.Line, err)
 			}
 		}
@@ -225,9 +225,27 @@ func (c *column) textOf(request map[string]any) (string, error) {
 	case c.text || slices.Contains(c.values, text):
 		return text, nil
 	case c.open:
+		c.unseen = append(c.unseen, text)
 		return c.values[0], nil
 	}
 	return "", fmt.Errorf("%s is %.80q, which is not one of the model's categories", c.name, text)
+}
+
+// notes point out cells that the model accepts although they may be mistakes.
+func (t *table) notes() (notes []string) {
+	for i, col := range t.client.columns {
+		if col.unseen != nil {
+			notes = append(notes, fmt.Sprintf("%q has a category that the model was not trained on in %s, "+
+				"such as %.40q", col.name, some(len(col.unseen), "row"), col.unseen[0]))
+		}
+		filled := func(row []cell) bool {
+			return col.numeric() && finiteNumber(row[i].number) || row[i].text != col.absent
+		}
+		if col.asked() && col.empty && !slices.ContainsFunc(t.rows, filled) {
+			notes = append(notes, fmt.Sprintf("%q has no known value in any row", col.name))
+		}
+	}
+	return append(notes, t.client.frontNotes()...)
 }
 
 // measureTexts says how long a text may be: four times as long as the longest of the rows.
