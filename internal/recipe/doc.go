@@ -103,6 +103,11 @@
 //	tree VECTOR SLOT STEP...
 //	  Puts 1 into the slot of the leaf to which answers lead, from SLOT on. The first STEP is a
 //	  question; behind it come the steps after a no, and then those after a yes. A leaf is a dot.
+//	sphere VECTOR FACTOR RADIUS CENTRE WEIGHT [CENTRE WEIGHT]...
+//	  Replaces each of the first elements x with u * t * RADIUS, where u = (x - CENTRE) * WEIGHT
+//	  and t = 1 / sqrt(1 + the sum of all u^2), and puts t into the first element of the vector
+//	  FACTOR. It reduces t as far as needed to keep the elements in [-1, 1], and refuses a
+//	  request with t below 2^-8.
 //
 // # infer
 //
@@ -122,6 +127,10 @@
 //	RESULT curve WEIGHTS COUNT A
 //	  The weights are the COUNT coefficients of a Chebyshev series on [-1, 1], which is
 //	  evaluated at each element.
+//	RESULT curves WEIGHTS COUNT DEGREE A
+//	  Evaluates a separate polynomial at each element of A, which must lie in [-2, 2]. DEGREE is
+//	  2, 4 or 8. The COUNT weights are DEGREE - 1 rows with a column for each element. Row k has
+//	  the coefficients of C_k(x) = 2 T_k(x/2), and C_DEGREE has the coefficient 1.
 //	RESULT add A B
 //	RESULT times A B
 //	RESULT rotate BY A

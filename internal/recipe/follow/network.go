@@ -8,23 +8,25 @@ import (
 	brain "github.com/cerberus-host/cerberus/sdk-wasm/go"
 )
 
-// Project applies the axes of a [recipe.Sphere] to x in place, and returns the factor.
-func Project(x, axes []float64) (factor float64) {
-	x = x[:len(axes)/2]
-	squares := 1.0
+// Project applies the line to x in place, and returns the factor.
+func Project(l *recipe.Sphere, x []float64) (factor float64) {
+	x = x[:len(l.Axes)/2]
+	squares, largest := 1.0, 0.0
 	for i, v := range x {
-		x[i] = (v - axes[2*i]) * axes[2*i+1]
-		squares += float64(x[i] * x[i]) // The conversion prevents a fused multiply-add.
+		u := (v - l.Axes[2*i]) * l.Axes[2*i+1]
+		squares += float64(u * u) // The conversion prevents a fused multiply-add.
+		x[i] = u * l.Radius
+		largest = max(largest, math.Abs(x[i]))
 	}
-	factor = 1 / math.Sqrt(squares)
+	size := max(math.Sqrt(squares), largest)
 	for i := range x {
-		x[i] *= factor
+		x[i] /= size
 	}
-	return factor
+	return 1 / size
 }
 
 func (e *encoder) sphere(l *recipe.Sphere) error {
-	factor := Project(e.vectors[l.Vector], l.Axes)
+	factor := Project(l, e.vectors[l.Vector])
 	if !(factor >= recipe.SphereFactorMin) { // also refuses NaN
 		return errors.New("the values are too far from those that the model was made for: check " +
 			"their units")

@@ -6,10 +6,10 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
-// bend is the function of one number that a curve is.
+// bend is an activation: a function of one number.
 type bend struct {
-	// power is that of a function with f(s x) = s^power f(x) for s > 0, such as Relu and the
-	// square: the size of its argument can be taken out. 0 stands for all others.
+	// power is p if f(s x) = s^p f(x) for all s > 0: 1 for ReLU and 2 for the square. It is 0 for
+	// all other functions.
 	power int
 	at    func(x []float64) ([]float64, error)
 }
@@ -18,7 +18,7 @@ type bend struct {
 func (m *mapper) bendOf(from, to string) (bend, error) {
 	shape := m.shape(from)
 	n := width(shape)
-	b := bend{at: func(x []float64) ([]float64, error) {
+	at := func(x []float64) ([]float64, error) {
 		rows := (len(x) + n - 1) / n
 		t := &onnx.Tensor{Shape: append([]int{rows}, shape...), Values: make([]float64, rows*n)}
 		copy(t.Values, x)
@@ -26,129 +26,142 @@ func (m *mapper) bendOf(from, to string) (bend, error) {
 		if err != nil {
 			return nil, err
 		}
-		return out[to].Values[:len(x)], nil
-	}}
-	points := []float64{-3, -0.7, 0.2, 1.6}
-	const s = 1.75
-	var tried []float64
-	for _, x := range points {
-		tried = append(tried, x, s*x)
+		y := out[to].Values[:len(x)]
+		for i, v := range y {
+			y[i] = portable(v)
+		}
+		return y, nil
 	}
-	y, err := b.at(tried)
+	// The large points tell ReLU from a clipped ReLU.
+	x := []float64{-1, 1, -0x1p12, -4, -0x1p-3, 0x1p-3, 4, 0x1p12}
+	y, err := at(x)
 	if err != nil {
-		return b, err
+		return bend{}, err
 	}
 	for power := 1; power <= 2; power++ {
-		holds := true
-		for i := 0; i < len(y); i += 2 {
-			holds = holds && math.Abs(y[i+1]-math.Pow(s, float64(power))*y[i]) < 1e-9
+		b, holds := homogeneous(power, y[0], y[1]), true
+		want, _ := b.at(x)
+		for i := range want {
+			holds = holds && want[i] == y[i] && finite(y[i])
 		}
 		if holds {
-			b.power = power
-			break
+			return b, nil
 		}
 	}
-	return b, nil
+	return bend{at: at}, nil
 }
 
-// bins is how many points of the interval a fit looks at.
+// homogeneous returns the function of that power with the given values at -1 and 1.
+func homogeneous(power int, left, right float64) bend {
+	return bend{power: power, at: func(x []float64) ([]float64, error) {
+		y := make([]float64, len(x))
+		for i, v := range x {
+			if y[i] = right * v; v < 0 {
+				y[i] = -left * v
+			}
+			if power == 2 {
+				y[i] *= math.Abs(v)
+			}
+		}
+		return y, nil
+	}}
+}
+
+// portable rounds v to 21 significant bits. The last bits of functions such as [math.Exp] differ
+// between machines, and must not reach the Brain.
+func portable(v float64) float64 {
+	fraction, exponent := math.Frexp(v)
+	return math.Ldexp(math.Round(math.Ldexp(fraction, 21)), exponent-21)
+}
+
+func finite(v float64) bool { return math.Abs(v) <= math.MaxFloat64 }
+
+// bins is the number of points at which a function is sampled.
 const bins = 400
 
-// gridShare is what the whole interval weighs in a fit, beside where the values lie: with too
-// little a polynomial runs away where there are few.
-const gridShare = 0.02
+// binEdge returns position i, from 0 to [bins], on [-1, 1]. Like Chebyshev nodes, the positions are
+// closer together near the ends, which keeps high degrees from oscillating there.
+func binEdge(i float64) float64 {
+	u := 2*i/bins - 1
+	return u * (3 - float64(u*u)) / 2
+}
 
-// sampled is a function on [-1, 1] with weights: where the values of the rows lie, and a little
-// everywhere.
+// sampled is a function on [-1, 1], given by points with weights.
 type sampled struct{ x, y, weight []float64 }
 
-// sample returns the function times 1/gain on an interval around the middle that goes as far as
-// reach says, for arguments that were brought to [-1, 1]. weight says how much each column of them
-// matters.
-func (b bend) sample(arguments grid, weight []float64, middle, reach float64) (
-	s sampled, gain float64, err error,
-) {
-	all := 0.0
-	for _, w := range weight {
-		all += w * float64(arguments.rows)
-	}
-	s.weight = make([]float64, bins)
-	points := make([]float64, bins)
-	for i := range bins {
-		x := -math.Cos(math.Pi * (float64(i) + 0.5) / bins)
-		s.x, points[i] = append(s.x, x), middle+x*reach
-		s.weight[i] = gridShare / bins
-	}
-	for at, x := range arguments.v {
-		i := int(math.Acos(-min(max(x, -1), 1)) / math.Pi * bins)
-		s.weight[min(i, bins-1)] += (1 - gridShare) * weight[at%arguments.cols] / max(all, 0x1p-100)
-	}
-	if s.y, err = b.at(points); err != nil {
-		return s, 0, err
-	}
-	gain = max(most(s.y), 0x1p-20)
-	for i := range s.y {
-		s.y[i] /= gain
-	}
-	return s, gain, nil
+// fit returns the Chebyshev series of that degree with the least weighted squared error.
+func (s sampled) fit(degree int) []float64 {
+	c, _ := s.solve(degree)
+	return c
 }
 
-// fit returns the Chebyshev series of that degree that is nearest to the function, by least
-// squares.
-func (s sampled) fit(degree int) []float64 {
+// solve is like [sampled.fit], and also returns the factor of the normal equations.
+func (s sampled) solve(degree int) ([]float64, triangle) {
 	n := degree + 1
-	a := make([][]float64, n)
-	for i := range a {
-		a[i] = make([]float64, n+1)
-	}
-	t := make([]float64, n)
+	gram, c, t := newGrid(n, n), make([]float64, n), make([]float64, n)
 	for at, x := range s.x {
-		t[0] = 1
-		for k := 1; k < n; k++ {
-			t[k] = x
-			if k > 1 {
-				t[k] = 2*x*t[k-1] - t[k-2]
-			}
-		}
+		chebyshev(t, x)
 		for i := range n {
 			w := s.weight[at] * t[i]
-			for j := range n {
-				a[i][j] += float64(w * t[j])
-			}
-			a[i][n] += float64(w * s.y[at])
+			addScaled(gram.row(i)[i:], w, t[i:])
+			c[i] += float64(w * s.y[at])
 		}
 	}
-	return solve(a)
+	r := cholesky(gram)
+	r.solveTransposed(c)
+	r.solve(c)
+	return c, r
 }
 
-// solve returns the solution of linear equations that have a positive definite matrix: a row each,
-// with the right side behind it.
-func solve(a [][]float64) []float64 {
-	n := len(a)
-	for i, first := range a {
-		for _, row := range a[i+1:] {
-			f := row[i] / first[i]
-			for c := i; c <= n; c++ {
-				row[c] -= float64(f * first[c])
-			}
-		}
+// chebyshev sets t[k] to the Chebyshev polynomial T_k at x. It needs at least two elements.
+func chebyshev(t []float64, x float64) {
+	t[0], t[1] = 1, x
+	for k := 2; k < len(t); k++ {
+		t[k] = float64(2*x*t[k-1]) - t[k-2]
 	}
-	out := make([]float64, n)
-	for i := n - 1; i >= 0; i-- {
-		out[i] = a[i][n]
-		for c := i + 1; c < n; c++ {
-			out[i] -= float64(a[i][c] * out[c])
-		}
-		out[i] /= a[i][i]
-	}
-	return out
 }
 
 // series evaluates a Chebyshev series on [-1, 1].
 func series(c []float64, x float64) float64 {
 	b1, b2 := 0.0, 0.0
 	for i := len(c) - 1; i >= 1; i-- {
-		b1, b2 = float64(2*x*b1)-b2+c[i], b1
+		b1, b2 = float64(2*x*b1)+(c[i]-b2), b1
 	}
 	return float64(x*b1) - b2 + c[0]
+}
+
+// triangle is an upper triangular matrix R.
+type triangle grid
+
+// cholesky returns the R for which R'R is the positive definite matrix whose upper half is in a.
+// It overwrites a.
+func cholesky(a grid) triangle {
+	for i := range a.rows {
+		row := a.row(i)
+		pivot := math.Sqrt(row[i])
+		for j := i; j < a.cols; j++ {
+			row[j] /= pivot
+		}
+		for j := i + 1; j < a.rows; j++ {
+			addScaled(a.row(j)[j:], -row[j], row[j:])
+		}
+	}
+	return triangle(a)
+}
+
+// solve replaces v with the solution x of Rx = v.
+func (r triangle) solve(v []float64) {
+	for i := len(v) - 1; i >= 0; i-- {
+		row := grid(r).row(i)
+		v[i] = (v[i] - dot(row[i+1:], v[i+1:])) / row[i]
+	}
+}
+
+// solveTransposed replaces v with the solution x of R'x = v.
+func (r triangle) solveTransposed(v []float64) {
+	for i := range v {
+		row := grid(r).row(i)
+		v[i] /= row[i]
+		addScaled(v[i+1:], -v[i], row[i+1:])
+	}
 }

@@ -1,8 +1,9 @@
 package importer
 
 import (
+	"context"
 	"errors"
-	"math"
+	"fmt"
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -11,81 +12,90 @@ import (
 )
 
 // draft makes all files of the Brain.
-func (s *search) draft(t *table, f *fitted, c choice) (*draft, error) {
+func (s *search) draft(ctx context.Context, t *table, f *fitted) (*draft, error) {
 	if err := t.client.readable(); err != nil {
 		return nil, err
 	}
-	f, c.bits = s.narrow(f)
-	s.options.Progress("looking for a parameter set")
-	d, compiled, costs, err := s.price(t, f, c)
+	f, bits, err := s.narrow(ctx, f)
 	if err != nil {
 		return nil, err
 	}
-	costs.Layers = f.costs()
+	out, err := s.cheapest(ctx, t, f, bits)
+	if err != nil {
+		return nil, err
+	}
+	return s.finish(t, f, out, bits)
+}
+
+// finish completes the costs of a deployment, and begins its report.
+func (s *search) finish(t *table, f *fitted, out deployment, bits int) (*draft, error) {
+	out.draft.factorMax = out.compiled.FactorMax
+	out.costs.Layers = f.costs()
 	if s.options.Price != nil {
-		if err := s.options.Price(compiled, &costs); err != nil {
+		if err := s.options.Price(out.compiled, &out.costs); err != nil {
 			return nil, err
 		}
 	}
-	d.report = s.report(t, f, c, costs)
-	return d, nil
+	out.draft.report = s.report(t, f, choice{f.degrees, bits}, out.costs)
+	return out.draft, nil
 }
 
-// price finds the cheapest way to write the network.
-func (s *search) price(t *table, f *fitted, c choice) (*draft, *fhe.Compiled, Costs, error) {
-	levels := 1
-	if s.network != nil {
-		levels = s.levels(c.degrees)
+// cheapest deploys the network as matrices or, if that is cheaper, as inner products.
+func (s *search) cheapest(ctx context.Context, t *table, f *fitted, bits int) (deployment, error) {
+	sets := s.sets(f.degrees)
+	if len(sets) == 0 {
+		_, err := fhe.ParamsByName(s.options.Params)
+		return deployment{}, err
 	}
-	var (
-		plain *draft
-		lone  *fhe.Compiled
-		less  Costs
-		err   error
-	)
-	outputs := len(f.layers[0].arguments[0].offset)
-	if len(f.layers) == 1 && outputs < abi.OutputsMax {
-		w := &writer{}
-		w.dots(f)
-		plain = s.files(t, f, w, true)
-		if lone, less, err = s.deployDots(plain, w.fracMax); f.over != nil {
-			return plain, lone, less, err
-		}
-		if err != nil {
-			plain = nil
-		}
+	if len(f.layers) > 1 || len(f.layers[0].arguments[0].offset) >= abi.OutputsMax {
+		return s.matrices(ctx, t, f, bits, sets)
 	}
-	d, compiled, costs, err := s.matrices(t, f, c, levels)
-	if plain != nil && (err != nil || less.total() < costs.total()) {
-		return plain, lone, less, nil //nolint:nilerr // the other way works
+	w := &writer{}
+	w.dots(f)
+	dots, err := deployDots(ctx, s.files(t, f, w, true), sets[0], w.fracMax)
+	if f.over != nil {
+		return dots, err
 	}
-	return d, compiled, costs, err
+	matrices, other := s.matrices(ctx, t, f, bits, sets)
+	if err == nil && (other != nil || dots.costs.total() < matrices.costs.total()) {
+		return dots, ctx.Err()
+	}
+	return matrices, other
 }
 
-// matrices writes the network for the slots of the first parameter set in which it has room.
+// matrices deploys the network in the first of the parameter sets that it fits.
 func (s *search) matrices(
-	t *table, f *fitted, c choice, levels int,
-) (*draft, *fhe.Compiled, Costs, error) {
-	for _, name := range s.sets(levels) {
-		params, err := fhe.ParamsByName(name)
-		if err != nil {
-			return nil, nil, Costs{}, err
+	ctx context.Context, t *table, f *fitted, bits int, sets []*fhe.Params,
+) (deployment, error) {
+	var reason error
+	for _, params := range sets {
+		s.options.Progress("compiling for " + params.Name())
+		w, err := interruptible(ctx, func() (*writer, error) {
+			w := &writer{weights: weights{bits: bits}}
+			return w, w.network(f, params.Slots())
+		})
+		var out deployment
+		if err == nil {
+			out, err = deploy(ctx, s.files(t, f, w, false), params)
 		}
-		w := &writer{}
-		w.bits = c.bits
-		if err := w.network(f, params.Slots()); errors.Is(err, errRoom) {
-			s.tried = append(s.tried, Tried{Params: name, Why: err.Error()})
-			continue
-		} else if err != nil {
-			return nil, nil, Costs{}, err
+		switch {
+		case errors.Is(err, fhe.ErrDepth), errors.Is(err, fhe.ErrRange):
+			reason = errors.New("not enough levels or slots, or numbers that are too large")
+		case errors.Is(err, errRoom), errors.Is(err, errNoise):
+			reason = err
+		case errors.Is(err, fhe.ErrLimit): // A larger set would need even more.
+			return out, Problem{
+				fmt.Sprintf("the model is too large for a node in %s: %v", params.Name(), err),
+				"use fewer or smaller layers",
+			}
+		default:
+			return out, err
 		}
-		d := s.files(t, f, w, false)
-		compiled, costs, err := s.deploy(d, levels)
-		return d, compiled, costs, err
+		s.tried = append(s.tried, Tried{Params: params.Name(), Why: reason.Error()})
 	}
-	return nil, nil, Costs{}, Problem{
-		What: "a layer has more values than any parameter set has slots",
-		Try:  "use smaller images, fewer channels or a larger stride",
+	return deployment{}, Problem{
+		fmt.Sprintf("the model does not fit %s: %v", sets[len(sets)-1].Name(), reason),
+		s.orOtherParams("use fewer or smaller layers"),
 	}
 }
 
@@ -108,9 +118,15 @@ func (s *search) files(t *table, f *fitted, w *writer, dots bool) *draft {
 			m.Outputs = append(m.Outputs, abi.Output{Name: sumVector, Length: 1, Bound: scoreSize})
 		}
 	}
+	if f.sphere != nil {
+		m.Inputs[0].Length = max(m.Inputs[0].Length, len(f.sphere.Axes)/2)
+	}
 	d.recipe = &recipe.Recipe{
 		Encode: append(t.client.lines(m.Inputs[0].Length), t.client.clamps()...), Infer: w.lines,
 		Decode: s.judge.lines(f, m.Outputs),
+	}
+	if f.sphere != nil {
+		f.sphere.declare(d)
 	}
 	return d
 }
@@ -123,7 +139,7 @@ const (
 )
 
 // narrow rounds the weights to as few bits as change nothing.
-func (s *search) narrow(full *fitted) (*fitted, int) {
+func (s *search) narrow(ctx context.Context, full *fitted) (*fitted, int, error) {
 	weights := 0
 	for _, l := range full.layers {
 		for _, a := range l.arguments {
@@ -132,38 +148,40 @@ func (s *search) narrow(full *fitted) (*fitted, int) {
 			}
 		}
 	}
-	if weights <= fewWeights {
-		return full.round(offsetBits), offsetBits
+	if weights <= fewWeights || full.exact {
+		return full.round(offsetBits), offsetBits, nil
 	}
-	rows := slices.Concat(s.parts.fit, s.parts.choose)
-	x := s.x.some(rows)
-	want, _ := full.answers(x)
-	before := s.judge.compare(want, rows)
+	want, refused, err := s.answers(ctx, full)
+	if err != nil {
+		return nil, 0, err
+	}
+	before := s.agreement(want, refused)
 	for _, bits := range []int{8, 16} {
 		f := full.round(bits)
-		have, _ := f.answers(x)
-		off := 0.0
-		for i, v := range have.v {
-			off = max(off, math.Abs(v-want.v[i]))
+		have, refused, err := s.answers(ctx, f)
+		if err != nil {
+			return nil, 0, err
 		}
-		after := s.judge.compare(have, rows)
-		if off <= near*f.limit*f.gain && after.Share >= before.Share {
-			return f, bits
+		after := s.agreement(have, refused)
+		addScaled(have.v, -1, want.v)
+		if most(have.v) <= near*f.limit*f.gain && after.Differ <= before.Differ && s.enough(after) {
+			return f, bits, nil
 		}
 	}
-	return full.round(offsetBits), offsetBits
+	return full.round(offsetBits), offsetBits, nil
 }
 
 // round returns the network with weights as they are when they are integers of so many bits.
 func (f *fitted) round(bits int) *fitted {
-	out := &fitted{gain: f.gain, limit: f.limit, over: f.over}
+	out := *f
+	out.layers = nil
 	if f.over != nil {
 		o := *f.over
 		o.weights = rounded(o.weights, offsetBits)
 		out.over = &o
 	}
 	for _, l := range f.layers {
-		l.series = rounded(l.series, offsetBits)
+		l.series, l.table.v = rounded(l.series, offsetBits), rounded(l.table.v, offsetBits)
 		l.arguments = slices.Clone(l.arguments)
 		for i, a := range l.arguments {
 			a.offset, a.parts = rounded(a.offset, offsetBits), slices.Clone(a.parts)
@@ -174,5 +192,5 @@ func (f *fitted) round(bits int) *fitted {
 		}
 		out.layers = append(out.layers, l)
 	}
-	return out
+	return &out
 }

@@ -21,7 +21,7 @@ func (g grid) some(places []int) grid {
 	return out
 }
 
-// largest returns the largest size of the numbers of each column.
+// largest returns the largest absolute value of each column.
 func (g grid) largest() []float64 {
 	out := make([]float64, g.cols)
 	for i := range g.rows {
@@ -32,6 +32,55 @@ func (g grid) largest() []float64 {
 	return out
 }
 
+// times returns the elementwise product of two grids.
+func (g grid) times(other grid) grid {
+	out := newGrid(g.rows, g.cols)
+	for i, v := range g.v {
+		out.v[i] = v * other.v[i]
+	}
+	return out
+}
+
+// moments returns the mean and the standard deviation of each column over all grids.
+func moments(all []grid) (means, deviations []float64) {
+	means, deviations = make([]float64, all[0].cols), make([]float64, all[0].cols)
+	rows := 0.0
+	for _, g := range all {
+		for i := range g.rows {
+			rows++
+			for j, v := range g.row(i) { // Welford's method
+				off := v - means[j]
+				means[j] += off / rows
+				deviations[j] += float64(off * (v - means[j]))
+			}
+		}
+	}
+	for j, squares := range deviations {
+		deviations[j] = math.Sqrt(squares / rows)
+	}
+	return means, deviations
+}
+
+// dot returns the inner product of a and the start of b.
+//
+// Here and elsewhere, converting a product to float64 keeps the compiler from fusing it with an
+// addition, which would make a Brain depend on the machine.
+func dot(a, b []float64) (sum float64) {
+	for i, v := range a {
+		sum += float64(v * b[i])
+	}
+	return sum
+}
+
+// addScaled adds factor times x to the start of to.
+func addScaled(to []float64, factor float64, x []float64) {
+	to = to[:len(x)]
+	for i, v := range x {
+		to[i] += float64(factor * v)
+	}
+}
+
+// most returns the largest absolute value.
 func most(values []float64) float64 {
 	out := 0.0
 	for _, v := range values {
@@ -40,19 +89,9 @@ func most(values []float64) float64 {
 	return out
 }
 
-// addProduct adds the product of a matrix, a row for each column of out, with each row of in.
-func (g grid) addProduct(in grid, matrix []float64) {
-	for i := range in.rows {
-		x, to := in.row(i), g.row(i)
-		for r := range to {
-			weights := matrix[r*in.cols:][:in.cols]
-			sum := 0.0
-			for c, w := range weights {
-				sum += float64(w * x[c]) // the conversion keeps processors from rounding once
-			}
-			to[r] += sum
-		}
-	}
+// addProduct adds the product of a matrix, a row for each column of g, with each row of in.
+func (g grid) addProduct(in grid, weights []float64) {
+	g.addMatrix(in, matrix{rows: g.cols, cols: in.cols, weights: weights})
 }
 
 // bound returns the smallest power of two that is at least v, and 1.

@@ -13,6 +13,20 @@ type layout struct {
 	slots []int
 }
 
+// place returns the vector that has the values in their slots. The zero layout changes nothing.
+func (l layout) place(values []float64) []float64 {
+	if l.slots == nil {
+		return values
+	}
+	out := make([]float64, l.length)
+	for i, v := range values {
+		for at := l.slots[i]; at < l.length; at += l.period {
+			out[at] = v
+		}
+	}
+	return out
+}
+
 // arranger looks for the layout of an affine tensor in which its matrices have few diagonals.
 //
 // Where outputs are made of a window that moves over the inputs, as in a convolution, each goes to

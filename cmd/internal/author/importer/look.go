@@ -18,6 +18,8 @@ type view struct {
 	found        *analysis
 	// file has the outputs of the whole model, as [fileInputs.run] computed them.
 	file outputs
+	// unpooled is nil unless max pooling was replaced. It is then the model with its max pooling.
+	unpooled *onnx.Model
 }
 
 // look runs the model on all rows, and sorts its operators.

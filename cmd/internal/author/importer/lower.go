@@ -1,60 +1,182 @@
 package importer
 
-import "slices"
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/fhe"
+)
 
 // lowerNetwork finds a recipe for a model without trees.
-func (s *search) lowerNetwork(mapper *mapper, v *view, t *table) (*draft, error) {
-	values := func(tensor string) grid { return gridOf(v.values[tensor]) }
-	var err error
-	s.network, err = mapper.layersOf(v.found, values)
-	if err != nil {
+func (s *search) lowerNetwork(ctx context.Context, m *mapper, v *view, t *table) (*draft, error) {
+	if err := s.checkSize(v); err != nil {
 		return nil, err
 	}
-	if e := v.ending; e.mix != nil {
-		s.network.mix(e)
+	s.options.Progress("reading the weights")
+	var err error
+	if s.network, err = m.layersOf(v.found); err != nil {
+		return nil, err
 	}
+	*s.network.scores() = s.network.scores().mixed(s.ending)
 	if s.hides(t.client) {
-		return s.draft(t, s.hideWeights(t), choice{})
+		return s.draft(ctx, t, s.hideWeights(t))
 	}
 	s.network.squares(t.client)
 	s.x = t.client.vectors(t.rows)
-	s.network.x = s.x
-	s.options.Progress("looking for polynomials")
-	c, err := s.curves()
+	if len(s.network.layers) == 1 {
+		return s.draft(ctx, t, s.linear(t.client))
+	}
+	if err := s.checkDepth(); err != nil {
+		return nil, err
+	}
+	s.options.Progress("generating examples")
+	known := s.x.some(s.known())
+	if s.network.homogeneous() && known.cols <= sphereMax {
+		s.network.project(known)
+		t.client.extrapolates = true
+	}
+	e, err := newExamples(ctx, s.network, newMixer(known, t.client.slots), s.objective(),
+		s.unpooled(ctx, v, t.client))
 	if err != nil {
 		return nil, err
 	}
-	d, err := s.fitted(t, c)
-	if s.good == nil || err == nil && d.report.Costs.Params == s.sets(s.levels(c.degrees))[0] {
-		return d, err
+	good, short, err := s.candidates(ctx, e)
+	if err != nil {
+		return nil, err
 	}
-	// The precision asks for a larger parameter set than the levels do: fewer levels may not.
-	if less, failed := s.fitted(t, *s.good); failed == nil &&
-		(err != nil || less.report.Costs.KeyBytes < d.report.Costs.KeyBytes) {
-		return less, nil //nolint:nilerr // fewer levels work
+	d, err := s.choose(ctx, t, good, short)
+	if err == nil && v.unpooled != nil {
+		d.notes = append(d.notes, poolNote)
 	}
 	return d, err
 }
 
-// fitted makes the draft of a choice.
-func (s *search) fitted(t *table, c choice) (*draft, error) {
-	f, err := s.network.fit(slices.Concat(s.parts.fit, s.parts.choose), c)
-	if err != nil {
-		return nil, err
+// checkSize refuses a network that is too wide, before its weights are recovered.
+func (s *search) checkSize(v *view) error {
+	if _, err := fhe.ParamsByName(s.options.Params); err != nil && s.options.Params != "" {
+		return err
 	}
-	return s.draft(t, f, c)
-}
-
-// mix makes one score of several.
-func (n *network) mix(e ending) {
-	l := &n.layers[len(n.layers)-1]
-	l.arguments[0] = l.arguments[0].mixed(e)
-	all := l.values[0]
-	l.values[0] = newGrid(all.rows, 1)
-	for i := range all.rows {
-		l.values[0].v[i] = e.plus
-		for c, by := range e.mix {
-			l.values[0].v[i] += by * all.row(i)[c]
+	sets := s.sets(nil)
+	slots := sets[len(sets)-1].Slots()
+	for _, step := range v.found.steps {
+		if n := width(v.shape(step.args[0])); n > slots {
+			return Problem{
+				fmt.Sprintf("the layer that produces %s has %d values, but a ciphertext holds at most %d",
+					step.args[0], n, slots),
+				s.orOtherParams("use smaller images, fewer channels or a larger stride"),
+			}
 		}
 	}
+	return nil
+}
+
+// checkDepth refuses a network that no parameter set fits even at the first degrees.
+func (s *search) checkDepth() error {
+	if s.options.Degree > abi.PolyDegreeMax && len(s.network.stages()) > 0 {
+		return Problem{fmt.Sprintf("--degree is at most %d", abi.PolyDegreeMax), "omit --degree"}
+	}
+	if len(s.sets(s.lowest())) > 0 {
+		return nil
+	}
+	levels, _ := s.network.levels(s.lowest())
+	p := Problem{
+		fmt.Sprintf("the network needs %d levels, but at most %d are available", levels, levelsMax),
+		"use fewer hidden layers",
+	}
+	if s.options.Degree > 2 {
+		p.Try = "omit --degree"
+	}
+	if s.options.Params != "" && levels <= levelsMax {
+		p.What = fmt.Sprintf("the network's %d levels do not fit %s", levels, s.options.Params)
+		p.Try = "omit --params"
+	}
+	return p
+}
+
+// orOtherParams returns the advice, unless the parameter set was named.
+func (s *search) orOtherParams(advice string) string {
+	if s.options.Params != "" {
+		return "omit --params"
+	}
+	return advice
+}
+
+// linear returns the network of a model without hidden layers.
+func (s *search) linear(c *client) *fitted {
+	l := s.network.layers[0]
+	f := &fitted{
+		layers: []fittedLayer{{kind: stepScores, out: l.out, arguments: slices.Clone(l.arguments)}},
+		gain:   1, limit: math.Inf(1),
+	}
+	more := 0.0
+	if c.headroom() > 0 { // Any one element may go to the end of its slot.
+		for _, p := range l.arguments[0].parts {
+			more = max(more, most(p.weights))
+		}
+	}
+	f.fitScoresAbove(s.x.some(s.known()), more)
+	return f
+}
+
+// objective returns the loss that suits the model's answers.
+func (s *search) objective() objective {
+	// A classifier's scores count a little even where its probabilities are flat, and more if it
+	// answers the scores themselves.
+	o := objective{squares: 0.002, logits: 1}
+	switch {
+	case s.judge.labels == nil:
+		return objective{}
+	case !s.judge.ending.shares():
+		o.squares = 0.02
+	}
+	if s.judge.ending.least {
+		o.logits = -1
+	}
+	return o
+}
+
+// choose returns the draft of the first good candidate whose precision can be proven, or else of
+// the first that can be deployed at all.
+func (s *search) choose(ctx context.Context, t *table, good, short []candidate) (*draft, error) {
+	var (
+		unproven *draft
+		failure  error
+	)
+	for i, c := range good {
+		s.tried = nil
+		others := slices.Concat(short, good[:i], good[i+1:])
+		slices.SortFunc(others, func(a, b candidate) int { return slices.Compare(a.degrees, b.degrees) })
+		for _, other := range others {
+			s.tried = append(s.tried, other.rejected())
+		}
+		d, err := s.draft(ctx, t, c.fitted)
+		switch {
+		case err == nil && !d.manifest.NeedsRerun():
+			return d, nil
+		case err == nil:
+			unproven = cmp.Or(unproven, d)
+		case errors.Is(err, ErrModel):
+			failure = err
+		default:
+			return nil, err
+		}
+	}
+	if unproven != nil {
+		return unproven, nil
+	}
+	if len(good) > 0 { // Only a smaller ring can succeed where these failed.
+		ring := s.ring(good[0].degrees)
+		short = slices.DeleteFunc(short, func(c candidate) bool { return s.ring(c.degrees) >= ring })
+	}
+	if len(short) == 0 {
+		return nil, failure
+	}
+	return nil, s.shortfall(slices.MinFunc(short, func(a, b candidate) int {
+		return cmp.Compare(a.same.Excess(), b.same.Excess())
+	}).same)
 }

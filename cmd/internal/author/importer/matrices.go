@@ -22,6 +22,8 @@ type mapper struct {
 	model  *onnx.Model
 	client *client
 	shape  func(tensor string) []int
+	// cancelled returns an error once the import is to stop.
+	cancelled func() error
 }
 
 // clientVector names the client's vector among the atoms.
@@ -52,6 +54,9 @@ func (m *mapper) thin(tensor string, atoms []string) (affineMap, error) {
 		var found []entry
 		step := max(1, evaluated/max(cols, offset.cols))
 		for first := 0; first < cols; first += step {
+			if err := m.cancelled(); err != nil {
+				return affineMap{}, err
+			}
 			g, err := m.run(tensor, atoms, at, first, min(step, cols-first))
 			if err != nil {
 				return affineMap{}, err

@@ -2,33 +2,30 @@ package importer
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
 )
 
-// layer is a step with its matrices: what stands between two levels of atoms.
+// layer is a step together with the matrices that compute its arguments.
 type layer struct {
 	step
-	// arguments are the step's, in the atoms' own sizes; two for a product.
+	// arguments has one map, or two for a product, in the model's own units.
 	arguments []affineMap
-	// bend is that of a curve.
+	// bend is the activation of a curve.
 	bend bend
-	// values are what the arguments are on the rows, by the original model.
-	values []grid
 }
 
-// network is the model as atoms and layers. It does not depend on what the search chooses.
+// network is the model as a list of layers, of which the last computes the scores. It does not
+// depend on the choices of the search.
 type network struct {
 	layers []layer
-	width  func(atom string) int
-	// x has the client's vector for each row.
-	x grid
+	// sphere is nil unless the layers take the client's vector in projected form.
+	sphere *sphere
 }
 
-// layersOf finds the matrices and curves of all steps.
-func (m *mapper) layersOf(a *analysis, values func(tensor string) grid) (*network, error) {
-	n := &network{width: m.width}
+// layersOf recovers the matrices and activations of all steps.
+func (m *mapper) layersOf(a *analysis) (*network, error) {
+	n := &network{}
 	atoms := []string{clientVector}
 	for _, s := range a.steps {
 		l := layer{step: s}
@@ -44,14 +41,14 @@ func (m *mapper) layersOf(a *analysis, values func(tensor string) grid) (*networ
 				return nil, fmt.Errorf("%w: %s does not depend on the input features", ErrModel, arg)
 			}
 			for i, p := range affine.parts {
-				if len(a.steps) == 1 || p.rows*p.cols <= abi.VectorLengthMax {
+				if len(a.steps) == 1 || p.fitsLine() {
 					affine.parts[i] = p.full()
 				}
 			}
-			l.arguments, l.values = append(l.arguments, affine), append(l.values, values(arg))
+			l.arguments = append(l.arguments, affine)
 		}
-		var err error
 		if s.kind == stepCurve {
+			var err error
 			if l.bend, err = m.bendOf(s.args[0], s.out); err != nil {
 				return nil, err
 			}
@@ -61,62 +58,39 @@ func (m *mapper) layersOf(a *analysis, values func(tensor string) grid) (*networ
 	return n, nil
 }
 
-// choice is what the search decides.
-type choice struct {
-	// degrees has that of each curve, in order; squares always have 2.
-	degrees []int
-	// margin is how much larger than on the rows an argument may be.
-	margin float64
-	// bits are those of a weight.
-	bits int
-}
+// fitsLine reports whether the matrix is small enough for one line of a recipe.
+func (m matrix) fitsLine() bool { return m.rows <= abi.VectorLengthMax/m.cols }
 
-// unitsMax is the largest layer whose units have an interval each: in a larger one, some unit of
-// every other request would leave its own.
-const unitsMax = 64
+// scores returns the map that computes the scores.
+func (n *network) scores() *affineMap { return &n.layers[len(n.layers)-1].arguments[0] }
 
-// reach returns how large an argument may be: one number for each unit, or the same for all.
-func (l *layer) reach(arg int, rows []int, c choice) []float64 {
-	top := l.values[arg].some(rows).largest()
-	whole := max(most(top), 0x1p-20)
-	if l.kind == stepCurve && l.bend.power == 0 {
-		low, high := l.ends(rows)
-		const part = 0.4 // of the margin: such a curve may be steep beyond the ends
-		half := max((high-low)/2*(1+part*(c.margin-1)), 0x1p-20)
-		return slices.Repeat([]float64{half}, len(top))
-	}
-	for i := range top {
-		if l.kind == stepScores || len(top) > unitsMax {
-			top[i] = whole
+// parts returns the matrices of all layers.
+func (n *network) parts() (out []matrix) {
+	for _, l := range n.layers {
+		for _, a := range l.arguments {
+			out = append(out, a.parts...)
 		}
-		top[i] = max(top[i], whole/16) * c.margin
 	}
-	return top
+	return out
 }
 
-// ends returns the smallest and the largest argument of a layer.
-func (l *layer) ends(rows []int) (low, high float64) {
-	v := l.values[0].some(rows).v
-	return slices.Min(v), slices.Max(v)
+// curves returns the number of layers with an activation.
+func (n *network) curves() (count int) {
+	for _, l := range n.layers {
+		count += btoi(l.kind == stepCurve)
+	}
+	return count
 }
 
-// middle returns what is taken from the arguments of a curve whose interval need not have 0 in the
-// middle.
-func (l *layer) middle(rows []int) float64 {
-	if l.kind != stepCurve || l.bend.power != 0 {
-		return 0
+// most returns the largest of the numbers that are recorded for the layer's input atoms.
+func (l *layer) most(of map[string]int) int {
+	n := 0
+	for _, a := range l.arguments {
+		for _, p := range a.parts {
+			n = max(n, of[p.atom])
+		}
 	}
-	low, high := l.ends(rows)
-	return (low + high) / 2
-}
-
-// less returns the map less a number.
-func (a affineMap) less(v float64) affineMap {
-	a.offset = slices.Clone(a.offset)
-	for i := range a.offset {
-		a.offset[i] -= v
-	}
-	return a
+	return n
 }
 
 // of returns the map's values for rows of the atoms.

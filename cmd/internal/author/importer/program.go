@@ -1,7 +1,7 @@
 package importer
 
 import (
-	"errors"
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,7 +10,6 @@ import (
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/encode"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
-	"github.com/cerberus-host/cerberus/internal/recipe"
 	"github.com/cerberus-host/cerberus/internal/recipe/fit"
 )
 
@@ -54,14 +53,7 @@ func (f *fitted) costs() []Layer {
 	}
 	out, level := make([]Layer, len(f.layers)), 0
 	for i, l := range slices.Backward(f.layers) {
-		switch {
-		case l.kind == stepScores:
-		case len(l.series) == 0:
-			level++
-		default:
-			level += depth(len(l.series) - 1)
-		}
-		level++
+		level += l.depth() + 1
 		shape := l.arguments[0].shape
 		if len(shape) == 0 {
 			shape = []int{len(l.arguments[0].offset)}
@@ -84,27 +76,53 @@ func (f *fittedLayer) follows(atom string) bool {
 	})
 }
 
-// price compiles a recipe for the manifest's parameter set.
-func price(m *abi.Manifest, model []byte, r *recipe.Recipe) (*fhe.Compiled, Costs, error) {
-	blob := fhe.ReadModel(model)
-	m.Model.Digest = blob.Digest()
-	defer func() { m.Model.Digest = abi.Digest{} }() // the build fills it in
-	p, err := fit.Program(r, m)
-	if err != nil {
-		return nil, Costs{}, err
-	}
-	options := squeeze.OptionsFor(m, m.Combinations()[0])
-	options.ToleranceBits = 0 // what can be proven of the numbers that are squared is found here
-	compiled, err := squeeze.CompileWith(p, blob, encode.New(), options)
-	if err != nil {
-		return nil, Costs{}, err
-	}
+// program returns the draft's Program, its model and the options of its manifest.
+func (d *draft) program() (*fhe.Program, fhe.Model, squeeze.Options, error) {
+	m, declared, blob := *d.manifest, *d.manifest.Model, fhe.ReadModel(d.model)
+	m.Model, declared.Digest = &declared, blob.Digest() // The build fills in the draft's own.
+	p, err := fit.Program(d.recipe, &m)
+	options := squeeze.OptionsFor(&m, m.Combinations()[0])
+	options.ToleranceBits = 0 // The importer measures the precision instead of demanding it.
+	return p, blob, options, err
+}
+
+// preview returns the draft's Plan for a budget of rotation keys, without its constants.
+func preview(ctx context.Context, d *draft, keys int) (*fhe.Plan, error) {
+	return interruptible(ctx, func() (*fhe.Plan, error) {
+		p, blob, options, err := d.program()
+		if err != nil {
+			return nil, err
+		}
+		options.RotationKeysMax = keys
+		return squeeze.Preview(p, blob, options)
+	})
+}
+
+// price compiles a draft for its manifest's parameter set.
+func price(ctx context.Context, d *draft) (deployment, error) {
+	return interruptible(ctx, func() (out deployment, err error) {
+		p, blob, options, err := d.program()
+		if err == nil {
+			out.compiled, err = squeeze.CompileWith(p, blob, encode.New(), options)
+		}
+		if err == nil {
+			out.draft = d
+			out.costs, err = costsOf(d.manifest, out.compiled)
+		}
+		return out, err
+	})
+}
+
+// factorMax bounds the factors of a product, which are scaled to lie in [-1, 1].
+const factorMax = 2
+
+func costsOf(m *abi.Manifest, compiled *fhe.Compiled) (Costs, error) {
 	if len(compiled.Factors) > 0 {
-		compiled.FactorMax = 1 << squareBits
+		compiled.FactorMax = factorMax
 	}
 	noise, err := compiled.Noise()
 	if err != nil {
-		return nil, Costs{}, err
+		return Costs{}, err
 	}
 	cost := compiled.Plan.Cost()
 	c := Costs{
@@ -125,8 +143,5 @@ func price(m *abi.Manifest, model []byte, r *recipe.Recipe) (*fhe.Compiled, Cost
 			c.HonestBits = o.HonestBits + of
 		}
 	}
-	return compiled, c, nil
+	return c, nil
 }
-
-// tooDeep reports whether another parameter set could help.
-func tooDeep(err error) bool { return errors.Is(err, fhe.ErrDepth) || errors.Is(err, fhe.ErrRange) }

@@ -4,6 +4,9 @@ import "context"
 
 // lower finds a recipe that answers as the model does.
 func lower(ctx context.Context, v *view, t *table, o Options) (*draft, error) {
+	if o.Pool == PoolAverage && len(v.found.problems) > 0 {
+		v.averagePools()
+	}
 	if len(v.found.problems) > 0 {
 		return nil, grouped(v.found.problems)
 	}
@@ -26,13 +29,13 @@ func (s *search) lowerModel(ctx context.Context, v *view, t *table) (*draft, err
 		return nil, err
 	}
 	m, e := v.model, v.ending
-	mapper := &mapper{model: m, client: t.client, shape: v.shape}
+	mapper := &mapper{model: m, client: t.client, shape: v.shape, cancelled: ctx.Err}
 	if n := forestNode(m, e.scores); n != nil {
 		f, err := s.lowerTrees(mapper, n, t)
 		if err != nil {
 			return nil, err
 		}
-		return s.draft(t, f, choice{})
+		return s.draft(ctx, t, f)
 	}
-	return s.lowerNetwork(mapper, v, t)
+	return s.lowerNetwork(ctx, mapper, v, t)
 }

@@ -1,32 +1,63 @@
 package importer
 
 import (
-	"slices"
+	"reflect"
 	"testing"
 )
 
-// TestBeside: curves that stand beside each other take the levels of one, and have one degree.
-func TestBeside(t *testing.T) {
-	t.Parallel()
-	after := func(atoms ...string) []affineMap {
-		a := affineMap{offset: make([]float64, 4)}
-		for _, atom := range atoms {
+// skeleton returns a search for a network without weights. Each layer is its name followed by the
+// atoms that it reads, and all but the last have an activation.
+func skeleton(layers ...[]string) *search {
+	n := &network{}
+	for _, names := range layers {
+		var a affineMap
+		for _, atom := range names[1:] {
 			a.parts = append(a.parts, matrix{atom: atom})
 		}
-		return []affineMap{a}
+		n.layers = append(n.layers, layer{step: step{out: names[0]}, arguments: []affineMap{a}})
 	}
-	s := &search{parts: cut(300), network: &network{layers: []layer{
-		{step: step{kind: stepCurve, out: "a"}, arguments: after(clientVector)},
-		{step: step{kind: stepCurve, out: "b"}, arguments: after(clientVector)},
-		{step: step{kind: stepCurve, out: "c"}, arguments: after("a", "b")},
-		{step: step{kind: stepScores, out: "s"}, arguments: after("b", "c")},
-	}}}
-	if n := s.levels([]int{3, 7, 15}); n != 1+3+1+4+1 {
+	n.layers[len(layers)-1].kind = stepScores
+	return &search{network: n}
+}
+
+// TestParallelCurves checks that curves that share their levels have the same degree.
+func TestParallelCurves(t *testing.T) {
+	t.Parallel()
+	s := skeleton([]string{"a", clientVector}, []string{"b", clientVector}, []string{"c", "a", "b"},
+		[]string{"s", "b", "c"})
+	if n, _ := s.network.levels([]int{4, 8, 15}); n != 1+3+1+4+1 {
 		t.Errorf("%d levels", n)
 	}
-	all := s.candidates()
-	if len(all) != len(degrees())*len(degrees()) ||
-		slices.ContainsFunc(all, func(c []int) bool { return c[0] != c[1] }) {
-		t.Errorf("%v", all)
+	if got, want := s.raised(s.lowest()), [][]int{{4, 4, 2}, {2, 2, 4}}; !reflect.DeepEqual(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestSets(t *testing.T) {
+	t.Parallel()
+	s := skeleton([]string{"a", clientVector}, []string{"b", "a"}, []string{"s", "b"})
+	for _, c := range []struct {
+		degrees      []int
+		params, want string
+	}{
+		{[]int{4, 4}, "", "ckks-14"},
+		{[]int{8, 4}, "", mixedParams},
+		{[]int{4, 8}, "", "ckks-15"}, // It would multiply ciphertexts at a short prime.
+		{[]int{2, 2}, "ckks-16", "ckks-16"},
+		{[]int{2, 2}, "ckks-13", ""},
+		{[]int{4, 8}, mixedParams, ""},
+	} {
+		got := ""
+		s.options.Params = c.params
+		if sets := s.sets(c.degrees); len(sets) > 0 {
+			got = sets[0].Name()
+		}
+		if got != c.want {
+			t.Errorf("degrees %v with %q: got %q, want %q", c.degrees, c.params, got, c.want)
+		}
+	}
+	s.options.Params = ""
+	if got, want := s.raised([]int{4, 4}), [][]int{{8, 4}}; !reflect.DeepEqual(got, want) {
+		t.Errorf("after degrees 4 and 4: got %v, want %v", got, want)
 	}
 }

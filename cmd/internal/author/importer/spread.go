@@ -61,6 +61,11 @@ func period(length int) int {
 func (w *writer) spread(a affineMap, to layout) string {
 	sum := ""
 	for _, p := range a.parts {
+		if p.atom == factorAtom { // A vector of one element fills all slots.
+			p.rows, p.weights = to.length, to.place(p.weights)
+			sum = w.plus(sum, w.affine(affineMap{parts: []matrix{p}}))
+			continue
+		}
 		d := diagonalsOf(p, w.layouts[p.atom], to)
 		part := w.diagonals(d, w.results[p.atom], to)
 		for by := to.period; by < d.from.period; by *= 2 {
@@ -71,13 +76,15 @@ func (w *writer) spread(a affineMap, to layout) string {
 	if most(a.offset) == 0 {
 		return sum
 	}
-	offset := make([]float64, to.length)
-	for i, v := range a.offset {
-		for at := to.slots[i]; at < to.length; at += to.period {
-			offset[at] = v
-		}
-	}
-	return w.weighted(recipe.Plus, offset, sum)
+	return w.weighted(recipe.Plus, to.place(a.offset), sum)
+}
+
+// withoutFactor returns the map without the part of [factorAtom], which suits every layout.
+func (a affineMap) withoutFactor() affineMap {
+	a.parts = slices.DeleteFunc(slices.Clone(a.parts), func(p matrix) bool {
+		return p.atom == factorAtom
+	})
+	return a
 }
 
 // diagonals writes the sum of the products of a turned vector with weights.

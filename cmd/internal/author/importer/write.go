@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"slices"
 
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
@@ -37,7 +36,10 @@ func (w *writer) network(f *fitted, slots int) error {
 	w.results = map[string]string{clientVector: "x"}
 	w.layouts, w.turns = make(map[string]layout), make(map[string]string)
 	w.lines = append(w.lines, &recipe.Input{Result: "x", Vector: inputVector})
-	f = w.enlarge(f)
+	if f.sphere != nil {
+		w.results[factorAtom] = factorVector
+		w.lines = append(w.lines, &recipe.Input{Result: factorVector, Vector: factorVector})
+	}
 	spreads := f.spreads(slots)
 	if spreads == len(f.layers) {
 		return Problem{
@@ -48,7 +50,9 @@ func (w *writer) network(f *fitted, slots int) error {
 	}
 	if spreads > 0 {
 		w.length = slots
-		w.spreadInput(f.layers[0].arguments[0].parts[0].cols)
+		if w.spreadInput(f.layers[0].arguments[0].parts[0].cols); w.layouts[clientVector].period > slots {
+			return errRoom
+		}
 	}
 	for i, l := range f.layers {
 		args := make([]string, len(l.arguments))
@@ -58,7 +62,7 @@ func (w *writer) network(f *fitted, slots int) error {
 				continue
 			}
 			if at == 0 {
-				to, ok := arrange(a, w.layouts, slots)
+				to, ok := arrange(a.withoutFactor(), w.layouts, slots)
 				if !ok {
 					return errRoom
 				}
@@ -66,57 +70,35 @@ func (w *writer) network(f *fitted, slots int) error {
 			}
 			args[at] = w.spread(a, w.layouts[l.out])
 		}
-		result := args[0]
-		switch {
-		case l.kind == stepCurve && len(l.series) > 0:
-			result = w.weighted(recipe.Curve, l.series, args[0])
-		case l.kind != stepScores: // a square, or a product
-			result = w.name("r")
-			w.lines = append(w.lines, &recipe.Pair{
-				Result: result, Do: recipe.Times, A: args[0], B: args[len(args)-1],
-			})
-		default:
-			w.lines = append(w.lines, &recipe.Output{Output: scoreVector, A: result})
-		}
-		w.results[l.out] = result
+		w.results[l.out] = w.activate(l, args)
 	}
 	return nil
 }
 
-// enlarge makes the client's numbers as large as those that are squared, for the same reason, and
-// the weights for them as much smaller. Adding a vector to itself takes next to nothing.
-func (w *writer) enlarge(f *fitted) *fitted {
-	if !slices.ContainsFunc(f.layers, func(l fittedLayer) bool {
-		return l.kind == stepCurve && len(l.series) == 0
-	}) {
-		return f
+// activate writes the lines that follow the matrices of a layer.
+func (w *writer) activate(l fittedLayer, args []string) string {
+	switch {
+	case l.kind == stepScores:
+		w.lines = append(w.lines, &recipe.Output{Output: scoreVector, A: args[0]})
+		return args[0]
+	case l.kind == stepProduct:
+		result := w.name("r")
+		w.lines = append(w.lines, &recipe.Pair{Result: result, Do: recipe.Times, A: args[0], B: args[1]})
+		return result
+	case len(l.series) > 0:
+		return w.weighted(recipe.Curve, l.series, args[0])
 	}
-	for range squareBits {
-		w.results[clientVector] = w.plus(w.results[clientVector], w.results[clientVector])
+	var table []float64
+	for k := range l.table.rows {
+		table = append(table, w.layouts[l.out].place(l.table.row(k))...)
 	}
-	out := *f
-	out.layers = slices.Clone(f.layers)
-	for i := range out.layers {
-		arguments := slices.Clone(out.layers[i].arguments)
-		for k, a := range arguments {
-			arguments[k].parts = slices.Clone(a.parts)
-			for j, p := range a.parts {
-				if p.atom == clientVector {
-					arguments[k].parts[j].weights = times(p.weights, math.Ldexp(1, -squareBits))
-				}
-			}
-		}
-		out.layers[i].arguments = arguments
-	}
-	return &out
-}
-
-func times(values []float64, by float64) []float64 {
-	out := make([]float64, len(values))
-	for i, v := range values {
-		out[i] = v * by
-	}
-	return out
+	tensor, result := w.name("w"), w.name("r")
+	w.put(tensor, table, offsetBits, l.table.rows, len(table)/l.table.rows)
+	w.lines = append(w.lines, &recipe.Curves{
+		Result: result, Weights: recipe.Weights{Tensor: tensor}, Count: len(table),
+		Degree: l.table.rows + 1, A: args[0],
+	})
+	return result
 }
 
 // errRoom is returned if a layer has no place in so many slots.

@@ -1,0 +1,225 @@
+package importer
+
+import (
+	"context"
+	"maps"
+	"math"
+	"slices"
+
+	"github.com/cerberus-host/cerberus/fhe"
+)
+
+// approximation is a network with polynomials in place of its activations, in the model's units.
+type approximation struct {
+	examples *examples
+	// degrees has the degree of each curve, in order.
+	degrees []int
+	layers  []approximateLayer
+	quality
+}
+
+type approximateLayer struct {
+	layer
+	// curve is nil unless the layer has an activation.
+	curve *polynomials
+	// reaches has the largest size of each element of a product's two arguments.
+	reaches [][]float64
+	// spreads has the standard deviation of each element of each argument.
+	spreads [][]float64
+}
+
+// quality describes an approximation on all examples.
+type quality struct {
+	loss float64
+	// relative is the error of the scores as a share of their standard deviation.
+	relative float64
+	// largest is the largest value of the last layer.
+	largest float64
+}
+
+// approximate fits the polynomials one layer after another, each to the arguments that the earlier
+// polynomials produce. It also returns the atoms of each batch.
+func (e *examples) approximate(
+	ctx context.Context, degrees []int,
+) (*approximation, []map[string]grid, error) {
+	a := &approximation{examples: e, degrees: degrees}
+	atoms := make([]map[string]grid, len(e.batches))
+	for b := range atoms {
+		atoms[b] = maps.Clone(e.batches[b].atoms)
+	}
+	for _, l := range e.layers {
+		l.arguments = cloneMaps(l.arguments)
+		own := approximateLayer{layer: l}
+		z := make([][]grid, len(l.arguments))
+		for k, argument := range l.arguments {
+			for b := range atoms {
+				if err := ctx.Err(); err != nil {
+					return nil, nil, err
+				}
+				z[k] = append(z[k], argument.of(atoms[b], e.batches[b].scores.rows))
+			}
+			_, spread := moments(z[k])
+			own.spreads = append(own.spreads, spread)
+		}
+		switch l.kind {
+		case stepCurve:
+			var err error
+			if own.curve, err = fitPolynomials(ctx, &l, e, z[0], degrees[0]); err != nil {
+				return nil, nil, err
+			}
+			degrees = degrees[1:]
+			for b, g := range z[0] {
+				atoms[b][l.out] = own.curve.of(g)
+			}
+		case stepProduct:
+			own.reaches = [][]float64{reaches(z[0]), reaches(z[1])}
+			for b, g := range z[0] {
+				atoms[b][l.out] = g.times(z[1][b])
+			}
+		case stepScores:
+			a.quality = e.assess(z[0])
+		}
+		a.layers = append(a.layers, own)
+	}
+	return a, atoms, nil
+}
+
+// reaches returns a bound on the size of each element.
+func reaches(values []grid) []float64 {
+	low, high := ranges(values, values[0].cols)
+	for i := range high {
+		reach := max(high[i], -low[i])
+		high[i] = around(-reach, reach).half
+	}
+	return high
+}
+
+// assess compares the last layer's values for each batch with the model's scores. It overwrites
+// the values.
+func (e *examples) assess(values []grid) (q quality) {
+	off, rows := 0.0, 0
+	for i, b := range e.batches {
+		q.largest = max(q.largest, most(values[i].v))
+		values[i].divideRows(b.atoms[factorAtom])
+		loss, _ := e.goal.gradient(values[i], b.scores)
+		q.loss, rows = q.loss+loss, rows+b.scores.rows
+		for at, want := range b.scores.v {
+			off += float64((values[i].v[at] - want) * (values[i].v[at] - want))
+		}
+		values[i] = b.scores
+	}
+	_, spread := moments(values)
+	q.loss /= float64(rows)
+	q.relative = math.Sqrt(off / float64(rows) / (dot(spread, spread) + 0x1p-100))
+	return q
+}
+
+// forward evaluates a batch. It returns all atoms, and the arguments of each layer.
+func (a *approximation) forward(b batch) (atoms map[string]grid, z [][]grid) {
+	atoms, z = maps.Clone(b.atoms), make([][]grid, len(a.layers))
+	for i, l := range a.layers {
+		for _, argument := range l.arguments {
+			z[i] = append(z[i], argument.of(atoms, b.scores.rows))
+		}
+		switch l.kind {
+		case stepCurve:
+			atoms[l.out] = l.curve.of(z[i][0])
+		case stepProduct:
+			atoms[l.out] = z[i][0].times(z[i][1])
+		case stepScores:
+		}
+	}
+	return atoms, z
+}
+
+// settle makes the polynomials fit the node's form, and measures the quality again.
+func (a *approximation) settle(ctx context.Context) error {
+	for _, l := range a.layers {
+		if l.curve != nil && l.bend.power != 2 {
+			l.curve.raiseLeading()
+		}
+	}
+	var values []grid
+	for _, b := range a.examples.batches {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		_, z := a.forward(b)
+		values = append(values, z[len(z)-1][0])
+	}
+	a.quality = a.examples.assess(values)
+	return nil
+}
+
+// units says how the node's atoms relate to the model's: the model's element is size times the
+// node's, plus shift. Atoms without an entry are the same in both.
+type units struct{ size, shift map[string][]float64 }
+
+// finish returns the approximation of n in the node's units.
+func (a *approximation) finish(n *network) *fitted {
+	f := &fitted{degrees: a.degrees, sphere: n.sphere}
+	f.measure(a.largest * scoreRoom)
+	u := units{size: make(map[string][]float64), shift: make(map[string][]float64)}
+	for i, l := range a.layers {
+		arguments := cloneMaps(l.arguments)
+		for k, original := range n.layers[i].arguments {
+			for at, p := range original.parts {
+				if p.atom == clientVector {
+					arguments[k].parts[at] = p
+				}
+			}
+		}
+		out := fittedLayer{kind: l.kind, out: l.out}
+		switch l.kind {
+		case stepCurve:
+			u.curve(&out, arguments[0], l.curve)
+		case stepProduct:
+			u.size[l.out] = slices.Clone(l.reaches[0])
+			for j, reach := range l.reaches[1] {
+				u.size[l.out][j] *= reach
+			}
+			for k, argument := range arguments {
+				out.arguments = append(out.arguments, u.node(argument, l.reaches[k]))
+			}
+		case stepScores:
+			out.arguments = []affineMap{u.node(arguments[0], []float64{f.gain})}
+		}
+		f.layers = append(f.layers, out)
+	}
+	return f
+}
+
+// node returns a map of the model's atoms as a map of the node's, divided by a number for each
+// element or by one for all. It overwrites the offset of a.
+func (u units) node(a affineMap, by []float64) affineMap {
+	for _, p := range a.parts {
+		if shift := u.shift[p.atom]; shift != nil {
+			p.each(func(row, col int, w *float64) { a.offset[row] += float64(*w * shift[col]) })
+		}
+	}
+	return a.scaled(u.size, by)
+}
+
+// curve fills in a layer that applies the polynomials to the argument. The intervals move into the
+// argument's matrices, and the leading and constant coefficients into those of later layers.
+func (u units) curve(out *fittedLayer, argument affineMap, p *polynomials) {
+	n, degree := len(argument.offset), p.series.cols-1
+	by, size, shift := make([]float64, n), make([]float64, n), make([]float64, n)
+	if out.series = p.shared; p.shared == nil {
+		out.table = newGrid(degree-1, n)
+	}
+	for j := range n {
+		v, c := p.intervals[j/p.each], p.series.row(j/p.each)
+		argument.offset[j] -= v.middle
+		if p.shared != nil {
+			by[j], size[j] = v.half, p.sizes[j/p.each]
+			continue
+		}
+		by[j], size[j], shift[j] = v.half/fhe.CurveBound, c[degree]/2, c[0]
+		for k := 1; k < degree && c[degree] != 0; k++ {
+			out.table.row(k - 1)[j] = c[k] / c[degree]
+		}
+	}
+	out.arguments = []affineMap{u.node(argument, by)}
+	u.size[out.out], u.shift[out.out] = size, shift
+}

@@ -1,0 +1,151 @@
+package importer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/fhe/squeeze"
+	"github.com/cerberus-host/cerberus/proofs/identity"
+)
+
+// deployment is a draft with its Plan.
+type deployment struct {
+	draft    *draft
+	compiled *fhe.Compiled
+	costs    Costs
+}
+
+const (
+	// toleranceBits is the precision that a manifest promises if it can be proven.
+	toleranceBits = 6
+	// honestBitsMin is the precision below which the noise of encryption would change answers.
+	honestBitsMin = 10
+)
+
+// errNoise is returned for a parameter set in which even an honest node is too imprecise.
+var errNoise = errors.New("the noise of encryption would change the answers")
+
+// deploy compiles a draft for a parameter set, and completes its manifest.
+func deploy(ctx context.Context, d *draft, params *fhe.Params) (deployment, error) {
+	m := d.manifest
+	m.Params = params.Name()
+	budgets, err := keyBudgets(ctx, d)
+	if err != nil {
+		return deployment{}, err
+	}
+	// Composed rotations round more often, which can cost proven bits.
+	var best deployment
+	budget := 0
+	for _, m.RotationKeysMax = range budgets {
+		next, err := price(ctx, d)
+		if err != nil {
+			return deployment{}, err
+		}
+		bits := next.costs.ProvenBits
+		if best.draft == nil || bits > max(0, best.costs.ProvenBits) {
+			best, budget = next, m.RotationKeysMax
+		}
+		if bits >= toleranceBits || bits < -budgetBitsMax {
+			break
+		}
+	}
+	if best.costs.HonestBits < honestBitsMin {
+		return deployment{}, errNoise
+	}
+	m.RotationKeysMax, m.ToleranceBits = budget, min(toleranceBits, best.costs.ProvenBits)
+	if m.ToleranceBits < 1 {
+		m.ToleranceBits, m.CheckedBy = 0, abi.CheckRerun
+	}
+	return best, nil
+}
+
+// budgetBitsMax is the most proven bits that more rotation keys can be expected to gain.
+const budgetBitsMax = 4
+
+// proofRatio is how much longer a proof may take in return for fewer rotation keys.
+const proofRatio = 1.3
+
+// keyBudgets returns the values of rotation_keys_max to try. The first is the smallest whose proof
+// is within [proofRatio] of that without a budget, and the last is 0, which means no budget.
+func keyBudgets(ctx context.Context, d *draft) ([]int, error) {
+	free, err := preview(ctx, d, 0)
+	if err != nil {
+		return nil, err
+	}
+	low, high := 1, len(free.Galois)
+	for low < high {
+		middle := (low + high) / 2
+		plan, err := preview(ctx, d, middle)
+		if err != nil && !errors.Is(err, fhe.ErrLimit) {
+			return nil, err
+		}
+		if err == nil && slowdown(plan, free) <= proofRatio {
+			high = middle
+		} else {
+			low = middle + 1
+		}
+	}
+	if high == len(free.Galois) {
+		return []int{0}, nil
+	}
+	return []int{high, 0}, nil
+}
+
+// slowdown returns the ratio of the predicted proof times of two Plans. If either cannot be proven,
+// it returns that of their work.
+func slowdown(plan, base *fhe.Plan) float64 {
+	a, errA := identity.Build(plan, identity.Options{})
+	b, errB := identity.Build(base, identity.Options{})
+	if errA != nil || errB != nil {
+		return float64(squeeze.Work(plan)) / float64(squeeze.Work(base))
+	}
+	return float64(a.ProveMicros()) / float64(b.ProveMicros())
+}
+
+// deployDots finds the largest scale of the client's numbers that leaves room for the scores.
+func deployDots(ctx context.Context, d *draft, params *fhe.Params, frac int) (deployment, error) {
+	// dotScaleMin is the smallest scale that leaves something of a number, in bits.
+	const dotScaleMin = 14
+	m := d.manifest
+	m.Params, m.ToleranceBits = params.Name(), toleranceBits
+	for scale := dotBits - frac; scale >= dotScaleMin; scale-- {
+		m.Inputs[0].ScaleBits = scale
+		out, err := price(ctx, d)
+		if ctx.Err() != nil {
+			return deployment{}, ctx.Err()
+		}
+		if err == nil && out.costs.ProvenBits >= toleranceBits {
+			return out, nil
+		}
+		if err == nil {
+			break
+		}
+	}
+	return deployment{}, fmt.Errorf("%w: the scores do not fit at any scale", ErrModel)
+}
+
+// interruptible returns the result of f, or the context's error as soon as there is one. In that
+// case f runs on until it ends, so the caller must abandon everything that f uses.
+func interruptible[T any](ctx context.Context, f func() (T, error)) (T, error) {
+	type result struct {
+		value T
+		err   error
+	}
+	done := make(chan result, 1)
+	if ctx.Err() == nil {
+		go func() {
+			value, err := f()
+			done <- result{value, err}
+		}()
+	}
+	select {
+	case r := <-done:
+		return r.value, r.err
+	case <-ctx.Done():
+		var none T
+		return none, ctx.Err()
+	}
+}

@@ -1,0 +1,231 @@
+package importer
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+)
+
+// examples are generated requests with the model's scores for them.
+type examples struct {
+	// layers are the network's, except that each product with the client's vector is an atom of the
+	// batches. These products are the largest, and the fit never changes their weights.
+	layers  []layer
+	batches []batch
+	goal    objective
+}
+
+// batch has the examples of one step of training.
+type batch struct {
+	atoms  map[string]grid
+	scores grid
+	// weights has the sensitivity of each example's answer to an error in a hidden layer.
+	weights []float64
+}
+
+const (
+	batchRows = 32
+	// There are as many batches as take batchesWork products and batchesValues numbers, within the
+	// other two limits.
+	batchesMin    = 16
+	batchesMax    = 256
+	batchesWork   = 1 << 31
+	batchesValues = 1 << 24
+)
+
+// newExamples generates examples for a network. Their scores come from reference, or from the
+// network itself if that is nil.
+func newExamples(
+	ctx context.Context, n *network, m *mixer, goal objective, reference func(grid) (grid, error),
+) (*examples, error) {
+	e := &examples{goal: goal}
+	products := e.split(n)
+	work, values := 1, 1
+	for _, p := range n.parts() {
+		work, values = work+len(p.weights), values+p.rows
+	}
+	count := min(batchesMax, batchesWork/batchRows/work, batchesValues/batchRows/values)
+	for range max(count, batchesMin) {
+		if err := ctx.Err(); err != nil {
+			return nil, err
+		}
+		x := m.next(batchRows)
+		b := batch{atoms: n.sphere.atoms(x)}
+		for atom, p := range products {
+			b.atoms[atom] = newGrid(batchRows, p.rows)
+			b.atoms[atom].addMatrix(b.atoms[clientVector], p)
+		}
+		delete(b.atoms, clientVector)
+		var err error
+		if reference != nil {
+			b.scores, err = reference(x)
+		} else {
+			b.scores, err = e.exact(maps.Clone(b.atoms))
+		}
+		if err != nil {
+			return nil, err
+		}
+		e.add(b)
+	}
+	if len(e.batches) == 0 {
+		return nil, Problem{
+			"the model's scores are not finite for values near the rows",
+			"use an activation that is defined for all numbers, such as ReLU",
+		}
+	}
+	e.weigh()
+	return e, nil
+}
+
+// weigh sets the weights of the scores and of the examples. The numbers of a regression count
+// relative to their variance.
+func (e *examples) weigh() {
+	var scores []grid
+	for _, b := range e.batches {
+		scores = append(scores, b.scores)
+	}
+	_, deviations := moments(scores)
+	for _, d := range deviations {
+		scale := e.goal.squares
+		if e.goal.logits == 0 {
+			scale = 1 / max(d*d, dot(deviations, deviations)*0x1p-40, 0x1p-100)
+		}
+		e.goal.scales = append(e.goal.scales, scale)
+	}
+	for at := range e.batches {
+		b := &e.batches[at]
+		for i, t := range b.atoms[factorAtom].v {
+			b.weights = append(b.weights, e.goal.weight(b.scores.row(i))/(t*t))
+		}
+	}
+}
+
+// split sets the layers, and returns the matrices of the client's vector by their new atoms.
+func (e *examples) split(n *network) map[string]matrix {
+	products := make(map[string]matrix)
+	for _, l := range n.layers {
+		l.arguments = cloneMaps(l.arguments)
+		for _, a := range l.arguments {
+			for i, p := range a.parts {
+				if p.atom == clientVector {
+					atom := fmt.Sprint("\x00product ", len(products))
+					products[atom], a.parts[i] = p, unitMatrix(atom, p.rows)
+				}
+			}
+		}
+		e.layers = append(e.layers, l)
+	}
+	return products
+}
+
+// add adds the examples of a batch whose scores are finite.
+func (e *examples) add(b batch) {
+	var valid []int
+	for i := range b.scores.rows {
+		if finite(most(b.scores.row(i))) {
+			valid = append(valid, i)
+		}
+	}
+	if len(valid) == 0 {
+		return
+	}
+	b.scores = b.scores.some(valid)
+	for atom, g := range b.atoms {
+		b.atoms[atom] = g.some(valid)
+	}
+	e.batches = append(e.batches, b)
+}
+
+// exact returns the scores with the model's own activations. It adds the hidden layers to atoms.
+func (e *examples) exact(atoms map[string]grid) (z grid, err error) {
+	for _, l := range e.layers {
+		z = l.arguments[0].of(atoms, batchRows)
+		switch l.kind {
+		case stepCurve:
+			if z.v, err = l.bend.at(z.v); err != nil {
+				return z, err
+			}
+		case stepProduct:
+			z = z.times(l.arguments[1].of(atoms, batchRows))
+		case stepScores:
+			z.divideRows(atoms[factorAtom])
+		}
+		atoms[l.out] = z
+	}
+	return z, nil
+}
+
+// importance returns, for each element of a layer, the sum of the squares of the weights that later
+// layers give it.
+func (e *examples) importance(l *layer) []float64 {
+	out := make([]float64, len(l.arguments[0].offset))
+	for _, p := range (&network{layers: e.layers}).parts() {
+		if p.atom == l.out {
+			p.each(func(_, col int, w *float64) { out[col] += float64(*w * *w) })
+		}
+	}
+	return out
+}
+
+// objective is the loss that training reduces: the squared error of the scores, and for a
+// classifier the divergence of the probabilities that follow from them.
+type objective struct {
+	// squares is the weight of a classifier's squared errors.
+	squares float64
+	// scales has the weight of each score's squared error.
+	scales []float64
+	// logits is 1 if the largest score wins, -1 if the smallest does, and 0 for a regression.
+	logits float64
+}
+
+// probabilities returns the softmax of several scores, or the sigmoid of one.
+func (o objective) probabilities(scores []float64) []float64 {
+	p := make([]float64, len(scores), len(scores)+1)
+	addScaled(p, o.logits, scores)
+	if len(p) == 1 {
+		p = append(p, 0)
+	}
+	top, total := slices.Max(p), 0.0
+	for i, v := range p {
+		p[i] = decay(top - v)
+		total += p[i]
+	}
+	for i := range p {
+		p[i] /= total
+	}
+	return p[:len(scores)]
+}
+
+// decay approximates exp(-x) for x >= 0 with basic arithmetic, which all machines round alike.
+func decay(x float64) float64 {
+	x /= 64
+	y := 1 / (1 + x + float64(x*x/2))
+	for range 6 {
+		y = float64(y * y)
+	}
+	return y
+}
+
+// weight returns the curvature of the loss at the model's scores.
+func (o objective) weight(want []float64) (sum float64) {
+	for j, p := range o.probabilities(want) {
+		sum += o.scales[j] + float64(math.Abs(o.logits)*p*(1-p))
+	}
+	return sum
+}
+
+// gradient returns the loss of a batch's scores, and its gradient.
+func (o objective) gradient(have, want grid) (loss float64, g grid) {
+	g = newGrid(have.rows, have.cols)
+	for i := range have.rows {
+		p, q := o.probabilities(have.row(i)), o.probabilities(want.row(i))
+		for j, v := range have.row(i) {
+			off := v - want.row(i)[j]
+			g.row(i)[j] = float64(o.logits*(p[j]-q[j])) + float64(o.scales[j]*off)
+			loss += float64(g.row(i)[j] * off)
+		}
+	}
+	return loss, g
+}

@@ -1,0 +1,180 @@
+package importer
+
+import (
+	"math"
+	"slices"
+	"strconv"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/recipe"
+	"github.com/cerberus-host/cerberus/internal/recipe/follow"
+)
+
+// sphere describes the projection of the client's vector by a recipe's line sphere.
+//
+// A ReLU network is positively homogeneous in its inputs and biases together: multiplying both by a
+// factor t multiplies the scores by t. The client chooses the t that puts its vector on the unit
+// sphere, and divides the scores by it. The arguments of the activations then have about the same
+// size for every request, however far out it lies, and low degrees are accurate.
+type sphere recipe.Sphere
+
+// The client's factor t is called factorAtom among the atoms, and factorVector in the recipe.
+const factorAtom, factorVector = "\x00factor", "t"
+
+// sphereMax bounds the elements of a projected vector, each of which lengthens the recipe.
+const sphereMax = 2048
+
+// typicalSquares is a typical row's sum of squares, to which the projection adds 1.
+const typicalSquares = 5
+
+// homogeneous reports whether the network has hidden layers, and all of them scale with their
+// arguments.
+func (n *network) homogeneous() bool {
+	hidden := n.layers[:len(n.layers)-1]
+	return len(hidden) > 0 && !slices.ContainsFunc(hidden, func(l layer) bool {
+		return l.bend.power != 1
+	})
+}
+
+// project rewrites a homogeneous network for projected vectors. The biases become weights of the
+// factor. x has the client's vectors of the rows that are not held out.
+func (n *network) project(x grid) {
+	n.sphere = &sphere{Vector: inputVector, Factor: factorVector, Radius: 1, Axes: n.axes(x)}
+	n.sphere.scale(x)
+	n.sphere.enlarge(x)
+	inline := n.hasSpareColumn()
+	if inline { // An element that is 0 before the projection becomes a copy of the factor.
+		n.sphere.Axes = append(n.sphere.Axes, -1, 1/n.sphere.Radius)
+	}
+	for _, l := range n.layers {
+		for k := range l.arguments {
+			a := &l.arguments[k]
+			first := slices.IndexFunc(a.parts, func(p matrix) bool { return p.atom == clientVector })
+			if first >= 0 {
+				a.parts[first] = n.sphere.absorb(a.parts[first], a.offset)
+			}
+			bias := a.offset
+			a.offset = make([]float64, len(bias))
+			switch {
+			case first >= 0 && inline:
+				for r, b := range bias {
+					a.parts[first].weights[r*(x.cols+1)+x.cols] = b
+				}
+			case most(bias) > 0:
+				a.parts = append(a.parts, matrix{atom: factorAtom, rows: len(bias), cols: 1, weights: bias})
+			}
+		}
+	}
+}
+
+// hasSpareColumn reports whether the client's vector can take one more element at almost no cost.
+// The factor's own ciphertext is then needed only at lower levels, where it is smaller.
+func (n *network) hasSpareColumn() bool {
+	return !slices.ContainsFunc(n.parts(), func(p matrix) bool {
+		if p.atom != clientVector {
+			return !p.fitsLine()
+		}
+		diagonals := min(period(p.rows), period(p.cols))
+		p.cols++
+		return !p.fitsLine() || min(period(p.rows), period(p.cols)) > diagonals
+	})
+}
+
+// axes returns a centre and a weight for each element of x. The weight is the norm of the element's
+// weights in the model. The centre is the mean, rounded to about the standard deviation, so that a
+// value that occurs in one row alone does not show in it.
+func (n *network) axes(x grid) []float64 {
+	axes := make([]float64, 2*x.cols)
+	for _, p := range n.parts() {
+		if p.atom == clientVector {
+			p.each(func(_, col int, w *float64) { axes[2*col+1] += float64(*w * *w) })
+		}
+	}
+	means, deviations := moments([]grid{x})
+	for c, mean := range means {
+		step := math.Ldexp(1, shiftFor(deviations[c]/2))
+		axes[2*c], axes[2*c+1] = math.Round(mean/step)*step, math.Sqrt(axes[2*c+1])
+	}
+	return axes
+}
+
+// scale scales the weights of x's elements so that the median row has [typicalSquares], and rounds
+// them to two digits.
+func (s *sphere) scale(x grid) {
+	squares := make([]float64, x.rows)
+	for i := range squares {
+		for c, v := range x.row(i) {
+			u := (v - s.Axes[2*c]) * s.Axes[2*c+1]
+			squares[i] += float64(u * u)
+		}
+	}
+	slices.Sort(squares)
+	// If most rows lie at the centre, the others decide.
+	typical := max(squares[x.rows/2], squares[x.rows-1-x.rows/16]/64)
+	if typical == 0 {
+		typical = 1
+	}
+	gain := math.Sqrt(typicalSquares / coarse(typical))
+	for c := range x.cols {
+		weight := strconv.FormatFloat(s.Axes[2*c+1]*gain, 'e', 1, 64)
+		s.Axes[2*c+1], _ = strconv.ParseFloat(weight, 64)
+	}
+}
+
+// enlarge chooses the radius at which most rows just fit into [-1, 1]. The elements of a long
+// vector would otherwise be small, and lose more to noise.
+func (s *sphere) enlarge(x grid) {
+	projected, largest := s.atoms(x)[clientVector], make([]float64, x.rows)
+	for i := range largest {
+		largest[i] = most(projected.row(i))
+	}
+	slices.Sort(largest)
+	s.Radius = coarse(1 / max(largest[x.rows-1-x.rows/16], 1.0/16))
+}
+
+// absorb returns the matrix for centred and weighted elements, and adds the centres' share to bias.
+func (s *sphere) absorb(p matrix, bias []float64) matrix {
+	p.each(func(row, col int, w *float64) {
+		bias[row] += float64(*w * s.Axes[2*col])
+		if weight := s.Axes[2*col+1]; weight != 0 {
+			*w /= weight * s.Radius
+		}
+	})
+	return p.widened(len(s.Axes) / 2)
+}
+
+// declare adds the projection to a draft. Decoding has no access to the request, so the factor goes
+// to the node as an input and comes back as an output.
+func (s *sphere) declare(d *draft) {
+	m, r := d.manifest, d.recipe
+	m.Inputs = append(m.Inputs, abi.Input{
+		Name: factorVector, Packing: abi.PackSlots, Length: 1, Bound: 1,
+	})
+	m.Outputs = append(m.Outputs, abi.Output{Name: factorVector, Length: 1, Bound: 1})
+	r.Encode = append(r.Encode, &recipe.Vector{Name: factorVector, Length: 1}, (*recipe.Sphere)(s))
+	r.Infer = append(r.Infer, &recipe.Output{Output: factorVector, A: factorVector})
+	// The line divides the scores by a square root, so it is needed twice.
+	root := &recipe.Over{Output: factorVector, Gain: 1, Least: recipe.SphereFactorMin / 2}
+	r.Decode = slices.Insert(r.Decode, 1, recipe.Line(root), recipe.Line(root))
+}
+
+// atoms returns the atoms that the client makes of its vectors x. A nil sphere changes nothing.
+func (s *sphere) atoms(x grid) map[string]grid {
+	factors := grid{rows: x.rows, cols: 1, v: slices.Repeat([]float64{1}, x.rows)}
+	if s == nil {
+		return map[string]grid{clientVector: x, factorAtom: factors}
+	}
+	projected := newGrid(x.rows, len(s.Axes)/2)
+	for i := range x.rows {
+		copy(projected.row(i), x.row(i))
+		factors.v[i] = follow.Project((*recipe.Sphere)(s), projected.row(i))
+	}
+	return map[string]grid{clientVector: projected, factorAtom: factors}
+}
+
+// divideRows divides each row by its factor.
+func (g grid) divideRows(factors grid) {
+	for at := range g.v {
+		g.v[at] /= factors.v[at/g.cols]
+	}
+}
