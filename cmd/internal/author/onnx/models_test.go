@@ -32,11 +32,7 @@ func TestModels(t *testing.T) {
 
 func compareModel(t *testing.T, folder string) {
 	t.Helper()
-	data, err := os.ReadFile(filepath.Join(folder, "model.onnx"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	m, err := onnx.Read(data)
+	m, err := onnx.ReadFile(t.Context(), filepath.Join(folder, "model.onnx"))
 	if err != nil {
 		t.Fatal(err)
 	}
