@@ -11,7 +11,8 @@ import (
 func TestWords(t *testing.T) {
 	got := bench(t, sample.Words()).Ask(`{"text": "ΟΔΟΣ: the é FILM"}`)
 	confidence, _ := got.Get("confidence")
-	if want := 1 / (1 + math.Exp(-7/math.Sqrt(5)-.25)); got.Label != "film" || !near(confidence, want) {
+	want := 1 / (1 + math.Exp(-7/math.Sqrt(5)-.25))
+	if got.Label != "film" || !near(confidence, want) {
 		t.Errorf("got %s with %v, want film with %v", got.Label, confidence, want)
 	}
 }

@@ -97,7 +97,7 @@ func onlyUser(m *onnx.Model, tensor string) (user *onnx.Node) {
 	return user
 }
 
-// repairLog replaces ln(1 + n), which skl2onnx writes for sublinear_tf, by scikit-learn's 1 + ln(n).
+// repairLog replaces ln(1 + n), which skl2onnx writes for sublinear_tf, by 1 + ln(n).
 func (w *words) repairLog(m *onnx.Model, before, log *onnx.Node) {
 	if before.Op != "Add" {
 		return

@@ -16,8 +16,8 @@ import (
 	format "github.com/cerberus-host/cerberus/proto/gen/onnx"
 )
 
-// vectorizer returns a model as skl2onnx writes a CountVectorizer. Terms are separated by commas and
-// ordered by length, and the tokens of a term by "+". The nodes in after lead from counts to y.
+// vectorizer returns a model as skl2onnx writes a CountVectorizer. Terms are separated by commas
+// and ordered by length, and the tokens of a term by "+". The nodes in after lead from counts to y.
 func vectorizer(t testing.TB, pattern, terms, after string) *onnx.Model {
 	t.Helper()
 	var pool, starts, columns []string
@@ -144,7 +144,9 @@ func TestUnreachableTerms(t *testing.T) {
 
 // FuzzPattern checks that every accepted pattern yields a splitter that can be used.
 func FuzzPattern(f *testing.F) {
-	for _, seed := range []string{exportedPattern, `(?u)\b\w\w+\b`, `\b[a-z]{3,}\b`, `\S+`, `[^ -]+`, `\]`, "-"} {
+	for _, seed := range []string{
+		exportedPattern, `(?u)\b\w\w+\b`, `\b[a-z]{3,}\b`, `\S+`, `[^ -]+`, `\]`, "-",
+	} {
 		f.Add(seed, "Ab-c ΟΔΟΣ]")
 	}
 	f.Fuzz(func(t *testing.T, pattern, text string) {

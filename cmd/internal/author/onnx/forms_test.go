@@ -52,7 +52,8 @@ func TestRoundingDecides(t *testing.T) {
 		thresholds = append(thresholds, (float32(v)-offset)*scale)
 	}
 	m := mustRead(t, graphWith(t, 0, []*format.TensorProto{weightsOf("t", []int64{3}, thresholds...)},
-		with(t, nodeOf("Scaler", "s", "x"), "offset=[5.03] scale=[0.97]"), nodeOf("Equal", "y", "s", "t")))
+		with(t, nodeOf("Scaler", "s", "x"), "offset=[5.03] scale=[0.97]"),
+		nodeOf("Equal", "y", "s", "t")))
 	answer, err := m.Run(map[string]*Tensor{"x": {Shape: []int{1, 3}, Values: x}}, "y", "s")
 	if err != nil {
 		t.Fatal(err)
@@ -83,7 +84,8 @@ func TestRefusedForms(t *testing.T) {
 		{"Add", "broadcast=1 axis=0", `"axis" is not`},
 		{"Shape", "fixed=[1]", `"fixed" is not`},
 	} {
-		_, err := Read(graphOf(t, with(t, nodeOf(c.op, "a", "x"), c.attributes), nodeOf("MatMul", "y", "a")))
+		n := with(t, nodeOf(c.op, "a", "x"), c.attributes)
+		_, err := Read(graphOf(t, n, nodeOf("MatMul", "y", "a")))
 		if err == nil || !strings.Contains(err.Error(), c.want) || strings.Count(err.Error(), "\n") != 1 {
 			t.Errorf("%s %s: got %v, want one problem with %q", c.op, c.attributes, err, c.want)
 		}

@@ -82,7 +82,8 @@ func graphSeeds(f *testing.F) [][]byte {
 	}
 	return [][]byte{
 		graphWith(f, 1, weights, nodeOf("MatMul", "y", "x", "w")),
-		graphWith(f, 4, weights, nodeOf("Reshape", "a", "x", "flat"), nodeOf("Reshape", "y", "a", "back")),
+		graphWith(f, 4, weights, nodeOf("Reshape", "a", "x", "flat"),
+			nodeOf("Reshape", "y", "a", "back")),
 		graphWith(f, 0, weights, nodeOf("Sub", "a", "x", "w"), nodeOf("Less", "b", "a", "w"),
 			nodeOf("Where", "y", "b", "a", "x")),
 		graphWith(f, 0, weights, nodeOf("Shape", "s", "x"), nodeOf("Expand", "y", "w", "s")),

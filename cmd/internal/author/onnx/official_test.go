@@ -17,7 +17,7 @@ import (
 )
 
 // officialLeast is how many of the node cases of onnx 1.24 pass.
-const officialLeast = 1174
+const officialLeast = 1175
 
 // TestOfficialCasesWithPython runs ONNX's own node cases. A case may be refused, but must not give
 // other numbers. Each runs twice: with all inputs as constants, and with the first as rows.
