@@ -219,8 +219,7 @@ func (t *table) checkNumbers(header *ingest.Table) error {
 		if !col.asked() || !col.numeric() {
 			continue
 		}
-		example := textIn(header.Rows, columnIn(header, col.name))
-		if _, truth := ingest.Truth(example); example != "" && !truth {
+		if example := textIn(header.Rows, columnIn(header, col.name)); example != "" {
 			texts = append(texts, fmt.Sprintf("%q has %.40q", col.name, example))
 		}
 	}
@@ -282,8 +281,8 @@ func (h *headers) guessLabels(
 	return left[inputs:], left[:inputs]
 }
 
-// textIn returns a cell of a column that is not a number, if most of the first ones are not. A single
-// such cell makes only its own row unreadable.
+// textIn returns a cell of a column that is neither a number nor a truth value, if most of the first
+// cells are like that. A single such cell makes only its own row unreadable.
 func textIn(rows [][]ingest.Cell, column int) string {
 	const sample = 15
 	var texts []string
@@ -297,7 +296,8 @@ func textIn(rows [][]ingest.Cell, column int) string {
 		}
 		seen++
 		_, point := ingest.Number(row[column].Text, '.')
-		if _, comma := ingest.Number(row[column].Text, ','); point != nil && comma != nil {
+		_, comma := ingest.Number(row[column].Text, ',')
+		if _, truth := ingest.Truth(row[column].Text); point != nil && comma != nil && !truth {
 			texts = append(texts, row[column].Text)
 		}
 	}

@@ -232,6 +232,23 @@ func TestOddCells(t *testing.T) {
 	}
 }
 
+// TestTruthColumn has a feature of True and False before the right answers, whose labels are not
+// plain names.
+func TestTruthColumn(t *testing.T) {
+	t.Parallel()
+	content := "a,b,side\n"
+	for i := range 60 {
+		content += fmt.Sprintf("%d,%s,%d\n", i, []string{"False", "True"}[i%2], 2*(i%2)-1)
+	}
+	model := file(t, 2, node("LinearClassifier", "ai.onnx.ml", []string{"X"}, []string{"label", "p"},
+		floats("coefficients", 0, -4, 0, 4), floats("intercepts", 2, -2),
+		texts("classlabels_strings", "-1", "1"), risk().GetAttribute()[3]))
+	answer, err := trial(t, model, tableFile(t, content), "").Ask(`{"features": {"a": 3, "b": 0}}`)
+	if p, _ := answer.Get("-1"); err != nil || answer.Label != "-1" || p < 0.8 {
+		t.Errorf("got %+v, %v", answer, err)
+	}
+}
+
 // TestFlatPicture checks that pixels share their range, although the rows leave a corner empty.
 func TestFlatPicture(t *testing.T) {
 	t.Parallel()

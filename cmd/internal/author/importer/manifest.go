@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
@@ -27,7 +28,7 @@ func (s *search) manifest(t *table, f *fitted, w *writer) *abi.Manifest {
 	if s.judge.labels == nil {
 		m.Task = abi.TaskRegress
 	} else if s.judge.named() && slices.ContainsFunc(m.Answer.Labels, func(l string) bool {
-		return !abi.ValidName(l)
+		return strings.Trim(l, "abcdefghijklmnopqrstuvwxyz0123456789_") != ""
 	}) {
 		m.Answer.Numbers = slices.Clone(m.Answer.Labels) // names of any other kind have to be declared
 		if s.judge.ending.shares() {
