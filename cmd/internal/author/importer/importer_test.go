@@ -21,6 +21,7 @@ const header = "Alter (Jahre),chol,disease"
 // value in another unit is refused by name, and the same input gives the same bytes.
 func TestImport(t *testing.T) {
 	o := options(t, file(t, 2, risk()), people(t, 900, header))
+	o.Outside = importer.OutsideRefuse
 	r, err := importer.Import(t.Context(), o)
 	if err != nil {
 		t.Fatal(err)

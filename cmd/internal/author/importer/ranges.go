@@ -134,7 +134,8 @@ func (c *client) shareRange() {
 }
 
 // widenComputed extends the ranges of the computed columns to requests that the rows lack: those
-// with a rare category, a missing value, or numbers at the ends of their ranges.
+// with a rare category, a missing value, or numbers at the ends of their ranges. A computed column
+// stays optional only if it is missing for one of these.
 func (c *client) widenComputed(rows [][]cell) {
 	if len(c.front.calculator.order) == 0 {
 		return
@@ -145,6 +146,8 @@ func (c *client) widenComputed(rows [][]cell) {
 		if col.formula == nil {
 			continue
 		}
+		gap := func(row []cell) bool { return math.IsNaN(row[i].number) }
+		col.empty = col.empty && (slices.ContainsFunc(rows, gap) || slices.ContainsFunc(rare, gap))
 		// A step such as a logarithm can be far steeper at the end of a range than among the rows.
 		// Following it there would cost all rows their precision.
 		const spans = 2
