@@ -46,13 +46,15 @@ for other scores.
 The weights are visible to nodes and to anyone who may ask the Brain. Nodes
 cannot read requests or answers.
 
-Decision trees compare features with thresholds, and the client does those
-comparisons. --edges selects what becomes public:
+Decision trees are imported exactly. By default the node evaluates trees that
+have at most 1,024 leaves in all and a depth of at most 7, and the client walks
+larger ones. --edges overrides that choice:
 
-  data   round, evenly spaced thresholds
-  model  the trees' own thresholds, so that no answer changes
-  walk   the whole trees, which the client evaluates; a question then needs no
-         key and takes almost no time on the node
+  model  the client compares features with the trees' thresholds, and the node
+         finds the leaves
+  walk   the client finds the leaves, and the node adds up their values; this
+         needs no keys for up to 16 scores
+  data   like model, with round, evenly spaced thresholds; answers can change
 
 For details, see docs/IMPORT.md.`
 
@@ -156,7 +158,7 @@ func importProgress(g *globals, p *progress, now func() time.Time) func(string) 
 
 // checkImport refuses invalid flags.
 func checkImport(o importer.Options) error {
-	edges := []string{importer.EdgesData, importer.EdgesModel, importer.EdgesWalk}
+	edges := []string{"", importer.EdgesData, importer.EdgesModel, importer.EdgesWalk}
 	switch {
 	case o.Data == "" || !(o.Agree >= 0 && o.Agree <= 1) || o.Degree < 0:
 		return usagef("--data FILE is required, --agree must be from 0 to 1, and --degree must not be " +
@@ -191,8 +193,8 @@ func importFlags(c *cobra.Command, o *importer.Options) {
 		"limit on each number's error in 95 % of the rows, in the number's unit")
 	f.StringVar(&o.Params, "params", "", "parameter set (default: the smallest that works)")
 	f.IntVar(&o.Degree, "degree", 0, "degree of all polynomials (default: the lowest that works)")
-	f.StringVar(&o.Edges, "edges", importer.EdgesData,
-		"what decision trees make public: data, model or walk")
+	f.StringVar(&o.Edges, "edges", "",
+		"how decision trees are evaluated: model, walk or data (default: by size)")
 	f.StringVar(&o.Outside, "outside", "",
 		"for a number outside its column's range: warn, refuse or clamp (default: by model)")
 }

@@ -95,6 +95,15 @@
 //	  Puts the squares of COUNT elements of the vector FROM, of which FIRST is the first.
 //	times VECTOR SLOT COUNT NUMBER...
 //	  Multiplies elements with a number each, or all with the only one.
+//	feature KIND SOURCE...
+//	  Declares the next of the values that walk lines test, which are numbered from 0. With
+//	  "number FIELD KEY" it is a number of the request. With "category FIELD VALUE..." it is the
+//	  index of the field's value in the list, or -1. With "element VECTOR SLOT SHIFT" it is that
+//	  element, as earlier lines have set it, times 2^SHIFT. Features are rounded to 32-bit floats.
+//	walk VECTOR SLOT NODES
+//	  Walks a decision tree over the features before it, and puts 1 into the slot of the leaf that
+//	  it reaches, from SLOT on. Several leaves can share a slot. NODES is [Walk.Nodes] in base64
+//	  without padding. It takes about nine bytes a leaf, and every node is read for every request.
 //	question QUESTION FIELD KEY COMPARISON EDGE [missing]
 //	  Names a question for trees: as in steps, or = for a value that is the edge. With missing the
 //	  answer to it is yes if there is no value, else no.

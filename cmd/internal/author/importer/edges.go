@@ -3,18 +3,88 @@ package importer
 import (
 	"math"
 	"slices"
+
+	"github.com/cerberus-host/cerberus/abi"
 )
 
-// EdgesData, EdgesModel and EdgesWalk say what all can see of a model with trees: above all the
-// edges that a client compares values with.
-const (
-	// EdgesData takes round numbers at even steps between the ends of a column.
-	EdgesData = "data"
-	// EdgesModel takes those of the trees, which changes no answer and shows them.
-	EdgesModel = "model"
-	// EdgesWalk lets the client walk the trees: no key is needed, and all can see them whole.
-	EdgesWalk = "walk"
-)
+// roundThresholds returns the trees with round thresholds in place of their own, and with as few as
+// keep the answers within the limits. More thresholds need larger keys.
+func (s *search) roundThresholds(e *ensemble, t *table) (*ensemble, error) {
+	known := s.known()
+	var (
+		ladders []*ladder
+		best    agreement
+	)
+	asked := e.thresholds(t.client)
+	for at := range t.client.columns {
+		if asked[at] != nil {
+			ladders = append(ladders, newLadder(t, known, at, asked[at], e.reaches[feature{column: at}]))
+		}
+	}
+	for i, slots := range []int{256, 512, 1024} {
+		refine(ladders, len(known), min(slots, abi.VectorLengthMax/e.leaves))
+		rounded := e.rounded(ladders)
+		same := s.judge.compare(rounded.scores(t, known), known)
+		if s.enough(same) {
+			return rounded, nil
+		}
+		if i == 0 || same.Excess() < best.Excess() {
+			best = same
+		}
+	}
+	return nil, s.shortfall(best)
+}
+
+// rounded returns a copy of the trees in which each threshold is replaced by one of its ladder.
+func (e *ensemble) rounded(ladders []*ladder) *ensemble {
+	out := *e
+	out.trees = make([]tree, len(e.trees))
+	for i, t := range e.trees {
+		out.trees[i] = slices.Clone(t)
+	}
+	for q := range out.branches {
+		at := slices.IndexFunc(ladders, func(k *ladder) bool { return k.column == q.column })
+		if at < 0 {
+			continue
+		}
+		values, edges := ladders[at].values, ladders[at].edges[ladders[at].level]
+		q.thresholds = slices.Clone(q.thresholds)
+		for i, edge := range q.thresholds {
+			nearest, _ := standIn(values, edges, edge)
+			q.thresholds[i] = edges[nearest]
+		}
+		slices.Sort(q.thresholds)
+	}
+	return &out
+}
+
+// scores returns the scores of some rows of a table without texts.
+func (e *ensemble) scores(t *table, rows []int) grid {
+	out := newGrid(len(rows), len(e.offset))
+	for i, at := range rows {
+		row, sums := t.rows[at], out.row(i)
+		copy(sums, e.offset)
+		for _, nodes := range e.trees {
+			n := 0
+			for nodes[n].values == nil {
+				q := &nodes[n].question
+				v := row[q.column].number
+				if values := t.client.columns[q.column].values; values != nil {
+					v = float64(slices.Index(values, row[q.column].text))
+				}
+				if q.answer(v) {
+					n = nodes[n].yes
+				} else {
+					n++
+				}
+			}
+			for k, v := range nodes[n].values {
+				sums[k] += float64(v * e.gains[k])
+			}
+		}
+	}
+	return out
+}
 
 // stepCounts are how many steps a column may be cut into, at most.
 func stepCounts() []int { return []int{8, 16, 32, 64, 128, 256, 512, 1024} }
@@ -52,83 +122,66 @@ func roundTo(v, step float64) float64 {
 	return math.Round(v*digits) / digits
 }
 
-// chooseEdges gives each column that the trees ask about the edges that a client compares with. The
-// rows decide into how many steps a column is cut, and nothing else.
-func (f *forest) chooseEdges(rows [][]cell, from string, most int) {
-	f.edges, f.values = make(map[int][]float32), make(map[int][]float32)
-	if from == EdgesModel {
-		for c, asked := range f.asked {
-			f.edges[c] = slices.Compact(slices.Clone(asked))
-		}
-		return
+// refine chooses a level for each ladder, with at most total thresholds in all. Finer steps go
+// where each further threshold moves the most of so many rows to the right side.
+func refine(ladders []*ladder, rows, total int) {
+	for _, k := range ladders {
+		k.level = 0
+		total -= len(k.edges[0])
 	}
-	var list []*ladder
-	total := 0
-	for c := range f.client.columns {
-		if f.asked[c] == nil {
-			continue
-		}
-		k := f.newLadder(c, rows)
-		total += len(k.edges[0])
-		list = append(list, k)
-	}
-	// Finer steps go where they save the most for each edge more.
 	for {
 		var best *ladder
-		to, gain := 0, worthIt*float64(len(rows))
-		for _, k := range list {
+		to, gain := 0, worthIt*float64(rows)
+		for _, k := range ladders {
 			for level := range k.edges {
 				more := len(k.edges[level]) - len(k.edges[k.level])
 				saved := (k.wrong[k.level] - k.wrong[level]) / float64(max(1, more))
-				if total+more <= most && saved > gain {
+				if more <= total && saved > gain {
 					best, to, gain = k, level, saved
 				}
 			}
 		}
 		if best == nil {
-			break
+			return
 		}
-		total += len(best.edges[to]) - len(best.edges[best.level])
+		total -= len(best.edges[to]) - len(best.edges[best.level])
 		best.level = to
-	}
-	for _, k := range list {
-		f.edges[k.column] = k.edges[k.level]
-		f.values[k.column] = k.values
 	}
 }
 
-// ladder has the ways to cut a column into even steps, the coarsest first.
+// ladder holds the ways to cut a column into even steps, the coarsest first.
 type ladder struct {
 	column, level int
-	values        []float32
-	edges         [][]float32
-	// wrong is how many values of as many rows each puts on the wrong side.
+	// values are the column's sorted numbers.
+	values []float32
+	edges  [][]float32
+	// wrong estimates for each way how many values it puts on the wrong side of a threshold.
 	wrong []float64
 }
 
-func (f *forest) newLadder(at int, rows [][]cell) *ladder {
-	k := &ladder{column: at}
-	var values []float32
+// newLadder returns the ladder of a column whose trees have the asked thresholds. With reaches, a
+// value that equals a round number counts as above it.
+func newLadder(t *table, rows []int, at int, asked []float32, reaches bool) *ladder {
+	k, col := &ladder{column: at}, &t.client.columns[at]
 	for _, row := range rows {
-		if v := row[at].number; !math.IsNaN(v) {
-			values = append(values, float32(v))
+		if v := t.rows[row][at].number; !math.IsNaN(v) {
+			k.values = append(k.values, float32(v))
 		}
 	}
-	if values == nil {
-		values = []float32{float32(f.client.columns[at].low)}
+	if k.values == nil {
+		k.values = []float32{float32(col.low)}
 	}
-	slices.Sort(values)
-	k.values = values
+	slices.Sort(k.values)
 	for _, share := range endShares() {
 		for _, n := range stepCounts() {
-			edges := f.client.columns[at].evenEdges(n, share)
+			edges := col.evenEdges(n, share)
 			for i, edge := range edges {
-				if f.reached[at] {
+				if reaches {
 					edges[i] = before(edge)
 				}
 			}
 			k.edges = append(k.edges, edges)
-			k.wrong = append(k.wrong, wrongSide(values, f.asked[at], edges))
+			k.wrong = append(k.wrong, wrongSide(k.values, asked, edges))
 		}
 	}
 	return k

@@ -1,186 +1,169 @@
 package importer
 
 import (
+	"context"
 	"fmt"
-	"math"
+	"maps"
 	"slices"
-
-	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
-// leavesAtom names the vector that has 1 for each leaf that a row comes to, and else 0.
-const leavesAtom = "leaves"
+// A node finds the leaves of decision trees with a matrix and a polynomial. The client sends 1 for
+// each threshold that a feature exceeds. The matrix counts, for each leaf, the questions on its
+// path that have the wrong answer, and the polynomial is 1 where that count is 0.
 
-// inside is how much of [-1, 1] the counts of conditions take: noise may go beyond.
-const inside = 0.95
+const (
+	// leavesAtom names the vector that has 1 for each leaf that a row reaches, and 0 for the others.
+	leavesAtom = "leaves"
+	// inside is the part of [-1, 1] that the counts take. The rest is room for noise.
+	inside = 0.95
+	// countsMax bounds the elements of the matrix that counts.
+	countsMax = 1 << 22
+)
 
-// layOut makes the client's vector: an element for each edge, and for what else the trees ask.
-func (f *forest) layOut() {
-	f.first, f.marks = make(map[int]int), make(map[slot]int)
-	used := make(map[int]bool)
-	for _, s := range f.sources {
-		used[s.column] = used[s.column] || s.depends()
-	}
-	for _, s := range f.client.slots {
-		switch edges := f.edges[s.column]; {
-		case s.kind != slotNumber && used[s.column]:
-			f.marks[s] = len(f.slots)
-			f.slots = append(f.slots, s)
-		case s.kind == slotNumber && edges != nil:
-			f.first[s.column] = len(f.slots)
-			for _, edge := range edges {
-				f.slots = append(f.slots, slot{
-					kind: slotStep, column: s.column, edge: edge, reached: f.reached[s.column],
-				})
-			}
+// evaluateTrees makes the Brain in which the node finds the leaves.
+func (s *search) evaluateTrees(ctx context.Context, e *ensemble, t *table) (*draft, error) {
+	if s.options.Edges == EdgesData {
+		var err error
+		if e, err = s.roundThresholds(e, t); err != nil {
+			return nil, err
 		}
 	}
-}
-
-// layers returns the trees as matrices and one polynomial. after leads from what the trees add up
-// to the scores.
-func (f *forest) layers(after affineMap) []fittedLayer {
-	depth := float64(f.depth)
-	count := matrix{rows: len(f.leaves), cols: len(f.slots)}
-	count.weights = make([]float64, count.rows*count.cols)
-	offset := make([]float64, len(f.leaves))
-	scale := inside * 2 / depth
-	for i, l := range f.leaves {
-		for _, t := range l.terms {
-			count.weights[i*count.cols+t.slot] += scale * t.factor
-		}
-		offset[i] = inside + scale*(l.constant-l.need)
-	}
-	adds := addsOf(f.leaves, after)
-	return []fittedLayer{
-		{
-			kind: stepCurve, out: leavesAtom, series: allHold(f.depth),
-			arguments: []affineMap{{parts: []matrix{count}, offset: offset}},
-		},
-		{kind: stepScores, arguments: []affineMap{{parts: []matrix{adds}, offset: after.offset}}},
-	}
-}
-
-// addsOf returns what leaves add to the scores.
-func addsOf(leaves []leaf, after affineMap) matrix {
-	into := after.parts[0]
-	adds := matrix{atom: leavesAtom, rows: into.rows, cols: len(leaves)}
-	adds.weights = make([]float64, adds.rows*adds.cols)
-	for i, l := range leaves {
-		for r := range into.rows {
-			for t, v := range l.adds {
-				adds.weights[r*adds.cols+i] += float64(into.weights[r*into.cols+t] * v)
-			}
+	in := newComparisons(e, t.client)
+	if len(in.slots) > countsMax/e.leaves {
+		return nil, Problem{
+			fmt.Sprintf("the trees need %d comparisons, and with %d leaves a node has room for %d",
+				len(in.slots), e.leaves, countsMax/e.leaves),
+			walkOr + "train half as many trees",
 		}
 	}
-	return adds
-}
-
-// allHold returns the polynomial that is 1 if all conditions of a leaf hold, and 0 if some whole
-// number of them does not.
-func allHold(depth int) []float64 {
-	s := sampled{}
-	for i := range bins {
-		x := -math.Cos(math.Pi * (float64(i) + 0.5) / bins)
-		missing := (x/inside - 1) * float64(depth) / 2
-		y := 1.0
-		for k := 1; k <= depth; k++ {
-			y *= (missing + float64(k)) / float64(k)
-		}
-		s.x, s.y, s.weight = append(s.x, x), append(s.y, y), append(s.weight, 1)
-	}
-	return s.fit(depth)
-}
-
-// lowerTrees finds the layers of a model with trees.
-func (s *search) lowerTrees(m *mapper, n *onnx.Node, t *table) (*fitted, error) {
-	if m.shape(n.Outputs[0]) == nil {
-		return nil, Problem{What: fmt.Sprintf("the trees of %s do not output one prediction per row",
-			n.Name)}
-	}
-	sources, err := m.sourcesOf(n)
-	if err != nil {
+	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	after, err := m.affine(s.judge.ending.scores, []string{n.Outputs[0]})
-	if err != nil {
-		return nil, err
-	}
-	after = after.mixed(s.ending)
-	if asksWords(sources) {
-		return nil, Problem{
-			fmt.Sprintf("the trees of %s split on word counts", n.Name),
-			"use a linear model for text features",
-		}
-	}
-	if len(after.parts) != 1 {
-		return nil, Problem{
-			fmt.Sprintf("the prediction does not depend on the trees of %s alone", n.Name),
-			"use a single forest or gradient boosting instead of several models",
-		}
-	}
-	if s.options.Edges == EdgesWalk {
-		return s.walkTrees(n, sources, after, t), nil
-	}
-	leaves, deepest := 0, 0
-	for _, tree := range n.Forest.Trees {
-		for i := range tree {
-			leaves += btoi(tree[i].Test == "")
-		}
-		deepest = max(deepest, treeDepth(tree, 0))
-	}
-	if deepest > depthMax || leaves > leavesMax {
-		return nil, Problem{
-			fmt.Sprintf("the trees of %s have depth %d and %d leaves; the limits are %d and %d", n.Name,
-				deepest, leaves, depthMax, leavesMax),
-			"train them with max_depth=6 (max_depth=3 if boosted), which is usually as accurate, or make " +
-				"the trees public with --edges walk",
-		}
-	}
-	// More edges make keys and constants larger, and answers more like the original's.
-	var same agreement
-	known := slices.Concat(s.parts.fit, s.parts.choose) // the report is about the others
-	rows := t.some(known)
-	for _, slots := range []int{256, 512, 1024} {
-		f := &forest{trees: n.Forest, client: t.client, sources: sources}
-		f.ask()
-		f.chooseEdges(rows, s.options.Edges, min(slots, abi.VectorLengthMax/leaves))
-		f.layOut()
-		f.plant()
-		out := &fitted{layers: f.layers(after), gain: 1, limit: math.Inf(1)}
-		s.x = (&client{columns: t.client.columns, slots: f.slots}).vectors(t.rows)
-		out.fitScores(s.x)
-		scores, _ := out.answers(s.x.some(known))
-		if same = s.judge.compare(scores, known); s.enough(same) || s.options.Edges == EdgesModel {
-			t.client.slots = f.slots
-			return out, nil
-		}
-	}
-	return nil, Problem{
-		fmt.Sprintf("with evenly spaced thresholds, %.1f %% of the predictions stay the same",
-			100*same.Share),
-		fmt.Sprintf("use the trees' own thresholds with --edges model, which makes them public, or "+
-			"accept the loss with --agree %.3f", max(0, same.Share-0.0005)),
-	}
+	t.client.slots = in.slots
+	return s.draft(ctx, t, e.fitted(in.layers(e)...))
 }
 
-// some returns the rows of the given places.
-func (t *table) some(places []int) [][]cell {
-	out := make([][]cell, len(places))
-	for i, at := range places {
-		out[i] = t.rows[at]
+// comparisons is the client's vector for trees that the node evaluates.
+type comparisons struct {
+	columns []column
+	slots   []slot
+	// index finds a slot by its kind, its column, and its threshold or category.
+	index map[slot]int
+}
+
+// thresholds returns the sorted thresholds of each column of numbers, as often as they occur.
+func (e *ensemble) thresholds(c *client) map[int][]float32 {
+	out := make(map[int][]float32)
+	for q := range e.branches {
+		if c.columns[q.column].values == nil && len(q.thresholds) > 0 {
+			out[q.column] = append(out[q.column], q.thresholds...)
+		}
+	}
+	for list := range maps.Values(out) {
+		slices.Sort(list)
 	}
 	return out
 }
 
-// leavesMax is how many leaves all trees may have together.
-const leavesMax = 4096
-
-func treeDepth(tree onnx.Tree, at int) int {
-	b := &tree[at]
-	if b.Test == "" {
-		return 0
+// newComparisons returns a slot for each threshold, and those of the client's slots for categories
+// and missing values that the trees need.
+func newComparisons(e *ensemble, c *client) *comparisons {
+	in := &comparisons{columns: c.columns, index: make(map[slot]int)}
+	add := func(key, s slot) { in.index[key], in.slots = len(in.slots), append(in.slots, s) }
+	thresholds, missing := e.thresholds(c), make(map[int]bool)
+	for q := range e.branches {
+		missing[q.column] = missing[q.column] || q.missing
 	}
-	return 1 + max(treeDepth(tree, b.Yes), treeDepth(tree, b.No))
+	for _, s := range c.slots {
+		reaches, tested := e.reaches[feature{column: s.column}]
+		switch {
+		case s.kind == slotNumber:
+			for _, edge := range slices.Compact(thresholds[s.column]) {
+				add(slot{kind: slotStep, column: s.column, edge: edge},
+					slot{kind: slotStep, column: s.column, edge: edge, reached: reaches})
+			}
+		case s.kind == slotValue && tested, s.kind == slotEmpty && missing[s.column]:
+			add(slot{kind: s.kind, column: s.column, value: s.value}, s)
+		}
+	}
+	return in
+}
+
+// addAnswer adds by times a question's answer, which is 1 for yes, to a row of the matrix. The
+// answer is linear in the slots, because it is no when all are 0: for a missing number, one below
+// all thresholds, or the first category.
+func (in *comparisons) addAnswer(row []float64, q *question, by float64) {
+	if values := in.columns[q.column].values; values != nil {
+		for k, v := range values {
+			if q.answer(float64(k)) {
+				row[in.index[slot{kind: slotValue, column: q.column, value: v}]] += by
+			}
+		}
+		return
+	}
+	if q.missing {
+		row[in.index[slot{kind: slotEmpty, column: q.column}]] += by
+	}
+	for _, edge := range q.thresholds {
+		row[in.index[slot{kind: slotStep, column: q.column, edge: edge}]] += by
+		by = -by
+	}
+}
+
+// layers returns the layer that finds the leaves and the one that adds up their values.
+func (in *comparisons) layers(e *ensemble) []fittedLayer {
+	step, scores := 2*inside/float64(e.depth), len(e.offset)
+	count := matrix{atom: clientVector, rows: e.leaves, cols: len(in.slots)}
+	values := matrix{atom: leavesAtom, rows: scores, cols: e.leaves}
+	values.weights = make([]float64, scores*e.leaves)
+	var offset []float64
+	// A leaf's count is inside if all answers lead to it, and one step less for each that does not.
+	var descend func(t tree, at int, row []float64, constant float64)
+	descend = func(t tree, at int, row []float64, constant float64) {
+		n := &t[at]
+		if n.values != nil {
+			for k, v := range n.values {
+				values.weights[k*e.leaves+len(offset)] = v
+			}
+			count.weights, offset = append(count.weights, row...), append(offset, constant)
+			return
+		}
+		yes := slices.Clone(row)
+		in.addAnswer(row, &n.question, -step)
+		descend(t, at+1, row, constant)
+		in.addAnswer(yes, &n.question, step)
+		descend(t, n.yes, yes, constant-step)
+	}
+	for _, t := range e.trees {
+		descend(t, 0, make([]float64, count.cols), inside)
+	}
+	return []fittedLayer{
+		{
+			kind: stepCurve, out: leavesAtom, series: noneWrong(e.depth),
+			arguments: []affineMap{{parts: []matrix{count}, offset: offset}},
+		},
+		{
+			kind:      stepScores,
+			arguments: []affineMap{{parts: []matrix{values}, offset: make([]float64, scores)}},
+		},
+	}
+}
+
+// noneWrong returns the Chebyshev series that is 1 at the count of a leaf without wrong answers,
+// and 0 at the counts for 1 to depth wrong answers.
+func noneWrong(depth int) []float64 {
+	series := []float64{1}
+	for k := 1; k <= depth; k++ {
+		// Multiply by a + bx, which is 0 for k wrong answers. 2x T_n is T_(n+1) + T_|n-1|.
+		half := float64(depth) / float64(2*k)
+		a, b := 1-half, half/inside
+		next := make([]float64, k+1)
+		for n, c := range series {
+			next[n] += float64(a * c)
+			next[n+1] += float64(b * c / 2)
+			next[max(n-1, 1-n)] += float64(b * c / 2)
+		}
+		series = next
+	}
+	return series
 }

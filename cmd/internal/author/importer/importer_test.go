@@ -11,7 +11,6 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
 	"github.com/cerberus-host/cerberus/internal/recipe/follow"
-	format "github.com/cerberus-host/cerberus/proto/gen/onnx"
 	"github.com/cerberus-host/cerberus/sdk-wasm/braintest"
 )
 
@@ -112,44 +111,6 @@ func TestWrongOrder(t *testing.T) {
 			err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v", c.name, err)
 		}
-	}
-}
-
-// TestTooMuchForClients: more than a recipe has room for is refused with what makes it less.
-func TestTooMuchForClients(t *testing.T) {
-	whole := func(name string, values ...int64) *format.AttributeProto {
-		return &format.AttributeProto{Name: &name, Type: format.AttributeProto_INTS.Enum(), Ints: values}
-	}
-	const leaves = 1 << 15
-	ids := make([][]int64, 4) // of nodes, columns, and where yes and no lead
-	var edges, weights []float32
-	var modes []string
-	for i := range int64(2*leaves - 1) {
-		leaf := i >= leaves-1
-		ids[0], ids[1] = append(ids[0], i), append(ids[1], i%2)
-		ids[2], ids[3] = append(ids[2], 2*i+1), append(ids[3], 2*i+2)
-		edges, modes = append(edges, float32(i)), append(modes, "BRANCH_LEQ")
-		if leaf {
-			ids[2][i], ids[3][i], modes[i] = 0, 0, "LEAF"
-			weights = append(weights, float32(i%7))
-		}
-	}
-	zeros := make([]int64, 2*leaves-1)
-	trees := node("TreeEnsembleRegressor", "ai.onnx.ml", []string{"X"}, []string{"p"},
-		whole("nodes_treeids", zeros...), whole("nodes_nodeids", ids[0]...),
-		whole("nodes_featureids", ids[1]...), whole("nodes_truenodeids", ids[2]...),
-		whole("nodes_falsenodeids", ids[3]...), floats("nodes_values", edges...),
-		texts("nodes_modes", modes...), whole("target_treeids", zeros[:leaves]...),
-		whole("target_nodeids", ids[0][leaves-1:]...), whole("target_ids", zeros[:leaves]...),
-		floats("target_weights", weights...),
-		&format.AttributeProto{
-			Name: new("n_targets"), Type: format.AttributeProto_INT.Enum(), I: new(int64(1)),
-		})
-	o := options(t, file(t, 2, trees), people(t, 90, "age,chol,disease"))
-	o.Edges, o.Ignore = importer.EdgesWalk, []string{"disease"}
-	_, err := importer.Import(t.Context(), o)
-	if !errors.Is(err, importer.ErrModel) || !strings.Contains(err.Error(), "smaller trees") {
-		t.Errorf("%v", err)
 	}
 }
 

@@ -43,7 +43,7 @@ func look(whole *onnx.Model, t *table) (*view, error) {
 		return v, err
 	}
 	v.found = analyse(v.model, v.ending.scores, v.shape)
-	t.client.allowOutside(forestNode(v.model, v.ending.scores) != nil, len(v.found.steps) == 1)
+	t.client.allowOutside(len(forests(v.model, v.ending.scores)) > 0, len(v.found.steps) == 1)
 	return v, nil
 }
 

@@ -30,12 +30,8 @@ func (s *search) lowerModel(ctx context.Context, v *view, t *table) (*draft, err
 	}
 	m, e := v.model, v.ending
 	mapper := &mapper{model: m, client: t.client, shape: v.shape, cancelled: ctx.Err}
-	if n := forestNode(m, e.scores); n != nil {
-		f, err := s.lowerTrees(mapper, n, t)
-		if err != nil {
-			return nil, err
-		}
-		return s.draft(ctx, t, f)
+	if len(forests(m, e.scores)) > 0 {
+		return s.lowerTrees(ctx, mapper, v, t)
 	}
 	return s.lowerNetwork(ctx, mapper, v, t)
 }

@@ -136,6 +136,6 @@ func people(t *testing.T, n int, header string) string {
 func options(t *testing.T, model, data string) importer.Options {
 	t.Helper()
 	return importer.Options{
-		Model: model, Data: data, Out: t.TempDir(), Agree: 0.99, Edges: importer.EdgesData,
+		Model: model, Data: data, Out: t.TempDir(), Agree: 0.99,
 	}
 }

@@ -16,9 +16,6 @@ func (s *search) report(t *table, _ *fitted, c choice, costs Costs) *Report {
 // notes say what of the model is public beside names and ranges of columns, and what is not as in
 // the file.
 func (c *client) notes() (out []string) {
-	if c.walk != nil {
-		out = append(out, "the trees are public, as clients walk them; what the leaves add is not in the recipe")
-	}
 	return append(out, c.wordNotes()...)
 }
 

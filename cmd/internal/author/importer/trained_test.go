@@ -1,7 +1,6 @@
 package importer_test
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"os"
@@ -27,7 +26,7 @@ func TestTrained(t *testing.T) {
 	for name, kind := range map[string]string{
 		"wine": "linear", "tumour": "one layer with curves", "iris": "trees", "petal": "linear",
 		"letters": "counted words", "complaint": "linear, with counted words", "shop": "trees",
-		"shop walk": "trees",
+		"shop walk": "trees", "iris data": "trees",
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -38,7 +37,7 @@ func TestTrained(t *testing.T) {
 				t.Fatal(err)
 			}
 			r := keepsAnswers(t, filepath.Join(dir, "model.onnx"), filepath.Join(dir, "rows.csv"),
-				strings.Fields(string(answers)), cmp.Or(edges, importer.EdgesData))
+				strings.Fields(string(answers)), edges)
 			if r.Kind != kind {
 				t.Errorf("it is %q, want %q", r.Kind, kind)
 			}
@@ -82,7 +81,7 @@ func TestTrainedAfresh(t *testing.T) {
 	if err := os.WriteFile(data, []byte(table.String()), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	r := keepsAnswers(t, exported(t, net), data, answers, importer.EdgesData)
+	r := keepsAnswers(t, exported(t, net), data, answers, "")
 	if r.Original == nil || *r.Original < 0.9 {
 		t.Errorf("the network learned nothing: %s", r.Text())
 	}

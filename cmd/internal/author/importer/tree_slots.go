@@ -6,29 +6,18 @@ import (
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
-// putTrees sets the elements of a row's vector that serve decision trees.
+// putTrees sets the elements of a row's vector that compare a number with a threshold.
 func (c *client) putTrees(row []cell, vector []float64) {
-	var leaves []bool
-	if c.walk != nil {
-		leaves = c.walk.reached(row)
-	}
 	for i, s := range c.slots {
-		if s.kind == slotStep && float32(row[s.column].number) > s.edge ||
-			s.kind == slotLeaf && leaves[s.of] {
+		if s.kind == slotStep && float32(row[s.column].number) > s.edge {
 			vector[i] = 1
 		}
 	}
 }
 
-// treeLines appends the recipe's lines for a slot that serves decision trees.
+// treeLines adds a slot that compares a number with a threshold to the recipe's lines.
 func (c *client) treeLines(out []recipe.Line, at int) []recipe.Line {
 	s := c.slots[at]
-	if s.kind == slotLeaf {
-		if s.of == 0 {
-			out = append(out, c.walk.lines(c)...)
-		}
-		return out
-	}
 	value, edge, comparison := c.columns[s.column].value(), s.edge, recipe.Above
 	if s.reached {
 		edge, comparison = after(edge), recipe.AtLeast
@@ -46,24 +35,31 @@ func (c *client) treeLines(out []recipe.Line, at int) []recipe.Line {
 // restBytes is what a recipe needs for the node's lines and for those behind them.
 const restBytes = 16 << 10
 
-// readable refuses a model whose trees, words and categories are more than clients read.
-func (c *client) readable() error {
-	size := 0
-	for _, l := range c.lines(len(c.slots)) {
+// recipeBytes returns the size of lines in a recipe.
+func recipeBytes(lines []recipe.Line) (size int) {
+	for _, l := range lines {
 		size += len(recipe.AppendLine(nil, l)) + 1
 	}
-	if size <= recipe.BytesMax-restBytes {
+	return size
+}
+
+// room returns the bytes that a recipe has left after the client's lines.
+func (c *client) room() int {
+	return recipe.BytesMax - restBytes - recipeBytes(c.lines(len(c.slots)))
+}
+
+// readable refuses a model whose terms and categories do not fit into a recipe.
+func (c *client) readable() error {
+	room := c.room()
+	if room >= 0 {
 		return nil
 	}
 	p := Problem{
-		fmt.Sprintf("the client's part of the model takes %d KB; the limit is %d KB", size>>10,
-			(recipe.BytesMax-restBytes)>>10), "merge rare categories, for example with min_frequency of " +
-			"OneHotEncoder",
+		fmt.Sprintf("the client's part of the model is %s larger than the limit of %s",
+			size(int64(-room)), size(recipe.BytesMax-restBytes)),
+		"merge rare categories, for example with min_frequency of OneHotEncoder",
 	}
-	switch {
-	case c.walk != nil:
-		p.Try = "use fewer and smaller trees; 50 with max_leaf_nodes=100 are usually as accurate"
-	case c.words != nil:
+	if c.words != nil {
 		p.Try = "use a smaller vocabulary, such as TfidfVectorizer(max_features=5000)"
 	}
 	return p

@@ -1,282 +1,166 @@
 package importer
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"math"
 	"slices"
 
-	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
+	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
-// depthMax is the largest depth of trees that can be imported: a polynomial of that degree counts
-// the conditions of a leaf.
-const depthMax = 12
+// The values of [Options.Edges]. Without one, the node evaluates small trees as with EdgesModel,
+// and the client walks all others.
+const (
+	// EdgesModel has the client compare features with the trees' thresholds, and the node find the
+	// leaves.
+	EdgesModel = "model"
+	// EdgesWalk has the client find the leaves, and the node add up their values.
+	EdgesWalk = "walk"
+	// EdgesData is like EdgesModel with round, evenly spaced thresholds, so answers can change.
+	EdgesData = "data"
+)
 
-// term is a part of a condition: a slot of the client's vector times a number.
-type term struct {
-	slot   int
-	factor float64
-}
+// treeLimits bound the trees that a node evaluates.
+type treeLimits struct{ leaves, depth int }
 
-// leaf is a leaf of a tree: all its conditions hold, or it adds nothing.
-type leaf struct {
-	terms []term
-	// constant is what the conditions count without the terms; need is how many there are.
-	constant, need float64
-	// adds is what the leaf adds to each score.
-	adds []float64
-}
+// smallTrees are the limits of the default: such trees fit into ckks-14 with plain matrices.
+func smallTrees() treeLimits { return treeLimits{leaves: 1024, depth: 7} }
 
-// source is what a forest asks about: a column times a factor, and more; or a number for each
-// category.
-type source struct {
-	column         int
-	factor, offset float64
-	// codes has the numbers of categories; offset is that of the others.
-	codes []code
-	// absent is the number without a value: NaN if nothing stands in for one.
-	absent float64
-	// words tells that it is how often a word is in a text.
-	words bool
-}
+// largestTrees are the limits of EdgesModel and EdgesData. A polynomial whose degree is the depth
+// finds the leaves, and its precision falls quickly beyond that.
+func largestTrees() treeLimits { return treeLimits{leaves: 4096, depth: 12} }
 
-// code is the number of a category.
-type code struct {
-	slot   slot
-	number float64
-}
-
-// depends reports whether a source is not the same for all rows.
-func (s source) depends() bool {
-	return s.factor != 0 || s.codes != nil || s.absent != s.offset
-}
-
-// lacks answers a branch's question without a number.
-func (s source) lacks(b *onnx.Branch) bool {
-	if math.IsNaN(s.absent) {
-		return b.MissingYes
-	}
-	return holds(b, float64(float32(s.absent)))
-}
-
-// forest turns the trees of a model into layers.
-type forest struct {
-	trees   *onnx.Forest
-	client  *client
-	sources []source
-	// asked are the edges that the trees ask about, by column, in the column's own unit: whether a
-	// value is above them. edges are those that the client compares with.
-	asked, edges map[int][]float32
-	// reached has the columns of which the trees ask only whether a value reaches a number.
-	reached map[int]bool
-	// values are the sorted numbers of the rows.
-	values map[int][]float32
-	// first has the slot of each column's first edge, marks those of other slots.
-	first map[int]int
-	marks map[slot]int
-	// slots are the client's vector.
-	slots  []slot
-	leaves []leaf
-	depth  int
-}
-
-// forestNode returns the node with trees that a tensor follows from, if there is one.
-func forestNode(m *onnx.Model, tensor string) *onnx.Node {
-	for _, n := range needed(m, tensor) {
-		if n.Forest != nil {
-			return n
+// exceeded describes the first limit that the trees exceed, and how to train trees within it. It
+// returns the zero Problem if there is none.
+func (l treeLimits) exceeded(e *ensemble, c *client) Problem {
+	switch {
+	case e.countsWords(c):
+		return Problem{"the trees split on counted words", "use a linear model"}
+	case e.leaves > l.leaves:
+		return Problem{
+			fmt.Sprintf("the trees have %d leaves, more than %d", e.leaves, l.leaves),
+			fmt.Sprintf("train at most %d trees in all with max_depth=4", l.leaves/16),
+		}
+	case e.depth > l.depth:
+		return Problem{
+			fmt.Sprintf("the trees have depth %d, more than %d", e.depth, l.depth),
+			fmt.Sprintf("train them with max_depth=%d", l.depth),
 		}
 	}
-	return nil
+	return Problem{}
 }
 
-// sourcesOf finds the column behind each element that a forest asks about.
-func (m *mapper) sourcesOf(n *onnx.Node) ([]source, error) {
-	in, err := m.affine(n.Inputs[0], []string{clientVector})
+func (e *ensemble) countsWords(c *client) bool {
+	for f := range e.reaches {
+		if c.columns[f.column].text {
+			return true
+		}
+	}
+	return false
+}
+
+// lowerTrees finds a recipe for a model with trees.
+func (s *search) lowerTrees(ctx context.Context, m *mapper, v *view, t *table) (*draft, error) {
+	s.options.Progress("reading the trees")
+	e, err := m.ensemble(ctx, v)
 	if err != nil {
 		return nil, err
 	}
-	out := make([]source, len(in.offset))
-	for i := range out {
-		out[i] = source{column: -1, offset: in.offset[i], absent: in.offset[i]}
-		if len(in.parts) == 0 {
-			continue
+	if err := e.normalise(s.judge.labels == nil); err != nil {
+		return nil, err
+	}
+	d, note, err := s.placeTrees(ctx, e, t)
+	if err != nil {
+		return nil, err
+	}
+	d.recipe.Decode = e.decode(d.recipe.Decode, d.report.Costs)
+	d.notes = append(d.notes, note)
+	if e.doubtful {
+		d.notes = append(d.notes, "some rows lie exactly on a threshold behind a scaler, where the "+
+			"library's rounding can choose the other branch; trees need no scaler, and without one "+
+			"these rows are exact too")
+	}
+	return d, nil
+}
+
+// placeTrees decides whether the node or the client finds the leaves. The note says which, and what
+// becomes public.
+func (s *search) placeTrees(
+	ctx context.Context, e *ensemble, t *table,
+) (d *draft, note string, err error) {
+	const (
+		onNode = "the node evaluates the trees (--edges %s)%s; the recipe shows %s, and the weights " +
+			"show the splits and the leaves"
+		onClient = "clients walk the trees (--edges walk)%s; the trees are public in the recipe, and " +
+			"the weights show the values of their leaves"
+	)
+	why := ""
+	switch edges := s.options.Edges; edges {
+	case EdgesWalk:
+	case EdgesModel, EdgesData:
+		if p := largestTrees().exceeded(e, t.client); p.What != "" {
+			return nil, "", Problem{p.What + ", which --edges " + edges + " does not support", walkOr + p.Try}
 		}
-		for c, w := range in.parts[0].weights[i*in.parts[0].cols:][:in.parts[0].cols] {
-			if w == 0 {
-				continue
-			}
-			s := m.client.slots[c]
-			if out[i].column >= 0 && out[i].column != s.column {
-				return nil, Problem{
-					fmt.Sprintf("the trees of %s split on combinations of features, such as those of a PCA",
-						n.Name),
-					"train the trees on the original features",
-				}
-			}
-			out[i].column = s.column
-			out[i].add(s, w, in.offset[i])
+		shown := map[string]string{EdgesModel: "their thresholds", EdgesData: "rounded thresholds"}
+		d, err = s.evaluateTrees(ctx, e, t)
+		return d, fmt.Sprintf(onNode, edges, "", shown[edges]), err
+	default:
+		small := smallTrees()
+		if p := small.exceeded(e, t.client); p.What != "" {
+			why = ", because " + p.What
+			break
 		}
+		slots := t.client.slots
+		d, err = s.evaluateTrees(ctx, e, t)
+		if err == nil && !d.manifest.NeedsRerun() || err != nil && !errors.Is(err, ErrModel) {
+			why = fmt.Sprintf(", because they have at most %d leaves and depth %d", small.leaves, small.depth)
+			return d, fmt.Sprintf(onNode, EdgesModel, why, "their thresholds"), err
+		}
+		t.client.slots, why = slots, ", because a node cannot evaluate them with a proven precision"
 	}
-	return out, nil
+	d, err = s.walkTrees(ctx, e, t)
+	return d, fmt.Sprintf(onClient, why), err
 }
 
-// add notes by what an element of the client's vector changes the source.
-func (s *source) add(from slot, weight, offset float64) {
-	switch from.kind {
-	case slotEmpty:
-		s.absent = offset + weight
-	case slotValue:
-		s.codes = append(s.codes, code{from, offset + weight})
-	case slotNumber:
-		s.factor = math.Ldexp(weight, -from.shift)
-		s.offset -= s.factor * from.middle
-	case slotTerm:
-		s.words = true
-	case slotSquare, slotStep, slotLeaf: // the client's vector has none yet
+// walkOr begins the advice for trees that a node cannot evaluate.
+const walkOr = "omit --edges, so that clients walk the trees, or "
+
+// fitted returns the part of the node's layers that is the same for all trees.
+func (e *ensemble) fitted(layers ...fittedLayer) *fitted {
+	return &fitted{layers: layers, gain: slices.Max(e.gains), limit: scoreSize, exact: true}
+}
+
+// tieWidth returns the distance within which the votes for two classes are a tie. It covers the
+// rounding of the leaves and, several times over, the usual error of encryption.
+func (e *ensemble) tieWidth(costs Costs) float64 {
+	const leastBits, spareBits = 18, 3
+	return math.Ldexp(slices.Max(e.gains)*scoreSize, -min(leastBits, costs.HonestBits-spareBits))
+}
+
+// decode completes the lines of a recipe's decode section, which apply only the largest gain. It
+// keeps noise from making a score negative, or from deciding a tie between the votes of a forest.
+func (e *ensemble) decode(lines []recipe.Line, costs Costs) []recipe.Line {
+	var scale []recipe.Line
+	if largest := slices.Max(e.gains); slices.Min(e.gains) < largest {
+		factors := make([]float64, len(e.gains))
+		addScaled(factors, 1/largest, e.gains)
+		scale = append(scale, &recipe.TimesNumbers{Numbers: factors})
 	}
-}
-
-// edge returns the largest number that is not above a branch's edge, in the unit of the column, and
-// whether what is above it goes to Yes.
-func (s source) edge(b *onnx.Branch) (edge float32, above bool) {
-	edge = float32((b.Edge - s.offset) / s.factor)
-	if (b.Test == "<" || b.Test == ">=") == (s.factor > 0) {
-		edge = before(edge)
+	scale = append(scale, &recipe.PlusNumbers{Numbers: e.offset})
+	if e.positive {
+		scale = append(scale, &recipe.Form{Form: recipe.Positive})
 	}
-	return edge, (b.Test == ">" || b.Test == ">=") == (s.factor > 0)
-}
-
-func before(v float32) float32 { return math.Nextafter32(v, float32(math.Inf(-1))) }
-
-func after(v float32) float32 { return math.Nextafter32(v, float32(math.Inf(1))) }
-
-// condition is what a branch asks, as terms that are 1 together if the answer is yes, and else 0.
-type condition struct {
-	terms    []term
-	constant float64
-}
-
-func (c condition) not() condition {
-	out := condition{constant: 1 - c.constant}
-	for _, t := range c.terms {
-		out.terms = append(out.terms, term{t.slot, -t.factor})
+	var out []recipe.Line
+	for _, line := range lines {
+		if _, reads := line.(*recipe.Scores); !reads {
+			out, scale = append(out, scale...), nil
+		}
+		if _, labels := line.(*recipe.Labels); labels && e.positive {
+			out = append(out, &recipe.Ties{Within: e.tieWidth(costs)})
+		}
+		out = append(out, line)
 	}
 	return out
-}
-
-// condition returns a branch's question.
-func (f *forest) condition(b *onnx.Branch) condition {
-	s := f.sources[b.Column]
-	var c condition
-	switch {
-	case s.factor == 0:
-		with := btoi(holds(b, s.offset))
-		c.constant = float64(with)
-		for _, other := range s.codes {
-			if more := btoi(holds(b, other.number)) - with; more != 0 {
-				c.terms = append(c.terms, term{f.marks[other.slot], float64(more)})
-			}
-		}
-	case b.Test == "==" || b.Test == "!=":
-		at := float32((b.Edge - s.offset) / s.factor)
-		c.terms = []term{{f.slot(s.column, before(at)), 1}, {f.slot(s.column, at), -1}}
-		if b.Test == "!=" {
-			c = c.not()
-		}
-	default:
-		edge, above := s.edge(b)
-		c.terms = []term{{f.slot(s.column, edge), 1}}
-		if !above {
-			c = c.not()
-		}
-	}
-	if empty, ok := f.marks[slot{kind: slotEmpty, column: s.column}]; ok {
-		// Without a value all edges count as not reached.
-		if more := float64(btoi(s.lacks(b))) - c.constant; more != 0 {
-			c.terms = append(c.terms, term{empty, more})
-		}
-	}
-	return c
-}
-
-// holds answers a branch's question.
-func holds(b *onnx.Branch, v float64) bool {
-	switch b.Test {
-	case "<=":
-		return v <= b.Edge
-	case "<":
-		return v < b.Edge
-	case ">":
-		return v > b.Edge
-	case ">=":
-		return v >= b.Edge
-	case "==":
-		return v == b.Edge
-	}
-	return v != b.Edge
-}
-
-// slot returns the slot of the edge that stands for one that was asked for.
-func (f *forest) slot(column int, edge float32) int {
-	at, _ := standIn(f.values[column], f.edges[column], edge)
-	return f.first[column] + at
-}
-
-// ask collects the edges that the trees ask about.
-func (f *forest) ask() {
-	f.asked, f.reached = make(map[int][]float32), make(map[int]bool)
-	for _, tree := range f.trees.Trees {
-		for i := range tree {
-			b := &tree[i]
-			if b.Test == "" {
-				continue
-			}
-			s := f.sources[b.Column]
-			if s.factor == 0 {
-				continue
-			}
-			c := s.column
-			if b.Test == "==" || b.Test == "!=" {
-				at := float32((b.Edge - s.offset) / s.factor)
-				f.asked[c], f.reached[c] = append(f.asked[c], before(at), at), false
-				continue
-			}
-			edge, _ := s.edge(b)
-			reached := (b.Test == "<" || b.Test == ">=") == (s.factor > 0)
-			f.reached[c] = reached && (f.reached[c] || f.asked[c] == nil)
-			f.asked[c] = append(f.asked[c], edge)
-		}
-	}
-	for c, edges := range f.asked {
-		slices.Sort(edges)
-		f.asked[c] = edges
-	}
-}
-
-// plant walks the trees down to their leaves.
-func (f *forest) plant() {
-	for _, tree := range f.trees.Trees {
-		f.walk(tree, 0, leaf{})
-	}
-}
-
-func (f *forest) walk(tree onnx.Tree, at int, path leaf) {
-	b := &tree[at]
-	if b.Test == "" {
-		path.adds = b.Adds
-		f.leaves = append(f.leaves, path)
-		f.depth = max(f.depth, int(path.need))
-		return
-	}
-	yes := f.condition(b)
-	for _, way := range []struct {
-		to int
-		c  condition
-	}{{b.Yes, yes}, {b.No, yes.not()}} {
-		f.walk(tree, way.to, leaf{
-			terms: append(slices.Clip(path.terms), way.c.terms...), constant: path.constant + way.c.constant,
-			need: path.need + 1,
-		})
-	}
 }

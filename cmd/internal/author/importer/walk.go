@@ -1,179 +1,289 @@
 package importer
 
 import (
+	"context"
+	"encoding/binary"
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 
-	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
-// question is what a branch asks of a row: whether a number is above an edge, or is it, or whether
-// a column has one of some categories.
-type question struct {
-	column     int
-	comparison string
-	edge       float32
-	// missing tells that the answer is yes without a number.
-	missing bool
-	// values are the categories, with a separator between them.
-	values string
-}
-
-func (q question) yes(row []cell) bool {
-	v := float32(row[q.column].number)
-	switch {
-	case q.comparison == "":
-		return slices.Contains(q.categories(), row[q.column].text)
-	case v != v:
-		return q.missing
-	}
-	return v > q.edge && q.comparison != recipe.Equal ||
-		v == q.edge && q.comparison != recipe.Above
-}
-
-func (q question) categories() []string { return strings.Split(q.values, separator) }
-
-// separator stands between the categories of a question: none has it.
-const separator = "\x00"
-
-// walk has the trees of a model as the client walks them: then all can see them.
+// walk holds decision trees in the form in which a client walks them. The client sends 1 for the
+// leaf that it reaches in each tree, and the node adds up the values of those leaves.
+//
+// Leaves of a tree that have the same values share a slot. A tree of a classifying forest then
+// needs about one slot for each class.
 type walk struct {
-	trees []*recipe.Tree
-	// questions are those of all trees, asked the place of each.
-	questions []question
-	asked     map[question]int
-	named     map[string]question
-	leaves    []leaf
+	features []recipe.Line
+	trees    []*recipe.Walk
+	// values has, for each tree, the values of each of its slots.
+	values [][][]float64
+	// first is the number of slots before those of the trees. They count the terms of texts.
+	first int
 }
 
-func questionName(at int) string { return fmt.Sprintf("q%d", at) }
-
-// name returns the name of a question, which is asked once for all trees.
-func (w *walk) name(q question) string {
-	at, known := w.asked[q]
-	if !known {
-		at = len(w.questions)
-		w.asked[q], w.named[questionName(at)], w.questions = at, q, append(w.questions, q)
+// newWalk encodes the trees. It leaves the client only the slots that the trees read.
+func newWalk(ctx context.Context, e *ensemble, c *client) (*walk, error) {
+	c.slots = slices.DeleteFunc(c.slots, func(s slot) bool { return s.kind != slotTerm })
+	w, numbers := &walk{first: len(c.slots)}, make(map[feature]int)
+	for _, t := range e.trees {
+		if err := ctx.Err(); err != nil {
+			return nil, err
+		}
+		var (
+			line   recipe.Walk
+			values [][]float64
+			key    []byte
+		)
+		slots := make(map[string]int)
+		for _, n := range t {
+			if n.values == nil {
+				if _, known := numbers[n.feature]; !known {
+					numbers[n.feature], w.features = len(w.features), append(w.features, n.line(c))
+				}
+				line.AddBranch(numbers[n.feature], n.thresholds, n.missing)
+				continue
+			}
+			key = key[:0]
+			for _, v := range n.values {
+				key = binary.LittleEndian.AppendUint64(key, math.Float64bits(v))
+			}
+			if at, shared := slots[string(key)]; shared {
+				line.AddSharedLeaf(at)
+				continue
+			}
+			slots[string(key)], values = len(values), append(values, n.values)
+			line.AddLeaf()
+		}
+		w.trees, w.values = append(w.trees, &line), append(w.values, values)
 	}
-	return questionName(at)
+	return w, nil
 }
 
-// grow appends the steps of a tree from a branch on.
-func (w *walk) grow(sources []source, c *client, tree onnx.Tree, at int) (steps []string) {
-	b := &tree[at]
-	if b.Test == "" {
-		w.leaves = append(w.leaves, leaf{adds: b.Adds})
-		return []string{recipe.Leaf}
-	}
-	s := sources[b.Column]
-	q, yes, no := question{column: s.column}, b.Yes, b.No
-	switch {
-	case s.codes != nil:
-		if q.values = s.categories(b); !holds(b, s.offset) {
-			break
+// line returns the recipe's line for the feature.
+func (f feature) line(c *client) recipe.Line {
+	switch col := &c.columns[f.column]; {
+	case col.text:
+		at := f.term + slices.IndexFunc(c.slots, func(s slot) bool { return s.column == f.column })
+		return &recipe.Feature{
+			Kind: recipe.FeatureElement, From: recipe.Place{Vector: inputVector, Slot: at},
+			Shift: c.slots[at].shift,
 		}
-		yes, no = no, yes // it names those that go another way than all others
-	case s.factor == 0:
-		q.comparison, q.edge = recipe.Above, math.MaxFloat32
-		if holds(b, s.offset) {
-			yes, no = no, yes
-		}
-	case b.Test == "==" || b.Test == "!=":
-		q.comparison, q.edge = recipe.Equal, float32((b.Edge-s.offset)/s.factor)
-		if b.Test == "!=" {
-			yes, no = no, yes
-		}
+	case col.values != nil:
+		return &recipe.Feature{Kind: recipe.FeatureCategory, Of: col.value(), Values: col.values}
 	default:
-		edge, above := s.edge(b)
-		q.comparison, q.edge = recipe.Above, edge
-		if !above {
-			yes, no = no, yes
-		}
+		return &recipe.Feature{Kind: recipe.FeatureNumber, Of: col.value()}
 	}
-	if q.comparison != "" && s.column >= 0 && c.columns[s.column].empty {
-		q.missing = s.lacks(b) == (yes == b.Yes)
-	}
-	if s.codes != nil && q.values == "" || s.codes == nil && s.factor == 0 && !q.missing {
-		return w.grow(sources, c, tree, no) // all rows go there
-	}
-	steps = append([]string{w.name(q)}, w.grow(sources, c, tree, no)...)
-	return append(steps, w.grow(sources, c, tree, yes)...)
 }
 
-// categories returns those for which a branch has another answer than for all others.
-func (s source) categories(b *onnx.Branch) string {
-	var out []string
-	for _, c := range s.codes {
-		if holds(b, c.number) != holds(b, s.offset) {
-			out = append(out, c.slot.value)
-		}
-	}
-	return strings.Join(out, separator)
-}
-
-// reached tells which leaves a row comes to.
-func (w *walk) reached(row []cell) []bool {
-	out := make([]bool, len(w.leaves))
-	for _, t := range w.trees {
-		out[t.To.Slot+t.Walk(func(name string) bool { return w.named[name].yes(row) })] = true
-	}
-	return out
-}
-
-// lines say what the client asks, and in which order.
-func (w *walk) lines(c *client) (out []recipe.Line) {
-	for i, q := range w.questions {
-		name := c.columns[q.column].name
-		if q.comparison == "" {
-			out = append(out, &recipe.Is{Name: questionName(i), Field: name, Values: q.categories()})
-			continue
-		}
-		out = append(out, &recipe.Question{
-			Name: questionName(i), Of: recipe.Value{Field: numbersField, Key: name},
-			Comparison: q.comparison, Edge: q.edge, Missing: q.missing,
-		})
-	}
+// lines returns the recipe's lines for the client.
+func (w *walk) lines() []recipe.Line {
+	out := slices.Clone(w.features)
 	for _, t := range w.trees {
 		out = append(out, t)
 	}
 	return out
 }
 
-// walkTrees lets the client walk the trees and send a number for each leaf: what the leaves add is
-// all that a node computes with.
-func (s *search) walkTrees(n *onnx.Node, sources []source, after affineMap, t *table) *fitted {
-	w := &walk{asked: make(map[question]int), named: make(map[string]question)}
-	for _, tree := range n.Forest.Trees {
-		line := &recipe.Tree{To: recipe.Place{Vector: inputVector, Slot: len(w.leaves)}}
-		line.Steps = w.grow(sources, t.client, tree, 0)
-		w.trees = append(w.trees, line)
+// inputName names the i-th input.
+func inputName(i int) string {
+	if i == 0 {
+		return inputVector
 	}
-	var slots []slot
-	for i := range w.leaves {
-		slots = append(slots, slot{kind: slotLeaf, of: i})
-	}
-	for _, other := range t.client.slots { // their lines say what a request may have
-		if other.kind == slotEmpty || other.kind == slotValue && t.client.columns[other.column].long() {
-			slots = append(slots, other)
-		}
-	}
-	t.client.walk, t.client.slots = w, slots
-	adds := addsOf(w.leaves, after).widened(len(slots))
-	adds.atom = clientVector
-	scores := affineMap{parts: []matrix{adds}, offset: after.offset}
-	f := &fitted{gain: 1, limit: math.Inf(1)}
-	f.layers = []fittedLayer{{kind: stepScores, arguments: []affineMap{scores}}}
-	s.x = t.client.vectors(t.rows)
-	f.fitScores(s.x)
-	return f
+	return fmt.Sprint(inputVector, i)
 }
 
-// asksWords reports whether trees ask about counted words.
-func asksWords(sources []source) bool {
-	return slices.ContainsFunc(sources, func(s source) bool {
-		return s.words
-	})
+// place distributes the trees over inputs of at most capacity slots, and returns the matrix from
+// each input to the scores. It returns nil if that takes more inputs than a task may have.
+func (w *walk) place(capacity int) []matrix {
+	lengths := []int{w.first}
+	for i, t := range w.trees {
+		if lengths[len(lengths)-1]+len(w.values[i]) > capacity {
+			lengths = append(lengths, 0)
+		}
+		last := len(lengths) - 1
+		t.To = recipe.Place{Vector: inputName(last), Slot: lengths[last]}
+		lengths[last] += len(w.values[i])
+	}
+	if len(lengths) > abi.InputsMax || slices.Max(lengths) > capacity || lengths[0] == 0 {
+		return nil
+	}
+	scores, parts := len(w.values[0][0]), make([]matrix, len(lengths))
+	for at, length := range lengths {
+		p := matrix{atom: inputName(at), rows: scores, cols: length}
+		p.weights = make([]float64, scores*length)
+		for i, t := range w.trees {
+			if t.To.Vector != p.atom {
+				continue
+			}
+			for slot, values := range w.values[i] {
+				for k, v := range values {
+					p.weights[k*length+t.To.Slot+slot] = v
+				}
+			}
+		}
+		parts[at] = p
+	}
+	return parts
+}
+
+// smallerTrees returns the advice for trees that are larger than a limit by some ratio.
+func (e *ensemble) smallerTrees(ratio float64) string {
+	const margin = 0.9
+	each := int(margin * float64(e.leaves) / ratio / float64(len(e.trees)))
+	if each < 8 {
+		return fmt.Sprintf("train at most %d of the %d trees", int(margin*float64(len(e.trees))/ratio),
+			len(e.trees))
+	}
+	return fmt.Sprintf("train them with at most %d leaves each (max_leaf_nodes in scikit-learn, "+
+		"num_leaves in LightGBM, max_leaves in XGBoost)", each)
+}
+
+// walkTrees makes the Brain in which the client finds the leaves.
+func (s *search) walkTrees(ctx context.Context, e *ensemble, t *table) (*draft, error) {
+	w, err := newWalk(ctx, e, t.client)
+	if err != nil {
+		return nil, err
+	}
+	if err := t.client.readable(); err != nil {
+		return nil, err
+	}
+	const placeBytes = len("x15 1048576") // The lines have no places yet.
+	need := placeBytes*len(w.trees) + recipeBytes(w.lines())
+	if room := t.client.room(); need > room {
+		return nil, Problem{
+			fmt.Sprintf("the trees have %d leaves and take %s in a recipe, which has room for %s",
+				e.leaves, size(int64(need)), size(int64(room))),
+			e.smallerTrees(float64(need) / float64(max(1, room))),
+		}
+	}
+	sets := s.sets(nil)
+	if len(sets) == 0 {
+		_, err := fhe.ParamsByName(s.options.Params)
+		return nil, err
+	}
+	s.options.Progress("compiling")
+	if len(e.offset) <= abi.OutputsMax {
+		return s.walkWithDots(ctx, e, w, t, sets[0])
+	}
+	return s.walkWithMatrices(ctx, e, w, t, sets)
+}
+
+// walkFiles makes the files of a Brain whose node multiplies each input by its part.
+func (s *search) walkFiles(
+	e *ensemble, w *walk, t *table, parts []matrix, node *writer, dots bool,
+) (*draft, *fitted) {
+	scores := affineMap{parts: parts, offset: make([]float64, len(e.offset))}
+	f := e.fitted(fittedLayer{kind: stepScores, arguments: []affineMap{scores}})
+	node.length = parts[0].cols
+	d := s.files(t, f, node, dots)
+	for _, p := range parts[1:] {
+		in := d.manifest.Inputs[0]
+		in.Name, in.Length = p.atom, p.cols
+		d.manifest.Inputs = append(d.manifest.Inputs, in)
+		d.recipe.Encode = append(d.recipe.Encode, &recipe.Vector{Name: in.Name, Length: in.Length})
+	}
+	d.recipe.Encode = append(d.recipe.Encode, w.lines()...)
+	return d, f
+}
+
+// walkWithDots computes each score as a dot product, which needs no keys.
+func (s *search) walkWithDots(
+	ctx context.Context, e *ensemble, w *walk, t *table, params *fhe.Params,
+) (*draft, error) {
+	parts := w.place(abi.VectorLengthMax)
+	if len(parts) != 1 {
+		return nil, Problem{
+			fmt.Sprintf("the trees and their terms need more than %d slots", abi.VectorLengthMax),
+			"use a smaller vocabulary, such as TfidfVectorizer(max_features=5000)",
+		}
+	}
+	p := parts[0]
+	// Fewer bits for the values leave more for the scale, and so a larger proven precision.
+	for frac := walkFraction(p, len(e.trees)); ; frac-- {
+		node := &writer{lines: []recipe.Line{&recipe.Input{Result: "x", Vector: inputVector}}}
+		node.fracMax = frac
+		node.put("w", p.weights, offsetBits, p.rows, p.cols)
+		for k := range p.rows {
+			sum := node.name("r")
+			node.lines = append(node.lines, &recipe.Weighted{
+				Result: sum, Do: recipe.Dot, Weights: recipe.Weights{Tensor: "w", Offset: k * p.cols},
+				Count: p.cols, A: "x",
+			}, &recipe.Output{Output: scoreName(k, p.rows), A: sum})
+		}
+		d, f := s.walkFiles(e, w, t, parts, node, true)
+		out, err := deployDots(ctx, d, params, frac)
+		if err == nil {
+			return s.finish(t, f, out, offsetBits)
+		}
+		if frac <= walkFractionMin || ctx.Err() != nil {
+			return nil, err
+		}
+	}
+}
+
+// walkFractionMin is the least number of fractional bits of a leaf's value, and of the input.
+const walkFractionMin = 14
+
+// walkFraction returns the fractional bits of the leaves' values that minimise the error of a
+// score. They share dotBits with the scale of the input. The rounding error grows with the number
+// of trees, and the noise with the norm of the values, since slots that are 0 have noise too.
+func walkFraction(p matrix, trees int) int {
+	const noise = 13 // four standard deviations of the noise of a fresh ciphertext
+	squares := 0x1p-40
+	for k := range p.rows {
+		_, row := p.row(k)
+		sum := 0.0
+		for _, v := range row {
+			sum += float64(v * v)
+		}
+		squares = max(squares, sum)
+	}
+	_, ratio := math.Frexp(float64(trees) / 4 / (noise * math.Sqrt(squares)))
+	return min(max((dotBits+ratio)/2, walkFractionMin), dotBits-walkFractionMin)
+}
+
+// walkWithMatrices computes more scores than a task has outputs, as one vector.
+func (s *search) walkWithMatrices(
+	ctx context.Context, e *ensemble, w *walk, t *table, sets []*fhe.Params,
+) (*draft, error) {
+	capacity := 0
+	for _, params := range sets {
+		capacity = max(1, min(params.Slots(), abi.VectorLengthMax/len(e.offset)))
+		parts := w.place(capacity)
+		if parts == nil {
+			continue
+		}
+		node, sum := &writer{}, ""
+		for _, p := range parts {
+			tensor, product := node.name("w"), node.name("r")
+			node.put(tensor, p.weights, offsetBits, p.rows, p.cols)
+			node.lines = append(node.lines, &recipe.Input{Result: p.atom, Vector: p.atom}, &recipe.Matrix{
+				Result: product, Weights: recipe.Weights{Tensor: tensor}, Rows: p.rows, Columns: p.cols,
+				A: p.atom,
+			})
+			sum = node.plus(sum, product)
+		}
+		node.lines = append(node.lines, &recipe.Output{Output: scoreVector, A: sum})
+		d, f := s.walkFiles(e, w, t, parts, node, false)
+		out, err := deploy(ctx, d, params)
+		if err != nil {
+			return nil, err
+		}
+		return s.finish(t, f, out, offsetBits)
+	}
+	slots, largest := w.first, 0
+	for _, values := range w.values {
+		slots, largest = slots+len(values), max(largest, len(values))
+	}
+	room := abi.InputsMax * max(capacity-largest, capacity/2)
+	return nil, Problem{
+		fmt.Sprintf("the trees have %d different leaves, and for %d scores a request has room for "+
+			"%d vectors of %d", slots, len(e.offset), abi.InputsMax, capacity),
+		e.smallerTrees(float64(e.leaves) / float64(min(room, capacity*len(e.trees)))),
+	}
 }

@@ -1,0 +1,224 @@
+package importer
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
+)
+
+// ensemble holds all decision trees of a model, in terms of the request's features. The scores are
+// the offset plus the values of the leaves that a row reaches, times the gains.
+type ensemble struct {
+	trees         []tree
+	offset, gains []float64
+	leaves, depth int
+	// positive is set if no score can be negative.
+	positive bool
+	// doubtful is set if [source.doubtful] holds for some branch.
+	doubtful bool
+	// reaches has a key for each feature that is tested. Its value is true if the model asks only
+	// whether the feature reaches a number, as XGBoost does, and not whether it exceeds one.
+	reaches map[feature]bool
+}
+
+// tree lists its nodes in preorder. A branch's subtree for no follows it directly.
+type tree []treeNode
+
+// treeNode is a branch, or a leaf if it has values.
+type treeNode struct {
+	question
+	// yes is the index of the subtree for yes.
+	yes    int
+	values []float64
+}
+
+// forests returns the nodes with trees that a tensor depends on.
+func forests(m *onnx.Model, tensor string) []*onnx.Node {
+	return slices.DeleteFunc(needed(m, tensor), func(n *onnx.Node) bool { return n.Forest == nil })
+}
+
+// ensemble translates the trees of a model. Its scores must be affine in their outputs.
+func (m *mapper) ensemble(ctx context.Context, v *view) (*ensemble, error) {
+	nodes, atoms := forests(m.model, v.ending.scores), []string{clientVector}
+	if len(v.found.steps) > 1 {
+		return nil, combined(nodes[0])
+	}
+	for _, n := range nodes {
+		if len(m.shape(n.Inputs[0])) == 0 || m.shape(n.Outputs[0]) == nil {
+			return nil, Problem{What: fmt.Sprintf("the trees of %s do not make one prediction per row",
+				n.Name)}
+		}
+		atoms = append(atoms, n.Outputs[0])
+	}
+	scores, err := m.affine(v.ending.scores, atoms)
+	if err != nil {
+		return nil, err
+	}
+	scores = scores.mixed(v.ending)
+	e := &ensemble{
+		offset: slices.Clone(scores.offset), gains: slices.Repeat([]float64{1}, len(scores.offset)),
+		reaches: make(map[feature]bool),
+	}
+	known := make(map[string][]source)
+	for _, part := range scores.parts {
+		at := slices.Index(atoms, part.atom) - 1
+		if at < 0 || len(forests(m.model, nodes[at].Inputs[0])) > 0 {
+			return nil, combined(nodes[0])
+		}
+		n, input := nodes[at], nodes[at].Inputs[0]
+		if known[input] == nil {
+			if known[input], err = m.sources(ctx, input, gridOf(v.values[input])); err != nil {
+				return nil, err
+			}
+		}
+		for _, t := range n.Forest.Trees {
+			if err := ctx.Err(); err != nil {
+				return nil, err
+			}
+			if err := e.add(n, t, known[input], m.client, part); err != nil {
+				return nil, err
+			}
+		}
+	}
+	if len(e.reaches) == 0 {
+		return nil, Problem{
+			"the trees have no splits, so the model answers the same to every request",
+			"train it on more rows, or allow smaller leaves",
+		}
+	}
+	return e, nil
+}
+
+// combined is the refusal of a model whose scores are more than a weighted sum of trees.
+func combined(n *onnx.Node) Problem {
+	return Problem{
+		fmt.Sprintf("the prediction is not a weighted sum of trees such as those of %s", n.Name),
+		"import a single forest or boosted model instead of a combination of models",
+	}
+}
+
+// add appends a tree of a node, without the branches that send all requests the same way. scores
+// maps the node's output to the scores.
+func (e *ensemble) add(n *onnx.Node, t onnx.Tree, from []source, c *client, scores matrix) error {
+	// yesOf is the index of the branch whose subtree for yes begins here, or -1.
+	type visit struct{ at, yesOf, depth int }
+	out := make(tree, 0, len(t))
+	for open := []visit{{yesOf: -1}}; len(open) > 0; {
+		v := open[len(open)-1]
+		open = open[:len(open)-1]
+		if v.yesOf >= 0 {
+			out[v.yesOf].yes = len(out)
+		}
+		b := &t[v.at]
+		if b.Test == "" {
+			values := newGrid(1, scores.rows)
+			if b.Adds != nil {
+				values.addProduct(grid{1, len(b.Adds), b.Adds}, scores.weights)
+			}
+			out = append(out, treeNode{values: values.v})
+			e.leaves, e.depth = e.leaves+1, max(e.depth, v.depth)
+			continue
+		}
+		s := &from[b.Column]
+		if s.invalid || !finiteNumber(s.factor) {
+			return Problem{
+				fmt.Sprintf("the trees of %s split on a value that clients cannot compute from column %q",
+					n.Name, c.columns[s.column].name),
+				"train the trees on the original columns",
+			}
+		}
+		q, inverted := s.question(n.Forest, b, &c.columns[s.column])
+		yes, no := b.Yes, b.No
+		if inverted {
+			yes, no = no, yes
+		}
+		if len(q.thresholds) == 0 && !q.missing {
+			open = append(open, visit{no, -1, v.depth})
+			continue
+		}
+		e.doubtful = e.doubtful || s.doubtful(b)
+		reaches, seen := e.reaches[q.feature]
+		e.reaches[q.feature] = (reaches || !seen) && (b.Test == "<" || b.Test == ">=") == (s.factor > 0)
+		open = append(open, visit{yes, len(out), v.depth + 1}, visit{no, -1, v.depth + 1})
+		out = append(out, treeNode{question: q})
+	}
+	e.trees = append(e.trees, out)
+	return nil
+}
+
+// branches yields the questions of all trees.
+func (e *ensemble) branches(yield func(*question) bool) {
+	for _, t := range e.trees {
+		for i := range t {
+			if t[i].values == nil && !yield(&t[i].question) {
+				return
+			}
+		}
+	}
+}
+
+// leaves yields the values of the tree's leaves.
+func (t tree) leaves(yield func([]float64) bool) {
+	for i := range t {
+		if t[i].values != nil && !yield(t[i].values) {
+			return
+		}
+	}
+}
+
+// centre moves the mean of each tree's leaves into the offset, because the noise of a score grows
+// with the values that are multiplied. It returns the least and the greatest sum of the leaves.
+func (e *ensemble) centre() (low, high []float64) {
+	low, high = make([]float64, len(e.offset)), make([]float64, len(e.offset))
+	for _, t := range e.trees {
+		count := float64(len(t)/2 + 1)
+		for k := range e.offset {
+			mean, least, greatest := 0.0, math.Inf(1), math.Inf(-1)
+			for values := range t.leaves {
+				mean += values[k] / count
+				least, greatest = min(least, values[k]), max(greatest, values[k])
+			}
+			for values := range t.leaves {
+				values[k] -= mean
+			}
+			e.offset[k] += mean
+			low[k], high[k] = low[k]+least-mean, high[k]+greatest-mean
+		}
+	}
+	return low, high
+}
+
+// normalise centres the leaves and chooses the gains so that no request at all has a sum of leaves
+// beyond scoreSize. With separate, each score gets a gain of its own, for numbers in different
+// units.
+func (e *ensemble) normalise(separate bool) error {
+	const room = 1 + 0x1p-6 // for rounding and noise
+	low, high := e.centre()
+	e.positive = true
+	for k := range e.gains {
+		e.positive = e.positive && e.offset[k]+low[k] >= -rounding*math.Abs(e.offset[k])
+		reach := max(-low[k], high[k])
+		if !separate {
+			reach = max(most(low), most(high))
+		}
+		if !finiteNumber(reach) || !finiteNumber(e.offset[k]) {
+			return Problem{
+				"a leaf of the trees has a value that is not finite",
+				"train the model on finite targets",
+			}
+		}
+		_, exponent := math.Frexp(max(reach, 0x1p-200) * room / scoreSize)
+		e.gains[k] = math.Ldexp(1, exponent)
+	}
+	for _, t := range e.trees {
+		for values := range t.leaves {
+			for k := range values {
+				values[k] /= e.gains[k]
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,293 @@
+package importer
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
+	"github.com/cerberus-host/cerberus/internal/recipe"
+)
+
+// feature is a value of a request that trees test: a number, a category, or the count of a term.
+type feature struct {
+	column int
+	// term is the index of a term if the column is a text.
+	term int
+}
+
+// source describes an element of a forest's input as a function of one feature.
+type source struct {
+	feature
+	// varies is false for a constant, and invalid is set if the element is no such function.
+	varies, invalid bool
+	// scaled is set if the element is the result of arithmetic.
+	scaled bool
+	// For a number or a count, the element is the feature times factor, plus offset. A constant has
+	// only the offset.
+	factor, offset float64
+	// codes holds the element for each category.
+	codes []float64
+	// missing is the element for an empty cell, which is NaN unless the model imputes it.
+	missing float64
+	// seen holds the sorted values of the element in the table's rows, if it is a scaled number.
+	seen []float64
+}
+
+// probe is a row that differs from the base row of [mapper.sources] in one feature.
+type probe struct {
+	feature
+	// category is the index of a category; number is a multiple of the base row's number, or a count.
+	category int
+	number   float64
+}
+
+// probes returns the base row and its variations. A number takes a power of two and its negative,
+// which give a column that is only passed on a factor of exactly 1 and an offset of exactly 0.
+func (c *client) probes() (base []cell, list []probe) {
+	const between = 0.375 // A third number shows whether the function is affine.
+	base = make([]cell, len(c.columns))
+	for i, col := range c.columns {
+		switch {
+		case col.text && col.use == columnSent:
+			base[i].counts = make([]float64, len(c.wordsOf(i).terms))
+			for term := range base[i].counts {
+				list = append(list, probe{feature: feature{i, term}, number: 1})
+			}
+		case len(col.values) > 0:
+			base[i].text = col.values[0]
+			for k := 1; k < len(col.values) && col.use == columnSent; k++ {
+				list = append(list, probe{feature: feature{column: i}, category: k})
+			}
+		case col.use == columnSent:
+			_, exponent := math.Frexp(max(math.Abs(col.low), math.Abs(col.high)))
+			base[i].number = math.Ldexp(4, exponent)
+			for _, times := range []float64{-1, between, math.NaN()}[:2+btoi(col.empty)] {
+				list = append(list, probe{feature: feature{column: i}, number: times})
+			}
+		}
+	}
+	return base, list
+}
+
+// row returns the probe's row.
+func (p probe) row(c *client, base []cell) []cell {
+	row := slices.Clone(base)
+	switch col, to := &c.columns[p.column], &row[p.column]; {
+	case col.text:
+		to.counts = slices.Clone(to.counts)
+		to.counts[p.term] = p.number
+	case col.values != nil:
+		to.text = col.values[p.category]
+	default:
+		to.number *= p.number
+	}
+	return row
+}
+
+// sources returns the source of each element of a tensor, by evaluating the model up to there. rows
+// is the tensor for the table's rows.
+func (m *mapper) sources(ctx context.Context, tensor string, rows grid) ([]source, error) {
+	c := m.client
+	base, probes := c.probes()
+	run := func(cells [][]cell) (grid, error) {
+		values, err := m.model.RunContext(ctx, c.given(cells), tensor)
+		if err != nil {
+			return grid{}, fmt.Errorf("evaluate %s: %w", tensor, err)
+		}
+		return gridOf(values[tensor]), nil
+	}
+	g, err := run([][]cell{base, base})
+	if err != nil {
+		return nil, err
+	}
+	first, out := g.row(0), make([]source, g.cols)
+	for i, v := range first {
+		out[i].offset = v
+	}
+	for batch := range slices.Chunk(probes, max(1, evaluated/(len(probes)+len(out)))) {
+		cells := [][]cell{base} // With two rows or more, a Squeeze cannot remove the batch.
+		for _, p := range batch {
+			cells = append(cells, p.row(c, base))
+		}
+		if g, err = run(cells); err != nil {
+			return nil, err
+		}
+		for k, p := range batch {
+			for i, v := range g.row(k + 1) {
+				s := &out[i]
+				if !identical(v, first[i]) || s.varies && s.feature == p.feature {
+					s.observe(p, &c.columns[p.column], base[p.column].number, first[i], v)
+				}
+			}
+		}
+	}
+	inexact := func(v float64) bool { return !identical(v, float64(float32(v))) }
+	for i := range out {
+		s := &out[i]
+		s.scaled = s.factor != 0 && (s.factor != 1 || s.offset != 0 || c.columns[s.column].calculated()) ||
+			slices.ContainsFunc(s.codes, inexact)
+		if s.scaled && c.columns[s.column].numeric() {
+			for r := range rows.rows {
+				s.seen = append(s.seen, rows.row(r)[i])
+			}
+			slices.Sort(s.seen)
+		}
+	}
+	return out, nil
+}
+
+// calculated reports whether the client computes the column's numbers with arithmetic. Imputing
+// only chooses between a number and a constant.
+func (c *column) calculated() bool {
+	f := c.formula
+	if f == nil || f.operands == nil {
+		return c.text
+	}
+	return f.op != recipe.OpIf || f.operands[1].operands != nil || f.operands[2].operands != nil
+}
+
+// observe records that the element is v for a probe, and first for the base row, whose number in
+// the probe's column is unit.
+func (s *source) observe(p probe, col *column, unit, first, v float64) {
+	if !s.varies {
+		s.feature, s.varies, s.missing = p.feature, true, first
+	}
+	switch {
+	case s.feature != p.feature:
+		s.invalid = true
+	case col.text:
+		s.factor = v - first
+	case col.values != nil:
+		if s.codes == nil {
+			s.codes = slices.Repeat([]float64{first}, len(col.values))
+		}
+		s.codes[p.category] = v
+	case math.IsNaN(p.number):
+		s.missing = v
+	case p.number < 0:
+		s.factor, s.offset = (first-v)/(2*unit), (first+v)/2
+	default:
+		want := float64(s.factor*unit*p.number) + s.offset
+		s.invalid = s.invalid || !(math.Abs(v-want) <= 1e-6*(math.Abs(first)+math.Abs(s.offset)))
+	}
+}
+
+// question is a test of one feature. The answer is yes if the feature, as a float32, is above an
+// odd number of the thresholds, which ascend. A category counts as its index.
+type question struct {
+	feature
+	thresholds []float32
+	// missing is the answer for an empty cell.
+	missing bool
+}
+
+func (q *question) answer(v float64) bool {
+	if math.IsNaN(v) {
+		return q.missing
+	}
+	below, _ := slices.BinarySearch(q.thresholds, float32(v))
+	return below%2 == 1
+}
+
+// tolerance returns the distance from a threshold within which an element counts as equal to it.
+//
+// XGBoost's thresholds are values of the training data, so rows often lie exactly on one. Behind a
+// scaler, the file's float32 constants would put such a row on either side.
+func (s *source) tolerance(threshold float64) float64 {
+	if !s.scaled {
+		return 0
+	}
+	return rounding * (math.Abs(threshold) + math.Abs(s.offset))
+}
+
+// doubtful reports whether a row lies on a scaled threshold of scikit-learn's form. Such a threshold
+// is the midpoint of two values of the training data, and the library's rounding, which the file
+// does not record, decides the side of a row that has exactly that value.
+func (s *source) doubtful(b *onnx.Branch) bool {
+	width := s.tolerance(b.Edge)
+	at, _ := slices.BinarySearch(s.seen, b.Edge-width)
+	return b.Test == "<=" && at < len(s.seen) && s.seen[at] <= b.Edge+width
+}
+
+// holds reports whether a branch sends an element to Yes.
+func (s *source) holds(f *onnx.Forest, b *onnx.Branch, v float64) bool {
+	if !f.Exact {
+		v = float64(float32(v))
+	}
+	switch {
+	case slices.Contains(f.Absent, v):
+		v = math.NaN()
+	case b.Test != "in" && !math.IsInf(b.Edge, 0) && math.Abs(v-b.Edge) <= s.tolerance(b.Edge):
+		v = b.Edge
+	}
+	return b.Holds(v)
+}
+
+// question translates a branch into a test of the source's feature. If inverted is set, the
+// question's no leads to the branch's Yes.
+func (s *source) question(f *onnx.Forest, b *onnx.Branch, col *column) (q question, inverted bool) {
+	q.feature = s.feature
+	switch {
+	case s.codes != nil:
+		inverted = s.holds(f, b, s.codes[0])
+		for k, v := range s.codes {
+			if yes := s.holds(f, b, v) != inverted; yes != (len(q.thresholds)%2 == 1) {
+				q.thresholds = append(q.thresholds, float32(k-1))
+			}
+		}
+		return q, inverted
+	case s.factor == 0:
+		inverted = s.holds(f, b, s.offset)
+	default:
+		q.thresholds, inverted = s.thresholds(f, b)
+	}
+	q.missing = s.varies && col.empty && !col.text && s.holds(f, b, s.missing) != inverted
+	return q, inverted
+}
+
+// thresholds returns the numbers, in the column's unit, above which a branch changes its answer,
+// and the answer below the first.
+func (s *source) thresholds(f *onnx.Forest, b *onnx.Branch) (list []float32, first bool) {
+	points := slices.Concat(b.Members, f.Absent)
+	if b.Test != "in" {
+		points = append(points, b.Edge)
+	}
+	points = slices.DeleteFunc(points, func(p float64) bool { return !finiteNumber(p) })
+	if len(points) == 0 {
+		return nil, b.Holds(0) // An infinite threshold separates only missing values.
+	}
+	slices.Sort(points)
+	points = slices.Compact(points)
+	up := math.Inf(1) // The element moves this way as the column grows.
+	if s.factor < 0 {
+		slices.Reverse(points)
+		up = -up
+	}
+	first = b.Holds(math.Nextafter(points[0], -up))
+	below := first
+	for _, p := range points {
+		at, above := b.Holds(p), b.Holds(math.Nextafter(p, up))
+		if slices.Contains(f.Absent, p) {
+			at = b.MissingYes
+		}
+		centre, width := (p-s.offset)/s.factor, s.tolerance(p)/math.Abs(s.factor)
+		if at != below {
+			list = append(list, writable(before(float32(centre-width))))
+		}
+		if above != at {
+			list = append(list, writable(float32(centre+width)))
+		}
+		below = above
+	}
+	slices.Sort(list)
+	return list, first
+}
+
+func before(v float32) float32 { return math.Nextafter32(v, float32(math.Inf(-1))) }
+
+func after(v float32) float32 { return math.Nextafter32(v, float32(math.Inf(1))) }
+
+// writable moves a threshold to where a recipe can hold both it and the number after it.
+func writable(v float32) float32 { return min(max(v, -math.MaxFloat32), before(math.MaxFloat32)) }
