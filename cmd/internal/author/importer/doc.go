@@ -2,28 +2,31 @@
 //
 // [Import] reads an ONNX file and a table of sample rows, splits the model into the parts that the
 // client computes in plaintext and the part that the node computes on ciphertexts, and writes the
-// result as a recipe for the prebuilt guest. It trains nothing, and knows a model's operators only
-// by the kinds that package onnx assigns to them.
+// result as a recipe for the prebuilt guest. It then runs that recipe on held-out rows, and refuses
+// a Brain that does not answer as the model does.
 //
 // The files, in reading order:
 //
-//   - header.go and table.go determine the meaning of each column;
-//   - columns.go builds the client's input vector from columns, words.go and counts.go from text;
-//   - tail.go finds the scores, after which the model runs in plaintext;
-//   - analyse.go classifies the operators before them: affine, curve, product or unsupported;
-//   - matrices.go and curves.go recover coefficients by evaluating parts of the model;
-//   - network.go defines the layers; fitted.go fits polynomials to the rows and evaluates them;
-//   - parabola.go fits one quadratic per channel, which consumes one level;
-//   - search.go chooses degrees, intervals and a parameter set, cheapest first;
-//   - trees.go, edges.go and forest.go turn decision trees into layers, and walk.go lets clients
-//     traverse them;
-//   - explain.go reports how each operator was translated;
-//   - draft.go, write.go and report.go write the output;
-//   - layout.go, diagonals.go and spread.go write matrices that are too large for one line, such as
-//     those of convolutions.
+//   - header.go, assign.go and table.go determine the meaning of each column and read the rows;
+//     categories.go, missing.go and ranges.go decide which requests are answered;
+//   - trace*.go turn the steps before the first weights into formulas, and front*.go write them
+//     into the recipe; words.go, tokens.go and counts.go do the same for text;
+//   - outputs.go and tail*.go find the scores, after which the model runs in plaintext;
+//   - analyse.go classifies the operators in between: affine, curve, product or unsupported;
+//   - matrices.go and curves.go recover a network's coefficients by evaluating parts of the model;
+//   - polynomials.go and train.go fit polynomials on the mixtures of mixtures.go; search.go chooses
+//     their degrees, cheapest first, and deploy.go a parameter set and a budget of keys;
+//   - ensemble.go collects decision trees; forest.go turns them into layers, and walk.go lets
+//     clients traverse them;
+//   - draft.go, encode.go, write.go, decode.go and manifest.go write the Brain; layout.go,
+//     diagonals.go and spread.go write large matrices, such as those of convolutions;
+//   - reference.go takes the right answers from the file or the table; twin.go and examine.go run
+//     the finished recipe as a client does; agreement.go and limits.go judge its answers;
+//   - report.go, explain.go, problems.go and advice.go write reports and refusals.
 //
 // # Caveats
 //
 // The output depends only on the input files and the options. It contains no row of the table: a
-// number derived from the rows is either a bound with a margin or an aggregate of many rows.
+// number derived from the rows is either a bound with a margin or an aggregate of many rows. That
+// is no guarantee of differential privacy.
 package importer
