@@ -163,6 +163,8 @@ func checkImport(o importer.Options) error {
 	case o.Data == "" || !(o.Agree >= 0 && o.Agree <= 1) || o.Degree < 0:
 		return usagef("--data FILE is required, --agree must be from 0 to 1, and --degree must not be " +
 			"negative")
+	case o.Pool != "" && o.Pool != importer.PoolAverage:
+		return usagef("invalid --pool %.20q: the only choice is average", o.Pool)
 	case !(o.MaxError >= 0 && o.MaxError <= math.MaxFloat32):
 		return usagef("invalid --max-error %v: it must be a positive number", o.MaxError)
 	case !slices.Contains(edges, o.Edges):
@@ -192,7 +194,9 @@ func importFlags(c *cobra.Command, o *importer.Options) {
 	f.Float64Var(&o.MaxError, "max-error", 0,
 		"limit on each number's error in 95 % of the rows, in the number's unit")
 	f.StringVar(&o.Params, "params", "", "parameter set (default: the smallest that works)")
-	f.IntVar(&o.Degree, "degree", 0, "degree of all polynomials (default: the lowest that works)")
+	f.IntVar(&o.Degree, "degree", 0, "degree of all polynomials (default: chosen for each layer)")
+	f.StringVar(&o.Pool, "pool", "",
+		"average: replace max pooling with average pooling, which makes another model")
 	f.StringVar(&o.Edges, "edges", "",
 		"how decision trees are evaluated: model, walk or data (default: by size)")
 	f.StringVar(&o.Outside, "outside", "",

@@ -16,6 +16,12 @@ type Import struct {
 	// Same is the share of Answers that stay the same.
 	Same    float64 `json:"same"`
 	Answers int     `json:"answers"`
+	// LostPoints is the accuracy or R2 that the Brain loses on the HeldOut rows, in percentage points.
+	// Refused rows count as wrong.
+	LostPoints float64 `json:"lost_points,omitempty"`
+	HeldOut    int     `json:"held_out,omitempty"`
+	// ProvenBits is the proven precision of the scores, and 0 if the Brain is checked by a rerun.
+	ProvenBits int `json:"proven_bits,omitempty"`
 	// KeyBytes are sent once, SentBytes and ReceivedBytes with each question.
 	Params        string `json:"params"`
 	KeyBytes      int64  `json:"key_bytes"`
@@ -31,6 +37,31 @@ type Import struct {
 	// nothing. README.md of docs/benchmarks has the sources.
 	PublishedLeastMS float64 `json:"published_least_ms,omitempty"`
 	PublishedMostMS  float64 `json:"published_most_ms,omitempty"`
+	// Suite is set for a network with the shape of the suite's.
+	Suite *Suite `json:"suite,omitempty"`
+}
+
+// Suite compares a network with the MNIST workload of HomomorphicEncryption.org's benchmark suite.
+type Suite struct {
+	// One run answers Packed pictures, with keys of PackedKeyBytes. ThousandMS is the time that one
+	// core of a node needs for 1,000 pictures: that of a measured run, times the number of runs.
+	Packed         int     `json:"packed"`
+	PackedKeyBytes int64   `json:"packed_key_bytes"`
+	ThousandMS     float64 `json:"thousand_ms"`
+	// These are the figures that the suite publishes for its reference, on its own machine.
+	ReferenceKeyBytes   int64   `json:"reference_key_bytes"`
+	ReferenceOneMS      float64 `json:"reference_one_ms"`
+	ReferenceThousandMS float64 `json:"reference_thousand_ms"`
+}
+
+// suite describes the row beside the suite's reference.
+func (i Import) suite() string {
+	s := i.Suite
+	return fmt.Sprintf("MNIST suite, with its published reference on its own machine in brackets: "+
+		"keys %.3g MB (%.3g GB), one picture %s (%s), 1,000 pictures %s (%.2g hours); "+
+		"%.2g points of accuracy lost on %d rows", float64(i.KeyBytes)/1e6,
+		float64(s.ReferenceKeyBytes)/1e9, elapsed(i.RunMS), elapsed(s.ReferenceOneMS),
+		elapsed(s.ThousandMS), s.ReferenceThousandMS/3.6e6, i.LostPoints, i.HeldOut)
 }
 
 // String is the model with what became of it.
@@ -55,6 +86,9 @@ func (i Import) cells() []string {
 		published = fmt.Sprintf("Concrete ML, 128 cores: %s to %s", elapsed(i.PublishedLeastMS),
 			elapsed(i.PublishedMostMS))
 	}
+	if i.Suite != nil {
+		published = i.suite()
+	}
 	return []string{
 		i.Model, i.Kind, fmt.Sprintf("%.1f %% of %d answers stay", 100*i.Same, i.Answers),
 		fmt.Sprintf("imported in %.3g s", i.ImportS), i.Params, "keys " + kilobytes(i.KeyBytes),
@@ -65,8 +99,12 @@ func (i Import) cells() []string {
 }
 
 func (i Import) rounded() Import {
-	for _, v := range []*float64{&i.ImportS, &i.Same, &i.RunMS, &i.ProofEstimateMS} {
+	for _, v := range []*float64{&i.ImportS, &i.Same, &i.LostPoints, &i.RunMS, &i.ProofEstimateMS} {
 		*v = rounded(*v)
+	}
+	if i.Suite != nil {
+		suite := *i.Suite
+		suite.ThousandMS, i.Suite = rounded(suite.ThousandMS), &suite
 	}
 	i.Layers = roundedLayers(i.Layers)
 	return i

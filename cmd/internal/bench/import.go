@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	// ModelsFolder is the environment variable that names a folder of trained models: each has a
-	// folder with model.onnx and rows.csv.
+	// ModelsFolder is the environment variable that lists directories of trained models, separated as
+	// in PATH. Each model is a subdirectory with model.onnx and rows.csv.
 	ModelsFolder = "CERBERUS_MODELS"
 	// importedBudget is the time for the runs of one model's Plan.
 	importedBudget = time.Second
@@ -26,8 +26,12 @@ const (
 
 // measureImport imports trained models, a row for each. One that is refused has its reason.
 func measureImport(ctx context.Context, b *bench, f *benchfile.Imports) error {
-	files, err := filepath.Glob(filepath.Join(os.Getenv(ModelsFolder), "*", "model.onnx"))
-	if err != nil || os.Getenv(ModelsFolder) == "" || len(files) == 0 {
+	var files []string
+	for _, dir := range filepath.SplitList(os.Getenv(ModelsFolder)) {
+		found, _ := filepath.Glob(filepath.Join(dir, "*", "model.onnx")) // An invalid pattern finds none.
+		files = append(files, found...)
+	}
+	if len(files) == 0 {
 		return fmt.Errorf("%s does not name a directory of models: each needs model.onnx and rows.csv",
 			ModelsFolder)
 	}
@@ -70,7 +74,7 @@ func (b *bench) importModel(
 	_, work, err := worked(func() (err error) {
 		r, err = importer.Import(ctx, importer.Options{
 			Model: file, Data: filepath.Join(dir, "rows.csv"), Name: row.Model, Out: b.scratch,
-			Agree: 0.99, Edges: importer.EdgesData, Compiler: b.compiler, Price: price,
+			Agree: importer.DefaultAgree, Compiler: b.compiler, Price: price,
 		})
 		return err
 	})
@@ -86,6 +90,15 @@ func (b *bench) importModel(
 	row.Same, row.Answers, row.Params = r.All.Share, r.All.Rows, r.Costs.Params
 	row.KeyBytes, row.SentBytes = r.Costs.KeyBytes, r.Costs.UploadBytes
 	row.ReceivedBytes = r.Costs.DownloadBytes
+	row.HeldOut, row.ProvenBits = r.HeldOut, max(0, r.Costs.ProvenBits)
+	if r.Original != nil && r.Imported != nil {
+		row.LostPoints = 100 * (*r.Original - *r.Imported)
+	}
+	if isSuiteNetwork(r) {
+		if row.Suite, err = measureSuite(ctx, runs, filepath.Join(b.scratch, r.Name)); err != nil {
+			return row, err
+		}
+	}
 	row.Kind, err = kindOf(file, r)
 	if p, ok := published()[row.Kind]; ok {
 		row.PublishedLeastMS, row.PublishedMostMS = p.least, p.most

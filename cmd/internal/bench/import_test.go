@@ -7,8 +7,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/author/estimate"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
 	"github.com/cerberus-host/cerberus/internal/benchfile"
+	"github.com/cerberus-host/cerberus/internal/recipe/sample"
 )
 
 // TestMeasureImport: a row has what was measured, and a model that is refused its reason.
@@ -45,6 +47,29 @@ func TestMeasureImport(t *testing.T) {
 	}
 	if r := f.Rows[1]; r.Refused == "" || strings.Contains(r.Refused, "\n") || r.RunMS != 0 {
 		t.Errorf("a table that is not the model's: %+v", r)
+	}
+}
+
+// TestMeasureSuite measures packed requests for a small Brain.
+func TestMeasureSuite(t *testing.T) {
+	runs, err := estimate.NewRuns()
+	if err != nil {
+		t.Fatal(err)
+	}
+	suite, err := measureSuite(t.Context(), runs, sample.Hidden().Write(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if suite.Packed < 1000 || suite.ThousandMS <= 0 || suite.PackedKeyBytes == 0 {
+		t.Errorf("measured %+v", suite)
+	}
+	r := &importer.Report{Columns: 784}
+	r.Costs.Layers = []importer.Layer{{Makes: "128"}, {Makes: "64"}, {Makes: "10"}}
+	if !isSuiteNetwork(r) {
+		t.Error("the suite's network is not recognised")
+	}
+	if r.Costs.Layers = r.Costs.Layers[1:]; isSuiteNetwork(r) {
+		t.Error("another network is taken for the suite's")
 	}
 }
 

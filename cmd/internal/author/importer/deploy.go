@@ -75,34 +75,58 @@ func keyBudgets(ctx context.Context, d *draft) ([]int, error) {
 	if err != nil {
 		return nil, err
 	}
-	low, high := 1, len(free.Galois)
+	low, high := 1, free.keys
 	for low < high {
 		middle := (low + high) / 2
-		plan, err := preview(ctx, d, middle)
+		next, err := preview(ctx, d, middle)
 		if err != nil && !errors.Is(err, fhe.ErrLimit) {
 			return nil, err
 		}
-		if err == nil && slowdown(plan, free) <= proofRatio {
+		if err == nil && next.slowdown(free) <= proofRatio {
 			high = middle
 		} else {
 			low = middle + 1
 		}
 	}
-	if high == len(free.Galois) {
+	if high == free.keys {
 		return []int{0}, nil
 	}
 	return []int{high, 0}, nil
 }
 
-// slowdown returns the ratio of the predicted proof times of two Plans. If either cannot be proven,
-// it returns that of their work.
-func slowdown(plan, base *fhe.Plan) float64 {
-	a, errA := identity.Build(plan, identity.Options{})
-	b, errB := identity.Build(base, identity.Options{})
-	if errA != nil || errB != nil {
-		return float64(squeeze.Work(plan)) / float64(squeeze.Work(base))
+// effort describes a Plan by its rotation keys, its work, and the predicted time of its proof,
+// which is 0 if there can be none.
+type effort struct {
+	keys          int
+	work, proveUS int64
+}
+
+// preview returns the effort of the draft's Plan for a budget of rotation keys.
+func preview(ctx context.Context, d *draft, keys int) (effort, error) {
+	return interruptible(ctx, func() (effort, error) {
+		p, blob, options, err := d.program()
+		if err != nil {
+			return effort{}, err
+		}
+		options.RotationKeysMax = keys
+		plan, err := squeeze.Preview(p, blob, options)
+		if err != nil {
+			return effort{}, err
+		}
+		e := effort{keys: len(plan.Galois), work: squeeze.Work(plan)}
+		if system, err := identity.Build(plan, identity.Options{}); err == nil {
+			e.proveUS = system.ProveMicros()
+		}
+		return e, nil
+	})
+}
+
+// slowdown returns the ratio of the times of two proofs, or that of the work if one is missing.
+func (e effort) slowdown(base effort) float64 {
+	if e.proveUS == 0 || base.proveUS == 0 {
+		return float64(e.work) / float64(base.work)
 	}
-	return float64(a.ProveMicros()) / float64(b.ProveMicros())
+	return float64(e.proveUS) / float64(base.proveUS)
 }
 
 // deployDots finds the largest scale of the client's numbers that leaves room for the scores.

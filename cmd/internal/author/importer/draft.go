@@ -27,9 +27,16 @@ func (s *search) draft(ctx context.Context, t *table, f *fitted) (*draft, error)
 	return s.finish(t, f, out, bits)
 }
 
+// rerunNote tells the author that a Brain is of the class [abi.CheckRerun].
+const rerunNote = "no precision can be proven, so the Brain is of the class rerun: a client checks " +
+	"each answer by doing the node's work again, and has no proof to show to others"
+
 // finish completes the costs of a deployment, and begins its report.
 func (s *search) finish(t *table, f *fitted, out deployment, bits int) (*draft, error) {
 	out.draft.factorMax = out.compiled.FactorMax
+	if out.draft.manifest.NeedsRerun() {
+		out.draft.notes = append(out.draft.notes, rerunNote)
+	}
 	out.costs.Layers = f.costs()
 	if s.options.Price != nil {
 		if err := s.options.Price(out.compiled, &out.costs); err != nil {

@@ -27,9 +27,9 @@ type batch struct {
 
 const (
 	batchRows = 32
-	// There are as many batches as take batchesWork products and batchesValues numbers, within the
-	// other two limits.
-	batchesMin    = 16
+	// There is a batch for each weight and two for each row, but no more than take batchesWork
+	// products and batchesValues numbers, and always from batchesMin to batchesMax.
+	batchesMin    = 32
 	batchesMax    = 256
 	batchesWork   = 1 << 31
 	batchesValues = 1 << 24
@@ -46,7 +46,7 @@ func newExamples(
 	for _, p := range n.parts() {
 		work, values = work+len(p.weights), values+p.rows
 	}
-	count := min(batchesMax, batchesWork/batchRows/work, batchesValues/batchRows/values)
+	count := min(batchesMax, work, 2*m.rows.rows, batchesWork/batchRows/work, batchesValues/batchRows/values)
 	for range max(count, batchesMin) {
 		if err := ctx.Err(); err != nil {
 			return nil, err

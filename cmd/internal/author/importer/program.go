@@ -86,18 +86,6 @@ func (d *draft) program() (*fhe.Program, fhe.Model, squeeze.Options, error) {
 	return p, blob, options, err
 }
 
-// preview returns the draft's Plan for a budget of rotation keys, without its constants.
-func preview(ctx context.Context, d *draft, keys int) (*fhe.Plan, error) {
-	return interruptible(ctx, func() (*fhe.Plan, error) {
-		p, blob, options, err := d.program()
-		if err != nil {
-			return nil, err
-		}
-		options.RotationKeysMax = keys
-		return squeeze.Preview(p, blob, options)
-	})
-}
-
 // price compiles a draft for its manifest's parameter set.
 func price(ctx context.Context, d *draft) (deployment, error) {
 	return interruptible(ctx, func() (out deployment, err error) {

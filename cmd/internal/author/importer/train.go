@@ -49,10 +49,10 @@ func (a *adam) direction(i int) float64 {
 }
 
 const (
-	// Training takes as many steps as cost stepsWork products, within the other two limits.
+	// Training passes over the examples epochs times, or fewer if that would take more than stepsWork
+	// products.
+	epochs    = 4
 	stepsWork = 1 << 32
-	stepsMin  = 200
-	stepsMax  = 1000
 	// warmUp is the number of steps over which the learning rate rises.
 	warmUp = 30
 	// learningRate is the size of a step relative to the error of the scores, which keeps the noise
@@ -85,7 +85,7 @@ func (a *approximation) trained(ctx context.Context, atoms []map[string]grid) (*
 
 func (a *approximation) train(ctx context.Context, atoms []map[string]grid) error {
 	t, work := newTrainer(a, atoms)
-	steps := max(stepsMin, min(stepsMax, stepsWork/batchRows/work))
+	steps := min(epochs*len(a.examples.batches), max(2*warmUp, stepsWork/batchRows/work))
 	rate := learningRate * min(a.relative, 1)
 	for step := range steps {
 		if err := ctx.Err(); err != nil {
