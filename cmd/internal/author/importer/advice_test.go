@@ -71,6 +71,8 @@ type adviceCase struct {
 	flags int
 	// known has the values of flags that only the author knows.
 	known map[string]string
+	// regression reports that the Brain must answer numbers without a label.
+	regression bool
 }
 
 // twoScores returns a model without a label whose second class is where 2u + v is positive.
@@ -84,15 +86,32 @@ func sideOf(first, second string) func(u, v float64) string {
 	return func(u, v float64) string { return []string{first, second}[btoi(2*u+v > 0)] }
 }
 
+// bent returns a network with one hidden layer, and limits that any polynomial meets.
+func bent(t *testing.T) importer.Options {
+	p := &plane{}
+	o := p.options(t, tableOf(scatter(60), "", nil), p.diamond())
+	o.MaxError = 10
+	return o
+}
+
+func manyLabels() string {
+	labels := "0"
+	for i := range 64 {
+		labels += fmt.Sprint(",", i+1)
+	}
+	return labels
+}
+
 var adviceCases = map[string]adviceCase{
-	"a degree too low": {cause: "keep their label", flags: 2, options: func(t *testing.T) importer.Options {
+	"a degree too low": {cause: "is off by", flags: 2, options: func(t *testing.T) importer.Options {
 		p := &plane{}
-		label, probabilities := p.classifier(p.diamond())
-		o := p.options(t, tableOf(scatter(150), "", nil), label, probabilities)
-		o.Degree, o.Agree, o.MaxError = 2, 0.97, 0.3
+		hidden := p.op("Tanh", p.dense("X", []float32{1, 0.5}, 0))
+		label, probabilities := p.classifier(p.dense(hidden, []float32{3}, 0))
+		o := p.options(t, tableOf(scatter(90), "", nil), label, probabilities)
+		o.Degree, o.Agree = 2, 0.9
 		return o
 	}},
-	"an error too small": {cause: "is off by", flags: 1, options: func(t *testing.T) importer.Options {
+	"an error too small": {cause: "is off by", flags: 1, regression: true, options: func(t *testing.T) importer.Options {
 		p := &plane{}
 		o := p.options(t, tableOf(scatter(60), "", nil), p.diamond())
 		o.MaxError = 0.001
@@ -112,7 +131,7 @@ var adviceCases = map[string]adviceCase{
 		o.Label = []string{"side"}
 		return o
 	}},
-	"unrelated targets": {cause: "less accurate than the mean", flags: 1, options: func(t *testing.T) importer.Options {
+	"unrelated targets": {cause: "less accurate than the mean", flags: 1, regression: true, options: func(t *testing.T) importer.Options {
 		p := &plane{}
 		return p.options(t, tableOf(scatter(60), "height", func(_, v float64) string {
 			return fmt.Sprint(-v)
@@ -124,7 +143,7 @@ var adviceCases = map[string]adviceCase{
 		return o
 	}},
 	"a class without rows": {
-		cause: "2 classes, but there are 1 labels", flags: 1, known: map[string]string{"labels": "west,east"},
+		cause: "2 classes, but the labels are west", flags: 1, known: map[string]string{"labels": "west,east"},
 		options: func(t *testing.T) importer.Options {
 			p := &plane{}
 			return p.options(t, tableOf(scatter(60), "side", sideOf("west", "west")),
@@ -135,6 +154,47 @@ var adviceCases = map[string]adviceCase{
 		cause: "but the model predicts 0, 1", flags: 1, known: map[string]string{"labels": "west,east"},
 		options: func(t *testing.T) importer.Options {
 			return slope(t, -9, tableOf(scatter(60), "side", sideOf("west", "west")))
+		},
+	},
+	"an extra column": {
+		cause: "expects 2 columns", flags: 2, known: map[string]string{"ignore": "id", "columns": "u,v"},
+		options: func(t *testing.T) importer.Options {
+			return slope(t, 0, tableOf(scatter(60), "id,side", sideOf("7,0", "7,1")))
+		},
+	},
+	"a degree too high": {
+		cause: "--degree is at most", flags: 1, regression: true,
+		options: func(t *testing.T) importer.Options {
+			o := bent(t)
+			o.Degree = 1 << 20
+			return o
+		},
+	},
+	"a parameter set too small": {
+		cause: "do not fit ckks-13", flags: 1, regression: true,
+		options: func(t *testing.T) importer.Options {
+			o := bent(t)
+			o.Degree, o.Params = 4, "ckks-13"
+			return o
+		},
+	},
+	"max pooling": {
+		cause: "MaxPool", flags: 1, regression: true, known: map[string]string{"pool": "average"},
+		options: func(t *testing.T) importer.Options {
+			p := &plane{}
+			series := p.op("Reshape", p.dense("X", []float32{1, 1, 1, 0.9}, 0, 0), []int64{-1, 1, 2})
+			pooled := p.op("Flatten", p.op("MaxPool", series, wholes("kernel_shape", 2)))
+			return p.options(t, tableOf(scatter(60), "", nil), p.dense(pooled, []float32{2}, 1))
+		},
+	},
+	"scores of many classes": {
+		cause: "outputs 65 numbers", flags: 1, known: map[string]string{"labels": manyLabels()},
+		options: func(t *testing.T) importer.Options {
+			p, weights := &plane{}, make([]float32, 2*65)
+			for i := range weights {
+				weights[i] = float32(math.Sin(float64(i)))
+			}
+			return p.options(t, tableOf(scatter(60), "", nil), p.dense("X", weights, weights[:65]...))
 		},
 	},
 	"another target column": {
@@ -158,6 +218,9 @@ func TestAdvice(t *testing.T) {
 			o := c.options(t)
 			_, err := importer.Convert(t.Context(), o)
 			p, ok := errors.AsType[importer.Problem](err)
+			if several, is := errors.AsType[importer.Problems](err); is {
+				p, ok = several[0], len(several) == 1
+			}
 			if !ok || !strings.Contains(p.What, c.cause) {
 				t.Fatalf("got %v, want a refusal with %q", err, c.cause)
 			}
@@ -171,7 +234,7 @@ func TestAdvice(t *testing.T) {
 				d, err := importer.Convert(t.Context(), followAdvice(t, o, advice, c.known))
 				if err != nil {
 					t.Errorf("%q leads to: %v", advice, err)
-				} else if d.Regression != (strings.Contains(c.cause, "off by") || strings.Contains(c.cause, "mean")) {
+				} else if d.Regression != c.regression {
 					t.Errorf("%q leads to another kind of answer:\n%s", advice, d.Text())
 				}
 			}

@@ -179,6 +179,12 @@ func prepares(n *onnx.Node) bool {
 }
 
 func (a *analysis) product(n *onnx.Node, open []string) fact {
+	if !slices.Equal(a.shape(open[0]), a.shape(open[1])) {
+		a.problems = append(a.problems, problemOr(n, Problem{
+			"it multiplies encrypted tensors of different shapes", "expand both to the same shape",
+		}))
+		return fact{thing: lost}
+	}
 	for _, in := range open {
 		a.atom(in)
 	}

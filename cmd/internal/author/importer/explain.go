@@ -2,6 +2,7 @@ package importer
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -60,9 +61,9 @@ func GraphText(graph []Operator) string {
 }
 
 // graph says what each operator became. Where the rows could not be used, others are made up.
-func (v *view) graph() []Operator {
+func (v *view) graph(ctx context.Context) []Operator {
 	if v.found == nil && len(v.model.Unknown) == 0 && v.values == nil {
-		if other, err := look(v.whole, madeUp(v.whole)); err == nil {
+		if other, err := look(ctx, v.whole, madeUp(v.whole)); err == nil {
 			v = other
 		}
 	}

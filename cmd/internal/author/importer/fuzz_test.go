@@ -38,6 +38,9 @@ func fuzzSeeds() [][]byte {
 		func(p *plane, s string) string { return p.op("Mul", s, 0.0) },
 		func(p *plane, s string) string { return p.op("Mul", s, 1e38) },
 		func(p *plane, s string) string { return p.op("Shape", s) },
+		func(p *plane, s string) string { return p.op("CumSum", s, []int64{0}) },
+		func(p *plane, s string) string { return p.stumps(p.op("Squeeze", s), 0) },
+		func(p *plane, s string) string { return p.op("Mul", s, p.dense(s, []float32{1, 1}, 1)) },
 		func(p *plane, _ string) string { return p.op("Identity", 1.0) },
 		func(*plane, string) string { return "X" },
 	} {

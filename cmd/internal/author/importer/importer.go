@@ -114,11 +114,14 @@ func attempt(ctx context.Context, o Options) (*draft, error) {
 	}
 	var notes []string
 	if err == nil {
+		if err := checkInputs(model); err != nil {
+			return nil, err
+		}
 		model, notes = settleOutputs(ctx, model)
 	}
 	v := &view{whole: model, model: model}
 	if o.Explain != nil {
-		defer func() { o.Explain(v.graph()) }()
+		defer func() { o.Explain(v.graph(ctx)) }()
 	}
 	if err != nil {
 		return nil, unknownOperators(model, err)
@@ -129,7 +132,7 @@ func attempt(ctx context.Context, o Options) (*draft, error) {
 	}
 	o.Progress("evaluating the model")
 	inputs := t.fileInputs()
-	v, err = look(model, t)
+	v, err = look(ctx, model, t)
 	// The file's own failure is the truer cause, so it comes first.
 	if v.file, failed = inputs.run(ctx, model); failed != nil || err != nil {
 		return nil, cmp.Or(failed, err)

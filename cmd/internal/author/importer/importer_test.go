@@ -158,7 +158,8 @@ func TestFewRows(t *testing.T) {
 func TestRefusals(t *testing.T) {
 	model := file(t, 2,
 		node("Softmax", "", []string{"X"}, []string{"a"}),
-		node("Floor", "", []string{"X"}, []string{"b"}),
+		constant("w", reals(1, 2, 3, 4), 2, 2), node("MatMul", "", []string{"X", "w"}, []string{"h"}),
+		node("Floor", "", []string{"h"}, []string{"b"}),
 		node("Max", "", []string{"b", "X"}, []string{"c"}),
 		node("Add", "", []string{"a", "c"}, []string{"X2"}),
 		node("LinearClassifier", "ai.onnx.ml", []string{"X2"}, []string{"label", "p"},

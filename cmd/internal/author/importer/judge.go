@@ -106,8 +106,7 @@ func (j *judge) name(v *view, t *table, o Options) error {
 	}
 	classes := len(j.ending.numbers(gridOf(v.values[j.ending.scores]).row(0)))
 	if own == nil && len(o.Labels) == 0 && !classifies(truth, classes, v.file.numbers) {
-		j.nameNumbers(a, t, v.file.numbers.cols)
-		return nil
+		return j.nameNumbers(a, t, v.file.numbers.cols)
 	}
 	if classes == 1 {
 		var both recipe.Line = &recipe.Form{Form: recipe.Margin}
@@ -124,10 +123,9 @@ func (j *judge) name(v *view, t *table, o Options) error {
 		j.notes = append(j.notes, "the file does not name its classes, so they are the labels of the "+
 			"rows in sorted order")
 	}
-	if len(j.labels) != classes {
+	if distinct := len(different(j.labels)); len(j.labels) != classes || distinct != classes {
 		return Problem{
-			fmt.Sprintf("the model has %d classes, but there are %d labels: %s", classes, len(j.labels),
-				list(j.labels)),
+			fmt.Sprintf("the model has %d classes, but the labels are %s", classes, list(j.labels)),
 			fmt.Sprintf("list all %d classes in the model's order with --labels", classes),
 		}
 	}
@@ -138,10 +136,19 @@ func (j *judge) name(v *view, t *table, o Options) error {
 	return nil
 }
 
+// numbersMax is the most numbers that an answer can have.
+const numbersMax = 64
+
 // nameNumbers names the n numbers of a regression.
-func (j *judge) nameNumbers(a answer, t *table, n int) {
-	if steps := j.ending.steps; n == 1 && len(steps) == 1 && isForm(steps[0], recipe.Sigmoid) {
-		j.ending.steps = forms(recipe.Sigmoids) // There is no first class.
+func (j *judge) nameNumbers(a answer, t *table, n int) error {
+	if n > numbersMax {
+		return Problem{
+			fmt.Sprintf("the model outputs %d numbers, but an answer has at most %d", n, numbersMax),
+			"if they are the scores of classes, list those with --labels",
+		}
+	}
+	if e := &j.ending; n == 1 && e.endsIn(recipe.Sigmoid) { // There is no first class.
+		e.steps = slices.Concat(e.steps[:len(e.steps)-1], forms(recipe.Sigmoids))
 	}
 	switch {
 	case len(t.labels) == n:
@@ -153,6 +160,7 @@ func (j *judge) nameNumbers(a answer, t *table, n int) {
 			j.numbers = append(j.numbers, fmt.Sprintf("%s %d", a.numbers, i+1))
 		}
 	}
+	return nil
 }
 
 // findTruth reads the correct answers.

@@ -120,6 +120,3 @@ func (a agreement) lostLabels() string {
 	return fmt.Sprintf("only %s of %d rows keep their label, and the limit is %s", percent(a.Share),
 		a.Rows, percent(a.agree))
 }
-
-// surely is the number of rows that can show that 99 % of all labels stay the same.
-const surely = 300

@@ -1,11 +1,13 @@
 package importer
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"math"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
@@ -13,9 +15,10 @@ import (
 type view struct {
 	// whole is the model of the file, model what is left behind the client's steps.
 	whole, model *onnx.Model
-	values       map[string]*onnx.Tensor
-	ending       ending
-	found        *analysis
+	// values has the model's tensors, as [evaluate] returns them.
+	values map[string]*onnx.Tensor
+	ending ending
+	found  *analysis
 	// file has the outputs of the whole model, as [fileInputs.run] computed them.
 	file outputs
 	// unpooled is nil unless max pooling was replaced. It is then the model with its max pooling.
@@ -23,7 +26,7 @@ type view struct {
 }
 
 // look runs the model on all rows, and sorts its operators.
-func look(whole *onnx.Model, t *table) (*view, error) {
+func look(ctx context.Context, whole *onnx.Model, t *table) (*view, error) {
 	v := &view{whole: whole, model: whole}
 	m, err := t.client.countWords(t.client.cutFront(whole), t.rows)
 	if err != nil {
@@ -36,7 +39,7 @@ func look(whole *onnx.Model, t *table) (*view, error) {
 		return v, Problem{What: "the model has no output", Try: "export it with its predictions as " +
 			"outputs"}
 	}
-	if v.values, err = evaluate(m, t, a); err != nil {
+	if v.values, err = evaluate(ctx, m, t, a); err != nil {
 		return v, err
 	}
 	if err := v.findEnding(len(t.rows)); err != nil {
@@ -72,20 +75,71 @@ func madeUp(m *onnx.Model) *table {
 	return t
 }
 
-// evaluate runs the model on all rows, and returns all its tensors.
-func evaluate(m *onnx.Model, t *table, a answer) (map[string]*onnx.Tensor, error) {
-	given := t.client.given(t.rows)
-	var want []string
-	for _, n := range needed(m, a.outputs()...) {
-		want = append(want, n.Outputs...)
+// evaluate returns all tensors of the model. To save memory, only those that can belong to the
+// ending, and the features of trees, have all rows of the table; the others have two.
+func evaluate(
+	ctx context.Context, m *onnx.Model, t *table, a answer,
+) (map[string]*onnx.Tensor, error) {
+	run := func(rows [][]cell, want []string) (map[string]*onnx.Tensor, error) {
+		given := t.client.given(rows)
+		values, err := m.RunContext(ctx, given, want...)
+		if err != nil {
+			return nil, unevaluated(ctx, err)
+		}
+		maps.Copy(values, given)
+		return values, nil
 	}
-	want = slices.DeleteFunc(want, func(t string) bool { return t == "" })
-	values, err := m.Run(given, want...)
-	if err != nil {
-		return nil, Problem{
-			fmt.Sprintf("the model cannot be evaluated: %v", err), "check that onnxruntime can run it",
+	var all []string
+	full := a.outputs()
+	for _, n := range needed(m, a.outputs()...) {
+		all = append(all, n.Outputs...)
+		if n.Forest != nil {
+			full = append(full, n.Inputs[0])
 		}
 	}
-	maps.Copy(values, given)
+	all = slices.DeleteFunc(all, func(t string) bool { return t == "" })
+	const few = 2
+	values, err := run(t.rows[len(t.rows)-few:], all)
+	if err != nil {
+		return nil, err
+	}
+	narrow := cuts(m, a.outputs()...)
+	for _, name := range all {
+		n := len(values[name].Values) / few
+		if n <= chainsMax || n <= abi.LabelsMax && slices.Contains(narrow, name) {
+			full = append(full, name)
+		}
+	}
+	more, err := run(t.rows, different(full))
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range a.outputs() {
+		if values[name] != nil && !endsWith(more[name].Values, values[name].Values) {
+			return nil, Problem{
+				fmt.Sprintf("the output %q for one row depends on the other rows", name),
+				"export the model with the rows along the first axis of its inputs and outputs",
+			}
+		}
+	}
+	maps.Copy(values, more)
 	return values, nil
+}
+
+// endsWith reports whether the last of the values are those of end, up to rounding.
+func endsWith(values, end []float64) bool {
+	return len(values) >= len(end) &&
+		slices.EqualFunc(values[len(values)-len(end):], end, func(a, b float64) bool {
+			return !(math.Abs(a-b) > exact*max(1, math.Abs(b))) // true for NaN, which has its own refusal
+		})
+}
+
+// unevaluated returns the refusal of a model whose evaluation failed, unless it was cancelled.
+func unevaluated(ctx context.Context, err error) error {
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	return Problem{
+		fmt.Sprintf("the model cannot be evaluated: %v", err), "check that onnxruntime can run it",
+	}
 }

@@ -178,7 +178,12 @@ func (m *mapper) run(tensor string, atoms []string, unit, first, count int) (gri
 	}
 	values, err := m.model.Run(given, tensor)
 	if err != nil {
-		return grid{}, fmt.Errorf("evaluate %s: %w", tensor, err)
+		return grid{}, fmt.Errorf("%w: evaluate %s: %w", ErrModel, tensor, err)
 	}
-	return gridOf(values[tensor]), nil
+	// A Squeeze removes the axis of a single row, so only the number of values is reliable.
+	g := grid{count, width(m.shape(tensor)), values[tensor].Values}
+	if len(g.v) != g.rows*g.cols {
+		return grid{}, notPerRow(tensor)
+	}
+	return g, nil
 }

@@ -120,9 +120,9 @@ func outputsOf(a answer, values map[string]*onnx.Tensor, n int) (outputs, error)
 	return out, nil
 }
 
-func notPerRow(output string) error {
+func notPerRow(tensor string) error {
 	return Problem{
-		fmt.Sprintf("the output %q does not have one answer for each row", output),
+		fmt.Sprintf("the tensor %q does not have its own values for each row", tensor),
 		"export the model with the rows along the first axis of its inputs and outputs",
 	}
 }

@@ -63,7 +63,8 @@ func reasons() map[string]Problem {
 	}
 	pools := Problem{
 		"a maximum of encrypted values needs too many levels",
-		"replace it with average pooling and train for a few more epochs",
+		"replace it with average pooling and train for a few more epochs, or pass --pool average, " +
+			"which makes another model and may need looser limits",
 	}
 	maximum := Problem{pools.What, "use a mean instead, or Relu or Clip for a constant bound"}
 	compares := Problem{

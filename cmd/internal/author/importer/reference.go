@@ -43,13 +43,8 @@ func (t *table) fileInputs() fileInputs {
 func (in fileInputs) run(ctx context.Context, m *onnx.Model) (outputs, error) {
 	a := answerOf(m)
 	values, err := widenThresholds(ctx, m, in.probes).RunContext(ctx, in.rows, a.outputs()...)
-	if ctx.Err() != nil {
-		return outputs{}, ctx.Err()
-	}
 	if err != nil {
-		return outputs{}, Problem{
-			fmt.Sprintf("the model cannot be evaluated: %v", err), "check that onnxruntime can run it",
-		}
+		return outputs{}, unevaluated(ctx, err)
 	}
 	out, err := outputsOf(a, values, len(in.places))
 	if err != nil {
@@ -181,7 +176,7 @@ func (j *judge) bothClasses(numbers grid) grid {
 		return numbers
 	}
 	sum := 1.0
-	if steps := j.ending.steps; len(steps) > 0 && isForm(steps[len(steps)-1], recipe.Margin) {
+	if j.ending.endsIn(recipe.Margin) {
 		sum = 0
 	}
 	both := newGrid(numbers.rows, 2)

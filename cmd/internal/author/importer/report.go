@@ -165,7 +165,11 @@ func (t Tried) text() string {
 	if t.Why != "" {
 		return t.Params + ": " + t.Why
 	}
-	return fmt.Sprintf("degree %s: %.1f %%", strings.Trim(fmt.Sprint(t.Degrees), "[]"), 100*t.Share)
+	text := fmt.Sprintf("degree %s: %s", strings.Trim(fmt.Sprint(t.Degrees), "[]"), percent(t.Share))
+	if t.Largest > 0 {
+		text += ", largest error " + brief(t.Largest)
+	}
+	return text
 }
 
 // percent formats a share with one decimal. It rounds down, so that only 1 is 100.0 %.

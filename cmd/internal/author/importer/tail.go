@@ -59,6 +59,11 @@ func isForm(line recipe.Line, names ...string) bool {
 	return ok && slices.Contains(names, form.Form)
 }
 
+// endsIn reports whether the last step applies one of the named forms.
+func (e ending) endsIn(names ...string) bool {
+	return len(e.steps) > 0 && isForm(e.steps[len(e.steps)-1], names...)
+}
+
 // numbers returns the numbers that the client computes from the scores of one row, or nil if the
 // steps do not apply to so many scores.
 func (e ending) numbers(scores []float64) []float64 {
@@ -110,9 +115,8 @@ func (e ending) shares() bool {
 	if len(e.steps) == 0 || e.least || e.bias != nil {
 		return false
 	}
-	last := e.steps[len(e.steps)-1]
-	_, average := last.(*recipe.Average)
-	return average || isForm(last, recipe.Softmax, recipe.Sigmoid, recipe.Shares)
+	_, average := e.steps[len(e.steps)-1].(*recipe.Average)
+	return average || e.endsIn(recipe.Softmax, recipe.Sigmoid, recipe.Shares)
 }
 
 // cuts returns, in order, the tensors through which all paths to the outputs lead.
@@ -204,6 +208,12 @@ func (t *tail) search() (ending, bool) {
 		slices.Reverse(all) // A label alone does not show that an offset is still missing.
 	} else if !slices.Contains(all, t.answer.numbers) {
 		all = append(all, t.answer.numbers)
+	}
+	weighted := func(tensor string) bool {
+		return slices.ContainsFunc(needed(t.model, tensor), hasWeights)
+	}
+	if first := slices.IndexFunc(all, weighted); first > 0 && t.answer.numbers != "" {
+		all = all[first:] // Saturated probabilities can follow from the inputs by coincidence.
 	}
 	for _, cut := range all {
 		scores, ok := t.rowsOf(cut)
@@ -314,8 +324,8 @@ func (t *tail) fits(e *ending, scores grid, tolerance float64) bool {
 	for i := range scores.rows {
 		have, want := e.numbers(scores.row(i)), t.want.numbers.row(i)
 		numbers = append(numbers, have)
-		if len(have) == 2 && len(want) == 1 { // The second of two classes stands for both.
-			have = have[1:]
+		if len(want) == 1 && len(have) == 2 && e.endsIn(recipe.Sigmoid, recipe.Margin) {
+			have = have[1:] // The second of two classes stands for both.
 		}
 		if have == nil || len(want) > 0 && !slices.EqualFunc(have, want, within) {
 			return false

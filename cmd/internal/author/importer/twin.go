@@ -100,7 +100,8 @@ func (w *twin) disturbed(results map[string][]float64, bits, label int) []map[st
 	if classes == 1 {
 		signs = signs[:2]
 	}
-	if results[sumVector] != nil {
+	divisor := func(o abi.Output) bool { return o.Name == sumVector || o.Name == factorVector }
+	if slices.ContainsFunc(w.manifest.Outputs, divisor) {
 		for _, s := range signs {
 			signs = append(signs, [3]float64{s[0], s[1], -1})
 		}
@@ -112,7 +113,7 @@ func (w *twin) disturbed(results map[string][]float64, bits, label int) []map[st
 			values := slices.Clone(results[o.Name])
 			for i := range values {
 				sign := s[2]
-				if o.Name != sumVector {
+				if !divisor(o) {
 					sign = cmp.Or(s[btoi(score%classes != label)], math.Copysign(1, -values[i]))
 					score++
 				}
