@@ -79,7 +79,7 @@ func TestEncryptionErrorCounts(t *testing.T) {
 	if *d.Settled != 1 {
 		t.Error(d.Text())
 	}
-	d.Costs.ProvenBits = 3
+	d.Costs.ProvenBits = 6
 	err := d.Reexamine(t.Context(), func(*recipe.Recipe) {})
 	if err != nil || *d.Settled > 0.9 || *d.Settled == 0 {
 		t.Errorf("%v\n%s", err, d.Text())

@@ -158,7 +158,7 @@ func TestFewRows(t *testing.T) {
 func TestRefusals(t *testing.T) {
 	model := file(t, 2,
 		node("Softmax", "", []string{"X"}, []string{"a"}),
-		constant("w", reals(1, 2, 3, 4), 2, 2), node("MatMul", "", []string{"X", "w"}, []string{"h"}),
+		constant("w", reals(1, 0, 0, 1), 2, 2), node("MatMul", "", []string{"X", "w"}, []string{"h"}),
 		node("Floor", "", []string{"h"}, []string{"b"}),
 		node("Max", "", []string{"b", "X"}, []string{"c"}),
 		node("Add", "", []string{"a", "c"}, []string{"X2"}),
