@@ -80,17 +80,18 @@ func byLoss(list []candidate) []candidate {
 
 // ample reports whether higher degrees would gain too little for their cost. The known rows flatter
 // a candidate, because the examples were made from them, so it must meet the limits with room to
-// spare.
+// spare. That flattery is greatest at low degrees, where only a small error on the examples counts.
 func (s *search) ample(c candidate) bool {
 	const excessMax, relativeMax = 2.0 / 3, 0.025
-	if next := s.raised(c.degrees); len(next) > 0 && s.ring(next[0]) == s.ring(c.degrees) &&
-		perUnit(slices.Max(next[0])) {
-		return false // This level costs little.
+	next := s.raised(c.degrees)
+	cheap := len(next) > 0 && perUnit(slices.Max(next[0]))
+	if cheap && s.ring(next[0]) == s.ring(c.degrees) {
+		return false
 	}
 	if slices.ContainsFunc(c.same.Numbers, func(n NumberError) bool { return n.Over > 0 }) {
 		return false
 	}
-	if len(c.same.Numbers) > 0 && s.judge.labels != nil && s.judge.ending.shares() {
+	if !cheap && len(c.same.Numbers) > 0 && s.judge.labels != nil && s.judge.ending.shares() {
 		return c.same.numberExcess() <= excessMax
 	}
 	return c.relative <= relativeMax
