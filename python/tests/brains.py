@@ -15,6 +15,11 @@ def command(*args, env=None):
     return done.stdout
 
 
+def read_report(module):
+    """Return the report of the import that built a module."""
+    return json.loads((module.with_suffix("") / "report.json").read_text(encoding="utf-8"))
+
+
 def write_rows(module, rows, name="later.csv"):
     """Write rows next to a module, and return the file."""
     path = module.with_name(name)

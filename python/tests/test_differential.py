@@ -11,7 +11,6 @@ seen, except where rounding decides the model's own answer.
 """
 
 import io
-import json
 import os
 import re
 import shlex
@@ -67,6 +66,27 @@ class DifferentialTest(unittest.TestCase):
         for outcome, count in sorted(self.counts.items()):
             print(f"{count:6} {outcome}")
 
+    def test_wrong_answers_are_found(self):
+        """The comparison notices changed labels, changed numbers and refusals."""
+        _, case = make_case(0)
+        directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        module = import_case(case, "changed", directory, plain=False)
+        report, rows = brains.read_report(module), case.data.X[LATER]
+        right = brains.ask_clear(module, rows)
+        self.assertEqual(Comparison(case, report, rows, right).against_report(), [])
+        first, second = (number["name"] for number in report["same"]["numbers"][:2])
+        changes = {
+            "another label": lambda a: a | {"label": second if a["label"] == first else first},
+            "is off by more": lambda a: a | {first: a[first] + 0.01},
+            "refused": lambda _: "out of range",
+        }
+        for fault, change in changes.items():
+            answers = [a if i % 5 or isinstance(a, str) else change(a) for i, a in enumerate(right)]
+            found = Comparison(case, report, rows, answers)
+            self.assertIn(fault, "\n".join(found.against_report()))
+            if fault != "refused":
+                self.assertTrue(found.disagreements(report["bounds"]["errors"]))
+
     def check_seed(self, seed, directory):
         """Train, import and ask one model."""
         kind, case = make_case(seed)
@@ -82,7 +102,7 @@ class DifferentialTest(unittest.TestCase):
             return
         self.counts[f"imported, {kind}"] += 1
         self.counts["imported from the library's own exporter"] += plain
-        report = json.loads((module.with_suffix("") / "report.json").read_text(encoding="utf-8"))
+        report = brains.read_report(module)
         later = case.data.X[LATER]
         unusual = answerable(case, seed, plain) if case.exact else {}
         answers = brains.ask_clear(module, pd.concat([later, *unusual.values()]))

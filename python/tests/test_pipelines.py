@@ -60,7 +60,7 @@ class PipelineTest(unittest.TestCase):
         with redirect_stdout(io.StringIO()):
             module = cerberus.export(model, X[HELD_OUT], y[HELD_OUT], "tried", out=self.out)
         self.assertEqual(pickle.dumps(model), before)
-        report = json.loads((self.out / "tried" / "report.json").read_text(encoding="utf-8"))
+        report = brains.read_report(module)
         self.assertEqual(report["reference"], "original")
         answers = brains.ask_clear(module, X[LATER])
         self.assertEqual([answer for answer in answers if isinstance(answer, str)], [])
