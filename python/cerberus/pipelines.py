@@ -12,7 +12,7 @@ from skl2onnx.common.data_types import FloatTensorType, StringTensorType
 from sklearn.base import is_regressor
 from sklearn.compose import ColumnTransformer, TransformedTargetRegressor
 from sklearn.pipeline import Pipeline
-from sklearn.preprocessing import StandardScaler
+from sklearn.preprocessing import FunctionTransformer, StandardScaler
 
 from cerberus import boosters, repairs, thresholds
 from cerberus.exporters import OPSET
@@ -25,7 +25,7 @@ def convert(model: Any, X: Any, table: Table) -> Any:
     # The converters need changes to the estimators, which the caller must not see.
     model = copy.deepcopy(getattr(model, "best_estimator_", model))
     targets = np.asarray(model.predict(X)).size // len(table) if is_regressor(model) else 1
-    inverse = []
+    inverse: repairs.Operators = []
     if isinstance(model, TransformedTargetRegressor):
         model, inverse = model.regressor_, inverse_of(model.transformer_)
     model = boosters.prepare(model, X, table)
@@ -35,6 +35,9 @@ def convert(model: Any, X: Any, table: Table) -> Any:
     for part in parts(model):
         boosters.register(part)
         check_supported(part)
+        if isinstance(part, FunctionTransformer) and part.func is not None:
+            # skl2onnx computes the shape only for the identity.
+            part.operators_, part.func = repairs.operators_of(part.func), None
         if isinstance(part, ColumnTransformer) and hasattr(part, "transformers_"):
             select_by_position(part)
             by_name = True
@@ -52,8 +55,7 @@ def convert(model: Any, X: Any, table: Table) -> Any:
         name_inputs(made.graph, names)
     if targets > 1:
         widen_output(made.graph, targets)
-    for operator, constant in inverse:
-        append_node(made, operator, constant)
+    append_operators(made, inverse)
     return made
 
 
@@ -140,29 +142,27 @@ def widen_output(graph: Any, targets: int) -> None:
         )
 
 
-def inverse_of(transformer: Any) -> list[tuple[str, Any]]:
-    """Return the operators, with their constants, that undo the transformation of a target."""
-    function = getattr(transformer, "inverse_func", None)
-    if function is np.exp:
-        return [("Exp", None)]
-    if function is np.expm1:
-        return [("Exp", None), ("Add", -1)]
+def inverse_of(transformer: Any) -> repairs.Operators:
+    """Return the operators that undo the transformation of a target."""
+    if isinstance(transformer, FunctionTransformer):
+        return repairs.operators_of(transformer.inverse_func)
     if isinstance(transformer, StandardScaler) and transformer.with_mean and transformer.with_std:
         return [("Mul", transformer.scale_), ("Add", transformer.mean_)]
     raise ExportError(
-        "a TransformedTargetRegressor needs inverse_func=np.exp or np.expm1, or a StandardScaler; "
-        "otherwise export its regressor_, and transform the answers yourself"
+        f"a target that is transformed by {type(transformer).__name__} cannot be exported; "
+        "use func=np.log1p or a StandardScaler, or export regressor_ and transform its answers"
     )
 
 
-def append_node(made: Any, operator: str, constant: Any) -> None:
-    """Apply an element-wise operator to the output of a regression."""
+def append_operators(made: Any, operators: repairs.Operators) -> None:
+    """Apply element-wise operators to the output of a regression."""
     output = made.graph.output[0]
-    inputs, output.name = [output.name], f"{output.name}/{operator}"
-    if constant is not None:
-        inputs.append(f"{output.name}/constant")
-        value = np.array(constant, np.float32, ndmin=1)
-        made.graph.initializer.append(onnx.numpy_helper.from_array(value, inputs[1]))
-    made.graph.node.append(onnx.helper.make_node(operator, inputs, [output.name]))
-    if all(opset.domain for opset in made.opset_import):
+    for operator, constant in operators:
+        inputs, output.name = [output.name], f"{output.name}/{operator}"
+        if constant is not None:
+            inputs.append(f"{output.name}/constant")
+            value = np.array(constant, np.float32, ndmin=1)
+            made.graph.initializer.append(onnx.numpy_helper.from_array(value, inputs[1]))
+        made.graph.node.append(onnx.helper.make_node(operator, inputs, [output.name]))
+    if operators and all(opset.domain for opset in made.opset_import):
         made.opset_import.append(onnx.helper.make_opsetid("", OPSET))

@@ -12,10 +12,34 @@ from skl2onnx.common.data_types import StringTensorType
 from sklearn import ensemble, tree
 from sklearn.feature_extraction import text
 from sklearn.impute import SimpleImputer
-from sklearn.preprocessing import OneHotEncoder, OrdinalEncoder
+from sklearn.preprocessing import FunctionTransformer, OneHotEncoder, OrdinalEncoder
 
 from cerberus.nodes import attribute, set_attribute
+from cerberus.problem import ExportError
 from cerberus.table import text_of
+
+# Element-wise ONNX operators, each with its constant second operand or None.
+Operators = list[tuple[str, Any]]
+
+FUNCTIONS: dict[Any, Operators] = {
+    np.abs: [("Abs", None)],
+    np.exp: [("Exp", None)],
+    np.expm1: [("Exp", None), ("Add", -1)],
+    np.log: [("Log", None)],
+    np.log1p: [("Add", 1), ("Log", None)],
+    np.sqrt: [("Sqrt", None)],
+    np.square: [("Pow", 2)],
+}
+
+
+def operators_of(function: Any) -> Operators:
+    """Return the operators that compute a NumPy function."""
+    if function not in FUNCTIONS:
+        raise ExportError(
+            f"the function {getattr(function, '__name__', function)} cannot be exported; apply it "
+            f"outside the model, or use NumPy's {', '.join(f.__name__ for f in FUNCTIONS)}"
+        )
+    return FUNCTIONS[function]
 
 
 def convert(scope: Any, operator: Any, container: Any, kind: str = "") -> list[Any]:
@@ -81,6 +105,19 @@ def convert_ordinal(scope: Any, operator: Any, container: Any) -> None:
         set_attribute(node, "default_float", float(unknown))
 
 
+def convert_function(scope: Any, operator: Any, container: Any) -> None:
+    """Apply the operators of a FunctionTransformer; skl2onnx converts only the identity."""
+    last = convert(scope, operator, container)[-1]
+    for kind, constant in getattr(operator.raw_operator, "operators_", []):
+        output, last.output[0] = last.output[0], scope.get_unique_variable_name("argument")
+        inputs = [last.output[0]]
+        if constant is not None:
+            inputs.append(scope.get_unique_variable_name("constant"))
+            container.add_initializer(inputs[1], onnx.TensorProto.FLOAT, [1], [constant])
+        container.add_node(kind, inputs, output, name=scope.get_unique_operator_name(kind))
+        last = container.nodes[-1]
+
+
 def convert_text(scope: Any, operator: Any, container: Any) -> None:
     """Convert one stage of a vectorizer. skl2onnx splits a TfidfVectorizer into both."""
     stages = {"SklearnCountVectorizer": convert_counts, "SklearnTfidfTransformer": convert_tfidf}
@@ -119,6 +156,7 @@ WORDS = re.compile(r"(\(\?u\))?(\\b)?(?P<run>(\\w)+)(\+|\{(?P<least>\d+),\})(\\b
 
 # The converters that replace those of skl2onnx.
 CONVERTERS: dict[type, Callable[[Any, Any, Any], None]] = {
+    FunctionTransformer: convert_function,
     SimpleImputer: convert_imputer,
     OneHotEncoder: convert_one_hot,
     OrdinalEncoder: convert_ordinal,

@@ -19,7 +19,7 @@ from sklearn.linear_model import LogisticRegression, Ridge
 from sklearn.model_selection import GridSearchCV
 from sklearn.neural_network import MLPRegressor
 from sklearn.pipeline import make_pipeline
-from sklearn.preprocessing import OneHotEncoder, OrdinalEncoder, StandardScaler
+from sklearn.preprocessing import FunctionTransformer, OneHotEncoder, OrdinalEncoder, StandardScaler
 from xgboost import XGBClassifier, XGBRegressor
 
 import brains
@@ -166,12 +166,13 @@ class PipelineTest(unittest.TestCase):
                 self.check(make_pipeline(StandardScaler(), last), X, y)
 
     def test_wrapped_regressors(self):
-        """A search exports its best model, and the client undoes a target's transformation."""
+        """A search exports its best model, and the client computes NumPy's functions."""
         X, y = self.X[["age", "income"]], self.rent + 100
         for model in [
             GridSearchCV(XGBRegressor(n_estimators=5), {"max_depth": [1, 2]}, cv=2),
             TransformedTargetRegressor(Ridge(), func=np.log1p, inverse_func=np.expm1),
             TransformedTargetRegressor(Ridge(), transformer=StandardScaler()),
+            make_pipeline(FunctionTransformer(np.log1p), Ridge()),
         ]:
             with self.subTest(model):
                 self.check(model, X, y)

@@ -13,7 +13,7 @@ from sklearn.ensemble import HistGradientBoostingRegressor, RandomForestRegresso
 from sklearn.impute import SimpleImputer
 from sklearn.linear_model import LogisticRegression, Ridge
 from sklearn.pipeline import make_pipeline
-from sklearn.preprocessing import FunctionTransformer
+from sklearn.preprocessing import FunctionTransformer, SplineTransformer
 from sklearn.tree import DecisionTreeClassifier
 
 import cerberus
@@ -84,6 +84,8 @@ class RefusalTest(unittest.TestCase):
         self.refused("cannot predict X: NotFittedError.*\nPass a trained", Ridge(), self.X, self.y)
         self.refused("cannot predict X: ValueError", self.model, self.X[:, :2], self.y)
         model = make_pipeline(FunctionTransformer(np.sin), Ridge()).fit(self.X, self.y)
+        self.refused("function sin cannot be exported; apply it", model, self.X, self.y)
+        model = make_pipeline(SplineTransformer(), Ridge()).fit(self.X, self.y)
         self.refused("skl2onnx cannot export.*\nReplace the step", model, self.X, self.y)
         made = exporters.from_sklearn(self.model, self.X, read_table(self.X, self.y))
         made.graph.node[0].op_type = "Unknown"
