@@ -4,7 +4,6 @@ import json
 import os
 import socket
 import subprocess
-from contextlib import contextmanager
 
 
 def command(*args, env=None):
@@ -39,37 +38,24 @@ def ask_clear(module, rows):
     return answers_in(command("answers", module, write_rows(module, rows)), rows)
 
 
-class Node:
-    """A development node, to which Brains are added one by one."""
-
-    def __init__(self, env):
-        """Use the node and the client directory that the environment names."""
-        self.env, self.slot = env, 0
-
-    def ask(self, module, rows):
-        """Register the module, and ask it about the rows under encryption."""
-        self.slot += 1
-        register = ["brain", "register", module, f"--brain={self.slot}", "--activate"]
-        command("cerberus", *register, env=self.env)
-        ask = ["ask", module.stem, f"@{write_rows(module, rows, 'encrypted.csv')}", "--attest=none"]
-        return answers_in(command("cerberus", *ask, "--json", env=self.env), rows)
-
-
-@contextmanager
-def start_node(directory):
-    """Run a node on loopback, without proofs, that keeps its files in the directory."""
+def ask_encrypted(module, rows):
+    """Ask a development node, on loopback and without proofs, that runs only this Brain."""
     with socket.create_server(("127.0.0.1", 0)) as listener:
         address = f"127.0.0.1:{listener.getsockname()[1]}"
+    directory = module.parent
     env = os.environ | {"CERBERUS_HOME": f"{directory}/home", "CERBERUS_NODE": f"http://{address}"}
-    (directory / "none").mkdir(parents=True)
-    flags = [f"--listen={address}", f"--data-dir={directory}/data", f"--brains={directory}/none"]
+    dev = ["cerberus", "dev", f"--listen={address}", f"--brains={directory}", "--setup-dir="]
+    ask = ["cerberus", "ask", module.stem, f"@{write_rows(module, rows, 'encrypted.csv')}"]
     with (
-        (directory / "log").open("w") as log,
+        (directory / "node.log").open("w") as log,
         subprocess.Popen(
-            ["cerberus", "dev", *flags, "--setup-dir="], env=env, stdout=log, stderr=log
+            dev, env=env, stdout=subprocess.PIPE, stderr=log, encoding="utf-8"
         ) as node,
     ):
         try:
-            yield Node(env)
+            # The node lists its Brains when they are ready.
+            assert any(module.stem in line for line in node.stdout), f"see {log.name}"
+            return answers_in(command(*ask, "--attest=none", "--json", env=env), rows)
         finally:
             node.terminate()
+            node.communicate()

@@ -57,7 +57,7 @@ class DifferentialTest(unittest.TestCase):
 
     def test_pipelines(self):
         """Every model imports with default flags, and its Brain keeps to its report."""
-        self.node, self.counts = None, Counter()
+        self.counts = Counter()
         for seed in range(START, START + PIPELINES):
             directory = Path(tempfile.mkdtemp(prefix=f"cerberus-seed-{seed}-"))
             with self.subTest(seed=seed, directory=str(directory)):
@@ -121,12 +121,9 @@ class DifferentialTest(unittest.TestCase):
 
     def check_encrypted(self, module, report, rows, clear):
         """Return the differences between a node's answers and those in the clear."""
-        if self.node is None:
-            directory = self.enterContext(tempfile.TemporaryDirectory())
-            self.node = self.enterContext(brains.start_node(Path(directory)))
         self.counts["asked under encryption"] += 1
         errors, faults = report["bounds"].get("errors", {}), []
-        for want, got in zip(clear, self.node.ask(module, rows), strict=True):
+        for want, got in zip(clear, brains.ask_encrypted(module, rows), strict=True):
             if isinstance(want, str) or isinstance(got, str):
                 same = isinstance(want, str) and isinstance(got, str)
             else:

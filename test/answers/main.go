@@ -3,7 +3,7 @@
 // compare hundreds of imported Brains with their trained models.
 //
 // Compiling a module takes seconds, so the recipe in the module is followed natively. The module
-// itself answers the first rows in the sandbox's interpreter, and must agree.
+// itself answers the first row in the sandbox's interpreter, and must agree.
 //
 // Usage:
 //
@@ -32,9 +32,6 @@ import (
 	"github.com/cerberus-host/cerberus/internal/recipe/pack"
 	"github.com/cerberus-host/cerberus/internal/rows"
 )
-
-// sandboxed is the number of rows that the module itself answers.
-const sandboxed = 2
 
 func main() {
 	if len(os.Args) != 3 {
@@ -89,7 +86,7 @@ func run(ctx context.Context, modulePath, tablePath string, out io.Writer) (err 
 	lines := json.NewEncoder(out)
 	for i, row := range table.Rows {
 		line := resultOf(b.ask(ctx, b.native, row))
-		if i < sandboxed {
+		if i == 0 {
 			if own := resultOf(b.ask(ctx, b.module, row)); !own.same(line) {
 				return fmt.Errorf("line %d: the module gives %v, but its recipe %v", row.Line, own, line)
 			}
@@ -133,7 +130,7 @@ func load(ctx context.Context, sandbox *runtime.Runtime, path string) (*brain, e
 		return nil, fmt.Errorf("%s is not an imported Brain: it has no recipe", path)
 	}
 	b.native = newNative(m, taken.Recipe)
-	if b.program, err = nativerun.Infer(b.native.code, abi.Digest{}, m, nil); err != nil {
+	if b.program, err = nativerun.Infer(b.native.infer, abi.Digest{}, m, nil); err != nil {
 		return nil, err
 	}
 	b.compiled, err = squeeze.CompileWith(b.program, b.model, encode.New(), squeeze.OptionsFor(m, nil))

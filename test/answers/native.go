@@ -20,12 +20,21 @@ type guest interface {
 // native is a guest that runs the source code of a module's guest in this process.
 type native struct {
 	manifest *abi.Manifest
-	code     sdk.Brain
+	// Each entry point gets only its own section, because every run reads the recipe again.
+	encode, infer, decode sdk.Brain
 }
 
 func newNative(m *abi.Manifest, r *recipe.Recipe) native {
-	text := r.Text()
-	return native{m, follow.New(func() string { return text })}
+	follower := func(section recipe.Recipe) sdk.Brain {
+		text := section.Text()
+		return follow.New(func() string { return text })
+	}
+	return native{
+		manifest: m,
+		encode:   follower(recipe.Recipe{Encode: r.Encode}),
+		infer:    follower(recipe.Recipe{Infer: r.Infer}),
+		decode:   follower(recipe.Recipe{Decode: r.Decode}),
+	}
 }
 
 func (n native) RunEncode(
@@ -35,7 +44,7 @@ func (n native) RunEncode(
 	if err != nil {
 		return nil, err
 	}
-	if err := nativerun.Run(run, n.code, sdk.RunEncode); err != nil {
+	if err := nativerun.Run(run, n.encode, sdk.RunEncode); err != nil {
 		return nil, err
 	}
 	return run.Inputs()
@@ -48,7 +57,7 @@ func (n native) RunDecode(
 	if err != nil {
 		return hostcall.Answer{}, err
 	}
-	if err := nativerun.Run(run, n.code, sdk.RunDecode); err != nil {
+	if err := nativerun.Run(run, n.decode, sdk.RunDecode); err != nil {
 		return hostcall.Answer{}, err
 	}
 	return run.Answer()
