@@ -2,7 +2,10 @@ package client
 
 import (
 	"context"
+	"strings"
 	"time"
+
+	"github.com/cerberus-host/cerberus/abi"
 )
 
 // Effort is what a test's clock measures work by.
@@ -45,4 +48,17 @@ func (l *Language) AssignToLiar() error {
 	n := l.remote.owners[0]
 	l.remote.dismiss(n, ErrVerification)
 	return l.remote.assign(n, 0, 1)
+}
+
+// Corners returns the corners of one output as words of "+" and "-", one sign for each score.
+func Corners(o abi.Output, values []float64, labels []string, label string) string {
+	outputs, plain := []abi.Output{o}, scores{o.Name: values}
+	list, _ := corners(outputs, plain, labels, label)
+	words := make([]string, len(list))
+	for i, up := range list {
+		for k, v := range moved(outputs, plain, map[string]float64{o.Name: 1}, up)[o.Name] {
+			words[i] += map[float64]string{-1: "-", 1: "+"}[v-values[k]]
+		}
+	}
+	return strings.Join(words, " ")
 }

@@ -38,6 +38,8 @@ const (
 	callText
 	callResult
 	callNumber
+	// callMore is the first of the further imports of guestWith.
+	callMore
 )
 
 const (
@@ -86,7 +88,9 @@ func guestOf(tb testing.TB, m *abi.Manifest, encode, result []byte) []byte {
 
 // guestWith is guestOf with code that decode runs before it answers. Encode and decode have a local
 // each, an i32.
-func guestWith(tb testing.TB, m *abi.Manifest, encode, result, before []byte) []byte {
+func guestWith(
+	tb testing.TB, m *abi.Manifest, encode, result, before []byte, more ...w.Import,
+) []byte {
 	tb.Helper()
 	get, set := []byte{0x20, 0}, []byte{0x21, 0}
 	infer := w.Cat(
@@ -98,7 +102,7 @@ func guestWith(tb testing.TB, m *abi.Manifest, encode, result, before []byte) []
 		out.Functions[i+1].Locals = w.Cat([]byte{1, 1}, []byte(local))
 	}
 	i32s := func(n int) string { return string(w.Repeat([]byte(w.I32), n)) }
-	for _, i := range []w.Import{
+	for _, i := range append([]w.Import{
 		{Name: "input", Params: i32s(2), Results: w.I64},
 		{Name: "mul", Params: w.I64 + w.I64, Results: w.I64},
 		{Name: "output", Params: i32s(2) + w.I64, Results: w.I32},
@@ -111,7 +115,7 @@ func guestWith(tb testing.TB, m *abi.Manifest, encode, result, before []byte) []
 		{Name: "request_text", Params: i32s(4), Results: w.I32},
 		{Name: "result", Params: i32s(4), Results: w.I32},
 		{Name: "answer_number", Params: i32s(2) + "\x7c", Results: w.I32},
-	} {
+	}, more...) {
 		i.Module = abi.ImportModule
 		out.Import(i)
 	}

@@ -134,7 +134,7 @@ func (b *Brain) submission(s *sending, once []byte) *cerberusv1.SubmitTaskReques
 			req.ProofVersion = v
 		}
 	}
-	if b.manifest.NeedsRerun() && b.price != "" {
+	if b.price != "" && b.manifest.NeedsRerun() {
 		// The validators' rerun settles the price. A free task does without, as it doubles the work.
 		req.Attestation = cerberusv1.AttestationPolicy_ATTESTATION_POLICY_RERUN
 	}

@@ -42,6 +42,10 @@ func crafts() map[string]func(code []byte, m *abi.Manifest) ([]byte, *abi.Manife
 			m.ToleranceBits = 40
 			return code, m
 		},
+		"rerun": func(code []byte, m *abi.Manifest) ([]byte, *abi.Manifest) {
+			m.Name, m.CheckedBy, m.ToleranceBits = "again", abi.CheckRerun, 0
+			return code, m
+		},
 		"model": func(code []byte, m *abi.Manifest) ([]byte, *abi.Manifest) {
 			const weights = "weights\n"
 			m.Model = &abi.Model{

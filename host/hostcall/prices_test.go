@@ -273,6 +273,7 @@ func TestRecordedSteps(t *testing.T) {
 	// steps and 3 powers.
 	step(3*(product+moved+add), "poly", x, c2)
 	step(6*(16*n+keySwitch+moved+2*add)+9*(product+moved+add), "poly", x, c8)
+	step(16*n+keySwitch+2*moved+product+3*add, "curves", x, c4, 2)
 	step(moved, "output", 1, 1, sum)
 	if g.run.Charged() == 0 {
 		t.Error("the calls themselves cost nothing")

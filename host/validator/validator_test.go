@@ -38,6 +38,7 @@ func (o oneVariant) Variant(
 // bench is an honest miner's bundle in a store, and a validator.
 type bench struct {
 	store     *blob.Store
+	variant   *registry.Variant
 	prover    opening.Prover
 	keys      *fhe.KeySet
 	setup     opening.Verifier
@@ -59,7 +60,7 @@ func newBench(t *testing.T) *bench {
 	}
 	variant := plan(t)
 	setup := hosttest.Setup(t)
-	b.prover, b.setup = setup, setup.Verifier()
+	b.variant, b.prover, b.setup = variant, setup, setup.Verifier()
 	key := hosttest.Key(t)
 	b.sign = func(d abi.Digest) attest.Signature { return attest.Signature(key.Sign(d)) }
 	b.validator, err = validator.New(validator.Config{

@@ -156,6 +156,9 @@ func (x *script) buildAttestation(verb string, f fields, r Request) (*raftlogv1.
 			Accepted: f["accepted"] == "yes" || f["reason"]+f["accepted"] == "", Reason: f["reason"],
 			Signature: bytes.Repeat([]byte{byte(f.num("signature", 7))}, int(f.num("signature-bytes", 65))),
 		}
+		if run, ok := x.runs[f["run"]]; ok {
+			m.BundleDigest, m.StatementDigest = run.Bundle[:], run.Statement[:]
+		}
 		x.signVerdict(f, m)
 		return NewCommand(r, m)
 	}
@@ -307,6 +310,8 @@ func (x *script) submission(f fields) *raftlogv1.SubmitTask {
 		m.Attestation = raftlogv1.AttestationPolicy_ATTESTATION_POLICY_NONE
 	case "yes":
 		m.Attestation = raftlogv1.AttestationPolicy_ATTESTATION_POLICY_PROOF
+	case "rerun":
+		m.Attestation = raftlogv1.AttestationPolicy_ATTESTATION_POLICY_RERUN
 	default:
 		m.Attestation = 9
 	}

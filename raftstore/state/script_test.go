@@ -37,6 +37,8 @@ func TestScripts(t *testing.T) {
 
 // script is one state and the names that stand for its digests.
 type script struct {
+	// runs holds attestations by rerun under the names that verdicts use for them.
+	runs   map[string]Attestation
 	t      testing.TB
 	s      *State
 	index  Index

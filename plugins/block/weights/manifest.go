@@ -15,8 +15,8 @@ func Manifest(s layer.Shape, params string) *abi.Manifest {
 		}},
 		Outputs: []abi.Output{{Name: "z", Length: s.Length(), Bound: 8}},
 		Answer:  abi.Answer{Labels: []string{"computed"}},
-		// No precision is promised, see the README.
-		ToleranceBits: 0,
+		// No precision can be proven; see the README.
+		CheckedBy: abi.CheckRerun,
 		// Values of z are about 1 on average: none may change by more than a sixteenth.
 		LossBits:    7,
 		IntendedUse: "Measures what a transformer block costs under encryption.",

@@ -2,7 +2,7 @@
 #include "brain.h"
 
 static const char *const outputs[] = {
-    "scaled", "square", "turned", "layer", "pair", "cubic", "series", "dot",
+    "scaled", "square", "turned", "layer", "pair", "cubic", "series", "dot", "curves",
 };
 
 void brain_encode(void) {
@@ -43,10 +43,12 @@ void brain_infer(void) {
     brain_output("series", brain_chebyshev(s, half, -9, 8, 1));
     brain_vector product = brain_dot(c, brain_constant(counted, 3, 0));
     brain_output("dot", brain_sub(product, brain_constant(counted, 1, 1)));
+    static const int64_t table[] = {1, 2, 3, 4, 5, 6, 7, 8, -1, -2, -3, -4};
+    brain_output("curves", brain_curves(s, brain_constant(table, 12, 2), 4));
 }
 
 void brain_decode(void) {
-    for (int i = 0; i < 8; i++) {
+    for (int i = 0; i < 9; i++) {
         double values[4], total = 0;
         int32_t length = brain_result(outputs[i], values, 4);
         for (int k = 0; k < length; k++) {

@@ -7,7 +7,7 @@ import brain "github.com/cerberus-host/cerberus/sdk-wasm/go"
 type every struct{}
 
 func outputs() []string {
-	return []string{"scaled", "square", "turned", "layer", "pair", "cubic", "series", "dot"}
+	return []string{"scaled", "square", "turned", "layer", "pair", "cubic", "series", "dot", "curves"}
 }
 
 func (every) Encode(req *brain.Request, enc *brain.Encoder) error {
@@ -38,6 +38,7 @@ func (every) Infer(g *brain.Graph) error {
 	g.Output("cubic", g.Poly(s, ints))
 	g.Output("series", g.Chebyshev(s, half, -9, 8, 1))
 	g.Output("dot", g.Sub(g.Dot(c, g.Constant(0, 1, 2, 3)), g.Constant(1, 1)))
+	g.Output("curves", brain.Curves(g, s, g.Constant(2, 1, 2, 3, 4, 5, 6, 7, 8, -1, -2, -3, -4), 4))
 	return nil
 }
 

@@ -2,8 +2,8 @@
 
 use cerberus_brain::{arg, log, serve, Answer, Brain, Encoder, Graph, Outputs, Request, Result};
 
-const OUTPUTS: [&str; 8] = [
-    "scaled", "square", "turned", "layer", "pair", "cubic", "series", "dot",
+const OUTPUTS: [&str; 9] = [
+    "scaled", "square", "turned", "layer", "pair", "cubic", "series", "dot", "curves",
 ];
 
 struct Every;
@@ -38,6 +38,8 @@ impl Brain for Every {
         g.output("series", g.chebyshev(s, half, -9, 8, 1)?)?;
         let product = g.dot(c, g.constant(0, &[1, 2, 3])?)?;
         g.output("dot", g.sub(product, g.constant(1, &[1])?)?)?;
+        let table = g.constant(2, &[1, 2, 3, 4, 5, 6, 7, 8, -1, -2, -3, -4])?;
+        g.output("curves", g.curves(s, table, 4)?)?;
         Ok(())
     }
 
@@ -74,7 +76,9 @@ mod tests {
             .text("note", &"é".repeat(700))
             .ask(&Every)
             .unwrap();
-        let want = [-1.45, 5.21, -5.2, 5.025, 7.375, 12.34, -1.588, -2.75];
+        let want = [
+            -1.45, 5.21, -5.2, 5.025, 7.375, 12.34, -1.588, -2.75, -13.0420,
+        ];
         for (name, want) in OUTPUTS.iter().zip(want) {
             let got = reply.numbers[*name];
             assert!((got - want).abs() < 1e-3, "{name}: {got}, want {want}");

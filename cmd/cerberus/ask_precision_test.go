@@ -1,0 +1,45 @@
+package main
+
+import (
+	"testing"
+
+	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/client"
+)
+
+func TestPrecisionLine(t *testing.T) {
+	for _, c := range []struct {
+		state     string
+		precision *client.Precision
+		want      string
+	}{
+		{client.AttestationNone, nil, ""},
+		{
+			client.AttestationVerified, &client.Precision{Scores: 0.321, Label: client.LabelOpen},
+			"  whatever the node did, each score is within 0.33 of the plain result; the proof does not " +
+				"settle the label: ask with --attest=rerun\n",
+		},
+		{
+			client.AttestationVerified, &client.Precision{
+				Scores: 1, Numbers: map[string]float64{"confidence": 0.02}, Label: client.LabelSettled,
+			},
+			"  whatever the node did, confidence is within 0.02 of the plain result; that settles the " +
+				"label\n",
+		},
+		{
+			client.AttestationRerun,
+			&client.Precision{Scores: 1, Numbers: map[string]float64{"price": 1201, "age": 0}},
+			"  age is within 0 and price is within 1300 of the plain result\n",
+		},
+		{
+			client.AttestationRerun, &client.Precision{Scores: 2.91e-8, Label: client.LabelDiffers},
+			"  each score is within 0.00000003 of the plain result; the noise of encryption has changed " +
+				"the label\n",
+		},
+	} {
+		r := &client.Result{Attestation: client.Attestation{State: c.state}, Precision: c.precision}
+		if got := precisionLine(about.Words{}, r); got != c.want {
+			t.Errorf("got %q, want %q", got, c.want)
+		}
+	}
+}
