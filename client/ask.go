@@ -111,13 +111,13 @@ func (b *Brain) Ask(ctx context.Context, request []byte) (_ *Result, err error) 
 	values, err := b.decrypt(ctx, enc.plan, sent.keys, outputs)
 	enc.refused = cmp.Or(enc.refused, err)
 	reply := b.decodeAll(ctx, []*encoded{enc}, []scores{values}, sent.evidence)[0]
-	if reply.Err != nil {
-		return nil, reply.Err
-	}
 	r.Answer, r.Precision, r.Notices = reply.Answer, reply.Precision, enc.notices
 	watch.lap(&r.Timings.Decrypt)
 	r.Timings.Total = millis(b.client.now().Sub(started))
-	b.client.settle(ctx, r.Task, &r.Cost)
+	b.client.settle(ctx, r.Task, &r.Cost) // also without an answer, because the node sees the call
+	if reply.Err != nil {
+		return nil, reply.Err
+	}
 	return r, nil
 }
 

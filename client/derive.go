@@ -149,9 +149,9 @@ func compile(
 	}, nil
 }
 
-// checkPrecision holds a Plan to the manifest's tolerance. A proof leaves a node as much room as the
-// Plan has noise, and the client does not rely on the node's check at registration. A Brain that is
-// checked by a rerun has no proofs.
+// checkPrecision holds a Plan to the manifest's tolerance. A proof leaves a node as much room as
+// the Plan has noise, and the client does not rely on the node's check at registration. A Brain
+// that is checked by a rerun has no proofs.
 func checkPrecision(compiled *fhe.Compiled, m *abi.Manifest, args abi.Args) error {
 	if m.NeedsRerun() {
 		return nil

@@ -19,8 +19,8 @@ type encoded struct {
 	inputs map[string][]float64
 	// plain has the results of the clear twin, once check has passed the request.
 	plain scores
-	// refused is the reason why the request gets no answer. The inputs are then zero, and the task runs
-	// all the same, because its absence would tell a node something about the request.
+	// refused is the reason why the request gets no answer. The inputs are then zero, and the task
+	// runs all the same, because its absence would tell a node something about the request.
 	refused error
 	// notices are those of [Brain.Notices].
 	notices []string

@@ -121,9 +121,9 @@ func (s *share) measure(ctx context.Context, enc *encoded, values scores, got An
 	return p
 }
 
-// bound finds what a node can do to the answer within the proven bounds. It decodes the plain result
-// with each score moved to an end of its bound. That covers all other errors if decode is monotone
-// in each score, as thresholds, softmax and changes of unit are.
+// bound finds what a node can do to the answer within the proven bounds. It decodes the plain
+// result with each score moved to an end of its bound. That covers all other errors if decode is
+// monotone in each score, as thresholds, softmax and changes of unit are.
 func (s *share) bound(ctx context.Context, enc *encoded, bounds map[string]float64) *Precision {
 	m, p := s.brain.manifest, new(Precision)
 	for _, bound := range bounds {

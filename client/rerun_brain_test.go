@@ -22,6 +22,7 @@ import (
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/hosttest"
 	w "github.com/cerberus-host/cerberus/host/wasmtest"
+	"github.com/cerberus-host/cerberus/proofs/bundle"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
@@ -78,8 +79,8 @@ func TestRerunIsTheDefault(t *testing.T) {
 	}
 	z, _ := r.Answer.Get("z")
 	p, off := r.Precision, math.Abs(z-0.125)
-	if r.Attestation.State != client.AttestationRerun || off > 1e-6 || p.Label != client.LabelSettled ||
-		p.Numbers["z"] != off || p.Scores < 2*off || p.Scores > 1e-6 {
+	if r.Attestation.State != client.AttestationRerun || off > 1e-6 ||
+		p.Label != client.LabelSettled || p.Numbers["z"] != off || p.Scores < 2*off || p.Scores > 1e-6 {
 		t.Errorf("got %+v with the precision %+v", r, p)
 	}
 	many, err := brain.AskMany(ctx, texts(1, 2, 3, 4, 5, 0, 1, 2))
@@ -99,6 +100,27 @@ func TestRerunIsTheDefault(t *testing.T) {
 	if _, err := brain.Submit(ctx, []byte("a")); !errors.Is(err, client.ErrUsage) ||
 		!strings.Contains(err.Error(), "--attest=none") {
 		t.Errorf("Submit: %v", err)
+	}
+}
+
+// TestVerifyRefusesARerunBrain checks that a bundle for such a Brain is refused before its proof is
+// looked at.
+func TestVerifyRefusesARerunBrain(t *testing.T) {
+	u, module := newTrier(t, provingNode(t).URL), curved(t)
+	b, err := bundle.Parse(export(t, u, ask(t, u, "square", "text").Task, false).Bundle)
+	if err != nil {
+		t.Fatal(err)
+	}
+	b.Statement.Task, b.Statement.Module = [32]byte{1}, abi.SumDigest(module)
+	data, err := b.Encode()
+	if err != nil {
+		t.Fatal(err)
+	}
+	source := func(abi.Digest, int64) ([]byte, error) { return module, nil }
+	_, err = u.Verify(t.Context(), &client.Pack{Bundle: data}, source)
+	if !errors.Is(err, client.ErrAttestation) ||
+		!strings.Contains(err.Error(), "no proven precision") {
+		t.Errorf("Verify: %v", err)
 	}
 }
 
@@ -261,5 +283,21 @@ func TestChangedBit(t *testing.T) {
 	}
 	if _, err := u.Export(ctx, abi.TaskID(id), false); !errors.Is(err, client.ErrUnproven) {
 		t.Errorf("Export: %v", err)
+	}
+}
+
+// TestRefusalLooksForItsReceipt checks that the call for a receipt does not show a node whether a
+// question with a price was answered.
+func TestRefusalLooksForItsReceipt(t *testing.T) {
+	store := client.NewMemStore()
+	u := newUserOf(t, pricedNode(t, store, new(atomic.Bool)).URL, store)
+	brain, err := u.open(t, "curved").Paying(client.Payment{MaxPrice: "0.05"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, err = brain.Ask(t.Context(), []byte("aaaaa"))
+	calls := u.wire.count(cerberusv1connect.AccountServiceGetReceiptProcedure)
+	if !errors.Is(err, fhe.ErrRange) || calls != 1 {
+		t.Errorf("got %v after %d calls for the receipt, want a refusal after 1", err, calls)
 	}
 }

@@ -14,19 +14,34 @@ import (
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
-// imprecise returns a Brain whose inputs are so large that no bit of their squares is proven.
+// imprecise returns a Brain whose inputs are so large that no bit of their fourth power is proven.
 func imprecise(t *testing.T, check string) []byte {
 	t.Helper()
 	m := hosttest.SquareManifest("imprecise")
-	m.CheckedBy, m.ToleranceBits, m.Inputs[0].Bound, m.Outputs[0].Bound = check, 0, 1<<30, 4
-	return hosttest.Attach(t, hosttest.SquareCode(), m)
+	m.CheckedBy, m.ToleranceBits, m.Inputs[0].Bound, m.Outputs[0].Bound = check, 0, 1<<19, 8
+	const input, mul, output, drop, end = 0, 1, 2, 0x1a, 0x0b
+	x := w.Cat(w.I32Const(0), w.I32Const(1), w.Call(input))
+	square := w.Cat(x, x, w.Call(mul))
+	code := w.Brain(nil, w.Cat(w.I32Const(1), w.I32Const(1), square, square, w.Call(mul),
+		w.Call(output), []byte{drop}), nil)
+	for _, i := range []w.Import{
+		{Name: "input", Params: w.I32 + w.I32, Results: w.I64},
+		{Name: "mul", Params: w.I64 + w.I64, Results: w.I64},
+		{Name: "output", Params: w.I32 + w.I32 + w.I64, Results: w.I32},
+	} {
+		i.Module = abi.ImportModule
+		code.Import(i)
+	}
+	names := w.Cat([]byte{1, 0}, w.I32Const(0), []byte{end}, w.Name("xy"))
+	code.Extra = append(code.Extra, w.Section(11, names))
+	return hosttest.Attach(t, code.Bytes(), m)
 }
 
 func tryRegister(t *testing.T, n *hosttest.Node, module []byte) error {
 	t.Helper()
 	d := n.Admin.Upload(cerberusv1.BlobKind_BLOB_KIND_MODULE, module)
 	_, err := n.Admin.Brains.RegisterModule(t.Context(),
-		&cerberusv1.RegisterModuleRequest{ModuleDigest: d[:]})
+		&cerberusv1.RegisterModuleRequest{Brain: 1, ModuleDigest: d[:]})
 	return err
 }
 

@@ -15,7 +15,7 @@ import (
 // line is about the scores.
 const numbersShownMax = 3
 
-// precisionLine says how far an answer can be from the plain result; it is empty if that is unknown.
+// precisionLine says how far an answer can be from the plain result, if that is known.
 func precisionLine(words about.Words, r *client.Result) string {
 	p := r.Precision
 	if p == nil {
@@ -44,8 +44,8 @@ func precisionLine(words about.Words, r *client.Result) string {
 	return "  " + text + "\n"
 }
 
-// labelWarning says why a label may not be that of the plain result; it is empty if there is no such
-// doubt.
+// labelWarning says why a label may not be that of the plain result. It is empty if there is no
+// such doubt.
 func labelWarning(p *client.Precision) string {
 	switch {
 	case p == nil:

@@ -12,8 +12,8 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// attestRows returns the default mode of eval. It asks for no proof unless the Brain's price is paid
-// on one, and does not wait for it then. A Brain that is checked by a rerun keeps that default.
+// attestRows returns the default mode of eval. It asks for no proof unless the Brain's price is
+// paid on one, and does not wait for it then. A Brain that is checked by a rerun keeps that default.
 func attestRows(ctx context.Context, o *opened, ref string) (client.AttestMode, error) {
 	brain, err := o.Describe(ctx, ref)
 	switch {

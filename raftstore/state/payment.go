@@ -101,7 +101,7 @@ func (t *Task) earned() bool {
 	if t.Charge.PaidOn == ledger.PaidOnProof {
 		return t.Attestation.State == AttestSettled
 	}
-	return t.State == TaskDone && t.Attestation.State != AttestRejected
+	return t.State == TaskDone && t.Attestation.State != AttestRejected && !t.Attestation.refuted()
 }
 
 // settlePrice shares the price of a task that is not open any more, or gives it back. It cannot
@@ -151,6 +151,8 @@ func (t *Task) refund() receipt.Refund {
 	switch {
 	case t.State == TaskCancelled:
 		return receipt.Cancelled
+	case a.refuted():
+		return receipt.ProofRejected
 	case t.State == TaskFailed && t.Failure.Code == FailureNotTaken,
 		a.State == AttestFailed && a.Failure.Code == FailureNotTaken:
 		return receipt.NobodyTookIt

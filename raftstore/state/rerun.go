@@ -28,6 +28,12 @@ func (c *call) awaitRerun(t *Task) {
 	a.Lease.DeadlineMS = c.nowMS + c.policy.VerdictDeadlineMS
 }
 
+// refuted reports whether a rerun has shown the task's outputs to be wrong, and no later run has
+// replaced them.
+func (a *Attestation) refuted() bool {
+	return a.ByRerun && len(a.Rejected) > 0 && a.State != AttestSettled
+}
+
 // rerunDigests returns the two digests that validators sign about the latest run of a task. The
 // statement says that the Plan turns the task's inputs into the reported outputs. The second digest
 // also names the lease, so that a verdict on one run does not count for the next.

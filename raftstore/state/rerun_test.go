@@ -83,6 +83,22 @@ func TestRerunRefunds(t *testing.T) {
 	x.command("restore")
 }
 
+// TestRefutedOutputsAreNotPaid checks that a cluster that pays for results does not pay for one
+// that validators rejected, even if no second run follows.
+func TestRefutedOutputsAreNotPaid(t *testing.T) {
+	x := newReruns(t, "")
+	x.must("cancel by=Dora task=t")
+	x.must("terms by=Alice preset=shared")
+	x.must(x.askRerun("u"))
+	x.reportRun("first", "u", "M1", "wrong")
+	x.must("judge by=J1 task=u run=first reason=outputs")
+	x.nowMS += QueueDeadlineDefaultMS + 1
+	x.must("expire-leases by=N0")
+	if got := x.last(); got.Task != x.task("u").ID || got.Refund != receipt.ProofRejected {
+		t.Errorf("the receipt is %+v", got)
+	}
+}
+
 func TestRerunOfOtherOutputsIsInvalid(t *testing.T) {
 	x := newReruns(t, "")
 	x.reportRun("first", "t", "M1", "out")

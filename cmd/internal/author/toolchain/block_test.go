@@ -14,8 +14,8 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// TestBlockAnswersEncrypted builds the transformer block, registers it and asks it a question, which
-// the client computes again.
+// TestBlockAnswersEncrypted builds the transformer block, registers it and asks it a question,
+// which the client computes again.
 func TestBlockAnswersEncrypted(t *testing.T) {
 	slowtest.Only(t)
 	o := toolchain.BuildOptions{Dir: root + "/plugins/block/module", Out: t.TempDir()}
