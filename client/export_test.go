@@ -50,14 +50,23 @@ func (l *Language) AssignToLiar() error {
 	return l.remote.assign(n, 0, 1)
 }
 
-// Corners returns the corners of one output as words of "+" and "-", one sign for each score.
-func Corners(o abi.Output, values []float64, labels []string, label string) string {
-	outputs, plain := []abi.Output{o}, scores{o.Name: values}
+// Corners returns the corners of some outputs as words of "+" and "-", one sign for each score.
+func Corners(labels []string, label string, values ...[]float64) string {
+	var outputs []abi.Output
+	plain, bounds := scores{}, map[string]float64{}
+	for i, row := range values {
+		name := strings.Repeat("y", i+1)
+		outputs = append(outputs, abi.Output{Name: name, Length: len(row)})
+		plain[name], bounds[name] = row, 1
+	}
 	list, _ := corners(outputs, plain, labels, label)
 	words := make([]string, len(list))
 	for i, up := range list {
-		for k, v := range moved(outputs, plain, map[string]float64{o.Name: 1}, up)[o.Name] {
-			words[i] += map[float64]string{-1: "-", 1: "+"}[v-values[k]]
+		at := moved(outputs, plain, bounds, up)
+		for _, o := range outputs {
+			for k, v := range at[o.Name] {
+				words[i] += map[float64]string{-1: "-", 1: "+"}[v-plain[o.Name][k]]
+			}
 		}
 	}
 	return strings.Join(words, " ")

@@ -75,7 +75,7 @@ func (e evidence) runs(outputs []abi.Output) int {
 	case n <= cornersScoresMax:
 		return 1 + 1<<n
 	default:
-		return 1 + 2
+		return 1 + 4
 	}
 }
 
@@ -162,7 +162,8 @@ type corner func(i int) bool
 // corners returns the corners at which an answer is farthest from the plain one, and whether these
 // are all that there are. With more than a few scores they are known only for a Brain that has one
 // score for each label and has chosen the largest or the smallest: its score moves against all
-// others. For other Brains the list is nil.
+// others. A second output of one score, such as a divisor, is tried at both ends. For other Brains
+// the list is nil.
 func corners(
 	outputs []abi.Output, plain scores, labels []string, label string,
 ) (list []corner, all bool) {
@@ -174,11 +175,19 @@ func corners(
 		return list, true
 	}
 	row, k := plain[outputs[0].Name], slices.Index(labels, label)
-	if len(outputs) > 1 || n != len(labels) || k < 0 ||
+	if len(row) != len(labels) || n > len(row)+1 || k < 0 ||
 		row[k] != slices.Max(row) && row[k] != slices.Min(row) {
 		return nil, false
 	}
-	return []corner{func(i int) bool { return i == k }, func(i int) bool { return i != k }}, false
+	for ends := range 2 << (n - len(row)) {
+		list = append(list, func(i int) bool {
+			if i == len(row) {
+				return ends&2 != 0
+			}
+			return (i == k) == (ends&1 == 0)
+		})
+	}
+	return list, false
 }
 
 // moved returns the plain scores at a corner.

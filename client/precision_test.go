@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/hosttest"
@@ -62,9 +61,12 @@ func TestCorners(t *testing.T) {
 		{"more scores than labels", []float64{1, 9, 3, 4, 5}, "b", ""},
 		{"no label", []float64{1, 9, 3, 4}, "", ""},
 	} {
-		output := abi.Output{Name: "y", Length: len(c.scores)}
-		if got := client.Corners(output, c.scores, labels, c.label); got != c.want {
+		if got := client.Corners(labels, c.label, c.scores); got != c.want {
 			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
 		}
+	}
+	got := client.Corners(labels, "b", []float64{1, 9, 3, 4}, []float64{2})
+	if want := "-+--- +-++- -+--+ +-+++"; got != want {
+		t.Errorf("with a divisor: got %q, want %q", got, want)
 	}
 }

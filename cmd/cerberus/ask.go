@@ -24,8 +24,7 @@ is JSON, or plain text if the Brain takes one text field. In a CSV or JSON Lines
 file, each row is a request. A library returns the best-matching passages.
 
 --attest=wait verifies the proof first, later leaves that to "cerberus verify",
-rerun recomputes the answer locally, and none trusts the node. A Brain without a
-proven precision has no proofs, and rerun is its default. For details, see
+rerun recomputes the answer locally, and none trusts the node. For details, see
 docs/ASKING.md and docs/LIBRARIES.md.`
 
 // addRegions adds the flag of the commands that ask.
