@@ -1,5 +1,8 @@
 package brain
 
+// The names of the files for Curves sort last in this package. Even unreachable code in an earlier
+// file reorders the symbols that it shares with later ones, which changes every Brain's digest.
+
 // Curves evaluates a separate polynomial at each of the n elements of the slot vector a, which must
 // lie in [-2, 2]. The degree d is 2, 4 or 8 and takes log2(d) levels. The table is a constant of
 // d-1 rows of n numbers, and element i of the result is
