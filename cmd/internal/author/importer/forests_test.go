@@ -162,7 +162,8 @@ func treeOptions(t *testing.T, rows [][]float64, nodes ...*format.NodeProto) imp
 	var table strings.Builder
 	table.WriteString("c0,c1,c2\n")
 	for _, row := range rows {
-		table.WriteString(strings.ReplaceAll(fmt.Sprintf("%v,%v,%v\n", row[0], row[1], row[2]), "NaN", ""))
+		line := fmt.Sprintf("%v,%v,%v\n", row[0], row[1], row[2])
+		table.WriteString(strings.ReplaceAll(line, "NaN", ""))
 	}
 	data := filepath.Join(t.TempDir(), "rows.csv")
 	if err := os.WriteFile(data, []byte(table.String()), 0o600); err != nil {

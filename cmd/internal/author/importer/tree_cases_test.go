@@ -17,13 +17,13 @@ import (
 // the answers to later rows with those of the libraries.
 func TestTrainedTrees(t *testing.T) {
 	slowtest.Only(t)
-	cases := filepath.Join(cmp.Or(os.Getenv(sharedVariable), "../../../../../shared"), "cases", "models2")
+	shared := cmp.Or(os.Getenv(sharedVariable), "../../../../../shared")
 	for _, name := range []string{
 		"cancer-forest-gaps", "cancer-histgb", "cancer-histgb-gaps", "cancer-xgboost", "house-xgboost",
 		"house-xgboost-small", "payments-xgboost", "spam-lightgbm",
 	} {
 		t.Run(name, func(t *testing.T) {
-			dir := filepath.Join(cases, name)
+			dir := filepath.Join(shared, "cases", "models2", name)
 			if _, err := os.Stat(dir); err != nil {
 				t.Skipf("the trained model is absent: %v", err)
 			}

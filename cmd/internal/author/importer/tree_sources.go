@@ -126,8 +126,8 @@ func (m *mapper) sources(ctx context.Context, tensor string, rows grid) ([]sourc
 	inexact := func(v float64) bool { return !identical(v, float64(float32(v))) }
 	for i := range out {
 		s := &out[i]
-		s.scaled = s.factor != 0 && (s.factor != 1 || s.offset != 0 || c.columns[s.column].calculated()) ||
-			slices.ContainsFunc(s.codes, inexact)
+		plain := s.factor == 1 && s.offset == 0 && !c.columns[s.column].calculated()
+		s.scaled = s.factor != 0 && !plain || slices.ContainsFunc(s.codes, inexact)
 		if s.scaled && c.columns[s.column].numeric() {
 			for r := range rows.rows {
 				s.seen = append(s.seen, rows.row(r)[i])
@@ -202,9 +202,9 @@ func (s *source) tolerance(threshold float64) float64 {
 	return rounding * (math.Abs(threshold) + math.Abs(s.offset))
 }
 
-// doubtful reports whether a row lies on a scaled threshold of scikit-learn's form. Such a threshold
-// is the midpoint of two values of the training data, and the library's rounding, which the file
-// does not record, decides the side of a row that has exactly that value.
+// doubtful reports whether a row lies on a scaled threshold of scikit-learn's form, which is the
+// midpoint of two values of the training data. The library's rounding decides the side of such a
+// row, and the file does not record it.
 func (s *source) doubtful(b *onnx.Branch) bool {
 	width := s.tolerance(b.Edge)
 	at, _ := slices.BinarySearch(s.seen, b.Edge-width)

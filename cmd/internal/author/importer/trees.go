@@ -101,7 +101,8 @@ func (s *search) placeTrees(
 	case EdgesWalk:
 	case EdgesModel, EdgesData:
 		if p := largestTrees().exceeded(e, t.client); p.What != "" {
-			return nil, "", Problem{p.What + ", which --edges " + edges + " does not support", walkOr + p.Try}
+			p.What += ", which --edges " + edges + " does not support"
+			return nil, "", Problem{p.What, walkOr + p.Try}
 		}
 		shown := map[string]string{EdgesModel: "their thresholds", EdgesData: "rounded thresholds"}
 		d, err = s.evaluateTrees(ctx, e, t)
@@ -115,7 +116,8 @@ func (s *search) placeTrees(
 		slots := t.client.slots
 		d, err = s.evaluateTrees(ctx, e, t)
 		if err == nil && !d.manifest.NeedsRerun() || err != nil && !errors.Is(err, ErrModel) {
-			why = fmt.Sprintf(", because they have at most %d leaves and depth %d", small.leaves, small.depth)
+			why = fmt.Sprintf(", because they have at most %d leaves and depth %d",
+				small.leaves, small.depth)
 			return d, fmt.Sprintf(onNode, EdgesModel, why, "their thresholds"), err
 		}
 		t.client.slots, why = slots, ", because a node cannot evaluate them with a proven precision"

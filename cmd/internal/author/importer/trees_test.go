@@ -67,7 +67,9 @@ func TestTreesBehindScaler(t *testing.T) {
 		}
 	}
 	// LightGBM separates 0 from negative numbers in this way.
-	trees = append(trees, &split{mode: "LEQ", column: 2, threshold: -1e-35, yes: leafOf(0), no: leafOf(1)})
+	trees = append(trees, &split{
+		mode: "LEQ", column: 2, threshold: -1e-35, yes: leafOf(0), no: leafOf(1),
+	})
 	for i := range mean {
 		offsets, scales = append(offsets, float32(mean[i])), append(scales, float32(1/deviation[i]))
 	}
@@ -187,7 +189,8 @@ func TestTreesBeyondNode(t *testing.T) {
 	} {
 		o := treeOptions(t, g.rows(30), regressor(trees, "X", "p"))
 		o.Edges = importer.EdgesModel
-		if got := treeRefusal(t, o); !strings.Contains(got, want) || !strings.Contains(got, "omit --edges") {
+		got := treeRefusal(t, o)
+		if !strings.Contains(got, want) || !strings.Contains(got, "omit --edges") {
 			t.Errorf("got %q, want %q", got, want)
 		}
 		o.Edges = ""

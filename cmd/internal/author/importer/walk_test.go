@@ -58,7 +58,8 @@ func TestWalkGas(t *testing.T) {
 	var gas []uint64
 	observed := module.Observed(func(r runtime.Report) { gas = append(gas, r.Gas) })
 	nan := math.NaN()
-	for _, row := range append(g.rows(8), []float64{0, 0, 0}, []float64{99, 99, 99}, []float64{nan, nan, nan}) {
+	extremes := [][]float64{{0, 0, 0}, {99, 99, 99}, {nan, nan, nan}}
+	for _, row := range append(extremes, g.rows(8)...) {
 		request, err := hostcall.ParseRequest(module.Manifest(), requestFor(row))
 		if err == nil {
 			_, err = observed.RunEncode(t.Context(), nil, request)
