@@ -32,34 +32,33 @@ var errNoise = errors.New("the noise of encryption would change the answers")
 func deploy(ctx context.Context, d *draft, params *fhe.Params) (deployment, error) {
 	m := d.manifest
 	m.Params = params.Name()
-	budgets, err := keyBudgets(ctx, d)
+	budget, err := keyBudget(ctx, d)
 	if err != nil {
 		return deployment{}, err
 	}
-	// Composed rotations round more often, which can cost proven bits.
-	var best deployment
-	budget := 0
-	for _, m.RotationKeysMax = range budgets {
-		next, err := price(ctx, d)
-		if err != nil {
-			return deployment{}, err
-		}
-		bits := next.costs.ProvenBits
-		if best.draft == nil || bits > max(0, best.costs.ProvenBits) {
-			best, budget = next, m.RotationKeysMax
-		}
-		if bits >= toleranceBits || bits < -budgetBitsMax {
-			break
+	m.RotationKeysMax = budget
+	out, err := price(ctx, d)
+	// Composed rotations round more often, which can cost proven bits. A Plan's constants can take a
+	// gigabyte, so only one Plan is kept at a time.
+	if bits := out.costs.ProvenBits; err == nil && budget != 0 && bits < toleranceBits &&
+		bits >= -budgetBitsMax {
+		m.RotationKeysMax = 0
+		if out, err = price(ctx, d); err == nil && out.costs.ProvenBits <= max(0, bits) {
+			m.RotationKeysMax = budget
+			out, err = price(ctx, d)
 		}
 	}
-	if best.costs.HonestBits < honestBitsMin {
+	if err != nil {
+		return deployment{}, err
+	}
+	if out.costs.HonestBits < honestBitsMin {
 		return deployment{}, errNoise
 	}
-	m.RotationKeysMax, m.ToleranceBits = budget, min(toleranceBits, best.costs.ProvenBits)
+	m.ToleranceBits = min(toleranceBits, out.costs.ProvenBits)
 	if m.ToleranceBits < 1 {
 		m.ToleranceBits, m.CheckedBy = 0, abi.CheckRerun
 	}
-	return best, nil
+	return out, nil
 }
 
 // budgetBitsMax is the most proven bits that more rotation keys can be expected to gain.
@@ -68,19 +67,19 @@ const budgetBitsMax = 4
 // proofRatio is how much longer a proof may take in return for fewer rotation keys.
 const proofRatio = 1.3
 
-// keyBudgets returns the values of rotation_keys_max to try. The first is the smallest whose proof
-// is within [proofRatio] of that without a budget, and the last is 0, which means no budget.
-func keyBudgets(ctx context.Context, d *draft) ([]int, error) {
+// keyBudget returns the fewest rotation keys whose proof is within [proofRatio] of that without a
+// budget, or 0 if no key can be saved.
+func keyBudget(ctx context.Context, d *draft) (int, error) {
 	free, err := preview(ctx, d, 0)
 	if err != nil {
-		return nil, err
+		return 0, err
 	}
 	low, high := 1, free.keys
 	for low < high {
 		middle := (low + high) / 2
 		next, err := preview(ctx, d, middle)
 		if err != nil && !errors.Is(err, fhe.ErrLimit) {
-			return nil, err
+			return 0, err
 		}
 		if err == nil && next.slowdown(free) <= proofRatio {
 			high = middle
@@ -89,9 +88,9 @@ func keyBudgets(ctx context.Context, d *draft) ([]int, error) {
 		}
 	}
 	if high == free.keys {
-		return []int{0}, nil
+		return 0, nil
 	}
-	return []int{high, 0}, nil
+	return high, nil
 }
 
 // effort describes a Plan by its rotation keys, its work, and the predicted time of its proof,

@@ -44,6 +44,8 @@ func (s *search) finish(t *table, f *fitted, out deployment, bits int) (*draft, 
 		}
 	}
 	out.draft.report = s.report(t, f, choice{f.degrees, bits}, out.costs)
+	out.compiled = nil
+	out.draft.collect()
 	return out.draft, nil
 }
 

@@ -3,6 +3,7 @@ package importer
 import (
 	"context"
 	"fmt"
+	"runtime"
 	"slices"
 	"strings"
 
@@ -88,6 +89,7 @@ func (d *draft) program() (*fhe.Program, fhe.Model, squeeze.Options, error) {
 
 // price compiles a draft for its manifest's parameter set.
 func price(ctx context.Context, d *draft) (deployment, error) {
+	d.collect()
 	return interruptible(ctx, func() (out deployment, err error) {
 		p, blob, options, err := d.program()
 		if err == nil {
@@ -99,6 +101,15 @@ func price(ctx context.Context, d *draft) (deployment, error) {
 		}
 		return out, err
 	})
+}
+
+// collect frees the Plans of a large draft that are no longer used. Otherwise the next Plan would be
+// allocated beside them.
+func (d *draft) collect() {
+	const large = 4 << 20
+	if len(d.model) > large {
+		runtime.GC()
+	}
 }
 
 // factorMax bounds the factors of a product, which are scaled to lie in [-1, 1].
