@@ -84,8 +84,6 @@ const (
 	slotSquare
 	// slotStep is 1 if the number is above the slot's edge.
 	slotStep
-	// slotLeaf is 1 if the trees lead to the slot's leaf.
-	slotLeaf
 )
 
 // slot is an element of the client's vector.
@@ -111,8 +109,6 @@ type client struct {
 	slots   []slot
 	// words are those of the texts whose words the model counts.
 	words []*words
-	// walk is nil unless the client walks the trees of a model.
-	walk *walk
 	// front has the steps that the client computes.
 	front front
 	// outside is as in [Options]. extrapolates is set if the model answers numbers outside the ranges,
