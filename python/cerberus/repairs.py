@@ -9,6 +9,7 @@ import numpy as np
 import onnx
 from skl2onnx.common._registration import get_converter
 from skl2onnx.common.data_types import StringTensorType
+from skl2onnx.operator_converters.common import concatenate_variables
 from sklearn import ensemble, tree
 from sklearn.feature_extraction import text
 from sklearn.impute import SimpleImputer
@@ -107,15 +108,17 @@ def convert_ordinal(scope: Any, operator: Any, container: Any) -> None:
 
 def convert_function(scope: Any, operator: Any, container: Any) -> None:
     """Apply the operators of a FunctionTransformer; skl2onnx converts only the identity."""
-    last = convert(scope, operator, container)[-1]
-    for kind, constant in getattr(operator.raw_operator, "operators_", []):
-        output, last.output[0] = last.output[0], scope.get_unique_variable_name("argument")
-        inputs = [last.output[0]]
+    if not hasattr(operator.raw_operator, "operators_"):
+        convert(scope, operator, container)
+        return
+    name = concatenate_variables(scope, operator.inputs, container)
+    for kind, constant in operator.raw_operator.operators_:
+        inputs, name = [name], scope.get_unique_variable_name(kind)
         if constant is not None:
             inputs.append(scope.get_unique_variable_name("constant"))
             container.add_initializer(inputs[1], onnx.TensorProto.FLOAT, [1], [constant])
-        container.add_node(kind, inputs, output, name=scope.get_unique_operator_name(kind))
-        last = container.nodes[-1]
+        container.add_node(kind, inputs, name, name=scope.get_unique_operator_name(kind))
+    container.add_node("Identity", name, operator.output_full_names)
 
 
 def convert_text(scope: Any, operator: Any, container: Any) -> None:

@@ -22,7 +22,8 @@ def read_report(module):
 def write_rows(module, rows, name="later.csv"):
     """Write rows next to a module, and return the file."""
     path = module.with_name(name)
-    rows.to_csv(path, index=False)
+    # Without its number, a row in which all values are missing would be skipped as a blank line.
+    rows.to_csv(path, index_label="row number")
     return path
 
 

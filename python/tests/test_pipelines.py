@@ -160,7 +160,7 @@ class PipelineTest(unittest.TestCase):
             Ridge(),
             RandomForestRegressor(5, random_state=1),
             XGBRegressor(n_estimators=5),
-            MLPRegressor((), learning_rate_init=0.5, random_state=1),
+            MLPRegressor(hidden_layer_sizes=(), learning_rate_init=0.5, random_state=1),
         ]:
             with self.subTest(type(last).__name__):
                 self.check(make_pipeline(StandardScaler(), last), X, y)
