@@ -14,6 +14,7 @@
 //   - outputs.go and tail*.go find the scores, after which the model runs in plaintext;
 //   - analyse.go classifies the operators in between: affine, curve, product or unsupported;
 //   - matrices.go and curves.go recover a network's coefficients by evaluating parts of the model;
+//     sphere.go rewrites ReLU networks for inputs of unit norm;
 //   - polynomials.go and train.go fit polynomials on the mixtures of mixtures.go; search.go chooses
 //     their degrees, cheapest first, and deploy.go a parameter set and a budget of keys;
 //   - ensemble.go collects decision trees; forest.go turns them into layers, and walk.go lets
