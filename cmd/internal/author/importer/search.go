@@ -83,6 +83,9 @@ func byLoss(list []candidate) []candidate {
 // spare. That flattery is greatest at low degrees, where only a small error on the examples counts.
 func (s *search) ample(c candidate) bool {
 	const excessMax, relativeMax = 2.0 / 3, 0.025
+	if c.same.negligible() {
+		return true
+	}
 	next := s.raised(c.degrees)
 	cheap := len(next) > 0 && perUnit(slices.Max(next[0]))
 	if cheap && s.ring(next[0]) == s.ring(c.degrees) {
@@ -95,6 +98,14 @@ func (s *search) ample(c candidate) bool {
 		return c.same.numberExcess() <= excessMax
 	}
 	return c.relative <= relativeMax
+}
+
+// negligible reports whether no label differs and even the largest error of every number is a small
+// fraction of its limit.
+func (a agreement) negligible() bool {
+	const margin = 50
+	return a.Differ == 0 && len(a.Numbers) > 0 &&
+		!slices.ContainsFunc(a.Numbers, func(n NumberError) bool { return margin*n.Largest > n.Limit })
 }
 
 // rejected describes a candidate that was not taken.
