@@ -7,8 +7,8 @@ import (
 )
 
 // Notices returns the reasons to distrust the answer to a request: missing inputs, unknown
-// categories, and numbers outside their usual range. They are found on this machine and sent nowhere.
-// An invalid request has none.
+// categories, and numbers outside their usual range. They are found on this machine and sent
+// nowhere. An invalid request has none.
 func (b *Brain) Notices(request []byte) []string {
 	req, _, err := b.parse(request)
 	if err != nil {

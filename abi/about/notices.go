@@ -23,8 +23,8 @@ type Request interface {
 const namedMax = 8
 
 // Notices returns a sentence for each reason to distrust the answer to a request that the Brain
-// accepts: a number outside an advisory range, an unknown category, or missing inputs. The sentences
-// quote the request, so they are as private as it is. A nil Section has none.
+// accepts: a number outside an advisory range, an unknown category, or missing inputs. The
+// sentences quote the request, so they are as private as it is. A nil Section has none.
 func (s *Section) Notices(m *abi.Manifest, r Request) []string {
 	if s == nil {
 		return nil

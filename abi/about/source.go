@@ -256,7 +256,8 @@ func (p *source) categories(to *[]string, known input) func(path string) error {
 				break
 			}
 			value, ok := token.(string)
-			if !ok || !(known.number && isNumber(value) || value != "" && len(value) <= known.textBytes) {
+			valid := known.number && isNumber(value) || value != "" && len(value) <= known.textBytes
+			if !ok || !valid {
 				return p.errorf("%s must list quoted values that a text or number input accepts", path)
 			}
 			*to = append(*to, value)

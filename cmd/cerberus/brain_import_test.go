@@ -33,7 +33,7 @@ func TestImportProgress(t *testing.T) {
 		g.err = &log
 		var clock time.Time
 		show := importProgress(g, newProgress(g), func() time.Time { return clock })
-		for _, step := range strings.Fields("a b c d e f g") {
+		for step := range strings.FieldsSeq("a b c d e f g") {
 			clock = clock.Add(time.Second)
 			show(step)
 		}

@@ -76,8 +76,8 @@ func TestStrictAnswerIsPrintedAfterLeavingTheNode(t *testing.T) {
 	r, w := fullPipe(t)
 	ctx, stop := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer stop()
-	cmd := exec.CommandContext(ctx, "cerberus", "chat", "tiny", "hello", "--strict", "--max-tokens", "5",
-		"--node", url, "--home", t.TempDir())
+	cmd := exec.CommandContext(ctx, "cerberus", "chat", "tiny", "hello", "--strict",
+		"--max-tokens", "5", "--node", url, "--home", t.TempDir())
 	cmd.Stdout = w
 	if err := errors.Join(cmd.Start(), w.Close()); err != nil {
 		t.Fatal(err)

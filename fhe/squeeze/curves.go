@@ -14,7 +14,7 @@ import (
 type slotSeries [][]int64
 
 // divide returns q and r with s = q * C_m + r, for m < degree <= 2m. It uses the identities
-// C_(m+j) = C_m C_j - C_(m-j) and C_2m = C_m C_m - 2.
+// C_(m+j) = C_m C_j - C_(m-j) and C_2m = C_m^2 - 2.
 func (s slotSeries) divide(m int) (q, r slotSeries) {
 	q, r = s[m:], slices.Clone(s[:m])
 	for j := 1; j < len(q); j++ {

@@ -31,7 +31,7 @@ func cheapestPlan(
 	}
 	if err != nil || len(spread.plan.Galois) <= max(len(plain.plan.Galois), keysMax) &&
 		workOf(spread.plan, passes.priceAt) < workOf(plain.plan, passes.priceAt) {
-		return spread, nil
+		return spread, nil //nolint:nilerr // Only the Plan with plain inputs failed.
 	}
 	return plain, nil
 }

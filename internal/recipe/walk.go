@@ -54,7 +54,7 @@ type Walk struct {
 }
 
 // The flags in the header of a branch.
-const (
+const ( //nolint:iotamixing // featureShift counts the flags.
 	isBranch = 1 << iota
 	// missingYes answers yes for a missing value.
 	missingYes

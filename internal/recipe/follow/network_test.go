@@ -24,6 +24,7 @@ func sphere() sample.Brain {
   ]},
   "answer": {"numbers": ["y"]}, "tolerance_bits": 6, "intended_use": "Tests."
 }`,
+		//nolint:dupword // The recipe squares t.
 		Recipe: `cerberus recipe 1
 encode
 vector v 1

@@ -38,7 +38,8 @@ func vocabulary(guest abi.Digest, s recipe.Section) []string {
 	}
 }
 
-// CheckLines returns an error that wraps [ErrOldGuest] if a guest does not know a line of the recipe.
+// CheckLines returns an error that wraps [ErrOldGuest] if a guest does not know a line of the
+// recipe.
 func CheckLines(guest abi.Digest, r *recipe.Recipe) error {
 	sections := []recipe.Section{recipe.Encode, recipe.Infer, recipe.Decode}
 	for i, lines := range [][]recipe.Line{r.Encode, r.Infer, r.Decode} {

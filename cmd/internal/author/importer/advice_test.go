@@ -20,8 +20,8 @@ var (
 	advisedFlag = regexp.MustCompile(`(omit |and )?--([a-z-]+)(?: ("(?:[^"\\]|\\.)*"|[0-9.]+))?`)
 )
 
-// followAdvice applies the flags of one alternative. If it names a flag without a value, the value is
-// the one in known.
+// followAdvice applies the flags of one alternative. If it names a flag without a value, the value
+// is the one in known.
 func followAdvice(
 	t *testing.T, o importer.Options, advice string, known map[string]string,
 ) importer.Options {
@@ -111,37 +111,52 @@ var adviceCases = map[string]adviceCase{
 		o.Degree, o.Agree = 2, 0.9
 		return o
 	}},
-	"an error too small": {cause: "is off by", flags: 1, regression: true, options: func(t *testing.T) importer.Options {
-		p := &plane{}
-		o := p.options(t, tableOf(scatter(60), "", nil), p.diamond())
-		o.MaxError = 0.001
-		return o
-	}},
-	"a rare label is lost": {cause: `only 0 of the 3 rows with the label "1"`, flags: 1, options: func(t *testing.T) importer.Options {
-		row := 0
-		o := slope(t, -9, tableOf(scatter(400), "class", func(_, _ float64) string {
-			row++
-			return fmt.Sprint(btoi(row%130 == 0))
-		}))
-		o.Original = []string{"class"}
-		return o
-	}},
-	"labels in another order": {cause: "no better than always", flags: 2, options: func(t *testing.T) importer.Options {
-		o := twoScores(t, "side", sideOf("west", `"east, far"`))
-		o.Label = []string{"side"}
-		return o
-	}},
-	"unrelated targets": {cause: "less accurate than the mean", flags: 1, regression: true, options: func(t *testing.T) importer.Options {
-		p := &plane{}
-		return p.options(t, tableOf(scatter(60), "height", func(_, v float64) string {
-			return fmt.Sprint(-v)
-		}), p.dense("X", []float32{2, 1}, 0))
-	}},
-	"labels that the file names": {cause: "--labels differs", flags: 1, options: func(t *testing.T) importer.Options {
-		o := options(t, file(t, 2, risk()), people(t, 60, header))
-		o.Labels = []string{"well", "ill"}
-		return o
-	}},
+	"an error too small": {
+		cause: "is off by", flags: 1, regression: true,
+		options: func(t *testing.T) importer.Options {
+			p := &plane{}
+			o := p.options(t, tableOf(scatter(60), "", nil), p.diamond())
+			o.MaxError = 0.001
+			return o
+		},
+	},
+	"a rare label is lost": {
+		cause: `only 0 of the 3 rows with the label "1"`, flags: 1,
+		options: func(t *testing.T) importer.Options {
+			row := 0
+			o := slope(t, -9, tableOf(scatter(400), "class", func(_, _ float64) string {
+				row++
+				return fmt.Sprint(btoi(row%130 == 0))
+			}))
+			o.Original = []string{"class"}
+			return o
+		},
+	},
+	"labels in another order": {
+		cause: "no better than always", flags: 2,
+		options: func(t *testing.T) importer.Options {
+			o := twoScores(t, "side", sideOf("west", `"east, far"`))
+			o.Label = []string{"side"}
+			return o
+		},
+	},
+	"unrelated targets": {
+		cause: "less accurate than the mean", flags: 1, regression: true,
+		options: func(t *testing.T) importer.Options {
+			p := &plane{}
+			return p.options(t, tableOf(scatter(60), "height", func(_, v float64) string {
+				return fmt.Sprint(-v)
+			}), p.dense("X", []float32{2, 1}, 0))
+		},
+	},
+	"labels that the file names": {
+		cause: "--labels differs", flags: 1,
+		options: func(t *testing.T) importer.Options {
+			o := options(t, file(t, 2, risk()), people(t, 60, header))
+			o.Labels = []string{"well", "ill"}
+			return o
+		},
+	},
 	"a class without rows": {
 		cause: "2 classes, but the labels are west", flags: 1, known: map[string]string{"labels": "west,east"},
 		options: func(t *testing.T) importer.Options {

@@ -281,8 +281,8 @@ func (h *headers) guessLabels(
 	return left[inputs:], left[:inputs]
 }
 
-// textIn returns a cell of a column that is neither a number nor a truth value, if most of the first
-// cells are like that. A single such cell makes only its own row unreadable.
+// textIn returns a cell of a column that is neither a number nor a truth value, if most of the
+// first cells are like that. A single such cell makes only its own row unreadable.
 func textIn(rows [][]ingest.Cell, column int) string {
 	const sample = 15
 	var texts []string

@@ -8,7 +8,8 @@ import (
 	"github.com/cerberus-host/cerberus/fhe"
 )
 
-// degreeSteps returns the degrees that the search tries. Each takes one level more than the one before.
+// degreeSteps returns the degrees that the search tries. Each takes one level more than the one
+// before.
 func degreeSteps() []int { return []int{2, 4, 8, 15, 27, 59} }
 
 // perUnit reports whether every unit has its own polynomial at that degree. At other degrees a

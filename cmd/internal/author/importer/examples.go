@@ -46,7 +46,8 @@ func newExamples(
 	for _, p := range n.parts() {
 		work, values = work+len(p.weights), values+p.rows
 	}
-	count := min(batchesMax, work, 2*m.rows.rows, batchesWork/batchRows/work, batchesValues/batchRows/values)
+	count := min(batchesMax, work, 2*m.rows.rows, batchesWork/batchRows/work,
+		batchesValues/batchRows/values)
 	for range max(count, batchesMin) {
 		if err := ctx.Err(); err != nil {
 			return nil, err

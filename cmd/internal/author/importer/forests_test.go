@@ -193,7 +193,7 @@ func requestFor(row []float64) []byte {
 			features[fmt.Sprint("c", i)] = v
 		}
 	}
-	request, _ := json.Marshal(map[string]any{"features": features})
+	request, _ := json.Marshal(map[string]any{"features": features}) //nolint:errchkjson // finite numbers
 	return request
 }
 

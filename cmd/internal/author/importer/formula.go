@@ -104,6 +104,8 @@ func (a *algebra) pick(table *[]float32, index *formula) *formula {
 func (a *algebra) not(x *formula) *formula { return a.apply(recipe.OpEqual, x, a.constant(0)) }
 
 // apply returns the formula of an operation on numbers.
+//
+//nolint:gosec // The operator determines the number of operands.
 func (a *algebra) apply(op recipe.Operator, x ...*formula) *formula {
 	if f := a.fold(op, x); f != nil {
 		return f

@@ -213,7 +213,8 @@ func TestRangesIgnoreHeldOutRows(t *testing.T) {
 	}
 }
 
-// TestOddCells checks that the report points out a bad number, a line of totals and an empty column.
+// TestOddCells checks that the report points out a bad number, a line of totals and an empty
+// column.
 func TestOddCells(t *testing.T) {
 	t.Parallel()
 	const dir = "testdata/steps/categories/"
@@ -290,7 +291,8 @@ func FuzzFront(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if err := importer.WriteFront(m, tables[int(table)%len(tables)]); err != nil && err.Error() == "" {
+		rows := tables[int(table)%len(tables)]
+		if err := importer.WriteFront(m, rows); err != nil && err.Error() == "" {
 			t.Error("the error has no text")
 		}
 	})

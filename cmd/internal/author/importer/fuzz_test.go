@@ -44,7 +44,9 @@ func fuzzSeeds() [][]byte {
 		func(p *plane, _ string) string { return p.op("Identity", 1.0) },
 		func(*plane, string) string { return "X" },
 	} {
-		add(func(p *plane) []string { return []string{last(p, p.dense("X", []float32{1, 1, 1, -1}, 0, 0))} })
+		add(func(p *plane) []string {
+			return []string{last(p, p.dense("X", []float32{1, 1, 1, -1}, 0, 0))}
+		})
 	}
 	add(func(p *plane) []string {
 		p.dense("X", []float32{1, 1}, 0)
@@ -57,7 +59,9 @@ func fuzzSeeds() [][]byte {
 func FuzzImport(f *testing.F) {
 	points := scatter(30)
 	plain := tableOf(points, "", nil)
-	labelled := tableOf(points, "side", func(u, v float64) string { return fmt.Sprint(btoi(2*u+v > 0)) })
+	labelled := tableOf(points, "side", func(u, v float64) string {
+		return fmt.Sprint(btoi(2*u+v > 0))
+	})
 	for i, seed := range fuzzSeeds() {
 		f.Add(seed, plain, false)
 		if i < 4 {

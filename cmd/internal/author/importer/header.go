@@ -72,8 +72,8 @@ func findName(name string, names []string) int {
 	return slices.IndexFunc(names, func(other string) bool { return plain(other) == plain(name) })
 }
 
-// columnsFor returns the columns that an input of the model can stand for. Exporters rename columns,
-// and other programs change their case and their marks.
+// columnsFor returns the columns that an input of the model can stand for. Exporters rename
+// columns, and other programs change their case and their marks.
 func columnsFor(input string, inputs []onnx.Value, columns []string) []string {
 	others := slices.DeleteFunc(slices.Clone(columns), func(name string) bool {
 		return name != input && slices.ContainsFunc(inputs, func(in onnx.Value) bool {

@@ -103,8 +103,8 @@ func price(ctx context.Context, d *draft) (deployment, error) {
 	})
 }
 
-// collect frees the Plans of a large draft that are no longer used. Otherwise the next Plan would be
-// allocated beside them.
+// collect frees the Plans of a large draft that are no longer used. Otherwise the next Plan would
+// be allocated beside them.
 func (d *draft) collect() {
 	const large = 4 << 20
 	if len(d.model) > large {

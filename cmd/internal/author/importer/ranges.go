@@ -15,8 +15,8 @@ const (
 	OutsideClamp  = "clamp"
 )
 
-// headroomBits says by how many powers of two a linear model's numbers may exceed their ranges. Each
-// costs a bit of precision.
+// headroomBits says by how many powers of two a linear model's numbers may exceed their ranges.
+// Each costs a bit of precision.
 const headroomBits = 4
 
 // measure sets the ranges of the columns from the rows that are not held out.
@@ -94,8 +94,8 @@ func roundStep(span float64) float64 {
 	return step
 }
 
-// saturates reports whether the columns look like the pixels of a flattened picture: there are many,
-// and a good part of them reach the smallest and the largest number of all.
+// saturates reports whether the columns look like the pixels of a flattened picture: there are
+// many, and a good part of them reach the smallest and the largest number of all.
 func (c *client) saturates(rows [][]cell) bool {
 	const fewest, part, near = 32, 4, 0.05
 	var lows, highs []float64
@@ -201,8 +201,8 @@ func (c *client) unusualRows(rows [][]cell) (rare, extreme [][]cell) {
 	return rare, extreme
 }
 
-// allowOutside decides whether the model answers numbers outside the ranges. Trees and linear models
-// answer them exactly; a linear model needs headroom in the vector for that.
+// allowOutside decides whether the model answers numbers outside the ranges. Trees and linear
+// models answer them exactly; a linear model needs headroom in the vector for that.
 func (c *client) allowOutside(trees, linear bool) {
 	c.extrapolates = trees || linear
 	number := func(s slot) bool { return s.kind == slotNumber }
@@ -213,7 +213,9 @@ func (c *client) allowOutside(trees, linear bool) {
 }
 
 // warns reports whether clients answer a number outside its range, with a warning.
-func (c *client) warns() bool { return c.outside == OutsideWarn || c.outside == "" && c.extrapolates }
+func (c *client) warns() bool {
+	return c.outside == OutsideWarn || c.outside == "" && c.extrapolates
+}
 
 // headroom returns by how many powers of two the numbers of a request may exceed their ranges.
 func (c *client) headroom() int { return c.spare }
@@ -235,8 +237,8 @@ func (c *client) numberSlot(at int) slot {
 	return s
 }
 
-// ranged reports whether the column's range applies to requests. Numbers that only select a category
-// have none.
+// ranged reports whether the column's range applies to requests. Numbers that only select a
+// category have none.
 func (c *column) ranged() bool {
 	return c.numeric() && c.use != columnUnused && (c.codes == nil || c.use == columnSent)
 }

@@ -28,7 +28,8 @@ func TestParallelCurves(t *testing.T) {
 	if n, _ := s.network.levels([]int{4, 8, 15}); n != 1+3+1+4+1 {
 		t.Errorf("%d levels", n)
 	}
-	if got, want := s.raised(s.lowest()), [][]int{{4, 4, 2}, {2, 2, 4}}; !reflect.DeepEqual(got, want) {
+	raised := [][]int{{4, 4, 2}, {2, 2, 4}}
+	if got, want := s.raised(s.lowest()), raised; !reflect.DeepEqual(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }

@@ -8,6 +8,8 @@ import (
 )
 
 // englishStopWords is the list that scikit-learn uses for stop_words="english"; see NOTICE.
+//
+//nolint:misspell // The list has these spellings.
 const englishStopWords = `
 a about above across after afterwards again against all almost alone along already also although
 always am among amongst amoungst amount an and another any anyhow anyone anything anyway anywhere

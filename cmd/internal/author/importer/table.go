@@ -116,7 +116,8 @@ func list(names []string) string {
 	return strings.Join(names, ", ")
 }
 
-// readMax is how many rows are read, so that rowsMax remain even if the model has no answer to many.
+// readMax is how many rows are read, so that rowsMax remain even if the model has no answer to
+// many.
 const readMax = 4 * rowsMax
 
 // read reads the rows as the requests that they will be.

@@ -69,10 +69,11 @@ func (e ending) endsIn(names ...string) bool {
 func (e ending) numbers(scores []float64) []float64 {
 	s := slices.Clone(scores)
 	if e.mix != nil {
-		s = []float64{e.plus}
+		sum := e.plus
 		for i, by := range e.mix {
-			s[0] += float64(by * scores[i])
+			sum += float64(by * scores[i]) //nolint:gosec // mix has a factor for each score.
 		}
+		s = []float64{sum}
 	}
 	for _, line := range e.steps {
 		if len(s) != 1 && isForm(line, recipe.Sigmoid, recipe.Margin) {

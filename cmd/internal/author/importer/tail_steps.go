@@ -197,7 +197,7 @@ func (r *tracer) function(n *onnx.Node) (argument string, steps []recipe.Apply) 
 	case "Relu":
 		steps = positive
 	case "Sqrt": // Noise can make a small argument negative.
-		steps = append(positive, call(recipe.ApplyPower, 0.5)...)
+		steps = slices.Concat(positive, call(recipe.ApplyPower, 0.5))
 	case "Reciprocal":
 		steps = call(recipe.ApplyPower, -1)
 	case "Pow":

@@ -161,7 +161,9 @@ func TestVotes(t *testing.T) {
 	t.Parallel()
 	d := machine(t, []string{"east", "north", "west"}, floats("support_vectors", 1, 0, 0, 1, -1, 0),
 		floats("coefficients", 1, -1, -1, 1, 1, -1), floats("rho", 0, 0, 0))
-	for want, at := range map[string][2]float64{"east": {1, 0.5}, "north": {-0.5, 1}, "west": {-1, -1}} {
+	for want, at := range map[string][2]float64{
+		"east": {1, 0.5}, "north": {-0.5, 1}, "west": {-1, -1},
+	} {
 		if a := askAt(t, d, at[0], at[1]); a.Label != want || len(a.Numbers) > 0 {
 			t.Errorf("at %v: got %+v, want only the label %s", at, a, want)
 		}

@@ -256,8 +256,8 @@ func (t *frontTracer) gather(list *onnx.Tensor, indexes *symbols) *symbols {
 	return t.each(func(x []*formula) *formula { return t.pick(t.tables[list], x[0]) }, indexes)
 }
 
-// each applies a function to the elements of tensors that are broadcast to one shape. It returns nil
-// if the shapes do not match or the function returns nil.
+// each applies a function to the elements of tensors that are broadcast to one shape. It returns
+// nil if the shapes do not match or the function returns nil.
 func (t *frontTracer) each(f func(x []*formula) *formula, in ...*symbols) *symbols {
 	shape := broadcastShape(in)
 	if shape == nil {
@@ -277,8 +277,8 @@ func (t *frontTracer) each(f func(x []*formula) *formula, in ...*symbols) *symbo
 	return out
 }
 
-// broadcastShape returns the shape that tensors are stretched to, or nil if there is none of at most
-// symbolsMax elements.
+// broadcastShape returns the shape that tensors are stretched to, or nil if there is none of at
+// most symbolsMax elements.
 func broadcastShape(in []*symbols) []int {
 	shape := []int{}
 	for _, s := range in {

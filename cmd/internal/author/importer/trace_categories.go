@@ -47,7 +47,8 @@ func (t *frontTracer) onTexts(n *onnx.Node, in []*symbols) *symbols {
 func oneCategory(x []*formula) (column int, ok bool) {
 	column = -1
 	for _, f := range x {
-		if f.kind == formulaColumn || f.operands != nil || min(f.column, column) >= 0 && f.column != column {
+		if f.kind == formulaColumn || f.operands != nil ||
+			min(f.column, column) >= 0 && f.column != column {
 			return 0, false
 		}
 		column = max(column, f.column)
@@ -93,8 +94,8 @@ func (t *frontTracer) tabulateText(column int, f func(category string) string) *
 // rejects reports whether an encoder fails on a value that it does not know.
 func rejects(n *onnx.Node) bool { return n.Int("zeros", 1) == 0 || n.Int("strict", 0) == 1 }
 
-// encode traces a OneHotEncoder or a LabelEncoder. A value that the encoder rejects yields infinity,
-// which clients refuse.
+// encode traces a OneHotEncoder or a LabelEncoder. A value that the encoder rejects yields
+// infinity, which clients refuse.
 func (t *frontTracer) encode(n *onnx.Node, in *symbols) *symbols {
 	keys := n.Tensor("keys")
 	if keys == nil || (keys.Texts != nil) != in.texts() {

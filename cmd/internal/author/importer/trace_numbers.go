@@ -236,7 +236,8 @@ func (t *frontTracer) normalise(n *onnx.Node, in *symbols) *symbols {
 
 // project multiplies a row with a constant matrix.
 func (t *frontTracer) project(row, by *symbols) *symbols {
-	if by == nil || by.varies() || len(by.shape) != 2 || !slices.Equal(row.shape, []int{1, by.shape[0]}) {
+	if by == nil || by.varies() || len(by.shape) != 2 ||
+		!slices.Equal(row.shape, []int{1, by.shape[0]}) {
 		return nil
 	}
 	products := t.each(t.chain(recipe.OpMul), &symbols{[]int{by.shape[0], 1}, row.elements}, by)

@@ -65,7 +65,9 @@ const (
 
 // trained returns the approximation after training, or untrained in the rare case that this is
 // better. atoms has the atoms of each batch.
-func (a *approximation) trained(ctx context.Context, atoms []map[string]grid) (*approximation, error) {
+func (a *approximation) trained(
+	ctx context.Context, atoms []map[string]grid,
+) (*approximation, error) {
 	const exact = 0x1p-20
 	before := a.loss
 	if a.relative > exact {
@@ -121,7 +123,8 @@ func newTrainer(a *approximation, atoms []map[string]grid) (t *trainer, work int
 					weights[i] = newAdam(len(p.weights))
 				}
 			}
-			s.offsets, s.weights = append(s.offsets, newAdam(len(argument.offset))), append(s.weights, weights)
+			s.offsets = append(s.offsets, newAdam(len(argument.offset)))
+			s.weights = append(s.weights, weights)
 		}
 		if l.kind != stepScores {
 			s.sizes = describe(l.out)

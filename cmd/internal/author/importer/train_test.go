@@ -24,7 +24,9 @@ func branched(t *testing.T, second stepKind) (*network, *examples, grid) {
 	from := func(rows int, atoms ...string) affineMap {
 		a := affineMap{offset: randomGrid(random, 1, rows).v}
 		for _, atom := range atoms {
-			a.parts = append(a.parts, matrix{atom: atom, rows: rows, cols: 6, weights: randomGrid(random, rows, 6).v})
+			a.parts = append(a.parts, matrix{
+				atom: atom, rows: rows, cols: 6, weights: randomGrid(random, rows, 6).v,
+			})
 		}
 		return a
 	}

@@ -103,8 +103,8 @@ func TestCounts(t *testing.T) {
 		{".", "\n,a+ , +ö", "", "A \t Ö\n", []float64{1, 1, 1}, "characters f lower-full", ""},
 		{exportedPattern, "film,best+film", "", "best of the film", []float64{1, 1}, "skip f", "English stop"},
 		{exportedPattern, "der,gut+film", "", "gut und film", []float64{0, 0}, "words", `"und" is frequent`},
-		{exportedPattern, "ja,no", binary, "ja ja", []float64{1, 0}, "each x 0 2 once", "substitute"},
-		{exportedPattern, "ja,no", log, "ja ja", []float64{1 + math.Ln2, 0}, "log\ntimes x 0 2 0.0625", "1 + ln"},
+		{exportedPattern, "ja,no", binary, "ja, ja", []float64{1, 0}, "each x 0 2 once", "substitute"},
+		{exportedPattern, "ja,no", log, "ja, ja", []float64{1 + math.Ln2, 0}, "log\ntimes x 0 2 0.0625", "1 + ln"},
 	} {
 		client, got, err := countedIn(vectorizer(t, c.pattern, c.terms, c.after), c.text)
 		if err != nil {

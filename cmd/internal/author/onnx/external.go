@@ -58,7 +58,7 @@ func (e *external) read(p *format.TensorProto, size int) ([]byte, error) {
 	if err != nil {
 		return nil, dataFileError{location, err.Error()}
 	}
-	defer file.Close()
+	defer file.Close() //nolint:errcheck // The file is only read.
 	data := make([]byte, size)
 	if _, err := file.ReadAt(data, offset); errors.Is(err, io.EOF) {
 		return nil, dataFileError{location, "which is too short: copy it again, or export the model again"}
@@ -81,7 +81,7 @@ func (e *external) open(location string) (*os.File, error) {
 	if err != nil {
 		return nil, fmt.Errorf("which cannot be read: %w", err)
 	}
-	defer root.Close()
+	defer root.Close()               //nolint:errcheck // The directory is only read.
 	info, err := root.Stat(location) // opening a named pipe would block
 	switch {
 	case errors.Is(err, fs.ErrNotExist):

@@ -76,6 +76,7 @@ func FuzzRead(f *testing.F) {
 // graphSeeds returns files with several nodes: with external data, with a fixed batch size, with a
 // branch behind arithmetic, and with sizes that are computed.
 func graphSeeds(f *testing.F) [][]byte {
+	f.Helper()
 	weights := []*format.TensorProto{
 		storedIn("w", []int64{3}, "location", "w", "offset", "4", "length", "12"),
 		integersOf("flat", 12), integersOf("back", 4, 3),

@@ -152,7 +152,7 @@ func (g *treeGraph) branch(at int) Branch {
 // tree returns the tree below a node, which has at most size nodes.
 func (g *treeGraph) tree(root, size int) Tree {
 	tree := append(make(Tree, 0, size), g.branch(root))
-	for i := 0; i < len(tree); i++ { //nolint:intrange // The tree grows in the loop.
+	for i := 0; i < len(tree); i++ { // The tree grows in the loop.
 		if b := tree[i]; b.Test != "" {
 			tree[i].Yes, tree[i].No = len(tree), len(tree)+1
 			tree = append(tree, g.branch(b.Yes), g.branch(b.No))
