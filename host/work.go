@@ -14,6 +14,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/registry"
 	"github.com/cerberus-host/cerberus/host/telemetry"
 	"github.com/cerberus-host/cerberus/host/validator"
+	"github.com/cerberus-host/cerberus/proofs/attest"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
@@ -67,8 +68,14 @@ func (n *Node) wireWork(
 func (n *Node) wireJudge(
 	reg *registry.Registry, w *worker.Worker, metrics *telemetry.Metrics,
 ) error {
+	rerun := func(ctx context.Context, s validator.Subject) ([]attest.NamedDigest, error) {
+		return w.Rerun(ctx, worker.Task{
+			Module: s.Module, Args: s.Args, Program: s.Program, Plan: s.Plan, Inputs: s.Inputs,
+			KeySet: s.KeySet,
+		})
+	}
 	cfg := validator.Config{
-		Blobs: n.replicas.For(holdings.Verification), Variants: reg, Runner: w,
+		Blobs: n.replicas.For(holdings.Verification), Variants: reg, Runner: rerun,
 		Self: n.book.Self(), Now: n.opts.Now,
 		AllowDevelopmentSetup: true, KeyBytesMax: n.opts.share(), // who configured it accepts it
 	}

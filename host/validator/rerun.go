@@ -5,26 +5,20 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/cerberus-host/cerberus/host/miner/worker"
 	"github.com/cerberus-host/cerberus/proofs/attest"
 )
 
 // reasonOutputs rejects a run whose outputs differ from the validator's own.
 const reasonOutputs = "outputs"
 
-// A Runner executes a task and returns the digests of its outputs. [worker.Worker] is one.
-type Runner interface {
-	Rerun(ctx context.Context, t worker.Task) ([]attest.NamedDigest, error)
-}
+// A Runner executes a subject's Plan on its inputs, and returns the digests of the outputs.
+type Runner func(ctx context.Context, s Subject) ([]attest.NamedDigest, error)
 
 // checkRerun runs the subject's Plan and returns the reason for a rejection, or "" if the reported
 // outputs are the same. Engines are bit-exact, so any difference is the miner's fault. A run that
 // fails here is not evidence against the miner.
-func checkRerun(ctx context.Context, r Runner, s Subject) (string, error) {
-	want, err := r.Rerun(ctx, worker.Task{
-		Module: s.Module, Args: s.Args, Program: s.Program, Plan: s.Plan, Inputs: s.Inputs,
-		KeySet: s.KeySet,
-	})
+func checkRerun(ctx context.Context, run Runner, s Subject) (string, error) {
+	want, err := run(ctx, s)
 	if err != nil {
 		return "", fmt.Errorf("%w: run the Plan: %w", ErrNoVerdict, err)
 	}

@@ -1,19 +1,27 @@
 package validator_test
 
 import (
+	"context"
 	"errors"
 	"testing"
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/host/miner/worker"
 	"github.com/cerberus-host/cerberus/host/validator"
 	"github.com/cerberus-host/cerberus/proofs/attest"
 )
 
 func TestRerun(t *testing.T) {
 	b := newBench(t)
+	rerun := func(ctx context.Context, s validator.Subject) ([]attest.NamedDigest, error) {
+		return b.worker.Rerun(ctx, worker.Task{
+			Module: s.Module, Args: s.Args, Program: s.Program, Plan: s.Plan, Inputs: s.Inputs,
+			KeySet: s.KeySet,
+		})
+	}
 	v, err := validator.New(validator.Config{
-		Blobs: b.store, Variants: oneVariant{b.variant}, Runner: b.worker, Self: b.subject.Node,
+		Blobs: b.store, Variants: oneVariant{b.variant}, Runner: rerun, Self: b.subject.Node,
 		Now: time.Now, KeyBytesMax: 1 << 30,
 	})
 	if err != nil {

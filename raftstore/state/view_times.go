@@ -28,7 +28,7 @@ func (v *View) UsualTimes(brain abi.BrainID) (resultMS, proofMS int64) {
 		if len(results) < timesWanted {
 			results = append(results, t.EndedMS-t.SubmittedMS)
 		}
-		if t.Attestation.OfProof() && t.Attestation.ProvedMS != 0 && !t.ProofLater {
+		if t.Attestation.ProvedMS != 0 && !t.Attestation.ByRerun && !t.ProofLater {
 			proofs = append(proofs, t.Attestation.ProvedMS-t.EndedMS)
 		}
 	}

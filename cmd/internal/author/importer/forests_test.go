@@ -193,7 +193,8 @@ func requestFor(row []float64) []byte {
 			features[fmt.Sprint("c", i)] = v
 		}
 	}
-	request, _ := json.Marshal(map[string]any{"features": features}) //nolint:errchkjson // finite numbers
+	//nolint:errchkjson // The numbers are finite.
+	request, _ := json.Marshal(map[string]any{"features": features})
 	return request
 }
 
