@@ -12,7 +12,7 @@ import (
 func TestCheckNetworkLines(t *testing.T) {
 	for _, c := range []struct{ old, mistake, want string }{
 		{"infer", "sphere v t 1 0 1\ninfer", "missing line: vector t"},
-		{"infer", "sphere v v 1 0 1\ninfer", "FACTOR must be another vector"}, //nolint:dupword // intended
+		{"infer", "sphere v v 1 0 1\ninfer", "FACTOR must be another vector"}, //nolint:dupword // wrong
 		{"infer", "sphere v t 1 0 1 0 1 0 1\ninfer", "3 elements at offset 0 are out of range for v"},
 		{"curve square 3 h", "curves w0 4 3 h", "the degree must be 2, 4 or 8"},
 		{"curve square 3 h", "curves w0 4 2 h", "s curves w0 4 2 h"},
