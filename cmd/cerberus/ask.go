@@ -276,7 +276,7 @@ func (g *globals) printAnswer(brain *client.Brain, r *client.Result) error {
 	return g.printResult(r, answerText(brain, r, name), precisionLine(words, r))
 }
 
-// printResult prints an answer, of which text is what people read, and its precision line.
+// printResult prints a result with its formatted answer and its precision line.
 func (g *globals) printResult(r *client.Result, text, precision string) error {
 	if s := r.Attestation.State; s == client.AttestationChecked || s == client.AttestationLocal {
 		return g.printLanguageResult(r, text)

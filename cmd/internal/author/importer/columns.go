@@ -41,7 +41,7 @@ type column struct {
 	bytes int
 }
 
-// columnUse says what the client does with a column.
+// columnUse is the role of a column in a request.
 type columnUse int
 
 const (

@@ -11,7 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
-// view is what is known of a model's graph.
+// view holds a model's graph and the results of analysing it.
 type view struct {
 	// whole is the model of the file, model what is left behind the client's steps.
 	whole, model *onnx.Model

@@ -33,7 +33,7 @@ func (s *search) kind(c *client) string {
 	return s.layers()
 }
 
-// layers says what the network is like.
+// layers summarises the network's hidden layers for the report.
 func (s *search) layers() string {
 	curves, products := 0, 0
 	for _, l := range s.network.layers {

@@ -32,7 +32,7 @@ func (c *client) treeLines(out []recipe.Line, at int) []recipe.Line {
 	})
 }
 
-// restBytes is what a recipe needs for the node's lines and for those behind them.
+// restBytes is the space reserved in a recipe for its infer and decode sections.
 const restBytes = 16 << 10
 
 // recipeBytes returns the size of lines in a recipe.

@@ -3,7 +3,7 @@
 // [ReadFile] returns a [Model]: its nodes in topological order, and its constants. Equivalent forms
 // are normalised: scikit-learn's classifiers and scalers become MatMul, Add and the like, all forms
 // of trees become TreeEnsemble with a [Forest], and operators are converted to one recent version
-// of the format. A node with an attribute that is not implemented is refused.
+// of the format. A node with an unsupported attribute is refused.
 //
 // [Model.RunContext] evaluates any subgraph, so a caller can try a model with polynomials in place
 // of its activations, or recover the matrix of an affine subgraph. It computes in float64. Values

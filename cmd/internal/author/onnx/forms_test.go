@@ -67,7 +67,7 @@ func TestRoundingDecides(t *testing.T) {
 	}
 }
 
-// TestRefusedForms has forms whose meaning is disputed or not implemented. The node behind each
+// TestRefusedForms has forms whose meaning is disputed or unsupported. The node behind each
 // must not add a problem of its own.
 func TestRefusedForms(t *testing.T) {
 	const linear = "coefficients=[1.0,2.0,3.0] intercepts=[0.0] "
