@@ -24,11 +24,14 @@ class Answers:
 
     labels: np.ndarray | None
     numbers: np.ndarray | None
+    # A clustering's distances to its centres. onnxruntime's are too inexact to compare with.
+    distances: np.ndarray | None = None
 
     def columns(self) -> list[np.ndarray]:
         """Return the labels and each number as a column."""
         labels = [] if self.labels is None else [self.labels]
-        return labels + ([] if self.numbers is None else list(self.numbers.T))
+        numbers = self.distances if self.numbers is None else self.numbers
+        return labels + ([] if numbers is None else list(numbers.T))
 
     def differ(self, other: "Answers") -> np.ndarray:
         """Report for each row whether the predictions differ by more than rounding."""
@@ -56,7 +59,7 @@ class Answers:
 
 
 def of_model(model: Any, X: Any, table: Table) -> Answers:
-    """Return the model's predictions, with its probabilities if it provides them."""
+    """Return the model's predictions, with its probabilities or distances if it has any."""
     library, rows = library_of(model), len(table)
     with explained(
         "the model cannot predict X", "Pass a trained model, and rows in the format of training."
@@ -71,8 +74,10 @@ def of_model(model: Any, X: Any, table: Table) -> Answers:
             return Answers(None, matrix(predicted, rows))
         if predicted.size != rows:
             raise ExportError("a Brain answers one label; export one classifier for each target")
-        shares = matrix(model.predict_proba(X), rows) if hasattr(model, "predict_proba") else None
-        return Answers(predicted.ravel(), shares)
+        if hasattr(model, "predict_proba"):
+            return Answers(predicted.ravel(), matrix(model.predict_proba(X), rows))
+        distances = matrix(model.transform(X), rows) if hasattr(model, "transform") else None
+        return Answers(predicted.ravel(), None, distances)
 
 
 def matrix(numbers: Any, rows: int) -> np.ndarray:

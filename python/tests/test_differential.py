@@ -245,14 +245,19 @@ class Comparison:
             ("another label", self.differ.sum(), rows, same["differ"], same["rows"]),
             (refused, self.refused, asked, report["refused"], report["held_out"]),
         ]
+        # Errors that are measured against the file lack the file's own rounding, and a model in
+        # float32 rounds a row differently in each batch. Both matter if many rows are equal.
+        original = report["numbers_reference"] == "original"
+        slack = 1e-12
+        if not original or self.numbers.dtype == np.float32:
+            slack += 2.0**-21 * np.abs(self.numbers).max()
         for number, errors in zip(same["numbers"], self.errors.T, strict=True):
             name, bound = number["name"], bounds["errors"][number["name"]]
             beyond = (errors > bound).sum()
             stated.append((f"{name} is off by more than {bound}", beyond, rows, bounds["beyond"]))
-            # Errors that are measured against the file lack the file's own rounding.
-            if report["reference"] == "original" or not self.case.exact:
+            if original or not self.case.exact:
                 for figure, above in {"typical": 0.5, "p95": 0.05, "largest": 0}.items():
-                    count = (errors > number[figure] * (1 + 1e-6) + 1e-12).sum()
+                    count = (errors > number[figure] * (1 + 1e-6) + slack).sum()
                     what = f"{name} is off by more than the {figure} error {number[figure]}"
                     measured.append(
                         (what, count, rows, np.ceil(above * same["rows"]), same["rows"])

@@ -68,7 +68,7 @@ func checkInputs(m *onnx.Model) error {
 	return nil
 }
 
-// assign finds out what each column is.
+// assign determines the meaning of each column.
 func assign(header *ingest.Table, m *onnx.Model, o Options) (*table, error) {
 	t := &table{client: &client{inputs: m.Inputs, outside: o.Outside}}
 	h := &headers{}
@@ -137,7 +137,7 @@ func (h *headers) inputNames(m *onnx.Model) ([]string, error) {
 		}
 	}
 	for _, in := range m.Inputs {
-		switch found := columnsFor(in.Name, m.Inputs, h.left); {
+		switch found := columnsFor(in.Name, m, h.left); {
 		case len(found) == 1:
 			names = append(names, found[0])
 		case len(found) > 1:

@@ -67,9 +67,12 @@ func (d *draft) examine(ctx context.Context, raw []byte, progress func(string)) 
 	if j.labels != nil && !w.manifest.NeedsRerun() {
 		r.Settled = new(float64(settled) / float64(r.Same.Rows))
 	}
-	r.Reference, r.Bounds = ReferenceFile, e.bounds(r)
+	r.Reference, r.NumbersReference, r.Bounds = ReferenceFile, ReferenceFile, e.bounds(r)
 	if len(t.originals) > 0 {
 		r.Reference = ReferenceOriginal
+	}
+	if j.trained {
+		r.NumbersReference = ReferenceOriginal
 	}
 	r.Probabilities = j.labels != nil && !j.ending.alone && probabilities(j.original)
 	r.Notes, r.Warnings = slices.Concat(j.notes, r.Notes, d.notes), j.warnings

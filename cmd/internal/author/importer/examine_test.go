@@ -168,6 +168,8 @@ func TestOriginalColumns(t *testing.T) {
 			wantRefusal(t, err, want)
 		} else if err != nil || d.Reference != importer.ReferenceOriginal || d.All.Share != 1 {
 			t.Errorf("%s: %+v, %v", columns, d, err)
+		} else if strings.Contains(d.Text(), "against the file") != (columns == "class") {
+			t.Errorf("%s: the errors have the wrong reference:\n%s", columns, d.Text())
 		}
 	}
 }

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	format "github.com/cerberus-host/cerberus/proto/gen/onnx"
@@ -314,5 +316,34 @@ func TestColumnNames(t *testing.T) {
 	}
 	if r := trial(t, dir+"model.onnx", tableFile(t, fewer), "").Report; r.Columns != 4 {
 		t.Errorf("without the column id: %s", r.Text())
+	}
+}
+
+// TestNumberedInput checks that an input matches its column if the exporter has appended a number
+// to its name, which it does only if another tensor has that name.
+func TestNumberedInput(t *testing.T) {
+	t.Parallel()
+	const dir = "testdata/steps/numbers/"
+	for column, imports := range map[string]bool{"variable": true, "years": false} {
+		var m format.ModelProto
+		if err := proto.Unmarshal(read(t, dir+"model.onnx"), &m); err != nil {
+			t.Fatal(err)
+		}
+		input := m.GetGraph().GetInput()[0]
+		for _, n := range m.GetGraph().GetNode() {
+			if i := slices.Index(n.GetInput(), input.GetName()); i >= 0 {
+				n.Input[i] = column + "99"
+			}
+		}
+		input.Name = new(column + "99")
+		raw, err := proto.Marshal(&m)
+		if err != nil {
+			t.Fatal(err)
+		}
+		rows := strings.Replace(string(read(t, dir+"rows.csv")), "age (years)", column, 1)
+		_, err = importer.Convert(t.Context(), options(t, tableFile(t, string(raw)), tableFile(t, rows)))
+		if (err == nil) != imports {
+			t.Errorf("with the column %q: %v", column, err)
+		}
 	}
 }

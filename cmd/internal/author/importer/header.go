@@ -74,23 +74,39 @@ func findName(name string, names []string) int {
 
 // columnsFor returns the columns that an input of the model can stand for. Exporters rename
 // columns, and other programs change their case and their marks.
-func columnsFor(input string, inputs []onnx.Value, columns []string) []string {
+func columnsFor(input string, m *onnx.Model, columns []string) []string {
 	others := slices.DeleteFunc(slices.Clone(columns), func(name string) bool {
-		return name != input && slices.ContainsFunc(inputs, func(in onnx.Value) bool {
+		return name != input && slices.ContainsFunc(m.Inputs, func(in onnx.Value) bool {
 			return in.Name == name
 		})
 	})
-	for _, form := range []func(string) string{
-		exported, func(name string) string { return plain(exported(name)) },
+	for _, matches := range []func(name string) bool{
+		func(name string) bool { return name == exported(input) },
+		func(name string) bool { return plain(name) == plain(exported(input)) },
+		func(name string) bool { return numbered(input, name) && hasTensor(m, name) },
 	} {
 		found := slices.DeleteFunc(slices.Clone(others), func(name string) bool {
-			return form(name) != form(input)
+			return !matches(exported(name))
 		})
 		if len(found) > 0 {
 			return found
 		}
 	}
 	return nil
+}
+
+// numbered reports whether name is base, followed by any number of digits.
+func numbered(name, base string) bool {
+	suffix, ok := strings.CutPrefix(name, base)
+	return ok && strings.Trim(suffix, "0123456789") == ""
+}
+
+// hasTensor reports whether a node's output has the given name, with or without a number. skl2onnx
+// then appends a number to the input of that name, too.
+func hasTensor(m *onnx.Model, name string) bool {
+	return slices.ContainsFunc(m.Nodes, func(n *onnx.Node) bool {
+		return slices.ContainsFunc(n.Outputs, func(out string) bool { return numbered(out, name) })
+	})
 }
 
 // exported returns the name that skl2onnx and onnxmltools give the input for a column.

@@ -134,6 +134,8 @@ type reference struct {
 	// original has the numbers of each row, and label the index of its label.
 	original grid
 	label    []int
+	// trained reports that the numbers are the trained model's rather than the file's.
+	trained bool
 }
 
 // referToFile returns the file's outputs as a reference.
@@ -217,7 +219,7 @@ func (j *judge) referToColumns(t *table, file reference) (reference, error) {
 		}
 	}
 	numbers, err := numbersIn(t.original, names, first)
-	r.original = j.bothClasses(numbers)
+	r.original, r.trained = j.bothClasses(numbers), true
 	if first == 0 && j.labels != nil {
 		r.label = nil
 		for i := range r.original.rows {

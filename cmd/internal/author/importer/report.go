@@ -11,11 +11,13 @@ import (
 // Report describes an imported model: its costs, and how its answers differ from the reference.
 type Report struct {
 	Name string `json:"name"`
-	// Columns and Kind say what the model is.
+	// Columns is the number of the model's columns, and Kind its type, such as "linear".
 	Columns int    `json:"columns"`
 	Kind    string `json:"kind"`
-	// Reference is [ReferenceFile] or [ReferenceOriginal].
-	Reference string `json:"reference"`
+	// Reference is [ReferenceFile] or [ReferenceOriginal]. NumbersReference is the same for the
+	// errors of numbers; it is the file if the table has only the trained model's labels.
+	Reference        string `json:"reference"`
+	NumbersReference string `json:"numbers_reference"`
 	// Original and Imported are the accuracies of the reference and the Brain on the held-out rows, or
 	// R2 of a regression. They are nil if the table has no correct answers.
 	Original *float64 `json:"original"`
@@ -39,7 +41,7 @@ type Report struct {
 	Settled *float64 `json:"settled,omitempty"`
 	// Warnings name the limits that the held-out rows miss by no more than chance explains.
 	Warnings []string `json:"warnings,omitempty"`
-	// Clamped tells that numbers outside of a column's range are taken as its nearer end.
+	// Clamped reports that numbers outside a column's range are taken as its nearer end.
 	Clamped bool     `json:"clamped,omitempty"`
 	Degrees []int    `json:"degrees,omitempty"`
 	Bits    int      `json:"weight_bits"`
@@ -48,9 +50,9 @@ type Report struct {
 	Unread  []string `json:"unread_rows,omitempty"`
 	Notes   []string `json:"notes,omitempty"`
 	Tried   []Tried  `json:"also_tried,omitempty"`
-	// Graph is set by who asks for it, see Options.Explain.
+	// Graph is set if [Options.Explain] is.
 	Graph []Operator `json:"graph,omitempty"`
-	// Module is what was built.
+	// Module and ModulePath identify the built module.
 	Module     abi.Digest `json:"-"`
 	ModulePath string     `json:"-"`
 }
@@ -65,8 +67,8 @@ func (r *Report) Text() string {
 		some(r.Columns, "column"), r.Kind)
 	r.answersText(line)
 	if r.Clamped {
-		line("clamped", "a number outside of its column's range counts as the nearer end: nobody learns that "+
-			"a unit is wrong")
+		line("clamped", "a number outside its column's range counts as the nearer end, so a wrong "+
+			"unit goes unnoticed")
 	}
 	k := r.Costs
 	line("costs", "%s, %s; keys %s once, %s for each question, %s back; a node needs %s",
@@ -98,7 +100,7 @@ func (r *Report) Text() string {
 	return b.String()
 }
 
-// textConfidence is the confidence of what the text concludes about other rows.
+// textConfidence is the confidence of the text's conclusions about other rows.
 const textConfidence = 0.95
 
 // answersText writes the lines about the held-out rows.
@@ -129,6 +131,9 @@ func (r *Report) answersText(line func(label, format string, args ...any)) {
 		all := NumberError{Name: "a score"}
 		if r.Probabilities {
 			all.Name = "a probability"
+		}
+		if r.NumbersReference != r.Reference {
+			all.Name += ", against the file"
 		}
 		for _, n := range numbers {
 			all.Typical, all.P95 = max(all.Typical, n.Typical), max(all.P95, n.P95)
@@ -185,7 +190,7 @@ func brief(v float64) string {
 	return number(v)
 }
 
-// some counts things.
+// some returns a count with its noun.
 func some(n int, thing string) string {
 	if n != 1 {
 		thing += "s"
