@@ -48,11 +48,9 @@ type step struct {
 
 // analysis sorts the tensors between the client's numbers and the scores.
 type analysis struct {
-	model *onnx.Model
-	shape func(tensor string) []int
-	facts map[string]fact
-	// atoms are the tensors that are computed: the model's inputs, then what the steps make.
-	atoms    []string
+	model    *onnx.Model
+	shape    func(tensor string) []int
+	facts    map[string]fact
 	steps    []step
 	problems []Problem
 }
@@ -104,7 +102,6 @@ func (a *analysis) atom(tensor string) {
 		return
 	}
 	a.facts[tensor] = fact{affine, tensor}
-	a.atoms = append(a.atoms, tensor)
 	a.steps = append(a.steps, step{kind: stepCurve, out: tensor, args: []string{f.base}})
 }
 
@@ -122,10 +119,8 @@ func (a *analysis) node(n *onnx.Node) fact {
 	if len(open) == 0 {
 		return fact{thing: fixed}
 	}
-	for _, in := range open {
-		if a.facts[in].thing == lost {
-			return fact{thing: lost}
-		}
+	if slices.ContainsFunc(open, a.isLost) {
+		return fact{thing: lost}
 	}
 	base := a.facts[open[0]].base
 	same := !slices.ContainsFunc(open, func(in string) bool { return a.facts[in].base != base })
@@ -152,6 +147,8 @@ func (a *analysis) node(n *onnx.Node) fact {
 	a.problems = append(a.problems, problemOf(n))
 	return fact{thing: lost}
 }
+
+func (a *analysis) isLost(tensor string) bool { return a.facts[tensor].thing == lost }
 
 // elementwise reports whether each element of a node's output follows from that at the same place.
 func (a *analysis) elementwise(n *onnx.Node, open []string) bool {
@@ -189,7 +186,6 @@ func (a *analysis) product(n *onnx.Node, open []string) fact {
 		a.atom(in)
 	}
 	out := n.Outputs[0]
-	a.atoms = append(a.atoms, out)
 	a.steps = append(a.steps, step{kind: stepProduct, out: out, args: open})
 	return fact{affine, out}
 }

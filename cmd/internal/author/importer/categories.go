@@ -28,25 +28,19 @@ func (c *client) findCategories(m *onnx.Model, rows *ingest.Table) error {
 	return nil
 }
 
-// encoders returns the nodes that look up each column's category. To tell the columns apart, each
-// has its index in place of a text.
+// encoders returns the nodes that look up each column's category.
 func (c *client) encoders(m *onnx.Model) (map[int][]*onnx.Node, error) {
 	out := make(map[int][]*onnx.Node)
-	given := c.given([][]cell{c.marks()})
 	for _, n := range m.Nodes {
 		if len(categories(n)) == 0 {
 			continue
 		}
-		read := given[n.Inputs[0]]
-		if read == nil {
-			values, err := m.Run(given, n.Inputs[0])
-			if err != nil {
-				return nil, fmt.Errorf("evaluate %s: %w", n.Inputs[0], err)
-			}
-			read = values[n.Inputs[0]]
+		columns, err := c.textColumns(m, n.Inputs[0])
+		if err != nil {
+			return nil, err
 		}
-		for _, mark := range read.Texts {
-			if at := c.marked(mark); at >= 0 && c.columns[at].values != nil {
+		for _, at := range columns {
+			if at >= 0 && c.columns[at].values != nil {
 				out[at] = append(out[at], n)
 			}
 		}
@@ -54,22 +48,26 @@ func (c *client) encoders(m *onnx.Model) (map[int][]*onnx.Node, error) {
 	return out, nil
 }
 
-// marks is a row in which each column has its own number.
-func (c *client) marks() []cell {
-	out := make([]cell, len(c.columns))
-	for i := range out {
-		out[i] = cell{number: float64(i), text: strconv.Itoa(i)}
+// textColumns returns the column from which each text of a tensor is copied, or -1. It evaluates
+// the model on a row in which each column holds its own index.
+func (c *client) textColumns(m *onnx.Model, tensor string) ([]int, error) {
+	row := make([]cell, len(c.columns))
+	for i := range row {
+		row[i] = cell{number: float64(i), text: strconv.Itoa(i)}
 	}
-	return out
-}
-
-// marked returns the column that a mark is of, or -1.
-func (c *client) marked(mark string) int {
-	at, err := strconv.Atoi(mark)
-	if err != nil || at >= len(c.columns) {
-		return -1
+	values, err := m.Run(c.given([][]cell{row}), tensor)
+	if err != nil {
+		return nil, fmt.Errorf("evaluate %s: %w", tensor, err)
 	}
-	return at
+	var columns []int
+	for _, text := range values[tensor].Texts {
+		at, err := strconv.Atoi(text)
+		if err != nil || at >= len(c.columns) {
+			at = -1
+		}
+		columns = append(columns, at)
+	}
+	return columns, nil
 }
 
 // categories returns the texts that an encoder knows.

@@ -112,10 +112,10 @@ type client struct {
 	// front has the steps that the client computes.
 	front front
 	// outside is as in [Options]. extrapolates is set if the model answers numbers outside the ranges,
-	// and spare is the headroom for them.
+	// and headroom is by how many powers of two they may exceed them.
 	outside      string
 	extrapolates bool
-	spare        int
+	headroom     int
 	// picture is set if the columns form a picture or a series, whose numbers are all of one kind.
 	picture bool
 }
@@ -184,8 +184,12 @@ type cell struct {
 // vector returns what the client encrypts of a row.
 func (c *client) vector(row []cell) []float64 {
 	out := make([]float64, len(c.slots))
-	c.putTerms(row, out)
-	c.putTrees(row, out)
+	for _, w := range c.words {
+		if w.hidden {
+			row = slices.Clone(row)
+			row[w.column].counts = w.plain(row[w.column].counts)
+		}
+	}
 	for i, s := range c.slots {
 		v := row[s.column]
 		switch s.kind {
@@ -194,16 +198,15 @@ func (c *client) vector(row []cell) []float64 {
 				out[i] = math.Ldexp(v.number-s.middle, -s.shift)
 			}
 		case slotEmpty:
-			if math.IsNaN(v.number) {
-				out[i] = 1
-			}
+			out[i] = float64(btoi(math.IsNaN(v.number)))
 		case slotValue:
-			if v.text == s.value {
-				out[i] = 1
-			}
+			out[i] = float64(btoi(v.text == s.value))
+		case slotTerm:
+			out[i] = math.Ldexp(v.counts[s.of], -s.shift)
 		case slotSquare:
 			out[i] = out[s.of] * out[s.of]
-		default:
+		case slotStep:
+			out[i] = float64(btoi(float32(v.number) > s.edge))
 		}
 	}
 	return out

@@ -89,14 +89,9 @@ func binEdge(i float64) float64 {
 // sampled is a function on [-1, 1], given by points with weights.
 type sampled struct{ x, y, weight []float64 }
 
-// fit returns the Chebyshev series of that degree with the least weighted squared error.
-func (s sampled) fit(degree int) []float64 {
-	c, _ := s.solve(degree)
-	return c
-}
-
-// solve is like [sampled.fit], and also returns the factor of the normal equations.
-func (s sampled) solve(degree int) ([]float64, triangle) {
+// fit returns the Chebyshev series of that degree with the least weighted squared error, and the
+// Cholesky factor of the normal equations.
+func (s sampled) fit(degree int) ([]float64, triangle) {
 	n := degree + 1
 	gram, c, t := newGrid(n, n), make([]float64, n), make([]float64, n)
 	for at, x := range s.x {

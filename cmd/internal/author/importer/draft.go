@@ -43,7 +43,7 @@ func (s *search) finish(t *table, f *fitted, out deployment, bits int) (*draft, 
 			return nil, err
 		}
 	}
-	out.draft.report = s.report(t, f, choice{f.degrees, bits}, out.costs)
+	out.draft.report = s.report(t, f, bits, out.costs)
 	out.compiled = nil
 	out.draft.collect()
 	return out.draft, nil

@@ -10,7 +10,7 @@ import (
 // roundThresholds returns the trees with round thresholds in place of their own, and with as few as
 // keep the answers within the limits. More thresholds need larger keys.
 func (s *search) roundThresholds(e *ensemble, t *table) (*ensemble, error) {
-	known := s.known()
+	known := s.known
 	var (
 		ladders []*ladder
 		best    agreement
@@ -32,7 +32,7 @@ func (s *search) roundThresholds(e *ensemble, t *table) (*ensemble, error) {
 			best = same
 		}
 	}
-	return nil, s.shortfall(best)
+	return nil, best.refusal(numberMargin)
 }
 
 // rounded returns a copy of the trees in which each threshold is replaced by one of its ladder.

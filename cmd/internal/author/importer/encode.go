@@ -1,6 +1,8 @@
 package importer
 
 import (
+	"fmt"
+
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
@@ -29,9 +31,11 @@ func (c *client) lines(length int) []recipe.Line {
 			}
 			out = append(out, &recipe.Squares{To: to, Count: 1, From: from})
 		case slotTerm:
-			out = c.termLines(out, i)
-		default:
-			out = c.treeLines(out, i)
+			if s.of == 0 {
+				out = append(out, c.wordsOf(s.column).lines(value.Field, i)...)
+			}
+		case slotStep:
+			out = c.stepLines(out, i)
 		}
 	}
 	return out
@@ -71,4 +75,54 @@ func oneOf(out []recipe.Line, to recipe.Place, field, value string) []recipe.Lin
 		return out
 	}
 	return append(out, &recipe.One{To: to, Field: field, Values: []string{value}})
+}
+
+// stepLines adds a slot that compares a number with a threshold to the recipe's lines.
+func (c *client) stepLines(out []recipe.Line, at int) []recipe.Line {
+	s := c.slots[at]
+	value, edge, comparison := c.columns[s.column].value(), s.edge, recipe.Above
+	if s.reached {
+		edge, comparison = after(edge), recipe.AtLeast
+	}
+	if last, ok := out[len(out)-1].(*recipe.Steps); ok && last.Of == value {
+		last.Edges = append(last.Edges, edge)
+		return out
+	}
+	return append(out, &recipe.Steps{
+		To: recipe.Place{Vector: inputVector, Slot: at}, Of: value, Comparison: comparison,
+		Edges: []float32{edge},
+	})
+}
+
+// restBytes is the space reserved in a recipe for its infer and decode sections.
+const restBytes = 16 << 10
+
+// recipeBytes returns the size of lines in a recipe.
+func recipeBytes(lines []recipe.Line) (size int) {
+	for _, l := range lines {
+		size += len(recipe.AppendLine(nil, l)) + 1
+	}
+	return size
+}
+
+// room returns the bytes that a recipe has left after the client's lines.
+func (c *client) room() int {
+	return recipe.BytesMax - restBytes - recipeBytes(c.lines(len(c.slots)))
+}
+
+// readable refuses a model whose terms and categories do not fit into a recipe.
+func (c *client) readable() error {
+	room := c.room()
+	if room >= 0 {
+		return nil
+	}
+	p := Problem{
+		fmt.Sprintf("the client's part of the model is %s larger than the limit of %s",
+			size(int64(-room)), size(recipe.BytesMax-restBytes)),
+		"merge rare categories, for example with min_frequency of OneHotEncoder",
+	}
+	if c.words != nil {
+		p.Try = smallerVocabulary
+	}
+	return p
 }

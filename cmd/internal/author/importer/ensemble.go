@@ -68,7 +68,7 @@ func (m *mapper) ensemble(ctx context.Context, v *view) (*ensemble, error) {
 		if at < 0 || len(forests(m.model, nodes[at].Inputs[0])) > 0 {
 			return nil, combined(nodes[0])
 		}
-		n, input := nodes[at], nodes[at].Inputs[0]
+		n, input, weights := nodes[at], nodes[at].Inputs[0], part.full()
 		if known[input] == nil {
 			if known[input], err = m.sources(ctx, input, gridOf(v.values[input])); err != nil {
 				return nil, err
@@ -78,7 +78,7 @@ func (m *mapper) ensemble(ctx context.Context, v *view) (*ensemble, error) {
 			if err := ctx.Err(); err != nil {
 				return nil, err
 			}
-			if err := e.add(n, t, known[input], m.client, part); err != nil {
+			if err := e.add(n, t, known[input], m.client, weights); err != nil {
 				return nil, err
 			}
 		}
@@ -123,7 +123,7 @@ func (e *ensemble) add(n *onnx.Node, t onnx.Tree, from []source, c *client, scor
 			continue
 		}
 		s := &from[b.Column]
-		if s.invalid || !finiteNumber(s.factor) {
+		if s.invalid || !finite(s.factor) {
 			return Problem{
 				fmt.Sprintf("the trees of %s split on a value that clients cannot compute from column %q",
 					n.Name, c.columns[s.column].name),
@@ -204,7 +204,7 @@ func (e *ensemble) normalise(separate bool) error {
 		if !separate {
 			reach = max(most(low), most(high))
 		}
-		if !finiteNumber(reach) || !finiteNumber(e.offset[k]) {
+		if !finite(reach) || !finite(e.offset[k]) {
 			return Problem{
 				"a leaf of the trees has a value that is not finite",
 				"train the model on finite targets",

@@ -117,23 +117,23 @@ func (a *analysis) became(n *onnx.Node) string {
 	if prepares(n) {
 		return BecomesClient
 	}
-	behind := slices.ContainsFunc(n.Inputs, func(in string) bool { return a.facts[in].thing == lost })
+	produces := func(kind stepKind) bool {
+		return slices.ContainsFunc(a.steps, func(s step) bool {
+			return s.kind == kind && s.out == n.Outputs[0]
+		})
+	}
 	switch f := a.facts[n.Outputs[0]]; {
 	case n.Forest != nil:
 		return BecomesTrees
-	case f.thing == lost && behind:
+	case f.thing == lost && slices.ContainsFunc(n.Inputs, a.isLost):
 		return BecomesLost
 	case f.thing == lost:
 		return BecomesNothing
 	case f.thing == fixed:
 		return BecomesNumber
-	case f.thing == curve || slices.ContainsFunc(a.steps, func(s step) bool {
-		return s.kind == stepCurve && s.out == n.Outputs[0]
-	}):
+	case f.thing == curve || produces(stepCurve):
 		return BecomesCurve
-	case slices.ContainsFunc(a.steps, func(s step) bool {
-		return s.kind == stepProduct && s.out == n.Outputs[0]
-	}):
+	case produces(stepProduct):
 		return BecomesProduct
 	}
 	return BecomesMatrix

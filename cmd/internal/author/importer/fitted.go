@@ -52,13 +52,8 @@ const (
 )
 
 // fitScores scales the scores of a network that needs no intervals. x has the client's vectors of
-// the rows that are not held out.
-func (f *fitted) fitScores(x grid) {
-	f.fitScoresAbove(x, 0)
-}
-
-// fitScoresAbove is like [fitted.fitScores], with room for at least so much more than on the rows.
-func (f *fitted) fitScoresAbove(x grid, more float64) {
+// the known rows. The limit exceeds their largest score by at least more.
+func (f *fitted) fitScores(x grid, more float64) {
 	plain := *f
 	plain.over = nil
 	scores, _ := plain.answers(x)

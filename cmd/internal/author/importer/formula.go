@@ -49,14 +49,12 @@ func (f *formula) code(category string) float64 {
 // finite reports whether all values of a constant or a code are finite.
 func (f *formula) finite() bool {
 	for _, v := range f.codes {
-		if !finiteNumber(v) {
+		if !finite(v) {
 			return false
 		}
 	}
-	return finiteNumber(f.number)
+	return finite(f.number)
 }
-
-func finiteNumber(v float64) bool { return !math.IsNaN(v) && !math.IsInf(v, 0) }
 
 func identical(a, b float64) bool { return a == b || math.IsNaN(a) && math.IsNaN(b) }
 

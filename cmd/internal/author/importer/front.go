@@ -58,7 +58,7 @@ func (c *client) findFront(m *onnx.Model) {
 		c.columns[at].setSentinel(v)
 	}
 	for at, codes := range t.codes {
-		codes = slices.DeleteFunc(codes, func(v float64) bool { return !finiteNumber(v) })
+		codes = slices.DeleteFunc(codes, func(v float64) bool { return !finite(v) })
 		c.columns[at].codes = slices.Compact(slices.Sorted(slices.Values(codes)))
 	}
 	c.front.name(m)

@@ -25,6 +25,9 @@ func (d *Draft) Notices(request string) []string {
 
 // WriteFront reads a table for a model, and writes the client's lines.
 func WriteFront(m *onnx.Model, table []byte) error {
+	if err := checkInputs(m); err != nil {
+		return err
+	}
 	t, err := readTable(table, m, Options{})
 	if err == nil {
 		t.client.requestLines()

@@ -59,7 +59,7 @@ func newJudge(v *view, t *table, o Options) (*judge, error) {
 	if err := j.findTruth(t); err != nil {
 		return nil, err
 	}
-	j.setLimits(o, cut(len(t.rows)))
+	j.setLimits(o, cut(len(t.rows)).known)
 	j.ending.mix = nil // The node computes the mix.
 	if len(t.originals) > 0 {
 		return j, j.faithful(file, v.lostGaps())
@@ -286,21 +286,15 @@ func btoi(b bool) int {
 	return 0
 }
 
-// parts divides the rows of a table. Only fit and choose may influence the Brain, and the report is
+// parts divides the rows of a table. Only the known rows may influence the Brain, and the report is
 // about the held-out rows in report.
-type parts struct{ fit, choose, report []int }
+type parts struct{ known, report []int }
 
+// cut holds out every third row.
 func cut(rows int) parts {
-	var p parts
+	var thirds [3][]int
 	for i := range rows {
-		switch i % 3 {
-		case 0:
-			p.fit = append(p.fit, i)
-		case 1:
-			p.choose = append(p.choose, i)
-		default:
-			p.report = append(p.report, i)
-		}
+		thirds[i%3] = append(thirds[i%3], i)
 	}
-	return p
+	return parts{known: slices.Concat(thirds[0], thirds[1]), report: thirds[2]}
 }

@@ -51,7 +51,7 @@ func arrange(a affineMap, from map[string]layout, length int) (best layout, ok b
 	r := &arranger{a: a, from: from, length: length}
 	r.findWindows()
 	cheapest := math.MaxInt
-	for period := 1 << bits.Len(uint(len(a.offset)-1)); period <= length; period *= 2 {
+	for period := period(len(a.offset)); period <= length; period *= 2 {
 		l := layout{length: length, period: period}
 		if l.slots = r.place(period); l.slots == nil {
 			continue

@@ -24,9 +24,8 @@ const (
 )
 
 // setLimits chooses the limit on the error of each number from the rows that are not held out.
-func (j *judge) setLimits(o Options, p parts) {
+func (j *judge) setLimits(o Options, known []int) {
 	j.agree = o.Agree
-	known := slices.Concat(p.fit, p.choose)
 	all := j.original.some(known)
 	j.limits = make([]float64, len(j.answered()))
 	for c := range j.limits {
@@ -67,9 +66,6 @@ const numberMargin = 0.85
 func (s *search) enough(a agreement) bool {
 	return a.labelExcess() <= 1 && a.numberExcess() <= numberMargin
 }
-
-// shortfall returns the refusal of a model whose best candidate is not [search.enough].
-func (s *search) shortfall(best agreement) error { return best.refusal(numberMargin) }
 
 // limitError reports that a Brain misses the limits on its answers.
 type limitError struct {

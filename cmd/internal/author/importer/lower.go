@@ -35,7 +35,7 @@ func (s *search) lowerNetwork(ctx context.Context, m *mapper, v *view, t *table)
 		return nil, err
 	}
 	s.options.Progress("generating examples")
-	known := s.x.some(s.known())
+	known := s.x.some(s.known)
 	if s.network.homogeneous() && known.cols <= sphereMax {
 		s.network.project(known)
 		t.client.extrapolates = true
@@ -114,12 +114,12 @@ func (s *search) linear(c *client) *fitted {
 		gain:   1, limit: math.Inf(1),
 	}
 	more := 0.0
-	if c.headroom() > 0 { // Any one element may go to the end of its slot.
+	if c.headroom > 0 { // Any one element may go to the end of its slot.
 		for _, p := range l.arguments[0].parts {
 			more = max(more, most(p.weights))
 		}
 	}
-	f.fitScoresAbove(s.x.some(s.known()), more)
+	f.fitScores(s.x.some(s.known), more)
 	return f
 }
 
@@ -176,7 +176,7 @@ func (s *search) choose(ctx context.Context, t *table, good, short []candidate) 
 	if len(short) == 0 {
 		return nil, failure
 	}
-	return nil, s.shortfall(slices.MinFunc(short, func(a, b candidate) int {
+	return nil, slices.MinFunc(short, func(a, b candidate) int {
 		return cmp.Compare(a.same.Excess(), b.same.Excess())
-	}).same)
+	}).same.refusal(numberMargin)
 }

@@ -32,7 +32,7 @@ func (s *search) manifest(t *table, f *fitted, w *writer) *abi.Manifest {
 	}) {
 		m.Answer.Numbers = slices.Clone(m.Answer.Labels) // names of any other kind have to be declared
 		if s.judge.ending.shares() {
-			m.Answer.Numbers = append(m.Answer.Numbers, "confidence")
+			m.Answer.Numbers = append(m.Answer.Numbers, confidence)
 		}
 	}
 	return m

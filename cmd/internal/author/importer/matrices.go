@@ -32,17 +32,8 @@ const clientVector = ""
 // evaluated is how many numbers the graph may be given at once.
 const evaluated = 1 << 20
 
-// affine returns a tensor as a function of the atoms.
+// affine returns a tensor as a function of the atoms, with sparse matrices.
 func (m *mapper) affine(tensor string, atoms []string) (affineMap, error) {
-	a, err := m.thin(tensor, atoms)
-	for i, p := range a.parts {
-		a.parts[i] = p.full()
-	}
-	return a, err
-}
-
-// thin is [mapper.affine] with matrices whose zeros are left out.
-func (m *mapper) thin(tensor string, atoms []string) (affineMap, error) {
 	atoms = m.reaching(tensor, atoms)
 	offset, err := m.run(tensor, atoms, -1, 0, 1)
 	if err != nil {
@@ -123,9 +114,7 @@ func (m *mapper) reaching(tensor string, atoms []string) []string {
 		return []string{tensor}
 	}
 	want := map[string]bool{tensor: true}
-	nodes := needed(m.model, tensor)
-	for i := range nodes {
-		n := nodes[len(nodes)-1-i]
+	for _, n := range slices.Backward(needed(m.model, tensor)) {
 		for _, out := range n.Outputs {
 			if want[out] && !is[out] {
 				for _, in := range n.Inputs {
@@ -135,11 +124,8 @@ func (m *mapper) reaching(tensor string, atoms []string) []string {
 		}
 	}
 	var out []string
-	for _, in := range m.model.Inputs {
-		if want[in.Name] {
-			out = append(out, clientVector)
-			break
-		}
+	if slices.ContainsFunc(m.model.Inputs, func(in onnx.Value) bool { return want[in.Name] }) {
+		out = append(out, clientVector)
 	}
 	for _, a := range atoms {
 		if want[a] && a != clientVector {

@@ -69,7 +69,7 @@ func (t *table) completeRow() []cell {
 	row := slices.Clone(t.rows[0])
 	for i := range row {
 		row[i].number = 0
-		known := func(other []cell) bool { return finiteNumber(other[i].number) }
+		known := func(other []cell) bool { return finite(other[i].number) }
 		if at := slices.IndexFunc(t.rows, known); at >= 0 {
 			row[i].number = t.rows[at][i].number
 		}
@@ -123,7 +123,7 @@ func (t *table) handlesGaps(n *onnx.Node) bool {
 }
 
 // takes reports whether the model answers a row with that number in the column.
-func (c *column) takes(v float64) bool { return finiteNumber(v) || math.IsNaN(v) && c.empty }
+func (c *column) takes(v float64) bool { return finite(v) || math.IsNaN(v) && c.empty }
 
 // dropUnanswered leaves out the rows that the model has no answer to, which clients will refuse.
 func (t *table) dropUnanswered() error {

@@ -33,7 +33,7 @@ func (m *mapper) layersOf(a *analysis) (*network, error) {
 			if err := m.fits(arg, atoms); err != nil && len(a.steps) > 1 {
 				return nil, err
 			}
-			affine, err := m.thin(arg, atoms)
+			affine, err := m.affine(arg, atoms)
 			if err != nil {
 				return nil, err
 			}

@@ -114,7 +114,7 @@ func fitPolynomials(
 		if err != nil {
 			return nil, err
 		}
-		c, factor := s.solve(degree)
+		c, factor := s.fit(degree)
 		copy(p.series.row(u), c)
 		p.factors = append(p.factors, factor)
 	}
@@ -207,7 +207,7 @@ func (p *polynomials) fitShared(b bend, counts grid, importance []float64) error
 	if err != nil {
 		return err
 	}
-	p.shared = s.fit(p.series.cols - 1)
+	p.shared, _ = s.fit(p.series.cols - 1)
 	gain := max(most(p.shared), 0x1p-20)
 	for k := range p.shared {
 		p.shared[k] /= gain

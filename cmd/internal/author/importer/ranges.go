@@ -21,9 +21,9 @@ const headroomBits = 4
 
 // measure sets the ranges of the columns from the rows that are not held out.
 func (t *table) measure(m *onnx.Model) {
-	c, p := t.client, cut(len(t.rows))
+	c := t.client
 	var rows [][]cell
-	for _, at := range slices.Concat(p.fit, p.choose) {
+	for _, at := range cut(len(t.rows)).known {
 		rows = append(rows, t.rows[at])
 	}
 	for i := range c.columns {
@@ -48,7 +48,7 @@ func (t *table) measure(m *onnx.Model) {
 // finiteIn returns the finite numbers of a column.
 func finiteIn(rows [][]cell, column int) (values []float64) {
 	for _, row := range rows {
-		if v := row[column].number; finiteNumber(v) {
+		if v := row[column].number; finite(v) {
 			values = append(values, v)
 		}
 	}
@@ -207,7 +207,7 @@ func (c *client) allowOutside(trees, linear bool) {
 	c.extrapolates = trees || linear
 	number := func(s slot) bool { return s.kind == slotNumber }
 	if linear && !trees && c.warns() && !c.picture && slices.ContainsFunc(c.slots, number) {
-		c.spare = headroomBits
+		c.headroom = headroomBits
 		c.layOut()
 	}
 }
@@ -217,22 +217,19 @@ func (c *client) warns() bool {
 	return c.outside == OutsideWarn || c.outside == "" && c.extrapolates
 }
 
-// headroom returns by how many powers of two the numbers of a request may exceed their ranges.
-func (c *client) headroom() int { return c.spare }
-
 // numberSlot returns the slot that holds a column's range, and the headroom, within [-1, 1].
 func (c *client) numberSlot(at int) slot {
 	col := &c.columns[at]
 	largest := max(math.Abs(col.low), math.Abs(col.high))
 	s := slot{kind: slotNumber, column: at, shift: shiftFor(largest)}
 	switch half := shiftFor((col.high - col.low) / 2); {
-	case c.spare > 0 && col.low == col.high:
+	case c.headroom > 0 && col.low == col.high:
 		s.shift = max(s.shift, 0)
 	case half < s.shift-1: // The numbers are far from 0, as years are.
 		s.shift, s.middle = half, (col.low+col.high)/2
 	}
 	if indicator := col.formula != nil && col.whole && col.low == 0 && col.high == 1; !indicator {
-		s.shift += c.spare
+		s.shift += c.headroom
 	}
 	return s
 }

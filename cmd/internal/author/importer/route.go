@@ -14,7 +14,7 @@ func lower(ctx context.Context, v *view, t *table, o Options) (*draft, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &search{judge: j, parts: cut(len(t.rows)), options: o, ending: v.ending}
+	s := &search{judge: j, known: cut(len(t.rows)).known, options: o, ending: v.ending}
 	d, err := s.lowerModel(ctx, v, t)
 	if err != nil {
 		return nil, err

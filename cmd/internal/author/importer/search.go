@@ -24,22 +24,12 @@ type search struct {
 	network *network
 	judge   *judge
 	ending  ending
-	// x has the client's vector for each row.
+	// x has the client's vector for each row, and known the indices of those that are not held out.
 	x       grid
-	parts   parts
+	known   []int
 	options Options
 	tried   []Tried
 }
-
-// choice records the decisions of the search for the report.
-type choice struct {
-	// degrees has the degree of each curve, in order, and bits is the size of a weight.
-	degrees []int
-	bits    int
-}
-
-// known returns the indices of the rows that are not held out.
-func (s *search) known() []int { return slices.Concat(s.parts.fit, s.parts.choose) }
 
 // candidate is a fitted network, and its agreement with the model on the known rows.
 type candidate struct {
@@ -145,7 +135,7 @@ func (s *search) fit(ctx context.Context, e *examples, lists [][]int) (candidate
 
 // answers returns the scores of the known rows, and whether a client would refuse each.
 func (s *search) answers(ctx context.Context, f *fitted) (all grid, refused []bool, err error) {
-	for rows := range slices.Chunk(s.known(), batchRows) {
+	for rows := range slices.Chunk(s.known, batchRows) {
 		if err := ctx.Err(); err != nil {
 			return grid{}, nil, err
 		}
@@ -161,7 +151,7 @@ func (s *search) answers(ctx context.Context, f *fitted) (all grid, refused []bo
 // agreement judges the result of [search.answers]. A refused row counts as a changed label.
 func (s *search) agreement(scores grid, refused []bool) agreement {
 	var answered, rows []int
-	for i, row := range s.known()[:len(refused)] {
+	for i, row := range s.known[:len(refused)] {
 		if !refused[i] {
 			answered, rows = append(answered, i), append(rows, row)
 		}

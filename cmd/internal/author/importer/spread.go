@@ -3,6 +3,7 @@ package importer
 import (
 	"fmt"
 	"maps"
+	"math/bits"
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -37,10 +38,7 @@ func (f *fitted) spreads(slots int) int {
 // spreadInput repeats the client's vector as often as there is room: then a turn brings every
 // element to every channel.
 func (w *writer) spreadInput(elements int) {
-	l := layout{length: w.length, period: period(elements), slots: make([]int, elements)}
-	for i := range l.slots {
-		l.slots[i] = i
-	}
+	l := layout{length: w.length, period: period(elements), slots: sequence(elements)}
 	x := w.results[clientVector]
 	for by := l.length / 2; by >= l.period; by /= 2 {
 		x = w.plus(x, w.turned(x, by))
@@ -49,13 +47,7 @@ func (w *writer) spreadInput(elements int) {
 }
 
 // period returns the power of two that a vector of a length repeats itself after.
-func period(length int) int {
-	p := 1
-	for p < length {
-		p *= 2
-	}
-	return p
-}
+func period(length int) int { return 1 << bits.Len(uint(max(length, 1)-1)) }
 
 // spread writes an affine tensor whose elements lie as to says, as diagonals.
 func (w *writer) spread(a affineMap, to layout) string {

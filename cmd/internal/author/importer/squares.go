@@ -42,24 +42,13 @@ func (a affineMap) single(c *client) bool {
 	if len(a.parts) != 1 || a.parts[0].atom != clientVector {
 		return false
 	}
-	p := a.parts[0]
-	for r := range p.rows {
-		seen := 0
-		columns, weights := p.row(r)
-		for at, w := range weights {
-			if columns != nil {
-				at = int(columns[at])
-			}
-			seen += btoi(w != 0)
-			if w != 0 && c.slots[at].kind != slotNumber {
-				return false
-			}
+	single, last := true, -1
+	a.parts[0].each(func(row, col int, w *float64) {
+		if *w != 0 {
+			single, last = single && row != last && c.slots[col].kind == slotNumber, row
 		}
-		if seen > 1 {
-			return false
-		}
-	}
-	return true
+	})
+	return single
 }
 
 // square returns the squares of elements that follow from one column each. The client's vector gets

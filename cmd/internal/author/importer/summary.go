@@ -4,19 +4,13 @@ import "fmt"
 
 // report returns the part of the report that describes the Brain. [draft.examine] adds the part
 // about its answers.
-func (s *search) report(t *table, _ *fitted, c choice, costs Costs) *Report {
+func (s *search) report(t *table, f *fitted, bits int, costs Costs) *Report {
 	return &Report{
-		Name: s.options.Name, Columns: t.client.asked(), Kind: s.kind(t.client), Degrees: c.degrees,
-		Bits: c.bits, Costs: costs, Ignored: t.ignored, Tried: s.tried, Regression: s.judge.labels == nil,
+		Name: s.options.Name, Columns: t.client.asked(), Kind: s.kind(t.client), Degrees: f.degrees,
+		Bits: bits, Costs: costs, Ignored: t.ignored, Tried: s.tried, Regression: s.judge.labels == nil,
 		Clamped: t.client.outside == OutsideClamp, Unread: t.unread[:min(len(t.unread), 5)],
-		Notes: append(t.client.notes(), t.notes()...),
+		Notes: append(t.client.wordNotes(), t.notes()...),
 	}
-}
-
-// notes say what of the model is public beside names and ranges of columns, and what is not as in
-// the file.
-func (c *client) notes() (out []string) {
-	return append(out, c.wordNotes()...)
 }
 
 // kind says in a few words what the model is.

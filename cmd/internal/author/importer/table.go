@@ -42,9 +42,6 @@ func readTable(raw []byte, m *onnx.Model, o Options) (*table, error) {
 	if err := checkHeader(header); err != nil {
 		return nil, err
 	}
-	if err := checkInputs(m); err != nil {
-		return nil, err
-	}
 	t, err := assign(header, m, o)
 	if err != nil {
 		return nil, err
@@ -240,7 +237,7 @@ func (t *table) notes() (notes []string) {
 				"such as %.40q", col.name, some(len(col.unseen), "row"), col.unseen[0]))
 		}
 		filled := func(row []cell) bool {
-			return col.numeric() && finiteNumber(row[i].number) || row[i].text != col.absent
+			return col.numeric() && finite(row[i].number) || row[i].text != col.absent
 		}
 		if col.asked() && col.empty && !slices.ContainsFunc(t.rows, filled) {
 			notes = append(notes, fmt.Sprintf("%q has no known value in any row", col.name))

@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"maps"
 	"math"
 	"slices"
 
@@ -135,10 +136,8 @@ func cuts(m *onnx.Model, outputs ...string) []string {
 	live := make(map[string]bool)
 	var out []string
 	look := func() {
-		for t := range live {
-			if len(live) == 1 {
-				out = append(out, t)
-			}
+		if len(live) == 1 {
+			out = slices.AppendSeq(out, maps.Keys(live))
 		}
 	}
 	for _, in := range m.Inputs {

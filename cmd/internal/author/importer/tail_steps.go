@@ -2,6 +2,7 @@ package importer
 
 import (
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -111,9 +112,7 @@ func (r *tracer) adopt(ends []element, then ...recipe.Line) (bool, error) {
 		return false, nil
 	}
 	r.model, r.ending = m, e
-	for _, tensor := range want {
-		r.values[tensor] = joined[tensor]
-	}
+	maps.Copy(r.values, joined)
 	return true, nil
 }
 
@@ -169,7 +168,7 @@ func (r *tracer) trace(end element) chain {
 
 // call returns the step that applies a function, or nil if a recipe cannot hold its parameters.
 func call(function string, numbers ...float64) []recipe.Apply {
-	if !(most(numbers) <= math.MaxFloat64) {
+	if !finite(most(numbers)) {
 		return nil
 	}
 	return []recipe.Apply{{Function: function, Numbers: numbers}}

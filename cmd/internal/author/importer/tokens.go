@@ -130,6 +130,14 @@ func (s *splitter) readSeparators(patterns []string) bool {
 // characters reports whether each token is one character.
 func (s splitter) characters() bool { return s.kind == splitCharacters || s.most == 1 }
 
+// separator returns the text between the tokens of a term.
+func (s splitter) separator() string {
+	if s.characters() {
+		return ""
+	}
+	return " "
+}
+
 // line returns the line of the recipe that splits the text of a field.
 func (s splitter) line(field string) recipe.Line {
 	letterCase := recipe.Exact
@@ -180,12 +188,8 @@ func (s splitter) function() func(text string) []string {
 // unreachable returns the first term that the splitter finds in no text.
 func (s splitter) unreachable(terms []string) (term string, found bool) {
 	split := s.function()
-	between := " "
-	if s.characters() {
-		between = ""
-	}
 	for _, term := range terms {
-		if term == "" || strings.Join(split(term), between) != term {
+		if term == "" || strings.Join(split(term), s.separator()) != term {
 			return term, true
 		}
 	}

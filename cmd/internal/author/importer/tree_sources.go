@@ -254,7 +254,7 @@ func (s *source) thresholds(f *onnx.Forest, b *onnx.Branch) (list []float32, fir
 	if b.Test != "in" {
 		points = append(points, b.Edge)
 	}
-	points = slices.DeleteFunc(points, func(p float64) bool { return !finiteNumber(p) })
+	points = slices.DeleteFunc(points, func(p float64) bool { return !finite(p) })
 	if len(points) == 0 {
 		return nil, b.Holds(0) // An infinite threshold separates only missing values.
 	}

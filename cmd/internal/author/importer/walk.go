@@ -199,7 +199,7 @@ func (s *search) walkWithDots(
 	if len(parts) != 1 {
 		return nil, Problem{
 			fmt.Sprintf("the trees and their terms need more than %d slots", abi.VectorLengthMax),
-			"use a smaller vocabulary, such as TfidfVectorizer(max_features=5000)",
+			smallerVocabulary,
 		}
 	}
 	p := parts[0]

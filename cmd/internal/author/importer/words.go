@@ -93,45 +93,32 @@ func (w *words) findTokenizer(m *onnx.Model) (err error) {
 	return nil
 }
 
-// findColumn finds out which text is counted: each column has its own number in place of one.
+// findColumn finds the column whose words are counted.
 func (w *words) findColumn(m *onnx.Model, c *client) error {
-	given := c.given([][]cell{c.marks()})
-	read := given[w.tokenizer.Inputs[0]]
-	if read == nil {
-		values, err := m.Run(given, w.tokenizer.Inputs[0])
-		if err != nil {
-			return fmt.Errorf("evaluate %s: %w", w.tokenizer.Inputs[0], err)
-		}
-		read = values[w.tokenizer.Inputs[0]]
+	columns, err := c.textColumns(m, w.tokenizer.Inputs[0])
+	if err != nil {
+		return err
 	}
-	at := -1
-	if len(read.Texts) == 1 {
-		at = c.marked(read.Texts[0])
-	}
-	if at < 0 {
+	if len(columns) != 1 || columns[0] < 0 {
 		return Problem{
 			fmt.Sprintf("%s counts the words of several columns together", w.node.Name),
 			"use one vectorizer per column, in a ColumnTransformer",
 		}
 	}
-	col := &c.columns[at]
+	col := &c.columns[columns[0]]
 	if col.text {
 		return Problem{
 			fmt.Sprintf("%s is a second vectorizer for column %q", w.node.Name, col.name),
 			"use one vectorizer per column",
 		}
 	}
-	col.values, col.text, w.column, w.field = nil, true, at, col.name
+	col.values, col.text, w.column, w.field = nil, true, columns[0], col.name
 	return nil
 }
 
 // list writes the terms in the order of their counts.
 func (w *words) list() error {
 	n := w.node
-	between := " "
-	if w.splitter.characters() {
-		between = ""
-	}
 	pool, starts, places := n.Texts("pool_strings"), n.Ints("ngram_counts"), n.Ints("ngram_indexes")
 	if n.Text("mode", "TF") != "TF" || n.Int("max_skip_count", 0) != 0 || len(pool) == 0 {
 		return Problem{
@@ -153,12 +140,14 @@ func (w *words) list() error {
 			if next >= len(places) || places[next] < 0 || places[next] >= len(w.terms) {
 				return Problem{What: fmt.Sprintf("%s has terms without a valid output index", n.Name)}
 			}
-			w.terms[places[next]] = strings.Join(pool[at:at+i+1], between)
+			w.terms[places[next]] = strings.Join(pool[at:at+i+1], w.splitter.separator())
 			next++
 		}
 	}
 	return nil
 }
+
+const smallerVocabulary = "use a smaller vocabulary, such as TfidfVectorizer(max_features=5000)"
 
 // matchVocabulary makes sure that the splitter can produce every term. If the file's pattern is a
 // substitute for scikit-learn's default, it takes that default.
@@ -166,7 +155,7 @@ func (w *words) matchVocabulary() error {
 	if size := len(strings.Join(w.terms, `" "`)); size > recipe.BytesMax {
 		return Problem{
 			fmt.Sprintf("the vocabulary of %q takes %d KB; the limit is %d KB", w.field, size>>10,
-				recipe.BytesMax>>10), "use a smaller vocabulary, such as TfidfVectorizer(max_features=5000)",
+				recipe.BytesMax>>10), smallerVocabulary,
 		}
 	}
 	if slices.ContainsFunc(w.terms, func(term string) bool { return strings.Count(term, " ") >= 16 }) {
@@ -348,6 +337,6 @@ func (s *search) hideWeights(t *table) *fitted {
 	score := affineMap{parts: []matrix{last}, offset: make([]float64, len(after.offset))}
 	f.layers = []fittedLayer{{kind: stepScores, arguments: []affineMap{score}}}
 	s.x = t.client.vectors(t.rows)
-	f.fitScores(s.x.some(slices.Concat(s.parts.fit, s.parts.choose)))
+	f.fitScores(s.x.some(s.known), 0)
 	return f
 }
