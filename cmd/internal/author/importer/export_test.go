@@ -4,8 +4,11 @@ import (
 	"context"
 	"os"
 
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/internal/recipe"
+	"github.com/cerberus-host/cerberus/internal/rows"
 )
 
 var (
@@ -53,3 +56,38 @@ func (d *Draft) Reexamine(ctx context.Context, change func(*recipe.Recipe)) erro
 	change(d.draft.recipe)
 	return d.draft.examine(ctx, raw, func(string) {})
 }
+
+// IntendedUse returns the text that a refusal quotes.
+func (d *Draft) IntendedUse() string { return d.draft.manifest.IntendedUse }
+
+// Read reads a table as a client does.
+func (d *Draft) Read(table []byte) (*rows.List, error) {
+	return rows.Read(table, d.draft.manifest, d.draft.about, rows.Options{})
+}
+
+// Notices returns what a client says about a request.
+func (d *Draft) Notices(request string) []string {
+	parsed, err := hostcall.ParseRequest(d.draft.manifest, []byte(request))
+	if err != nil {
+		return nil
+	}
+	return d.draft.about.Notices(d.draft.manifest, parsed)
+}
+
+// WriteFront reads a table for a model, and writes the client's lines.
+func WriteFront(m *onnx.Model, table []byte) error {
+	if err := checkInputs(m); err != nil {
+		return err
+	}
+	t, err := readTable(table, m, Options{})
+	if err == nil {
+		t.client.requestLines()
+		t.client.formulaLines()
+	}
+	return err
+}
+
+func (d *Draft) Manifest() *abi.Manifest { return d.draft.manifest }
+
+// Source returns the draft's recipe and weights.
+func (d *Draft) Source() string { return d.draft.recipe.Text() + string(d.draft.model) }

@@ -144,7 +144,7 @@ func TestForestVotes(t *testing.T) {
 			t.Errorf("%v has the votes %v, and the answer %+v", row, votes, a)
 		}
 	}
-	if slots := m.Inputs()[0].Length; ties < 10 || slots != count*len(labels) {
+	if slots := m.Manifest().Inputs[0].Length; ties < 10 || slots != count*len(labels) {
 		t.Errorf("%d ties and %d slots", ties, slots)
 	}
 	if !m.noted("1536 leaves, more than 1024") || !m.noted("all send the same way") {
@@ -159,7 +159,7 @@ func TestManyScores(t *testing.T) {
 	trees := g.forest(5, 10)
 	m := importTrees(t, treeOptions(t, g.rows(30), regressor(trees, "X", "p")))
 	m.checkNumbers(t, g.rows(5), func(row []float64) []float64 { return predict(trees, row) }, 1)
-	if inputs := m.Inputs(); len(inputs) != 2 {
+	if inputs := m.Manifest().Inputs; len(inputs) != 2 {
 		t.Errorf("the inputs are %+v", inputs)
 	}
 }
