@@ -92,7 +92,7 @@ func readZipMap(r *reader, s *source) error {
 func readImputer(r *reader, s *source) error {
 	values, missing := s.Floats("imputed_value_floats"), s.Float("replaced_value_float", 0)
 	if len(values) == 0 {
-		values = converted64(s.Ints("imputed_value_int64s"))
+		values = converted[float64](s.Ints("imputed_value_int64s"))
 		missing = float64(s.Int("replaced_value_int64", 0))
 	}
 	s.attributes = map[string]any{"values": values, "missing": missing, "single": r.single(s.input(0))}
@@ -110,7 +110,7 @@ func (s *source) listOf(names ...string) *Tensor {
 		case []float64:
 			return &Tensor{Shape: []int{len(v)}, Values: v}
 		case []int:
-			return &Tensor{Shape: []int{len(v)}, Values: converted64(v)}
+			return &Tensor{Shape: []int{len(v)}, Values: converted[float64](v)}
 		}
 	}
 	return nil

@@ -131,7 +131,7 @@ func readConstant(r *reader, s *source) error {
 		case []float64:
 			t = &Tensor{Shape: []int{len(v)}, Values: v}
 		case []int:
-			t, kind = &Tensor{Shape: []int{len(v)}, Values: converted64(v)}, element{Type: Whole}
+			t, kind = &Tensor{Shape: []int{len(v)}, Values: converted[float64](v)}, element{Type: Whole}
 		case []string:
 			t, kind = &Tensor{Shape: []int{len(v)}, Texts: v}, element{Type: Text}
 		}
@@ -142,14 +142,6 @@ func readConstant(r *reader, s *source) error {
 	r.model.Constants[s.output(0)] = t
 	r.types[s.output(0)] = kind
 	return nil
-}
-
-func converted64(from []int) []float64 {
-	to := make([]float64, len(from))
-	for i, v := range from {
-		to[i] = float64(v)
-	}
-	return to
 }
 
 // readGemm writes alpha*a*b + beta*c as MatMul and Add. With constant weights, the transposition

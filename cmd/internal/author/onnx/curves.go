@@ -67,16 +67,10 @@ func sign(x float64) float64 {
 	}
 }
 
-func leaky(slope float64) func(float64) float64 {
-	return func(x float64) float64 {
-		if x < 0 {
-			return slope * x
-		}
-		return x
-	}
+func leakyRelu(n *Node) func(float64) float64 {
+	alpha := n.Float("alpha", 0.01)
+	return func(x float64) float64 { return slope(x, alpha) }
 }
-
-func leakyRelu(n *Node) func(float64) float64 { return leaky(n.Float("alpha", 0.01)) }
 
 func elu(n *Node) func(float64) float64 { return expLinear(n.Float("alpha", 1), 1, 1) }
 

@@ -240,7 +240,7 @@ func (r *reader) attributesOf(p *format.NodeProto) (map[string]any, error) {
 	return list, nil
 }
 
-func converted[T int | float64, F int64 | float32](from []F) []T {
+func converted[T int | float64, F int | int64 | float32](from []F) []T {
 	to := make([]T, len(from))
 	for i, v := range from {
 		to[i] = T(v)

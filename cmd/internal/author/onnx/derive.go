@@ -100,7 +100,7 @@ func (m *Model) Joined(tensors []string, elements []int) (*Model, string) {
 		rows = append(rows, add("Flatten", t+"/row", t))
 	}
 	all, indices := add("Concat", "joined", rows...), fresh("elements")
-	out.Constants[indices] = &Tensor{Shape: []int{len(elements)}, Values: converted64(elements)}
+	out.Constants[indices] = &Tensor{Shape: []int{len(elements)}, Values: converted[float64](elements)}
 	name := add("Gather", "scores", all, indices)
 	return &out, name
 }

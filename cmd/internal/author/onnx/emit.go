@@ -243,11 +243,7 @@ func (r *reader) constant(s *source, values []float64, shape ...int) string {
 
 // whole is constant for integers.
 func (r *reader) whole(s *source, values []int) string {
-	list := make([]float64, len(values))
-	for i, v := range values {
-		list[i] = float64(v)
-	}
-	name := r.constant(s, list)
+	name := r.constant(s, converted[float64](values))
 	r.types[name] = element{Type: Whole}
 	return name
 }

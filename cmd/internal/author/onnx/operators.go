@@ -141,11 +141,11 @@ func operators() map[string]operator {
 		"MaxPool":         {least: 1, most: 1, run: pool(true)},
 		"GlobalMaxPool":   {least: 1, most: 1, run: globalPool(largest)},
 
-		"Softmax":         {least: 1, most: 1, run: flat(lines(axisAttribute, softmax))},
-		"LogSoftmax":      {least: 1, most: 1, run: flat(lines(axisAttribute, logSoftmax))},
-		"Hardmax":         {least: 1, most: 1, run: flat(lines(axisAttribute, hardmax))},
-		"Normalizer":      {least: 1, most: 1, gives: numbers, run: lines(axisAttribute, normalizer)},
-		"LpNormalization": {least: 1, most: 1, run: lines(axisAttribute, lpNormalization)},
+		"Softmax":         {least: 1, most: 1, run: flat(lines(softmax))},
+		"LogSoftmax":      {least: 1, most: 1, run: flat(lines(logSoftmax))},
+		"Hardmax":         {least: 1, most: 1, run: flat(lines(hardmax))},
+		"Normalizer":      {least: 1, most: 1, gives: numbers, run: lines(normalizer)},
+		"LpNormalization": {least: 1, most: 1, run: lines(lpNormalization)},
 
 		"LayerNormalization":    {least: 2, most: 3, run: layerNormalization},
 		"InstanceNormalization": {least: 3, most: 3, run: instanceNormalization},

@@ -119,9 +119,9 @@ func logSumExp(line []float64) float64 {
 }
 
 // lines runs an operator that replaces each line along one axis by one as long.
-func lines(axis func(n *Node, rank int) int, of func(*Node) func(line []float64)) operation {
+func lines(of func(*Node) func(line []float64)) operation {
 	return func(r *runner, n *Node, in []*Tensor) ([]*Tensor, error) {
-		return one(r.lines(in[0], axis(n, len(in[0].Shape)), of(n)))
+		return one(r.lines(in[0], n.Int("axis", -1), of(n)))
 	}
 }
 
@@ -160,9 +160,6 @@ func (r *runner) lines(t *Tensor, axis int, f func(line []float64)) (*Tensor, er
 	}
 	return r.transpose(to, back)
 }
-
-// axisAttribute reads the axis of Softmax and the like, -1 unless it is given.
-func axisAttribute(n *Node, _ int) int { return n.Int("axis", -1) }
 
 func softmax(*Node) func(line []float64) {
 	return func(line []float64) {

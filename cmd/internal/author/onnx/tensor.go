@@ -59,16 +59,10 @@ func (t *Tensor) whole() []int {
 const integerMax = 1 << 52
 
 func toInt(v float64) int {
-	switch {
-	case math.IsNaN(v):
+	if math.IsNaN(v) {
 		return 0
-	case v > integerMax:
-		return integerMax
-	case v < -integerMax:
-		return -integerMax
-	default:
-		return int(v)
 	}
+	return int(min(max(v, -integerMax), integerMax))
 }
 
 // scalar returns the only element, or the default for a tensor that was left out.

@@ -27,9 +27,6 @@ func (e element) round(x float64) float64 {
 // single reports whether elements are floating-point numbers of at most 32 bits.
 func (e element) single() bool { return e.Type == Number && !e.wide }
 
-// Single reports whether the file computes a tensor in float32 or a narrower type.
-func (m *Model) Single(tensor string) bool { return m.types[tensor].single() }
-
 // rounded returns t with its numbers rounded to a type. It returns t itself if none changes.
 func (r *runner) rounded(t *Tensor, to element) (*Tensor, error) {
 	changes := func(x float64) bool { return to.round(x) != x && !math.IsNaN(x) }

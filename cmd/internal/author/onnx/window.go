@@ -3,6 +3,7 @@ package onnx
 import (
 	"errors"
 	"fmt"
+	"slices"
 )
 
 // window is what convolutions and pools share: where a kernel lies over a picture. One and two
@@ -301,10 +302,7 @@ func batchNormalization(r *runner, n *Node, in []*Tensor) ([]*Tensor, error) {
 			return nil, fmt.Errorf("%d parameters for %d channels", len(t.Values), channels)
 		}
 	}
-	shape := make([]int, len(x.Shape)-1)
-	for i := range shape {
-		shape[i] = 1
-	}
+	shape := slices.Repeat([]int{1}, len(x.Shape)-1)
 	shape[0] = channels
 	factor := &Tensor{Shape: shape, Values: make([]float64, channels)}
 	shift := &Tensor{Shape: shape, Values: make([]float64, channels)}
