@@ -11,7 +11,9 @@ type bend struct {
 	// power is p if f(s x) = s^p f(x) for all s > 0: 1 for ReLU and 2 for the square. It is 0 for
 	// all other functions.
 	power int
-	at    func(x []float64) ([]float64, error)
+	// square is c if f(x) = c x², and 0 otherwise.
+	square float64
+	at     func(x []float64) ([]float64, error)
 }
 
 // bendOf finds the function that leads from one tensor to another.
@@ -53,7 +55,7 @@ func (m *mapper) bendOf(from, to string) (bend, error) {
 
 // homogeneous returns the function of that power with the given values at -1 and 1.
 func homogeneous(power int, left, right float64) bend {
-	return bend{power: power, at: func(x []float64) ([]float64, error) {
+	b := bend{power: power, at: func(x []float64) ([]float64, error) {
 		y := make([]float64, len(x))
 		for i, v := range x {
 			if y[i] = right * v; v < 0 {
@@ -65,6 +67,10 @@ func homogeneous(power int, left, right float64) bend {
 		}
 		return y, nil
 	}}
+	if power == 2 && left == right {
+		b.square = right
+	}
+	return b
 }
 
 // portable rounds v to 21 significant bits. The last bits of functions such as [math.Exp] differ

@@ -103,6 +103,30 @@ func TestProbabilitiesOfNetworks(t *testing.T) {
 	}
 }
 
+// TestScaledSquare checks that the squares that the client sends keep their factor.
+func TestScaledSquare(t *testing.T) {
+	t.Parallel()
+	p := &plane{}
+	squares := p.op("Mul", p.op("Mul", "X", "X"), 0.25)
+	d := converted(t, p.options(t, tableOf(scatter(60), "", nil), p.dense(squares, []float32{4, 8}, 1)))
+	if got := askAt(t, d, 1, -1.5).Numbers[0].Value; math.Abs(got-6.5) > 1e-3 || d.Kind != "linear" {
+		t.Errorf("got %v, want 6.5 from a linear model\n%s", got, d.Text())
+	}
+}
+
+// TestSquaredReLU checks that an activation that only scales as a square can have a higher degree.
+func TestSquaredReLU(t *testing.T) {
+	t.Parallel()
+	p := &plane{}
+	hidden := p.relu(p.dense("X", []float32{1, 1, 1, -1}, 0.5, 0))
+	out := p.dense(p.op("Mul", hidden, hidden), []float32{1, 2}, 0)
+	o := p.options(t, tableOf(scatter(60), "", nil), out)
+	o.Degree, o.MaxError = 4, 1000
+	if d := converted(t, o); len(d.Degrees) != 1 || d.Degrees[0] != 4 {
+		t.Errorf("got the degrees %v, want [4]", d.Degrees)
+	}
+}
+
 // TestOutliers asks a ReLU network far outside the table.
 func TestOutliers(t *testing.T) {
 	t.Parallel()

@@ -6,8 +6,8 @@ func (n *network) squares(c *client) {
 	var kept []layer
 	for i := range n.layers {
 		l := &n.layers[i]
-		if l.kind == stepCurve && l.bend.power == 2 && l.arguments[0].single(c) {
-			n.replace(i, c.square(l.arguments[0]))
+		if l.kind == stepCurve && l.bend.square != 0 && l.arguments[0].single(c) {
+			n.replace(i, c.square(l.arguments[0], l.bend.square))
 			continue
 		}
 		kept = append(kept, *l)
@@ -51,9 +51,9 @@ func (a affineMap) single(c *client) bool {
 	return single
 }
 
-// square returns the squares of elements that follow from one column each. The client's vector gets
-// the square of each column behind the others.
-func (c *client) square(a affineMap) affineMap {
+// square returns factor times the squares of elements that each depend on one column. It appends
+// the square of each column to the client's vector.
+func (c *client) square(a affineMap, factor float64) affineMap {
 	p := a.parts[0].full()
 	place := make(map[int]int) // the square of each slot
 	for i, s := range c.slots {
@@ -71,11 +71,11 @@ func (c *client) square(a affineMap) affineMap {
 	m := matrix{atom: clientVector, rows: p.rows, cols: len(c.slots)}
 	m.weights = make([]float64, m.rows*m.cols)
 	for r, b := range a.offset {
-		out.offset[r] = b * b
+		out.offset[r] = factor * b * b
 		for at, w := range p.weights[r*p.cols:][:p.cols] {
 			if w != 0 {
-				m.weights[r*m.cols+at] = 2 * w * b
-				m.weights[r*m.cols+place[at]] = w * w
+				m.weights[r*m.cols+at] = factor * 2 * w * b
+				m.weights[r*m.cols+place[at]] = factor * w * w
 			}
 		}
 	}
