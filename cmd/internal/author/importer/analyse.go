@@ -6,12 +6,12 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
-// thing is what a tensor of the graph is to the importer.
-type thing int
+// kind is what a tensor of the graph is to the importer.
+type tensorKind int
 
 const (
 	// affine in the atoms: one matrix for each, and one vector.
-	affine thing = iota
+	affine tensorKind = iota
 	// curve: one function of each element of its base.
 	curve
 	// fixed is the same for all requests, as the number of rows is.
@@ -23,8 +23,8 @@ const (
 // fact is what is known of a tensor. An affine tensor has a base, too, if each element follows from
 // one of the base's alone: so a curve that the file writes in several steps is found.
 type fact struct {
-	thing thing
-	base  string
+	kind tensorKind
+	base string
 }
 
 // stepKind is a kind of [step].
@@ -64,7 +64,7 @@ func analyse(m *onnx.Model, scores string, shape func(string) []int) *analysis {
 	for _, n := range needed(m, scores) {
 		f := a.node(n)
 		for _, out := range n.Outputs {
-			a.facts[out] = fact{f.thing, out}
+			a.facts[out] = fact{f.kind, out}
 			if f.base != "" {
 				a.facts[out] = f
 			}
@@ -98,7 +98,7 @@ func needed(m *onnx.Model, tensors ...string) []*onnx.Node {
 // atom makes sure that a tensor can be used in a matrix.
 func (a *analysis) atom(tensor string) {
 	f := a.facts[tensor]
-	if f.thing != curve {
+	if f.kind != curve {
 		return
 	}
 	a.facts[tensor] = fact{affine, tensor}
@@ -107,57 +107,57 @@ func (a *analysis) atom(tensor string) {
 
 // node finds out what a node's outputs are. An empty base means the output itself.
 func (a *analysis) node(n *onnx.Node) fact {
-	var open []string // what depends on the request
-	single := true    // all constants are one number
+	var varying []string // what depends on the request
+	single := true       // all constants are one number
 	for _, in := range n.Inputs {
 		if c := a.model.Constants[in]; c != nil {
 			single = single && len(c.Values) == 1
-		} else if in != "" && a.facts[in].thing != fixed {
-			open = append(open, in)
+		} else if in != "" && a.facts[in].kind != fixed {
+			varying = append(varying, in)
 		}
 	}
-	if len(open) == 0 {
-		return fact{thing: fixed}
+	if len(varying) == 0 {
+		return fact{kind: fixed}
 	}
-	if slices.ContainsFunc(open, a.isLost) {
-		return fact{thing: lost}
+	if slices.ContainsFunc(varying, a.isLost) {
+		return fact{kind: lost}
 	}
-	base := a.facts[open[0]].base
-	same := !slices.ContainsFunc(open, func(in string) bool { return a.facts[in].base != base })
-	bent := slices.ContainsFunc(open, func(in string) bool { return a.facts[in].thing == curve })
-	each := single && same && a.elementwise(n, open)
+	base := a.facts[varying[0]].base
+	same := !slices.ContainsFunc(varying, func(in string) bool { return a.facts[in].base != base })
+	curved := slices.ContainsFunc(varying, func(in string) bool { return a.facts[in].kind == curve })
+	each := single && same && a.elementwise(n, varying)
 	switch kind := n.Kind(); {
-	case kind == onnx.Curve && len(open) == 1 && single:
+	case kind == onnx.Curve && len(varying) == 1 && single:
 		return fact{curve, base}
-	case each && (bent || len(open) > 1 && kind == onnx.Product || divides(n, open[0])):
+	case each && (curved || len(varying) > 1 && kind == onnx.Product || divides(n, varying[0])):
 		return fact{curve, base}
 	case each && kind != onnx.Other:
 		return fact{affine, base}
 	case n.Forest != nil:
-		return fact{thing: affine} // search.lowerTrees looks at it
-	case kind == onnx.Linear || kind == onnx.Product && len(open) == 1 && !divides(n, open[0]) ||
+		return fact{kind: affine} // search.lowerTrees looks at it
+	case kind == onnx.Linear || kind == onnx.Product && len(varying) == 1 && !divides(n, varying[0]) ||
 		prepares(n):
-		for _, in := range open {
+		for _, in := range varying {
 			a.atom(in)
 		}
-		return fact{thing: affine}
-	case n.Op == "Mul" && len(open) == 2:
-		return a.product(n, open)
+		return fact{kind: affine}
+	case n.Op == "Mul" && len(varying) == 2:
+		return a.product(n, varying)
 	}
 	a.problems = append(a.problems, problemOf(n))
-	return fact{thing: lost}
+	return fact{kind: lost}
 }
 
-func (a *analysis) isLost(tensor string) bool { return a.facts[tensor].thing == lost }
+func (a *analysis) isLost(tensor string) bool { return a.facts[tensor].kind == lost }
 
 // elementwise reports whether each element of a node's output follows from that at the same place.
-func (a *analysis) elementwise(n *onnx.Node, open []string) bool {
+func (a *analysis) elementwise(n *onnx.Node, varying []string) bool {
 	if !slices.Contains([]string{"Add", "Sub", "Mul", "Div", "Neg", "Identity", "Cast", "Sum", "Pow"},
 		n.Op) && n.Kind() != onnx.Curve {
 		return false
 	}
 	out := a.shape(n.Outputs[0])
-	for _, in := range open {
+	for _, in := range varying {
 		if !slices.Equal(a.shape(in), out) {
 			return false
 		}
@@ -175,17 +175,17 @@ func prepares(n *onnx.Node) bool {
 	return slices.Contains([]string{"OneHotEncoder", "LabelEncoder", "Imputer"}, n.Op)
 }
 
-func (a *analysis) product(n *onnx.Node, open []string) fact {
-	if !slices.Equal(a.shape(open[0]), a.shape(open[1])) {
+func (a *analysis) product(n *onnx.Node, varying []string) fact {
+	if !slices.Equal(a.shape(varying[0]), a.shape(varying[1])) {
 		a.problems = append(a.problems, problemOr(n, Problem{
 			"it multiplies encrypted tensors of different shapes", "expand both to the same shape",
 		}))
-		return fact{thing: lost}
+		return fact{kind: lost}
 	}
-	for _, in := range open {
+	for _, in := range varying {
 		a.atom(in)
 	}
 	out := n.Outputs[0]
-	a.steps = append(a.steps, step{kind: stepProduct, out: out, args: open})
+	a.steps = append(a.steps, step{kind: stepProduct, out: out, args: varying})
 	return fact{affine, out}
 }

@@ -135,7 +135,7 @@ func (a *approximation) forward(b batch) (atoms map[string]grid, z [][]grid) {
 // settle makes the polynomials fit the node's form, and measures the quality again.
 func (a *approximation) settle(ctx context.Context) error {
 	for _, l := range a.layers {
-		if l.curve != nil && l.bend.square == 0 {
+		if l.curve != nil && l.activation.square == 0 {
 			l.curve.raiseLeading()
 		}
 	}

@@ -6,8 +6,8 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
-// bend is an activation: a function of one number.
-type bend struct {
+// activation is an activation: a function of one number.
+type activation struct {
 	// power is p if f(s x) = s^p f(x) for all s > 0: 1 for ReLU and 2 for the square. It is 0 for
 	// all other functions.
 	power int
@@ -16,8 +16,8 @@ type bend struct {
 	at     func(x []float64) ([]float64, error)
 }
 
-// bendOf finds the function that leads from one tensor to another.
-func (m *mapper) bendOf(from, to string) (bend, error) {
+// activationOf finds the function that leads from one tensor to another.
+func (m *mapper) activationOf(from, to string) (activation, error) {
 	shape := m.shape(from)
 	n := width(shape)
 	at := func(x []float64) ([]float64, error) {
@@ -38,7 +38,7 @@ func (m *mapper) bendOf(from, to string) (bend, error) {
 	x := []float64{-1, 1, -0x1p12, -4, -0x1p-3, 0x1p-3, 4, 0x1p12}
 	y, err := at(x)
 	if err != nil {
-		return bend{}, err
+		return activation{}, err
 	}
 	for power := 1; power <= 2; power++ {
 		b, holds := homogeneous(power, y[0], y[1]), true
@@ -50,12 +50,12 @@ func (m *mapper) bendOf(from, to string) (bend, error) {
 			return b, nil
 		}
 	}
-	return bend{at: at}, nil
+	return activation{at: at}, nil
 }
 
 // homogeneous returns the function of that power with the given values at -1 and 1.
-func homogeneous(power int, left, right float64) bend {
-	b := bend{power: power, at: func(x []float64) ([]float64, error) {
+func homogeneous(power int, left, right float64) activation {
+	b := activation{power: power, at: func(x []float64) ([]float64, error) {
 		y := make([]float64, len(x))
 		for i, v := range x {
 			if y[i] = right * v; v < 0 {

@@ -34,7 +34,7 @@ func (n *network) stages() [][]int {
 			continue
 		}
 		before[l.out]++
-		if l.bend.square == 0 { // A square is exact at degree 2.
+		if l.activation.square == 0 { // A square is exact at degree 2.
 			stages[earlier] = append(stages[earlier], at)
 		}
 		at++

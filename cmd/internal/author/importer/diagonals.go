@@ -14,28 +14,28 @@ import (
 // diagonal (s - b) mod m.
 type diagonals struct {
 	from layout
-	by   map[int][]cellOf
+	by   map[int][]slotWeight
 }
 
-// cellOf is a weight at a slot, and wherever the vector repeats itself.
-type cellOf struct {
+// slotWeight is a weight at a slot, and wherever the vector repeats itself.
+type slotWeight struct {
 	slot   int
 	weight float64
 }
 
 func diagonalsOf(p matrix, from, to layout) diagonals {
-	d := diagonals{from: from, by: make(map[int][]cellOf)}
+	d := diagonals{from: from, by: make(map[int][]slotWeight)}
 	m := min(from.period, to.period)
 	p.each(func(row, col int, w *float64) {
 		if *w == 0 {
 			return
 		}
-		turn := (from.slots[col] - to.slots[row]) & (m - 1)
+		rotation := (from.slots[col] - to.slots[row]) & (m - 1)
 		slot := to.slots[row]
 		if from.period > to.period {
-			slot = (from.slots[col] - turn) & (from.period - 1)
+			slot = (from.slots[col] - rotation) & (from.period - 1)
 		}
-		d.by[turn] = append(d.by[turn], cellOf{slot, *w})
+		d.by[rotation] = append(d.by[rotation], slotWeight{slot, *w})
 	})
 	return d
 }
@@ -47,46 +47,46 @@ func (d diagonals) folds(to layout) int { return max(1, d.from.period/to.period)
 // and a large one after the products were added up. Large ones have two sizes, as a picture has
 // rows and channels.
 type steps struct {
-	first, small, large int
-	// turns is how many rotations that takes, and how many distances they have.
-	turns int
+	first, baby, giant int
+	// rotations is how many rotations that takes, and how many distances they have.
+	rotations int
 }
 
 const (
-	// smallMax bounds the search for the size of the small steps; with more than fewTurns only
+	// babyMax bounds the search for the size of the small steps; with more than fewTurns only
 	// powers of two are tried.
-	smallMax = 1 << 11
-	fewTurns = 1 << 9
+	babyMax      = 1 << 11
+	fewRotations = 1 << 9
 )
 
 // steps returns those that need the fewest rotations and keys.
 func (d diagonals) steps() steps {
-	turns := slices.Sorted(maps.Keys(d.by))
-	if len(turns) == 0 {
-		return steps{small: 1, large: 1}
+	rotations := slices.Sorted(maps.Keys(d.by))
+	if len(rotations) == 0 {
+		return steps{baby: 1, giant: 1}
 	}
 	m := d.from.period
-	first, gap := turns[0], turns[0]+m-turns[len(turns)-1]
-	for i := 1; i < len(turns); i++ {
-		if turns[i]-turns[i-1] > gap { // they begin after the widest gap
-			first, gap = turns[i], turns[i]-turns[i-1]
+	first, gap := rotations[0], rotations[0]+m-rotations[len(rotations)-1]
+	for i := 1; i < len(rotations); i++ {
+		if rotations[i]-rotations[i-1] > gap { // they begin after the widest gap
+			first, gap = rotations[i], rotations[i]-rotations[i-1]
 		}
 	}
-	for i, t := range turns {
-		turns[i] = (t - first) & (m - 1)
+	for i, t := range rotations {
+		rotations[i] = (t - first) & (m - 1)
 	}
-	slices.Sort(turns)
-	best := steps{turns: math.MaxInt}
+	slices.Sort(rotations)
+	best := steps{rotations: math.MaxInt}
 	seen := make([]int, 2*m)
-	looks := 0
-	for large := m; large >= 1; large /= 2 {
-		for small := 1; small <= min(large, smallMax); small++ {
-			if len(turns) > fewTurns && small&(small-1) != 0 {
+	generation := 0
+	for giant := m; giant >= 1; giant /= 2 {
+		for baby := 1; baby <= min(giant, babyMax); baby++ {
+			if len(rotations) > fewRotations && baby&(baby-1) != 0 {
 				continue
 			}
-			looks++
-			s := steps{first: first, small: small, large: large}
-			if s.count(turns, seen, looks); s.turns < best.turns {
+			generation++
+			s := steps{first: first, baby: baby, giant: giant}
+			if s.count(rotations, seen, generation); s.rotations < best.rotations {
 				best = s
 			}
 		}
@@ -96,28 +96,28 @@ func (d diagonals) steps() steps {
 
 // count counts the rotations and their distances. Turns are those after the first, ascending; seen
 // has what was seen, marked with the number of the look.
-func (s *steps) count(turns, seen []int, look int) {
+func (s *steps) count(rotations, seen []int, generation int) {
 	last := 0
-	for _, t := range turns {
-		small := t % s.large % s.small
-		if seen[small] != look {
-			seen[small] = look
-			s.turns += 2 * btoi(s.first+small != 0)
+	for _, t := range rotations {
+		baby := t % s.giant % s.baby
+		if seen[baby] != generation {
+			seen[baby] = generation
+			s.rotations += 2 * btoi(s.first+baby != 0)
 		}
-		if by := t - small - last; by != 0 { // one after the other, so that many have the same distance
-			last = t - small
-			s.turns++
-			if at := len(seen)/2 + by; seen[at] != look {
-				seen[at] = look
-				s.turns++
+		if by := t - baby - last; by != 0 { // one after the other, so that many have the same distance
+			last = t - baby
+			s.rotations++
+			if at := len(seen)/2 + by; seen[at] != generation {
+				seen[at] = generation
+				s.rotations++
 			}
 		}
 	}
 }
 
 // split returns the two parts of a turn.
-func (s steps) split(turn, m int) (small, large int) {
-	rest := (turn - s.first) & (m - 1)
-	small = rest % s.large % s.small
-	return (s.first + small) & (m - 1), rest - small
+func (s steps) split(rotation, m int) (baby, giant int) {
+	rest := (rotation - s.first) & (m - 1)
+	baby = rest % s.giant % s.baby
+	return (s.first + baby) & (m - 1), rest - baby
 }

@@ -90,7 +90,7 @@ func (s *search) matrices(
 		switch {
 		case errors.Is(err, fhe.ErrDepth), errors.Is(err, fhe.ErrRange):
 			reason = errors.New("not enough levels or slots, or numbers that are too large")
-		case errors.Is(err, errRoom), errors.Is(err, errNoise):
+		case errors.Is(err, errSlots), errors.Is(err, errNoise):
 			reason = err
 		case errors.Is(err, fhe.ErrLimit): // A larger set would need even more.
 			return out, Problem{

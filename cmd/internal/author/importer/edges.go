@@ -50,7 +50,7 @@ func (e *ensemble) rounded(ladders []*ladder) *ensemble {
 		values, edges := ladders[at].values, ladders[at].edges[ladders[at].level]
 		q.thresholds = slices.Clone(q.thresholds)
 		for i, edge := range q.thresholds {
-			nearest, _ := standIn(values, edges, edge)
+			nearest, _ := substitute(values, edges, edge)
 			q.thresholds[i] = edges[nearest]
 		}
 		slices.Sort(q.thresholds)
@@ -131,7 +131,7 @@ func refine(ladders []*ladder, rows, total int) {
 	}
 	for {
 		var best *ladder
-		to, gain := 0, worthIt*float64(rows)
+		to, gain := 0, gainMin*float64(rows)
 		for _, k := range ladders {
 			for level := range k.edges {
 				more := len(k.edges[level]) - len(k.edges[k.level])
@@ -187,11 +187,11 @@ func newLadder(t *table, rows []int, at int, asked []float32, reaches bool) *lad
 	return k
 }
 
-// unseen is what a value counts that lies evenly where the rows do, beside one of the rows.
-const unseen = 0.1
+// uniformWeight is what a value counts that lies evenly where the rows do, beside one of the rows.
+const uniformWeight = 0.1
 
-// worthIt is the share of values that one edge more has to bring to the right side.
-const worthIt = 1e-4
+// gainMin is the share of values that one edge more has to bring to the right side.
+const gainMin = 1e-4
 
 // wrongSide estimates how many values are on another side of the edge that stands for one than of
 // the one itself: those of the rows, which are sorted, and others that lie evenly where the rows
@@ -199,16 +199,16 @@ const worthIt = 1e-4
 func wrongSide(values, asked, edges []float32) (n float64) {
 	span := float64(values[len(values)-1] - values[0])
 	for _, edge := range asked {
-		at, wrong := standIn(values, edges, edge)
+		at, wrong := substitute(values, edges, edge)
 		apart := math.Abs(float64(edges[at] - edge))
-		n += float64(wrong) + unseen*float64(len(values))*min(1, apart/max(span, 0x1p-60))
+		n += float64(wrong) + uniformWeight*float64(len(values))*min(1, apart/max(span, 0x1p-60))
 	}
 	return n
 }
 
-// standIn returns which of the two edges around one that was asked for puts fewer values on the
+// substitute returns which of the two edges around one that was asked for puts fewer values on the
 // wrong side, and how many.
-func standIn(values, edges []float32, edge float32) (at, wrong int) {
+func substitute(values, edges []float32, edge float32) (at, wrong int) {
 	below := func(edge float32) int {
 		n, _ := slices.BinarySearchFunc(values, edge, func(v, edge float32) int {
 			return btoi(v > edge)*2 - 1

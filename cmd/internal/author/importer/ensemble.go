@@ -68,7 +68,7 @@ func (m *mapper) ensemble(ctx context.Context, v *view) (*ensemble, error) {
 		if at < 0 || len(forests(m.model, nodes[at].Inputs[0])) > 0 {
 			return nil, combined(nodes[0])
 		}
-		n, input, weights := nodes[at], nodes[at].Inputs[0], part.full()
+		n, input, weights := nodes[at], nodes[at].Inputs[0], part.dense()
 		if known[input] == nil {
 			if known[input], err = m.sources(ctx, input, gridOf(v.values[input])); err != nil {
 				return nil, err

@@ -145,7 +145,7 @@ func (e *examples) exact(atoms map[string]grid) (z grid, err error) {
 		z = l.arguments[0].of(atoms, batchRows)
 		switch l.kind {
 		case stepCurve:
-			if z.v, err = l.bend.at(z.v); err != nil {
+			if z.v, err = l.activation.at(z.v); err != nil {
 				return z, err
 			}
 		case stepProduct:

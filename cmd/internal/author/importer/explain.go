@@ -63,7 +63,7 @@ func GraphText(graph []Operator) string {
 // graph says what each operator became. Where the rows could not be used, others are made up.
 func (v *view) graph(ctx context.Context) []Operator {
 	if v.found == nil && len(v.model.Unknown) == 0 && v.values == nil {
-		if other, err := look(ctx, v.whole, madeUp(v.whole)); err == nil {
+		if other, err := look(ctx, v.whole, syntheticTable(v.whole)); err == nil {
 			v = other
 		}
 	}
@@ -125,13 +125,13 @@ func (a *analysis) became(n *onnx.Node) string {
 	switch f := a.facts[n.Outputs[0]]; {
 	case n.Forest != nil:
 		return BecomesTrees
-	case f.thing == lost && slices.ContainsFunc(n.Inputs, a.isLost):
+	case f.kind == lost && slices.ContainsFunc(n.Inputs, a.isLost):
 		return BecomesLost
-	case f.thing == lost:
+	case f.kind == lost:
 		return BecomesNothing
-	case f.thing == fixed:
+	case f.kind == fixed:
 		return BecomesNumber
-	case f.thing == curve || produces(stepCurve):
+	case f.kind == curve || produces(stepCurve):
 		return BecomesCurve
 	case produces(stepProduct):
 		return BecomesProduct

@@ -139,7 +139,7 @@ func (in *comparisons) layers(e *ensemble) []fittedLayer {
 	}
 	return []fittedLayer{
 		{
-			kind: stepCurve, out: leavesAtom, series: noneWrong(e.depth),
+			kind: stepCurve, out: leavesAtom, series: leafIndicator(e.depth),
 			arguments: []affineMap{{parts: []matrix{count}, offset: offset}},
 		},
 		{
@@ -149,9 +149,9 @@ func (in *comparisons) layers(e *ensemble) []fittedLayer {
 	}
 }
 
-// noneWrong returns the Chebyshev series that is 1 at the count of a leaf without wrong answers,
+// leafIndicator returns the Chebyshev series that is 1 at the count of a leaf without wrong answers,
 // and 0 at the counts for 1 to depth wrong answers.
-func noneWrong(depth int) []float64 {
+func leafIndicator(depth int) []float64 {
 	series := []float64{1}
 	for k := 1; k <= depth; k++ {
 		// Multiply by a + bx, which is 0 for k wrong answers. 2x T_n is T_(n+1) + T_|n-1|.

@@ -98,7 +98,7 @@ func (j *judge) name(v *view, t *table, o Options) error {
 	if own == nil {
 		own = a.names
 	}
-	if len(o.Labels) > 0 && own != nil && !slices.Equal(own, o.Labels) && !codes(own) {
+	if len(o.Labels) > 0 && own != nil && !slices.Equal(own, o.Labels) && !integers(own) {
 		return Problem{
 			"--labels differs in order or names from the model's own classes, which are " + list(own),
 			"omit --labels",
@@ -118,12 +118,12 @@ func (j *judge) name(v *view, t *table, o Options) error {
 	switch j.labels = own; {
 	case len(o.Labels) > 0:
 		j.labels = o.Labels
-	case own == nil || stands(truth, own):
+	case own == nil || standFor(truth, own):
 		j.labels = sortedLabels(truth)
 		j.notes = append(j.notes, "the file does not name its classes, so they are the labels of the "+
 			"rows in sorted order")
 	}
-	if distinct := len(different(j.labels)); len(j.labels) != classes || distinct != classes {
+	if len(j.labels) != classes || len(distinct(j.labels)) != classes {
 		return Problem{
 			fmt.Sprintf("the model has %d classes, but the labels are %s", classes, list(j.labels)),
 			fmt.Sprintf("list all %d classes in the model's order with --labels", classes),
@@ -180,10 +180,10 @@ func (j *judge) findTruth(t *table) (err error) {
 	}
 	p := Problem{
 		fmt.Sprintf("column %q contains %s, but the model predicts %s", t.labels[0],
-			list(different(texts)), list(j.labels)),
+			list(distinct(texts)), list(j.labels)),
 		"write the correct labels as the model does, or name their column with --label",
 	}
-	if codes(j.labels) && len(different(texts)) <= len(j.labels) {
+	if integers(j.labels) && len(distinct(texts)) <= len(j.labels) {
 		p.Try = "name the classes that these numbers stand for with --labels"
 	}
 	return p
@@ -194,27 +194,27 @@ func probabilities(numbers grid) bool {
 	return !slices.ContainsFunc(numbers.v, func(v float64) bool { return v < -exact || v > 1+exact })
 }
 
-// codes reports whether labels are integers.
-func codes(labels []string) bool {
+// integers reports whether labels are integers.
+func integers(labels []string) bool {
 	return len(labels) > 0 && !slices.ContainsFunc(labels, func(l string) bool {
 		_, err := strconv.Atoi(l)
 		return err != nil
 	})
 }
 
-// different returns the distinct texts, sorted.
-func different(texts []string) []string {
+// distinct returns the distinct texts, sorted.
+func distinct(texts []string) []string {
 	return slices.Compact(slices.Sorted(slices.Values(texts)))
 }
 
-// stands reports whether a model's labels are integers that stand for the names in the table.
-func stands(truth, labels []string) bool {
-	names := different(truth)
+// standFor reports whether a model's labels are integers that stand for the names in the table.
+func standFor(truth, labels []string) bool {
+	names := distinct(truth)
 	number := func(name string) bool {
 		_, err := ingest.Number(name, '.')
 		return err == nil
 	}
-	return codes(labels) && len(names) == len(labels) && !slices.ContainsFunc(names, number)
+	return integers(labels) && len(names) == len(labels) && !slices.ContainsFunc(names, number)
 }
 
 // column returns the correct answers if they are one column.
@@ -232,7 +232,7 @@ func (t *table) column() []string {
 // classifies reports whether a model without a label is a classifier, given the correct answers and
 // its own numbers. A single number that predicts two values is a regression, and not a logit.
 func classifies(truth []string, classes int, numbers grid) bool {
-	names := different(truth)
+	names := distinct(truth)
 	if len(names) == 0 {
 		return false
 	}
@@ -267,7 +267,7 @@ func findLabel(text string, labels []string) int {
 
 // sortedLabels returns the distinct labels in the order in which training libraries number them.
 func sortedLabels(truth []string) []string {
-	labels := different(truth)
+	labels := distinct(truth)
 	slices.SortStableFunc(labels, func(a, b string) int {
 		x, errX := strconv.ParseFloat(a, 64)
 		y, errY := strconv.ParseFloat(b, 64)

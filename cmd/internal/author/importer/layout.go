@@ -43,8 +43,8 @@ type arranger struct {
 	channels [][]int
 }
 
-// productsOfTurn is how many products with constants a rotation costs.
-const productsOfTurn = 10
+// rotationCost is how many products with constants a rotation costs.
+const rotationCost = 10
 
 // arrange returns the cheapest layout that it finds; false if the vector has no room.
 func arrange(a affineMap, from map[string]layout, length int) (best layout, ok bool) {
@@ -59,7 +59,7 @@ func arrange(a affineMap, from map[string]layout, length int) (best layout, ok b
 		cost := 0
 		for _, p := range a.parts {
 			d := diagonalsOf(p, from[p.atom], l)
-			cost += len(d.by) + productsOfTurn*(d.steps().turns+bits.Len(uint(d.folds(l)-1)))
+			cost += len(d.by) + rotationCost*(d.steps().rotations+bits.Len(uint(d.folds(l)-1)))
 		}
 		if cost < cheapest {
 			best, ok, cheapest = l, true, cost

@@ -58,8 +58,8 @@ func (v *view) shape(tensor string) []int {
 	return nil
 }
 
-// madeUp has rows for a model of which no others can be read.
-func madeUp(m *onnx.Model) *table {
+// syntheticTable has rows for a model of which no others can be read.
+func syntheticTable(m *onnx.Model) *table {
 	t := &table{client: &client{inputs: m.Inputs}}
 	t.client.columns = t.client.places()
 	if t.client.findWords(m) != nil {
@@ -110,7 +110,7 @@ func evaluate(
 			full = append(full, name)
 		}
 	}
-	more, err := run(t.rows, different(full))
+	more, err := run(t.rows, distinct(full))
 	if err != nil {
 		return nil, err
 	}

@@ -29,8 +29,8 @@ type mapper struct {
 // clientVector names the client's vector among the atoms.
 const clientVector = ""
 
-// evaluated is how many numbers the graph may be given at once.
-const evaluated = 1 << 20
+// probeValuesMax is how many numbers the graph may be given at once.
+const probeValuesMax = 1 << 20
 
 // affine returns a tensor as a function of the atoms, with sparse matrices.
 func (m *mapper) affine(tensor string, atoms []string) (affineMap, error) {
@@ -43,7 +43,7 @@ func (m *mapper) affine(tensor string, atoms []string) (affineMap, error) {
 	for at, atom := range atoms {
 		cols := m.width(atom)
 		var found []entry
-		step := max(1, evaluated/max(cols, offset.cols))
+		step := max(1, probeValuesMax/max(cols, offset.cols))
 		for first := 0; first < cols; first += step {
 			if err := m.cancelled(); err != nil {
 				return affineMap{}, err
@@ -60,7 +60,7 @@ func (m *mapper) affine(tensor string, atoms []string) (affineMap, error) {
 				}
 			}
 			if len(found) > weightsMax {
-				return affineMap{}, tooMany(tensor, offset.cols, cols)
+				return affineMap{}, layerTooLarge(tensor, offset.cols, cols)
 			}
 		}
 		if len(found) > 0 {
@@ -77,7 +77,7 @@ const (
 	cellsMax   = 1 << 28
 )
 
-func tooMany(tensor string, rows, cols int) error {
+func layerTooLarge(tensor string, rows, cols int) error {
 	return Problem{
 		fmt.Sprintf("the layer that produces %s has %d inputs and %d outputs, too many to extract its "+
 			"weights",
@@ -91,7 +91,7 @@ func (m *mapper) fits(tensor string, atoms []string) error {
 	rows := width(m.shape(tensor))
 	for _, atom := range m.reaching(tensor, atoms) {
 		if cols := m.width(atom); rows > cellsMax/cols {
-			return tooMany(tensor, rows, cols)
+			return layerTooLarge(tensor, rows, cols)
 		}
 	}
 	return nil

@@ -39,7 +39,7 @@ func (m matrix) each(do func(row, col int, w *float64)) {
 }
 
 // full returns the matrix with its zeros.
-func (m matrix) full() matrix {
+func (m matrix) dense() matrix {
 	if m.ends == nil {
 		return m
 	}

@@ -11,8 +11,8 @@ type layer struct {
 	step
 	// arguments has one map, or two for a product, in the model's own units.
 	arguments []affineMap
-	// bend is the activation of a curve.
-	bend bend
+	// activation is the activation of a curve.
+	activation activation
 }
 
 // network is the model as a list of layers, of which the last computes the scores. It does not
@@ -42,14 +42,14 @@ func (m *mapper) layersOf(a *analysis) (*network, error) {
 			}
 			for i, p := range affine.parts {
 				if len(a.steps) == 1 || p.fitsLine() {
-					affine.parts[i] = p.full()
+					affine.parts[i] = p.dense()
 				}
 			}
 			l.arguments = append(l.arguments, affine)
 		}
 		if s.kind == stepCurve {
 			var err error
-			if l.bend, err = m.bendOf(s.args[0], s.out); err != nil {
+			if l.activation, err = m.activationOf(s.args[0], s.out); err != nil {
 				return nil, err
 			}
 		}

@@ -161,7 +161,7 @@ func settleOutputs(ctx context.Context, m *onnx.Model) (_ *onnx.Model, notes []s
 // trueWidth returns how many numbers a model computes for a row although it declares one.
 func trueWidth(ctx context.Context, m *onnx.Model, a answer) int {
 	const rows = 2
-	t := madeUp(m)
+	t := syntheticTable(m)
 	values, err := m.RunContext(ctx, t.client.given(t.rows[:rows]), a.numbers)
 	if err != nil {
 		return 1 // The model may accept only real rows, which are evaluated later.

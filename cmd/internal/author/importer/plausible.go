@@ -115,7 +115,7 @@ func (j *judge) plausible(t *table, o Options) error {
 }
 
 // namedClasses reports whether a file names its classes, so that --labels cannot reorder them.
-func namedClasses(classes []string) bool { return classes != nil && !codes(classes) }
+func namedClasses(classes []string) bool { return classes != nil && !integers(classes) }
 
 // commas returns names as the value of a flag that takes a list.
 func commas(names []string) string {

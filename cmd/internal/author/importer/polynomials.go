@@ -91,7 +91,7 @@ func fitPolynomials(
 	for u := range units {
 		switch {
 		case perUnit(degree):
-		case l.bend.power != 0: // One polynomial serves all intervals that are centred on 0.
+		case l.activation.power != 0: // One polynomial serves all intervals that are centred on 0.
 			high[u] = max(high[u], -low[u])
 			low[u] = -high[u]
 		default:
@@ -104,13 +104,13 @@ func fitPolynomials(
 		return nil, err
 	}
 	if !perUnit(degree) {
-		return p, p.fitShared(l.bend, counts, e.importance(l))
+		return p, p.fitShared(l.activation, counts, e.importance(l))
 	}
 	for u, v := range p.intervals {
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
-		s, err := l.bend.sample(v, counts.row(u), unitPrior)
+		s, err := l.activation.sample(v, counts.row(u), unitPrior)
 		if err != nil {
 			return nil, err
 		}
@@ -156,7 +156,7 @@ const (
 )
 
 // sample returns the function on an interval, weighted by a histogram and a uniform prior.
-func (b bend) sample(v interval, counts []float64, prior float64) (s sampled, err error) {
+func (b activation) sample(v interval, counts []float64, prior float64) (s sampled, err error) {
 	points := make([]float64, bins)
 	for i := range points {
 		s.x = append(s.x, binEdge(float64(i)+0.5))
@@ -186,7 +186,7 @@ func (b bend) sample(v interval, counts []float64, prior float64) (s sampled, er
 }
 
 // fitShared fits one polynomial for all units. importance has the weight of each element.
-func (p *polynomials) fitShared(b bend, counts grid, importance []float64) error {
+func (p *polynomials) fitShared(b activation, counts grid, importance []float64) error {
 	domain := p.intervals[0]
 	if b.power != 0 {
 		domain = interval{half: 1}

@@ -32,7 +32,7 @@ const typicalSquares = 5
 func (n *network) homogeneous() bool {
 	hidden := n.layers[:len(n.layers)-1]
 	return len(hidden) > 0 && !slices.ContainsFunc(hidden, func(l layer) bool {
-		return l.bend.power != 1
+		return l.activation.power != 1
 	})
 }
 

@@ -41,7 +41,7 @@ func (w *writer) spreadInput(elements int) {
 	l := layout{length: w.length, period: period(elements), slots: sequence(elements)}
 	x := w.results[clientVector]
 	for by := l.length / 2; by >= l.period; by /= 2 {
-		x = w.plus(x, w.turned(x, by))
+		x = w.plus(x, w.rotated(x, by))
 	}
 	w.results[clientVector], w.layouts[clientVector] = x, l
 }
@@ -61,7 +61,7 @@ func (w *writer) spread(a affineMap, to layout) string {
 		d := diagonalsOf(p, w.layouts[p.atom], to)
 		part := w.diagonals(d, w.results[p.atom], to)
 		for by := to.period; by < d.from.period; by *= 2 {
-			part = w.plus(part, w.turned(part, by))
+			part = w.plus(part, w.rotated(part, by))
 		}
 		sum = w.plus(sum, part)
 	}
@@ -82,36 +82,36 @@ func (a affineMap) withoutFactor() affineMap {
 // diagonals writes the sum of the products of a turned vector with weights.
 func (w *writer) diagonals(d diagonals, x string, to layout) string {
 	s, m := d.steps(), d.from.period
-	turns := slices.Sorted(maps.Keys(d.by))
-	slices.SortStableFunc(turns, func(a, b int) int {
+	rotations := slices.Sorted(maps.Keys(d.by))
+	slices.SortStableFunc(rotations, func(a, b int) int {
 		_, p := s.split(a, m)
 		_, q := s.split(b, m)
 		return q - p
 	})
 	tensor := w.name("w")
-	weights := make([]float64, len(turns)*to.length)
+	weights := make([]float64, len(rotations)*to.length)
 	total, last := "", 0
-	for i, turn := range turns {
-		small, large := s.split(turn, m)
-		if total != "" && large != last {
-			total = w.turned(total, last-large)
+	for i, rotation := range rotations {
+		baby, giant := s.split(rotation, m)
+		if total != "" && giant != last {
+			total = w.rotated(total, last-giant)
 		}
-		last = large
+		last = giant
 		line := weights[i*to.length:][:to.length]
-		for _, c := range d.by[turn] {
+		for _, c := range d.by[rotation] {
 			for at := c.slot; at < to.length; at += max(m, to.period) {
-				line[(at+large)&(to.length-1)] = c.weight
+				line[(at+giant)&(to.length-1)] = c.weight
 			}
 		}
 		product := w.name("r")
 		w.lines = append(w.lines, &recipe.Weighted{
-			Result: product, Do: recipe.Scale, Count: to.length, A: w.turned(x, small),
+			Result: product, Do: recipe.Scale, Count: to.length, A: w.rotated(x, baby),
 			Weights: recipe.Weights{Tensor: tensor, Offset: i * to.length},
 		})
 		total = w.plus(total, product)
 	}
-	w.put(tensor, weights, w.bits, len(turns), to.length)
-	return w.turned(total, last)
+	w.put(tensor, weights, w.bits, len(rotations), to.length)
+	return w.rotated(total, last)
 }
 
 // plus writes a sum; an empty name is none.
@@ -124,15 +124,15 @@ func (w *writer) plus(a, b string) string {
 	return result
 }
 
-// turned returns a vector that is turned left, which is written once.
-func (w *writer) turned(x string, by int) string {
+// rotated returns a vector that is turned left, which is written once.
+func (w *writer) rotated(x string, by int) string {
 	if by == 0 {
 		return x
 	}
 	key := fmt.Sprintf("%s %d", x, by)
-	if w.turns[key] == "" {
-		w.turns[key] = w.name("r")
-		w.lines = append(w.lines, &recipe.Rotate{Result: w.turns[key], By: by, A: x})
+	if w.rotations[key] == "" {
+		w.rotations[key] = w.name("r")
+		w.lines = append(w.lines, &recipe.Rotate{Result: w.rotations[key], By: by, A: x})
 	}
-	return w.turns[key]
+	return w.rotations[key]
 }

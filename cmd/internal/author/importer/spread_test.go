@@ -76,7 +76,7 @@ func TestSpread(t *testing.T) {
 			t.Parallel()
 			random := learn.NewRandom(5)
 			w := &writer{length: 1024, results: map[string]string{clientVector: "x"}}
-			w.bits, w.layouts, w.turns = 32, make(map[string]layout), make(map[string]string)
+			w.bits, w.layouts, w.rotations = 32, make(map[string]layout), make(map[string]string)
 			first, second := c.first.conv(clientVector, random), c.second.conv("h", random)
 			if name == "one dimension" { // all elements matter to all
 				second = c.second.dense(random)

@@ -6,8 +6,8 @@ func (n *network) squares(c *client) {
 	var kept []layer
 	for i := range n.layers {
 		l := &n.layers[i]
-		if l.kind == stepCurve && l.bend.square != 0 && l.arguments[0].single(c) {
-			n.replace(i, c.square(l.arguments[0], l.bend.square))
+		if l.kind == stepCurve && l.activation.square != 0 && l.arguments[0].single(c) {
+			n.replace(i, c.square(l.arguments[0], l.activation.square))
 			continue
 		}
 		kept = append(kept, *l)
@@ -54,7 +54,7 @@ func (a affineMap) single(c *client) bool {
 // square returns factor times the squares of elements that each depend on one column. It appends
 // the square of each column to the client's vector.
 func (c *client) square(a affineMap, factor float64) affineMap {
-	p := a.parts[0].full()
+	p := a.parts[0].dense()
 	place := make(map[int]int) // the square of each slot
 	for i, s := range c.slots {
 		if s.kind == slotSquare {

@@ -49,7 +49,7 @@ func (w *words) findStopWords(texts []string) {
 	split := w.splitter.function()
 	unknown := make(map[string]int) // the number of texts that have a word
 	for _, text := range texts {
-		for _, word := range different(split(text)) {
+		for _, word := range distinct(split(text)) {
 			if !known[word] {
 				unknown[word]++
 			}

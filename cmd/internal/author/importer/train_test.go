@@ -34,11 +34,11 @@ func branched(t *testing.T, second stepKind) (*network, *examples, grid) {
 	n := &network{layers: []layer{
 		{step{kind: stepCurve, out: "a"}, []affineMap{from(6, clientVector)}, relu},
 		{step{kind: second, out: "b"}, []affineMap{from(6, "a")}, relu},
-		{step{kind: stepScores, out: "s"}, []affineMap{from(3, "a", "b")}, bend{}},
+		{step{kind: stepScores, out: "s"}, []affineMap{from(3, "a", "b")}, activation{}},
 	}}
 	x := randomGrid(random, 16, 6)
 	if l := &n.layers[1]; second == stepProduct {
-		l.arguments, l.bend = append(l.arguments, from(6, clientVector)), bend{}
+		l.arguments, l.activation = append(l.arguments, from(6, clientVector)), activation{}
 	} else {
 		n.project(x)
 	}

@@ -106,7 +106,7 @@ func (m *mapper) sources(ctx context.Context, tensor string, rows grid) ([]sourc
 	for i, v := range first {
 		out[i].offset = v
 	}
-	for batch := range slices.Chunk(probes, max(1, evaluated/(len(probes)+len(out)))) {
+	for batch := range slices.Chunk(probes, max(1, probeValuesMax/(len(probes)+len(out)))) {
 		cells := [][]cell{base} // With two rows or more, a Squeeze cannot remove the batch.
 		for _, p := range batch {
 			cells = append(cells, p.row(c, base))

@@ -20,9 +20,9 @@ type writer struct {
 	count   int
 	// length is that of a vector that fills all slots; layouts are those of atoms that do. turns has
 	// what was turned already.
-	length  int
-	layouts map[string]layout
-	turns   map[string]string
+	length    int
+	layouts   map[string]layout
+	rotations map[string]string
 }
 
 func (w *writer) name(prefix string) string {
@@ -34,7 +34,7 @@ func (w *writer) name(prefix string) string {
 // are.
 func (w *writer) network(f *fitted, slots int) error {
 	w.results = map[string]string{clientVector: "x"}
-	w.layouts, w.turns = make(map[string]layout), make(map[string]string)
+	w.layouts, w.rotations = make(map[string]layout), make(map[string]string)
 	w.lines = append(w.lines, &recipe.Input{Result: "x", Vector: inputVector})
 	if f.sphere != nil {
 		w.results[factorAtom] = factorVector
@@ -51,7 +51,7 @@ func (w *writer) network(f *fitted, slots int) error {
 	if spreads > 0 {
 		w.length = slots
 		if w.spreadInput(f.layers[0].arguments[0].parts[0].cols); w.layouts[clientVector].period > slots {
-			return errRoom
+			return errSlots
 		}
 	}
 	for i, l := range f.layers {
@@ -64,7 +64,7 @@ func (w *writer) network(f *fitted, slots int) error {
 			if at == 0 {
 				to, ok := arrange(a.withoutFactor(), w.layouts, slots)
 				if !ok {
-					return errRoom
+					return errSlots
 				}
 				w.layouts[l.out] = to
 			}
@@ -101,8 +101,8 @@ func (w *writer) activate(l fittedLayer, args []string) string {
 	return result
 }
 
-// errRoom is returned if a layer has no place in so many slots.
-var errRoom = errors.New("a layer has more values than there are slots")
+// errSlots is returned if a layer has no place in so many slots.
+var errSlots = errors.New("a layer has more values than there are slots")
 
 // weighted writes a line that does something with as many weights as there are.
 func (w *writer) weighted(do string, values []float64, of string) string {
@@ -136,7 +136,7 @@ func (w *writer) affine(a affineMap) string {
 // zeros.
 func (m matrix) within(l layout) matrix {
 	if l.slots == nil {
-		return m.full()
+		return m.dense()
 	}
 	out := matrix{atom: m.atom, rows: m.rows, cols: l.length}
 	out.weights = make([]float64, m.rows*l.length)

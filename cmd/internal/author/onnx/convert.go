@@ -66,18 +66,18 @@ func rewrites() map[string]rewrite {
 		"TreeEnsembleRegressor":  readTreeRegressor,
 		"TreeEnsembleClassifier": readTreeClassifier,
 
-		microsoftDomain + ".Tokenizer": plainly("Tokenizer"),
-		microsoftDomain + ".Gelu":      plainly("Gelu"),
+		microsoftDomain + ".Tokenizer": alias("Tokenizer"),
+		microsoftDomain + ".Gelu":      alias("Gelu"),
 		// Operators of the table that files cannot ask for by name.
-		"Votes":    unknownHere,
-		"Coupling": unknownHere,
+		"Votes":    unsupported,
+		"Coupling": unsupported,
 	}
 }
 
-func unknownHere(*reader, *source) error { return errors.New("unsupported operator") }
+func unsupported(*reader, *source) error { return errors.New("unsupported operator") }
 
 // plainly takes an operator of another domain as the one of the table with the same meaning.
-func plainly(op string) rewrite {
+func alias(op string) rewrite {
 	return func(r *reader, s *source) error {
 		s.Op = op
 		return r.emit(s.Node)

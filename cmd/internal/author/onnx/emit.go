@@ -82,7 +82,7 @@ func (r *reader) translate(n *Node, p *format.NodeProto, depth int) (err error) 
 	}
 	change := r.rewrites[key]
 	if _, known := r.table[key]; !known && change == nil {
-		r.strange(n, domain)
+		r.addUnknown(n, domain)
 		return nil
 	}
 	version, latest := r.versions[domain], latestVersion(domain)
@@ -100,8 +100,8 @@ func (r *reader) translate(n *Node, p *format.NodeProto, depth int) (err error) 
 	return change(r, &source{Node: n, version: version, proto: p, depth: depth})
 }
 
-// strange adds a node that cannot be evaluated.
-func (r *reader) strange(n *Node, domain string) {
+// addUnknown adds a node that cannot be evaluated.
+func (r *reader) addUnknown(n *Node, domain string) {
 	if domain != "" {
 		n.From = domain + "." + n.Op
 	}

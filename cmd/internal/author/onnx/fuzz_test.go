@@ -214,9 +214,9 @@ func TestMemoryIsCounted(t *testing.T) {
 }
 
 func TestErrorsNameAllCauses(t *testing.T) {
-	strange := graphOf(t, nodeOf("NoSuchThing", "a", "x"), nodeOf("Relu", "b", "a"),
+	addUnknown := graphOf(t, nodeOf("NoSuchThing", "a", "x"), nodeOf("Relu", "b", "a"),
 		nodeOf("Neither", "y", "b"))
-	refused(t, strange, `NoSuchThing ("my NoSuchThing"): unsupported operator`,
+	refused(t, addUnknown, `NoSuchThing ("my NoSuchThing"): unsupported operator`,
 		`Neither ("my Neither")`)
 	refused(t, graphOf(t, nodeOf("Relu", "y", "z")), `no node produces its input "z"`)
 	refused(t, graphOf(t, nodeOf("Relu", "a", "b"), nodeOf("Relu", "b", "a"),

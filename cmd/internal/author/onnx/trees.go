@@ -115,8 +115,8 @@ func (g *treeGraph) scale(by float64) {
 	}
 }
 
-// grow adds the nodes that sum the trees and the base values, and returns the name of the sum.
-func (r *reader) grow(s *source, g *treeGraph, targets int, base []float64) (string, error) {
+// sumTrees adds the nodes that sum the trees and the base values, and returns the name of the sum.
+func (r *reader) sumTrees(s *source, g *treeGraph, targets int, base []float64) (string, error) {
 	f, err := g.forest(r.budget, targets)
 	if err != nil {
 		return "", err
@@ -125,7 +125,7 @@ func (r *reader) grow(s *source, g *treeGraph, targets int, base []float64) (str
 		return "", fmt.Errorf("%d base values for %d targets", len(base), targets)
 	}
 	input := s.input(0)
-	if at, made := r.model.maker[input]; made && blanks(r.model.Nodes[at]) {
+	if at, made := r.model.maker[input]; made && imputesNaN(r.model.Nodes[at]) {
 		f.Absent = []float64{r.model.Nodes[at].Float("missing", math.NaN())}
 		input = r.model.Nodes[at].Inputs[0]
 	}
@@ -146,9 +146,9 @@ func (r *reader) grow(s *source, g *treeGraph, targets int, base []float64) (str
 	return r.op(s, "Add", nil, n.Outputs[0], r.constant(s, base))
 }
 
-// blanks reports whether a node replaces one value by NaN. XGBoost treats the zeros of sparse data
+// imputesNaN reports whether a node replaces one value by NaN. XGBoost treats the zeros of sparse data
 // as missing, and a file can only say so with such an Imputer.
-func blanks(n *Node) bool {
+func imputesNaN(n *Node) bool {
 	values := n.Floats("values")
 	return n.Op == "Imputer" && len(values) > 0 &&
 		!slices.ContainsFunc(values, func(v float64) bool { return !math.IsNaN(v) })
@@ -163,7 +163,7 @@ func (r *reader) regress(s *source, g *treeGraph, aggregate string) error {
 	default:
 		return fmt.Errorf("aggregate function %.40s is not supported", aggregate)
 	}
-	x, err := r.grow(s, g, s.Int("n_targets", 1), s.numbers("base_values"))
+	x, err := r.sumTrees(s, g, s.Int("n_targets", 1), s.numbers("base_values"))
 	if err != nil {
 		return err
 	}
@@ -211,7 +211,7 @@ func readTreeClassifier(r *reader, s *source) error {
 			g.scale(belowTie)
 		}
 	}
-	x, err := r.grow(s, g, targets, base)
+	x, err := r.sumTrees(s, g, targets, base)
 	if err != nil {
 		return err
 	}
