@@ -6,22 +6,23 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
-// kind is what a tensor of the graph is to the importer.
+// tensorKind says how a tensor depends on the request.
 type tensorKind int
 
 const (
-	// affine in the atoms: one matrix for each, and one vector.
+	// An affine tensor is a sum of a matrix product for each atom, and a constant. The atoms are the
+	// client's vector and the results of the steps.
 	affine tensorKind = iota
-	// curve: one function of each element of its base.
+	// A curve is one function of each element of its base.
 	curve
-	// fixed is the same for all requests, as the number of rows is.
+	// A fixed tensor is the same for all requests, as the number of rows is.
 	fixed
-	// lost: it follows from something that cannot be computed on encrypted numbers.
+	// A lost tensor depends on an operator that cannot be computed on encrypted numbers.
 	lost
 )
 
-// fact is what is known of a tensor. An affine tensor has a base, too, if each element follows from
-// one of the base's alone: so a curve that the file writes in several steps is found.
+// fact describes a tensor. An affine tensor has a base too, if each of its elements depends on one
+// element of the base. That finds an activation that the file writes as several operators.
 type fact struct {
 	kind tensorKind
 	base string
@@ -34,19 +35,19 @@ const (
 	// stepCurve makes an atom of a curve, stepProduct of the product of two atoms.
 	stepCurve stepKind = iota
 	stepProduct
-	// stepScores is the last: what the client gets.
+	// stepScores is the last step, whose result the client decrypts.
 	stepScores
 )
 
 // step is a computation that one matrix cannot do.
 type step struct {
 	kind stepKind
-	// out is the tensor that it makes; args are those that it needs, which are affine.
+	// out is the step's result, and args are its arguments, which are affine.
 	out  string
 	args []string
 }
 
-// analysis sorts the tensors between the client's numbers and the scores.
+// analysis classifies the tensors between the client's vector and the scores.
 type analysis struct {
 	model    *onnx.Model
 	shape    func(tensor string) []int
@@ -55,7 +56,7 @@ type analysis struct {
 	problems []Problem
 }
 
-// analyse looks at the part of the graph that makes the scores.
+// analyse classifies the part of the graph that computes the scores.
 func analyse(m *onnx.Model, scores string, shape func(string) []int) *analysis {
 	a := &analysis{model: m, shape: shape, facts: make(map[string]fact)}
 	for _, in := range m.Inputs {
@@ -75,7 +76,7 @@ func analyse(m *onnx.Model, scores string, shape func(string) []int) *analysis {
 	return a
 }
 
-// needed returns the nodes that a tensor follows from, in order.
+// needed returns the nodes that the tensors depend on, in topological order.
 func needed(m *onnx.Model, tensors ...string) []*onnx.Node {
 	want := make(map[string]bool)
 	for _, t := range tensors {
@@ -95,7 +96,7 @@ func needed(m *onnx.Model, tensors ...string) []*onnx.Node {
 	return out
 }
 
-// atom makes sure that a tensor can be used in a matrix.
+// atom adds the step that computes a curve, so that a matrix can take its result.
 func (a *analysis) atom(tensor string) {
 	f := a.facts[tensor]
 	if f.kind != curve {
@@ -105,9 +106,9 @@ func (a *analysis) atom(tensor string) {
 	a.steps = append(a.steps, step{kind: stepCurve, out: tensor, args: []string{f.base}})
 }
 
-// node finds out what a node's outputs are. An empty base means the output itself.
+// node classifies a node's outputs. An empty base means the output itself.
 func (a *analysis) node(n *onnx.Node) fact {
-	var varying []string // what depends on the request
+	var varying []string // the inputs that depend on the request
 	single := true       // all constants are one number
 	for _, in := range n.Inputs {
 		if c := a.model.Constants[in]; c != nil {
@@ -134,7 +135,7 @@ func (a *analysis) node(n *onnx.Node) fact {
 	case each && kind != onnx.Other:
 		return fact{affine, base}
 	case n.Forest != nil:
-		return fact{kind: affine} // search.lowerTrees looks at it
+		return fact{kind: affine} // search.lowerTrees handles it
 	case kind == onnx.Linear || kind == onnx.Product && len(varying) == 1 && !divides(n, varying[0]) ||
 		prepares(n):
 		for _, in := range varying {
@@ -150,7 +151,8 @@ func (a *analysis) node(n *onnx.Node) fact {
 
 func (a *analysis) isLost(tensor string) bool { return a.facts[tensor].kind == lost }
 
-// elementwise reports whether each element of a node's output follows from that at the same place.
+// elementwise reports whether each element of a node's output depends only on the elements of its
+// inputs with the same index.
 func (a *analysis) elementwise(n *onnx.Node, varying []string) bool {
 	if !slices.Contains([]string{"Add", "Sub", "Mul", "Div", "Neg", "Identity", "Cast", "Sum", "Pow"},
 		n.Op) && n.Kind() != onnx.Curve {
@@ -165,12 +167,12 @@ func (a *analysis) elementwise(n *onnx.Node, varying []string) bool {
 	return true
 }
 
-// divides reports whether a tensor is what a node divides by.
+// divides reports whether a tensor is the divisor of a node.
 func divides(n *onnx.Node, tensor string) bool {
 	return n.Op == "Div" && n.Inputs[1] == tensor
 }
 
-// prepares reports whether a node belongs to what the client does before it encrypts.
+// prepares reports whether a node is an encoder or an imputer, which the client computes.
 func prepares(n *onnx.Node) bool {
 	return slices.Contains([]string{"OneHotEncoder", "LabelEncoder", "Imputer"}, n.Op)
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
-// findCategories gives each column of texts the categories that the model knows, and finds out what
-// the model does with a missing or an unknown one.
+// findCategories gives each column of texts the categories that the model knows, and determines how
+// the model treats a missing or an unknown one.
 func (c *client) findCategories(m *onnx.Model, rows *ingest.Table) error {
 	if !slices.ContainsFunc(c.columns, func(col column) bool { return col.values != nil }) {
 		return nil
@@ -159,7 +159,7 @@ func (c *client) checkCategories() error {
 // trained returns the categories that the model was trained on.
 func (c *column) trained() []string { return c.values[btoi(c.invented):] }
 
-// choices returns the sorted categories that people can write.
+// choices returns the sorted categories that a request can name.
 func (c *column) choices() []string {
 	return slices.DeleteFunc(slices.Sorted(slices.Values(c.trained())), func(v string) bool {
 		return v == ""

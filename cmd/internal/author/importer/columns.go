@@ -69,7 +69,7 @@ func (c *column) value() recipe.Value {
 	return recipe.Value{Field: c.name}
 }
 
-// slotKind says what an element of the client's vector is.
+// slotKind is the meaning of an element of the client's vector.
 type slotKind int
 
 const (
@@ -94,20 +94,20 @@ type slot struct {
 	shift  int
 	middle float64
 	value  string
-	// A step tells whether a value is above an edge. With reached, people see the number after the
-	// edge, which a value reaches: most such numbers are round.
+	// A step is 1 if a number is above the threshold edge. With reached, the recipe states that as at
+	// least the next float32, which is usually a round number.
 	edge    float32
 	reached bool
-	// of is the slot that a square is of, or the place of a term.
+	// of is the slot that a square is of, or the index of a term.
 	of int
 }
 
-// client turns rows into what is encrypted, and back into what the model takes.
+// client converts rows to the vectors that are encrypted, and vectors to the model's inputs.
 type client struct {
 	inputs  []onnx.Value
 	columns []column
 	slots   []slot
-	// words are those of the texts whose words the model counts.
+	// words has an entry for each column of text whose terms the model counts.
 	words []*words
 	// front has the steps that the client computes.
 	front front
@@ -128,7 +128,7 @@ func (c *client) asked() (n int) {
 	return n
 }
 
-// width returns the numbers of one row of a tensor.
+// width returns the number of elements of a shape.
 func width(shape []int) int {
 	n := 1
 	for _, d := range shape {
@@ -137,7 +137,7 @@ func width(shape []int) int {
 	return n
 }
 
-// layOut gives each column its places in the client's vector.
+// layOut assigns the slots of the client's vector to the columns.
 func (c *client) layOut() {
 	c.slots = nil
 	for i, col := range c.columns {
@@ -158,13 +158,13 @@ func (c *client) layOut() {
 	}
 }
 
-// wordsOf returns what is counted in a column of texts.
+// wordsOf returns the vocabulary of a column of text.
 func (c *client) wordsOf(column int) *words {
 	at := slices.IndexFunc(c.words, func(w *words) bool { return w.column == column })
 	return c.words[at]
 }
 
-// shiftFor returns the smallest power of two that is not below v.
+// shiftFor returns the exponent of the smallest power of two that is at least v.
 func shiftFor(v float64) int {
 	part, shift := math.Frexp(max(v, 0x1p-20))
 	if part == 0.5 {
@@ -173,15 +173,15 @@ func shiftFor(v float64) int {
 	return shift
 }
 
-// cell is what a row has in a column: a number, which is NaN if there is none, a category, or a
-// text and what the client makes of its counted words.
+// cell is a row's value in one column: a number, which is NaN if it is missing, a category, or a
+// text with the transformed counts of its terms.
 type cell struct {
 	number float64
 	text   string
 	counts []float64
 }
 
-// vector returns what the client encrypts of a row.
+// vector returns the vector that the client encrypts for a row.
 func (c *client) vector(row []cell) []float64 {
 	out := make([]float64, len(c.slots))
 	for _, w := range c.words {

@@ -60,7 +60,7 @@ func stripes(t *testing.T, strides ...int64) string {
 	)
 }
 
-// lines draws pictures with lines, and says what is right.
+// lines returns a table of pictures with lines, and their labels.
 func lines(t *testing.T) (data string, right []string) {
 	t.Helper()
 	random := learn.NewRandom(3)
@@ -96,7 +96,7 @@ func TestConvolution(t *testing.T) {
 	}
 }
 
-// TestWrongStrides: what does not fit is refused, and says what.
+// TestWrongStrides checks that the refusal of an invalid attribute names it.
 func TestWrongStrides(t *testing.T) {
 	t.Parallel()
 	data, _ := lines(t)

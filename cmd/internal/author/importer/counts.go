@@ -11,8 +11,8 @@ import (
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
-// countWords gives each row what the client makes of its texts, and returns the model from there
-// on.
+// countWords fills in the counts of each row's texts, and returns the part of the model that takes
+// these counts.
 func (c *client) countWords(m *onnx.Model, rows [][]cell) (*onnx.Model, error) {
 	if len(c.words) == 0 {
 		return m, nil
@@ -52,8 +52,8 @@ func (c *client) countWords(m *onnx.Model, rows [][]cell) (*onnx.Model, error) {
 	return m, nil
 }
 
-// settle finds the steps behind the counts that the client takes: those that treat each count by
-// itself, up to a norm, or else up to the last one that is not linear.
+// settle finds the steps after the counts that the client computes: the element-wise ones up to a
+// norm, or else up to the last one that is not linear.
 func (w *words) settle(m *onnx.Model) error {
 	w.made = w.node.Outputs[0]
 	before := w.node

@@ -6,7 +6,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
-// activation is an activation: a function of one number.
+// activation is a function of one number.
 type activation struct {
 	// power is p if f(s x) = s^p f(x) for all s > 0: 1 for ReLU and 2 for the square. It is 0 for
 	// all other functions.

@@ -130,7 +130,7 @@ func (e effort) slowdown(base effort) float64 {
 
 // deployDots finds the largest scale of the client's numbers that leaves room for the scores.
 func deployDots(ctx context.Context, d *draft, params *fhe.Params, frac int) (deployment, error) {
-	// dotScaleMin is the smallest scale that leaves something of a number, in bits.
+	// dotScaleMin is the smallest useful scale of the input, in bits.
 	const dotScaleMin = 14
 	m := d.manifest
 	m.Params, m.ToleranceBits = params.Name(), toleranceBits

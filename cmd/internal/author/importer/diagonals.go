@@ -6,18 +6,18 @@ import (
 	"slices"
 )
 
-// diagonals are a matrix as what a vector is multiplied with after it was turned: each number of by
-// has the weights for a turn by so many slots. If the vector repeats itself after more slots than
-// the result, parts of each sum are that far apart, and are added up at the end.
+// diagonals is a matrix in diagonal form: by maps each rotation of the input to the weights that
+// multiply it. If the input has a longer period than the result, each sum is split into parts that
+// lie one period of the result apart, and are added up at the end.
 //
-// With m the smaller of both periods, the element at slot b follows from that at slot s by the
-// diagonal (s - b) mod m.
+// With m the smaller of both periods, slot s contributes to slot b through the diagonal (s - b) mod
+// m.
 type diagonals struct {
 	from layout
 	by   map[int][]slotWeight
 }
 
-// slotWeight is a weight at a slot, and wherever the vector repeats itself.
+// slotWeight is a weight at a slot, repeated with the vector's period.
 type slotWeight struct {
 	slot   int
 	weight float64
@@ -40,26 +40,26 @@ func diagonalsOf(p matrix, from, to layout) diagonals {
 	return d
 }
 
-// folds is how many parts of each sum there are.
+// folds returns the number of parts of each sum.
 func (d diagonals) folds(to layout) int { return max(1, d.from.period/to.period) }
 
-// steps are how a vector is turned by many distances: a turn is one of a few small ones, first + b,
-// and a large one after the products were added up. Large ones have two sizes, as a picture has
-// rows and channels.
+// steps is a baby-step giant-step decomposition of rotations. A baby step, first + b with b < baby,
+// rotates the input, and a giant step rotates a sum of products. Giant steps combine multiples of
+// baby and of giant, as an image has rows and channels.
 type steps struct {
 	first, baby, giant int
-	// rotations is how many rotations that takes, and how many distances they have.
+	// rotations is the cost: the number of rotations plus that of their distinct distances.
 	rotations int
 }
 
 const (
-	// babyMax bounds the search for the size of the small steps; with more than fewTurns only
-	// powers of two are tried.
+	// babyMax bounds the number of baby steps. For more than fewRotations diagonals, only powers of
+	// two are tried.
 	babyMax      = 1 << 11
 	fewRotations = 1 << 9
 )
 
-// steps returns those that need the fewest rotations and keys.
+// steps returns the decomposition that needs the fewest rotations and keys.
 func (d diagonals) steps() steps {
 	rotations := slices.Sorted(maps.Keys(d.by))
 	if len(rotations) == 0 {
@@ -68,7 +68,7 @@ func (d diagonals) steps() steps {
 	m := d.from.period
 	first, gap := rotations[0], rotations[0]+m-rotations[len(rotations)-1]
 	for i := 1; i < len(rotations); i++ {
-		if rotations[i]-rotations[i-1] > gap { // they begin after the widest gap
+		if rotations[i]-rotations[i-1] > gap { // Begin after the widest gap.
 			first, gap = rotations[i], rotations[i]-rotations[i-1]
 		}
 	}
@@ -94,8 +94,8 @@ func (d diagonals) steps() steps {
 	return best
 }
 
-// count counts the rotations and their distances. Turns are those after the first, ascending; seen
-// has what was seen, marked with the number of the look.
+// count computes the cost for ascending rotations that are relative to s.first. seen is a set of
+// distances whose members have the value generation.
 func (s *steps) count(rotations, seen []int, generation int) {
 	last := 0
 	for _, t := range rotations {
@@ -104,7 +104,7 @@ func (s *steps) count(rotations, seen []int, generation int) {
 			seen[baby] = generation
 			s.rotations += 2 * btoi(s.first+baby != 0)
 		}
-		if by := t - baby - last; by != 0 { // one after the other, so that many have the same distance
+		if by := t - baby - last; by != 0 { // Horner's rule, so that many steps share a key
 			last = t - baby
 			s.rotations++
 			if at := len(seen)/2 + by; seen[at] != generation {
@@ -115,7 +115,7 @@ func (s *steps) count(rotations, seen []int, generation int) {
 	}
 }
 
-// split returns the two parts of a turn.
+// split returns the baby step and the giant step of a rotation.
 func (s steps) split(rotation, m int) (baby, giant int) {
 	rest := (rotation - s.first) & (m - 1)
 	baby = rest % s.giant % s.baby

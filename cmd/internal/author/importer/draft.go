@@ -141,13 +141,13 @@ func (s *search) files(t *table, f *fitted, w *writer, dots bool) *draft {
 }
 
 const (
-	// near is how much a score may change by rounding weights, as a share of the largest.
+	// near bounds the change of a score by quantisation, as a share of the largest score.
 	near = 0x1p-10
-	// fewWeights are so few that rounding them would save nothing.
+	// fewWeights is the number of weights up to which quantisation saves too little.
 	fewWeights = 1 << 14
 )
 
-// narrow rounds the weights to as few bits as change nothing.
+// narrow rounds the weights to the fewest bits that keep the answers.
 func (s *search) narrow(ctx context.Context, full *fitted) (*fitted, int, error) {
 	weights := 0
 	for _, l := range full.layers {
@@ -180,7 +180,7 @@ func (s *search) narrow(ctx context.Context, full *fitted) (*fitted, int, error)
 	return full.round(offsetBits), offsetBits, nil
 }
 
-// round returns the network with weights as they are when they are integers of so many bits.
+// round returns the network with its weights quantised to the given number of bits.
 func (f *fitted) round(bits int) *fitted {
 	out := *f
 	out.layers = nil

@@ -86,10 +86,11 @@ func (e *ensemble) scores(t *table, rows []int) grid {
 	return out
 }
 
-// stepCounts are how many steps a column may be cut into, at most.
+// stepCounts returns the numbers of steps that are tried for a column.
 func stepCounts() []int { return []int{8, 16, 32, 64, 128, 256, 512, 1024} }
 
-// endShares say where the last edge is: a few large values may need none between them.
+// endShares returns the shares of a column's span that the steps may cover. A few outliers may need
+// no thresholds between them.
 func endShares() []float64 { return []float64{1, 0.5, 0.2, 0.1, 0.05, 0.02, 0.01, 0.001} }
 
 // evenEdges returns round numbers at even steps, from the low end of a column over a share of its
@@ -116,7 +117,7 @@ func (c *column) evenEdges(most int, share float64) []float32 {
 	return out
 }
 
-// roundTo takes the digits from a multiple of a step that computing has added.
+// roundTo removes the floating-point error from a multiple of step.
 func roundTo(v, step float64) float64 {
 	digits := math.Pow(10, max(0, 2-math.Floor(math.Log10(step))))
 	return math.Round(v*digits) / digits
@@ -187,15 +188,14 @@ func newLadder(t *table, rows []int, at int, asked []float32, reaches bool) *lad
 	return k
 }
 
-// uniformWeight is what a value counts that lies evenly where the rows do, beside one of the rows.
+// uniformWeight is the weight of a uniform distribution over a column's span, relative to the rows.
 const uniformWeight = 0.1
 
-// gainMin is the share of values that one edge more has to bring to the right side.
+// gainMin is the share of the values that one more threshold must move to the right side.
 const gainMin = 1e-4
 
-// wrongSide estimates how many values are on another side of the edge that stands for one than of
-// the one itself: those of the rows, which are sorted, and others that lie evenly where the rows
-// do.
+// wrongSide estimates how many values change sides when edges replace the asked thresholds. It
+// counts the sorted values of the rows, and a uniform distribution over their span.
 func wrongSide(values, asked, edges []float32) (n float64) {
 	span := float64(values[len(values)-1] - values[0])
 	for _, edge := range asked {
@@ -206,8 +206,8 @@ func wrongSide(values, asked, edges []float32) (n float64) {
 	return n
 }
 
-// substitute returns which of the two edges around one that was asked for puts fewer values on the
-// wrong side, and how many.
+// substitute returns which of the two edges around a threshold puts fewer values on the wrong side,
+// and how many.
 func substitute(values, edges []float32, edge float32) (at, wrong int) {
 	below := func(edge float32) int {
 		n, _ := slices.BinarySearchFunc(values, edge, func(v, edge float32) int {
@@ -223,8 +223,8 @@ func substitute(values, edges []float32, edge float32) (at, wrong int) {
 	}
 	wrong = differ(at)
 	if at > 0 {
-		// In the middle the lower one is right: people write down round numbers, and trees ask about
-		// the middle between two.
+		// At the midpoint the lower edge wins: data has round numbers, and trees split halfway between
+		// two.
 		const middle = 1.001
 		nearer := edge-edges[at-1] < (edges[at]-edge)*middle
 		if less := differ(at - 1); less < wrong || less == wrong && nearer {

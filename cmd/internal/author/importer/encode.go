@@ -6,7 +6,7 @@ import (
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
-// lines say how the client makes its vector, which has that length.
+// lines returns the recipe's lines that encode a request as a vector of the given length.
 func (c *client) lines(length int) []recipe.Line {
 	out := []recipe.Line{&recipe.Vector{Name: inputVector, Length: length}}
 	out = append(append(out, c.requestLines()...), c.formulaLines()...)
@@ -41,7 +41,7 @@ func (c *client) lines(length int) []recipe.Line {
 	return out
 }
 
-// requestLines say which values a request may leave out, and which categories it may have.
+// requestLines returns the lines that declare optional values and accepted categories.
 func (c *client) requestLines() (out []recipe.Line) {
 	marked := make(map[int]bool) // A line missing makes these optional.
 	for _, s := range c.slots {

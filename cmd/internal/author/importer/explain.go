@@ -11,7 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
-// What an operator of a model can become.
+// The values of [Operator.Becomes].
 const (
 	// BecomesClient is done by the client before it encrypts, BecomesTail after it has decrypted.
 	BecomesClient = "client"
@@ -23,24 +23,24 @@ const (
 	BecomesTrees   = "trees"
 	// BecomesNumber is the same for all requests.
 	BecomesNumber = "number"
-	// BecomesNothing is refused, and BecomesLost needs something that is.
+	// BecomesNothing is refused, and BecomesLost depends on a refused operator.
 	BecomesNothing = "refused"
 	BecomesLost    = "lost"
 )
 
-// Operator is an operator of the model's file, and what it became: several things if it does
-// several.
+// Operator describes how an operator of the model's file is computed. Becomes has several entries
+// if the operator is translated to several nodes.
 type Operator struct {
 	Operator string   `json:"operator"`
 	Name     string   `json:"name"`
 	Becomes  []string `json:"becomes"`
-	// Width is how many numbers it makes of a row; 0 if that is not known.
+	// Width is the number of its values for a row, or 0 if that is unknown.
 	Width int `json:"width,omitempty"`
-	// Why says what is wrong with a refused one.
+	// Why has the advice for a refused operator.
 	Why string `json:"why,omitempty"`
 }
 
-// GraphText is the graph for people: a line for each operator.
+// GraphText formats a graph as a table with a line for each operator.
 func GraphText(graph []Operator) string {
 	var b strings.Builder
 	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
@@ -60,7 +60,7 @@ func GraphText(graph []Operator) string {
 	return b.String()
 }
 
-// graph says what each operator became. Where the rows could not be used, others are made up.
+// graph describes each operator. It uses synthetic rows if the table could not be read.
 func (v *view) graph(ctx context.Context) []Operator {
 	if v.found == nil && len(v.model.Unknown) == 0 && v.values == nil {
 		if other, err := look(ctx, v.whole, syntheticTable(v.whole)); err == nil {
@@ -112,7 +112,7 @@ func (v *view) graph(ctx context.Context) []Operator {
 	return out
 }
 
-// became says what a node before the scores is.
+// became returns how a node before the scores is computed.
 func (a *analysis) became(n *onnx.Node) string {
 	if prepares(n) {
 		return BecomesClient

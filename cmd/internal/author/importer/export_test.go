@@ -65,7 +65,7 @@ func (d *Draft) Read(table []byte) (*rows.List, error) {
 	return rows.Read(table, d.draft.manifest, d.draft.about, rows.Options{})
 }
 
-// Notices returns what a client says about a request.
+// Notices returns a client's warnings about a request.
 func (d *Draft) Notices(request string) []string {
 	parsed, err := hostcall.ParseRequest(d.draft.manifest, []byte(request))
 	if err != nil {

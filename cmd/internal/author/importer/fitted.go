@@ -158,7 +158,7 @@ func (f *fittedLayer) of(atoms map[string]grid, outside []float64) grid {
 	return out
 }
 
-// divide does what the client does with the scores.
+// divide divides the scores and adds the offset, as the client does.
 func (o *over) divide(x, scores grid) {
 	sums := newGrid(x.rows, 1)
 	sums.addProduct(x, o.weights)

@@ -186,7 +186,7 @@ func (a *algebra) single(f *formula) *formula {
 	return out
 }
 
-// inOrder returns the formulas and all that they are made of, each once and after its operands.
+// inOrder returns the formulas and all their operands in topological order.
 func inOrder(roots []*formula) []*formula {
 	var out []*formula
 	seen := make(map[*formula]bool)

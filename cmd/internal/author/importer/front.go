@@ -147,7 +147,7 @@ func (t *frontTracer) frontier() []string {
 
 // isStep reports whether the client has to compute a node, of whose inputs some vary with the row.
 // An affine node becomes part of the first matrix, and a network has a cheaper way to square. Trees
-// compare single columns, so before them the client also computes whatever combines several.
+// compare single columns, so before them the client also computes the nodes that combine several.
 func (t *frontTracer) isStep(n *onnx.Node, varying []string, trees bool) bool {
 	switch {
 	case moves(n):
@@ -221,7 +221,7 @@ func (c *client) markUsed(ends []*formula) {
 	}
 }
 
-// compute fills in the computed columns of a row, with the wariness of [calculator.run].
+// compute fills in the computed columns of a row. wary is as in [calculator.run].
 func (c *client) compute(row []cell, wary bool) {
 	calc := c.front.calculator
 	calc.run(row, wary)
@@ -251,7 +251,7 @@ func (c *client) cutFront(whole *onnx.Model) *onnx.Model {
 	return c.front.rest
 }
 
-// frontNotes say what the client's steps make public.
+// frontNotes returns the report's note on the parameters that the client's steps make public.
 func (c *client) frontNotes() []string {
 	if len(c.front.calculator.order) == 0 {
 		return nil

@@ -12,7 +12,7 @@ func newGrid(rows, cols int) grid { return grid{rows, cols, make([]float64, rows
 
 func (g grid) row(i int) []float64 { return g.v[i*g.cols : (i+1)*g.cols] }
 
-// some returns the rows of the given places.
+// some returns the rows with the given indices.
 func (g grid) some(places []int) grid {
 	out := newGrid(len(places), g.cols)
 	for i, at := range places {
@@ -94,7 +94,7 @@ func (g grid) addProduct(in grid, weights []float64) {
 	g.addMatrix(in, matrix{rows: g.cols, cols: in.cols, weights: weights})
 }
 
-// bound returns the smallest power of two that is at least v, and 1.
+// bound returns the smallest power of two that is at least v, from 1 to 2^30.
 func bound(v float64) int {
 	b := 1
 	for float64(b) < v && b < 1<<30 {

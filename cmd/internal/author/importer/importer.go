@@ -145,8 +145,8 @@ func attempt(ctx context.Context, o Options) (*draft, error) {
 	return d, d.examine(ctx, raw, o.Progress)
 }
 
-// nameOf returns the name of the Brain, which is that of its folder, too: without another what the
-// file's name has of one.
+// nameOf returns the name of the Brain and of its directory. The default is derived from the name
+// of the model's file.
 func nameOf(o Options) (string, error) {
 	if o.Name != "" {
 		if !abi.ValidName(o.Name) || strings.Trim(o.Name, ". ") == "" {
@@ -178,7 +178,7 @@ func readBounded(path string, limit int64) ([]byte, error) {
 	return os.ReadFile(path)
 }
 
-// draft is a Brain that was not written yet.
+// draft is a Brain that has not been written yet.
 type draft struct {
 	manifest *abi.Manifest
 	about    *about.Section
@@ -234,11 +234,11 @@ func (d *draft) write(ctx context.Context, o Options) (*Report, error) {
 		return nil, err
 	}
 	dir := filepath.Join(o.Out, o.Name)
-	if err := os.MkdirAll(dir, 0o755); err != nil { //nolint:gosec // for everybody to read
+	if err := os.MkdirAll(dir, 0o755); err != nil { //nolint:gosec // The Brain is public.
 		return nil, err
 	}
 	for _, name := range slices.Sorted(maps.Keys(files)) {
-		//nolint:gosec // for everybody to read
+		//nolint:gosec // The Brain is public.
 		if err := os.WriteFile(filepath.Join(dir, name), files[name], 0o644); err != nil {
 			return nil, err
 		}

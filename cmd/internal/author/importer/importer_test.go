@@ -61,7 +61,7 @@ func TestImport(t *testing.T) {
 	}
 }
 
-// TestClamp: what is outside of a column's range counts as the nearer end if that was asked for.
+// TestClamp checks that --outside clamp takes a number outside its range as the nearer end.
 func TestClamp(t *testing.T) {
 	o := options(t, file(t, 2, risk()), people(t, 90, header))
 	o.Outside = importer.OutsideClamp
@@ -135,7 +135,7 @@ func TestNames(t *testing.T) {
 	}
 }
 
-// TestFewRows: what a few rows cannot show is said, and too few are refused.
+// TestFewRows checks the report for a small table, and the refusal of a smaller one.
 func TestFewRows(t *testing.T) {
 	model := file(t, 2, risk())
 	_, err := importer.Import(t.Context(), options(t, model, people(t, 20, header)))
@@ -153,8 +153,7 @@ func TestFewRows(t *testing.T) {
 	}
 }
 
-// TestRefusals: everything that cannot be imported is named at once, with the nearest thing that
-// can.
+// TestRefusals checks that all unsupported operators are named at once, each with an alternative.
 func TestRefusals(t *testing.T) {
 	model := file(t, 2,
 		node("Softmax", "", []string{"X"}, []string{"a"}),

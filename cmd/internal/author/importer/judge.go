@@ -31,8 +31,8 @@ type judge struct {
 	notes, warnings []string
 }
 
-// newJudge determines what the Brain answers, and the reference for it. It refuses a model that is
-// implausible on the table, or whose file differs from the trained model.
+// newJudge determines the Brain's labels or numbers, and their reference. It refuses a model that
+// is implausible on the table, or whose file differs from the trained model.
 func newJudge(v *view, t *table, o Options) (*judge, error) {
 	scores := gridOf(v.values[v.ending.scores])
 	if slices.Equal(scores.v[scores.cols:], scores.v[:len(scores.v)-scores.cols]) {

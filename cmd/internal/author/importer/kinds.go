@@ -7,7 +7,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 )
 
-// The kinds of models that reports do not tell from others.
+// The kinds that [KindOf] adds to those of a report.
 const (
 	KindTree    = "one tree"
 	KindBoosted = "boosted trees"
@@ -15,7 +15,8 @@ const (
 	KindVectors = "support vectors with curves"
 )
 
-// KindOf says what the classifier in a file is, of which a report said that it has trees or curves.
+// KindOf refines the kind that a report gives the model in a file: it tells trees and support
+// vector machines apart.
 func KindOf(path, reported string) (string, error) {
 	m, err := onnx.ReadFile(context.Background(), path)
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 type layout struct {
 	// length is the vector's, a power of two; it repeats itself after period slots.
 	length, period int
-	// slots has the place of each element, below period.
+	// slots has the slot of each element, below period.
 	slots []int
 }
 
@@ -29,24 +29,24 @@ func (l layout) place(values []float64) []float64 {
 
 // arranger looks for the layout of an affine tensor in which its matrices have few diagonals.
 //
-// Where outputs are made of a window that moves over the inputs, as in a convolution, each goes to
-// where its window begins. Then all outputs of a channel need the same few diagonals. The channels
-// go, one after the other, to where they need the fewest that no other needs. None of this knows
-// operators: windows are found in the matrix.
+// If a window slides over the inputs, as in a convolution, each output takes the slot at which its
+// window begins, so all outputs of a channel need the same few diagonals. The channels are placed
+// in turn where they add the fewest diagonals. Windows are found in the matrix, not in the
+// operators.
 type arranger struct {
 	a      affineMap
 	from   map[string]layout
 	length int
-	// within is how far each element's window is from where its channel begins, channels are the
-	// elements of each.
+	// within has the offset of each element's window from the start of its channel, and channels has
+	// the elements of each channel.
 	within   []int
 	channels [][]int
 }
 
-// rotationCost is how many products with constants a rotation costs.
+// rotationCost is the cost of a rotation, in products with a plaintext.
 const rotationCost = 10
 
-// arrange returns the cheapest layout that it finds; false if the vector has no room.
+// arrange returns the cheapest layout that it finds, and reports whether the vector has room.
 func arrange(a affineMap, from map[string]layout, length int) (best layout, ok bool) {
 	r := &arranger{a: a, from: from, length: length}
 	r.findWindows()
@@ -98,7 +98,7 @@ func (r *arranger) findWindows() {
 	}
 }
 
-// begins returns the first slot that each element follows from, and from how many it does.
+// begins returns, for each element, the first slot that it depends on and the number of such slots.
 func (r *arranger) begins() (low, count []int) {
 	low, count = make([]int, len(r.a.offset)), make([]int, len(r.a.offset))
 	p := r.a.parts[0]

@@ -13,7 +13,7 @@ import (
 
 // view holds a model's graph and the results of analysing it.
 type view struct {
-	// whole is the model of the file, model what is left behind the client's steps.
+	// whole is the model of the file, and model the part after the client's steps.
 	whole, model *onnx.Model
 	// values has the model's tensors, as [evaluate] returns them.
 	values map[string]*onnx.Tensor
@@ -25,7 +25,7 @@ type view struct {
 	unpooled *onnx.Model
 }
 
-// look runs the model on all rows, and sorts its operators.
+// look runs the model on all rows, and classifies its operators.
 func look(ctx context.Context, whole *onnx.Model, t *table) (*view, error) {
 	v := &view{whole: whole, model: whole}
 	m, err := t.client.countWords(t.client.cutFront(whole), t.rows)
@@ -50,7 +50,7 @@ func look(ctx context.Context, whole *onnx.Model, t *table) (*view, error) {
 	return v, nil
 }
 
-// shape is that of a tensor without its batch; nil if it is not known.
+// shape returns the shape of a tensor without its batch axis, or nil if it is unknown.
 func (v *view) shape(tensor string) []int {
 	if t := v.values[tensor]; t != nil && len(t.Shape) > 0 {
 		return t.Shape[1:]
@@ -58,7 +58,7 @@ func (v *view) shape(tensor string) []int {
 	return nil
 }
 
-// syntheticTable has rows for a model of which no others can be read.
+// syntheticTable returns arbitrary rows for a model's inputs.
 func syntheticTable(m *onnx.Model) *table {
 	t := &table{client: &client{inputs: m.Inputs}}
 	t.client.columns = t.client.places()

@@ -66,7 +66,7 @@ func (c *client) about(name string) *about.Section {
 	return section
 }
 
-// rangesMax is how many ranges there is room for in a module's texts.
+// rangesMax is the largest number of columns whose ranges fit into a module's texts.
 const rangesMax = 500
 
 // describe returns a column's range or categories. There is no range for clamped numbers, which

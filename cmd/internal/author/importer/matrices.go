@@ -29,7 +29,7 @@ type mapper struct {
 // clientVector names the client's vector among the atoms.
 const clientVector = ""
 
-// probeValuesMax is how many numbers the graph may be given at once.
+// probeValuesMax bounds the values that the graph is probed with at a time.
 const probeValuesMax = 1 << 20
 
 // affine returns a tensor as a function of the atoms, with sparse matrices.
@@ -71,8 +71,8 @@ func (m *mapper) affine(tensor string, atoms []string) (affineMap, error) {
 }
 
 const (
-	// weightsMax bounds the weights of a matrix, zeros left out; cellsMax bounds them with zeros, all
-	// of which are looked at.
+	// weightsMax bounds the nonzero weights of a matrix, and cellsMax all its elements, each of which
+	// is probed.
 	weightsMax = 1 << 24
 	cellsMax   = 1 << 28
 )
@@ -104,7 +104,7 @@ func (m *mapper) width(atom string) int {
 	return width(m.shape(atom))
 }
 
-// reaching returns the atoms that a tensor follows from.
+// reaching returns the atoms that a tensor depends on.
 func (m *mapper) reaching(tensor string, atoms []string) []string {
 	is := make(map[string]bool)
 	for _, a := range atoms {
@@ -135,8 +135,8 @@ func (m *mapper) reaching(tensor string, atoms []string) []string {
 	return out
 }
 
-// run evaluates a tensor where all atoms are 0 but one, which is count unit vectors, from the first
-// on.
+// run evaluates a tensor for count rows. The atom with the index unit holds the unit vectors from
+// first on, and all others are 0.
 func (m *mapper) run(tensor string, atoms []string, unit, first, count int) (grid, error) {
 	given := make(map[string]*onnx.Tensor)
 	for at, atom := range atoms {

@@ -2,17 +2,17 @@ package importer
 
 import "slices"
 
-// matrix is what one atom adds to an affine tensor: a row for each element of the tensor.
+// matrix maps one atom to an affine tensor. It has a row for each element of the tensor.
 type matrix struct {
 	atom       string
 	rows, cols int
 	weights    []float64
-	// columns are those of the weights, and ends has where each row ends, if zeros are left out.
+	// A sparse matrix has the column of each weight, and the end of each row in weights.
 	columns []int32
 	ends    []int
 }
 
-// row returns the weights of a row, and their columns; nil if it has all.
+// row returns the weights of a row and their columns, which are nil for a dense matrix.
 func (m matrix) row(r int) (columns []int32, weights []float64) {
 	if m.ends == nil {
 		return nil, m.weights[r*m.cols:][:m.cols]
@@ -24,7 +24,7 @@ func (m matrix) row(r int) (columns []int32, weights []float64) {
 	return m.columns[first:m.ends[r]], m.weights[first:m.ends[r]]
 }
 
-// each does something with every weight that is there.
+// each calls do for every stored weight, row by row.
 func (m matrix) each(do func(row, col int, w *float64)) {
 	for r := range m.rows {
 		columns, weights := m.row(r)
@@ -38,7 +38,7 @@ func (m matrix) each(do func(row, col int, w *float64)) {
 	}
 }
 
-// full returns the matrix with its zeros.
+// dense returns the matrix in dense form.
 func (m matrix) dense() matrix {
 	if m.ends == nil {
 		return m
@@ -48,13 +48,13 @@ func (m matrix) dense() matrix {
 	return out
 }
 
-// entry is a weight of a matrix that is being found.
+// entry is a nonzero weight of a matrix.
 type entry struct {
 	row, col int32
 	weight   float64
 }
 
-// matrixOf makes a matrix without zeros of entries that are in the order of their columns.
+// matrixOf returns the sparse matrix of entries that are sorted by column.
 func matrixOf(atom string, rows, cols int, entries []entry) matrix {
 	m := matrix{
 		atom: atom, rows: rows, cols: cols, weights: make([]float64, len(entries)),

@@ -15,7 +15,7 @@ var ErrModel = errors.New("the model cannot be imported")
 
 // Problem is one reason why a model cannot be imported.
 //
-//nolint:errname // people read it as what is wrong with their model
+//nolint:errname // The name is part of the vocabulary of refusals.
 type Problem struct {
 	// What names the cause, and Try the smallest change that removes it.
 	What string `json:"what"`
@@ -38,7 +38,7 @@ func (Problem) Unwrap() error { return ErrModel }
 //nolint:errname // see [Problem]
 type Problems []Problem
 
-// Error implements error: a line for each.
+// Error lists each problem on its own line.
 func (p Problems) Error() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%v:", ErrModel)

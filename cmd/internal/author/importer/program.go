@@ -14,7 +14,7 @@ import (
 	"github.com/cerberus-host/cerberus/internal/recipe/fit"
 )
 
-// Costs are what a Brain costs and how precise it is, from its Plan alone.
+// Costs describes the resources and the precision of a Brain's Plan.
 type Costs struct {
 	Params string `json:"params"`
 	Levels int    `json:"levels"`
@@ -24,8 +24,8 @@ type Costs struct {
 	DownloadBytes int64 `json:"download_bytes"`
 	// NodeBytes is the memory of a node for one run: keys, constants and registers.
 	NodeBytes int64 `json:"node_bytes"`
-	// ProvenBits hold whatever a node did, HonestBits for one that does what it should: the scores are
-	// off by at most 2^-bits of the largest that there can be.
+	// The scores are off by at most 2^-bits of their bound: ProvenBits holds for any node whose proof
+	// is accepted, and HonestBits for an honest one.
 	ProvenBits int `json:"proven_bits"`
 	HonestBits int `json:"honest_bits"`
 	// RunUS and ProveUS are microseconds of one core, predicted.
@@ -35,17 +35,17 @@ type Costs struct {
 	Layers []Layer `json:"layers,omitempty"`
 }
 
-// Layer is a matrix and the curve behind it.
+// Layer is a matrix and the activation that follows it.
 type Layer struct {
 	// Makes has the shape of its result, such as 6x24x24.
 	Makes string `json:"makes"`
-	// Level is that of the numbers it begins with.
+	// Level is the level of its input.
 	Level int `json:"level"`
 	// RunUS are microseconds of one core, if they were measured.
 	RunUS int64 `json:"run_us,omitempty"`
 }
 
-// costs lists the layers of a network; none if there is one alone, or some stand beside each other.
+// costs lists the layers of a network. It returns nil for a single layer or parallel branches.
 func (f *fitted) costs() []Layer {
 	for i, l := range f.layers {
 		if len(f.layers) < 2 || i > 0 && !l.follows(f.layers[i-1].out) {
@@ -65,7 +65,7 @@ func (f *fitted) costs() []Layer {
 	return out
 }
 
-// total is what a client sends and gets for its first questions.
+// total returns the bytes that a client transfers for its first questions.
 func (c Costs) total() int64 {
 	const questions = 10
 	return c.KeyBytes + questions*(c.UploadBytes+c.DownloadBytes)

@@ -8,15 +8,15 @@ import (
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
-// What a client can do with a number outside of its column's range.
+// The values of [Options.Outside].
 const (
 	OutsideWarn   = "warn"
 	OutsideRefuse = "refuse"
 	OutsideClamp  = "clamp"
 )
 
-// headroomBits says by how many powers of two a linear model's numbers may exceed their ranges.
-// Each costs a bit of precision.
+// headroomBits is by how many powers of two a linear model's numbers may exceed their ranges. Each
+// costs a bit of precision.
 const headroomBits = 4
 
 // measure sets the ranges of the columns from the rows that are not held out.
@@ -240,8 +240,8 @@ func (c *column) ranged() bool {
 	return c.numeric() && c.use != columnUnused && (c.codes == nil || c.use == columnSent)
 }
 
-// clamps let a number outside of its column's range count as the nearer end, if that was asked for.
-// A column with a sentinel is clamped only after the imputer, as a computed column.
+// clamps returns the lines that clamp numbers to their ranges for [OutsideClamp]. A column with a
+// sentinel is clamped only after the imputer, as a computed column.
 func (c *client) clamps() (out []recipe.Line) {
 	for _, col := range c.columns {
 		if _, sentinel := col.sentinel(); c.outside == OutsideClamp && col.ranged() && !sentinel {

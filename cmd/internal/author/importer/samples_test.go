@@ -105,7 +105,7 @@ func unnamed() *format.NodeProto {
 	return n
 }
 
-// people are rows as the model of risk takes them: the columns age, chol and what is right.
+// people writes a table for the model of [risk]: age, chol and the correct label.
 func people(t *testing.T, n int, header string) string {
 	t.Helper()
 	var b strings.Builder

@@ -15,7 +15,7 @@ type Tried struct {
 	Share   float64 `json:"share,omitempty"`
 	// Largest is the largest error of a number with these degrees.
 	Largest float64 `json:"largest_error,omitempty"`
-	// Why says what was wrong with a parameter set.
+	// Why is the reason why a parameter set was rejected.
 	Why string `json:"why,omitempty"`
 }
 

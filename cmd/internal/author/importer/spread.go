@@ -10,8 +10,9 @@ import (
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
-// spreads returns how many layers, from the first on, are written as diagonals: up to the last one
-// with a matrix that is too large for one line, as its atoms then fill a vector of so many slots.
+// spreads returns how many leading layers are written as diagonals: all up to the last one with a
+// matrix that is too large for one line. The result of such a layer fills all slots, which enlarges
+// the next matrix.
 func (f *fitted) spreads(slots int) int {
 	count := 0
 	for again := true; again; {
@@ -35,7 +36,7 @@ func (f *fitted) spreads(slots int) int {
 	return count
 }
 
-// spreadInput repeats the client's vector as often as there is room: then a turn brings every
+// spreadInput replicates the client's vector over all slots, so that a rotation brings every
 // element to every channel.
 func (w *writer) spreadInput(elements int) {
 	l := layout{length: w.length, period: period(elements), slots: sequence(elements)}
@@ -46,10 +47,10 @@ func (w *writer) spreadInput(elements int) {
 	w.results[clientVector], w.layouts[clientVector] = x, l
 }
 
-// period returns the power of two that a vector of a length repeats itself after.
+// period returns the smallest power of two that is at least length.
 func period(length int) int { return 1 << bits.Len(uint(max(length, 1)-1)) }
 
-// spread writes an affine tensor whose elements lie as to says, as diagonals.
+// spread writes an affine tensor as diagonals, with its result in the layout to.
 func (w *writer) spread(a affineMap, to layout) string {
 	sum := ""
 	for _, p := range a.parts {
@@ -79,7 +80,7 @@ func (a affineMap) withoutFactor() affineMap {
 	return a
 }
 
-// diagonals writes the sum of the products of a turned vector with weights.
+// diagonals writes the sum of the products of the rotations of x with their diagonals.
 func (w *writer) diagonals(d diagonals, x string, to layout) string {
 	s, m := d.steps(), d.from.period
 	rotations := slices.Sorted(maps.Keys(d.by))
@@ -114,7 +115,7 @@ func (w *writer) diagonals(d diagonals, x string, to layout) string {
 	return w.rotated(total, last)
 }
 
-// plus writes a sum; an empty name is none.
+// plus writes the sum of a and b. If a is empty, it returns b.
 func (w *writer) plus(a, b string) string {
 	if a == "" {
 		return b
@@ -124,7 +125,7 @@ func (w *writer) plus(a, b string) string {
 	return result
 }
 
-// rotated returns a vector that is turned left, which is written once.
+// rotated returns x rotated to the left. Each rotation is written only once.
 func (w *writer) rotated(x string, by int) string {
 	if by == 0 {
 		return x

@@ -10,7 +10,7 @@ import (
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
-// picture is a convolution: the sizes of what it reads and makes, channels first.
+// picture describes a convolution by the sizes of its input and output, channels first.
 type picture struct {
 	in, out              [3]int
 	kernel, stride, edge int
@@ -130,7 +130,7 @@ func scales(lines []recipe.Line) (n int) {
 	return n
 }
 
-// run does what the lines say, and returns all that they make.
+// run evaluates the lines, and returns all their results.
 func (w *writer) run(t *testing.T, x []float64) map[string][]float64 {
 	t.Helper()
 	v := map[string][]float64{"x": append(slices.Clone(x), make([]float64, w.length-len(x))...)}

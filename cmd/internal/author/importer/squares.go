@@ -1,7 +1,7 @@
 package importer
 
-// squares takes those squares out of a network that the client can send: of single columns, as
-// naive Bayes and k-means have them. What follows from them is affine then in a longer vector.
+// squares moves the squares of single columns, as in naive Bayes and k-means, from the network into
+// the client's vector. Their layers become affine in that longer vector.
 func (n *network) squares(c *client) {
 	var kept []layer
 	for i := range n.layers {
@@ -24,7 +24,7 @@ func (n *network) squares(c *client) {
 	}
 }
 
-// widened returns the matrix with columns of zeros behind the others.
+// widened returns the matrix padded with zeros to cols columns.
 func (m matrix) widened(cols int) matrix {
 	if m.ends != nil {
 		m.cols = cols
@@ -37,7 +37,7 @@ func (m matrix) widened(cols int) matrix {
 	return out
 }
 
-// single reports whether each element follows from one number of the client's vector.
+// single reports whether each element depends on at most one slot, which holds a number.
 func (a affineMap) single(c *client) bool {
 	if len(a.parts) != 1 || a.parts[0].atom != clientVector {
 		return false

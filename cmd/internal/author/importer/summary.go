@@ -13,7 +13,7 @@ func (s *search) report(t *table, f *fitted, bits int, costs Costs) *Report {
 	}
 }
 
-// kind says in a few words what the model is.
+// kind describes the model in a few words.
 func (s *search) kind(c *client) string {
 	if s.network == nil {
 		return "trees"

@@ -13,11 +13,11 @@ import (
 	"github.com/cerberus-host/cerberus/internal/rows"
 )
 
-// table is what the author's rows are to the model.
+// table holds the author's rows in terms of the model's columns.
 type table struct {
 	client *client
 	rows   [][]cell
-	// truth has the right answers: for each row, a text for each column of them.
+	// truth has the cells with the correct answers for each row.
 	truth [][]string
 	// original has the trained model's answers in the same form, and places each row's index in the
 	// file.
@@ -25,11 +25,11 @@ type table struct {
 	places   []int
 	// labels and originals are the names of those columns. The Brain needs none of the ignored ones.
 	labels, originals, ignored []string
-	// unread are rows that the Brain would refuse, with why.
+	// unread has the reasons why rows were skipped.
 	unread []string
 }
 
-// readTable finds out which column is which input of the model, and reads the rows as requests.
+// readTable matches the columns with the model's inputs, and reads the rows as requests.
 func readTable(raw []byte, m *onnx.Model, o Options) (*table, error) {
 	text, err := ingest.Text(raw)
 	if err != nil {
@@ -100,7 +100,7 @@ func cellsOf(file *ingest.Table, name string) (cells []string) {
 	return cells
 }
 
-// list names some things of many.
+// list joins the first few names, and counts the others.
 func list(names []string) string {
 	const shown = 8
 	names = slices.Clone(names)
@@ -117,7 +117,7 @@ func list(names []string) string {
 // many.
 const readMax = 4 * rowsMax
 
-// read reads the rows as the requests that they will be.
+// read parses the rows as a client does.
 func (t *table) read(raw []byte, file *ingest.Table) error {
 	m := &abi.Manifest{Request: t.client.request()}
 	if len(m.Request) == 0 {
@@ -170,7 +170,7 @@ func (t *table) read(raw []byte, file *ingest.Table) error {
 	return nil
 }
 
-// take returns what a request has in the columns.
+// take returns the cells of a request.
 func (c *client) take(r rows.Row) ([]cell, error) {
 	if r.Err != nil {
 		return nil, r.Err
@@ -229,7 +229,8 @@ func (c *column) textOf(request map[string]any) (string, error) {
 	return "", fmt.Errorf("%s is %.80q, which is not one of the model's categories", c.name, text)
 }
 
-// notes point out cells that the model accepts although they may be mistakes.
+// notes returns the report's notes on accepted cells that may be mistakes, and on the client's
+// steps.
 func (t *table) notes() (notes []string) {
 	for i, col := range t.client.columns {
 		if col.unseen != nil {
@@ -246,7 +247,7 @@ func (t *table) notes() (notes []string) {
 	return append(notes, t.client.frontNotes()...)
 }
 
-// measureTexts says how long a text may be: four times as long as the longest of the rows.
+// measureTexts limits each text to at least four times the length of the longest one in the table.
 func (c *client) measureTexts(header *ingest.Table) {
 	for i := range c.columns {
 		col := &c.columns[i]

@@ -11,7 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
 )
 
-// changed writes other rows than people does: change gets them, the header first.
+// changed writes the table of [people] after change has edited its lines, the header first.
 func changed(t *testing.T, change func(rows []string) []string) string {
 	t.Helper()
 	path := people(t, 90, header)
@@ -26,7 +26,7 @@ func changed(t *testing.T, change func(rows []string) []string) string {
 	return path
 }
 
-// TestTables: what is wrong with a table is said with what to do.
+// TestTables checks that the refusal of a table names the cause and a fix.
 func TestTables(t *testing.T) {
 	replaced := func(pairs ...string) func([]string) []string {
 		return func(rows []string) []string {
@@ -65,8 +65,7 @@ func TestTables(t *testing.T) {
 	}
 }
 
-// TestIndexAndEmptyCells: the numbers that pandas writes before the rows are left out, and so are
-// rows that the model has no answer for.
+// TestIndexAndEmptyCells checks that pandas' index and rows without an answer are skipped.
 func TestIndexAndEmptyCells(t *testing.T) {
 	o := options(t, file(t, 2, risk()), changed(t, func(r []string) []string {
 		for i := range r {
@@ -88,8 +87,7 @@ func TestIndexAndEmptyCells(t *testing.T) {
 	}
 }
 
-// TestOtherColumns: among columns that the model does not take, that with its labels has the right
-// answers.
+// TestOtherColumns checks that the extra column with the model's labels is taken for the targets.
 func TestOtherColumns(t *testing.T) {
 	const dir = "testdata/trained/complaint/"
 	raw, err := os.ReadFile(dir + "rows.csv")

@@ -19,8 +19,8 @@ import (
 	"github.com/cerberus-host/cerberus/sdk-wasm/braintest"
 )
 
-// TestTrained imports models that scikit-learn and XGBoost trained and exported: testdata/trained
-// has a folder for each, with what the library itself answers to every row.
+// TestTrained imports models that scikit-learn and XGBoost trained and exported. testdata/trained
+// has a directory for each, with the library's own answer to every row.
 func TestTrained(t *testing.T) {
 	t.Parallel()
 	for name, kind := range map[string]string{

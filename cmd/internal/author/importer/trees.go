@@ -85,8 +85,8 @@ func (s *search) lowerTrees(ctx context.Context, m *mapper, v *view, t *table) (
 	return d, nil
 }
 
-// placeTrees decides whether the node or the client finds the leaves. The note says which, and what
-// becomes public.
+// placeTrees decides whether the node or the client finds the leaves. The note reports that choice,
+// and the parts of the trees that become public.
 func (s *search) placeTrees(
 	ctx context.Context, e *ensemble, t *table,
 ) (d *draft, note string, err error) {

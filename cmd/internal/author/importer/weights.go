@@ -20,7 +20,7 @@ type weights struct {
 	fracMax int
 }
 
-// fraction returns the fractional bits with which numbers become integers of so many bits.
+// fraction returns the most fractional bits with which the values fit into integers of that size.
 func fraction(values []float64, bits int) int {
 	_, exponent := math.Frexp(most(values))
 	frac := min(bits-1-exponent, fracMax)
@@ -30,7 +30,7 @@ func fraction(values []float64, bits int) int {
 	return max(frac, 0)
 }
 
-// rounded returns numbers as they are when they are integers of so many bits.
+// rounded returns the values quantised to fixed-point numbers of that size.
 func rounded(values []float64, bits int) []float64 {
 	frac := fraction(values, bits)
 	out := make([]float64, len(values))
@@ -40,7 +40,7 @@ func rounded(values []float64, bits int) []float64 {
 	return out
 }
 
-// put adds a tensor. Its numbers were rounded to the bits before, or are.
+// put quantises values and adds them as a tensor.
 func (w *weights) put(name string, values []float64, bits int, shape ...int) {
 	kind := map[int]abi.NumberType{8: abi.Int8, 16: abi.Int16, 32: abi.Int32}[bits]
 	frac := fraction(values, bits)

@@ -116,7 +116,7 @@ func (w *words) findColumn(m *onnx.Model, c *client) error {
 	return nil
 }
 
-// list writes the terms in the order of their counts.
+// list sets the terms, in the order of their counts.
 func (w *words) list() error {
 	n := w.node
 	pool, starts, places := n.Texts("pool_strings"), n.Ints("ngram_counts"), n.Ints("ngram_indexes")
@@ -199,8 +199,8 @@ func (w *words) matchVocabulary() error {
 	return nil
 }
 
-// repair makes the model split and count as the splitter and the terms say. The terms are set too,
-// because skl2onnx stores an n-gram as one token if one of its words is not a term.
+// repair makes the model use the splitter and the terms. The terms are set too, because skl2onnx
+// stores an n-gram as one token if one of its words is not a term.
 func (w *words) repair() {
 	for _, n := range w.normalizers {
 		n.Bypass()
@@ -240,7 +240,7 @@ func (w *words) shift() int {
 	}
 }
 
-// slots are those of the terms, and of their squares if the node needs them.
+// slots returns the slots of the terms, and of their squares if the node needs them.
 func (w *words) slots() []slot {
 	var out []slot
 	for i, term := range w.terms {
@@ -254,7 +254,7 @@ func (w *words) slots() []slot {
 	return out
 }
 
-// lines say how the client counts, from a slot on.
+// lines returns the recipe's lines that count the terms, from the slot first on.
 func (w *words) lines(field string, first int) []recipe.Line {
 	n := len(w.terms)
 	to := recipe.Place{Vector: inputVector, Slot: first}
@@ -288,7 +288,7 @@ func (w *words) lines(field string, first int) []recipe.Line {
 	return out
 }
 
-// plain returns the counts divided by their norm, of what they are with the weights.
+// plain removes the weights from weighted counts, and normalises the result.
 func (w *words) plain(counts []float64) []float64 {
 	out, sum := make([]float64, len(counts)), 0.0
 	for i, v := range counts {
@@ -301,11 +301,11 @@ func (w *words) plain(counts []float64) []float64 {
 	return out
 }
 
-// over is what the client divides the scores by: the root of the sum of the weights times its
-// vector, which has squares. offset is added after that.
+// over is the divisor of the scores: the square root of the dot product of weights with the squares
+// in the client's vector. offset is added after the division.
 type over struct {
 	weights, offset []float64
-	// gain is what the client multiplies the sum with, least the smallest that there can be.
+	// The client multiplies the sum by gain, and takes a result below least for 0.
 	gain, least float64
 }
 

@@ -8,18 +8,18 @@ import (
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
-// offsetBits are those of the numbers that are few: offsets and series.
+// offsetBits is the size of offsets and coefficients, which are too few to be worth quantising.
 const offsetBits = 32
 
 // writer makes the recipe's lines for the node, and the tensors that they name.
 type writer struct {
 	weights
 	lines []recipe.Line
-	// results has the name of what was made of an atom.
+	// results has the recipe's name for each atom.
 	results map[string]string
 	count   int
-	// length is that of a vector that fills all slots; layouts are those of atoms that do. turns has
-	// what was turned already.
+	// length is the number of slots if layers are written as diagonals, and layouts has the layouts of
+	// their atoms. rotations caches the results of [writer.rotated].
 	length    int
 	layouts   map[string]layout
 	rotations map[string]string
@@ -30,8 +30,7 @@ func (w *writer) name(prefix string) string {
 	return fmt.Sprintf("%s%d", prefix, w.count)
 }
 
-// network writes the lines that compute the output score of the vector x. slots is how many there
-// are.
+// network writes the lines that compute the scores, for ciphertexts with that many slots.
 func (w *writer) network(f *fitted, slots int) error {
 	w.results = map[string]string{clientVector: "x"}
 	w.layouts, w.rotations = make(map[string]layout), make(map[string]string)
@@ -101,10 +100,10 @@ func (w *writer) activate(l fittedLayer, args []string) string {
 	return result
 }
 
-// errSlots is returned if a layer has no place in so many slots.
+// errSlots is returned if a layer does not fit into a ciphertext.
 var errSlots = errors.New("a layer has more values than there are slots")
 
-// weighted writes a line that does something with as many weights as there are.
+// weighted writes a [recipe.Weighted] line and its tensor.
 func (w *writer) weighted(do string, values []float64, of string) string {
 	tensor, result := w.name("w"), w.name("r")
 	w.put(tensor, values, offsetBits, len(values))
@@ -132,8 +131,7 @@ func (w *writer) affine(a affineMap) string {
 	return w.weighted(recipe.Plus, a.offset, sum)
 }
 
-// within returns the matrix for a vector that has the elements where the layout says, with all
-// zeros.
+// within returns the dense matrix for an input in the layout l.
 func (m matrix) within(l layout) matrix {
 	if l.slots == nil {
 		return m.dense()
@@ -174,7 +172,7 @@ func (w *writer) dots(f *fitted) {
 	}, &recipe.Output{Output: sumVector, A: "sum"})
 }
 
-// sumVector names the output that the scores are divided by the root of.
+// sumVector names the output by whose square root the scores are divided.
 const sumVector = "sum"
 
 // scoreName names one of several outputs.
@@ -185,12 +183,12 @@ func scoreName(i, of int) string {
 	return fmt.Sprintf("%s%d", scoreVector, i)
 }
 
-// dotBits are what weights and the client's numbers share: the smallest modulus without what the
-// scores need.
+// dotBits is the number of fractional bits that the weights and the input of a dot product share:
+// those of the smallest modulus, less those of the scores.
 const dotBits = 40
 
-// dotFraction returns the fractional bits of the weights of such a product: half of what there is,
-// and a little less, as the client's numbers have noise.
+// dotFraction returns the fractional bits of the weights of a dot product. They get a little less
+// than half of [dotBits], because the input has noise.
 func dotFraction(weights []float64) int {
 	_, exponent := math.Frexp(most(weights))
 	return max(0, (dotBits-4-exponent)/2)

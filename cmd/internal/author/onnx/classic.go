@@ -177,7 +177,7 @@ func readOneHotEncoder(r *reader, s *source) error {
 	return r.emit(s.Node)
 }
 
-// transform is what stands behind the scores of all these models.
+// transform applies the node's post_transform to the scores x.
 func (r *reader) transform(s *source, x string) (string, error) {
 	switch post := s.Text("post_transform", "NONE"); post {
 	case "NONE":
@@ -248,7 +248,7 @@ func (s *source) classes() *Tensor {
 	return &Tensor{Shape: []int{0}, Values: []float64{}}
 }
 
-// single says what one score for two classes is. It is always that of the second.
+// single is the meaning of one score for two classes. The score belongs to the second class.
 type single int
 
 const (

@@ -8,7 +8,7 @@ import (
 	format "github.com/cerberus-host/cerberus/proto/gen/onnx"
 )
 
-// rewrites returns what brings operators of files to those of the table.
+// rewrites returns the functions that normalise a file's operators to those of [operators].
 func rewrites() map[string]rewrite {
 	return map[string]rewrite{
 		"Constant":           readConstant,
@@ -76,7 +76,7 @@ func rewrites() map[string]rewrite {
 
 func unsupported(*reader, *source) error { return errors.New("unsupported operator") }
 
-// plainly takes an operator of another domain as the one of the table with the same meaning.
+// alias reads an operator of another domain as the equivalent one of [operators].
 func alias(op string) rewrite {
 	return func(r *reader, s *source) error {
 		s.Op = op
@@ -84,7 +84,7 @@ func alias(op string) rewrite {
 	}
 }
 
-// withInputs turns attributes that later versions of the operator have as inputs into such.
+// withInputs converts attributes to the inputs that later versions of the operator take instead.
 func withInputs(names ...string) rewrite {
 	return func(r *reader, s *source) error {
 		for i, name := range names {
@@ -306,7 +306,7 @@ func readConstantOfShape(r *reader, s *source) error {
 	return r.emit(s.Node)
 }
 
-// readSoftmax keeps what the axis meant before version 13.
+// readSoftmax keeps the meaning that the axis had before version 13.
 func readSoftmax(r *reader, s *source) error {
 	if s.version < 13 {
 		if _, given := s.attributes["axis"]; !given {
@@ -355,8 +355,7 @@ func readNorm(r *reader, s *source) error {
 // graphsMax is how deep functions and branches may be nested.
 const graphsMax = 8
 
-// readIf takes the branch that the model always goes: exporters leave such questions about
-// shapes behind.
+// readIf inlines the branch of a constant condition. Exporters leave such tests of shapes behind.
 func readIf(r *reader, s *source) error {
 	answer := r.model.Constants[s.input(0)]
 	if answer == nil || len(answer.Values) != 1 {

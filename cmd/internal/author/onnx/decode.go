@@ -101,7 +101,7 @@ func width(code int32) int {
 	}
 }
 
-// elements counts what the file really holds.
+// elements returns the number of elements that the file stores for a tensor.
 func elements(p *format.TensorProto) int {
 	if raw := p.GetRawData(); len(raw) > 0 && p.GetDataType() != int32(format.TensorProto_STRING) {
 		if len(raw)%width(p.GetDataType()) != 0 {

@@ -109,7 +109,7 @@ func (r *reader) addUnknown(n *Node, domain string) {
 	r.add(n)
 }
 
-// emit adds a node in its final form. What follows from constants alone is computed at once.
+// emit adds a node in its final form, or folds it if all its inputs are constants.
 func (r *reader) emit(n *Node) error {
 	does, known := r.table[n.Op]
 	if !known {

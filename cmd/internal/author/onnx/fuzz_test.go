@@ -17,7 +17,7 @@ import (
 // smallLimits let a model of one page pass, and end a hostile one in milliseconds.
 func smallLimits() limits { return limits{tensor: 1 << 16, alive: 1 << 20, work: 1 << 22} }
 
-// FuzzRead reads changed files of every operator, and evaluates what can be read.
+// FuzzRead reads changed files of every operator, and evaluates the valid ones.
 func FuzzRead(f *testing.F) {
 	for _, c := range operatorCases(f) {
 		f.Add(c.file(f))

@@ -42,7 +42,7 @@ func transposed(r *runner, n *Node, in []*Tensor) ([]*Tensor, error) {
 	return one(r.transpose(in[0], order))
 }
 
-// reshape is Reshape: 0 keeps a size, -1 is what remains.
+// reshape is Reshape: 0 keeps a size, and -1 is inferred.
 func reshape(_ *runner, n *Node, in []*Tensor) ([]*Tensor, error) {
 	shape, size, open := in[1].whole(), 1, -1
 	for i, v := range shape {
@@ -335,8 +335,8 @@ func tile(r *runner, _ *Node, in []*Tensor) ([]*Tensor, error) {
 	return []*Tensor{t.as(final...)}, nil
 }
 
-// shapeOf is Shape. A node without inputs stands for one whose sizes follow from the number of
-// rows alone: "fixed" and "each" are its sizes for no row, and what each row adds.
+// shapeOf is Shape. A node without inputs stands for one whose sizes depend only on the number of
+// rows: "fixed" has its sizes for no row, and "each" their growth per row.
 func shapeOf(r *runner, n *Node, in []*Tensor) ([]*Tensor, error) {
 	var shape []int
 	if len(n.Inputs) == 0 {

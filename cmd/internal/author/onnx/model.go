@@ -1,14 +1,13 @@
 package onnx
 
-// Model is a graph that was read. Run may be called from several goroutines at a time, as long
-// as nobody changes the fields.
+// Model is a computation graph. [Model.Run] may be called concurrently while the model is not
+// modified.
 type Model struct {
-	// Inputs are what a caller gives; constants are not among them. Outputs are what the file
-	// promises, in its order.
+	// Inputs excludes constants. Outputs are in the file's order.
 	Inputs, Outputs []Value
-	// Nodes are in an order in which they can be run.
+	// Nodes are in topological order.
 	Nodes []*Node
-	// Constants holds the weights, and whatever follows from them alone.
+	// Constants holds the weights, and the tensors that depend only on them.
 	Constants map[string]*Tensor
 	// Unknown are the nodes in the end part that Run cannot evaluate. Read refuses a file
 	// that has such nodes before its last weights.
@@ -19,7 +18,7 @@ type Model struct {
 	batch int // the number of rows that the graph needs at a time; 0 for any
 }
 
-// Type says what the elements of a tensor are.
+// Type is the type of a tensor's elements.
 type Type int
 
 // The types of elements.
@@ -64,10 +63,10 @@ type Kind int
 const (
 	// Other is none of the kinds below.
 	Other Kind = iota
-	// Linear adds, scales by fixed numbers, or moves elements: Add, Reshape, ReduceMean. Where
-	// other inputs than the first are parameters, as in Gather, these are constants.
+	// Linear adds, scales by constants, or moves elements: Add, Reshape, ReduceMean. Inputs that are
+	// parameters, such as the indexes of Gather, are constants.
 	Linear
-	// Product is linear in each input as long as the others stay: Mul, MatMul, Gemm, Conv. So
+	// Product is linear in each input as long as the others stay: Mul, MatMul, Conv. So
 	// it is linear in one encrypted tensor whose partners are constants. Div is linear in its
 	// first input only.
 	Product

@@ -5,7 +5,7 @@ import "math"
 // operation evaluates a node. Inputs that were left out are nil.
 type operation func(r *runner, n *Node, in []*Tensor) ([]*Tensor, error)
 
-// result says what the first output of an operator holds.
+// result is the element type of an operator's first output.
 type result int
 
 const (
@@ -14,10 +14,10 @@ const (
 	numbers
 	integers
 	truths
-	byNode // what the node's attribute "to" says
+	byNode // that of the node's attribute "to"
 )
 
-// operator is what Run knows of one.
+// operator describes an operator and its implementation.
 type operator struct {
 	kind        Kind
 	least, most int // inputs that are needed, and that may be asked for
@@ -26,7 +26,7 @@ type operator struct {
 	run         operation
 }
 
-// operators returns the operators in the form that Read brings all files to.
+// operators returns the operators to which [Read] normalises all files.
 func operators() map[string]operator {
 	return map[string]operator{
 		"Identity":  {kind: Linear, least: 1, most: 1, texts: true, run: identity},

@@ -23,7 +23,7 @@ const (
 	microsoftDomain = "com.microsoft"
 )
 
-// reader builds a model. What is wrong is collected, so that people learn all of it at once.
+// reader builds a model. It collects errors, so that all are reported at once.
 type reader struct {
 	model      *Model
 	table      map[string]operator
@@ -38,7 +38,7 @@ type reader struct {
 	problems   []string
 	unknown    []*Node
 	made       map[string]int // how many tensors a node got that the file does not have
-	budget     *runner        // for what is computed while reading
+	budget     *runner        // for constant folding and trials
 	external   external
 	trials     map[int]map[string]*Tensor
 	inlined    int // nodes that came from functions and branches
@@ -263,7 +263,7 @@ func describe(v *format.ValueInfoProto) (element, Value, int, error) {
 	return kind, value, batch, nil
 }
 
-// sorted brings nodes into an order in which each finds its inputs. Most files have it.
+// sorted returns the nodes in topological order.
 func sorted(nodes []*format.NodeProto, has func(string) bool) ([]*format.NodeProto, error) {
 	waits := make([]int, len(nodes))
 	waiting := map[string][]int{}
@@ -308,7 +308,7 @@ func sorted(nodes []*format.NodeProto, has func(string) bool) ([]*format.NodePro
 	return list, nil
 }
 
-// inOrder keeps the order of the file if it works, so that messages follow what people see.
+// inOrder keeps the file's order if it is topological, so that messages follow the file.
 func inOrder(nodes []*format.NodeProto, order []int, has func(string) bool) []int {
 	made := map[string]bool{}
 	for _, n := range nodes {

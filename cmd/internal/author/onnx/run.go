@@ -12,7 +12,8 @@ import (
 // may.
 var ErrLimit = errors.New("onnx: the model exceeds a resource limit")
 
-// limits bound what one evaluation may take. Each is checked before the step that would pass it.
+// limits bounds the resources of one evaluation. Each is checked before the step that would pass
+// it.
 type limits struct {
 	tensor int // numbers in one tensor
 	alive  int // numbers that are needed at one time
@@ -24,7 +25,7 @@ const rankMax = 16
 
 func runLimits() limits { return limits{tensor: 1 << 26, alive: 1 << 28, work: 1 << 40} }
 
-// runner evaluates nodes, and counts what they take.
+// runner evaluates nodes, and accounts for their memory and work.
 type runner struct {
 	limits  limits
 	rows    int
@@ -169,7 +170,7 @@ func (n *Node) fail(err error) error {
 	return fmt.Errorf("onnx: %s: %w", n.title(), err)
 }
 
-// title names a node for people: its operator in the file, then its name.
+// title names a node in messages: its operator in the file, then its name.
 func (n *Node) title() string { return fmt.Sprintf("%s (%q)", n.From, n.Name) }
 
 // plan returns the tasks that lead to the wanted tensors, in the order of the nodes.
@@ -233,7 +234,7 @@ func (r *runner) texts(shape ...int) (*Tensor, error) {
 	return &Tensor{Shape: slices.Clone(shape), Texts: make([]string, size)}, nil
 }
 
-// allow returns the size of a shape, or an error where that is more than may be.
+// allow returns the size of a shape, or an error if it exceeds the limits.
 func (r *runner) allow(shape []int) (int, error) {
 	if len(shape) > rankMax {
 		return 0, fmt.Errorf("%d axes exceed the limit of %d", len(shape), rankMax)
@@ -294,7 +295,7 @@ func (r *runner) drop(t *Tensor) {
 	}
 }
 
-// sweep forgets what a node allocated for itself alone.
+// sweep releases the temporary tensors of the last node.
 func (r *runner) sweep() {
 	for _, key := range r.fresh {
 		if s := r.stores[key]; s != nil {

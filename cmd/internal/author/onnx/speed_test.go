@@ -2,7 +2,7 @@ package onnx
 
 import "testing"
 
-// BenchmarkMatMul multiplies what a dense layer does for 200 rows.
+// BenchmarkMatMul measures the product of a dense layer for 200 rows.
 func BenchmarkMatMul(b *testing.B) {
 	x, w := ramp(200, 256), ramp(256, 84)
 	b.SetBytes(200 * 256 * 84) // so MB/s are millions of multiplications a second

@@ -277,8 +277,8 @@ func (t *Tensor) key(i int) any {
 	return t.Values[i]
 }
 
-// labelEncoder is LabelEncoder. Its "keys", "values" and "default" are tensors, whatever the
-// file calls them.
+// labelEncoder is LabelEncoder. The reader normalises its attributes to the tensors "keys",
+// "values" and "default".
 func labelEncoder(r *runner, n *Node, in []*Tensor) ([]*Tensor, error) {
 	keys, values, otherwise := n.Tensor("keys"), n.Tensor("values"), n.Tensor("default")
 	if (keys.Texts != nil) != (in[0].Texts != nil) {
@@ -332,8 +332,7 @@ func oneHotEncoder(r *runner, n *Node, in []*Tensor) ([]*Tensor, error) {
 	return []*Tensor{to}, nil
 }
 
-// imputer is Imputer: what stands in for missing values is the list "values", of one number or
-// one a column.
+// imputer is Imputer. Its attribute "values" has one replacement, or one for each column.
 func imputer(r *runner, n *Node, in []*Tensor) ([]*Tensor, error) {
 	x, values, gone := in[0], n.Floats("values"), n.Float("missing", math.NaN())
 	if len(x.Shape) == 0 || len(values) == 0 ||

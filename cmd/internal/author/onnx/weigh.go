@@ -12,12 +12,13 @@ import (
 const (
 	fileMax    = 256 << 20
 	nodesMax   = 10_000
-	memoryMax  = 1 << 30 // what the messages of a file may take once they are read
+	memoryMax  = 1 << 30 // of a file's decoded messages
 	depthMax   = 48      // of messages within messages
 	messageFee = 384     // the largest message, empty
 )
 
-// scales weighs a file before it is unpacked: two bytes can stand for a message of hundreds.
+// scales estimates the memory of a file before it is decoded: two bytes can stand for a message of
+// hundreds.
 type scales struct {
 	memory, nodes int
 }
