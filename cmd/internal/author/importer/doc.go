@@ -2,8 +2,8 @@
 //
 // [Import] reads an ONNX file and a table of sample rows, splits the model into the parts that the
 // client computes in plaintext and the part that the node computes on ciphertexts, and writes the
-// result as a recipe for the prebuilt guest. It then runs that recipe on held-out rows, and refuses
-// a Brain that does not answer as the model does.
+// result as a recipe for the prebuilt guest. It then runs that recipe on every row, refuses a Brain
+// that does not answer as the model does, and reports on the rows that were held out.
 //
 // The files, in reading order:
 //
@@ -21,13 +21,17 @@
 //     clients traverse them;
 //   - draft.go, encode.go, write.go, decode.go and manifest.go write the Brain; layout.go,
 //     diagonals.go and spread.go write large matrices, such as those of convolutions;
-//   - reference.go takes the right answers from the file or the table; twin.go and examine.go run
-//     the finished recipe as a client does; agreement.go and limits.go judge its answers;
+//   - reference.go takes the model's answers from the file or the table; twin.go and examine.go run
+//     the finished recipe as a client does; judge.go, agreement.go and limits.go judge its answers;
 //   - report.go, explain.go, problems.go and advice.go write reports and refusals.
 //
 // # Caveats
 //
-// The output depends only on the input files and the options. It contains no row of the table: a
-// number derived from the rows is either a bound with a margin or an aggregate of many rows. That
-// is no guarantee of differential privacy.
+// The Brain depends only on the input files and the options, and contains no row of the table. A
+// number derived from the rows is a bound with a margin or an aggregate of many rows, except that a
+// column of integers that differ by less than 10 has its exact range. That is no guarantee of
+// differential privacy.
+//
+// The report is written to the Brain's directory too. It has measured times, and its notes and
+// errors can quote single cells of the table.
 package importer

@@ -5,10 +5,10 @@
 // of trees become TreeEnsemble with a [Forest], and operators are converted to one recent version
 // of the format. A node with an unsupported attribute is refused.
 //
-// [Model.RunContext] evaluates any subgraph, so a caller can try a model with polynomials in place
-// of its activations, or recover the matrix of an affine subgraph. It computes in float64. Values
-// that select a branch are computed in the file's own types, so that the branch is the one that
-// onnxruntime takes, unless it depends on the order of a sum.
+// [Model.RunContext] evaluates any subgraph, so a caller can sample an activation, or recover the
+// matrix of an affine subgraph. It computes in float64. Values that select a branch are computed in
+// the file's own types, so that the branch is the one that onnxruntime takes, unless it depends on
+// the order of a sum.
 //
 // In two cases the evaluator follows ONNX's reference and scikit-learn instead of onnxruntime: the
 // norm MAX of a Normalizer is the largest absolute value, and NaN matches a key NaN in every
