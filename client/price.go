@@ -148,9 +148,9 @@ func RefundText(r cerberusv1.RefundReason) string {
 	case cerberusv1.RefundReason_REFUND_REASON_PROOF_LATE:
 		return "the proof did not come in time"
 	case cerberusv1.RefundReason_REFUND_REASON_PROOF_REJECTED:
-		return "validators rejected the proof"
+		return "validators rejected the result"
 	case cerberusv1.RefundReason_REFUND_REASON_NO_VERDICTS:
-		return "too few validators judged the proof in time"
+		return "too few validators judged the result in time"
 	case cerberusv1.RefundReason_REFUND_REASON_CANCELLED:
 		return "the question was cancelled"
 	case cerberusv1.RefundReason_REFUND_REASON_NOT_COVERED:

@@ -205,7 +205,7 @@ func (v termsView) meaning() []string {
 	}
 	when := "when the answer is there"
 	if v.PaidOn == "proof" {
-		when = "when validators accepted the proof"
+		when = "when validators accepted the result"
 	}
 	list := []string{
 		"a question's price is paid " + when + ", and given back otherwise", "of 100 units " + v.shares(),

@@ -61,8 +61,8 @@ func pageDay(f receipts.Figures) page.Day {
 		{Reason: "no node took the task", Tasks: f.Refunds[receipt.NobodyTookIt]},
 		{Reason: "the run failed", Tasks: f.Refunds[receipt.RunFailed]},
 		{Reason: "the proof was late", Tasks: f.Refunds[receipt.ProofLate]},
-		{Reason: "validators rejected the proof", Tasks: f.Refunds[receipt.ProofRejected]},
-		{Reason: "no validator judged the proof", Tasks: f.Refunds[receipt.NoVerdicts]},
+		{Reason: "validators rejected the result", Tasks: f.Refunds[receipt.ProofRejected]},
+		{Reason: "no validator judged the result", Tasks: f.Refunds[receipt.NoVerdicts]},
 		{Reason: "the client cancelled the task", Tasks: f.Refunds[receipt.Cancelled]},
 	} {
 		if r.Tasks > 0 {
