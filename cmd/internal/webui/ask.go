@@ -173,7 +173,7 @@ func (s *Server) postAsk(v *visit) (part, error) {
 		return part{template: "ask-panel", data: p, status: http.StatusUnprocessableEntity}, nil
 	}
 	q := question{server: s, request: request, values: p.Form.kept(), price: p.Form.Price}
-	q.steps.language = b.Manifest().IsLanguage()
+	q.steps.language, q.steps.rerun = b.Manifest().IsLanguage(), b.Manifest().NeedsRerun()
 	view, _ := s.question(b.Manifest().Name, q).view()
 	p.Job = &view
 	return part{template: "ask-panel", data: p}, nil

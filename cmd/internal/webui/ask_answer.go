@@ -29,7 +29,7 @@ type answerView struct {
 	CoinToss         bool
 	// Proof is the name of what vouches for the answer, among the page's words.
 	Proof string
-	// Doubt is the name of a warning about the label, among the page's words; empty if there is none.
+	// Doubt is the key of a warning about the label, or empty.
 	Doubt string
 	// Readable are the fields that left this computer as they are.
 	Readable []readableView

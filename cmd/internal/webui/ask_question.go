@@ -137,7 +137,7 @@ func (s *Server) askAgain(v *visit) (part, error) {
 	}
 	view, _ := s.question(name, question{
 		server: s, request: q.request, values: q.values, price: q.price,
-		steps: steps{language: q.steps.language},
+		steps: steps{language: q.steps.language, rerun: q.steps.rerun},
 	}).view()
 	return part{template: "question-job", data: &view}, nil
 }
@@ -159,7 +159,9 @@ const (
 type steps struct {
 	// language reports a language Brain, which has only stepEncrypt and stepCompute.
 	language bool
-	at       int
+	// rerun reports a Brain that is checked by a rerun, which has no stepProve.
+	rerun bool
+	at    int
 	// begun is when each step began, after the question did; 0 for one that has not.
 	begun [stepCount]time.Duration
 	ended time.Duration
@@ -170,7 +172,11 @@ type steps struct {
 // event takes note of what the client does.
 func (s *steps) event(e client.Event, now time.Duration) {
 	s.last = e
-	if step := stepOf(e.Phase); step > s.at && (!s.language || step == stepCompute) {
+	step := stepOf(e.Phase)
+	if s.rerun && step == stepProve { // the result is there, and only validators are pending
+		step = stepCheck
+	}
+	if step > s.at && (!s.language || step == stepCompute) {
 		s.at = step
 		s.begun[step] = now
 	}

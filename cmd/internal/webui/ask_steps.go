@@ -77,7 +77,7 @@ func (q question) Steps(seconds int) []stepView {
 		views[stepEncrypt].Key, views[stepCompute].Key = "prepare", "multiply"
 		return []stepView{views[stepEncrypt], views[stepCompute]}
 	}
-	if q.brain != nil && q.brain.Manifest().NeedsRerun() {
+	if q.steps.rerun {
 		views[stepCheck].Key = "compare"
 		return slices.Delete(views, stepProve, stepProve+1)
 	}

@@ -174,7 +174,8 @@ type rowView struct {
 	Label, Refused string
 	Sure           float64
 	Numbers        []numberView
-	Proof          string
+	Proof, Doubt   string
+	Notices        []string
 }
 
 // Rows returns the answers to the rows of a table; nil if one request was asked about.
@@ -195,7 +196,7 @@ func (q question) Rows(lang string) *rowsView {
 		if a.Result != nil {
 			answer := viewAnswer(q.brain, a.Result, lang)
 			row.Label, row.Numbers, row.Sure = answer.Label+answer.Text, answer.Numbers, answer.Sure
-			row.Proof = answer.Proof
+			row.Proof, row.Doubt, row.Notices = answer.Proof, answer.Doubt, answer.Notices
 		}
 		v.Rows = append(v.Rows, row)
 	}

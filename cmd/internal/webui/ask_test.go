@@ -8,6 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/csvask"
 	"github.com/cerberus-host/cerberus/host/hosttest"
 )
 
@@ -131,5 +132,62 @@ func TestNothingWasSent(t *testing.T) {
 		if why := v.server.explain("en", p); !strings.Contains(why.Text, want) {
 			t.Errorf("%s: %s", p.Code, why.Text)
 		}
+	}
+}
+
+// TestRerunQuestion asks a Brain without proofs. No step of a proof is shown at any time, and a
+// single answer and a row of a table have the same warnings.
+func TestRerunQuestion(t *testing.T) {
+	node := hosttest.Start(t, time.Now, nil)
+	m := hosttest.SquareManifest("square")
+	m.CheckedBy, m.ToleranceBits = abi.CheckRerun, 0
+	module := hosttest.Attach(t, hosttest.SquareCode(), m)
+	node.Install(1, module)
+	c, err := client.New(client.Config{
+		Node: node.URL, Store: client.NewMemStore(), AllowInsecureParams: true,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(c.Close)
+	v := newVisitor(t)
+	v.server.client = c
+	check := func(page string, want ...string) {
+		t.Helper()
+		text := plainText(page)
+		for _, w := range want {
+			if !strings.Contains(text, w) || strings.Contains(text, "Prove the") {
+				t.Errorf("want %q and no step of a proof in: %s", w, text)
+			}
+		}
+	}
+	_, page := v.call("POST /ask", url.Values{
+		"brain": {"square"}, "module": {abi.SumDigest(module).String()}, "f0": {"a question"},
+	})
+	check(page, "Compare with")
+	check(v.last(page), "Compare with", "no label was set") // the module has no decode
+
+	view, _ := v.server.jobs.latest("brain square").view()
+	q, _ := view.Data.(question)
+	q.err, q.result = nil, &client.Result{
+		Attestation: client.Attestation{State: client.AttestationRerun},
+		Precision:   &client.Precision{Label: client.LabelDiffers}, Notices: []string{"age is missing"},
+	}
+	rows := &tableRun{rows: new(client.Rows), answers: []csvask.Answer{{Result: q.result}}}
+	for _, q.table = range []*tableRun{nil, rows} {
+		page, err := v.server.render("en", "question", jobView{Over: true, Data: q})
+		if err != nil {
+			t.Fatal(err)
+		}
+		check(string(page), "Computed again", "age is missing", "the noise of encryption")
+	}
+}
+
+// TestPendingValidatorsAreNoStep checks that a rerun with a price always has a current step.
+func TestPendingValidatorsAreNoStep(t *testing.T) {
+	q := question{steps: steps{rerun: true}}
+	q.steps.event(client.Event{Phase: "attestation pending"}, time.Second)
+	if list := q.Steps(2); list[len(list)-1].State != "now" {
+		t.Errorf("got %+v, want the last step to be current", list)
 	}
 }

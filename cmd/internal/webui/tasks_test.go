@@ -161,6 +161,29 @@ func TestTask(t *testing.T) {
 	}
 }
 
+// TestRerunTask checks the last step of a task that validators run again.
+func TestRerunTask(t *testing.T) {
+	all, err := readWords()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for state, want := range map[cerberusv1.AttestationState]string{
+		cerberusv1.AttestationState_ATTESTATION_STATE_PENDING:  "computing it again",
+		cerberusv1.AttestationState_ATTESTATION_STATE_SETTLED:  "the same result",
+		cerberusv1.AttestationState_ATTESTATION_STATE_REJECTED: "another result",
+		cerberusv1.AttestationState_ATTESTATION_STATE_FAILED:   "Not settled",
+	} {
+		task := new(fakeTasks).task(1)
+		task.Attestation = &cerberusv1.Attestation{State: state, ByRerun: true}
+		var v taskView
+		v.tell(all, "en", task, true)
+		got := all.text("en", v.Steps[len(v.Steps)-1].Text)
+		if !strings.Contains(got, want) || v.Proven || v.Proof != "rerun" {
+			t.Errorf("%s: last step %q in %+v, want %q and no proof", state, got, v, want)
+		}
+	}
+}
+
 // TestTaskIsRemoved: the page says which node signed that it deleted what, and which gave no word,
 // also after the task is gone.
 func TestTaskIsRemoved(t *testing.T) {
