@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/internal/level"
 )
 
 // Version identifies a version of the compiler. The same Program and version yield the same Plan in
@@ -21,9 +22,6 @@ const Version4 Version = "cerberus-squeeze/4"
 // Programs that use either for a smaller proven error. For all other Programs it is [Version4].
 const Version5 Version = "cerberus-squeeze/5"
 
-// levelCurves is the cluster level of [Version5].
-const levelCurves = 5
-
 var (
 	// ErrVersion is returned for a version of the compiler that this program does not have.
 	ErrVersion = errors.New("unknown compiler version")
@@ -34,7 +32,7 @@ var (
 // ParamsLevel returns the lowest cluster level at which a Brain may use the parameter set.
 func ParamsLevel(p *fhe.Params) int {
 	if p.MixedPrimes() {
-		return levelCurves
+		return level.MixedPrimes
 	}
 	return 0
 }
@@ -43,7 +41,7 @@ func ParamsLevel(p *fhe.Params) int {
 // Program's nodes and parameter set.
 func ProgramLevel(prog *fhe.Program) int {
 	if slices.ContainsFunc(prog.Nodes, func(n fhe.Node) bool { return n.Op == fhe.NodeCurves }) {
-		return levelCurves
+		return level.Curves
 	}
 	return ParamsLevel(prog.Params)
 }
@@ -53,7 +51,7 @@ func ProgramLevel(prog *fhe.Program) int {
 func (v Version) For(prog *fhe.Program) Version {
 	v = cmp.Or(v, newest)
 	switch one, many := v.one(); {
-	case one != Version5 || ProgramLevel(prog) >= levelCurves:
+	case one != Version5 || ProgramLevel(prog) >= level.Curves:
 		return v
 	case many:
 		return Version4.Many()
@@ -94,7 +92,7 @@ func all() []*rules { return append(unreleased(), rules5(), rules4()) }
 
 func rules5() *rules {
 	r := rules4()
-	r.version, r.level = Version5, levelCurves
+	r.version, r.level = Version5, level.Curves
 	return r
 }
 
@@ -115,11 +113,11 @@ func Versions() []Version { return versionsAt(func(int) bool { return true }) }
 
 // VersionsAt returns the versions with which Brains are registered in a cluster of that level,
 // newest first. All members of such a cluster have them.
-func VersionsAt(level int) []Version {
-	return versionsAt(func(needed int) bool { return needed <= level })
+func VersionsAt(cluster int) []Version {
+	return versionsAt(func(needed int) bool { return needed <= cluster })
 }
 
-func versionsAt(allowed func(level int) bool) []Version {
+func versionsAt(allowed func(needed int) bool) []Version {
 	var out []Version
 	for _, r := range all() {
 		if allowed(r.level) {
@@ -153,16 +151,16 @@ func (v Version) rulesFor(prog *fhe.Program) (*rules, error) {
 	if err != nil {
 		return nil, err
 	}
-	level := ProgramLevel(prog)
-	if level > r.level {
+	need := ProgramLevel(prog)
+	if need > r.level {
 		feature := "the node curves"
 		if ParamsLevel(prog.Params) > r.level {
 			feature = "the parameter set " + prog.Params.Name()
 		}
 		return nil, fmt.Errorf("%w: %s needs %s and a cluster of level %d, but the compiler is %s",
-			ErrTooOld, feature, Version5, level, r.version)
+			ErrTooOld, feature, Version5, need, r.version)
 	}
-	r.precise = level >= levelCurves
+	r.precise = need >= level.Curves
 	return r, nil
 }
 
