@@ -88,8 +88,8 @@ func (b *Brain) encodeOne(
 }
 
 // refuse records why a request gets no answer, and replaces its inputs with zeros.
-func (b *Brain) refuse(enc *encoded, why error) {
-	enc.refused, enc.inputs = why, make(map[string][]float64)
+func (b *Brain) refuse(enc *encoded, err error) {
+	enc.refused, enc.inputs = err, make(map[string][]float64)
 	for _, in := range b.manifest.InputsFor(enc.args) {
 		enc.inputs[in.Name] = make([]float64, in.Length)
 	}

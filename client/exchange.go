@@ -103,7 +103,7 @@ func (b *Brain) collect(
 	return how.outputs(done)
 }
 
-// exchange sends a request and collects its result. It returns what was sent, and the encrypted
+// exchange sends a request and collects its result. It returns the sent request and the encrypted
 // outputs.
 func (b *Brain) exchange(
 	ctx context.Context, enc *encoded, watch *stopwatch, r *Result,

@@ -65,7 +65,7 @@ func (b *Brain) provenBounds(
 	return bounds
 }
 
-// runs returns how often precision calls decode for one request, at most.
+// runs returns the largest number of decode calls that precision makes for one request.
 func (e evidence) runs(outputs []abi.Output) int {
 	switch n := countScores(outputs); {
 	case e.rerun:
@@ -75,7 +75,7 @@ func (e evidence) runs(outputs []abi.Output) int {
 	case n <= cornersScoresMax:
 		return 1 + 1<<n
 	default:
-		return 1 + 4
+		return 1 + 4 // see corners
 	}
 }
 
@@ -121,7 +121,7 @@ func (s *share) measure(ctx context.Context, enc *encoded, values scores, got An
 	return p
 }
 
-// bound finds what a node can do to the answer within the proven bounds. It decodes the plain
+// bound finds how far a node can move the answer within the proven bounds. It decodes the plain
 // result with each score moved to an end of its bound. That covers all other errors if decode is
 // monotone in each score, as thresholds, softmax and changes of unit are.
 func (s *share) bound(ctx context.Context, enc *encoded, bounds map[string]float64) *Precision {

@@ -14,7 +14,7 @@ import (
 )
 
 // resolveAttest makes a rerun the default of a Brain without a proven precision, and refuses the
-// modes that ask for a proof of it.
+// modes that ask for a proof.
 func (b *Brain) resolveAttest() error {
 	if !b.manifest.NeedsRerun() {
 		return nil

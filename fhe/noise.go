@@ -141,7 +141,7 @@ func (c *Compiled) Noise() (Noise, error) {
 	return c.noise(nil)
 }
 
-// foundNoise is the noise of a Plan with so many registers in Unit and Curves.
+// foundNoise caches the noise of a Plan. units counts the registers in Unit and Curves.
 type foundNoise struct {
 	of    *Plan
 	units int

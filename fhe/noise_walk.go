@@ -50,9 +50,9 @@ type noiseWalk struct {
 	short mag
 }
 
-// constantSlots is what a constant does to slots.
+// constantSlots describes a constant slot by slot.
 type constantSlots struct {
-	// slots are its values, sizes bounds the encoded slots, and errors the difference of both.
+	// slots holds its values. sizes bounds the encoded values, and errors their distance from slots.
 	slots         intervals
 	sizes, errors profile
 	// coeffs is the number of coefficients that the encoder rounded.
@@ -97,8 +97,8 @@ func newNoiseWalk(c *Compiled, constants map[int]constantSlots) (*noiseWalk, err
 	return w, nil
 }
 
-// precise reports whether the bound follows the rules that came with [Compiled.Values]. Other Plans
-// keep their released bounds.
+// precise reports whether the bound follows "The bound for curves" in DESIGN.md. Other Plans keep
+// their released bounds.
 func (c *Compiled) precise() bool { return c.Values != nil }
 
 // fillsPeriod reports whether a slot constant has one value for each slot of its period.

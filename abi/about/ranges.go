@@ -37,7 +37,7 @@ func (r Range) Contains(v float64) bool {
 // Accepts reports whether clients answer a request with the number.
 func (r Range) Accepts(v float64) bool { return r.Advisory || r.Contains(v) }
 
-// meansMissing compares in 32 bits, as models do.
+// meansMissing reports whether v stands for a missing value. It compares float32s, as models do.
 func (r Range) meansMissing(v float64) bool {
 	return r.Missing != nil && float32(v) == float32(*r.Missing)
 }
@@ -150,14 +150,13 @@ func (s *Section) CheckNumbers(
 	return nil
 }
 
-// tags returns the languages in the order in which they are asked for what holds in all of them:
-// English first, then the others by their tags.
+// tags returns the language tags in order of precedence: English, then the others alphabetically.
 func (s *Section) tags() []string {
 	return append([]string{fallback}, slices.Sorted(maps.Keys(s.Languages))...)
 }
 
-// rules returns the range, the unit and the categories of the inputs that have any. They hold in
-// every language, though one alone says them.
+// rules returns the range, the unit and the categories of the inputs that have any. They apply to
+// all languages, even if only one declares them.
 func (s *Section) rules() map[string]Input {
 	out := make(map[string]Input)
 	if s == nil {

@@ -92,10 +92,11 @@ func (p *source) section() (*Section, error) {
 func (p *source) text(path string) (Text, error) {
 	var t Text
 	err := p.fields(path, members{
-		"title":      p.string(&t.Title, NameBytesMax),
-		"summary":    p.string(&t.Summary, ProseBytesMax),
-		"not_for":    p.string(&t.NotFor, ProseBytesMax),
-		"calibrated": p.truth(&t.Calibrated), "warn_missing": p.truth(&t.WarnMissing),
+		"title":        p.string(&t.Title, NameBytesMax),
+		"summary":      p.string(&t.Summary, ProseBytesMax),
+		"not_for":      p.string(&t.NotFor, ProseBytesMax),
+		"calibrated":   p.bool(&t.Calibrated),
+		"warn_missing": p.bool(&t.WarnMissing),
 		"inputs": func(path string) error {
 			t.Inputs = make(map[string]Input)
 			return p.object(path, func(name, path string) error {
@@ -153,8 +154,9 @@ func (p *source) input(path string, known input) (Input, error) {
 		}),
 		"min": p.limit(&in.Min, known), "max": p.limit(&in.Max, known),
 		"other_units": p.units(&in.OtherUnits, known),
-		"advisory":    p.truth(&in.Advisory), "missing": p.limit(&in.Missing, known),
-		"categories": p.categories(&in.Categories, known),
+		"advisory":    p.bool(&in.Advisory),
+		"missing":     p.limit(&in.Missing, known),
+		"categories":  p.categories(&in.Categories, known),
 	})
 	return in, cmp.Or(err, p.checkExample(path, in, known))
 }
@@ -229,8 +231,8 @@ func (p *source) string(to *string, bytesMax int) func(path string) error {
 	}
 }
 
-// truth returns a reader of true or false.
-func (p *source) truth(to *bool) func(path string) error {
+// bool returns a reader of true or false.
+func (p *source) bool(to *bool) func(path string) error {
 	return func(path string) error {
 		token, err := p.token()
 		if err != nil {

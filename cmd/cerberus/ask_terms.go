@@ -13,8 +13,7 @@ import (
 )
 
 // attestRows returns the default mode of eval. It asks for no proof unless the Brain's price is
-// paid on one, and does not wait for it then. A Brain that is checked by a rerun keeps that
-// default.
+// paid on one, and does not wait for it then. A Brain without proofs is rerun.
 func attestRows(ctx context.Context, o *opened, ref string) (client.AttestMode, error) {
 	brain, err := o.Describe(ctx, ref)
 	switch {

@@ -36,7 +36,7 @@ type curveEvaluator struct {
 
 	// period is the period of the node's vector, and frac the coefficients' fractional bits.
 	period, frac int
-	// zero and one have that coefficient for every element.
+	// zero and one are rows with the coefficient 0 and 1 for every element.
 	zero, one []int64
 	// basis holds C_k of the argument for the powers of two k below the degree.
 	basis map[int]valueID

@@ -138,7 +138,7 @@ func (d *delayer) lifted(sum, operand valueID, other delayed) delayed {
 	return s
 }
 
-// onlyRescale reports whether a rescale is all that a value lacks.
+// onlyRescale reports whether a rescale is the only pending operation of a value.
 func (d *delayer) onlyRescale(a delayed) bool {
 	return d.op == opRescale && a.late.some && !a.rest.some && len(a.constants) == 0
 }

@@ -103,7 +103,7 @@ type graph struct {
 	unit map[valueID]bool
 	// factors are those that [fhe.Compiled.Factors] speaks of, with their shifts.
 	factors map[valueID]int
-	// curves are those that [fhe.Compiled.Curves] speaks of.
+	// curves has the polynomials of the values that become [fhe.Compiled.Curves].
 	curves map[valueID]knownCurve
 	err    error
 }

@@ -192,9 +192,9 @@ func (c *composer) removeOne(most int) error {
 	return nil
 }
 
-// extraHops returns how many hops are added if one by a distance begins with a hop by a, or 0 if
-// that is no way to remove the distance. With few distances to choose from, because the others are
-// fixed, a short multiple is often the cheapest way.
+// extraHops returns how many hops are added if a rotation by the distance by starts with a hop by
+// a, or 0 if it cannot be composed that way. When most distances are fixed, repeating a short
+// hop is often cheapest.
 func (c *composer) extraHops(by, a int) int {
 	switch rest := (by - a) & (c.slots - 1); {
 	case c.fixed[by] || a == by || rest == by:

@@ -28,9 +28,9 @@ type lowered struct {
 	// places is the number of questions that every slot vector holds, see many.go: an element takes
 	// as many slots, one for each.
 	places int
-	// spreads has the arrangement of each input that is spread. It is only looked up.
+	// spreads has the arrangement of each input that is spread.
 	spreads map[fhe.NodeID]fhe.Spread
-	// precise is that of the rules.
+	// precise is set if the Program was lowered by the precise rules.
 	precise bool
 }
 

@@ -121,7 +121,7 @@ type Subject struct {
 	ByRerun bool
 }
 
-// judges reports whether the validator has the means for the given kind of attestation.
+// judges reports whether the validator is configured for the given kind of attestation.
 func (v *Validator) judges(byRerun bool) bool {
 	if byRerun {
 		return v.cfg.Runner != nil

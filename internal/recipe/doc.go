@@ -48,7 +48,7 @@
 //	one VECTOR SLOT FIELD VALUE...
 //	  Puts 1 into the slot of the value that an enum or a text has, from SLOT on.
 //	only VECTOR SLOT FIELD VALUE...
-//	  The same for a text: one that is none of the values is refused. An enum has 64 at most.
+//	  Like one, but refuses a text that is none of the values. An enum has 64 values at most.
 //	optional FIELD KEY
 //	  Allows the value to be missing, as the line missing does, but without a slot.
 //	default FIELD KEY VALUE

@@ -12,7 +12,7 @@ var treeKinds = [...]kind{
 	{"walk VECTOR SLOT NODES", func() Line { return new(Walk) }},
 }
 
-// What [Steps] and [Question] can ask of a value; only questions can ask for one that is equal.
+// The comparisons of [Steps] and [Question]. Only a Question can use Equal.
 const (
 	Above   = ">"
 	AtLeast = ">="

@@ -61,7 +61,7 @@ const (
 	// [Attestation.Promised].
 	AttestPending AttestState = 2
 	// AttestProved: the proof is there and waits for verdicts. With [Attestation.ByRerun] the outputs
-	// do.
+	// wait for them instead.
 	AttestProved AttestState = 3
 	// AttestSettled: a quorum accepted the proof.
 	AttestSettled AttestState = 4

@@ -12,11 +12,11 @@ import (
 
 // valueState holds the values that are computed from the request, and the rules that complete it.
 type valueState struct {
-	// optional has the values that may be missing, and defaults what stands in for others.
+	// optional has the values that may be missing, and defaults the substitutes for others.
 	optional map[recipe.Value]bool
 	defaults map[recipe.Value]string
 	clamps   map[recipe.Value]*recipe.Clamp
-	// replaced has the fields whose text counts as another.
+	// replaced has the substitute text of each field that a line other applies to.
 	replaced map[string]string
 	computed map[string]float64
 	tables   map[string][]float32

@@ -47,7 +47,7 @@ type CheckReport struct {
 	Version   string `json:"version,omitempty"`
 	Params    string `json:"params,omitempty"`
 	Tolerance int    `json:"tolerance_bits,omitempty"`
-	// CheckedBy is that of the manifest. A Brain that is checked by a rerun has no precision figures.
+	// CheckedBy is the manifest's "check". A Brain checked by a rerun has no precision figures.
 	CheckedBy string   `json:"check,omitempty"`
 	Functions int      `json:"functions,omitempty"`
 	HostCalls []string `json:"host_functions,omitempty"`
