@@ -10,8 +10,7 @@ import (
 // multiply it. If the input has a longer period than the result, each sum is split into parts that
 // lie one period of the result apart, and are added up at the end.
 //
-// With m the smaller of both periods, slot s contributes to slot b through the diagonal (s - b) mod
-// m.
+// With m the smaller period, slot s contributes to slot b through the diagonal (s - b) mod m.
 type diagonals struct {
 	from layout
 	by   map[int][]slotWeight

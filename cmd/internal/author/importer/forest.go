@@ -149,8 +149,8 @@ func (in *comparisons) layers(e *ensemble) []fittedLayer {
 	}
 }
 
-// leafIndicator returns the Chebyshev series that is 1 at the count of a leaf without wrong answers,
-// and 0 at the counts for 1 to depth wrong answers.
+// leafIndicator returns the Chebyshev series that is 1 at the count of a leaf without wrong
+// answers, and 0 at the counts for 1 to depth wrong answers.
 func leafIndicator(depth int) []float64 {
 	series := []float64{1}
 	for k := 1; k <= depth; k++ {

@@ -89,7 +89,7 @@ func imported(t *testing.T, o importer.Options, name string) *braintest.Bench {
 	return braintest.New(t, brain, filepath.Join(o.Out, name, "manifest.json"))
 }
 
-// TestWrongOrder: columns or labels in another order than the training had do not pass.
+// TestWrongOrder checks that columns or labels in another order than in training are refused.
 func TestWrongOrder(t *testing.T) {
 	for _, c := range []struct {
 		name, header, want string
@@ -114,8 +114,7 @@ func TestWrongOrder(t *testing.T) {
 	}
 }
 
-// TestNames: a Brain has the name of its file as far as that can be one, and no folder is made
-// elsewhere.
+// TestNames checks that a Brain's name follows its file's, and cannot leave the output directory.
 func TestNames(t *testing.T) {
 	model, data := file(t, 2, risk()), people(t, 90, header)
 	for _, name := range []string{"..", "../up", "a/b", "größe"} {

@@ -108,7 +108,8 @@ func TestScaledSquare(t *testing.T) {
 	t.Parallel()
 	p := &plane{}
 	squares := p.op("Mul", p.op("Mul", "X", "X"), 0.25)
-	d := converted(t, p.options(t, tableOf(scatter(60), "", nil), p.dense(squares, []float32{4, 8}, 1)))
+	out := p.dense(squares, []float32{4, 8}, 1)
+	d := converted(t, p.options(t, tableOf(scatter(60), "", nil), out))
 	if got := askAt(t, d, 1, -1.5).Numbers[0].Value; math.Abs(got-6.5) > 1e-3 || d.Kind != "linear" {
 		t.Errorf("got %v, want 6.5 from a linear model\n%s", got, d.Text())
 	}

@@ -8,7 +8,7 @@ import (
 // PoolAverage is the value of [Options.Pool] that replaces max pooling with average pooling.
 const PoolAverage = "average"
 
-// poolNote tells the author what [PoolAverage] did.
+// poolNote is the report's note for [PoolAverage].
 const poolNote = "this is another model: it averages where yours takes a maximum, and was refitted " +
 	"to your model's answers. Training with AveragePool gives a better one"
 

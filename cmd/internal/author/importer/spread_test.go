@@ -42,9 +42,9 @@ func (p picture) conv(atom string, random *learn.Random) affineMap {
 	return a
 }
 
-// TestSpread writes two convolutions, one after the other, and runs the lines. They compute what
-// the matrices do, and the windows were found: a first convolution takes a product for each weight
-// of its kernel, whatever its channels.
+// TestSpread writes two consecutive convolutions, and compares the lines' results with the
+// matrices'. The first must take one product for each weight of its kernel, for any number of
+// channels, which shows that the windows were found.
 func TestSpread(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {

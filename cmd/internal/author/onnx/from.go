@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// From returns the model with tensors of its graph as inputs, behind those that are still needed.
-// What leads to the tensors alone is left out.
+// From returns the model with tensors of its graph as inputs, after those that are still needed.
+// Nodes that lead only to these tensors are left out.
 func (m *Model) From(tensors ...Value) *Model {
 	given := make(map[string]bool)
 	for _, t := range tensors {

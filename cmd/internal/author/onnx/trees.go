@@ -146,8 +146,8 @@ func (r *reader) sumTrees(s *source, g *treeGraph, targets int, base []float64) 
 	return r.op(s, "Add", nil, n.Outputs[0], r.constant(s, base))
 }
 
-// imputesNaN reports whether a node replaces one value by NaN. XGBoost treats the zeros of sparse data
-// as missing, and a file can only say so with such an Imputer.
+// imputesNaN reports whether a node replaces one value by NaN. XGBoost treats the zeros of sparse
+// data as missing, and a file can only say so with such an Imputer.
 func imputesNaN(n *Node) bool {
 	values := n.Floats("values")
 	return n.Op == "Imputer" && len(values) > 0 &&

@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// window is what convolutions and pools share: where a kernel lies over a picture. One and two
-// dimensions are three with sizes of 1 in front.
+// window is the geometry of a convolution or a pooling. One and two dimensions are three with sizes
+// of 1 in front.
 type window struct {
 	rank                       int // of the picture, before it became 3
 	size, kernel, stride, gaps [3]int
