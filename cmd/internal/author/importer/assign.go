@@ -295,9 +295,8 @@ func textIn(rows [][]ingest.Cell, column int) string {
 			continue
 		}
 		seen++
-		_, point := ingest.Number(row[column].Text, '.')
-		_, comma := ingest.Number(row[column].Text, ',')
-		if _, truth := ingest.Truth(row[column].Text); point != nil && comma != nil && !truth {
+		_, err := parseNumber(row[column].Text)
+		if _, truth := ingest.Truth(row[column].Text); err != nil && !truth {
 			texts = append(texts, row[column].Text)
 		}
 	}

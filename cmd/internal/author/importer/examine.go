@@ -27,10 +27,9 @@ func (d *draft) examine(ctx context.Context, raw []byte, progress func(string)) 
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrModel, err)
 	}
-	list, err := rows.Read(raw, w.manifest, w.texts, rows.Options{
-		Label: "\x00", Ignore: slices.Concat(t.ignored, t.labels, t.originals),
-		Limit: t.places[len(t.places)-1] + 1,
-	})
+	options := t.readOptions()
+	options.Limit = t.places[len(t.places)-1] + 1
+	list, err := rows.Read(raw, w.manifest, w.texts, options)
 	if err != nil {
 		return fmt.Errorf("%w: the Brain cannot read the table: %w", ErrModel, err)
 	}

@@ -239,10 +239,8 @@ func classifies(truth []string, classes int, numbers grid) bool {
 	want, errs := make([]float64, len(truth)), make([]float64, len(truth))
 	for i, text := range truth {
 		var err error
-		if want[i], err = ingest.Number(text, '.'); err != nil {
-			if want[i], err = ingest.Number(text, ','); err != nil {
-				return classes > 1 || len(names) == 2
-			}
+		if want[i], err = parseNumber(text); err != nil {
+			return classes > 1 || len(names) == 2
 		}
 		errs[i] = numbers.row(i)[0] - want[i]
 	}

@@ -32,7 +32,7 @@ type fileInputs struct {
 func (t *table) fileInputs() fileInputs {
 	probes := [][]cell{slices.Clone(t.rows[0]), slices.Clone(t.rows[0])}
 	for i, col := range t.client.columns {
-		if col.values == nil && !col.text {
+		if col.numeric() {
 			probes[0][i].number, probes[1][i].number = 0, 1
 		}
 	}
@@ -246,10 +246,7 @@ func numbersIn(cells [][]string, names []string, first int) (grid, error) {
 	out := newGrid(len(cells), len(names)-first)
 	for i, row := range cells {
 		for c, text := range row[first:] {
-			v, err := ingest.Number(text, '.')
-			if err != nil {
-				v, err = ingest.Number(text, ',')
-			}
+			v, err := parseNumber(text)
 			if err != nil || !(math.Abs(v) < errorMax) {
 				return out, Problem{
 					fmt.Sprintf("column %q contains %.80q, but the model predicts numbers",

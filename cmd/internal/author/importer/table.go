@@ -130,7 +130,7 @@ func (t *table) read(raw []byte, file *ingest.Table) error {
 			t.ignored = append(t.ignored, col.name)
 		}
 	}
-	options := rows.Options{Label: "\x00", Ignore: slices.Concat(t.ignored, t.labels, t.originals)}
+	options := t.readOptions()
 	found, err := rows.Read(raw, m, t.client.about(""), options)
 	if err != nil {
 		return err
@@ -260,4 +260,18 @@ func (c *client) measureTexts(header *ingest.Table) {
 		}
 		col.bytes = min(bound(4*float64(longest)), abi.RequestBytesMax)
 	}
+}
+
+// readOptions returns the options that read only the model's columns. No column has the name of the
+// label, so none is taken for it.
+func (t *table) readOptions() rows.Options {
+	return rows.Options{Label: "\x00", Ignore: slices.Concat(t.ignored, t.labels, t.originals)}
+}
+
+// parseNumber parses a number with a decimal point or a decimal comma.
+func parseNumber(text string) (float64, error) {
+	if v, err := ingest.Number(text, '.'); err == nil {
+		return v, nil
+	}
+	return ingest.Number(text, ',')
 }

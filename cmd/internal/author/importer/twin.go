@@ -55,7 +55,7 @@ func newTwin(d *draft) (*twin, error) {
 	return w, err
 }
 
-// results returns what the node computes for a request, or why a client refuses the request.
+// results returns the node's results for a request, or the reason why a client refuses it.
 func (w *twin) results(request []byte) (map[string][]float64, error) {
 	parsed, err := hostcall.ParseRequest(w.manifest, request)
 	if err != nil {
