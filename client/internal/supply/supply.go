@@ -99,10 +99,11 @@ func (s *Supply) Pace(ctx context.Context) error {
 		return err
 	}
 	s.mu.Lock()
-	steps, due := int64(s.steps()), s.due()
+	steps, due, running := int64(s.steps()), s.due(), s.weight(func(i int) bool { return s.busy[i] })
 	s.mu.Unlock()
 	if due > s.seen {
-		s.allowed = due
+		// Running preparations count as progress, or this step would wait for all of a large one.
+		s.allowed = due + running
 	}
 	s.allowed = s.allowed * max(0, steps-Reserve) / max(1, steps-Reserve+1)
 	return s.wait(ctx, func() bool {
@@ -147,10 +148,13 @@ func (s *Supply) low(i int) bool {
 }
 
 // due returns the number of weights in the low matrices.
-func (s *Supply) due() int64 {
+func (s *Supply) due() int64 { return s.weight(s.low) }
+
+// weight returns the number of weights in the selected matrices.
+func (s *Supply) weight(selected func(i int) bool) int64 {
 	sum := int64(0)
 	for i, m := range s.matrices {
-		if s.low(i) {
+		if selected(i) {
 			sum += int64(m.Rows) * int64(m.Cols)
 		}
 	}

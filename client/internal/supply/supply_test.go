@@ -3,6 +3,7 @@ package supply_test
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -83,6 +84,49 @@ func TestErrorEndsWaitingUntilTheNextExpect(t *testing.T) {
 		s.Expect(1, 1)
 		if err := s.Await(t.Context(), 0, 1); err != nil {
 			t.Errorf("Await: %v", err)
+		}
+	})
+}
+
+// serialStocks prepares one matrix at a time, as a node does, and takes a millisecond for each row.
+type serialStocks struct {
+	stocks
+
+	matrices []graph.Matrix
+	node     chan struct{}
+}
+
+func (s *serialStocks) Prepare(_ context.Context, matrix int) error {
+	s.node <- struct{}{}
+	<-time.After(time.Duration(s.matrices[matrix].Rows) * time.Millisecond)
+	<-s.node
+	s.add(matrix, 64)
+	return nil
+}
+
+// TestPaceSpreadsLargePreparation checks that no step waits for the whole preparation of a model's
+// head, which is its largest matrix by far.
+func TestPaceSpreadsLargePreparation(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const steps, head = 256, 400 * time.Millisecond
+		matrices := slices.Repeat([]graph.Matrix{{Rows: 13, Cols: 1, PerSlot: 1}}, 121)
+		matrices[0] = graph.Matrix{Rows: int(head.Milliseconds()), Cols: 1, PerOutput: 1}
+		st := &serialStocks{stocks{masks: make([]int, len(matrices))}, matrices, make(chan struct{}, 1)}
+		s := supply.New(t.Context(), matrices, st, 2)
+		s.Expect(steps, steps)
+		for step := range steps {
+			start := time.Now()
+			if err := s.Pace(t.Context()); err != nil || step > 1 && time.Since(start) > head/2 {
+				t.Errorf("step %d waits for %v: %v", step, time.Since(start), err)
+			}
+			for i := range matrices {
+				s.Use(i, 1)
+				st.add(i, -1)
+			}
+			<-time.After(30 * time.Millisecond)
+		}
+		if err := s.Wait(t.Context()); err != nil {
+			t.Error(err)
 		}
 	})
 }
