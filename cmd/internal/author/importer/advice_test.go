@@ -144,9 +144,27 @@ var adviceCases = map[string]adviceCase{
 		cause: "less accurate than the mean", flags: 1, regression: true,
 		options: func(t *testing.T) importer.Options {
 			p := &plane{}
-			return p.options(t, tableOf(scatter(60), "height", func(_, v float64) string {
+			o := p.options(t, tableOf(scatter(60), "height", func(_, v float64) string {
 				return fmt.Sprint(-v)
 			}), p.dense("X", []float32{2, 1}, 0))
+			o.Label = []string{"height"}
+			return o
+		},
+	},
+	"targets in the first column": {
+		cause: "mean of the targets in w", flags: 1, regression: true,
+		known: map[string]string{"label": "u"},
+		options: func(t *testing.T) importer.Options {
+			p := &plane{}
+			return p.options(t, tableOf(scatter(60), "w", func(u, v float64) string {
+				return fmt.Sprint(v - u)
+			}), p.dense("X", []float32{1, -1}, 0))
+		},
+	},
+	"answers of another model": {
+		cause: "the file does not answer as the trained model does",
+		options: func(t *testing.T) importer.Options {
+			return withOriginal(t, trainedAnswers(60), "p1", "p0")
 		},
 	},
 	"labels that the file names": {
@@ -284,5 +302,39 @@ func TestPoorRegression(t *testing.T) {
 	d := converted(t, p.options(t, table, p.dense("X", []float32{1, 0}, 2)))
 	if *d.Original >= 0 || !strings.Contains(d.Text(), "warning     the model is less accurate") {
 		t.Error(d.Text())
+	}
+}
+
+// TestUncheckedColumns checks the warning for a table in which the targets could be standing in for
+// a missing column.
+func TestUncheckedColumns(t *testing.T) {
+	t.Parallel()
+	for columns, want := range map[string]bool{"": true, "side": false} {
+		o := slope(t, 0, tableOf(scatter(60), columns, sideOf("0", "1")))
+		if text := converted(t, o).Text(); strings.Contains(text, "goes unnoticed") != want {
+			t.Errorf("with the targets %q:\n%s", columns, text)
+		}
+	}
+}
+
+// TestNumberedTargets imports a table whose targets are the indices of the named classes.
+func TestNumberedTargets(t *testing.T) {
+	t.Parallel()
+	o := twoScores(t, "side", sideOf("0", "1"))
+	o.Labels = []string{"west", "east"}
+	if d := converted(t, o); *d.Original != 1 || askAt(t, d, 1, 1).Label != "east" {
+		t.Error(d.Text())
+	}
+}
+
+// TestSquaresOutsideRanges checks that a model of squares, such as k-means, answers a number that
+// is a little outside its column's range.
+func TestSquaresOutsideRanges(t *testing.T) {
+	t.Parallel()
+	p := &plane{}
+	sum := p.dense(p.op("Mul", "X", "X"), []float32{1, 2}, 0)
+	a := askAt(t, converted(t, p.options(t, tableOf(scatter(60), "", nil), sum)), 5, 1)
+	if math.Abs(a.Numbers[0].Value-27) > 1e-4 {
+		t.Errorf("got %+v, want 27", a)
 	}
 }

@@ -88,8 +88,15 @@ func (j *judge) faithful(file reference, gaps bool) error {
 		err.what += "; " + lostGaps
 		err.try = []string{"train the model with a SimpleImputer"}
 	}
+	if a.Share < anotherModel {
+		return Problem{err.what, err.try[0]}
+	}
 	return err
 }
+
+// anotherModel is the [agreement.Share] below which a file computes another function than the
+// trained model, so that looser limits would be bad advice.
+const anotherModel = 0.8
 
 // name decides whether the Brain answers labels or numbers, and names them.
 func (j *judge) name(v *view, t *table, o Options) error {
@@ -176,6 +183,12 @@ func (j *judge) findTruth(t *table) (err error) {
 		j.truth = append(j.truth, findLabel(text, j.labels))
 	}
 	if texts == nil || slices.Max(j.truth) >= 0 {
+		return nil
+	}
+	for i, text := range texts { // The table may number the classes that --labels names.
+		j.truth[i] = j.findClass(text)
+	}
+	if slices.Max(j.truth) >= 0 {
 		return nil
 	}
 	p := Problem{

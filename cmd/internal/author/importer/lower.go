@@ -27,6 +27,9 @@ func (s *search) lowerNetwork(ctx context.Context, m *mapper, v *view, t *table)
 		return s.draft(ctx, t, s.hideWeights(t))
 	}
 	s.network.squares(t.client)
+	if len(s.network.layers) == 1 && t.client.allowOutsideSquares() {
+		return s.lowerNetwork(ctx, m, v, t) // The weights depend on the slots.
+	}
 	s.x = t.client.vectors(t.rows)
 	if len(s.network.layers) == 1 {
 		return s.draft(ctx, t, s.linear(t.client))

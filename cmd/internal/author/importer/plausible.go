@@ -68,10 +68,14 @@ const (
 func (j *judge) plausible(t *table, o Options) error {
 	rows := sequence(j.original.rows)
 	q := j.quality(j.replies(j.reference, rows), rows)
+	const order = "check that the columns have the order and the units of the training data"
+	if q == nil && len(t.client.inputs) < t.client.asked() {
+		j.warnings = append(j.warnings, "the table has no correct answers and the file no column "+
+			"names, so a wrong or missing column goes unnoticed; "+order)
+	}
 	if q == nil || j.labels == nil && *q >= 0 {
 		return nil
 	}
-	const order = "check that the columns have the order and the units of the training data"
 	anyway := "; to import the model without this check, pass --ignore " + commas(t.labels)
 	if j.labels != nil && len(o.Labels) == 0 && !slices.Equal(j.labels, j.ending.classes) {
 		anyway += " --labels " + commas(j.labels)
@@ -80,7 +84,10 @@ func (j *judge) plausible(t *table, o Options) error {
 		anyway += " and omit --label"
 	}
 	if j.labels == nil {
-		const what = "the model is less accurate than the mean of the targets"
+		what := "the model is less accurate than the mean of the targets in " + list(t.labels)
+		if len(o.Label) == 0 { // The guessed targets may be a feature, which must not be ignored.
+			anyway = ", or name the column of the targets with --label"
+		}
 		if *q < undertrained || j.correlation() < correlationMin {
 			return Problem{what, order + anyway}
 		}

@@ -16,8 +16,8 @@ const (
 )
 
 // headroomBits is by how many powers of two a linear model's numbers may exceed their ranges. Each
-// costs a bit of precision.
-const headroomBits = 4
+// costs a bit of precision, or two if the model also takes the squares of the numbers.
+const headroomBits, squaresHeadroomBits = 4, 1
 
 // measure sets the ranges of the columns from the rows that are not held out.
 func (t *table) measure(m *onnx.Model) {
@@ -210,6 +210,20 @@ func (c *client) allowOutside(trees, linear bool) {
 		c.headroom = headroomBits
 		c.layOut()
 	}
+}
+
+// allowOutsideSquares is [client.allowOutside] for a model that has turned out to be linear in the
+// columns and their squares. It reports whether it has changed the slots.
+func (c *client) allowOutsideSquares() bool {
+	if c.extrapolates {
+		return false
+	}
+	if c.extrapolates = true; !c.warns() || c.picture {
+		return false
+	}
+	c.headroom = squaresHeadroomBits
+	c.layOut()
+	return true
 }
 
 // warns reports whether clients answer a number outside its range, with a warning.
