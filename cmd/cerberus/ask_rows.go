@@ -38,8 +38,8 @@ func isTable(brain *client.Brain, r request) bool {
 	return r.file != "" && brain.IsTable(r.bytes)
 }
 
-// askSome asks about the rows of a table that --row names. The answer to a single one is printed as
-// that to a request.
+// askSome asks about the rows of a table that --row names. Without --csv, the answer to a single row
+// is printed as that to a request.
 func (g *globals) askSome(
 	ctx context.Context, o *opened, brain *client.Brain, r request, f *askFlags,
 ) error {
@@ -57,7 +57,7 @@ func (g *globals) askSome(
 		return usagef("--row %s is out of range: the table has the rows 1 to %d", f.row, len(table.List))
 	}
 	table.List = table.List[first-1:]
-	if first < last {
+	if first < last || f.sheet != "" {
 		return g.askTable(ctx, o, brain, table, f)
 	}
 	if row := table.List[0]; row.Err != nil {

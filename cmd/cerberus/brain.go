@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
 )
 
@@ -109,6 +110,9 @@ func (g *globals) register(
 	ctx context.Context, o *opened, id abi.BrainID, module []byte, model io.Reader, activate bool,
 ) error {
 	v, err := o.RegisterFrom(ctx, id, module, model)
+	if errors.Is(err, client.ErrRefused) {
+		return fmt.Errorf("%w%s", err, slotAdvice(ctx, o, id, module))
+	}
 	if err != nil {
 		return err
 	}
@@ -132,6 +136,29 @@ func (g *globals) register(
 		return g.printf("Brain %d: registered %s, a language Brain%s\n", id, digest, state)
 	}
 	return g.printf("Brain %d: registered %s, Plans: %d%s\n", id, digest, len(v.GetPlans()), state)
+}
+
+// slotAdvice names a free slot if the given one holds a Brain with another name than the module's.
+func slotAdvice(ctx context.Context, o *opened, id abi.BrainID, module []byte) string {
+	m, invalid := abi.ModuleManifest(module)
+	brains, err := o.Brains(ctx)
+	if invalid != nil || err != nil {
+		return ""
+	}
+	names := make(map[abi.BrainID]string)
+	for _, b := range brains {
+		if names[abi.BrainID(b.GetNumber())] = b.GetName(); b.GetName() == m.Name {
+			return ""
+		}
+	}
+	free := id
+	for names[free] != "" {
+		free++
+	}
+	if free == id || free > abi.BrainsMax {
+		return ""
+	}
+	return fmt.Sprintf("\nA new Brain needs a free slot: pass --brain %d.", free)
 }
 
 // registration is what `brain register --json` prints.

@@ -27,12 +27,12 @@ func Missing(text string) bool {
 	return false
 }
 
-// Truth reads true as 1 and false as 0, as programs write columns that have nothing else.
+// Truth reads true as 1 and false as 0, also in the words of localised spreadsheets.
 func Truth(text string) (v float64, ok bool) {
 	switch strings.ToLower(strings.TrimSpace(text)) {
-	case "true":
+	case "true", "wahr", "vrai", "verdadero", "verdadeiro", "vero", "waar", "истина":
 		return 1, true
-	case "false":
+	case "false", "falsch", "faux", "falso", "onwaar", "ложь":
 		return 0, true
 	}
 	return 0, false

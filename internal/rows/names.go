@@ -7,6 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
 // whole is the name of a column that has whole requests.
@@ -136,6 +137,9 @@ func match(text string, known []string, called func(value string) []string) (str
 func Label(text string, m *abi.Manifest, texts *about.Section) (string, bool) {
 	if len(m.Answer.Labels) == 0 {
 		return strings.TrimSpace(text), true
+	}
+	if v, ok := ingest.Truth(text); ok && slices.Equal(m.Answer.Labels, []string{"0", "1"}) {
+		return m.Answer.Labels[int(v)], true // Exporters number Boolean classes.
 	}
 	return match(text, m.Answer.Labels, func(label string) []string {
 		return said(texts, func(t about.Text) string { return t.Labels[label] })

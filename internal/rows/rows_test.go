@@ -202,6 +202,12 @@ func TestLabels(t *testing.T) {
 			t.Errorf("%q is %q", text, got)
 		}
 	}
+	m.Answer.Labels = []string{"0", "1"}
+	for text, want := range map[string]string{"False": "0", "WAHR": "1"} {
+		if got, _ := rows.Label(text, m, nil); got != want {
+			t.Errorf("%q is %q, want %q", text, got, want)
+		}
+	}
 	m.Answer.Labels = nil
 	if got, ok := rows.Label(" 12 ", m, nil); got != "12" || !ok {
 		t.Errorf("without labels: %q", got)
