@@ -95,7 +95,7 @@ def check(want: Answers, table: Table, path: Path, exporter: str) -> Table:
     with explained(f"onnxruntime cannot run the file from {exporter}", advice):
         file = File(path, table)
         got = file.answers()
-        wrong = want.differ(got)
+        wrong = want.differ(got) & (not file.isotonic)
         for shift in (NEAR, -NEAR):
             if wrong.any():
                 wrong &= ~got.differ(File(path, table, shift).answers())
@@ -116,6 +116,9 @@ class File:
         runtime = need("onnxruntime", "onnx")
         model = need("onnx").load(str(path))
         self.text_steps = take_text_steps(model.graph)
+        # skl2onnx takes the nearest point of an isotonic calibration. The importer interpolates as
+        # scikit-learn does, so only the import can compare such a file with the model.
+        self.isotonic = any("calibrator_x" in t.name for t in model.graph.initializer)
         for node in tree_nodes(model.graph) if shift else []:
             features, thresholds = thresholds_of(node)
             for feature in np.unique(features[features >= 0]):

@@ -56,7 +56,7 @@ class DifferentialTest(unittest.TestCase):
     """Each seed is a subtest."""
 
     def test_pipelines(self):
-        """Every model imports with default flags, and its Brain keeps to its report."""
+        """Every model imports, and its Brain keeps to its report."""
         self.counts = Counter()
         for seed in range(START, START + PIPELINES):
             directory = Path(tempfile.mkdtemp(prefix=f"cerberus-seed-{seed}-"))
@@ -95,11 +95,12 @@ class DifferentialTest(unittest.TestCase):
         try:
             module = import_case(case, f"seed{seed}", directory, plain)
         except cerberus.ExportError as err:
-            cause = re.sub(r'"[^"]*"|[0-9][0-9.]*', "_", str(err).splitlines()[0])
-            self.counts[f"refused, {kind}: {cause[:120]}"] += 1
-            if case.exact or "--max-error" not in str(err):
+            # Polynomials may miss the default limits, but must then meet the advised ones.
+            advice = re.search(r"accept that with (.*)", str(err))
+            if case.exact or not advice:
                 self.fail(f"{kind} was refused: {err}")
-            return
+            self.counts["imported only with the advised limits"] += 1
+            module = import_case(case, f"seed{seed}", directory, plain, advice[1].split())
         self.counts[f"imported, {kind}"] += 1
         self.counts["imported from the library's own exporter"] += plain
         report = brains.read_report(module)
@@ -162,8 +163,8 @@ def export_plain(case, directory):
     return True
 
 
-def import_case(case, name, directory, plain):
-    """Import the model with default flags, and keep the command and its files in the directory."""
+def import_case(case, name, directory, plain, options=()):
+    """Import the model, and keep the command and its files in the directory."""
     X, y = case.data.X[HELD_OUT], None if case.y is None else case.y[HELD_OUT]
     run = cerberus.brain.run
 
@@ -177,9 +178,9 @@ def import_case(case, name, directory, plain):
 
     with redirect_stdout(io.StringIO()), mock.patch.object(cerberus.brain, "run", record):
         if not plain:
-            return cerberus.export(case.model, X, y, name, out=directory)
+            return cerberus.export(case.model, X, y, name, out=directory, options=options)
         pd.concat([X, y], axis=1).to_csv(directory / "rows.csv", index=False)
-        flags = [f"--data={directory}/rows.csv", f"--name={name}", f"--out={directory}"]
+        flags = [f"--data={directory}/rows.csv", f"--name={name}", f"--out={directory}", *options]
         record(["cerberus", "brain", "import", f"{directory}/model.onnx", "--quiet", *flags])
     return directory / f"{name}.wasm"
 

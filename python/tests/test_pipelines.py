@@ -11,6 +11,7 @@ from pathlib import Path
 import numpy as np
 import pandas as pd
 from lightgbm import LGBMClassifier, LGBMRegressor
+from sklearn.calibration import CalibratedClassifierCV
 from sklearn.compose import TransformedTargetRegressor, make_column_transformer
 from sklearn.ensemble import RandomForestClassifier, RandomForestRegressor
 from sklearn.feature_extraction.text import TfidfVectorizer
@@ -66,6 +67,11 @@ class PipelineTest(unittest.TestCase):
         self.assertEqual([answer for answer in answers if isinstance(answer, str)], [])
         got = [[answer[n["name"]] for n in report["same"]["numbers"]] for answer in answers]
         np.testing.assert_allclose(got, want, atol=1e-3 * np.abs(want).max(), rtol=0)
+
+    def test_isotonic_calibration(self):
+        """The Brain interpolates between the calibration's points, which the ONNX file does not."""
+        model = CalibratedClassifierCV(LogisticRegression(), method="isotonic")
+        self.check(model, self.X[["age", "income"]], self.rents)
 
     def test_boosters_in_pipelines(self):
         """XGBoost takes the zeros of a sparse matrix for missing values, and LightGBM does not."""
