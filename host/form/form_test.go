@@ -322,9 +322,19 @@ func TestTokenFile(t *testing.T) {
 	if got, err := form.LoadToken(path); err != nil || got != want {
 		t.Errorf("from an editor of Windows: %v", err)
 	}
-	write(want.Text(), 0o644)
-	if _, err := form.LoadToken(path); !errors.Is(err, form.ErrToken) {
-		t.Errorf("readable by others: %v", err)
+	for mode, accepted := range map[os.FileMode]bool{
+		0o400: true, 0o440: true, 0o640: true, 0o660: false, 0o604: false, 0o644: false, 0o602: false,
+	} {
+		if err := os.Chmod(path, mode); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := form.LoadToken(path); (err == nil) != accepted ||
+			(!accepted && !errors.Is(err, form.ErrToken)) {
+			t.Errorf("mode %04o: %v", mode, err)
+		}
+	}
+	if err := os.Chmod(path, 0o600); err != nil {
+		t.Fatal(err)
 	}
 	for name, text := range map[string]string{
 		"empty": "", "short": want.Text()[:40], "upper case": strings.ToUpper(want.Text()),

@@ -50,16 +50,17 @@ func ParseToken(text string) (Token, error) {
 	return t, nil
 }
 
-// LoadToken reads a token file. It returns [ErrToken] for one that others may read.
+// LoadToken reads a token file. The file's group may read it, as with secrets that Kubernetes or
+// systemd mount; any wider access returns [ErrToken].
 func LoadToken(path string) (Token, error) {
 	info, err := os.Stat(path)
 	if err != nil {
 		return Token{}, fmt.Errorf("open token file: %w", err)
 	}
 	// Windows has no such permission bits.
-	if runtime.GOOS != "windows" && info.Mode().Perm()&0o077 != 0 {
-		return Token{}, fmt.Errorf("%w: %s is accessible to other users; run chmod 600 on it",
-			ErrToken, path)
+	if runtime.GOOS != "windows" && info.Mode().Perm()&0o037 != 0 {
+		return Token{}, fmt.Errorf("%w: %s has mode %04o; only its owner and group may read it: "+
+			"run chmod 640 on it", ErrToken, path, info.Mode().Perm())
 	}
 	if !info.Mode().IsRegular() || info.Size() > tokenFileBytesMax {
 		return Token{}, fmt.Errorf("%w: %s is not a token file", ErrToken, path)
