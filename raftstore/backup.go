@@ -63,6 +63,11 @@ func (n *Node) Backup(ctx context.Context, w io.Writer) (Backup, error) {
 	frozen := n.fsm.state.Freeze()
 	b.describe(n.fsm.state.View())
 	n.fsm.mu.RUnlock()
+	return b.write(w, frozen)
+}
+
+// write writes the backup of a state that b describes, and returns the complete description.
+func (b *Backup) write(w io.Writer, frozen *state.Frozen) (Backup, error) {
 	if b.ClusterID == "" {
 		return Backup{}, fmt.Errorf("%w: the cluster has no name yet", ErrBackup)
 	}
@@ -82,7 +87,7 @@ func (n *Node) Backup(ctx context.Context, w io.Writer) (Backup, error) {
 	if err := out.Flush(); err != nil {
 		return Backup{}, fmt.Errorf("write backup: %w", err)
 	}
-	return b, nil
+	return *b, nil
 }
 
 // countingWriter counts what goes through.

@@ -36,8 +36,8 @@ type Recovery struct {
 // Recover makes a stopped node a voter of a cluster that has lost its majority for good: the
 // only one, or one of the given members. With dry it only says what it would do. The other
 // members of before must never be started again with their data: they would go on as a second
-// cluster. Nodes that live but are not among the given members begin with empty directories
-// and join again.
+// cluster. Nodes that live but are not among the given members join again with new
+// directories.
 //
 // With several members the same list is recovered on each of them, and the one with the last
 // entry must be among them.
