@@ -11,6 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/pulse"
 	"github.com/cerberus-host/cerberus/host/replica"
 	"github.com/cerberus-host/cerberus/host/telemetry"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/raftstore"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
@@ -21,7 +22,7 @@ const unread = -1
 // scarceLook is how many blobs are looked at, at once, for those with too few copies.
 const scarceLook = 1024
 
-// Parts are the components of a node that supply metrics. All fields are required.
+// Parts are the components of a node that supply metrics. All fields but Health are required.
 type Parts struct {
 	Book     *logbook.Book
 	Miner    *miner.Miner
@@ -31,11 +32,14 @@ type Parts struct {
 	Port     *port.Port
 	// Ready returns nil if the node takes tasks.
 	Ready func() error
+	// Health returns the faults that the replicated state shows.
+	Health func() *cerberusv1.ClusterHealth
 }
 
 // Register registers the metrics that are evaluated at scrape time.
 func Register(m *telemetry.Metrics, n Parts) error {
-	return errors.Join(n.workGauges(m), n.raftGauges(m), n.blobGauges(m), n.peerGauges(m))
+	return errors.Join(n.workGauges(m), n.raftGauges(m), n.blobGauges(m), n.peerGauges(m),
+		n.healthGauges(m))
 }
 
 func (n Parts) workGauges(m *telemetry.Metrics) error {
@@ -45,7 +49,8 @@ func (n Parts) workGauges(m *telemetry.Metrics) error {
 		m.Gauge("cerberus_proofs_owed", "Proofs that this node owes, including those in progress.",
 			func() float64 { return float64(n.Miner.ProofsOwed()) }),
 		m.Gauge("cerberus_proofs_promised",
-			"Deferred proofs in the cluster that no node has leased yet.", n.promises),
+			"Deferred proofs in the cluster that no node has leased yet.",
+			n.view(func(v *state.View) float64 { return float64(v.Promises()) })),
 		m.Gauge("cerberus_proofs_running", "Proofs in progress on this node.",
 			func() float64 { return float64(n.Miner.Load().Proving) }),
 		m.Gauge("cerberus_key_sets_committed",
@@ -58,15 +63,6 @@ func (n Parts) workGauges(m *telemetry.Metrics) error {
 		m.Gauge("cerberus_ready", "1 if the node accepts tasks.",
 			func() float64 { return telemetry.Truth(n.Ready() == nil) }),
 	)
-}
-
-func (n Parts) promises() float64 {
-	count := float64(unread)
-	_ = n.Book.Raft.ReadStale(func(v *state.View) error {
-		count = float64(v.Promises())
-		return nil
-	})
-	return count
 }
 
 func (n Parts) tables() map[string]float64 {

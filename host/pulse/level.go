@@ -6,6 +6,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	peerv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/peer/v1"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/raftstore"
 )
 
@@ -18,6 +19,14 @@ func (p *Pulse) Latest(context.Context) ([]*peerv1.Beat, error) {
 		return nil, raftstore.ErrNotLeader
 	}
 	return p.all(), nil
+}
+
+// Report returns this node's report on itself, or nil without [Config.Health].
+func (p *Pulse) Report() *cerberusv1.NodeHealth {
+	if p.Health == nil {
+		return nil
+	}
+	return p.Health()
 }
 
 // all returns what this node last heard of each other one as the leader, and the same of itself.

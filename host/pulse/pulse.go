@@ -12,6 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/peer"
 	peerv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/peer/v1"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/raftstore"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
@@ -24,7 +25,7 @@ const (
 	pulsesInSilence = 10
 )
 
-// Config configures a [Pulse]. All fields but SilenceMax are required.
+// Config configures a [Pulse]. All fields but SilenceMax and Health are required.
 type Config struct {
 	*logbook.Book
 
@@ -48,6 +49,8 @@ type Config struct {
 	// Version is that of this node's program, Level the highest of a cluster that it knows.
 	Version string
 	Level   uint32
+	// Health returns this node's report on itself.
+	Health func() *cerberusv1.NodeHealth
 }
 
 // Pulse sends this node's heartbeats to the leader. On the leader it receives heartbeats and
@@ -89,6 +92,8 @@ type sign struct {
 	// version is that of its program, level the highest that the program knows.
 	version string
 	level   uint32
+	// health is nil for a node of an earlier release.
+	health *cerberusv1.NodeHealth
 }
 
 // Run beats and listens until ctx ends.
@@ -212,7 +217,9 @@ func (p *Pulse) hear(node abi.Address, r *peerv1.HeartbeatRequest) {
 	if p.heard == nil {
 		p.heard = make(map[abi.Address]sign)
 	}
-	p.heard[node] = sign{p.Now(), r.GetDiskFreeBytes(), r.GetVersion(), r.GetLevel()}
+	p.heard[node] = sign{
+		p.Now(), r.GetDiskFreeBytes(), r.GetVersion(), r.GetLevel(), nil,
+	}
 }
 
 // Last returns when this node heard from another one while it has been the leader.

@@ -51,7 +51,11 @@ func (s *Store) fetch(ctx context.Context, d abi.Digest, limit int64, why holdin
 			late = append(late, h)
 		}
 	}
-	return s.obtain(ctx, b, alive, late, why)
+	err = s.obtain(ctx, b, alive, late, why)
+	if len(alive)+len(late) == 0 && b.heldBy(s.cfg.Self) && errors.Is(err, ErrUnavailable) {
+		s.lose(ctx, d, err) // this was the only copy, so the next repair could not find another
+	}
+	return err
 }
 
 // locate returns what the cluster knows about a blob. A blob that this node has not heard of

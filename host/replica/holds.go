@@ -22,12 +22,15 @@ func newHolds() *holds {
 	return &holds{pending: make(map[abi.Digest]bool), wake: make(chan struct{}, 1)}
 }
 
-// add notes that this node holds a blob from now on, or no longer.
-func (h *holds) add(d abi.Digest, held bool) {
+// add notes that this node holds a blob from now on, or no longer. It returns false if the same
+// change is already pending.
+func (h *holds) add(d abi.Digest, held bool) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	before, pending := h.pending[d]
 	h.pending[d] = held
 	h.again()
+	return !pending || before != held
 }
 
 // again wakes whoever tells the log.

@@ -245,9 +245,7 @@ func (s *Store) restore(ctx context.Context, b Blob) {
 	case err == nil:
 		s.counts.repaired.Add(1)
 	case errors.Is(err, ErrUnavailable):
-		s.counts.lost.Add(1)
-		s.holds.add(b.Digest, false)
-		s.complain(ctx, "no node can supply a missing copy", b.Digest, err)
+		s.lose(ctx, b.Digest, err)
 	default:
 		s.complain(ctx, "restoring a missing copy failed", b.Digest, err)
 	}

@@ -28,6 +28,8 @@ type Blobs struct {
 	metrics *telemetry.Metrics
 	// uploaded, if not nil, is told of every key set that was uploaded.
 	uploaded func(abi.Digest)
+	// backup is the latest backup that could not be stored.
+	backup memoryBackup
 }
 
 var _ api.Blobs = (*Blobs)(nil)
@@ -214,6 +216,9 @@ func (b *Blobs) ReadBlob(
 	if err := b.once(caller); err != nil {
 		return nil, err
 	}
+	if held := b.backup.read(caller, req); held != nil {
+		return held, nil
+	}
 	d := abi.Digest(req.GetDigest())
 	err := b.read(ctx, func(v *state.View) error {
 		_, err := readable(v, caller, d)
@@ -225,7 +230,7 @@ func (b *Blobs) ReadBlob(
 	data, total, err := b.catalog.Replicas.ReadRange(ctx, d, req.GetOffset(), int(req.GetLimit()),
 		holdings.Read)
 	if err != nil {
-		return nil, refusal(err)
+		return nil, b.readRefusal(err, d)
 	}
 	b.metrics.BlobOut(len(data))
 	return &cerberusv1.ReadBlobResponse{Data: data, TotalBytes: total}, nil

@@ -35,7 +35,7 @@ func (b *Nodes) Status(context.Context) (*cerberusv1.GetStatusResponse, error) {
 	out := &cerberusv1.GetStatusResponse{
 		ClusterId: b.Cluster(), NodeAddress: self[:], Version: b.version,
 		Engines: b.engines, RaftState: "follower", TimeMs: b.Now().UnixMilli(),
-		LevelKnown: b.pulse.Level,
+		LevelKnown: b.pulse.Level, Health: b.pulse.Report(),
 	}
 	if err := b.ready(); err != nil {
 		out.NotReadyReason = err.Error()

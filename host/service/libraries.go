@@ -39,6 +39,7 @@ func (b LibraryBlobs) ReadRange(
 type Libraries struct {
 	*base
 
+	blobs *Blobs
 	shelf *shelf.Shelf
 }
 
@@ -205,7 +206,7 @@ func (b *Libraries) GetLibrary(
 		err = b.shelf.Ready(ctx, word.Header)
 	}
 	if err != nil {
-		return nil, refusal(err)
+		return nil, b.blobs.readRefusal(err, word.Header)
 	}
 	signature := b.Key.Sign(word.SigningDigest())
 	out.Header, out.Signature = []byte(h.Text()), signature[:]
@@ -244,7 +245,7 @@ func (b *Libraries) Scan(
 	answers, err := b.shelf.Answer(ctx, receipt.Header,
 		req.GetTable() == cerberusv1.ScanTable_SCAN_TABLE_FETCH, req.GetQuestions())
 	if err != nil {
-		return nil, refusal(err)
+		return nil, b.blobs.readRefusal(err, receipt.Header)
 	}
 	if !newest {
 		b.shelf.Replaced(receipt.Header)

@@ -27,6 +27,7 @@ func (b *Nodes) Members(ctx context.Context) (*cerberusv1.ListNodesResponse, err
 	_, old := api.Staleness(ctx) // who takes an older answer does not wait for the leader
 	heard := b.pulse.Heard(ctx, !old)
 	err := b.read(ctx, func(v *state.View) error {
+		out.Health = b.health(v)
 		for _, n := range v.Nodes() {
 			node := protoNode(v, &n)
 			node.Leader = n.Address == leader

@@ -87,7 +87,7 @@ func New(cfg Config) *Service {
 			base: f, blobs: blobs, worker: cfg.Worker, registry: cfg.Registry,
 			prepares: make(chan struct{}, preparesMax), serving: cfg.Serving,
 		},
-		Libraries: &Libraries{base: f, shelf: cfg.Shelf},
+		Libraries: &Libraries{base: f, shelf: cfg.Shelf, blobs: blobs},
 		Accounts:  &Accounts{base: f, receipts: cfg.Receipts},
 		Network:   &Network{base: f, receipts: cfg.Receipts},
 	}

@@ -30,6 +30,8 @@ const (
 	SetupKind_SETUP_KIND_DEVELOPMENT SetupKind = 1
 	// Made by a ceremony.
 	SetupKind_SETUP_KIND_CEREMONY SetupKind = 2
+	// Made by the cluster's operator, who could forge proofs by keeping its secrets.
+	SetupKind_SETUP_KIND_OPERATOR SetupKind = 3
 )
 
 // Enum value maps for SetupKind.
@@ -38,11 +40,13 @@ var (
 		0: "SETUP_KIND_UNSPECIFIED",
 		1: "SETUP_KIND_DEVELOPMENT",
 		2: "SETUP_KIND_CEREMONY",
+		3: "SETUP_KIND_OPERATOR",
 	}
 	SetupKind_value = map[string]int32{
 		"SETUP_KIND_UNSPECIFIED": 0,
 		"SETUP_KIND_DEVELOPMENT": 1,
 		"SETUP_KIND_CEREMONY":    2,
+		"SETUP_KIND_OPERATOR":    3,
 	}
 )
 
@@ -262,7 +266,9 @@ type GetStatusResponse struct {
 	// The highest level that this node's program knows.
 	LevelKnown uint32 `protobuf:"varint,23,opt,name=level_known,json=levelKnown,proto3" json:"level_known,omitempty"`
 	// How full the tables of the replicated state are.
-	Tables        []*Table `protobuf:"bytes,24,rep,name=tables,proto3" json:"tables,omitempty"`
+	Tables []*Table `protobuf:"bytes,24,rep,name=tables,proto3" json:"tables,omitempty"`
+	// Absent on nodes of earlier releases.
+	Health        *NodeHealth `protobuf:"bytes,25,opt,name=health,proto3" json:"health,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -465,6 +471,346 @@ func (x *GetStatusResponse) GetTables() []*Table {
 	return nil
 }
 
+func (x *GetStatusResponse) GetHealth() *NodeHealth {
+	if x != nil {
+		return x.Health
+	}
+	return nil
+}
+
+// NodeHealth is a node's report on itself. It travels with every heartbeat, so that any node can
+// describe all others.
+type NodeHealth struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Why /readyz fails; empty if it succeeds.
+	NotReadyReason string `protobuf:"bytes,1,opt,name=not_ready_reason,json=notReadyReason,proto3" json:"not_ready_reason,omitempty"`
+	// The node's clock when it made the report, in milliseconds since 1970.
+	TimeMs int64 `protobuf:"varint,2,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
+	// The free space of its disk, and the floor below which it rejects work.
+	DiskFreeBytes  int64 `protobuf:"varint,3,opt,name=disk_free_bytes,json=diskFreeBytes,proto3" json:"disk_free_bytes,omitempty"`
+	DiskFloorBytes int64 `protobuf:"varint,4,opt,name=disk_floor_bytes,json=diskFloorBytes,proto3" json:"disk_floor_bytes,omitempty"`
+	// The digest of the setup that the node has loaded; empty if it has none.
+	SetupDigest []byte `protobuf:"bytes,5,opt,name=setup_digest,json=setupDigest,proto3" json:"setup_digest,omitempty"`
+	// Whether uploads to its bucket or deletions from it fail.
+	BucketFailing bool `protobuf:"varint,6,opt,name=bucket_failing,json=bucketFailing,proto3" json:"bucket_failing,omitempty"`
+	// The corrupt blobs that it has found on its disk since it started.
+	BlobsDamaged  int64 `protobuf:"varint,7,opt,name=blobs_damaged,json=blobsDamaged,proto3" json:"blobs_damaged,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NodeHealth) Reset() {
+	*x = NodeHealth{}
+	mi := &file_cerberus_v1_node_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NodeHealth) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NodeHealth) ProtoMessage() {}
+
+func (x *NodeHealth) ProtoReflect() protoreflect.Message {
+	mi := &file_cerberus_v1_node_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NodeHealth.ProtoReflect.Descriptor instead.
+func (*NodeHealth) Descriptor() ([]byte, []int) {
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *NodeHealth) GetNotReadyReason() string {
+	if x != nil {
+		return x.NotReadyReason
+	}
+	return ""
+}
+
+func (x *NodeHealth) GetTimeMs() int64 {
+	if x != nil {
+		return x.TimeMs
+	}
+	return 0
+}
+
+func (x *NodeHealth) GetDiskFreeBytes() int64 {
+	if x != nil {
+		return x.DiskFreeBytes
+	}
+	return 0
+}
+
+func (x *NodeHealth) GetDiskFloorBytes() int64 {
+	if x != nil {
+		return x.DiskFloorBytes
+	}
+	return 0
+}
+
+func (x *NodeHealth) GetSetupDigest() []byte {
+	if x != nil {
+		return x.SetupDigest
+	}
+	return nil
+}
+
+func (x *NodeHealth) GetBucketFailing() bool {
+	if x != nil {
+		return x.BucketFailing
+	}
+	return false
+}
+
+func (x *NodeHealth) GetBlobsDamaged() int64 {
+	if x != nil {
+		return x.BlobsDamaged
+	}
+	return 0
+}
+
+// ClusterHealth lists the faults that the replicated state shows.
+type ClusterHealth struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Log time, and the answering node's clock at the same moment, in milliseconds since 1970.
+	LogTimeMs   int64          `protobuf:"varint,1,opt,name=log_time_ms,json=logTimeMs,proto3" json:"log_time_ms,omitempty"`
+	TimeMs      int64          `protobuf:"varint,2,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
+	Unavailable []*Unavailable `protobuf:"bytes,3,rep,name=unavailable,proto3" json:"unavailable,omitempty"`
+	Bans        []*Ban         `protobuf:"bytes,4,rep,name=bans,proto3" json:"bans,omitempty"`
+	// A sentence for each limit of the policy that this cluster cannot meet.
+	UnmetLimits []string `protobuf:"bytes,5,rep,name=unmet_limits,json=unmetLimits,proto3" json:"unmet_limits,omitempty"`
+	// After a restore, the log time from which priced questions are accepted again; 0 if they are
+	// accepted now or no Brain has a price.
+	PricesPausedUntilMs int64 `protobuf:"varint,6,opt,name=prices_paused_until_ms,json=pricesPausedUntilMs,proto3" json:"prices_paused_until_ms,omitempty"`
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
+}
+
+func (x *ClusterHealth) Reset() {
+	*x = ClusterHealth{}
+	mi := &file_cerberus_v1_node_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClusterHealth) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClusterHealth) ProtoMessage() {}
+
+func (x *ClusterHealth) ProtoReflect() protoreflect.Message {
+	mi := &file_cerberus_v1_node_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClusterHealth.ProtoReflect.Descriptor instead.
+func (*ClusterHealth) Descriptor() ([]byte, []int) {
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *ClusterHealth) GetLogTimeMs() int64 {
+	if x != nil {
+		return x.LogTimeMs
+	}
+	return 0
+}
+
+func (x *ClusterHealth) GetTimeMs() int64 {
+	if x != nil {
+		return x.TimeMs
+	}
+	return 0
+}
+
+func (x *ClusterHealth) GetUnavailable() []*Unavailable {
+	if x != nil {
+		return x.Unavailable
+	}
+	return nil
+}
+
+func (x *ClusterHealth) GetBans() []*Ban {
+	if x != nil {
+		return x.Bans
+	}
+	return nil
+}
+
+func (x *ClusterHealth) GetUnmetLimits() []string {
+	if x != nil {
+		return x.UnmetLimits
+	}
+	return nil
+}
+
+func (x *ClusterHealth) GetPricesPausedUntilMs() int64 {
+	if x != nil {
+		return x.PricesPausedUntilMs
+	}
+	return 0
+}
+
+// Unavailable is a Brain, library or setup that needs a blob which no live node holds.
+type Unavailable struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// "brain", "library" or "setup".
+	Kind string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	// The name of the Brain or library, and the Brain's slot.
+	Name   string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Number uint32 `protobuf:"varint,3,opt,name=number,proto3" json:"number,omitempty"`
+	// The account that registered or published it.
+	Author []byte `protobuf:"bytes,4,opt,name=author,proto3" json:"author,omitempty"`
+	// The digest of one such blob.
+	Blob []byte `protobuf:"bytes,5,opt,name=blob,proto3" json:"blob,omitempty"`
+	// The silent nodes that hold the blob; empty if every copy is lost.
+	Holders       [][]byte `protobuf:"bytes,6,rep,name=holders,proto3" json:"holders,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Unavailable) Reset() {
+	*x = Unavailable{}
+	mi := &file_cerberus_v1_node_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Unavailable) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Unavailable) ProtoMessage() {}
+
+func (x *Unavailable) ProtoReflect() protoreflect.Message {
+	mi := &file_cerberus_v1_node_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Unavailable.ProtoReflect.Descriptor instead.
+func (*Unavailable) Descriptor() ([]byte, []int) {
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *Unavailable) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *Unavailable) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Unavailable) GetNumber() uint32 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *Unavailable) GetAuthor() []byte {
+	if x != nil {
+		return x.Author
+	}
+	return nil
+}
+
+func (x *Unavailable) GetBlob() []byte {
+	if x != nil {
+		return x.Blob
+	}
+	return nil
+}
+
+func (x *Unavailable) GetHolders() [][]byte {
+	if x != nil {
+		return x.Holders
+	}
+	return nil
+}
+
+// Ban keeps a node from priced tasks, because it let the lease of one expire.
+type Ban struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Node  []byte                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	// The log time at which the ban ends.
+	UntilMs       int64 `protobuf:"varint,2,opt,name=until_ms,json=untilMs,proto3" json:"until_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Ban) Reset() {
+	*x = Ban{}
+	mi := &file_cerberus_v1_node_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Ban) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Ban) ProtoMessage() {}
+
+func (x *Ban) ProtoReflect() protoreflect.Message {
+	mi := &file_cerberus_v1_node_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Ban.ProtoReflect.Descriptor instead.
+func (*Ban) Descriptor() ([]byte, []int) {
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *Ban) GetNode() []byte {
+	if x != nil {
+		return x.Node
+	}
+	return nil
+}
+
+func (x *Ban) GetUntilMs() int64 {
+	if x != nil {
+		return x.UntilMs
+	}
+	return 0
+}
+
 // Table is a table of the replicated state that can be full: what would need another record is
 // refused then.
 type Table struct {
@@ -481,7 +827,7 @@ type Table struct {
 
 func (x *Table) Reset() {
 	*x = Table{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[2]
+	mi := &file_cerberus_v1_node_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -493,7 +839,7 @@ func (x *Table) String() string {
 func (*Table) ProtoMessage() {}
 
 func (x *Table) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[2]
+	mi := &file_cerberus_v1_node_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -506,7 +852,7 @@ func (x *Table) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Table.ProtoReflect.Descriptor instead.
 func (*Table) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{2}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Table) GetName() string {
@@ -542,7 +888,7 @@ type Setup struct {
 
 func (x *Setup) Reset() {
 	*x = Setup{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[3]
+	mi := &file_cerberus_v1_node_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -554,7 +900,7 @@ func (x *Setup) String() string {
 func (*Setup) ProtoMessage() {}
 
 func (x *Setup) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[3]
+	mi := &file_cerberus_v1_node_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -567,7 +913,7 @@ func (x *Setup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Setup.ProtoReflect.Descriptor instead.
 func (*Setup) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{3}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Setup) GetDigest() []byte {
@@ -616,7 +962,7 @@ type AttestationCounts struct {
 
 func (x *AttestationCounts) Reset() {
 	*x = AttestationCounts{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[4]
+	mi := &file_cerberus_v1_node_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -628,7 +974,7 @@ func (x *AttestationCounts) String() string {
 func (*AttestationCounts) ProtoMessage() {}
 
 func (x *AttestationCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[4]
+	mi := &file_cerberus_v1_node_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -641,7 +987,7 @@ func (x *AttestationCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttestationCounts.ProtoReflect.Descriptor instead.
 func (*AttestationCounts) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{4}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *AttestationCounts) GetPending() uint64 {
@@ -719,7 +1065,7 @@ type SetRoleRequest struct {
 
 func (x *SetRoleRequest) Reset() {
 	*x = SetRoleRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[5]
+	mi := &file_cerberus_v1_node_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -731,7 +1077,7 @@ func (x *SetRoleRequest) String() string {
 func (*SetRoleRequest) ProtoMessage() {}
 
 func (x *SetRoleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[5]
+	mi := &file_cerberus_v1_node_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -744,7 +1090,7 @@ func (x *SetRoleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRoleRequest.ProtoReflect.Descriptor instead.
 func (*SetRoleRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{5}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *SetRoleRequest) GetAddress() []byte {
@@ -776,7 +1122,7 @@ type SetRoleResponse struct {
 
 func (x *SetRoleResponse) Reset() {
 	*x = SetRoleResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[6]
+	mi := &file_cerberus_v1_node_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -788,7 +1134,7 @@ func (x *SetRoleResponse) String() string {
 func (*SetRoleResponse) ProtoMessage() {}
 
 func (x *SetRoleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[6]
+	mi := &file_cerberus_v1_node_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -801,7 +1147,7 @@ func (x *SetRoleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRoleResponse.ProtoReflect.Descriptor instead.
 func (*SetRoleResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{6}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{10}
 }
 
 type ListRolesRequest struct {
@@ -812,7 +1158,7 @@ type ListRolesRequest struct {
 
 func (x *ListRolesRequest) Reset() {
 	*x = ListRolesRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[7]
+	mi := &file_cerberus_v1_node_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -824,7 +1170,7 @@ func (x *ListRolesRequest) String() string {
 func (*ListRolesRequest) ProtoMessage() {}
 
 func (x *ListRolesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[7]
+	mi := &file_cerberus_v1_node_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -837,7 +1183,7 @@ func (x *ListRolesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRolesRequest.ProtoReflect.Descriptor instead.
 func (*ListRolesRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{7}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{11}
 }
 
 type Account struct {
@@ -850,7 +1196,7 @@ type Account struct {
 
 func (x *Account) Reset() {
 	*x = Account{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[8]
+	mi := &file_cerberus_v1_node_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -862,7 +1208,7 @@ func (x *Account) String() string {
 func (*Account) ProtoMessage() {}
 
 func (x *Account) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[8]
+	mi := &file_cerberus_v1_node_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -875,7 +1221,7 @@ func (x *Account) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Account.ProtoReflect.Descriptor instead.
 func (*Account) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{8}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Account) GetAddress() []byte {
@@ -903,7 +1249,7 @@ type ListRolesResponse struct {
 
 func (x *ListRolesResponse) Reset() {
 	*x = ListRolesResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[9]
+	mi := &file_cerberus_v1_node_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -915,7 +1261,7 @@ func (x *ListRolesResponse) String() string {
 func (*ListRolesResponse) ProtoMessage() {}
 
 func (x *ListRolesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[9]
+	mi := &file_cerberus_v1_node_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -928,7 +1274,7 @@ func (x *ListRolesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRolesResponse.ProtoReflect.Descriptor instead.
 func (*ListRolesResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{9}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ListRolesResponse) GetAccounts() []*Account {
@@ -953,7 +1299,7 @@ type ListNodesRequest struct {
 
 func (x *ListNodesRequest) Reset() {
 	*x = ListNodesRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[10]
+	mi := &file_cerberus_v1_node_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -965,7 +1311,7 @@ func (x *ListNodesRequest) String() string {
 func (*ListNodesRequest) ProtoMessage() {}
 
 func (x *ListNodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[10]
+	mi := &file_cerberus_v1_node_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -978,7 +1324,7 @@ func (x *ListNodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListNodesRequest.ProtoReflect.Descriptor instead.
 func (*ListNodesRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{10}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{14}
 }
 
 type Node struct {
@@ -1012,14 +1358,19 @@ type Node struct {
 	LevelKnown uint32 `protobuf:"varint,18,opt,name=level_known,json=levelKnown,proto3" json:"level_known,omitempty"`
 	Version    string `protobuf:"bytes,19,opt,name=version,proto3" json:"version,omitempty"`
 	// For whose account it works; empty for its own.
-	Account       []byte `protobuf:"bytes,20,opt,name=account,proto3" json:"account,omitempty"`
+	Account []byte `protobuf:"bytes,20,opt,name=account,proto3" json:"account,omitempty"`
+	// The report in its latest heartbeat; absent if the leader has not heard one, or if the node or
+	// the leader runs an earlier release.
+	Health *NodeHealth `protobuf:"bytes,21,opt,name=health,proto3" json:"health,omitempty"`
+	// How far its clock was ahead of the leader's at that heartbeat; negative if it was behind.
+	ClockOffsetMs int64 `protobuf:"varint,22,opt,name=clock_offset_ms,json=clockOffsetMs,proto3" json:"clock_offset_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Node) Reset() {
 	*x = Node{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[11]
+	mi := &file_cerberus_v1_node_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1031,7 +1382,7 @@ func (x *Node) String() string {
 func (*Node) ProtoMessage() {}
 
 func (x *Node) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[11]
+	mi := &file_cerberus_v1_node_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1044,7 +1395,7 @@ func (x *Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Node.ProtoReflect.Descriptor instead.
 func (*Node) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{11}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Node) GetAddress() []byte {
@@ -1187,16 +1538,32 @@ func (x *Node) GetAccount() []byte {
 	return nil
 }
 
+func (x *Node) GetHealth() *NodeHealth {
+	if x != nil {
+		return x.Health
+	}
+	return nil
+}
+
+func (x *Node) GetClockOffsetMs() int64 {
+	if x != nil {
+		return x.ClockOffsetMs
+	}
+	return 0
+}
+
 type ListNodesResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Nodes         []*Node                `protobuf:"bytes,1,rep,name=nodes,proto3" json:"nodes,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Nodes []*Node                `protobuf:"bytes,1,rep,name=nodes,proto3" json:"nodes,omitempty"`
+	// Absent if the answering node runs an earlier release.
+	Health        *ClusterHealth `protobuf:"bytes,2,opt,name=health,proto3" json:"health,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ListNodesResponse) Reset() {
 	*x = ListNodesResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[12]
+	mi := &file_cerberus_v1_node_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1208,7 +1575,7 @@ func (x *ListNodesResponse) String() string {
 func (*ListNodesResponse) ProtoMessage() {}
 
 func (x *ListNodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[12]
+	mi := &file_cerberus_v1_node_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1221,12 +1588,19 @@ func (x *ListNodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListNodesResponse.ProtoReflect.Descriptor instead.
 func (*ListNodesResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{12}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ListNodesResponse) GetNodes() []*Node {
 	if x != nil {
 		return x.Nodes
+	}
+	return nil
+}
+
+func (x *ListNodesResponse) GetHealth() *ClusterHealth {
+	if x != nil {
+		return x.Health
 	}
 	return nil
 }
@@ -1247,7 +1621,7 @@ type AddTokenRequest struct {
 
 func (x *AddTokenRequest) Reset() {
 	*x = AddTokenRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[13]
+	mi := &file_cerberus_v1_node_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1259,7 +1633,7 @@ func (x *AddTokenRequest) String() string {
 func (*AddTokenRequest) ProtoMessage() {}
 
 func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[13]
+	mi := &file_cerberus_v1_node_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1272,7 +1646,7 @@ func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenRequest.ProtoReflect.Descriptor instead.
 func (*AddTokenRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{13}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *AddTokenRequest) GetSecretDigest() []byte {
@@ -1318,7 +1692,7 @@ type AddTokenResponse struct {
 
 func (x *AddTokenResponse) Reset() {
 	*x = AddTokenResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[14]
+	mi := &file_cerberus_v1_node_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1330,7 +1704,7 @@ func (x *AddTokenResponse) String() string {
 func (*AddTokenResponse) ProtoMessage() {}
 
 func (x *AddTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[14]
+	mi := &file_cerberus_v1_node_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1343,7 +1717,7 @@ func (x *AddTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenResponse.ProtoReflect.Descriptor instead.
 func (*AddTokenResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{14}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{18}
 }
 
 type RemoveNodeRequest struct {
@@ -1355,7 +1729,7 @@ type RemoveNodeRequest struct {
 
 func (x *RemoveNodeRequest) Reset() {
 	*x = RemoveNodeRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[15]
+	mi := &file_cerberus_v1_node_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1367,7 +1741,7 @@ func (x *RemoveNodeRequest) String() string {
 func (*RemoveNodeRequest) ProtoMessage() {}
 
 func (x *RemoveNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[15]
+	mi := &file_cerberus_v1_node_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1380,7 +1754,7 @@ func (x *RemoveNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNodeRequest.ProtoReflect.Descriptor instead.
 func (*RemoveNodeRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{15}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *RemoveNodeRequest) GetAddress() []byte {
@@ -1398,7 +1772,7 @@ type RemoveNodeResponse struct {
 
 func (x *RemoveNodeResponse) Reset() {
 	*x = RemoveNodeResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[16]
+	mi := &file_cerberus_v1_node_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1410,7 +1784,7 @@ func (x *RemoveNodeResponse) String() string {
 func (*RemoveNodeResponse) ProtoMessage() {}
 
 func (x *RemoveNodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[16]
+	mi := &file_cerberus_v1_node_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1423,7 +1797,7 @@ func (x *RemoveNodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNodeResponse.ProtoReflect.Descriptor instead.
 func (*RemoveNodeResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{16}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{20}
 }
 
 type TransferLeadershipRequest struct {
@@ -1436,7 +1810,7 @@ type TransferLeadershipRequest struct {
 
 func (x *TransferLeadershipRequest) Reset() {
 	*x = TransferLeadershipRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[17]
+	mi := &file_cerberus_v1_node_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1448,7 +1822,7 @@ func (x *TransferLeadershipRequest) String() string {
 func (*TransferLeadershipRequest) ProtoMessage() {}
 
 func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[17]
+	mi := &file_cerberus_v1_node_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1461,7 +1835,7 @@ func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipRequest.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{17}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *TransferLeadershipRequest) GetAddress() []byte {
@@ -1479,7 +1853,7 @@ type TransferLeadershipResponse struct {
 
 func (x *TransferLeadershipResponse) Reset() {
 	*x = TransferLeadershipResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[18]
+	mi := &file_cerberus_v1_node_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1491,7 +1865,7 @@ func (x *TransferLeadershipResponse) String() string {
 func (*TransferLeadershipResponse) ProtoMessage() {}
 
 func (x *TransferLeadershipResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[18]
+	mi := &file_cerberus_v1_node_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1504,7 +1878,7 @@ func (x *TransferLeadershipResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipResponse.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{18}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{22}
 }
 
 type CreateBackupRequest struct {
@@ -1515,7 +1889,7 @@ type CreateBackupRequest struct {
 
 func (x *CreateBackupRequest) Reset() {
 	*x = CreateBackupRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[19]
+	mi := &file_cerberus_v1_node_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1527,7 +1901,7 @@ func (x *CreateBackupRequest) String() string {
 func (*CreateBackupRequest) ProtoMessage() {}
 
 func (x *CreateBackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[19]
+	mi := &file_cerberus_v1_node_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1540,7 +1914,7 @@ func (x *CreateBackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateBackupRequest.ProtoReflect.Descriptor instead.
 func (*CreateBackupRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{19}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{23}
 }
 
 type CreateBackupResponse struct {
@@ -1556,7 +1930,7 @@ type CreateBackupResponse struct {
 
 func (x *CreateBackupResponse) Reset() {
 	*x = CreateBackupResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[20]
+	mi := &file_cerberus_v1_node_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1568,7 +1942,7 @@ func (x *CreateBackupResponse) String() string {
 func (*CreateBackupResponse) ProtoMessage() {}
 
 func (x *CreateBackupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[20]
+	mi := &file_cerberus_v1_node_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1581,7 +1955,7 @@ func (x *CreateBackupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateBackupResponse.ProtoReflect.Descriptor instead.
 func (*CreateBackupResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{20}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *CreateBackupResponse) GetDigest() []byte {
@@ -1618,7 +1992,7 @@ type RestoreBackupRequest struct {
 
 func (x *RestoreBackupRequest) Reset() {
 	*x = RestoreBackupRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[21]
+	mi := &file_cerberus_v1_node_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1630,7 +2004,7 @@ func (x *RestoreBackupRequest) String() string {
 func (*RestoreBackupRequest) ProtoMessage() {}
 
 func (x *RestoreBackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[21]
+	mi := &file_cerberus_v1_node_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1643,7 +2017,7 @@ func (x *RestoreBackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreBackupRequest.ProtoReflect.Descriptor instead.
 func (*RestoreBackupRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{21}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *RestoreBackupRequest) GetDigest() []byte {
@@ -1668,7 +2042,7 @@ type RestoreBackupResponse struct {
 
 func (x *RestoreBackupResponse) Reset() {
 	*x = RestoreBackupResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[22]
+	mi := &file_cerberus_v1_node_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1680,7 +2054,7 @@ func (x *RestoreBackupResponse) String() string {
 func (*RestoreBackupResponse) ProtoMessage() {}
 
 func (x *RestoreBackupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[22]
+	mi := &file_cerberus_v1_node_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1693,7 +2067,7 @@ func (x *RestoreBackupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreBackupResponse.ProtoReflect.Descriptor instead.
 func (*RestoreBackupResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{22}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{26}
 }
 
 type RaiseLevelRequest struct {
@@ -1706,7 +2080,7 @@ type RaiseLevelRequest struct {
 
 func (x *RaiseLevelRequest) Reset() {
 	*x = RaiseLevelRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[23]
+	mi := &file_cerberus_v1_node_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1718,7 +2092,7 @@ func (x *RaiseLevelRequest) String() string {
 func (*RaiseLevelRequest) ProtoMessage() {}
 
 func (x *RaiseLevelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[23]
+	mi := &file_cerberus_v1_node_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1731,7 +2105,7 @@ func (x *RaiseLevelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseLevelRequest.ProtoReflect.Descriptor instead.
 func (*RaiseLevelRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{23}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *RaiseLevelRequest) GetLevel() uint32 {
@@ -1751,7 +2125,7 @@ type RaiseLevelResponse struct {
 
 func (x *RaiseLevelResponse) Reset() {
 	*x = RaiseLevelResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[24]
+	mi := &file_cerberus_v1_node_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1763,7 +2137,7 @@ func (x *RaiseLevelResponse) String() string {
 func (*RaiseLevelResponse) ProtoMessage() {}
 
 func (x *RaiseLevelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[24]
+	mi := &file_cerberus_v1_node_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1776,7 +2150,7 @@ func (x *RaiseLevelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseLevelResponse.ProtoReflect.Descriptor instead.
 func (*RaiseLevelResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{24}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *RaiseLevelResponse) GetLevel() uint32 {
@@ -1794,7 +2168,7 @@ type GetPolicyRequest struct {
 
 func (x *GetPolicyRequest) Reset() {
 	*x = GetPolicyRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[25]
+	mi := &file_cerberus_v1_node_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1806,7 +2180,7 @@ func (x *GetPolicyRequest) String() string {
 func (*GetPolicyRequest) ProtoMessage() {}
 
 func (x *GetPolicyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[25]
+	mi := &file_cerberus_v1_node_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1819,7 +2193,7 @@ func (x *GetPolicyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPolicyRequest.ProtoReflect.Descriptor instead.
 func (*GetPolicyRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{25}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{29}
 }
 
 // The limits of the cluster that admins may change.
@@ -1851,7 +2225,7 @@ type Policy struct {
 
 func (x *Policy) Reset() {
 	*x = Policy{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[26]
+	mi := &file_cerberus_v1_node_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1863,7 +2237,7 @@ func (x *Policy) String() string {
 func (*Policy) ProtoMessage() {}
 
 func (x *Policy) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[26]
+	mi := &file_cerberus_v1_node_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1876,7 +2250,7 @@ func (x *Policy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Policy.ProtoReflect.Descriptor instead.
 func (*Policy) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{26}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Policy) GetOpenToClients() bool {
@@ -1965,7 +2339,7 @@ type GetPolicyResponse struct {
 
 func (x *GetPolicyResponse) Reset() {
 	*x = GetPolicyResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[27]
+	mi := &file_cerberus_v1_node_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1977,7 +2351,7 @@ func (x *GetPolicyResponse) String() string {
 func (*GetPolicyResponse) ProtoMessage() {}
 
 func (x *GetPolicyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[27]
+	mi := &file_cerberus_v1_node_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1990,7 +2364,7 @@ func (x *GetPolicyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPolicyResponse.ProtoReflect.Descriptor instead.
 func (*GetPolicyResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{27}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *GetPolicyResponse) GetPolicy() *Policy {
@@ -2021,7 +2395,7 @@ type SetPolicyRequest struct {
 
 func (x *SetPolicyRequest) Reset() {
 	*x = SetPolicyRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[28]
+	mi := &file_cerberus_v1_node_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2033,7 +2407,7 @@ func (x *SetPolicyRequest) String() string {
 func (*SetPolicyRequest) ProtoMessage() {}
 
 func (x *SetPolicyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[28]
+	mi := &file_cerberus_v1_node_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2046,7 +2420,7 @@ func (x *SetPolicyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPolicyRequest.ProtoReflect.Descriptor instead.
 func (*SetPolicyRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{28}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *SetPolicyRequest) GetOpenToClients() bool {
@@ -2136,7 +2510,7 @@ type SetPolicyResponse struct {
 
 func (x *SetPolicyResponse) Reset() {
 	*x = SetPolicyResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[29]
+	mi := &file_cerberus_v1_node_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2148,7 +2522,7 @@ func (x *SetPolicyResponse) String() string {
 func (*SetPolicyResponse) ProtoMessage() {}
 
 func (x *SetPolicyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[29]
+	mi := &file_cerberus_v1_node_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2161,7 +2535,7 @@ func (x *SetPolicyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPolicyResponse.ProtoReflect.Descriptor instead.
 func (*SetPolicyResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{29}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *SetPolicyResponse) GetPolicy() *Policy {
@@ -2183,7 +2557,7 @@ type ListAuditRecordsRequest struct {
 
 func (x *ListAuditRecordsRequest) Reset() {
 	*x = ListAuditRecordsRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[30]
+	mi := &file_cerberus_v1_node_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2195,7 +2569,7 @@ func (x *ListAuditRecordsRequest) String() string {
 func (*ListAuditRecordsRequest) ProtoMessage() {}
 
 func (x *ListAuditRecordsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[30]
+	mi := &file_cerberus_v1_node_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2208,7 +2582,7 @@ func (x *ListAuditRecordsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditRecordsRequest.ProtoReflect.Descriptor instead.
 func (*ListAuditRecordsRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{30}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ListAuditRecordsRequest) GetAfter() uint64 {
@@ -2249,7 +2623,7 @@ type AuditRecord struct {
 
 func (x *AuditRecord) Reset() {
 	*x = AuditRecord{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[31]
+	mi := &file_cerberus_v1_node_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2261,7 +2635,7 @@ func (x *AuditRecord) String() string {
 func (*AuditRecord) ProtoMessage() {}
 
 func (x *AuditRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[31]
+	mi := &file_cerberus_v1_node_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2274,7 +2648,7 @@ func (x *AuditRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditRecord.ProtoReflect.Descriptor instead.
 func (*AuditRecord) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{31}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *AuditRecord) GetNumber() uint64 {
@@ -2336,7 +2710,7 @@ type AuditDetail struct {
 
 func (x *AuditDetail) Reset() {
 	*x = AuditDetail{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[32]
+	mi := &file_cerberus_v1_node_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2348,7 +2722,7 @@ func (x *AuditDetail) String() string {
 func (*AuditDetail) ProtoMessage() {}
 
 func (x *AuditDetail) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[32]
+	mi := &file_cerberus_v1_node_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2361,7 +2735,7 @@ func (x *AuditDetail) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditDetail.ProtoReflect.Descriptor instead.
 func (*AuditDetail) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{32}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *AuditDetail) GetName() string {
@@ -2389,7 +2763,7 @@ type ListAuditRecordsResponse struct {
 
 func (x *ListAuditRecordsResponse) Reset() {
 	*x = ListAuditRecordsResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[33]
+	mi := &file_cerberus_v1_node_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2401,7 +2775,7 @@ func (x *ListAuditRecordsResponse) String() string {
 func (*ListAuditRecordsResponse) ProtoMessage() {}
 
 func (x *ListAuditRecordsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[33]
+	mi := &file_cerberus_v1_node_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2414,7 +2788,7 @@ func (x *ListAuditRecordsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditRecordsResponse.ProtoReflect.Descriptor instead.
 func (*ListAuditRecordsResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{33}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ListAuditRecordsResponse) GetRecords() []*AuditRecord {
@@ -2436,7 +2810,7 @@ var File_cerberus_v1_node_proto protoreflect.FileDescriptor
 const file_cerberus_v1_node_proto_rawDesc = "" +
 	"\n" +
 	"\x16cerberus/v1/node.proto\x12\vcerberus.v1\x1a\x1bbuf/validate/validate.proto\"\x12\n" +
-	"\x10GetStatusRequest\"\xe2\x06\n" +
+	"\x10GetStatusRequest\"\x93\a\n" +
 	"\x11GetStatusResponse\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\fR\tclusterId\x12!\n" +
@@ -2466,7 +2840,34 @@ const file_cerberus_v1_node_proto_rawDesc = "" +
 	"\x05level\x18\x16 \x01(\rR\x05level\x12\x1f\n" +
 	"\vlevel_known\x18\x17 \x01(\rR\n" +
 	"levelKnown\x12*\n" +
-	"\x06tables\x18\x18 \x03(\v2\x12.cerberus.v1.TableR\x06tables\"A\n" +
+	"\x06tables\x18\x18 \x03(\v2\x12.cerberus.v1.TableR\x06tables\x12/\n" +
+	"\x06health\x18\x19 \x01(\v2\x17.cerberus.v1.NodeHealthR\x06health\"\xa3\x02\n" +
+	"\n" +
+	"NodeHealth\x122\n" +
+	"\x10not_ready_reason\x18\x01 \x01(\tB\b\xbaH\x05r\x03\x18\xc8\x01R\x0enotReadyReason\x12\x17\n" +
+	"\atime_ms\x18\x02 \x01(\x03R\x06timeMs\x12&\n" +
+	"\x0fdisk_free_bytes\x18\x03 \x01(\x03R\rdiskFreeBytes\x12(\n" +
+	"\x10disk_floor_bytes\x18\x04 \x01(\x03R\x0ediskFloorBytes\x12*\n" +
+	"\fsetup_digest\x18\x05 \x01(\fB\a\xbaH\x04z\x02\x18 R\vsetupDigest\x12%\n" +
+	"\x0ebucket_failing\x18\x06 \x01(\bR\rbucketFailing\x12#\n" +
+	"\rblobs_damaged\x18\a \x01(\x03R\fblobsDamaged\"\x82\x02\n" +
+	"\rClusterHealth\x12\x1e\n" +
+	"\vlog_time_ms\x18\x01 \x01(\x03R\tlogTimeMs\x12\x17\n" +
+	"\atime_ms\x18\x02 \x01(\x03R\x06timeMs\x12:\n" +
+	"\vunavailable\x18\x03 \x03(\v2\x18.cerberus.v1.UnavailableR\vunavailable\x12$\n" +
+	"\x04bans\x18\x04 \x03(\v2\x10.cerberus.v1.BanR\x04bans\x12!\n" +
+	"\funmet_limits\x18\x05 \x03(\tR\vunmetLimits\x123\n" +
+	"\x16prices_paused_until_ms\x18\x06 \x01(\x03R\x13pricesPausedUntilMs\"\x93\x01\n" +
+	"\vUnavailable\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
+	"\x06number\x18\x03 \x01(\rR\x06number\x12\x16\n" +
+	"\x06author\x18\x04 \x01(\fR\x06author\x12\x12\n" +
+	"\x04blob\x18\x05 \x01(\fR\x04blob\x12\x18\n" +
+	"\aholders\x18\x06 \x03(\fR\aholders\"4\n" +
+	"\x03Ban\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\fR\x04node\x12\x19\n" +
+	"\buntil_ms\x18\x02 \x01(\x03R\auntilMs\"A\n" +
 	"\x05Table\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04used\x18\x02 \x01(\x04R\x04used\x12\x10\n" +
@@ -2499,7 +2900,7 @@ const file_cerberus_v1_node_proto_rawDesc = "" +
 	"\x11ListRolesResponse\x120\n" +
 	"\baccounts\x18\x01 \x03(\v2\x14.cerberus.v1.AccountR\baccounts\x12&\n" +
 	"\x0fopen_to_clients\x18\x02 \x01(\bR\ropenToClients\"\x12\n" +
-	"\x10ListNodesRequest\"\xda\x04\n" +
+	"\x10ListNodesRequest\"\xb3\x05\n" +
 	"\x04Node\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\fR\aaddress\x12\x1a\n" +
 	"\bendpoint\x18\x02 \x01(\tR\bendpoint\x12\x14\n" +
@@ -2525,9 +2926,12 @@ const file_cerberus_v1_node_proto_rawDesc = "" +
 	"\vlevel_known\x18\x12 \x01(\rR\n" +
 	"levelKnown\x12\x18\n" +
 	"\aversion\x18\x13 \x01(\tR\aversion\x12\x18\n" +
-	"\aaccount\x18\x14 \x01(\fR\aaccount\"<\n" +
+	"\aaccount\x18\x14 \x01(\fR\aaccount\x12/\n" +
+	"\x06health\x18\x15 \x01(\v2\x17.cerberus.v1.NodeHealthR\x06health\x12&\n" +
+	"\x0fclock_offset_ms\x18\x16 \x01(\x03R\rclockOffsetMs\"p\n" +
 	"\x11ListNodesResponse\x12'\n" +
-	"\x05nodes\x18\x01 \x03(\v2\x11.cerberus.v1.NodeR\x05nodes\"\xb2\x01\n" +
+	"\x05nodes\x18\x01 \x03(\v2\x11.cerberus.v1.NodeR\x05nodes\x122\n" +
+	"\x06health\x18\x02 \x01(\v2\x1a.cerberus.v1.ClusterHealthR\x06health\"\xb2\x01\n" +
 	"\x0fAddTokenRequest\x12,\n" +
 	"\rsecret_digest\x18\x01 \x01(\fB\a\xbaH\x04z\x02h R\fsecretDigest\x12'\n" +
 	"\alife_ms\x18\x02 \x01(\x03B\x0e\xbaH\v\"\t\x18\x80\x88\xb2\xa0\x02(\xe8\aR\x06lifeMs\x12\x14\n" +
@@ -2616,11 +3020,12 @@ const file_cerberus_v1_node_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value\"f\n" +
 	"\x18ListAuditRecordsResponse\x122\n" +
 	"\arecords\x18\x01 \x03(\v2\x18.cerberus.v1.AuditRecordR\arecords\x12\x16\n" +
-	"\x06latest\x18\x02 \x01(\x04R\x06latest*\\\n" +
+	"\x06latest\x18\x02 \x01(\x04R\x06latest*u\n" +
 	"\tSetupKind\x12\x1a\n" +
 	"\x16SETUP_KIND_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16SETUP_KIND_DEVELOPMENT\x10\x01\x12\x17\n" +
-	"\x13SETUP_KIND_CEREMONY\x10\x02*b\n" +
+	"\x13SETUP_KIND_CEREMONY\x10\x02\x12\x17\n" +
+	"\x13SETUP_KIND_OPERATOR\x10\x03*b\n" +
 	"\x04Role\x12\x14\n" +
 	"\x10ROLE_UNSPECIFIED\x10\x00\x12\x0e\n" +
 	"\n" +
@@ -2663,91 +3068,100 @@ func file_cerberus_v1_node_proto_rawDescGZIP() []byte {
 }
 
 var file_cerberus_v1_node_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_cerberus_v1_node_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
+var file_cerberus_v1_node_proto_msgTypes = make([]protoimpl.MessageInfo, 38)
 var file_cerberus_v1_node_proto_goTypes = []any{
 	(SetupKind)(0),                     // 0: cerberus.v1.SetupKind
 	(Role)(0),                          // 1: cerberus.v1.Role
 	(Suffrage)(0),                      // 2: cerberus.v1.Suffrage
 	(*GetStatusRequest)(nil),           // 3: cerberus.v1.GetStatusRequest
 	(*GetStatusResponse)(nil),          // 4: cerberus.v1.GetStatusResponse
-	(*Table)(nil),                      // 5: cerberus.v1.Table
-	(*Setup)(nil),                      // 6: cerberus.v1.Setup
-	(*AttestationCounts)(nil),          // 7: cerberus.v1.AttestationCounts
-	(*SetRoleRequest)(nil),             // 8: cerberus.v1.SetRoleRequest
-	(*SetRoleResponse)(nil),            // 9: cerberus.v1.SetRoleResponse
-	(*ListRolesRequest)(nil),           // 10: cerberus.v1.ListRolesRequest
-	(*Account)(nil),                    // 11: cerberus.v1.Account
-	(*ListRolesResponse)(nil),          // 12: cerberus.v1.ListRolesResponse
-	(*ListNodesRequest)(nil),           // 13: cerberus.v1.ListNodesRequest
-	(*Node)(nil),                       // 14: cerberus.v1.Node
-	(*ListNodesResponse)(nil),          // 15: cerberus.v1.ListNodesResponse
-	(*AddTokenRequest)(nil),            // 16: cerberus.v1.AddTokenRequest
-	(*AddTokenResponse)(nil),           // 17: cerberus.v1.AddTokenResponse
-	(*RemoveNodeRequest)(nil),          // 18: cerberus.v1.RemoveNodeRequest
-	(*RemoveNodeResponse)(nil),         // 19: cerberus.v1.RemoveNodeResponse
-	(*TransferLeadershipRequest)(nil),  // 20: cerberus.v1.TransferLeadershipRequest
-	(*TransferLeadershipResponse)(nil), // 21: cerberus.v1.TransferLeadershipResponse
-	(*CreateBackupRequest)(nil),        // 22: cerberus.v1.CreateBackupRequest
-	(*CreateBackupResponse)(nil),       // 23: cerberus.v1.CreateBackupResponse
-	(*RestoreBackupRequest)(nil),       // 24: cerberus.v1.RestoreBackupRequest
-	(*RestoreBackupResponse)(nil),      // 25: cerberus.v1.RestoreBackupResponse
-	(*RaiseLevelRequest)(nil),          // 26: cerberus.v1.RaiseLevelRequest
-	(*RaiseLevelResponse)(nil),         // 27: cerberus.v1.RaiseLevelResponse
-	(*GetPolicyRequest)(nil),           // 28: cerberus.v1.GetPolicyRequest
-	(*Policy)(nil),                     // 29: cerberus.v1.Policy
-	(*GetPolicyResponse)(nil),          // 30: cerberus.v1.GetPolicyResponse
-	(*SetPolicyRequest)(nil),           // 31: cerberus.v1.SetPolicyRequest
-	(*SetPolicyResponse)(nil),          // 32: cerberus.v1.SetPolicyResponse
-	(*ListAuditRecordsRequest)(nil),    // 33: cerberus.v1.ListAuditRecordsRequest
-	(*AuditRecord)(nil),                // 34: cerberus.v1.AuditRecord
-	(*AuditDetail)(nil),                // 35: cerberus.v1.AuditDetail
-	(*ListAuditRecordsResponse)(nil),   // 36: cerberus.v1.ListAuditRecordsResponse
+	(*NodeHealth)(nil),                 // 5: cerberus.v1.NodeHealth
+	(*ClusterHealth)(nil),              // 6: cerberus.v1.ClusterHealth
+	(*Unavailable)(nil),                // 7: cerberus.v1.Unavailable
+	(*Ban)(nil),                        // 8: cerberus.v1.Ban
+	(*Table)(nil),                      // 9: cerberus.v1.Table
+	(*Setup)(nil),                      // 10: cerberus.v1.Setup
+	(*AttestationCounts)(nil),          // 11: cerberus.v1.AttestationCounts
+	(*SetRoleRequest)(nil),             // 12: cerberus.v1.SetRoleRequest
+	(*SetRoleResponse)(nil),            // 13: cerberus.v1.SetRoleResponse
+	(*ListRolesRequest)(nil),           // 14: cerberus.v1.ListRolesRequest
+	(*Account)(nil),                    // 15: cerberus.v1.Account
+	(*ListRolesResponse)(nil),          // 16: cerberus.v1.ListRolesResponse
+	(*ListNodesRequest)(nil),           // 17: cerberus.v1.ListNodesRequest
+	(*Node)(nil),                       // 18: cerberus.v1.Node
+	(*ListNodesResponse)(nil),          // 19: cerberus.v1.ListNodesResponse
+	(*AddTokenRequest)(nil),            // 20: cerberus.v1.AddTokenRequest
+	(*AddTokenResponse)(nil),           // 21: cerberus.v1.AddTokenResponse
+	(*RemoveNodeRequest)(nil),          // 22: cerberus.v1.RemoveNodeRequest
+	(*RemoveNodeResponse)(nil),         // 23: cerberus.v1.RemoveNodeResponse
+	(*TransferLeadershipRequest)(nil),  // 24: cerberus.v1.TransferLeadershipRequest
+	(*TransferLeadershipResponse)(nil), // 25: cerberus.v1.TransferLeadershipResponse
+	(*CreateBackupRequest)(nil),        // 26: cerberus.v1.CreateBackupRequest
+	(*CreateBackupResponse)(nil),       // 27: cerberus.v1.CreateBackupResponse
+	(*RestoreBackupRequest)(nil),       // 28: cerberus.v1.RestoreBackupRequest
+	(*RestoreBackupResponse)(nil),      // 29: cerberus.v1.RestoreBackupResponse
+	(*RaiseLevelRequest)(nil),          // 30: cerberus.v1.RaiseLevelRequest
+	(*RaiseLevelResponse)(nil),         // 31: cerberus.v1.RaiseLevelResponse
+	(*GetPolicyRequest)(nil),           // 32: cerberus.v1.GetPolicyRequest
+	(*Policy)(nil),                     // 33: cerberus.v1.Policy
+	(*GetPolicyResponse)(nil),          // 34: cerberus.v1.GetPolicyResponse
+	(*SetPolicyRequest)(nil),           // 35: cerberus.v1.SetPolicyRequest
+	(*SetPolicyResponse)(nil),          // 36: cerberus.v1.SetPolicyResponse
+	(*ListAuditRecordsRequest)(nil),    // 37: cerberus.v1.ListAuditRecordsRequest
+	(*AuditRecord)(nil),                // 38: cerberus.v1.AuditRecord
+	(*AuditDetail)(nil),                // 39: cerberus.v1.AuditDetail
+	(*ListAuditRecordsResponse)(nil),   // 40: cerberus.v1.ListAuditRecordsResponse
 }
 var file_cerberus_v1_node_proto_depIdxs = []int32{
-	6,  // 0: cerberus.v1.GetStatusResponse.setup:type_name -> cerberus.v1.Setup
-	7,  // 1: cerberus.v1.GetStatusResponse.attestations:type_name -> cerberus.v1.AttestationCounts
-	5,  // 2: cerberus.v1.GetStatusResponse.tables:type_name -> cerberus.v1.Table
-	0,  // 3: cerberus.v1.Setup.kind:type_name -> cerberus.v1.SetupKind
-	1,  // 4: cerberus.v1.SetRoleRequest.role:type_name -> cerberus.v1.Role
-	1,  // 5: cerberus.v1.Account.roles:type_name -> cerberus.v1.Role
-	11, // 6: cerberus.v1.ListRolesResponse.accounts:type_name -> cerberus.v1.Account
-	2,  // 7: cerberus.v1.Node.suffrage:type_name -> cerberus.v1.Suffrage
-	14, // 8: cerberus.v1.ListNodesResponse.nodes:type_name -> cerberus.v1.Node
-	29, // 9: cerberus.v1.GetPolicyResponse.policy:type_name -> cerberus.v1.Policy
-	29, // 10: cerberus.v1.SetPolicyResponse.policy:type_name -> cerberus.v1.Policy
-	35, // 11: cerberus.v1.AuditRecord.details:type_name -> cerberus.v1.AuditDetail
-	34, // 12: cerberus.v1.ListAuditRecordsResponse.records:type_name -> cerberus.v1.AuditRecord
-	3,  // 13: cerberus.v1.NodeService.GetStatus:input_type -> cerberus.v1.GetStatusRequest
-	8,  // 14: cerberus.v1.NodeService.SetRole:input_type -> cerberus.v1.SetRoleRequest
-	10, // 15: cerberus.v1.NodeService.ListRoles:input_type -> cerberus.v1.ListRolesRequest
-	13, // 16: cerberus.v1.NodeService.ListNodes:input_type -> cerberus.v1.ListNodesRequest
-	16, // 17: cerberus.v1.NodeService.AddToken:input_type -> cerberus.v1.AddTokenRequest
-	18, // 18: cerberus.v1.NodeService.RemoveNode:input_type -> cerberus.v1.RemoveNodeRequest
-	20, // 19: cerberus.v1.NodeService.TransferLeadership:input_type -> cerberus.v1.TransferLeadershipRequest
-	22, // 20: cerberus.v1.NodeService.CreateBackup:input_type -> cerberus.v1.CreateBackupRequest
-	24, // 21: cerberus.v1.NodeService.RestoreBackup:input_type -> cerberus.v1.RestoreBackupRequest
-	26, // 22: cerberus.v1.NodeService.RaiseLevel:input_type -> cerberus.v1.RaiseLevelRequest
-	28, // 23: cerberus.v1.NodeService.GetPolicy:input_type -> cerberus.v1.GetPolicyRequest
-	31, // 24: cerberus.v1.NodeService.SetPolicy:input_type -> cerberus.v1.SetPolicyRequest
-	33, // 25: cerberus.v1.NodeService.ListAuditRecords:input_type -> cerberus.v1.ListAuditRecordsRequest
-	4,  // 26: cerberus.v1.NodeService.GetStatus:output_type -> cerberus.v1.GetStatusResponse
-	9,  // 27: cerberus.v1.NodeService.SetRole:output_type -> cerberus.v1.SetRoleResponse
-	12, // 28: cerberus.v1.NodeService.ListRoles:output_type -> cerberus.v1.ListRolesResponse
-	15, // 29: cerberus.v1.NodeService.ListNodes:output_type -> cerberus.v1.ListNodesResponse
-	17, // 30: cerberus.v1.NodeService.AddToken:output_type -> cerberus.v1.AddTokenResponse
-	19, // 31: cerberus.v1.NodeService.RemoveNode:output_type -> cerberus.v1.RemoveNodeResponse
-	21, // 32: cerberus.v1.NodeService.TransferLeadership:output_type -> cerberus.v1.TransferLeadershipResponse
-	23, // 33: cerberus.v1.NodeService.CreateBackup:output_type -> cerberus.v1.CreateBackupResponse
-	25, // 34: cerberus.v1.NodeService.RestoreBackup:output_type -> cerberus.v1.RestoreBackupResponse
-	27, // 35: cerberus.v1.NodeService.RaiseLevel:output_type -> cerberus.v1.RaiseLevelResponse
-	30, // 36: cerberus.v1.NodeService.GetPolicy:output_type -> cerberus.v1.GetPolicyResponse
-	32, // 37: cerberus.v1.NodeService.SetPolicy:output_type -> cerberus.v1.SetPolicyResponse
-	36, // 38: cerberus.v1.NodeService.ListAuditRecords:output_type -> cerberus.v1.ListAuditRecordsResponse
-	26, // [26:39] is the sub-list for method output_type
-	13, // [13:26] is the sub-list for method input_type
-	13, // [13:13] is the sub-list for extension type_name
-	13, // [13:13] is the sub-list for extension extendee
-	0,  // [0:13] is the sub-list for field type_name
+	10, // 0: cerberus.v1.GetStatusResponse.setup:type_name -> cerberus.v1.Setup
+	11, // 1: cerberus.v1.GetStatusResponse.attestations:type_name -> cerberus.v1.AttestationCounts
+	9,  // 2: cerberus.v1.GetStatusResponse.tables:type_name -> cerberus.v1.Table
+	5,  // 3: cerberus.v1.GetStatusResponse.health:type_name -> cerberus.v1.NodeHealth
+	7,  // 4: cerberus.v1.ClusterHealth.unavailable:type_name -> cerberus.v1.Unavailable
+	8,  // 5: cerberus.v1.ClusterHealth.bans:type_name -> cerberus.v1.Ban
+	0,  // 6: cerberus.v1.Setup.kind:type_name -> cerberus.v1.SetupKind
+	1,  // 7: cerberus.v1.SetRoleRequest.role:type_name -> cerberus.v1.Role
+	1,  // 8: cerberus.v1.Account.roles:type_name -> cerberus.v1.Role
+	15, // 9: cerberus.v1.ListRolesResponse.accounts:type_name -> cerberus.v1.Account
+	2,  // 10: cerberus.v1.Node.suffrage:type_name -> cerberus.v1.Suffrage
+	5,  // 11: cerberus.v1.Node.health:type_name -> cerberus.v1.NodeHealth
+	18, // 12: cerberus.v1.ListNodesResponse.nodes:type_name -> cerberus.v1.Node
+	6,  // 13: cerberus.v1.ListNodesResponse.health:type_name -> cerberus.v1.ClusterHealth
+	33, // 14: cerberus.v1.GetPolicyResponse.policy:type_name -> cerberus.v1.Policy
+	33, // 15: cerberus.v1.SetPolicyResponse.policy:type_name -> cerberus.v1.Policy
+	39, // 16: cerberus.v1.AuditRecord.details:type_name -> cerberus.v1.AuditDetail
+	38, // 17: cerberus.v1.ListAuditRecordsResponse.records:type_name -> cerberus.v1.AuditRecord
+	3,  // 18: cerberus.v1.NodeService.GetStatus:input_type -> cerberus.v1.GetStatusRequest
+	12, // 19: cerberus.v1.NodeService.SetRole:input_type -> cerberus.v1.SetRoleRequest
+	14, // 20: cerberus.v1.NodeService.ListRoles:input_type -> cerberus.v1.ListRolesRequest
+	17, // 21: cerberus.v1.NodeService.ListNodes:input_type -> cerberus.v1.ListNodesRequest
+	20, // 22: cerberus.v1.NodeService.AddToken:input_type -> cerberus.v1.AddTokenRequest
+	22, // 23: cerberus.v1.NodeService.RemoveNode:input_type -> cerberus.v1.RemoveNodeRequest
+	24, // 24: cerberus.v1.NodeService.TransferLeadership:input_type -> cerberus.v1.TransferLeadershipRequest
+	26, // 25: cerberus.v1.NodeService.CreateBackup:input_type -> cerberus.v1.CreateBackupRequest
+	28, // 26: cerberus.v1.NodeService.RestoreBackup:input_type -> cerberus.v1.RestoreBackupRequest
+	30, // 27: cerberus.v1.NodeService.RaiseLevel:input_type -> cerberus.v1.RaiseLevelRequest
+	32, // 28: cerberus.v1.NodeService.GetPolicy:input_type -> cerberus.v1.GetPolicyRequest
+	35, // 29: cerberus.v1.NodeService.SetPolicy:input_type -> cerberus.v1.SetPolicyRequest
+	37, // 30: cerberus.v1.NodeService.ListAuditRecords:input_type -> cerberus.v1.ListAuditRecordsRequest
+	4,  // 31: cerberus.v1.NodeService.GetStatus:output_type -> cerberus.v1.GetStatusResponse
+	13, // 32: cerberus.v1.NodeService.SetRole:output_type -> cerberus.v1.SetRoleResponse
+	16, // 33: cerberus.v1.NodeService.ListRoles:output_type -> cerberus.v1.ListRolesResponse
+	19, // 34: cerberus.v1.NodeService.ListNodes:output_type -> cerberus.v1.ListNodesResponse
+	21, // 35: cerberus.v1.NodeService.AddToken:output_type -> cerberus.v1.AddTokenResponse
+	23, // 36: cerberus.v1.NodeService.RemoveNode:output_type -> cerberus.v1.RemoveNodeResponse
+	25, // 37: cerberus.v1.NodeService.TransferLeadership:output_type -> cerberus.v1.TransferLeadershipResponse
+	27, // 38: cerberus.v1.NodeService.CreateBackup:output_type -> cerberus.v1.CreateBackupResponse
+	29, // 39: cerberus.v1.NodeService.RestoreBackup:output_type -> cerberus.v1.RestoreBackupResponse
+	31, // 40: cerberus.v1.NodeService.RaiseLevel:output_type -> cerberus.v1.RaiseLevelResponse
+	34, // 41: cerberus.v1.NodeService.GetPolicy:output_type -> cerberus.v1.GetPolicyResponse
+	36, // 42: cerberus.v1.NodeService.SetPolicy:output_type -> cerberus.v1.SetPolicyResponse
+	40, // 43: cerberus.v1.NodeService.ListAuditRecords:output_type -> cerberus.v1.ListAuditRecordsResponse
+	31, // [31:44] is the sub-list for method output_type
+	18, // [18:31] is the sub-list for method input_type
+	18, // [18:18] is the sub-list for extension type_name
+	18, // [18:18] is the sub-list for extension extendee
+	0,  // [0:18] is the sub-list for field type_name
 }
 
 func init() { file_cerberus_v1_node_proto_init() }
@@ -2755,14 +3169,14 @@ func file_cerberus_v1_node_proto_init() {
 	if File_cerberus_v1_node_proto != nil {
 		return
 	}
-	file_cerberus_v1_node_proto_msgTypes[28].OneofWrappers = []any{}
+	file_cerberus_v1_node_proto_msgTypes[32].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cerberus_v1_node_proto_rawDesc), len(file_cerberus_v1_node_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   34,
+			NumMessages:   38,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1,0 +1,33 @@
+package client
+
+import (
+	"context"
+	"fmt"
+
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+)
+
+// sampleTextBytes is the length of the texts in a sample request.
+const sampleTextBytes = 40
+
+// Health returns the faults that the cluster's state shows, such as Brains whose modules are
+// lost. It returns nil if the node runs a release that does not report them.
+func (c *Client) Health(ctx context.Context) (*cerberusv1.ClusterHealth, error) {
+	resp, err := c.nodes.ListNodes(ctx, &cerberusv1.ListNodesRequest{})
+	if err != nil {
+		return nil, wrapRPC("list nodes", err)
+	}
+	return resp.GetHealth(), nil
+}
+
+// SampleRequest returns a synthetic request that fits the Brain's schema, for checking that a
+// cluster answers. The Brain may decline it, or find its numbers out of range.
+func (b *Brain) SampleRequest() ([]byte, error) {
+	combinations := b.manifest.Combinations()
+	if len(combinations) == 0 {
+		return nil, fmt.Errorf("%w: Brain %s accepts no public arguments", ErrRefused, b.name)
+	}
+	return longRequest(b.manifest, b.texts, combinations[0], func(bytes int) string {
+		return commonWords(min(bytes, sampleTextBytes))
+	})
+}

@@ -1,0 +1,93 @@
+package gauges
+
+import (
+	"bytes"
+	"errors"
+
+	"github.com/cerberus-host/cerberus/host/telemetry"
+	"github.com/cerberus-host/cerberus/internal/remedy"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+	"github.com/cerberus-host/cerberus/raftstore/state"
+)
+
+const millisPerSecond = 1000
+
+// healthGauges registers the metrics of the faults that `cerberus doctor` reports.
+func (n Parts) healthGauges(m *telemetry.Metrics) error {
+	if n.Health == nil {
+		return nil
+	}
+	cluster := func(read func(*cerberusv1.ClusterHealth) int) func() float64 {
+		return func() float64 { return float64(read(n.Health())) }
+	}
+	return errors.Join(
+		m.Gauge("cerberus_clock_seconds", "This node's clock, in seconds since 1970.",
+			func() float64 { return float64(n.Book.Now().UnixMilli()) / millisPerSecond }),
+		m.Gauge("cerberus_log_time_seconds", "The time of the log, in seconds since 1970.",
+			n.view(func(v *state.View) float64 { return float64(v.NowMS()) / millisPerSecond })),
+		m.Gauge("cerberus_disk_floor_bytes", "Free disk space below which the node rejects work.",
+			func() float64 { return float64(n.Pulse.Report().GetDiskFloorBytes()) }),
+		m.Gauge("cerberus_setup_mismatch",
+			"1 if this node mines or validates and has not loaded the cluster's setup.",
+			n.setupMismatch),
+		m.GaugeBy("cerberus_nodes", "Members of the cluster, by whether the leader hears them.",
+			"state", n.members),
+		m.GaugeBy("cerberus_unavailable",
+			"Brains, libraries and setups that need a blob which no live node holds.",
+			"kind", n.unavailable),
+		m.Gauge("cerberus_nodes_banned", "Nodes that are banned from priced tasks.",
+			cluster(func(h *cerberusv1.ClusterHealth) int { return len(h.GetBans()) })),
+		m.Gauge("cerberus_limits_unmet", "Limits of the policy that this cluster cannot meet.",
+			cluster(func(h *cerberusv1.ClusterHealth) int { return len(h.GetUnmetLimits()) })),
+		m.Gauge("cerberus_prices_paused", "1 while priced questions are rejected after a restore.",
+			func() float64 { return telemetry.Truth(n.Health().GetPricesPausedUntilMs() > 0) }),
+		m.Gauge("cerberus_tasks_queued", "Tasks in the cluster that wait for a node.",
+			n.view(func(v *state.View) float64 { return float64(v.Counts().Queued) })),
+	)
+}
+
+// view returns a function that reads a value from this node's copy of the state.
+func (n Parts) view(read func(*state.View) float64) func() float64 {
+	return func() float64 {
+		value := float64(unread)
+		_ = n.Book.Raft.ReadStale(func(v *state.View) error {
+			value = read(v)
+			return nil
+		})
+		return value
+	}
+}
+
+func (n Parts) setupMismatch() float64 {
+	own := n.Pulse.Report().GetSetupDigest()
+	return n.view(func(v *state.View) float64 {
+		self, _ := v.Node(n.Book.Self())
+		setup := v.Setup()
+		return telemetry.Truth((self.Miner || self.Validator) && !setup.IsZero() &&
+			!bytes.Equal(own, setup.Digest[:]))
+	})()
+}
+
+func (n Parts) members() map[string]float64 {
+	counts := map[string]float64{"alive": 0, "silent": 0}
+	// A closed log has no members.
+	_ = n.Book.Raft.ReadStale(func(v *state.View) error {
+		for _, member := range v.Nodes() {
+			if member.Released {
+				counts["silent"]++
+			} else {
+				counts["alive"]++
+			}
+		}
+		return nil
+	})
+	return counts
+}
+
+func (n Parts) unavailable() map[string]float64 {
+	counts := map[string]float64{remedy.Brain: 0, remedy.Library: 0, remedy.Setup: 0}
+	for _, u := range n.Health().GetUnavailable() {
+		counts[u.GetKind()]++
+	}
+	return counts
+}

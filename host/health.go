@@ -1,0 +1,49 @@
+package host
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+)
+
+// reasonBytesMax is the bound of NodeHealth.not_ready_reason.
+const reasonBytesMax = 200
+
+// errDiskFull is why a node with less free space than its floor fails the readiness probe.
+var errDiskFull = errors.New("the disk is full")
+
+// accepting is the readiness probe: it returns nil if the node accepts new tasks. Unlike
+// [Node.ready], it fails on a full disk. Clients wait for ready before every command, and must
+// still be able to save a backup from such a node.
+func (n *Node) accepting() error {
+	if err := n.ready(); err != nil {
+		return err
+	}
+	disk, err := n.store.Stats()
+	if err == nil && disk.FreeBytes < disk.FloorBytes {
+		return fmt.Errorf("%w: %d bytes are free, and --disk-floor-bytes is %d", errDiskFull,
+			disk.FreeBytes, disk.FloorBytes)
+	}
+	return err
+}
+
+// health returns the node's report on itself, for its status and its heartbeats.
+func (n *Node) health() *cerberusv1.NodeHealth {
+	copies := n.replicas.Stats()
+	h := &cerberusv1.NodeHealth{BucketFailing: copies.ColdFailing, BlobsDamaged: copies.Damaged}
+	if err := n.accepting(); err != nil {
+		reason := err.Error()
+		h.NotReadyReason = strings.ToValidUTF8(reason[:min(len(reason), reasonBytesMax)], "")
+	}
+	if disk, err := n.store.Stats(); err == nil {
+		h.DiskFreeBytes, h.DiskFloorBytes = disk.FreeBytes, disk.FloorBytes
+	}
+	if n.opts.Setup != nil {
+		digest := n.opts.Setup.Verifier().Digest()
+		h.SetupDigest = digest[:]
+	}
+	h.TimeMs = n.opts.Now().UnixMilli()
+	return h
+}
