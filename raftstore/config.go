@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
+	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 )
 
 // Defaults of a [Config].
@@ -40,8 +41,12 @@ type Config struct {
 	Disk Disk
 	// NodeID is the node's address; it must stay the same for a directory.
 	NodeID abi.Address
-	// Now is the node's clock. It stamps proposals; it decides no election.
+	// Now is the node's clock. It decides no election.
 	Now func() time.Time
+	// Stamp returns the timestamp of a command that this node proposes as the leader, or the error
+	// that refuses it. It is called with nil for the time of a restore. If Stamp is nil, Now stamps
+	// commands, and one wrong clock can move log time by any amount.
+	Stamp func(cmd *raftlogv1.Command) (time.Time, error)
 	// OnFatal is called once when storage has failed, from the goroutine that found out:
 	// it must not call the node. What it usually does is to end the process.
 	OnFatal func(error)

@@ -34,6 +34,8 @@ type fsm struct {
 	// level is the state's; raised has room for the news that it has risen.
 	level  atomic.Int32
 	raised chan struct{}
+	// timeMS is the state's log time.
+	timeMS atomic.Int64
 	// fatal stops the node.
 	fatal func(error)
 }
@@ -75,6 +77,7 @@ func (f *fsm) ApplyBatch(logs []*raft.Log) []any {
 		events = append(events, changed...)
 	}
 	index, err := f.state.Index(), f.state.Err()
+	f.timeMS.Store(f.state.View().NowMS())
 	f.learnLevel()
 	f.wake()
 	f.mu.Unlock()
@@ -140,6 +143,7 @@ func (f *fsm) Restore(r io.ReadCloser) error {
 	}
 	f.mu.Lock()
 	f.state, f.applied = s, snapshot.index
+	f.timeMS.Store(f.state.View().NowMS())
 	f.learnLevel()
 	f.wake()
 	f.mu.Unlock()

@@ -78,7 +78,7 @@ func elsewhere(err error) error {
 	return fmt.Errorf("%w: %w", ErrMaybeApplied, err)
 }
 
-// ProposeHere is Propose on the leader alone: it stamps the command with the node's clock. On
+// ProposeHere is Propose on the leader alone: it stamps the command, see [Config.Stamp]. On
 // another node it returns ErrNotLeader, or ErrUnavailable while none leads. It is what
 // [Peers.Propose] asks for.
 func (n *Node) ProposeHere(ctx context.Context, cmd *raftlogv1.Command) (state.Response, error) {
@@ -108,7 +108,11 @@ func (n *Node) proposeHere(ctx context.Context, cmd *raftlogv1.Command) (state.R
 	if err := n.checkDisk(cmd.GetType()); err != nil {
 		return state.Response{}, err
 	}
-	command, err := state.EncodeCommand(cmd, n.cfg.Now().UnixMilli())
+	at, err := n.stamp(cmd)
+	if err != nil {
+		return state.Response{}, err
+	}
+	command, err := state.EncodeCommand(cmd, at.UnixMilli())
 	if err != nil {
 		return state.Response{}, err
 	}

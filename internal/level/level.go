@@ -63,4 +63,10 @@ const (
 	Reruns = 5
 	// MixedPrimes allows the parameter set whose levels have primes of two sizes.
 	MixedPrimes = 5
+	// OperatorSetups allows a proving setup that the cluster's operator generated alone.
+	OperatorSetups = 5
+	// TimeRepair lets an admin set back a log time that is ahead.
+	TimeRepair = 5
+	// LiftedBans lets an admin lift a ban, and waives it for a task that no other node can take.
+	LiftedBans = 5
 )

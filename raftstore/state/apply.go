@@ -95,7 +95,7 @@ func (s *State) Apply(index Index, entry []byte) (Response, []Event) {
 		}
 		return seen.replay(), nil
 	}
-	if refused := s.checkRequest(&cmd); refused != nil {
+	if refused := s.checkRequest(&cmd); refused != nil && !s.setsTime(&cmd) {
 		return refusal(index, refused), nil
 	}
 	if refused := c.dispatch(&cmd); refused != nil {
@@ -109,6 +109,9 @@ func (s *State) Apply(index Index, entry []byte) (Response, []Event) {
 	}
 	if s.Err() != nil {
 		return c.resp, nil // nobody may take this for the answer of the cluster
+	}
+	if s.setsTime(&cmd) && s.checkRequest(&cmd) != nil {
+		return c.resp, c.events // the table holds only requests that are valid at log time
 	}
 	s.requests.add(&request{
 		key: cmd.key, digest: cmd.digest, expiryMS: cmd.expiryMS, response: c.resp,
@@ -127,6 +130,9 @@ func (s *State) checkRequest(cmd *command) *Error {
 	case cmd.expiryMS < s.nowMS:
 		return refuse(CodeRequestExpired, "expiry_ms", "the request expired %d ms ago",
 			s.nowMS-cmd.expiryMS)
+	case s.forgottenRequest(cmd):
+		return refuse(CodeRequestExpired, "expiry_ms",
+			"the request may have been applied before log time was set back")
 	case cmd.expiryMS > s.nowMS+RequestTTLMaxMS:
 		return refuse(CodeInvalidArgument, "expiry_ms",
 			"the request expires in %d ms, the limit is %d", cmd.expiryMS-s.nowMS,

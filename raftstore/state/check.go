@@ -60,9 +60,10 @@ func (s *State) Check() error {
 		return err
 	}
 	for k, r := range s.requests.rows {
-		if k.signer.IsZero() || k.nonceBytes < NonceBytesMin || r.expiryMS < s.nowMS ||
-			r.expiryMS > s.nowMS+RequestTTLMaxMS || !r.code.Valid() || r.index == 0 ||
-			r.index > s.index {
+		// Requests that were signed for a wrong log time stay after it was set back.
+		early := r.expiryMS > s.nowMS+RequestTTLMaxMS && len(s.network.rewinds) == 0
+		if k.signer.IsZero() || k.nonceBytes < NonceBytesMin || r.expiryMS < s.nowMS || early ||
+			!r.code.Valid() || r.index == 0 || r.index > s.index {
 			return broken("a remembered request of %s has invalid fields", k.signer)
 		}
 	}

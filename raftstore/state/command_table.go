@@ -34,6 +34,8 @@ func commandRows() []commandRow {
 		// Administration.
 		newRow(raftlogv1.CommandType_COMMAND_TYPE_RAISE_LEVEL, (*call).raiseLevel, unknownAtLevel0),
 		newRow(raftlogv1.CommandType_COMMAND_TYPE_NOTE_ACTION, (*call).noteAction, 0),
+		newRow(raftlogv1.CommandType_COMMAND_TYPE_SET_TIME, (*call).setTime, signed),
+		newRow(raftlogv1.CommandType_COMMAND_TYPE_LIFT_BAN, (*call).liftBan, signed),
 
 		// Brains.
 		newRow(raftlogv1.CommandType_COMMAND_TYPE_REGISTER_MODULE, (*call).registerModule, 0),

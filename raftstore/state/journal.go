@@ -200,6 +200,7 @@ func (s *State) Restored(atMS int64, from *Frozen) {
 	}
 	s.nowMS = max(s.nowMS, atMS, from.nowMS)
 	s.network.restoredMS = s.nowMS
+	s.keepRewinds(from)
 	s.requests.forget(s.nowMS)
 	before := &from.network.journal
 	root, err := before.tree().Root(before.size)

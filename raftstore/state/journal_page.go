@@ -20,7 +20,8 @@ func (c *call) sealPage(m *raftlogv1.SealPage) *Error {
 		return refuse(CodePageMismatch, "page", "the next page is %d, and it has %d of %d receipts",
 			number, len(j.open), receipt.PageLength)
 	}
-	page := Page{EndedMS: j.open[receipt.PageLength-1].EndedMS}
+	page := Page{EndedMS: c.network.rewinds.Date(j.sealed()+receipt.PageLength-1,
+		j.open[receipt.PageLength-1].EndedMS)}
 	var err *Error
 	if page.Receipts, err = c.holdPage("receipts_digest", m.GetReceiptsDigest()); err != nil {
 		return err

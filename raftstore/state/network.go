@@ -21,8 +21,10 @@ type network struct {
 	licences map[abi.BrainID]Licence
 	// prices has what a run of a Brain costs, in micro-units; one without a price is not in it.
 	prices map[abi.BrainID]uint64
-	// restoredMS is when the state was last replaced by that of a backup, in log time; 0 for never.
+	// restoredMS is the log time at which a backup was last restored, or log time was last set back;
+	// 0 for never.
 	restoredMS int64
+	rewinds    Rewinds
 }
 
 func newNetwork() network {
@@ -36,7 +38,7 @@ func newNetwork() network {
 func (n *network) clone() network {
 	return network{
 		n.terms, n.journal.clone(), n.books.clone(), maps.Clone(n.licences), maps.Clone(n.prices),
-		n.restoredMS,
+		n.restoredMS, n.rewinds,
 	}
 }
 
@@ -50,6 +52,7 @@ func (n *network) code(c *coder) {
 	codeTable(c, "licences", &n.licences, abi.BrainsMax, codeLicence, compareBrainIDs)
 	codeTable(c, "prices", &n.prices, abi.BrainsMax, codePrice, compareBrainIDs)
 	c.time(&n.restoredMS)
+	n.rewinds.code(c)
 }
 
 // checkNetwork returns ErrSnapshot if an invariant about receipts, units or licences does not hold.

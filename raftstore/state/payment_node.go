@@ -102,7 +102,7 @@ func (s *State) mayEarn(t *Task, n *Node) *Error {
 	backing, operator := s.network.books.backings[n.Address], s.operatorOf(n.Address)
 	need := s.bondFor(s.taken[n.Address] + t.Charge.Price)
 	switch {
-	case backing.BarredMS > s.nowMS:
+	case s.banned(t, n):
 		return refuse(CodeNodeLapsed, "node", "%s let %d leases expire; it may take the next one at %d",
 			n.Address, backing.Lapses, backing.BarredMS)
 	case need > backing.Bond:

@@ -325,7 +325,9 @@ type Task struct {
 	// About how long it takes from now until the proof is there, in milliseconds, by what the latest
 	// proofs took and what is to be proved before it. 0 if that is not known, and for a task without
 	// a proof or whose client does not wait for it.
-	ProofWaitMs   int64 `protobuf:"varint,25,opt,name=proof_wait_ms,json=proofWaitMs,proto3" json:"proof_wait_ms,omitempty"`
+	ProofWaitMs int64 `protobuf:"varint,25,opt,name=proof_wait_ms,json=proofWaitMs,proto3" json:"proof_wait_ms,omitempty"`
+	// Why no node can take the task, for people; empty if one can, or if the task does not wait.
+	Waiting       string `protobuf:"bytes,26,opt,name=waiting,proto3" json:"waiting,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -533,6 +535,13 @@ func (x *Task) GetProofWaitMs() int64 {
 		return x.ProofWaitMs
 	}
 	return 0
+}
+
+func (x *Task) GetWaiting() string {
+	if x != nil {
+		return x.Waiting
+	}
+	return ""
 }
 
 // What validators think is for the cluster's books. A client verifies the bundle itself.
@@ -1670,7 +1679,7 @@ const file_cerberus_v1_task_proto_rawDesc = "" +
 	"\aload_us\x18\x04 \x01(\x03R\x06loadUs\x12\x1d\n" +
 	"\n" +
 	"execute_us\x18\x05 \x01(\x03R\texecuteUs\x12\x19\n" +
-	"\bstore_us\x18\x06 \x01(\x03R\astoreUs\"\xf0\x06\n" +
+	"\bstore_us\x18\x06 \x01(\x03R\astoreUs\"\x8a\a\n" +
 	"\x04Task\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x14\n" +
 	"\x05brain\x18\x02 \x01(\rR\x05brain\x12\x1d\n" +
@@ -1699,7 +1708,8 @@ const file_cerberus_v1_task_proto_rawDesc = "" +
 	"\aregions\x18\x16 \x03(\tR\aregions\x12\x14\n" +
 	"\x05price\x18\x17 \x01(\tR\x05price\x12\x14\n" +
 	"\x05payer\x18\x18 \x01(\fR\x05payer\x12\"\n" +
-	"\rproof_wait_ms\x18\x19 \x01(\x03R\vproofWaitMs\"\xe9\x04\n" +
+	"\rproof_wait_ms\x18\x19 \x01(\x03R\vproofWaitMs\x12\x18\n" +
+	"\awaiting\x18\x1a \x01(\tR\awaiting\"\xe9\x04\n" +
 	"\vAttestation\x123\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x1d.cerberus.v1.AttestationStateR\x05state\x12#\n" +
 	"\rbundle_digest\x18\x02 \x01(\fR\fbundleDigest\x12!\n" +

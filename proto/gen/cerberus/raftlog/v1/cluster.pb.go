@@ -153,6 +153,8 @@ const (
 	SetupKind_SETUP_KIND_DEVELOPMENT SetupKind = 1
 	// Made by a ceremony: forging needs all of its contributors.
 	SetupKind_SETUP_KIND_CEREMONY SetupKind = 2
+	// Made by the cluster's operator, who could forge proofs by keeping its secrets. From level 5 on.
+	SetupKind_SETUP_KIND_OPERATOR SetupKind = 3
 )
 
 // Enum value maps for SetupKind.
@@ -161,11 +163,13 @@ var (
 		0: "SETUP_KIND_UNSPECIFIED",
 		1: "SETUP_KIND_DEVELOPMENT",
 		2: "SETUP_KIND_CEREMONY",
+		3: "SETUP_KIND_OPERATOR",
 	}
 	SetupKind_value = map[string]int32{
 		"SETUP_KIND_UNSPECIFIED": 0,
 		"SETUP_KIND_DEVELOPMENT": 1,
 		"SETUP_KIND_CEREMONY":    2,
+		"SETUP_KIND_OPERATOR":    3,
 	}
 )
 
@@ -1445,11 +1449,12 @@ const file_cerberus_raftlog_v1_cluster_proto_rawDesc = "" +
 	"\x12ACTION_UNSPECIFIED\x10\x00\x12\x16\n" +
 	"\x12ACTION_MAKE_BACKUP\x10\x01\x12\x19\n" +
 	"\x15ACTION_RESTORE_BACKUP\x10\x02\x12\x1e\n" +
-	"\x1aACTION_TRANSFER_LEADERSHIP\x10\x03*\\\n" +
+	"\x1aACTION_TRANSFER_LEADERSHIP\x10\x03*u\n" +
 	"\tSetupKind\x12\x1a\n" +
 	"\x16SETUP_KIND_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16SETUP_KIND_DEVELOPMENT\x10\x01\x12\x17\n" +
-	"\x13SETUP_KIND_CEREMONY\x10\x02BKZIgithub.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1;raftlogv1b\x06proto3"
+	"\x13SETUP_KIND_CEREMONY\x10\x02\x12\x17\n" +
+	"\x13SETUP_KIND_OPERATOR\x10\x03BKZIgithub.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1;raftlogv1b\x06proto3"
 
 var (
 	file_cerberus_raftlog_v1_cluster_proto_rawDescOnce sync.Once

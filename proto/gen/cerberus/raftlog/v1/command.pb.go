@@ -65,6 +65,10 @@ const (
 	CommandType_COMMAND_TYPE_RAISE_LEVEL CommandType = 15
 	// Body: NoteAction.
 	CommandType_COMMAND_TYPE_NOTE_ACTION CommandType = 16
+	// Body: SetTime.
+	CommandType_COMMAND_TYPE_SET_TIME CommandType = 17
+	// Body: LiftBan.
+	CommandType_COMMAND_TYPE_LIFT_BAN CommandType = 18
 	// Body: RegisterModule.
 	CommandType_COMMAND_TYPE_REGISTER_MODULE CommandType = 20
 	// Body: ActivateModule.
@@ -145,6 +149,8 @@ var (
 		14: "COMMAND_TYPE_REVOKE_BLOB",
 		15: "COMMAND_TYPE_RAISE_LEVEL",
 		16: "COMMAND_TYPE_NOTE_ACTION",
+		17: "COMMAND_TYPE_SET_TIME",
+		18: "COMMAND_TYPE_LIFT_BAN",
 		20: "COMMAND_TYPE_REGISTER_MODULE",
 		21: "COMMAND_TYPE_ACTIVATE_MODULE",
 		22: "COMMAND_TYPE_RETIRE_BRAIN",
@@ -193,6 +199,8 @@ var (
 		"COMMAND_TYPE_REVOKE_BLOB":      14,
 		"COMMAND_TYPE_RAISE_LEVEL":      15,
 		"COMMAND_TYPE_NOTE_ACTION":      16,
+		"COMMAND_TYPE_SET_TIME":         17,
+		"COMMAND_TYPE_LIFT_BAN":         18,
 		"COMMAND_TYPE_REGISTER_MODULE":  20,
 		"COMMAND_TYPE_ACTIVATE_MODULE":  21,
 		"COMMAND_TYPE_RETIRE_BRAIN":     22,
@@ -257,8 +265,8 @@ type Command struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// How to read the body.
 	Type CommandType `protobuf:"varint,1,opt,name=type,proto3,enum=cerberus.raftlog.v1.CommandType" json:"type,omitempty"`
-	// Milliseconds since 1970 on the leader's clock when it proposed the entry. The state
-	// machine's time is the greatest value seen so far, so that it never runs backwards.
+	// Milliseconds since 1970 in cluster time when the leader proposed the entry. The state
+	// machine's time is the greatest value seen so far; only SetTime moves it back.
 	LogTimeMs int64 `protobuf:"varint,2,opt,name=log_time_ms,json=logTimeMs,proto3" json:"log_time_ms,omitempty"`
 	// Who asked, and how a repetition is recognised.
 	Request *Request `protobuf:"bytes,3,opt,name=request,proto3" json:"request,omitempty"`
@@ -485,7 +493,7 @@ const file_cerberus_raftlog_v1_command_proto_rawDesc = "" +
 	"\aRequest\x12\x16\n" +
 	"\x06signer\x18\x01 \x01(\fR\x06signer\x12\x14\n" +
 	"\x05nonce\x18\x02 \x01(\fR\x05nonce\x12\x1b\n" +
-	"\texpiry_ms\x18\x03 \x01(\x03R\bexpiryMs*\xcb\v\n" +
+	"\texpiry_ms\x18\x03 \x01(\x03R\bexpiryMs*\x8d\f\n" +
 	"\vCommandType\x12\x1c\n" +
 	"\x18COMMAND_TYPE_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16COMMAND_TYPE_BOOTSTRAP\x10\x01\x12\x19\n" +
@@ -504,7 +512,9 @@ const file_cerberus_raftlog_v1_command_proto_rawDesc = "" +
 	"\x17COMMAND_TYPE_HOLD_BLOBS\x10\r\x12\x1c\n" +
 	"\x18COMMAND_TYPE_REVOKE_BLOB\x10\x0e\x12\x1c\n" +
 	"\x18COMMAND_TYPE_RAISE_LEVEL\x10\x0f\x12\"\n" +
-	"\x18COMMAND_TYPE_NOTE_ACTION\x10\x10\x1a\x04\xa0\xbb\x18\x01\x12 \n" +
+	"\x18COMMAND_TYPE_NOTE_ACTION\x10\x10\x1a\x04\xa0\xbb\x18\x01\x12\x1f\n" +
+	"\x15COMMAND_TYPE_SET_TIME\x10\x11\x1a\x04\xa0\xbb\x18\x05\x12\x1f\n" +
+	"\x15COMMAND_TYPE_LIFT_BAN\x10\x12\x1a\x04\xa0\xbb\x18\x05\x12 \n" +
 	"\x1cCOMMAND_TYPE_REGISTER_MODULE\x10\x14\x12 \n" +
 	"\x1cCOMMAND_TYPE_ACTIVATE_MODULE\x10\x15\x12\x1d\n" +
 	"\x19COMMAND_TYPE_RETIRE_BRAIN\x10\x16\x12!\n" +
