@@ -57,6 +57,9 @@ const (
 	Language = 5
 	// Vouchers books calls that are served outside the log.
 	Vouchers = 5
+	// Reversals lets admins reverse an issue of units, and records in the receipt of a correction
+	// which receipt it corrects.
+	Reversals = 5
 	// Curves allows modules that import the host function "curves".
 	Curves = 5
 	// Reruns allows Brains whose results are checked by running the Plan again instead of by a proof.

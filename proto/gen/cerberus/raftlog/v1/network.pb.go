@@ -953,7 +953,7 @@ func (x *IssueUnits) GetFromFund() bool {
 	return false
 }
 
-// CorrectUnits undoes payments that are still held. Admins only.
+// CorrectUnits undoes payments that are still held, or an issue of units. Admins only.
 type CorrectUnits struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The receipt of the payment; each can be corrected once.
@@ -963,7 +963,10 @@ type CorrectUnits struct {
 	// From whom how much, 1 to 16, sorted by account.
 	Takings []*Taking `protobuf:"bytes,3,rep,name=takings,proto3" json:"takings,omitempty"`
 	// Why; it stands in the receipt.
-	Note          string `protobuf:"bytes,4,opt,name=note,proto3" json:"note,omitempty"`
+	Note string `protobuf:"bytes,4,opt,name=note,proto3" json:"note,omitempty"`
+	// Set if the receipt is that of an issue. Then "to" is empty, and the only taking names the issue's
+	// recipient and at most its amount, which is taken from the free units.
+	Reversal      *Reversal `protobuf:"bytes,5,opt,name=reversal,proto3" json:"reversal,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1026,6 +1029,93 @@ func (x *CorrectUnits) GetNote() string {
 	return ""
 }
 
+func (x *CorrectUnits) GetReversal() *Reversal {
+	if x != nil {
+		return x.Reversal
+	}
+	return nil
+}
+
+// Reversal proves the receipt of an issue, which may have left the state with its page.
+type Reversal struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The receipt and its names, in their canonical forms.
+	Receipt []byte `protobuf:"bytes,1,opt,name=receipt,proto3" json:"receipt,omitempty"`
+	Names   []byte `protobuf:"bytes,2,opt,name=names,proto3" json:"names,omitempty"`
+	// A size of the tree after the last sealed page, and the hashes from the receipt to its root.
+	TreeSize uint64   `protobuf:"varint,3,opt,name=tree_size,json=treeSize,proto3" json:"tree_size,omitempty"`
+	Path     [][]byte `protobuf:"bytes,4,rep,name=path,proto3" json:"path,omitempty"`
+	// Whether the units go to the fund instead of ceasing to exist.
+	ToFund        bool `protobuf:"varint,5,opt,name=to_fund,json=toFund,proto3" json:"to_fund,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Reversal) Reset() {
+	*x = Reversal{}
+	mi := &file_cerberus_raftlog_v1_network_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Reversal) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Reversal) ProtoMessage() {}
+
+func (x *Reversal) ProtoReflect() protoreflect.Message {
+	mi := &file_cerberus_raftlog_v1_network_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Reversal.ProtoReflect.Descriptor instead.
+func (*Reversal) Descriptor() ([]byte, []int) {
+	return file_cerberus_raftlog_v1_network_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *Reversal) GetReceipt() []byte {
+	if x != nil {
+		return x.Receipt
+	}
+	return nil
+}
+
+func (x *Reversal) GetNames() []byte {
+	if x != nil {
+		return x.Names
+	}
+	return nil
+}
+
+func (x *Reversal) GetTreeSize() uint64 {
+	if x != nil {
+		return x.TreeSize
+	}
+	return 0
+}
+
+func (x *Reversal) GetPath() [][]byte {
+	if x != nil {
+		return x.Path
+	}
+	return nil
+}
+
+func (x *Reversal) GetToFund() bool {
+	if x != nil {
+		return x.ToFund
+	}
+	return false
+}
+
 // Taking is a part of a correction.
 type Taking struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1039,7 +1129,7 @@ type Taking struct {
 
 func (x *Taking) Reset() {
 	*x = Taking{}
-	mi := &file_cerberus_raftlog_v1_network_proto_msgTypes[12]
+	mi := &file_cerberus_raftlog_v1_network_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1051,7 +1141,7 @@ func (x *Taking) String() string {
 func (*Taking) ProtoMessage() {}
 
 func (x *Taking) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_raftlog_v1_network_proto_msgTypes[12]
+	mi := &file_cerberus_raftlog_v1_network_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1064,7 +1154,7 @@ func (x *Taking) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Taking.ProtoReflect.Descriptor instead.
 func (*Taking) Descriptor() ([]byte, []int) {
-	return file_cerberus_raftlog_v1_network_proto_rawDescGZIP(), []int{12}
+	return file_cerberus_raftlog_v1_network_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Taking) GetFrom() []byte {
@@ -1097,7 +1187,7 @@ type SetBudget struct {
 
 func (x *SetBudget) Reset() {
 	*x = SetBudget{}
-	mi := &file_cerberus_raftlog_v1_network_proto_msgTypes[13]
+	mi := &file_cerberus_raftlog_v1_network_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1109,7 +1199,7 @@ func (x *SetBudget) String() string {
 func (*SetBudget) ProtoMessage() {}
 
 func (x *SetBudget) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_raftlog_v1_network_proto_msgTypes[13]
+	mi := &file_cerberus_raftlog_v1_network_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1122,7 +1212,7 @@ func (x *SetBudget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBudget.ProtoReflect.Descriptor instead.
 func (*SetBudget) Descriptor() ([]byte, []int) {
-	return file_cerberus_raftlog_v1_network_proto_rawDescGZIP(), []int{13}
+	return file_cerberus_raftlog_v1_network_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *SetBudget) GetAddress() []byte {
@@ -1162,7 +1252,7 @@ type SealPage struct {
 
 func (x *SealPage) Reset() {
 	*x = SealPage{}
-	mi := &file_cerberus_raftlog_v1_network_proto_msgTypes[14]
+	mi := &file_cerberus_raftlog_v1_network_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1174,7 +1264,7 @@ func (x *SealPage) String() string {
 func (*SealPage) ProtoMessage() {}
 
 func (x *SealPage) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_raftlog_v1_network_proto_msgTypes[14]
+	mi := &file_cerberus_raftlog_v1_network_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1187,7 +1277,7 @@ func (x *SealPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealPage.ProtoReflect.Descriptor instead.
 func (*SealPage) Descriptor() ([]byte, []int) {
-	return file_cerberus_raftlog_v1_network_proto_rawDescGZIP(), []int{14}
+	return file_cerberus_raftlog_v1_network_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SealPage) GetPage() uint64 {
@@ -1226,7 +1316,7 @@ type EraseNames struct {
 
 func (x *EraseNames) Reset() {
 	*x = EraseNames{}
-	mi := &file_cerberus_raftlog_v1_network_proto_msgTypes[15]
+	mi := &file_cerberus_raftlog_v1_network_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1238,7 +1328,7 @@ func (x *EraseNames) String() string {
 func (*EraseNames) ProtoMessage() {}
 
 func (x *EraseNames) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_raftlog_v1_network_proto_msgTypes[15]
+	mi := &file_cerberus_raftlog_v1_network_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1251,7 +1341,7 @@ func (x *EraseNames) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseNames.ProtoReflect.Descriptor instead.
 func (*EraseNames) Descriptor() ([]byte, []int) {
-	return file_cerberus_raftlog_v1_network_proto_rawDescGZIP(), []int{15}
+	return file_cerberus_raftlog_v1_network_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *EraseNames) GetAddress() []byte {
@@ -1283,7 +1373,7 @@ type ReplaceNames struct {
 
 func (x *ReplaceNames) Reset() {
 	*x = ReplaceNames{}
-	mi := &file_cerberus_raftlog_v1_network_proto_msgTypes[16]
+	mi := &file_cerberus_raftlog_v1_network_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1295,7 +1385,7 @@ func (x *ReplaceNames) String() string {
 func (*ReplaceNames) ProtoMessage() {}
 
 func (x *ReplaceNames) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_raftlog_v1_network_proto_msgTypes[16]
+	mi := &file_cerberus_raftlog_v1_network_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1308,7 +1398,7 @@ func (x *ReplaceNames) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceNames.ProtoReflect.Descriptor instead.
 func (*ReplaceNames) Descriptor() ([]byte, []int) {
-	return file_cerberus_raftlog_v1_network_proto_rawDescGZIP(), []int{16}
+	return file_cerberus_raftlog_v1_network_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ReplaceNames) GetPage() uint64 {
@@ -1336,7 +1426,7 @@ var File_cerberus_raftlog_v1_network_proto protoreflect.FileDescriptor
 
 const file_cerberus_raftlog_v1_network_proto_rawDesc = "" +
 	"\n" +
-	"!cerberus/raftlog/v1/network.proto\x12\x13cerberus.raftlog.v1\"\xe1\x03\n" +
+	"!cerberus/raftlog/v1/network.proto\x12\x13cerberus.raftlog.v1\x1a\x1fcerberus/raftlog/v1/level.proto\"\xe1\x03\n" +
 	"\x03Act\x12/\n" +
 	"\x04send\x18\x01 \x01(\v2\x19.cerberus.raftlog.v1.SendH\x00R\x04send\x129\n" +
 	"\bset_bond\x18\x02 \x01(\v2\x1c.cerberus.raftlog.v1.SetBondH\x00R\asetBond\x122\n" +
@@ -1398,12 +1488,19 @@ const file_cerberus_raftlog_v1_network_proto_rawDesc = "" +
 	"\x02to\x18\x01 \x01(\fR\x02to\x12\x16\n" +
 	"\x06amount\x18\x02 \x01(\x04R\x06amount\x12\x12\n" +
 	"\x04note\x18\x03 \x01(\tR\x04note\x12\x1b\n" +
-	"\tfrom_fund\x18\x04 \x01(\bR\bfromFund\"\x83\x01\n" +
+	"\tfrom_fund\x18\x04 \x01(\bR\bfromFund\"\xc4\x01\n" +
 	"\fCorrectUnits\x12\x18\n" +
 	"\areceipt\x18\x01 \x01(\x04R\areceipt\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\fR\x02to\x125\n" +
 	"\atakings\x18\x03 \x03(\v2\x1b.cerberus.raftlog.v1.TakingR\atakings\x12\x12\n" +
-	"\x04note\x18\x04 \x01(\tR\x04note\"4\n" +
+	"\x04note\x18\x04 \x01(\tR\x04note\x12?\n" +
+	"\breversal\x18\x05 \x01(\v2\x1d.cerberus.raftlog.v1.ReversalB\x04\xa0\xbb\x18\x05R\breversal\"\x84\x01\n" +
+	"\bReversal\x12\x18\n" +
+	"\areceipt\x18\x01 \x01(\fR\areceipt\x12\x14\n" +
+	"\x05names\x18\x02 \x01(\fR\x05names\x12\x1b\n" +
+	"\ttree_size\x18\x03 \x01(\x04R\btreeSize\x12\x12\n" +
+	"\x04path\x18\x04 \x03(\fR\x04path\x12\x17\n" +
+	"\ato_fund\x18\x05 \x01(\bR\x06toFund\"4\n" +
 	"\x06Taking\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\fR\x04from\x12\x16\n" +
 	"\x06amount\x18\x02 \x01(\x04R\x06amount\"^\n" +
@@ -1448,7 +1545,7 @@ func file_cerberus_raftlog_v1_network_proto_rawDescGZIP() []byte {
 }
 
 var file_cerberus_raftlog_v1_network_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_cerberus_raftlog_v1_network_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
+var file_cerberus_raftlog_v1_network_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
 var file_cerberus_raftlog_v1_network_proto_goTypes = []any{
 	(MintRoute)(0),        // 0: cerberus.raftlog.v1.MintRoute
 	(PaidOn)(0),           // 1: cerberus.raftlog.v1.PaidOn
@@ -1464,11 +1561,12 @@ var file_cerberus_raftlog_v1_network_proto_goTypes = []any{
 	(*SetNetwork)(nil),    // 11: cerberus.raftlog.v1.SetNetwork
 	(*IssueUnits)(nil),    // 12: cerberus.raftlog.v1.IssueUnits
 	(*CorrectUnits)(nil),  // 13: cerberus.raftlog.v1.CorrectUnits
-	(*Taking)(nil),        // 14: cerberus.raftlog.v1.Taking
-	(*SetBudget)(nil),     // 15: cerberus.raftlog.v1.SetBudget
-	(*SealPage)(nil),      // 16: cerberus.raftlog.v1.SealPage
-	(*EraseNames)(nil),    // 17: cerberus.raftlog.v1.EraseNames
-	(*ReplaceNames)(nil),  // 18: cerberus.raftlog.v1.ReplaceNames
+	(*Reversal)(nil),      // 14: cerberus.raftlog.v1.Reversal
+	(*Taking)(nil),        // 15: cerberus.raftlog.v1.Taking
+	(*SetBudget)(nil),     // 16: cerberus.raftlog.v1.SetBudget
+	(*SealPage)(nil),      // 17: cerberus.raftlog.v1.SealPage
+	(*EraseNames)(nil),    // 18: cerberus.raftlog.v1.EraseNames
+	(*ReplaceNames)(nil),  // 19: cerberus.raftlog.v1.ReplaceNames
 }
 var file_cerberus_raftlog_v1_network_proto_depIdxs = []int32{
 	3,  // 0: cerberus.raftlog.v1.Act.send:type_name -> cerberus.raftlog.v1.Send
@@ -1481,12 +1579,13 @@ var file_cerberus_raftlog_v1_network_proto_depIdxs = []int32{
 	0,  // 7: cerberus.raftlog.v1.MintBrain.route:type_name -> cerberus.raftlog.v1.MintRoute
 	1,  // 8: cerberus.raftlog.v1.Terms.paid_on:type_name -> cerberus.raftlog.v1.PaidOn
 	10, // 9: cerberus.raftlog.v1.SetNetwork.terms:type_name -> cerberus.raftlog.v1.Terms
-	14, // 10: cerberus.raftlog.v1.CorrectUnits.takings:type_name -> cerberus.raftlog.v1.Taking
-	11, // [11:11] is the sub-list for method output_type
-	11, // [11:11] is the sub-list for method input_type
-	11, // [11:11] is the sub-list for extension type_name
-	11, // [11:11] is the sub-list for extension extendee
-	0,  // [0:11] is the sub-list for field type_name
+	15, // 10: cerberus.raftlog.v1.CorrectUnits.takings:type_name -> cerberus.raftlog.v1.Taking
+	14, // 11: cerberus.raftlog.v1.CorrectUnits.reversal:type_name -> cerberus.raftlog.v1.Reversal
+	12, // [12:12] is the sub-list for method output_type
+	12, // [12:12] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_cerberus_raftlog_v1_network_proto_init() }
@@ -1494,6 +1593,7 @@ func file_cerberus_raftlog_v1_network_proto_init() {
 	if File_cerberus_raftlog_v1_network_proto != nil {
 		return
 	}
+	file_cerberus_raftlog_v1_level_proto_init()
 	file_cerberus_raftlog_v1_network_proto_msgTypes[0].OneofWrappers = []any{
 		(*Act_Send)(nil),
 		(*Act_SetBond)(nil),
@@ -1509,7 +1609,7 @@ func file_cerberus_raftlog_v1_network_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cerberus_raftlog_v1_network_proto_rawDesc), len(file_cerberus_raftlog_v1_network_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   17,
+			NumMessages:   18,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
