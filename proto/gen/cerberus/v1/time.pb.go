@@ -210,68 +210,6 @@ func (x *ClockOffset) GetOffsetMs() int64 {
 	return 0
 }
 
-// Ban keeps a node that let leases expire from priced tasks that another node can take.
-type Ban struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	Node  []byte                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
-	// How many leases it let expire since it was last paid.
-	Lapses        uint32 `protobuf:"varint,2,opt,name=lapses,proto3" json:"lapses,omitempty"`
-	UntilMs       int64  `protobuf:"varint,3,opt,name=until_ms,json=untilMs,proto3" json:"until_ms,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *Ban) Reset() {
-	*x = Ban{}
-	mi := &file_cerberus_v1_time_proto_msgTypes[3]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *Ban) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*Ban) ProtoMessage() {}
-
-func (x *Ban) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_time_proto_msgTypes[3]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use Ban.ProtoReflect.Descriptor instead.
-func (*Ban) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_time_proto_rawDescGZIP(), []int{3}
-}
-
-func (x *Ban) GetNode() []byte {
-	if x != nil {
-		return x.Node
-	}
-	return nil
-}
-
-func (x *Ban) GetLapses() uint32 {
-	if x != nil {
-		return x.Lapses
-	}
-	return 0
-}
-
-func (x *Ban) GetUntilMs() int64 {
-	if x != nil {
-		return x.UntilMs
-	}
-	return 0
-}
-
 type SetTimeRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The caller's time. It must agree with cluster time.
@@ -285,7 +223,7 @@ type SetTimeRequest struct {
 
 func (x *SetTimeRequest) Reset() {
 	*x = SetTimeRequest{}
-	mi := &file_cerberus_v1_time_proto_msgTypes[4]
+	mi := &file_cerberus_v1_time_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -297,7 +235,7 @@ func (x *SetTimeRequest) String() string {
 func (*SetTimeRequest) ProtoMessage() {}
 
 func (x *SetTimeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_time_proto_msgTypes[4]
+	mi := &file_cerberus_v1_time_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -310,7 +248,7 @@ func (x *SetTimeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTimeRequest.ProtoReflect.Descriptor instead.
 func (*SetTimeRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_time_proto_rawDescGZIP(), []int{4}
+	return file_cerberus_v1_time_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *SetTimeRequest) GetTimeMs() int64 {
@@ -346,7 +284,7 @@ type SetTimeResponse struct {
 
 func (x *SetTimeResponse) Reset() {
 	*x = SetTimeResponse{}
-	mi := &file_cerberus_v1_time_proto_msgTypes[5]
+	mi := &file_cerberus_v1_time_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -358,7 +296,7 @@ func (x *SetTimeResponse) String() string {
 func (*SetTimeResponse) ProtoMessage() {}
 
 func (x *SetTimeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_time_proto_msgTypes[5]
+	mi := &file_cerberus_v1_time_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -371,7 +309,7 @@ func (x *SetTimeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTimeResponse.ProtoReflect.Descriptor instead.
 func (*SetTimeResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_time_proto_rawDescGZIP(), []int{5}
+	return file_cerberus_v1_time_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *SetTimeResponse) GetChanged() bool {
@@ -397,7 +335,7 @@ type LiftBanRequest struct {
 
 func (x *LiftBanRequest) Reset() {
 	*x = LiftBanRequest{}
-	mi := &file_cerberus_v1_time_proto_msgTypes[6]
+	mi := &file_cerberus_v1_time_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -409,7 +347,7 @@ func (x *LiftBanRequest) String() string {
 func (*LiftBanRequest) ProtoMessage() {}
 
 func (x *LiftBanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_time_proto_msgTypes[6]
+	mi := &file_cerberus_v1_time_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -422,7 +360,7 @@ func (x *LiftBanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LiftBanRequest.ProtoReflect.Descriptor instead.
 func (*LiftBanRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_time_proto_rawDescGZIP(), []int{6}
+	return file_cerberus_v1_time_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *LiftBanRequest) GetNode() []byte {
@@ -442,7 +380,7 @@ type LiftBanResponse struct {
 
 func (x *LiftBanResponse) Reset() {
 	*x = LiftBanResponse{}
-	mi := &file_cerberus_v1_time_proto_msgTypes[7]
+	mi := &file_cerberus_v1_time_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -454,7 +392,7 @@ func (x *LiftBanResponse) String() string {
 func (*LiftBanResponse) ProtoMessage() {}
 
 func (x *LiftBanResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_time_proto_msgTypes[7]
+	mi := &file_cerberus_v1_time_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -467,7 +405,7 @@ func (x *LiftBanResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LiftBanResponse.ProtoReflect.Descriptor instead.
 func (*LiftBanResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_time_proto_rawDescGZIP(), []int{7}
+	return file_cerberus_v1_time_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *LiftBanResponse) GetChanged() bool {
@@ -481,7 +419,7 @@ var File_cerberus_v1_time_proto protoreflect.FileDescriptor
 
 const file_cerberus_v1_time_proto_rawDesc = "" +
 	"\n" +
-	"\x16cerberus/v1/time.proto\x12\vcerberus.v1\x1a\x1bbuf/validate/validate.proto\"\x10\n" +
+	"\x16cerberus/v1/time.proto\x12\vcerberus.v1\x1a\x1bbuf/validate/validate.proto\x1a\x16cerberus/v1/node.proto\"\x10\n" +
 	"\x0eGetTimeRequest\"\x8c\x02\n" +
 	"\x0fGetTimeResponse\x12\x1e\n" +
 	"\vlog_time_ms\x18\x01 \x01(\x03R\tlogTimeMs\x12&\n" +
@@ -493,11 +431,7 @@ const file_cerberus_v1_time_proto_rawDesc = "" +
 	"\vcorrections\x18\a \x01(\rR\vcorrections\">\n" +
 	"\vClockOffset\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\fR\x04node\x12\x1b\n" +
-	"\toffset_ms\x18\x02 \x01(\x03R\boffsetMs\"L\n" +
-	"\x03Ban\x12\x12\n" +
-	"\x04node\x18\x01 \x01(\fR\x04node\x12\x16\n" +
-	"\x06lapses\x18\x02 \x01(\rR\x06lapses\x12\x19\n" +
-	"\buntil_ms\x18\x03 \x01(\x03R\auntilMs\"v\n" +
+	"\toffset_ms\x18\x02 \x01(\x03R\boffsetMs\"v\n" +
 	"\x0eSetTimeRequest\x12 \n" +
 	"\atime_ms\x18\x01 \x01(\x03B\a\xbaH\x04\"\x02 \x00R\x06timeMs\x12 \n" +
 	"\afrom_ms\x18\x02 \x01(\x03B\a\xbaH\x04\"\x02 \x00R\x06fromMs\x12 \n" +
@@ -526,26 +460,26 @@ func file_cerberus_v1_time_proto_rawDescGZIP() []byte {
 	return file_cerberus_v1_time_proto_rawDescData
 }
 
-var file_cerberus_v1_time_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
+var file_cerberus_v1_time_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
 var file_cerberus_v1_time_proto_goTypes = []any{
 	(*GetTimeRequest)(nil),  // 0: cerberus.v1.GetTimeRequest
 	(*GetTimeResponse)(nil), // 1: cerberus.v1.GetTimeResponse
 	(*ClockOffset)(nil),     // 2: cerberus.v1.ClockOffset
-	(*Ban)(nil),             // 3: cerberus.v1.Ban
-	(*SetTimeRequest)(nil),  // 4: cerberus.v1.SetTimeRequest
-	(*SetTimeResponse)(nil), // 5: cerberus.v1.SetTimeResponse
-	(*LiftBanRequest)(nil),  // 6: cerberus.v1.LiftBanRequest
-	(*LiftBanResponse)(nil), // 7: cerberus.v1.LiftBanResponse
+	(*SetTimeRequest)(nil),  // 3: cerberus.v1.SetTimeRequest
+	(*SetTimeResponse)(nil), // 4: cerberus.v1.SetTimeResponse
+	(*LiftBanRequest)(nil),  // 5: cerberus.v1.LiftBanRequest
+	(*LiftBanResponse)(nil), // 6: cerberus.v1.LiftBanResponse
+	(*Ban)(nil),             // 7: cerberus.v1.Ban
 }
 var file_cerberus_v1_time_proto_depIdxs = []int32{
 	2, // 0: cerberus.v1.GetTimeResponse.clocks:type_name -> cerberus.v1.ClockOffset
-	3, // 1: cerberus.v1.GetTimeResponse.bans:type_name -> cerberus.v1.Ban
+	7, // 1: cerberus.v1.GetTimeResponse.bans:type_name -> cerberus.v1.Ban
 	0, // 2: cerberus.v1.TimeService.GetTime:input_type -> cerberus.v1.GetTimeRequest
-	4, // 3: cerberus.v1.TimeService.SetTime:input_type -> cerberus.v1.SetTimeRequest
-	6, // 4: cerberus.v1.TimeService.LiftBan:input_type -> cerberus.v1.LiftBanRequest
+	3, // 3: cerberus.v1.TimeService.SetTime:input_type -> cerberus.v1.SetTimeRequest
+	5, // 4: cerberus.v1.TimeService.LiftBan:input_type -> cerberus.v1.LiftBanRequest
 	1, // 5: cerberus.v1.TimeService.GetTime:output_type -> cerberus.v1.GetTimeResponse
-	5, // 6: cerberus.v1.TimeService.SetTime:output_type -> cerberus.v1.SetTimeResponse
-	7, // 7: cerberus.v1.TimeService.LiftBan:output_type -> cerberus.v1.LiftBanResponse
+	4, // 6: cerberus.v1.TimeService.SetTime:output_type -> cerberus.v1.SetTimeResponse
+	6, // 7: cerberus.v1.TimeService.LiftBan:output_type -> cerberus.v1.LiftBanResponse
 	5, // [5:8] is the sub-list for method output_type
 	2, // [2:5] is the sub-list for method input_type
 	2, // [2:2] is the sub-list for extension type_name
@@ -558,13 +492,14 @@ func file_cerberus_v1_time_proto_init() {
 	if File_cerberus_v1_time_proto != nil {
 		return
 	}
+	file_cerberus_v1_node_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cerberus_v1_time_proto_rawDesc), len(file_cerberus_v1_time_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   8,
+			NumMessages:   7,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
