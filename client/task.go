@@ -230,8 +230,11 @@ func progressOf(t *cerberusv1.Task) string {
 	return "task " + stateWord(t.GetState())
 }
 
-// waitOf says how long the proof takes that a task waits for, as far as the node knows.
+// waitOf says why a task waits for a node, or how long its proof takes, as far as the node knows.
 func waitOf(t *cerberusv1.Task) string {
+	if why := t.GetWaiting(); why != "" {
+		return clean(why)
+	}
 	wait := time.Duration(min(max(t.GetProofWaitMs(), 0), usualMaxMS)) * time.Millisecond
 	if wait < time.Second {
 		return ""

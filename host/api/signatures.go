@@ -17,6 +17,7 @@ func openProcedures() []string {
 		cerberusv1connect.NodeServiceListRolesProcedure,
 		cerberusv1connect.NodeServiceListNodesProcedure,
 		cerberusv1connect.NodeServiceGetPolicyProcedure,
+		cerberusv1connect.TimeServiceGetTimeProcedure,
 		cerberusv1connect.BlobServiceReadBlobProcedure,
 		cerberusv1connect.BlobServiceStatBlobProcedure,
 		cerberusv1connect.BrainServiceListBrainsProcedure,

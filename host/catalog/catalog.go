@@ -64,7 +64,8 @@ func (c *Catalog) Record(
 	ctx context.Context, x replica.Blob, kind state.BlobKind, owner abi.Address,
 	holders []abi.Address,
 ) error {
-	_, err := logbook.ProposeOwn(ctx, c.Book, c.Commit(x, kind, owner, holders, c.Now().UnixMilli()))
+	commit := c.Commit(x, kind, owner, holders, c.LogTime().UnixMilli())
+	_, err := logbook.ProposeOwn(ctx, c.Book, commit)
 	return RefusedByLog(err)
 }
 

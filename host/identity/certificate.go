@@ -52,9 +52,10 @@ func (c *Certificates) Address() abi.Address { return c.key.Address() }
 func (c *Certificates) Current() (*tls.Certificate, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	now := c.now()
-	// A clock that was set back must not leave a certificate in use that begins later.
-	if c.current != nil && now.Sub(c.made).Abs() < certificateRenewal {
+	// Peers judge by the wall clock, so a certificate is replaced when that is set, either way.
+	now := c.now().Round(0)
+	age := now.Sub(c.made)
+	if c.current != nil && age > -certificateBefore/2 && age < certificateRenewal {
 		return c.current, nil
 	}
 	next, err := c.key.certify(now)

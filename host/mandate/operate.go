@@ -12,6 +12,10 @@ func setPolicy(
 	return logcmd.SetPolicy(req)
 }
 
+func liftBan(_ grant, req *cerberusv1.LiftBanRequest, _ *raftlogv1.LiftBan) *raftlogv1.LiftBan {
+	return logcmd.LiftBan(req)
+}
+
 func createBackup(
 	grant, *cerberusv1.CreateBackupRequest, *raftlogv1.NoteAction,
 ) *raftlogv1.NoteAction {

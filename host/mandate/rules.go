@@ -44,6 +44,9 @@ func rules() map[string]rule {
 		cerberusv1connect.NodeServiceRemoveNodeProcedure: {
 			raftlogv1.CommandType_COMMAND_TYPE_REMOVE_NODE, follows(removeNode),
 		},
+		cerberusv1connect.TimeServiceLiftBanProcedure: {
+			raftlogv1.CommandType_COMMAND_TYPE_LIFT_BAN, follows(liftBan),
+		},
 		cerberusv1connect.BlobServiceCommitUploadProcedure: {
 			raftlogv1.CommandType_COMMAND_TYPE_COMMIT_BLOB, follows(commitUpload),
 		},

@@ -36,6 +36,8 @@ type figures struct {
 	next  uint64
 	begun bool
 	slots map[int64]map[abi.BrainID]*tally
+	// rewinds is how often log time had been set back when counting began.
+	rewinds int
 }
 
 type tally struct {
@@ -98,7 +100,7 @@ func (s *Store) follow(ctx context.Context, sealed bool) error {
 			s.figures.skip(at)
 			return err
 		}
-		s.figures.addAll(at, entries[at%receipt.PageLength:], nowMS)
+		s.figures.addAll(&w, at, entries[at%receipt.PageLength:], nowMS)
 	}
 }
 
@@ -106,7 +108,9 @@ func (s *Store) follow(ctx context.Context, sealed bool) error {
 func (f *figures) advance(w *where, nowMS int64) uint64 {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if !f.begun || f.next > w.Size { // or the state is that of a backup
+	// Counting begins again after a restore, and after log time was set back.
+	if !f.begun || f.next > w.Size || f.rewinds != len(w.rewinds) {
+		f.rewinds = len(w.rewinds)
 		f.begun, f.slots, f.next = true, map[int64]map[abi.BrainID]*tally{}, w.since(nowMS-dayMS)
 	}
 	for slot := range f.slots {
@@ -119,15 +123,15 @@ func (f *figures) advance(w *where, nowMS int64) uint64 {
 }
 
 // addAll counts receipts from a number on, unless somebody did meanwhile.
-func (f *figures) addAll(number uint64, entries []*receipt.Entry, nowMS int64) {
+func (f *figures) addAll(w *where, number uint64, entries []*receipt.Entry, nowMS int64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.next != number {
 		return
 	}
 	f.next += uint64(len(entries))
-	for _, e := range entries {
-		if e.EndedMS > nowMS-dayMS {
+	for i, e := range entries {
+		if e = w.dated(number+uint64(i), e); e.EndedMS > nowMS-dayMS {
 			f.add(e)
 		}
 	}

@@ -76,13 +76,27 @@ type where struct {
 
 	open []*receipt.Entry
 	// nowMS is log time.
-	nowMS int64
+	nowMS   int64
+	rewinds state.Rewinds
+}
+
+// dated returns a receipt as it is listed and counted. One that was written under a wrong log time
+// has the time of the repair; its leaf in the tree keeps the wrong one.
+func (w *where) dated(number uint64, e *receipt.Entry) *receipt.Entry {
+	ended := w.rewinds.Date(number, e.EndedMS)
+	if ended == e.EndedMS {
+		return e
+	}
+	dated := *e
+	dated.AskedMS, dated.AnsweredMS = min(e.AskedMS, ended), min(e.AnsweredMS, ended)
+	dated.EndedMS = ended
+	return &dated
 }
 
 // look returns where the receipts are now, as far as this node knows.
 func (s *Store) look() (w where, err error) {
 	err = s.cfg.Log.ReadStale(func(v *state.View) error {
-		w = where{v.Receipts(), v.OpenReceipts(), v.NowMS()}
+		w = where{v.Receipts(), v.OpenReceipts(), v.NowMS(), v.Rewinds()}
 		return nil
 	})
 	return w, err
@@ -92,7 +106,7 @@ func (s *Store) look() (w where, err error) {
 // as those of a cluster whose machines are lost, and all before them are left out.
 func (s *Store) lookBack() (w where, err error) {
 	err = s.cfg.Log.ReadStale(func(v *state.View) error {
-		w = where{v.Receipts(), v.OpenReceipts(), v.NowMS()}
+		w = where{v.Receipts(), v.OpenReceipts(), v.NowMS(), v.Rewinds()}
 		for i := len(w.Pages) - 1; i >= 0; i-- {
 			if !held(v, w.Pages[i].Receipts) || !held(v, w.Pages[i].Names) {
 				w.FirstPage += uint64(i) + 1

@@ -47,6 +47,9 @@ func (c *base) note(
 	if err != nil || !audited {
 		return err
 	}
+	if caller, err = c.inLogTime(caller); err != nil {
+		return refusal(err)
+	}
 	_, err = proposeFor(ctx, c, caller, what)
 	return err
 }

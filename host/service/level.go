@@ -35,6 +35,9 @@ func (b *Nodes) RaiseLevel(
 	if err != nil || level <= members.level {
 		return &cerberusv1.RaiseLevelResponse{Level: members.level}, err
 	}
+	if caller, err = b.inLogTime(caller); err != nil {
+		return nil, refusal(err)
+	}
 	cmd, err := state.NewCommand(state.Request{
 		Signer: caller.Address, Nonce: caller.Nonce, ExpiryMS: caller.ExpiryMS,
 	}, &raftlogv1.RaiseLevel{Level: level})

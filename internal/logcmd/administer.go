@@ -31,6 +31,10 @@ func administer(req any, expiryMS int64) (raftlogv1.CommandType, proto.Message) 
 		return raftlogv1.CommandType_COMMAND_TYPE_ADD_TOKEN, AddToken(req, expiryMS)
 	case *cerberusv1.RemoveNodeRequest:
 		return raftlogv1.CommandType_COMMAND_TYPE_REMOVE_NODE, RemoveNode(req)
+	case *cerberusv1.SetTimeRequest:
+		return raftlogv1.CommandType_COMMAND_TYPE_SET_TIME, SetTime(req)
+	case *cerberusv1.LiftBanRequest:
+		return raftlogv1.CommandType_COMMAND_TYPE_LIFT_BAN, LiftBan(req)
 	case *cerberusv1.ActivateModuleRequest:
 		return raftlogv1.CommandType_COMMAND_TYPE_ACTIVATE_MODULE, ActivateModule(req)
 	case *cerberusv1.RetireBrainRequest:
