@@ -10,10 +10,12 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"sync"
 	"time"
 
 	"connectrpc.com/connect"
+	"go.opentelemetry.io/otel/trace"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
@@ -68,6 +70,10 @@ type Config struct {
 	// OnEvent, if not nil, receives the progress events of all requests. It may be called
 	// concurrently, and must not call the client. [WithEvents] is for one request.
 	OnEvent func(Event)
+	// TracerProvider receives OpenTelemetry spans for the calls of a question, and for calls whose
+	// context has a span. They hold only what the node observes: procedures, times and HTTP statuses.
+	// With nil the client records nothing and sends no trace header.
+	TracerProvider trace.TracerProvider
 }
 
 // Client talks to one cluster, at one node at a time. It is safe for concurrent use.
@@ -107,6 +113,7 @@ type Client struct {
 	libraries cerberusv1connect.LibraryServiceClient
 	accounts  cerberusv1connect.AccountServiceClient
 	network   cerberusv1connect.NetworkServiceClient
+	debug     cerberusv1connect.DebugServiceClient
 
 	// downloadedAtOnce is up to how many bytes the texts of a library are downloaded at its first
 	// question.
@@ -176,6 +183,12 @@ func New(cfg Config) (*Client, error) {
 		}
 		c.ownSandbox = true
 	}
+	c.dial(cfg, nodes)
+	return c, nil
+}
+
+// dial creates the transports and the clients of the services.
+func (c *Client) dial(cfg Config, nodes []*url.URL) {
 	base := cfg.Transport
 	if base == nil {
 		base = c.transport(nodes, len(nodes) > 1)
@@ -183,7 +196,9 @@ func New(cfg Config) (*Client, error) {
 	c.via = &failover{base: base, nodes: nodes, patience: answerPatience}
 	c.typed = &typedSigner{next: c.via, key: c.identity}
 	c.signer = identity.NewTransport(c.typed, c.identity, c.now, c.rand)
-	httpClient := &http.Client{Transport: c.signer, CheckRedirect: stay}
+	httpClient := &http.Client{
+		Transport: traced(c.signer, cfg.TracerProvider, c.now), CheckRedirect: stay,
+	}
 	opts := connect.WithClientOptions(
 		connect.WithReadMaxBytes(readBytesMax), connect.WithInterceptors(
 			policy{c.via}, staleReads(cfg.MaxStaleness.Milliseconds()), signedBeside{},
@@ -196,7 +211,7 @@ func New(cfg Config) (*Client, error) {
 	c.libraries = cerberusv1connect.NewLibraryServiceClient(httpClient, c.addresses[0], opts)
 	c.accounts = cerberusv1connect.NewAccountServiceClient(httpClient, c.addresses[0], opts)
 	c.network = cerberusv1connect.NewNetworkServiceClient(httpClient, c.addresses[0], opts)
-	return c, nil
+	c.debug = cerberusv1connect.NewDebugServiceClient(httpClient, c.addresses[0], opts)
 }
 
 // stay follows no redirection: a node answers itself, and another one would carry requests to

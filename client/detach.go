@@ -49,6 +49,8 @@ func (b *Brain) Submit(ctx context.Context, request []byte) (_ *Submitted, err e
 	if err := b.check(ctx, enc); err != nil {
 		return nil, err
 	}
+	ctx, end := traceQuestion(ctx, "submit")
+	defer end()
 	s, sent := &sending{encoded: enc, detached: true}, new(Result)
 	task, err := b.send(ctx, s, &stopwatch{now: b.client.now}, sent, func() {})
 	if err != nil {

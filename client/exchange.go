@@ -108,6 +108,8 @@ func (b *Brain) collect(
 func (b *Brain) exchange(
 	ctx context.Context, enc *encoded, watch *stopwatch, r *Result,
 ) (*sending, map[string]fhe.Ciphertext, error) {
+	ctx, end := traceQuestion(ctx, "ask")
+	defer end()
 	s := &sending{encoded: enc}
 	var local localWork
 	defer local.close()

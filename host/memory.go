@@ -9,10 +9,41 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/cerberus-host/cerberus/host/internal/memory"
+	"github.com/cerberus-host/cerberus/host/runtime"
+	"github.com/cerberus-host/cerberus/host/telemetry"
 )
 
 // memoryBudgetDefault is used where the machine does not say what it has.
 const memoryBudgetDefault = 2 << 30
+
+// sandboxBytes returns the limits of the sandbox's caches for compiled code and for idle instances.
+// A node runs a guest only to derive a Plan that is not cached, so they can be small.
+func (o Options) sandboxBytes() (compiled, pool int64) {
+	return min(runtime.DefaultCompiledBytesMax, max(1, o.Config.MemoryBytes/10)),
+		min(runtime.DefaultPoolBytesMax, max(1, o.Config.MemoryBytes/25))
+}
+
+// openGovernor prepares the enforcement of the memory limit, if the options ask for it.
+func (n *Node) openGovernor(metrics *telemetry.Metrics) error {
+	if !n.opts.LimitMemory {
+		return nil
+	}
+	n.governor = &memory.Governor{
+		Limit: n.opts.Config.MemoryBytes, Log: n.opts.Log,
+		Exempt: func() int64 { return n.shelf.Bytes() + n.language.Stats().LoadedBytes },
+		Shrink: func() (evicted bool) {
+			for _, shrink := range n.caches {
+				evicted = shrink() || evicted
+			}
+			return evicted
+		},
+	}
+	return metrics.Gauge("cerberus_memory_limit_bytes",
+		"The memory limit, plus the memory of loaded libraries and language models.",
+		func() float64 { return float64(n.governor.Allowed()) })
+}
 
 // memoryBudget returns half of the memory that is available now to this process. root is where the
 // files of the operating system are.

@@ -76,11 +76,15 @@ func (n *Node) openNetwork(ctx context.Context) error {
 
 // servePeers makes the server for other nodes.
 func (n *Node) servePeers() (err error) {
-	n.net.server, err = peer.NewServer(peer.ServerConfig{
+	cfg := peer.ServerConfig{
 		Log: n.book.Raft, Beats: n.pulse, Blobs: catalog.BlobServer{Replicas: n.replicas},
 		Forming: n.meeting, Receipts: n.receipts,
 		Member: n.pulse.IsMember, Cluster: n.book.Cluster, Now: n.opts.Now,
 		Levels: n.net.levels, Errors: peerErrors(), Messages: n.opts.Log,
-	})
+	}
+	if n.book.Tracer != nil {
+		cfg.TraceTask = n.book.Tracer.Remember
+	}
+	n.net.server, err = peer.NewServer(cfg)
 	return err
 }

@@ -18,6 +18,8 @@ import (
 	"github.com/cerberus-host/cerberus/host/engines"
 	"github.com/cerberus-host/cerberus/host/form"
 	"github.com/cerberus-host/cerberus/host/holdings"
+	"github.com/cerberus-host/cerberus/host/internal/backups"
+	"github.com/cerberus-host/cerberus/host/internal/memory"
 	"github.com/cerberus-host/cerberus/host/internal/voucher"
 	"github.com/cerberus-host/cerberus/host/library"
 	"github.com/cerberus-host/cerberus/host/logbook"
@@ -85,6 +87,12 @@ type Node struct {
 	measures *challenge.Measures
 	chores   *chores.Chores
 	server   *http.Server
+	// backups is nil without scheduled backups, and governor without [Options.LimitMemory].
+	backups  *backups.Schedule
+	governor *memory.Governor
+	// caches each evict some values, and report whether there were any.
+	caches []func() bool
+	tail   logTail
 	// keep stores and records what belongs to a task's proof. Tests have it keep forged ones.
 	keep func(ctx context.Context, data []byte, t *state.Task) (abi.Digest, error)
 
@@ -121,6 +129,9 @@ func Open(ctx context.Context, opts Options) (*Node, error) {
 	}
 	n := &Node{
 		opts: opts, booted: make(chan struct{}), fatal: make(chan struct{}), cores: cores.New(0),
+	}
+	if n.opts.Log, err = n.tail.tee(opts.Log); err != nil {
+		return nil, err
 	}
 	n.serving, n.stopServing = context.WithCancel(context.WithoutCancel(ctx))
 	last, endLast := context.WithCancel(context.WithoutCancel(ctx))
@@ -163,6 +174,10 @@ func (n *Node) Start(ctx context.Context) error {
 			n.fail(fmt.Errorf("start: %w", err))
 		}
 	})
+	n.work.Go(func() { n.saveBackups(ctx) })
+	if n.governor != nil {
+		n.work.Go(func() { n.governor.Run(ctx) })
+	}
 	n.opts.Log.InfoContext(ctx, "serving", "address", n.Addr(), "node", n.book.Self())
 	return nil
 }
@@ -344,6 +359,7 @@ func (n *Node) release() error {
 		errs = append(errs, n.engines.Close())
 	}
 	n.cores.Close()
+	n.flushTraces()
 	return errors.Join(errs...)
 }
 

@@ -31,6 +31,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/telemetry"
 	"github.com/cerberus-host/cerberus/proofs/attest"
 	peerv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/peer/v1"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/raftstore"
 )
 
@@ -46,6 +47,7 @@ func (n *Node) open(ctx, last context.Context) error {
 		Key: key, Now: n.opts.Now, Log: n.opts.Log, Random: logbook.Shared(n.opts.Random),
 		Last: last,
 	}
+	n.book.Tracer = n.newTracer()
 	if err := n.openNetwork(ctx); err != nil {
 		return err
 	}
@@ -76,10 +78,11 @@ func (n *Node) open(ctx, last context.Context) error {
 	if err != nil {
 		return err
 	}
+	compiledBytes, poolBytes := n.opts.sandboxBytes()
 	n.sandbox, err = runtime.New(ctx, runtime.Config{
 		CacheDir: n.opts.path("compiled"), RunTimeout: n.opts.GuestTimeout,
-		Compiler: n.opts.Compiler,
-		Observe:  func(r runtime.Report) { metrics.GuestRun(r.Err) },
+		Compiler: n.opts.Compiler, CompiledBytesMax: compiledBytes, PoolBytesMax: poolBytes,
+		Observe: func(r runtime.Report) { metrics.GuestRun(r.Err) },
 	})
 	if err != nil {
 		return fmt.Errorf("open sandbox: %w", err)
@@ -254,6 +257,9 @@ func (n *Node) wire(metrics *telemetry.Metrics) (handler http.Handler, err error
 	if err := n.wireWork(reg, w, records, metrics); err != nil {
 		return nil, err
 	}
+	if err := errors.Join(n.openGovernor(metrics), n.openBackups(metrics)); err != nil {
+		return nil, err
+	}
 	n.chores = chores.New(chores.Config{
 		Book: n.book, Store: n.store, Replicas: n.replicas,
 		Listeners: n.listeners(), Retention: n.opts.Config.TaskRetention,
@@ -279,6 +285,10 @@ func (n *Node) serve(metrics *telemetry.Metrics) (http.Handler, error) {
 		Accounts: n.service.Accounts, Network: n.service.Network, Authenticate: verifier.Wrap,
 		Caller: service.Signer, Log: n.opts.Log, Vouchers: n.service.Vouchers(n.vouchers),
 		Language: n.language, Ready: func() bool { return n.ready() == nil },
+		Debug: n.service.Debug(func() (*cerberusv1.GetDiagnosticsResponse, error) {
+			return n.diagnostics(metrics)
+		}),
+		Interceptors: n.book.Tracer.Interceptors(),
 	})
 	if err != nil {
 		return nil, err

@@ -13,6 +13,8 @@ import (
 	"runtime"
 	"time"
 
+	"go.opentelemetry.io/otel/trace"
+
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/cuda"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
@@ -51,6 +53,11 @@ type Options struct {
 	// host/runtime describes; nil means that modules are compiled in the node's process, and
 	// what kills the compiler kills the node.
 	Compiler []string
+	// LimitMemory holds the whole process to Config.MemoryBytes while the node runs, by setting the Go
+	// runtime's memory limit and shrinking caches. Leave it unset if the process does other work.
+	LimitMemory bool
+	// TracerProvider receives OpenTelemetry spans; nil turns tracing off. [Node.Close] flushes it.
+	TracerProvider trace.TracerProvider
 
 	// The fields below are for tests.
 
@@ -144,5 +151,6 @@ func (o Options) withDefaults() (Options, error) {
 func (o Options) path(name string) string { return filepath.Join(o.Config.DataDir, name) }
 
 // share returns a part of the memory budget. Compiled Plans, loaded Plans, loaded keys,
-// running tasks and proofs have a fifth each.
+// running tasks and proofs may each take a fifth. LimitMemory shrinks the caches if the sum is too
+// large.
 func (o Options) share() int64 { return max(1, o.Config.MemoryBytes/5) }

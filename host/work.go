@@ -22,6 +22,7 @@ import (
 func (n *Node) wireWork(
 	reg *registry.Registry, w *worker.Worker, records *catalog.Catalog, metrics *telemetry.Metrics,
 ) (err error) {
+	n.caches = append(n.caches, reg.Shrink, w.Shrink)
 	n.keep = func(ctx context.Context, data []byte, t *state.Task) (abi.Digest, error) {
 		owner := t.Client
 		if t.Charge.Price > 0 {
@@ -85,6 +86,7 @@ func (n *Node) wireJudge(
 	v, err := validator.New(cfg)
 	if err == nil {
 		n.judge = validator.NewJudge(n.book, v, metrics)
+		n.caches = append(n.caches, v.Shrink)
 	}
 	return err
 }

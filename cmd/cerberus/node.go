@@ -69,7 +69,7 @@ func addNodeFlags(c *cobra.Command) *nodeFlags {
 		}},
 		flagGroup{"Storage Flags", []string{
 			"task-retention", "disk-floor-bytes", "blob-bytes-max", "blob-cache-bytes-max", "bucket",
-			"bucket-credentials",
+			"bucket-credentials", "backup-to", "backup-interval", "backup-keep",
 		}},
 	)
 	return f
@@ -182,6 +182,7 @@ func (g *globals) startNode(
 	n, err := host.Open(ctx, host.Options{
 		Config: cfg, Now: time.Now, Log: log, Version: version,
 		Setup: setup, Compiler: compilerCommand(), Prepared: prepared,
+		LimitMemory: true, TracerProvider: nodeTracing(ctx, log),
 	})
 	if err != nil {
 		return nil, openError(cfg, err)

@@ -24,6 +24,8 @@ type opened struct {
 	*client.Client
 	progress *progress
 	sandbox  *runtime.Runtime
+	// stopTracing exports the remaining spans.
+	stopTracing func(context.Context)
 }
 
 // close ends the client in order, also when ctx has ended.
@@ -31,6 +33,8 @@ func (o *opened) close(ctx context.Context) error {
 	o.progress.done()
 	o.Close()
 	ctx = context.WithoutCancel(ctx)
+	// The node has just seen the connection close, so the time of the export reveals nothing new.
+	o.stopTracing(ctx)
 	if err := o.sandbox.Close(ctx); err != nil {
 		return fmt.Errorf("close sandbox: %w", err)
 	}
@@ -64,14 +68,16 @@ func (g *globals) open(ctx context.Context) (*opened, error) {
 		return nil, fmt.Errorf("open sandbox: %w", err)
 	}
 	p := newProgress(g)
+	tracer, stopTracing := g.clientTracing(ctx)
 	c, err := client.New(client.Config{
 		Node: g.node, Store: store, Sandbox: sandbox, OnEvent: p.event,
-		AllowDevelopmentSetup: g.development, MaxStaleness: g.stale,
+		AllowDevelopmentSetup: g.development, MaxStaleness: g.stale, TracerProvider: tracer,
 	})
 	if err != nil {
+		stopTracing(ctx)
 		return nil, errors.Join(err, sandbox.Close(ctx))
 	}
-	return &opened{Client: c, progress: p, sandbox: sandbox}, nil
+	return &opened{Client: c, progress: p, sandbox: sandbox, stopTracing: stopTracing}, nil
 }
 
 // openReady makes the client and waits until the node is ready; a --wait of 0 takes the

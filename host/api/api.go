@@ -33,6 +33,10 @@ type Config struct {
 	Language Language
 	// Vouchers takes payments for calls outside the log; nil leaves the service out.
 	Vouchers Vouchers
+	// Debug serves profiles and diagnostics; nil leaves the service out.
+	Debug Debug
+	// Interceptors wrap every call whose signature is valid or absent, and see its final error.
+	Interceptors []connect.Interceptor
 	// Authenticate wraps a handler with the check of signatures: it refuses what is forged
 	// and puts the caller into the context, where Caller finds it.
 	Authenticate func(http.Handler) http.Handler
@@ -64,7 +68,8 @@ func New(cfg Config) (http.Handler, error) {
 		connect.WithCompression("gzip", nil, nil),
 		connect.WithRecover(cfg.recovered),
 	)
-	options := connect.WithHandlerOptions(limits, connect.WithInterceptors(
+	outer := connect.WithInterceptors(cfg.Interceptors...)
+	options := connect.WithHandlerOptions(limits, outer, connect.WithInterceptors(
 		&errorInterceptor{log: cfg.Log}, staleReader{},
 		validate.NewInterceptor(validate.WithValidator(validator), validate.WithoutErrorDetails()),
 		signatures{cfg.Caller},
@@ -82,6 +87,9 @@ func New(cfg Config) (http.Handler, error) {
 	if cfg.Vouchers != nil {
 		mux.Handle(cerberusv1connect.NewVoucherServiceHandler(voucherService{c, cfg.Vouchers}, options))
 	}
+	if cfg.Debug != nil {
+		mux.Handle(cerberusv1connect.NewDebugServiceHandler(debugService{c, cfg.Debug}, options))
+	}
 	mux.Handle(grpchealth.NewHandler(healthChecker{cfg.Ready}, limits))
 	reflector := grpcreflect.NewStaticReflector(serviceNames()...)
 	mux.Handle(grpcreflect.NewHandlerV1(reflector, limits))
@@ -95,7 +103,7 @@ func serviceNames() []string {
 		cerberusv1connect.BrainServiceName, cerberusv1connect.TaskServiceName,
 		cerberusv1connect.LibraryServiceName, cerberusv1connect.AccountServiceName,
 		cerberusv1connect.NetworkServiceName, cerberusv1connect.LanguageServiceName,
-		cerberusv1connect.VoucherServiceName,
+		cerberusv1connect.VoucherServiceName, cerberusv1connect.DebugServiceName,
 	}
 }
 

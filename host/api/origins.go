@@ -11,7 +11,8 @@ const (
 	// a page signs with a key that it has: nothing here rests on cookies.
 	askedHeaders = "Cerberus-Max-Staleness, Cerberus-Signature, Cerberus-Typed-Signature, " +
 		"Connect-Accept-Encoding, Connect-Content-Encoding, Connect-Protocol-Version, " +
-		"Connect-Timeout-Ms, Content-Type, Grpc-Timeout, User-Agent, X-Grpc-Web, X-User-Agent"
+		"Connect-Timeout-Ms, Content-Type, Grpc-Timeout, Traceparent, User-Agent, X-Grpc-Web, " +
+		"X-User-Agent"
 	// toldHeaders are those of an answer that a page may read.
 	toldHeaders = "Grpc-Message, Grpc-Status, Grpc-Status-Details-Bin"
 	// preflightAge is how many seconds a browser may remember the answer to a preflight.

@@ -33,6 +33,7 @@ func signedProcedures() []string {
 		"/cerberus.v1.LibraryService/PublishLibrary", "/cerberus.v1.LibraryService/RemoveLibrary",
 		"/cerberus.v1.LibraryService/GetLibrary", "/cerberus.v1.LibraryService/Scan",
 		"/cerberus.v1.LanguageService/LoadMatrices",
+		"/cerberus.v1.DebugService/GetProfile", "/cerberus.v1.DebugService/GetDiagnostics",
 		"/cerberus.v1.VoucherService/Pay", "/cerberus.v1.VoucherService/CloseSession",
 		"/cerberus.v1.AccountService/GetAccount",
 		"/cerberus.v1.AccountService/ListAccounts",

@@ -49,18 +49,42 @@ type Bucket struct {
 // New returns a node's part of a bucket without asking the store for anything. It returns
 // [ErrAddress], [ErrSoftDelete] or [ErrCredentials].
 func New(cfg Config) (*Bucket, error) {
-	u, err := url.Parse(cfg.Address)
+	u, err := parseAddress(cfg.Address)
 	if err != nil {
-		return nil, fmt.Errorf("%w: it cannot be parsed", ErrAddress) // it may hold a password
-	}
-	name, prefix, _ := strings.Cut(strings.Trim(u.Path, "/"), "/")
-	if (u.Scheme != "https" && u.Scheme != "http") || u.Host == "" || name == "" || u.User != nil {
-		return nil, fmt.Errorf("%w: want https://HOST/BUCKET, without user name or password", ErrAddress)
+		return nil, err
 	}
 	if google(u.Hostname()) && u.Query().Get("soft-delete") != "off" {
+		name, _ := splitPath(u)
 		return nil, fmt.Errorf("%w: run `gcloud storage buckets update gs://%s --clear-soft-delete`, "+
 			"then add ?soft-delete=off to the address", ErrSoftDelete, name)
 	}
+	b, err := locate(u, cfg)
+	if err != nil {
+		return nil, err
+	}
+	b.prefix = path.Join(b.prefix, cfg.Node.String()) + "/"
+	return b, nil
+}
+
+func parseAddress(address string) (*url.URL, error) {
+	u, err := url.Parse(address)
+	if err != nil {
+		return nil, fmt.Errorf("%w: it cannot be parsed", ErrAddress) // it may hold a password
+	}
+	name, _ := splitPath(u)
+	if (u.Scheme != "https" && u.Scheme != "http") || u.Host == "" || name == "" || u.User != nil {
+		return nil, fmt.Errorf("%w: want https://HOST/BUCKET, without user name or password", ErrAddress)
+	}
+	return u, nil
+}
+
+func splitPath(u *url.URL) (bucket, prefix string) {
+	bucket, prefix, _ = strings.Cut(strings.Trim(u.Path, "/"), "/")
+	return bucket, prefix
+}
+
+// locate returns the bucket at a valid address, with the address's own prefix.
+func locate(u *url.URL, cfg Config) (*Bucket, error) {
 	creds := credentials.NewEnvAWS()
 	if cfg.CredentialsFile != "" {
 		creds = credentials.NewFileAWSCredentials(cfg.CredentialsFile, "")
@@ -78,9 +102,8 @@ func New(cfg Config) (*Bucket, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrAddress, err)
 	}
-	return &Bucket{
-		core: *core, name: name, prefix: path.Join(prefix, cfg.Node.String()) + "/",
-	}, nil
+	name, prefix := splitPath(u)
+	return &Bucket{core: *core, name: name, prefix: prefix}, nil
 }
 
 // google reports whether a host is of Google Cloud Storage.

@@ -107,6 +107,11 @@ type Config struct {
 	// Bucket is the address of an S3-compatible store behind the disk, BucketCredentials the
 	// file with its keys; both may be empty.
 	Bucket, BucketCredentials string
+	// BackupTo is the directory or bucket for scheduled backups; empty means none. BackupInterval is
+	// the time between two, and BackupKeep the number that are retained.
+	BackupTo       string
+	BackupInterval time.Duration
+	BackupKeep     int
 	// SetupDir is the directory of the proving setup; empty means that the node proves nothing.
 	SetupDir  string
 	LogFormat string
@@ -124,6 +129,8 @@ func Defaults() Config {
 		DiskFloorBytes:    DiskFloorDefault,
 		BlobCacheBytesMax: BlobCacheDefault,
 		Credit:            CreditDefault,
+		BackupInterval:    BackupIntervalDefault,
+		BackupKeep:        BackupKeepDefault,
 		Engine:            EngineAuto,
 		LogFormat:         "text", LogLevel: "info",
 		Roles: []string{RoleVoter, RoleMiner, RoleValidator},
@@ -139,13 +146,8 @@ func (c Config) Validate() error {
 	if c.DataDir == "" {
 		return invalid("data_dir", "is required; set it to the directory for the node's data")
 	}
-	if err := c.validateListen(); err != nil {
-		return err
-	}
-	if err := c.validateCluster(); err != nil {
-		return err
-	}
-	if err := c.validateOrigins(); err != nil {
+	err := cmp.Or(c.validateListen(), c.validateCluster(), c.validateOrigins(), c.validateBackups())
+	if err != nil {
 		return err
 	}
 	switch {

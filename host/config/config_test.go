@@ -46,6 +46,18 @@ func TestPrecedence(t *testing.T) {
 	}
 }
 
+func TestSizesTakeUnits(t *testing.T) {
+	c, err := config.Load(config.Sources{
+		File:  writeFile(t, `{"data_dir": "d", "blob_bytes_max": "1.5GiB", "disk_floor_bytes": 7}`),
+		Env:   env(map[string]string{"CERBERUS_LIBRARY_MEMORY_BYTES": "512Mi"}),
+		Flags: map[string]string{"memory_bytes": "2GB"},
+	})
+	if err != nil || c.MemoryBytes != 2e9 || c.LibraryMemoryBytes != 512<<20 ||
+		c.BlobBytesMax != 3<<29 || c.DiskFloorBytes != 7 {
+		t.Errorf("%+v, %v", c, err)
+	}
+}
+
 func TestFileWithAMark(t *testing.T) {
 	for name, text := range map[string]string{
 		"UTF-8":  "\ufeff{\"data_dir\":\r\n\"d\"}\r\n",
@@ -120,10 +132,12 @@ func TestValidateNamesTheSetting(t *testing.T) {
 		{"task_retention", "1s"},
 		{"disk_floor_bytes", "0"},
 		{"blob_bytes_max", "-1"},
+		{"backup_interval", "1s"},
+		{"backup_keep", "0"},
 		{"log_format", "xml"},
 		{"log_level", "loud"},
 	} {
-		flags := map[string]string{"data_dir": "d"}
+		flags := map[string]string{"data_dir": "d", "backup_to": "b"}
 		flags[c.key] = c.value
 		_, err := config.Load(config.Sources{Flags: flags})
 		if !errors.Is(err, config.ErrConfig) || !strings.Contains(err.Error(), c.key) {

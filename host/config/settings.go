@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/bytesize"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 )
 
@@ -115,21 +116,21 @@ func Settings() []Setting {
 		},
 		{
 			Key: "memory_bytes", Default: "0",
-			Help: "memory for tasks, Plans and keys; 0 means half of the free memory or of the container " +
-				"limit, whichever is less",
-			set: func(c *Config, v string) error { return parseInt64(&c.MemoryBytes, v) },
+			Help: "memory limit of the process, such as 2GB or 512MiB; 0 means half of the free memory " +
+				"or of the container limit, whichever is less",
+			set: func(c *Config, v string) error { return parseSize(&c.MemoryBytes, v) },
 		},
 		{
 			Key: "library_memory_bytes", Default: "0",
-			Help: "additional memory for libraries; 0 means a quarter of the task memory, 1 disables " +
-				"libraries",
-			set: func(c *Config, v string) error { return parseInt64(&c.LibraryMemoryBytes, v) },
+			Help: "additional memory for libraries; 0 means a quarter of the memory limit, 1 " +
+				"disables libraries",
+			set: func(c *Config, v string) error { return parseSize(&c.LibraryMemoryBytes, v) },
 		},
 		{
 			Key: "language_memory_bytes", Default: "0",
-			Help: "additional memory for language models; 0 means half of the task memory, 1 disables " +
-				"them",
-			set: func(c *Config, v string) error { return parseInt64(&c.LanguageMemoryBytes, v) },
+			Help: "additional memory for language models; 0 means half of the memory limit, 1 " +
+				"disables them",
+			set: func(c *Config, v string) error { return parseSize(&c.LanguageMemoryBytes, v) },
 		},
 		{
 			Key: "task_timeout", Default: TaskTimeoutDefault.String(),
@@ -160,17 +161,17 @@ func Settings() []Setting {
 		{
 			Key: "disk_floor_bytes", Default: strconv.FormatInt(DiskFloorDefault, 10),
 			Help: "free disk space below which new work is rejected",
-			set:  func(c *Config, v string) error { return parseInt64(&c.DiskFloorBytes, v) },
+			set:  func(c *Config, v string) error { return parseSize(&c.DiskFloorBytes, v) },
 		},
 		{
 			Key: "blob_bytes_max", Default: "0",
 			Help: "size limit of the blob store; 0 means limited only by the disk",
-			set:  func(c *Config, v string) error { return parseInt64(&c.BlobBytesMax, v) },
+			set:  func(c *Config, v string) error { return parseSize(&c.BlobBytesMax, v) },
 		},
 		{
 			Key: "blob_cache_bytes_max", Default: strconv.FormatInt(BlobCacheDefault, 10),
 			Help: "size limit of the disk cache for blobs stored on other nodes or in the bucket",
-			set:  func(c *Config, v string) error { return parseInt64(&c.BlobCacheBytesMax, v) },
+			set:  func(c *Config, v string) error { return parseSize(&c.BlobCacheBytesMax, v) },
 		},
 		{
 			Key: "bucket",
@@ -182,6 +183,21 @@ func Settings() []Setting {
 			Key:  "bucket_credentials",
 			Help: "AWS credentials file; defaults to AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY",
 			set:  func(c *Config, v string) error { c.BucketCredentials = v; return nil },
+		},
+		{
+			Key:  "backup_to",
+			Help: "directory or https://HOST/BUCKET[/PREFIX] for scheduled backups",
+			set:  func(c *Config, v string) error { c.BackupTo = v; return nil },
+		},
+		{
+			Key: "backup_interval", Default: BackupIntervalDefault.String(),
+			Help: "time between scheduled backups",
+			set:  func(c *Config, v string) error { return parseDuration(&c.BackupInterval, v) },
+		},
+		{
+			Key: "backup_keep", Default: strconv.Itoa(BackupKeepDefault),
+			Help: "number of this node's scheduled backups to retain",
+			set:  func(c *Config, v string) error { return parseInt(&c.BackupKeep, v) },
 		},
 		{
 			Key: "setup_dir",
@@ -221,13 +237,9 @@ func parseInt(dst *int, v string) error {
 	return nil
 }
 
-func parseInt64(dst *int64, v string) error {
-	n, err := strconv.ParseInt(v, 10, 64)
-	if err != nil {
-		return fmt.Errorf("%.40q is not a whole number of bytes", v)
-	}
-	*dst = n
-	return nil
+func parseSize(dst *int64, v string) (err error) {
+	*dst, err = bytesize.Parse(v)
+	return err
 }
 
 func parseAmount(dst *typed.Amount, v string) (err error) {

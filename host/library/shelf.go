@@ -170,6 +170,13 @@ func (s *Shelf) Drop(digest abi.Digest) {
 	s.dropLocked(digest)
 }
 
+// Bytes returns the memory of the collections that are loaded or loading.
+func (s *Shelf) Bytes() int64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.used
+}
+
 // Held lists what is in memory or on its way there.
 func (s *Shelf) Held() []abi.Digest {
 	s.mu.Lock()

@@ -12,6 +12,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/identity"
+	"github.com/cerberus-host/cerberus/host/internal/tracing"
 	"github.com/cerberus-host/cerberus/host/peer"
 	"github.com/cerberus-host/cerberus/internal/level"
 	"github.com/cerberus-host/cerberus/internal/retry"
@@ -34,6 +35,8 @@ type Book struct {
 	Key  *identity.Key
 	Now  func() time.Time
 	Log  *slog.Logger
+	// Tracer records spans; nil records none.
+	Tracer *tracing.Tracer
 
 	// Stopping is set when the node begins to stop in good order.
 	Stopping atomic.Bool

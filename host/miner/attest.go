@@ -134,6 +134,9 @@ func patience(t *state.Task) int {
 	return 0
 }
 
+// proofSpan names the span of a proof.
+const proofSpan = "prove task"
+
 // made is a proof that was stored, or why there is none.
 type made struct {
 	proof   worker.Proof
@@ -146,6 +149,7 @@ func (a *attester) prove(ctx context.Context, t *state.Task, version identity.Ve
 	limited, stop := context.WithTimeout(ctx, a.left(t))
 	defer stop()
 	var m made
+	started := a.Now()
 	m.failure = a.guard(ctx, t, func() error {
 		job, err := a.job(limited, t)
 		if err != nil {
@@ -163,6 +167,7 @@ func (a *attester) prove(ctx context.Context, t *state.Task, version identity.Ve
 		m.digest, err = a.store(limited, t, m.proof)
 		return err
 	})
+	a.Tracer.Work(ctx, t.ID, proofSpan, started, causeOf(m.failure))
 	a.record(ctx, limited, t, m)
 }
 

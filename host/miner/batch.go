@@ -22,6 +22,8 @@ type sharer struct {
 	// place is the task's among those that were to be proved together.
 	place int
 	job   worker.Proven
+	// started is when the work on the proof began.
+	started time.Time
 	// failure says why the job cannot be done.
 	failure *worker.Error
 	// ctx ends with the time for the proof.
@@ -81,7 +83,7 @@ func (a *attester) proveTogether(
 
 // sharer returns a task with the time that its proof may take.
 func (a *attester) sharer(ctx context.Context, t *state.Task, place int) *sharer {
-	s := &sharer{Task: t, place: place}
+	s := &sharer{Task: t, place: place, started: a.Now()}
 	s.ctx, s.stop = context.WithTimeout(ctx, a.left(t))
 	return s
 }
@@ -142,6 +144,7 @@ func (a *attester) stored(ctx context.Context, s *sharer, o worker.Outcome) (m m
 
 // conclude records what became of a proof.
 func (a *attester) conclude(ctx context.Context, s *sharer, m made) {
+	a.Tracer.Work(ctx, s.ID, proofSpan, s.started, causeOf(m.failure))
 	a.record(ctx, s.ctx, s.Task, m)
 	a.dismiss(s)
 }

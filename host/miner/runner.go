@@ -51,8 +51,10 @@ func (r *taskRunner) Run(ctx context.Context, lease sched.Lease) {
 	}
 	// The log may have given it less time than this node asked for.
 	limited, end := context.WithTimeout(ctx, time.UnixMilli(t.Current().DeadlineMS).Sub(r.LogTime()))
+	started := r.Now()
 	result, failure := r.attempt(limited, &t, lease.Computed)
 	end()
+	r.Tracer.Work(ctx, t.ID, "run task", started, causeOf(failure))
 	if failure == nil {
 		err = r.finish(record, &t, result)
 	} else {
@@ -69,6 +71,14 @@ func (r *taskRunner) Run(ctx context.Context, lease sched.Lease) {
 		r.metrics.TaskAttempt("lost")
 		r.Log.WarnContext(ctx, "recording the outcome of a task failed", "task", t.ID, "error", err)
 	}
+}
+
+// causeOf returns the word for the cause of a failure, or "" for nil.
+func causeOf(failure *worker.Error) string {
+	if failure == nil {
+		return ""
+	}
+	return string(failure.Cause)
 }
 
 // fetchInputs brings the client's blobs here, as far as they are not. Unlike the worker it can be

@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/cerberus-host/cerberus/host/port"
@@ -33,6 +34,9 @@ type link struct {
 	levels    *port.Levels
 	transport *http.Transport
 	proposals batcher
+	traces    peerv1connect.TraceServiceClient
+	// tracing counts the calls of traces in flight.
+	tracing atomic.Int32
 
 	mu   sync.Mutex
 	conn *http.ClientConn
@@ -61,6 +65,7 @@ func newLink(d *port.Dialer, endpoint string, cfg *tls.Config) *link {
 	}}
 	l.PeerServiceClient = peerv1connect.NewPeerServiceClient(l, "https://"+endpoint,
 		clientOptions())
+	l.traces = peerv1connect.NewTraceServiceClient(l, "https://"+endpoint, clientOptions())
 	l.proposals.send = l.Propose
 	return l
 }

@@ -11,6 +11,7 @@ import (
 	"buf.build/go/protovalidate"
 	"connectrpc.com/connect"
 	"connectrpc.com/validate"
+	"go.opentelemetry.io/otel/trace"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/identity"
@@ -59,8 +60,8 @@ type Receipts interface {
 	SignCheckpoint(ctx context.Context, text string) (identity.Signature, error)
 }
 
-// ServerConfig configures the server. All fields but Receipts, Levels, Errors and Messages are
-// required.
+// ServerConfig configures the server. All fields but Receipts, TraceTask, Levels, Errors and
+// Messages are required.
 type ServerConfig struct {
 	Log     Log
 	Beats   Beats
@@ -68,6 +69,8 @@ type ServerConfig struct {
 	Forming Forming
 	// Receipts may be nil; then nothing is signed.
 	Receipts Receipts
+	// TraceTask receives the calls of [Peers.TraceTask]; nil leaves the service out.
+	TraceTask func(id abi.TaskID, parent trace.SpanContext)
 	// Member reports whether a node may call everything. It must be quick.
 	Member func(abi.Address) bool
 	// Cluster returns the id that clients sign their calls for, nil while there is none.
@@ -101,7 +104,7 @@ const (
 func NewServer(cfg ServerConfig) (*http.Server, error) {
 	if cfg.Log == nil || cfg.Beats == nil || cfg.Blobs == nil || cfg.Forming == nil ||
 		cfg.Member == nil || cfg.Cluster == nil || cfg.Now == nil {
-		return nil, fmt.Errorf("%w: only Receipts, Levels, Errors and Messages are optional", ErrConfig)
+		return nil, fmt.Errorf("%w: a required field is missing", ErrConfig)
 	}
 	if cfg.Messages == nil {
 		cfg.Messages = slog.New(slog.DiscardHandler)
@@ -126,6 +129,11 @@ func NewServer(cfg ServerConfig) (*http.Server, error) {
 			return []connect.HandlerOption{connect.WithInterceptors(rules)}
 		}),
 	)))
+	if cfg.TraceTask != nil {
+		mux.Handle(peerv1connect.NewTraceServiceHandler(traceService(cfg.TraceTask),
+			connect.WithReadMaxBytes(traceBytesMax), connect.WithCompression("gzip", nil, nil),
+			connect.WithRecover(s.recovered), connect.WithInterceptors(rules)))
+	}
 	protocols := new(http.Protocols)
 	protocols.SetHTTP2(true)
 	return &http.Server{

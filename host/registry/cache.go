@@ -109,16 +109,17 @@ func (c *Cache[K, V]) build(
 			return
 		}
 		c.bytes += e.bytes
-		c.evict()
+		c.evict(c.max, nil)
 	}()
 	e.value, e.bytes, e.err = build(ctx)
 }
 
 var errNotMade = errors.New("the value could not be computed")
 
-// evict drops what was used least recently until the rest fits. The caller holds mu.
-func (c *Cache[K, V]) evict() {
-	for el := c.order.Back(); el != nil && c.bytes > c.max; {
+// evict drops the least recently used values until the rest fits in limit, or it reaches keep. The
+// caller holds mu.
+func (c *Cache[K, V]) evict(limit int64, keep *list.Element) {
+	for el := c.order.Back(); el != keep && c.bytes > limit; {
 		e := entryOf[K, V](el)
 		el = el.Prev()
 		if e.done {
@@ -126,6 +127,16 @@ func (c *Cache[K, V]) evict() {
 			c.bytes -= e.bytes
 		}
 	}
+}
+
+// Shrink evicts the least recently used quarter of the bytes, and reports whether it evicted
+// anything. It keeps the most recently used value, which is probably in use.
+func (c *Cache[K, V]) Shrink() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	before := c.bytes
+	c.evict(before-before/4, c.order.Front())
+	return c.bytes < before
 }
 
 func (c *Cache[K, V]) drop(key K) {

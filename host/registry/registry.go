@@ -75,6 +75,9 @@ func New(cfg Config) *Registry {
 	}
 }
 
+// Shrink evicts some compiled Plans, and reports whether there were any.
+func (r *Registry) Shrink() bool { return r.cache.Shrink() }
+
 // Variant is one combination of public arguments and what was compiled for it.
 type Variant struct {
 	Args     abi.Args

@@ -73,6 +73,7 @@ func (b *Tasks) SubmitTask(
 		if err := b.haveRoom(ctx, caller, task, proof); err != nil {
 			return nil, err
 		}
+		b.Tracer.Submitted(ctx, abi.TaskID(cmd.GetTaskId()))
 	}
 	resp, err := b.submit(ctx, caller, cmd, task.Enclosed)
 	if err != nil {

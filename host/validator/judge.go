@@ -111,6 +111,7 @@ func (j *Judge) judge(ctx context.Context, t *state.Task) {
 	defer stop()
 	started := j.Now()
 	verdict, err := j.verdict(limited, t)
+	j.Tracer.Work(ctx, t.ID, "verify task", started, verdictFailure(verdict, err))
 	if err != nil {
 		if ctx.Err() == nil {
 			j.metrics.Verdict(telemetry.VerdictNone, 0)
@@ -140,6 +141,17 @@ func (j *Judge) judge(ctx context.Context, t *state.Task) {
 		return
 	}
 	j.report(ctx, t, verdict, took)
+}
+
+// verdictFailure returns the word for a verification that did not accept the result, or "".
+func verdictFailure(v attest.Verdict, err error) string {
+	switch {
+	case err != nil:
+		return telemetry.VerdictNone
+	case !v.Accepted:
+		return telemetry.VerdictRejected
+	}
+	return ""
 }
 
 // report counts and logs a recorded verdict.

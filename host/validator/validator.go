@@ -100,6 +100,9 @@ func New(cfg Config) (*Validator, error) {
 	}, nil
 }
 
+// Shrink evicts some checked key commitments, and reports whether there were any.
+func (v *Validator) Shrink() bool { return v.commitments.Shrink() }
+
 // Subject is the log's record of a task and its proof.
 type Subject struct {
 	Task   [32]byte

@@ -76,6 +76,12 @@ func New(cfg Config) *Worker {
 	}
 }
 
+// Shrink evicts some loaded Plans and keys, and reports whether there were any.
+func (w *Worker) Shrink() bool {
+	plans, keys := w.plans.Shrink(), w.keys.Shrink()
+	return plans || keys
+}
+
 // Task describes a task to a worker.
 type Task struct {
 	Module abi.Digest

@@ -1,0 +1,78 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+)
+
+const profileLong = `Profile writes a node's CPU, heap or goroutine profile to a new file, which
+"go tool pprof FILE" opens. A profile has stacks and counts, but no contents of
+memory. It requires the admin role, and works without a leader.
+
+If --node lists several nodes, the first one that answers is profiled.`
+
+func newDebug(g *globals) *cobra.Command {
+	c := &cobra.Command{
+		Use: "debug", Short: "Collect profiles and support bundles (admins)", Args: cobra.NoArgs,
+	}
+	c.AddCommand(newDebugProfile(g), newDebugBundle(g))
+	return c
+}
+
+func newDebugProfile(g *globals) *cobra.Command {
+	kinds := map[string]cerberusv1.ProfileKind{
+		"cpu":       cerberusv1.ProfileKind_PROFILE_KIND_CPU,
+		"heap":      cerberusv1.ProfileKind_PROFILE_KIND_HEAP,
+		"goroutine": cerberusv1.ProfileKind_PROFILE_KIND_GOROUTINE,
+	}
+	var duration time.Duration
+	c := &cobra.Command{
+		Use: "profile cpu|heap|goroutine FILE", Short: "Write a node's profile for go tool pprof",
+		Long: profileLong, Args: cobra.ExactArgs(2),
+		RunE: func(c *cobra.Command, args []string) error {
+			kind, ok := kinds[args[0]]
+			if !ok {
+				return usagef("unknown profile %.40q; choose cpu, heap or goroutine", args[0])
+			}
+			if err := checkAbsent(args[1]); err != nil {
+				return err
+			}
+			return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
+				profile, node, err := o.Profile(ctx, kind, duration)
+				if err != nil {
+					return err
+				}
+				if err := writeNew(args[1], profile, 0o600); err != nil {
+					return err
+				}
+				if g.json {
+					return g.printJSON(map[string]any{"file": args[1], "node": node, "bytes": len(profile)})
+				}
+				return g.printf("wrote the %s profile of node %s to %s\n", args[0], node, args[1])
+			})(c, nil)
+		},
+	}
+	c.Flags().DurationVar(&duration, "duration", 10*time.Second,
+		"how long to sample the CPU, at most 1m")
+	return c
+}
+
+// checkAbsent fails early if slow work would end at a file that exists.
+func checkAbsent(name string) error {
+	_, err := os.Lstat(name)
+	switch {
+	case err == nil:
+		return usagef("%s already exists: remove it, or choose another file", name)
+	case errors.Is(err, fs.ErrNotExist):
+		return nil
+	default:
+		return usageError{err}
+	}
+}
