@@ -130,7 +130,7 @@ func (n *Node) bootstrap(ctx context.Context) error {
 	if len(admins) == 0 {
 		admins = []abi.Address{self}
 		n.opts.Log.WarnContext(ctx, "only this node's own key can grant roles: to have an admin, "+
-			"restart with admins set and an empty data directory")
+			"start a new cluster with --admins and another --data-dir")
 	}
 	_, err = logbook.ProposeOwn(ctx, n.book, &raftlogv1.Bootstrap{
 		ClusterId: hex.EncodeToString(id), Admin: admins[0][:], Admins: logbook.Addresses(admins[1:]),

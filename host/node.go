@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"os"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -19,6 +18,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/form"
 	"github.com/cerberus-host/cerberus/host/holdings"
 	"github.com/cerberus-host/cerberus/host/internal/backups"
+	"github.com/cerberus-host/cerberus/host/internal/datadir"
 	"github.com/cerberus-host/cerberus/host/internal/memory"
 	"github.com/cerberus-host/cerberus/host/internal/voucher"
 	"github.com/cerberus-host/cerberus/host/library"
@@ -54,8 +54,8 @@ var (
 	// ErrStopping is why a node is not ready that lets its last tasks end.
 	ErrStopping = errors.New("the node is stopping")
 	// ErrRemoved is returned by [Node.Wait] when the cluster has removed the node.
-	ErrRemoved = errors.New("the cluster has removed this node; to join again it needs a new token " +
-		"and an empty data directory")
+	ErrRemoved = errors.New("the cluster has removed this node; to join again, keep this data " +
+		"directory and start with a new token and another --data-dir")
 )
 
 // Node is a running node. Its methods are safe for concurrent use; Start is called once.
@@ -124,8 +124,8 @@ func Open(ctx context.Context, opts Options) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := os.MkdirAll(opts.Config.DataDir, 0o700); err != nil {
-		return nil, fmt.Errorf("create data directory: %w", err)
+	if err := datadir.Prepare(opts.Config.DataDir); err != nil {
+		return nil, err
 	}
 	n := &Node{
 		opts: opts, booted: make(chan struct{}), fatal: make(chan struct{}), cores: cores.New(0),
@@ -137,6 +137,9 @@ func Open(ctx context.Context, opts Options) (*Node, error) {
 	last, endLast := context.WithCancel(context.WithoutCancel(ctx))
 	n.endLast = endLast
 	if err := n.open(ctx, last); err != nil {
+		return nil, errors.Join(err, n.release())
+	}
+	if err := datadir.Label(opts.Config.DataDir, n.book.Self()); err != nil {
 		return nil, errors.Join(err, n.release())
 	}
 	return n, nil

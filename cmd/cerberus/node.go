@@ -26,7 +26,7 @@ See "cerberus cluster --help" to connect several nodes, and docs/OPERATING.md to
 operate them.
 
 With a proving setup (--setup-dir), the node proves results for clients that
-request it. See "cerberus ceremony --help" to generate a setup.
+request it. See "cerberus setup --help" to generate a setup.
 
 Each setting below is also an environment variable and a key in the
 configuration file: --data-dir is CERBERUS_DATA_DIR and "data_dir". Flags
@@ -165,7 +165,7 @@ func loadSetup(folder string) (*opening.Setup, error) {
 	setup, err := opening.Load(folder)
 	if err != nil {
 		return nil, fmt.Errorf(
-			"%s: %w; set --setup-dir to the \"setup\" directory of a ceremony, or omit it", folder, err)
+			"%s: %w; set --setup-dir to a directory with the cluster's setup.vk and setup.pk", folder, err)
 	}
 	return setup, nil
 }
