@@ -155,7 +155,7 @@ func (n *Node) beat(ctx context.Context, to raftstore.Member) error {
 	}
 	err = n.net.peers.Heartbeat(ctx, to, &peerv1.HeartbeatRequest{
 		AppliedIndex: uint64(stats.AppliedIndex), Version: n.opts.Version,
-		DiskFreeBytes: int64(stats.FreeBytes), Level: n.net.levels.Known(),
+		DiskFreeBytes: int64(stats.FreeBytes), Level: n.net.levels.Known(), Health: n.health(),
 	})
 	n.outdated(err)
 	return err
@@ -232,6 +232,7 @@ func (n *Node) wire(metrics *telemetry.Metrics) (handler http.Handler, err error
 		Book: n.book, Beat: n.beat, AskVoters: n.net.peers.Voters, Removed: removed,
 		SilenceMax: n.opts.SilenceMax, Booted: n.isBooted, Vouches: n.meeting.Vouches,
 		AskBeats: n.net.peers.Beats, Version: n.opts.Version, Level: n.net.levels.Known(),
+		Health: n.health,
 	})
 	records := &catalog.Catalog{
 		Book: n.book, Replicas: n.replicas, Retention: n.opts.Config.TaskRetention,
@@ -284,7 +285,7 @@ func (n *Node) serve(metrics *telemetry.Metrics) (http.Handler, error) {
 		Tasks: n.service.Tasks, Libraries: n.service.Libraries,
 		Accounts: n.service.Accounts, Network: n.service.Network, Authenticate: verifier.Wrap,
 		Caller: service.Signer, Log: n.opts.Log, Vouchers: n.service.Vouchers(n.vouchers),
-		Language: n.language, Ready: func() bool { return n.ready() == nil },
+		Language: n.language, Ready: func() bool { return n.accepting() == nil },
 		Debug: n.service.Debug(func() (*cerberusv1.GetDiagnosticsResponse, error) {
 			return n.diagnostics(metrics)
 		}),
@@ -295,13 +296,13 @@ func (n *Node) serve(metrics *telemetry.Metrics) (http.Handler, error) {
 	}
 	err = gauges.Register(metrics, gauges.Parts{
 		Book: n.book, Miner: n.miner, Store: n.store, Replicas: n.replicas, Pulse: n.pulse,
-		Port: n.net.port, Ready: n.ready,
+		Port: n.net.port, Ready: n.accepting, Health: n.service.Nodes.Health,
 	})
 	if err != nil {
 		return nil, err
 	}
 	mux := http.NewServeMux()
-	probes := telemetry.Probes(n.live, n.ready)
+	probes := telemetry.Probes(n.live, n.accepting)
 	mux.Handle("/livez", probes)
 	mux.Handle("/readyz", probes)
 	mux.Handle("GET /metrics", metrics.Handler())

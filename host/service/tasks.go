@@ -265,7 +265,7 @@ func (b *Tasks) prepare(ctx context.Context, t worker.Task) error {
 		t.KeySet.IsZero() {
 		return nil // the log refuses it, with its own word
 	}
-	return refusal(err)
+	return b.blobs.readRefusal(err, t.Module)
 }
 
 // haveRoom refuses a task whose result, or the proof of it, its client has no room for: it would be
@@ -279,7 +279,7 @@ func (b *Tasks) haveRoom(
 		return nil // another node may have what this one lacks, and says so when it runs the task
 	}
 	if err != nil {
-		return refusal(err)
+		return b.blobs.readRefusal(err, t.Module)
 	}
 	for _, data := range t.Enclosed {
 		room += int64(len(data.Data()))

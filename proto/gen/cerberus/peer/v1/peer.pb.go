@@ -13,6 +13,7 @@ package peerv1
 import (
 	_ "buf.build/gen/go/bufbuild/protovalidate/protocolbuffers/go/buf/validate"
 	v1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
+	v11 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
@@ -996,7 +997,8 @@ type HeartbeatRequest struct {
 	BlobBytes     int64 `protobuf:"varint,4,opt,name=blob_bytes,json=blobBytes,proto3" json:"blob_bytes,omitempty"`
 	DiskFreeBytes int64 `protobuf:"varint,5,opt,name=disk_free_bytes,json=diskFreeBytes,proto3" json:"disk_free_bytes,omitempty"`
 	// The highest level of a cluster that the caller's program knows.
-	Level         uint32 `protobuf:"varint,6,opt,name=level,proto3" json:"level,omitempty"`
+	Level         uint32          `protobuf:"varint,6,opt,name=level,proto3" json:"level,omitempty"`
+	Health        *v11.NodeHealth `protobuf:"bytes,7,opt,name=health,proto3" json:"health,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1071,6 +1073,13 @@ func (x *HeartbeatRequest) GetLevel() uint32 {
 		return x.Level
 	}
 	return 0
+}
+
+func (x *HeartbeatRequest) GetHealth() *v11.NodeHealth {
+	if x != nil {
+		return x.Health
+	}
+	return nil
 }
 
 type HeartbeatResponse struct {
@@ -1278,8 +1287,9 @@ type Beat struct {
 	// When it was heard, by the leader's clock.
 	HeardMs int64 `protobuf:"varint,2,opt,name=heard_ms,json=heardMs,proto3" json:"heard_ms,omitempty"`
 	// The program that it runs, and the highest level of a cluster that the program knows.
-	Version       string `protobuf:"bytes,3,opt,name=version,proto3" json:"version,omitempty"`
-	Level         uint32 `protobuf:"varint,4,opt,name=level,proto3" json:"level,omitempty"`
+	Version       string          `protobuf:"bytes,3,opt,name=version,proto3" json:"version,omitempty"`
+	Level         uint32          `protobuf:"varint,4,opt,name=level,proto3" json:"level,omitempty"`
+	Health        *v11.NodeHealth `protobuf:"bytes,5,opt,name=health,proto3" json:"health,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1340,6 +1350,13 @@ func (x *Beat) GetLevel() uint32 {
 		return x.Level
 	}
 	return 0
+}
+
+func (x *Beat) GetHealth() *v11.NodeHealth {
+	if x != nil {
+		return x.Health
+	}
+	return nil
 }
 
 type ReadBlobRequest struct {
@@ -1753,7 +1770,7 @@ var File_cerberus_peer_v1_peer_proto protoreflect.FileDescriptor
 
 const file_cerberus_peer_v1_peer_proto_rawDesc = "" +
 	"\n" +
-	"\x1bcerberus/peer/v1/peer.proto\x12\x10cerberus.peer.v1\x1a\x1bbuf/validate/validate.proto\x1a!cerberus/raftlog/v1/cluster.proto\x1a!cerberus/raftlog/v1/command.proto\"\x89\x01\n" +
+	"\x1bcerberus/peer/v1/peer.proto\x12\x10cerberus.peer.v1\x1a\x1bbuf/validate/validate.proto\x1a!cerberus/raftlog/v1/cluster.proto\x1a!cerberus/raftlog/v1/command.proto\x1a\x16cerberus/v1/node.proto\"\x89\x01\n" +
 	"\vErrorDetail\x12\"\n" +
 	"\areasons\x18\x01 \x03(\tB\b\xbaH\x05\x92\x01\x02\x10\bR\areasons\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\rR\x04code\x12\x14\n" +
@@ -1820,7 +1837,7 @@ const file_cerberus_peer_v1_peer_proto_rawDesc = "" +
 	"\x05error\x18\v \x01(\v2\x1d.cerberus.peer.v1.ErrorDetailR\x05error\"\x12\n" +
 	"\x10ReadIndexRequest\")\n" +
 	"\x11ReadIndexResponse\x12\x14\n" +
-	"\x05index\x18\x01 \x01(\x04R\x05index\"\xda\x01\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index\"\x8b\x02\n" +
 	"\x10HeartbeatRequest\x12!\n" +
 	"\x06fences\x18\x01 \x03(\x04B\t\xbaH\x06\x92\x01\x03\x10\x80\bR\x06fences\x12#\n" +
 	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\x12!\n" +
@@ -1828,19 +1845,21 @@ const file_cerberus_peer_v1_peer_proto_rawDesc = "" +
 	"\n" +
 	"blob_bytes\x18\x04 \x01(\x03R\tblobBytes\x12&\n" +
 	"\x0fdisk_free_bytes\x18\x05 \x01(\x03R\rdiskFreeBytes\x12\x14\n" +
-	"\x05level\x18\x06 \x01(\rR\x05level\"\x13\n" +
+	"\x05level\x18\x06 \x01(\rR\x05level\x12/\n" +
+	"\x06health\x18\a \x01(\v2\x17.cerberus.v1.NodeHealthR\x06health\"\x13\n" +
 	"\x11HeartbeatResponse\"\x13\n" +
 	"\x11ListVotersRequest\",\n" +
 	"\x12ListVotersResponse\x12\x16\n" +
 	"\x06voters\x18\x01 \x03(\fR\x06voters\"\x12\n" +
 	"\x10ListBeatsRequest\"A\n" +
 	"\x11ListBeatsResponse\x12,\n" +
-	"\x05beats\x18\x01 \x03(\v2\x16.cerberus.peer.v1.BeatR\x05beats\"k\n" +
+	"\x05beats\x18\x01 \x03(\v2\x16.cerberus.peer.v1.BeatR\x05beats\"\x9c\x01\n" +
 	"\x04Beat\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\fR\aaddress\x12\x19\n" +
 	"\bheard_ms\x18\x02 \x01(\x03R\aheardMs\x12\x18\n" +
 	"\aversion\x18\x03 \x01(\tR\aversion\x12\x14\n" +
-	"\x05level\x18\x04 \x01(\rR\x05level\"v\n" +
+	"\x05level\x18\x04 \x01(\rR\x05level\x12/\n" +
+	"\x06health\x18\x05 \x01(\v2\x17.cerberus.v1.NodeHealthR\x06health\"v\n" +
 	"\x0fReadBlobRequest\x12\x1f\n" +
 	"\x06digest\x18\x01 \x01(\fB\a\xbaH\x04z\x02h R\x06digest\x12\x1f\n" +
 	"\x06offset\x18\x02 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\x06offset\x12!\n" +
@@ -1927,6 +1946,7 @@ var file_cerberus_peer_v1_peer_proto_goTypes = []any{
 	(*v1.NodeRecord)(nil),          // 30: cerberus.raftlog.v1.NodeRecord
 	(*v1.Request)(nil),             // 31: cerberus.raftlog.v1.Request
 	(*v1.Command)(nil),             // 32: cerberus.raftlog.v1.Command
+	(*v11.NodeHealth)(nil),         // 33: cerberus.v1.NodeHealth
 }
 var file_cerberus_peer_v1_peer_proto_depIdxs = []int32{
 	30, // 0: cerberus.peer.v1.AnnounceRequest.node:type_name -> cerberus.raftlog.v1.NodeRecord
@@ -1941,36 +1961,38 @@ var file_cerberus_peer_v1_peer_proto_depIdxs = []int32{
 	10, // 9: cerberus.peer.v1.Proposal.call:type_name -> cerberus.peer.v1.SignedCall
 	12, // 10: cerberus.peer.v1.ProposeResponse.outcomes:type_name -> cerberus.peer.v1.Outcome
 	0,  // 11: cerberus.peer.v1.Outcome.error:type_name -> cerberus.peer.v1.ErrorDetail
-	21, // 12: cerberus.peer.v1.ListBeatsResponse.beats:type_name -> cerberus.peer.v1.Beat
-	1,  // 13: cerberus.peer.v1.PeerService.Announce:input_type -> cerberus.peer.v1.AnnounceRequest
-	3,  // 14: cerberus.peer.v1.PeerService.Grant:input_type -> cerberus.peer.v1.GrantRequest
-	6,  // 15: cerberus.peer.v1.PeerService.Join:input_type -> cerberus.peer.v1.JoinRequest
-	8,  // 16: cerberus.peer.v1.PeerService.Propose:input_type -> cerberus.peer.v1.ProposeRequest
-	13, // 17: cerberus.peer.v1.PeerService.ReadIndex:input_type -> cerberus.peer.v1.ReadIndexRequest
-	15, // 18: cerberus.peer.v1.PeerService.Heartbeat:input_type -> cerberus.peer.v1.HeartbeatRequest
-	17, // 19: cerberus.peer.v1.PeerService.ListVoters:input_type -> cerberus.peer.v1.ListVotersRequest
-	19, // 20: cerberus.peer.v1.PeerService.ListBeats:input_type -> cerberus.peer.v1.ListBeatsRequest
-	22, // 21: cerberus.peer.v1.PeerService.ReadBlob:input_type -> cerberus.peer.v1.ReadBlobRequest
-	24, // 22: cerberus.peer.v1.PeerService.CopyBlob:input_type -> cerberus.peer.v1.CopyBlobRequest
-	26, // 23: cerberus.peer.v1.PeerService.SignHolding:input_type -> cerberus.peer.v1.SignHoldingRequest
-	28, // 24: cerberus.peer.v1.PeerService.SignCheckpoint:input_type -> cerberus.peer.v1.SignCheckpointRequest
-	2,  // 25: cerberus.peer.v1.PeerService.Announce:output_type -> cerberus.peer.v1.AnnounceResponse
-	4,  // 26: cerberus.peer.v1.PeerService.Grant:output_type -> cerberus.peer.v1.GrantResponse
-	7,  // 27: cerberus.peer.v1.PeerService.Join:output_type -> cerberus.peer.v1.JoinResponse
-	11, // 28: cerberus.peer.v1.PeerService.Propose:output_type -> cerberus.peer.v1.ProposeResponse
-	14, // 29: cerberus.peer.v1.PeerService.ReadIndex:output_type -> cerberus.peer.v1.ReadIndexResponse
-	16, // 30: cerberus.peer.v1.PeerService.Heartbeat:output_type -> cerberus.peer.v1.HeartbeatResponse
-	18, // 31: cerberus.peer.v1.PeerService.ListVoters:output_type -> cerberus.peer.v1.ListVotersResponse
-	20, // 32: cerberus.peer.v1.PeerService.ListBeats:output_type -> cerberus.peer.v1.ListBeatsResponse
-	23, // 33: cerberus.peer.v1.PeerService.ReadBlob:output_type -> cerberus.peer.v1.ReadBlobResponse
-	25, // 34: cerberus.peer.v1.PeerService.CopyBlob:output_type -> cerberus.peer.v1.CopyBlobResponse
-	27, // 35: cerberus.peer.v1.PeerService.SignHolding:output_type -> cerberus.peer.v1.SignHoldingResponse
-	29, // 36: cerberus.peer.v1.PeerService.SignCheckpoint:output_type -> cerberus.peer.v1.SignCheckpointResponse
-	25, // [25:37] is the sub-list for method output_type
-	13, // [13:25] is the sub-list for method input_type
-	13, // [13:13] is the sub-list for extension type_name
-	13, // [13:13] is the sub-list for extension extendee
-	0,  // [0:13] is the sub-list for field type_name
+	33, // 12: cerberus.peer.v1.HeartbeatRequest.health:type_name -> cerberus.v1.NodeHealth
+	21, // 13: cerberus.peer.v1.ListBeatsResponse.beats:type_name -> cerberus.peer.v1.Beat
+	33, // 14: cerberus.peer.v1.Beat.health:type_name -> cerberus.v1.NodeHealth
+	1,  // 15: cerberus.peer.v1.PeerService.Announce:input_type -> cerberus.peer.v1.AnnounceRequest
+	3,  // 16: cerberus.peer.v1.PeerService.Grant:input_type -> cerberus.peer.v1.GrantRequest
+	6,  // 17: cerberus.peer.v1.PeerService.Join:input_type -> cerberus.peer.v1.JoinRequest
+	8,  // 18: cerberus.peer.v1.PeerService.Propose:input_type -> cerberus.peer.v1.ProposeRequest
+	13, // 19: cerberus.peer.v1.PeerService.ReadIndex:input_type -> cerberus.peer.v1.ReadIndexRequest
+	15, // 20: cerberus.peer.v1.PeerService.Heartbeat:input_type -> cerberus.peer.v1.HeartbeatRequest
+	17, // 21: cerberus.peer.v1.PeerService.ListVoters:input_type -> cerberus.peer.v1.ListVotersRequest
+	19, // 22: cerberus.peer.v1.PeerService.ListBeats:input_type -> cerberus.peer.v1.ListBeatsRequest
+	22, // 23: cerberus.peer.v1.PeerService.ReadBlob:input_type -> cerberus.peer.v1.ReadBlobRequest
+	24, // 24: cerberus.peer.v1.PeerService.CopyBlob:input_type -> cerberus.peer.v1.CopyBlobRequest
+	26, // 25: cerberus.peer.v1.PeerService.SignHolding:input_type -> cerberus.peer.v1.SignHoldingRequest
+	28, // 26: cerberus.peer.v1.PeerService.SignCheckpoint:input_type -> cerberus.peer.v1.SignCheckpointRequest
+	2,  // 27: cerberus.peer.v1.PeerService.Announce:output_type -> cerberus.peer.v1.AnnounceResponse
+	4,  // 28: cerberus.peer.v1.PeerService.Grant:output_type -> cerberus.peer.v1.GrantResponse
+	7,  // 29: cerberus.peer.v1.PeerService.Join:output_type -> cerberus.peer.v1.JoinResponse
+	11, // 30: cerberus.peer.v1.PeerService.Propose:output_type -> cerberus.peer.v1.ProposeResponse
+	14, // 31: cerberus.peer.v1.PeerService.ReadIndex:output_type -> cerberus.peer.v1.ReadIndexResponse
+	16, // 32: cerberus.peer.v1.PeerService.Heartbeat:output_type -> cerberus.peer.v1.HeartbeatResponse
+	18, // 33: cerberus.peer.v1.PeerService.ListVoters:output_type -> cerberus.peer.v1.ListVotersResponse
+	20, // 34: cerberus.peer.v1.PeerService.ListBeats:output_type -> cerberus.peer.v1.ListBeatsResponse
+	23, // 35: cerberus.peer.v1.PeerService.ReadBlob:output_type -> cerberus.peer.v1.ReadBlobResponse
+	25, // 36: cerberus.peer.v1.PeerService.CopyBlob:output_type -> cerberus.peer.v1.CopyBlobResponse
+	27, // 37: cerberus.peer.v1.PeerService.SignHolding:output_type -> cerberus.peer.v1.SignHoldingResponse
+	29, // 38: cerberus.peer.v1.PeerService.SignCheckpoint:output_type -> cerberus.peer.v1.SignCheckpointResponse
+	27, // [27:39] is the sub-list for method output_type
+	15, // [15:27] is the sub-list for method input_type
+	15, // [15:15] is the sub-list for extension type_name
+	15, // [15:15] is the sub-list for extension extendee
+	0,  // [0:15] is the sub-list for field type_name
 }
 
 func init() { file_cerberus_peer_v1_peer_proto_init() }
