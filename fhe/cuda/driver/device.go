@@ -3,6 +3,7 @@
 package driver
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"runtime"
@@ -35,6 +36,15 @@ const (
 
 // functionShared is the driver's number of the shared memory that a kernel's launches may ask for.
 const functionShared = 8
+
+// The options with which the driver logs why it rejects a module, by the driver's numbers.
+const (
+	optionErrorLog      = 5
+	optionErrorLogBytes = 6
+)
+
+// errorLogBytes bounds that log.
+const errorLogBytes = 2048
 
 // floatRatioMax is the ratio up to which transforms in floats are faster: GPUs for computing have
 // 2, others 32 and more.
@@ -124,10 +134,8 @@ func (d *device) load() error {
 	if err != nil {
 		return err
 	}
-	text = append(text, 0)
-	var module uintptr
-	if err := d.call(cuModuleLoadDataEx, uintptr(unsafe.Pointer(&module)),
-		uintptr(unsafe.Pointer(&text[0])), 0, 0, 0); err != nil {
+	module, err := d.loadModule(text)
+	if err != nil {
 		return fmt.Errorf("load the kernels: %w", err)
 	}
 	for i, name := range kernels.Names(d.arithmetic) {
@@ -147,6 +155,25 @@ func (d *device) load() error {
 	}
 	d.MemoryBytes, err = d.freeBytes()
 	return err
+}
+
+// loadModule has the driver assemble PTX. An error includes the assembler's log.
+func (d *device) loadModule(ptx []byte) (module uintptr, err error) {
+	ptx = append(ptx, 0)
+	var log [errorLogBytes]byte
+	options := [...]int32{optionErrorLog, optionErrorLogBytes}
+	// The driver reads an array of two pointer-sized values.
+	values := struct {
+		log   *byte
+		bytes uintptr
+	}{&log[0], uintptr(len(log))}
+	err = d.call(cuModuleLoadDataEx, uintptr(unsafe.Pointer(&module)),
+		uintptr(unsafe.Pointer(&ptx[0])), uintptr(len(options)), uintptr(unsafe.Pointer(&options)),
+		uintptr(unsafe.Pointer(&values)))
+	if text, _, _ := bytes.Cut(log[:], []byte{0}); err != nil && len(text) > 0 {
+		err = fmt.Errorf("%w: %s", err, bytes.TrimSpace(text))
+	}
+	return module, err
 }
 
 // freeBytes returns the memory that the device has left.
@@ -229,8 +256,8 @@ func (d *device) newStream() (stream, error) {
 // wait returns when all work of a stream is done, or what ended it.
 func (d *device) wait(s stream) error { return d.call(cuStreamSynchronize, uintptr(s)) }
 
-// upload copies to the device, download from it. What is not pinned is copied before upload
-// returns; otherwise it must stay as it is until the stream got there.
+// upload copies to the device, download from it. The driver may read the words at any time until
+// the stream is done, pinned or not, so the caller must keep them alive and unchanged until then.
 func (d *device) upload(s stream, to uintptr, words []uint64) error {
 	if len(words) == 0 {
 		return nil
@@ -249,6 +276,7 @@ func (d *device) download(s stream, words []uint64, from uintptr) error {
 
 // place allocates memory for words and copies them there.
 func (d *device) place(words []uint64) (region, error) {
+	defer runtime.KeepAlive(words)
 	r, err := d.allocate(int64(len(words)) * wordBytes)
 	if err != nil {
 		return region{}, err

@@ -5,6 +5,7 @@ package driver
 import (
 	"errors"
 	"math/bits"
+	"runtime"
 	"slices"
 	"sync"
 	"unsafe"
@@ -66,7 +67,9 @@ func (l *loadedPlan) newFrame(runs int) (_ *frame, err error) {
 		for i := range runs {
 			err = errors.Join(err, d.upload(f.stream, f.vector(i, l.tape.Zeros), zeros))
 		}
-		if err = errors.Join(err, f.wait(f.stream)); err != nil {
+		err = errors.Join(err, f.wait(f.stream))
+		runtime.KeepAlive(zeros)
+		if err != nil {
 			return nil, err
 		}
 	}

@@ -95,7 +95,7 @@ func openLibrary(path string) (*library, error) {
 	l := &library{}
 	for f, name := range symbols() {
 		if l.address[f], err = purego.Dlsym(handle, name); err != nil {
-			return nil, fmt.Errorf("%w: the driver is too old: %w", ErrLibrary, err)
+			return nil, fmt.Errorf("%w: the driver is older than CUDA 11.4: %w", ErrLibrary, err)
 		}
 	}
 	return l, nil

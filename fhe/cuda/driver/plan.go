@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime"
 	"sync"
 
 	"github.com/cerberus-host/cerberus/fhe"
@@ -125,6 +126,7 @@ func packed(list []uint32) []uint64 {
 
 // loadConstants uploads the constants that are used, in the forms in which they are.
 func (l *loadedPlan) loadConstants(t *tables, encoded []fhe.Poly) (err error) {
+	defer runtime.KeepAlive(encoded)
 	d, n := l.engine.device, t.params.N()
 	if l.constants, err = d.allocate(int64(len(l.program.constants)*n) * wordBytes); err != nil {
 		return err
@@ -145,7 +147,7 @@ func (l *loadedPlan) loadConstants(t *tables, encoded []fhe.Poly) (err error) {
 			transformed = append(transformed, limb{at: at, prime: prime})
 		}
 		if err := d.upload(0, l.constants.at(int64(at*n)*wordBytes), limbs[part]); err != nil {
-			return err
+			return errors.Join(err, d.wait(0))
 		}
 	}
 	if err := d.wait(0); err != nil {

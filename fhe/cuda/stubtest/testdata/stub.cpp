@@ -7,6 +7,7 @@
 // "lost:100". CERBERUS_STUB_MEMORY is the memory of the device in bytes, CERBERUS_STUB_DEVICES the
 // number of devices.
 #include <atomic>
+#include <cstdio>
 #include <cstdlib>
 #include <cstring>
 #include <map>
@@ -107,9 +108,14 @@ int cuDevicePrimaryCtxRetain(void **out, int device) { return *out = &context, d
 int cuDevicePrimaryCtxRelease_v2(int) { return success; }
 int cuCtxSetCurrent(void *to) { return current = to, lost ? failed : success; }
 
-int cuModuleLoadDataEx(void **module, const void *image, unsigned options, int *, void **) {
+int cuModuleLoadDataEx(void **module, const void *image, unsigned count, int *options, void **values) {
     const char *text = static_cast<const char *>(image);
-    if (options != 0 || !strstr(text, ".version") || !strstr(text, ".target sm_80")) return no_binary;
+    // CU_JIT_ERROR_LOG_BUFFER and CU_JIT_ERROR_LOG_BUFFER_SIZE_BYTES.
+    if (count != 2 || options[0] != 5 || options[1] != 6) return invalid;
+    if (!strstr(text, ".version") || !strstr(text, ".target sm_80")) {
+        snprintf(static_cast<char *>(values[0]), size_t(values[1]), "ptxas fatal: missing directive\n");
+        return no_binary;
+    }
     *module = const_cast<char *>(text);
     return check();
 }
