@@ -18,6 +18,7 @@ TOOLS      := bin/tools
 TOOL_LIST  := .ci/tools.txt
 TOOL_NAMES := $(shell awk '!/^\#/ && NF == 3 { print $$1 }' $(TOOL_LIST))
 GENERATORS := $(shell awk '$$4 == "generate" { print $$1 }' $(TOOL_LIST))
+RELEASERS  := $(shell awk '$$4 == "release" { print $$1 }' $(TOOL_LIST))
 SDK        := ./sdk-wasm/go/...
 FAULTS     := test/faults
 
@@ -42,7 +43,7 @@ START ?= 1
 
 .PHONY: help
 help: ## List the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  %-12s %s\n", $$1, $$2 }' Makefile
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  %-15s %s\n", $$1, $$2 }' Makefile
 
 .PHONY: deps
 deps: $(addprefix $(TOOLS)/,$(TOOL_NAMES)) ## Download the modules and install the linter
@@ -173,6 +174,12 @@ test-faults: build ## Break disks, network and processes under real nodes (needs
 	cd $(FAULTS)
 	CERBERUS_BINARY=$(CURDIR)/bin/cerberus go test -count=1 -p 1 -timeout 30m -v ./...
 
+.PHONY: test-alerts
+test-alerts: ## Check the alert rules, and that each fault fires one (needs promtool)
+	promtool check rules deploy/prometheus/alerts.yml
+	promtool test rules deploy/prometheus/alerts_test.yml
+	go test -count=1 -tags slow -run '^TestDoctor|^TestMonitoring' ./cmd/cerberus
+
 .PHONY: sim
 sim: ## Simulate clusters with faults: SEEDS (200) seeds from START (1)
 	go run ./test/simulate -seeds $(SEEDS) -start $(START)
@@ -196,7 +203,7 @@ check: $(addprefix $(TOOLS)/,$(TOOL_NAMES)) ## Formatting, linters, generated co
 
 .PHONY: check-scripts
 check-scripts: ## Lint the shell scripts (needs shellcheck)
-	shellcheck -x -P SCRIPTDIR .ci/run examples/*.sh tools/*.sh
+	shellcheck -x -P SCRIPTDIR .ci/run examples/*.sh tools/*.sh deploy/systemd/*.sh test/packages/*.sh
 
 PYTHON_TOOLS := $(TOOLS)/python
 
@@ -365,9 +372,31 @@ test-python: ## Import models from Python, and PIPELINES random ones from START 
 test-openai: ## Call `cerberus chat --serve` from Python; PYTHON has openai
 	CERBERUS_PYTHON=$$(command -v $(PYTHON)) go test -count=1 -v -run '^TestServeWithOpenAIPackage$$' ./cmd/cerberus
 
+# The release's OS/ARCH pairs, separated by commas, and its version. Empty values mean all targets
+# and the output of `git describe`. VULNDB is govulncheck's database: a URL, file:///DIRECTORY or off.
+TARGETS ?=
+VERSION ?=
+VULNDB  ?= https://vuln.go.dev
+
 .PHONY: release
-release: ## Write stripped, reproducible archives and their checksums to dist
-	go run ./tools/release -out dist
+release: $(addprefix $(TOOLS)/,$(RELEASERS)) ## Write reproducible archives, packages, images, SBOMs and checksums to dist
+	go run ./tools/release -out dist -targets '$(TARGETS)' -version '$(VERSION)' -vulndb '$(VULNDB)'
+
+KUBERNETES := $(TOOLS)/kubernetes
+
+$(KUBERNETES):
+	micromamba create -y -q -p $@ -c conda-forge kubernetes-helm=4.2.0 kubernetes-server=1.34.3 \
+		kubernetes-client=1.34.3 etcd docker-compose=5.5.1
+
+# The scripts in test/packages to run. Empty means all.
+PARTS ?=
+
+.PHONY: test-packages
+test-packages: $(addprefix $(TOOLS)/,$(RELEASERS)) $(KUBERNETES) ## Install and run the packages, the image, the chart and the compose file (needs root)
+	go test -count=1 -tags slow -run '^TestVulnerabilities$$' ./tools/release
+	rm -rf bin/packages
+	go run ./tools/release -out bin/packages -targets linux/$$(go env GOARCH) -once -vulndb off
+	PATH=$(CURDIR)/$(KUBERNETES)/bin:$$PATH test/packages/run.sh bin/packages $(PARTS)
 
 # A tool is installed when its binary is missing or was built from another
 # package or version; the binary itself says which, so no stamp can be wrong. Where

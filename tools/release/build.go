@@ -1,231 +1,217 @@
 package main
 
 import (
-	"bytes"
-	"cmp"
 	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
-	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/cerberus-host/cerberus/plugins"
 )
 
-const program = "cerberus"
-
-var errNoLicence = errors.New("a module in the binary has no licence file")
+const (
+	program = "cerberus"
+	// workFolder holds the directories "input" and "output" that .goreleaser.yaml names.
+	workFolder   = "bin/release"
+	licencesName = "THIRD_PARTY_LICENSES.txt"
+)
 
 // platform is one operating system and architecture that we release for.
 type platform struct{ os, arch string }
 
-func platforms() []platform {
-	return []platform{
-		{"linux", "amd64"},
-		{"linux", "arm64"},
-		{"darwin", "arm64"},
-		{"windows", "amd64"},
+func (p platform) String() string { return p.os + "/" + p.arch }
+
+// parsePlatforms returns the platforms in a comma-separated list, or all for an empty one.
+func parsePlatforms(list string) ([]platform, error) {
+	all := []platform{{"linux", "amd64"}, {"linux", "arm64"}, {"darwin", "arm64"}, {"windows", "amd64"}}
+	if list == "" {
+		return all, nil
 	}
+	var chosen []platform
+	for name := range strings.SplitSeq(list, ",") {
+		i := slices.IndexFunc(all, func(p platform) bool { return p.String() == name })
+		if i < 0 {
+			return nil, fmt.Errorf("unknown target %q; choose from %v", name, all)
+		}
+		chosen = append(chosen, all[i])
+	}
+	return chosen, nil
 }
 
-// programs are those that are there for a platform.
-func (p platform) programs() []string {
+// packages returns the main packages that are released for the platform.
+func (p platform) packages() []string {
 	if p.os == "linux" {
-		return []string{program, program + "-gpu"}
+		return []string{"./cmd/cerberus", "./cmd/cerberus-gpu"}
 	}
-	return []string{program}
+	return []string{"./cmd/cerberus"}
 }
 
-// binaryName is the name of the file with a program.
-func (p platform) binaryName(name string) string {
-	if p.os == "windows" {
-		return name + ".exe"
-	}
-	return name
-}
-
-func (p platform) archiveName(version string) string {
-	name := p.folderName(version)
-	if p.os == "windows" {
-		return name + ".zip"
-	}
-	return name + ".tar.gz"
-}
-
-func (p platform) folderName(version string) string {
-	return strings.Join([]string{program, strings.TrimPrefix(version, "v"), p.os, p.arch}, "_")
-}
-
-// builder builds from the sources in one folder.
+// builder builds a release from the sources in one folder.
 type builder struct {
 	folder string
 	// cache is the folder of the build cache; empty means the user's own.
-	cache   string
-	version string
-	stamp   time.Time
+	cache string
+	// tools is the absolute path of the folder with GoReleaser and the other tools.
+	tools     string
+	version   string
+	stamp     time.Time
+	platforms []platform
 }
 
-// archive returns the bytes of the archive for a platform.
-func (b builder) archive(ctx context.Context, p platform) ([]byte, error) {
-	licences, err := b.licences(ctx, p)
+// newBuilder returns a builder for the working directory.
+func newBuilder(ctx context.Context, o options) (b builder, err error) {
+	b = builder{folder: ".", version: o.version}
+	if b.version == "" {
+		if b.version, err = gitOutput(ctx, "describe", "--tags", "--always", "--dirty"); err != nil {
+			return builder{}, fmt.Errorf("no -version given: %w", err)
+		}
+	}
+	// The version is also the image's tag.
+	if !regexp.MustCompile(`^[0-9A-Za-z][0-9A-Za-z.-]{1,99}$`).MatchString(b.version) {
+		return builder{}, fmt.Errorf("invalid version %q: use letters, digits, dots and hyphens",
+			b.version)
+	}
+	if b.platforms, err = parsePlatforms(o.targets); err != nil {
+		return builder{}, err
+	}
+	if b.tools, err = filepath.Abs(o.tools); err != nil {
+		return builder{}, err
+	}
+	b.stamp, err = commitTime(ctx)
+	return b, err
+}
+
+// number is the version without its "v".
+func (b builder) number() string { return strings.TrimPrefix(b.version, "v") }
+
+// name returns the name of a platform's files, without an extension.
+func (b builder) name(p platform) string {
+	return strings.Join([]string{program, b.number(), p.os, p.arch}, "_")
+}
+
+// work returns a path in the builder's working folder.
+func (b builder) work(parts ...string) string {
+	return filepath.Join(b.folder, workFolder, filepath.Join(parts...))
+}
+
+// build returns all files of the release but the checksums.
+func (b builder) build(ctx context.Context) (files, error) {
+	if err := b.writeInputs(ctx); err != nil {
+		return nil, err
+	}
+	if err := b.goreleaser(ctx); err != nil {
+		return nil, err
+	}
+	name, data, err := wheel(os.DirFS(b.folder), b.version, b.stamp)
 	if err != nil {
 		return nil, err
 	}
-	entries := []entry{{name: "THIRD_PARTY_LICENSES.txt", data: licences}}
-	for _, name := range p.programs() {
-		binary, err := b.binary(ctx, p, name)
-		if err != nil {
+	built := files{name: data}
+	for _, p := range b.platforms {
+		name, extensions := b.name(p), []string{".tar.gz"}
+		switch p.os {
+		case "windows":
+			extensions = []string{".zip"}
+		case "linux":
+			extensions = append(extensions, ".deb", ".rpm")
+			if built[name+".image.tar"], err = b.image(ctx, p); err != nil {
+				return nil, err
+			}
+		}
+		for _, e := range extensions {
+			if built[name+e], err = os.ReadFile(b.work("output", name+e)); err != nil {
+				return nil, err
+			}
+		}
+		if built[name+".cdx.json"], err = b.sbom(ctx, name+extensions[0]); err != nil {
 			return nil, err
 		}
-		entries = append(entries, entry{name: p.binaryName(name), data: binary, program: true})
 	}
-	for _, name := range []string{"CHANGELOG.md", "LICENSE", "NOTICE", "README.md"} {
-		data, err := os.ReadFile(filepath.Join(b.folder, name))
-		if err != nil {
-			return nil, fmt.Errorf("archive: %w", err)
+	return built, nil
+}
+
+// writeInputs writes the shipped Brains and each platform's licences to an empty working folder.
+func (b builder) writeInputs(ctx context.Context) error {
+	if err := os.RemoveAll(b.work()); err != nil {
+		return err
+	}
+	brains, err := plugins.Shipped()
+	if err != nil {
+		return err
+	}
+	inputs := make(files)
+	for _, brain := range brains {
+		inputs["brains/"+brain.Name+".wasm"] = brain.Module
+		inputs["brains/"+brain.Name+".model"] = brain.Model
+	}
+	for _, p := range b.platforms {
+		if inputs[p.os+"_"+p.arch+"/"+licencesName], err = b.licences(ctx, p); err != nil {
+			return err
 		}
-		entries = append(entries, entry{name: name, data: data})
 	}
-	for i := range entries {
-		entries[i].name = p.folderName(b.version) + "/" + entries[i].name
+	for name, data := range inputs {
+		if err := writeFile(b.work("input", name), data); err != nil {
+			return err
+		}
 	}
-	if p.os == "windows" {
-		return zipBytes(entries, b.stamp)
-	}
-	return tarBytes(entries, b.stamp)
+	return nil
 }
 
-// binary builds a program without symbols, paths, build id or version control
-// state: nothing of the machine goes in.
-func (b builder) binary(ctx context.Context, p platform, program string) ([]byte, error) {
-	scratch, err := os.MkdirTemp("", "cerberus-build-")
-	if err != nil {
-		return nil, fmt.Errorf("build: %w", err)
-	}
-	defer func() { _ = os.RemoveAll(scratch) }()
-	name := filepath.Join(scratch, p.binaryName(program))
-	cmd := b.command(ctx, p, "build", "-trimpath", "-buildvcs=false",
-		"-ldflags=-s -w -buildid= -X main.version="+b.version, "-o", name, "./cmd/"+program)
-	cmd.Stderr = os.Stderr
-	if err := cmd.Run(); err != nil {
-		return nil, fmt.Errorf("build for %s/%s: %w", p.os, p.arch, err)
-	}
-	data, err := os.ReadFile(name)
-	if err != nil {
-		return nil, fmt.Errorf("build: %w", err)
-	}
-	return data, nil
+// goreleaser builds the programs, archives and packages. A snapshot needs no tag and publishes
+// nothing. Parallel builds would enter an archive in the order in which they finish.
+func (b builder) goreleaser(ctx context.Context) error {
+	cmd := b.tool(ctx, "goreleaser", "release", "--snapshot", "--parallelism=1", "--timeout=4h")
+	cmd.Env = append(cmd.Env,
+		"RELEASE_VERSION="+b.version,
+		"RELEASE_NAME="+program+"_"+b.number(),
+		"RELEASE_PACKAGE_VERSION="+packageVersion(b.version, b.stamp),
+		"RELEASE_TARGETS="+fmt.Sprint(b.platforms),
+		fmt.Sprint("RELEASE_EPOCH=", b.stamp.Unix()),
+		"RELEASE_TIME="+b.stamp.Format(time.RFC3339))
+	_, err := output(cmd)
+	return err
 }
 
-// command prepares the go command for a platform. Settings of the user's that change
-// code are taken out.
-func (b builder) command(ctx context.Context, p platform, args ...string) *exec.Cmd {
-	cmd := exec.CommandContext(ctx, "go", args...)
+// packageVersion converts the output of git describe to a semantic version that dpkg and rpm sort in
+// the order of the commits: v0.1.0-7-gabc is 0.1.0+7.gabc, and a commit without a tag is 0.0.0 with
+// its time.
+func packageVersion(version string, stamp time.Time) string {
+	parts := regexp.MustCompile(`^v?(\d+\.\d+\.\d+(?:-[a-z][0-9a-z.]*)??)(?:-(\d+-g.+|dirty))?$`).
+		FindStringSubmatch(version)
+	if parts == nil {
+		parts = []string{"", "0.0.0", stamp.UTC().Format("20060102150405") + "." + version}
+	}
+	if parts[2] == "" {
+		return parts[1]
+	}
+	return parts[1] + "+" + strings.ReplaceAll(parts[2], "-", ".")
+}
+
+// command prepares a command in the builder's folder, without the user's settings that would change
+// the result.
+func (b builder) command(ctx context.Context, name string, args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, name, args...)
 	cmd.Dir = b.folder
-	cmd.Env = append(os.Environ(), "GOOS="+p.os, "GOARCH="+p.arch, "CGO_ENABLED=0",
-		"GOFLAGS=", "GOAMD64=v1", "GOARM64=v8.0", "GOEXPERIMENT=", "GOWORK=off")
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=", "GOEXPERIMENT=", "GOWORK=off", "TZ=UTC")
 	if b.cache != "" {
 		cmd.Env = append(cmd.Env, "GOCACHE="+b.cache)
 	}
 	return cmd
 }
 
-// module is what the go command says about a module in the binary.
-type module struct {
-	Path    string `json:"Path"`
-	Version string `json:"Version"`
-	Dir     string `json:"Dir"`
+// tool prepares a command for one of the release's tools.
+func (b builder) tool(ctx context.Context, name string, args ...string) *exec.Cmd {
+	return b.command(ctx, filepath.Join(b.tools, name), args...)
 }
 
-// licences returns the licence texts of the standard library and of all modules in the
-// binary, sorted by path.
-func (b builder) licences(ctx context.Context, p platform) ([]byte, error) {
-	args := []string{"list", "-deps", "-json=Module"}
-	for _, name := range p.programs() {
-		args = append(args, "./cmd/"+name)
-	}
-	output, err := b.command(ctx, p, args...).Output()
-	if err != nil {
-		return nil, fmt.Errorf("list modules: %w", err)
-	}
-	modules, err := parseModules(output)
-	if err != nil {
-		return nil, err
-	}
-	toolchain, err := b.command(ctx, p, "env", "GOROOT", "GOVERSION").Output()
-	if err != nil {
-		return nil, fmt.Errorf("find the standard library: %w", err)
-	}
-	root, version, _ := strings.Cut(strings.TrimSpace(string(toolchain)), "\n")
-	modules = append([]module{{Path: "std", Version: version, Dir: root}}, modules...)
-	var text bytes.Buffer
-	for _, m := range modules {
-		if err := appendLicences(&text, m); err != nil {
-			return nil, err
-		}
-	}
-	return text.Bytes(), nil
-}
-
-// parseModules returns each module of others once. Ours are under LICENSE.
-func parseModules(output []byte) ([]module, error) {
-	var modules []module
-	for decoder := json.NewDecoder(bytes.NewReader(output)); ; {
-		var p struct {
-			Module *module `json:"Module"`
-		}
-		err := decoder.Decode(&p)
-		if errors.Is(err, io.EOF) {
-			break
-		}
-		if err != nil {
-			return nil, fmt.Errorf("list modules: %w", err)
-		}
-		ours := p.Module != nil && strings.HasPrefix(p.Module.Path, "github.com/cerberus-host/cerberus")
-		if p.Module != nil && !ours && !slices.Contains(modules, *p.Module) {
-			modules = append(modules, *p.Module)
-		}
-	}
-	slices.SortFunc(modules, func(a, b module) int { return cmp.Compare(a.Path, b.Path) })
-	return modules, nil
-}
-
-func appendLicences(text *bytes.Buffer, m module) error {
-	files, err := os.ReadDir(m.Dir)
-	if err != nil {
-		return fmt.Errorf("licences of %s: %w", m.Path, err)
-	}
-	found := false
-	for _, f := range files {
-		if f.IsDir() || !isLicence(f.Name()) {
-			continue
-		}
-		data, err := os.ReadFile(filepath.Join(m.Dir, f.Name()))
-		if err != nil {
-			return fmt.Errorf("licences of %s: %w", m.Path, err)
-		}
-		found = true
-		fmt.Fprintf(text, "==== %s %s: %s ====\n\n%s\n", m.Path, m.Version, f.Name(), data)
-	}
-	if !found {
-		return fmt.Errorf("%w: %s", errNoLicence, m.Path)
-	}
-	return nil
-}
-
-func isLicence(name string) bool {
-	if filepath.Ext(name) == ".go" {
-		return false
-	}
-	name = strings.ToUpper(name)
-	for _, start := range []string{"LICENSE", "LICENCE", "COPYING", "NOTICE", "PATENTS"} {
-		if strings.HasPrefix(name, start) {
-			return true
-		}
-	}
-	return false
+// goOutput runs the go command for a platform.
+func (b builder) goOutput(ctx context.Context, p platform, args ...string) ([]byte, error) {
+	cmd := b.command(ctx, "go", args...)
+	cmd.Env = append(cmd.Env, "GOOS="+p.os, "GOARCH="+p.arch)
+	return output(cmd)
 }

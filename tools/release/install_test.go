@@ -1,12 +1,9 @@
 package main
 
 import (
-	"archive/tar"
 	"bytes"
-	"compress/gzip"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -78,34 +75,29 @@ func installed(t *testing.T) string {
 // unpacked returns the program of a release's archive, alone in its folder.
 func unpacked(t *testing.T) string {
 	t.Helper()
-	b := builder{folder: "../..", version: "v0.0.0-test", stamp: stampTime()}
-	archive, err := b.archive(t.Context(), platform{runtime.GOOS, runtime.GOARCH})
+	b := builder{
+		folder: "../..", tools: toolsWith(t, "goreleaser"), version: "v0.0.0-test", stamp: stampTime(),
+		platforms: []platform{{runtime.GOOS, runtime.GOARCH}},
+	}
+	if err := errors.Join(b.writeInputs(t.Context()), b.goreleaser(t.Context())); err != nil {
+		t.Fatal(err)
+	}
+	dir, name := t.TempDir(), b.name(b.platforms[0])
+	command(t, ".", nil, "tar", "-xzf", b.work("output", name+".tar.gz"), "-C", dir)
+	return filepath.Join(dir, name, program)
+}
+
+// toolsWith returns the directory of the build tools, or skips the test if it lacks the named one.
+func toolsWith(t *testing.T, name string) string {
+	t.Helper()
+	tools, err := filepath.Abs("../../bin/tools")
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Logf("the archive has %d bytes", len(archive))
-	unzipped, err := gzip.NewReader(bytes.NewReader(archive))
-	if err != nil {
-		t.Fatal(err)
+	if _, err := os.Stat(filepath.Join(tools, name)); err != nil {
+		t.Skipf("run `make bin/tools/%s` first", name)
 	}
-	for r := tar.NewReader(unzipped); ; {
-		h, err := r.Next()
-		if err != nil {
-			t.Fatalf("the archive has no program: %v", err)
-		}
-		if filepath.Base(h.Name) != program {
-			continue
-		}
-		content, err := io.ReadAll(r)
-		if err != nil {
-			t.Fatal(err)
-		}
-		file := filepath.Join(t.TempDir(), program)
-		if err := os.WriteFile(file, content, 0o755); err != nil {
-			t.Fatal(err)
-		}
-		return file
-	}
+	return tools
 }
 
 // first is what a user does first. The node tells when it is ready.

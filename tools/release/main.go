@@ -1,24 +1,32 @@
-// Command release builds the release archives, one per platform, and a SHA256SUMS file for them.
-// Each archive holds a stripped binary, with the shipped Brains embedded, and all licences.
+// Command release builds the files of a release: an archive and an SBOM for each target, a .deb, an
+// .rpm and a container image for each Linux target, the Python wheel, and SHA256SUMS.
 //
-//	go run ./tools/release [-out dist] [-version v0.1.0]
+//	make release [TARGETS=linux/amd64] [VERSION=v0.1.0] [VULNDB=URL]
+//
+// GoReleaser makes the archives and packages, crane the image, and Syft the SBOMs. This command
+// prepares their inputs and checks the result. It refuses a Go version older than the toolchain in
+// go.mod, and a program that govulncheck finds vulnerable.
 //
 // To verify that the build is reproducible, everything is built twice: in place, and from a copy of
-// the sources in another directory with an empty build cache. The release fails if any archive
-// differs. Anyone with the sources and the same Go version can therefore rebuild the archives and
+// the sources in another directory with an empty build cache. The release fails if any file
+// differs. Anyone with the sources and the same Go version can therefore rebuild the files and
 // compare them.
 package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"flag"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -26,12 +34,24 @@ import (
 
 var errNotReproducible = errors.New("two builds of the same sources differ")
 
+// options are the flags of the command.
+type options struct {
+	out, version, targets, tools, database string
+	once                                   bool
+}
+
 func main() {
-	out := flag.String("out", "dist", "directory to write the archives to")
-	version := flag.String("version", "", "version to stamp (default: git describe)")
+	var o options
+	flag.StringVar(&o.out, "out", "dist", "directory to write the release to")
+	flag.StringVar(&o.version, "version", "", "version to stamp (default: git describe)")
+	flag.StringVar(&o.targets, "targets", "", "comma-separated OS/ARCH pairs (default: all)")
+	flag.StringVar(&o.tools, "tools", "bin/tools", "directory with the tools of .ci/tools.txt")
+	flag.StringVar(&o.database, "vulndb", "https://vuln.go.dev",
+		`URL of the vulnerability database, or "off"`)
+	flag.BoolVar(&o.once, "once", false, "skip the second build, which verifies reproducibility")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
-	err := run(ctx, *out, *version)
+	err := run(ctx, o)
 	stop()
 	if err != nil {
 		fmt.Fprintf(os.Stderr, "release: %v\n", err)
@@ -39,93 +59,89 @@ func main() {
 	}
 }
 
-func run(ctx context.Context, out, version string) error {
-	if version == "" {
-		described, err := gitOutput(ctx, "describe", "--tags", "--always", "--dirty")
-		if err != nil {
-			return fmt.Errorf("no -version given: %w", err)
-		}
-		version = described
-	}
-	stamp, err := commitTime(ctx)
+func run(ctx context.Context, o options) error {
+	b, err := newBuilder(ctx, o)
 	if err != nil {
 		return err
 	}
+	if err := b.checkToolchain(ctx); err != nil {
+		return err
+	}
+	verdict, err := b.checkVulnerabilities(ctx, o.database)
+	if err != nil {
+		return err
+	}
+	built, err := b.build(ctx)
+	if err != nil {
+		return err
+	}
+	how := "built once"
+	if !o.once {
+		if err := b.rebuild(ctx, built); err != nil {
+			return err
+		}
+		how = "each built twice with equal bytes"
+	}
+	if err := built.write(o.out); err != nil {
+		return err
+	}
+	fmt.Printf("%s%d files in %s, %s\n%s\n", built.sums(), len(built), o.out, how, verdict)
+	return nil
+}
+
+// files maps the names of a release's files to their contents.
+type files map[string][]byte
+
+// sums returns the lines that `sha256sum -c` reads.
+func (f files) sums() []byte {
+	var text bytes.Buffer
+	for _, name := range slices.Sorted(maps.Keys(f)) {
+		fmt.Fprintf(&text, "%x  %s\n", sha256.Sum256(f[name]), name)
+	}
+	return text.Bytes()
+}
+
+// write writes the files and SHA256SUMS to a directory.
+func (f files) write(dir string) error {
+	for name, data := range f {
+		if err := writeFile(filepath.Join(dir, name), data); err != nil {
+			return err
+		}
+	}
+	return writeFile(filepath.Join(dir, "SHA256SUMS"), f.sums())
+}
+
+// compare returns errNotReproducible with the names of the files that differ in other.
+func (f files) compare(other files) error {
+	all := maps.Clone(f)
+	maps.Copy(all, other)
+	names := slices.DeleteFunc(slices.Sorted(maps.Keys(all)), func(name string) bool {
+		return bytes.Equal(f[name], other[name])
+	})
+	if len(names) > 0 {
+		return fmt.Errorf("%w: %s; `git status` shows untracked files, which only the first build sees",
+			errNotReproducible, strings.Join(names, ", "))
+	}
+	return nil
+}
+
+// rebuild builds a copy of the sources with an empty cache, and compares the result with first.
+func (b builder) rebuild(ctx context.Context, first files) error {
 	scratch, err := os.MkdirTemp("", "cerberus-release-")
 	if err != nil {
 		return fmt.Errorf("scratch directory: %w", err)
 	}
 	defer func() { _ = os.RemoveAll(scratch) }()
-
-	sources := filepath.Join(scratch, "sources")
-	if err := copyTracked(ctx, ".", sources); err != nil {
+	there := b
+	there.folder, there.cache = filepath.Join(scratch, "sources"), filepath.Join(scratch, "cache")
+	if err := copyTracked(ctx, b.folder, there.folder); err != nil {
 		return err
 	}
-	here := builder{folder: ".", version: version, stamp: stamp}
-	there := builder{
-		folder: sources, cache: filepath.Join(scratch, "cache"), version: version, stamp: stamp,
-	}
-	if err := os.MkdirAll(out, 0o755); err != nil {
-		return fmt.Errorf("output directory: %w", err)
-	}
-	return writeAll(ctx, out, here, there)
-}
-
-// writeAll builds each platform with both builders and keeps what they agree on.
-func writeAll(ctx context.Context, out string, here, there builder) error {
-	var sums strings.Builder
-	for _, p := range platforms() {
-		name := p.archiveName(here.version)
-		first, err := here.archive(ctx, p)
-		if err != nil {
-			return err
-		}
-		second, err := there.archive(ctx, p)
-		if err != nil {
-			return err
-		}
-		if !bytes.Equal(first, second) {
-			return fmt.Errorf("%w: %s", errNotReproducible, name)
-		}
-		if err := os.WriteFile(filepath.Join(out, name), first, 0o644); err != nil {
-			return fmt.Errorf("write archive: %w", err)
-		}
-		line := sumLine(first, name)
-		sums.WriteString(line)
-		fmt.Print(line)
-	}
-	line, err := writeWheel(out, here, there)
+	second, err := there.build(ctx)
 	if err != nil {
 		return err
 	}
-	sums.WriteString(line)
-	fmt.Print(line)
-	name := filepath.Join(out, "SHA256SUMS")
-	if err := os.WriteFile(name, []byte(sums.String()), 0o644); err != nil {
-		return fmt.Errorf("write checksums: %w", err)
-	}
-	fmt.Printf("%d archives and a Python package, each built twice with equal bytes, in %s\n",
-		len(platforms()), out)
-	return nil
-}
-
-// writeWheel writes the Python package, and returns its line of the sums.
-func writeWheel(out string, here, there builder) (string, error) {
-	name, first, err := here.wheel()
-	if err != nil {
-		return "", err
-	}
-	_, second, err := there.wheel()
-	if err != nil {
-		return "", err
-	}
-	if !bytes.Equal(first, second) {
-		return "", fmt.Errorf("%w: %s", errNotReproducible, name)
-	}
-	if err := os.WriteFile(filepath.Join(out, name), first, 0o644); err != nil {
-		return "", fmt.Errorf("write wheel: %w", err)
-	}
-	return sumLine(first, name), nil
+	return first.compare(second)
 }
 
 // commitTime returns the time of the last commit, which becomes the time of every
@@ -143,11 +159,21 @@ func commitTime(ctx context.Context) (time.Time, error) {
 }
 
 func gitOutput(ctx context.Context, args ...string) (string, error) {
-	output, err := exec.CommandContext(ctx, "git", args...).Output()
+	text, err := output(exec.CommandContext(ctx, "git", args...))
+	return strings.TrimSpace(string(text)), err
+}
+
+// output runs a command and returns its standard output. An error includes the messages,
+// which some tools print to standard output.
+func output(cmd *exec.Cmd) ([]byte, error) {
+	var stderr bytes.Buffer
+	cmd.Stderr = &stderr
+	stdout, err := cmd.Output()
 	if err != nil {
-		return "", fmt.Errorf("git %s: %w", args[0], err)
+		return nil, fmt.Errorf("%s %s: %w\n%s", filepath.Base(cmd.Path), cmd.Args[1], err,
+			cmp.Or(stderr.String(), string(stdout)))
 	}
-	return strings.TrimSpace(string(output)), nil
+	return stdout, nil
 }
 
 // copyTracked copies the files that git tracks, as they are in the folder now.
@@ -161,13 +187,17 @@ func copyTracked(ctx context.Context, from, to string) error {
 		if err != nil {
 			return fmt.Errorf("copy sources: %w", err)
 		}
-		target := filepath.Join(to, name)
-		if err := os.MkdirAll(filepath.Dir(target), 0o755); err != nil {
-			return fmt.Errorf("copy sources: %w", err)
-		}
-		if err := os.WriteFile(target, data, 0o644); err != nil {
+		if err := writeFile(filepath.Join(to, name), data); err != nil {
 			return fmt.Errorf("copy sources: %w", err)
 		}
 	}
 	return nil
+}
+
+// writeFile writes a file, and creates its directory if necessary.
+func writeFile(name string, data []byte) error {
+	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
+		return err
+	}
+	return os.WriteFile(name, data, 0o644)
 }

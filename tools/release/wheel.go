@@ -1,14 +1,16 @@
 package main
 
 import (
+	"archive/zip"
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/base64"
 	"fmt"
 	"io/fs"
-	"os"
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 )
@@ -89,7 +91,35 @@ func wheelRecord(entries []entry, own string) []byte {
 	return append(text.Bytes(), own+",,\n"...)
 }
 
-// wheel returns the name and the bytes of the Python package.
-func (b builder) wheel() (string, []byte, error) {
-	return wheel(os.DirFS(b.folder), b.version, b.stamp)
+// entry is one file of a wheel or an image.
+type entry struct {
+	name string
+	data []byte
+}
+
+func sorted(entries []entry) []entry {
+	return slices.SortedFunc(slices.Values(entries), func(a, b entry) int {
+		return cmp.Compare(a.name, b.name)
+	})
+}
+
+// zipBytes returns a zip of the entries, sorted by name, with one time for all.
+func zipBytes(entries []entry, stamp time.Time) ([]byte, error) {
+	var out bytes.Buffer
+	archive := zip.NewWriter(&out)
+	for _, e := range sorted(entries) {
+		file, err := archive.CreateHeader(&zip.FileHeader{
+			Name: e.name, Method: zip.Deflate, Modified: stamp.UTC(),
+		})
+		if err != nil {
+			return nil, fmt.Errorf("zip: %w", err)
+		}
+		if _, err := file.Write(e.data); err != nil {
+			return nil, fmt.Errorf("zip: %w", err)
+		}
+	}
+	if err := archive.Close(); err != nil {
+		return nil, fmt.Errorf("zip: %w", err)
+	}
+	return out.Bytes(), nil
 }

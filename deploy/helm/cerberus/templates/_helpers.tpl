@@ -1,0 +1,28 @@
+{{/* The name of the StatefulSet. Kubernetes appends up to 11 characters to it in a label. */}}
+{{- define "cerberus.name" -}}
+{{- $name := contains "cerberus" .Release.Name | ternary .Release.Name (print .Release.Name "-cerberus") -}}
+{{- $name | trunc 52 | trimSuffix "-" -}}
+{{- end }}
+
+{{- define "cerberus.selector" -}}
+app.kubernetes.io/name: cerberus
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{- define "cerberus.labels" -}}
+{{ include "cerberus.selector" . }}
+app.kubernetes.io/managed-by: {{ .Release.Service }}
+helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
+{{- end }}
+
+{{/* The DNS domain below which each pod has its name. */}}
+{{- define "cerberus.domain" -}}
+{{ include "cerberus.name" . }}.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
+{{- end }}
+
+{{/* HOST:PORT of every node, separated by commas. */}}
+{{- define "cerberus.nodes" -}}
+{{- range $i := until (int .Values.replicas) -}}
+{{ if $i }},{{ end }}{{ include "cerberus.name" $ }}-{{ $i }}.{{ include "cerberus.domain" $ }}:7411
+{{- end -}}
+{{- end }}

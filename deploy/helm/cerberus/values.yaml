@@ -1,0 +1,63 @@
+# docs/DEPLOY.md explains how to install and change a cluster.
+
+image:
+  # Required: the image of a release, pushed to your registry.
+  repository: ""
+  tag: ""
+  pullPolicy: IfNotPresent
+  pullSecrets: []
+
+# The number of nodes. Three survive the loss of one, five the loss of two.
+replicas: 3
+
+# Whether nodes with empty volumes found a cluster. Set it to false once the cluster exists; they
+# then join it.
+founding: true
+
+# Required: the first admins' addresses, in quotes. `cerberus role whoami` prints yours.
+admins: []
+
+# Required: the name of a Secret whose key "token" holds the founding token, or later a join token.
+tokenSecret: ""
+
+# The name of a Secret of type kubernetes.io/tls. Without it, nodes present their own certificates.
+tlsSecret: ""
+
+bucket:
+  # https://HOST/BUCKET of an S3-compatible store.
+  url: ""
+  # The name of a Secret whose key "credentials" holds an AWS credentials file.
+  credentialsSecret: ""
+
+setup:
+  # Any volume source with setup.vk and setup.pk at its root. Without it, nodes generate no proofs.
+  # Example: {persistentVolumeClaim: {claimName: cerberus-setup, readOnly: true}}
+  volume: {}
+  # Containers that fill the volume, which is named "setup", if it is an emptyDir.
+  initContainers: []
+
+# Further flags of `cerberus node`, such as --region=eu-de, and further environment variables.
+extraArgs: []
+extraEnv: []
+
+persistence:
+  size: 50Gi
+  # Empty means the default class. Choose fast disks: every write waits for fsync.
+  storageClass: ""
+
+# The node derives its memory budget from the limit.
+resources:
+  requests: { cpu: "2", memory: 4Gi }
+  limits: { memory: 4Gi }
+
+# Longer than --stop-timeout.
+terminationGracePeriodSeconds: 60
+
+# The Kubernetes cluster's DNS domain.
+clusterDomain: cluster.local
+
+podAnnotations: {}
+nodeSelector: {}
+tolerations: []
+# Empty means that the nodes prefer different machines.
+affinity: {}

@@ -1,0 +1,109 @@
+#!/usr/bin/env bash
+# Installs the chart into a real API server, whose controllers create the pods. There is no kubelet:
+# runc starts each pod's container, and this script mounts its volumes as a kubelet would.
+# shellcheck source=lib.sh
+source "$(dirname "$0")/lib.sh"
+
+domain=cerberus.test.svc.cluster.local
+make_network cerberus-{0,1,2}.$domain
+unpack_image
+
+openssl genrsa -out accounts.key 2048 2>/dev/null
+password=$(openssl rand -hex 16)
+echo "$password,admin,admin,system:masters" >users.csv
+etcd --data-dir etcd --listen-client-urls http://127.0.0.1:2379 \
+  --advertise-client-urls http://127.0.0.1:2379 >etcd.log 2>&1 &
+kube-apiserver --etcd-servers http://127.0.0.1:2379 --cert-dir certificates --bind-address 127.0.0.1 \
+  --advertise-address 10.77.0.1 --service-cluster-ip-range 10.78.0.0/24 --token-auth-file users.csv \
+  --service-account-key-file accounts.key --service-account-signing-key-file accounts.key \
+  --service-account-issuer https://127.0.0.1:6443 --watch-cache=false >apiserver.log 2>&1 &
+export KUBECONFIG=$PWD/kubeconfig
+{
+  kubectl config set-cluster test --server https://127.0.0.1:6443 \
+    --certificate-authority certificates/apiserver.crt --tls-server-name kubernetes
+  kubectl config set-credentials admin --token "$password"
+  kubectl config set-context test --cluster test --user admin --namespace test
+  kubectl config use-context test
+} >/dev/null
+eventually kubectl get --raw /readyz
+kube-controller-manager --kubeconfig "$KUBECONFIG" --leader-elect=false --secure-port 0 \
+  --controllers statefulset,serviceaccount >controllers.log 2>&1 &
+kubectl create namespace test >/dev/null
+kubectl label namespace test pod-security.kubernetes.io/{enforce,warn}=restricted >/dev/null
+
+# The steps of docs/DEPLOY.md.
+admin=$(cerberus cluster init cluster --json | jq -r .admin)
+kubectl create secret generic cerberus-token --from-file=token=cluster/founding.token >/dev/null
+chart=archive/deploy/helm/cerberus
+values=(--set "image.repository=cerberus,tokenSecret=cerberus-token,admins={$admin}"
+  --set-string "image.tag=$version" --set setup.volume.persistentVolumeClaim.claimName=cerberus-setup)
+helm lint --strict --quiet $chart "${values[@]}"
+helm template other $chart "${values[@]}" --set tlsSecret=tls,bucket.credentialsSecret=bucket \
+  --set 'bucket.url=https://s3.example.org/b,extraArgs={--region=eu-de},persistence.storageClass=fast' \
+  --set 'extraEnv[0].name=A,extraEnv[0].value=b,image.pullSecrets[0].name=c,nodeSelector.d=e' |
+  kubectl apply --dry-run=server --validate=strict --warnings-as-errors -f - >/dev/null
+helm install cerberus $chart "${values[@]}" >helm.log
+eventually kubectl get pod cerberus-{0,1,2}
+ok "the API server accepts the chart, and admits its pods under the restricted security standard"
+
+# start_pod NAME prepares the volumes of a pod, and starts its container.
+start_pod() {
+  local pod dir=pods/$1 mode secret
+  pod=$(kubectl get pod "$1" --output json)
+  install -d -g 65532 -m 2775 "$dir"/{data,tmp,token,token/..data,setup}
+  read -r secret mode < <(jq -r '.spec.volumes[] | select(.name == "token").secret
+    | "\(.secretName) \(.defaultMode)"' <<<"$pod")
+  kubectl get secret "$secret" --output 'jsonpath={.data.token}' | base64 -d >"$dir/token/..data/token"
+  chmod "$(printf %o "$mode")" "$dir/token/..data/token"
+  ln -sf ..data/token "$dir/token/token"
+  install -m 444 cluster/setup/setup.{pk,vk} "$dir/setup"
+  jq --arg dir "$dir" '.metadata.name as $name | .spec | {
+    args: .containers[0].args | map(gsub("\\$\\(POD_NAME\\)"; $name)), env: [],
+    groups: [.securityContext.fsGroup],
+    mounts: .containers[0].volumeMounts | map({from: "\($dir)/\(.name)", to: .mountPath, readOnly})
+  }' <<<"$pod" >"$dir/container.json"
+  start_container "$1" <"$dir/container.json"
+}
+
+# probe NAME KIND sends the request of a pod's probe.
+probe() {
+  curl --fail --silent --insecure "$(kubectl get pod "$1" --output json | jq -r --arg kind "$2" \
+    --arg host "$1.$domain" '.spec.containers[0] | .ports[0].containerPort as $port
+    | .[$kind].httpGet | "\(.scheme)://\($host):\($port)\(.path)"')"
+}
+
+start_pod cerberus-0
+eventually probe cerberus-0 startupProbe
+probe cerberus-0 livenessProbe >/dev/null
+if probe cerberus-0 readinessProbe; then die "one node of three is ready"; fi
+start_pod cerberus-1
+start_pod cerberus-2
+for pod in cerberus-{0,1,2}; do eventually probe "$pod" readinessProbe; done
+CERBERUS_NODE=$(sed -n 's/.*export CERBERUS_NODE=//p' helm.log)
+export CERBERUS_NODE
+cerberus brain register archive/share/brains/sentiment.wasm --brain 1 --activate >brain.log
+ask_verified cerberus
+expect leader runc exec cerberus-0 cerberus status
+ok "three read-only containers with the pods' arguments pass their probes and prove an answer"
+
+stop_container cerberus-0
+start_pod cerberus-0
+eventually probe cerberus-0 readinessProbe
+ok "a pod restarts with its volume"
+
+# "Add a node, or replace a lost volume" in docs/DEPLOY.md.
+lost=$(runc exec cerberus-2 cerberus status --json | jq -r .address)
+stop_container cerberus-2
+rm -r pods/cerberus-2
+cerberus cluster remove "$lost" >remove.log
+cerberus cluster token join.token >token.log
+kubectl create secret generic cerberus-token --from-file=token=join.token --dry-run=client -o yaml |
+  kubectl replace -f - >/dev/null
+helm upgrade cerberus $chart --reuse-values --set founding=false >helm.log
+kubectl delete pod cerberus-2 >/dev/null
+eventually kubectl get pod cerberus-2
+start_pod cerberus-2
+eventually probe cerberus-2 readinessProbe
+eventually cerberus doctor --accept-new
+ask_verified cerberus
+ok "a pod that lost its volume joins as a new node"

@@ -1,0 +1,40 @@
+#!/usr/bin/env bash
+# Docker Compose resolves the compose file, and runc starts the services as it describes them.
+# shellcheck source=lib.sh
+source "$(dirname "$0")/lib.sh"
+
+make_network node{1,2,3}
+unpack_image
+
+# The steps of docs/DEPLOY.md, by a user whose group is 1000.
+cp archive/deploy/compose/compose.yaml .
+admin=$(cerberus cluster init cluster --json | jq -r .admin)
+chgrp -R 1000 cluster
+chmod -R g+rX cluster
+printf 'CERBERUS_%s\n' "ADMINS=$admin" GROUP=1000 "VERSION=$version" >.env
+docker-compose config --format json >compose.json
+ok "docker compose config accepts the file"
+
+for name in node{1,2,3}; do
+  # A new volume inherits the owner and mode of the image's directory.
+  cp -a image/rootfs/var/lib/cerberus "$name"
+  install -d -m 1777 "$name-tmp"
+  jq --arg name "$name" --arg dir "$PWD/" '.secrets as $secrets | .services[$name] | {
+    args: .command, env: .environment | to_entries | map("\(.key)=\(.value)"),
+    groups: .group_add | map(tonumber),
+    mounts: [(.volumes[] | {from: .source, to: .target, readOnly: .read_only}),
+      (.secrets[] | {from: $secrets[.source].file, to: .target, readOnly: true}),
+      (.tmpfs[] | {from: "\($name)-tmp", to: .}) | .from |= ltrimstr($dir)]
+  }' compose.json >"$name.json"
+  start_container "$name" <"$name.json"
+done
+mapfile -t check < <(jq -r '.services.node1.healthcheck.test[1:][]' compose.json)
+for name in node{1,2,3}; do eventually runc exec "$name" "${check[@]}"; done
+
+# Like Docker's published ports, these addresses differ from the advertised names.
+export CERBERUS_NODE=https://10.77.0.11:7411,https://10.77.0.12:7411,https://10.77.0.13:7411
+umount /etc/hosts
+cerberus brain register archive/share/brains/sentiment.wasm --brain 1 --activate >brain.log
+ask_verified cerberus
+eventually cerberus doctor
+ok "the three services pass their health checks and prove an answer"

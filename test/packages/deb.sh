@@ -1,0 +1,81 @@
+#!/usr/bin/env bash
+# Boots Debian in systemd-nspawn, installs the .deb, and runs a node under the unit's restrictions.
+# shellcheck source=lib.sh
+source "$(dirname "$0")/lib.sh"
+
+cp -a "$DEBIAN" debian
+cp "$stem.deb" debian/srv/cerberus.deb
+(
+  for group in $CGROUPS; do echo 0 >"$group/cgroup.procs"; done
+  exec systemd-nspawn --directory=debian --boot --private-network --register=no --keep-unit \
+    --link-journal=no --console=read-only
+) >boot.log 2>&1 &
+nspawn=$!
+
+inside() {
+  nsenter --all --target "$(pgrep --parent "$nspawn" --exact systemd)" env --chdir=/srv HOME=/srv "$@"
+}
+unit() { inside systemctl show --value --property "$1" cerberus; }
+unit_has() { [[ $(unit "$1") == "$2" ]]; }
+eventually inside systemctl is-active multi-user.target
+
+inside dpkg --install cerberus.deb >dpkg.log
+expect nologin inside getent passwd cerberus
+unit_has ActiveState inactive || die "the installation started the node"
+inside test -s /usr/share/cerberus/prometheus/alerts.yml -a -s /usr/share/cerberus/grafana/cerberus.json
+warnings=$(inside systemd-analyze verify --man=no cerberus.service 2>&1)
+[[ -z $warnings ]] || die "systemd-analyze verify: $warnings"
+inside systemd-analyze security --threshold=20 --no-pager cerberus.service >security.log
+ok "dpkg installs the package, and systemd-analyze accepts the unit. $(tail -n 1 security.log)"
+
+# The steps of docs/DEPLOY.md, for one node.
+admin=$(inside cerberus cluster init cluster --json | jq -r .admin)
+inside cp -r cluster /etc/cerberus/
+inside chgrp -R cerberus /etc/cerberus/cluster
+inside chmod -R g+rX /etc/cerberus/cluster
+cat >>debian/etc/cerberus/node.env <<EOF
+CERBERUS_ADMINS=$admin
+CERBERUS_TOKEN_FILE=/etc/cerberus/cluster/founding.token
+CERBERUS_SETUP_DIR=/etc/cerberus/cluster/setup
+EOF
+# A filtered system call must kill the node here, rather than return an error that it may ignore.
+mkdir debian/etc/systemd/system/cerberus.service.d
+printf '[Service]\nSystemCallErrorNumber=\n' >debian/etc/systemd/system/cerberus.service.d/kill.conf
+inside systemctl daemon-reload
+inside systemctl --quiet enable --now cerberus
+inside journalctl --follow --unit cerberus >journal.log &
+eventually inside cerberus status
+inside cerberus brain register /usr/share/cerberus/brains/sentiment.wasm --brain 1 --activate >brain.log
+ask_verified inside cerberus
+inside cerberus doctor >doctor.log
+pid=$(unit MainPID)
+for line in '^Uid:\s+[1-9]' '^CapBnd:\s+0+$' '^NoNewPrivs:\s+1' '^Seccomp:\s+2'; do
+  expect "$line" inside cat "/proc/$pid/status"
+done
+unit_has NRestarts 0 || die "the node was restarted"
+ok "the confined node compiles a Brain in a child process, and proves an answer"
+
+inside dpkg --install cerberus.deb >>dpkg.log
+unit_has MainPID "$pid" || die "the upgrade restarted the node"
+grep -q "$admin" debian/etc/cerberus/node.env || die "the upgrade replaced the settings"
+inside systemctl kill --signal=KILL --kill-whom=main cerberus
+eventually unit_has NRestarts 1
+eventually inside cerberus status
+ask_verified inside cerberus
+inside systemctl stop cerberus
+unit_has Result success || die "the node stopped with the result $(unit Result)"
+ok "an upgrade leaves the node running, systemd restarts it after a crash, and it stops cleanly"
+
+echo CERBERUS_WORKERS=many >>debian/etc/cerberus/node.env
+inside systemctl start cerberus
+eventually unit_has ActiveState failed
+sed -i '$d' debian/etc/cerberus/node.env
+inside systemctl start cerberus
+eventually inside cerberus status
+inside dpkg --purge cerberus >>dpkg.log 2>&1
+unit_has MainPID 0 || die "the node survived its removal"
+[[ -s debian/var/lib/cerberus/node.key ]] || die "the removal deleted the node's data"
+ok "invalid settings are not retried; a removal stops the node and keeps its data"
+
+kill "$nspawn"
+wait "$nspawn"
