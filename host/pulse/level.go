@@ -31,15 +31,17 @@ func (p *Pulse) Report() *cerberusv1.NodeHealth {
 
 // all returns what this node last heard of each other one as the leader, and the same of itself.
 func (p *Pulse) all() []*peerv1.Beat {
-	self := p.Self()
+	self, health := p.Self(), p.Report()
 	list := []*peerv1.Beat{{
 		Address: self[:], HeardMs: p.Now().UnixMilli(), Version: p.Version, Level: p.Level,
+		Health: health,
 	}}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for node, last := range p.heard {
 		list = append(list, &peerv1.Beat{
 			Address: node[:], HeardMs: last.at.UnixMilli(), Version: last.version, Level: last.level,
+			Health: last.health,
 		})
 	}
 	return list

@@ -218,7 +218,7 @@ func (p *Pulse) hear(node abi.Address, r *peerv1.HeartbeatRequest) {
 		p.heard = make(map[abi.Address]sign)
 	}
 	p.heard[node] = sign{
-		p.Now(), r.GetDiskFreeBytes(), r.GetVersion(), r.GetLevel(), nil,
+		p.Now(), r.GetDiskFreeBytes(), r.GetVersion(), r.GetLevel(), r.GetHealth(),
 	}
 }
 

@@ -37,6 +37,9 @@ func (b *Nodes) Members(ctx context.Context) (*cerberusv1.ListNodesResponse, err
 			}
 			beat := heard[n.Address]
 			node.Version, node.LevelKnown = beat.GetVersion(), beat.GetLevel()
+			if node.Health = beat.GetHealth(); node.GetHealth() != nil {
+				node.ClockOffsetMs = node.GetHealth().GetTimeMs() - beat.GetHeardMs()
+			}
 			if !node.GetLeader() {
 				node.HeardMs = beat.GetHeardMs()
 			}
