@@ -69,6 +69,8 @@ type nodeRow struct {
 	LevelKnown uint32 `json:"level_known"`
 	// Account is for whom the node works: its own address, if it named nobody.
 	Account string `json:"account"`
+	// Setup compares the setup that the node has loaded with the cluster's: see setupState.
+	Setup string `json:"setup"`
 }
 
 func newClusterNodes(g *globals) *cobra.Command {
@@ -79,23 +81,29 @@ func newClusterNodes(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			s, err := o.Connect(ctx, false)
+			if err != nil {
+				return err
+			}
 			o.progress.done()
 			rows := make([]nodeRow, 0, len(nodes))
 			for _, n := range nodes {
-				rows = append(rows, newNodeRow(n))
+				row := newNodeRow(n)
+				row.Setup = setupState(s.GetSetup(), n.GetHealth())
+				rows = append(rows, row)
 			}
 			if g.json {
 				return g.printJSON(rows)
 			}
 			t := newTable("node", "endpoint", "state", "raft", "roles", "region (declared)", "tasks",
-				"speed", "works for")
+				"speed", "works for", "setup")
 			for _, r := range rows {
 				state := "silent"
 				if r.Alive {
 					state = "alive"
 				}
 				t.row(r.Address, r.Endpoint, state, r.Raft, strings.Join(r.Roles, ","), r.Region,
-					r.Running, r.Speed, r.worksFor())
+					r.Running, r.Speed, r.worksFor(), r.Setup)
 			}
 			return t.print(g)
 		}),

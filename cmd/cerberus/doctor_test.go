@@ -66,7 +66,7 @@ func TestDoctorKnowsClusters(t *testing.T) {
 func TestDoctorWaitsForSignsOfLife(t *testing.T) {
 	leader := &cerberusv1.Node{Leader: true, Alive: true, Version: "v1"}
 	old := &cerberusv1.Node{Leader: true, Alive: true}
-	never, heard := &cerberusv1.Node{Alive: true}, &cerberusv1.Node{Alive: true, HeardMs: 1}
+	never, heard := &cerberusv1.Node{Alive: true}, &cerberusv1.Node{Alive: true, HeardMs: 2}
 	for _, test := range []struct {
 		name  string
 		nodes []*cerberusv1.Node
@@ -74,11 +74,12 @@ func TestDoctorWaitsForSignsOfLife(t *testing.T) {
 	}{
 		{"alone", []*cerberusv1.Node{leader}, false},
 		{"one was never heard", []*cerberusv1.Node{leader, heard, never}, true},
+		{"one was heard before", []*cerberusv1.Node{leader, {Alive: true, HeardMs: 1}}, true},
 		{"all were heard", []*cerberusv1.Node{leader, heard}, false},
 		{"one is silent", []*cerberusv1.Node{leader, {}}, false},
 		{"an old leader", []*cerberusv1.Node{old, never}, false},
 	} {
-		if got := unheard(test.nodes); got != test.wait {
+		if got := unheard(test.nodes, 1); got != test.wait {
 			t.Errorf("%s: waits %t", test.name, got)
 		}
 	}
@@ -96,18 +97,26 @@ func TestCellsAreTexts(t *testing.T) {
 	}
 }
 
+// reportsOf returns the report of a node of an earlier release, whose status has no NodeHealth.
+func reportsOf(s *cerberusv1.GetStatusResponse) []nodeReport {
+	return nodeReports([]contact{{status: s}}, nil, time.Time{})
+}
+
 func TestDoctorKnowsClocksAndStores(t *testing.T) {
-	now := time.UnixMilli(1e12)
 	for off, well := range map[time.Duration]bool{
 		0: true, clockMax: true, -clockMax: true, clockMax + time.Second: false, -time.Hour: false,
 	} {
-		if err := checkClock(now.Add(off), now); (err == nil) != well {
+		if _, err := checkClocks([]nodeReport{{offset: off}}); (err == nil) != well {
 			t.Errorf("%s off: %v", off, err)
 		}
 	}
+	_, err := checkClocks([]nodeReport{{offset: time.Hour}, {offset: time.Hour}})
+	if err == nil || !strings.HasPrefix(err.Error(), "the clock of this machine is 1h0m0s behind") {
+		t.Errorf("two nodes agree, and this machine does not: %v", err)
+	}
 	for free, well := range map[int64]bool{0: false, 19: false, 20: true, 1 << 40: true} {
 		s := &cerberusv1.GetStatusResponse{DiskFreeBytes: free, DiskFloorBytes: 10}
-		if err := checkDisk(s); (err == nil) != well {
+		if _, err := checkDisks(reportsOf(s)); (err == nil) != well {
 			t.Errorf("%d free: %v", free, err)
 		}
 	}
@@ -126,7 +135,7 @@ func TestDoctorKnowsClocksAndStores(t *testing.T) {
 	}
 	for _, failing := range []bool{false, true} {
 		s := &cerberusv1.GetStatusResponse{BucketFailing: failing}
-		if err := checkBucket(s); (err != nil) != failing {
+		if err := checkBuckets(reportsOf(s)); (err != nil) != failing {
 			t.Errorf("the bucket fails: %v, said: %v", failing, err)
 		}
 	}

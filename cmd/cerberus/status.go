@@ -44,8 +44,10 @@ type statusView struct {
 	Setup     string `json:"setup"`
 	SetupKind string `json:"setup_kind"`
 	// SetupTrusted tells whether this client trusts it.
-	SetupTrusted bool       `json:"setup_trusted"`
-	Proofs       proofsView `json:"attestations"`
+	SetupTrusted bool `json:"setup_trusted"`
+	// NodeSetup compares the setup that this node has loaded with the cluster's: see setupState.
+	NodeSetup string     `json:"node_setup"`
+	Proofs    proofsView `json:"attestations"`
 }
 
 type tableRow struct {
@@ -92,6 +94,8 @@ func newStatus(g *globals) *cobra.Command {
 			ready := "ready"
 			if !v.Ready {
 				ready = "not ready: " + plain(v.Reason)
+			} else if why := s.GetHealth().GetNotReadyReason(); why != "" {
+				ready = "takes no tasks: " + plain(why)
 			}
 			return g.printf("%s  %s\n  cluster   %s\n  identity  %s\n  region    %s\n"+
 				"  version   %s\n  level     %s\n  raft      %s, applied %d of %d\n  leader    %s\n"+
@@ -145,14 +149,20 @@ func (v *statusView) leaderText() string {
 
 // setupText tells of the setup what decides whether results can be verified here.
 func (v *statusView) setupText() string {
-	switch {
-	case v.Setup == "":
+	if v.Setup == "" {
 		return "none: results are not proven"
-	case v.SetupTrusted:
-		return v.Setup + " (" + v.SetupKind + "), which you trust"
-	default:
-		return v.Setup + " (" + v.SetupKind + "), which you do not trust"
 	}
+	text := v.Setup + " (" + v.SetupKind + "), which you do not trust"
+	if v.SetupTrusted {
+		text = v.Setup + " (" + v.SetupKind + "), which you trust"
+	}
+	switch v.NodeSetup {
+	case setupNone:
+		text += "\n            this node has no setup, so it neither proves nor verifies"
+	case setupDifferent:
+		text += "\n            this node has another setup, so it neither proves nor verifies"
+	}
+	return text
 }
 
 func newStatusView(
@@ -167,7 +177,7 @@ func newStatusView(
 		Ready: s.GetReady(), Reason: s.GetNotReadyReason(), Raft: s.GetRaftState(),
 		Commit: s.GetCommitIndex(), Applied: s.GetAppliedIndex(), Engines: s.GetEngines(),
 		Queued: s.GetTasksQueued(), Running: s.GetTasksRunning(), BlobBytes: s.GetBlobBytes(),
-		DiskFree: s.GetDiskFreeBytes(),
+		DiskFree: s.GetDiskFreeBytes(), NodeSetup: setupState(s.GetSetup(), s.GetHealth()),
 		Proofs: proofsView{
 			counts.GetPending(), counts.GetProved(), counts.GetSettled(), counts.GetRejected(),
 			counts.GetFailed(),

@@ -1,0 +1,138 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/cerberus-host/cerberus/internal/remedy"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+)
+
+// checkState reports the faults that the replicated state shows. The true time is taken to be
+// trueOffset ahead of this machine's clock.
+func (f *findings) checkState(
+	ctx context.Context, o *opened, nodes []*cerberusv1.Node, trueOffset time.Duration,
+) {
+	h, err := o.Health(ctx)
+	if err != nil {
+		f.fail("state", err)
+		return
+	}
+	if h == nil {
+		f.skip("state", "this node's release does not report log time, lost blobs, bans or limits")
+		return
+	}
+	f.add("log-time", checkLogTime(time.UnixMilli(h.GetLogTimeMs()), time.Now().Add(trueOffset)),
+		"not ahead of the clocks")
+	var lost []error
+	for _, u := range h.GetUnavailable() {
+		lost = append(lost, errors.New(unavailableText(u, nodes)))
+	}
+	f.add("blobs", errors.Join(lost...), "every Brain and library has its blobs")
+	f.fail("bans", checkBans(h.GetBans(), nodes))
+	var unmet error
+	if len(h.GetUnmetLimits()) > 0 {
+		unmet = errors.New(strings.Join(h.GetUnmetLimits(), "; "))
+	}
+	f.add("limits", unmet, "the cluster can meet its policy")
+	if until := h.GetPricesPausedUntilMs(); until > 0 {
+		f.fail("restore", fmt.Errorf("after a restore, priced questions are rejected until %s at the "+
+			"latest, so that none is paid twice; wait, then run `cerberus doctor` again",
+			logTimeText(until)))
+	}
+}
+
+func logTimeText(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339) }
+
+// checkLogTime fails if log time is in the future. It may be far behind in an idle cluster.
+func checkLogTime(log, now time.Time) error {
+	ahead := log.Sub(now)
+	if ahead <= clockMax {
+		return nil
+	}
+	return fmt.Errorf("log time is %s the clocks, so requests expire early or at once: correct the "+
+		"nodes' clocks, then run `cerberus cluster set-time`", offsetText(ahead))
+}
+
+// unavailableText says why a Brain, library or setup cannot be used, and who has to do what.
+func unavailableText(u *cerberusv1.Unavailable, nodes []*cerberusv1.Node) string {
+	if len(u.GetHolders()) == 0 {
+		return fmt.Sprintf("%s has lost every copy of a blob. %s", remedy.Subject(u), remedy.Lost(u))
+	}
+	var holders []string
+	for _, h := range u.GetHolders() {
+		holders = append(holders, memberText(h, nodes))
+	}
+	return fmt.Sprintf("%s needs a blob that only silent nodes hold: start %s with `cerberus node`",
+		remedy.Subject(u), strings.Join(holders, " or "))
+}
+
+// memberText names a node by its address and, if it is in the list, its endpoint.
+func memberText(address []byte, nodes []*cerberusv1.Node) string {
+	for _, n := range nodes {
+		if bytes.Equal(n.GetAddress(), address) {
+			return nodeText(n)
+		}
+	}
+	return fmt.Sprintf("0x%x", address)
+}
+
+// checkBans names the nodes that get no priced tasks.
+func checkBans(bans []*cerberusv1.Ban, nodes []*cerberusv1.Node) error {
+	var errs []error
+	for _, b := range bans {
+		errs = append(errs, fmt.Errorf("%s let the lease of a priced task expire, and is banned from "+
+			"priced tasks until %s; find the cause in its log, then wait or run "+
+			"`cerberus cluster unban 0x%x`", memberText(b.GetNode(), nodes), logTimeText(b.GetUntilMs()),
+			b.GetNode()))
+	}
+	return errors.Join(errs...)
+}
+
+// tableFull is the share of a table, in percent, above which the operator has to do something.
+// Ended tasks go early before that.
+const tableFull = 90
+
+// checkTables looks for tables that are almost full: the cluster refuses what needs more room.
+func checkTables(tables []*cerberusv1.Table) (string, error) {
+	fullest, most := "", uint64(0)
+	var full []string
+	for _, t := range tables {
+		percent := 100 * t.GetUsed() / max(t.GetMax(), 1)
+		if percent >= most {
+			fullest, most = t.GetName(), percent
+		}
+		if percent >= tableFull {
+			full = append(full, fmt.Sprintf("%s: %d of %d; %s", plain(t.GetName()), t.GetUsed(),
+				t.GetMax(), tableFix(t.GetName())))
+		}
+	}
+	if len(full) > 0 {
+		return "", fmt.Errorf("almost full, and then the cluster refuses what needs more: %s",
+			strings.Join(full, "; "))
+	}
+	return fmt.Sprintf("the fullest has %s, %d %% of what it can have", fullest, most), nil
+}
+
+// tableFix says what makes room in a table.
+func tableFix(name string) string {
+	switch name {
+	case "open_tasks":
+		return "add nodes that run tasks, or raise the limit: `cerberus cluster policy --live-tasks-max`"
+	case "tasks", "blobs":
+		return "more tasks end in an hour than are kept: have clients ask less often, or delete " +
+			"what they have read (`cerberus tasks rm`)"
+	case "accounts":
+		return "take roles that nobody uses: `cerberus role revoke`"
+	case "brains":
+		return "retire Brains that nobody uses: `cerberus brain retire`"
+	case "nodes":
+		return "remove nodes that are lost: `cerberus cluster remove`"
+	default:
+		return "it empties by itself within an hour, if less is asked"
+	}
+}
