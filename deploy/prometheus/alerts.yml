@@ -1,0 +1,280 @@
+# Alerts for a cerberus cluster; docs/MONITORING.md explains them. Scrape each cluster as one job
+# whose name contains "cerberus".
+#
+# A node can count a corrupt blob before its first scrape, which increase() would miss. The rules
+# for such counters therefore compare them with their value an hour ago, or with its absence.
+groups:
+  - name: cerberus-availability
+    rules:
+      - alert: CerberusNodeDown
+        expr: up{job=~".*cerberus.*"} == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} does not answer"
+          description: >-
+            The node has exited, is frozen or is cut off. Read its log and restart it. Run `cerberus
+            doctor` for the state of the others.
+
+      - alert: CerberusNodeNotReady
+        expr: cerberus_ready == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} takes no tasks"
+          description: "Its /readyz fails and gives the reason. Run `cerberus doctor`."
+
+      - alert: CerberusNoLeader
+        expr: sum by (job) (cerberus_raft_leads == bool 1) != 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The cluster has no single leader"
+          description: >-
+            The majority of the voters is down or partitioned. Start them; if they are lost for
+            good, see `cerberus cluster recover --help`.
+
+      - alert: CerberusNodeSilent
+        expr: max by (job) (cerberus_nodes{state="silent"}) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The leader does not hear {{ $value }} of the nodes"
+          description: "Their tasks were reassigned. Run `cerberus doctor`, which names them."
+
+      - alert: CerberusNodesFlapping
+        expr: increase(cerberus_nodes_released_total[1h]) > 2.5
+        labels: {severity: warning}
+        annotations:
+          summary: "Nodes keep falling silent"
+          description: >-
+            The leader {{ $labels.instance }} reassigned their tasks several times in an hour. Its
+            log names them.
+
+      - alert: CerberusNodeBehind
+        expr: cerberus_raft_behind_seconds > 60
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has stopped following the log"
+          description: "Check its disk and its network. Run `cerberus doctor`."
+
+      - alert: CerberusLeaderChanges
+        expr: max by (job) (increase(cerberus_raft_leader_changes_total[1h])) > 5
+        labels: {severity: warning}
+        annotations:
+          summary: "The leader changes often"
+          description: "Disks are too slow, or the network delays or drops messages."
+
+      - alert: CerberusServerErrors
+        expr: >-
+          sum by (job, instance) (rate(cerberus_requests_total{status="5xx", procedure!="other"}[5m]))
+          > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Requests to {{ $labels.instance }} keep failing"
+          description: "Read its log. Run `cerberus doctor`."
+
+  - name: cerberus-time
+    rules:
+      - alert: CerberusClockWrong
+        expr: abs(cerberus_clock_seconds - timestamp(cerberus_clock_seconds)) > 60
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The clock of {{ $labels.instance }} is {{ $value | humanizeDuration }} off"
+          description: >-
+            It is compared with the clock of Prometheus. Set both by NTP. `cerberus cluster time`
+            shows all clocks.
+
+      - alert: CerberusLogTimeAhead
+        expr: max by (job) (cerberus_log_time_seconds - timestamp(cerberus_log_time_seconds)) > 60
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Log time is {{ $value | humanizeDuration }} in the future"
+          description: >-
+            Signed requests expire early or at once. Correct the clocks, then run `cerberus cluster
+            set-time`.
+
+  - name: cerberus-storage
+    rules:
+      - alert: CerberusDiskLow
+        expr: 0 <= cerberus_disk_free_bytes < 2 * cerberus_disk_floor_bytes
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is almost full"
+          description: "The node rejects new work below --disk-floor-bytes. Enlarge the disk."
+
+      - alert: CerberusDiskStalled
+        expr: cerberus_disk_stalled == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "A write hangs on the disk of {{ $labels.instance }}"
+          description: "Look for I/O errors with `dmesg`, and restart the node once its disk works."
+
+      - alert: CerberusBlobsDamaged
+        expr: >-
+          cerberus_blobs_damaged_total > 0
+          unless cerberus_blobs_damaged_total == cerberus_blobs_damaged_total offset 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} found corrupt blobs on its disk"
+          description: >-
+            They are fetched again if another node has them. Check the disk, and replace the node if
+            it is failing.
+
+      - alert: CerberusBlobsLost
+        expr: >-
+          cerberus_blobs_lost_total > 0
+          unless cerberus_blobs_lost_total == cerberus_blobs_lost_total offset 1h
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} lost a blob that no other node could supply"
+          description: >-
+            Run `cerberus doctor` to learn whether a Brain or library needs it. Clients must submit
+            affected tasks again.
+
+      - alert: CerberusBlobsScarce
+        expr: cerberus_blobs_scarce > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} blobs have too few copies"
+          description: "Start or add nodes, and remove none until this ends."
+
+      - alert: CerberusUnavailable
+        expr: max by (job, kind) (cerberus_unavailable) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "A {{ $labels.kind }} needs a blob that no live node holds"
+          description: "Run `cerberus doctor`, which says who has to register or publish what."
+
+      - alert: CerberusBucketFailing
+        expr: cerberus_bucket_failing == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The bucket of {{ $labels.instance }} fails"
+          description: "Uploads and deletions wait, and the disk fills. The node's log says why."
+
+      - alert: CerberusTableFull
+        expr: max by (job, table) (cerberus_table_fill_ratio) > 0.9
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The table {{ $labels.table }} is almost full"
+          description: >-
+            A full table rejects requests. Run `cerberus doctor`, which says how to make room.
+
+      - alert: CerberusBackupOverdue
+        expr: >-
+          time() - cerberus_backup_last_success_timestamp_seconds
+          > 2 * cerberus_backup_interval_seconds
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has missed two scheduled backups"
+          description: "Its log says why. Save one now with `cerberus backup save FILE`."
+
+  - name: cerberus-work
+    rules:
+      - alert: CerberusSetupMismatch
+        expr: cerberus_setup_mismatch == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has not loaded the cluster's setup"
+          description: >-
+            It neither proves nor verifies. Copy the cluster's setup to it and restart it with
+            --setup-dir.
+
+      - alert: CerberusNodeBanned
+        expr: max by (job) (cerberus_nodes_banned) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "A node is banned from priced tasks"
+          description: >-
+            It let a lease expire. Run `cerberus doctor`, which names it; `cerberus cluster unban`
+            lifts the ban.
+
+      - alert: CerberusLimitsUnmet
+        expr: max by (job) (cerberus_limits_unmet) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The cluster cannot meet a limit of its policy"
+          description: "Run `cerberus doctor`, and change the limit with `cerberus cluster policy`."
+
+      - alert: CerberusPricesPaused
+        expr: max by (job) (cerberus_prices_paused) == 1
+        labels: {severity: info}
+        annotations:
+          summary: "Priced questions are rejected after a restore"
+          description: "This ends by itself. Run `cerberus doctor` to see when."
+
+      - alert: CerberusTasksFailing
+        expr: >-
+          sum by (job) (rate(cerberus_task_attempts_total{outcome="failed"}[10m]))
+          > sum by (job) (rate(cerberus_task_attempts_total{outcome="done"}[10m]))
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "More tasks fail than succeed"
+          description: "A Brain or an engine fails: see `cerberus tasks --all`."
+
+      - alert: CerberusEngineOff
+        expr: cerberus_engine_off == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "An engine of {{ $labels.instance }} gave a wrong answer and was disabled"
+          description: "The node computes more slowly with another. Check its CPU, GPU and memory."
+
+      - alert: CerberusGPUFallback
+        expr: increase(cerberus_engine_moves_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} moves GPU work to the CPU"
+          description: "The node's log says why."
+
+      - alert: CerberusProofsLagging
+        expr: >-
+          min_over_time(cerberus_proofs_owed[10m])
+          > max_over_time(cerberus_proofs_owed[10m] offset 15m)
+        for: 50m
+        labels: {severity: warning}
+        annotations:
+          summary: "The proofs that {{ $labels.instance }} owes have grown for an hour"
+          description: "Proving lags behind computing. Add miners."
+
+      - alert: CerberusDeferredProofsLagging
+        expr: >-
+          max by (job) (min_over_time(cerberus_proofs_promised[12h])) > 0
+          and max by (job) (cerberus_proofs_promised - cerberus_proofs_promised offset 12h) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Deferred proofs have piled up for twelve hours"
+          description: "Tasks asked with --attest later get no proof after a day. Add miners."
+
+      - alert: CerberusProofsRejected
+        expr: >-
+          cerberus_verdicts_total{outcome="rejected"} > 0
+          unless cerberus_verdicts_total{outcome="rejected"} == cerberus_verdicts_total{outcome="rejected"} offset 1h
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} rejected a proof"
+          description: >-
+            A miner is faulty or dishonest: see slash_marks in `cerberus cluster nodes --json`.
+
+      - alert: CerberusMemoryOverLimit
+        expr: process_resident_memory_bytes > 1.2 * cerberus_memory_limit_bytes
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} uses more memory than its limit"
+          description: "Raise --memory-bytes, or lower --workers."
