@@ -80,6 +80,7 @@ func TestLyingDiskIsNoticed(t *testing.T) {
 // acknowledged has to be there when it starts again.
 func TestFailedSync(t *testing.T) {
 	n, l := one(t)
+	m := watch(n.cluster)
 	const rounds, requests = 5, 200
 	for i := range n.times(rounds) {
 		l.start()
@@ -93,6 +94,7 @@ func TestFailedSync(t *testing.T) {
 		n.disk.FailSyncs(false)
 		n.cutPower()
 		l.halt()
+		m.sees(n, down())
 		n.start()
 		eventually(t, "start again", l.admins[0].ready)
 	}
@@ -106,6 +108,7 @@ func TestFailedSync(t *testing.T) {
 // Either way nothing is lost, and it works again when there is space.
 func TestFullDisk(t *testing.T) {
 	n, l := one(t)
+	m := watch(n.cluster)
 	l.start()
 	for _, free := range []int64{floorBytes / 2, 0, 40 << 10, 8 << 10} {
 		n.disk.SetFree(free)
@@ -119,6 +122,7 @@ func TestFullDisk(t *testing.T) {
 		})
 		before := l.made.Load()
 		eventually(t, "make requests", func(context.Context) error { return l.past(before + 100) })
+		m.sees(n, diskFull(), down())
 		n.disk.SetFree(-1)
 		if n.hasEnded() {
 			t.Logf("with %d bytes left the node ended with status %d", free, n.wait())
@@ -139,6 +143,7 @@ func TestFullDisk(t *testing.T) {
 // A node whose disk hangs says so, and goes on when the disk does.
 func TestStalledDisk(t *testing.T) {
 	n, l := one(t)
+	m := watch(n.cluster)
 	l.start()
 	probe := func(want int) {
 		t.Helper()
@@ -155,6 +160,7 @@ func TestStalledDisk(t *testing.T) {
 	probe(http.StatusOK)
 	n.disk.Stall()
 	probe(http.StatusServiceUnavailable)
+	m.sees(n, stalled())
 	n.disk.Resume()
 	if n.hasEnded() {
 		n.start()

@@ -90,6 +90,8 @@ type blow struct {
 	name         string
 	strike, mend func(n *node)
 	asked        string
+	// symptoms are the ways in which it may show.
+	symptoms []symptom
 }
 
 func blows() []blow {
@@ -106,32 +108,33 @@ func blows() []blow {
 			n.start()
 		}
 	}
+	gone, cutOff := []symptom{silent("CerberusNodeDown")}, []symptom{silent("CerberusNodeNotReady")}
 	return []blow{
-		{"killed", (*node).kill, (*node).start, "<= 3 s"},
-		{"power lost", (*node).cutPower, (*node).start, ""},
+		{"killed", (*node).kill, (*node).start, "<= 3 s", gone},
+		{"power lost", (*node).cutPower, (*node).start, "", gone},
 		{
 			"stopped", func(n *node) { n.signal(syscall.SIGSTOP) },
-			func(n *node) { n.signal(syscall.SIGCONT) }, "",
+			func(n *node) { n.signal(syscall.SIGCONT) }, "", gone,
 		},
-		{"cut off", func(n *node) { n.lan.Isolate(n.host) }, heal, ""},
+		{"cut off", func(n *node) { n.lan.Isolate(n.host) }, heal, "", cutOff},
 		{"not heard", func(n *node) {
 			others(n, func(other int) { n.lan.Cut(n.host, other) })
-		}, heal, ""},
+		}, heal, "", cutOff},
 		{"deaf", func(n *node) {
 			others(n, func(other int) { n.lan.Cut(other, n.host) })
-		}, heal, ""},
+		}, heal, "", cutOff},
 		{"disk hangs", func(n *node) { n.disk.Stall() }, func(n *node) {
 			n.disk.Resume()
 			restart(n)
-		}, "<= 6 s"},
+		}, "<= 6 s", []symptom{stalled()}},
 		{"disk fails", func(n *node) { n.disk.FailSyncs(true) }, func(n *node) {
 			n.cutPower() // whatever a failed fsync was about is lost now
 			n.start()
-		}, ""},
+		}, "", gone},
 		{"disk full", func(n *node) { n.disk.SetFree(0) }, func(n *node) {
 			n.disk.SetFree(-1)
 			restart(n)
-		}, ""},
+		}, "", append(gone, diskFull())}, // the node exits if a write to its log fails
 	}
 }
 
@@ -213,6 +216,7 @@ func TestStorm(t *testing.T) {
 // Without a majority nothing is acknowledged, and with it everything is there again.
 func TestMajorityLost(t *testing.T) {
 	c, l := three(t)
+	m := watch(c)
 	l.start()
 	for range c.times(2) {
 		left := l.leader(c)
@@ -223,6 +227,10 @@ func TestMajorityLost(t *testing.T) {
 		}
 		before := l.made.Load()
 		eventually(t, "make requests", func(context.Context) error { return l.past(before + 20) })
+		m.sees(left, symptom{
+			"ready .*NODE.*no majority.*`cerberus cluster recover --help`",
+			[]string{"CerberusNoLeader", "CerberusNodeNotReady"},
+		})
 		for _, n := range c.nodes {
 			if n != left {
 				n.start()
@@ -258,8 +266,9 @@ func TestRollingRestarts(t *testing.T) {
 // The power goes everywhere at once, in the middle of whatever the disks do.
 func TestPowerLossEverywhere(t *testing.T) {
 	c, l := three(t)
+	m := watch(c)
 	const rounds, changes = 15, 400
-	for range c.times(rounds) {
+	for round := range c.times(rounds) {
 		cut := c.nodes[c.pick(len(c.nodes))].disk.StallAfter(1 + c.pick(changes))
 		l.start()
 		<-cut
@@ -270,6 +279,9 @@ func TestPowerLossEverywhere(t *testing.T) {
 			n.cutPower()
 		}
 		l.halt()
+		if round == 0 {
+			m.sees(c.nodes[0], down())
+		}
 		for _, n := range c.nodes {
 			n.start()
 		}
@@ -403,6 +415,7 @@ func damage(t *testing.T, dir string) {
 // an empty disk, while clients work.
 func TestReplaceADamagedNode(t *testing.T) {
 	c, l := three(t)
+	m := watch(c)
 	l.start()
 	leader := l.leader(c)
 	bad := c.nodes[(leader.host+1)%len(c.nodes)]
@@ -416,6 +429,7 @@ func TestReplaceADamagedNode(t *testing.T) {
 	if status := bad.wait(); status <= 0 {
 		t.Errorf("on a damaged log the node ends with status %d", status)
 	}
+	m.sees(bad, silent("CerberusNodeDown"))
 	file, digest := newToken(t)
 	eventually(t, "let a new node in", func(ctx context.Context) error {
 		admin := l.admins[leader.host].nodes
