@@ -114,6 +114,7 @@ type Client struct {
 	accounts  cerberusv1connect.AccountServiceClient
 	network   cerberusv1connect.NetworkServiceClient
 	debug     cerberusv1connect.DebugServiceClient
+	times     cerberusv1connect.TimeServiceClient
 
 	// downloadedAtOnce is up to how many bytes the texts of a library are downloaded at its first
 	// question.
@@ -212,6 +213,7 @@ func (c *Client) dial(cfg Config, nodes []*url.URL) {
 	c.accounts = cerberusv1connect.NewAccountServiceClient(httpClient, c.addresses[0], opts)
 	c.network = cerberusv1connect.NewNetworkServiceClient(httpClient, c.addresses[0], opts)
 	c.debug = cerberusv1connect.NewDebugServiceClient(httpClient, c.addresses[0], opts)
+	c.times = cerberusv1connect.NewTimeServiceClient(httpClient, c.addresses[0], opts)
 }
 
 // stay follows no redirection: a node answers itself, and another one would carry requests to

@@ -30,6 +30,8 @@ func (n *Node) boot(ctx context.Context) error {
 	// From here on the others count on signs of life, and this node may learn that they have
 	// removed it.
 	n.work.Go(func() { n.pulse.Run(ctx) })
+	// The voters' clocks confirm this node's, or outvote it.
+	n.work.Go(func() { n.clock.Run(ctx) })
 	// Others find this node: those that look for it where it was send it nothing.
 	if err := n.move(ctx); err != nil {
 		return err
@@ -40,6 +42,8 @@ func (n *Node) boot(ctx context.Context) error {
 	if err := n.book.Raft.WaitReady(ctx); err != nil {
 		return err
 	}
+	// The voters are reachable now, and the first command is about to be stamped.
+	n.clock.Poll(ctx)
 	// A cluster id, without which nobody can sign anything.
 	if err := n.found(ctx); err != nil {
 		return err
@@ -250,7 +254,7 @@ func (n *Node) tryNameAccount(ctx context.Context) (bool, error) {
 		return false, nil
 	}
 	// Newer than what it said before, whatever the clock was then.
-	since := max(n.book.Now().UnixMilli(), known.AccountSinceMS+1)
+	since := max(n.book.Time().UnixMilli(), known.AccountSinceMS+1)
 	signature := n.book.Key.Sign(attest.AccountDigest(cluster, self, account, since))
 	record := logbook.NodeRecord(known.NodeRecord)
 	record.AccountSinceMs, record.AccountSignature = since, signature[:]

@@ -47,10 +47,10 @@ func (n *Node) openNetwork(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("listen: %w", err)
 	}
-	own := identity.NewCertificates(n.book.Key, n.opts.Now)
+	own := identity.NewCertificates(n.book.Key, n.clock.ForCertificates)
 	n.net.levels = port.NewLevels(state.Level - n.opts.LevelsBehind)
 	n.net.port, err = port.New(port.Config{
-		Listener: listener, Certificates: own, Now: n.opts.Now,
+		Listener: listener, Certificates: own, Now: n.clock.ForCertificates,
 		// The pulse is made later, before anybody is answered.
 		Member:   func(a abi.Address) bool { return n.pulse.IsMember(a) },
 		Voter:    func(a abi.Address) bool { return n.pulse.IsVoter(a) },
@@ -66,7 +66,8 @@ func (n *Node) openNetwork(ctx context.Context) error {
 	}
 	n.net.peers, err = peer.New(peer.Config{
 		Dialer: &port.Dialer{
-			Certificates: own, Now: n.opts.Now, Levels: n.net.levels, Connect: n.opts.Connect,
+			Certificates: own, Now: n.clock.ForCertificates, Levels: n.net.levels,
+			Connect: n.opts.Connect,
 		},
 		Raft:   n.net.port.Raft(),
 		Errors: peerErrors(),

@@ -20,6 +20,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/internal/backups"
 	"github.com/cerberus-host/cerberus/host/internal/datadir"
 	"github.com/cerberus-host/cerberus/host/internal/memory"
+	"github.com/cerberus-host/cerberus/host/internal/timekeeper"
 	"github.com/cerberus-host/cerberus/host/internal/voucher"
 	"github.com/cerberus-host/cerberus/host/library"
 	"github.com/cerberus-host/cerberus/host/logbook"
@@ -62,6 +63,8 @@ var (
 type Node struct {
 	opts Options
 	book *logbook.Book
+	// clock keeps cluster time.
+	clock *timekeeper.Keeper
 
 	net      network
 	meeting  *form.Meeting

@@ -19,6 +19,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/gauges"
 	"github.com/cerberus-host/cerberus/host/holdings"
 	"github.com/cerberus-host/cerberus/host/identity"
+	"github.com/cerberus-host/cerberus/host/internal/timekeeper"
 	"github.com/cerberus-host/cerberus/host/library"
 	"github.com/cerberus-host/cerberus/host/logbook"
 	"github.com/cerberus-host/cerberus/host/miner/worker"
@@ -43,9 +44,10 @@ func (n *Node) open(ctx, last context.Context) error {
 	if created {
 		n.opts.Log.InfoContext(ctx, "generated the node's key", "node", key.Address())
 	}
+	n.clock = timekeeper.New(key.Address(), n.opts.Now)
 	n.book = &logbook.Book{
 		Key: key, Now: n.opts.Now, Log: n.opts.Log, Random: logbook.Shared(n.opts.Random),
-		Last: last,
+		Last: last, Clock: n.clock.Clock,
 	}
 	n.book.Tracer = n.newTracer()
 	if err := n.openNetwork(ctx); err != nil {
@@ -54,6 +56,7 @@ func (n *Node) open(ctx, last context.Context) error {
 	if n.book.Raft, err = raftstore.Open(n.raftConfig(key.Address())); err != nil {
 		return fmt.Errorf("open log: %w", err)
 	}
+	n.clock.Attach(n.book.Raft, n.net.peers)
 	if err := n.openMeeting(); err != nil {
 		return err
 	}
@@ -168,7 +171,7 @@ func (n *Node) raftConfig(self abi.Address) raftstore.Config {
 		FreeBytesFloor:  uint64(n.opts.Config.DiskFloorBytes),
 		SnapshotEntries: n.opts.SnapshotEntries, SnapshotInterval: n.opts.SnapshotInterval,
 		Peers: n.net.peers, Endpoint: n.net.endpoint, Heartbeat: n.opts.Heartbeat,
-		OnLevel: n.net.peers.Need,
+		OnLevel: n.net.peers.Need, Stamp: n.clock.Stamp,
 	}
 	if len(n.opts.Config.Join) == 0 {
 		cfg.Members = []raftstore.Member{{Address: self, Endpoint: n.net.endpoint}}
@@ -272,10 +275,10 @@ func (n *Node) wire(metrics *telemetry.Metrics) (handler http.Handler, err error
 
 // serve returns the handler of the public API, the probes, the metrics and the status page.
 func (n *Node) serve(metrics *telemetry.Metrics) (http.Handler, error) {
-	verifier := &identity.Verifier{
-		Cluster: n.book.Cluster, Now: n.opts.Now, BodyBytesMax: api.MessageBytesMax,
-		Refuse: n.service.RefuseSignature,
+	verifier := identity.Verifier{
+		Cluster: n.book.Cluster, BodyBytesMax: api.MessageBytesMax, Refuse: n.service.RefuseSignature,
 	}
+	authenticate := func(h http.Handler) http.Handler { return n.clock.Authenticate(verifier, h) }
 	status, err := page.New(n.service.Page(), n.opts.Now, n.opts.Log)
 	if err != nil {
 		return nil, err
@@ -283,13 +286,14 @@ func (n *Node) serve(metrics *telemetry.Metrics) (http.Handler, error) {
 	public, err := api.New(api.Config{
 		Nodes: n.service.Nodes, Blobs: n.service.Blobs, Brains: n.service.Brains,
 		Tasks: n.service.Tasks, Libraries: n.service.Libraries,
-		Accounts: n.service.Accounts, Network: n.service.Network, Authenticate: verifier.Wrap,
+		Accounts: n.service.Accounts, Network: n.service.Network, Authenticate: authenticate,
 		Caller: service.Signer, Log: n.opts.Log, Vouchers: n.service.Vouchers(n.vouchers),
 		Language: n.language, Ready: func() bool { return n.accepting() == nil },
 		Debug: n.service.Debug(func() (*cerberusv1.GetDiagnosticsResponse, error) {
 			return n.diagnostics(metrics)
 		}),
 		Interceptors: n.book.Tracer.Interceptors(),
+		Times:        n.service.Times(n.clock.Clock),
 	})
 	if err != nil {
 		return nil, err

@@ -42,6 +42,8 @@ type Config struct {
 	Authenticate func(http.Handler) http.Handler
 	// Caller returns who signed, or the zero Caller.
 	Caller func(ctx context.Context) Caller
+	// Times serves TimeService; nil leaves it out.
+	Times Times
 	// Ready says whether health checks answer "serving"; nil means always.
 	Ready func() bool
 	// Log receives errors that callers may not see; nil drops them.
@@ -84,6 +86,9 @@ func New(cfg Config) (http.Handler, error) {
 	mux.Handle(cerberusv1connect.NewLibraryServiceHandler(libraryService{c, cfg.Libraries}, options))
 	mux.Handle(cerberusv1connect.NewAccountServiceHandler(accountService{c, cfg.Accounts}, options))
 	mux.Handle(cerberusv1connect.NewNetworkServiceHandler(networkService{c, cfg.Network}, options))
+	if cfg.Times != nil {
+		mux.Handle(cerberusv1connect.NewTimeServiceHandler(timeService{c, cfg.Times}, options))
+	}
 	if cfg.Vouchers != nil {
 		mux.Handle(cerberusv1connect.NewVoucherServiceHandler(voucherService{c, cfg.Vouchers}, options))
 	}
@@ -104,6 +109,7 @@ func serviceNames() []string {
 		cerberusv1connect.LibraryServiceName, cerberusv1connect.AccountServiceName,
 		cerberusv1connect.NetworkServiceName, cerberusv1connect.LanguageServiceName,
 		cerberusv1connect.VoucherServiceName, cerberusv1connect.DebugServiceName,
+		cerberusv1connect.TimeServiceName,
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/host/internal/tracing"
 	"github.com/cerberus-host/cerberus/host/peer"
+	"github.com/cerberus-host/cerberus/internal/clock"
 	"github.com/cerberus-host/cerberus/internal/level"
 	"github.com/cerberus-host/cerberus/internal/retry"
 	"github.com/cerberus-host/cerberus/proofs/attest"
@@ -33,8 +34,11 @@ const (
 type Book struct {
 	Raft *raftstore.Node
 	Key  *identity.Key
-	Now  func() time.Time
-	Log  *slog.Logger
+	// Now is the node's own clock, for durations and timeouts. See also [Book.Time].
+	Now func() time.Time
+	// Clock keeps cluster time. If it is nil, Now is taken for cluster time.
+	Clock *clock.Clock
+	Log   *slog.Logger
 	// Tracer records spans; nil records none.
 	Tracer *tracing.Tracer
 
@@ -93,17 +97,21 @@ func (b *Book) Lasting(until time.Time) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(b.Last, until.Sub(b.LogTime()))
 }
 
-// LogTime is what the log compares deadlines with: the node's time, or the log's, which never
-// runs backwards, if that is ahead because another node's clock was.
+// Time returns cluster time, which one wrong clock cannot move far. Use it for every time that
+// another machine sees or has written.
+func (b *Book) Time() time.Time {
+	if b.Clock == nil {
+		return b.Now()
+	}
+	return b.Clock.Now()
+}
+
+// LogTime is what the log compares deadlines with: cluster time, or log time if that is ahead.
 func (b *Book) LogTime() time.Time {
-	now := b.Now()
-	// A log that is closed has no time; whatever is computed from this fails for that reason.
-	_ = b.Raft.ReadStale(func(v *state.View) error {
-		if log := time.UnixMilli(v.NowMS()); log.After(now) {
-			now = log
-		}
-		return nil
-	})
+	now := b.Time()
+	if log := b.Raft.LogTime(); log.After(now) {
+		return log
+	}
 	return now
 }
 
@@ -137,6 +145,24 @@ func ProposeOwn[B state.Body](ctx context.Context, b *Book, body B) (state.Respo
 func ProposeAs[B state.Body](
 	ctx context.Context, b *Book, signer abi.Address, body B,
 ) (state.Response, error) {
+	resp, err := proposeOnce(ctx, b, signer, body)
+	if !errors.Is(err, errMistimed) {
+		return resp, err
+	}
+	// Log time has stepped, as it does after downtime. A read brings the step to this node.
+	if err := b.Await(ctx, func(*state.View) error { return nil }); err != nil {
+		return state.Response{}, err
+	}
+	return proposeOnce(ctx, b, signer, body)
+}
+
+// errMistimed marks a command that was refused for its expiry and was certainly not applied.
+var errMistimed = errors.New("this node's time differs from log time")
+
+// proposeOnce makes one request and retries it until its outcome is known.
+func proposeOnce[B state.Body](
+	ctx context.Context, b *Book, signer abi.Address, body B,
+) (state.Response, error) {
 	nonce, err := b.RandomBytes(identity.NonceBytes)
 	if err != nil {
 		return state.Response{}, err
@@ -153,10 +179,15 @@ func ProposeAs[B state.Body](
 		b.signBeside(cmd)
 	}
 	var resp state.Response
+	certain := true
 	err = Retry(ctx, func() (err error) {
 		resp, err = b.Raft.Propose(ctx, cmd)
+		certain = certain && !errors.Is(err, raftstore.ErrMaybeApplied)
 		return err
 	})
+	if certain && resp.Field == "expiry_ms" && resp.Code != state.CodeRestored {
+		err = fmt.Errorf("%w: %w", errMistimed, err)
+	}
 	return resp, err
 }
 

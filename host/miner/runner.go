@@ -199,7 +199,7 @@ func (r *taskRunner) report(
 	})
 	cmd.Blobs = nil
 	for i, x := range blobs {
-		commit := r.catalog.Commit(x, state.BlobCiphertext, owner, holders[i], r.Now().UnixMilli())
+		commit := r.catalog.Commit(x, state.BlobCiphertext, owner, holders[i], r.Time().UnixMilli())
 		if together {
 			cmd.Blobs = append(cmd.Blobs, commit)
 		} else if _, err := logbook.ProposeOwn(ctx, r.Book, commit); err != nil {

@@ -118,6 +118,7 @@ func (s *service) Heartbeat(
 func (s *service) ListVoters(
 	ctx context.Context, _ *peerv1.ListVotersRequest,
 ) (*peerv1.ListVotersResponse, error) {
+	s.tellClock(ctx)
 	voters, err := s.Beats.Voters(ctx)
 	if err != nil {
 		return nil, s.failed(ctx, err)

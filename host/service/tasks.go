@@ -94,7 +94,7 @@ func (b *Tasks) SubmitTask(
 // waitingTask shows a task to a client that may wait for its proof.
 func waitingTask(v *state.View, t *state.Task) *cerberusv1.Task {
 	out := protoTask(v, t)
-	out.ProofWaitMs = v.ProofWait(t)
+	out.ProofWaitMs, out.Waiting = v.ProofWait(t), v.WhyQueued(t)
 	return out
 }
 

@@ -68,7 +68,7 @@ func (j *Judge) next(ctx context.Context) bool {
 		list = slices.DeleteFunc(list, func(t state.Task) bool {
 			wait := judgeDelay * time.Duration(j.before(judges, &t, int(v.Quorum(t.Brain))))
 			return !j.validator.judges(t.Attestation.ByRerun) ||
-				j.Now().Before(time.UnixMilli(t.Attestation.ProvedMS).Add(wait))
+				j.Time().Before(time.UnixMilli(t.Attestation.ProvedMS).Add(wait))
 		})
 		return nil
 	})
