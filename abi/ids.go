@@ -41,14 +41,14 @@ func (a Address) String() string { return "0x" + hex.EncodeToString(a[:]) }
 // IsZero reports whether a names nobody.
 func (a Address) IsZero() bool { return a == Address{} }
 
-// ParseAddress reads what String returns; upper-case digits are accepted.
+// ParseAddress reads 0x and 40 hex digits: in one case, or in the mixed case of EIP-55.
 func ParseAddress(s string) (Address, error) {
 	h, ok := strings.CutPrefix(s, "0x")
 	raw, err := hex.DecodeString(h)
 	if !ok || err != nil || len(raw) != AddressBytes {
 		return Address{}, fmt.Errorf("%w: %.60q is not an address of 0x and 40 hex digits", ErrID, s)
 	}
-	return Address(raw), nil
+	return verifyChecksum(Address(raw), h)
 }
 
 // MarshalText implements encoding.TextMarshaler.

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"slices"
 	"strings"
 
@@ -39,7 +40,6 @@ func readNames(file string) (names, error) {
 	if err != nil {
 		return nil, usagef("%s: %w", file, err)
 	}
-	isAddress := func(s string) bool { _, err := abi.ParseAddress(s); return err == nil }
 	addressHeaders, labelHeaders := nameHeaders()
 	table, err := ingest.ReadTable(text, "address,name", func(s string) bool {
 		word := strings.ToLower(strings.TrimSpace(s))
@@ -79,6 +79,13 @@ func readNames(file string) (names, error) {
 	return list, nil
 }
 
+// isAddress reports whether a cell is meant as an address, so that one with a wrong checksum is
+// refused instead of being taken for a header.
+func isAddress(s string) bool {
+	_, err := abi.ParseAddress(s)
+	return err == nil || errors.Is(err, abi.ErrChecksum)
+}
+
 // nameColumns finds the column with the addresses and that with the names.
 func nameColumns(columns []ingest.Cell, rows [][]ingest.Cell) (at [2]int, err error) {
 	addressHeaders, labelHeaders := nameHeaders()
@@ -89,10 +96,7 @@ func nameColumns(columns []ingest.Cell, rows [][]ingest.Cell) (at [2]int, err er
 	}
 	at = [2]int{find(addressHeaders), find(labelHeaders)}
 	if at[0] < 0 && len(rows) > 0 { // the addresses tell their column
-		at[0] = slices.IndexFunc(rows[0], func(c ingest.Cell) bool {
-			_, err := abi.ParseAddress(c.Text)
-			return err == nil
-		})
+		at[0] = slices.IndexFunc(rows[0], func(c ingest.Cell) bool { return isAddress(c.Text) })
 	}
 	if at[1] < 0 && len(columns) == 2 { // what else is there
 		at[1] = 1 - at[0]

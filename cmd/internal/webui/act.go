@@ -1,6 +1,7 @@
 package webui
 
 import (
+	"errors"
 	"net/http"
 	"slices"
 	"strconv"
@@ -168,6 +169,9 @@ func (a *actForm) read(f *actField, value string) {
 	case "address":
 		if a.address, err = abi.ParseAddress(f.Value); err != nil || a.address.IsZero() {
 			f.Problem = "act.no-address"
+		}
+		if errors.Is(err, abi.ErrChecksum) {
+			f.Problem = "act.wrong-checksum"
 		}
 		if a.addresses == nil {
 			a.addresses = make(map[string]abi.Address)
