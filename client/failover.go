@@ -69,6 +69,10 @@ type failover struct {
 	// current counts the nodes that were left; the one in use follows from it.
 	current atomic.Uint32
 	closed  atomic.Bool
+	// answered reports whether any node has answered a hedged request.
+	answered atomic.Bool
+	// remember, if not nil, is called with a node that answered while an earlier one was silent.
+	remember func(*url.URL)
 }
 
 // close ends the connections that no request uses, those of a transport that the caller gave
@@ -99,6 +103,9 @@ func (f *failover) RoundTrip(r *http.Request) (*http.Response, error) {
 	body, err := wholeBody(r)
 	if err != nil {
 		return nil, err
+	}
+	if f.hedges(r.URL.Path) {
+		return f.hedge(r, body)
 	}
 	var sorry *http.Response // of a node that answered that it is unavailable
 	for range f.nodes {

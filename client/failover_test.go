@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -37,6 +38,7 @@ func TestParseNodes(t *testing.T) {
 // world is a transport to nodes that do as a test says; it keeps who was asked and what arrived.
 type world struct {
 	nodes map[string]node
+	mu    sync.Mutex
 	asked []string
 	got   []string
 }
@@ -46,8 +48,10 @@ func (w *world) RoundTrip(r *http.Request) (*http.Response, error) {
 	if err != nil {
 		return nil, err
 	}
+	w.mu.Lock()
 	w.asked = append(w.asked, r.URL.Host)
 	w.got = append(w.got, r.Header.Get("X-Signed")+" "+string(body))
+	w.mu.Unlock()
 	status, err := w.nodes[r.URL.Host](r)
 	if err != nil {
 		return nil, err
