@@ -12,6 +12,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/internal/bytesize"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
@@ -73,8 +74,8 @@ func newChat(g *globals) *cobra.Command {
 	flags.BoolVar(&f.language.Local, "local", false, "download the model and run it on this machine")
 	flags.BoolVar(&f.language.KeepHints, "keep-hints", false,
 		"use disk space to save a third of the traffic")
-	flags.Int64Var(&f.language.MemoryBytes, "memory-bytes", 0,
-		"refuse a model that needs more memory (default 8 GiB)")
+	flags.Var((*bytesize.Value)(&f.language.MemoryBytes), "memory-bytes",
+		"refuse a model that needs more memory (default 8GiB)")
 	flags.StringVar(&f.record, "record", "", "write the conversation to a file for \"cerberus verify\"")
 	flags.BoolVar(&f.serve, "serve", false, "serve an OpenAI-compatible API on this machine")
 	f.server.add(c)

@@ -8,12 +8,15 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/internal/bytesize"
+	"github.com/cerberus-host/cerberus/internal/feasible"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
 const policyLong = `Policy shows the cluster-wide limits. With flags it changes only the limits that
 you specify, so it does not overwrite another admin's concurrent change to the
-others. A number or duration of 0 restores the default.
+others. A number or duration of 0 restores the default. A limit that the
+cluster cannot meet is accepted with a warning.
 
 Existing tasks continue after a change, even if their client may not submit new
 ones.`
@@ -52,7 +55,7 @@ func limits(p *cerberusv1.Policy, r *cerberusv1.SetPolicyRequest) []limit {
 		},
 		{
 			"blob_bytes_per_owner_max", "bytes of inputs, keys and results that one account may store",
-			"storage quota per account for inputs, keys and results, in bytes",
+			"storage quota per account for inputs, keys and results, such as 10GB",
 			p.GetBlobBytesPerOwnerMax(), &r.BlobBytesPerOwnerMax,
 		},
 		{
@@ -105,8 +108,9 @@ func (l limit) addFlag(c *cobra.Command) (ask func() error) {
 		v := flags.Uint32(name, 0, l.usage)
 		return func() error { *field = v; return nil }
 	case **uint64:
-		v := flags.Uint64(name, 0, l.usage)
-		return func() error { *field = v; return nil }
+		var v bytesize.Value
+		flags.Var(&v, name, l.usage)
+		return func() error { *field = new(uint64(v)); return nil }
 	case **int64:
 		v := flags.Duration(name, 0, l.usage)
 		return func() error {
@@ -141,20 +145,37 @@ func newClusterPolicy(g *globals) *cobra.Command {
 			}
 		}
 		return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
+			var p *cerberusv1.Policy
+			var err error
 			if changes {
-				_, err := o.SetPolicy(ctx, req)
-				return err
+				p, err = o.SetPolicy(ctx, req)
+			} else {
+				p, err = o.Policy(ctx)
 			}
-			p, err := o.Policy(ctx)
 			if err != nil {
 				return err
 			}
-			o.progress.done()
+			if g.warnOfLimits(ctx, o, p); changes {
+				return nil
+			}
 			return g.printPolicy(p)
 		})(c, nil)
 	}
 	g.addWait(c)
 	return c
+}
+
+// warnOfLimits prints the limits of p that the cluster cannot meet. The command has succeeded by
+// now, so a failure to list the nodes only omits the warnings.
+func (g *globals) warnOfLimits(ctx context.Context, o *opened, p *cerberusv1.Policy) {
+	nodes, err := o.Nodes(ctx)
+	o.progress.done()
+	if err != nil {
+		return
+	}
+	for _, warning := range feasible.Unmet(p, nodes) {
+		fmt.Fprintf(g.err, "warning: %s\n", warning)
+	}
 }
 
 func (g *globals) printPolicy(p *cerberusv1.Policy) error {
