@@ -32,7 +32,9 @@ type RPCError struct {
 // Error implements error.
 func (e *RPCError) Error() string {
 	s := e.Doing + ": " + e.Message
-	if e.Field != "" {
+	// Advice that names a command is about the cluster's state, which no field of the call explains.
+	advised := e.Code == connect.CodeInvalidArgument && strings.Contains(e.Fix, "`cerberus ")
+	if e.Field != "" && !advised {
 		s += " (field " + e.Field + ")"
 	}
 	if e.Fix != "" {

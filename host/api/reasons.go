@@ -408,7 +408,7 @@ func receiptReasons() []ReasonRow {
 		{
 			UnknownReceipt, connect.CodeNotFound,
 			"The receipt does not exist, has been pruned, or belongs to other accounts.",
-			"List your receipts; an admin can list all that the cluster retains.",
+			"`cerberus account statement` lists your receipts, and `cerberus account export` your questions.",
 		},
 		{
 			ReceiptsUnsigned, connect.CodeUnavailable,

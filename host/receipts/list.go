@@ -123,9 +123,13 @@ func (s *Store) Get(ctx context.Context, number uint64) (Numbered, error) {
 	if err != nil {
 		return Numbered{}, err
 	}
-	if number >= w.Size || number < w.oldest() {
-		return Numbered{}, fmt.Errorf("%w: the cluster retains receipts %d to %d", ErrUnknown, w.oldest(),
-			w.Size)
+	switch {
+	case w.Size == 0:
+		return Numbered{}, fmt.Errorf("%w: the cluster has no receipts yet", ErrUnknown)
+	case number >= w.Size:
+		return Numbered{}, fmt.Errorf("%w: the newest receipt has the number %d", ErrUnknown, w.Size-1)
+	case number < w.oldest():
+		return Numbered{}, fmt.Errorf("%w: receipts below %d were pruned", ErrUnknown, w.oldest())
 	}
 	entries, err := s.page(ctx, &w, number/receipt.PageLength)
 	if err != nil {

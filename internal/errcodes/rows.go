@@ -16,7 +16,7 @@ func requests() []Row {
 		{
 			3, "unsupported", Unimplemented,
 			"The cluster does not support the command yet.",
-			"Upgrade every node before using a newer command.",
+			"Upgrade every node, then run `cerberus cluster upgrade`.",
 		},
 		{
 			4, "not_bootstrapped", Unavailable,
@@ -26,7 +26,7 @@ func requests() []Row {
 		{
 			5, "already_bootstrapped", FailedPrecondition,
 			"The cluster has a different id.",
-			"Use the cluster's own id and roles, or an empty data directory.",
+			"Use the cluster's own id and roles, or start a new cluster in another data directory.",
 		},
 		{
 			6, "request_expired", Unauthenticated,
@@ -51,12 +51,12 @@ func requests() []Row {
 		{
 			10, "last_admin", FailedPrecondition,
 			"The last admin cannot be revoked.",
-			"Grant the admin role to another address first.",
+			"Grant the admin role to another address first: `cerberus role grant ADDRESS admin`.",
 		},
 		{
 			11, "account_table_full", ResourceExhausted,
 			"Too many addresses hold roles.",
-			"Revoke unused roles.",
+			"Revoke unused roles: `cerberus role revoke ADDRESS ROLE`.",
 		},
 	}
 }
@@ -82,7 +82,8 @@ func blobs() []Row {
 		{
 			23, "blob_quota", ResourceExhausted,
 			"The owner's storage quota is exceeded.",
-			"Forget blobs that are no longer needed.",
+			"Forget blobs that are no longer needed, or ask an admin for a larger quota: " +
+				"`cerberus cluster policy --blob-bytes-per-owner-max SIZE`.",
 		},
 		{
 			24, "blob_table_full", ResourceExhausted,
@@ -128,7 +129,7 @@ func brains() []Row {
 		{
 			41, "brain_taken", PermissionDenied,
 			"The slot belongs to another author.",
-			"Choose another slot; this one has another author.",
+			"Choose a slot that `cerberus brain list` does not show; this one has another author.",
 		},
 		{
 			42, "name_taken", AlreadyExists,
@@ -138,7 +139,7 @@ func brains() []Row {
 		{
 			43, "unknown_brain", NotFound,
 			"The slot is free.",
-			"List the Brains and choose one of them.",
+			"Choose one of the Brains that `cerberus brain list` shows.",
 		},
 		{
 			44, "unknown_module", NotFound,
@@ -301,7 +302,7 @@ func nodes() []Row {
 		{
 			100, "token_refused", PermissionDenied,
 			"The token is unknown, used, expired, or for different roles.",
-			"Ask an admin for a new token that grants the node's roles.",
+			"Ask an admin for a new token that grants the node's roles: `cerberus cluster token`.",
 		},
 		{
 			101, "token_table_full", ResourceExhausted,
@@ -311,7 +312,7 @@ func nodes() []Row {
 		{
 			102, "unknown_node", NotFound,
 			"No such node is a member.",
-			"List the nodes and choose one of them.",
+			"Choose one of the nodes that `cerberus cluster nodes` shows.",
 		},
 		{
 			103, "node_conflict", AlreadyExists,
@@ -321,7 +322,7 @@ func nodes() []Row {
 		{
 			104, "node_table_full", ResourceExhausted,
 			"The cluster has too many nodes.",
-			"Remove nodes that are gone.",
+			"Remove nodes that are gone: `cerberus cluster remove`.",
 		},
 		{
 			105, "voter_limit", ResourceExhausted,
@@ -388,7 +389,7 @@ func libraries() []Row {
 		{
 			143, "library_limit", ResourceExhausted,
 			"Too many libraries are published.",
-			"Remove unused libraries.",
+			"Remove unused libraries: `cerberus library remove`.",
 		},
 		{
 			144, "name_of_library", AlreadyExists,
@@ -462,7 +463,8 @@ func network() []Row {
 		{
 			171, "not_held", FailedPrecondition,
 			"The payment is no longer held, or was already corrected.",
-			"Payments can be undone for a day; ask the recipient to send the units back.",
+			"Payments can be corrected until the end of the next day (UTC). After that, ask the " +
+				"recipient to return the units: `cerberus account send`.",
 		},
 		{
 			172, "page_mismatch", FailedPrecondition,
@@ -473,7 +475,8 @@ func network() []Row {
 			173, "restored", FailedPrecondition,
 			"The request was signed too soon after the cluster was restored from a backup: it may " +
 				"already have been applied.",
-			"Sign it again later; the restriction ends an hour after the restore.",
+			"Try again later: priced questions work within ten minutes of the restore, and other signed " +
+				"requests within an hour. `cerberus doctor` shows the time.",
 		},
 		{
 			174, "purse_table_full", ResourceExhausted,

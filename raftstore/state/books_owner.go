@@ -25,13 +25,12 @@ func (c *call) send(m *raftlogv1.Send) *Error {
 	case !c.network.terms.Transfers:
 		return refuse(CodeNoUnits, "", "transfers between accounts are disabled in this cluster")
 	case to == c.signer:
-		return refuse(CodeInvalidArgument, "to", "the recipient is the sender")
+		return refuse(CodeInvalidArgument, "to", causeOwnAccount)
 	case len(c.network.journal.open) >= ReceiptsOpenMax:
 		return c.receiptsWait()
 	case !there && m.GetAmount() < ledger.Unit:
 		// Otherwise dust would fill the table.
-		return refuse(CodeInvalidArgument, "amount",
-			"%s has no account, and opening one requires at least one unit", to)
+		return refuse(CodeInvalidArgument, "amount", causeNoAccount+", and opening one takes a unit")
 	case !b.hasRoom(to, c.share(c.signer, PursesMax)):
 		return refuse(CodePurseTableFull, "to", "%d accounts have units", len(b.purses))
 	case !b.move(m.GetAmount(), place{potFree, c.signer}, place{potFree, to}):
@@ -82,7 +81,7 @@ func (c *call) allow(m *raftlogv1.Allow) *Error {
 	case c.network.terms.Free():
 		return refuse(CodeNoUnits, "", "this cluster has no units")
 	case spender == c.signer:
-		return refuse(CodeInvalidArgument, "spender", "the spender is the account's own key")
+		return refuse(CodeInvalidArgument, "spender", causeOwnAccount)
 	case !there && !known: // one that is known can be ended before there is something to spend again
 		return c.tooFew(c.signer, 1)
 	}
@@ -96,8 +95,7 @@ func (c *call) allow(m *raftlogv1.Allow) *Error {
 		Spender: spender, Monthly: m.GetMonthly(), MaxPrice: m.GetMaxPrice(), Until: m.GetUntil(),
 	}
 	if !next.valid() || next.Until <= uint64(c.nowMS/ledger.SecondMS) {
-		return refuse(CodeInvalidArgument, "max_price",
-			"an allowance must cover tasks with a price and expire in the future")
+		return refuse(CodeInvalidArgument, "max_price", causeAllowance)
 	}
 	if !known && (len(old) >= AllowancesPerPayerMax ||
 		b.countAllowances() >= c.share(c.signer, AllowancesMax)) {

@@ -38,7 +38,7 @@ func (c *call) registerModule(m *raftlogv1.RegisterModule) *Error {
 	if c.inUse(id) {
 		old := c.brains[id]
 		if old.Name != m.GetName() {
-			return refuse(CodeInvalidArgument, "name", "slot %d is named %q", id, old.Name)
+			return refuse(CodeInvalidArgument, "name", causeSlotInUse+": %d is %q", id, old.Name)
 		}
 		brain = old.clone()
 	}

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -185,7 +186,7 @@ func (e *Error) Error() string {
 }
 
 // Fix returns a sentence that tells the caller what to do.
-func (e *Error) Fix() string { return e.Code.Fix() }
+func (e *Error) Fix() string { return cmp.Or(advice(e.Message), e.Code.Fix()) }
 
 // Is makes errors.Is match any Error of the same code.
 func (e *Error) Is(target error) bool {

@@ -96,7 +96,7 @@ func (c *call) publishLibrary(m *raftlogv1.PublishLibrary) *Error {
 		return refuse(CodeLibraryLimit, "name", "%d libraries are published", len(c.libraries))
 	}
 	if other, _, ok := c.edition(next.Header); ok {
-		return refuse(CodeInvalidArgument, "header_digest", "the header already belongs to %q",
+		return refuse(CodeInvalidArgument, "header_digest", causeSameLibrary+" as %q",
 			other.Name)
 	}
 	c.note("publish_library", "name", library.Name, "serial", next.Serial, "header", next.Header)

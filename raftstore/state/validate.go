@@ -49,8 +49,11 @@ func parseTaskID(b []byte) (abi.TaskID, *Error) {
 }
 
 func parseAddress(field string, b []byte) (abi.Address, *Error) {
-	if len(b) != abi.AddressBytes || isZero(b) {
+	if len(b) != abi.AddressBytes {
 		return abi.Address{}, refuse(CodeInvalidArgument, field, "invalid address of %d bytes", len(b))
+	}
+	if isZero(b) {
+		return abi.Address{}, refuse(CodeInvalidArgument, field, causeZeroAddress)
 	}
 	return abi.Address(b), nil
 }
