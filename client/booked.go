@@ -79,6 +79,20 @@ func (b *Booked) Verify(voters []abi.Address) (*receipt.Verified, error) {
 	return v, nil
 }
 
+// Reversal returns the proof with which [Client.CorrectUnits] reverses the issue of units that b
+// records. The proof expires when the cluster seals its next page of receipts.
+func (b *Booked) Reversal() (*cerberusv1.Reversal, error) {
+	c, err := receipt.ParseCheckpoint(b.Checkpoint)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrVerification, err)
+	}
+	r := &cerberusv1.Reversal{Receipt: b.Leaf, Names: b.Names, TreeSize: c.Size}
+	for _, hash := range b.Path {
+		r.Path = append(r.Path, hash[:])
+	}
+	return r, nil
+}
+
 // Booked returns a receipt with what proves it, after verifying that, and that the cluster's
 // receipts continue those that the client has seen before. It is for those whom the receipt names,
 // and for admins.

@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"fmt"
 
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -33,8 +34,8 @@ func (c *Client) IssueUnits(
 	return resp.GetReceipt(), wrapRPC("issue units", err)
 }
 
-// CorrectUnits undoes a payment that is still held, and returns the number of the new receipt. It
-// needs the admin role.
+// CorrectUnits undoes a payment that is still held, or, with [Booked.Reversal], an issue of units.
+// It returns the number of the new receipt, and needs the admin role.
 func (c *Client) CorrectUnits(
 	ctx context.Context, req *cerberusv1.CorrectUnitsRequest,
 ) (uint64, error) {
@@ -42,5 +43,5 @@ func (c *Client) CorrectUnits(
 		return 0, err
 	}
 	resp, err := c.network.CorrectUnits(ctx, req)
-	return resp.GetReceipt(), wrapRPC("correct the payment", err)
+	return resp.GetReceipt(), wrapRPC(fmt.Sprintf("correct receipt %d", req.GetReceipt()), err)
 }

@@ -11,24 +11,39 @@ import (
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
+	"github.com/cerberus-host/cerberus/proofs/receipt"
+	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-const correctLong = `Correct reverses the payment for an answer. The payer gets back the shares of
-the node's account and of the Brain's owner; the validators and the fund keep
-theirs. The command shows the amounts and asks for confirmation.
+const correctLong = `Correct reverses the payment for an answer, or an issue of units. The command
+shows the amounts and asks for confirmation. A receipt can be corrected once.
 
-Use it when an answer turns out to be wrong although validators accepted its
-proof. A receipt can be corrected once, and only while the units are held: until
-the end of the next day (UTC).`
+For an answer, the payer gets back the shares of the node's account and of the
+Brain's owner; the validators and the fund keep theirs. Use it when an answer
+turns out to be wrong although validators accepted its proof. It works only
+while the units are held: until the end of the next day (UTC).
+
+An issue can be reversed at any time, as far as its recipient has free units.
+They cease to exist, or, with --to-fund, go to the fund.`
+
+// correctFlags are the flags of correct.
+type correctFlags struct {
+	note        string
+	yes, toFund bool
+}
+
+// plannedCorrection is a correction with its description for the admin.
+type plannedCorrection struct {
+	req *cerberusv1.CorrectUnitsRequest
+	// question is shown before the correction is made, and result afterwards.
+	question, result string
+}
 
 func newAccountCorrect(g *globals) *cobra.Command {
-	var (
-		note string
-		yes  bool
-	)
+	var f correctFlags
 	c := &cobra.Command{
-		Use: "correct RECEIPT", Short: "Refund the payment for a wrong answer (admins)",
+		Use: "correct RECEIPT", Short: "Refund a wrong answer, or reverse an issue of units (admins)",
 		Long:    correctLong,
 		Args:    cobra.ExactArgs(1),
 		Example: "  cerberus account correct 1234 --note \"the answer was wrong: see ticket 7\"",
@@ -39,48 +54,43 @@ func newAccountCorrect(g *globals) *cobra.Command {
 			return usagef("invalid receipt number %.80q; `cerberus account statement` lists receipts",
 				args[0])
 		}
-		if note == "" {
+		if f.note == "" {
 			return usagef("--note is required: give the reason, which is recorded in the new receipt")
 		}
-		if err := checkNote(note); err != nil {
+		if err := checkNote(f.note); err != nil {
 			return err
 		}
 		return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
-			paid, err := proven(ctx, o, number)
-			if err != nil {
-				return err
-			}
-			req, err := correction(paid, note)
+			plan, err := f.plan(ctx, o, number)
 			if err != nil {
 				return err
 			}
 			o.progress.done()
-			text, back, err := correctionText(req)
-			if err != nil {
-				return err
-			}
-			if !yes {
-				if err := g.confirm(text); err != nil {
+			if !f.yes {
+				if err := g.confirm(plan.question); err != nil {
 					return err
 				}
 			}
-			made, err := o.CorrectUnits(ctx, req)
+			made, err := o.CorrectUnits(ctx, plan.req)
 			if err != nil {
 				return err
 			}
 			o.progress.done()
-			return g.printReceiptLine(made, "%s has %s units back", billing.AddressText(req.GetTo()), back)
+			return g.printReceiptLine(made, "%s", plan.result)
 		})(c, nil)
 	}
 	g.addWait(c)
-	c.Flags().StringVar(&note, "note", "", "reason, recorded in the new receipt (required)")
-	c.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation")
+	c.Flags().StringVar(&f.note, "note", "", "reason, recorded in the new receipt (required)")
+	c.Flags().BoolVar(&f.yes, "yes", false, "do not ask for confirmation")
+	c.Flags().BoolVar(&f.toFund, "to-fund", false, "return the units of an issue to the fund")
 	return c
 }
 
-// proven returns a receipt that the voters signed: an admin signs what follows from it, and no node
-// alone may say who has to give back what.
-func proven(ctx context.Context, o *opened, number uint64) (*cerberusv1.Receipt, error) {
+// plan derives a correction from a receipt that the voters signed, so that no single node decides
+// what the admin signs.
+func (f *correctFlags) plan(
+	ctx context.Context, o *opened, number uint64,
+) (*plannedCorrection, error) {
 	b, err := o.Booked(ctx, &cerberusv1.GetReceiptRequest{
 		Which: &cerberusv1.GetReceiptRequest_Number{Number: number},
 	})
@@ -91,7 +101,58 @@ func proven(ctx context.Context, o *opened, number uint64) (*cerberusv1.Receipt,
 	if err != nil {
 		return nil, err
 	}
-	return provenReceipt(b.Number, v), nil
+	if v.Receipt.Kind == receipt.Issue {
+		return f.planReversal(ctx, o, b, v)
+	}
+	if f.toFund {
+		return nil, usagef("--to-fund applies only to an issue of units, which receipt %d is not", number)
+	}
+	req, err := correction(provenReceipt(b.Number, v), f.note)
+	if err != nil {
+		return nil, err
+	}
+	text, back, err := correctionText(req)
+	return &plannedCorrection{
+		req, text, fmt.Sprintf("%s has %s units back", billing.AddressText(req.GetTo()), back),
+	}, err
+}
+
+// planReversal takes back as much of an issue as its recipient has in free units.
+func (f *correctFlags) planReversal(
+	ctx context.Context, o *opened, b *client.Booked, v *receipt.Verified,
+) (*plannedCorrection, error) {
+	if v.Names == nil {
+		return nil, fmt.Errorf("%w: receipt %d does not identify its recipient: the address was erased",
+			client.ErrRefused, b.Number)
+	}
+	from, issued := v.Names.Payee, typed.Amount(v.Receipt.Amount)
+	purse, err := o.Account(ctx, from)
+	if err != nil {
+		return nil, err
+	}
+	free, err := billing.QuantityOf(purse.GetFree()).Units()
+	if err != nil {
+		return nil, err
+	}
+	if free == 0 {
+		return nil, fmt.Errorf("%w: %s has no free units; `cerberus account statement %s` shows where "+
+			"they went", client.ErrRefused, from, from)
+	}
+	proof, err := b.Reversal()
+	if err != nil {
+		return nil, err
+	}
+	proof.ToFund = f.toFund
+	amount := min(free, issued)
+	what := fmt.Sprintf("%s of the %s units that receipt %d issued", amount, issued, b.Number)
+	question := fmt.Sprintf("%s loses %s", from, what)
+	if amount < issued {
+		question += "\nIt has no more free units, and the rest cannot be taken back later"
+	}
+	return &plannedCorrection{&cerberusv1.CorrectUnitsRequest{
+		Receipt: b.Number, Note: f.note, Reversal: proof,
+		Takings: []*cerberusv1.Taking{{From: from[:], Amount: amount.String()}},
+	}, question, fmt.Sprintf("%s has returned %s", from, what)}, nil
 }
 
 // correction works out from a receipt who gives what back to whom.
@@ -101,7 +162,8 @@ func correction(r *cerberusv1.Receipt, note string) (*cerberusv1.CorrectUnitsReq
 		return nil, fmt.Errorf("%w: receipt %d %s", client.ErrRefused, r.GetNumber(), why)
 	}
 	if !billing.IsWork(r) {
-		return refuse("is not a payment for an answer; ask the recipient to send the units back")
+		return refuse("is neither a payment for an answer nor an issue of units; ask the recipient " +
+			"to send the units back")
 	}
 	sums := make(map[string]billing.Quantity)
 	for _, part := range []struct {

@@ -20,6 +20,10 @@ question. With --by it prints totals instead, for example per payer or node.
 Admins see all questions; other users see their own. With ADDRESS, only the
 questions that the address asked, paid for or was paid for are included.
 
+A payment that an admin corrected keeps its row. As in a statement, the refund
+follows on the day of the correction: rows in the state "corrected", with
+negative amounts.
+
 Work is a machine-independent measure of computation, so organisations that
 share a cluster can split its cost by work, without using units.
 
@@ -202,14 +206,16 @@ type total struct {
 }
 
 func (t *total) add(b *billing.Question) error {
-	t.Questions++
+	if b.State != billing.StateCorrected {
+		t.Questions++
+	}
 	if b.State == "done" || b.State == billing.StateCalls {
 		t.Done++
 	}
 	if b.Proof == "accepted" {
 		t.Proven++
 	}
-	if b.Reason != "" && b.State != billing.StateCalls {
+	if b.Refunded {
 		t.Refunded++
 	}
 	if t.Work += b.Work; t.Work < b.Work {

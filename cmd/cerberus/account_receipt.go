@@ -111,6 +111,8 @@ type receiptView struct {
 	Owner        string           `json:"owner,omitempty"`
 	Note         string           `json:"note,omitempty"`
 	Erased       bool             `json:"names_erased"`
+	// Corrects is the receipt that a correction corrects.
+	Corrects *uint64 `json:"corrects,omitempty"`
 
 	refund cerberusv1.RefundReason
 }
@@ -129,6 +131,9 @@ func newReceiptView(r *cerberusv1.Receipt) *receiptView {
 		Payer: billing.AddressText(r.GetPayer()), Payee: billing.AddressText(r.GetPayee()),
 		Owner: billing.AddressText(r.GetOwner()), Note: r.GetNote(), Erased: r.GetErased(),
 		refund: r.GetRefund(),
+	}
+	if number, ok := billing.Corrects(r); ok {
+		v.Corrects = &number
 	}
 	if r.GetKind() == cerberusv1.ReceiptKind_RECEIPT_KIND_TASK {
 		v.Task = fmt.Sprintf("%x", r.GetTask())
@@ -157,6 +162,9 @@ func provenReceipt(number uint64, v *receipt.Verified) *cerberusv1.Receipt {
 		return a[:]
 	}
 	out.Node = somebody(r.Node)
+	if corrected, ok := r.Corrects(); ok {
+		out.Corrects, out.Work = &corrected, 0
+	}
 	if n := v.Names; n != nil {
 		out.Client, out.Payer, out.Payee = somebody(n.Client), somebody(n.Payer), somebody(n.Payee)
 		out.Owner, out.Note = somebody(n.Owner), n.Note
@@ -198,6 +206,9 @@ func (g *globals) printReceipt(v *receiptView) error {
 		refund,
 		{"note", v.Note},
 	}...)
+	if v.Corrects != nil {
+		lines = append(lines, [2]string{"corrects", fmt.Sprintf("receipt %d", *v.Corrects)})
+	}
 	if v.Erased {
 		lines = append(lines, [2]string{"names", "erased"})
 	}

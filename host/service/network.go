@@ -119,6 +119,11 @@ func (b *Network) CorrectUnits(
 	if err := b.permitNetwork(ctx, caller); err != nil {
 		return nil, err
 	}
+	if req.GetReversal() != nil {
+		if err := b.needLevel(ctx, level.Reversals); err != nil {
+			return nil, err
+		}
+	}
 	resp, err := proposeFor(ctx, b.base, caller, cmd)
 	if err != nil {
 		return nil, err

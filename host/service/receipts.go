@@ -180,7 +180,7 @@ func (b *Accounts) permitAdmin(ctx context.Context, caller api.Caller) error {
 }
 
 func protoReceipt(r receipts.Numbered) *cerberusv1.Receipt {
-	return &cerberusv1.Receipt{
+	out := &cerberusv1.Receipt{
 		Number: r.Number,
 		// The numbers of kinds and reasons are those of the receipts.
 		Kind: cerberusv1.ReceiptKind(r.Kind), Refund: cerberusv1.RefundReason(r.Refund),
@@ -194,6 +194,10 @@ func protoReceipt(r receipts.Numbered) *cerberusv1.Receipt {
 		Payee: unlessZero(r.People.Payee[:]), Owner: unlessZero(r.People.Owner[:]),
 		Note: r.People.Note, Erased: r.People.Erased,
 	}
+	if number, ok := r.Corrects(); ok {
+		out.Corrects, out.Work = &number, 0
+	}
+	return out
 }
 
 // unlessZero returns nil for what is not there.

@@ -5,8 +5,6 @@ import (
 	"strconv"
 	"strings"
 
-	"golang.org/x/mod/sumdb/tlog"
-
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/proofs/attest"
 )
@@ -135,13 +133,8 @@ func (p *Proof) Verify(voters []abi.Address) (*Verified, error) {
 	if v.Receipt, err = Parse(p.Leaf); err != nil {
 		return nil, err
 	}
-	if p.Number >= c.Size {
-		return nil, fmt.Errorf("%w: it has number %d, but the tree has %d receipts",
-			ErrVerify, p.Number, c.Size)
-	}
-	if err := tlog.CheckRecord(hashes(p.Path), int64(c.Size), tlog.Hash(c.Root), int64(p.Number),
-		tlog.RecordHash(p.Leaf)); err != nil {
-		return nil, fmt.Errorf("%w: receipt %d is not in the tree", ErrVerify, p.Number)
+	if err := checkRecord(p.Number, c.Size, c.Root, p.Leaf, p.Path); err != nil {
+		return nil, err
 	}
 	if len(p.Names) == 0 {
 		return v, nil

@@ -56,12 +56,21 @@ type Receipt struct {
 	// Node is the one whose result counts.
 	Node abi.Address
 	// Work is what the task cost, whoever computed it. Of a [Restore] it is the size of the tree
-	// before.
+	// before. For a [Correction], see [Receipt.Corrects].
 	Work uint64
 	// Amount is what was paid or moved, in micro-units. The others are the shares of a price.
 	Amount, ToMiner, ToValidators, ToOwner, ToFund uint64
 	// Names is the digest of the [Names].
 	Names abi.Digest
+}
+
+// Corrects returns the number of the receipt that a [Correction] corrects. It is stored, plus one,
+// in Work. Corrections that were booked below cluster level 5 do not have it.
+func (r *Receipt) Corrects() (number uint64, ok bool) {
+	if r.Kind != Correction || r.Work == 0 {
+		return 0, false
+	}
+	return r.Work - 1, true
 }
 
 // SaltBytes is the length of a salt.

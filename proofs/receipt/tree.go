@@ -120,6 +120,27 @@ func (t *Tree) Root(size uint64) (abi.Digest, error) {
 	return abi.Digest(h), nil
 }
 
+// Check returns nil if path leads from leaf, as the receipt with that number, to the root that the
+// tree had at a size, and [ErrVerify] otherwise.
+func (t *Tree) Check(number, size uint64, leaf []byte, path []abi.Digest) error {
+	root, err := t.Root(size)
+	if err != nil {
+		return err
+	}
+	return checkRecord(number, size, root, leaf, path)
+}
+
+func checkRecord(number, size uint64, root abi.Digest, leaf []byte, path []abi.Digest) error {
+	if number >= size {
+		return fmt.Errorf("%w: it has number %d, but the tree has %d receipts", ErrVerify, number, size)
+	}
+	if err := tlog.CheckRecord(hashes(path), int64(size), tlog.Hash(root), int64(number),
+		tlog.RecordHash(leaf)); err != nil {
+		return fmt.Errorf("%w: receipt %d is not in the tree", ErrVerify, number)
+	}
+	return nil
+}
+
 // Prove returns the hashes from a receipt to the root of the tree of a size. Those of its page are
 // needed if that is sealed, otherwise nil.
 func (t *Tree) Prove(number, size uint64, page *Leaves) ([]abi.Digest, error) {

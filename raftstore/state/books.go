@@ -56,7 +56,8 @@ type books struct {
 	// of the first receipts of that day and of the day before.
 	day                     uint32
 	firstToday, firstBefore uint64
-	// corrected are the receipts of these two days that were corrected, sorted.
+	// corrected are the receipts of these two days that were corrected, and all reversed issues
+	// (see reversedBit), sorted.
 	corrected []uint64
 }
 

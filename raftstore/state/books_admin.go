@@ -80,12 +80,13 @@ func (c *call) mayUse(t ledger.Terms) *Error {
 	switch {
 	case t.Free() && owned+b.pots[potValidators] > 0:
 		return refuse(CodeInvalidArgument, "terms",
-			"accounts have %s units, which would be lost: under the terms \"shared\", tasks are free "+
-				"while no Brain has a price", typed.Amount(owned+b.pots[potValidators]))
+			causeUnitsOwned+", but accounts hold %s", typed.Amount(owned+b.pots[potValidators]))
 	case t.PaidOn == ledger.PaidOnNothing && b.pots[potOpen] > 0:
-		return refuse(CodeInvalidArgument, "terms.paid_on", "tasks with a price are open")
+		return refuse(CodeInvalidArgument, "terms.paid_on", causePricedTasks)
 	case !t.Licences && b.pots[potLocked] > 0:
-		return refuse(CodeInvalidArgument, "terms.licences", "units are staked for licences")
+		return refuse(CodeInvalidArgument, "terms.licences",
+			causeStaked+" with %s units, which other terms could not return",
+			typed.Amount(b.pots[potLocked]))
 	}
 	return nil
 }
@@ -111,11 +112,11 @@ func (c *call) issueUnits(m *raftlogv1.IssueUnits) *Error {
 		return refuse(CodePurseTableFull, "to", "%d accounts have units", len(b.purses))
 	case m.GetFromFund():
 		if !b.move(m.GetAmount(), place{pot: potFund}, place{potFree, to}) {
-			return refuse(CodeTooFewUnits, "amount", "the fund has %s units",
+			return refuse(CodeTooFewUnits, "amount", causeFund+": it has %s units",
 				typed.Amount(b.pots[potFund]))
 		}
 	case m.GetAmount() > UnitsMax-b.issued:
-		return refuse(CodeInvalidArgument, "amount", "%s units are already issued; the limit is %s",
+		return refuse(CodeInvalidArgument, "amount", causeSupply+": %s of %s units are issued",
 			typed.Amount(b.issued), typed.Amount(UnitsMax))
 	default:
 		b.issued += m.GetAmount()
@@ -147,13 +148,16 @@ func (c *call) book(r receipt.Receipt, people receipt.Names) {
 	c.resp.Fence = Index(c.enter(r, people) + 1)
 }
 
-// correctUnits undoes a payment that nobody can have spent yet.
+// correctUnits undoes a payment that is still held, or an issue.
 func (c *call) correctUnits(m *raftlogv1.CorrectUnits) *Error {
 	if err := c.need(RoleAdmin); err != nil {
 		return err
 	}
 	if err := c.needSignedAlways(); err != nil {
 		return err
+	}
+	if m.GetReversal() != nil {
+		return c.reverseIssue(m)
 	}
 	to, err := parseAddress("to", m.GetTo())
 	if err != nil {
@@ -163,7 +167,7 @@ func (c *call) correctUnits(m *raftlogv1.CorrectUnits) *Error {
 	i, done := slices.BinarySearch(b.corrected, m.GetReceipt())
 	switch {
 	case done:
-		return refuse(CodeNotHeld, "receipt", "receipt %d was already corrected", m.GetReceipt())
+		return refuse(CodeNotHeld, "receipt", causeCorrectedOnce)
 	case m.GetReceipt() < b.firstBefore || m.GetReceipt() >= c.network.journal.size:
 		return refuse(CodeNotHeld, "receipt", "receipt %d is not from today or yesterday",
 			m.GetReceipt())
@@ -179,7 +183,7 @@ func (c *call) correctUnits(m *raftlogv1.CorrectUnits) *Error {
 	}
 	for _, x := range takings {
 		b.take(x, to)
-		c.book(receipt.Receipt{Kind: receipt.Correction, Amount: x.amount},
+		c.book(c.correction(m.GetReceipt(), x.amount),
 			receipt.Names{Payer: x.from.who, Payee: to, Note: m.GetNote()})
 	}
 	b.corrected = slices.Insert(slices.Clone(b.corrected), i, m.GetReceipt())

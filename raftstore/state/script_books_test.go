@@ -19,6 +19,7 @@ import (
 //	terms by=Alice preset=market bond-prices=0
 //	issue by=Alice to=Dora amount=5 note=start fund=yes
 //	correct by=Alice receipt=7 to=Dora takings=N1:5,N2:6
+//	correct by=Alice receipt=7 issue=7 names=7 takings=Dora:5 fund=yes
 func (x *script) buildBooks(verb string, f fields) (*raftlogv1.Command, error) {
 	switch verb {
 	case "terms":
@@ -37,6 +38,11 @@ func (x *script) buildBooks(verb string, f fields) (*raftlogv1.Command, error) {
 			n, _ := strconv.ParseUint(amount, 10, 64)
 			m.Takings = append(m.Takings, &raftlogv1.Taking{From: x.address(who), Amount: n})
 		}
+		if f["issue"] != "" {
+			if m.Reversal = x.reversal(f); f["to"] == "" {
+				m.To = nil
+			}
+		}
 		if f["order"] != "as-is" {
 			slices.SortFunc(m.GetTakings(), func(a, b *raftlogv1.Taking) int {
 				return bytes.Compare(a.GetFrom(), b.GetFrom())
@@ -45,6 +51,23 @@ func (x *script) buildBooks(verb string, f fields) (*raftlogv1.Command, error) {
 		return NewCommand(x.request(f), m)
 	}
 	return nil, nil //nolint:nilnil // it is another command
+}
+
+// reversal proves the open receipt that the field "issue" names, with its names or another's.
+func (x *script) reversal(f fields) *raftlogv1.Reversal {
+	number, j := f.num("issue", 0), &x.s.network.journal
+	path, err := x.s.tree.Prove(uint64(number), j.size, nil)
+	if err != nil {
+		x.t.Fatal(err)
+	}
+	m := &raftlogv1.Reversal{
+		Receipt: j.open[number].Append(nil), Names: j.open[f.num("names", number)].People.Append(nil),
+		TreeSize: j.size, ToFund: f["fund"] == "yes",
+	}
+	for _, hash := range path {
+		m.Path = append(m.Path, hash[:])
+	}
+	return m
 }
 
 // termsOf reads the terms of a preset, and changes to them.

@@ -36,6 +36,9 @@ func QuantityOf(text string) Quantity {
 	return Quantity(text)
 }
 
+// String returns the amount as a text.
+func (q Quantity) String() string { return string(QuantityOf(string(q))) }
+
 // Units returns the amount.
 func (q Quantity) Units() (typed.Amount, error) {
 	a, err := typed.ParseAmount(string(q))
@@ -45,19 +48,39 @@ func (q Quantity) Units() (typed.Amount, error) {
 	return a, nil
 }
 
-// Add adds another one.
+// Add adds another one. Either may be negative.
 func (q *Quantity) Add(other Quantity) error {
-	a, err := q.Units()
+	a, aNegative, err := q.magnitude()
 	if err != nil {
 		return err
 	}
-	b, err := other.Units()
-	if err != nil {
+	b, bNegative, err := other.magnitude()
+	switch {
+	case err != nil:
 		return err
+	case aNegative != bNegative && a >= b:
+		*q = quantity(a-b, aNegative)
+	case aNegative != bNegative:
+		*q = quantity(b-a, bNegative)
+	case a+b < a:
+		return fmt.Errorf("the sum of %s and %s units overflows", *q, other)
+	default:
+		*q = quantity(a+b, aNegative)
 	}
-	if a+b < a {
-		return fmt.Errorf("the sum of %s and %s units overflows", a, b)
-	}
-	*q = Quantity((a + b).String())
 	return nil
+}
+
+// magnitude returns the absolute value and the sign. Only the rows of corrections, and sums that
+// include them, are negative.
+func (q Quantity) magnitude() (a typed.Amount, negative bool, err error) {
+	digits, negative := strings.CutPrefix(string(q), "-")
+	a, err = Quantity(digits).Units()
+	return a, negative, err
+}
+
+func quantity(a typed.Amount, negative bool) Quantity {
+	if negative && a > 0 {
+		return Quantity("-" + a.String())
+	}
+	return Quantity(a.String())
 }

@@ -1,6 +1,7 @@
 package billing
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -10,11 +11,15 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// StateCalls is the state of a row for the calls of a session.
-const StateCalls = "calls"
+const (
+	// StateCalls is the state of a row for the calls of a session.
+	StateCalls = "calls"
+	// StateCorrected is the state of a row for units that an admin returned to a payer.
+	StateCorrected = "corrected"
+)
 
-// Question is a question or a session of calls that ended, as a row. The order of its members is
-// that of the columns.
+// Question is a question or a session of calls that ended, or a correction of its payment, as a
+// row. The order of its members is that of the columns.
 type Question struct {
 	Ended   string `json:"ended"`
 	Receipt uint64 `json:"receipt"`
@@ -25,14 +30,18 @@ type Question struct {
 	Payer   string `json:"payer"`
 	Node    string `json:"node"`
 	Region  string `json:"region"`
-	// State is done, failed, cancelled or calls. Reason is why the payer has the price back, or
-	// not_covered for calls that were not paid in full.
+	// State is done, failed, cancelled, calls or corrected. Reason is why the payer has the price
+	// back, or not_covered for calls that were not paid in full.
 	State  string `json:"state"`
 	Reason string `json:"reason"`
 	// Proof is "accepted" or "none".
 	Proof string `json:"proof"`
 	Work  uint64 `json:"work"`
 	Shares
+
+	// Refunded reports whether the row counts as a refunded question. A payment that was taken back
+	// from two accounts has two rows of corrections, and counts once.
+	Refunded bool `json:"-"`
 }
 
 // Shares are a price and who got how much of it.
@@ -92,36 +101,72 @@ func (e *Export) Learn(ctx context.Context, o Names) error {
 	return err
 }
 
-// Each gives every question that ended from one moment to another to the caller, newest first.
+// Each calls take for every question that ended from one moment to another, newest first, and then
+// for every correction that was booked in that time.
 func (e *Export) Each(
 	ctx context.Context, req *cerberusv1.ListReceiptsRequest, from, until time.Time,
 	take func(*Question) error,
 ) error {
 	req.FromMs, req.UntilMs = from.UnixMilli(), until.UnixMilli()
+	var found Corrections
 	_, err := e.Receipts(ctx, req, func(r *cerberusv1.Receipt) error {
-		if !IsWork(r) {
+		if found.Note(r); !IsWork(r) {
 			return nil
 		}
-		return take(e.question(r))
+		q := e.question(r)
+		for _, amount := range q.All() {
+			if _, err := amount.Units(); err != nil {
+				return err
+			}
+		}
+		return take(q)
 	})
-	return err
+	if err != nil {
+		return err
+	}
+	list, err := found.Resolve(ctx, e.Receipts, req.GetAddress())
+	if err != nil {
+		return err
+	}
+	for _, c := range list {
+		if err := take(e.correction(c)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// correction returns a row with negative amounts, which names the corrected question.
+func (e *Export) correction(c *Correction) *Question {
+	q := e.question(c.Receipt)
+	q.Task, q.Brain, q.Version = "", "", ""
+	if c.Paid != nil {
+		q = e.question(c.Paid)
+	}
+	q.Ended, q.Receipt = TimeText(c.Receipt.GetEndedMs()), c.Receipt.GetNumber()
+	q.Payer = e.person(c.Receipt, c.Receipt.GetPayee())
+	q.State, q.Reason, q.Proof, q.Work, q.Refunded = StateCorrected, StateCorrected, "none", 0, c.First
+	q.Shares = c.Shares()
+	return q
 }
 
 // erased stands where a name was erased from a receipt.
 const erased = "erased"
 
-func (e *Export) question(r *cerberusv1.Receipt) *Question {
-	person := func(b []byte) string {
-		if len(b) == 0 && r.GetErased() {
-			return erased
-		}
-		return e.Name(AddressText(b))
+// person returns the name of one of a receipt's addresses.
+func (e *Export) person(r *cerberusv1.Receipt, address []byte) string {
+	if len(address) == 0 && r.GetErased() {
+		return erased
 	}
+	return e.Name(AddressText(address))
+}
+
+func (e *Export) question(r *cerberusv1.Receipt) *Question {
 	module := digestText(r.GetModuleDigest())
 	b := &Question{
 		Ended: TimeText(r.GetEndedMs()), Receipt: r.GetNumber(), Task: fmt.Sprintf("%x", r.GetTask()),
-		Brain: e.brains[module], Version: e.versions[module], Client: person(r.GetClient()),
-		Payer: person(r.GetPayer()), Node: e.Name(AddressText(r.GetNode())),
+		Brain: e.brains[module], Version: e.versions[module], Client: e.person(r, r.GetClient()),
+		Payer: e.person(r, r.GetPayer()), Node: e.Name(AddressText(r.GetNode())),
 		Region: e.regions[AddressText(r.GetNode())], State: "failed", Reason: RefundWord(r.GetRefund()),
 		Proof: "none", Work: r.GetWork(), Shares: Shares{
 			QuantityOf(r.GetAmount()), QuantityOf(r.GetToMiner()), QuantityOf(r.GetToValidators()),
@@ -142,6 +187,7 @@ func (e *Export) question(r *cerberusv1.Receipt) *Question {
 	if r.GetProven() {
 		b.Proof = "accepted"
 	}
+	b.Refunded = b.Reason != "" && !IsCalls(r)
 	return b
 }
 
@@ -151,9 +197,12 @@ func (e *Export) Days(
 	ctx context.Context, req *cerberusv1.ListReceiptsRequest, m Month, now time.Time,
 	take func([]*Question) error,
 ) error {
-	for day := m.Begin; day.Before(m.End) && day.Before(now); {
+	for day := m.Begin; day.Before(m.End); {
 		var list []*Question
 		next := day.AddDate(0, 0, 1)
+		if next.After(now) {
+			next = m.End // log time may be ahead of this machine's clock
+		}
 		err := e.Each(ctx, req, day, next, func(q *Question) error {
 			list = append(list, q)
 			return nil
@@ -162,7 +211,7 @@ func (e *Export) Days(
 			return err
 		}
 		day = next
-		slices.Reverse(list)
+		slices.SortFunc(list, func(a, b *Question) int { return cmp.Compare(a.Receipt, b.Receipt) })
 		if err := take(list); err != nil {
 			return err
 		}

@@ -38,7 +38,7 @@ func (s *Sheet) Row(cells ...any) {
 		case string:
 			texts[i] = csvask.Cell(abi.Printable(c, math.MaxInt))
 		case Quantity:
-			if _, err := c.Units(); err != nil && s.err == nil {
+			if _, _, err := c.magnitude(); err != nil && s.err == nil {
 				s.err = err
 			}
 			texts[i] = string(c)

@@ -235,6 +235,9 @@ func movedText(r *cerberusv1.Receipt, who abi.Address) string {
 	case cerberusv1.ReceiptKind_RECEIPT_KIND_RELEASE:
 		return fmt.Sprintf("%s units back from Brain %d", QuantityOf(r.GetAmount()), r.GetBrain())
 	case cerberusv1.ReceiptKind_RECEIPT_KIND_CORRECTION:
+		if IsReversal(r) {
+			return fmt.Sprintf("an admin reversed the issue of receipt %d", r.GetCorrects())
+		}
 		return "an admin undid a payment"
 	case cerberusv1.ReceiptKind_RECEIPT_KIND_VALIDATING:
 		return "part of a day's validating"

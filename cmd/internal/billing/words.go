@@ -45,6 +45,17 @@ func IsCalls(r *cerberusv1.Receipt) bool {
 	return r.GetKind() == cerberusv1.ReceiptKind_RECEIPT_KIND_CALLS
 }
 
+// IsReversal reports whether a receipt books the reversal of an issue of units.
+func IsReversal(r *cerberusv1.Receipt) bool {
+	return r.GetKind() == cerberusv1.ReceiptKind_RECEIPT_KIND_CORRECTION &&
+		len(r.GetPayee()) == 0 && !r.GetErased()
+}
+
+// Corrects returns the number of the receipt that a correction corrects, if the cluster recorded it.
+func Corrects(r *cerberusv1.Receipt) (number uint64, ok bool) {
+	return r.GetCorrects(), r != nil && r.Corrects != nil
+}
+
 // KindWord is what a receipt is of.
 func KindWord(k cerberusv1.ReceiptKind) string {
 	return strings.ToLower(strings.TrimPrefix(k.String(), "RECEIPT_KIND_"))

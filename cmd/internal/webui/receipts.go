@@ -14,7 +14,6 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
-	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -38,15 +37,16 @@ type monthView struct {
 	Units bool
 }
 
-// brainSum is what this account spent on a Brain in a month, and what it got for it.
+// brainSum is what this account spent on a Brain in a month, and what it got for it,
+// less the corrections that were booked in that month.
 type brainSum struct {
 	Number uint32
 	Name   string
 	// Asked counts the account's own questions, Work is what they took, Paid what they cost.
 	Asked, Work uint64
-	Paid        typed.Amount
+	Paid        billing.Quantity
 	// AsNode is what its nodes got for answers, AsOwner its part as the Brain's owner.
-	AsNode, AsOwner typed.Amount
+	AsNode, AsOwner billing.Quantity
 }
 
 // receiptsView is the page with the receipts of a month.
@@ -212,22 +212,8 @@ func (s *Server) month(
 		return out, err
 	}
 	out.Units = network.GetBooks() != nil
-	who, seen, sums := s.units.Address(), 0, make(map[uint32]*brainSum)
-	_, err = s.units.BookedReceipts(ctx, &cerberusv1.ListReceiptsRequest{
-		Address: who[:], FromMs: m.Begin.UnixMilli(), UntilMs: m.End.UnixMilli(),
-	}, func(r *cerberusv1.Receipt) error {
-		if seen++; seen > receiptsMax {
-			return errEnough
-		}
-		if !billing.IsWork(r) {
-			return nil
-		}
-		if sums[r.GetBrain()] == nil {
-			sums[r.GetBrain()] = &brainSum{Number: r.GetBrain()}
-		}
-		return sums[r.GetBrain()].add(r, who)
-	})
-	if out.Capped = errors.Is(err, errEnough); err != nil && !out.Capped {
+	sums := make(brainSums)
+	if out.Capped, err = s.sumMonth(ctx, m, sums); err != nil {
 		return out, err
 	}
 	for _, b := range brains {
@@ -243,6 +229,54 @@ func (s *Server) month(
 	return out, nil
 }
 
+// brainSums holds the sums of each Brain, by its number.
+type brainSums map[uint32]*brainSum
+
+func (sums brainSums) of(number uint32) *brainSum {
+	if sums[number] == nil {
+		sums[number] = &brainSum{Number: number, Paid: "0", AsNode: "0", AsOwner: "0"}
+	}
+	return sums[number]
+}
+
+// sumMonth adds the account's receipts of a month to sums, and reports whether it left out some.
+func (s *Server) sumMonth(ctx context.Context, m billing.Month, sums brainSums) (bool, error) {
+	who, seen := s.units.Address(), 0
+	var found billing.Corrections
+	_, err := s.units.BookedReceipts(ctx, &cerberusv1.ListReceiptsRequest{
+		Address: who[:], FromMs: m.Begin.UnixMilli(), UntilMs: m.End.UnixMilli(),
+	}, func(r *cerberusv1.Receipt) error {
+		if seen++; seen > receiptsMax {
+			return errEnough
+		}
+		if found.Note(r); !billing.IsWork(r) {
+			return nil
+		}
+		return sums.of(r.GetBrain()).add(r, who)
+	})
+	capped := errors.Is(err, errEnough)
+	if err != nil && !capped {
+		return false, err
+	}
+	corrections, err := found.Resolve(ctx, s.units.BookedReceipts, who[:])
+	for _, c := range corrections {
+		err = errors.Join(err, sums.of(c.Paid.GetBrain()).correct(c, who))
+	}
+	return capped, err
+}
+
+// correct subtracts the units that a correction returned to the account or took from it.
+func (b *brainSum) correct(c *billing.Correction, who abi.Address) (err error) {
+	shares := c.Shares()
+	if string(c.Receipt.GetPayee()) == string(who[:]) {
+		err = b.Paid.Add(shares.Price)
+	}
+	if string(c.Receipt.GetPayer()) == string(who[:]) {
+		err = errors.Join(err, b.AsNode.Add(shares.ToMiner), b.AsOwner.Add(shares.ToOwner))
+	}
+	return err
+}
+
 // add adds the receipt of a question, or of a session of calls, which counts as one question.
 func (b *brainSum) add(r *cerberusv1.Receipt, who abi.Address) error {
 	if string(r.GetClient()) == string(who[:]) {
@@ -252,7 +286,7 @@ func (b *brainSum) add(r *cerberusv1.Receipt, who abi.Address) error {
 	for _, p := range []struct {
 		whose  []byte
 		amount string
-		to     *typed.Amount
+		to     *billing.Quantity
 	}{
 		{r.GetPayer(), r.GetAmount(), &b.Paid},
 		{r.GetPayee(), r.GetToMiner(), &b.AsNode},
@@ -261,11 +295,9 @@ func (b *brainSum) add(r *cerberusv1.Receipt, who abi.Address) error {
 		if string(p.whose) != string(who[:]) {
 			continue
 		}
-		a, err := billing.QuantityOf(p.amount).Units()
-		if err != nil {
+		if err := p.to.Add(billing.QuantityOf(p.amount)); err != nil {
 			return err
 		}
-		*p.to += a
 	}
 	return nil
 }
@@ -323,6 +355,9 @@ func (s *Server) moved(lang string, m billing.Moved) string {
 	case cerberusv1.ReceiptKind_RECEIPT_KIND_RELEASE:
 		return say("receipts.released", grouped(r.GetAmount()), r.GetBrain())
 	case cerberusv1.ReceiptKind_RECEIPT_KIND_CORRECTION:
+		if billing.IsReversal(r) {
+			return say("receipts.reversed")
+		}
 		return say("receipts.corrected")
 	case cerberusv1.ReceiptKind_RECEIPT_KIND_VALIDATING:
 		return say("receipts.validated")
