@@ -85,8 +85,9 @@ func TestNames(t *testing.T) {
 	for text, want := range map[string]string{
 		"address,name\n" + north + ",a\n" + north + ",b\n": "remove one",
 		"address,name\n0x12,a\n":                           "line 2",
-		"a,b\nc,d\n":                                       "address,name",
-		"":                                                 "empty",
+		"0x19E7E376E7C213B7E7e7e46cc70A5dD086DAff2B,a\n":   "wrong checksum",
+		"a,b\nc,d\n": "address,name",
+		"":           "empty",
 	} {
 		if _, err := readNames(writeText(t, text)); exitCode(err) != exitUsage ||
 			!strings.Contains(err.Error(), want) {
