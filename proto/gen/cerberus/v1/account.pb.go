@@ -37,7 +37,7 @@ const (
 	ReceiptKind_RECEIPT_KIND_BURN    ReceiptKind = 4
 	ReceiptKind_RECEIPT_KIND_STAKE   ReceiptKind = 5
 	ReceiptKind_RECEIPT_KIND_RELEASE ReceiptKind = 6
-	// An admin undid a payment.
+	// An admin undid a payment, or an issue; the latter has no payee.
 	ReceiptKind_RECEIPT_KIND_CORRECTION ReceiptKind = 7
 	// A validator got its part of a day's prices.
 	ReceiptKind_RECEIPT_KIND_VALIDATING ReceiptKind = 8
@@ -1342,7 +1342,9 @@ type Receipt struct {
 	// Whether names of this receipt were erased.
 	Erased bool `protobuf:"varint,24,opt,name=erased,proto3" json:"erased,omitempty"`
 	// When the task had its result; 0 without one. It ended when its proof was settled, too.
-	AnsweredMs    int64 `protobuf:"varint,25,opt,name=answered_ms,json=answeredMs,proto3" json:"answered_ms,omitempty"`
+	AnsweredMs int64 `protobuf:"varint,25,opt,name=answered_ms,json=answeredMs,proto3" json:"answered_ms,omitempty"`
+	// Of a correction: the receipt that it corrects. Absent if it was booked below cluster level 5.
+	Corrects      *uint64 `protobuf:"varint,26,opt,name=corrects,proto3,oneof" json:"corrects,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1548,6 +1550,13 @@ func (x *Receipt) GetErased() bool {
 func (x *Receipt) GetAnsweredMs() int64 {
 	if x != nil {
 		return x.AnsweredMs
+	}
+	return 0
+}
+
+func (x *Receipt) GetCorrects() uint64 {
+	if x != nil && x.Corrects != nil {
+		return *x.Corrects
 	}
 	return 0
 }
@@ -2355,7 +2364,7 @@ const file_cerberus_v1_account_proto_rawDesc = "" +
 	"\x05limit\x18\x02 \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aR\x05limit\"V\n" +
 	"\x14ListAccountsResponse\x12*\n" +
 	"\x06purses\x18\x01 \x03(\v2\x12.cerberus.v1.PurseR\x06purses\x12\x12\n" +
-	"\x04next\x18\x02 \x01(\fR\x04next\"\xb9\x05\n" +
+	"\x04next\x18\x02 \x01(\fR\x04next\"\xe7\x05\n" +
 	"\aReceipt\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12,\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x18.cerberus.v1.ReceiptKindR\x04kind\x12\x19\n" +
@@ -2383,7 +2392,9 @@ const file_cerberus_v1_account_proto_rawDesc = "" +
 	"\x04note\x18\x17 \x01(\tR\x04note\x12\x16\n" +
 	"\x06erased\x18\x18 \x01(\bR\x06erased\x12\x1f\n" +
 	"\vanswered_ms\x18\x19 \x01(\x03R\n" +
-	"answeredMs\"\xf1\x01\n" +
+	"answeredMs\x12\x1f\n" +
+	"\bcorrects\x18\x1a \x01(\x04H\x00R\bcorrects\x88\x01\x01B\v\n" +
+	"\t_corrects\"\xf1\x01\n" +
 	"\x13ListReceiptsRequest\x12!\n" +
 	"\aaddress\x18\x01 \x01(\fB\a\xbaH\x04z\x02\x18\x14R\aaddress\x12\x17\n" +
 	"\afrom_ms\x18\x02 \x01(\x03R\x06fromMs\x12\x19\n" +
@@ -2577,6 +2588,7 @@ func file_cerberus_v1_account_proto_init() {
 		(*ActRequest_SetPrice)(nil),
 	}
 	file_cerberus_v1_account_proto_msgTypes[8].OneofWrappers = []any{}
+	file_cerberus_v1_account_proto_msgTypes[16].OneofWrappers = []any{}
 	file_cerberus_v1_account_proto_msgTypes[17].OneofWrappers = []any{}
 	file_cerberus_v1_account_proto_msgTypes[18].OneofWrappers = []any{}
 	file_cerberus_v1_account_proto_msgTypes[19].OneofWrappers = []any{

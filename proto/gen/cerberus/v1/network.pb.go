@@ -776,11 +776,15 @@ func (x *IssueUnitsResponse) GetReceipt() uint64 {
 
 type CorrectUnitsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The receipt of the payment.
-	Receipt       uint64    `protobuf:"varint,1,opt,name=receipt,proto3" json:"receipt,omitempty"`
-	To            []byte    `protobuf:"bytes,2,opt,name=to,proto3" json:"to,omitempty"`
-	Takings       []*Taking `protobuf:"bytes,3,rep,name=takings,proto3" json:"takings,omitempty"`
-	Note          string    `protobuf:"bytes,4,opt,name=note,proto3" json:"note,omitempty"`
+	// The receipt of the payment, or of the issue.
+	Receipt uint64 `protobuf:"varint,1,opt,name=receipt,proto3" json:"receipt,omitempty"`
+	// The account that gets the units back, 20 bytes; empty for a reversal.
+	To      []byte    `protobuf:"bytes,2,opt,name=to,proto3" json:"to,omitempty"`
+	Takings []*Taking `protobuf:"bytes,3,rep,name=takings,proto3" json:"takings,omitempty"`
+	Note    string    `protobuf:"bytes,4,opt,name=note,proto3" json:"note,omitempty"`
+	// Set to reverse an issue of units instead of a payment. The only taking then names the issue's
+	// recipient, and at most its amount. It needs cluster level 5.
+	Reversal      *Reversal `protobuf:"bytes,5,opt,name=reversal,proto3" json:"reversal,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -843,6 +847,93 @@ func (x *CorrectUnitsRequest) GetNote() string {
 	return ""
 }
 
+func (x *CorrectUnitsRequest) GetReversal() *Reversal {
+	if x != nil {
+		return x.Reversal
+	}
+	return nil
+}
+
+// Reversal proves the receipt of an issue to the replicas, which keep only the roots of old receipts.
+type Reversal struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The receipt and its names, in their canonical forms.
+	Receipt []byte `protobuf:"bytes,1,opt,name=receipt,proto3" json:"receipt,omitempty"`
+	Names   []byte `protobuf:"bytes,2,opt,name=names,proto3" json:"names,omitempty"`
+	// The size of the tree at a recent checkpoint, and the hashes from the receipt to its root.
+	TreeSize uint64   `protobuf:"varint,3,opt,name=tree_size,json=treeSize,proto3" json:"tree_size,omitempty"`
+	Path     [][]byte `protobuf:"bytes,4,rep,name=path,proto3" json:"path,omitempty"`
+	// Whether the units go to the fund instead of ceasing to exist.
+	ToFund        bool `protobuf:"varint,5,opt,name=to_fund,json=toFund,proto3" json:"to_fund,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Reversal) Reset() {
+	*x = Reversal{}
+	mi := &file_cerberus_v1_network_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Reversal) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Reversal) ProtoMessage() {}
+
+func (x *Reversal) ProtoReflect() protoreflect.Message {
+	mi := &file_cerberus_v1_network_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Reversal.ProtoReflect.Descriptor instead.
+func (*Reversal) Descriptor() ([]byte, []int) {
+	return file_cerberus_v1_network_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *Reversal) GetReceipt() []byte {
+	if x != nil {
+		return x.Receipt
+	}
+	return nil
+}
+
+func (x *Reversal) GetNames() []byte {
+	if x != nil {
+		return x.Names
+	}
+	return nil
+}
+
+func (x *Reversal) GetTreeSize() uint64 {
+	if x != nil {
+		return x.TreeSize
+	}
+	return 0
+}
+
+func (x *Reversal) GetPath() [][]byte {
+	if x != nil {
+		return x.Path
+	}
+	return nil
+}
+
+func (x *Reversal) GetToFund() bool {
+	if x != nil {
+		return x.ToFund
+	}
+	return false
+}
+
 type Taking struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	From          []byte                 `protobuf:"bytes,1,opt,name=from,proto3" json:"from,omitempty"`
@@ -853,7 +944,7 @@ type Taking struct {
 
 func (x *Taking) Reset() {
 	*x = Taking{}
-	mi := &file_cerberus_v1_network_proto_msgTypes[11]
+	mi := &file_cerberus_v1_network_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -865,7 +956,7 @@ func (x *Taking) String() string {
 func (*Taking) ProtoMessage() {}
 
 func (x *Taking) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_network_proto_msgTypes[11]
+	mi := &file_cerberus_v1_network_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -878,7 +969,7 @@ func (x *Taking) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Taking.ProtoReflect.Descriptor instead.
 func (*Taking) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_network_proto_rawDescGZIP(), []int{11}
+	return file_cerberus_v1_network_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Taking) GetFrom() []byte {
@@ -904,7 +995,7 @@ type CorrectUnitsResponse struct {
 
 func (x *CorrectUnitsResponse) Reset() {
 	*x = CorrectUnitsResponse{}
-	mi := &file_cerberus_v1_network_proto_msgTypes[12]
+	mi := &file_cerberus_v1_network_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -916,7 +1007,7 @@ func (x *CorrectUnitsResponse) String() string {
 func (*CorrectUnitsResponse) ProtoMessage() {}
 
 func (x *CorrectUnitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_network_proto_msgTypes[12]
+	mi := &file_cerberus_v1_network_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -929,7 +1020,7 @@ func (x *CorrectUnitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CorrectUnitsResponse.ProtoReflect.Descriptor instead.
 func (*CorrectUnitsResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_network_proto_rawDescGZIP(), []int{12}
+	return file_cerberus_v1_network_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *CorrectUnitsResponse) GetReceipt() uint64 {
@@ -1003,13 +1094,20 @@ const file_cerberus_v1_network_proto_rawDesc = "" +
 	"\x04note\x18\x03 \x01(\tB\a\xbaH\x04r\x02(dR\x04note\x12\x1b\n" +
 	"\tfrom_fund\x18\x04 \x01(\bR\bfromFund\".\n" +
 	"\x12IssueUnitsResponse\x12\x18\n" +
-	"\areceipt\x18\x01 \x01(\x04R\areceipt\"\xa2\x01\n" +
+	"\areceipt\x18\x01 \x01(\x04R\areceipt\"\xd5\x01\n" +
 	"\x13CorrectUnitsRequest\x12\x18\n" +
 	"\areceipt\x18\x01 \x01(\x04R\areceipt\x12\x17\n" +
-	"\x02to\x18\x02 \x01(\fB\a\xbaH\x04z\x02h\x14R\x02to\x129\n" +
+	"\x02to\x18\x02 \x01(\fB\a\xbaH\x04z\x02\x18\x14R\x02to\x129\n" +
 	"\atakings\x18\x03 \x03(\v2\x13.cerberus.v1.TakingB\n" +
 	"\xbaH\a\x92\x01\x04\b\x01\x10\x10R\atakings\x12\x1d\n" +
-	"\x04note\x18\x04 \x01(\tB\t\xbaH\x06r\x04\x10\x01(dR\x04note\"F\n" +
+	"\x04note\x18\x04 \x01(\tB\t\xbaH\x06r\x04\x10\x01(dR\x04note\x121\n" +
+	"\breversal\x18\x05 \x01(\v2\x15.cerberus.v1.ReversalR\breversal\"\xa8\x01\n" +
+	"\bReversal\x12\"\n" +
+	"\areceipt\x18\x01 \x01(\fB\b\xbaH\x05z\x03\x18\x80\bR\areceipt\x12\x1e\n" +
+	"\x05names\x18\x02 \x01(\fB\b\xbaH\x05z\x03\x18\x80\bR\x05names\x12\x1b\n" +
+	"\ttree_size\x18\x03 \x01(\x04R\btreeSize\x12\"\n" +
+	"\x04path\x18\x04 \x03(\fB\x0e\xbaH\v\x92\x01\b\x10@\"\x04z\x02h R\x04path\x12\x17\n" +
+	"\ato_fund\x18\x05 \x01(\bR\x06toFund\"F\n" +
 	"\x06Taking\x12\x1b\n" +
 	"\x04from\x18\x01 \x01(\fB\a\xbaH\x04z\x02h\x14R\x04from\x12\x1f\n" +
 	"\x06amount\x18\x02 \x01(\tB\a\xbaH\x04r\x02\x18 R\x06amount\"0\n" +
@@ -1041,7 +1139,7 @@ func file_cerberus_v1_network_proto_rawDescGZIP() []byte {
 }
 
 var file_cerberus_v1_network_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_cerberus_v1_network_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_cerberus_v1_network_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
 var file_cerberus_v1_network_proto_goTypes = []any{
 	(PaidOn)(0),                  // 0: cerberus.v1.PaidOn
 	(*Terms)(nil),                // 1: cerberus.v1.Terms
@@ -1055,32 +1153,34 @@ var file_cerberus_v1_network_proto_goTypes = []any{
 	(*IssueUnitsRequest)(nil),    // 9: cerberus.v1.IssueUnitsRequest
 	(*IssueUnitsResponse)(nil),   // 10: cerberus.v1.IssueUnitsResponse
 	(*CorrectUnitsRequest)(nil),  // 11: cerberus.v1.CorrectUnitsRequest
-	(*Taking)(nil),               // 12: cerberus.v1.Taking
-	(*CorrectUnitsResponse)(nil), // 13: cerberus.v1.CorrectUnitsResponse
-	(RefundReason)(0),            // 14: cerberus.v1.RefundReason
+	(*Reversal)(nil),             // 12: cerberus.v1.Reversal
+	(*Taking)(nil),               // 13: cerberus.v1.Taking
+	(*CorrectUnitsResponse)(nil), // 14: cerberus.v1.CorrectUnitsResponse
+	(RefundReason)(0),            // 15: cerberus.v1.RefundReason
 }
 var file_cerberus_v1_network_proto_depIdxs = []int32{
 	0,  // 0: cerberus.v1.Terms.paid_on:type_name -> cerberus.v1.PaidOn
 	4,  // 1: cerberus.v1.Day.refunds:type_name -> cerberus.v1.Refunds
-	14, // 2: cerberus.v1.Refunds.reason:type_name -> cerberus.v1.RefundReason
+	15, // 2: cerberus.v1.Refunds.reason:type_name -> cerberus.v1.RefundReason
 	1,  // 3: cerberus.v1.GetNetworkResponse.terms:type_name -> cerberus.v1.Terms
 	2,  // 4: cerberus.v1.GetNetworkResponse.books:type_name -> cerberus.v1.Books
 	3,  // 5: cerberus.v1.GetNetworkResponse.day:type_name -> cerberus.v1.Day
 	1,  // 6: cerberus.v1.SetNetworkRequest.terms:type_name -> cerberus.v1.Terms
-	12, // 7: cerberus.v1.CorrectUnitsRequest.takings:type_name -> cerberus.v1.Taking
-	5,  // 8: cerberus.v1.NetworkService.GetNetwork:input_type -> cerberus.v1.GetNetworkRequest
-	7,  // 9: cerberus.v1.NetworkService.SetNetwork:input_type -> cerberus.v1.SetNetworkRequest
-	9,  // 10: cerberus.v1.NetworkService.IssueUnits:input_type -> cerberus.v1.IssueUnitsRequest
-	11, // 11: cerberus.v1.NetworkService.CorrectUnits:input_type -> cerberus.v1.CorrectUnitsRequest
-	6,  // 12: cerberus.v1.NetworkService.GetNetwork:output_type -> cerberus.v1.GetNetworkResponse
-	8,  // 13: cerberus.v1.NetworkService.SetNetwork:output_type -> cerberus.v1.SetNetworkResponse
-	10, // 14: cerberus.v1.NetworkService.IssueUnits:output_type -> cerberus.v1.IssueUnitsResponse
-	13, // 15: cerberus.v1.NetworkService.CorrectUnits:output_type -> cerberus.v1.CorrectUnitsResponse
-	12, // [12:16] is the sub-list for method output_type
-	8,  // [8:12] is the sub-list for method input_type
-	8,  // [8:8] is the sub-list for extension type_name
-	8,  // [8:8] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	13, // 7: cerberus.v1.CorrectUnitsRequest.takings:type_name -> cerberus.v1.Taking
+	12, // 8: cerberus.v1.CorrectUnitsRequest.reversal:type_name -> cerberus.v1.Reversal
+	5,  // 9: cerberus.v1.NetworkService.GetNetwork:input_type -> cerberus.v1.GetNetworkRequest
+	7,  // 10: cerberus.v1.NetworkService.SetNetwork:input_type -> cerberus.v1.SetNetworkRequest
+	9,  // 11: cerberus.v1.NetworkService.IssueUnits:input_type -> cerberus.v1.IssueUnitsRequest
+	11, // 12: cerberus.v1.NetworkService.CorrectUnits:input_type -> cerberus.v1.CorrectUnitsRequest
+	6,  // 13: cerberus.v1.NetworkService.GetNetwork:output_type -> cerberus.v1.GetNetworkResponse
+	8,  // 14: cerberus.v1.NetworkService.SetNetwork:output_type -> cerberus.v1.SetNetworkResponse
+	10, // 15: cerberus.v1.NetworkService.IssueUnits:output_type -> cerberus.v1.IssueUnitsResponse
+	14, // 16: cerberus.v1.NetworkService.CorrectUnits:output_type -> cerberus.v1.CorrectUnitsResponse
+	13, // [13:17] is the sub-list for method output_type
+	9,  // [9:13] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_cerberus_v1_network_proto_init() }
@@ -1095,7 +1195,7 @@ func file_cerberus_v1_network_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cerberus_v1_network_proto_rawDesc), len(file_cerberus_v1_network_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   13,
+			NumMessages:   14,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
