@@ -105,5 +105,10 @@ eventually kubectl get pod cerberus-2
 start_pod cerberus-2
 eventually probe cerberus-2 readinessProbe
 eventually cerberus doctor --accept-new
+stop_container cerberus-1
+kubectl delete pod cerberus-1 >/dev/null
+eventually kubectl get pod cerberus-1
+start_pod cerberus-1
+eventually probe cerberus-1 readinessProbe
 ask_verified cerberus
-ok "a pod that lost its volume joins as a new node"
+ok "a pod that lost its volume joins as a new node, and a member ignores the used token"

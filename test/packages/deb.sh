@@ -30,13 +30,11 @@ ok "dpkg installs the package, and systemd-analyze accepts the unit. $(tail -n 1
 
 # The steps of docs/DEPLOY.md, for one node.
 admin=$(inside cerberus cluster init cluster --json | jq -r .admin)
-inside cp -r cluster /etc/cerberus/
-inside chgrp -R cerberus /etc/cerberus/cluster
-inside chmod -R g+rX /etc/cerberus/cluster
+inside sh -c 'install -m 440 -g cerberus cluster/founding.token cluster/setup/* /etc/cerberus'
 cat >>debian/etc/cerberus/node.env <<EOF
 CERBERUS_ADMINS=$admin
-CERBERUS_TOKEN_FILE=/etc/cerberus/cluster/founding.token
-CERBERUS_SETUP_DIR=/etc/cerberus/cluster/setup
+CERBERUS_TOKEN_FILE=/etc/cerberus/founding.token
+CERBERUS_SETUP_DIR=/etc/cerberus
 EOF
 # A filtered system call must kill the node here, rather than return an error that it may ignore.
 mkdir debian/etc/systemd/system/cerberus.service.d
