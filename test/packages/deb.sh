@@ -50,6 +50,8 @@ pid=$(unit MainPID)
 for line in '^Uid:\s+[1-9]' '^CapBnd:\s+0+$' '^NoNewPrivs:\s+1' '^Seccomp:\s+2'; do
   expect "$line" inside cat "/proc/$pid/status"
 done
+# Without executable memory, the sandbox would silently fall back to its interpreter.
+expect ' r-xp 0+ 00:00 0 *$' inside cat "/proc/$pid/maps"
 unit_has NRestarts 0 || die "the node was restarted"
 ok "the confined node compiles a Brain in a child process, and proves an answer"
 
