@@ -28,7 +28,9 @@ func (p platform) String() string { return p.os + "/" + p.arch }
 
 // parsePlatforms returns the platforms in a comma-separated list, or all for an empty one.
 func parsePlatforms(list string) ([]platform, error) {
-	all := []platform{{"linux", "amd64"}, {"linux", "arm64"}, {"darwin", "arm64"}, {"windows", "amd64"}}
+	all := []platform{
+		{"linux", "amd64"}, {"linux", "arm64"}, {"darwin", "arm64"}, {"windows", "amd64"},
+	}
 	if list == "" {
 		return all, nil
 	}
@@ -177,9 +179,9 @@ func (b builder) goreleaser(ctx context.Context) error {
 	return err
 }
 
-// packageVersion converts the output of git describe to a semantic version that dpkg and rpm sort in
-// the order of the commits: v0.1.0-7-gabc is 0.1.0+7.gabc, and a commit without a tag is 0.0.0 with
-// its time.
+// packageVersion converts the output of git describe to a semantic version that dpkg and rpm sort
+// in the order of the commits: v0.1.0-7-gabc is 0.1.0+7.gabc, and a commit without a tag is 0.0.0
+// with its time.
 func packageVersion(version string, stamp time.Time) string {
 	parts := regexp.MustCompile(`^v?(\d+\.\d+\.\d+(?:-[a-z][0-9a-z.]*)??)(?:-(\d+-g.+|dirty))?$`).
 		FindStringSubmatch(version)
@@ -197,7 +199,8 @@ func packageVersion(version string, stamp time.Time) string {
 func (b builder) command(ctx context.Context, name string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, name, args...)
 	cmd.Dir = b.folder
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=", "GOEXPERIMENT=", "GOWORK=off", "TZ=UTC")
+	cmd.Env = append(os.Environ(),
+		"CGO_ENABLED=0", "GOFLAGS=", "GOEXPERIMENT=", "GOWORK=off", "TZ=UTC")
 	if b.cache != "" {
 		cmd.Env = append(cmd.Env, "GOCACHE="+b.cache)
 	}

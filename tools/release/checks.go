@@ -45,7 +45,8 @@ func compareToolchain(mod []byte, have string) error {
 	// Experiments follow the version, after a space.
 	have, _, _ = strings.Cut(strings.TrimSpace(have), " ")
 	if want := file.Toolchain.Name; version.Compare(have, want) < 0 {
-		return fmt.Errorf("%w: it is %s, and go.mod names %s; set GOTOOLCHAIN=%[3]s", errOldGo, have, want)
+		return fmt.Errorf("%w: it is %s, and go.mod names %s; set GOTOOLCHAIN=%[3]s",
+			errOldGo, have, want)
 	}
 	return nil
 }

@@ -17,8 +17,8 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/known"
 )
 
-// TestUploadsOutliveTheWait replaces two functions of the driver, to collect garbage during each wait
-// and look whether the memory of the pending uploads survived.
+// TestUploadsOutliveTheWait wraps two functions of the driver. It collects garbage during each
+// wait, and checks that the memory of the pending uploads survives.
 func TestUploadsOutliveTheWait(t *testing.T) {
 	e, err := Open(Options{Library: stubtest.Library(t)})
 	if err != nil {
