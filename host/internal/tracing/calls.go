@@ -37,7 +37,8 @@ func (t *Tracer) call(
 	failure := connect.CodeInternal.String() // if the handler panics
 	defer func() { t.end(span, failure) }()
 	err := handle(trace.ContextWithSpan(ctx, span))
-	if failure = ""; err != nil {
+	// A client ends a watch by cancelling it.
+	if failure = ""; err != nil && connect.CodeOf(err) != connect.CodeCanceled {
 		failure = connect.CodeOf(err).String()
 	}
 	return err
