@@ -194,7 +194,7 @@ func (c *Client) dial(cfg Config, nodes []*url.URL) {
 	if base == nil {
 		base = c.transport(nodes, len(nodes) > 1)
 	}
-	c.via = &failover{base: base, nodes: nodes, patience: answerPatience}
+	c.via = c.newFailover(base, nodes)
 	c.typed = &typedSigner{next: c.via, key: c.identity}
 	c.signer = identity.NewTransport(c.typed, c.identity, c.now, c.rand)
 	httpClient := &http.Client{
