@@ -89,9 +89,10 @@ func (g *globals) collectBundle(ctx context.Context) *supportBundle {
 	silent := *g
 	silent.out, silent.err, silent.json, silent.quiet = &findings, io.Discard, true, true
 	doctor := newDoctor(&silent)
-	doctor.SetContext(ctx)
+	doctor.SetArgs([]string{"--no-question"}) // a bundle runs no task
+	doctor.SilenceErrors, doctor.SilenceUsage = true, true
 	// A failed check is a finding. Only a lack of findings is an error of the bundle.
-	if err := doctor.RunE(doctor, nil); err != nil && findings.Len() == 0 {
+	if err := doctor.ExecuteContext(ctx); err != nil && findings.Len() == 0 {
 		b.fail("doctor.json", err)
 	}
 	b.addText("doctor.json", findings.Bytes())
