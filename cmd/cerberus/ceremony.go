@@ -1,13 +1,16 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -29,9 +32,25 @@ forged. The ceremony is a directory that the parties pass along:
   4. Steps 2 and 3 are repeated for the second phase.
   5. "verify" recomputes everything.
 
-The first phase is skipped if its result is imported from a public ceremony. At
-the end, the subdirectory "setup" holds the nodes' proving key and the verifying
-key, setup.vk, for "cerberus setup trust".`
+Each command prints the next step. At the end, the subdirectory "setup" holds
+the nodes' proving key and the verifying key, setup.vk, for "cerberus setup
+trust". docs/SETUP.md has a worked example. If your clients trust you, "cerberus
+setup create" is enough.`
+
+const ceremonyInitLong = `Init writes the rules of a ceremony into a new directory.
+
+Each phase ends with a beacon: a public random value that appears only after the
+deadline, so that the last contributor cannot choose the result. By default it
+is a round of drand, which you look up yourself; cerberus never contacts it.
+
+A deadline is a time, such as 2006-01-02T15:04:05Z, or a duration. A phase
+cannot end before its deadline, and accepts no contribution after it.
+
+Phase 1 is skipped with --from, which reuses that of an earlier ceremony, or with
+--powers, which imports that of a public one.`
+
+// phaseDefault is the default length of a phase.
+const phaseDefault = "24h"
 
 func newCeremony(g *globals) *cobra.Command {
 	c := &cobra.Command{
@@ -45,69 +64,137 @@ func newCeremony(g *globals) *cobra.Command {
 
 // ceremonyFlags are what `ceremony init` is given.
 type ceremonyFlags struct {
-	rules      ceremony.Rules
-	operators  []string
-	powers     string
-	end1, end2 string
+	rules        ceremony.Rules
+	operators    []string
+	powers, from string
+	end1, end2   string
 }
 
 func newCeremonyInit(g *globals) *cobra.Command {
 	var f ceremonyFlags
 	c := &cobra.Command{
-		Use:   "init DIR --operator ADDRESS --beacon TEXT --end1 TIME --end2 TIME",
-		Short: "Start a ceremony in a new directory",
-		Args:  cobra.ExactArgs(1),
+		Use: "init DIR", Short: "Start a ceremony in a new directory", Long: ceremonyInitLong,
+		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			return ceremonyError(g.beginCeremony(c.Context(), args[0], f))
+			if f.from != "" && !c.Flags().Changed("size") {
+				f.rules.Size = 0
+			}
+			if err := g.defaultOperators(c, &f); err != nil {
+				return err
+			}
+			return ceremonyError(g.beginCeremony(c.Context(), args[0], f, time.Now()))
 		},
 	}
 	flags := c.Flags()
 	flags.IntVar(&f.rules.Size, "size", setupSize, "length of a committed vector, a power of two")
 	flags.StringArrayVar(&f.operators, "operator", nil,
-		"address of a node operator; may be repeated")
+		"address of a node operator; may be repeated (default: yours)")
 	flags.StringVar(&f.rules.Beacon, "beacon", "",
-		"description of the public random value that ends each phase")
-	flags.StringVar(&f.end1, "end1", "", "deadline of phase 1, such as 2006-01-02T15:04:05Z")
-	flags.StringVar(&f.end2, "end2", "", "deadline of phase 2")
+		"description of the beacon that ends each phase (default: drand)")
+	flags.StringVar(&f.end1, "end1", "", "deadline of phase 1 (default "+phaseDefault+")")
+	flags.StringVar(&f.end2, "end2", "",
+		"deadline of phase 2; a duration counts from --end1 (default "+phaseDefault+")")
+	flags.StringVar(&f.from, "from", "", "earlier ceremony whose finished phase 1 is reused")
 	flags.StringVar(&f.powers, "powers", "",
 		"powers-of-tau file from a public ceremony; replaces phase 1")
 	flags.StringVar(&f.rules.Source, "source", "", "origin of the --powers file")
 	return c
 }
 
-func (g *globals) beginCeremony(
-	ctx context.Context, dir string, f ceremonyFlags,
-) (err error) {
+// defaultOperators names the operators if no flag does: the user, or those of the --from ceremony.
+func (g *globals) defaultOperators(c *cobra.Command, f *ceremonyFlags) error {
+	if len(f.operators) > 0 || f.from != "" {
+		return nil // ceremony.InitFrom keeps the earlier operators
+	}
+	return g.withKeys(func(o *opened, _ []string) error {
+		f.operators = []string{o.Address().String()}
+		return nil
+	})(c, nil)
+}
+
+// parse returns the rules that the flags describe.
+func (f *ceremonyFlags) parse(now time.Time) (rules ceremony.Rules, err error) {
+	rules = f.rules
+	rules.Beacon = cmp.Or(rules.Beacon, defaultBeacon)
 	for _, o := range f.operators {
 		a, err := abi.ParseAddress(o)
 		if err != nil {
-			return usageError{err}
+			return rules, usageError{err}
 		}
-		f.rules.Operators = append(f.rules.Operators, a)
+		rules.Operators = append(rules.Operators, a)
 	}
-	for _, end := range []struct {
-		text string
-		to   *time.Time
-	}{{f.end1, &f.rules.End1}, {f.end2, &f.rules.End2}} {
-		if end.text == "" {
-			continue
+	skipsPhase1 := f.powers != "" || f.from != ""
+	switch {
+	case f.from != "" && f.powers+rules.Source != "":
+		return rules, usagef("--from replaces --powers and --source: omit them")
+	case skipsPhase1 && f.end1 != "":
+		return rules, usagef("--from and --powers skip phase 1: omit --end1")
+	case !skipsPhase1:
+		if rules.End1, err = parseDeadline("--end1", f.end1, now); err != nil {
+			return rules, err
 		}
-		if *end.to, err = time.Parse(time.RFC3339, end.text); err != nil {
-			return usagef("invalid time %.40q: use the form 2006-01-02T15:04:05Z", end.text)
-		}
+		now = rules.End1
 	}
-	var powers io.Reader
-	if f.powers != "" {
-		file, err := os.Open(f.powers)
+	rules.End2, err = parseDeadline("--end2", f.end2, now)
+	return rules, err
+}
+
+// parseDeadline reads the end of a phase that begins at start: a time, or a duration.
+func parseDeadline(flag, text string, start time.Time) (time.Time, error) {
+	end, err := time.Parse(time.RFC3339, text)
+	if err != nil {
+		d, err := time.ParseDuration(cmp.Or(text, phaseDefault))
 		if err != nil {
-			return usageError{err}
+			return end, usagef("%s %.40q is invalid: use a duration such as 2h, or a time such as "+
+				"2006-01-02T15:04:05Z", flag, text)
 		}
-		defer func() { err = errors.Join(err, file.Close()) }()
-		powers = file
+		end = start.Add(d).Truncate(time.Second)
+	}
+	if !end.After(start) {
+		return end, usagef("%s must be after %s, when its phase begins", flag,
+			start.UTC().Format(time.RFC3339))
+	}
+	return end, nil
+}
+
+func (g *globals) beginCeremony(
+	ctx context.Context, dir string, f ceremonyFlags, now time.Time,
+) error {
+	rules, err := f.parse(now)
+	if err != nil {
+		return err
 	}
 	p := newProgress(g)
-	defer p.done()
-	return ceremony.Init(ctx, dir, f.rules, powers, p.steps)
+	err = f.begin(ctx, dir, rules, p.steps)
+	p.done()
+	if errors.Is(err, fs.ErrExist) {
+		return fmt.Errorf("%w: choose a new directory", err)
+	}
+	if err != nil {
+		return err
+	}
+	r, err := ceremony.Describe(dir)
+	if err != nil {
+		return err
+	}
+	return g.printCeremony(r, dir, now)
+}
+
+// begin starts the ceremony, with phase 1 from where the flags say.
+func (f *ceremonyFlags) begin(
+	ctx context.Context, dir string, rules ceremony.Rules, onProgress opening.Progress,
+) error {
+	if f.from != "" {
+		return ceremony.InitFrom(ctx, dir, rules, f.from, onProgress)
+	}
+	if f.powers == "" {
+		return ceremony.Init(ctx, dir, rules, nil, onProgress)
+	}
+	file, err := os.Open(f.powers)
+	if err != nil {
+		return usageError{err}
+	}
+	return errors.Join(ceremony.Init(ctx, dir, rules, file, onProgress), file.Close())
 }
 
 func newCeremonyContribute(g *globals) *cobra.Command {
@@ -119,14 +206,15 @@ func newCeremonyContribute(g *globals) *cobra.Command {
 			return g.withKeys(func(o *opened, _ []string) error {
 				made, err := ceremony.Contribute(c.Context(), args[0], o.Client, time.Now())
 				if err != nil {
-					return ceremonyError(err)
+					return ceremonyRefusal(err, args[0], time.Now())
 				}
 				o.progress.done()
 				if g.json {
 					return g.printJSON(contributionView(*made))
 				}
-				return g.printf("contribution %d to phase %d by %s\n  %s\n", made.Number, made.Phase,
+				err = g.printf("contribution %d to phase %d by %s\n  %s\n", made.Number, made.Phase,
 					made.Signer, made.Digest)
+				return errors.Join(err, g.printCeremonyProgress(args[0], time.Now()))
 			})(c, nil)
 		},
 	}
@@ -148,8 +236,9 @@ func contributionView(c ceremony.Contribution) contribution {
 }
 
 const ceremonyVerifyLong = `Verify recomputes a ceremony from its files, up to its current step. It cannot
-check that the contributors are independent, or that the beacon values are the
-ones that the rules announced; check those yourself.`
+check that the contributors are independent, that they contributed at the times
+they state, that the beacon values are the ones that the rules announced, or who
+made an imported phase 1; check those yourself.`
 
 func newCeremonyVerify(g *globals) *cobra.Command {
 	return &cobra.Command{
@@ -162,9 +251,9 @@ func newCeremonyVerify(g *globals) *cobra.Command {
 			r, err := ceremony.Verify(c.Context(), args[0], p.steps)
 			p.done()
 			if err != nil {
-				return ceremonyError(err)
+				return ceremonyRefusal(err, args[0], time.Now())
 			}
-			return g.printCeremony(r)
+			return g.printCeremony(r, args[0], time.Now())
 		},
 	}
 }
@@ -172,7 +261,11 @@ func newCeremonyVerify(g *globals) *cobra.Command {
 // ceremonyView is what `ceremony verify --json` prints.
 type ceremonyView struct {
 	Size int `json:"size"`
-	// Phase is the phase that is open, 0 at the end.
+	// State is "open", "closed", "failed" or "ended".
+	State ceremony.State `json:"state"`
+	// Powers is the digest of the result of phase 1, once there is one.
+	Powers abi.Digest `json:"powers,omitzero"`
+	// Phase is the first phase without a beacon, 0 at the end.
 	Phase     int           `json:"phase"`
 	Operators []abi.Address `json:"operators"`
 	Source    string        `json:"source,omitempty"`
@@ -187,11 +280,11 @@ type ceremonyView struct {
 	Setup abi.Digest `json:"setup"`
 }
 
-func (g *globals) printCeremony(r *ceremony.Report) error {
+func (g *globals) printCeremony(r *ceremony.Report, dir string, now time.Time) error {
 	v := ceremonyView{
 		Size: r.Rules.Size, Phase: r.Phase, Operators: r.Rules.Operators, Source: r.Rules.Source,
 		Beacon: r.Rules.Beacon, Contributions: []contribution{}, Transcript: r.Transcript,
-		Setup: r.Setup,
+		Setup: r.Setup, State: r.State(now), Powers: cmp.Or(r.Powers, r.Rules.Powers),
 	}
 	for i, end := range []time.Time{r.Rules.End1, r.Rules.End2} {
 		if !end.IsZero() {
@@ -209,24 +302,45 @@ func (g *globals) printCeremony(r *ceremony.Report) error {
 	}
 	state := "ended, setup " + v.Setup.String()
 	if v.Phase != 0 {
-		state = fmt.Sprintf("phase %d is open until %s", v.Phase, v.Ends[v.Phase-1])
+		state = ceremonyStanding(r, now)
 	}
-	if err := g.printf("%s\n  beacon  %s\n", state, plain(v.Beacon)); err != nil {
+	if err := g.printf("%s\n%s", state, v.details()); err != nil {
 		return err
 	}
-	for i, b := range v.Beacons {
-		if b == "" {
-			continue
+	if len(v.Contributions) > 0 {
+		t := newTable("phase", "number", "signer", "time")
+		for _, c := range v.Contributions {
+			t.row(c.Phase, c.Number, c.Signer, c.Time)
 		}
-		if err := g.printf("  value   %s ended phase %d\n", b, i+1); err != nil {
+		if err := t.print(g); err != nil {
 			return err
 		}
 	}
-	t := newTable("phase", "number", "signer", "time")
-	for _, c := range v.Contributions {
-		t.row(c.Phase, c.Number, c.Signer, c.Time)
+	if v.Phase == 0 {
+		return nil
 	}
-	return t.print(g)
+	return g.printf("next: %s\n", ceremonyNext(r, dir, now))
+}
+
+// details returns the lines that a reader must check for themselves.
+func (v *ceremonyView) details() string {
+	var b strings.Builder
+	for _, o := range v.Operators {
+		fmt.Fprintf(&b, "  operator  %s\n", o)
+	}
+	fmt.Fprintf(&b, "  beacon    %s\n", plain(v.Beacon))
+	for i, value := range v.Beacons {
+		if value != "" {
+			fmt.Fprintf(&b, "  value     %s ended phase %d (deadline %s)\n", value, i+1, v.Ends[i])
+		}
+	}
+	if !v.Powers.IsZero() {
+		fmt.Fprintf(&b, "  powers    %s\n", v.Powers)
+	}
+	if v.Source != "" {
+		fmt.Fprintf(&b, "  source    %s; its contributors are not verified here\n", plain(v.Source))
+	}
+	return b.String()
 }
 
 func newCeremonyFinish(g *globals) *cobra.Command {
@@ -236,7 +350,8 @@ func newCeremonyFinish(g *globals) *cobra.Command {
 		Short: "Close the open phase with the announced random value",
 		Args:  cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			return ceremonyError(g.finishCeremony(c.Context(), args[0], value, time.Now()))
+			now := time.Now()
+			return ceremonyRefusal(g.finishCeremony(c.Context(), args[0], value, now), args[0], now)
 		},
 	}
 	c.Flags().StringVar(&value, "value", "", "beacon value, in hex (required)")
@@ -254,8 +369,8 @@ func (g *globals) finishCeremony(
 ) error {
 	beacon, err := hex.DecodeString(value)
 	if n := len(beacon); err != nil || n < ceremony.BeaconBytesMin || n > ceremony.BeaconBytesMax {
-		return usagef("--value must be the beacon value: %d to %d bytes in hex",
-			ceremony.BeaconBytesMin, ceremony.BeaconBytesMax)
+		return usagef("--value must be the beacon value: %d to %d bytes in hex; `cerberus ceremony "+
+			"verify %s` says where to find it", ceremony.BeaconBytesMin, ceremony.BeaconBytesMax, dir)
 	}
 	p := newProgress(g)
 	setup, err := ceremony.Finish(ctx, dir, beacon, now, p.steps)
@@ -267,7 +382,7 @@ func (g *globals) finishCeremony(
 		if g.json {
 			return g.printJSON(ceremonyEnd{Phase: 2})
 		}
-		return g.printf("phase 1 has ended, phase 2 is open\n")
+		return errors.Join(g.printf("phase 1 has ended, "), g.printCeremonyProgress(dir, now))
 	}
 	v := setup.Verifier()
 	if g.json {
@@ -279,23 +394,28 @@ func (g *globals) finishCeremony(
 
 // ceremonyError gives an error of a ceremony its exit code.
 func ceremonyError(err error) error {
-	for _, target := range []error{
-		ceremony.ErrTranscript, ceremony.ErrContribution, ceremony.ErrPowers,
-	} {
-		if errors.Is(err, target) {
-			return fmt.Errorf("%w: %w", client.ErrVerification, err)
-		}
-	}
-	for _, target := range []error{
-		ceremony.ErrRepeated, ceremony.ErrTooFew, ceremony.ErrOperators, ceremony.ErrLate,
-		ceremony.ErrEarly, ceremony.ErrFinished,
-	} {
-		if errors.Is(err, target) {
-			return fmt.Errorf("%w: %w", client.ErrRefused, err)
-		}
-	}
-	if errors.Is(err, ceremony.ErrRules) {
+	switch {
+	case invalidCeremony(err):
+		return fmt.Errorf("%w: %w", client.ErrVerification, err)
+	case refusedByCeremony(err):
+		return fmt.Errorf("%w: %w", client.ErrRefused, err)
+	case errors.Is(err, ceremony.ErrRules):
 		return usageError{err}
 	}
 	return err
+}
+
+// invalidCeremony reports whether an error is about corrupt or forged files.
+func invalidCeremony(err error) bool {
+	return slices.ContainsFunc([]error{
+		ceremony.ErrTranscript, ceremony.ErrContribution, ceremony.ErrPowers,
+	}, func(target error) bool { return errors.Is(err, target) })
+}
+
+// refusedByCeremony reports whether an error is about a step that the rules do not allow.
+func refusedByCeremony(err error) bool {
+	return slices.ContainsFunc([]error{
+		ceremony.ErrRepeated, ceremony.ErrTooFew, ceremony.ErrOperators, ceremony.ErrLate,
+		ceremony.ErrEarly, ceremony.ErrFinished,
+	}, func(target error) bool { return errors.Is(err, target) })
 }

@@ -37,7 +37,7 @@ func TestCeremonyEndsInASetup(t *testing.T) {
 		rules:     ceremony.Rules{Size: 16, Beacon: "a public value"},
 		operators: []string{parties[0].Address().String()},
 		end1:      "2026-01-02T00:00:00Z", end2: "2026-01-03T00:00:00Z",
-	})
+	}, clock)
 	if err != nil {
 		t.Fatal(err)
 	}

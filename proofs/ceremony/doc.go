@@ -18,7 +18,8 @@
 //
 // With imported powers of tau, phase 1 is an external public ceremony and its files are absent.
 // Each phase that is run here needs [ContributionsMin] contributions from distinct identities, at
-// least one of which is not an operator, all before the beacon's time.
+// least one of which is not an operator, all before the beacon's time. If phase 2 misses
+// that, [InitFrom] repeats it without repeating phase 1.
 //
 // [Verify] recomputes everything up to the setup's digest and reports the contributors. Software
 // cannot establish that they are independent people, or that the beacons are the values that the

@@ -41,6 +41,8 @@ type transcript struct {
 	beacons [2][]byte
 	// head is the digest of the newest file.
 	head abi.Digest
+	// powersDigest is that of the result of phase 1, once it has been verified.
+	powersDigest abi.Digest
 }
 
 // phase is the phase that is open, 0 if none is.
@@ -55,9 +57,8 @@ func (t *transcript) phase() int {
 	}
 }
 
-// load reads a folder and refuses missing, superfluous, repeated, late and unsigned
-// contributions, and a phase that ended without enough of them.
-func load(folder string) (*transcript, error) {
+// loadRules returns the transcript of a folder before its first contribution.
+func loadRules(folder string) (*transcript, error) {
 	text, err := readFile(folder, rulesFile, rulesBytesMax)
 	if err != nil {
 		return nil, err
@@ -70,10 +71,19 @@ func load(folder string) (*transcript, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := &transcript{folder: folder, rules: rules, shape: shape, head: abi.SumDigest(text)}
+	return &transcript{folder: folder, rules: rules, shape: shape, head: abi.SumDigest(text)}, nil
+}
+
+// load reads a folder and refuses missing, superfluous, repeated, late and unsigned
+// contributions, and a phase that ended without enough of them.
+func load(folder string) (*transcript, error) {
+	t, err := loadRules(folder)
+	if err != nil {
+		return nil, err
+	}
 	known := map[string]bool{}
 	for phase := 1; phase <= 2; phase++ {
-		if phase == 1 && rules.imported() {
+		if phase == 1 && t.rules.imported() {
 			continue
 		}
 		if err := t.loadPhase(phase, known); err != nil {

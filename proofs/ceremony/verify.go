@@ -21,13 +21,17 @@ import (
 type Report struct {
 	// Rules are the ceremony's.
 	Rules Rules
-	// Phase is the phase that is open, 0 if the ceremony has ended.
+	// Phase is the first phase that has no beacon, 0 if the ceremony has ended. Whether it still
+	// accepts contributions depends on the time: see [Report.State].
 	Phase int
 	// Contributions are all of them, in order.
 	Contributions []Contribution
 	// Beacons are the values that ended phase 1 and 2, nil while a phase is open or if it was
 	// held elsewhere. Compare them with what the rules announce.
 	Beacons [2][]byte
+	// Powers is the digest of the result of phase 1; zero before that phase is finished. It links a
+	// ceremony that [InitFrom] began to the earlier one.
+	Powers abi.Digest
 	// Transcript is the digest of the last file, which names all the others.
 	Transcript abi.Digest
 	// Setup is the digest of the setup; zero before the end.
@@ -78,6 +82,7 @@ func sameFiles(a, b *opening.Setup) (bool, error) {
 func (t *transcript) report() *Report {
 	return &Report{
 		Rules: *t.rules, Phase: t.phase(), Beacons: t.beacons, Transcript: t.head,
+		Powers:        t.powersDigest,
 		Contributions: append(append([]Contribution{}, t.list[0]...), t.list[1]...),
 	}
 }
@@ -179,6 +184,7 @@ func (t *transcript) powers(ctx context.Context, p *progress) (*mpcsetup.SrsComm
 		if err != nil {
 			return nil, err
 		}
+		t.powersDigest = t.rules.Powers
 		return c, checkPowers(c)
 	}
 	last := mpcsetup.NewPhase1(uint64(t.shape.domain))
@@ -206,6 +212,7 @@ func (t *transcript) powers(ctx context.Context, p *progress) (*mpcsetup.SrsComm
 	if err != nil {
 		return nil, err
 	}
+	t.powersDigest = abi.SumDigest(want)
 	return &c, t.compare(powersFile, want)
 }
 

@@ -1,0 +1,66 @@
+package main
+
+import (
+	"bytes"
+	"crypto/rand"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cerberus-host/cerberus/host/identity"
+	"github.com/cerberus-host/cerberus/proofs/ceremony"
+)
+
+// TestLateCeremonyNamesTheNextStep: after a missed deadline, contribute, finish and verify all say
+// that the phase failed, and how to go on.
+func TestLateCeremonyNamesTheNextStep(t *testing.T) {
+	var out bytes.Buffer
+	g := &globals{streams: streams{out: &out, err: &out}}
+	start, value := time.Date(2021, 1, 1, 0, 0, 0, 0, time.UTC), strings.Repeat("5a", 32)
+	home := t.TempDir()
+	for parties, next := range map[int]string{2: "begin again", 3: "--from"} {
+		dir := filepath.Join(t.TempDir(), "late")
+		err := g.beginCeremony(t.Context(), dir, ceremonyFlags{
+			rules: ceremony.Rules{Size: 16}, operators: []string{"0x" + strings.Repeat("01", 20)},
+		}, start)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for range parties {
+			key, err := identity.GenerateKey(rand.Reader)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if _, err := ceremony.Contribute(t.Context(), dir, party{key}, start); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if parties == ceremony.ContributionsMin {
+			if err := g.finishCeremony(t.Context(), dir, value, start.Add(24*time.Hour)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		for command, want := range map[string]int{
+			"contribute": exitRefused, "finish --value " + value: exitRefused, "verify": exitOK,
+		} {
+			out.Reset()
+			args := append(strings.Fields("ceremony "+command), dir, "--home", home)
+			code := run(t.Context(), args, streams{out: &out, err: &out})
+			if text := out.String(); code != want || !strings.Contains(text, next) ||
+				!strings.Contains(text, " failed at 2021-") || strings.Contains(text, "is open") {
+				t.Errorf("%d parties, %s: exit %d\n%s", parties, command, code, text)
+			}
+		}
+	}
+}
+
+// TestDrandRound: the round is never one that contributors could have seen before the deadline.
+func TestDrandRound(t *testing.T) {
+	genesis := time.Date(2020, 7, 22, 15, 17, 30, 0, time.UTC)
+	for seconds, want := range map[time.Duration]int64{0: 1, 1: 2, 30: 2, 31: 3, 86400: 2881} {
+		if got := drandRound(genesis.Add(seconds * time.Second)); got != want {
+			t.Errorf("%d s after the first round: round %d, want %d", int64(seconds), got, want)
+		}
+	}
+}
