@@ -47,6 +47,8 @@ type Backup struct {
 	Counts state.Counts
 	// Nodes are the members of the cluster.
 	Nodes []state.Node
+	// Setup is the digest of the cluster's proving setup; zero if it has none.
+	Setup abi.Digest
 	// StateBytes is the size of the state in it.
 	StateBytes int64
 }
@@ -105,7 +107,7 @@ func (c *countingWriter) Write(b []byte) (int, error) {
 
 func (b *Backup) describe(v *state.View) {
 	b.ClusterID, b.Index, b.Level = v.ClusterID(), v.Index(), v.Level()
-	b.Counts, b.Nodes = v.Counts(), v.Nodes()
+	b.Counts, b.Nodes, b.Setup = v.Counts(), v.Nodes(), v.Setup().Digest
 }
 
 func (b *Backup) header() []byte {
@@ -253,7 +255,7 @@ func (n *Node) restore(
 	if err := fit(&b, restored, now); err != nil {
 		return err
 	}
-	restored.Restored(n.cfg.Now().UnixMilli(), now.state)
+	restored.Restored(max(0, n.restoreTime().UnixMilli()), now.state)
 	restored.Renumber(max(now.index, b.Index) + restoreGap)
 	var payload bytes.Buffer
 	if err := restored.Freeze().Encode(&payload); err != nil {

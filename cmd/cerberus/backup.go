@@ -7,13 +7,16 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/raftstore"
 )
@@ -23,6 +26,13 @@ tasks and the locations of blobs. A backup contains neither the blobs themselves
 nor the nodes' keys. The cluster keeps running while a backup is saved. Saving
 and restoring require the admin role.`
 
+const saveLong = `Save writes a backup of the cluster to a new file. It also works when the nodes'
+disks are full.
+
+If the cluster cannot run or has no quorum, stop a node and name its directory
+with --data-dir. That needs no role and writes nothing there, but the backup
+lacks any later commands that only other nodes have.`
+
 const restoreLong = `Restore replaces the state of the whole cluster with one of its backups. All
 later changes are lost, including tasks, roles and Brains, and nodes that joined
 later must join again. Blobs deleted since the backup are not recovered, and
@@ -31,31 +41,19 @@ running tasks are aborted. Save a fresh backup first.
 Use --new-cluster when all machines of the backed-up cluster are lost, with
 --node pointing to a new cluster that has no Brains or tasks. The new cluster
 gets the backup's roles, limits, Brains and audit log, and keeps its own
-identity, nodes and admins. Tasks and results are not restored. Afterwards,
-register each Brain's module again in its slot. Clients must accept the new
-cluster with --accept-new.`
+identity, nodes, admins and proving setup. Tasks and results are not restored.
+Clients must accept the new cluster with --accept-new.
+
+Restore then lists each Brain, library and setup that must be supplied again.
+After any restore, priced questions are refused for up to ten minutes and other
+requests signed by a wallet for up to an hour, so that none is applied twice.`
 
 func newBackup(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use: "backup", Short: "Back up and restore the cluster state (admins)",
 		Long: backupLong, Args: cobra.NoArgs,
 	}
-	save := &cobra.Command{
-		Use: "save FILE", Short: "Write a backup to a new file",
-		Args: cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
-				v, err := writeBackup(ctx, o, args[0])
-				if err != nil {
-					return err
-				}
-				o.progress.done()
-				return g.printBackup(v, false)
-			})(c, nil)
-		},
-	}
-	g.addWait(save)
-	c.AddCommand(save,
+	c.AddCommand(newBackupSave(g),
 		&cobra.Command{
 			Use: "verify FILE", Short: "Check offline that a backup can be restored",
 			Args: cobra.ExactArgs(1),
@@ -83,6 +81,52 @@ func newBackup(g *globals) *cobra.Command {
 	return c
 }
 
+func newBackupSave(g *globals) *cobra.Command {
+	var dir string
+	c := &cobra.Command{
+		Use: "save FILE", Short: "Write a backup to a new file", Long: saveLong,
+		Args: cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			if dir != "" {
+				return g.saveStopped(dir, args[0])
+			}
+			return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
+				v, err := writeBackup(ctx, o, args[0])
+				if err != nil {
+					return err
+				}
+				o.progress.done()
+				return g.printBackup(v, false)
+			})(c, nil)
+		},
+	}
+	g.addWait(c)
+	c.Flags().StringVar(&dir, "data-dir", "", "read a stopped node's data directory instead")
+	return c
+}
+
+// saveStopped writes a backup from the data directory of a stopped node.
+func (g *globals) saveStopped(dir, name string) error {
+	var data bytes.Buffer
+	_, err := raftstore.BackupStopped(filepath.Join(dir, "raft"), time.Now(), &data)
+	switch {
+	case errors.Is(err, raftstore.ErrLocked):
+		return usagef("%w: stop the node first, or omit --data-dir", err)
+	case errors.Is(err, fs.ErrNotExist):
+		return usagef("%s is not a node's data directory: %w", dir, err)
+	case err != nil:
+		return fmt.Errorf("read %s: %w", dir, err)
+	}
+	v, err := checkBackup(name, data.Bytes())
+	if err != nil {
+		return err
+	}
+	if err := writeNew(name, data.Bytes(), 0o600); err != nil {
+		return err
+	}
+	return g.printBackup(v, false)
+}
+
 func newBackupRestore(g *globals) *cobra.Command {
 	var yes, newCluster bool
 	c := &cobra.Command{
@@ -98,8 +142,7 @@ func newBackupRestore(g *globals) *cobra.Command {
 					if err := o.RestoreNew(ctx, data); err != nil {
 						return err
 					}
-					o.progress.done()
-					return g.printSuccession(ctx, o, v)
+					return g.printRestore(ctx, o, v, true)
 				}
 				if !yes {
 					o.progress.done()
@@ -112,11 +155,7 @@ func newBackupRestore(g *globals) *cobra.Command {
 				if err := o.Restore(ctx, data); err != nil {
 					return err
 				}
-				o.progress.done()
-				if g.json {
-					return g.printJSON(v)
-				}
-				return g.printf("cluster %s is as it was at %s\n", v.Cluster, v.Made)
+				return g.printRestore(ctx, o, v, false)
 			})(c, nil)
 		},
 	}
@@ -125,29 +164,6 @@ func newBackupRestore(g *globals) *cobra.Command {
 	c.Flags().BoolVar(&newCluster, "new-cluster", false,
 		"restore a lost cluster's backup into a new cluster")
 	return c
-}
-
-// printSuccession says what a new cluster has from a lost one, and what comes next.
-func (g *globals) printSuccession(ctx context.Context, o *opened, v *backupView) error {
-	if g.json {
-		return g.printJSON(v)
-	}
-	err := g.printf("the new cluster has the roles, limits and Brains of cluster %s, as of %s\n",
-		v.Cluster, v.Made)
-	if err != nil {
-		return err
-	}
-	brains, err := o.Brains(ctx)
-	if err != nil {
-		return err
-	}
-	for _, b := range brains {
-		if err := g.printf("  register the module of %s again: `cerberus brain register FILE --brain "+
-			"%d`\n", plain(b.GetName()), b.GetNumber()); err != nil {
-			return err
-		}
-	}
-	return g.printf("clients accept the new cluster once: `cerberus doctor --accept-new`\n")
 }
 
 // backupView is what a backup says of itself.
@@ -165,6 +181,8 @@ type backupView struct {
 	// Open are the tasks among them that wait or run, and would do so again.
 	Open  int `json:"tasks_open"`
 	Blobs int `json:"blobs"`
+	// Setup is the digest of the cluster's proving setup, if it has one.
+	Setup abi.Digest `json:"setup,omitzero"`
 }
 
 type memberRow struct {
@@ -178,7 +196,7 @@ func newBackupView(name string, size int, b *raftstore.Backup) *backupView {
 		File: name, Bytes: size, Cluster: b.ClusterID, Made: b.Made.UTC().Format(time.RFC3339),
 		Index: uint64(b.Index), Nodes: []memberRow{}, Roles: b.Counts.Accounts,
 		Brains: b.Counts.Brains, Tasks: b.Counts.Tasks, Open: b.Counts.Queued + b.Counts.Running,
-		Blobs: b.Counts.Blobs,
+		Blobs: b.Counts.Blobs, Setup: b.Setup,
 	}
 	for _, n := range b.Nodes {
 		v.Nodes = append(v.Nodes, memberRow{n.Address.String(), n.Endpoint, n.Voter})

@@ -15,7 +15,9 @@ import (
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
-// CreateBackup implements api.Nodes. The backup is a blob of the caller's, for an hour.
+// CreateBackup implements api.Nodes. The backup is a blob of the caller's, for an hour. If the
+// cluster cannot store it, because a disk or quota is full or too few nodes are up, this node serves
+// it from memory.
 func (b *Nodes) CreateBackup(
 	ctx context.Context, caller api.Caller,
 ) (*cerberusv1.CreateBackupResponse, error) {
@@ -26,9 +28,11 @@ func (b *Nodes) CreateBackup(
 	if err != nil {
 		return nil, err
 	}
-	if err := b.note(ctx, caller, &raftlogv1.NoteAction{
-		Action: raftlogv1.Action_ACTION_MAKE_BACKUP,
-	}); err != nil {
+	err = b.note(ctx, caller, &raftlogv1.NoteAction{Action: raftlogv1.Action_ACTION_MAKE_BACKUP})
+	if errors.Is(err, &api.Error{Reason: api.DiskFull}) {
+		b.Log.WarnContext(ctx, "the disk is too full to record a backup in the audit log",
+			"by", caller.Address)
+	} else if err != nil {
 		return nil, err
 	}
 	var data bytes.Buffer
@@ -38,7 +42,8 @@ func (b *Nodes) CreateBackup(
 	}
 	d, err := b.blobs.PutOwn(ctx, data.Bytes(), state.BlobBackup, caller.Address, nil)
 	if err != nil {
-		return nil, err
+		b.Log.InfoContext(ctx, "serving a backup from memory", "error", err)
+		d = b.blobs.backup.hold(data.Bytes(), caller.Address)
 	}
 	return &cerberusv1.CreateBackupResponse{
 		Digest: d[:], Bytes: int64(data.Len()), Index: uint64(made.Index),

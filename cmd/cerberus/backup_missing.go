@@ -1,0 +1,104 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/remedy"
+)
+
+// restoreView is a restored backup, with what the cluster still lacks.
+type restoreView struct {
+	*backupView
+
+	Missing []missingPart `json:"missing"`
+	// PricesPausedUntil is when priced questions are accepted again; empty if they are now.
+	PricesPausedUntil string `json:"prices_paused_until,omitempty"`
+}
+
+// missingPart is a Brain, library or setup that a restore did not bring back.
+type missingPart struct {
+	Kind string `json:"kind"`
+	Name string `json:"name"`
+	Fix  string `json:"fix"`
+	// subject names the part in a sentence.
+	subject string
+}
+
+// examineRestore asks the cluster what it lacks after a restore.
+func examineRestore(ctx context.Context, o *opened, v *backupView) (*restoreView, error) {
+	health, err := o.Health(ctx)
+	if err != nil {
+		return nil, err
+	}
+	status, err := o.Connect(ctx, false)
+	if err != nil {
+		return nil, err
+	}
+	r := &restoreView{backupView: v, Missing: []missingPart{}}
+	for _, u := range health.GetUnavailable() {
+		if len(u.GetHolders()) == 0 {
+			r.Missing = append(r.Missing, missingPart{
+				Kind: u.GetKind(), Name: u.GetName(), Fix: remedy.Lost(u), subject: remedy.Subject(u),
+			})
+		}
+	}
+	if fix := setupFix(v.Setup, status.GetSetup().GetDigest()); fix != "" {
+		r.Missing = append(r.Missing, missingPart{
+			Kind: remedy.Setup, Name: v.Setup.String(), Fix: fix, subject: "setup " + v.Setup.String(),
+		})
+	}
+	if until := health.GetPricesPausedUntilMs(); until != 0 {
+		r.PricesPausedUntil = time.UnixMilli(until).UTC().Format(time.RFC3339)
+	}
+	return r, nil
+}
+
+// setupFix returns the next step if the cluster does not use the backup's setup.
+func setupFix(backup abi.Digest, cluster []byte) string {
+	now, err := abi.DigestFromBytes(cluster)
+	switch {
+	case backup.IsZero() || now == backup:
+		return ""
+	case err != nil:
+		return "Nothing is proved or paid until the nodes restart with its directory in --setup-dir, " +
+			"or with a new one from `cerberus setup create`"
+	default:
+		return fmt.Sprintf("This cluster uses another one, so each client must run "+
+			"`cerberus setup trust %s`", now)
+	}
+}
+
+// printRestore says what a restore brought back, and what remains to be done.
+func (g *globals) printRestore(
+	ctx context.Context, o *opened, v *backupView, newCluster bool,
+) error {
+	o.progress.done()
+	r, err := examineRestore(ctx, o, v)
+	if err != nil {
+		// The restore has succeeded, and must not be repeated because of an exit code.
+		fmt.Fprintf(g.err, "run `cerberus doctor` to see what is missing; checking failed: %v\n", err)
+		r = &restoreView{backupView: v}
+	}
+	if g.json {
+		return g.printJSON(r)
+	}
+	text := fmt.Sprintf("cluster %s is as it was at %s\n", v.Cluster, v.Made)
+	if newCluster {
+		text = fmt.Sprintf("the new cluster has the roles, limits and Brains of cluster %s, as of %s\n",
+			v.Cluster, v.Made)
+	}
+	for _, m := range r.Missing {
+		text += fmt.Sprintf("  %s is missing. %s\n", plain(m.subject), plain(m.Fix))
+	}
+	if r.PricesPausedUntil != "" {
+		text += "priced questions are refused until " + r.PricesPausedUntil +
+			", so that none is paid twice\n"
+	}
+	if newCluster {
+		text += "clients accept the new cluster once: `cerberus doctor --accept-new`\n"
+	}
+	return g.printf("%s", text)
+}
