@@ -112,7 +112,7 @@ func (c *Client) checkpointSince(
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w: the cluster's receipts do not extend the %d seen before, with "+
-			"root %s: %w. If an admin confirms that it was restored from a backup, remove %s",
+			"root %s: %w. If an admin confirms that it was restored from a backup, rename %s",
 			ErrVerification, ErrChanged, last.Size, last.Root, err, checkpointsLock)
 	}
 	return out, nil
@@ -143,6 +143,6 @@ func (c *Client) readCheckpoints() (map[string]string, error) {
 }
 
 func damagedCheckpoints(err error) error {
-	return fmt.Errorf("%w: %s is corrupt: %w; remove it to start again",
+	return fmt.Errorf("%w: %s is corrupt: %w; rename it to start again",
 		ErrStore, checkpointsLock, err)
 }

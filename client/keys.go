@@ -347,8 +347,8 @@ func (c *Client) ImportKey(name, params string, raw []byte) error {
 	if err := c.store.Create(file, raw); !errors.Is(err, fs.ErrExist) {
 		return err
 	}
-	return fmt.Errorf("%w: key %s for %s already exists; remove it first", ErrUsage, name,
-		params)
+	return fmt.Errorf("%w: key %s for %s already exists; import under another name", ErrUsage,
+		name, params)
 }
 
 // RemoveKey deletes a secret key and the key sets made from it. Results that were encrypted

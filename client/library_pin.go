@@ -23,7 +23,7 @@ type libraryPin struct {
 // readLibraryPins returns the pins, by the cluster's id and the library's name, joined by "/".
 func (c *Client) readLibraryPins() (map[string]libraryPin, error) {
 	return readTable[libraryPin](c.store, librariesLock, func(err error) error {
-		return fmt.Errorf("%w: %s is corrupt: %w; remove it to pin again", ErrStore, librariesLock, err)
+		return fmt.Errorf("%w: %s is corrupt: %w; rename it to pin again", ErrStore, librariesLock, err)
 	})
 }
 

@@ -41,20 +41,20 @@ func (c *Client) readLock() (*Lock, error) {
 	}
 	text, err := ingest.Text(b) // people edit it
 	if err != nil {
-		return nil, fmt.Errorf("%w: %s is corrupt: %w; remove it to pin again", ErrStore, lockFile, err)
+		return nil, fmt.Errorf("%w: %s is corrupt: %w; rename it to pin again", ErrStore, lockFile, err)
 	}
 	l := new(Lock)
 	dec := json.NewDecoder(strings.NewReader(text))
 	dec.DisallowUnknownFields()
 	if err := dec.Decode(l); err != nil {
-		return nil, fmt.Errorf("%w: %s is corrupt: %w; remove it to pin again", ErrStore, lockFile, err)
+		return nil, fmt.Errorf("%w: %s is corrupt: %w; rename it to pin again", ErrStore, lockFile, err)
 	}
 	if _, err := dec.Token(); !errors.Is(err, io.EOF) {
-		return nil, fmt.Errorf("%w: %s is corrupt: it has trailing data; remove it to pin again",
+		return nil, fmt.Errorf("%w: %s is corrupt: it has trailing data; rename it to pin again",
 			ErrStore, lockFile)
 	}
 	if l.Clusters == nil || l.Brains == nil {
-		return nil, fmt.Errorf("%w: %s lacks a section; remove it to pin again", ErrStore, lockFile)
+		return nil, fmt.Errorf("%w: %s lacks a section; rename it to pin again", ErrStore, lockFile)
 	}
 	return l, nil
 }

@@ -142,8 +142,8 @@ func libraryAt(path string) (*library.Header, error) {
 	}
 	c, err := library.OpenFile(f, info.Size())
 	if err != nil {
-		return nil, fmt.Errorf("%s exists and is not a library that this version can read; delete it, "+
-			"or choose another file with -o: %w", path, err)
+		return nil, fmt.Errorf("%s exists and is not a library that this version can read; "+
+			"choose another file with -o: %w", path, err)
 	}
 	return c.Header, nil
 }

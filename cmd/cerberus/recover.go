@@ -28,8 +28,9 @@ If nodes have only changed addresses, do not recover. Start all of them with
      form a second cluster.
   2. Stop the surviving nodes and run this command on each without --yes. The
      node with the latest log entry has lost the least; rerun there with --yes.
-  3. Start that node. Start the other survivors with empty data directories and
-     a new token each, and remove the lost nodes with "cerberus cluster remove".
+  3. Start that node. Start each other survivor with a new token and another
+     --data-dir, and keep its old directory: it may hold the only copy of a
+     blob. Remove the lost nodes with "cerberus cluster remove".
 
 To keep several nodes, which must include the one with the latest entry, stop
 them all and run the same command with --keep on each.`
@@ -50,7 +51,8 @@ func newClusterRecover(g *globals) *cobra.Command {
 			}
 			key, err := identity.LoadKey(filepath.Join(dir, "node.key"))
 			if errors.Is(err, fs.ErrNotExist) {
-				return usagef("%s is not a node's data directory", dir)
+				return usagef("%s has no node.key: it is not a node's data directory, or the key must be "+
+					"put back", dir)
 			}
 			if err != nil {
 				return err

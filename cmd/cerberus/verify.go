@@ -235,7 +235,7 @@ func (g *globals) exportAttestation(
 func writeNew(name string, data []byte, mode fs.FileMode) error {
 	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
 	if errors.Is(err, fs.ErrExist) {
-		return usagef("%s already exists: remove it, or choose another file", name)
+		return usagef("%s already exists: choose another file", name)
 	}
 	if err != nil {
 		return usageError{err}
