@@ -70,8 +70,8 @@ type Attestation struct {
 	State string `json:"state"`
 	// Setup is the digest of the proving setup; empty without a proof.
 	Setup string `json:"setup"`
-	// Kind is the setup's kind: "development", "ceremony" or "transparent"; empty unless
-	// verified.
+	// Kind is the setup's kind: "development", "operator", "ceremony" or "transparent"; empty
+	// unless verified.
 	Kind string `json:"kind"`
 	// ProveMS is how long the node says that it proved, VerifyMS how long this client
 	// verified or computed the answer again, in milliseconds.
@@ -88,6 +88,9 @@ type Attestation struct {
 func (a Attestation) String() string {
 	if a.State != AttestationVerified || a.Kind == string(opening.SetupCeremony) {
 		return a.State
+	}
+	if a.Kind == string(opening.SetupOperator) {
+		return a.State + " (operator setup: you trust its creator)"
 	}
 	return a.State + " (" + a.Kind + " setup)"
 }

@@ -23,8 +23,8 @@ const (
 // Setup is a proving setup that this client trusts.
 type Setup struct {
 	Digest abi.Digest `json:"digest"`
-	// Kind is "development", "ceremony" or "transparent"; empty while the verifying key is
-	// not at hand, which [Client.TrustSetupDigest] leaves for later.
+	// Kind is "development", "operator", "ceremony" or "transparent"; empty while the verifying key
+	// is not at hand, which [Client.TrustSetupDigest] leaves for later.
 	Kind string `json:"kind"`
 	// Size is the number of elements of a committed vector; 0 while the key is not at hand.
 	Size int `json:"size"`
@@ -41,7 +41,8 @@ func ReadSetup(key []byte) (Setup, error) {
 
 // TrustSetup pins the setup whose verifying key this is, and keeps the key. Whoever knows
 // the secrets of a setup can forge attestations under it: trust a ceremony that you took
-// part in or checked, or one whose digest you got from somebody who did.
+// part in or checked, one whose digest you got from somebody who did, or the setup of an operator
+// whom you trust.
 func (c *Client) TrustSetup(key []byte) (Setup, error) {
 	v, err := readSetup(key)
 	if err != nil {
@@ -138,8 +139,13 @@ func (c *Client) trustedSetup(
 
 // untrusted refuses a setup. Its kind is empty where nobody has its verifying key.
 func untrusted(d abi.Digest, kind opening.SetupKind) error {
-	return explain(fmt.Errorf("%w: %w: you do not trust setup %s; if you have this digest from a "+
-		"trusted source, run `cerberus setup trust %s`", ErrVerification, ErrSetup, d, d),
+	condition := "if you have this digest from a trusted source"
+	if kind == opening.SetupOperator {
+		condition = "it is an operator setup, whose creator could forge attestations; if you trust " +
+			"that operator and have this digest from them"
+	}
+	return explain(fmt.Errorf("%w: %w: you do not trust setup %s; %s, run `cerberus setup trust %s`",
+		ErrVerification, ErrSetup, d, condition, d),
 		ProblemSetupUntrusted, "digest", d.String(), "kind", string(kind))
 }
 

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
+	"github.com/cerberus-host/cerberus/plugins"
 )
 
 const brainLong = `A Brain is a WebAssembly plugin that computes on encrypted data. Create one from
@@ -70,7 +72,10 @@ func newBrainInspect(g *globals) *cobra.Command {
 
 const registerLong = `Register uploads a module to the cluster, either as a new Brain in a free slot
 or as a new version of a Brain that you own. It requires the author role, which
-an admin grants.`
+an admin grants.
+
+Instead of a file, you can name a Brain that ships with cerberus, such as
+sentiment.`
 
 func newBrainRegister(g *globals) *cobra.Command {
 	var (
@@ -89,7 +94,7 @@ func newBrainRegister(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			module, weights, err := openModule(args[0], model)
+			module, weights, err := openModuleOrShipped(args[0], model)
 			if err != nil {
 				return err
 			}
@@ -104,6 +109,23 @@ func newBrainRegister(g *globals) *cobra.Command {
 	c.Flags().StringVar(&model, "model", "", "model file (default: NAME.model next to the module)")
 	c.Flags().BoolVar(&activate, "activate", false, "also activate the version")
 	return c
+}
+
+// openModuleOrShipped opens a module file or, if there is none, the shipped Brain of that name.
+func openModuleOrShipped(name, modelFile string) ([]byte, io.ReadCloser, error) {
+	if info, err := os.Stat(name); (err == nil && !info.IsDir()) || modelFile != "" {
+		return openModule(name, modelFile)
+	}
+	shipped, err := plugins.Shipped()
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, b := range shipped {
+		if b.Name == name {
+			return b.Module, io.NopCloser(bytes.NewReader(b.Model)), nil
+		}
+	}
+	return openModule(name, modelFile)
 }
 
 func (g *globals) register(

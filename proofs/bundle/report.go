@@ -103,6 +103,8 @@ func setupNote(kind opening.SetupKind) string {
 	switch kind {
 	case opening.SetupDevelopment:
 		return "made by one machine, whose owner can forge every attestation"
+	case opening.SetupOperator:
+		return "sound if the operator who made it discarded its secrets"
 	case opening.SetupCeremony:
 		return "sound if one of its contributors was honest"
 	case opening.SetupTransparent:

@@ -41,6 +41,9 @@ const (
 	verifyingKind  = "cerberus setup verifying "
 	verifyingMagic = verifyingKind + "1 gnark " + GnarkVersion + "\n"
 	provingMagic   = "cerberus setup proving 1 gnark " + GnarkVersion + "\n"
+	// operatorMagic replaces verifyingMagic for [SetupOperator] and has the same length. Releases
+	// that do not know the kind then ask for a newer release, instead of reporting a corrupt file.
+	operatorMagic = verifyingKind + "2 gnark " + GnarkVersion + "\n"
 	// headerBytes follow the magic of a verifying file: kind, size, origin.
 	headerBytes = 1 + 4 + abi.DigestBytes
 	// VerifyingBytesMax bounds every verifying file.
@@ -49,7 +52,15 @@ const (
 
 // kindCodes are the setup kinds in files; do not renumber.
 func kindCodes() map[SetupKind]byte {
-	return map[SetupKind]byte{SetupDevelopment: 1, SetupCeremony: 2}
+	return map[SetupKind]byte{SetupDevelopment: 1, SetupCeremony: 2, SetupOperator: 3}
+}
+
+// magic returns the first line of the verifying file.
+func (v *verifier) magic() string {
+	if v.kind == SetupOperator {
+		return operatorMagic
+	}
+	return verifyingMagic
 }
 
 // VerifyingBytes returns the length of a verifying file for vectors of that size.
@@ -60,7 +71,7 @@ func VerifyingBytes(size int) int {
 // bytes are those of the verifying file.
 func (v *verifier) bytes() []byte {
 	out := make([]byte, 0, VerifyingBytes(v.size))
-	out = append(out, verifyingMagic...)
+	out = append(out, v.magic()...)
 	out = append(out, kindCodes()[v.kind])
 	out = binary.BigEndian.AppendUint32(out, uint32(v.size))
 	out = append(out, v.origin[:]...)
@@ -88,6 +99,9 @@ func ParseVerifier(data []byte) (Verifier, error) {
 
 func parseVerifier(data []byte) (*verifier, error) {
 	rest, ok := bytes.CutPrefix(data, []byte(verifyingMagic))
+	if !ok {
+		rest, ok = bytes.CutPrefix(data, []byte(operatorMagic))
+	}
 	if !ok && bytes.HasPrefix(data, []byte(verifyingKind)) {
 		return nil, fmt.Errorf("%w: unknown verifying file version: use a newer release",
 			ErrSetup)

@@ -17,10 +17,17 @@ const (
 	ProvingFile   = "setup.pk"
 )
 
+// The permissions of a saved setup.
+const (
+	folderMode fs.FileMode = 0o755
+	fileMode   fs.FileMode = 0o644
+)
+
 // Save writes both files into the folder, which must not exist or be empty. They appear
 // together or not at all. It returns an error that wraps fs.ErrExist if the folder has files
-// already.
+// already. A setup holds no secret, so other users, such as a node's, may read the files.
 func (s *Setup) Save(folder string) error {
+	folder = filepath.Clean(folder)
 	if err := os.MkdirAll(filepath.Dir(folder), 0o750); err != nil {
 		return fmt.Errorf("save setup: %w", err)
 	}
@@ -31,7 +38,11 @@ func (s *Setup) Save(folder string) error {
 	err = errors.Join(
 		writeFile(filepath.Join(temporary, ProvingFile), s.WriteProver),
 		writeFile(filepath.Join(temporary, VerifyingFile), s.WriteVerifier),
+		os.Chmod(temporary, folderMode),
 	)
+	if entries, readErr := os.ReadDir(folder); err == nil && readErr == nil && len(entries) == 0 {
+		err = os.Remove(folder) // os.Rename replaces no directory
+	}
 	if err == nil {
 		// A folder with files is never replaced.
 		err = os.Rename(temporary, folder)
@@ -51,7 +62,7 @@ func writeFile(name string, write func(io.Writer) error) error {
 		return err
 	}
 	w := bufio.NewWriter(f)
-	return errors.Join(write(w), w.Flush(), f.Sync(), f.Close())
+	return errors.Join(write(w), w.Flush(), f.Chmod(fileMode), f.Sync(), f.Close())
 }
 
 // Load reads the setup that [Setup.Save] wrote. The error wraps fs.ErrNotExist if there is none and
@@ -97,7 +108,7 @@ func LoadDevelopment(
 		}
 	}
 	if errors.Is(err, ErrSetup) {
-		return nil, fmt.Errorf("%s: %w; remove the directory to generate a new setup", folder, err)
+		return nil, fmt.Errorf("%s: %w; move the directory aside to generate a new setup", folder, err)
 	}
 	if err != nil {
 		return nil, err

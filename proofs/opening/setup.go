@@ -51,9 +51,22 @@ type Progress func(done, total int, what string)
 // secrets, so verifiers reject a development setup unless configured to accept it. Cancellation
 // takes effect between steps.
 func NewDevelopment(ctx context.Context, size int, onProgress Progress) (*Setup, error) {
+	return generate(ctx, size, SetupDevelopment, onProgress)
+}
+
+// NewOperator generates a setup as [NewDevelopment] does, of the kind [SetupOperator]. A verifier
+// accepts it like a ceremony's: only after its user has chosen to trust the digest. The secrets are
+// never written or returned, but gnark does not overwrite them in memory, so the caller should be a
+// process that exits afterwards.
+func NewOperator(ctx context.Context, size int, onProgress Progress) (*Setup, error) {
+	return generate(ctx, size, SetupOperator, onProgress)
+}
+
+// generate runs a single-party setup.
+func generate(ctx context.Context, size int, kind SetupKind, onProgress Progress) (*Setup, error) {
 	tell := func(done int, what string) {
 		if onProgress != nil {
-			onProgress(done, developmentSteps, what)
+			onProgress(done, generateSteps, what)
 		}
 	}
 	tell(0, "compile the opening circuit")
@@ -74,19 +87,19 @@ func NewDevelopment(ctx context.Context, size int, onProgress Progress) (*Setup,
 		return nil, err
 	}
 	tell(2, "check the keys and compute the tables")
-	s, err := NewSetup(size, SetupDevelopment, abi.Digest{}, system, &pk, &vk)
+	s, err := NewSetup(size, kind, abi.Digest{}, system, &pk, &vk)
 	if err != nil {
 		return nil, err
 	}
-	tell(developmentSteps, "done")
+	tell(generateSteps, "done")
 	return s, nil
 }
 
-// developmentSteps is the number of steps that [NewDevelopment] tells of.
-const developmentSteps = 3
+// generateSteps is the number of steps that generate reports.
+const generateSteps = 3
 
 // NewSetup puts a setup together from keys for the circuit of [Compile]. origin is the digest
-// of the ceremony's transcript, zero for a development setup: kind and origin are what the
+// of the ceremony's transcript, zero for other kinds: kind and origin are what the
 // caller says, and what a file says is what its maker said. The keys must not change
 // afterwards. It returns [ErrSetup] if they cannot be those of the circuit.
 func NewSetup(size int, kind SetupKind, origin abi.Digest, system *cs.R1CS,

@@ -82,6 +82,8 @@ func assumptions(kind opening.SetupKind) []string {
 		return out
 	case opening.SetupCeremony:
 		out = append(out, "one honest contributor to the setup")
+	case opening.SetupOperator:
+		out = append(out, "the operator who made the setup discarded its secrets")
 	case opening.SetupDevelopment:
 		out = append(out, "the maker of the development setup forgot its secrets")
 	}

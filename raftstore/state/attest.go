@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/level"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 )
 
@@ -17,8 +18,11 @@ func (c *call) setSetup(m *raftlogv1.SetSetup) *Error {
 	if err != nil {
 		return err
 	}
-	if m.GetKind() <= raftlogv1.SetupKind_SETUP_KIND_UNSPECIFIED ||
-		m.GetKind() > raftlogv1.SetupKind_SETUP_KIND_CEREMONY {
+	newest := raftlogv1.SetupKind_SETUP_KIND_CEREMONY
+	if c.level >= level.OperatorSetups {
+		newest = raftlogv1.SetupKind_SETUP_KIND_OPERATOR
+	}
+	if m.GetKind() <= raftlogv1.SetupKind_SETUP_KIND_UNSPECIFIED || m.GetKind() > newest {
 		return refuse(CodeInvalidArgument, "kind", "kind %d is unknown", m.GetKind())
 	}
 	setup := Setup{Digest: digest, Kind: SetupKind(m.GetKind()), Key: key}

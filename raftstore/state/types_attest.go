@@ -17,6 +17,8 @@ const (
 	SetupDevelopment SetupKind = 1
 	// SetupCeremony: made by several parties, all of whom it takes to forge a proof.
 	SetupCeremony SetupKind = 2
+	// SetupOperator: made by the cluster's operator, who could forge proofs by keeping its secrets.
+	SetupOperator SetupKind = 3
 )
 
 // String returns the kind's word.
@@ -26,12 +28,14 @@ func (k SetupKind) String() string {
 		return "development"
 	case SetupCeremony:
 		return "ceremony"
+	case SetupOperator:
+		return "operator"
 	}
 	return fmt.Sprintf("setup_kind_%d", uint8(k))
 }
 
 // Valid reports whether k is one of the listed kinds.
-func (k SetupKind) Valid() bool { return k == SetupDevelopment || k == SetupCeremony }
+func (k SetupKind) Valid() bool { return k >= SetupDevelopment && k <= SetupOperator }
 
 // Setup names what proofs are made and verified under. The zero value is "none".
 type Setup struct {

@@ -98,6 +98,8 @@ func proofOf(a client.Attestation) string {
 		return "none"
 	case a.Kind == "development":
 		return "trial"
+	case a.Kind == "operator":
+		return "operator"
 	}
 	return "proven"
 }

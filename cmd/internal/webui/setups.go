@@ -31,6 +31,8 @@ func (s setupView) Made() string {
 		return "keys.made-unknown"
 	case "development":
 		return "keys.made-trial"
+	case "operator":
+		return "keys.made-operator"
 	case "ceremony":
 		return "keys.made-together"
 	default:

@@ -119,6 +119,8 @@ func checkLabels(dir string, self abi.Address, log, blobs label) error {
 	case log == blobs && log.node != self:
 		return mismatch(dir, keyFile, fmt.Sprintf("is the key of node %s, but raft and blobs belong "+
 			"to node %s.", self, log.node)+putBack+replaceAdvice)
+	case log == (label{}) && blobs.node != self: // the directory of an older release
+		return mismatch(dir, blobsDir, blobs.foreign(self)+putBack+blobsAdvice(dir, false))
 	case log.node != self:
 		return mismatch(dir, raftDir, log.foreign(self)+putBack+replaceAdvice)
 	case !exists(dir, storeDir):
