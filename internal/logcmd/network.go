@@ -30,9 +30,15 @@ func IssueUnits(req *cerberusv1.IssueUnitsRequest) (*raftlogv1.IssueUnits, error
 	}, err
 }
 
-// CorrectUnits undoes a payment; the error wraps [typed.ErrAmount].
+// CorrectUnits undoes a payment or an issue; the error wraps [typed.ErrAmount].
 func CorrectUnits(req *cerberusv1.CorrectUnitsRequest) (*raftlogv1.CorrectUnits, error) {
 	cmd := &raftlogv1.CorrectUnits{Receipt: req.GetReceipt(), To: req.GetTo(), Note: req.GetNote()}
+	if r := req.GetReversal(); r != nil {
+		cmd.Reversal = &raftlogv1.Reversal{
+			Receipt: r.GetReceipt(), Names: r.GetNames(), TreeSize: r.GetTreeSize(), Path: r.GetPath(),
+			ToFund: r.GetToFund(),
+		}
+	}
 	for _, x := range req.GetTakings() {
 		amount, err := typed.ParseAmount(x.GetAmount())
 		if err != nil {
