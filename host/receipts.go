@@ -15,7 +15,7 @@ import (
 // them, which votes and has no quota.
 func (n *Node) openReceipts() *receipts.Store {
 	return receipts.New(receipts.Config{
-		Log: receiptLog{n.book}, Key: n.book.Key, Now: n.opts.Now, Messages: n.opts.Log,
+		Log: receiptLog{n.book}, Key: n.book.Key, Now: n.book.Time, Messages: n.opts.Log,
 		Dir: n.opts.path("receipts"),
 		Read: func(ctx context.Context, d abi.Digest, limit int64) ([]byte, error) {
 			return n.replicas.ReadAll(ctx, d, limit, holdings.Read)

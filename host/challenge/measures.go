@@ -74,7 +74,7 @@ func NewMeasures(cfg MeasuresConfig) (*Measures, error) {
 	m.validator = NewValidator(ValidatorConfig{
 		Self: cfg.Book.Self(), Log: log, Solver: solver, Interval: cfg.Interval,
 		Busy: func() bool { return cfg.Busy() || m.miner.Solving() },
-		Now:  cfg.Book.Now, Random: cfg.Book.Random, Logger: cfg.Book.Log,
+		Now:  cfg.Book.Time, Random: cfg.Book.Random, Logger: cfg.Book.Log,
 	})
 	return m, nil
 }

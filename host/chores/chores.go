@@ -167,12 +167,16 @@ func (c *Chores) Collect(ctx context.Context) {
 }
 
 func (c *Chores) expire(ctx context.Context) error {
+	now := c.Time()
+	if c.Raft.LogTime().Sub(now) > state.AheadMaxMS*time.Millisecond {
+		return nil // blobs would expire early, and the repair of log time could not bring them back
+	}
 	if c.level() >= level.ResultConfirmation {
-		if err := c.prune(ctx, c.Now().Add(-keptLeast), state.PruneConfirmed); err != nil {
+		if err := c.prune(ctx, now.Add(-keptLeast), state.PruneConfirmed); err != nil {
 			return err
 		}
 	}
-	if err := c.prune(ctx, c.Now().Add(-c.Retention), state.PruneAll); err != nil {
+	if err := c.prune(ctx, now.Add(-c.Retention), state.PruneAll); err != nil {
 		return err
 	}
 	for {
@@ -248,9 +252,19 @@ func (c *Chores) dropSurplus(ctx context.Context, before time.Time, scope state.
 	}
 }
 
-// ExpireLeases queues the tasks again whose lease is over, and keeps the tables from filling up,
-// until ctx ends. One node has to do it for all, and it writes nothing to the log while there is
-// nothing to do.
+// lagMaxMS is how far log time may fall behind in an idle cluster.
+const lagMaxMS = 60 * 1000
+
+// needsEntry reports whether a lease, a ban or anything else that ends by log time waits for an
+// entry. Log time advances only with entries.
+func needsEntry(v *state.View, nowMS int64) bool {
+	return v.Overdue(nowMS, 1) > 0 || nowMS-v.NowMS() > lagMaxMS ||
+		len(v.Bans(nowMS)) < len(v.Bans(v.NowMS()))
+}
+
+// ExpireLeases requeues the tasks whose lease is over, keeps log time current and keeps the tables
+// from filling up, until ctx ends. The leader does it for all; in an idle cluster it writes one
+// entry a minute.
 func (c *Chores) ExpireLeases(ctx context.Context) {
 	tick := time.NewTicker(logbook.LookInterval)
 	defer tick.Stop()
@@ -264,9 +278,9 @@ func (c *Chores) ExpireLeases(ctx context.Context) {
 			continue
 		}
 		due := false
-		nowMS := c.Now().UnixMilli()
+		nowMS := c.Time().UnixMilli()
 		err := c.Raft.Read(ctx, func(v *state.View) error {
-			due = v.Overdue(nowMS, 1) > 0
+			due = needsEntry(v, nowMS)
 			return nil
 		})
 		if err == nil && due {

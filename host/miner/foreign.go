@@ -49,7 +49,7 @@ func (f *foreignPlans) leave(v *state.View) func(t *state.Task) bool {
 	if len(f.plans) == 0 || !hasOtherMiner(v, f.Self()) {
 		return nil
 	}
-	now := f.Now().UnixMilli()
+	now := f.Time().UnixMilli()
 	return func(t *state.Task) bool {
 		f.mu.Lock()
 		defer f.mu.Unlock()
