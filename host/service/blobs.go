@@ -143,7 +143,7 @@ func checkSize(up blob.Upload) error {
 // keep prolongs the life of a blob that somebody wants to use again, at most once in half
 // of its life.
 func (b *Blobs) keep(ctx context.Context, known state.Blob, up blob.Upload) error {
-	now := b.Now().UnixMilli()
+	now := b.Time().UnixMilli()
 	until := b.catalog.Life(state.BlobKind(up.Kind), now)
 	if known.ExpiresMS == 0 || until == 0 || known.ExpiresMS-now > (until-now)/2 {
 		return nil

@@ -252,7 +252,7 @@ func (b *Libraries) Scan(
 	}
 	receipt.Questions = attest.QuestionsDigest(uint32(req.GetTable()), req.GetQuestions())
 	receipt.Answers = attest.AnswersDigest(answers)
-	receipt.AtMS = b.Now().UnixMilli()
+	receipt.AtMS = b.Time().UnixMilli()
 	signature := b.Key.Sign(receipt.SigningDigest())
 	out := &cerberusv1.ScanResponse{Receipt: &cerberusv1.ScanReceipt{
 		Node: receipt.Node[:], HeaderDigest: receipt.Header[:], QuestionDigest: receipt.Questions[:],

@@ -89,6 +89,9 @@ func (b *Nodes) RemoveNode(
 	if err := b.permit(ctx, caller, state.RoleNode, state.RoleAdmin); err != nil {
 		return err
 	}
+	if b.expiredEarly(caller) {
+		return b.removeForRepair(ctx, caller, logcmd.RemoveNode(req))
+	}
 	_, err := proposeFor(ctx, b.base, caller, logcmd.RemoveNode(req))
 	return err
 }

@@ -69,7 +69,7 @@ type Service struct {
 
 // New creates the backends of the API.
 func New(cfg Config) *Service {
-	f := &base{Book: cfg.Book, replay: identity.NewReplay(cfg.Book.Now, replayNonces)}
+	f := &base{Book: cfg.Book, replay: identity.NewReplay(cfg.Book.Time, replayNonces)}
 	blobs := &Blobs{
 		base: f, store: cfg.Store, catalog: cfg.Catalog, metrics: cfg.Metrics, uploaded: cfg.Uploaded,
 	}
