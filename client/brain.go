@@ -237,7 +237,7 @@ func (c *Client) cached(ctx context.Context, d abi.Digest, limit int64) ([]byte,
 	}
 	data, err := c.download(ctx, d, limit)
 	if err != nil {
-		return nil, err
+		return nil, wrapRPC("download "+d.Short(), err)
 	}
 	return data, c.store.Write(name, data)
 }
