@@ -8,6 +8,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/blob"
+	"github.com/cerberus-host/cerberus/internal/feasible"
 	"github.com/cerberus-host/cerberus/internal/remedy"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/raftstore/state"
@@ -117,9 +118,7 @@ func (b *Nodes) Health() (h *cerberusv1.ClusterHealth) {
 }
 
 func (b *Nodes) health(v *state.View) *cerberusv1.ClusterHealth {
-	h := &cerberusv1.ClusterHealth{
-		LogTimeMs: v.NowMS(), TimeMs: b.Now().UnixMilli(),
-	}
+	h := &cerberusv1.ClusterHealth{LogTimeMs: v.NowMS(), TimeMs: b.Now().UnixMilli()}
 	// An idle log's time stands still, and the next question would move it.
 	if until := v.PricesPausedUntilMS(); until > h.GetTimeMs() {
 		h.PricesPausedUntilMs = until
@@ -129,10 +128,13 @@ func (b *Nodes) health(v *state.View) *cerberusv1.ClusterHealth {
 			h.Unavailable = append(h.Unavailable, u)
 		}
 	}
-	for _, n := range v.Nodes() {
-		if until := v.Backing(n.Address).BarredMS; until > v.NowMS() {
-			h.Bans = append(h.Bans, &cerberusv1.Ban{Node: n.Address[:], UntilMs: until})
-		}
+	for _, ban := range v.Bans(v.NowMS()) {
+		h.Bans = append(h.Bans, &cerberusv1.Ban{Node: ban.Node[:], UntilMs: ban.UntilMS})
 	}
+	var nodes []*cerberusv1.Node
+	for _, n := range v.Nodes() {
+		nodes = append(nodes, &cerberusv1.Node{Miner: n.Miner, Validator: n.Validator})
+	}
+	h.UnmetLimits = feasible.Unmet(protoPolicy(v.Policy()), nodes)
 	return h
 }
