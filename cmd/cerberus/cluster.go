@@ -19,11 +19,12 @@ import (
 
 const clusterLong = `Cluster manages the nodes, limits and level of a cluster.
 
-To create a cluster of three nodes, create a founding token, copy it to every
-machine, and start a node on each. The flags can stay for later restarts.
+To create a cluster of three nodes, create its files, copy them to every machine,
+and start a node on each. The flags can stay for later restarts.
 
-  cerberus cluster token --founding FILE
-  cerberus node --expect 3 --join A:7411,B:7411,C:7411 --token-file FILE …
+  cerberus cluster init DIR
+  cerberus node --expect 3 --join A:7411,B:7411,C:7411 \
+    --token-file DIR/founding.token --setup-dir DIR/setup …
 
 To add a node, an admin creates a token for it, and the new machine joins:
 
@@ -43,7 +44,7 @@ func newCluster(g *globals) *cobra.Command {
 		Use: "cluster", Short: "Manage a cluster's nodes, limits and upgrades",
 		Long: clusterLong, Args: cobra.NoArgs,
 	}
-	c.AddCommand(newClusterNodes(g), newClusterToken(g), newClusterRemove(g),
+	c.AddCommand(newClusterInit(g), newClusterNodes(g), newClusterToken(g), newClusterRemove(g),
 		newClusterTransfer(g), newClusterPolicy(g), newClusterAudit(g),
 		newClusterUpgrade(g), newClusterRecover(g))
 	return c
