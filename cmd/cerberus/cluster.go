@@ -46,6 +46,7 @@ func newCluster(g *globals) *cobra.Command {
 	}
 	c.AddCommand(newClusterInit(g), newClusterNodes(g), newClusterToken(g), newClusterRemove(g),
 		newClusterTransfer(g), newClusterPolicy(g), newClusterAudit(g),
+		newClusterTime(g), newClusterSetTime(g), newClusterUnban(g),
 		newClusterUpgrade(g), newClusterRecover(g))
 	return c
 }
