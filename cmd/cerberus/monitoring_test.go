@@ -1,0 +1,116 @@
+package main
+
+import (
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cerberus-host/cerberus/internal/alerttest"
+)
+
+func repositoryText(t *testing.T, path string) string {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join("..", "..", filepath.FromSlash(path)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+// Every metric that the rules, the dashboard and their page name is exposed by a real node, with
+// the label values that they select.
+func TestMonitoringMetricsExist(t *testing.T) {
+	t.Parallel()
+	n := launch(t, nil, "node", "--listen", "127.0.0.1:0", "--data-dir",
+		filepath.Join(t.TempDir(), "node"), "--backup-to", t.TempDir())
+	if err := n.await(); err != nil {
+		t.Fatal(err)
+	}
+	exposed := make(map[string]string)
+	for series := range alerttest.Take(t.Context(), http.DefaultClient, time.Now, n.URL) {
+		name, labels, _ := strings.Cut(series, "{")
+		exposed[name] += labels
+	}
+	// Only a node with a GPU has this one.
+	const moves = "cerberus_engine_moves_total"
+	if strings.Contains(repositoryText(t, "host/engines/gpu.go"), `"`+moves+`"`) {
+		exposed[moves] = ""
+	}
+	selector := regexp.MustCompile(`\b((?:cerberus|process|go)_[a-z0-9_]+)(\{[^}]*\})?`)
+	label := regexp.MustCompile(`\w+="[^$"]+"`)
+	for _, file := range []string{
+		"deploy/prometheus/alerts.yml", "deploy/grafana/cerberus.json", "docs/MONITORING.md",
+	} {
+		text := strings.NewReplacer(`\"`, `"`, `!="`, `="`).Replace(repositoryText(t, file))
+		used := selector.FindAllStringSubmatch(text, -1)
+		if len(used) == 0 {
+			t.Errorf("%s names no metric", file)
+		}
+		for _, m := range used {
+			labels, ok := exposed[m[1]]
+			for _, pair := range label.FindAllString(m[2], -1) {
+				ok = ok && strings.Contains(labels, pair)
+			}
+			if !ok {
+				t.Errorf("%s: no node exposes %s", file, m[0])
+			}
+		}
+	}
+}
+
+func TestMonitoringAlertsAreTestedAndDocumented(t *testing.T) {
+	tests := repositoryText(t, "deploy/prometheus/alerts_test.yml")
+	page := repositoryText(t, "docs/MONITORING.md")
+	alerts := regexp.MustCompile(`alert: Cerberus(\w+)`).
+		FindAllStringSubmatch(repositoryText(t, "deploy/prometheus/alerts.yml"), -1)
+	if len(alerts) == 0 {
+		t.Fatal("found no alerts")
+	}
+	for _, m := range alerts {
+		if !strings.Contains(tests, `alertname="Cerberus`+m[1]+`"`) {
+			t.Errorf("%s has no unit test", m[1])
+		}
+		if !strings.Contains(page, "`"+m[1]+"`") {
+			t.Errorf("%s is not in MONITORING.md", m[1])
+		}
+	}
+}
+
+// The commands that alerts, the dashboard and doctor recommend exist.
+func TestMonitoringAdviceExists(t *testing.T) {
+	command := regexp.MustCompile("`cerberus((?:\\s+[a-z][a-z-]*)+)")
+	for _, file := range []string{
+		"deploy/prometheus/alerts.yml", "deploy/grafana/cerberus.json", "docs/MONITORING.md",
+		"cmd/cerberus/doctor_nodes.go", "cmd/cerberus/doctor_state.go", "internal/remedy/remedy.go",
+	} {
+		for _, m := range command.FindAllStringSubmatch(repositoryText(t, file), -1) {
+			c, rest, err := newRoot(streams{}).Find(strings.Fields(m[1]))
+			if err != nil || c.HasSubCommands() && len(rest) > 0 {
+				t.Errorf("%s: there is no command `cerberus%s`", file, m[1])
+			}
+		}
+	}
+}
+
+// The tests of faults would be worthless if alerts could not fail to fire in them.
+func TestMonitoringFiresIsStrict(t *testing.T) {
+	if _, err := exec.LookPath("promtool"); err != nil {
+		t.Skip("promtool is not in PATH")
+	}
+	const series = `cerberus_ready{job="cerberus",instance="0"}`
+	ready, not := alerttest.Scrape{series: 1}, alerttest.Scrape{series: 0}
+	if err := alerttest.Fires(t, ready, not, "CerberusNodeNotReady"); err != nil {
+		t.Error(err)
+	}
+	if alerttest.Fires(t, ready, ready, "CerberusNodeNotReady") == nil {
+		t.Error("an alert fires without its fault")
+	}
+	if alerttest.Fires(t, not, not) == nil {
+		t.Error("a faulty node passes as healthy")
+	}
+}
