@@ -99,7 +99,7 @@ func (s *Store) List(ctx context.Context, f Filter, before uint64, limit int) (L
 				list.Next = end
 				return list, nil
 			}
-			e := entries[end-1-first]
+			e := w.dated(end-1, entries[end-1-first])
 			if !f.match(e) {
 				continue
 			}
