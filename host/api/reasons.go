@@ -408,7 +408,8 @@ func receiptReasons() []ReasonRow {
 		{
 			UnknownReceipt, connect.CodeNotFound,
 			"The receipt does not exist, has been pruned, or belongs to other accounts.",
-			"`cerberus account statement` lists your receipts, and `cerberus account export` your questions.",
+			"`cerberus account statement` lists your receipts, and `cerberus account export` your " +
+				"questions.",
 		},
 		{
 			ReceiptsUnsigned, connect.CodeUnavailable,

@@ -13,8 +13,8 @@ const textBytesMax = 40
 
 // Parse returns the number of bytes that s denotes. A size is a whole number, or a decimal number
 // followed by a unit in any case: B; kB, MB, GB, TB or PB for powers of 1000; KiB, MiB, GiB, TiB or
-// PiB for powers of 1024. Ki, Mi, Gi, Ti and Pi are accepted as in Kubernetes. A bare G or M is not,
-// because programs disagree about its base. A fraction of a byte is dropped.
+// PiB for powers of 1024. Ki, Mi, Gi, Ti and Pi are accepted as in Kubernetes. A bare G or M is
+// not, because programs disagree about its base. A fraction of a byte is dropped.
 //
 // A whole number without a unit may be negative; the caller checks the range.
 func Parse(s string) (int64, error) {

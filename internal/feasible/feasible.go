@@ -27,7 +27,8 @@ func Unmet(p *cerberusv1.Policy, nodes []*cerberusv1.Node) []string {
 		list = append(list, fmt.Sprintf("%s is %v, %s; `cerberus cluster policy --%[1]s 0` restores the "+
 			"default", flag, value, problem))
 	}
-	if quorum, most := int(p.GetVerdictQuorum()), verdictsMax(nodes); quorum > max(most, quorumDefault) {
+	quorum, most := int(p.GetVerdictQuorum()), verdictsMax(nodes)
+	if quorum > max(most, quorumDefault) {
 		add("verdict-quorum", quorum, fmt.Sprintf("but a proof can get at most %d verdicts, so none is "+
 			"accepted", most))
 	}

@@ -67,7 +67,8 @@ func randomHistory(rnd *rand.Rand, begin time.Time, linked bool) (h history, cor
 			if held = held[1:]; now.Sub(time.UnixMilli(paid.GetEndedMs())) > 24*time.Hour {
 				continue
 			}
-			for _, from := range slices.CompactFunc([][]byte{paid.GetPayee(), paid.GetOwner()}, bytes.Equal) {
+			earners := slices.CompactFunc([][]byte{paid.GetPayee(), paid.GetOwner()}, bytes.Equal)
+			for _, from := range earners {
 				r := &cerberusv1.Receipt{
 					Kind: cerberusv1.ReceiptKind_RECEIPT_KIND_CORRECTION, Payer: from, Payee: paid.GetPayer(),
 					Amount: string(earned(paid, from)),

@@ -51,7 +51,7 @@ func IsReversal(r *cerberusv1.Receipt) bool {
 		len(r.GetPayee()) == 0 && !r.GetErased()
 }
 
-// Corrects returns the number of the receipt that a correction corrects, if the cluster recorded it.
+// Corrects returns the number of the receipt that a correction corrects, if it was recorded.
 func Corrects(r *cerberusv1.Receipt) (number uint64, ok bool) {
 	return r.GetCorrects(), r != nil && r.Corrects != nil
 }
