@@ -34,6 +34,7 @@ func signedProcedures() []string {
 		"/cerberus.v1.LibraryService/GetLibrary", "/cerberus.v1.LibraryService/Scan",
 		"/cerberus.v1.LanguageService/LoadMatrices",
 		"/cerberus.v1.DebugService/GetProfile", "/cerberus.v1.DebugService/GetDiagnostics",
+		"/cerberus.v1.TimeService/SetTime", "/cerberus.v1.TimeService/LiftBan",
 		"/cerberus.v1.VoucherService/Pay", "/cerberus.v1.VoucherService/CloseSession",
 		"/cerberus.v1.AccountService/GetAccount",
 		"/cerberus.v1.AccountService/ListAccounts",
