@@ -47,7 +47,9 @@ func New(
 	if err != nil {
 		return nil, fmt.Errorf("start the exporter: %w", err)
 	}
-	return sdktrace.NewTracerProvider(sdktrace.WithBatcher(exporter), sdktrace.WithResource(about)), nil
+	return sdktrace.NewTracerProvider(
+		sdktrace.WithBatcher(exporter), sdktrace.WithResource(about),
+	), nil
 }
 
 // setting returns an exporter setting. The variable for traces overrides the general one.

@@ -39,7 +39,8 @@ func TestCallersCannotForceUnboundedSampling(t *testing.T) {
 				tracer.call(t.Context(), "/p", header, func(context.Context) error { served++; return nil })
 			}
 		}
-		if n := len(spans.Ended()); n != second*CallsPerSecondMax || served != second*6*CallsPerSecondMax {
+		n := len(spans.Ended())
+		if n != second*CallsPerSecondMax || served != second*6*CallsPerSecondMax {
 			t.Errorf("after %d seconds: %d spans, %d calls served", second, n, served)
 		}
 		now = now.Add(time.Second)
@@ -58,7 +59,8 @@ func FuzzHeaders(f *testing.F) {
 			return connect.NewError(connect.CodeInvalidArgument, errors.New("marker"))
 		})
 		ended := tracetest.SpanStubsFromReadOnlySpans(spans.Ended())
-		if traceparent == sampled && len(ended) != 1 || len(traceparent) != len(sampled) && len(ended) > 0 {
+		if traceparent == sampled && len(ended) != 1 ||
+			len(traceparent) != len(sampled) && len(ended) > 0 {
 			t.Errorf("%d spans", len(ended))
 		}
 		for _, s := range ended {
