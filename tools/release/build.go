@@ -168,6 +168,9 @@ func (b builder) writeInputs(ctx context.Context) error {
 // nothing. Parallel builds would enter an archive in the order in which they finish.
 func (b builder) goreleaser(ctx context.Context) error {
 	cmd := b.tool(ctx, "goreleaser", "release", "--snapshot", "--parallelism=1", "--timeout=4h")
+	if !slices.ContainsFunc(b.platforms, func(p platform) bool { return p.os == "linux" }) {
+		cmd.Args = append(cmd.Args, "--skip=nfpm")
+	}
 	cmd.Env = append(cmd.Env,
 		"RELEASE_VERSION="+b.version,
 		"RELEASE_NAME="+program+"_"+b.number(),
