@@ -31,7 +31,8 @@ if [[ ! -d $debian ]]; then
 fi
 
 scratch=$(mktemp -d)
-# systemd in the container manages the control groups below these.
+# systemd in the container manages the control groups below these. It expects one name in every
+# hierarchy.
 groups=()
 cleanup() {
   ((${#groups[@]} == 0)) || find "${groups[@]}" -depth -type d -delete
@@ -39,7 +40,8 @@ cleanup() {
 }
 trap cleanup EXIT
 while read -r mount; do
-  groups+=("$(mktemp -d "$mount/cerberus-test.XXXXXX")")
+  mkdir "$mount/cerberus-test.$$"
+  groups+=("$mount/cerberus-test.$$")
 done < <(awk '$3 == "cgroup2" || ($3 == "cgroup" && $4 ~ /name=systemd/) { print $2 }' /proc/mounts)
 chmod 755 "$scratch" "${groups[@]}"
 
