@@ -17,6 +17,10 @@ func (x *script) buildReceipts(verb string, f fields) (*raftlogv1.Command, error
 		})
 	case "redeem":
 		return x.redemption(f)
+	case "set-time":
+		return x.timeCommand(f)
+	case "unban":
+		return NewCommand(x.request(f), &raftlogv1.LiftBan{Node: x.address(f["who"])})
 	case "seal":
 		return NewCommand(x.request(f), &raftlogv1.SealPage{
 			Page: page, ReceiptsDigest: x.digest(f["receipts"]), NamesDigest: x.digest(f["names"]),

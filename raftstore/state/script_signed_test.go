@@ -93,7 +93,7 @@ func (x *script) signBeside(f fields, cmd *raftlogv1.Command) {
 	r := cmd.GetRequest()
 	cmd.Signature = x.sign(f, Request{
 		Signer: abi.Address(r.GetSigner()), Nonce: r.GetNonce(), ExpiryMS: r.GetExpiryMs(),
-	}, &typed.Administer{Command: uint64(cmd.GetType()), Body: abi.SumDigest(cmd.GetBody())})
+	}, &typed.Administer{Command: uint64(cmd.GetType()), Body: abi.SumDigest(x.signedBody(cmd))})
 }
 
 // order puts the price, the payer and the order into a task, if the line has a price.

@@ -325,8 +325,8 @@ func TestGoldenSnapshots(t *testing.T) {
 			Accounts: 12, Blobs: 17, Brains: 1, Tasks: 13, Queued: 4, Running: 2, Requests: 114,
 			Proving: 1, Conducts: 3, Nodes: 7, Tokens: 1, Seats: 6, Challenges: 2,
 		}},
-		{goldenFile8, 8, goldenStateOf(t, languageScript), Counts{
-			Accounts: 13, Blobs: 20, Brains: 2, Tasks: 13, Queued: 4, Running: 2, Requests: 124,
+		{goldenFile8, 8, goldenStateOf(t, timeScript), Counts{
+			Accounts: 13, Blobs: 20, Brains: 2, Tasks: 13, Queued: 4, Running: 2, Requests: 4,
 			Proving: 1, Conducts: 3, Nodes: 7, Tokens: 1, Seats: 6, Challenges: 2,
 		}},
 	} {
@@ -543,8 +543,8 @@ func TestGoldenEntries(t *testing.T) {
 			"sha256:e96e8eb2427bcced513353cd69661d02ea0fb7ad0531fac49b7d0e72d3242318",
 		},
 		{
-			goldenEntries8, languageScript, 8,
-			"sha256:f634e0990e2f153de1a5cf5270a072e41a7c5766b5ca99a14f8f815cbb2ec483",
+			goldenEntries8, timeScript, 8,
+			"sha256:b47e57e38b53a1a53789a3e90c97836b3ac4422fe5c75c2bbe9ecbcf2db00034",
 		},
 	} {
 		if goldentest.Missing(g.file) {
@@ -591,16 +591,11 @@ func writeGoldenEntries(t *testing.T, file, lines string) {
 	x := newScript(t)
 	var out strings.Builder
 	for line := range strings.Lines(lines) {
-		verb, f := parseLine(strings.TrimSpace(line))
-		cmd, err := x.build(verb, f)
-		if err != nil {
-			t.Fatal(err)
+		if strings.HasPrefix(line, "at ") {
+			x.command(line)
+			continue
 		}
-		x.signBeside(f, cmd)
-		entry, err := EncodeCommand(cmd, x.nowMS)
-		if err != nil {
-			t.Fatal(err)
-		}
+		entry := x.entry(line)
 		x.index++
 		resp, _ := x.s.Apply(x.index, entry)
 		if resp.Fence != 0 {
