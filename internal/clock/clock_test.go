@@ -89,10 +89,11 @@ func eachCluster(t *testing.T, test func(t *testing.T, voters int, wrong time.Du
 }
 
 func TestStepKeepsTheMonotonicReading(t *testing.T) {
-	now := time.Now()
-	stepped := clocktest.Step(now, year)
-	if wall := stepped.Round(0).Sub(now); wall != year || stepped.Sub(now) != 0 {
-		t.Errorf("the wall clock moved by %s, the monotonic one by %s", wall, stepped.Sub(now))
+	for _, now := range []time.Time{time.Now(), clocktest.Step(time.Unix(1e9, 5), 0)} {
+		stepped := clocktest.Step(now, year)
+		if wall := stepped.Round(0).Sub(now); wall != year || stepped.Sub(now) != 0 {
+			t.Errorf("the wall clock moved by %s, the monotonic one by %s", wall, stepped.Sub(now))
+		}
 	}
 }
 

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"sync"
 	"time"
+
+	"github.com/cerberus-host/cerberus/internal/clock/clocktest"
 )
 
 // Config is what a [World] is made of; all fields are required.
@@ -47,7 +49,9 @@ type Machine struct {
 	mu sync.Mutex
 	// offset is how far the clock is ahead; jump is what it did last, until it is read.
 	offset time.Duration
-	jump   time.Duration
+	// misdated is how far the wall clock alone is off.
+	misdated time.Duration
+	jump     time.Duration
 	// running is closed while the machine is not paused.
 	running chan struct{}
 	paused  bool
@@ -200,8 +204,9 @@ func (p *Process) Alive() bool {
 }
 
 // Now returns what the machine's clock shows.
-func (p *Process) Now() time.Time {
-	m := p.machine
+func (p *Process) Now() time.Time { return p.machine.now() }
+
+func (m *Machine) now() time.Time {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	switch {
@@ -211,7 +216,7 @@ func (p *Process) Now() time.Time {
 		m.world.strike(FaultBackward)
 	}
 	m.jump = 0
-	return m.world.cfg.Now().Add(m.offset)
+	return clocktest.Step(m.world.cfg.Now().Add(m.offset), m.misdated)
 }
 
 // Pass waits while the process is paused. It returns ErrKilled when it has ended.

@@ -77,7 +77,9 @@ func TestSeedsRepeat(t *testing.T) {
 // seeds begin with the first that found the bug, which saves time.
 func TestPlantedBugsAreFound(t *testing.T) {
 	e := guest(t)
-	for bug, first := range map[string]uint64{"no-fsync": 1, "no-fence": 3, "no-dedupe": 1} {
+	for bug, first := range map[string]uint64{
+		"no-fsync": 1, "no-fence": 3, "no-dedupe": 1, "wall-clock": 1,
+	} {
 		found := false
 		for seed := first; seed < first+bugSeedsMax && !found; seed++ {
 			r, err := e.run(t.Context(), seed, secondsDefault, bug, nil)

@@ -23,11 +23,13 @@ const (
 	bugNoFence bug = "no-fence"
 	// bugNoDedupe leaves the remembered requests out of snapshots.
 	bugNoDedupe bug = "no-dedupe"
+	// bugWallClock stamps commands with the leader's wall clock.
+	bugWallClock bug = "wall-clock"
 )
 
 func parseBug(s string) (bug, error) {
 	switch b := bug(s); b {
-	case bugNoFsync, bugNoFence, bugNoDedupe:
+	case bugNoFsync, bugNoFence, bugNoDedupe, bugWallClock:
 		return b, nil
 	}
 	return "", fmt.Errorf("unknown bug %q", s)

@@ -54,7 +54,7 @@ func TestClustersSurvive(t *testing.T) {
 // TestPlantedBugsAreFound: a simulation that finds nothing proves something only if it would.
 func TestPlantedBugsAreFound(t *testing.T) {
 	slowtest.Heavy(t)
-	for _, planted := range []bug{bugNoFsync, bugNoFence, bugNoDedupe} {
+	for _, planted := range []bug{bugNoFsync, bugNoFence, bugNoDedupe, bugWallClock} {
 		seed := uint64(0)
 		for ; seed < bugSeedsMax; seed++ {
 			if r, _ := play(t, seed, planted); r.Failure != "" {

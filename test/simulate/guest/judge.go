@@ -215,6 +215,9 @@ func (h *history) visit(s *state.State, commands [][]byte, responses []state.Res
 		if err := proto.Unmarshal(raw, cmd); err != nil {
 			return fmt.Errorf("command %d: %w", responses[i].Index, err)
 		}
+		if err := h.run.checkStamp(cmd); err != nil {
+			return err
+		}
 		// What was read before this command is as the ones before it left it.
 		if err := h.compareReads(responses[i].Index); err != nil {
 			return err

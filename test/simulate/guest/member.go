@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/cerberus-host/cerberus/internal/clock"
 	"github.com/cerberus-host/cerberus/raftstore"
 	"github.com/cerberus-host/cerberus/raftstore/sim"
 	"github.com/cerberus-host/cerberus/raftstore/state"
@@ -48,6 +49,7 @@ type life struct {
 
 	process *sim.Process
 	node    *raftstore.Node
+	time    *clock.Clock
 	// ctx ends with the process.
 	ctx context.Context //nolint:containedctx // it is the process's life
 }
@@ -75,7 +77,8 @@ func (m *member) keep(founders []raftstore.Member) {
 	for m.run.ctx.Err() == nil {
 		over := make(chan struct{}, 1)
 		process := m.machine.Start()
-		node, err := raftstore.Open(m.config(process, founders, func(err error) {
+		keeper := newTimekeeper(m, process)
+		node, err := raftstore.Open(m.config(keeper, founders, func(err error) {
 			if process.Alive() {
 				m.run.story.tell(m.machine.Name() + " fails: " + err.Error())
 			}
@@ -84,7 +87,7 @@ func (m *member) keep(founders []raftstore.Member) {
 		switch {
 		case err == nil:
 			m.accept()
-			m.live(process, node, over)
+			m.live(keeper, node, over)
 		case errors.Is(err, raftstore.ErrCorrupt) && process.Alive():
 			m.refuse(err)
 			return
@@ -104,9 +107,12 @@ func (m *member) keep(founders []raftstore.Member) {
 }
 
 // live lets a node work until something ends it.
-func (m *member) live(process *sim.Process, node *raftstore.Node, over <-chan struct{}) {
+func (m *member) live(keeper *timekeeper, node *raftstore.Node, over <-chan struct{}) {
 	ctx, stop := context.WithCancel(m.run.ctx)
-	l := &life{member: m, process: process, node: node, ctx: ctx}
+	process := keeper.process
+	l := &life{member: m, process: process, node: node, time: keeper.time, ctx: ctx}
+	keeper.node.Store(node)
+	go l.time.Run(ctx, keeper)
 	process.Serve(node)
 	m.set(l)
 	l.work()
@@ -157,14 +163,15 @@ func (m *member) refuse(err error) {
 	m.run.replace(m)
 }
 
-func (m *member) config(p *sim.Process, founders []raftstore.Member, fatal func(error),
+func (m *member) config(k *timekeeper, founders []raftstore.Member, fatal func(error),
 ) raftstore.Config {
+	p := k.process
 	return raftstore.Config{
 		Disk: m.machine.Disk.Attach(p), NodeID: m.at.Address, Now: p.Now, OnFatal: fatal,
 		Log:       slog.New(&reporter{run: m.run, name: m.machine.Name(), process: p}),
 		FreeBytes: m.machine.Disk.FreeBytes, Peers: p.Peers(), Endpoint: m.at.Endpoint,
 		Members: founders, SnapshotEntries: snapshotEntries, TrailingEntries: trailingEntries,
-		SnapshotInterval: snapshotInterval, CommitPause: commitPause,
+		SnapshotInterval: snapshotInterval, CommitPause: commitPause, Stamp: k.stamp,
 	}
 }
 

@@ -50,16 +50,13 @@ func (l *life) work() {
 	}()
 }
 
-// logTime returns the node's time, or the log's if that is ahead because another node's clock
-// was: what a lease's deadline is compared with.
+// logTime returns cluster time, or log time if that is ahead: what a lease's deadline is compared
+// with.
 func (l *life) logTime() time.Time {
-	now := l.process.Now()
-	_ = l.node.ReadStale(func(v *state.View) error {
-		if ahead := time.UnixMilli(v.NowMS()); ahead.After(now) {
-			now = ahead
-		}
-		return nil
-	})
+	now := l.time.Now()
+	if ahead := l.node.LogTime(); ahead.After(now) {
+		return ahead
+	}
 	return now
 }
 
@@ -136,7 +133,7 @@ func (l *life) expire() error {
 		return nil
 	}
 	due := false
-	now := l.process.Now().UnixMilli()
+	now := l.time.Now().UnixMilli()
 	err := l.node.ReadStale(func(v *state.View) error {
 		due = v.Overdue(now, 1) > 0
 		return nil

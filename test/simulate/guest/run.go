@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -60,6 +61,8 @@ type run struct {
 	trades chan struct{}
 	// turn has room for the one node that is damaged or being replaced.
 	turn chan struct{}
+	// misdated is set while a machine has a wrong date.
+	misdated atomic.Bool
 	// work are the goroutines of clients, faults and administrators.
 	work sync.WaitGroup
 }
@@ -71,7 +74,7 @@ func newRun(p plan, s *story) *run {
 		people: make(map[abi.Address]*person), trades: make(chan struct{}),
 	}
 	r.meet("admin")
-	r.world = sim.NewWorld(sim.Config{Rand: r.rand.Fork(), Now: time.Now, Note: s.tell})
+	r.world = sim.NewWorld(sim.Config{Rand: r.rand.Fork(), Now: trueTime, Note: s.tell})
 	r.judge = newJudge(r)
 	return r
 }

@@ -47,6 +47,7 @@ func troubles() []trouble {
 			m.machine.Jump(r.rand.Between(-jumpMax, jumpMax))
 			return m.machine.Adjust
 		}},
+		{"date", (*run).misdate},
 		{"rot", (*run).rot},
 		{"transfer", (*run).transfer},
 		{"release", (*run).release},
