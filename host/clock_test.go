@@ -101,6 +101,11 @@ func TestWrongClockOfALeader(t *testing.T) {
 		o.Now = walls[i].now
 	})
 	leader := c.Leader(0)
+	_, status := adminAt(t, c.Node(leader), time.Now)
+	c.Await("the leader has read all clocks", func() bool {
+		got, err := status.Time(t.Context())
+		return err == nil && len(got.GetClocks()) > 1
+	})
 	walls[leader].set(years)
 	wrong, _ := adminAt(t, c.Node(leader), walls[leader].now)
 	if err := grantRole(t, wrong); err == nil {

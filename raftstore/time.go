@@ -26,7 +26,7 @@ func (n *Node) stamp(cmd *raftlogv1.Command) (time.Time, error) {
 		return n.cfg.Now(), nil
 	}
 	// Stamp may continue from log time, which is unknown until earlier terms are applied.
-	if n.lead.ready() == 0 && n.LogTime().IsZero() {
+	if n.lead.ready() == 0 {
 		return time.Time{}, fmt.Errorf("%w: the leader is still applying the log", ErrUnavailable)
 	}
 	return n.cfg.Stamp(cmd)

@@ -168,7 +168,7 @@ func (c *Chores) Collect(ctx context.Context) {
 
 func (c *Chores) expire(ctx context.Context) error {
 	now := c.Time()
-	if c.Raft.LogTime().Sub(now) > state.AheadMaxMS*time.Millisecond {
+	if c.logTimeAhead() {
 		return nil // blobs would expire early, and the repair of log time could not bring them back
 	}
 	if c.level() >= level.ResultConfirmation {
@@ -185,6 +185,16 @@ func (c *Chores) expire(ctx context.Context) error {
 			return err
 		}
 	}
+}
+
+// logTimeAhead reports whether log time needs a repair. An unconfirmed cluster time only continues
+// log time, so the wall clock decides then.
+func (c *Chores) logTimeAhead() bool {
+	now := c.Time()
+	if c.Clock != nil && !c.Clock.Status().Confirmed {
+		now = c.Now()
+	}
+	return c.Raft.LogTime().Sub(now) > state.AheadMaxMS*time.Millisecond
 }
 
 // prune drops the tasks that ended before a time.

@@ -1,6 +1,7 @@
 package peer
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -12,15 +13,20 @@ import (
 	"github.com/cerberus-host/cerberus/raftstore"
 )
 
-// Clock reads another node's wall clock, to about a second. It uses the Date header of a cheap
-// call, which nodes of every release send.
+// clockHeader carries a node's configured clock in the format of the Date header, which a Connect
+// handler cannot set.
+const clockHeader = "Cerberus-Clock"
+
+// Clock reads another node's wall clock, to about a second, from the response to a cheap call.
+// Earlier releases send only the Date header.
 func (p *Peers) Clock(ctx context.Context, of raftstore.Member) (time.Time, error) {
 	ctx, call := connect.NewClientContext(ctx)
 	_, err := ask(ctx, p, of, callTimeout, &peerv1.ListVotersRequest{}, (*link).ListVoters)
 	if err != nil {
 		return time.Time{}, err
 	}
-	date, err := http.ParseTime(call.ResponseHeader().Get("Date"))
+	header := call.ResponseHeader()
+	date, err := http.ParseTime(cmp.Or(header.Get(clockHeader), header.Get("Date")))
 	if err != nil {
 		return time.Time{}, fmt.Errorf("%w: %s sent no valid date", ErrAnswer, of.Address)
 	}
@@ -30,6 +36,6 @@ func (p *Peers) Clock(ctx context.Context, of raftstore.Member) (time.Time, erro
 // tellClock dates the response to the call that is being served by the node's configured clock.
 func (s *service) tellClock(ctx context.Context) {
 	if call, ok := connect.CallInfoForHandlerContext(ctx); ok {
-		call.ResponseHeader().Set("Date", s.Now().UTC().Format(http.TimeFormat))
+		call.ResponseHeader().Set(clockHeader, s.Now().UTC().Format(http.TimeFormat))
 	}
 }

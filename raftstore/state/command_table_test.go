@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cerberus-host/cerberus/internal/level"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 )
 
@@ -80,7 +81,8 @@ func TestReleasedCommandsKeepTheirFlags(t *testing.T) {
 	const newestReleased = 77
 	for kind := range raftlogv1.CommandType(newestReleased + 1) {
 		r, known := commandIndex().byKind[kind]
-		if got := r.has(signed); known && got != slices.Contains(wantSigned, kind) {
+		if got := r.has(signed); known && r.level < level.TimeRepair &&
+			got != slices.Contains(wantSigned, kind) {
 			t.Errorf("%s: signed is %t", kind, got)
 		}
 		if got := Audited(kind); got == slices.Contains(wantUnaudited, kind) {

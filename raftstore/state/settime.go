@@ -146,10 +146,15 @@ func (x *CallExpiries) Add(entry []byte) {
 		if x.logMS = max(x.logMS, cmd.logTimeMS); x.firstMS == 0 {
 			x.firstMS, x.latest = cmd.logTimeMS, map[abi.Address]int64{}
 		}
-		// Signed transactions are refused as after a restore.
-		if cmd.kind != raftlogv1.CommandType_COMMAND_TYPE_ACT &&
-			cmd.expiryMS >= max(x.logMS, x.NowMS) && cmd.expiryMS <= x.NowMS+CallLifeMaxMS+AheadMaxMS {
-			x.latest[cmd.key.signer] = max(x.latest[cmd.key.signer], cmd.expiryMS)
+		switch cmd.kind {
+		case raftlogv1.CommandType_COMMAND_TYPE_SET_TIME:
+			x.logMS = 0 // it may have set log time back
+		case raftlogv1.CommandType_COMMAND_TYPE_ACT: // refused as after a restore
+		case raftlogv1.CommandType_COMMAND_TYPE_RAISE_LEVEL: // has no effect a second time
+		default:
+			if cmd.expiryMS >= max(x.logMS, x.NowMS) && cmd.expiryMS <= x.NowMS+CallLifeMaxMS+AheadMaxMS {
+				x.latest[cmd.key.signer] = max(x.latest[cmd.key.signer], cmd.expiryMS)
+			}
 		}
 	}
 }

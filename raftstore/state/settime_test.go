@@ -256,3 +256,17 @@ func TestSetTimePaysNoDayTwice(t *testing.T) {
 		earn(fmt.Sprint("u", want))
 	}
 }
+
+func TestForgottenCallsAfterAnEarlierRepair(t *testing.T) {
+	x := newRepairable(t)
+	calls := CallExpiries{NowMS: x.nowMS}
+	x.nowMS += leapMS
+	calls.Add(x.entry("expire-leases by=N0"))
+	x.nowMS -= leapMS
+	calls.Add(x.entry("set-time by=Alice"))
+	calls.Add(x.entry("raise by=Alice level=5 ttl=600000"))
+	calls.Add(x.entry("note by=Alice action=1 ttl=240000"))
+	if got, want := calls.Latest(x.s.View(), true), x.nowMS+4*minuteMS; got != want {
+		t.Errorf("calls are refused up to %d, want %d", got, want)
+	}
+}

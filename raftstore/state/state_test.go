@@ -79,13 +79,13 @@ func TestNumbersAreThoseOfTheLog(t *testing.T) {
 	if n := len(raftlogv1.FailureCode_name); n != int(FailureNotTaken)+1 {
 		t.Errorf("the log has %d failures", n)
 	}
-	for k := SetupDevelopment; k <= SetupCeremony; k++ {
+	for k := SetupDevelopment; k <= SetupOperator; k++ {
 		want := "SETUP_KIND_" + strings.ToUpper(k.String())
 		if got := raftlogv1.SetupKind(k).String(); got != want {
 			t.Errorf("kind %d is %s here and %s in the log", k, want, got)
 		}
 	}
-	if n := len(raftlogv1.SetupKind_name); n != int(SetupCeremony)+1 {
+	if n := len(raftlogv1.SetupKind_name); n != int(SetupOperator)+1 {
 		t.Errorf("the log has %d kinds of setups", n)
 	}
 }

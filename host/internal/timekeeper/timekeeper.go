@@ -25,6 +25,9 @@ const (
 	actLife = state.RequestTTLMaxMS * time.Millisecond
 )
 
+var errUnconfirmed = fmt.Errorf("%w: no second clock has confirmed the leader's time",
+	raftstore.ErrUnavailable)
+
 // Keeper keeps the cluster time of a node. It is safe for concurrent use.
 type Keeper struct {
 	*clock.Clock
@@ -71,16 +74,22 @@ func (k *Keeper) Stamp(cmd *raftlogv1.Command) (time.Time, error) {
 	signer, expiry := abi.Address(request.GetSigner()), time.UnixMilli(request.GetExpiryMs())
 	wall, tooLate := s.Time.Add(s.Offset), expiry.Sub(s.Time) > actLife
 	member, known := k.standing(signer)
+	act := cmd.GetType() == raftlogv1.CommandType_COMMAND_TYPE_ACT
+	join := cmd.GetType() == raftlogv1.CommandType_COMMAND_TYPE_JOIN_NODE
 	switch {
+	case (act || join) && !s.Confirmed && expiry.Before(wall):
+		// No verifier has seen it, and it or its token may have expired while the node was down.
+		return time.Time{}, errUnconfirmed
+	case join:
+		k.Witness(expiry, memberLife)
 	case signer == k.self:
 	case member && expiry.Add(-memberLife).Sub(wall).Abs() <= clock.Tolerance:
 		// A member can confirm only this node's clock; otherwise it could confirm its own.
 		k.Witness(wall.Add(clock.Tolerance), 2*clock.Tolerance)
 	case member && tooLate && !s.Confirmed:
-		return time.Time{}, fmt.Errorf("%w: no second clock has confirmed the leader's time",
-			raftstore.ErrUnavailable)
+		return time.Time{}, errUnconfirmed
 	case member:
-	case cmd.GetType() == raftlogv1.CommandType_COMMAND_TYPE_ACT:
+	case act:
 		if tooLate { // its lifetime is too long to tell a small error
 			k.Witness(expiry, actLife)
 		}
