@@ -35,7 +35,9 @@ type wallClock struct{ off atomic.Int64 }
 
 func (c *wallClock) set(off time.Duration) { c.off.Store(int64(off)) }
 
-func (c *wallClock) now() time.Time { return clocktest.Step(time.Now(), time.Duration(c.off.Load())) }
+func (c *wallClock) now() time.Time {
+	return clocktest.Step(time.Now(), time.Duration(c.off.Load()))
+}
 
 // adminAt returns the client of a node's admin, on a machine with its own clock.
 func adminAt(

@@ -24,7 +24,6 @@ func (p *Process) ReadClock(ctx context.Context, of raftstore.Member) (time.Time
 	if err != nil {
 		return time.Time{}, fmt.Errorf("%w: %w", raftstore.ErrUnavailable, err)
 	}
-	return call(ctx, p, of, raftstore.ErrUnavailable, func(context.Context, Leader) (time.Time, error) {
-		return m.now(), nil
-	})
+	return call(ctx, p, of, raftstore.ErrUnavailable,
+		func(context.Context, Leader) (time.Time, error) { return m.now(), nil })
 }
