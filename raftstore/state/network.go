@@ -51,8 +51,7 @@ func (n *network) code(c *coder) {
 	n.books.code(c)
 	codeTable(c, "licences", &n.licences, abi.BrainsMax, codeLicence, compareBrainIDs)
 	codeTable(c, "prices", &n.prices, abi.BrainsMax, codePrice, compareBrainIDs)
-	c.time(&n.restoredMS)
-	n.rewinds.code(c)
+	n.codeRewinds(c)
 }
 
 // checkNetwork returns ErrSnapshot if an invariant about receipts, units or licences does not hold.

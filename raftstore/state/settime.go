@@ -175,16 +175,37 @@ func (x *CallExpiries) Latest(v *View, whole bool) int64 {
 	return latest
 }
 
-func (list *Rewinds) code(c *coder) {
-	if c.version >= snapshotRewinds {
-		codeRewinds(c, (*[]Rewind)(list))
-	}
-}
+// rewindsFollow is set in the encoded time of the last restore if a list of rewinds follows it.
+// States of the same version that were written before there were rewinds stay valid that way.
+const rewindsFollow = 1 << 63
 
-func codeRewinds(c *coder, rewinds *[]Rewind) {
-	list(c, rewinds, rewindsMax, func(c *coder, r *Rewind) {
+// codeRewinds codes the time of the last restore, and the rewinds if there are any.
+func (n *network) codeRewinds(c *coder) {
+	word := uint64(n.restoredMS)
+	if len(n.rewinds) > 0 && c.version >= snapshotRewinds {
+		word |= rewindsFollow
+	}
+	c.u64(&word)
+	follow := word&rewindsFollow != 0 && c.version >= snapshotRewinds
+	if follow {
+		word &^= rewindsFollow
+	}
+	if word > timeMaxMS {
+		c.failf("%d is not a valid time", word)
+		return
+	}
+	if c.reading {
+		n.restoredMS = int64(word)
+	}
+	if !follow {
+		return
+	}
+	list(c, (*[]Rewind)(&n.rewinds), rewindsMax, func(c *coder, r *Rewind) {
 		c.time(&r.ToMS)
 		c.time(&r.ForgottenMS)
 		c.u64(&r.Receipts)
 	})
+	if c.err == nil && len(n.rewinds) == 0 {
+		c.failf("the list of corrections of log time is empty")
+	}
 }

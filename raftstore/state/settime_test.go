@@ -2,12 +2,15 @@ package state
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
+	"strings"
 	"testing"
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cerberus-host/cerberus/internal/level"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	"github.com/cerberus-host/cerberus/raftstore/ledger"
 )
@@ -268,5 +271,20 @@ func TestForgottenCallsAfterAnEarlierRepair(t *testing.T) {
 	calls.Add(x.entry("note by=Alice action=1 ttl=240000"))
 	if got, want := calls.Latest(x.s.View(), true), x.nowMS+4*minuteMS; got != want {
 		t.Errorf("calls are refused up to %d, want %d", got, want)
+	}
+}
+
+func TestEmptyListOfRewindsIsRefused(t *testing.T) {
+	state := encode(t, goldenStateOf(t, timeScript))
+	if Level > level.TimeRepair {
+		t.Skip("the rewinds are the last part of the state only at their own level")
+	}
+	const rewindBytes, lengthBytes = 3 * 8, 4
+	state = state[:len(state)-sha256.Size-rewindBytes]
+	clear(state[len(state)-lengthBytes:])
+	sum := sha256.Sum256(state)
+	_, err := Decode(bytes.NewReader(append(state, sum[:]...)))
+	if err == nil || !strings.Contains(err.Error(), "corrections of log time is empty") {
+		t.Errorf("got %v", err)
 	}
 }

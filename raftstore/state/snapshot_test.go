@@ -325,7 +325,11 @@ func TestGoldenSnapshots(t *testing.T) {
 			Accounts: 12, Blobs: 17, Brains: 1, Tasks: 13, Queued: 4, Running: 2, Requests: 114,
 			Proving: 1, Conducts: 3, Nodes: 7, Tokens: 1, Seats: 6, Challenges: 2,
 		}},
-		{goldenFile8, 8, goldenStateOf(t, timeScript), Counts{
+		{goldenFile8, 8, goldenStateOf(t, languageScript), Counts{
+			Accounts: 13, Blobs: 20, Brains: 2, Tasks: 13, Queued: 4, Running: 2, Requests: 124,
+			Proving: 1, Conducts: 3, Nodes: 7, Tokens: 1, Seats: 6, Challenges: 2,
+		}},
+		{"testdata/formats/v8/rewound.bin", 8, goldenStateOf(t, timeScript), Counts{
 			Accounts: 13, Blobs: 20, Brains: 2, Tasks: 13, Queued: 4, Running: 2, Requests: 4,
 			Proving: 1, Conducts: 3, Nodes: 7, Tokens: 1, Seats: 6, Challenges: 2,
 		}},
@@ -543,8 +547,12 @@ func TestGoldenEntries(t *testing.T) {
 			"sha256:e96e8eb2427bcced513353cd69661d02ea0fb7ad0531fac49b7d0e72d3242318",
 		},
 		{
-			goldenEntries8, timeScript, 8,
-			"sha256:b47e57e38b53a1a53789a3e90c97836b3ac4422fe5c75c2bbe9ecbcf2db00034",
+			goldenEntries8, languageScript, 8,
+			"sha256:f634e0990e2f153de1a5cf5270a072e41a7c5766b5ca99a14f8f815cbb2ec483",
+		},
+		{
+			"testdata/formats/v8/rewound.txt", timeScript, 8,
+			"sha256:794eaf6afd40bd9164f1f757c99d6522fec52e63493913b2c3a0998912f366c9",
 		},
 	} {
 		if goldentest.Missing(g.file) {
