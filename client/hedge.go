@@ -75,9 +75,10 @@ func (f *failover) hedge(r *http.Request, body []byte) (*http.Response, error) {
 	var failed attempt
 	for next := 0; ; {
 		if offset := next; offset < len(f.nodes) && (offset == 0 || r.Context().Err() == nil) {
-			ctx, cancel := context.WithCancel(r.Context())
+			ctx, cancel := context.WithCancel(r.Context()) //nolint:gosec // abandon cancels it
 			pending[offset] = cancel
 			go func() {
+				//nolint:bodyclose // the receiver of the attempt closes it
 				resp, err := f.ask(f.node(at+uint32(offset)), r.WithContext(ctx), body)
 				attempts <- attempt{offset, resp, err}
 			}()

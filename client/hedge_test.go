@@ -31,10 +31,15 @@ func TestHedge(t *testing.T) {
 	}{
 		{"prompt", getStatus, [3]node{slow(hedgeDelay / 2)}, "a", "200 a", hedgeDelay / 2},
 		{"one frozen", getStatus, [3]node{frozen, says(200)}, "a b", "200 b", time.Second},
-		{"two frozen", getStatus, [3]node{frozen, frozen, says(200)}, "a b c", "200 c", 2 * time.Second},
+		{
+			"two frozen", getStatus,
+			[3]node{frozen, frozen, says(200)},
+			"a b c", "200 c", 2 * time.Second,
+		},
 		{"first read", harmless, [3]node{frozen, gone, says(200)}, "a b c", "200 c", time.Second},
 		{
-			"only a slow one", getStatus, [3]node{slow(5 * time.Second), says(503), unreachable},
+			"only a slow one", getStatus,
+			[3]node{slow(5 * time.Second), says(503), unreachable},
 			"a b c", "200 a", 5 * time.Second,
 		},
 		{"all frozen", getStatus, [3]node{frozen, frozen, frozen}, "a b c", "", 17 * time.Second},
@@ -79,7 +84,7 @@ func TestFrozenNodeIsRemembered(t *testing.T) {
 		command(list, "a b b")
 		command(list, "b b")
 		command("http://c,http://b", "c c")
-		time.Sleep(detourLifetime)
+		<-time.After(detourLifetime)
 		command(list, "a b b")
 		if err := c.store.Write(detourName, []byte("{")); err != nil {
 			t.Fatal(err)

@@ -38,8 +38,8 @@ func isTable(brain *client.Brain, r request) bool {
 	return r.file != "" && brain.IsTable(r.bytes)
 }
 
-// askSome asks about the rows of a table that --row names. Without --csv, the answer to a single row
-// is printed as that to a request.
+// askSome asks about the rows of a table that --row names. Without --csv, the answer to a single
+// row is printed as that to a request.
 func (g *globals) askSome(
 	ctx context.Context, o *opened, brain *client.Brain, r request, f *askFlags,
 ) error {

@@ -127,9 +127,9 @@ func tableFix(name string) string {
 		return "more tasks end in an hour than are kept: have clients ask less often, or delete " +
 			"what they have read (`cerberus tasks rm`)"
 	case "accounts":
-		return "take roles that nobody uses: `cerberus role revoke`"
+		return "revoke unused roles: `cerberus role revoke`"
 	case "brains":
-		return "retire Brains that nobody uses: `cerberus brain retire`"
+		return "retire unused Brains: `cerberus brain retire`"
 	case "nodes":
 		return "remove nodes that are lost: `cerberus cluster remove`"
 	default:

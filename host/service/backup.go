@@ -16,8 +16,8 @@ import (
 )
 
 // CreateBackup implements api.Nodes. The backup is a blob of the caller's, for an hour. If the
-// cluster cannot store it, because a disk or quota is full or too few nodes are up, this node serves
-// it from memory.
+// cluster cannot store it, because a disk or quota is full or too few nodes are up, this node
+// serves it from memory.
 func (b *Nodes) CreateBackup(
 	ctx context.Context, caller api.Caller,
 ) (*cerberusv1.CreateBackupResponse, error) {

@@ -88,7 +88,7 @@ func get(ctx context.Context, c *http.Client, url string) (string, error) {
 
 // Rules returns the path of the file with the alert rules.
 func Rules() string {
-	_, file, _, _ := runtime.Caller(0)
+	_, file, _, _ := runtime.Caller(0) //nolint:dogsled // only the file matters
 	return filepath.Join(filepath.Dir(file), "..", "..", "deploy", "prometheus", "alerts.yml")
 }
 
@@ -99,7 +99,7 @@ func Fires(tb testing.TB, healthy, faulty Scrape, alerts ...string) error {
 	promtool, missing := exec.LookPath("promtool")
 	if missing != nil {
 		tb.Logf("promtool is not in PATH, so %v are not evaluated", alerts)
-		return nil
+		return nil //nolint:nilerr // promtool is optional
 	}
 	rules, err := os.ReadFile(Rules())
 	if err != nil {

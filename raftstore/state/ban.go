@@ -3,7 +3,6 @@ package state
 import (
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/internal/level"
@@ -115,9 +114,10 @@ func (v *View) WhyQueued(t *Task) string {
 	case first == nil:
 		return "the cluster has no miner" + inWords(t.Regions)
 	case why.Code == CodeNodeLapsed:
-		until := time.UnixMilli(v.s.network.books.backings[first.Address].BarredMS)
-		return fmt.Sprintf("miner %s let a lease expire and is banned until %s", first.Address,
-			until.UTC().Format(time.RFC3339))
+		const minuteMS = 60 * 1000
+		left := v.s.network.books.backings[first.Address].BarredMS - v.s.nowMS
+		return fmt.Sprintf("miner %s let a lease expire and is banned for another %d min",
+			first.Address, (left+minuteMS-1)/minuteMS)
 	}
 	return "no miner may take it: " + why.Message
 }

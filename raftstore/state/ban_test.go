@@ -27,7 +27,7 @@ func TestBanSparesTheLastMiner(t *testing.T) {
 	}
 	x.crash("M2", "t")
 	x.refused("lease by=M1 task=t", CodeNodeLapsed)
-	if why := x.whyQueued("t"); !strings.Contains(why, "is banned until") {
+	if why := x.whyQueued("t"); !strings.Contains(why, "is banned for another") {
 		t.Errorf("below level 5 the task waits because %q", why)
 	}
 	x.must("raise by=Alice level=5")

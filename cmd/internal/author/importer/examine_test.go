@@ -164,11 +164,12 @@ func TestOriginalColumns(t *testing.T) {
 	} {
 		d, err := importer.Convert(t.Context(),
 			withOriginal(t, trainedAnswers(60), strings.Split(columns, ",")...))
-		if want != "" {
+		switch {
+		case want != "":
 			wantRefusal(t, err, want)
-		} else if err != nil || d.Reference != importer.ReferenceOriginal || d.All.Share != 1 {
+		case err != nil || d.Reference != importer.ReferenceOriginal || d.All.Share != 1:
 			t.Errorf("%s: %+v, %v", columns, d, err)
-		} else if strings.Contains(d.Text(), "against the file") != (columns == "class") {
+		case strings.Contains(d.Text(), "against the file") != (columns == "class"):
 			t.Errorf("%s: the errors have the wrong reference:\n%s", columns, d.Text())
 		}
 	}
