@@ -32,6 +32,7 @@ func (n *Node) boot(ctx context.Context) error {
 	n.work.Go(func() { n.pulse.Run(ctx) })
 	// The voters' clocks confirm this node's, or outvote it.
 	n.work.Go(func() { n.clock.Run(ctx) })
+	n.work.Go(func() { n.clock.Watch(ctx, n.opts.Log) })
 	// Others find this node: those that look for it where it was send it nothing.
 	if err := n.move(ctx); err != nil {
 		return err

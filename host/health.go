@@ -33,6 +33,7 @@ func (n *Node) accepting() error {
 func (n *Node) health() *cerberusv1.NodeHealth {
 	copies := n.replicas.Stats()
 	h := &cerberusv1.NodeHealth{BucketFailing: copies.ColdFailing, BlobsDamaged: copies.Damaged}
+	h.BackupsFailing = n.backups != nil && n.backups.Failing()
 	if err := n.accepting(); err != nil {
 		reason := err.Error()
 		h.NotReadyReason = strings.ToValidUTF8(reason[:min(len(reason), reasonBytesMax)], "")

@@ -135,8 +135,8 @@ func (f *correctFlags) planReversal(
 		return nil, err
 	}
 	if free == 0 {
-		return nil, fmt.Errorf("%w: %s has no free units; `cerberus account statement %s` shows where "+
-			"they went", client.ErrRefused, from, from)
+		return nil, fmt.Errorf("%w: %s has no free units to take back; `cerberus account statement %s` "+
+			"shows whether they were spent or the issue is already reversed", client.ErrRefused, from, from)
 	}
 	proof, err := b.Reversal()
 	if err != nil {

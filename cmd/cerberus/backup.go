@@ -45,8 +45,9 @@ identity, nodes, admins and proving setup. Tasks and results are not restored.
 Clients must accept the new cluster with --accept-new.
 
 Restore then lists each Brain, library and setup that must be supplied again.
-After any restore, priced questions are refused for up to ten minutes and other
-requests signed by a wallet for up to an hour, so that none is applied twice.`
+In a cluster with units, priced questions and the commands of admins and authors
+are then refused for up to ten minutes, and transfers for up to an hour, so that
+none is applied twice.`
 
 func newBackup(g *globals) *cobra.Command {
 	c := &cobra.Command{

@@ -94,8 +94,8 @@ func (g *globals) printRestore(
 		text += fmt.Sprintf("  %s is missing. %s\n", plain(m.subject), plain(m.Fix))
 	}
 	if r.PricesPausedUntil != "" {
-		text += "priced questions are refused until " + r.PricesPausedUntil +
-			", so that none is paid twice\n"
+		text += "priced questions and admin commands are refused until " + r.PricesPausedUntil +
+			", so that none is applied twice\n"
 	}
 	if newCluster {
 		text += "clients accept the new cluster once: `cerberus doctor --accept-new`\n"

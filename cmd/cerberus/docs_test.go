@@ -4,7 +4,6 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -138,37 +137,5 @@ func TestDocumentedTexts(t *testing.T) {
 				t.Errorf("%s: nothing about %q", part, name)
 			}
 		}
-	}
-}
-
-// TestDocumentedMetrics: every metric that operators are told to watch is one that nodes have.
-func TestDocumentedMetrics(t *testing.T) {
-	root := filepath.Join("..", "..")
-	page, err := os.ReadFile(filepath.Join(root, "docs", "OPERATING.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	var source strings.Builder
-	for _, folder := range []string{"host", "host/engines", "host/gauges", "host/telemetry"} {
-		files, err := filepath.Glob(filepath.Join(root, filepath.FromSlash(folder), "*.go"))
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, f := range files {
-			b, err := os.ReadFile(f)
-			if err != nil {
-				t.Fatal(err)
-			}
-			source.Write(b)
-		}
-	}
-	names := regexp.MustCompile(`cerberus_[a-z_]+`).FindAllString(string(page), -1)
-	for _, name := range names {
-		if !strings.Contains(source.String(), `"`+name+`"`) {
-			t.Errorf("no node has %s", name)
-		}
-	}
-	if len(names) < 10 {
-		t.Errorf("only %d metrics were found", len(names))
 	}
 }

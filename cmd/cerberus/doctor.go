@@ -22,8 +22,12 @@ If all other checks pass, it asks the smallest free Brain a sample question and
 verifies the proof, if the cluster makes one. That stores a key named "doctor"
 and runs one task. It never spends units.`
 
-// statusTimeout is how long doctor waits for the status of one address.
-const statusTimeout = 10 * time.Second
+const (
+	// statusTimeout is how long doctor waits for the status of one address.
+	statusTimeout = 10 * time.Second
+	// electionWait is how long doctor waits for an election before it reports a missing leader.
+	electionWait = 3 * time.Second
+)
 
 func newDoctor(g *globals) *cobra.Command {
 	var noQuestion bool
@@ -131,7 +135,7 @@ func (g *globals) diagnose(ctx context.Context, ask bool) (out findings) {
 	out.add("identity", nil, o.Address().String())
 	out.fail("close", o.close(ctx))
 
-	reached := g.reach(ctx, &out)
+	reached := g.reachAfterElection(ctx, &out)
 	if len(reached) == 0 {
 		return out
 	}
@@ -167,6 +171,23 @@ type contact struct {
 	status *cerberusv1.GetStatusResponse
 	// offset is how far its clock is ahead of this machine's.
 	offset time.Duration
+}
+
+// reachAfterElection is [globals.reach], which it repeats once if a node is not ready: the leader
+// may have failed a moment ago.
+func (g *globals) reachAfterElection(ctx context.Context, out *findings) []contact {
+	before := len(*out)
+	reached := g.reach(ctx, out)
+	if !slices.ContainsFunc(reached, func(c contact) bool { return !c.status.GetReady() }) {
+		return reached
+	}
+	select {
+	case <-time.After(electionWait):
+	case <-ctx.Done():
+		return reached
+	}
+	*out = (*out)[:before]
+	return g.reach(ctx, out)
 }
 
 // reach asks each of the client's addresses for its status, and returns those that answer.
@@ -237,6 +258,7 @@ func (f *findings) checkCluster(
 		f.add("tables", err, text)
 	}
 	f.fail("bucket", checkBuckets(reports))
+	f.fail("backups", checkBackups(reports))
 	if text := damagedText(reports); text != "" {
 		f.warn("corruption", text)
 	}

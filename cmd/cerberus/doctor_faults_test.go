@@ -54,6 +54,16 @@ func TestDoctorFullDisk(t *testing.T) {
 	}
 }
 
+func TestDoctorFailingBackups(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "not a directory")
+	if err := os.WriteFile(file, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	p := newPatient(t, hosttest.Start(t, time.Now, func(o *host.Options) { o.Config.BackupTo = file }))
+	p.sick(exitFailure, "backups: .*"+p.name(0)+".*`cerberus backup save FILE`")
+}
+
 // Doctor is given one node's address, and the faults are on the others.
 func TestDoctorExaminesEveryNode(t *testing.T) {
 	t.Parallel()
@@ -212,7 +222,7 @@ func TestDoctorAfterRestore(t *testing.T) {
 	p.healthy()
 	p.must("backup", "restore", backup, "--new-cluster", "--yes")
 	p.sick(exitFailure, "blobs: .*"+registerMood, "blobs: .*"+publishRecipes,
-		`restore: .*priced questions are rejected until 20\S+Z.*wait`)
+		`restore: .*admin commands are rejected until 20\S+Z.*wait`)
 	p.alerts("CerberusUnavailable", "CerberusPricesPaused")
 
 	p.must("brain", "register", brains(t).mood.ModulePath, "--brain", "2")

@@ -147,6 +147,18 @@ func checkBuckets(reports []nodeReport) error {
 	return problems(failing, "they stay on the disk, and deletions wait; the node's log says why")
 }
 
+// checkBackups names the nodes whose latest scheduled backup failed.
+func checkBackups(reports []nodeReport) error {
+	var failing []string
+	for _, r := range reports {
+		if r.GetBackupsFailing() {
+			failing = append(failing, "the scheduled backup of "+r.name+" failed")
+		}
+	}
+	return problems(failing, "the node's log says why; until --backup-to works again, run "+
+		"`cerberus backup save FILE`")
+}
+
 // damagedText names the nodes whose disks have corrupted blobs; it is empty if there are none.
 func damagedText(reports []nodeReport) string {
 	var damaged []string

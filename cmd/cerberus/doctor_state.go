@@ -40,9 +40,9 @@ func (f *findings) checkState(
 	}
 	f.add("limits", unmet, "the cluster can meet its policy")
 	if until := h.GetPricesPausedUntilMs(); until > 0 {
-		f.fail("restore", fmt.Errorf("after a restore, priced questions are rejected until %s at the "+
-			"latest, so that none is paid twice; wait, then run `cerberus doctor` again",
-			logTimeText(until)))
+		f.fail("restore", fmt.Errorf("after a restore or `cluster set-time`, priced questions and admin "+
+			"commands are rejected until %s at the latest, so that none is applied twice; wait, then "+
+			"run `cerberus doctor` again", logTimeText(until)))
 	}
 }
 

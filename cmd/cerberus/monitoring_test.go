@@ -22,7 +22,7 @@ func repositoryText(t *testing.T, path string) string {
 	return string(text)
 }
 
-// Every metric that the rules, the dashboard and their page name is exposed by a real node, with
+// Every metric that the rules, the dashboard and the docs name is exposed by a real node, with
 // the label values that they select.
 func TestMonitoringMetricsExist(t *testing.T) {
 	t.Parallel()
@@ -45,6 +45,7 @@ func TestMonitoringMetricsExist(t *testing.T) {
 	label := regexp.MustCompile(`\w+="[^$"]+"`)
 	for _, file := range []string{
 		"deploy/prometheus/alerts.yml", "deploy/grafana/cerberus.json", "docs/MONITORING.md",
+		"docs/OPERATING.md",
 	} {
 		text := strings.NewReplacer(`\"`, `"`, `!="`, `="`).Replace(repositoryText(t, file))
 		used := selector.FindAllStringSubmatch(text, -1)

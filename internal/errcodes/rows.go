@@ -475,8 +475,8 @@ func network() []Row {
 			173, "restored", FailedPrecondition,
 			"The request was signed too soon after the cluster was restored from a backup: it may " +
 				"already have been applied.",
-			"Try again later: priced questions work within ten minutes of the restore, and other signed " +
-				"requests within an hour. `cerberus doctor` shows the time.",
+			"Try again later: priced questions and admin commands work within ten minutes of the " +
+				"restore, at the time that `cerberus doctor` shows, and transfers within an hour.",
 		},
 		{
 			174, "purse_table_full", ResourceExhausted,

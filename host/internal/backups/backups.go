@@ -65,6 +65,7 @@ type Schedule struct {
 	// last is the time of the newest verified backup, in Unix seconds.
 	last     atomic.Int64
 	failures atomic.Int64
+	failing  atomic.Bool
 }
 
 // New returns a schedule, which does nothing before [Schedule.Run].
@@ -76,13 +77,17 @@ func (s *Schedule) LastSuccess() int64 { return s.last.Load() }
 // Failures returns the number of failed attempts.
 func (s *Schedule) Failures() int64 { return s.failures.Load() }
 
+// Failing reports whether the latest attempt failed.
+func (s *Schedule) Failing() bool { return s.failing.Load() }
+
 // Run saves backups whose names start with prefix until ctx ends. It touches no other files.
 func (s *Schedule) Run(ctx context.Context, prefix string) {
 	tick := time.NewTicker(pollInterval)
 	defer tick.Stop()
 	for {
 		if s.due() {
-			if err := s.step(ctx, prefix); err != nil && ctx.Err() == nil {
+			err := s.step(ctx, prefix)
+			if s.failing.Store(err != nil); err != nil && ctx.Err() == nil {
 				s.failures.Add(1)
 				s.cfg.Log.ErrorContext(ctx, "the scheduled backup failed", "error", err)
 				tick.Reset(retryDelay)

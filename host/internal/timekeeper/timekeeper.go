@@ -5,6 +5,7 @@ package timekeeper
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"net/http"
 	"sync/atomic"
 	"time"
@@ -23,6 +24,8 @@ const (
 	memberLife = 10 * time.Minute
 	// actLife bounds the lifetime of a signed transaction.
 	actLife = state.RequestTTLMaxMS * time.Millisecond
+	// watchInterval is the time between two comparisons of the wall clock with cluster time.
+	watchInterval = 10 * time.Second
 )
 
 var errUnconfirmed = fmt.Errorf("%w: no second clock has confirmed the leader's time",
@@ -56,6 +59,24 @@ func (k *Keeper) Attach(log *raftstore.Node, peers *peer.Peers) {
 
 // Run polls the voters' clocks until ctx is done.
 func (k *Keeper) Run(ctx context.Context) { k.Clock.Run(ctx, k.voters.Load()) }
+
+// Watch logs a warning while the wall clock differs from a confirmed cluster time, until ctx is
+// done.
+func (k *Keeper) Watch(ctx context.Context, log *slog.Logger) {
+	tick := time.NewTicker(watchInterval)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+		if s := k.Status(); s.Confirmed && s.Offset != 0 {
+			log.WarnContext(ctx, "this node's clock differs from cluster time; set it by NTP",
+				"ahead", s.Offset.Round(time.Second))
+		}
+	}
+}
 
 // Poll polls the voters' clocks once, unless cluster time is confirmed.
 func (k *Keeper) Poll(ctx context.Context) {

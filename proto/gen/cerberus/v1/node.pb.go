@@ -494,9 +494,11 @@ type NodeHealth struct {
 	// Whether uploads to its bucket or deletions from it fail.
 	BucketFailing bool `protobuf:"varint,6,opt,name=bucket_failing,json=bucketFailing,proto3" json:"bucket_failing,omitempty"`
 	// The corrupt blobs that it has found on its disk since it started.
-	BlobsDamaged  int64 `protobuf:"varint,7,opt,name=blobs_damaged,json=blobsDamaged,proto3" json:"blobs_damaged,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	BlobsDamaged int64 `protobuf:"varint,7,opt,name=blobs_damaged,json=blobsDamaged,proto3" json:"blobs_damaged,omitempty"`
+	// Whether its latest scheduled backup failed.
+	BackupsFailing bool `protobuf:"varint,8,opt,name=backups_failing,json=backupsFailing,proto3" json:"backups_failing,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *NodeHealth) Reset() {
@@ -578,6 +580,13 @@ func (x *NodeHealth) GetBlobsDamaged() int64 {
 	return 0
 }
 
+func (x *NodeHealth) GetBackupsFailing() bool {
+	if x != nil {
+		return x.BackupsFailing
+	}
+	return false
+}
+
 // ClusterHealth lists the faults that the replicated state shows.
 type ClusterHealth struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -588,8 +597,8 @@ type ClusterHealth struct {
 	Bans        []*Ban         `protobuf:"bytes,4,rep,name=bans,proto3" json:"bans,omitempty"`
 	// A sentence for each limit of the policy that this cluster cannot meet.
 	UnmetLimits []string `protobuf:"bytes,5,rep,name=unmet_limits,json=unmetLimits,proto3" json:"unmet_limits,omitempty"`
-	// After a restore, the log time from which priced questions are accepted again; 0 if they are
-	// accepted now or no Brain has a price.
+	// After a restore, the log time from which priced questions and the commands of admins and
+	// authors are accepted again; 0 if they are accepted now or the cluster has no units.
 	PricesPausedUntilMs int64 `protobuf:"varint,6,opt,name=prices_paused_until_ms,json=pricesPausedUntilMs,proto3" json:"prices_paused_until_ms,omitempty"`
 	unknownFields       protoimpl.UnknownFields
 	sizeCache           protoimpl.SizeCache
@@ -2841,7 +2850,7 @@ const file_cerberus_v1_node_proto_rawDesc = "" +
 	"\vlevel_known\x18\x17 \x01(\rR\n" +
 	"levelKnown\x12*\n" +
 	"\x06tables\x18\x18 \x03(\v2\x12.cerberus.v1.TableR\x06tables\x12/\n" +
-	"\x06health\x18\x19 \x01(\v2\x17.cerberus.v1.NodeHealthR\x06health\"\xa3\x02\n" +
+	"\x06health\x18\x19 \x01(\v2\x17.cerberus.v1.NodeHealthR\x06health\"\xcc\x02\n" +
 	"\n" +
 	"NodeHealth\x122\n" +
 	"\x10not_ready_reason\x18\x01 \x01(\tB\b\xbaH\x05r\x03\x18\xc8\x01R\x0enotReadyReason\x12\x17\n" +
@@ -2850,7 +2859,8 @@ const file_cerberus_v1_node_proto_rawDesc = "" +
 	"\x10disk_floor_bytes\x18\x04 \x01(\x03R\x0ediskFloorBytes\x12*\n" +
 	"\fsetup_digest\x18\x05 \x01(\fB\a\xbaH\x04z\x02\x18 R\vsetupDigest\x12%\n" +
 	"\x0ebucket_failing\x18\x06 \x01(\bR\rbucketFailing\x12#\n" +
-	"\rblobs_damaged\x18\a \x01(\x03R\fblobsDamaged\"\x82\x02\n" +
+	"\rblobs_damaged\x18\a \x01(\x03R\fblobsDamaged\x12'\n" +
+	"\x0fbackups_failing\x18\b \x01(\bR\x0ebackupsFailing\"\x82\x02\n" +
 	"\rClusterHealth\x12\x1e\n" +
 	"\vlog_time_ms\x18\x01 \x01(\x03R\tlogTimeMs\x12\x17\n" +
 	"\atime_ms\x18\x02 \x01(\x03R\x06timeMs\x12:\n" +
