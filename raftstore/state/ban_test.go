@@ -54,6 +54,7 @@ func TestLiftBan(t *testing.T) {
 	x.crash("M1", "t")
 	x.refused("unban by=M1 who=M1", CodePermissionDenied)
 	x.refused("unban by=Alice who=Eve", CodeUnknownNode)
+	x.refusedUnsigned("unban by=Alice who=M1")
 	x.must("unban by=Alice who=M1")
 	x.restore()
 	x.must("lease by=M1 task=t")

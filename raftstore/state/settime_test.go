@@ -102,6 +102,20 @@ func newRepairable(t *testing.T) *script {
 	return x
 }
 
+// refusedUnsigned checks that a command is refused without its signer's signature.
+func (x *script) refusedUnsigned(line string) {
+	x.t.Helper()
+	unsigned := &raftlogv1.Command{}
+	if err := proto.Unmarshal(x.entry(line), unsigned); err != nil {
+		x.t.Fatal(err)
+	}
+	unsigned.Signature = nil
+	entry, _ := proto.Marshal(unsigned)
+	if resp := x.again(entry); resp.Code != CodeNotSigned {
+		x.t.Errorf("%s without a signature: %s", line, resp.Code)
+	}
+}
+
 func TestSetTimeIsForAdminsOfLevel5(t *testing.T) {
 	x := newPriced(t, twoMiners, "")
 	x.leap("expire-leases by=N0")
@@ -111,15 +125,7 @@ func TestSetTimeIsForAdminsOfLevel5(t *testing.T) {
 	x.refused("set-time by=Bob", CodePermissionDenied)
 	x.refused("set-time by=Alice seen=5", CodeRequestExpired)
 	x.refused("set-time by=Alice forgotten=999999999999", CodeInvalidArgument)
-	unsigned := &raftlogv1.Command{}
-	if err := proto.Unmarshal(x.entry("set-time by=Alice"), unsigned); err != nil {
-		t.Fatal(err)
-	}
-	unsigned.Signature = nil
-	entry, _ := proto.Marshal(unsigned)
-	if resp := x.again(entry); resp.Code != CodeNotSigned {
-		t.Errorf("without the admin's signature: %s", resp.Code)
-	}
+	x.refusedUnsigned("set-time by=Alice")
 	x.restore()
 	x.must("set-time by=Alice")
 	if x.s.nowMS != x.nowMS {
