@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -182,18 +183,27 @@ func seenWhile(
 	t *testing.T, url, name string, ask func(*client.Brain) error,
 ) (calls []string, err error) {
 	t.Helper()
-	u := newUser(t, url)
-	brain := u.open(t, name)
-	opened := len(u.wire.bodies)
-	u.wire.before = func(procedure string) {
-		calls = append(calls, fmt.Sprint(procedure, " ", u.ticks.reach(0)))
-	}
-	err = ask(brain)
-	if _, err := brain.Ask(t.Context(), []byte("next")); err != nil {
-		t.Error(err)
-	}
-	for _, body := range u.wire.bodies[opened:] {
-		calls = append(calls, fmt.Sprint(len(body)))
+	// On a busy machine a task can be done before SubmitTask returns, and is then not watched. That
+	// depends on the node alone, so such a run is repeated.
+	for range 5 {
+		u, counts := newUser(t, url), make(map[string]int)
+		brain := u.open(t, name)
+		opened := len(u.wire.bodies)
+		calls = nil
+		u.wire.before = func(procedure string) {
+			counts[path.Base(procedure)]++
+			calls = append(calls, fmt.Sprint(procedure, " ", u.ticks.reach(0)))
+		}
+		err = ask(brain)
+		if _, err := brain.Ask(t.Context(), []byte("next")); err != nil {
+			t.Error(err)
+		}
+		for _, body := range u.wire.bodies[opened:] {
+			calls = append(calls, fmt.Sprint(len(body)))
+		}
+		if counts["WatchTask"] >= counts["SubmitTask"] {
+			break
+		}
 	}
 	return calls, err
 }
