@@ -41,7 +41,7 @@ func ReadSetup(key []byte) (Setup, error) {
 
 // TrustSetup pins the setup whose verifying key this is, and keeps the key. Whoever knows
 // the secrets of a setup can forge attestations under it: trust a ceremony that you took
-// part in or checked, one whose digest you got from somebody who did, or the setup of an operator
+// part in or checked, one whose digest came from a participant, or the setup of an operator
 // whom you trust.
 func (c *Client) TrustSetup(key []byte) (Setup, error) {
 	v, err := readSetup(key)

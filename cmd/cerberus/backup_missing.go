@@ -71,7 +71,7 @@ func setupFix(backup abi.Digest, cluster []byte) string {
 	}
 }
 
-// printRestore says what a restore brought back, and what remains to be done.
+// printRestore prints the restored state, the missing blobs and the next steps.
 func (g *globals) printRestore(
 	ctx context.Context, o *opened, v *backupView, newCluster bool,
 ) error {

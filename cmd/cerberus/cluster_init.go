@@ -22,7 +22,7 @@ const clusterInitLong = `Init writes the files for a new cluster into DIR, offli
 It prints your address, for --admins, and trusts the setup on this client. Copy
 DIR to the machine of every founding node.`
 
-// clusterFiles is what `cluster init --json` prints.
+// clusterFiles is the JSON form of `cluster init`.
 type clusterFiles struct {
 	Admin     abi.Address `json:"admin"`
 	TokenFile string      `json:"token_file"`

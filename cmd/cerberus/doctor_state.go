@@ -118,7 +118,7 @@ func checkTables(tables []*cerberusv1.Table) (string, error) {
 	return fmt.Sprintf("the fullest has %s, %d %% of what it can have", fullest, most), nil
 }
 
-// tableFix says what makes room in a table.
+// tableFix returns the advice for a full table.
 func tableFix(name string) string {
 	switch name {
 	case "open_tasks":

@@ -106,7 +106,7 @@ func (b *Book) Time() time.Time {
 	return b.Clock.Now()
 }
 
-// LogTime is what the log compares deadlines with: cluster time, or log time if that is ahead.
+// LogTime returns the time for deadlines in the log: cluster time, or log time if that is ahead.
 func (b *Book) LogTime() time.Time {
 	now := b.Time()
 	if log := b.Raft.LogTime(); log.After(now) {

@@ -37,7 +37,7 @@ type monthView struct {
 	Units bool
 }
 
-// brainSum is what this account spent on a Brain in a month, and what it got for it,
+// brainSum is this account's spending on a Brain in a month and its number of questions,
 // less the corrections that were booked in that month.
 type brainSum struct {
 	Number uint32
