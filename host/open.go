@@ -30,6 +30,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/host/service"
 	"github.com/cerberus-host/cerberus/host/telemetry"
+	"github.com/cerberus-host/cerberus/internal/clock"
 	"github.com/cerberus-host/cerberus/proofs/attest"
 	peerv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/peer/v1"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -94,7 +95,7 @@ func (n *Node) open(ctx, last context.Context) error {
 	if err != nil {
 		return err
 	}
-	n.server = api.NewServer(handler, n.opts.Now)
+	n.server = api.NewServer(handler, clock.System)
 	return n.servePeers()
 }
 

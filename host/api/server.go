@@ -27,7 +27,7 @@ const (
 )
 
 // NewServer returns a server for HTTP/1.1 and HTTP/2, with every timeout set. TLS is up to the
-// listener. now is the clock for body deadlines.
+// listener. now is the clock for the deadlines of connections, so it must agree with [time.Now].
 func NewServer(h http.Handler, now func() time.Time) *http.Server {
 	protocols := new(http.Protocols)
 	protocols.SetHTTP1(true)

@@ -16,6 +16,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/host/port"
+	"github.com/cerberus-host/cerberus/internal/clock"
 	peerv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/peer/v1"
 	"github.com/cerberus-host/cerberus/proto/gen/cerberus/peer/v1/peerv1connect"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
@@ -75,7 +76,7 @@ type ServerConfig struct {
 	Member func(abi.Address) bool
 	// Cluster returns the id that clients sign their calls for, nil while there is none.
 	Cluster func() []byte
-	// Now is the clock for the deadlines of requests.
+	// Now is the clock that this node reports to its peers.
 	Now func() time.Time
 	// Levels are as in port.Config: members whose program is too old are refused.
 	Levels *port.Levels
@@ -178,7 +179,7 @@ func (s *service) guard(next http.Handler) http.Handler {
 			case strangers <- struct{}{}:
 				defer func() { <-strangers }()
 				// A writer without deadlines is one of a test; it needs none.
-				_ = http.NewResponseController(w).SetReadDeadline(s.Now().Add(strangerTimeout))
+				_ = http.NewResponseController(w).SetReadDeadline(clock.System().Add(strangerTimeout))
 				next.ServeHTTP(w, r)
 				return
 			default:

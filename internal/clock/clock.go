@@ -14,6 +14,12 @@ const (
 	supportLife = 3 * pollInterval
 )
 
+// System returns the time of the Go runtime. The deadline of a connection must follow from it,
+// because the runtime compares deadlines with this clock and not with one that a caller provides.
+func System() time.Time {
+	return time.Now() //nolint:forbidigo // no other clock is valid for deadlines
+}
+
 // Clock keeps the cluster time of one node. It is safe for concurrent use.
 type Clock struct {
 	now, logTime func() time.Time

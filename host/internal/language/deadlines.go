@@ -5,6 +5,8 @@ import (
 	"io"
 	"sync"
 	"time"
+
+	"github.com/cerberus-host/cerberus/internal/clock"
 )
 
 // farewellTimeout is how long after a read deadline the error can still be sent.
@@ -22,7 +24,6 @@ type Stream interface {
 // ignored.
 type deadlines struct {
 	stream Stream
-	now    func() time.Time
 	// read is the current read deadline. Only the stream's goroutine uses it.
 	read time.Time
 
@@ -35,7 +36,7 @@ type deadlines struct {
 // extend moves the deadlines to about a timeout from now. Setting them wakes the goroutine of the
 // connection, so it does nothing if they would move by less than a 64th.
 func (d *deadlines) extend(timeout time.Duration) {
-	read := d.now().Add(timeout)
+	read := clock.System().Add(timeout)
 	if read.Sub(d.read).Abs() < timeout/64 {
 		return
 	}
@@ -55,7 +56,7 @@ func (d *deadlines) watch(ctx context.Context) (end func()) {
 		defer d.mu.Unlock()
 		if d.interrupted = true; !d.ended {
 			_ = d.stream.SetReadDeadline(time.Unix(1, 0))
-			_ = d.stream.SetWriteDeadline(d.now().Add(farewellTimeout))
+			_ = d.stream.SetWriteDeadline(clock.System().Add(farewellTimeout))
 		}
 	})
 	return func() {
@@ -63,6 +64,6 @@ func (d *deadlines) watch(ctx context.Context) (end func()) {
 		d.mu.Lock()
 		defer d.mu.Unlock()
 		d.ended = true
-		_ = d.stream.SetWriteDeadline(d.now().Add(farewellTimeout))
+		_ = d.stream.SetWriteDeadline(clock.System().Add(farewellTimeout))
 	}
 }

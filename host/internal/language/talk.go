@@ -31,7 +31,7 @@ func (s *Server) Talk(ctx context.Context, stream Stream) error {
 	defer context.AfterFunc(s.closing, cancel)()
 	t := &talker{
 		Server: s, conn: talk.NewConn(stream, stream),
-		deadlines: deadlines{stream: stream, now: s.cfg.Now},
+		deadlines: deadlines{stream: stream},
 	}
 	defer t.deadlines.watch(ctx)()
 	if err := s.begin(); err != nil {
