@@ -43,11 +43,12 @@ type Import struct {
 
 // Suite compares a network with the MNIST workload of HomomorphicEncryption.org's benchmark suite.
 type Suite struct {
-	// One run answers Packed pictures, with keys of PackedKeyBytes. ThousandMS is the time that one
-	// core of a node needs for 1,000 pictures: that of a measured run, times the number of runs.
+	// One run answers Packed pictures, with keys of PackedKeyBytes. ThousandMS is the wall-clock
+	// time of the runs for 1,000 pictures on Cores cores.
 	Packed         int     `json:"packed"`
 	PackedKeyBytes int64   `json:"packed_key_bytes"`
 	ThousandMS     float64 `json:"thousand_ms"`
+	Cores          int     `json:"cores"`
 	// These are the figures that the suite publishes for its reference, on its own machine.
 	ReferenceKeyBytes   int64   `json:"reference_key_bytes"`
 	ReferenceOneMS      float64 `json:"reference_one_ms"`
@@ -58,10 +59,10 @@ type Suite struct {
 func (i Import) suite() string {
 	s := i.Suite
 	return fmt.Sprintf("MNIST suite, with its published reference on its own machine in brackets: "+
-		"keys %.3g MB (%.3g GB), one picture %s (%s), 1,000 pictures %s (%.2g hours); "+
+		"keys %.3g MB (%.3g GB), one picture %s (%s), 1,000 pictures %s on %d cores (%.2g hours); "+
 		"%.2g points of accuracy lost on %d rows", float64(i.KeyBytes)/1e6,
 		float64(s.ReferenceKeyBytes)/1e9, elapsed(i.RunMS), elapsed(s.ReferenceOneMS),
-		elapsed(s.ThousandMS), s.ReferenceThousandMS/3.6e6, i.LostPoints, i.HeldOut)
+		elapsed(s.ThousandMS), s.Cores, s.ReferenceThousandMS/3.6e6, i.LostPoints, i.HeldOut)
 }
 
 // String is the model with what became of it.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/estimate"
@@ -60,12 +61,12 @@ func measureSuite(ctx context.Context, runs *estimate.Runs, dir string) (*benchf
 	if err != nil {
 		return nil, err
 	}
-	run, err := runs.Measure(ctx, compiled, importedBudget)
 	const pictures = 1000
 	packed := squeeze.Places(program, compiled.Plan)
+	took, err := runs.Batch(ctx, compiled, (pictures+packed-1)/packed)
 	return &benchfile.Suite{
 		Packed: packed, PackedKeyBytes: compiled.Plan.Cost().KeyBytes,
-		ThousandMS:        millis(run) * float64((pictures+packed-1)/packed),
+		ThousandMS: millis(took), Cores: runtime.GOMAXPROCS(0),
 		ReferenceKeyBytes: suiteKeyBytes, ReferenceOneMS: suiteOneMS,
 		ReferenceThousandMS: suiteThousandMS,
 	}, err

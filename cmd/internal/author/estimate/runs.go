@@ -2,7 +2,9 @@ package estimate
 
 import (
 	"context"
+	"errors"
 	"runtime"
+	"sync"
 	"time"
 
 	"github.com/cerberus-host/cerberus/fhe"
@@ -70,6 +72,27 @@ func (r *Runs) Measure(
 		}
 	}
 	return least, nil
+}
+
+// Batch returns the wall-clock time of n runs of a Plan, one at a time on each core.
+func (r *Runs) Batch(ctx context.Context, c *fhe.Compiled, n int) (time.Duration, error) {
+	run, err := r.load(ctx, c)
+	if err != nil {
+		return 0, err
+	}
+	errs := make([]error, runtime.GOMAXPROCS(0))
+	return WallClock().Time(func() error {
+		var group sync.WaitGroup
+		for core := range errs {
+			group.Go(func() {
+				for i := core; i < n && errs[core] == nil; i += len(errs) {
+					errs[core] = run(fhe.RunOptions{})
+				}
+			})
+		}
+		group.Wait()
+		return errors.Join(errs...)
+	})
 }
 
 // Steps runs a Plan once. Element i of the result is the time until i steps were done.
