@@ -61,6 +61,10 @@ grep -q "$admin" debian/etc/cerberus/node.env || die "the upgrade replaced the s
 inside systemctl kill --signal=KILL --kill-whom=main cerberus
 eventually unit_has NRestarts 1
 eventually inside cerberus status
+# The Go runtime ends the process on SIGQUIT as it does on a panic.
+inside systemctl kill --signal=QUIT --kill-whom=main cerberus
+eventually unit_has NRestarts 2
+eventually inside cerberus status
 ask_verified inside cerberus
 inside systemctl stop cerberus
 unit_has Result success || die "the node stopped with the result $(unit Result)"
