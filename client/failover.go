@@ -35,9 +35,13 @@ func parseNodes(list string) ([]*url.URL, error) {
 	nodes := make([]*url.URL, len(parts))
 	for i, part := range parts {
 		part = strings.TrimSuffix(strings.TrimSpace(part), "/")
+		if strings.Contains(part, "@") { // The error must not quote a password.
+			return nil, fmt.Errorf("%w: node address %d must not have a user name or password",
+				ErrUsage, i+1)
+		}
 		u, err := url.Parse(part)
 		if err != nil || u.Host == "" || (u.Scheme != "http" && u.Scheme != "https") ||
-			u.Path != "" || u.RawQuery != "" || u.User != nil {
+			u.Path != "" || u.RawQuery != "" {
 			return nil, fmt.Errorf("%w: node address %.80q is not http://HOST:PORT or https://…",
 				ErrUsage, part)
 		}

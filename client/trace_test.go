@@ -95,7 +95,9 @@ func TestSpansHideARefusal(t *testing.T) {
 		}
 		var times, question []time.Time
 		for _, s := range spans.Ended() {
-			list = append(list, fmt.Sprint(s.Name(), s.Attributes(), s.Events(), s.Status()))
+			if !strings.HasSuffix(s.Name(), "/WatchTask") { // a task that is done is not watched
+				list = append(list, fmt.Sprint(s.Name(), s.Attributes(), s.Events(), s.Status()))
+			}
 			if s.SpanKind() == trace.SpanKindClient {
 				times = append(times, s.StartTime(), s.EndTime())
 			} else {

@@ -132,3 +132,11 @@ func TestWatchEnds(t *testing.T) {
 		t.Errorf("refused: %d streams, %v", n.count(), err)
 	}
 }
+
+// TestReasonForWaiting checks that the node's reason for a queued task is shown as plain text.
+func TestReasonForWaiting(t *testing.T) {
+	got := waitOf(&cerberusv1.Task{Waiting: "every miner is banned\x1b[2J"})
+	if !strings.HasPrefix(got, "every miner is banned") || strings.Contains(got, "\x1b") {
+		t.Errorf("got %q", got)
+	}
+}

@@ -86,8 +86,8 @@ func newAccountCorrect(g *globals) *cobra.Command {
 	return c
 }
 
-// plan derives a correction from a receipt that the voters signed, so that no single node decides
-// what the admin signs.
+// plan derives a correction from a receipt that the voters signed, so that no single node chooses
+// its accounts and amounts.
 func (f *correctFlags) plan(
 	ctx context.Context, o *opened, number uint64,
 ) (*plannedCorrection, error) {

@@ -22,7 +22,8 @@ questions that the address asked, paid for or was paid for are included.
 
 A payment that an admin corrected keeps its row. As in a statement, the refund
 follows on the day of the correction: rows in the state "corrected", with
-negative amounts.
+negative amounts. A refund names only the payer and the account that returned
+the units, so the export for any other address omits it.
 
 Work is a machine-independent measure of computation, so organisations that
 share a cluster can split its cost by work, without using units.

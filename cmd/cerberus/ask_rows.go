@@ -57,7 +57,7 @@ func (g *globals) askSome(
 		return usagef("--row %s is out of range: the table has the rows 1 to %d", f.row, len(table.List))
 	}
 	table.List = table.List[first-1:]
-	if first < last || f.sheet != "" {
+	if first < last || f.sheet != "" && !f.detach {
 		return g.askTable(ctx, o, brain, table, f)
 	}
 	if row := table.List[0]; row.Err != nil {

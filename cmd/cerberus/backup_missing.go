@@ -3,13 +3,12 @@ package main
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/internal/remedy"
 )
 
-// restoreView is a restored backup, with what the cluster still lacks.
+// restoreView is a restored backup and the parts that are still missing.
 type restoreView struct {
 	*backupView
 
@@ -27,7 +26,7 @@ type missingPart struct {
 	subject string
 }
 
-// examineRestore asks the cluster what it lacks after a restore.
+// examineRestore asks the cluster for the Brains, libraries and setup that are missing.
 func examineRestore(ctx context.Context, o *opened, v *backupView) (*restoreView, error) {
 	health, err := o.Health(ctx)
 	if err != nil {
@@ -51,7 +50,7 @@ func examineRestore(ctx context.Context, o *opened, v *backupView) (*restoreView
 		})
 	}
 	if until := health.GetPricesPausedUntilMs(); until != 0 {
-		r.PricesPausedUntil = time.UnixMilli(until).UTC().Format(time.RFC3339)
+		r.PricesPausedUntil = utcText(until)
 	}
 	return r, nil
 }

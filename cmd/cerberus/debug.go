@@ -69,7 +69,7 @@ func checkAbsent(name string) error {
 	_, err := os.Lstat(name)
 	switch {
 	case err == nil:
-		return usagef("%s already exists: remove it, or choose another file", name)
+		return usagef("%s already exists: choose another file", name)
 	case errors.Is(err, fs.ErrNotExist):
 		return nil
 	default:

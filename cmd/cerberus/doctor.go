@@ -270,7 +270,7 @@ func (f *findings) checkCluster(
 	f.add("brains", err, fmt.Sprintf("%d Brains", len(brains)))
 	if slices.ContainsFunc(brains, func(b *cerberusv1.Brain) bool { return b.GetPrice() != "" }) {
 		n, err := o.Network(ctx)
-		f.add("prices", cmp.Or(err, checkBonds(n, brains)), "bonds cover what questions cost")
+		f.add("prices", cmp.Or(err, checkBonds(n, brains)), "bonds cover the prices of questions")
 	}
 	if !f.add("nodes", cmp.Or(nodesErr, checkSilent(nodes)),
 		fmt.Sprintf("%d, all alive", len(nodes))) && nodesErr != nil {

@@ -1,8 +1,10 @@
 package main
 
 import (
+	"context"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -11,13 +13,65 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/hosttest"
 	"github.com/cerberus-host/cerberus/internal/slowtest"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
 )
 
 // The tests in this file inject a fault into real nodes, and check that doctor names it and the
-// next command, and that the nodes' metrics make an alert fire.
+// next command. Those that call patient.alerts also check the alert rules, if promtool is in PATH.
+
+// TestSetTimeFromAWrongClock checks that an admin's slow clock does not raise the cluster's level.
+func TestSetTimeFromAWrongClock(t *testing.T) {
+	ahead := func() time.Time { return time.Now().Add(90 * time.Second) }
+	n := hosttest.Start(t, ahead, nil)
+	_, stderr, code := newPatient(t, n).run("cluster", "set-time", "--no-backup")
+	if code != exitRefused || !strings.Contains(stderr, "behind the cluster's; compare them") {
+		t.Errorf("exit code %d: %s", code, stderr)
+	}
+}
+
+// TestDoctorWaitsForAnElection checks that a leader's failure a moment ago is not reported as a
+// cluster without a leader.
+func TestDoctorWaitsForAnElection(t *testing.T) {
+	n := hosttest.Start(t, time.Now, nil)
+	var calls atomic.Int32
+	status, err := n.Admin.Nodes.GetStatus(t.Context(), &cerberusv1.GetStatusRequest{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	path, handler := cerberusv1connect.NewNodeServiceHandler(electing{status: status, calls: &calls})
+	mux := http.NewServeMux()
+	mux.Handle(path, handler)
+	server := httptest.NewServer(mux)
+	defer server.Close()
+	g := &globals{home: t.TempDir(), node: server.URL}
+	var out findings
+	reached := g.reachAfterElection(t.Context(), &out)
+	if len(reached) != 1 || !reached[0].status.GetReady() || len(out) != 0 {
+		t.Errorf("reached %v with findings %v", reached, out)
+	}
+}
+
+// electing is a node that is ready from the second request for its status.
+type electing struct {
+	cerberusv1connect.UnimplementedNodeServiceHandler
+
+	status *cerberusv1.GetStatusResponse
+	calls  *atomic.Int32
+}
+
+func (e electing) GetStatus(
+	context.Context, *cerberusv1.GetStatusRequest,
+) (*cerberusv1.GetStatusResponse, error) {
+	status := proto.CloneOf(e.status)
+	status.Ready = e.calls.Add(1) > 1
+	return status, nil
+}
 
 // fillable returns an option under which a node's disk is full while the flag is set.
 func fillable(full *atomic.Bool) func(*host.Options) {

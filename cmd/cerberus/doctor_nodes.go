@@ -82,6 +82,12 @@ func leaderClockMS(nodes []*cerberusv1.Node) int64 {
 // checkClocks names the clocks that are far from the median of all, this machine's included. It
 // also returns how far the median is ahead of this machine's clock.
 func checkClocks(reports []nodeReport) (time.Duration, error) {
+	if len(reports) == 1 && reports[0].offset.Round(time.Second).Abs() > clockMax {
+		// Two clocks have no majority, so neither is blamed.
+		r := reports[0]
+		return r.offset, fmt.Errorf("the clock of %s is %s this machine's; set both by NTP, "+
+			"for example with `timedatectl set-ntp true`", r.name, offsetText(r.offset))
+	}
 	clocks := append([]nodeReport{{name: "this machine"}}, reports...)
 	slices.SortStableFunc(clocks, func(a, b nodeReport) int { return cmp.Compare(a.offset, b.offset) })
 	// Of two middle clocks, the one closer to this machine's counts.

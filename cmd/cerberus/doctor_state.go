@@ -42,11 +42,9 @@ func (f *findings) checkState(
 	if until := h.GetPricesPausedUntilMs(); until > 0 {
 		f.fail("restore", fmt.Errorf("after a restore or `cluster set-time`, priced questions and admin "+
 			"commands are rejected until %s at the latest, so that none is applied twice; wait, then "+
-			"run `cerberus doctor` again", logTimeText(until)))
+			"run `cerberus doctor` again", utcText(until)))
 	}
 }
-
-func logTimeText(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339) }
 
 // checkLogTime fails if log time is in the future. It may be far behind in an idle cluster.
 func checkLogTime(log, now time.Time) error {
@@ -87,7 +85,7 @@ func checkBans(bans []*cerberusv1.Ban, nodes []*cerberusv1.Node) error {
 	for _, b := range bans {
 		errs = append(errs, fmt.Errorf("%s let the lease of a priced task expire, and is banned from "+
 			"priced tasks until %s; find the cause in its log, then wait or run "+
-			"`cerberus cluster unban 0x%x`", memberText(b.GetNode(), nodes), logTimeText(b.GetUntilMs()),
+			"`cerberus cluster unban 0x%x`", memberText(b.GetNode(), nodes), utcText(b.GetUntilMs()),
 			b.GetNode()))
 	}
 	return errors.Join(errs...)
@@ -97,7 +95,7 @@ func checkBans(bans []*cerberusv1.Ban, nodes []*cerberusv1.Node) error {
 // Ended tasks go early before that.
 const tableFull = 90
 
-// checkTables looks for tables that are almost full: the cluster refuses what needs more room.
+// checkTables looks for tables that are almost full: a full table rejects new entries.
 func checkTables(tables []*cerberusv1.Table) (string, error) {
 	fullest, most := "", uint64(0)
 	var full []string
@@ -112,10 +110,10 @@ func checkTables(tables []*cerberusv1.Table) (string, error) {
 		}
 	}
 	if len(full) > 0 {
-		return "", fmt.Errorf("almost full, and then the cluster refuses what needs more: %s",
+		return "", fmt.Errorf("almost full, and a full table rejects new entries: %s",
 			strings.Join(full, "; "))
 	}
-	return fmt.Sprintf("the fullest has %s, %d %% of what it can have", fullest, most), nil
+	return fmt.Sprintf("the fullest is %s, at %d %% of its limit", fullest, most), nil
 }
 
 // tableFix returns the advice for a full table.
@@ -125,7 +123,7 @@ func tableFix(name string) string {
 		return "add nodes that run tasks, or raise the limit: `cerberus cluster policy --live-tasks-max`"
 	case "tasks", "blobs":
 		return "more tasks end in an hour than are kept: have clients ask less often, or delete " +
-			"what they have read (`cerberus tasks rm`)"
+			"the tasks whose answers they have read (`cerberus tasks rm`)"
 	case "accounts":
 		return "revoke unused roles: `cerberus role revoke`"
 	case "brains":

@@ -125,7 +125,7 @@ func TestDoctorKnowsClocksAndStores(t *testing.T) {
 			{Name: "tasks", Used: tasks, Max: 1000}, {Name: "accounts", Used: accounts, Max: 100},
 		}
 	}
-	if text, err := checkTables(tables(899, 3)); err != nil || !strings.Contains(text, "tasks, 89 %") {
+	if text, err := checkTables(tables(899, 3)); err != nil || !strings.Contains(text, "at 89 %") {
 		t.Errorf("%q, %v", text, err)
 	}
 	for _, full := range [][]*cerberusv1.Table{tables(900, 3), tables(3, 100)} {

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -23,7 +24,7 @@ func TestReleasedReceipts(t *testing.T) {
 	if err := fixtures.Unpack("43a815d", dir); err != nil {
 		t.Fatal(err)
 	}
-	c, voter := openReleasedAt(t, dir, time.Date(2026, time.December, 26, 12, 0, 0, 0, time.UTC))
+	c, voter := openReleased(t, dir, clockFrom(2026, new(atomic.Int64)))
 	export, err := os.ReadFile(filepath.Join(dir, "json", "account-export.json"))
 	if err != nil {
 		t.Fatal(err)
@@ -64,12 +65,48 @@ func TestReleasedReceipts(t *testing.T) {
 	}
 }
 
-// openReleasedAt starts the node of an unpacked archive with a clock that starts at the given time.
-// It returns a client with the archive's home directory and the same clock, and the node's address.
-func openReleasedAt(t *testing.T, dir string, at time.Time) (*client.Client, abi.Address) {
+// TestRepairOfReleasedState opens the state that 43a815d wrote with clocks two years before its log
+// time, as if that release had stamped its commands with a wrong clock, and repairs it.
+func TestRepairOfReleasedState(t *testing.T) {
+	dir := t.TempDir()
+	if err := fixtures.Unpack("43a815d", dir); err != nil {
+		t.Fatal(err)
+	}
+	var waited atomic.Int64
+	now := clockFrom(2024, &waited)
+	c, _ := openReleased(t, dir, now)
+	write := func() error {
+		return c.SetRole(t.Context(), abi.Address{1}, cerberusv1.Role_ROLE_CLIENT, true)
+	}
+	if write() == nil {
+		t.Fatal("a write succeeded although log time is ahead")
+	}
+	if _, err := c.RaiseLevel(t.Context(), 0); err != nil {
+		t.Fatal(err)
+	}
+	if resp, err := c.SetTime(t.Context()); err != nil || !resp.GetChanged() {
+		t.Fatal(resp, err)
+	}
+	waited.Store(int64(10 * time.Minute)) // admin commands pause in a cluster with units
+	if err := write(); err != nil {
+		t.Fatal(err)
+	}
+	got, err := c.Time(t.Context())
+	if off := time.UnixMilli(got.GetLogTimeMs()).Sub(now()); err != nil || off.Abs() > time.Hour {
+		t.Errorf("log time is off by %s (%v)", off, err)
+	}
+}
+
+// clockFrom returns a clock that starts on 26 December of a year, and is ahead by a duration.
+func clockFrom(year int, ahead *atomic.Int64) func() time.Time {
+	at, start := time.Date(year, time.December, 26, 12, 0, 0, 0, time.UTC), time.Now()
+	return func() time.Time { return at.Add(time.Since(start) + time.Duration(ahead.Load())) }
+}
+
+// openReleased starts the node of an unpacked archive. It returns a client with the archive's home
+// directory and the same clock, and the node's address.
+func openReleased(t *testing.T, dir string, now func() time.Time) (*client.Client, abi.Address) {
 	t.Helper()
-	start := time.Now()
-	now := func() time.Time { return at.Add(time.Since(start)) }
 	node := hosttest.Start(t, now, func(o *host.Options) {
 		o.Config.DataDir = filepath.Join(dir, "node")
 	})

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/internal/level"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/raftstore/state"
@@ -64,14 +65,17 @@ func newTimeView(t *cerberusv1.GetTimeResponse) *timeView {
 
 func utcText(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339) }
 
-// logTimeAhead reports whether log time is ahead of the node's best clock. An unconfirmed cluster
-// time only continues log time.
-func logTimeAhead(t *cerberusv1.GetTimeResponse) bool {
-	now := t.GetClockMs()
+// bestClockMS returns the node's best clock. An unconfirmed cluster time only continues log time.
+func bestClockMS(t *cerberusv1.GetTimeResponse) int64 {
 	if t.GetConfirmed() {
-		now = t.GetClusterTimeMs()
+		return t.GetClusterTimeMs()
 	}
-	return t.GetLogTimeMs() > now+state.AheadMaxMS
+	return t.GetClockMs()
+}
+
+// logTimeAhead reports whether log time is ahead of the node's best clock.
+func logTimeAhead(t *cerberusv1.GetTimeResponse) bool {
+	return t.GetLogTimeMs() > bestClockMS(t)+state.AheadMaxMS
 }
 
 func newClusterTime(g *globals) *cobra.Command {
@@ -162,17 +166,23 @@ func (g *globals) setTime(ctx context.Context, o *opened, file string) (*setTime
 	if err != nil {
 		return nil, err
 	}
-	raise := levels.level < level.TimeRepair
-	if err := levels.blocked(); raise && err != nil {
-		return nil, err
-	}
 	t, err := o.Time(ctx)
 	if err != nil {
 		return nil, err
 	}
 	v := &setTimeView{Before: utcText(t.GetLogTimeMs()), LogTime: utcText(t.GetLogTimeMs())}
-	if t.GetLogTimeMs() <= time.Now().UnixMilli()+state.AheadMaxMS {
+	// The node checks this too, but only after the level was raised, which cannot be undone.
+	off := time.Since(time.UnixMilli(bestClockMS(t)))
+	if off.Abs() > state.AheadMaxMS*time.Millisecond {
+		return nil, fmt.Errorf("%w: this machine's clock is %s the cluster's; compare them with "+
+			"`cerberus cluster time`, and correct the wrong one", client.ErrRefused, offsetText(off))
+	}
+	if !logTimeAhead(t) {
 		return v, nil
+	}
+	raise := levels.level < level.TimeRepair
+	if err := levels.blocked(); raise && err != nil {
+		return nil, err
 	}
 	if v.Backup = file; file != "" {
 		if _, err := writeBackup(ctx, o, file); err != nil {

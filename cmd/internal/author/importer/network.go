@@ -11,7 +11,7 @@ type layer struct {
 	step
 	// arguments has one map, or two for a product, in the model's own units.
 	arguments []affineMap
-	// activation is the activation of a curve.
+	// activation is set only for a curve.
 	activation activation
 }
 

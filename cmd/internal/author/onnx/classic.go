@@ -372,7 +372,7 @@ func (r *reader) kernel(s *source, vectors []float64, number int) (string, error
 	return r.rbf(s, near, lengths, gamma)
 }
 
-// bell finishes an RBF kernel: exp(-gamma*|x-v|^2), from 2*gamma*x*v and gamma*|v|^2.
+// rbf finishes an RBF kernel: exp(-gamma*|x-v|^2), from 2*gamma*x*v and gamma*|v|^2.
 func (r *reader) rbf(s *source, near string, lengths []float64, gamma float64) (string, error) {
 	square, err := r.op(s, "Mul", nil, s.input(0), s.input(0))
 	if err != nil {

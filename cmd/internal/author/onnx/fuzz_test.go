@@ -214,9 +214,9 @@ func TestMemoryIsCounted(t *testing.T) {
 }
 
 func TestErrorsNameAllCauses(t *testing.T) {
-	addUnknown := graphOf(t, nodeOf("NoSuchThing", "a", "x"), nodeOf("Relu", "b", "a"),
+	unknown := graphOf(t, nodeOf("NoSuchThing", "a", "x"), nodeOf("Relu", "b", "a"),
 		nodeOf("Neither", "y", "b"))
-	refused(t, addUnknown, `NoSuchThing ("my NoSuchThing"): unsupported operator`,
+	refused(t, unknown, `NoSuchThing ("my NoSuchThing"): unsupported operator`,
 		`Neither ("my Neither")`)
 	refused(t, graphOf(t, nodeOf("Relu", "y", "z")), `no node produces its input "z"`)
 	refused(t, graphOf(t, nodeOf("Relu", "a", "b"), nodeOf("Relu", "b", "a"),
