@@ -123,7 +123,7 @@ test-next: ## Run the tests of levels and versions with the build tag next
 	$(TEST_NEXT) ./proofs/... ./fhe/squeeze ./raftstore/... ./client ./host/...
 
 .PHONY: test-slow
-test-slow: test-next ## Also run the slow tests: full parameter sets, every crash point
+test-slow: test-next $(TOOLS)/goreleaser ## Also run the slow tests: full parameter sets, every crash point
 	go test -tags slow -timeout 120m ./...
 
 .PHONY: test-s3
@@ -171,6 +171,7 @@ test-faults: build ## Break disks, network and processes under real nodes (needs
 		echo 'test-faults: skipped: it needs root, /dev/fuse and /dev/net/tun'
 		exit 0
 	fi
+	command -v promtool >/dev/null || echo 'test-faults: skipped: the alert rules (promtool)'
 	cd $(FAULTS)
 	CERBERUS_BINARY=$(CURDIR)/bin/cerberus go test -count=1 -p 1 -timeout 30m -v ./...
 

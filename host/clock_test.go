@@ -25,6 +25,12 @@ func TestClockThatWasAhead(t *testing.T) {
 	n.Admin.Ask(1, version, []float64{3})
 }
 
+// TestClockBehindTheSystem checks that the deadlines of connections do not follow the node's clock.
+func TestClockBehindTheSystem(t *testing.T) {
+	now := func() time.Time { return time.Now().Add(-time.Hour) }
+	wantWrites(t, hosttest.Start(t, now, nil), now)
+}
+
 const (
 	month = 30 * 24 * time.Hour
 	years = 24 * month
@@ -106,7 +112,7 @@ func TestWrongClockOfALeader(t *testing.T) {
 	_, status := adminAt(t, c.Node(leader), time.Now)
 	c.Await("the leader has read all clocks", func() bool {
 		got, err := status.Time(t.Context())
-		return err == nil && len(got.GetClocks()) > 1
+		return err == nil && len(got.GetClocks()) == len(walls)
 	})
 	walls[leader].set(years)
 	wrong, _ := adminAt(t, c.Node(leader), walls[leader].now)
@@ -164,6 +170,20 @@ func TestRepairOfLogTime(t *testing.T) {
 	n = n.Restart(func(o *host.Options) { o.Now = soon })
 	wantWrites(t, n, soon)
 	n.Admin.Ask(1, version, []float64{3})
+}
+
+// TestNothingExpiresWhileLogTimeIsAhead checks that a repair of log time finds the blobs in place.
+func TestNothingExpiresWhileLogTimeIsAhead(t *testing.T) {
+	var wall wallClock
+	n := hosttest.Start(t, wall.now, nil)
+	digest := n.Admin.Upload(cerberusv1.BlobKind_BLOB_KIND_MODEL, []byte("unreferenced"))
+	wall.set(years)
+	wantWrites(t, n, wall.now)
+	wall.set(0)
+	const interval = 10 * time.Millisecond
+	n = n.Restart(func(o *host.Options) { o.ChoresInterval = interval })
+	<-time.After(50 * interval)
+	n.Admin.Download(digest[:])
 }
 
 // TestIdleClusterKeepsTime: log time, by which bans and deadlines end, follows without any request.

@@ -174,6 +174,20 @@ func TestDirectoryInUse(t *testing.T) {
 	propose(t, n, (&commander{}).request(nodeAddr), bootstrapBody())
 }
 
+// TestNoStampBeforeTheLogIsApplied checks that Config.Stamp never sees an outdated log time.
+func TestNoStampBeforeTheLogIsApplied(t *testing.T) {
+	n := &Node{lead: newLeadership(), cfg: Config{
+		Stamp: func(*raftlogv1.Command) (time.Time, error) { return time.Unix(1, 0), nil },
+	}}
+	if _, err := n.stamp(nil); !errors.Is(err, ErrUnavailable) {
+		t.Errorf("before the log is applied: %v", err)
+	}
+	n.lead.setReady(1)
+	if at, err := n.stamp(nil); err != nil || at.Unix() != 1 {
+		t.Errorf("afterwards: %v, %v", at, err)
+	}
+}
+
 // Before there is a leader nothing is answered but with ErrUnavailable.
 func TestNotReadyYet(t *testing.T) {
 	cfg := testConfig(t, t.TempDir())

@@ -152,7 +152,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "A {{ $labels.kind }} needs a blob that no live node holds"
-          description: "Run `cerberus doctor`, which says who has to register or publish what."
+          description: "Run `cerberus doctor`, which names it and the command that restores it."
 
       - alert: CerberusBucketFailing
         expr: cerberus_bucket_failing == 1
@@ -215,7 +215,7 @@ groups:
         expr: max by (job) (cerberus_prices_paused) == 1
         labels: {severity: info}
         annotations:
-          summary: "Priced questions are rejected after a restore"
+          summary: "Priced questions are rejected after a restore or a repair of log time"
           description: "This ends by itself. Run `cerberus doctor` to see when."
 
       - alert: CerberusTasksFailing

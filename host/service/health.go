@@ -119,8 +119,8 @@ func (b *Nodes) Health() (h *cerberusv1.ClusterHealth) {
 
 func (b *Nodes) health(v *state.View) *cerberusv1.ClusterHealth {
 	h := &cerberusv1.ClusterHealth{LogTimeMs: v.NowMS(), TimeMs: b.Now().UnixMilli()}
-	// An idle log's time stands still, and the next question would move it.
-	if until := v.PricesPausedUntilMS(); until > h.GetTimeMs() {
+	// Log time lags by up to a minute in an idle cluster, and the next question would move it.
+	if until := v.PricesPausedUntilMS(); until > b.Time().UnixMilli() {
 		h.PricesPausedUntilMs = until
 	}
 	for _, a := range assets(v) {
@@ -128,9 +128,7 @@ func (b *Nodes) health(v *state.View) *cerberusv1.ClusterHealth {
 			h.Unavailable = append(h.Unavailable, u)
 		}
 	}
-	for _, ban := range v.Bans(v.NowMS()) {
-		h.Bans = append(h.Bans, &cerberusv1.Ban{Node: ban.Node[:], UntilMs: ban.UntilMS})
-	}
+	h.Bans = protoBans(v)
 	var nodes []*cerberusv1.Node
 	for _, n := range v.Nodes() {
 		nodes = append(nodes, &cerberusv1.Node{Miner: n.Miner, Validator: n.Validator})

@@ -45,12 +45,17 @@ func (b times) Time(ctx context.Context) (*cerberusv1.GetTimeResponse, error) {
 	})
 	err := b.read(ctx, func(v *state.View) error {
 		out.LogTimeMs, out.Corrections = v.NowMS(), uint32(len(v.Rewinds()))
-		for _, ban := range v.Bans(v.NowMS()) {
-			out.Bans = append(out.Bans, &cerberusv1.Ban{Node: ban.Node[:], UntilMs: ban.UntilMS})
-		}
+		out.Bans = protoBans(v)
 		return nil
 	})
 	return out, err
+}
+
+func protoBans(v *state.View) (list []*cerberusv1.Ban) {
+	for _, ban := range v.Bans(v.NowMS()) {
+		list = append(list, &cerberusv1.Ban{Node: ban.Node[:], UntilMs: ban.UntilMS})
+	}
+	return list
 }
 
 // SetTime implements api.Times. Only the leader can do it, because the command depends on its log.
@@ -106,7 +111,8 @@ func (b times) LiftBan(
 // because log time is ahead.
 func (c *base) expiredEarly(caller api.Caller) bool {
 	logMS := c.Raft.LogTime().UnixMilli()
-	return caller.ExpiryMS < logMS && logMS > c.Now().UnixMilli()+state.AheadMaxMS
+	return caller.ExpiryMS < logMS &&
+		logMS > min(c.Now().UnixMilli(), c.Time().UnixMilli())+state.AheadMaxMS
 }
 
 // inLogTime lets an admin's call through a log time that is ahead, for the steps that precede its

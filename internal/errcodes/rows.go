@@ -473,10 +473,10 @@ func network() []Row {
 		},
 		{
 			173, "restored", FailedPrecondition,
-			"The request was signed too soon after the cluster was restored from a backup: it may " +
+			"The request was signed too soon after a restore or `cerberus cluster set-time`: it may " +
 				"already have been applied.",
-			"Try again later: priced questions and admin commands work within ten minutes of the " +
-				"restore, at the time that `cerberus doctor` shows, and transfers within an hour.",
+			"Try again later: priced questions and admin commands work within ten minutes, " +
+				"at the time that `cerberus doctor` shows, and transfers within an hour.",
 		},
 		{
 			174, "purse_table_full", ResourceExhausted,

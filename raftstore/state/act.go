@@ -129,7 +129,8 @@ func (c *call) checkSigned(
 // checkRestored refuses signed data that may have been applied before the state came from a backup.
 func (s *State) checkRestored(expiryMS, pauseMS int64) *Error {
 	if r := s.network.restoredMS; r > 0 && expiryMS <= r+pauseMS {
-		return refuse(CodeRestored, "expiry_ms", "the request was signed too soon after the restore")
+		return refuse(CodeRestored, "expiry_ms",
+			"the request was signed too soon after a restore or a repair of log time")
 	}
 	return nil
 }

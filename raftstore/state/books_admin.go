@@ -173,7 +173,7 @@ func (c *call) correctUnits(m *raftlogv1.CorrectUnits) *Error {
 			m.GetReceipt())
 	case len(b.corrected) >= CorrectionsMax:
 		return refuse(CodeNotHeld, "receipt",
-			"%d payments from today and yesterday were already corrected", len(b.corrected))
+			"the cluster cannot record more than %d corrections", CorrectionsMax)
 	case !b.hasRoom(to, PursesMax):
 		return refuse(CodePurseTableFull, "to", "%d accounts have units", len(b.purses))
 	}

@@ -113,7 +113,7 @@ const (
 	// AllowancesMax bounds the allowances, AllowancesPerPayerMax those of one account.
 	AllowancesMax         = 1 << 16
 	AllowancesPerPayerMax = 1 << 10
-	// CorrectionsMax bounds the payments of two days that are corrected.
+	// CorrectionsMax bounds the corrected payments of two days plus all reversed issues.
 	CorrectionsMax = 1 << 16
 	// VerdictsMax bounds the verdicts about one proof: one more on either side than what
 	// decides nothing.

@@ -15,8 +15,8 @@ import (
 const (
 	// secondsDefault is the virtual time with faults in one run.
 	secondsDefault = 20
-	// idleSeeds is from how many seeds on every fault has to strike.
-	idleSeeds = 20
+	// idleSeeds is the number of seeds in which every fault must occur. The rarest can miss 20.
+	idleSeeds = 100
 )
 
 // campaign is a range of seeds.

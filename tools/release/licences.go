@@ -16,7 +16,7 @@ import (
 
 var errNoLicence = errors.New("a module in the binary has no licence file")
 
-// module is what the go command says about a module in the binary.
+// module describes a module in the binary, as the go command lists it.
 type module struct {
 	Path    string `json:"Path"`
 	Version string `json:"Version"`

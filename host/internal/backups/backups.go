@@ -133,10 +133,12 @@ func (s *Schedule) step(ctx context.Context, prefix string) error {
 		return err
 	}
 	s.last.Store(next.made.Unix())
+	var failed error
 	for _, old := range series[:max(0, len(series)+1-s.cfg.Keep)] {
-		if err := s.cfg.Store.Delete(ctx, old.name(prefix)); err != nil {
-			return fmt.Errorf("saved a backup, but cannot delete an old one: %w", err)
-		}
+		failed = errors.Join(failed, s.cfg.Store.Delete(ctx, old.name(prefix)))
+	}
+	if failed != nil {
+		return fmt.Errorf("saved a backup, but cannot delete an old one: %w", failed)
 	}
 	return nil
 }

@@ -88,13 +88,19 @@ func (k *Keeper) Poll(ctx context.Context) {
 // Stamp implements [raftstore.Config.Stamp]. While cluster time is in doubt, the expiry of a
 // command that another machine made counts as a reading of that machine's clock.
 func (k *Keeper) Stamp(cmd *raftlogv1.Command) (time.Time, error) {
+	return k.stamp(cmd, k.standing)
+}
+
+func (k *Keeper) stamp(
+	cmd *raftlogv1.Command, standing func(abi.Address) (member, known bool),
+) (time.Time, error) {
 	s, request := k.Status(), cmd.GetRequest()
 	if !inDoubt(s) || len(request.GetSigner()) != abi.AddressBytes {
 		return s.Time, nil
 	}
 	signer, expiry := abi.Address(request.GetSigner()), time.UnixMilli(request.GetExpiryMs())
 	wall, tooLate := s.Time.Add(s.Offset), expiry.Sub(s.Time) > actLife
-	member, known := k.standing(signer)
+	member, known := standing(signer)
 	act := cmd.GetType() == raftlogv1.CommandType_COMMAND_TYPE_ACT
 	join := cmd.GetType() == raftlogv1.CommandType_COMMAND_TYPE_JOIN_NODE
 	switch {

@@ -50,8 +50,7 @@ func (l *life) work() {
 	}()
 }
 
-// logTime returns cluster time, or log time if that is ahead: what a lease's deadline is compared
-// with.
+// logTime returns the time for lease deadlines: cluster time, or log time if that is ahead.
 func (l *life) logTime() time.Time {
 	now := l.time.Now()
 	if ahead := l.node.LogTime(); ahead.After(now) {
