@@ -172,18 +172,19 @@ func TestRepairOfLogTime(t *testing.T) {
 	n.Admin.Ask(1, version, []float64{3})
 }
 
-// TestNothingExpiresWhileLogTimeIsAhead checks that a repair of log time finds the blobs in place.
+// TestNothingExpiresWhileLogTimeIsAhead checks that a repair of log time finds the tasks in place.
 func TestNothingExpiresWhileLogTimeIsAhead(t *testing.T) {
 	var wall wallClock
 	n := hosttest.Start(t, wall.now, nil)
-	digest := n.Admin.Upload(cerberusv1.BlobKind_BLOB_KIND_MODEL, []byte("unreferenced"))
+	_, task := n.Admin.Ask(1, n.Admin.Install(1, hosttest.Square(t, "square")), []float64{3})
 	wall.set(years)
 	wantWrites(t, n, wall.now)
 	wall.set(0)
 	const interval = 10 * time.Millisecond
 	n = n.Restart(func(o *host.Options) { o.ChoresInterval = interval })
 	<-time.After(50 * interval)
-	n.Admin.Download(digest[:])
+	_, err := n.Admin.Tasks.GetTask(t.Context(), &cerberusv1.GetTaskRequest{Id: task.GetId()})
+	succeed(t, err)
 }
 
 // TestIdleClusterKeepsTime: log time, by which bans and deadlines end, follows without any request.
