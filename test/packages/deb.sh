@@ -42,6 +42,7 @@ printf '[Service]\nSystemCallErrorNumber=\n' >debian/etc/systemd/system/cerberus
 inside systemctl daemon-reload
 inside systemctl --quiet enable --now cerberus
 inside journalctl --follow --unit cerberus >journal.log &
+journal=$!
 eventually inside cerberus status
 inside cerberus brain register /usr/share/cerberus/brains/sentiment.wasm --brain 1 --activate >brain.log
 ask_verified inside cerberus
@@ -81,5 +82,8 @@ unit_has MainPID 0 || die "the node survived its removal"
 [[ -s debian/var/lib/cerberus/node.key ]] || die "the removal deleted the node's data"
 ok "invalid settings are not retried; a removal stops the node and keeps its data"
 
+# The shutdown stops every process first. nsenter would then stop too, and never reap journalctl.
+pkill --exact journalctl
+wait "$journal" || true
 kill "$nspawn"
 wait "$nspawn"
