@@ -217,7 +217,7 @@ func (g *globals) writeToken(path string, token form.Token) error {
 	if g.json {
 		return g.printJSON(map[string]string{"file": path})
 	}
-	return g.printf("wrote %s: whoever reads it can enter the cluster\n", path)
+	return g.printf("wrote %s: keep it secret, because it admits a node to the cluster\n", path)
 }
 
 func newClusterRemove(g *globals) *cobra.Command {
