@@ -16,10 +16,7 @@ import (
 	"github.com/cerberus-host/cerberus/library/extract"
 )
 
-const libraryBuildLong = `Build packs the documents in the given directories into one library file. It
-reads Markdown, plain text, HTML and Go doc comments, and lists the files that
-it could not read, with the reason. It skips hidden files and symbolic links
-that lead outside a directory. The same texts always produce the same file.
+const libraryBuildLong = libraryReadLong + `
 
 Rebuild when the texts change. The file gets the next serial number, by which
 clients recognise a newer version.`
@@ -32,24 +29,25 @@ type libraryBuild struct {
 	g         *globals
 	name, out string
 	serial    uint64
+	reader    documentReader
 }
 
 // builtLibrary is what the command prints as JSON.
 type builtLibrary struct {
-	File      string           `json:"file"`
-	Bytes     int64            `json:"bytes"`
-	Name      string           `json:"name"`
-	Serial    uint64           `json:"serial"`
-	Digest    string           `json:"digest"`
-	Changed   bool             `json:"changed"`
-	Documents int              `json:"documents"`
-	Passages  int              `json:"passages"`
-	TextBytes int              `json:"text_bytes"`
-	Unread    []extract.Unread `json:"unread"`
+	File      string `json:"file"`
+	Bytes     int64  `json:"bytes"`
+	Name      string `json:"name"`
+	Serial    uint64 `json:"serial"`
+	Digest    string `json:"digest"`
+	Changed   bool   `json:"changed"`
+	Documents int    `json:"documents"`
+	Passages  int    `json:"passages"`
+	TextBytes int    `json:"text_bytes"`
+	readReport
 }
 
 func newLibraryBuild(g *globals) *cobra.Command {
-	b := &libraryBuild{g: g}
+	b := &libraryBuild{g: g, reader: documentReader{g: g}}
 	c := &cobra.Command{
 		Use:   "build DOCS…",
 		Short: "Build a library from directories of documents",
@@ -64,10 +62,14 @@ func newLibraryBuild(g *globals) *cobra.Command {
 	c.Flags().StringVarP(&b.out, "out", "o", "", "output file (default: NAME.library)")
 	c.Flags().Uint64Var(&b.serial, "serial", 0,
 		"serial number (default: the existing file's, plus 1 if the texts changed)")
+	b.reader.addFlags(c)
 	return c
 }
 
 func (b *libraryBuild) run(ctx context.Context, from []string) error {
+	if b.reader.list {
+		return b.reader.printList(ctx, from)
+	}
 	if err := b.complete(from[0]); err != nil {
 		return err
 	}
@@ -77,7 +79,7 @@ func (b *libraryBuild) run(ctx context.Context, from []string) error {
 	}
 	p := newProgress(b.g)
 	defer p.done()
-	found, err := extract.Read(ctx, from, func(done, total int) { p.steps(done, total, "read") })
+	found, err := b.reader.read(ctx, from, p)
 	if err != nil {
 		return err
 	}
@@ -88,8 +90,7 @@ func (b *libraryBuild) run(ctx context.Context, from []string) error {
 	c, err := library.Build(ctx, found.Passages, o)
 	if errors.Is(err, library.ErrEmpty) {
 		p.done()
-		return errors.Join(b.printUnread(found.Unread), fmt.Errorf(
-			"%w in %s: only .md, .txt, .html and .go files are read", err, strings.Join(from, ", ")))
+		return b.reader.emptyError(found, from)
 	}
 	if err != nil {
 		return fmt.Errorf("build library: %w", err)
@@ -175,7 +176,7 @@ func (b *libraryBuild) print(
 		return b.g.printJSON(builtLibrary{
 			File: b.out, Bytes: bytes, Name: h.Name, Serial: h.Serial, Digest: h.Digest().String(),
 			Changed: changed, Documents: found.Documents, Passages: h.Passages,
-			TextBytes: h.Rows * h.RowBytes, Unread: append([]extract.Unread{}, found.Unread...),
+			TextBytes: h.Rows * h.RowBytes, readReport: newReadReport(found),
 		})
 	}
 	version := fmt.Sprintf("serial %d", h.Serial)
@@ -186,7 +187,7 @@ func (b *libraryBuild) print(
 		b.g.printf("%s  %s\n  %s of %s; %s, the texts %s of it\n",
 			plain(b.out), version, counted(h.Passages, "passage"), counted(found.Documents, "document"),
 			megabytes(bytes), megabytes(int64(h.Rows*h.RowBytes))),
-		b.printUnread(found.Unread),
+		b.reader.printReport(found),
 		b.g.printf("let clients ask it: cerberus library publish %q\n", plain(b.out)))
 }
 
@@ -203,35 +204,4 @@ func megabytes(bytes int64) string {
 		return kilobytes(bytes)
 	}
 	return fmt.Sprintf("%.1f MB", float64(bytes)/1e6)
-}
-
-// printUnread shows what was left out, by the reason.
-func (b *libraryBuild) printUnread(unread []extract.Unread) error {
-	const reasonsMax, filesMax = 20, 3
-	var reasons []string
-	files := map[string][]string{}
-	for _, u := range unread {
-		if files[u.Reason] == nil {
-			reasons = append(reasons, u.Reason)
-		}
-		files[u.Reason] = append(files[u.Reason], u.File)
-	}
-	if len(unread) == 0 || b.g.json {
-		return nil
-	}
-	err := b.g.printf("left out %s:\n", counted(len(unread), "file"))
-	for i, reason := range reasons {
-		if i == reasonsMax {
-			return errors.Join(err, b.g.printf("  and others: --json names all\n"))
-		}
-		named := files[reason]
-		more := ""
-		if len(named) > filesMax {
-			more = fmt.Sprintf(" and %d more", len(named)-filesMax)
-			named = named[:filesMax]
-		}
-		err = errors.Join(err, b.g.printf("  %s%s: %s\n", plain(strings.Join(named, ", ")), more,
-			plain(reason)))
-	}
-	return err
 }
