@@ -1,6 +1,7 @@
 package ingest
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"unicode/utf8"
@@ -12,7 +13,31 @@ type InputError struct {
 	Line, Column int
 	// Text names the cause and the way out.
 	Text string
+	// Code identifies the cause for programs that explain it in their own words; it can be empty.
+	Code string
+	// Values are the details that such an explanation needs, as listed beside each code.
+	Values map[string]string
 }
+
+// The codes of an [InputError].
+const (
+	CodeEncoding    = "encoding"     // the encoding is unknown, or wrong
+	CodeNotText     = "not_text"     // the file is binary
+	CodeTooLarge    = "too_large"    // the input exceeds a limit
+	CodeEmpty       = "empty"        // the table has no rows
+	CodeNoHeader    = "no_header"    // no row names the columns
+	CodeSyntax      = "syntax"       // a quote is open, or JSON is invalid
+	CodeEncrypted   = "encrypted"    // the workbook has a password
+	CodeOldWorkbook = "old_workbook" // the workbook is not in the xlsx format
+	CodeDamaged     = "damaged"      // the workbook cannot be parsed
+	CodeSheet       = "sheet"        // the sheet is missing or ambiguous; values: sheets
+	CodeFormula     = "formula"      // a formula has no saved value
+	CodeErrorCell   = "error_cell"   // a cell has an error such as #DIV/0!
+	CodeNumber      = "number"       // a cell is not a number
+	CodeDecimal     = "decimal"      // a number depends on the decimal separator
+	CodeBlank       = "blank"        // a picture shows nothing
+	CodeUnclear     = "unclear"      // a picture does not show a single drawing
+)
 
 // Error implements error.
 func (p *InputError) Error() string {
@@ -27,6 +52,17 @@ func (p *InputError) Error() string {
 
 func inputError(format string, args ...any) *InputError {
 	return &InputError{Text: fmt.Sprintf(format, args...)}
+}
+
+// coded sets the code of an [InputError]. values are names, each followed by its value.
+func coded(code string, err error, values ...string) error {
+	if e, ok := errors.AsType[*InputError](err); ok {
+		e.Code, e.Values = code, make(map[string]string)
+		for i := 0; i+1 < len(values); i += 2 {
+			e.Values[values[i]] = values[i+1]
+		}
+	}
+	return err
 }
 
 // At returns a problem at an offset of a text, in bytes.
