@@ -1,7 +1,6 @@
 package webui
 
 import (
-	"cmp"
 	"net/http"
 	"slices"
 
@@ -43,10 +42,10 @@ type panel struct {
 	Job *jobView
 	// Earlier tells that the form has changed since.
 	Earlier bool
-	// Example tells that there is one to fill in.
-	Example bool
-	Table   tableView
-	Trouble *trouble
+	// Example tells that there is one to fill in, and Welcome that the form opens with it.
+	Example, Welcome bool
+	Table            tableView
+	Trouble          *trouble
 	// Chat is set instead of the other fields for a chat Brain.
 	Chat *brainEntry
 }
@@ -67,14 +66,16 @@ func (s *Server) showAsk(v *visit) (part, error) {
 	for _, b := range s.chatBrains(v.Context(), brains) {
 		chats[b.Manifest().Name] = true
 	}
-	first := slices.IndexFunc(brains, func(b *cerberusv1.Brain) bool { return !chats[b.GetName()] })
-	chosen := cmp.Or(v.URL.Query().Get("brain"), brains[max(first, 0)].GetName())
+	s.learn(v.Context(), brains)
+	chosen, welcome := v.URL.Query().Get("brain"), false
+	if chosen == "" {
+		chosen, welcome = s.firstBrain(brains, chats)
+	}
 	out := askView{More: len(brains) > rowsMax}
-	if out.Panel, err = s.panel(v, chosen); err != nil {
+	if out.Panel, err = s.panel(v, chosen, welcome); err != nil {
 		why := s.explain(v.lang, err)
 		out.Panel = &panel{Trouble: &why}
 	}
-	s.learn(v.Context(), brains)
 	for _, b := range brains[:min(len(brains), rowsMax)] {
 		e := brainEntry{Name: b.GetName(), Title: b.GetName(), Chosen: b.GetName() == chosen}
 		e.Chat = chats[e.Name]
@@ -87,9 +88,21 @@ func (s *Server) showAsk(v *visit) (part, error) {
 	return part{template: "ask", data: out}, nil
 }
 
+// firstBrain returns the Brain with which the page opens. It prefers one whose example a newcomer
+// can send with one click, and reports whether it found one.
+func (s *Server) firstBrain(brains []*cerberusv1.Brain, chats map[string]bool) (string, bool) {
+	for _, b := range brains {
+		if known := s.ask.known(b); known != nil && inviting(known) {
+			return b.GetName(), true
+		}
+	}
+	first := slices.IndexFunc(brains, func(b *cerberusv1.Brain) bool { return !chats[b.GetName()] })
+	return brains[max(first, 0)].GetName(), false
+}
+
 // panel returns what the page has of a Brain: a page that was loaded again finds the latest
-// question.
-func (s *Server) panel(v *visit, name string) (*panel, error) {
+// question. Without one, welcome fills in the author's example.
+func (s *Server) panel(v *visit, name string, welcome bool) (*panel, error) {
 	b, err := s.describe(v.Context(), name)
 	if err != nil {
 		return nil, err
@@ -105,9 +118,11 @@ func (s *Server) panel(v *visit, name string) (*panel, error) {
 		if q, ok := job.Data.(question); ok {
 			values = q.values
 		}
+	} else if welcome {
+		values = exampleOf(b, v.lang, filled{text: make(map[string]string)})
 	}
 	p := s.newPanel(v.lang, b, values)
-	p.Job = job
+	p.Job, p.Welcome = job, welcome && job == nil
 	return p, nil
 }
 

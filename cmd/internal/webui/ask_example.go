@@ -17,6 +17,18 @@ func hasExample(b schema) bool {
 	return false
 }
 
+// inviting reports whether a Brain makes a good first question: it is free, needs no model to be
+// downloaded, and takes one text, for which it has an example.
+func inviting(b schema) bool {
+	m := b.Manifest()
+	if b.Price() != "" || m.IsLanguage() || len(m.Request) != 1 {
+		return false
+	}
+	field := m.Request[0]
+	in := b.About("").Inputs[field.Name]
+	return field.Type == abi.FieldText && in.Image == nil && in.Example != ""
+}
+
 // exampleOf fills in the author's example. Choices that shape the form stay as they are, so that
 // each form has its own.
 func exampleOf(b schema, lang string, values filled) filled {

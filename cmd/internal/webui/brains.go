@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -71,17 +70,9 @@ type brainRow struct {
 
 // track is how the latest questions of this person to a Brain went.
 type track struct {
-	// Asked counts those that were answered, Wanted those of them that were to be proven.
-	Asked, Wanted, Proven int
-	times                 []int64
-}
-
-// Share is the part of the answers that was proven; empty if none was to be.
-func (t track) Share() string {
-	if t.Wanted == 0 {
-		return ""
-	}
-	return strconv.Itoa(100*t.Proven/t.Wanted) + " %"
+	// Asked counts those that were answered, and Proven those of them that have a proof.
+	Asked, Proven int
+	times         []int64
 }
 
 // Usual is the time that half of the answers took at most; empty if there are none.
@@ -104,12 +95,8 @@ func (s *Server) tracks(ctx context.Context) (map[uint32]track, error) {
 		now := out[t.GetBrain()]
 		now.Asked++
 		now.times = append(now.times, max(0, t.GetEndedMs()-t.GetSubmittedMs()))
-		switch proofWord(t.GetAttestation()) {
-		case "proved", "settled":
+		if proof := proofWord(t.GetAttestation()); proof == "proved" || proof == "settled" {
 			now.Proven++
-			now.Wanted++
-		case "rejected", "failed":
-			now.Wanted++
 		}
 		out[t.GetBrain()] = now
 	}

@@ -106,7 +106,7 @@ func TestTrack(t *testing.T) {
 	v := newVisitor(t)
 	v.server.tasks = &fakeTasks{count: 20}
 	tracks, err := v.server.tracks(t.Context())
-	if got := tracks[0]; err != nil || got.Asked != 18 || got.Share() != "100 %" ||
+	if got := tracks[0]; err != nil || got.Asked != 18 || got.Proven != 18 ||
 		got.Usual() != "1.0 ms" {
 		t.Errorf("%+v, %v", got, err)
 	}

@@ -30,8 +30,9 @@ type form struct {
 	// Price is what a question costs, empty for nothing; Agree is where a person agrees to it.
 	Price string
 	Agree field
-	// Usual is how long an answer with its proof took the nodes lately; empty if nobody knows.
-	Usual string
+	// Usual is how long the nodes recently took for a result, and UsualProof how long for its proof.
+	// Each is empty if it is unknown.
+	Usual, UsualProof string
 	// ModelBytes is the size of a language Brain's model, and 0 for other Brains. The price of a
 	// language Brain is for a block of tokens.
 	ModelBytes int64
@@ -101,7 +102,10 @@ func (s *Server) newForm(lang string, b schema, values filled) *form {
 	}
 	f.Table = !m.IsLanguage() || f.Price == "" && m.Task != abi.TaskEmbed
 	if usual := b.Usual(); usual.Result > 0 {
-		f.Usual = duration(usual.Result + usual.Proof)
+		f.Usual = duration(max(usual.Result, durationMin))
+		if usual.Proof > 0 {
+			f.UsualProof = duration(max(usual.Proof, durationMin))
+		}
 	}
 	decides := make(map[string]bool)
 	for _, known := range m.Request {

@@ -32,6 +32,9 @@ func figure(v float64) string {
 	return strconv.FormatFloat(short, 'f', -1, 64)
 }
 
+// durationMin is the shortest time that [duration] does not write as zero.
+const durationMin = 100 * time.Millisecond
+
 // duration says how long something took.
 func duration(d time.Duration) string {
 	if d < 10*time.Second {

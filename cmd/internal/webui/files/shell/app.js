@@ -7,6 +7,7 @@
 //   button[data-send]         does the same without a form; [data-sure="question?"] asks first
 //   button[type=submit][data-send]  sends the fields of its form, but as it says itself
 //   [data-press="ID"]         presses the button ID when its value has changed
+//   textarea[data-enter="ID"] presses the button ID on Enter, unless a job is under way
 //   a[data-save="/x"]         saves what the program returns, under the name in [download]
 //   [data-follow="/jobs/ID"]  shows the state of a job until it is over
 //   button[data-open="ID"]    opens the details with that id, and goes there
@@ -236,6 +237,13 @@ document.addEventListener('submit', (e) => {
 document.addEventListener('change', (e) => {
   const { press } = /** @type {HTMLElement} */ (e.target).dataset
   if (press) one(press).click()
+})
+document.addEventListener('keydown', (e) => {
+  const { enter: button } = /** @type {HTMLElement} */ (e.target).dataset ?? {}
+  // An input method uses Enter to confirm a word. Safari reports that only through the key code.
+  if (!button || e.key !== 'Enter' || e.shiftKey || e.isComposing || e.keyCode === 229) return
+  e.preventDefault()
+  if (!main.querySelector(`[data-follow], #${button}[aria-busy]`)) one(button).click()
 })
 document.addEventListener('click', (e) => {
   const from = /** @type {HTMLElement | null} */ (/** @type {Element} */ (e.target).closest('[data-send], [data-save], [data-lang], [data-open], [data-again], .skip'))
