@@ -20,6 +20,7 @@ const (
 	responseBytesMax = 16 << 20
 	redirectsMax     = 10
 	idleTimeout      = 2 * time.Minute
+	firstTimeout     = 5 * time.Second
 )
 
 // errIdle ends a request during which nothing arrives.
@@ -31,6 +32,9 @@ type client struct {
 	token                   string
 	http                    *http.Client
 	retryDelay, idleTimeout time.Duration
+	offline                 bool
+	// firstTimeout is not zero while a client that fails fast has had no response.
+	firstTimeout time.Duration
 }
 
 func newClient(opts Options) (*client, error) {
@@ -44,6 +48,10 @@ func newClient(opts Options) (*client, error) {
 		token:       strings.TrimSpace(opts.Token),
 		retryDelay:  cmp.Or(opts.retryDelay, time.Second),
 		idleTimeout: cmp.Or(opts.idleTimeout, idleTimeout),
+		offline:     opts.Offline,
+	}
+	if opts.FailFast {
+		c.firstTimeout = cmp.Or(opts.firstTimeout, firstTimeout)
 	}
 	if strings.ContainsFunc(c.token, unicode.IsControl) {
 		return nil, errors.New("HF_TOKEN has a control character; set it to the token alone")
@@ -81,9 +89,13 @@ func (c *client) redirect(next *http.Request, via []*http.Request) error {
 func (c *client) get(
 	ctx context.Context, address string, offset int64, read func(http.Header, io.Reader) error,
 ) error {
+	if c.offline {
+		return fmt.Errorf("%w: HF_HUB_OFFLINE is set", ErrOffline)
+	}
+	caller := ctx
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	timer := time.AfterFunc(c.idleTimeout, func() { cancel(errIdle) })
+	timer := time.AfterFunc(cmp.Or(c.firstTimeout, c.idleTimeout), func() { cancel(errIdle) })
 	defer timer.Stop()
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
 	if err != nil {
@@ -98,8 +110,14 @@ func (c *client) get(
 	}
 	response, err := c.http.Do(request) //nolint:bodyclose // It is closed below.
 	if err != nil {
-		return connectionError(err)
+		err = connectionError(err)
+		if _, ok := errors.AsType[*transientError](err); ok && c.firstTimeout > 0 && caller.Err() == nil {
+			return fmt.Errorf("%w at %s: %s", ErrOffline, c.endpoint.Host, err.Error())
+		}
+		return err
 	}
+	c.firstTimeout = 0
+	timer.Reset(c.idleTimeout)
 	defer response.Body.Close() //nolint:errcheck // The body is only read.
 	if err := c.statusError(response); err != nil {
 		return err

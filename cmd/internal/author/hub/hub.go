@@ -30,6 +30,7 @@ var (
 	ErrTooLarge  = errors.New("too large")
 	ErrCorrupt   = errors.New("the download is corrupt")
 	ErrNetwork   = errors.New("the download is incomplete")
+	ErrOffline   = errors.New("the hub cannot be reached")
 	ErrResponse  = errors.New("the hub's response is invalid")
 	ErrDiskFull  = errors.New("the disk is full")
 )
@@ -44,6 +45,11 @@ type Options struct {
 	Token string
 	// BytesMax bounds the total size of a model's files. The default is [DefaultBytesMax].
 	BytesMax int64
+	// Offline makes every request fail with [ErrOffline], so that only the cache serves.
+	Offline bool
+	// FailFast makes Fetch return [ErrOffline] without a retry if its first request gets no response
+	// within five seconds.
+	FailFast bool
 	// Transport makes the requests. The default is [http.DefaultTransport].
 	Transport http.RoundTripper
 	// Announce is called once before the weights are downloaded, and not if the cache is complete.
@@ -54,8 +60,8 @@ type Options struct {
 	Progress func(done, total int64)
 
 	// retryDelay is the first pause before a retry, and idleTimeout is the longest wait for the next
-	// byte. Tests shorten them.
-	retryDelay, idleTimeout time.Duration
+	// byte. firstTimeout is that of FailFast. Tests shorten them.
+	retryDelay, idleTimeout, firstTimeout time.Duration
 }
 
 // A Snapshot is one commit of a model in the cache.

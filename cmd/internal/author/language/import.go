@@ -33,6 +33,9 @@ type Options struct {
 	// Renderer is the command line of a process that calls [RenderChild]. If it is nil, the chat
 	// template runs in this process without limits, which is safe only for a trusted model.
 	Renderer []string
+	// EncoderOnly refuses a model that is not a sentence encoder, before its template or weights are
+	// read.
+	EncoderOnly bool
 	// Progress, if not nil, is called with the bytes of NAME.model that are written, and their total.
 	Progress func(done, total int64)
 }
@@ -66,6 +69,9 @@ func Import(ctx context.Context, dir string, o Options) (*Brain, error) {
 	m, err := readModel(fsys)
 	if err != nil {
 		return nil, err
+	}
+	if o.EncoderOnly && m.task != abi.TaskEmbed {
+		return nil, refusef("it is a %s, not a sentence encoder", m.architecture)
 	}
 	set, err := openWeights(dir)
 	if err != nil {
