@@ -97,7 +97,9 @@ func TestModelAnswersFromQuotations(t *testing.T) {
 			own = append(own, line)
 		}
 	}
-	want := []string{"Passage [1]", "Passage [2]", "Question: may I take both?"}
+	want := []string{
+		"Passage [1]", "Passage [2]", strings.TrimSpace(reminder), "Question: may I take both?",
+	}
 	if !slices.Equal(own, want) {
 		t.Errorf("lines that are no quotation: %q", own)
 	}
@@ -109,7 +111,7 @@ func TestAnswerStaysOnThisMachine(t *testing.T) {
 	for _, f := range []Options{
 		{With: "http://192.0.2.1/v1"},
 		{With: "https://api.example.com/v1"},
-		{With: "http://localhost:11434/v1"}, // a name can lead anywhere
+		{With: "http://localhost.example:11434/v1"}, // a name can lead anywhere
 		{With: "http://0.0.0.0:11434/v1"},
 		{With: "http://[::ffff:192.0.2.1]:11434/v1"},
 		{With: "http://127.0.0.1:11434/v1", Model: "gpt-oss:120b-cloud"},
@@ -153,12 +155,13 @@ func TestModelErrorsSayWhatToDo(t *testing.T) {
 		name, path, want string
 		reply            func(http.ResponseWriter)
 	}{
-		{"path", "", "end in /v1", says("")},
+		{"path", "/v2", "is the address right", says("")},
 		{"nothing", "/v1", "empty answer", says(" \n")},
 		{"too much", "/v1", "exceeds", says(strings.Repeat("a", BytesMax))},
 		{"no JSON", "/v1", "not in the format", func(w http.ResponseWriter) {
 			_, _ = io.WriteString(w, "<html>")
 		}},
+		{"key", "/v1", KeyEnv, func(w http.ResponseWriter) { w.WriteHeader(http.StatusUnauthorized) }},
 		{"refusal", "/v1", "no \ufffd[31mmodel", func(w http.ResponseWriter) {
 			http.Error(w, "no \x1b[31mmodel", http.StatusBadRequest)
 		}},
@@ -237,7 +240,7 @@ func TestUnknownSourcesAreMarked(t *testing.T) {
 	if got := Pieces("So [2-4]", 3); !slices.Equal(got, want) {
 		t.Errorf("%+v", got)
 	}
-	if got := Lines("a\x1b]8;;http://x\x07b\r\n\tc"); got != "a\ufffd]8;;http://x\ufffdb\n    c" {
+	if got := Lines("a\x1b]8;;http://x\x07b\r\n\tc"); got != "a\ufffd]8;;http://x\ufffdb\n\tc" {
 		t.Errorf("%q", got)
 	}
 }

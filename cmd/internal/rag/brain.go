@@ -40,6 +40,19 @@ func Always(w Writer) bool {
 
 // Write implements [Writer]. The work is the same for all questions and passages.
 func (b *Brain) Write(ctx context.Context, question string, passages []Passage) (Written, error) {
+	w, err := b.reply(ctx, question, passages)
+	if err != nil {
+		return Written{}, err
+	}
+	// The time of this step depends on the answer, so it follows the last call to a node.
+	if w.dropReasoning(); w.Text == "" && w.Cut {
+		return Written{}, fmt.Errorf("the Brain %s %w; use a Brain that answers without reasoning",
+			plain(w.By), ErrNoRoom)
+	}
+	return w, nil
+}
+
+func (b *Brain) reply(ctx context.Context, question string, passages []Passage) (Written, error) {
 	if b.Last {
 		defer b.Client.Close()
 	}
@@ -58,8 +71,8 @@ func (b *Brain) Write(ctx context.Context, question string, passages []Passage) 
 	}
 	// The question comes first as well as last, because the end is dropped if the text is too long.
 	text := "Answer this question from the quoted passages, in a few sentences: " + question + "\n\n" +
-		quote(question, passages)
-	m := brain.Manifest()
+		quote(passages) + "Question: " + question + "\n"
+	m, whole := brain.Manifest(), len(text)
 	text = strings.ToValidUTF8(text[:min(len(text), promptBytes, m.Request[0].MaxBytes)], "")
 	reply, err := chat.Reply(ctx, []client.Message{{Role: abi.RoleUser, Content: text}},
 		client.ChatOptions{Strict: true, PromptTokens: min(promptTokens, m.Inputs[0].Length*3/4)})
@@ -69,5 +82,8 @@ func (b *Brain) Write(ctx context.Context, question string, passages []Passage) 
 	if err != nil {
 		return Written{}, fmt.Errorf("write the answer with Brain %s: %w", brain.Name(), err)
 	}
-	return Written{Text: reply.Text, By: brain.Name()}, nil
+	return Written{
+		Text: reply.Text, By: brain.Name(), Cut: reply.Cut,
+		Truncated: reply.Truncated || len(text) < whole,
+	}, nil
 }

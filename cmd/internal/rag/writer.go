@@ -7,9 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
-	"net/netip"
-	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -18,6 +15,9 @@ import (
 
 // BytesMax bounds what a model or a program may answer.
 const BytesMax = 1 << 20
+
+// KeyEnv is the environment variable for [Options.Key].
+const KeyEnv = "CERBERUS_ANSWER_KEY"
 
 // Passage is a piece of a document as whoever writes the answer gets it.
 type Passage struct {
@@ -37,13 +37,19 @@ type Writer interface {
 
 // Written is an answer, and who wrote it.
 type Written struct {
-	// Text is what the writer said, as it came: see [Mark] and [Lines].
+	// Text is the writer's answer without its reasoning. It is untrusted: see [Mark] and [Lines].
 	Text string
 	// By names the model, or the program if Program is set. It is empty for a model without a name.
 	By      string
 	Program bool
 	// Elsewhere tells that question and passages may have gone to another machine.
 	Elsewhere bool
+	// Cut reports that the answer stops before its end, usually at the model's token limit.
+	Cut bool
+	// LeftOut is the number of passages, from the last one, that did not fit into the prompt.
+	LeftOut int
+	// Truncated reports that a chat Brain read only the first passages.
+	Truncated bool
 }
 
 // Options say who writes an answer. They are those of `cerberus ask`.
@@ -51,8 +57,10 @@ type Options struct {
 	// With is the address of a model's server, a program, or [BrainPrefix] and the name of a chat
 	// Brain; empty for no answer.
 	With string
-	// Model is the name of the model at the address.
+	// Model is the name of the model at the address; empty for the only one.
 	Model string
+	// PromptBytes bounds the prompt of that model; 0 means [DefaultPromptBytes].
+	PromptBytes int
 	// Elsewhere lets question and passages go to other machines.
 	Elsewhere bool
 	// Key is what the address asks for, if it does.
@@ -64,56 +72,22 @@ type Options struct {
 // New returns who writes answers; nil if nobody is to. It calls nobody yet. Errors say which flag
 // of the command line is wrong.
 func New(o Options) (Writer, error) {
+	isURL := strings.Contains(o.With, "://")
 	switch {
+	case o.PromptBytes < 0:
+		return nil, errors.New("--prompt-bytes must be positive")
+	case o.PromptBytes != 0 && !isURL:
+		return nil, errors.New("--prompt-bytes requires --answer-with with a URL")
 	case o.With == "" && (o.Model != "" || o.Elsewhere):
 		return nil, errors.New("--model and --answer-elsewhere require --answer-with")
 	case o.With == "":
 		return nil, nil //nolint:nilnil // nobody is to write
 	case strings.HasPrefix(o.With, BrainPrefix) && o.Model == "" && !o.Elsewhere:
 		return &Brain{Name: strings.TrimPrefix(o.With, BrainPrefix)}, nil
-	case !strings.Contains(o.With, "://"):
+	case !isURL:
 		return newProgram(o)
 	}
-	at, err := url.Parse(strings.TrimSuffix(o.With, "/"))
-	if err != nil || at.Host == "" || at.User != nil || at.RawQuery != "" ||
-		at.Scheme != "http" && at.Scheme != "https" {
-		return nil, fmt.Errorf("--answer-with %.200q is not of the form http://127.0.0.1:PORT/v1",
-			o.With)
-	}
-	proxy := http.ProxyFromEnvironment
-	if !o.Elsewhere {
-		if err := staysHere(at, o.Model); err != nil {
-			return nil, err
-		}
-		proxy = nil
-	}
-	return &model{
-		at: at.JoinPath("chat", "completions").String(), name: o.Model, key: o.Key,
-		elsewhere: o.Elsewhere, client: &http.Client{
-			// A redirect would carry the question to somebody whom the user did not name.
-			Transport: &http.Transport{DisableKeepAlives: true, Proxy: proxy},
-			CheckRedirect: func(*http.Request, []*http.Request) error {
-				return http.ErrUseLastResponse
-			},
-		},
-	}, nil
-}
-
-// staysHere refuses what would send question and passages to another machine. A name could lead
-// anywhere, so it has to be an address.
-func staysHere(at *url.URL, model string) error {
-	ip, err := netip.ParseAddr(at.Hostname())
-	if err != nil || !ip.Unmap().IsLoopback() {
-		return fmt.Errorf("--answer-with %s may be another machine, which would see your question and "+
-			"the passages; use a local address such as http://127.0.0.1:PORT/v1, or allow it with "+
-			"--answer-elsewhere", plain(at.Redacted()))
-	}
-	if strings.Contains(strings.ToLower(model), "cloud") {
-		return fmt.Errorf("the model %s runs on third-party machines, which would see your question "+
-			"and the passages; use a local model, or allow it with --answer-elsewhere",
-			plain(model))
-	}
-	return nil
+	return newModel(o)
 }
 
 // program runs a program, which gets a JSON document and prints the answer.
@@ -157,11 +131,16 @@ func (p *program) Write(
 	if err := run.Run(); err != nil {
 		return Written{}, fmt.Errorf("%s wrote no answer: %w", plain(p.name), errors.Join(out.err, err))
 	}
-	if strings.TrimSpace(out.text.String()) == "" {
+	w := Written{Text: out.text.String(), By: filepath.Base(p.name), Program: true}
+	w.dropReasoning()
+	if w.Text == "" && w.Cut {
+		return Written{}, fmt.Errorf("%s %w", plain(p.name), ErrNoRoom)
+	}
+	if w.Text == "" {
 		return Written{}, fmt.Errorf("%s wrote no answer: it must print one to standard output",
 			plain(p.name))
 	}
-	return Written{Text: out.text.String(), By: filepath.Base(p.name), Program: true}, nil
+	return w, nil
 }
 
 // limited keeps what a program prints, up to a limit.
