@@ -18,6 +18,10 @@ type LibraryOptions struct {
 	// NoDownload has nodes searched also where the texts are few enough to download, or questions have
 	// cost as much.
 	NoDownload bool
+	// Padded pads the CPU time in which [Library.Ask] reads and ranks passages to a second. Set it if
+	// a call to a node follows at once, as when a chat Brain writes an answer: the moment of that call
+	// would otherwise reveal which passages were read.
+	Padded bool
 }
 
 // Library is one version of a published collection of texts, ready to be asked. It is safe for

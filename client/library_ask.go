@@ -5,11 +5,12 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"time"
 	"unicode/utf8"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/search"
 	"github.com/cerberus-host/cerberus/library"
-	"github.com/cerberus-host/cerberus/library/embed"
 )
 
 const (
@@ -41,6 +42,9 @@ type Found struct {
 	Way string `json:"way"`
 	// Passages are what was found, the best first.
 	Passages []Passage `json:"passages"`
+	// NoFit reports that no passage seems to answer the question, so that Passages are only the
+	// nearest ones. It is an estimate, and as secret as the question: no call may depend on it.
+	NoFit bool `json:"no_fit"`
 	// Signed are the nodes that signed the same answer, or, where this machine searched, the same
 	// header. With one it is that node's word; Alone says why there was no other.
 	Signed []Signer `json:"signed"`
@@ -65,7 +69,17 @@ type Passage struct {
 	Place string `json:"place,omitempty"`
 	// Text is what it says, in one or several lines.
 	Text string `json:"text"`
+	// Score rates the passage from 0 to 1, by its meaning and its words. Scores of different libraries
+	// are not comparable.
+	Score float64 `json:"score"`
+	// Matched has the words that the passage shares with the question, as the passage writes them,
+	// the rarest first and separated by spaces. It is empty if only the meaning matched.
+	Matched string `json:"matched,omitempty"`
 }
+
+// Marks returns the sorted, disjoint byte ranges in which a text, such as p.Text or p.Title, has
+// the words of p.Matched.
+func (p Passage) Marks(text string) [][2]int { return search.Marks(p.Matched, text) }
 
 // Signer is a node that signed.
 type Signer struct {
@@ -102,6 +116,10 @@ func (m *trafficSum) total() Traffic {
 // library now, and not what. Whatever they answer, the client sends the same: a search to two
 // nodes, and, once both have signed the same answer, a fetch of four rows. Where the texts are
 // few, or questions have cost as much as they would, it downloads them and searches by itself.
+//
+// The time to read and rank passages depends on which were found. So Ask first closes the client's
+// idle connections, except those of a [Config.Transport], and the moment of the caller's next call
+// reveals that time unless [LibraryOptions.Padded] is set.
 func (l *Library) Ask(ctx context.Context, question string) (_ *Found, err error) {
 	defer l.client.closing(ctx, &err)
 	switch {
@@ -123,17 +141,34 @@ func (l *Library) Ask(ctx context.Context, question string) (_ *Found, err error
 		PublishedMS: l.record.publishedMS, Searched: l.header.Passages, Signed: signers(l.nodes),
 		Alone: l.alone, Way: LibraryDownloaded,
 	}
-	passages := parts.texts
-	if passages == nil {
-		found.Way = LibraryAsked
-		if passages, err = l.askNodes(ctx, parts, question, found, cost); err != nil {
+	if parts.texts != nil {
+		l.client.hangUp()
+	}
+	q, err := l.encodeQuestion(ctx, parts, question)
+	if err != nil {
+		return nil, err
+	}
+	read := func() []scoredPassage { return parts.shortlist(q) }
+	if parts.texts == nil {
+		rows, err := l.askNodes(ctx, parts, q, cost)
+		if err == nil {
+			err = l.spend(ctx, cost.total())
+		}
+		if err != nil {
 			return nil, err
 		}
-		if err := l.spend(ctx, cost.total()); err != nil {
-			return nil, err
+		found.Way, found.RowsFrom = LibraryAsked, &Signer{rows.from.address, rows.from.url}
+		read = func() (passages []scoredPassage) {
+			passages, found.RowsRefused = rows.open(parts.index)
+			return passages
 		}
 	}
-	found.Passages, found.Traffic = rank(question, passages), cost.total()
+	budget := time.Duration(0)
+	if l.opts.Padded {
+		budget = rankingTime
+	}
+	l.client.padded(ctx, budget, func() { found.Passages, found.NoFit = parts.rank(q, read()) })
+	found.Traffic = cost.total()
 	return found, nil
 }
 
@@ -143,20 +178,6 @@ func signers(nodes []*libraryNode) []Signer {
 		list[i] = Signer{n.address, n.url}
 	}
 	return list
-}
-
-// rank returns the best passages with all words of the question, fit to be shown.
-func rank(question string, passages []library.Passage) []Passage {
-	texts := make([]string, len(passages))
-	for i, p := range passages {
-		texts[i] = p.Whole()
-	}
-	order := embed.Rank(question, texts)
-	best := make([]Passage, 0, foundMax)
-	for _, i := range order[:min(len(order), foundMax)] {
-		best = append(best, cleanPassage(passages[i]))
-	}
-	return best
 }
 
 // cleanPassage makes a passage fit for a terminal.

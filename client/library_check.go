@@ -14,40 +14,51 @@ import (
 // hints make of a question is spread over all scores that there can be, 128 times as far.
 const scoreNoise = scan.PassageLength * scan.QuestionLength / 128
 
-// checkOneIn is before how many questions the node is checked once more, in the mean.
+// checkOneIn is the mean number of searches of which one is a check.
 const checkOneIn = 16
 
-// checkNode checks a node before its first question about a version. A node can guess that, and
-// answer only then from the right texts; so it is checked again before others, which chance
-// chooses and nothing else.
-func (l *Library) checkNode(ctx context.Context, parts *libraryParts, cost *trafficSum) error {
-	node := l.nodes[0].address
-	known := slices.Contains(l.state.Checked, node)
-	if known {
-		if l.client.checkOneIn == 0 {
-			return nil
-		}
-		var lot [4]byte
-		if _, err := io.ReadFull(l.client.rand, lot[:]); err != nil {
-			return fmt.Errorf("generate random numbers: %w", err)
-		}
-		if binary.LittleEndian.Uint32(lot[:])%uint32(l.client.checkOneIn) != 0 {
-			return nil
-		}
+// checkNewNode checks a node before its first question about a version.
+func (l *Library) checkNewNode(ctx context.Context, parts *libraryParts, cost *trafficSum) error {
+	if err := l.mu.lock(ctx); err != nil {
+		return err
 	}
-	if err := l.askZeros(ctx, parts, cost); err != nil || known {
+	defer l.mu.Unlock()
+	node := l.nodes[0].address
+	if slices.Contains(l.state.Checked, node) {
+		return nil
+	}
+	l.client.event(ctx, Event{Phase: "check the nodes"})
+	if err := l.askZeros(ctx, parts, cost); err != nil {
 		return err
 	}
 	l.state.Checked = append(l.state.Checked, node)
 	return l.keepState()
 }
 
+// checkAtRandom catches a node that guesses the first check and cheats afterwards. The lot is drawn
+// again after each check, and is followed by the same work for a check as for a question. So every
+// search is a check with the same probability, whatever the node has seen before.
+func (l *Library) checkAtRandom(ctx context.Context, parts *libraryParts, cost *trafficSum) error {
+	for l.client.checkOneIn > 0 {
+		var lot [4]byte
+		if _, err := io.ReadFull(l.client.rand, lot[:]); err != nil {
+			return fmt.Errorf("generate random numbers: %w", err)
+		}
+		if binary.LittleEndian.Uint32(lot[:])%uint32(l.client.checkOneIn) != 0 {
+			break
+		}
+		if err := l.askZeros(ctx, parts, cost); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // askZeros asks for the scores of a question of zeros, which looks like any other. All are zero if
 // the node searches the texts that the hints belong to. A real question is never looked at in this
 // way: a node that adds to one score could see by what follows whether the question is near it.
 func (l *Library) askZeros(ctx context.Context, parts *libraryParts, cost *trafficSum) error {
-	l.client.event(ctx, Event{Phase: "check the nodes"})
-	q, err := parts.search.Ask(make([]int32, scan.SearchNumbers))
+	q, err := parts.search.Ask(make([]int32, l.header.Numbers))
 	if err != nil {
 		return fmt.Errorf("encrypt a question: %w", err)
 	}

@@ -3,57 +3,88 @@ package client
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/cerberus-host/cerberus/fhe/scan"
 	"github.com/cerberus-host/cerberus/library"
-	"github.com/cerberus-host/cerberus/library/embed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// askNodes searches, and fetches four rows. From the moment that the search is signed, no answer
-// changes what is sent: what is wrong with one is told at the end.
+// fetchedRows are the rows of one question as a node sent them.
+type fetchedRows struct {
+	from    *libraryNode
+	numbers [rowsFetched]int
+	data    [rowsFetched][]byte
+	// scores are those of the search, for all passages.
+	scores []int32
+}
+
+// askNodes searches, fetches four rows and hangs up. From the moment that the search is signed, no
+// answer changes what is sent: what is wrong with one is told at the end.
 func (l *Library) askNodes(
-	ctx context.Context, parts *libraryParts, question string, found *Found, cost *trafficSum,
-) ([]library.Passage, error) {
+	ctx context.Context, parts *libraryParts, q *libraryQuestion, cost *trafficSum,
+) (_ *fetchedRows, err error) {
+	defer l.client.hangUp()
+	if err := l.checkNewNode(ctx, parts, cost); err != nil {
+		return nil, err
+	}
 	l.client.event(ctx, Event{Phase: "search"})
-	numbers := embed.Question(question)
-	q, err := parts.search.Ask(numbers[:])
+	if err := l.checkAtRandom(ctx, parts, cost); err != nil {
+		return nil, err
+	}
+	secret, err := parts.search.Ask(q.numbers)
 	if err != nil {
 		return nil, fmt.Errorf("encrypt the question: %w", err)
 	}
-	defer q.Forget()
-	answer, err := l.search(ctx, q.Bytes(), cost)
+	defer secret.Forget()
+	answer, err := l.search(ctx, secret.Bytes(), cost)
 	if err != nil {
 		return nil, err
 	}
-	scores, failed := q.Open(answer)
+	scores, failed := secret.Open(answer)
 	if failed != nil {
 		failed = l.noAnswer(failed)
 		scores = make([]int32, l.header.Passages)
 	}
 	l.client.event(ctx, Event{Phase: "read passages"})
-	rows := rowsOf(scores, parts.index, l.header.Rows)
-	from, data, err := l.fetch(ctx, parts, rows, cost)
-	if err == nil {
-		err = failed
-	}
-	if err != nil {
+	rows := &fetchedRows{scores: scores}
+	rows.numbers = rowsOf(q.words.Combine(scores), parts.index, l.header.Rows)
+	if rows.from, rows.data, err = l.fetch(ctx, parts, rows.numbers, cost); err != nil {
 		return nil, err
 	}
-	found.RowsFrom = &Signer{from.address, from.url}
-	var passages []library.Passage
-	for i, row := range rows {
-		if slices.Contains(rows[:i], row) {
+	return rows, failed
+}
+
+// open returns the passages of the rows, and the number of rows that a node has changed. A repeated
+// row is checked too: otherwise the same lie would be noticed for some questions only.
+func (r *fetchedRows) open(index *library.Index) (passages []scoredPassage, refused int) {
+	for i, row := range r.numbers {
+		texts, err := index.Open(row, r.data[i])
+		if err != nil {
+			refused++
+		}
+		if slices.Contains(r.numbers[:i], row) {
 			continue
 		}
-		of, err := parts.index.Open(row, data[i])
-		if err != nil {
-			found.RowsRefused++
+		first, _ := index.Passages(row)
+		for j, text := range texts {
+			passages = append(passages, scoredPassage{text, r.scores[first+j]})
 		}
-		passages = append(passages, of...)
 	}
-	return passages, nil
+	return passages, refused
+}
+
+// hangUp closes the idle connections, so that a node cannot time the work that follows by the
+// moment at which a connection ends.
+func (c *Client) hangUp() {
+	c.lockMu.Lock()
+	defer c.lockMu.Unlock()
+	for _, via := range append(slices.Collect(maps.Values(c.direct)), c.via) {
+		if own, ok := via.base.(routes); ok {
+			own.closeIdle()
+		}
+	}
 }
 
 // noAnswer says who answered what cannot be opened.

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/fhe/scan"
+	"github.com/cerberus-host/cerberus/internal/search"
 	"github.com/cerberus-host/cerberus/library"
 	"github.com/cerberus-host/cerberus/library/embed"
 )
@@ -17,13 +18,17 @@ const downloadedAtOnce = 10_000_000
 type libraryParts struct {
 	// texts are nil as long as nodes are asked.
 	texts []library.Passage
+	// vectors are those of the texts, one after the other.
+	vectors []byte
+	// lexicon is nil while nodes are asked about a library of format 1, which publishes none.
+	lexicon *search.Lexicon
 	index *library.Index
 	// search and fetch encrypt what is asked of the two tables.
 	search, fetch *scan.Asker
 }
 
-// prepare returns the parts. The first question fetches them, and checks the nodes with a question
-// whose answer is known. When questions have cost as much as the texts, it fetches those.
+// prepare returns the parts. The first question fetches them. When questions have cost as much as
+// the texts, it fetches those.
 func (l *Library) prepare(ctx context.Context, cost *trafficSum) (*libraryParts, error) {
 	if err := l.mu.lock(ctx); err != nil {
 		return nil, err
@@ -46,10 +51,7 @@ func (l *Library) prepare(ctx context.Context, cost *trafficSum) (*libraryParts,
 	case l.parts == nil:
 		l.parts, err = l.readHints(ctx, cost)
 	}
-	if err != nil || l.parts.texts != nil {
-		return l.parts, err
-	}
-	return l.parts, l.checkNode(ctx, l.parts, cost)
+	return l.parts, err
 }
 
 // readTexts downloads all texts.
@@ -72,7 +74,14 @@ func (l *Library) readTexts(ctx context.Context, cost *trafficSum) (*libraryPart
 		return nil, l.authorsFault(fmt.Errorf("it has %d passages instead of %d", len(texts),
 			l.header.Passages))
 	}
-	return &libraryParts{texts: texts}, nil
+	p := &libraryParts{texts: texts}
+	p.lexicon = search.NewLexicon(wholeTexts(texts))
+	for _, text := range texts {
+		for _, n := range embed.Passage(text.Whole()) {
+			p.vectors = append(p.vectors, byte(n))
+		}
+	}
+	return p, nil
 }
 
 // readHints fetches what it takes to ask nodes.

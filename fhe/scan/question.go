@@ -124,10 +124,8 @@ func (q *Question) open(answer []byte) ([]int32, error) {
 	use := func(row, _ int, poly []uint64) error {
 		for _, mask := range poly[:s.held(row)] {
 			x := int32((uint64(from.next()) + prime - mask) % prime)
-			if x > prime/2 {
-				x -= prime
-			}
-			out = append(out, x)
+			// A branch would let the signs of the scores decide when the next call is made.
+			out = append(out, x-(prime/2-x)>>31&prime)
 		}
 		return nil
 	}

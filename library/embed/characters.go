@@ -60,3 +60,13 @@ func letterOf(r rune) rune {
 	}
 	return found.first + r - found.start
 }
+
+// Letter returns the character under which r is compared in exact words: a lower-case letter
+// without accents, or a digit. It returns 0 if r separates words, and -1 if r is ignored. The
+// mapping does not change with the version of Unicode.
+func Letter(r rune) rune {
+	if letter := letterOf(max(r, 0)); letter != nothing {
+		return letter
+	}
+	return -1
+}

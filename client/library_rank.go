@@ -1,0 +1,129 @@
+package client
+
+import (
+	"context"
+	"iter"
+	"math"
+	"runtime"
+	"strings"
+	"time"
+
+	"github.com/cerberus-host/cerberus/internal/search"
+	"github.com/cerberus-host/cerberus/library"
+	"github.com/cerberus-host/cerberus/library/embed"
+)
+
+const (
+	// wordsTime is the CPU time to which reading the words of a question is padded. The longest
+	// question takes about 4 ms.
+	wordsTime = 10 * time.Millisecond
+	// rankingTime is the budget of [LibraryOptions.Padded]. Four rows of the largest size take about
+	// half of it.
+	rankingTime = time.Second
+	// shortlisted is the number of passages of a downloaded library that are ranked by their text.
+	shortlisted = 256
+	// builtinUnit is the built-in embedding's score for a passage that equals the question.
+	builtinUnit = 462_000_000
+)
+
+// libraryQuestion is a question that is ready for a search.
+type libraryQuestion struct {
+	text    string
+	numbers []int32
+	// query and words are zero if the parts have no lexicon.
+	query *search.Query
+	words search.Shortlist
+}
+
+// scoredPassage is a passage with its score in a search.
+type scoredPassage struct {
+	library.Passage
+
+	score int32
+}
+
+// encodeQuestion does all the work on a question that precedes a search, in a time that does not
+// depend on the question. It runs before the checks of a node, which could otherwise tell them from
+// the search by the pause before it.
+func (l *Library) encodeQuestion(
+	ctx context.Context, parts *libraryParts, text string,
+) (*libraryQuestion, error) {
+	l.client.event(ctx, Event{Phase: "encode the question"})
+	q := &libraryQuestion{text: text}
+	embed.Question("Load the tables.")
+	l.client.padded(ctx, wordsTime, func() {
+		numbers := embed.Question(text)
+		q.numbers = numbers[:]
+		if parts.lexicon != nil {
+			q.query = parts.lexicon.Query(text)
+		}
+	})
+	if q.query != nil {
+		q.words = q.query.Shortlist(builtinUnit)
+	}
+	return q, nil
+}
+
+// padded runs f and then spins until the thread has used the budget of CPU time, or the next
+// multiple 2, 4, 8, … of it if f took longer. A budget of 0 pads nothing.
+func (c *Client) padded(ctx context.Context, budget time.Duration, f func()) {
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	work := c.effort()
+	f()
+	for budget > 0 && work.spent(0) > budget {
+		budget *= 2
+	}
+	work.useUp(ctx, budget)
+}
+
+// shortlist searches a downloaded library as nodes would, and returns its best passages.
+func (p *libraryParts) shortlist(q *libraryQuestion) []scoredPassage {
+	scores := make([]int32, len(p.texts))
+	for i := range scores {
+		for j, n := range p.vectors[i*len(q.numbers):][:len(q.numbers)] {
+			scores[i] += q.numbers[j] * int32(int8(n))
+		}
+	}
+	var best []scoredPassage
+	for _, i := range bestScores(q.words.Combine(scores), shortlisted) {
+		best = append(best, scoredPassage{p.texts[i], scores[i]})
+	}
+	return best
+}
+
+// rank returns the best passages, fit to be shown, and whether none seems to answer the question.
+func (p *libraryParts) rank(q *libraryQuestion, passages []scoredPassage) ([]Passage, bool) {
+	candidates := make([]search.Candidate, len(passages))
+	texts := make([]library.Passage, len(passages))
+	for i, passage := range passages {
+		texts[i] = passage.Passage
+		candidates[i] = search.Candidate{
+			Text: passage.Whole(), Cosine: float64(passage.score) / builtinUnit,
+		}
+	}
+	query := q.query
+	if query == nil {
+		query = search.NewLexicon(wholeTexts(texts)).Query(q.text)
+	}
+	hits := query.Rank(candidates)
+	hits = hits[:min(len(hits), foundMax)]
+	best := make([]Passage, len(hits))
+	for i, hit := range hits {
+		best[i] = cleanPassage(texts[hit.Candidate])
+		best[i].Score = math.Round(hit.Score*1000) / 1000
+		shown := best[i].Title + "\n" + best[i].Place + "\n" + best[i].Text
+		best[i].Matched = strings.Join(query.Matched(shown), " ")
+	}
+	return best, !search.Fits(hits, 0.5)
+}
+
+func wholeTexts(passages []library.Passage) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for _, p := range passages {
+			if !yield(p.Whole()) {
+				return
+			}
+		}
+	}
+}

@@ -1,0 +1,216 @@
+package search
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strings"
+)
+
+// The weights of the ranking. library/DESIGN.md says on which questions they were tuned.
+var (
+	// WordsWeight and PairsWeight are relative to the cosine.
+	WordsWeight, PairsWeight = 1.0, 0.3
+	// FunctionWeight scales the rarity of function words.
+	FunctionWeight = 0.1
+	// UnknownWeight scales the rarity of words that the library lacks.
+	UnknownWeight = 0.5
+)
+
+// matchedMax bounds the words that are reported for a passage.
+const matchedMax = 12
+
+// Query is a question, weighted by a lexicon.
+type Query struct {
+	lexicon *Lexicon
+	// terms are the different terms of the question, and index finds them by their keys.
+	terms []queryTerm
+	index map[uint32]int
+	// pairs are the weights of adjacent terms, by their indices. They add up to at most 1.
+	pairs map[[2]int]float64
+}
+
+type queryTerm struct {
+	// entry is the index in the lexicon, or -1.
+	entry int
+	// weight is the term's share of the question's inverse document frequency.
+	weight float64
+	// telling is false for function words.
+	telling bool
+}
+
+// Query weighs the terms of a question. Its time depends on the question.
+func (x *Lexicon) Query(question string) *Query {
+	q := &Query{lexicon: x, index: map[uint32]int{}, pairs: map[[2]int]float64{}}
+	var order []int
+	total := 0.0
+	for t := range terms(question) {
+		i, seen := q.index[t.key]
+		if !seen {
+			i = len(q.terms)
+			q.index[t.key] = i
+			q.terms = append(q.terms, x.weigh(t.key, question[t.start:t.end]))
+			total += q.terms[i].weight
+		}
+		order = append(order, i)
+	}
+	// A question of common words alone does not reach the score of one rare word.
+	total = max(total, x.rarity(1))
+	for i := range q.terms {
+		q.terms[i].weight /= total
+	}
+	sum := 0.0
+	for i := 1; i < len(order); i++ {
+		if pair := [2]int{order[i-1], order[i]}; q.pairs[pair] == 0 {
+			q.pairs[pair] = (q.terms[pair[0]].weight + q.terms[pair[1]].weight) / 2
+			sum += q.pairs[pair]
+		}
+	}
+	for pair := range q.pairs {
+		q.pairs[pair] /= max(sum, 1)
+	}
+	return q
+}
+
+func (x *Lexicon) weigh(key uint32, word string) queryTerm {
+	t := queryTerm{entry: -1, weight: UnknownWeight * x.rarity(1), telling: !isFunctionWord(word)}
+	if i, found := x.find(key); found {
+		t.entry, t.weight = i, x.rarity(x.entries[i].count)
+	}
+	if !t.telling {
+		t.weight *= FunctionWeight
+	}
+	return t
+}
+
+// rarity returns BM25's inverse document frequency of a term that count passages have.
+func (x *Lexicon) rarity(count uint32) float64 {
+	return math.Log(float64(max(x.passages, 1)+1) / (float64(count) + 0.5))
+}
+
+// Shortlist holds the word scores of all passages. In its zero value they are all 0.
+type Shortlist struct{ words []int32 }
+
+// shortlistShift scales a search's scores down, which leaves room for the word scores.
+const shortlistShift = 2
+
+// Shortlist scores all passages by the lexicon's postings. unit is the score of a search for a
+// cosine of 1, below 2^29. Apart from a step for each term, the work is the same for all questions.
+func (q *Query) Shortlist(unit int32) Shortlist {
+	weights := make([]int32, len(q.lexicon.entries))
+	for _, t := range q.terms {
+		if t.entry >= 0 {
+			weights[t.entry] = int32(t.weight * WordsWeight * float64(unit>>shortlistShift) / 16)
+		}
+	}
+	return Shortlist{q.lexicon.scores(weights)}
+}
+
+// Combine adds the word scores to those of a search, in the same steps for all values.
+func (s Shortlist) Combine(meaning []int32) []int32 {
+	scores := make([]int32, len(meaning))
+	copy(scores, s.words)
+	for i, score := range meaning {
+		scores[i] += score >> shortlistShift
+	}
+	return scores
+}
+
+// Candidate is a passage to rank.
+type Candidate struct {
+	Text string
+	// Cosine compares the passage's meaning with the question's.
+	Cosine float64
+}
+
+// Hit is a ranked passage.
+type Hit struct {
+	// Candidate is the index in the argument of [Query.Rank].
+	Candidate int
+	// Score is from 0 to 1.
+	Score float64
+	// Cosine is that of the candidate, limited to 0 to 1. Coverage is the share of the question's
+	// weight that the passage's words have.
+	Cosine, Coverage float64
+}
+
+// Rank scores candidates by their cosine, by BM25, and by the pairs of words that are adjacent in
+// both question and passage, which favours quotations. The best is first; ties keep their order.
+func (q *Query) Rank(candidates []Candidate) []Hit {
+	hits := make([]Hit, len(candidates))
+	times, paired := map[int]int{}, map[[2]int]bool{}
+	var found []int
+	for c, candidate := range candidates {
+		clear(times)
+		clear(paired)
+		found = found[:0]
+		length, previous, words, pairs := 0, -1, 0.0, 0.0
+		for t := range terms(candidate.Text) {
+			length++
+			i, asked := q.index[t.key]
+			if !asked {
+				previous = -1
+				continue
+			}
+			if times[i]++; times[i] == 1 {
+				found = append(found, i)
+			}
+			if pair := [2]int{previous, i}; previous >= 0 && !paired[pair] {
+				paired[pair] = true
+				pairs += q.pairs[pair]
+			}
+			previous = i
+		}
+		h := Hit{Candidate: c, Cosine: min(max(candidate.Cosine, 0), 1)}
+		for _, i := range found {
+			words += q.terms[i].weight * q.lexicon.saturation(times[i], length)
+			h.Coverage += q.terms[i].weight
+		}
+		h.Score = (h.Cosine + WordsWeight*words + PairsWeight*pairs) / (1 + WordsWeight + PairsWeight)
+		hits[c] = h
+	}
+	slices.SortStableFunc(hits, func(a, b Hit) int { return cmp.Compare(b.Score, a.Score) })
+	return hits
+}
+
+// Matched returns the words of a text that the question has, as the text writes them, the rarest
+// first. Overlapping pairs of characters are joined, and function words are omitted.
+func (q *Query) Matched(text string) []string {
+	type match struct {
+		start, end int
+		weight     float64
+	}
+	var matches []match
+	for t := range terms(text) {
+		i, asked := q.index[t.key]
+		switch last := len(matches) - 1; {
+		case !asked || !q.terms[i].telling:
+		case last >= 0 && matches[last].end > t.start:
+			matches[last].end = t.end
+			matches[last].weight += q.terms[i].weight
+		default:
+			matches = append(matches, match{t.start, t.end, q.terms[i].weight})
+		}
+	}
+	slices.SortStableFunc(matches, func(a, b match) int { return cmp.Compare(b.weight, a.weight) })
+	var words []string
+	for _, m := range matches {
+		word := text[m.start:m.end]
+		same := func(other string) bool { return strings.EqualFold(other, word) }
+		if len(words) < matchedMax && !slices.ContainsFunc(words, same) {
+			words = append(words, word)
+		}
+	}
+	return words
+}
+
+// Fits reports whether one of the hits seems to answer the question: its cosine and the words that
+// it shares with the question reach the threshold together.
+func Fits(hits []Hit, threshold float64) bool {
+	return slices.ContainsFunc(hits, func(h Hit) bool {
+		return h.Cosine+CoverageWeight*h.Coverage >= threshold
+	})
+}
+
+// CoverageWeight is relative to the cosine.
+var CoverageWeight = 0.5
