@@ -37,7 +37,7 @@ type Encoder struct {
 	*description
 	tokeniser tokens.Bounded
 	model     *executor.Model
-	products  executor.Multiplier
+	products  *executor.Local
 	// sleep is [retry.Sleep] outside of tests.
 	sleep func(context.Context, time.Duration) error
 }
@@ -108,7 +108,9 @@ func (e *Encoder) Question(ctx context.Context, text string) ([]int16, error) {
 	if err := e.sleep(ctx, padding(time.Since(start))); err != nil {
 		return nil, err
 	}
-	vector := e.vector(ctx, e.model.NewState(nil, e.products), [][]int32{slots})
+	pool := cores.New(0)
+	defer pool.Close()
+	vector := e.vector(ctx, e.model.NewState(pool, e.products.On(pool)), [][]int32{slots})
 	if vector == nil {
 		return nil, ctx.Err()
 	}

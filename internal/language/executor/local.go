@@ -15,7 +15,7 @@ import (
 // checked; both results keep it. The Multiplier is safe for concurrent use.
 func NewLocal(
 	pool *cores.Pool, g *graph.Graph, manifest *abi.Manifest, model []byte,
-) (*Model, Multiplier, error) {
+) (*Model, *Local, error) {
 	w := Weights{Tensors: manifest.Model.Tensors}
 	for _, t := range w.Tensors {
 		if t.Offset < 0 || t.Bytes() > int64(len(model))-t.Offset {
@@ -24,7 +24,7 @@ func NewLocal(
 		}
 		w.Data = append(w.Data, model[t.Offset:][:t.Bytes()])
 	}
-	l := &local{pool: pool, matrices: make([]*mask.Matrix, len(g.Matrices))}
+	l := &Local{pool: pool, matrices: make([]*mask.Matrix, len(g.Matrices))}
 	errs := make([]error, len(g.Matrices))
 	pool.Each(len(g.Matrices), func(i int) {
 		m := g.Matrices[i]
@@ -45,13 +45,17 @@ func NewLocal(
 	return m, l, nil
 }
 
-// local multiplies in plaintext.
-type local struct {
+// Local is a [Multiplier] that multiplies in plaintext.
+type Local struct {
 	pool     *cores.Pool
 	matrices []*mask.Matrix
 }
 
-func (l *local) Multiply(_ context.Context, matrix int, y, x []int32) error {
+// On returns a Local with the same matrices that runs on another pool, which may be nil.
+func (l *Local) On(pool *cores.Pool) *Local { return &Local{pool: pool, matrices: l.matrices} }
+
+// Multiply implements [Multiplier]. It never fails.
+func (l *Local) Multiply(_ context.Context, matrix int, y, x []int32) error {
 	l.matrices[matrix].Product(l.pool, y, x)
 	return nil
 }

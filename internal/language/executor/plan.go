@@ -58,6 +58,8 @@ type plan struct {
 	// cacheWidth is the count of numbers that a page has for each slot, and sumsWidth that of the
 	// running sums of all pools.
 	cacheWidth, sumsWidth int
+	// attention is the latest space for keys and values in a page.
+	attention span
 }
 
 func newPlan(g *graph.Graph) *plan {
@@ -74,15 +76,26 @@ func newPlan(g *graph.Graph) *plan {
 		if n.Kind != graph.KindSlots && n.Kind != graph.KindPooled {
 			continue
 		}
-		p.add(g, step{Node: n, id: graph.ID(i)})
-		for _, arg := range n.Args {
-			if lastUse[arg] == i && p.values[arg].width > 0 {
-				p.program(g.Nodes[arg].Kind).release(p.values[arg])
-				lastUse[arg] = 0 // a node may use an operand twice
-			}
+		// A result that replaces its operand finds its memory in the CPU's cache.
+		switch n.Op {
+		case graph.OpAdd, graph.OpMul, graph.OpNorm, graph.OpActivation:
+			p.releaseOperands(g, i, lastUse)
+		default:
 		}
+		p.add(g, step{Node: n, id: graph.ID(i)})
+		p.releaseOperands(g, i, lastUse)
 	}
 	return p
+}
+
+// releaseOperands frees, once, the spans that a node is the last to use.
+func (p *plan) releaseOperands(g *graph.Graph, node int, lastUse []int) {
+	for _, arg := range g.Nodes[node].Args {
+		if lastUse[arg] == node && p.values[arg].width > 0 {
+			p.program(g.Nodes[arg].Kind).release(p.values[arg])
+			lastUse[arg] = 0
+		}
+	}
 }
 
 func (p *plan) program(kind graph.Kind) *program {
@@ -107,8 +120,12 @@ func (p *plan) add(g *graph.Graph, st step) {
 		}
 		st.angles = p.values[frequencies]
 	case graph.OpAttention:
-		st.cache = p.cacheWidth
-		p.cacheWidth += 2 * g.Nodes[st.Args[1]].Width
+		// Without appended slots, keys and values are not needed after their step.
+		if width := 2 * g.Nodes[st.Args[1]].Width; g.Causal || width > p.attention.width {
+			p.attention = span{p.cacheWidth, width}
+			p.cacheWidth += width
+		}
+		st.cache = p.attention.offset
 	case graph.OpPool:
 		st.cache, st.sums = p.cacheWidth, p.sumsWidth
 		p.cacheWidth += st.Width
@@ -135,6 +152,6 @@ func StateBytes(pool *cores.Pool, g *graph.Graph, slots int) int64 {
 		int64(p.pooled.width+p.sumsWidth) +
 		max(block*int64(p.slots.cols), int64(p.pooled.cols)) +
 		max(block*int64(p.slots.rows), int64(p.pooled.rows)) +
-		int64(pages(g.Context)*block)*int64(1+pool.Cores())
+		int64(pages(g.Context)*block)*int64(1+queryRows*pool.Cores())
 	return 4 * numbers
 }

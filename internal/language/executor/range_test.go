@@ -74,7 +74,7 @@ func checkRange(t testing.TB, buffers ...[]float32) {
 
 // checkInputs wraps the Multiplier of a State with a check of the length of each input.
 func checkInputs(t testing.TB, s *State) {
-	l := s.multiplier.(*local)
+	l := s.multiplier.(*Local)
 	s.multiplier = multiplierFunc(func(matrix int, y, x []int32) error {
 		cols := s.model.graph.Matrices[matrix].Cols
 		length := float64(mask.InputLength(l.matrices[matrix].RowSquare(), cols))

@@ -67,7 +67,7 @@ func (m *Model) NewState(pool *cores.Pool, multiplier Multiplier) *State {
 		scores:      make([][]float32, pool.Cores()),
 	}
 	for seat := range s.scores {
-		s.scores[seat] = make([]float32, context)
+		s.scores[seat] = make([]float32, queryRows*context)
 	}
 	s.pass.do = func(seat, i int) { s.pass.task(s, seat, i) }
 	return s

@@ -55,15 +55,61 @@ func (avx2) accumulate(sums []uint64, sumStride int, w []uint64, wStride int, c 
 	avx2Accumulate(sums, sumStride, w, wStride, c)
 }
 
-func (avx2) dot(sums []int32, block []byte, x []int16, stride, cols int, scratch []int16) {
+func (avx2) dot(sums []int32, block []byte, x []int16, stride, cols int, p *panel) {
 	vectors := len(sums) / blockRows
 	_, _ = block[(blockRows-1)*stride+cols-1], x[(vectors-1)*stride+cols-1]
-	_ = scratch[4*cols-1]
 	if vectors == 2 {
 		avx2DotPair(sums, block, x, stride, cols)
 		return
 	}
-	for i := 0; i < blockRows; i += 4 {
-		avx2DotMany(sums[i:], block[i*stride:], x, stride, cols, vectors, scratch)
+	panelKernels{16, avx2PackPanel, avx2MultiplyPanel6, avx2MultiplyPanel2}.dot(
+		sums, block, x, stride, cols, p)
+}
+
+func (avx2) narrow(dst []int16, x []int32) {
+	n := len(x) &^ 15
+	if n > 0 {
+		avx2Narrow(dst[:n], x)
+	}
+	portable{}.narrow(dst[n:], x[n:])
+}
+
+func (avx2) square(row []byte) int64 {
+	var sums [8]int32
+	n := len(row) &^ 15
+	if n > 0 {
+		avx2Square(&sums, row[:n])
+	}
+	total := rowSquare(row[n:])
+	for _, sum := range sums {
+		total += int64(sum)
+	}
+	return total
+}
+
+// panelKernels are the kernels that multiply many vectors, for one size of registers.
+type panelKernels struct {
+	rows     int
+	pack     func(panel []int16, rows []byte, stride, cols int)
+	six, two func(sums []int32, panel, x []int16, stride, cols, vectors int, block []byte, ahead int)
+}
+
+func (k panelKernels) dot(sums []int32, block []byte, x []int16, stride, cols int, p *panel) {
+	clear(sums)
+	vectors, step := len(sums)/blockRows, len(p)/k.rows
+	most, ahead := vectors-vectors%6, blockRows*stride
+	for col := 0; col < cols; col += step {
+		n := min(step, cols-col)
+		for row := 0; row < blockRows; row += k.rows {
+			k.pack(p[:], block[row*stride+col:], stride, n)
+			if most > 0 {
+				k.six(sums[row:], p[:], x[col:], stride, n, most, block, ahead)
+			}
+			if most < vectors {
+				k.two(sums[most*blockRows+row:], p[:], x[most*stride+col:], stride, n, vectors-most,
+					block, ahead)
+			}
+			ahead += k.rows * n
+		}
 	}
 }

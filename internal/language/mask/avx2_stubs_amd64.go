@@ -17,6 +17,16 @@ func avx2Unpack(dst []uint64, src []byte) uint64
 //go:noescape
 func avx2AddNoise(x []uint64, random []byte)
 
+// avx2Narrow converts a positive multiple of 16 numbers.
+//
+//go:noescape
+func avx2Narrow(dst []int16, x []int32)
+
+// avx2Square sums the squares of a positive multiple of 16 weights, by lanes.
+//
+//go:noescape
+func avx2Square(sums *[8]int32, row []byte)
+
 // avx2Load converts canonical residues to floats.
 //
 //go:noescape
@@ -57,7 +67,17 @@ func avx2Accumulate(sums []uint64, sumStride int, w []uint64, wStride int, c []u
 //go:noescape
 func avx2DotPair(sums []int32, block []byte, x []int16, stride int, cols int)
 
-// avx2DotMany multiplies four rows by an even number of vectors.
+// avx2PackPanel widens and transposes 16 rows.
 //
 //go:noescape
-func avx2DotMany(sums []int32, rows []byte, x []int16, stride int, cols int, vectors int, scratch []int16)
+func avx2PackPanel(panel []int16, rows []byte, stride int, cols int)
+
+// avx2MultiplyPanel6 adds the products of a panel with a multiple of 6 vectors to sums.
+//
+//go:noescape
+func avx2MultiplyPanel6(sums []int32, panel []int16, x []int16, stride int, cols int, vectors int, block []byte, ahead int)
+
+// avx2MultiplyPanel2 adds the products of a panel with a multiple of 2 vectors to sums.
+//
+//go:noescape
+func avx2MultiplyPanel2(sums []int32, panel []int16, x []int16, stride int, cols int, vectors int, block []byte, ahead int)

@@ -36,15 +36,13 @@ func (avx512) accumulate(sums []uint64, sumStride int, w []uint64, wStride int, 
 	avx512Accumulate(sums, sumStride, w, wStride, c)
 }
 
-func (avx512) dot(sums []int32, block []byte, x []int16, stride, cols int, scratch []int16) {
+func (avx512) dot(sums []int32, block []byte, x []int16, stride, cols int, p *panel) {
 	vectors := len(sums) / blockRows
 	_, _ = block[(blockRows-1)*stride+cols-1], x[(vectors-1)*stride+cols-1]
-	_ = scratch[4*cols-1]
 	if vectors == 2 {
 		avx512DotPair(sums, block, x, stride, cols)
 		return
 	}
-	for i := 0; i < blockRows; i += 4 {
-		avx512DotMany(sums[i:], block[i*stride:], x, stride, cols, vectors, scratch)
-	}
+	panelKernels{32, avx512PackPanel, avx512MultiplyPanel6, avx512MultiplyPanel2}.dot(
+		sums, block, x, stride, cols, p)
 }

@@ -42,7 +42,17 @@ func avx512Accumulate(sums []uint64, sumStride int, w []uint64, wStride int, c [
 //go:noescape
 func avx512DotPair(sums []int32, block []byte, x []int16, stride int, cols int)
 
-// avx512DotMany multiplies four rows by an even number of vectors.
+// avx512PackPanel widens and transposes 32 rows.
 //
 //go:noescape
-func avx512DotMany(sums []int32, rows []byte, x []int16, stride int, cols int, vectors int, scratch []int16)
+func avx512PackPanel(panel []int16, rows []byte, stride int, cols int)
+
+// avx512MultiplyPanel6 adds the products of a panel with a multiple of 6 vectors to sums.
+//
+//go:noescape
+func avx512MultiplyPanel6(sums []int32, panel []int16, x []int16, stride int, cols int, vectors int, block []byte, ahead int)
+
+// avx512MultiplyPanel2 adds the products of a panel with a multiple of 2 vectors to sums.
+//
+//go:noescape
+func avx512MultiplyPanel2(sums []int32, panel []int16, x []int16, stride int, cols int, vectors int, block []byte, ahead int)

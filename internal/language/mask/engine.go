@@ -57,9 +57,17 @@ type arithmetic interface {
 type multiplier interface {
 	// dot sets sums[v*blockRows+i] to the product, modulo 2^32, of the first cols entries of row i
 	// of a block and of vector v. Rows and vectors lie stride apart; the number of vectors, which
-	// follows from the length of sums, is even. scratch has room for 4*cols numbers.
-	dot(sums []int32, block []byte, x []int16, stride, cols int, scratch []int16)
+	// follows from the length of sums, is even.
+	dot(sums []int32, block []byte, x []int16, stride, cols int, scratch *panel)
+	// narrow converts the entries of x to int16.
+	narrow(dst []int16, x []int32)
+	// square returns the sum of the squares of a row of weights.
+	square(row []byte) int64
 }
+
+// A panel holds weights in the order in which a kernel reads them. It fills half of a typical
+// first-level cache.
+type panel [8192]int16
 
 // engine is the arithmetic of one kernel path. All paths give the same canonical residues, and
 // their time does not depend on the values.

@@ -188,7 +188,7 @@ func TestDotWrapsAlike(tb *testing.T) {
 	eachPath(tb, func(tb testing.TB, e *engine) {
 		rng := seeded(19)
 		const stride, cols = 1088, 1056
-		for _, vectors := range []int{2, 4, 6} {
+		for _, vectors := range []int{2, 4, 6, 8, 16} {
 			block, x := bytes.Repeat([]byte{0x80}, blockRows*stride), make([]int16, vectors*stride)
 			for i := range block[stride:] {
 				block[stride+i] = byte(rng.Uint32())
@@ -197,7 +197,7 @@ func TestDotWrapsAlike(tb *testing.T) {
 				x[i] = []int16{-1 << 15, 1<<15 - 1, int16(rng.Uint32())}[i/stride%3]
 			}
 			sums := make([]int32, vectors*blockRows)
-			e.dot(sums, block, x, stride, cols, make([]int16, 4*cols))
+			e.dot(sums, block, x, stride, cols, new(panel))
 			for at, got := range sums {
 				want := int64(0)
 				for j := range cols {
@@ -206,6 +206,30 @@ func TestDotWrapsAlike(tb *testing.T) {
 				if got != int32(want) {
 					tb.Fatalf("%d vectors: sum %d is %d, want %d", vectors, at, got, int32(want))
 				}
+			}
+		}
+	})
+}
+
+func TestNarrowAndSquare(tb *testing.T) {
+	eachPath(tb, func(tb testing.TB, e *engine) {
+		rng := seeded(20)
+		for _, n := range []int{0, 15, 16, 53, colsMax} {
+			x, got, row := make([]int32, n), make([]int16, n+1), bytes.Repeat([]byte{0x80}, n)
+			for i := range x {
+				x[i] = int32(rng.Uint32())
+			}
+			e.narrow(got[:n], x)
+			for i, entry := range append(x, 0) {
+				if got[i] != int16(entry) {
+					tb.Fatalf("entry %d of %d is %d, want %d", i, n, got[i], int16(entry))
+				}
+			}
+			for i := range min(n, 100) {
+				row[i] = byte(x[i])
+			}
+			if got, want := e.square(row), rowSquare(row); got != want {
+				tb.Errorf("the square of %d weights is %d, want %d", n, got, want)
 			}
 		}
 	})

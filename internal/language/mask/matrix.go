@@ -35,7 +35,7 @@ func NewMatrix(s Shape, weights []byte) (*Matrix, error) {
 	m := &Matrix{shape: s, tiling: s.tiling(), engine: e, stride: roundUp(s.Cols, blockCols)}
 	bound := s.RowSquareMax()
 	for i := range s.Rows {
-		square := rowSquare(weights[i*s.Cols:][:s.Cols])
+		square := e.square(weights[i*s.Cols:][:s.Cols])
 		if err := checkRow(i, square, bound); err != nil {
 			return nil, err
 		}

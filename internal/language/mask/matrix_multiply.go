@@ -29,7 +29,7 @@ type operands struct {
 type blockScratch struct {
 	sums   [2 * Batch * blockRows]int32
 	totals [Batch * blockRows]int64
-	rows   []int16
+	panel  panel
 }
 
 //nolint:gochecknoglobals // All matrices share their scratch memory, which carries no state.
@@ -49,10 +49,7 @@ func (m *Matrix) Product(pool *cores.Pool, y, x []int32) {
 		vectors := min(len(x)/cols, 2*Batch)
 		padded := resize(&in.x, roundUp(vectors, 2)*m.stride)
 		for v := range vectors {
-			to := padded[v*m.stride:][:cols]
-			for j, entry := range x[v*cols:][:cols] {
-				to[j] = int16(entry)
-			}
+			m.engine.narrow(padded[v*m.stride:][:cols], x[v*cols:][:cols])
 		}
 		m.productBlocks(pool, y[:vectors*rows], padded)
 		clear(padded)
@@ -67,7 +64,7 @@ func (m *Matrix) productBlocks(pool *cores.Pool, y []int32, x []int16) {
 	m.eachPiece(pool, vectors/2, func(s *blockScratch, from, to int) {
 		sums := s.sums[:vectors*blockRows]
 		for first := from; first < to; first += blockRows {
-			m.engine.dot(sums, m.rows(first, blockRows), x, m.stride, m.stride, s.rows)
+			m.engine.dot(sums, m.rows(first, blockRows), x, m.stride, m.stride, &s.panel)
 			for v := range len(y) / rows {
 				copy(y[v*rows:][first:rows], sums[v*blockRows:][:blockRows])
 			}
@@ -113,7 +110,7 @@ func (m *Matrix) multiplyBlock(s *blockScratch, response []byte, limbs []int16, 
 	sums, totals := s.sums[:2*vectors*blockRows], s.totals[:vectors*blockRows]
 	clear(totals)
 	for col := 0; col < m.stride; col += limbCols {
-		m.engine.dot(sums, block[col:], limbs[col:], m.stride, min(limbCols, m.stride-col), s.rows)
+		m.engine.dot(sums, block[col:], limbs[col:], m.stride, min(limbCols, m.stride-col), &s.panel)
 		for v := range vectors {
 			total, sum := (*[blockRows]int64)(totals[v*blockRows:]), sums[2*v*blockRows:][:2*blockRows]
 			for i := range total {
@@ -140,7 +137,6 @@ func (m *Matrix) eachPiece(pool *cores.Pool, pairs int, do func(s *blockScratch,
 	pool.EachSeat(ceilDiv(rows, step), func(_, i int) {
 		s := blockCache.get()
 		defer blockCache.put(s)
-		resize(&s.rows, 4*m.stride)
 		do(s, i*step, min((i+1)*step, rows))
 	})
 }

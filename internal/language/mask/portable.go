@@ -81,7 +81,7 @@ func accumulatePair(sums *[2]uint64, row, c []uint64) {
 	sums[0], sums[1] = reduceQ(hi0, lo0), reduceQ(hi1, lo1)
 }
 
-func (portable) dot(sums []int32, block []byte, x []int16, stride, cols int, _ []int16) {
+func (portable) dot(sums []int32, block []byte, x []int16, stride, cols int, _ *panel) {
 	for v := 0; v < len(sums)/blockRows; v += 2 {
 		x0, x1 := x[v*stride:][:cols], x[(v+1)*stride:][:cols]
 		for i := 0; i < blockRows; i += 2 {
@@ -91,6 +91,14 @@ func (portable) dot(sums []int32, block []byte, x []int16, stride, cols int, _ [
 		}
 	}
 }
+
+func (portable) narrow(dst []int16, x []int32) {
+	for i, entry := range x {
+		dst[i] = int16(entry)
+	}
+}
+
+func (portable) square(row []byte) int64 { return rowSquare(row) }
 
 // dotTwoByTwo multiplies two rows by two vectors.
 func dotTwoByTwo(w0, w1 []byte, x0, x1 []int16) (w0x0, w1x0, w0x1, w1x1 int32) {

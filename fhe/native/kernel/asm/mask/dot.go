@@ -113,35 +113,17 @@ func dotPair() {
 	leave()
 }
 
-// dotMany is limited by the multipliers, so it widens the weights only once.
-func dotMany() {
-	text("DotMany",
-		"func(sums []int32, rows []byte, x []int16, stride, cols, vectors int, scratch []int16)",
-		"multiplies four rows by an even number of vectors.")
-	stride, cols, scratch := argument(Param("stride")), argument(Param("cols")), base("scratch")
-	rows, wide := base("rows"), Mem{Base: duplicate(scratch.Base)}
-	at := groupAt(rows, stride, tripled(stride))
-	repeat("widen", duplicate(cols), registerCols(), func() {
-		for i, v := range registers(groupRows) {
-			VPMOVSXBW(at[i], v)
-			move(v, wide.Offset(registerBytes*i))
-		}
-	}, cursor{rows, registerCols()}, cursor{wide, groupRows * registerBytes})
-
-	sums, vectors := base("sums"), base("x")
-	repeat("pair", argument(Param("vectors")), 2, func() {
-		w, x := Mem{Base: duplicate(scratch.Base)}, Mem{Base: duplicate(vectors.Base)}
-		g := newGroup()
-		repeat("next", duplicate(cols), stepCols, func() {
-			for part := range stepCols / registerCols() {
-				x := x.Offset(registerBytes * part)
-				g.add(x, x.Idx(stride, 2), func(i int) VecVirtual {
-					return fetch(w.Offset(registerBytes * (groupRows*part + i)))
-				})
-			}
-		}, cursor{w, 2 * groupRows * stepCols}, cursor{x, 2 * stepCols})
-		g.store(sums)
-		LEAQ(vectors.Idx(stride, 4), vectors.Base)
-	}, cursor{sums, 2 * 4 * blockRows})
+// square sums in lanes that cannot overflow: a row has at most 2^15 weights.
+func square() {
+	text("Square", "func(sums *[8]int32, row []byte)",
+		"sums the squares of a positive multiple of 16 weights, by lanes.")
+	row, sum, w := base("row"), YMM(), YMM()
+	VPXOR(sum, sum, sum)
+	repeat("next", argument(Param("row").Len()), 16, func() {
+		VPMOVSXBW(row, w)
+		VPMADDWD(w, w, w)
+		VPADDD(w, sum, sum)
+	}, cursor{row, 16})
+	VMOVDQU(sum, Mem{Base: argument(Param("sums"))})
 	leave()
 }

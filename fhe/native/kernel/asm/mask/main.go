@@ -2,9 +2,9 @@
 // for AVX-512.
 //
 // Residues modulo the one prime q are integers held in 64-bit floats, as in the kernels of command
-// avx2; residue.go has the arithmetic and its bounds. bytes.go packs residues, and dot.go
-// multiplies int8 weights by int16 vectors. No kernel has a branch or an address that depends on
-// its operands' values. width.go has the instructions that differ between the two.
+// avx2; residue.go has the arithmetic and its bounds. bytes.go packs residues, and dot.go and
+// panel.go multiply int8 weights by int16 vectors. No kernel has a branch or an address that
+// depends on its operands' values. width.go has the instructions that differ between the two.
 package main
 
 import (
@@ -28,6 +28,8 @@ func main() {
 		c.pack()
 		c.unpack()
 		c.addNoise()
+		narrow()
+		square()
 	}
 	c.load()
 	c.store()
@@ -37,7 +39,9 @@ func main() {
 	c.mulAdd()
 	c.accumulate()
 	dotPair()
-	dotMany()
+	packPanel()
+	multiplyPanel(6)
+	multiplyPanel(2)
 	Generate()
 }
 
