@@ -43,13 +43,13 @@ func Decode(raw []byte, name string) (text, legacy string, err error) {
 			text, err = Text(raw)
 			return text, "", err
 		}
-		return "", "", coded(CodeEncoding, At(string(raw), int64(invalidAt(string(raw))),
+		return "", "", Coded(CodeEncoding, At(string(raw), int64(invalidAt(string(raw))),
 			"a character is not UTF-8, and the encoding cannot be detected: save the file as UTF-8 (in "+
 				"a spreadsheet: \"CSV UTF-8\"), or name its encoding with --encoding"))
 	}
 	text = decodeAs(raw, legacy)
 	if at := strings.IndexAny(text, "\x00\ufffd"); at >= 0 {
-		return "", "", coded(CodeEncoding, At(text, int64(at), "a character is not valid in %s: save "+
+		return "", "", Coded(CodeEncoding, At(text, int64(at), "a character is not valid in %s: save "+
 			"the file as UTF-8, or name another encoding with --encoding", legacy))
 	}
 	return Normal(text), legacy, nil
@@ -58,7 +58,7 @@ func Decode(raw []byte, name string) (text, legacy string, err error) {
 // CheckEncoding returns an error unless name is empty or an encoding that [Decode] knows.
 func CheckEncoding(name string) error {
 	if name != "" && encodingOf(name) == nil {
-		return coded(CodeEncoding, inputError("unknown encoding %.40q: use a name such as "+
+		return Coded(CodeEncoding, inputError("unknown encoding %.40q: use a name such as "+
 			"windows-1252, shift_jis, gbk or utf-16le", name))
 	}
 	return nil

@@ -11,6 +11,8 @@ import (
 type InputError struct {
 	// Line and Column count from 1; 0 means that the input as a whole is meant.
 	Line, Column int
+	// Cell names the same place in a workbook, such as B7.
+	Cell string
 	// Text names the cause and the way out.
 	Text string
 	// Code identifies the cause for programs that explain it in their own words; it can be empty.
@@ -42,6 +44,8 @@ const (
 // Error implements error.
 func (p *InputError) Error() string {
 	switch {
+	case p.Cell != "":
+		return fmt.Sprintf("cell %s: %s", p.Cell, p.Text)
 	case p.Line == 0:
 		return p.Text
 	case p.Column == 0:
@@ -54,8 +58,8 @@ func inputError(format string, args ...any) *InputError {
 	return &InputError{Text: fmt.Sprintf(format, args...)}
 }
 
-// coded sets the code of an [InputError]. values are names, each followed by its value.
-func coded(code string, err error, values ...string) error {
+// Coded sets the code of an [InputError]. values are names, each followed by its value.
+func Coded(code string, err error, values ...string) error {
 	if e, ok := errors.AsType[*InputError](err); ok {
 		e.Code, e.Values = code, make(map[string]string)
 		for i := 0; i+1 < len(values); i += 2 {

@@ -123,12 +123,13 @@ func DecimalOf(text string) Decimal {
 func Number(text string, decimal Decimal) (float64, error) {
 	r, ok := readNumber(text)
 	if !ok {
-		return 0, inputError("not a number: write one such as 12.5, without a unit")
+		return 0, Coded(CodeNumber, inputError("not a number: write one such as 12.5, without a unit"))
 	}
 	if r.either {
 		if decimal == 0 {
-			return 0, inputError("%s can be %s%s or %s.%s: set the decimal separator with --decimal, a "+
-				"point or a comma", strings.TrimSpace(text), r.whole, r.fraction, r.whole, r.fraction)
+			return 0, Coded(CodeDecimal, inputError("%s can be %s%s or %s.%s: set the decimal separator "+
+				"with --decimal, a point or a comma", strings.TrimSpace(text), r.whole, r.fraction, r.whole,
+				r.fraction))
 		}
 		if decimal != r.decimal {
 			r.whole, r.fraction = r.whole+r.fraction, ""
@@ -136,7 +137,7 @@ func Number(text string, decimal Decimal) (float64, error) {
 	}
 	v, err := strconv.ParseFloat(r.whole+"."+r.fraction+"0"+r.exponent, 64)
 	if err != nil {
-		return 0, inputError("the number is too large")
+		return 0, Coded(CodeNumber, inputError("the number is too large"))
 	}
 	if r.negative {
 		v = math.Copysign(v, -1)

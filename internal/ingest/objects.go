@@ -21,7 +21,7 @@ func IsJSON(text string) bool {
 // "features.age".
 func ReadObjects(text string) (*Table, error) {
 	if len(text) > TableBytesMax {
-		return nil, inputError("the table is larger than %d MiB: split it", TableBytesMax>>20)
+		return nil, largeTable()
 	}
 	r := &objects{
 		text: text, decoder: json.NewDecoder(strings.NewReader(text)), places: cutter{text: text},
@@ -87,7 +87,7 @@ func (r *objects) token() (json.Token, error) {
 func (r *objects) notJSON() error { return r.errorf("invalid JSON") }
 
 func (r *objects) errorf(format string, args ...any) error {
-	return At(r.text, r.decoder.InputOffset(), format, args...)
+	return Coded(CodeSyntax, At(r.text, r.decoder.InputOffset(), format, args...))
 }
 
 // object reads the members of an object whose brace was read.
@@ -132,7 +132,7 @@ func (r *objects) object(row map[int]Cell, path string, depth int) error {
 		}
 		row[at] = cell
 		if r.cells++; r.cells > CellsMax {
-			return cell.Errorf("the table has more than %d cells: split it", CellsMax)
+			return manyCells()
 		}
 	}
 	_, err := r.token() // the closing brace
@@ -145,7 +145,7 @@ func (r *objects) table(err error) (*Table, error) {
 	case err != nil:
 		return nil, err
 	case len(r.names) == 0:
-		return nil, inputError("the table is empty")
+		return nil, Coded(CodeEmpty, inputError("the table is empty"))
 	case len(r.rows)*len(r.names) > CellsMax:
 		return nil, inputError("the rows have %d different keys in total: use the same keys in every row",
 			len(r.names))

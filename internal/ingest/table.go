@@ -1,6 +1,7 @@
 package ingest
 
 import (
+	"strconv"
 	"strings"
 	"unicode/utf8"
 )
@@ -14,20 +15,47 @@ const (
 	headerSearch = 20
 )
 
+// CellKind marks a cell of a workbook that holds more than a text or a number.
+type CellKind uint8
+
+// The kinds of cells.
+const (
+	CellPlain   CellKind = iota
+	CellPercent          // the text is a fraction, which the sheet shows as a percentage
+	CellDate             // the text is a date or a time
+	CellError            // the text is an error such as #DIV/0!
+	CellFormula          // the text is a formula whose result was not saved
+)
+
 // Cell is a cell of a table, and where it begins.
 type Cell struct {
 	Text string
-	// Line and Column count from 1.
+	// Line and Column count from 1. In a workbook they are the cell's row and column.
 	Line, Column int32
 	// Exact tells that the text is a number of JSON, which has one way to write it.
 	Exact bool
+	Kind  CellKind
+
+	inSheet bool
 }
 
 // Errorf returns an error at the cell.
 func (c Cell) Errorf(format string, args ...any) error {
 	e := inputError(format, args...)
 	e.Line, e.Column = int(c.Line), int(c.Column)
+	if c.inSheet {
+		e.Cell = cellName(c.Column, c.Line)
+	}
 	return e
+}
+
+// Shown returns the text of the cell, with a percentage written as one.
+func (c Cell) Shown() string {
+	v, err := strconv.ParseFloat(c.Text, 64)
+	if c.Kind != CellPercent || err != nil {
+		return c.Text
+	}
+	return strconv.FormatFloat(100*v, 'g', 15, 64) + "%"
 }
 
 // blank reports whether nothing is in a cell.
@@ -40,6 +68,19 @@ type Table struct {
 	Rows [][]Cell
 	// Separator stands between the cells: 0 if there is one column, or the table was JSON.
 	Separator byte
+	// Sheet is the name of the table's sheet, if it is in a workbook.
+	Sheet string
+	// Hidden has the lines of the rows that the sheet hides or filters out. Rows includes them.
+	Hidden []int
+}
+
+func largeTable() error {
+	return Coded(CodeTooLarge, inputError("the table is larger than %d MiB: split it",
+		TableBytesMax>>20))
+}
+
+func manyCells() error {
+	return Coded(CodeTooLarge, inputError("the table has more than %d cells: split it", CellsMax))
 }
 
 // ReadTable reads a text that [Text] returned: cells with a comma, semicolon, tab or bar between
@@ -49,33 +90,16 @@ type Table struct {
 // header that is missing shows example.
 func ReadTable(text, example string, known func(name string) bool) (*Table, error) {
 	if len(text) > TableBytesMax {
-		return nil, inputError("the table is larger than %d MiB: split it", TableBytesMax>>20)
+		return nil, largeTable()
 	}
 	t := new(Table)
-	from, first := 0, strings.TrimSpace(text[:max(0, strings.IndexByte(text, '\n'))])
-	separators := []byte{0, ',', ';', '\t', '|'}
-	if named, ok := strings.CutPrefix(strings.Trim(strings.ToLower(first), `"`), "sep="); ok {
-		from = strings.IndexByte(text, '\n')
-		if len(named) == 1 && named[0] < utf8.RuneSelf {
-			separators = []byte(named)
-		} else if named == "" { // trimming took a tab away
-			separators = []byte("\t")
-		}
-	}
+	from, separators := separatorsOf(text)
 	best, skip := 0, 0
 	for _, separator := range separators {
 		// What is wrong in the rows behind the header is told below.
 		rows, _ := (&cutter{text: text, at: from, separator: separator}).rows(headerSearch)
-		for i, row := range rows {
-			names := 0
-			for _, c := range row {
-				if known(c.Text) {
-					names++
-				}
-			}
-			if names > best && titles(rows[:i], row) {
-				best, skip, t.Separator = names, i, separator
-			}
+		if at, names := findHeader(rows, known); names > best {
+			best, skip, t.Separator = names, at, separator
 		}
 	}
 	if best == 0 && len(separators) == 1 {
@@ -85,24 +109,71 @@ func ReadTable(text, example string, known func(name string) bool) (*Table, erro
 	if err != nil {
 		return nil, err
 	}
-	if len(rows) == 0 {
-		return nil, inputError("the table is empty")
-	}
-	if best == 0 {
-		return nil, rows[0][0].Errorf("the table has no header: add a first line with the column "+
-			"names, such as %s",
-			example)
-	}
-	t.Columns = trimmed(rows[skip])
-	for _, row := range rows[skip+1:] {
-		if row = trimmed(row); !same(row, t.Columns) {
-			for len(row) < len(t.Columns) {
-				row = append(row, Cell{Line: row[0].Line, Column: row[0].Column})
-			}
-			t.Rows = append(t.Rows, row)
-		}
+	if err := t.fill(rows, skip, best, example); err != nil {
+		return nil, err
 	}
 	return t, nil
+}
+
+// separatorsOf returns the separators that a text can have, and the offset of its first row.
+func separatorsOf(text string) (from int, separators []byte) {
+	first := strings.TrimSpace(text[:max(0, strings.IndexByte(text, '\n'))])
+	separators = []byte{0, ',', ';', '\t', '|'}
+	if named, ok := strings.CutPrefix(strings.Trim(strings.ToLower(first), `"`), "sep="); ok {
+		from = strings.IndexByte(text, '\n')
+		if len(named) == 1 && named[0] < utf8.RuneSelf {
+			separators = []byte(named)
+		} else if named == "" { // trimming took a tab away
+			separators = []byte("\t")
+		}
+	}
+	return from, separators
+}
+
+// findHeader returns the index of the row that names the columns, and how many of its names are
+// known; 0 if there is no such row.
+func findHeader(rows [][]Cell, known func(name string) bool) (at, most int) {
+	for i, row := range rows[:min(len(rows), headerSearch)] {
+		names := 0
+		for _, c := range row {
+			if known(c.Text) {
+				names++
+			}
+		}
+		if names > most && (titles(rows[:i], row) || most == 0 && gap(rows[i-1], row)) {
+			at, most = i, names
+		}
+	}
+	return at, most
+}
+
+// fill sets the columns and the rows. header and names are the results of [findHeader].
+func (t *Table) fill(rows [][]Cell, header, names int, example string) error {
+	if len(rows) == 0 {
+		return Coded(CodeEmpty, inputError("the table is empty"))
+	}
+	if names == 0 {
+		return Coded(CodeNoHeader, rows[0][0].Errorf("the table has no header: add a first line with "+
+			"the column names, such as %s", example))
+	}
+	t.Columns = trimmed(rows[header])
+	if int64(len(t.Columns))*int64(len(rows)-header) > CellsMax {
+		return manyCells()
+	}
+	for _, row := range rows[header+1:] {
+		if row = trimmed(row); same(row, t.Columns) || filled(row) == 0 {
+			continue
+		}
+		for len(row) < len(t.Columns) {
+			blank := Cell{Line: row[0].Line, Column: row[0].Column, inSheet: row[0].inSheet}
+			if blank.inSheet {
+				blank.Column = int32(len(row) + 1)
+			}
+			row = append(row, blank)
+		}
+		t.Rows = append(t.Rows, row)
+	}
+	return nil
 }
 
 // titles reports whether rows can be titles above a header: each has fewer cells than that.
@@ -113,6 +184,13 @@ func titles(rows [][]Cell, header []Cell) bool {
 		}
 	}
 	return true
+}
+
+// gap reports whether a blank line separates two rows, as it does a title from a table.
+func gap(above, below []Cell) bool {
+	last := above[len(above)-1]
+	return int(below[0].Line-last.Line) > 1+strings.Count(last.Text, "\n") ||
+		last.inSheet && below[0].Line-last.Line > 1
 }
 
 func filled(row []Cell) (n int) {
@@ -170,7 +248,7 @@ func (c *cutter) rows(limit int) ([][]Cell, error) {
 			}
 			row = append(row, cell)
 			if c.cells++; c.cells > CellsMax {
-				return nil, cell.Errorf("the table has more than %d cells: split it", CellsMax)
+				return nil, manyCells()
 			}
 			more = c.at < len(c.text) && c.text[c.at] != '\n'
 			c.at++ // what stands between cells, or the line's end
@@ -200,7 +278,8 @@ func (c *cutter) cell() (Cell, error) {
 			c.at, cell.Text = after, quoted
 			return cell, nil
 		case !closed && c.separator != '\t': // programs write tabs without any quoting
-			return Cell{}, c.place(open).Errorf("unterminated quote; write a quote inside a cell twice")
+			return Cell{}, Coded(CodeSyntax,
+				c.place(open).Errorf("unterminated quote; write a quote inside a cell twice"))
 		}
 	}
 	c.at, cell.Text = end, text

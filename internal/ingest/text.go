@@ -2,6 +2,7 @@ package ingest
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"strings"
 	"unicode/utf16"
@@ -53,18 +54,20 @@ func decode(raw []byte) (string, error) {
 		}
 	}
 	if kind := kindOf(raw); kind != "" {
-		return "", inputError("it is %s, not text", kind)
+		return "", Coded(CodeNotText, inputError("it is %s, not text", kind))
 	}
 	text := string(raw)
 	if at := strings.IndexByte(text, 0); at >= 0 {
 		if halfEmpty(raw) {
 			return "", inputError("it is UTF-16 without a byte order mark: save it as UTF-8")
 		}
-		return "", At(text, int64(at), "unexpected NUL byte: the file is binary or corrupt")
+		return "", Coded(CodeNotText,
+			At(text, int64(at), "unexpected NUL byte: the file is binary or corrupt"))
 	}
 	if at := invalidAt(text); at >= 0 {
 		return "", At(text, int64(at), "a character is not UTF-8: the file is in an older encoding, "+
-			"such as Windows-1252; save it as UTF-8 (in a spreadsheet: \"CSV UTF-8\")")
+			"such as %s; save it as UTF-8 (in a spreadsheet: \"CSV UTF-8\")",
+			cmp.Or(detect(raw), "Windows-1252"))
 	}
 	return text, nil
 }
