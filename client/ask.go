@@ -67,6 +67,8 @@ type Result struct {
 	// Notices are those of [Brain.Notices]. The result of a detached question has none: see
 	// [Submitted].
 	Notices []string `json:"notices,omitempty"`
+	// NotGiven is that of [Brain.NotGiven]; for a detached question see [Submitted].
+	NotGiven *NotGiven `json:"not_given,omitempty"`
 	// Cost is what the cluster booked for the question.
 	Cost
 }
@@ -112,6 +114,7 @@ func (b *Brain) Ask(ctx context.Context, request []byte) (_ *Result, err error) 
 	enc.refused = cmp.Or(enc.refused, err)
 	reply := b.decodeAll(ctx, []*encoded{enc}, []scores{values}, sent.evidence)[0]
 	r.Answer, r.Precision, r.Notices = reply.Answer, reply.Precision, enc.notices
+	r.NotGiven = enc.notGiven
 	watch.lap(&r.Timings.Decrypt)
 	r.Timings.Total = millis(b.client.now().Sub(started))
 	b.client.settle(ctx, r.Task, &r.Cost) // also without an answer, because the node sees the call

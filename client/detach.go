@@ -23,6 +23,8 @@ type Submitted struct {
 	Bytes           Bytes             `json:"bytes"`
 	// Notices are those of [Brain.Notices].
 	Notices []string `json:"notices,omitempty"`
+	// NotGiven is that of [Brain.NotGiven].
+	NotGiven *NotGiven `json:"not_given,omitempty"`
 	// Cost is what the question costs.
 	Cost
 }
@@ -59,7 +61,7 @@ func (b *Brain) Submit(ctx context.Context, request []byte) (_ *Submitted, err e
 	id := abi.TaskID(task.GetId())
 	out := &Submitted{
 		Task: id.String(), Brain: b.name, Module: b.module, PublicArguments: argsMap(enc.args),
-		Bytes: sent.Bytes, Notices: enc.notices, Cost: costOf(task),
+		Bytes: sent.Bytes, Notices: enc.notices, NotGiven: enc.notGiven, Cost: costOf(task),
 	}
 	// The request is gone when the result comes, so what only it can tell is kept now.
 	if enc.refused != nil {

@@ -24,6 +24,8 @@ type encoded struct {
 	refused error
 	// notices are those of [Brain.Notices].
 	notices []string
+	// notGiven is that of [Brain.NotGiven].
+	notGiven *NotGiven
 	// local is set for [Brain.Plain], which sends nothing.
 	local bool
 }
@@ -59,6 +61,7 @@ func (b *Brain) encodeAll(ctx context.Context, requests [][]byte, local bool) ([
 		for i, req := range parsed {
 			list[i] = &encoded{
 				derived: d, args: args, local: local, notices: b.texts.Notices(b.manifest, req),
+				notGiven: b.notGiven(req),
 			}
 			if err = b.encodeOne(ctx, s, req, list[i]); err != nil {
 				return

@@ -43,7 +43,7 @@ func (b *Brain) AskRow(ctx context.Context, table *Rows, i int) (*Result, error)
 		}
 		result := replies.Result
 		result.Answer, result.Precision, result.Place = reply.Answer, reply.Precision, k
-		result.Notices = b.Notices(requests[k])
+		result.Notices, result.NotGiven = b.Notices(requests[k]), b.NotGiven(requests[k])
 		table.ahead[rows[k]] = rowReply{result: &result}
 		replies.Cost = Cost{}
 	}

@@ -62,6 +62,10 @@ const (
 	// ProblemRequest: the request lacks something, or has something else than the Brain takes. Values:
 	// field, reason.
 	ProblemRequest = "request"
+	// ProblemInput: a table, a row or a picture cannot be read. Values: kind, one of [InputKinds];
+	// line and column, and cell in a workbook; and, depending on the kind, field, name, other,
+	// columns, choices and sheets.
+	ProblemInput = "input"
 	// ProblemDeclined: the Brain cannot answer this request. Values: reason, in its author's words,
 	// which may quote the request.
 	ProblemDeclined = "declined"

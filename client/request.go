@@ -13,9 +13,14 @@ import (
 func (b *Brain) parse(request []byte) (*hostcall.Request, abi.Args, error) {
 	request, err := rows.Pictures(request, b.manifest, b.texts)
 	if err != nil {
-		return nil, nil, fmt.Errorf("%w: %w", ErrUsage, err)
+		return nil, nil, invalidInput(err)
 	}
 	req, err := hostcall.ParseRequest(b.manifest, request)
+	if err != nil {
+		if loose, failed := rows.Loosen(request, b.manifest, b.texts); failed == nil {
+			req, err = hostcall.ParseRequest(b.manifest, loose)
+		}
+	}
 	if err != nil {
 		return nil, nil, requestProblem(fmt.Errorf("%w: %w", ErrUsage, err))
 	}
@@ -27,6 +32,20 @@ func (b *Brain) parse(request []byte) (*hostcall.Request, abi.Args, error) {
 		return nil, nil, fmt.Errorf("%w: %w", ErrUsage, err)
 	}
 	return req, args, nil
+}
+
+// ParseValues makes a request of pairs such as "age=67". Names and values are read as the header
+// and the cells of a table are. Of the options, only Decimal applies.
+func (b *Brain) ParseValues(pairs []string, o RowOptions) ([]byte, error) {
+	options, err := o.internal()
+	if err != nil {
+		return nil, err
+	}
+	request, err := rows.Values(pairs, b.manifest, b.texts, options)
+	if err != nil {
+		return nil, invalidInput(err)
+	}
+	return request, nil
 }
 
 // PublicArguments tells what of a request would leave this machine in clear, before

@@ -26,6 +26,30 @@ type RowOptions struct {
 	// Together has [Brain.AskRow] and [Brain.EvalRows] ask about as many rows in one task as the Brain
 	// has room for.
 	Together bool
+	// Columns assigns columns to inputs whose name they do not have: its keys are fields, or keys of
+	// fields with several numbers, and its values are names of columns.
+	Columns map[string]string
+	// Encoding names the encoding of a file that is not Unicode, such as "shift_jis"; empty means
+	// that it is detected.
+	Encoding string
+	// Sheet names the sheet of a workbook; empty means the one whose header fits the Brain best.
+	Sheet string
+}
+
+func (o RowOptions) internal() (rows.Options, error) {
+	options := rows.Options{
+		Label: o.Label, Original: o.Original, Ignore: o.Ignore, Limit: o.Limit,
+		Columns: o.Columns, Encoding: o.Encoding, Sheet: o.Sheet,
+	}
+	switch o.Decimal {
+	case "":
+	case ".", ",":
+		options.Decimal = ingest.Decimal(o.Decimal[0])
+	default:
+		return options, fmt.Errorf("%w: the decimal separator is a point or a comma, not %.20q",
+			ErrUsage, o.Decimal)
+	}
+	return options, nil
 }
 
 // Rows is a table, each row of which is a request of a Brain.
@@ -33,7 +57,19 @@ type Rows struct {
 	// Columns are the names of all columns, Ignored those of which the Brain gets nothing.
 	Columns, Ignored []string
 	List             []Row
+	// Encoding is the encoding in which a file that is not Unicode was read, such as "Shift_JIS".
+	Encoding string
+	// Sheets are the visible sheets of a workbook, and Sheet is the one that was read.
+	Sheets []string
+	Sheet  string
+	// Hidden counts the rows of List that the sheet hides or filters out.
+	Hidden int
+	// Fractions are the inputs for which a percentage such as 12.5% was read as 0.125.
+	Fractions []string
 
+	// kept has the indices of the columns that [Rows.Kept] returns, and keptNames their names.
+	kept      []int
+	keptNames []string
 	// label is the name of the column with the right answers, original that of the other model's;
 	// they are empty if there is none.
 	label, original string
@@ -52,6 +88,19 @@ func (r *Rows) Requests() (n int) {
 	return n
 }
 
+// KeptCell is a cell that stays on this machine.
+type KeptCell struct{ Column, Text string }
+
+// Kept returns the cells of row i that the Brain does not get, such as a name or a record number,
+// to show them beside the answer. Columns that [RowOptions] ignores are left out. The names of the
+// columns are distinct and not empty.
+func (r *Rows) Kept(i int) (cells []KeptCell) {
+	for k, column := range r.kept {
+		cells = append(cells, KeptCell{r.keptNames[k], r.List[i].Cells[column]})
+	}
+	return cells
+}
+
 // Row is a row of a table.
 type Row struct {
 	// Line is where it is in the file.
@@ -64,38 +113,31 @@ type Row struct {
 	Label, Original string
 	// Err says why the row is no request; nil if it is one.
 	Err error
+	// Numeric marks the cells that a workbook stores as numbers; it is nil for other files.
+	Numeric []bool
+	// File is the name of the row's file, if it is from [Brain.ReadFiles].
+	File string
 }
 
-// ReadRows reads a table: what spreadsheets save as CSV, with commas, semicolons or tabs, or rows
-// in JSON, one a line or in an array. Its columns are the fields of a request, and the keys of
-// fields that hold several numbers, by the manifest's names or those that [Brain.About] has. What
-// is wrong with the table as a whole is an error; a row that is no request says so itself.
+// ReadRows reads a table: an xlsx workbook, what spreadsheets save as CSV, with commas, semicolons
+// or tabs, or rows in JSON, one a line or in an array. Its columns are the fields of a request, and
+// the keys of fields that hold several numbers, by the manifest's names or those that [Brain.About]
+// has. Other columns stay on this machine, unless their name resembles that of an input without a
+// column. What is wrong with the table as a whole is an error; a row that is no request says so
+// itself. Both have a [ProblemInput].
 func (b *Brain) ReadRows(r io.Reader, o RowOptions) (*Rows, error) {
-	options := rows.Options{
-		Label: o.Label, Original: o.Original, Ignore: o.Ignore, Limit: o.Limit,
-	}
-	switch o.Decimal {
-	case "":
-	case ".", ",":
-		options.Decimal = ingest.Decimal(o.Decimal[0])
-	default:
-		return nil, fmt.Errorf("%w: the decimal separator is a point or a comma, not %.20q",
-			ErrUsage, o.Decimal)
-	}
-	raw, err := io.ReadAll(io.LimitReader(r, tableBytesMax+1))
+	raw, options, err := readRowFile(r, o)
 	if err != nil {
-		return nil, fmt.Errorf("read rows: %w", err)
-	}
-	if len(raw) > tableBytesMax {
-		return nil, fmt.Errorf("%w: the table has more than %d MiB: split it", ErrUsage,
-			tableBytesMax>>20)
+		return nil, err
 	}
 	list, err := rows.Read(raw, b.manifest, b.texts, options)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrUsage, err)
+		return nil, invalidInput(err)
 	}
 	out := &Rows{
-		Columns: list.Columns, Ignored: list.Ignored, original: o.Original, together: o.Together,
+		Columns: list.Columns, Ignored: list.Ignored, Encoding: list.Encoding, Sheets: list.Sheets,
+		Sheet: list.Sheet, Hidden: list.Hidden, Fractions: list.Fractions,
+		kept: list.Kept, keptNames: list.KeptNames, original: o.Original, together: o.Together,
 		ahead: make(map[int]rowReply),
 	}
 	if list.Labelled {
@@ -108,13 +150,36 @@ func (b *Brain) ReadRows(r io.Reader, o RowOptions) (*Rows, error) {
 		if row.Err == nil {
 			_, _, row.Err = b.parse(row.Request)
 		}
-		out.List = append(out.List, Row(row))
+		out.List = append(out.List, Row{
+			Line: row.Line, Cells: row.Cells, Request: row.Request, Label: row.Label,
+			Original: row.Original, Err: inputProblem(row.Err), Numeric: row.Numeric,
+		})
 	}
 	return out, nil
 }
 
+// readRowFile reads the file of a table, and checks the options.
+func readRowFile(r io.Reader, o RowOptions) ([]byte, rows.Options, error) {
+	options, err := o.internal()
+	if err != nil {
+		return nil, options, err
+	}
+	raw, err := io.ReadAll(io.LimitReader(r, tableBytesMax+1))
+	if err != nil {
+		return nil, options, fmt.Errorf("read rows: %w", err)
+	}
+	if len(raw) > tableBytesMax {
+		return nil, options, invalidInput(&ingest.InputError{
+			Text: fmt.Sprintf("the table has more than %d MiB: split it", tableBytesMax>>20),
+			Code: ingest.CodeTooLarge,
+		})
+	}
+	return raw, options, nil
+}
+
 // IsTable reports whether a file is a table for [Brain.ReadRows], and not one request: whether it
-// has several objects in JSON, or names columns that the Brain takes above other lines.
+// is a workbook, has several objects in JSON, or names columns that the Brain takes above other
+// lines.
 func (b *Brain) IsTable(file []byte) bool { return rows.IsTable(file, b.manifest, b.texts) }
 
 // tableBytesMax bounds a file of rows, which may be UTF-16.

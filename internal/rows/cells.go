@@ -3,7 +3,6 @@ package rows
 import (
 	"encoding/json"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -58,11 +57,15 @@ func (r *reader) answersNumbers() bool {
 func (r *reader) row(cells []ingest.Cell) Row {
 	out := Row{Line: int(cells[0].Line)}
 	for _, c := range cells[:len(r.table.Columns)] {
-		out.Cells = append(out.Cells, c.Text)
+		out.Cells = append(out.Cells, c.Shown())
+		if r.table.Sheet != "" {
+			out.Numeric = append(out.Numeric, c.Exact)
+		}
 	}
-	if len(cells) > len(r.table.Columns) {
-		out.Err = cells[len(r.table.Columns)].Errorf("the row has %d cells, but there are %d columns: "+
-			"quote any cell that contains the separator", len(cells), len(r.table.Columns))
+	// In a workbook, cells beside the table are notes: they cannot have shifted the others.
+	if n := len(r.table.Columns); len(cells) > n && r.table.Sheet == "" {
+		out.Err = ingest.Coded(CodeExtraCells, cells[n].Errorf("the row has %d cells, but there are %d "+
+			"columns: quote any cell that contains the separator", len(cells), n))
 		return out
 	}
 	var errLabel, errOriginal error
@@ -80,64 +83,84 @@ func (r *reader) answer(cells []ingest.Cell, column int, what string) (string, e
 		return "", nil
 	}
 	c := cells[column]
+	if c.Kind == ingest.CellFormula {
+		return "", unusable(c, what)
+	}
 	if !r.answersNumbers() || c.Exact || column == r.original && strings.TrimSpace(c.Text) == "" {
 		return c.Text, nil
 	}
 	n, err := r.numberOf(c)
 	if err != nil {
-		return "", c.Errorf("%s: %v", what, err)
+		return "", inCell(c, what, err)
 	}
 	return strconv.FormatFloat(n, 'g', -1, 64), nil
 }
 
 func (r *reader) request(cells []ingest.Cell) ([]byte, error) {
-	document := make(map[string]any)
+	d := make(document)
 	for _, f := range r.manifest.Request {
 		if f.Type == abi.FieldNumbers && !f.Optional {
-			document[f.Name] = make(map[string]any)
+			d[f.Name] = make(document)
 		}
 	}
-	for i := range cells {
+	for i, c := range cells {
 		to, ok := r.places[i]
-		switch {
-		case !ok:
+		if !ok {
 			continue
-		case to == place{}:
-			return []byte(cells[i].Text), nil
 		}
-		f, _ := r.manifest.Field(to.field)
-		v, there, err := r.cell(f, to, cells[i])
+		if to == (place{}) {
+			if err := unusable(c, whole); err != nil {
+				return nil, err
+			}
+			return []byte(c.Text), nil
+		}
+		v, there, err := r.cell(to, c)
 		if err != nil {
 			return nil, err
 		}
-		if !there {
-			continue
+		if there {
+			d.set(to, v)
 		}
-		if f.Type != abi.FieldNumbers {
-			document[f.Name] = v
-			continue
-		}
-		numbers, ok := document[f.Name].(map[string]any)
-		if !ok {
-			numbers = make(map[string]any)
-			document[f.Name] = numbers
-		}
-		numbers[to.key] = v
 	}
-	out, err := json.Marshal(document)
-	if err != nil {
-		return nil, fmt.Errorf("write request: %w", err)
+	return d.marshal()
+}
+
+// unusable returns an error for a cell of a workbook that has no value.
+func unusable(c ingest.Cell, field string) error {
+	if c.Kind == ingest.CellFormula {
+		return ingest.Coded(ingest.CodeFormula, c.Errorf("%s: the formula has no saved result: open the "+
+			"workbook in a spreadsheet, recalculate it and save it", field), "field", field)
 	}
-	return out, nil
+	if c.Kind == ingest.CellError {
+		return ingest.Coded(ingest.CodeErrorCell, c.Errorf("%s: the cell has the error %.20s: correct "+
+			"or clear it", field, c.Text), "field", field)
+	}
+	return nil
+}
+
+// inCell gives the error of a number its cell and its field.
+func inCell(c ingest.Cell, field string, err error) error {
+	code := ingest.CodeNumber
+	if e, ok := errors.AsType[*ingest.InputError](err); ok {
+		code = e.Code
+	}
+	return ingest.Coded(code, c.Errorf("%s: %v", field, err), "field", field)
 }
 
 // cell reads a cell as what its place takes; there is false if nothing is in it.
-func (r *reader) cell(f abi.Field, to place, c ingest.Cell) (v any, there bool, err error) {
+func (r *reader) cell(to place, c ingest.Cell) (v any, there bool, err error) {
+	f, _ := r.manifest.Field(to.field)
+	if r.number(to) && ingest.Missing(c.Text) {
+		return nil, false, nil
+	}
+	if err := unusable(c, to.String()); err != nil {
+		return nil, false, err
+	}
 	switch f.Type {
 	case abi.FieldText:
 		known := r.texts.Categories(f.Name)
 		if known == nil {
-			return c.Text, c.Text != "" || !f.Optional, nil
+			return c.Shown(), c.Text != "" || !f.Optional, nil
 		}
 		if category, ok := match(c.Text, known, func(string) []string { return nil }); ok {
 			return category, true, nil
@@ -149,34 +172,49 @@ func (r *reader) cell(f abi.Field, to place, c ingest.Cell) (v any, there bool, 
 		}
 		v, ok := r.value(f, c.Text)
 		if !ok {
-			return nil, false, c.Errorf("%s is not one of %s", f.Name, strings.Join(f.Values, ", "))
+			choices := strings.Join(f.Values, ", ")
+			return nil, false, ingest.Coded(CodeChoice, c.Errorf("%s is not one of %s", f.Name, choices),
+				"field", f.Name, "choices", choices)
 		}
 		return v, true, nil
 	case abi.FieldNumber, abi.FieldNumbers:
 	}
-	if c.Exact {
-		return json.Number(c.Text), true, nil
+	v, err = r.numberFor(to.String(), c)
+	return v, err == nil, err
+}
+
+// numberFor reads a cell as the number of an input.
+func (r *reader) numberFor(name string, c ingest.Cell) (any, error) {
+	units := said(r.texts, func(t about.Text) string { return t.Inputs[name].Unit })
+	if text, ok := strings.CutSuffix(c.Shown(), "%"); ok && slices.Contains(units, "%") {
+		c.Text = text
+	} else if c.Kind == ingest.CellPercent && !slices.Contains(r.fractions, name) {
+		r.fractions = append(r.fractions, name)
 	}
-	if ingest.Missing(c.Text) {
-		return nil, false, nil
+	if c.Exact {
+		return json.Number(c.Text), nil
+	}
+	if c.Kind == ingest.CellDate {
+		return nil, ingest.Coded(ingest.CodeNumber, c.Errorf("%s: the cell is a date or a time: format "+
+			"it as a number, and check its value", name), "field", name)
 	}
 	n, err := r.numberOf(c)
 	if err == nil {
-		return n, true, nil
+		return n, nil
 	}
-	if code, ok := r.code(to.String(), c.Text); ok {
-		return json.Number(code), true, nil
+	if code, ok := r.code(name, c.Text); ok {
+		return json.Number(code), nil
 	}
 	if v, ok := ingest.Truth(c.Text); ok {
-		return v, true, nil
+		return v, nil
 	}
-	return nil, false, c.Errorf("%s: %v", to, err)
+	return nil, inCell(c, name, err)
 }
 
 // numberOf reads a number as the table writes them.
 func (r *reader) numberOf(c ingest.Cell) (float64, error) {
 	decimal := r.decimal
-	either := r.table.Separator == ';' || r.table.Separator == '\t'
+	either := r.table.Separator == ';' || r.table.Separator == '\t' || r.table.Sheet != ""
 	if decimal == 0 && !either && !strings.Contains(c.Text, ",") {
 		decimal = '.' // who writes points between thousands has no commas between cells
 	}

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/text/width"
+
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/internal/ingest"
@@ -95,14 +97,14 @@ func (n *names) find(name string) (place, bool) {
 	return p, ok && !n.unclear[key]
 }
 
-// alike gives names the same form that differ in case, spaces and marks between words only.
+// alike gives names the same form that differ only in case, width, spaces and marks between words.
 func alike(name string) string {
 	return strings.Map(func(r rune) rune {
 		if strings.ContainsRune(" _-.\u00a0\t\n", r) {
 			return -1
 		}
 		return r
-	}, strings.ToLower(name))
+	}, strings.ToLower(width.Fold.String(name)))
 }
 
 // Alike reports whether two names differ in case, spaces and marks between words at most.
@@ -115,7 +117,9 @@ func match(text string, known []string, called func(value string) []string) (str
 	if slices.Contains(known, text) {
 		return text, true
 	}
-	same := func(s string) string { return strings.Join(strings.Fields(strings.ToLower(s)), "") }
+	same := func(s string) string {
+		return strings.Join(strings.Fields(strings.ToLower(width.Fold.String(s))), "")
+	}
 	for _, names := range []func(string) []string{
 		func(value string) []string { return []string{value} }, called,
 	} {

@@ -1,15 +1,15 @@
 package rows
 
 import (
+	"cmp"
+	"errors"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/internal/ingest"
-	"github.com/cerberus-host/cerberus/internal/suggest"
 )
 
 // labelColumn is the name of the column with the right answers, unless another is given.
@@ -27,6 +27,10 @@ type Options struct {
 	Decimal ingest.Decimal
 	// Limit is how many rows are wanted; 0 means all.
 	Limit int
+	// Columns assigns columns, by their names, to the inputs that are its keys.
+	Columns map[string]string
+	// Encoding and Sheet are passed to [ingest.Open].
+	Encoding, Sheet string
 }
 
 // List is a table as requests.
@@ -36,6 +40,18 @@ type List struct {
 	// Labelled tells that there is a column with the right answers.
 	Labelled bool
 	Rows     []Row
+	// Kept has the indices of the columns to show beside the answers, and KeptNames their names.
+	Kept      []int
+	KeptNames []string
+	// Encoding is the file's legacy encoding, if it has one.
+	Encoding string
+	// Sheets are the visible sheets of a workbook, and Sheet is the one that was read.
+	Sheets []string
+	Sheet  string
+	// Hidden counts the rows that the sheet hides.
+	Hidden int
+	// Fractions are the inputs for which a percentage was read as a fraction.
+	Fractions []string
 }
 
 // Row is one request.
@@ -49,40 +65,41 @@ type Row struct {
 	// Label is the right answer as it is written, Original that of the other model.
 	Label, Original string
 	Err             error
+	// Numeric marks the cells that a workbook stores as numbers; it is nil for other files.
+	Numeric []bool
 }
 
 // Read reads a table in any form that package ingest knows, for a Brain with that manifest and
 // those texts, which may be nil. An error is about the table as a whole.
 func Read(raw []byte, m *abi.Manifest, texts *about.Section, o Options) (*List, error) {
-	text, err := ingest.Text(raw)
-	if err != nil {
+	r := newReader(m, texts, o)
+	if err := r.load(raw); err != nil {
 		return nil, err
-	}
-	r := &reader{manifest: m, texts: texts, names: newNames(m, texts), options: o}
-	if r.options.Label == "" {
-		r.options.Label = labelColumn
-	}
-	if r.table, err = r.read(text); err != nil {
-		return nil, err
-	}
-	if len(r.table.Rows) == 0 {
-		return nil, r.table.Columns[0].Errorf("no rows follow the header")
 	}
 	if err := r.sortColumns(); err != nil {
 		return nil, err
 	}
+	if err := r.checkColumns(); err != nil {
+		return nil, err
+	}
 	r.findDecimal()
-	list := &List{Ignored: r.ignored, Labelled: r.label >= 0}
-	for _, c := range r.table.Columns {
-		list.Columns = append(list.Columns, c.Text)
+	list := &List{
+		Columns: r.columnNames(), Ignored: r.ignored, Labelled: r.label >= 0,
+		Kept: r.kept, KeptNames: r.keptNames(),
+		Encoding: r.file.Encoding, Sheets: r.file.Sheets(), Sheet: r.table.Sheet,
 	}
 	rows := r.table.Rows
 	if o.Limit > 0 {
 		rows = rows[:min(o.Limit, len(rows))]
 	}
 	for _, cells := range rows {
-		list.Rows = append(list.Rows, r.row(cells))
+		row := r.row(cells)
+		if _, hidden := slices.BinarySearch(r.table.Hidden, row.Line); hidden {
+			list.Hidden++
+		}
+		list.Rows = append(list.Rows, row)
 	}
+	list.Fractions = r.fractions
 	return list, nil
 }
 
@@ -92,6 +109,7 @@ type reader struct {
 	texts    *about.Section
 	names    *names
 	options  Options
+	file     *ingest.File
 	table    *ingest.Table
 	// places has where a column's cells go, by its index.
 	places map[int]place
@@ -99,161 +117,64 @@ type reader struct {
 	// original is that of the column with another model's.
 	original int
 	ignored  []string
-	decimal  ingest.Decimal
+	// kept and fractions are those of [List].
+	kept      []int
+	fractions []string
+	decimal   ingest.Decimal
 }
 
-func (r *reader) read(text string) (*ingest.Table, error) {
-	if ingest.IsJSON(text) {
-		return ingest.ReadObjects(text)
-	}
-	return ingest.ReadTable(text, strings.Join(r.open(), ", "), func(name string) bool {
-		_, ok := r.names.find(name)
-		return ok || Alike(name, r.options.Label)
-	})
+func newReader(m *abi.Manifest, texts *about.Section, o Options) *reader {
+	o.Label = cmp.Or(o.Label, labelColumn)
+	return &reader{manifest: m, texts: texts, names: newNames(m, texts), options: o}
 }
 
-// sortColumns finds out what each column means.
-func (r *reader) sortColumns() error {
-	r.places, r.label, r.original = make(map[int]place), -1, -1
-	var unknown []int
-	taken, o := make(map[place]string), r.options
-	for i, c := range r.table.Columns {
-		to, known := r.names.find(c.Text)
-		switch {
-		case alike(c.Text) == alike(r.options.Label) && r.label < 0:
-			r.label = i
-		case o.Original != "" && alike(c.Text) == alike(o.Original) && r.original < 0:
-			r.original = i
-		case slices.ContainsFunc(r.options.Ignore, func(name string) bool {
-			return alike(name) == alike(c.Text)
-		}), strings.TrimSpace(c.Text) == "" && r.counts(i):
-			r.ignored = append(r.ignored, c.Text)
-		case !known:
-			unknown = append(unknown, i)
-		case taken[to] != "":
-			return c.Errorf("%.80q and %.80q both match the Brain's %q: remove one", taken[to], c.Text, to)
-		default:
-			r.places[i], taken[to] = to, c.Text
+// load reads the table in a file. If no column has a known name it guesses the header, so that the
+// error can list the columns.
+func (r *reader) load(raw []byte) (err error) {
+	if r.file, err = ingest.Open(raw, r.options.Encoding, r.options.Sheet); err != nil {
+		return err
+	}
+	example := strings.Join(Fields(r.manifest), ", ")
+	r.table, err = r.file.Table(example, r.known)
+	if e, ok := errors.AsType[*ingest.InputError](err); ok && e.Code == ingest.CodeNoHeader {
+		if guess, failed := r.file.Guess(example); failed == nil && len(guess.Rows) > 0 {
+			r.table, err = guess, nil
 		}
 	}
-	open := r.open()
-	for _, i := range unknown {
-		c := r.table.Columns[i]
-		if len(open) > 0 {
-			return c.Errorf("the Brain takes no column %.80q; the closest match is %q. Correct the name, "+
-				"or skip the column with --ignore %.80q", c.Text, suggest.Name(c.Text, open), c.Text)
-		}
-		r.ignored = append(r.ignored, c.Text)
+	if err == nil && len(r.table.Rows) == 0 {
+		return ingest.Coded(ingest.CodeEmpty, r.table.Columns[0].Errorf("no rows follow the header"))
 	}
-	if o.Original != "" && r.original < 0 {
-		return r.table.Columns[0].Errorf("there is no column %.80q with the other model's predictions",
-			o.Original)
-	}
-	return r.missing()
+	return err
 }
 
-// counts reports whether a column numbers the rows, as programs add one without a name.
-func (r *reader) counts(column int) bool {
-	for i, row := range r.table.Rows {
-		n, err := strconv.Atoi(row[column].Text)
-		first, _ := strconv.Atoi(r.table.Rows[0][column].Text)
-		if err != nil || n != first+i {
-			return false
-		}
+// known reports whether a cell can be the name of a column.
+func (r *reader) known(name string) bool {
+	_, ok := r.names.find(name)
+	for column := range maps.Values(r.options.Columns) {
+		ok = ok || Alike(name, column) && name != ""
 	}
-	return true
+	return ok || Alike(name, r.options.Label)
 }
 
-// open returns the names of what the Brain takes and no column has. Of keys that an enum selects it
-// names those that the rows can need.
-func (r *reader) open() []string {
-	have := make(map[place]bool)
-	for _, p := range r.places {
-		have[p] = true
-	}
-	if have[place{}] {
-		return nil
-	}
-	var out []string
-	for _, f := range r.manifest.Request {
-		if len(f.Keys) == 0 && !have[place{field: f.Name}] {
-			out = append(out, f.Name)
-		}
-		for _, value := range slices.Sorted(maps.Keys(f.Keys)) {
-			if f.KeysBy != "" && !r.uses(f.KeysBy, value) {
-				continue
-			}
-			for _, key := range f.Keys[value] {
-				if !have[place{f.Name, key}] && !slices.Contains(out, key) {
-					out = append(out, key)
-				}
-			}
-		}
-	}
-	return out
-}
-
-// uses reports whether a row has that value in an enum's column; without the column each may.
-func (r *reader) uses(field, value string) bool {
-	f, _ := r.manifest.Field(field)
-	for i, p := range r.places {
-		if p != (place{field: field}) {
-			continue
-		}
-		return slices.ContainsFunc(r.table.Rows, func(row []ingest.Cell) bool {
-			v, _ := r.value(f, row[i].Text)
-			return v == value
-		})
-	}
-	return true
-}
-
-// missing refuses a table without a column that every request needs.
-func (r *reader) missing() error {
-	fields := make(map[string]bool)
-	for _, p := range r.places {
-		if p == (place{}) {
-			return nil
-		}
-		fields[p.field] = true
-	}
-	for _, f := range r.manifest.Request {
-		if f.Optional || fields[f.Name] {
-			continue
-		}
-		what := map[abi.FieldType]string{
-			abi.FieldText: "with texts", abi.FieldNumber: "with numbers",
-			abi.FieldEnum: "with " + strings.Join(f.Values, " or "),
-		}[f.Type]
-		name := f.Name
-		if f.Type == abi.FieldNumbers {
-			name, what = strings.Join(r.open(), ", "), "with numbers, or one of several such columns"
-		}
-		return r.table.Columns[0].Errorf("there is no column %s, %s: add it", name, what)
-	}
-	return nil
-}
-
-// IsTable reports whether a file without a telling name is a table, and no request: it has several
-// objects in JSON, or names two columns that the Brain takes above other lines.
+// IsTable reports whether a file without a telling name is a table, and no request: it is a
+// workbook, has several objects in JSON, or names two columns that the Brain takes above other
+// lines.
 func IsTable(raw []byte, m *abi.Manifest, texts *about.Section) bool {
-	text, err := ingest.Text(raw)
-	if err != nil {
-		return false
+	if ingest.IsWorkbook(raw) {
+		return true
 	}
-	r := &reader{manifest: m, names: newNames(m, texts), options: Options{Label: labelColumn}}
-	table, err := r.read(text)
-	if err != nil || len(table.Rows) == 0 {
+	r := newReader(m, texts, Options{})
+	if r.load(raw) != nil {
 		return false
 	}
 	known := 0
-	for _, c := range table.Columns {
-		if _, ok := r.names.find(c.Text); ok || alike(c.Text) == labelColumn {
+	for _, c := range r.table.Columns {
+		if r.known(c.Text) {
 			known++
 		}
 	}
-	if ingest.IsJSON(text) {
-		return known > 0 && (len(table.Rows) > 1 || strings.HasPrefix(strings.TrimSpace(text), "["))
+	if r.file.IsJSON() {
+		return known > 0 && (len(r.table.Rows) > 1 || r.file.IsArray())
 	}
 	return known > 1
 }

@@ -150,8 +150,8 @@ func TestWrongColumns(t *testing.T) {
 		{exams, "age,sex\n1,2\n", "there is no column exam, with heart or eye"},
 		{exams, "exam\nheart\n", "there is no column age, sex, blood pressure_max, with numbers"},
 		{exams, "exam,age,sx\nheart,1,2\n", `"sx"; the closest match is "sex"`},
-		{exams, "exam,age,id\nheart,1,2\n", "--ignore \"id\""},
-		{reviews, "PK\x03\x04", "save the table as CSV"},
+		{exams, "exam,age,pressure max\nheart,1,2\n", `--ignore "pressure max"`},
+		{reviews, "PK\x03\x04", "the workbook is damaged"},
 	} {
 		_, err := read(t, c.manifest, c.text, rows.Options{})
 		if err == nil || !strings.Contains(err.Error(), c.want) {

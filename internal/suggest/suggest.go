@@ -13,7 +13,7 @@ const lengthMax = 256
 func Name(wrong string, names []string) string {
 	best, fewest := "", -1
 	for _, name := range slices.Sorted(slices.Values(names)) {
-		n := mistakes(strings.ToLower(wrong), strings.ToLower(name))
+		n := Mistakes(strings.ToLower(wrong), strings.ToLower(name))
 		if fewest < 0 || n < fewest {
 			best, fewest = name, n
 		}
@@ -21,9 +21,9 @@ func Name(wrong string, names []string) string {
 	return best
 }
 
-// mistakes counts the letters to change, add or leave out between two texts (Levenshtein's
+// Mistakes counts the letters to change, add or leave out between two texts (Levenshtein's
 // distance).
-func mistakes(a, b string) int {
+func Mistakes(a, b string) int {
 	a, b = a[:min(len(a), lengthMax)], b[:min(len(b), lengthMax)]
 	row := make([]int, len(b)+1)
 	for j := range row {

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/host/runtime"
@@ -28,6 +29,11 @@ type Answer struct {
 	Refused string `json:"refused,omitempty"`
 	// Why is the error that Refused is the text of.
 	Why error `json:"-"`
+	// File is the name of the request's file, if several files were asked about.
+	File string `json:"file,omitempty"`
+	// Kept are the row's cells that stayed on this machine; Columns has the same by their names.
+	Kept    []client.KeptCell `json:"-"`
+	Columns map[string]string `json:"columns,omitempty"`
 }
 
 // Ask asks about row i of a table. LabelName is in the given language.
@@ -35,7 +41,10 @@ func Ask(
 	ctx context.Context, brain *client.Brain, table *client.Rows, i int, language string,
 ) (Answer, error) {
 	row := table.List[i]
-	a := Answer{Line: row.Line}
+	a := Answer{Line: row.Line, File: row.File, Kept: table.Kept(i), Columns: make(map[string]string)}
+	for _, c := range a.Kept {
+		a.Columns[c.Column] = c.Text
+	}
 	refused := row.Err
 	if refused == nil {
 		result, err := brain.AskRow(ctx, table, i)
@@ -71,9 +80,13 @@ func Write(out io.Writer, table *client.Rows, answers []Answer, separator rune) 
 	w.Comma = separator
 	head := slices.Concat([]string{"line"}, table.Columns, []string{"answer"}, numbers,
 		[]string{"attestation", "refused"})
+	incomplete := slices.ContainsFunc(answers, func(a Answer) bool { return notGiven(a) != "" })
+	if incomplete {
+		head = append(head, "not given")
+	}
 	rows := [][]string{cellTexts(head)}
 	for i, a := range answers {
-		row := append([]string{strconv.Itoa(a.Line)}, cellTexts(table.List[i].Cells)...)
+		row := append([]string{strconv.Itoa(a.Line)}, rowTexts(table.List[i], separator)...)
 		if a.Result == nil {
 			row = append(row, make([]string, 2+len(numbers))...)
 		} else {
@@ -90,12 +103,35 @@ func Write(out io.Writer, table *client.Rows, answers []Answer, separator rune) 
 			}
 			row = append(row, a.Attestation.String())
 		}
-		rows = append(rows, append(row, Cell(a.Refused)))
+		if row = append(row, Cell(a.Refused)); incomplete {
+			row = append(row, notGiven(a))
+		}
+		rows = append(rows, row)
 	}
 	if err := w.WriteAll(rows); err != nil {
 		return fmt.Errorf("write output: %w", err)
 	}
 	return nil
+}
+
+// notGiven returns the cell that counts and names the values that a row lacks.
+func notGiven(a Answer) string {
+	if a.Result == nil || a.NotGiven == nil {
+		return ""
+	}
+	n := a.NotGiven
+	return fmt.Sprintf("%d of %d: %s", len(n.Names), n.Of, strings.Join(n.Names, ", "))
+}
+
+// rowTexts returns the cells of a row, with the numbers of a workbook written as the answers' are.
+func rowTexts(row client.Row, separator rune) []string {
+	cells := cellTexts(row.Cells)
+	for i, numeric := range row.Numeric {
+		if numeric && separator == ';' {
+			cells[i] = strings.Replace(cells[i], ".", ",", 1)
+		}
+	}
+	return cells
 }
 
 // numbersOf returns the names of all numbers that the answers have.
@@ -124,10 +160,12 @@ func cellTexts(cells []string) []string {
 // Cell keeps a spreadsheet from taking a text for a formula, which could send the other cells
 // away. Numbers stay as they are.
 func Cell(cell string) string {
-	if cell == "" || !strings.ContainsRune("=+-@\t\r＝＋－＠", []rune(cell)[0]) {
+	// LibreOffice can trim the spaces before a formula.
+	first, _ := utf8.DecodeRuneInString(strings.TrimLeft(cell, " \n"))
+	if !strings.ContainsRune("=+-@\t\r＝＋－＠", first) {
 		return cell
 	}
-	if _, err := ingest.Number(cell, '.'); err == nil {
+	if _, err := ingest.Number(strings.TrimSuffix(cell, "%"), '.'); err == nil {
 		return cell
 	}
 	return "'" + cell

@@ -1,0 +1,116 @@
+package rows
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/internal/ingest"
+)
+
+// Values makes a request of pairs such as "age=67". Names and values are read as the header and the
+// cells of a table are, except that an unknown name is an error.
+func Values(pairs []string, m *abi.Manifest, texts *about.Section, o Options) ([]byte, error) {
+	r := newReader(m, texts, o)
+	r.places, r.label, r.original = make(map[int]place), -1, -1
+	r.table = &ingest.Table{Rows: make([][]ingest.Cell, 1)}
+	for i, pair := range pairs {
+		name, value, ok := strings.Cut(ingest.Normal(pair), "=")
+		if !ok {
+			return nil, &ingest.InputError{Text: fmt.Sprintf("argument %d is not NAME=VALUE", i+1)}
+		}
+		r.table.Columns = append(r.table.Columns, ingest.Cell{Text: name})
+		r.table.Rows[0] = append(r.table.Rows[0], ingest.Cell{Text: strings.TrimSpace(value)})
+		to, known := r.names.find(name)
+		if !known {
+			return nil, r.unknownField(name)
+		}
+		if other, taken := r.columnOf(to); taken {
+			return nil, r.duplicate(other, i, to)
+		}
+		r.places[i] = to
+	}
+	r.findDecimal()
+	return r.request(r.table.Rows[0])
+}
+
+// errNotOneObject is returned by [Loosen] for a document that it does not apply to.
+var errNotOneObject = errors.New("the request is not one JSON object with distinct fields")
+
+// Loosen rewrites a JSON request in the form of the schema, reading its members as the cells of a
+// table: names and choices in any case or language, numbers in quotes, null for a value that is not
+// given. Members that it cannot read stay as they are, for the schema's check to report.
+func Loosen(request []byte, m *abi.Manifest, texts *about.Section) ([]byte, error) {
+	text, err := ingest.Text(request)
+	if err != nil || len(request) > abi.RequestBytesMax ||
+		!strings.HasPrefix(strings.TrimSpace(text), "{") {
+		return nil, errNotOneObject
+	}
+	r := newReader(m, texts, Options{})
+	if r.table, err = ingest.ReadObjects(text); err != nil || len(r.table.Rows) != 1 {
+		return nil, errNotOneObject
+	}
+	r.places, r.label, r.original = make(map[int]place), -1, -1
+	for i, c := range r.table.Columns {
+		if to, ok := r.names.find(c.Text); ok && to != (place{}) {
+			r.places[i] = to
+		}
+	}
+	r.findDecimal()
+	d := make(document)
+	for i, c := range r.table.Rows[0] {
+		var v any = c.Text
+		if c.Exact {
+			v = json.Number(c.Text)
+		}
+		to, known := r.places[i]
+		if !known {
+			to = unknownPlace(m, r.table.Columns[i].Text)
+		} else if read, there, err := r.cell(to, c); err == nil && !there {
+			continue
+		} else if err == nil {
+			v = read
+		}
+		if !d.set(to, v) {
+			return nil, errNotOneObject
+		}
+	}
+	return d.marshal()
+}
+
+// unknownPlace returns the place of a member that the schema does not have.
+func unknownPlace(m *abi.Manifest, name string) place {
+	field, key, _ := strings.Cut(name, ".")
+	if f, ok := m.Field(field); ok && f.Type == abi.FieldNumbers {
+		return place{field, key}
+	}
+	return place{field: field}
+}
+
+// document is a request before it is written as JSON.
+type document map[string]any
+
+// set puts a value in its place, and reports whether that was free.
+func (d document) set(to place, v any) bool {
+	if to.key == "" {
+		_, taken := d[to.field]
+		d[to.field] = v
+		return !taken
+	}
+	if d[to.field] == nil {
+		d[to.field] = make(document)
+	}
+	numbers, ok := d[to.field].(document)
+	return ok && numbers.set(place{field: to.key}, v)
+}
+
+func (d document) marshal() ([]byte, error) {
+	out, err := json.Marshal(d)
+	if err != nil {
+		return nil, fmt.Errorf("write request: %w", err)
+	}
+	return out, nil
+}
