@@ -3,11 +3,9 @@ package main
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -15,24 +13,75 @@ import (
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/csvask"
+	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
 // rowFlags are the flags of the commands that read tables.
-type rowFlags struct{ client.RowOptions }
+type rowFlags struct {
+	client.RowOptions
+
+	strict bool
+}
+
+// errUnanswered is returned with --strict when some rows of a table have no answer.
+var errUnanswered = errors.New("no answer")
 
 func (f *rowFlags) add(c *cobra.Command) {
+	c.Flags().Var(columnsFlag{&f.Columns}, "column", "read a field from a column of another name")
 	c.Flags().StringSliceVar(&f.Ignore, "ignore", nil,
 		"columns to leave out of the request")
 	c.Flags().StringVar(&f.Decimal, "decimal", "",
 		"decimal separator, \".\" or \",\" (default: detected)")
+	addFileFlags(c, &f.Encoding, &f.Sheet)
 	c.Flags().BoolVar(&f.Together, "together", false,
 		"batch rows into one task, with one proof and one price")
+	c.Flags().BoolVar(&f.strict, "strict", false, "exit with status 6 if any row has no answer")
+}
+
+// addFileFlags adds the flags that say where in a file the table is.
+func addFileFlags(c *cobra.Command, encoding, sheet *string) {
+	c.Flags().StringVar(encoding, "encoding", "", "encoding of a non-UTF-8 file (default: detected)")
+	c.Flags().StringVar(sheet, "sheet", "", "sheet of a workbook (default: detected)")
+}
+
+// columnsFlag collects the values of --column. A column's name can contain commas, so the flag is
+// repeated.
+type columnsFlag struct{ columns *map[string]string }
+
+// Set implements pflag.Value.
+func (f columnsFlag) Set(text string) error {
+	field, column, _ := strings.Cut(ingest.Normal(text), "=")
+	if field == "" || column == "" {
+		return errors.New("write FIELD=COLUMN, such as text=review")
+	}
+	if _, twice := (*f.columns)[field]; twice {
+		return fmt.Errorf("%.80q already has a column", field)
+	}
+	if *f.columns == nil {
+		*f.columns = make(map[string]string)
+	}
+	(*f.columns)[field] = column
+	return nil
+}
+
+// String implements pflag.Value.
+func (columnsFlag) String() string { return "" }
+
+// Type implements pflag.Value.
+func (columnsFlag) Type() string { return "FIELD=COLUMN" }
+
+// unanswered returns the error of --strict if rows have no answer.
+func (f *rowFlags) unanswered(refused, rows int) error {
+	if !f.strict || refused == 0 {
+		return nil
+	}
+	return fmt.Errorf("%w for %d of %d rows", errUnanswered, refused, rows)
 }
 
 // isTable reports whether a request is a file of many: by its name, or else by what is in it.
 func isTable(brain *client.Brain, r request) bool {
 	switch strings.ToLower(filepath.Ext(r.file)) {
-	case ".csv", ".tsv", ".tab", ".jsonl", ".ndjson":
+	case ".csv", ".tsv", ".tab", ".jsonl", ".ndjson", ".xlsx", ".xlsm", ".xls":
 		return true
 	}
 	return r.file != "" && brain.IsTable(r.bytes)
@@ -63,6 +112,9 @@ func (g *globals) askSome(
 	if row := table.List[0]; row.Err != nil {
 		return usagef("%w", row.Err)
 	}
+	if err := g.noticeTable(table); err != nil {
+		return err
+	}
 	return g.askOnce(ctx, o, brain, request{bytes: table.List[0].Request}, f)
 }
 
@@ -91,7 +143,7 @@ func (g *globals) askTable(
 	if f.detach {
 		return usagef("--detach takes one request, not several rows")
 	}
-	if err := errors.Join(g.showPublicFields(o, brain), g.noticeColumns(table)); err != nil {
+	if err := errors.Join(g.showPublicFields(o, brain), g.noticeTable(table)); err != nil {
 		return err
 	}
 	tasks, err := brain.Tasks(ctx, table)
@@ -101,14 +153,15 @@ func (g *globals) askTable(
 	if brain, err = g.agree(ctx, o, brain, f.Payment, tasks); err != nil {
 		return err
 	}
-	return g.askRows(ctx, o, brain, table, f.sheet)
+	return g.askRows(ctx, o, brain, table, f)
 }
 
 // askRows asks about each row. One that the Brain cannot read does not keep the others from being
 // asked; what was answered is printed even if the node goes away.
 func (g *globals) askRows(
-	ctx context.Context, o *opened, brain *client.Brain, table *client.Rows, separator string,
+	ctx context.Context, o *opened, brain *client.Brain, table *client.Rows, f *askFlags,
 ) error {
+	separator := f.sheet
 	var answers []csvask.Answer
 	refused := 0
 	err := func() error {
@@ -116,7 +169,7 @@ func (g *globals) askRows(
 			o.progress.event(client.Event{Phase: fmt.Sprintf("row %d of %d", i+1, len(table.List))})
 			a, err := csvask.Ask(ctx, brain, table, i, userLanguage())
 			if err != nil {
-				return fmt.Errorf("line %d: %w", row.Line, err)
+				return fmt.Errorf("%s: %w", rowName(row.Line, row.File), err)
 			}
 			if a.Refused != "" {
 				refused++
@@ -137,60 +190,13 @@ func (g *globals) askRows(
 		err = errors.Join(err, g.noticeRows(answers))
 	}
 	err = errors.Join(err, g.noticePrice(answers))
-	if err == nil && refused == len(answers) {
-		return usagef("all %d rows were rejected; first error: %s", refused, answers[0].Refused)
+	switch {
+	case err != nil:
+		return err
+	case refused == len(answers):
+		return usagef("all %d rows were rejected; first error: %s", refused, plain(answers[0].Refused))
+	case refused > 0 && !f.rows.strict:
+		err = g.noticeLine(fmt.Sprintf("no answer for %d of %d rows", refused, len(answers)))
 	}
-	return err
-}
-
-// noticeColumns tells which columns no Brain gets.
-func (g *globals) noticeColumns(table *client.Rows) error {
-	unnamed := func(name string) bool { return name == "" }
-	named := slices.DeleteFunc(slices.Clone(table.Ignored), unnamed)
-	if g.quiet || len(named) == 0 {
-		return nil
-	}
-	_, err := fmt.Fprintf(g.err, "ignored columns: %s\n", plain(strings.Join(named, ", ")))
-	if err != nil {
-		return fmt.Errorf("write notice: %w", err)
-	}
-	return nil
-}
-
-// noticeRows prints the notices about rows whose answers went into a spreadsheet.
-func (g *globals) noticeRows(answers []csvask.Answer) error {
-	for _, a := range answers {
-		if a.Result == nil || len(a.Notices) == 0 || g.quiet {
-			continue
-		}
-		_, err := fmt.Fprintf(g.err, "line %d: %s\n", a.Line, plain(strings.Join(a.Notices, "; ")))
-		if err != nil {
-			return fmt.Errorf("write notice: %w", err)
-		}
-	}
-	return nil
-}
-
-// printRow prints the answer to a row in a line.
-func (g *globals) printRow(brain *client.Brain, a csvask.Answer) error {
-	if g.json {
-		line, err := json.Marshal(a)
-		if err != nil {
-			return fmt.Errorf("write output: %w", err)
-		}
-		return g.printf("%s\n", line)
-	}
-	if a.Refused != "" {
-		return g.printf("line %d: refused: %s\n", a.Line, plain(a.Refused))
-	}
-	name := ""
-	if a.LabelName != "" {
-		name = " (" + plain(a.LabelName) + ")"
-	}
-	checked := a.Attestation.String()
-	if note := labelWarning(a.Precision); note != "" {
-		checked += "; " + note
-	}
-	return g.printf("line %d: %s  attestation: %s\n%s", a.Line,
-		plain(answerText(brain, a.Result, name)), checked, noticeLines(a.Notices))
+	return errors.Join(err, g.noticeLine(limitsLine(brain)), f.rows.unanswered(refused, len(answers)))
 }

@@ -179,7 +179,8 @@ func checkImport(o importer.Options) error {
 
 func importFlags(c *cobra.Command, o *importer.Options) {
 	f := c.Flags()
-	f.StringVar(&o.Data, "data", "", "held-out rows, as CSV with a header or as JSON (required for ONNX)")
+	f.StringVar(&o.Data, "data", "", "held-out rows, as CSV, xlsx or JSON (required for ONNX)")
+	addFileFlags(c, &o.Encoding, &o.Sheet)
 	f.StringSliceVar(&o.Label, "label", nil,
 		"column of expected answers (default: the one that is not an input)")
 	f.StringSliceVar(&o.Columns, "columns", nil, "input columns, in the model's order")

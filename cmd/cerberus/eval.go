@@ -17,11 +17,11 @@ const evalLong = `Eval runs every row through a Brain twice: encrypted, and thro
 equivalent of the registered Program. It prints both accuracies, their
 agreement, and latency percentiles for each phase.
 
-The data is CSV (separated by commas, semicolons or tabs) whose header names the
-Brain's fields, or JSON objects such as {"text": "…", "label": "…"}. The
-expected answers are in the column "label", or the one that --label names. Rows
-that the Brain rejects are counted and skipped. With --original the answers are
-also compared with those of another model, such as the one that the Brain was
+The data is a CSV file or an xlsx workbook whose header names the Brain's
+fields, or JSON objects such as {"text": "…", "label": "…"}. The expected
+answers are in the column "label", or the one that --label names. Rows that the
+Brain rejects are counted and skipped. With --original the answers are also
+compared with those of another model, such as the one that the Brain was
 imported from.`
 
 func newEval(g *globals) *cobra.Command {
@@ -71,11 +71,11 @@ func newEval(g *globals) *cobra.Command {
 				return err
 			}
 			table.Limit = limit
-			return g.eval(c.Context(), o, brain, rows, table.RowOptions, opts.Payment)
+			return g.eval(c.Context(), o, brain, rows, &table, opts.Payment)
 		},
 	}
 	g.addWait(c)
-	c.Flags().StringVar(&data, "data", "", "file of rows, as CSV or JSON (required)")
+	c.Flags().StringVar(&data, "data", "", "file of rows, as CSV, xlsx or JSON (required)")
 	c.Flags().IntVar(&limit, "limit", 0, "ask at most this many rows; 0 means all")
 	c.Flags().StringVar(&opts.Key, "key", client.DefaultKey, "name of the secret key")
 	c.Flags().StringVar(&table.Label, "label", "", "column of expected answers (default: label)")
@@ -92,14 +92,14 @@ func newEval(g *globals) *cobra.Command {
 
 // eval reads a table, asks about its rows and prints how many answers are right.
 func (g *globals) eval(
-	ctx context.Context, o *opened, brain *client.Brain, file io.Reader, options client.RowOptions,
+	ctx context.Context, o *opened, brain *client.Brain, file io.Reader, f *rowFlags,
 	pay client.Payment,
 ) error {
-	table, err := brain.ReadRows(file, options)
+	table, err := brain.ReadRows(file, f.RowOptions)
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(g.showPublicFields(o, brain), g.noticeColumns(table)); err != nil {
+	if err := errors.Join(g.showPublicFields(o, brain), g.noticeTable(table)); err != nil {
 		return err
 	}
 	tasks, err := brain.Tasks(ctx, table)
@@ -117,9 +117,11 @@ func (g *globals) eval(
 	}
 	o.progress.done()
 	if g.json {
-		return g.printJSON(report)
+		err = g.printJSON(report)
+	} else {
+		err = g.printReport(report)
 	}
-	return g.printReport(report)
+	return errors.Join(err, f.unanswered(len(report.Refused), len(table.List)))
 }
 
 // showPublicFields tells, before anything is sent, what of every row will leave the machine

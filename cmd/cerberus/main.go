@@ -22,6 +22,7 @@ const (
 	exitRefused      = 3
 	exitVerification = 4
 	exitUnreachable  = 5
+	exitUnanswered   = 6
 )
 
 func main() {
@@ -58,6 +59,8 @@ func exitCode(err error) int {
 		return exitUnreachable
 	case errors.Is(err, client.ErrRefused):
 		return exitRefused
+	case errors.Is(err, errUnanswered):
+		return exitUnanswered
 	default:
 		return exitFailure
 	}

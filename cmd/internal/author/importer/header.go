@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -12,10 +13,7 @@ import (
 )
 
 // readHeader reads the table for its columns' names.
-func readHeader(text string, m *onnx.Model, o Options) (*ingest.Table, error) {
-	if ingest.IsJSON(text) {
-		return ingest.ReadObjects(text)
-	}
+func readHeader(file *ingest.File, m *onnx.Model, o Options) (*ingest.Table, error) {
 	named := slices.Concat(o.Columns, o.Label, o.Original)
 	if len(m.Inputs) > 1 {
 		for _, in := range m.Inputs {
@@ -26,13 +24,13 @@ func readHeader(text string, m *onnx.Model, o Options) (*ingest.Table, error) {
 	if len(named) > 0 {
 		example = strings.Join(named, ",")
 	}
-	t, err := ingest.ReadTable(text, example, func(name string) bool {
+	t, err := file.Table(example, func(name string) bool {
 		return findName(name, named) >= 0 || slices.Contains(named, exported(name))
 	})
-	if err == nil {
-		return t, nil
+	if e, ok := errors.AsType[*ingest.InputError](err); !ok || e.Code == ingest.CodeSheet {
+		return t, err
 	}
-	return ingest.ReadTable(text, example, func(name string) bool {
+	return file.Table(example, func(name string) bool {
 		return strings.TrimSpace(name) != "" && !hasNumber(name)
 	})
 }

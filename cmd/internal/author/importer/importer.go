@@ -25,6 +25,9 @@ import (
 type Options struct {
 	// Model is an ONNX file, and Data a table of rows that the model was not trained on.
 	Model, Data string
+	// Encoding names the legacy encoding of Data, and Sheet its sheet if it is a workbook. Both may be
+	// empty if the file shows them.
+	Encoding, Sheet string
 	// Label names the columns with the correct answers, and Columns the model's inputs in its order.
 	// Both may be empty if the table shows them.
 	Label, Columns []string

@@ -27,15 +27,17 @@ type table struct {
 	labels, originals, ignored []string
 	// unread has the reasons why rows were skipped.
 	unread []string
+	// encoding is the file's legacy encoding and sheet the table's sheet; both can be empty.
+	encoding, sheet string
 }
 
 // readTable matches the columns with the model's inputs, and reads the rows as requests.
 func readTable(raw []byte, m *onnx.Model, o Options) (*table, error) {
-	text, err := ingest.Text(raw)
+	file, err := ingest.Open(raw, o.Encoding, o.Sheet)
 	if err != nil {
 		return nil, err
 	}
-	header, err := readHeader(text, m, o)
+	header, err := readHeader(file, m, o)
 	if err != nil {
 		return nil, err
 	}
@@ -46,6 +48,7 @@ func readTable(raw []byte, m *onnx.Model, o Options) (*table, error) {
 	if err != nil {
 		return nil, err
 	}
+	t.encoding, t.sheet = file.Encoding, header.Sheet
 	if err := t.client.findWords(m); err != nil {
 		return nil, err
 	}
@@ -232,6 +235,12 @@ func (c *column) textOf(request map[string]any) (string, error) {
 // notes returns the report's notes on accepted cells that may be mistakes, and on the client's
 // steps.
 func (t *table) notes() (notes []string) {
+	if t.encoding != "" {
+		notes = append(notes, "the table was read as "+t.encoding+"; --encoding overrides that")
+	}
+	if t.sheet != "" {
+		notes = append(notes, fmt.Sprintf("the table was read from the sheet %.80q", t.sheet))
+	}
 	for i, col := range t.client.columns {
 		if col.unseen != nil {
 			notes = append(notes, fmt.Sprintf("%q has a category that the model was not trained on in %s, "+
@@ -265,7 +274,10 @@ func (c *client) measureTexts(header *ingest.Table) {
 // readOptions returns the options that read only the model's columns. No column has the name of the
 // label, so none is taken for it.
 func (t *table) readOptions() rows.Options {
-	return rows.Options{Label: "\x00", Ignore: slices.Concat(t.ignored, t.labels, t.originals)}
+	return rows.Options{
+		Label: "\x00", Ignore: slices.Concat(t.ignored, t.labels, t.originals),
+		Encoding: t.encoding, Sheet: t.sheet,
+	}
 }
 
 // parseNumber parses a number with a decimal point or a decimal comma.

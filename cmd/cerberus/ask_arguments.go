@@ -1,0 +1,104 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/internal/ingest"
+)
+
+// severalArguments reports whether the arguments after a Brain's name are all files, or all
+// values, and so not a question that lacks its quotes.
+func severalArguments(args []string) bool { return every(args, isFile) || every(args, isValue) }
+
+func every(args []string, is func(string) bool) bool {
+	return len(args) > 0 && !slices.ContainsFunc(args, func(arg string) bool { return !is(arg) })
+}
+
+func isFile(arg string) bool { return strings.HasPrefix(arg, "@") }
+
+// isValue reports whether an argument has the form NAME=VALUE.
+func isValue(arg string) bool {
+	name, _, ok := strings.Cut(arg, "=")
+	return ok && name != "" && !isFile(arg) && !strings.ContainsAny(name, "{[\"\n")
+}
+
+// askArgumentList asks a Brain about its arguments: several files, values, or else first, which is
+// what the first argument stands for.
+func (g *globals) askArgumentList(
+	c *cobra.Command, o *opened, brain *client.Brain, args []string, first request, f *askFlags,
+) (err error) {
+	switch {
+	case len(args) > 1 && every(args, isFile):
+		return g.askFiles(c.Context(), o, brain, args, f)
+	case every(args, isValue) && (len(args) > 1 || !takesText(brain)):
+		first.bytes, err = brain.ParseValues(args, f.rows.RowOptions)
+	case first.file == "" || f.row != "" || isTable(brain, first):
+	case len(f.rows.Columns) > 0: // only a table has columns
+		table, err := brain.ReadRows(bytes.NewReader(first.bytes), f.rows.RowOptions)
+		if err != nil {
+			return err
+		}
+		return g.askTable(c.Context(), o, brain, table, f)
+	default:
+		first.bytes, err = g.decodeRequest(first, f.rows.Encoding)
+	}
+	if err != nil {
+		return err
+	}
+	return g.askBrain(c, o, brain, first, f)
+}
+
+// takesText reports whether a Brain takes plain text, in which an equals sign is just a character.
+func takesText(brain *client.Brain) bool {
+	_, err := brain.PublicArguments([]byte("a=b"))
+	return err == nil
+}
+
+// decodeRequest converts a file in a legacy encoding to UTF-8. Other files stay as they are.
+func (g *globals) decodeRequest(r request, encoding string) ([]byte, error) {
+	if ingest.IsPicture(r.bytes) {
+		return r.bytes, nil
+	}
+	text, legacy, err := ingest.Decode(r.bytes, encoding)
+	if e, ok := errors.AsType[*ingest.InputError](err); ok && e.Code == ingest.CodeEncoding {
+		return nil, usagef("%s: %w", plain(r.file), err)
+	}
+	if legacy == "" { // the request's check reports other errors, with what the Brain expects
+		return r.bytes, nil
+	}
+	return []byte(text), g.noticeLine(encodingLine(plain(r.file), legacy))
+}
+
+// askFiles asks about each of several files, as about the rows of a table.
+func (g *globals) askFiles(
+	ctx context.Context, o *opened, brain *client.Brain, args []string, f *askFlags,
+) error {
+	if f.row != "" || f.local {
+		return usagef("--row and --local take one file, not %d", len(args))
+	}
+	names := make([]string, len(args))
+	for i, arg := range args {
+		names[i] = strings.TrimPrefix(arg, "@")
+	}
+	table, err := brain.ReadFiles(names, func(name string) ([]byte, error) {
+		r, err := readSource(g.in, []string{"@" + name})
+		if err != nil {
+			return nil, err
+		}
+		if isTable(brain, r) {
+			return nil, usagef("%s is a table: ask about one table at a time", plain(name))
+		}
+		return g.decodeRequest(r, f.rows.Encoding)
+	}, f.rows.RowOptions)
+	if err != nil {
+		return err
+	}
+	return g.askTable(ctx, o, brain, table, f)
+}

@@ -1,0 +1,145 @@
+package main
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/csvask"
+	"github.com/cerberus-host/cerberus/internal/ingest"
+)
+
+// noticeLine writes a line to standard error, unless it is empty or --quiet is set.
+func (g *globals) noticeLine(text string) error {
+	if g.quiet || text == "" {
+		return nil
+	}
+	if _, err := fmt.Fprintln(g.err, plain(text)); err != nil {
+		return fmt.Errorf("write notice: %w", err)
+	}
+	return nil
+}
+
+// noticeTable says how a table was read, and which of its columns the Brain does not get.
+func (g *globals) noticeTable(table *client.Rows) error {
+	var lines []string
+	if table.Encoding != "" {
+		lines = append(lines, encodingLine("the table", table.Encoding))
+	}
+	if len(table.Sheets) > 1 {
+		lines = append(lines, fmt.Sprintf("read the sheet %q; --sheet chooses among %s", table.Sheet,
+			ingest.List(table.Sheets)))
+	}
+	if table.Hidden > 0 {
+		lines = append(lines, fmt.Sprintf("rows that the sheet hides are included: %d", table.Hidden))
+	}
+	if table.Fractions != nil {
+		lines = append(lines, "percentages are read as fractions, 12.5% as 0.125, in: "+
+			strings.Join(table.Fractions, ", "))
+	}
+	unnamed := func(name string) bool { return name == "" }
+	if named := slices.DeleteFunc(slices.Clone(table.Ignored), unnamed); len(named) > 0 {
+		lines = append(lines, "columns that stay on this machine: "+strings.Join(named, ", "))
+	}
+	for _, line := range lines {
+		if err := g.noticeLine(line); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func encodingLine(what, encoding string) string {
+	return fmt.Sprintf("read %s as %s; if characters look wrong, set --encoding", what, encoding)
+}
+
+// limitsLine returns the first sentence of what a Brain must not be used for, or "".
+func limitsLine(brain *client.Brain) string {
+	text := cmp.Or(brain.About(userLanguage()).NotFor, brain.Manifest().LimitsOfUse)
+	for _, end := range []string{". ", "。"} {
+		if at := strings.Index(text, end); at >= 0 {
+			text = text[:at+len(end)]
+		}
+	}
+	return plain(strings.TrimSpace(text))
+}
+
+// noticeLimits writes to standard error which values a request lacked, and the Brain's limits.
+func (g *globals) noticeLimits(brain *client.Brain, r *client.Result) error {
+	if r.NotGiven != nil {
+		if err := g.noticeLine(r.NotGiven.String()); err != nil {
+			return err
+		}
+	}
+	return g.noticeLine(limitsLine(brain))
+}
+
+// rowName returns what a row is called in the output: its file, or else its line.
+func rowName(line int, file string) string {
+	return cmp.Or(plain(file), "line "+strconv.Itoa(line))
+}
+
+// noticeRows prints the notices about rows whose answers went into a spreadsheet.
+func (g *globals) noticeRows(answers []csvask.Answer) error {
+	for _, a := range answers {
+		if a.Result == nil || len(a.Notices) == 0 {
+			continue
+		}
+		err := g.noticeLine(rowName(a.Line, a.File) + ": " + strings.Join(a.Notices, "; "))
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// printRow prints the answer to a row in a line.
+func (g *globals) printRow(brain *client.Brain, a csvask.Answer) error {
+	if g.json {
+		line, err := json.Marshal(a)
+		if err != nil {
+			return fmt.Errorf("write output: %w", err)
+		}
+		return g.printf("%s\n", line)
+	}
+	row := rowName(a.Line, a.File)
+	if a.Refused != "" {
+		reason := strings.TrimPrefix(a.Refused, client.ErrRefused.Error()+": ")
+		return g.printf("%s: refused: %s%s\n", row, plain(reason), keptText(a.Kept))
+	}
+	name := ""
+	if a.LabelName != "" {
+		name = " (" + plain(a.LabelName) + ")"
+	}
+	checked := a.Attestation.String()
+	if note := labelWarning(a.Precision); note != "" {
+		checked += "; " + note
+	}
+	if a.NotGiven != nil {
+		checked += "  " + a.NotGiven.String()
+	}
+	return g.printf("%s: %s  attestation: %s%s\n%s", row, plain(answerText(brain, a.Result, name)),
+		checked, keptText(a.Kept), noticeLines(a.Notices))
+}
+
+// keptText returns the cells that stayed on this machine as NAME=VALUE, quoted where necessary.
+func keptText(cells []client.KeptCell) (text string) {
+	word := func(s string) string {
+		if quoted := strconv.Quote(s); s == "" || quoted != `"`+s+`"` || strings.ContainsAny(s, " =") {
+			return quoted
+		}
+		return s
+	}
+	words := make([]string, len(cells))
+	for i, c := range cells {
+		words[i] = word(c.Column) + "=" + word(c.Text)
+	}
+	if len(words) == 0 {
+		return ""
+	}
+	return "  " + strings.Join(words, " ")
+}
