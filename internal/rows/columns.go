@@ -104,9 +104,9 @@ func (r *reader) sortColumns() (err error) {
 		}
 		switch {
 		case Alike(c.Text, o.Label) && r.label < 0:
-			r.label, r.kept = i, append(r.kept, i)
+			r.label = i
 		case o.Original != "" && Alike(c.Text, o.Original) && r.original < 0:
-			r.original, r.kept = i, append(r.kept, i)
+			r.original = i
 		case slices.ContainsFunc(o.Ignore, func(name string) bool { return Alike(name, c.Text) }),
 			strings.TrimSpace(c.Text) == "" && r.withoutData(i):
 			r.ignored = append(r.ignored, c.Text)
@@ -152,9 +152,6 @@ func (r *reader) withoutData(column int) bool {
 func (r *reader) nearMisses() map[int]string {
 	near, inputs := make(map[int]string), newResemblance(r.open(), r.texts)
 	for _, i := range r.kept {
-		if i == r.label || i == r.original {
-			continue
-		}
 		if field := inputs.nearest(r.table.Columns[i].Text); field != "" {
 			near[i] = field
 		}
