@@ -1,6 +1,8 @@
 package extract
 
 import (
+	"fmt"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -11,18 +13,24 @@ const (
 	// passageMin and passageMax are between what lengths passages are, unless a document or a
 	// section is shorter.
 	passageMin, passageMax = 600, 1200
-	// passageUsual is the length that long texts are cut into.
-	passageUsual = 1000
+	// headerBytesMax bounds the header that is repeated in the passages of a table.
+	headerBytesMax = 400
 )
 
 // passages cuts a document at headings, then paragraphs, then sentences.
 func (d *document) passages(source string) []library.Passage {
 	var list []library.Passage
-	for _, s := range d.joined() {
-		for _, text := range split(s.text) {
+	for _, p := range d.joined() {
+		headings := slices.DeleteFunc(slices.Clone(p.headings), func(h string) bool {
+			return strings.EqualFold(h, d.title)
+		})
+		place := shorten(strings.Join(headings, " > "))
+		if p.page > 0 {
+			place = strings.TrimPrefix(fmt.Sprintf("%s, page %d", place, p.page), ", ")
+		}
+		for _, text := range p.split() {
 			list = append(list, library.Passage{
-				Title: shorten(d.title), Source: source,
-				Place: shorten(strings.Join(s.headings, " > ")), Text: text,
+				Title: shorten(d.title), Source: source, Place: place, Text: text,
 			})
 		}
 	}
@@ -33,49 +41,94 @@ func (d *document) passages(source string) []library.Passage {
 type piece struct {
 	section
 
-	text string
+	text   string
+	tables []tableSpan
 }
 
-// joined puts short sections together with those behind them, unless these belong to a heading
-// further up.
+// tableSpan locates a table in the text of a piece.
+type tableSpan struct {
+	start, end int
+	header     string
+}
+
+func pieceOf(s section) piece {
+	p := piece{section: s}
+	var text strings.Builder
+	for i, b := range s.blocks {
+		if i > 0 {
+			text.WriteString("\n\n")
+		}
+		if b.header != "" {
+			p.tables = append(p.tables, tableSpan{text.Len(), text.Len() + len(b.text), b.header})
+		}
+		text.WriteString(b.text)
+	}
+	p.text = text.String()
+	return p
+}
+
+// joined puts short sections together with those behind them on the same page, unless these belong
+// to a heading further up.
 func (d *document) joined() []piece {
 	var out []piece
 	for _, s := range d.sections {
-		text := strings.Join(s.texts, "\n\n")
-		if text == "" {
+		p := pieceOf(s)
+		if p.text == "" {
 			continue
 		}
 		if len(out) > 0 {
-			last, more := &out[len(out)-1], "\n\n"+text
-			if len(s.headings) > 0 {
-				more = "\n\n" + s.headings[len(s.headings)-1] + "\n" + text
+			last, more := &out[len(out)-1], "\n\n"+p.text
+			if len(s.headings) > 0 && !s.resumed {
+				more = "\n\n" + s.headings[len(s.headings)-1] + "\n" + p.text
 			}
-			if len(last.text) < passageMin && s.level >= last.level &&
+			if len(last.text) < passageMin && s.level >= last.level && s.page == last.page &&
 				len(last.text)+len(more) <= passageMax {
 				last.text += more
 				continue
 			}
 		}
-		out = append(out, piece{s, text})
+		out = append(out, p)
 	}
 	return out
 }
 
-// split cuts a text into passages.
-func split(text string) []string {
+// split cuts a piece into passages. One that begins inside a table begins with the table's header.
+func (p *piece) split() []string {
 	var parts []string
-	for len(text) > passageMax {
-		count := (len(text) + passageUsual - 1) / passageUsual
-		even := len(text) / count
-		first := max(len(text)-(count-1)*passageMax, min(passageMin, even))
-		at := cutAt(text, first, even, min(passageMax, even*4/3))
-		parts = append(parts, strings.TrimSpace(text[:at]))
-		text = strings.TrimSpace(text[at:])
-	}
-	if text != "" {
-		parts = append(parts, text)
+	for text, tables := p.text, p.tables; text != ""; {
+		offset, header := len(p.text)-len(text), ""
+		for len(tables) > 0 && tables[0].end <= offset {
+			tables = tables[1:]
+		}
+		if len(tables) > 0 && tables[0].start < offset {
+			header = tables[0].header + "\n"
+		}
+		at := firstCut(text, passageMax-len(header))
+		for _, t := range tables {
+			if t.start >= offset+at {
+				break
+			}
+			if t.start > offset && offset+at <= t.start+len(t.header)+1 {
+				at = t.start - offset // a header stays with its rows
+			}
+		}
+		parts = append(parts, header+strings.TrimSpace(text[:at]))
+		text = strings.TrimLeft(text[at:], " \n")
 	}
 	return parts
+}
+
+// firstCut returns the length of the first passage of a text, at most limit. It aims at passages of
+// equal length, about five sixths of the limit.
+func firstCut(text string, limit int) int {
+	if len(text) <= limit {
+		return len(text)
+	}
+	usual := limit * 5 / 6
+	count := (len(text) + usual - 1) / usual
+	even := len(text) / count
+	first := max(len(text)-(count-1)*limit, min(limit/2, even))
+	return cutAt(text, first, even, min(limit, even*4/3))
 }
 
 // cutAt returns the best place to cut between first and last: the end of a paragraph, a line, a
@@ -113,8 +166,10 @@ func ending(text string, at int) int {
 }
 
 // shorten cuts what is too long for a title or place.
-func shorten(text string) string {
-	const most = 200
+func shorten(text string) string { return cutTo(text, 200) }
+
+// cutTo cuts a text after most bytes, and marks the cut.
+func cutTo(text string, most int) string {
 	if len(text) <= most {
 		return text
 	}

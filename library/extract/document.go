@@ -3,8 +3,10 @@ package extract
 import (
 	"strings"
 	"unicode"
+	"unicode/utf8"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
 // document is what a file says, in its order.
@@ -15,66 +17,108 @@ type document struct {
 	sections []section
 	// path has the headings around the last section, the title left out.
 	path []heading
+	// page is the current page, or 0 if the document has no pages.
+	page int
 }
 
 // section is the text below one heading, 0 the level of the text before the first one.
 type section struct {
 	level    int
 	headings []string
-	texts    []string
+	// resumed is set if the section continues an earlier one, after a box or a page break.
+	resumed bool
+	page    int
+	blocks  []block
+}
+
+// block is a run of paragraphs, or a table.
+type block struct {
+	text string
+	// header holds the first rows of a table, which are repeated in each of its passages.
+	header string
 }
 
 type heading struct {
-	level int // 1 to 6
+	level int // from 1
 	text  string
 }
 
-// begin starts a section. The first heading of level 1 names the document.
+// begin starts a section. The first heading of level 1 names the document, as does a first heading
+// that repeats the title.
 func (d *document) begin(level int, text string) {
 	text = label(text)
 	if text == "" {
 		return
 	}
-	if level == 1 && !d.named {
+	if !d.named && (level == 1 || len(d.path) == 0 && repeatsTitle(d.title, text)) {
 		d.title, d.named = text, true
+		d.resume(nil)
 		return
 	}
-	for len(d.path) > 0 && d.path[len(d.path)-1].level >= level {
-		d.path = d.path[:len(d.path)-1]
+	n := len(d.path)
+	for n > 0 && d.path[n-1].level >= level {
+		n--
 	}
-	d.path = append(d.path, heading{level, text})
-	s := section{level: level}
-	for _, h := range d.path {
-		s.headings = append(s.headings, h.text)
+	d.resume(append(d.path[:n:n], heading{level, text}))
+	d.sections[len(d.sections)-1].resumed = false
+}
+
+// repeatsTitle reports whether a page's title is the heading, alone or before the site's name.
+func repeatsTitle(title, heading string) bool {
+	rest, ok := strings.CutPrefix(title, heading)
+	first, _ := utf8.DecodeRuneInString(strings.TrimSpace(rest))
+	return ok && (rest == "" || rest[0] == ' ' && strings.ContainsRune("-–—|·", first))
+}
+
+// resume starts a section below the given headings.
+func (d *document) resume(path []heading) {
+	d.path = path
+	s := section{resumed: true, page: d.page}
+	for _, h := range path {
+		s.level, s.headings = h.level, append(s.headings, h.text)
+	}
+	if n := len(d.sections); n > 0 && len(d.sections[n-1].blocks) == 0 {
+		d.sections = d.sections[:n-1]
 	}
 	d.sections = append(d.sections, s)
 }
 
 // add adds a text to the last section.
-func (d *document) add(text string) {
-	text = tidy(text)
-	if text == "" {
+func (d *document) add(text string) { d.addTable(text, 0) }
+
+// addTable adds a table with one row on each line, and the given number of header rows.
+func (d *document) addTable(text string, headerRows int) {
+	b := block{text: tidy(text)}
+	if b.text == "" {
 		return
 	}
+	if rows := strings.SplitN(b.text, "\n", headerRows+1); len(rows) > headerRows {
+		b.header = cutTo(strings.Join(rows[:headerRows], "\n"), headerBytesMax)
+	}
 	if len(d.sections) == 0 {
-		d.sections = append(d.sections, section{})
+		d.resume(nil)
 	}
 	s := &d.sections[len(d.sections)-1]
-	s.texts = append(s.texts, text)
+	s.blocks = append(s.blocks, b)
 }
+
+func (d *document) hasText() bool { return len(d.sections) > 0 && len(d.sections[0].blocks) > 0 }
 
 // digest names what the document says. Files that say the same need not have the same bytes.
 func (d *document) digest() abi.Digest {
 	var parts [][]byte
 	for _, s := range d.sections {
-		parts = append(parts, []byte(strings.Join(s.headings, "\n")))
-		parts = append(parts, []byte(strings.Join(s.texts, "\n")))
+		for _, b := range s.blocks {
+			parts = append(parts, []byte(shorten(strings.Join(s.headings, "\n"))), []byte(b.text))
+		}
 	}
 	return abi.LabelledDigest(d.title, parts...)
 }
 
 // label makes one line of a text.
-func label(text string) string { return strings.Join(strings.Fields(tidy(text)), " ") }
+func label(text string) string {
+	return cutTo(strings.Join(strings.Fields(tidy(text)), " "), passageMax)
+}
 
 // tidy returns a text without characters that control a terminal, hide or turn what is shown, and
 // without space at the end of lines. Of several empty lines one stays.
@@ -106,5 +150,5 @@ func tidy(text string) string {
 		b.WriteString(line)
 		empty = 0
 	}
-	return b.String()
+	return ingest.Normal(b.String())
 }

@@ -100,7 +100,7 @@ func TestWhatIsLeftOutIsNamed(t *testing.T) {
 	outside := folder(t, map[string]string{"secret.txt": "Nobody asked for this."})
 	dir := folder(t, map[string]string{
 		"a.txt": "The same text.", "b.txt": "The same text.\r\n", "empty.md": "\n", "scan.PDF": "%PDF-",
-		"photo.txt": "\x89PNG\r\n", "old.txt": "caf\xe9", "table.csv": "a,b", ".hidden.txt": "Hidden.",
+		"photo.txt": "\x89PNG\r\n", "old.txt": "\xcf\xf0\xe8\xe2\xe5\xf2", "table.csv": "a,b", ".hidden.txt": "Hidden.",
 		"inner/b.md": "# Other\n\nAnother text.", "bad.go": "package", "inner/x_test.go": "package",
 		"void.txt": "", "void2.txt": "\n",
 	})
@@ -120,8 +120,9 @@ func TestWhatIsLeftOutIsNamed(t *testing.T) {
 		t.Errorf("%q", found.Passages)
 	}
 	want := map[string]string{
-		"b.txt": "the same as a.txt", "empty.md": "larger than 64 MiB", "scan.PDF": "cannot be read yet",
-		"photo.txt": "PNG", "old.txt": "Windows-1252", "table.csv": "only .md", "bad.go": "read Go",
+		"b.txt": "the same as a.txt", "empty.md": "larger than 64 MiB", "scan.PDF": "no PDF reader",
+		"photo.txt": "PNG", "old.txt": "--encoding", "table.csv": "not a supported",
+		"bad.go":   "read Go",
 		"file.txt": "out of the directory", "folder": "out of the directory",
 		"up.txt":      "out of the directory",
 		"nowhere.txt": "broken link", "void.txt": "no text", "void2.txt": "no text",

@@ -1,8 +1,9 @@
 package extract
 
 import (
-	"fmt"
+	"context"
 	"io"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -10,47 +11,81 @@ import (
 	"github.com/cerberus-host/cerberus/library"
 )
 
-// read adds the passages of a file, or why there are none.
-func (r *reader) read(name string) {
+// input is a file that is being read.
+type input struct {
+	options *Options
+	raw     []byte
+	// report collects the notices about the file.
+	report File
+}
+
+// formats returns the readers of documents, by file name extension. Go source and PDF are special.
+func formats() map[string]func(*input) (*document, error) {
+	return map[string]func(*input) (*document, error){
+		".md": readMarkdown, ".markdown": readMarkdown, ".mdx": readMDX,
+		".txt": readText, ".text": readText,
+		".html": readHTML, ".htm": readHTML, ".xhtml": readHTML,
+	}
+}
+
+// Extensions returns the file name extensions that [Read] supports, such as ".md".
+func Extensions() []string {
+	return append(slices.Sorted(maps.Keys(formats())), ".go")
+}
+
+// read adds the passages of a file, or returns the reason why there are none.
+func (r *reader) read(ctx context.Context, name string) error {
 	kind := strings.ToLower(path.Ext(name))
 	if kind == ".go" && !documented(name) {
-		return
+		return nil
 	}
-	read := readerOf(kind)
-	if read == nil {
-		r.leaveOut(name, unreadKind(kind))
-		return
-	}
-	raw, err := r.content(name)
+	in := &input{options: r.options, report: File{Name: r.source(name)}}
+	documents, err := r.parse(ctx, in, name, kind)
 	if err != nil {
-		r.leaveOut(name, cause(err))
-		return
-	}
-	documents, err := read(raw, name)
-	if err != nil {
-		r.leaveOut(name, cause(err))
-		return
+		return err
 	}
 	var passages []library.Passage
 	for _, d := range documents {
 		digest := d.digest()
-		if first := r.seen[digest]; first != "" && kind != ".go" && len(d.sections) > 0 {
-			r.leaveOut(name, "it says the same as "+first)
-			return
+		if first := r.seen[digest]; first != "" && kind != ".go" && d.hasText() {
+			return skip(CodeDuplicate, "it says the same as %s", first)
 		}
-		r.seen[digest] = r.source(name)
+		r.seen[digest] = in.report.Name
 		if d.title == "" {
 			d.title = label(strings.TrimSuffix(path.Base(name), path.Ext(name)))
 		}
-		passages = append(passages, d.passages(r.source(name))...)
+		passages = append(passages, d.passages(in.report.Name)...)
 	}
 	switch {
 	case len(passages) > 0:
+		in.report.Passages = len(passages)
 		r.found.Documents++
+		r.found.Files = append(r.found.Files, in.report)
 		r.found.Passages = append(r.found.Passages, passages...)
 	case kind != ".go":
-		r.leaveOut(name, "there is no text in it")
+		return skip(CodeEmpty, "there is no text in it, apart from headings, navigation or comments")
 	}
+	return nil
+}
+
+// parse returns the documents in a file. Only Go source has several.
+func (r *reader) parse(ctx context.Context, in *input, name, kind string) ([]*document, error) {
+	read := formats()[kind]
+	if kind == ".pdf" && r.options.PDF != nil {
+		read = func(in *input) (*document, error) { return readPaged(ctx, in) }
+	}
+	if read == nil && kind != ".go" {
+		return nil, unsupported(kind)
+	}
+	var err error
+	if in.raw, err = r.content(name); err != nil {
+		return nil, err
+	}
+	if kind == ".go" {
+		return readGo(in.raw, name)
+	}
+	d, err := read(in)
+	return []*document{d}, err
 }
 
 // content reads a file of the folder.
@@ -65,9 +100,34 @@ func (r *reader) content(name string) ([]byte, error) {
 		return nil, err
 	}
 	if len(raw) > FileBytesMax {
-		return nil, fmt.Errorf("it is larger than %d MiB: divide it", FileBytesMax>>20)
+		return nil, skip(CodeTooLarge, "it is larger than %d MiB: divide it", FileBytesMax>>20)
 	}
 	return raw, nil
+}
+
+// readPaged reads a PDF file with the caller's extractor.
+func readPaged(ctx context.Context, in *input) (*document, error) {
+	paged, err := in.options.PDF(ctx, in.raw)
+	if err != nil {
+		return nil, err
+	}
+	in.report.UnreadPages = paged.UnreadPages
+	d := &document{title: label(paged.Title), named: true}
+	for _, b := range paged.Blocks {
+		if b.Page != d.page {
+			d.page = b.Page
+			d.resume(d.path)
+		}
+		switch {
+		case b.Level > 0:
+			d.begin(b.Level, b.Text)
+		case b.Table:
+			d.addTable(b.Text, 1)
+		default:
+			d.add(b.Text)
+		}
+	}
+	return d, nil
 }
 
 // documented reports whether others can use what a file of Go code has.
@@ -77,32 +137,13 @@ func documented(name string) bool {
 		!slices.Contains(folders, "vendor")
 }
 
-// readerOf returns what reads a kind of file, by the end of its name; nil if nothing does.
-func readerOf(kind string) func(raw []byte, name string) ([]*document, error) {
-	var read func([]byte) (*document, error)
+// unsupported returns the reason for skipping a file of an unknown format.
+func unsupported(kind string) error {
 	switch kind {
-	case ".md", ".markdown":
-		read = readMarkdown
-	case ".txt", ".text":
-		read = readText
-	case ".html", ".htm", ".xhtml":
-		read = readHTML
-	case ".go":
-		return readGo
-	default:
-		return nil
+	case ".pdf":
+		return skip(CodeUnsupported, "this program has no PDF reader: use cerberus library build")
+	case ".doc", ".odt", ".rtf", ".pages", ".epub", ".ppt", ".pptx", ".odp":
+		return skip(CodeUnsupported, "this format is not supported: save it as DOCX or PDF")
 	}
-	return func(raw []byte, _ string) ([]*document, error) {
-		d, err := read(raw)
-		return []*document{d}, err
-	}
-}
-
-// unreadKind says what to do with a file that nothing reads.
-func unreadKind(kind string) string {
-	switch kind {
-	case ".pdf", ".doc", ".docx", ".odt", ".rtf", ".epub", ".ppt", ".pptx", ".odp":
-		return "files of this kind cannot be read yet: save it as HTML or plain text"
-	}
-	return "only .md, .txt, .html and .go are read"
+	return skip(CodeUnsupported, "it is not a supported kind of document")
 }

@@ -118,14 +118,14 @@ func (c *code) add(title string, declared ast.Decl, text *ast.CommentGroup) {
 	var parser comment.Parser
 	printer := comment.Printer{HeadingLevel: 2}
 	page := printer.HTML(parser.Parse(text.Text()))
-	d, err := pageOf(string(page), false)
-	if err != nil || len(d.sections) == 0 {
+	d, err := pageOf("", string(page), false)
+	if err != nil || !d.hasText() {
 		return
 	}
 	var source bytes.Buffer
 	if declared != nil && format.Node(&source, c.files, declared) == nil {
 		first := &d.sections[0]
-		first.texts = append([]string{tidy(source.String())}, first.texts...)
+		first.blocks = append([]block{{text: tidy(source.String())}}, first.blocks...)
 	}
 	d.title = title
 	c.found = append(c.found, d)

@@ -1,43 +1,27 @@
 package extract
 
 import (
-	"bytes"
-	"errors"
-	"fmt"
-	"io"
+	"slices"
+	"strconv"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
-	"golang.org/x/net/html"
 	"golang.org/x/net/html/atom"
-	"golang.org/x/net/html/charset"
-
-	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
-// readHTML reads a page, also in an older encoding if the page names it.
-func readHTML(raw []byte) (*document, error) {
-	text, err := ingest.Text(raw)
+// readHTML reads a page.
+func readHTML(in *input) (*document, error) {
+	text, err := in.text(declaredCharset(in.raw))
 	if err != nil {
-		head := bytes.ToLower(raw[:min(len(raw), 1024)]) // where browsers look
-		encoding, name, _ := charset.DetermineEncoding(head, "")
-		if name == "utf-8" || !bytes.Contains(head, []byte("charset")) {
-			return nil, err
-		}
-		decoded, wrong := encoding.NewDecoder().Bytes(raw)
-		if wrong != nil {
-			return nil, fmt.Errorf("read it as %s: %w", name, wrong)
-		}
-		text = ingest.Normal(string(decoded))
+		return nil, err
 	}
-	d, err := pageOf(text, true)
-	if errors.Is(err, errUnclosed) || err == nil && len(d.sections) == 0 {
-		d, err = pageOf(text, false)
+	meta, text := frontMatter(text)
+	if meta.draft && !in.options.All {
+		return nil, errDraft
 	}
-	return d, err
+	return pageOf(meta.title, text, true)
 }
-
-// errUnclosed is returned when the rest of a page would be left out for an element without an end.
-var errUnclosed = errors.New("an element that is left out has no end")
 
 // gap is what separates a text from the one before it.
 type gap int
@@ -51,143 +35,194 @@ const (
 
 // page collects the text of a page as a browser would show it.
 type page struct {
-	doc  document
+	// doc is nil while a heading or a cell is collected, which has no structure of its own.
+	doc  *document
 	text strings.Builder
 	gap  gap
-	// mark is put before the next text: a bullet, or the line between cells.
+	// mark is put before the next text: a bullet or an item's number.
 	mark string
-	// pre is how many elements around keep their line ends, cell whether the text is in a table's.
-	pre  int
-	cell bool
-	// level is that of the heading whose text is being read, 0 for none.
-	level int
-	title bool
+	// last is the last character of the text so far.
+	last rune
+	// contentOnly leaves out navigation, and images adds the descriptions of images.
+	contentOnly, images bool
+	// pre and notes count the enclosing elements that keep their line ends, and that are notes.
+	pre, notes int
+	// cells counts the cells of the tables so far, including those that spans fill.
+	cells int
 }
 
-// pageOf reads a page. Menus and the like are left out on request.
-func pageOf(text string, contentOnly bool) (*document, error) {
-	p := &page{}
-	z := html.NewTokenizer(strings.NewReader(text))
-	var skipped atom.Atom
-	depth := 0
-	for {
-		kind := z.Next()
-		if kind == html.ErrorToken {
-			if err := z.Err(); !errors.Is(err, io.EOF) {
-				return nil, fmt.Errorf("read HTML: %w", err)
-			}
-			break
-		}
-		if kind == html.TextToken {
-			if depth == 0 {
-				p.write(string(z.Text()))
-			}
-			continue
-		}
-		name, _ := z.TagName()
-		tag := atom.Lookup(name)
-		switch {
-		case depth > 0 && tag == skipped && kind == html.StartTagToken:
-			depth++
-		case depth > 0 && tag == skipped && kind == html.EndTagToken:
-			depth--
-		case depth > 0:
-		case kind == html.StartTagToken && (neverShown(tag) || contentOnly && besideContent(tag)):
-			skipped, depth = tag, 1
-		case kind == html.StartTagToken, kind == html.SelfClosingTagToken:
-			p.start(tag)
-		case kind == html.EndTagToken:
-			p.end(tag)
-		}
+// pageOf reads a page with a default title. Navigation is left out on request.
+func pageOf(title, text string, contentOnly bool) (*document, error) {
+	root, err := parseTree(text)
+	if err != nil {
+		return nil, err
 	}
-	if depth > 0 && contentOnly {
-		return nil, errUnclosed
-	}
+	p := &page{doc: &document{title: title}, contentOnly: contentOnly}
+	p.children(root)
 	p.flush()
-	return &p.doc, nil
+	if p.cells > cellsMax {
+		return nil, errTooLarge
+	}
+	return p.doc, nil
 }
 
-func neverShown(tag atom.Atom) bool {
-	switch tag {
-	case atom.Script, atom.Style, atom.Template, atom.Noscript, atom.Iframe, atom.Object, atom.Svg,
-		atom.Select, atom.Textarea:
-		return true
-	default:
-		return false
+func (p *page) children(n *node) {
+	number := int(n.number)
+	for _, c := range n.children {
+		switch {
+		case c.name == "":
+			p.write(c.text)
+		case p.omits(c):
+		case c.tag == atom.Li:
+			p.separate(lineGap)
+			p.mark = "- "
+			if n.tag == atom.Ol {
+				p.mark = strconv.Itoa(number) + ". "
+				number++
+			}
+			p.children(c)
+			p.mark = ""
+		default:
+			p.element(c)
+		}
 	}
 }
 
-func besideContent(tag atom.Atom) bool {
-	return tag == atom.Nav || tag == atom.Footer || tag == atom.Button
+// omits reports whether an element is left out.
+func (p *page) omits(n *node) bool {
+	introduced := p.doc == nil || p.last == ':' || p.last == '：'
+	return n.is(invisible) || p.contentOnly && n.isNavigation(introduced)
 }
 
-func (p *page) start(tag atom.Atom) {
-	switch tag {
-	case atom.Title:
+func (p *page) element(n *node) {
+	switch level := headingLevel(n.tag); {
+	case n.tag == atom.Title:
+		if p.doc != nil && !p.doc.named {
+			p.doc.title = p.line(n)
+		}
+	case level > 0 && p.doc != nil && p.notes == 0 && n.letters <= passageMax:
 		p.flush()
-		p.title = true
-	case atom.H1, atom.H2, atom.H3, atom.H4, atom.H5, atom.H6:
-		p.flush()
-		p.level = int(tag.String()[1] - '0')
-	case atom.Pre:
-		p.separate(paragraphGap)
+		p.doc.begin(level, p.line(n))
+		p.last = 0
+	case n.tag == atom.Table && p.doc != nil && p.table(n):
+	case isBlock(n.tag):
+		p.block(n)
+	case n.is(raised | lowered):
+		p.script(n, n.is(raised))
+	case n.is(checkbox):
+		p.write(map[bool]string{true: "[x] ", false: "[ ] "}[n.is(checked)])
+	case n.tag == atom.Img && p.images:
+		p.write(n.text)
+	case slices.Contains([]atom.Atom{atom.Br, atom.Dt, atom.Dd, atom.Summary, atom.Tr}, n.tag):
+		p.separate(lineGap)
+		p.children(n)
+	case slices.Contains([]string{"msup", "msub", "mfrac", "msqrt"}, n.name):
+		p.formula(n)
+	default:
+		p.children(n)
+	}
+}
+
+// block writes a paragraph or a box. The heading of a note is plain text, and the headings of other
+// boxes end with them.
+func (p *page) block(n *node) {
+	p.separate(paragraphGap)
+	switch {
+	case n.tag == atom.Pre:
 		p.pre++
-	case atom.Li:
-		p.separate(lineGap)
-		p.mark = "- "
-	case atom.Tr:
-		p.cell = false
-		p.separate(lineGap)
-	case atom.Td, atom.Th:
-		if p.cell {
-			p.separate(spaceGap)
-			p.mark = "| "
-		}
-		p.cell = true
-	case atom.Br, atom.Dt, atom.Dd, atom.Option, atom.Summary:
-		p.separate(lineGap)
+		p.children(n)
+		p.pre--
+	case p.doc == nil || n.headings == 0 || !n.is(scope):
+		p.children(n)
+	case n.is(note) && n.headings == 1:
+		p.notes++
+		p.children(n)
+		p.notes--
 	default:
-		if isBlock(tag) {
-			p.separate(paragraphGap)
+		outside := p.doc.path
+		p.children(n)
+		if n.letters > headingLetters(n) {
+			p.flush()
+			p.doc.resume(outside)
 		}
+	}
+	p.separate(paragraphGap)
+}
+
+// headingLetters counts the letters in the headings that are children of n.
+func headingLetters(n *node) int32 {
+	var letters int32
+	for _, c := range n.children {
+		if c.headings > 0 && (headingLevel(c.tag) > 0 || len(c.children) == 1) {
+			letters += c.letters
+		}
+	}
+	return letters
+}
+
+// line returns the text of an element as one line.
+func (p *page) line(n *node) string {
+	inner := &page{contentOnly: p.contentOnly, images: p.images}
+	inner.children(n)
+	return strings.Join(strings.Fields(inner.text.String()), " ")
+}
+
+// script writes a superscript or subscript so that it cannot be read as part of a number.
+func (p *page) script(n *node, raised bool) {
+	text := p.line(n)
+	first, _ := utf8.DecodeRuneInString(text)
+	switch {
+	case text == "":
+	case !raised:
+		if unicode.IsDigit(p.last) && unicode.IsDigit(first) {
+			text = "_" + text
+		}
+		p.put(text)
+	case n.links > 0 && first != '[': // a footnote
+		p.put("[" + text + "]")
+	default:
+		p.put(Superscript(p.last, text))
 	}
 }
 
-func (p *page) end(tag atom.Atom) {
-	switch tag {
-	case atom.Title, atom.H1, atom.H2, atom.H3, atom.H4, atom.H5, atom.H6:
-		p.flush()
-	case atom.Pre:
-		p.pre = max(0, p.pre-1)
-		p.separate(paragraphGap)
-	case atom.Li:
-		p.mark = ""
-	case atom.Table:
-		p.cell = false
-		p.separate(paragraphGap)
-	default:
-		if isBlock(tag) {
-			p.separate(paragraphGap)
-		}
+// Superscript returns the plain form of raised text that follows the character before: "^3" or
+// "^(n+1)" for an exponent, and the text itself for the ending of an ordinal or a sign such as ®.
+func Superscript(before rune, text string) string {
+	ordinal := slices.Contains([]string{"st", "nd", "rd", "th", "er", "re", "ème"}, text)
+	if unicode.IsDigit(before) && ordinal || strings.HasPrefix(text, "[") ||
+		strings.Trim(text, "®™©*†‡°ºª ") == "" {
+		return text
 	}
+	return "^" + grouped(text)
 }
 
-func isBlock(tag atom.Atom) bool {
-	switch tag {
-	case atom.P, atom.Div, atom.Section, atom.Article, atom.Main, atom.Header, atom.Aside, atom.Ul,
-		atom.Ol, atom.Dl, atom.Table, atom.Blockquote, atom.Figure, atom.Figcaption, atom.Hr,
-		atom.Address, atom.Details, atom.Form, atom.Fieldset, atom.Body, atom.Head:
-		return true
-	default:
-		return false
+// grouped puts parentheses around an operand that is more than a signed number or a word.
+func grouped(text string) string {
+	if strings.ContainsFunc(strings.TrimLeft(text, "-−+"), func(r rune) bool {
+		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && r != '.'
+	}) {
+		return "(" + text + ")"
 	}
+	return text
+}
+
+// formula writes the elements of MathML whose operands would otherwise run together.
+func (p *page) formula(n *node) {
+	if n.name == "msqrt" {
+		p.put("√" + grouped(p.line(n)))
+		return
+	}
+	var operands []string
+	for _, c := range n.children {
+		if c.name != "" {
+			operands = append(operands, grouped(p.line(&node{children: []*node{c}})))
+		}
+	}
+	p.put(strings.Join(operands, map[string]string{"msup": "^", "msub": "_", "mfrac": "/"}[n.name]))
 }
 
 // separate sets at least this gap before the next text, or the mark that is to stand before that.
 func (p *page) separate(by gap) {
-	if p.cell {
-		by = min(by, spaceGap)
-	}
 	if p.mark == "" {
 		p.gap = max(p.gap, by)
 	}
@@ -199,18 +234,17 @@ func (p *page) write(text string) {
 		p.put(text)
 		return
 	}
-	words := strings.Fields(text)
-	if len(words) == 0 {
-		if text != "" {
-			p.separate(spaceGap)
-		}
-		return
-	}
-	if strings.ContainsAny(text[:1], " \n\t\f") {
+	if first, _ := utf8.DecodeRuneInString(text); unicode.IsSpace(first) {
 		p.separate(spaceGap)
 	}
-	p.put(strings.Join(words, " "))
-	if strings.ContainsAny(text[len(text)-1:], " \n\t\f") {
+	words := 0
+	for word := range strings.FieldsSeq(text) {
+		if words++; words > 1 {
+			p.separate(spaceGap)
+		}
+		p.put(word)
+	}
+	if last, _ := utf8.DecodeLastRuneInString(text); unicode.IsSpace(last) {
 		p.separate(spaceGap)
 	}
 }
@@ -222,19 +256,12 @@ func (p *page) put(text string) {
 	p.text.WriteString(p.mark)
 	p.text.WriteString(text)
 	p.gap, p.mark = noGap, ""
+	p.last, _ = utf8.DecodeLastRuneInString(text)
 }
 
-// flush ends a title, a heading or the text before one.
+// flush adds the collected text to the document.
 func (p *page) flush() {
-	text := p.text.String()
-	switch {
-	case p.title:
-		p.doc.title = label(text)
-	case p.level > 0:
-		p.doc.begin(p.level, text)
-	default:
-		p.doc.add(text)
-	}
+	p.doc.add(p.text.String())
 	p.text.Reset()
-	p.gap, p.mark, p.title, p.level = noGap, "", false, 0
+	p.gap, p.mark = noGap, ""
 }

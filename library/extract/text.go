@@ -1,6 +1,7 @@
 package extract
 
 import (
+	"cmp"
 	"regexp"
 	"strings"
 
@@ -13,20 +14,41 @@ const titleMax = 100
 // colours are what a terminal takes for colours and the like.
 var colours = regexp.MustCompile("\x1b\\[[0-9;?]*[A-Za-z]")
 
-// textOf returns the text of a file, without colours and spaces of special kinds.
-func textOf(raw []byte) (string, error) {
-	text, err := ingest.Text(raw)
+// charsetDeclaration matches the encoding that an HTML or XML file declares.
+var charsetDeclaration = regexp.MustCompile(
+	`(?i)<(?:meta\s[^>]*charset|\?xml\s[^>]*encoding)\s*=\s*["']?([\w:.-]+)`)
+
+// declaredCharset returns the legacy encoding that a page declares, or "".
+func declaredCharset(raw []byte) string {
+	match := charsetDeclaration.FindSubmatch(raw[:min(len(raw), 4096)])
+	if match == nil || ingest.CheckEncoding(string(match[1])) != nil ||
+		strings.HasPrefix(strings.ToLower(string(match[1])), "utf") {
+		return ""
+	}
+	return string(match[1])
+}
+
+// text returns the text of a file, without colours and spaces of special kinds. A legacy encoding
+// is the declared one, or else that of the options, or else detected.
+func (in *input) text(declared string) (string, error) {
+	text, legacy, err := ingest.Decode(in.raw, cmp.Or(declared, in.options.Encoding))
 	if err != nil {
 		return "", err
+	}
+	if declared == "" {
+		in.report.Encoding = legacy
 	}
 	return strings.ReplaceAll(colours.ReplaceAllString(text, ""), "\u00a0", " "), nil
 }
 
 // readText reads a plain text. A first line that stands alone is its title.
-func readText(raw []byte) (*document, error) {
-	text, err := textOf(raw)
+func readText(in *input) (*document, error) {
+	text, err := in.text("")
 	if err != nil {
 		return nil, err
+	}
+	if meta, _ := frontMatter(text); meta.draft && !in.options.All {
+		return nil, errDraft
 	}
 	d := &document{}
 	text = tidy(text)
