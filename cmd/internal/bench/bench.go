@@ -51,6 +51,8 @@ type Options struct {
 	Released string
 	// Models are those of area language; none means SmolLM2-135M-Instruct.
 	Models []Model
+	// Home is the directory in whose cache area library keeps sentence encoders.
+	Home string
 	// JSON prints each area as one JSON document in place of a table.
 	JSON bool
 	// Compiler is the command of a process that compiles a module, as in the sandbox's
@@ -78,7 +80,7 @@ func Run(ctx context.Context, o Options) (err error) {
 	}
 	b := &bench{
 		asks: o.Asks, baseline: o.Baseline, block: o.Block, large: o.Large, compiler: o.Compiler,
-		program: o.Program, released: o.Released, models: o.Models, log: o.Log,
+		program: o.Program, released: o.Released, models: o.Models, home: o.Home, log: o.Log,
 	}
 	if slices.ContainsFunc(chosen, func(a area) bool { return !a.plain }) {
 		if b.brains, err = readBrains(o.Brains); err != nil {
@@ -143,6 +145,7 @@ func fill[R benchfile.Kind](
 type bench struct {
 	brains   []plugins.Brain
 	scratch  string
+	home     string
 	asks     int
 	baseline bool
 	block    bool

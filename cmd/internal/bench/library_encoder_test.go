@@ -1,0 +1,33 @@
+package bench
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/encoders"
+	"github.com/cerberus-host/cerberus/internal/benchfile"
+	"github.com/cerberus-host/cerberus/internal/language/encoder/encodertest"
+)
+
+func TestEncoderFigures(t *testing.T) {
+	t.Setenv("HF_HUB_OFFLINE", "1")
+	var out strings.Builder
+	b := &bench{scratch: t.TempDir(), home: t.TempDir(), log: &out}
+	f := new(benchfile.File)
+	if rows, err := b.measureEncoders(t.Context()); err != nil || len(rows) > 0 ||
+		!strings.Contains(out.String(), "skip the encoder") {
+		t.Fatalf("without a network: %v, %v, %q", err, rows, &out)
+	}
+	module, model := encodertest.Build(t, 1)
+	if err := b.measureEncoder(t.Context(), f, encoders.Multilingual, module, model); err != nil {
+		t.Fatal(err)
+	}
+	if err := f.Print(&out); err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{"English passage", "Japanese passage", "padded question", "open"} {
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("no figure for %q in\n%s", want, &out)
+		}
+	}
+}
