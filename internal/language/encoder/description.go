@@ -5,13 +5,13 @@ import (
 	"fmt"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/internal/language/executor"
 	"github.com/cerberus-host/cerberus/internal/language/graph"
 	"github.com/cerberus-host/cerberus/internal/language/spec"
 	"github.com/cerberus-host/cerberus/internal/wasmdata"
 )
 
-// The limits of an encoder. They admit a BERT-base.
+// The limits of an encoder. They admit a BERT-base, and keep the working memory of each core below
+// 33 MiB.
 const (
 	// DimensionsMax bounds the length of a vector, and the width of attention.
 	DimensionsMax = 1024
@@ -24,8 +24,6 @@ const (
 	weightsMax = 96 << 20
 	// contextMax bounds a window, whatever context the model has.
 	contextMax = 512
-	// stateBytesMax bounds the memory that each core needs beside the model.
-	stateBytesMax = 96 << 20
 )
 
 // ErrEncoder is returned for files that are not an imported sentence encoder within the limits.
@@ -80,7 +78,7 @@ func (d *description) read(module []byte) (err error) {
 		return err
 	}
 	if d.manifest.Task != abi.TaskEmbed || d.manifest.Params != abi.ParamsMasked {
-		return fmt.Errorf("Brain %s does not embed texts", d.manifest.Name)
+		return fmt.Errorf("the Brain %s does not embed texts", d.manifest.Name)
 	}
 	packed, err := wasmdata.Last(module)
 	if err != nil {
@@ -101,11 +99,9 @@ func (d *description) read(module []byte) (err error) {
 	if 2*d.frameSlots() >= min(d.graph.Context, questionSlots) {
 		return errors.New("its special tokens take half of its context")
 	}
-	state := executor.StateBytes(nil, d.graph, d.graph.Context)
 	return errors.Join(
 		atMost("bytes in its model", d.manifest.Model.Size(), ModelBytesMax),
-		atMost("weights for each token", d.graph.Weights(), weightsMax),
-		atMost("bytes of working memory", state, stateBytesMax))
+		atMost("weights for each token", d.graph.Weights(), weightsMax))
 }
 
 func checkSpec(s *spec.Spec) error {

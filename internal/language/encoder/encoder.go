@@ -3,6 +3,7 @@ package encoder
 import (
 	"context"
 	"fmt"
+	"math"
 	"runtime"
 	"sync"
 	"time"
@@ -11,7 +12,6 @@ import (
 	"github.com/cerberus-host/cerberus/internal/cores"
 	"github.com/cerberus-host/cerberus/internal/language/executor"
 	"github.com/cerberus-host/cerberus/internal/language/tokens"
-	"github.com/cerberus-host/cerberus/internal/retry"
 )
 
 const (
@@ -25,6 +25,13 @@ const (
 	// that fit into questionSlots.
 	QuestionBytesMax = 512
 	questionSlots    = 128
+	// questionNormalMax bounds a normalised question. BERT makes five bytes of a Chinese character.
+	questionNormalMax = 768
+
+	// padPeriod is the time that tokenising a question appears to take. BenchmarkSlowestTables of
+	// package tokens measures the real one.
+	padPeriod    = 20 * time.Millisecond
+	wasmSlowdown = 5
 
 	// growthMax bounds how much the normalisers may lengthen a text, apart from growthSlack bytes.
 	// Decomposing Hangul triples its bytes.
@@ -38,8 +45,7 @@ type Encoder struct {
 	tokeniser tokens.Bounded
 	model     *executor.Model
 	products  *executor.Local
-	// sleep is [retry.Sleep] outside of tests.
-	sleep func(context.Context, time.Duration) error
+	now       func() time.Time
 }
 
 // Open returns the encoder of a module and its model, which is the concatenation of all parts. The
@@ -53,7 +59,7 @@ func Open(module, model []byte) (*Encoder, error) {
 	if size := d.manifest.Model.Size(); int64(len(model)) != size {
 		return nil, fmt.Errorf("%w: its model has %d bytes instead of %d", ErrEncoder, len(model), size)
 	}
-	e := &Encoder{description: d, sleep: retry.Sleep}
+	e := &Encoder{description: d, now: time.Now} //nolint:forbidigo // padding needs the real clock
 	if e.tokeniser, err = tokens.OpenBounded(d.table); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrEncoder, err)
 	}
@@ -101,13 +107,7 @@ func (e *Encoder) Passages(
 // text. For a short text it is the vector that [Encoder.Passages] returns. Question fails only if
 // ctx ends.
 func (e *Encoder) Question(ctx context.Context, text string) ([]int16, error) {
-	slots := make([]int32, min(questionSlots, e.graph.Context))
-	start := time.Now()
-	ids := e.tokenise(cut(text, QuestionBytesMax))
-	copy(slots, e.frame(ids[:min(len(ids), len(slots)-e.frameSlots())]))
-	if err := e.sleep(ctx, padding(time.Since(start))); err != nil {
-		return nil, err
-	}
+	slots := e.questionWindow(text)
 	pool := cores.New(0)
 	defer pool.Close()
 	vector := e.vector(ctx, e.model.NewState(pool, e.products.On(pool)), [][]int32{slots})
@@ -117,14 +117,28 @@ func (e *Encoder) Question(ctx context.Context, text string) ([]int16, error) {
 	return vector, nil
 }
 
-// padding returns the pause that hides how long tokenising a question took. It completes a period
-// that the slowest table stays within on an idle machine; a busy one may need several periods.
-func padding(elapsed time.Duration) time.Duration {
-	period := 20 * time.Millisecond
+// questionWindow returns a fixed number of slots for a text, after a fixed time.
+func (e *Encoder) questionWindow(text string) []int32 {
+	slots := make([]int32, min(questionSlots, e.graph.Context))
+	start := e.now()
+	ids := e.tokenise(cut(text, QuestionBytesMax), questionNormalMax)
+	copy(slots, e.frame(ids[:min(len(ids), len(slots)-e.frameSlots())]))
+	e.pad(start)
+	return slots
+}
+
+// pad hides how long tokenising a question took. It completes a period that the slowest table stays
+// within on an idle machine; a busy one may need several periods. It spins, because the error of a
+// sleep depends on the sleep's length.
+func (e *Encoder) pad(start time.Time) {
+	period := padPeriod
 	if runtime.GOARCH == "wasm" {
-		period *= 5
+		period *= wasmSlowdown
 	}
-	return period - elapsed%period
+	elapsed := e.now().Sub(start)
+	for end := elapsed.Truncate(period) + period; elapsed < end; {
+		elapsed = e.now().Sub(start)
+	}
 }
 
 // cut returns at most limit bytes of text, and does not split a character.
@@ -139,15 +153,16 @@ func cut(text string, limit int) string {
 	return text[:end]
 }
 
-func (e *Encoder) tokenise(text string) []int32 {
-	limit := growthMax*len(text) + growthSlack
+// tokenise returns the tokens of at most limit bytes of the normalised text.
+func (e *Encoder) tokenise(text string, limit int) []int32 {
+	limit = min(limit, growthMax*len(text)+growthSlack)
 	ids := e.tokeniser.Encode(nil, text, limit)
 	return ids[:min(len(ids), limit)]
 }
 
 // windows returns the slots of the fewest windows that hold all tokens of a text.
 func (e *Encoder) windows(text string) [][]int32 {
-	ids, room := e.tokenise(text), e.graph.Context-e.frameSlots()
+	ids, room := e.tokenise(text, math.MaxInt), e.graph.Context-e.frameSlots()
 	windows := make([][]int32, max((len(ids)+room-1)/room, 1))
 	for i := range windows {
 		size := len(ids) / (len(windows) - i)

@@ -96,7 +96,7 @@ func TestCoverageIsIndependentOfSecrets(t *testing.T) {
 func TestArithmeticHasNoHiddenBranch(t *testing.T) {
 	forbidden := regexp.MustCompile(`^(m(in|ax)|math\..*|bits\.(Div|Rem).*|/=?|%=?|&&|\|\|)$`)
 	allowed := regexp.MustCompile(`^math\.Float(32|64)(from)?bits$`)
-	for _, name := range []string{"scalar.go", "portable.go", "product.go"} {
+	for _, name := range []string{"scalar.go", "portable.go", "product.go", "direction.go"} {
 		files := token.NewFileSet()
 		file, err := parser.ParseFile(files, name, nil, 0)
 		if err != nil {

@@ -16,7 +16,7 @@ const pieceBytesMax = 64
 
 // ErrUnbounded is returned by [OpenBounded] for a table that could make a short text slow.
 var ErrUnbounded = errors.New("the tokeniser has a token or a replacement of more than 64 bytes, " +
-	"or repeats a step")
+	"or an unusual pre-tokeniser")
 
 // Bounded is a tokeniser whose work is a small multiple of a limit, whatever its table holds.
 type Bounded struct{ t *Tokenizer }
@@ -35,12 +35,13 @@ func OpenBounded(table []byte) (Bounded, error) {
 	var seen [SplitPrefixSpace + 1]bool
 	for _, s := range t.splitters {
 		kind := min(s.kind, SplitPrefixMark) // the steps that add a prefix count as one
-		if seen[kind] {
+		// WordPiece may search from each byte, and marks triple the bytes of spaces.
+		if seen[kind] || kind == SplitMarkSpaces && t.model == ModelWordPiece {
 			return Bounded{}, ErrUnbounded
 		}
 		seen[kind] = true
 	}
-	for section := SectionAddedRaw; section <= SectionContinuations; section++ {
+	for section := SectionAddedNormal; section <= SectionContinuations; section++ {
 		if nodes := len(t.sections[section]); !t.trie(section).shallow(0, pieceBytesMax, &nodes) {
 			return Bounded{}, ErrUnbounded
 		}
@@ -79,24 +80,19 @@ func (t trie) shallow(at, room int, nodes *int) bool {
 }
 
 // Encode is like [Tokenizer.Encode], but drops the end of a text that any normaliser makes longer
-// than limit bytes.
+// than limit bytes. Added tokens that match before normalisation count as ordinary text: each would
+// start the normalisers anew.
 func (b Bounded) Encode(dst []int32, text string, limit int) []int32 {
 	e := &encoder{Tokenizer: b.t, out: dst}
-	e.cutAdded(SectionAddedRaw, text, func(raw string, rawFirst bool) {
-		normal, longest := b.normalise(raw, limit)
-		limit -= longest
-		e.cutAdded(SectionAddedNormal, normal, func(normal string, first bool) {
-			e.split(b.t.splitters, normal, rawFirst && first)
-		})
+	e.cutAdded(SectionAddedNormal, b.normalise(text, limit), func(normal string, first bool) {
+		e.split(b.t.splitters, normal, first)
 	})
 	return e.out
 }
 
-// normalise applies the normalisers and cuts each result at limit bytes. It also returns the length
-// of the longest result.
-func (b Bounded) normalise(text string, limit int) (normal string, longest int) {
+// normalise is [Tokenizer.Normalise] with another limit.
+func (b Bounded) normalise(text string, limit int) string {
 	text = text[:min(len(text), limit)]
-	longest = len(text)
 	for _, s := range b.t.normalisers {
 		if text == "" {
 			break
@@ -114,7 +110,6 @@ func (b Bounded) normalise(text string, limit int) (normal string, longest int) 
 			text = b.t.rewrite(s, text, limit)
 		}
 		text = text[:min(len(text), limit)]
-		longest = max(longest, len(text))
 	}
-	return text, longest
+	return text
 }

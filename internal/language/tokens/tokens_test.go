@@ -108,6 +108,11 @@ func checkBounded(t *testing.T, table []byte, text string) {
 			t.Fatalf("%d bytes became %d tokens", len(text), n)
 		}
 	}
+	if bounded, err := tokens.OpenBounded(table); err == nil {
+		if n := len(bounded.Encode(nil, text, 100)); n > 1000 {
+			t.Fatalf("100 bytes became %d tokens", n)
+		}
+	}
 }
 
 func TestDamagedTablesAreHarmless(t *testing.T) {

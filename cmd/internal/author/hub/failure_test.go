@@ -9,6 +9,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 )
 
 type failure struct {
@@ -168,4 +169,51 @@ func FuzzResolve(f *testing.F) {
 			}
 		}
 	})
+}
+
+type roundTripper func(*http.Request) (*http.Response, error)
+
+func (f roundTripper) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }
+
+func TestFailFast(t *testing.T) {
+	for name, fail := range map[string]func(*http.Request) error{
+		"refused": func(*http.Request) error { return syscall.ECONNREFUSED },
+		"silent":  func(r *http.Request) error { <-r.Context().Done(); return r.Context().Err() },
+	} {
+		s, requests := newServer(t), 0
+		s.opts.FailFast, s.opts.firstTimeout = true, time.Millisecond
+		s.opts.Transport = roundTripper(func(r *http.Request) (*http.Response, error) {
+			requests++
+			return nil, fail(r)
+		})
+		if _, err := Fetch(t.Context(), "a/b", s.opts); !errors.Is(err, ErrOffline) || requests != 1 {
+			t.Errorf("%s: got %v after %d requests, want ErrOffline after one", name, err, requests)
+		}
+	}
+}
+
+// Once the hub has answered, a failure is no reason to do without the model.
+func TestFailFastRetriesAfterAResponse(t *testing.T) {
+	s, requests := newServer(t), 0
+	s.opts.FailFast, s.opts.firstTimeout = true, time.Hour
+	s.opts.Transport = roundTripper(func(r *http.Request) (*http.Response, error) {
+		if requests++; requests == 2 {
+			return nil, syscall.ECONNRESET
+		}
+		return http.DefaultTransport.RoundTrip(r)
+	})
+	s.fetch(t, model)
+}
+
+func TestOfflineUsesOnlyTheCache(t *testing.T) {
+	s := newServer(t)
+	offline := s.opts
+	offline.Offline = true
+	if _, err := Fetch(t.Context(), model, offline); !errors.Is(err, ErrOffline) || len(s.asked("")) > 0 {
+		t.Errorf("got %v after the requests %q", err, s.asked(""))
+	}
+	want := s.fetch(t, model)
+	if got, err := Fetch(t.Context(), model, offline); err != nil || got != want {
+		t.Errorf("got %v and %v, want %v", got, err, want)
+	}
 }

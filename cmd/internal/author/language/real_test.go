@@ -80,6 +80,7 @@ func TestRealEncoders(t *testing.T) {
 	for _, name := range []string{"all-MiniLM-L6-v2", "paraphrase-multilingual-MiniLM-L12-v2"} {
 		t.Run(name, func(t *testing.T) {
 			l, _, want := loadReal(t, "sentence-transformers/"+name)
+			l.checkEncoder(t, want.Cases)
 			lowest := 1.0
 			for _, c := range want.Cases {
 				got := l.output(t, c.Tokens)

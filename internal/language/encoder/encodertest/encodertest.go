@@ -76,12 +76,12 @@ func NewParts(t testing.TB, seed uint64) *Parts {
 		Model:   new(abi.Model),
 	}
 	layer := spec.Layer(0)
-	p.Matrix(spec.TokenTable, v.Size(), Dimensions, 0x1p-4)
-	p.Matrix(spec.PositionTable, Context, Dimensions, 0x1p-8)
-	p.Matrix(layer+spec.QKV, 3*inner, Dimensions, 0x1p-9)
-	p.Matrix(layer+spec.Projection, Dimensions, inner, 0x1p-9)
-	p.Matrix(layer+spec.Up, inner, Dimensions, 0x1p-9)
-	p.Matrix(layer+spec.Down, Dimensions, inner, 0x1p-12)
+	p.matrix(spec.TokenTable, v.Size(), Dimensions, 0x1p-4)
+	p.matrix(spec.PositionTable, Context, Dimensions, 0x1p-8)
+	p.matrix(layer+spec.QKV, 3*inner, Dimensions, 0x1p-9)
+	p.matrix(layer+spec.Projection, Dimensions, inner, 0x1p-9)
+	p.matrix(layer+spec.Up, inner, Dimensions, 0x1p-9)
+	p.matrix(layer+spec.Down, Dimensions, inner, 0x1p-12)
 	for _, name := range []string{spec.Norm, layer + spec.AttentionNorm, layer + spec.FeedForwardNorm} {
 		gains := p.add(name, abi.Int8, Dimensions)
 		for i := range gains {
@@ -112,11 +112,12 @@ func (p *Parts) add(name string, kind abi.NumberType, shape ...int) []byte {
 	t := abi.Tensor{Name: name, Type: kind, Offset: int64(len(p.Model)), Shape: shape}
 	p.Manifest.Model.Tensors = append(p.Manifest.Model.Tensors, t)
 	p.Model = append(p.Model, make([]byte, t.Bytes())...)
+	p.Manifest.Model.Bytes = int64(len(p.Model))
 	return p.Model[t.Offset:]
 }
 
-// Matrix appends a matrix of random integers from -32 to 31, times a scale.
-func (p *Parts) Matrix(name string, rows, cols int, scale float32) {
+// matrix appends a matrix of random integers from -32 to 31, times a scale.
+func (p *Parts) matrix(name string, rows, cols int, scale float32) {
 	data := p.add(name, abi.Rows8, rows, cols)
 	numbers, scales := data[:rows*cols], data[rows*cols:]
 	_, _ = p.random.Read(numbers)
@@ -135,7 +136,7 @@ func (p *Parts) Module(t testing.TB) []byte {
 	packed := spec.Pack(p.Spec, p.Table)
 	body := append(binary.AppendUvarint([]byte(onePassiveSegment), uint64(len(packed))), packed...)
 	code := append(binary.AppendUvarint([]byte(header+dataSection), uint64(len(body))), body...)
-	p.Manifest.Model.Digest, p.Manifest.Model.Bytes = abi.SumDigest(p.Model), int64(len(p.Model))
+	p.Manifest.Model.Digest = abi.SumDigest(p.Model)
 	module, err := abi.AttachManifest(code, p.Manifest)
 	if err != nil {
 		t.Fatal(err)
