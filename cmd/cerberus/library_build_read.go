@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/cmd/internal/documents"
 	"github.com/cerberus-host/cerberus/library"
 	"github.com/cerberus-host/cerberus/library/extract"
 )
@@ -65,7 +66,7 @@ func (r *documentReader) read(
 		return nil, usagef("%v", err)
 	}
 	o.Progress = func(done, total int) { p.steps(done, total, "read") }
-	return extract.ReadWith(ctx, from, o)
+	return documents.Read(ctx, from, o)
 }
 
 // printList reads the documents and prints the full report.
@@ -85,7 +86,7 @@ func (r *documentReader) printList(ctx context.Context, from []string) error {
 // emptyError prints the skipped files and returns the error for directories without any text.
 func (r *documentReader) emptyError(found *extract.Found, from []string) error {
 	return errors.Join(r.printReport(found), fmt.Errorf("%w in %s: supported files end in %s",
-		library.ErrEmpty, strings.Join(from, ", "), strings.Join(extract.Extensions(), ", ")))
+		library.ErrEmpty, strings.Join(from, ", "), strings.Join(documents.Extensions(), ", ")))
 }
 
 // printReport names the files that were read and those that were left out: all of them with --list,

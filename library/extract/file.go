@@ -23,7 +23,7 @@ type input struct {
 func formats() map[string]func(*input) (*document, error) {
 	return map[string]func(*input) (*document, error){
 		".md": readMarkdown, ".markdown": readMarkdown, ".mdx": readMDX,
-		".txt": readText, ".text": readText,
+		".docx": readDOCX, ".rst": readRST, ".txt": readText, ".text": readText,
 		".html": readHTML, ".htm": readHTML, ".xhtml": readHTML,
 	}
 }

@@ -116,6 +116,10 @@ func (p *page) element(n *node) {
 	case slices.Contains([]atom.Atom{atom.Br, atom.Dt, atom.Dd, atom.Summary, atom.Tr}, n.tag):
 		p.separate(lineGap)
 		p.children(n)
+		p.separate(lineGap)
+	case n.is(link) && len(n.children) == 1 && n.children[0].is(raised):
+		n.children[0].links++
+		p.children(n)
 	case slices.Contains([]string{"msup", "msub", "mfrac", "msqrt"}, n.name):
 		p.formula(n)
 	default:

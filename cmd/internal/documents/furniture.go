@@ -1,0 +1,107 @@
+package documents
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"regexp"
+	"slices"
+	"strconv"
+)
+
+var (
+	number = regexp.MustCompile(`\d{1,5}`)
+	// folio matches a page number that stands alone.
+	folio = regexp.MustCompile(
+		`(?i)^[-–— ]*(?:page |p\. ?)?(\d{1,5}|[ivx]{1,6})(?: ?(?:/|of) ?\d+)?[-–— ]*$`)
+)
+
+// dropRunningHeads removes page numbers and the lines that recur at the top or bottom of pages.
+func dropRunningHeads(pages []page, body typography) {
+	margins := make([][]int, len(pages))
+	seen := map[string]int{}
+	for i, p := range pages {
+		margins[i] = marginLines(p.lines, body)
+		var keys []string
+		for _, at := range margins[i] {
+			keys = append(keys, recurrenceKeys(p.lines[at], i)...)
+		}
+		slices.Sort(keys)
+		for _, key := range slices.Compact(keys) {
+			seen[key]++
+		}
+	}
+	recurs := func(l line, index int) bool {
+		return slices.ContainsFunc(recurrenceKeys(l, index), func(key string) bool {
+			return seen[key] >= min(3, max(2, len(pages)))
+		})
+	}
+	// The heads of short chapters do not recur, but stand at the same height as the others.
+	heights := map[int]int{}
+	for i, p := range pages {
+		for _, at := range margins[i] {
+			if recurs(p.lines[at], i) {
+				heights[int(math.Round(p.lines[at].y))]++
+			}
+		}
+	}
+	for i := range pages {
+		p := &pages[i]
+		for _, at := range margins[i] {
+			l := &p.lines[at]
+			if recurs(*l, i) || 2*heights[int(math.Round(l.y))] > max(len(pages), 4) ||
+				isFolio(l.text, i) {
+				l.text = ""
+			}
+		}
+		p.lines = slices.DeleteFunc(p.lines, func(l line) bool { return l.text == "" })
+	}
+}
+
+// isFolio reports whether a text is only the number of the page with that index, or a Roman numeral.
+func isFolio(text string, index int) bool {
+	match := folio.FindStringSubmatch(text)
+	return match != nil && (match[1] == strconv.Itoa(index+1) || !number.MatchString(match[1]))
+}
+
+// marginLines returns the lines, at most three at the top and three at the bottom, that are in the
+// outer part of a page and set apart from the rest.
+func marginLines(lines []line, body typography) []int {
+	const linesMax = 3
+	var found []int
+	for _, direction := range []float64{1, -1} {
+		order := make([]int, len(lines))
+		for i := range order {
+			order[i] = i
+		}
+		slices.SortStableFunc(order, func(a, b int) int {
+			return cmp.Compare(direction*lines[a].y, direction*lines[b].y)
+		})
+		for n := 1; n <= min(linesMax, len(order)-1); n++ {
+			l := lines[order[n-1]]
+			if l.size > 1.15*body.size || !l.inMargin {
+				break
+			}
+			if math.Abs(lines[order[n]].y-l.y) > 1.4*body.leading*body.size {
+				found = append(found, order[:n]...)
+				break
+			}
+		}
+	}
+	return found
+}
+
+// recurrenceKeys returns the forms in which a line may recur: as it is, or with a number that
+// grows with the page's.
+func recurrenceKeys(l line, index int) []string {
+	height := int(math.Round(l.y / 2))
+	keys := []string{fmt.Sprint(height, " ", l.text)}
+	for _, at := range number.FindAllStringIndex(l.text, 8) {
+		n, _ := strconv.Atoi(l.text[at[0]:at[1]])
+		keys = append(keys, fmt.Sprint(height, " ", l.text[:at[0]], "#", n-index, l.text[at[1]:]))
+		if at[0] == 0 || at[1] == len(l.text) { // the rest may name the section
+			keys = append(keys, fmt.Sprint(height, "#", n-index))
+		}
+	}
+	return keys
+}

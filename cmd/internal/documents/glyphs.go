@@ -1,0 +1,236 @@
+package documents
+
+import (
+	"errors"
+	"math"
+	"regexp"
+	"unicode"
+	"unicode/utf16"
+	"unicode/utf8"
+
+	"github.com/klippa-app/go-pdfium/references"
+	"github.com/klippa-app/go-pdfium/requests"
+	"github.com/klippa-app/go-pdfium/responses"
+)
+
+// errScanned is returned for a page whose text is a picture, or has no known characters.
+var errScanned = errors.New("the page has no readable text")
+
+// monospaced matches the names of fonts for code.
+var monospaced = regexp.MustCompile(`(?i)mono|courier|consol|cmtt|sftt|menlo|typewriter`)
+
+// box is a rectangle in points. The y axis points up.
+type box struct{ left, bottom, right, top float64 }
+
+func (b box) contains(x, y float64) bool {
+	return b.left <= x && x <= b.right && b.bottom <= y && y <= b.top
+}
+
+// glyph is a character on a page. Its coordinates are rotated so that its line runs to the right.
+type glyph struct {
+	r           rune
+	left, right float64
+	font
+	// space and lineEnd tell what PDFium found before it.
+	space, lineEnd bool
+	struck         bool
+}
+
+// font is the baseline and the type of a run of glyphs.
+type font struct {
+	y, size float64
+	mono    bool
+	// inMargin reports that the baseline is in the top or bottom fifth of the page.
+	inMargin bool
+	// cos and sin give the direction of the line.
+	cos, sin float64
+}
+
+// rotate returns a box in the coordinates of the font's line.
+func (f font) rotate(b box) box {
+	x0, y0 := b.left*f.cos+b.bottom*f.sin, b.bottom*f.cos-b.left*f.sin
+	x1, y1 := b.right*f.cos+b.top*f.sin, b.top*f.cos-b.right*f.sin
+	return box{min(x0, x1), min(y0, y1), max(x0, x1), max(y0, y1)}
+}
+
+// diagonal reports whether text runs at a slant, as a watermark does.
+func (f font) diagonal() bool { return min(math.Abs(f.cos), math.Abs(f.sin)) > 0.3 }
+
+// fits reports whether a character appears to stand on the font's baseline. This saves asking
+// PDFium about most characters.
+func (f font) fits(r rune, b box) bool {
+	rise, depth := f.rotate(b).bottom-f.y, 0.3
+	if unicode.IsDigit(r) {
+		depth = 0.08
+	}
+	return !f.diagonal() && -depth*f.size <= rise && rise <= 0.12*f.size
+}
+
+// textPage reads the characters of one page.
+type textPage struct {
+	*file
+
+	text  references.FPDF_TEXTPAGE
+	marks *marks
+	// unknown counts the glyphs without a known character.
+	unknown int
+}
+
+// readPage returns the lines of a page.
+func (f *file) readPage(index int) ([]line, error) {
+	const captionGlyphs = 20 // a scan may have a stamp or a page number
+	ref := requests.Page{ByIndex: &requests.PageByIndex{Document: f.document, Index: index}}
+	loaded, err := f.pdf.FPDFText_LoadPage(&requests.FPDFText_LoadPage{Page: ref})
+	if err != nil {
+		return nil, err
+	}
+	t := &textPage{file: f, text: loaded.TextPage}
+	count, err := f.pdf.FPDFText_CountChars(&requests.FPDFText_CountChars{TextPage: t.text})
+	if err != nil {
+		return nil, err
+	}
+	if f.chars += count.Count; count.Count > pageCharsMax {
+		return nil, errTooLarge
+	}
+	if t.marks, err = f.readMarks(ref); err != nil {
+		return nil, err
+	}
+	chars, err := f.pdf.GetPageTextStructured(&requests.GetPageTextStructured{
+		Page: ref, Mode: requests.GetPageTextStructuredModeChars,
+	})
+	if err != nil {
+		return nil, err
+	}
+	glyphs, err := t.glyphs(chars.Chars)
+	if err != nil {
+		return nil, err
+	}
+	garbled := t.unknown > len(glyphs)/2 || t.unmapped(len(chars.Chars))
+	if _, err = f.pdf.FPDFText_ClosePage(&requests.FPDFText_ClosePage{TextPage: t.text}); err != nil {
+		return nil, err
+	}
+	if garbled || t.marks.pictured && len(glyphs) == 0 ||
+		t.marks.fullPicture && len(glyphs) < captionGlyphs {
+		return nil, errScanned
+	}
+	return linesOf(glyphs), nil
+}
+
+// unmapped reports whether most of a sample of glyphs are in fonts that do not say which characters
+// they stand for. PDFium returns glyph numbers for those, which may look like letters.
+func (t *textPage) unmapped(chars int) bool {
+	const samples = 32
+	failed, letters := 0, 0
+	for i := range min(chars, samples) {
+		index := i * chars / min(chars, samples)
+		r, err := t.pdf.FPDFText_HasUnicodeMapError(
+			&requests.FPDFText_HasUnicodeMapError{TextPage: t.text, Index: index})
+		if err == nil && r.HasUnicodeMapError {
+			failed++
+		}
+		c, err := t.pdf.FPDFText_GetUnicode(&requests.FPDFText_GetUnicode{TextPage: t.text, Index: index})
+		if err == nil && c.Unicode >= 'a' && c.Unicode <= 'z' {
+			letters++
+		}
+	}
+	// In the bitmap fonts of old TeX files, the numbers are ASCII, and the text is right.
+	return 2*failed > min(chars, samples) && 3*letters < failed
+}
+
+// glyphs returns the visible characters of a page.
+func (t *textPage) glyphs(chars []*responses.GetPageTextStructuredChar) ([]glyph, error) {
+	const lineEndHyphen, otherLineEndHyphen = 2, 0xfffe
+	var glyphs []glyph
+	var g glyph
+	for i, c := range chars {
+		g.r, _ = utf8.DecodeRuneInString(c.Text)
+		hyphen := g.r == lineEndHyphen || g.r == otherLineEndHyphen
+		if g.r == utf8.RuneError {
+			g.r = t.surrogatePair(i)
+		}
+		switch {
+		case hyphen:
+			g.r = '-'
+		case g.r == '\n', g.r == '\r':
+			g.lineEnd = true
+			continue
+		case unicode.IsSpace(g.r):
+			g.space = true
+			continue
+		case g.r == utf8.RuneError, unicode.In(g.r, unicode.Cc, unicode.Co):
+			t.unknown++
+			continue
+		}
+		at := c.PointPosition
+		b := box{at.Left, at.Bottom, at.Right, at.Top}
+		if g.size == 0 || g.lineEnd || !g.fits(g.r, b) {
+			if err := t.readFont(i, &g.font, g.size == 0 || g.lineEnd); err != nil {
+				return nil, err
+			}
+		}
+		if g.diagonal() || t.hidden(i, b) {
+			continue
+		}
+		rotated := g.rotate(b)
+		g.left, g.right = rotated.left, rotated.right
+		glyphs = append(glyphs, g)
+		g.space, g.lineEnd = false, hyphen
+	}
+	t.marks.strike(glyphs)
+	return glyphs, nil
+}
+
+// surrogatePair returns the character outside the Basic Multilingual Plane that begins at index.
+func (t *textPage) surrogatePair(index int) rune {
+	var halves [2]rune
+	for i := range halves {
+		c, err := t.pdf.FPDFText_GetUnicode(
+			&requests.FPDFText_GetUnicode{TextPage: t.text, Index: index + i})
+		if err == nil {
+			halves[i] = rune(uint16(c.Unicode)) //nolint:gosec // a UTF-16 code unit
+		}
+	}
+	return utf16.DecodeRune(halves[0], halves[1])
+}
+
+// readFont updates f for the character at index. The font's name matters once in a line.
+func (t *textPage) readFont(index int, f *font, withName bool) error {
+	origin, err1 := t.pdf.FPDFText_GetCharOrigin(
+		&requests.FPDFText_GetCharOrigin{TextPage: t.text, Index: index})
+	size, err2 := t.pdf.FPDFText_GetFontSize(
+		&requests.FPDFText_GetFontSize{TextPage: t.text, Index: index})
+	matrix, err3 := t.pdf.FPDFText_GetMatrix(
+		&requests.FPDFText_GetMatrix{TextPage: t.text, Index: index})
+	if err := errors.Join(err1, err2, err3); err != nil {
+		return err
+	}
+	m := matrix.Matrix
+	f.sin, f.cos = math.Sincos(math.Atan2(float64(m.B), float64(m.A)))
+	f.y = origin.Y*f.cos - origin.X*f.sin
+	page := f.rotate(t.marks.page)
+	f.inMargin = min(f.y-page.bottom, page.top-f.y) < (page.top-page.bottom)/5
+	f.size = math.Abs(size.FontSize * (float64(m.D)*f.cos - float64(m.C)*f.sin))
+	if !(f.size >= 2 && f.size < 1e4) { // bitmap fonts have no meaningful size
+		f.size = 10
+	}
+	if withName {
+		info, err := t.pdf.FPDFText_GetFontInfo(
+			&requests.FPDFText_GetFontInfo{TextPage: t.text, Index: index})
+		f.mono = err == nil && monospaced.MatchString(info.FontName)
+	}
+	return nil
+}
+
+// hidden reports whether a character is outside the page, or was blacked out.
+func (t *textPage) hidden(index int, b box) bool {
+	x, y := (b.left+b.right)/2, (b.bottom+b.top)/2
+	if !t.marks.page.contains(x, y) || anyContains(t.marks.redacted, x, y) {
+		return true
+	}
+	if !anyContains(t.marks.black, x, y) {
+		return false
+	}
+	c, err := t.pdf.FPDFText_GetFillColor(
+		&requests.FPDFText_GetFillColor{TextPage: t.text, Index: index})
+	return err != nil || isBlack(c.R, c.G, c.B)
+}

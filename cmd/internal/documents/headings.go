@@ -1,0 +1,169 @@
+package documents
+
+import (
+	"maps"
+	"math"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+)
+
+// headingLinesMax is the number of lines that a heading may span.
+const headingLinesMax = 3
+
+// leader matches the dots and the page number that end an entry in a table of contents.
+var leader = regexp.MustCompile(`(?: ?[.·…]){4,} ?(\S+)$`)
+
+// letters returns the letters of a text in lower case, by which headings are compared.
+func letters(text string) string {
+	return strings.Map(func(r rune) rune {
+		if unicode.IsLetter(r) {
+			return unicode.ToLower(r)
+		}
+		return -1
+	}, text)
+}
+
+// markHeadings turns the lines that the outline names into headings. Without an outline, lines in
+// large type are headings.
+func markHeadings(pages []page, body typography) {
+	if slices.ContainsFunc(pages, func(p page) bool { return len(p.bookmarks) > 0 }) {
+		for i := range pages {
+			from := 0
+			for _, b := range pages[i].bookmarks {
+				from = pages[i].markBookmark(b, from)
+			}
+		}
+		return
+	}
+	large := func(l line) bool {
+		return l.size >= 1.15*body.size && len(l.text) <= titleBytesMax/2 && letters(l.text) != ""
+	}
+	sizes := map[float64]bool{}
+	for _, p := range pages {
+		for _, l := range p.lines {
+			if large(l) {
+				sizes[math.Round(l.size)] = true
+			}
+		}
+	}
+	ranks := slices.Sorted(maps.Keys(sizes))
+	for i := range pages {
+		p := &pages[i]
+		for at := 0; at < len(p.lines); at++ {
+			n := sameType(p.lines[at:])
+			// Large text that no smaller text follows, as on a poster, is the content itself.
+			if l := p.lines[at]; large(l) && n <= headingLinesMax && at+n < len(p.lines) &&
+				p.lines[at+n].size < l.size {
+				rank, _ := slices.BinarySearch(ranks, math.Round(l.size))
+				p.merge(at, n, min(len(ranks)-rank, bookmarkDepthMax))
+			} else {
+				at += n - 1
+			}
+		}
+	}
+}
+
+// sameType counts the leading lines that have one size and follow each other closely.
+func sameType(lines []line) int {
+	n := 1
+	for n < len(lines) && math.Abs(lines[n].size-lines[0].size) < 0.5 &&
+		math.Abs(lines[n-1].y-lines[n].y) < 1.6*lines[0].size {
+		n++
+	}
+	return n
+}
+
+// merge replaces n lines with one heading.
+func (p *page) merge(at, n, level int) {
+	for _, l := range p.lines[at+1 : at+n] {
+		p.lines[at].text += separator(p.lines[at].text, l.text) + l.text
+	}
+	p.lines[at].level, p.lines[at].cells = level, nil
+	p.lines = slices.Delete(p.lines, at+1, at+n)
+}
+
+// markBookmark marks the lines, at or after from, that have a bookmark's title. If there are none,
+// it inserts the title where the bookmark points. It returns the index after the heading.
+func (p *page) markBookmark(b bookmark, from int) int {
+	const searchedLinesMax = 500
+	want, target := letters(b.title), -1
+	for at := from; at < min(len(p.lines), from+searchedLinesMax); at++ {
+		if b.y != nil && p.lines[at].y > float64(*b.y)+2*p.lines[at].size {
+			continue
+		}
+		if target < 0 {
+			target = at
+		}
+		got := ""
+		for n := 1; n <= headingLinesMax && at+n <= len(p.lines); n++ {
+			if len(p.lines[at+n-1].text) > titleBytesMax {
+				break
+			}
+			if got += letters(p.lines[at+n-1].text); got == want && want != "" {
+				p.merge(at, n, b.level)
+				return at + 1
+			}
+		}
+	}
+	if target < 0 {
+		target = len(p.lines)
+	}
+	p.lines = slices.Insert(p.lines, target, line{text: b.title, level: b.level})
+	return target + 1
+}
+
+// dropContents removes the entries of a table of contents: lines with a leader that name a heading.
+// Other leaders, as in a price list, are shortened.
+func dropContents(pages []page) {
+	headings := map[string]bool{}
+	for _, p := range pages {
+		for _, l := range p.lines {
+			if l.level > 0 {
+				headings[letters(l.text)] = true
+			}
+		}
+	}
+	for i := range pages {
+		for k := range pages[i].lines {
+			l := &pages[i].lines[k]
+			if at := leader.FindStringSubmatchIndex(l.text); at != nil && l.level == 0 {
+				entry := l.text[:at[0]]
+				l.text, l.cells = entry+" … "+l.text[at[2]:], nil
+				if headings[letters(entry)] {
+					l.text = ""
+				}
+			}
+		}
+		pages[i].lines = slices.DeleteFunc(pages[i].lines, func(l line) bool { return l.text == "" })
+	}
+}
+
+// titleOf returns the declared title if the first page shows it, or else that page's largest text,
+// or else the declared title unless it is a file name or a placeholder.
+func titleOf(declared string, first []line, body typography) string {
+	var all strings.Builder
+	largest := 0
+	for i, l := range first {
+		all.WriteString(letters(l.text))
+		if l.size > first[largest].size+0.5 {
+			largest = i
+		}
+	}
+	key := letters(declared)
+	if key == "untitled" || key == "anonymous" || strings.HasPrefix(key, "microsoftword") ||
+		slices.Contains([]string{".doc", ".docx", ".dvi", ".pdf", ".tex", ".odt"}, path.Ext(declared)) {
+		declared, key = "", ""
+	}
+	if len(first) == 0 || key != "" && strings.Contains(all.String(), key) ||
+		first[largest].size < 1.3*body.size || letters(first[largest].text) == "" {
+		return declared
+	}
+	title := ""
+	for _, l := range first[largest:][:min(sameType(first[largest:]), headingLinesMax)] {
+		title += separator(title, l.text) + l.text
+	}
+	return title
+}

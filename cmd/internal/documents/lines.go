@@ -1,0 +1,128 @@
+package documents
+
+import (
+	"math"
+	"regexp"
+	"strings"
+	"unicode"
+
+	"golang.org/x/text/unicode/norm"
+
+	"github.com/cerberus-host/cerberus/library/extract"
+)
+
+// line is a line of text. Wide gaps divide it into cells.
+type line struct {
+	font
+
+	text        string
+	left, right float64
+	cells       []cell
+	// level is that of a heading, and otherwise 0.
+	level int
+}
+
+type cell struct {
+	text        string
+	left, right float64
+}
+
+// listMarker matches the bullet or number at the start of a list item.
+var listMarker = regexp.MustCompile(`^(?:[•◦▪■●○‣・–*-]|\(?(?:\d{1,3}|[a-z]|[ivx]{1,4})[.)])(?: |$)`)
+
+// linesOf groups glyphs into lines.
+func linesOf(glyphs []glyph) []line {
+	var lines []line
+	for len(glyphs) > 0 {
+		f, n := glyphs[0].font, 1
+		for ; n < len(glyphs); n++ {
+			g, size := glyphs[n], max(f.size, glyphs[n].size)
+			if math.Abs(g.y-f.y) >= 0.6*size || g.lineEnd && g.left < glyphs[n-1].left-size {
+				break
+			}
+			if g.size > 1.1*f.size && n < 4 { // the line began with a bullet or a footnote's number
+				f.y, f.size = g.y, g.size
+			}
+		}
+		lines = append(lines, lineOf(f, glyphs[:n]))
+		glyphs = glyphs[n:]
+	}
+	return lines
+}
+
+func lineOf(f font, glyphs []glyph) line {
+	l := line{font: f, left: glyphs[0].left, right: glyphs[len(glyphs)-1].right}
+	var texts []string
+	for start, i := 0, 1; i <= len(glyphs); i++ {
+		if i < len(glyphs) && (glyphs[i].left-glyphs[i-1].right < 1.1*f.size ||
+			strings.ContainsRune("、。，．）」・：", glyphs[i-1].r)) {
+			continue
+		}
+		text := textOf(f, glyphs[start:i])
+		if n := len(l.cells); n == 1 && listMarker.FindString(texts[0]) == texts[0] {
+			texts[0] += " " + text
+			l.cells[0] = cell{texts[0], l.left, glyphs[i-1].right}
+		} else {
+			texts = append(texts, text)
+			l.cells = append(l.cells, cell{text, glyphs[start].left, glyphs[i-1].right})
+		}
+		start = i
+	}
+	l.text = strings.Join(texts, " ")
+	return l
+}
+
+// textOf returns the text of glyphs on one line, with exponents after "^". Struck text is put
+// between "~~" rather than left out, because a line of a drawing can be mistaken for a stroke.
+func textOf(f font, glyphs []glyph) string {
+	shift := func(g glyph) int {
+		switch rise := (g.y - f.y) / f.size; {
+		case g.size < 0.92*f.size && rise > 0.2:
+			return 1
+		case g.size < 0.92*f.size && rise < -0.08:
+			return -1
+		}
+		return 0
+	}
+	spaced := func(i int) bool {
+		g := glyphs[i]
+		return i > 0 && (g.space || g.lineEnd && g.left-glyphs[i-1].right > 0.2*f.size)
+	}
+	var out strings.Builder
+	for start := 0; start < len(glyphs); {
+		first, end := glyphs[start], start
+		var run strings.Builder
+		for ; end < len(glyphs) && glyphs[end].struck == first.struck &&
+			shift(glyphs[end]) == shift(first); end++ {
+			if end > start && spaced(end) {
+				run.WriteByte(' ')
+			}
+			run.WriteString(plain(glyphs[end].r))
+		}
+		text := run.String()
+		switch {
+		case start == 0 || shift(first) == 0:
+		case shift(first) > 0:
+			text = extract.Superscript(glyphs[start-1].r, text)
+		case unicode.IsDigit(glyphs[start-1].r) && unicode.IsDigit(first.r):
+			text = "_" + text
+		}
+		if spaced(start) && shift(first) == 0 || start > 0 && shift(glyphs[0]) > 0 && out.Len() < 4 {
+			out.WriteByte(' ')
+		}
+		if first.struck {
+			text = "~~" + text + "~~"
+		}
+		out.WriteString(text)
+		start = end
+	}
+	return out.String()
+}
+
+// plain replaces ligatures, and the radicals that some fonts report in place of kanji.
+func plain(r rune) string {
+	if r >= 'ﬀ' && r <= 'ﬆ' || unicode.Is(unicode.Radical, r) {
+		return norm.NFKC.String(string(r))
+	}
+	return string(r)
+}
