@@ -41,6 +41,7 @@ type Library struct {
 	// mu guards what is made at the first question.
 	mu    ctxMutex
 	state libraryState
+	model *libraryModel
 	parts *libraryParts
 }
 

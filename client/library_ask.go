@@ -38,6 +38,9 @@ type Found struct {
 	PublishedMS int64       `json:"published_ms"`
 	// Searched is how many passages there are: all of them were searched.
 	Searched int `json:"searched"`
+	// Encoder is the name that the author gave the library's sentence encoder. It is empty for the
+	// built-in embedding.
+	Encoder string `json:"encoder,omitempty"`
 	// Way is [LibraryAsked] or [LibraryDownloaded].
 	Way string `json:"way"`
 	// Passages are what was found, the best first.
@@ -131,15 +134,15 @@ func (l *Library) Ask(ctx context.Context, question string) (_ *Found, err error
 		return nil, fmt.Errorf("%w: the question has %d bytes, more than %d: ask in fewer words",
 			ErrUsage, len(question), QuestionBytesMax)
 	}
-	cost := new(trafficSum)
-	parts, err := l.prepare(ctx, cost)
+	cost, common := new(trafficSum), new(trafficSum)
+	parts, err := l.prepare(ctx, cost, common)
 	if err != nil {
 		return nil, err
 	}
 	found := &Found{
 		Library: l.record.name, Serial: l.record.serial, Author: l.record.author,
 		PublishedMS: l.record.publishedMS, Searched: l.header.Passages, Signed: signers(l.nodes),
-		Alone: l.alone, Way: LibraryDownloaded,
+		Alone: l.alone, Way: LibraryDownloaded, Encoder: l.header.Encoder,
 	}
 	if parts.texts != nil {
 		l.client.hangUp()
@@ -168,6 +171,7 @@ func (l *Library) Ask(ctx context.Context, question string) (_ *Found, err error
 		budget = rankingTime
 	}
 	l.client.padded(ctx, budget, func() { found.Passages, found.NoFit = parts.rank(q, read()) })
+	cost.add(0, common.total().Received)
 	found.Traffic = cost.total()
 	return found, nil
 }

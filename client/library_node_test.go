@@ -168,7 +168,7 @@ func (n *librarian) GetStatus(context.Context, *cerberusv1.GetStatusRequest) (
 	*cerberusv1.GetStatusResponse, error,
 ) {
 	return &cerberusv1.GetStatusResponse{
-		ClusterId: librarianCluster[:], NodeAddress: n.address(), Ready: true,
+		ClusterId: librarianCluster[:], NodeAddress: n.address(), Ready: true, Level: 4,
 	}, nil
 }
 

@@ -2,34 +2,46 @@ package client
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
 	"github.com/cerberus-host/cerberus/fhe/scan"
+	"github.com/cerberus-host/cerberus/internal/language/encoder"
 	"github.com/cerberus-host/cerberus/internal/search"
 	"github.com/cerberus-host/cerberus/library"
 	"github.com/cerberus-host/cerberus/library/embed"
 )
 
-// downloadedAtOnce is how many bytes of texts are downloaded instead of asking nodes at all.
+// downloadedAtOnce is the size up to which a library is downloaded instead of asking nodes at all.
 const downloadedAtOnce = 10_000_000
 
-// libraryParts are what questions need, once it is there: all texts, or what asks nodes.
+// libraryModel is what both ways of searching need to turn a question into numbers.
+type libraryModel struct {
+	// encoder is nil for the built-in embedding.
+	encoder *encoder.Encoder
+	scale   search.Scale
+	// lexicon is nil while nodes are asked about a library of format 1, which publishes none.
+	lexicon *search.Lexicon
+}
+
+// libraryParts are what questions need: all texts, or the means to ask nodes.
 type libraryParts struct {
+	libraryModel
+
 	// texts are nil as long as nodes are asked.
 	texts []library.Passage
 	// vectors are those of the texts, one after the other.
 	vectors []byte
-	// lexicon is nil while nodes are asked about a library of format 1, which publishes none.
-	lexicon *search.Lexicon
-	index *library.Index
+	index   *library.Index
 	// search and fetch encrypt what is asked of the two tables.
 	search, fetch *scan.Asker
 }
 
 // prepare returns the parts. The first question fetches them. When questions have cost as much as
-// the texts, it fetches those.
-func (l *Library) prepare(ctx context.Context, cost *trafficSum) (*libraryParts, error) {
+// the texts, it fetches those. The traffic for the model is added to common, because a download of
+// the texts would not save it.
+func (l *Library) prepare(ctx context.Context, cost, common *trafficSum) (*libraryParts, error) {
 	if err := l.mu.lock(ctx); err != nil {
 		return nil, err
 	}
@@ -37,14 +49,17 @@ func (l *Library) prepare(ctx context.Context, cost *trafficSum) (*libraryParts,
 	if l.parts != nil && l.parts.texts != nil {
 		return l.parts, nil
 	}
-	if err := l.readState(); err != nil {
+	err := l.readState()
+	if err == nil && l.model == nil {
+		l.model, err = l.readModel(ctx, common)
+	}
+	if err != nil {
 		return nil, err
 	}
-	size := int64(0)
-	for _, d := range l.header.Texts {
-		size += l.named(d).Bytes
+	size := int64(l.header.Rows) * int64(l.header.RowBytes)
+	if l.model.encoder != nil {
+		size += int64(l.header.Passages) * int64(l.header.Numbers)
 	}
-	var err error
 	switch {
 	case !l.opts.NoDownload && (size <= l.client.downloadedAtOnce || l.state.Spent >= size):
 		l.parts, err = l.readTexts(ctx, cost)
@@ -54,9 +69,48 @@ func (l *Library) prepare(ctx context.Context, cost *trafficSum) (*libraryParts,
 	return l.parts, err
 }
 
-// readTexts downloads all texts.
+// readModel fetches the encoder and the lexicon, if the library has them. The header pins both.
+func (l *Library) readModel(ctx context.Context, cost *trafficSum) (*libraryModel, error) {
+	h := l.header
+	if h.Encoder == "" {
+		return &libraryModel{scale: search.BuiltinScale()}, nil
+	}
+	if h.Embedding != search.Embedding() {
+		return nil, fmt.Errorf("%w: library %s was built by a cerberus release that computes different "+
+			"text vectors; install its author's release", ErrRefused, l.record.name)
+	}
+	module, err := l.blob(ctx, h.Module.Digest, cost)
+	if err != nil {
+		return nil, err
+	}
+	info, err := encoder.Inspect(module)
+	if err == nil && (info.Dimensions != h.Numbers || info.Model.Size() != h.Model.Bytes) {
+		err = errors.New("its encoder does not match its header")
+	}
+	if err != nil {
+		return nil, l.authorsFault(err)
+	}
+	weights, err := l.blob(ctx, h.Model.Digest, cost)
+	if err != nil {
+		return nil, err
+	}
+	words, err := l.blob(ctx, h.Words.Digest, cost)
+	if err != nil {
+		return nil, err
+	}
+	m := &libraryModel{scale: search.EncoderScale()}
+	if m.encoder, err = encoder.Open(module, weights); err != nil {
+		return nil, l.authorsFault(err)
+	}
+	if m.lexicon, err = search.ParseLexicon(words, h.Passages); err != nil {
+		return nil, l.authorsFault(err)
+	}
+	return m, nil
+}
+
+// readTexts downloads all texts, and their vectors unless they are quick to compute.
 func (l *Library) readTexts(ctx context.Context, cost *trafficSum) (*libraryParts, error) {
-	texts := make([]library.Passage, 0, l.header.Passages)
+	p := &libraryParts{libraryModel: *l.model, texts: make([]library.Passage, 0, l.header.Passages)}
 	for _, d := range l.header.Texts {
 		data, err := l.blob(ctx, d, cost)
 		if err != nil {
@@ -67,26 +121,39 @@ func (l *Library) readTexts(ctx context.Context, cost *trafficSum) (*libraryPart
 			if err != nil {
 				return nil, l.authorsFault(err)
 			}
-			texts = append(texts, passages...)
+			p.texts = append(p.texts, passages...)
 		}
 	}
-	if len(texts) != l.header.Passages {
-		return nil, l.authorsFault(fmt.Errorf("it has %d passages instead of %d", len(texts),
+	if len(p.texts) != l.header.Passages {
+		return nil, l.authorsFault(fmt.Errorf("it has %d passages instead of %d", len(p.texts),
 			l.header.Passages))
 	}
-	p := &libraryParts{texts: texts}
-	p.lexicon = search.NewLexicon(wholeTexts(texts))
-	for _, text := range texts {
-		for _, n := range embed.Passage(text.Whole()) {
-			p.vectors = append(p.vectors, byte(n))
+	if p.encoder == nil {
+		p.lexicon = search.NewLexicon(wholeTexts(p.texts))
+		for text := range wholeTexts(p.texts) {
+			for _, n := range embed.Passage(text) {
+				p.vectors = append(p.vectors, byte(n))
+			}
 		}
+		return p, nil
+	}
+	for _, d := range l.header.Vectors {
+		data, err := l.blob(ctx, d, cost)
+		if err != nil {
+			return nil, err
+		}
+		p.vectors = append(p.vectors, data...)
+	}
+	if len(p.vectors) != len(p.texts)*l.header.Numbers {
+		return nil, l.authorsFault(fmt.Errorf("its vectors have %d bytes", len(p.vectors)))
 	}
 	return p, nil
 }
 
 // readHints fetches what it takes to ask nodes.
 func (l *Library) readHints(ctx context.Context, cost *trafficSum) (*libraryParts, error) {
-	if l.header.Embedding != embed.Digest() || l.header.Numbers != embed.Numbers {
+	builtin := l.header.Embedding == embed.Digest() && l.header.Numbers == embed.Numbers
+	if l.model.encoder == nil && !builtin {
 		return nil, fmt.Errorf("%w: library %s was built by a cerberus release that computes different "+
 			"text vectors; install its author's release, or let this machine download the texts",
 			ErrRefused, l.record.name)
@@ -99,7 +166,7 @@ func (l *Library) readHints(ctx context.Context, cost *trafficSum) (*libraryPart
 	if err != nil {
 		return nil, err
 	}
-	p := new(libraryParts)
+	p := &libraryParts{libraryModel: *l.model}
 	if p.index, err = library.ParseIndex(l.header, index); err != nil {
 		return nil, l.authorsFault(err)
 	}

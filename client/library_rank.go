@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"fmt"
 	"iter"
 	"math"
 	"runtime"
@@ -22,8 +23,6 @@ const (
 	rankingTime = time.Second
 	// shortlisted is the number of passages of a downloaded library that are ranked by their text.
 	shortlisted = 256
-	// builtinUnit is the built-in embedding's score for a passage that equals the question.
-	builtinUnit = 462_000_000
 )
 
 // libraryQuestion is a question that is ready for a search.
@@ -50,16 +49,28 @@ func (l *Library) encodeQuestion(
 ) (*libraryQuestion, error) {
 	l.client.event(ctx, Event{Phase: "encode the question"})
 	q := &libraryQuestion{text: text}
-	embed.Question("Load the tables.")
+	// Tables are loaded at their first use, which must not depend on the question.
+	if parts.encoder == nil {
+		embed.Question("Load the tables.")
+	} else {
+		embed.Letter('.')
+		vector, err := parts.encoder.Question(ctx, text)
+		if err != nil {
+			return nil, fmt.Errorf("encode the question: %w", err)
+		}
+		q.numbers = search.QuestionVector(vector)
+	}
 	l.client.padded(ctx, wordsTime, func() {
-		numbers := embed.Question(text)
-		q.numbers = numbers[:]
+		if parts.encoder == nil {
+			numbers := embed.Question(text)
+			q.numbers = numbers[:]
+		}
 		if parts.lexicon != nil {
 			q.query = parts.lexicon.Query(text)
 		}
 	})
 	if q.query != nil {
-		q.words = q.query.Shortlist(builtinUnit)
+		q.words = q.query.Shortlist(parts.scale.Unit)
 	}
 	return q, nil
 }
@@ -99,7 +110,7 @@ func (p *libraryParts) rank(q *libraryQuestion, passages []scoredPassage) ([]Pas
 	for i, passage := range passages {
 		texts[i] = passage.Passage
 		candidates[i] = search.Candidate{
-			Text: passage.Whole(), Cosine: float64(passage.score) / builtinUnit,
+			Text: passage.Whole(), Cosine: float64(passage.score) / float64(p.scale.Unit),
 		}
 	}
 	query := q.query
@@ -115,7 +126,7 @@ func (p *libraryParts) rank(q *libraryQuestion, passages []scoredPassage) ([]Pas
 		shown := best[i].Title + "\n" + best[i].Place + "\n" + best[i].Text
 		best[i].Matched = strings.Join(query.Matched(shown), " ")
 	}
-	return best, !search.Fits(hits, 0.5)
+	return best, !search.Fits(hits, p.scale.Threshold)
 }
 
 func wholeTexts(passages []library.Passage) iter.Seq[string] {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/level"
 	"github.com/cerberus-host/cerberus/library"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -17,7 +18,8 @@ const libraryPause = 2 * time.Second
 
 // PublishLibrary uploads the library in a file of size bytes, as `cerberus library build` writes
 // it, and makes it the newest of its name. What the cluster has already is not sent again, so that
-// a call that broke off is simply repeated. It needs the author role.
+// a call that broke off is simply repeated. It needs the author role. A library with a sentence
+// encoder needs cluster level 5; the cluster keeps the encoder as long as the library.
 func (c *Client) PublishLibrary(
 	ctx context.Context, file io.ReaderAt, size int64,
 ) (_ *cerberusv1.LibraryRecord, err error) {
@@ -26,10 +28,16 @@ func (c *Client) PublishLibrary(
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUsage, err)
 	}
-	if _, err := c.connect(ctx, false); err != nil {
+	conn, err := c.connect(ctx, false)
+	if err != nil {
 		return nil, err
 	}
 	h := collection.Header
+	if has := conn.status.GetLevel(); h.Encoder != "" && has < level.LibraryEncoders {
+		return nil, fmt.Errorf("%w: this cluster has level %d, and a library with an encoder needs level "+
+			"%d: upgrade all nodes and run `cerberus cluster upgrade`, or rebuild the library with "+
+			"--encoder builtin", ErrRefused, has, level.LibraryEncoders)
+	}
 	var total, before int64
 	for _, b := range h.Blobs() {
 		total += b.Bytes

@@ -13,7 +13,8 @@ cerberus role grant "$(address_of reader)" client
 cerberus role grant "$(address_of newcomer)" client
 
 say "Build a library from Go's documentation and publish it."
-cerberus library build "$goroot/src" --name go --out go.library
+# The default encoder finds more, but needs a download and several minutes for this much text.
+cerberus library build "$goroot/src" --name go --out go.library --encoder builtin
 cerberus library publish go.library
 
 say "A reader searches the library without downloading it."

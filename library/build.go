@@ -26,6 +26,12 @@ type Options struct {
 	Serial uint64
 	// Progress, if set, is told how far a step is. Several goroutines call it.
 	Progress func(done, total int, what string)
+	// Encoder computes the vectors, and the collection gets format 2, which needs cluster level 5.
+	// With nil it uses the built-in embedding and gets format 1.
+	Encoder *Encoder
+	// Previous, if set, is an earlier version. If it has the same encoder, its vectors are reused for
+	// unchanged passages. The result is the same as without it.
+	Previous *Collection
 }
 
 // Build builds a collection from passages. The same passages in the same order give the same bytes
@@ -42,14 +48,36 @@ func Build(ctx context.Context, passages []Passage, o Options) (*Collection, err
 		Name: o.Name, Serial: max(o.Serial, 1), Embedding: embed.Digest(),
 		Passages: len(passages), Numbers: embed.Numbers,
 	}
-	vectors := embedAll(ctx, passages, o.Progress)
+	var vectors []int8
+	encoded := len(passages)
+	if o.Encoder == nil {
+		vectors = embedAll(ctx, passages, o.Progress)
+	} else if vectors, encoded, err = encodeAll(ctx, h, passages, o); err != nil {
+		return nil, err
+	}
 	packed, err := newPacker(passages, vectors, h.Numbers).pack(ctx, func(done, total int) {
 		o.Progress(done, total, "group similar passages")
 	})
 	if err != nil {
 		return nil, err
 	}
-	return assemble(h, packed, vectors, o.Progress)
+	var more [][]byte
+	if o.Encoder != nil {
+		words, err := indexWords(passages, packed)
+		if err != nil {
+			return nil, err
+		}
+		h.Words, more = blobOf(wordsBlob, words), [][]byte{words, o.Encoder.Module, o.Encoder.Model}
+	}
+	c, err := assemble(h, packed, vectors, o.Progress)
+	if err != nil {
+		return nil, err
+	}
+	for _, b := range more {
+		c.blobs = append(c.blobs, bytes.NewReader(b))
+	}
+	c.Encoded = encoded
+	return c, nil
 }
 
 // distinct returns each passage once.
@@ -102,7 +130,7 @@ func embedAll(
 	return vectors
 }
 
-// assemble makes the blobs and names them in the header.
+// assemble makes the blobs of format 1 and names them in the header.
 func assemble(
 	h *Header, packed *packing, vectors []int8, progress func(done, total int, what string),
 ) (*Collection, error) {

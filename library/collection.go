@@ -15,6 +15,8 @@ const headerEnd = "\n"
 // Collection is a header with the blobs that it names: the content of the file NAME.library.
 type Collection struct {
 	Header *Header
+	// Encoded is the number of passages whose vectors [Build] had to compute. It is not stored.
+	Encoded int
 	// blobs are those of the header, in its order.
 	blobs []io.ReaderAt
 }
@@ -26,8 +28,8 @@ func OpenFile(file io.ReaderAt, size int64) (*Collection, error) {
 		return nil, fmt.Errorf("read the header of a collection: %w", err)
 	}
 	text, _, found := bytes.Cut(head, []byte("\n"+headerEnd))
-	if !found && !bytes.HasPrefix(head, []byte(headerTitle)) {
-		return nil, fmt.Errorf("%w: it does not begin with %q", ErrFormat, headerTitle)
+	if !found && !bytes.HasPrefix(head, []byte(titlePrefix)) {
+		return nil, errNoTitle()
 	}
 	h, err := ParseHeader(string(text) + "\n")
 	if err != nil {
@@ -64,7 +66,7 @@ func (c *Collection) Blob(i int) ([]byte, error) {
 		return nil, fmt.Errorf("read the %s of a collection: %w", b.What, err)
 	}
 	if !abi.SumDigest(data).Equal(b.Digest) {
-		return nil, fmt.Errorf("%w: its %s are corrupt; rebuild it", ErrFormat, b.What)
+		return nil, fmt.Errorf("%w: its blob %q is corrupt; rebuild it", ErrFormat, b.What)
 	}
 	return data, nil
 }

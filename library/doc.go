@@ -3,7 +3,8 @@
 //
 // A collection is a [Header] and the blobs that it names by SHA-256: the embedding vectors of all
 // passages, the rows that hold their texts, an [Index] of the rows, and the hints of the encrypted
-// search. The file NAME.library is their concatenation.
+// search. A collection of format 2 also has a sentence [Encoder] and an index of exact words. The
+// file NAME.library is their concatenation.
 //
 // A search returns a [Passage]. Similar passages share a row, because clients fetch whole rows. All
 // rows have the same length, so the length does not reveal which row was fetched.

@@ -32,7 +32,11 @@ const (
 
 	// vectorsOfBlob is how many vectors one blob has.
 	vectorsOfBlob = 1 << 16
-	headerTitle   = "cerberus library 1"
+	// A header begins with titlePrefix and the number of its format. Format 1 uses the built-in
+	// embedding, and format 2 a sentence encoder.
+	titlePrefix  = "cerberus library "
+	builtinTitle = titlePrefix + "1"
+	encoderTitle = titlePrefix + "2"
 )
 
 // Header identifies all parts of one version of a collection.
@@ -61,13 +65,22 @@ type Header struct {
 	Index abi.Digest
 	// Hints is the blob with the hint of searches, then that of fetches.
 	Hints abi.Digest
+
+	// Encoder is the name of the sentence encoder, for display. It is empty in format 1, which uses
+	// the built-in embedding and has none of the following blobs.
+	Encoder string
+	// Words is the index of exact words. Module and Model are those of the [Encoder].
+	Words, Module, Model Blob
 }
 
 // Text returns the header's canonical text.
 func (h *Header) Text() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s\nname %s\nserial %d\nembedding %s\n", headerTitle, h.Name, h.Serial,
-		h.Embedding)
+	title := builtinTitle
+	if h.Encoder != "" {
+		title = encoderTitle
+	}
+	fmt.Fprintf(&b, "%s\nname %s\nserial %d\nembedding %s\n", title, h.Name, h.Serial, h.Embedding)
 	fmt.Fprintf(&b, "passages %d numbers %d together %d\n", h.Passages, h.Numbers, h.SearchTogether)
 	fmt.Fprintf(&b, "rows %d bytes %d together %d\n", h.Rows, h.RowBytes, h.FetchTogether)
 	for _, d := range h.Vectors {
@@ -77,6 +90,11 @@ func (h *Header) Text() string {
 		fmt.Fprintf(&b, "texts %s\n", d)
 	}
 	fmt.Fprintf(&b, "index %s\nhints %s\n", h.Index, h.Hints)
+	if h.Encoder != "" {
+		fmt.Fprintf(&b, "words %s bytes %d\nencoder %s\n", h.Words.Digest, h.Words.Bytes, h.Encoder)
+		fmt.Fprintf(&b, "module %s bytes %d\n", h.Module.Digest, h.Module.Bytes)
+		fmt.Fprintf(&b, "model %s bytes %d\n", h.Model.Digest, h.Model.Bytes)
+	}
 	return b.String()
 }
 
@@ -90,12 +108,13 @@ func ParseHeader(text string) (*Header, error) {
 			HeaderBytesMax)
 	}
 	title, rest, _ := strings.Cut(text, "\n")
-	if title != headerTitle {
-		if strings.HasPrefix(title, "cerberus library ") {
-			return nil, fmt.Errorf("%w: it begins with %.40q, but this binary reads %q: install a newer "+
-				"release", ErrFormat, title, headerTitle)
-		}
-		return nil, fmt.Errorf("%w: it does not begin with %q", ErrFormat, headerTitle)
+	switch {
+	case title == builtinTitle || title == encoderTitle:
+	case strings.HasPrefix(title, titlePrefix):
+		return nil, fmt.Errorf("%w: it begins with %.40q, but this binary reads formats 1 and 2: install "+
+			"a newer release", ErrFormat, title)
+	default:
+		return nil, errNoTitle()
 	}
 	h := new(Header)
 	for line := range strings.Lines(rest) {
@@ -110,6 +129,10 @@ func ParseHeader(text string) (*Header, error) {
 		return nil, fmt.Errorf("%w: the header is not in canonical form", ErrFormat)
 	}
 	return h, nil
+}
+
+func errNoTitle() error {
+	return fmt.Errorf("%w: it does not begin with %q", ErrFormat, strings.TrimSpace(titlePrefix))
 }
 
 // parseLine reads one line. That lines are there once and in order is for the comparison with the
@@ -137,6 +160,14 @@ func (h *Header) parseLine(line string) (err error) {
 		h.Index, err = abi.ParseDigest(value)
 	case "hints":
 		h.Hints, err = abi.ParseDigest(value)
+	case "encoder":
+		h.Encoder = value
+	case "words":
+		h.Words, err = parseBlob(wordsBlob, value)
+	case "module":
+		h.Module, err = parseBlob(moduleBlob, value)
+	case "model":
+		h.Model, err = parseBlob(modelBlob, value)
 	default:
 		err = errors.New("unknown line")
 	}
@@ -144,6 +175,15 @@ func (h *Header) parseLine(line string) (err error) {
 		return fmt.Errorf("%w: line %.80q: %w", ErrFormat, line, err)
 	}
 	return nil
+}
+
+func parseBlob(what, value string) (b Blob, err error) {
+	digest, size, _ := strings.Cut(value, " bytes ")
+	if b.Digest, err = abi.ParseDigest(digest); err == nil {
+		b.Bytes, err = strconv.ParseInt(size, 10, 64)
+	}
+	b.What = what
+	return b, err
 }
 
 func appendDigest(list *[]abi.Digest, value string) error {
@@ -169,8 +209,8 @@ func (h *Header) Check() error {
 	}
 	switch {
 	case !abi.ValidName(h.Name):
-		return fmt.Errorf("%w: %.80q is not a valid name: use up to %d letters, digits, \"_\", \"-\", "+
-			"\".\" and inner spaces", ErrFormat, h.Name, abi.NameBytesMax)
+		return fmt.Errorf("%w: %.80q is not a valid name: use up to %d of the letters a to z and A to "+
+			"Z, digits, \"_\", \"-\", \".\" and inner spaces", ErrFormat, h.Name, abi.NameBytesMax)
 	case h.Serial == 0:
 		return fmt.Errorf("%w: serial 0; serials start at 1", ErrFormat)
 	case len(h.Vectors) != blobs(h.Passages, vectorsOfBlob):
@@ -182,6 +222,26 @@ func (h *Header) Check() error {
 	for _, s := range []scan.Shape{h.SearchShape(), h.FetchShape()} {
 		if err := s.Check(); err != nil {
 			return fmt.Errorf("%w: %w", ErrFormat, err)
+		}
+	}
+	return h.checkEncoder()
+}
+
+// checkEncoder checks the fields of format 2.
+func (h *Header) checkEncoder() error {
+	if h.Encoder == "" {
+		return nil
+	}
+	if len(h.Encoder) > abi.NameBytesMax || abi.Printable(h.Encoder, abi.NameBytesMax) != h.Encoder {
+		return fmt.Errorf("%w: %.80q is not the name of an encoder", ErrFormat, h.Encoder)
+	}
+	for _, c := range []struct {
+		blob Blob
+		max  int64
+	}{{h.Words, BlobBytesMax}, {h.Module, abi.ModuleBytesMax}, {h.Model, BlobBytesMax}} {
+		if c.blob.Bytes < 1 || c.blob.Bytes > c.max {
+			return fmt.Errorf("%w: a blob %q of %d bytes, not 1 to %d", ErrFormat, c.blob.What,
+				c.blob.Bytes, c.max)
 		}
 	}
 	return nil
@@ -199,6 +259,9 @@ const (
 	textsBlob   = "texts"
 	indexBlob   = "index"
 	hintsBlob   = "hints"
+	wordsBlob   = "words"
+	moduleBlob  = "encoder"
+	modelBlob   = "encoder weights"
 )
 
 // Blob is a blob that a header names.
@@ -220,7 +283,11 @@ func (h *Header) Blobs() []Blob {
 		n := min(h.rowsOfBlob(), h.Rows-i*h.rowsOfBlob())
 		list = append(list, Blob{textsBlob, d, int64(n) * int64(h.RowBytes)})
 	}
-	return append(list,
+	list = append(list,
 		Blob{indexBlob, h.Index, int64(h.Rows) * rowEntryBytes},
 		Blob{hintsBlob, h.Hints, int64(h.SearchShape().HintBytes() + h.FetchShape().HintBytes())})
+	if h.Encoder != "" {
+		list = append(list, h.Words, h.Module, h.Model)
+	}
+	return list
 }

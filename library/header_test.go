@@ -31,7 +31,8 @@ func TestHeaderIsReadAsWritten(t *testing.T) {
 func TestHeaderIsRefused(t *testing.T) {
 	text := sampleHeader().Text()
 	for _, c := range []struct{ name, old, changed, says string }{
-		{"later version", "library 1", "library 2", "newer release"},
+		{"later version", "library 1", "library 3", "newer release"},
+		{"no encoder", "library 1", "library 2", "not in canonical form"},
 		{"another file", "cerberus library", "cerberus", "does not begin"},
 		{"name", "name handbook", "name hand/book", "not a valid name"},
 		{"serial", "serial 12", "serial 0", "serial 0"},
@@ -65,6 +66,7 @@ func TestHeaderIsRefused(t *testing.T) {
 
 func FuzzParseHeader(f *testing.F) {
 	f.Add(sampleHeader().Text())
+	f.Add(sampleHeader2)
 	f.Fuzz(func(t *testing.T, text string) {
 		h, err := library.ParseHeader(text)
 		if err != nil {

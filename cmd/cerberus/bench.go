@@ -27,7 +27,11 @@ Some areas have further options or requirements:
              TLS. MODEL=FILE.gguf also measures that file with llama-bench,
              which comes with llama.cpp.
   library    Measures 10,000 and 100,000 synthetic passages. --large adds a
-             million, which takes 4 GB of memory and several minutes.
+             million, which takes 4 GB of memory and several minutes. Also
+             measures the default encoders, which it downloads once (570 MB),
+             beside onnxruntime if $CERBERUS_PYTHON names a Python that has
+             onnxruntime, tokenizers and huggingface_hub. $CERBERUS_MANUALS adds
+             search quality; see docs/benchmarks/README.md.
   proofs     Compares with the usual proof of a key switch, one circuit with a
              range check per coefficient, in a small ring. --baseline uses the
              Brains' ring, whose setup takes minutes and gigabytes of memory.
@@ -64,7 +68,11 @@ func newBench(g *globals) *cobra.Command {
 			if !g.quiet {
 				o.Log = g.err
 			}
-			err := bench.Run(c.Context(), o)
+			var err error
+			if o.Home, err = g.homeDir(); err != nil {
+				return err
+			}
+			err = bench.Run(c.Context(), o)
 			if errors.Is(err, bench.ErrArea) {
 				return usageError{err}
 			}

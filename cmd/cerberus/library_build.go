@@ -12,14 +12,19 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/libbuild"
 	"github.com/cerberus-host/cerberus/library"
 	"github.com/cerberus-host/cerberus/library/extract"
 )
 
 const libraryBuildLong = libraryReadLong + `
 
-Rebuild when the texts change. The file gets the next serial number, by which
-clients recognise a newer version.`
+A sentence encoder finds passages by meaning. Build downloads one from the
+Hugging Face Hub: for English, or a multilingual one if most texts are in
+another language. Without a network it uses the weaker built-in embedding.
+
+A rebuild keeps the existing file's encoder, encodes only changed passages, and
+raises the serial number, by which clients recognise a newer version.`
 
 // libraryFileEnd is how the names of collections end.
 const libraryFileEnd = ".library"
@@ -28,6 +33,7 @@ const libraryFileEnd = ".library"
 type libraryBuild struct {
 	g         *globals
 	name, out string
+	encoder   string
 	serial    uint64
 	reader    documentReader
 }
@@ -43,6 +49,10 @@ type builtLibrary struct {
 	Documents int    `json:"documents"`
 	Passages  int    `json:"passages"`
 	TextBytes int    `json:"text_bytes"`
+	Encoder   string `json:"encoder"`
+	Encoded   int    `json:"encoded"`
+	// Offline says why the built-in embedding was used instead of the default encoder.
+	Offline string `json:"offline,omitempty"`
 	readReport
 }
 
@@ -53,7 +63,7 @@ func newLibraryBuild(g *globals) *cobra.Command {
 		Short: "Build a library from directories of documents",
 		Long:  libraryBuildLong,
 		Example: "  cerberus library build handbook/\n" +
-			"  cerberus library build \"$(go env GOROOT)/src\" \"$(go env GOROOT)/doc\" --name go",
+			"  cerberus library build \"$(go env GOROOT)/src\" --name go --encoder builtin",
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(c *cobra.Command, args []string) error { return b.run(c.Context(), args) },
 	}
@@ -62,6 +72,8 @@ func newLibraryBuild(g *globals) *cobra.Command {
 	c.Flags().StringVarP(&b.out, "out", "o", "", "output file (default: NAME.library)")
 	c.Flags().Uint64Var(&b.serial, "serial", 0,
 		"serial number (default: the existing file's, plus 1 if the texts changed)")
+	c.Flags().StringVar(&b.encoder, "encoder", "",
+		"hub name or directory of a sentence encoder, or \"builtin\"")
 	b.reader.addFlags(c)
 	return c
 }
@@ -73,21 +85,29 @@ func (b *libraryBuild) run(ctx context.Context, from []string) error {
 	if err := b.complete(from[0]); err != nil {
 		return err
 	}
-	before, err := libraryAt(b.out)
+	home, err := b.g.homeDir()
 	if err != nil {
 		return err
 	}
+	previous, closePrevious, err := libraryAt(b.out)
+	if err != nil {
+		return err
+	}
+	defer closePrevious()
 	p := newProgress(b.g)
 	defer p.done()
 	found, err := b.reader.read(ctx, from, p)
 	if err != nil {
 		return err
 	}
-	o := library.Options{Name: b.name, Serial: b.serial, Progress: p.steps}
-	if before != nil && b.serial == 0 {
-		o.Serial = before.Serial
-	}
-	c, err := library.Build(ctx, found.Passages, o)
+	built, err := libbuild.Build(ctx, found.Passages, libbuild.Options{
+		Name: b.name, Serial: b.serial, Encoder: b.encoder, Home: home, Previous: previous,
+		Progress: p.steps, Notice: func(text string) {
+			if p.done(); !b.g.quiet {
+				fmt.Fprintln(b.g.err, plain(text))
+			}
+		},
+	})
 	if errors.Is(err, library.ErrEmpty) {
 		p.done()
 		return b.reader.emptyError(found, from)
@@ -95,16 +115,13 @@ func (b *libraryBuild) run(ctx context.Context, from []string) error {
 	if err != nil {
 		return fmt.Errorf("build library: %w", err)
 	}
-	changed := before == nil || before.Digest() != c.Header.Digest()
-	if changed && before != nil && b.serial == 0 {
-		c.Header.Serial++
-	}
-	bytes, err := writeLibrary(b.out, c)
+	closePrevious() // Windows does not replace an open file.
+	bytes, err := writeLibrary(b.out, built.Collection)
 	if err != nil {
 		return err
 	}
 	p.done()
-	return b.print(c.Header, found, bytes, changed)
+	return b.print(built, found, bytes)
 }
 
 // complete finds name and file where no flags say them.
@@ -117,8 +134,8 @@ func (b *libraryBuild) complete(folder string) error {
 		b.name = strings.TrimSuffix(filepath.Base(path), filepath.Ext(path))
 	}
 	if !abi.ValidName(b.name) {
-		return usagef("invalid library name %.80q: set --name to at most %d letters, digits, \"_\", "+
-			"\"-\", \".\" and inner spaces", b.name, abi.NameBytesMax)
+		return usagef("invalid library name %.80q: set --name to at most %d of the letters a to z "+
+			"and A to Z, digits, \"_\", \"-\", \".\" and inner spaces", b.name, abi.NameBytesMax)
 	}
 	if b.out == "" {
 		b.out = b.name + libraryFileEnd
@@ -126,27 +143,29 @@ func (b *libraryBuild) complete(folder string) error {
 	return nil
 }
 
-// libraryAt returns the header of the library at a path, nil if nothing is there. It does not let
-// other files be written over.
-func libraryAt(path string) (*library.Header, error) {
+// libraryAt opens the library at a path, or returns nil if there is no file. Any other file is an
+// error, so that it is not overwritten. The function closes the file, and may be called again.
+func libraryAt(path string) (*library.Collection, func(), error) {
 	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil //nolint:nilnil // there may be none
+		return nil, func() {}, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("open existing library: %w", err)
+		return nil, nil, fmt.Errorf("open existing library: %w", err)
 	}
-	defer func() { _ = f.Close() }()
+	closeFile := func() { _ = f.Close() }
 	info, err := f.Stat()
 	if err != nil {
-		return nil, fmt.Errorf("open existing library: %w", err)
+		closeFile()
+		return nil, nil, fmt.Errorf("open existing library: %w", err)
 	}
 	c, err := library.OpenFile(f, info.Size())
 	if err != nil {
-		return nil, fmt.Errorf("%s exists and is not a library that this version can read; "+
+		closeFile()
+		return nil, nil, fmt.Errorf("%s exists and is not a library that this version can read; "+
 			"choose another file with -o: %w", path, err)
 	}
-	return c.Header, nil
+	return c, closeFile, nil
 }
 
 // writeLibrary puts a library in place of the one that is there, whole or not at all.
@@ -169,14 +188,17 @@ func writeLibrary(path string, c *library.Collection) (int64, error) {
 	return bytes, nil
 }
 
-func (b *libraryBuild) print(
-	h *library.Header, found *extract.Found, bytes int64, changed bool,
-) error {
+func (b *libraryBuild) print(built *libbuild.Built, found *extract.Found, bytes int64) error {
+	h, changed, offline := built.Header, built.Changed, ""
+	if built.Offline != nil {
+		offline = built.Offline.Error()
+	}
 	if b.g.json {
 		return b.g.printJSON(builtLibrary{
 			File: b.out, Bytes: bytes, Name: h.Name, Serial: h.Serial, Digest: h.Digest().String(),
 			Changed: changed, Documents: found.Documents, Passages: h.Passages,
-			TextBytes: h.Rows * h.RowBytes, readReport: newReadReport(found),
+			TextBytes: h.Rows * h.RowBytes, Encoder: built.Encoder, Encoded: built.Encoded,
+			Offline: offline, readReport: newReadReport(found),
 		})
 	}
 	version := fmt.Sprintf("serial %d", h.Serial)
@@ -187,8 +209,19 @@ func (b *libraryBuild) print(
 		b.g.printf("%s  %s\n  %s of %s; %s, the texts %s of it\n",
 			plain(b.out), version, counted(h.Passages, "passage"), counted(found.Documents, "document"),
 			megabytes(bytes), megabytes(int64(h.Rows*h.RowBytes))),
+		b.g.printf("  %s\n", encoderLine(built)),
 		b.reader.printReport(found),
 		b.g.printf("let clients ask it: cerberus library publish %q\n", plain(b.out)))
+}
+
+// encoderLine says how the vectors were computed.
+func encoderLine(built *libbuild.Built) string {
+	if built.Header.Encoder == "" {
+		return "built-in embedding"
+	}
+	return fmt.Sprintf("encoder %s (%s); %s encoded, %d reused", plain(built.Encoder),
+		megabytes(built.Header.Module.Bytes+built.Header.Model.Bytes), counted(built.Encoded, "passage"),
+		built.Header.Passages-built.Encoded)
 }
 
 // counted returns a number with the word for what it counts.

@@ -104,7 +104,13 @@ func committed(v *state.View, field string, d abi.Digest) error {
 }
 
 // haveParts refuses a header whose parts were not uploaded, or have other lengths.
+// It also refuses a format that a member of the cluster might be unable to serve.
 func haveParts(v *state.View, h *library.Header) error {
+	if h.Encoder != "" && v.Level() < level.LibraryEncoders {
+		return api.Refuse(api.Unsupported, "", "this cluster has level %d, and a library with an encoder "+
+			"needs level %d: an admin can raise it with `cerberus cluster upgrade`", v.Level(),
+			level.LibraryEncoders)
+	}
 	for _, part := range h.Blobs() {
 		if err := committed(v, "header_digest", part.Digest); err != nil {
 			return err

@@ -42,6 +42,8 @@ type Table[R Kind] struct {
 	// Date is the day of the measurement, UTC, as 2006-01-02.
 	Date string `json:"date"`
 	Rows []R    `json:"rows"`
+	// Figures are single numbers that belong to the area but not to one of its rows.
+	Figures []Row `json:"figures,omitempty"`
 	// Failure says why rows are missing; empty if none are. Such a file is not recorded.
 	Failure string `json:"failure,omitempty"`
 
@@ -126,6 +128,12 @@ func (f *Table[R]) Add(r R) {
 	}
 }
 
+// AddFigure adds one of [Table.Figures], and rounds its value as [Table.Add] does.
+func (f *Table[R]) AddFigure(r Row) {
+	r.Value = rounded(r.Value)
+	f.Figures = append(f.Figures, r)
+}
+
 // rounded keeps five significant digits.
 func rounded(x float64) float64 {
 	v, err := strconv.ParseFloat(strconv.FormatFloat(x, 'g', 5, 64), 64)
@@ -159,13 +167,7 @@ func (f *Table[R]) Print(w io.Writer) error {
 	if _, err := fmt.Fprintf(w, "\n%s (%s, %s)\n", f.Area, f.Machine, f.Date); err != nil {
 		return fmt.Errorf("print figures: %w", err)
 	}
-	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	for _, r := range f.Rows {
-		if _, err := fmt.Fprintf(table, "  %s\n", strings.Join(r.cells(), "\t")); err != nil {
-			return fmt.Errorf("print figures: %w", err)
-		}
-	}
-	if err := table.Flush(); err != nil {
+	if err := errors.Join(printRows(w, f.Rows), printRows(w, f.Figures)); err != nil {
 		return fmt.Errorf("print figures: %w", err)
 	}
 	if f.Failure == "" {
@@ -175,6 +177,16 @@ func (f *Table[R]) Print(w io.Writer) error {
 		return fmt.Errorf("print figures: %w", err)
 	}
 	return nil
+}
+
+func printRows[R Kind](w io.Writer, rows []R) error {
+	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	for _, r := range rows {
+		if _, err := fmt.Fprintf(table, "  %s\n", strings.Join(r.cells(), "\t")); err != nil {
+			return err
+		}
+	}
+	return table.Flush()
 }
 
 // Write records the file, whose folder must be there.

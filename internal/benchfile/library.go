@@ -8,6 +8,8 @@ import (
 // Library is what it costs to search and read a collection of texts of one size under encryption.
 type Library struct {
 	Passages int `json:"passages"`
+	// Encoder names the sentence encoder of the questions; it is empty for the built-in embedding.
+	Encoder string `json:"encoder,omitempty"`
 	// Rows hold the texts, RowBytes deflated bytes each.
 	Rows     int `json:"rows"`
 	RowBytes int `json:"row_bytes"`

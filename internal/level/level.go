@@ -72,4 +72,6 @@ const (
 	TimeRepair = 5
 	// LiftedBans lets an admin lift a ban, and waives it for a task that no other node can take.
 	LiftedBans = 5
+	// LibraryEncoders allows libraries of format 2, which nodes of earlier levels cannot read.
+	LibraryEncoders = 5
 )

@@ -5,15 +5,18 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/encoders"
 	"github.com/cerberus-host/cerberus/fhe/scan"
 	shelf "github.com/cerberus-host/cerberus/host/library"
 	"github.com/cerberus-host/cerberus/internal/benchfile"
+	"github.com/cerberus-host/cerberus/internal/language/encoder"
 	"github.com/cerberus-host/cerberus/library"
 	"github.com/cerberus-host/cerberus/library/embed"
 )
@@ -28,16 +31,26 @@ const (
 )
 
 // measureLibraries measures collections of made-up texts, from the smallest on.
-func measureLibraries(ctx context.Context, b *bench, f *benchfile.Libraries) error {
+func measureLibraries(ctx context.Context, b *bench, f *benchfile.Libraries) (err error) {
+	if f.Figures, err = b.measureEncoders(ctx); err != nil {
+		return err
+	}
+	if err := b.measureQuality(ctx, f); err != nil {
+		return err
+	}
+	synthetic, err := b.syntheticEncoder(ctx)
+	if err != nil {
+		return err
+	}
 	rowBytes := 0
 	for _, size := range []struct {
 		passages int
 		asked    string
 	}{
 		{10_000, ""},
-		{100_000, "search <= 50 ms, <= 450 KB; question <= 1 s; best ten >= 98 %"},
+		{100_000, "search <= 50 ms; question <= 1 s; best ten >= 98 %"},
 	} {
-		row, err := b.measureLibrary(ctx, size.passages, size.asked)
+		row, err := b.measureLibrary(ctx, size.passages, synthetic, size.asked)
 		if err != nil {
 			return fmt.Errorf("%d passages: %w", size.passages, err)
 		}
@@ -57,10 +70,42 @@ func measureLibraries(ctx context.Context, b *bench, f *benchfile.Libraries) err
 	return nil
 }
 
+// syntheticEncoder returns the default encoder, or nil if it cannot be downloaded. Clients encode
+// their questions with it, but passages get synthetic vectors, since real ones would take an hour.
+func (b *bench) syntheticEncoder(ctx context.Context) (*library.Encoder, error) {
+	module, model, err := b.getEncoder(ctx, encoders.English)
+	if errors.Is(err, encoders.ErrOffline) {
+		return nil, nil //nolint:nilnil // the built-in embedding is measured instead
+	}
+	vectors := func(ctx context.Context, texts []string) ([][]int16, error) {
+		list := make([][]int16, len(texts))
+		for i := 0; i < len(texts) && ctx.Err() == nil; i++ {
+			numbers := embed.Passage(texts[i])
+			list[i] = syntheticVector(numbers[:])
+		}
+		return list, ctx.Err()
+	}
+	return &library.Encoder{Module: module, Model: model, Vectors: vectors}, err
+}
+
+// syntheticVector repeats a vector of the built-in embedding to the size and length of an encoder's.
+func syntheticVector[T int8 | int32](numbers []T) []int16 {
+	const dimensions = 384
+	squares := 1.0
+	for i := range dimensions {
+		squares += float64(numbers[i%len(numbers)]) * float64(numbers[i%len(numbers)])
+	}
+	vector := make([]int16, dimensions)
+	for i := range vector {
+		vector[i] = int16(float64(numbers[i%len(numbers)]) * encoder.Length / math.Sqrt(squares))
+	}
+	return vector
+}
+
 // measureLibrary goes the whole way: an author builds a collection, a node loads it, and a client
 // asks two nodes.
 func (b *bench) measureLibrary(
-	ctx context.Context, passages int, asked string,
+	ctx context.Context, passages int, e *library.Encoder, asked string,
 ) (row benchfile.Library, err error) {
 	row = benchfile.Library{Passages: passages, Asked: asked}
 	var texts []library.Passage
@@ -69,13 +114,13 @@ func (b *bench) measureLibrary(
 	}
 	var c *library.Collection
 	_, work, err := worked(func() (err error) {
-		c, err = library.Build(ctx, texts[:passages], library.Options{Name: libraryName})
+		c, err = library.Build(ctx, texts[:passages], library.Options{Name: libraryName, Encoder: e})
 		return err
 	})
 	if err != nil {
 		return row, err
 	}
-	row.BuildS = work.Seconds()
+	row.BuildS, row.Encoder = work.Seconds(), c.Header.Encoder
 	b.sayf("built %d passages in %s of processor time", passages, work.Round(time.Millisecond))
 	if err := b.measureShelf(ctx, c, &row); err != nil {
 		return row, err
@@ -101,7 +146,7 @@ func (b *bench) measureShelf(
 	d.answer = func(fetch bool, questions ...[]byte) ([][]byte, error) {
 		return s.Answer(ctx, digest, fetch, questions)
 	}
-	for i := range c.Header.Blobs() {
+	for i, named := range c.Header.Blobs() {
 		blob, err := c.Blob(i)
 		if err != nil {
 			return err
@@ -109,7 +154,9 @@ func (b *bench) measureShelf(
 		if i < len(c.Header.Vectors) {
 			d.vectors = append(d.vectors, blob...)
 		}
-		d.hints = blob // the last one
+		if named.Digest == c.Header.Hints {
+			d.hints = blob
+		}
 	}
 	return d.measure(ctx, row)
 }

@@ -33,6 +33,24 @@ const (
 // `cerberus ask --no-download` does.
 func (b *bench) measureClient(
 	ctx context.Context, c *library.Collection, row *benchfile.Library,
+) error {
+	return b.serve(ctx, c, func(nodes string) error {
+		reader, err := client.New(client.Config{Node: nodes})
+		if err != nil {
+			return err
+		}
+		defer reader.Close()
+		l, err := reader.Library(ctx, libraryName, client.LibraryOptions{NoDownload: true})
+		if err != nil {
+			return err
+		}
+		return askLibrary(ctx, l, c.Header, min(b.asks, clientQuestionsMax), row)
+	})
+}
+
+// serve publishes a collection to two new nodes, and calls use with their addresses.
+func (b *bench) serve(
+	ctx context.Context, c *library.Collection, use func(nodes string) error,
 ) (err error) {
 	folder, err := os.MkdirTemp(b.scratch, "library-")
 	if err != nil {
@@ -54,17 +72,8 @@ func (b *bench) measureClient(
 	if err := publishTo(ctx, urls[0], admin, c, filepath.Join(folder, "bench.library")); err != nil {
 		return err
 	}
-	b.sayf("published %d passages to %d nodes", row.Passages, len(nodes))
-	reader, err := client.New(client.Config{Node: strings.Join(urls, ",")})
-	if err != nil {
-		return err
-	}
-	defer reader.Close()
-	l, err := reader.Library(ctx, libraryName, client.LibraryOptions{NoDownload: true})
-	if err != nil {
-		return err
-	}
-	return askLibrary(ctx, l, c.Header, min(b.asks, clientQuestionsMax), row)
+	b.sayf("published %d passages to %d nodes", c.Header.Passages, len(nodes))
+	return use(strings.Join(urls, ","))
 }
 
 // askLibrary asks questions. The first one fetches the hints, and has the nodes search for nothing:

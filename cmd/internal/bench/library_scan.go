@@ -8,6 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/fhe/scan"
 	"github.com/cerberus-host/cerberus/internal/benchfile"
+	ranking "github.com/cerberus-host/cerberus/internal/search"
 	"github.com/cerberus-host/cerberus/library"
 	"github.com/cerberus-host/cerberus/library/embed"
 )
@@ -53,9 +54,13 @@ func (d *desk) measure(ctx context.Context, row *benchfile.Library) error {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		numbers := embed.Question(askAbout(r, h.Passages))
+		builtin := embed.Question(askAbout(r, h.Passages))
+		numbers := builtin[:]
+		if h.Encoder != "" {
+			numbers = ranking.QuestionVector(syntheticVector(numbers))
+		}
 		var client, searching, fetching cost
-		scores, err := d.scan(search, false, [][]int32{numbers[:]}, &client, &searching)
+		scores, err := d.scan(search, false, [][]int32{numbers}, &client, &searching)
 		if err != nil {
 			return err
 		}
@@ -123,10 +128,10 @@ func (d *desk) scan(
 
 // found returns how many of the best passages by encrypted scores are among the best in the clear.
 // Of those that are equally good in the clear any will do.
-func (d *desk) found(question [embed.Numbers]int32, scores []int32) int {
+func (d *desk) found(question []int32, scores []int32) int {
 	plain := make([]int32, len(scores)) // within 32 bits, see scan.QuestionLength
 	for i := range plain {
-		for j, n := range d.vectors[i*embed.Numbers:][:embed.Numbers] {
+		for j, n := range d.vectors[i*len(question):][:len(question)] {
 			plain[i] += question[j] * int32(int8(n))
 		}
 	}

@@ -21,7 +21,7 @@ func TestLibrary(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	nodes, err := b.measureLibrary(t.Context(), passages, "")
+	nodes, err := b.measureLibrary(t.Context(), passages, nil, "")
 	if err != nil {
 		t.Fatal(err)
 	}
