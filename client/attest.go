@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"encoding/hex"
 	"fmt"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -117,15 +118,20 @@ func (b *Brain) proving(ctx context.Context) (*proving, error) {
 		return p, nil
 	}
 	var err error
-	p.setup, err = b.client.clusterSetup(ctx, b.setup, b.trial())
+	p.setup, err = b.client.clusterSetup(ctx, b.setup, b.accepts(b.setup))
 	if err != nil {
 		return nil, err
 	}
 	return p, nil
 }
 
-// trial reports whether a development setup will do.
+// trial reports whether any development setup will do.
 func (b *Brain) trial() bool { return b.development || b.client.development }
+
+// accepts reports whether the setup d will do even if it is a development setup.
+func (b *Brain) accepts(d abi.Digest) bool {
+	return b.trial() || b.client.ownsSetup(hex.EncodeToString(b.cluster[:]), d)
+}
 
 // clusterSetup returns the verifier of the setup that the cluster proves under. The node
 // may send its verifying key, since the digest is checked; the node is no reason to trust
@@ -246,7 +252,7 @@ func (b *Brain) attested(
 	if err := b.client.commitKeys(ctx, m, got.Statement, []Source{node}); err != nil {
 		return nil, err
 	}
-	report, err := b.client.judge(ctx, got, *want, *m, b.trial())
+	report, err := b.client.judge(ctx, got, *want, *m, b.accepts(got.Statement.Setup))
 	if err != nil {
 		return nil, err
 	}

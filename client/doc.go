@@ -42,7 +42,8 @@
 //
 // A node started by `cerberus dev` proves under a development setup. Requests that wait for the
 // proof, which is the default, fail there with [ErrSetup] unless
-// [OpenOptions.AllowDevelopmentSetup] or [Config.AllowDevelopmentSetup] is set.
+// [OpenOptions.AllowDevelopmentSetup] or [Config.AllowDevelopmentSetup] is set, or the store is
+// the home directory of that `cerberus dev` ([Client.TrustOwnSetup]).
 //
 // # Libraries
 //

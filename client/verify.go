@@ -93,6 +93,7 @@ func (c *Client) verify(
 	if err := sameTask(receipt, st); err != nil {
 		return nil, err
 	}
+	development = development || receipt != nil && c.ownsSetup(receipt.Cluster, st.Setup)
 	sources = append([]Source{p.Source()}, sources...)
 	setup, err := c.trustedSetup(st.Setup, sources, development)
 	if err != nil {
