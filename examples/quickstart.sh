@@ -6,7 +6,8 @@ set -euo pipefail
 source "$(dirname "$0")/lib.sh"
 goroot=$(cd "$repo" && go env GOROOT)
 
-# ask BRAIN REQUEST prints the answer, then everything that the node knows about the task.
+# ask BRAIN REQUEST prints the answer, then everything that the node knows about the task. The client
+# is not the user who started the node, so it has to allow that user's development setup.
 ask() {
   cerberus ask "$1" "$2" --allow-development-setup --quiet --json >answer.json
   check answer.json '.attestation.state == "verified"'
@@ -41,7 +42,7 @@ ask digits @3.pgm
 
 say "Publish Go's documentation as a library, and search it without revealing the query."
 as author
-cerberus library build "$goroot/src" --name go --out go.library
+cerberus library build "$goroot/src" --name go --out go.library --encoder builtin
 cerberus library publish go.library
 as client
 cerberus ask go "stop a goroutine when the caller gives up" --no-download --quiet --json >found.json

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 
@@ -13,16 +14,15 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/rag"
 )
 
-// answerKeyEnv holds the key that the address of a model asks for.
-const answerKeyEnv = "CERBERUS_ANSWER_KEY"
-
 // answerFlags say who writes an answer from a library's passages.
 type answerFlags struct{ rag.Options }
 
 func (f *answerFlags) add(c *cobra.Command) {
 	c.Flags().StringVar(&f.With, "answer-with", "",
 		"chat Brain, program, or URL of a model, to write an answer")
-	c.Flags().StringVar(&f.Model, "model", "", "model name for the --answer-with URL")
+	c.Flags().StringVar(&f.Model, "model", "", "model at the --answer-with URL (default: its only one)")
+	c.Flags().IntVar(&f.PromptBytes, "prompt-bytes", 0,
+		fmt.Sprintf("size limit of that model's prompt (default %d)", rag.DefaultPromptBytes))
 	c.Flags().BoolVar(&f.Elsewhere, "answer-elsewhere", false,
 		"let --answer-with send question and passages to other hosts")
 }
@@ -30,7 +30,7 @@ func (f *answerFlags) add(c *cobra.Command) {
 // writer returns the writer of answers, or nil without --answer-with. A name is that of a program
 // if there is one, and otherwise that of a chat Brain.
 func (f *answerFlags) writer(ctx context.Context, g *globals) (rag.Writer, error) {
-	f.Key, f.Errors = os.Getenv(answerKeyEnv), g.err
+	f.Key, f.Errors = os.Getenv(rag.KeyEnv), g.err
 	w, err := rag.New(f.Options)
 	if errors.Is(err, exec.ErrNotFound) && abi.ValidName(f.With) && g.isChatBrain(ctx, f.With) {
 		return &rag.Brain{Name: f.With}, nil

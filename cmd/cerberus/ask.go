@@ -11,21 +11,21 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
-	"github.com/cerberus-host/cerberus/fhe/squeeze"
+	"github.com/cerberus-host/cerberus/cmd/internal/rag"
 )
 
-const askLong = `Ask encrypts a request, sends it to a node, and decrypts the answer. The request
-is JSON, or plain text if the Brain takes one text field. In a CSV or JSON Lines
-file, each row is a request. A library returns the best-matching passages.
+const askLong = `The request is encrypted on this machine. It is JSON, or plain text if the Brain
+takes one text; "cerberus brains NAME" shows an example. In a table, each row is
+a request. A library returns passages. See docs/ASKING.md and docs/LIBRARIES.md.`
 
---attest=wait verifies the proof first, later leaves that to "cerberus verify",
-rerun recomputes the answer locally, and none trusts the node. For details, see
-docs/ASKING.md and docs/LIBRARIES.md.`
+const askExample = `  cerberus ask sentiment "a joy from start to end"
+  cerberus ask medical exam=heart age=67 sex=male
+  cerberus ask sentiment @reviews.csv --csv >answers.csv
+  cerberus ask handbook "who approves travel?"
+  cerberus ask handbook @question.txt --answer-with http://localhost:11434 --model qwen3`
 
 // addRegions adds the flag of the commands that ask.
 func (g *globals) addRegions(c *cobra.Command, regions *[]string) {
@@ -57,11 +57,10 @@ type askFlags struct {
 func newAsk(g *globals) *cobra.Command {
 	f := new(askFlags)
 	c := &cobra.Command{
-		Use:   "ask (BRAIN[@sha256:DIGEST] | LIBRARY) [REQUEST | @FILE | -]",
-		Short: "Ask a Brain or a library an encrypted question",
-		Long:  askLong,
-		Example: "  cerberus ask sentiment \"a joy from start to end\" --allow-development-setup\n" +
-			"  cerberus ask sentiment @reviews.csv --csv >answers.csv",
+		Use:               "ask (BRAIN[@sha256:DIGEST] | LIBRARY) [REQUEST | NAME=VALUE… | @FILE… | -]",
+		Short:             "Ask a Brain or a library an encrypted question",
+		Long:              askLong,
+		Example:           askExample,
 		Args:              askArguments,
 		ValidArgsFunction: g.completeBrains,
 		RunE:              func(c *cobra.Command, args []string) error { return g.ask(c, args, f) },
@@ -70,7 +69,7 @@ func newAsk(g *globals) *cobra.Command {
 	c.Flags().StringVar(&f.Key, "key", client.DefaultKey, "name of the secret key")
 	g.addRegions(c, &f.Regions)
 	addGuestTime(c, &f.GuestTime)
-	f.attest.add(c, "", " (default: wait if available)")
+	f.attest.add(c, "", " (default: wait)")
 	f.rows.add(c)
 	c.Flags().BoolVar(&f.detach, "detach", false,
 		"do not wait; get the answer with \"cerberus tasks result\"")
@@ -82,8 +81,10 @@ func newAsk(g *globals) *cobra.Command {
 	f.pay.add(c)
 	f.library.add(c)
 	groupFlags(c,
-		flagGroup{"Verification Flags", []string{"attest", "allow-development-setup", "accept-new"}},
-		flagGroup{"Table Flags", []string{"row", "ignore", "decimal", "together", "csv"}},
+		flagGroup{"Verification Flags", []string{"allow-development-setup", "accept-new"}},
+		flagGroup{"Table Flags", []string{
+			"row", "ignore", "column", "sheet", "encoding", "decimal", "strict",
+		}},
 		flagGroup{"Library Flags", libraryOnly()},
 	)
 	return c
@@ -94,10 +95,18 @@ func askArguments(c *cobra.Command, args []string) error {
 	if len(args) == 3 && c.Flags().Changed("csv") && len(args[2]) == 1 {
 		return fmt.Errorf("--csv takes its separator after an equals sign: --csv=%q", args[2])
 	}
-	if len(args) > 2 {
-		return fmt.Errorf("the request was split into %d arguments; put it in quotes", len(args)-1)
+	if len(args) > 2 && !severalArguments(args[1:]) {
+		return oneRequest(args)
 	}
 	return cobra.MinimumNArgs(1)(c, args)
+}
+
+// oneRequest refuses more than one argument after the name.
+func oneRequest(args []string) error {
+	if len(args) > 2 {
+		return usagef("the request was split into %d arguments; put it in quotes", len(args)-1)
+	}
+	return nil
 }
 
 // ask asks the Brain of that name, or else the library.
@@ -115,12 +124,18 @@ func (g *globals) ask(c *cobra.Command, args []string, f *askFlags) (err error) 
 	if err != nil {
 		return err
 	}
+	if err := rag.Check(c.Context(), write); err != nil {
+		return usageError{err}
+	}
 	request, err := readSource(g.in, args[1:])
 	if err != nil {
 		return err
 	}
 	_, absent := os.Stat(args[0])
 	if strings.HasSuffix(args[0], ".wasm") && (f.local || absent == nil) {
+		if err := oneRequest(args); err != nil {
+			return err
+		}
 		return g.askBuilt(c, args[0], request, f)
 	}
 	o, err := g.openReady(c.Context())
@@ -132,7 +147,7 @@ func (g *globals) ask(c *cobra.Command, args []string, f *askFlags) (err error) 
 	brain, err := o.Open(c.Context(), args[0], f.OpenOptions)
 	if noBrain(err) {
 		bindWriter(write, o, client.OpenOptions{AcceptNew: g.accept, Payment: f.Payment}, true)
-		return g.askLibrary(c, o, args[0], request, f.library.LibraryOptions, write, err)
+		return g.askLibrary(c, o, args, request, f.library.LibraryOptions, write, err)
 	}
 	if err != nil {
 		return err
@@ -143,7 +158,7 @@ func (g *globals) ask(c *cobra.Command, args []string, f *askFlags) (err error) 
 	if err := g.noticeFile(args[1:]); err != nil {
 		return err
 	}
-	return g.askBrain(c, o, brain, request, f)
+	return g.askArgumentList(c, o, brain, args[1:], request, f)
 }
 
 // askBrain asks about one request or about the rows of a table.
@@ -203,7 +218,7 @@ type attestFlag struct {
 // add adds the flag with its value where it is not given; hint tells what an empty one means.
 func (f *attestFlag) add(c *cobra.Command, value, hint string) {
 	c.Flags().StringVar(&f.word, "attest", value,
-		"wait, later, rerun or none"+hint)
+		"check: wait or later for a proof, rerun here, or none"+hint)
 	words := []cobra.Completion{
 		string(client.AttestWait), string(client.AttestLater), string(client.AttestRerun),
 		string(client.AttestNone),
@@ -226,7 +241,7 @@ func (g *globals) showPublic(o *opened, brain *client.Brain, request []byte) err
 	if err != nil {
 		return fmt.Errorf("%w; `cerberus brains %s` shows an example", err, plain(brain.Name()))
 	}
-	if g.quiet {
+	if g.quiet || g.brief() && len(args) == 0 {
 		return nil
 	}
 	o.progress.done()
@@ -252,88 +267,6 @@ func (g *globals) notice(what []string) error {
 	}
 	return nil
 }
-
-// printAnswer prints an answer, with what people call its label where the Brain says that. In a
-// pipe or a file the text has the label alone: scripts read it.
-func (g *globals) printAnswer(brain *client.Brain, r *client.Result) error {
-	words := brain.About(userLanguage())
-	name := words.Named(r.Answer.Label)
-	if name == r.Answer.Label {
-		name = ""
-	}
-	if g.json {
-		return g.printJSON(struct {
-			*client.Result
-
-			LabelName string `json:"label_name,omitempty"`
-		}{r, name})
-	}
-	if f, ok := g.out.(*os.File); name != "" && ok && term.IsTerminal(int(f.Fd())) {
-		name = " (" + name + ")"
-	} else {
-		name = ""
-	}
-	return g.printResult(r, answerText(brain, r, name), precisionLine(words, r))
-}
-
-// printResult prints a result with its formatted answer and its precision line.
-func (g *globals) printResult(r *client.Result, text, precision string) error {
-	if s := r.Attestation.State; s == client.AttestationChecked || s == client.AttestationLocal {
-		return g.printLanguageResult(r, text)
-	}
-	err := g.printf("%s\n%s  attestation: %s\n%s%s%s  task %s\n", text, noticeLines(r.Notices),
-		r.Attestation, attestationLine(r), precision, costLine(r.Cost, r.Task), r.Task)
-	if err != nil {
-		return err
-	}
-	t := r.Timings
-	return g.printf("  Brain %s (%s), %.1f FHE steps, engine %s, gas %d\n"+
-		"  sent %s encrypted, %s keys; received %s\n"+
-		"  encode %.1f, keygen %.1f, encrypt %.1f, upload %.1f, queue %.1f, infer %.1f, "+
-		"execute %.1f, attest %.1f, download %.1f, decrypt %.1f ms\n",
-		r.Brain, r.Module, float64(r.Work)/squeeze.StepWork, plain(r.Engine), r.Gas,
-		kilobytes(r.Bytes.Upload), kilobytes(r.Bytes.Keys), kilobytes(r.Bytes.Download),
-		t.Encode, t.Keygen, t.Encrypt, t.Upload, t.Queue, t.Infer, t.Execute, t.Attest, t.Download,
-		t.Decrypt)
-}
-
-// noticeLines returns an indented line for each notice about a request.
-func noticeLines(notices []string) (text string) {
-	for _, n := range notices {
-		text += "  warning: " + plain(n) + "\n"
-	}
-	return text
-}
-
-// answerText returns an answer as people read it; note follows its label. Only a text that the
-// Brain answers can have several lines.
-func answerText(brain *client.Brain, r *client.Result, note string) string {
-	text := toolchain.AnswerText(brain.Manifest(), brain.About(userLanguage()), r.Answer, note)
-	lines := strings.Split(text, "\n")
-	for i := range lines {
-		lines[i] = plain(lines[i])
-	}
-	return strings.Join(lines, "\n")
-}
-
-// attestationLine says more of an attestation than its state, or what can be done about it.
-func attestationLine(r *client.Result) string {
-	switch a := r.Attestation; a.State {
-	case client.AttestationVerified:
-		return fmt.Sprintf("  proved in %.1f ms, verified in %.1f ms; precision %d bits proven, %d if "+
-			"the node was honest\n", a.ProveMS, a.VerifyMS, a.ProvenBits, a.HonestBits)
-	case client.AttestationRerun:
-		return "  this computer did the same encrypted work and got the same bytes; there is no proof " +
-			"to show to others\n"
-	case client.AttestationUnverified:
-		return "  verify it with: cerberus attestation export " + r.Task +
-			" -o answer.bundle && cerberus verify answer.bundle\n"
-	default:
-		return ""
-	}
-}
-
-func kilobytes(n int64) string { return fmt.Sprintf("%.1f KB", float64(n)/1000) }
 
 // noticeFile tells who asks about the name of a file that it is one.
 func (g *globals) noticeFile(args []string) error {

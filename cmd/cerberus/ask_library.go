@@ -35,13 +35,15 @@ func (f *libraryFlags) add(c *cobra.Command) {
 
 // libraryOnly and brainOnly are the names of the flags that mean nothing to the other.
 func libraryOnly() []string {
-	return []string{"no-download", "one-node", "answer-with", "model", "answer-elsewhere"}
+	return []string{
+		"no-download", "one-node", "answer-with", "model", "prompt-bytes", "answer-elsewhere",
+	}
 }
 
 func brainOnly() []string {
 	return []string{
 		"key", "region", "guest-time", "attest", "ignore", "decimal", "detach", "csv", "row",
-		"allow-development-setup", "local",
+		"allow-development-setup", "local", "column", "sheet", "strict",
 	}
 }
 
@@ -85,20 +87,31 @@ type writtenAnswer struct {
 	Text string `json:"text"`
 	// Unknown are the numbers in the text that no passage has.
 	Unknown []string `json:"unknown_sources,omitempty"`
+	// Cut reports that the text stops before the answer's end.
+	Cut bool `json:"cut,omitempty"`
+	// LeftOut is the number of passages, from the last one, that did not fit into the prompt.
+	LeftOut int `json:"passages_left_out,omitempty"`
+	// Truncated reports that a chat Brain read only the first passages.
+	Truncated bool `json:"prompt_truncated,omitempty"`
+	// raw is Text without the marks of unknown numbers.
+	raw string
 }
 
-// askLibrary asks the library of that name; notBrain is why there is no Brain to ask.
+// askLibrary asks the library that args name; notBrain is why there is no Brain to ask.
 func (g *globals) askLibrary(
-	c *cobra.Command, o *opened, name string, r request, opts client.LibraryOptions,
+	c *cobra.Command, o *opened, args []string, r request, opts client.LibraryOptions,
 	write rag.Writer, notBrain error,
 ) error {
-	ctx := c.Context()
-	opts.AcceptNew = g.accept
+	ctx, name := c.Context(), args[0]
+	opts.AcceptNew, opts.Padded = g.accept, rag.Always(write)
 	library, err := o.Library(ctx, name, opts)
 	if err != nil {
 		return neither(notBrain, err)
 	}
 	if err := refuseFlags(c, brainOnly(), name, "a library", "Brains"); err != nil {
+		return err
+	}
+	if err := oneRequest(args); err != nil {
 		return err
 	}
 	question, err := ingest.Text(r.bytes)
@@ -110,6 +123,13 @@ func (g *globals) askLibrary(
 	found, err := library.Ask(ctx, question)
 	if err != nil {
 		return err
+	}
+	if !rag.Always(write) {
+		// How long the writing and the printing take depends on the passages. The client's end, and
+		// the export of its traces, must not.
+		if err := o.close(ctx); err != nil {
+			return err
+		}
 	}
 	var written *writtenAnswer
 	if write != nil && (len(found.Passages) > 0 || rag.Always(write)) {
@@ -126,7 +146,8 @@ func (g *globals) askLibrary(
 			Answer  *writtenAnswer `json:"answer,omitempty"`
 		}{found, learned(found, asked), written}))
 	}
-	return errors.Join(err, g.printFound(found, written, learned(found, asked)))
+	return errors.Join(err, g.printFound(found, written, learned(found, asked)),
+		g.noticePrompt(written, len(found.Passages)))
 }
 
 func writeAnswer(
@@ -142,40 +163,89 @@ func writeAnswer(
 	if err != nil || len(passages) == 0 {
 		return nil, err
 	}
-	a := new(writtenAnswer)
-	a.Text, a.Unknown = rag.Mark(rag.Lines(strings.TrimSpace(written.Text)), len(passages))
+	a := &writtenAnswer{Cut: written.Cut, LeftOut: written.LeftOut, Truncated: written.Truncated}
+	a.raw = rag.Lines(written.Text)
+	a.Text, a.Unknown = rag.Mark(a.raw, len(passages)-a.LeftOut)
 	return a, nil
 }
 
-// printFound prints an answer, if one was written, the passages, and what both rest on.
+// noticePrompt says if the writer of an answer did not get all passages.
+func (g *globals) noticePrompt(a *writtenAnswer, passages int) error {
+	switch {
+	case a != nil && a.LeftOut > 0:
+		return g.noticeLine(fmt.Sprintf("  the model read the best %d of %d passages; raise "+
+			"--prompt-bytes for more", passages-a.LeftOut, passages))
+	case a != nil && a.Truncated:
+		return g.noticeLine("  the Brain read only the first passages")
+	default:
+		return nil
+	}
+}
+
+// text returns the answer as a paragraph, with a mark if it was cut.
+func (a *writtenAnswer) text() string {
+	if a.Cut {
+		return a.Text + "\n[cut off: the model stopped before the end of its answer]\n\n"
+	}
+	return a.Text + "\n\n"
+}
+
+// printFound prints an answer, if one was written, the passages, and how they were found.
 func (g *globals) printFound(f *client.Found, answer *writtenAnswer, learned string) error {
+	if g.brief() {
+		return g.printf("%s", briefFound(f, answer, allowsBold()))
+	}
+	if f.NoFit && len(f.Passages) > 0 {
+		if err := g.noticeLine(noFitLine); err != nil {
+			return err
+		}
+	}
 	var b strings.Builder
 	if answer != nil {
-		fmt.Fprintf(&b, "%s\n\n", answer.Text)
+		b.WriteString(answer.text())
 	}
 	if len(f.Passages) == 0 {
 		b.WriteString("nothing was found\n")
 	}
 	for i, p := range f.Passages {
-		fmt.Fprintf(&b, "%3d  %s", i+1, p.Title)
-		if p.Place != "" {
-			fmt.Fprintf(&b, ", %s", p.Place)
+		b.WriteString(sourceLine(i, p))
+		if g.verbose {
+			fmt.Fprintf(&b, "     score %.2f\n%s", p.Score, matchedLine(p))
 		}
-		fmt.Fprintf(&b, " (%s)\n", p.Source)
-		if i < shownWhole && answer == nil {
-			for line := range strings.Lines(p.Text + "\n") {
-				b.WriteString(strings.TrimRight("     "+line, " \n") + "\n")
-			}
+		if g.verbose || i < shownWhole && answer == nil {
+			b.WriteString(indent(p.Text))
 		}
 	}
-	fmt.Fprintf(&b, "  %s\n", searched(f))
-	if f.RowsRefused > 0 {
-		fmt.Fprintf(&b, "  left out: %d of 4 rows that %s has changed or damaged.\n  To ask the same "+
-			"again can tell that node what you asked about\n", f.RowsRefused, f.RowsFrom.URL)
-	}
+	fmt.Fprintf(&b, "  %s\n%s", searched(f), refusedLines(f))
 	fmt.Fprintf(&b, "  the nodes learned: %s; sent %s, received %s\n", learned,
 		kilobytes(f.Traffic.Sent), kilobytes(f.Traffic.Received))
 	return g.printf("%s", b.String())
+}
+
+// sourceLine names the passage with index i.
+func sourceLine(i int, p client.Passage) string {
+	if p.Place != "" {
+		p.Title += ", " + p.Place
+	}
+	return fmt.Sprintf("%3d  %s (%s)\n", i+1, p.Title, p.Source)
+}
+
+// indent returns a text as lines below its source.
+func indent(text string) string {
+	var b strings.Builder
+	for line := range strings.Lines(text + "\n") {
+		b.WriteString(strings.TrimRight("     "+line, " \n") + "\n")
+	}
+	return b.String()
+}
+
+// refusedLines warns of rows that failed their check.
+func refusedLines(f *client.Found) string {
+	if f.RowsRefused == 0 {
+		return ""
+	}
+	return fmt.Sprintf("  left out: %d of 4 rows that %s has changed or damaged.\n  To ask the same "+
+		"again can tell that node what you asked about\n", f.RowsRefused, f.RowsFrom.URL)
 }
 
 // searched says what was searched, and on whose word.

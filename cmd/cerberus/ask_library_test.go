@@ -88,3 +88,30 @@ func TestLibraryRefusalsSayWhatToDo(t *testing.T) {
 		}
 	}
 }
+
+func TestBriefFound(t *testing.T) {
+	f := sampleFound()
+	f.Passages[0].Matched = "together"
+	f.Passages[1].Text = strings.Repeat("Far off. ", 40) + "Ask\nfirst. " + strings.Repeat("More. ", 40)
+	f.Passages[1].Matched = "first"
+	got := briefFound(f, nil, true)
+	for _, want := range []string{
+		"  1  Painkillers, page 4 (pain.pdf)\n     matched: together\n" +
+			"     Not \x1b[1mtogether\x1b[22m\n\n     with X.\n",
+		"     matched: first\n     …", " off. Ask \x1b[1mfirst\x1b[22m. More.", "More.…\n",
+	} {
+		if !strings.Contains(got, want) {
+			t.Errorf("%q is not in %q", want, got)
+		}
+	}
+	got = briefFound(f, &writtenAnswer{Text: "Ask [2]", raw: "Ask [2]", Cut: true}, false)
+	if !strings.HasPrefix(got, "Ask [2]\n[cut off: ") || strings.Contains(got, "Painkillers") ||
+		!strings.Contains(got, "  2  Notes") {
+		t.Errorf("with an answer:\n%s", got)
+	}
+	f.NoFit = true
+	got = briefFound(f, nil, false)
+	if !strings.HasPrefix(got, "no passage fits") || strings.Contains(got, "with X") {
+		t.Errorf("without a fit:\n%s", got)
+	}
+}

@@ -18,10 +18,13 @@ import (
 func newBrains(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "brains [BRAIN]",
-		Short: "List the cluster's Brains, or describe one",
+		Short: "List the Brains and libraries, or describe a Brain",
 		Args:  cobra.MaximumNArgs(1), ValidArgsFunction: g.completeBrains,
 		RunE: func(c *cobra.Command, args []string) error {
-			if len(args) == 0 {
+			switch {
+			case len(args) == 0 && g.brief():
+				return g.withClient(g.listBriefly)(c, args)
+			case len(args) == 0:
 				return g.listBrains()(c, args)
 			}
 			return g.withClient(func(ctx context.Context, o *opened, _ []string) error {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -9,6 +10,7 @@ import (
 	"path/filepath"
 	"runtime/debug"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -32,9 +34,9 @@ clients have pinned them; Brains from --brains and --model replace those of the
 same name.
 
 Results are proved under a development setup, which the first start generates in
-a few seconds and caches under --home. Such a setup is insecure: its creator can
-forge proofs, so clients need --allow-development-setup. Use --setup-dir DIR for
-another setup, or --setup-dir= to disable proofs.
+a few seconds and caches under --home. Its creator could forge proofs, so only
+clients with the same --home accept it, and only from this node; others need
+--allow-development-setup. Use --setup-dir= to disable proofs.
 
 The other flags are the settings of "cerberus node".`
 
@@ -62,16 +64,18 @@ func newDev(g *globals) *cobra.Command {
 func (g *globals) runDev(
 	c *cobra.Command, flags *nodeFlags, brains string, sources []string,
 ) (err error) {
-	shipped, err := readBrains(brains)
-	if err != nil {
-		return err
-	}
 	scratch, err := os.MkdirTemp("", "cerberus-dev-")
 	if err != nil {
 		return fmt.Errorf("create temporary directory: %w", err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(scratch)) }()
 	cfg, key, err := devConfig(c, flags, scratch)
+	if err != nil {
+		return err
+	}
+	started := g.markStarting(cfg.Listen)
+	defer started()
+	shipped, err := readBrains(brains)
 	if err != nil {
 		return err
 	}
@@ -86,7 +90,8 @@ func (g *globals) runDev(
 	if err != nil {
 		return err
 	}
-	setup, err := g.devSetup(c.Context(), cfg, flags.given(c, "setup_dir"))
+	generated := cfg.SetupDir == "" && !flags.given(c, "setup_dir")
+	setup, err := g.devSetup(c.Context(), cfg, generated)
 	if err != nil {
 		return err
 	}
@@ -96,7 +101,8 @@ func (g *globals) runDev(
 		return err
 	}
 	defer func() { err = errors.Join(err, closeNode(n)) }()
-	if err := g.meet(c.Context(), nodeURL(n)); err != nil {
+	started()
+	if err := g.meet(c.Context(), nodeURL(n), setup, generated); err != nil {
 		return err
 	}
 	list, err := registerAll(c.Context(), nodeURL(n), key, shipped, c.Flags().Changed("brains"))
@@ -110,30 +116,40 @@ func (g *globals) runDev(
 	}
 	debug.FreeOSMemory() // of the imports and the uploads
 	close(prepared)
-	if err := g.announce(n, cfg.DataDir, list, setup); err != nil {
+	if err := g.announce(c, n, cfg.DataDir, list, setup, generated); err != nil {
 		return err
 	}
 	return waitNode(c.Context(), n)
 }
 
-// meet has the user's client take the node for what it is: another cluster than the last one that
-// was tried out at this address.
-func (g *globals) meet(ctx context.Context, node string) error {
+// meet pins the node's cluster for the user's client, in place of the last one at this address. If
+// dev generated the setup, the client also accepts this cluster's proofs under it.
+func (g *globals) meet(
+	ctx context.Context, node string, setup *opening.Setup, generated bool,
+) (err error) {
 	own := *g
 	own.node, own.accept, own.wait = node, true, 0
 	o, err := own.openReady(ctx)
 	if err != nil {
 		return err
 	}
-	return o.close(ctx)
+	defer func() { err = errors.Join(err, o.close(ctx)) }()
+	if !generated {
+		return nil
+	}
+	var key bytes.Buffer
+	if err := setup.WriteVerifier(&key); err != nil {
+		return fmt.Errorf("development setup: %w", err)
+	}
+	return o.TrustOwnSetup(ctx, key.Bytes())
 }
 
 // devSetup returns the setup in the configured folder or, if none was named, the development
 // setup under --home, which it makes once.
 func (g *globals) devSetup(
-	ctx context.Context, cfg config.Config, named bool,
+	ctx context.Context, cfg config.Config, generated bool,
 ) (*opening.Setup, error) {
-	if named || cfg.SetupDir != "" {
+	if !generated {
 		return loadSetup(cfg.SetupDir)
 	}
 	p := newProgress(g)
@@ -171,45 +187,58 @@ func devConfig(
 
 // announce tells that the node is ready: people in words, scripts in one JSON object.
 func (g *globals) announce(
-	n *host.Node, dataDir string, list []devBrain, setup *opening.Setup,
+	c *cobra.Command, n *host.Node, dataDir string, list []devBrain, setup *opening.Setup,
+	generated bool,
 ) error {
 	url := nodeURL(n)
-	digest, development := "", false
+	digest, foreign := "", false
 	if setup != nil {
 		digest = setup.Verifier().Digest().String()
-		development = setup.Verifier().Kind() == opening.SetupDevelopment
+		foreign = !generated && setup.Verifier().Kind() == opening.SetupDevelopment
 	}
 	if g.json {
 		return g.printJSON(map[string]any{
 			"node": url, "data_dir": dataDir, "brains": list, "setup": digest,
 		})
 	}
-	if err := g.printf("node listens on %s, data in %s\n", url, dataDir); err != nil {
-		return err
-	}
-	for _, b := range list {
-		if err := g.printf("  Brain %d  %-16s %s\n", b.Number, b.Name, b.Module); err != nil {
-			return err
+	var b strings.Builder
+	fmt.Fprintf(&b, "node listens on %s, data in %s\n", url, dataDir)
+	if g.brief() {
+		names := make([]string, len(list))
+		for i, brain := range list {
+			names[i] = brain.Name
+		}
+		fmt.Fprintf(&b, "  Brains: %s\n", strings.Join(names, ", "))
+	} else {
+		for _, brain := range list {
+			fmt.Fprintf(&b, "  Brain %d  %-16s %s\n", brain.Number, brain.Name, brain.Module)
+		}
+		if digest != "" {
+			fmt.Fprintf(&b, "  proves under setup %s (%s)\n", digest, setup.Verifier().Kind())
 		}
 	}
-	if digest != "" {
-		err := g.printf("  proves under setup %s (%s)\n", digest, setup.Verifier().Kind())
-		if err != nil {
-			return err
-		}
-	}
-	try := "brains"
-	if slices.ContainsFunc(list, func(b devBrain) bool { return b.Name == "sentiment" }) {
-		try = `ask sentiment "a joy from start to end"`
-		if development {
-			try += " --allow-development-setup"
-		}
-	}
-	if i := slices.IndexFunc(list, func(b devBrain) bool { return b.chat }); i >= 0 {
-		try = "chat " + list[i].Name
-	}
+	try := firstCommand(list, foreign)
 	if url != client.DefaultNode {
 		try = "--node " + url + " " + try
 	}
-	return g.printf("try:  cerberus %s\n", try)
+	if c.Flags().Changed("home") {
+		try = fmt.Sprintf("--home %q %s", g.home, try)
+	}
+	return g.printf("%stry:  cerberus %s\n", b.String(), try)
+}
+
+// firstCommand returns a command to try with these Brains. A foreign setup is a development setup
+// that dev did not generate.
+func firstCommand(list []devBrain, foreign bool) string {
+	if i := slices.IndexFunc(list, func(b devBrain) bool { return b.chat }); i >= 0 {
+		return "chat " + list[i].Name
+	}
+	if !slices.ContainsFunc(list, func(b devBrain) bool { return b.Name == "sentiment" }) {
+		return "brains"
+	}
+	const ask = `ask sentiment "a joy from start to end"`
+	if foreign {
+		return ask + " --allow-development-setup"
+	}
+	return ask
 }

@@ -9,6 +9,9 @@ import (
 	"github.com/spf13/cobra"
 )
 
+// helpColumns is the width at which help wraps a list of names.
+const helpColumns = 80
+
 // addGroup adds subcommands that the parent's help lists under a title.
 func addGroup(parent *cobra.Command, title string, commands ...*cobra.Command) {
 	parent.AddGroup(&cobra.Group{ID: title, Title: title})
@@ -24,48 +27,142 @@ type flagGroup struct {
 	names []string
 }
 
-// groupFlags makes the help of a command without subcommands list its flags in groups. Flags that
-// belong to no group come first, so a new flag is never missing from the help.
+// groupFlags makes the help of c and its subcommands begin with examples and the usual flags, and
+// list the other flags in groups.
 func groupFlags(c *cobra.Command, groups ...flagGroup) {
-	c.SetUsageFunc(func(c *cobra.Command) error {
-		if _, err := io.WriteString(c.OutOrStderr(), groupedUsage(c, groups)); err != nil {
-			return fmt.Errorf("write usage: %w", err)
+	c.SetHelpFunc(func(c *cobra.Command, _ []string) {
+		verbose, _ := c.Root().PersistentFlags().GetBool("verbose")
+		out := c.OutOrStdout()
+		if _, err := io.WriteString(out, help(c, groups, isTerminal(out) && !verbose)); err != nil {
+			c.PrintErrln("write help:", err)
 		}
-		return nil
 	})
 }
 
-func groupedUsage(c *cobra.Command, groups []flagGroup) string {
+// help returns a command's help. The brief form only names the less usual flags, so that the
+// examples stay on the screen.
+func help(c *cobra.Command, groups []flagGroup, brief bool) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "Usage:\n  %s\n", c.UseLine())
-	if c.HasExample() {
-		fmt.Fprintf(&b, "\nExamples:\n%s\n", c.Example)
+	fmt.Fprintf(&b, "%s\n", c.Short)
+	if text := examplesOf(c); text != "" {
+		fmt.Fprintf(&b, "\nExamples:\n%s\n", text)
+	}
+	fmt.Fprintf(&b, "\nUsage:\n  %s\n", c.UseLine())
+	if c.HasAvailableSubCommands() {
+		fmt.Fprintf(&b, "  %s [command]\n", c.CommandPath())
+		writeCommands(&b, c)
 	}
 	names, lines := flagLines(c.LocalFlags().FlagUsages())
-	ungrouped := slices.DeleteFunc(names, func(name string) bool {
-		return name == "help" ||
-			slices.ContainsFunc(groups, func(g flagGroup) bool { return slices.Contains(g.names, name) })
-	})
-	for _, g := range append([]flagGroup{{"Flags", ungrouped}}, groups...) {
-		fmt.Fprintf(&b, "\n%s:\n", g.title)
-		for _, name := range g.names {
-			b.WriteString(lines[name])
+	usual, groups := arrangeFlags(names, usualFlags()[pathOf(c)], groups)
+	writeFlags(&b, flagGroup{"Flags", usual}, lines)
+	if c.Long != "" {
+		fmt.Fprintf(&b, "\n%s\n", strings.TrimSpace(c.Long))
+	}
+	var more []string
+	for _, g := range groups {
+		if brief {
+			more = append(more, g.names...)
+		} else {
+			writeFlags(&b, g, lines)
 		}
 	}
-	global, _ := flagLines(c.InheritedFlags().FlagUsages())
-	fmt.Fprintf(&b, "\nGlobal Flags: --%s (see \"%s --help\")\n", strings.Join(global, ", --"),
-		c.Root().Name())
+	if len(more) > 0 {
+		fmt.Fprintf(&b, "\nMore Flags (--help --verbose describes them):\n%s", wrapFlags(more))
+	}
+	if global, _ := flagLines(c.InheritedFlags().FlagUsages()); len(global) > 0 {
+		fmt.Fprintf(&b, "\nGlobal Flags: --%s (see \"%s --help\")\n", strings.Join(global, ", --"),
+			c.Root().Name())
+	}
 	return b.String()
 }
 
+// pathOf returns a command's path without the program's name.
+func pathOf(c *cobra.Command) string {
+	_, path, _ := strings.Cut(c.CommandPath(), " ")
+	return path
+}
+
+// writeCommands lists the subcommands of c by group.
+func writeCommands(b *strings.Builder, c *cobra.Command) {
+	rest := &cobra.Group{Title: "Commands:"}
+	if len(c.Groups()) > 0 {
+		rest.Title = "Additional Commands:"
+	}
+	for _, g := range append(slices.Clone(c.Groups()), rest) {
+		title := "\n" + g.Title + "\n"
+		for _, sub := range c.Commands() {
+			if sub.GroupID == g.ID && (sub.IsAvailableCommand() || sub.Name() == "help") {
+				fmt.Fprintf(b, "%s  %-*s %s\n", title, sub.NamePadding(), sub.Name(), sub.Short)
+				title = ""
+			}
+		}
+	}
+}
+
+// arrangeFlags puts each of a command's flags either among the usual ones or into one group. If no
+// flags are named as usual, those without a group are, so a new flag is never missing.
+func arrangeFlags(names, usual []string, groups []flagGroup) ([]string, []flagGroup) {
+	left := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return name == "help" })
+	take := func(wanted []string) (taken []string) {
+		for _, name := range wanted {
+			if i := slices.Index(left, name); i >= 0 {
+				taken, left = append(taken, name), slices.Delete(left, i, i+1)
+			}
+		}
+		return taken
+	}
+	usual = take(usual)
+	var arranged []flagGroup
+	for _, g := range groups {
+		arranged = append(arranged, flagGroup{g.title, take(g.names)})
+	}
+	connection := flagGroup{"Connection Flags", take([]string{"wait", "accept-new", "max-staleness"})}
+	if len(usual) == 0 {
+		return left, append(arranged, connection)
+	}
+	return usual, append(arranged, flagGroup{"Other Flags", left}, connection)
+}
+
+// writeFlags lists a group's flags, without the padding that only other groups need.
+func writeFlags(b *strings.Builder, g flagGroup, lines map[string]flagLine) {
+	if len(g.names) == 0 {
+		return
+	}
+	width := 0
+	for _, name := range g.names {
+		width = max(width, len(lines[name].flag))
+	}
+	fmt.Fprintf(b, "\n%s:\n", g.title)
+	for _, name := range g.names {
+		fmt.Fprintf(b, "%-*s   %s\n", width, lines[name].flag, lines[name].usage)
+	}
+}
+
+// wrapFlags returns the names of flags on indented lines.
+func wrapFlags(names []string) string {
+	text, line := "", " "
+	for _, name := range names {
+		if len(line)+len(" --")+len(name) > helpColumns {
+			text, line = text+line+"\n", " "
+		}
+		line += " --" + name
+	}
+	return text + line + "\n"
+}
+
+// flagLine has the two columns of a flag's line in the help.
+type flagLine struct{ flag, usage string }
+
 // flagLines splits cobra's listing of flags, which has one line per flag. It returns the flag names
 // in order and each flag's line.
-func flagLines(usages string) (names []string, lines map[string]string) {
-	lines = make(map[string]string)
+func flagLines(usages string) (names []string, lines map[string]flagLine) {
+	lines = make(map[string]flagLine)
 	for line := range strings.Lines(usages) {
-		_, rest, _ := strings.Cut(line, "--")
-		name, _, _ := strings.Cut(rest, " ")
-		names, lines[name] = append(names, name), line
+		short, rest, _ := strings.Cut(line, "--")
+		flag, usage, _ := strings.Cut(rest, "   ")
+		name := flag[:strings.IndexAny(flag+" ", " [")]
+		names = append(names, name)
+		lines[name] = flagLine{short + "--" + flag, strings.TrimSpace(usage)}
 	}
 	return names, lines
 }

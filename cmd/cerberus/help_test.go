@@ -48,9 +48,10 @@ func TestGroupedHelpListsEveryFlag(t *testing.T) {
 	for _, name := range []string{"ask", "dev", "node"} {
 		c := findCommand(t, name)
 		help := helpOf(t, c)
-		for line := range strings.Lines(c.LocalFlags().FlagUsages()) {
-			if n := strings.Count(help, line); n != 1 {
-				t.Errorf("the help of %s has this line %d times:\n%s", name, n, line)
+		names, _ := flagLines(c.LocalFlags().FlagUsages())
+		for _, flag := range names {
+			if n := strings.Count(help, "\n      --"+flag+" "); n != 1 {
+				t.Errorf("the help of %s lists --%s %d times", name, flag, n)
 			}
 		}
 		if !strings.Contains(help, "Global Flags: --home, --json, --node, --quiet") {
@@ -59,10 +60,42 @@ func TestGroupedHelpListsEveryFlag(t *testing.T) {
 	}
 }
 
-func TestAskHelpIsShort(t *testing.T) {
-	const linesMax = 45
-	if n := strings.Count(helpOf(t, findCommand(t, "ask")), "\n"); n > linesMax {
-		t.Errorf("the help of ask has %d lines, want at most %d; move details to docs", n, linesMax)
+func TestAskHelpFitsAScreen(t *testing.T) {
+	const linesMax = 32
+	text := help(findCommand(t, "ask"), nil, true)
+	if n := strings.Count(text, "\n"); n > linesMax || !strings.Contains(text, " --guest-time") {
+		t.Errorf("the help of ask has %d lines, want at most %d that name all flags:\n%s", n, linesMax,
+			text)
+	}
+}
+
+// TestHelpBeginsWithExamples checks that every command has examples, and that they parse.
+func TestHelpBeginsWithExamples(t *testing.T) {
+	paths := make(map[string]bool)
+	for todo := []*cobra.Command{newRoot(streams{})}; len(todo) > 0; todo = todo[1:] {
+		c := todo[0]
+		if c.Hidden {
+			continue
+		}
+		todo, paths[pathOf(c)] = append(todo, c.Commands()...), true
+		if !strings.HasPrefix(helpOf(t, c), c.Short+"\n\nExamples:\n  ") {
+			t.Errorf("the help of %q does not begin with examples", c.CommandPath())
+		}
+		for _, line := range commandLines("```\n" + examplesOf(c)) {
+			if err := checkCommand(line); err != nil {
+				t.Errorf("%s: %v", line, err)
+			}
+		}
+		for _, name := range usualFlags()[pathOf(c)] {
+			if c.Flags().Lookup(name) == nil {
+				t.Errorf("%q has no flag --%s", c.CommandPath(), name)
+			}
+		}
+	}
+	for line := range strings.Lines(examples) {
+		if path, _, _ := strings.Cut(line, ":"); !paths[path] {
+			t.Errorf("there is no command for the example %s", line)
+		}
 	}
 }
 

@@ -118,6 +118,11 @@ func newNode(g *globals) *cobra.Command {
 		if err != nil {
 			return err
 		}
+		started := func() {}
+		if isTerminal(g.in) { // a service has no use for a home directory
+			started = g.markStarting(cfg.Listen)
+		}
+		defer started()
 		setup, err := loadSetup(cfg.SetupDir)
 		if err != nil {
 			return err
@@ -127,6 +132,7 @@ func newNode(g *globals) *cobra.Command {
 			return err
 		}
 		defer func() { err = errors.Join(err, closeNode(n)) }()
+		started()
 		if err := g.announceNode(n, cfg); err != nil {
 			return err
 		}

@@ -26,11 +26,16 @@ type opened struct {
 	sandbox  *runtime.Runtime
 	// stopTracing exports the remaining spans.
 	stopTracing func(context.Context)
+	closed      bool
 }
 
-// close ends the client in order, also when ctx has ended.
+// close ends the client in order, also when ctx has ended. Further calls do nothing.
 func (o *opened) close(ctx context.Context) error {
 	o.progress.done()
+	if o.closed {
+		return nil
+	}
+	o.closed = true
 	o.Close()
 	ctx = context.WithoutCancel(ctx)
 	// The node has just seen the connection close, so the time of the export reveals nothing new.
@@ -104,9 +109,7 @@ func (g *globals) await(ctx context.Context, o *opened) error {
 		}
 	}
 	if g.wait > 0 && g.stale == 0 {
-		wait, stop := context.WithTimeout(ctx, g.wait)
-		defer stop()
-		if err := o.WaitReady(wait); err != nil {
+		if err := g.waitReady(ctx, o); err != nil {
 			return err
 		}
 	}

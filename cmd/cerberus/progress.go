@@ -3,12 +3,9 @@ package main
 import (
 	"fmt"
 	"io"
-	"os"
 	"strings"
 	"sync"
 	"sync/atomic"
-
-	"golang.org/x/term"
 
 	"github.com/cerberus-host/cerberus/client"
 )
@@ -25,8 +22,8 @@ type progress struct {
 
 func newProgress(g *globals) *progress {
 	p := &progress{}
-	if f, ok := g.err.(*os.File); ok && !g.quiet && term.IsTerminal(int(f.Fd())) {
-		p.out = f
+	if !g.quiet && isTerminal(g.err) {
+		p.out = g.err
 	}
 	return p
 }

@@ -29,7 +29,8 @@ There are three kinds (see docs/SETUP.md):
                creator and got the digest from them.
   ceremony     made by several parties with "cerberus ceremony". Trust it if you
                verified the ceremony, or got the digest from someone who did.
-  development  made by "cerberus dev", for tests. Even if trusted, it is
+  development  made by "cerberus dev", for tests. It counts for the node that
+               dev ran with the same --home. Otherwise, even if trusted, it is
                rejected without --allow-development-setup.`
 
 const setupCreateLong = `Create generates an operator setup in DIR, in a few seconds and offline, and

@@ -14,6 +14,9 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
+// taskDigitsShown is how much of a task's id the brief listing shows.
+const taskDigitsShown = 12
+
 // taskRow is one task in the listing. Digests and sizes are all that a node knows of it.
 type taskRow struct {
 	ID        string            `json:"id"`
@@ -97,6 +100,9 @@ func newTasks(g *globals) *cobra.Command {
 			}
 			t := newTable("task", "brain", "state", "attestation", "execute ms", "engine", "submitted")
 			for _, r := range rows {
+				if g.brief() {
+					r.ID = r.ID[:min(len(r.ID), taskDigitsShown)]
+				}
 				t.row(r.ID, r.Brain, r.State, r.Attestation.text(), r.ExecuteMS, r.Engine, r.Submitted)
 			}
 			return t.print(g)
@@ -168,16 +174,24 @@ func newTaskCancel(g *globals) *cobra.Command {
 	return c
 }
 
-// withTask makes the body of a command about one task. The id is looked at before a node is.
+// withTask makes the body of a command about one task. The argument is its id or a unique
+// prefix, and is checked before a node is called.
 func (g *globals) withTask(
 	body func(ctx context.Context, o *opened, id abi.TaskID) error,
 ) func(*cobra.Command, []string) error {
 	return func(c *cobra.Command, args []string) error {
 		id, err := abi.ParseTaskID(args[0])
-		if err != nil {
-			return usageError{err}
+		isPrefix := taskPrefix.MatchString(args[0])
+		if err != nil && !isPrefix {
+			return usagef("%.80q is not a task's id, or at least its first 4 digits; list yours with "+
+				"`cerberus tasks`", args[0])
 		}
-		return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
+		return g.withClient(func(ctx context.Context, o *opened, _ []string) (err error) {
+			if isPrefix {
+				if id, err = findTask(ctx, o, args[0]); err != nil {
+					return err
+				}
+			}
 			return body(ctx, o, id)
 		})(c, nil)
 	}

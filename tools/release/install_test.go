@@ -111,7 +111,7 @@ until grep -q try: dev.log; do
 	sleep 0.05
 done
 echo "ready after $((($(date +%s%N) - begin) / 1000000)) ms"
-cerberus ask sentiment --allow-development-setup "a joy from start to end" ||
+cerberus ask sentiment "a joy from start to end" ||
 	{ cat dev.log; exit 1; }
 kill $node
 wait $node

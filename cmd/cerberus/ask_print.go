@@ -1,0 +1,121 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
+	"github.com/cerberus-host/cerberus/fhe/squeeze"
+)
+
+// printAnswer prints an answer, with what people call its label where the Brain says that. In a
+// pipe or a file the text has the label alone: scripts read it.
+func (g *globals) printAnswer(brain *client.Brain, r *client.Result) error {
+	words := brain.About(userLanguage())
+	name := words.Named(r.Answer.Label)
+	if name == r.Answer.Label {
+		name = ""
+	}
+	if g.json {
+		return g.printJSON(struct {
+			*client.Result
+
+			LabelName string `json:"label_name,omitempty"`
+		}{r, name})
+	}
+	if name != "" && g.terminal() {
+		name = " (" + name + ")"
+	} else {
+		name = ""
+	}
+	text, precision := answerText(brain, r, name), precisionLine(words, r)
+	if !g.terminal() {
+		return errors.Join(g.printResult(r, text, precision), g.noticeLimits(brain, r))
+	}
+	if r.NotGiven != nil {
+		text += "; " + r.NotGiven.String()
+	}
+	if limits := limitsLine(brain); limits != "" && r.Vector == nil {
+		text += "\n  " + limits
+	}
+	return g.printResult(r, text, precision)
+}
+
+// printResult prints a result with its formatted answer and its precision line.
+func (g *globals) printResult(r *client.Result, text, precision string) error {
+	if s := r.Attestation.State; s == client.AttestationChecked || s == client.AttestationLocal {
+		return g.printLanguageResult(r, text)
+	}
+	if g.brief() {
+		return g.printf("%s\n%s%s%s", text, noticeLines(r.Notices), briefAttestation(r),
+			costLine(r.Cost, r.Task))
+	}
+	err := g.printf("%s\n%s  attestation: %s\n%s%s%s  task %s\n", text, noticeLines(r.Notices),
+		r.Attestation, attestationLine(r), precision, costLine(r.Cost, r.Task), r.Task)
+	if err != nil {
+		return err
+	}
+	t := r.Timings
+	return g.printf("  Brain %s (%s), %.1f FHE steps, engine %s, gas %d\n"+
+		"  sent %s encrypted, %s keys; received %s\n"+
+		"  encode %.1f, keygen %.1f, encrypt %.1f, upload %.1f, queue %.1f, infer %.1f, "+
+		"execute %.1f, attest %.1f, download %.1f, decrypt %.1f ms\n",
+		r.Brain, r.Module, float64(r.Work)/squeeze.StepWork, plain(r.Engine), r.Gas,
+		kilobytes(r.Bytes.Upload), kilobytes(r.Bytes.Keys), kilobytes(r.Bytes.Download),
+		t.Encode, t.Keygen, t.Encrypt, t.Upload, t.Queue, t.Infer, t.Execute, t.Attest, t.Download,
+		t.Decrypt)
+}
+
+// briefAttestation says how an answer was checked, and adds a line only if the user should act.
+func briefAttestation(r *client.Result) string {
+	text := "  computed on encrypted data; attestation: " + r.Attestation.String() + "\n"
+	if doubt := labelWarning(r.Precision); doubt != "" {
+		text += "  warning: " + doubt + "\n"
+	}
+	if r.Attestation.State == client.AttestationUnverified {
+		short := *r
+		short.Task = r.Task[:min(len(r.Task), taskDigitsShown)]
+		text += attestationLine(&short)
+	}
+	return text
+}
+
+// noticeLines returns an indented line for each notice about a request.
+func noticeLines(notices []string) (text string) {
+	for _, n := range notices {
+		text += "  warning: " + plain(n) + "\n"
+	}
+	return text
+}
+
+// answerText returns an answer as people read it; note follows its label. Only a text that the
+// Brain answers can have several lines.
+func answerText(brain *client.Brain, r *client.Result, note string) string {
+	text := toolchain.AnswerText(brain.Manifest(), brain.About(userLanguage()), r.Answer, note)
+	lines := strings.Split(text, "\n")
+	for i := range lines {
+		lines[i] = plain(lines[i])
+	}
+	return strings.Join(lines, "\n")
+}
+
+// attestationLine says more of an attestation than its state, or what can be done about it.
+func attestationLine(r *client.Result) string {
+	switch a := r.Attestation; a.State {
+	case client.AttestationVerified:
+		return fmt.Sprintf("  proved in %.1f ms, verified in %.1f ms; precision %d bits proven, %d if "+
+			"the node was honest\n", a.ProveMS, a.VerifyMS, a.ProvenBits, a.HonestBits)
+	case client.AttestationRerun:
+		return "  this computer did the same encrypted work and got the same bytes; there is no proof " +
+			"to show to others\n"
+	case client.AttestationUnverified:
+		return "  verify it with: cerberus attestation export " + r.Task +
+			" -o answer.bundle && cerberus verify answer.bundle\n"
+	default:
+		return ""
+	}
+}
+
+func kilobytes(n int64) string { return fmt.Sprintf("%.1f KB", float64(n)/1000) }

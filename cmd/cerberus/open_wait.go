@@ -1,0 +1,128 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/cerberus-host/cerberus/client"
+)
+
+// startGrace is how long a node that was started together with the client has to listen, or to
+// call [globals.markStarting].
+const startGrace = 500 * time.Millisecond
+
+// errNoNode is the cause of an error when nothing listens at the node's addresses, which are all on
+// this machine.
+var errNoNode = errors.New("start one with `cerberus dev` in another terminal, or name another " +
+	"with --node")
+
+// waitReady waits for the node for up to --wait. If there is none on this machine, a person at a
+// terminal gets an error at once. A script gets a notice and its wait: it may have started a node
+// in a way that the client cannot see, such as in a container.
+func (g *globals) waitReady(ctx context.Context, o *opened) error {
+	wait, stop := context.WithTimeout(ctx, g.wait)
+	defer stop()
+	if g.wait > startGrace {
+		grace, stop := context.WithTimeout(wait, startGrace)
+		defer stop()
+		o.progress.pause(true)
+		err := o.WaitReady(grace)
+		o.progress.pause(false)
+		if !errors.Is(err, client.ErrUnreachable) {
+			return err
+		}
+		if err := g.noticeNoNode(ctx); err != nil {
+			return err
+		}
+	}
+	return o.WaitReady(wait)
+}
+
+// noticeNoNode says why the client is about to wait, or returns an error if it should not.
+func (g *globals) noticeNoNode(ctx context.Context) error {
+	if g.waitGiven || g.starting() || !g.nothingListens(ctx) {
+		return nil
+	}
+	if isTerminal(g.err) && !startedByScript() {
+		return fmt.Errorf("%w: no node runs at %s; %w", client.ErrUnreachable, g.node, errNoNode)
+	}
+	if g.quiet {
+		return nil
+	}
+	_, err := fmt.Fprintf(g.err, "no node runs at %s; %v (waiting up to %s, see --wait)\n", g.node,
+		errNoNode, g.wait)
+	if err != nil {
+		return fmt.Errorf("write notice: %w", err)
+	}
+	return nil
+}
+
+// localNodes returns the node's addresses as HOST:PORT, or nil unless all are loopback addresses.
+func (g *globals) localNodes() (addresses []string) {
+	for part := range strings.SplitSeq(g.node, ",") {
+		u, err := url.Parse(strings.TrimSpace(part))
+		if err != nil || u.Port() == "" {
+			return nil
+		}
+		if ip, _ := netip.ParseAddr(u.Hostname()); !ip.IsLoopback() && u.Hostname() != "localhost" {
+			return nil
+		}
+		addresses = append(addresses, u.Host)
+	}
+	return addresses
+}
+
+// nothingListens reports whether all of the node's addresses are on this machine and refuse
+// connections.
+func (g *globals) nothingListens(ctx context.Context) bool {
+	const timeout = 3 * time.Second // Windows takes two seconds to refuse
+	addresses := g.localNodes()
+	for _, address := range addresses {
+		conn, err := (&net.Dialer{Timeout: timeout}).DialContext(ctx, "tcp", address)
+		if err == nil {
+			_ = conn.Close()
+			return false
+		}
+		if failed, ok := errors.AsType[net.Error](err); ctx.Err() != nil || ok && failed.Timeout() {
+			return false
+		}
+	}
+	return len(addresses) > 0
+}
+
+// startingFile returns the name of the file that exists while a node at address starts.
+func (g *globals) startingFile(address string) string {
+	_, port, _ := net.SplitHostPort(address)
+	return filepath.Join(g.home, "cache", "starting-"+port)
+}
+
+// starting reports whether a node with this home directory is about to listen at one of the node's
+// addresses.
+func (g *globals) starting() bool {
+	for _, address := range g.localNodes() {
+		if _, err := os.Stat(g.startingFile(address)); err == nil {
+			return true
+		}
+	}
+	return false
+}
+
+// markStarting tells clients with this home directory, until done is called, that a node is about
+// to listen at address. It ignores errors, since the mark only decides whether they wait.
+func (g *globals) markStarting(address string) (done func()) {
+	file := g.startingFile(address)
+	if g.home == "" || os.MkdirAll(filepath.Dir(file), 0o700) != nil ||
+		os.WriteFile(file, nil, 0o600) != nil {
+		return func() {}
+	}
+	return sync.OnceFunc(func() { _ = os.Remove(file) })
+}

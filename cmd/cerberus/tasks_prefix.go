@@ -1,0 +1,61 @@
+package main
+
+import (
+	"context"
+	"encoding/hex"
+	"errors"
+	"regexp"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+)
+
+// prefixTasksMax bounds the tasks that are searched for a prefix.
+const prefixTasksMax = 10000
+
+// taskPrefix matches the beginning of a task's id.
+var taskPrefix = regexp.MustCompile(`^[0-9a-fA-F]{4,63}$`)
+
+// findTask returns the only task whose id begins with prefix: one of the user's, or else, for an
+// admin, one of any client.
+func findTask(ctx context.Context, o *opened, prefix string) (abi.TaskID, error) {
+	for _, all := range []bool{false, true} {
+		tasks, more, err := listTasks(ctx, o, all, prefixTasksMax)
+		if all && errors.Is(err, client.ErrRefused) {
+			break
+		}
+		if err != nil {
+			return abi.TaskID{}, err
+		}
+		if more {
+			return abi.TaskID{}, usagef("there are too many tasks to search for %s; use the whole id",
+				prefix)
+		}
+		if id, found, err := matchTask(tasks, prefix); found || err != nil {
+			return id, err
+		}
+	}
+	return abi.TaskID{}, usagef("no task's id begins with %s; list yours with `cerberus tasks`", prefix)
+}
+
+// matchTask returns the task whose id begins with prefix, and an error if there are several.
+func matchTask(tasks []*cerberusv1.Task, prefix string) (_ abi.TaskID, found bool, _ error) {
+	var ids []string
+	for _, t := range tasks {
+		if id := hex.EncodeToString(t.GetId()); strings.HasPrefix(id, strings.ToLower(prefix)) {
+			ids = append(ids, id)
+		}
+	}
+	switch len(ids) {
+	case 0:
+		return abi.TaskID{}, false, nil
+	case 1:
+		id, err := abi.ParseTaskID(ids[0])
+		return id, err == nil, err
+	default:
+		return abi.TaskID{}, false, usagef("%d tasks begin with %s, such as %s and %s; use more digits",
+			len(ids), prefix, ids[0], ids[1])
+	}
+}
