@@ -182,8 +182,8 @@ func runONNX(ctx context.Context, python, text string) (r onnxResult, err error)
 	if err != nil {
 		last := bytes.TrimSpace(diagnostics.Bytes())
 		last = last[bytes.LastIndexByte(last, '\n')+1:]
-		return r, fmt.Errorf("run $%s, which needs onnxruntime, tokenizers and huggingface_hub: %w: %.300q",
-			pythonVariable, err, last)
+		return r, fmt.Errorf("run $%s, which needs onnxruntime, tokenizers and huggingface_hub: "+
+			"%w: %.300q", pythonVariable, err, last)
 	}
 	if err := json.Unmarshal(out, &r); err != nil {
 		return r, fmt.Errorf("$%s printed %.200q instead of a result", pythonVariable, out)

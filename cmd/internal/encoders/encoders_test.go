@@ -48,7 +48,9 @@ func TestFilesAreChecked(t *testing.T) {
 		model []byte
 		want  error
 	}{
-		"its model": {model, nil}, "another": {other, encoder.ErrEncoder}, "none": {nil, encoder.ErrEncoder},
+		"its model": {model, nil},
+		"another":   {other, encoder.ErrEncoder},
+		"none":      {nil, encoder.ErrEncoder},
 	} {
 		base := filepath.Join(t.TempDir(), "tiny")
 		err := errors.Join(os.WriteFile(base+".wasm", module, 0o600),

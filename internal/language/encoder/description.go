@@ -59,7 +59,8 @@ type description struct {
 
 // Info describes the encoder.
 func (d *description) Info() Info {
-	return Info{Name: d.manifest.Name, Dimensions: d.manifest.Outputs[0].Length, Model: d.manifest.Model}
+	m := d.manifest
+	return Info{Name: m.Name, Dimensions: m.Outputs[0].Length, Model: m.Model}
 }
 
 // frameSlots returns the number of special tokens around a text.
@@ -106,7 +107,7 @@ func (d *description) read(module []byte) (err error) {
 
 func checkSpec(s *spec.Spec) error {
 	t := s.Template.FirstUser
-	if s.Family != spec.BERT || len(s.Encoder.Labels) > 0 || t == nil || t.Lead != "" || t.Trail != "" {
+	if s.Family != spec.BERT || len(s.Encoder.Labels) > 0 || t == nil || t.Lead+t.Trail != "" {
 		return errors.New("it is not a BERT or DistilBERT without a head")
 	}
 	return errors.Join(

@@ -23,7 +23,10 @@ func declare(p *encodertest.Parts, layers, width, inner, vocabulary int) {
 		t := abi.Tensor{Name: name, Type: kind, Offset: size, Shape: shape}
 		m.Model.Tensors, size = append(m.Model.Tensors, t), size+t.Bytes()
 	}
-	norm := func(name string) { add(name, abi.Int8, width); add(name+spec.Bias, abi.Int8, width) }
+	norm := func(name string) {
+		add(name, abi.Int8, width)
+		add(name+spec.Bias, abi.Int8, width)
+	}
 	add(spec.TokenTable, abi.Rows8, vocabulary, width)
 	add(spec.PositionTable, abi.Rows8, s.Positions, width)
 	norm(spec.Norm)
@@ -57,7 +60,7 @@ func TestLimits(t *testing.T) {
 		"in a feed-forward":      func(p parts) { declare(p, 1, 32, 4097, 100) },
 		"weights for each token": func(p parts) { declare(p, 9, 1024, 4096, 100) },
 		"bytes in its model":     func(p parts) { declare(p, 1, 1024, 32, 1<<18) },
-		"32 attention heads":     func(p parts) { p.Spec.Heads, p.Spec.KeyHeads, p.Spec.HeadSize = 32, 32, 1 },
+		"32 attention heads":     func(p parts) { p.Spec.Heads, p.Spec.HeadSize = 32, 1 },
 		"in attention":           func(p parts) { p.Spec.Heads, p.Spec.HeadSize = 4, 512 },
 		"special tokens":         func(p parts) { p.Spec.Template.FirstUser.Before = make([]int32, 63) },
 		"has no tensor":          func(p parts) { p.Spec.Layers = 2 },
@@ -65,7 +68,8 @@ func TestLimits(t *testing.T) {
 	} {
 		p := encodertest.NewParts(t, 1)
 		change(p)
-		if _, err := Inspect(p.Module(t)); !errors.Is(err, ErrEncoder) || !strings.Contains(err.Error(), want) {
+		_, err := Inspect(p.Module(t))
+		if !errors.Is(err, ErrEncoder) || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}

@@ -74,8 +74,9 @@ func TestQuestionFindsItsPassage(t *testing.T) {
 // compute them too if CERBERUS_CPU says so.
 func TestVectorsAreStable(t *testing.T) {
 	t.Parallel()
-	texts := []string{"Restore the backup.", strings.Repeat("バックアップ from a snapshot, ", 40)}
-	data, err := binary.Append(nil, binary.LittleEndian, slices.Concat(passages(t, tiny(t), texts...)...))
+	long := strings.Repeat("バックアップ from a snapshot, ", 40)
+	vectors := passages(t, tiny(t), "Restore the backup.", long)
+	data, err := binary.Append(nil, binary.LittleEndian, slices.Concat(vectors...))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -86,7 +87,9 @@ func TestVectorsAreStable(t *testing.T) {
 func TestLongPassagesCountWhole(t *testing.T) {
 	t.Parallel()
 	e := tiny(t)
-	for tokens, want := range map[int][]int{0: {2}, 254: {256}, 255: {129, 130}, 510: {172, 172, 172}} {
+	for tokens, want := range map[int][]int{
+		0: {2}, 254: {256}, 255: {129, 130}, 510: {172, 172, 172},
+	} {
 		var sizes []int
 		for _, window := range e.windows(strings.Repeat("a ", tokens)) {
 			sizes = append(sizes, len(window))
@@ -106,7 +109,9 @@ func TestProgressAndCancellation(t *testing.T) {
 	t.Parallel()
 	e, texts := tiny(t), slices.Repeat([]string{"text"}, 1000)
 	var seen []int
-	_, err := e.Passages(t.Context(), texts[:3], func(done, total int) { seen = append(seen, done, total) })
+	_, err := e.Passages(t.Context(), texts[:3], func(done, total int) {
+		seen = append(seen, done, total)
+	})
 	if err != nil || !slices.Equal(seen, []int{1, 3, 2, 3, 3, 3}) {
 		t.Errorf("got the progress %v and %v", seen, err)
 	}
@@ -163,10 +168,14 @@ func TestLongQuestionsAreCut(t *testing.T) {
 func TestHostileEncodersAnswerEveryQuestion(t *testing.T) {
 	t.Parallel()
 	for name, change := range map[string]func(*encodertest.Parts){
-		"few tokens":     func(p *encodertest.Parts) { p.Manifest.Inputs[0].Bound = 3 },
-		"a huge token":   func(p *encodertest.Parts) { p.Spec.Template.FirstUser.After[0] = math.MaxInt32 },
-		"zeros":          func(p *encodertest.Parts) { clear(p.Model) },
-		"invalid scales": func(p *encodertest.Parts) { copy(p.Model, strings.Repeat("\xff", len(p.Model))) },
+		"few tokens": func(p *encodertest.Parts) { p.Manifest.Inputs[0].Bound = 3 },
+		"a huge token": func(p *encodertest.Parts) {
+			p.Spec.Template.FirstUser.After[0] = math.MaxInt32
+		},
+		"zeros": func(p *encodertest.Parts) { clear(p.Model) },
+		"invalid scales": func(p *encodertest.Parts) {
+			copy(p.Model, strings.Repeat("\xff", len(p.Model)))
+		},
 	} {
 		p := encodertest.NewParts(t, 1)
 		change(p)

@@ -79,8 +79,8 @@ func onePiece(t *testing.T) []byte {
 func TestBoundedGivesTheSameTokens(t *testing.T) {
 	text := strings.NewReplacer("<left>", "", "<right>", "").Replace(sample)
 	for i, table := range append(tables(t)[1:], onePiece(t)) { // the tiny BERT has a longer piece
-		got, want := openBounded(t, table).Encode(nil, text, 3*len(text)), open(t, table).Encode(nil, text)
-		if !slices.Equal(got, want) {
+		got := openBounded(t, table).Encode(nil, text, 3*len(text))
+		if want := open(t, table).Encode(nil, text); !slices.Equal(got, want) {
 			t.Errorf("table %d: got %v, want %v", i, got, want)
 		}
 	}
@@ -95,7 +95,7 @@ func TestBoundedCutsGrowth(t *testing.T) {
 }
 
 func TestOpenBoundedRefusesSlowTables(t *testing.T) {
-	long, value := strings.Repeat("a", 65), make([]byte, 3)
+	base, long, value := onePiece(t), strings.Repeat("a", 65), make([]byte, 3)
 	shared := chain(20, value)
 	for at := 0; at < len(shared)-5; at++ {
 		// The edge "b" leads to the same node as "a", so that there are 2^20 paths.
@@ -111,18 +111,19 @@ func TestOpenBoundedRefusesSlowTables(t *testing.T) {
 		"a deep continuation": {tokens.SectionContinuations: chain(65, value)},
 		"a deep added token":  {tokens.SectionAddedNormal: chain(65, value)},
 		"a cycle":             {tokens.SectionPieces: {1, 0, 'a', 0, 0, 0}},
-		// A search takes the root's value for its edges, and they form a cycle.
-		"a cycle in a value":  {tokens.SectionPieces: {3, 0, 'a', 0, 0, 0}},
+		// A search takes the root's value for its edges, and they lead to a cycle.
+		"a cycle in a value":  {tokens.SectionPieces: {3, 0, 0, 7, 0, 0, 255, 1, 0, 'a', 7, 0, 0}},
 		"shared nodes":        {tokens.SectionPieces: shared},
 		"marks for WordPiece": {tokens.SectionSplitters: step(tokens.SplitMarkSpaces, "", "")},
 		"two prefixes": {tokens.SectionSplitters: slices.Concat(
 			step(tokens.SplitPrefixMark, "", ""), step(tokens.SplitPrefixSpace, "", ""))},
 	} {
-		if _, err := tokens.OpenBounded(with(onePiece(t), change)); !errors.Is(err, tokens.ErrUnbounded) {
+		_, err := tokens.OpenBounded(with(base, change))
+		if !errors.Is(err, tokens.ErrUnbounded) {
 			t.Errorf("%s: got %v, want ErrUnbounded", name, err)
 		}
 	}
-	openBounded(t, with(onePiece(t), map[int][]byte{tokens.SectionPieces: chain(64, value)}))
+	openBounded(t, with(base, map[int][]byte{tokens.SectionPieces: chain(64, value)}))
 }
 
 // BenchmarkSlowestTables tokenises a question of 512 bytes with the slowest tables that we know.

@@ -209,7 +209,8 @@ func TestOfflineUsesOnlyTheCache(t *testing.T) {
 	s := newServer(t)
 	offline := s.opts
 	offline.Offline = true
-	if _, err := Fetch(t.Context(), model, offline); !errors.Is(err, ErrOffline) || len(s.asked("")) > 0 {
+	_, err := Fetch(t.Context(), model, offline)
+	if !errors.Is(err, ErrOffline) || len(s.asked("")) > 0 {
 		t.Errorf("got %v after the requests %q", err, s.asked(""))
 	}
 	want := s.fetch(t, model)

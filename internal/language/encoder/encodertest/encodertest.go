@@ -82,7 +82,8 @@ func NewParts(t testing.TB, seed uint64) *Parts {
 	p.matrix(layer+spec.Projection, Dimensions, inner, 0x1p-9)
 	p.matrix(layer+spec.Up, inner, Dimensions, 0x1p-9)
 	p.matrix(layer+spec.Down, Dimensions, inner, 0x1p-12)
-	for _, name := range []string{spec.Norm, layer + spec.AttentionNorm, layer + spec.FeedForwardNorm} {
+	norms := []string{spec.Norm, layer + spec.AttentionNorm, layer + spec.FeedForwardNorm}
+	for _, name := range norms {
 		gains := p.add(name, abi.Int8, Dimensions)
 		for i := range gains {
 			gains[i] = 1
