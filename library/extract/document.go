@@ -108,8 +108,11 @@ func (d *document) hasText() bool { return len(d.sections) > 0 && len(d.sections
 func (d *document) digest() abi.Digest {
 	var parts [][]byte
 	for _, s := range d.sections {
+		if n := len(s.headings); n > 0 && !s.resumed {
+			parts = append(parts, []byte(s.headings[n-1]))
+		}
 		for _, b := range s.blocks {
-			parts = append(parts, []byte(shorten(strings.Join(s.headings, "\n"))), []byte(b.text))
+			parts = append(parts, []byte(b.text))
 		}
 	}
 	return abi.LabelledDigest(d.title, parts...)

@@ -50,8 +50,10 @@ func (f formatting) headingLevel() int {
 	if f.outlineLevel != "" {
 		return (smallNumber(f.outlineLevel) + 1) % (listLevels + 1)
 	}
-	level, _ := strings.CutPrefix(f.name, "heading ")
-	return smallNumber(level)
+	if level, ok := strings.CutPrefix(f.name, "heading "); ok {
+		return smallNumber(level)
+	}
+	return 0
 }
 
 // smallNumber returns a number below 65536, or 0 if the text is none.

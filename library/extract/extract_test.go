@@ -213,13 +213,18 @@ func TestPassagesAreCutWhereTextsPause(t *testing.T) {
 func FuzzRead(f *testing.F) {
 	for kind, text := range map[string]string{
 		"md": markdown, "html": page, "txt": "Title\n\nText. 。",
+		"mdx": "import A from 'a'\n\n<A b={1} title='c'>d{/* e */}</A> ~~f~~ %% g %% [[h|i]]",
+		"rst": restructured, "docx": wordBody,
 		"go": "// Package a is.\npackage a\n// B\ntype B int",
 	} {
 		f.Add(kind, text)
 	}
 	f.Fuzz(func(t *testing.T, kind, text string) {
-		if !slices.Contains([]string{"md", "html", "txt", "go"}, kind) {
+		if !slices.Contains([]string{"md", "html", "txt", "go", "mdx", "rst", "docx"}, kind) {
 			return
+		}
+		if kind == "docx" {
+			text = wordFile(t, text)
 		}
 		found := read(t, folder(t, map[string]string{"a." + kind: text}))
 		if len(found.Passages) == 0 && len(found.Unread) == 0 && kind != "go" {

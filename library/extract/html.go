@@ -23,6 +23,9 @@ func readHTML(in *input) (*document, error) {
 	return pageOf(meta.title, text, true)
 }
 
+// nestedMax bounds the nesting of exponents and fractions.
+const nestedMax = 8
+
 // gap is what separates a text from the one before it.
 type gap int
 
@@ -49,6 +52,8 @@ type page struct {
 	pre, notes int
 	// cells counts the cells of the tables so far, including those that spans fill.
 	cells int
+	// nested counts the pages around this one, each of which copies its text.
+	nested int
 }
 
 // pageOf reads a page with a default title. Navigation is left out on request.
@@ -107,6 +112,8 @@ func (p *page) element(n *node) {
 	case n.tag == atom.Table && p.doc != nil && p.table(n):
 	case isBlock(n.tag):
 		p.block(n)
+	case p.nested > nestedMax:
+		p.children(n)
 	case n.is(raised | lowered):
 		p.script(n, n.is(raised))
 	case n.is(checkbox):
@@ -166,7 +173,7 @@ func headingLetters(n *node) int32 {
 
 // line returns the text of an element as one line.
 func (p *page) line(n *node) string {
-	inner := &page{contentOnly: p.contentOnly, images: p.images}
+	inner := &page{contentOnly: p.contentOnly, images: p.images, nested: p.nested + 1}
 	inner.children(n)
 	return strings.Join(strings.Fields(inner.text.String()), " ")
 }

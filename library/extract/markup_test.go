@@ -35,7 +35,9 @@ func TestHTMLKeepsItsMeaning(t *testing.T) {
 		"<div role=tabpanel hidden>a</div><div hidden>b</div>":                              "a",
 		"<table><tr><th>a<th>b<th>c<tr><td rowspan=2>1<td><td>3<tr><td colspan=2>" +
 			"<img alt=yes></table>": "a | b | c\n1 |  | 3\n1 | yes | yes",
-		"<table><tr><td><p>a</p><p>b</p></table>": "a\n\nb",
+		"<details><summary>Who?</summary>All.</details>": "Who?\nAll.",
+		"5<a href=#f><sup>2</sup></a>":                   "5[2]",
+		"<table><tr><td><p>a</p><p>b</p></table>":        "a\n\nb",
 	})
 }
 
@@ -131,6 +133,24 @@ func TestEveryPartOfATableBeginsWithItsHeader(t *testing.T) {
 	checkHeaders(t, "a.html", "Rates.<table><thead><tr><td>Country<td>Hotel<tbody>"+
 		countries("<tr><th>%s<td>190")+"</table>")
 	checkHeaders(t, "b.html", "<table><tr><td>Country<td>Hotel"+countries("<tr><td>%s<td>190"))
+}
+
+func TestPagesThatWouldTakeTooMuchMemoryAreSkipped(t *testing.T) {
+	wide := "<table><tr><td>a" + strings.Repeat("<td colspan=64 rowspan=9999>b", 50) +
+		strings.Repeat("<tr>", 9999)
+	found := read(t, folder(t, map[string]string{
+		"wide.html": wide, "lines.md": strings.Repeat("\n", 3<<20),
+		"deep.rst":  strings.Repeat("- ", 100) + "a",
+		"deep.html": strings.Repeat("<div><sup>", 10_000) + "Text.",
+	}))
+	if len(found.Unread) != 3 || len(found.Files) != 1 {
+		t.Errorf("%+v, %+v", found.Unread, found.Files)
+	}
+	for _, u := range found.Unread {
+		if u.Code != extract.CodeTooLarge {
+			t.Errorf("%+v", u)
+		}
+	}
 }
 
 func TestLegacyEncodings(t *testing.T) {

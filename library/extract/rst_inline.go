@@ -43,8 +43,8 @@ func (r *rst) inline(text string) string {
 		after, _ := utf8.DecodeRuneInString(text[at+m[1]:])
 		out.WriteString(html.EscapeString(window[:m[0]]))
 		markup, ok := r.markup(window, m)
-		escape := window[m[0]] == '\\'
-		if !ok || !escape && (inLatinWord(before) || inLatinWord(after) || after == '_' || before == '_') {
+		inWord := inLatinWord(before) || inLatinWord(after) || before == '_' || after == '_'
+		if first := window[m[0]]; !ok || inWord && first != '\\' && first != ':' {
 			if !inLatinWord(rune(window[m[0]])) {
 				m[1] = m[0] + 1
 			}

@@ -1,6 +1,7 @@
 package documents
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -115,6 +116,9 @@ func (e *engine) close() {
 
 // read extracts the text of a PDF file.
 func (e *engine) read(ctx context.Context, raw []byte) (*extract.Paged, error) {
+	if !bytes.Contains(raw, []byte("%PDF")) || !bytes.Contains(raw, []byte("obj")) {
+		return nil, explain(pdferrors.ErrFormat)
+	}
 	if e.pool == nil {
 		if err := e.start(); err != nil {
 			return nil, err

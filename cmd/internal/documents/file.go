@@ -48,9 +48,6 @@ type bookmark struct {
 
 // read loads the pages and the outline. It calls progress before each page.
 func (f *file) read(raw []byte, progress func()) error {
-	if len(raw) == 0 {
-		return pdferrors.ErrFormat
-	}
 	opened, err := f.pdf.OpenDocument(&requests.OpenDocument{File: &raw})
 	if err != nil {
 		return err

@@ -36,12 +36,13 @@ func dropRunningHeads(pages []page, body typography) {
 			return seen[key] >= min(3, max(2, len(pages)))
 		})
 	}
-	// The heads of short chapters do not recur, but stand at the same height as the others.
-	heights := map[int]int{}
+	// Heads that name a short section do not recur, but stand at the same height as the others.
+	used, recurring := map[int]int{}, map[int]int{}
 	for i, p := range pages {
 		for _, at := range margins[i] {
-			if recurs(p.lines[at], i) {
-				heights[int(math.Round(p.lines[at].y))]++
+			height := int(math.Round(p.lines[at].y))
+			if used[height]++; recurs(p.lines[at], i) {
+				recurring[height]++
 			}
 		}
 	}
@@ -49,8 +50,9 @@ func dropRunningHeads(pages []page, body typography) {
 		p := &pages[i]
 		for _, at := range margins[i] {
 			l := &p.lines[at]
-			if recurs(*l, i) || 2*heights[int(math.Round(l.y))] > max(len(pages), 4) ||
-				isFolio(l.text, i) {
+			height := int(math.Round(l.y))
+			if recurs(*l, i) || isFolio(l.text, i) ||
+				2*used[height] > len(pages) && recurring[height] >= 3 {
 				l.text = ""
 			}
 		}

@@ -29,6 +29,7 @@ func (b box) contains(x, y float64) bool {
 // glyph is a character on a page. Its coordinates are rotated so that its line runs to the right.
 type glyph struct {
 	r           rune
+	index       int
 	left, right float64
 	font
 	// space and lineEnd tell what PDFium found before it.
@@ -163,7 +164,9 @@ func (t *textPage) glyphs(chars []*responses.GetPageTextStructuredChar) ([]glyph
 		}
 		at := c.PointPosition
 		b := box{at.Left, at.Bottom, at.Right, at.Top}
-		if g.size == 0 || g.lineEnd || !g.fits(g.r, b) {
+		// The first character of a line may be a bullet or an initial in another font.
+		second := len(glyphs) == 1 || len(glyphs) > 1 && glyphs[len(glyphs)-1].lineEnd
+		if g.size == 0 || g.lineEnd || second || !g.fits(g.r, b) {
 			if err := t.readFont(i, &g.font, g.size == 0 || g.lineEnd); err != nil {
 				return nil, err
 			}
@@ -172,12 +175,40 @@ func (t *textPage) glyphs(chars []*responses.GetPageTextStructuredChar) ([]glyph
 			continue
 		}
 		rotated := g.rotate(b)
-		g.left, g.right = rotated.left, rotated.right
+		g.index, g.left, g.right = i, rotated.left, rotated.right
+		if len(glyphs) > 0 && !g.lineEnd {
+			g.space = t.spaceBetween(glyphs[len(glyphs)-1], g)
+		}
 		glyphs = append(glyphs, g)
 		g.space, g.lineEnd = false, hyphen
 	}
 	t.marks.strike(glyphs)
 	return glyphs, nil
+}
+
+// spaceBetween reports whether a space is visible between two glyphs. PDFium is misled by programs
+// such as Ghostscript, which make spaces by letter spacing and kern with space characters.
+func (t *textPage) spaceBetween(a, b glyph) bool {
+	const narrowest = 0.15 // in sizes
+	inkGap := (b.left - a.right) / b.size
+	if b.space == (inkGap > narrowest) || math.Abs(a.y-b.y) > 0.05*b.size || inkGap < -1 || isWide(a.r) || isWide(b.r) {
+		return b.space
+	}
+	var cells [2]box
+	for i, index := range []int{a.index, b.index} {
+		r, err := t.pdf.FPDFText_GetLooseCharBox(
+			&requests.FPDFText_GetLooseCharBox{TextPage: t.text, Index: index})
+		if err != nil {
+			return b.space
+		}
+		cells[i] = b.rotate(boxOf(r.Rect))
+	}
+	gap := (cells[1].left - cells[0].right) / b.size
+	if b.space { // a slanted or overhanging letter may reach far into a space
+		return gap > 0.02 || a.r == 'f' || b.r == 'f' || b.r == 'j' || cells[0].right <= a.right ||
+			cells[1].left >= b.left
+	}
+	return gap > narrowest
 }
 
 // surrogatePair returns the character outside the Basic Multilingual Plane that begins at index.

@@ -39,7 +39,9 @@ func markHeadings(pages []page, body typography) {
 		return
 	}
 	large := func(l line) bool {
-		return l.size >= 1.15*body.size && len(l.text) <= titleBytesMax/2 && letters(l.text) != ""
+		capitals := l.text == strings.ToUpper(l.text) && l.text != strings.ToLower(l.text)
+		return (l.size >= 1.15*body.size || capitals && l.size >= 1.07*body.size) &&
+			len(l.text) <= titleBytesMax/2 && letters(l.text) != ""
 	}
 	sizes := map[float64]bool{}
 	for _, p := range pages {
@@ -56,7 +58,7 @@ func markHeadings(pages []page, body typography) {
 			n := sameType(p.lines[at:])
 			// Large text that no smaller text follows, as on a poster, is the content itself.
 			if l := p.lines[at]; large(l) && n <= headingLinesMax && at+n < len(p.lines) &&
-				p.lines[at+n].size < l.size {
+				p.lines[at+n].size < l.size && !isSentence(p.lines[at:at+n]) {
 				rank, _ := slices.BinarySearch(ranks, math.Round(l.size))
 				p.merge(at, n, min(len(ranks)-rank, bookmarkDepthMax))
 			} else {
@@ -64,6 +66,16 @@ func markHeadings(pages []page, body typography) {
 			}
 		}
 	}
+}
+
+// isSentence reports whether lines are too long for a heading, or end with a full stop.
+func isSentence(lines []line) bool {
+	length := 0
+	for _, l := range lines {
+		length += len(l.text)
+	}
+	last := lines[len(lines)-1].text
+	return length > titleBytesMax/2 || strings.HasSuffix(last, ".") || strings.HasSuffix(last, "。")
 }
 
 // sameType counts the leading lines that have one size and follow each other closely.
@@ -115,9 +127,10 @@ func (p *page) markBookmark(b bookmark, from int) int {
 	return target + 1
 }
 
-// dropContents removes the entries of a table of contents: lines with a leader that name a heading.
+// dropContents removes a table of contents, which has lines with a leader that name a heading.
 // Other leaders, as in a price list, are shortened.
 func dropContents(pages []page) {
+	const entriesMin = 3
 	headings := map[string]bool{}
 	for _, p := range pages {
 		for _, l := range p.lines {
@@ -127,17 +140,21 @@ func dropContents(pages []page) {
 		}
 	}
 	for i := range pages {
-		for k := range pages[i].lines {
-			l := &pages[i].lines[k]
+		p := &pages[i]
+		var entries []int
+		for k := range p.lines {
+			l := &p.lines[k]
 			if at := leader.FindStringSubmatchIndex(l.text); at != nil && l.level == 0 {
-				entry := l.text[:at[0]]
-				l.text, l.cells = entry+" … "+l.text[at[2]:], nil
-				if headings[letters(entry)] {
-					l.text = ""
+				if headings[letters(l.text[:at[0]])] {
+					entries = append(entries, k)
 				}
+				l.text, l.cells = l.text[:at[0]]+" … "+l.text[at[2]:], nil
 			}
 		}
-		pages[i].lines = slices.DeleteFunc(pages[i].lines, func(l line) bool { return l.text == "" })
+		if n := len(entries); n >= entriesMin {
+			// Between them are chapters, which have no leader, and entries that wrap.
+			p.lines = slices.Delete(p.lines, entries[0], entries[n-1]+1)
+		}
 	}
 }
 

@@ -40,7 +40,8 @@ func linesOf(glyphs []glyph) []line {
 			if math.Abs(g.y-f.y) >= 0.6*size || g.lineEnd && g.left < glyphs[n-1].left-size {
 				break
 			}
-			if g.size > 1.1*f.size && n < 4 { // the line began with a bullet or a footnote's number
+			// The line may have begun with a bullet, an initial or the number of a footnote.
+			if n < 4 && g.size > 1.1*f.size || n == 1 && math.Abs(g.y-f.y) < 0.05*f.size {
 				f.y, f.size = g.y, g.size
 			}
 		}

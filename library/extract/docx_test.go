@@ -1,0 +1,114 @@
+package extract_test
+
+import (
+	"archive/zip"
+	"maps"
+	"strings"
+	"testing"
+
+	"github.com/cerberus-host/cerberus/library/extract"
+)
+
+const wordBody = `<p><pPr><pStyle val="H1"/></pPr><r><t>Sick leave</t></r></p>
+<p><r><t>Call by </t></r><del><r><delText>ten</delText></r></del><ins><r><t>nine</t></r></ins>
+<r><rPr><vertAlign val="superscript"/></rPr><footnoteReference id="2"/></r></p>
+<tbl><tr><tc><tcPr><vMerge val="restart"/></tcPr><p><r><t>a</t></r></p></tc><tc><p><r><t>b</t></r></p></tc></tr>
+<tr><tc><tcPr><vMerge/></tcPr><p/></tc><tc><p><r><t>c</t></r></p></tc></tr>
+<tr><trPr><del/></trPr><tc><p><r><t>gone</t></r></p></tc></tr>
+<tr><trPr><gridBefore val="1"/></trPr><tc><p><r><t>d</t></r></p></tc></tr></tbl>`
+
+// wordFile returns a Word document with a body, and a few styles, lists and notes.
+func wordFile(t testing.TB, body string) string {
+	t.Helper()
+	var file strings.Builder
+	z := zip.NewWriter(&file)
+	for name, text := range map[string]string{
+		"_rels/.rels": `<R><R Type="x/officeDocument" Target="word/main.xml"/></R>`,
+		"word/_rels/main.xml.rels": `<R><R Type="x/styles" Target="s.xml"/>` +
+			`<R Type="x/numbering" Target="/word/n.xml"/><R Type="x/footnotes" Target="f.xml"/>` +
+			`<R Type="x/comments" Target="c.xml"/></R>`,
+		"word/main.xml": "\ufeff<document><body>" + body + "</body></document>",
+		"word/s.xml": `<s><style styleId="H1"><name val="heading 1"/></style>` +
+			`<style styleId="Toc"><name val="toc 1"/></style>` +
+			`<style styleId="Note"><basedOn val="Hidden"/></style>` +
+			`<style styleId="Hidden"><basedOn val="Note"/><rPr><vanish/></rPr></style></s>`,
+		"word/n.xml": `<n><abstractNum abstractNumId="0"><lvl ilvl="0"><start val="1"/>` +
+			`<numFmt val="decimal"/><lvlText val="%1."/></lvl><lvl ilvl="1"><start val="1"/>` +
+			`<numFmt val="lowerLetter"/><lvlText val="%1(%2)"/></lvl></abstractNum>` +
+			`<num numId="1"><abstractNumId val="0"/></num><num numId="2"><abstractNumId val="0"/>` +
+			`<lvlOverride ilvl="0"><startOverride val="7"/></lvlOverride></num></n>`,
+		"word/f.xml": `<f><footnote id="2"><p><r><t>Local time.</t></r></p></footnote></f>`,
+		"word/c.xml": `<c><comment id="0"><p><r><t>secret</t></r></p></comment></c>`,
+	} {
+		w, err := z.Create(name)
+		if err == nil {
+			_, err = w.Write([]byte(text))
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := z.Close(); err != nil {
+		t.Fatal(err)
+	}
+	return file.String()
+}
+
+func TestWordDocuments(t *testing.T) {
+	run := func(properties, text string) string {
+		return "<r><rPr>" + properties + "</rPr><t>" + text + "</t></r>"
+	}
+	item := func(list, level string) string {
+		return `<p><pPr><numPr><ilvl val="` + level + `"/><numId val="` + list + `"/></numPr></pPr>` +
+			run("", "x") + "</p>"
+	}
+	const raised = `<vertAlign val="superscript"/>`
+	a, secret := run("", "a"), run("", "secret")
+	box := "<txbxContent><p>" + run("", "box") + "</p></txbxContent>"
+	for _, c := range []struct{ body, want string }{
+		{wordBody, "Call by nine[1]\n\n[1] Local time.\n\na | b\na | c\n| d"},
+		{"<p>" + run("<strike/>", "30") + run(`<strike val="0"/>`, "38") + "</p>", "38"},
+		{"<p>" + run("", "10") + run(raised, "-") + run(raised, "6") + "</p>", "10^-6"},
+		{"<p>" + a + run("<vanish/>", "secret") + run(`<rStyle val="Note"/>`, "secret") + "</p>", "a"},
+		{"<p>" + a + `<moveFrom>` + secret + `</moveFrom><r><commentReference id="0"/></r></p>`, "a"},
+		{"<p>" + run("<rPrChange><rPr><strike/></rPr></rPrChange>", "&lt;b&gt;") + "</p>", "<b>"},
+		{`<p><pPr><pStyle val="Toc"/></pPr>` + secret + "</p><p>" + a + "</p>", "a"},
+		{"<p><r><instrText>REF secret</instrText></r><hyperlink>" + a + "</hyperlink></p>", "a"},
+		{"<p>" + a + "<r><Choice>" + box + "</Choice><Fallback>" + box + "</Fallback></r></p>", "a\n\nbox"},
+		{`<p><r><sym font="Symbol" char="F0B3"/><t>5</t><noBreakHyphen/><t>6</t></r></p>`, "≥5-6"},
+		{item("1", "0") + item("1", "1") + item("1", "0") + item("2", "0"), "1. x\n1(a) x\n2. x\n7. x"},
+	} {
+		checkTexts(t, "a.docx", map[string]string{wordFile(t, c.body): c.want})
+	}
+	p := read(t, folder(t, map[string]string{"a.docx": wordFile(t, wordBody)})).Passages[0]
+	if p.Title != "Sick leave" || p.Place != "" {
+		t.Errorf("%q", p)
+	}
+	row := "<tr><tc><p><r><t>%s</t></r></p></tc><tc><p><r><t>190</t></r></p></tc></tr>"
+	header := strings.NewReplacer("%s", "Country", "190", "Hotel").Replace(row)
+	checkHeaders(t, "a.docx", wordFile(t, "<tbl>"+header+countries(row)+"</tbl>"))
+}
+
+func TestBadWordDocumentsAreNamed(t *testing.T) {
+	const compound = "\xd0\xcf\x11\xe0"
+	good := wordFile(t, wordBody)
+	found := read(t, folder(t, map[string]string{
+		"good.docx": good, "~$good.docx": "lock", "cut.docx": good[:len(good)/2], "empty.docx": "",
+		"unclosed.docx": wordFile(t, "<p>"), "old.docx": compound,
+		"encrypted.docx": compound + "E\x00n\x00c\x00r\x00y\x00p\x00t\x00",
+		"entity.docx":    wordFile(t, `<!DOCTYPE a [<!ENTITY e SYSTEM "good.docx">]>&e;`),
+		"deep.docx":      wordFile(t, strings.Repeat("<p>", 200)+strings.Repeat("</p>", 200)),
+		"token.docx":     wordFile(t, strings.Repeat(" ", 5<<20)),
+		"inflates.docx":  wordFile(t, strings.Repeat("<p/>"+strings.Repeat(" ", 1<<20), 65)),
+	}))
+	want := map[string]string{
+		"cut.docx": extract.CodeDamaged, "empty.docx": extract.CodeDamaged,
+		"unclosed.docx": extract.CodeDamaged, "entity.docx": extract.CodeDamaged,
+		"old.docx": extract.CodeUnsupported, "encrypted.docx": extract.CodeEncrypted,
+		"deep.docx": extract.CodeTooLarge, "token.docx": extract.CodeTooLarge,
+		"inflates.docx": extract.CodeTooLarge,
+	}
+	if !maps.Equal(codes(found), want) || found.Documents != 1 {
+		t.Errorf("%+v", found.Unread)
+	}
+}
