@@ -13,7 +13,8 @@ func (s *Server) askSection() section {
 		name: "ask", show: s.showAsk,
 		calls: map[string]handler{
 			"POST /view/form": s.reshape, "POST /ask": s.postAsk, "POST /ask/again/{id}": s.askAgain,
-			"POST /ask/table": s.postTable, "POST /ask/rows": s.postRows,
+			"POST /ask/table": s.postTable, "POST /ask/columns": s.postColumns,
+			"POST /ask/rows": s.postRows,
 		},
 		raw: map[string]http.HandlerFunc{"GET /ask/answers/{id}/{kind}": s.saveAnswers},
 	}
@@ -67,9 +68,11 @@ func (s *Server) showAsk(v *visit) (part, error) {
 		chats[b.Manifest().Name] = true
 	}
 	s.learn(v.Context(), brains)
+	first, invites := s.firstBrain(brains, chats)
+	brains = slices.Concat(brains[first:first+1], brains[:first], brains[first+1:])
 	chosen, welcome := v.URL.Query().Get("brain"), false
 	if chosen == "" {
-		chosen, welcome = s.firstBrain(brains, chats)
+		chosen, welcome = brains[0].GetName(), invites
 	}
 	out := askView{More: len(brains) > rowsMax}
 	if out.Panel, err = s.panel(v, chosen, welcome); err != nil {
@@ -88,16 +91,16 @@ func (s *Server) showAsk(v *visit) (part, error) {
 	return part{template: "ask", data: out}, nil
 }
 
-// firstBrain returns the Brain with which the page opens. It prefers one whose example a newcomer
-// can send with one click, and reports whether it found one.
-func (s *Server) firstBrain(brains []*cerberusv1.Brain, chats map[string]bool) (string, bool) {
-	for _, b := range brains {
+// firstBrain returns the index of the Brain with which the page opens. It prefers one whose example
+// a newcomer can send with one click, and reports whether it found one.
+func (s *Server) firstBrain(brains []*cerberusv1.Brain, chats map[string]bool) (int, bool) {
+	for i, b := range brains {
 		if known := s.ask.known(b); known != nil && inviting(known) {
-			return b.GetName(), true
+			return i, true
 		}
 	}
 	first := slices.IndexFunc(brains, func(b *cerberusv1.Brain) bool { return !chats[b.GetName()] })
-	return brains[max(first, 0)].GetName(), false
+	return max(first, 0), false
 }
 
 // panel returns what the page has of a Brain: a page that was loaded again finds the latest
@@ -139,8 +142,7 @@ func (s *Server) latest(b schema) *jobView {
 	if j == nil {
 		return nil
 	}
-	view, _ := j.view()
-	return &view
+	return new(j.shown())
 }
 
 // posted reads the form that a browser sent. It is that of the version that was shown, so that what

@@ -31,6 +31,8 @@ type answerView struct {
 	Proof string
 	// Doubt is the key of a warning about the label, or empty.
 	Doubt string
+	// Missing names the inputs that were not given, and Notices has the client's other warnings.
+	Missing, Notices []string
 	// Readable are the fields that left this computer as they are.
 	Readable []readableView
 	// Embedding is the answer of a sentence encoder, as a JSON array.
@@ -58,6 +60,13 @@ func viewAnswer(b schema, r *client.Result, lang string) *answerView {
 	if r.Answer.Label != "" {
 		v.Label = words.Named(r.Answer.Label)
 	}
+	v.Notices = r.Notices
+	if r.NotGiven != nil {
+		v.Missing = inputLabels(words, r.NotGiven.Names)
+		v.Notices = slices.DeleteFunc(slices.Clone(r.Notices), func(notice string) bool {
+			return strings.Contains(notice, missingNotice)
+		})
+	}
 	if p := r.Precision; p != nil && p.Label != "" && p.Label != client.LabelSettled {
 		v.Doubt = "label-" + p.Label
 	}
@@ -83,6 +92,9 @@ func viewAnswer(b schema, r *client.Result, lang string) *answerView {
 	}
 	return v
 }
+
+// missingNotice is part of the client's notice about missing values, which the page words itself.
+const missingNotice = " missing, so the model answered without "
 
 // confidence is the number that [client.Answer.Confidence] returns.
 const confidence = "confidence"

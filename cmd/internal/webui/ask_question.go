@@ -132,7 +132,7 @@ func (s *Server) askAgain(v *visit) (part, error) {
 		return part{next: "#/ask?" + url.Values{"brain": {name}}.Encode()}, nil
 	}
 	if q.table != nil {
-		view, _ := s.askRows(name, v.lang, q.table.rows, q.price).view()
+		view, _ := s.askRows(name, v.lang, *q.table, q.price).view()
 		return part{template: "question-job", data: &view}, nil
 	}
 	view, _ := s.question(name, question{

@@ -1,47 +1,77 @@
 package webui
 
 import (
-	"context"
+	"bytes"
+	"cmp"
 	"crypto/rand"
 	"errors"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
-	"time"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/cmd/internal/csvask"
+	"github.com/cerberus-host/cerberus/internal/ingest"
+	"github.com/cerberus-host/cerberus/internal/rows"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 )
 
-// tableBytesMax bounds the file of a table that somebody chooses.
-const tableBytesMax = 16 << 20
+const (
+	// tableBytesMax bounds the file of a table that somebody chooses.
+	tableBytesMax = 16 << 20
+	// cellBytesShown bounds a cell or a column's name on the page.
+	cellBytesShown = 80
+	// choicesMax bounds the unused inputs that are offered for all columns together.
+	choicesMax = 50_000
+)
 
-// rowsShown bounds the rows that the page shows: the saved table has all.
-const rowsShown = 100
+// The values of a column's control. An empty one means that the user has not decided.
+const (
+	columnStays = "stay"
+	// columnFeeds is followed by the name of an input.
+	columnFeeds = "to:"
+)
 
-// table is one that was read, and waits until the person has seen what will be asked.
+// table is a file that waits until the user has seen what will be asked. It is never changed: each
+// reading makes a new one, with a new id.
 type table struct {
-	id    string
-	brain *client.Brain
-	rows  *client.Rows
+	id, name string
+	raw      []byte
+	brain    *client.Brain
+	options  client.RowOptions
+	// header is nil if the file cannot be read, and rows if its columns do not suit the Brain.
+	header *client.Header
+	rows   *client.Rows
 }
 
 // tableView is the part of the page for tables.
 type tableView struct {
-	Brain, ID string
-	// Requests and Refused count the rows.
-	Requests, Refused int
-	// Ignored are columns of which the Brain gets nothing.
-	Ignored []string
+	Brain string
+	// FileMax bounds the table's file.
+	FileMax int64
+	// ID and Name identify the table that was read.
+	ID, Name string
+	// Settings are the sheet, the encoding and the decimal separator, where there is a choice.
+	Settings []field
+	// Columns have a sample cell as their Help. Open reports that they need or had attention.
+	Columns []field
+	Open    bool
+	// Staying names the columns that are not sent.
+	Staying []string
+	// Requests and Refused count the rows. Of the requests, Incomplete lack a value, and Hidden are
+	// hidden in their sheet.
+	Requests, Refused, Incomplete, Hidden int
+	// Fractions names the inputs whose percentages are read as fractions.
+	Fractions []string
 	// First says why the first refused row is no request.
 	First string
 	// Sum is what all rows cost, empty for nothing.
 	Sum string
-	// FileMax bounds the table's file.
-	FileMax int64
-	// Fault says why the table cannot be read.
-	Fault, Detail string
+	// Fault says why nothing can be asked.
+	Fault string
+	// Job asks about the rows.
+	Job *jobView
 }
 
 // postTable reads a table, and tells what it would ask.
@@ -50,50 +80,224 @@ func (s *Server) postTable(v *visit) (part, error) {
 	if err != nil {
 		return part{}, err
 	}
-	b, err := s.open(v.Context(), values.text["brain"])
-	if err != nil {
+	t := table{}
+	if t.brain, err = s.open(v.Context(), values.text["brain"]); err != nil {
 		return part{}, err
 	}
-	view := tableView{Brain: b.Name(), FileMax: tableBytesMax}
-	fault := func(key string, why error) (part, error) {
-		view.Fault, view.Detail = s.words.text(v.lang, key), ""
-		if why != nil {
-			view.Detail = why.Error()
-		}
-		return part{template: "ask-table", data: view, status: http.StatusUnprocessableEntity}, nil
-	}
-	file := values.files["table"]
-	if file == nil {
-		return fault("table.empty", nil)
-	}
-	raw, err := readFile(file)
-	if err != nil {
-		return part{}, err
-	}
-	rows, err := b.ReadRows(strings.NewReader(string(raw)), client.RowOptions{})
-	if err != nil {
-		return fault("table.unread", err)
-	}
-	t := &table{id: rand.Text(), brain: b, rows: rows}
-	view.ID, view.Requests = t.id, rows.Requests()
-	view.Refused = len(rows.List) - view.Requests
-	for _, row := range slices.Backward(rows.List) {
-		if row.Err != nil {
-			view.First = s.refusal(v.lang, b, row.Err)
+	if file := values.files["table"]; file != nil {
+		t.name = abi.Printable(file.Filename, cellBytesShown)
+		if t.raw, err = readFile(file); err != nil {
+			return part{}, err
 		}
 	}
-	if view.Requests == 0 {
-		return fault("table.none-fits", errors.New(view.First))
-	}
-	unnamed := func(name string) bool { return name == "" }
-	view.Ignored = slices.DeleteFunc(slices.Clone(rows.Ignored), unnamed)
-	if view.Sum, err = sum(b.Price(), view.Requests); err != nil {
+	return s.readTable(v.lang, t, false)
+}
+
+// postColumns reads the table again with the user's choices.
+func (s *Server) postColumns(v *visit) (part, error) {
+	values, err := readValues(v.Request)
+	if err != nil {
 		return part{}, err
 	}
 	s.ask.mu.Lock()
-	s.ask.table = t
+	old := s.ask.table
 	s.ask.mu.Unlock()
-	return part{template: "ask-table", data: view}, nil
+	if old == nil || old.id != values["table"] {
+		return part{}, errGone
+	}
+	t := *old
+	t.options = client.RowOptions{
+		Sheet: values["sheet"], Encoding: values["encoding"], Decimal: values["decimal"],
+	}
+	h := t.header
+	if h == nil || t.options.Sheet != "" && t.options.Sheet != h.Sheet ||
+		t.options.Encoding != "" && t.options.Encoding != h.Encoding {
+		t.header = nil // the choices were for other columns
+		return s.readTable(v.lang, t, false)
+	}
+	t.options.Columns = make(map[string]string)
+	for i, c := range h.Columns {
+		choice := values[columnControl(i)]
+		if input, ok := strings.CutPrefix(choice, columnFeeds); ok && slices.Contains(h.Fields, input) {
+			if err := assignable(h.Columns, i); err != nil {
+				return s.showTable(v.lang, t, err, true)
+			}
+			t.options.Columns[input] = c.Name
+		} else if choice == columnStays {
+			t.options.Ignore = append(t.options.Ignore, c.Name)
+		}
+	}
+	return s.readTable(v.lang, t, true)
+}
+
+// errSameName is returned for a column that cannot be told from an earlier one by its name.
+var errSameName = errors.New("two columns have the same name")
+
+// assignable returns an error if the name of column i would select another column.
+func assignable(columns []client.Column, i int) error {
+	if slices.ContainsFunc(columns[:i], func(c client.Column) bool {
+		return c.Name == columns[i].Name
+	}) {
+		return errSameName
+	}
+	return nil
+}
+
+func columnControl(i int) string { return "column-" + strconv.Itoa(i) }
+
+// readTable reads a table with its options, and shows the result. open unfolds the columns.
+func (s *Server) readTable(lang string, t table, open bool) (part, error) {
+	h, err := t.brain.ReadHeader(bytes.NewReader(t.raw), t.options)
+	if err == nil {
+		t.header = h
+		t.rows, err = t.brain.ReadRows(bytes.NewReader(t.raw), t.options)
+	}
+	return s.showTable(lang, t, err, open)
+}
+
+// showTable keeps a table for the next request and describes it. fault says why it has no rows.
+func (s *Server) showTable(lang string, t table, fault error, open bool) (part, error) {
+	t.id = rand.Text()
+	view := tableView{Brain: t.brain.Name(), FileMax: tableBytesMax, ID: t.id, Name: t.name}
+	if fault != nil {
+		t.rows, view.Fault = nil, s.refusal(lang, t.brain, fault)
+	} else if err := s.countRows(lang, &t, &view); err != nil {
+		return part{}, err
+	}
+	p, _ := errors.AsType[client.Problem](fault)
+	view.Settings = s.tableSettings(lang, &t, p.Values["kind"])
+	if t.header != nil && p.Values["kind"] != ingest.CodeSheet {
+		s.describeColumns(lang, &t, p, &view)
+	}
+	view.Open = open || fault != nil
+	s.ask.mu.Lock()
+	s.ask.table = &t
+	s.ask.mu.Unlock()
+	out := part{template: "ask-table", data: view}
+	if view.Fault != "" {
+		out.status = http.StatusUnprocessableEntity
+	}
+	return out, nil
+}
+
+// countRows fills in what a table would ask.
+func (s *Server) countRows(lang string, t *table, view *tableView) (err error) {
+	for _, row := range t.rows.List {
+		if row.Err != nil {
+			if view.Refused++; view.First == "" {
+				view.First = s.words.text(lang, "table.line", row.Line, s.refusal(lang, t.brain, row.Err))
+			}
+		} else if view.Requests++; t.brain.NotGiven(row.Request) != nil {
+			view.Incomplete++
+		}
+	}
+	if view.Requests == 0 {
+		view.Fault = s.words.text(lang, "table.none-fits", view.First)
+	}
+	view.Hidden, view.Fractions = t.rows.Hidden, inputLabels(t.brain.About(lang), t.rows.Fractions)
+	view.Sum, err = sum(t.brain.Price(), view.Requests)
+	return err
+}
+
+// tableSettings returns the controls for what the file does not say about itself. kind is that of
+// the table's problem, if it has one.
+func (s *Server) tableSettings(lang string, t *table, kind string) []field {
+	var list []field
+	add := func(name, label, chosen string, values []string, texts map[string]string) {
+		e := field{Name: name, ID: name, Value: chosen}
+		e.Label, e.Values = s.words.text(lang, label), texts
+		e.choose(values, chosen == "")
+		list = append(list, e)
+	}
+	h := cmp.Or(t.header, new(client.Header))
+	switch {
+	case kind == ingest.CodeSheet:
+		add("sheet", "table.sheet", "", h.Sheets, nil)
+	case len(h.Sheets) > 1:
+		add("sheet", "table.sheet", h.Sheet, h.Sheets, nil)
+	}
+	if used := cmp.Or(h.Encoding, t.options.Encoding); used != "" || kind == ingest.CodeEncoding {
+		names := tableEncodings()
+		if used != "" && !slices.Contains(names, used) {
+			names = append(names, used)
+		}
+		add("encoding", "table.encoding", used, names, nil)
+	}
+	ambiguous := func(row client.Row) bool {
+		p, _ := errors.AsType[client.Problem](row.Err)
+		return p.Values["kind"] == ingest.CodeDecimal
+	}
+	if t.options.Decimal != "" || t.rows != nil && slices.ContainsFunc(t.rows.List, ambiguous) {
+		add("decimal", "table.decimal", t.options.Decimal, []string{".", ","}, map[string]string{
+			".": s.words.text(lang, "table.point"), ",": s.words.text(lang, "table.comma"),
+		})
+	}
+	return list
+}
+
+// tableEncodings are the legacy encodings in which spreadsheets commonly save CSV.
+func tableEncodings() []string {
+	return []string{
+		"Windows-1252", "Shift_JIS", "EUC-JP", "GBK", "Big5", "EUC-KR", "Windows-1250", "Windows-1251",
+		"Windows-1253", "Windows-1254", "Macintosh",
+	}
+}
+
+// describeColumns makes a control for each column. It offers the inputs that no other column feeds.
+func (s *Server) describeColumns(lang string, t *table, p client.Problem, view *tableView) {
+	h := t.header
+	free := slices.DeleteFunc(slices.Clone(h.Fields), func(input string) bool {
+		return slices.ContainsFunc(h.Columns, func(c client.Column) bool { return c.Field == input })
+	})
+	free = free[:min(len(free), choicesMax/max(len(h.Columns), 1))]
+	texts := s.columnTexts(lang, t.brain, h.Fields)
+	for i, c := range h.Columns {
+		e := field{Name: columnControl(i), ID: columnControl(i), Value: columnStays}
+		e.Label, e.Values = s.columnName(lang, c.Name, i), texts
+		e.Help = abi.Printable(c.Sample, cellBytesShown)
+		own := cmp.Or(c.Field, c.Near)
+		switch {
+		case c.Field != "":
+			e.Value = columnFeeds + c.Field
+		case c.Near != "":
+			e.Value, e.Fault = "", s.words.text(lang, "table.near", texts[columnFeeds+c.Near])
+		case p.Values["kind"] == rows.CodeDuplicateColumn && p.Values["name"] == c.Name:
+			e.Value = ""
+		case c.Name != "" || c.Sample != "":
+			view.Staying = append(view.Staying, e.Label)
+		}
+		values := []string{columnStays}
+		if own != "" {
+			values = append(values, columnFeeds+own)
+		}
+		for _, input := range free {
+			if input != own {
+				values = append(values, columnFeeds+input)
+			}
+		}
+		e.choose(values, e.Value == "")
+		view.Columns = append(view.Columns, e)
+	}
+}
+
+// columnTexts returns the text for each value of a column's control.
+func (s *Server) columnTexts(lang string, b schema, inputs []string) map[string]string {
+	texts := map[string]string{columnStays: s.words.text(lang, "table.stays")}
+	for i, label := range inputLabels(b.About(lang), inputs) {
+		if f, ok := b.Manifest().Field(inputs[i]); ok && f.Public {
+			label = s.words.text(lang, "table.public", label)
+		}
+		texts[columnFeeds+inputs[i]] = label
+	}
+	return texts
+}
+
+// columnName returns the name of column i for the page.
+func (s *Server) columnName(lang, name string, i int) string {
+	if strings.TrimSpace(name) == "" {
+		return s.words.text(lang, "table.unnamed", i+1)
+	}
+	return abi.Printable(name, cellBytesShown)
 }
 
 // sum returns the price of many questions; empty for nothing.
@@ -106,118 +310,4 @@ func sum(price string, questions int) (string, error) {
 		return "", err
 	}
 	return (each * typed.Amount(questions)).String(), nil
-}
-
-// tableRun is how far the rows of a table have come.
-type tableRun struct {
-	rows    *client.Rows
-	answers []csvask.Answer
-	took    time.Duration
-}
-
-// postRows asks about the rows of the table that was shown.
-func (s *Server) postRows(v *visit) (part, error) {
-	s.ask.mu.Lock()
-	t := s.ask.table
-	s.ask.table = nil
-	s.ask.mu.Unlock()
-	if t == nil || t.id != v.PostFormValue("table") {
-		return part{}, errGone
-	}
-	view, _ := s.askRows(t.brain.Name(), v.lang, t.rows, t.brain.Price()).view()
-	return part{template: "question-job", data: &view}, nil
-}
-
-// askRows asks about the rows of a table, one after the other. price is what the person agreed to
-// pay for each.
-func (s *Server) askRows(name, lang string, rows *client.Rows, price string) *job {
-	begun := s.guard.now()
-	q := question{server: s, price: price, table: &tableRun{rows: rows}}
-	q.values.text = map[string]string{"brain": name}
-	return s.begin("brain "+name, "question", q, func(ctx context.Context, j *job) {
-		defer func() {
-			j.show(q)
-			rest(q.brain)
-		}()
-		if q.brain, q.err = s.open(ctx, name); q.err != nil {
-			return
-		}
-		if q.brain, q.err = q.brain.Paying(client.Payment{MaxPrice: price}); q.err != nil {
-			return
-		}
-		defer s.memory.allow(q.brain, false)()
-		for i := range rows.List {
-			var a csvask.Answer
-			if a, q.err = csvask.Ask(ctx, q.brain, rows, i, lang); q.err != nil {
-				return
-			}
-			q.table = &tableRun{
-				rows: rows, took: s.guard.now().Sub(begun), answers: append(slices.Clip(q.table.answers), a),
-			}
-			j.show(q)
-		}
-	})
-}
-
-// rowsView is the rows of a table as the page shows them.
-type rowsView struct {
-	Done, Total int
-	// Left is about how long the rest takes; empty before the first answer.
-	Left string
-	Rows []rowView
-	// More counts answers that are not shown.
-	More int
-}
-
-type rowView struct {
-	Line           int
-	Label, Refused string
-	Sure           float64
-	Numbers        []numberView
-	Proof, Doubt   string
-	Notices        []string
-}
-
-// Rows returns the answers to the rows of a table; nil if one request was asked about.
-func (q question) Rows(lang string) *rowsView {
-	if q.table == nil {
-		return nil
-	}
-	v := &rowsView{Done: len(q.table.answers), Total: len(q.table.rows.List)}
-	if v.Done > 0 {
-		v.Left = duration(q.table.took / time.Duration(v.Done) * time.Duration(v.Total-v.Done))
-	}
-	v.More = max(v.Done-rowsShown, 0)
-	for _, a := range q.table.answers[:v.Done-v.More] {
-		row := rowView{Line: a.Line}
-		if a.Why != nil {
-			row.Refused = q.server.refusal(lang, q.brain, a.Why)
-		}
-		if a.Result != nil {
-			answer := viewAnswer(q.brain, a.Result, lang)
-			row.Label, row.Numbers, row.Sure = answer.Label+answer.Text, answer.Numbers, answer.Sure
-			row.Proof, row.Doubt, row.Notices = answer.Proof, answer.Doubt, answer.Notices
-		}
-		v.Rows = append(v.Rows, row)
-	}
-	return v
-}
-
-// saveAnswers writes a table with its answers, as the person's spreadsheet reads it.
-func (s *Server) saveAnswers(w http.ResponseWriter, r *http.Request) {
-	var q question
-	if j := s.jobs.find(r.PathValue("id")); j != nil {
-		view, _ := j.view()
-		q, _ = view.Data.(question)
-	}
-	if q.table == nil {
-		http.Error(w, errGone.Error(), http.StatusNotFound)
-		return
-	}
-	separator := ','
-	if r.PathValue("kind") == "semicolon" {
-		separator = ';'
-	}
-	w.Header().Set("Content-Type", "text/csv; charset=utf-8")
-	_ = csvask.Write(w, q.table.rows, q.table.answers, separator)
 }

@@ -169,6 +169,10 @@ func TestRerunQuestion(t *testing.T) {
 
 	view, _ := v.server.jobs.latest("brain square").view()
 	q, _ := view.Data.(question)
+	q.brain, err = v.server.open(t.Context(), "square")
+	if err != nil {
+		t.Fatal(err)
+	}
 	q.err, q.result = nil, &client.Result{
 		Attestation: client.Attestation{State: client.AttestationRerun},
 		Precision:   &client.Precision{Label: client.LabelDiffers}, Notices: []string{"age is missing"},

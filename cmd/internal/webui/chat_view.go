@@ -35,11 +35,7 @@ func (s *Server) fillPanel(lang string, c *conversation, p *chatPanel) (err erro
 	}
 	p.FirstUse = firstUse(p.Cost, c.Local) && !s.chat.busy()
 	for _, j := range c.turns {
-		view, _ := j.view()
-		if view.Over {
-			j.change(func() { j.seen = true }) // the page does not follow a job that is over
-		}
-		p.Turns = append(p.Turns, view)
+		p.Turns = append(p.Turns, j.shown())
 	}
 	return nil
 }

@@ -16,5 +16,6 @@
 // attributes listed at its top. A new page therefore needs a section in Go, a template and its
 // texts in files/words, but rarely any JavaScript.
 //
-// Request values are sent only in POST bodies, and never appear in a URL, a log or a file.
+// Request values are sent only in POST bodies, and never appear in a URL, a log or a file. Only the
+// documents of a new library are written to disk, into a private directory, until they are read.
 package webui

@@ -52,6 +52,30 @@ func readFilled(r *http.Request) (filled, error) {
 	return a, nil
 }
 
+// readValues reads a form that has no files. Unlike [readFilled], it takes more than the 1,000
+// fields that net/http allows.
+func readValues(r *http.Request) (map[string]string, error) {
+	form, err := r.MultipartReader()
+	if err != nil {
+		return nil, fmt.Errorf("read the form: %w", err)
+	}
+	values := make(map[string]string)
+	for {
+		p, err := form.NextRawPart()
+		if err == io.EOF { //nolint:errorlint // a wrapped EOF means that the form was cut off
+			return values, nil
+		}
+		if err != nil {
+			return nil, fmt.Errorf("read the form: %w", err)
+		}
+		value, err := io.ReadAll(p)
+		if err != nil {
+			return nil, fmt.Errorf("read the form: %w", err)
+		}
+		values[p.FormName()] = string(value)
+	}
+}
+
 // reading is what a text file says in one of the older encodings.
 type reading struct {
 	// Key is the encoding's name among the page's words.
@@ -105,11 +129,20 @@ func (e *field) takeFile(say func(string, ...any) string, values filled) {
 	if e.Kind == kindPicture && e.Value != "" {
 		made, err := rows.Picture(e.Value, e.Image, e.BytesMax)
 		if e.Value = made; err != nil {
-			e.Fault = say("picture")
+			e.Fault = say(pictureFault(err))
 		}
 		return
 	}
 	e.Value = ingest.Normal(e.Value) // browsers send the line ends of Windows
+}
+
+// pictureFault returns the name of the form's text for an error of [rows.Picture].
+func pictureFault(err error) string {
+	if e, ok := errors.AsType[*ingest.InputError](err); ok &&
+		(e.Code == ingest.CodeBlank || e.Code == ingest.CodeUnclear) {
+		return e.Code
+	}
+	return "picture"
 }
 
 func readFile(file *multipart.FileHeader) (_ []byte, err error) {

@@ -270,14 +270,11 @@ func TestRefusedRowsInTheReadersLanguage(t *testing.T) {
 			"「age」に入力できるのは 18~120 years です。",
 		},
 		{problem(client.ProblemRequest, "field", "note"), "「note」がないか、"},
-		{problem(client.ProblemDeclined, "reason", "なし"), "なし"},
-		{errors.New("line 3"), "この行は質問として読めません:line 3"},
+		{problem(client.ProblemDeclined, "reason", "なし"), "Brain からのメッセージ: なし"},
+		{errors.New("usage: line 3"), "読み込めません:line 3"},
 	} {
 		if got := s.refusal("ja", b, c.err); !strings.HasPrefix(got, c.want) {
 			t.Errorf("%v: %s", c.err, got)
-		}
-		if got := s.refusal("en", b, c.err); got != c.err.Error() {
-			t.Errorf("%v in English: %s", c.err, got)
 		}
 	}
 }

@@ -1,8 +1,11 @@
 package webui
 
 import (
+	"maps"
 	"net/http"
 	"net/http/httptest"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -91,6 +94,33 @@ func TestGuard(t *testing.T) {
 			}
 			checkHead(t, w.Header())
 		})
+	}
+}
+
+// TestGuardCoversEveryRoute calls each route without the key, and with it from another site.
+func TestGuardCoversEveryRoute(t *testing.T) {
+	v := newVisitor(t)
+	wildcard := regexp.MustCompile(`\{\w+\}`)
+	for _, section := range v.server.sections() {
+		routes := slices.Concat([]string{"GET /view/" + section.name},
+			slices.Collect(maps.Keys(section.calls)), slices.Collect(maps.Keys(section.raw)))
+		for _, route := range routes {
+			method, path, _ := strings.Cut(wildcard.ReplaceAllString(route, "x"), " ")
+			for _, c := range []struct {
+				header, value string
+				want          int
+			}{
+				{"Authorization", "Bearer wrong", http.StatusUnauthorized},
+				{"Origin", "http://127.0.0.1:81", http.StatusMisdirectedRequest},
+			} {
+				r := v.formRequest(path, formPart{"file", "a.md", "text"})
+				r.Method = method
+				r.Header.Set(c.header, c.value)
+				if got, _ := v.send(r); got != c.want {
+					t.Errorf("%s with %s %s: got %d, want %d", route, c.header, c.value, got, c.want)
+				}
+			}
+		}
 	}
 }
 

@@ -66,6 +66,23 @@ func (j *job) view() (jobView, <-chan struct{}) {
 	return jobView{j.id, j.over, int(j.now().Sub(j.begun).Seconds()), j.data}, j.changed
 }
 
+// shown returns the view for a page. The page does not follow a job that is over, so such a job
+// counts as seen.
+func (j *job) shown() jobView {
+	view, _ := j.view()
+	if view.Over {
+		j.change(func() { j.seen = true })
+	}
+	return view
+}
+
+// wasSeen reports whether a page has shown the job's end.
+func (j *job) wasSeen() bool {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return j.seen
+}
+
 // ended reports whether a job is over.
 func (j *job) ended() bool {
 	view, _ := j.view()
@@ -99,6 +116,14 @@ type jobs struct {
 // state; what it shows last stays.
 func (s *Server) begin(about, template string, data any, run func(context.Context, *job)) *job {
 	ctx, stop := context.WithTimeout(context.Background(), jobLife)
+	return s.beginWith(ctx, stop, about, template, data, run)
+}
+
+// beginWith is begin with a given context. It calls stop when the job is cancelled or over.
+func (s *Server) beginWith(
+	ctx context.Context, stop context.CancelFunc, about, template string, data any,
+	run func(context.Context, *job),
+) *job {
 	j := &job{
 		id: rand.Text(), about: about, template: template, now: s.guard.now, begun: s.guard.now(),
 		stop: stop, data: data, changed: make(chan struct{}),

@@ -18,6 +18,9 @@ import (
 // librariesMax bounds the list of libraries; who misses one types its name.
 const librariesMax = 100
 
+// searchMemory is added to the soft memory limit during a search, for a sentence encoder.
+const searchMemory = 512 << 20
+
 // shelf is what the page Library needs of a cluster.
 type shelf interface {
 	// Libraries lists those that can be asked.
@@ -31,6 +34,8 @@ type shelf interface {
 // librarian is the shelf of a client.
 type librarian struct {
 	*client.Client
+	// padded is [client.LibraryOptions.Padded].
+	padded bool
 
 	mu sync.Mutex
 	// open are the libraries that were asked, with the version that each had.
@@ -77,6 +82,7 @@ func (l *librarian) get(
 	if old.library != nil && old.header == header && agreed == (client.LibraryOptions{}) {
 		return old.library, nil
 	}
+	agreed.Padded = l.padded
 	library, err := l.Library(ctx, name, agreed)
 	if err != nil || agreed.OneNode { // the word of one node is taken for one question
 		return library, err
@@ -98,12 +104,23 @@ type libraryPage struct {
 }
 
 // AnswerWith has answers written from what libraries have. Call it before the page is served.
-func (s *Server) AnswerWith(w rag.Writer) { s.library.writer = w }
+func (s *Server) AnswerWith(w rag.Writer) {
+	s.library.writer = w
+	if l, ok := s.library.shelf.(*librarian); ok {
+		l.padded = rag.Always(w) // a node sees when a chat Brain begins
+	}
+}
 
 func (s *Server) librarySection() section {
 	return section{
 		name: "library", show: s.showLibrary,
-		calls: map[string]handler{"POST /library/ask": s.postLibrary},
+		calls: map[string]handler{
+			"POST /library/ask": s.postLibrary, "POST /library/publish": s.publishDraft,
+			"POST /library/discard": s.discardDraft,
+		},
+		raw: map[string]http.HandlerFunc{
+			"POST /library/documents": s.limitedPage(uploadBodyMax, s.postDocuments),
+		},
 	}
 }
 
@@ -112,6 +129,8 @@ type libraryView struct {
 	Libraries []libraryEntry
 	// More tells that there are others.
 	More bool
+	// Draft is set if the page makes a new library instead of asking one.
+	Draft *draftView
 	libraryForm
 }
 
@@ -143,18 +162,19 @@ func (s *Server) showLibrary(v *visit) (part, error) {
 	}) {
 		form.Library = ""
 	}
-	if form.Library == "" && len(list) > 0 {
+	out := libraryView{More: len(list) > librariesMax}
+	if len(list) == 0 || v.URL.Query().Has("new") {
+		form.Library, out.Draft = "", s.openDraft(v.Context())
+	} else if form.Library == "" {
 		form.Library = list[0].GetName()
 	}
-	out := libraryView{More: len(list) > librariesMax}
 	for _, r := range list[:min(len(list), librariesMax)] {
 		out.Libraries = append(out.Libraries, libraryEntry{
 			r.GetName(), r.GetPublishedMs(), r.GetBytes(), r.GetName() == form.Library,
 		})
 	}
 	if j := s.jobs.latest("library " + form.Library); j != nil {
-		view, _ := j.view()
-		form.Job = &view
+		form.Job = new(j.shown())
 	}
 	out.libraryForm = form
 	return part{template: "library", data: out}, nil
@@ -201,7 +221,9 @@ type search struct {
 	// Answer is what was written from the passages; Unwritten is why nothing was.
 	Answer    *writtenAnswer
 	Unwritten *trouble
-	Trouble   *trouble
+	// NoRoom reports that the model spent all its tokens on reasoning.
+	NoRoom  bool
+	Trouble *trouble
 	// Agreed is what the person agreed to; Changed and Alone are what he can agree to now: other
 	// texts or another author than before, and the word of one node.
 	Agreed         client.LibraryOptions
@@ -212,9 +234,12 @@ type writtenAnswer struct {
 	rag.Written
 
 	Pieces []rag.Piece
+	// Read counts the passages that the model was given.
+	Read int
 }
 
 func (s *Server) search(ctx context.Context, j *job, q search, lang string) {
+	defer s.memory.raise(searchMemory)()
 	told := client.WithEvents(ctx, func(e client.Event) {
 		now := q
 		now.Step, now.Done, now.Total = searchStep(e.Phase), e.Done, e.Total
@@ -232,29 +257,33 @@ func (s *Server) search(ctx context.Context, j *job, q search, lang string) {
 		j.show(q)
 		return
 	}
-	q.Found = found
 	if q.Committed = rag.Always(s.library.writer); q.Committed {
 		ctx = s.chat.runner.life
+	} else {
+		q.Found = found // rendering it beside a chat Brain would delay calls that a node sees
 	}
-	if q.Committed || s.library.writer != nil && len(found.Passages) > 0 {
+	fits := len(found.Passages) > 0 && !found.NoFit
+	if q.Committed || s.library.writer != nil && fits {
 		q.Step = "library.writing"
 		j.show(q)
 		q.Answer, err = s.write(ctx, q.Question, found)
-		if len(found.Passages) == 0 {
+		if !fits {
 			q.Answer = nil
 		} else if err != nil {
-			q.Unwritten = &trouble{Detail: err.Error()}
+			q.Unwritten, q.NoRoom = &trouble{Detail: err.Error()}, errors.Is(err, rag.ErrNoRoom)
 		}
 	}
-	q.Step = ""
+	q.Step, q.Found = "", found
 	j.show(q)
 }
 
 // searchStep is the key of what a client does for a question.
 func searchStep(phase string) string {
 	switch {
-	case strings.HasPrefix(phase, "fetch the texts"):
+	case strings.HasPrefix(phase, "fetch the texts"), strings.HasPrefix(phase, "fetch the vectors"):
 		return "library.texts"
+	case strings.HasPrefix(phase, "fetch the encoder"):
+		return "library.encoder"
 	case strings.HasPrefix(phase, "fetch the "):
 		return "library.hints"
 	case phase == "check the nodes":
@@ -283,5 +312,6 @@ func (s *Server) write(
 		return nil, fmt.Errorf("write an answer: %w", err)
 	}
 	text := rag.Lines(strings.TrimSpace(written.Text))
-	return &writtenAnswer{written, rag.Pieces(text, len(passages))}, nil
+	read := len(passages) - written.LeftOut
+	return &writtenAnswer{written, rag.Pieces(text, read), read}, nil
 }

@@ -138,10 +138,10 @@ func TestLibraryThatChanged(t *testing.T) {
 func TestLibraryPage(t *testing.T) {
 	v := newVisitor(t)
 	shelf := new(fakeShelf)
-	v.server.library.shelf = shelf
+	v.server.library.shelf, v.server.drafts.cluster = shelf, new(fakeCluster)
 	for _, v.lang = range languages {
 		_, page := v.call("GET /view/library", nil)
-		if !strings.Contains(page, "cerberus library build") {
+		if !strings.Contains(page, "data-documents") {
 			t.Errorf("no library: %s", page)
 		}
 	}
@@ -150,7 +150,8 @@ func TestLibraryPage(t *testing.T) {
 		shelf.names = append(shelf.names, fmt.Sprint("book-", i))
 	}
 	_, page := v.call("GET /view/library?library=book-3&question=secret", nil)
-	if strings.Count(page, `href="#/library`) != librariesMax || strings.Contains(page, "secret") ||
+	if strings.Count(page, `href="#/library?library`) != librariesMax ||
+		strings.Contains(page, "secret") ||
 		!strings.Contains(page, `value="book-3"`) || !strings.Contains(page, "12.3 MB") {
 		t.Errorf("%s", page)
 	}

@@ -20,7 +20,12 @@ func (m *memoryLimit) allow(b *client.Brain, local bool) (restore func()) {
 	if local {
 		bytes = cost.LocalMemoryBytes
 	}
-	added := m.add(2 * bytes) // half of it is for garbage
+	return m.raise(2 * bytes) // half of it is for garbage
+}
+
+// raise adds to the limit until restore is called.
+func (m *memoryLimit) raise(bytes int64) (restore func()) {
+	added := m.add(bytes)
 	return func() { m.add(-added) }
 }
 

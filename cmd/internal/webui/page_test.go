@@ -1,8 +1,10 @@
 package webui
 
 import (
+	"bytes"
 	"html"
 	"io"
+	"mime/multipart"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -56,6 +58,12 @@ func (v *visitor) call(what string, form url.Values) (int, string) {
 	if method == http.MethodPost {
 		r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	}
+	return v.send(r)
+}
+
+// send returns the status and the body of the answer to a request.
+func (v *visitor) send(r *http.Request) (int, string) {
+	v.tb.Helper()
 	w := httptest.NewRecorder()
 	v.server.ServeHTTP(w, r)
 	body, err := io.ReadAll(w.Result().Body)
@@ -63,8 +71,8 @@ func (v *visitor) call(what string, form url.Values) (int, string) {
 		v.tb.Fatal(err)
 	}
 	v.next = w.Header().Get("Cerberus-Next")
-	if strings.Contains(string(body), "⟦") {
-		v.tb.Errorf("%s lacks words: %s", what, body)
+	if strings.Contains(string(body), "⟦") || strings.Contains(string(body), "%!") {
+		v.tb.Errorf("%s lacks words or values: %s", r.URL.Path, body)
 	}
 	return w.Code, string(body)
 }
@@ -90,4 +98,34 @@ var tag = regexp.MustCompile(`<[^>]*>`)
 // plainText is what a person reads of a page.
 func plainText(page string) string {
 	return strings.Join(strings.Fields(html.UnescapeString(tag.ReplaceAllString(page, " "))), " ")
+}
+
+// formPart is a field of a multipart form, or a file if it has a file name.
+type formPart struct{ name, file, content string }
+
+// formRequest returns a request with a multipart form, as the page's script sends it.
+func (v *visitor) formRequest(path string, parts ...formPart) *http.Request {
+	v.tb.Helper()
+	var body bytes.Buffer
+	form := multipart.NewWriter(&body)
+	for _, p := range parts {
+		if p.file == "" {
+			_ = form.WriteField(p.name, p.content)
+		} else if w, err := form.CreateFormFile(p.name, url.PathEscape(p.file)); err == nil {
+			_, _ = io.WriteString(w, p.content)
+		}
+	}
+	_ = form.Close()
+	r := httptest.NewRequestWithContext(v.tb.Context(), http.MethodPost, "http://127.0.0.1:80"+path,
+		&body)
+	r.Header.Set("Content-Type", form.FormDataContentType())
+	r.Header.Set("Authorization", "Bearer "+v.key)
+	r.Header.Set("Cerberus-Language", v.lang)
+	return r
+}
+
+// post returns the status and the body of the answer to a multipart form.
+func (v *visitor) post(path string, parts ...formPart) (int, string) {
+	v.tb.Helper()
+	return v.send(v.formRequest(path, parts...))
 }

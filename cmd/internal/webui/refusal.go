@@ -3,31 +3,65 @@ package webui
 import (
 	"cmp"
 	"errors"
+	"slices"
 	"strings"
 
+	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
-// refusal says why a row of a table is no request. The client's words are English and say most;
-// other readers get those of the page.
+// refusal says in the page's words why a table or one of its rows cannot be asked. The client's own
+// message is English, and recommends flags that the page does not have.
 func (s *Server) refusal(lang string, b schema, err error) string {
-	if lang == languages[0] {
-		return err.Error()
-	}
 	p, _ := errors.AsType[client.Problem](err)
-	key := p.Values["field"]
-	if _, part, found := strings.Cut(key, "."); found {
-		key = part
+	key, inputs := p.Values["field"], b.About(lang).Inputs
+	if _, known := inputs[key]; !known {
+		if _, part, found := strings.Cut(key, "."); found {
+			key = part
+		}
 	}
-	in := b.About(lang).Inputs[key]
+	in := inputs[key]
 	label := cmp.Or(in.Label, key)
 	switch {
+	case errors.Is(err, errSameName):
+		return s.words.text(lang, "table.same-name")
+	case p.Code == client.ProblemInput && slices.Contains(client.InputKinds(), p.Values["kind"]):
+		return s.inputProblem(lang, p, label)
 	case p.Code == client.ProblemDeclined:
-		return p.Values["reason"]
+		return s.words.text(lang, "question.declined") + " " + p.Values["reason"]
 	case p.Code == client.ProblemRange:
-		return s.words.text(lang, "table.range", label, s.newForm(lang, b, filled{}).hint(in))
+		text := s.words.text(lang, "table.range", label, s.newForm(lang, b, filled{}).hint(in))
+		if unit := p.Values["other_unit"]; unit != "" {
+			text += s.words.text(lang, "table.other-unit", unit, p.Values["write"])
+		}
+		return text
 	case p.Code == client.ProblemRequest && key != "":
 		return s.words.text(lang, "table.field", label)
 	}
-	return s.words.text(lang, "table.no-request", err)
+	return s.words.text(lang, "table.unread", strings.TrimPrefix(err.Error(), "usage: "))
+}
+
+// inputProblem words a [client.ProblemInput]. label is the name of the input that it concerns.
+func (s *Server) inputProblem(lang string, p client.Problem, label string) string {
+	kind := p.Values["kind"]
+	if label == "" && slices.Contains([]string{ingest.CodeFormula, ingest.CodeErrorCell}, kind) {
+		label = p.Values["cell"]
+	}
+	if kind == ingest.CodeBlank || kind == ingest.CodeUnclear {
+		return s.words.text(lang, "form."+kind)
+	}
+	return strings.NewReplacer(
+		"{field}", label, "{name}", p.Values["name"], "{other}", p.Values["other"],
+		"{choices}", p.Values["choices"], "{line}", cmp.Or(p.Values["line"], "1"),
+	).Replace(s.words.text(lang, "input."+kind))
+}
+
+// inputLabels returns the names that a Brain's author gave to inputs.
+func inputLabels(words about.Words, inputs []string) []string {
+	labels := make([]string, len(inputs))
+	for i, input := range inputs {
+		labels[i] = cmp.Or(words.Inputs[input].Label, input)
+	}
+	return labels
 }

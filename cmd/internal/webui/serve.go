@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/libbuild"
 	"github.com/cerberus-host/cerberus/cmd/internal/loopback"
 	"github.com/cerberus-host/cerberus/cmd/internal/rag"
 )
@@ -31,6 +32,8 @@ type Options struct {
 	Now  func() time.Time
 	// Write writes answers from what libraries have; nil for none.
 	Write rag.Writer
+	// Build selects the sentence encoder of libraries that are made on the page.
+	Build libbuild.Options
 	// Trials says that proofs under trial setups count, as the client does.
 	Trials bool
 	// Invite is given links that let one browser in, once, whenever the ones before were used or ran
@@ -51,6 +54,7 @@ func Run(ctx context.Context, c *client.Client, o Options) (err error) {
 	}
 	defer func() { err = errors.Join(err, s.Close()) }()
 	s.AnswerWith(o.Write)
+	s.drafts.build = o.Build
 	if o.Trials {
 		s.ask.allowTrials()
 	}

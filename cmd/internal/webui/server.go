@@ -34,6 +34,7 @@ type Server struct {
 	chat    chatPage
 	memory  memoryLimit
 	library libraryPage
+	drafts  *draftPage
 	tasks   taskKeeper
 	keys    keysPage
 	units   treasury
@@ -50,7 +51,7 @@ type section struct {
 	there func(pulse) bool
 	// calls are what its forms and buttons do, by method and path, such as "POST /keys/remove".
 	calls map[string]handler
-	// raw are calls that answer with something else than a part of the page.
+	// raw are calls that take an upload, or answer with something else than a part of the page.
 	raw map[string]http.HandlerFunc
 }
 
@@ -99,7 +100,7 @@ func New(c *client.Client, guard *Guard) (*Server, error) {
 		return nil, err
 	}
 	s := &Server{client: c, guard: guard, words: w, html: html, tasks: c, units: c}
-	s.library.shelf = &librarian{Client: c}
+	s.library.shelf, s.drafts = &librarian{Client: c}, newDraftPage(c)
 	s.keys.pins, s.keys.work = c, keybackup.Work
 	s.brains = brainReader{s}
 	s.chat = chatPage{
@@ -108,7 +109,8 @@ func New(c *client.Client, guard *Guard) (*Server, error) {
 	mux := http.NewServeMux()
 	for path, kind := range map[string]string{
 		"/{$}": "text/html", "/app.js": "text/javascript", "/ask.js": "text/javascript",
-		"/chat.js": "text/javascript", "/style.css": "text/css", "/icon.svg": "image/svg+xml",
+		"/chat.js": "text/javascript", "/library.js": "text/javascript", "/style.css": "text/css",
+		"/icon.svg": "image/svg+xml",
 	} {
 		body, err := static(path)
 		if err != nil {
@@ -140,8 +142,12 @@ func New(c *client.Client, guard *Guard) (*Server, error) {
 // ServeHTTP implements http.Handler.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) { s.mux.ServeHTTP(w, r) }
 
-// Close cancels a chat answer that is being computed, and asks the nodes to book the work.
-func (s *Server) Close() error { return s.chat.runner.close() }
+// Close removes uploaded documents, cancels a chat answer that is being computed, and asks the
+// nodes to book the work.
+func (s *Server) Close() error {
+	s.drafts.close()
+	return s.chat.runner.close()
+}
 
 // Idle is how long nobody has used the page; 0 while it works, or has an answer that nobody saw.
 func (s *Server) Idle() time.Duration {
@@ -203,9 +209,12 @@ func writeJSON(w http.ResponseWriter, v map[string]string) {
 }
 
 // page shows what a handler returns, or what went wrong.
-func (s *Server) page(h handler) http.HandlerFunc {
+func (s *Server) page(h handler) http.HandlerFunc { return s.limitedPage(bodyBytesMax, h) }
+
+// limitedPage is page for requests of at most limit bytes.
+func (s *Server) limitedPage(limit int64, h handler) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		r.Body = http.MaxBytesReader(w, r.Body, bodyBytesMax)
+		r.Body = http.MaxBytesReader(w, r.Body, limit)
 		if r.Method == http.MethodGet { // what takes longer is a job
 			ctx, stop := context.WithTimeout(r.Context(), viewLife)
 			defer stop()

@@ -7,6 +7,7 @@ import { findChromium } from './chromium.js'
 import { entering } from './enter.js'
 import { guarding } from './guard.js'
 import { looking } from './look.js'
+import { arriving } from './newcomer.js'
 import { World } from './world.js'
 
 /** @type {World} */
@@ -22,6 +23,7 @@ describe('the page in Chromium', { timeout: 900_000, skip }, () => {
   })
   after(() => shared?.stop())
   describe('at once', { concurrency: 3 }, () => {
+    arriving(world)
     entering(world)
     asking(world)
     chatting(world)

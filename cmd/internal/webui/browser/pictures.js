@@ -1,25 +1,46 @@
 // Takes pictures of every page: `make web-pictures` puts them into bin/pictures.
 import { join } from 'node:path'
 import { entries } from './look.js'
-import { desktop, phone, World } from './world.js'
+import { askExample, askLibrary, askTable, asNewcomer, makeLibrary } from './newcomer.js'
+import { desktop, phone, settled, World } from './world.js'
+
+/**
+ * @typedef {import('playwright-core').Page} Page
+ * @typedef {import('./newcomer.js').Look} Look
+ */
 
 const folder = process.argv[2] ?? 'pictures'
 const world = await World.start()
 try {
   for (const [width, size] of Object.entries({ desktop, phone })) {
-    for (const colorScheme of /** @type {const} */ (['light', 'dark'])) {
-      for (const locale of ['en', 'ja']) {
-        await world.visit({ ...size, colorScheme, locale }, async (page) => {
-          await world.open(page, '')
-          for (const view of await entries(page)) {
-            await world.open(page, view)
+    for (const locale of ['en', 'ja']) {
+      await asNewcomer(world, { ...size, locale }, async (page) => {
+        /** @type {Look} */
+        const look = async (view) => {
+          for (const colorScheme of /** @type {const} */ (['dark', 'light'])) {
+            await page.emulateMedia({ colorScheme })
             const path = join(folder, `${view}-${width}-${colorScheme}-${locale}.png`)
             await page.screenshot({ path, fullPage: true })
           }
-        })
-      }
+        }
+        await askExample(page, look)
+        await askTable(page, look)
+        await makeLibrary(world, page, `handbook-${width}-${locale}`, look)
+        await askLibrary(page, look)
+        for (const view of await entries(page)) {
+          await open(page, view)
+          await look(view)
+        }
+      })
     }
   }
 } finally {
   await world.stop()
+}
+
+/** @param {Page} page @param {string} view */
+async function open(page, view) {
+  await page.goto(new URL(`#/${view}`, page.url()).href)
+  await page.reload()
+  await settled(page)
 }

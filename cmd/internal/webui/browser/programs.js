@@ -97,6 +97,21 @@ export async function startNode(binary, folder, more = [], listen = undefined) {
  * @param {string} [name] the user's, who has a folder of that name
  */
 export async function startPage(binary, folder, node, name = 'user') {
+  return startWeb(binary, folder, name, ['--node', node, '--allow-development-setup'])
+}
+
+/**
+ * startOwnPage starts the page of the user who runs the node. It downloads no encoder.
+ * @param {string} binary
+ * @param {string} folder
+ * @param {string} node
+ */
+export function startOwnPage(binary, folder, node) {
+  return startWeb(binary, folder, 'node-home', ['--node', node, '--encoder', 'builtin'])
+}
+
+/** @param {string} binary @param {string} folder @param {string} name @param {string[]} flags */
+async function startWeb(binary, folder, name, flags) {
   const home = join(folder, name)
   // To compile all Brains once more would take a tenth of the tests' processor time.
   const compiled = join(folder, 'node', 'compiled')
@@ -104,7 +119,7 @@ export async function startPage(binary, folder, node, name = 'user') {
     await mkdir(join(home, 'cache'), { recursive: true, mode: 0o700 })
     await cp(compiled, join(home, 'cache', 'compiled'), { recursive: true })
   }
-  const args = ['web', '--node', node, '--allow-development-setup', '--no-browser']
+  const args = ['web', '--no-browser', ...flags]
   return start(binary, args, home, /or (http:\/\/127\.0\.0\.1:\d+)\//)
 }
 

@@ -51,6 +51,7 @@ function show(place, html) {
   place.replaceChildren(made.content)
   if (place.querySelector('[data-ask]')) import('/ask.js').then((ask) => ask.ready(place))
   if (place.querySelector('[data-chat]')) import('/chat.js')
+  if (place.querySelector('[data-documents]')) import('/library.js')
 }
 
 /** @param {'locked' | 'gone'} why @returns {never} */

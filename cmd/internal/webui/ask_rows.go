@@ -1,0 +1,176 @@
+package webui
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/csvask"
+)
+
+const (
+	// rowsShown bounds the rows that the page shows, and keptShown the columns that it shows beside
+	// the answers. The saved table has all.
+	rowsShown = 100
+	keptShown = 3
+)
+
+// tableRun is how far the rows of a table have come.
+type tableRun struct {
+	rows *client.Rows
+	// kept has the indices of the columns that are shown beside the answers.
+	kept    []int
+	answers []csvask.Answer
+	took    time.Duration
+}
+
+// postRows asks about the rows of the table that was shown.
+func (s *Server) postRows(v *visit) (part, error) {
+	id := v.PostFormValue("table")
+	s.ask.mu.Lock()
+	t := s.ask.table
+	shown := t != nil && t.id == id && t.rows != nil
+	if shown {
+		s.ask.table = nil
+	}
+	s.ask.mu.Unlock()
+	if !shown {
+		return part{}, errGone
+	}
+	run := tableRun{rows: t.rows}
+	for i, c := range t.header.Columns {
+		if c.Field == "" && c.Sample != "" && len(run.kept) < keptShown {
+			run.kept = append(run.kept, i)
+		}
+	}
+	view, _ := s.askRows(t.brain.Name(), v.lang, run, t.brain.Price()).view()
+	return part{template: "ask-table", data: tableView{
+		Brain: t.brain.Name(), FileMax: tableBytesMax, Name: t.name, Job: &view,
+	}}, nil
+}
+
+// askRows asks about the rows of a table, one after the other. price is what the person agreed to
+// pay for each.
+func (s *Server) askRows(name, lang string, run tableRun, price string) *job {
+	begun, rows := s.guard.now(), run.rows
+	q := question{server: s, price: price, table: &tableRun{rows: rows, kept: run.kept}}
+	q.values.text = map[string]string{"brain": name}
+	return s.begin("brain "+name, "question", q, func(ctx context.Context, j *job) {
+		defer func() {
+			j.show(q)
+			rest(q.brain)
+		}()
+		if q.brain, q.err = s.open(ctx, name); q.err != nil {
+			return
+		}
+		if q.brain, q.err = q.brain.Paying(client.Payment{MaxPrice: price}); q.err != nil {
+			return
+		}
+		defer s.memory.allow(q.brain, false)()
+		for i := range rows.List {
+			var a csvask.Answer
+			if a, q.err = csvask.Ask(ctx, q.brain, rows, i, lang); q.err != nil {
+				return
+			}
+			q.table = &tableRun{
+				rows: rows, kept: run.kept, took: s.guard.now().Sub(begun),
+				answers: append(slices.Clip(q.table.answers), a),
+			}
+			j.show(q)
+		}
+	})
+}
+
+// rowsView is the rows of a table as the page shows them.
+type rowsView struct {
+	// Done counts the rows that are finished, and Answered those of them that have an answer.
+	Done, Answered, Total int
+	// Kept names the columns that stayed on this computer.
+	Kept []string
+	// NotFor and Proofs are the Brain's limits and the kinds of proof, once for all rows.
+	NotFor string
+	Proofs []string
+	// Left is about how long the rest takes; empty before the first answer.
+	Left string
+	Rows []rowView
+	// More counts answers that are not shown.
+	More int
+}
+
+type rowView struct {
+	Line int
+	Kept []string
+	// Answer is nil if Refused says why there is none.
+	Answer  *answerView
+	Refused string
+}
+
+// Rows returns the answers to the rows of a table; nil if one request was asked about.
+func (q question) Rows(lang string) *rowsView {
+	if q.table == nil {
+		return nil
+	}
+	v := &rowsView{Done: len(q.table.answers), Total: len(q.table.rows.List)}
+	if v.Done > 0 {
+		v.Left = duration(q.table.took / time.Duration(v.Done) * time.Duration(v.Total-v.Done))
+	}
+	v.More = max(v.Done-rowsShown, 0)
+	for _, column := range q.table.kept {
+		v.Kept = append(v.Kept, q.server.columnName(lang, q.table.rows.Columns[column], column))
+	}
+	for i, a := range q.table.answers {
+		if a.Result != nil {
+			v.Answered++
+			v.Proofs = appendNew(v.Proofs, proofOf(a.Attestation))
+		}
+		if i < rowsShown {
+			v.Rows = append(v.Rows, q.viewRow(lang, i))
+		}
+	}
+	if v.Answered > 0 {
+		v.NotFor = q.brain.About(lang).NotFor
+	}
+	return v
+}
+
+func (q question) viewRow(lang string, i int) rowView {
+	a := q.table.answers[i]
+	row := rowView{Line: a.Line}
+	for _, column := range q.table.kept {
+		row.Kept = append(row.Kept, abi.Printable(q.table.rows.List[i].Cells[column], cellBytesShown))
+	}
+	if a.Result != nil {
+		row.Answer = viewAnswer(q.brain, a.Result, lang)
+	} else if a.Why != nil {
+		row.Refused = q.server.refusal(lang, q.brain, a.Why)
+	}
+	return row
+}
+
+// saveAnswers writes a table with its answers, as the person's spreadsheet reads it.
+func (s *Server) saveAnswers(w http.ResponseWriter, r *http.Request) {
+	var q question
+	if j := s.jobs.find(r.PathValue("id")); j != nil {
+		view, _ := j.view()
+		q, _ = view.Data.(question)
+	}
+	if q.table == nil {
+		http.Error(w, errGone.Error(), http.StatusNotFound)
+		return
+	}
+	separator := ','
+	if r.PathValue("kind") == "semicolon" {
+		separator = ';'
+	}
+	answers := slices.Clone(q.table.answers)
+	for i, a := range answers {
+		if a.Why != nil {
+			answers[i].Refused = s.refusal(language(r), q.brain, a.Why)
+		}
+	}
+	w.Header().Set("Content-Type", "text/csv; charset=utf-8")
+	_ = csvask.Write(w, q.table.rows, answers, separator)
+}
