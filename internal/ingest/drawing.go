@@ -30,7 +30,64 @@ const (
 )
 
 // drawing returns what is drawn, cut out: 1 where there is most of it, 0 where the ground is.
-func (g *grey) drawing() (*grey, error) {
+func (g *grey) drawing(f Frame) (*grey, error) {
+	small := max(g.width, g.height) < flattenSide
+	var (
+		ink *grey
+		box part
+		err error
+	)
+	if !small {
+		ink, box, err = g.photographed()
+	}
+	if small || err != nil && g.cropped() {
+		ink, box, err = g.graphic()
+	}
+	if err != nil {
+		return nil, err
+	}
+	ink = ink.cut(box)
+	if !small {
+		err = ink.checkDrawing(f)
+	}
+	return ink.thicker(), err
+}
+
+// cropped reports whether a picture is a drawing that was cut out closely: it has two levels, its
+// ink consists of a few strokes, and one of them crosses the middle and reaches a side.
+func (g *grey) cropped() bool {
+	const partsMax, wideShare, blackOnWhite = 8, 0.3, 0.8
+	l, ok := g.levels()
+	if !ok {
+		return false
+	}
+	ink := newGrey(g.width, g.height)
+	for i, v := range g.pixels {
+		if (2*v < l.dark+l.light) != l.darkGround {
+			ink.pixels[i] = 1
+		}
+	}
+	_, parts := ink.parts()
+	room := int(flattenShare * float64(max(g.width, g.height)))
+	// No shadow or desk is as dark as this, so wide areas are strokes too.
+	stark := l.light-l.dark > blackOnWhite
+	if wide := ink.spread(room, true).spread(room, false); len(parts) > 1+partsMax ||
+		!stark && wide.mean() > wideShare*ink.mean() {
+		return false
+	}
+	if stark && 3*min(g.width, g.height) < max(g.width, g.height) {
+		return true // a single stroke, such as a 1, fills it
+	}
+	return slices.ContainsFunc(parts[1:], func(p part) bool {
+		across := 2*(p.right-p.left) > g.width || 2*(p.bottom-p.top) > g.height
+		central := 3*p.left < 2*g.width && 3*p.right > g.width && 3*p.top < 2*g.height &&
+			3*p.bottom > g.height
+		return across && central && p.edge > 0 && (stark || p.edge < g.width+g.height)
+	})
+}
+
+// graphic returns the strokes of a picture that shows nothing but a drawing, and their box.
+func (g *grey) graphic() (*grey, part, error) {
 	if !g.inkIsDark() {
 		g.invert()
 	}
@@ -39,15 +96,9 @@ func (g *grey) drawing() (*grey, error) {
 	}
 	ink := g.ink()
 	if ink == nil {
-		return nil, inputError("the image is blank: all pixels have the same brightness")
+		return nil, part{}, blankPicture()
 	}
-	box := ink.clean()
-	out := newGrey(box.right-box.left+1, box.bottom-box.top+1)
-	for y := range out.height {
-		copy(out.pixels[y*out.width:(y+1)*out.width],
-			ink.pixels[(box.top+y)*ink.width+box.left:][:out.width])
-	}
-	return out.thicker(), nil
+	return ink, ink.clean(), nil
 }
 
 // ink tells the dark strokes from the ground; nil if there are none.

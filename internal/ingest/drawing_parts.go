@@ -11,16 +11,31 @@ type part struct {
 	outside bool
 }
 
-// clean takes spots and what comes in from the sides out of a drawing, and returns the box around
-// the rest.
-func (g *grey) clean() part {
-	label := make([]int32, len(g.pixels))
-	parts := []part{{}} // label 0 is the ground
+// parts returns the parts of a drawing, and the index of each pixel's part. Part 0 is the ground.
+func (g *grey) parts() (label []int32, parts []part) {
+	label, parts = make([]int32, len(g.pixels)), []part{{}}
 	for i, v := range g.pixels {
 		if v > 0 && label[i] == 0 {
 			parts = append(parts, g.fill(label, i, int32(len(parts))))
 		}
 	}
+	return label, parts
+}
+
+// cut returns the pixels in the box of a part.
+func (g *grey) cut(box part) *grey {
+	out := newGrey(box.right-box.left+1, box.bottom-box.top+1)
+	for y := range out.height {
+		copy(out.pixels[y*out.width:(y+1)*out.width],
+			g.pixels[(box.top+y)*g.width+box.left:][:out.width])
+	}
+	return out
+}
+
+// clean takes spots and what comes in from the sides out of a drawing, and returns the box around
+// the rest.
+func (g *grey) clean() part {
+	label, parts := g.parts()
 	largest, side := 0, 0 // of the parts that come in from nowhere
 	for i := range parts {
 		p := &parts[i]

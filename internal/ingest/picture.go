@@ -71,17 +71,14 @@ func Picture(raw []byte, f Frame, bytesMax int) (string, error) {
 	if exact && bytes.HasPrefix(raw, []byte("P2")) && len(raw) <= bytesMax {
 		return string(raw), nil
 	}
-	g := shrink(img)
-	if len(raw) > 2 && raw[0] == 0xff {
-		g = g.turned(orientation(raw))
-	}
+	g := shrink(img).turned(orientation(raw))
 	switch {
 	case f.Drawing && exact: // it was made for this
 		if g.mean() > 0.5 {
 			g.invert()
 		}
 	case f.Drawing:
-		if g, err = g.drawing(); err != nil {
+		if g, err = g.drawing(f); err != nil {
 			return "", err
 		}
 		g = g.framed(f)

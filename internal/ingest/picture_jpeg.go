@@ -31,10 +31,33 @@ func segment(raw []byte, marker byte, begin string) []byte {
 
 func progressive(raw []byte) bool { return segment(raw, jpegProgressive, "") != nil }
 
+// exif returns the Exif data of a JPEG or PNG picture, or nil.
+func exif(raw []byte) []byte {
+	const head, signatureBytes, framingBytes = "Exif\x00\x00", 8, 12
+	if raw[0] == 0xff {
+		return bytes.TrimPrefix(segment(raw, jpegApp1, head), []byte(head))
+	}
+	if !bytes.HasPrefix(raw, []byte("\x89PNG")) {
+		return nil
+	}
+	// A chunk is its length, its type, its data and a checksum.
+	for rest := raw[min(len(raw), signatureBytes):]; len(rest) >= framingBytes; {
+		size := int64(binary.BigEndian.Uint32(rest))
+		if size > int64(len(rest)-framingBytes) {
+			return nil
+		}
+		if string(rest[4:8]) == "eXIf" {
+			return bytes.TrimPrefix(rest[8:8+size], []byte(head))
+		}
+		rest = rest[framingBytes+size:]
+	}
+	return nil
+}
+
 // orientation returns how a camera was held, from 1, upright, to 8, as Exif numbers it.
 func orientation(raw []byte) int {
-	const head, orientationTag, entryBytes = "Exif\x00\x00", 0x0112, 12
-	tiff := bytes.TrimPrefix(segment(raw, jpegApp1, head), []byte(head))
+	const orientationTag, entryBytes = 0x0112, 12
+	tiff := exif(raw)
 	if len(tiff) < 8 {
 		return 1
 	}

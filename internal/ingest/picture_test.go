@@ -62,6 +62,16 @@ func held(raw []byte, orientation byte) []byte {
 	return append(append(head, exif...), raw[2:]...)
 }
 
+// heldPNG is held for a PNG picture, which has a chunk for it after its header.
+func heldPNG(raw []byte, orientation byte) []byte {
+	const headerBytes = 33
+	chunk := []byte("eXIfII*\x00\x08\x00\x00\x00\x01\x00\x12\x01\x03\x00\x01\x00\x00\x00" +
+		string([]byte{orientation}) + "\x00\x00\x00\x00\x00\x00\x00")
+	out := binary.BigEndian.AppendUint32(bytes.Clone(raw[:headerBytes]), uint32(len(chunk)-4))
+	out = binary.BigEndian.AppendUint32(append(out, chunk...), crc32.ChecksumIEEE(chunk))
+	return append(out, raw[headerBytes:]...)
+}
+
 // ink returns a plain PGM picture as rows of characters: # for what is more than half white.
 func ink(t testing.TB, text string) string {
 	t.Helper()
@@ -149,6 +159,10 @@ func TestDrawingsAreFound(t *testing.T) {
 	if err != nil || differences(ink(t, text), want) > 4 {
 		t.Errorf("turned: %v\n%s", err, ink(t, text))
 	}
+	text, err = ingest.Picture(heldPNG(asPNG(t, turned), 6), frame, 1000)
+	if err != nil || differences(ink(t, text), want) > 4 {
+		t.Errorf("turned PNG: %v\n%s", err, ink(t, text))
+	}
 	frame.Light = true
 	if text, err = ingest.Picture(asPNG(t, onDark), frame, 1000); err != nil ||
 		strings.Count(ink(t, text), "#") < 72 {
@@ -213,6 +227,11 @@ func FuzzPicture(f *testing.F) {
 	})
 	f.Add(asPNG(f, small))
 	f.Add(held(asJPEG(f, small), 5))
+	f.Add(heldPNG(asPNG(f, small), 7))
+	for _, size := range [][2]int{{100, 1}, {2, 100}, {100, 60}} {
+		f.Add([]byte(fmt.Sprintf("P5 %d %d 255 ", size[0], size[1]) +
+			strings.Repeat("\xff\xff\xff\xf0\xff\xff\xff\xff\x00\x80", size[0]*size[1]/10)))
+	}
 	f.Add([]byte("P2 5 5 1 0 0 0 0 0 0 0 1 0 0 0 0 1 0 0 0 0 1 0 0 0 0 0 0 0"))
 	f.Add([]byte("P5 1 3 300 \x01\x00\x00\x00\x01\x00"))
 	f.Fuzz(func(t *testing.T, raw []byte) {
