@@ -21,6 +21,11 @@ func (g *globals) submit(
 	if g.json {
 		return g.printJSON(s)
 	}
+	if s.NotGiven != nil { // the answer is fetched without the request
+		if err := g.noticeLine(s.NotGiven.String()); err != nil {
+			return err
+		}
+	}
 	return g.printf("task %s\n%s%s  answer: cerberus tasks result %s\n", s.Task,
 		noticeLines(s.Notices), costLine(s.Cost, s.Task), s.Task)
 }

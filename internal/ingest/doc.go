@@ -1,18 +1,18 @@
 // Package ingest parses user input: text, tables and images, in the formats that editors,
 // spreadsheets and phones save.
 //
-// [Text] is the only decoder for text files. It normalises them, so that the same text yields the
+// [Text] decodes Unicode text files. It normalises them, so that the same text yields the
 // same string with or without a byte order mark, in UTF-8 or UTF-16, with Windows or Unix line
 // endings, and with composed or decomposed accents. Input that is not text is rejected with the
-// cause and a fix.
+// cause and a fix. [Decode] also reads legacy encodings, and returns which one it used.
 //
 // [ReadTable] parses comma-, semicolon- or tab-separated text into a [Table], and [ReadObjects]
-// does so for JSON rows. Each cell records its position. [Number] parses a cell in the common
-// number notations, and rejects an ambiguous one unless [DecimalOf] determines the decimal
-// separator from other cells.
+// does so for JSON rows. [Open] recognises these formats and xlsx workbooks by their content. Each
+// cell records its position. [Number] parses a cell in the common number notations, and rejects an
+// ambiguous one unless [DecimalOf] determines the decimal separator from other cells.
 //
 // [Picture] scales a PNG, JPEG or PGM image to a Brain's input size, and locates the drawing or
-// writing in it.
+// writing in it. It rejects a photograph that does not show one drawing.
 //
 // The package opens no files and is independent of Brains. Package hostcall uses it to read
 // requests, and package rows to build requests from tables and images.

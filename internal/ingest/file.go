@@ -29,6 +29,7 @@ func Open(raw []byte, encoding, sheet string) (*File, error) {
 		f.book, err = openWorkbook(raw)
 	} else {
 		f.text, f.Encoding, err = Decode(raw, encoding)
+		f.text = unfenced(f.text)
 	}
 	if err != nil {
 		return nil, err
@@ -38,6 +39,17 @@ func Open(raw []byte, encoding, sheet string) (*File, error) {
 			sheet))
 	}
 	return f, nil
+}
+
+// unfenced removes the Markdown code fence around a table that was copied from a chat or a page.
+// The lines keep their numbers.
+func unfenced(text string) string {
+	const fence = "```"
+	body, closed := strings.CutSuffix(strings.TrimRight(text, " \n"), "\n"+fence)
+	if at := strings.IndexByte(body, '\n'); closed && at >= 0 && strings.HasPrefix(body, fence) {
+		return body[at:]
+	}
+	return text
 }
 
 // IsJSON reports whether the file has rows in JSON.
@@ -82,12 +94,27 @@ func (f *File) Table(example string, known func(name string) bool) (*Table, erro
 	if err := t.fill(g.rows, skip, names, example); err != nil {
 		return nil, err
 	}
+	t.dropMargin()
 	for _, row := range t.Rows {
 		if _, hidden := slices.BinarySearch(g.hidden, row[0].Line); hidden {
 			t.Hidden = append(t.Hidden, int(row[0].Line))
 		}
 	}
 	return t, nil
+}
+
+// dropMargin removes the blank columns to the left of a table.
+func (t *Table) dropMargin() {
+	used := func(c Cell) bool { return !c.blank() }
+	margin := slices.IndexFunc(t.Columns, used)
+	for _, row := range t.Rows {
+		margin = min(margin, slices.IndexFunc(row, used))
+	}
+	margin = max(margin, 0)
+	t.Columns = t.Columns[margin:]
+	for i, row := range t.Rows {
+		t.Rows[i] = row[margin:]
+	}
 }
 
 // chooseSheet returns the sheet that the user named, or else the one with the best header.

@@ -172,6 +172,9 @@ func (r *reader) checkColumns() error {
 		if others != nil {
 			also = ". The same holds for " + strings.Join(others, ", ")
 		}
+		if r.missing() != nil {
+			also += ". The columns are " + ingest.List(r.columnNames())
+		}
 		return ingest.Coded(CodeNearColumn, c.Errorf("the Brain takes no column %.80q; the closest "+
 			"match is %q. Use it with --column %.160q, or skip it with --ignore %.80q%s", c.Text, field,
 			field+"="+c.Text, c.Text, also), "name", c.Text, "field", field)

@@ -1,9 +1,12 @@
 // Package rows converts table rows and images into requests for a Brain.
 //
 // [Read] maps columns to request fields. Names are compared ignoring case, spaces, "_", "-" and
-// ".", and the display names that a module declares for its fields match too. A column whose name
-// resembles a field's without matching it is an error, because silently dropping a value would
-// change the answer.
+// ".", and the display names that a module declares for its fields match too. Other columns are
+// kept beside the rows, but one whose name resembles that of a field without a column is an error,
+// because silently dropping a value would change the answer. [ReadHeader] lists the columns in
+// either case.
+//
+// [Values] and [Loosen] read NAME=VALUE pairs and JSON requests by the same rules as cells.
 //
 // [Pictures] converts the images in a request to the Brain's input format.
 //

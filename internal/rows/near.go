@@ -68,13 +68,17 @@ func (r *resemblance) nearest(column string) (name string) {
 
 // score is above 0 if a column resembles the input, and higher the more it does.
 func (in input) score(column string, words []string) float64 {
-	shared := 0
+	shared, equal := 0, 0
 	for _, w := range words {
+		if slices.Contains(in.words, w) {
+			equal++
+		}
 		if slices.ContainsFunc(in.words, func(own string) bool { return sameStem(w, own, wordMin) }) {
 			shared++
 		}
 	}
-	share := float64(shared) / float64(max(len(words), 1))
+	// Equal words of any length, such as "ecg", decide between inputs that share as many stems.
+	share := (float64(shared) + float64(equal)/10) / float64(max(len(words), 1))
 	switch {
 	case column == "":
 		return 0
@@ -86,7 +90,7 @@ func (in input) score(column string, words []string) float64 {
 		return misspelt(column, label) || overlaps(column, label)
 	}):
 		return 1
-	case 2*shared >= len(words):
+	case shared > 0 && 2*shared >= len(words):
 		return share
 	}
 	return 0
