@@ -159,6 +159,7 @@ func (b *Brain) decodeAll(
 	b.paced(ctx, first.pace, of, func(s *share) {
 		for i, enc := range questions {
 			list[i].Answer, list[i].Err = s.decode(ctx, enc, values[i], enc.refused)
+			list[i].Err = noAnswer(list[i].Err)
 		}
 		for i, enc := range questions {
 			if list[i].Err == nil {

@@ -1,6 +1,10 @@
 package client
 
-import "errors"
+import (
+	"errors"
+
+	"github.com/cerberus-host/cerberus/fhe/lattigo"
+)
 
 var (
 	// ErrUsage is returned when the caller's request or reference is malformed.
@@ -10,6 +14,9 @@ var (
 	// ErrRefused is returned when the node, the module or the client itself refuses to go
 	// on: an unknown Brain, a failed task, a changed digest that was not accepted.
 	ErrRefused = errors.New("refused")
+	// ErrNoAnswer is returned, beside the cause, when a task ran but the module or its ranges refused
+	// the request or its result. A node must not learn of this, so go on exactly as after an answer.
+	ErrNoAnswer = errors.New("no answer")
 	// ErrVerification is returned when something that a node sent does not check out: wrong
 	// bytes for a digest, a Plan that differs from the one derived here.
 	ErrVerification = errors.New("verification failed")
@@ -38,3 +45,18 @@ var (
 	// changed and the change was not accepted.
 	ErrChanged = errors.New("changed since first use")
 )
+
+// noAnswerError adds [ErrNoAnswer] to an error and keeps its message.
+type noAnswerError struct{ error }
+
+func (e noAnswerError) Unwrap() error { return e.error }
+
+func (noAnswerError) Is(target error) bool { return target == ErrNoAnswer }
+
+// noAnswer marks the error of a request whose task ran, unless the key or the node caused it.
+func noAnswer(err error) error {
+	if err == nil || errors.Is(err, ErrVerification) || errors.Is(err, lattigo.ErrSecret) {
+		return err
+	}
+	return noAnswerError{err}
+}

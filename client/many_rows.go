@@ -32,6 +32,11 @@ func (b *Brain) AskRow(ctx context.Context, table *Rows, i int) (*Result, error)
 	if err != nil {
 		return nil, err
 	}
+	// This comes first, so that the time until the next task does not show which rows were answered.
+	notices, notGiven := make([][]string, len(requests)), make([]*NotGiven, len(requests))
+	for k, request := range requests {
+		notices[k], notGiven[k] = b.Notices(request), b.NotGiven(request)
+	}
 	replies, err := b.AskMany(ctx, requests)
 	if err != nil {
 		return nil, err
@@ -43,7 +48,7 @@ func (b *Brain) AskRow(ctx context.Context, table *Rows, i int) (*Result, error)
 		}
 		result := replies.Result
 		result.Answer, result.Precision, result.Place = reply.Answer, reply.Precision, k
-		result.Notices, result.NotGiven = b.Notices(requests[k]), b.NotGiven(requests[k])
+		result.Notices, result.NotGiven = notices[k], notGiven[k]
 		table.ahead[rows[k]] = rowReply{result: &result}
 		replies.Cost = Cost{}
 	}

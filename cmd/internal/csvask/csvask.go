@@ -56,10 +56,11 @@ func Ask(
 			a.Result = result
 			return a, nil
 		}
-		// If there is no answer without a node either, it is up to the row.
-		_, refused = brain.Plain(ctx, row.Request)
-		if errors.As(err, new(*runtime.RunError)) {
-			refused = err // the module runs on this machine
+		// After a task nothing more may run: it would delay the next row, and so tell the node.
+		if errors.Is(err, client.ErrNoAnswer) || errors.As(err, new(*runtime.RunError)) {
+			refused = err
+		} else { // If there is no answer without a node either, it is up to the row.
+			_, refused = brain.Plain(ctx, row.Request)
 		}
 		if refused == nil || ctx.Err() != nil {
 			return a, err
