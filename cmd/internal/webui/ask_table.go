@@ -36,10 +36,12 @@ const (
 // table is a file that waits until the user has seen what will be asked. It is never changed: each
 // reading makes a new one, with a new id.
 type table struct {
-	id, name string
-	raw      []byte
-	brain    *client.Brain
-	options  client.RowOptions
+	id string
+	// file identifies the file in all its readings, and name is the file's.
+	file, name string
+	raw        []byte
+	brain      *client.Brain
+	options    client.RowOptions
 	// header is nil if the file cannot be read, and rows if its columns do not suit the Brain.
 	header *client.Header
 	rows   *client.Rows
@@ -50,8 +52,8 @@ type tableView struct {
 	Brain string
 	// FileMax bounds the table's file.
 	FileMax int64
-	// ID and Name identify the table that was read.
-	ID, Name string
+	// ID, File and Name are those of the table that was read.
+	ID, File, Name string
 	// Settings are the sheet, the encoding and the decimal separator, where there is a choice.
 	Settings []field
 	// Columns have a sample cell as their Help. Open reports that they need or had attention.
@@ -80,7 +82,7 @@ func (s *Server) postTable(v *visit) (part, error) {
 	if err != nil {
 		return part{}, err
 	}
-	t := table{}
+	t := table{file: rand.Text()}
 	if t.brain, err = s.open(v.Context(), values.text["brain"]); err != nil {
 		return part{}, err
 	}
@@ -102,7 +104,7 @@ func (s *Server) postColumns(v *visit) (part, error) {
 	s.ask.mu.Lock()
 	old := s.ask.table
 	s.ask.mu.Unlock()
-	if old == nil || old.id != values["table"] {
+	if old == nil || old.file != values["file"] {
 		return part{}, errGone
 	}
 	t := *old
@@ -158,7 +160,9 @@ func (s *Server) readTable(lang string, t table, open bool) (part, error) {
 // showTable keeps a table for the next request and describes it. fault says why it has no rows.
 func (s *Server) showTable(lang string, t table, fault error, open bool) (part, error) {
 	t.id = rand.Text()
-	view := tableView{Brain: t.brain.Name(), FileMax: tableBytesMax, ID: t.id, Name: t.name}
+	view := tableView{
+		Brain: t.brain.Name(), FileMax: tableBytesMax, ID: t.id, File: t.file, Name: t.name,
+	}
 	if fault != nil {
 		t.rows, view.Fault = nil, s.refusal(lang, t.brain, fault)
 	} else if err := s.countRows(lang, &t, &view); err != nil {
@@ -174,7 +178,7 @@ func (s *Server) showTable(lang string, t table, fault error, open bool) (part, 
 	s.ask.table = &t
 	s.ask.mu.Unlock()
 	out := part{template: "ask-table", data: view}
-	if view.Fault != "" {
+	if view.Fault != "" && !open { // the status moves the focus, which must stay with a choice
 		out.status = http.StatusUnprocessableEntity
 	}
 	return out, nil

@@ -5,6 +5,9 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"image"
+	"image/png"
+	"math"
 	"net/url"
 	"regexp"
 	"strings"
@@ -18,7 +21,6 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/csvask"
 	"github.com/cerberus-host/cerberus/host/hosttest"
-	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
 // tableVisitor returns a visitor of a node whose Brain "square" takes a review and two numbers.
@@ -144,9 +146,9 @@ func TestTableColumnsCanBeMatched(t *testing.T) {
 	page = v.chooseTable("text,wieght\ngood,60\n")
 	wantText(t, page, "Is this “weight”?", "!Encrypt and ask", "!--")
 	wantText(t, v.choose(page), "Is this “weight”?", "!Encrypt and ask")
-	v.choose(v.chooseTable("text,wieght\ngood,60\n"), "column-1", "stay")
+	v.choose(page, "column-1", "stay")
 	v.wantRequests(`{"text":"good"}`)
-	v.choose(v.chooseTable("text,wieght\ngood,60\n"), "column-1", "to:weight")
+	v.choose(page, "column-1", "to:weight")
 	v.wantRequests(`{"text":"good","weight":60}`)
 
 	page = v.choose(v.chooseTable("text,cm,cm\ngood,1,2\n"), "column-2", "to:height")
@@ -205,8 +207,32 @@ func TestEveryInputProblemHasWords(t *testing.T) {
 			}
 		}
 	}
-	if got := pictureFault(&ingest.InputError{Code: ingest.CodeUnclear}); got != "unclear" {
-		t.Errorf("an unclear picture gets the text %q", got)
+}
+
+func TestRefusedPictureGetsAdvice(t *testing.T) {
+	s, b := newVisitor(t).server, clinic(t)
+	const side = 120
+	for want, dark := range map[string]func(x, y int) bool{
+		"Nothing stands out": func(int, int) bool { return false },
+		"one clear figure": func(x, y int) bool { // three rings in a row
+			r := math.Hypot(float64(x%40-20), float64(y-60))
+			return r > 9 && r < 13
+		},
+	} {
+		picture := image.NewGray(image.Rect(0, 0, side, side))
+		for i := range picture.Pix {
+			if !dark(i%side, i/side) {
+				picture.Pix[i] = 255
+			}
+		}
+		var file strings.Builder
+		if err := png.Encode(&file, picture); err != nil {
+			t.Fatal(err)
+		}
+		e := s.newForm("en", b, upload(t, "f3.file", file.String())).Fields[3]
+		if e.Value != "" || !strings.Contains(e.Fault, want) {
+			t.Errorf("got the fault %q, want %q", e.Fault, want)
+		}
 	}
 }
 
@@ -250,7 +276,7 @@ func TestKeptColumnsComeBackAsText(t *testing.T) {
 	}}
 	page = v.rendered("question", jobView{Over: true, Data: q})
 	wantText(t, page, "1 of 2 rows have an answer", "2 "+markup, "1 of 3 values was not given",
-		"3 Bob No answer: “weight” is not a number.")
+		"3 Bob No answer “weight” is not a number.")
 	if strings.Contains(page, markup) {
 		t.Errorf("a cell became markup: %s", page)
 	}

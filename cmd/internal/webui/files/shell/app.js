@@ -39,6 +39,7 @@ let language = (store.getItem('language') ?? navigator.language).startsWith('ja'
 /** @type {AbortController | undefined} */
 let following
 let looking = 0
+let sends = 0
 let shownBar = ''
 
 /** Ended is thrown when a call cannot go on, after the page said why. */
@@ -155,11 +156,15 @@ function since(from, sent) {
 async function send(from, body) {
   const [method, path] = (from.dataset.send ?? '').split(' ')
   const button = from.matches('form') ? from.querySelector('button.primary') : from
+  // An earlier answer may replace `from` meanwhile, or arrive after this one.
+  const place = /** @type {HTMLElement} */ (from.closest('[data-part]') ?? main)
+  const order = ++sends
   button?.setAttribute('aria-busy', 'true')
   try {
     const answer = await call(path, { method, body })
     const html = await answer.text()
-    const place = /** @type {HTMLElement} */ (from.closest('[data-part]') ?? main)
+    if (order < Number(place.dataset.order)) return
+    if (html) place.dataset.order = String(order)
     const focused = document.activeElement?.id
     const typed = body instanceof FormData ? since(from, body) : []
     if (html) show(place, html)
