@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -39,34 +41,41 @@ func (g *globals) advise(c *cobra.Command, args []string, err error) error {
 		refused.Field = "" // of the call, which the user did not write
 	}
 	name, _, _ := strings.Cut(args[0], "@")
-	names := g.names(ctx, noBrain(err), !noBrain(err) || c.Name() == "ask")
+	brains, libraries := g.names(ctx)
+	names := brains
+	switch {
+	case !noBrain(err):
+		names = libraries
+	case c.Name() == "ask":
+		names = append(names, libraries...)
+	case slices.Contains(libraries, name):
+		refused.Fix = fmt.Sprintf("It is a library: ask it with `cerberus ask %s QUESTION`", plain(name))
+		return err
+	}
 	if near, ok := suggest.Near(name, names); ok && near != name {
 		refused.Fix = fmt.Sprintf("Did you mean %q?", plain(near))
 	}
 	return err
 }
 
-// names returns the names of the cluster's Brains, of its libraries, or both. They are for a hint,
-// so a failure leaves them out.
-func (g *globals) names(ctx context.Context, brains, libraries bool) (names []string) {
-	ctx, stop := context.WithTimeout(ctx, completeWait)
+// names returns the names of the cluster's Brains and libraries. They are for a hint, so a failure
+// leaves them out.
+func (g *globals) names(ctx context.Context) (brains, libraries []string) {
+	const timeout = 10 * time.Second
+	ctx, stop := context.WithTimeout(ctx, timeout)
 	defer stop()
 	o, err := g.open(ctx)
 	if err != nil {
-		return nil
+		return nil, nil
 	}
 	defer func() { _ = o.close(ctx) }()
-	if brains {
-		list, _ := o.Brains(ctx)
-		for _, b := range list {
-			names = append(names, b.GetName())
-		}
+	registered, _ := o.Brains(ctx)
+	for _, b := range registered {
+		brains = append(brains, b.GetName())
 	}
-	if libraries {
-		list, _ := o.Libraries(ctx)
-		for _, l := range list {
-			names = append(names, l.GetName())
-		}
+	published, _ := o.Libraries(ctx)
+	for _, l := range published {
+		libraries = append(libraries, l.GetName())
 	}
-	return names
+	return brains, libraries
 }

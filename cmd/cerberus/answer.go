@@ -41,6 +41,19 @@ func (f *answerFlags) writer(ctx context.Context, g *globals) (rag.Writer, error
 	return w, nil
 }
 
+// checkedWriter is [answerFlags.writer] for one question. It finds mistakes in the choice of a
+// model before the library is asked.
+func (f *answerFlags) checkedWriter(ctx context.Context, g *globals) (rag.Writer, error) {
+	w, err := f.writer(ctx, g)
+	if err != nil {
+		return nil, err
+	}
+	if err := rag.Check(ctx, w); err != nil {
+		return nil, usageError{err}
+	}
+	return w, nil
+}
+
 func (g *globals) isChatBrain(ctx context.Context, name string) bool {
 	o, err := g.open(ctx)
 	if err != nil {

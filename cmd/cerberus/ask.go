@@ -14,12 +14,15 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/cmd/internal/rag"
 )
 
 const askLong = `The request is encrypted on this machine. It is JSON, or plain text if the Brain
 takes one text; "cerberus brains NAME" shows an example. In a table, each row is
-a request. A library returns passages. See docs/ASKING.md and docs/LIBRARIES.md.`
+a request. A library returns passages.
+
+--attest=wait verifies the proof first, later leaves that to "cerberus verify",
+rerun recomputes the answer locally, and none trusts the node. For details, see
+docs/ASKING.md and docs/LIBRARIES.md.`
 
 const askExample = `  cerberus ask sentiment "a joy from start to end"
   cerberus ask medical exam=heart age=67 sex=male
@@ -69,7 +72,7 @@ func newAsk(g *globals) *cobra.Command {
 	c.Flags().StringVar(&f.Key, "key", client.DefaultKey, "name of the secret key")
 	g.addRegions(c, &f.Regions)
 	addGuestTime(c, &f.GuestTime)
-	f.attest.add(c, "", " (default: wait)")
+	f.attest.add(c, "", " (default: wait if available)")
 	f.rows.add(c)
 	c.Flags().BoolVar(&f.detach, "detach", false,
 		"do not wait; get the answer with \"cerberus tasks result\"")
@@ -120,14 +123,11 @@ func (g *globals) ask(c *cobra.Command, args []string, f *askFlags) (err error) 
 	if f.Payment, err = f.pay.payment(); err != nil {
 		return err
 	}
-	write, err := f.library.answer.writer(c.Context(), g)
+	write, err := f.library.answer.checkedWriter(c.Context(), g)
 	if err != nil {
 		return err
 	}
-	if err := rag.Check(c.Context(), write); err != nil {
-		return usageError{err}
-	}
-	request, err := readSource(g.in, args[1:])
+	request, err := g.readFirst(args[1:])
 	if err != nil {
 		return err
 	}
@@ -218,7 +218,7 @@ type attestFlag struct {
 // add adds the flag with its value where it is not given; hint tells what an empty one means.
 func (f *attestFlag) add(c *cobra.Command, value, hint string) {
 	c.Flags().StringVar(&f.word, "attest", value,
-		"check: wait or later for a proof, rerun here, or none"+hint)
+		"how to check: wait, later, rerun or none"+hint)
 	words := []cobra.Completion{
 		string(client.AttestWait), string(client.AttestLater), string(client.AttestRerun),
 		string(client.AttestNone),
@@ -296,6 +296,16 @@ type request struct {
 	bytes []byte
 	// file is where it was read, empty for an argument.
 	file string
+}
+
+// readFirst is [readSource], with a hint for a person who has left out the request.
+func (g *globals) readFirst(args []string) (request, error) {
+	if len(args) == 0 && isTerminal(g.in) {
+		if err := g.noticeLine("type the request, then Enter and Ctrl-D (Windows: Ctrl-Z)"); err != nil {
+			return request{}, err
+		}
+	}
+	return readSource(g.in, args)
 }
 
 // readRequest reads one request from the argument, a file or standard input.

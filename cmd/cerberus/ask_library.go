@@ -125,8 +125,8 @@ func (g *globals) askLibrary(
 		return err
 	}
 	if !rag.Always(write) {
-		// How long the writing and the printing take depends on the passages. The client's end, and
-		// the export of its traces, must not.
+		// How long the writing and the printing take depends on the passages, so the client ends
+		// before both.
 		if err := o.close(ctx); err != nil {
 			return err
 		}

@@ -33,10 +33,17 @@ func briefFound(f *client.Found, answer *writtenAnswer, bold bool) string {
 	case f.NoFit:
 		b.WriteString(noFitLine + "\n\n")
 	}
+	var shown []int
 	if answer != nil {
 		b.WriteString(answer.text())
+		if shown = cited(answer, len(f.Passages)); len(shown) == 0 {
+			b.WriteString("  the answer cites no passage; these are the best:\n")
+		}
 	}
-	for _, i := range shownSources(f, answer) {
+	if len(shown) == 0 {
+		shown = bestSources(f)
+	}
+	for _, i := range shown {
 		p := f.Passages[i]
 		b.WriteString(sourceLine(i, p) + matchedLine(p))
 		switch {
@@ -53,19 +60,19 @@ func briefFound(f *client.Found, answer *writtenAnswer, bold bool) string {
 	return b.String()
 }
 
-// shownSources returns the indexes of the passages that an answer cites, or else of the best ones.
-func shownSources(f *client.Found, answer *writtenAnswer) (list []int) {
-	if answer != nil {
-		for _, piece := range rag.Pieces(answer.raw, len(f.Passages)-answer.LeftOut) {
-			if piece.Source > 0 {
-				list = append(list, piece.Source-1)
-			}
+// cited returns the sorted indexes of the passages that an answer cites.
+func cited(answer *writtenAnswer, passages int) (list []int) {
+	for _, piece := range rag.Pieces(answer.raw, passages-answer.LeftOut) {
+		if piece.Source > 0 {
+			list = append(list, piece.Source-1)
 		}
 	}
-	if len(list) > 0 {
-		slices.Sort(list)
-		return slices.Compact(list)
-	}
+	slices.Sort(list)
+	return slices.Compact(list)
+}
+
+// bestSources returns the indexes of the passages that are worth listing.
+func bestSources(f *client.Found) (list []int) {
 	n := sourcesShown
 	if f.NoFit {
 		n = guessesShown

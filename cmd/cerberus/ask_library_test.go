@@ -109,6 +109,10 @@ func TestBriefFound(t *testing.T) {
 		!strings.Contains(got, "  2  Notes") {
 		t.Errorf("with an answer:\n%s", got)
 	}
+	got = briefFound(f, &writtenAnswer{Text: "Yes.", raw: "Yes."}, false)
+	if !strings.Contains(got, "cites no passage; these are the best:\n  1  Painkillers") {
+		t.Errorf("without citations:\n%s", got)
+	}
 	f.NoFit = true
 	got = briefFound(f, nil, false)
 	if !strings.HasPrefix(got, "no passage fits") || strings.Contains(got, "with X") {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"connectrpc.com/connect"
 
@@ -37,7 +38,7 @@ func (g *globals) listBriefly(ctx context.Context, o *opened, _ []string) error 
 		t.row(cells[:len(t.headers)]...)
 	}
 	for _, l := range libraries {
-		t.row(l.GetName(), "Library, published "+newLibraryRow(l).Published[:len("2006-01-02")])
+		t.row(l.GetName(), "Library, published "+newLibraryRow(l).Published[:len(time.DateOnly)])
 	}
 	o.progress.done()
 	if len(t.rows) == 0 {

@@ -9,8 +9,13 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// helpColumns is the width at which help wraps a list of names.
-const helpColumns = 80
+const (
+	// helpColumns is the width at which help wraps a list of names.
+	helpColumns = 80
+	// briefFlags is how many flags the brief help describes without sorting out the less usual, and
+	// briefLines is how much of a description it shows.
+	briefFlags, briefLines = 8, 15
+)
 
 // addGroup adds subcommands that the parent's help lists under a title.
 func addGroup(parent *cobra.Command, title string, commands ...*cobra.Command) {
@@ -39,8 +44,8 @@ func groupFlags(c *cobra.Command, groups ...flagGroup) {
 	})
 }
 
-// help returns a command's help. The brief form only names the less usual flags, so that the
-// examples stay on the screen.
+// help returns a command's help. The brief form only names the less usual flags and shortens a long
+// description, so that the examples stay on the screen.
 func help(c *cobra.Command, groups []flagGroup, brief bool) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s\n", c.Short)
@@ -56,11 +61,11 @@ func help(c *cobra.Command, groups []flagGroup, brief bool) string {
 	usual, groups := arrangeFlags(names, usualFlags()[pathOf(c)], groups)
 	writeFlags(&b, flagGroup{"Flags", usual}, lines)
 	if c.Long != "" {
-		fmt.Fprintf(&b, "\n%s\n", strings.TrimSpace(c.Long))
+		writeLong(&b, c.Long, brief && !c.HasAvailableSubCommands())
 	}
 	var more []string
 	for _, g := range groups {
-		if brief {
+		if brief && len(names) > briefFlags {
 			more = append(more, g.names...)
 		} else {
 			writeFlags(&b, g, lines)
@@ -74,6 +79,21 @@ func help(c *cobra.Command, groups []flagGroup, brief bool) string {
 			c.Root().Name())
 	}
 	return b.String()
+}
+
+// writeLong writes a command's description, or in the brief form its first paragraphs.
+func writeLong(b *strings.Builder, text string, brief bool) {
+	lines := 0
+	for paragraph := range strings.SplitSeq(strings.TrimSpace(text), "\n\n") {
+		n := strings.Count(paragraph, "\n") + 1
+		// An indented paragraph belongs to the sentence before it.
+		if brief && lines > 0 && lines+n > briefLines && !strings.HasPrefix(paragraph, " ") {
+			b.WriteString("\nThe description continues with --help --verbose.\n")
+			return
+		}
+		lines += n
+		fmt.Fprintf(b, "\n%s\n", paragraph)
+	}
 }
 
 // pathOf returns a command's path without the program's name.

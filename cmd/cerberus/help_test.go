@@ -61,7 +61,7 @@ func TestGroupedHelpListsEveryFlag(t *testing.T) {
 }
 
 func TestAskHelpFitsAScreen(t *testing.T) {
-	const linesMax = 32
+	const linesMax = 36
 	text := help(findCommand(t, "ask"), nil, true)
 	if n := strings.Count(text, "\n"); n > linesMax || !strings.Contains(text, " --guest-time") {
 		t.Errorf("the help of ask has %d lines, want at most %d that name all flags:\n%s", n, linesMax,

@@ -152,6 +152,12 @@ func TestOnATerminal(t *testing.T) {
 	expectTyped(t, home, 0, `^  1  Bread \(bread.md\)\n     matched: .*dough`, "ask", "recipes",
 		"knead the dough")
 
+	checkWrittenAnswers(t, home)
+}
+
+// checkWrittenAnswers has a model write answers from the library "recipes".
+func checkWrittenAnswers(t *testing.T, home string) {
+	t.Helper()
 	var questions atomic.Int32
 	model := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch body, _ := io.ReadAll(r.Body); {
