@@ -146,7 +146,8 @@ func TestOnATerminal(t *testing.T) {
 		t.Fatal(err)
 	}
 	file := filepath.Join(t.TempDir(), "recipes.library")
-	expectTyped(t, home, 0, "", "library", "build", docs, "--name", "recipes", "--out", file)
+	expectTyped(t, home, 0, "", "library", "build", docs, "--name", "recipes", "--out", file,
+		"--encoder", "builtin")
 	expectTyped(t, home, 0, "", "library", "publish", file)
 	expectTyped(t, home, 0, `^name +what it does\n(?s:.*)\nrecipes +Library`, "brains")
 	expectTyped(t, home, 0, `^  1  Bread \(bread.md\)\n     matched: .*dough`, "ask", "recipes",
