@@ -20,7 +20,8 @@ type answerFlags struct{ rag.Options }
 func (f *answerFlags) add(c *cobra.Command) {
 	c.Flags().StringVar(&f.With, "answer-with", "",
 		"chat Brain, program, or URL of a model, to write an answer")
-	c.Flags().StringVar(&f.Model, "model", "", "model at the --answer-with URL (default: its only one)")
+	c.Flags().StringVar(&f.Model, "model", "",
+		"model at the --answer-with URL (default: its only one)")
 	c.Flags().IntVar(&f.PromptBytes, "prompt-bytes", 0,
 		fmt.Sprintf("size limit of that model's prompt (default %d)", rag.DefaultPromptBytes))
 	c.Flags().BoolVar(&f.Elsewhere, "answer-elsewhere", false,

@@ -92,7 +92,8 @@ func TestLibraryRefusalsSayWhatToDo(t *testing.T) {
 func TestBriefFound(t *testing.T) {
 	f := sampleFound()
 	f.Passages[0].Matched = "together"
-	f.Passages[1].Text = strings.Repeat("Far off. ", 40) + "Ask\nfirst. " + strings.Repeat("More. ", 40)
+	f.Passages[1].Text = strings.Repeat("Far off. ", 40) + "Ask\nfirst. " +
+		strings.Repeat("More. ", 40)
 	f.Passages[1].Matched = "first"
 	got := briefFound(f, nil, true)
 	for _, want := range []string{

@@ -37,7 +37,8 @@ func findTask(ctx context.Context, o *opened, prefix string) (abi.TaskID, error)
 			return id, err
 		}
 	}
-	return abi.TaskID{}, usagef("no task's id begins with %s; list yours with `cerberus tasks`", prefix)
+	return abi.TaskID{}, usagef("no task's id begins with %s; list yours with `cerberus tasks`",
+		prefix)
 }
 
 // matchTask returns the task whose id begins with prefix, and an error if there are several.

@@ -134,11 +134,13 @@ func TestOnATerminal(t *testing.T) {
 	t.Setenv("CERBERUS_NODE", startDev(t, "CERBERUS_HOME="+home).URL)
 	expectTyped(t, home, 0, `^\w+ +confidence .*\n  computed on encrypted data; attestation: none\n$`,
 		"ask", "mood", "yes")
-	expectTyped(t, home, 0, `(?s)^no part .*  task [0-9a-f]{64}\n.*decrypt`, "ask", "mood", "yes", "-v")
+	expectTyped(t, home, 0, `(?s)^no part .*  task [0-9a-f]{64}\n.*decrypt`, "ask", "mood",
+		"yes", "-v")
 	list := expectTyped(t, home, 0, `\n[0-9a-f]{12}  mood`, "tasks")
 	id := strings.Split(list, "\n")[1][:8]
 	expectTyped(t, home, 0, `"id": "`+id, "tasks", "show", strings.ToUpper(id))
-	expectTyped(t, home, exitUsage, "no task's id begins with", "tasks", "show", strings.Repeat("0", 16))
+	expectTyped(t, home, exitUsage, "no task's id begins with", "tasks", "show",
+		strings.Repeat("0", 16))
 
 	docs := t.TempDir()
 	page := "# Bread\n\nKnead the dough for ten minutes.\n"
