@@ -66,11 +66,11 @@ func (l *Library) encodeQuestion(
 			q.numbers = numbers[:]
 		}
 		if parts.lexicon != nil {
-			q.query = parts.lexicon.Query(text)
+			q.query = parts.lexicon.Query(text, parts.scale)
 		}
 	})
 	if q.query != nil {
-		q.words = q.query.Shortlist(parts.scale.Unit)
+		q.words = q.query.Shortlist()
 	}
 	return q, nil
 }
@@ -109,13 +109,11 @@ func (p *libraryParts) rank(q *libraryQuestion, passages []scoredPassage) ([]Pas
 	texts := make([]library.Passage, len(passages))
 	for i, passage := range passages {
 		texts[i] = passage.Passage
-		candidates[i] = search.Candidate{
-			Text: passage.Whole(), Cosine: float64(passage.score) / float64(p.scale.Unit),
-		}
+		candidates[i] = search.Candidate{Text: passage.Whole(), Meaning: passage.score}
 	}
 	query := q.query
 	if query == nil {
-		query = search.NewLexicon(wholeTexts(texts)).Query(q.text)
+		query = search.NewLexicon(wholeTexts(texts)).Query(q.text, p.scale)
 	}
 	hits := query.Rank(candidates)
 	hits = hits[:min(len(hits), foundMax)]
@@ -126,7 +124,7 @@ func (p *libraryParts) rank(q *libraryQuestion, passages []scoredPassage) ([]Pas
 		shown := best[i].Title + "\n" + best[i].Place + "\n" + best[i].Text
 		best[i].Matched = strings.Join(query.Matched(shown), " ")
 	}
-	return best, !search.Fits(hits, p.scale.Threshold)
+	return best, !query.Fits(hits)
 }
 
 func wholeTexts(passages []library.Passage) iter.Seq[string] {

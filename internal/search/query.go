@@ -8,13 +8,14 @@ import (
 )
 
 // The weights of the ranking. library/DESIGN.md says on which questions they were tuned.
-var (
-	// WordsWeight and PairsWeight are relative to the cosine.
-	WordsWeight, PairsWeight = 1.0, 0.3
-	// FunctionWeight scales the rarity of function words.
-	FunctionWeight = 0.1
-	// UnknownWeight scales the rarity of words that the library lacks.
-	UnknownWeight = 0.5
+const (
+	// pairsWeight and coverageWeight are relative to the cosine.
+	pairsWeight, coverageWeight = 0.3, 0.5
+	// functionWeight scales the rarity of function words.
+	functionWeight = 0.1
+	// unknownWeight scales the rarity of words that the library lacks, such as the user's own paths in
+	// a pasted message.
+	unknownWeight = 0.5
 )
 
 // matchedMax bounds the words that are reported for a passage.
@@ -23,6 +24,11 @@ const matchedMax = 12
 // Query is a question, weighted by a lexicon.
 type Query struct {
 	lexicon *Lexicon
+	// unit is the score of a search for a cosine of 1.
+	unit int32
+	tuning
+	// known is the factor from a share of the terms' weights to [Hit.Coverage].
+	known float64
 	// terms are the different terms of the question, and index finds them by their keys.
 	terms []queryTerm
 	index map[uint32]int
@@ -40,22 +46,33 @@ type queryTerm struct {
 }
 
 // Query weighs the terms of a question. Its time depends on the question.
-func (x *Lexicon) Query(question string) *Query {
-	q := &Query{lexicon: x, index: map[uint32]int{}, pairs: map[[2]int]float64{}}
+func (x *Lexicon) Query(question string, s Scale) *Query {
+	q := &Query{
+		lexicon: x, unit: s.Unit, tuning: s.spaced, index: map[uint32]int{}, pairs: map[[2]int]float64{},
+	}
+	if strings.ContainsFunc(question, unspaced) {
+		q.tuning = s.unspaced
+	}
 	var order []int
-	total := 0.0
+	total, unknown := 0.0, 0.0
 	for t := range terms(question) {
 		i, seen := q.index[t.key]
 		if !seen {
 			i = len(q.terms)
 			q.index[t.key] = i
 			q.terms = append(q.terms, x.weigh(t.key, question[t.start:t.end]))
-			total += q.terms[i].weight
+			if q.terms[i].entry < 0 {
+				unknown += q.terms[i].weight
+			} else {
+				total += q.terms[i].weight
+			}
 		}
 		order = append(order, i)
 	}
 	// A question of common words alone does not reach the score of one rare word.
-	total = max(total, x.rarity(1))
+	full := max(total+unknown, x.rarity(1))
+	total = max(total+unknownWeight*unknown, x.rarity(1))
+	q.known = total / full
 	for i := range q.terms {
 		q.terms[i].weight /= total
 	}
@@ -73,12 +90,12 @@ func (x *Lexicon) Query(question string) *Query {
 }
 
 func (x *Lexicon) weigh(key uint32, word string) queryTerm {
-	t := queryTerm{entry: -1, weight: UnknownWeight * x.rarity(1), telling: !isFunctionWord(word)}
+	t := queryTerm{entry: -1, weight: x.rarity(1), telling: !isFunctionWord(word)}
 	if i, found := x.find(key); found {
 		t.entry, t.weight = i, x.rarity(x.entries[i].count)
 	}
 	if !t.telling {
-		t.weight *= FunctionWeight
+		t.weight *= functionWeight
 	}
 	return t
 }
@@ -94,13 +111,13 @@ type Shortlist struct{ words []int32 }
 // shortlistShift scales a search's scores down, which leaves room for the word scores.
 const shortlistShift = 2
 
-// Shortlist scores all passages by the lexicon's postings. unit is the score of a search for a
-// cosine of 1, below 2^29. Apart from a step for each term, the work is the same for all questions.
-func (q *Query) Shortlist(unit int32) Shortlist {
+// Shortlist scores all passages by the lexicon's postings. Apart from a step for each term, the work
+// is the same for all questions.
+func (q *Query) Shortlist() Shortlist {
 	weights := make([]int32, len(q.lexicon.entries))
 	for _, t := range q.terms {
 		if t.entry >= 0 {
-			weights[t.entry] = int32(t.weight * WordsWeight * float64(unit>>shortlistShift) / 16)
+			weights[t.entry] = int32(t.weight * q.words * float64(q.unit>>shortlistShift) / 16)
 		}
 	}
 	return Shortlist{q.lexicon.scores(weights)}
@@ -119,8 +136,8 @@ func (s Shortlist) Combine(meaning []int32) []int32 {
 // Candidate is a passage to rank.
 type Candidate struct {
 	Text string
-	// Cosine compares the passage's meaning with the question's.
-	Cosine float64
+	// Meaning is the passage's score in a search.
+	Meaning int32
 }
 
 // Hit is a ranked passage.
@@ -129,8 +146,8 @@ type Hit struct {
 	Candidate int
 	// Score is from 0 to 1.
 	Score float64
-	// Cosine is that of the candidate, limited to 0 to 1. Coverage is the share of the question's
-	// weight that the passage's words have.
+	// Cosine compares the meanings, and Coverage is the share of the question's words that the passage
+	// has, weighted by their rarity. Both are from 0 to 1.
 	Cosine, Coverage float64
 }
 
@@ -161,12 +178,12 @@ func (q *Query) Rank(candidates []Candidate) []Hit {
 			}
 			previous = i
 		}
-		h := Hit{Candidate: c, Cosine: min(max(candidate.Cosine, 0), 1)}
+		h := Hit{Candidate: c, Cosine: min(max(float64(candidate.Meaning)/float64(q.unit), 0), 1)}
 		for _, i := range found {
 			words += q.terms[i].weight * q.lexicon.saturation(times[i], length)
-			h.Coverage += q.terms[i].weight
+			h.Coverage += q.terms[i].weight * q.known
 		}
-		h.Score = (h.Cosine + WordsWeight*words + PairsWeight*pairs) / (1 + WordsWeight + PairsWeight)
+		h.Score = (h.Cosine + q.words*words + pairsWeight*pairs) / (1 + q.words + pairsWeight)
 		hits[c] = h
 	}
 	slices.SortStableFunc(hits, func(a, b Hit) int { return cmp.Compare(b.Score, a.Score) })
@@ -205,12 +222,9 @@ func (q *Query) Matched(text string) []string {
 }
 
 // Fits reports whether one of the hits seems to answer the question: its cosine and the words that
-// it shares with the question reach the threshold together.
-func Fits(hits []Hit, threshold float64) bool {
+// it shares with the question reach a threshold together.
+func (q *Query) Fits(hits []Hit) bool {
 	return slices.ContainsFunc(hits, func(h Hit) bool {
-		return h.Cosine+CoverageWeight*h.Coverage >= threshold
+		return h.Cosine+coverageWeight*h.Coverage >= q.threshold
 	})
 }
-
-// CoverageWeight is relative to the cosine.
-var CoverageWeight = 0.5

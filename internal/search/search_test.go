@@ -52,12 +52,12 @@ func manual() []string {
 }
 
 func rank(question string, cosines ...float64) (*Query, []Hit) {
-	q := NewLexicon(slices.Values(manual())).Query(question)
+	q := NewLexicon(slices.Values(manual())).Query(question, EncoderScale())
 	candidates := make([]Candidate, len(manual()))
 	for i, text := range manual() {
 		candidates[i].Text = text
 		if i < len(cosines) {
-			candidates[i].Cosine = cosines[i]
+			candidates[i].Meaning = int32(cosines[i] * float64(q.unit))
 		}
 	}
 	return q, q.Rank(candidates)
@@ -83,7 +83,7 @@ func TestRank(t *testing.T) {
 	} {
 		q, hits := rank(c.question, c.cosines...)
 		matched := strings.Join(q.Matched(manual()[c.best]), " ")
-		fits := Fits(hits, EncoderScale().Threshold)
+		fits := q.Fits(hits)
 		if hits[0].Candidate != c.best || matched != c.matched || fits != c.fits {
 			t.Errorf("%s: %+v, matched %q, fits %t", c.question, hits, matched, fits)
 		}
@@ -107,13 +107,13 @@ func TestShortlistApproximatesRank(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const question, unit = "module permission 削除 x MiB", 1 << 28
-	_, hits := rank(question)
-	scores := x.Query(question).Shortlist(unit).Combine(make([]int32, len(hits)))
+	const question = "module permission 削除 x MiB"
+	q, hits := rank(question)
+	scores := x.Query(question, EncoderScale()).Shortlist().Combine(make([]int32, len(hits)))
 	for _, h := range hits {
-		got := float64(scores[h.Candidate]) / (unit >> shortlistShift)
-		want := h.Score * (1 + WordsWeight + PairsWeight)
-		if want == 0 || math.Abs(got-want) > WordsWeight*h.Coverage/16+1e-6 {
+		got := float64(scores[h.Candidate]) / float64(q.unit>>shortlistShift)
+		want := h.Score * (1 + q.words + pairsWeight)
+		if want == 0 || math.Abs(got-want) > q.words/16+1e-6 {
 			t.Errorf("passage %d: %.3f, want %.3f", h.Candidate, got, want)
 		}
 	}
@@ -128,7 +128,7 @@ func TestFrequentTermsLosePostingsFirst(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	scores := x.Query("common rare299").Shortlist(1 << 28).words
+	scores := x.Query("common rare299", EncoderScale()).Shortlist().words
 	if scores[299] == 0 || slices.Max(scores[:299]) != 0 {
 		t.Errorf("%v", scores)
 	}
@@ -165,11 +165,11 @@ func FuzzLexicon(f *testing.F) {
 		if err != nil {
 			return
 		}
-		q := x.Query(question)
-		if least := slices.Min(q.Shortlist(1 << 29).Combine(make([]int32, 5))); least < 0 {
+		q := x.Query(question, EncoderScale())
+		if least := slices.Min(q.Shortlist().Combine(make([]int32, 5))); least < 0 {
 			t.Errorf("a word score of %d", least)
 		}
-		if h := q.Rank([]Candidate{{question, 2}})[0]; !(h.Score >= 0 && h.Score <= 1.001) {
+		if h := q.Rank([]Candidate{{question, math.MaxInt32}})[0]; !(h.Score >= 0 && h.Score <= 1.001) {
 			t.Errorf("%+v", h)
 		}
 		for _, m := range Marks(strings.Join(q.Matched(question), " "), question) {

@@ -16,15 +16,25 @@ const (
 type Scale struct {
 	// Unit is the score for a cosine of 1.
 	Unit int32
-	// Threshold is the argument of [Fits].
-	Threshold float64
+	// spaced and unspaced are for questions in scripts with and without spaces between words. All
+	// embeddings are weaker in the latter.
+	spaced, unspaced tuning
+}
+
+type tuning struct {
+	// words is the weight of BM25 relative to the cosine.
+	words float64
+	// threshold is that of [Query.Fits].
+	threshold float64
 }
 
 // EncoderScale returns the scale of sentence encoders.
-func EncoderScale() Scale { return Scale{passageLength * questionFactor * encoder.Length, 0.55} }
+func EncoderScale() Scale {
+	return Scale{passageLength * questionFactor * encoder.Length, tuning{0.4, 0.36}, tuning{1.2, 0.36}}
+}
 
 // BuiltinScale returns the scale of the built-in embedding.
-func BuiltinScale() Scale { return Scale{462_000_000, 0.55} }
+func BuiltinScale() Scale { return Scale{462_000_000, tuning{1, 0.3}, tuning{1.5, 0.1}} }
 
 // Embedding identifies how a sentence encoder's output becomes the vectors of a search. It is the
 // same for all encoders, so that an author cannot influence the seeds that derive from it.

@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/documents"
 	"github.com/cerberus-host/cerberus/cmd/internal/libbuild"
 	"github.com/cerberus-host/cerberus/internal/language/encoder"
 	"github.com/cerberus-host/cerberus/library"
@@ -69,7 +70,7 @@ func (b *bench) readManual(ctx context.Context, dir string) (*manual, error) {
 		}
 		m.questions = append(m.questions, q)
 	}
-	found, err := extract.Read(ctx, []string{filepath.Join(dir, "docs")}, func(int, int) {})
+	found, err := documents.Read(ctx, []string{filepath.Join(dir, "docs")}, extract.Options{})
 	if err != nil {
 		return nil, err
 	}
