@@ -16,10 +16,10 @@ import (
 
 const (
 	// wordsTime is the CPU time to which reading the words of a question is padded. The longest
-	// question takes about 4 ms.
+	// question takes 1 to 3 ms.
 	wordsTime = 10 * time.Millisecond
 	// rankingTime is the budget of [LibraryOptions.Padded]. Four rows of the largest size take about
-	// half of it.
+	// a quarter of it.
 	rankingTime = time.Second
 	// shortlisted is the number of passages of a downloaded library that are ranked by their text.
 	shortlisted = 256

@@ -4,4 +4,6 @@
 // [Passage] and [Question] use only integer arithmetic and no tables of the Go distribution, so
 // every machine and every Go version computes the same vectors. [Rank] reranks the passages that a
 // search returned, using their full text.
+//
+// Libraries use this embedding only if they are built without a sentence encoder.
 package embed
