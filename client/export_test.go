@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/library"
 )
 
 // Effort is what a test's clock measures work by.
@@ -27,6 +28,11 @@ func (c *Client) WorkBy(begin func() Effort) {
 
 // BestScores is what chooses the rows to fetch.
 func BestScores(scores []int32, most int) []int { return bestScores(scores, most) }
+
+// RowsOf chooses the rows to fetch.
+func RowsOf(scores, words []int32, index *library.Index, rows int) []int {
+	return rowsOf(scores, words, index, rows)
+}
 
 // CheckOneIn sets before how many questions to a library one checks the node.
 func (c *Client) CheckOneIn(questions int) { c.checkOneIn = questions }

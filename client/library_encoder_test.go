@@ -12,6 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/internal/language/encoder/encodertest"
 	"github.com/cerberus-host/cerberus/library"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
 )
 
@@ -146,6 +147,31 @@ func TestNoPassageFitsBuiltin(t *testing.T) {
 			if found := find(t, l, question); found.NoFit != want || len(found.Passages) == 0 {
 				t.Errorf("%s: %+v", question, found)
 			}
+		}
+	}
+}
+
+// TestQuestionsWithEncoderSendTheSame checks that every question makes a search and two fetches of
+// the same sizes, and that a lie about the first fetch does not prevent the second.
+func TestQuestionsWithEncoderSendTheSame(t *testing.T) {
+	s, _ := encodedHandbook(t)
+	first, _, u := twoNodes(t, s)
+	l := u.library(t, secretly())
+	find(t, l, "tax0ish")
+	want := u.trailOf(func() { find(t, l, "tax0ish") })
+	if len(want) != 4 {
+		t.Fatalf("%q", want)
+	}
+	first.said = func(r *cerberusv1.ScanRequest, resp *cerberusv1.ScanResponse) {
+		if r.GetTable() == cerberusv1.ScanTable_SCAN_TABLE_FETCH {
+			resp.Answers = resp.GetAnswers()[:3]
+		}
+	}
+	for _, question := range []string{"xqzzy", "???", strings.Repeat("the comet ", 400), "彗星"} {
+		var found *client.Found
+		got := u.trailOf(func() { found = find(t, l, question) })
+		if !slices.Equal(got, want) || found.RowsRefused != 2 {
+			t.Errorf("%.20s: %d rows refused; %q, not %q", question, found.RowsRefused, got, want)
 		}
 	}
 }

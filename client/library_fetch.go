@@ -13,14 +13,15 @@ import (
 
 // fetchedRows are the rows of one question as a node sent them.
 type fetchedRows struct {
-	from    *libraryNode
-	numbers [rowsFetched]int
-	data    [rowsFetched][]byte
+	numbers []int
+	data    [][]byte
+	// from has the node that answered each call.
+	from []*libraryNode
 	// scores are those of the search, for all passages.
 	scores []int32
 }
 
-// askNodes searches, fetches four rows and hangs up. From the moment that the search is signed, no
+// askNodes searches, fetches rows and hangs up. From the moment that the search is signed, no
 // answer changes what is sent: what is wrong with one is told at the end.
 func (l *Library) askNodes(
 	ctx context.Context, parts *libraryParts, q *libraryQuestion, cost *trafficSum,
@@ -49,30 +50,37 @@ func (l *Library) askNodes(
 	}
 	l.client.event(ctx, Event{Phase: "read passages"})
 	rows := &fetchedRows{scores: scores}
-	rows.numbers = rowsOf(q.words.Combine(scores), parts.index, l.header.Rows)
-	if rows.from, rows.data, err = l.fetch(ctx, parts, rows.numbers, cost); err != nil {
-		return nil, err
+	rows.numbers = rowsOf(q.words.Combine(scores), q.words.Words(), parts.index, l.header.Rows)
+	for numbers := range slices.Chunk(rows.numbers, rowsOfCall) {
+		from, data, err := l.fetch(ctx, parts, numbers, cost)
+		if err != nil {
+			return nil, err
+		}
+		rows.from, rows.data = append(rows.from, from), append(rows.data, data[:]...)
 	}
 	return rows, failed
 }
 
-// open returns the passages of the rows, and the number of rows that a node has changed. A repeated
-// row is checked too: otherwise the same lie would be noticed for some questions only.
-func (r *fetchedRows) open(index *library.Index) (passages []scoredPassage, refused int) {
+// open returns the passages of the rows, and notes in found how many rows a node has changed. A
+// repeated row is checked too: otherwise the same lie would be noticed for some questions only.
+func (r *fetchedRows) open(index *library.Index, found *Found) (passages []scoredPassage) {
+	from := r.from[0]
 	for i, row := range r.numbers {
 		texts, err := index.Open(row, r.data[i])
 		if err != nil {
-			refused++
+			found.RowsRefused++
+			from = r.from[i/rowsOfCall]
 		}
 		if slices.Contains(r.numbers[:i], row) {
 			continue
 		}
 		first, _ := index.Passages(row)
-		for j, text := range texts {
-			passages = append(passages, scoredPassage{text, r.scores[first+j]})
+		for _, j := range bestScores(r.scores[first:][:len(texts)], rankedOfRow) {
+			passages = append(passages, scoredPassage{texts[j], r.scores[first+j]})
 		}
 	}
-	return passages, refused
+	found.RowsFrom = &Signer{from.address, from.url}
+	return passages
 }
 
 // hangUp closes the idle connections, so that a node cannot time the work that follows by the
@@ -94,8 +102,8 @@ func (l *Library) noAnswer(err error) error {
 
 // fetch reads rows of texts, in one call. What is no row comes back as nothing.
 func (l *Library) fetch(
-	ctx context.Context, parts *libraryParts, rows [rowsFetched]int, cost *trafficSum,
-) (from *libraryNode, data [rowsFetched][]byte, err error) {
+	ctx context.Context, parts *libraryParts, rows []int, cost *trafficSum,
+) (from *libraryNode, data [rowsOfCall][]byte, err error) {
 	req := &cerberusv1.ScanRequest{
 		HeaderDigest: l.record.digest[:], Table: cerberusv1.ScanTable_SCAN_TABLE_FETCH,
 	}

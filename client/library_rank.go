@@ -6,6 +6,7 @@ import (
 	"iter"
 	"math"
 	"runtime"
+	"slices"
 	"strings"
 	"time"
 
@@ -18,11 +19,14 @@ const (
 	// wordsTime is the CPU time to which reading the words of a question is padded. The longest
 	// question takes 1 to 3 ms.
 	wordsTime = 10 * time.Millisecond
-	// rankingTime is the budget of [LibraryOptions.Padded]. Four rows of the largest size take about
-	// a quarter of it.
+	// rankingTime is the budget of [LibraryOptions.Padded]. Eight rows of the largest size take about
+	// half of it.
 	rankingTime = time.Second
-	// shortlisted is the number of passages of a downloaded library that are ranked by their text.
-	shortlisted = 256
+	// rankedOfRow bounds that time for a row of very many short passages.
+	rankedOfRow = 1024
+	// shortlisted is the number of passages of a downloaded library that are ranked by their text, for
+	// each of the combined score and the word score.
+	shortlisted = 128
 )
 
 // libraryQuestion is a question that is ready for a search.
@@ -96,8 +100,11 @@ func (p *libraryParts) shortlist(q *libraryQuestion) []scoredPassage {
 			scores[i] += q.numbers[j] * int32(int8(n))
 		}
 	}
+	numbers := slices.Concat(bestScores(q.words.Combine(scores), shortlisted),
+		bestScores(q.words.Words(), shortlisted))
+	slices.Sort(numbers)
 	var best []scoredPassage
-	for _, i := range bestScores(q.words.Combine(scores), shortlisted) {
+	for _, i := range slices.Compact(numbers) {
 		best = append(best, scoredPassage{p.texts[i], scores[i]})
 	}
 	return best

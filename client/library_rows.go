@@ -9,37 +9,45 @@ import (
 )
 
 const (
-	// rowsFetched is how many rows every question fetches.
-	rowsFetched = 4
+	// rowsOfCall is the number of rows that one call fetches. A question to a library with a lexicon
+	// makes two such calls, because the rows that are best by words and by meaning often differ.
+	rowsOfCall = 4
 	// passagesRanked is how many of the best passages choose among rows, and passagesWeighed how many
 	// of them count before the others are looked at.
 	passagesRanked, passagesWeighed = 64, 10
+	// wordsWeighed is how many of the best passages by words alone count too. One of them may quote
+	// the question, which only its text shows.
+	wordsWeighed = 5
 )
 
 // rowsOf chooses the rows to fetch: those with most of the best passages, of which the better ones
-// count more. There are always as many, also if fewer would do or the collection has fewer.
-func rowsOf(scores []int32, index *library.Index, rows int) [rowsFetched]int {
+// count more. There are always as many, also if fewer would do or the collection has fewer. words
+// is nil if the library has no lexicon.
+func rowsOf(scores, words []int32, index *library.Index, rows int) []int {
 	weights := make([]float64, rows)
 	var order []int
-	for i, passage := range bestScores(scores, passagesRanked) {
-		row := index.Row(passage)
-		if !slices.Contains(order, row) {
-			order = append(order, row)
+	weigh := func(best []int) {
+		for i, passage := range best {
+			row := index.Row(passage)
+			if !slices.Contains(order, row) {
+				order = append(order, row)
+			}
+			if i < passagesWeighed {
+				weights[row] += 1 / float64(i+1)
+			}
 		}
-		if i < passagesWeighed {
-			weights[row] += 1 / float64(i+1)
-		}
+	}
+	weigh(bestScores(scores, passagesRanked))
+	count := rowsOfCall
+	if words != nil {
+		weigh(bestScores(words, wordsWeighed))
+		count += rowsOfCall
 	}
 	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(weights[b], weights[a]) })
-	var chosen [rowsFetched]int
-	for i := range chosen {
-		if i < len(order) {
-			chosen[i] = order[i]
-		} else {
-			chosen[i] = i % rows
-		}
+	for len(order) < count {
+		order = append(order, len(order)%rows)
 	}
-	return chosen
+	return order[:count]
 }
 
 // bestScores returns the numbers of the highest scores, the highest first, and of equal ones the

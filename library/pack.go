@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// rowsFetched is how many rows a client fetches after every search.
+	// rowsFetched is how many rows a client fetches in one call.
 	rowsFetched = 4
 	// questionsOfHint is among how many questions the price of a hint is divided when sizes are
 	// chosen.

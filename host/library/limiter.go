@@ -10,7 +10,7 @@ import (
 
 const (
 	// CallsPerMinuteMax is how many calls with questions one account may make in a minute. A search
-	// with its four rows takes two, and one on a second node.
+	// with its rows takes two or three, and one on a second node.
 	CallsPerMinuteMax = 120
 	// AccountsMax bounds the accounts that ask in one minute.
 	AccountsMax = 1 << 16

@@ -13,8 +13,8 @@ type Library struct {
 	// Rows hold the texts, RowBytes deflated bytes each.
 	Rows     int `json:"rows"`
 	RowBytes int `json:"row_bytes"`
-	// SearchMS and FetchMS are the processor time of a node for a search and for the fetch of four
-	// rows.
+	// SearchMS and FetchMS are the processor time of a node for a search and for the fetch of a
+	// question's rows.
 	SearchMS float64 `json:"search_ms"`
 	FetchMS  float64 `json:"fetch_ms"`
 	// QuestionMS is the median time from a question to passages, QuestionLeastMS the least, with

@@ -4,7 +4,7 @@
 // under encryption. Exact words are scored on the client, with BM25 over a public [Lexicon]. A
 // search has two stages:
 //
-//  1. [Query.Shortlist] combines both scores for all passages, to choose the rows to fetch.
+//  1. [Query.Shortlist] scores all passages in both ways, to choose the rows to fetch.
 //  2. [Query.Rank] scores the fetched passages from their full text.
 //
 // The terms of a text and the bytes of a lexicon are part of the library format and must not

@@ -2,6 +2,7 @@ package search
 
 import (
 	"cmp"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -9,13 +10,15 @@ import (
 
 // The weights of the ranking. library/DESIGN.md says on which questions they were tuned.
 const (
-	// pairsWeight and coverageWeight are relative to the cosine.
-	pairsWeight, coverageWeight = 0.3, 0.5
+	// pairsWeight, quotationWeight and coverageWeight are relative to the cosine.
+	pairsWeight, quotationWeight, coverageWeight = 0.3, 0.8, 0.5
 	// functionWeight scales the rarity of function words.
 	functionWeight = 0.1
 	// unknownWeight scales the rarity of words that the library lacks, such as the user's own paths in
 	// a pasted message.
 	unknownWeight = 0.5
+	// bigramSize is the number of words that a pair of characters counts for in a quotation.
+	bigramSize = 0.4
 )
 
 // matchedMax bounds the words that are reported for a passage.
@@ -41,6 +44,10 @@ type queryTerm struct {
 	entry int
 	// weight is the term's share of the question's inverse document frequency.
 	weight float64
+	// rarity is relative to that of a term which one passage has.
+	rarity float64
+	// size is 1 for a word, and less for a pair of characters.
+	size float64
 	// telling is false for function words.
 	telling bool
 }
@@ -97,6 +104,10 @@ func (x *Lexicon) weigh(key uint32, word string) queryTerm {
 	if !t.telling {
 		t.weight *= functionWeight
 	}
+	t.rarity, t.size = t.weight/x.rarity(1), 1
+	if strings.ContainsFunc(word, unspaced) {
+		t.size = bigramSize
+	}
 	return t
 }
 
@@ -122,6 +133,9 @@ func (q *Query) Shortlist() Shortlist {
 	}
 	return Shortlist{q.lexicon.scores(weights)}
 }
+
+// Words returns the word scores alone. The caller must not change them.
+func (s Shortlist) Words() []int32 { return s.words }
 
 // Combine adds the word scores to those of a search, in the same steps for all values.
 func (s Shortlist) Combine(meaning []int32) []int32 {
@@ -151,43 +165,62 @@ type Hit struct {
 	Cosine, Coverage float64
 }
 
-// Rank scores candidates by their cosine, by BM25, and by the pairs of words that are adjacent in
-// both question and passage, which favours quotations. The best is first; ties keep their order.
+// Rank scores candidates by their cosine, by BM25, and by how much of the question they quote. The
+// best is first; ties keep their order.
 func (q *Query) Rank(candidates []Candidate) []Hit {
 	hits := make([]Hit, len(candidates))
-	times, paired := map[int]int{}, map[[2]int]bool{}
-	var found []int
 	for c, candidate := range candidates {
-		clear(times)
-		clear(paired)
-		found = found[:0]
-		length, previous, words, pairs := 0, -1, 0.0, 0.0
-		for t := range terms(candidate.Text) {
-			length++
-			i, asked := q.index[t.key]
-			if !asked {
-				previous = -1
-				continue
-			}
-			if times[i]++; times[i] == 1 {
-				found = append(found, i)
-			}
-			if pair := [2]int{previous, i}; previous >= 0 && !paired[pair] {
-				paired[pair] = true
-				pairs += q.pairs[pair]
-			}
-			previous = i
-		}
 		h := Hit{Candidate: c, Cosine: min(max(float64(candidate.Meaning)/float64(q.unit), 0), 1)}
-		for _, i := range found {
-			words += q.terms[i].weight * q.lexicon.saturation(times[i], length)
+		m := q.match(candidate.Text)
+		words := 0.0
+		for _, i := range slices.Sorted(maps.Keys(m.times)) {
+			words += q.terms[i].weight * q.lexicon.saturation(m.times[i], m.length)
 			h.Coverage += q.terms[i].weight * q.known
 		}
-		h.Score = (h.Cosine + q.words*words + pairsWeight*pairs) / (1 + q.words + pairsWeight)
+		h.Score = (h.Cosine + q.words*words + pairsWeight*m.pairs + quotationWeight*m.quotation) /
+			(1 + q.words + pairsWeight + quotationWeight)
 		hits[c] = h
 	}
 	slices.SortStableFunc(hits, func(a, b Hit) int { return cmp.Compare(b.Score, a.Score) })
 	return hits
+}
+
+// overlap is what a passage has of a question.
+type overlap struct {
+	// length counts all terms of the passage, and times those of the question, by their indices.
+	length int
+	times  map[int]int
+	// pairs is the weight of the question's adjacent terms that are adjacent in the passage too.
+	pairs float64
+	// quotation rates the best run of such pairs from 0 to 1. Three words count for nothing. Five
+	// give a 1 if together they are as rare as a word that one passage has.
+	quotation float64
+}
+
+func (q *Query) match(text string) overlap {
+	m, paired := overlap{times: map[int]int{}}, map[[2]int]bool{}
+	previous, size, rarity := -1, 0.0, 0.0
+	for t := range terms(text) {
+		m.length++
+		i, asked := q.index[t.key]
+		if !asked {
+			previous = -1
+			continue
+		}
+		m.times[i]++
+		pair := [2]int{previous, i}
+		weight, adjacent := q.pairs[pair]
+		switch {
+		case !adjacent:
+			size, rarity = 0, 0
+		case !paired[pair]:
+			paired[pair] = true
+			m.pairs += weight
+		}
+		previous, size, rarity = i, size+q.terms[i].size, rarity+q.terms[i].rarity
+		m.quotation = max(m.quotation, min((size-3)/2, 1)*min(rarity, 1))
+	}
+	return m
 }
 
 // Matched returns the words of a text that the question has, as the text writes them, the rarest

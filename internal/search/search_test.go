@@ -76,6 +76,11 @@ func TestRank(t *testing.T) {
 			"could not open file: permission denied",
 			[]float64{0, 0.5, 0.45}, 2, "not open file permission denied", true,
 		},
+		// A quotation wins although the meaning points elsewhere.
+		{
+			"db[812]: could not open file: permission denied (/home/anna/x.txt)",
+			[]float64{0, 0.6, 0.1}, 2, "not open file permission denied", true,
+		},
 		{"ファイルの削除", []float64{0.3, 0.3, 0.3, 0.25}, 3, "ファイル 削除", true},
 		{"what are the compiled modules", []float64{0.3, 0, 0, 0, 0.3}, 4, "compiled module", true},
 		{"xqzzy", []float64{0.1, 0.2}, 1, "", false},
@@ -112,7 +117,7 @@ func TestShortlistApproximatesRank(t *testing.T) {
 	scores := x.Query(question, EncoderScale()).Shortlist().Combine(make([]int32, len(hits)))
 	for _, h := range hits {
 		got := float64(scores[h.Candidate]) / float64(q.unit>>shortlistShift)
-		want := h.Score * (1 + q.words + pairsWeight)
+		want := h.Score * (1 + q.words + pairsWeight + quotationWeight)
 		if want == 0 || math.Abs(got-want) > q.words/16+1e-6 {
 			t.Errorf("passage %d: %.3f, want %.3f", h.Candidate, got, want)
 		}

@@ -23,7 +23,7 @@ const (
 )
 
 // questionsOfAccount stays within the calls that one account may make in a minute.
-const questionsOfAccount = 50
+const questionsOfAccount = 25
 
 // outcome is how one way of searching did on one question.
 type outcome struct {

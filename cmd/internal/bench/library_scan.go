@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	// rowsFetched are fetched after every search.
-	rowsFetched = 4
+	// rowsOfCall are fetched in one call.
+	rowsOfCall = 4
 	// bestPassages are those that have to come out of an encrypted search as in the clear.
 	bestPassages = 10
 )
@@ -65,13 +65,15 @@ func (d *desk) measure(ctx context.Context, row *benchfile.Library) error {
 			return err
 		}
 		found += d.found(numbers, scores[0])
-		rows := make([][]int32, rowsFetched)
-		for i := range rows {
-			rows[i] = make([]int32, h.Rows)
-			rows[i][r.IntN(h.Rows)] = 1
-		}
-		if _, err := d.scan(fetch, true, rows, &client, &fetching); err != nil {
-			return err
+		for range d.fetches() {
+			rows := make([][]int32, rowsOfCall)
+			for i := range rows {
+				rows[i] = make([]int32, h.Rows)
+				rows[i][r.IntN(h.Rows)] = 1
+			}
+			if _, err := d.scan(fetch, true, rows, &client, &fetching); err != nil {
+				return err
+			}
 		}
 		searches, fetches = append(searches, searching.work), append(fetches, fetching.work)
 		took = append(took, client.took+searching.took+fetching.took)
@@ -84,6 +86,14 @@ func (d *desk) measure(ctx context.Context, row *benchfile.Library) error {
 	row.Rows, row.RowBytes = h.Rows, h.RowBytes
 	d.count(row)
 	return nil
+}
+
+// fetches returns the number of calls that fetch rows after a search.
+func (d *desk) fetches() int64 {
+	if d.header.Encoder != "" {
+		return 2
+	}
+	return 1
 }
 
 // askers read the hints.
@@ -164,7 +174,7 @@ func best(scores []int32) []int {
 func (d *desk) count(row *benchfile.Library) {
 	search, fetch := d.header.SearchShape(), d.header.FetchShape()
 	row.SearchSent, row.SearchReceived = 2*int64(search.QuestionBytes()), int64(search.AnswerBytes())
-	row.QuestionSent = row.SearchSent + rowsFetched*int64(fetch.QuestionBytes())
-	row.QuestionReceived = row.SearchReceived + rowsFetched*int64(fetch.AnswerBytes())
+	row.QuestionSent = row.SearchSent + d.fetches()*rowsOfCall*int64(fetch.QuestionBytes())
+	row.QuestionReceived = row.SearchReceived + d.fetches()*rowsOfCall*int64(fetch.AnswerBytes())
 	row.OnceReceived = int64(len(d.hints))
 }
