@@ -82,6 +82,8 @@ func (e *engine) load() error {
 		config = wazero.NewRuntimeConfigInterpreter()
 	}
 	ctx, cancel := context.WithCancel(context.Background())
+	ctx = experimental.WithMemoryAllocator(ctx, experimental.MemoryAllocatorFunc(
+		func(_, limit uint64) experimental.LinearMemory { return &memory{limit: limit} }))
 	pool, err := webassembly.Init(webassembly.Config{
 		Context: experimental.WithCompilationWorkers(ctx, runtime.GOMAXPROCS(0)),
 		// Without an FSConfig, the whole file system would be mounted.
@@ -97,6 +99,29 @@ func (e *engine) load() error {
 	e.pool, e.interrupt = pool, cancel
 	return nil
 }
+
+// memory is the memory of an instance. It grows to its limit in one step, because every step
+// leaves a copy for the garbage collector.
+type memory struct {
+	data  []byte
+	limit uint64
+}
+
+// Reallocate implements [experimental.LinearMemory].
+func (m *memory) Reallocate(size uint64) []byte {
+	if size > uint64(cap(m.data)) {
+		capacity := m.limit
+		if m.data == nil {
+			capacity = min(2*size, m.limit)
+		}
+		m.data = append(make([]byte, 0, capacity), m.data...)
+	}
+	m.data = m.data[:size]
+	return m.data
+}
+
+// Free implements [experimental.LinearMemory]. The garbage collector frees the memory.
+func (*memory) Free() {}
 
 // stop discards the pool, and keeps the compiled code.
 func (e *engine) stop() {

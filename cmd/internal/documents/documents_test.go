@@ -117,6 +117,7 @@ func TestTextOfAPage(t *testing.T) {
 		{"watermark", onePage(rate + "BT /F 50 Tf .7 .7 -.7 .7 99 99 Tm (DRAFT) Tj ET"), "Pay 30 38 cents."},
 		{"spaces by letter spacing", onePage("BT /F 10 Tf 50 500 Td (I) Tj 2.8 Tc (ft) Tj 0 Tc [280(he)] TJ ET"),
 			"If the"},
+		{"kerning by a space", onePage("BT /F 10 Tf -2.5 Tw 50 500 Td (ho use) Tj ET"), "house"},
 		{"landscape", pdf{page: "/Rotate 90", contents: []string{
 			"0 1 -1 0 600 0 cm " + lines(50, 300, 10, "Taxi rides are", "refunded."),
 		}}, "Taxi rides are refunded."},

@@ -67,7 +67,7 @@ func isFolio(text string, index int) bool {
 }
 
 // marginLines returns the lines, at most three at the top and three at the bottom, that are in the
-// outer part of a page and set apart from the rest.
+// outer part of a page and set apart from the rest by space or by smaller type.
 func marginLines(lines []line, body typography) []int {
 	const linesMax = 3
 	var found []int
@@ -84,7 +84,8 @@ func marginLines(lines []line, body typography) []int {
 			if l.size > 1.15*body.size || !l.inMargin {
 				break
 			}
-			if math.Abs(lines[order[n]].y-l.y) > 1.4*body.leading*body.size {
+			inner := lines[order[n]]
+			if math.Abs(inner.y-l.y) > 1.4*body.leading*body.size || l.size < 0.85*inner.size {
 				found = append(found, order[:n]...)
 				break
 			}

@@ -176,7 +176,7 @@ func (t *textPage) glyphs(chars []*responses.GetPageTextStructuredChar) ([]glyph
 		}
 		rotated := g.rotate(b)
 		g.index, g.left, g.right = i, rotated.left, rotated.right
-		if len(glyphs) > 0 && !g.lineEnd {
+		if len(glyphs) > 0 {
 			g.space = t.spaceBetween(glyphs[len(glyphs)-1], g)
 		}
 		glyphs = append(glyphs, g)
@@ -189,9 +189,10 @@ func (t *textPage) glyphs(chars []*responses.GetPageTextStructuredChar) ([]glyph
 // spaceBetween reports whether a space is visible between two glyphs. PDFium is misled by programs
 // such as Ghostscript, which make spaces by letter spacing and kern with space characters.
 func (t *textPage) spaceBetween(a, b glyph) bool {
-	const narrowest = 0.15 // in sizes
+	const kerned, narrowest, certain = 0.08, 0.15, 0.3 // in sizes
 	inkGap := (b.left - a.right) / b.size
-	if b.space == (inkGap > narrowest) || math.Abs(a.y-b.y) > 0.05*b.size || inkGap < -1 || isWide(a.r) || isWide(b.r) {
+	if b.space && inkGap > certain || !b.space && inkGap <= narrowest || inkGap < -1 ||
+		math.Abs(a.y-b.y) > 0.05*b.size || isWide(a.r) || isWide(b.r) {
 		return b.space
 	}
 	var cells [2]box
@@ -205,7 +206,7 @@ func (t *textPage) spaceBetween(a, b glyph) bool {
 	}
 	gap := (cells[1].left - cells[0].right) / b.size
 	if b.space { // a slanted or overhanging letter may reach far into a space
-		return gap > 0.02 || a.r == 'f' || b.r == 'f' || b.r == 'j' || cells[0].right <= a.right ||
+		return gap > kerned || a.r == 'f' || b.r == 'f' || b.r == 'j' || cells[0].right <= a.right ||
 			cells[1].left >= b.left
 	}
 	return gap > narrowest

@@ -16,6 +16,9 @@ const headingLinesMax = 3
 // leader matches the dots and the page number that end an entry in a table of contents.
 var leader = regexp.MustCompile(`(?: ?[.·…]){4,} ?(\S+)$`)
 
+// joiner returns line a as it must end for line b to follow.
+type joiner func(a, b string) string
+
 // letters returns the letters of a text in lower case, by which headings are compared.
 func letters(text string) string {
 	return strings.Map(func(r rune) rune {
@@ -28,12 +31,12 @@ func letters(text string) string {
 
 // markHeadings turns the lines that the outline names into headings. Without an outline, lines in
 // large type are headings.
-func markHeadings(pages []page, body typography) {
+func markHeadings(pages []page, body typography, join joiner) {
 	if slices.ContainsFunc(pages, func(p page) bool { return len(p.bookmarks) > 0 }) {
 		for i := range pages {
 			from := 0
 			for _, b := range pages[i].bookmarks {
-				from = pages[i].markBookmark(b, from)
+				from = pages[i].markBookmark(b, from, join)
 			}
 		}
 		return
@@ -60,7 +63,7 @@ func markHeadings(pages []page, body typography) {
 			if l := p.lines[at]; large(l) && n <= headingLinesMax && at+n < len(p.lines) &&
 				p.lines[at+n].size < l.size && !isSentence(p.lines[at:at+n]) {
 				rank, _ := slices.BinarySearch(ranks, math.Round(l.size))
-				p.merge(at, n, min(len(ranks)-rank, bookmarkDepthMax))
+				p.merge(at, n, min(len(ranks)-rank, bookmarkDepthMax), join)
 			} else {
 				at += n - 1
 			}
@@ -89,9 +92,9 @@ func sameType(lines []line) int {
 }
 
 // merge replaces n lines with one heading.
-func (p *page) merge(at, n, level int) {
+func (p *page) merge(at, n, level int, join joiner) {
 	for _, l := range p.lines[at+1 : at+n] {
-		p.lines[at].text += separator(p.lines[at].text, l.text) + l.text
+		p.lines[at].text = join(p.lines[at].text, l.text) + l.text
 	}
 	p.lines[at].level, p.lines[at].cells = level, nil
 	p.lines = slices.Delete(p.lines, at+1, at+n)
@@ -99,7 +102,7 @@ func (p *page) merge(at, n, level int) {
 
 // markBookmark marks the lines, at or after from, that have a bookmark's title. If there are none,
 // it inserts the title where the bookmark points. It returns the index after the heading.
-func (p *page) markBookmark(b bookmark, from int) int {
+func (p *page) markBookmark(b bookmark, from int, join joiner) int {
 	const searchedLinesMax = 500
 	want, target := letters(b.title), -1
 	for at := from; at < min(len(p.lines), from+searchedLinesMax); at++ {
@@ -115,7 +118,7 @@ func (p *page) markBookmark(b bookmark, from int) int {
 				break
 			}
 			if got += letters(p.lines[at+n-1].text); got == want && want != "" {
-				p.merge(at, n, b.level)
+				p.merge(at, n, b.level, join)
 				return at + 1
 			}
 		}

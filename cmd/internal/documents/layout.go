@@ -12,8 +12,9 @@ import (
 	"github.com/cerberus-host/cerberus/library/extract"
 )
 
-// typography describes the body text: its size in points, and its line spacing in sizes.
-type typography struct{ size, leading float64 }
+// typography describes the body text: its size and line width in points, and its line spacing in
+// sizes.
+type typography struct{ size, width, leading float64 }
 
 // layout turns lines into blocks.
 type layout struct {
@@ -31,7 +32,7 @@ func layOut(title string, pages []page) *extract.Paged {
 	l := &layout{body: typographyOf(pages), words: wordsOf(pages)}
 	title = titleOf(title, pages[0].lines, l.body)
 	dropRunningHeads(pages, l.body)
-	markHeadings(pages, l.body)
+	markHeadings(pages, l.body, l.joined)
 	dropContents(pages)
 	for i, p := range pages {
 		first := len(l.blocks)
@@ -48,10 +49,11 @@ func layOut(title string, pages []page) *extract.Paged {
 }
 
 func typographyOf(pages []page) typography {
-	sizes, leadings := map[int]int{}, map[int]int{}
+	sizes, widths, leadings := map[int]int{}, map[int]int{}, map[int]int{}
 	for _, p := range pages {
 		for i, l := range p.lines {
 			sizes[int(math.Round(l.size*2))] += len(l.text)
+			widths[int((l.right-l.left)/20)] += len(l.text)
 			if i == 0 {
 				continue
 			}
@@ -60,7 +62,9 @@ func typographyOf(pages []page) typography {
 			}
 		}
 	}
-	return typography{float64(mode(sizes, 20)) / 2, float64(mode(leadings, 24)) / 20}
+	return typography{
+		float64(mode(sizes, 20)) / 2, float64(mode(widths, 0)) * 20, float64(mode(leadings, 24)) / 20,
+	}
 }
 
 // mode returns the smallest of the most frequent keys, or fallback if there is none.
@@ -115,7 +119,9 @@ func (l *layout) next(lines []line) (extract.Block, int) {
 		if isWide(firstRune(word)) {
 			room = 4 * line.size
 		}
-		short := right-line.right > room && endsLine(line, next)
+		short := right-line.right > room && endsLine(line, next) ||
+			2*(line.right-line.left) < l.body.width && !strings.HasSuffix(line.text, "-") &&
+				utf8.RuneCountInString(line.text) > 2
 		if short || line.mono && next.mono || listMarker.MatchString(next.text) ||
 			len(line.cells) > 1 && len(next.cells) > 1 {
 			text.WriteString(line.text + "\n")
@@ -158,7 +164,7 @@ func isWide(r rune) bool {
 // separator returns the space, if any, between two lines of a paragraph.
 func separator(a, b string) string {
 	last, _ := utf8.DecodeLastRuneInString(a)
-	if a == "" || isWide(last) || isWide(firstRune(b)) {
+	if a == "" || isWide(last) && isWide(firstRune(b)) {
 		return ""
 	}
 	return " "
@@ -199,7 +205,7 @@ func (l *layout) continueOnPage(before, after *extract.Block) {
 	if before.Table {
 		header, _, _ := strings.Cut(before.Text, "\n")
 		row, _, _ := strings.Cut(after.Text, "\n")
-		if row != header && strings.Count(row, " | ") == strings.Count(header, " | ") &&
+		if row != header && strings.Count(row, "|") == strings.Count(header, "|") &&
 			len(header) <= restBytesMax {
 			after.Text = header + "\n" + after.Text
 		}

@@ -87,7 +87,8 @@ func textOf(f font, glyphs []glyph) string {
 	}
 	spaced := func(i int) bool {
 		g := glyphs[i]
-		return i > 0 && (g.space || g.lineEnd && g.left-glyphs[i-1].right > 0.2*f.size)
+		return i > 0 && (g.space || g.lineEnd && math.Abs(g.y-glyphs[i-1].y) > 0.05*f.size &&
+			g.left-glyphs[i-1].right > 0.2*f.size)
 	}
 	var out strings.Builder
 	for start := 0; start < len(glyphs); {
