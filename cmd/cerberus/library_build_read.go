@@ -14,9 +14,9 @@ import (
 	"github.com/cerberus-host/cerberus/library/extract"
 )
 
-const libraryReadLong = `Build packs the documents in the given directories into one library file. It
-reads PDF, DOCX, Markdown, MDX, reStructuredText, HTML, plain text and Go doc
-comments, and names the files that it leaves out, with the reason.
+const libraryReadLong = `Build packs the documents in the given directories into one library file.
+It reads PDF, DOCX, Markdown, MDX, reStructuredText, HTML, plain text and Go
+doc comments, and names the files that it leaves out, with the reason.
 
 Every client of a library can read all of it, so check the files with --list.
 Build leaves out hidden files, drafts, %% private comments %%, node_modules and

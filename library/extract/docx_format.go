@@ -9,8 +9,8 @@ import (
 // listLevels is the number of levels that a list has in Word.
 const listLevels = 9
 
-// formatting holds the properties of a paragraph, run or style that affect the text. Empty fields are
-// inherited.
+// formatting holds the properties of a paragraph, run or style that affect the text. Empty fields
+// are inherited.
 type formatting struct {
 	name, outlineLevel, list, listLevel string
 	hidden, struck, doubleStruck, align string

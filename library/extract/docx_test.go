@@ -12,7 +12,8 @@ import (
 const wordBody = `<p><pPr><pStyle val="H1"/></pPr><r><t>Sick leave</t></r></p>
 <p><r><t>Call by </t></r><del><r><delText>ten</delText></r></del><ins><r><t>nine</t></r></ins>
 <r><rPr><vertAlign val="superscript"/></rPr><footnoteReference id="2"/></r></p>
-<tbl><tr><tc><tcPr><vMerge val="restart"/></tcPr><p><r><t>a</t></r></p></tc><tc><p><r><t>b</t></r></p></tc></tr>
+<tbl><tr><tc><tcPr><vMerge val="restart"/></tcPr><p><r><t>a</t></r></p></tc>
+<tc><p><r><t>b</t></r></p></tc></tr>
 <tr><tc><tcPr><vMerge/></tcPr><p/></tc><tc><p><r><t>c</t></r></p></tc></tr>
 <tr><trPr><del/></trPr><tc><p><r><t>gone</t></r></p></tc></tr>
 <tr><trPr><gridBefore val="1"/></trPr><tc><p><r><t>d</t></r></p></tc></tr></tbl>`

@@ -100,8 +100,9 @@ func TestWhatIsLeftOutIsNamed(t *testing.T) {
 	outside := folder(t, map[string]string{"secret.txt": "Nobody asked for this."})
 	dir := folder(t, map[string]string{
 		"a.txt": "The same text.", "b.txt": "The same text.\r\n", "empty.md": "\n", "scan.PDF": "%PDF-",
-		"photo.txt": "\x89PNG\r\n", "old.txt": "\xcf\xf0\xe8\xe2\xe5\xf2", "table.csv": "a,b", ".hidden.txt": "Hidden.",
-		"inner/b.md": "# Other\n\nAnother text.", "bad.go": "package", "inner/x_test.go": "package",
+		"photo.txt": "\x89PNG\r\n", "old.txt": "\xcf\xf0\xe8\xe2\xe5\xf2", "table.csv": "a,b",
+		".hidden.txt": "Hidden.",
+		"inner/b.md":  "# Other\n\nAnother text.", "bad.go": "package", "inner/x_test.go": "package",
 		"void.txt": "", "void2.txt": "\n",
 	})
 	if err := os.Truncate(filepath.Join(dir, "empty.md"), extract.FileBytesMax+1); err != nil {

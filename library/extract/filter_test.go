@@ -84,10 +84,7 @@ func TestPrivateFilesAreLeftOutAndNamed(t *testing.T) {
 		t.Errorf("with All: %+v", all)
 	}
 	expanded, _ := filepath.Glob(filepath.Join(dir, "[^.]*"))
-	if found := readWith(t, extract.Options{}, expanded...); !maps.Equal(codes(found), map[string]string{
-		"draft.md": extract.CodeDraft, "_drafts/": extract.CodeDraft,
-		"node_modules/": extract.CodeDependency, "private/": extract.CodeIgnored,
-	}) {
+	if found := readWith(t, extract.Options{}, expanded...); !maps.Equal(codes(found), want) {
 		t.Errorf("as a shell expands DIR/*: %+v", found)
 	}
 }
@@ -151,7 +148,9 @@ func TestIgnoredFilesAgreeWithGit(t *testing.T) {
 		return string(out)
 	}
 	git("init")
-	for _, f := range [][3]string{{dir, ".git/info/exclude", "local.md"}, {home, "git/ignore", "global.md"}} {
+	for _, f := range [][3]string{
+		{dir, ".git/info/exclude", "local.md"}, {home, "git/ignore", "global.md"},
+	} {
 		name := filepath.Join(f[0], f[1])
 		_ = os.MkdirAll(filepath.Dir(name), 0o700)
 		if err := os.WriteFile(name, []byte(f[2]), 0o600); err != nil {
@@ -159,9 +158,12 @@ func TestIgnoredFilesAgreeWithGit(t *testing.T) {
 		}
 	}
 	ignored := strings.Split(git("-C", "docs", "check-ignore", "--stdin", "-z"), "\x00")
-	want := slices.DeleteFunc(slices.Clone(all), func(n string) bool { return slices.Contains(ignored, n) })
+	want := slices.DeleteFunc(slices.Clone(all), func(n string) bool {
+		return slices.Contains(ignored, n)
+	})
 	slices.Sort(want)
-	if got := names(read(t, filepath.Join(dir, "docs"))); !slices.Equal(got, want) || len(ignored) < 15 {
+	got := names(read(t, filepath.Join(dir, "docs")))
+	if !slices.Equal(got, want) || len(ignored) < 15 {
 		t.Errorf("read %q, git keeps %q", got, want)
 	}
 	if got := names(read(t, filepath.Join(dir, "docs", "build"))); len(got) != 1 {

@@ -48,10 +48,12 @@ func TestNavigationIsLeftOut(t *testing.T) {
 		`<div class=navheader><table><tr><th>Chapter<td><a href=a><img></a></table></div>Text.`: "Text.",
 		`<div id="cookie-banner">We use cookies.</div>Text.`:                                    "Text.",
 		`<h1>Title</h1><h2>Part<a href="#p">¶</a></h2><p>Text.<h2>Next</h2>More.`:               "Text.\n\nNext\nMore.",
-		"<p>Buttons:</p><p>" + links + "</p>":                                                   "Buttons:\n\nPrev | Up | Next",
-		"<p>The buttons are " + links + "</p>":                                                  "The buttons are Prev | Up | Next",
-		"<section id=menu><h2>Menu</h2>Soup, <a href=a>bread</a>.</section>":                    "Soup, bread.",
-		"<nav>" + links + "<p>No end.":                                                          "Prev | Up | Next\n\nNo end.",
+	})
+	checkTexts(t, "a.html", map[string]string{
+		"<p>Buttons:</p><p>" + links + "</p>":                                "Buttons:\n\nPrev | Up | Next",
+		"<p>The buttons are " + links + "</p>":                               "The buttons are Prev | Up | Next",
+		"<section id=menu><h2>Menu</h2>Soup, <a href=a>bread</a>.</section>": "Soup, bread.",
+		"<nav>" + links + "<p>No end.":                                       "Prev | Up | Next\n\nNo end.",
 	})
 }
 

@@ -159,7 +159,8 @@ func (r *rst) heading(lines []string) int {
 	if !slices.Contains(r.adornments, style) {
 		r.adornments = append(r.adornments, style)
 	}
-	fmt.Fprintf(&r.out, "<h%d>%s</h%[1]d>", min(slices.Index(r.adornments, style)+1, 6), r.inline(text))
+	level := min(slices.Index(r.adornments, style)+1, 6)
+	fmt.Fprintf(&r.out, "<h%d>%s</h%[1]d>", level, r.inline(text))
 	return n
 }
 

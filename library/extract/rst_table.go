@@ -59,7 +59,7 @@ func addLine(rows []rstRow, cells []string) {
 	}
 }
 
-// gridTable writes a table that is drawn with "+", "-" and "|", and returns the number of its lines.
+// gridTable writes a table drawn with "+", "-" and "|", and returns the number of its lines.
 func (r *rst) gridTable(lines []string) int {
 	n := 0
 	var starts []int

@@ -73,7 +73,9 @@ func TestRestructuredText(t *testing.T) {
 		".. code-block:: sh\n   :linenos:\n\n   a <b>":             "a <b>",
 		".. include:: b.txt\n\n.. todo:: secret\n\nText.":          "Text.",
 	})
-	found := read(t, folder(t, map[string]string{"a.rst": restructured, "b.rst": ":status: draft\n\nB."}))
+	found := read(t, folder(t, map[string]string{
+		"a.rst": restructured, "b.rst": ":status: draft\n\nB.",
+	}))
 	if p := found.Passages[0]; p.Title != "Printers" || p.Place != "Colour" ||
 		codes(found)["b.rst"] != extract.CodeDraft {
 		t.Errorf("%q, %+v", p, found.Unread)

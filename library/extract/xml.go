@@ -26,7 +26,7 @@ var (
 	errDamaged = skip(CodeDamaged, "it is damaged, or not a Word document: save it again as DOCX")
 )
 
-// element is an XML element. Names have no namespace. Its methods accept nil, for an absent element.
+// element is an XML element without namespaces. Its methods accept nil, for an absent element.
 type element struct {
 	name       string
 	attributes [][2]string

@@ -174,7 +174,8 @@ func TestFilesOfOtherPrograms(t *testing.T) {
 			}
 		}
 		for _, p := range found.Passages {
-			if strings.Contains(p.Text, "Norway") && !strings.HasPrefix(p.Text, "Country | Hotel | Meals\n") {
+			if strings.Contains(p.Text, "Norway") &&
+				!strings.HasPrefix(p.Text, "Country | Hotel | Meals\n") {
 				t.Errorf("%s: %q", name, p)
 			}
 		}

@@ -77,7 +77,8 @@ func (f *file) read(raw []byte, progress func()) error {
 		f.pages = append(f.pages, page{lines: lines})
 	}
 	progress()
-	title, err := f.pdf.FPDF_GetMetaText(&requests.FPDF_GetMetaText{Document: f.document, Tag: "Title"})
+	title, err := f.pdf.FPDF_GetMetaText(
+		&requests.FPDF_GetMetaText{Document: f.document, Tag: "Title"})
 	if err == nil && len(title.Value) <= titleBytesMax {
 		f.title = title.Value
 	}

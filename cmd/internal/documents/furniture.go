@@ -60,7 +60,7 @@ func dropRunningHeads(pages []page, body typography) {
 	}
 }
 
-// isFolio reports whether a text is only the number of the page with that index, or a Roman numeral.
+// isFolio reports whether a text is the number of the page with that index, or a Roman numeral.
 func isFolio(text string, index int) bool {
 	match := folio.FindStringSubmatch(text)
 	return match != nil && (match[1] == strconv.Itoa(index+1) || !number.MatchString(match[1]))

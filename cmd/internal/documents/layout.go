@@ -227,7 +227,8 @@ func tableRows(lines []line) int {
 		len(lines[n].cells) > 1 && len(lines[n].cells) <= columnsMax {
 		n++
 	}
-	if n >= rowsMin || n == 2 && len(lines[0].cells) > 2 && len(lines[0].cells) == len(lines[1].cells) {
+	if n >= rowsMin ||
+		n == 2 && len(lines[0].cells) > 2 && len(lines[0].cells) == len(lines[1].cells) {
 		return n
 	}
 	return 0

@@ -76,7 +76,8 @@ func (f *file) readMarks(ref requests.Page) (*marks, error) {
 	}
 	for i := range min(annotations.Count, marksMax, fileObjectsMax-f.objects) {
 		f.objects++
-		if a, err := f.pdf.FPDFPage_GetAnnot(&requests.FPDFPage_GetAnnot{Page: ref, Index: i}); err == nil {
+		a, err := f.pdf.FPDFPage_GetAnnot(&requests.FPDFPage_GetAnnot{Page: ref, Index: i})
+		if err == nil {
 			f.readAnnotation(m, a.Annotation)
 			_, _ = f.pdf.FPDFPage_CloseAnnot(&requests.FPDFPage_CloseAnnot{Annotation: a.Annotation})
 		}
@@ -151,7 +152,7 @@ func (b box) crosses(g glyph) bool {
 	return g.cos > 0.99 && b.left <= x && x <= b.right && 0.15*g.size < height && height < 0.5*g.size
 }
 
-// strike marks the glyphs that a rule crosses. A rule that extends beyond them is part of a drawing.
+// strike marks the glyphs that a rule crosses. A rule that extends beyond them is a drawing.
 func (m *marks) strike(glyphs []glyph) {
 	for _, rule := range m.rules {
 		left, right, size := math.Inf(1), math.Inf(-1), 0.0
