@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"testing"
 
 	"connectrpc.com/connect"
@@ -118,6 +119,12 @@ func requestTroubles(t *testing.T) map[string]trouble {
 			_, err := b.PublicArguments([]byte(`{}`))
 			return err
 		}, ErrUsage, map[string]string{"field": "chol", "reason": "is missing"}},
+		ProblemInput: {func(*testing.T, *Client) error {
+			_, err := b.ReadRows(strings.NewReader("name,cholesterol\nAnn,200\n"), RowOptions{})
+			return err
+		}, ErrUsage, map[string]string{
+			"kind": "near_column", "line": "1", "column": "6", "name": "cholesterol", "field": "chol",
+		}},
 		ProblemDeclined: {func(*testing.T, *Client) error {
 			return b.encodeError(&hostcall.DeclinedError{Reason: "write\x1b English"})
 		}, ErrUsage, map[string]string{"reason": "write\uFFFD English"}},

@@ -20,7 +20,7 @@ func (b *Brain) ReadFiles(
 		// A picture is reduced at once, so that only one is in memory at its full size.
 		request, err := rows.Pictures(raw, b.manifest, b.texts)
 		if err != nil {
-			row.Err = invalidInput(err)
+			row.Err = inputProblem(err)
 		} else if _, _, row.Err = b.parse(request); row.Err == nil {
 			row.Request = request
 		}

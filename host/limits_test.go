@@ -71,6 +71,7 @@ func fileLimits() []limit {
 		{"request", bytesOf(abi.RequestBytesMax)},
 		{"table of requests, as UTF-8", bytesOf(ingest.TableBytesMax)},
 		{"cells of a table", ingest.CellsMax},
+		{"XML unpacked from a workbook", bytesOf(ingest.WorkbookBytesMax)},
 		{"image", bytesOf(ingest.PictureBytesMax)},
 		{"pixels of an image", ingest.PixelsMax},
 		{"document of a library", bytesOf(extract.FileBytesMax)},

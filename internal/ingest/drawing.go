@@ -57,6 +57,9 @@ func (g *grey) drawing(f Frame) (*grey, error) {
 // ink consists of a few strokes, and one of them crosses the middle and reaches a side.
 func (g *grey) cropped() bool {
 	const partsMax, wideShare, blackOnWhite = 8, 0.3, 0.8
+	if 3*min(g.width, g.height) < max(g.width, g.height) {
+		return true // no camera has this format, but a 1 has
+	}
 	l, ok := g.levels()
 	if !ok {
 		return false
@@ -74,9 +77,6 @@ func (g *grey) cropped() bool {
 	if wide := ink.spread(room, true).spread(room, false); len(parts) > 1+partsMax ||
 		!stark && wide.mean() > wideShare*ink.mean() {
 		return false
-	}
-	if stark && 3*min(g.width, g.height) < max(g.width, g.height) {
-		return true // a single stroke, such as a 1, fills it
 	}
 	return slices.ContainsFunc(parts[1:], func(p part) bool {
 		across := 2*(p.right-p.left) > g.width || 2*(p.bottom-p.top) > g.height

@@ -116,12 +116,13 @@ func (p *photo) isolate(ink *grey) (part, error) {
 }
 
 // gapAcross returns how far beside a drawing a part of it can lie, as a share of its side. In a
-// photograph, a large part must be close in proportion to its own size: the other may be a pen.
+// photograph, a large part that it overtops must be close in proportion to its own size, because
+// the longer one may be a pen.
 func (p *photo) gapAcross(drawing, q part) float64 {
 	switch {
 	case p.flat:
 		return gapShare
-	case 3*q.side() > drawing.side():
+	case 3*q.side() > drawing.side() && q.top >= drawing.top && q.bottom <= drawing.bottom:
 		return photoGapShare * min(1, float64(q.side())/float64(drawing.side()))
 	}
 	return photoGapShare

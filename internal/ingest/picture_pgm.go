@@ -67,7 +67,7 @@ func (w *pgmWords) word() string {
 		if !bytes.HasPrefix(w.rest, []byte("#")) {
 			break
 		}
-		end := bytes.IndexByte(w.rest, '\n')
+		end := bytes.IndexAny(w.rest, "\r\n")
 		if end < 0 {
 			end = len(w.rest) - 1
 		}

@@ -124,7 +124,7 @@ func TestDrawingsAreFound(t *testing.T) {
 	see := drawn(90, 120, func(ink bool, _, _ int) color.Color {
 		return map[bool]color.Color{true: color.NRGBA{R: 200, A: 255}, false: color.Transparent}[ink]
 	})
-	pgm := "P5 # a comment\n120 160\n65535\n"
+	pgm := "P5 # a comment\r120 160\n65535\n"
 	for y := range 160 {
 		for x := range 120 {
 			pgm += map[bool]string{true: "\x10\x00", false: "\xf0\x00"}[corner(x, y, 120, 160)]

@@ -19,6 +19,9 @@ import (
 const (
 	// WorkbookBytesMax bounds the XML that is unpacked from a workbook to read one table.
 	WorkbookBytesMax = 128 << 20
+	// inflationMax is a compression ratio far above that of real workbooks. A part that exceeds it
+	// and has more than inflatedBytesMax bytes is not unpacked at all.
+	inflationMax, inflatedBytesMax = 100, 16 << 20
 	// partsMax bounds the files in the archive, and with them its sheets and relationships.
 	partsMax = 4096
 	// tokenBytesMax bounds an XML tag or text. A cell has at most 32,767 characters.
@@ -301,6 +304,11 @@ func (b *workbook) scan(name string, whole bool, visit func(element) error) erro
 	part := b.parts[name]
 	if part == nil {
 		return damagedBook("it lacks " + strconv.Quote(name))
+	}
+	if size := part.UncompressedSize64; size > inflatedBytesMax &&
+		size/inflationMax > part.CompressedSize64 {
+		return Coded(CodeTooLarge, inputError("a part of the workbook unpacks to %d MiB, more than %d "+
+			"times its size: save the sheet as CSV", size>>20, inflationMax))
 	}
 	if whole && part.UncompressedSize64 > uint64(max(b.budget, 0)) {
 		return largeBook()

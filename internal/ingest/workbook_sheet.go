@@ -46,20 +46,11 @@ type storedCell struct {
 // readSheet reads at most rowsMax rows of a sheet. Merged cells are resolved only if it reads all.
 func (b *workbook) readSheet(s sheet, rowsMax int) (*grid, error) {
 	r := &sheetReader{book: b, rowsMax: rowsMax}
-	whole := rowsMax > headerSearch
-	if part := b.parts[s.part]; part != nil && part.UncompressedSize64 > WorkbookBytesMax &&
-		part.UncompressedSize64/inflationMax > part.CompressedSize64 {
-		return nil, largeBook()
-	}
-	if err := b.scan(s.part, whole, r.visit); err != nil {
+	if err := b.scan(s.part, rowsMax > headerSearch, r.visit); err != nil {
 		return nil, err
 	}
 	return &r.grid, nil
 }
-
-// inflationMax is a compression ratio far above that of real sheets. A sheet that is too large to
-// read and exceeds it is not even searched for a header.
-const inflationMax = 100
 
 func (r *sheetReader) visit(e element) error {
 	if !e.end {

@@ -180,7 +180,7 @@ func TestWorkbookLayouts(t *testing.T) {
 	}
 }
 
-// inflating adds a part that unpacks to more than the limit, and declares the given size.
+// inflating adds a part that unpacks to a quarter of the limit, and declares the given size.
 func inflating(name string, declared uint64) func(*zip.Writer) error {
 	return func(w *zip.Writer) error {
 		var block bytes.Buffer
@@ -192,7 +192,7 @@ func inflating(name string, declared uint64) func(*zip.Writer) error {
 		if err = errors.Join(err, packer.Flush()); err != nil {
 			return err
 		}
-		packed := bytes.Repeat(block.Bytes(), 1+ingest.WorkbookBytesMax>>20)
+		packed := bytes.Repeat(block.Bytes(), ingest.WorkbookBytesMax/4>>20)
 		f, err := w.CreateRaw(&zip.FileHeader{
 			Name: name, Method: zip.Deflate, CRC32: crc32.ChecksumIEEE(nil),
 			CompressedSize64: uint64(len(packed)), UncompressedSize64: declared,
@@ -205,7 +205,7 @@ func inflating(name string, declared uint64) func(*zip.Writer) error {
 }
 
 func TestWorkbooksAreRefused(t *testing.T) {
-	const sheet, large = "xl/worksheets/S1.xml", ingest.WorkbookBytesMax + 1<<20
+	const sheet, large = "xl/worksheets/S1.xml", ingest.WorkbookBytesMax / 4
 	table, header := textRows("text|label", "a|yes"), textRows("text|label")
 	book := func(sheets ...string) []byte { return zipped(t, bookParts(sheets...)) }
 	long, many, cut := bookParts(header+strings.Repeat(`<row><c t="s"><v>0</v></c></row>`, 100)),
