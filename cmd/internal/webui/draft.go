@@ -128,7 +128,11 @@ type leftOut struct {
 // Reading reports whether the documents are still being read.
 func (d draft) Reading() bool { return d.Step == stepReading }
 
-const stepReading = "draft.reading"
+// The first and the last step of a draft.
+const (
+	stepReading   = "draft.reading"
+	stepUploading = "draft.uploading"
+)
 
 // draftView is the part of the page that takes documents, or shows the draft.
 type draftView struct {
@@ -204,7 +208,7 @@ func (s *Server) postDocuments(v *visit) (part, error) {
 	s.beginDraft(d, func(ctx context.Context, j *job) {
 		err := errors.Join(d.read(ctx, u, j), u.remove())
 		<-s.drafts.disk
-		if d.Step = ""; err != nil {
+		if err != nil {
 			d.Failure, d.Detail = "draft.unread", err.Error()
 		}
 		j.show(d)

@@ -105,7 +105,6 @@ func (d draft) chosen() []library.Passage {
 // draft can be published again.
 func (s *Server) publish(ctx context.Context, j *job, d draft, options libbuild.Options) draft {
 	before := d
-	d.Step = ""
 	options.Progress = func(done, total int, what string) {
 		before.report(j, buildStep(what), int64(done), int64(total))
 	}
@@ -126,14 +125,14 @@ func (s *Server) publish(ctx context.Context, j *job, d draft, options libbuild.
 		d.Offline, d.Fault, d.Failure, d.Detail = true, faultExists, "draft.weaker", ""
 		return d
 	}
-	before.report(j, "draft.uploading", 0, 0)
+	before.report(j, stepUploading, 0, 0)
 	ctx = client.WithEvents(ctx, func(e client.Event) {
-		before.report(j, "draft.uploading", e.Done, e.Total)
+		before.report(j, stepUploading, e.Done, e.Total)
 	})
 	_, err = s.drafts.cluster.PublishLibrary(ctx, bytes.NewReader(file.Bytes()), int64(file.Len()))
 	switch p, _ := errors.AsType[client.Problem](err); {
 	case err == nil:
-		return draft{Name: d.Name, Published: true, Offline: built.Offline != nil}
+		return draft{Name: d.Name, Step: stepUploading, Published: true, Offline: built.Offline != nil}
 	case p.Values["reason"] == "name_taken":
 		d.Fault = faultTaken
 	default:
