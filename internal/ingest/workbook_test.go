@@ -249,7 +249,7 @@ func TestWorkbooksAreRefused(t *testing.T) {
 // TestSheetsShareOneBudget: searching many sheets for a header cannot unpack without end.
 func TestSheetsShareOneBudget(t *testing.T) {
 	filler := strings.Repeat("<a/>", 2000)
-	f, err := ingest.Open(zipped(t, bookParts(filler, filler, filler)), "", "")
+	f, err := ingest.Open(zipped(t, bookParts(filler, filler, filler+"<")), "", "")
 	if err != nil {
 		t.Fatal(err)
 	}
