@@ -64,10 +64,10 @@ linters:
             - pkg: github.com/tuneinsight/lattigo
               desc: only fhe/lattigo uses the FHE library
         wazero:
-          files: ["!**/host/runtime/**", "!**/cmd/internal/bench/**", "!**/test/simulate/**", "!$test"]
+          files: ["!**/host/runtime/**", "!**/cmd/internal/{bench,documents}/**", "!**/test/simulate/**", "!$test"]
           deny:
             - pkg: github.com/tetratelabs/wazero
-              desc: only host/runtime uses the Wasm runtime; benchmarks and simulation run it directly
+              desc: only host/runtime runs guests; benchmarks, simulation and the PDF reader use the runtime directly
         raft:
           files: ["!**/raftstore/*.go", "!**/cmd/internal/bench/{hostile/*_test.go,baseline/*.go}"]
           deny:

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	_ "embed"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -15,6 +16,11 @@ import (
 )
 
 var errNoLicence = errors.New("a module in the binary has no licence file")
+
+// pdfiumLicences covers the WebAssembly build of PDFium, whose Go module has only its own licence.
+//
+//go:embed pdfium-licences.txt
+var pdfiumLicences string
 
 // module describes a module in the binary, as the go command lists it.
 type module struct {
@@ -45,6 +51,9 @@ func (b builder) licences(ctx context.Context, p platform) ([]byte, error) {
 	for _, m := range modules {
 		if err := appendLicences(&text, m); err != nil {
 			return nil, err
+		}
+		if m.Path == "github.com/klippa-app/go-pdfium" {
+			fmt.Fprintf(&text, "==== PDFium, in %s ====\n\n%s\n", m.Path, pdfiumLicences)
 		}
 	}
 	return text.Bytes(), nil
