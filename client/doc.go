@@ -56,7 +56,7 @@
 // [Config.Node], because two nodes of one owner can collude. A single-node cluster sets
 // [Found.Alone]: that node may have changed the rank of any passage.
 //
-// Every question sends the same requests: a search, then a fetch of four rows of texts. If the
+// Every question sends the same requests: a search, then a fetch of some rows of texts. If the
 // library is small, or questions have cost as much as a download, the client downloads the texts
 // and searches locally. [LibraryOptions.NoDownload] prevents that.
 //

@@ -22,6 +22,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/internal/goldentest"
 	"github.com/cerberus-host/cerberus/internal/ingest"
+	"github.com/cerberus-host/cerberus/internal/search"
 	"github.com/cerberus-host/cerberus/library"
 	"github.com/cerberus-host/cerberus/library/extract"
 	"github.com/cerberus-host/cerberus/proofs/receipt"
@@ -138,6 +139,8 @@ func libraryLimits() []limit {
 		{"passages", library.PassagesMax},
 		{"text of a passage", bytesOf(library.TextBytesMax)},
 		{"title, source and place of a passage, each", bytesOf(library.LabelBytesMax)},
+		{"dimensions of an encoder", library.NumbersMax},
+		{"different terms", search.TermsMax},
 		{"rows", library.RowsMax},
 		{"bytes of a row", bytesOf(library.RowBytesMax)},
 		{"bytes of a row's texts", bytesOf(library.RowTextBytesMax)},

@@ -244,8 +244,8 @@ func refusedLines(f *client.Found) string {
 	if f.RowsRefused == 0 {
 		return ""
 	}
-	return fmt.Sprintf("  left out: %d of 4 rows that %s has changed or damaged.\n  To ask the same "+
-		"again can tell that node what you asked about\n", f.RowsRefused, f.RowsFrom.URL)
+	return fmt.Sprintf("  left out: %s that %s has changed or damaged.\n  To ask the same "+
+		"again can tell that node what you asked about\n", counted(f.RowsRefused, "row"), f.RowsFrom.URL)
 }
 
 // searched says what was searched, and on whose word.

@@ -61,7 +61,7 @@ func TestFoundIsPrintedWithWhatItRestsOn(t *testing.T) {
 	alone.Signed, alone.Alone, alone.RowsRefused = alone.Signed[:1], "the cluster has no other", 1
 	for _, line := range []string{
 		"  searched all 100000 passages of DAY; one node's word: the cluster has no other\n",
-		"  left out: 1 of 4 rows that http://a has changed or damaged.\n",
+		"  left out: 1 row that http://a has changed or damaged.\n",
 	} {
 		if got := printed(t, alone, nil); !strings.Contains(got, line) {
 			t.Errorf("%s", got)
