@@ -117,9 +117,9 @@ func (m *trafficSum) total() Traffic {
 
 // Ask searches the library and reads what it finds. The nodes learn that this account asks this
 // library now, and not what. Whatever they answer, the client sends the same: a search to two
-// nodes, and, once both have signed the same answer, a fetch of eight rows, or of four for a library
-// without an encoder. Where the texts are few, or questions have cost as much as they would, it
-// downloads them and searches by itself.
+// nodes, and, once both have signed the same answer, a fetch of eight rows, or of four for a
+// library without an encoder. Where the texts are few, or questions have cost as much as they
+// would, it downloads them and searches by itself.
 //
 // The time to read and rank passages depends on which were found. So Ask first closes the client's
 // idle connections, except those of a [Config.Transport], and the moment of the caller's next call

@@ -83,15 +83,16 @@ func TestLibraryWithEncoder(t *testing.T) {
 	}
 }
 
-// TestEncoderIsNoReasonToDownload checks that the encoder's bytes, which both ways need, do not count
-// towards the cost at which the client downloads a library.
+// TestEncoderIsNoReasonToDownload checks that the encoder's bytes, which both ways need, do not
+// count towards the cost at which the client downloads a library.
 func TestEncoderIsNoReasonToDownload(t *testing.T) {
 	s, _ := encodedHandbook(t)
 	first, _, u := twoNodes(t, s)
 	found := find(t, u.library(t, secretly()), "tax0ish")
 	state, err := u.store.Read("cache/libraries/" + clusterText() + "/handbook.json")
 	h := first.shelf.header
-	spent := found.Traffic.Sent + found.Traffic.Received - h.Module.Bytes - h.Model.Bytes - h.Words.Bytes
+	common := h.Module.Bytes + h.Model.Bytes + h.Words.Bytes
+	spent := found.Traffic.Sent + found.Traffic.Received - common
 	if err != nil || !strings.Contains(string(state), fmt.Sprintf(`"spent": %d`, spent)) {
 		t.Errorf("%s, %v; want %d", state, err, spent)
 	}

@@ -34,8 +34,8 @@ func (c *Client) PublishLibrary(
 	}
 	h := collection.Header
 	if has := conn.status.GetLevel(); h.Encoder != "" && has < level.LibraryEncoders {
-		return nil, fmt.Errorf("%w: this cluster has level %d, and a library with an encoder needs level "+
-			"%d: upgrade all nodes and run `cerberus cluster upgrade`, or rebuild the library with "+
+		return nil, fmt.Errorf("%w: this cluster has level %d, and a library with an encoder needs "+
+			"level %d: upgrade all nodes and run `cerberus cluster upgrade`, or rebuild the library with "+
 			"--encoder builtin", ErrRefused, has, level.LibraryEncoders)
 	}
 	var total, before int64

@@ -93,7 +93,9 @@ func encodeAll(
 	return vectors, len(texts), nil
 }
 
-func (o Options) encode(ctx context.Context, e *encoder.Encoder, texts []string) ([][]int16, error) {
+func (o Options) encode(
+	ctx context.Context, e *encoder.Encoder, texts []string,
+) ([][]int16, error) {
 	if o.Encoder.Vectors != nil {
 		return o.Encoder.Vectors(ctx, texts)
 	}

@@ -111,8 +111,8 @@ func ParseHeader(text string) (*Header, error) {
 	switch {
 	case title == builtinTitle || title == encoderTitle:
 	case strings.HasPrefix(title, titlePrefix):
-		return nil, fmt.Errorf("%w: it begins with %.40q, but this binary reads formats 1 and 2: install "+
-			"a newer release", ErrFormat, title)
+		return nil, fmt.Errorf("%w: it begins with %.40q, but this binary reads formats 1 and 2: "+
+			"install a newer release", ErrFormat, title)
 	default:
 		return nil, errNoTitle()
 	}

@@ -107,8 +107,8 @@ func committed(v *state.View, field string, d abi.Digest) error {
 // It also refuses a format that a member of the cluster might be unable to serve.
 func haveParts(v *state.View, h *library.Header) error {
 	if h.Encoder != "" && v.Level() < level.LibraryEncoders {
-		return api.Refuse(api.Unsupported, "", "this cluster has level %d, and a library with an encoder "+
-			"needs level %d: an admin can raise it with `cerberus cluster upgrade`", v.Level(),
+		return api.Refuse(api.Unsupported, "", "this cluster has level %d, and a library with an "+
+			"encoder needs level %d: an admin can raise it with `cerberus cluster upgrade`", v.Level(),
 			level.LibraryEncoders)
 	}
 	for _, part := range h.Blobs() {

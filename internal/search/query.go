@@ -122,8 +122,8 @@ type Shortlist struct{ words []int32 }
 // shortlistShift scales a search's scores down, which leaves room for the word scores.
 const shortlistShift = 2
 
-// Shortlist scores all passages by the lexicon's postings. Apart from a step for each term, the work
-// is the same for all questions.
+// Shortlist scores all passages by the lexicon's postings. Apart from a step for each term, the
+// work is the same for all questions.
 func (q *Query) Shortlist() Shortlist {
 	weights := make([]int32, len(q.lexicon.entries))
 	for _, t := range q.terms {

@@ -78,7 +78,7 @@ func TestRank(t *testing.T) {
 		},
 		// A quotation wins although the meaning points elsewhere.
 		{
-			"db[812]: could not open file: permission denied (/home/anna/x.txt)",
+			"db[812]: could not open file: permission denied (anna/x.txt)",
 			[]float64{0, 0.6, 0.1}, 2, "not open file permission denied", true,
 		},
 		{"ファイルの削除", []float64{0.3, 0.3, 0.3, 0.25}, 3, "ファイル 削除", true},

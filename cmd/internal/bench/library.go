@@ -88,7 +88,7 @@ func (b *bench) syntheticEncoder(ctx context.Context) (*library.Encoder, error) 
 	return &library.Encoder{Module: module, Model: model, Vectors: vectors}, err
 }
 
-// syntheticVector repeats a vector of the built-in embedding to the size and length of an encoder's.
+// syntheticVector repeats a built-in embedding to the size and length of an encoder's vector.
 func syntheticVector[T int8 | int32](numbers []T) []int16 {
 	const dimensions = 384
 	squares := 1.0

@@ -129,7 +129,7 @@ func (b *bench) encodeManual(ctx context.Context, m *manual) error {
 	return os.WriteFile(path, data.Bytes(), 0o600)
 }
 
-// cosines returns the plaintext scores of the encoder alone, before its vectors are rounded to bytes.
+// cosines returns the plaintext scores of the encoder alone, without rounding to bytes.
 func (m *manual) cosines(question string) []float64 {
 	scores, asked := make([]float64, len(m.passages)), m.vectors[question]
 	for i, p := range m.passages {

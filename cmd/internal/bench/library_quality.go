@@ -81,7 +81,8 @@ func (b *bench) askManual(ctx context.Context, m *manual) (all []outcome, err er
 		encoder *library.Encoder
 		ways    []string
 	}{{&m.files, []string{wayEncrypted, wayDownloaded}}, {nil, []string{wayBuiltin}}} {
-		c, err := library.Build(ctx, m.passages, library.Options{Name: libraryName, Encoder: kind.encoder})
+		options := library.Options{Name: libraryName, Encoder: kind.encoder}
+		c, err := library.Build(ctx, m.passages, options)
 		if err != nil {
 			return nil, err
 		}
@@ -113,7 +114,8 @@ func askAsReader(
 	}
 	defer reader.Close()
 	for _, way := range ways {
-		l, err := reader.Library(ctx, libraryName, client.LibraryOptions{NoDownload: way != wayDownloaded})
+		options := client.LibraryOptions{NoDownload: way != wayDownloaded}
+		l, err := reader.Library(ctx, libraryName, options)
 		if err != nil {
 			return nil, err
 		}
