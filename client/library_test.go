@@ -232,7 +232,7 @@ func TestPassagesAreCleaned(t *testing.T) {
 		got := find(t, u.library(t, opts), "goat0ish").Passages[0]
 		const text = "First goat0ish line\n\ufffdtxet and \ufffdmore"
 		if got.Title != "On \ufffdtaog" || got.Text != text {
-			t.Errorf("%q", got)
+			t.Errorf("%#v", got)
 		}
 	}
 }
