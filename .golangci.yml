@@ -23,6 +23,8 @@ linters:
     - exhaustruct
     - gomodguard
     - wsl
+    # It rejects Japanese text, which the product reads and writes.
+    - gosmopolitan
     # Superseded by another rule of ours.
     - gomodguard_v2 # depguard and docs/RATIONALE.md decide about modules
     - goheader # LICENSE covers the tree; files carry no header

@@ -54,7 +54,7 @@ func TestLibraryHangsUpBeforeReading(t *testing.T) {
 			// The first stage encodes the question, and the second reads the passages.
 			if stages++; stages == 2 {
 				for i := 0; open.Load() > 0 && i < 2000; i++ {
-					time.Sleep(10 * time.Millisecond)
+					<-time.After(10 * time.Millisecond)
 				}
 				if open.Load() > 0 {
 					t.Errorf("%+v: a connection is open while passages are read", opts)

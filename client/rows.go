@@ -93,7 +93,8 @@ type KeptCell struct{ Column, Text string }
 
 // Kept returns the cells of row i that the Brain does not get, such as a name or a record number,
 // to show them beside the answer. Columns that [RowOptions] ignores are left out, and so are those
-// with expected answers, which could be taken for the Brain's. The names are distinct and not empty.
+// with expected answers, which could be taken for the Brain's. The names are distinct and not
+// empty.
 func (r *Rows) Kept(i int) (cells []KeptCell) {
 	for k, column := range r.kept {
 		cells = append(cells, KeptCell{r.keptNames[k], r.List[i].Cells[column]})

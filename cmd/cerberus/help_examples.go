@@ -8,6 +8,8 @@ import (
 
 // examples are for the commands that have no Example of their own. Each line is a command's path,
 // a colon, and one example without the program's name.
+//
+//nolint:dupword // a line can end with the word that begins the next
 const examples = `account: account
 account: account statement --month 2026-12
 account bond: account bond 0x31…aa 5

@@ -109,7 +109,8 @@ func (g *grey) at(x, y int) float32 {
 	return g.pixels[y*g.width+x]
 }
 
-// ridge reports whether a pixel has clearly more contrast than those a line's reach above and below.
+// ridge reports whether a pixel has clearly more contrast than those a line's reach above and
+// below.
 func (g *grey) ridge(x, y int) bool {
 	return g.at(x, y) > faint/2+max(g.at(x, y-lineReach), g.at(x, y+lineReach))
 }

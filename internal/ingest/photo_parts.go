@@ -129,8 +129,9 @@ func (p *photo) gapAcross(drawing, q part) float64 {
 }
 
 // blots returns the blots from the longest to the shortest. It sets outside for those that touch a
-// side or a masked area, or are frames. The closing leaves slivers along the curved edge of a shadow
-// or a desk; they are no blots, because they are nowhere darker than the area that they join.
+// side or a masked area, or are frames. The closing leaves slivers along the curved edge of a
+// shadow or a desk; they are no blots, because they are nowhere darker than the area that they
+// join.
 func (p *photo) blots(ink *grey, label []int32, parts []part) []blot {
 	all := make([]blot, len(parts))
 	dark, deep := make([]bool, len(parts)), make([]bool, len(parts))

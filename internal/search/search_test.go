@@ -74,12 +74,14 @@ func TestRank(t *testing.T) {
 		{"how big may a plugin be", []float64{0.6, 0.1, 0.1, 0, 0.3}, 0, "", true},
 		{
 			"could not open file: permission denied",
-			[]float64{0, 0.5, 0.45}, 2, "not open file permission denied", true,
+			[]float64{0, 0.5, 0.45},
+			2, "not open file permission denied", true,
 		},
 		// A quotation wins although the meaning points elsewhere.
 		{
 			"db[812]: could not open file: permission denied (anna/x.txt)",
-			[]float64{0, 0.6, 0.1}, 2, "not open file permission denied", true,
+			[]float64{0, 0.6, 0.1},
+			2, "not open file permission denied", true,
 		},
 		{"ファイルの削除", []float64{0.3, 0.3, 0.3, 0.25}, 3, "ファイル 削除", true},
 		{"what are the compiled modules", []float64{0.3, 0, 0, 0, 0.3}, 4, "compiled module", true},

@@ -45,7 +45,6 @@ func TestQuestionFindsItsPassage(t *testing.T) {
 			"Der Parkplatz hinter dem Rathaus ist an Markttagen gesperrt.",
 		},
 		{
-			//nolint:gosmopolitan // a writing without gaps between words
 			"no gaps", "図書館の開館時間", "市立図書館は月曜日が休みです。", "駐車場は市場の日に閉まります。",
 		},
 	} {

@@ -109,7 +109,7 @@ func TestFormsOfADraft(t *testing.T) {
 
 func TestCommentsNeverReachPassages(t *testing.T) {
 	for _, text := range []string{
-		"%% secret %%", "a %%secret%% b", "%%\nsecret\n\n# secret\n```\n%%", "%% secret\n\nsecret",
+		"%% secret %%", "a %%secret%% b", "%%\nsecret\n\n# secret\n```\n%%", "%% secret\n\na secret",
 		"<!-- secret\n\n```\nsecret\n```\n-->", "<!-- `a --> b", "- a\n    - b %% secret %%",
 		"    %% secret %%", "{/* secret */}", "{% comment %}\nsecret\n{% endcomment %}",
 		"{{/* secret */}}", "[//]: # (secret)", "| a | b |\n|-|-|\n| 1 %% secret %% | 2 |",

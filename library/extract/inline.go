@@ -113,6 +113,7 @@ func (s *span) tag(rest string) bool {
 // isElement reports whether a name is that of an HTML element that authors use in Markdown. It
 // excludes those, such as title, that would swallow the rest of a document if they had no end.
 func isElement(name string) bool {
+	//nolint:gocritic // the literal is the list to search
 	return strings.Contains(" a abbr article aside audio b big blockquote br button caption center "+
 		"cite code col colgroup dd del details dfn div dl dt em figcaption figure font footer h1 h2 "+
 		"h3 h4 h5 h6 header hr i img input ins kbd li main mark math mfrac mi mn mo mrow msqrt msub "+

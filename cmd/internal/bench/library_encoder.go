@@ -175,6 +175,7 @@ type onnxResult struct {
 
 func runONNX(ctx context.Context, python, text string) (r onnxResult, err error) {
 	var diagnostics bytes.Buffer
+	//nolint:gosec // the user names the interpreter
 	cmd := exec.CommandContext(ctx, python, "-I", "-c", onnxScript, onnxEncoder,
 		fmt.Sprint(encoderRuns), text)
 	cmd.Stderr = &diagnostics

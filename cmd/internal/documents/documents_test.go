@@ -101,22 +101,30 @@ func TestTextOfAPage(t *testing.T) {
 		file pdf
 		want string
 	}{
-		{"hyphens", onePage(lines(50, 500, 10, "A well-known reim-", "bursement is well-", "known.")),
-			"A well-known reimbursement is well-known."},
-		{"exponent", onePage("BT /F 10 Tf 50 500 Td (10) Tj /F 7 Tf 4 Ts (3) Tj /F 10 Tf 0 Ts ( ml) Tj ET"),
-			"10^3 ml"},
+		{
+			"hyphens", onePage(lines(50, 500, 10, "A well-known reim-", "bursement is well-", "known.")),
+			"A well-known reimbursement is well-known.",
+		},
+		{
+			"exponent", onePage("BT /F 10 Tf 50 500 Td (10) Tj /F 7 Tf 4 Ts (3) Tj /F 10 Tf 0 Ts ( ml) Tj ET"),
+			"10^3 ml",
+		},
 		{"stroke", onePage(rate + "70 503 m 81 503 l S"), "Pay ~~30~~ 38 cents."},
 		{"underline and grid", onePage(rate + "70 498 m 81 498 l S 0 503 m 400 503 l S"), "Pay 30 38 cents."},
-		{"struck by a reviewer", annotated("/Subtype/StrikeOut/QuadPoints[70 508 81 508 70 498 81 498]"),
-			"Pay ~~30~~ 38 cents."},
+		{
+			"struck by a reviewer", annotated("/Subtype/StrikeOut/QuadPoints[70 508 81 508 70 498 81 498]"),
+			"Pay ~~30~~ 38 cents.",
+		},
 		{"comment", annotated("/Subtype/Text/Contents(secret)"), "Pay 30 38 cents."},
 		{"redaction", annotated("/Subtype/Redact"), "Pay 38 cents."},
 		{"black box", onePage(rate + "69 498 13 10 re f"), "Pay 38 cents."},
 		{"white on black", onePage("40 490 200 30 re f 1 g " + rate), "Pay 30 38 cents."},
 		{"off the page", onePage(rate + lines(700, 400, 10, "secret")), "Pay 30 38 cents."},
 		{"watermark", onePage(rate + "BT /F 50 Tf .7 .7 -.7 .7 99 99 Tm (DRAFT) Tj ET"), "Pay 30 38 cents."},
-		{"spaces by letter spacing", onePage("BT /F 10 Tf 50 500 Td (I) Tj 2.8 Tc (ft) Tj 0 Tc [280(he)] TJ ET"),
-			"If the"},
+		{
+			"spaces by letter spacing", onePage("BT /F 10 Tf 50 500 Td (I) Tj 2.8 Tc (ft) Tj 0 Tc [280(he)] TJ ET"),
+			"If the",
+		},
 		{"kerning by a space", onePage("BT /F 10 Tf -2.5 Tw 50 500 Td (ho use) Tj ET"), "house"},
 		{"landscape", pdf{page: "/Rotate 90", contents: []string{
 			"0 1 -1 0 600 0 cm " + lines(50, 300, 10, "Taxi rides are", "refunded."),
@@ -154,11 +162,11 @@ func TestPagesOutlineAndRunningHeads(t *testing.T) {
 	}
 }
 
-// The files in testdata were converted from source.md: by pandoc to DOCX, and from there by
+// The files in testdata were converted from source.markdown: by pandoc to DOCX, and from there by
 // LibreOffice.
 func TestFilesOfOtherPrograms(t *testing.T) {
 	e := interpreter(t)
-	for _, name := range []string{"source.md", "pandoc.docx", "libreoffice.docx", "libreoffice.pdf"} {
+	for _, name := range []string{"source.markdown", "pandoc.docx", "libreoffice.docx", "libreoffice.pdf"} {
 		from := []string{filepath.Join("testdata", name)}
 		found, err := extract.ReadWith(t.Context(), from, extract.Options{PDF: e.read})
 		if err != nil {

@@ -156,7 +156,6 @@ func TestTableColumnsCanBeMatched(t *testing.T) {
 	v.wantRequests()
 }
 
-//nolint:gosmopolitan // as people read it
 func TestTableSettingsCanBeChosen(t *testing.T) {
 	v := tableVisitor(t)
 	page := v.chooseTable(workbook(t, "first", "second"))
@@ -242,7 +241,6 @@ type absent struct{}
 func (absent) Text(string) (string, bool)            { return "", false }
 func (absent) Number(string, string) (float64, bool) { return 0, false }
 
-//nolint:gosmopolitan // as people read it
 func TestAnswersSayWhichValuesWereNotGiven(t *testing.T) {
 	v, b := newVisitor(t), clinic(t)
 	warning := about.Section{Languages: map[string]about.Text{"en": {WarnMissing: true}}}
@@ -259,7 +257,6 @@ func TestAnswersSayWhichValuesWereNotGiven(t *testing.T) {
 	wantText(t, v.rendered("answer", viewAnswer(b, result, "ja")), "13 項目のうち 2 項目が未入力")
 }
 
-//nolint:gosmopolitan // as people read it
 func TestKeptColumnsComeBackAsText(t *testing.T) {
 	v := tableVisitor(t)
 	const markup = "<img src=x>"

@@ -127,7 +127,6 @@ func (a *author) wantNoFiles() {
 	}
 }
 
-//nolint:gosmopolitan // as people read it
 func TestDraftIsReviewedBeforeItIsPublished(t *testing.T) {
 	a := newAuthor(t)
 	page := a.drop(

@@ -190,12 +190,10 @@ func TestTextFiles(t *testing.T) {
 			!strings.Contains(e.Fault, c.fault) {
 			t.Errorf("%s: %q, %q", c.name, e.Value, e.Fault)
 		}
-		//nolint:gosmopolitan // what the bytes mean
 		if c.name == "Shift JIS" && (len(e.Readings) != 2 || e.Readings[0].Text != "可") {
 			t.Errorf("it may say %+v", e.Readings)
 		}
 	}
-	//nolint:gosmopolitan // what the bytes mean
 	if e := s.newForm("en", b, fill("f1.as", "可")).Fields[1]; e.Value != "可" || e.Fault != "" {
 		t.Errorf("chosen: %+v", e)
 	}
@@ -260,7 +258,6 @@ func TestRefusedRowsInTheReadersLanguage(t *testing.T) {
 		}
 		return p
 	}
-	//nolint:gosmopolitan // as people read it
 	for _, c := range []struct {
 		err  error
 		want string

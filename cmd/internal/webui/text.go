@@ -69,7 +69,7 @@ func when(lang string, ms int64) string {
 	}
 	layout := "2 Jan 2006, 15:04"
 	if lang == "ja" {
-		layout = "2006年1月2日 15:04" //nolint:gosmopolitan // as they write it
+		layout = "2006年1月2日 15:04"
 	}
 	return time.UnixMilli(ms).Format(layout)
 }
@@ -81,7 +81,7 @@ func day(lang string, ms int64) string {
 	}
 	layout := "2 Jan 2006"
 	if lang == "ja" {
-		layout = "2006年1月2日" //nolint:gosmopolitan // as they write it
+		layout = "2006年1月2日"
 	}
 	return time.UnixMilli(ms).Format(layout)
 }
@@ -93,7 +93,7 @@ const untilMax = 253402300799
 func month(lang string, ms int64) string {
 	layout := "January 2006"
 	if lang == "ja" {
-		layout = "2006年1月" //nolint:gosmopolitan // as they write it
+		layout = "2006年1月"
 	}
 	return time.UnixMilli(ms).UTC().Format(layout)
 }

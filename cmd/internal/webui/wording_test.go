@@ -25,8 +25,6 @@ func wantText(tb testing.TB, page string, texts ...string) {
 
 // TestTasksSayThatNodesKeepCiphertexts checks the list and a task's page, which both offer to
 // remove data from the nodes.
-//
-//nolint:gosmopolitan // as people read it
 func TestTasksSayThatNodesKeepCiphertexts(t *testing.T) {
 	v := newVisitor(t)
 	v.server.tasks = &fakeTasks{count: 1}
@@ -73,7 +71,6 @@ func TestUsualTimeCountsOnlyProofsThatWereMade(t *testing.T) {
 		"about 1.0 s to compute an answer. Its proof took another 7.0 s.")
 }
 
-//nolint:gosmopolitan // as people read it
 func TestProofsAreCountedAndNoPercentage(t *testing.T) {
 	rows := []brainRow{{Name: "medical", track: track{Asked: 3, Proven: 2}}}
 	v := newVisitor(t)
