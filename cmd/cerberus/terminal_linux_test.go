@@ -85,6 +85,7 @@ func awaitText(t *testing.T, screen io.Reader, texts ...string) string {
 }
 
 func TestWithoutANode(t *testing.T) {
+	t.Parallel()
 	const (
 		node    = "http://127.0.0.1:1"
 		failure = "cerberus: node unreachable"

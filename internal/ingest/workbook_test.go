@@ -41,7 +41,8 @@ func bookParts(sheets ...string) map[string]string {
 			<xf numFmtId="165"/><xf numFmtId="166"/><xf numFmtId="167"/><xf numFmtId="168"/></cellXfs>
 			<dxfs><dxf><numFmt numFmtId="164" formatCode="yyyy"/></dxf></dxfs></styleSheet>`,
 	}
-	index, links := "", link("s", "sharedStrings", "sharedStrings.xml")+link("f", "styles", "styles.xml")
+	index, links := "", link("s", "sharedStrings", "sharedStrings.xml")+
+		link("f", "styles", "styles.xml")
 	for i, content := range sheets {
 		name := fmt.Sprint("S", i+1)
 		index += fmt.Sprintf(`<sheet name=%q r:id=%[1]q/>`, name)
@@ -219,8 +220,11 @@ func TestWorkbooksAreRefused(t *testing.T) {
 		raw         []byte
 		sheet, code string
 	}{
-		"xls":           {[]byte("\xd0\xcf\x11\xe0W\x00o\x00r\x00k\x00"), "", ingest.CodeOldWorkbook},
-		"password":      {append([]byte("\xd0\xcf\x11\xe0"), encoded(t, "utf-16le", "EncryptedPackage")...), "", ingest.CodeEncrypted},
+		"xls": {[]byte("\xd0\xcf\x11\xe0W\x00o\x00r\x00k\x00"), "", ingest.CodeOldWorkbook},
+		"password": {
+			append([]byte("\xd0\xcf\x11\xe0"), encoded(t, "utf-16le", "EncryptedPackage")...),
+			"", ingest.CodeEncrypted,
+		},
 		"ods":           {zipped(t, map[string]string{"content.xml": ""}), "", ingest.CodeOldWorkbook},
 		"cut archive":   {book(table)[:500], "", ingest.CodeDamaged},
 		"cut sheet":     {zipped(t, cut), "", ingest.CodeDamaged},

@@ -166,7 +166,9 @@ func TestPagesOutlineAndRunningHeads(t *testing.T) {
 // LibreOffice.
 func TestFilesOfOtherPrograms(t *testing.T) {
 	e := interpreter(t)
-	for _, name := range []string{"source.markdown", "pandoc.docx", "libreoffice.docx", "libreoffice.pdf"} {
+	for _, name := range []string{
+		"source.markdown", "pandoc.docx", "libreoffice.docx", "libreoffice.pdf",
+	} {
 		from := []string{filepath.Join("testdata", name)}
 		found, err := extract.ReadWith(t.Context(), from, extract.Options{PDF: e.read})
 		if err != nil {

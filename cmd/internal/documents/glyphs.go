@@ -219,7 +219,7 @@ func (t *textPage) surrogatePair(index int) rune {
 		c, err := t.pdf.FPDFText_GetUnicode(
 			&requests.FPDFText_GetUnicode{TextPage: t.text, Index: index + i})
 		if err == nil {
-			halves[i] = rune(uint16(c.Unicode)) //nolint:gosec // a UTF-16 code unit
+			halves[i] = rune(uint16(c.Unicode))
 		}
 	}
 	return utf16.DecodeRune(halves[0], halves[1])

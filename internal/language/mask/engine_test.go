@@ -220,7 +220,7 @@ func TestNarrowAndSquare(tb *testing.T) {
 				x[i] = int32(rng.Uint32())
 			}
 			e.narrow(got[:n], x)
-			for i, entry := range append(x, 0) {
+			for i, entry := range slices.Concat(x, []int32{0}) {
 				if got[i] != int16(entry) {
 					tb.Fatalf("entry %d of %d is %d, want %d", i, n, got[i], int16(entry))
 				}

@@ -97,7 +97,7 @@ func TestBoundedCutsGrowth(t *testing.T) {
 func TestOpenBoundedRefusesSlowTables(t *testing.T) {
 	base, long, value := onePiece(t), strings.Repeat("a", 65), make([]byte, 3)
 	shared := chain(20, value)
-	for at := 0; at < len(shared)-5; at++ {
+	for at := range len(shared) - 5 {
 		// The edge "b" leads to the same node as "a", so that there are 2^20 paths.
 		if bytes.HasPrefix(shared[at:], []byte{254, 255}) {
 			copy(shared[at+2+3*'b':][:3], shared[at+2+3*'a':])
