@@ -43,7 +43,7 @@ func (m *markdown) uncomment(line string) string {
 				literal = i + len(mark)
 			}
 		}
-		out.WriteString(strings.Replace(mark, "<", "&lt;", 1) + rest[:literal])
+		out.WriteString(mark + rest[:literal])
 		line = rest[literal:]
 	}
 }

@@ -13,6 +13,10 @@ const (
 	// passageMin and passageMax are between what lengths passages are, unless a document or a
 	// section is shorter.
 	passageMin, passageMax = 600, 1200
+	// sectionMin is the length from which a section has a passage of its own.
+	sectionMin = 200
+	// labelBytesMax bounds a title, and the headings in a place.
+	labelBytesMax = 200
 	// headerBytesMax bounds the header that is repeated in the passages of a table.
 	headerBytesMax = 400
 )
@@ -21,10 +25,7 @@ const (
 func (d *document) passages(source string) []library.Passage {
 	var list []library.Passage
 	for _, p := range d.joined() {
-		headings := slices.DeleteFunc(slices.Clone(p.headings), func(h string) bool {
-			return strings.EqualFold(h, d.title)
-		})
-		place := shorten(strings.Join(headings, " > "))
+		place := shorten(d.place(p.paths))
 		if p.page > 0 {
 			place = strings.TrimPrefix(fmt.Sprintf("%s, page %d", place, p.page), ", ")
 		}
@@ -37,10 +38,38 @@ func (d *document) passages(source string) []library.Passage {
 	return list
 }
 
+// place names sections by their common headings. Unless one of them is the parent of the others,
+// the names of all follow, as in "Leave > Sickness; Holidays".
+func (d *document) place(paths [][]string) string {
+	common := paths[0]
+	for _, path := range paths[1:] {
+		n := 0
+		for n < min(len(common), len(path)) && common[n] == path[n] {
+			n++
+		}
+		common = common[:n]
+	}
+	headings := slices.DeleteFunc(slices.Clone(common), func(h string) bool {
+		return strings.EqualFold(h, d.title)
+	})
+	var siblings []string
+	for _, path := range paths {
+		if len(path) == len(common) {
+			return strings.Join(headings, " > ")
+		}
+		if name := path[len(common)]; !slices.Contains(siblings, name) {
+			siblings = append(siblings, name)
+		}
+	}
+	return strings.Join(append(headings, strings.Join(siblings, "; ")), " > ")
+}
+
 // piece is a section, or several short ones.
 type piece struct {
 	section
 
+	// paths holds the headings of each section.
+	paths  [][]string
 	text   string
 	tables []tableSpan
 }
@@ -52,7 +81,7 @@ type tableSpan struct {
 }
 
 func pieceOf(s section) piece {
-	p := piece{section: s}
+	p := piece{section: s, paths: [][]string{s.headings}}
 	var text strings.Builder
 	for i, b := range s.blocks {
 		if i > 0 {
@@ -81,15 +110,29 @@ func (d *document) joined() []piece {
 			if len(s.headings) > 0 && !s.resumed {
 				more = "\n\n" + s.headings[len(s.headings)-1] + "\n" + p.text
 			}
-			if len(last.text) < passageMin && s.level >= last.level && s.page == last.page &&
-				len(last.text)+len(more) <= passageMax {
-				last.text += more
+			paths := append(last.paths, s.headings) //nolint:gocritic // kept only if joined
+			if last.accepts(&p) && len(last.text)+len(more) <= passageMax &&
+				(s.resumed || len(d.place(paths)) <= labelBytesMax) {
+				last.text, last.paths = last.text+more, paths
 				continue
 			}
 		}
 		out = append(out, p)
 	}
 	return out
+}
+
+// accepts reports whether the next section may share a passage with p. A longer section is joined
+// only to its own beginning, or to the short introduction of its parent.
+func (p *piece) accepts(next *piece) bool {
+	switch {
+	case next.level < p.level || next.page != p.page:
+		return false
+	case next.resumed:
+		return len(p.text) < passageMin
+	}
+	introduces := len(p.paths) == 1 && next.level > p.level
+	return len(p.text) < sectionMin && (introduces || len(next.text) < sectionMin)
 }
 
 // split cuts a piece into passages. One that begins inside a table begins with the table's header.
@@ -166,7 +209,7 @@ func ending(text string, at int) int {
 }
 
 // shorten cuts what is too long for a title or place.
-func shorten(text string) string { return cutTo(text, 200) }
+func shorten(text string) string { return cutTo(text, labelBytesMax) }
 
 // cutTo cuts a text after most bytes, and marks the cut.
 func cutTo(text string, most int) string {

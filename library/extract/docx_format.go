@@ -6,6 +6,9 @@ import (
 	"strings"
 )
 
+// listsMax bounds the list definitions that are remembered from a document.
+const listsMax = 4096
+
 // listLevels is the number of levels that a list has in Word.
 const listLevels = 9
 
@@ -109,7 +112,7 @@ func numberingOf(root *element) numbering {
 				start: smallNumber(l.value("start")),
 			}
 		}
-		if len(definitions) < classesMax {
+		if len(definitions) < listsMax {
 			definitions[d.attribute("abstractNumId")] = levels
 		}
 	}

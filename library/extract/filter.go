@@ -7,7 +7,9 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"runtime"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -134,10 +136,19 @@ func (f *filter) check(name string, isDir bool) error {
 		return skip(CodeIgnored, "git ignores it")
 	case isDir && base == "node_modules":
 		return skip(CodeDependency, "it holds installed packages")
-	case isDir && base == "_drafts":
+	case isDraftName(base, isDir):
 		return errDraft
 	}
 	return nil
+}
+
+// draftFile matches a name that begins with the word DRAFT, or has "(draft)" or "[draft]".
+var draftFile = regexp.MustCompile(`^DRAFT(?:\PL|$)|(?i:\(draft\)|\[draft\])`)
+
+// isDraftName reports whether its name marks a file or directory as a draft.
+func isDraftName(name string, isDir bool) bool {
+	return draftFile.MatchString(name) ||
+		isDir && slices.Contains([]string{"draft", "drafts", "_drafts"}, strings.ToLower(name))
 }
 
 func (f *filter) ignored(name string, isDir bool) bool {

@@ -68,6 +68,30 @@ func privateNotes(t *testing.T) string {
 	})
 }
 
+func TestNamesOfDrafts(t *testing.T) {
+	ownHome(t)
+	kept := []string{"DRAFTING.md", "Draft beer.md", "drafting/a.md", "drafts.md"}
+	files := map[string]string{}
+	for _, name := range append([]string{
+		"drafts/a.md", "a/Draft/a.md", "DRAFT - reorg.md", "DRAFT_2.txt", "Pay (Draft).md", "[draft] a.md",
+	}, kept...) {
+		files[name] = "The text of " + name
+	}
+	dir := folder(t, files)
+	found := read(t, dir)
+	if !slices.Equal(names(found), kept) || len(found.Unread) != len(files)-len(kept) {
+		t.Errorf("%q, %+v", names(found), found.Unread)
+	}
+	for _, u := range found.Unread {
+		if u.Code != extract.CodeDraft {
+			t.Errorf("%+v", u)
+		}
+	}
+	if all := readWith(t, extract.Options{All: true}, dir); len(all.Files) != len(files) {
+		t.Errorf("with All: %q", names(all))
+	}
+}
+
 func TestPrivateFilesAreLeftOutAndNamed(t *testing.T) {
 	dir := privateNotes(t)
 	found := read(t, dir)

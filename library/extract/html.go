@@ -73,11 +73,17 @@ func pageOf(title, text string, contentOnly bool) (*document, error) {
 
 func (p *page) children(n *node) {
 	number := int(n.number)
-	for _, c := range n.children {
-		switch {
+	for i := 0; i < len(n.children); i++ {
+		switch c := n.children[i]; {
 		case c.name == "":
 			p.write(c.text)
 		case p.omits(c):
+		case p.nested <= nestedMax && isFraction(n.children[i:]):
+			if unicode.IsDigit(p.last) {
+				p.separate(spaceGap)
+			}
+			p.put(grouped(p.line(c)) + "/" + grouped(p.line(n.children[i+2])))
+			i += 2
 		case c.tag == atom.Li:
 			p.separate(lineGap)
 			p.mark = "- "
@@ -91,6 +97,15 @@ func (p *page) children(n *node) {
 			p.element(c)
 		}
 	}
+}
+
+// isFraction reports whether nodes begin with a superscript, a slash and a subscript.
+func isFraction(nodes []*node) bool {
+	if len(nodes) < 3 || !nodes[0].is(raised) || !nodes[2].is(lowered) || nodes[2].is(invisible) {
+		return false
+	}
+	slash := strings.TrimSpace(nodes[1].text)
+	return slash == "/" || slash == "⁄"
 }
 
 // omits reports whether an element is left out.

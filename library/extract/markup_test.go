@@ -41,6 +41,58 @@ func TestHTMLKeepsItsMeaning(t *testing.T) {
 	})
 }
 
+func TestStyleElementsHideText(t *testing.T) {
+	cases := map[string]string{}
+	for css, want := range map[string]string{
+		".x{display:none}": "b", "#i{DISPLAY : none}": "b", "P{display:none}": "b",
+		"h1 a, p.x {color:red; display:\nnone !important} #i{display:block}": "b",
+		"p#i{visibility:hidden}":                                                 "b",
+		`@import "a;{"; /* } */ a{content:"}"} .x{display:none}`:                 "b",
+		"<!-- @media print{a{color:red}} .x{display:none} -->":                   "b",
+		"#i{display:none} .x{display:block}":                                     "b",
+		".x{display:none} .y{display:block}":                                     "a\n\nb",
+		"@media print{a{color:red} .x{display:none}}":                            "a\n\nb",
+		"/* .x{display:none} */ div.x, nav .x, .X, .x:hover, body{display:none}": "a\n\nb",
+	} {
+		const body = "<body><p id=i class='x y'>a</p>b"
+		cases["<style>"+css+"</style>"+body] = want
+		cases[body+"<style>"+css+"</style>"] = want
+	}
+	const hide = "<style>.x{display:none}</style>"
+	cases["<style media=print>p{display:none}</style><p>a"] = "a"
+	cases[hide+"<p class=x style='display:block'>a"] = "a"
+	cases[hide+"<table><tr><th>a<th>b<tr class=x><td>1<td>2<tr><td>3<td>4</table>"] = "a | b\n3 | 4"
+	checkTexts(t, "a.html", cases)
+}
+
+func TestFractions(t *testing.T) {
+	checkTexts(t, "a.html", map[string]string{
+		"1<sup>1</sup>/<sub>2</sub> hours":    "1 1/2 hours",
+		"(<sup>a+b</sup>&frasl;<sub>2</sub>)": "((a+b)/2)",
+		"5 m<sup>2</sup>/s":                   "5 m^2/s",
+	})
+}
+
+func TestAPlaceNamesAllSectionsOfItsPassage(t *testing.T) {
+	long, name := strings.Repeat("Some words. ", 20), strings.Repeat("x", 120)
+	for source, want := range map[string]string{
+		"## A\na\n## B\nb\n### C\nc":                   "A; B",
+		"## P\n### A\na\n### B\nb":                     "P > A; B",
+		"## P\np\n### A\na\n### B\nb":                  "P",
+		"## A\na\n## B\n" + long + "\n## C\nc":         "A|B|C",
+		"## P\np\n### A\n" + long + "\n### B\n" + long: "P|P > B",
+		"## A" + name + "\na\n## B" + name + "\nb":     "A" + name + "|B" + name,
+	} {
+		var places []string
+		for _, p := range read(t, folder(t, map[string]string{"t.md": source})).Passages {
+			places = append(places, p.Place)
+		}
+		if got := strings.Join(places, "|"); got != want {
+			t.Errorf("%q: got %q, want %q", source, got, want)
+		}
+	}
+}
+
 func TestNavigationIsLeftOut(t *testing.T) {
 	const links = `<a href="a">Prev</a> | <a href="b">Up</a> | <a href="c">Next</a>`
 	checkTexts(t, "a.html", map[string]string{
@@ -79,6 +131,7 @@ func TestMarkdownKeepsItsMeaning(t *testing.T) {
 		"The rate is ~~30~~ 38 cents.":                     "The rate is 38 cents.",
 		"料金は~~30~~38円、~~[a](b)\nc~~です":                     "料金は38円、です",
 		"About ~5 or ~~6, 2**10, 10<sup>3</sup>":           "About ~5 or ~~6, 2**10, 10^3",
+		`Use travel\<your name> or \<b>.`:                  "Use travel<your name> or <b>.",
 		"- [x] Submit\n- [ ] Approve":                      "- [x] Submit\n- [ ] Approve",
 		"Run ssh <user>@<host> if a <b, or <title>.":       "Run ssh <user>@<host> if a <b, or <title>.",
 		"See [[Leave rules|the page]] ![[a.png]] [[Pay]].": "See the page Pay.",

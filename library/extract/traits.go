@@ -25,9 +25,6 @@ const (
 	tabPanel // hidden only until a reader selects it
 )
 
-// classesMax bounds the classes that are remembered from style sheets.
-const classesMax = 4096
-
 func (n *node) is(t trait) bool { return n.traits&t != 0 }
 
 func traitsOfTag(tag atom.Atom) trait {
@@ -73,48 +70,14 @@ func traitsOfName(name string) trait {
 	return 0
 }
 
-// traitsOfStyle returns the traits that CSS declarations give.
-func traitsOfStyle(style string) trait {
-	var t trait
-	for declaration := range strings.SplitSeq(strings.ToLower(style), ";") {
-		property, value, _ := strings.Cut(declaration, ":")
-		property, value = strings.TrimSpace(property), strings.TrimSpace(value)
-		switch {
-		case strings.HasPrefix(property, "text-decoration") && strings.Contains(value, "line-through"):
-			t |= invisible
-		case property == "vertical-align" && value == "super":
-			t |= raised
-		case property == "vertical-align" && value == "sub":
-			t |= lowered
-		}
-	}
-	return t
-}
-
-// readStyleSheet remembers rules for single classes, with which word processors export formatting.
-func (t *tree) readStyleSheet(sheet string) {
-	for rule := range strings.SplitSeq(sheet, "}") {
-		selector, style, _ := strings.Cut(rule, "{")
-		class, ok := strings.CutPrefix(strings.TrimPrefix(strings.TrimSpace(selector), "span"), ".")
-		if traits := traitsOfStyle(style); ok && traits != 0 && len(t.classes) < classesMax {
-			t.classes[class] |= traits
-		}
-	}
-}
-
-func (t *tree) readAttribute(n *node, key, value string) {
+func (n *node) readAttribute(key, value string) {
 	switch key {
 	case "class", "role":
 		for name := range strings.FieldsSeq(value) {
-			n.traits |= traitsOfName(strings.ToLower(name)) | t.classes[name]
+			n.traits |= traitsOfName(strings.ToLower(name))
 		}
 	case "id": // often derived from a heading, so it says little
 		n.traits |= traitsOfName(strings.ToLower(value)) & (menuLike | furniture)
-	case "style":
-		n.traits |= traitsOfStyle(value)
-		if strings.Contains(strings.ReplaceAll(strings.ToLower(value), " ", ""), "display:none") {
-			n.traits |= invisible
-		}
 	case "hidden":
 		if value != "until-found" {
 			n.traits |= invisible
@@ -137,9 +100,6 @@ func (t *tree) readAttribute(n *node, key, value string) {
 		} else if err == nil {
 			n.number = int32(number)
 		}
-	}
-	if n.is(tabPanel) {
-		n.traits &^= invisible
 	}
 }
 

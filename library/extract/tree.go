@@ -37,12 +37,15 @@ type node struct {
 type tree struct {
 	open  []*node
 	nodes int
-	// classes holds the traits that the page's style sheets give to classes.
-	classes map[string]trait
+	sheet *styleSheet
 }
 
 func parseTree(text string) (*node, error) {
-	t := &tree{open: []*node{{name: "html"}}, classes: map[string]trait{}}
+	sheet, err := readStyleSheet(text)
+	if err != nil {
+		return nil, err
+	}
+	t := &tree{open: []*node{{name: "html"}}, sheet: sheet}
 	z := html.NewTokenizer(strings.NewReader(text))
 	for t.nodes <= nodesMax {
 		switch kind := z.Next(); kind {
@@ -73,7 +76,6 @@ func (t *tree) top() *node { return t.open[len(t.open)-1] }
 func (t *tree) addText(text string) {
 	parent := t.top()
 	if parent.tag == atom.Style {
-		t.readStyleSheet(text)
 		return
 	}
 	for _, r := range text {
@@ -89,11 +91,14 @@ func (t *tree) start(z *html.Tokenizer, selfClosing bool) {
 	name, hasAttributes := z.TagName()
 	n := &node{name: string(name), tag: atom.Lookup(name), number: 1, rowSpan: 1}
 	n.traits = traitsOfTag(n.tag)
+	css := t.sheet.styles[selector{tag: n.name}]
 	for more := hasAttributes; more; {
 		var key, value []byte
 		key, value, more = z.TagAttr()
-		t.readAttribute(n, string(key), string(value))
+		n.readAttribute(string(key), string(value))
+		css = css.with(t.sheet.ofAttribute(n.name, string(key), string(value)))
 	}
+	css.apply(n)
 	t.closeImplied(n)
 	t.closeTo(depthMax)
 	t.top().children = append(t.top().children, n)

@@ -109,6 +109,11 @@ func TestTextOfAPage(t *testing.T) {
 			"exponent", onePage("BT /F 10 Tf 50 500 Td (10) Tj /F 7 Tf 4 Ts (3) Tj /F 10 Tf 0 Ts ( ml) Tj ET"),
 			"10^3 ml",
 		},
+		{
+			"fraction", onePage("BT /F 10 Tf 50 500 Td (Add 1) Tj /F 7 Tf 3 Ts (1) Tj /F 10 Tf 0 Ts (/) Tj " +
+				"/F 7 Tf -2 Ts (2) Tj ET"),
+			"Add 1 1/2",
+		},
 		{"stroke", onePage(rate + "70 503 m 81 503 l S"), "Pay ~~30~~ 38 cents."},
 		{"underline and grid", onePage(rate + "70 498 m 81 498 l S 0 503 m 400 503 l S"), "Pay 30 38 cents."},
 		{
@@ -133,6 +138,15 @@ func TestTextOfAPage(t *testing.T) {
 		if got := placesAndTexts(readFile(t, e, c.file.bytes())); got != "page 1: "+c.want {
 			t.Errorf("%s: %q", c.name, got)
 		}
+	}
+}
+
+func TestATitleIsNotJoinedToAHeadingOfItsSize(t *testing.T) {
+	found := readFile(t, interpreter(t), onePage(lines(270, 700, 18, "Safety")+
+		lines(50, 672, 18, "Fire")+lines(50, 650, 10, "Leave by the stairs at once.")).bytes())
+	got := placesAndTexts(found)
+	if got != "Fire, page 1: Leave by the stairs at once." || found.Passages[0].Title != "Safety" {
+		t.Errorf("%+v", found.Passages)
 	}
 }
 

@@ -31,7 +31,7 @@ func letters(text string) string {
 
 // markHeadings turns the lines that the outline names into headings. Without an outline, lines in
 // large type are headings.
-func markHeadings(pages []page, body typography, join joiner) {
+func markHeadings(pages []page, title string, body typography, join joiner) {
 	if slices.ContainsFunc(pages, func(p page) bool { return len(p.bookmarks) > 0 }) {
 		for i := range pages {
 			from := 0
@@ -60,8 +60,10 @@ func markHeadings(pages []page, body typography, join joiner) {
 		for at := 0; at < len(p.lines); at++ {
 			n := sameType(p.lines[at:])
 			// Large text that no smaller text follows, as on a poster, is the content itself.
+			// The title may stand above a heading of its own size.
 			if l := p.lines[at]; large(l) && n <= headingLinesMax && at+n < len(p.lines) &&
-				p.lines[at+n].size < l.size && !isSentence(p.lines[at:at+n]) {
+				(p.lines[at+n].size < l.size || i == 0 && l.text == title) &&
+				!isSentence(p.lines[at:at+n]) {
 				rank, _ := slices.BinarySearch(ranks, math.Round(l.size))
 				p.merge(at, n, min(len(ranks)-rank, bookmarkDepthMax), join)
 			} else {
@@ -81,11 +83,12 @@ func isSentence(lines []line) bool {
 	return length > titleBytesMax/2 || strings.HasSuffix(last, ".") || strings.HasSuffix(last, "。")
 }
 
-// sameType counts the leading lines that have one size and follow each other closely.
+// sameType counts the leading lines that have one size and stand closely below each other.
 func sameType(lines []line) int {
 	n := 1
 	for n < len(lines) && math.Abs(lines[n].size-lines[0].size) < 0.5 &&
-		math.Abs(lines[n-1].y-lines[n].y) < 1.6*lines[0].size {
+		math.Abs(lines[n-1].y-lines[n].y) < 1.6*lines[0].size &&
+		lines[n].left <= lines[n-1].right && lines[n-1].left <= lines[n].right {
 		n++
 	}
 	return n

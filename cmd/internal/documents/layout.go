@@ -32,7 +32,7 @@ func layOut(title string, pages []page) *extract.Paged {
 	l := &layout{body: typographyOf(pages), words: wordsOf(pages)}
 	title = titleOf(title, pages[0].lines, l.body)
 	dropRunningHeads(pages, l.body)
-	markHeadings(pages, l.body, l.joined)
+	markHeadings(pages, title, l.body, l.joined)
 	dropContents(pages)
 	for i, p := range pages {
 		first := len(l.blocks)

@@ -104,6 +104,9 @@ func textOf(f font, glyphs []glyph) string {
 		text := run.String()
 		switch {
 		case start == 0 || shift(first) == 0:
+		case shift(first) > 0 && end+1 < len(glyphs) && strings.ContainsRune("/⁄", glyphs[end].r) &&
+			shift(glyphs[end+1]) < 0: // the numerator of a fraction
+			text = " " + text
 		case shift(first) > 0:
 			text = extract.Superscript(glyphs[start-1].r, text)
 		case unicode.IsDigit(glyphs[start-1].r) && unicode.IsDigit(first.r):
