@@ -16,7 +16,7 @@ import (
 // downloadedAtOnce is the size up to which a library is downloaded instead of asking nodes at all.
 const downloadedAtOnce = 10_000_000
 
-// libraryModel is what both ways of searching need to turn a question into numbers.
+// libraryModel holds the encoder and lexicon that both ways of searching use.
 type libraryModel struct {
 	// encoder is nil for the built-in embedding.
 	encoder *encoder.Encoder
@@ -25,7 +25,7 @@ type libraryModel struct {
 	lexicon *search.Lexicon
 }
 
-// libraryParts are what questions need: all texts, or the means to ask nodes.
+// libraryParts hold all texts, or the means to ask nodes.
 type libraryParts struct {
 	libraryModel
 

@@ -22,6 +22,8 @@ const (
 	// rankingTime is the budget of [LibraryOptions.Padded]. Eight rows of the largest size take about
 	// half of it.
 	rankingTime = time.Second
+	// wasmSlowdown is the factor by which both budgets grow in a browser.
+	wasmSlowdown = 5
 	// rankedOfRow bounds that time for a row of very many short passages.
 	rankedOfRow = 1024
 	// shortlisted is the number of passages of a downloaded library that are ranked by their text, for
@@ -86,7 +88,14 @@ func (c *Client) padded(ctx context.Context, budget time.Duration, f func()) {
 	defer runtime.UnlockOSThread()
 	work := c.effort()
 	f()
-	for budget > 0 && work.spent(0) > budget {
+	used := work.spent(0)
+	if w, ok := work.(clockWork); ok { // Its estimate needs gas, which only a guest has.
+		used = w.now().Sub(w.began)
+	}
+	if runtime.GOARCH == "wasm" {
+		budget *= wasmSlowdown
+	}
+	for budget > 0 && used > budget {
 		budget *= 2
 	}
 	work.useUp(ctx, budget)

@@ -26,21 +26,22 @@ const (
 func rowsOf(scores, words []int32, index *library.Index, rows int) []int {
 	weights := make([]float64, rows)
 	var order []int
-	weigh := func(best []int) {
+	weigh := func(best []int, votes func(passage int) int32) {
 		for i, passage := range best {
 			row := index.Row(passage)
 			if !slices.Contains(order, row) {
 				order = append(order, row)
 			}
 			if i < passagesWeighed {
-				weights[row] += 1 / float64(i+1)
+				weights[row] += float64(votes(passage)) / float64(i+1)
 			}
 		}
 	}
-	weigh(bestScores(scores, passagesRanked))
+	weigh(bestScores(scores, passagesRanked), func(int) int32 { return 1 })
 	count := rowsOfCall
 	if words != nil {
-		weigh(bestScores(words, wordsWeighed))
+		// A passage without any of the words only fills the list, and has no vote.
+		weigh(bestScores(words, wordsWeighed), func(p int) int32 { return min(words[p], 1) })
 		count += rowsOfCall
 	}
 	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(weights[b], weights[a]) })

@@ -24,7 +24,8 @@ Hugging Face Hub: for English, or a multilingual one if most texts are in
 another language. Without a network it uses the weaker built-in embedding.
 
 A rebuild keeps the existing file's encoder, encodes only changed passages, and
-raises the serial number, by which clients recognise a newer version.`
+raises the serial number, by which clients recognise a newer version. A library
+without an encoder gets one unless you pass --encoder builtin.`
 
 // libraryFileEnd is how the names of collections end.
 const libraryFileEnd = ".library"

@@ -18,6 +18,8 @@ const (
 	// A lexicon's postings take at most postingsPerPassage bytes for each passage, within
 	// postingsLeast and postingsMost.
 	postingsPerPassage, postingsLeast, postingsMost = 64, 1 << 20, 32 << 20
+	// termsPerPassage is more than the bytes of a passage.
+	termsPerPassage = 1 << 13
 )
 
 // Lexicon is the public word index of a library. It has the number of passages that contain each
@@ -142,7 +144,8 @@ func ParseLexicon(data []byte, passages int) (*Lexicon, error) {
 	all := uint64(passages)
 	x := &Lexicon{passages: passages, length: next(all << 16)}
 	listed, key := next(all), uint64(0)
-	for valid && len(data) > 0 && len(x.entries) < TermsMax {
+	most, posted := min(TermsMax, all*termsPerPassage), 0
+	for valid && len(data) > 0 && uint64(len(x.entries)) < most {
 		step := next(1<<32 - 1 - key)
 		key += step
 		count := next(all)
@@ -153,6 +156,8 @@ func ParseLexicon(data []byte, passages int) (*Lexicon, error) {
 			valid = valid && end <= all
 		}
 		postings = postings[:len(postings)-len(data)]
+		posted += len(postings)
+		valid = valid && posted <= postingsMost
 		x.entries = append(x.entries, entry{uint32(key), uint32(count), postings})
 	}
 	if !valid || len(data) > 0 {

@@ -126,6 +126,7 @@ const shortlistShift = 2
 // work is the same for all questions.
 func (q *Query) Shortlist() Shortlist {
 	weights := make([]int32, len(q.lexicon.entries))
+	clear(weights) // Otherwise the question would decide which pages the kernel has to map.
 	for _, t := range q.terms {
 		if t.entry >= 0 {
 			weights[t.entry] = int32(t.weight * q.words * float64(q.unit>>shortlistShift) / 16)
@@ -185,7 +186,7 @@ func (q *Query) Rank(candidates []Candidate) []Hit {
 	return hits
 }
 
-// overlap is what a passage has of a question.
+// overlap counts the terms that a passage shares with a question.
 type overlap struct {
 	// length counts all terms of the passage, and times those of the question, by their indices.
 	length int

@@ -193,3 +193,13 @@ func TestPassageVector(t *testing.T) {
 		t.Errorf("%v, want %v", got, want)
 	}
 }
+
+func TestLexiconIsBoundedByItsPassages(t *testing.T) {
+	data := append([]byte{1, 0}, slices.Repeat([]byte{1, 1}, termsPerPassage+1)...)
+	if _, err := ParseLexicon(data, 1); err == nil {
+		t.Error("one passage has more terms than bytes")
+	}
+	if _, err := ParseLexicon(data, 2); err != nil {
+		t.Error(err)
+	}
+}

@@ -2,8 +2,8 @@
 // near the question. A question is embedded on the client, so no other party sees it or its vector.
 //
 // [Passage] and [Question] use only integer arithmetic and no tables of the Go distribution, so
-// every machine and every Go version computes the same vectors. [Rank] reranks the passages that a
-// search returned, using their full text.
+// every machine and every Go version computes the same vectors. [Rank] is the baseline of the
+// training scripts; searches have a ranking of their own.
 //
 // Libraries use this embedding only if they are built without a sentence encoder.
 package embed

@@ -125,7 +125,7 @@ func measurePassage(
 	}, vectors[0], nil
 }
 
-// measureQuestion measures a question to an open encoder, and what a new process does for one.
+// measureQuestion measures a question with an open encoder, and with one that must first be read.
 func (b *bench) measureQuestion(
 	ctx context.Context, f *benchfile.File, name string, module, model []byte,
 ) error {

@@ -66,6 +66,10 @@ func Build(ctx context.Context, passages []library.Passage, o Options) (*Built, 
 	} else if err != nil {
 		return nil, err
 	}
+	if o.Encoder == "" && encoder != nil && o.Previous != nil && o.Previous.Header.Encoder == "" {
+		o.Notice("This library now gets a sentence encoder, which needs cluster level 5 and newer " +
+			"clients. --encoder builtin keeps the old format.")
+	}
 	serial := o.Serial
 	if o.Previous != nil {
 		serial = cmp.Or(serial, o.Previous.Header.Serial)
@@ -93,7 +97,8 @@ func (o Options) choose(ctx context.Context, passages []library.Passage) (*libra
 	case source == "" && o.Previous != nil && o.Previous.Header.Encoder != "":
 		encoder, err := o.Previous.Encoder()
 		if err != nil {
-			return nil, fmt.Errorf("read the encoder of the existing library: %w with --encoder", err)
+			return nil, fmt.Errorf("read the encoder of the existing library (--encoder replaces it): %w",
+				err)
 		}
 		return encoder, nil
 	case source == "":

@@ -4,9 +4,11 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/internal/clock"
 )
 
 // BrainPrefix marks a value of [Options.With] as the name of a chat Brain.
@@ -18,6 +20,8 @@ const (
 	promptTokens = 768
 	// promptBytes is more text than fits those tokens.
 	promptBytes = 8 * promptTokens
+	// promptPeriod is far more than the time to quote ten passages of the most lines.
+	promptPeriod = 20 * time.Millisecond
 )
 
 // Brain writes answers with a chat Brain, so that nodes see neither question nor passages.
@@ -52,10 +56,25 @@ func (b *Brain) Write(ctx context.Context, question string, passages []Passage) 
 	return w, nil
 }
 
+// paddedPrompt returns the prompt after a whole number of periods, because a library's author
+// decides how long its passages take to quote.
+func paddedPrompt(question string, passages []Passage, now func() time.Time) string {
+	start := now()
+	// The question comes first as well as last, because the end is dropped if the text is too long.
+	text := "Answer this question from the quoted passages, in a few sentences: " + question + "\n\n" +
+		quote(passages) + "Question: " + question + "\n"
+	elapsed := now().Sub(start)
+	for end := elapsed.Truncate(promptPeriod) + promptPeriod; elapsed < end; {
+		elapsed = now().Sub(start)
+	}
+	return text
+}
+
 func (b *Brain) reply(ctx context.Context, question string, passages []Passage) (Written, error) {
 	if b.Last {
 		defer b.Client.Close()
 	}
+	text := paddedPrompt(question, passages, clock.System)
 	brain, err := b.Client.Open(ctx, b.Name, b.Options)
 	if err != nil {
 		return Written{}, err
@@ -69,9 +88,6 @@ func (b *Brain) reply(ctx context.Context, question string, passages []Passage) 
 	if err != nil {
 		return Written{}, err
 	}
-	// The question comes first as well as last, because the end is dropped if the text is too long.
-	text := "Answer this question from the quoted passages, in a few sentences: " + question + "\n\n" +
-		quote(passages) + "Question: " + question + "\n"
 	m, whole := brain.Manifest(), len(text)
 	text = strings.ToValidUTF8(text[:min(len(text), promptBytes, m.Request[0].MaxBytes)], "")
 	reply, err := chat.Reply(ctx, []client.Message{{Role: abi.RoleUser, Content: text}},
