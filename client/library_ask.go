@@ -48,6 +48,9 @@ type Found struct {
 	// NoFit reports that no passage seems to answer the question, so that Passages are only the
 	// nearest ones. It is an estimate, and as secret as the question: no call may depend on it.
 	NoFit bool `json:"no_fit"`
+	// QuestionTruncated reports that the encoder read only the beginning of the question; exact words
+	// count in all of it. It is as secret as the question: no call may depend on it.
+	QuestionTruncated bool `json:"question_truncated,omitempty"`
 	// Signed are the nodes that signed the same answer, or, where this machine searched, the same
 	// header. With one it is that node's word; Alone says why there was no other.
 	Signed []Signer `json:"signed"`
@@ -152,6 +155,7 @@ func (l *Library) Ask(ctx context.Context, question string) (_ *Found, err error
 	if err != nil {
 		return nil, err
 	}
+	found.QuestionTruncated = q.truncated
 	read := func() []scoredPassage { return parts.shortlist(q) }
 	if parts.texts == nil {
 		rows, err := l.askNodes(ctx, parts, q, cost)

@@ -83,6 +83,17 @@ func TestLibraryWithEncoder(t *testing.T) {
 	}
 }
 
+func TestLongQuestionIsReportedAsTruncated(t *testing.T) {
+	s, _ := encodedHandbook(t)
+	_, _, u := twoNodes(t, s)
+	l := u.library(t, secretly())
+	find(t, l, "fetch the encoder")
+	short, long := find(t, l, "tax0ish"), find(t, l, strings.Repeat("Hello. ", 85)+"tax0ish")
+	if short.QuestionTruncated || !long.QuestionTruncated || short.Traffic != long.Traffic {
+		t.Errorf("short: %+v\nlong: %+v", short, long)
+	}
+}
+
 // TestEncoderIsNoReasonToDownload checks that the encoder's bytes, which both ways need, do not
 // count towards the cost at which the client downloads a library.
 func TestEncoderIsNoReasonToDownload(t *testing.T) {

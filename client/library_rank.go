@@ -33,6 +33,9 @@ const (
 
 // libraryQuestion is a question that is ready for a search.
 type libraryQuestion struct {
+	// truncated reports that the encoder read only the beginning of the text.
+	truncated bool
+
 	text    string
 	numbers []int32
 	// query and words are zero if the parts have no lexicon.
@@ -60,11 +63,11 @@ func (l *Library) encodeQuestion(
 		embed.Question("Load the tables.")
 	} else {
 		embed.Letter('.')
-		vector, err := parts.encoder.Question(ctx, text)
+		vector, truncated, err := parts.encoder.Question(ctx, text)
 		if err != nil {
 			return nil, fmt.Errorf("encode the question: %w", err)
 		}
-		q.numbers = search.QuestionVector(vector)
+		q.numbers, q.truncated = search.QuestionVector(vector), truncated
 	}
 	l.client.padded(ctx, wordsTime, func() {
 		if parts.encoder == nil {

@@ -66,6 +66,8 @@ type Rows struct {
 	Hidden int
 	// Fractions are the inputs for which a percentage such as 12.5% was read as 0.125.
 	Fractions []string
+	// Unassigned are the inputs that the rows can need, but that no column feeds.
+	Unassigned []string
 
 	// kept has the indices of the columns that [Rows.Kept] returns, and keptNames their names.
 	kept      []int
@@ -137,7 +139,7 @@ func (b *Brain) ReadRows(r io.Reader, o RowOptions) (*Rows, error) {
 	}
 	out := &Rows{
 		Columns: list.Columns, Ignored: list.Ignored, Encoding: list.Encoding, Sheets: list.Sheets,
-		Sheet: list.Sheet, Hidden: list.Hidden, Fractions: list.Fractions,
+		Sheet: list.Sheet, Hidden: list.Hidden, Fractions: list.Fractions, Unassigned: list.Unassigned,
 		kept: list.Kept, keptNames: list.KeptNames, original: o.Original, together: o.Together,
 		ahead: make(map[int]rowReply),
 	}

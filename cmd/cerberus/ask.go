@@ -155,6 +155,7 @@ func (g *globals) ask(c *cobra.Command, args []string, f *askFlags) (err error) 
 	if err := refuseFlags(c, libraryOnly(), args[0], "a Brain", "libraries"); err != nil {
 		return err
 	}
+	o.progress.done() // notices about the request follow
 	if err := g.noticeFile(args[1:]); err != nil {
 		return err
 	}
@@ -277,11 +278,16 @@ func (g *globals) noticeFile(args []string) error {
 		return nil //nolint:nilerr // then it is a text
 	}
 	name := plain(args[0])
-	_, err := fmt.Fprintf(g.err, "%q is a file; to ask about its contents, use @%s\n", name, name)
-	if err != nil {
-		return fmt.Errorf("write notice: %w", err)
+	return g.noticeLine(fmt.Sprintf("%q is a file; to ask about its contents, use %s", name,
+		shellQuote("@"+name)))
+}
+
+// shellQuote returns a text as one word of a POSIX shell.
+func shellQuote(text string) string {
+	if !strings.ContainsAny(text, " \t!\"#$&'()*;<>?[\\]^`{|}~") {
+		return text
 	}
-	return nil
+	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }
 
 // pathBytesMax bounds what is taken for the name of a file.

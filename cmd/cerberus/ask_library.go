@@ -192,6 +192,11 @@ func (a *writtenAnswer) text() string {
 
 // printFound prints an answer, if one was written, the passages, and how they were found.
 func (g *globals) printFound(f *client.Found, answer *writtenAnswer, learned string) error {
+	if f.QuestionTruncated {
+		if err := g.noticeLine(truncatedLine); err != nil {
+			return err
+		}
+	}
 	if g.brief() {
 		return g.printf("%s", briefFound(f, answer, allowsBold()))
 	}

@@ -21,10 +21,15 @@ const (
 	matchedShown = 6
 
 	noFitLine = "no passage fits this question; these are only the nearest"
+	guessLine = "     a guess, which may not answer the question:\n"
+
+	truncatedLine = "the question is long: only its beginning was searched by meaning; " +
+		"put the main point first"
 )
 
 // briefFound returns a library's result for a person: the written answer with the sources that it
-// cites, or else the best passage and excerpts of the next.
+// cites, or else the best passage and excerpts of the next. If no passage fits, the best is
+// shown as a guess, because that verdict can be wrong.
 func briefFound(f *client.Found, answer *writtenAnswer, bold bool) string {
 	var b strings.Builder
 	switch {
@@ -47,7 +52,9 @@ func briefFound(f *client.Found, answer *writtenAnswer, bold bool) string {
 		p := f.Passages[i]
 		b.WriteString(sourceLine(i, p) + matchedLine(p))
 		switch {
-		case answer != nil || f.NoFit:
+		case answer != nil || f.NoFit && i > 0:
+		case f.NoFit:
+			b.WriteString(guessLine + indent(emphasize(p, p.Text, bold)) + "\n")
 		case i == 0:
 			b.WriteString(indent(emphasize(p, p.Text, bold)) + "\n")
 		default:

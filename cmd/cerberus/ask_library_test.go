@@ -81,7 +81,7 @@ func TestFoundIsPrintedWithWhatItRestsOn(t *testing.T) {
 func TestLibraryRefusalsSayWhatToDo(t *testing.T) {
 	for want, err := range map[string]error{
 		"in quotes": askArguments(&cobra.Command{}, []string{"handbook", "who", "signs"}),
-		"--name":    nameOfBrain(&client.RPCError{Reason: "name_taken", Field: "name"}),
+		"--name":    publishAdvice(&client.RPCError{Reason: "name_taken", Field: "name"}),
 	} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", want, err)
@@ -116,7 +116,19 @@ func TestBriefFound(t *testing.T) {
 	}
 	f.NoFit = true
 	got = briefFound(f, nil, false)
-	if !strings.HasPrefix(got, "no passage fits") || strings.Contains(got, "with X") {
+	if !strings.HasPrefix(got, "no passage fits") || strings.Contains(got, "Far off") ||
+		!strings.Contains(got, guessLine+"     Not together\n\n     with X.\n") {
 		t.Errorf("without a fit:\n%s", got)
+	}
+}
+
+func TestTruncatedQuestionIsNoticed(t *testing.T) {
+	for truncated, want := range map[bool]string{false: "", true: truncatedLine + "\n"} {
+		var notices strings.Builder
+		g, f := &globals{streams: streams{out: io.Discard, err: &notices}}, sampleFound()
+		f.QuestionTruncated = truncated
+		if err := g.printFound(f, nil, ""); err != nil || notices.String() != want {
+			t.Errorf("got %q, %v; want %q", notices.String(), err, want)
+		}
 	}
 }

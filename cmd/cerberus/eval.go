@@ -99,6 +99,7 @@ func (g *globals) eval(
 	if err != nil {
 		return err
 	}
+	o.progress.done()
 	if err := errors.Join(g.showPublicFields(o, brain), g.noticeTable(table)); err != nil {
 		return err
 	}

@@ -47,7 +47,7 @@ func newLibraryPublish(g *globals) *cobra.Command {
 			}
 			record, err := o.PublishLibrary(ctx, f, info.Size())
 			if err != nil {
-				return nameOfBrain(err)
+				return publishAdvice(err)
 			}
 			o.progress.done()
 			row := newLibraryRow(record)
@@ -62,16 +62,23 @@ func newLibraryPublish(g *globals) *cobra.Command {
 	return c
 }
 
-// nameOfBrain says what to do where a Brain has the library's name.
-func nameOfBrain(err error) error {
+// publishAdvice names the flag of "library build" that resolves a node's refusal.
+func publishAdvice(err error) error {
 	var refused *client.RPCError
-	if !errors.As(err, &refused) || refused.Reason != "name_taken" {
+	if !errors.As(err, &refused) {
 		return err
 	}
-	taken := *refused
-	taken.Message = "a Brain already has the library's name"
-	taken.Fix = "Rebuild the library with another --name"
-	return &taken
+	advised := *refused
+	switch refused.Reason {
+	case "name_taken":
+		advised.Message = "a Brain already has the library's name"
+		advised.Fix = "Rebuild the library with another --name"
+	case "serial_used":
+		advised.Fix = "Rebuild the library with a --serial above the newest one"
+	default:
+		return err
+	}
+	return &advised
 }
 
 // libraryRow is a library in the listing.

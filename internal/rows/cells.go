@@ -172,9 +172,7 @@ func (r *reader) cell(to place, c ingest.Cell) (v any, there bool, err error) {
 		}
 		v, ok := r.value(f, c.Text)
 		if !ok {
-			choices := strings.Join(f.Values, ", ")
-			return nil, false, ingest.Coded(CodeChoice, c.Errorf("%s is not one of %s", f.Name, choices),
-				"field", f.Name, "choices", choices)
+			return nil, false, notAChoice(c, f.Name, f.Values)
 		}
 		return v, true, nil
 	case abi.FieldNumber, abi.FieldNumbers:
@@ -208,7 +206,35 @@ func (r *reader) numberFor(name string, c ingest.Cell) (any, error) {
 	if v, ok := ingest.Truth(c.Text); ok {
 		return v, nil
 	}
+	if choices := r.namedCodes(name); choices != nil {
+		return nil, notAChoice(c, name, choices)
+	}
 	return nil, inCell(c, name, err)
+}
+
+// notAChoice returns the error for a cell that has none of a field's choices.
+func notAChoice(c ingest.Cell, field string, choices []string) error {
+	list := strings.Join(choices, ", ")
+	return ingest.Coded(CodeChoice, c.Errorf("%s is not one of %s", field, list),
+		"field", field, "choices", list)
+}
+
+// namedCodes lists the numbers of an input that have names, such as "0 (female)". It prefers the
+// English names.
+func (r *reader) namedCodes(name string) (list []string) {
+	if r.texts == nil {
+		return nil
+	}
+	for _, tag := range append([]string{"en"}, slices.Sorted(maps.Keys(r.texts.Languages))...) {
+		values := r.texts.Languages[tag].Inputs[name].Values
+		for _, code := range slices.Sorted(maps.Keys(values)) {
+			list = append(list, code+" ("+values[code]+")")
+		}
+		if list != nil {
+			break
+		}
+	}
+	return list
 }
 
 // numberOf reads a number as the table writes them.

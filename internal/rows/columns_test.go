@@ -67,6 +67,18 @@ func TestNearMisses(t *testing.T) {
 	}
 }
 
+func TestNamedChoicesAreListed(t *testing.T) {
+	m, texts := shipped(t, "medical")
+	for pair, want := range map[string]string{
+		"sex=M": "sex is not one of 0 (female), 1 (male)", "age=old": "age: not a number",
+	} {
+		_, err := rows.Values([]string{"exam=heart", pair}, m, texts, rows.Options{})
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v, want %q", pair, err, want)
+		}
+	}
+}
+
 func TestKeptColumns(t *testing.T) {
 	list, err := read(t, reviews, ",note,text,note,,secret,label\n0,a,good,b,c,d,positive\n",
 		rows.Options{Ignore: []string{"secret"}})

@@ -52,6 +52,8 @@ type List struct {
 	Hidden int
 	// Fractions are the inputs for which a percentage was read as a fraction.
 	Fractions []string
+	// Unassigned are the inputs that the rows can need, but that no column feeds.
+	Unassigned []string
 }
 
 // Row is one request.
@@ -85,7 +87,7 @@ func Read(raw []byte, m *abi.Manifest, texts *about.Section, o Options) (*List, 
 	r.findDecimal()
 	list := &List{
 		Columns: r.columnNames(), Ignored: r.ignored, Labelled: r.label >= 0,
-		Kept: r.kept, KeptNames: r.keptNames(),
+		Kept: r.kept, KeptNames: r.keptNames(), Unassigned: r.open(),
 		Encoding: r.file.Encoding, Sheets: r.file.Sheets(), Sheet: r.table.Sheet,
 	}
 	rows := r.table.Rows

@@ -147,7 +147,7 @@ func (b *bench) measureQuestion(
 			return err
 		}
 		start := time.Now()
-		_, err = e.Question(ctx, "How do I get my files back?")
+		_, _, err = e.Question(ctx, "How do I get my files back?")
 		questions = append(questions, time.Since(start))
 		return err
 	})

@@ -65,6 +65,15 @@ func TestNoPassageFitsComesBeforeGuesses(t *testing.T) {
 	}
 }
 
+func TestTruncatedQuestionIsMarked(t *testing.T) {
+	v, found := newVisitor(t), twoPassages()
+	v.server.library.shelf = fixedShelf{found: found}
+	wantText(t, ask(v), "!only its beginning")
+	found.QuestionTruncated = true
+	v.server.library.shelf = fixedShelf{found: found}
+	wantText(t, ask(v), "only its beginning")
+}
+
 func TestIncompleteAnswersAreMarked(t *testing.T) {
 	v := newVisitor(t)
 	v.server.library.shelf = fixedShelf{found: twoPassages()}

@@ -52,7 +52,7 @@ func BenchmarkQuestion(b *testing.B) {
 		b.Fatal(err)
 	}
 	for b.Loop() {
-		if _, err := e.Question(b.Context(), "How do I restore a backup?"); err != nil {
+		if _, _, err := e.Question(b.Context(), "How do I restore a backup?"); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -104,27 +104,31 @@ func (e *Encoder) Passages(
 }
 
 // Question returns the vector of the start of a secret text, in a time that does not depend on the
-// text. For a short text it is the vector that [Encoder.Passages] returns. Question fails only if
-// ctx ends.
-func (e *Encoder) Question(ctx context.Context, text string) ([]int16, error) {
-	slots := e.questionWindow(text)
+// text. For a short text it is the vector that [Encoder.Passages] returns; truncated reports that
+// the end of a longer one was left out. Question fails only if ctx ends.
+func (e *Encoder) Question(
+	ctx context.Context, text string,
+) (vector []int16, truncated bool, err error) {
+	slots, truncated := e.questionWindow(text)
 	pool := cores.New(0)
 	defer pool.Close()
-	vector := e.vector(ctx, e.model.NewState(pool, e.products.On(pool)), [][]int32{slots})
+	vector = e.vector(ctx, e.model.NewState(pool, e.products.On(pool)), [][]int32{slots})
 	if vector == nil {
-		return nil, ctx.Err()
+		return nil, false, ctx.Err()
 	}
-	return vector, nil
+	return vector, truncated, nil
 }
 
 // questionWindow returns a fixed number of slots for a text, after a fixed time.
-func (e *Encoder) questionWindow(text string) []int32 {
-	slots := make([]int32, min(questionSlots, e.graph.Context))
+func (e *Encoder) questionWindow(text string) (slots []int32, truncated bool) {
+	slots = make([]int32, min(questionSlots, e.graph.Context))
 	start := e.now()
 	ids := e.tokenise(cut(text, QuestionBytesMax), questionNormalMax)
-	copy(slots, e.frame(ids[:min(len(ids), len(slots)-e.frameSlots())]))
+	room := len(slots) - e.frameSlots()
+	copy(slots, e.frame(ids[:min(len(ids), room)]))
+	truncated = len(text) > QuestionBytesMax || len(ids) > room
 	e.pad(start)
-	return slots
+	return slots, truncated
 }
 
 // pad hides how long tokenising a question took. It completes a period that the slowest table stays

@@ -36,7 +36,7 @@ func passages(t *testing.T, e *Encoder, texts ...string) [][]int16 {
 
 func question(t *testing.T, e *Encoder, text string) []int16 {
 	t.Helper()
-	vector, err := e.Question(t.Context(), text)
+	vector, _, err := e.Question(t.Context(), text)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -105,6 +105,19 @@ func TestLongPassagesCountWhole(t *testing.T) {
 	}
 }
 
+func TestQuestionReportsTruncation(t *testing.T) {
+	t.Parallel()
+	e, spaces := tiny(t), strings.Repeat(" ", QuestionBytesMax-1)
+	for text, want := range map[string]bool{
+		strings.Repeat("a ", 126): false, strings.Repeat("a ", 127): true,
+		spaces + "a": false, spaces + " a": true,
+	} {
+		if _, got, err := e.Question(t.Context(), text); err != nil || got != want {
+			t.Errorf("%d bytes: got %t, %v; want %t", len(text), got, err, want)
+		}
+	}
+}
+
 func TestProgressAndCancellation(t *testing.T) {
 	t.Parallel()
 	e, texts := tiny(t), slices.Repeat([]string{"text"}, 1000)
@@ -121,7 +134,7 @@ func TestProgressAndCancellation(t *testing.T) {
 	if !errors.Is(err, context.Canceled) || vectors != nil || last == len(texts) {
 		t.Errorf("got %d vectors after %d texts, and %v", len(vectors), last, err)
 	}
-	if _, err := e.Question(ctx, "text"); !errors.Is(err, context.Canceled) {
+	if _, _, err := e.Question(ctx, "text"); !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v for a question", err)
 	}
 }
@@ -143,7 +156,7 @@ func TestQuestionsTakeEqualSlotsAndTime(t *testing.T) {
 		} {
 			elapsed := -tick
 			e.now = func() time.Time { elapsed += tick; return time.Time{}.Add(elapsed) }
-			if slots := e.questionWindow(text); len(slots) != questionSlots || elapsed != want {
+			if slots, _ := e.questionWindow(text); len(slots) != questionSlots || elapsed != want {
 				t.Errorf("%.20q took %d slots and %v, want %d and %v", text, len(slots), elapsed,
 					questionSlots, want)
 			}
