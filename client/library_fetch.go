@@ -22,7 +22,7 @@ type fetchedRows struct {
 }
 
 // askNodes searches, fetches rows and hangs up. From the moment that the search is signed, no
-// answer changes what is sent: what is wrong with one is told at the end.
+// answer changes the calls: an invalid one is reported at the end.
 func (l *Library) askNodes(
 	ctx context.Context, parts *libraryParts, q *libraryQuestion, cost *trafficSum,
 ) (_ *fetchedRows, err error) {

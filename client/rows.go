@@ -122,11 +122,11 @@ type Row struct {
 	File string
 }
 
-// ReadRows reads a table: an xlsx workbook, what spreadsheets save as CSV, with commas, semicolons
+// ReadRows reads a table: an xlsx workbook, CSV as spreadsheets save it, with commas, semicolons
 // or tabs, or rows in JSON, one a line or in an array. Its columns are the fields of a request, and
 // the keys of fields that hold several numbers, by the manifest's names or those that [Brain.About]
 // has. Other columns stay on this machine, unless their name resembles that of an input without a
-// column. What is wrong with the table as a whole is an error; a row that is no request says so
+// column. A fault of the table as a whole is an error; a row that is no request says so
 // itself. Both have a [ProblemInput].
 func (b *Brain) ReadRows(r io.Reader, o RowOptions) (*Rows, error) {
 	raw, options, err := readRowFile(r, o)

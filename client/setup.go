@@ -67,7 +67,13 @@ func (c *Client) RemoveSetup(d abi.Digest) error {
 	if !trusted {
 		return fmt.Errorf("%w: setup %s is not trusted: see `cerberus setup list`", ErrUsage, d)
 	}
-	return errors.Join(c.store.Remove(setupName(d, pinSuffix)),
+	files, err := c.store.List(setupFolder)
+	for _, f := range files {
+		if strings.HasPrefix(f, setupName(d, ".")) && strings.HasSuffix(f, ownSuffix) {
+			err = errors.Join(err, c.store.Remove(f))
+		}
+	}
+	return errors.Join(err, c.store.Remove(setupName(d, pinSuffix)),
 		c.store.Remove(setupName(d, setupSuffix)))
 }
 

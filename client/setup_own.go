@@ -43,4 +43,8 @@ func (c *Client) ownsSetup(cluster string, d abi.Digest) bool {
 	return err == nil && trusted
 }
 
-func ownSetupName(cluster string, d abi.Digest) string { return setupName(d, "."+cluster+".own") }
+const ownSuffix = ".own"
+
+func ownSetupName(cluster string, d abi.Digest) string {
+	return setupName(d, "."+cluster+ownSuffix)
+}

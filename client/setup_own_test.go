@@ -70,4 +70,8 @@ func TestOwnSetupCountsForItsClusterOnly(t *testing.T) {
 		t.Fatal(err)
 	}
 	refused("a removed setup", u)
+	if err := u.TrustSetupDigest(setup.Verifier().Digest()); err != nil {
+		t.Fatal(err)
+	}
+	refused("a removed setup that is pinned again", u)
 }

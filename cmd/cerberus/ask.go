@@ -146,6 +146,13 @@ func (g *globals) ask(c *cobra.Command, args []string, f *askFlags) (err error) 
 	f.AcceptNew = g.accept
 	brain, err := o.Open(c.Context(), args[0], f.OpenOptions)
 	if noBrain(err) {
+		if request.file != "" {
+			text, err := g.decodeRequest(request, f.rows.Encoding)
+			if err != nil {
+				return err
+			}
+			request.bytes = text
+		}
 		bindWriter(write, o, client.OpenOptions{AcceptNew: g.accept, Payment: f.Payment}, true)
 		return g.askLibrary(c, o, args, request, f.library.LibraryOptions, write, err)
 	}

@@ -29,8 +29,8 @@ func isValue(arg string) bool {
 	return ok && name != "" && !isFile(arg) && !strings.ContainsAny(name, "{[\"\n")
 }
 
-// askArgumentList asks a Brain about its arguments: several files, values, or else first, which is
-// what the first argument stands for.
+// askArgumentList asks a Brain about its arguments: several files, values, or else the request
+// first.
 func (g *globals) askArgumentList(
 	c *cobra.Command, o *opened, brain *client.Brain, args []string, first request, f *askFlags,
 ) (err error) {
@@ -41,6 +41,9 @@ func (g *globals) askArgumentList(
 		first.bytes, err = brain.ParseValues(args, f.rows.RowOptions)
 	case first.file == "" || f.row != "" || isTable(brain, first):
 	case len(f.rows.Columns) > 0: // only a table has columns
+		if f.local {
+			return usagef("--local takes one request, but %s is a table", plain(first.file))
+		}
 		table, err := brain.ReadRows(bytes.NewReader(first.bytes), f.rows.RowOptions)
 		if err != nil {
 			return err
@@ -70,7 +73,7 @@ func (g *globals) decodeRequest(r request, encoding string) ([]byte, error) {
 	if e, ok := errors.AsType[*ingest.InputError](err); ok && e.Code == ingest.CodeEncoding {
 		return nil, usagef("%s: %w", plain(r.file), err)
 	}
-	if legacy == "" { // the request's check reports other errors, with what the Brain expects
+	if legacy == "" { // the request's check reports other errors, with the Brain's fields
 		return r.bytes, nil
 	}
 	return []byte(text), g.noticeLine(encodingLine(plain(r.file), legacy))

@@ -10,7 +10,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 )
 
-// printAnswer prints an answer, with what people call its label where the Brain says that. In a
+// printAnswer prints an answer, with the display name of its label if the Brain has one. In a
 // pipe or a file the text has the label alone: scripts read it.
 func (g *globals) printAnswer(brain *client.Brain, r *client.Result) error {
 	words := brain.About(userLanguage())
@@ -101,7 +101,7 @@ func answerText(brain *client.Brain, r *client.Result, note string) string {
 	return strings.Join(lines, "\n")
 }
 
-// attestationLine says more of an attestation than its state, or what can be done about it.
+// attestationLine describes an attestation's state, with details or the next step.
 func attestationLine(r *client.Result) string {
 	switch a := r.Attestation; a.State {
 	case client.AttestationVerified:

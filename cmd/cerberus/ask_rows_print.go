@@ -61,7 +61,7 @@ func encodingLine(what, encoding string) string {
 	return fmt.Sprintf("read %s as %s; if characters look wrong, set --encoding", what, encoding)
 }
 
-// limitsLine returns the first sentence of what a Brain must not be used for, or "".
+// limitsLine returns the first sentence of a Brain's limits of use, or "".
 func limitsLine(brain *client.Brain) string {
 	text := cmp.Or(brain.About(userLanguage()).NotFor, brain.Manifest().LimitsOfUse)
 	for _, end := range []string{". ", "。"} {
@@ -82,7 +82,7 @@ func (g *globals) noticeLimits(brain *client.Brain, r *client.Result) error {
 	return g.noticeLine(limitsLine(brain))
 }
 
-// rowName returns what a row is called in the output: its file, or else its line.
+// rowName returns a row's name in the output: its file, or else its line.
 func rowName(line int, file string) string {
 	return cmp.Or(plain(file), "line "+strconv.Itoa(line))
 }
@@ -123,8 +123,12 @@ func (g *globals) printRow(brain *client.Brain, a csvask.Answer) error {
 	if note := labelWarning(a.Precision); note != "" {
 		checked += "; " + note
 	}
-	if a.NotGiven != nil {
+	if a.NotGiven != nil && g.terminal() {
 		checked += "  " + a.NotGiven.String()
+	} else if a.NotGiven != nil { // Scripts expect the line to end with the attestation.
+		if err := g.noticeLine(row + ": " + a.NotGiven.String()); err != nil {
+			return err
+		}
 	}
 	return g.printf("%s: %s  attestation: %s%s\n%s", row, plain(answerText(brain, a.Result, name)),
 		checked, keptText(a.Kept), noticeLines(a.Notices))

@@ -68,11 +68,8 @@ func newBench(g *globals) *cobra.Command {
 			if !g.quiet {
 				o.Log = g.err
 			}
-			var err error
-			if o.Home, err = g.homeDir(); err != nil {
-				return err
-			}
-			err = bench.Run(c.Context(), o)
+			o.Home = g.home
+			err := bench.Run(c.Context(), o)
 			if errors.Is(err, bench.ErrArea) {
 				return usageError{err}
 			}

@@ -12,7 +12,7 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// listBriefly lists for a person what can be asked: Brains with their titles, and libraries.
+// listBriefly lists the active Brains with their titles, and the libraries.
 func (g *globals) listBriefly(ctx context.Context, o *opened, _ []string) error {
 	brains, err := o.Brains(ctx)
 	if err != nil {
@@ -26,7 +26,7 @@ func (g *globals) listBriefly(ctx context.Context, o *opened, _ []string) error 
 	brains = slices.DeleteFunc(brains, func(b *cerberusv1.Brain) bool {
 		return len(b.GetActiveModule()) == 0
 	})
-	t := newTable("name", "what it does")
+	t := newTable("name", "description")
 	priced := slices.ContainsFunc(brains, func(b *cerberusv1.Brain) bool {
 		return newSlotRow(b).Price != ""
 	})

@@ -20,7 +20,7 @@ doc comments, and names the files that it leaves out, with the reason.
 
 Every client of a library can read all of it, so check the files with --list.
 Build leaves out hidden files, drafts, %% private comments %%, node_modules and
-the files that git ignores. The same texts always produce the same file.`
+the files that git ignores. The same texts and encoder produce the same file.`
 
 // namedFilesMax is how many files a line of the short report names.
 const namedFilesMax = 5

@@ -108,8 +108,10 @@ func (g *globals) startingFile(address string) string {
 // starting reports whether a node with this home directory is about to listen at one of the node's
 // addresses.
 func (g *globals) starting() bool {
+	const markLife = 10 * time.Minute // a killed node leaves its mark behind
 	for _, address := range g.localNodes() {
-		if _, err := os.Stat(g.startingFile(address)); err == nil {
+		info, err := os.Stat(g.startingFile(address))
+		if err == nil && time.Since(info.ModTime()) < markLife {
 			return true
 		}
 	}

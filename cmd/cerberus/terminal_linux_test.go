@@ -154,7 +154,7 @@ func TestOnATerminal(t *testing.T) {
 	expectTyped(t, home, 0, "", "library", "build", docs, "--name", "recipes", "--out", file,
 		"--encoder", "builtin")
 	expectTyped(t, home, 0, "", "library", "publish", file)
-	expectTyped(t, home, 0, `^name +what it does\n(?s:.*)\nrecipes +Library`, "brains")
+	expectTyped(t, home, 0, `^name +description\n(?s:.*)\nrecipes +Library`, "brains")
 	expectTyped(t, home, 0, `^  1  Bread \(bread.md\)\n     matched: .*dough`, "ask", "recipes",
 		"knead the dough")
 

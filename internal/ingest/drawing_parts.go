@@ -32,7 +32,7 @@ func (g *grey) cut(box part) *grey {
 	return out
 }
 
-// clean takes spots and what comes in from the sides out of a drawing, and returns the box around
+// clean takes spots and marks that touch the sides out of a drawing, and returns the box around
 // the rest.
 func (g *grey) clean() part {
 	label, parts := g.parts()

@@ -120,7 +120,7 @@ func (t *Table) dropMargin() {
 // chooseSheet returns the sheet that the user named, or else the one with the best header.
 func (f *File) chooseSheet(known func(name string) bool) (sheet, error) {
 	var best []sheet
-	most := -1
+	most, cells := -1, 0
 	for _, s := range f.book.sheets {
 		if f.sheet != "" && strings.EqualFold(s.name, Normal(f.sheet)) {
 			return s, nil
@@ -131,6 +131,9 @@ func (f *File) chooseSheet(known func(name string) bool) (sheet, error) {
 		g, err := f.book.readSheet(s, headerSearch)
 		if err != nil {
 			return sheet{}, err
+		}
+		if cells += g.cells; cells > CellsMax {
+			return sheet{}, manyCells()
 		}
 		_, names := findHeader(g.rows, known)
 		if len(g.rows) < 2 { // an empty template does not compete with a sheet that has rows

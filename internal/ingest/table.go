@@ -164,6 +164,9 @@ func (t *Table) fill(rows [][]Cell, header, names int, example string) error {
 		if row = trimmed(row); same(row, t.Columns) || filled(row) == 0 {
 			continue
 		}
+		if row[0].inSheet && filled(row[:min(len(row), len(t.Columns))]) == 0 {
+			continue // a note beside the table
+		}
 		for len(row) < len(t.Columns) {
 			blank := Cell{Line: row[0].Line, Column: row[0].Column, inSheet: row[0].inSheet}
 			if blank.inSheet {

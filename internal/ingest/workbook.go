@@ -43,8 +43,8 @@ var (
 	escaped = regexp.MustCompile(`_x[0-9A-Fa-f]{4}_`)
 )
 
-// IsWorkbook reports whether a file has the container of a workbook. [Open] reads it, or says what
-// else it is.
+// IsWorkbook reports whether a file has the container of a workbook. [Open] reads it, or names its
+// true format.
 func IsWorkbook(raw []byte) bool {
 	return bytes.HasPrefix(raw, []byte(zipMagic)) || bytes.HasPrefix(raw, []byte(compoundMagic))
 }

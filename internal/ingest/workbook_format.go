@@ -27,7 +27,7 @@ var (
 	formatElapsed = regexp.MustCompile(`\[(h+|m+|s+)\]`)
 )
 
-// format is what a cell's number format says about the meaning of its number. Rounding, grouping
+// format is the meaning that a cell's number format gives its number. Rounding, grouping
 // and currency signs do not change it.
 type format struct {
 	date, elapsed, percent bool

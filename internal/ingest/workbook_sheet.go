@@ -20,7 +20,7 @@ type grid struct {
 	rows [][]Cell
 	// hidden has the numbers of the hidden rows, in order.
 	hidden []int32
-	// cells and bytes count what the rows hold, and the work of merging.
+	// cells and bytes count the rows' content, and the work of merging.
 	cells, bytes int
 }
 

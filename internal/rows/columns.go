@@ -86,7 +86,7 @@ func (r *reader) columnNames() []string {
 	return names
 }
 
-// sortColumns decides what each column means. It goes on after a duplicate, which it returns.
+// sortColumns assigns each column its role. It goes on after a duplicate, which it returns.
 func (r *reader) sortColumns() (err error) {
 	r.label, r.original = -1, -1
 	if err := r.mapping(); err != nil {

@@ -57,6 +57,8 @@ type filter struct {
 	// rules match paths from the root of the repository. The directory is at base.
 	rules *gitignore.Matcher
 	base  string
+	// global holds the user's global rules, which keep their case. It is nil outside a repository.
+	global *gitignore.Matcher
 }
 
 // open loads the rules for a directory, including those above it in its repository. If only is
@@ -69,7 +71,7 @@ func (f *filter) open(folder string, only bool) error {
 	if err != nil {
 		return fmt.Errorf("resolve the document directory: %w", err)
 	}
-	f.typed, f.rules, f.base = folder, gitignore.New(""), "."
+	f.typed, f.rules, f.base, f.global = folder, gitignore.New(""), ".", nil
 	if f.all {
 		return nil
 	}
@@ -81,6 +83,7 @@ func (f *filter) open(folder string, only bool) error {
 		// New reads the user's global rules, and those in the directory that it is given. The
 		// latter are left to load, which bounds them.
 		f.rules = gitignore.New(filepath.Join(top, ".git"))
+		f.global = gitignore.New(filepath.Join(top, ".git"))
 		for part := range strings.SplitSeq(filepath.ToSlash(f.dir[len(top):]), "/") {
 			if part == "" {
 				continue
@@ -91,7 +94,7 @@ func (f *filter) open(folder string, only bool) error {
 			f.base = path.Join(f.base, part)
 		}
 		if only && f.ignored(".", true) {
-			f.rules, f.base = gitignore.New(""), "."
+			f.rules, f.base, f.global = gitignore.New(""), ".", nil
 		}
 	}
 	if err := f.enter("."); err != nil {
@@ -134,12 +137,41 @@ func (f *filter) check(name string, isDir bool) error {
 		return nil
 	case f.ignored(name, isDir):
 		return skip(CodeIgnored, "git ignores it")
-	case isDir && base == "node_modules":
+	}
+	return checkName(base, isDir)
+}
+
+// checkName returns the reason for skipping a file or directory because of its name, or nil.
+func checkName(name string, isDir bool) error {
+	switch {
+	case isDir && name == "node_modules":
 		return skip(CodeDependency, "it holds installed packages")
-	case isDraftName(base, isDir):
+	case isDraftName(name, isDir):
 		return errDraft
 	}
 	return nil
+}
+
+// checkTyped is [filter.check] for the route to a path that a shell may have expanded: the
+// directories that it names, and the path itself if it is a link to a directory.
+func (f *filter) checkTyped(typed string, isDir bool) error {
+	if f.all {
+		return nil
+	}
+	typed = filepath.Clean(typed)
+	for dir := range strings.SplitSeq(filepath.ToSlash(filepath.Dir(typed)), "/") {
+		if err := checkName(dir, true); err != nil {
+			return err
+		}
+	}
+	if link, _ := os.Lstat(typed); !isDir || link == nil || link.Mode()&os.ModeSymlink == 0 {
+		return nil
+	}
+	outer := &filter{excludes: f.excludes}
+	if err := outer.open(filepath.Dir(typed), false); err != nil {
+		return err
+	}
+	return outer.check(filepath.Base(typed), true)
 }
 
 // draftFile matches a name that begins with the word DRAFT, or has "(draft)" or "[draft]".
@@ -153,7 +185,8 @@ func isDraftName(name string, isDir bool) bool {
 
 func (f *filter) ignored(name string, isDir bool) bool {
 	name = path.Join(f.base, name)
-	return name != "." && f.rules.MatchPath(fold(name), isDir)
+	return name != "." && (f.rules.MatchPath(fold(name), isDir) ||
+		f.global != nil && fold(name) != name && f.global.MatchPath(name, isDir))
 }
 
 func (f *filter) excluded(name string, isDir bool) bool {

@@ -113,6 +113,33 @@ func TestPrivateFilesAreLeftOutAndNamed(t *testing.T) {
 	}
 }
 
+// TestExpandedPathsStayPrivate passes paths as a shell expands notes/*/*.md and notes/*.
+func TestExpandedPathsStayPrivate(t *testing.T) {
+	ownHome(t)
+	dir := t.TempDir()
+	for name, text := range map[string]string{
+		"notes/.gitignore": "link", "notes/a/public.md": "public", "notes/_drafts/b.md": "secret 1",
+		"notes/node_modules/c.md": "secret 2", "elsewhere/d.md": "secret 3",
+	} {
+		name = filepath.Join(dir, name)
+		if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	paths, _ := filepath.Glob(filepath.Join(dir, "notes", "*", "*.md"))
+	link := filepath.Join(dir, "notes", "link")
+	if err := os.Symlink(filepath.Join(dir, "elsewhere"), link); err != nil {
+		t.Fatal(err)
+	}
+	found := readWith(t, extract.Options{}, append(paths, link)...)
+	if texts(found) != "public" || len(found.Unread) != 3 {
+		t.Errorf("%+v", found)
+	}
+}
+
 func TestFormsOfADraft(t *testing.T) {
 	for text, draft := range map[string]bool{
 		"---\ndraft: true\n---\n": true, "\ufeff---  \r\nDraft: \"True\" # for now\r\n---\r\n": true,
@@ -133,7 +160,8 @@ func TestFormsOfADraft(t *testing.T) {
 
 func TestCommentsNeverReachPassages(t *testing.T) {
 	for _, text := range []string{
-		"%% secret %%", "a %%secret%% b", "%%\nsecret\n\n# secret\n```\n%%", "%% secret\n\na secret",
+		"<del>\n\nsecret\n\n</del>", "%% secret %%",
+		"a %%secret%% b", "%%\nsecret\n\n# secret\n```\n%%", "%% secret\n\na secret",
 		"<!-- secret\n\n```\nsecret\n```\n-->", "<!-- `a --> b", "- a\n    - b %% secret %%",
 		"    %% secret %%", "{/* secret */}", "{% comment %}\nsecret\n{% endcomment %}",
 		"{{/* secret */}}", "[//]: # (secret)", "| a | b |\n|-|-|\n| 1 %% secret %% | 2 |",

@@ -87,7 +87,8 @@ func (r *reader) readAll(ctx context.Context, from string, only bool) error {
 	}
 	files := []string{name}
 	// A shell expands "notes/*" to private files too, so each of several paths is checked.
-	if err := r.filter.check(name, info.IsDir()); err != nil && !only {
+	err = cmp.Or(r.filter.check(name, info.IsDir()), r.filter.checkTyped(from, info.IsDir()))
+	if err != nil && !only {
 		r.leaveOut(strings.TrimSuffix(name, "."), err)
 		return nil
 	}

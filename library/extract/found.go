@@ -81,7 +81,7 @@ type File struct {
 type Unread struct {
 	// File is its path with slashes, as [library.Passage] has it.
 	File string `json:"file"`
-	// Reason says why, and what to do.
+	// Reason gives the cause and a fix.
 	Reason string `json:"reason"`
 	// Code classifies the reason. It is one of [Codes].
 	Code string `json:"code"`

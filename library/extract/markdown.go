@@ -32,7 +32,7 @@ type markdown struct {
 	unclosed map[*regexp.Regexp]bool
 }
 
-// read reads Markdown by way of HTML, which it may contain. What it knows of Markdown is what
+// read reads Markdown by way of HTML, which it may contain. It knows only the syntax that
 // changes the words of a text, and it looks at each line a few times at most: complete parsers take
 // hours for some files.
 func (m *markdown) read(in *input) (*document, error) {

@@ -140,7 +140,8 @@ func (t *tree) closeImplied(n *node) {
 		t.closeTo(len(t.open) - 1)
 	}
 	if isBlock(n.tag) || n.tag == atom.Li {
-		closeNearest([]atom.Atom{atom.P}, atom.Table, atom.Button, atom.Object, atom.Template)
+		closeNearest([]atom.Atom{atom.P}, atom.Table, atom.Button, atom.Object, atom.Template,
+			atom.Del)
 	}
 }
 

@@ -115,7 +115,9 @@ func (a *archive) parse(r io.Reader) (*element, error) {
 			e := &element{name: t.Name.Local}
 			for _, attribute := range t.Attr {
 				if !strings.HasPrefix(attribute.Name.Local, "rsid") { // revision ids are many
-					e.attributes = append(e.attributes, [2]string{attribute.Name.Local, attribute.Value})
+					// Every paragraph may parse the value again, so it is bounded.
+					value := cutTo(attribute.Value, 512)
+					e.attributes = append(e.attributes, [2]string{attribute.Name.Local, value})
 				}
 			}
 			a.elements += 1 + uint64(len(e.attributes))/2

@@ -63,6 +63,9 @@ func (b *bench) measureEncoders(ctx context.Context) ([]benchfile.Row, error) {
 
 // getEncoder returns an encoder from the user's cache, and downloads it first if necessary.
 func (b *bench) getEncoder(ctx context.Context, source string) (module, model []byte, err error) {
+	if b.home == "" {
+		return nil, nil, errors.New("there is no directory for encoders; use --home")
+	}
 	return encoders.Get(ctx, source, encoders.Options{
 		Home: b.home,
 		Announce: func(s hub.Snapshot) error {

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 	"unicode/utf8"
 
 	"github.com/cerberus-host/cerberus/client"
@@ -161,6 +162,12 @@ func cellTexts(cells []string) []string {
 // Cell keeps a spreadsheet from taking a text for a formula, which could send the other cells
 // away. Numbers stay as they are.
 func Cell(cell string) string {
+	cell = strings.Map(func(r rune) rune { // The table may be printed on a terminal.
+		if unicode.IsControl(r) && !strings.ContainsRune("\t\n\r", r) {
+			return unicode.ReplacementChar
+		}
+		return r
+	}, cell)
 	// LibreOffice can trim the spaces before a formula.
 	first, _ := utf8.DecodeRuneInString(strings.TrimLeft(cell, " \n"))
 	if !strings.ContainsRune("=+-@\t\r＝＋－＠", first) {

@@ -11,7 +11,7 @@ import (
 func TestCellDisarmsFormulas(t *testing.T) {
 	for cell, want := range map[string]string{
 		"=1+1": "'=1+1", " =1+1": "' =1+1", "@SUM(A1)": "'@SUM(A1)", "-1+A1%": "'-1+A1%", "＝1": "'＝1",
-		"-1.5": "-1.5", "-7%": "-7%", "a=b": "a=b", "": "", " ": " ",
+		"-1.5": "-1.5", "-7%": "-7%", "a=b": "a=b", "": "", " ": " ", "\x1b[2J": "\ufffd[2J",
 	} {
 		if got := csvask.Cell(cell); got != want {
 			t.Errorf("%q became %q, want %q", cell, got, want)

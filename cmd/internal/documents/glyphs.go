@@ -32,7 +32,7 @@ type glyph struct {
 	index       int
 	left, right float64
 	font
-	// space and lineEnd tell what PDFium found before it.
+	// space and lineEnd report a space or a line end before it.
 	space, lineEnd bool
 	struck         bool
 }
@@ -264,5 +264,5 @@ func (t *textPage) hidden(index int, b box) bool {
 	}
 	c, err := t.pdf.FPDFText_GetFillColor(
 		&requests.FPDFText_GetFillColor{TextPage: t.text, Index: index})
-	return err != nil || isBlack(c.R, c.G, c.B)
+	return err != nil || 3*c.R+6*c.G+c.B < 1400 // Only light text is legible on black.
 }

@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"net/netip"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 )
@@ -210,7 +211,12 @@ func (s *server) checkLocal(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	if r.status >= http.StatusInternalServerError && r.status != http.StatusNotImplemented {
+	// These statuses mean that the server has no such call. Others may come from a proxy before one.
+	absent := []int{
+		http.StatusBadRequest, http.StatusUnauthorized, http.StatusNotFound,
+		http.StatusMethodNotAllowed, http.StatusNotImplemented,
+	}
+	if r.status != http.StatusOK && !slices.Contains(absent, r.status) {
 		return fmt.Errorf("cannot tell whether the model %s runs on this machine: %s responded with "+
 			"status %d: %s; retry, or skip the check with --answer-elsewhere", modelName(name), r.url,
 			r.status, r.message())

@@ -120,6 +120,7 @@ func TestModelIsCheckedForEveryQuestion(t *testing.T) {
 func TestFailedCheckSendsNoQuestion(t *testing.T) {
 	for status, sent := range map[int]bool{
 		0: false, 500: false, 503: false, 200: true, 404: true, 405: true, 501: true,
+		403: false, 408: false, 429: false,
 	} {
 		o := newOllama(t, "small")
 		o.change(func() {

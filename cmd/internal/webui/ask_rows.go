@@ -52,7 +52,7 @@ func (s *Server) postRows(v *visit) (part, error) {
 	}}, nil
 }
 
-// askRows asks about the rows of a table, one after the other. price is what the person agreed to
+// askRows asks about the rows of a table, one after the other. price is the amount agreed to
 // pay for each.
 func (s *Server) askRows(name, lang string, run tableRun, price string) *job {
 	begun, rows := s.guard.now(), run.rows

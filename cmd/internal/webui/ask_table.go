@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	// tableBytesMax bounds the file of a table that somebody chooses.
+	// tableBytesMax bounds an uploaded table.
 	tableBytesMax = 16 << 20
 	// cellBytesShown bounds a cell or a column's name on the page.
 	cellBytesShown = 80
@@ -33,7 +33,7 @@ const (
 	columnFeeds = "to:"
 )
 
-// table is a file that waits until the user has seen what will be asked. It is never changed: each
+// table is a file that waits until the user has reviewed its rows. It is never changed: each
 // reading makes a new one, with a new id.
 type table struct {
 	id string
@@ -184,7 +184,7 @@ func (s *Server) showTable(lang string, t table, fault error, open bool) (part, 
 	return out, nil
 }
 
-// countRows fills in what a table would ask.
+// countRows fills in a table's counts and price.
 func (s *Server) countRows(lang string, t *table, view *tableView) (err error) {
 	for _, row := range t.rows.List {
 		if row.Err != nil {
@@ -203,7 +203,7 @@ func (s *Server) countRows(lang string, t *table, view *tableView) (err error) {
 	return err
 }
 
-// tableSettings returns the controls for what the file does not say about itself. kind is that of
+// tableSettings returns the controls for sheet, encoding and decimal separator. kind is that of
 // the table's problem, if it has one.
 func (s *Server) tableSettings(lang string, t *table, kind string) []field {
 	var list []field

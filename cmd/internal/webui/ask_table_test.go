@@ -83,7 +83,7 @@ func (v *visitor) choose(page string, changes ...string) string {
 	return page
 }
 
-// wantRequests checks what the waiting table would send.
+// wantRequests checks the requests of the waiting table.
 func (v *visitor) wantRequests(want ...string) {
 	v.tb.Helper()
 	var got []string

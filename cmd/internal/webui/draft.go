@@ -33,7 +33,7 @@ const (
 	leftOutShown = 100
 )
 
-// publisher is what the page needs of a client to publish a library.
+// publisher is the part of a client that publishes libraries.
 type publisher interface {
 	Address() abi.Address
 	Roles(ctx context.Context) (*cerberusv1.ListRolesResponse, error)

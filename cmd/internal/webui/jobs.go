@@ -141,8 +141,10 @@ func (all *jobs) add(j *job) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	if len(all.all) == jobsMax {
-		all.all[0].stop()
-		all.all = slices.Delete(all.all, 0, 1)
+		// The draft's job can run for hours, so the oldest other one goes.
+		i := max(0, slices.IndexFunc(all.all, func(j *job) bool { return j.about != draftSubject }))
+		all.all[i].stop()
+		all.all = slices.Delete(all.all, i, i+1)
 	}
 	all.all = append(all.all, j)
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 )
 
-// wantText checks what a person reads of a page. A text that begins with "!" must be absent.
+// wantText checks the visible text of a page. A text that begins with "!" must be absent.
 func wantText(tb testing.TB, page string, texts ...string) {
 	tb.Helper()
 	got := plainText(page)

@@ -34,7 +34,7 @@ async function walk(entry, items, most) {
   }
 }
 
-/** listed does for the files of an input what walk does for a drop. @param {File[]} files @returns {Item[]} */
+/** listed is the counterpart of walk for the files of an input. @param {File[]} files @returns {Item[]} */
 function listed(files) {
   /** @type {Map<string, File | undefined>} */
   const items = new Map()
