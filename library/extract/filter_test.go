@@ -73,7 +73,8 @@ func TestNamesOfDrafts(t *testing.T) {
 	kept := []string{"DRAFTING.md", "Draft beer.md", "drafting/a.md", "drafts.md"}
 	files := map[string]string{}
 	for _, name := range append([]string{
-		"drafts/a.md", "a/Draft/a.md", "DRAFT - reorg.md", "DRAFT_2.txt", "Pay (Draft).md", "[draft] a.md",
+		"drafts/a.md", "a/Draft/a.md", "DRAFT - reorg.md", "DRAFT_2.txt", "Pay (Draft).md",
+		"[draft] a.md",
 	}, kept...) {
 		files[name] = "The text of " + name
 	}
