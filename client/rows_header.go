@@ -59,7 +59,7 @@ func InputKinds() []string {
 		ingest.CodeDamaged, ingest.CodeSheet, ingest.CodeFormula, ingest.CodeErrorCell,
 		ingest.CodeNumber, ingest.CodeDecimal, ingest.CodeBlank, ingest.CodeUnclear,
 		rows.CodeNearColumn, rows.CodeMissingColumn, rows.CodeDuplicateColumn, rows.CodeUnknownColumn,
-		rows.CodeUnknownField, rows.CodeChoice, rows.CodeExtraCells,
+		rows.CodeUnknownField, rows.CodeChoice, rows.CodeExtraCells, rows.CodeTotal,
 	}
 }
 

@@ -77,6 +77,22 @@ func (r *reader) row(cells []ingest.Cell) Row {
 	return out
 }
 
+// isTotal reports whether a cell that the Brain does not take labels the row as a total.
+func (r *reader) isTotal(cells []ingest.Cell) bool {
+	labels := []string{
+		"total", "totals", "grand total", "summe", "gesamt", "gesamtergebnis",
+		"合計", "総計",
+	}
+	for i, c := range cells {
+		_, sent := r.places[i]
+		if !sent && i != r.label && i != r.original &&
+			slices.Contains(labels, strings.ToLower(strings.Trim(c.Text, " :"))) {
+			return true
+		}
+	}
+	return false
+}
+
 // answer reads the cell of an answer; a column below 0 is none.
 func (r *reader) answer(cells []ingest.Cell, column int, what string) (string, error) {
 	if column < 0 {

@@ -20,6 +20,7 @@ const (
 	CodeUnknownColumn   = "unknown_column"   // name, columns
 	CodeUnknownField    = "unknown_field"    // field
 	CodeChoice          = "choice"           // field, choices
+	CodeTotal           = "total"
 	CodeExtraCells      = "extra_cells"
 )
 

@@ -88,6 +88,17 @@ func TestKeptColumns(t *testing.T) {
 	}
 }
 
+func TestTotalRowIsRefused(t *testing.T) {
+	for last, refused := range map[string]bool{
+		"Total:,good": true, "合計,good": true, "b,total": false,
+	} {
+		list, err := read(t, reviews, "name,text\nTotal,good\n"+last+"\n", rows.Options{})
+		if err != nil || list.Rows[0].Err != nil || (list.Rows[1].Err != nil) != refused {
+			t.Errorf("%s: %+v, %v", last, list, err)
+		}
+	}
+}
+
 func TestColumnMapping(t *testing.T) {
 	const table = "id,review,stars\n1,\"a joy, really\",5\n"
 	m, texts := shipped(t, "sentiment")

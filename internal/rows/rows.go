@@ -94,8 +94,13 @@ func Read(raw []byte, m *abi.Manifest, texts *about.Section, o Options) (*List, 
 	if o.Limit > 0 {
 		rows = rows[:min(o.Limit, len(rows))]
 	}
-	for _, cells := range rows {
+	for i, cells := range rows {
 		row := r.row(cells)
+		if last := i > 0 && i == len(r.table.Rows)-1; last && r.isTotal(cells) {
+			row.Request = nil
+			row.Err = ingest.Coded(CodeTotal, cells[0].Errorf("the row is a total of the rows above; "+
+				"if it is not, change its label"))
+		}
 		if _, hidden := slices.BinarySearch(r.table.Hidden, row.Line); hidden {
 			list.Hidden++
 		}
