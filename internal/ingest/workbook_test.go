@@ -264,6 +264,34 @@ func TestSheetsShareOneBudget(t *testing.T) {
 	}
 }
 
+func TestSheetsShareTheLimitOfCells(t *testing.T) {
+	var rows strings.Builder
+	for i := range 10 {
+		fmt.Fprintf(&rows, `<row><c r="XFD%d"><v>1</v></c></row>`, i+1)
+	}
+	sheets := slices.Repeat([]string{"<sheetData>" + rows.String() + "</sheetData>"}, 27)
+	f, err := ingest.Open(zipped(t, bookParts(sheets...)), "", "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, err = f.Table("", func(string) bool { return false })
+	if e, ok := errors.AsType[*ingest.InputError](err); !ok || e.Code != ingest.CodeTooLarge {
+		t.Error(err)
+	}
+}
+
+func TestNoteBesideATableIsNoRow(t *testing.T) {
+	f, err := ingest.Open(zipped(t, bookParts(`<sheetData><row><c t="s"><v>0</v></c></row>
+		<row><c t="s"><v>2</v></c></row><row r="5"><c r="E5" t="s"><v>3</v></c></row></sheetData>`)),
+		"", "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if table, err := f.Table("", known); err != nil || len(table.Rows) != 1 {
+		t.Errorf("%+v, %v", table, err)
+	}
+}
+
 // TestShortRowsAreBounded: rows are padded to the header's width, which multiplies their size.
 func TestShortRowsAreBounded(t *testing.T) {
 	text := "text" + strings.Repeat(",x", 2100) + strings.Repeat("\na", 2100)

@@ -123,6 +123,7 @@ func TestTextOfAPage(t *testing.T) {
 		{"comment", annotated("/Subtype/Text/Contents(secret)"), "Pay 30 38 cents."},
 		{"redaction", annotated("/Subtype/Redact"), "Pay 38 cents."},
 		{"black box", onePage(rate + "69 498 13 10 re f"), "Pay 38 cents."},
+		{"blue under black", onePage("0 0 1 rg " + rate + " 0 g 69 498 13 10 re f"), "Pay 38 cents."},
 		{"white on black", onePage("40 490 200 30 re f 1 g " + rate), "Pay 30 38 cents."},
 		{"off the page", onePage(rate + lines(700, 400, 10, "secret")), "Pay 30 38 cents."},
 		{"watermark", onePage(rate + "BT /F 50 Tf .7 .7 -.7 .7 99 99 Tm (DRAFT) Tj ET"), "Pay 30 38 cents."},
