@@ -195,7 +195,7 @@ func (l *layout) joined(a, b string) string {
 
 var sentenceEnd = regexp.MustCompile(`[.!?:]["”)]?(?:\s|$)|[。！？]`)
 
-// continueOnPage mends a block that a page break divides. A table gets its header again, and a
+// continueOnPage joins a block that a page break splits. A table gets its header again, and a
 // sentence is completed on the page where it begins.
 func (l *layout) continueOnPage(before, after *extract.Block) {
 	const restBytesMax = 400

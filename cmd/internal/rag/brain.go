@@ -63,10 +63,7 @@ func paddedPrompt(question string, passages []Passage, now func() time.Time) str
 	// The question comes first as well as last, because the end is dropped if the text is too long.
 	text := "Answer this question from the quoted passages, in a few sentences: " + question + "\n\n" +
 		quote(passages) + "Question: " + question + "\n"
-	elapsed := now().Sub(start)
-	for end := elapsed.Truncate(promptPeriod) + promptPeriod; elapsed < end; {
-		elapsed = now().Sub(start)
-	}
+	clock.Pad(now, start, promptPeriod)
 	return text
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/cerberus-host/cerberus/internal/clock"
 	"github.com/cerberus-host/cerberus/internal/cores"
 	"github.com/cerberus-host/cerberus/internal/language/executor"
 	"github.com/cerberus-host/cerberus/internal/language/tokens"
@@ -59,7 +60,7 @@ func Open(module, model []byte) (*Encoder, error) {
 	if size := d.manifest.Model.Size(); int64(len(model)) != size {
 		return nil, fmt.Errorf("%w: its model has %d bytes instead of %d", ErrEncoder, len(model), size)
 	}
-	e := &Encoder{description: d, now: time.Now} //nolint:forbidigo // padding needs the real clock
+	e := &Encoder{description: d, now: clock.System}
 	if e.tokeniser, err = tokens.OpenBounded(d.table); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrEncoder, err)
 	}
@@ -132,17 +133,13 @@ func (e *Encoder) questionWindow(text string) (slots []int32, truncated bool) {
 }
 
 // pad hides how long tokenising a question took. It completes a period that the slowest table stays
-// within on an idle machine; a busy one may need several periods. It spins, because the error of a
-// sleep depends on the sleep's length.
+// within on an idle machine; a busy one may need several periods.
 func (e *Encoder) pad(start time.Time) {
 	period := padPeriod
 	if runtime.GOARCH == "wasm" {
 		period *= wasmSlowdown
 	}
-	elapsed := e.now().Sub(start)
-	for end := elapsed.Truncate(period) + period; elapsed < end; {
-		elapsed = e.now().Sub(start)
-	}
+	clock.Pad(e.now, start, period)
 }
 
 // cut returns at most limit bytes of text, and does not split a character.
