@@ -218,7 +218,7 @@ $(PYTHON_TOOLS)/installed: .ci/python-tools.txt
 check-python: $(PYTHON_TOOLS)/installed ## Lint the Python package and check its types (installs ruff and mypy)
 	$(PYTHON_TOOLS)/bin/ruff format --no-cache --diff --quiet python
 	$(PYTHON_TOOLS)/bin/ruff check --no-cache python
-	$(PYTHON_TOOLS)/bin/mypy --config-file python/pyproject.toml --cache-dir bin/mypy-cache python/cerberus
+	$(PYTHON_TOOLS)/bin/mypy --config-file python/pyproject.toml --cache-dir bin/mypy-cache python/cerberus python/cerberus_host
 
 # What passes here is recorded beside the generated code, by digest. So `make check` notices every
 # schema that did not pass, without the minutes that it takes to build buf.
@@ -382,6 +382,10 @@ VULNDB  ?= https://vuln.go.dev
 .PHONY: release
 release: $(addprefix $(TOOLS)/,$(RELEASERS)) ## Write reproducible archives, packages, images, SBOMs and checksums to dist
 	go run ./tools/release -out dist -targets '$(TARGETS)' -version '$(VERSION)' -vulndb '$(VULNDB)'
+
+.PHONY: wheel
+wheel: ## Write the Python wheels of TARGETS, with the program inside, to dist
+	go run ./tools/release -only wheel -out dist -targets '$(TARGETS)' -version '$(VERSION)'
 
 KUBERNETES := $(TOOLS)/kubernetes
 

@@ -1,4 +1,4 @@
-"""Export trained models as cerberus Brains, which answer encrypted questions."""
+"""The former name of the exporter, which is now part of the package cerberus_host."""
 
 from cerberus.brain import export
 from cerberus.problem import ExportError

@@ -35,7 +35,7 @@ from sklearn.compose import ColumnTransformer
 from sklearn.pipeline import Pipeline
 
 import brains
-import cerberus
+import cerberus_host as cerberus
 from random_models import KINDS, make_case, predict
 from random_tables import IMPORT, TRAIN, unusual_rows
 

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import numpy as np
 
-import cerberus
+import cerberus_host as cerberus
 
 BACKEND = os.environ.setdefault("KERAS_BACKEND", "torch")
 

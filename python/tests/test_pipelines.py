@@ -24,7 +24,7 @@ from sklearn.preprocessing import FunctionTransformer, OneHotEncoder, OrdinalEnc
 from xgboost import XGBClassifier, XGBRegressor
 
 import brains
-import cerberus
+import cerberus_host as cerberus
 
 ROWS = 640
 TRAIN, HELD_OUT, LATER = slice(300), slice(300, 600), slice(600, None)

@@ -16,9 +16,9 @@ from sklearn.pipeline import make_pipeline
 from sklearn.preprocessing import FunctionTransformer, SplineTransformer
 from sklearn.tree import DecisionTreeClassifier
 
-import cerberus
-from cerberus import exporters, repairs
-from cerberus.table import read_table
+import cerberus_host as cerberus
+from cerberus_host._export import exporters, repairs
+from cerberus_host._export.table import read_table
 
 
 class RefusalTest(unittest.TestCase):

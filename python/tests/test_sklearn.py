@@ -16,7 +16,7 @@ from sklearn.pipeline import make_pipeline
 from sklearn.preprocessing import OneHotEncoder, StandardScaler
 from xgboost import XGBClassifier
 
-import cerberus
+import cerberus_host as cerberus
 
 
 class ImportTest(unittest.TestCase):

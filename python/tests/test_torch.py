@@ -9,7 +9,7 @@ from unittest import mock
 
 import torch
 
-import cerberus
+import cerberus_host as cerberus
 
 
 class NetworkTest(unittest.TestCase):

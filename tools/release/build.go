@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -53,13 +54,23 @@ func (p platform) packages() []string {
 	return []string{"./cmd/cerberus"}
 }
 
+// executableName returns the name of the program's file on the platform.
+func (p platform) executableName() string {
+	if p.os == "windows" {
+		return program + ".exe"
+	}
+	return program
+}
+
 // builder builds a release from the sources in one folder.
 type builder struct {
 	folder string
 	// cache is the folder of the build cache; empty means the user's own.
 	cache string
 	// tools is the absolute path of the folder with GoReleaser and the other tools.
-	tools     string
+	tools string
+	// prebuilt is the file of a program to package instead of building one; it may be empty.
+	prebuilt  string
 	version   string
 	stamp     time.Time
 	platforms []platform
@@ -67,7 +78,7 @@ type builder struct {
 
 // newBuilder returns a builder for the working directory.
 func newBuilder(ctx context.Context, o options) (b builder, err error) {
-	b = builder{folder: ".", version: o.version}
+	b = builder{folder: ".", version: o.version, prebuilt: o.program}
 	if b.version == "" {
 		if b.version, err = gitOutput(ctx, "describe", "--tags", "--always", "--dirty"); err != nil {
 			return builder{}, fmt.Errorf("no -version given: %w", err)
@@ -80,6 +91,9 @@ func newBuilder(ctx context.Context, o options) (b builder, err error) {
 	}
 	if b.platforms, err = parsePlatforms(o.targets); err != nil {
 		return builder{}, err
+	}
+	if o.program != "" && (o.only == "" || len(b.platforms) != 1) {
+		return builder{}, errors.New("-program needs -only, and the program's platform as -targets")
 	}
 	if b.tools, err = filepath.Abs(o.tools); err != nil {
 		return builder{}, err
@@ -109,11 +123,10 @@ func (b builder) build(ctx context.Context) (files, error) {
 	if err := b.goreleaser(ctx); err != nil {
 		return nil, err
 	}
-	name, data, err := wheel(os.DirFS(b.folder), b.version, b.stamp)
+	built, err := b.wheels(ctx)
 	if err != nil {
 		return nil, err
 	}
-	built := files{name: data}
 	for _, p := range b.platforms {
 		name, extensions := b.name(p), []string{".tar.gz"}
 		switch p.os {
@@ -135,6 +148,24 @@ func (b builder) build(ctx context.Context) (files, error) {
 		}
 	}
 	return built, nil
+}
+
+// executable returns the stripped program for a platform. The flags are those of .goreleaser.yaml,
+// so packages for other languages hold the same bytes as the archives.
+func (b builder) executable(ctx context.Context, p platform) ([]byte, error) {
+	if b.prebuilt != "" {
+		return os.ReadFile(b.prebuilt)
+	}
+	file, err := filepath.Abs(b.work("programs", p.os+"_"+p.arch, p.executableName()))
+	if err != nil {
+		return nil, err
+	}
+	_, err = b.goOutput(ctx, p, "build", "-trimpath", "-buildvcs=false", "-o", file,
+		"-ldflags=-s -w -buildid= -X main.version="+b.version, "./cmd/cerberus")
+	if err != nil {
+		return nil, err
+	}
+	return os.ReadFile(file)
 }
 
 // writeInputs writes the shipped Brains and each platform's licences to an empty working folder.
@@ -218,6 +249,6 @@ func (b builder) tool(ctx context.Context, name string, args ...string) *exec.Cm
 // goOutput runs the go command for a platform.
 func (b builder) goOutput(ctx context.Context, p platform, args ...string) ([]byte, error) {
 	cmd := b.command(ctx, "go", args...)
-	cmd.Env = append(cmd.Env, "GOOS="+p.os, "GOARCH="+p.arch)
+	cmd.Env = append(cmd.Env, "GOOS="+p.os, "GOARCH="+p.arch, "GOAMD64=v1", "GOARM64=v8.0")
 	return output(cmd)
 }

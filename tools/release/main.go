@@ -1,7 +1,8 @@
 // Command release builds the files of a release: an archive and an SBOM for each target, a .deb, an
-// .rpm and a container image for each Linux target, the Python wheel, and SHA256SUMS.
+// .rpm and a container image for each Linux target, the Python wheels, and SHA256SUMS.
 //
 //	make release [TARGETS=linux/amd64] [VERSION=v0.1.0] [VULNDB=URL]
+//	make wheel [TARGETS=linux/amd64] [VERSION=v0.1.0]
 //
 // GoReleaser makes the archives and packages, crane the image, and Syft the SBOMs. This command
 // prepares their inputs and checks the result. It refuses a Go version older than the toolchain in
@@ -37,6 +38,7 @@ var errNotReproducible = errors.New("two builds of the same sources differ")
 // options are the flags of the command.
 type options struct {
 	out, version, targets, tools, database string
+	only, program                          string
 	once                                   bool
 }
 
@@ -49,6 +51,8 @@ func main() {
 	flag.StringVar(&o.database, "vulndb", "https://vuln.go.dev",
 		`URL of the vulnerability database, or "off"`)
 	flag.BoolVar(&o.once, "once", false, "skip the second build, which verifies reproducibility")
+	flag.StringVar(&o.only, "only", "", "build only these packages, once and unchecked: wheel or npm")
+	flag.StringVar(&o.program, "program", "", "with -only, package this program instead of building one")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	err := run(ctx, o)
@@ -63,6 +67,9 @@ func run(ctx context.Context, o options) error {
 	b, err := newBuilder(ctx, o)
 	if err != nil {
 		return err
+	}
+	if o.only != "" {
+		return b.writeOnly(ctx, o.only, o.out)
 	}
 	if err := b.checkToolchain(ctx); err != nil {
 		return err
@@ -86,6 +93,26 @@ func run(ctx context.Context, o options) error {
 		return err
 	}
 	fmt.Printf("%s%d files in %s, %s\n%s\n", built.sums(), len(built), o.out, how, verdict)
+	return nil
+}
+
+// writeOnly writes the packages for one language to a directory.
+func (b builder) writeOnly(ctx context.Context, kind, dir string) error {
+	build, known := map[string]func(context.Context) (files, error){"wheel": b.wheels}[kind]
+	if !known {
+		return fmt.Errorf("unknown value %q for -only; choose wheel or npm", kind)
+	}
+	built, err := build(ctx)
+	if err != nil {
+		return err
+	}
+	for _, name := range slices.Sorted(maps.Keys(built)) {
+		file := filepath.Join(dir, name)
+		if err := writeFile(file, built[name]); err != nil {
+			return err
+		}
+		fmt.Printf("%s (%.1f MB)\n", file, float64(len(built[name]))/1e6)
+	}
 	return nil
 }
 

@@ -4,10 +4,13 @@ import (
 	"archive/zip"
 	"bytes"
 	"cmp"
+	"context"
 	"crypto/sha256"
 	"encoding/base64"
+	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"path"
 	"regexp"
 	"slices"
@@ -16,10 +19,85 @@ import (
 )
 
 const (
-	wheelFolder = "python"
-	wheelModule = "cerberus"
-	wheelName   = "cerberus_export"
+	wheelFolder   = "python"
+	wheelBytesMax = 35_000_000
 )
+
+var errWheelSize = errors.New("the wheel is too large")
+
+// wheel describes one Python distribution.
+type wheel struct {
+	// name is the name of the distribution, with underscores; module is the package in it.
+	name, module string
+	version      string
+	// platforms are the tags of the systems that can install it.
+	platforms []string
+	// headers are further lines of its metadata.
+	headers []string
+	// scripts are installed on the PATH, and licences next to the metadata.
+	scripts, licences []entry
+}
+
+// hostWheel describes the package cerberus_host with the program for one platform.
+func hostWheel(version string, p platform, executable, licences []byte) wheel {
+	// The program is static, so it runs with any C library. Go requires macOS 12.
+	platforms := map[string][]string{
+		"linux/amd64":   {"manylinux2014_x86_64", "manylinux_2_17_x86_64", "musllinux_1_1_x86_64"},
+		"linux/arm64":   {"manylinux2014_aarch64", "manylinux_2_17_aarch64", "musllinux_1_1_aarch64"},
+		"darwin/arm64":  {"macosx_12_0_arm64"},
+		"windows/amd64": {"win_amd64"},
+	}
+	return wheel{
+		name: "cerberus_host", module: "cerberus_host", version: wheelVersion(version),
+		platforms: platforms[p.String()],
+		headers:   []string{"Summary: Export models as cerberus Brains, and ask them under encryption"},
+		scripts:   []entry{{name: p.executableName(), data: executable, executable: true}},
+		licences:  []entry{{name: licencesName, data: licences}},
+	}
+}
+
+// exportWheel describes the package cerberus, which forwards the exporter's former name. It is a
+// distribution of its own because the validation library Cerberus has the same import name.
+func exportWheel(version string) wheel {
+	version = wheelVersion(version)
+	return wheel{
+		name: "cerberus_export", module: "cerberus", version: version, platforms: []string{"any"},
+		headers: []string{
+			"Summary: Provides the exporter of cerberus-host under its former name",
+			"Requires-Dist: cerberus-host==" + version,
+		},
+	}
+}
+
+// wheels returns the wheel of each platform, and that of the exporter's former name.
+func (b builder) wheels(ctx context.Context) (files, error) {
+	all := []wheel{exportWheel(b.version)}
+	for _, p := range b.platforms {
+		executable, err := b.executable(ctx, p)
+		if err != nil {
+			return nil, err
+		}
+		licences, err := b.licences(ctx, p)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, hostWheel(b.version, p, executable, licences))
+	}
+	built := make(files)
+	for _, w := range all {
+		data, err := w.build(os.DirFS(b.folder), b.stamp)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", w.fileName(), err)
+		}
+		// A program that was built elsewhere may still have its debugging information.
+		if len(data) > wheelBytesMax && b.prebuilt == "" {
+			return nil, fmt.Errorf("%w: %s has %d bytes, and the limit is %d",
+				errWheelSize, w.fileName(), len(data), wheelBytesMax)
+		}
+		built[w.fileName()] = data
+	}
+	return built, nil
+}
 
 // wheelVersion returns a version as Python's tools read it: v0.1.0 is 0.1.0, v0.1.0-7-gabc is
 // 0.1.0+7.gabc, and a commit without a tag is 0+abc.
@@ -35,49 +113,74 @@ func wheelVersion(version string) string {
 	return parts[1] + "+" + strings.ToLower(local)
 }
 
-// wheel returns the Python package as pip installs it, and the file's name.
-func wheel(sources fs.FS, version string, stamp time.Time) (string, []byte, error) {
-	version = wheelVersion(version)
-	names, err := fs.Glob(sources, path.Join(wheelFolder, wheelModule, "*.py"))
+func (w wheel) fileName() string {
+	return fmt.Sprintf("%s-%s-py3-none-%s.whl", w.name, w.version, strings.Join(w.platforms, "."))
+}
+
+// build returns the file that pip installs. sources is the root of the repository.
+func (w wheel) build(sources fs.FS, stamp time.Time) ([]byte, error) {
+	entries, err := pythonPackage(sources, w.module)
 	if err != nil {
-		return "", nil, fmt.Errorf("wheel: %w", err)
-	}
-	names = append(names, path.Join(wheelFolder, wheelModule, "py.typed"))
-	var entries []entry
-	for _, name := range names {
-		data, err := fs.ReadFile(sources, name)
-		if err != nil {
-			return "", nil, fmt.Errorf("wheel: %w", err)
-		}
-		entries = append(entries, entry{name: strings.TrimPrefix(name, wheelFolder+"/"), data: data})
+		return nil, err
 	}
 	about, err := fs.ReadFile(sources, path.Join(wheelFolder, "README.md"))
 	if err != nil {
-		return "", nil, fmt.Errorf("wheel: %w", err)
+		return nil, err
 	}
-	licence, err := fs.ReadFile(sources, "LICENSE")
-	if err != nil {
-		return "", nil, fmt.Errorf("wheel: %w", err)
+	licences := slices.Clone(w.licences)
+	for _, name := range []string{"LICENSE", "NOTICE"} {
+		data, err := fs.ReadFile(sources, name)
+		if err != nil {
+			return nil, err
+		}
+		licences = append(licences, entry{name: name, data: data})
 	}
-	info := wheelName + "-" + version + ".dist-info/"
-	entries = append(entries,
-		entry{name: info + "METADATA", data: wheelMetadata(version, about)},
-		entry{name: info + "WHEEL", data: []byte("Wheel-Version: 1.0\nGenerator: cerberus\n" +
-			"Root-Is-Purelib: true\nTag: py3-none-any\n")},
-		entry{name: info + "licenses/LICENSE", data: licence})
+	base := w.name + "-" + w.version
+	info := base + ".dist-info/"
+	entries = slices.Concat(entries,
+		below(base+".data/scripts/", w.scripts), below(info+"licenses/", licences),
+		below(info, []entry{
+			{name: "METADATA", data: w.metadata(licences, about)}, {name: "WHEEL", data: w.tags()},
+		}))
 	entries = append(entries, entry{name: info + "RECORD", data: wheelRecord(entries, info+"RECORD")})
-	data, err := zipBytes(entries, stamp)
-	return wheelName + "-" + version + "-py3-none-any.whl", data, err
+	return zipBytes(entries, stamp)
 }
 
-func wheelMetadata(version string, about []byte) []byte {
+// pythonPackage returns the sources of a package and its subpackages.
+func pythonPackage(sources fs.FS, module string) (entries []entry, err error) {
+	root := path.Join(wheelFolder, module)
+	err = fs.WalkDir(sources, root, func(name string, _ fs.DirEntry, err error) error {
+		if err != nil || path.Ext(name) != ".py" && path.Base(name) != "py.typed" {
+			return err
+		}
+		data, err := fs.ReadFile(sources, name)
+		entries = append(entries, entry{name: strings.TrimPrefix(name, wheelFolder+"/"), data: data})
+		return err
+	})
+	return entries, err
+}
+
+func (w wheel) metadata(licences []entry, about []byte) []byte {
 	var text bytes.Buffer
-	fmt.Fprintf(&text, "Metadata-Version: 2.4\nName: cerberus-export\nVersion: %s\n", version)
-	text.WriteString("Summary: Makes cerberus Brains of trained models\n" +
-		"License-Expression: Apache-2.0\nLicense-File: LICENSE\nRequires-Python: >=3.11\n" +
-		"Description-Content-Type: text/markdown\n\n")
+	fmt.Fprintf(&text, "Metadata-Version: 2.4\nName: %s\nVersion: %s\n%s\n",
+		strings.ReplaceAll(w.name, "_", "-"), w.version, strings.Join(w.headers, "\n"))
+	for _, e := range sorted(licences) {
+		fmt.Fprintf(&text, "License-File: %s\n", e.name)
+	}
+	text.WriteString("License-Expression: Apache-2.0\nClassifier: Typing :: Typed\n" +
+		"Requires-Python: >=3.11\nDescription-Content-Type: text/markdown\n\n")
 	text.Write(about)
 	return text.Bytes()
+}
+
+// tags returns the file WHEEL.
+func (w wheel) tags() []byte {
+	text := fmt.Appendf(nil, "Wheel-Version: 1.0\nGenerator: cerberus\nRoot-Is-Purelib: %t\n",
+		len(w.scripts) == 0)
+	for _, tag := range w.platforms {
+		text = fmt.Appendf(text, "Tag: py3-none-%s\n", tag)
+	}
+	return text
 }
 
 // wheelRecord lists all files with their digests; its own line has none.
@@ -93,8 +196,18 @@ func wheelRecord(entries []entry, own string) []byte {
 
 // entry is one file of a wheel or an image.
 type entry struct {
-	name string
-	data []byte
+	name       string
+	data       []byte
+	executable bool
+}
+
+// below returns the entries with a directory before their names.
+func below(dir string, entries []entry) []entry {
+	moved := slices.Clone(entries)
+	for i := range moved {
+		moved[i].name = dir + moved[i].name
+	}
+	return moved
 }
 
 func sorted(entries []entry) []entry {
@@ -108,9 +221,12 @@ func zipBytes(entries []entry, stamp time.Time) ([]byte, error) {
 	var out bytes.Buffer
 	archive := zip.NewWriter(&out)
 	for _, e := range sorted(entries) {
-		file, err := archive.CreateHeader(&zip.FileHeader{
-			Name: e.name, Method: zip.Deflate, Modified: stamp.UTC(),
-		})
+		header := &zip.FileHeader{Name: e.name, Method: zip.Deflate, Modified: stamp.UTC()}
+		header.SetMode(0o644)
+		if e.executable {
+			header.SetMode(0o755)
+		}
+		file, err := archive.CreateHeader(header)
 		if err != nil {
 			return nil, fmt.Errorf("zip: %w", err)
 		}

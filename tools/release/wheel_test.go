@@ -6,24 +6,22 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"fmt"
-	"io"
+	"io/fs"
 	"os"
 	"strings"
 	"testing"
 	"time"
 )
 
-// TestWheel builds the Python package and reads it back as pip does.
-func TestWheel(t *testing.T) {
+// unpack builds a wheel twice, reads it back as pip does, and checks its RECORD.
+func unpack(t *testing.T, w wheel) *zip.Reader {
+	t.Helper()
 	sources := os.DirFS("../..")
-	name, data, err := wheel(sources, "v0.1.0", stampTime())
+	data, err := w.build(sources, stampTime())
 	if err != nil {
 		t.Fatal(err)
 	}
-	if name != "cerberus_export-0.1.0-py3-none-any.whl" {
-		t.Errorf("the file is called %s", name)
-	}
-	_, again, err := wheel(sources, "v0.1.0", stampTime().In(time.FixedZone("east", 3600)))
+	again, err := w.build(sources, stampTime().In(time.FixedZone("east", 3600)))
 	if err != nil || !bytes.Equal(data, again) {
 		t.Errorf("a second wheel of the same sources differs: %v", err)
 	}
@@ -31,35 +29,71 @@ func TestWheel(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	files := make(map[string][]byte)
-	for _, f := range archive.File {
-		reader, err := f.Open()
-		if err != nil {
-			t.Fatal(err)
-		}
-		if files[f.Name], err = io.ReadAll(reader); err != nil {
-			t.Fatal(err)
-		}
-	}
-	const info = "cerberus_export-0.1.0.dist-info/"
-	if !strings.Contains(string(files[info+"METADATA"]), "\nVersion: 0.1.0\n") {
-		t.Errorf("metadata:\n%s", files[info+"METADATA"])
-	}
-	if files["cerberus/__init__.py"] == nil || files["cerberus/py.typed"] == nil {
-		t.Error("the package itself is missing")
-	}
-	lines := strings.Split(strings.TrimSpace(string(files[info+"RECORD"])), "\n")
-	if len(lines) != len(files) {
-		t.Errorf("%d files are recorded, and %d there", len(lines), len(files))
+	record := w.name + "-0.1.0.dist-info/RECORD"
+	lines := strings.Split(strings.TrimSpace(member(t, archive, record)), "\n")
+	if len(lines) != len(archive.File) {
+		t.Errorf("%d files are recorded, and %d there", len(lines), len(archive.File))
 	}
 	for _, line := range lines {
 		name, _, _ := strings.Cut(line, ",")
-		sum := sha256.Sum256(files[name])
+		text := member(t, archive, name)
+		sum := sha256.Sum256([]byte(text))
 		want := fmt.Sprintf("%s,sha256=%s,%d", name, base64.RawURLEncoding.EncodeToString(sum[:]),
-			len(files[name]))
-		if line != want && line != info+"RECORD,," {
+			len(text))
+		if line != want && line != record+",," {
 			t.Errorf("recorded is %s, want %s", line, want)
 		}
+	}
+	return archive
+}
+
+func member(t *testing.T, archive *zip.Reader, name string) string {
+	t.Helper()
+	data, err := fs.ReadFile(archive, name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(data)
+}
+
+func TestHostWheel(t *testing.T) {
+	platforms, err := parsePlatforms("")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, p := range platforms {
+		w := hostWheel("v0.1.0", p, []byte("program"), []byte("terms"))
+		if len(w.platforms) == 0 {
+			t.Fatalf("%s has no tag", p)
+		}
+		archive := unpack(t, w)
+		member(t, archive, "cerberus_host/py.typed")
+		member(t, archive, "cerberus_host/_export/brain.py")
+		member(t, archive, "cerberus_host-0.1.0.dist-info/licenses/"+licencesName)
+		if _, err := fs.Stat(archive, "cerberus"); err == nil {
+			t.Error("the wheel overwrites the validation library Cerberus")
+		}
+		script, err := fs.Stat(archive, "cerberus_host-0.1.0.data/scripts/"+p.executableName())
+		if err != nil || script.Mode() != 0o755 {
+			t.Errorf("%s: the program is %v: %v", p, script, err)
+		}
+		about := member(t, archive, "cerberus_host-0.1.0.dist-info/METADATA")
+		if !strings.Contains(about, "\nVersion: 0.1.0\n") || strings.Contains(about, "Requires-Dist") {
+			t.Errorf("metadata:\n%s", about)
+		}
+	}
+}
+
+func TestExportWheel(t *testing.T) {
+	w := exportWheel("v0.1.0")
+	if name := w.fileName(); name != "cerberus_export-0.1.0-py3-none-any.whl" {
+		t.Errorf("the file is called %s", name)
+	}
+	archive := unpack(t, w)
+	member(t, archive, "cerberus/__init__.py")
+	about := member(t, archive, "cerberus_export-0.1.0.dist-info/METADATA")
+	if !strings.Contains(about, "\nRequires-Dist: cerberus-host==0.1.0\n") {
+		t.Errorf("metadata:\n%s", about)
 	}
 }
 

@@ -14,10 +14,10 @@ from sklearn.compose import ColumnTransformer, TransformedTargetRegressor
 from sklearn.pipeline import Pipeline
 from sklearn.preprocessing import FunctionTransformer, StandardScaler
 
-from cerberus import boosters, repairs, thresholds
-from cerberus.exporters import OPSET
-from cerberus.problem import ExportError
-from cerberus.table import Table, is_text
+from cerberus_host._export import boosters, repairs, thresholds
+from cerberus_host._export.exporters import OPSET
+from cerberus_host._export.problem import ExportError
+from cerberus_host._export.table import Table, is_text
 
 
 def convert(model: Any, X: Any, table: Table) -> Any:

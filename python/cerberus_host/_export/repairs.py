@@ -15,9 +15,9 @@ from sklearn.feature_extraction import text
 from sklearn.impute import SimpleImputer
 from sklearn.preprocessing import FunctionTransformer, OneHotEncoder, OrdinalEncoder
 
-from cerberus.nodes import attribute, set_attribute
-from cerberus.problem import ExportError
-from cerberus.table import text_of
+from cerberus_host._export.nodes import attribute, set_attribute
+from cerberus_host._export.problem import ExportError
+from cerberus_host._export.table import text_of
 
 # Element-wise ONNX operators, each with its constant second operand or None.
 Operators = list[tuple[str, Any]]

@@ -4,7 +4,7 @@ from typing import Any
 
 import numpy as np
 
-from cerberus.problem import need
+from cerberus_host._export.problem import need
 
 
 def attribute(node: Any, name: str) -> Any:

@@ -12,8 +12,8 @@ from scipy.sparse import issparse
 from sklearn import ensemble, tree
 from sklearn.pipeline import Pipeline
 
-from cerberus.nodes import set_attribute, thresholds_of, tree_nodes
-from cerberus.table import Table, is_text
+from cerberus_host._export.nodes import set_attribute, thresholds_of, tree_nodes
+from cerberus_host._export.table import Table, is_text
 
 # A bound on the relative error of scaling in float32.
 ROUNDING = 2.0**-22

@@ -17,10 +17,10 @@ from sklearn.compose import make_column_transformer
 from sklearn.pipeline import Pipeline, make_pipeline
 from sklearn.preprocessing import OrdinalEncoder
 
-from cerberus.exporters import libraries_of
-from cerberus.nodes import attribute, set_attribute
-from cerberus.problem import need
-from cerberus.table import Table, is_text
+from cerberus_host._export.exporters import libraries_of
+from cerberus_host._export.nodes import attribute, set_attribute
+from cerberus_host._export.problem import need
+from cerberus_host._export.table import Table, is_text
 
 
 def last_step(model: Any) -> Any:

@@ -1,0 +1,1 @@
+"""Convert trained models to Brains. Only `brain` and `problem` can be imported without NumPy."""

@@ -1,0 +1,70 @@
+"""Convert a model to a Brain: export it, check the export, and run `cerberus brain import`."""
+
+import shutil
+import subprocess
+import sys
+import tempfile
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Any
+
+from cerberus_host._export.problem import ExportError, explained, need
+
+
+def export(
+    model: Any,
+    X: Any,
+    y: Any,
+    name: str,
+    *,
+    out: str | Path = ".",
+    labels: Sequence[Any] = (),
+    program: str | Path = "cerberus",
+    options: Sequence[str] = (),
+) -> Path:
+    """Convert a trained model to a Brain, and return the path of its module.
+
+    X and y are held-out rows and their targets; y is None for a clustering. labels are the class
+    names in the model's output order, for models that do not record them. options are additional
+    flags for `cerberus brain import`, such as "--agree=0.95". The model is not modified, and no
+    rows are left on disk. Every failure is an ExportError.
+    """
+    found = shutil.which(program)
+    if found is None:
+        raise ExportError(f"executable {str(program)!r} not found; pass its path as program=...")
+    need("numpy")
+    from cerberus_host._export import answers, exporters, table
+
+    rows = table.read_table(X, y)
+    if not exporters.can_drop_columns(model):
+        rows.reject_times()
+    expected = answers.of_model(model, X, rows)
+    with (
+        explained("the model cannot be imported", "Check program=..., and the space in TMPDIR."),
+        tempfile.TemporaryDirectory(prefix="cerberus-") as directory,
+    ):
+        file, data = Path(directory, "model.onnx"), Path(directory, "rows.json")
+        exporter = exporters.write_onnx(model, X, rows, file)
+        rows = answers.check(expected, rows, file, exporter)
+        rows.write(data)
+        command = [found, "brain", "import", str(file), f"--data={data}", f"--name={name}"]
+        command += ["--quiet", f"--out={out}", f"--original={table.listed(rows.original)}"]
+        if rows.answers:
+            command.append(f"--label={table.listed(rows.answers)}")
+        if len(labels):
+            command.append(f"--labels={table.listed(labels)}")
+        run([*command, *options])
+    return Path(out, f"{name}.wasm")
+
+
+def run(command: list[str]) -> None:
+    """Run the command and print its report, or raise ExportError if it fails."""
+    done = subprocess.run(command, capture_output=True, text=True, encoding="utf-8", check=False)
+    if done.returncode:
+        message = done.stderr.strip() or f"{command[0]}: exit status {done.returncode}"
+        if " --" in message:
+            message += '\nPass flags to export as options=["--flag=value"].'
+        raise ExportError(message)
+    # A console's encoding may lack the script of a column name.
+    encoding = getattr(sys.stdout, "encoding", None) or "utf-8"
+    print(done.stdout.encode(encoding, "replace").decode(encoding), end="")
