@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"context"
 	"crypto/rand"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"runtime/debug"
@@ -38,6 +40,9 @@ a few seconds and caches under --home. Its creator could forge proofs, so only
 clients with the same --home accept it, and only from this node; others need
 --allow-development-setup. Use --setup-dir= to disable proofs.
 
+With --attached, the node belongs to the program that started it: it prints one
+line of JSON when it is ready, and stops when that program or its input ends.
+
 The other flags are the settings of "cerberus node".`
 
 // setupSize is the size of the setup that the shipped Brains are proven under.
@@ -54,10 +59,30 @@ func newDev(g *globals) *cobra.Command {
 	c.Flags().StringVar(&brains, "brains", defaultBrains(), brainsUsage)
 	var sources []string
 	c.Flags().StringArrayVar(&sources, "model", nil, modelUsage)
+	var attached bool
+	c.Flags().BoolVar(&attached, "attached", false,
+		"report readiness in one line of JSON; stop with the parent process or standard input")
 	flags := addNodeFlags(c)
 	c.Flags().Lookup("setup-dir").Usage = "directory of the proving setup (default: a development setup)"
-	c.RunE = func(c *cobra.Command, _ []string) error { return g.runDev(c, flags, brains, sources) }
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		if attached {
+			defer g.attach(c)()
+		}
+		return g.runDev(c, flags, brains, sources)
+	}
 	return c
+}
+
+// attach makes the command end with the parent process or with standard input, and print JSON.
+func (g *globals) attach(c *cobra.Command) context.CancelFunc {
+	ctx, cancel := withParent(c.Context())
+	c.SetContext(ctx)
+	g.json = true
+	go func() {
+		_, _ = io.Copy(io.Discard, g.in) // an error ends the input too
+		cancel()
+	}()
+	return cancel
 }
 
 // runDev starts the node, registers the Brains of a directory and the models, and waits.
@@ -197,9 +222,15 @@ func (g *globals) announce(
 		foreign = !generated && setup.Verifier().Kind() == opening.SetupDevelopment
 	}
 	if g.json {
-		return g.printJSON(map[string]any{
-			"node": url, "data_dir": dataDir, "brains": list, "setup": digest,
-		})
+		ready := map[string]any{"node": url, "data_dir": dataDir, "brains": list, "setup": digest}
+		if attached, _ := c.Flags().GetBool("attached"); !attached {
+			return g.printJSON(ready)
+		}
+		line, err := json.Marshal(ready)
+		if err != nil {
+			return fmt.Errorf("write output: %w", err)
+		}
+		return g.printf("%s\n", line)
 	}
 	var b strings.Builder
 	fmt.Fprintf(&b, "node listens on %s, data in %s\n", url, dataDir)

@@ -136,7 +136,7 @@ func usualFlags() map[string][]string {
 		"brain import":   {"data", "label", "name", "out", "explain"},
 		"chat":           {"system", "max-tokens", "temperature", "strict", "serve"},
 		"cluster policy": {"open-to-clients", "blob-copies", "blob-bytes-per-owner-max"},
-		"dev":            {"model", "brains", "data-dir", "listen", "setup-dir"},
+		"dev":            {"model", "brains", "data-dir", "listen", "setup-dir", "attached"},
 		"eval":           {"data", "label", "limit", "together", "attest"},
 		"node":           {"data-dir", "listen", "config", "setup-dir", "join"},
 	}
