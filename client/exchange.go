@@ -3,6 +3,7 @@ package client
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/cerberus-host/cerberus/fhe"
@@ -127,6 +128,9 @@ func (b *Brain) exchange(
 			return b.checkedOutputs(ctx, s, task, &local, watch, r)
 		},
 	})
+	if errors.As(err, new(refundedError)) {
+		b.payment.budget().Return(b.taskPriceMax())
+	}
 	if err != nil {
 		return nil, nil, b.whereTo(ctx, err)
 	}

@@ -21,6 +21,8 @@ type Payment struct {
 	// MaxTotal bounds the sum of all vouchers that are signed for a language Brain under this Payment,
 	// in units; empty for no limit. Beyond it, calls fail with [ErrPrice]. Tasks do not count.
 	MaxTotal string
+	// Budget, if not nil, must cover every task and voucher. A task counts with MaxPrice.
+	Budget Budget
 }
 
 // check returns [ErrUsage] for a price that is no amount in its one spelling, which is signed.
@@ -132,8 +134,8 @@ func (c *Client) refunded(ctx context.Context, task *cerberusv1.Task, err error)
 	if c.settle(ctx, fmt.Sprintf("%x", task.GetId()), &cost); cost.Refund == "" {
 		return err
 	}
-	return fmt.Errorf("%w; the price of %s units was refunded, because %s", err, cost.Price,
-		cost.Refund)
+	return refundedError{fmt.Errorf("%w; the price of %s units was refunded, because %s", err,
+		cost.Price, cost.Refund)}
 }
 
 // RefundText says why a payer has a price back; empty if it was paid.

@@ -94,9 +94,9 @@ func (b *Brain) uploadAll(
 func (b *Brain) submit(
 	ctx context.Context, s *sending, once []byte, id abi.TaskID,
 ) (*cerberusv1.Task, error) {
-	resp, err := b.client.tasks.SubmitTask(ctx, b.submission(s, once))
+	resp, err := b.submitPaid(ctx, b.submission(s, once))
 	if err != nil {
-		return nil, wrapRPC("submit task", err)
+		return nil, err
 	}
 	s.submitted()
 	task := resp.GetTask()

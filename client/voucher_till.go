@@ -85,7 +85,10 @@ func (t *till) send(
 	if err := b.signed.add(more, b); err != nil {
 		return nil, err
 	}
-	if err := t.connect(ctx); err != nil {
+	if err = t.connect(ctx); err == nil {
+		err = b.payment.budget().Take(more)
+	}
+	if err != nil {
 		b.signed.undo(more)
 		return nil, err
 	}

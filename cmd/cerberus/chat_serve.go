@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/loopback"
 	"github.com/cerberus-host/cerberus/cmd/internal/openai"
 )
@@ -32,12 +33,6 @@ func (f *serveFlags) add(c *cobra.Command) {
 	c.Flags().StringVar(&f.listen, "listen", defaultAPIListen,
 		"loopback address for --serve (the API key is generated, or read from "+apiKeyEnv+")")
 }
-
-// servedModel adapts a Language to package openai.
-type servedModel struct{ *client.Language }
-
-// NewChat implements openai.Model.
-func (m servedModel) NewChat() (openai.Chat, error) { return m.Language.NewChat() }
 
 // serveChat serves an OpenAI-compatible API for l until ctx ends. defaults apply where a request
 // sets no value.
@@ -61,8 +56,8 @@ func (g *globals) serveChat(
 	}
 	var mu sync.Mutex
 	config := openai.Config{
-		Model: servedModel{l}, Name: l.Brain().Name(), Key: cmp.Or(given, "sk-"+rand.Text()), Port: port,
-		Defaults: defaults, Now: time.Now,
+		Model: gateway.LanguageModel{Language: l}, Name: l.Brain().Name(),
+		Key: cmp.Or(given, "sk-"+rand.Text()), Port: port, Defaults: defaults, Now: time.Now,
 		Warn: func(warning string) {
 			mu.Lock()
 			defer mu.Unlock()

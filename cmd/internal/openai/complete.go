@@ -164,7 +164,7 @@ func (s *server) answer(life context.Context, gone <-chan struct{}, req *request
 
 // compute computes an answer. The caller holds the turn.
 func (s *server) compute(ctx context.Context, req *request) (*result, error) {
-	reply, cached, err := s.chats.reply(ctx, s.Model, req.messages, req.options)
+	reply, cached, err := s.chats.Reply(ctx, s.Model, req.messages, req.options)
 	if err != nil {
 		return nil, err
 	}

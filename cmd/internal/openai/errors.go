@@ -1,12 +1,12 @@
 package openai
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"net/http"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 )
 
 // apiError is an error in OpenAI's format.
@@ -63,20 +63,20 @@ func asError(err error) *apiError {
 		return e
 	}
 	status, code := http.StatusInternalServerError, "internal_error"
-	switch {
-	case errors.Is(err, client.ErrContext):
+	switch e := gateway.Explain(err); {
+	case e.Code == gateway.CodeContext:
 		return newError(http.StatusBadRequest, "context_length_exceeded", "%v", err).at("messages")
-	case errors.Is(err, client.ErrVerification):
-		status, code = http.StatusBadGateway, "verification_failed"
-	case errors.Is(err, client.ErrUsage):
-		status, code = http.StatusBadRequest, "invalid_request"
-	case errors.Is(err, client.ErrUnreachable):
-		status, code = http.StatusServiceUnavailable, "node_unreachable"
-	case errors.Is(err, context.Canceled), errors.Is(err, client.ErrClosed):
+	case e.Code == gateway.CodeCanceled, e.Code == gateway.CodeClosed:
 		return newError(http.StatusServiceUnavailable, "shutting_down", "the server is shutting down")
 	case errors.Is(err, client.ErrPrice):
 		status, code = http.StatusPaymentRequired, "price_exceeded"
-	case errors.Is(err, client.ErrRefused):
+	case e.Kind == gateway.KindVerification:
+		status, code = http.StatusBadGateway, "verification_failed"
+	case e.Kind == gateway.KindUsage:
+		status, code = http.StatusBadRequest, "invalid_request"
+	case e.Kind == gateway.KindUnreachable:
+		status, code = http.StatusServiceUnavailable, "node_unreachable"
+	case e.Kind == gateway.KindRefused:
 		status, code = http.StatusBadGateway, "node_refused"
 	}
 	return newError(status, code, "%v", err)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/loopback"
 )
 
@@ -25,17 +26,13 @@ const (
 
 // Model is the part of a [client.Language] that the server uses.
 type Model interface {
-	NewChat() (Chat, error)
+	gateway.Model
 	Warm()
 	Usage() client.LanguageUsage
 }
 
 // Chat is implemented by [client.Chat].
-type Chat interface {
-	Reply(
-		ctx context.Context, messages []client.Message, opts client.ChatOptions,
-	) (*client.ChatReply, error)
-}
+type Chat = gateway.Chat
 
 // Config configures [Serve].
 type Config struct {
@@ -62,7 +59,7 @@ type server struct {
 	admitted chan struct{}
 	// turn has an element while an answer is computed, and guards the fields below.
 	turn  chan struct{}
-	chats chats
+	chats gateway.Conversations
 	// warned is the number of the model's warnings that were reported.
 	warned int
 }

@@ -1,4 +1,4 @@
-package openai
+package gateway
 
 import (
 	"context"
@@ -12,12 +12,31 @@ import (
 // chatsMax is the number of conversations whose state is cached.
 const chatsMax = 4
 
-// chats holds the cached conversations, the least recently used first.
+// A Model starts conversations.
+type Model interface {
+	NewChat() (Chat, error)
+}
+
+// Chat is implemented by [client.Chat].
+type Chat interface {
+	Reply(
+		ctx context.Context, messages []client.Message, opts client.ChatOptions,
+	) (*client.ChatReply, error)
+}
+
+// LanguageModel makes a Language a [Model].
+type LanguageModel struct{ *client.Language }
+
+// NewChat implements [Model].
+func (m LanguageModel) NewChat() (Chat, error) { return m.Language.NewChat() }
+
+// Conversations holds the cached conversations of one model, the least recently used first. It is
+// not safe for concurrent use.
 //
-// The API is stateless, so a request is matched to a conversation by its messages. The choice uses
+// Callers keep no state, so a request is matched to a conversation by its messages. The choice uses
 // only their text: a node sees how much of a prompt was cached, and token counts come from the
 // author's tokeniser.
-type chats []*conversation
+type Conversations []*conversation
 
 // conversation is a Chat and a record of the turns that it has cached.
 type conversation struct {
@@ -34,9 +53,9 @@ type turn struct {
 	tokens int
 }
 
-// reply answers in the conversation that has most of the messages cached. It also returns the
+// Reply answers in the conversation that has most of the messages cached. It also returns the
 // number of tokens that were cached.
-func (all *chats) reply(
+func (all *Conversations) Reply(
 	ctx context.Context, model Model, messages []client.Message, opts client.ChatOptions,
 ) (reply *client.ChatReply, cached int, err error) {
 	digests := make([]abi.Digest, len(messages)+1)
@@ -75,7 +94,7 @@ func extend(d abi.Digest, m client.Message) abi.Digest {
 
 // choose returns the conversation with the longest match, and among those the one that loses the
 // fewest turns. Without a match it returns a new conversation, or the least recently used.
-func (all *chats) choose(model Model, digests []abi.Digest) (*conversation, error) {
+func (all *Conversations) choose(model Model, digests []abi.Digest) (*conversation, error) {
 	best, longest, fewest := 0, 0, 0
 	for i, c := range *all {
 		kept, from := c.match(digests)

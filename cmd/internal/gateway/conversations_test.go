@@ -1,6 +1,7 @@
-package openai
+package gateway
 
 import (
+	"context"
 	"strings"
 	"testing"
 
@@ -8,9 +9,29 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 )
 
+// fakeModel numbers its chats from 1, and records the one that answered last.
+type fakeModel struct{ chats, used int }
+
+func (m *fakeModel) NewChat() (Chat, error) {
+	m.chats++
+	return fakeChat{m, m.chats}, nil
+}
+
+type fakeChat struct {
+	model  *fakeModel
+	number int
+}
+
+func (c fakeChat) Reply(
+	context.Context, []client.Message, client.ChatOptions,
+) (*client.ChatReply, error) {
+	c.model.used = c.number
+	return &client.ChatReply{Text: "!\n", PromptTokens: 7, Tokens: 3}, nil
+}
+
 func TestConversationsKeepTheirCaches(t *testing.T) {
-	model := &fakeModel{reply: says(client.ChatReply{Text: "!\n", PromptTokens: 7, Tokens: 3}, nil)}
-	var all chats
+	model := new(fakeModel)
+	var all Conversations
 	for _, step := range []struct {
 		// texts alternate between the user and the assistant, whose answers are trimmed.
 		texts        string
@@ -35,7 +56,7 @@ func TestConversationsKeepTheirCaches(t *testing.T) {
 			role := []string{abi.RoleUser, abi.RoleAssistant}[i%2]
 			messages = append(messages, client.Message{Role: role, Content: text})
 		}
-		_, cached, err := all.reply(t.Context(), model, messages, client.ChatOptions{})
+		_, cached, err := all.Reply(t.Context(), model, messages, client.ChatOptions{})
 		if err != nil || model.used != step.chat || cached != step.cached {
 			t.Fatalf("%+v: Chat %d with %d cached tokens, %v", step, model.used, cached, err)
 		}

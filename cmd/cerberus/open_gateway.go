@@ -1,0 +1,85 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+)
+
+// gatewayFlags are the flags of the commands that ask on behalf of a program.
+type gatewayFlags struct {
+	open   client.OpenOptions
+	attest attestFlag
+	pay    paymentFlags
+	budget string
+	// allowanceOnly and onSpend are those of [gateway.Options]. The command sets them.
+	allowanceOnly bool
+	onSpend       func(context.Context)
+}
+
+func (f *gatewayFlags) add(g *globals, c *cobra.Command) {
+	c.Flags().StringVar(&f.budget, "budget", "", "units that this process may spend (default 0)")
+	f.pay.add(c)
+	c.Flags().Lookup("max-price").Usage = "price limit per question (default: allowance, or budget)"
+	f.attest.add(c, "", " (default: wait if available)")
+	c.Flags().StringVar(&f.open.Key, "key", client.DefaultKey, "name of the secret key")
+	g.addRegions(c, &f.open.Regions)
+	addGuestTime(c, &f.open.GuestTime)
+	g.addDevelopment(c)
+}
+
+// addAccept adds --accept-new, which a command for agents does not have.
+func (*gatewayFlags) addAccept(g *globals, c *cobra.Command) { g.addAccept(c) }
+
+func (f *gatewayFlags) options(g *globals) (o gateway.Options, err error) {
+	o = gateway.Options{
+		Open: f.open, Language: userLanguage(), AllowanceOnly: f.allowanceOnly, OnSpend: f.onSpend,
+	}
+	o.Open.AcceptNew = g.accept
+	if o.Open.Attest, err = f.attest.mode(); err != nil {
+		return o, err
+	}
+	if o.Open.Payment, err = f.pay.payment(); err != nil || f.budget == "" {
+		return o, err
+	}
+	if o.Budget, err = amount(f.budget); err != nil {
+		return o, fmt.Errorf("--budget: %w", err)
+	}
+	return o, nil
+}
+
+// openedGateway is a gateway and the client that is closed with it.
+type openedGateway struct {
+	*gateway.Gateway
+
+	opened *opened
+}
+
+// openGateway makes a gateway for a program. It contacts no node and shows no progress.
+func (g *globals) openGateway(ctx context.Context, f *gatewayFlags) (*openedGateway, error) {
+	options, err := f.options(g)
+	if err != nil {
+		return nil, err
+	}
+	quiet := *g
+	quiet.quiet = true
+	o, err := quiet.open(ctx)
+	if err != nil {
+		return nil, err
+	}
+	gw, err := gateway.New(o.Client, options)
+	if err != nil {
+		return nil, errors.Join(err, o.close(ctx))
+	}
+	return &openedGateway{gw, o}, nil
+}
+
+// close closes the gateway and its client, also when ctx has ended.
+func (o *openedGateway) close(ctx context.Context) error {
+	return errors.Join(o.Close(ctx), o.opened.close(ctx))
+}

@@ -1,0 +1,104 @@
+package gateway
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"unicode/utf8"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
+)
+
+// A Question is one request to a Brain.
+type Question struct {
+	// Name is a reference as in [client.Client.Open].
+	Name string
+	// Module, if not empty, is the digest of the version that the request was written for. Another
+	// version is refused with [ErrModule].
+	Module string
+	// Request is a JSON document, or plain text if the Brain takes one text.
+	Request []byte
+	// Literal makes Request a plain text even if it looks like JSON.
+	Literal bool
+	// Language, if not empty, replaces that of the options.
+	Language string
+	// Consent, if not nil, takes the place of a price limit that the options do not set.
+	Consent *Consent
+}
+
+// Answer is the result of a Question.
+type Answer struct {
+	*client.Result
+
+	// LabelName is the label's display name, if it has one.
+	LabelName string `json:"label_name,omitempty"`
+	Proof     Proof  `json:"proof"`
+	// NotFor has the author's limits of use.
+	NotFor string `json:"not_for,omitempty"`
+	// Source is the Brain that answered.
+	Source *client.Brain `json:"-"`
+}
+
+// NewAnswer describes a result of b, with the author's texts in a language.
+func NewAnswer(b *client.Brain, r *client.Result, language string) *Answer {
+	a := &Answer{Result: r, Proof: ProofOf(r.Attestation), NotFor: NotFor(b, language), Source: b}
+	words := b.About(language)
+	if name := words.Named(r.Answer.Label); name != r.Answer.Label {
+		a.LabelName = name
+	}
+	return a
+}
+
+// NotFor returns a Brain's limits of use in a language.
+func NotFor(b *client.Brain, language string) string {
+	return cmp.Or(b.About(language).NotFor, b.Manifest().LimitsOfUse)
+}
+
+// Ask answers a question, verified as the options say.
+func (g *Gateway) Ask(ctx context.Context, q Question) (*Answer, error) {
+	var answer *Answer
+	err := g.withBrain(ctx, q.Name, q.Module, func(b *client.Brain) (bool, error) {
+		request, err := q.request(b.Manifest())
+		if err != nil {
+			return false, err
+		}
+		paying, r, err := g.reserve(ctx, b, 1, q.Consent)
+		if err != nil {
+			return false, err
+		}
+		result, err := paying.Ask(ctx, request)
+		if err == nil {
+			settle(r, b, result)
+			answer = NewAnswer(b, result, cmp.Or(q.Language, g.options.Language))
+		}
+		return r.release(), err
+	})
+	return answer, err
+}
+
+// request returns the request as the client reads it.
+func (q Question) request(m *abi.Manifest) ([]byte, error) {
+	if !q.Literal {
+		return q.Request, nil
+	}
+	fields := make(map[string]string)
+	for _, f := range m.Request {
+		if f.Type == abi.FieldText {
+			fields[f.Name] = string(q.Request)
+		}
+	}
+	switch {
+	case len(fields) != 1:
+		return nil, fmt.Errorf("%w: Brain %s does not take a plain text; send a request with its "+
+			"fields, which its description lists", client.ErrUsage, m.Name)
+	case !utf8.Valid(q.Request):
+		return nil, fmt.Errorf("%w: the text is not UTF-8", client.ErrUsage)
+	}
+	request, err := json.Marshal(fields)
+	if err != nil {
+		return nil, fmt.Errorf("encode the text: %w", err)
+	}
+	return request, nil
+}

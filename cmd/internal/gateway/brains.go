@@ -1,0 +1,166 @@
+package gateway
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/cerberus-host/cerberus/client"
+)
+
+// A slot holds a Brain that is opened once for all callers.
+type slot struct {
+	opening lock
+	// brain and users are guarded by the Gateway's mutex. users counts the calls of Open in progress.
+	brain *client.Brain
+	users int
+}
+
+// Open returns the Brain for a reference as in [client.Client.Open], and keeps it for later calls.
+// The Brain pays for nothing; see [Gateway.Pay].
+func (g *Gateway) Open(ctx context.Context, ref string) (*client.Brain, error) {
+	s := g.enter(ref)
+	defer g.leave(ref, s)
+	if err := s.opening.acquire(ctx); err != nil {
+		return nil, err
+	}
+	defer s.opening.release()
+	g.mu.Lock()
+	b, options := s.brain, g.options.Open
+	options.AllowDevelopmentSetup = options.AllowDevelopmentSetup || g.development
+	g.mu.Unlock()
+	if b != nil {
+		return b, nil
+	}
+	options.Payment = client.Payment{}
+	b, err := g.client.Open(ctx, ref, options)
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	s.brain = b
+	return b, err
+}
+
+func (g *Gateway) enter(ref string) *slot {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.brains[ref] == nil {
+		g.brains[ref] = &slot{opening: newLock()}
+	}
+	g.brains[ref].users++
+	return g.brains[ref]
+}
+
+// leave removes an empty slot, so that unknown names take no memory.
+func (g *Gateway) leave(ref string, s *slot) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if s.users--; s.users == 0 && s.brain == nil && g.brains[ref] == s {
+		delete(g.brains, ref)
+	}
+}
+
+// Current is [Gateway.Open] for the version and the price that the cluster has now.
+func (g *Gateway) Current(ctx context.Context, ref string) (*client.Brain, error) {
+	b, err := g.Open(ctx, ref)
+	if err != nil {
+		return nil, err
+	}
+	d, err := g.client.Describe(ctx, ref)
+	if err != nil {
+		return nil, err
+	}
+	if d.Module() == b.Module() && d.Price() == b.Price() {
+		return b, nil
+	}
+	return g.reopen(ctx, ref, b)
+}
+
+// reopen replaces an outdated Brain, unless another call has done so.
+func (g *Gateway) reopen(ctx context.Context, ref string, old *client.Brain) (*client.Brain, error) {
+	g.mu.Lock()
+	if s := g.brains[ref]; s != nil && s.brain == old {
+		s.brain = nil
+	}
+	g.mu.Unlock()
+	return g.Open(ctx, ref)
+}
+
+// Forget drops an open Brain, so that the next call opens its current version.
+func (g *Gateway) Forget(ref string) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	delete(g.brains, ref)
+}
+
+// AllowDevelopmentSetup accepts proofs under a development setup from now on.
+func (g *Gateway) AllowDevelopmentSetup() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.development = true
+	clear(g.brains) // an open Brain keeps its options
+}
+
+// AllowsDevelopmentSetup reports whether [Gateway.AllowDevelopmentSetup] was called.
+func (g *Gateway) AllowsDevelopmentSetup() bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.development
+}
+
+// An attempt is a call to one version of a Brain. With an error, it reports whether it had an effect
+// that must not be repeated, such as a payment.
+type attempt func(b *client.Brain) (final bool, err error)
+
+// withBrain makes a call to the Brain ref, which must run module unless that is empty. If the open
+// Brain turns out to be outdated, it opens the current one and tries once more.
+func (g *Gateway) withBrain(ctx context.Context, ref, module string, call attempt) error {
+	try := func(b *client.Brain) (bool, error) {
+		if err := checkModule(b, module); err != nil {
+			return false, err
+		}
+		return call(b)
+	}
+	b, err := g.Open(ctx, ref)
+	if err != nil {
+		return err
+	}
+	final, err := try(b)
+	if err == nil {
+		return nil
+	}
+	g.payers.forgetAfter(err)
+	var now *client.Brain
+	var openErr error
+	switch {
+	case refusedFor(err, "setup_mismatch"):
+		now, openErr = g.reopen(ctx, ref, b)
+	case errors.Is(err, ErrModule), errors.Is(err, client.ErrPrice),
+		refusedFor(err, "module_not_active", "unknown_module", "unknown_brain", "price_rose"):
+		now, openErr = g.Current(ctx, ref)
+	default:
+		return err
+	}
+	switch {
+	case openErr != nil && !errors.Is(openErr, client.ErrUnreachable):
+		return openErr
+	case openErr != nil || now == b || final:
+		return err
+	}
+	_, err = try(now)
+	return err
+}
+
+// refusedFor reports whether a node gave one of the reasons for an error.
+func refusedFor(err error, reasons ...string) bool {
+	e, ok := errors.AsType[*client.RPCError](err)
+	return ok && slices.Contains(reasons, e.Reason)
+}
+
+// checkModule refuses another version than the one that a request was written for, because it may
+// send other fields in plaintext.
+func checkModule(b *client.Brain, module string) error {
+	if now := b.Module().String(); module != "" && module != now {
+		return moduleError(b.Name(), module, now)
+	}
+	return nil
+}

@@ -1,0 +1,92 @@
+package gateway
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"sync"
+
+	"github.com/cerberus-host/cerberus/client"
+)
+
+// Options configure a Gateway. The zero value asks only Brains that are free.
+type Options struct {
+	// Open applies to every Brain. Without a Payment.MaxPrice, price limit and payer come from the
+	// key's allowance; without an allowance, the key's own account pays any price within the budget.
+	// Payment.Budget is ignored.
+	Open client.OpenOptions
+	// Budget is the most that all calls together may spend, in units, or [Unlimited]; empty means 0.
+	Budget string
+	// AllowanceOnly never pays from the key's own account. Of two price limits, the lower applies.
+	AllowanceOnly bool
+	// OnSpend, if not nil, is called after a task or voucher was taken from the budget, and before it
+	// is sent. ctx is that of the call; for a voucher that is paid ahead, the call may have ended.
+	OnSpend func(ctx context.Context)
+	// Language is the BCP 47 tag of the language for an author's texts; empty means English.
+	Language string
+	// Confirm, if not nil, can refuse to pay for a number of questions to a Brain with a price.
+	// limited reports whether the options, an allowance or the caller have set a price limit.
+	Confirm func(ctx context.Context, b *client.Brain, questions int, limited bool) error
+}
+
+// A Gateway asks the Brains and libraries of one client. It is safe for concurrent use.
+type Gateway struct {
+	client  *client.Client
+	options Options
+	budget  *budget
+	payers  payers
+	chat    chatSlot
+
+	mu        sync.Mutex
+	brains    map[string]*slot
+	libraries map[string]openLibrary
+	// development reports that [Gateway.AllowDevelopmentSetup] was called.
+	development bool
+}
+
+// New returns a Gateway that asks through c. It contacts no node.
+func New(c *client.Client, o Options) (*Gateway, error) {
+	b, err := newBudget(o.Budget)
+	if err != nil {
+		return nil, fmt.Errorf("%w: budget: %w", client.ErrUsage, err)
+	}
+	if _, err := parsePrice(o.Open.Payment.MaxPrice); err != nil {
+		return nil, fmt.Errorf("%w: price limit: %w", client.ErrUsage, err)
+	}
+	o.Language = cmp.Or(o.Language, "en")
+	return &Gateway{
+		client: c, options: o, budget: b, chat: chatSlot{turn: newLock()},
+		brains: make(map[string]*slot), libraries: make(map[string]openLibrary),
+	}, nil
+}
+
+// Client returns the Gateway's client. Payments through it do not count against the budget.
+func (g *Gateway) Client() *client.Client { return g.client }
+
+// Close waits for a running chat answer and unloads the model. It does not close the client.
+func (g *Gateway) Close(ctx context.Context) error {
+	ctx = context.WithoutCancel(ctx)
+	if err := g.chat.turn.acquire(ctx); err != nil {
+		return err
+	}
+	defer g.chat.turn.release()
+	g.chat.unload(ctx)
+	g.chat.closed = true
+	return nil
+}
+
+// A lock is a mutex for which a caller can stop waiting.
+type lock chan struct{}
+
+func newLock() lock { return make(lock, 1) }
+
+func (l lock) acquire(ctx context.Context) error {
+	select {
+	case l <- struct{}{}:
+		return nil
+	case <-ctx.Done():
+		return fmt.Errorf("wait for another call: %w", ctx.Err())
+	}
+}
+
+func (l lock) release() { <-l }

@@ -1,0 +1,233 @@
+package gateway
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/proofs/typed"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+)
+
+// allowanceLife is how long the list of allowances is cached.
+const allowanceLife = time.Minute
+
+// Consent is a person's agreement to the price that a front end has shown.
+type Consent struct {
+	// Price is in units; empty if the Brain was shown as free.
+	Price string
+}
+
+// Pay returns b with a payer and a price limit, for a caller that uses the Brain itself. It fails
+// unless the budget covers the number of questions now, but reserves nothing: each task or voucher
+// is taken from the budget when it is signed. consent may be nil.
+func (g *Gateway) Pay(
+	ctx context.Context, b *client.Brain, questions int, consent *Consent,
+) (*client.Brain, error) {
+	p, err := g.directPayment(ctx, b, questions, consent)
+	if err != nil {
+		return nil, err
+	}
+	return b.Paying(p)
+}
+
+func (g *Gateway) directPayment(
+	ctx context.Context, b *client.Brain, questions int, consent *Consent,
+) (client.Payment, error) {
+	p, r, err := g.payment(ctx, b, questions, consent)
+	if err == nil {
+		r.release()
+		p.Budget = g.announce(g.budget, func() context.Context { return ctx })
+	}
+	return p, err
+}
+
+// reserve returns b with a reservation for a number of questions, which the caller must release.
+func (g *Gateway) reserve(
+	ctx context.Context, b *client.Brain, questions int, consent *Consent,
+) (*client.Brain, *reservation, error) {
+	p, r, err := g.payment(ctx, b, questions, consent)
+	if err != nil {
+		return nil, nil, err
+	}
+	if b, err = b.Paying(p); err != nil {
+		r.release()
+		return nil, nil, err
+	}
+	return b, r, nil
+}
+
+// payment decides who pays how much, and reserves the price of a number of questions.
+func (g *Gateway) payment(
+	ctx context.Context, b *client.Brain, questions int, consent *Consent,
+) (p client.Payment, _ *reservation, err error) {
+	price, err := parsePrice(b.Price())
+	if err != nil {
+		return p, nil, fmt.Errorf("%w: the price of Brain %s: %w", client.ErrVerification, b.Name(), err)
+	}
+	if price > 0 {
+		if p, err = g.terms(ctx, b, price, questions, consent); err != nil {
+			return p, nil, err
+		}
+	}
+	limit, err := parsePrice(p.MaxPrice)
+	switch {
+	case err != nil:
+		return p, nil, fmt.Errorf("%w: price limit: %w", client.ErrUsage, err)
+	case price > limit:
+		questions = 0 // the client refuses the price, and that is the error to report
+	case !g.budget.unlimited:
+		p.MaxPrice = b.Price() // the cluster may charge up to the signed limit if the price rises
+	}
+	r, err := g.budget.reserve(price, questions)
+	if err != nil {
+		return p, nil, err
+	}
+	p.Budget = g.announce(r, func() context.Context { return ctx })
+	return p, r, nil
+}
+
+// announce returns b with a call of [Options.OnSpend] for each payment.
+func (g *Gateway) announce(b client.Budget, call func() context.Context) client.Budget {
+	if g.options.OnSpend == nil {
+		return b
+	}
+	return announcing{b, func() { g.options.OnSpend(call()) }}
+}
+
+type announcing struct {
+	client.Budget
+
+	taken func()
+}
+
+// Take implements [client.Budget].
+func (a announcing) Take(amount typed.Amount) error {
+	err := a.Budget.Take(amount)
+	if err == nil && amount > 0 {
+		a.taken()
+	}
+	return err
+}
+
+// terms returns the payer and the price limit for a Brain with a price.
+func (g *Gateway) terms(
+	ctx context.Context, b *client.Brain, price typed.Amount, questions int, consent *Consent,
+) (client.Payment, error) {
+	p := g.options.Open.Payment
+	if p.MaxPrice == "" || g.options.AllowanceOnly {
+		found, err := g.payers.allowances(ctx, g.client, p.Payer)
+		switch {
+		case err != nil:
+			return p, err
+		case len(found) == 0 && g.options.AllowanceOnly:
+			return p, errNoAllowance(b.Name(), b.Price(), g.client.Address())
+		case consent != nil && !g.options.AllowanceOnly:
+			if len(found) == 1 && covers(found[0], price) {
+				p.Payer = found[0].Payer
+			}
+			p.MaxPrice = cmp.Or(consent.Price, "0")
+		case len(found) > 1:
+			return p, errPayers()
+		case len(found) == 1:
+			own, _ := parsePrice(p.MaxPrice) // New has checked it
+			if p.Payer = found[0].Payer; p.MaxPrice == "" || !covers(found[0], own) {
+				p.MaxPrice = found[0].MaxPrice
+			}
+		}
+	}
+	if confirm := g.options.Confirm; confirm != nil {
+		if err := confirm(ctx, b, questions, p.MaxPrice != ""); err != nil {
+			return p, err
+		}
+	}
+	p.MaxPrice = cmp.Or(p.MaxPrice, b.Price())
+	return p, nil
+}
+
+func covers(allowance client.Payment, price typed.Amount) bool {
+	limit, err := parsePrice(allowance.MaxPrice)
+	return err == nil && price <= limit
+}
+
+// parsePrice reads a price, which is empty if it is zero.
+func parsePrice(text string) (typed.Amount, error) { return typed.ParseAmount(cmp.Or(text, "0")) }
+
+// settle returns to a reservation the part of a task's price that the cluster did not charge.
+func settle(r *reservation, b *client.Brain, result *client.Result) {
+	// Of the rows that share a task only the first has a price.
+	if result == nil || result.Task == "" || result.Price == "" {
+		return
+	}
+	signed, _ := parsePrice(b.Price())
+	charged, err := parsePrice(result.Price)
+	switch {
+	case result.Refund != "":
+		r.Return(signed)
+	case err == nil && charged < signed:
+		r.Return(signed - charged)
+	}
+}
+
+// payers caches the allowances of the client's key, so that a question needs no call for them.
+type payers struct {
+	mu      sync.Mutex
+	list    []*cerberusv1.Allowance
+	expires time.Time
+}
+
+// allowances returns the payments that other accounts allow the key, or only payer if that is not
+// zero. payer must be the same in every call.
+func (p *payers) allowances(
+	ctx context.Context, c *client.Client, payer abi.Address,
+) ([]client.Payment, error) {
+	now := time.Now()
+	p.mu.Lock()
+	list, fresh := p.list, now.Before(p.expires)
+	p.mu.Unlock()
+	if !fresh {
+		account, err := c.Account(ctx, payer)
+		if err != nil {
+			return nil, err
+		}
+		list = account.GetAllowances()
+		p.mu.Lock()
+		p.list, p.expires = list, now.Add(allowanceLife)
+		p.mu.Unlock()
+	}
+	return fromAllowances(list, c.Address(), payer, now), nil
+}
+
+// forgetAfter clears the cache after an error that a new allowance would fix.
+func (p *payers) forgetAfter(err error) {
+	if errors.Is(err, client.ErrPrice) || refusedFor(err, "allowance_spent", "too_few_units") {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.expires = time.Time{}
+	}
+}
+
+// fromAllowances returns the payments that the key self may make, from the account of if that is
+// not zero. It ignores an allowance from the key's own account: a node could invent one to make the
+// key agree to any price.
+func fromAllowances(
+	list []*cerberusv1.Allowance, self, of abi.Address, now time.Time,
+) []client.Payment {
+	var found []client.Payment
+	for _, a := range list {
+		if string(a.GetSpender()) != string(self[:]) || len(a.GetPayer()) != len(self) ||
+			int64(a.GetUntil()) <= now.Unix() {
+			continue
+		}
+		payer := abi.Address(a.GetPayer())
+		if payer != self && (of.IsZero() || of == payer) {
+			found = append(found, client.Payment{MaxPrice: a.GetMaxPrice(), Payer: payer})
+		}
+	}
+	return found
+}

@@ -1,0 +1,145 @@
+package gateway
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/billing"
+	"github.com/cerberus-host/cerberus/cmd/internal/csvask"
+)
+
+// A Table is many requests to one Brain.
+type Table struct {
+	// Name, Module and Consent are as in [Question].
+	Name, Module string
+	Consent      *Consent
+	// Data is a file that [client.Brain.ReadRows] reads with Options. If Options.Together is set, a
+	// task answers as many rows as the Brain has room for, which is one for some Brains.
+	Data    []byte
+	Options client.RowOptions
+	// Read, if not nil, is a table that the version Module has read. It replaces Data.
+	Read *client.Rows
+	// Language, if not empty, replaces that of the options.
+	Language string
+	// Strict makes a refused row an [ErrRow]. If the row is invalid, nothing is sent. If the Brain
+	// refuses it, the other rows are still asked, because a node must not learn of the refusal.
+	Strict bool
+	// OnRow, if not nil, receives the rows in order. An error ends the call.
+	OnRow func(Row) error
+}
+
+// Sheet is the result of a Table.
+type Sheet struct {
+	Rows []Row `json:"rows"`
+	// Tasks is the number of tasks that the whole table takes, and Refused that of the rows without
+	// an answer.
+	Tasks   int `json:"tasks"`
+	Refused int `json:"refused"`
+	// Price is the sum of the answers' prices; empty if they were free.
+	Price string `json:"price,omitempty"`
+	// Ignored names the columns that stayed on this machine.
+	Ignored []string `json:"ignored,omitempty"`
+	NotFor  string   `json:"not_for,omitempty"`
+}
+
+// Row is the answer to a row of a table.
+type Row struct {
+	// Index counts the rows from 0, without the header.
+	Index int `json:"index"`
+	csvask.Answer
+
+	// Error says why there is no answer.
+	Error *Error `json:"error,omitempty"`
+}
+
+// Answers returns the rows as package csvask writes them.
+func (s *Sheet) Answers() []csvask.Answer {
+	list := make([]csvask.Answer, len(s.Rows))
+	for i, row := range s.Rows {
+		list[i] = row.Answer
+	}
+	return list
+}
+
+// Rows asks about every row of a table, and reserves the price of all its tasks first. With an
+// error it also returns the rows that were finished; the Sheet is nil if the asking never began.
+func (g *Gateway) Rows(ctx context.Context, t Table) (*Sheet, error) {
+	t.Language = cmp.Or(t.Language, g.options.Language)
+	var sheet *Sheet
+	err := g.withBrain(ctx, t.Name, t.Module, func(b *client.Brain) (bool, error) {
+		table, err := t.read(b)
+		if err != nil {
+			return false, err
+		}
+		tasks, err := b.Tasks(ctx, table)
+		if err != nil {
+			return false, err
+		}
+		paying, r, err := g.reserve(ctx, b, tasks, t.Consent)
+		if err != nil {
+			return false, err
+		}
+		sheet = &Sheet{
+			Rows: make([]Row, 0, len(table.List)), Tasks: tasks, Ignored: table.Ignored,
+			NotFor: NotFor(b, t.Language),
+		}
+		err = t.ask(ctx, paying, r, table, sheet)
+		return r.release() || len(sheet.Rows) > 0, err
+	})
+	if err != nil || !t.Strict {
+		return sheet, err
+	}
+	for _, row := range sheet.Rows {
+		if row.Why != nil {
+			return sheet, rowError(row.Index, row.Line, row.Why)
+		}
+	}
+	return sheet, nil
+}
+
+func (t *Table) read(b *client.Brain) (table *client.Rows, err error) {
+	if table = t.Read; table == nil {
+		options := t.Options
+		options.Together = options.Together && !b.Manifest().IsLanguage() // it has no tasks
+		if table, err = b.ReadRows(bytes.NewReader(t.Data), options); err != nil {
+			return nil, err
+		}
+	}
+	for i, row := range table.List {
+		if t.Strict && row.Err != nil {
+			return nil, rowError(i, row.Line, row.Err)
+		}
+	}
+	return table, nil
+}
+
+// ask adds the answers to the sheet.
+func (t *Table) ask(
+	ctx context.Context, b *client.Brain, r *reservation, table *client.Rows, sheet *Sheet,
+) error {
+	sum := billing.Quantity("0")
+	for i := range table.List {
+		a, err := csvask.Ask(ctx, b, table, i, t.Language)
+		if err != nil {
+			return err
+		}
+		if settle(r, b, a.Result); a.Result != nil && a.Price != "" {
+			if err := sum.Add(billing.Quantity(a.Price)); err != nil {
+				return err
+			}
+			sheet.Price = string(sum)
+		}
+		row := Row{Index: i, Answer: a, Error: Explain(a.Why)}
+		if row.Error != nil {
+			sheet.Refused++
+		}
+		if sheet.Rows = append(sheet.Rows, row); t.OnRow != nil {
+			if err := t.OnRow(row); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,174 @@
+package gateway
+
+import (
+	"context"
+	"time"
+
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/rag"
+)
+
+// A Query is a question to a library.
+type Query struct {
+	Library, Question string
+	Options           client.LibraryOptions
+	// Writer, if not nil, writes an answer from the passages. A [rag.Brain] needs only its name, and
+	// is paid from the budget.
+	Writer rag.Writer
+}
+
+// Found is the result of a Query.
+type Found struct {
+	*client.Found
+
+	// Learned says what the nodes know after the question.
+	Learned string   `json:"nodes_learned"`
+	Answer  *Written `json:"answer,omitempty"`
+}
+
+// Written is an answer that a model or a program wrote from passages.
+type Written struct {
+	Text string `json:"text"`
+	// Unknown are the numbers in the text that no passage has.
+	Unknown []string `json:"unknown_sources,omitempty"`
+	// Cut reports that the text stops before the answer's end.
+	Cut bool `json:"cut,omitempty"`
+	// LeftOut is the number of passages, from the last one, that did not fit into the prompt.
+	LeftOut int `json:"passages_left_out,omitempty"`
+	// Truncated reports that a chat Brain read only the first passages.
+	Truncated bool `json:"prompt_truncated,omitempty"`
+	// Raw is Text without the marks of unknown numbers, and By names the writer.
+	Raw string `json:"-"`
+	By  string `json:"-"`
+}
+
+// openLibrary is a library with the header and the options that it was opened with.
+type openLibrary struct {
+	library *client.Library
+	header  string
+	options client.LibraryOptions
+}
+
+// Search asks the current version of a library. If only the writing fails, it returns the passages
+// with the error, because nodes would notice a repeated question.
+func (g *Gateway) Search(ctx context.Context, q Query) (*Found, error) {
+	writer, err := g.bind(ctx, q.Writer)
+	if err != nil {
+		return nil, err
+	}
+	q.Options.Padded = q.Options.Padded || rag.Always(writer)
+	library, err := g.library(ctx, q.Library, q.Options)
+	if err != nil {
+		return nil, err
+	}
+	found, err := AskLibrary(ctx, library, q.Question)
+	if err != nil {
+		return nil, err
+	}
+	found.Answer, err = Write(ctx, writer, q.Question, found.Found)
+	return found, err
+}
+
+// bind gives a writer that is a chat Brain the Gateway's client and budget.
+func (g *Gateway) bind(ctx context.Context, w rag.Writer) (rag.Writer, error) {
+	writer, ok := w.(*rag.Brain)
+	if !ok {
+		return w, nil
+	}
+	b, err := g.Current(ctx, writer.Name)
+	if err != nil {
+		return nil, err
+	}
+	options := g.options.Open
+	if options.Payment, err = g.directPayment(ctx, b, 1, nil); err != nil {
+		return nil, err
+	}
+	return &rag.Brain{Name: writer.Name, Client: g.client, Options: options}, nil
+}
+
+// library returns a library in the version that the cluster has now.
+func (g *Gateway) library(
+	ctx context.Context, name string, options client.LibraryOptions,
+) (*client.Library, error) {
+	// Accepting another author for one query does not accept another cluster.
+	if _, err := g.client.Connect(ctx, g.options.Open.AcceptNew); err != nil {
+		return nil, err
+	}
+	list, err := g.client.Libraries(ctx)
+	if err != nil {
+		return nil, err
+	}
+	now := openLibrary{options: options}
+	now.options.AcceptNew = false
+	for _, r := range list {
+		if r.GetName() == name {
+			now.header = string(r.GetHeaderDigest())
+		}
+	}
+	g.mu.Lock()
+	old := g.libraries[name]
+	g.mu.Unlock()
+	if old.library != nil && old.header == now.header && old.options == options {
+		return old.library, nil
+	}
+	options.AcceptNew = options.AcceptNew || g.options.Open.AcceptNew
+	if now.library, err = g.client.Library(ctx, name, options); err != nil {
+		return nil, err
+	}
+	if !options.OneNode { // one node's word is accepted for one question
+		g.mu.Lock()
+		defer g.mu.Unlock()
+		g.libraries[name] = now
+	}
+	return now.library, nil
+}
+
+// AskLibrary searches a library that the caller has opened.
+func AskLibrary(ctx context.Context, library *client.Library, question string) (*Found, error) {
+	asked := time.Now()
+	found, err := library.Ask(ctx, question)
+	if err != nil {
+		return nil, err
+	}
+	return &Found{Found: found, Learned: Learned(found, asked)}, nil
+}
+
+// Learned says what the nodes know after a question at the given time.
+func Learned(f *client.Found, at time.Time) string {
+	what := "asked " + f.Library
+	switch {
+	case f.Way == client.LibraryDownloaded && f.Traffic.Received > 0:
+		what = "downloaded " + f.Library
+	case f.Way == client.LibraryDownloaded:
+		what = "looked for newer texts of " + f.Library
+	}
+	return "this account " + what + at.Format(" at 15:04")
+}
+
+// Write has w answer a question from the passages. It returns nil without a writer or a passage. A
+// chat Brain runs even then, because a node would notice if it did not.
+//
+//nolint:nilnil // no answer is not an error
+func Write(
+	ctx context.Context, w rag.Writer, question string, found *client.Found,
+) (*Written, error) {
+	if w == nil || len(found.Passages) == 0 && !rag.Always(w) {
+		return nil, nil
+	}
+	passages := make([]rag.Passage, len(found.Passages))
+	for i, p := range found.Passages {
+		passages[i] = rag.Passage{
+			Number: i + 1, Title: p.Title, Source: p.Source, Place: p.Place, Text: p.Text,
+		}
+	}
+	written, err := w.Write(ctx, question, passages)
+	if err != nil || len(passages) == 0 {
+		return nil, err
+	}
+	a := &Written{
+		Cut: written.Cut, LeftOut: written.LeftOut, Truncated: written.Truncated, By: written.By,
+		Raw: rag.Lines(written.Text),
+	}
+	a.Text, a.Unknown = rag.Mark(a.Raw, len(passages)-a.LeftOut)
+	return a, nil
+}
