@@ -80,6 +80,25 @@ func (c *Client) Describe(ctx context.Context, ref string) (_ *Description, err 
 	return &Description{b, found.GetBrain()}, nil
 }
 
+// Verified returns the description that the module itself gives. It fetches the module unless the
+// store has it, and fails with [ProblemMisdescribed] if a node has described it differently.
+func (d *Description) Verified(ctx context.Context) (_ *Description, err error) {
+	c := d.brain.client
+	defer c.closing(ctx, &err)
+	b := &Brain{
+		client: c, name: d.brain.name, module: d.brain.module, price: d.brain.price,
+		usual: d.brain.usual,
+	}
+	module, err := b.read(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if err := c.described.check(b.name, b.module, module); err != nil {
+		return nil, err
+	}
+	return &Description{b, d.record}, nil
+}
+
 // believe takes what a node says that a module says about itself.
 func (b *Brain) believe(found *found) (err error) {
 	if b.manifest, err = abi.ParseManifest(found.GetManifest()); err != nil {

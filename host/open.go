@@ -286,7 +286,7 @@ func (n *Node) serve(metrics *telemetry.Metrics) (http.Handler, error) {
 	}
 	public, err := api.New(api.Config{
 		Nodes: n.service.Nodes, Blobs: n.service.Blobs, Brains: n.service.Brains,
-		Tasks: n.service.Tasks, Libraries: n.service.Libraries,
+		Catalogue: n.service.Brains, Tasks: n.service.Tasks, Libraries: n.service.Libraries,
 		Accounts: n.service.Accounts, Network: n.service.Network, Authenticate: authenticate,
 		Caller: service.Signer, Log: n.opts.Log, Vouchers: n.service.Vouchers(n.vouchers),
 		Language: n.language, Ready: func() bool { return n.accepting() == nil },

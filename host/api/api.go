@@ -24,6 +24,8 @@ type Config struct {
 	Blobs  Blobs
 	Brains Brains
 	Tasks  Tasks
+	// Catalogue lists Brains with their summaries. Without it, they are listed without.
+	Catalogue Catalogue
 	// Libraries answers encrypted questions.
 	Libraries Libraries
 	// Accounts and Network answer for units, licences and receipts.
@@ -81,7 +83,8 @@ func New(cfg Config) (http.Handler, error) {
 	nodes := nodeService{caller: c, backend: cfg.Nodes}
 	mux.Handle(cerberusv1connect.NewNodeServiceHandler(nodes, options))
 	mux.Handle(cerberusv1connect.NewBlobServiceHandler(blobService{c, cfg.Blobs}, options))
-	mux.Handle(cerberusv1connect.NewBrainServiceHandler(brainService{c, cfg.Brains}, options))
+	brains := brainService{c, cfg.Brains, cfg.Catalogue}
+	mux.Handle(cerberusv1connect.NewBrainServiceHandler(brains, options))
 	mux.Handle(cerberusv1connect.NewTaskServiceHandler(taskService{c, cfg.Tasks}, options))
 	mux.Handle(cerberusv1connect.NewLibraryServiceHandler(libraryService{c, cfg.Libraries}, options))
 	mux.Handle(cerberusv1connect.NewAccountServiceHandler(accountService{c, cfg.Accounts}, options))

@@ -81,6 +81,11 @@ type Brains interface {
 		*cerberusv1.GetBrainResponse, error)
 }
 
+// Catalogue answers ListBrains if the request asks for summaries.
+type Catalogue interface {
+	ListSummaries(ctx context.Context) (*cerberusv1.ListBrainsResponse, error)
+}
+
 // Libraries is the backend of LibraryService.
 type Libraries interface {
 	PublishLibrary(ctx context.Context, caller Caller, req *cerberusv1.PublishLibraryRequest) (

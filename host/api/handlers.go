@@ -172,8 +172,9 @@ func (s blobService) RevokeBlob(
 }
 
 type brainService struct {
-	caller  callers
-	backend Brains
+	caller    callers
+	backend   Brains
+	catalogue Catalogue
 }
 
 func (s brainService) RegisterModule(
@@ -201,8 +202,11 @@ func (s brainService) SetBrainQuorum(
 }
 
 func (s brainService) ListBrains(
-	ctx context.Context, _ *cerberusv1.ListBrainsRequest,
+	ctx context.Context, req *cerberusv1.ListBrainsRequest,
 ) (*cerberusv1.ListBrainsResponse, error) {
+	if req.GetSummaries() && s.catalogue != nil {
+		return s.catalogue.ListSummaries(ctx)
+	}
 	return s.backend.ListBrains(ctx)
 }
 

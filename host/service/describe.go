@@ -17,14 +17,17 @@ type sections struct{ manifest, about []byte }
 // sectionCache has the sections of modules by their digests.
 type sectionCache struct {
 	kept *registry.Cache[abi.Digest, sections]
+	// summaries outlast the sections that they were made of, which can be a hundred times larger.
+	summaries *registry.Cache[abi.Digest, *cerberusv1.BrainSummary]
 	// reading has one seat: a module may have several MiB.
 	reading chan struct{}
 }
 
 func newSectionCache() *sectionCache {
 	return &sectionCache{
-		kept:    registry.NewCache[abi.Digest, sections](sectionsBytesMax),
-		reading: make(chan struct{}, 1),
+		kept:      registry.NewCache[abi.Digest, sections](sectionsBytesMax),
+		summaries: registry.NewCache[abi.Digest, *cerberusv1.BrainSummary](summariesBytesMax),
+		reading:   make(chan struct{}, 1),
 	}
 }
 

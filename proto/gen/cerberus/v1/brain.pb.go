@@ -821,7 +821,10 @@ func (*SetBrainQuorumResponse) Descriptor() ([]byte, []int) {
 }
 
 type ListBrainsRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Asks for a catalogue: only active Brains, each with its active version alone and with a
+	// summary. Older nodes ignore it.
+	Summaries     bool `protobuf:"varint,1,opt,name=summaries,proto3" json:"summaries,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -856,11 +859,20 @@ func (*ListBrainsRequest) Descriptor() ([]byte, []int) {
 	return file_cerberus_v1_brain_proto_rawDescGZIP(), []int{12}
 }
 
+func (x *ListBrainsRequest) GetSummaries() bool {
+	if x != nil {
+		return x.Summaries
+	}
+	return false
+}
+
 type ListBrainsResponse struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Brains []*Brain               `protobuf:"bytes,1,rep,name=brains,proto3" json:"brains,omitempty"`
 	// Slots that somebody has a licence for and that have no Brain yet: number and licence.
-	Empty         []*Brain `protobuf:"bytes,2,rep,name=empty,proto3" json:"empty,omitempty"`
+	Empty []*Brain `protobuf:"bytes,2,rep,name=empty,proto3" json:"empty,omitempty"`
+	// On request, one for each Brain whose active module the node has at hand.
+	Summaries     []*BrainSummary `protobuf:"bytes,3,rep,name=summaries,proto3" json:"summaries,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -909,6 +921,147 @@ func (x *ListBrainsResponse) GetEmpty() []*Brain {
 	return nil
 }
 
+func (x *ListBrainsResponse) GetSummaries() []*BrainSummary {
+	if x != nil {
+		return x.Summaries
+	}
+	return nil
+}
+
+// What a module says about itself, in short. Clients cannot check it without the module.
+type BrainSummary struct {
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	ModuleDigest []byte                 `protobuf:"bytes,1,opt,name=module_digest,json=moduleDigest,proto3" json:"module_digest,omitempty"`
+	// The manifest's task, such as "classify".
+	Task string `protobuf:"bytes,2,opt,name=task,proto3" json:"task,omitempty"`
+	// The first is in English, or else in the manifest's words. Other languages follow as long as
+	// all have at most 3 KiB together, so that a request need not name the user's language.
+	Texts         []*BrainText `protobuf:"bytes,3,rep,name=texts,proto3" json:"texts,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BrainSummary) Reset() {
+	*x = BrainSummary{}
+	mi := &file_cerberus_v1_brain_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BrainSummary) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BrainSummary) ProtoMessage() {}
+
+func (x *BrainSummary) ProtoReflect() protoreflect.Message {
+	mi := &file_cerberus_v1_brain_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BrainSummary.ProtoReflect.Descriptor instead.
+func (*BrainSummary) Descriptor() ([]byte, []int) {
+	return file_cerberus_v1_brain_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *BrainSummary) GetModuleDigest() []byte {
+	if x != nil {
+		return x.ModuleDigest
+	}
+	return nil
+}
+
+func (x *BrainSummary) GetTask() string {
+	if x != nil {
+		return x.Task
+	}
+	return ""
+}
+
+func (x *BrainSummary) GetTexts() []*BrainText {
+	if x != nil {
+		return x.Texts
+	}
+	return nil
+}
+
+// A Brain's texts in one language. Summary and not_for are cut after 512 bytes.
+type BrainText struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A BCP 47 tag; empty for the manifest's words.
+	Language      string `protobuf:"bytes,1,opt,name=language,proto3" json:"language,omitempty"`
+	Title         string `protobuf:"bytes,2,opt,name=title,proto3" json:"title,omitempty"`
+	Summary       string `protobuf:"bytes,3,opt,name=summary,proto3" json:"summary,omitempty"`
+	NotFor        string `protobuf:"bytes,4,opt,name=not_for,json=notFor,proto3" json:"not_for,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BrainText) Reset() {
+	*x = BrainText{}
+	mi := &file_cerberus_v1_brain_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BrainText) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BrainText) ProtoMessage() {}
+
+func (x *BrainText) ProtoReflect() protoreflect.Message {
+	mi := &file_cerberus_v1_brain_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BrainText.ProtoReflect.Descriptor instead.
+func (*BrainText) Descriptor() ([]byte, []int) {
+	return file_cerberus_v1_brain_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *BrainText) GetLanguage() string {
+	if x != nil {
+		return x.Language
+	}
+	return ""
+}
+
+func (x *BrainText) GetTitle() string {
+	if x != nil {
+		return x.Title
+	}
+	return ""
+}
+
+func (x *BrainText) GetSummary() string {
+	if x != nil {
+		return x.Summary
+	}
+	return ""
+}
+
+func (x *BrainText) GetNotFor() string {
+	if x != nil {
+		return x.NotFor
+	}
+	return ""
+}
+
 type GetBrainRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Types that are valid to be assigned to Key:
@@ -922,7 +1075,7 @@ type GetBrainRequest struct {
 
 func (x *GetBrainRequest) Reset() {
 	*x = GetBrainRequest{}
-	mi := &file_cerberus_v1_brain_proto_msgTypes[14]
+	mi := &file_cerberus_v1_brain_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -934,7 +1087,7 @@ func (x *GetBrainRequest) String() string {
 func (*GetBrainRequest) ProtoMessage() {}
 
 func (x *GetBrainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_brain_proto_msgTypes[14]
+	mi := &file_cerberus_v1_brain_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -947,7 +1100,7 @@ func (x *GetBrainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBrainRequest.ProtoReflect.Descriptor instead.
 func (*GetBrainRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_brain_proto_rawDescGZIP(), []int{14}
+	return file_cerberus_v1_brain_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *GetBrainRequest) GetKey() isGetBrainRequest_Key {
@@ -1006,7 +1159,7 @@ type GetBrainResponse struct {
 
 func (x *GetBrainResponse) Reset() {
 	*x = GetBrainResponse{}
-	mi := &file_cerberus_v1_brain_proto_msgTypes[15]
+	mi := &file_cerberus_v1_brain_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1018,7 +1171,7 @@ func (x *GetBrainResponse) String() string {
 func (*GetBrainResponse) ProtoMessage() {}
 
 func (x *GetBrainResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_brain_proto_msgTypes[15]
+	mi := &file_cerberus_v1_brain_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1031,7 +1184,7 @@ func (x *GetBrainResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBrainResponse.ProtoReflect.Descriptor instead.
 func (*GetBrainResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_brain_proto_rawDescGZIP(), []int{15}
+	return file_cerberus_v1_brain_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *GetBrainResponse) GetBrain() *Brain {
@@ -1075,7 +1228,7 @@ type UsualTimes struct {
 
 func (x *UsualTimes) Reset() {
 	*x = UsualTimes{}
-	mi := &file_cerberus_v1_brain_proto_msgTypes[16]
+	mi := &file_cerberus_v1_brain_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1087,7 +1240,7 @@ func (x *UsualTimes) String() string {
 func (*UsualTimes) ProtoMessage() {}
 
 func (x *UsualTimes) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_brain_proto_msgTypes[16]
+	mi := &file_cerberus_v1_brain_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1100,7 +1253,7 @@ func (x *UsualTimes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsualTimes.ProtoReflect.Descriptor instead.
 func (*UsualTimes) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_brain_proto_rawDescGZIP(), []int{16}
+	return file_cerberus_v1_brain_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *UsualTimes) GetResultMs() int64 {
@@ -1181,11 +1334,22 @@ const file_cerberus_v1_brain_proto_rawDesc = "" +
 	"\x05brain\x18\x01 \x01(\rB\n" +
 	"\xbaH\a*\x05\x18\x80\b(\x01R\x05brain\x12.\n" +
 	"\x0everdict_quorum\x18\x02 \x01(\rB\a\xbaH\x04*\x02\x18 R\rverdictQuorum\"\x18\n" +
-	"\x16SetBrainQuorumResponse\"\x13\n" +
-	"\x11ListBrainsRequest\"j\n" +
+	"\x16SetBrainQuorumResponse\"1\n" +
+	"\x11ListBrainsRequest\x12\x1c\n" +
+	"\tsummaries\x18\x01 \x01(\bR\tsummaries\"\xa3\x01\n" +
 	"\x12ListBrainsResponse\x12*\n" +
 	"\x06brains\x18\x01 \x03(\v2\x12.cerberus.v1.BrainR\x06brains\x12(\n" +
-	"\x05empty\x18\x02 \x03(\v2\x12.cerberus.v1.BrainR\x05empty\"f\n" +
+	"\x05empty\x18\x02 \x03(\v2\x12.cerberus.v1.BrainR\x05empty\x127\n" +
+	"\tsummaries\x18\x03 \x03(\v2\x19.cerberus.v1.BrainSummaryR\tsummaries\"u\n" +
+	"\fBrainSummary\x12#\n" +
+	"\rmodule_digest\x18\x01 \x01(\fR\fmoduleDigest\x12\x12\n" +
+	"\x04task\x18\x02 \x01(\tR\x04task\x12,\n" +
+	"\x05texts\x18\x03 \x03(\v2\x16.cerberus.v1.BrainTextR\x05texts\"p\n" +
+	"\tBrainText\x12\x1a\n" +
+	"\blanguage\x18\x01 \x01(\tR\blanguage\x12\x14\n" +
+	"\x05title\x18\x02 \x01(\tR\x05title\x12\x18\n" +
+	"\asummary\x18\x03 \x01(\tR\asummary\x12\x17\n" +
+	"\anot_for\x18\x04 \x01(\tR\x06notFor\"f\n" +
 	"\x0fGetBrainRequest\x12$\n" +
 	"\x06number\x18\x01 \x01(\rB\n" +
 	"\xbaH\a*\x05\x18\x80\b(\x01H\x00R\x06number\x12\x1f\n" +
@@ -1229,7 +1393,7 @@ func file_cerberus_v1_brain_proto_rawDescGZIP() []byte {
 }
 
 var file_cerberus_v1_brain_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_cerberus_v1_brain_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
+var file_cerberus_v1_brain_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
 var file_cerberus_v1_brain_proto_goTypes = []any{
 	(ModuleState)(0),               // 0: cerberus.v1.ModuleState
 	(*PlanRef)(nil),                // 1: cerberus.v1.PlanRef
@@ -1246,13 +1410,15 @@ var file_cerberus_v1_brain_proto_goTypes = []any{
 	(*SetBrainQuorumResponse)(nil), // 12: cerberus.v1.SetBrainQuorumResponse
 	(*ListBrainsRequest)(nil),      // 13: cerberus.v1.ListBrainsRequest
 	(*ListBrainsResponse)(nil),     // 14: cerberus.v1.ListBrainsResponse
-	(*GetBrainRequest)(nil),        // 15: cerberus.v1.GetBrainRequest
-	(*GetBrainResponse)(nil),       // 16: cerberus.v1.GetBrainResponse
-	(*UsualTimes)(nil),             // 17: cerberus.v1.UsualTimes
-	(*Argument)(nil),               // 18: cerberus.v1.Argument
+	(*BrainSummary)(nil),           // 15: cerberus.v1.BrainSummary
+	(*BrainText)(nil),              // 16: cerberus.v1.BrainText
+	(*GetBrainRequest)(nil),        // 17: cerberus.v1.GetBrainRequest
+	(*GetBrainResponse)(nil),       // 18: cerberus.v1.GetBrainResponse
+	(*UsualTimes)(nil),             // 19: cerberus.v1.UsualTimes
+	(*Argument)(nil),               // 20: cerberus.v1.Argument
 }
 var file_cerberus_v1_brain_proto_depIdxs = []int32{
-	18, // 0: cerberus.v1.PlanRef.arguments:type_name -> cerberus.v1.Argument
+	20, // 0: cerberus.v1.PlanRef.arguments:type_name -> cerberus.v1.Argument
 	0,  // 1: cerberus.v1.ModuleVersion.state:type_name -> cerberus.v1.ModuleState
 	1,  // 2: cerberus.v1.ModuleVersion.plans:type_name -> cerberus.v1.PlanRef
 	2,  // 3: cerberus.v1.Brain.versions:type_name -> cerberus.v1.ModuleVersion
@@ -1260,25 +1426,27 @@ var file_cerberus_v1_brain_proto_depIdxs = []int32{
 	2,  // 5: cerberus.v1.RegisterModuleResponse.version:type_name -> cerberus.v1.ModuleVersion
 	3,  // 6: cerberus.v1.ListBrainsResponse.brains:type_name -> cerberus.v1.Brain
 	3,  // 7: cerberus.v1.ListBrainsResponse.empty:type_name -> cerberus.v1.Brain
-	3,  // 8: cerberus.v1.GetBrainResponse.brain:type_name -> cerberus.v1.Brain
-	17, // 9: cerberus.v1.GetBrainResponse.usual:type_name -> cerberus.v1.UsualTimes
-	5,  // 10: cerberus.v1.BrainService.RegisterModule:input_type -> cerberus.v1.RegisterModuleRequest
-	7,  // 11: cerberus.v1.BrainService.ActivateModule:input_type -> cerberus.v1.ActivateModuleRequest
-	9,  // 12: cerberus.v1.BrainService.RetireBrain:input_type -> cerberus.v1.RetireBrainRequest
-	11, // 13: cerberus.v1.BrainService.SetBrainQuorum:input_type -> cerberus.v1.SetBrainQuorumRequest
-	13, // 14: cerberus.v1.BrainService.ListBrains:input_type -> cerberus.v1.ListBrainsRequest
-	15, // 15: cerberus.v1.BrainService.GetBrain:input_type -> cerberus.v1.GetBrainRequest
-	6,  // 16: cerberus.v1.BrainService.RegisterModule:output_type -> cerberus.v1.RegisterModuleResponse
-	8,  // 17: cerberus.v1.BrainService.ActivateModule:output_type -> cerberus.v1.ActivateModuleResponse
-	10, // 18: cerberus.v1.BrainService.RetireBrain:output_type -> cerberus.v1.RetireBrainResponse
-	12, // 19: cerberus.v1.BrainService.SetBrainQuorum:output_type -> cerberus.v1.SetBrainQuorumResponse
-	14, // 20: cerberus.v1.BrainService.ListBrains:output_type -> cerberus.v1.ListBrainsResponse
-	16, // 21: cerberus.v1.BrainService.GetBrain:output_type -> cerberus.v1.GetBrainResponse
-	16, // [16:22] is the sub-list for method output_type
-	10, // [10:16] is the sub-list for method input_type
-	10, // [10:10] is the sub-list for extension type_name
-	10, // [10:10] is the sub-list for extension extendee
-	0,  // [0:10] is the sub-list for field type_name
+	15, // 8: cerberus.v1.ListBrainsResponse.summaries:type_name -> cerberus.v1.BrainSummary
+	16, // 9: cerberus.v1.BrainSummary.texts:type_name -> cerberus.v1.BrainText
+	3,  // 10: cerberus.v1.GetBrainResponse.brain:type_name -> cerberus.v1.Brain
+	19, // 11: cerberus.v1.GetBrainResponse.usual:type_name -> cerberus.v1.UsualTimes
+	5,  // 12: cerberus.v1.BrainService.RegisterModule:input_type -> cerberus.v1.RegisterModuleRequest
+	7,  // 13: cerberus.v1.BrainService.ActivateModule:input_type -> cerberus.v1.ActivateModuleRequest
+	9,  // 14: cerberus.v1.BrainService.RetireBrain:input_type -> cerberus.v1.RetireBrainRequest
+	11, // 15: cerberus.v1.BrainService.SetBrainQuorum:input_type -> cerberus.v1.SetBrainQuorumRequest
+	13, // 16: cerberus.v1.BrainService.ListBrains:input_type -> cerberus.v1.ListBrainsRequest
+	17, // 17: cerberus.v1.BrainService.GetBrain:input_type -> cerberus.v1.GetBrainRequest
+	6,  // 18: cerberus.v1.BrainService.RegisterModule:output_type -> cerberus.v1.RegisterModuleResponse
+	8,  // 19: cerberus.v1.BrainService.ActivateModule:output_type -> cerberus.v1.ActivateModuleResponse
+	10, // 20: cerberus.v1.BrainService.RetireBrain:output_type -> cerberus.v1.RetireBrainResponse
+	12, // 21: cerberus.v1.BrainService.SetBrainQuorum:output_type -> cerberus.v1.SetBrainQuorumResponse
+	14, // 22: cerberus.v1.BrainService.ListBrains:output_type -> cerberus.v1.ListBrainsResponse
+	18, // 23: cerberus.v1.BrainService.GetBrain:output_type -> cerberus.v1.GetBrainResponse
+	18, // [18:24] is the sub-list for method output_type
+	12, // [12:18] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_cerberus_v1_brain_proto_init() }
@@ -1287,7 +1455,7 @@ func file_cerberus_v1_brain_proto_init() {
 		return
 	}
 	file_cerberus_v1_common_proto_init()
-	file_cerberus_v1_brain_proto_msgTypes[14].OneofWrappers = []any{
+	file_cerberus_v1_brain_proto_msgTypes[16].OneofWrappers = []any{
 		(*GetBrainRequest_Number)(nil),
 		(*GetBrainRequest_Name)(nil),
 	}
@@ -1297,7 +1465,7 @@ func file_cerberus_v1_brain_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cerberus_v1_brain_proto_rawDesc), len(file_cerberus_v1_brain_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   17,
+			NumMessages:   19,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1,0 +1,123 @@
+package client
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/abi/about"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+)
+
+const (
+	// summaryProseBytesMax is where the longer texts of a summary are cut, as nodes cut them.
+	summaryProseBytesMax = 512
+	// describingMax bounds the Brains that are described at once for want of a summary.
+	describingMax = 4
+)
+
+// Summary is an active Brain as a node lists it. Nothing in it is checked against the module;
+// [Description.Verified] is.
+type Summary struct {
+	// Record has the Brain's name, price and active version. It must not be changed.
+	Record *cerberusv1.Brain
+	// Task is the manifest's, such as [abi.TaskClassify]; empty if the Brain cannot be described.
+	Task string
+	// Text is in the requested language and English in English, as far as the author wrote them;
+	// see [Brain.About].
+	Text, English SummaryText
+}
+
+// SummaryText has the texts of [about.Text] that introduce a Brain. They are printable, and Summary
+// and NotFor are cut after 512 bytes.
+type SummaryText struct {
+	Title, Summary, NotFor string
+}
+
+// Summaries lists the active Brains with their texts in a language, given by its BCP 47 tag. The
+// language is not sent. It takes one call, and a [Client.Describe] for each Brain that the node
+// does not summarize, because it is older or lacks the module. A Brain that cannot be described
+// has its name as its title.
+func (c *Client) Summaries(ctx context.Context, language string) (_ []Summary, err error) {
+	defer c.closing(ctx, &err)
+	resp, err := c.brains.ListBrains(ctx, &cerberusv1.ListBrainsRequest{Summaries: true})
+	if err != nil {
+		return nil, wrapRPC("list Brains", err)
+	}
+	if n := len(resp.GetBrains()); n > abi.BrainsMax {
+		return nil, fmt.Errorf("%w: the node lists %d Brains, but a cluster has at most %d",
+			ErrVerification, n, abi.BrainsMax)
+	}
+	brains := slices.DeleteFunc(resp.GetBrains(), func(b *cerberusv1.Brain) bool {
+		return len(b.GetActiveModule()) == 0
+	})
+	listed := make(map[string]*cerberusv1.BrainSummary)
+	for _, s := range resp.GetSummaries() {
+		listed[string(s.GetModuleDigest())] = s
+	}
+	out := make([]Summary, len(brains))
+	var describing sync.WaitGroup
+	slots := make(chan struct{}, describingMax)
+	for i, b := range brains {
+		if s := listed[string(b.GetActiveModule())]; len(s.GetTexts()) > 0 {
+			delete(listed, string(b.GetActiveModule())) // a module has one name, and so one Brain
+			out[i] = listedSummary(b, s, language)
+			continue
+		}
+		slots <- struct{}{}
+		describing.Go(func() {
+			defer func() { <-slots }()
+			out[i] = c.describedSummary(ctx, b, language)
+		})
+	}
+	describing.Wait()
+	if err := ctx.Err(); err != nil {
+		return nil, fmt.Errorf("describe Brains: %w", err)
+	}
+	return out, nil
+}
+
+// listedSummary chooses among the languages of a node's summary, which has at least one.
+func listedSummary(b *cerberusv1.Brain, s *cerberusv1.BrainSummary, language string) Summary {
+	texts := &about.Section{Languages: make(map[string]about.Text)}
+	for _, t := range s.GetTexts() {
+		texts.Languages[t.GetLanguage()] = about.Text{
+			Title: t.GetTitle(), Summary: t.GetSummary(), NotFor: t.GetNotFor(),
+		}
+	}
+	first := s.GetTexts()[0]
+	m := &abi.Manifest{
+		Name: b.GetName(), IntendedUse: first.GetSummary(), LimitsOfUse: first.GetNotFor(),
+	}
+	return Summary{
+		Record: b, Task: abi.Printable(s.GetTask(), abi.NameBytesMax),
+		Text: summaryText(texts.Words(language, m)), English: summaryText(texts.Words("", m)),
+	}
+}
+
+// describedSummary summarizes a Brain by its description. One Brain that cannot be described must
+// not hide the others.
+func (c *Client) describedSummary(
+	ctx context.Context, b *cerberusv1.Brain, language string,
+) Summary {
+	d, err := c.Describe(ctx, b.GetName())
+	if err != nil || !bytes.Equal(d.Record().GetActiveModule(), b.GetActiveModule()) {
+		name := SummaryText{Title: abi.Printable(b.GetName(), abi.NameBytesMax)}
+		return Summary{Record: b, Text: name, English: name}
+	}
+	return Summary{
+		Record: b, Task: d.Manifest().Task,
+		Text: summaryText(d.About(language)), English: summaryText(d.About("")),
+	}
+}
+
+func summaryText(w about.Words) SummaryText {
+	return SummaryText{
+		Title:   abi.Printable(w.Title, about.NameBytesMax),
+		Summary: abi.Printable(w.Summary, summaryProseBytesMax),
+		NotFor:  abi.Printable(w.NotFor, summaryProseBytesMax),
+	}
+}
