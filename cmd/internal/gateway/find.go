@@ -1,0 +1,174 @@
+package gateway
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"connectrpc.com/connect"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/library/embed"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+)
+
+const (
+	// MatchesDefault is the number of matches that [Gateway.Find] returns without a limit.
+	MatchesDefault = 5
+	// wordsBytesMax bounds the words of a search.
+	wordsBytesMax = 4096
+)
+
+// The kinds of a [Match].
+const (
+	KindBrain   = "brain"
+	KindLibrary = "library"
+)
+
+// FindRequest is the argument of [Gateway.Find].
+type FindRequest struct {
+	// Words describe the Brain or the library. Without any, the matches are sorted by name.
+	Words string `json:"words"`
+	// Limit is the largest number of matches; 0 means [MatchesDefault].
+	Limit int `json:"limit"`
+	// Language is the BCP 47 tag of the language of the texts; empty means [Options.Language].
+	Language string `json:"language"`
+}
+
+// Match is a Brain or a library in a listing. Its texts are written by its author.
+type Match struct {
+	Name string `json:"name"`
+	// Kind is [KindBrain] or [KindLibrary].
+	Kind string `json:"kind"`
+	// Task is that of a Brain's manifest, such as [abi.TaskClassify].
+	Task string `json:"task"`
+	// LanguageModel is set for a language Brain, whose price is for a block of tokens.
+	LanguageModel bool   `json:"language_model"`
+	Title         string `json:"title"`
+	Summary       string `json:"summary"`
+	NotFor        string `json:"not_for"`
+	// Price is that of a question, in units; "0" if it is free.
+	Price string `json:"price"`
+	// Module is the digest of a Brain's active version.
+	Module string `json:"module"`
+}
+
+// Find returns the Brains and libraries that are nearest to some words, the nearest first. It
+// fetches the whole listing and ranks it here, so its calls do not depend on the request. The
+// nearest match need not fit, and the listing is the node's word; [Gateway.Describe] verifies.
+func (g *Gateway) Find(ctx context.Context, r FindRequest) ([]Match, error) {
+	if r.Limit < 0 {
+		return nil, fmt.Errorf("%w: the limit is %d; use a positive number, or 0 for %d matches",
+			client.ErrUsage, r.Limit, MatchesDefault)
+	}
+	if len(r.Words) > wordsBytesMax {
+		return nil, fmt.Errorf("%w: the words have %d bytes, more than %d; a short phrase is enough",
+			client.ErrUsage, len(r.Words), wordsBytesMax)
+	}
+	brains, err := g.client.Summaries(ctx, cmp.Or(r.Language, g.options.Language))
+	if err != nil {
+		return nil, err
+	}
+	libraries, err := Libraries(ctx, g.client)
+	if err != nil {
+		return nil, err
+	}
+	var all []Match
+	var candidates []Candidate
+	for _, s := range brains {
+		all, candidates = append(all, brainMatch(s)), append(candidates, BrainCandidate(s))
+	}
+	for _, l := range libraries {
+		name := abi.Printable(l.GetName(), abi.NameBytesMax)
+		all = append(all, Match{Name: name, Kind: KindLibrary, Title: name, Price: "0"})
+		candidates = append(candidates, Candidate{Name: name})
+	}
+	order := Rank(r.Words, candidates)
+	out := make([]Match, min(cmp.Or(r.Limit, MatchesDefault), len(order)))
+	for i := range out {
+		out[i] = all[order[i]]
+	}
+	return out, nil
+}
+
+// Libraries lists a cluster's libraries. A node that predates libraries has none.
+func Libraries(ctx context.Context, c *client.Client) ([]*cerberusv1.LibraryRecord, error) {
+	libraries, err := c.Libraries(ctx)
+	if e, ok := errors.AsType[*client.RPCError](err); ok && e.Code == connect.CodeUnimplemented {
+		return nil, nil
+	}
+	return libraries, err
+}
+
+func brainMatch(s client.Summary) Match {
+	m := Match{
+		Name: abi.Printable(s.Record.GetName(), abi.NameBytesMax), Kind: KindBrain, Task: s.Task,
+		LanguageModel: activeVersion(s.Record).GetParams() == abi.ParamsMasked,
+		Title:         s.Text.Title, Summary: s.Text.Summary, NotFor: s.Text.NotFor,
+		Price: listedPrice(s.Record),
+	}
+	if module, err := abi.DigestFromBytes(s.Record.GetActiveModule()); err == nil {
+		m.Module = module.String()
+	}
+	return m
+}
+
+func listedPrice(b *cerberusv1.Brain) string {
+	return cmp.Or(abi.Printable(b.GetPrice(), abi.NameBytesMax), "0")
+}
+
+// activeVersion returns the active version of a Brain, or nil.
+func activeVersion(b *cerberusv1.Brain) *cerberusv1.ModuleVersion {
+	for _, v := range b.GetVersions() {
+		if slices.Equal(v.GetModuleDigest(), b.GetActiveModule()) {
+			return v
+		}
+	}
+	return nil
+}
+
+// Candidate is an entry for [Rank].
+type Candidate struct {
+	Name string
+	// Texts describe it.
+	Texts []string
+}
+
+// BrainCandidate describes a Brain by its title and summary, in English and in the user's language.
+// Its not_for is left out, because it would attract the searches that the Brain does not serve.
+func BrainCandidate(s client.Summary) Candidate {
+	c := Candidate{Name: s.Record.GetName()}
+	for _, text := range []string{s.English.Title, s.English.Summary, s.Text.Title, s.Text.Summary} {
+		if text != "" && text != c.Name && !slices.Contains(c.Texts, text) {
+			c.Texts = append(c.Texts, text)
+		}
+	}
+	return c
+}
+
+// Rank returns the indices of all candidates, the nearest to the words first. Names that begin with
+// the words lead, in alphabetical order, and the others follow in the order of [embed.Rank].
+func Rank(words string, candidates []Candidate) []int {
+	words = strings.TrimSpace(words)
+	spaces := strings.NewReplacer("-", " ", "_", " ")
+	names, passages := make([]string, len(candidates)), make([]string, len(candidates))
+	for i, c := range candidates {
+		names[i] = strings.ToLower(spaces.Replace(c.Name))
+		passages[i] = strings.Join(append([]string{names[i]}, c.Texts...), ". ")
+	}
+	prefix := strings.ToLower(spaces.Replace(words))
+	var named, others []int
+	for _, i := range embed.Rank(words, passages) {
+		if strings.HasPrefix(names[i], prefix) {
+			named = append(named, i)
+		} else {
+			others = append(others, i)
+		}
+	}
+	slices.SortStableFunc(named, func(a, b int) int { return cmp.Compare(names[a], names[b]) })
+	return append(named, others...)
+}
