@@ -2,7 +2,9 @@ package api
 
 import (
 	"context"
+	"errors"
 	"slices"
+	"strings"
 
 	"connectrpc.com/connect"
 
@@ -43,13 +45,30 @@ func (s signatures) check(ctx context.Context, procedure string) error {
 	return nil
 }
 
+// nameSigner adds the caller's address to a denial that lacks it. A signature over the wrong bytes
+// is valid for another address, so the address is the only sign of that mistake.
+func (s signatures) nameSigner(ctx context.Context, err error) error {
+	denial, ok := errors.AsType[*Error](err)
+	if !ok || denial.Reason != PermissionDenied {
+		return err
+	}
+	caller := s.caller(ctx)
+	if caller.Anonymous() || strings.Contains(denial.Message, caller.Address.String()) {
+		return err
+	}
+	named := *denial
+	named.Message += "; the call was signed by " + caller.Address.String()
+	return &named
+}
+
 // WrapUnary implements connect.Interceptor.
 func (s signatures) WrapUnary(next connect.UnaryFunc) connect.UnaryFunc {
 	return func(ctx context.Context, req connect.AnyRequest) (connect.AnyResponse, error) {
 		if err := s.check(ctx, req.Spec().Procedure); err != nil {
 			return nil, err
 		}
-		return next(ctx, req)
+		resp, err := next(ctx, req)
+		return resp, s.nameSigner(ctx, err)
 	}
 }
 
@@ -65,7 +84,7 @@ func (s signatures) WrapStreamingHandler(
 	next connect.StreamingHandlerFunc,
 ) connect.StreamingHandlerFunc {
 	return func(ctx context.Context, conn connect.StreamingHandlerConn) error {
-		return next(ctx, signedConn{conn, s.check(ctx, conn.Spec().Procedure)})
+		return s.nameSigner(ctx, next(ctx, signedConn{conn, s.check(ctx, conn.Spec().Procedure)}))
 	}
 }
 

@@ -12,6 +12,8 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 	"google.golang.org/protobuf/types/known/emptypb"
+
+	"github.com/cerberus-host/cerberus/abi"
 )
 
 // signedProcedures are the calls that must be signed.
@@ -122,6 +124,53 @@ func TestEveryCallIsSignedOrOpen(t *testing.T) {
 		}
 		if reached := anonymously(t, p); reached != open {
 			t.Errorf("%s without a signature reached its handler: %t", p.path, reached)
+		}
+	}
+}
+
+// TestDenialNamesTheSigner: a signature over the wrong bytes recovers to another address, and only
+// that address reveals the mistake.
+func TestDenialNamesTheSigner(t *testing.T) {
+	signer := abi.Address{0xab, 1}
+	named := "not yours; the call was signed by " + signer.String()
+	for _, c := range []struct {
+		caller        abi.Address
+		reason        Reason
+		message, want string
+	}{
+		{signer, PermissionDenied, "not yours", named},
+		{signer, PermissionDenied, signer.String() + " lacks a role", signer.String() + " lacks a role"},
+		{signer, UnknownTask, "no task", "no task"},
+		{abi.Address{}, PermissionDenied, "not yours", "not yours"},
+	} {
+		const path = "/cerberus.v1.BlobService/StatBlob"
+		interceptors := connect.WithInterceptors(&errorInterceptor{},
+			signatures{func(context.Context) Caller { return Caller{Address: c.caller} }})
+		refusal := &Error{Reason: c.reason, Message: c.message}
+		unary := connect.NewUnaryHandler(path, func(context.Context, *connect.Request[emptypb.Empty]) (
+			*connect.Response[emptypb.Empty], error,
+		) {
+			return nil, refusal
+		}, interceptors)
+		stream := connect.NewServerStreamHandler(path, func(context.Context,
+			*connect.Request[emptypb.Empty], *connect.ServerStream[emptypb.Empty],
+		) error {
+			return refusal
+		}, interceptors)
+		for _, call := range []struct {
+			handler           http.Handler
+			contentType, body string
+		}{
+			{unary, "application/json", "{}"},
+			{stream, "application/connect+json", "\x00\x00\x00\x00\x02{}"},
+		} {
+			r := httptest.NewRequest(http.MethodPost, path, strings.NewReader(call.body))
+			r.Header.Set("Content-Type", call.contentType)
+			w := httptest.NewRecorder()
+			call.handler.ServeHTTP(w, r)
+			if !strings.Contains(w.Body.String(), `"message":"`+c.want+`"`) {
+				t.Errorf("%s: got %s, want the message %q", call.contentType, w.Body, c.want)
+			}
 		}
 	}
 }
