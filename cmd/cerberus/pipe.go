@@ -1,0 +1,155 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"syscall"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/pipe"
+)
+
+const pipeLong = `Pipe answers the calls of the program that started it, one JSON object a line on
+standard input and output. It encrypts, verifies and decrypts as "cerberus ask"
+does, and spends at most --budget. The Python and Node packages use it.
+
+It cancels open calls and exits when its input or its parent process ends. For
+the protocol, see docs/PIPE.md.`
+
+func newPipe(g *globals) *cobra.Command {
+	f := new(gatewayFlags)
+	c := &cobra.Command{
+		Use:   "pipe",
+		Short: "Answer a program's calls on standard input and output",
+		Long:  pipeLong,
+		Example: `  echo '{"id":1,"do":"hello"}' | cerberus pipe` + "\n" +
+			"  cerberus pipe --budget 2 --max-price 0.05",
+		Args: cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error { return g.runPipe(c, f) },
+	}
+	f.add(g, c)
+	f.addAccept(g, c)
+	// Not addWait: all commands share its variable, and a program needs an error at once.
+	c.Flags().Duration("wait", 0, "how long the first call waits for the node to be ready")
+	return c
+}
+
+func (g *globals) runPipe(c *cobra.Command, f *gatewayFlags) (err error) {
+	ctx, stop := withParent(c.Context())
+	defer stop()
+	if g.wait, err = c.Flags().GetDuration("wait"); err != nil {
+		return usageError{err}
+	}
+	if f.budget != "" {
+		f.onSpend = pipe.ReportBudget
+	}
+	gw, err := g.openGateway(ctx, f)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, gw.close(ctx)) }()
+	h := &pipeHandler{globals: g, gateway: gw}
+	err = pipe.Serve(ctx, g.in, g.out, pipe.Config{
+		Handle: h.handle, Version: version, Budget: gw.Budget, Report: f.budget != "",
+	})
+	if errors.Is(err, syscall.EPIPE) {
+		return nil
+	}
+	return err
+}
+
+// pipeHandler adds to the gateway's calls the wait for the node, and register.
+type pipeHandler struct {
+	*globals
+
+	gateway *openedGateway
+	// ready is set once --wait and --accept-new have been applied.
+	ready atomic.Bool
+	// registering keeps two calls from choosing the same free slot.
+	registering sync.Mutex
+}
+
+func (h *pipeHandler) handle(ctx context.Context, c *pipe.Call) (any, error) {
+	if !h.ready.Load() {
+		if err := h.await(ctx, h.gateway.opened); err != nil {
+			return nil, err
+		}
+		h.ready.Store(true)
+	}
+	if c.Do == "register" {
+		return h.register(ctx, c)
+	}
+	defaults := client.ChatOptions{Temperature: chatTemperature, TopP: chatTopP}
+	return pipe.Calls{Gateway: h.gateway.Gateway, Chat: defaults}.Handle(ctx, c)
+}
+
+// register uploads and activates a module, and accepts it in place of an earlier version.
+func (h *pipeHandler) register(ctx context.Context, c *pipe.Call) (any, error) {
+	module, model, err := openModuleOrShipped(c.File, c.Model)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", client.ErrUsage, err)
+	}
+	defer func() { _ = model.Close() }() // nothing was written
+	m, err := abi.ModuleManifest(module)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", client.ErrUsage, err)
+	}
+	h.registering.Lock()
+	defer h.registering.Unlock()
+	o, digest := h.gateway.opened, abi.SumDigest(module)
+	id, err := slotFor(ctx, o, m.Name, c.Brain)
+	if err != nil {
+		return nil, err
+	}
+	v, err := o.RegisterFrom(ctx, id, module, model)
+	if err == nil {
+		err = o.Activate(ctx, id, digest)
+	}
+	if err == nil {
+		err = o.AcceptModule(ctx, m.Name, digest)
+	}
+	if err != nil {
+		return nil, err
+	}
+	h.gateway.Forget(m.Name)
+	return struct {
+		registration
+
+		Name string `json:"name"`
+	}{registration{Brain: id, Module: digest, Plans: len(v.GetPlans()), Active: true}, m.Name}, nil
+}
+
+// slotFor returns the given slot or, for 0, that of the Brain with this name, or else the first
+// that has no name.
+func slotFor(ctx context.Context, o *opened, name string, given int) (abi.BrainID, error) {
+	if given < 0 || given > abi.BrainsMax {
+		return 0, fmt.Errorf("%w: brain must be from 1 to %d", client.ErrUsage, abi.BrainsMax)
+	}
+	if given > 0 {
+		return abi.BrainID(given), nil
+	}
+	brains, err := o.Brains(ctx)
+	if err != nil {
+		return 0, err
+	}
+	taken := make(map[abi.BrainID]bool)
+	for _, b := range brains {
+		if b.GetName() == name {
+			return abi.BrainID(b.GetNumber()), nil
+		}
+		taken[abi.BrainID(b.GetNumber())] = b.GetName() != ""
+	}
+	for id := abi.BrainID(1); id <= abi.BrainsMax; id++ {
+		if !taken[id] {
+			return id, nil
+		}
+	}
+	return 0, fmt.Errorf("%w: all %d slots are taken; release one with `cerberus brain release`",
+		client.ErrRefused, abi.BrainsMax)
+}

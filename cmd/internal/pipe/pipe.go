@@ -1,0 +1,212 @@
+package pipe
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"sync"
+	"time"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+)
+
+// Protocol is the version of docs/PIPE.md. It changes only if a client would break.
+const Protocol = 1
+
+const (
+	lineBytesMax = 64 << 20
+	// runningMax bounds the calls that run or wait to write their reply.
+	runningMax = 16
+	// openMax and openBytesMax bound the calls that were read and not yet answered.
+	openMax      = 1024
+	openBytesMax = 256 << 20
+	// drainTimeout is how long an ending pipe waits for its last replies to be read.
+	drainTimeout = 5 * time.Second
+)
+
+// Handler answers a call. It runs concurrently, and must return soon after ctx ends. A result
+// beside an error is the part that was finished.
+type Handler func(ctx context.Context, c *Call) (result any, err error)
+
+// Config configures [Serve].
+type Config struct {
+	// Handle answers all calls but hello, budget and cancel.
+	Handle Handler
+	// Version is that of the program.
+	Version string
+	// Budget returns the current budget. If Report is set, every reply includes it.
+	Budget func() gateway.Budget
+	Report bool
+}
+
+// server is the state of one pipe.
+type server struct {
+	Config
+
+	out     *output
+	running chan struct{}
+	calls   sync.WaitGroup
+
+	mu sync.Mutex
+	// open has the calls that can be canceled. count and bytes also cover those whose reply is being
+	// written.
+	open         map[int64]context.CancelFunc
+	count, bytes int
+}
+
+// input is a line, or the reason why there is none.
+type input struct {
+	line []byte
+	err  error
+}
+
+// Serve answers the calls in r until r ends, w fails or ctx ends. Then it cancels the open calls
+// and waits for them. A read or a write that blocks may outlast it.
+func Serve(ctx context.Context, r io.Reader, w io.Writer, config Config) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	s := &server{
+		Config: config, out: newOutput(w, config.Budget, cancel),
+		running: make(chan struct{}, runningMax), open: make(map[int64]context.CancelFunc),
+	}
+	defer s.out.abandon()
+	go s.out.abandonAfter(ctx, drainTimeout)
+	lines := make(chan input)
+	go readLines(ctx, r, lines)
+	err := s.receive(ctx, lines)
+	cancel()
+	s.calls.Wait()
+	return errors.Join(err, s.out.failure())
+}
+
+func readLines(ctx context.Context, r io.Reader, lines chan<- input) {
+	buffered := bufio.NewReaderSize(r, 64<<10)
+	for {
+		line, err := readLine(buffered, lineBytesMax)
+		select {
+		case lines <- input{line, err}:
+		case <-ctx.Done():
+			return
+		}
+		if err != nil && !errors.Is(err, errLongLine) {
+			return
+		}
+	}
+}
+
+func (s *server) receive(ctx context.Context, lines <-chan input) error {
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case in := <-lines:
+			switch {
+			case errors.Is(in.err, errLongLine):
+				s.refuse(0, protocolError(in.err))
+			case errors.Is(in.err, io.EOF):
+				return nil
+			case in.err != nil:
+				return in.err
+			case len(bytes.TrimSpace(in.line)) > 0:
+				s.dispatch(ctx, in.line)
+			}
+		}
+	}
+}
+
+// dispatch answers a line, or starts its call.
+func (s *server) dispatch(ctx context.Context, line []byte) {
+	c, err := parseCall(line)
+	switch {
+	case s.find(c.ID) != nil: // a reply with that id would be taken for the open call's
+		s.refuse(0, protocolError(fmt.Errorf("the id %d belongs to an open call", c.ID)))
+	case err != nil:
+		s.refuse(c.ID, protocolError(err))
+	case c.Do == "hello":
+		s.reply(c.ID, map[string]any{"protocol": Protocol, "version": s.Version}, nil)
+	case c.Do == "budget":
+		s.reply(c.ID, s.Budget(), nil)
+	case c.Do == "cancel":
+		cancel := s.find(c.Call)
+		if cancel != nil {
+			cancel()
+		}
+		s.reply(c.ID, map[string]bool{"canceled": cancel != nil}, nil)
+	default:
+		s.start(ctx, &c, len(line))
+	}
+}
+
+// find returns the function that cancels an open call, or nil.
+func (s *server) find(id int64) context.CancelFunc {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.open[id]
+}
+
+func (s *server) start(ctx context.Context, c *Call, size int) {
+	call, cancel := context.WithCancel(context.WithValue(ctx, callKey{}, events{s.out, c.ID}))
+	s.mu.Lock()
+	admitted := s.count < openMax && s.bytes+size <= openBytesMax
+	if admitted {
+		s.open[c.ID], s.count, s.bytes = cancel, s.count+1, s.bytes+size
+	}
+	s.mu.Unlock()
+	if !admitted {
+		cancel()
+		s.refuse(c.ID, &gateway.Error{
+			Kind: gateway.KindRefused, Code: "busy", Values: map[string]string{},
+			Text: fmt.Sprintf("too many open calls: the limit is %d, with %d MiB; wait for replies and "+
+				"retry", openMax, openBytesMax>>20),
+		})
+		return
+	}
+	s.calls.Go(func() {
+		defer cancel()
+		s.run(ctx, call, c)
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.count, s.bytes = s.count-1, s.bytes-size
+	})
+}
+
+// run waits for a turn and answers a call. It keeps the turn until the reply is written, so that
+// results do not pile up before a slow reader.
+func (s *server) run(pipe, ctx context.Context, c *Call) {
+	select {
+	case s.running <- struct{}{}:
+		defer func() { <-s.running }()
+	case <-ctx.Done():
+	}
+	var result any
+	err := cmp.Or(pipe.Err(), ctx.Err()) // the pipe's end reaches its calls one after another
+	if err == nil {
+		result, err = s.Handle(ctx, c)
+	}
+	s.mu.Lock()
+	delete(s.open, c.ID) // the client may reuse the id as soon as it has the reply
+	s.mu.Unlock()
+	s.reply(c.ID, result, err)
+}
+
+func (s *server) reply(id int64, result any, err error) {
+	m := message{ID: id, Result: result, withBudget: s.Report}
+	if err != nil {
+		m.Result, m.Partial, m.Error = nil, result, gateway.Explain(err)
+	}
+	s.out.send(m)
+}
+
+func (s *server) refuse(id int64, err *gateway.Error) {
+	s.out.send(message{ID: id, Error: err, withBudget: s.Report})
+}
+
+func protocolError(err error) *gateway.Error {
+	return &gateway.Error{
+		Kind: gateway.KindUsage, Code: "protocol", Values: map[string]string{}, Text: err.Error(),
+	}
+}
