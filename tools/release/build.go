@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -127,6 +128,11 @@ func (b builder) build(ctx context.Context) (files, error) {
 	if err != nil {
 		return nil, err
 	}
+	tarballs, err := b.npm(ctx)
+	if err != nil {
+		return nil, err
+	}
+	maps.Copy(built, tarballs)
 	for _, p := range b.platforms {
 		name, extensions := b.name(p), []string{".tar.gz"}
 		switch p.os {

@@ -1,8 +1,10 @@
 // Command release builds the files of a release: an archive and an SBOM for each target, a .deb, an
-// .rpm and a container image for each Linux target, the Python wheels, and SHA256SUMS.
+// .rpm and a container image for each Linux target, the Python wheels, the npm packages, and
+// SHA256SUMS.
 //
 //	make release [TARGETS=linux/amd64] [VERSION=v0.1.0] [VULNDB=URL]
 //	make wheel [TARGETS=linux/amd64] [VERSION=v0.1.0]
+//	make npm [TARGETS=linux/amd64] [VERSION=v0.1.0]
 //
 // GoReleaser makes the archives and packages, crane the image, and Syft the SBOMs. This command
 // prepares their inputs and checks the result. It refuses a Go version older than the toolchain in
@@ -98,7 +100,9 @@ func run(ctx context.Context, o options) error {
 
 // writeOnly writes the packages for one language to a directory.
 func (b builder) writeOnly(ctx context.Context, kind, dir string) error {
-	build, known := map[string]func(context.Context) (files, error){"wheel": b.wheels}[kind]
+	build, known := map[string]func(context.Context) (files, error){
+		"wheel": b.wheels, "npm": b.npm,
+	}[kind]
 	if !known {
 		return fmt.Errorf("unknown value %q for -only; choose wheel or npm", kind)
 	}

@@ -1,0 +1,91 @@
+import type { ErrorDetails, Sheet } from './results.js'
+
+/** The base class of all errors of this package. Its message says what to do. */
+export class CerberusError extends Error {
+  override name = 'CerberusError'
+  /** The class of the failure, which follows the exit codes of the command line. */
+  readonly kind: ErrorDetails['kind']
+  /** The cause, such as `number_range` or `brain_changed`. Later versions may add codes. */
+  readonly code: string
+  /** Details that depend on the code. They can quote a node or an author. */
+  readonly values: Readonly<Record<string, string>>
+  /** The rows that a failed call of `rows` or `predict` had finished, and may have paid for. */
+  declare partial?: Sheet
+
+  constructor(details: ErrorDetails, options?: { cause?: unknown }) {
+    super(details.text, options)
+    this.kind = details.kind
+    this.code = details.code
+    this.values = details.values
+  }
+}
+
+/** A request or an option is invalid. The same call will fail again. */
+export class UsageError extends CerberusError {
+  override name = 'UsageError'
+}
+
+/** The cluster, or a limit of this client, does not permit the call. */
+export class RefusedError extends CerberusError {
+  override name = 'RefusedError'
+}
+
+/** The call costs more than is left of the budget or the allowance. */
+export class BudgetError extends RefusedError {
+  override name = 'BudgetError'
+}
+
+/** A proof does not hold, or a Brain, a node or a setup is not the trusted one. */
+export class VerificationError extends CerberusError {
+  override name = 'VerificationError'
+}
+
+/** No node answers. The client stays usable, and the next call tries again. */
+export class UnreachableError extends CerberusError {
+  override name = 'UnreachableError'
+}
+
+/** The cerberus program is missing, cannot start, or ended during a call. */
+export class ProcessError extends CerberusError {
+  override name = 'ProcessError'
+}
+
+/** The call was canceled by its signal, whose reason is the `cause`, or by `close`. */
+export class AbortError extends CerberusError {
+  override name = 'AbortError'
+}
+
+/** Returns the error of the matching class for an error that the program reported. */
+export function toError(details: ErrorDetails): CerberusError {
+  switch (details.kind) {
+    case 'usage':
+      return new UsageError(details)
+    case 'refused':
+      return details.code === 'budget' || details.code === 'allowance'
+        ? new BudgetError(details)
+        : new RefusedError(details)
+    case 'verification':
+      return new VerificationError(details)
+    case 'unreachable':
+      return new UnreachableError(details)
+    default:
+      return new CerberusError(details)
+  }
+}
+
+export function usageError(code: string, text: string, values = {}): UsageError {
+  return new UsageError({ kind: 'usage', code, values, text })
+}
+
+export function processError(code: string, text: string, values = {}): ProcessError {
+  return new ProcessError({ kind: 'failure', code, values, text })
+}
+
+/** Returns the error of a canceled call. Its cause is the reason of the signal, if that fired. */
+export function abortError(signal: AbortSignal | undefined): AbortError {
+  const text = 'the call was canceled; a question that was already sent stays paid'
+  return new AbortError(
+    { kind: 'failure', code: 'canceled', values: {}, text },
+    signal?.aborted ? { cause: signal.reason } : {},
+  )
+}

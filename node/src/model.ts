@@ -1,0 +1,101 @@
+import type { Client } from './client.js'
+import { toError, usageError } from './errors.js'
+import type { PredictOptions } from './options.js'
+import type { AnsweredRow, Description } from './results.js'
+
+/** A classifier's label, a regressor's number, or its numbers if it has several. */
+export type Prediction = string | number | number[]
+
+/** Objects whose keys are columns, strings for a Brain with one column, or the text of a CSV file. */
+export type Table = string | Iterable<object | string>
+
+type Raising = PredictOptions & { errors?: 'raise' | undefined }
+
+/** A Brain that predicts for the rows of a table. `Client.model` returns one. */
+export class Model<P extends Prediction = Prediction> {
+  readonly name: string
+  readonly #client: Client
+
+  constructor(client: Client, name: string) {
+    this.#client = client
+    this.name = name
+  }
+
+  /** Returns one prediction for each row. */
+  predict(table: Table, options?: Raising): Promise<P[]>
+  predict(table: Table, options: PredictOptions): Promise<(P | null)[]>
+  predict(table: Table, options: PredictOptions = {}): Promise<(Prediction | null)[]> {
+    return this.#map(table, options, ['classify', 'regress', 'text'], prediction)
+  }
+
+  /** Returns the probability of each class for each row. */
+  predictProba(table: Table, options?: Raising): Promise<Record<string, number>[]>
+  predictProba(table: Table, options: PredictOptions): Promise<(Record<string, number> | null)[]>
+  predictProba(table: Table, options: PredictOptions = {}): Promise<(object | null)[]> {
+    return this.#map(table, options, ['classify'], probabilities)
+  }
+
+  async #map<T>(
+    table: Table,
+    { errors = 'raise', ...options }: PredictOptions,
+    tasks: string[],
+    convert: (row: AnsweredRow, brain: Description) => T,
+  ): Promise<(T | null)[]> {
+    if (errors !== 'raise' && errors !== 'coerce') {
+      throw usageError('options', `errors is ${errors}; choose raise or coerce`)
+    }
+    const brain = await this.#client.describe(this.name, { signal: options.signal })
+    if (!tasks.includes(brain.task)) {
+      const text = `the task of ${brain.name} is ${brain.task}, not ${tasks.join(' or ')}; use ask`
+      throw usageError('task', text, { brain: brain.name, task: brain.task })
+    }
+    const rows = typeof table === 'string' ? table : Array.from(table, (row) => named(row, brain))
+    const sheet = await this.#client.rows(this.name, rows, options)
+    return sheet.rows.map((row) => {
+      if (!row.error) return convert(row, brain)
+      if (errors === 'coerce') return null
+      const error = toError({
+        ...row.error,
+        values: { ...row.error.values, index: String(row.index) },
+        text: `row ${row.index} (errors: 'coerce' skips such rows): ${row.error.text}`,
+      })
+      error.partial = sheet
+      throw error
+    })
+  }
+}
+
+/** Returns a row as an object whose keys are columns. */
+function named(row: object | string, { name, columns }: Description): object {
+  if (typeof row === 'object' && !Array.isArray(row) && !ArrayBuffer.isView(row)) return row
+  if (typeof row === 'string' && columns.length === 1) return { [String(columns[0])]: row }
+  // The Brain's order of columns can differ from that in which the model was trained.
+  const text = `a row for ${name} must be an object with the keys in describe('${name}').columns`
+  throw usageError('request', text, { brain: name })
+}
+
+function prediction({ answer }: AnsweredRow, brain: Description): Prediction {
+  if (brain.task !== 'regress') return answer.label ?? answer.text ?? ''
+  const names = brain.numbers.length > 0 ? brain.numbers : Object.keys(answer)
+  const numbers = names.map((name) => answer[name]).filter((value) => typeof value === 'number')
+  return numbers.length === 1 ? Number(numbers[0]) : numbers
+}
+
+function probabilities(row: AnsweredRow, brain: Description): Record<string, number> {
+  const { answer } = row
+  const variant = brain.variants.find(({ when }) =>
+    Object.entries(when).every(([field, value]) => row.public_arguments[field] === value),
+  )
+  const classes = variant?.classes.length ? variant.classes : brain.classes
+  return Object.fromEntries(
+    classes.map((name) => {
+      const own = answer[name]
+      if (typeof own === 'number') return [name, own]
+      if (classes.length === 2 && answer.confidence !== undefined) {
+        return [name, name === answer.label ? answer.confidence : 1 - answer.confidence]
+      }
+      const text = `${brain.name} does not answer a probability for each class; use predict or rows`
+      throw usageError('task', text, { brain: brain.name, task: brain.task })
+    }),
+  )
+}

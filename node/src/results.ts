@@ -1,0 +1,208 @@
+// Results have the field names of the command line's --json output. They are passed on unchanged,
+// so a later program can add fields. Amounts are decimal strings in units.
+
+/** One of the known strings, or one that a later version adds. */
+type Open<Known extends string> = Known | (string & Record<never, never>)
+
+/** An error as the program reports it. */
+export interface ErrorDetails {
+  kind: Open<'failure' | 'usage' | 'refused' | 'verification' | 'unreachable' | 'unanswered'>
+  code: string
+  values: Record<string, string>
+  text: string
+}
+
+/** What a client may spend, and what it has spent. */
+export interface Budget {
+  limit: string
+  spent: string
+  left: string
+}
+
+/** A Brain or a library in the node's list. Authors write these texts. */
+export interface Match {
+  name: string
+  kind: Open<'brain' | 'library'>
+  /** Empty for a library. */
+  task: Open<'classify' | 'regress' | 'text' | 'chat' | 'embed'>
+  language_model: boolean
+  title: string
+  summary: string
+  /** The uses that the author warns of. */
+  not_for: string
+  /** The price of a question, or of a block of tokens of a language model. */
+  price: string
+  /** The digest of the active version, for the option `module`. */
+  module: string
+}
+
+/** A Brain's description, checked against the digest of its module. */
+export interface Description extends Match {
+  version: string
+  /** The fields that are sent in plaintext. */
+  public_fields: string[]
+  /** The columns of a table for this Brain. */
+  columns: string[]
+  /** The labels of a classifier. */
+  classes: string[]
+  /** The declared names of the answer's numbers. */
+  numbers: string[]
+  calibrated: boolean
+  /** The columns and classes for each value of a public field that selects them. */
+  variants: { when: Record<string, string>; columns: string[]; classes: string[] }[]
+  /** The JSON Schema of a request. */
+  schema: Record<string, unknown>
+  /** A valid request, if the author gave one. */
+  example: Record<string, unknown> | null
+}
+
+/** The decrypted answer. Its numbers are fields beside the label. */
+export interface Answer {
+  label?: string
+  confidence?: number
+  text?: string
+  [name: string]: string | number | undefined
+}
+
+/** How an answer was checked, as a state and as a sentence for the user. */
+export interface Proof {
+  state: Open<'proven' | 'operator' | 'trial' | 'rerun' | 'checked' | 'local' | 'none'>
+  text: string
+}
+
+/** The result of a question. */
+export interface Result {
+  task: string
+  brain: string
+  module: string
+  answer: Answer
+  /** The label in the words of the Brain's author. */
+  label_name?: string
+  not_for?: string
+  proof: Proof
+  attestation: {
+    state: Open<'verified' | 'rerun' | 'unverified' | 'none'>
+    setup: string
+    kind: string
+    prove_ms: number
+    verify_ms: number
+    proven_bits: number
+    honest_bits: number
+  }
+  /** The fields that were sent in plaintext. */
+  public_arguments: Record<string, string>
+  /** The bounds on the answer's error that the proof guarantees. */
+  precision?: { scores: number; numbers?: Record<string, number>; label?: string }
+  bytes: { upload: number; keys: number; download: number }
+  timings_ms: Record<string, number>
+  /** The answer of an embedding model. */
+  vector?: number[]
+  /** Whether a language model read only the start of the text. */
+  truncated?: boolean
+  warnings?: string[]
+  notices?: string[]
+  /** The values that the request left out. */
+  not_given?: { names: string[]; of: number }
+  /** Absent if the question was free. */
+  price?: string
+  payer?: string
+  receipt?: number
+  /** Why the price was given back. */
+  refund?: string
+}
+
+interface RowPosition {
+  /** The position among the rows, from 0. */
+  index: number
+  /** The line in the table's text, from 1. */
+  line: number
+  /** The cells that the Brain does not take, which stayed on this machine. */
+  columns?: Record<string, string>
+}
+
+/** A row with an answer. */
+export interface AnsweredRow extends RowPosition, Omit<Result, 'proof' | 'not_for'> {
+  error?: undefined
+}
+
+/** A row without an answer. */
+export interface RefusedRow extends RowPosition {
+  error: ErrorDetails
+  answer?: undefined
+}
+
+/** A row of a table's result. Test `error` to tell the two kinds apart. */
+export type Row = AnsweredRow | RefusedRow
+
+/** The result of a table. */
+export interface Sheet {
+  rows: Row[]
+  /** The number of tasks, each with one proof and one price. */
+  tasks: number
+  /** The number of rows without an answer. */
+  refused: number
+  price?: string
+  not_for?: string
+}
+
+/** A part of a library's document. */
+export interface Passage {
+  title: string
+  source: string
+  /** The headings or the page. */
+  place?: string
+  text: string
+  /** From 0 to 1; comparable only within a library. */
+  score: number
+  matched?: string
+}
+
+/** The result of a search. */
+export interface Found {
+  library: string
+  serial: number
+  author: string
+  /** The best passage comes first. */
+  passages: Passage[]
+  /** Whether no passage seems to answer the question. Another call would reveal this to nodes. */
+  no_fit: boolean
+  searched: number
+  way: Open<'asked' | 'downloaded'>
+  /** A sentence on what the nodes could observe. */
+  nodes_learned: string
+  signed: { node: string; url: string }[]
+}
+
+/** A message of a conversation. */
+export interface Message {
+  role: 'system' | 'user' | 'assistant'
+  content: string
+}
+
+/** The reply of a language model. */
+export interface Reply {
+  brain: string
+  module: string
+  text: string
+  /** Whether the text reached the limit of tokens. */
+  cut: boolean
+  /** Whether the model read only the start of a message. */
+  truncated: boolean
+  /** Why the Brain could not read a message. The text is then empty. */
+  refused?: string
+  prompt_tokens: number
+  tokens: number
+  proof: Proof
+  price?: string
+  warnings?: string[]
+}
+
+/** A registered version of a Brain. */
+export interface Registered {
+  /** The slot. */
+  brain: number
+  name: string
+  module: string
+  plans: number
+  active: boolean
+}
