@@ -387,6 +387,40 @@ release: $(addprefix $(TOOLS)/,$(RELEASERS)) ## Write reproducible archives, pac
 wheel: ## Write the Python wheels of TARGETS, with the program inside, to dist
 	go run ./tools/release -only wheel -out dist -targets '$(TARGETS)' -version '$(VERSION)'
 
+NODE_TOOLS := node/node_modules/.package-lock.json
+NODE_TEST  := bin/node-test
+
+$(NODE_TOOLS): node/package-lock.json
+	cd node && npm ci --silent --include=dev
+
+.PHONY: npm
+npm: $(NODE_TOOLS) ## Write the npm packages, one with the program for each of TARGETS, to dist
+	rm -f dist/cerberus-host-*.tgz
+	go run ./tools/release -only npm -out dist -targets '$(TARGETS)' -version '$(VERSION)'
+
+.PHONY: check-node
+check-node: $(NODE_TOOLS) ## Lint the Node package and its tests, and check their types (needs npm)
+	cd node
+	node_modules/.bin/biome ci --error-on-warnings .
+	node_modules/.bin/tsc -p test --noEmit
+
+# The directory with the packages that `make test-node` installs, such as dist after `make npm`. By
+# default it packs a script that executes bin/cerberus, since npm takes 10 s to compress a program.
+PACKAGES ?=
+
+.PHONY: test-node
+test-node: $(NODE_TOOLS) ## Install the npm packages, and run their tests and their guide (Linux)
+	rm -rf $(NODE_TEST)
+	node/node_modules/.bin/tsc -p node/test --noCheck --outDir $(NODE_TEST)
+	if [[ -z '$(PACKAGES)' ]]; then
+		go build -o bin/cerberus ./cmd/cerberus &
+		printf '#!/bin/sh\nexec "%s" "$$@"\n' '$(CURDIR)/bin/cerberus' >$(NODE_TEST)/launcher
+		go run ./tools/release -only npm -out $(NODE_TEST) -program $(NODE_TEST)/launcher \
+			-targets linux/$$(go env GOARCH) >/dev/null
+		wait $$!
+	fi
+	node --test-reporter=spec $(NODE_TEST)/test/all.js '$(or $(PACKAGES),$(NODE_TEST))'
+
 KUBERNETES := $(TOOLS)/kubernetes
 
 $(KUBERNETES):

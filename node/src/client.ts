@@ -23,7 +23,7 @@ import type {
   Found,
   Match,
   Message,
-  Registered,
+  Registration,
   Result,
   Sheet,
 } from './results.js'
@@ -128,7 +128,7 @@ export class Client implements AsyncDisposable {
   }
 
   /** Uploads the module at a path and activates it. This needs the author role. */
-  async register(file: string, { model, ...options }: RegisterOptions = {}): Promise<Registered> {
+  async register(file: string, { model, ...options }: RegisterOptions = {}): Promise<Registration> {
     return this.#call('register', { file: resolve(file), model: model && resolve(model) }, options)
   }
 

@@ -25,6 +25,11 @@ export class UsageError extends CerberusError {
   override name = 'UsageError'
 }
 
+/** A row given to `predict` has no answer. `values` has its `index` and the code of the `cause`. */
+export class RowError extends UsageError {
+  override name = 'RowError'
+}
+
 /** The cluster, or a limit of this client, does not permit the call. */
 export class RefusedError extends CerberusError {
   override name = 'RefusedError'
@@ -60,6 +65,8 @@ export function toError(details: ErrorDetails): CerberusError {
   switch (details.kind) {
     case 'usage':
       return new UsageError(details)
+    case 'unanswered':
+      return new RowError(details)
     case 'refused':
       return details.code === 'budget' || details.code === 'allowance'
         ? new BudgetError(details)

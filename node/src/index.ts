@@ -6,6 +6,7 @@ export {
   CerberusError,
   ProcessError,
   RefusedError,
+  RowError,
   UnreachableError,
   UsageError,
   VerificationError,

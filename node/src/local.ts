@@ -10,7 +10,7 @@ import { programPath } from './program.js'
 
 /**
  * A development node on a free port of this machine, for tests. It has the shipped Brains, ends with
- * this process, and does not keep the event loop alive. Its data is temporary.
+ * this process, and does not keep the event loop alive.
  */
 export class LocalNode implements AsyncDisposable {
   /** The directory of the admin's keys. Clients with this home accept the node's proofs. */
@@ -71,7 +71,7 @@ export class LocalNode implements AsyncDisposable {
     return client
   }
 
-  /** Closes the node's clients, stops it, and removes its data and its temporary home. */
+  /** Closes the node's clients, stops it, and removes its temporary directories. */
   close(): Promise<void> {
     this.#closing ??= (async () => {
       await Promise.allSettled(Array.from(this.#clients, async (client) => (await client).close()))
@@ -89,7 +89,7 @@ export class LocalNode implements AsyncDisposable {
     let onAbort = () => {}
     try {
       this.#url = await new Promise<string>((resolve, reject) => {
-        const command = { program: this.#program, args, env: process.env }
+        const command = { program: this.#program, args, env: withoutSettings(process.env) }
         this.#child = new Child(command, (ready) => resolve((ready as { node: string }).node))
         void this.#child.ended.then(reject)
         onAbort = () => reject(abortError(signal))
@@ -105,4 +105,9 @@ export class LocalNode implements AsyncDisposable {
     process.off('exit', this.#removeHome)
     if (this.#temporary) rmSync(this.home, { recursive: true, force: true, maxRetries: 3 })
   }
+}
+
+/** Leaves out the variables that configure a node, which may name a real cluster or its data. */
+function withoutSettings(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  return Object.fromEntries(Object.entries(env).filter(([name]) => !name.startsWith('CERBERUS_')))
 }

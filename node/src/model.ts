@@ -1,5 +1,5 @@
 import type { Client } from './client.js'
-import { toError, usageError } from './errors.js'
+import { usageError } from './errors.js'
 import type { PredictOptions } from './options.js'
 import type { AnsweredRow, Description } from './results.js'
 
@@ -50,18 +50,11 @@ export class Model<P extends Prediction = Prediction> {
       throw usageError('task', text, { brain: brain.name, task: brain.task })
     }
     const rows = typeof table === 'string' ? table : Array.from(table, (row) => named(row, brain))
-    const sheet = await this.#client.rows(this.name, rows, options)
-    return sheet.rows.map((row) => {
-      if (!row.error) return convert(row, brain)
-      if (errors === 'coerce') return null
-      const error = toError({
-        ...row.error,
-        values: { ...row.error.values, index: String(row.index) },
-        text: `row ${row.index} (errors: 'coerce' skips such rows): ${row.error.text}`,
-      })
-      error.partial = sheet
-      throw error
+    const sheet = await this.#client.rows(this.name, rows, {
+      ...options,
+      strict: errors === 'raise',
     })
+    return sheet.rows.map((row) => (row.error ? null : convert(row, brain)))
   }
 }
 

@@ -56,9 +56,11 @@ export interface RowsOptions extends AskOptions {
   ignore?: readonly string[] | undefined
   /** The decimal separator of CSV text; detected by default. */
   decimal?: '.' | ',' | undefined
+  /** Fail with a `RowError` if a row is refused, where possible before anything is sent. */
+  strict?: boolean | undefined
 }
 
-export interface PredictOptions extends RowsOptions {
+export interface PredictOptions extends Omit<RowsOptions, 'strict'> {
   /** Whether a refused row throws, which is the default, or becomes null. */
   errors?: 'raise' | 'coerce' | undefined
 }
@@ -93,6 +95,8 @@ export interface RegisterOptions extends CallOptions {
 export interface LocalNodeOptions extends CallOptions {
   /** The directory of keys and caches. By default it is temporary; a kept one starts faster. */
   home?: string | undefined
+  /** The directory of the node's state. By default it is temporary; a kept one starts faster. */
+  dataDir?: string | undefined
   /** Whether the node proves its results; true by default. Without proofs it starts faster. */
   proofs?: boolean | undefined
   /** A directory of built Brains to use instead of the shipped ones. */

@@ -142,6 +142,8 @@ export interface Sheet {
   /** The number of rows without an answer. */
   refused: number
   price?: string
+  /** The columns that stayed on this machine. */
+  ignored?: string[]
   not_for?: string
 }
 
@@ -198,7 +200,7 @@ export interface Reply {
 }
 
 /** A registered version of a Brain. */
-export interface Registered {
+export interface Registration {
   /** The slot. */
   brain: number
   name: string

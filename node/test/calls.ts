@@ -1,0 +1,180 @@
+// Calls to the real node. They follow the guide, which registers the Brain "petal".
+
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { before, describe, test } from 'node:test'
+import { Worker } from 'node:worker_threads'
+import type { Client } from '../src/index.js'
+import { cerberus, chatModel, command, failure, localNode, root, write } from './project.js'
+import { gone, until } from './system.js'
+
+const { BudgetError, CerberusError, RefusedError, RowError, UsageError, VerificationError } =
+  cerberus
+
+/** Returns the part of a value that has the keys of the pattern. */
+function select(value: unknown, pattern: unknown): unknown {
+  if (typeof value !== 'object' || typeof pattern !== 'object' || !value || !pattern) return value
+  if (Array.isArray(value)) return value.map((item, i) => select(item, Reflect.get(pattern, i)))
+  return Object.fromEntries(
+    Object.entries(pattern).map(([key, part]) => [key, select(Reflect.get(value, key), part)]),
+  )
+}
+
+/** Makes the call of a shared test line through the package's methods. */
+function replay(client: Client, line: string): Promise<unknown> {
+  const {
+    do: method,
+    name,
+    words,
+    text,
+    request,
+    table,
+    messages,
+    ...options
+  } = JSON.parse(line).call
+  switch (method) {
+    case 'budget':
+      return client.budget()
+    case 'find':
+      return client.find(words, options)
+    case 'describe':
+      return client.describe(name, options)
+    case 'ask':
+      return client.ask(name, text ?? request, options)
+    case 'rows':
+      return client.rows(name, table, options)
+    case 'search':
+      return client.search(name, text, options)
+    case 'chat':
+      return client.chat(name, messages, options)
+    default:
+      return assert.fail(`the package has no method for ${method}`)
+  }
+}
+
+describe('one client', { concurrency: true }, () => {
+  let client: Client
+  before(async () => {
+    client = await (await localNode).client({ attest: 'none' })
+  })
+
+  const lines = readFileSync(join(root, 'cmd/internal/pipe/testdata/lines.jsonl'), 'utf8')
+  for (const line of lines.trim().split('\n')) {
+    const { about, raw, call, result, error } = JSON.parse(line)
+    if (raw || call.do === 'hello') continue
+    test(`shared line: ${about}`, async () => {
+      if (!error) return assert.deepEqual(select(await replay(client, line), result), result)
+      await assert.rejects(replay(client, line), (thrown) => {
+        assert.ok(thrown instanceof CerberusError)
+        assert.deepEqual(select(thrown, error), error)
+        return true
+      })
+    })
+  }
+
+  test('concurrent calls get their own answers', async () => {
+    const labels = Array.from({ length: 20 }, (_, i) => (i % 3 ? 'positive' : 'negative'))
+    const ask = async (label: string) => {
+      // Cutting a string can leave half of a surrogate pair.
+      const text = label === 'positive' ? 'a wonderful joy \ud83d' : 'dull, boring and awful'
+      return (await client.ask('sentiment', text)).answer.label
+    }
+    assert.deepEqual(await Promise.all(labels.map(ask)), labels)
+  })
+
+  test('a refused row throws with its index, or becomes null', async () => {
+    const model = client.model<string>('medical')
+    const rows = [67, 400, null].map((age) => ({ exam: 'heart', age, chol: 286 }))
+    const { values } = await failure(model.predict(rows), RowError, 'row_refused')
+    assert.deepEqual([values.index, values.cause], ['1', 'number_range'])
+    const labels = await model.predict(rows, { errors: 'coerce' })
+    assert.deepEqual(labels.map(Boolean), [true, false, true])
+    await failure(model.predict([[67, 286]]), UsageError, 'request')
+    assert.deepEqual(await model.predict([]), [])
+  })
+
+  test('predictProba has the classes of each row', async () => {
+    const [review] = await client.model('sentiment').predictProba(['a joy from start to end'])
+    assert.ok(review && Number(review.positive) > 0.9 && Number(review.negative) < 0.1)
+    const [heart = {}] = await client.model('medical').predictProba([{ exam: 'heart', age: 67 }])
+    const [first = 0, second = 0, ...others] = Object.values(heart)
+    assert.ok(Math.abs(first + second - 1) < 1e-6 && others.length === 0)
+    await failure(client.model('petal').predictProba([{}]), UsageError, 'task')
+  })
+
+  test('the pieces of a chat are its text, and a seed repeats it', async () => {
+    const options = { maxTokens: 8, seed: 2n ** 63n }
+    const stream = client.chat(chatModel, 'hello', options)
+    let text = ''
+    for await (const piece of stream) text += piece
+    assert.notEqual(text, '')
+    assert.equal((await stream).text, text)
+    const again = await client.chat(chatModel, 'hello', options)
+    assert.deepEqual([again.text, again.proof.state], [text, 'checked'])
+  })
+
+  test('worker threads ask with clients of their own', async () => {
+    const script = write(
+      'asker.mjs',
+      `import { parentPort } from 'node:worker_threads'
+      import { Client } from '@cerberus-host/client'
+      const client = await Client.open({ attest: 'none' })
+      const { answer } = await client.ask('sentiment', 'a joy from start to end')
+      parentPort.postMessage([client.pid, answer.label])`,
+    )
+    const ask = async () => {
+      const worker = new Worker(script)
+      const [[[pid, label]]] = await Promise.all([once(worker, 'message'), once(worker, 'exit')])
+      await gone(pid)
+      return label
+    }
+    assert.deepEqual(await Promise.all([ask(), ask()]), ['positive', 'positive'])
+  })
+})
+
+test('a changed Brain is refused until it is accepted', async () => {
+  await using client = await (await localNode).client()
+  const { module } = await client.describe('petal')
+  const row = { species: 'setosa', sepal_length: 5, petal_width: 0.3 }
+  // Fewer rows give other ranges, and so another module.
+  const fewer = readFileSync('rows.csv', 'utf8').split('\n').slice(0, -3).join('\n')
+  const data = write('fewer.csv', fewer)
+  await command('brain', 'import', 'model.onnx', '--data', data, '--name', 'petal', '--out', 'next')
+  const { brain } = JSON.parse(await command('brain', 'inspect', 'petal', '--json'))
+  await command('brain', 'register', 'next/petal.wasm', '--brain', String(brain), '--activate')
+
+  const error = await failure(client.rows('petal', [row]), VerificationError, 'brain_changed')
+  assert.equal(error.values.old, module)
+  await using accepting = await (await localNode).client({ acceptNew: true })
+  assert.equal((await accepting.describe('petal')).module, error.values.new)
+})
+
+test('a budget holds against concurrent calls and a killed child', async () => {
+  const node = await localNode
+  const { address } = JSON.parse(await command('role', 'whoami', '--json'))
+  const { brain } = JSON.parse(await command('brain', 'inspect', 'sentiment', '--json'))
+  await command('network', 'use', 'shared')
+  await command('network', 'issue', address, '10')
+  await command('brain', 'price', String(brain), '0.05')
+  await using client = await node.client({ budget: '0.17', attest: 'none' })
+  const ask = (asker = client) => asker.ask('sentiment', 'a joy from start to end')
+
+  assert.equal((await ask()).price, '0.05')
+  process.kill(Number(client.pid), 'SIGKILL')
+  await until(() => client.pid === undefined, 'the client has not noticed the kill')
+  const results = await Promise.allSettled(Array.from({ length: 8 }, () => ask()))
+  const refusals = results.flatMap((result) => (result.status === 'rejected' ? result.reason : []))
+  assert.equal(refusals.length, 6)
+  assert.ok(
+    refusals.every((error) => error instanceof BudgetError && error instanceof RefusedError),
+  )
+  assert.deepEqual(await client.budget(), { limit: '0.17', spent: '0.15', left: '0.02' })
+
+  await using free = await node.client()
+  await failure(ask(free), BudgetError, 'budget')
+  const { rows } = JSON.parse(await command('account', 'statement', '--json'))
+  assert.equal(rows.filter((row: { amount: string }) => row.amount === '-0.05').length, 3)
+  await command('brain', 'price', String(brain), '0')
+})

@@ -1,0 +1,88 @@
+// Behaviour that the real program shows only by chance or in a later version, played by a script.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { cerberus, failure, write } from './project.js'
+
+const { AbortError, Client, ProcessError, UnreachableError } = cerberus
+
+const program = write(
+  'scripted.cjs',
+  `#!/usr/bin/env node
+const left = process.argv.find((arg) => arg.startsWith('--budget='))?.slice(9)
+const send = (message) => require('node:fs').writeSync(1, JSON.stringify(message) + '\\n')
+const canceled = []
+require('node:readline').createInterface(process.stdin).on('line', (line) => {
+  const { id, ...call } = JSON.parse(line)
+  switch (call.name ?? call.do) {
+    case 'hello':
+      return send({ id, result: { protocol: process.argv.includes('--key=later') ? 2 : 1 } })
+    case 'budget':
+      return send({ id, result: { limit: left, spent: '0', left } })
+    case 'cancel':
+      return canceled.push(call.call)
+    case 'echo':
+      send({ id, event: 'unknown' })
+      return send({ id, result: { call, canceled, long: '😴'.repeat(12000) }, unknown: true })
+    case 'dies':
+      send({ id, event: 'budget', budget: { left: '0.7' } })
+      return process.kill(process.pid, 'SIGKILL')
+    case 'talks':
+      return send({ id, event: 'text', text: 'first' })
+    case 'fails':
+      send({ id, event: 'text', text: 'first' })
+      return send({
+        id,
+        error: { kind: 'unreachable', code: 'unreachable', values: {}, text: 'no node' },
+        partial: { rows: [{ index: 0 }] },
+      })
+    case 'garbles':
+      return console.log('not JSON')
+  }
+})
+`,
+)
+
+test('unknown fields and events are tolerated, and typed arrays are sent as arrays', async () => {
+  await using client = await Client.open({ program })
+  assert.deepEqual(await client.ask('echo', { pixels: Float32Array.of(0, 0.5) }), {
+    call: { do: 'ask', name: 'echo', request: { pixels: [0, 0.5] } },
+    canceled: [],
+    long: '😴'.repeat(12000),
+  })
+})
+
+test('a payment counts although the child dies before its reply', async () => {
+  await using client = await Client.open({ program, budget: '1' })
+  await failure(client.ask('dies', ''), ProcessError, 'exited')
+  assert.deepEqual(await client.budget(), { limit: '1', spent: '0.3', left: '0.7' })
+})
+
+test('leaving a chat cancels it, even if the program does not reply', async () => {
+  await using client = await Client.open({ program })
+  const stream = client.chat('talks', 'hello')
+  for await (const text of stream) {
+    assert.equal(text, 'first')
+    break
+  }
+  await failure(stream, AbortError, 'canceled')
+  assert.deepEqual(Reflect.get(await client.ask('echo', ''), 'canceled'), [2])
+})
+
+test('a call that fails midway keeps its text and its rows', async () => {
+  await using client = await Client.open({ program })
+  const pieces: string[] = []
+  const read = async () => {
+    for await (const text of client.chat('fails', 'hello')) pieces.push(text)
+  }
+  await failure(read(), UnreachableError, 'unreachable')
+  assert.deepEqual(pieces, ['first'])
+  const error = await failure(client.rows('fails', [{}]), UnreachableError, 'unreachable')
+  assert.deepEqual(error.partial, { rows: [{ index: 0 }] })
+})
+
+test('another protocol is refused', async () => {
+  await failure(Client.open({ program, key: 'later' }), ProcessError, 'program_version')
+  await using client = await Client.open({ program })
+  await failure(client.ask('garbles', ''), ProcessError, 'protocol')
+})
