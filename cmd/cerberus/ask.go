@@ -14,6 +14,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 )
 
 const askLong = `The request is encrypted on this machine. It is JSON, or plain text if the Brain
@@ -47,6 +48,8 @@ func addGuestTime(c *cobra.Command, t *time.Duration) {
 type askFlags struct {
 	client.OpenOptions
 
+	// ref is the first argument.
+	ref     string
 	attest  attestFlag
 	rows    rowFlags
 	sheet   string
@@ -143,8 +146,8 @@ func (g *globals) ask(c *cobra.Command, args []string, f *askFlags) (err error) 
 		return err
 	}
 	defer func() { err = errors.Join(err, o.close(c.Context())) }()
-	f.AcceptNew = g.accept
-	brain, err := o.Open(c.Context(), args[0], f.OpenOptions)
+	f.ref = args[0]
+	brain, err := g.openBrain(c.Context(), o, f.ref, f.OpenOptions)
 	if noBrain(err) {
 		if request.file != "" {
 			text, err := g.decodeRequest(request, f.rows.Encoding)
@@ -203,19 +206,21 @@ func (g *globals) askOnce(
 	if err := g.showPublic(o, brain, r.bytes); err != nil {
 		return err
 	}
-	brain, err := g.agree(ctx, o, brain, f.Payment, 1)
-	if err != nil {
-		return err
-	}
 	if f.detach {
-		return g.submit(ctx, o, brain, r.bytes)
+		paying, err := o.gateway.Pay(ctx, brain, 1, nil)
+		if err != nil {
+			return err
+		}
+		return g.submit(ctx, o, paying, r.bytes)
 	}
-	result, err := brain.Ask(ctx, r.bytes)
+	answer, err := o.gateway.Ask(ctx, gateway.Question{
+		Name: f.ref, Module: brain.Module().String(), Request: r.bytes,
+	})
 	if err != nil {
 		return err
 	}
 	o.progress.done()
-	return g.printAnswer(brain, result)
+	return g.printAnswer(brain, answer.Result)
 }
 
 // attestFlag is the flag of the commands that ask.

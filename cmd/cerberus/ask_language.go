@@ -43,7 +43,7 @@ func (g *globals) askLanguage(
 	if len(bytes.TrimSpace(r.bytes)) == 0 {
 		return usagef("the text is empty")
 	}
-	l, err := g.openLanguage(ctx, o, brain, f.Payment, client.LanguageOptions{Local: f.local})
+	l, err := g.openLanguage(ctx, o, brain, client.LanguageOptions{Local: f.local})
 	if err != nil {
 		return err
 	}

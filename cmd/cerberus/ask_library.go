@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"strings"
@@ -11,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/rag"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
@@ -82,21 +82,6 @@ func neither(notBrain, notLibrary error) error {
 	}
 }
 
-// writtenAnswer is what a model or a program wrote from the passages.
-type writtenAnswer struct {
-	Text string `json:"text"`
-	// Unknown are the numbers in the text that no passage has.
-	Unknown []string `json:"unknown_sources,omitempty"`
-	// Cut reports that the text stops before the answer's end.
-	Cut bool `json:"cut,omitempty"`
-	// LeftOut is the number of passages, from the last one, that did not fit into the prompt.
-	LeftOut int `json:"passages_left_out,omitempty"`
-	// Truncated reports that a chat Brain read only the first passages.
-	Truncated bool `json:"prompt_truncated,omitempty"`
-	// raw is Text without the marks of unknown numbers.
-	raw string
-}
-
 // askLibrary asks the library that args name; notBrain is why there is no Brain to ask.
 func (g *globals) askLibrary(
 	c *cobra.Command, o *opened, args []string, r request, opts client.LibraryOptions,
@@ -119,8 +104,7 @@ func (g *globals) askLibrary(
 		return usagef("read the question: %w", err)
 	}
 	question = strings.TrimSpace(question)
-	asked := time.Now()
-	found, err := library.Ask(ctx, question)
+	found, err := gateway.AskLibrary(ctx, library, question)
 	if err != nil {
 		return err
 	}
@@ -131,46 +115,21 @@ func (g *globals) askLibrary(
 			return err
 		}
 	}
-	var written *writtenAnswer
-	if write != nil && (len(found.Passages) > 0 || rag.Always(write)) {
+	if write != nil {
 		o.progress.event(client.Event{Phase: "writing the answer"})
-		written, err = writeAnswer(ctx, write, question, found)
+		found.Answer, err = gateway.Write(ctx, write, question, found.Found)
 	}
 	o.progress.done()
 	// Passages are printed also if nobody wrote an answer: nodes would notice who asks again.
 	if g.json {
-		return errors.Join(err, g.printJSON(struct {
-			*client.Found
-
-			Learned string         `json:"nodes_learned"`
-			Answer  *writtenAnswer `json:"answer,omitempty"`
-		}{found, learned(found, asked), written}))
+		return errors.Join(err, g.printJSON(found))
 	}
-	return errors.Join(err, g.printFound(found, written, learned(found, asked)),
-		g.noticePrompt(written, len(found.Passages)))
-}
-
-func writeAnswer(
-	ctx context.Context, write rag.Writer, question string, found *client.Found,
-) (*writtenAnswer, error) {
-	passages := make([]rag.Passage, len(found.Passages))
-	for i, p := range found.Passages {
-		passages[i] = rag.Passage{
-			Number: i + 1, Title: p.Title, Source: p.Source, Place: p.Place, Text: p.Text,
-		}
-	}
-	written, err := write.Write(ctx, question, passages)
-	if err != nil || len(passages) == 0 {
-		return nil, err
-	}
-	a := &writtenAnswer{Cut: written.Cut, LeftOut: written.LeftOut, Truncated: written.Truncated}
-	a.raw = rag.Lines(written.Text)
-	a.Text, a.Unknown = rag.Mark(a.raw, len(passages)-a.LeftOut)
-	return a, nil
+	return errors.Join(err, g.printFound(found.Found, found.Answer, found.Learned),
+		g.noticePrompt(found.Answer, len(found.Passages)))
 }
 
 // noticePrompt says if the writer of an answer did not get all passages.
-func (g *globals) noticePrompt(a *writtenAnswer, passages int) error {
+func (g *globals) noticePrompt(a *gateway.Written, passages int) error {
 	switch {
 	case a != nil && a.LeftOut > 0:
 		return g.noticeLine(fmt.Sprintf("  the model read the best %d of %d passages; raise "+
@@ -182,8 +141,8 @@ func (g *globals) noticePrompt(a *writtenAnswer, passages int) error {
 	}
 }
 
-// text returns the answer as a paragraph, with a mark if it was cut.
-func (a *writtenAnswer) text() string {
+// writtenText returns the answer as a paragraph, with a mark if it was cut.
+func writtenText(a *gateway.Written) string {
 	if a.Cut {
 		return a.Text + "\n[cut off: the model stopped before the end of its answer]\n\n"
 	}
@@ -191,7 +150,7 @@ func (a *writtenAnswer) text() string {
 }
 
 // printFound prints an answer, if one was written, the passages, and how they were found.
-func (g *globals) printFound(f *client.Found, answer *writtenAnswer, learned string) error {
+func (g *globals) printFound(f *client.Found, answer *gateway.Written, learned string) error {
 	if f.QuestionTruncated {
 		if err := g.noticeLine(truncatedLine); err != nil {
 			return err
@@ -207,7 +166,7 @@ func (g *globals) printFound(f *client.Found, answer *writtenAnswer, learned str
 	}
 	var b strings.Builder
 	if answer != nil {
-		b.WriteString(answer.text())
+		b.WriteString(writtenText(answer))
 	}
 	if len(f.Passages) == 0 {
 		b.WriteString("nothing was found\n")
@@ -265,16 +224,4 @@ func searched(f *client.Found) string {
 		return fmt.Sprintf("%s; %d nodes signed the same %s", text, len(f.Signed), what)
 	}
 	return fmt.Sprintf("%s; one node's word: %s", text, plain(f.Alone))
-}
-
-// learned says what the nodes know after a question.
-func learned(f *client.Found, at time.Time) string {
-	what := "asked " + f.Library
-	switch {
-	case f.Way == client.LibraryDownloaded && f.Traffic.Received > 0:
-		what = "downloaded " + f.Library
-	case f.Way == client.LibraryDownloaded:
-		what = "looked for newer texts of " + f.Library
-	}
-	return "this account " + what + at.Format(" at 15:04")
 }

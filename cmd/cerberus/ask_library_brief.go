@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/rag"
 )
 
@@ -30,7 +31,7 @@ const (
 // briefFound returns a library's result for a person: the written answer with the sources that it
 // cites, or else the best passage and excerpts of the next. If no passage fits, the best is
 // shown as a guess, because that verdict can be wrong.
-func briefFound(f *client.Found, answer *writtenAnswer, bold bool) string {
+func briefFound(f *client.Found, answer *gateway.Written, bold bool) string {
 	var b strings.Builder
 	switch {
 	case len(f.Passages) == 0:
@@ -40,7 +41,7 @@ func briefFound(f *client.Found, answer *writtenAnswer, bold bool) string {
 	}
 	var shown []int
 	if answer != nil {
-		b.WriteString(answer.text())
+		b.WriteString(writtenText(answer))
 		if shown = cited(answer, len(f.Passages)); len(shown) == 0 {
 			b.WriteString("  the answer cites no passage; these are the best:\n")
 		}
@@ -68,8 +69,8 @@ func briefFound(f *client.Found, answer *writtenAnswer, bold bool) string {
 }
 
 // cited returns the sorted indexes of the passages that an answer cites.
-func cited(answer *writtenAnswer, passages int) (list []int) {
-	for _, piece := range rag.Pieces(answer.raw, passages-answer.LeftOut) {
+func cited(answer *gateway.Written, passages int) (list []int) {
+	for _, piece := range rag.Pieces(answer.Raw, passages-answer.LeftOut) {
 		if piece.Source > 0 {
 			list = append(list, piece.Source-1)
 		}

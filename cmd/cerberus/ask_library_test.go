@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 )
 
 // sampleFound is what two nodes found.
@@ -27,12 +28,12 @@ func sampleFound() *client.Found {
 	}
 }
 
-func printed(t *testing.T, f *client.Found, a *writtenAnswer) string {
+func printed(t *testing.T, f *client.Found, a *gateway.Written) string {
 	t.Helper()
 	var out strings.Builder
 	g := &globals{streams: streams{out: &out, err: io.Discard}}
 	at := time.Date(2026, 12, 24, 18, 4, 0, 0, time.UTC)
-	if err := g.printFound(f, a, learned(f, at)); err != nil {
+	if err := g.printFound(f, a, gateway.Learned(f, at)); err != nil {
 		t.Fatal(err)
 	}
 	// The day of publication is that of the reader's clock.
@@ -53,7 +54,7 @@ func TestFoundIsPrintedWithWhatItRestsOn(t *testing.T) {
 	if got := printed(t, sampleFound(), nil); got != want {
 		t.Errorf("%s", got)
 	}
-	with := printed(t, sampleFound(), &writtenAnswer{Text: "No [1]."})
+	with := printed(t, sampleFound(), &gateway.Written{Text: "No [1]."})
 	if !strings.HasPrefix(with, "No [1].\n\n  1  Painkillers") || strings.Contains(with, "Ask first") {
 		t.Errorf("%s", with)
 	}
@@ -105,12 +106,12 @@ func TestBriefFound(t *testing.T) {
 			t.Errorf("%q is not in %q", want, got)
 		}
 	}
-	got = briefFound(f, &writtenAnswer{Text: "Ask [2]", raw: "Ask [2]", Cut: true}, false)
+	got = briefFound(f, &gateway.Written{Text: "Ask [2]", Raw: "Ask [2]", Cut: true}, false)
 	if !strings.HasPrefix(got, "Ask [2]\n[cut off: ") || strings.Contains(got, "Painkillers") ||
 		!strings.Contains(got, "  2  Notes") {
 		t.Errorf("with an answer:\n%s", got)
 	}
-	got = briefFound(f, &writtenAnswer{Text: "Yes.", raw: "Yes."}, false)
+	got = briefFound(f, &gateway.Written{Text: "Yes.", Raw: "Yes."}, false)
 	if !strings.Contains(got, "cites no passage; these are the best:\n  1  Painkillers") {
 		t.Errorf("without citations:\n%s", got)
 	}

@@ -8,17 +8,14 @@ import (
 	"io"
 	"os"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/cmd/internal/billing"
-	"github.com/cerberus-host/cerberus/cmd/internal/csvask"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/proofs/typed"
-	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
 // paymentFlags are the flags of the commands that ask.
@@ -46,66 +43,31 @@ func (f *paymentFlags) payment() (p client.Payment, err error) {
 	return p, nil
 }
 
-// agree returns the Brain with orders to pay for so many questions, if it has a price and nobody
-// objects.
-func (g *globals) agree(
-	ctx context.Context, o *opened, brain *client.Brain, p client.Payment, questions int,
-) (*client.Brain, error) {
-	if brain.Price() == "" {
-		return brain, nil
-	}
-	if p.MaxPrice == "" {
-		if err := allowed(ctx, o, &p); err != nil {
-			return nil, err
-		}
-	}
-	if p.MaxPrice == "" {
-		o.progress.done()
-		if err := g.askToPay(brain, questions); err != nil {
-			return nil, err
-		}
-		p.MaxPrice = brain.Price()
-	}
-	if !brain.Manifest().IsLanguage() { // vouchers need no bond
-		if err := g.noticeBonds(ctx, o, brain.Price()); err != nil {
-			return nil, err
-		}
-	}
-	return brain.Paying(p)
-}
-
-// allowed takes price and payer from the client's allowance, if it has one that is meant.
-func allowed(ctx context.Context, o *opened, p *client.Payment) error {
-	purse, err := o.Account(ctx, p.Payer)
+// openBrain opens a Brain through a gateway at which a person agrees to prices. The gateway holds
+// nothing that needs closing unless it chats.
+func (g *globals) openBrain(
+	ctx context.Context, o *opened, ref string, opts client.OpenOptions,
+) (_ *client.Brain, err error) {
+	opts.AcceptNew = g.accept
+	o.gateway, err = gateway.New(o.Client, gateway.Options{
+		Open: opts, Budget: gateway.Unlimited, Language: userLanguage(),
+		Confirm: func(ctx context.Context, b *client.Brain, questions int, limited bool) error {
+			if !limited {
+				o.progress.done()
+				if err := g.askToPay(b, questions); err != nil {
+					return err
+				}
+			}
+			if b.Manifest().IsLanguage() { // vouchers need no bond
+				return nil
+			}
+			return g.noticeBonds(ctx, o, b.Price())
+		},
+	})
 	if err != nil {
-		return err
+		return nil, err
 	}
-	found := fromAllowances(purse.GetAllowances(), o.Address(), p.Payer)
-	switch len(found) {
-	case 0:
-		return nil
-	case 1:
-		p.MaxPrice, p.Payer = found[0].MaxPrice, found[0].Payer
-		return nil
-	}
-	return usagef("you have allowances from several accounts; choose one with --payer")
-}
-
-// fromAllowances returns what a key may pay with, from one account if that is not zero. Nobody is
-// allowed anything of his own: with such an allowance a node could have him agree to any price.
-func fromAllowances(list []*cerberusv1.Allowance, self, of abi.Address) []client.Payment {
-	var found []client.Payment
-	for _, a := range list {
-		if string(a.GetSpender()) != string(self[:]) || len(a.GetPayer()) != len(self) ||
-			int64(a.GetUntil()) <= time.Now().Unix() {
-			continue
-		}
-		payer := abi.Address(a.GetPayer())
-		if payer != self && (of.IsZero() || of == payer) {
-			found = append(found, client.Payment{MaxPrice: a.GetMaxPrice(), Payer: payer})
-		}
-	}
-	return found
+	return o.gateway.Open(ctx, ref)
 }
 
 // askToPay asks somebody at the terminal about the price.
@@ -140,24 +102,12 @@ func (g *globals) askToPay(brain *client.Brain, questions int) error {
 }
 
 // noticePrice tells what the answers to a table's rows cost together.
-func (g *globals) noticePrice(answers []csvask.Answer) error {
-	sum, answered, paid := billing.Quantity("0"), 0, false
-	for _, a := range answers {
-		if a.Result != nil {
-			answered++
-		}
-		if a.Result == nil || a.Price == "" { // of rows that share a task one has the price
-			continue
-		}
-		paid = true
-		if err := sum.Add(billing.Quantity(a.Price)); err != nil {
-			return err
-		}
-	}
-	if !paid || g.quiet {
+func (g *globals) noticePrice(sheet *gateway.Sheet) error {
+	if sheet.Price == "" || g.quiet {
 		return nil
 	}
-	if _, err := fmt.Fprintf(g.err, "%d answers cost %s units\n", answered, sum); err != nil {
+	answered := len(sheet.Rows) - sheet.Refused
+	if _, err := fmt.Fprintf(g.err, "%d answers cost %s units\n", answered, sheet.Price); err != nil {
 		return fmt.Errorf("write notice: %w", err)
 	}
 	return nil

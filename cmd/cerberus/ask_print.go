@@ -7,6 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 )
 
@@ -14,10 +15,7 @@ import (
 // pipe or a file the text has the label alone: scripts read it.
 func (g *globals) printAnswer(brain *client.Brain, r *client.Result) error {
 	words := brain.About(userLanguage())
-	name := words.Named(r.Answer.Label)
-	if name == r.Answer.Label {
-		name = ""
-	}
+	name := gateway.NewAnswer(brain, r, userLanguage()).LabelName
 	if g.json {
 		return g.printJSON(struct {
 			*client.Result

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/csvask"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
@@ -22,9 +23,6 @@ type rowFlags struct {
 
 	strict bool
 }
-
-// errUnanswered is returned with --strict when some rows of a table have no answer.
-var errUnanswered = errors.New("no answer")
 
 func (f *rowFlags) add(c *cobra.Command) {
 	c.Flags().Var(columnsFlag{&f.Columns}, "column", "read a field from a column of another name")
@@ -75,7 +73,7 @@ func (f *rowFlags) unanswered(refused, rows int) error {
 	if !f.strict || refused == 0 {
 		return nil
 	}
-	return fmt.Errorf("%w for %d of %d rows", errUnanswered, refused, rows)
+	return fmt.Errorf("%w for %d of %d rows", gateway.ErrRow, refused, rows)
 }
 
 // isTable reports whether a request is a file of many: by its name, or else by what is in it.
@@ -146,50 +144,43 @@ func (g *globals) askTable(
 	if err := errors.Join(g.showPublicFields(o, brain), g.noticeTable(table)); err != nil {
 		return err
 	}
-	tasks, err := brain.Tasks(ctx, table)
-	if err != nil {
+	next := func(done int) {
+		if done < len(table.List) {
+			o.progress.event(client.Event{Phase: fmt.Sprintf("row %d of %d", done+1, len(table.List))})
+		}
+	}
+	next(0)
+	sheet, err := o.gateway.Rows(ctx, gateway.Table{
+		Name: f.ref, Module: brain.Module().String(), Read: table,
+		OnRow: func(row gateway.Row) error {
+			o.progress.done()
+			defer next(row.Index + 1)
+			if f.sheet != "" {
+				return nil
+			}
+			return g.printRow(brain, row.Answer)
+		},
+	})
+	o.progress.done()
+	if sheet == nil {
 		return err
 	}
-	if brain, err = g.agree(ctx, o, brain, f.Payment, tasks); err != nil {
-		return err
+	if done := len(sheet.Rows); err != nil && done < len(table.List) {
+		err = fmt.Errorf("%s: %w", rowName(table.List[done].Line, table.List[done].File), err)
 	}
-	return g.askRows(ctx, o, brain, table, f)
+	return g.finishTable(brain, table, sheet, f, err)
 }
 
-// askRows asks about each row. One that the Brain cannot read does not keep the others from being
-// asked; what was answered is printed even if the node goes away.
-func (g *globals) askRows(
-	ctx context.Context, o *opened, brain *client.Brain, table *client.Rows, f *askFlags,
+// finishTable prints the spreadsheet and the notices of a table, also if err has ended it early.
+func (g *globals) finishTable(
+	brain *client.Brain, table *client.Rows, sheet *gateway.Sheet, f *askFlags, err error,
 ) error {
-	separator := f.sheet
-	var answers []csvask.Answer
-	refused := 0
-	err := func() error {
-		for i, row := range table.List {
-			o.progress.event(client.Event{Phase: fmt.Sprintf("row %d of %d", i+1, len(table.List))})
-			a, err := csvask.Ask(ctx, brain, table, i, userLanguage())
-			if err != nil {
-				return fmt.Errorf("%s: %w", rowName(row.Line, row.File), err)
-			}
-			if a.Refused != "" {
-				refused++
-			}
-			answers = append(answers, a)
-			o.progress.done()
-			if separator != "" {
-				continue
-			}
-			if err := g.printRow(brain, a); err != nil {
-				return err
-			}
-		}
-		return nil
-	}()
-	if separator != "" {
-		err = errors.Join(csvask.Write(g.out, table, answers, rune(separator[0])), err)
+	answers, refused := sheet.Answers(), sheet.Refused
+	if f.sheet != "" {
+		err = errors.Join(csvask.Write(g.out, table, answers, rune(f.sheet[0])), err)
 		err = errors.Join(err, g.noticeRows(answers))
 	}
-	err = errors.Join(err, g.noticePrice(answers))
+	err = errors.Join(err, g.noticePrice(sheet))
 	switch {
 	case err != nil:
 		return err

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/csvask"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
@@ -63,7 +64,7 @@ func encodingLine(what, encoding string) string {
 
 // limitsLine returns the first sentence of a Brain's limits of use, or "".
 func limitsLine(brain *client.Brain) string {
-	text := cmp.Or(brain.About(userLanguage()).NotFor, brain.Manifest().LimitsOfUse)
+	text := gateway.NotFor(brain, userLanguage())
 	for _, end := range []string{". ", "。"} {
 		if at := strings.Index(text, end); at >= 0 {
 			text = text[:at+len(end)]

@@ -144,7 +144,7 @@ func (g *globals) chat(c *cobra.Command, args []string, f *chatFlags) (err error
 	if brain.Manifest().Task != abi.TaskChat {
 		return usagef("Brain %s does not chat; use `cerberus ask %[1]s`", plain(brain.Name()))
 	}
-	l, err := g.openLanguage(ctx, o, brain, f.open.Payment, f.language)
+	l, err := g.openLanguage(ctx, o, brain, f.language)
 	if err != nil {
 		return err
 	}
@@ -199,10 +199,10 @@ func (g *globals) openLanguageBrain(
 	if err != nil {
 		return nil, nil, err
 	}
-	if opts.AcceptNew = g.accept; isFile {
+	if isFile {
 		brain, err = openBuilt(ctx, o, base)
 	} else {
-		brain, err = o.Open(ctx, ref, opts)
+		brain, err = g.openBrain(ctx, o, ref, opts)
 	}
 	if refused, ok := errors.AsType[*client.RPCError](err); ok && noBrain(err) {
 		refused.Field, refused.Fix = "", "List them with `cerberus brains`"
@@ -241,8 +241,7 @@ func openBuilt(ctx context.Context, o *opened, base string) (*client.Brain, erro
 
 // openLanguage states what a language Brain costs, agrees on its price, and makes it ready.
 func (g *globals) openLanguage(
-	ctx context.Context, o *opened, brain *client.Brain, pay client.Payment,
-	opts client.LanguageOptions,
+	ctx context.Context, o *opened, brain *client.Brain, opts client.LanguageOptions,
 ) (*client.Language, error) {
 	cost, err := brain.LanguageCost()
 	if err != nil {
@@ -251,7 +250,7 @@ func (g *globals) openLanguage(
 	o.progress.done()
 	g.note(costNotice(plain(brain.Name()), cost, opts))
 	if !opts.Local {
-		if brain, err = g.agree(ctx, o, brain, pay, 1); err != nil {
+		if brain, err = o.gateway.Pay(ctx, brain, 1, nil); err != nil {
 			return nil, err
 		}
 	}

@@ -60,18 +60,17 @@ func newEval(g *globals) *cobra.Command {
 				return err
 			}
 			defer func() { err = errors.Join(err, o.close(c.Context())) }()
-			opts.AcceptNew = g.accept
 			if attest.word == "" {
 				if opts.Attest, err = attestRows(c.Context(), o, args[0]); err != nil {
 					return err
 				}
 			}
-			brain, err := o.Open(c.Context(), args[0], opts)
+			brain, err := g.openBrain(c.Context(), o, args[0], opts)
 			if err != nil {
 				return err
 			}
 			table.Limit = limit
-			return g.eval(c.Context(), o, brain, rows, &table, opts.Payment)
+			return g.eval(c.Context(), o, brain, rows, &table)
 		},
 	}
 	g.addWait(c)
@@ -93,7 +92,6 @@ func newEval(g *globals) *cobra.Command {
 // eval reads a table, asks about its rows and prints how many answers are right.
 func (g *globals) eval(
 	ctx context.Context, o *opened, brain *client.Brain, file io.Reader, f *rowFlags,
-	pay client.Payment,
 ) error {
 	table, err := brain.ReadRows(file, f.RowOptions)
 	if err != nil {
@@ -107,7 +105,7 @@ func (g *globals) eval(
 	if err != nil {
 		return err
 	}
-	if brain, err = g.agree(ctx, o, brain, pay, tasks); err != nil {
+	if brain, err = o.gateway.Pay(ctx, brain, tasks, nil); err != nil {
 		return err
 	}
 	report, err := brain.EvalRows(ctx, table, func(done int) {

@@ -4,7 +4,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"os/signal"
@@ -12,6 +11,7 @@ import (
 	"syscall"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 )
 
 // Exit codes, as `cerberus help` documents them.
@@ -48,28 +48,14 @@ func run(ctx context.Context, args []string, s streams) int {
 	return exitCode(err)
 }
 
-func exitCode(err error) int {
-	var usage usageError
-	switch {
-	case errors.As(err, &usage), errors.Is(err, client.ErrUsage):
-		return exitUsage
-	case errors.Is(err, client.ErrVerification):
-		return exitVerification
-	case errors.Is(err, client.ErrUnreachable):
-		return exitUnreachable
-	case errors.Is(err, client.ErrRefused):
-		return exitRefused
-	case errors.Is(err, errUnanswered):
-		return exitUnanswered
-	default:
-		return exitFailure
-	}
-}
+func exitCode(err error) int { return gateway.KindOf(err).ExitCode() }
 
 // usageError marks an error of the command line itself.
 type usageError struct{ error }
 
 func (u usageError) Unwrap() error { return u.error }
+
+func (usageError) Is(target error) bool { return target == client.ErrUsage }
 
 func usagef(format string, args ...any) error {
 	return usageError{fmt.Errorf(format, args...)}

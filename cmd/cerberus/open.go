@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/runtime"
 )
@@ -22,6 +23,8 @@ const (
 // opened is a client and what has to be closed with it.
 type opened struct {
 	*client.Client
+	// gateway is nil unless [globals.openBrain] was called.
+	gateway  *gateway.Gateway
 	progress *progress
 	sandbox  *runtime.Runtime
 	// stopTracing exports the remaining spans.

@@ -134,8 +134,7 @@ func (g *Gateway) withBrain(ctx context.Context, ref, module string, call attemp
 	switch {
 	case refusedFor(err, "setup_mismatch"):
 		now, openErr = g.reopen(ctx, ref, b)
-	case errors.Is(err, ErrModule), errors.Is(err, client.ErrPrice),
-		refusedFor(err, "module_not_active", "unknown_module", "unknown_brain", "price_rose"):
+	case Outdated(err):
 		now, openErr = g.Current(ctx, ref)
 	default:
 		return err
@@ -148,6 +147,13 @@ func (g *Gateway) withBrain(ctx context.Context, ref, module string, call attemp
 	}
 	_, err = try(now)
 	return err
+}
+
+// Outdated reports whether an error can mean that a Brain's version or price, or the cluster's
+// setup, has changed since the Brain was opened.
+func Outdated(err error) bool {
+	return errors.Is(err, ErrModule) || errors.Is(err, client.ErrPrice) || refusedFor(err,
+		"module_not_active", "unknown_module", "unknown_brain", "price_rose", "setup_mismatch")
 }
 
 // refusedFor reports whether a node gave one of the reasons for an error.

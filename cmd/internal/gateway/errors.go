@@ -90,8 +90,8 @@ func (k Kind) ExitCode() int {
 type Error struct {
 	Kind Kind   `json:"kind"`
 	Code string `json:"code"`
-	// Values depend on the code. They can be texts of authors and nodes.
-	Values map[string]string `json:"values,omitempty"`
+	// Values depend on the code, and are never nil. They can be texts of authors and nodes.
+	Values map[string]string `json:"values"`
 	// Text states the cause and the fix.
 	Text string `json:"text"`
 
@@ -146,8 +146,9 @@ func rowError(index, line int, why error) error {
 
 func errPayers() error {
 	return &Error{
-		Kind: KindUsage, Code: CodePayers, causes: []error{client.ErrUsage},
-		Text: "you have allowances from several accounts; choose one with --payer",
+		Kind: KindUsage, Code: CodePayers, Values: map[string]string{},
+		causes: []error{client.ErrUsage},
+		Text:   "you have allowances from several accounts; choose one with --payer",
 	}
 }
 

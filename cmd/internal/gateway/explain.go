@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/client"
@@ -19,7 +20,8 @@ func Explain(err error) *Error {
 		return e
 	}
 	p, _ := errors.AsType[client.Problem](err)
-	e := &Error{Kind: KindOf(err), Values: p.Values, causes: []error{err}}
+	e := &Error{Kind: KindOf(err), Values: make(map[string]string), causes: []error{err}}
+	maps.Copy(e.Values, p.Values)
 	e.Code = codeOf(err, p, e.Kind)
 	e.Text = advise(e, withoutKinds(err.Error()))
 	return e

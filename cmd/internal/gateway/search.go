@@ -37,9 +37,9 @@ type Written struct {
 	LeftOut int `json:"passages_left_out,omitempty"`
 	// Truncated reports that a chat Brain read only the first passages.
 	Truncated bool `json:"prompt_truncated,omitempty"`
-	// Raw is Text without the marks of unknown numbers, and By names the writer.
-	Raw string `json:"-"`
-	By  string `json:"-"`
+	// Raw is Text without the marks of unknown numbers, and Source is the writer's own result.
+	Raw    string      `json:"-"`
+	Source rag.Written `json:"-"`
 }
 
 // openLibrary is a library with the header and the options that it was opened with.
@@ -166,7 +166,7 @@ func Write(
 		return nil, err
 	}
 	a := &Written{
-		Cut: written.Cut, LeftOut: written.LeftOut, Truncated: written.Truncated, By: written.By,
+		Cut: written.Cut, LeftOut: written.LeftOut, Truncated: written.Truncated, Source: written,
 		Raw: rag.Lines(written.Text),
 	}
 	a.Text, a.Unknown = rag.Mark(a.Raw, len(passages)-a.LeftOut)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 )
 
 // coinToss is below what a Brain with two labels knows little more than a coin.
@@ -55,7 +56,7 @@ func viewAnswer(b schema, r *client.Result, lang string) *answerView {
 	words, m := b.About(lang), b.Manifest()
 	v := &answerView{
 		Result: r, Title: words.Title, NotFor: words.NotFor, Text: r.Answer.Text,
-		Proof: proofOf(r.Attestation),
+		Proof: gateway.ProofOf(r.Attestation).State,
 	}
 	if r.Answer.Label != "" {
 		v.Label = words.Named(r.Answer.Label)
@@ -99,23 +100,6 @@ const missingNotice = " missing, so the model answered without "
 // confidence is the number that [client.Answer.Confidence] returns.
 const confidence = "confidence"
 
-// proofOf names what vouches for an answer.
-func proofOf(a client.Attestation) string {
-	switch {
-	case a.State == client.AttestationChecked:
-		return "checked"
-	case a.State == client.AttestationRerun:
-		return "rerun"
-	case a.State != client.AttestationVerified:
-		return "none"
-	case a.Kind == "development":
-		return "trial"
-	case a.Kind == "operator":
-		return "operator"
-	}
-	return "proven"
-}
-
 // Failure says why there is no answer; nil if there is one, or none yet.
 func (q question) Failure(lang string) *failure {
 	if q.err == nil {
@@ -124,7 +108,7 @@ func (q question) Failure(lang string) *failure {
 	if q.accepted {
 		return &failure{Accepted: true}
 	}
-	f := &failure{trouble: q.server.explain(lang, q.err), Moved: errors.Is(q.err, errMoved)}
+	f := &failure{trouble: q.server.explain(lang, q.err), Moved: errors.Is(q.err, gateway.ErrModule)}
 	// The rows of a table have no steps. Who cannot reach a node knows what that means.
 	f.Unsent = q.table == nil && q.steps.at < stepSend && !errors.Is(q.err, client.ErrUnreachable)
 	p, ok := errors.AsType[client.Problem](q.err)

@@ -22,66 +22,17 @@ const (
 
 // asking keeps what the page knows of Brains for this run of the program.
 type asking struct {
-	mu     sync.Mutex
-	brains map[string]*opening
+	mu sync.Mutex
 	// described are Brains by their module.
 	described map[abi.Digest]*client.Description
 	// wanted is the Brain whose form was shown last.
 	wanted string
-	// trials tells that a person allowed trial setups until the program ends.
-	trials bool
 	table  *table
-}
-
-// opening is a Brain that is opened once for all who wait for it.
-type opening struct {
-	mu    sync.Mutex
-	brain *client.Brain
-}
-
-// of returns the place of a Brain.
-func (a *asking) of(name string) *opening {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if a.brains == nil {
-		a.brains = make(map[string]*opening)
-	}
-	if a.brains[name] == nil {
-		a.brains[name] = new(opening)
-	}
-	return a.brains[name]
-}
-
-// allowTrials allows trial setups. Brains are opened anew, because an open one does not.
-func (a *asking) allowTrials() {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.trials = true
-	clear(a.brains)
-}
-
-func (a *asking) allowsTrials() bool {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	return a.trials
 }
 
 // open returns a Brain that is ready to be asked.
 func (s *Server) open(ctx context.Context, name string) (*client.Brain, error) {
-	o := s.ask.of(name)
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if o.brain != nil {
-		return o.brain, nil
-	}
-	b, err := s.client.Open(ctx, name, client.OpenOptions{
-		AllowDevelopmentSetup: s.ask.allowsTrials(),
-	})
-	if err != nil {
-		return nil, err
-	}
-	o.brain = b
-	return b, nil
+	return s.gateway().Open(ctx, name)
 }
 
 // makeReady opens a Brain whose form somebody stays at, so that the first question need not wait
@@ -102,15 +53,6 @@ func (s *Server) makeReady(ctx context.Context, name string) {
 			debug.FreeOSMemory() // to open a Brain takes much more than an open one
 		}
 	})
-}
-
-// reopen opens a Brain again after the node refused the version that it was opened with.
-func (s *Server) reopen(ctx context.Context, name string) (*client.Brain, error) {
-	o := s.ask.of(name)
-	o.mu.Lock()
-	o.brain = nil
-	o.mu.Unlock()
-	return s.open(ctx, name)
 }
 
 // describe returns what a Brain says about itself now.

@@ -1,15 +1,16 @@
 package webui
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/url"
 	"runtime/debug"
-	"slices"
 	"sync"
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 )
 
 // question is one to a Brain, as its job shows it.
@@ -62,47 +63,23 @@ func rest(b *client.Brain) {
 	debug.FreeOSMemory()
 }
 
-// answer asks a Brain. If the version that is open is not that of now, it opens the new one.
+// answer asks the version of the Brain that the form was for, at the price that it showed.
 func (s *Server) answer(
 	ctx context.Context, name string, q question,
-) (b *client.Brain, result *client.Result, err error) {
-	open := s.open
-	for range 2 {
-		if b, err = open(ctx, name); err != nil {
-			return nil, nil, err
-		}
-		if result, err = q.ask(ctx, b); err == nil || !outdated(err) {
-			return b, result, err
-		}
-		open = s.reopen
-	}
-	return nil, nil, err
-}
-
-// ask pays what the person agreed to. It refuses another version than that of the form, which may
-// send other fields as they are.
-func (q question) ask(ctx context.Context, b *client.Brain) (*client.Result, error) {
-	if b.Module().String() != q.values.text["module"] {
-		return nil, errMoved
-	}
-	b, err := b.Paying(client.Payment{MaxPrice: q.price})
+) (*client.Brain, *client.Result, error) {
+	b, err := s.open(ctx, name)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	defer q.server.memory.allow(b, false)()
-	return b.Ask(ctx, q.request)
-}
-
-// errMoved is returned when a Brain changed while its form was filled in.
-var errMoved = errors.New("the Brain's version changed after the form was opened: review the " +
-	"form again")
-
-// outdated reports whether a Brain has to be opened again: the node refused its version or setup,
-// or the form is that of another version.
-func outdated(err error) bool {
-	refusal, ok := errors.AsType[*client.RPCError](err)
-	return errors.Is(err, errMoved) ||
-		ok && slices.Contains([]string{"module_not_active", "setup_mismatch"}, refusal.Reason)
+	defer s.memory.allow(b, false)()
+	a, err := s.gateway().Ask(ctx, gateway.Question{
+		Name: name, Module: cmp.Or(q.values.text["module"], "an unknown version"), Request: q.request,
+		Consent: &gateway.Consent{Price: q.price},
+	})
+	if err != nil {
+		return b, nil, err
+	}
+	return a.Source, a.Result, nil
 }
 
 // askAgain does what a failed question waits for, and asks it again: it allows trial setups until
@@ -119,7 +96,7 @@ func (s *Server) askAgain(v *visit) (part, error) {
 	case !ok:
 		return part{}, errGone
 	case p.Code == client.ProblemDevelopmentSetup:
-		s.ask.allowTrials()
+		s.gateway().AllowDevelopmentSetup()
 	default:
 		if err := s.client.AcceptChange(p); err != nil {
 			return part{}, err

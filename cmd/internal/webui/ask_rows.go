@@ -9,6 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/csvask"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 )
 
 const (
@@ -21,6 +22,8 @@ const (
 // tableRun is how far the rows of a table have come.
 type tableRun struct {
 	rows *client.Rows
+	// module is the version of the Brain that read the rows.
+	module string
 	// kept has the indices of the columns that are shown beside the answers.
 	kept    []int
 	answers []csvask.Answer
@@ -40,7 +43,7 @@ func (s *Server) postRows(v *visit) (part, error) {
 	if !shown {
 		return part{}, errGone
 	}
-	run := tableRun{rows: t.rows}
+	run := tableRun{rows: t.rows, module: t.brain.Module().String()}
 	for i, c := range t.header.Columns {
 		if c.Field == "" && c.Sample != "" && len(run.kept) < keptShown {
 			run.kept = append(run.kept, i)
@@ -55,8 +58,9 @@ func (s *Server) postRows(v *visit) (part, error) {
 // askRows asks about the rows of a table, one after the other. price is the amount agreed to
 // pay for each.
 func (s *Server) askRows(name, lang string, run tableRun, price string) *job {
-	begun, rows := s.guard.now(), run.rows
-	q := question{server: s, price: price, table: &tableRun{rows: rows, kept: run.kept}}
+	begun := s.guard.now()
+	run.answers, run.took = nil, 0
+	q := question{server: s, price: price, table: &run}
 	q.values.text = map[string]string{"brain": name}
 	return s.begin("brain "+name, "question", q, func(ctx context.Context, j *job) {
 		defer func() {
@@ -66,21 +70,18 @@ func (s *Server) askRows(name, lang string, run tableRun, price string) *job {
 		if q.brain, q.err = s.open(ctx, name); q.err != nil {
 			return
 		}
-		if q.brain, q.err = q.brain.Paying(client.Payment{MaxPrice: price}); q.err != nil {
-			return
-		}
 		defer s.memory.allow(q.brain, false)()
-		for i := range rows.List {
-			var a csvask.Answer
-			if a, q.err = csvask.Ask(ctx, q.brain, rows, i, lang); q.err != nil {
-				return
-			}
-			q.table = &tableRun{
-				rows: rows, kept: run.kept, took: s.guard.now().Sub(begun),
-				answers: append(slices.Clip(q.table.answers), a),
-			}
-			j.show(q)
-		}
+		_, q.err = s.gateway().Rows(ctx, gateway.Table{
+			Name: name, Module: run.module, Read: run.rows, Language: lang,
+			Consent: &gateway.Consent{Price: price},
+			OnRow: func(row gateway.Row) error {
+				next := *q.table
+				next.answers = append(slices.Clip(next.answers), row.Answer)
+				next.took, q.table = s.guard.now().Sub(begun), &next
+				j.show(q)
+				return nil
+			},
+		})
 	})
 }
 
@@ -124,7 +125,7 @@ func (q question) Rows(lang string) *rowsView {
 	for i, a := range q.table.answers {
 		if a.Result != nil {
 			v.Answered++
-			v.Proofs = appendNew(v.Proofs, proofOf(a.Attestation))
+			v.Proofs = appendNew(v.Proofs, gateway.ProofOf(a.Attestation).State)
 		}
 		if i < rowsShown {
 			v.Rows = append(v.Rows, q.viewRow(lang, i))

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 )
 
 // chatBrain is a chat Brain. Two values are equal if they are the same opened version.
@@ -37,26 +38,26 @@ func (s *Server) openChat(ctx context.Context, name string) (chatBrain, error) {
 		return nil, fmt.Errorf("%w: Brain %s does not chat; use the Ask page", client.ErrRefused,
 			d.Manifest().Name)
 	}
-	b, err := s.open(ctx, name)
-	if err == nil && (b.Module() != d.Module() || b.Price() != d.Price()) {
-		b, err = s.reopen(ctx, name)
-	}
+	b, err := s.gateway().Current(ctx, name)
 	if err != nil {
 		return nil, err
 	}
-	return clientBrain{b, &s.memory}, nil
+	return clientBrain{b, s.gateway(), &s.memory}, nil
 }
 
 // clientBrain implements chatBrain with package client.
 type clientBrain struct {
 	*client.Brain
-	memory *memoryLimit
+	gateway *gateway.Gateway
+	memory  *memoryLimit
 }
 
 func (b clientBrain) start(ctx context.Context, local bool) (_ chatSession, err error) {
-	paying, err := b.Paying(client.Payment{MaxPrice: b.Price()})
-	if err != nil {
-		return nil, err
+	paying := b.Brain
+	if !local {
+		if paying, err = b.gateway.Pay(ctx, b.Brain, 1, &gateway.Consent{Price: b.Price()}); err != nil {
+			return nil, err
+		}
 	}
 	restore := b.memory.allow(b.Brain, local)
 	s := &clientSession{release: func() {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 )
 
 // faultAgree is the fault of a form whose price was not accepted.
@@ -132,7 +133,7 @@ func (t turn) Failure(lang string) *chatFailure {
 		key = "chat.wrong"
 	case errors.Is(t.err, client.ErrUnreachable):
 		key, f.Retry = "chat.lost", true
-	case errors.Is(t.err, client.ErrPrice), outdated(t.err):
+	case gateway.Outdated(t.err):
 		key, f.Review = "chat.moved", true
 	default:
 		f.Open, f.Retry = true, !errors.Is(t.err, client.ErrUsage)

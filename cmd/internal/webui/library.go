@@ -7,10 +7,10 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/rag"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -34,66 +34,23 @@ type shelf interface {
 // librarian is the shelf of a client.
 type librarian struct {
 	*client.Client
+	gateway func() *gateway.Gateway
 	// padded is [client.LibraryOptions.Padded].
 	padded bool
-
-	mu sync.Mutex
-	// open are the libraries that were asked, with the version that each had.
-	open map[string]openLibrary
-}
-
-type openLibrary struct {
-	library *client.Library
-	header  string
 }
 
 // Search implements [shelf].
 func (l *librarian) Search(
 	ctx context.Context, name, question string, agreed client.LibraryOptions,
 ) (*client.Found, error) {
-	library, err := l.get(ctx, name, agreed)
-	if err != nil {
-		return nil, err
-	}
-	return library.Ask(ctx, question)
-}
-
-// get returns a library in the version that the cluster has now.
-func (l *librarian) get(
-	ctx context.Context, name string, agreed client.LibraryOptions,
-) (*client.Library, error) {
-	// Who agrees to another author does not agree to another cluster.
-	if _, err := l.Connect(ctx, false); err != nil {
-		return nil, err
-	}
-	list, err := l.Libraries(ctx)
-	if err != nil {
-		return nil, err
-	}
-	header := ""
-	for _, r := range list {
-		if r.GetName() == name {
-			header = string(r.GetHeaderDigest())
-		}
-	}
-	l.mu.Lock()
-	old := l.open[name]
-	l.mu.Unlock()
-	if old.library != nil && old.header == header && agreed == (client.LibraryOptions{}) {
-		return old.library, nil
-	}
 	agreed.Padded = l.padded
-	library, err := l.Library(ctx, name, agreed)
-	if err != nil || agreed.OneNode { // the word of one node is taken for one question
-		return library, err
+	found, err := l.gateway().Search(ctx, gateway.Query{
+		Library: name, Question: question, Options: agreed,
+	})
+	if err != nil {
+		return nil, err
 	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.open == nil {
-		l.open = make(map[string]openLibrary)
-	}
-	l.open[name] = openLibrary{library, header}
-	return library, nil
+	return found.Found, nil
 }
 
 // libraryPage is what the page Library works with.
@@ -301,17 +258,13 @@ func searchStep(phase string) string {
 func (s *Server) write(
 	ctx context.Context, question string, found *client.Found,
 ) (*writtenAnswer, error) {
-	passages := make([]rag.Passage, len(found.Passages))
-	for i, p := range found.Passages {
-		passages[i] = rag.Passage{
-			Number: i + 1, Title: p.Title, Source: p.Source, Place: p.Place, Text: p.Text,
-		}
-	}
-	written, err := s.library.writer.Write(ctx, question, passages)
+	a, err := gateway.Write(ctx, s.library.writer, question, found)
 	if err != nil {
 		return nil, fmt.Errorf("write an answer: %w", err)
 	}
-	text := rag.Lines(strings.TrimSpace(written.Text))
-	read := len(passages) - written.LeftOut
-	return &writtenAnswer{written, rag.Pieces(text, read), read}, nil
+	if a == nil {
+		return new(writtenAnswer), nil
+	}
+	read := len(found.Passages) - a.LeftOut
+	return &writtenAnswer{a.Source, rag.Pieces(strings.TrimSpace(a.Raw), read), read}, nil
 }

@@ -56,7 +56,7 @@ func Run(ctx context.Context, c *client.Client, o Options) (err error) {
 	s.AnswerWith(o.Write)
 	s.drafts.build = o.Build
 	if o.Trials {
-		s.ask.allowTrials()
+		s.gateway().AllowDevelopmentSetup()
 	}
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()

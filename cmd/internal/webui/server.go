@@ -8,9 +8,11 @@ import (
 	"html/template"
 	"io/fs"
 	"net/http"
+	"sync"
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/keybackup"
 )
 
@@ -23,7 +25,9 @@ const viewLife = 30 * time.Second
 
 // Server is the page. It is safe for concurrent use.
 type Server struct {
-	client  *client.Client
+	client *client.Client
+	// gateway returns the gateway through which the page asks.
+	gateway func() *gateway.Gateway
 	guard   *Guard
 	words   words
 	html    map[string]*template.Template
@@ -100,7 +104,11 @@ func New(c *client.Client, guard *Guard) (*Server, error) {
 		return nil, err
 	}
 	s := &Server{client: c, guard: guard, words: w, html: html, tasks: c, units: c}
-	s.library.shelf, s.drafts = &librarian{Client: c}, newDraftPage(c)
+	s.gateway = sync.OnceValue(func() *gateway.Gateway {
+		g, _ := gateway.New(s.client, gateway.Options{Budget: gateway.Unlimited}) // they are valid
+		return g
+	})
+	s.library.shelf, s.drafts = &librarian{Client: c, gateway: s.gateway}, newDraftPage(c)
 	s.keys.pins, s.keys.work = c, keybackup.Work
 	s.brains = brainReader{s}
 	s.chat = chatPage{

@@ -45,7 +45,7 @@ func (s *Server) viewSetups(n node) (out setupsView, err error) {
 	if err != nil {
 		return out, err
 	}
-	out.Trials = s.ask.allowsTrials()
+	out.Trials = s.gateway().AllowsDevelopmentSetup()
 	if d, err := abi.DigestFromBytes(n.status.GetSetup().GetDigest()); err == nil {
 		out.Cluster = d.String()
 	}
@@ -77,7 +77,7 @@ func (s *Server) trustSetup(v *visit) (part, error) {
 
 // allowTrials has trial setups count until the program ends.
 func (s *Server) allowTrials(v *visit) (part, error) {
-	s.ask.allowTrials()
+	s.gateway().AllowDevelopmentSetup()
 	out, err := s.viewSetups(s.askNode(v.Context()))
 	return part{template: "setups", data: out}, err
 }

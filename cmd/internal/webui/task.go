@@ -272,7 +272,7 @@ func (s *Server) verifyTask(v *visit) (part, error) {
 func (s *Server) verify(
 	ctx context.Context, id abi.TaskID, pack *client.Pack,
 ) (*client.Verification, error) {
-	if !s.ask.allowsTrials() {
+	if !s.gateway().AllowsDevelopmentSetup() {
 		return s.tasks.Verify(ctx, pack)
 	}
 	t, err := s.tasks.Task(ctx, id)

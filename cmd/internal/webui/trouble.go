@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 )
 
 // trouble is an error as the page shows it: in plain words, with the exact message behind them.
@@ -26,7 +27,7 @@ func (s *Server) explain(lang string, err error) trouble {
 	}{
 		{context.Canceled, "trouble.cancelled"},
 		{context.DeadlineExceeded, "trouble.late"},
-		{errMoved, "trouble.moved"},
+		{gateway.ErrModule, "trouble.moved"},
 		{client.ErrSetup, "trouble.setup"},
 		{client.ErrAttestation, "trouble.proof"},
 		{client.ErrChanged, "trouble.changed"},

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 )
 
 //go:embed files
@@ -37,6 +38,9 @@ type words map[string]map[string]string
 
 func readWords() (words, error) {
 	all := make(words)
+	for key, text := range gateway.ProofWords() {
+		all["question."+key] = text
+	}
 	names, err := fs.Glob(files, "files/words/*.json")
 	if err != nil {
 		return nil, fmt.Errorf("list the page's translations: %w", err)
