@@ -76,6 +76,10 @@ demo-library: build ## Start three nodes, search Go's documentation privately, c
 demo-network: build ## Start three nodes, pay one question on its proof while the leader dies, refund another
 	examples/network.sh
 
+.PHONY: demo-agent
+demo-agent: build ## Let an MCP client find a Brain and pay for proven answers until its allowance is used up
+	examples/agent.sh
+
 .PHONY: demo-cluster
 demo-cluster: build ## Make a setup with three parties, start three nodes, kill their leader
 	examples/cluster.sh
@@ -368,6 +372,17 @@ test-python: ## Import models from Python, and PIPELINES random ones from START 
 	KERAS_BACKEND=torch PIPELINES=$(PIPELINES) START=$(START) \
 		$(PYTHON) -W ignore -m unittest discover --start-directory python/tests
 	KERAS_BACKEND=tensorflow $(PYTHON) -W ignore python/tests/test_keras.py
+
+MCP_ENV := bin/mcp-env
+
+$(MCP_ENV)/installed: test/mcp/requirements.txt
+	python3 -m venv $(MCP_ENV)
+	$(MCP_ENV)/bin/python -m pip install --quiet --no-compile -r $<
+	touch $@
+
+.PHONY: test-mcp
+test-mcp: build $(MCP_ENV)/installed ## Run docs/AGENTS.md and test `cerberus mcp` with the official Python client
+	$(MCP_ENV)/bin/python -B -m unittest discover --start-directory test/mcp
 
 .PHONY: test-openai
 test-openai: ## Call `cerberus chat --serve` from Python; PYTHON has openai

@@ -1,0 +1,89 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/mcp"
+)
+
+const mcpLong = mcp.Privacy + `
+
+An agent's host starts this command and speaks the Model Context Protocol over
+its standard input and output. The tools are find, describe and ask, and search
+for the libraries that --library names. The command ends with its host.
+
+The agent's key is in --home, which must not be your own default directory. It
+pays only from an allowance (see "cerberus account allow"), and at most --budget
+until the command ends. No tool trusts a setup, accepts a changed Brain, raises
+a limit or moves units: do that on the command line, with the agent's --home.`
+
+const mcpExample = `  cerberus --home ~/agent role whoami    # create the agent's key
+  cerberus account allow 0x9a…41 --monthly 20 --max-price 0.05
+  cerberus --home ~/agent mcp --budget 2 --library handbook`
+
+func newMCP(g *globals) *cobra.Command {
+	flags := gatewayFlags{allowanceOnly: true}
+	o := mcp.Options{Version: version}
+	c := &cobra.Command{
+		Use: "mcp", Short: "Let an AI agent ask Brains, over the Model Context Protocol",
+		Long: mcpLong, Example: mcpExample, Args: cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error { return g.serveMCP(c.Context(), &flags, o) },
+	}
+	flags.add(g, c)
+	c.Flags().StringArrayVar(&o.Libraries, "library", nil,
+		"library that the agent may search (repeatable)")
+	c.Flags().Lookup("max-price").Usage = "price limit per question (default: that of the allowance)"
+	return c
+}
+
+func (g *globals) serveMCP(ctx context.Context, flags *gatewayFlags, o mcp.Options) (err error) {
+	for _, name := range o.Libraries {
+		if !abi.ValidName(name) {
+			return usagef("--library %.80q is not the name of a library; see `cerberus library list`", name)
+		}
+	}
+	o.Libraries = slices.Compact(slices.Sorted(slices.Values(o.Libraries)))
+	if samePath(g.home, defaultHome()) {
+		return usagef("%s holds your own key, and an agent needs a separate one; name another "+
+			"directory, as in `cerberus --home ~/agent mcp`", g.home)
+	}
+	if strings.HasPrefix(g.home, "~") {
+		return usagef("--home %q was not expanded by a shell; write the path in full", g.home)
+	}
+	ctx, cancel := withParent(ctx)
+	defer cancel()
+	gw, err := g.openGateway(ctx, flags)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, gw.close(ctx)) }()
+	if !g.quiet { // hosts keep standard error as the server's log
+		fmt.Fprintf(g.err, "serving MCP as %s, with a budget of %s units\n", gw.Client().Address(),
+			gw.Budget().Limit)
+	}
+	return mcp.Serve(ctx, gw, o, g.in, g.out)
+}
+
+// samePath reports whether two paths name the same file, which need not exist yet.
+func samePath(a, b string) bool {
+	if a == "" || b == "" {
+		return false
+	}
+	infoA, errA := os.Stat(a)
+	infoB, errB := os.Stat(b)
+	if errA == nil && errB == nil {
+		return os.SameFile(infoA, infoB)
+	}
+	a, errA = filepath.Abs(a)
+	b, errB = filepath.Abs(b)
+	return errA == nil && errB == nil && a == b
+}
