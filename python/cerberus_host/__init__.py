@@ -1,6 +1,64 @@
-"""Export trained models as cerberus Brains, and ask Brains encrypted questions."""
+"""Export trained models as cerberus Brains, and ask Brains encrypted questions.
 
+    import cerberus_host as cerberus
+
+    with cerberus.LocalNode() as node, node.client() as client:
+        print(client.ask("sentiment", "a joy from start to end").label)
+
+The program `cerberus`, which is installed with this package, runs as a child process. It holds the
+keys, encrypts, verifies proofs and decrypts.
+"""
+
+from cerberus_host._client import ChatStream, Client, ask
+from cerberus_host._errors import (
+    BudgetError,
+    CerberusError,
+    ProcessError,
+    RefusedError,
+    RowError,
+    UnreachableError,
+    UsageError,
+    VerificationError,
+)
 from cerberus_host._export.brain import export
 from cerberus_host._export.problem import ExportError
+from cerberus_host._model import Model
+from cerberus_host._node import LocalNode
+from cerberus_host._results import (
+    Answer,
+    Budget,
+    Description,
+    Found,
+    Match,
+    Passage,
+    Proof,
+    Registration,
+    Reply,
+)
 
-__all__ = ["ExportError", "export"]
+__all__ = [
+    "Answer",
+    "Budget",
+    "BudgetError",
+    "CerberusError",
+    "ChatStream",
+    "Client",
+    "Description",
+    "ExportError",
+    "Found",
+    "LocalNode",
+    "Match",
+    "Model",
+    "Passage",
+    "ProcessError",
+    "Proof",
+    "RefusedError",
+    "Registration",
+    "Reply",
+    "RowError",
+    "UnreachableError",
+    "UsageError",
+    "VerificationError",
+    "ask",
+    "export",
+]

@@ -1,6 +1,5 @@
 """Convert a model to a Brain: export it, check the export, and run `cerberus brain import`."""
 
-import shutil
 import subprocess
 import sys
 import tempfile
@@ -8,7 +7,9 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
+from cerberus_host._errors import ProcessError
 from cerberus_host._export.problem import ExportError, explained, need
+from cerberus_host._process import find_program
 
 
 def export(
@@ -19,7 +20,7 @@ def export(
     *,
     out: str | Path = ".",
     labels: Sequence[Any] = (),
-    program: str | Path = "cerberus",
+    program: str | Path | None = None,
     options: Sequence[str] = (),
 ) -> Path:
     """Convert a trained model to a Brain, and return the path of its module.
@@ -29,9 +30,10 @@ def export(
     flags for `cerberus brain import`, such as "--agree=0.95". The model is not modified, and no
     rows are left on disk. Every failure is an ExportError.
     """
-    found = shutil.which(program)
-    if found is None:
-        raise ExportError(f"executable {str(program)!r} not found; pass its path as program=...")
+    try:
+        found = find_program(program)
+    except ProcessError as err:
+        raise ExportError(str(err), err.code) from None
     need("numpy")
     from cerberus_host._export import answers, exporters, table
 

@@ -5,12 +5,16 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from types import ModuleType
 
+from cerberus_host._errors import CerberusError
+
 # The number of characters that an error quotes from another library's message.
 CAUSE_MAX = 400
 
 
-class ExportError(Exception):
+class ExportError(CerberusError):
     """A model could not be exported. The message gives the cause and a fix."""
+
+    kind = "export"
 
 
 def need(module: str, *others: str) -> ModuleType:

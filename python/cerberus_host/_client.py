@@ -1,0 +1,353 @@
+"""The client: one child process that serves all calls."""
+
+import os
+from collections.abc import Generator, Iterable, Mapping, Sequence
+from contextlib import closing
+from decimal import Decimal, InvalidOperation
+from pathlib import Path
+from typing import Any, Literal, Protocol, Self, TypeAlias, TypedDict, Unpack, overload
+
+from cerberus_host._errors import CerberusError, RowError, UsageError, read_error, row_error
+from cerberus_host._model import Errors, Model
+from cerberus_host._pipe import Message, Session
+from cerberus_host._process import StrPath
+from cerberus_host._results import (
+    Answer,
+    Budget,
+    Description,
+    Found,
+    Match,
+    Passage,
+    Registration,
+    Reply,
+    read_answer,
+    read_proof,
+)
+from cerberus_host._tables import Table, frame_of, plain, read_table
+
+Amount: TypeAlias = str | int | float | Decimal
+Request: TypeAlias = str | Mapping[str, Any]
+Messages: TypeAlias = str | Sequence[Mapping[str, str]]
+
+
+class Frame(Protocol):
+    """A DataFrame of pandas or Polars."""
+
+    @property
+    def columns(self) -> Any:
+        """The names of the columns."""
+
+
+class ChatOptions(TypedDict, total=False):
+    """The options of `cerberus chat`. The defaults are the model's."""
+
+    max_tokens: int
+    temperature: float
+    top_p: float
+    top_k: int
+    seed: int
+    stop: Sequence[str]
+    strict: bool
+    prompt_tokens: int
+
+
+class Client:
+    """A connection to a cluster. It is safe for threads, and starts its program at the first call.
+
+    A copy that is made by fork or pickle starts a program of its own and has no budget, so that
+    all copies together cannot spend more than the original.
+    """
+
+    def __init__(
+        self,
+        node: str | None = None,
+        *,
+        home: StrPath | None = None,
+        budget: Amount = 0,
+        max_price: Amount | None = None,
+        payer: str | None = None,
+        attest: Literal["wait", "later", "rerun", "none"] | None = None,
+        key: str | None = None,
+        regions: Sequence[str] = (),
+        language: str | None = None,
+        allow_development_setup: bool = False,
+        accept_new: bool = False,
+        wait: float | None = None,
+        timeout: float | None = None,
+        program: StrPath | None = None,
+    ) -> None:
+        """Create a client.
+
+        Args:
+            node: A node's URL, or several with commas; by default $CERBERUS_NODE or the local one.
+            home: The directory of keys and pins; by default that of the command line.
+            budget: The units that this client may spend in total.
+            max_price: The price limit per question; by default that of the key's allowance.
+            payer: The account that pays, if it gave the key an allowance.
+            attest: How answers are checked; by default a proof is verified if the cluster proves.
+            key: The name of the secret key.
+            regions: The declared regions in which tasks must stay.
+            language: A tag such as "de", for titles and the names of labels.
+            allow_development_setup: Accept proofs under any insecure development setup.
+            accept_new: Accept a Brain, node or cluster that changed since its first use.
+            wait: The seconds that a call waits for a node that is starting or has no leader.
+            timeout: The seconds after which a call is canceled; by default there is no limit.
+            program: The path of the program cerberus; by default the one of this package.
+        """
+        flags = {
+            "node": node,
+            "home": None if home is None else Path(home).expanduser().absolute(),
+            "max-price": None if max_price is None else f"{amount('max_price', max_price):f}",
+            "payer": payer,
+            "attest": attest,
+            "key": key,
+            "region": (regions if isinstance(regions, str) else ",".join(regions)) or None,
+            "allow-development-setup": "true" if allow_development_setup else None,
+            "accept-new": "true" if accept_new else None,
+            "wait": None if wait is None else f"{wait:f}s",
+        }
+        self._flags = [f"--{name}={value}" for name, value in flags.items() if value is not None]
+        self._program = None if program is None else os.fspath(program)
+        self._node, self._language, self._timeout = node, language, timeout
+        self._limit = amount("budget", budget)
+        self._owner: object = None  # Keeps a LocalNode running as long as its client is in use.
+        self._own = Session(self._program, self._flags, self._limit)
+
+    def __repr__(self) -> str:
+        """Show the node."""
+        return f"Client({self._node!r})" if self._node else "Client()"
+
+    def __enter__(self) -> Self:
+        """Return the client, which is closed at the end of the block."""
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        """Close the client."""
+        self.close()
+
+    def __getstate__(self) -> dict[str, Any]:
+        """Pickle the options only."""
+        return vars(self) | {"_own": None, "_owner": None}
+
+    def __setstate__(self, state: dict[str, Any]) -> None:
+        """Restore the options, without a budget."""
+        vars(self).update(state)
+        self._own = Session(self._program, self._flags, Decimal(0))
+
+    def __deepcopy__(self, _: object) -> Self:
+        """Share the client and its budget, such as between copies of a Model."""
+        return self
+
+    def close(self) -> None:
+        """Cancel open calls and end the program. Garbage collection and exit do the same."""
+        self._session().close()
+
+    @overload
+    def ask(self, name: str, request: Request) -> Answer: ...
+    @overload
+    def ask(self, name: str, request: Frame, *, errors: Errors = "raise") -> Any: ...
+    def ask(self, name: str, request: Request | Frame, *, errors: Errors = "raise") -> Any:
+        """Ask a Brain about a text or a dict, or about each row of a DataFrame.
+
+        A DataFrame is answered with a DataFrame that has the same index.
+        """
+        if isinstance(request, str):
+            return read_answer(self._call("ask", name=name, text=request, language=self._language))
+        if hasattr(request, "columns") and not hasattr(request, "to_frame"):
+            return frame_of(self.rows(name, request, errors=errors), request)
+        if not hasattr(request, "items"):
+            raise UsageError("a request is a text, a dict or a DataFrame; pass a list to rows")
+        fields = plain(request)
+        return read_answer(self._call("ask", name=name, request=fields, language=self._language))
+
+    def rows(
+        self, name: str, table: Any, *, errors: Errors = "raise", together: bool = True
+    ) -> list[Answer | RowError]:
+        """Ask about each row of a DataFrame or a list of dicts, as `cerberus ask NAME @FILE` does.
+
+        With errors="coerce", a refused row has a RowError in place of its answer. Rows share
+        tasks, proofs and prices unless together is false.
+        """
+        read = read_table(table)
+        if read.index and not read.named:
+            raise UsageError("the rows have no column names; pass dicts, or use model(name)")
+        return self._rows(name, read, errors, together=together)
+
+    def model(self, name: str, /, *, classes: Iterable[Any] | None = None, **fixed: Any) -> Model:
+        """Return a Brain as a fitted scikit-learn estimator.
+
+        Labels that spell numbers are returned as numbers; pass the trained model's classes_ as
+        classes for any other type. Further arguments are fields that all rows share, such as
+        exam="heart".
+        """
+        return Model(self, self.describe(name), fixed, classes)
+
+    def find(self, words: str = "", *, limit: int = 5) -> list[Match]:
+        """Return the Brains and libraries nearest to some words, which no node sees."""
+        matches = self._call("find", words=words, limit=limit, language=self._language)
+        return [Match._read(match) for match in matches]
+
+    def describe(self, name: str) -> Description:
+        """Return a Brain's texts, price, inputs and outputs."""
+        return Description._read(self._call("describe", name=name, language=self._language))
+
+    def search(self, library: str, question: str) -> Found:
+        """Return the passages of a library that fit a question, which no node sees."""
+        found = self._call("search", name=library, text=question)
+        return Found._read(found, passages=tuple(map(Passage._read, found["passages"] or ())))
+
+    def chat(self, name: str, messages: Messages, **options: Unpack[ChatOptions]) -> Reply:
+        """Return a language model's reply to a text, or to dicts with "role" and "content"."""
+        with self.chat_stream(name, messages, **options) as stream:
+            return stream.reply()
+
+    def chat_stream(
+        self, name: str, messages: Messages, **options: Unpack[ChatOptions]
+    ) -> "ChatStream":
+        """Return the reply of `chat` in pieces, as the model writes them."""
+        if isinstance(messages, str):
+            messages = [{"role": "user", "content": messages}]
+        call = {**options, "do": "chat", "name": name, "messages": plain(messages)}
+        if options.get("seed") is not None:
+            call["seed"] = str(options["seed"])
+        if isinstance(options.get("stop"), str):
+            call["stop"] = [options["stop"]]
+        return ChatStream(self, call)
+
+    def register(
+        self, module: StrPath, *, model: StrPath | None = None, brain: int | None = None
+    ) -> Registration:
+        """Upload the module that `export` returned, and activate it. This needs the author role.
+
+        model is the file of weights, by default the one beside the module. brain is the slot, by
+        default that of the Brain with the same name, or else the first free one.
+        """
+        file = str(Path(module).absolute())
+        weights = None if model is None else str(Path(model).absolute())
+        return Registration._read(self._call("register", file=file, model=weights, brain=brain))
+
+    def budget(self) -> Budget:
+        """Return the state of the budget."""
+        limit, left = self._session().budget, Decimal(self._call("budget")["left"])
+        return Budget(limit=limit, spent=limit - left, left=left)
+
+    def _session(self) -> Session:
+        if self._own.pid != os.getpid():
+            forked = Session(self._program, self._flags, Decimal(0))
+            forked.closed = self._own.closed
+            self._own = forked
+        return self._own
+
+    def _exchange(self, call: Mapping[str, Any]) -> Generator[Message, None, None]:
+        """Yield the events and the result of a call, or raise its error."""
+        session = self._session()
+        with closing(session.pipe().call(call, self._timeout)) as messages:
+            for message in messages:
+                if "error" in message:
+                    error = read_error(message["error"])
+                    rows = (message.get("partial") or {}).get("rows") or ()
+                    error.partial = {r["index"]: read_answer(r) for r in rows if r.get("answer")}
+                    if error.code == "budget":
+                        error.add_note(BUDGET_OF_COPY if session.budget < self._limit else BUDGET)
+                    raise error
+                yield message
+
+    def _call(self, do: str, /, **fields: Any) -> Any:
+        with closing(self._exchange({"do": do, **fields})) as messages:
+            return next(m["result"] for m in messages if "event" not in m)
+
+    def _rows(
+        self, name: str, table: Table, errors: Errors, **fields: Any
+    ) -> list[Answer | RowError]:
+        if errors not in ("raise", "coerce"):
+            raise UsageError(f'errors must be "raise" or "coerce", not {errors!r}')
+        if not table.index:
+            return []
+        fields |= {"table": table.text(), "strict": errors == "raise", "language": self._language}
+        try:
+            rows = self._call("rows", name=name, **fields)["rows"]
+        except CerberusError as error:
+            if error.code != "row_refused":
+                raise
+            error.code = error.values.get("cause", error.code)
+            refused = row_error(error, int(error.values["index"]), table.index)
+            refused.partial = error.partial
+            raise refused from None
+        return [
+            row_error(read_error(row["error"]), row["index"], table.index)
+            if row.get("error")
+            else read_answer(row)
+            for row in rows
+        ]
+
+
+BUDGET = "In Python, the budget is set with Client(budget=...)."
+BUDGET_OF_COPY = (
+    "A client that was copied by fork or pickle has no budget: use threads, or create a "
+    "Client(budget=...) in this process."
+)
+
+
+class ChatStream:
+    """An iterator over the pieces of a reply. Closing it early cancels the call."""
+
+    def __init__(self, client: Client, call: Mapping[str, Any]) -> None:
+        """Prepare the call, which is sent when the first piece is requested."""
+        self._messages = client._exchange(call)
+        self._reply: Reply | None = None
+
+    def __enter__(self) -> Self:
+        """Return the stream, which is closed at the end of the block."""
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        """Close the stream."""
+        self.close()
+
+    def __iter__(self) -> Self:
+        """Return the stream."""
+        return self
+
+    def __next__(self) -> str:
+        """Return the next piece of text."""
+        for message in self._messages:
+            if message.get("event") == "text":
+                return str(message["text"])
+            if "event" not in message:
+                self._reply = Reply._read(message["result"], proof=read_proof(message["result"]))
+        raise StopIteration
+
+    def reply(self) -> Reply:
+        """Wait for the end of the stream, and return the whole reply."""
+        for _ in self:
+            pass
+        if self._reply is None:
+            raise UsageError("the stream ended before the reply; call chat again", "closed")
+        return self._reply
+
+    def close(self) -> None:
+        """Cancel the call if it is still open."""
+        self._messages.close()
+
+
+def amount(name: str, value: Amount) -> Decimal:
+    """Return a number of units exactly as it is written."""
+    try:
+        units = Decimal(str(value))
+    except InvalidOperation:
+        units = Decimal("NaN")
+    if not units.is_finite() or units.is_signed():
+        raise UsageError(f'{name} must be an amount such as "0.05", not {value!r}')
+    return units
+
+
+default = Client()
+
+
+@overload
+def ask(name: str, request: Request) -> Answer: ...
+@overload
+def ask(name: str, request: Frame, *, errors: Errors = "raise") -> Any: ...
+def ask(name: str, request: Any, *, errors: Errors = "raise") -> Any:
+    """Call `Client.ask` on one shared client, which has the default node and no budget."""
+    return default.ask(name, request, errors=errors)

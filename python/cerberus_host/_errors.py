@@ -1,0 +1,96 @@
+"""The exceptions of the package, one for each kind of error that the program reports."""
+
+from collections.abc import Hashable, Mapping, Sequence
+from typing import Any
+
+from cerberus_host._results import Answer
+
+
+class CerberusError(Exception):
+    """A call failed. The message gives the cause and a fix.
+
+    Attributes:
+        kind: The class of the error, such as "usage" or "refused".
+        code: The cause, such as "number_range". Later versions may add codes.
+        values: The details of the cause, such as {"max": "120"}.
+        partial: For a table, the answers that arrived before the error, by the row's position.
+            They may have been paid for.
+    """
+
+    kind = "failure"
+
+    def __init__(
+        self, text: str = "", code: str = "", values: Mapping[str, str] | None = None
+    ) -> None:
+        """Create an error, whose code is by default its kind."""
+        super().__init__(text)
+        self.code = code or self.kind
+        self.values = dict(values or {})
+        self.partial: dict[int, Answer] = {}
+
+
+class UsageError(CerberusError, ValueError):
+    """A request or an option is invalid."""
+
+    kind = "usage"
+
+
+class RowError(UsageError):
+    """A row of a table has no answer.
+
+    Attributes:
+        position: The number of the row, from 0.
+        index: The row's label in a pandas index, and otherwise its position.
+    """
+
+    position: int
+    index: Hashable
+
+
+class RefusedError(CerberusError):
+    """The cluster or a limit of this client refused the call."""
+
+    kind = "refused"
+
+
+class BudgetError(RefusedError):
+    """The client's budget or the key's allowance does not cover the price."""
+
+
+class VerificationError(CerberusError):
+    """A proof is invalid, or a Brain, node or setup is not the trusted one."""
+
+    kind = "verification"
+
+
+class UnreachableError(CerberusError):
+    """No node answered."""
+
+    kind = "unreachable"
+
+
+class ProcessError(CerberusError):
+    """The program cannot be started, or it ended during a call."""
+
+
+def read_error(data: Mapping[str, Any]) -> CerberusError:
+    """Return the exception for an error of the pipe."""
+    classes = (UsageError, RefusedError, VerificationError, UnreachableError)
+    chosen = next((c for c in classes if c.kind == data["kind"]), CerberusError)
+    if data["code"] in ("budget", "allowance"):
+        chosen = BudgetError
+    error = chosen(printable(data["text"]), data["code"], data["values"])
+    error.kind = data["kind"]
+    return error
+
+
+def row_error(cause: CerberusError, position: int, index: Sequence[Hashable]) -> RowError:
+    """Return an error that names the row which was refused for a cause."""
+    error = RowError(f"row {index[position]!r}: {cause}", cause.code, cause.values)
+    error.position, error.index = position, index[position]
+    return error
+
+
+def printable(text: str) -> str:
+    """Escape control characters: a message can quote a node, and ends up in a terminal."""
+    return "".join(c if c.isprintable() or c == "\n" else repr(c)[1:-1] for c in text)

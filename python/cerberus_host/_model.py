@@ -1,0 +1,242 @@
+"""A Brain with the interface of a fitted scikit-learn estimator."""
+
+import math
+import re
+import warnings
+from collections.abc import Iterable, Mapping, Sequence
+from typing import TYPE_CHECKING, Any, Literal, NoReturn, TypeAlias
+
+from cerberus_host._errors import RowError, UsageError
+from cerberus_host._results import Answer, Description
+from cerberus_host._tables import Table, read_table, spellings
+
+if TYPE_CHECKING:
+    from cerberus_host._client import Client
+
+Errors: TypeAlias = Literal["raise", "coerce"]
+
+# How far the probabilities of a row may be from a sum of 1.
+SUM_TOLERANCE = 0.01
+
+
+class Model:
+    """A classifier or a regressor that predicts under encryption. `Client.model` returns it.
+
+    X is a DataFrame, an array, or a list of dicts, lists or texts. Results are NumPy arrays, or
+    lists if NumPy is not installed. A refused row raises RowError, unless errors is "coerce".
+    The model stays with the version of the Brain that was active when it was created.
+    """
+
+    def __init__(
+        self,
+        client: "Client",
+        description: Description,
+        fixed: Mapping[str, Any],
+        classes: Iterable[Any] | None,
+    ) -> None:
+        """Bind a client to a Brain."""
+        if description.task not in ("classify", "regress"):
+            raise UsageError(f"{description.name} is no classifier or regressor; use ask or chat")
+        if unknown := [name for name in fixed if name not in description.columns]:
+            raise UsageError(f"{description.name} has no field {unknown[0]!r}")
+        self.client, self.description, self._fixed = client, description, dict(fixed)
+        variant = choose_variant(description, fixed)
+        self._columns = [c for c in variant.get("columns") or description.columns if c not in fixed]
+        self._classes = typed_classes(variant.get("classes") or description.classes, classes)
+        # The exporter calls the columns of an array x0, x1 and so on, and omits unused ones.
+        self._numbered = all(re.fullmatch(r"x(0|[1-9][0-9]{0,5})", c) for c in self._columns)
+
+    def __repr__(self) -> str:
+        """Show the Brain's name and shape."""
+        classes = f", classes={list(self._classes.values())}" if self._classes else ""
+        return f"Model({self.description.name!r}, features={self.n_features_in_}{classes})"
+
+    @property
+    def classes_(self) -> Any:
+        """The labels, in the order of the columns of `predict_proba`."""
+        if not self._classes:
+            raise AttributeError(f"{self.description.name} is a regressor, and has no classes_")
+        return array(list(self._classes.values()))
+
+    @property
+    def feature_names_in_(self) -> Any:
+        """The columns that the Brain reads, in the order in which an array must have them."""
+        if self._numbered:
+            return array([f"x{i}" for i in range(self.n_features_in_)], object)
+        return array(list(self._columns), object)
+
+    @property
+    def n_features_in_(self) -> int:
+        """The number of columns of an array."""
+        if self._numbered:
+            return max((int(name[1:]) + 1 for name in self._columns), default=0)
+        return len(self._columns)
+
+    def answers(self, X: Any, *, errors: Errors = "raise") -> list[Answer | RowError]:
+        """Return the whole answer to each row, with its numbers, proof and notices."""
+        name, module = self.description.name, self.description.module
+        return self.client._rows(name, self._select(read_table(X)), errors, module=module)
+
+    def predict(self, X: Any, *, errors: Errors = "raise") -> Any:
+        """Return the label or the targets of each row. A coerced row has None or NaN."""
+        answers = self._ask(X, errors)
+        if self._classes:
+            labels = [a and self._classes.get(a.label or "", a.label) for a in answers]
+            return array(labels, object if None in labels else None)
+        names = self.description.numbers
+        rows = [[a.numbers[name] if a else math.nan for name in names] for a in answers]
+        return array([row[0] for row in rows]) if len(names) == 1 else matrix(rows, len(names))
+
+    def predict_proba(self, X: Any, *, errors: Errors = "raise") -> Any:
+        """Return the probability of each class for each row. A coerced row has NaN."""
+        if not self._classes:
+            raise UsageError(f"{self.description.name} is a regressor; use predict")
+        labels = list(self._classes)
+        rows = [
+            probabilities(answer, labels) if answer else [math.nan] * len(labels)
+            for answer in self._ask(X, errors)
+        ]
+        return matrix(rows, len(labels))
+
+    def score(self, X: Any, y: Any, sample_weight: Any = None) -> float:
+        """Return a classifier's accuracy or a regressor's R². This needs scikit-learn."""
+        from sklearn.metrics import accuracy_score, r2_score
+
+        metric = accuracy_score if self._classes else r2_score
+        return float(metric(y, self.predict(X), sample_weight=sample_weight))
+
+    def fit(self, X: Any, y: Any = None) -> NoReturn:
+        """Raise UsageError. The method exists because scikit-learn's scorers check for it."""
+        raise UsageError("a Brain cannot be trained; fit the original model, and export it again")
+
+    def __sklearn_is_fitted__(self) -> bool:
+        """Tell scikit-learn that the model can predict."""
+        return True
+
+    def __sklearn_tags__(self) -> Any:
+        """Tell scikit-learn whether this is a classifier or a regressor."""
+        from sklearn.utils import ClassifierTags, RegressorTags, Tags, TargetTags
+
+        if self._classes:
+            return Tags("classifier", TargetTags(required=True), classifier_tags=ClassifierTags())
+        return Tags("regressor", TargetTags(required=True), regressor_tags=RegressorTags())
+
+    def _ask(self, X: Any, errors: Errors) -> list[Answer | None]:
+        """Return an answer or None for each row, and warn of notices, which arrays cannot hold."""
+        answers = [a if isinstance(a, Answer) else None for a in self.answers(X, errors=errors)]
+        if notices := [a.notices[0] for a in answers if a and a.notices]:
+            text = f"{len(notices)} of {len(answers)} rows have notices, such as {notices[0]!r}"
+            warnings.warn(f"{text}; Model.answers returns them all", stacklevel=3)
+        return answers
+
+    def _select(self, table: Table) -> Table:
+        """Return the columns that the Brain reads, under the Brain's names."""
+        if not table.index:
+            return table
+        columns = table.columns
+        by_name = table.named and (not self._numbered or set(self._columns) & set(columns))
+        if not by_name:
+            columns = self._by_position(list(columns.values()))
+        if missing := [name for name in self._columns if name not in columns]:
+            raise UsageError(
+                f"X lacks columns that {self.description.name} reads: {missing}; rename its "
+                "columns, or add these with None for values that are unknown",
+                "input",
+            )
+        chosen = {name: columns[name] for name in self._columns}
+        chosen |= {name: [value] * len(table.index) for name, value in self._fixed.items()}
+        for name, field in self.description.schema.get("properties", {}).items():
+            if name in chosen and "enum" in field:
+                choices = set(field["enum"])
+                chosen[name] = [spelled(value, choices) for value in chosen[name]]
+        return Table(chosen, table.index, named=True)
+
+    def _by_position(self, columns: list[list[Any]]) -> dict[str, list[Any]]:
+        name, width = self.description.name, self.n_features_in_
+        if len(columns) < width or (len(columns) > width and not self._numbered):
+            raise UsageError(
+                f"X has {len(columns)} features, but {name} expects {width}; pass a DataFrame, "
+                "or rows in the order of feature_names_in_",
+                "input",
+            )
+        if self._numbered:
+            return {f"x{i}": column for i, column in enumerate(columns)}
+        if len(self.description.schema.get("properties", {}).keys() - self._fixed.keys()) > 1:
+            warnings.warn(
+                "X has no column names, so its order must be that of feature_names_in_, which has "
+                "numbers before categories and texts",
+                stacklevel=6,
+            )
+        return dict(zip(self._columns, columns, strict=True))
+
+
+def choose_variant(description: Description, fixed: Mapping[str, Any]) -> Mapping[str, Any]:
+    """Return the columns and classes that a public field selects, if the Brain has such a field."""
+    for variant in description.variants:
+        if all(fixed.get(name) == value for name, value in variant["when"].items()):
+            return variant
+    if description.variants:
+        choices = (
+            ", ".join(f"{name}={value!r}" for name, value in variant["when"].items())
+            for variant in description.variants
+        )
+        raise UsageError(f"{description.name} holds several models; pass {' or '.join(choices)}")
+    return {}
+
+
+def typed_classes(labels: Sequence[str], given: Iterable[Any] | None) -> dict[str, Any]:
+    """Map a Brain's labels, which are texts, to the given classes or to the values they spell."""
+    if given is not None:
+        values = list(given)
+        classes = {spelled(value, set(labels)): value for value in values}
+        if len(values) != len(labels) or set(classes) != set(labels):
+            raise UsageError(f"classes must have one value for each of the labels {list(labels)}")
+        return classes
+    if set(labels) == {"False", "True"}:
+        return {label: label == "True" for label in labels}
+    for kind in (int, float):
+        try:
+            if all(str(kind(label)) == label for label in labels):
+                return {label: kind(label) for label in labels}
+        except ValueError:
+            continue
+    return {label: label for label in labels}
+
+
+def spelled(value: Any, choices: set[str]) -> Any:
+    """Return the choice that stands for a value, or else the value."""
+    return next((text for text in spellings(value) if text in choices), value)
+
+
+def probabilities(answer: Answer, labels: Sequence[str]) -> list[float]:
+    """Return the probability of each label, without the noise of encryption in their sum."""
+    row, numbers = [], answer.numbers
+    if all(label in numbers for label in labels):
+        row = [numbers[label] for label in labels]
+    elif len(labels) == 2 and "confidence" in numbers:
+        sure = numbers["confidence"]
+        row = [sure if label == answer.label else 1 - sure for label in labels]
+    if abs(sum(row) - 1) > SUM_TOLERANCE or min(row) < -SUM_TOLERANCE:
+        raise UsageError(
+            f"{answer.brain} does not answer with probabilities; use predict, or Model.answers "
+            "for its numbers",
+            "no_probabilities",
+        )
+    row = [max(p, 0.0) for p in row]
+    total = sum(row)
+    return [p / total for p in row]
+
+
+def array(values: list[Any], dtype: Any = None) -> Any:
+    """Return a NumPy array, or the list itself if NumPy is not installed."""
+    try:
+        import numpy
+    except ImportError:
+        return values
+    return numpy.array(values, dtype=dtype)
+
+
+def matrix(rows: list[list[float]], width: int) -> Any:
+    """Return rows as an array that has two dimensions even if it is empty."""
+    values = array(rows)
+    return values if isinstance(values, list) else values.reshape(len(rows), width)

@@ -1,0 +1,151 @@
+"""The results of calls. `raw` has all fields that the program returned, including later ones."""
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field, fields
+from decimal import Decimal
+from typing import Any, Self
+
+
+@dataclass(frozen=True, kw_only=True)
+class Result:
+    """A result whose attributes are fields of a JSON object."""
+
+    raw: Mapping[str, Any] = field(default_factory=dict, repr=False, compare=False)
+
+    @classmethod
+    def _read(cls, data: Mapping[str, Any], /, **converted: Any) -> Self:
+        """Copy the known fields, with tuples for arrays and Decimals for amounts."""
+        known: dict[str, Any] = {}
+        for f in fields(cls):
+            if (value := data.get(f.name)) is not None:
+                value = Decimal(value or 0) if f.type is Decimal else value
+                known[f.name] = tuple(value) if isinstance(value, list) else value
+        return cls(**known | converted | {"raw": data})
+
+
+@dataclass(frozen=True, kw_only=True)
+class Proof(Result):
+    """How an answer was checked: a state such as "proven" or "none", and a sentence for people."""
+
+    state: str = "none"
+    text: str = field(default="", repr=False)
+
+
+@dataclass(frozen=True, kw_only=True)
+class Answer(Result):
+    """A decrypted answer. Nodes could read only the `public_arguments` of its request."""
+
+    label: str | None = None
+    numbers: Mapping[str, float]
+    proof: Proof
+    price: Decimal = Decimal(0)
+    label_name: str = field(default="", repr=False)
+    vector: tuple[float, ...] = field(default=(), repr=False)
+    notices: tuple[str, ...] = field(default=(), repr=False)
+    not_for: str = field(default="", repr=False)
+    public_arguments: Mapping[str, str] = field(default_factory=dict, repr=False)
+    brain: str = field(default="", repr=False)
+    module: str = field(default="", repr=False)
+    task: str = field(default="", repr=False)
+
+
+def read_answer(data: Mapping[str, Any]) -> Answer:
+    """Return the answer in a result of `ask`, or in a row of `rows`."""
+    numbers = dict(data.get("answer") or {})
+    label = numbers.pop("label", None)
+    return Answer._read(data, label=label, numbers=numbers, proof=read_proof(data))
+
+
+def read_proof(data: Mapping[str, Any]) -> Proof:
+    """Return the proof of an answer or a reply."""
+    return Proof._read(data.get("proof") or {})
+
+
+@dataclass(frozen=True, kw_only=True)
+class Match(Result):
+    """A Brain or a library, as its author describes it. `kind` is "brain" or "library"."""
+
+    name: str
+    kind: str
+    title: str = ""
+    price: Decimal = Decimal(0)
+    task: str = field(default="", repr=False)
+    summary: str = field(default="", repr=False)
+    not_for: str = field(default="", repr=False)
+    module: str = field(default="", repr=False)
+
+
+@dataclass(frozen=True, kw_only=True)
+class Description(Match):
+    """A Brain's inputs and outputs. `schema` is the JSON Schema of a request."""
+
+    version: str = ""
+    classes: tuple[str, ...] = ()
+    numbers: tuple[str, ...] = field(default=(), repr=False)
+    columns: tuple[str, ...] = field(default=(), repr=False)
+    public_fields: tuple[str, ...] = field(default=(), repr=False)
+    variants: tuple[Mapping[str, Any], ...] = field(default=(), repr=False)
+    schema: Mapping[str, Any] = field(default_factory=dict, repr=False)
+    example: Mapping[str, Any] | None = field(default=None, repr=False)
+
+
+@dataclass(frozen=True, kw_only=True)
+class Passage(Result):
+    """A passage of a library. `source` is its file, and `place` its heading or page."""
+
+    title: str = ""
+    source: str = ""
+    place: str = ""
+    score: float = 0.0
+    text: str = ""
+
+
+@dataclass(frozen=True, kw_only=True)
+class Found(Result):
+    """The passages of a search, best first. `no_fit` is true if none seems to answer."""
+
+    library: str
+    passages: tuple[Passage, ...]
+    no_fit: bool = False
+    nodes_learned: str = field(default="", repr=False)
+
+    def __iter__(self) -> Iterator[Passage]:
+        """Iterate over the passages."""
+        return iter(self.passages)
+
+    def __len__(self) -> int:
+        """Return the number of passages."""
+        return len(self.passages)
+
+    def __getitem__(self, rank: int) -> Passage:
+        """Return a passage by its rank, from 0."""
+        return self.passages[rank]
+
+
+@dataclass(frozen=True, kw_only=True)
+class Reply(Result):
+    """A language model's reply. `cut` is true if it ended at the limit of tokens."""
+
+    text: str = ""
+    cut: bool = False
+    tokens: int = 0
+    proof: Proof
+    price: Decimal = Decimal(0)
+
+
+@dataclass(frozen=True, kw_only=True)
+class Registration(Result):
+    """A registered and active version of a Brain. `brain` is the number of its slot."""
+
+    name: str
+    brain: int
+    module: str
+
+
+@dataclass(frozen=True, kw_only=True)
+class Budget:
+    """The units that a client may spend in total, has spent, and has left."""
+
+    limit: Decimal
+    spent: Decimal
+    left: Decimal

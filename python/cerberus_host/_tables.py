@@ -1,0 +1,123 @@
+"""Read DataFrames, arrays and lists as columns, and write them as the pipe's tables."""
+
+import json
+import math
+from collections.abc import Hashable, Iterable, Mapping, Sequence
+from dataclasses import dataclass
+from decimal import Decimal
+from numbers import Real
+from typing import Any
+
+from cerberus_host._errors import UsageError
+from cerberus_host._results import Answer
+
+
+@dataclass(frozen=True)
+class Table:
+    """Columns of equal length. Those of an array are not named, and are called x0, x1 and so on."""
+
+    columns: dict[str, list[Any]]
+    index: Sequence[Hashable]
+    named: bool
+
+    def text(self) -> str:
+        """Return the rows as JSON Lines, in which no separator or decimal mark is guessed."""
+        rows = zip(*(map(cell, column) for column in self.columns.values()), strict=True)
+        names, encode = list(self.columns), json.JSONEncoder(ensure_ascii=False).encode
+        return "\n".join(encode(dict(zip(names, row, strict=True))) for row in rows)
+
+
+def read_table(data: Any) -> Table:
+    """Read a DataFrame, a Series, an array, or a list of dicts, lists or single values."""
+    if hasattr(data, "columns"):
+        names = [str(name) for name in data.columns]
+        if len(set(names)) != len(names):
+            twice = next(name for name in names if names.count(name) > 1)
+            raise UsageError(f"two columns are called {twice!r}; rename one", "input")
+        columns = {str(name): data[name].to_list() for name in data.columns}
+        return Table(columns, index_of(data), named=True)
+    if hasattr(data, "toarray"):
+        data = data.toarray()
+    if isinstance(data, str | bytes | Mapping) or not isinstance(data, Iterable):
+        raise UsageError(
+            f"expected a DataFrame, an array or a list of rows, not {type(data).__name__}; "
+            "put a single row into a list",
+            "input",
+        )
+    rows = data.tolist() if hasattr(data, "tolist") else list(data)
+    index = index_of(data) if hasattr(data, "iloc") else range(len(rows))
+    if rows and all(isinstance(row, Mapping) for row in rows):
+        keys = dict.fromkeys(key for row in rows for key in row)
+        return Table({str(k): [row.get(k) for row in rows] for k in keys}, index, named=True)
+    rows = [flatten(row) for row in rows]
+    if len(widths := {len(row) for row in rows}) > 1:
+        raise UsageError(f"the rows have different lengths: {sorted(widths)}", "input")
+    columns = {f"x{i}": list(column) for i, column in enumerate(zip(*rows, strict=True))}
+    return Table(columns, index, named=False)
+
+
+def index_of(data: Any) -> Sequence[Hashable]:
+    """Return the labels of the rows of a pandas object, or else their positions."""
+    return list(data.index) if hasattr(data, "iloc") else range(len(data))
+
+
+def flatten(row: Any) -> list[Any]:
+    """Return the values of a row, which may be a picture or a single value."""
+    row = row.tolist() if hasattr(row, "tolist") else row
+    if not isinstance(row, list | tuple):
+        return [row]
+    return [value for part in row for value in flatten(part)]
+
+
+def is_missing(value: Any) -> bool:
+    """Report whether a value is None, NaN, or pandas' NA or NaT."""
+    return value is None or type(value).__name__ == "NAType" or bool(value != value)
+
+
+def cell(value: Any) -> str | int | float:
+    """Convert a value as the exporter does: a missing one is empty, and True is 1."""
+    value = value.tolist() if hasattr(value, "tolist") else value
+    if is_missing(value):
+        return ""
+    if isinstance(value, int):
+        return int(value)
+    if isinstance(value, Real | Decimal) and math.isfinite(value):
+        return float(value)
+    return str(value)
+
+
+def plain(value: Any) -> Any:
+    """Convert a request for JSON. It may hold NumPy's and pandas' values, and missing ones."""
+    if hasattr(value, "items"):
+        return {str(key): plain(item) for key, item in value.items()}
+    value = value.tolist() if hasattr(value, "tolist") else value
+    if isinstance(value, list | tuple):
+        return [plain(item) for item in value]
+    return None if is_missing(value) else cell(value)
+
+
+def spellings(value: Any) -> list[str]:
+    """Return the texts that can stand for a category or a label, such as 1, 1.0 and True."""
+    number = cell(value)
+    if isinstance(number, str) or number != int(number):
+        return [str(number)]
+    truth = [str(bool(number))] if number in (0, 1) else []
+    return [str(value), str(int(number)), str(float(number)), *truth]
+
+
+def frame_of(answers: Sequence[Answer | Exception], like: Any) -> Any:
+    """Return answers as a DataFrame of the same library, and with the same index, as `like`."""
+    records: list[dict[str, Any]] = []
+    for answer in answers:
+        if isinstance(answer, Exception):
+            records.append({"error": str(answer)})
+        else:
+            label = {} if answer.label is None else {"label": answer.label}
+            records.append({**label, **answer.numbers, "proof": answer.proof.state})
+    names = sorted(dict.fromkeys(k for r in records for k in r), key=lambda k: k == "error")
+    columns = {name: [record.get(name) for record in records] for name in names}
+    if hasattr(like, "iloc"):
+        import pandas
+
+        return pandas.DataFrame(columns, index=like.index)
+    return type(like)(columns)
