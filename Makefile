@@ -219,9 +219,9 @@ $(PYTHON_TOOLS)/installed: .ci/python-tools.txt
 	touch $@
 
 .PHONY: check-python
-check-python: $(PYTHON_TOOLS)/installed ## Lint the Python package and check its types (installs ruff and mypy)
+check-python: $(PYTHON_TOOLS)/installed ## Lint all Python, and check the package's types (installs ruff and mypy)
 	$(PYTHON_TOOLS)/bin/ruff format --no-cache --diff --quiet python
-	$(PYTHON_TOOLS)/bin/ruff check --no-cache python
+	$(PYTHON_TOOLS)/bin/ruff check --no-cache .
 	$(PYTHON_TOOLS)/bin/mypy --config-file python/pyproject.toml --cache-dir bin/mypy-cache python/cerberus python/cerberus_host
 
 # What passes here is recorded beside the generated code, by digest. So `make check` notices every
@@ -435,6 +435,35 @@ test-node: $(NODE_TOOLS) ## Install the npm packages, and run their tests and th
 		wait $$!
 	fi
 	node --test-reporter=spec $(NODE_TEST)/test/all.js '$(or $(PACKAGES),$(NODE_TEST))'
+# Packs bin/cerberus, which shares its compiled packages with the tests, and installs the wheels
+# into the environment $(1).
+define install-wheels
+	go build -o bin/cerberus ./cmd/cerberus
+	rm -rf bin/wheels
+	go run ./tools/release -only wheel -out bin/wheels -program bin/cerberus -version v0.0.0 \
+		-targets "$$(go env GOOS)/$$(go env GOARCH)"
+	$(PYTHON_TOOLS)/bin/python -m pip --python $(1) install --quiet --no-compile --no-index \
+		--force-reinstall --find-links bin/wheels cerberus-export
+endef
+
+.PHONY: test-wheel
+test-wheel: $(PYTHON_TOOLS)/installed ## Install the wheel into an empty environment, and ask a local node from Python
+	python3 -m venv --clear --without-pip bin/wheel-env
+	$(call install-wheels,bin/wheel-env)
+	bin/wheel-env/bin/python -W error -m unittest discover --start-directory python/tests/client
+
+GUIDE_ENV := bin/python-guide-env
+
+$(GUIDE_ENV)/installed: python/tests/guide/requirements.txt
+	$(PYTHON) -m venv --clear $(GUIDE_ENV)
+	$(GUIDE_ENV)/bin/python -m pip install --quiet --no-compile -r $<
+	touch $@
+
+.PHONY: test-python-guide
+test-python-guide: $(PYTHON_TOOLS)/installed $(GUIDE_ENV)/installed ## Run the Python guide, the notebook and the retrievers (PYTHON is 3.12)
+	$(call install-wheels,$(GUIDE_ENV))
+	OMP_NUM_THREADS=1 PYTHONPATH=$(CURDIR)/python/tests/client \
+		$(GUIDE_ENV)/bin/python -m unittest discover --start-directory python/tests/guide
 
 KUBERNETES := $(TOOLS)/kubernetes
 

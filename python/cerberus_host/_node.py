@@ -3,6 +3,7 @@
 import json
 import os
 import shutil
+import subprocess
 import tempfile
 import threading
 import time
@@ -13,7 +14,7 @@ from pathlib import Path
 from typing import Any, Self
 
 from cerberus_host._client import Client
-from cerberus_host._errors import ProcessError, UsageError
+from cerberus_host._errors import ProcessError, UsageError, read_error
 from cerberus_host._process import POLL, Child, StrPath, find_program
 
 
@@ -93,6 +94,22 @@ class LocalNode:
         client._owner = self
         self._clients.add(client)
         return client
+
+    def run(self, *arguments: StrPath) -> str:
+        """Run a command of the program as the node's admin, and return its output."""
+        done = subprocess.run(
+            [self._program, f"--node={self.url}", f"--home={self.home}", "--quiet", *arguments],
+            stdin=subprocess.DEVNULL,
+            capture_output=True,
+            encoding="utf-8",
+            check=False,
+        )
+        if done.returncode:
+            kinds = {2: "usage", 3: "refused", 4: "verification", 5: "unreachable"}
+            kind = kinds.get(done.returncode, "failure")
+            text = done.stderr.strip()
+            raise read_error({"kind": kind, "code": kind, "values": {}, "text": text})
+        return done.stdout
 
     def close(self) -> None:
         """Close the node's clients, stop it, and remove its temporary data."""
