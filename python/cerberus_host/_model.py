@@ -146,8 +146,8 @@ class Model:
         chosen = {name: columns[name] for name in self._columns}
         chosen |= {name: [value] * len(table.index) for name, value in self._fixed.items()}
         for name, field in self.description.schema.get("properties", {}).items():
-            if name in chosen and "enum" in field:
-                choices = set(field["enum"])
+            if name in chosen and field.get("type") == "string":
+                choices = set(field.get("enum", ()))
                 chosen[name] = [spelled(value, choices) for value in chosen[name]]
         return Table(chosen, table.index, named=True)
 
@@ -203,9 +203,10 @@ def typed_classes(labels: Sequence[str], given: Iterable[Any] | None) -> dict[st
     return {label: label for label in labels}
 
 
-def spelled(value: Any, choices: set[str]) -> Any:
-    """Return the choice that stands for a value, or else the value."""
-    return next((text for text in spellings(value) if text in choices), value)
+def spelled(value: Any, choices: set[str]) -> str:
+    """Return the choice that stands for a value, or else the text that the exporter gives it."""
+    texts = spellings(value)
+    return next((text for text in texts if text in choices), texts[0])
 
 
 def probabilities(answer: Answer, labels: Sequence[str]) -> list[float]:

@@ -44,7 +44,8 @@ def people():
 def pipeline(estimator):
     """Return a pipeline for the rows of people, which drops their names."""
     columns = make_column_transformer(
-        (OneHotEncoder(), ["home town", "rooms"]),
+        (OneHotEncoder(), ["home town"]),
+        (OneHotEncoder(handle_unknown="ignore"), ["rooms"]),
         (SimpleImputer(), ["income"]),
         ("passthrough", ["age (years)", "pet"]),
     )
