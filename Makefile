@@ -220,9 +220,10 @@ $(PYTHON_TOOLS)/installed: .ci/python-tools.txt
 
 .PHONY: check-python
 check-python: $(PYTHON_TOOLS)/installed ## Lint all Python, and check the package's types (installs ruff and mypy)
-	$(PYTHON_TOOLS)/bin/ruff format --no-cache --diff --quiet python
+	$(PYTHON_TOOLS)/bin/ruff format --no-cache --diff --quiet python test/mcp
 	$(PYTHON_TOOLS)/bin/ruff check --no-cache .
-	$(PYTHON_TOOLS)/bin/mypy --config-file python/pyproject.toml --cache-dir bin/mypy-cache python/cerberus python/cerberus_host
+	$(PYTHON_TOOLS)/bin/mypy --config-file python/pyproject.toml --cache-dir bin/mypy-cache \
+		python/cerberus python/cerberus_host test/mcp
 
 # What passes here is recorded beside the generated code, by digest. So `make check` notices every
 # schema that did not pass, without the minutes that it takes to build buf.

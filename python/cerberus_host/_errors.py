@@ -1,5 +1,6 @@
 """The exceptions of the package, one for each kind of error that the program reports."""
 
+import re
 from collections.abc import Hashable, Mapping, Sequence
 from typing import Any
 
@@ -79,14 +80,17 @@ def read_error(data: Mapping[str, Any]) -> CerberusError:
     chosen = next((c for c in classes if c.kind == data["kind"]), CerberusError)
     if data["code"] in ("budget", "allowance"):
         chosen = BudgetError
-    error = chosen(printable(data["text"]), data["code"], data["values"])
+    error = chosen(printable(data["text"]), data["code"], data.get("values"))
     error.kind = data["kind"]
     return error
 
 
 def row_error(cause: CerberusError, position: int, index: Sequence[Hashable]) -> RowError:
     """Return an error that names the row which was refused for a cause."""
-    error = RowError(f"row {index[position]!r}: {cause}", cause.code, cause.values)
+    # The program's own position and line refer to a table that the caller never sees.
+    place = r"^(the row with index \d+ has no answer: )?(line \d+(, column \d+)?: )?"
+    text = re.sub(place, "", str(cause))
+    error = RowError(f"row {index[position]!r}: {text}", cause.code, cause.values)
     error.position, error.index = position, index[position]
     return error
 

@@ -108,7 +108,7 @@ class LocalNode:
             kinds = {2: "usage", 3: "refused", 4: "verification", 5: "unreachable"}
             kind = kinds.get(done.returncode, "failure")
             text = done.stderr.strip()
-            raise read_error({"kind": kind, "code": kind, "values": {}, "text": text})
+            raise read_error({"kind": kind, "code": kind, "text": text})
         return done.stdout
 
     def close(self) -> None:

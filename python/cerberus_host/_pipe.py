@@ -122,7 +122,7 @@ class Pipe:
 
     def _explain(self, status: int, log: str) -> CerberusError:
         if self._closing:
-            return CerberusError("the client was closed during the call", "closed")
+            return CerberusError("the client was closed during the call", "canceled")
         if status == EXIT_USAGE and log.startswith("cerberus:"):  # A Go panic has this status too.
             return UsageError(f"an option of the client is invalid: {log}")
         return ProcessError(

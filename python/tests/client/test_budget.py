@@ -17,7 +17,7 @@ class BudgetTest(Case):
         """Turn prices on."""
         cls.node = node = shared_node()
         brains = json.loads(node.run("brains", "--json"))
-        number = next(str(b["number"]) for b in brains if b["name"] == "sentiment")
+        number = next(str(b["brain"]) for b in brains if b["name"] == "sentiment")
         address = json.loads(node.run("role", "whoami", "--json"))["address"]
         node.run("network", "use", "shared")
         node.run("network", "issue", address, "10", "--note=tests")
@@ -26,7 +26,7 @@ class BudgetTest(Case):
 
     def balance(self):
         """Return the units that the cluster has left for the client."""
-        return Decimal(json.loads(self.node.run("account", "--json"))["balance"])
+        return Decimal(json.loads(self.node.run("account", "--json"))["free"])
 
     def test_budget(self):
         """Neither threads, a killed child nor a copy renew the budget."""

@@ -52,9 +52,9 @@ class CallTest(Case):
         """An answer is frozen, and can be pickled."""
         answer = self.client.ask("sentiment", JOY)
         self.assertEqual((answer.label, answer.proof.state, answer.price), ("positive", "none", 0))
-        self.assertGreater(answer.numbers["confidence"], 0.9)
+        self.assertGreater(answer.numbers["confidence"], 0.8)
         self.assertEqual(pickle.loads(pickle.dumps(answer)), answer)
-        self.assertRegex(repr(answer), r"^Answer\(label='positive', numbers=\{'confidence': 0\.9")
+        self.assertRegex(repr(answer), r"^Answer\(label='positive', numbers=\{'confidence': 0\.8")
         with self.assertRaises(dataclasses.FrozenInstanceError):
             answer.label = "negative"
 

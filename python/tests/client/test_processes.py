@@ -70,7 +70,7 @@ class ProcessTest(Case):
         """Closing ends open calls and the child."""
         call, pid = self.open_call(), process_of(self.client).pid
         self.client.close()
-        self.raises(cerberus.CerberusError, "closed", call.result)
+        self.raises(cerberus.CerberusError, "canceled", call.result)
         self.assertFalse(is_running(pid))
         self.raises(cerberus.UsageError, "closed", self.client.find)
 

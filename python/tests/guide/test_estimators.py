@@ -55,6 +55,12 @@ def pipeline(estimator):
 class EstimatorTest(Case):
     """Each test trains, exports and registers its own Brain."""
 
+    def setUp(self):
+        """Hide the notices of the many rows that have no income."""
+        super().setUp()
+        self.enterContext(warnings.catch_warnings())
+        warnings.filterwarnings("ignore", ".* rows have notices")
+
     def deploy(self, name, trained, X, y, **options):
         """Fit a model, and return its Brain."""
         trained.fit(X, y)
@@ -157,8 +163,7 @@ class EstimatorTest(Case):
         X.to_csv(file := self.directory / "rows.csv", index=False)
         lines = shared_node().run("ask", "medical", f"@{file}", "--together", "--json")
         want = [json.loads(line) for line in lines.splitlines()]
-        with warnings.catch_warnings(action="ignore"):
-            assert_equal(model.predict(X), [row["answer"]["label"] for row in want])
+        assert_equal(model.predict(X), [row["answer"]["label"] for row in want])
         answers = model.answers(X)
         confidences = [answer.numbers["confidence"] for answer in answers]
         assert_close(confidences, [row["answer"]["confidence"] for row in want], atol=1e-3)
