@@ -58,6 +58,7 @@ func NotFor(b *client.Brain, language string) string {
 
 // Ask answers a question, verified as the options say.
 func (g *Gateway) Ask(ctx context.Context, q Question) (*Answer, error) {
+	ctx, finish := g.watch(ctx)
 	var answer *Answer
 	err := g.withBrain(ctx, q.Name, q.Module, func(b *client.Brain) (bool, error) {
 		request, err := q.request(b.Manifest())
@@ -75,7 +76,7 @@ func (g *Gateway) Ask(ctx context.Context, q Question) (*Answer, error) {
 		}
 		return r.release(), err
 	})
-	return answer, err
+	return answer, finish(err)
 }
 
 // request returns the request as the client reads it.

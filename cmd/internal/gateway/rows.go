@@ -67,6 +67,7 @@ func (s *Sheet) Answers() []csvask.Answer {
 // error it also returns the rows that were finished; the Sheet is nil if the asking never began.
 func (g *Gateway) Rows(ctx context.Context, t Table) (*Sheet, error) {
 	t.Language = cmp.Or(t.Language, g.options.Language)
+	ctx, finish := g.watch(ctx)
 	var sheet *Sheet
 	err := g.withBrain(ctx, t.Name, t.Module, func(b *client.Brain) (bool, error) {
 		table, err := t.read(b)
@@ -88,7 +89,7 @@ func (g *Gateway) Rows(ctx context.Context, t Table) (*Sheet, error) {
 		err = t.ask(ctx, paying, r, table, sheet)
 		return r.release() || len(sheet.Rows) > 0, err
 	})
-	if err != nil || !t.Strict {
+	if err = finish(err); err != nil || !t.Strict {
 		return sheet, err
 	}
 	for _, row := range sheet.Rows {

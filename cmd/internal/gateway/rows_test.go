@@ -1,0 +1,81 @@
+package gateway_test
+
+import (
+	"math"
+	"testing"
+
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+)
+
+func table(rows string, together bool) gateway.Table {
+	return gateway.Table{
+		Name: "squares", Data: []byte("text\n" + rows), Options: client.RowOptions{Together: together},
+	}
+}
+
+func TestRowsReserveAllTasks(t *testing.T) {
+	t.Parallel()
+	r := newRig(t)
+	g := r.gateway(gateway.Options{Budget: "0.14"})
+	_, err := g.Rows(t.Context(), table("a\nab\nabc\n", false))
+	if e := wantCode(t, err, gateway.CodeBudget); e.Values["price"] != "0.15" || r.writes.Load() != 0 {
+		t.Errorf("got %+v after %d requests", e, r.writes.Load())
+	}
+	two := table("a\nab\n", false)
+	two.OnRow = func(gateway.Row) error {
+		_, err := r.ask(g) // the second row's price is reserved
+		wantCode(t, err, gateway.CodeBudget)
+		return nil
+	}
+	_, err = g.Rows(t.Context(), two)
+	r.check(err)
+	r.wantSpent(g, "0.1")
+}
+
+func TestRefusedRows(t *testing.T) {
+	t.Parallel()
+	r := newRig(t)
+	g := r.gateway(gateway.Options{Budget: "0.05"})
+	invalid := table("a\nab\nfar too long\n", true)
+	invalid.Strict = true
+	_, err := g.Rows(t.Context(), invalid)
+	e := wantCode(t, err, gateway.CodeRow)
+	if e.Kind.ExitCode() != 6 || e.Values["index"] != "2" || r.writes.Load() != 0 {
+		t.Errorf("got %+v after %d requests", e, r.writes.Load())
+	}
+	// The module refuses the second row. The others are answered, in one task.
+	declined := table("a\nabcdef\nabc\n", true)
+	declined.Strict = true
+	sheet, err := g.Rows(t.Context(), declined)
+	if e := wantCode(t, err, gateway.CodeRow); e.Values["index"] != "1" || e.Values["line"] != "3" {
+		t.Errorf("got %+v", e)
+	}
+	if sheet.Tasks != 1 || sheet.Refused != 1 || sheet.Price != "0.05" || sheet.Rows[1].Error == nil {
+		t.Errorf("got %+v", sheet)
+	}
+	for i, want := range map[int]float64{0: 1, 2: 9} {
+		if z, _ := sheet.Rows[i].Result.Answer.Get("z"); math.Abs(z-want) > 0.1 {
+			t.Errorf("row %d: got %g, want %g", i, z, want)
+		}
+	}
+	r.wantSpent(g, "0.05")
+}
+
+// TestChangeDuringRows checks that a table is not asked again after some of its rows were paid.
+func TestChangeDuringRows(t *testing.T) {
+	t.Parallel()
+	r := newRig(t)
+	g := r.gateway(gateway.Options{Budget: "1"})
+	rows := table("a\nab\nabc\n", false)
+	rows.OnRow = func(gateway.Row) error {
+		r.setPrice(1, "0.06")
+		return nil
+	}
+	sheet, err := g.Rows(t.Context(), rows)
+	if e := wantCode(t, err, client.ProblemRefused); e.Values["reason"] != "price_rose" ||
+		len(sheet.Rows) != 1 {
+		t.Errorf("got %+v after %d rows", e, len(sheet.Rows))
+	}
+	r.wantSpent(g, "0.05")
+}
