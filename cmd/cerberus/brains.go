@@ -16,12 +16,19 @@ import (
 )
 
 func newBrains(g *globals) *cobra.Command {
+	var words string
 	c := &cobra.Command{
 		Use:   "brains [BRAIN]",
 		Short: "List the Brains and libraries, or describe a Brain",
 		Args:  cobra.MaximumNArgs(1), ValidArgsFunction: g.completeBrains,
 		RunE: func(c *cobra.Command, args []string) error {
-			switch {
+			switch finding := c.Flags().Changed("find"); {
+			case finding && (len(args) > 0 || strings.TrimSpace(words) == ""):
+				return usagef(`--find takes its words in quotes, as in --find "read handwriting"`)
+			case finding:
+				return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
+					return g.findBrains(ctx, o, words)
+				})(c, nil)
 			case len(args) == 0 && g.brief():
 				return g.withClient(g.listBriefly)(c, args)
 			case len(args) == 0:
@@ -32,6 +39,8 @@ func newBrains(g *globals) *cobra.Command {
 			})(c, nil)
 		},
 	}
+	c.Flags().StringVar(&words, "find", "",
+		"list the five nearest to these `words`, which no node sees")
 	g.addWait(c)
 	g.addStale(c)
 	return c

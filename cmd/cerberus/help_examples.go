@@ -39,6 +39,7 @@ brain squeeze: brain squeeze greeting.wasm --report --svg plan.svg
 brain transfer: brain transfer 17 0x9a…41
 brains: brains
 brains: brains medical
+brains: brains --find "read handwriting"
 ceremony: ceremony init ceremony --end1 20m --end2 20m
 ceremony: ceremony contribute ceremony
 ceremony contribute: ceremony contribute ceremony

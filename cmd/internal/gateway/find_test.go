@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"log/slog"
 	"net/http"
@@ -65,30 +66,28 @@ func (t *tap) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 // tappedGateway returns a gateway to a node with Brains of the given names and summaries.
-func tappedGateway(
-	t *testing.T, log io.Writer, brains [][2]string,
-) (*gateway.Gateway, *tap) {
-	t.Helper()
-	node := hosttest.Start(t, time.Now, func(o *host.Options) {
+func tappedGateway(tb testing.TB, log io.Writer, brains [][2]string) (*gateway.Gateway, *tap) {
+	tb.Helper()
+	node := hosttest.Start(tb, time.Now, func(o *host.Options) {
 		o.Log = slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	})
 	for i, b := range brains {
 		m := hosttest.SquareManifest(b[0])
 		m.IntendedUse, m.LimitsOfUse = b[1], "Only a test."
-		node.Install(uint32(i+1), hosttest.Attach(t, hosttest.SquareCode(), m))
+		node.Install(uint32(i+1), hosttest.Attach(tb, hosttest.SquareCode(), m))
 	}
 	wire := new(tap)
 	c, err := client.New(client.Config{Node: node.URL, Transport: wire})
 	if err != nil {
-		t.Fatal(err)
+		tb.Fatal(err)
 	}
 	g, err := gateway.New(c, gateway.Options{})
 	if err != nil {
-		t.Fatal(err)
+		tb.Fatal(err)
 	}
-	t.Cleanup(func() {
-		if err := g.Close(context.WithoutCancel(t.Context())); err != nil {
-			t.Error(err)
+	tb.Cleanup(func() {
+		if err := g.Close(context.WithoutCancel(tb.Context())); err != nil {
+			tb.Error(err)
 		}
 		c.Close()
 		wire.CloseIdleConnections()
@@ -161,6 +160,22 @@ func TestRankFindsLibrariesByName(t *testing.T) {
 	for words, want := range map[string]int{"handbook": 1, "staff hand": 1, "a recipe": 2} {
 		if got := gateway.Rank(words, candidates); len(got) != 3 || got[0] != want {
 			t.Errorf("%s: %v", words, got)
+		}
+	}
+}
+
+// BenchmarkFind searches a full cluster whose Brains have summaries of 200 bytes.
+func BenchmarkFind(b *testing.B) {
+	brains := make([][2]string, abi.BrainsMax)
+	for i := range brains {
+		brains[i] = [2]string{fmt.Sprint("brain-", i), fmt.Sprint("Estimates the rent of a flat in ",
+			"district ", i, " from its size, its age and its distance from a station. It was trained on ",
+			"last year's offers, and the numbers stay encrypted while they are used.")}
+	}
+	g, _ := tappedGateway(b, io.Discard, brains)
+	for b.Loop() {
+		if _, err := g.Find(b.Context(), gateway.FindRequest{Words: "cost of housing"}); err != nil {
+			b.Fatal(err)
 		}
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -17,6 +19,7 @@ const tasksCounted = 500
 // brainKeeper is what the page needs to tell of Brains.
 type brainKeeper interface {
 	Brains(ctx context.Context) ([]*cerberusv1.Brain, error)
+	Summaries(ctx context.Context, language string) ([]client.Summary, error)
 	// learn looks for what Brains say about themselves, and does not wait for long.
 	learn(ctx context.Context, brains []*cerberusv1.Brain)
 	// said is what was learned; nil for nothing.
@@ -30,6 +33,11 @@ type brainReader struct{ *Server }
 // Brains lists those of the cluster.
 func (r brainReader) Brains(ctx context.Context) ([]*cerberusv1.Brain, error) {
 	return r.client.Brains(ctx)
+}
+
+// Summaries lists the active ones with their texts.
+func (r brainReader) Summaries(ctx context.Context, language string) ([]client.Summary, error) {
+	return r.client.Summaries(ctx, language)
 }
 
 func (r brainReader) said(b *cerberusv1.Brain) schema {
@@ -130,8 +138,8 @@ func newBrainRow(lang string, b *cerberusv1.Brain, d schema) brainRow {
 	return r
 }
 
-// fits tells whether a Brain is what a person looks for.
-func (r brainRow) fits(text string) bool {
+// contains reports whether the row has a text, in any case.
+func (r brainRow) contains(text string) bool {
 	all := strings.ToLower(fmt.Sprint(r.Number, " ", r.Name, " ", r.Title, " ", r.Summary))
 	return strings.Contains(all, strings.ToLower(text))
 }
@@ -150,9 +158,10 @@ func (s *Server) listBrains(v *visit) (part, error) {
 	return part{template: "brain-list", data: out}, err
 }
 
+// findBrains lists all Brains, or else the nearest to a text and those that contain it.
 func (s *Server) findBrains(v *visit, text string) (brainsView, error) {
 	out := brainsView{Looked: text}
-	brains, err := s.brains.Brains(v.Context())
+	brains, err := s.brains.Summaries(v.Context(), v.lang)
 	if err != nil {
 		return out, err
 	}
@@ -160,21 +169,14 @@ func (s *Server) findBrains(v *visit, text string) (brainsView, error) {
 	if err != nil {
 		return out, err
 	}
-	var silent []*cerberusv1.Brain
-	for _, b := range brains {
-		if activeVersion(b) != nil && s.brains.said(b) == nil {
-			silent = append(silent, b)
-		}
+	if text != "" {
+		brains = rankBrains(text, brains)
 	}
-	s.brains.learn(v.Context(), silent)
-	for _, b := range brains {
-		if activeVersion(b) == nil {
-			continue
-		}
-		row := newBrainRow(v.lang, b, s.brains.said(b))
-		row.track = tracks[row.Number]
+	for i, b := range brains {
+		row := newBrainRow(v.lang, b.Record, nil)
+		row.Title, row.Summary, row.track = b.Text.Title, b.Text.Summary, tracks[row.Number]
 		switch {
-		case !row.fits(text):
+		case i >= gateway.MatchesDefault && !row.contains(text):
 		case len(out.Rows) == rowsMax:
 			out.More = true
 		default:
@@ -184,4 +186,17 @@ func (s *Server) findBrains(v *visit, text string) (brainsView, error) {
 		}
 	}
 	return out, nil
+}
+
+// rankBrains returns the Brains in the order of `cerberus brains --find`.
+func rankBrains(words string, brains []client.Summary) []client.Summary {
+	candidates := make([]gateway.Candidate, len(brains))
+	for i, b := range brains {
+		candidates[i] = gateway.BrainCandidate(b)
+	}
+	ranked := make([]client.Summary, len(brains))
+	for place, i := range gateway.Rank(words, candidates) {
+		ranked[place] = brains[i]
+	}
+	return ranked
 }

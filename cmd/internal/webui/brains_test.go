@@ -18,6 +18,8 @@ type fakeBrains struct {
 	count int
 	says  schema
 	err   error
+	// summaries are those of single Brains, by name, if says is nil.
+	summaries map[string]string
 }
 
 func (f fakeBrains) Brains(context.Context) (list []*cerberusv1.Brain, err error) {
@@ -30,6 +32,20 @@ func (f fakeBrains) Brains(context.Context) (list []*cerberusv1.Brain, err error
 		})
 	}
 	return append(list, &cerberusv1.Brain{Number: 1000, Name: "retired"}), nil
+}
+
+func (f fakeBrains) Summaries(ctx context.Context, language string) ([]client.Summary, error) {
+	brains, err := f.Brains(ctx)
+	list := make([]client.Summary, f.count)
+	for i, b := range brains[:f.count] {
+		text := client.SummaryText{Title: b.GetName(), Summary: f.summaries[b.GetName()]}
+		if f.says != nil {
+			words := f.says.About(language)
+			text.Title, text.Summary = words.Title, words.Summary
+		}
+		list[i] = client.Summary{Record: b, Text: text, English: text}
+	}
+	return list, err
 }
 
 func (f fakeBrains) learn(context.Context, []*cerberusv1.Brain) {}
@@ -70,6 +86,20 @@ func TestBrainList(t *testing.T) {
 	v.server.brains = fakeBrains{count: 1, err: errors.New("no module")}
 	if _, page := v.call("GET /view/brains", nil); !strings.Contains(page, ">brain-1</a>") {
 		t.Errorf("a Brain that says nothing of itself: %s", page)
+	}
+}
+
+// TestBrainSearch: the page finds a Brain by meaning, beyond the rows of the unfiltered list.
+func TestBrainSearch(t *testing.T) {
+	v := newVisitor(t)
+	v.server.tasks = &fakeTasks{}
+	v.server.brains = fakeBrains{count: 120, summaries: map[string]string{
+		"brain-3": "Estimates the rent of a flat.", "brain-117": "Tells the breed of a dog.",
+	}}
+	_, page := v.call("POST /brains/list", url.Values{"text": {"puppy"}})
+	links := strings.Split(page, `href="#/brains?brain=`)[1:]
+	if len(links) != 5 || !strings.HasPrefix(links[0], `brain-117"`) {
+		t.Errorf("%d Brains: %s", len(links), page)
 	}
 }
 
