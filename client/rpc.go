@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"syscall"
 
 	"connectrpc.com/connect"
 
@@ -65,6 +66,10 @@ func wrapRPC(doing string, err error) error {
 		return fmt.Errorf("%s: %w", doing, err)
 	}
 	wire := connect.IsWireError(ce)
+	// Connect reports a reset connection as a cancellation, which it is only for a server.
+	if !wire && (errors.Is(ce, syscall.ECONNRESET) || errors.Is(ce, syscall.EPIPE)) {
+		ce = connect.NewError(connect.CodeUnavailable, ce.Unwrap())
+	}
 	if !wire && (errors.Is(err, context.Canceled) || ce.Code() == connect.CodeCanceled) {
 		return fmt.Errorf("%s: %w", doing, context.Canceled)
 	}
