@@ -49,7 +49,7 @@ export class Child {
     this.ended = new Promise((resolve) => {
       this.#process.on('close', (status, signal) => resolve(this.#explain(status, signal)))
     })
-    // Without free file descriptors there are no streams, and the error event follows.
+    // Without free file descriptors there are no streams.
     if (!this.#process.stdin) throw cannotStart('too many open files')
     // A write fails only if the child has ended, which `ended` reports.
     this.#process.stdin.on('error', () => {})

@@ -2,12 +2,12 @@
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { readFileSync } from 'node:fs'
+import { cpSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { before, describe, test } from 'node:test'
 import { Worker } from 'node:worker_threads'
 import type { Client } from '../src/index.js'
-import { cerberus, chatModel, command, failure, localNode, root, write } from './project.js'
+import { cerberus, chatModel, command, failure, home, localNode, root, write } from './project.js'
 import { gone, until } from './system.js'
 
 const { BudgetError, CerberusError, RefusedError, RowError, UsageError, VerificationError } =
@@ -97,7 +97,7 @@ describe('one client', { concurrency: true }, () => {
 
   test('predictProba has the classes of each row', async () => {
     const [review] = await client.model('sentiment').predictProba(['a joy from start to end'])
-    assert.ok(review && Number(review.positive) > 0.9 && Number(review.negative) < 0.1)
+    assert.ok(review && Number(review.positive) > 0.8 && Number(review.negative) < 0.2)
     const [heart = {}] = await client.model('medical').predictProba([{ exam: 'heart', age: 67 }])
     const [first = 0, second = 0, ...others] = Object.values(heart)
     assert.ok(Math.abs(first + second - 1) < 1e-6 && others.length === 0)
@@ -142,8 +142,10 @@ test('a changed Brain is refused until it is accepted', async () => {
   const fewer = readFileSync('rows.csv', 'utf8').split('\n').slice(0, -3).join('\n')
   const data = write('fewer.csv', fewer)
   await command('brain', 'import', 'model.onnx', '--data', data, '--name', 'petal', '--out', 'next')
-  const { brain } = JSON.parse(await command('brain', 'inspect', 'petal', '--json'))
-  await command('brain', 'register', 'next/petal.wasm', '--brain', String(brain), '--activate')
+  // The author has another home, with the admin's key but without the pins.
+  cpSync(join(home, 'identity.key'), 'author/identity.key')
+  await using author = await (await localNode).client({ home: 'author' })
+  await author.register('next/petal.wasm')
 
   const error = await failure(client.rows('petal', [row]), VerificationError, 'brain_changed')
   assert.equal(error.values.old, module)

@@ -48,10 +48,21 @@ describe('the guide', { concurrency: true }, () => {
   write('handbook/travel.md', '# Travel\n\nYour team lead approves travel before you book it.\n')
   write('handbook/kitchen.md', '# Kitchen\n\nThe dishwasher runs every evening at six.\n')
   const blocks = guide.filter((block) => !startsNode(block))
+  const runSection = async (heading: string) => {
+    await localNode
+    for (const block of blocks) if (block.heading === heading) await runBlock(block)
+  }
+  // "Ask" compiles two Brains. Another question to them at the same time would repeat that work.
+  let asked: Promise<void> | undefined
+  const ask = () => {
+    asked ??= runSection('Ask')
+    return asked
+  }
   for (const heading of new Set(blocks.map((block) => block.heading))) {
     test(heading, async () => {
-      await localNode
-      for (const block of blocks) if (block.heading === heading) await runBlock(block)
+      const asks = blocks.some((block) => block.heading === heading && block.code.includes('.ask('))
+      if (asks) await ask()
+      if (heading !== 'Ask') await runSection(heading)
     })
   }
 })

@@ -25,10 +25,7 @@ func npmVersion(semantic string) string {
 	if !ok {
 		return version
 	}
-	if build == "dirty" || strings.Contains(build, ".") {
-		return version + "-" + strings.ReplaceAll(build, ".", "-")
-	}
-	return version + "-g" + build
+	return version + "-" + strings.ReplaceAll(build, ".", "-")
 }
 
 // npmNames returns the platform as Node's process.platform and process.arch name it.
