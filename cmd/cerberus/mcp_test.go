@@ -85,12 +85,14 @@ func TestMCP(t *testing.T) {
 		}
 	}
 	ask("not from the key's own units", "allowance")
-	cerberus(user, "account", "allow", address, "--monthly", "0.05")
+	cerberus(user, "account", "allow", address, "--monthly", "0.10")
 	ask("yes", "")
 	ask("yes", "")
+	ask("123", "declined") // the Brain wants letters, and is paid all the same
+	ask("123", "declined")
 	ask("one too many", "allowance")
-	if got := cerberus(user, "account", "--json"); !strings.Contains(got, `"free": "0.95"`) {
-		t.Errorf("the user should have paid once: %s", got)
+	if got := cerberus(user, "account", "--json"); !strings.Contains(got, `"free": "0.9"`) {
+		t.Errorf("the user should have paid for two questions: %s", got)
 	}
 
 	const customSection = "\x00\x04\x03new"

@@ -7,8 +7,6 @@ import (
 	"maps"
 	"sync"
 	"time"
-
-	"github.com/cerberus-host/cerberus/client"
 )
 
 const (
@@ -157,9 +155,9 @@ func (c *calls) deliver(j job, finished *call) outcome {
 	return out
 }
 
-// final reports whether a repeated call must get this outcome instead of running the job again. A
-// request that the Brain declined was paid for like any other. The remaining errors have causes that
-// the user can remove, so a repeated call tries again.
+// final reports whether a repeated call must get this outcome instead of running the job again. An
+// error is final only if it may follow a payment; otherwise its cause may be gone by now.
 func (o outcome) final(j job) bool {
-	return j.once && (o.err == nil || errors.Is(o.err, client.ErrNoAnswer))
+	_, submitted := errors.AsType[submittedError](o.err)
+	return j.once && (o.err == nil || submitted)
 }

@@ -72,7 +72,7 @@ func TestWhichCallsRunAgain(t *testing.T) {
 		err             error
 		want            int64
 	}{
-		{"ask", askArguments("brain", "{}"), client.ErrNoAnswer, 1},
+		{"ask", askArguments("brain", "{}"), submittedError{client.ErrUnreachable}, 1},
 		{"ask", askArguments("brain", "{}"), client.ErrUnreachable, 2},
 		{"search", search, nil, 1},
 	} {
@@ -83,6 +83,26 @@ func TestWhichCallsRunAgain(t *testing.T) {
 			h.call(c.tool, c.arguments)
 			g.wantSent(t, c.want)
 		})
+	}
+}
+
+func TestWhichErrorsMayFollowAPayment(t *testing.T) {
+	for _, c := range []struct {
+		phase string
+		err   error
+		want  bool
+	}{
+		{"fetch module", client.ErrUnreachable, false},
+		{"upload", client.ErrRefused, false},
+		{"upload", client.ErrUnreachable, true},
+		{"task failed", client.ErrRefused, true},
+		{"attestation proved", client.ErrVerification, true},
+	} {
+		var p progress
+		p.event(client.Event{Phase: c.phase})
+		if got := (outcome{err: p.mark(c.err)}).final(job{once: true}); got != c.want {
+			t.Errorf("%q after %q: final is %t", c.err, c.phase, got)
+		}
 	}
 }
 

@@ -19,6 +19,8 @@ const (
 const (
 	adviceRunning = "Repeat this call with the same arguments to keep waiting. It joins the open " +
 		"question and pays nothing more."
+	adviceSubmitted = "The question was sent, so this call may have been paid for. " +
+		"Repeating it now returns the same error."
 	adviceModule = "The Brain does not run this module. Call describe, check that the Brain still " +
 		"fits, and ask with the module that it returns."
 )
@@ -39,6 +41,11 @@ func usagef(format string, args ...any) error {
 	return &refusal{gateway.KindUsage, codeArguments, fmt.Sprintf(format, args...)}
 }
 
+// submittedError marks the error of a question whose task the cluster may have accepted.
+type submittedError struct{ error }
+
+func (e submittedError) Unwrap() error { return e.error }
+
 // cause is the untrusted part of an error: the gateway's text can quote a node or a Brain.
 type cause struct {
 	Text   string            `json:"text"`
@@ -50,10 +57,14 @@ func failed(err error) reply {
 		return reply{Status: statusError, Kind: own.kind, Code: own.code, Advice: own.advice}
 	}
 	e := gateway.Explain(err)
-	return reply{
+	r := reply{
 		Status: statusError, Kind: e.Kind, Code: e.Code, Advice: advice(e),
 		Untrusted: cause{e.Text, e.Values},
 	}
+	if _, ok := errors.AsType[submittedError](err); ok {
+		r.Advice += " " + adviceSubmitted
+	}
+	return r
 }
 
 // advice tells an agent whether it can fix an error itself or has to turn to its user.
@@ -83,11 +94,10 @@ func advice(e *gateway.Error) string {
 			"trust it, on the command line."
 	case client.ProblemRange, client.ProblemRequest, client.ProblemInput, client.ProblemDeclined:
 		return "The Brain does not accept this request; the quoted text says why. Correct it with " +
-			"the schema from describe. A refused request may still be paid for, so that nodes cannot tell."
+			"the schema from describe."
 	}
 	if e.Kind == gateway.KindVerification {
 		return "A node's data failed verification, so there is no answer. Do not retry; tell your user."
 	}
-	return "The quoted text has the cause. Tell your user before you retry: a question that had " +
-		"reached the cluster may be paid for again."
+	return "The quoted text has the cause. Tell your user before you try again."
 }

@@ -2,9 +2,11 @@ package mcp
 
 import (
 	"context"
+	"errors"
 	"math"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
@@ -135,14 +137,41 @@ func (s *server) ask(a arguments) (job, error) {
 		if d.Module != a.Module { // the check above would say nothing about the module that is asked
 			return reply{}, refusef(gateway.CodeModule, adviceModule)
 		}
-		got, err := s.gateway.Ask(ctx, gateway.Question{Name: a.Name, Module: a.Module, Request: request})
-		if err != nil {
-			return reply{}, err
-		}
-		return answered(got), nil
+		return s.send(ctx, gateway.Question{Name: a.Name, Module: a.Module, Request: request})
 	}, "ask", a.Name, a.Module, canonical)
 	j.once = true
 	return j, nil
+}
+
+// send asks a question, and marks an error after which the cluster may hold its task.
+func (s *server) send(ctx context.Context, q gateway.Question) (reply, error) {
+	var p progress
+	got, err := s.gateway.Ask(client.WithEvents(ctx, p.event), q)
+	if err != nil {
+		return reply{}, p.mark(err)
+	}
+	return answered(got), nil
+}
+
+// progress records how far a question got.
+type progress struct{ uploading, accepted atomic.Bool }
+
+func (p *progress) event(e client.Event) {
+	switch step, _, _ := strings.Cut(e.Phase, " "); step {
+	case "upload":
+		p.uploading.Store(true)
+	case "task", "attestation":
+		p.accepted.Store(true)
+	}
+}
+
+// mark wraps err unless the cluster is known to have no task. The submission follows the upload, and
+// only a refusal shows that it had no effect: a node that stops answering may have accepted it.
+func (p *progress) mark(err error) error {
+	if p.accepted.Load() || p.uploading.Load() && !errors.Is(err, client.ErrRefused) {
+		return submittedError{err}
+	}
+	return err
 }
 
 func answered(a *gateway.Answer) reply {
