@@ -139,6 +139,7 @@ func usualFlags() map[string][]string {
 		"cluster policy": {"open-to-clients", "blob-copies", "blob-bytes-per-owner-max"},
 		"dev":            {"model", "brains", "data-dir", "listen", "setup-dir", "attached"},
 		"eval":           {"data", "label", "limit", "together", "attest"},
+		"mcp":            {"budget", "library", "max-price", "payer"},
 		"node":           {"data-dir", "listen", "config", "setup-dir", "join"},
 	}
 }

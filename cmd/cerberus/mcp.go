@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -32,7 +33,7 @@ const mcpExample = `  cerberus --home ~/agent role whoami    # create the agent'
 
 func newMCP(g *globals) *cobra.Command {
 	flags := gatewayFlags{allowanceOnly: true}
-	o := mcp.Options{Version: version}
+	o := mcp.Options{Version: version, Now: time.Now}
 	c := &cobra.Command{
 		Use: "mcp", Short: "Let an AI agent ask Brains, over the Model Context Protocol",
 		Long: mcpLong, Example: mcpExample, Args: cobra.NoArgs,
@@ -52,6 +53,9 @@ func (g *globals) serveMCP(ctx context.Context, flags *gatewayFlags, o mcp.Optio
 		}
 	}
 	o.Libraries = slices.Compact(slices.Sorted(slices.Values(o.Libraries)))
+	if len(o.Libraries) > 0 && len(flags.open.Regions) > 0 {
+		return usagef("--region does not limit where a library is searched; omit it or --library")
+	}
 	if samePath(g.home, defaultHome()) {
 		return usagef("%s holds your own key, and an agent needs a separate one; name another "+
 			"directory, as in `cerberus --home ~/agent mcp`", g.home)

@@ -56,6 +56,7 @@ type call struct {
 
 // calls runs jobs so that a repeated call joins the first one. It is safe for concurrent use.
 type calls struct {
+	now  func() time.Time
 	jobs sync.WaitGroup
 
 	mu      sync.Mutex
@@ -63,10 +64,12 @@ type calls struct {
 	running int
 }
 
-func newCalls() *calls { return &calls{byKey: make(map[jobKey]*call)} }
+func newCalls(now func() time.Time) *calls {
+	return &calls{now: now, byKey: make(map[jobKey]*call)}
+}
 
-// do starts or joins a job, and waits for it until ctx ends or replyTimeout has passed. The job goes
-// on until session ends.
+// do starts or joins a job, and waits for it until ctx ends or replyTimeout has passed. The job
+// goes on until session ends.
 func (c *calls) do(ctx, session context.Context, j job) outcome {
 	joined, err := c.start(session, j)
 	if err != nil {
@@ -89,7 +92,7 @@ func (c *calls) wait() { c.jobs.Wait() }
 func (c *calls) start(session context.Context, j job) (*call, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	now := time.Now()
+	now := c.now()
 	maps.DeleteFunc(c.byKey, func(_ jobKey, kept *call) bool {
 		return !kept.expires.IsZero() && now.After(kept.expires)
 	})
@@ -115,10 +118,10 @@ func (c *calls) start(session context.Context, j job) (*call, error) {
 		defer c.mu.Unlock()
 		c.running--
 		started.outcome = outcome{reply: reply, err: err}
-		started.expires = time.Now().Add(keepUndelivered)
+		started.expires = c.now().Add(keepUndelivered)
 		if !started.outcome.final(j) {
 			// It may be out of date soon, and costs nothing to repeat.
-			started.expires = time.Now().Add(keepDelivered)
+			started.expires = c.now().Add(keepDelivered)
 		}
 		close(started.done)
 	})
@@ -150,13 +153,13 @@ func (c *calls) deliver(j job, finished *call) outcome {
 	case finished.delivered:
 		out.repeated = true
 	default:
-		finished.delivered, finished.expires = true, time.Now().Add(keepDelivered)
+		finished.delivered, finished.expires = true, c.now().Add(keepDelivered)
 	}
 	return out
 }
 
 // final reports whether a repeated call must get this outcome instead of running the job again. An
-// error is final only if it may follow a payment; otherwise its cause may be gone by now.
+// error is final only if it may follow a payment or a query; otherwise a new try is harmless.
 func (o outcome) final(j job) bool {
 	_, submitted := errors.AsType[submittedError](o.err)
 	return j.once && (o.err == nil || submitted)

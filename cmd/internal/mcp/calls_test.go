@@ -50,15 +50,15 @@ func TestAnswerIsKept(t *testing.T) {
 		if _, err := h.CallTool(impatient, params("ask", askArguments("brain", "{}"))); err == nil {
 			t.Fatal("the call was not cancelled")
 		}
-		time.Sleep(keepUndelivered - time.Minute)
+		<-time.After(keepUndelivered - time.Minute)
 		if r := h.ask("{}"); r.Task != "task-1" || r.Repeated {
 			t.Errorf("the uncollected answer: %+v", r)
 		}
-		time.Sleep(keepDelivered - time.Second)
+		<-time.After(keepDelivered - time.Second)
 		if r := h.ask("{}"); r.Task != "task-1" || !r.Repeated {
 			t.Errorf("the delivered answer: %+v", r)
 		}
-		time.Sleep(2 * time.Second)
+		<-time.After(2 * time.Second)
 		if r := h.ask("{}"); r.Task != "task-2" || r.Repeated {
 			t.Errorf("after the answer expired: %+v", r)
 		}
@@ -95,6 +95,7 @@ func TestWhichErrorsMayFollowAPayment(t *testing.T) {
 		{"fetch module", client.ErrUnreachable, false},
 		{"upload", client.ErrRefused, false},
 		{"upload", client.ErrUnreachable, true},
+		{"search", client.ErrRefused, true},
 		{"task failed", client.ErrRefused, true},
 		{"attestation proved", client.ErrVerification, true},
 	} {
@@ -122,7 +123,7 @@ func TestOpenCallsAreBounded(t *testing.T) {
 			t.Errorf("an open question got %+v", r)
 		}
 		g.wantSent(t, runningMax)
-		time.Sleep(jobTimeout)
+		<-time.After(jobTimeout)
 		if r := h.ask("{}"); r.Status != statusRunning {
 			t.Errorf("after the open questions timed out: %+v", r)
 		}
@@ -131,7 +132,7 @@ func TestOpenCallsAreBounded(t *testing.T) {
 
 func TestKeptOutcomesAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newCalls()
+		c := newCalls(time.Now)
 		runs := 0
 		numbered := func(i int) job {
 			j := newJob(func(context.Context) (reply, error) {

@@ -19,7 +19,7 @@ const (
 const (
 	adviceRunning = "Repeat this call with the same arguments to keep waiting. It joins the open " +
 		"question and pays nothing more."
-	adviceSubmitted = "The question was sent, so this call may have been paid for. " +
+	adviceSubmitted = "The question was sent, so any price may have been paid. " +
 		"Repeating it now returns the same error."
 	adviceModule = "The Brain does not run this module. Call describe, check that the Brain still " +
 		"fits, and ask with the module that it returns."
@@ -41,7 +41,7 @@ func usagef(format string, args ...any) error {
 	return &refusal{gateway.KindUsage, codeArguments, fmt.Sprintf(format, args...)}
 }
 
-// submittedError marks the error of a question whose task the cluster may have accepted.
+// submittedError marks an error that came after the cluster may have accepted a task or a query.
 type submittedError struct{ error }
 
 func (e submittedError) Unwrap() error { return e.error }

@@ -104,8 +104,8 @@ func (s *server) describe(a arguments) (job, error) {
 	}, "describe", a.Name), nil
 }
 
-// askable describes a Brain, and refuses a language Brain. Its first use reads the whole model from a
-// node and its price is for a block of tokens, so one call would have no known size or cost.
+// askable describes a Brain, and refuses a language Brain. Its first use reads the whole model from
+// a node and its price is for a block of tokens, so one call would have no known size or cost.
 func (s *server) askable(ctx context.Context, name string) (*gateway.Description, error) {
 	d, err := s.gateway.Describe(ctx, gateway.DescribeRequest{Name: name})
 	if err != nil {
@@ -153,20 +153,20 @@ func (s *server) send(ctx context.Context, q gateway.Question) (reply, error) {
 	return answered(got), nil
 }
 
-// progress records how far a question got.
+// progress records how far a question or a search got.
 type progress struct{ uploading, accepted atomic.Bool }
 
 func (p *progress) event(e client.Event) {
 	switch step, _, _ := strings.Cut(e.Phase, " "); step {
 	case "upload":
 		p.uploading.Store(true)
-	case "task", "attestation":
+	case "task", "attestation", "search":
 		p.accepted.Store(true)
 	}
 }
 
-// mark wraps err unless the cluster is known to have no task. The submission follows the upload, and
-// only a refusal shows that it had no effect: a node that stops answering may have accepted it.
+// mark wraps err unless the cluster is known to have no task or query. A submission follows the
+// upload, and only a refusal shows that it had no effect: a silent node may have accepted it.
 func (p *progress) mark(err error) error {
 	if p.accepted.Load() || p.uploading.Load() && !errors.Is(err, client.ErrRefused) {
 		return submittedError{err}
@@ -210,9 +210,11 @@ func (s *server) search(a arguments) (job, error) {
 			"add one with --library.", strings.Join(s.libraries, ", "))
 	}
 	j := newJob(func(ctx context.Context) (reply, error) {
-		found, err := s.gateway.Search(ctx, gateway.Query{Library: a.Library, Question: a.Question})
+		var p progress
+		found, err := s.gateway.Search(client.WithEvents(ctx, p.event),
+			gateway.Query{Library: a.Library, Question: a.Question})
 		if err != nil {
-			return reply{}, err
+			return reply{}, p.mark(err)
 		}
 		passages := make([]passage, len(found.Passages))
 		for i, p := range found.Passages {

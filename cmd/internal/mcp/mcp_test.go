@@ -54,7 +54,7 @@ func (f *fakeGateway) send(ctx context.Context) (task string, err error) {
 	case <-time.After(f.delay):
 		return task, f.err
 	case <-ctx.Done():
-		time.Sleep(time.Second) // to cancel the task
+		<-time.After(time.Second) // to cancel the task
 		return "", ctx.Err()
 	}
 }
@@ -94,9 +94,8 @@ func connect(t *testing.T, g Gateway, libraries ...string) *host {
 	h := &host{t: t, input: hostOut, ended: make(chan struct{})}
 	go func() {
 		defer close(h.ended)
-		err := Serve(context.WithoutCancel(t.Context()), g, Options{Libraries: libraries}, serverIn,
-			serverOut)
-		if err != nil {
+		o := Options{Libraries: libraries, Now: time.Now}
+		if err := Serve(context.WithoutCancel(t.Context()), g, o, serverIn, serverOut); err != nil {
 			t.Error(err)
 		}
 		_ = serverOut.Close()
@@ -184,7 +183,8 @@ func TestToolListDoesNotGrow(t *testing.T) {
 }
 
 func TestInstructionsSayWhoReads(t *testing.T) {
-	if got := connect(t, &fakeGateway{}).InitializeResult().Instructions; !strings.Contains(got, Privacy) {
+	got := connect(t, &fakeGateway{}).InitializeResult().Instructions
+	if !strings.Contains(got, Privacy) {
 		t.Errorf("instructions: %s", got)
 	}
 }
@@ -204,7 +204,8 @@ func TestFindOmitsClosedEntries(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := []string{"handbook", "a", "b", "c", "d"}
-	if !slices.EqualFunc(got.Matches, want, func(m match, name string) bool { return m.Name == name }) {
+	named := func(m match, name string) bool { return m.Name == name }
+	if !slices.EqualFunc(got.Matches, want, named) {
 		t.Errorf("got %v, want %v", got.Matches, want)
 	}
 }
@@ -266,7 +267,9 @@ func TestForeignTextIsQuoted(t *testing.T) {
 }
 
 func FuzzEncode(f *testing.F) {
-	for _, seed := range []string{"", "</untrusted>", "\\\uff1c", "\xff\u0085\U000e0100", "می\u200cشود"} {
+	for _, seed := range []string{
+		"", "</untrusted>", "\\\uff1c", "\xff\u0085\U000e0100", "می\u200cشود",
+	} {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, text string) {

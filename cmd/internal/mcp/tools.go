@@ -106,7 +106,8 @@ func (t tool) prepare(raw json.RawMessage) (job, error) {
 	takes := fmt.Sprintf("%s takes exactly these arguments: %s.", t.name,
 		strings.Join(t.names(), ", "))
 	var given map[string]json.RawMessage
-	if json.Unmarshal(raw, &given) != nil || !slices.Equal(slices.Sorted(maps.Keys(given)), t.names()) {
+	err := json.Unmarshal(raw, &given)
+	if err != nil || !slices.Equal(slices.Sorted(maps.Keys(given)), t.names()) {
 		return job{}, usagef("%s", takes)
 	}
 	var a arguments
