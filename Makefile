@@ -424,8 +424,11 @@ check-node: $(NODE_TOOLS) ## Lint the Node package and its tests, and check thei
 # default it packs a script that executes bin/cerberus, since npm takes 10 s to compress a program.
 PACKAGES ?=
 
+# With SLOW=1 the node proves its results, and the examples of docs/NODE.md run (about a minute).
+SLOW ?=
+
 .PHONY: test-node
-test-node: $(NODE_TOOLS) ## Install the npm packages, and run their tests and their guide (Linux)
+test-node: $(NODE_TOOLS) ## Install the npm packages, and test them; SLOW=1 also runs their guide (Linux)
 	rm -rf $(NODE_TEST)
 	node/node_modules/.bin/tsc -p node/test --noCheck --outDir $(NODE_TEST)
 	if [[ -z '$(PACKAGES)' ]]; then
@@ -435,7 +438,7 @@ test-node: $(NODE_TOOLS) ## Install the npm packages, and run their tests and th
 			-targets linux/$$(go env GOARCH) >/dev/null
 		wait $$!
 	fi
-	node --test-reporter=spec $(NODE_TEST)/test/all.js '$(or $(PACKAGES),$(NODE_TEST))'
+	node --test-reporter=spec $(NODE_TEST)/test/all.js '$(or $(PACKAGES),$(NODE_TEST))' $(if $(SLOW),slow)
 # Packs bin/cerberus, which shares its compiled packages with the tests, and installs the wheels
 # into the environment $(1).
 define install-wheels

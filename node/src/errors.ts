@@ -30,7 +30,7 @@ export class RowError extends UsageError {
   override name = 'RowError'
 }
 
-/** The cluster, or a limit of this client, does not permit the call. */
+/** The cluster, or a limit or a pin of this client, does not permit the call. */
 export class RefusedError extends CerberusError {
   override name = 'RefusedError'
 }
@@ -40,7 +40,7 @@ export class BudgetError extends RefusedError {
   override name = 'BudgetError'
 }
 
-/** A proof does not hold, or a Brain, a node or a setup is not the trusted one. */
+/** A proof or a signature does not hold. Nothing was decrypted. */
 export class VerificationError extends CerberusError {
   override name = 'VerificationError'
 }

@@ -1,4 +1,4 @@
-// Runs all tests in one process, in this order. The argument is the directory of the tarballs.
+// Runs all tests in one process, in this order: node all.js DIRECTORY_OF_TARBALLS [slow]
 
 import { rmSync } from 'node:fs'
 import { after, test } from 'node:test'

@@ -1,4 +1,4 @@
-// Calls to the real node. They follow the guide, which registers the Brain "petal".
+// Calls to the real node. The Brain "petal" is registered by the guide, which runs first.
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
@@ -7,11 +7,20 @@ import { join } from 'node:path'
 import { before, describe, test } from 'node:test'
 import { Worker } from 'node:worker_threads'
 import type { Client } from '../src/index.js'
-import { cerberus, chatModel, command, failure, home, localNode, root, write } from './project.js'
+import {
+  cerberus,
+  chatModel,
+  command,
+  failure,
+  home,
+  localNode,
+  root,
+  slowOnly,
+  write,
+} from './project.js'
 import { gone, until } from './system.js'
 
-const { BudgetError, CerberusError, RefusedError, RowError, UsageError, VerificationError } =
-  cerberus
+const { BudgetError, CerberusError, RefusedError, RowError, UsageError } = cerberus
 
 /** Returns the part of a value that has the keys of the pattern. */
 function select(value: unknown, pattern: unknown): unknown {
@@ -101,7 +110,7 @@ describe('one client', { concurrency: true }, () => {
     const [heart = {}] = await client.model('medical').predictProba([{ exam: 'heart', age: 67 }])
     const [first = 0, second = 0, ...others] = Object.values(heart)
     assert.ok(Math.abs(first + second - 1) < 1e-6 && others.length === 0)
-    await failure(client.model('petal').predictProba([{}]), UsageError, 'task')
+    await failure(client.model(chatModel).predictProba([{}]), UsageError, 'task')
   })
 
   test('the pieces of a chat are its text, and a seed repeats it', async () => {
@@ -134,20 +143,18 @@ describe('one client', { concurrency: true }, () => {
   })
 })
 
-test('a changed Brain is refused until it is accepted', async () => {
+test('a changed Brain is refused until it is accepted', slowOnly, async () => {
   await using client = await (await localNode).client()
   const { module } = await client.describe('petal')
   const row = { species: 'setosa', sepal_length: 5, petal_width: 0.3 }
-  // Fewer rows give other ranges, and so another module.
-  const fewer = readFileSync('rows.csv', 'utf8').split('\n').slice(0, -3).join('\n')
-  const data = write('fewer.csv', fewer)
-  await command('brain', 'import', 'model.onnx', '--data', data, '--name', 'petal', '--out', 'next')
+  const stricter = ['--data=rows.csv', '--name=petal', '--outside=refuse', '--out=next']
+  await command('brain', 'import', 'model.onnx', ...stricter)
   // The author has another home, with the admin's key but without the pins.
   cpSync(join(home, 'identity.key'), 'author/identity.key')
   await using author = await (await localNode).client({ home: 'author' })
   await author.register('next/petal.wasm')
 
-  const error = await failure(client.rows('petal', [row]), VerificationError, 'brain_changed')
+  const error = await failure(client.rows('petal', [row]), RefusedError, 'brain_changed')
   assert.equal(error.values.old, module)
   await using accepting = await (await localNode).client({ acceptNew: true })
   assert.equal((await accepting.describe('petal')).module, error.values.new)

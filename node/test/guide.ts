@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { cpSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
-import { type Block, guide, localNode, root, write } from './project.js'
+import { type Block, guide, localNode, root, slowOnly, write } from './project.js'
 import { run } from './system.js'
 
 /** The examples that start a node run last, on the data of the node that has ended. */
@@ -40,7 +40,7 @@ test('the examples type-check against the installed package', async () => {
   ])
 })
 
-describe('the guide', { concurrency: true }, () => {
+describe('the guide', { concurrency: true, ...slowOnly }, () => {
   cpSync(join(root, 'cmd/internal/author/importer/testdata/trained/petal'), '.', {
     recursive: true,
   })

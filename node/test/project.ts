@@ -12,6 +12,9 @@ import { run } from './system.js'
 /** The checkout. The compiled tests are in bin/node-test/test. */
 export const root = resolve(__dirname, '../../..')
 export const packages = resolve(process.argv[2] ?? 'dist')
+/** Whether to prove results, and to run the tests that compile more Brains or restart the node. */
+export const slow = process.argv[3] === 'slow'
+export const slowOnly = { skip: !slow && 'make test-node SLOW=1 runs this' }
 export const scratch = mkdtempSync(join(tmpdir(), 'cerberus-node-'))
 export const project = join(scratch, 'project')
 export const home = join(project, '.cerberus')
@@ -105,7 +108,8 @@ export const chatModel = 'smollm2-135m-instruct'
 async function startNode(): Promise<LocalNode> {
   const tiny = join(root, 'cmd/internal/author/language/testdata/llama')
   await command('brain', 'import', tiny, '--name', chatModel)
-  const node = await cerberus.LocalNode.start({ home, dataDir, models: [`${chatModel}.wasm`] })
+  const models = [`${chatModel}.wasm`]
+  const node = await cerberus.LocalNode.start({ home, dataDir, models, proofs: slow })
   process.env.CERBERUS_NODE = node.url
   return node
 }
