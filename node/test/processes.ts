@@ -145,7 +145,7 @@ test('a local node ends with a killed parent, even while it starts', async (t) =
     console.log('starting')`
   const parent = start(t, 'node', ['-e', body], { env: { ...process.env, MARK: mark } })
   await parent.line()
-  assert.ok(processesWith(mark).length >= 2)
+  await until(() => processesWith(mark).length >= 2, 'the node has not started')
   parent.child.kill('SIGKILL')
   await until(() => processesWith(mark).length === 0, 'the node is still running')
 })
