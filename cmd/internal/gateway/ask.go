@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/proofs/typed"
 )
 
 // A Question is one request to a Brain.
@@ -60,6 +61,7 @@ func NotFor(b *client.Brain, language string) string {
 func (g *Gateway) Ask(ctx context.Context, q Question) (*Answer, error) {
 	ctx, finish := g.watch(ctx)
 	var answer *Answer
+	var paid typed.Amount
 	err := g.withBrain(ctx, q.Name, q.Module, func(b *client.Brain) (bool, error) {
 		request, err := q.request(b.Manifest())
 		if err != nil {
@@ -74,9 +76,11 @@ func (g *Gateway) Ask(ctx context.Context, q Question) (*Answer, error) {
 			settle(r, b, result)
 			answer = NewAnswer(b, result, cmp.Or(q.Language, g.options.Language))
 		}
-		return r.release(), err
+		var signed bool
+		paid, signed = r.release()
+		return signed, err
 	})
-	return answer, finish(err)
+	return answer, withPaid(finish(err), paid)
 }
 
 // request returns the request as the client reads it.

@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -8,12 +9,16 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 )
 
+// brainsMax bounds the Brains that stay open. The least recently used one is dropped.
+const brainsMax = 16
+
 // A slot holds a Brain that is opened once for all callers.
 type slot struct {
 	opening lock
-	// brain and users are guarded by the Gateway's mutex. users counts the calls of Open in progress.
+	// The Gateway's mutex guards the fields below. users counts the calls of Open in progress.
 	brain *client.Brain
 	users int
+	used  uint64
 }
 
 // Open returns the Brain for a reference as in [client.Client.Open], and keeps it for later calls.
@@ -46,16 +51,30 @@ func (g *Gateway) enter(ref string) *slot {
 	if g.brains[ref] == nil {
 		g.brains[ref] = &slot{opening: newLock()}
 	}
+	g.uses++
+	g.brains[ref].used = g.uses
 	g.brains[ref].users++
 	return g.brains[ref]
 }
 
-// leave removes an empty slot, so that unknown names take no memory.
+// leave removes an empty slot, so that unknown names take no memory, and enforces brainsMax.
 func (g *Gateway) leave(ref string, s *slot) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if s.users--; s.users == 0 && s.brain == nil && g.brains[ref] == s {
 		delete(g.brains, ref)
+	}
+	open, oldest := 0, ""
+	for name, s := range g.brains {
+		if s.brain == nil {
+			continue
+		}
+		if open++; oldest == "" || s.used < g.brains[oldest].used {
+			oldest = name
+		}
+	}
+	if open > brainsMax {
+		delete(g.brains, oldest)
 	}
 }
 
@@ -108,7 +127,7 @@ func (g *Gateway) AllowsDevelopmentSetup() bool {
 }
 
 // An attempt is a call to one version of a Brain. With an error, it reports whether it had an effect
-// that must not be repeated, such as a payment.
+// that must not be repeated, such as a signed payment.
 type attempt func(b *client.Brain) (final bool, err error)
 
 // withBrain makes a call to the Brain ref, which must run module unless that is empty. If the open
@@ -142,8 +161,10 @@ func (g *Gateway) withBrain(ctx context.Context, ref, module string, call attemp
 	switch {
 	case openErr != nil && !errors.Is(openErr, client.ErrUnreachable):
 		return openErr
-	case openErr != nil || now == b || final:
+	case openErr != nil || now == b:
 		return err
+	case final:
+		return cmp.Or(checkModule(now, module), err)
 	}
 	_, err = try(now)
 	return err

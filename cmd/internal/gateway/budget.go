@@ -85,6 +85,8 @@ type reservation struct {
 
 	mu           sync.Mutex
 	unused, paid typed.Amount
+	// signed reports that a payment was signed. A node can submit it even if it claims to refuse it.
+	signed bool
 }
 
 // Take implements [client.Budget].
@@ -97,6 +99,7 @@ func (r *reservation) Take(amount typed.Amount) error {
 	}
 	r.unused -= covered
 	r.paid += amount
+	r.signed = r.signed || amount > 0
 	return nil
 }
 
@@ -109,11 +112,12 @@ func (r *reservation) Return(amount typed.Amount) {
 	r.unused += amount
 }
 
-// release returns the unused amount to the budget, and reports whether anything was paid.
-func (r *reservation) release() (paid bool) {
+// release returns the unused amount to the budget. It returns the amount that stays spent, and
+// reports whether a payment was signed.
+func (r *reservation) release() (paid typed.Amount, signed bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.budget.Return(r.unused)
 	r.unused = 0
-	return r.paid > 0
+	return r.paid, r.signed
 }

@@ -90,8 +90,9 @@ func TestOnlyRefundsComeBack(t *testing.T) {
 	r.broken.Store(false)
 	// The module refuses this request, and a task runs in its place.
 	_, err := g.Ask(t.Context(), gateway.Question{Name: "squares", Request: []byte("abcdef")})
-	if err == nil {
-		t.Fatal("the module took a text that is too long")
+	e := gateway.Explain(err)
+	if e == nil || e.Values["paid"] != "0.05" || !errors.Is(e, client.ErrNoAnswer) {
+		t.Fatalf("got %#v, want an error that was paid for", e)
 	}
 	r.wantSpent(g, "0.05")
 }
@@ -101,19 +102,50 @@ func TestPriceChanges(t *testing.T) {
 	r := newRig(t)
 	high := client.OpenOptions{Payment: client.Payment{MaxPrice: "0.5"}}
 	g := r.gateway(gateway.Options{Budget: "0.25", Open: high})
-	for _, step := range []struct{ price, spent string }{
-		{"0.05", "0.05"}, {"0.1", "0.15"}, {"0.02", "0.17"}, {"0.03", "0.2"},
-	} {
-		r.setPrice(1, step.price)
-		if _, err := r.ask(g); err != nil {
-			t.Fatalf("at %s: %v", step.price, err)
-		}
-		r.wantSpent(g, step.spent)
-	}
-	r.setPrice(1, "0.06")
 	_, err := r.ask(g)
-	wantCode(t, err, gateway.CodeBudget)
-	r.wantSpent(g, "0.2")
+	r.check(err)
+	// The refused task was signed, so only the caller may ask again.
+	r.setPrice(1, "0.1")
+	_, err = r.ask(g)
+	if e := wantCode(t, err, client.ProblemRefused); e.Values["paid"] != "" || r.submits.Load() != 2 {
+		t.Errorf("got %+v after %d submissions", e.Values, r.submits.Load())
+	}
+	r.wantSpent(g, "0.05")
+	_, err = r.ask(g)
+	r.check(err)
+	r.wantSpent(g, "0.15")
+	// The node's word on a lower price returns nothing.
+	r.setPrice(1, "0.02")
+	_, err = r.ask(g)
+	if r.check(err); g.Budget().Left != "0" {
+		t.Errorf("the budget is %+v", g.Budget())
+	}
+}
+
+func TestLeastRecentlyUsedBrainIsDropped(t *testing.T) {
+	t.Parallel()
+	r := newRig(t)
+	g := r.gateway(gateway.Options{})
+	open := func(ref string) *client.Brain {
+		b, err := g.Open(t.Context(), ref)
+		r.check(err)
+		return b
+	}
+	old, kept := open("1"), open("squares")
+	for zeros := range 15 { // each spelling of the number has its own slot
+		open(strings.Repeat("0", zeros+1) + "1")
+	}
+	if open("squares") != kept || open("1") == old {
+		t.Error("another Brain than the least recently used was dropped")
+	}
+}
+
+func TestSearchRefusesRegions(t *testing.T) {
+	g, err := gateway.New(nil, gateway.Options{Open: client.OpenOptions{Regions: []string{"eu"}}})
+	if err == nil {
+		_, err = g.Search(t.Context(), gateway.Query{Library: "handbook", Question: "who"})
+	}
+	wantCode(t, err, string(gateway.KindUsage))
 }
 
 func TestChangedBrain(t *testing.T) {
@@ -243,6 +275,13 @@ func TestAllowancePays(t *testing.T) {
 	wantCode(t, err, gateway.CodeAllowance)
 	if g.Budget().Spent != "0.05" || r.charged() != 0 {
 		t.Errorf("the budget is %+v, and the key's own account paid %s", g.Budget(), r.charged())
+	}
+	// A person's own account pays when the allowance is used up.
+	_, err = page.Ask(t.Context(), gateway.Question{
+		Name: "squares", Request: []byte("a"), Consent: &gateway.Consent{Price: "0.05"},
+	})
+	if r.check(err); r.charged() != r.amount("0.05") {
+		t.Errorf("the key's own account paid %s", r.charged())
 	}
 }
 

@@ -18,7 +18,7 @@
 // whole price before it sends anything, and a table reserves the price of all its tasks. The client
 // draws on the reservation just before it signs a task or a voucher ([client.Budget]), and the rest
 // is released when the call ends. An amount that was drawn comes back only if it never left this
-// machine, or if the cluster says that it refused the task, refunded it or charged less. A task
+// machine, or if the cluster says that it refused or refunded the task. A task
 // with an unknown outcome, such as a cancelled one, stays spent. So does every voucher, in full,
 // because a node can redeem it in full; vouchers run up to two blocks ahead of the work.
 //
@@ -28,7 +28,8 @@
 // # Retries
 //
 // If a call fails because the open Brain is out of date, the Gateway opens it again, which checks
-// the pins. It repeats the call once, and only if nothing has been paid. Failover is the client's:
-// it repeats the same signed task, which the log applies once. No retry depends on the content of a
-// request or of an answer, because a node would see it.
+// the pins. It repeats the call once, and only if no payment has been signed: a node could submit a
+// task that it claims to have refused. Failover is the client's: it repeats the same signed task,
+// which the log applies once. No retry depends on the content of a request
+// or of an answer, because a node would see it.
 package gateway

@@ -91,6 +91,7 @@ type Error struct {
 	Kind Kind   `json:"kind"`
 	Code string `json:"code"`
 	// Values depend on the code, and are never nil. They can be texts of authors and nodes.
+	// If a question or a table has cost something, the value "paid" has the amount.
 	Values map[string]string `json:"values"`
 	// Text states the cause and the fix.
 	Text string `json:"text"`
@@ -103,6 +104,22 @@ func (e *Error) Error() string { return e.Text }
 
 // Unwrap implements errors.Is and errors.As.
 func (e *Error) Unwrap() []error { return e.causes }
+
+// paidError is the error of a call that has spent part of the budget.
+type paidError struct {
+	error
+
+	paid typed.Amount
+}
+
+func (e paidError) Unwrap() error { return e.error }
+
+func withPaid(err error, paid typed.Amount) error {
+	if err == nil || paid == 0 {
+		return err
+	}
+	return paidError{err, paid}
+}
 
 func budgetError(price, left, limit typed.Amount) error {
 	text := fmt.Sprintf("the call needs %s units, but only %s of the budget of %s are left; ask less, "+

@@ -16,6 +16,12 @@ func Explain(err error) *Error {
 	if err == nil {
 		return nil
 	}
+	if p, ok := errors.AsType[paidError](err); ok {
+		e := *Explain(p.error)
+		e.Values = maps.Clone(e.Values)
+		e.Values["paid"] = p.paid.String()
+		return &e
+	}
 	if e, ok := errors.AsType[*Error](err); ok {
 		return e
 	}

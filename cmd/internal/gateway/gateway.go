@@ -41,8 +41,10 @@ type Gateway struct {
 	payers  payers
 	chat    chatSlot
 
-	mu        sync.Mutex
-	brains    map[string]*slot
+	mu     sync.Mutex
+	brains map[string]*slot
+	// uses counts the calls of Open, to order the slots.
+	uses      uint64
 	libraries map[string]openLibrary
 	// development reports that [Gateway.AllowDevelopmentSetup] was called.
 	development bool

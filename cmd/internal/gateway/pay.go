@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -121,7 +122,11 @@ func (g *Gateway) terms(
 ) (client.Payment, error) {
 	p := g.options.Open.Payment
 	if p.MaxPrice == "" || g.options.AllowanceOnly {
-		found, err := g.payers.allowances(ctx, g.client, p.Payer)
+		need := typed.Amount(0)
+		if consent != nil { // the key's own account pays if the allowance is used up
+			need = price * typed.Amount(max(questions, 1))
+		}
+		found, err := g.payers.allowances(ctx, g.client, p.Payer, need)
 		switch {
 		case err != nil:
 			return p, err
@@ -158,19 +163,11 @@ func covers(allowance client.Payment, price typed.Amount) bool {
 // parsePrice reads a price, which is empty if it is zero.
 func parsePrice(text string) (typed.Amount, error) { return typed.ParseAmount(cmp.Or(text, "0")) }
 
-// settle returns to a reservation the part of a task's price that the cluster did not charge.
+// settle returns a task's price to a reservation if the cluster has refunded it.
 func settle(r *reservation, b *client.Brain, result *client.Result) {
-	// Of the rows that share a task only the first has a price.
-	if result == nil || result.Task == "" || result.Price == "" {
-		return
-	}
-	signed, _ := parsePrice(b.Price())
-	charged, err := parsePrice(result.Price)
-	switch {
-	case result.Refund != "":
-		r.Return(signed)
-	case err == nil && charged < signed:
-		r.Return(signed - charged)
+	if result != nil && result.Refund != "" {
+		price, _ := parsePrice(b.Price()) // the reservation was made with it
+		r.Return(price)
 	}
 }
 
@@ -182,15 +179,16 @@ type payers struct {
 }
 
 // allowances returns the payments that other accounts allow the key, or only payer if that is not
-// zero. payer must be the same in every call.
+// zero. payer must be the same in every call. If need is not zero, it reads the current list
+// and omits allowances of which less is left.
 func (p *payers) allowances(
-	ctx context.Context, c *client.Client, payer abi.Address,
+	ctx context.Context, c *client.Client, payer abi.Address, need typed.Amount,
 ) ([]client.Payment, error) {
 	now := time.Now()
 	p.mu.Lock()
 	list, fresh := p.list, now.Before(p.expires)
 	p.mu.Unlock()
-	if !fresh {
+	if !fresh || need > 0 {
 		account, err := c.Account(ctx, payer)
 		if err != nil {
 			return nil, err
@@ -199,6 +197,13 @@ func (p *payers) allowances(
 		p.mu.Lock()
 		p.list, p.expires = list, now.Add(allowanceLife)
 		p.mu.Unlock()
+	}
+	if need > 0 {
+		list = slices.DeleteFunc(slices.Clone(list), func(a *cerberusv1.Allowance) bool {
+			monthly, _ := parsePrice(a.GetMonthly())
+			used, err := parsePrice(a.GetUsed())
+			return err != nil || monthly-min(used, monthly) < need
+		})
 	}
 	return fromAllowances(list, c.Address(), payer, now), nil
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
 	"github.com/cerberus-host/cerberus/cmd/internal/csvask"
+	"github.com/cerberus-host/cerberus/proofs/typed"
 )
 
 // A Table is many requests to one Brain.
@@ -50,6 +51,8 @@ type Row struct {
 	Index int `json:"index"`
 	csvask.Answer
 
+	// Proof says how the answer was checked; it is nil if there is no answer.
+	Proof *Proof `json:"proof,omitempty"`
 	// Error says why there is no answer.
 	Error *Error `json:"error,omitempty"`
 }
@@ -69,6 +72,7 @@ func (g *Gateway) Rows(ctx context.Context, t Table) (*Sheet, error) {
 	t.Language = cmp.Or(t.Language, g.options.Language)
 	ctx, finish := g.watch(ctx)
 	var sheet *Sheet
+	var paid typed.Amount
 	err := g.withBrain(ctx, t.Name, t.Module, func(b *client.Brain) (bool, error) {
 		table, err := t.read(b)
 		if err != nil {
@@ -87,14 +91,16 @@ func (g *Gateway) Rows(ctx context.Context, t Table) (*Sheet, error) {
 			NotFor: NotFor(b, t.Language),
 		}
 		err = t.ask(ctx, paying, r, table, sheet)
-		return r.release() || len(sheet.Rows) > 0, err
+		var signed bool
+		paid, signed = r.release()
+		return signed || len(sheet.Rows) > 0, err
 	})
 	if err = finish(err); err != nil || !t.Strict {
-		return sheet, err
+		return sheet, withPaid(err, paid)
 	}
 	for _, row := range sheet.Rows {
 		if row.Why != nil {
-			return sheet, rowError(row.Index, row.Line, row.Why)
+			return sheet, withPaid(rowError(row.Index, row.Line, row.Why), paid)
 		}
 	}
 	return sheet, nil
@@ -133,8 +139,10 @@ func (t *Table) ask(
 			sheet.Price = string(sum)
 		}
 		row := Row{Index: i, Answer: a, Error: Explain(a.Why)}
-		if row.Error != nil {
+		if a.Result == nil {
 			sheet.Refused++
+		} else {
+			row.Proof = new(ProofOf(a.Attestation))
 		}
 		if sheet.Rows = append(sheet.Rows, row); t.OnRow != nil {
 			if err := t.OnRow(row); err != nil {

@@ -51,7 +51,8 @@ func TestRefusedRows(t *testing.T) {
 	if e := wantCode(t, err, gateway.CodeRow); e.Values["index"] != "1" || e.Values["line"] != "3" {
 		t.Errorf("got %+v", e)
 	}
-	if sheet.Tasks != 1 || sheet.Refused != 1 || sheet.Price != "0.05" || sheet.Rows[1].Error == nil {
+	if sheet.Tasks != 1 || sheet.Refused != 1 || sheet.Price != "0.05" || sheet.Rows[1].Error == nil ||
+		sheet.Rows[0].Proof == nil {
 		t.Errorf("got %+v", sheet)
 	}
 	for i, want := range map[int]float64{0: 1, 2: 9} {

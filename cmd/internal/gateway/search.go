@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
@@ -52,6 +53,10 @@ type openLibrary struct {
 // Search asks the current version of a library. If only the writing fails, it returns the passages
 // with the error, because nodes would notice a repeated question.
 func (g *Gateway) Search(ctx context.Context, q Query) (*Found, error) {
+	if len(g.options.Open.Regions) > 0 {
+		return nil, fmt.Errorf("%w: regions apply only to Brains; search library %.80q with a client "+
+			"that has none (--region)", client.ErrUsage, q.Library)
+	}
 	writer, err := g.bind(ctx, q.Writer)
 	if err != nil {
 		return nil, err
