@@ -13,12 +13,15 @@ import (
 
 const benchLong = `Bench measures this machine and prints each figure with its value, unit and
 target, and a baseline from the same run. Without arguments it runs every area
-except gpu, import and language, which takes several minutes. Progress goes to
-standard error. After a failure, the completed figures are printed but not
-recorded.
+except clients, gpu, import and language, which takes several minutes. Progress
+goes to standard error. After a failure, the completed figures are printed but
+not recorded.
 
 Some areas have further options or requirements:
 
+  clients    Compares the pipe, Python and Node with Go. Needs Go, Node.js, the
+             cerberus source with its Node package built, and a Python with
+             pandas: python3, or the one that $CERBERUS_PYTHON names.
   gpu        Experimental. Needs a GPU, and cerberus-gpu next to this binary.
   import     Imports the trained models in the directory $CERBERUS_MODELS, each
              a subdirectory with model.onnx and rows.csv. Compares with the
@@ -90,6 +93,6 @@ func newBench(g *globals) *cobra.Command {
 		"questions: binary of release 73d09b4 (default: built from the git history)")
 	flags.StringArrayVar(&models, "model", nil,
 		"language: hub name or directory (default: SmolLM2-135M-Instruct)")
-	flags.IntVar(&o.Asks, "asks", 50, "node, library: number of questions of each kind")
+	flags.IntVar(&o.Asks, "asks", 50, "node, library, clients: number of questions of each kind")
 	return c
 }

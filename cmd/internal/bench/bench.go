@@ -41,7 +41,7 @@ type Options struct {
 	Block bool
 	// Large measures a million passages in area library, too, which takes minutes and gigabytes.
 	Large bool
-	// Asks is the number of questions of each kind in areas node and library.
+	// Asks is the number of questions of each kind in areas node, library and clients.
 	Asks int
 	// Program is the command whose nodes area questions asks for attested answers, a built cerberus;
 	// empty leaves these rows out.
@@ -197,6 +197,7 @@ func areas() []area {
 		{name: "library", search: measureLibraries, plain: true},
 		{name: "network", measure: measureNetwork, plain: true},
 		{name: "language", measure: measureLanguage, plain: true, named: true},
+		{name: "clients", measure: measureClients, plain: true, named: true},
 		{name: "gpu", compare: measureGPU, named: true},
 		{name: "import", models: measureImport, plain: true, named: true},
 	}
