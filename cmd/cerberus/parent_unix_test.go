@@ -12,6 +12,8 @@ import (
 	"os/exec"
 	"testing"
 	"time"
+
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 )
 
 // killParentOf runs a command below a shell, and kills the shell after the command's first line of
@@ -41,6 +43,7 @@ func TestPipeEndsWithItsParent(t *testing.T) {
 }
 
 func TestAttachedNodeEndsWithItsParent(t *testing.T) {
+	slowtest.Only(t)
 	dir := t.TempDir()
 	copyBrain(t, "mood", dir)
 	line := killParentOf(t, "", "dev", "--attached", "--listen", "127.0.0.1:0", "--setup-dir=",

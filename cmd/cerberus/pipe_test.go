@@ -1,12 +1,15 @@
 package main
 
 import (
+	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -28,7 +31,9 @@ type pipeChild struct {
 // startPipe starts a pipe, which must end in order and silently when the test closes its input.
 func startPipe(t *testing.T, args ...string) *pipeChild {
 	t.Helper()
-	cmd := exec.Command("cerberus", append([]string{"pipe"}, args...)...) //nolint:noctx // see above
+	// The test's context ends before its cleanup.
+	cmd := exec.CommandContext(context.WithoutCancel(t.Context()), "cerberus",
+		append([]string{"pipe"}, args...)...)
 	var messages strings.Builder
 	cmd.Stderr = &messages
 	in, out := startWithPipes(t, cmd)
@@ -204,10 +209,27 @@ func copyBrain(t *testing.T, name, dir string) string {
 	return filepath.Join(dir, name+".wasm")
 }
 
-func TestPipeStreamsChat(t *testing.T) {
-	n := startDevWithReply(t, "yes")
-	p := startPipe(t, "--node", n.URL, "--home", t.TempDir())
-	p.expect(`{"do":"chat","name":"tiny","max_tokens":5,"messages":[{"role":"user","content":"hi"}]}`,
+// TestPipeChatsAndSearches asks a chat Brain for free and for a price, and a library.
+func TestPipeChatsAndSearches(t *testing.T) {
+	const chat = `{"do":"chat","name":"tiny","max_tokens":5,` +
+		`"messages":[{"role":"user","content":"hi"}]}`
+	n, home, dir := startDevWithReply(t, "yes"), t.TempDir(), t.TempDir()
+	key, err := os.ReadFile(filepath.Join(n.DataDir, "dev-admin.key"))
+	err = errors.Join(err, os.WriteFile(filepath.Join(home, "identity.key"), key, 0o600),
+		os.WriteFile(filepath.Join(dir, "bread.md"), []byte("Knead dough for ten minutes."), 0o600))
+	if err != nil {
+		t.Fatal(err)
+	}
+	flags := []string{"--node", n.URL, "--home", home}
+	run := func(args ...string) (result object) {
+		out, messages, code := execute(t, "", slices.Concat(args, flags, []string{"--json"})...)
+		if code != exitOK || json.Unmarshal([]byte(out), &result) != nil {
+			t.Fatalf("%v: exit code %d: %s%s", args, code, out, messages)
+		}
+		return result
+	}
+	p := startPipe(t, flags...)
+	p.expect(chat,
 		`{"result":{"text":"yes","options":{"temperature":0.3},"proof":{"state":"checked"}}}`)
 	var text strings.Builder
 	for _, e := range p.events {
@@ -215,5 +237,22 @@ func TestPipeStreamsChat(t *testing.T) {
 	}
 	if text.String() != "yes" {
 		t.Errorf("events %v", p.events)
+	}
+
+	library := filepath.Join(t.TempDir(), "recipes.library")
+	run("library", "build", dir, "--name", "recipes", "--out", library)
+	run("library", "publish", library)
+	p.expect(`{"do":"search","name":"recipes","text":"how long is dough kneaded"}`,
+		`{"result":{"passages":[{"source":"bread.md"}]}}`)
+
+	run("network", "use", "market")
+	run("network", "issue", fmt.Sprint(run("role", "whoami")["address"]), "100")
+	run("brain", "price", "3", "0.064")
+	p.expect(chat, `{"error":{"kind":"refused","code":"budget"}}`)
+	p = startPipe(t, append(flags, "--budget", "50")...)
+	p.expect(chat, `{"result":{"text":"yes"},"budget":{"limit":"50"}}`)
+	if len(p.events) == 0 || p.events[0]["event"] != "budget" ||
+		containsJSON(p.events[0], object{"budget": object{"left": "50"}}) {
+		t.Errorf("the first event does not announce a payment: %v", p.events)
 	}
 }
