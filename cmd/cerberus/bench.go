@@ -20,8 +20,8 @@ not recorded.
 Some areas have further options or requirements:
 
   clients    Compares the pipe, Python and Node with Go. Needs Go, Node.js, the
-             cerberus source with its Node package built, and a Python with
-             pandas: python3, or the one that $CERBERUS_PYTHON names.
+             cerberus source after "npm ci && npx tsc" in node, and a Python
+             with pandas: python3, or the one that $CERBERUS_PYTHON names.
   gpu        Experimental. Needs a GPU, and cerberus-gpu next to this binary.
   import     Imports the trained models in the directory $CERBERUS_MODELS, each
              a subdirectory with model.onnx and rows.csv. Compares with the

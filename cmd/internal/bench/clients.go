@@ -77,12 +77,14 @@ func measureClients(ctx context.Context, b *bench, f *benchfile.File) (err error
 		defer func() { err = errors.Join(err, c.end()) }()
 		children = append(children, c)
 	}
-	sandbox, err := runtime.New(ctx, runtime.Config{})
+	sandbox, err := runtime.New(ctx, runtime.Config{
+		CacheDir: filepath.Join(home, "cache", "compiled"), Compiler: b.compiler,
+	})
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, sandbox.Close(context.WithoutCancel(ctx))) }()
-	direct, err := goFront(ctx, sandbox, n.url)
+	direct, err := goFront(ctx, sandbox, n.url, home)
 	if err != nil {
 		return err
 	}
@@ -98,8 +100,13 @@ func measureClients(ctx context.Context, b *bench, f *benchfile.File) (err error
 	return b.measureTables(ctx, children[1], []string{"--node", n.url, "--home", home}, f)
 }
 
-func goFront(ctx context.Context, sandbox *runtime.Runtime, url string) (*front, error) {
-	c, err := client.New(client.Config{Node: url, Store: client.NewMemStore(), Sandbox: sandbox})
+// goFront returns a client in this process, with the same files as the others.
+func goFront(ctx context.Context, sandbox *runtime.Runtime, url, home string) (*front, error) {
+	store, err := client.NewDirStore(home)
+	if err != nil {
+		return nil, err
+	}
+	c, err := client.New(client.Config{Node: url, Store: store, Sandbox: sandbox})
 	if err != nil {
 		return nil, err
 	}
@@ -174,10 +181,9 @@ func (c *child) call(format string, args ...any) (r frontReply, err error) {
 	if _, err = fmt.Fprintf(c.in, format+"\n", args...); err == nil {
 		line, err = c.out.ReadBytes('\n')
 	}
-	if err == nil {
+	if r.Took = time.Since(start); err == nil {
 		err = json.Unmarshal(line, &r)
 	}
-	r.Took = cmp.Or(r.Took, time.Since(start))
 	switch name := filepath.Base(c.cmd.Path); {
 	case err != nil:
 		return r, fmt.Errorf("call %s: %w", name, err)

@@ -1,6 +1,6 @@
 // The Node side of `cerberus bench clients`: PROGRAM NODE HOME, then a call on each input line.
 const { createInterface } = require('node:readline')
-const { Client } = require('./node')
+const { Client } = require('./bin/node-lib')
 
 async function main(program, node, home) {
   const client = await Client.open({ program, node, home })

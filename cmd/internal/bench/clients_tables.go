@@ -18,7 +18,7 @@ import (
 func (b *bench) measureTables(
 	ctx context.Context, python *child, flags []string, f *benchfile.File,
 ) error {
-	for _, size := range []struct{ rows, turns int }{{256, 7}, {2560, 3}} {
+	for _, size := range []struct{ rows, turns int }{{256, 5}, {2560, 3}} {
 		file := filepath.Join(b.scratch, "rows.csv")
 		if err := os.WriteFile(file, heartTable(size.rows), 0o600); err != nil {
 			return fmt.Errorf("write the table: %w", err)
