@@ -401,6 +401,7 @@ release: $(addprefix $(TOOLS)/,$(RELEASERS)) ## Write reproducible archives, pac
 
 .PHONY: wheel
 wheel: ## Write the Python wheels of TARGETS, with the program inside, to dist
+	rm -f dist/cerberus_*.whl
 	go run ./tools/release -only wheel -out dist -targets '$(TARGETS)' -version '$(VERSION)'
 
 NODE_TOOLS := node/node_modules/.package-lock.json
@@ -439,6 +440,8 @@ test-node: $(NODE_TOOLS) ## Install the npm packages, and test them; SLOW=1 also
 		wait $$!
 	fi
 	node --test-reporter=spec $(NODE_TEST)/test/all.js '$(or $(PACKAGES),$(NODE_TEST))' $(if $(SLOW),slow)
+	node --test-reporter=spec $(NODE_TEST)/test/all.js '$(or $(PACKAGES),$(NODE_TEST))'
+
 # Packs bin/cerberus, which shares its compiled packages with the tests, and installs the wheels
 # into the environment $(1).
 define install-wheels

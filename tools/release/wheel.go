@@ -81,7 +81,10 @@ func (b builder) wheels(ctx context.Context) (files, error) {
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, hostWheel(b.version, p, executable, licences))
+		w := hostWheel(b.version, p, executable, licences)
+		// A prebuilt program is packed for tests, which would spend seconds on compressing it.
+		w.scripts[0].stored = b.prebuilt != ""
+		all = append(all, w)
 	}
 	built := make(files)
 	for _, w := range all {
@@ -89,7 +92,6 @@ func (b builder) wheels(ctx context.Context) (files, error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", w.fileName(), err)
 		}
-		// A program that was built elsewhere may still have its debugging information.
 		if len(data) > wheelBytesMax && b.prebuilt == "" {
 			return nil, fmt.Errorf("%w: %s has %d bytes, and the limit is %d",
 				errWheelSize, w.fileName(), len(data), wheelBytesMax)
@@ -199,6 +201,8 @@ type entry struct {
 	name       string
 	data       []byte
 	executable bool
+	// stored leaves the file uncompressed in a zip.
+	stored bool
 }
 
 // below returns the entries with a directory before their names.
@@ -225,6 +229,9 @@ func zipBytes(entries []entry, stamp time.Time) ([]byte, error) {
 		header.SetMode(0o644)
 		if e.executable {
 			header.SetMode(0o755)
+		}
+		if e.stored {
+			header.Method = zip.Store
 		}
 		file, err := archive.CreateHeader(header)
 		if err != nil {

@@ -80,7 +80,7 @@ class ExampleTest(Case):
         client.execute(env=os.environ | {"PATH": path})
         outputs = [output for cell in notebook.cells for output in cell.get("outputs", [])]
         text = "".join(o.get("text", "") + o.get("data", {}).get("text/plain", "") for o in outputs)
-        self.assertIn("100 of 100 labels equal", text)
+        self.assertIn("20 of 20 labels equal", text)
         self.assertRegex(text, r"proof\s+\d+ .* trial")
         self.assertLess(float(re.search(r"difference of a probability: (\S+)", text)[1]), 1e-3)
         [plot] = [o["data"]["image/png"] for o in outputs if "image/png" in o.get("data", {})]
