@@ -4,11 +4,13 @@ import (
 	"archive/zip"
 	"bytes"
 	"cmp"
+	"compress/flate"
 	"context"
 	"crypto/sha256"
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path"
@@ -20,7 +22,7 @@ import (
 
 const (
 	wheelFolder   = "python"
-	wheelBytesMax = 35_000_000
+	wheelBytesMax = 35 << 20
 )
 
 var errWheelSize = errors.New("the wheel is too large")
@@ -224,6 +226,9 @@ func sorted(entries []entry) []entry {
 func zipBytes(entries []entry, stamp time.Time) ([]byte, error) {
 	var out bytes.Buffer
 	archive := zip.NewWriter(&out)
+	archive.RegisterCompressor(zip.Deflate, func(w io.Writer) (io.WriteCloser, error) {
+		return flate.NewWriter(w, flate.BestCompression)
+	})
 	for _, e := range sorted(entries) {
 		header := &zip.FileHeader{Name: e.name, Method: zip.Deflate, Modified: stamp.UTC()}
 		header.SetMode(0o644)
