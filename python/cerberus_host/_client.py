@@ -21,6 +21,7 @@ from cerberus_host._results import (
     Registration,
     Reply,
     read_answer,
+    read_partial,
     read_proof,
 )
 from cerberus_host._tables import Table, frame_of, plain, read_table
@@ -245,8 +246,7 @@ class Client:
             for message in messages:
                 if "error" in message:
                     error = read_error(message["error"])
-                    rows = (message.get("partial") or {}).get("rows") or ()
-                    error.partial = {r["index"]: read_answer(r) for r in rows if r.get("answer")}
+                    error.partial = read_partial(message)
                     if error.code == "budget":
                         error.add_note(BUDGET_OF_COPY if session.budget < self._limit else BUDGET)
                     raise error
@@ -265,7 +265,7 @@ class Client:
             return []
         fields |= {"table": table.text(), "strict": errors == "raise", "language": self._language}
         try:
-            rows = self._call("rows", name=name, **fields)["rows"]
+            sheet = self._call("rows", name=name, **fields)
         except CerberusError as error:
             if error.code != "row_refused":
                 raise
@@ -276,8 +276,8 @@ class Client:
         return [
             row_error(read_error(row["error"]), row["index"], table.index)
             if row.get("error")
-            else read_answer(row)
-            for row in rows
+            else read_answer({"not_for": sheet.get("not_for")} | row)
+            for row in sheet["rows"]
         ]
 
 

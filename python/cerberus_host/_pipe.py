@@ -15,11 +15,14 @@ from typing import Any, TypeAlias
 
 from cerberus_host._errors import CerberusError, ProcessError, UsageError
 from cerberus_host._process import POLL, Child, find_program
+from cerberus_host._results import read_partial
 
 Message: TypeAlias = dict[str, Any]
 
 CALL_BYTES_MAX = 64 << 20
 EXIT_USAGE = 2
+# Seconds to wait for the reply to a canceled call.
+CANCEL_WAIT = 2
 
 
 def encode(call: Mapping[str, Any]) -> bytes:
@@ -42,7 +45,7 @@ class Pipe:
 
     def __init__(self, command: Sequence[str], budget: Decimal) -> None:
         """Start the program."""
-        # The lowest rest of the budget that the program has reported. It is final after `ended`.
+        # The rest of the budget that the program reported last. It is final after `ended`.
         self.left = budget
         self.ended = threading.Event()
         self.child = Child([*command, f"--budget={budget:f}"])
@@ -68,28 +71,45 @@ class Pipe:
             inbox = self._open[number] = queue.SimpleQueue()
             self._lines.put(line)
             while not replied:
-                message = self._receive(inbox, deadline)
+                try:
+                    message = self._receive(inbox, deadline)
+                except (KeyboardInterrupt, CerberusError) as err:
+                    # The reply to a canceled table has the rows that may have been paid for.
+                    self._cancel(number)
+                    vars(err)["partial"] = read_partial(self._last_reply(inbox))
+                    raise
                 replied = "event" not in message
                 yield message
         finally:
             self._open.pop(number, None)
             if not replied:
-                self._lines.put(encode({"id": next(self._ids), "do": "cancel", "call": number}))
+                self._cancel(number)
+
+    def _cancel(self, number: int) -> None:
+        self._lines.put(encode({"id": next(self._ids), "do": "cancel", "call": number}))
+
+    def _last_reply(self, inbox: queue.SimpleQueue[Message | None]) -> Message:
+        """Return the reply to a canceled call, or an empty one if it does not come soon."""
+        deadline = time.monotonic() + CANCEL_WAIT
+        with suppress(CerberusError):
+            while "event" in (message := self._receive(inbox, deadline)):
+                pass
+            return message
+        return {}
 
     def _receive(self, inbox: queue.SimpleQueue[Message | None], deadline: float) -> Message:
         while not (self.ended.is_set() and inbox.empty()):
             if self._pid != os.getpid():
                 raise UsageError("the call was started before a fork; make it again", "closed")
-            rest = deadline - time.monotonic()
-            with suppress(queue.Empty):
-                if message := inbox.get(timeout=max(0, min(rest, POLL))):
-                    return message
-            if rest <= 0:
+            if (rest := deadline - time.monotonic()) <= 0:
                 raise CerberusError(
                     "the call timed out and was canceled; raise timeout=... "
                     "A question that was already sent stays paid.",
                     "timeout",
                 )
+            with suppress(queue.Empty):
+                if message := inbox.get(timeout=min(rest, POLL)):
+                    return message
         # Each thread needs an exception of its own, because raising one changes it.
         raise type(self._failure)(str(self._failure), self._failure.code, self._failure.values)
 
@@ -116,7 +136,7 @@ class Pipe:
 
     def _deliver(self, message: Message) -> None:
         if "budget" in message:
-            self.left = min(self.left, Decimal(message["budget"]["left"]))
+            self.left = Decimal(message["budget"]["left"])
         if inbox := self._open.get(message["id"]):
             inbox.put(message)
 

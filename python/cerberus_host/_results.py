@@ -56,6 +56,13 @@ def read_answer(data: Mapping[str, Any]) -> Answer:
     return Answer._read(data, label=label, numbers=numbers, proof=read_proof(data))
 
 
+def read_partial(reply: Mapping[str, Any]) -> dict[int, Answer]:
+    """Return the answered rows in any reply of the pipe, by their position."""
+    table = reply.get("partial") or reply.get("result")
+    rows = table.get("rows") if isinstance(table, dict) else None
+    return {row["index"]: read_answer(row) for row in rows or () if row.get("answer")}
+
+
 def read_proof(data: Mapping[str, Any]) -> Proof:
     """Return the proof of an answer or a reply."""
     return Proof._read(data.get("proof") or {})

@@ -5,13 +5,24 @@ import dataclasses
 import json
 import math
 import pickle
+import re
 from concurrent.futures import ThreadPoolExecutor
 from decimal import Decimal
 from importlib import metadata
+from unittest import mock
 
 import cerberus_host as cerberus
 from cerberus_host import _model, _results
-from support import JOY, ROOT, Case, process_of, publish_handbook, shared_client, shared_node
+from support import (
+    JOY,
+    PATIENCE,
+    ROOT,
+    Case,
+    process_of,
+    publish_handbook,
+    shared_client,
+    shared_node,
+)
 
 PATIENTS = [{"exam": "heart", "age": age, "sex": age % 2, "chol": None} for age in (35, 52, 77)]
 
@@ -81,12 +92,34 @@ class CallTest(Case):
         """Rows share a task, and a refused one raises or is coerced."""
         answers = self.client.rows("medical", PATIENTS)
         self.assertEqual(len({answer.task for answer in answers}), 1)
+        self.assertEqual(answers[0].proof.raw["state"], "none")
         self.assertEqual(answers[0].public_arguments, {"exam": "heart"})
         rows = [PATIENTS[0], {"exam": "heart", "age": 400}, {"exam": "heart", "age": math.inf}]
         error = self.raises(cerberus.RowError, "number_range", self.client.rows, "medical", rows)
         self.assertEqual(pickle.loads(pickle.dumps(error)).index, 1)
         first, *refused = self.client.rows("medical", rows, errors="coerce")
         self.assertEqual((first.label, [r.position for r in refused]), (answers[0].label, [1, 2]))
+
+    def test_interrupted_table(self):
+        """Ctrl-C keeps the rows that were answered."""
+        pipe, tasks = self.client._session().pipe(), self.tasks()
+        receive = pipe._receive
+
+        def interrupt(*_):
+            pipe._receive = receive
+            while len(self.tasks() - tasks) < 2:  # The second task shows that a row is finished.
+                pass
+            raise KeyboardInterrupt
+
+        pipe._receive = interrupt
+        patience = mock.patch("cerberus_host._pipe.CANCEL_WAIT", PATIENCE)
+        with patience, self.assertRaises(KeyboardInterrupt) as caught:
+            self.client.rows("sentiment", [{"text": JOY}] * 200, together=False)
+        self.assertEqual(caught.exception.partial[0].label, "positive")
+
+    def tasks(self):
+        """Return the latest tasks on the node."""
+        return set(re.findall(r"\b[0-9a-f]{64}\b", shared_node().run("tasks")))
 
     def test_model_of_texts(self):
         """Without NumPy, predictions are lists."""
