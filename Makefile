@@ -440,7 +440,6 @@ test-node: $(NODE_TOOLS) ## Install the npm packages, and test them; SLOW=1 also
 		wait $$!
 	fi
 	node --test-reporter=spec $(NODE_TEST)/test/all.js '$(or $(PACKAGES),$(NODE_TEST))' $(if $(SLOW),slow)
-	node --test-reporter=spec $(NODE_TEST)/test/all.js '$(or $(PACKAGES),$(NODE_TEST))'
 
 # Packs bin/cerberus, which shares its compiled packages with the tests, and installs the wheels
 # into the environment $(1).

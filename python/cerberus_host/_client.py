@@ -247,8 +247,8 @@ class Client:
                 if "error" in message:
                     error = read_error(message["error"])
                     error.partial = read_partial(message)
-                    if error.code == "budget":
-                        error.add_note(BUDGET_OF_COPY if session.budget < self._limit else BUDGET)
+                    if error.code == "budget" and session.budget < self._limit:
+                        error.add_note(BUDGET_OF_COPY)
                     raise error
                 yield message
 
@@ -281,7 +281,6 @@ class Client:
         ]
 
 
-BUDGET = "In Python, the budget is set with Client(budget=...)."
 BUDGET_OF_COPY = (
     "A client that was copied by fork or pickle has no budget: use threads, or create a "
     "Client(budget=...) in this process."

@@ -80,7 +80,7 @@ def read_error(data: Mapping[str, Any]) -> CerberusError:
     chosen = next((c for c in classes if c.kind == data["kind"]), CerberusError)
     if data["code"] in ("budget", "allowance"):
         chosen = BudgetError
-    error = chosen(printable(data["text"]), data["code"], data.get("values"))
+    error = chosen(with_options(printable(data["text"])), data["code"], data.get("values"))
     error.kind = data["kind"]
     return error
 
@@ -93,6 +93,16 @@ def row_error(cause: CerberusError, position: int, index: Sequence[Hashable]) ->
     error = RowError(f"row {index[position]!r}: {text}", cause.code, cause.values)
     error.position, error.index = position, index[position]
     return error
+
+
+def with_options(text: str) -> str:
+    """Replace the program's flags with the options of Client, except in quoted commands."""
+    flags = "budget|max-price|payer|attest|accept-new|allow-development-setup|node|home|key|wait"
+    return re.sub(
+        rf"`[^`]*`|--({flags})(?![\w-])=?",
+        lambda match: match[1].replace("-", "_") + "=" if match[1] else match[0],
+        text,
+    )
 
 
 def printable(text: str) -> str:

@@ -13,7 +13,7 @@ from contextlib import suppress
 from decimal import Decimal
 from typing import Any, TypeAlias
 
-from cerberus_host._errors import CerberusError, ProcessError, UsageError
+from cerberus_host._errors import CerberusError, ProcessError, UsageError, with_options
 from cerberus_host._process import POLL, Child, find_program
 from cerberus_host._results import read_partial
 
@@ -144,7 +144,7 @@ class Pipe:
         if self._closing:
             return CerberusError("the client was closed during the call", "canceled")
         if status == EXIT_USAGE and log.startswith("cerberus:"):  # A Go panic has this status too.
-            return UsageError(f"an option of the client is invalid: {log}")
+            return UsageError(f"an option of the client is invalid: {with_options(log)}")
         return ProcessError(
             f"the program cerberus ended with status {status}{log and ': '}{log}\n"
             "The next call starts it again. This call is not repeated, as it may have been paid.",

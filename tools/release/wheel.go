@@ -8,7 +8,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/base64"
-	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -20,12 +19,7 @@ import (
 	"time"
 )
 
-const (
-	wheelFolder   = "python"
-	wheelBytesMax = 35 << 20
-)
-
-var errWheelSize = errors.New("the wheel is too large")
+const wheelFolder = "python"
 
 // wheel describes one Python distribution.
 type wheel struct {
@@ -93,10 +87,6 @@ func (b builder) wheels(ctx context.Context) (files, error) {
 		data, err := w.build(os.DirFS(b.folder), b.stamp)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", w.fileName(), err)
-		}
-		if len(data) > wheelBytesMax && b.prebuilt == "" {
-			return nil, fmt.Errorf("%w: %s has %d bytes, and the limit is %d",
-				errWheelSize, w.fileName(), len(data), wheelBytesMax)
 		}
 		built[w.fileName()] = data
 	}

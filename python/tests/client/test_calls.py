@@ -12,7 +12,7 @@ from importlib import metadata
 from unittest import mock
 
 import cerberus_host as cerberus
-from cerberus_host import _model, _results
+from cerberus_host import _errors, _model, _results
 from support import (
     JOY,
     PATIENCE,
@@ -182,6 +182,11 @@ class PackageTest(Case):
 
         self.assertEqual((former.export, export), (cerberus.export,) * 2)
         self.assertEqual((former.ExportError, ExportError), (cerberus.ExportError,) * 2)
+
+    def test_advice_names_options(self):
+        """Errors name the client's options, and leave commands as they are."""
+        text = "raise --max-price, or run `cerberus ask --accept-new`; not --node-id"
+        self.assertEqual(_errors.with_options(text), text.replace("--max-price", "max_price="))
 
     def test_later_fields(self):
         """A result of a later program keeps its unknown fields."""
