@@ -44,8 +44,11 @@ type Answer struct {
 
 // NewAnswer describes a result of b, with the author's texts in a language.
 func NewAnswer(b *client.Brain, r *client.Result, language string) *Answer {
-	a := &Answer{Result: r, Proof: ProofOf(r.Attestation), NotFor: NotFor(b, language), Source: b}
 	words := b.About(language)
+	a := &Answer{
+		Result: r, Proof: ProofOf(r.Attestation), Source: b,
+		NotFor: cmp.Or(words.NotFor, b.Manifest().LimitsOfUse),
+	}
 	if name := words.Named(r.Answer.Label); name != r.Answer.Label {
 		a.LabelName = name
 	}
