@@ -8,11 +8,14 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/mcp"
 )
 
@@ -74,7 +77,32 @@ func (g *globals) serveMCP(ctx context.Context, flags *gatewayFlags, o mcp.Optio
 		fmt.Fprintf(g.err, "serving MCP as %s, with a budget of %s units\n", gw.Client().Address(),
 			gw.Budget().Limit)
 	}
+	var check sync.WaitGroup
+	defer check.Wait()
+	defer cancel()
+	check.Go(func() { g.warnOfLibraries(ctx, gw.Client(), o.Libraries) })
 	return mcp.Serve(ctx, gw, o, g.in, g.out)
+}
+
+// warnOfLibraries reports the names that the cluster has no library for. It says nothing if the
+// node does not answer, since the tools report that.
+func (g *globals) warnOfLibraries(ctx context.Context, c *client.Client, names []string) {
+	if len(names) == 0 || g.quiet {
+		return
+	}
+	published, err := gateway.Libraries(ctx, c)
+	if err != nil {
+		return
+	}
+	known := make(map[string]bool)
+	for _, l := range published {
+		known[l.GetName()] = true
+	}
+	for _, name := range names {
+		if !known[name] {
+			fmt.Fprintf(g.err, "warning: the cluster has no library %q; see `cerberus library list`\n", name)
+		}
+	}
 }
 
 // samePath reports whether two paths name the same file, which need not exist yet.

@@ -95,6 +95,8 @@ func TestMCP(t *testing.T) {
 		t.Errorf("the user should have paid for two questions: %s", got)
 	}
 
+	checkLibraryWarning(t, agent, node.URL)
+
 	const customSection = "\x00\x04\x03new"
 	old, err := os.ReadFile(filepath.Join(brains(t).dir, "mood.wasm"))
 	changed := filepath.Join(t.TempDir(), "mood.wasm")
@@ -106,4 +108,19 @@ func TestMCP(t *testing.T) {
 	ask("the old module", "module_mismatch")
 	module = call("describe", map[string]any{"name": "mood"}).Module
 	ask("the new module", "brain_changed")
+}
+
+func checkLibraryWarning(t *testing.T, home, node string) {
+	t.Helper()
+	var log strings.Builder
+	g := &globals{streams: streams{err: &log}, home: home, node: node}
+	o, err := g.open(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer o.close(t.Context())
+	g.warnOfLibraries(t.Context(), o.Client, []string{"handbok"})
+	if !strings.Contains(log.String(), `no library "handbok"`) {
+		t.Errorf("no warning of a misspelt library: %q", &log)
+	}
 }

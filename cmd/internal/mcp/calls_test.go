@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 )
 
 // The tests in this file run on the fake clock of package synctest.
@@ -96,6 +97,7 @@ func TestWhichErrorsMayFollowAPayment(t *testing.T) {
 		{"upload", client.ErrRefused, false},
 		{"upload", client.ErrUnreachable, true},
 		{"search", client.ErrRefused, true},
+		{"encode", &gateway.Error{Values: map[string]string{"paid": "0.05"}}, true},
 		{"task failed", client.ErrRefused, true},
 		{"attestation proved", client.ErrVerification, true},
 	} {

@@ -84,7 +84,8 @@ func advice(e *gateway.Error) string {
 	case gateway.CodeModule:
 		return adviceModule
 	case gateway.CodeUnknownBrain:
-		return "There is no such Brain. Call find."
+		return "There is no such Brain. Call find. If this is a library, only your user can allow " +
+			"you to search it, with --library."
 	case client.ProblemBrainChanged, client.ProblemClusterChanged, client.ProblemSetupChanged,
 		client.ProblemCertificateChanged, client.ProblemLibraryChanged:
 		return "Something changed since its first use. Tell your user: only they can review the " +

@@ -109,6 +109,9 @@ func (s *server) describe(a arguments) (job, error) {
 func (s *server) askable(ctx context.Context, name string) (*gateway.Description, error) {
 	d, err := s.gateway.Describe(ctx, gateway.DescribeRequest{Name: name})
 	if err != nil {
+		if gateway.Explain(err).Code == gateway.CodeUnknownBrain && slices.Contains(s.libraries, name) {
+			return nil, usagef("%s is a library, not a Brain. Call search with it.", name)
+		}
 		return nil, err
 	}
 	if d.LanguageModel {
@@ -168,7 +171,8 @@ func (p *progress) event(e client.Event) {
 // mark wraps err unless the cluster is known to have no task or query. A submission follows the
 // upload, and only a refusal shows that it had no effect: a silent node may have accepted it.
 func (p *progress) mark(err error) error {
-	if p.accepted.Load() || p.uploading.Load() && !errors.Is(err, client.ErrRefused) {
+	paid := gateway.Explain(err).Values["paid"] != ""
+	if paid || p.accepted.Load() || p.uploading.Load() && !errors.Is(err, client.ErrRefused) {
 		return submittedError{err}
 	}
 	return err

@@ -37,6 +37,9 @@ func (f *fakeGateway) Find(_ context.Context, r gateway.FindRequest) ([]gateway.
 func (f *fakeGateway) Describe(
 	_ context.Context, r gateway.DescribeRequest,
 ) (*gateway.Description, error) {
+	if r.Name == "handbook" {
+		return nil, &gateway.Error{Code: gateway.CodeUnknownBrain}
+	}
 	return &gateway.Description{
 		Match: gateway.Match{
 			Name: f.text, Title: f.text, Summary: f.text, NotFor: f.text, Price: f.text, Module: module,
@@ -227,6 +230,7 @@ func TestRefusedCallsSendNothing(t *testing.T) {
 		{"a large request", "ask", askArguments("brain", large), codeArguments},
 		{"a language Brain", "ask", askArguments("chat", "{}"), codeLanguage},
 		{"its description", "describe", `{"name":"chat"}`, codeLanguage},
+		{"a library", "describe", `{"name":"handbook"}`, codeArguments},
 		{"a wrong type", "find", `{"words":1}`, codeArguments},
 		{"another library", "search", `{"library":"private","question":"x"}`, codeLibrary},
 	} {
