@@ -1,4 +1,4 @@
-"""The Python side of `cerberus bench clients`: PROGRAM NODE HOME, then a call on each input line."""
+"""The Python side of `cerberus bench clients`: PROGRAM NODE HOME, then a call on each line."""
 
 import json
 import sys
