@@ -1,6 +1,6 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import type { Socket } from 'node:net'
-import { type CerberusError, processError, usageError } from './errors.js'
+import { type CerberusError, camelCase, nameOptions, processError, usageError } from './errors.js'
 
 /** How much of the end of standard error is kept for the message of a failure. */
 const logCharactersMax = 2000
@@ -121,7 +121,11 @@ export class Child {
     const log = this.#log.trim()
     // A crash of a Go program has the same status as an invalid flag, but not its prefix.
     if (status === exitUsage && !this.#spoke && log.startsWith('cerberus: ')) {
-      return usageError('options', `invalid options: ${log.slice('cerberus: '.length)}`)
+      const unknown = /^cerberus: unknown flag: --(\S+)/.exec(log)?.[1]
+      if (!unknown) return usageError('options', nameOptions(log.slice('cerberus: '.length)))
+      const advice = unknown.includes('_') ? `write ${camelCase(unknown)}` : 'check its spelling'
+      const option = unknown.split('_').map(camelCase).join('_')
+      return usageError('options', `unknown option ${option}; ${advice}`, { option })
     }
     const how = signal ? `was killed by ${signal}` : `exited with status ${status}`
     const advice = this.#spoke

@@ -1,9 +1,8 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 
-import { resolve } from 'node:path'
 import { type ChatStream, startChat } from './chat.js'
-import { toFields, toFlags, toJSON } from './encode.js'
-import { processError } from './errors.js'
+import { toFields, toFlags, toJSON, toPath, toRows } from './encode.js'
+import { processError, usageError } from './errors.js'
 import { Model, type Prediction } from './model.js'
 import type {
   AskOptions,
@@ -42,7 +41,7 @@ export class Client implements AsyncDisposable {
 
   private constructor({ program, budget, node, home, ...flags }: ClientOptions) {
     // A restarted child gets the same settings, even if the directory or environment changed.
-    const settings = { node: node && [node].flat().join(','), home: home && resolve(home) }
+    const settings = { node: node && [node].flat().join(','), home: home && toPath(home) }
     const args = ['pipe', ...toFlags({ ...settings, ...flags })]
     this.#limit = budget
     this.#pipe = new Pipe(
@@ -85,7 +84,16 @@ export class Client implements AsyncDisposable {
   }
 
   /** Asks a Brain an encrypted question: an object, or a string if the Brain takes one text. */
-  ask(name: string, request: string | object, options: AskOptions = {}): Promise<Result> {
+  async ask(name: string, request: string | object, options: AskOptions = {}): Promise<Result> {
+    if (
+      typeof request !== 'string' &&
+      (!request || typeof request !== 'object' || Array.isArray(request))
+    ) {
+      throw usageError(
+        'request',
+        'ask takes one request, a string or an object; for many, use rows',
+      )
+    }
     const question = typeof request === 'string' ? { text: request } : { request }
     return this.#call('ask', { name, ...question }, options)
   }
@@ -100,7 +108,7 @@ export class Client implements AsyncDisposable {
     options: RowsOptions = {},
   ): Promise<Sheet> {
     if (typeof table === 'string') return this.#call('rows', { name, table }, options)
-    const lines = Array.from(table, (row) => toJSON(row))
+    const lines = toRows(table).map((row) => toJSON(row))
     if (lines.length === 0) return { rows: [], tasks: 0, refused: 0 }
     return this.#call('rows', { name, table: lines.join('\n') }, options)
   }
@@ -129,7 +137,7 @@ export class Client implements AsyncDisposable {
 
   /** Uploads the module at a path and activates it. This needs the author role. */
   async register(file: string, { model, ...options }: RegisterOptions = {}): Promise<Registration> {
-    return this.#call('register', { file: resolve(file), model: model && resolve(model) }, options)
+    return this.#call('register', { file: toPath(file), model: model && toPath(model) }, options)
   }
 
   /** Returns the budget and how much of it is spent, including by children that were killed. */

@@ -1,3 +1,5 @@
+import { homedir } from 'node:os'
+import { resolve } from 'node:path'
 import { CerberusError, usageError } from './errors.js'
 
 /** Converts a name such as maxTokens to max_tokens or max-tokens. */
@@ -38,4 +40,17 @@ export function toJSON(value: unknown): string {
     const reason = cause instanceof Error ? cause.message : String(cause)
     throw usageError('request', `the request cannot be written as JSON: ${reason}`, { reason })
   }
+}
+
+/** Returns an absolute path. A leading ~ is the user's home directory, as in a shell. */
+export function toPath(path: string): string {
+  return resolve(path.replace(/^~(?=$|[/\\])/, () => homedir()))
+}
+
+/** Returns the rows of a table. `Array.from` would take a single row for an empty table. */
+export function toRows<Row>(table: Iterable<Row>): Row[] {
+  if (typeof table?.[Symbol.iterator] !== 'function') {
+    throw usageError('request', 'a table is an array of rows; for one row, pass [row] or use ask')
+  }
+  return Array.from(table)
 }

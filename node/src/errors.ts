@@ -61,7 +61,8 @@ export class AbortError extends CerberusError {
 }
 
 /** Returns the error of the matching class for an error that the program reported. */
-export function toError(details: ErrorDetails): CerberusError {
+export function toError(reported: ErrorDetails): CerberusError {
+  const details = { ...reported, text: nameOptions(reported.text) }
   switch (details.kind) {
     case 'usage':
       return new UsageError(details)
@@ -95,4 +96,16 @@ export function abortError(signal: AbortSignal | undefined): AbortError {
     { kind: 'failure', code: 'canceled', values: {}, text },
     signal?.aborted ? { cause: signal.reason } : {},
   )
+}
+
+/** Converts a name such as max-price or max_price to maxPrice. */
+export function camelCase(name: string): string {
+  return name.replace(/[-_]([a-z])/g, (_, letter: string) => letter.toUpperCase())
+}
+
+/** Replaces the program's flags in a message by the client's options, except in quoted commands. */
+export function nameOptions(text: string): string {
+  const flags =
+    /`[^`]*`|--(budget|max-price|payer|attest|allow-development-setup|accept-new|node(?=\)))/g
+  return text.replace(flags, (all, flag?: string) => (flag ? `the option ${camelCase(flag)}` : all))
 }

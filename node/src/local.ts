@@ -1,9 +1,9 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join, resolve } from 'node:path'
+import { join } from 'node:path'
 import { Child } from './child.js'
 import { Client } from './client.js'
-import { toFlags } from './encode.js'
+import { toFlags, toPath } from './encode.js'
 import { abortError, usageError } from './errors.js'
 import type { CallOptions, ClientOptions, LocalNodeOptions } from './options.js'
 import { programPath } from './program.js'
@@ -25,13 +25,13 @@ export class LocalNode implements AsyncDisposable {
   private constructor(program: string, home: string | undefined) {
     this.#program = program
     this.#temporary = home === undefined
-    this.home = home === undefined ? mkdtempSync(join(tmpdir(), 'cerberus-home-')) : resolve(home)
+    this.home = home === undefined ? mkdtempSync(join(tmpdir(), 'cerberus-home-')) : toPath(home)
     process.on('exit', this.#removeHome)
   }
 
   /** Starts a node, and waits until its Brains are ready. */
   static async start(options: LocalNodeOptions = {}): Promise<LocalNode> {
-    const { signal, program, home, proofs = true, models, ...flags } = options
+    const { signal, program, home, proofs = true, models, dataDir, brains, ...flags } = options
     if (signal?.aborted) throw abortError(signal)
     const node = new LocalNode(program ?? programPath(), home)
     const args = toFlags({
@@ -40,6 +40,8 @@ export class LocalNode implements AsyncDisposable {
       logLevel: 'error',
       home: node.home,
       setupDir: proofs ? undefined : '',
+      dataDir: dataDir && toPath(dataDir),
+      brains: brains && toPath(brains),
       model: models,
       ...flags,
     })

@@ -1,4 +1,5 @@
 import type { Client } from './client.js'
+import { toRows } from './encode.js'
 import { usageError } from './errors.js'
 import type { PredictOptions } from './options.js'
 import type { AnsweredRow, Description } from './results.js'
@@ -44,12 +45,15 @@ export class Model<P extends Prediction = Prediction> {
     if (errors !== 'raise' && errors !== 'coerce') {
       throw usageError('options', `errors is ${errors}; choose raise or coerce`)
     }
+    if (typeof table === 'string' && !/[\r\n]/.test(table)) {
+      throw usageError('request', 'a string is read as a CSV file; for one text, pass [text]')
+    }
     const brain = await this.#client.describe(this.name, { signal: options.signal })
     if (!tasks.includes(brain.task)) {
       const text = `the task of ${brain.name} is ${brain.task}, not ${tasks.join(' or ')}; use ask`
       throw usageError('task', text, { brain: brain.name, task: brain.task })
     }
-    const rows = typeof table === 'string' ? table : Array.from(table, (row) => named(row, brain))
+    const rows = typeof table === 'string' ? table : toRows(table).map((row) => named(row, brain))
     const sheet = await this.#client.rows(this.name, rows, {
       ...options,
       strict: errors === 'raise',

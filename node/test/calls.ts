@@ -101,6 +101,8 @@ describe('one client', { concurrency: true }, () => {
     const labels = await model.predict(rows, { errors: 'coerce' })
     assert.deepEqual(labels.map(Boolean), [true, false, true])
     await failure(model.predict([[67, 286]]), UsageError, 'request')
+    await failure(model.predict(rows[0] as never), UsageError, 'request')
+    await failure(model.predict('one text'), UsageError, 'request')
     assert.deepEqual(await model.predict([]), [])
   })
 
@@ -182,7 +184,7 @@ test('a budget holds against concurrent calls and a killed child', async () => {
   assert.deepEqual(await client.budget(), { limit: '0.17', spent: '0.15', left: '0.02' })
 
   await using free = await node.client()
-  await failure(ask(free), BudgetError, 'budget')
+  assert.match((await failure(ask(free), BudgetError, 'budget')).message, /the option budget/)
   const { rows } = JSON.parse(await command('account', 'statement', '--json'))
   assert.equal(rows.filter((row: { amount: string }) => row.amount === '-0.05').length, 3)
   await command('brain', 'price', String(brain), '0')

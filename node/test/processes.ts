@@ -25,7 +25,8 @@ test('invalid options and programs are refused by open', async () => {
   const node = 'http://127.0.0.1:1'
   const amount = await failure(Client.open({ node, budget: 'lots' }), UsageError, 'options')
   assert.match(amount.message, /budget/)
-  await failure(Client.open({ node, ...{ maxprice: '1' } }), UsageError, 'options')
+  const name = await failure(Client.open({ node, ...{ max_price: '1' } }), UsageError, 'options')
+  assert.equal(name.message, 'unknown option max_price; write maxPrice')
   await failure(Client.open({ program: './absent' }), ProcessError, 'no_program')
   await failure(LocalNode.start({ program: './absent' }), ProcessError, 'no_program')
 })
@@ -134,6 +135,7 @@ test('a request that JSON would change or cannot hold is refused', async (t) => 
   await using client = await Client.open({ node: url })
   const error = await failure(client.ask('medical', { age: Number.NaN }), UsageError, 'request')
   assert.equal(error.values.field, 'age')
+  await failure(client.ask('medical', undefined as never), UsageError, 'request')
   await failure(client.rows('medical', [{ age: 1n }]), UsageError, 'request')
   await failure(client.ask('sentiment', 'x'.repeat(64 << 20)), UsageError, 'request')
   await failure(client.find('', { ...{ limmit: 1 }, limit: 1 }), UsageError, 'protocol')

@@ -1,6 +1,7 @@
 // Behaviour that the real program shows only by chance or in a later version, played by a script.
 
 import assert from 'node:assert/strict'
+import { homedir } from 'node:os'
 import { test } from 'node:test'
 import { cerberus, failure, write } from './project.js'
 
@@ -85,4 +86,10 @@ test('another protocol is refused', async () => {
   await failure(Client.open({ program, key: 'later' }), ProcessError, 'program_version')
   await using client = await Client.open({ program })
   await failure(client.ask('garbles', ''), ProcessError, 'protocol')
+})
+
+test('a leading ~ in a path is the home directory', async () => {
+  await using client = await Client.open({ program })
+  const echoed = await client.register('~/a.wasm', { ...{ name: 'echo' }, brain: 1 })
+  assert.equal(Reflect.get(echoed, 'call').file, `${homedir()}/a.wasm`)
 })
