@@ -125,8 +125,12 @@ linters:
           list-mode: strict
           allow: [$gostd, github.com/cerberus-host/cerberus/sdk-wasm/go]
         random:
-          # The simulation and the benchmarks' texts are derived from a seed.
-          files: ["!$test", "!**/test/simulate/engine.go", "!**/cmd/internal/bench/library_texts.go"]
+          # The simulation and the benchmarks' texts and tables are derived from a seed.
+          files:
+            - "!$test"
+            - "!**/test/simulate/engine.go"
+            - "!**/cmd/internal/bench/library_texts.go"
+            - "!**/cmd/internal/bench/clients_tables.go"
           deny:
             - pkg: math/rand/v2
               desc: use crypto/rand, or take the source as a parameter

@@ -119,8 +119,8 @@ func checkLibraryWarning(t *testing.T, home, node string) {
 		t.Fatal(err)
 	}
 	defer o.close(t.Context())
-	g.warnOfLibraries(t.Context(), o.Client, []string{"handbok"})
-	if !strings.Contains(log.String(), `no library "handbok"`) {
+	g.warnOfLibraries(t.Context(), o.Client, []string{"hanbdook"})
+	if !strings.Contains(log.String(), `no library "hanbdook"`) {
 		t.Errorf("no warning of a misspelt library: %q", &log)
 	}
 }

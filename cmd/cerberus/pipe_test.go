@@ -127,7 +127,11 @@ func TestPipeSharedLines(t *testing.T) {
 	}
 	p := startPipe(t, "--node", n.URL, "--home", t.TempDir())
 	for line := range strings.Lines(string(lines)) {
-		var l struct{ Call, Result, Error json.RawMessage }
+		var l struct {
+			Call   json.RawMessage `json:"call"`
+			Result json.RawMessage `json:"result"`
+			Error  json.RawMessage `json:"error"`
+		}
 		if err := json.Unmarshal([]byte(line), &l); err != nil {
 			t.Fatal(err)
 		}

@@ -179,6 +179,6 @@ func fixModes(dir, executable string) error {
 		if name == filepath.Join(dir, executable) {
 			mode = 0o755
 		}
-		return os.Chmod(name, mode)
+		return os.Chmod(name, mode) //nolint:gosec // in our own temporary directory
 	})
 }

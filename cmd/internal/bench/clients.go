@@ -159,6 +159,7 @@ type child struct {
 
 // startChild starts a command that uses the Python and Node packages in the directory source.
 func (b *bench) startChild(ctx context.Context, source string, command []string) (*child, error) {
+	//nolint:gosec // the user chooses the Python interpreter
 	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
 	cmd.Dir, cmd.Stderr = source, b.log
 	cmd.Env = append(os.Environ(), "PYTHONPATH="+filepath.Join(source, "python"))

@@ -95,7 +95,9 @@ func (g *Gateway) Current(ctx context.Context, ref string) (*client.Brain, error
 }
 
 // reopen replaces an outdated Brain, unless another call has done so.
-func (g *Gateway) reopen(ctx context.Context, ref string, old *client.Brain) (*client.Brain, error) {
+func (g *Gateway) reopen(
+	ctx context.Context, ref string, old *client.Brain,
+) (*client.Brain, error) {
 	g.mu.Lock()
 	if s := g.brains[ref]; s != nil && s.brain == old {
 		s.brain = nil
@@ -126,8 +128,8 @@ func (g *Gateway) AllowsDevelopmentSetup() bool {
 	return g.development
 }
 
-// An attempt is a call to one version of a Brain. With an error, it reports whether it had an effect
-// that must not be repeated, such as a signed payment.
+// An attempt is a call to one version of a Brain. With an error, it reports whether it had an
+// effect that must not be repeated, such as a signed payment.
 type attempt func(b *client.Brain) (final bool, err error)
 
 // withBrain makes a call to the Brain ref, which must run module unless that is empty. If the open

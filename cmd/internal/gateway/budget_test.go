@@ -285,8 +285,8 @@ func TestAllowancePays(t *testing.T) {
 	}
 }
 
-// BenchmarkWarmQuestion compares the gateway with the Brain that it wraps, for a Brain with a price.
-// The two alternate, so that both see the same load.
+// BenchmarkWarmQuestion compares the gateway with the Brain that it wraps, for a Brain with a
+// price. The two alternate, so that both see the same load.
 func BenchmarkWarmQuestion(b *testing.B) {
 	r := newRig(b)
 	r.setPrice(1, "0.000001")

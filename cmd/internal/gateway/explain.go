@@ -10,8 +10,8 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 )
 
-// Explain returns an error as programs receive it, or nil for nil. The client's messages are written
-// for the command line; where their advice does not fit a program, the text has other advice.
+// Explain returns an error as programs receive it, or nil for nil. The client's messages are
+// written for the command line; where their advice does not fit a program, the text has other advice.
 func Explain(err error) *Error {
 	if err == nil {
 		return nil
@@ -58,7 +58,8 @@ func codeOf(err error, p client.Problem, kind Kind) string {
 
 // withoutKinds removes the prefixes of a message that kind and code already express.
 func withoutKinds(text string) string {
-	for _, kind := range []error{client.ErrUsage, client.ErrRefused, client.ErrPrice, client.ErrChanged} {
+	kinds := []error{client.ErrUsage, client.ErrRefused, client.ErrPrice, client.ErrChanged}
+	for _, kind := range kinds {
 		text = strings.TrimPrefix(text, kind.Error()+": ")
 	}
 	return text

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/internal/clock"
 )
 
 // waitPhase is the event that the client repeats while no node reports on a submitted task.
@@ -42,8 +43,8 @@ func (w *watchdog) event(e client.Event) {
 	case e.Phase != waitPhase:
 		w.since = time.Time{}
 	case w.since.IsZero():
-		w.since = time.Now()
-	case time.Since(w.since) >= w.patience:
+		w.since = clock.System()
+	case clock.System().Sub(w.since) >= w.patience:
 		w.err = fmt.Errorf("%w: the task was submitted and may be charged, but no node has answered "+
 			"for %s: %s", client.ErrUnreachable, w.patience, e.Detail)
 		w.cancel()

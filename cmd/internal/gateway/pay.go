@@ -11,6 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/internal/clock"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -184,7 +185,7 @@ type payers struct {
 func (p *payers) allowances(
 	ctx context.Context, c *client.Client, payer abi.Address, need typed.Amount,
 ) ([]client.Payment, error) {
-	now := time.Now()
+	now := clock.System()
 	p.mu.Lock()
 	list, fresh := p.list, now.Before(p.expires)
 	p.mu.Unlock()

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/rag"
+	"github.com/cerberus-host/cerberus/internal/clock"
 )
 
 // A Query is a question to a library.
@@ -130,7 +131,7 @@ func (g *Gateway) library(
 
 // AskLibrary searches a library that the caller has opened.
 func AskLibrary(ctx context.Context, library *client.Library, question string) (*Found, error) {
-	asked := time.Now()
+	asked := clock.System()
 	found, err := library.Ask(ctx, question)
 	if err != nil {
 		return nil, err

@@ -197,7 +197,11 @@ func TestFindOmitsClosedEntries(t *testing.T) {
 		{Name: "chat", LanguageModel: true},
 		{Name: "private", Kind: gateway.KindLibrary},
 		{Name: "handbook", Kind: gateway.KindLibrary},
-		{Name: "a"}, {Name: "b"}, {Name: "c"}, {Name: "d"}, {Name: "e"},
+		{Name: "a"},
+		{Name: "b"},
+		{Name: "c"},
+		{Name: "d"},
+		{Name: "e"},
 	}}
 	r, _ := connect(t, g, "handbook").call("find", `{"words":"anything"}`)
 	var got struct {
