@@ -1,0 +1,168 @@
+package blind
+
+import (
+	"crypto/hmac"
+	"crypto/sha256"
+	"crypto/sha3"
+	"encoding/binary"
+	"fmt"
+	"math/bits"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/fhe/rns"
+)
+
+const (
+	keyLabel  = "cerberus blinding key v1"
+	seedLabel = "cerberus blinding seed v1"
+	// errorCoins is the parameter of the centred binomial distribution of e, which then has a standard
+	// deviation of 3.24.
+	errorCoins = 21
+)
+
+// A Blinder blinds the outputs of one sealed Brain. It is safe for concurrent use.
+type Blinder struct {
+	*Scheme
+
+	table *rns.Table
+	key   []byte
+}
+
+// NewBlinder returns the Blinder for a model that ends with the given random bytes.
+func NewBlinder(s *Scheme, secret [KeyBytes]byte) (*Blinder, error) {
+	m, err := rns.NewModulus(s.params.Q(0))
+	if err != nil {
+		return nil, fmt.Errorf("prepare blinding: %w", err)
+	}
+	table, err := rns.NewTable(m, s.params.LogN())
+	if err != nil {
+		return nil, fmt.Errorf("prepare blinding: %w", err)
+	}
+	return &Blinder{Scheme: s, table: table, key: mac(secret[:], []byte(keyLabel))}, nil
+}
+
+func mac(key, message []byte) []byte {
+	h := hmac.New(sha256.New, key)
+	h.Write(message)
+	return h.Sum(nil)
+}
+
+// CheckZero returns [ErrZero] if [Blinder.Blind] would refuse the question's encryption of zero. It
+// cannot tell whether the plaintext is zero, and a client gains nothing from another one.
+func (b *Blinder) CheckZero(q *Question) error {
+	_, err := b.parseZero(q.Zero)
+	return err
+}
+
+func (b *Blinder) parseZero(data []byte) (fhe.Ciphertext, error) {
+	cts, err := fhe.ParseInput(b.params, zeroInput(), data)
+	if err != nil {
+		return fhe.Ciphertext{}, fmt.Errorf("%w: %w", ErrZero, err)
+	}
+	// With an a of its own choice, such as 0, a client would remove the mask from c1.
+	if !cts[0].Seeded {
+		return fhe.Ciphertext{}, fmt.Errorf("%w: it is not expanded from a seed", ErrZero)
+	}
+	return cts[0], nil
+}
+
+// Blind returns the answer to a question. The outputs are the encoded ciphertexts that the Plan
+// made of it, in the Plan's order. No error quotes them.
+func (b *Blinder) Blind(q *Question, outputs [][]byte) ([]byte, error) {
+	zero, err := b.parseZero(q.Zero)
+	if err != nil {
+		return nil, err
+	}
+	if len(outputs) != len(b.outputs) {
+		return nil, fmt.Errorf("%w: %d instead of %d", ErrShape, len(outputs), len(b.outputs))
+	}
+	for _, part := range zero.C {
+		b.forward(part.Limbs[0])
+	}
+	question := q.Digest()
+	answer := make([]byte, 0, b.answerBytes())
+	for i, o := range b.outputs {
+		c, err := fhe.ParseOutput(b.params, o.PlanOutput, outputs[i])
+		if err != nil {
+			return nil, fmt.Errorf("%w: %q is not the Plan's", ErrShape, o.Name)
+		}
+		u, e := b.sample(b.seed(question, o.Name, outputs[i]))
+		c1, kept := b.blind(o, c, zero, u, e)
+		if answer, err = rns.AppendPacked(answer, c1, b.params.Q(0)); err == nil {
+			answer, err = rns.AppendPacked(answer, kept, 1<<b.bits)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("encode the answer: %w", err)
+		}
+	}
+	return answer, nil
+}
+
+// seed returns the seed of u and e. It covers the output itself, so that a faulty run gets other
+// ones than a correct run of the same question.
+func (b *Blinder) seed(question abi.Digest, name string, output []byte) []byte {
+	c := abi.SumDigest(output)
+	d := abi.LabelledDigest(seedLabel, question[:], []byte(name), c[:])
+	return mac(b.key, d[:])
+}
+
+// sample expands a seed into the residues of u and e. Each coefficient takes 16 bytes of SHAKE128,
+// as two little-endian words: u is floor(3w/2^64) - 1 for the first, and e is the number of ones
+// in the lowest 21 bits of the second minus that in the highest 21. No branch depends on them.
+func (b *Blinder) sample(seed []byte) (u, e []uint64) {
+	m, n := b.table.Modulus(), b.params.N()
+	random := sha3.SumSHAKE128(seed, 16*n)
+	defer clear(random)
+	u, e = make([]uint64, n), make([]uint64, n)
+	for i := range n {
+		trit, _ := bits.Mul64(binary.LittleEndian.Uint64(random[16*i:]), 3)
+		u[i] = m.Sub(trit, 1)
+		coins := binary.LittleEndian.Uint64(random[16*i+8:])
+		e[i] = m.Sub(uint64(bits.OnesCount64(coins&(1<<errorCoins-1))),
+			uint64(bits.OnesCount64(coins>>(64-errorCoins))))
+	}
+	return u, e
+}
+
+// blind returns the new c1 and the kept numbers of an output. The polynomials of zero are
+// transformed. It overwrites c, u and e.
+func (b *Blinder) blind(o output, c, zero fhe.Ciphertext, u, e []uint64) (c1, kept []uint64) {
+	m := b.table.Modulus()
+	b.forward(u)
+	mask := make([]uint64, len(u))
+	for part := range c.C {
+		for i, z := range zero.C[part].Limbs[0] {
+			mask[i] = m.Mul(z, u[i])
+		}
+		b.inverse(mask)
+		limb := c.C[part].Limbs[0]
+		for i := range limb {
+			limb[i] = m.Add(m.Mul(o.gain, limb[i]), mask[i])
+		}
+	}
+	c0, c1 := c.C[0].Limbs[0], c.C[1].Limbs[0]
+	for i := range c1 {
+		c1[i] = m.Add(c1[i], e[i])
+	}
+	kept = make([]uint64, o.kept)
+	for j := range kept {
+		kept[j] = rescale(c0[j*o.stride], m.Value(), 1<<b.bits)
+	}
+	for _, secret := range [][]uint64{c0, mask, u, e} {
+		clear(secret)
+	}
+	return c1, kept
+}
+
+// The transforms fail only for a slice of another length than N, which the parsers have excluded.
+func (b *Blinder) forward(a []uint64) { _ = b.table.Forward(a) }
+func (b *Blinder) inverse(a []uint64) { _ = b.table.Inverse(a) }
+
+// rescale maps a residue modulo from to the nearest residue modulo to.
+func rescale(v, from, to uint64) uint64 {
+	hi, lo := bits.Mul64(v, to)
+	lo, carry := bits.Add64(lo, from/2, 0)
+	quotient, _ := bits.Div64(hi+carry, lo, from)
+	return quotient % to
+}

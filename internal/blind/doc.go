@@ -1,0 +1,24 @@
+// Package blind shortens the answers of a sealed Brain, so that they reveal a bounded number of bits
+// of its model, whatever keys and ciphertexts a client sends.
+//
+// With each question the client sends an encryption of zero (b, a) at level 0, where a is expanded
+// from a seed ([Scheme.EncryptZero]). For each output (c0, c1) a member ([Blinder.Blind])
+//
+//  1. multiplies the output by the gain, the largest integer that keeps its declared bound within
+//     0.47 q;
+//  2. adds (bu, au + e), with u ternary and e small, which makes c1 pseudorandom;
+//  3. keeps only those coefficients of c0 that determine the result: jN/2p for j < p if the slots
+//     have the period p, or coefficient 0 for a dot product;
+//  4. rounds them to their leading bits.
+//
+// The client decrypts the rest ([Scheme.Open]). A member uses integers only, and derives u and e
+// from a secret of the model and from everything that determines the output. All members therefore
+// return the same bytes, while two different outputs never share u, which would reveal their
+// difference.
+//
+// An answer has, for each output in order, the canonical bytes of c1 and then the kept numbers,
+// packed in the same way ([rns.AppendPacked]).
+//
+// Blinding does not prevent a client from copying a model with enough answers. The construction is
+// experimental, and its security argument is in docs/SEALED.md.
+package blind
