@@ -34,6 +34,9 @@ type Config struct {
 type Set struct {
 	*fhe.Choice
 
+	// CPU has the engines that never use another device, for Plans whose constants are secret.
+	// Config.Own is not among them, because its device is unknown.
+	CPU *fhe.Choice
 	// RunBytes is the estimate of the native engine; nil if the node does not have it.
 	RunBytes func(*fhe.Plan) (int64, error)
 	gpus     *gpus
@@ -46,13 +49,14 @@ func Open(ctx context.Context, cfg Config) (*Set, error) {
 	err := cfg.Metrics.Gauge("cerberus_engine_off",
 		"1 if an engine returned a wrong result and the next engine replaces it.",
 		func() float64 { return telemetry.Truth(gate.fault.Load() != nil || gpu.fault.Load() != nil) })
+	reference := fhe.FirstOf(nil, lattigo.New())
 	switch {
 	case err != nil:
 		return nil, err
 	case cfg.Own != nil:
-		return &Set{Choice: fhe.FirstOf(nil, cfg.Own)}, nil
+		return &Set{Choice: fhe.FirstOf(nil, cfg.Own), CPU: reference}, nil
 	case cfg.Choice == config.EngineReference:
-		return &Set{Choice: fhe.FirstOf(nil, lattigo.New())}, nil
+		return &Set{Choice: reference, CPU: reference}, nil
 	}
 	fast, err := native.New(native.Options{Cores: cfg.Cores})
 	if err != nil {
@@ -61,6 +65,7 @@ func Open(ctx context.Context, cfg Config) (*Set, error) {
 	e := &Set{RunBytes: fast.RunBytes}
 	e.Choice, err = gate.choose(ctx, namedEngine{fast, fast.Name() + "/" + string(fast.Path())},
 		lattigo.New(), cfg.Choice == config.EngineNative)
+	e.CPU = e.Choice
 	if err == nil && cfg.Choice == config.EngineCUDA {
 		err = e.openGPU(ctx, gpu, cfg)
 	}

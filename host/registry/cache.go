@@ -139,6 +139,16 @@ func (c *Cache[K, V]) Shrink() bool {
 	return c.bytes < before
 }
 
+// Remove evicts the value of a key, unless it is still being computed.
+func (c *Cache[K, V]) Remove(key K) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if el, ok := c.entries[key]; ok && entryOf[K, V](el).done {
+		c.bytes -= entryOf[K, V](el).bytes
+		c.drop(key)
+	}
+}
+
 func (c *Cache[K, V]) drop(key K) {
 	if el, ok := c.entries[key]; ok {
 		c.order.Remove(el)
