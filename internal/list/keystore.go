@@ -1,0 +1,124 @@
+package list
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+)
+
+const (
+	// KeyLifetime is how long new editions of a list use the same secret key. A client's question
+	// opens its key in all of them, and quotas count per secret key.
+	KeyLifetime = 30 * 24 * time.Hour
+
+	keyFormat = 1
+)
+
+// StoredKey is the record that an author keeps of a list, in HOME/lists/NAME.key.
+type StoredKey struct {
+	Key     *SecretKey
+	Created time.Time
+	// Edition is the number of the last edition that was built.
+	Edition uint64
+}
+
+// keyFile is the JSON form of a [StoredKey].
+type keyFile struct {
+	Format  int       `json:"format"`
+	Secret  []byte    `json:"secret"`
+	Created time.Time `json:"created"`
+	Edition uint64    `json:"edition"`
+}
+
+func keyPath(home, name string) string { return filepath.Join(home, "lists", name+".key") }
+
+// ReadKey returns the record of the list with a valid name, or [ErrNoKey] if there is none.
+func ReadKey(home, name string) (*StoredKey, error) {
+	path := keyPath(home, name)
+	data, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("%w: %s does not exist; use the --home that built the list, or run "+
+			"`cerberus list build` again", ErrNoKey, path)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read the list's secret key: %w", err)
+	}
+	stored, err := parseStoredKey(data)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return stored, nil
+}
+
+func parseStoredKey(data []byte) (*StoredKey, error) {
+	var f keyFile
+	err := json.Unmarshal(data, &f)
+	if f.Format > keyFormat {
+		return nil, fmt.Errorf("%w: its key file has format %d, but this binary reads format %d: "+
+			"install a newer release", ErrFormat, f.Format, keyFormat)
+	}
+	key, keyErr := ParseSecretKey(f.Secret)
+	if err != nil || keyErr != nil || f.Format != keyFormat {
+		return nil, fmt.Errorf("%w: its key file is corrupt; delete it and build the list again",
+			ErrFormat)
+	}
+	return &StoredKey{key, f.Created, f.Edition}, nil
+}
+
+// LoadKey returns the secret key with which an edition was built. It returns [ErrNoKey] if the
+// store does not have it.
+func LoadKey(home string, h *Header) (*SecretKey, error) {
+	stored, err := ReadKey(home, h.Name)
+	if err != nil {
+		return nil, err
+	}
+	if stored.Key.Public() != h.PublicKey {
+		return nil, fmt.Errorf("%w: edition %d of %q was built with another key than the one in %s; "+
+			"use the newest file, or run `cerberus list build` again", ErrNoKey, h.Edition, h.Name,
+			keyPath(home, h.Name))
+	}
+	return stored.Key, nil
+}
+
+// Expired reports whether a build at the time now needs a new key. A creation time far in the
+// future counts too, so that a wrong clock cannot extend a key's life for long.
+func (s *StoredKey) Expired(now time.Time) bool { return now.Sub(s.Created).Abs() >= KeyLifetime }
+
+// Save replaces the record of the list with a valid name. Only the user can read it.
+func (s *StoredKey) Save(home, name string) error {
+	path := keyPath(home, name)
+	data, err := json.Marshal(keyFile{keyFormat, s.Key.Bytes(), s.Created.UTC(), s.Edition})
+	if err == nil {
+		err = os.MkdirAll(filepath.Dir(path), 0o700)
+	}
+	if err == nil {
+		err = replaceFile(path, func(f *os.File) error {
+			_, err := f.Write(append(data, '\n'))
+			return err
+		})
+	}
+	if err != nil {
+		return fmt.Errorf("save the list's secret key: %w", err)
+	}
+	return nil
+}
+
+// replaceFile calls write with a new private file, and moves it to path if write succeeds.
+func replaceFile(path string, write func(*os.File) error) error {
+	f, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*.tmp")
+	if err != nil {
+		return err
+	}
+	defer func() { _ = os.Remove(f.Name()) }() // it is gone after the rename
+	if err = write(f); err == nil {
+		err = f.Sync()
+	}
+	if err = errors.Join(err, f.Close()); err != nil {
+		return err
+	}
+	return os.Rename(f.Name(), path)
+}
