@@ -18,6 +18,8 @@ type File struct {
 	book *workbook
 	// sheet is the name of the sheet that the user chose, or empty.
 	sheet string
+	// keepsLoneName is passed to the [Table] of a workbook.
+	keepsLoneName bool
 }
 
 // Open recognises the format of a file by its content. encoding is passed to [Decode]. sheet names
@@ -89,7 +91,7 @@ func (f *File) Table(example string, known func(name string) bool) (*Table, erro
 	if err != nil {
 		return nil, err
 	}
-	t := &Table{Sheet: s.name}
+	t := &Table{Sheet: s.name, keepsLoneName: f.keepsLoneName}
 	skip, names := findHeader(g.rows, known)
 	if err := t.fill(g.rows, skip, names, example); err != nil {
 		return nil, err

@@ -72,6 +72,9 @@ type Table struct {
 	Sheet string
 	// Hidden has the lines of the rows that the sheet hides or filters out. Rows includes them.
 	Hidden []int
+
+	// keepsLoneName keeps a row that repeats the header of a single column, see [OpenRows].
+	keepsLoneName bool
 }
 
 func largeTable() error {
@@ -92,27 +95,34 @@ func ReadTable(text, example string, known func(name string) bool) (*Table, erro
 	if len(text) > TableBytesMax {
 		return nil, largeTable()
 	}
-	t := new(Table)
-	from, separators := separatorsOf(text)
-	best, skip := 0, 0
-	for _, separator := range separators {
-		// What is wrong in the rows behind the header is told below.
-		rows, _ := (&cutter{text: text, at: from, separator: separator}).rows(headerSearch)
-		if at, names := findHeader(rows, known); names > best {
-			best, skip, t.Separator = names, at, separator
-		}
-	}
-	if best == 0 && len(separators) == 1 {
-		t.Separator = separators[0]
-	}
-	rows, err := (&cutter{text: text, at: from, separator: t.Separator}).rows(CellsMax)
+	c, header, names := newCutter(text, known)
+	rows, err := c.rows(CellsMax)
 	if err != nil {
 		return nil, err
 	}
-	if err := t.fill(rows, skip, best, example); err != nil {
+	t := &Table{Separator: c.separator}
+	if err := t.fill(rows, header, names, example); err != nil {
 		return nil, err
 	}
 	return t, nil
+}
+
+// newCutter returns a cutter at the first row of a text, for the separator that yields the most
+// known column names. header and names are the results of [findHeader].
+func newCutter(text string, known func(name string) bool) (c *cutter, header, names int) {
+	from, separators := separatorsOf(text)
+	c = &cutter{text: text, at: from}
+	for _, separator := range separators {
+		// The caller reports errors in the rows after the header.
+		rows, _ := (&cutter{text: text, at: from, separator: separator}).rows(headerSearch)
+		if at, found := findHeader(rows, known); found > names {
+			names, header, c.separator = found, at, separator
+		}
+	}
+	if names == 0 && len(separators) == 1 {
+		c.separator = separators[0]
+	}
+	return c, header, names
 }
 
 // separatorsOf returns the separators that a text can have, and the offset of its first row.
@@ -161,22 +171,32 @@ func (t *Table) fill(rows [][]Cell, header, names int, example string) error {
 		return manyCells()
 	}
 	for _, row := range rows[header+1:] {
-		if row = trimmed(row); same(row, t.Columns) || filled(row) == 0 {
-			continue
+		if row = t.complete(row); row != nil {
+			t.Rows = append(t.Rows, row)
 		}
-		if row[0].inSheet && filled(row[:min(len(row), len(t.Columns))]) == 0 {
-			continue // a note beside the table
-		}
-		for len(row) < len(t.Columns) {
-			blank := Cell{Line: row[0].Line, Column: row[0].Column, inSheet: row[0].inSheet}
-			if blank.inSheet {
-				blank.Column = int32(len(row) + 1)
-			}
-			row = append(row, blank)
-		}
-		t.Rows = append(t.Rows, row)
 	}
 	return nil
+}
+
+// complete returns a row with a cell for each column, or nil if the row is not data.
+func (t *Table) complete(row []Cell) []Cell {
+	if row = trimmed(row); filled(row) == 0 {
+		return nil
+	}
+	if same(row, t.Columns) && (!t.keepsLoneName || filled(row) > 1) {
+		return nil
+	}
+	if row[0].inSheet && filled(row[:min(len(row), len(t.Columns))]) == 0 {
+		return nil // a note beside the table
+	}
+	for len(row) < len(t.Columns) {
+		blank := Cell{Line: row[0].Line, Column: row[0].Column, inSheet: row[0].inSheet}
+		if blank.inSheet {
+			blank.Column = int32(len(row) + 1)
+		}
+		row = append(row, blank)
+	}
+	return row
 }
 
 // titles reports whether rows can be titles above a header: each has fewer cells than that.
@@ -243,24 +263,33 @@ func (c *cutter) rows(limit int) ([][]Cell, error) {
 			c.at++
 			continue
 		}
-		var row []Cell
-		for more := true; more; {
-			cell, err := c.cell()
-			if err != nil {
-				return rows, err
-			}
-			row = append(row, cell)
-			if c.cells++; c.cells > CellsMax {
-				return nil, manyCells()
-			}
-			more = c.at < len(c.text) && c.text[c.at] != '\n'
-			c.at++ // what stands between cells, or the line's end
+		row, err := c.row()
+		if err != nil {
+			return rows, err
 		}
 		if filled(row) > 0 {
 			rows = append(rows, row)
 		}
 	}
 	return rows, nil
+}
+
+// row returns the cells up to the end of the line.
+func (c *cutter) row() ([]Cell, error) {
+	var row []Cell
+	for more := true; more; {
+		cell, err := c.cell()
+		if err != nil {
+			return nil, err
+		}
+		row = append(row, cell)
+		if c.cells++; c.cells > CellsMax {
+			return nil, manyCells()
+		}
+		more = c.at < len(c.text) && c.text[c.at] != '\n'
+		c.at++ // the separator, or the line's end
+	}
+	return row, nil
 }
 
 // cell reads a cell, up to the separator or the line's end. It is quoted only if nothing but spaces
