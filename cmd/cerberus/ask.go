@@ -58,6 +58,8 @@ type askFlags struct {
 	local   bool
 	library libraryFlags
 	pay     paymentFlags
+	// author is the address that must have signed a seal; zero for the one of first use.
+	author abi.Address
 }
 
 func newAsk(g *globals) *cobra.Command {
@@ -86,12 +88,14 @@ func newAsk(g *globals) *cobra.Command {
 	g.addDevelopment(c)
 	f.pay.add(c)
 	f.library.add(c)
+	c.Flags().Var(authorFlag{&f.author}, "author", "address that must have signed the seal")
 	groupFlags(c,
 		flagGroup{"Verification Flags", []string{"allow-development-setup", "accept-new"}},
 		flagGroup{"Table Flags", []string{
 			"row", "ignore", "column", "sheet", "encoding", "decimal", "strict",
 		}},
 		flagGroup{"Library Flags", libraryOnly()},
+		flagGroup{"Seal Flags (experimental)", []string{"author", "one-node"}},
 	)
 	return c
 }
@@ -222,6 +226,21 @@ func (g *globals) askOnce(
 	o.progress.done()
 	return g.printAnswer(brain, answer.Result)
 }
+
+// authorFlag is the value of --author.
+type authorFlag struct{ address *abi.Address }
+
+// Set implements pflag.Value.
+func (f authorFlag) Set(text string) (err error) {
+	*f.address, err = abi.ParseAddress(text)
+	return err
+}
+
+// String implements pflag.Value.
+func (authorFlag) String() string { return "" }
+
+// Type implements pflag.Value.
+func (authorFlag) Type() string { return "ADDRESS" }
 
 // attestFlag is the flag of the commands that ask.
 type attestFlag struct {

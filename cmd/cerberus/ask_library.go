@@ -29,15 +29,13 @@ func (f *libraryFlags) add(c *cobra.Command) {
 	c.Flags().BoolVar(&f.NoDownload, "no-download", false,
 		"always search on the nodes; never download the texts")
 	c.Flags().BoolVar(&f.OneNode, "one-node", false,
-		"accept one node's signature where two signed before")
+		"accept one node's signature for a sealed Brain, list or library")
 	f.answer.add(c)
 }
 
 // libraryOnly and brainOnly are the names of the flags that mean nothing to the other.
 func libraryOnly() []string {
-	return []string{
-		"no-download", "one-node", "answer-with", "model", "prompt-bytes", "answer-elsewhere",
-	}
+	return []string{"no-download", "answer-with", "model", "prompt-bytes", "answer-elsewhere"}
 }
 
 func brainOnly() []string {

@@ -51,17 +51,17 @@ func (g *globals) openBrain(
 	opts.AcceptNew = g.accept
 	o.gateway, err = gateway.New(o.Client, gateway.Options{
 		Open: opts, Budget: gateway.Unlimited, Language: userLanguage(),
-		Confirm: func(ctx context.Context, b *client.Brain, questions int, limited bool) error {
+		Confirm: func(ctx context.Context, b gateway.Priced, questions int, limited bool) error {
 			if !limited {
 				o.progress.done()
 				if err := g.askToPay(b, questions); err != nil {
 					return err
 				}
 			}
-			if b.Manifest().IsLanguage() { // vouchers need no bond
+			if b.Brain == nil || b.Brain.Manifest().IsLanguage() { // vouchers need no bond
 				return nil
 			}
-			return g.noticeBonds(ctx, o, b.Price())
+			return g.noticeBonds(ctx, o, b.Price)
 		},
 	})
 	if err != nil {
@@ -71,13 +71,13 @@ func (g *globals) openBrain(
 }
 
 // askToPay asks somebody at the terminal about the price.
-func (g *globals) askToPay(brain *client.Brain, questions int) error {
-	costs := fmt.Sprintf("a question to %s costs %s units", plain(brain.Name()), plain(brain.Price()))
-	if brain.Manifest().IsLanguage() {
+func (g *globals) askToPay(p gateway.Priced, questions int) error {
+	costs := fmt.Sprintf("a question to %s costs %s units", plain(p.Name), plain(p.Price))
+	if p.Brain != nil && p.Brain.Manifest().IsLanguage() {
 		costs = fmt.Sprintf("each block of %d tokens of %s costs %s units", blockTokens,
-			plain(brain.Name()), plain(brain.Price()))
+			plain(p.Name), plain(p.Price))
 	} else if questions > 1 {
-		price, err := typed.ParseAmount(brain.Price())
+		price, err := typed.ParseAmount(p.Price)
 		if err != nil {
 			return fmt.Errorf("%w: invalid price: %w", client.ErrVerification, err)
 		}
@@ -88,7 +88,7 @@ func (g *globals) askToPay(brain *client.Brain, questions int) error {
 	}
 	in, ok := g.in.(*os.File)
 	if !ok || !term.IsTerminal(int(in.Fd())) {
-		return refuse("to accept, rerun with --max-price " + plain(brain.Price()))
+		return refuse("to accept, rerun with --max-price " + plain(p.Price))
 	}
 	fmt.Fprintf(g.err, "%s. Pay? [y/N] ", costs)
 	line, err := bufio.NewReader(io.LimitReader(in, 1<<10)).ReadString('\n')

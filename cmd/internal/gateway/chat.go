@@ -94,7 +94,7 @@ func (g *Gateway) load(ctx context.Context, c Conversation) error {
 	}
 	var p client.Payment
 	if !c.Local {
-		if p, err = g.directPayment(ctx, b, 1, nil); err != nil {
+		if p, err = g.Payment(ctx, priced(b), 1, nil); err != nil {
 			return err
 		}
 		p.Budget = g.announce(g.budget, func() context.Context { return *s.call.Load() })

@@ -172,9 +172,9 @@ func errPayers() error {
 func errNoAllowance(brain, price string, key abi.Address) error {
 	return &Error{
 		Kind: KindRefused, Code: CodeAllowance, causes: []error{client.ErrPrice, client.ErrRefused},
-		Text: fmt.Sprintf("Brain %s costs %s units, and this key has no allowance; the owner of an "+
-			"account can give one with `cerberus account allow %s --monthly UNITS --max-price %[2]s`",
-			brain, price, key),
+		Text: fmt.Sprintf("a question to %s costs %s units, and this key has no allowance; the owner "+
+			"of an account can give one with `cerberus account allow %s --monthly UNITS "+
+			"--max-price %[2]s`", brain, price, key),
 		Values: map[string]string{"brain": brain, "price": price, "key": key.String()},
 	}
 }

@@ -28,9 +28,9 @@ type Options struct {
 	Patience time.Duration
 	// Language is the BCP 47 tag of the language for an author's texts; empty means English.
 	Language string
-	// Confirm, if not nil, can refuse to pay for a number of questions to a Brain with a price.
+	// Confirm, if not nil, can refuse to pay for a number of questions that have a price.
 	// limited reports whether the options, an allowance or the caller have set a price limit.
-	Confirm func(ctx context.Context, b *client.Brain, questions int, limited bool) error
+	Confirm func(ctx context.Context, p Priced, questions int, limited bool) error
 }
 
 // A Gateway asks the Brains and libraries of one client. It is safe for concurrent use.

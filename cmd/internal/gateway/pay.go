@@ -25,21 +25,32 @@ type Consent struct {
 	Price string
 }
 
+// Priced is a Brain or a list, with the price of a question.
+type Priced struct {
+	// Price is in units; empty if questions are free.
+	Name, Price string
+	// Brain is nil for a list.
+	Brain *client.Brain
+}
+
+func priced(b *client.Brain) Priced { return Priced{b.Name(), b.Price(), b} }
+
 // Pay returns b with a payer and a price limit, for a caller that uses the Brain itself. It fails
 // unless the budget covers the number of questions now, but reserves nothing: each task or voucher
 // is taken from the budget when it is signed. consent may be nil.
 func (g *Gateway) Pay(
 	ctx context.Context, b *client.Brain, questions int, consent *Consent,
 ) (*client.Brain, error) {
-	p, err := g.directPayment(ctx, b, questions, consent)
+	p, err := g.Payment(ctx, priced(b), questions, consent)
 	if err != nil {
 		return nil, err
 	}
 	return b.Paying(p)
 }
 
-func (g *Gateway) directPayment(
-	ctx context.Context, b *client.Brain, questions int, consent *Consent,
+// Payment is [Gateway.Pay] for a caller that opens the Brain or the list itself.
+func (g *Gateway) Payment(
+	ctx context.Context, b Priced, questions int, consent *Consent,
 ) (client.Payment, error) {
 	p, r, err := g.payment(ctx, b, questions, consent)
 	if err == nil {
@@ -53,7 +64,7 @@ func (g *Gateway) directPayment(
 func (g *Gateway) reserve(
 	ctx context.Context, b *client.Brain, questions int, consent *Consent,
 ) (*client.Brain, *reservation, error) {
-	p, r, err := g.payment(ctx, b, questions, consent)
+	p, r, err := g.payment(ctx, priced(b), questions, consent)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -66,11 +77,11 @@ func (g *Gateway) reserve(
 
 // payment decides who pays how much, and reserves the price of a number of questions.
 func (g *Gateway) payment(
-	ctx context.Context, b *client.Brain, questions int, consent *Consent,
+	ctx context.Context, b Priced, questions int, consent *Consent,
 ) (p client.Payment, _ *reservation, err error) {
-	price, err := parsePrice(b.Price())
+	price, err := parsePrice(b.Price)
 	if err != nil {
-		return p, nil, fmt.Errorf("%w: the price of Brain %s: %w", client.ErrVerification, b.Name(), err)
+		return p, nil, fmt.Errorf("%w: the price of %s: %w", client.ErrVerification, b.Name, err)
 	}
 	if price > 0 {
 		if p, err = g.terms(ctx, b, price, questions, consent); err != nil {
@@ -84,7 +95,7 @@ func (g *Gateway) payment(
 	case price > limit:
 		questions = 0 // the client refuses the price, and that is the error to report
 	case !g.budget.unlimited:
-		p.MaxPrice = b.Price() // the cluster may charge up to the signed limit if the price rises
+		p.MaxPrice = b.Price // the cluster may charge up to the signed limit if the price rises
 	}
 	r, err := g.budget.reserve(price, questions)
 	if err != nil {
@@ -117,9 +128,9 @@ func (a announcing) Take(amount typed.Amount) error {
 	return err
 }
 
-// terms returns the payer and the price limit for a Brain with a price.
+// terms returns the payer and the price limit for questions with a price.
 func (g *Gateway) terms(
-	ctx context.Context, b *client.Brain, price typed.Amount, questions int, consent *Consent,
+	ctx context.Context, b Priced, price typed.Amount, questions int, consent *Consent,
 ) (client.Payment, error) {
 	p := g.options.Open.Payment
 	if p.MaxPrice == "" || g.options.AllowanceOnly {
@@ -132,7 +143,7 @@ func (g *Gateway) terms(
 		case err != nil:
 			return p, err
 		case len(found) == 0 && g.options.AllowanceOnly:
-			return p, errNoAllowance(b.Name(), b.Price(), g.client.Address())
+			return p, errNoAllowance(b.Name, b.Price, g.client.Address())
 		case consent != nil && !g.options.AllowanceOnly:
 			if len(found) == 1 && covers(found[0], price) {
 				p.Payer = found[0].Payer
@@ -152,7 +163,7 @@ func (g *Gateway) terms(
 			return p, err
 		}
 	}
-	p.MaxPrice = cmp.Or(p.MaxPrice, b.Price())
+	p.MaxPrice = cmp.Or(p.MaxPrice, b.Price)
 	return p, nil
 }
 

@@ -86,7 +86,7 @@ func (g *Gateway) bind(ctx context.Context, w rag.Writer) (rag.Writer, error) {
 		return nil, err
 	}
 	options := g.options.Open
-	if options.Payment, err = g.directPayment(ctx, b, 1, nil); err != nil {
+	if options.Payment, err = g.Payment(ctx, priced(b), 1, nil); err != nil {
 		return nil, err
 	}
 	return &rag.Brain{Name: writer.Name, Client: g.client, Options: options}, nil
