@@ -4,7 +4,8 @@
 // A [Shelf] loads a collection when it is published or first requested. It recomputes the
 // hints and opens every row, so the data that it serves is known to match the header. The
 // cache has a memory limit. It evicts collections that were replaced or have been idle for ten
-// minutes.
+// minutes. The table of a sealed list is served in the same way, as a collection that has rows to
+// fetch and nothing to search.
 //
 // Package service decides from the replicated state who may ask and which collections are
 // published.

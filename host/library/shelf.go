@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"runtime"
 	"slices"
 	"sync"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe/scan"
+	"github.com/cerberus-host/cerberus/internal/list"
 	"github.com/cerberus-host/cerberus/library"
 )
 
@@ -61,7 +63,8 @@ type Shelf struct {
 
 // volume is a collection in memory. done is closed when tables or err are set.
 type volume struct {
-	header *library.Header
+	// read checks the parts against the header and builds the tables.
+	read   func() (*library.Tables, error)
 	bytes  int64
 	done   chan struct{}
 	tables *library.Tables
@@ -132,6 +135,9 @@ func (s *Shelf) Answer(
 	if fetch {
 		table = v.tables.Fetch
 	}
+	if table == nil {
+		return nil, fmt.Errorf("%w: a sealed list cannot be searched", ErrQuestion)
+	}
 	answers, err := table.Answer(ctx, questions...)
 	if errors.Is(err, scan.ErrQuestion) {
 		return nil, fmt.Errorf("%w: each has %d bytes", ErrQuestion, table.Shape().QuestionBytes())
@@ -181,11 +187,7 @@ func (s *Shelf) Bytes() int64 {
 func (s *Shelf) Held() []abi.Digest {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	var list []abi.Digest
-	for d := range s.volumes {
-		list = append(list, d)
-	}
-	return list
+	return slices.Collect(maps.Keys(s.volumes))
 }
 
 func (s *Shelf) dropLocked(digest abi.Digest) {
@@ -201,11 +203,11 @@ func (s *Shelf) open(ctx context.Context, digest abi.Digest) (*volume, error) {
 	v, ok := s.volumes[digest]
 	s.mu.Unlock()
 	if !ok {
-		h, err := s.Header(ctx, digest)
+		described, err := s.describe(ctx, digest)
 		if err != nil {
 			return nil, err
 		}
-		if v, err = s.begin(digest, h); err != nil {
+		if v, err = s.begin(digest, described); err != nil {
 			return nil, err
 		}
 	}
@@ -224,8 +226,27 @@ func (s *Shelf) open(ctx context.Context, digest abi.Digest) (*volume, error) {
 	return v, v.err
 }
 
+// describe returns the unloaded volume of a library's or a list's header.
+func (s *Shelf) describe(ctx context.Context, digest abi.Digest) (*volume, error) {
+	text, err := s.cfg.Blobs.ReadAll(ctx, digest, max(library.HeaderBytesMax, list.HeaderBytesMax))
+	if err != nil {
+		return nil, fmt.Errorf("read the header: %w", err)
+	}
+	if list.IsFile(text) {
+		return s.describeList(text)
+	}
+	h, err := library.ParseHeader(string(text))
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrRefused, err)
+	}
+	return &volume{
+		read:  func() (*library.Tables, error) { return s.read(h) },
+		bytes: h.SearchShape().TableBytes() + h.FetchShape().TableBytes(),
+	}, nil
+}
+
 // begin makes room for a collection and loads it beside the caller.
-func (s *Shelf) begin(digest abi.Digest, h *library.Header) (*volume, error) {
+func (s *Shelf) begin(digest abi.Digest, v *volume) (*volume, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if v, ok := s.volumes[digest]; ok {
@@ -243,10 +264,7 @@ func (s *Shelf) begin(digest abi.Digest, h *library.Header) (*volume, error) {
 	if waiting >= WaitingMax {
 		return nil, ErrLoading
 	}
-	v := &volume{
-		header: h, done: make(chan struct{}), asked: s.cfg.Now(),
-		bytes: h.SearchShape().TableBytes() + h.FetchShape().TableBytes(),
-	}
+	v.done, v.asked = make(chan struct{}), s.cfg.Now()
 	if err := s.makeRoomLocked(v.bytes); err != nil {
 		return nil, err
 	}
@@ -298,7 +316,7 @@ func (s *Shelf) makeRoomLocked(bytes int64) error {
 func (s *Shelf) load(digest abi.Digest, v *volume) {
 	s.loads <- struct{}{}
 	defer func() { <-s.loads }()
-	tables, err := s.read(v.header)
+	tables, err := v.read()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	v.tables, v.err = tables, err
@@ -326,7 +344,8 @@ func (s *Shelf) read(h *library.Header) (*library.Tables, error) {
 
 // refused tells a wrong collection from a blob that cannot be read now.
 func refused(err error) error {
-	if errors.Is(err, library.ErrFormat) || errors.Is(err, scan.ErrVector) {
+	if errors.Is(err, library.ErrFormat) || errors.Is(err, list.ErrFormat) ||
+		errors.Is(err, scan.ErrVector) {
 		return fmt.Errorf("%w: %w", ErrRefused, err)
 	}
 	return err
