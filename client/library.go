@@ -6,6 +6,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/library"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
 // LibraryOptions steer [Client.Library].
@@ -27,20 +28,11 @@ type LibraryOptions struct {
 // Library is one version of a published collection of texts, ready to be asked. It is safe for
 // concurrent use.
 type Library struct {
-	client *Client
-	opts   LibraryOptions
-	// cluster is the cluster's id in hex.
-	cluster string
-	record  libraryRecord
-	header  *library.Header
-	// nodes have signed the header. The first of those that answer does the work.
-	nodes []*libraryNode
-	// alone says why there is one node only.
-	alone string
+	servedTable
 
-	// mu guards what is made at the first question.
-	mu    ctxMutex
-	state libraryState
+	opts   LibraryOptions
+	header *library.Header
+	// model and parts are made at the first question, and guarded by mu.
 	model *libraryModel
 	parts *libraryParts
 }
@@ -63,12 +55,22 @@ func (c *Client) Library(
 	if err != nil {
 		return nil, err
 	}
-	l := &Library{client: c, opts: opts, cluster: conn.cluster, mu: newCtxMutex()}
-	if err := l.meet(ctx, name, conn.id); err != nil {
+	l := &Library{opts: opts, servedTable: servedTable{
+		client: c, cluster: conn.cluster, clusterID: conn.id, oneNode: opts.OneNode, mu: newCtxMutex(),
+	}}
+	read := func(resp *cerberusv1.GetLibraryResponse) (*libraryRecord, error) {
+		record, header, err := readRecord(l.cluster, name, resp)
+		if len(l.nodes) == 0 { // Later nodes must sign the same digest.
+			l.header = header
+		}
+		return record, err
+	}
+	if err := l.meet(ctx, greeting{&cerberusv1.GetLibraryRequest{Name: name}, read}); err != nil {
 		return nil, err
 	}
-	if err := l.pin(); err != nil {
+	if err := l.pin(opts.AcceptNew); err != nil {
 		return nil, err
 	}
+	l.blobs = l.header.Blobs()
 	return l, nil
 }

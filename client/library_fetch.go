@@ -52,7 +52,7 @@ func (l *Library) askNodes(
 	rows := &fetchedRows{scores: scores}
 	rows.numbers = rowsOf(q.words.Combine(scores), q.words.Words(), parts.index, l.header.Rows)
 	for numbers := range slices.Chunk(rows.numbers, rowsOfCall) {
-		from, data, err := l.fetch(ctx, parts, numbers, cost)
+		from, data, err := l.fetch(ctx, parts.fetch, numbers, cost)
 		if err != nil {
 			return nil, err
 		}
@@ -100,9 +100,9 @@ func (l *Library) noAnswer(err error) error {
 	return fmt.Errorf("%w: %s signed an invalid answer: %w", ErrVerification, l.nodes[0], err)
 }
 
-// fetch reads rows of texts, in one call. What is no row comes back as nothing.
-func (l *Library) fetch(
-	ctx context.Context, parts *libraryParts, rows []int, cost *trafficSum,
+// fetch reads up to rowsOfCall rows in one call. An invalid answer yields an empty row.
+func (l *servedTable) fetch(
+	ctx context.Context, asker *scan.Asker, rows []int, cost *trafficSum,
 ) (from *libraryNode, data [rowsOfCall][]byte, err error) {
 	req := &cerberusv1.ScanRequest{
 		HeaderDigest: l.record.digest[:], Table: cerberusv1.ScanTable_SCAN_TABLE_FETCH,
@@ -116,9 +116,9 @@ func (l *Library) fetch(
 		}
 	}()
 	for i, row := range rows {
-		one := make([]int32, l.header.Rows)
+		one := make([]int32, asker.Shape().Numbers)
 		one[row] = 1
-		if questions[i], err = parts.fetch.Ask(one); err != nil {
+		if questions[i], err = asker.Ask(one); err != nil {
 			return nil, data, fmt.Errorf("encrypt a row index: %w", err)
 		}
 		req.Questions = append(req.Questions, questions[i].Bytes())

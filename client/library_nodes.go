@@ -26,6 +26,40 @@ const (
 	greetPatience = 30 * time.Second
 )
 
+// servedTable is the state that libraries and sealed lists share: the nodes that vouch for a header
+// and fetch rows privately, and the cache of the blobs that the header names.
+type servedTable struct {
+	client *Client
+	// cluster is clusterID in hex.
+	cluster   string
+	clusterID [clusterIDBytes]byte
+	isList    bool
+	oneNode   bool
+	record    libraryRecord
+	blobs     []library.Blob
+	// nodes have signed the header. The first of those that answer does the work.
+	nodes []*libraryNode
+	// alone says why there is one node only.
+	alone string
+
+	mu    ctxMutex
+	state libraryState
+}
+
+// noun names the kind of table in messages.
+func (l *servedTable) noun() string {
+	if l.isList {
+		return "list"
+	}
+	return "library"
+}
+
+// greeting is the request for a node's signature of a header, and the check of the response.
+type greeting struct {
+	request *cerberusv1.GetLibraryRequest
+	read    func(*cerberusv1.GetLibraryResponse) (*libraryRecord, error)
+}
+
 // libraryNode is a node that has signed a library's header.
 type libraryNode struct {
 	address abi.Address
@@ -43,9 +77,9 @@ type candidate struct {
 }
 
 // meet finds nodes that sign the same header: two of them, if there are two.
-func (l *Library) meet(ctx context.Context, name string, cluster [clusterIDBytes]byte) error {
+func (l *servedTable) meet(ctx context.Context, g greeting) error {
 	wanted := signersWanted
-	if l.opts.OneNode {
+	if l.oneNode {
 		wanted = 1
 		l.alone = "no other was asked"
 	}
@@ -57,7 +91,7 @@ func (l *Library) meet(ctx context.Context, name string, cluster [clusterIDBytes
 				continue
 			}
 			tried[at.url] = true
-			err := l.greet(ctx, at, name, cluster)
+			err := l.greet(ctx, at, g)
 			switch {
 			case err == nil:
 			case ctx.Err() != nil:
@@ -89,7 +123,7 @@ func (l *Library) meet(ctx context.Context, name string, cluster [clusterIDBytes
 	case len(against) > 0:
 		return explain(fmt.Errorf("%w; no question was sent. To trust %s alone, retry with --one-node",
 			errors.Join(against...), l.nodes[0]),
-			ProblemOneNode, "library", name, "node", l.nodes[0].url)
+			ProblemOneNode, l.noun(), g.request.GetName(), "node", l.nodes[0].url)
 	case len(away) > 0:
 		l.alone = errors.Join(away...).Error()
 	default:
@@ -99,7 +133,7 @@ func (l *Library) meet(ctx context.Context, name string, cluster [clusterIDBytes
 }
 
 // has reports whether a node has signed already.
-func (l *Library) has(node abi.Address) bool {
+func (l *servedTable) has(node abi.Address) bool {
 	return slices.ContainsFunc(l.nodes, func(n *libraryNode) bool { return n.address == node })
 }
 
@@ -149,23 +183,22 @@ func (c *Client) listed(ctx context.Context) ([]candidate, error) {
 	return list, nil
 }
 
-// greet asks one node for the library, and adds it to those that have signed.
-func (l *Library) greet(
-	ctx context.Context, at candidate, name string, cluster [clusterIDBytes]byte,
-) error {
-	calls, err := l.client.libraryCalls(at.url, cluster)
+// greet asks one node for its signature, and adds it to those that have signed.
+func (l *servedTable) greet(ctx context.Context, at candidate, g greeting) error {
+	what := l.noun() + " " + g.request.GetName()
+	calls, err := l.client.libraryCalls(at.url, l.clusterID)
 	if err != nil {
 		return err
 	}
 	ctx, stop := context.WithTimeout(ctx, greetPatience)
 	defer stop()
-	resp, err := calls.GetLibrary(ctx, &cerberusv1.GetLibraryRequest{Name: name})
+	resp, err := calls.GetLibrary(ctx, g.request)
 	if err != nil {
-		return wrapRPC("find library "+name+" at "+at.url, err)
+		return wrapRPC("find "+what+" at "+at.url, err)
 	}
-	record, header, err := readRecord(l.cluster, name, resp)
+	record, err := g.read(resp)
 	if err != nil {
-		return fmt.Errorf("%w: the response of %s for library %s: %w", ErrVerification, at.url, name, err)
+		return fmt.Errorf("%w: the response of %s for %s: %w", ErrVerification, at.url, what, err)
 	}
 	n := &libraryNode{address: abi.Address(resp.GetNode()), url: at.url, calls: calls}
 	switch {
@@ -174,7 +207,7 @@ func (l *Library) greet(
 	case l.has(n.address):
 		return nil
 	case len(l.nodes) == 0:
-		l.record, l.header = *record, header
+		l.record = *record
 	case *record != l.record:
 		return fmt.Errorf("%w: %s has %s; %s has %s", ErrVerification, l.nodes[0], l.record, n, record)
 	}

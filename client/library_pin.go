@@ -28,7 +28,7 @@ func (c *Client) readLibraryPins() (map[string]libraryPin, error) {
 }
 
 // pin holds what the nodes have signed against what was there before, and remembers it.
-func (l *Library) pin() error {
+func (l *servedTable) pin(acceptNew bool) error {
 	c, r := l.client, l.record
 	c.lockMu.Lock()
 	defer c.lockMu.Unlock()
@@ -37,17 +37,20 @@ func (l *Library) pin() error {
 		return err
 	}
 	key := l.cluster + "/" + r.name
+	if l.isList { // A library can have had the same name.
+		key = l.cluster + "/lists/" + r.name
+	}
 	now := libraryPin{Author: r.author, Serial: r.serial, Header: r.digest, Nodes: len(l.nodes)}
 	if old, seen := pins[key]; seen {
-		if !l.opts.AcceptNew {
+		if !acceptNew {
 			if err := old.allows(r); err != nil {
 				return old.problem(r, err)
 			}
 		}
-		if old.Nodes > now.Nodes && !l.opts.OneNode {
-			return explain(fmt.Errorf("%w: %d nodes signed library %s before, but only %s does now: %s. To "+
-				"trust it alone, retry with --one-node", ErrRefused, old.Nodes, r.name, l.nodes[0],
-				l.alone), ProblemOneNode, "library", r.name, "node", l.nodes[0].url)
+		if old.Nodes > now.Nodes && !l.oneNode {
+			return explain(fmt.Errorf("%w: %d nodes signed %s %s before, but only %s does now: %s. To "+
+				"trust it alone, retry with --one-node", ErrRefused, old.Nodes, l.noun(), r.name,
+				l.nodes[0], l.alone), ProblemOneNode, l.noun(), r.name, "node", l.nodes[0].url)
 		}
 		now.Nodes = max(now.Nodes, old.Nodes)
 		if now == old {

@@ -10,7 +10,8 @@ import (
 	"github.com/cerberus-host/cerberus/library"
 )
 
-// libraryState is what the client remembers of one version of a library, in the store's cache.
+// libraryState is what the client remembers of one version of a library or a list, in the store's
+// cache.
 type libraryState struct {
 	Header abi.Digest `json:"header"`
 	// Blobs are those in the cache that the header names.
@@ -21,20 +22,22 @@ type libraryState struct {
 	Spent int64 `json:"spent"`
 }
 
-func (l *Library) stateName() string {
+func (l *servedTable) stateName() string {
+	if l.isList {
+		return "cache/lists/" + l.cluster + "/" + l.record.name + ".json"
+	}
 	return "cache/libraries/" + l.cluster + "/" + l.record.name + ".json"
 }
 
 // readState reads the state of this version. That of another one ends, with its blobs.
-func (l *Library) readState() error {
+func (l *servedTable) readState() error {
 	var s libraryState
 	if raw, err := l.client.store.Read(l.stateName()); err == nil {
 		_ = json.Unmarshal(raw, &s) // a cache: what is damaged is made again
 	}
 	if s.Header != l.record.digest {
-		all := l.header.Blobs()
 		for _, old := range s.Blobs {
-			if slices.ContainsFunc(all, func(b library.Blob) bool { return b.Digest == old }) {
+			if slices.ContainsFunc(l.blobs, func(b library.Blob) bool { return b.Digest == old }) {
 				continue
 			}
 			if err := l.client.store.Remove(cacheName(old)); err != nil {
@@ -48,16 +51,16 @@ func (l *Library) readState() error {
 }
 
 // keepState writes what the client remembers. l.mu is held.
-func (l *Library) keepState() error {
+func (l *servedTable) keepState() error {
 	raw, err := json.MarshalIndent(l.state, "", "  ")
 	if err != nil {
-		return fmt.Errorf("write the state of library %s: %w", l.record.name, err)
+		return fmt.Errorf("write the state of %s %s: %w", l.noun(), l.record.name, err)
 	}
 	return l.client.store.Write(l.stateName(), append(raw, '\n'))
 }
 
 // spend adds what a question has cost.
-func (l *Library) spend(ctx context.Context, cost Traffic) error {
+func (l *servedTable) spend(ctx context.Context, cost Traffic) error {
 	if err := l.mu.lock(ctx); err != nil {
 		return err
 	}
@@ -67,19 +70,18 @@ func (l *Library) spend(ctx context.Context, cost Traffic) error {
 }
 
 // named returns the blob of that digest among those that the header names.
-func (l *Library) named(d abi.Digest) library.Blob {
-	all := l.header.Blobs()
-	return all[slices.IndexFunc(all, func(b library.Blob) bool { return b.Digest == d })]
+func (l *servedTable) named(d abi.Digest) library.Blob {
+	return l.blobs[slices.IndexFunc(l.blobs, func(b library.Blob) bool { return b.Digest == d })]
 }
 
 // blob returns a blob that the header names, from the cache where it is.
-func (l *Library) blob(ctx context.Context, d abi.Digest, cost *trafficSum) ([]byte, error) {
+func (l *servedTable) blob(ctx context.Context, d abi.Digest, cost *trafficSum) ([]byte, error) {
 	c, b := l.client, l.named(d)
 	data, err := c.store.Read(cacheName(d))
 	if err == nil && abi.SumDigest(data).Equal(d) {
 		return data, nil
 	}
-	what := "fetch the " + b.What + " of library " + l.record.name
+	what := "fetch the " + b.What + " of " + l.noun() + " " + l.record.name
 	tell := c.transfer(ctx, what)
 	tell(0, b.Bytes)
 	if data, err = c.downloadTelling(ctx, d, b.Bytes, tell); err != nil {
