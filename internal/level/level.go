@@ -74,4 +74,6 @@ const (
 	LiftedBans = 5
 	// LibraryEncoders allows libraries of format 2, which nodes of earlier levels cannot read.
 	LibraryEncoders = 5
+	// Seals are lists and Brains whose secret stays with the nodes that their author chose.
+	Seals = 5
 )

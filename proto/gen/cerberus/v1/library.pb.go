@@ -429,10 +429,13 @@ func (x *ListLibrariesResponse) GetLibraries() []*LibraryRecord {
 }
 
 type GetLibraryRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// If set, name is that of a sealed list, and this is the digest of its header. The node then signs
+	// that it has recomputed the list's hint and row digests. It needs cluster level 5.
+	ListHeaderDigest []byte `protobuf:"bytes,2,opt,name=list_header_digest,json=listHeaderDigest,proto3" json:"list_header_digest,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *GetLibraryRequest) Reset() {
@@ -470,6 +473,13 @@ func (x *GetLibraryRequest) GetName() string {
 		return x.Name
 	}
 	return ""
+}
+
+func (x *GetLibraryRequest) GetListHeaderDigest() []byte {
+	if x != nil {
+		return x.ListHeaderDigest
+	}
+	return nil
 }
 
 type GetLibraryResponse struct {
@@ -779,9 +789,10 @@ const file_cerberus_v1_library_proto_rawDesc = "" +
 	"\x15RemoveLibraryResponse\"\x16\n" +
 	"\x14ListLibrariesRequest\"Q\n" +
 	"\x15ListLibrariesResponse\x128\n" +
-	"\tlibraries\x18\x01 \x03(\v2\x1a.cerberus.v1.LibraryRecordR\tlibraries\"2\n" +
+	"\tlibraries\x18\x01 \x03(\v2\x1a.cerberus.v1.LibraryRecordR\tlibraries\"i\n" +
 	"\x11GetLibraryRequest\x12\x1d\n" +
-	"\x04name\x18\x01 \x01(\tB\t\xbaH\x06r\x04\x10\x01\x18@R\x04name\"\x94\x01\n" +
+	"\x04name\x18\x01 \x01(\tB\t\xbaH\x06r\x04\x10\x01\x18@R\x04name\x125\n" +
+	"\x12list_header_digest\x18\x02 \x01(\fB\a\xbaH\x04z\x02\x18 R\x10listHeaderDigest\"\x94\x01\n" +
 	"\x12GetLibraryResponse\x124\n" +
 	"\alibrary\x18\x01 \x01(\v2\x1a.cerberus.v1.LibraryRecordR\alibrary\x12\x16\n" +
 	"\x06header\x18\x02 \x01(\fR\x06header\x12\x12\n" +

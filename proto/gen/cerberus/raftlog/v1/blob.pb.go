@@ -51,6 +51,8 @@ const (
 	BlobKind_BLOB_KIND_LIBRARY BlobKind = 11
 	// A page of receipts, or the names that belong to one. Admins and nodes only. From level 3 on.
 	BlobKind_BLOB_KIND_RECEIPTS BlobKind = 12
+	// The encrypted secret and quotas of a seal. Authors only. From level 5 on.
+	BlobKind_BLOB_KIND_ENVELOPE BlobKind = 13
 )
 
 // Enum value maps for BlobKind.
@@ -69,6 +71,7 @@ var (
 		10: "BLOB_KIND_BACKUP",
 		11: "BLOB_KIND_LIBRARY",
 		12: "BLOB_KIND_RECEIPTS",
+		13: "BLOB_KIND_ENVELOPE",
 	}
 	BlobKind_value = map[string]int32{
 		"BLOB_KIND_UNSPECIFIED": 0,
@@ -84,6 +87,7 @@ var (
 		"BLOB_KIND_BACKUP":      10,
 		"BLOB_KIND_LIBRARY":     11,
 		"BLOB_KIND_RECEIPTS":    12,
+		"BLOB_KIND_ENVELOPE":    13,
 	}
 )
 
@@ -447,7 +451,7 @@ const file_cerberus_raftlog_v1_blob_proto_rawDesc = "" +
 	"ForgetBlob\x12\x16\n" +
 	"\x06digest\x18\x01 \x01(\fR\x06digest\"#\n" +
 	"\vExpireBlobs\x12\x14\n" +
-	"\x05limit\x18\x01 \x01(\rR\x05limit*\xb4\x02\n" +
+	"\x05limit\x18\x01 \x01(\rR\x05limit*\xcc\x02\n" +
 	"\bBlobKind\x12\x19\n" +
 	"\x15BLOB_KIND_UNSPECIFIED\x10\x00\x12\x14\n" +
 	"\x10BLOB_KIND_MODULE\x10\x01\x12\x13\n" +
@@ -462,7 +466,8 @@ const file_cerberus_raftlog_v1_blob_proto_rawDesc = "" +
 	"\x10BLOB_KIND_BACKUP\x10\n" +
 	"\x12\x15\n" +
 	"\x11BLOB_KIND_LIBRARY\x10\v\x12\x16\n" +
-	"\x12BLOB_KIND_RECEIPTS\x10\fBKZIgithub.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1;raftlogv1b\x06proto3"
+	"\x12BLOB_KIND_RECEIPTS\x10\f\x12\x16\n" +
+	"\x12BLOB_KIND_ENVELOPE\x10\rBKZIgithub.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1;raftlogv1b\x06proto3"
 
 var (
 	file_cerberus_raftlog_v1_blob_proto_rawDescOnce sync.Once

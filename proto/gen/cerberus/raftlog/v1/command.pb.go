@@ -109,6 +109,10 @@ const (
 	CommandType_COMMAND_TYPE_PUBLISH_LIBRARY CommandType = 60
 	// Body: RemoveLibrary.
 	CommandType_COMMAND_TYPE_REMOVE_LIBRARY CommandType = 61
+	// Body: PublishSeal.
+	CommandType_COMMAND_TYPE_PUBLISH_SEAL CommandType = 62
+	// Body: RemoveSeal.
+	CommandType_COMMAND_TYPE_REMOVE_SEAL CommandType = 63
 	// Body: Act.
 	CommandType_COMMAND_TYPE_ACT CommandType = 70
 	// Body: SetNetwork.
@@ -171,6 +175,8 @@ var (
 		52: "COMMAND_TYPE_SETTLE_CHALLENGE",
 		60: "COMMAND_TYPE_PUBLISH_LIBRARY",
 		61: "COMMAND_TYPE_REMOVE_LIBRARY",
+		62: "COMMAND_TYPE_PUBLISH_SEAL",
+		63: "COMMAND_TYPE_REMOVE_SEAL",
 		70: "COMMAND_TYPE_ACT",
 		71: "COMMAND_TYPE_SET_NETWORK",
 		72: "COMMAND_TYPE_ISSUE_UNITS",
@@ -221,6 +227,8 @@ var (
 		"COMMAND_TYPE_SETTLE_CHALLENGE": 52,
 		"COMMAND_TYPE_PUBLISH_LIBRARY":  60,
 		"COMMAND_TYPE_REMOVE_LIBRARY":   61,
+		"COMMAND_TYPE_PUBLISH_SEAL":     62,
+		"COMMAND_TYPE_REMOVE_SEAL":      63,
 		"COMMAND_TYPE_ACT":              70,
 		"COMMAND_TYPE_SET_NETWORK":      71,
 		"COMMAND_TYPE_ISSUE_UNITS":      72,
@@ -493,7 +501,7 @@ const file_cerberus_raftlog_v1_command_proto_rawDesc = "" +
 	"\aRequest\x12\x16\n" +
 	"\x06signer\x18\x01 \x01(\fR\x06signer\x12\x14\n" +
 	"\x05nonce\x18\x02 \x01(\fR\x05nonce\x12\x1b\n" +
-	"\texpiry_ms\x18\x03 \x01(\x03R\bexpiryMs*\x8d\f\n" +
+	"\texpiry_ms\x18\x03 \x01(\x03R\bexpiryMs*\xd6\f\n" +
 	"\vCommandType\x12\x1c\n" +
 	"\x18COMMAND_TYPE_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16COMMAND_TYPE_BOOTSTRAP\x10\x01\x12\x19\n" +
@@ -534,7 +542,9 @@ const file_cerberus_raftlog_v1_command_proto_rawDesc = "" +
 	"\x1dCOMMAND_TYPE_ANSWER_CHALLENGE\x103\x12!\n" +
 	"\x1dCOMMAND_TYPE_SETTLE_CHALLENGE\x104\x12&\n" +
 	"\x1cCOMMAND_TYPE_PUBLISH_LIBRARY\x10<\x1a\x04\xa0\xbb\x18\x02\x12%\n" +
-	"\x1bCOMMAND_TYPE_REMOVE_LIBRARY\x10=\x1a\x04\xa0\xbb\x18\x02\x12\x1a\n" +
+	"\x1bCOMMAND_TYPE_REMOVE_LIBRARY\x10=\x1a\x04\xa0\xbb\x18\x02\x12#\n" +
+	"\x19COMMAND_TYPE_PUBLISH_SEAL\x10>\x1a\x04\xa0\xbb\x18\x05\x12\"\n" +
+	"\x18COMMAND_TYPE_REMOVE_SEAL\x10?\x1a\x04\xa0\xbb\x18\x05\x12\x1a\n" +
 	"\x10COMMAND_TYPE_ACT\x10F\x1a\x04\xa0\xbb\x18\x03\x12\"\n" +
 	"\x18COMMAND_TYPE_SET_NETWORK\x10G\x1a\x04\xa0\xbb\x18\x03\x12\"\n" +
 	"\x18COMMAND_TYPE_ISSUE_UNITS\x10H\x1a\x04\xa0\xbb\x18\x03\x12$\n" +
