@@ -111,6 +111,7 @@ type Client struct {
 	tasks  cerberusv1connect.TaskServiceClient
 	// libraries publishes them. Questions go to single nodes.
 	libraries cerberusv1connect.LibraryServiceClient
+	seals     cerberusv1connect.SealServiceClient
 	accounts  cerberusv1connect.AccountServiceClient
 	network   cerberusv1connect.NetworkServiceClient
 	debug     cerberusv1connect.DebugServiceClient
@@ -210,6 +211,7 @@ func (c *Client) dial(cfg Config, nodes []*url.URL) {
 	c.brains = cerberusv1connect.NewBrainServiceClient(httpClient, c.addresses[0], opts)
 	c.tasks = cerberusv1connect.NewTaskServiceClient(httpClient, c.addresses[0], opts)
 	c.libraries = cerberusv1connect.NewLibraryServiceClient(httpClient, c.addresses[0], opts)
+	c.seals = cerberusv1connect.NewSealServiceClient(httpClient, c.addresses[0], opts)
 	c.accounts = cerberusv1connect.NewAccountServiceClient(httpClient, c.addresses[0], opts)
 	c.network = cerberusv1connect.NewNetworkServiceClient(httpClient, c.addresses[0], opts)
 	c.debug = cerberusv1connect.NewDebugServiceClient(httpClient, c.addresses[0], opts)

@@ -190,6 +190,7 @@ func (n *Node) checkDisk(kind raftlogv1.CommandType) error {
 	case raftlogv1.CommandType_COMMAND_TYPE_COMMIT_BLOB,
 		raftlogv1.CommandType_COMMAND_TYPE_REGISTER_MODULE,
 		raftlogv1.CommandType_COMMAND_TYPE_PUBLISH_LIBRARY,
+		raftlogv1.CommandType_COMMAND_TYPE_PUBLISH_SEAL,
 		raftlogv1.CommandType_COMMAND_TYPE_SUBMIT_TASK,
 		raftlogv1.CommandType_COMMAND_TYPE_LEASE_TASK:
 	default:

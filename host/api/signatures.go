@@ -25,6 +25,8 @@ func openProcedures() []string {
 		cerberusv1connect.BrainServiceListBrainsProcedure,
 		cerberusv1connect.BrainServiceGetBrainProcedure,
 		cerberusv1connect.LibraryServiceListLibrariesProcedure,
+		cerberusv1connect.SealServiceGetSealProcedure,
+		cerberusv1connect.SealServiceListSealsProcedure,
 		cerberusv1connect.NetworkServiceGetNetworkProcedure,
 		cerberusv1connect.AccountServiceGetCheckpointProcedure,
 		// Each of its calls carries the token of a session.

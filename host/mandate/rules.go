@@ -71,6 +71,12 @@ func rules() map[string]rule {
 		cerberusv1connect.LibraryServiceRemoveLibraryProcedure: {
 			raftlogv1.CommandType_COMMAND_TYPE_REMOVE_LIBRARY, follows(removeLibrary),
 		},
+		cerberusv1connect.SealServicePublishSealProcedure: {
+			raftlogv1.CommandType_COMMAND_TYPE_PUBLISH_SEAL, follows(publishSeal),
+		},
+		cerberusv1connect.SealServiceRemoveSealProcedure: {
+			raftlogv1.CommandType_COMMAND_TYPE_REMOVE_SEAL, follows(removeSeal),
+		},
 		cerberusv1connect.AccountServiceSetBudgetProcedure: {
 			raftlogv1.CommandType_COMMAND_TYPE_SET_BUDGET, follows(setBudget),
 		},

@@ -11,6 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/holdings"
 	"github.com/cerberus-host/cerberus/host/replica"
 	"github.com/cerberus-host/cerberus/host/telemetry"
+	"github.com/cerberus-host/cerberus/internal/seal"
 	"github.com/cerberus-host/cerberus/library"
 	"github.com/cerberus-host/cerberus/proofs/bundle"
 	"github.com/cerberus-host/cerberus/proofs/opening"
@@ -62,6 +63,9 @@ func (b *Blobs) StartUpload(
 		if state.BlobKind(up.Kind) == state.BlobLibrary && !v.HasLibraries() {
 			return refuseLevel(v)
 		}
+		if err := needSeals(v); err != nil && state.BlobKind(up.Kind) == state.BlobEnvelope {
+			return err
+		}
 		return need(v, caller, uploader(state.BlobKind(up.Kind)))
 	})
 	if err != nil {
@@ -107,7 +111,7 @@ func (b *Blobs) inRegions(v *state.View, regions []string) error {
 // uploader is the role that may upload a kind.
 func uploader(k state.BlobKind) state.Role {
 	switch k {
-	case state.BlobModule, state.BlobModel, state.BlobLibrary:
+	case state.BlobModule, state.BlobModel, state.BlobLibrary, state.BlobEnvelope:
 		return state.RoleAuthor
 	case state.BlobBundle:
 		return state.RoleNode
@@ -127,6 +131,8 @@ func checkSize(up blob.Upload) error {
 		limit = abi.ModelBytesMax
 	case state.BlobLibrary:
 		limit = library.BlobBytesMax
+	case state.BlobEnvelope:
+		limit = seal.EnvelopeBytesMax
 	case state.BlobBundle:
 		limit = int64(bundle.BytesMax)
 	case state.BlobSetup:
@@ -265,8 +271,8 @@ func (b *Blobs) StatBlob(
 }
 
 // readable returns a blob that the caller may read: what modules are made of is public, and
-// so are setups; libraries are for whoever may ask them; ciphertexts, key sets and bundles are for
-// their owner and for the client whose task made them.
+// so are setups; libraries and lists are for accounts that may ask; envelopes are for their owner;
+// ciphertexts, key sets and bundles are for their owner and for the client whose task made them.
 func readable(v *state.View, caller api.Caller, d abi.Digest) (state.Blob, error) {
 	found, ok := v.Blob(d)
 	if !ok {

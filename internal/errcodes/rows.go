@@ -394,7 +394,33 @@ func libraries() []Row {
 		{
 			144, "name_of_library", AlreadyExists,
 			"A library has the name.",
-			"Choose another name for the Brain, or remove the library.",
+			"Choose another name, or remove the library.",
+		},
+	}
+}
+
+// seals are the refusals about sealed lists and sealed Brains.
+func seals() []Row {
+	return []Row{
+		{
+			145, "unknown_seal", NotFound,
+			"No seal has the name.",
+			"Check the name with `cerberus seal show`.",
+		},
+		{
+			146, "name_of_seal", AlreadyExists,
+			"A seal has the name.",
+			"Choose another name; only its author or an admin can remove a seal.",
+		},
+		{
+			147, "seal_serial", AlreadyExists,
+			"The author has already published this serial of the seal or a higher one.",
+			"Run the command again; it takes the next serial.",
+		},
+		{
+			148, "seal_limit", ResourceExhausted,
+			"Too many seals are published.",
+			"Remove unused seals: `cerberus seal remove`.",
 		},
 	}
 }

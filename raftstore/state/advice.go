@@ -8,6 +8,7 @@ import "strings"
 const (
 	causeZeroAddress   = "the zero address belongs to no account"
 	causeSlotInUse     = "the slot holds another Brain"
+	causeSlotSealed    = "the slot holds a seal"
 	causeUnitsOwned    = "the terms \"free\" have no units"
 	causePricedTasks   = "questions with a price are open"
 	causeStaked        = "licences are staked"
@@ -28,6 +29,7 @@ func advice(message string) string {
 	for _, row := range [...]struct{ cause, fix string }{
 		{causeZeroAddress, "Ask the owner for the address that `cerberus role whoami` prints."},
 		{causeSlotInUse, "Give --brain a number that `cerberus brain list` does not show."},
+		{causeSlotSealed, "Use another slot, or free this one with `cerberus seal remove`."},
 		{causeUnitsOwned, "Take issued units back with `cerberus account correct RECEIPT`, or run " +
 			"`cerberus network use shared`, where questions are free while no Brain has a price."},
 		{causePricedTasks, "Wait until `cerberus tasks` shows that they have ended."},

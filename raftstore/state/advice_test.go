@@ -9,7 +9,7 @@ func TestAdvice(t *testing.T) {
 	for _, cause := range []string{
 		causeZeroAddress, causeSlotInUse, causeUnitsOwned, causePricedTasks, causeStaked, causeSupply,
 		causeFund, causeOwnAccount, causeNoAccount, causeAllowance, causeReversed, causeStaleProof,
-		causeSameLibrary, causeCorrectedOnce,
+		causeSameLibrary, causeSlotSealed, causeCorrectedOnce,
 	} {
 		fix := refuse(CodeInvalidArgument, "field", "%s: details", cause).Fix()
 		if !strings.Contains(fix, "`cerberus ") {

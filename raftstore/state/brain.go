@@ -21,6 +21,9 @@ func (c *call) registerModule(m *raftlogv1.RegisterModule) *Error {
 	if _, taken := c.libraries[m.GetName()]; taken {
 		return refuse(CodeNameOfLibrary, "name", "a library is named %q", m.GetName())
 	}
+	if err := c.refuseSealName(m.GetName()); err != nil {
+		return err
+	}
 	if err := c.holdVersion(&version); err != nil {
 		return err
 	}
@@ -69,7 +72,7 @@ func (c *call) chooseSlot(number uint32, name string) (abi.BrainID, *Error) {
 		return c.emptySlot()
 	}
 	for id := abi.BrainID(1); id <= abi.BrainsMax; id++ {
-		if b, ok := c.brains[id]; !ok || !b.InUse() {
+		if !c.occupied(id) {
 			return id, nil
 		}
 	}

@@ -36,6 +36,9 @@ func (s *State) Check() error {
 	if err := s.checkLibraries(names); err != nil {
 		return err
 	}
+	if err := s.checkSeals(names); err != nil {
+		return err
+	}
 	keys := map[taskKey]bool{}
 	for _, t := range s.tasks {
 		if err := s.checkTask(t); err != nil {
@@ -78,7 +81,7 @@ func (s *State) checkCluster() error {
 	if s.clusterID == "" {
 		if len(s.roles)+len(s.blobs)+len(s.brains)+len(s.tasks)+len(s.conducts)+len(s.nodes)+
 			len(s.tokens)+len(s.seats)+len(s.challenges)+len(s.served)+len(s.libraries) > 0 ||
-			!s.setup.IsZero() || s.totals != (Totals{}) {
+			len(s.seals)+len(s.removedSeals) > 0 || !s.setup.IsZero() || s.totals != (Totals{}) {
 			return broken("there are records without a cluster id")
 		}
 		if s.policy != defaultPolicy() {

@@ -38,7 +38,7 @@ type Body interface {
 		*raftlogv1.Act | *raftlogv1.SetNetwork | *raftlogv1.IssueUnits | *raftlogv1.CorrectUnits |
 		*raftlogv1.SetBudget | *raftlogv1.SealPage | *raftlogv1.EraseNames |
 		*raftlogv1.ReplaceNames | *raftlogv1.ConfirmTasks | *raftlogv1.Redeem |
-		*raftlogv1.SetTime | *raftlogv1.LiftBan
+		*raftlogv1.SetTime | *raftlogv1.LiftBan | *raftlogv1.PublishSeal | *raftlogv1.RemoveSeal
 
 	proto.Message
 }

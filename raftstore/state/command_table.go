@@ -65,6 +65,10 @@ func commandRows() []commandRow {
 		newRow(raftlogv1.CommandType_COMMAND_TYPE_PUBLISH_LIBRARY, (*call).publishLibrary, 0),
 		newRow(raftlogv1.CommandType_COMMAND_TYPE_REMOVE_LIBRARY, (*call).removeLibrary, 0),
 
+		// Seals.
+		newRow(raftlogv1.CommandType_COMMAND_TYPE_PUBLISH_SEAL, (*call).publishSeal, 0),
+		newRow(raftlogv1.CommandType_COMMAND_TYPE_REMOVE_SEAL, (*call).removeSeal, 0),
+
 		// Receipts, units and licences.
 		newRow(raftlogv1.CommandType_COMMAND_TYPE_ACT, (*call).act, 0),
 		newRow(raftlogv1.CommandType_COMMAND_TYPE_SET_NETWORK, (*call).setNetwork, signed),

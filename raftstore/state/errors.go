@@ -101,6 +101,10 @@ const (
 	CodeSerialUsed     Code = 142
 	CodeLibraryLimit   Code = 143
 	CodeNameOfLibrary  Code = 144
+	CodeUnknownSeal    Code = 145
+	CodeNameOfSeal     Code = 146
+	CodeSealSerial     Code = 147
+	CodeSealLimit      Code = 148
 
 	CodeTooFewUnits    Code = 160
 	CodePriceRose      Code = 161
@@ -153,7 +157,7 @@ func (c Code) Valid() bool {
 		(c >= CodeNoSetup && c <= CodeAttestationEnded) ||
 		(c >= CodeTokenRefused && c <= CodeSeatLimit) ||
 		(c >= CodeChallengeOpen && c <= CodeCommitmentMismatch) ||
-		(c >= CodeUnknownLibrary && c <= CodeNameOfLibrary) ||
+		(c >= CodeUnknownLibrary && c <= CodeSealLimit) ||
 		(c >= CodeTooFewUnits && c <= CodeNotOperator)
 }
 

@@ -47,6 +47,9 @@ const (
 	// EventLibrary: a collection of texts was published or is kept no longer; Blob, its header, is
 	// set.
 	EventLibrary EventKind = 15
+	// EventSeal: a seal was published, replaced or removed; Blob, its subject, is set. A list also
+	// has an EventLibrary.
+	EventSeal EventKind = 16
 )
 
 // String returns the kind's word.
@@ -57,9 +60,9 @@ func (k EventKind) String() string {
 		EventAccess: "access", EventSetup: "setup", EventMark: "mark",
 		EventMismatch: "mismatch", EventNode: "node", EventCopies: "copies",
 		EventChallenge: "challenge", EventLevel: "level",
-		EventLibrary: "library",
+		EventLibrary: "library", EventSeal: "seal",
 	}
-	if k >= EventTask && k <= EventLibrary {
+	if k >= EventTask && k <= EventSeal {
 		return words[k]
 	}
 	return fmt.Sprintf("event_%d", uint8(k))

@@ -77,6 +77,9 @@ func (c *call) publishLibrary(m *raftlogv1.PublishLibrary) *Error {
 	if slot, taken := c.names[m.GetName()]; taken {
 		return refuse(CodeNameTaken, "name", "slot %d is named %q", slot, m.GetName())
 	}
+	if err := c.refuseSealName(m.GetName()); err != nil {
+		return err
+	}
 	library := Library{Name: m.GetName(), Author: c.signer}
 	if old, ok := c.libraries[m.GetName()]; ok {
 		if old.Author != c.signer {

@@ -73,6 +73,9 @@ func (s *State) inUse(id abi.BrainID) bool {
 
 // needSlot refuses an author whose slot it is not. Admins may register for its owner.
 func (s *State) needSlot(author abi.Address, id abi.BrainID) *Error {
+	if err := s.refuseSealedSlot(CodeBrainTaken, id); err != nil {
+		return err
+	}
 	admin := s.may(author, RoleAdmin)
 	if s.inUse(id) && !admin {
 		if owner := s.ownerOf(s.brains[id]); owner != author {
@@ -93,24 +96,25 @@ func (s *State) needSlot(author abi.Address, id abi.BrainID) *Error {
 	return nil
 }
 
-// emptySlot returns the lowest slot that the signer has a licence for and no Brain in.
+// emptySlot returns the lowest slot that the signer has a licence for and no Brain or seal in.
 func (c *call) emptySlot() (abi.BrainID, *Error) {
 	for id := abi.BrainID(1); id <= abi.BrainsMax; id++ {
-		if l, ok := c.network.licences[id]; ok && l.Owner == c.signer && !c.inUse(id) {
+		if l, ok := c.network.licences[id]; ok && l.Owner == c.signer && !c.occupied(id) {
 			return id, nil
 		}
 	}
 	return 0, refuse(CodeLicenceNeeded, "brain", "%s has no licence for a free slot", c.signer)
 }
 
-// ownLicence finds a licence of the signer.
+// ownLicence finds a licence that the signer may transfer or release. A seal's author keeps the
+// licence of its slot until the seal is removed.
 func (c *call) ownLicence(number uint32) (abi.BrainID, Licence, *Error) {
 	id := abi.BrainID(min(number, abi.BrainsMax+1))
 	l, ok := c.network.licences[id]
 	if !ok || l.Owner != c.signer {
 		return 0, l, refuse(CodeLicenceNeeded, "brain", "%s does not own licence %d", c.signer, number)
 	}
-	return id, l, nil
+	return id, l, c.refuseSealedSlot(CodeLicenceLocked, id)
 }
 
 // useLicences is called when the rules for units change. When licences are switched on, whoever has
@@ -120,7 +124,10 @@ func (c *call) useLicences(on bool) {
 	for id := abi.BrainID(1); id <= abi.BrainsMax; id++ {
 		b := c.brains[id]
 		l, licensed := c.network.licences[id]
+		x, sealed := c.sealAt(id)
 		switch {
+		case on && !licensed && sealed:
+			c.network.licences[id] = Licence{Owner: x.Author, Route: RouteGranted, SinceMS: c.nowMS}
 		case on && !licensed && c.inUse(id):
 			c.network.licences[id] = Licence{
 				Owner: b.Author, Route: RouteGranted, SinceMS: c.nowMS, Released: b.Retired,

@@ -27,17 +27,17 @@ func (s *State) ownerOf(b *Brain) abi.Address {
 // setPrice says what a run of a Brain costs from now on. Tasks that are open keep their price.
 func (c *call) setPrice(m *raftlogv1.SetPrice) *Error {
 	id := abi.BrainID(min(m.GetBrain(), abi.BrainsMax+1))
+	name, owner, occupied := c.occupant(id)
 	switch {
 	case c.network.terms.PaidOn == ledger.PaidOnNothing:
 		return refuse(CodeNoUnits, "", "nothing has a price in this cluster")
-	case !c.inUse(id):
+	case !occupied:
 		return refuse(CodeUnknownBrain, "brain", "slot %d is free", m.GetBrain())
 	case m.GetPrice() > UnitsMax:
 		return refuse(CodeInvalidArgument, "price", "%s units exceed the maximum supply",
 			typed.Amount(m.GetPrice()))
 	}
-	b := c.brains[id]
-	if owner := c.ownerOf(b); c.signer != owner && !c.may(c.signer, RoleAdmin) {
+	if c.signer != owner && !c.may(c.signer, RoleAdmin) {
 		return refuse(CodePermissionDenied, "", "Brain %d belongs to %s, and %s is not an admin", id,
 			owner, c.signer)
 	}
@@ -46,7 +46,7 @@ func (c *call) setPrice(m *raftlogv1.SetPrice) *Error {
 		c.resp.Existing = true
 		return nil
 	}
-	c.note("set_price", "brain", id, "name", b.Name, "price", typed.Amount(m.GetPrice()))
+	c.note("set_price", "brain", id, "name", name, "price", typed.Amount(m.GetPrice()))
 	if m.GetPrice() == 0 {
 		delete(c.network.prices, id)
 	} else {
@@ -58,7 +58,7 @@ func (c *call) setPrice(m *raftlogv1.SetPrice) *Error {
 
 func (s *State) checkPrices() error {
 	for id, price := range s.network.prices {
-		if !s.inUse(id) || price == 0 || price > UnitsMax {
+		if !s.occupied(id) || price == 0 || price > UnitsMax {
 			return broken("slot %d has an invalid price", id)
 		}
 	}

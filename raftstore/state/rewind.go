@@ -146,6 +146,11 @@ func (s *State) rewindContent(by shift) {
 		}
 		s.libraries[name] = &l
 	}
+	for name, old := range s.seals {
+		x := *old
+		by.past(&x.PublishedMS)
+		s.seals[name] = &x
+	}
 }
 
 // rewindBooks makes today the current day of the books. That pays nothing: the end of a day only

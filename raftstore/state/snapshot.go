@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -49,6 +50,7 @@ type image struct {
 	audit     auditLog
 	libraries []*Library
 	network   network
+	sealed    sealImage
 	clusterImage
 }
 
@@ -79,6 +81,7 @@ func (f *Frozen) image() *image {
 		tasks:    make([]*Task, 0, len(f.tasks)),
 		requests: f.requests.all(),
 		conducts: make([]*Conduct, 0, len(f.conducts)), clusterImage: f.clusterImage(),
+		sealed: sealImage{slices.SortedFunc(maps.Values(f.seals), compareSeals), f.removedSeals},
 	}
 	for _, b := range f.blobs {
 		im.blobs = append(im.blobs, b)
@@ -159,6 +162,10 @@ func Decode(r io.Reader) (*State, error) {
 	for _, l := range im.libraries {
 		s.libraries[l.Name] = l
 	}
+	for _, x := range im.sealed.seals {
+		s.seals[x.Name] = x
+	}
+	s.removedSeals = im.sealed.removed
 	im.restore(s)
 	if c.version < snapshotClustered {
 		s.adoptNodes()
@@ -196,6 +203,7 @@ func (im *image) checkOrder(c *coder) {
 	ascending(c, "requests", im.requests, compareRequests)
 	ascending(c, "conducts", im.conducts, compareConducts)
 	ascending(c, "libraries", im.libraries, compareLibraries)
+	ascending(c, "seals", im.sealed.seals, compareSeals)
 	im.clusterImage.checkOrder(c)
 }
 
@@ -242,6 +250,7 @@ func (im *image) code(c *coder) {
 	}
 	im.network.code(c)
 	im.trial.code(c)
+	im.sealed.code(c)
 }
 
 // pointer makes the function of a record serve a list of pointers to it.

@@ -37,6 +37,10 @@ type State struct {
 	audit  auditLog
 	// libraries are those in use, by name.
 	libraries map[string]*Library
+	// seals are by name. removedSeals are in the order of their removal; the slice is never changed
+	// in place.
+	seals        map[string]*Seal
+	removedSeals []removedSeal
 
 	network network
 
@@ -53,6 +57,8 @@ type derived struct {
 	digests blobIndex
 	// names maps the names of the slots in use.
 	names map[string]abi.BrainID
+	// sealSlots maps the slots that seals have to the seals' names.
+	sealSlots map[abi.BrainID]string
 	// keys finds a task by its client's idempotency key.
 	keys map[taskKey]abi.TaskID
 	// order lists every task, queue those that wait for a node, running those that a node
@@ -121,6 +127,7 @@ func New() *State {
 		challenges: map[[ChallengeIDBytes]byte]*Challenge{},
 		served:     map[abi.Address]Index{},
 		libraries:  map[string]*Library{},
+		seals:      map[string]*Seal{},
 		network:    newNetwork(),
 		derived:    newDerived(),
 	}
@@ -138,6 +145,7 @@ func newDerived() derived {
 		places: map[string]uint32{}, judges: map[abi.Address]struct{}{},
 		taken: map[abi.Address]uint64{}, tree: &receipt.Tree{},
 		promises: map[abi.Address]uint32{}, unfetched: map[abi.Address]uint32{},
+		sealSlots: map[abi.BrainID]string{},
 	}
 }
 
@@ -165,6 +173,9 @@ func (s *State) rebuild() {
 	}
 	for _, l := range s.libraries {
 		s.refer(l.blobs(), 1)
+	}
+	for _, x := range s.seals {
+		s.indexSeal(x)
 	}
 	if !s.setup.IsZero() {
 		s.refer([]abi.Digest{s.setup.Key}, 1)
@@ -303,6 +314,7 @@ func (s *State) Freeze() *Frozen {
 		challenges: maps.Clone(s.challenges), served: maps.Clone(s.served), trial: s.trial,
 		audit:     auditLog{s.audit.latest, slices.Clip(s.audit.records)},
 		libraries: maps.Clone(s.libraries), network: s.network.clone(),
+		seals: maps.Clone(s.seals), removedSeals: s.removedSeals,
 	}
 }
 
@@ -330,6 +342,9 @@ type Frozen struct {
 	audit      auditLog
 	libraries  map[string]*Library
 	network    network
+
+	seals        map[string]*Seal
+	removedSeals []removedSeal
 
 	trial trial
 }

@@ -16,11 +16,15 @@ var ErrSucceed = errors.New("a backup of another cluster can only be restored in
 // cluster, which has nodes and admins and nothing else. Who holds which role, the policy, the
 // Brains and the audit log are those of the backup. Its nodes are gone, and with them every blob:
 // tasks are dropped, and what Brains need has no holder until somebody uploads it again. Name and
-// level stay those of the new cluster: clients see that it is another one.
+// level stay those of the new cluster: clients see that it is another one. Seals keep their names,
+// slots and prices, but their authors have to sign them again for the new cluster.
 func (s *State) Succeed(now *Frozen) error {
 	if len(now.brains)+len(now.tasks)+len(now.libraries) > 0 {
 		return fmt.Errorf("%w: this one already has %d Brains, %d tasks and %d libraries", ErrSucceed,
 			len(now.brains), len(now.tasks), len(now.libraries))
+	}
+	if len(now.seals) > 0 {
+		return fmt.Errorf("%w: this one already has %d seals", ErrSucceed, len(now.seals))
 	}
 	s.clusterID, s.level = now.clusterID, max(s.level, now.level)
 	s.index, s.nowMS = max(s.index, now.index), max(s.nowMS, now.nowMS)
@@ -74,14 +78,14 @@ func (s *State) keepBrains() {
 			}
 		}
 		s.brains[id] = &b
-		if !b.InUse() {
+		if !s.occupied(id) {
 			s.keepLicence(id)
 		}
 	}
 }
 
-// keepBlobs drops the blobs that no Brain or library needs. The others have the holders that the
-// new cluster knows, if any.
+// keepBlobs drops the blobs that no Brain, library or seal needs. The others have the holders that
+// the new cluster knows, if any.
 func (s *State) keepBlobs(now *Frozen) {
 	blobs := maps.Clone(now.blobs)
 	keep := func(list []abi.Digest) {
@@ -102,6 +106,9 @@ func (s *State) keepBlobs(now *Frozen) {
 	}
 	for _, l := range s.libraries {
 		keep(l.blobs())
+	}
+	for _, x := range s.seals {
+		keep(x.Blobs())
 	}
 	for i := range s.network.journal.pages {
 		keep(s.network.journal.pages[i].blobs())

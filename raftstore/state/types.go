@@ -120,6 +120,7 @@ const (
 	BlobBackup     BlobKind = 10
 	BlobLibrary    BlobKind = 11
 	BlobReceipts   BlobKind = 12
+	BlobEnvelope   BlobKind = 13
 )
 
 // String returns the kind's word.
@@ -129,6 +130,7 @@ func (k BlobKind) String() string {
 		BlobCiphertext: "ciphertext", BlobConstants: "constants", BlobProgram: "program",
 		BlobPlan: "plan", BlobBundle: "bundle", BlobSetup: "setup",
 		BlobBackup: "backup", BlobLibrary: "library", BlobReceipts: "receipts",
+		BlobEnvelope: "envelope",
 	}
 	if k.Valid() {
 		return words[k]
@@ -137,7 +139,7 @@ func (k BlobKind) String() string {
 }
 
 // Valid reports whether k is one of the listed kinds.
-func (k BlobKind) Valid() bool { return k >= BlobModule && k <= BlobReceipts }
+func (k BlobKind) Valid() bool { return k >= BlobModule && k <= BlobEnvelope }
 
 // BlobKinds is the set of kinds that one content was committed as. It is a set so that
 // nobody can block a module by committing its bytes as something else first.
@@ -154,8 +156,10 @@ func newestKind(clusterLevel int) BlobKind {
 		return BlobBackup
 	case clusterLevel < level.Network:
 		return BlobLibrary
+	case clusterLevel < level.Seals:
+		return BlobReceipts
 	}
-	return BlobReceipts
+	return BlobEnvelope
 }
 
 // Has reports whether the content was committed as k.
@@ -164,7 +168,7 @@ func (s BlobKinds) Has(k BlobKind) bool { return k.Valid() && s&(1<<k) != 0 }
 // List returns the kinds in ascending order.
 func (s BlobKinds) List() []BlobKind {
 	var list []BlobKind
-	for k := BlobModule; k <= BlobReceipts; k++ {
+	for k := BlobModule; k <= BlobEnvelope; k++ {
 		if s.Has(k) {
 			list = append(list, k)
 		}

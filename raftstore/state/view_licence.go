@@ -11,11 +11,11 @@ func (v *View) Licence(id abi.BrainID) (Licence, bool) {
 	return l, ok
 }
 
-// EmptySlots lists the slots that somebody has a licence for and that have no Brain, in order.
+// EmptySlots lists the slots that somebody has a licence for and that are free, in order.
 func (v *View) EmptySlots() []abi.BrainID {
 	var list []abi.BrainID
 	for id := abi.BrainID(1); id <= abi.BrainsMax; id++ {
-		if _, ok := v.s.network.licences[id]; ok && !v.s.inUse(id) {
+		if _, ok := v.s.network.licences[id]; ok && !v.s.occupied(id) {
 			list = append(list, id)
 		}
 	}
@@ -47,6 +47,9 @@ func (v *View) WhyUnpaid(node abi.Address) error {
 	t := &Task{}
 	t.Charge.PaidOn = v.s.network.terms.PaidOn
 	for id := range v.s.network.prices {
+		if _, sealed := v.s.sealAt(id); sealed {
+			continue // it takes no tasks
+		}
 		if active, _ := v.s.brains[id].Active(); active.IsLanguage() {
 			continue // it takes no tasks
 		}

@@ -15,14 +15,24 @@ type Rate struct {
 	Price uint64
 	// Work is added to monthly budgets.
 	Work uint64
+	// Sealed reports that the slot is a seal's. A unit is then one question.
+	Sealed bool
 }
 
 // Rate returns the cost of the calls that a Brain serves with the module whose digest is subject.
-// It returns an [*Error] if the Brain takes no vouchers for that module.
+// It returns an [*Error] if the Brain takes no vouchers for that module. For the slot of a seal,
+// subject is the result of [order.SealSubject].
 func (v *View) Rate(id abi.BrainID, subject abi.Digest) (Rate, error) {
 	if v.s.level < level.Vouchers {
 		return Rate{}, refuse(CodeUnsupported, "", "vouchers require cluster level %d, but this cluster "+
 			"has level %d: an admin can raise it with `cerberus cluster upgrade`", level.Vouchers, v.s.level)
+	}
+	if x, sealed := v.s.sealAt(id); sealed {
+		if x.voucherSubject() != subject {
+			return Rate{}, refuse(CodeModuleNotActive, "subject", "%s does not identify the seal %q",
+				subject, x.Name)
+		}
+		return Rate{Price: v.s.priceOf(id), Work: order.SealWork, Sealed: true}, nil
 	}
 	if !v.s.inUse(id) {
 		return Rate{}, refuse(CodeUnknownBrain, "brain", "slot %d is free", id)

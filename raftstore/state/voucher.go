@@ -76,10 +76,14 @@ func parseVoucher(m *raftlogv1.Redeem, node abi.Address) (abi.Address, *typed.Vo
 }
 
 // fullPrice returns the price of all units of a voucher: the signed amount or the current price,
-// whichever is less. Units cost nothing if the slot has since gone to another Brain.
+// whichever is less. Units cost nothing if the slot has since gone to another Brain or seal.
 func (s *State) fullPrice(v *typed.Voucher) uint64 {
 	id := abi.BrainID(v.Brain)
-	if b, ok := s.brains[id]; !ok || b.version(v.Subject) < 0 {
+	if x, sealed := s.sealAt(id); sealed {
+		if x.voucherSubject() != v.Subject {
+			return 0
+		}
+	} else if b, ok := s.brains[id]; !ok || b.version(v.Subject) < 0 {
 		return 0
 	}
 	current, ok := order.Times(v.Count, s.priceOf(id))
@@ -126,7 +130,8 @@ func (c *call) payCalls(client abi.Address, v *typed.Voucher, price, due uint64)
 		p.refund = receipt.NotCovered
 	}
 	if p.amount > 0 {
-		p.payee, p.ownedBy = c.operatorOf(c.signer), c.ownerOf(c.brains[abi.BrainID(v.Brain)])
+		p.payee = c.operatorOf(c.signer)
+		_, p.ownedBy, _ = c.occupant(abi.BrainID(v.Brain))
 		// Validators have no part in these calls, so their share goes to the fund.
 		terms := c.network.terms
 		terms.Validators, terms.Fund = 0, terms.Fund+terms.Validators

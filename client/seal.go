@@ -1,0 +1,170 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"connectrpc.com/connect"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/seal"
+	"github.com/cerberus-host/cerberus/proofs/typed"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+)
+
+// The kinds of a [Seal].
+const (
+	SealList  = string(seal.List)
+	SealBrain = string(seal.Brain)
+)
+
+// ErrNoSeal is returned, beside [ErrRefused], when no seal has a name or number.
+var ErrNoSeal = errors.New("no such seal")
+
+// Seal describes a list or Brain whose secret stays with the nodes that its author chose. The author
+// has signed all fields but Brain, Price and Bytes, which are the node's word. Seals are
+// experimental.
+type Seal struct {
+	Name string `json:"name"`
+	// Kind is [SealList] or [SealBrain].
+	Kind   string      `json:"kind"`
+	Author abi.Address `json:"author"`
+	// Serial rises with each change of the seal.
+	Serial uint64 `json:"serial"`
+	// Date is the day of signing, and LastDay the last day on which the seal is valid, in UTC.
+	Date    time.Time `json:"date"`
+	LastDay time.Time `json:"last_day"`
+	// Members are the nodes that hold the secret and count the questions.
+	Members []abi.Address `json:"members"`
+	// Subject is the digest of a list's header or of a Brain's module.
+	Subject abi.Digest `json:"subject"`
+	// Brain is the slot under which questions are booked; 0 if the seal has none.
+	Brain abi.BrainID `json:"brain,omitempty"`
+	// Price is that of one question, in units; empty if questions are free.
+	Price string `json:"price,omitempty"`
+	// Bytes is the size of the seal's blobs.
+	Bytes int64 `json:"bytes"`
+
+	signed *seal.Signed
+}
+
+// SealOptions say which seal a client accepts under a name.
+type SealOptions struct {
+	// Author, if not zero, must have signed the seal, and replaces the pinned author. Otherwise the
+	// author is pinned at first use.
+	Author abi.Address
+	// AcceptNew accepts another author than the pinned one, and another cluster. A lower serial of the
+	// same author is never accepted.
+	AcceptNew bool
+}
+
+// Seal returns the seal with a name or a slot's number, after it has verified the signature, the
+// cluster and the last day, and compared author and serial with those seen before. It returns
+// [ErrNoSeal] if there is none, also from a node that predates seals.
+func (c *Client) Seal(ctx context.Context, ref string, opts SealOptions) (_ *Seal, err error) {
+	defer c.closing(ctx, &err)
+	conn, err := c.connect(ctx, opts.AcceptNew)
+	if err != nil {
+		return nil, err
+	}
+	s, err := c.findSeal(ctx, ref)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.signed.Check(conn.cluster, s.Name, c.now()); errors.Is(err, seal.ErrExpired) {
+		return nil, fmt.Errorf("%w: %w", ErrRefused, err)
+	} else if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrVerification, err)
+	}
+	if err := c.pinSeal(s.signed, opts); err != nil {
+		return nil, err
+	}
+	return s, nil
+}
+
+// Seals lists the cluster's seals by name, including expired ones. It verifies their signatures but
+// pins nothing. A node that predates seals has none.
+func (c *Client) Seals(ctx context.Context) ([]*Seal, error) {
+	resp, err := c.seals.ListSeals(ctx, &cerberusv1.ListSealsRequest{})
+	if connect.CodeOf(err) == connect.CodeUnimplemented {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, wrapRPC("list seals", err)
+	}
+	list := make([]*Seal, len(resp.GetSeals()))
+	for i, m := range resp.GetSeals() {
+		if list[i], err = parseSeal(m); err != nil {
+			return nil, err
+		}
+	}
+	return list, nil
+}
+
+// findSeal returns the seal with a name or, failing that, with a slot's number. It verifies only the
+// signature and the name.
+func (c *Client) findSeal(ctx context.Context, ref string) (*Seal, error) {
+	missing := noSealError(ref)
+	if !abi.ValidName(ref) {
+		return nil, missing
+	}
+	resp, err := c.seals.GetSeal(ctx, &cerberusv1.GetSealRequest{Name: ref})
+	switch refusal := wrapRPC("get seal "+ref, err); {
+	case err == nil:
+		s, err := parseSeal(resp.GetSeal())
+		if err == nil && s.Name != ref {
+			return nil, fmt.Errorf("%w: the node sent the seal %q for %q", ErrVerification, s.Name, ref)
+		}
+		return s, err
+	case connect.CodeOf(err) == connect.CodeUnimplemented:
+		return nil, missing
+	case !refusedFor(refusal, "unknown_seal"):
+		return nil, refusal
+	}
+	number, err := strconv.ParseUint(ref, 10, 16)
+	if err != nil || number == 0 {
+		return nil, missing
+	}
+	list, err := c.Seals(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if i := slices.IndexFunc(list, func(s *Seal) bool { return uint64(s.Brain) == number }); i >= 0 {
+		return list[i], nil
+	}
+	return nil, missing
+}
+
+// noSealError is [ErrNoSeal] for a name or number.
+type noSealError string
+
+func (e noSealError) Error() string {
+	return fmt.Sprintf("no seal is named %q; `cerberus seal show` lists them", string(e))
+}
+
+func (noSealError) Unwrap() []error { return []error{ErrNoSeal, ErrRefused} }
+
+// parseSeal verifies the signature of a seal that a node sent.
+func parseSeal(m *cerberusv1.Seal) (*Seal, error) {
+	signed, err := seal.Parse(m.GetRecord())
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrVerification, err)
+	}
+	if m.GetBrain() > abi.BrainsMax {
+		return nil, fmt.Errorf("%w: seal %s has the invalid slot %d", ErrVerification, signed.Name,
+			m.GetBrain())
+	}
+	if _, err := typed.ParseAmount(m.GetPrice()); err != nil && m.GetPrice() != "" {
+		return nil, fmt.Errorf("%w: the price of seal %s: %w", ErrVerification, signed.Name, err)
+	}
+	return &Seal{
+		Name: signed.Name, Kind: string(signed.Kind), Author: signed.Author, Serial: signed.Serial,
+		Date: signed.Date, LastDay: signed.LastDay, Members: slices.Clone(signed.Members),
+		Subject: signed.Subject, Brain: abi.BrainID(m.GetBrain()), Price: m.GetPrice(),
+		Bytes: m.GetBytes(), signed: signed,
+	}, nil
+}

@@ -1,0 +1,79 @@
+package client
+
+import (
+	"encoding/json"
+	"fmt"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/seal"
+)
+
+// sealsLock is the name of the pins of seals in the store.
+const sealsLock = "seals.lock"
+
+// sealPin is what the client remembers about a name.
+type sealPin struct {
+	Author abi.Address `json:"author"`
+	// Newest has the highest serial that was seen of each author, so that a change of the author and
+	// back does not admit older records.
+	Newest map[abi.Address]seenSeal `json:"newest"`
+}
+
+type seenSeal struct {
+	Serial uint64     `json:"serial"`
+	Record abi.Digest `json:"record"`
+}
+
+// readSealPins returns the pins, by the cluster's id and the seal's name, joined by "/".
+func (c *Client) readSealPins() (map[string]sealPin, error) {
+	return readTable[sealPin](c.store, sealsLock, func(err error) error {
+		return fmt.Errorf("%w: %s is corrupt: %w; rename it to pin again", ErrStore, sealsLock, err)
+	})
+}
+
+// pinSeal compares a verified record with the earlier ones of its name, and remembers it.
+func (c *Client) pinSeal(s *seal.Signed, opts SealOptions) error {
+	c.lockMu.Lock()
+	defer c.lockMu.Unlock()
+	pins, err := c.readSealPins()
+	if err != nil {
+		return err
+	}
+	key, seen := s.Cluster+"/"+s.Name, seenSeal{Serial: s.Serial, Record: s.Digest()}
+	pin := pins[key]
+	if err := pin.allows(s, opts); err != nil {
+		return err
+	}
+	if pin.Author == s.Author && pin.Newest[s.Author] == seen {
+		return nil
+	}
+	if pin.Newest == nil {
+		pin.Newest = map[abi.Address]seenSeal{}
+	}
+	pin.Author, pin.Newest[s.Author] = s.Author, seen
+	pins[key] = pin
+	b, err := json.MarshalIndent(pins, "", "  ")
+	if err != nil {
+		return fmt.Errorf("write pins: %w", err)
+	}
+	return c.store.Write(sealsLock, append(b, '\n'))
+}
+
+func (p sealPin) allows(s *seal.Signed, opts SealOptions) error {
+	const renew = "; try another node, or ask the author to run `cerberus seal set`"
+	switch newest := p.Newest[s.Author]; {
+	case !opts.Author.IsZero() && opts.Author != s.Author:
+		return fmt.Errorf("%w: seal %s is signed by %s, not by %s", ErrVerification, s.Name, s.Author,
+			opts.Author)
+	case opts.Author.IsZero() && !opts.AcceptNew && !p.Author.IsZero() && p.Author != s.Author:
+		return fmt.Errorf("%w: %w: seal %s is by %s now, but was by %s before; if you expected that, "+
+			"retry with --author %[4]s", ErrRefused, ErrChanged, s.Name, s.Author, p.Author)
+	case s.Serial < newest.Serial:
+		return fmt.Errorf("%w: the node has serial %d of seal %s, but %d was seen before"+renew,
+			ErrVerification, s.Serial, s.Name, newest.Serial)
+	case s.Serial == newest.Serial && s.Digest() != newest.Record:
+		return fmt.Errorf("%w: seal %s has two different records with serial %d"+renew,
+			ErrVerification, s.Name, s.Serial)
+	}
+	return nil
+}
