@@ -75,8 +75,11 @@ linters:
           deny:
             - pkg: github.com/hashicorp/raft
               desc: only raftstore uses raft
+        bbolt:
+          files: ["!**/raftstore/*.go", "!**/host/internal/member/*.go", "!**/cmd/internal/bench/{hostile/*_test.go,baseline/*.go}"]
+          deny:
             - pkg: go.etcd.io/bbolt
-              desc: only raftstore uses bbolt
+              desc: only the log and the counts of a member are in bbolt
         programs:
           files: ["!**/cmd/cerberus/**"]
           deny:

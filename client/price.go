@@ -18,8 +18,8 @@ type Payment struct {
 	MaxPrice string
 	// Payer is whose account pays; zero for the client's own. Another one has to allow it.
 	Payer abi.Address
-	// MaxTotal bounds the sum of all vouchers that are signed for a language Brain under this Payment,
-	// in units; empty for no limit. Beyond it, calls fail with [ErrPrice]. Tasks do not count.
+	// MaxTotal bounds the sum of all vouchers that are signed for a language Brain or a seal under this
+	// Payment, in units; empty for no limit. Beyond it, calls fail with [ErrPrice]. Tasks do not count.
 	MaxTotal string
 	// Budget, if not nil, must cover every task and voucher. A task counts with MaxPrice.
 	Budget Budget
@@ -51,22 +51,25 @@ func (b *Brain) Paying(p Payment) (*Brain, error) {
 
 // agreed returns [ErrPrice] unless the caller has agreed to what a question costs. It comes before
 // anything is computed.
-func (b *Brain) agreed() error {
-	if b.price == "" {
+func (b *Brain) agreed() error { return b.payment.allows(b.name, b.price) }
+
+// allows returns [ErrPrice] unless p covers the price of a question to the named Brain or seal.
+func (p Payment) allows(name, priceText string) error {
+	if priceText == "" {
 		return nil
 	}
-	price, err := typed.ParseAmount(b.price)
+	price, err := typed.ParseAmount(priceText)
 	if err != nil {
-		return fmt.Errorf("%w: the price of Brain %s: %w", ErrVerification, b.name, err)
+		return fmt.Errorf("%w: the price of Brain %s: %w", ErrVerification, name, err)
 	}
-	most, err := typed.ParseAmount(cmp.Or(b.payment.MaxPrice, "0"))
+	most, err := typed.ParseAmount(cmp.Or(p.MaxPrice, "0"))
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrUsage, err)
 	}
 	if price > most {
 		return explain(fmt.Errorf("%w: %w: a question to %s costs %s units, and %s are allowed",
-			ErrRefused, ErrPrice, b.name, price, most),
-			ProblemPrice, "brain", b.name, "price", price.String(), "allowed", most.String())
+			ErrRefused, ErrPrice, name, price, most),
+			ProblemPrice, "brain", name, "price", price.String(), "allowed", most.String())
 	}
 	return nil
 }

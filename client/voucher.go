@@ -65,7 +65,7 @@ type voucherSession struct {
 func (b *Brain) newMeter(node candidate) *meter {
 	return &meter{
 		brain: b, started: b.client.now().Round(0), paying: newCtxMutex(),
-		till: till{brain: b, node: node},
+		till: till{tariff: b.tariff(), node: node},
 	}
 }
 
@@ -174,16 +174,9 @@ func (m *meter) open(ctx context.Context, needed, ahead uint64) error {
 	if err != nil {
 		return err
 	}
-	lifetime := time.Duration(resp.GetLifetimeMs()) * time.Millisecond
-	if len(resp.GetToken()) == 0 || resp.GetCountMax() < sessionCountMin ||
-		resp.GetCountMax() < count || resp.GetCountMax() > order.CountMax ||
-		resp.GetLifetimeMs() < lifetimeMin.Milliseconds() ||
-		resp.GetLifetimeMs() > voucherValidity.Milliseconds() {
-		return fmt.Errorf("%w: %s opened a session with an invalid token, count or lifetime",
-			ErrVerification, m.till.node.url)
+	if err := m.till.opened(s, count, resp, start); err != nil {
+		return err
 	}
-	s.token, s.count, s.countMax = resp.GetToken(), count, resp.GetCountMax()
-	s.renewAt, s.endAt = start.Add(lifetime*8/10), start.Add(lifetime*9/10)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.retire()
@@ -249,7 +242,7 @@ func (m *meter) takeRetired() []*voucherSession {
 func (m *meter) handOver(ctx context.Context) {
 	for _, s := range m.takeRetired() {
 		// If this fails, the node ends the session when it expires.
-		_ = m.till.closeSession(ctx, s.token, s.spent)
+		_, _ = m.till.closeSession(ctx, s.token, s.spent)
 	}
 }
 
@@ -263,7 +256,7 @@ func (m *meter) close(ctx context.Context) error {
 	m.reset()
 	var errs []error
 	for _, s := range m.takeRetired() {
-		if err := m.till.closeSession(ctx, s.token, 0); !refusedFor(err, unknownSession) {
+		if _, err := m.till.closeSession(ctx, s.token, 0); !refusedFor(err, unknownSession) {
 			errs = append(errs, err)
 		}
 	}

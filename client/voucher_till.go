@@ -33,10 +33,34 @@ const (
 	unknownSession = "unknown_session"
 )
 
-// A till signs the vouchers of a Brain and sends them to one node.
+// A tariff says what vouchers buy, and under which payment options.
+type tariff struct {
+	client  *Client
+	cluster [clusterIDBytes]byte
+	number  abi.BrainID
+	name    string
+	// subject is the digest of a module, or the ID of a seal.
+	subject abi.Digest
+	// price and work are those of one unit. An empty price is 0.
+	price   string
+	work    uint64
+	payment Payment
+	total   *signedTotal
+}
+
+// tariff returns the tariff of a language Brain.
+func (b *Brain) tariff() *tariff {
+	return &tariff{
+		client: b.client, cluster: b.cluster, number: b.number, name: b.name, subject: b.module,
+		price: b.price, work: order.LanguageWork(uint64(b.manifest.Model.Size())), payment: b.payment,
+		total: b.signed,
+	}
+}
+
+// A till signs the vouchers of a tariff and sends them to one node.
 type till struct {
-	brain *Brain
-	node  candidate
+	tariff *tariff
+	node   candidate
 	// signed sums the highest count of every session.
 	signed uint64
 	// refusal is the error of the latest voucher, or nil if the node accepted it.
@@ -48,7 +72,7 @@ type till struct {
 // newSession returns a session that the node does not know yet.
 func (t *till) newSession(now time.Time) (*voucherSession, error) {
 	s := &voucherSession{expires: uint64(now.Add(voucherValidity).Unix())}
-	if _, err := io.ReadFull(t.brain.client.rand, s.id[:]); err != nil {
+	if _, err := io.ReadFull(t.tariff.client.rand, s.id[:]); err != nil {
 		return nil, fmt.Errorf("generate a session: %w", err)
 	}
 	return s, nil
@@ -72,8 +96,8 @@ func (t *till) pay(
 func (t *till) send(
 	ctx context.Context, s *voucherSession, count uint64,
 ) (*cerberusv1.PayResponse, error) {
-	b := t.brain
-	if err := b.agreed(); err != nil {
+	b := t.tariff
+	if err := b.payment.allows(b.name, b.price); err != nil {
 		return nil, err
 	}
 	price, err := typed.ParseAmount(cmp.Or(b.price, "0"))
@@ -82,22 +106,21 @@ func (t *till) send(
 		return nil, fmt.Errorf("%w: Brain %s has an invalid price", ErrVerification, b.name)
 	}
 	more := typed.Amount(count-min(count, s.signed)) * price
-	if err := b.signed.add(more, b); err != nil {
+	if err := b.total.add(more, b); err != nil {
 		return nil, err
 	}
 	if err = t.connect(ctx); err == nil {
 		err = b.payment.budget().Take(more)
 	}
 	if err != nil {
-		b.signed.undo(more)
+		b.total.undo(more)
 		return nil, err
 	}
 	t.signed += count - min(count, s.signed)
 	s.signed = max(s.signed, count)
 	v := &typed.Voucher{
-		Payer: b.client.Address(), Node: t.node.address, Brain: uint64(b.number), Subject: b.module,
-		Count: count, Work: count * order.LanguageWork(uint64(b.manifest.Model.Size())),
-		Amount: typed.Amount(amount),
+		Payer: b.client.Address(), Node: t.node.address, Brain: uint64(b.number), Subject: b.subject,
+		Count: count, Work: count * b.work, Amount: typed.Amount(amount),
 	}
 	if price > 0 && !b.payment.Payer.IsZero() {
 		v.Payer = b.payment.Payer
@@ -115,11 +138,32 @@ func (t *till) send(
 	return resp, t.refusal
 }
 
-// closeSession ends a session once the node has served the given work; 0 ends it at once.
-func (t *till) closeSession(ctx context.Context, token []byte, await uint64) error {
-	_, err := t.calls.CloseSession(ctx,
+// opened completes a session with the node's response to its first voucher, which was sent at start.
+func (t *till) opened(
+	s *voucherSession, count uint64, resp *cerberusv1.PayResponse, start time.Time,
+) error {
+	lifetime := time.Duration(resp.GetLifetimeMs()) * time.Millisecond
+	if len(resp.GetToken()) == 0 || resp.GetCountMax() < sessionCountMin ||
+		resp.GetCountMax() < count || resp.GetCountMax() > order.CountMax ||
+		resp.GetLifetimeMs() < lifetimeMin.Milliseconds() ||
+		resp.GetLifetimeMs() > voucherValidity.Milliseconds() {
+		return fmt.Errorf("%w: %s opened a session with an invalid token, count or lifetime",
+			ErrVerification, t.node.url)
+	}
+	s.token, s.count, s.countMax = resp.GetToken(), count, resp.GetCountMax()
+	s.renewAt, s.endAt = start.Add(lifetime*8/10), start.Add(lifetime*9/10)
+	return nil
+}
+
+// closeSession ends a session once the node has served the given work; 0 ends it at once, and
+// returns the number of its receipt if it has one.
+func (t *till) closeSession(ctx context.Context, token []byte, await uint64) (*uint64, error) {
+	resp, err := t.calls.CloseSession(ctx,
 		&cerberusv1.CloseSessionRequest{Token: token, AwaitWork: await})
-	return wrapRPC("close the session at "+t.node.url, err)
+	if err != nil {
+		return nil, wrapRPC("close the session at "+t.node.url, err)
+	}
+	return resp.Receipt, nil
 }
 
 // connect prepares the requests to the node and learns its address, once.
@@ -127,14 +171,14 @@ func (t *till) connect(ctx context.Context) error {
 	if t.calls != nil {
 		return nil
 	}
-	c := t.brain.client
+	c := t.tariff.client
 	nodes, err := parseNodes(t.node.url)
 	if err != nil {
 		return err
 	}
 	via := c.directTo(nodes[0])
 	signer := identity.NewTransport(via, c.identity, c.now, c.rand)
-	signer.SetCluster(t.brain.cluster[:])
+	signer.SetCluster(t.tariff.cluster[:])
 	httpClient, url := &http.Client{Transport: signer, CheckRedirect: stay}, nodes[0].String()
 	options := connect.WithClientOptions(
 		connect.WithReadMaxBytes(readBytesMax), connect.WithInterceptors(policy{via}))
@@ -160,8 +204,8 @@ type signedTotal struct {
 	amount typed.Amount
 }
 
-// add adds to the total, or returns [ErrPrice] if that would exceed the Brain's Payment.MaxTotal.
-func (t *signedTotal) add(more typed.Amount, b *Brain) error {
+// add adds to the total, or returns [ErrPrice] if that would exceed the tariff's Payment.MaxTotal.
+func (t *signedTotal) add(more typed.Amount, b *tariff) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if b.payment.MaxTotal != "" {

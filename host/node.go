@@ -19,6 +19,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/holdings"
 	"github.com/cerberus-host/cerberus/host/internal/backups"
 	"github.com/cerberus-host/cerberus/host/internal/datadir"
+	"github.com/cerberus-host/cerberus/host/internal/member"
 	"github.com/cerberus-host/cerberus/host/internal/memory"
 	"github.com/cerberus-host/cerberus/host/internal/timekeeper"
 	"github.com/cerberus-host/cerberus/host/internal/voucher"
@@ -84,6 +85,8 @@ type Node struct {
 	miner    *miner.Miner
 	// vouchers has the sessions of calls outside the log.
 	vouchers *voucher.Book
+	// member serves the seals of the authors whom the operator has named.
+	member *member.Member
 	// language computes the products of language Brains.
 	language *service.Language
 	judge    *validator.Judge
@@ -338,6 +341,9 @@ func (n *Node) release() error {
 	n.endLast()
 	if n.language != nil {
 		n.language.Close()
+	}
+	if n.member != nil {
+		errs = append(errs, n.member.Close())
 	}
 	if n.shelf != nil {
 		n.shelf.Close()

@@ -256,7 +256,7 @@ func (n *Node) wire(metrics *telemetry.Metrics) (handler http.Handler, err error
 		Metrics: metrics, Version: n.opts.Version, Engines: n.engines.Names(), Ready: n.ready,
 		Uploaded: func(d abi.Digest) { n.miner.CommitKeys(d) }, Serving: n.serving, Workers: workers,
 	})
-	if err := n.openLanguage(metrics); err != nil {
+	if err := errors.Join(n.openLanguage(metrics), n.openMember(metrics)); err != nil {
 		return nil, err
 	}
 	if err := n.wireWork(reg, w, records, metrics); err != nil {
@@ -295,6 +295,8 @@ func (n *Node) serve(metrics *telemetry.Metrics) (http.Handler, error) {
 		}),
 		Interceptors: n.book.Tracer.Interceptors(),
 		Times:        n.service.Times(n.clock.Clock),
+		Seals:        n.service.Seals(),
+		Member:       n.member,
 	})
 	if err != nil {
 		return nil, err

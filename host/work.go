@@ -93,5 +93,5 @@ func (n *Node) wireJudge(
 
 // listeners are the parts that do something about what the log decides.
 func (n *Node) listeners() []chores.Listener {
-	return []chores.Listener{n.miner, n.measures, n.service.Libraries, n.language, n.judge}
+	return []chores.Listener{n.miner, n.measures, n.service.Libraries, n.language, n.member, n.judge}
 }

@@ -25,7 +25,8 @@ import (
 
 const devLong = `Dev runs a single node for development, with you as its admin. It registers and
 activates the Brains that ship with cerberus, or those in the --brains
-directory, through the same API that authors use. You can register more.
+directory, through the same API that authors use. You can register more,
+and the node is a member for your seals.
 
 With --model, it also registers a language model. The first start downloads and
 imports it as "cerberus brain import" does, and caches the result under --home.
@@ -106,6 +107,7 @@ func (g *globals) runDev(
 	}
 	err = g.withKeys(func(o *opened, _ []string) error {
 		cfg.Admins = append(cfg.Admins, o.Address())
+		cfg.SealsOf = append(cfg.SealsOf, o.Address())
 		return nil
 	})(c, nil)
 	if err != nil {

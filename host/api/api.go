@@ -35,6 +35,10 @@ type Config struct {
 	Language Language
 	// Vouchers takes payments for calls outside the log; nil leaves the service out.
 	Vouchers Vouchers
+	// Seals publishes and lists seals; nil leaves the service out.
+	Seals Seals
+	// Member serves the seals that the node is a member of; nil leaves the service out.
+	Member Member
 	// Debug serves profiles and diagnostics; nil leaves the service out.
 	Debug Debug
 	// Interceptors wrap every call whose signature is valid or absent, and see its final error.
@@ -95,6 +99,13 @@ func New(cfg Config) (http.Handler, error) {
 	if cfg.Vouchers != nil {
 		mux.Handle(cerberusv1connect.NewVoucherServiceHandler(voucherService{c, cfg.Vouchers}, options))
 	}
+	if cfg.Seals != nil {
+		mux.Handle(cerberusv1connect.NewSealServiceHandler(sealService{c, cfg.Seals}, options))
+	}
+	if cfg.Member != nil {
+		member := memberService{caller: c, backend: cfg.Member}
+		mux.Handle(cerberusv1connect.NewMemberServiceHandler(member, options))
+	}
 	if cfg.Debug != nil {
 		mux.Handle(cerberusv1connect.NewDebugServiceHandler(debugService{c, cfg.Debug}, options))
 	}
@@ -112,7 +123,8 @@ func serviceNames() []string {
 		cerberusv1connect.LibraryServiceName, cerberusv1connect.AccountServiceName,
 		cerberusv1connect.NetworkServiceName, cerberusv1connect.LanguageServiceName,
 		cerberusv1connect.VoucherServiceName, cerberusv1connect.DebugServiceName,
-		cerberusv1connect.TimeServiceName,
+		cerberusv1connect.TimeServiceName, cerberusv1connect.SealServiceName,
+		cerberusv1connect.MemberServiceName,
 	}
 }
 

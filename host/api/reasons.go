@@ -136,6 +136,7 @@ func Reasons() []ReasonRow {
 	rows = append(rows, moduleReasons()...)
 	rows = append(rows, taskReasons()...)
 	rows = append(rows, libraryReasons()...)
+	rows = append(rows, memberReasons()...)
 	rows = append(rows, languageReasons()...)
 	rows = append(rows, receiptReasons()...)
 	rows = append(rows, voucherReasons()...)

@@ -36,6 +36,8 @@ const (
 	TaskTimeoutMax = 24 * time.Hour
 	// AdminsMax bounds the first admins.
 	AdminsMax = 64
+	// SealAuthorsMax bounds the authors of [Config.SealsOf].
+	SealAuthorsMax = 64
 	// VotersMax is how many nodes a new cluster can begin with: each of them votes.
 	VotersMax = 7
 	// OriginsMax bounds the origins whose pages may call a node.
@@ -86,9 +88,11 @@ type Config struct {
 	AllowedOrigins []string
 	Admins         []abi.Address
 	OpenToClients  bool
-	Engine         string
-	Workers        int
-	MemoryBytes    int64
+	// SealsOf lists the authors for whose seals the node may be a member.
+	SealsOf     []abi.Address
+	Engine      string
+	Workers     int
+	MemoryBytes int64
 	// LibraryMemoryBytes bounds the collections of texts in memory.
 	LibraryMemoryBytes int64
 	// LanguageMemoryBytes bounds the matrices of language Brains in memory, with their hints.
@@ -155,6 +159,10 @@ func (c Config) Validate() error {
 		return invalid("admins", "has %d addresses; the limit is %d", len(c.Admins), AdminsMax)
 	case slices.ContainsFunc(c.Admins, abi.Address.IsZero):
 		return invalid("admins", "must not contain the zero address")
+	case len(c.SealsOf) > SealAuthorsMax:
+		return invalid("seals_of", "has %d addresses; the limit is %d", len(c.SealsOf), SealAuthorsMax)
+	case slices.ContainsFunc(c.SealsOf, abi.Address.IsZero):
+		return invalid("seals_of", "must not contain the zero address")
 	case !slices.Contains([]string{EngineAuto, EngineNative, EngineCUDA, EngineReference},
 		c.Engine):
 		return invalid("engine", "is %.40q; choose %s, %s, %s or %s", c.Engine, EngineAuto, EngineNative,

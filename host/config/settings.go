@@ -104,6 +104,11 @@ func Settings() []Setting {
 			set:  func(c *Config, v string) error { return parseBool(&c.OpenToClients, v) },
 		},
 		{
+			Key: "seals_of", List: true,
+			Help: "addresses of the authors whose sealed lists and Brains this node serves (experimental)",
+			set:  func(c *Config, v string) error { return parseAddresses(&c.SealsOf, v) },
+		},
+		{
 			Key: "engine", Default: EngineAuto,
 			Help: "FHE engine: native, lattigo (reference), cuda (GPU, experimental), or auto for the " +
 				"faster CPU engine that passes a self-test",
@@ -145,7 +150,7 @@ func Settings() []Setting {
 		},
 		{
 			Key: "credit", Default: CreditDefault.String(),
-			Help: "most units that one account may owe this node for calls to language Brains",
+			Help: "most units that one account may owe this node for calls to language Brains and seals",
 			set:  func(c *Config, v string) error { return parseAmount(&c.Credit, v) },
 		},
 		{

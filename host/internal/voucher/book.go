@@ -58,10 +58,13 @@ type Config struct {
 
 // Session describes the calls that a token authorises.
 type Session struct {
-	// Account is the payer's address.
-	Account abi.Address
-	Brain   abi.BrainID
-	Module  abi.Digest
+	// Account is the payer's address, and Client that of the signer of the vouchers.
+	Account, Client abi.Address
+	Brain           abi.BrainID
+	// Module is the subject of the vouchers: the digest of a module, or the ID of a seal.
+	Module abi.Digest
+	// Price is what the vouchers pay for one unit of work, in micro-units.
+	Price uint64
 }
 
 // Book holds the sessions of a node. It is safe for concurrent use.
@@ -140,7 +143,10 @@ func (b *Book) spend(token []byte, work uint64) (found Session, err error) {
 		b.end(s)
 	}
 	v := s.voucher
-	return Session{Account: v.Payer, Brain: abi.BrainID(v.Brain), Module: v.Subject}, nil
+	return Session{
+		Account: v.Payer, Client: v.client, Brain: abi.BrainID(v.Brain), Module: v.Subject,
+		Price: v.price(),
+	}, nil
 }
 
 // find returns the session with a token, if it still takes calls. b.mu must be held.

@@ -52,14 +52,15 @@ func parse(
 // price returns the signed price of one unit of work.
 func (v *voucher) price() uint64 { return uint64(v.Amount) / v.Count }
 
-// checkRate refuses a voucher that pays less than the current rate.
+// checkRate refuses a voucher that pays less than the current rate. A seal also takes vouchers
+// without an amount, for which its members sign but do not answer.
 func (v *voucher) checkRate(rate state.Rate, minPrice typed.Amount) error {
 	work, ok := order.Times(v.Count, rate.Work)
 	switch {
 	case uint64(v.Amount)%v.Count != 0:
 		return api.Refuse(api.InvalidArgument, "voucher.amount", "%s is not a multiple of the count",
 			v.Amount)
-	case v.price() < rate.Price:
+	case v.price() < rate.Price && (v.Amount > 0 || !rate.Sealed):
 		return &state.Error{Code: state.CodePriceRose, Message: "a unit of work costs " +
 			typed.Amount(rate.Price).String() + " units, but the voucher pays " +
 			typed.Amount(v.price()).String()}

@@ -1,0 +1,134 @@
+package client
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+
+	"connectrpc.com/connect"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/host/identity"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
+)
+
+// errOtherNode is why a URL is passed over in the search for a member.
+var errOtherNode = errors.New("another node responds there")
+
+// A memberConn is a connection to one member that no other calls share.
+type memberConn struct {
+	url      string
+	calls    cerberusv1connect.MemberServiceClient
+	vouchers cerberusv1connect.VoucherServiceClient
+	via      *failover
+}
+
+// close ends the connection, unless the caller of [New] has supplied the transport.
+func (m *memberConn) close() { m.via.close() }
+
+// dialMember connects to the node with an address. It tries the node in use, the endpoint that the
+// cluster lists, and the other nodes that the caller named. [Client.connect] must have succeeded.
+func (c *Client) dialMember(ctx context.Context, member abi.Address) (*memberConn, error) {
+	named := c.named()
+	conn, cause := c.dialMemberAt(ctx, named[0].url, member)
+	if cause == nil {
+		return conn, nil
+	}
+	if errors.Is(cause, errOtherNode) {
+		cause = errors.New("the cluster does not list this node")
+	}
+	listed, err := c.listed(ctx)
+	if err != nil {
+		cause = err
+	}
+	listed = slices.DeleteFunc(listed, func(at candidate) bool { return at.address != member })
+	tried := map[string]bool{}
+	for _, at := range append(listed, named[1:]...) {
+		if tried[at.url] {
+			continue
+		}
+		tried[at.url] = true
+		if conn, err = c.dialMemberAt(ctx, at.url, member); err == nil {
+			return conn, nil
+		}
+		if at.address == member {
+			cause = err
+		}
+	}
+	if ctx.Err() != nil || errors.Is(cause, ErrClosed) {
+		return nil, fmt.Errorf("connect to member %s: %w", member, errors.Join(ctx.Err(), cause))
+	}
+	return nil, absentMember("connect to member "+member.String(), cause)
+}
+
+// dialMemberAt connects to a URL, if the member responds there.
+func (c *Client) dialMemberAt(
+	ctx context.Context, node string, member abi.Address,
+) (*memberConn, error) {
+	nodes, err := parseNodes(node)
+	if err != nil {
+		return nil, err
+	}
+	cluster := c.typed.cluster.Load()
+	if cluster == nil {
+		return nil, fmt.Errorf("%w: the cluster of member %s is not known yet", ErrUsage, member)
+	}
+	via := &failover{base: c.memberTransport(nodes[0], member), nodes: nodes[:1]}
+	via.closed.Store(c.via.closed.Load())
+	signer := identity.NewTransport(via, c.identity, c.now, c.rand)
+	signer.SetCluster(cluster[:])
+	signed, base := &http.Client{Transport: signer, CheckRedirect: stay}, nodes[0].String()
+	options := connect.WithClientOptions(
+		connect.WithReadMaxBytes(readBytesMax), connect.WithInterceptors(policy{via}))
+	ctx, stop := context.WithTimeout(ctx, answerPatience)
+	defer stop()
+	status, err := cerberusv1connect.NewNodeServiceClient(signed, base, options).
+		GetStatus(ctx, &cerberusv1.GetStatusRequest{})
+	if err == nil && string(status.GetNodeAddress()) != string(member[:]) {
+		err = errOtherNode
+	}
+	if err != nil {
+		via.close()
+		return nil, wrapRPC(base, err)
+	}
+	return &memberConn{
+		url: base, via: via, calls: cerberusv1connect.NewMemberServiceClient(signed, base, options),
+		vouchers: cerberusv1connect.NewVoucherServiceClient(signed, base, options),
+	}, nil
+}
+
+// memberTransport returns a new transport to a member. A node's own certificate must be the
+// member's, which the seal names, so it needs no pin. Any other certificate is checked as usual.
+func (c *Client) memberTransport(node *url.URL, member abi.Address) http.RoundTripper {
+	if _, own := c.via.base.(routes); !own {
+		return c.via.base
+	}
+	transport := c.transport([]*url.URL{node}, true)
+	byNode, _ := transport.(routes)
+	if t, ok := byNode[node.String()].(*http.Transport); ok && node.Scheme == "https" {
+		t.TLSClientConfig.VerifyConnection = func(s tls.ConnectionState) error {
+			address, notNode := identity.PeerAddress(s.PeerCertificates, c.now())
+			switch {
+			case notNode != nil:
+				return c.checkNode(node, s)
+			case address != member:
+				return &strangerError{errOtherNode}
+			}
+			return nil
+		}
+	}
+	return transport
+}
+
+// absentMember returns the error for a member that cannot be reached.
+func absentMember(doing string, cause error) error {
+	return &RPCError{
+		Doing: doing, Code: connect.CodeUnavailable, Reason: memberAbsent,
+		Message: "the member is absent: " + clean(cause.Error()), kind: ErrUnreachable,
+	}
+}

@@ -1,0 +1,86 @@
+package client
+
+import (
+	"context"
+	"errors"
+
+	"github.com/cerberus-host/cerberus/internal/order"
+)
+
+// A prepayer pays one member for each call just before it is made, and nothing beyond it. Its
+// requests depend only on the numbers of questions and on the clock. The caller serializes its use.
+type prepayer struct {
+	till till
+	// current is the session that new calls use, or nil.
+	current *voucherSession
+}
+
+// pay pays for at least one and at most want questions. It returns their number and their session.
+func (p *prepayer) pay(ctx context.Context, want uint64) (*voucherSession, uint64, error) {
+	s := p.current
+	if s == nil || s.spent == s.countMax*order.Unit || !p.till.tariff.client.now().Before(s.renewAt) {
+		var err error
+		if s, err = p.open(ctx, want); err != nil {
+			return nil, 0, err
+		}
+	}
+	used := s.spent / order.Unit
+	count := min(used+want, s.countMax)
+	if count > s.count {
+		if _, err := p.till.send(ctx, s, count); err != nil {
+			return nil, 0, err
+		}
+		s.count = count
+	}
+	s.spent = count * order.Unit
+	return s, count - used, nil
+}
+
+// open replaces the current session. The first voucher is for no more than every node must accept.
+func (p *prepayer) open(ctx context.Context, want uint64) (*voucherSession, error) {
+	if old := p.current; old != nil {
+		// Closing returns the credit that the session has reserved. If it fails, the session expires.
+		_, _ = p.till.closeSession(ctx, old.token, old.spent)
+		p.current = nil
+	}
+	start := p.till.tariff.client.now().Round(0)
+	s, err := p.till.newSession(start)
+	if err != nil {
+		return nil, err
+	}
+	count := min(want, sessionCountMin)
+	resp, err := p.till.send(ctx, s, count)
+	if err != nil {
+		return nil, err
+	}
+	if err := p.till.opened(s, count, resp, start); err != nil {
+		return nil, err
+	}
+	p.current = s
+	return s, nil
+}
+
+// close ends the current session, and returns the number of its receipt if it has one by now. No
+// call may be in flight. A session that cannot be closed ends when it expires.
+func (p *prepayer) close(ctx context.Context) (receipt *uint64) {
+	if p.current != nil {
+		receipt, _ = p.till.closeSession(ctx, p.current.token, 0)
+	}
+	p.current = nil
+	return receipt
+}
+
+// payerFault reports whether a payment failed for a reason that would be the same at every member.
+// Trying another member would then only sign more vouchers.
+func payerFault(err error) bool {
+	e, ok := errors.AsType[*RPCError](err)
+	if !ok {
+		return !errors.Is(err, ErrVerification)
+	}
+	switch e.Reason {
+	case "too_few_units", "allowance_spent", "budget_spent", "price_rose":
+		return true
+	default:
+		return false
+	}
+}

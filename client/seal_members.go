@@ -1,0 +1,415 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"connectrpc.com/connect"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/list"
+	"github.com/cerberus-host/cerberus/internal/order"
+	"github.com/cerberus-host/cerberus/internal/seal"
+	"github.com/cerberus-host/cerberus/proofs/typed"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
+)
+
+// Reasons of docs/ERRORS.md that the client also gives itself.
+const (
+	memberAbsent = "member_absent"
+	quotaUsedUp  = "quota_used_up"
+	sealExpired  = "seal_expired"
+	sealReplaced = "seal_replaced"
+)
+
+// A memberUse is what a member returns for a question. Each use has its own quota and vouchers.
+type memberUse int
+
+const (
+	useAnswer memberUse = iota
+	useSignature
+	memberUses
+)
+
+// members calls the members of one seal in turn. Its requests depend only on the numbers of
+// questions and on the members' responses to earlier ones. It is safe for concurrent use.
+//
+// A round lasts from one hangUp to the next. A member that has failed is not called again in the
+// same round, so it can keep the payment of at most two calls that it did not answer.
+type members struct {
+	client  *Client
+	record  *seal.Signed
+	tariffs [memberUses]*tariff
+
+	// round is read-locked by calls, and locked by hangUp.
+	round sync.RWMutex
+	list  []*memberState
+	// answered counts the questions of the round.
+	answered atomic.Uint64
+}
+
+// memberState is what a round knows about one member.
+type memberState struct {
+	address abi.Address
+
+	// mu guards the fields below. It is not held while a question is on its way.
+	mu ctxMutex
+	// conn is nil until the member has been reached.
+	conn *memberConn
+	// left is what remains of the caller's quota, without the calls in flight.
+	left   [memberUses]uint64
+	payers [memberUses]prepayer
+	// failure is why the member is not called.
+	failure error
+	// reopened is set once the member has lost a session.
+	reopened bool
+}
+
+// A memberCall is one call to one member, for count questions from the index first on.
+type memberCall struct {
+	calls cerberusv1connect.MemberServiceClient
+	// call belongs in the request.
+	call         *cerberusv1.SealCall
+	member       abi.Address
+	first, count int
+
+	session *voucherSession
+}
+
+// A memberFunc makes a call and verifies the response. When it is given the same memberCall again,
+// it must send the same request, which the member counts once.
+type memberFunc func(ctx context.Context, at memberCall) error
+
+// newMembers returns the caller of a seal's members. It sends nothing. total sums the vouchers for
+// [Payment.MaxTotal]; nil begins a new sum.
+func (c *Client) newMembers(s *Seal, payment Payment, total *signedTotal) *members {
+	paid := tariff{
+		client: c, number: s.Brain, name: s.Name, subject: s.signed.ID(), price: s.Price,
+		work: order.SealWork, payment: payment, total: cmp.Or(total, new(signedTotal)),
+	}
+	if cluster := c.typed.cluster.Load(); cluster != nil {
+		paid.cluster = *cluster
+	}
+	free := paid
+	free.price = ""
+	m := &members{client: c, record: s.signed, tariffs: [memberUses]*tariff{&paid, &free}}
+	m.newRound()
+	return m
+}
+
+func (m *members) newRound() {
+	m.list = nil
+	for _, address := range m.record.Members {
+		m.list = append(m.list, &memberState{address: address, mu: newCtxMutex()})
+	}
+}
+
+// agreed returns [ErrPrice] unless the caller has agreed to the price of a question.
+func (m *members) agreed() error {
+	t := m.tariffs[useAnswer]
+	return t.payment.allows(t.name, t.price)
+}
+
+// check returns why no member can be asked, as far as that is known without a request.
+func (m *members) check() error {
+	r := m.record
+	if errors.Is(r.Check(r.Cluster, r.Name, m.client.now()), seal.ErrExpired) {
+		return &RPCError{
+			Doing: "ask " + r.Name, Code: connect.CodeFailedPrecondition, Reason: sealExpired,
+			Message: "the seal's last day was " + r.LastDay.Format(time.DateOnly),
+			Fix:     "Ask the author to renew it with `cerberus seal set`.", kind: ErrRefused,
+		}
+	}
+	return m.agreed()
+}
+
+// ask has n questions answered, in as many calls as the members' shares and sessions require. The
+// first done questions were answered, and err is why the others were not asked.
+func (m *members) ask(ctx context.Context, n int, send memberFunc) (done int, err error) {
+	m.round.RLock()
+	defer m.round.RUnlock()
+	done, err = m.callInTurn(ctx, m.list, useAnswer, n, send)
+	m.answered.Add(uint64(done))
+	return done, err
+}
+
+// cosign has one question run by a member other than first, which returns only its signature.
+func (m *members) cosign(ctx context.Context, first abi.Address, send memberFunc) error {
+	m.round.RLock()
+	defer m.round.RUnlock()
+	_, err := m.callInTurn(ctx, m.others(first), useSignature, 1, send)
+	return err
+}
+
+func (m *members) others(address abi.Address) []*memberState {
+	return slices.DeleteFunc(slices.Clone(m.list),
+		func(s *memberState) bool { return s.address == address })
+}
+
+// reach returns an error unless one member can answer a question and, if wanted is 2, another can
+// sign. It spends nothing.
+func (m *members) reach(ctx context.Context, wanted int) error {
+	m.round.RLock()
+	defer m.round.RUnlock()
+	first, err := m.firstWithQuota(ctx, m.list, useAnswer)
+	if err == nil && wanted > 1 {
+		_, err = m.firstWithQuota(ctx, m.others(first.address), useSignature)
+	}
+	return err
+}
+
+// firstWithQuota returns the first of some members that is present and has quota for the caller.
+func (m *members) firstWithQuota(
+	ctx context.Context, candidates []*memberState, use memberUse,
+) (*memberState, error) {
+	if err := m.check(); err != nil {
+		return nil, err
+	}
+	var failures []error
+	for _, s := range candidates {
+		if err := s.mu.lock(ctx); err != nil {
+			return nil, err
+		}
+		if s.conn == nil && s.failure == nil {
+			if err := m.greet(ctx, s); ctx.Err() == nil {
+				s.failure = err
+			}
+		}
+		failure, left := s.failure, s.left[use]
+		s.mu.Unlock()
+		switch {
+		case ctx.Err() != nil:
+			return nil, fmt.Errorf("ask %s: %w", m.record.Name, ctx.Err())
+		case failure != nil:
+			failures = append(failures, failure)
+		case left > 0:
+			return s, nil
+		}
+	}
+	return nil, m.notAsked(len(candidates), failures)
+}
+
+// notAsked returns the error for a question that none of the candidates took. Those without a
+// failure have no quota left.
+func (m *members) notAsked(candidates int, failures []error) error {
+	name := m.record.Name
+	if candidates == 0 {
+		return explain(fmt.Errorf("%w: %s has no second member to sign its answers; to trust one member "+
+			"alone, retry with --one-node", ErrRefused, name), ProblemOneNode, "seal", name)
+	}
+	if len(failures) == 0 {
+		return &RPCError{
+			Doing: "ask " + name, Code: connect.CodeResourceExhausted, Reason: quotaUsedUp,
+			Message: fmt.Sprintf("the quota of %s is used up, or it has none", m.client.Address()),
+			Fix: fmt.Sprintf("Ask the author for more: `cerberus seal set %s --allow %s=N`.", name,
+				m.client.Address()),
+			kind: ErrRefused,
+		}
+	}
+	// A response says more than an absence.
+	cause := failures[max(0, slices.IndexFunc(failures, func(err error) bool {
+		return !refusedFor(err, memberAbsent)
+	}))]
+	if len(failures) < candidates {
+		return fmt.Errorf("the quota is used up at the other members; %w", cause)
+	}
+	return cause
+}
+
+// greet connects to a member and asks for the caller's quota. s.mu must be held.
+func (m *members) greet(ctx context.Context, s *memberState) error {
+	conn, err := m.client.dialMember(ctx, s.address)
+	if err != nil {
+		return err
+	}
+	resp, err := conn.calls.GetQuota(ctx, &cerberusv1.GetQuotaRequest{Call: m.sealCall(s)})
+	if err != nil {
+		conn.close()
+		return m.callError(s, err)
+	}
+	s.conn, s.left = conn, [memberUses]uint64{resp.GetQuestionsLeft(), resp.GetSignaturesLeft()}
+	for use, t := range m.tariffs {
+		s.payers[use].till = till{tariff: t, node: candidate{conn.url, s.address}, calls: conn.vouchers}
+	}
+	return nil
+}
+
+func (m *members) sealCall(s *memberState) *cerberusv1.SealCall {
+	digest := m.record.Digest()
+	return &cerberusv1.SealCall{Name: m.record.Name, SealDigest: digest[:], Member: s.address[:]}
+}
+
+// callError names the member in the error of a call, and gives a failed connection its reason.
+func (m *members) callError(s *memberState, err error) error {
+	doing := fmt.Sprintf("ask %s at member %s", m.record.Name, s.address)
+	err = wrapRPC(doing, err)
+	if e, ok := errors.AsType[*RPCError](err); ok && e.Reason == "" && errors.Is(e, ErrUnreachable) {
+		return absentMember(doing, errors.New(e.Message))
+	}
+	return err
+}
+
+// callInTurn spends n questions at the first of the candidates that has quota, then at the next.
+func (m *members) callInTurn(
+	ctx context.Context, candidates []*memberState, use memberUse, n int, send memberFunc,
+) (done int, err error) {
+	for done < n {
+		s, err := m.firstWithQuota(ctx, candidates, use)
+		if err != nil {
+			return done, err
+		}
+		at, err := m.reserve(ctx, s, use, n-done)
+		if err != nil {
+			return done, err
+		}
+		if at.first = done; at.count == 0 {
+			continue
+		}
+		err = send(ctx, at)
+		if broken(err) && rest(ctx, retryPause) {
+			err = send(ctx, at)
+		}
+		if err == nil {
+			done += at.count
+		} else if err := m.afterFailure(ctx, s, use, at, m.callError(s, err)); err != nil {
+			return done, err
+		}
+	}
+	return done, nil
+}
+
+// reserve takes up to want questions from a member's quota and pays for them. Their count is 0 if
+// the member cannot take any. An error ends the caller's questions.
+func (m *members) reserve(
+	ctx context.Context, s *memberState, use memberUse, want int,
+) (memberCall, error) {
+	if err := s.mu.lock(ctx); err != nil {
+		return memberCall{}, err
+	}
+	defer s.mu.Unlock()
+	count := min(uint64(want), list.BatchMax, s.left[use])
+	if count == 0 || s.failure != nil {
+		return memberCall{}, nil
+	}
+	at := memberCall{calls: s.conn.calls, call: m.sealCall(s), member: s.address}
+	if m.tariffs[use].number != 0 {
+		var err error
+		at.session, count, err = s.payers[use].pay(ctx, count)
+		if err != nil && (ctx.Err() != nil || payerFault(err)) {
+			return memberCall{}, err
+		}
+		if err != nil {
+			s.fail(use, s.payers[use].current, m.callError(s, err))
+			return memberCall{}, nil
+		}
+		at.call.Session = at.session.token
+	}
+	s.left[use] -= count
+	at.count = int(count)
+	return at, nil
+}
+
+// afterFailure prepares the next attempt after a call has failed. An error ends the caller's questions.
+func (m *members) afterFailure(
+	ctx context.Context, s *memberState, use memberUse, at memberCall, cause error,
+) error {
+	// These would be the same at every member.
+	if ctx.Err() != nil || payerFault(cause) ||
+		refusedFor(cause, sealReplaced) {
+		return cause
+	}
+	if err := s.mu.lock(ctx); err != nil {
+		return err
+	}
+	defer s.mu.Unlock()
+	if !refusedFor(cause, quotaUsedUp) {
+		s.left[use] += uint64(at.count)
+		s.fail(use, at.session, cause)
+		return nil
+	}
+	// Another process has used the same quota. The payment remains for the next call, and what is left
+	// must shrink, so that a member cannot keep the client in a loop.
+	if at.session != nil {
+		at.session.spent -= uint64(at.count) * order.Unit
+	}
+	resp, err := at.calls.GetQuota(ctx, &cerberusv1.GetQuotaRequest{Call: m.sealCall(s)})
+	if err != nil {
+		s.failure = m.callError(s, err)
+	}
+	left := [memberUses]uint64{resp.GetQuestionsLeft(), resp.GetSignaturesLeft()}
+	s.left[use] = min(left[use], uint64(at.count-1))
+	return nil
+}
+
+// fail stops calls to a member. Once in a round, a member that has lost a session, as in a restart,
+// is given a new one instead. s.mu must be held.
+func (s *memberState) fail(use memberUse, session *voucherSession, cause error) {
+	payer := &s.payers[use]
+	switch lost := session != nil && refusedFor(cause, unknownSession); {
+	case lost && session != payer.current: // a concurrent call has noticed it first
+	case lost && !s.reopened:
+		s.reopened, payer.current = true, nil
+	default:
+		s.failure = cause
+	}
+}
+
+// hangUp ends the round: it closes the sessions and the connections, and returns the cost of the
+// round's answers. The cost has a receipt if one covers all of them.
+func (m *members) hangUp(ctx context.Context) Cost {
+	m.round.Lock()
+	defer m.round.Unlock()
+	ctx, stop := context.WithTimeout(context.WithoutCancel(ctx), receiptWait)
+	defer stop()
+	answered := m.answered.Swap(0)
+	var receipt *uint64
+	for _, s := range m.list {
+		if s.conn == nil {
+			continue
+		}
+		session := s.payers[useAnswer].current
+		number := s.payers[useAnswer].close(ctx)
+		if session != nil && session.spent == answered*order.Unit {
+			receipt = number
+		}
+		s.payers[useSignature].close(ctx)
+		s.conn.close()
+	}
+	m.newRound()
+	t := m.tariffs[useAnswer]
+	price, err := typed.ParseAmount(t.price)
+	amount, ok := order.Times(answered, uint64(price))
+	if err != nil || !ok || amount == 0 {
+		return Cost{}
+	}
+	payer := cmp.Or(t.payment.Payer, m.client.Address())
+	return Cost{
+		Price: typed.Amount(amount).String(), Payer: fmt.Sprintf("0x%x", payer[:]), Receipt: receipt,
+	}
+}
+
+// notAskedReason returns the stable word for why a question to a seal was not asked: a reason of
+// docs/ERRORS.md, or else the code of the error's [Problem], or "verification_failed" or "failed".
+func notAskedReason(err error) string {
+	if e, ok := errors.AsType[*RPCError](err); ok && e.Reason != "" {
+		return e.Reason
+	}
+	var problem Problem
+	switch {
+	case errors.As(err, &problem):
+		return problem.Code
+	case errors.Is(err, ErrPrice):
+		return ProblemPrice
+	case errors.Is(err, ErrVerification):
+		return "verification_failed"
+	default:
+		return "failed"
+	}
+}

@@ -1,0 +1,140 @@
+package member
+
+import (
+	"context"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/host/api"
+	"github.com/cerberus-host/cerberus/internal/order"
+	"github.com/cerberus-host/cerberus/internal/seal"
+	"github.com/cerberus-host/cerberus/proofs/typed"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+	"github.com/cerberus-host/cerberus/raftstore/state"
+)
+
+// callLabel separates the digests by which repeated calls are recognized from all others.
+const callLabel = "cerberus member call v1"
+
+// A question is a call that needs the secret of a seal.
+type question struct {
+	caller api.Caller
+	call   *cerberusv1.SealCall
+	// kind is the kind of seal that the call is for.
+	kind seal.Kind
+	use  use
+	// count is the number of questions in the call, at least 1.
+	count int
+	// digest covers every input that determines the response.
+	digest abi.Digest
+}
+
+// An admission is a call that may use a secret once it has been counted.
+type admission struct {
+	seal *opened
+	// left is what remains of the caller's share of answers, once the call has been counted.
+	left uint64
+
+	member   *Member
+	question question
+	listing  Listing
+	charge   charge
+}
+
+// admit checks that a call is valid, paid for and within its quota, and waits for a work slot. It
+// counts nothing. The caller must release the admission.
+func (m *Member) admit(ctx context.Context, q question) (_ *admission, err error) {
+	defer func() {
+		if err != nil {
+			m.refused.Add(1)
+		}
+	}()
+	e, listing, err := m.find(ctx, q.caller, q.call)
+	if err != nil {
+		return nil, err
+	}
+	if e.record.Kind != q.kind {
+		return nil, api.Refuse(api.InvalidArgument, "call.name", "%s is a sealed %s, not a %s",
+			e.record.Name, e.record.Kind, q.kind)
+	}
+	quota, err := m.quota(ctx, e, q.caller.Address)
+	if err != nil {
+		return nil, err
+	}
+	a := &admission{member: m, question: q, listing: listing, charge: charge{
+		quota: quota, use: q.use, count: uint64(q.count), expiryMS: q.caller.ExpiryMS,
+		call: abi.LabelledDigest(callLabel, q.call.GetSealDigest(), q.caller.Address[:],
+			[]byte{byte(q.use)}, q.digest[:]),
+	}}
+	repeat, err := m.store.check(a.charge, m.cfg.Now())
+	if err != nil {
+		return nil, m.storeError(ctx, err)
+	}
+	if !repeat {
+		if err := a.checkSession(); err != nil {
+			return nil, err
+		}
+	}
+	if err := m.slots.acquire(ctx); err != nil {
+		return nil, err
+	}
+	if a.seal, err = m.acquire(ctx, e); err != nil {
+		m.slots.release()
+		return nil, err
+	}
+	return a, nil
+}
+
+// checkSession refuses a call for a seal with a slot unless it has a session that pays for it.
+func (a *admission) checkSession() error {
+	if a.listing.Brain == 0 {
+		return nil
+	}
+	record := a.charge.record
+	s, err := a.member.cfg.Sessions.Lookup(a.question.call.GetSession())
+	switch {
+	case err != nil:
+		return err
+	case s.Client != a.question.caller.Address || s.Brain != a.listing.Brain || s.Module != record.ID():
+		return api.Refuse(api.UnknownSession, "call.session",
+			"the session is not one of this caller for %s", record.Name)
+	case a.question.use == useAnswer && s.Price < a.listing.Price:
+		return api.Refuse(api.Reason(state.CodePriceRose.String()), "",
+			"a question to %s costs %s units, but the session pays %s", record.Name,
+			typed.Amount(a.listing.Price), typed.Amount(s.Price))
+	}
+	return nil
+}
+
+// count charges the call to its session and writes it to the caller's count, unless it repeats a
+// recent call. Nothing that depends on the secret and the inputs may be computed before it succeeds.
+func (a *admission) count(ctx context.Context) error {
+	m, c := a.member, a.charge
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	fresh := false
+	left, err := m.store.count(c, m.cfg.Now(), func() error {
+		fresh = true
+		// The call may have been admitted as a repetition, without this check.
+		if err := a.checkSession(); err != nil || a.listing.Brain == 0 {
+			return err
+		}
+		_, err := m.cfg.Sessions.Spend(ctx, a.question.call.GetSession(), c.count*order.Unit)
+		return err
+	})
+	if err != nil {
+		m.refused.Add(1)
+		return m.storeError(ctx, err)
+	}
+	if fresh {
+		m.counted[c.use].Add(c.count)
+	}
+	a.left = left[useAnswer]
+	return nil
+}
+
+// release ends the call's use of the secret and frees its work slot.
+func (a *admission) release() {
+	a.member.release(a.seal)
+	a.member.slots.release()
+}

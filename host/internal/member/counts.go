@@ -1,0 +1,253 @@
+package member
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"go.etcd.io/bbolt"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/host/api"
+	"github.com/cerberus-host/cerberus/host/identity"
+	"github.com/cerberus-host/cerberus/internal/seal"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+)
+
+const (
+	// RepeatWindow is how long after a call was counted the same call is served without a count.
+	RepeatWindow = 10 * time.Minute
+	// RepeatsMax bounds those repetitions, because they cost the member work and the caller nothing.
+	RepeatsMax = 4
+	// callRetention is how long a call is remembered: until the signature of its last possible
+	// repetition has expired.
+	callRetention = RepeatWindow + identity.ExpiryAheadMax
+	// pruneBatch is the most calls that one write forgets. A write adds at most one.
+	pruneBatch = 16
+)
+
+// A use is what a caller gets for a question. Each use has its own count.
+type use uint8
+
+const (
+	useAnswer use = iota
+	// useSignature is the second member's signature of an answer.
+	useSignature
+	uses
+)
+
+// A tally holds the counts of one account under one secret.
+type tally [uses]uint64
+
+func parseTally(row []byte) (t tally) {
+	if row != nil {
+		t = tally{binary.BigEndian.Uint64(row), binary.BigEndian.Uint64(row[8:])}
+	}
+	return t
+}
+
+func (t tally) row() []byte {
+	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, t[0]), t[1])
+}
+
+// A quota is what one caller may use of a seal at this member.
+type quota struct {
+	record *seal.Signed
+	secret abi.Digest
+	seal.Allowance
+}
+
+func (q quota) key() []byte { return slices.Concat(q.secret[:], q.Account[:]) }
+
+// left returns what remains of the quota after the given counts. An author may have lowered the
+// quota below them.
+func (q quota) left(used tally) tally {
+	return tally{
+		useAnswer:    q.Share - min(q.Share, used[useAnswer]),
+		useSignature: q.Whole - min(q.Whole, used[useSignature]),
+	}
+}
+
+// A charge is a call that is to be counted.
+type charge struct {
+	quota
+
+	use   use
+	count uint64
+	// call is the same for exact repetitions only.
+	call abi.Digest
+	// expiryMS is the expiry of the call's signature.
+	expiryMS int64
+}
+
+// A recentCall records a counted call.
+type recentCall struct {
+	countedMS int64
+	// expiryMS is the latest expiry of the signatures under which the call was served.
+	expiryMS int64
+	repeats  byte
+}
+
+func parseRecentCall(row []byte) (c recentCall) {
+	if row != nil {
+		c = recentCall{
+			int64(binary.BigEndian.Uint64(row)), int64(binary.BigEndian.Uint64(row[8:])), row[16],
+		}
+	}
+	return c
+}
+
+func (c recentCall) row() []byte {
+	row := binary.BigEndian.AppendUint64(nil, uint64(c.countedMS))
+	return append(binary.BigEndian.AppendUint64(row, uint64(c.expiryMS)), c.repeats)
+}
+
+// A verdict is the effect of a charge that is within its quota.
+type verdict struct {
+	// repeat reports that the call was counted before.
+	repeat bool
+	// used and call are the rows after the charge.
+	used tally
+	call recentCall
+}
+
+// judge decides a charge without writing.
+func (c charge) judge(tx *bbolt.Tx, nowMS int64) (verdict, error) {
+	if _, err := checkSerial(tx, c.record); err != nil {
+		return verdict{}, err
+	}
+	row := tx.Bucket([]byte(callsBucket)).Get(c.call[:])
+	v := verdict{
+		used: parseTally(tx.Bucket([]byte(countsBucket)).Get(c.key())), call: parseRecentCall(row),
+	}
+	// A signature that expires no later than one that was served may be that one, replayed.
+	v.repeat = row != nil &&
+		(nowMS < v.call.countedMS+RepeatWindow.Milliseconds() || c.expiryMS <= v.call.expiryMS)
+	v.call.expiryMS = max(v.call.expiryMS, c.expiryMS)
+	switch {
+	case v.repeat && v.call.repeats >= RepeatsMax:
+		return verdict{}, api.Refuse(api.RepeatLimit, "", "the same call was served %d times",
+			RepeatsMax+1)
+	case v.repeat:
+		v.call.repeats++
+	case c.count > c.left(v.used)[c.use]:
+		return verdict{}, c.usedUp()
+	default:
+		v.used[c.use] += c.count
+		v.call.countedMS, v.call.repeats = nowMS, 0
+	}
+	return v, nil
+}
+
+func (q quota) usedUp() error {
+	whose := "the accounts without a quota of their own"
+	if !q.Account.IsZero() {
+		whose = q.Account.String()
+	}
+	return api.Refuse(api.QuotaUsedUp, "", "the call exceeds what %s may still ask of %s at this member",
+		whose, q.record.Name)
+}
+
+// check returns the refusal that count would return now, and whether the call is a repetition.
+func (s *store) check(c charge, now time.Time) (repeat bool, err error) {
+	err = s.db.View(func(tx *bbolt.Tx) error {
+		v, err := c.judge(tx, now.UnixMilli())
+		repeat = v.repeat
+		return err
+	})
+	return repeat, err
+}
+
+// count writes a charge to disk, and returns what remains of the quota. Unless the call is a
+// repetition, it calls pay last before it commits, and counts nothing if pay fails.
+func (s *store) count(c charge, now time.Time, pay func() error) (left tally, err error) {
+	err = s.db.Update(func(tx *bbolt.Tx) error {
+		if err := prune(tx, now.Add(-callRetention).UnixMilli()); err != nil {
+			return err
+		}
+		v, err := c.judge(tx, now.UnixMilli())
+		if err != nil {
+			return err
+		}
+		left = c.left(v.used)
+		if err := s.remember(tx, c, v.call); err != nil || v.repeat {
+			return err
+		}
+		err = put(tx.Bucket([]byte(countsBucket)), c.key(), v.used.row(), s.rowsMax, errStoreFull())
+		if err != nil {
+			return err
+		}
+		return pay()
+	})
+	return left, err
+}
+
+// remember records a call. Anybody can call from the pool, so it gets only half of the table.
+func (s *store) remember(tx *bbolt.Tx, c charge, call recentCall) error {
+	rowsMax := s.rowsMax
+	if c.Account.IsZero() {
+		rowsMax /= 2
+	}
+	busy := api.Refuse(api.Busy, "", "this member has counted too many calls in the last %s",
+		callRetention)
+	if err := put(tx.Bucket([]byte(callsBucket)), c.call[:], call.row(), rowsMax, busy); err != nil {
+		return err
+	}
+	age := append(binary.BigEndian.AppendUint64(nil, uint64(call.countedMS)), c.call[:]...)
+	return tx.Bucket([]byte(agesBucket)).Put(age, nil)
+}
+
+// prune forgets some of the calls that were counted before a time.
+func prune(tx *bbolt.Tx, beforeMS int64) error {
+	ages, calls := tx.Bucket([]byte(agesBucket)), tx.Bucket([]byte(callsBucket))
+	for range pruneBatch {
+		age, _ := ages.Cursor().First()
+		if age == nil || int64(binary.BigEndian.Uint64(age)) >= beforeMS {
+			break
+		}
+		var err error
+		// The call may have been counted again since.
+		if row := calls.Get(age[8:]); bytes.HasPrefix(row, age[:8]) {
+			err = errors.Join(calls.Delete(age[8:]), calls.SetSequence(calls.Sequence()-1))
+		}
+		if err := errors.Join(err, ages.Delete(age)); err != nil {
+			return fmt.Errorf("forget a call: %w", err)
+		}
+	}
+	return nil
+}
+
+// left returns what remains of a quota.
+func (s *store) left(q quota) (left tally, err error) {
+	err = s.db.View(func(tx *bbolt.Tx) error {
+		left = q.left(parseTally(tx.Bucket([]byte(countsBucket)).Get(q.key())))
+		_, err := checkSerial(tx, q.record)
+		return err
+	})
+	return left, err
+}
+
+// counts returns the counts of the given accounts under a secret, if they have any. The zero address
+// stands for the pool.
+func (s *store) counts(
+	secret abi.Digest, accounts []abi.Address,
+) (list []*cerberusv1.SealCount, err error) {
+	err = s.db.View(func(tx *bbolt.Tx) error {
+		for _, account := range accounts {
+			t := parseTally(tx.Bucket([]byte(countsBucket)).Get(slices.Concat(secret[:], account[:])))
+			if t == (tally{}) {
+				continue
+			}
+			count := &cerberusv1.SealCount{Questions: t[useAnswer], Signatures: t[useSignature]}
+			if !account.IsZero() {
+				count.Account = account[:]
+			}
+			list = append(list, count)
+		}
+		return nil
+	})
+	return list, err
+}

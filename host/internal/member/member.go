@@ -1,0 +1,224 @@
+package member
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"runtime"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/host/api"
+	"github.com/cerberus-host/cerberus/host/identity"
+	"github.com/cerberus-host/cerberus/host/internal/voucher"
+	"github.com/cerberus-host/cerberus/internal/seal"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+)
+
+// Listing is what the log says about a seal.
+type Listing struct {
+	// Record is the text of the signed record, not yet verified.
+	Record []byte
+	// Brain is the seal's slot, or 0 if its calls take no vouchers.
+	Brain abi.BrainID
+	// Price is that of one question, in micro-units.
+	Price uint64
+}
+
+// Cluster is the node's view of its cluster. Its errors are refusals.
+type Cluster interface {
+	// ID returns the cluster's id in hexadecimal digits.
+	ID() string
+	// Find returns the seal of a name. It refuses a replayed call, and a caller that is neither a
+	// client nor the seal's author.
+	Find(ctx context.Context, caller api.Caller, name string) (Listing, error)
+	// Records returns the records of all seals in the node's replica.
+	Records() [][]byte
+	// Envelope reads a blob of at most limit bytes, and fetches it if the node lacks it.
+	Envelope(ctx context.Context, digest abi.Digest, limit int64) ([]byte, error)
+}
+
+// Sessions is the part of a [voucher.Book] that a [Member] uses.
+type Sessions interface {
+	Lookup(token []byte) (voucher.Session, error)
+	Spend(ctx context.Context, token []byte, work uint64) (voucher.Session, error)
+}
+
+// Config configures a [Member]. All fields but Authors are required.
+type Config struct {
+	// Dir is the directory of the seal key and the counts. It is used only if there are Authors.
+	Dir string
+	// Authors are the accounts whose seals the node serves.
+	Authors []abi.Address
+	// Key is the node's identity.
+	Key      *identity.Key
+	Cluster  Cluster
+	Sessions Sessions
+	// Now returns cluster time.
+	Now func() time.Time
+	Log *slog.Logger
+	// Serving ends when the node stops serving.
+	Serving context.Context //nolint:containedctx // it is the node's life, not a request's
+	// MemoryBytes bounds the secrets in memory. The most recently used one always stays.
+	MemoryBytes int64
+}
+
+// Member is the backend of MemberService. It is safe for concurrent use.
+type Member struct {
+	cfg Config
+	// store is nil if there are no authors. Every call is then refused before it needs one.
+	store *store
+	// slots bounds the admitted calls.
+	slots lock
+
+	counted [uses]atomic.Uint64
+	refused atomic.Uint64
+
+	// mu guards the fields below, and those of entries and opened seals that say so.
+	mu sync.Mutex
+	// entries holds the seals that calls have named, by the digest of their record.
+	entries map[abi.Digest]*entry
+	// loaded lists the entries whose secret is in memory, the least recently used first.
+	loaded []*entry
+	closed bool
+}
+
+var _ api.Member = (*Member)(nil)
+
+// Open returns the node's Member, which the caller must close. If there are authors, it disables
+// core dumps for the process, and opens or creates the seal key.
+func Open(cfg Config) (_ *Member, err error) {
+	m := &Member{
+		cfg: cfg, slots: make(lock, 2*runtime.GOMAXPROCS(0)),
+		entries: make(map[abi.Digest]*entry),
+	}
+	if len(cfg.Authors) == 0 {
+		return m, nil
+	}
+	if err := disableCoreDumps(); err != nil {
+		return nil, fmt.Errorf("disable core dumps: %w", err)
+	}
+	if m.store, err = openStore(cfg.Dir); err != nil {
+		return nil, err
+	}
+	return m, nil
+}
+
+// Close drops all secrets and closes the database. Calls in progress fail or finish.
+func (m *Member) Close() error {
+	m.mu.Lock()
+	m.closed = true
+	m.mu.Unlock()
+	m.retain(nil)
+	if m.store == nil {
+		return nil
+	}
+	return m.store.db.Close()
+}
+
+// Stats holds the figures for a node's metrics. They name no seal and no account.
+type Stats struct {
+	// Questions and Signatures are the counted uses, and Refused the calls that were not admitted.
+	Questions, Signatures, Refused uint64
+	// Loaded is the number of secrets in memory.
+	Loaded int
+}
+
+// Stats returns the figures since the node started.
+func (m *Member) Stats() Stats {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return Stats{
+		Questions: m.counted[useAnswer].Load(), Signatures: m.counted[useSignature].Load(),
+		Refused: m.refused.Load(), Loaded: len(m.loaded),
+	}
+}
+
+// GetRecipient implements api.Member.
+func (m *Member) GetRecipient(
+	_ context.Context, caller api.Caller,
+) (*cerberusv1.GetRecipientResponse, error) {
+	if err := m.checkAuthor(caller.Address); err != nil {
+		return nil, err
+	}
+	r := m.store.key.Recipient(m.cfg.Cluster.ID(), m.cfg.Key)
+	return &cerberusv1.GetRecipientResponse{Recipient: r.Text, Signature: r.Signature}, nil
+}
+
+// checkAuthor refuses an author whom the operator has not named.
+func (m *Member) checkAuthor(author abi.Address) error {
+	if slices.Contains(m.cfg.Authors, author) {
+		return nil
+	}
+	return &api.Error{
+		Reason:  api.NotAMember,
+		Message: fmt.Sprintf("node %s does not serve the seals of %s", m.cfg.Key.Address(), author),
+		Fix:     fmt.Sprintf("Ask its operator to start it with --seals-of %s.", author),
+	}
+}
+
+// ConfirmSeal implements api.Member. Once it has returned, no call of an older seal is counted.
+func (m *Member) ConfirmSeal(
+	ctx context.Context, caller api.Caller, req *cerberusv1.ConfirmSealRequest,
+) (*cerberusv1.ConfirmSealResponse, error) {
+	e, _, err := m.find(ctx, caller, req.GetCall())
+	if err != nil {
+		return nil, err
+	}
+	if caller.Address != e.record.Author {
+		return nil, api.Refuse(api.PermissionDenied, "", "only %s, the author of %s, may confirm it",
+			e.record.Author, e.record.Name)
+	}
+	t, err := m.terms(ctx, e)
+	if err != nil {
+		return nil, err
+	}
+	accounts := append(slices.Collect(maps.Keys(t.quotas.Accounts)), abi.Address{}, caller.Address)
+	slices.SortFunc(accounts, seal.CompareAddresses)
+	counts, err := m.store.counts(t.secret, slices.Compact(accounts))
+	if err != nil {
+		return nil, m.storeError(ctx, err)
+	}
+	return &cerberusv1.ConfirmSealResponse{Signature: e.record.Confirm(m.cfg.Key), Counts: counts}, nil
+}
+
+// GetQuota implements api.Member.
+func (m *Member) GetQuota(
+	ctx context.Context, caller api.Caller, req *cerberusv1.GetQuotaRequest,
+) (*cerberusv1.GetQuotaResponse, error) {
+	e, _, err := m.find(ctx, caller, req.GetCall())
+	if err != nil {
+		return nil, err
+	}
+	q, err := m.quota(ctx, e, caller.Address)
+	if err != nil {
+		return nil, err
+	}
+	left, err := m.store.left(q)
+	if err != nil {
+		return nil, m.storeError(ctx, err)
+	}
+	return &cerberusv1.GetQuotaResponse{
+		QuestionsLeft: left[useAnswer], SignaturesLeft: left[useSignature],
+	}, nil
+}
+
+// storeError passes a refusal on, and turns a failure of the database into one.
+func (m *Member) storeError(ctx context.Context, err error) error {
+	if _, ok := errors.AsType[*api.Error](err); ok || err == nil || ctx.Err() != nil {
+		return err
+	}
+	if m.cfg.Serving.Err() != nil {
+		return errStopping()
+	}
+	m.cfg.Log.ErrorContext(ctx, "the counts of seals cannot be read or written", "dir", m.cfg.Dir,
+		"error", err)
+	return api.Refuse(api.StorageFailed, "", "this member cannot record its counts")
+}
+
+func errStopping() error { return api.Refuse(api.NotReady, "", "the node is stopping") }

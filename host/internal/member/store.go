@@ -1,0 +1,175 @@
+package member
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"runtime"
+	"time"
+
+	"go.etcd.io/bbolt"
+
+	"github.com/cerberus-host/cerberus/host/api"
+	"github.com/cerberus-host/cerberus/internal/seal"
+)
+
+const (
+	// storeFile is the name of the database in [Config.Dir].
+	storeFile   = "member.db"
+	storeFormat = "cerberus member 1"
+	// lockTimeout is how long openStore waits for another process to release the file.
+	lockTimeout = time.Second
+
+	// RowsMax bounds each table of the database: serials, counts and recent calls.
+	RowsMax = 1 << 20
+)
+
+// The buckets of the database. Integers are big-endian. The sequence of a bucket is its number of
+// rows.
+const (
+	// metaBucket holds "format" and the seal key, "key".
+	metaBucket = "meta"
+	// serialsBucket maps the ID of a seal to its highest serial and the digest of that record.
+	serialsBucket = "serials"
+	// countsBucket maps the ID of a secret and an account to a [tally].
+	countsBucket = "counts"
+	// callsBucket maps the digest of a counted call to a [recentCall].
+	callsBucket = "calls"
+	// agesBucket orders the recent calls. Its keys are a time and the digest of a call.
+	agesBucket = "ages"
+)
+
+// store is a member's durable state. It is safe for concurrent use.
+type store struct {
+	db  *bbolt.DB
+	key *seal.Key
+	// rowsMax is [RowsMax], except in tests.
+	rowsMax uint64
+}
+
+// openStore opens the database in dir, or creates it with a new seal key.
+func openStore(dir string) (*store, error) {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return nil, fmt.Errorf("create the directory of the seal key: %w", err)
+	}
+	path := filepath.Join(dir, storeFile)
+	db, err := bbolt.Open(path, 0o600, &bbolt.Options{Timeout: lockTimeout})
+	if err != nil {
+		return nil, openError(path, err)
+	}
+	s := &store{db: db, rowsMax: RowsMax}
+	if err := errors.Join(db.Update(s.load), syncDir(dir), syncDir(filepath.Dir(dir))); err != nil {
+		return nil, errors.Join(openError(path, err), db.Close())
+	}
+	return s, nil
+}
+
+func openError(path string, err error) error {
+	return fmt.Errorf("open %s: %w; if the file is corrupt, move it aside, and have the authors "+
+		"publish their seals again for the node's new seal key", path, err)
+}
+
+// load reads the seal key, and initializes an empty database first.
+func (s *store) load(tx *bbolt.Tx) (err error) {
+	if tx.Bucket([]byte(metaBucket)) == nil {
+		if err := initialize(tx); err != nil {
+			return err
+		}
+	}
+	meta := tx.Bucket([]byte(metaBucket))
+	if format := meta.Get([]byte("format")); string(format) != storeFormat {
+		return fmt.Errorf("the format %.40q is unknown to this release", format)
+	}
+	s.key, err = seal.ParseKey(meta.Get([]byte("key")))
+	return err
+}
+
+func initialize(tx *bbolt.Tx) error {
+	for _, name := range []string{metaBucket, serialsBucket, countsBucket, callsBucket, agesBucket} {
+		if _, err := tx.CreateBucket([]byte(name)); err != nil {
+			return fmt.Errorf("create the table of %s: %w", name, err)
+		}
+	}
+	key, err := seal.GenerateKey()
+	if err != nil {
+		return err
+	}
+	meta := tx.Bucket([]byte(metaBucket))
+	return errors.Join(meta.Put([]byte("format"), []byte(storeFormat)),
+		meta.Put([]byte("key"), key.Marshal()))
+}
+
+// syncDir makes the names in a directory durable. Windows cannot sync a directory.
+func syncDir(dir string) error {
+	if runtime.GOOS == "windows" {
+		return nil
+	}
+	d, err := os.Open(dir)
+	if err != nil {
+		return fmt.Errorf("sync directory: %w", err)
+	}
+	return errors.Join(d.Sync(), d.Close())
+}
+
+// advance records a seal as the newest of its name. It refuses a seal that has been replaced.
+func (s *store) advance(record *seal.Signed) error {
+	known := false
+	err := s.db.View(func(tx *bbolt.Tx) (err error) {
+		known, err = checkSerial(tx, record)
+		return err
+	})
+	if known || err != nil {
+		return err
+	}
+	return s.db.Update(func(tx *bbolt.Tx) error {
+		if _, err := checkSerial(tx, record); err != nil {
+			return err
+		}
+		id := record.ID()
+		return put(tx.Bucket([]byte(serialsBucket)), id[:], serialRow(record), s.rowsMax, errStoreFull())
+	})
+}
+
+// checkSerial refuses a seal if another one with the same or a higher serial is recorded for its
+// name. known reports whether the seal itself is recorded.
+func checkSerial(tx *bbolt.Tx, record *seal.Signed) (known bool, err error) {
+	id := record.ID()
+	row := tx.Bucket([]byte(serialsBucket)).Get(id[:])
+	switch {
+	case bytes.Equal(row, serialRow(record)):
+		return true, nil
+	case row == nil || binary.BigEndian.Uint64(row) < record.Serial:
+		return false, nil
+	}
+	return false, &api.Error{
+		Reason: api.SealReplaced,
+		Message: fmt.Sprintf("this member has served another seal of %s with serial %d, so it refuses "+
+			"this one with serial %d", record.Name, binary.BigEndian.Uint64(row), record.Serial),
+		Fix: "Ask again. If that fails too, the author must publish the seal with a higher serial.",
+	}
+}
+
+func serialRow(record *seal.Signed) []byte {
+	digest := record.Digest()
+	return append(binary.BigEndian.AppendUint64(nil, record.Serial), digest[:]...)
+}
+
+// put writes a row. It returns full instead of adding one to a bucket that has rowsMax.
+func put(b *bbolt.Bucket, key, value []byte, rowsMax uint64, full error) error {
+	if b.Get(key) == nil {
+		if b.Sequence() >= rowsMax {
+			return full
+		}
+		if _, err := b.NextSequence(); err != nil {
+			return fmt.Errorf("add a row: %w", err)
+		}
+	}
+	return b.Put(key, value)
+}
+
+func errStoreFull() error {
+	return api.Refuse(api.MemberFull, "", "this member has no room for further seals or accounts")
+}
