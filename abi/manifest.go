@@ -172,6 +172,8 @@ type Model struct {
 	// Parts are the further blobs of a language model that exceeds [ModelBytesMax]. The model is the
 	// first blob followed by these, and a tensor may span several.
 	Parts []Part `json:"parts,omitempty"`
+	// Sealed is nil unless the model is secret.
+	Sealed *Sealed `json:"sealed,omitempty"`
 }
 
 // NumberType is the storage type of a tensor: a signed little-endian integer, or [Rows8].

@@ -46,6 +46,10 @@ func ParseManifest(b []byte) (*Manifest, error) {
 			return nil, manifestError("model.tensors", "may have from, transpose and centre only in the "+
 				"source manifest, not in a module")
 		}
+		if m.IsSealed() && m.Model.Bytes-m.Model.TensorsEnd() < SealedRandomBytes {
+			return nil, manifestError("model.sealed", "requires %d random bytes after the tensors: "+
+				"rebuild the module", SealedRandomBytes)
+		}
 	}
 	canonical, err := m.Canonical()
 	if err != nil {
@@ -139,7 +143,7 @@ func (m *Manifest) Check() error {
 	}
 	for _, check := range []func() error{
 		m.checkRequest, m.checkInputs, m.checkOutputs, m.checkModel, m.checkSqueezing,
-		m.checkAnswer, m.checkLanguage, m.checkRerun,
+		m.checkAnswer, m.checkLanguage, m.checkRerun, m.checkSealed,
 	} {
 		if err := check(); err != nil {
 			return err

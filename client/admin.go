@@ -29,6 +29,10 @@ func (c *Client) RegisterFrom(
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUsage, err)
 	}
+	if m.IsSealed() {
+		return nil, fmt.Errorf("%w: Brain %s is sealed, and registering it would make its model public: "+
+			"use `cerberus seal publish`", ErrUsage, m.Name)
+	}
 	if _, err := c.connect(ctx, false); err != nil {
 		return nil, err
 	}

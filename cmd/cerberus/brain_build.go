@@ -67,6 +67,10 @@ func newBrainBuild(g *globals) *cobra.Command {
 			for _, note := range built.Notes {
 				err = errors.Join(err, g.printf("  note: %s\n", plain(note)))
 			}
+			if built.Sealed {
+				err = errors.Join(err, g.printf("  %s is secret\nnext:  cerberus seal publish %s\n",
+					built.ModelPath, built.ModulePath))
+			}
 			return err
 		},
 	}

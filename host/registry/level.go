@@ -2,6 +2,7 @@ package registry
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
@@ -9,7 +10,8 @@ import (
 )
 
 // Level returns the level that a cluster must have before a stored module can be registered. It
-// follows from the manifest, the imported host functions and the parameter set.
+// follows from the manifest, the imported host functions and the parameter set. No level allows
+// a sealed module.
 func (r *Registry) Level(ctx context.Context, module abi.Digest) (int, error) {
 	select {
 	case r.checks <- struct{}{}:
@@ -20,6 +22,10 @@ func (r *Registry) Level(ctx context.Context, module abi.Digest) (int, error) {
 	guest, _, err := r.admit(ctx, module)
 	if err != nil {
 		return 0, err
+	}
+	if m := guest.Manifest(); m.IsSealed() {
+		return 0, fmt.Errorf("%w: Brain %s is sealed, and cannot be registered: publish it with "+
+			"`cerberus seal publish`", abi.ErrManifest, m.Name)
 	}
 	need := guest.Manifest().Level()
 	for _, name := range guest.Facts().HostFunctions {

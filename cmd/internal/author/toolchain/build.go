@@ -15,6 +15,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/registry"
 	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/internal/brainsrc"
+	"github.com/cerberus-host/cerberus/internal/face"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/language/cost"
 	brain "github.com/cerberus-host/cerberus/sdk-wasm/go"
@@ -73,6 +74,8 @@ type Built struct {
 	Language *cost.Summary `json:"language,omitempty"`
 	// Guest is the code that follows the Brain's recipe; zero for other Brains.
 	Guest abi.Digest `json:"guest,omitzero"`
+	// Sealed reports that the model is secret, so the Brain is published with a seal.
+	Sealed bool `json:"sealed,omitempty"`
 	// Notes tell what the module has otherwise than the author wrote it.
 	Notes []string `json:"notes,omitempty"`
 }
@@ -84,6 +87,9 @@ type BuiltProgram struct {
 	Nodes   int        `json:"nodes"`
 	Plan    abi.Digest `json:"plan"`
 	Steps   int        `json:"steps"`
+
+	// face is the encoded face of a sealed Brain.
+	face string
 }
 
 // Build makes a module of a Brain's folder. Errors wrap [ErrSource], [ErrToolchain], those
@@ -105,7 +111,10 @@ func Build(ctx context.Context, o BuildOptions) (*Built, error) {
 	if err := findModel(read, filepath.Dir(path)); err != nil {
 		return nil, err
 	}
-	manifest, model := read.Manifest, read.Model
+	if err := randomise(read); err != nil {
+		return nil, err
+	}
+	manifest := read.Manifest
 	if err := registry.CheckParams(manifest.Params); err != nil {
 		return nil, fmt.Errorf("params of %s: %w", filepath.Base(path), err)
 	}
@@ -134,24 +143,12 @@ func Build(ctx context.Context, o BuildOptions) (*Built, error) {
 	for _, c := range calls {
 		read.Notes = append(read.Notes, c.text)
 	}
-	name := o.outputName(manifest)
 	b := &Built{
-		Name: manifest.Name, Module: abi.SumDigest(file), ModuleBytes: len(file),
-		ModulePath: name + ".wasm", Programs: programs, Guest: code.guest,
-		Notes: read.Notes,
+		Name: manifest.Name, Module: abi.SumDigest(file), ModuleBytes: len(file), Programs: programs,
+		Guest: code.guest, Sealed: manifest.IsSealed(), Notes: read.Notes,
 	}
-	if err := os.MkdirAll(filepath.Dir(name), dirMode); err != nil {
-		return nil, fmt.Errorf("write module: %w", err)
-	}
-	if model != nil {
-		b.Model, b.ModelBytes = manifest.Model.Digest, manifest.Model.Bytes
-		b.ModelPath = name + ".model"
-		if err := replaceFile(b.ModelPath, model); err != nil {
-			return nil, fmt.Errorf("write model: %w", err)
-		}
-	}
-	if err := replaceFile(b.ModulePath, file); err != nil {
-		return nil, fmt.Errorf("write module: %w", err)
+	if err := b.write(o.outputName(manifest), file, read); err != nil {
+		return nil, err
 	}
 	if !code.guest.IsZero() {
 		if err := nameGuest(o.Dir, code.guest); err != nil {
@@ -159,6 +156,29 @@ func Build(ctx context.Context, o BuildOptions) (*Built, error) {
 		}
 	}
 	return b, nil
+}
+
+// write writes the module and the model to files with that name and their extensions.
+func (b *Built) write(name string, module []byte, read *brainsrc.Brain) error {
+	if err := os.MkdirAll(filepath.Dir(name), dirMode); err != nil {
+		return fmt.Errorf("write module: %w", err)
+	}
+	if read.Model != nil {
+		b.Model, b.ModelBytes = read.Manifest.Model.Digest, read.Manifest.Model.Bytes
+		b.ModelPath = name + ".model"
+		mode := fs.FileMode(fileMode)
+		if b.Sealed {
+			mode = secretMode
+		}
+		if err := replaceFileAs(b.ModelPath, mode, read.Model); err != nil {
+			return fmt.Errorf("write model: %w", err)
+		}
+	}
+	b.ModulePath = name + ".wasm"
+	if err := replaceFile(b.ModulePath, module); err != nil {
+		return fmt.Errorf("write module: %w", err)
+	}
+	return nil
 }
 
 // outputName returns the path of the module without its extension.
@@ -193,13 +213,13 @@ func codeOf(ctx context.Context, o BuildOptions, m *abi.Manifest) (c code, err e
 	return c, err
 }
 
-// stripped returns a module file without manifest and texts.
+// stripped returns a module file without manifest, texts and face.
 func stripped(path string) ([]byte, error) {
 	file, err := readBounded(path, abi.ModuleBytesMax)
 	if err != nil {
 		return nil, fmt.Errorf("read module: %w", err)
 	}
-	for _, section := range []string{abi.ManifestSection, about.SectionName} {
+	for _, section := range []string{abi.ManifestSection, about.SectionName, face.Section} {
 		if file, err = abi.RemoveSection(file, section); err != nil {
 			return nil, fmt.Errorf("%s: %w", path, err)
 		}
@@ -296,8 +316,11 @@ func readText(path string, limit int64) ([]byte, error) {
 }
 
 // replaceFile writes a file so that a reader sees the old one or the new one.
-func replaceFile(path string, content []byte) error {
-	return replaceWith(path, func(f *os.File) error {
+func replaceFile(path string, content []byte) error { return replaceFileAs(path, fileMode, content) }
+
+// replaceFileAs is like replaceFile for a file with the given mode.
+func replaceFileAs(path string, mode fs.FileMode, content []byte) error {
+	return replaceWith(path, mode, func(f *os.File) error {
 		_, err := f.Write(content)
 		return err
 	})
@@ -305,7 +328,7 @@ func replaceFile(path string, content []byte) error {
 
 // replaceWith is like replaceFile for the content that write produces. If write fails, the old file
 // stays.
-func replaceWith(path string, write func(*os.File) error) (err error) {
+func replaceWith(path string, mode fs.FileMode, write func(*os.File) error) (err error) {
 	f, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*.tmp")
 	if err != nil {
 		return err
@@ -315,7 +338,7 @@ func replaceWith(path string, write func(*os.File) error) (err error) {
 			_ = os.Remove(f.Name())
 		}
 	}()
-	if err = errors.Join(write(f), f.Chmod(fileMode), f.Close()); err != nil {
+	if err = errors.Join(write(f), f.Chmod(mode), f.Close()); err != nil {
 		return err
 	}
 	return os.Rename(f.Name(), path)

@@ -42,7 +42,7 @@ func buildLanguage(
 		file []byte
 		g    *graph.Graph
 	)
-	err = replaceWith(name+".model", func(model *os.File) (err error) {
+	err = replaceWith(name+".model", fileMode, func(model *os.File) (err error) {
 		if err := writeLanguageModel(ctx, model, b, dir); err != nil {
 			return err
 		}

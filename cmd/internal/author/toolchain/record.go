@@ -14,6 +14,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/admit"
 	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/internal/brainsrc"
+	"github.com/cerberus-host/cerberus/internal/face"
 	"github.com/cerberus-host/cerberus/internal/nativerun"
 	brain "github.com/cerberus-host/cerberus/sdk-wasm/go"
 )
@@ -53,6 +54,9 @@ func record(
 			err = fmt.Errorf("%w: the weights have too many fractional bits: lower frac, or keep the "+
 				"weights as f32 and omit frac", err)
 		}
+	}
+	if err == nil && b.Manifest.IsSealed() {
+		file, err = abi.AppendSection(file, face.Section, []byte(programs[0].face))
 	}
 	return file, programs, err
 }
@@ -125,9 +129,15 @@ func compileAll(found []recorded, model fhe.Model, b *brainsrc.Brain) ([]BuiltPr
 		} else if err != nil {
 			return nil, fmt.Errorf("precision of the Program for %q: %w", r.args.String(), err)
 		}
+		var described []byte
+		if m.IsSealed() {
+			if described, err = faceOf(m, compiled); err != nil {
+				return nil, err
+			}
+		}
 		programs = append(programs, BuiltProgram{
 			Args: r.args.String(), Program: r.program.Digest(), Nodes: len(r.program.Nodes),
-			Plan: compiled.Plan.Digest(), Steps: len(compiled.Plan.Steps),
+			Plan: compiled.Plan.Digest(), Steps: len(compiled.Plan.Steps), face: string(described),
 		})
 	}
 	return programs, nil
