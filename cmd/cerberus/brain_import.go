@@ -46,6 +46,12 @@ for other scores.
 The weights are visible to nodes and to anyone who may ask the Brain. Nodes
 cannot read requests or answers.
 
+With --sealed (experimental), NAME.wasm has no trained parameters, and only the
+nodes that you name in "cerberus seal publish" get NAME.model. They round each
+score to --answer-bits. Thresholds move to a public grid of round numbers, and
+models without trees refuse numbers outside their columns' ranges. The report
+says what stays public, and about how many answers copy the model.
+
 Decision trees are imported exactly. By default the node evaluates trees that
 have at most 1,024 leaves in all and a depth of at most 7, and the client walks
 larger ones. --edges overrides that choice:
@@ -74,6 +80,9 @@ func newBrainImport(g *globals) *cobra.Command {
 		RunE: func(c *cobra.Command, args []string) error {
 			if o.Data == "" && isLanguageModel(args[0]) {
 				return g.importLanguageModel(c, args[0], o.Name, o.Out)
+			}
+			if c.Flags().Changed("answer-bits") && !o.Sealed {
+				return usagef("--answer-bits applies only with --sealed")
 			}
 			if err := cmp.Or(checkImportSource(args[0]), checkImport(o)); err != nil {
 				return err
@@ -113,13 +122,20 @@ func newBrainImport(g *globals) *cobra.Command {
 				report.Graph = graph
 				return g.printJSON(report)
 			}
-			return g.printf("%snext:  cerberus brain register %s --brain 9 --activate\n", report.Text(),
-				report.ModulePath)
+			return g.printf("%snext:  %s\n", report.Text(), afterImport(report))
 		},
 	}
 	importFlags(c, &o)
 	c.Flags().BoolVar(&explain, "explain", false, "also show how each operator was translated")
 	return c
+}
+
+// afterImport returns the command that puts an imported Brain on a cluster.
+func afterImport(r *importer.Report) string {
+	if r.Sealed != nil {
+		return "cerberus seal publish " + r.ModulePath
+	}
+	return "cerberus brain register " + r.ModulePath + " --brain 9 --activate"
 }
 
 // importUntilDone is [importer.Import], but returns as soon as ctx is done. The compiler's passes
@@ -202,6 +218,9 @@ func importFlags(c *cobra.Command, o *importer.Options) {
 		"how decision trees are evaluated: model, walk or data (default: by size)")
 	f.StringVar(&o.Outside, "outside", "",
 		"for a number outside its column's range: warn, refuse or clamp (default: by model)")
+	f.BoolVar(&o.Sealed, "sealed", false, "keep the model secret from clients (experimental)")
+	f.IntVar(&o.AnswerBits, "answer-bits", importer.DefaultAnswerBits,
+		"with --sealed: bits of each score in an answer, 8 to 16")
 }
 
 // priceImport adds what a run takes on this machine.

@@ -5,10 +5,16 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+
+	"github.com/cerberus-host/cerberus/abi"
 )
 
 // relaxationsMax bounds how often [advise] loosens the limits.
 const relaxationsMax = 5
+
+// sealedAdvice is for a sealed model that misses the limits by far.
+const sealedAdvice = "a sealed network must hold for all requests within the columns' ranges, so " +
+	"use one hidden layer and take the logarithm of skewed columns" + orPublic
 
 // advise turns a miss of the limits into a refusal whose advice works. Looser limits can lead the
 // search to a cheaper Brain that misses them too, so it imports the model with every flag that it
@@ -18,6 +24,17 @@ func advise(ctx context.Context, o Options, missed *limitError) error {
 	o.Explain, o.Price = nil, nil
 	o.Progress = func(text string) { progress("the limits are missed; trying other flags: " + text) }
 	try := missed.try
+	if o.Sealed {
+		if missed.what = "as a sealed Brain, " + missed.what; missed.share < anotherModel {
+			return Problem{missed.what, sealedAdvice}
+		}
+		finer := o
+		if finer.AnswerBits = abi.AnswerBitsMax; o.AnswerBits < finer.AnswerBits {
+			if _, err := attempt(ctx, finer); err == nil {
+				return Problem{missed.what, fmt.Sprint("use --answer-bits ", finer.AnswerBits)}
+			}
+		}
+	}
 	if free, flags := o.unforced(); flags != "" {
 		if _, err := attempt(ctx, free); err == nil {
 			try = append(try, "omit "+flags)
@@ -50,7 +67,7 @@ func advise(ctx context.Context, o Options, missed *limitError) error {
 // unforced returns the options without those that can cost accuracy, and their flags.
 func (o Options) unforced() (Options, string) {
 	var flags []string
-	if o.Edges == EdgesData {
+	if o.Edges == EdgesData && !o.Sealed {
 		o.Edges, flags = "", append(flags, "--edges")
 	}
 	if o.Degree != 0 {

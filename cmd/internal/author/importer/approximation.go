@@ -43,7 +43,7 @@ func (e *examples) approximate(
 	ctx context.Context, degrees []int,
 ) (*approximation, []map[string]grid, error) {
 	a := &approximation{examples: e, degrees: degrees}
-	atoms := make([]map[string]grid, len(e.batches))
+	atoms, spans := make([]map[string]grid, len(e.batches)), maps.Clone(e.spans)
 	for b := range atoms {
 		atoms[b] = maps.Clone(e.batches[b].atoms)
 	}
@@ -63,8 +63,7 @@ func (e *examples) approximate(
 		}
 		switch l.kind {
 		case stepCurve:
-			var err error
-			if own.curve, err = fitPolynomials(ctx, &l, e, z[0], degrees[0]); err != nil {
+			if err := own.fitCurve(ctx, e, z[0], degrees[0], spans); err != nil {
 				return nil, nil, err
 			}
 			degrees = degrees[1:]
@@ -72,7 +71,9 @@ func (e *examples) approximate(
 				atoms[b][l.out] = own.curve.of(g)
 			}
 		case stepProduct:
-			own.reaches = [][]float64{reaches(z[0]), reaches(z[1])}
+			if own.reaches = [][]float64{reaches(z[0]), reaches(z[1])}; e.domain != nil {
+				own.boundProduct(e.domain, spans)
+			}
 			for b, g := range z[0] {
 				atoms[b][l.out] = g.times(z[1][b])
 			}
@@ -82,6 +83,36 @@ func (e *examples) approximate(
 		a.layers = append(a.layers, own)
 	}
 	return a, atoms, nil
+}
+
+// fitCurve fits the layer's polynomials to the arguments z. For a sealed network, their intervals
+// follow from the spans of the atoms, to which it adds the layer's own.
+func (l *approximateLayer) fitCurve(
+	ctx context.Context, e *examples, z []grid, degree int, spans map[string][]span,
+) (err error) {
+	var arguments []span
+	if e.domain != nil {
+		arguments = e.domain.of(l.arguments[0], spans)
+	}
+	l.curve, err = fitPolynomials(ctx, &l.layer, e, z, degree, arguments)
+	if err != nil || e.domain == nil {
+		return err
+	}
+	if l.activation.square == 0 {
+		l.curve.raiseLeading()
+	}
+	spans[l.out] = l.curve.images(arguments)
+	return nil
+}
+
+// boundProduct sets the reaches of a sealed product from the spans of the atoms, and adds its own.
+func (l *approximateLayer) boundProduct(d *domain, spans map[string][]span) {
+	left, right := d.of(l.arguments[0], spans), d.of(l.arguments[1], spans)
+	for i := range left {
+		l.reaches[0][i], l.reaches[1][i] = max(left[i].reach(), 0x1p-20), max(right[i].reach(), 0x1p-20)
+		left[i] = left[i].times(right[i])
+	}
+	spans[l.out] = left
 }
 
 // reaches returns a bound on the size of each element.

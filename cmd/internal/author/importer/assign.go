@@ -70,7 +70,7 @@ func checkInputs(m *onnx.Model) error {
 
 // assign determines the meaning of each column.
 func assign(header *ingest.Table, m *onnx.Model, o Options) (*table, error) {
-	t := &table{client: &client{inputs: m.Inputs, outside: o.Outside}}
+	t := &table{client: &client{inputs: m.Inputs, outside: o.Outside, sealed: o.Sealed}}
 	h := &headers{}
 	for _, c := range header.Columns {
 		h.names = append(h.names, strings.TrimSpace(c.Text))

@@ -116,6 +116,8 @@ type client struct {
 	outside      string
 	extrapolates bool
 	headroom     int
+	// sealed is as in [Options].
+	sealed bool
 	// picture is set if the columns form a picture or a series, whose numbers are all of one kind.
 	picture bool
 }

@@ -41,7 +41,7 @@ func deploy(ctx context.Context, d *draft, params *fhe.Params) (deployment, erro
 	// Composed rotations round more often, which can cost proven bits. A Plan's constants can take a
 	// gigabyte, so only one Plan is kept at a time.
 	if bits := out.costs.ProvenBits; err == nil && budget != 0 && bits < toleranceBits &&
-		bits >= -budgetBitsMax {
+		bits >= -budgetBitsMax && !m.IsSealed() {
 		m.RotationKeysMax = 0
 		if out, err = price(ctx, d); err == nil && out.costs.ProvenBits <= max(0, bits) {
 			m.RotationKeysMax = budget
@@ -113,6 +113,9 @@ func preview(ctx context.Context, d *draft, keys int) (effort, error) {
 			return effort{}, err
 		}
 		e := effort{keys: len(plan.Galois), work: squeeze.Work(plan)}
+		if d.manifest.IsSealed() {
+			return e, nil
+		}
 		if system, err := identity.Build(plan, identity.Options{}); err == nil {
 			e.proveUS = system.ProveMicros()
 		}

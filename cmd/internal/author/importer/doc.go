@@ -19,6 +19,8 @@
 //     their degrees, cheapest first, and deploy.go a parameter set and a budget of keys;
 //   - ensemble.go collects decision trees; forest.go turns them into layers, and walk.go lets
 //     clients traverse them;
+//   - sealed*.go keep the parameters of a sealed model out of the recipe, and bound its values for
+//     all requests;
 //   - draft.go, encode.go, write.go, decode.go and manifest.go write the Brain; layout.go,
 //     diagonals.go and spread.go write large matrices, such as those of convolutions;
 //   - reference.go takes the model's answers from the file or the table; twin.go and examine.go run
@@ -27,7 +29,8 @@
 //
 // # Caveats
 //
-// The Brain depends only on the input files and the options, and contains no row of the table. A
+// The Brain depends only on the input files and the options, apart from the random bytes that end
+// a sealed model, and contains no row of the table. A
 // number derived from the rows is a bound with a margin or an aggregate of many rows, except that a
 // column of integers that differ by less than 10 has its exact range. That is no guarantee of
 // differential privacy.

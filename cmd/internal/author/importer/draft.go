@@ -20,6 +20,11 @@ func (s *search) draft(ctx context.Context, t *table, f *fitted) (*draft, error)
 	if err != nil {
 		return nil, err
 	}
+	if s.domain != nil {
+		if err := f.checkBounds(s.domain); err != nil {
+			return nil, err
+		}
+	}
 	out, err := s.cheapest(ctx, t, f, bits)
 	if err != nil {
 		return nil, err
@@ -34,7 +39,7 @@ const rerunNote = "no precision can be proven, so the Brain is of the class reru
 // finish completes the costs of a deployment, and begins its report.
 func (s *search) finish(t *table, f *fitted, out deployment, bits int) (*draft, error) {
 	out.draft.factorMax = out.compiled.FactorMax
-	if out.draft.manifest.NeedsRerun() {
+	if out.draft.manifest.NeedsRerun() && !s.options.Sealed {
 		out.draft.notes = append(out.draft.notes, rerunNote)
 	}
 	out.costs.Layers = f.costs()
@@ -44,6 +49,11 @@ func (s *search) finish(t *table, f *fitted, out deployment, bits int) (*draft, 
 		}
 	}
 	out.draft.report = s.report(t, f, bits, out.costs)
+	if s.options.Sealed {
+		if err := s.seal(t, f, out); err != nil {
+			return nil, err
+		}
+	}
 	out.compiled = nil
 	out.draft.collect()
 	return out.draft, nil
@@ -62,7 +72,7 @@ func (s *search) cheapest(ctx context.Context, t *table, f *fitted, bits int) (d
 	w := &writer{}
 	w.dots(f)
 	dots, err := deployDots(ctx, s.files(t, f, w, true), sets[0], w.fracMax)
-	if f.over != nil {
+	if f.over != nil || s.options.Sealed && err == nil { // Rounding changes single numbers least.
 		return dots, err
 	}
 	matrices, other := s.matrices(ctx, t, f, bits, sets)
@@ -157,7 +167,7 @@ func (s *search) narrow(ctx context.Context, full *fitted) (*fitted, int, error)
 			}
 		}
 	}
-	if weights <= fewWeights || full.exact {
+	if weights <= fewWeights || full.exact || s.options.Sealed {
 		return full.round(offsetBits), offsetBits, nil
 	}
 	want, refused, err := s.answers(ctx, full)

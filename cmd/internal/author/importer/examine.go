@@ -17,6 +17,8 @@ type examination struct {
 	costs Costs
 	// noise has, for each number, the largest change that the usual error of encryption causes.
 	noise []float64
+	// round, if not nil, adds the error of a sealed answer to the node's results.
+	round func(map[string][]float64) map[string][]float64
 }
 
 // examine completes the draft's report from the answers of its recipe. It refuses a Brain that
@@ -34,9 +36,10 @@ func (d *draft) examine(ctx context.Context, raw []byte, progress func(string)) 
 		return fmt.Errorf("%w: the Brain cannot read the table: %w", ErrModel, err)
 	}
 	e := &examination{judge: j, twin: w, costs: r.Costs, noise: make([]float64, len(j.answered()))}
+	e.round = d.rounder()
 	heldOut := cut(len(t.rows)).report
 	var all, held []reply
-	settled := 0
+	settled, proven := 0, j.labels != nil && !w.manifest.NeedsRerun()
 	for i, place := range t.places {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -48,7 +51,7 @@ func (d *draft) examine(ctx context.Context, raw []byte, progress func(string)) 
 		all = append(all, answer)
 		if _, ok := slices.BinarySearch(heldOut, i); ok {
 			held = append(held, answer)
-			settled += btoi(answer.refused == nil && j.labels != nil && e.settles(results))
+			settled += btoi(answer.refused == nil && proven && e.settles(results))
 		}
 	}
 	r.All, r.Same = j.measure(all, sequence(len(all))), j.measure(held, heldOut)
@@ -63,7 +66,7 @@ func (d *draft) examine(ctx context.Context, raw []byte, progress func(string)) 
 	}
 	r.Original = j.quality(j.replies(j.reference, heldOut), heldOut)
 	r.Imported = j.quality(held, heldOut)
-	if j.labels != nil && !w.manifest.NeedsRerun() {
+	if proven {
 		r.Settled = new(float64(settled) / float64(r.Same.Rows))
 	}
 	r.Reference, r.NumbersReference, r.Bounds = ReferenceFile, ReferenceFile, e.bounds(r)
@@ -96,7 +99,13 @@ func (e *examination) ask(row rows.Row, at int) (reply, map[string][]float64) {
 		return plain, nil
 	}
 	worst, want := plain, e.shown(e.original.row(at))
-	worst.numbers = slices.Clone(plain.numbers)
+	if e.round != nil {
+		results = e.round(results)
+		if worst = e.decode(results); worst.refused != nil {
+			return worst, nil
+		}
+	}
+	worst.numbers = slices.Clone(worst.numbers)
 	for _, variant := range e.twin.disturbed(results, e.costs.HonestBits, plain.label) {
 		noisy := e.decode(variant)
 		if noisy.refused != nil {

@@ -15,6 +15,30 @@ type examples struct {
 	layers  []layer
 	batches []batch
 	goal    objective
+	// products has the matrices of those atoms.
+	products map[string]matrix
+	// domain and spans, the values of the products on it, are nil unless the network is sealed.
+	domain *domain
+	spans  map[string][]span
+}
+
+// bound makes the intervals of all approximations hold on a domain, unless that is nil.
+func (e *examples) bound(d *domain) {
+	if e.domain = d; d == nil {
+		return
+	}
+	e.spans = make(map[string][]span)
+	for atom, p := range e.products {
+		e.spans[atom] = d.product(p)
+	}
+}
+
+// fixes reports whether training must leave the polynomials of an atom as they are, because the
+// intervals of a later layer rest on their values.
+func (e *examples) fixes(atom string) bool {
+	return e.domain != nil && slices.ContainsFunc(e.layers, func(l layer) bool {
+		return l.kind != stepScores && l.most(map[string]int{atom: 1}) > 0
+	})
 }
 
 // batch has the examples of one step of training.
@@ -41,7 +65,7 @@ func newExamples(
 	ctx context.Context, n *network, m *mixer, goal objective, reference func(grid) (grid, error),
 ) (*examples, error) {
 	e := &examples{goal: goal}
-	products := e.split(n)
+	e.products = e.split(n)
 	work, values := 1, 1
 	for _, p := range n.parts() {
 		work, values = work+len(p.weights), values+p.rows
@@ -54,7 +78,7 @@ func newExamples(
 		}
 		x := m.next(batchRows)
 		b := batch{atoms: n.sphere.atoms(x)}
-		for atom, p := range products {
+		for atom, p := range e.products {
 			b.atoms[atom] = newGrid(batchRows, p.rows)
 			b.atoms[atom].addMatrix(b.atoms[clientVector], p)
 		}

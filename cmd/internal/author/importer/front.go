@@ -253,7 +253,7 @@ func (c *client) cutFront(whole *onnx.Model) *onnx.Model {
 
 // frontNotes returns the report's note on the parameters that the client's steps make public.
 func (c *client) frontNotes() []string {
-	if len(c.front.calculator.order) == 0 {
+	if len(c.front.calculator.order) == 0 || c.sealed {
 		return nil
 	}
 	return []string{fmt.Sprintf("clients compute the steps before the first weights (%s), so the "+

@@ -18,6 +18,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
 	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/internal/blind"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
@@ -55,6 +56,10 @@ type Options struct {
 	// Outside says how clients treat a number outside its column's range. If it is empty, they warn
 	// where the model still answers accurately, and otherwise refuse.
 	Outside string
+	// Sealed keeps the model's parameters out of the module, and has members round each number of an
+	// answer to AnswerBits bits.
+	Sealed     bool
+	AnswerBits int
 	// Compiler is as in [toolchain.BuildOptions].
 	Compiler []string
 	// Price, if set, adds to the costs the time that this machine needs for a run and its proof.
@@ -103,6 +108,9 @@ func convert(ctx context.Context, o Options) (*draft, error) {
 
 // attempt reads the files, and returns a draft that meets the limits.
 func attempt(ctx context.Context, o Options) (*draft, error) {
+	if err := o.checkSealed(); err != nil {
+		return nil, err
+	}
 	o.Progress("reading the model")
 	model, err := onnx.ReadFile(ctx, o.Model)
 	if model == nil {
@@ -193,12 +201,14 @@ type draft struct {
 	// factorMax is that of the compiled Plan, see [fhe.Compiled].
 	factorMax int
 	judge     *judge
+	// rounding is nil unless the Brain is sealed.
+	rounding *blind.Scheme
 }
 
-// mixed returns the one score that an ending makes of several.
+// mixed returns the scores after the part of an ending that the node computes.
 func (a affineMap) mixed(e ending) affineMap {
 	if e.mix == nil {
-		return a
+		return a.folding(e.folded)
 	}
 	out := affineMap{offset: []float64{e.plus}}
 	for r, by := range e.mix {
@@ -216,6 +226,7 @@ func (a affineMap) mixed(e ending) affineMap {
 const (
 	manifestFile = "manifest.json"
 	aboutFile    = "about.json"
+	modelFile    = "model.bin"
 )
 
 // files returns the contents of the Brain's directory.
@@ -225,7 +236,7 @@ func (d *draft) files() (map[string][]byte, error) {
 	report, errReport := indented(d.report)
 	return map[string][]byte{
 		manifestFile: manifest, aboutFile: texts, "report.json": report,
-		"recipe.txt": []byte(d.recipe.Text()), "model.bin": d.model,
+		"recipe.txt": []byte(d.recipe.Text()), modelFile: d.model,
 	}, errors.Join(errManifest, errTexts, errReport)
 }
 
@@ -237,12 +248,16 @@ func (d *draft) write(ctx context.Context, o Options) (*Report, error) {
 		return nil, err
 	}
 	dir := filepath.Join(o.Out, o.Name)
-	if err := os.MkdirAll(dir, 0o755); err != nil { //nolint:gosec // The Brain is public.
+	if err := os.MkdirAll(dir, 0o755); err != nil { //nolint:gosec // Only a sealed model is secret.
 		return nil, err
 	}
 	for _, name := range slices.Sorted(maps.Keys(files)) {
-		//nolint:gosec // The Brain is public.
-		if err := os.WriteFile(filepath.Join(dir, name), files[name], 0o644); err != nil {
+		path, mode := filepath.Join(dir, name), os.FileMode(0o644)
+		if o.Sealed && name == modelFile {
+			mode = 0o600
+			_ = os.Remove(path) // An older file would keep its mode.
+		}
+		if err := os.WriteFile(path, files[name], mode); err != nil {
 			return nil, err
 		}
 	}

@@ -75,6 +75,8 @@ type limitError struct {
 	// agree and maxError are limits that the rows meet. They are unset where the given limit holds.
 	agree    *float64
 	maxError float64
+	// share is [agreement.Share].
+	share float64
 }
 
 func (e *limitError) Error() string { return e.what }
@@ -83,7 +85,7 @@ func (*limitError) Unwrap() error { return ErrModel }
 
 // refusal describes the limits that are missed when numbers may use only the part margin of theirs.
 func (a agreement) refusal(margin float64) *limitError {
-	e := &limitError{}
+	e := &limitError{share: a.Share}
 	var what []string
 	if a.labelExcess() > 1 {
 		what = append(what, a.lostLabels())

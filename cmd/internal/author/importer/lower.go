@@ -30,6 +30,13 @@ func (s *search) lowerNetwork(ctx context.Context, m *mapper, v *view, t *table)
 	if len(s.network.layers) == 1 && t.client.allowOutsideSquares() {
 		return s.lowerNetwork(ctx, m, v, t) // The weights depend on the slots.
 	}
+	if s.options.Sealed {
+		err := s.checkAnswer(len(s.network.scores().offset), len(s.network.layers) == 1)
+		if err = cmp.Or(err, s.conceal(t)); err != nil {
+			return nil, err
+		}
+		s.domain = t.client.domain()
+	}
 	s.x = t.client.vectors(t.rows)
 	if len(s.network.layers) == 1 {
 		return s.draft(ctx, t, s.linear(t.client))
@@ -39,7 +46,8 @@ func (s *search) lowerNetwork(ctx context.Context, m *mapper, v *view, t *table)
 	}
 	s.options.Progress("generating examples")
 	known := s.x.some(s.known)
-	if s.network.homogeneous() && known.cols <= sphereMax {
+	// The axes of a sphere would show the scaler and the size of each column's weights.
+	if s.network.homogeneous() && known.cols <= sphereMax && !s.options.Sealed {
 		s.network.project(known)
 		t.client.extrapolates = true
 	}
@@ -48,6 +56,7 @@ func (s *search) lowerNetwork(ctx context.Context, m *mapper, v *view, t *table)
 	if err != nil {
 		return nil, err
 	}
+	e.bound(s.domain)
 	good, short, err := s.candidates(ctx, e)
 	if err != nil {
 		return nil, err
@@ -116,6 +125,10 @@ func (s *search) linear(c *client) *fitted {
 		layers: []fittedLayer{{kind: stepScores, out: l.out, arguments: slices.Clone(l.arguments)}},
 		gain:   1, limit: math.Inf(1),
 	}
+	if s.domain != nil {
+		f.boundScores(s.domain)
+		return f
+	}
 	more := 0.0
 	if c.headroom > 0 { // Any one element may go to the end of its slot.
 		for _, p := range l.arguments[0].parts {
@@ -159,7 +172,7 @@ func (s *search) choose(ctx context.Context, t *table, good, short []candidate) 
 		}
 		d, err := s.draft(ctx, t, c.fitted)
 		switch {
-		case err == nil && !d.manifest.NeedsRerun():
+		case err == nil && (s.options.Sealed || !d.manifest.NeedsRerun()):
 			return d, nil
 		case err == nil:
 			unproven = cmp.Or(unproven, d)

@@ -21,9 +21,12 @@ func (s *search) manifest(t *table, f *fitted, w *writer) *abi.Manifest {
 			Name: scoreVector, Length: len(f.layers[len(f.layers)-1].arguments[0].offset),
 			Bound: bound(f.limit),
 		}},
-		Model:       &abi.Model{File: "model.bin", Tensors: w.tensors},
+		Model:       &abi.Model{File: modelFile, Tensors: w.tensors},
 		Answer:      abi.Answer{Labels: s.judge.labels, Numbers: s.judge.numbers},
 		IntendedUse: fmt.Sprintf("Gives the answers of the trained model %s.", s.options.Name),
+	}
+	if s.options.Sealed {
+		m.Model.Sealed = &abi.Sealed{AnswerBits: s.options.AnswerBits}
 	}
 	if s.judge.labels == nil {
 		m.Task = abi.TaskRegress
@@ -69,11 +72,14 @@ func (c *client) about(name string) *about.Section {
 // rangesMax is the largest number of columns whose ranges fit into a module's texts.
 const rangesMax = 500
 
+// statesRanges reports whether the module's texts can have the ranges of the columns.
+func (c *client) statesRanges() bool { return !c.picture && c.asked() <= rangesMax }
+
 // describe returns a column's range or categories. There is no range for clamped numbers, which
 // clients must not refuse, nor for pixels or very many columns. A number that is too large for the
 // vector is refused in any case.
 func (c *client) describe(col *column) (in about.Input) {
-	if col.ranged() && c.outside != OutsideClamp && !c.picture && c.asked() <= rangesMax {
+	if col.ranged() && c.outside != OutsideClamp && c.statesRanges() {
 		in.Range = about.Range{Min: &col.low, Max: &col.high, Advisory: c.warns()}
 		if v, ok := col.sentinel(); ok {
 			in.Missing = &v

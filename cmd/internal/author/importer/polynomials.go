@@ -80,13 +80,18 @@ func ranges(values []grid, units int) (low, high []float64) {
 }
 
 // fitPolynomials fits polynomials to the layer's activation by weighted least squares. z has the
-// layer's arguments for each batch of e.
+// layer's arguments for each batch of e. The intervals contain the spans or, if those are nil, z.
 func fitPolynomials(
-	ctx context.Context, l *layer, e *examples, z []grid, degree int,
+	ctx context.Context, l *layer, e *examples, z []grid, degree int, spans []span,
 ) (*polynomials, error) {
 	units := l.arguments[0].units()
 	p := &polynomials{each: z[0].cols / units, series: newGrid(units, degree+1)}
 	low, high := ranges(z, units)
+	cover := around
+	if spans != nil {
+		low, high = unitRanges(spans, units)
+		cover = covering
+	}
 	least, largest := slices.Min(low), slices.Max(high)
 	for u := range units {
 		switch {
@@ -97,7 +102,7 @@ func fitPolynomials(
 		default:
 			low[u], high[u] = least, largest
 		}
-		p.intervals = append(p.intervals, around(low[u], high[u]))
+		p.intervals = append(p.intervals, cover(low[u], high[u]))
 	}
 	counts, err := p.histograms(ctx, e, z)
 	if err != nil {

@@ -205,6 +205,9 @@ func (c *client) unusualRows(rows [][]cell) (rare, extreme [][]cell) {
 // models answer them exactly; a linear model needs headroom in the vector for that.
 func (c *client) allowOutside(trees, linear bool) {
 	c.extrapolates = trees || linear
+	if c.sealed && !trees && c.outside == "" {
+		c.outside = OutsideRefuse
+	}
 	number := func(s slot) bool { return s.kind == slotNumber }
 	if linear && !trees && c.warns() && !c.picture && slices.ContainsFunc(c.slots, number) {
 		c.headroom = headroomBits
@@ -241,6 +244,8 @@ func (c *client) numberSlot(at int) slot {
 		s.shift = max(s.shift, 0)
 	case half < s.shift-1: // The numbers are far from 0, as years are.
 		s.shift, s.middle = half, (col.low+col.high)/2
+	case half < s.shift && c.sealed: // The slot may be the only limit on the numbers.
+		s.shift, s.middle = half, (col.low+col.high)/2
 	}
 	if indicator := col.formula != nil && col.whole && col.low == 0 && col.high == 1; !indicator {
 		s.shift += c.headroom
@@ -254,11 +259,21 @@ func (c *column) ranged() bool {
 	return c.numeric() && c.use != columnUnused && (c.codes == nil || c.use == columnSent)
 }
 
-// clamps returns the lines that clamp numbers to their ranges for [OutsideClamp]. A column with a
-// sentinel is clamped only after the imputer, as a computed column.
+// clamped reports whether the recipe clamps a column's numbers to its range. A column with a
+// sentinel is clamped only after the imputer, as a computed column. A sealed recipe also clamps the
+// numbers that clients refuse, so that its bounds hold even if someone edits the module's texts.
+func (c *client) clamped(col *column) bool {
+	if _, sentinel := col.sentinel(); sentinel || !col.ranged() {
+		return false
+	}
+	return c.outside == OutsideClamp ||
+		c.sealed && c.outside == OutsideRefuse && col.asked() && c.statesRanges()
+}
+
+// clamps returns the lines that clamp numbers to their ranges.
 func (c *client) clamps() (out []recipe.Line) {
 	for _, col := range c.columns {
-		if _, sentinel := col.sentinel(); c.outside == OutsideClamp && col.ranged() && !sentinel {
+		if c.clamped(&col) {
 			out = append(out, &recipe.Clamp{Of: col.value(), Least: col.low, Most: col.high})
 		}
 	}

@@ -50,6 +50,8 @@ type Report struct {
 	Unread  []string `json:"unread_rows,omitempty"`
 	Notes   []string `json:"notes,omitempty"`
 	Tried   []Tried  `json:"also_tried,omitempty"`
+	// Sealed is nil unless the Brain is sealed. Same, All and Bounds then include the rounding.
+	Sealed *Sealed `json:"sealed,omitempty"`
 	// Graph is set if [Options.Explain] is.
 	Graph []Operator `json:"graph,omitempty"`
 	// Module and ModulePath identify the built module.
@@ -63,9 +65,14 @@ func (r *Report) Text() string {
 	line := func(label, format string, args ...any) {
 		fmt.Fprintf(&b, "  %-11s %s\n", label, fmt.Sprintf(format, args...))
 	}
-	fmt.Fprintf(&b, "%s: %s, %s. Nodes and all who may ask can read the weights.\n", r.Name,
-		some(r.Columns, "column"), r.Kind)
-	r.answersText(line)
+	readers := "Nodes and all who may ask can read the weights."
+	if r.Sealed != nil {
+		readers = "Sealed (experimental): only the seal's members get the weights."
+	}
+	fmt.Fprintf(&b, "%s: %s, %s. %s\n", r.Name, some(r.Columns, "column"), r.Kind, readers)
+	if r.answersText(line); r.Sealed != nil {
+		r.Sealed.text(line)
+	}
 	if r.Clamped {
 		line("clamped", "a number outside its column's range counts as the nearer end, so a wrong "+
 			"unit goes unnoticed")
@@ -74,11 +81,16 @@ func (r *Report) Text() string {
 	line("costs", "%s, %s; keys %s once, %s for each question, %s back; a node needs %s",
 		k.Params, some(k.Levels, "level"), size(k.KeyBytes), size(k.UploadBytes),
 		size(k.DownloadBytes), size(k.NodeBytes))
-	if k.RunUS > 0 {
+	switch {
+	case k.RunUS > 0 && r.Sealed != nil:
+		line("time", "about %.2g s of one core of this machine", float64(k.RunUS)/1e6)
+	case k.RunUS > 0:
 		line("time", "about %.2g s of one core of this machine; a proof about %.2g s",
 			float64(k.RunUS)/1e6, float64(k.ProveUS)/1e6)
 	}
-	line("precision", "%s", r.precisionText())
+	if r.Sealed == nil {
+		line("precision", "%s", r.precisionText())
+	}
 	if len(r.Degrees) > 0 {
 		line("curves", "polynomials of degree %s", strings.Trim(fmt.Sprint(r.Degrees), "[]"))
 	}

@@ -14,6 +14,11 @@ func lower(ctx context.Context, v *view, t *table, o Options) (*draft, error) {
 	if err != nil {
 		return nil, err
 	}
+	if o.Sealed {
+		if err := v.prepareSealed(j, o); err != nil {
+			return nil, err
+		}
+	}
 	s := &search{judge: j, known: cut(len(t.rows)).known, options: o, ending: v.ending}
 	d, err := s.lowerModel(ctx, v, t)
 	if err != nil {

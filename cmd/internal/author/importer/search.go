@@ -28,7 +28,9 @@ type search struct {
 	x       grid
 	known   []int
 	options Options
-	tried   []Tried
+	// domain is nil unless the model is a sealed network.
+	domain *domain
+	tried  []Tried
 }
 
 // candidate is a fitted network, and its agreement with the model on the known rows.
@@ -128,7 +130,11 @@ func (s *search) fit(ctx context.Context, e *examples, lists [][]int) (candidate
 		return candidate{}, err
 	}
 	c := candidate{fitted: best.finish(s.network), quality: best.quality}
+	if s.domain != nil {
+		c.boundScores(s.domain)
+	}
 	scores, refused, err := s.answers(ctx, c.fitted)
+	s.blur(c.fitted, scores)
 	c.same = s.agreement(scores, refused)
 	return c, err
 }

@@ -130,7 +130,7 @@ func newTrainer(a *approximation, atoms []map[string]grid) (t *trainer, work int
 			s.sizes = describe(l.out)
 		}
 		if p := l.curve; p != nil {
-			if work += 2 * p.each * len(p.series.v); p.shared == nil {
+			if work += 2 * p.each * len(p.series.v); p.shared == nil && !a.examples.fixes(l.out) {
 				s.series = newAdam(len(p.series.v))
 			}
 		}
@@ -220,6 +220,9 @@ func (t *trainer) update(rate float64) {
 		s := t.layers[i]
 		if s.series != nil {
 			l.curve.update(s.series, s.sizes, rate)
+		}
+		if t.examples.domain != nil && l.kind != stepScores { // Its intervals rest on the weights.
+			continue
 		}
 		for k, argument := range l.arguments {
 			for at, p := range argument.parts {

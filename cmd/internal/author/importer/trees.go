@@ -75,7 +75,7 @@ func (s *search) lowerTrees(ctx context.Context, m *mapper, v *view, t *table) (
 	if err != nil {
 		return nil, err
 	}
-	d.recipe.Decode = e.decode(d.recipe.Decode, d.report.Costs)
+	d.recipe.Decode = e.decode(d.recipe.Decode, d.report)
 	d.notes = append(d.notes, note)
 	if e.doubtful {
 		d.notes = append(d.notes, "some rows lie exactly on a threshold behind a scaler, where the "+
@@ -96,6 +96,10 @@ func (s *search) placeTrees(
 		onClient = "clients walk the trees (--edges walk)%s; the trees are public in the recipe, and " +
 			"the weights show the values of their leaves"
 	)
+	if s.options.Sealed {
+		d, err = s.sealTrees(ctx, e, t)
+		return d, sealedNote, err
+	}
 	why := ""
 	switch edges := s.options.Edges; edges {
 	case EdgesWalk:
@@ -126,6 +130,10 @@ func (s *search) placeTrees(
 	return d, fmt.Sprintf(onClient, why), err
 }
 
+// sealedNote tells the author how sealed trees differ from the model.
+const sealedNote = "each threshold has moved to the grid, so a number between the two takes the " +
+	"other branch; all other requests get the trees' exact scores before rounding"
+
 // walkOr begins the advice for trees that a node cannot evaluate.
 const walkOr = "omit --edges, so that clients walk the trees, or "
 
@@ -135,15 +143,20 @@ func (e *ensemble) fitted(layers ...fittedLayer) *fitted {
 }
 
 // tieWidth returns the distance within which the votes for two classes are a tie. It covers the
-// rounding of the leaves and, several times over, the usual error of encryption.
-func (e *ensemble) tieWidth(costs Costs) float64 {
+// rounding of the leaves and, several times over, the usual error of encryption. The
+// rounding errors of many sealed numbers hardly ever add up to their bound.
+func (e *ensemble) tieWidth(r *Report) float64 {
 	const leastBits, spareBits = 18, 3
-	return math.Ldexp(slices.Max(e.gains)*scoreSize, -min(leastBits, costs.HonestBits-spareBits))
+	width := math.Ldexp(slices.Max(e.gains)*scoreSize, -min(leastBits, r.Costs.HonestBits-spareBits))
+	if r.Sealed != nil {
+		width += 2 * r.Sealed.Rounding / max(1, math.Sqrt(float64(r.Sealed.Numbers))/2)
+	}
+	return width
 }
 
 // decode completes the lines of a recipe's decode section, which apply only the largest gain. It
 // keeps noise from making a score negative, or from deciding a tie between the votes of a forest.
-func (e *ensemble) decode(lines []recipe.Line, costs Costs) []recipe.Line {
+func (e *ensemble) decode(lines []recipe.Line, r *Report) []recipe.Line {
 	var scale []recipe.Line
 	if largest := slices.Max(e.gains); slices.Min(e.gains) < largest {
 		factors := make([]float64, len(e.gains))
@@ -160,7 +173,7 @@ func (e *ensemble) decode(lines []recipe.Line, costs Costs) []recipe.Line {
 			out, scale = append(out, scale...), nil
 		}
 		if _, labels := line.(*recipe.Labels); labels && e.positive {
-			out = append(out, &recipe.Ties{Within: e.tieWidth(costs)})
+			out = append(out, &recipe.Ties{Within: e.tieWidth(r)})
 		}
 		out = append(out, line)
 	}

@@ -312,8 +312,8 @@ type over struct {
 // hides reports whether the weights of words can stay on the node: the model is linear in the words
 // of one text alone.
 func (s *search) hides(c *client) bool {
-	return len(c.columns) == 1 && len(c.words) == 1 && c.words[0].weights != nil &&
-		c.words[0].norm == recipe.NormL2 && len(s.network.layers) == 1
+	return !c.sealed && len(c.columns) == 1 && len(c.words) == 1 &&
+		c.words[0].weights != nil && c.words[0].norm == recipe.NormL2 && len(s.network.layers) == 1
 }
 
 // hideWeights makes the network of the plain counts and their squares.

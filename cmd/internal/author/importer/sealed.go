@@ -1,0 +1,155 @@
+package importer
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"slices"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/blind"
+	"github.com/cerberus-host/cerberus/internal/learn"
+	"github.com/cerberus-host/cerberus/internal/recipe"
+)
+
+// DefaultAnswerBits is the usual value of [Options.AnswerBits].
+const DefaultAnswerBits = 12
+
+// orPublic ends the advice for a model that cannot be sealed.
+const orPublic = ", or omit --sealed if the model may be public"
+
+// checkSealed refuses the options that would make a part of a sealed model public.
+func (o Options) checkSealed() error {
+	switch {
+	case !o.Sealed:
+	case o.AnswerBits < abi.AnswerBitsMin || o.AnswerBits > abi.AnswerBitsMax:
+		return Problem{
+			fmt.Sprintf("--answer-bits is %d, outside %d to %d", o.AnswerBits, abi.AnswerBitsMin,
+				abi.AnswerBitsMax), "omit --answer-bits",
+		}
+	case o.Edges == EdgesModel || o.Edges == EdgesWalk:
+		return Problem{
+			"--edges " + o.Edges + " puts the trees' thresholds into the module, which is public",
+			"omit --edges" + orPublic,
+		}
+	}
+	return nil
+}
+
+// prepareSealed refuses a model whose ending or ranges rule out a seal. It moves the affine steps
+// that begin the ending, such as those of a sigmoid calibration, from the client to the node.
+func (v *view) prepareSealed(j *judge, o Options) error {
+	if o.Outside == OutsideWarn && len(forests(v.model, v.ending.scores)) == 0 {
+		return Problem{
+			"a sealed model without trees cannot answer outside its columns' ranges, because clients " +
+				"cannot tell whether its scores overflow", "omit --outside, or use --outside clamp",
+		}
+	}
+	var steps []recipe.Line
+	leading, curved := true, make(map[int]bool)
+	for _, line := range j.ending.steps {
+		step, single := line.(*recipe.Apply)
+		switch leading = leading && single; {
+		case !single:
+		case leading && step.Function == recipe.ApplyAffine && !curved[step.Score]:
+			v.ending.folded = append(v.ending.folded, *step)
+			continue
+		case slices.ContainsFunc(step.Numbers, trained):
+			return Problem{
+				fmt.Sprintf("clients would apply the step %q to the scores, which makes its trained "+
+					"parameters public", step.Function),
+				"calibrate with method=\"sigmoid\" and scale no transformed target" + orPublic,
+			}
+		default:
+			curved[step.Score] = true
+		}
+		steps = append(steps, line)
+	}
+	j.ending.steps = steps
+	return nil
+}
+
+// trained reports whether a constant may be the result of training, unlike those that are part of
+// common functions, such as the 1 of log1p or the tiny number that guards a division.
+func trained(v float64) bool {
+	const tiny = 1e-11
+	return finite(v) && math.Abs(v) > tiny && math.Abs(v) != 1
+}
+
+// folding returns the scores after affine steps on single scores.
+func (a affineMap) folding(steps []recipe.Apply) affineMap {
+	for _, step := range steps {
+		by := slices.Repeat([]float64{1}, len(a.offset))
+		by[step.Score] = 1 / step.Numbers[0]
+		a = a.scaled(nil, by)
+		a.offset[step.Score] += step.Numbers[1]
+	}
+	return a
+}
+
+// checkAnswer refuses a sealed model with too many scores for one answer.
+func (s *search) checkAnswer(scores int, linear bool) error {
+	numbers := period(scores)
+	if linear && scores < abi.OutputsMax {
+		numbers = scores
+	}
+	bits := s.options.AnswerBits
+	if !s.options.Sealed || numbers*bits <= blind.AnswerBitsMax {
+		return nil
+	}
+	p := Problem{
+		fmt.Sprintf("the model's %d scores take %d numbers of %d bits, but a sealed answer has at most "+
+			"%d bits", scores, numbers, bits, blind.AnswerBitsMax),
+		fmt.Sprintf("use a model with at most %d scores", blind.AnswerBitsMax/abi.AnswerBitsMin) + orPublic,
+	}
+	if fit := blind.AnswerBitsMax / numbers; fit >= abi.AnswerBitsMin {
+		p.Try = fmt.Sprintf("use --answer-bits %d", fit)
+	}
+	return p
+}
+
+// seal completes a sealed deployment. Its answers have no proof, because a second member checks
+// them by running the Plan again.
+func (s *search) seal(t *table, f *fitted, out deployment) error {
+	d, plan := out.draft, out.compiled.Plan
+	m := d.manifest
+	m.ToleranceBits, m.CheckedBy = 0, abi.CheckRerun
+	var err error
+	d.rounding, err = blind.New(plan.Params, plan.Outputs, m.Outputs, s.options.AnswerBits)
+	if errors.Is(err, blind.ErrLength) {
+		return Problem{err.Error(), "use fewer --answer-bits"}
+	}
+	if err != nil {
+		return fmt.Errorf("%w: %w", ErrModel, err)
+	}
+	d.report.Costs.ProvenBits, d.report.Costs.ProveUS = 0, 0
+	d.report.Sealed = s.sealedReport(t.client, f, d)
+	return nil
+}
+
+// rounder returns a function that adds a new error of rounding to results with each call, the same
+// in every import. It returns nil unless the draft is sealed.
+func (d *draft) rounder() func(map[string][]float64) map[string][]float64 {
+	if d.rounding == nil {
+		return nil
+	}
+	random := rand.New(learn.NewRandom(1)) //nolint:gosec // It only simulates.
+	return func(results map[string][]float64) map[string][]float64 {
+		return d.rounding.Simulate(results, random)
+	}
+}
+
+// blur adds about the error of rounding to the scores of a sealed network, so that the search
+// prefers polynomials with tighter bounds. The finished Brain is judged with the exact error.
+func (s *search) blur(f *fitted, scores grid) {
+	if !s.options.Sealed {
+		return
+	}
+	random := learn.NewRandom(1)
+	step := math.Ldexp(f.gain*float64(bound(f.limit)), 1-s.options.AnswerBits)
+	width := step * math.Sqrt(float64(2*period(scores.cols)-1))
+	for i := range scores.v {
+		scores.v[i] += float64(width * (random.Float64() - 0.5))
+	}
+}

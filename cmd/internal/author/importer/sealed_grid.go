@@ -1,0 +1,291 @@
+package importer
+
+import (
+	"math"
+	"slices"
+	"sort"
+)
+
+// The client of a sealed Brain must not know the model's thresholds. It compares a number with all
+// points of a grid of round numbers instead, and so tells the node in which cell the number lies.
+// Any function of the cell is linear in those comparisons, so the thresholds become weights. The
+// grids are a fixed family; the thresholds decide only how fine the grid of each column is.
+
+// axis divides the values of one column into cells: its categories, or the intervals between the
+// edges of a grid and, last, a missing number.
+type axis struct {
+	column int
+	col    *column
+	// edges ascend. With reached, a number that equals a round one counts as above it, and the edge is
+	// the float32 before.
+	edges   []float32
+	reached bool
+	// values are the sorted numbers of the known rows, and distinct the same without repetitions. All
+	// are multiples of resolution, unless that is 0.
+	values, distinct []float32
+	resolution       float64
+	// asked has the thresholds that the model needs on the column.
+	asked []threshold
+	// first is the index of the first slot.
+	first int
+}
+
+// threshold is a number at which a function of a column changes, with the size of the change.
+type threshold struct {
+	at     float32
+	weight float64
+}
+
+func newAxis(t *table, known []int, at int) *axis {
+	a := &axis{column: at, col: &t.client.columns[at]}
+	if !a.col.numeric() {
+		return a
+	}
+	for _, row := range known {
+		if v := t.rows[row][at].number; finite(v) {
+			a.values = append(a.values, float32(v))
+		}
+	}
+	slices.Sort(a.values)
+	a.distinct = slices.Compact(slices.Clone(a.values))
+	for digits := 0; digits <= 6 && a.resolution == 0 && len(a.values) > 0; digits++ {
+		unit := math.Pow10(digits)
+		between := func(v float32) bool { return float32(math.Round(float64(v)*unit)/unit) != v }
+		if !slices.ContainsFunc(a.distinct, between) {
+			a.resolution = 1 / unit
+		}
+	}
+	return a
+}
+
+// optional reports whether the axis has a cell for a missing number.
+func (a *axis) optional() bool { return a.col.numeric() && a.col.empty && a.col.absent == "" }
+
+// slots returns the slots that tell the cell. They are all 0 for the first.
+func (a *axis) slots() (out []slot) {
+	for _, v := range a.col.values[min(1, len(a.col.values)):] {
+		out = append(out, slot{kind: slotValue, column: a.column, value: v})
+	}
+	for _, edge := range a.edges {
+		out = append(out, slot{kind: slotStep, column: a.column, edge: edge, reached: a.reached})
+	}
+	if a.optional() {
+		out = append(out, slot{kind: slotEmpty, column: a.column})
+	}
+	return out
+}
+
+// cells returns a typical value of each cell.
+func (a *axis) cells() (out []cell) {
+	for _, v := range a.col.values {
+		out = append(out, cell{text: v})
+	}
+	for k := 0; a.col.numeric() && k <= len(a.edges); k++ {
+		typical, _ := a.typical(a.edges, k)
+		out = append(out, cell{number: float64(typical)})
+	}
+	if a.optional() {
+		out = append(out, cell{number: math.NaN()})
+	}
+	return out
+}
+
+// addFunction adds by times a function with a value for each cell to a row of weights, and returns
+// the constant that remains.
+func (a *axis) addFunction(row, values []float64, by float64) float64 {
+	for k, v := range values[1:] {
+		base := values[0]
+		if k < len(a.edges) {
+			base = values[k]
+		}
+		row[a.first+k] += float64(by * (v - base))
+	}
+	return float64(by * values[0])
+}
+
+// ends returns the ends of cell k of a grid. The cell excludes the lower one. An outer cell ends
+// with the column's range, or else a little beyond its edge.
+func (a *axis) ends(edges []float32, k int) (low, high float32) {
+	room := float32(roundStep(a.col.high - a.col.low))
+	if low = min(before(float32(a.col.low)), edges[0]-room); k > 0 {
+		low = edges[k-1]
+	}
+	if high = max(float32(a.col.high), edges[len(edges)-1]+room); k < len(edges) {
+		high = edges[k]
+	}
+	return low, high
+}
+
+// typical returns the number that stands for cell k of a grid, and whether the rows' resolution
+// allows no other.
+func (a *axis) typical(edges []float32, k int) (v float32, only bool) {
+	const several = 3
+	low, high := a.ends(edges, k)
+	if only = float64(high)-float64(low) <= 1.01*a.resolution; only && a.reached {
+		return after(low), true
+	}
+	from, to := atMost(a.values, low), atMost(a.values, high)
+	switch {
+	case only:
+		return high, true
+	case to-from >= several:
+		return a.values[(from+to)/2], false
+	case k == 0:
+		return high, false
+	case k == len(edges):
+		return after(low), false
+	}
+	return max(low/2+high/2, after(low)), false
+}
+
+// atMost returns how many of the sorted values are at most v.
+func atMost(values []float32, v float32) int {
+	return sort.Search(len(values), func(i int) bool { return values[i] > v })
+}
+
+// mass estimates how many rows have a number of at most v, up to a constant. A value that occurs
+// once is spread out to its neighbour, so that the estimate also holds for other rows.
+func (a *axis) mass(v float32) float64 {
+	n := atMost(a.distinct, v)
+	mass := float64(atMost(a.values, v))
+	if n > 0 && n < len(a.distinct) {
+		mass += (float64(v) - float64(a.distinct[n-1])) / float64(a.distinct[n]-a.distinct[n-1])
+	}
+	position := (float64(v) - a.col.low) / max(a.col.high-a.col.low, 0x1p-60)
+	const outsideWeight = 0.1
+	inside := min(max(position, 0), 1)
+	position = inside + float64(outsideWeight*min(max(position-inside, -1), 1))
+	return mass + float64(uniformWeight*float64(len(a.values)+1)*position)
+}
+
+// wrong estimates how many rows a grid puts on the wrong side of a threshold, times its weight.
+func (a *axis) wrong(edges []float32) (sum float64) {
+	for _, t := range a.asked {
+		k, exact := slices.BinarySearch(edges, t.at)
+		typical, only := a.typical(edges, k)
+		if exact || only {
+			continue
+		}
+		low, end := a.ends(edges, k)
+		if typical > t.at {
+			end = low
+		}
+		sum += float64(t.weight * math.Abs(a.mass(end)-a.mass(t.at)))
+	}
+	return sum
+}
+
+// stepsMax bounds the comparisons of a request.
+const stepsMax = 4096
+
+// ladder returns the grids of the column, the coarsest first.
+func (a *axis) ladder() *ladder {
+	k := &ladder{column: a.column}
+	const decades = 7
+	width := max(a.col.high-a.col.low, 0x1p-60)
+	for _, growth := range []float64{1.0 / 2, 1.0 / 8, 1.0 / 32, 1.0 / 128, 1.0 / 512, 0} {
+		for step := roundBelow(width); step > width/math.Pow10(decades); step = roundBelow(step * 0.9) {
+			edges := a.grid(max(step, a.resolution), growth)
+			if edges == nil {
+				break
+			}
+			k.edges, k.wrong = append(k.edges, edges), append(k.wrong, a.wrong(edges))
+			if step <= a.resolution {
+				break
+			}
+		}
+	}
+	return k
+}
+
+// roundBelow returns the largest number up to v that is 1, 2 or 5 times a power of ten.
+func roundBelow(v float64) float64 {
+	const exact = 1 + 1e-9
+	unit := math.Pow10(int(math.Floor(math.Log10(v * exact))))
+	for _, digit := range []float64{5, 2} {
+		if digit*unit <= v*exact {
+			return digit * unit
+		}
+	}
+	return unit
+}
+
+// grid returns round numbers over the column's range that are step apart, or about growth times
+// their size if that is more. It returns nil if they are too many.
+func (a *axis) grid(step, growth float64) []float32 {
+	var points []float64
+	for x, by := a.col.low, step; len(points) == 0 || points[len(points)-1] < a.col.high; {
+		if size := math.Abs(x) * growth; growth > 0 && (size < by || size >= 2*by) {
+			by = max(step, roundBelow(max(size, step)))
+		}
+		if x = math.Floor(x/by+1e-6) + float64(btoi(points != nil)); len(points) == stepsMax {
+			return nil
+		}
+		x *= by
+		points = append(points, x)
+	}
+	var edges []float32
+	for _, x := range slices.Concat(points, a.outer(), a.col.codes) {
+		edge := float32(math.Round(x/step*1e3) / 1e3 * step)
+		if a.reached {
+			edge = before(edge)
+		}
+		edges = append(edges, writable(edge))
+	}
+	if v, ok := a.col.sentinel(); ok {
+		edges = append(edges, writable(before(float32(v))), writable(float32(v)))
+	}
+	slices.Sort(edges)
+	return slices.Compact(edges)
+}
+
+// outer returns a few points beyond each end of the column's range that a threshold lies beyond.
+func (a *axis) outer() (points []float64) {
+	var below, above bool
+	for _, t := range a.asked {
+		below, above = below || float64(t.at) < a.col.low, above || float64(t.at) > a.col.high
+	}
+	for _, steps := range []float64{1, 2, 4, 8, 16, 32} {
+		by := float64(steps * roundStep(a.col.high-a.col.low))
+		if below {
+			points = append(points, a.col.low-by)
+		}
+		if above {
+			points = append(points, a.col.high+by)
+		}
+	}
+	return points
+}
+
+// grids chooses the grids of several axes.
+type grids struct {
+	axes []*axis
+	// ladders has an entry for each axis of numbers.
+	ladders []*ladder
+}
+
+func newGrids(axes []*axis) *grids {
+	g := &grids{axes: axes}
+	for _, a := range axes {
+		if a.col.numeric() {
+			g.ladders = append(g.ladders, a.ladder())
+		}
+	}
+	return g
+}
+
+// choose gives the axes the best grids with about total slots in all, and appends those to slots.
+func (g *grids) choose(slots []slot, total int) []slot {
+	for _, a := range g.axes {
+		total -= max(len(a.col.values)-1, btoi(a.optional()))
+	}
+	refine(g.ladders, 0, total)
+	ladders := g.ladders
+	for _, a := range g.axes {
+		if a.col.numeric() {
+			a.edges, ladders = ladders[0].edges[ladders[0].level], ladders[1:]
+		}
+		a.first, slots = len(slots), append(slots, a.slots()...)
+	}
+	return slots
+}

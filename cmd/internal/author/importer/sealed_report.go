@@ -1,0 +1,104 @@
+package importer
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Sealed describes what the module and the answers of a sealed Brain reveal.
+type Sealed struct {
+	// An answer has Numbers numbers of AnswerBits bits each, and Bits in all.
+	AnswerBits int `json:"answer_bits"`
+	Numbers    int `json:"numbers"`
+	Bits       int `json:"bits"`
+	// Rounding is the most that rounding changes a score, such as a logit, in the score's unit.
+	Rounding float64 `json:"rounding"`
+	// Public lists the properties of the model that the module shows.
+	Public []string `json:"public"`
+	// Linear reports that the scores are linear in the client's vector. CopyAnswers is then enough to
+	// solve for the weights. For other models it is the order of magnitude at which a model that is
+	// trained on the answers gives most of the same labels: one answer for each leaf or weight.
+	Linear      bool `json:"linear"`
+	CopyAnswers int  `json:"copy_answers"`
+}
+
+func (s *search) sealedReport(c *client, f *fitted, d *draft) *Sealed {
+	r := &Sealed{
+		AnswerBits: s.options.AnswerBits, Bits: d.rounding.Bits(), Linear: len(f.layers) == 1,
+		Rounding: f.gain * slices.Max(slices.Collect(maps.Values(d.rounding.Errors()))),
+		Public:   c.publicParts(),
+	}
+	r.Numbers = r.Bits / r.AnswerBits
+	units, weights := 0, 0
+	var widths []string
+	for i, l := range f.layers {
+		if n := len(l.arguments[0].offset); i < len(f.layers)-1 {
+			units, widths = units+n, append(widths, strconv.Itoa(n))
+		}
+		for _, p := range l.arguments[0].parts {
+			weights += len(p.weights)
+		}
+	}
+	switch {
+	case r.Linear:
+		r.Public, r.CopyAnswers = append(r.Public, "that the model is linear"), len(c.slots)+1
+	case s.network == nil:
+		r.Public = append(r.Public, fmt.Sprintf("%d leaves, each on at most %s", units,
+			some(len(f.layers[0].series)-1, "column")))
+		r.CopyAnswers = roughly(units)
+	default:
+		r.Public = append(r.Public, "layers of "+strings.Join(widths, ", ")+" units, and their degrees")
+		r.CopyAnswers = roughly(weights / len(f.layers[len(f.layers)-1].arguments[0].offset))
+	}
+	if s.network == nil || s.judge.ending.bias != nil {
+		r.Public = append(r.Public, "the offsets of the scores")
+	}
+	r.Public = append(r.Public, "the size of the weights as powers of two")
+	return r
+}
+
+// roughly rounds a count down to one significant digit.
+func roughly(n int) int {
+	unit := int(math.Pow10(len(strconv.Itoa(n)) - 1))
+	return max(1, n/unit*unit)
+}
+
+// publicParts describes what the client's part of a sealed model shows.
+func (c *client) publicParts() []string {
+	parts := []string{some(c.asked(), "column") + " with their ranges and categories"}
+	steps, stepped := 0, make(map[int]bool)
+	for _, s := range c.slots {
+		if s.kind == slotStep {
+			steps, stepped[s.column] = steps+1, true
+		}
+	}
+	if steps > 0 {
+		parts = append(parts, fmt.Sprintf("a grid of %s on %s", some(steps, "round number"),
+			some(len(stepped), "column")))
+	}
+	if len(c.words) > 0 {
+		parts = append(parts, "the vocabulary")
+	}
+	if len(c.front.calculator.order) > 0 {
+		parts = append(parts, "the first steps, which have no trained parameters")
+	}
+	return parts
+}
+
+// text writes the lines of a report that only a sealed Brain has.
+func (r *Sealed) text(line func(label, format string, args ...any)) {
+	line("public", "%s", strings.Join(r.Public, "; "))
+	line("an answer", "%s of %d bits; rounding changes a score by at most %s",
+		some(r.Numbers, "number"), r.AnswerBits, brief(r.Rounding))
+	if r.Linear {
+		line("a copy", "takes about %d answers, because the model is linear; a seal cannot keep it "+
+			"from an account with that quota", r.CopyAnswers)
+		return
+	}
+	line("a copy", "with most of the same labels takes roughly %d answers, and fewer for an easy task "+
+		"or a dishonest client; keep the quotas well below", r.CopyAnswers)
+}

@@ -1,0 +1,274 @@
+package importer
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+
+	"github.com/cerberus-host/cerberus/abi"
+)
+
+// A sealed Brain finds leaves as forest.go describes, but on the cells of public grids. All
+// questions about one column on the path to a leaf make one condition, so the degree of the
+// polynomial is the number of columns on a path, and not its length.
+
+const (
+	// sealedLeavesMax bounds the leaves, and sealedCountsMax the elements of the matrices that count.
+	sealedLeavesMax = 8192
+	sealedCountsMax = 1 << 23
+	// sealedColumnsMax bounds the columns on the path to a leaf.
+	sealedColumnsMax = 31
+	// differMax is the share of the known rows that may change their label before finer grids are
+	// tried.
+	differMax = 0.002
+)
+
+// sealedForest holds trees and the axes of the columns that they test.
+type sealedForest struct {
+	*ensemble
+	*grids
+	// functions and axisOf have the function and the index of the axis of each tested column.
+	functions map[int]*function
+	axisOf    map[int]int
+}
+
+// box is a leaf with the cells that lead to it.
+type box struct {
+	// cells has, for the index of each axis on the path, 1 for the cells that stay on it, else 0.
+	cells  map[int][]float64
+	values []float64
+}
+
+// sealTrees makes the Brain in which the node finds the leaves on the coarsest grids that keep the
+// answers.
+func (s *search) sealTrees(ctx context.Context, e *ensemble, t *table) (*draft, error) {
+	if p := (treeLimits{sealedLeavesMax, math.MaxInt}).exceeded(e, t.client); p.What != "" {
+		return nil, Problem{p.What + ", which a sealed Brain does not support", p.Try + orPublic}
+	}
+	forest, err := s.newSealedForest(e, t)
+	if err != nil {
+		return nil, err
+	}
+	room := min(stepsMax, sealedCountsMax/period(e.leaves))
+	total := min(room, abi.VectorLengthMax/period(e.leaves))
+	if e.depth == 1 { // More inputs would let a seal allow more answers than a copy takes.
+		total = min(room, period(4*e.leaves))
+	}
+	for ; ; total *= 2 {
+		if err := ctx.Err(); err != nil {
+			return nil, err
+		}
+		s.options.Progress(fmt.Sprintf("moving the thresholds to a grid of %d numbers", total))
+		slots := forest.choose(nil, total)
+		if len(slots) > room {
+			return nil, Problem{
+				fmt.Sprintf("the trees' columns and categories need %d comparisons, and with %d leaves "+
+					"a node has room for %d", len(slots), e.leaves, room),
+				"train fewer trees, or on fewer columns" + orPublic,
+			}
+		}
+		boxes := forest.boxes()
+		same := s.judge.compare(forest.scores(boxes, t, s.known), s.known)
+		last := total >= room
+		if s.enough(same) && (last || 1-same.Share <= differMax) {
+			t.client.send(slots)
+			return s.draftBoxes(ctx, t, forest, boxes)
+		}
+		if last {
+			return nil, same.refusal(numberMargin)
+		}
+	}
+}
+
+func (s *search) draftBoxes(
+	ctx context.Context, t *table, forest *sealedForest, boxes []box,
+) (*draft, error) {
+	depth := 0
+	for _, b := range boxes {
+		depth = max(depth, len(b.cells))
+	}
+	if depth > sealedColumnsMax {
+		return nil, Problem{
+			fmt.Sprintf("the path to a leaf tests %d columns, more than %d", depth, sealedColumnsMax),
+			fmt.Sprintf("train the trees with max_depth=%d", sealedColumnsMax) + orPublic,
+		}
+	}
+	if err := s.checkAnswer(len(forest.offset), depth <= 1); err != nil {
+		return nil, err
+	}
+	if depth <= 1 {
+		return s.draft(ctx, t, forest.fitted(forest.sum(boxes, len(t.client.slots))))
+	}
+	return s.draft(ctx, t, forest.fitted(forest.layers(boxes, len(t.client.slots), depth)...))
+}
+
+func (s *search) newSealedForest(e *ensemble, t *table) (*sealedForest, error) {
+	f := &sealedForest{ensemble: e, functions: make(map[int]*function), axisOf: make(map[int]int)}
+	var axes []*axis
+	scans := make(map[int]*scan)
+	for at := range t.client.columns {
+		reaches, tested := e.reaches[feature{column: at}]
+		if !tested {
+			continue
+		}
+		g, err := t.client.function(at)
+		if err != nil {
+			return nil, err
+		}
+		i := slices.IndexFunc(axes, func(a *axis) bool { return a.column == g.source })
+		if i < 0 {
+			i, axes = len(axes), append(axes, newAxis(t, s.known, g.source))
+			axes[i].reached = reaches
+		}
+		if f.functions[at], f.axisOf[at] = g, i; g.calculator != nil && axes[i].col.numeric() {
+			scans[at] = axes[i].scan(g.at)
+		}
+	}
+	for _, nodes := range e.trees {
+		nodes.weigh(0, 1, func(q *question, weight float64) {
+			a := axes[f.axisOf[q.column]]
+			for _, edge := range q.thresholds {
+				if scan := scans[q.column]; scan != nil {
+					a.asked = append(a.asked, scan.crossings(float64(edge), weight)...)
+				} else {
+					a.asked = append(a.asked, threshold{edge, weight})
+				}
+			}
+		})
+	}
+	f.grids = newGrids(axes)
+	return f, nil
+}
+
+// weigh calls ask for the questions of the subtree at a node that a share of the rows reaches, with
+// an estimate of their effect on the scores. It returns the mean of the subtree's leaves.
+func (t tree) weigh(at int, share float64, ask func(*question, float64)) []float64 {
+	n := &t[at]
+	if n.values != nil {
+		return slices.Clone(n.values)
+	}
+	const part = 0.7 // Branches are uneven, and most rows take the larger side.
+	mean, change := t.weigh(at+1, share*part, ask), t.weigh(n.yes, share*part, ask)
+	addScaled(change, -1, mean)
+	ask(&n.question, share*max(most(change), 0x1p-20))
+	addScaled(mean, 0.5, change)
+	return mean
+}
+
+// boxes returns the leaves that a cell of the present grids leads to.
+func (f *sealedForest) boxes() (out []box) {
+	features := make(map[int][]float64)
+	for column, g := range f.functions {
+		for _, v := range f.axes[f.axisOf[column]].cells() {
+			features[column] = append(features[column], g.at(v))
+		}
+	}
+	var descend func(t tree, at int, cells map[int][]float64)
+	descend = func(t tree, at int, cells map[int][]float64) {
+		n := &t[at]
+		if n.values != nil {
+			out = append(out, box{cells, n.values})
+			return
+		}
+		i, values := f.axisOf[n.column], features[n.column]
+		sides := [2][]float64{make([]float64, len(values)), make([]float64, len(values))}
+		for k, v := range values {
+			sides[btoi(n.answer(v))][k] = float64(btoi(cells[i] == nil || cells[i][k] == 1))
+		}
+		for side, next := range []int{at + 1, n.yes} {
+			if slices.Max(sides[side]) == 1 {
+				narrowed := maps.Clone(cells)
+				narrowed[i] = sides[side]
+				descend(t, next, narrowed)
+			}
+		}
+	}
+	for _, t := range f.trees {
+		descend(t, 0, make(map[int][]float64))
+	}
+	return out
+}
+
+// scores returns the scores that the boxes give some rows of the table.
+func (f *sealedForest) scores(boxes []box, t *table, rows []int) grid {
+	out, cells := newGrid(len(rows), len(f.offset)), make([]int, len(f.axes))
+	for r, at := range rows {
+		for i, a := range f.axes {
+			cells[i] = a.cellOf(t.rows[at][a.column])
+		}
+		copy(out.row(r), f.offset)
+	next:
+		for _, b := range boxes {
+			for i, stay := range b.cells {
+				if stay[cells[i]] == 0 {
+					continue next
+				}
+			}
+			for k, v := range b.values {
+				out.row(r)[k] += float64(v * f.gains[k])
+			}
+		}
+	}
+	return out
+}
+
+// cellOf returns the index of a value's cell.
+func (a *axis) cellOf(v cell) int {
+	switch {
+	case a.col.values != nil:
+		return max(0, slices.Index(a.col.values, v.text))
+	case math.IsNaN(v.number):
+		return (len(a.edges) + 1) * btoi(a.optional())
+	}
+	k, _ := slices.BinarySearch(a.edges, float32(v.number))
+	return k
+}
+
+// sum returns the only layer of boxes that each have one column.
+func (f *sealedForest) sum(boxes []box, slots int) fittedLayer {
+	scores := matrix{atom: clientVector, rows: len(f.offset)}.widened(slots)
+	offset := make([]float64, scores.rows)
+	for _, b := range boxes {
+		for k, v := range b.values {
+			if len(b.cells) == 0 {
+				offset[k] += v
+			}
+			for i, stay := range b.cells {
+				offset[k] += f.axes[i].addFunction(scores.weights[k*slots:], stay, v)
+			}
+		}
+	}
+	return fittedLayer{
+		kind: stepScores, arguments: []affineMap{{parts: []matrix{scores}, offset: offset}},
+	}
+}
+
+// layers returns layers that each find as many leaves as one line of a recipe has room for, and the
+// layer that adds up their values. Matrices written as diagonals would show the splits.
+func (f *sealedForest) layers(boxes []box, slots, depth int) (out []fittedLayer) {
+	step := 2 * inside / float64(depth)
+	scores := affineMap{offset: make([]float64, len(f.offset))}
+	for chunk := range slices.Chunk(boxes, abi.VectorLengthMax/period(slots)) {
+		atom := fmt.Sprint(leavesAtom, len(out))
+		count := matrix{atom: clientVector, rows: len(chunk)}.widened(slots)
+		values := matrix{atom: atom, rows: len(f.offset)}.widened(len(chunk))
+		offset := make([]float64, len(chunk))
+		for r, b := range chunk {
+			offset[r] = inside - float64(step*float64(len(b.cells)))
+			for _, i := range slices.Sorted(maps.Keys(b.cells)) {
+				offset[r] += f.axes[i].addFunction(count.weights[r*slots:], b.cells[i], step)
+			}
+			for k, v := range b.values {
+				values.weights[k*len(chunk)+r] = v
+			}
+		}
+		scores.parts = append(scores.parts, values)
+		out = append(out, fittedLayer{
+			kind: stepCurve, out: atom, series: leafIndicator(depth),
+			arguments: []affineMap{{parts: []matrix{count}, offset: offset}},
+		})
+	}
+	return append(out, fittedLayer{kind: stepScores, arguments: []affineMap{scores}})
+}
