@@ -188,6 +188,9 @@ func (b *Libraries) GetLibrary(
 	if err := b.once(caller); err != nil {
 		return nil, err
 	}
+	if len(req.GetListHeaderDigest()) > 0 {
+		return b.vouchForList(ctx, caller, req)
+	}
 	word := attest.LibraryCopy{Node: b.Self()}
 	out := &cerberusv1.GetLibraryResponse{Node: word.Node[:]}
 	err := b.read(ctx, func(v *state.View) error {
@@ -234,12 +237,11 @@ func (b *Libraries) Scan(
 		if err := need(v, caller, state.RoleClient); err != nil {
 			return err
 		}
-		l, _, ok := v.Edition(receipt.Header)
-		if !ok {
-			return api.Refuse(api.UnknownLibrary, "header_digest",
-				"no collection with this header is available")
+		var ok bool
+		if newest, ok = served(v, receipt.Header); !ok {
+			return refuseEdition("header_digest")
 		}
-		receipt.Cluster, newest = v.ClusterID(), l.Newest().Header == receipt.Header
+		receipt.Cluster = v.ClusterID()
 		return nil
 	})
 	if err != nil {
@@ -304,7 +306,7 @@ func (b *Libraries) Wake() {
 	}
 }
 
-// kept returns the headers of all collections that are kept, true for the newest of each library.
+// kept returns the headers of all collections that are kept, true for the newest of each name.
 func (b *Libraries) kept() map[abi.Digest]bool {
 	list := map[abi.Digest]bool{}
 	// A log that is closed has no state; nobody asks any more then.
@@ -312,6 +314,11 @@ func (b *Libraries) kept() map[abi.Digest]bool {
 		for _, l := range v.Libraries() {
 			for i, e := range l.Editions {
 				list[e.Header] = i == len(l.Editions)-1
+			}
+		}
+		for _, s := range v.Seals() {
+			if s.IsList() {
+				list[s.Subject] = true
 			}
 		}
 		return nil
