@@ -55,6 +55,21 @@ func (r *reader) answersNumbers() bool {
 
 // row makes a request of a row.
 func (r *reader) row(cells []ingest.Cell) Row {
+	out := r.shown(cells)
+	if out.Err != nil {
+		return out
+	}
+	var errLabel, errOriginal error
+	out.Label, errLabel = r.answer(cells, r.label, "the true label")
+	out.Original, errOriginal = r.answer(cells, r.original, "the other model's prediction")
+	if out.Err = errors.Join(errLabel, errOriginal); out.Err == nil {
+		out.Request, out.Err = r.request(cells)
+	}
+	return out
+}
+
+// shown returns a row with its cells, and with an error if it has too many.
+func (r *reader) shown(cells []ingest.Cell) Row {
 	out := Row{Line: int(cells[0].Line)}
 	for _, c := range cells[:len(r.table.Columns)] {
 		out.Cells = append(out.Cells, c.Shown())
@@ -66,13 +81,6 @@ func (r *reader) row(cells []ingest.Cell) Row {
 	if n := len(r.table.Columns); len(cells) > n && r.table.Sheet == "" {
 		out.Err = ingest.Coded(CodeExtraCells, cells[n].Errorf("the row has %d cells, but there are %d "+
 			"columns: quote any cell that contains the separator", len(cells), n))
-		return out
-	}
-	var errLabel, errOriginal error
-	out.Label, errLabel = r.answer(cells, r.label, "the true label")
-	out.Original, errOriginal = r.answer(cells, r.original, "the other model's prediction")
-	if out.Err = errors.Join(errLabel, errOriginal); out.Err == nil {
-		out.Request, out.Err = r.request(cells)
 	}
 	return out
 }

@@ -8,6 +8,8 @@
 //
 // [Values] and [Loosen] read NAME=VALUE pairs and JSON requests by the same rules as cells.
 //
+// [ReadKeys] reads the keys with which a sealed list is asked, from a table or from lines.
+//
 // [Pictures] converts the images in a request to the Brain's input format.
 //
 // Package client validates the requests against the schema and sends them.

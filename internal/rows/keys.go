@@ -1,0 +1,224 @@
+package rows
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/internal/ingest"
+)
+
+// linesSampled is how many lines decide whether a file without a telling name is delimited text.
+const linesSampled = 20
+
+// KeyColumns describes the key of a sealed list.
+type KeyColumns struct {
+	Names []string
+	// Verbatim keeps the bytes of each line, see [ingest.OpenLines].
+	Verbatim bool
+}
+
+// ReadKeys reads the keys with which a sealed list is asked. name is the file's name, which may be
+// empty. It returns one key for each row: its cells in the order of the key columns, or nil if the
+// row has an error.
+//
+// A file that is no table has one key on each line. Asking whole rows of a table as keys would
+// report all of them as not listed, so a file that may be a table without the key column is
+// refused.
+func ReadKeys(raw []byte, name string, k KeyColumns, o Options) (*List, [][]string, error) {
+	columns := k.Names
+	r := &keyReader{reader: reader{options: o}, fields: columns}
+	for _, field := range slices.Sorted(maps.Keys(o.Columns)) {
+		if !slices.ContainsFunc(columns, func(c string) bool { return Alike(c, field) }) {
+			return nil, nil, ingest.Coded(CodeUnknownField, &ingest.InputError{Text: fmt.Sprintf(
+				"the list has no key column %.80q; it has %s", field, ingest.List(columns))}, "field", field)
+		}
+	}
+	extension := strings.ToLower(path.Ext(name))
+	tables := []string{".csv", ".tsv", ".tab", ".json", ".jsonl", ".ndjson"}
+	if len(columns) > 1 || len(o.Columns) > 0 || ingest.IsWorkbook(raw) ||
+		slices.Contains(tables, extension) {
+		return r.readTable(raw)
+	}
+	lines, err := ingest.OpenLines(bytes.NewReader(raw), o.Encoding, k.Verbatim)
+	if err != nil {
+		return nil, nil, err
+	}
+	cells, err := collect(lines)
+	if err != nil {
+		return nil, nil, err
+	}
+	if first := cells[0][0].Text; r.isHeader(first) || isDelimited(cells, "\t") ||
+		extension != ".txt" && (ingest.IsJSON(first) || isDelimited(cells, ",;|")) {
+		return r.readTable(raw)
+	}
+	r.table = &ingest.Table{Columns: []ingest.Cell{{Text: columns[0]}}, Rows: cells}
+	list, keys := r.list([]int{0})
+	list.Encoding = lines.Encoding
+	return list, keys, nil
+}
+
+// collect reads all rows. There must be at least one.
+func collect(source *ingest.Rows) (rows [][]ingest.Cell, err error) {
+	cells := 0
+	for row, err := range source.All() {
+		if err != nil {
+			return nil, err
+		}
+		if cells += len(row); cells > ingest.CellsMax {
+			return nil, ingest.Coded(ingest.CodeTooLarge, &ingest.InputError{
+				Text: fmt.Sprintf("the file has more than %d cells: split it", ingest.CellsMax),
+			})
+		}
+		rows = append(rows, row)
+	}
+	if len(rows) == 0 {
+		return nil, ingest.Coded(ingest.CodeEmpty, &ingest.InputError{Text: "the file has no keys"})
+	}
+	return rows, nil
+}
+
+// keyReader finds the key columns of a list in a table.
+type keyReader struct {
+	reader
+
+	fields []string
+}
+
+// header returns the name of the column that holds a field.
+func (r *keyReader) header(field string) string {
+	for assigned, column := range r.options.Columns {
+		if Alike(assigned, field) {
+			return column
+		}
+	}
+	return field
+}
+
+func (r *keyReader) isKey(name string) bool {
+	return slices.ContainsFunc(r.fields, func(f string) bool { return Alike(name, r.header(f)) })
+}
+
+// isHeader reports whether a line names the key column among others.
+func (r *keyReader) isHeader(line string) bool {
+	names := strings.FieldsFunc(strings.ReplaceAll(line, `"`, ""), func(c rune) bool {
+		return strings.ContainsRune(",;|\t", c)
+	})
+	return len(names) > 1 && slices.ContainsFunc(names, r.isKey)
+}
+
+// isDelimited reports whether the first lines, at least two, all contain one of the separators.
+func isDelimited(lines [][]ingest.Cell, separators string) bool {
+	plain := func(line []ingest.Cell) bool { return !strings.ContainsAny(line[0].Text, separators) }
+	return len(lines) > 1 && !slices.ContainsFunc(lines[:min(len(lines), linesSampled)], plain)
+}
+
+// readTable reads cells in the same way as the builder of lists does.
+func (r *keyReader) readTable(raw []byte) (*List, [][]string, error) {
+	o, example := r.options, strings.Join(r.fields, ", ")
+	source, err := ingest.OpenRows(bytes.NewReader(raw), o.Encoding, o.Sheet, example, r.isKey)
+	if e, ok := errors.AsType[*ingest.InputError](err); ok && e.Code == ingest.CodeNoHeader {
+		return nil, nil, r.explainHeader(raw, example, err)
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	r.table = &ingest.Table{Columns: source.Columns, Sheet: source.Sheet, Hidden: source.Hidden}
+	places, err := r.findKeys()
+	if err != nil {
+		return nil, nil, err
+	}
+	if r.table.Rows, err = collect(source); err != nil {
+		return nil, nil, err
+	}
+	list, keys := r.list(places)
+	list.Encoding, list.Sheet = source.Encoding, source.Sheet
+	if source.Sheet != "" {
+		if file, err := ingest.Open(raw, o.Encoding, o.Sheet); err == nil {
+			list.Sheets = file.Sheets()
+		}
+	}
+	return list, keys, nil
+}
+
+// explainHeader replaces the error for a table without any key column by one that lists its columns.
+func (r *keyReader) explainHeader(raw []byte, example string, cause error) error {
+	file, err := ingest.Open(raw, r.options.Encoding, r.options.Sheet)
+	if err == nil {
+		r.table, err = file.Guess(example)
+	}
+	if err != nil {
+		return cause
+	}
+	_, err = r.findKeys()
+	return cmp.Or(err, cause)
+}
+
+// list returns the rows of the table and their keys, whose columns are at places.
+func (r *keyReader) list(places []int) (*List, [][]string) {
+	list := &List{Columns: r.columnNames()}
+	for i, column := range list.Columns {
+		ignored := slices.ContainsFunc(r.options.Ignore, func(n string) bool { return Alike(n, column) })
+		if !slices.Contains(places, i) && !ignored {
+			r.kept = append(r.kept, i)
+		}
+	}
+	list.Kept, list.KeptNames = r.kept, r.keptNames()
+	rows := r.table.Rows
+	keys := make([][]string, min(cmp.Or(r.options.Limit, len(rows)), len(rows)))
+	for i := range keys {
+		row := r.shown(rows[i])
+		if row.Err == nil {
+			keys[i], row.Err = r.key(rows[i], places)
+		}
+		if _, hidden := slices.BinarySearch(r.table.Hidden, row.Line); hidden {
+			list.Hidden++
+		}
+		list.Rows = append(list.Rows, row)
+	}
+	return list, keys
+}
+
+// findKeys returns the index of each field's column.
+func (r *keyReader) findKeys() (places []int, err error) {
+	names := r.columnNames()
+	for _, field := range r.fields {
+		matches := func(name string) bool { return Alike(name, r.header(field)) }
+		at := slices.IndexFunc(names, matches)
+		if at < 0 {
+			return nil, r.missing(field, names)
+		}
+		if next := slices.IndexFunc(names[at+1:], matches); next >= 0 {
+			other := r.table.Columns[at+1+next]
+			return nil, ingest.Coded(CodeDuplicateColumn, other.Errorf("two columns are named %.80q: "+
+				"rename one", other.Text), "name", other.Text, "other", names[at], "field", field)
+		}
+		places = append(places, at)
+	}
+	return places, nil
+}
+
+func (r *keyReader) missing(field string, names []string) error {
+	text := fmt.Sprintf("no column is named %.80q; the columns are %s: choose one with --column "+
+		"%s=COLUMN", r.header(field), ingest.List(names), field)
+	if len(r.fields) == 1 && r.table.Sheet == "" {
+		text += ", or use a .txt file with one key on each line"
+	}
+	return ingest.Coded(CodeMissingColumn, &ingest.InputError{Text: text},
+		"field", field, "columns", strings.Join(names, ", "))
+}
+
+func (r *keyReader) key(cells []ingest.Cell, places []int) (key []string, err error) {
+	for i, at := range places {
+		key, err = append(key, cells[at].Text), errors.Join(err, unusable(cells[at], r.fields[i]))
+	}
+	if err != nil {
+		return nil, err
+	}
+	return key, nil
+}

@@ -1,0 +1,75 @@
+package rows_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/cerberus-host/cerberus/internal/rows"
+)
+
+func TestReadKeys(t *testing.T) {
+	name := rows.KeyColumns{Names: []string{"name"}}
+	both := rows.KeyColumns{Names: []string{"name", "born"}}
+	password := rows.KeyColumns{Names: []string{"password"}, Verbatim: true}
+	for _, c := range []struct {
+		about, file, text string
+		columns           rows.KeyColumns
+		assigned          map[string]string
+		want              string
+	}{
+		{"table", "a.csv", "id,Name\n7,\"Doe, J\"\n8,\n", name, nil, `2["Doe, J"] 3[""]`},
+		{"two columns", "", "born;name\n1970;Doe\n", both, nil, `2["Doe" "1970"]`},
+		{"assigned", "a.csv", "id,firm\n7,A\n", name, map[string]string{"name": "firm"}, `2["A"]`},
+		{"lines", "", "A\n\nB, C\n", name, nil, `1["A"] 3["B, C"]`},
+		{"lines with commas", "a.txt", "Doe, J\nRoe, R\n", name, nil, `1["Doe, J"] 2["Roe, R"]`},
+		{"table on a pipe", "", "id,name\n7,A\n", name, nil, `2["A"]`},
+		{"tabs in a text file", "a.txt", "id\tname\n7\tA\n", name, nil, `2["A"]`},
+		{"JSON lines", "", "{\"name\":\"A\"}\n", name, nil, `1["A"]`},
+		{"verbatim", "", "password\r\n a\xff \n", password, nil, `1["password"] 2[" a\xff "]`},
+		{"header as a key", "a.csv", "password\npassword\n", password, nil, `2["password"]`},
+		{"shifted cells", "a.csv", "name,id\nDoe, J,7\nA,8\n", name, nil, `2[] 3["A"]`},
+
+		{"other columns", "a.csv", "id,firm\n7,A\n", name, nil, `--column name=COLUMN`},
+		{"other columns on a pipe", "", "id,firm\n7,A\n", name, nil, `the columns are "id", "firm"`},
+		{"other tabs", "a.txt", "id\tfirm\n7\tA\n", name, nil, `no column is named "name"`},
+		{"one of two", "a.csv", "name,id\nA,7\n", both, nil, `no column is named "born"`},
+		{"twice", "a.csv", "name,Name\nA,B\n", name, nil, `two columns are named`},
+		{"unknown field", "", "A\n", name, map[string]string{"x": "y"}, `no key column "x"`},
+		{"empty", "", "\n", name, nil, `no keys`},
+	} {
+		list, keys, err := rows.ReadKeys([]byte(c.text), c.file, c.columns,
+			rows.Options{Columns: c.assigned})
+		if err != nil {
+			if !strings.Contains(err.Error(), c.want) {
+				t.Errorf("%s: %v, want %s", c.about, err, c.want)
+			}
+			continue
+		}
+		var got []string
+		for i, key := range keys {
+			got = append(got, fmt.Sprintf("%d%q", list.Rows[i].Line, key))
+		}
+		if strings.Join(got, " ") != c.want {
+			t.Errorf("%s: %s, want %s", c.about, got, c.want)
+		}
+	}
+}
+
+func FuzzReadKeys(f *testing.F) {
+	f.Add([]byte("id,name\n7,A\n"), "a.csv")
+	f.Add([]byte("A\n\xff\n"), "")
+	f.Add([]byte(`[{"name":"A"},{"id":1}]`), "a.json")
+	f.Fuzz(func(t *testing.T, raw []byte, file string) {
+		columns := rows.KeyColumns{Names: []string{"name"}, Verbatim: len(raw)%2 == 0}
+		list, keys, err := rows.ReadKeys(raw, file, columns, rows.Options{})
+		if err != nil {
+			return
+		}
+		for i, row := range list.Rows {
+			if (row.Err == nil) != (len(keys[i]) == 1) {
+				t.Errorf("row %d has the key %q and the error %v", i, keys[i], row.Err)
+			}
+		}
+	})
+}
