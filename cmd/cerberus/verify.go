@@ -37,21 +37,33 @@ For a receipt from "cerberus account receipt", it verifies that the receipt is
 covered by a Merkle root that a majority of the cluster's voters signed.
 
 For a record from "cerberus chat --record", it computes every answer again. The
-module and the whole model are looked up as for a bundle.`
+module and the whole model are looked up as for a bundle.
+
+For a directory from "cerberus ask LIST --record" (experimental), it repeats
+every answer from the proofs and rows, up to the signature of the list's author.`
 
 func newVerify(g *globals) *cobra.Command {
 	var (
 		with    string
 		explain bool
 		voters  []string
+		author  string
 	)
 	c := &cobra.Command{
-		Use: "verify FILE", Short: "Verify an attestation, receipt, report or chat record offline",
-		Long: verifyLong,
+		Use:   "verify (FILE | DIR)",
+		Short: "Verify an attestation, receipt, report or record offline",
+		Long:  verifyLong,
 		Example: "  cerberus verify answer.bundle --explain\n" +
-			"  cerberus verify answer.bundle --with brains",
+			"  cerberus verify answer.bundle --with brains\n" +
+			"  cerberus verify screened/",
 		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
+			if info, err := os.Stat(args[0]); err == nil && info.IsDir() {
+				return g.verifyList(c.Context(), args[0], author)
+			}
+			if author != "" {
+				return usagef("--author applies only to a directory from `cerberus ask LIST --record`")
+			}
 			data, err := readFile(args[0], client.PackBytesMax)
 			if err != nil {
 				return err
@@ -84,6 +96,7 @@ func newVerify(g *globals) *cobra.Command {
 	c.Flags().BoolVar(&explain, "explain", false, "also print what the proof relies on")
 	c.Flags().StringSliceVar(&voters, "voters", nil,
 		"for a receipt, the addresses of the cluster's voters (default: those in the file)")
+	c.Flags().StringVar(&author, "author", "", "for a directory, the required author of its lists")
 	g.addDevelopment(c)
 	return c
 }

@@ -1,0 +1,96 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/csvask"
+)
+
+// printScreening prints the answers of a list. The notes about a table go to standard error, so that
+// the output has one line for each row.
+func (g *globals) printScreening(
+	table *client.ListRows, s *client.Screening, single bool, separator string,
+) (err error) {
+	switch {
+	case separator != "":
+		err = csvask.WriteScreening(g.out, table, s, rune(separator[0]))
+	case g.json:
+		return g.printJSON(s)
+	case single && s.Answers[0].Status == client.NotAsked:
+		return nil // The command's error says so.
+	case single:
+		return g.printf("%s\n  %s\n", strings.Join(s.Describe(&s.Answers[0]), "\n"),
+			strings.Join(screeningNotes(s, g.verbose), "\n  "))
+	default:
+		var b strings.Builder
+		for i := range s.Answers {
+			b.WriteString(answerLine(s, &s.Answers[i], table.Kept(i)))
+		}
+		err = g.printf("%s", b.String())
+	}
+	err = errors.Join(err, g.noticeLine(tallyLine(s)))
+	for _, note := range screeningNotes(s, g.verbose) {
+		err = errors.Join(err, g.noticeLine("  "+note))
+	}
+	return err
+}
+
+// answerLine returns the answer for a row, followed by its key and the other cells.
+func answerLine(s *client.Screening, a *client.ListAnswer, kept []client.KeptCell) string {
+	var cells []client.KeptCell
+	for i, text := range a.Key[:min(len(a.Key), len(s.Keys))] {
+		cells = append(cells, client.KeptCell{Column: s.Keys[i].Column, Text: text})
+	}
+	line := strings.Join(s.Describe(a), " | ") + keptText(append(cells, kept...)) + "\n"
+	if a.Line == 0 {
+		return line
+	}
+	return rowName(a.Line, "") + ": " + line
+}
+
+// tallyLine counts the answers of each status.
+func tallyLine(s *client.Screening) string {
+	parts := []string{fmt.Sprintf("%d %s", s.Count(client.Listed), client.Listed)}
+	for _, status := range []client.ListStatus{client.Alike, client.NotListed, client.NotAsked} {
+		if n := s.Count(status); n > 0 {
+			parts = append(parts, fmt.Sprintf("%d %s", n, status))
+		}
+	}
+	return counted(len(s.Answers), "key") + ": " + strings.Join(parts, ", ")
+}
+
+// screeningNotes says what the answers rest on, and what they cost.
+func screeningNotes(s *client.Screening, verbose bool) []string {
+	notes := []string{fmt.Sprintf("edition %d of %s, signed by %s", s.Edition, s.Date, s.Author)}
+	if s.Count(client.NotListed) > 0 || verbose {
+		var rules []string
+		for _, k := range s.Keys {
+			rules = append(rules, fmt.Sprintf("%s by the rule %q", k.Column, k.Rule))
+		}
+		notes = append(notes, "compared "+strings.Join(rules, ", "))
+	}
+	if s.Alone != "" {
+		notes = append(notes, "only one node checked the table: "+plain(s.Alone))
+	}
+	if s.Cost.Price != "" {
+		note := fmt.Sprintf("%s cost %s units, paid by %s", counted(s.Questions, "question"),
+			plain(s.Cost.Price), s.Cost.Payer)
+		if s.Cost.Receipt != nil {
+			note += fmt.Sprintf(": receipt %d", *s.Cost.Receipt)
+		}
+		notes = append(notes, note)
+	}
+	if s.Way != "" && (verbose || len(s.Answers) > 1) {
+		way := "fetched rows privately"
+		if s.Way == client.LibraryDownloaded {
+			way = "searched the table on this machine"
+		}
+		notes = append(notes, fmt.Sprintf("spent %s of the quota; %s; sent %s, received %s",
+			counted(s.Questions, "question"), way, kilobytes(s.Traffic.Sent),
+			kilobytes(s.Traffic.Received)))
+	}
+	return notes
+}

@@ -1,0 +1,51 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
+)
+
+// verifyList repeats the screenings in a directory of `cerberus ask --record`.
+func (g *globals) verifyList(ctx context.Context, dir, author string) (err error) {
+	var want abi.Address
+	if author != "" {
+		if want, err = abi.ParseAddress(author); err != nil {
+			return usagef("--author: %w", err)
+		}
+	}
+	all, err := client.VerifyScreenings(ctx, os.DirFS(dir))
+	if err != nil {
+		return fmt.Errorf("%s: %w", plain(dir), err)
+	}
+	for _, s := range all {
+		if author != "" && s.Author != want {
+			return fmt.Errorf("%w: list %s is signed by %s, not by %s", client.ErrVerification, s.Name,
+				s.Author, want)
+		}
+	}
+	if g.json {
+		return g.printJSON(struct {
+			Screenings []*client.Screening `json:"screenings"`
+		}{all})
+	}
+	var b strings.Builder
+	for _, s := range all {
+		fmt.Fprintf(&b, "verified: %s at %s, %s\n  %s\n", s.Name, s.Time, tallyLine(s),
+			strings.Join(screeningNotes(s, false), "\n  "))
+		for i := range s.Answers {
+			if a := &s.Answers[i]; a.Status != client.NotListed || g.verbose {
+				b.WriteString("  " + answerLine(s, a, nil))
+			}
+		}
+	}
+	b.WriteString("this does not show when the keys were screened, or that none were left out\n")
+	if author == "" {
+		b.WriteString("anybody can sign a list: compare the author, or require one with --author\n")
+	}
+	return g.printf("%s", b.String())
+}

@@ -1,0 +1,72 @@
+package csvask
+
+import (
+	"encoding/csv"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/client"
+)
+
+// WriteScreening writes the rows of a table with a list's answers beside them. If a key has several
+// entries, each cell has their texts in the same order, separated by " | ".
+func WriteScreening(
+	out io.Writer, table *client.ListRows, s *client.Screening, separator rune,
+) error {
+	if _, err := io.WriteString(out, ByteOrderMark); err != nil {
+		return fmt.Errorf("write output: %w", err)
+	}
+	columns := entryColumns(&s.ListInfo)
+	head := slices.Concat([]string{"line"}, table.Columns, []string{"answer"})
+	for _, c := range columns {
+		head = append(head, c.name)
+	}
+	rows := [][]string{cellTexts(append(head, "note", "edition"))}
+	for i := range s.Answers {
+		a, cells := &s.Answers[i], make([]string, len(columns))
+		for j, c := range columns {
+			texts := make([]string, len(a.Entries))
+			for k, entry := range a.Entries {
+				texts[k] = c.text(entry)
+			}
+			cells[j] = Cell(strings.Join(texts, " | "))
+		}
+		note := a.Cause
+		if a.More {
+			note = "the key has further entries that the list does not hold"
+		}
+		rows = append(rows, slices.Concat(
+			[]string{strconv.Itoa(table.List[i].Line)}, rowTexts(table.List[i], separator),
+			[]string{string(a.Status)}, cells, []string{Cell(note), strconv.FormatUint(s.Edition, 10)}))
+	}
+	w := csv.NewWriter(out)
+	w.Comma = separator
+	if err := w.WriteAll(rows); err != nil {
+		return fmt.Errorf("write output: %w", err)
+	}
+	return nil
+}
+
+// entryColumn is a column that shows one field of the entries found.
+type entryColumn struct {
+	name string
+	text func(client.ListEntry) string
+}
+
+func entryColumns(info *client.ListInfo) (columns []entryColumn) {
+	if slices.ContainsFunc(info.Keys, func(c client.ListColumn) bool { return c.Rule == "alike" }) {
+		columns = []entryColumn{
+			{"listed name", func(e client.ListEntry) string { return e.Name }},
+			{"similarity", func(e client.ListEntry) string { return strconv.Itoa(e.Similarity) }},
+		}
+	}
+	for _, name := range info.Values {
+		columns = append(columns, entryColumn{
+			"listed " + name, func(e client.ListEntry) string { return e.Values[name] },
+		})
+	}
+	return columns
+}
