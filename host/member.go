@@ -3,6 +3,7 @@ package host
 import (
 	"errors"
 
+	"github.com/cerberus-host/cerberus/host/holdings"
 	"github.com/cerberus-host/cerberus/host/internal/member"
 	"github.com/cerberus-host/cerberus/host/telemetry"
 )
@@ -13,6 +14,11 @@ func (n *Node) openMember(metrics *telemetry.Metrics) (err error) {
 		Dir: n.opts.path("seals"), Authors: n.opts.Config.SealsOf, Key: n.book.Key,
 		Cluster: n.service.MemberCluster(n.replicas), Sessions: n.vouchers, Now: n.book.Time,
 		Log: n.opts.Log, Serving: n.serving, MemoryBytes: n.opts.share(),
+		Run: member.RunConfig{
+			Sandbox: n.sandbox, Blobs: n.replicas.For(holdings.Run), Engines: n.engines.CPU,
+			RunBytes: n.engines.RunBytes, AllowInsecure: n.opts.AllowInsecureParams,
+			MemoryBytes: 2 * n.opts.share(),
+		},
 	})
 	if err != nil {
 		return err

@@ -6,7 +6,6 @@ import (
 	"connectrpc.com/connect"
 
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
-	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
 )
 
 // Reasons for which a question to a seal is not asked.
@@ -84,11 +83,11 @@ type Member interface {
 		*cerberusv1.GetQuotaResponse, error)
 	Evaluate(ctx context.Context, caller Caller, req *cerberusv1.EvaluateRequest) (
 		*cerberusv1.EvaluateResponse, error)
+	Run(ctx context.Context, caller Caller, req *cerberusv1.RunRequest) (
+		*cerberusv1.RunResponse, error)
 }
 
 type memberService struct {
-	cerberusv1connect.UnimplementedMemberServiceHandler
-
 	caller  callers
 	backend Member
 }
@@ -115,4 +114,10 @@ func (s memberService) Evaluate(
 	ctx context.Context, req *cerberusv1.EvaluateRequest,
 ) (*cerberusv1.EvaluateResponse, error) {
 	return s.backend.Evaluate(ctx, s.caller(ctx), req)
+}
+
+func (s memberService) Run(
+	ctx context.Context, req *cerberusv1.RunRequest,
+) (*cerberusv1.RunResponse, error) {
+	return s.backend.Run(ctx, s.caller(ctx), req)
 }

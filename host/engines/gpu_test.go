@@ -66,6 +66,9 @@ func TestGPU(t *testing.T) {
 	if e, err := engines.For(t.Context(), p); err != nil || e.Name() != cuda.Name {
 		t.Fatalf("%s is served by %v, error %v", p, e, err)
 	}
+	if e, err := engines.CPU.For(t.Context(), p); err != nil || e.Name() == cuda.Name {
+		t.Fatalf("the CPU's engine for %s is %v, error %v", p, e, err)
+	}
 	c, err := known.StepsCase(p, p.MaxLevel())
 	if err != nil {
 		t.Fatal(err)

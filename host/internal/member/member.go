@@ -66,6 +66,7 @@ type Config struct {
 	Serving context.Context //nolint:containedctx // it is the node's life, not a request's
 	// MemoryBytes bounds the secrets in memory. The most recently used one always stays.
 	MemoryBytes int64
+	Run         RunConfig
 }
 
 // Member is the backend of MemberService. It is safe for concurrent use.
@@ -74,7 +75,8 @@ type Member struct {
 	// store is nil if there are no authors. Every call is then refused before it needs one.
 	store *store
 	// slots bounds the admitted calls.
-	slots lock
+	slots  lock
+	runner *runner
 
 	counted [uses]atomic.Uint64
 	refused atomic.Uint64
@@ -95,7 +97,7 @@ var _ api.Member = (*Member)(nil)
 func Open(cfg Config) (_ *Member, err error) {
 	m := &Member{
 		cfg: cfg, slots: make(lock, 2*runtime.GOMAXPROCS(0)),
-		entries: make(map[abi.Digest]*entry),
+		entries: make(map[abi.Digest]*entry), runner: newRunner(cfg.Run, cfg.Now, cfg.Log),
 	}
 	if len(cfg.Authors) == 0 {
 		return m, nil
