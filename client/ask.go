@@ -46,7 +46,8 @@ type Result struct {
 	PublicArguments map[string]string `json:"public_arguments"`
 	Bytes           Bytes             `json:"bytes"`
 	Timings         Timings           `json:"timings_ms"`
-	// Precision is nil unless the answer was verified or rerun by the call that asked for it.
+	// Precision is nil unless the Brain is sealed, or the answer was verified or rerun by the call that
+	// asked for it.
 	Precision *Precision `json:"precision,omitempty"`
 	// Engine is what the node says it computed with, Gas what it says the task cost; it signed both
 	// if the attestation is verified.
@@ -82,6 +83,10 @@ type Result struct {
 // runs on zeros in its place, and the error is returned at the end.
 //
 // A language Brain answers without a task and without a proof, as in [Language.Ask].
+//
+// A sealed Brain answers without a task, too. Its answer is decrypted only if two members have signed
+// it ([OpenOptions.OneNode]). Members that lie together can hide parts of the secret key in a score,
+// so never let them see an answer, and never ask again or stop asking because of one.
 func (b *Brain) Ask(ctx context.Context, request []byte) (_ *Result, err error) {
 	defer b.client.closing(ctx, &err)
 	if b.language != nil {
@@ -89,6 +94,9 @@ func (b *Brain) Ask(ctx context.Context, request []byte) (_ *Result, err error) 
 	}
 	if err := b.agreed(); err != nil {
 		return nil, err
+	}
+	if b.sealed != nil {
+		return b.askSealed(ctx, request)
 	}
 	r := &Result{
 		Brain: b.name, Module: b.module, Attestation: Attestation{State: AttestationNone},
@@ -134,6 +142,9 @@ func (b *Brain) Plain(ctx context.Context, request []byte) (_ Answer, err error)
 			return Answer{}, err
 		}
 		return r.Answer, nil
+	}
+	if err := b.needsModel(); err != nil {
+		return Answer{}, err
 	}
 	enc, err := b.encode(ctx, request, true)
 	if err != nil {

@@ -62,12 +62,13 @@ const (
 	AttestationChecked = "checked"
 	// AttestationLocal: this client computed the answer of a language Brain without a node.
 	AttestationLocal = "local"
+	// AttestationMembers: members of a sealed Brain signed the answer. There is no proof.
+	AttestationMembers = "members"
 )
 
 // Attestation tells what vouches for a result.
 type Attestation struct {
-	// State is [AttestationNone], [AttestationUnverified], [AttestationVerified] or
-	// [AttestationRerun].
+	// State is one of the constants above.
 	State string `json:"state"`
 	// Setup is the digest of the proving setup; empty without a proof.
 	Setup string `json:"setup"`
@@ -83,10 +84,18 @@ type Attestation struct {
 	// precise output, and 0 unless verified.
 	ProvenBits int `json:"proven_bits"`
 	HonestBits int `json:"honest_bits"`
+	// Members is the number of members that signed the answer of a sealed Brain.
+	Members int `json:"members,omitempty"`
 }
 
 // String returns the state, and the kind of a setup that is no ceremony's.
 func (a Attestation) String() string {
+	if a.State == AttestationMembers {
+		if a.Members == 1 {
+			return "the word of 1 member"
+		}
+		return fmt.Sprintf("the word of %d members", a.Members)
+	}
 	if a.State != AttestationVerified || a.Kind == string(opening.SetupCeremony) {
 		return a.State
 	}

@@ -38,6 +38,12 @@ type OpenOptions struct {
 	// Payment says what each question may cost. Without it, questions to a Brain with a price are
 	// refused with [ErrPrice] before anything is sent.
 	Payment Payment
+	// Author, if not zero, requires the Brain to be sealed by this account. Otherwise the author of a
+	// sealed Brain is pinned at first use.
+	Author abi.Address
+	// OneNode accepts the answer of a sealed Brain on the word of one member. Otherwise a second member
+	// must sign the same answer, unless the seal has only one.
+	OneNode bool
 }
 
 // Brain is one Brain at one module version, checked and ready to be asked. It is safe for
@@ -73,6 +79,8 @@ type Brain struct {
 	model    fhe.Model
 	// language is nil unless this is a language Brain, which has no model above and no plans.
 	language *languageBrain
+	// sealed is nil unless this is a sealed Brain, which has no model above and no info.
+	sealed *sealedBrain
 
 	mu    ctxMutex
 	plans map[planKey]*derived
@@ -102,7 +110,7 @@ func (b *Brain) About(language string) about.Words {
 
 // Open resolves a reference, "NAME", "NUMBER" or either with "@sha256:…", checks it
 // against the pins, fetches module and model and checks their digests. The context bounds
-// the call only.
+// the call only. The Brain may be sealed ([Brain.Sealed]).
 func (c *Client) Open(ctx context.Context, ref string, opts OpenOptions) (_ *Brain, err error) {
 	defer c.closing(ctx, &err)
 	name, pin, err := parseRef(ref)
@@ -125,7 +133,8 @@ func (c *Client) Open(ctx context.Context, ref string, opts OpenOptions) (_ *Bra
 	if err := c.pinSetup(status.cluster, status.setup, accept); err != nil {
 		return nil, err
 	}
-	found, err := c.lookUp(ctx, name, pin)
+	found, s, err := c.findAny(ctx, name, pin,
+		SealOptions{Author: opts.Author, AcceptNew: opts.AcceptNew})
 	if err != nil {
 		return nil, err
 	}
@@ -144,6 +153,9 @@ func (c *Client) Open(ctx context.Context, ref string, opts OpenOptions) (_ *Bra
 		price: found.GetBrain().GetPrice(), payment: opts.Payment, usual: usualOf(found),
 		signed: new(signedTotal), mu: newCtxMutex(), plans: make(map[planKey]*derived),
 		again: repeater{ctxMutex: newCtxMutex()},
+	}
+	if s != nil {
+		return b.openSealed(ctx, s, opts.OneNode)
 	}
 	if err := b.load(ctx); err != nil {
 		return nil, err
@@ -191,6 +203,11 @@ func (b *Brain) load(ctx context.Context) error {
 	if err := b.client.described.check(b.name, b.module, module); err != nil {
 		return err
 	}
+	if b.sealed != nil || b.manifest.IsSealed() {
+		if err := b.loadFace(module); err != nil {
+			return err
+		}
+	}
 	if b.manifest.IsLanguage() {
 		return b.loadGraph(ctx, module)
 	}
@@ -202,7 +219,7 @@ func (b *Brain) load(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("%w: load module: %w", ErrRefused, err)
 	}
-	if b.manifest.Model == nil {
+	if b.manifest.Model == nil || b.sealed != nil {
 		return nil
 	}
 	b.client.event(ctx, Event{Phase: "fetch model"})

@@ -60,13 +60,9 @@ func (b *Brain) deriveFor(ctx context.Context, args abi.Args, many bool) (*deriv
 	if d, ok := b.plans[key]; ok {
 		return d, nil
 	}
-	// A cached Plan that is damaged, or not registered any more, is made again before the node is
-	// blamed.
-	d, err := b.cachedPlan(key)
-	if err != nil || b.checkRegistered(args, d) != nil {
-		if d, err = b.compile(ctx, args, many, b.checkRegistered); err != nil {
-			return nil, err
-		}
+	d, err := b.loadPlan(ctx, args, key)
+	if err != nil {
+		return nil, err
 	}
 	d.key = key
 	if d.pace, err = b.paceOf(ctx, args); err != nil {
@@ -74,6 +70,19 @@ func (b *Brain) deriveFor(ctx context.Context, args abi.Args, many bool) (*deriv
 	}
 	b.plans[key] = d
 	return d, nil
+}
+
+// loadPlan returns the Plan from the cache or compiles it. A sealed Brain has only its face.
+func (b *Brain) loadPlan(ctx context.Context, args abi.Args, key planKey) (*derived, error) {
+	if b.sealed != nil {
+		return b.sealed.derived(), nil
+	}
+	// A cached Plan that is damaged, or not registered any more, is made again before the node is
+	// blamed.
+	if d, err := b.cachedPlan(key); err == nil && b.checkRegistered(args, d) == nil {
+		return d, nil
+	}
+	return b.compile(ctx, args, key.many, b.checkRegistered)
 }
 
 // compile makes a Plan that passes a check and stores it: with the newest version of the compiler,

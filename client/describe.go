@@ -22,7 +22,7 @@ type Description struct {
 }
 
 // Record returns what the cluster has about the Brain, as the node tells it: its number, versions
-// and price. It must not be changed.
+// and price. A sealed Brain has no versions. It must not be changed.
 func (d *Description) Record() *cerberusv1.Brain { return d.record }
 
 // Name returns the Brain's name in its cluster.
@@ -56,13 +56,16 @@ func (c *Client) Describe(ctx context.Context, ref string) (_ *Description, err 
 	if _, err := c.connect(ctx, false); err != nil {
 		return nil, err
 	}
-	found, err := c.lookUp(ctx, name, pin)
+	found, s, err := c.findAny(ctx, name, pin, SealOptions{})
 	if err != nil {
 		return nil, err
 	}
 	b := &Brain{
 		client: c, name: found.GetBrain().GetName(), module: found.module,
 		price: found.GetBrain().GetPrice(), usual: usualOf(found),
+	}
+	if s != nil {
+		b.sealed = &sealedBrain{seal: s}
 	}
 	if len(found.GetManifest()) > 0 {
 		// First, so that whoever opens the Brain meanwhile finds it.
@@ -87,7 +90,7 @@ func (d *Description) Verified(ctx context.Context) (_ *Description, err error) 
 	defer c.closing(ctx, &err)
 	b := &Brain{
 		client: c, name: d.brain.name, module: d.brain.module, price: d.brain.price,
-		usual: d.brain.usual,
+		usual: d.brain.usual, sealed: d.brain.sealed,
 	}
 	module, err := b.read(ctx)
 	if err != nil {
@@ -126,9 +129,9 @@ func (b *Brain) read(ctx context.Context) (module []byte, err error) {
 	return module, b.sameName()
 }
 
-// sameName refuses a module of another Brain.
+// sameName refuses a module of another Brain. An author may seal a module under any name.
 func (b *Brain) sameName() error {
-	if b.manifest.Name == b.name {
+	if b.manifest.Name == b.name || b.sealed != nil {
 		return nil
 	}
 	return fmt.Errorf("%w: Brain %s runs a module named %s", ErrVerification,

@@ -2,6 +2,7 @@ package client
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -33,7 +34,9 @@ type Submitted struct {
 // in another process with the same store, for as long as the cluster keeps ended tasks.
 func (b *Brain) Submit(ctx context.Context, request []byte) (_ *Submitted, err error) {
 	defer b.client.closing(ctx, &err)
-	if err := b.agreed(); err != nil {
+	err = b.unlessSealed("its questions are calls to its members, which store no answer; ask " +
+		"without --detach")
+	if err := cmp.Or(err, b.agreed()); err != nil {
 		return nil, err
 	}
 	if b.attest == AttestRerun {

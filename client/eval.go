@@ -76,6 +76,9 @@ func (b *Brain) Eval(
 func (b *Brain) EvalRows(
 	ctx context.Context, table *Rows, progress func(done int),
 ) (*EvalReport, error) {
+	if err := b.needsModel(); err != nil {
+		return nil, err
+	}
 	labels, err := b.labels(table)
 	if err != nil {
 		return nil, err

@@ -49,6 +49,9 @@ func (b *Brain) Places(ctx context.Context, request []byte) (_ int, err error) {
 
 // deriveMany returns the Plan for many questions, or that for one if the Brain has no other.
 func (b *Brain) deriveMany(ctx context.Context, args abi.Args) (*derived, error) {
+	if err := b.oneByOne(); err != nil {
+		return nil, err
+	}
 	one, err := b.derive(ctx, args)
 	if err != nil {
 		return nil, err

@@ -11,12 +11,13 @@ import (
 
 // Precision says how far an answer can be from that of [Brain.Plain]. For a verified answer it is a
 // bound that holds whatever the node did, and it does not depend on the decrypted values. After a
-// rerun it is the measured difference, which like the answer is for the key holder only.
+// rerun it is the measured difference, which like the answer is for the key holder only. For a
+// sealed Brain it bounds the rounding of an answer that honest members have computed.
 type Precision struct {
 	// Scores is the largest difference of a score, which is an element of an output vector.
 	Scores float64 `json:"scores"`
 	// Numbers has the largest difference of each number of the answer, in that number's unit. It is
-	// empty if they are not known, and unless the label is settled.
+	// empty if they are not known and, for a public Brain, unless the label is settled.
 	Numbers map[string]float64 `json:"numbers,omitempty"`
 	// Label is [LabelSettled], [LabelOpen] or [LabelDiffers], and empty for an answer without a label.
 	Label string `json:"label,omitempty"`
@@ -27,7 +28,7 @@ const (
 	// LabelSettled means that the label is that of the plain result.
 	LabelSettled = "settled"
 	// LabelOpen means that a node might have changed the label within the bound. [AttestRerun] rules
-	// that out.
+	// that out. For a sealed Brain it means that the rounding might have changed the label.
 	LabelOpen = "open"
 	// LabelDiffers means that the noise of an honest run has changed the label.
 	LabelDiffers = "differs"
@@ -46,6 +47,8 @@ type evidence struct {
 	bounds map[string]float64
 	// rerun is set if this client computed the same bytes.
 	rerun bool
+	// rounding has the largest error of each output of a sealed Brain; it is nil for other Brains.
+	rounding map[string]float64
 }
 
 // provenBounds returns how far a proof lets each output be from the recorded Program's: the noise
@@ -70,6 +73,8 @@ func (e evidence) runs(outputs []abi.Output) int {
 	switch n := countScores(outputs); {
 	case e.rerun:
 		return 1
+	case e.rounding != nil:
+		return len(roundingCorners(outputs))
 	case e.bounds == nil:
 		return 0
 	case n <= cornersScoresMax:
@@ -95,6 +100,8 @@ func (s *share) precision(
 	switch {
 	case e.rerun:
 		return s.measure(ctx, enc, values, answer)
+	case e.rounding != nil:
+		return s.rounded(ctx, enc, e.rounding, values, answer)
 	case e.bounds != nil:
 		return s.bound(ctx, enc, e.bounds)
 	default:

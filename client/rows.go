@@ -129,6 +129,9 @@ type Row struct {
 // column. A fault of the table as a whole is an error; a row that is no request says so
 // itself. Both have a [ProblemInput].
 func (b *Brain) ReadRows(r io.Reader, o RowOptions) (*Rows, error) {
+	if err := b.oneByOne(); err != nil && o.Together {
+		return nil, err
+	}
 	raw, options, err := readRowFile(r, o)
 	if err != nil {
 		return nil, err

@@ -1,0 +1,128 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/internal/blind"
+	"github.com/cerberus-host/cerberus/internal/face"
+	"github.com/cerberus-host/cerberus/internal/seal"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+)
+
+// sealedKeyLabel separates the names of the keys for sealed Brains from every other digest.
+const sealedKeyLabel = "cerberus client sealed key name v1"
+
+// sealedBrain is what a [Brain] has instead of a model and Plans if it is sealed.
+type sealedBrain struct {
+	seal *Seal
+	// oneNode is set if the answer of one member suffices.
+	oneNode bool
+	// face and scheme are nil in a [Description].
+	face   *face.Face
+	scheme *blind.Scheme
+}
+
+// Sealed reports whether the Brain's model stays with the members of a seal. Such a Brain answers
+// [Brain.Ask] with rounded scores on the word of its members. Sealed Brains are experimental.
+func (b *Brain) Sealed() bool { return b.sealed != nil }
+
+// Sealed is [Brain.Sealed].
+func (d *Description) Sealed() bool { return d.brain.Sealed() }
+
+// findAny returns the public Brain or else the sealed Brain of a name or number. Only a seal has an
+// author, so a caller that names one gets no public Brain.
+func (c *Client) findAny(
+	ctx context.Context, name string, pin *abi.Digest, opts SealOptions,
+) (*found, *Seal, error) {
+	var public error
+	if opts.Author.IsZero() {
+		f, err := c.lookUp(ctx, name, pin)
+		if !errors.Is(err, ErrRefused) {
+			return f, nil, err
+		}
+		public = err
+	}
+	s, err := c.Seal(ctx, name, opts)
+	switch {
+	case public != nil && errors.Is(err, ErrNoSeal):
+		return nil, nil, public
+	case errors.Is(err, ErrVerification), errors.Is(err, seal.ErrExpired):
+		return nil, nil, notAsked(ctx, name, err)
+	case err != nil:
+		return nil, nil, err
+	case s.Kind != SealBrain:
+		return nil, nil, fmt.Errorf("%w: %s is a sealed list, not a Brain", ErrUsage, s.Name)
+	case pin != nil && *pin != s.Subject:
+		return nil, nil, fmt.Errorf("%w: Brain %s runs %s, not the pinned %s", ErrRefused, s.Name,
+			s.Subject, pin)
+	}
+	record := &cerberusv1.Brain{Number: uint32(s.Brain), Name: s.Name, Price: s.Price}
+	return &found{GetBrainResponse: &cerberusv1.GetBrainResponse{Brain: record}, module: s.Subject},
+		s, nil
+}
+
+// openSealed finishes [Client.Open] for the Brain of a seal.
+func (b *Brain) openSealed(ctx context.Context, s *Seal, oneNode bool) (*Brain, error) {
+	b.sealed = &sealedBrain{seal: s, oneNode: oneNode || len(s.Members) == 1}
+	if b.attest != AttestDefault {
+		return nil, b.unlessSealed("a proof or a rerun needs the model, so its members sign the answer " +
+			"instead; ask without --attest")
+	}
+	if len(b.regions) > 0 {
+		return nil, b.unlessSealed("its questions go to the members that its author chose, in any " +
+			"region; ask without --region")
+	}
+	// Members that lie together can put parts of the secret key into a score. If that score reaches
+	// them, the key must protect nothing but the questions to this module of this author.
+	d := abi.LabelledDigest(sealedKeyLabel, []byte(b.keyName), s.Author[:], s.Subject[:])
+	b.keyName = fmt.Sprintf("sealed-%x", d[:20])
+	if err := b.load(ctx); err != nil {
+		return nil, err
+	}
+	return b, nil
+}
+
+// unlessSealed returns a usage error with the given reason if the Brain is sealed.
+func (b *Brain) unlessSealed(reason string) error {
+	if b.sealed == nil {
+		return nil
+	}
+	return fmt.Errorf("%w: Brain %s is sealed: %s", ErrUsage, b.name, reason)
+}
+
+// oneByOne refuses to put several requests into one question to a sealed Brain.
+func (b *Brain) oneByOne() error {
+	return b.unlessSealed("its members count every question and shorten every answer; ask without " +
+		"--together")
+}
+
+// needsModel refuses to evaluate a sealed Brain on this machine.
+func (b *Brain) needsModel() error {
+	return b.unlessSealed("only its members have the model, so it cannot be evaluated in clear")
+}
+
+// loadFace reads and checks the face of a sealed module.
+func (b *Brain) loadFace(module []byte) error {
+	if b.sealed == nil {
+		return fmt.Errorf("%w: the node offers the sealed module of %s as a public Brain",
+			ErrVerification, b.name)
+	}
+	f, _, err := face.Read(module)
+	if err == nil {
+		b.sealed.scheme, err = blind.New(f.Params, f.Outputs, b.manifest.Outputs, f.AnswerBits)
+	}
+	if err != nil {
+		return fmt.Errorf("%w: Brain %s: %w", ErrVerification, b.name, err)
+	}
+	b.sealed.face = f
+	return nil
+}
+
+// derived returns the part of the Plan that encryption needs.
+func (s *sealedBrain) derived() *derived {
+	return &derived{plan: &fhe.Plan{Params: s.face.Params, Inputs: s.face.Inputs}}
+}
