@@ -52,17 +52,17 @@ func troubles(t *testing.T) map[string]trouble {
 			return wrapRPC("ask", connect.NewError(connect.CodeUnavailable, fmt.Errorf("dial: %w", err)))
 		}, ErrChanged, map[string]string{"node": "https://n", "old": "authority", "new": "0x1"}},
 		ProblemLibraryChanged: {func(_ *testing.T, c *Client) error {
-			l := &Library{client: c, record: libraryRecord{name: "law", author: node, serial: 2}}
-			err := l.pin()
+			l := &servedTable{client: c, record: libraryRecord{name: "law", author: node, serial: 2}}
+			err := l.pin(false)
 			l.record.serial = 1
-			return again(err, l.pin())
+			return again(err, l.pin(false))
 		}, ErrChanged, map[string]string{"library": "law"}},
 		ProblemOneNode: {func(_ *testing.T, c *Client) error {
-			l := &Library{client: c, record: libraryRecord{name: "law"}}
+			l := &servedTable{client: c, record: libraryRecord{name: "law"}}
 			l.nodes = []*libraryNode{{url: "http://n"}, {}}
-			err := l.pin()
+			err := l.pin(false)
 			l.nodes = l.nodes[:1]
-			return again(err, l.pin())
+			return again(err, l.pin(false))
 		}, ErrRefused, map[string]string{"library": "law", "node": "http://n"}},
 		ProblemSetupUntrusted: {func(_ *testing.T, c *Client) error {
 			_, err := c.trustedSetup(one, nil, true)
