@@ -76,7 +76,7 @@ func (c *Client) Seal(ctx context.Context, ref string, opts SealOptions) (_ *Sea
 		return nil, err
 	}
 	if err := s.signed.Check(conn.cluster, s.Name, c.now()); errors.Is(err, seal.ErrExpired) {
-		return nil, fmt.Errorf("%w: %w", ErrRefused, err)
+		return nil, expiredSeal(s.signed)
 	} else if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrVerification, err)
 	}
@@ -137,6 +137,15 @@ func (c *Client) findSeal(ctx context.Context, ref string) (*Seal, error) {
 		return list[i], nil
 	}
 	return nil, missing
+}
+
+// expiredSeal returns the refusal that a member would give for a record past its last day.
+func expiredSeal(r *seal.Signed) error {
+	return &RPCError{
+		Doing: "ask " + r.Name, Code: connect.CodeFailedPrecondition, Reason: sealExpired,
+		Message: "the seal's last day was " + r.LastDay.Format(time.DateOnly),
+		Fix:     "Ask the author to renew it with `cerberus seal set`.", kind: ErrRefused,
+	}
 }
 
 // noSealError is [ErrNoSeal] for a name or number.

@@ -14,7 +14,7 @@ import (
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
-// asset is a Brain, a library or the setup, with the blobs that a question to it needs.
+// asset is a Brain, a library, a seal or the setup, with the blobs that a question to it needs.
 type asset struct {
 	kind, name string
 	number     abi.BrainID
@@ -22,8 +22,8 @@ type asset struct {
 	blobs      []abi.Digest
 }
 
-// assets lists the active version of each Brain, the newest collection of each library, and the
-// setup.
+// assets lists the active version of each Brain, the newest collection of each library, the
+// seals, and the setup.
 func assets(v *state.View) []asset {
 	var list []asset
 	for _, b := range v.Brains() {
@@ -43,6 +43,9 @@ func assets(v *state.View) []asset {
 			kind: remedy.Library, name: l.Name, author: l.Author,
 			blobs: append([]abi.Digest{newest.Header}, newest.Parts...),
 		})
+	}
+	for _, s := range v.Seals() {
+		list = append(list, asset{remedy.Seal, s.Name, s.Brain, s.Author, s.Blobs()})
 	}
 	if setup := v.Setup(); !setup.IsZero() {
 		list = append(list, asset{kind: remedy.Setup, blobs: []abi.Digest{setup.Key}})

@@ -1,5 +1,5 @@
-// Package remedy words the advice for a Brain, library or setup whose blobs are lost, so that a
-// node's refusals and the command line give the same steps.
+// Package remedy words the advice for a Brain, library, seal or setup whose blobs are lost, so that
+// a node's refusals and the command line give the same steps.
 package remedy
 
 import (
@@ -12,10 +12,11 @@ import (
 const (
 	Brain   = "brain"
 	Library = "library"
+	Seal    = "seal"
 	Setup   = "setup"
 )
 
-// Subject names the Brain, library or setup.
+// Subject names the Brain, library, seal or setup.
 func Subject(u *cerberusv1.Unavailable) string {
 	switch u.GetKind() {
 	case Brain:
@@ -33,9 +34,9 @@ func Lost(u *cerberusv1.Unavailable) string {
 	case Brain:
 		return fmt.Sprintf("Its owner 0x%x or an admin must register the same module again: "+
 			"`cerberus brain register %s.wasm --brain %d`", u.GetAuthor(), u.GetName(), u.GetNumber())
-	case Library:
-		return fmt.Sprintf("Its author 0x%x must publish it again: `cerberus library publish FILE`",
-			u.GetAuthor())
+	case Library, Seal:
+		return fmt.Sprintf("Its author 0x%x must publish it again: `cerberus %s publish FILE`",
+			u.GetAuthor(), u.GetKind())
 	default:
 		return "An operator must restart a node that has it: `cerberus node --setup-dir DIR`"
 	}

@@ -1,0 +1,315 @@
+package client
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/level"
+	"github.com/cerberus-host/cerberus/internal/seal"
+	"github.com/cerberus-host/cerberus/proofs/typed"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+)
+
+// defaultSealValid is how long a record is valid unless its author says otherwise.
+const defaultSealValid = 40 * 24 * time.Hour
+
+// sealDraft is the next record of a seal, on its way from the author's terms to the log.
+type sealDraft struct {
+	client *Client
+	conn   *connection
+	stored *authored
+	// exists reports that the cluster has a seal of this author and name.
+	exists bool
+	// previous is the last record that the store has published. It is nil if the cluster has a newer
+	// one. Defaults come from here and never from the node, which could send a record with a former
+	// member.
+	previous *publishedSeal
+
+	record seal.Record
+	next   publishedSeal
+}
+
+// draftSeal begins the next record of a name, with a serial above all that are known.
+func (c *Client) draftSeal(ctx context.Context, name string) (*sealDraft, error) {
+	if !abi.ValidName(name) {
+		return nil, fmt.Errorf("%w: %q is not a valid name for a seal: use 1 to 64 letters from a to z, "+
+			"digits, spaces, _, - and .", ErrUsage, name)
+	}
+	conn, err := c.connect(ctx, false)
+	if err != nil {
+		return nil, err
+	}
+	if has := conn.status.GetLevel(); has < level.Seals {
+		return nil, fmt.Errorf("%w: this cluster has level %d, and seals need level %d: upgrade all "+
+			"nodes and run `cerberus cluster upgrade`", ErrRefused, has, level.Seals)
+	}
+	stored, err := c.readAuthored(conn.cluster, name)
+	if err != nil {
+		return nil, err
+	}
+	resp, err := c.seals.ListSeals(ctx, &cerberusv1.ListSealsRequest{Name: name})
+	if err != nil {
+		return nil, wrapRPC("list seals", err)
+	}
+	d := &sealDraft{
+		client: c, conn: conn, stored: stored,
+		record: seal.Record{Cluster: conn.cluster, Name: name, Author: c.Address()},
+	}
+	texts := resp.GetRemoved()
+	for _, m := range resp.GetSeals() {
+		texts = append(texts, m.GetRecord())
+	}
+	var newest uint64
+	for i, text := range texts {
+		s, err := seal.Parse(text)
+		if err != nil {
+			return nil, fmt.Errorf("%w: %w", ErrVerification, err)
+		}
+		live := i >= len(resp.GetRemoved())
+		if s.ID() == d.record.ID() {
+			newest, d.exists = max(newest, s.Serial), d.exists || live
+		} else if live {
+			return nil, fmt.Errorf("%w: the seal %s belongs to %s: only its author can change it, so "+
+				"publish yours with another --name", ErrRefused, name, s.Author)
+		}
+	}
+	if p := stored.Published; p != nil && p.Serial >= newest {
+		d.previous = p
+	}
+	pins, err := c.readSealPins()
+	pinned := pins[conn.cluster+"/"+name].Newest[c.Address()].Serial
+	d.record.Serial = max(newest, stored.Serial, pinned) + 1
+	return d, err
+}
+
+// publish completes the draft and publishes it. It calls upload for the subject's blobs only after
+// the terms and the members have been checked.
+func (d *sealDraft) publish(
+	ctx context.Context, subject sealSubject, secret []byte, terms SealTerms, upload func() error,
+) (*SealStatus, error) {
+	c := d.client
+	price, err := c.checkSealPrice(ctx, terms)
+	if err != nil {
+		return nil, err
+	}
+	if err := d.applyTerms(ctx, subject, secret, terms); err != nil {
+		return nil, err
+	}
+	if err := d.findRecipients(ctx); err != nil {
+		return nil, err
+	}
+	contents := seal.Contents{Secret: secret, Quotas: d.next.Quotas}
+	signed, envelope, err := seal.Seal(d.record, contents, d.next.Recipients, c.identity)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrUsage, err)
+	}
+	if err := upload(); err != nil {
+		return nil, err
+	}
+	// From here on the serial is used and the members may have the secret, whatever the node responds.
+	d.stored.Serial = signed.Serial
+	if err := c.writeAuthored(d.stored); err != nil {
+		return nil, err
+	}
+	if _, err := c.upload(ctx, cerberusv1.BlobKind_BLOB_KIND_ENVELOPE, signed.Envelope, envelope, nil,
+		c.transfer(ctx, "upload envelope")); err != nil {
+		return nil, wrapRPC("upload the envelope", err)
+	}
+	published, err := c.sendSeal(ctx, &cerberusv1.PublishSealRequest{
+		Record: signed.Text(), PartDigests: partDigests(subject.Parts), Brain: uint32(terms.Brain),
+		AnyBrain: price > 0,
+	})
+	if err != nil {
+		return nil, err
+	}
+	// The price is set even if the store fails, since the seal is in service by now.
+	err = d.remember(signed, secret)
+	if terms.Price != "" {
+		err = errors.Join(err, c.setSealPrice(ctx, published, price))
+	}
+	if err != nil {
+		return nil, fmt.Errorf("serial %d of %s is published, but: %w", signed.Serial, signed.Name, err)
+	}
+	return c.sealStatus(ctx, d.conn, published, d.stored), nil
+}
+
+// applyTerms fills the record from the terms and the previous record, and checks it against the
+// history of the secret.
+func (d *sealDraft) applyTerms(
+	ctx context.Context, subject sealSubject, secret []byte, terms SealTerms,
+) (err error) {
+	previous := cmp.Or(d.previous, &publishedSeal{Valid: defaultSealValid})
+	d.next = publishedSeal{
+		sealSubject: subject, Serial: d.record.Serial, SecretID: d.record.SecretID(secret),
+		Quotas: terms.quotas(previous.Quotas), Valid: cmp.Or(terms.Valid, previous.Valid),
+	}
+	if err := d.next.Quotas.Validate(); err != nil {
+		return fmt.Errorf("%w: %w", ErrUsage, err)
+	}
+	if d.next.Valid < 0 {
+		return fmt.Errorf("%w: a seal cannot be valid for a negative time", ErrUsage)
+	}
+	now, r := d.client.now(), &d.record
+	r.Kind, r.Subject, r.Date, r.LastDay = subject.Kind, subject.Digest, now, now.Add(d.next.Valid)
+	if r.Members, err = d.chooseMembers(ctx, terms.Members); err != nil {
+		return err
+	}
+	history := d.stored.Secrets[d.next.SecretID]
+	switch {
+	case subject.Kind == seal.List:
+		err = history.addHolders(r.Members)
+	case subject.CopyAnswers > 0:
+		err = history.grant(d.next.Quotas, subject.CopyAnswers, terms.AllowCopy)
+	default:
+		return nil
+	}
+	d.stored.Secrets[d.next.SecretID] = history
+	return err
+}
+
+// quotas returns the previous quotas with the changes of t.
+func (t *SealTerms) quotas(previous seal.Quotas) seal.Quotas {
+	q := seal.Quotas{Accounts: map[abi.Address]uint64{}, Anybody: previous.Anybody}
+	maps.Copy(q.Accounts, previous.Accounts)
+	maps.Copy(q.Accounts, t.Allow)
+	for _, account := range t.Pooled {
+		delete(q.Accounts, account)
+	}
+	if t.Anybody != nil {
+		q.Anybody = *t.Anybody
+	}
+	return q
+}
+
+// chooseMembers returns the given members in order, or else the previous ones, or else the only node.
+func (d *sealDraft) chooseMembers(ctx context.Context, given []abi.Address) ([]abi.Address, error) {
+	members := slices.Compact(slices.SortedFunc(slices.Values(given), seal.CompareAddresses))
+	switch {
+	case len(members) > seal.MembersMax:
+		return nil, fmt.Errorf("%w: a seal has at most %d members, not %d", ErrUsage, seal.MembersMax,
+			len(members))
+	case len(members) > 0:
+		return members, nil
+	case d.previous != nil:
+		return d.previous.members(), nil
+	}
+	nodes, err := d.client.Nodes(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if self := d.conn.status.GetNodeAddress(); len(nodes) == 1 && len(self) == abi.AddressBytes {
+		return []abi.Address{abi.Address(self)}, nil
+	}
+	return nil, fmt.Errorf("%w: the cluster has %d nodes: name those that may hold the secret with "+
+		"--member ADDRESS, and get each address from its operator", ErrUsage, len(nodes))
+}
+
+// findRecipients asks each member for its recipient. For an absent member it uses the previous one.
+func (d *sealDraft) findRecipients(ctx context.Context) error {
+	d.client.event(ctx, Event{Phase: "ask the members for their keys"})
+	members := d.record.Members
+	recipients, errs := make([]seal.Recipient, len(members)), make([]error, len(members))
+	inParallel(members, func(i int, member abi.Address) {
+		recipients[i], errs[i] = d.client.recipientOf(ctx, d.conn.cluster, member)
+		if errors.Is(errs[i], ErrUnreachable) && d.previous != nil {
+			if j := slices.Index(d.previous.members(), member); j >= 0 {
+				recipients[i], errs[i] = d.previous.Recipients[j], nil
+			}
+		}
+	})
+	d.next.Recipients = recipients
+	return errors.Join(errs...)
+}
+
+// recipientOf returns a member's recipient, verified against the address that the author gave.
+func (c *Client) recipientOf(
+	ctx context.Context, cluster string, member abi.Address,
+) (seal.Recipient, error) {
+	conn, err := c.dialMember(ctx, member)
+	if err != nil {
+		return seal.Recipient{}, err
+	}
+	defer conn.close()
+	resp, err := conn.calls.GetRecipient(ctx, &cerberusv1.GetRecipientRequest{})
+	if err != nil {
+		return seal.Recipient{}, wrapRPC("ask member "+member.String()+" for its seal key", err)
+	}
+	r := seal.Recipient{Member: member, Text: resp.GetRecipient(), Signature: resp.GetSignature()}
+	if err := r.Verify(cluster); err != nil {
+		return seal.Recipient{}, fmt.Errorf("%w: %w", ErrVerification, err)
+	}
+	return r, nil
+}
+
+// remember stores the published record's terms and secret, and pins the record and its module.
+func (d *sealDraft) remember(signed *seal.Signed, secret []byte) error {
+	c := d.client
+	if err := c.store.Write(d.stored.path+".secret", secret); err != nil {
+		return err
+	}
+	d.next.Record = signed.Digest()
+	d.stored.Published = &d.next
+	if err := c.writeAuthored(d.stored); err != nil {
+		return err
+	}
+	if signed.Kind == seal.Brain {
+		if err := c.pinModule(signed.Cluster, signed.Name, signed.Subject, true); err != nil {
+			return err
+		}
+	}
+	return c.pinSeal(signed, SealOptions{Author: signed.Author})
+}
+
+// checkSealPrice parses the price of the terms, and refuses one that the cluster cannot book.
+func (c *Client) checkSealPrice(ctx context.Context, terms SealTerms) (typed.Amount, error) {
+	if terms.Brain > abi.BrainsMax {
+		return 0, fmt.Errorf("%w: slots have the numbers 1 to %d", ErrUsage, abi.BrainsMax)
+	}
+	price, err := typed.ParseAmount(cmp.Or(terms.Price, "0"))
+	if err != nil {
+		return 0, fmt.Errorf("%w: the price: %w", ErrUsage, err)
+	}
+	if price == 0 {
+		return 0, nil
+	}
+	network, err := c.Network(ctx)
+	if err != nil {
+		return 0, err
+	}
+	if network.GetTerms().GetPaidOn() == cerberusv1.PaidOn_PAID_ON_UNSPECIFIED {
+		return 0, fmt.Errorf("%w: nothing has a price in this cluster: leave out --price, or ask an "+
+			"admin to run `cerberus network use shared`", ErrRefused)
+	}
+	return price, nil
+}
+
+// setSealPrice gives the slot of a seal its price, and updates s.
+func (c *Client) setSealPrice(ctx context.Context, s *Seal, price typed.Amount) error {
+	if cmp.Or(s.Price, "0") == price.String() {
+		return nil
+	}
+	if _, err := c.Act(ctx, &typed.SetPrice{Brain: uint64(s.Brain), Price: price}); err != nil {
+		return err
+	}
+	if s.Price = ""; price > 0 {
+		s.Price = price.String()
+	}
+	return nil
+}
+
+// partDigests returns digests as a log command lists them: sorted and without duplicates.
+func partDigests(digests []abi.Digest) [][]byte {
+	list := make([][]byte, len(digests))
+	for i := range digests {
+		list[i] = digests[i][:]
+	}
+	slices.SortFunc(list, bytes.Compare)
+	return slices.CompactFunc(list, bytes.Equal)
+}

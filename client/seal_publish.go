@@ -1,0 +1,189 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"slices"
+	"time"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/face"
+	"github.com/cerberus-host/cerberus/internal/list"
+	"github.com/cerberus-host/cerberus/internal/seal"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+)
+
+// SealTerms say who holds the secret of a seal, and who may ask. A zero field keeps the value of the
+// previous record that this client's store has published under the name.
+type SealTerms struct {
+	// Name is the seal's name. Empty means that of the list or the Brain. [Client.SetSeal] ignores it.
+	Name string
+	// Members replace the nodes that hold the secret, 1 to 7. On a cluster of one node, that node is
+	// the default. A list that loses a member needs a new key.
+	Members []abi.Address
+	// Allow sets the quotas of accounts, at most 1,024 in all. A quota is the total number of questions
+	// under one secret, including those already asked. An account with 0 cannot use the pool.
+	Allow map[abi.Address]uint64
+	// Pooled lists accounts that lose their own quota and use the pool again.
+	Pooled []abi.Address
+	// Anybody sets the pool that all other accounts share. It is 0 at first.
+	Anybody *uint64
+	// Valid is how long each record is valid, up to the end of a day in UTC. It is 40 days at first.
+	Valid time.Duration
+	// Brain is the slot under which questions are booked. A seal with a price and no slot takes the
+	// lowest available one.
+	Brain abi.BrainID
+	// Price is that of one question, in units, such as "0.1"; "0" makes questions free.
+	Price string
+	// AllowCopy accepts quotas that are large enough to copy a linear model.
+	AllowCopy bool
+}
+
+// PublishList uploads the list in a file of size bytes, as `cerberus list build` writes it, and seals
+// its secret key to the members. It needs the author role and cluster level 5. The store keeps key
+// and quotas for [Client.SetSeal]. The result names the members that have not confirmed the seal.
+func (c *Client) PublishList(
+	ctx context.Context, file io.ReaderAt, size int64, key []byte, terms SealTerms,
+) (_ *SealStatus, err error) {
+	defer c.closing(ctx, &err)
+	edition, err := list.OpenFile(file, size)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrUsage, err)
+	}
+	h := edition.Header
+	if k, err := list.ParseSecretKey(key); err != nil || k.Public() != h.PublicKey {
+		return nil, fmt.Errorf("%w: the list %s was built with another key", ErrUsage, h.Name)
+	}
+	d, err := c.draftSeal(ctx, cmp.Or(terms.Name, h.Name))
+	if err != nil {
+		return nil, err
+	}
+	subject := sealSubject{Kind: seal.List, Digest: h.Digest()}
+	for _, b := range h.Blobs() {
+		subject.Parts = append(subject.Parts, b.Digest)
+	}
+	return d.publish(ctx, subject, key, terms, func() error { return c.uploadList(ctx, edition) })
+}
+
+func (c *Client) uploadList(ctx context.Context, edition *list.File) error {
+	const kind = cerberusv1.BlobKind_BLOB_KIND_LIBRARY
+	h := edition.Header
+	var total, before int64
+	for _, b := range h.Blobs() {
+		total += b.Bytes
+	}
+	for i, b := range h.Blobs() {
+		data, err := edition.Blob(i)
+		if err != nil {
+			return fmt.Errorf("%w: %w", ErrUsage, err)
+		}
+		progress := func(done, _ int64) { c.transfer(ctx, "upload list")(before+done, total) }
+		if _, err := c.upload(ctx, kind, b.Digest, data, nil, progress); err != nil {
+			return wrapRPC("upload the "+b.What+" of the list", err)
+		}
+		before += b.Bytes
+	}
+	_, err := c.upload(ctx, kind, h.Digest(), []byte(h.Text()), nil, nil)
+	return wrapRPC("upload the header of the list", err)
+}
+
+// PublishSealedBrain uploads a module of `cerberus brain import --sealed`, and seals its model to the
+// members. The model leaves the client only inside the envelope. Otherwise it works like
+// [Client.PublishList].
+func (c *Client) PublishSealedBrain(
+	ctx context.Context, module, model []byte, terms SealTerms,
+) (_ *SealStatus, err error) {
+	defer c.closing(ctx, &err)
+	f, manifest, err := face.Read(module)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrUsage, err)
+	}
+	if !abi.SumDigest(model).Equal(manifest.Model.Digest) {
+		return nil, fmt.Errorf("%w: the module %s was built with another model", ErrUsage, manifest.Name)
+	}
+	subject := sealSubject{Kind: seal.Brain, Digest: abi.SumDigest(module)}
+	if inputs, linear := f.CopiedBy(); linear {
+		subject.CopyAnswers = uint64(inputs)
+	}
+	d, err := c.draftSeal(ctx, cmp.Or(terms.Name, manifest.Name))
+	if err != nil {
+		return nil, err
+	}
+	return d.publish(ctx, subject, model, terms, func() error {
+		_, err := c.upload(ctx, cerberusv1.BlobKind_BLOB_KIND_MODULE, subject.Digest, module, nil,
+			c.transfer(ctx, "upload module"))
+		return wrapRPC("upload the module", err)
+	})
+}
+
+// SetSeal publishes a new record of a seal with changed terms, and with a new last day in any case.
+// It needs the store with which the seal was last published.
+func (c *Client) SetSeal(
+	ctx context.Context, name string, terms SealTerms,
+) (_ *SealStatus, err error) {
+	defer c.closing(ctx, &err)
+	d, err := c.draftSeal(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	if !d.exists {
+		return nil, noSealError(name)
+	}
+	secret, err := c.store.Read(d.stored.path + ".secret")
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	if d.previous == nil || d.record.SecretID(secret) != d.previous.SecretID {
+		return nil, fmt.Errorf("%w: this store does not have the secret and quotas of the newest seal "+
+			"%s: use the --home that published it, or run `cerberus seal publish` with all quotas",
+			ErrUsage, name)
+	}
+	return d.publish(ctx, d.previous.sealSubject, secret, terms, func() error { return nil })
+}
+
+// RemoveSeal takes a seal out of service and frees its name and slot. It is for its author and for
+// admins. The store forgets the secret and the quotas; former members may keep them.
+func (c *Client) RemoveSeal(ctx context.Context, name string) (err error) {
+	defer c.closing(ctx, &err)
+	if !abi.ValidName(name) {
+		return noSealError(name)
+	}
+	conn, err := c.connect(ctx, false)
+	if err != nil {
+		return err
+	}
+	if _, err := c.seals.RemoveSeal(ctx, &cerberusv1.RemoveSealRequest{Name: name}); err != nil {
+		return wrapRPC("remove seal", err)
+	}
+	stored, err := c.readAuthored(conn.cluster, name)
+	if err != nil || stored.Published == nil {
+		return err
+	}
+	stored.Published = nil
+	return errors.Join(c.writeAuthored(stored), c.store.Remove(stored.path+".secret"))
+}
+
+// sendSeal asks a node to publish a record whose blobs are uploaded. Checking a large list can take
+// the node longer than one call.
+func (c *Client) sendSeal(ctx context.Context, req *cerberusv1.PublishSealRequest) (*Seal, error) {
+	for {
+		c.event(ctx, Event{Phase: "publish the seal"})
+		resp, err := c.seals.PublishSeal(ctx, req)
+		err = wrapRPC("publish seal", err)
+		if refusedFor(err, "library_loading") && rest(ctx, libraryPause) {
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+		if !slices.Equal(resp.GetSeal().GetRecord(), req.GetRecord()) {
+			return nil, fmt.Errorf("%w: another record has replaced the seal; see `cerberus seal show`",
+				ErrRefused)
+		}
+		return parseSeal(resp.GetSeal())
+	}
+}

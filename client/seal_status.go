@@ -1,0 +1,125 @@
+package client
+
+import (
+	"context"
+	"fmt"
+	"sync"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/seal"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+)
+
+// SealStatus is a seal with the details that only its author can learn.
+type SealStatus struct {
+	*Seal
+
+	// Problem says why clients refuse the seal, for example because it has expired; empty if valid.
+	Problem string `json:"problem,omitempty"`
+	// Quotas is nil unless this client's store has published the record.
+	Quotas *SealQuotas `json:"quotas,omitempty"`
+	// Reports has one element for each member if this client is the author, and is empty otherwise.
+	Reports []MemberReport `json:"reports,omitempty"`
+}
+
+// SealQuotas are numbers of questions under the secret of a seal, at all members together.
+type SealQuotas struct {
+	Accounts map[abi.Address]uint64 `json:"accounts,omitempty"`
+	// Anybody is the pool that all other accounts share.
+	Anybody uint64 `json:"anybody"`
+}
+
+// MemberReport is a member's response to the author of a seal.
+type MemberReport struct {
+	Address abi.Address `json:"address"`
+	// Confirmed reports that the member has signed that it serves this record and no older one.
+	// Otherwise it may still apply earlier quotas, and Problem says what failed.
+	Confirmed bool   `json:"confirmed"`
+	Problem   string `json:"problem,omitempty"`
+	// Asked is the member's own count of the questions that each account has asked under the seal's
+	// secret, and AskedByAnybody that of the pool.
+	Asked          map[abi.Address]uint64 `json:"asked,omitempty"`
+	AskedByAnybody uint64                 `json:"asked_by_anybody"`
+}
+
+// SealStatus returns the seal with a name or a slot's number, even if it has expired. It verifies the
+// signature but pins nothing. For the seal's author it also asks each member for its confirmation and
+// its counts.
+func (c *Client) SealStatus(ctx context.Context, ref string) (_ *SealStatus, err error) {
+	defer c.closing(ctx, &err)
+	conn, err := c.connect(ctx, false)
+	if err != nil {
+		return nil, err
+	}
+	s, err := c.findSeal(ctx, ref)
+	if err != nil {
+		return nil, err
+	}
+	stored, err := c.readAuthored(conn.cluster, s.Name)
+	if err != nil {
+		return nil, err
+	}
+	return c.sealStatus(ctx, conn, s, stored), nil
+}
+
+func (c *Client) sealStatus(
+	ctx context.Context, conn *connection, s *Seal, stored *authored,
+) *SealStatus {
+	status := &SealStatus{Seal: s}
+	if err := s.signed.Check(conn.cluster, s.Name, c.now()); err != nil {
+		status.Problem = err.Error()
+	}
+	if p := stored.Published; p != nil && p.Record == s.signed.Digest() {
+		status.Quotas = (*SealQuotas)(&p.Quotas)
+	}
+	if s.Author != c.Address() {
+		return status
+	}
+	c.event(ctx, Event{Phase: "ask the members to confirm", Detail: s.Name})
+	status.Reports = make([]MemberReport, len(s.Members))
+	inParallel(s.Members, func(i int, member abi.Address) {
+		report := &status.Reports[i]
+		report.Address = member
+		if err := c.confirmSeal(ctx, s.signed, report); err != nil {
+			report.Problem = err.Error()
+		}
+	})
+	return status
+}
+
+// confirmSeal completes the report of the member at report.Address.
+func (c *Client) confirmSeal(ctx context.Context, s *seal.Signed, report *MemberReport) error {
+	conn, err := c.dialMember(ctx, report.Address)
+	if err != nil {
+		return err
+	}
+	defer conn.close()
+	digest := s.Digest()
+	resp, err := conn.calls.ConfirmSeal(ctx, &cerberusv1.ConfirmSealRequest{
+		Call: &cerberusv1.SealCall{Name: s.Name, SealDigest: digest[:], Member: report.Address[:]},
+	})
+	if err != nil {
+		return wrapRPC("confirm the seal", err)
+	}
+	if !s.Confirmed(report.Address, resp.GetSignature()) {
+		return fmt.Errorf("%w: the confirmation is not signed by the member", ErrVerification)
+	}
+	report.Confirmed, report.Asked = true, map[abi.Address]uint64{}
+	for _, count := range resp.GetCounts() {
+		if account := count.GetAccount(); len(account) == abi.AddressBytes {
+			report.Asked[abi.Address(account)] = count.GetQuestions()
+		} else {
+			report.AskedByAnybody = count.GetQuestions()
+		}
+	}
+	return nil
+}
+
+// inParallel calls fn for all members concurrently, and waits for the calls.
+func inParallel(members []abi.Address, fn func(i int, member abi.Address)) {
+	var wg sync.WaitGroup
+	for i, member := range members {
+		wg.Go(func() { fn(i, member) })
+	}
+	wg.Wait()
+}

@@ -1,0 +1,243 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/internal/list"
+)
+
+const sealLong = `A seal keeps a list's key or a Brain's model with the nodes that you choose, its
+members. They count each client's questions and see none of them. Members are
+trusted with the secret, and enough answers make a copy of it.
+
+Seals are experimental: no outside cryptographer has reviewed them. For details,
+see docs/SEALED.md.`
+
+func newSeal(g *globals) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "seal",
+		Short: "Publish lists and Brains that stay secret (experimental)",
+		Long:  sealLong,
+		Example: "  cerberus list build watch.csv --key name=name --value reason\n" +
+			"  cerberus seal publish watch.list --allow 0x31…aa=10000\n" +
+			"  cerberus ask watch \"Acme Trading\"",
+	}
+	c.AddCommand(newSealPublish(g), newSealShow(g), newSealSet(g), newSealRemove(g))
+	return c
+}
+
+const sealPublishLong = `Publish seals a file from "cerberus list build", or a module from "cerberus brain
+import --sealed". The list's key or the model is encrypted to the members, whose
+operators must have named you with --seals-of. It requires the author role, and
+is experimental.
+
+On a cluster of one node, that node is the default member. Only you may ask
+until --allow gives quotas. A quota counts all questions under one key or model,
+and is never renewed. Publishing a name again keeps its members, quotas and
+price unless flags change them.
+
+The command fails if a member has not confirmed the seal, which is published
+nevertheless.`
+
+func newSealPublish(g *globals) *cobra.Command {
+	var flags sealFlags
+	var model string
+	c := &cobra.Command{
+		Use:   "publish FILE",
+		Short: "Seal a list or a Brain to its members (authors)",
+		Long:  sealPublishLong,
+		Example: "  cerberus seal publish watch.list\n" +
+			"  cerberus seal publish risk.wasm --member 0x31…aa --member 0x5c…07 \\\n" +
+			"    --allow 0x9e…41=200",
+		Args: cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			terms, err := flags.parse()
+			if err != nil {
+				return err
+			}
+			return g.publishSeal(c, args[0], model, terms)
+		},
+	}
+	g.addWait(c)
+	flags.add(c)
+	c.Flags().StringVar(&flags.name, "name", "", "name of the seal (default: the list's or Brain's)")
+	c.Flags().StringVar(&model, "model", "", "model file (default: NAME.model next to the module)")
+	return c
+}
+
+// publishSeal opens the file before it connects, so that a wrong path is reported at once.
+func (g *globals) publishSeal(c *cobra.Command, path, model string, terms client.SealTerms) error {
+	f, err := os.Open(path)
+	if err != nil {
+		return usageError{fmt.Errorf("open the file to publish: %w", err)}
+	}
+	defer func() { _ = f.Close() }() // nothing was written
+	head := make([]byte, 64)
+	n, _ := io.ReadFull(f, head) // a short or unreadable file is neither kind
+	var publish sealPublisher
+	switch isList := list.IsFile(head[:n]); {
+	case isList && model != "":
+		err = usageError{errors.New("a list has no model: leave out --model")}
+	case isList:
+		publish, err = g.listPublisher(f, terms)
+	case string(head[:4]) == "\x00asm":
+		publish, err = brainPublisher(path, model, terms)
+	default:
+		err = usageError{fmt.Errorf("%s is neither a list nor a module: pass the file that `cerberus "+
+			"list build` or `cerberus brain import --sealed` writes", path)}
+	}
+	if err != nil {
+		return err
+	}
+	return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
+		status, err := publish(ctx, o)
+		if err != nil {
+			return sealAdvice(err)
+		}
+		return g.printPublishedSeal(o, status)
+	})(c, nil)
+}
+
+type sealPublisher func(ctx context.Context, o *opened) (*client.SealStatus, error)
+
+func (g *globals) listPublisher(f *os.File, terms client.SealTerms) (sealPublisher, error) {
+	info, err := f.Stat()
+	if err != nil {
+		return nil, fmt.Errorf("open the list: %w", err)
+	}
+	edition, err := list.OpenFile(f, info.Size())
+	if err != nil {
+		return nil, usageError{err}
+	}
+	home, err := g.homeDir()
+	if err != nil {
+		return nil, err
+	}
+	key, err := list.LoadKey(home, edition.Header)
+	if err != nil {
+		return nil, usageError{err}
+	}
+	return func(ctx context.Context, o *opened) (*client.SealStatus, error) {
+		return o.PublishList(ctx, f, info.Size(), key.Bytes(), terms)
+	}, nil
+}
+
+func brainPublisher(path, modelFile string, terms client.SealTerms) (sealPublisher, error) {
+	module, weights, err := openModule(path, modelFile)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = weights.Close() }() // nothing was written
+	model, err := io.ReadAll(io.LimitReader(weights, abi.ModelBytesMax+1))
+	if err != nil {
+		return nil, fmt.Errorf("read the model: %w", err)
+	}
+	return func(ctx context.Context, o *opened) (*client.SealStatus, error) {
+		return o.PublishSealedBrain(ctx, module, model, terms)
+	}, nil
+}
+
+// sealAdvice names the flag that resolves a node's refusal of a name.
+func sealAdvice(err error) error {
+	refused, ok := errors.AsType[*client.RPCError](err)
+	if !ok || (refused.Reason != "name_taken" && refused.Reason != "name_of_library") {
+		return err
+	}
+	advised := *refused
+	advised.Field, advised.Fix = "", "Publish the seal with another --name"
+	return &advised
+}
+
+const sealSetLong = `Set changes the members, quotas or price of your seal, and renews it in any case.
+It needs the --home with which the seal was published.
+
+A quota is a total that includes the questions already asked. Removing a member
+of a list needs a new key: run "cerberus list build" with --new-key, and publish
+that file. A former member of a Brain keeps its model.
+
+The command fails if a member has not confirmed the change, because that member
+may still apply the earlier quotas. Seals are experimental.`
+
+func newSealSet(g *globals) *cobra.Command {
+	var flags sealFlags
+	c := &cobra.Command{
+		Use:   "set NAME",
+		Short: "Renew a seal, or change its members, quotas or price (authors)",
+		Long:  sealSetLong,
+		Example: "  cerberus seal set watch\n" +
+			"  cerberus seal set watch --allow 0x9e…41=20000 --allow anybody=100",
+		Args: cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			terms, err := flags.parse()
+			if err != nil {
+				return err
+			}
+			return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
+				status, err := o.SetSeal(ctx, args[0], terms)
+				if err != nil {
+					return err
+				}
+				return g.printPublishedSeal(o, status)
+			})(c, nil)
+		},
+	}
+	g.addWait(c)
+	flags.add(c)
+	return c
+}
+
+const sealShowLong = `Show lists the cluster's seals, or describes one. Its author also sees the
+quotas, which members have confirmed the seal, and how many questions they have
+counted. Seals are experimental.`
+
+func newSealShow(g *globals) *cobra.Command {
+	c := &cobra.Command{
+		Use: "show [NAME]", Short: "List the seals, or describe one", Long: sealShowLong,
+		Example: "  cerberus seal show\n  cerberus seal show watch",
+		Args:    cobra.MaximumNArgs(1),
+		RunE: g.withClient(func(ctx context.Context, o *opened, args []string) error {
+			if len(args) == 0 {
+				return g.listSeals(ctx, o)
+			}
+			status, err := o.SealStatus(ctx, args[0])
+			if err != nil {
+				return err
+			}
+			o.progress.done()
+			return g.printSeal(status)
+		}),
+	}
+	g.addWait(c)
+	return c
+}
+
+const sealRemoveLong = `Remove takes a seal out of service and frees its name and slot. Only its author
+or an admin may remove it. Former members may keep the secret, and they keep
+their counts in case it is published again. Seals are experimental.`
+
+func newSealRemove(g *globals) *cobra.Command {
+	c := &cobra.Command{
+		Use: "remove NAME", Short: "Remove a seal from the cluster (authors, admins)",
+		Long: sealRemoveLong, Example: "  cerberus seal remove watch", Args: cobra.ExactArgs(1),
+		RunE: g.withClient(func(ctx context.Context, o *opened, args []string) error {
+			if err := o.RemoveSeal(ctx, args[0]); err != nil {
+				return err
+			}
+			o.progress.done()
+			if g.json {
+				return g.printJSON(map[string]string{"removed": args[0]})
+			}
+			return g.printf("removed the seal %s\n", args[0])
+		}),
+	}
+	g.addWait(c)
+	return c
+}

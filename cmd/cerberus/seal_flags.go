@@ -1,0 +1,106 @@
+package main
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
+)
+
+const (
+	// sealPool is the word for the pool of a seal in --allow and in the output.
+	sealPool = "anybody"
+	// sealDaysMax bounds --valid.
+	sealDaysMax = 3650
+)
+
+// sealFlags are the flags of "seal publish" and "seal set".
+type sealFlags struct {
+	name, valid, price string
+	members, allow     []string
+	brain              uint16
+	allowCopy          bool
+}
+
+func (f *sealFlags) add(c *cobra.Command) {
+	flags := c.Flags()
+	flags.StringSliceVar(&f.members, "member", nil,
+		"`address` of a node that holds the secret; repeat it for all of them, up to 7")
+	flags.StringSliceVar(&f.allow, "allow", nil, "`quota` of questions, repeatable: ADDRESS=N for an "+
+		"account, anybody=N for all others together, ADDRESS=anybody to make it one of those")
+	flags.StringVar(&f.valid, "valid", "", "`days` until the seal expires (default: as before, or 40d)")
+	flags.StringVar(&f.price, "price", "", "price of a question in `units`; 0 for free")
+	flags.Uint16Var(&f.brain, "brain", 0,
+		"`slot` under which questions are booked (default with a price: the lowest available)")
+	flags.BoolVar(&f.allowCopy, "allow-copy", false,
+		"accept quotas that are large enough to copy a linear model")
+}
+
+// parse returns the terms, or a usage error.
+func (f *sealFlags) parse() (client.SealTerms, error) {
+	terms := client.SealTerms{
+		Name: f.name, Brain: abi.BrainID(f.brain), AllowCopy: f.allowCopy,
+		Allow: map[abi.Address]uint64{},
+	}
+	for _, text := range f.members {
+		member, err := abi.ParseAddress(text)
+		if err != nil {
+			return terms, usageError{fmt.Errorf("--member: %w", err)}
+		}
+		terms.Members = append(terms.Members, member)
+	}
+	seen := map[string]bool{}
+	for _, text := range f.allow {
+		who, value, _ := strings.Cut(text, "=")
+		if seen[strings.ToLower(who)] {
+			return terms, usageError{fmt.Errorf("--allow names %s twice", who)}
+		}
+		seen[strings.ToLower(who)] = true
+		if err := addQuota(&terms, who, value); err != nil {
+			return terms, usageError{fmt.Errorf("--allow %s: %w", text, err)}
+		}
+	}
+	if f.valid != "" {
+		days, err := strconv.ParseUint(strings.TrimSuffix(f.valid, "d"), 10, 16)
+		if err != nil || days == 0 || days > sealDaysMax {
+			return terms, usageError{fmt.Errorf("--valid %s: give 1 to %d days, such as 40d", f.valid,
+				sealDaysMax)}
+		}
+		terms.Valid = time.Duration(days) * 24 * time.Hour
+	}
+	if f.price != "" {
+		price, err := typedAmount(f.price)
+		if err != nil {
+			return terms, usageError{fmt.Errorf("--price: %w", err)}
+		}
+		terms.Price = price.String()
+	}
+	return terms, nil
+}
+
+// addQuota applies one value of --allow.
+func addQuota(terms *client.SealTerms, who, value string) error {
+	n, err := strconv.ParseUint(value, 10, 64)
+	if err != nil && (value != sealPool || who == sealPool) {
+		return fmt.Errorf("write ADDRESS=N or %s=N, where N is a number of questions", sealPool)
+	}
+	if who == sealPool {
+		terms.Anybody = &n
+		return nil
+	}
+	account, err := abi.ParseAddress(who)
+	switch {
+	case err != nil:
+		return err
+	case value == sealPool:
+		terms.Pooled = append(terms.Pooled, account)
+	default:
+		terms.Allow[account] = n
+	}
+	return nil
+}

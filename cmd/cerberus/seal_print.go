@@ -1,0 +1,133 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/internal/seal"
+)
+
+func (g *globals) listSeals(ctx context.Context, o *opened) error {
+	seals, err := o.Seals(ctx)
+	if err != nil {
+		return err
+	}
+	o.progress.done()
+	if g.json {
+		return g.printJSON(append([]*client.Seal{}, seals...))
+	}
+	if len(seals) == 0 {
+		return g.printf("the cluster has no seals\n")
+	}
+	t := newTable("seal", "kind", "serial", "last day", "members", "price", "author")
+	for _, s := range seals {
+		t.row(s.Name, s.Kind, s.Serial, s.LastDay.Format(time.DateOnly), len(s.Members),
+			cmp.Or(s.Price, "free"), s.Author)
+	}
+	return t.print(g)
+}
+
+// printPublishedSeal prints a new record, and returns an error that names the members that have not
+// confirmed it.
+func (g *globals) printPublishedSeal(o *opened, s *client.SealStatus) error {
+	o.progress.done()
+	if err := g.printSeal(s); err != nil {
+		return err
+	}
+	var missing []string
+	for _, r := range s.Reports {
+		if !r.Confirmed {
+			missing = append(missing, r.Address.String())
+		}
+	}
+	if len(missing) == 0 {
+		return nil
+	}
+	return fmt.Errorf("serial %d is published, but not confirmed by %s; `cerberus seal show %q` asks "+
+		"again", s.Serial, strings.Join(missing, " and "), s.Name)
+}
+
+func (g *globals) printSeal(s *client.SealStatus) error {
+	if g.json {
+		return g.printJSON(s)
+	}
+	var b strings.Builder
+	line := func(label, format string, args ...any) {
+		fmt.Fprintf(&b, "  %-8s %s\n", label, fmt.Sprintf(format, args...))
+	}
+	kind := "list"
+	if s.Kind == client.SealBrain {
+		kind = "Brain"
+	}
+	fmt.Fprintf(&b, "%s: sealed %s, serial %d of %s, valid through %s\n", s.Name, kind, s.Serial,
+		s.Date.Format(time.DateOnly), s.LastDay.Format(time.DateOnly))
+	if s.Problem != "" {
+		line("problem", "%s", plain(s.Problem))
+	}
+	line("author", "%s", s.Author)
+	if s.Brain != 0 {
+		line("price", "%s units for a question, in slot %d", cmp.Or(s.Price, "0"), s.Brain)
+	}
+	for i, member := range s.Members {
+		line("member", "%s%s", member, confirmationText(s, i))
+	}
+	for _, text := range quotaLines(s) {
+		line("quota", "%s", text)
+	}
+	if s.Kind == client.SealBrain && len(s.Members) == 1 {
+		line("note", "no second member checks the answers, so clients need --one-node")
+	}
+	return g.printf("%s", b.String())
+}
+
+// confirmationText describes the response of the i-th member, if it was asked.
+func confirmationText(s *client.SealStatus, i int) string {
+	if len(s.Reports) == 0 {
+		return ""
+	}
+	r := s.Reports[i]
+	if !r.Confirmed {
+		return "  not confirmed: " + plain(r.Problem)
+	}
+	asked := r.AskedByAnybody
+	for _, n := range r.Asked {
+		asked += n
+	}
+	return "  confirmed, " + strconv.FormatUint(asked, 10) + " asked"
+}
+
+// quotaLines describes each quota, with the questions that the confirming members have counted.
+func quotaLines(s *client.SealStatus) []string {
+	q := s.Quotas
+	if q == nil {
+		return nil
+	}
+	if len(q.Accounts) == 0 && q.Anybody == 0 {
+		return []string{fmt.Sprintf("only you may ask; to admit others: cerberus seal set %q --allow "+
+			"ADDRESS=N", s.Name)}
+	}
+	asked, pool := map[abi.Address]uint64{}, uint64(0)
+	for _, r := range s.Reports {
+		pool += r.AskedByAnybody
+		for account, n := range r.Asked {
+			asked[account] += n
+		}
+	}
+	var lines []string
+	for _, account := range slices.SortedFunc(maps.Keys(q.Accounts), seal.CompareAddresses) {
+		lines = append(lines, fmt.Sprintf("%s  %d of %d asked", account, asked[account],
+			q.Accounts[account]))
+	}
+	if q.Anybody > 0 {
+		lines = append(lines, fmt.Sprintf("%s else  %d of %d asked", sealPool, pool, q.Anybody))
+	}
+	return lines
+}
