@@ -26,11 +26,16 @@ func (p *prepayer) pay(ctx context.Context, want uint64) (*voucherSession, uint6
 	}
 	used := s.spent / order.Unit
 	count := min(used+want, s.countMax)
-	if count > s.count {
-		if _, err := p.till.send(ctx, s, count); err != nil {
+	for count > s.count {
+		_, err := p.till.send(ctx, s, count)
+		switch {
+		case err == nil:
+			s.count = count
+		case payerFault(err) && count > used+1:
+			count = used + (count-used)/2 // the payer may be able to afford fewer
+		default:
 			return nil, 0, err
 		}
-		s.count = count
 	}
 	s.spent = count * order.Unit
 	return s, count - used, nil
@@ -50,6 +55,10 @@ func (p *prepayer) open(ctx context.Context, want uint64) (*voucherSession, erro
 	}
 	count := min(want, sessionCountMin)
 	resp, err := p.till.send(ctx, s, count)
+	if err != nil && payerFault(err) && count > 1 {
+		count = 1
+		resp, err = p.till.send(ctx, s, count)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -11,14 +11,16 @@ import (
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/hosttest"
 	"github.com/cerberus-host/cerberus/internal/level"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
 // memberRig is a cluster whose first nodes serve the seals of its admin.
 type memberRig struct {
 	t       *testing.T
 	cluster *hosttest.Cluster
-	// author is an admin of the cluster.
+	// author is an admin of the cluster, and store is its store.
 	author  *client.Client
+	store   client.Store
 	members []abi.Address
 	// dirs are the data directories of all nodes.
 	dirs []string
@@ -28,9 +30,8 @@ type memberRig struct {
 // of each node.
 func startMembers(t *testing.T, nodes, members int, change ...func(*host.Options)) *memberRig {
 	t.Helper()
-	r := &memberRig{t: t}
-	store := client.NewMemStore()
-	author := r.userBy(client.Config{Node: "http://127.0.0.1:1", Store: store}).Address()
+	r := &memberRig{t: t, store: client.NewMemStore()}
+	author := r.userBy(client.Config{Node: "http://127.0.0.1:1", Store: r.store}).Address()
 	r.cluster = hosttest.StartCluster(t, time.Now, nodes, func(i int, o *host.Options) {
 		o.Config.Admins = append(o.Config.Admins, author)
 		if i < members {
@@ -44,9 +45,10 @@ func startMembers(t *testing.T, nodes, members int, change ...func(*host.Options
 	for i := range members {
 		r.members = append(r.members, r.cluster.Node(i).Address())
 	}
-	r.author = r.userBy(client.Config{Store: store})
+	r.author = r.userBy(client.Config{Store: r.store})
 	r.cluster.Await("the level of seals", func() bool {
-		status, err := r.author.Status(t.Context())
+		status, err := r.cluster.Node(nodes-1).Admin.Nodes.GetStatus(t.Context(),
+			&cerberusv1.GetStatusRequest{})
 		return err == nil && status.GetLevel() >= level.Seals
 	})
 	return r

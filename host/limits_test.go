@@ -264,6 +264,7 @@ func TestLimitsPage(t *testing.T) {
 		{"Programs and Plans", "at most", programLimits()},
 		{"Libraries", "at most", libraryLimits()},
 		{"Language Brains", "at most", languageLimits()},
+		{"Seals", "at most", sealLimits()},
 		{"The replicated state", "at most", stateLimits()},
 		{"Prices of host calls", "units of gas", callPrices()},
 		{"Settings of a node", "default", settings()},

@@ -35,7 +35,8 @@ func TestSessionBooksTheServedWork(t *testing.T) {
 	inWorld(t, nil, func(t *testing.T, w *world) {
 		s := w.open(2)
 		got, err := w.book.Lookup(s.token)
-		if want := (Session{w.client.Address(), 1, w.module}); err != nil || got != want {
+		client := w.client.Address()
+		if want := (Session{client, client, 1, w.module, price}); err != nil || got != want {
 			t.Errorf("the session is %+v, %v", got, err)
 		}
 		w.want(s.spend(2*unit-1), "")
@@ -112,6 +113,7 @@ func TestBadFirstVouchers(t *testing.T) {
 			{func(s *tab) { s.voucher.Brain = 2 }, api.UnknownBrain},
 			{func(s *tab) { s.voucher.Subject = abi.Digest{1} }, api.ModuleNotActive},
 			{func(s *tab) { s.price-- }, "price_rose"},
+			{func(s *tab) { s.price = 0 }, "price_rose"}, // only a seal takes vouchers without an amount
 			{func(s *tab) { s.voucher.Amount = 1 }, api.InvalidArgument},
 			{func(s *tab) { s.work-- }, api.InvalidArgument},
 			{func(s *tab) { s.price = 51 * price }, "too_few_units"},

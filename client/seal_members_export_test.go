@@ -1,0 +1,72 @@
+package client
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/list"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+)
+
+// MembersProbe lets tests call the members of a list without fetching its rows.
+type MembersProbe struct {
+	members *members
+	public  list.PublicKey
+}
+
+func (c *Client) ProbeMembers(s *Seal, public list.PublicKey, p Payment) MembersProbe {
+	return MembersProbe{c.newMembers(s, p, nil), public}
+}
+
+// Evaluate has n keys evaluated, and returns how many were and the reason for the rest.
+func (m MembersProbe) Evaluate(ctx context.Context, n int) (done int, reason string, err error) {
+	var request *list.Request
+	var last *cerberusv1.SealCall
+	done, err = m.members.ask(ctx, n, func(ctx context.Context, at memberCall) (err error) {
+		if at.call != last {
+			keys := make([][]byte, at.count)
+			for i := range keys {
+				keys[i] = fmt.Append(nil, at.first+i)
+			}
+			if request, err = list.Blind(m.public, keys); err != nil {
+				return err
+			}
+			last = at.call
+		}
+		resp, err := at.calls.Evaluate(ctx,
+			&cerberusv1.EvaluateRequest{Call: at.call, Elements: request.Blinded()})
+		if err != nil {
+			return err
+		}
+		if _, _, err := request.Finalize(resp.GetElements(), resp.GetProof()); err != nil {
+			return fmt.Errorf("%w: %w", ErrVerification, err)
+		}
+		return nil
+	})
+	if err != nil {
+		reason = notAskedReason(err)
+	}
+	return done, reason, err
+}
+
+// AnswerForSignature pays a member other than first for a signature, and asks it for an answer.
+func (m MembersProbe) AnswerForSignature(ctx context.Context, first abi.Address) (reason string) {
+	request, err := list.Blind(m.public, [][]byte{{1}})
+	if err != nil {
+		return err.Error()
+	}
+	return notAskedReason(m.members.cosign(ctx, first, func(ctx context.Context, at memberCall) error {
+		_, err := at.calls.Evaluate(ctx,
+			&cerberusv1.EvaluateRequest{Call: at.call, Elements: request.Blinded()})
+		return err
+	}))
+}
+
+func (m MembersProbe) HangUp(ctx context.Context) Cost { return m.members.hangUp(ctx) }
+
+func (c *Client) MemberTransport(node *url.URL, member abi.Address) http.RoundTripper {
+	return c.memberTransport(node, member)
+}

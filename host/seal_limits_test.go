@@ -1,0 +1,22 @@
+package host_test
+
+import (
+	"github.com/cerberus-host/cerberus/host/config"
+	"github.com/cerberus-host/cerberus/host/internal/member"
+	"github.com/cerberus-host/cerberus/internal/list"
+	"github.com/cerberus-host/cerberus/internal/seal"
+)
+
+func sealLimits() []limit {
+	return []limit{
+		{"members of a seal", seal.MembersMax},
+		{"accounts with a quota of their own", seal.AccountsMax},
+		{"one quota", uint64(seal.QuotaMax)},
+		{"keys of a list in one call", list.BatchMax},
+		{"time in which the same call is counted once", member.RepeatWindow},
+		{"repetitions of one call", member.RepeatsMax},
+		{"authors of one member", config.SealAuthorsMax},
+		{"secrets in a member's memory", member.LoadedMax},
+		{"serials, counts and recent calls of a member, each", member.RowsMax},
+	}
+}
