@@ -39,6 +39,7 @@ func (g *Gateway) Open(ctx context.Context, ref string) (*client.Brain, error) {
 	}
 	options.Payment = client.Payment{}
 	b, err := g.client.Open(ctx, ref, options)
+	err = g.withSuggestion(ctx, ref, err)
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	s.brain = b

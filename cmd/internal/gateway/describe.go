@@ -55,7 +55,7 @@ type Variant struct {
 func (g *Gateway) Describe(ctx context.Context, r DescribeRequest) (*Description, error) {
 	d, err := g.client.Describe(ctx, r.Name)
 	if err != nil {
-		return nil, err
+		return nil, g.withSuggestion(ctx, r.Name, err)
 	}
 	if d, err = d.Verified(ctx); err != nil {
 		return nil, err

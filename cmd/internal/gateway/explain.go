@@ -80,7 +80,11 @@ func advise(e *Error, text string) string {
 		return text + "; check the node's address (--node) and that the node runs: `cerberus dev` " +
 			"starts one on this machine"
 	case CodeUnknownBrain:
-		return v["message"] + "; find a Brain by words, or list all with `cerberus brains`"
+		text = v["message"]
+		if unknown, ok := errors.AsType[unknownError](e); ok {
+			text = unknown.text()
+		}
+		return text + "; find a Brain by words, or list all with `cerberus brains`"
 	case CodeUnknownLibrary:
 		return v["message"] + "; list the libraries with `cerberus library list`"
 	case CodeCanceled:
