@@ -60,7 +60,7 @@ class Model:
 
     @property
     def feature_names_in_(self) -> Any:
-        """The columns that the Brain reads, in the order in which an array must have them."""
+        """The columns that the Brain reads, which can be in another order than in training."""
         if self._numbered:
             return array([f"x{i}" for i in range(self.n_features_in_)], object)
         return array(list(self._columns), object)
@@ -140,7 +140,7 @@ class Model:
         if missing := [name for name in self._columns if name not in columns]:
             raise UsageError(
                 f"X lacks columns that {self.description.name} reads: {missing}; rename its "
-                "columns, or add these with None for values that are unknown",
+                "columns, or add the missing ones",
                 "input",
             )
         chosen = {name: columns[name] for name in self._columns}
@@ -153,6 +153,15 @@ class Model:
 
     def _by_position(self, columns: list[list[Any]]) -> dict[str, list[Any]]:
         name, width = self.description.name, self.n_features_in_
+        fields = self.description.schema.get("properties", {})
+        kinds = {field.get("type") for key, field in fields.items() if key not in self._fixed}
+        # An import moves the numbers before the other columns, and does not record the old order.
+        if not self._numbered and {"object", "string"} <= kinds:
+            raise UsageError(
+                f"X has no column names, and {name} does not record the order of training; pass a "
+                f"DataFrame, such as pd.DataFrame(X, columns=...), that has {self._columns}",
+                "input",
+            )
         if len(columns) < width or (len(columns) > width and not self._numbered):
             raise UsageError(
                 f"X has {len(columns)} features, but {name} expects {width}; pass a DataFrame, "
@@ -161,12 +170,6 @@ class Model:
             )
         if self._numbered:
             return {f"x{i}": column for i, column in enumerate(columns)}
-        if len(self.description.schema.get("properties", {}).keys() - self._fixed.keys()) > 1:
-            warnings.warn(
-                "X has no column names, so its order must be that of feature_names_in_, which has "
-                "numbers before categories and texts",
-                stacklevel=6,
-            )
         return dict(zip(self._columns, columns, strict=True))
 
 
