@@ -3,12 +3,13 @@
 import os
 from collections.abc import Generator, Iterable, Mapping, Sequence
 from contextlib import closing
-from decimal import Decimal, InvalidOperation
-from pathlib import Path
+from decimal import Decimal
 from typing import Any, Literal, Protocol, Self, TypeAlias, TypedDict, Unpack, overload
 
-from cerberus_host._errors import CerberusError, RowError, UsageError, read_error, row_error
+from cerberus_host._advice import BUDGET_OF_COPY, call_error
+from cerberus_host._errors import CerberusError, RowError, UsageError, row_error
 from cerberus_host._model import Errors, Model
+from cerberus_host._options import amount, path, seconds
 from cerberus_host._pipe import Message, Session
 from cerberus_host._process import StrPath
 from cerberus_host._results import (
@@ -37,6 +38,13 @@ class Frame(Protocol):
     @property
     def columns(self) -> Any:
         """The names of the columns."""
+
+
+class Series(Protocol):
+    """A Series of pandas or Polars."""
+
+    def to_frame(self, name: Any, /) -> Any:
+        """Return a DataFrame with one column."""
 
 
 class ChatOptions(TypedDict, total=False):
@@ -97,7 +105,7 @@ class Client:
         """
         flags = {
             "node": node,
-            "home": None if home is None else Path(home).expanduser().absolute(),
+            "home": None if home is None else path("home", home),
             "max-price": None if max_price is None else f"{amount('max_price', max_price):f}",
             "payer": payer,
             "attest": attest,
@@ -105,11 +113,11 @@ class Client:
             "region": (regions if isinstance(regions, str) else ",".join(regions)) or None,
             "allow-development-setup": "true" if allow_development_setup else None,
             "accept-new": "true" if accept_new else None,
-            "wait": None if wait is None else f"{wait:f}s",
+            "wait": None if wait is None else f"{seconds('wait', wait):f}s",
         }
         self._flags = [f"--{name}={value}" for name, value in flags.items() if value is not None]
         self._program = None if program is None else os.fspath(program)
-        self._node, self._language, self._timeout = node, language, timeout
+        self._node, self._language, self._timeout = node, language, seconds("timeout", timeout)
         self._limit = amount("budget", budget)
         self._owner: object = None  # Keeps a LocalNode running as long as its client is in use.
         self._own = Session(self._program, self._flags, self._limit)
@@ -146,12 +154,15 @@ class Client:
     @overload
     def ask(self, name: str, request: Request) -> Answer: ...
     @overload
-    def ask(self, name: str, request: Frame, *, errors: Errors = "raise") -> Any: ...
-    def ask(self, name: str, request: Request | Frame, *, errors: Errors = "raise") -> Any:
+    def ask(self, name: str, request: Frame | Series, *, errors: Errors = "raise") -> Any: ...
+    def ask(self, name: str, request: Any, *, errors: Errors = "raise") -> Any:
         """Ask a Brain about a text or a dict, or about each row of a DataFrame.
 
-        A DataFrame is answered with a DataFrame that has the same index.
+        A DataFrame is answered with a DataFrame that has the same index, and so is a Series of
+        values for a Brain with one input. Any other Series is one row.
         """
+        if hasattr(request, "to_frame"):
+            request = self._row_or_frame(name, request)
         if isinstance(request, str):
             return read_answer(self._call("ask", name=name, text=request, language=self._language))
         if hasattr(request, "columns") and not hasattr(request, "to_frame"):
@@ -223,14 +234,23 @@ class Client:
         model is the file of weights, by default the one beside the module. brain is the slot, by
         default that of the Brain with the same name, or else the first free one.
         """
-        file = str(Path(module).absolute())
-        weights = None if model is None else str(Path(model).absolute())
+        file = str(path("module", module, "; pass the result of export(model, X, y, name)"))
+        weights = None if model is None else str(path("model", model))
         return Registration._read(self._call("register", file=file, model=weights, brain=brain))
 
     def budget(self) -> Budget:
         """Return the state of the budget."""
         limit, left = self._session().budget, Decimal(self._call("budget")["left"])
         return Budget(limit=limit, spent=limit - left, left=left)
+
+    def _row_or_frame(self, name: str, series: Any) -> Any:
+        """Return a Series itself if it is one row, and a DataFrame if it is a column."""
+        columns, labels = self.describe(name).columns, list(getattr(series, "index", ()))
+        if len(columns) == 1 and columns[0] not in labels:
+            return series.to_frame(columns[0])
+        if not any(isinstance(label, str) for label in labels):
+            raise UsageError(f"{name} reads several columns; pass a DataFrame", "input")
+        return series
 
     def _session(self) -> Session:
         if self._own.pid != os.getpid():
@@ -245,10 +265,10 @@ class Client:
         with closing(session.pipe().call(call, self._timeout)) as messages:
             for message in messages:
                 if "error" in message:
-                    error = read_error(message["error"])
+                    error = call_error(message["error"])
                     error.partial = read_partial(message)
                     if error.code == "budget" and session.budget < self._limit:
-                        error.add_note(BUDGET_OF_COPY)
+                        error.args = (BUDGET_OF_COPY,)
                     raise error
                 yield message
 
@@ -274,17 +294,11 @@ class Client:
             refused.partial = error.partial
             raise refused from None
         return [
-            row_error(read_error(row["error"]), row["index"], table.index)
+            row_error(call_error(row["error"]), row["index"], table.index)
             if row.get("error")
             else read_answer({"not_for": sheet.get("not_for")} | row)
             for row in sheet["rows"]
         ]
-
-
-BUDGET_OF_COPY = (
-    "A client that was copied by fork or pickle has no budget: use threads, or create a "
-    "Client(budget=...) in this process."
-)
 
 
 class ChatStream:
@@ -329,24 +343,13 @@ class ChatStream:
         self._messages.close()
 
 
-def amount(name: str, value: Amount) -> Decimal:
-    """Return a number of units exactly as it is written."""
-    try:
-        units = Decimal(str(value))
-    except InvalidOperation:
-        units = Decimal("NaN")
-    if not units.is_finite() or units.is_signed():
-        raise UsageError(f'{name} must be an amount such as "0.05", not {value!r}')
-    return units
-
-
 default = Client()
 
 
 @overload
 def ask(name: str, request: Request) -> Answer: ...
 @overload
-def ask(name: str, request: Frame, *, errors: Errors = "raise") -> Any: ...
+def ask(name: str, request: Frame | Series, *, errors: Errors = "raise") -> Any: ...
 def ask(name: str, request: Any, *, errors: Errors = "raise") -> Any:
     """Call `Client.ask` on one shared client, which has the default node and no budget."""
     return default.ask(name, request, errors=errors)

@@ -10,11 +10,11 @@ import time
 import weakref
 from collections.abc import Sequence
 from contextlib import ExitStack
-from pathlib import Path
 from typing import Any, Self
 
 from cerberus_host._client import Client
 from cerberus_host._errors import ProcessError, UsageError, read_error
+from cerberus_host._options import path, seconds
 from cerberus_host._process import POLL, Child, StrPath, find_program
 
 
@@ -51,21 +51,24 @@ class LocalNode:
             timeout: The seconds to wait for the node; by default there is no limit.
             program: The path of the program cerberus; by default the one of this package.
         """
-        self._program = find_program(program)
+        self._program, timeout = find_program(program), seconds("timeout", timeout)
         self._clients: weakref.WeakSet[Client] = weakref.WeakSet()
         cleanup = ExitStack()
         self._finalizer = weakref.finalize(self, clean_up, os.getpid(), cleanup)
         try:
+            environment = dict(os.environ)
             if home is None:
                 home = tempfile.mkdtemp(prefix="cerberus-home-")
                 cleanup.callback(shutil.rmtree, home, ignore_errors=True)
-            self.home = Path(home).expanduser().absolute()
+                # A node that is killed cannot remove its data, so it goes with the home.
+                environment |= {"TMPDIR": home, "TMP": home}
+            self.home = path("home", home)
             command = [self._program, "dev", "--attached", "--listen=127.0.0.1:0"]
             command += [f"--home={self.home}", "--log-level=error"]
             command += [] if proofs else ["--setup-dir="]
             command += [] if brains is None else [f"--brains={os.fspath(brains)}"]
             command += [f"--model={os.fspath(model)}" for model in models]
-            self._child = Child([*command, *options])
+            self._child = Child([*command, *options], environment)
             cleanup.callback(stop, self._child)
             cleanup.callback(close_all, self._clients)
             self.url = read_address(self._child, timeout)

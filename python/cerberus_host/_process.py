@@ -6,7 +6,7 @@ import subprocess
 import sys
 import tempfile
 import weakref
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 from typing import IO, TypeAlias, cast
@@ -52,7 +52,7 @@ def installed() -> Path | None:
 class Child:
     """A process that exits when its input ends, which also happens if this process is killed."""
 
-    def __init__(self, command: Sequence[str]) -> None:
+    def __init__(self, command: Sequence[str], env: Mapping[str, str] | None = None) -> None:
         """Start the process in its own process group, so that Ctrl-C does not reach it."""
         flags = 0
         if sys.platform == "win32":
@@ -62,6 +62,7 @@ class Child:
         try:
             self.process = subprocess.Popen(
                 command,
+                env=env,
                 bufsize=0,
                 stdin=subprocess.PIPE,
                 stdout=subprocess.PIPE,

@@ -1,5 +1,6 @@
 """Convert a model to a Brain: export it, check the export, and run `cerberus brain import`."""
 
+import re
 import subprocess
 import sys
 import tempfile
@@ -67,6 +68,11 @@ def run(command: list[str]) -> None:
         if " --" in message:
             message += '\nPass flags to export as options=["--flag=value"].'
         raise ExportError(message)
+    report = re.sub(
+        r"(?m)^next:  cerberus brain register (.*) --brain \d+ --activate$",
+        lambda match: f"next:  client.register({match[1]!r})",
+        done.stdout,
+    )
     # A console's encoding may lack the script of a column name.
     encoding = getattr(sys.stdout, "encoding", None) or "utf-8"
-    print(done.stdout.encode(encoding, "replace").decode(encoding), end="")
+    print(report.encode(encoding, "replace").decode(encoding), end="")

@@ -35,6 +35,8 @@ class BudgetTest(Case):
 
         copied = self.enterContext(pickle.loads(pickle.dumps(client)))
         self.assertEqual(copied.budget().left, 0)
+        error = self.raises(cerberus.BudgetError, "budget", copied.ask, "sentiment", JOY)
+        self.assertIn("copied by fork or pickle has no budget", str(error))
 
         killed = process_of(client)
         killed.kill()

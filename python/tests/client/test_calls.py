@@ -12,7 +12,7 @@ from importlib import metadata
 from unittest import mock
 
 import cerberus_host as cerberus
-from cerberus_host import _errors, _model, _results
+from cerberus_host import _errors, _model, _options, _results
 from support import (
     JOY,
     PATIENCE,
@@ -141,6 +141,20 @@ class CallTest(Case):
         self.assertIn("thal", str(self.raises(ValueError, "input", model.predict, PATIENTS)))
         self.raises(ValueError, "input", model.predict, [[1] * 14])
 
+    def test_advice(self):
+        """Errors give advice that applies in Python."""
+        for name, row, advice in [
+            ("medical", {"exam": "heart", "age": "50,000"}, "pass a number instead of a text"),
+            ("medical", {"exam": "heart", "agee": 50}, "Rename or drop it"),
+            ("medical", {"age": 50}, "Rename or add a column"),
+            ("sentiment", {"text": "a " * 20000}, "more than this Brain's limit of"),
+            ("sentimant", {"text": JOY}, '"sentimant" (did you mean "sentiment"?)'),
+        ]:
+            with self.subTest(advice), self.assertRaises(cerberus.CerberusError) as caught:
+                self.client.rows(name, [row])
+            self.assertIn(advice, str(caught.exception))
+            self.assertNotIn("--", str(caught.exception))
+
     def test_find(self):
         """A Brain is found by words, and answers its own example."""
         best = self.client.find("heart disease of a patient")[0]
@@ -187,6 +201,20 @@ class PackageTest(Case):
         """Errors name the client's options, and leave commands as they are."""
         text = "raise --max-price, or run `cerberus ask --accept-new`; not --node-id"
         self.assertEqual(_errors.with_options(text), text.replace("--max-price", "max_price="))
+
+    def test_wrong_types(self):
+        """An option of the wrong type is a UsageError."""
+        for options in ({"wait": "30s"}, {"timeout": "5"}, {"timeout": math.nan}, {"home": 1}):
+            self.raises(cerberus.UsageError, "usage", cerberus.Client, **options)
+        self.raises(cerberus.UsageError, "usage", cerberus.LocalNode, timeout="5")
+        error = self.raises(cerberus.UsageError, "usage", cerberus.Client().register, object())
+        self.assertIn("export(", str(error))
+
+    def test_float_amounts(self):
+        """Floats lose their rounding errors, and a limit is neither raised nor turned into 0."""
+        floats = [0.1 + 0.2, 0.1 + 0.7, 2 / 3, 100.0, 0.0, 1e-7]
+        got = [f"{_options.amount('budget', value):f}" for value in floats]
+        self.assertEqual(got, ["0.3", "0.8", "0.666666", "100", "0", "0.0000001"])
 
     def test_later_fields(self):
         """A result of a later program keeps its unknown fields."""

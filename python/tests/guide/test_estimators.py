@@ -19,7 +19,7 @@ from sklearn.svm import LinearSVC
 from sklearn.tree import DecisionTreeClassifier
 
 import cerberus_host as cerberus
-from support import Case, shared_client, shared_node
+from support import JOY, Case, shared_client, shared_node
 
 assert_equal, assert_close = np.testing.assert_array_equal, np.testing.assert_allclose
 
@@ -64,8 +64,9 @@ class EstimatorTest(Case):
     def deploy(self, name, trained, X, y, **options):
         """Fit a model, and return its Brain."""
         trained.fit(X, y)
-        with contextlib.redirect_stdout(io.StringIO()):
+        with contextlib.redirect_stdout(io.StringIO()) as report:
             module = cerberus.export(trained, X, y, name, out=self.directory)
+        self.assertIn(f"next:  client.register({str(module)!r})\n", report.getvalue())
         self.assertEqual(shared_client().register(module).name, name)
         return shared_client().model(name, **options)
 
@@ -91,8 +92,8 @@ class EstimatorTest(Case):
                 assert_close(model.predict_proba(frame), trained.predict_proba(X), atol=1e-3)
         blank = X.assign(income=np.nan)
         assert_close(model.predict_proba(blank), trained.predict_proba(blank), atol=1e-3)
-        with self.assertWarnsRegex(UserWarning, "no column names"):
-            assert_equal(model.predict(X[model.feature_names_in_].to_numpy()), trained.predict(X))
+        with self.assertRaisesRegex(cerberus.UsageError, "no column names.* pass a DataFrame"):
+            model.predict(X.drop(columns="name").to_numpy())
         self.assertEqual(model.predict_proba(X[:0]).shape, (0, 3))
         self.assertEqual(shared_client().ask("people", X.iloc[0].drop("name")).label, y[0])
         for scorer in map(get_scorer, ["accuracy", "neg_log_loss", "roc_auc_ovr"]):
@@ -126,6 +127,27 @@ class EstimatorTest(Case):
         with copied.client:
             assert_equal(copied.predict(X), trained.predict(X))
 
+    def test_columns_without_names(self):
+        """Numbers keep the order of training, and a Series can be a column of texts."""
+        X = pd.DataFrame(np.random.default_rng(5).normal(size=(300, 3)), columns=list("cab"))
+        trained = LogisticRegression()
+        model = self.deploy("numbers", trained, X, X.c > X.b, classes=[False, True])
+        assert_equal(model.predict(X[:9].to_numpy()), trained.predict(X[:9]))
+        self.raises(cerberus.UsageError, "input", shared_client().ask, "numbers", X.a)
+        texts = pd.Series([JOY, "a dull and tedious mess"], index=["Ann", "Bo"], name="review")
+        labels = shared_client().ask("sentiment", texts).label
+        self.assertEqual(labels.to_dict(), {"Ann": "positive", "Bo": "negative"})
+        self.assertEqual(
+            shared_client().ask("sentiment", pd.Series({"text": JOY})).label, "positive"
+        )
+
+    def test_spelling_of_categories(self):
+        """Case and surrounding spaces do not make a category unknown."""
+        X = pd.DataFrame({"city": ["Köln", "Bonn", "Ulm"] * 100})
+        trained = make_pipeline(OneHotEncoder(handle_unknown="ignore"), LogisticRegression())
+        model = self.deploy("cities", trained, X, np.where(X.city == "Köln", "yes", "no"))
+        assert_equal(model.predict(["köln", " Köln ", "Paris"]), ["yes", "yes", "no"])
+
     def test_labels_without_probabilities(self):
         """Booleans are restored with classes=."""
         X = np.random.default_rng(2).normal(size=(300, 2))
@@ -150,8 +172,10 @@ class EstimatorTest(Case):
         self.directory /= "second"
         second = self.deploy("rent", trained, X, pd.DataFrame({"z": z, "a": -2 * z}))
         assert_close(second.predict(X[:9]), trained.predict(X[:9]), atol=1e-3, strict=True)
-        self.raises(cerberus.CerberusError, "module_mismatch", first.predict, X[:1])
-        self.raises(cerberus.VerificationError, "brain_changed", other.ask, "rent", X[:1])
+        stale = self.raises(cerberus.RefusedError, "module_mismatch", first.predict, X[:1])
+        self.assertIn("call client.model(name) again", str(stale))
+        changed = self.raises(cerberus.RefusedError, "brain_changed", other.ask, "rent", X[:1])
+        self.assertIn("accept_new=True", str(changed))
 
     def test_equals_the_command_line(self):
         """256 rows get the answers of `cerberus ask --together`, in as many tasks."""

@@ -25,6 +25,7 @@ class NodeTest(Case):
             client = node.client(wait=0)
             self.assertEqual(client.chat("qwen2", JOY, max_tokens=1).proof.state, "checked")
             pid = process_of(client).pid
+            self.assertTrue(list(node.home.glob("cerberus-dev-*")))
             node._child.process.kill()
             node._child.process.wait()
             self.raises(cerberus.UnreachableError, "unreachable", client.chat, "qwen2", JOY)

@@ -1,0 +1,43 @@
+"""Check the types of options, so that a wrong one raises UsageError."""
+
+import os
+from decimal import ROUND_DOWN, Decimal, InvalidOperation
+from numbers import Real
+from pathlib import Path
+
+from cerberus_host._errors import UsageError
+
+# The number of decimals of an amount.
+DECIMALS = 6
+
+
+def amount(name: str, value: object) -> Decimal:
+    """Return a number of units as it is written. A float is rounded down to whole millionths."""
+    try:
+        # Fifteen digits drop the error of float arithmetic, as in 0.1 + 0.7.
+        units = Decimal(f"{value:.15g}" if isinstance(value, float) else str(value))
+    except InvalidOperation:
+        units = Decimal("NaN")
+    if not units.is_finite() or units.is_signed():
+        raise UsageError(f'{name} must be an amount such as "0.05", not {value!r}')
+    if isinstance(value, float):
+        # An amount that would become 0 is left for the program to refuse.
+        millionths = units.scaleb(DECIMALS).to_integral_value(ROUND_DOWN)
+        return millionths.scaleb(-DECIMALS).normalize() if millionths else units
+    return units
+
+
+def seconds(name: str, value: object) -> float | None:
+    """Return a duration, or None for None."""
+    if value is None:
+        return None
+    if not isinstance(value, Real | Decimal) or not float(value) >= 0:
+        raise UsageError(f"{name} must be a number of seconds such as 30, not {value!r}")
+    return float(value)
+
+
+def path(name: str, value: object, advice: str = "") -> Path:
+    """Return the absolute path of a file or a directory."""
+    if not isinstance(value, str | os.PathLike):
+        raise UsageError(f"{name} must be a path, not {type(value).__name__}{advice}")
+    return Path(value).expanduser().absolute()
