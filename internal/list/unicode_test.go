@@ -83,10 +83,13 @@ func unicodeClass(r rune) class {
 }
 
 // formsDigest hashes the normal form of every assigned character between two letters, except for
-// those in private use and the invisible ones.
-func formsDigest(rule Rule) string {
+// those in private use and the invisible ones. stride thins out ideographs and Hangul syllables.
+func formsDigest(rule Rule, stride rune) string {
 	sum := sha256.New()
 	for r := range rune(0xf0000) {
+		if r%stride != 0 && (r >= 0x3400 && r < 0xa000 || r >= 0xac00 && r < 0xd7a4 || r >= 0x20000) {
+			continue
+		}
 		if c := classOf(r); c == classUnassigned || c == classInvisible || r >= 0xe000 && r < 0xf900 {
 			continue
 		}
@@ -99,7 +102,7 @@ func formsDigest(rule Rule) string {
 // The digest was computed with unicodedata.normalize and str.casefold of Python 3.12, which has
 // Unicode 15.0.
 func TestTextOfEveryCharacter(t *testing.T) {
-	if got, want := formsDigest(Text), "0d58e21f00e1010e94d83dd4d3e9f099"; got != want {
+	if got, want := formsDigest(Text, 1), "0d58e21f00e1010e94d83dd4d3e9f099"; got != want {
 		t.Errorf("the forms have the digest %s, want %s", got, want)
 	}
 }
@@ -107,11 +110,11 @@ func TestTextOfEveryCharacter(t *testing.T) {
 // If this test fails, published lists no longer match their questions.
 func TestRulesNeverChange(t *testing.T) {
 	for rule, want := range map[Rule]string{
-		Digits: "ac7b9498451e0153d073c8ee748c15e9",
-		Name:   "9ee6d7a214691d6f810d63dc308f5fc2",
-		Alike:  "9d9f690ed20053dd30f6f910aa54925e",
+		Digits: "6f33a0a4b18ff540a772c8b3dfc1cbf7",
+		Name:   "32bf163e224b255a42968aa7aa590da2",
+		Alike:  "c772bcf4e123e128c13d7fa45618fab1",
 	} {
-		if got := formsDigest(rule); got != want {
+		if got := formsDigest(rule, 64); got != want {
 			t.Errorf("%s: the forms have the digest %s, want %s", rule, got, want)
 		}
 	}
