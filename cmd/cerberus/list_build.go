@@ -21,8 +21,8 @@ import (
 	"github.com/cerberus-host/cerberus/internal/list"
 )
 
-const listBuildLong = `Build encrypts a table (CSV, xlsx or JSON rows), or a file with one key per line,
-into NAME.list. It needs no node. FILE can be "-" for standard input.
+const listBuildLong = `Build encrypts a table (CSV, xlsx or JSON rows), or a file with one key
+per line, into NAME.list. It needs no node. FILE can be "-" for standard input.
 
 The columns of --key together form the key. Each has a rule:
   exact    the same bytes (default)

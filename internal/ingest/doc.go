@@ -9,8 +9,8 @@
 // [ReadTable] parses comma-, semicolon- or tab-separated text into a [Table], and [ReadObjects]
 // does so for JSON rows. [Open] recognises these formats and xlsx workbooks by their content. Each
 // cell records its position. [Number] parses a cell in the common number notations, and rejects an
-// ambiguous one unless [DecimalOf] determines the decimal separator from other cells. [OpenRows] and
-// [OpenLines] read files of any length row by row.
+// ambiguous one unless [DecimalOf] determines the decimal separator from other cells. [OpenRows]
+// and [OpenLines] read files of any length row by row.
 //
 // [Picture] scales a PNG, JPEG or PGM image to a Brain's input size, and locates the drawing or
 // writing in it. It rejects a photograph that does not show one drawing.

@@ -79,7 +79,8 @@ func TestLines(t *testing.T) {
 		verbatim      bool
 		want          []string
 	}{
-		{mark + " a,\"b \r\n\r\n \ne\u0301\n\xff", "", true, []string{"1 a,\"b ", "3 ", "4e\u0301", "5\xff"}},
+		{mark + " a,\"b \r\n\r\n \n", "", true, []string{"1 a,\"b ", "3 "}},
+		{"e\u0301\n\xff", "", true, []string{"1e\u0301", "2\xff"}},
 		{"a\n\n \ne\u0301\n", "", false, []string{"1a", "4é"}},
 		{"M\xfcller\n", "", false, []string{"1Müller"}},
 		{"M\xfcller\n", "latin1", true, []string{"1Müller"}},

@@ -35,10 +35,10 @@ func sound(word string) string {
 	const vowels = "aeiouyə"
 	first, _ := utf8.DecodeRuneInString(word)
 	// The replacements apply one after the other, each to the result of the last.
-	for _, pair := range [...][2]string{
-		{"sch", "s"}, {"tch", "s"}, {"sh", "s"}, {"ch", "s"}, {"zh", "j"}, {"dj", "j"}, {"kh", "k"},
-		{"gh", "k"}, {"ph", "f"}, {"th", "t"}, {"dh", "t"}, {"ts", "s"}, {"x", "ks"},
-	} {
+	for pair := range slices.Chunk([]string{
+		"sch", "s", "tch", "s", "sh", "s", "ch", "s", "zh", "j", "dj", "j", "kh", "k", "gh", "k",
+		"ph", "f", "th", "t", "dh", "t", "ts", "s", "x", "ks",
+	}, 2) {
 		word = strings.ReplaceAll(word, pair[0], pair[1])
 	}
 	var classes []rune

@@ -42,7 +42,8 @@ func TestAnswers(t *testing.T) {
 	if got := l.ask(t, "yuki ota").Matches[0].Values; !slices.Equal(got, []string{"", "税"}) {
 		t.Errorf("the values are %q", got)
 	}
-	if r := l.report; r.Entries != 4 || r.Duplicates != 1 || r.Header.ValueBytes != len("fraud, 2024") {
+	r := l.report
+	if r.Entries != 4 || r.Duplicates != 1 || r.Header.ValueBytes != len("fraud, 2024") {
 		t.Errorf("the report is %+v", r)
 	}
 }
@@ -74,7 +75,8 @@ func TestKeyWithManyEntries(t *testing.T) {
 		numbered("c=%d", 40))...)
 	for key, want := range map[string]int{"a": 15, "b": 16, "c": 16} {
 		a := l.ask(t, key)
-		if len(a.Matches) != want || a.More != (key == "c") || a.Matches[want-1].Values[0] != fmt.Sprint(want-1) {
+		if len(a.Matches) != want || a.More != (key == "c") ||
+			a.Matches[want-1].Values[0] != fmt.Sprint(want-1) {
 			t.Errorf("%s: got %q, more %v", key, answerText(a), a.More)
 		}
 	}
@@ -197,7 +199,8 @@ func TestFailedBuildKeepsTheOldFile(t *testing.T) {
 	must(0, os.WriteFile(path, []byte("old"), 0o600))
 	cancelled, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := Build(cancelled, path, rowsOf("a"), options(Exact)); !errors.Is(err, context.Canceled) {
+	_, err := Build(cancelled, path, rowsOf("a"), options(Exact))
+	if !errors.Is(err, context.Canceled) {
 		t.Errorf("a cancelled build: %v", err)
 	}
 	if _, err := Build(t.Context(), path, rowsOf(), options(Exact)); !errors.Is(err, ErrEmpty) {

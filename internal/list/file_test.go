@@ -50,7 +50,8 @@ func TestSampleOfFormat1(t *testing.T) {
 		t.Error(err)
 	}
 	stored := must(ReadKey("testdata", "watch"))
-	if l.Header.Edition != 7 || l.Header.Rows < 2 || stored.Edition != 7 || !stored.Created.Equal(sampleDate) {
+	if l.Header.Edition != 7 || l.Header.Rows < 2 || stored.Edition != 7 ||
+		!stored.Created.Equal(sampleDate) {
 		t.Errorf("the key is %+v, and the header\n%s", stored, l.Header.Text())
 	}
 }
@@ -231,7 +232,8 @@ func FuzzJSONFiles(f *testing.F) {
 func FuzzElements(f *testing.F) {
 	f.Add(unhex(rfcVectors[2].blinded))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		if elements, err := parseElements(data); err == nil && !bytes.Equal(encodeElements(elements), data) {
+		elements, err := parseElements(data)
+		if err == nil && !bytes.Equal(encodeElements(elements), data) {
 			t.Error("an element that is not canonical was accepted")
 		}
 	})

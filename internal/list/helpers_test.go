@@ -61,7 +61,9 @@ func build(t testing.TB, o Options, rows ...string) *testList {
 	return &testList{must(openBytes(data)), o.Key, report, data}
 }
 
-func openBytes(data []byte) (*File, error) { return OpenFile(bytes.NewReader(data), int64(len(data))) }
+func openBytes(data []byte) (*File, error) {
+	return OpenFile(bytes.NewReader(data), int64(len(data)))
+}
 
 func (l *testList) rows() [][]byte {
 	return slices.Collect(slices.Chunk(must(l.Blob(0)), l.Header.RowBytes))

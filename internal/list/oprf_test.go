@@ -57,7 +57,8 @@ var rfcVectors = []struct {
 
 func TestVectorsOfRFC9497(t *testing.T) {
 	key := must(ParseSecretKey(unhex(rfcSecretKey)))
-	if key.Public() != PublicKey(unhex(rfcPublicKey)) || !bytes.Equal(key.Bytes(), unhex(rfcSecretKey)) {
+	if key.Public() != PublicKey(unhex(rfcPublicKey)) ||
+		!bytes.Equal(key.Bytes(), unhex(rfcSecretKey)) {
 		t.Fatalf("the key pair is %x, %x", key.Bytes(), key.Public())
 	}
 	for i, v := range rfcVectors {

@@ -88,7 +88,7 @@ func fold(text string) (string, error) {
 			visible = utf8.AppendRune(visible, r)
 		}
 	}
-	// The two sharp s are the only characters in NFKD that fold to more than one.
+	// The sharp s is the only letter in NFKD that folds to more than one character.
 	folded := strings.ReplaceAll(strings.Map(foldRune, norm.NFKD.String(string(visible))), "ß", "ss")
 	folded = norm.NFKD.String(folded)
 	// x/text inserts this invisible character after 30 marks, which is not part of NFKD.

@@ -157,9 +157,9 @@ func advice(r *list.Report) (notices []string) {
 	}
 	const largeTable = 10e6 // clients download smaller tables
 	if r.Truncated == 0 && h.TableBytes() > largeTable && h.ValueBytes > 3*(r.MeanValueBytes+8) {
-		notices = append(notices, fmt.Sprintf("all values are padded to %d bytes (the longest is in line "+
-			"%d), but their mean is %d; a smaller --value-bytes truncates them and makes questions cheaper",
-			h.ValueBytes, r.LongestLine, r.MeanValueBytes))
+		notices = append(notices, fmt.Sprintf("all values are padded to %d bytes (the longest is in "+
+			"line %d), but their mean is %d; a smaller --value-bytes truncates them and makes "+
+			"questions cheaper", h.ValueBytes, r.LongestLine, r.MeanValueBytes))
 	}
 	if h.KeysPerQuestion() > 1 {
 		text := fmt.Sprintf("with the rule alike, a name costs %d questions of a quota, and a guess "+

@@ -90,6 +90,7 @@ func TestErrors(t *testing.T) {
 		header + "-,1,x\n":         `line 3: column "name": invalid key: it has no letters or digits; fix`,
 		header + "B,,x\n":          `line 3: column "born": invalid key: it is empty`,
 		header + "B,1.23E+11,x\n":  `line 3: column "born": the number is written as a float`,
+		header + "B,#DIV/0!,x\n":   `line 3: column "born": the cell has the error #DIV/0!`,
 		header + "B,1970.0,x\n":    `line 3: column "born": the number is written as a float`,
 		header + "B, Ltd,1,x\n":    `line 3, column 10: the row has 4 cells, but the header has 3`,
 		header + "B,1,\"x\n":       `line 3, column 5: unterminated quote`,
@@ -146,7 +147,8 @@ func TestKeyIsKeptFor30Days(t *testing.T) {
 			t.Fatal(err)
 		}
 		h := built.Header
-		if h.Edition != uint64(i+1) || (h.PublicKey != last) != step.wantNew || built.NewKey != step.wantNew {
+		if h.Edition != uint64(i+1) || (h.PublicKey != last) != step.wantNew ||
+			built.NewKey != step.wantNew {
 			t.Errorf("build %d: edition %d, new key %v", i+1, h.Edition, built.NewKey)
 		}
 		last = h.PublicKey

@@ -89,8 +89,10 @@ func withList(ctx context.Context, entries []list.Entry,
 	defer func() { _ = os.RemoveAll(dir) }()
 	path, key := filepath.Join(dir, "persons"+list.FileExtension), list.NewSecretKey()
 	report, err := list.Build(ctx, path, func(yield func(list.Entry, error) bool) {
-		for i := 0; i < len(entries) && yield(entries[i], nil); {
-			i++
+		for _, e := range entries {
+			if !yield(e, nil) {
+				return
+			}
 		}
 	}, list.Options{
 		Name: "persons", Edition: 1, Key: key, Values: []string{"id"},

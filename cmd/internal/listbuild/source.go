@@ -21,6 +21,9 @@ const examplesMax = 5
 // floatPattern matches a whole number that a program wrote as a float, which adds or drops digits.
 var floatPattern = regexp.MustCompile(`^(\d+\.0|\d([.,]\d+)?[eE]\+\d+)$`)
 
+// errorPattern matches the error of a formula in a file that a spreadsheet exported as text.
+var errorPattern = regexp.MustCompile(`^#(N/A|NAME\?|(DIV/0|VALUE|REF|NUM|NULL|SPILL|CALC)!)$`)
+
 // source reads the entries of the author's file, once for each pass of the build.
 type source struct {
 	*Config
@@ -99,7 +102,8 @@ func (s *source) open() (*ingest.Rows, []int, error) {
 
 // Columns returns the likely column names of a table, or nil if it cannot be read.
 func Columns(from io.Reader, encoding, sheet string) []string {
-	rows, err := ingest.OpenRows(from, encoding, sheet, "", func(name string) bool { return name != "" })
+	anyName := func(name string) bool { return name != "" }
+	rows, err := ingest.OpenRows(from, encoding, sheet, "", anyName)
 	if err != nil {
 		return nil
 	}
@@ -124,7 +128,8 @@ func sameName(a, b string) bool {
 
 // findColumn returns the index of the column with exactly this name, or else with a similar one.
 func findColumn(name string, columns []string) (int, error) {
-	for _, equal := range []func(a, b string) bool{func(a, b string) bool { return a == b }, sameName} {
+	identical := func(a, b string) bool { return a == b }
+	for _, equal := range []func(a, b string) bool{identical, sameName} {
 		matches := func(c string) bool { return equal(name, c) }
 		if i := slices.IndexFunc(columns, matches); i >= 0 {
 			if slices.ContainsFunc(columns[i+1:], matches) {
@@ -177,10 +182,13 @@ func (s *source) entry(row []ingest.Cell, columns int, indices []int,
 	return e, nil
 }
 
+// checkCell rejects a cell that a spreadsheet has damaged. rule is empty for a value.
 func checkCell(c ingest.Cell, column string, rule list.Rule) *ingest.InputError {
 	var problem string
+	// An exact key can be any text, and a value is stored as the file has it.
+	normalised := rule != "" && rule != list.Exact
 	switch {
-	case c.Kind == ingest.CellError:
+	case c.Kind == ingest.CellError, normalised && errorPattern.MatchString(c.Text):
 		problem = "the cell has the error " + c.Text
 	case c.Kind == ingest.CellFormula:
 		problem = "the cell has a formula without a saved result"
