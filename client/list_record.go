@@ -151,9 +151,9 @@ func (k knownOutputs) of(q *list.Question) (outputs []list.Output) {
 
 // readRecordedRows verifies and returns the rows that a record has of an edition.
 func readRecordedRows(
-	from recordReader, h *list.Header, digests *list.Digests,
+	from recordReader, edition abi.Digest, h *list.Header, digests *list.Digests,
 ) (map[int]list.Row, error) {
-	names, err := recordFiles(from, editionFile(h.Digest(), "rows"))
+	names, err := recordFiles(from, editionFile(edition, "rows"))
 	if err != nil {
 		return nil, err
 	}
@@ -207,7 +207,7 @@ func (r *listRecord) addEdition(index []byte, digests *list.Digests) error {
 	if r.rows != nil {
 		return nil
 	}
-	rows, err := readRecordedRows(r.store, r.header, digests)
+	rows, err := readRecordedRows(r.store, r.seal.Subject, r.header, digests)
 	if err != nil {
 		return err
 	}

@@ -131,7 +131,7 @@ func (v *recordVerifier) open(edition abi.Digest) error {
 	if err != nil {
 		return changedRecord(editionFile(edition, "digests"), err)
 	}
-	if v.rows, err = readRecordedRows(v.from, v.header, digests); err != nil {
+	if v.rows, err = readRecordedRows(v.from, edition, v.header, digests); err != nil {
 		return err
 	}
 	v.edition = edition
