@@ -13,9 +13,9 @@ import (
 
 const benchLong = `Bench measures this machine and prints each figure with its value, unit and
 target, and a baseline from the same run. Without arguments it runs every area
-except clients, gpu, import and language, which takes several minutes. Progress
-goes to standard error. After a failure, the completed figures are printed but
-not recorded.
+except clients, gpu, import, language and sealed, which takes several minutes.
+Progress goes to standard error. After a failure, the completed figures are
+printed but not recorded.
 
 Some areas have further options or requirements:
 
@@ -44,6 +44,11 @@ Some areas have further options or requirements:
              compares their attested answers per CPU second. Without --released
              it builds that release from the git history, which takes minutes
              the first time.
+  sealed     Experimental. Starts a loopback node and asks a sealed list of a
+             million entries, most of them random fillers. --large adds ten
+             million, which takes 3 GB of memory. $CERBERUS_SANCTIONS, a
+             directory with the US Treasury's sdn.csv and alt.csv, adds the
+             names that the rule alike finds.
   squeeze    --block adds the benchmark plugins/block, which needs Go, the
              cerberus source, 8 GB of memory and several minutes.`
 
@@ -88,11 +93,12 @@ func newBench(g *globals) *cobra.Command {
 	flags.BoolVar(&o.Predict, "predict", false,
 		"squeeze: compare predicted and measured times of random Programs")
 	flags.BoolVar(&o.Block, "block", false, "squeeze: also measure the transformer block")
-	flags.BoolVar(&o.Large, "large", false, "library: also measure a million passages")
+	flags.BoolVar(&o.Large, "large", false, "library, sealed: also measure the largest size")
 	flags.StringVar(&o.Released, "released", "",
 		"questions: binary of release 73d09b4 (default: built from the git history)")
 	flags.StringArrayVar(&models, "model", nil,
 		"language: hub name or directory (default: SmolLM2-135M-Instruct)")
-	flags.IntVar(&o.Asks, "asks", 50, "node, library, clients: number of questions of each kind")
+	flags.IntVar(&o.Asks, "asks", 50,
+		"node, library, clients, sealed: number of questions of each kind")
 	return c
 }

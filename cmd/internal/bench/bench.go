@@ -39,9 +39,10 @@ type Options struct {
 	Predict bool
 	// Block measures a transformer block in area squeeze, too, which takes minutes and gigabytes.
 	Block bool
-	// Large measures a million passages in area library, too, which takes minutes and gigabytes.
+	// Large measures a million passages in area library and ten million entries in area sealed, too,
+	// which takes minutes and gigabytes.
 	Large bool
-	// Asks is the number of questions of each kind in areas node, library and clients.
+	// Asks is the number of questions of each kind in areas node, library, clients and sealed.
 	Asks int
 	// Program is the command whose nodes area questions asks for attested answers, a built cerberus;
 	// empty leaves these rows out.
@@ -200,6 +201,7 @@ func areas() []area {
 		{name: "clients", measure: measureClients, plain: true, named: true},
 		{name: "gpu", compare: measureGPU, named: true},
 		{name: "import", models: measureImport, plain: true, named: true},
+		{name: "sealed", measure: measureSealed, named: true},
 	}
 }
 
