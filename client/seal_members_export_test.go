@@ -58,11 +58,14 @@ func (m MembersProbe) AnswerForSignature(ctx context.Context, first abi.Address)
 	if err != nil {
 		return err.Error()
 	}
-	return notAskedReason(m.members.cosign(ctx, first, func(ctx context.Context, at memberCall) error {
+	reason = "the voucher was refused"
+	_ = m.members.cosign(ctx, first, func(ctx context.Context, at memberCall) error {
 		_, err := at.calls.Evaluate(ctx,
 			&cerberusv1.EvaluateRequest{Call: at.call, Elements: request.Blinded()})
+		reason = notAskedReason(wrapRPC("", err))
 		return err
-	}))
+	})
+	return reason
 }
 
 func (m MembersProbe) HangUp(ctx context.Context) Cost { return m.members.hangUp(ctx) }
