@@ -18,8 +18,9 @@ type Payment struct {
 	MaxPrice string
 	// Payer is whose account pays; zero for the client's own. Another one has to allow it.
 	Payer abi.Address
-	// MaxTotal bounds the sum of all vouchers that are signed for a language Brain or a seal under this
-	// Payment, in units; empty for no limit. Beyond it, calls fail with [ErrPrice]. Tasks do not count.
+	// MaxTotal bounds the sum of all vouchers that are signed for a language Brain or a seal under
+	// this Payment, in units; empty for no limit. Beyond it, calls fail with [ErrPrice]. Tasks do not
+	// count.
 	MaxTotal string
 	// Budget, if not nil, must cover every task and voucher. A task counts with MaxPrice.
 	Budget Budget

@@ -316,7 +316,7 @@ func (m *members) reserve(
 	return at, nil
 }
 
-// afterFailure prepares the next attempt after a call has failed. An error ends the caller's questions.
+// afterFailure prepares the next attempt at a failed call. An error ends the caller's questions.
 func (m *members) afterFailure(
 	ctx context.Context, s *memberState, use memberUse, at memberCall, cause error,
 ) error {

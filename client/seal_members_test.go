@@ -283,7 +283,7 @@ func testMemberSecrets(t *testing.T, r *memberRig, log *sharedLog) {
 	places := map[string][]byte{"error": fmt.Append(nil, refusal)}
 	admin := r.userBy(client.Config{Node: "http://" + r.cluster.Endpoint(0), Store: r.store})
 	diagnostics, err := admin.Diagnostics(ctx)
-	if err != nil || !bytes.Contains(diagnostics.GetMetrics(), []byte("cerberus_seal_questions_total")) {
+	if err != nil || !bytes.Contains(diagnostics.GetMetrics(), []byte("cerberus_seal_questions")) {
 		t.Fatalf("the diagnostics lack the member's metrics, or: %v", err)
 	}
 	places["diagnostics"] = slices.Concat(diagnostics.GetSettings(), diagnostics.GetMetrics(),

@@ -138,7 +138,7 @@ func (t *till) send(
 	return resp, t.refusal
 }
 
-// opened completes a session with the node's response to its first voucher, which was sent at start.
+// opened completes a session with the node's response to its first voucher, sent at start.
 func (t *till) opened(
 	s *voucherSession, count uint64, resp *cerberusv1.PayResponse, start time.Time,
 ) error {

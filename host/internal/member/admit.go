@@ -94,7 +94,8 @@ func (a *admission) checkSession() error {
 	switch {
 	case err != nil:
 		return err
-	case s.Client != a.question.caller.Address || s.Brain != a.listing.Brain || s.Module != record.ID():
+	case s.Client != a.question.caller.Address || s.Brain != a.listing.Brain ||
+		s.Module != record.ID():
 		return api.Refuse(api.UnknownSession, "call.session",
 			"the session is not one of this caller for %s", record.Name)
 	case a.question.use == useAnswer && s.Price < a.listing.Price:
@@ -106,7 +107,7 @@ func (a *admission) checkSession() error {
 }
 
 // count charges the call to its session and writes it to the caller's count, unless it repeats a
-// recent call. Nothing that depends on the secret and the inputs may be computed before it succeeds.
+// recent call. Nothing that depends on the secret and the inputs may be computed before that.
 func (a *admission) count(ctx context.Context) error {
 	m, c := a.member, a.charge
 	if err := ctx.Err(); err != nil {

@@ -147,8 +147,8 @@ func (q quota) usedUp() error {
 	if !q.Account.IsZero() {
 		whose = q.Account.String()
 	}
-	return api.Refuse(api.QuotaUsedUp, "", "the call exceeds what %s may still ask of %s at this member",
-		whose, q.record.Name)
+	return api.Refuse(api.QuotaUsedUp, "",
+		"the call exceeds what %s may still ask of %s at this member", whose, q.record.Name)
 }
 
 // check returns the refusal that count would return now, and whether the call is a repetition.
@@ -230,8 +230,8 @@ func (s *store) left(q quota) (left tally, err error) {
 	return left, err
 }
 
-// counts returns the counts of the given accounts under a secret, if they have any. The zero address
-// stands for the pool.
+// counts returns the counts of the given accounts under a secret, if they have any. The zero
+// address stands for the pool.
 func (s *store) counts(
 	secret abi.Digest, accounts []abi.Address,
 ) (list []*cerberusv1.SealCount, err error) {

@@ -47,12 +47,13 @@ func TestCountDecides(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, 1)
 	m := w.members[0]
+	replace := func(*seal.Signed) { w.expectLeft(m, w.publish("watch", allow(0)), alice(), 0) }
 	for _, c := range []struct {
 		between func(*seal.Signed)
 		want    api.Reason
 	}{
 		{func(s *seal.Signed) { w.ask(m, s, alice(), 1, "") }, api.QuotaUsedUp},
-		{func(*seal.Signed) { w.expectLeft(m, w.publish("watch", allow(0)), alice(), 0) }, api.SealReplaced},
+		{replace, api.SealReplaced},
 	} {
 		w.key = list.NewSecretKey()
 		s := w.publish("watch", allow(1))

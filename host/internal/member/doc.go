@@ -9,11 +9,11 @@
 //  3. count charges the voucher and writes the count to disk.
 //  4. The handler computes the response.
 //
-// The log only tells a member which seal to look at. A member verifies the author's signature, keeps
-// the highest serial of every name, and counts by itself, so a dishonest leader can neither renew a
-// quota nor bring back a replaced seal.
+// The log only tells a member which seal to look at. A member verifies the author's signature,
+// keeps the highest serial of every name, and counts by itself, so a dishonest leader can neither
+// renew a quota nor bring back a replaced seal.
 //
 // The seal key, the serials and the counts share one file, so that none is lost without the others:
-// a member that has lost its counts cannot open the old envelopes. The file is in no backup. Secrets
-// and quotas exist in clear only in memory, and appear in no error, log message or metric.
+// a member that has lost its counts cannot open the old envelopes. The file is in no backup.
+// Secrets and quotas exist in clear only in memory, and appear in no error, log message or metric.
 package member

@@ -106,7 +106,8 @@ func TestTheLogIsNotTrusted(t *testing.T) {
 	w.ask(m, w.list(old), alice(), 1, api.SealReplaced)
 	w.ask(m, w.list(twin), alice(), 1, api.SealReplaced)
 
-	w.listings["watch"] = Listing{Record: bytes.Replace(s.Text(), []byte("serial 2"), []byte("serial 9"), 1)}
+	forged := bytes.Replace(s.Text(), []byte("serial 2"), []byte("serial 9"), 1)
+	w.listings["watch"] = Listing{Record: forged}
 	w.ask(m, s, alice(), 1, api.SealInvalid)
 	w.ask(m, w.list(resign(t, s, w.author, "cluster c1", "cluster c2")), alice(), 1, api.SealInvalid)
 	w.listings["other"] = Listing{Record: s.Text()}

@@ -90,7 +90,10 @@ func (w *world) kill(m *Member) *Member {
 	cfg := m.cfg
 	cfg.Dir = w.t.TempDir()
 	data, err := os.ReadFile(filepath.Join(m.cfg.Dir, storeFile))
-	if err := errors.Join(err, os.WriteFile(filepath.Join(cfg.Dir, storeFile), data, 0o600)); err != nil {
+	if err == nil {
+		err = os.WriteFile(filepath.Join(cfg.Dir, storeFile), data, 0o600)
+	}
+	if err != nil {
 		w.t.Fatal(err)
 	}
 	return w.open(cfg)
@@ -256,4 +259,6 @@ func reasonOf(err error) api.Reason {
 func alice() abi.Address { return abi.Address{0xa} }
 
 // allow returns quotas with n questions for alice.
-func allow(n uint64) seal.Quotas { return seal.Quotas{Accounts: map[abi.Address]uint64{alice(): n}} }
+func allow(n uint64) seal.Quotas {
+	return seal.Quotas{Accounts: map[abi.Address]uint64{alice(): n}}
+}
