@@ -67,6 +67,13 @@
 // A [Library] stays at the texts that it was opened with. Nodes answer questions about replaced
 // texts for seven days. Open it again when the texts have changed or one of its nodes is gone.
 //
+// # Sealed lists
+//
+// A sealed list answers whether it has a key, without revealing its other entries or learning the
+// key. [Client.Seal] finds one by name, [Client.OpenList] opens it, and [List.Screen] asks about
+// one key or thousands. Only [NotListed] means that the list lacks a key: every failure yields
+// [NotAsked]. [VerifyScreenings] repeats recorded answers offline. Sealed lists are experimental.
+//
 // # Language models
 //
 // [Brain.Language] prepares a language Brain, and [Chat.Reply] answers a conversation. Nodes

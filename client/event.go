@@ -32,6 +32,9 @@ import "context"
 //
 // A question to a library has "fetch the PARTS of library NAME", where Done counts bytes, and
 // "check the nodes" at first, then "search" and "read passages".
+//
+// A screening has "fetch the PARTS of list NAME", where Done counts bytes, "ask members" and "fetch
+// rows", where it counts questions, and "search rows".
 type Event struct {
 	Phase  string
 	Detail string

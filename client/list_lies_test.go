@@ -28,7 +28,8 @@ func testListChangedResponses(t *testing.T, r *listRig) {
 	h := file.Header
 	blob := func(d abi.Digest) func(*wire) {
 		return func(w *wire) {
-			data, _ := file.Blob(slices.IndexFunc(h.Blobs(), func(b list.Blob) bool { return b.Digest == d }))
+			i := slices.IndexFunc(h.Blobs(), func(b list.Blob) bool { return b.Digest == d })
+			data, _ := file.Blob(i)
 			w.blobs[d] = append([]byte{data[0] + 1}, data[1:]...)
 		}
 	}

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 
+	"connectrpc.com/connect"
+
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe/scan"
 	"github.com/cerberus-host/cerberus/internal/list"
@@ -19,9 +21,10 @@ const (
 	// listWaitsMax bounds the pauses, each of libraryPause, for a node that loads the table or has
 	// reached its limit of calls for this minute.
 	listWaitsMax = 60
-	// The reasons with which a node refuses to serve a table for now.
-	libraryMemory = "library_memory"
-	questionLimit = "question_limit"
+	// The reasons with which a node refuses to serve a table.
+	libraryMemory  = "library_memory"
+	questionLimit  = "question_limit"
+	unknownLibrary = "unknown_library"
 )
 
 // listTable reads the rows of a list, by private fetches or from a download.
@@ -183,10 +186,18 @@ func (t *listTable) meetNodes(ctx context.Context) error {
 	return t.pin(true) // The seal's own pin covers author and serial.
 }
 
-// patiently repeats a call while a node loads the table or limits the account's calls.
+// patiently repeats a call while a node loads the table or limits the account's calls. It also
+// explains the refusal of a header that the node no longer serves.
 func (t *listTable) patiently(ctx context.Context, call func() error) error {
 	for waits := 0; ; waits++ {
 		err := call()
+		if refusedFor(err, unknownLibrary) {
+			return &RPCError{
+				Doing: "ask " + t.record.name, Code: connect.CodeFailedPrecondition, Reason: sealReplaced,
+				Message: "its author has replaced or removed this edition", Fix: "Ask again.",
+				kind: ErrRefused,
+			}
+		}
 		if waits == listWaitsMax || !refusedFor(err, libraryLoading) && !refusedFor(err, questionLimit) {
 			return err
 		}

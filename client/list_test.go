@@ -78,7 +78,9 @@ func (r *listRig) wired(t *testing.T, cfg client.Config) (*client.Client, *wire)
 	return r.userBy(cfg), w
 }
 
-func tryList(t *testing.T, c *client.Client, name string, o client.ListOptions) (*client.List, error) {
+func tryList(
+	t *testing.T, c *client.Client, name string, o client.ListOptions,
+) (*client.List, error) {
 	t.Helper()
 	s, err := c.Seal(t.Context(), name, client.SealOptions{AcceptNew: true})
 	if err != nil {
@@ -156,6 +158,7 @@ func TestLists(t *testing.T) {
 		{"Batches", testListBatches},
 		{"DownloadWhenCheaper", testListDownloadWhenCheaper},
 		{"Record", testListRecord},
+		{"Replaced", testListReplaced},
 		{"ChangedResponses", testListChangedResponses},
 		{"ChangedRow", testListChangedRow},
 		{"ForgedDigests", testListForgedDigests},
@@ -293,6 +296,20 @@ func testListRecord(t *testing.T, r *listRig) {
 			t.Errorf("verified %+v, recorded %+v", s, made[i])
 		}
 	}
+}
+
+// testListReplaced fetches from an edition that the author has replaced since it was opened.
+func testListReplaced(t *testing.T, r *listRig) {
+	r.publish(t, "replaced", 1, list.Name, 10)
+	o := client.ListOptions{NoDownload: true, Record: client.NewMemStore()}
+	l := openList(t, r.user(), "replaced", o)
+	expectAnswers(t, screen(t, l, "Bolt"), notListed)
+	r.publish(t, "replaced", 2, list.Name, 10, "Bolt")
+	s, err := l.Screen(t.Context(), keysOf("Bolt", "Nut"))
+	if !errors.Is(err, client.ErrRefused) {
+		t.Errorf("%v", err)
+	}
+	expectAnswers(t, s, "seal_replaced", "seal_replaced")
 }
 
 // testListAbsentNode stops the member, and so must be the last test.

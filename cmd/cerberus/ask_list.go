@@ -139,8 +139,8 @@ func readKeys(
 	return table, len(table.Keys) == 1 && (f.row != "" || !every(args, isFile)), nil
 }
 
-// argumentKey reads one key from arguments: a COLUMN=VALUE for each key column, or the bare value if
-// there is one column.
+// argumentKey reads one key from arguments: a COLUMN=VALUE for each key column, or the bare value
+// if there is one column.
 func argumentKey(l *client.List, args []string) (*client.ListRows, error) {
 	var columns, forms []string
 	for _, k := range l.Info().Keys {

@@ -9,8 +9,8 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/csvask"
 )
 
-// printScreening prints the answers of a list. The notes about a table go to standard error, so that
-// the output has one line for each row.
+// printScreening prints the answers of a list. The notes about a table go to standard error, so
+// that the output has one line for each row.
 func (g *globals) printScreening(
 	table *client.ListRows, s *client.Screening, single bool, separator string,
 ) (err error) {

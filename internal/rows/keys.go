@@ -146,7 +146,7 @@ func (r *keyReader) readTable(raw []byte) (*List, [][]string, error) {
 	return list, keys, nil
 }
 
-// explainHeader replaces the error for a table without any key column by one that lists its columns.
+// explainHeader replaces the error for a table without a key column by one that lists its columns.
 func (r *keyReader) explainHeader(raw []byte, example string, cause error) error {
 	file, err := ingest.Open(raw, r.options.Encoding, r.options.Sheet)
 	if err == nil {

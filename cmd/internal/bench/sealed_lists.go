@@ -259,7 +259,7 @@ func (c meteredConn) Write(b []byte) (int, error) {
 	return n, err
 }
 
-// measureAlike measures the rule alike on the sanctions list in $CERBERUS_SANCTIONS, if that is set.
+// measureAlike measures the rule alike on the sanctions list in $CERBERUS_SANCTIONS, if set.
 func (b *bench) measureAlike(ctx context.Context, f *benchfile.File) error {
 	dir := os.Getenv("CERBERUS_SANCTIONS")
 	if dir == "" {
