@@ -60,6 +60,8 @@ func Ask(
 		// After a task nothing more may run: it would delay the next row, and so tell the node.
 		if errors.Is(err, client.ErrNoAnswer) || errors.As(err, new(*runtime.RunError)) {
 			refused = err
+		} else if brain.Sealed() { // the members did not answer, and there is no model to try here
+			return a, err
 		} else { // If there is no answer without a node either, it is up to the row.
 			_, refused = brain.Plain(ctx, row.Request)
 		}

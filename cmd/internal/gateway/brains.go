@@ -22,7 +22,7 @@ type slot struct {
 }
 
 // Open returns the Brain for a reference as in [client.Client.Open], and keeps it for later calls.
-// The Brain pays for nothing; see [Gateway.Pay].
+// The Brain pays for nothing; see [Gateway.Pay]. For a sealed list, the error satisfies [IsList].
 func (g *Gateway) Open(ctx context.Context, ref string) (*client.Brain, error) {
 	s := g.enter(ref)
 	defer g.leave(ref, s)
@@ -39,6 +39,7 @@ func (g *Gateway) Open(ctx context.Context, ref string) (*client.Brain, error) {
 	}
 	options.Payment = client.Payment{}
 	b, err := g.client.Open(ctx, ref, options)
+	err = g.unlessList(ctx, ref, err)
 	err = g.withSuggestion(ctx, ref, err)
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -154,7 +155,7 @@ func (g *Gateway) withBrain(ctx context.Context, ref, module string, call attemp
 	var now *client.Brain
 	var openErr error
 	switch {
-	case refusedFor(err, "setup_mismatch"):
+	case refusedFor(err, "setup_mismatch", "seal_replaced", "seal_expired", "unknown_seal"):
 		now, openErr = g.reopen(ctx, ref, b)
 	case Outdated(err):
 		now, openErr = g.Current(ctx, ref)

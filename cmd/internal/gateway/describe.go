@@ -8,6 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/internal/rows"
 )
@@ -41,6 +42,8 @@ type Description struct {
 	Schema *Schema `json:"schema"`
 	// Example is a valid request made of the author's examples; nil if they make none.
 	Example json.RawMessage `json:"example"`
+	// List is the edition of a sealed list.
+	List *client.ListInfo `json:"list,omitempty"`
 }
 
 // Variant has the columns and the classes for one combination of public fields.
@@ -51,9 +54,12 @@ type Variant struct {
 }
 
 // Describe describes a Brain from its module, which it fetches and verifies but does not compile.
-// The price, and which module is active, are the node's word.
+// The price, and which module is active, are the node's word. It also describes a sealed list.
 func (g *Gateway) Describe(ctx context.Context, r DescribeRequest) (*Description, error) {
 	d, err := g.client.Describe(ctx, r.Name)
+	if IsList(g.unlessList(ctx, r.Name, err)) {
+		return g.describeList(ctx, r.Name)
+	}
 	if err != nil {
 		return nil, g.withSuggestion(ctx, r.Name, err)
 	}
@@ -62,7 +68,7 @@ func (g *Gateway) Describe(ctx context.Context, r DescribeRequest) (*Description
 	}
 	words := d.About(cmp.Or(r.Language, g.options.Language))
 	out := newDescription(d.Manifest(), words, d.About(""))
-	out.Module, out.Price = d.Module().String(), listedPrice(d.Record())
+	out.Name, out.Module, out.Price = d.Name(), d.Module().String(), listedPrice(d.Record())
 	return out, nil
 }
 
@@ -70,8 +76,9 @@ func (g *Gateway) Describe(ctx context.Context, r DescribeRequest) (*Description
 func newDescription(m *abi.Manifest, words, english about.Words) *Description {
 	d := &Description{
 		Match: Match{
-			Name: m.Name, Kind: KindBrain, Task: m.Task, LanguageModel: m.IsLanguage(),
-			Title: words.Title, Summary: words.Summary, NotFor: words.NotFor,
+			Name: m.Name, Kind: KindBrain, Sealed: m.IsSealed(), Task: m.Task,
+			LanguageModel: m.IsLanguage(),
+			Title:         words.Title, Summary: words.Summary, NotFor: words.NotFor,
 		},
 		Version: m.Version, PublicFields: []string{}, Columns: jsonList(rows.Fields(m)),
 		Classes: jsonList(m.Answer.Labels), Numbers: jsonList(m.Answer.Numbers),

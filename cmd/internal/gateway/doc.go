@@ -1,4 +1,4 @@
-// Package gateway asks Brains and libraries on behalf of a front end: the command line, the page,
+// Package gateway asks Brains, libraries and lists for a front end: the command line, the page,
 // `cerberus chat --serve`, `cerberus pipe` and `cerberus mcp`. It keeps Brains open, decides who
 // pays, enforces the budget, and classifies errors, so that a front end only reads requests and
 // prints results.
@@ -31,5 +31,6 @@
 // the pins. It repeats the call once, and only if no payment has been signed: a node could submit a
 // task that it claims to have refused. Failover is the client's: it repeats the same signed task,
 // which the log applies once. No retry depends on the content of a request
-// or of an answer, because a node would see it.
+// or of an answer, because a node would see it. For the same reason a table that goes to a sealed
+// Brain is finished before any of its answers is passed on. A call to a list is never repeated.
 package gateway

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"strconv"
+	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
@@ -39,6 +40,13 @@ const (
 	// CodeUnknownBrain and CodeUnknownLibrary mean that the cluster has no such name.
 	CodeUnknownBrain   = "unknown_brain"
 	CodeUnknownLibrary = "unknown_library"
+	// CodeUnknownList means that the cluster has no sealed list of that name, and CodeIsList that a
+	// call for Brains names one.
+	CodeUnknownList = "unknown_list"
+	CodeIsList      = "is_list"
+	// CodeKeyNotAsked means that keys of a list were not asked. The kind is that of the first cause.
+	// Values: count; cause, which is a code; and the values of the cause.
+	CodeKeyNotAsked = "key_not_asked"
 	// CodeContext is that of [client.ErrContext].
 	CodeContext = "context_exceeded"
 	// CodeCanceled and CodeTimeout mean that the call's context has ended.
@@ -146,6 +154,48 @@ func moduleError(brain, old, now string) error {
 			"and check the request against it", brain, now, old),
 		Values: map[string]string{"brain": brain, "old": old, "new": now},
 		causes: []error{ErrModule, client.ErrRefused},
+	}
+}
+
+func editionError(list, old, now string) error {
+	const digestBytesMax = 80
+	old = abi.Printable(old, digestBytesMax)
+	return &Error{
+		Kind: KindRefused, Code: CodeModule,
+		Text: fmt.Sprintf("list %s has the edition %s, but the keys are for %s; read its description "+
+			"again, and check the keys against it", list, now, old),
+		Values: map[string]string{"brain": list, "old": old, "new": now},
+		causes: []error{ErrModule, client.ErrRefused},
+	}
+}
+
+func noListError(name string) error {
+	return &Error{
+		Kind: KindRefused, Code: CodeUnknownList, Values: map[string]string{},
+		causes: []error{client.ErrRefused},
+		Text:   fmt.Sprintf("there is no sealed list %.80q; `cerberus brains` shows all names", name),
+	}
+}
+
+func isListError(name string) error {
+	return &Error{
+		Kind: KindUsage, Code: CodeIsList, Values: map[string]string{}, causes: []error{client.ErrUsage},
+		Text: name + " is a sealed list, not a Brain; look up its keys with screen",
+	}
+}
+
+func notAskedError(s *Screening, why error) error {
+	cause := Explain(why)
+	values := maps.Clone(cause.Values)
+	values["count"], values["cause"] = strconv.Itoa(s.NotAsked), cause.Code
+	text := "the key was not asked, so it may or may not be listed"
+	if len(s.Answers) > 1 {
+		text = fmt.Sprintf("%d of %d keys were not asked, so they may or may not be listed", s.NotAsked,
+			len(s.Answers))
+	}
+	return &Error{
+		Kind: cause.Kind, Code: CodeKeyNotAsked, Values: values, causes: []error{why},
+		Text: text + ": " + strings.TrimPrefix(cause.Text, client.ErrNotAsked.Error()+": "),
 	}
 }
 

@@ -27,6 +27,7 @@ const (
 const (
 	KindBrain   = "brain"
 	KindLibrary = "library"
+	KindList    = "list"
 )
 
 // FindRequest is the argument of [Gateway.Find].
@@ -39,11 +40,13 @@ type FindRequest struct {
 	Language string `json:"language"`
 }
 
-// Match is a Brain or a library in a listing. Its texts are written by its author.
+// Match is a Brain, a library or a sealed list in a listing. Its texts are written by its author.
 type Match struct {
 	Name string `json:"name"`
-	// Kind is [KindBrain] or [KindLibrary].
+	// Kind is [KindBrain], [KindLibrary] or [KindList].
 	Kind string `json:"kind"`
+	// Sealed is set for a list or a model that stays with nodes that its author chose.
+	Sealed bool `json:"sealed,omitempty"`
 	// Task is that of a Brain's manifest, such as [abi.TaskClassify].
 	Task string `json:"task"`
 	// LanguageModel is set for a language Brain, whose price is for a block of tokens.
@@ -53,11 +56,11 @@ type Match struct {
 	NotFor        string `json:"not_for"`
 	// Price is that of a question, in units; "0" if it is free.
 	Price string `json:"price"`
-	// Module is the digest of a Brain's active version.
+	// Module is the digest of a Brain's active version, or of a list's edition.
 	Module string `json:"module"`
 }
 
-// Find returns the Brains and libraries that are nearest to some words, the nearest first. It
+// Find returns the Brains, libraries and lists that are nearest to some words, best first. It
 // fetches the whole listing and ranks it here, so its calls do not depend on the request. The
 // nearest match need not fit, and the listing is the node's word; [Gateway.Describe] verifies.
 func (g *Gateway) Find(ctx context.Context, r FindRequest) ([]Match, error) {
@@ -77,10 +80,17 @@ func (g *Gateway) Find(ctx context.Context, r FindRequest) ([]Match, error) {
 	if err != nil {
 		return nil, err
 	}
+	seals, err := Seals(ctx, g.client, cmp.Or(r.Language, g.options.Language))
+	if err != nil {
+		return nil, err
+	}
 	var all []Match
 	var candidates []Candidate
 	for _, s := range brains {
 		all, candidates = append(all, brainMatch(s)), append(candidates, BrainCandidate(s))
+	}
+	for _, s := range seals {
+		all, candidates = append(all, s.match()), append(candidates, BrainCandidate(s.Summary))
 	}
 	for _, l := range libraries {
 		name := abi.Printable(l.GetName(), abi.NameBytesMax)

@@ -33,13 +33,14 @@ type Options struct {
 	Confirm func(ctx context.Context, p Priced, questions int, limited bool) error
 }
 
-// A Gateway asks the Brains and libraries of one client. It is safe for concurrent use.
+// A Gateway asks the Brains, libraries and lists of one client. It is safe for concurrent use.
 type Gateway struct {
 	client  *client.Client
 	options Options
 	budget  *budget
 	payers  payers
 	chat    chatSlot
+	lists   openLists
 
 	mu     sync.Mutex
 	brains map[string]*slot

@@ -14,7 +14,8 @@ var proofWords []byte
 // Proof says in plain English how an answer was checked.
 type Proof struct {
 	// State is proven, operator or trial for a verified proof, depending on who could forge it; rerun
-	// or checked for a check on this machine; local if no node took part; and otherwise none.
+	// or checked for a check on this machine; local if no node took part; members or member for the
+	// word of a sealed Brain's nodes; signed for a sealed list; and otherwise none.
 	State string `json:"state"`
 	Text  string `json:"text"`
 }
@@ -39,6 +40,10 @@ func ProofOf(a client.Attestation) Proof {
 		state = "checked"
 	case a.State == client.AttestationRerun:
 		state = "rerun"
+	case a.State == client.AttestationMembers && a.Members > 1:
+		state = "members"
+	case a.State == client.AttestationMembers:
+		state = "member"
 	case a.State != client.AttestationVerified:
 		return Proof{"none", "Not proven. This computer checked no proof, so you have to trust that " +
 			"the node ran this Brain. It still could not read your question."}
@@ -47,6 +52,10 @@ func ProofOf(a client.Attestation) Proof {
 	case a.Kind == "operator":
 		state = "operator"
 	}
+	return proofIn(state)
+}
+
+func proofIn(state string) Proof {
 	words := ProofWords()
 	return Proof{state, words[state]["en"] + ". " + words[state+"-means"]["en"]}
 }

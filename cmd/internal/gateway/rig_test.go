@@ -113,6 +113,7 @@ func newRig(tb testing.TB) *rig {
 	r.node = hosttest.Start(tb, time.Now, func(o *host.Options) {
 		o.Config.Admins = append(o.Config.Admins, admin)
 		o.Engine = breakableEngine{o.Engine, &r.broken}
+		o.Config.SealsOf = []abi.Address{admin}
 	})
 	r.admin = r.client(client.Config{Node: r.node.URL, Store: store})
 	r.install(1, squares(tb, "1"), nil)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
@@ -27,8 +28,11 @@ type Table struct {
 	// Strict makes a refused row an [ErrRow]. If the row is invalid, nothing is sent. If the Brain
 	// refuses it, the other rows are still asked, because a node must not learn of the refusal.
 	Strict bool
-	// OnRow, if not nil, receives the rows in order. An error ends the call.
+	// OnRow, if not nil, receives the rows in order. An error ends the call. The rows of a sealed
+	// Brain come after the last question, so that no answer can delay or end the calls to its members.
 	OnRow func(Row) error
+	// OnAsked, if not nil, receives the number of rows that a sealed Brain was asked about so far.
+	OnAsked func(rows int)
 }
 
 // Sheet is the result of a Table.
@@ -90,7 +94,11 @@ func (g *Gateway) Rows(ctx context.Context, t Table) (*Sheet, error) {
 			Rows: make([]Row, 0, len(table.List)), Tasks: tasks, Ignored: table.Ignored,
 			NotFor: NotFor(b, t.Language),
 		}
-		err = t.ask(ctx, paying, r, table, sheet)
+		if b.Sealed() {
+			err = t.askSealed(ctx, paying, r, table, sheet)
+		} else {
+			err = t.ask(ctx, paying, r, table, sheet)
+		}
 		var signed bool
 		paid, signed = r.release()
 		return signed || len(sheet.Rows) > 0, err
@@ -109,7 +117,8 @@ func (g *Gateway) Rows(ctx context.Context, t Table) (*Sheet, error) {
 func (t *Table) read(b *client.Brain) (table *client.Rows, err error) {
 	if table = t.Read; table == nil {
 		options := t.Options
-		options.Together = options.Together && !b.Manifest().IsLanguage() // it has no tasks
+		// These Brains have no tasks.
+		options.Together = options.Together && !b.Manifest().IsLanguage() && !b.Sealed()
 		if table, err = b.ReadRows(bytes.NewReader(t.Data), options); err != nil {
 			return nil, err
 		}
@@ -120,6 +129,28 @@ func (t *Table) read(b *client.Brain) (table *client.Rows, err error) {
 		}
 	}
 	return table, nil
+}
+
+// askSealed is ask, but withholds the rows from OnRow until all are asked.
+func (t *Table) askSealed(
+	ctx context.Context, b *client.Brain, r *reservation, table *client.Rows, sheet *Sheet,
+) error {
+	silent := Table{Language: t.Language, OnRow: func(row Row) error {
+		if t.OnAsked != nil {
+			t.OnAsked(row.Index + 1)
+		}
+		return nil
+	}}
+	err := silent.ask(ctx, b, r, table, sheet)
+	if t.OnRow == nil {
+		return err
+	}
+	for _, row := range sheet.Rows {
+		if failed := t.OnRow(row); failed != nil {
+			return errors.Join(err, failed)
+		}
+	}
+	return err
 }
 
 // ask adds the answers to the sheet.

@@ -39,6 +39,9 @@ type Call struct {
 	Ignore   []string          `json:"ignore"`
 	Decimal  string            `json:"decimal"`
 
+	Keys   []json.RawMessage `json:"keys"`
+	Record string            `json:"record"`
+
 	Messages     []client.Message `json:"messages"`
 	MaxTokens    int              `json:"max_tokens"`
 	Temperature  *float64         `json:"temperature"`
@@ -69,6 +72,7 @@ func signatures() map[string]signature {
 		"describe": {"name", "language"},
 		"ask":      {"name", "request text module language"},
 		"rows":     {"name table", "module language together columns ignore decimal strict"},
+		"screen":   {"name keys", "module columns record"},
 		"search":   {"name text", ""},
 		"register": {"file", "model brain"},
 		"chat": {

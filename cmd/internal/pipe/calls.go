@@ -33,7 +33,13 @@ func (h Calls) Handle(ctx context.Context, c *Call) (any, error) {
 		if c.Text != nil {
 			q.Request, q.Literal = []byte(*c.Text), true
 		}
-		return result(g.Ask(ctx, q))
+		answer, err := g.Ask(ctx, q)
+		if gateway.IsList(err) {
+			return result(g.LookUp(ctx, q))
+		}
+		return result(answer, err)
+	case "screen":
+		return result(h.screen(ctx, c))
 	case "rows":
 		return result(g.Rows(ctx, gateway.Table{
 			Name: c.Name, Module: c.Module, Language: c.Language, Data: []byte(c.Table), Strict: c.Strict,
@@ -64,6 +70,16 @@ func valueOr[T any](p *T, otherwise T) T {
 		return otherwise
 	}
 	return *p
+}
+
+func (h Calls) screen(ctx context.Context, c *Call) (_ *gateway.Screening, err error) {
+	b := gateway.Batch{Name: c.Name, Module: c.Module, JSON: c.Keys, Columns: c.Columns}
+	if c.Record != "" {
+		if b.Record, err = client.NewDirStore(c.Record); err != nil {
+			return nil, err
+		}
+	}
+	return h.Gateway.Screen(ctx, b)
 }
 
 func (h Calls) chat(ctx context.Context, c *Call) (*gateway.Reply, error) {

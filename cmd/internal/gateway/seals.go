@@ -1,0 +1,90 @@
+package gateway
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/client"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+)
+
+// describedSealsMax bounds the sealed Brains whose titles a listing reads: each takes a module.
+const describedSealsMax = 32
+
+// Sealed is a sealed list or Brain in a listing.
+type Sealed struct {
+	Seal *client.Seal
+	// Summary has the name as its title for a list, and for a Brain that cannot be described.
+	client.Summary
+}
+
+// IsList reports whether the seal is that of a list.
+func (s Sealed) IsList() bool { return s.Seal.Kind == client.SealList }
+
+// Seals lists a cluster's seals, with the texts of sealed Brains in a language.
+func Seals(ctx context.Context, c *client.Client, language string) ([]Sealed, error) {
+	seals, err := c.Seals(ctx)
+	if err != nil {
+		return nil, err
+	}
+	out, described := make([]Sealed, len(seals)), 0
+	for i, seal := range seals {
+		name := client.SummaryText{Title: seal.Name}
+		out[i] = Sealed{seal, client.Summary{
+			Record: &cerberusv1.Brain{Number: uint32(seal.Brain), Name: seal.Name, Price: seal.Price},
+			Text:   name, English: name,
+		}}
+		if out[i].IsList() || described == describedSealsMax {
+			continue
+		}
+		described++
+		if d, err := c.Describe(ctx, seal.Name); err == nil {
+			out[i].Task = d.Manifest().Task
+			out[i].Text, out[i].English = summaryText(d.About(language)), summaryText(d.About(""))
+		}
+	}
+	return out, ctx.Err()
+}
+
+// summaryText cuts an author's texts as [client.Client.Summaries] does.
+func summaryText(w about.Words) client.SummaryText {
+	const proseBytesMax = 512
+	return client.SummaryText{
+		Title: w.Title, Summary: abi.Printable(w.Summary, proseBytesMax),
+		NotFor: abi.Printable(w.NotFor, proseBytesMax),
+	}
+}
+
+func (s Sealed) match() Match {
+	m := brainMatch(s.Summary)
+	m.Sealed, m.Module, m.Price = true, s.Seal.Subject.String(), cmp.Or(s.Seal.Price, "0")
+	if s.IsList() {
+		m.Kind = KindList
+	}
+	return m
+}
+
+// IsList reports whether a Brain could not be opened because its name is that of a sealed list.
+func IsList(err error) bool {
+	e, ok := errors.AsType[*Error](err)
+	return ok && e.Code == CodeIsList
+}
+
+// unlessList returns the error of opening a Brain, unless the name is that of a sealed list. It calls
+// a node, and so must not be given an error that can depend on a question or an answer.
+func (g *Gateway) unlessList(ctx context.Context, ref string, err error) error {
+	if err == nil || errors.Is(err, client.ErrUnreachable) || refusedFor(err, CodeUnknownBrain) {
+		return err
+	}
+	seals, _ := g.client.Seals(ctx) // without them, err stands
+	for _, s := range seals {
+		if s.Kind == client.SealList && (s.Name == ref || s.Brain != 0 && fmt.Sprint(s.Brain) == ref) {
+			return isListError(s.Name)
+		}
+	}
+	return err
+}
