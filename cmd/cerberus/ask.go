@@ -15,15 +15,16 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/cmd/internal/rag"
 )
 
 const askLong = `The request is encrypted on this machine. It is JSON, or plain text if the Brain
 takes one text; "cerberus brains NAME" shows an example. In a table, each row is
-a request. A library returns passages.
+a request. A library returns passages, and a sealed list looks up keys.
 
 --attest=wait verifies the proof first, later leaves that to "cerberus verify",
 rerun recomputes the answer locally, and none trusts the node. For details, see
-docs/ASKING.md and docs/LIBRARIES.md.`
+docs/ASKING.md, docs/LIBRARIES.md and docs/SEALED.md.`
 
 const askExample = `  cerberus ask sentiment "a joy from start to end"
   cerberus ask medical exam=heart age=67 sex=male
@@ -60,13 +61,14 @@ type askFlags struct {
 	pay     paymentFlags
 	// author is the address that must have signed a seal; zero for the one of first use.
 	author abi.Address
+	list   listFlags
 }
 
 func newAsk(g *globals) *cobra.Command {
 	f := new(askFlags)
 	c := &cobra.Command{
-		Use:               "ask (BRAIN[@sha256:DIGEST] | LIBRARY) [REQUEST | NAME=VALUE… | @FILE… | -]",
-		Short:             "Ask a Brain or a library an encrypted question",
+		Use:               "ask (BRAIN[@sha256:DIGEST] | LIBRARY | LIST) [REQUEST | NAME=VALUE… | @FILE… | -]",
+		Short:             "Ask a Brain, a library or a list an encrypted question",
 		Long:              askLong,
 		Example:           askExample,
 		Args:              askArguments,
@@ -88,6 +90,7 @@ func newAsk(g *globals) *cobra.Command {
 	g.addDevelopment(c)
 	f.pay.add(c)
 	f.library.add(c)
+	f.list.add(c)
 	c.Flags().Var(authorFlag{&f.author}, "author", "address that must have signed the seal")
 	groupFlags(c,
 		flagGroup{"Verification Flags", []string{"allow-development-setup", "accept-new"}},
@@ -95,7 +98,7 @@ func newAsk(g *globals) *cobra.Command {
 			"row", "ignore", "column", "sheet", "encoding", "decimal", "strict",
 		}},
 		flagGroup{"Library Flags", libraryOnly()},
-		flagGroup{"Seal Flags (experimental)", []string{"author", "one-node"}},
+		flagGroup{"Seal Flags (experimental)", []string{"author", "one-node", "record"}},
 	)
 	return c
 }
@@ -119,7 +122,7 @@ func oneRequest(args []string) error {
 	return nil
 }
 
-// ask asks the Brain of that name, or else the library.
+// ask asks a built module, or the Brain, list or library of that name.
 func (g *globals) ask(c *cobra.Command, args []string, f *askFlags) (err error) {
 	if f.Attest, err = f.attest.mode(); err != nil {
 		return err
@@ -150,8 +153,22 @@ func (g *globals) ask(c *cobra.Command, args []string, f *askFlags) (err error) 
 		return err
 	}
 	defer func() { err = errors.Join(err, o.close(c.Context())) }()
-	f.ref = args[0]
+	return g.askNamed(c, o, args, request, f, write)
+}
+
+// askNamed asks whatever the cluster has under the name args[0].
+func (g *globals) askNamed(
+	c *cobra.Command, o *opened, args []string, request request, f *askFlags, write rag.Writer,
+) error {
+	f.ref, f.Author, f.OneNode = args[0], f.author, f.library.OneNode
 	brain, err := g.openBrain(c.Context(), o, f.ref, f.OpenOptions)
+	if gateway.IsList(err) {
+		seal, err := o.Seal(c.Context(), f.ref, client.SealOptions{Author: f.author, AcceptNew: g.accept})
+		if err != nil {
+			return fmt.Errorf("not asked: %w", err)
+		}
+		return g.askList(c, o, seal, args, request, f)
+	}
 	if noBrain(err) {
 		if request.file != "" {
 			text, err := g.decodeRequest(request, f.rows.Encoding)
@@ -168,6 +185,13 @@ func (g *globals) ask(c *cobra.Command, args []string, f *askFlags) (err error) 
 	}
 	if err := refuseFlags(c, libraryOnly(), args[0], "a Brain", "libraries"); err != nil {
 		return err
+	}
+	if err := refuseFlags(c, []string{"record"}, args[0], "a Brain", "sealed lists"); err != nil {
+		return err
+	}
+	if !brain.Sealed() && f.OneNode {
+		return usagef("%s is a public Brain, but --one-node applies only to seals and libraries",
+			plain(args[0]))
 	}
 	o.progress.done() // notices about the request follow
 	if err := g.noticeFile(args[1:]); err != nil {

@@ -94,6 +94,9 @@ func (g *globals) askLibrary(
 	if err := refuseFlags(c, brainOnly(), name, "a library", "Brains"); err != nil {
 		return err
 	}
+	if err := refuseFlags(c, []string{"record"}, name, "a library", "sealed lists"); err != nil {
+		return err
+	}
 	if err := oneRequest(args); err != nil {
 		return err
 	}

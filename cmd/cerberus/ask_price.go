@@ -58,8 +58,8 @@ func (g *globals) openBrain(
 					return err
 				}
 			}
-			if b.Brain == nil || b.Brain.Manifest().IsLanguage() { // vouchers need no bond
-				return nil
+			if b.Brain == nil || b.Brain.Sealed() || b.Brain.Manifest().IsLanguage() {
+				return nil // vouchers need no bond
 			}
 			return g.noticeBonds(ctx, o, b.Price)
 		},
@@ -123,6 +123,8 @@ func costLine(r client.Cost, task string) string {
 	case r.Receipt != nil:
 		return fmt.Sprintf("  price %s units, paid by %s: receipt %d\n", plain(r.Price), r.Payer,
 			*r.Receipt)
+	case task == "": // a seal's vouchers
+		return fmt.Sprintf("  price %s units, paid by %s\n", plain(r.Price), r.Payer)
 	default:
 		return fmt.Sprintf("  price %s units of %s: paid when validators accepted the result, and "+
 			"given back otherwise;\n  see `cerberus account receipt %s`\n", plain(r.Price), r.Payer, task)

@@ -46,6 +46,9 @@ func (g *globals) printResult(r *client.Result, text, precision string) error {
 	if s := r.Attestation.State; s == client.AttestationChecked || s == client.AttestationLocal {
 		return g.printLanguageResult(r, text)
 	}
+	if r.Attestation.State == client.AttestationMembers {
+		return g.printSealedResult(r, text)
+	}
 	if g.brief() {
 		return g.printf("%s\n%s%s%s", text, noticeLines(r.Notices), briefAttestation(r),
 			costLine(r.Cost, r.Task))
@@ -92,7 +95,7 @@ func noticeLines(notices []string) (text string) {
 // Brain answers can have several lines.
 func answerText(brain *client.Brain, r *client.Result, note string) string {
 	text := toolchain.AnswerText(brain.Manifest(), brain.About(userLanguage()), r.Answer, note)
-	lines := strings.Split(text, "\n")
+	lines := strings.Split(text+rounding(r), "\n")
 	for i := range lines {
 		lines[i] = plain(lines[i])
 	}

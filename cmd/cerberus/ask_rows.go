@@ -152,9 +152,11 @@ func (g *globals) askTable(
 	next(0)
 	sheet, err := o.gateway.Rows(ctx, gateway.Table{
 		Name: f.ref, Module: brain.Module().String(), Read: table,
+		OnAsked: next,
 		OnRow: func(row gateway.Row) error {
-			o.progress.done()
-			defer next(row.Index + 1)
+			if o.progress.done(); !brain.Sealed() {
+				defer next(row.Index + 1)
+			}
 			if f.sheet != "" {
 				return nil
 			}

@@ -122,6 +122,9 @@ func (g *globals) printRow(brain *client.Brain, a csvask.Answer) error {
 	}
 	checked := a.Attestation.String()
 	if note := labelWarning(a.Precision); note != "" {
+		if brain.Sealed() {
+			note = roundedWarning
+		}
 		checked += "; " + note
 	}
 	if a.NotGiven != nil && g.terminal() {

@@ -12,6 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -19,7 +20,7 @@ func newBrains(g *globals) *cobra.Command {
 	var words string
 	c := &cobra.Command{
 		Use:   "brains [BRAIN]",
-		Short: "List the Brains and libraries, or describe a Brain",
+		Short: "List the Brains, libraries and lists, or describe one",
 		Args:  cobra.MaximumNArgs(1), ValidArgsFunction: g.completeBrains,
 		RunE: func(c *cobra.Command, args []string) error {
 			switch finding := c.Flags().Changed("find"); {
@@ -48,7 +49,10 @@ func newBrains(g *globals) *cobra.Command {
 
 // describeBrain tells those who ask a Brain what it takes, in their language where the author did.
 func (g *globals) describeBrain(ctx context.Context, o *opened, ref string) error {
-	brain, err := o.Open(ctx, ref, client.OpenOptions{AcceptNew: g.accept})
+	brain, err := g.openBrain(ctx, o, ref, client.OpenOptions{})
+	if gateway.IsList(err) {
+		return g.describeList(ctx, o, ref)
+	}
 	if err != nil {
 		return err
 	}
@@ -71,6 +75,13 @@ func (g *globals) describeBrain(ctx context.Context, o *opened, ref string) erro
 	}
 	for line := range strings.Lines(text) {
 		if err := g.printf("%s\n", plain(strings.TrimSuffix(line, "\n"))); err != nil {
+			return err
+		}
+	}
+	if brain.Sealed() {
+		err := g.printf("  sealed   the model stays with the members in `cerberus seal show %s`\n",
+			plain(brain.Name()))
+		if err != nil {
 			return err
 		}
 	}
@@ -126,6 +137,11 @@ func (g *globals) listBrains() func(*cobra.Command, []string) error {
 		for _, b := range empty {
 			rows = append(rows, brainRow{Brain: b.GetNumber(), State: "empty", slotRow: newSlotRow(b)})
 		}
+		seals, err := o.Seals(ctx)
+		if err != nil {
+			return err
+		}
+		rows = withSeals(rows, seals)
 		slices.SortStableFunc(rows, func(a, b brainRow) int { return cmp.Compare(a.Brain, b.Brain) })
 		o.progress.done()
 		if g.json {

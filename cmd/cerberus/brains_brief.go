@@ -11,7 +11,7 @@ import (
 
 const noBrains = "There is no active Brain and no library; see `cerberus brain --help`."
 
-// listBriefly lists the active Brains with their titles, and the libraries.
+// listBriefly lists the active Brains with their titles, the seals and the libraries.
 func (g *globals) listBriefly(ctx context.Context, o *opened, _ []string) error {
 	brains, err := o.Summaries(ctx, userLanguage())
 	if err != nil {
@@ -20,6 +20,14 @@ func (g *globals) listBriefly(ctx context.Context, o *opened, _ []string) error 
 	libraries, err := gateway.Libraries(ctx, o.Client)
 	if err != nil {
 		return err
+	}
+	seals, err := gateway.Seals(ctx, o.Client, userLanguage())
+	if err != nil {
+		return err
+	}
+	for _, s := range seals {
+		s.Task, s.Text.Title = s.Seal.Kind, sealTitle(s)
+		brains = append(brains, s.Summary)
 	}
 	t := newTable("name", "description")
 	if slices.ContainsFunc(brains, func(b client.Summary) bool { return b.Record.GetPrice() != "" }) {

@@ -8,7 +8,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 )
 
-// findBrains prints the Brains and libraries that are nearest to some words.
+// findBrains prints the Brains, libraries and lists that are nearest to some words.
 func (g *globals) findBrains(ctx context.Context, o *opened, words string) (err error) {
 	gw, err := gateway.New(o.Client, gateway.Options{Language: userLanguage()})
 	if err != nil {
@@ -40,8 +40,14 @@ func matchText(m gateway.Match) string {
 		return m.Name + ": a library\n"
 	}
 	text := m.Name
-	if m.Title != m.Name {
+	switch {
+	case m.Kind == gateway.KindList:
+		text += ": a sealed list"
+	case m.Title != m.Name:
 		text += ": " + m.Title
+	}
+	if m.Sealed && m.Kind == gateway.KindBrain {
+		text += " (sealed)"
 	}
 	text += "\n"
 	price := m.Price + " units for a question"

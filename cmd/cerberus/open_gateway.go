@@ -37,8 +37,12 @@ func (f *gatewayFlags) add(g *globals, c *cobra.Command) {
 	g.addDevelopment(c)
 }
 
-// addAccept adds --accept-new, which a command for agents does not have.
-func (*gatewayFlags) addAccept(g *globals, c *cobra.Command) { g.addAccept(c) }
+// addAccept adds the flags that widen trust, which a command for agents does not have.
+func (f *gatewayFlags) addAccept(g *globals, c *cobra.Command) {
+	g.addAccept(c)
+	c.Flags().BoolVar(&f.open.OneNode, "one-node", false,
+		"accept one node's signature for a sealed Brain or list")
+}
 
 func (f *gatewayFlags) options(g *globals) (o gateway.Options, err error) {
 	o = gateway.Options{

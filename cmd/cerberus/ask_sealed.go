@@ -1,0 +1,33 @@
+package main
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/cerberus-host/cerberus/client"
+)
+
+// roundedWarning is the doubt about a sealed Brain's label.
+const roundedWarning = "the scores are so close that their rounding may have changed the label"
+
+// rounding returns the largest error of the numbers in a sealed Brain's answer, to follow them.
+func rounding(r *client.Result) string {
+	if r.Attestation.State != client.AttestationMembers || len(r.Precision.Numbers) == 0 {
+		return ""
+	}
+	return " ± " + roundUp(slices.Max(slices.Collect(maps.Values(r.Precision.Numbers))))
+}
+
+// printSealedResult prints a sealed Brain's result with its formatted answer.
+func (g *globals) printSealedResult(r *client.Result, text string) error {
+	text += "\n" + noticeLines(r.Notices) + "  attestation: " + r.Attestation.String() + "\n"
+	if r.Precision.Label == client.LabelOpen {
+		text += "  warning: " + roundedWarning + "\n"
+	}
+	if err := g.printf("%s%s", text, costLine(r.Cost, "")); err != nil || !g.verbose {
+		return err
+	}
+	return g.printf("  sealed Brain %s (%s)\n  sent %s encrypted, %s keys; received %s; %.1f ms\n",
+		r.Brain, r.Module, kilobytes(r.Bytes.Upload), kilobytes(r.Bytes.Keys),
+		kilobytes(r.Bytes.Download), r.Timings.Total)
+}

@@ -1,0 +1,81 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+)
+
+// sealTitle returns the description of a seal in the brief listing.
+func sealTitle(s gateway.Sealed) string {
+	switch {
+	case s.IsList():
+		return "Sealed list, published " + s.Seal.Date.Format(time.DateOnly)
+	case s.Text.Title == s.Seal.Name:
+		return "Sealed Brain"
+	default:
+		return s.Text.Title + " (sealed)"
+	}
+}
+
+// withSeals adds seals to the listing of versions. A seal without a slot has the number 0.
+func withSeals(rows []brainRow, seals []*client.Seal) []brainRow {
+	for _, s := range seals {
+		row := brainRow{
+			Brain: uint32(s.Brain), Name: s.Name, Version: fmt.Sprint(s.Serial),
+			Module: s.Subject.String(), State: "sealed " + s.Kind,
+		}
+		row.Price = s.Price
+		i := slices.IndexFunc(rows, func(r brainRow) bool { return r.Brain == row.Brain })
+		if s.Brain != 0 && i >= 0 && rows[i].Module == "" { // the slot has no module of its own
+			row.slotRow, rows = rows[i].slotRow, slices.Delete(rows, i, i+1)
+		}
+		rows = append(rows, row)
+	}
+	return rows
+}
+
+// describeList tells how to ask a sealed list.
+func (g *globals) describeList(ctx context.Context, o *opened, ref string) error {
+	list, err := o.gateway.OpenList(ctx, gateway.Batch{Name: ref})
+	if err != nil {
+		return err
+	}
+	o.progress.done()
+	info := list.Info()
+	if g.json {
+		return g.printJSON(info)
+	}
+	var rules, example []string
+	for _, k := range info.Keys {
+		rules = append(rules, fmt.Sprintf("%s, matched by the rule %s", k.Column, k.Rule))
+		example = append(example, shellQuote(k.Column+"=VALUE"))
+	}
+	if len(example) == 1 {
+		example[0] = "VALUE"
+	}
+	text := fmt.Sprintf("%s: a sealed list (experimental) of %d entries\n", info.Name, info.Entries)
+	price := ""
+	if info.Price != "" {
+		price = info.Price + " units for a question"
+	}
+	for _, line := range [][2]string{
+		{"edition", fmt.Sprintf("%d of %s, valid until %s", info.Edition, info.Date, info.LastDay)},
+		{"author", info.Author.String()},
+		{"key", strings.Join(rules, "; ")},
+		{"values", strings.Join(info.Values, ", ")},
+		{"quota", "a key takes " + counted(info.QuestionsPerKey, "question")},
+		{"price", price},
+		{"example", "cerberus ask " + info.Name + " " + strings.Join(example, " ")},
+	} {
+		if line[1] != "" {
+			text += fmt.Sprintf("  %-8s %s\n", line[0], plain(line[1]))
+		}
+	}
+	return g.printf("%s", text)
+}
