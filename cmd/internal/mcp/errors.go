@@ -21,8 +21,8 @@ const (
 		"question and pays nothing more."
 	adviceSubmitted = "The question was sent, so any price may have been paid. " +
 		"Repeating it now returns the same error."
-	adviceModule = "The Brain does not run this module. Call describe, check that the Brain still " +
-		"fits, and ask with the module that it returns."
+	adviceModule = "This is not the current module of the Brain or list. Call describe, check that " +
+		"it still fits, and ask with the module that it returns."
 )
 
 // refusal is an error in this package's own words. It quotes nothing but the agent's arguments.
@@ -81,6 +81,9 @@ func advice(e *gateway.Error) string {
 	case client.ProblemPrice:
 		return "The question costs more than you may pay, so it was not sent. Choose another Brain, " +
 			"or tell your user."
+	case gateway.CodeKeyNotAsked:
+		return "The key was not asked, so it may or may not be listed. Never report this as not " +
+			"listed. The quoted text has the cause; tell your user."
 	case gateway.CodeModule:
 		return adviceModule
 	case gateway.CodeUnknownBrain:

@@ -21,6 +21,7 @@ const matchesMax = 5
 type match struct {
 	Name    string `json:"name"`
 	Kind    string `json:"kind"`
+	Sealed  bool   `json:"sealed,omitempty"`
 	Title   string `json:"title"`
 	Summary string `json:"summary,omitempty"`
 	NotFor  string `json:"not_for,omitempty"`
@@ -72,7 +73,9 @@ func (s *server) find(a arguments) (job, error) {
 			closed := m.LanguageModel ||
 				m.Kind == gateway.KindLibrary && !slices.Contains(s.libraries, m.Name)
 			if !closed && len(matches) < matchesMax {
-				matches = append(matches, match{m.Name, m.Kind, m.Title, m.Summary, m.NotFor, m.Price})
+				matches = append(matches, match{
+					m.Name, m.Kind, m.Sealed, m.Title, m.Summary, m.NotFor, m.Price,
+				})
 			}
 		}
 		return reply{
@@ -91,6 +94,9 @@ func (s *server) describe(a arguments) (job, error) {
 		d, err := s.askable(ctx, a.Name)
 		if err != nil {
 			return reply{}, err
+		}
+		if d.List != nil {
+			return describedList(d), nil
 		}
 		return reply{
 			Status: statusOK, Module: d.Module, Price: amount(d.Price),
@@ -140,7 +146,11 @@ func (s *server) ask(a arguments) (job, error) {
 		if d.Module != a.Module { // the check above would say nothing about the module that is asked
 			return reply{}, refusef(gateway.CodeModule, adviceModule)
 		}
-		return s.send(ctx, gateway.Question{Name: a.Name, Module: a.Module, Request: request})
+		q := gateway.Question{Name: a.Name, Module: a.Module, Request: request}
+		if d.List != nil {
+			return s.lookUp(ctx, q)
+		}
+		return s.send(ctx, q)
 	}, "ask", a.Name, a.Module, canonical)
 	j.once = true
 	return j, nil
@@ -188,7 +198,11 @@ func answered(a *gateway.Answer) reply {
 		inClear = map[string]string{}
 	}
 	r.Untrusted = answer{a.Answer, a.LabelName, a.NotFor, inClear, a.Notices}
-	if p := a.Precision; p != nil && p.Label == client.LabelOpen {
+	sealed := a.Attestation.State == client.AttestationMembers
+	if p := a.Precision; p != nil && p.Label == client.LabelOpen && sealed {
+		r.Advice = "The scores are so close that their rounding may have changed this label. Do not " +
+			"ask again for this, since that may reveal the answer to the nodes."
+	} else if p != nil && p.Label == client.LabelOpen {
 		r.Advice = "The proof is not precise enough to rule out that the node changed this label."
 	} else if p != nil && p.Label == client.LabelDiffers {
 		r.Advice = "The noise of encryption changed this label: without it the Brain gives another."

@@ -40,7 +40,12 @@ func (f *fakeGateway) Describe(
 	if r.Name == "handbook" {
 		return nil, &gateway.Error{Code: gateway.CodeUnknownBrain}
 	}
+	var list *client.ListInfo
+	if r.Name == "watch" {
+		list = &client.ListInfo{Name: f.text, Values: []string{f.text}}
+	}
 	return &gateway.Description{
+		List: list,
 		Match: gateway.Match{
 			Name: f.text, Title: f.text, Summary: f.text, NotFor: f.text, Price: f.text, Module: module,
 			LanguageModel: r.Name == "chat",

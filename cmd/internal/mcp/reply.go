@@ -34,6 +34,9 @@ type reply struct {
 	// Advice tells the agent what to do next.
 	Advice string `json:"advice,omitempty"`
 
+	// Listing is a list's answer: listed, alike or not listed. An error has none.
+	Listing string `json:"listing,omitempty"`
+
 	Module string         `json:"module,omitempty"`
 	Task   string         `json:"task,omitempty"`
 	Proof  *gateway.Proof `json:"proof,omitempty"`

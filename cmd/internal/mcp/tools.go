@@ -47,12 +47,12 @@ func (s *server) tools() []tool {
 	text := func(description string) property {
 		return property{Type: "string", Description: description}
 	}
-	name := text("The Brain's name, from find.")
+	name := text("The name of a Brain or list, from find.")
 	tools := []tool{{
 		name: "find",
-		description: "Find Brains (trained models that answer on encrypted data) by what they do. " +
-			"Returns the five nearest, even if none fits, so read summary and not_for. Free; no " +
-			"node sees the words.",
+		description: "Find Brains (trained models that answer on encrypted data) by what they do, " +
+			"and sealed lists by name. Returns the five nearest, even if none fits, so read summary " +
+			"and not_for. Free; no node sees the words.",
 		arguments: map[string]property{"words": text("The task, in a few English words.")},
 		job:       s.find,
 	}, {
@@ -63,7 +63,7 @@ func (s *server) tools() []tool {
 		job:       s.describe,
 	}, {
 		name: "ask",
-		description: "Ask a Brain under encryption and check the result. Pays the Brain's price. If " +
+		description: "Ask a Brain, or look up a key in a list, under encryption. Pays the price. If " +
 			"status is still_running, repeat the same call: it pays nothing more.",
 		arguments: map[string]property{
 			"name": name, "module": text("The module from describe, sha256:..."),
