@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -14,9 +15,13 @@ func (s *Server) askSection() section {
 		calls: map[string]handler{
 			"POST /view/form": s.reshape, "POST /ask": s.postAsk, "POST /ask/again/{id}": s.askAgain,
 			"POST /ask/table": s.postTable, "POST /ask/columns": s.postColumns,
-			"POST /ask/rows": s.postRows,
+			"POST /ask/rows": s.postRows, "POST /list/ask": s.postList,
+			"POST /list/table": s.postListTable, "POST /list/columns": s.postListColumns,
+			"POST /list/rows": s.postListRows, "POST /list/alone/{id}": s.postOneNode,
 		},
-		raw: map[string]http.HandlerFunc{"GET /ask/answers/{id}/{kind}": s.saveAnswers},
+		raw: map[string]http.HandlerFunc{
+			"GET /ask/answers/{id}/{kind}": s.saveAnswers, "GET /list/answers/{id}/{kind}": s.saveScreening,
+		},
 	}
 }
 
@@ -34,6 +39,8 @@ type brainEntry struct {
 	Chosen               bool
 	// Chat reports that the Brain belongs on the Chat page.
 	Chat bool
+	// Seal is the key of the word for a sealed list or Brain; empty for other Brains.
+	Seal string
 }
 
 // panel is what belongs to one Brain: its form, and the latest question to it.
@@ -45,10 +52,14 @@ type panel struct {
 	Earlier bool
 	// Example tells that there is one to fill in, and Welcome that the form opens with it.
 	Example, Welcome bool
-	Table            tableView
-	Trouble          *trouble
+	// Sealed reports that the model stays with the seal's members.
+	Sealed  bool
+	Table   tableView
+	Trouble *trouble
 	// Chat is set instead of the other fields for a chat Brain.
 	Chat *brainEntry
+	// List is set instead of the other fields for a sealed list.
+	List *listForm
 }
 
 // showAsk shows the Brains, and the form of one.
@@ -60,8 +71,51 @@ func (s *Server) showAsk(v *visit) (part, error) {
 	brains = slices.DeleteFunc(brains, func(b *cerberusv1.Brain) bool {
 		return len(b.GetActiveModule()) == 0
 	})
-	if len(brains) == 0 {
+	seals, err := s.brains.Seals(v.Context(), v.lang)
+	if err != nil {
+		return part{}, err
+	}
+	entries, welcome := s.brainEntries(v, brains)
+	for _, seal := range seals[:min(len(seals), rowsMax)] {
+		entries = append(entries, brainEntry{
+			Name: seal.Seal.Name, Title: seal.Text.Title, Summary: sentence(seal.Text.Summary),
+			Seal: sealWord(seal),
+		})
+	}
+	if len(entries) == 0 {
 		return part{template: "ask", data: askView{}}, nil
+	}
+	chosen := v.URL.Query().Get("brain")
+	if welcome = welcome && chosen == ""; chosen == "" {
+		chosen = entries[0].Name
+	}
+	for i := range entries {
+		entries[i].Chosen = entries[i].Name == chosen
+	}
+	out := askView{Brains: entries, More: max(len(brains), len(seals)) > rowsMax, Panel: new(panel)}
+	isChosenList := func(seal gateway.Sealed) bool { return seal.IsList() && seal.Seal.Name == chosen }
+	if slices.ContainsFunc(seals, isChosenList) {
+		out.Panel.List, err = s.listPanel(v, chosen, nil)
+	} else {
+		out.Panel, err = s.panel(v, chosen, welcome)
+	}
+	if err != nil {
+		out.Panel = &panel{Trouble: new(s.explain(v.lang, err))}
+	}
+	return part{template: "ask", data: out}, nil
+}
+
+func sealWord(s gateway.Sealed) string {
+	if s.IsList() {
+		return "list.kind"
+	}
+	return "list.sealed"
+}
+
+// brainEntries lists active Brains, and reports whether the first has an example for a newcomer.
+func (s *Server) brainEntries(v *visit, brains []*cerberusv1.Brain) (out []brainEntry, _ bool) {
+	if len(brains) == 0 {
+		return nil, false
 	}
 	chats := make(map[string]bool)
 	for _, b := range s.chatBrains(v.Context(), brains) {
@@ -70,25 +124,15 @@ func (s *Server) showAsk(v *visit) (part, error) {
 	s.learn(v.Context(), brains)
 	first, invites := s.firstBrain(brains, chats)
 	brains = slices.Concat(brains[first:first+1], brains[:first], brains[first+1:])
-	chosen, welcome := v.URL.Query().Get("brain"), false
-	if chosen == "" {
-		chosen, welcome = brains[0].GetName(), invites
-	}
-	out := askView{More: len(brains) > rowsMax}
-	if out.Panel, err = s.panel(v, chosen, welcome); err != nil {
-		why := s.explain(v.lang, err)
-		out.Panel = &panel{Trouble: &why}
-	}
 	for _, b := range brains[:min(len(brains), rowsMax)] {
-		e := brainEntry{Name: b.GetName(), Title: b.GetName(), Chosen: b.GetName() == chosen}
-		e.Chat = chats[e.Name]
+		e := brainEntry{Name: b.GetName(), Title: b.GetName(), Chat: chats[b.GetName()]}
 		if known := s.ask.known(b); known != nil {
 			words := known.About(v.lang)
 			e.Title, e.Summary = words.Title, sentence(words.Summary)
 		}
-		out.Brains = append(out.Brains, e)
+		out = append(out, e)
 	}
-	return part{template: "ask", data: out}, nil
+	return out, invites
 }
 
 // firstBrain returns the index of the Brain with which the page opens. It prefers one whose example
@@ -131,14 +175,22 @@ func (s *Server) panel(v *visit, name string, welcome bool) (*panel, error) {
 
 func (s *Server) newPanel(lang string, b schema, values filled) *panel {
 	return &panel{
-		Form: s.newForm(lang, b, values), Example: hasExample(b),
-		Table: tableView{Brain: b.Manifest().Name, FileMax: tableBytesMax},
+		Form: s.newForm(lang, b, values), Example: hasExample(b), Sealed: b.Manifest().IsSealed(),
+		Table: tableView{Brain: nameOf(b), FileMax: tableBytesMax},
 	}
+}
+
+// nameOf returns a Brain's name in its cluster. That of a sealed one can differ from its module's.
+func nameOf(b schema) string {
+	if named, ok := b.(interface{ Name() string }); ok {
+		return named.Name()
+	}
+	return b.Manifest().Name
 }
 
 // latest returns the last question to a Brain; nil if there was none.
 func (s *Server) latest(b schema) *jobView {
-	j := s.jobs.latest("brain " + b.Manifest().Name)
+	j := s.jobs.latest("brain " + nameOf(b))
 	if j == nil {
 		return nil
 	}
@@ -153,7 +205,7 @@ func (s *Server) posted(v *visit) (schema, filled, error) {
 		return nil, values, err
 	}
 	if d, err := abi.ParseDigest(values.text["module"]); err == nil {
-		if b := s.ask.shown(d); b != nil {
+		if b := s.ask.shown(d); b != nil && (!b.Sealed() || b.Name() == values.text["brain"]) {
 			return b, values, nil
 		}
 	}
@@ -190,8 +242,9 @@ func (s *Server) postAsk(v *visit) (part, error) {
 		return part{template: "ask-panel", data: p, status: http.StatusUnprocessableEntity}, nil
 	}
 	q := question{server: s, request: request, values: p.Form.kept(), price: p.Form.Price}
-	q.steps.language, q.steps.rerun = b.Manifest().IsLanguage(), b.Manifest().NeedsRerun()
-	view, _ := s.question(b.Manifest().Name, q).view()
+	m := b.Manifest()
+	q.steps = steps{language: m.IsLanguage(), rerun: m.NeedsRerun(), sealed: m.IsSealed()}
+	view, _ := s.question(nameOf(b), q).view()
 	p.Job = &view
 	return part{template: "ask-panel", data: p}, nil
 }

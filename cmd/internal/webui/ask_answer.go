@@ -70,6 +70,9 @@ func viewAnswer(b schema, r *client.Result, lang string) *answerView {
 	}
 	if p := r.Precision; p != nil && p.Label != "" && p.Label != client.LabelSettled {
 		v.Doubt = "label-" + p.Label
+		if r.Attestation.State == client.AttestationMembers {
+			v.Doubt = "label-rounded"
+		}
 	}
 	if r.Vector != nil {
 		v.Embedding = strings.ReplaceAll(fmt.Sprint(r.Vector), " ", ", ")

@@ -26,8 +26,9 @@ type asking struct {
 	// described are Brains by their module.
 	described map[abi.Digest]*client.Description
 	// wanted is the Brain whose form was shown last.
-	wanted string
-	table  *table
+	wanted    string
+	table     *table
+	listTable *listTable
 }
 
 // open returns a Brain that is ready to be asked.

@@ -114,7 +114,7 @@ func (s *Server) askAgain(v *visit) (part, error) {
 	}
 	view, _ := s.question(name, question{
 		server: s, request: q.request, values: q.values, price: q.price,
-		steps: steps{language: q.steps.language, rerun: q.steps.rerun},
+		steps: steps{language: q.steps.language, rerun: q.steps.rerun, sealed: q.steps.sealed},
 	}).view()
 	return part{template: "question-job", data: &view}, nil
 }
@@ -138,7 +138,9 @@ type steps struct {
 	language bool
 	// rerun reports a Brain that is checked by a rerun, which has no stepProve.
 	rerun bool
-	at    int
+	// sealed reports a sealed Brain, which has no stepProve either.
+	sealed bool
+	at     int
 	// begun is when each step began, after the question did; 0 for one that has not.
 	begun [stepCount]time.Duration
 	ended time.Duration

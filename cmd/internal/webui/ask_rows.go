@@ -27,7 +27,9 @@ type tableRun struct {
 	// kept has the indices of the columns that are shown beside the answers.
 	kept    []int
 	answers []csvask.Answer
-	took    time.Duration
+	// asked counts the rows of a sealed Brain, whose answers come at the end.
+	asked int
+	took  time.Duration
 }
 
 // postRows asks about the rows of the table that was shown.
@@ -59,7 +61,7 @@ func (s *Server) postRows(v *visit) (part, error) {
 // pay for each.
 func (s *Server) askRows(name, lang string, run tableRun, price string) *job {
 	begun := s.guard.now()
-	run.answers, run.took = nil, 0
+	run.answers, run.asked, run.took = nil, 0, 0
 	q := question{server: s, price: price, table: &run}
 	q.values.text = map[string]string{"brain": name}
 	return s.begin("brain "+name, "question", q, func(ctx context.Context, j *job) {
@@ -74,6 +76,11 @@ func (s *Server) askRows(name, lang string, run tableRun, price string) *job {
 		_, q.err = s.gateway().Rows(ctx, gateway.Table{
 			Name: name, Module: run.module, Read: run.rows, Language: lang,
 			Consent: &gateway.Consent{Price: price},
+			OnAsked: func(rows int) {
+				next := *q.table
+				next.asked, next.took, q.table = rows, s.guard.now().Sub(begun), &next
+				j.show(q)
+			},
 			OnRow: func(row gateway.Row) error {
 				next := *q.table
 				next.answers = append(slices.Clip(next.answers), row.Answer)
@@ -114,11 +121,11 @@ func (q question) Rows(lang string) *rowsView {
 	if q.table == nil {
 		return nil
 	}
-	v := &rowsView{Done: len(q.table.answers), Total: len(q.table.rows.List)}
+	v := &rowsView{Done: max(len(q.table.answers), q.table.asked), Total: len(q.table.rows.List)}
 	if v.Done > 0 {
 		v.Left = duration(q.table.took / time.Duration(v.Done) * time.Duration(v.Total-v.Done))
 	}
-	v.More = max(v.Done-rowsShown, 0)
+	v.More = max(len(q.table.answers)-rowsShown, 0)
 	for _, column := range q.table.kept {
 		v.Kept = append(v.Kept, q.server.columnName(lang, q.table.rows.Columns[column], column))
 	}
@@ -162,10 +169,6 @@ func (s *Server) saveAnswers(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, errGone.Error(), http.StatusNotFound)
 		return
 	}
-	separator := ','
-	if r.PathValue("kind") == "semicolon" {
-		separator = ';'
-	}
 	answers := slices.Clone(q.table.answers)
 	for i, a := range answers {
 		if a.Why != nil {
@@ -173,5 +176,13 @@ func (s *Server) saveAnswers(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	w.Header().Set("Content-Type", "text/csv; charset=utf-8")
-	_ = csvask.Write(w, q.table.rows, answers, separator)
+	_ = csvask.Write(w, q.table.rows, answers, separatorOf(r))
+}
+
+// separatorOf returns the separator of the CSV file that a request saves.
+func separatorOf(r *http.Request) rune {
+	if r.PathValue("kind") == "semicolon" {
+		return ';'
+	}
+	return ','
 }

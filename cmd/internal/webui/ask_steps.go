@@ -77,6 +77,10 @@ func (q question) Steps(seconds int) []stepView {
 		views[stepEncrypt].Key, views[stepCompute].Key = "prepare", "multiply"
 		return []stepView{views[stepEncrypt], views[stepCompute]}
 	}
+	if q.steps.sealed {
+		views[stepCompute].Key, views[stepCheck].Key = "run", "open"
+		return slices.Delete(views, stepProve, stepProve+1)
+	}
 	if q.steps.rerun {
 		views[stepCheck].Key = "compare"
 		return slices.Delete(views, stepProve, stepProve+1)

@@ -20,6 +20,7 @@ const tasksCounted = 500
 type brainKeeper interface {
 	Brains(ctx context.Context) ([]*cerberusv1.Brain, error)
 	Summaries(ctx context.Context, language string) ([]client.Summary, error)
+	Seals(ctx context.Context, language string) ([]gateway.Sealed, error)
 	// learn looks for what Brains say about themselves, and does not wait for long.
 	learn(ctx context.Context, brains []*cerberusv1.Brain)
 	// said is what was learned; nil for nothing.
@@ -38,6 +39,11 @@ func (r brainReader) Brains(ctx context.Context) ([]*cerberusv1.Brain, error) {
 // Summaries lists the active ones with their texts.
 func (r brainReader) Summaries(ctx context.Context, language string) ([]client.Summary, error) {
 	return r.client.Summaries(ctx, language)
+}
+
+// Seals lists the sealed lists and Brains.
+func (r brainReader) Seals(ctx context.Context, language string) ([]gateway.Sealed, error) {
+	return gateway.Seals(ctx, r.client, language)
 }
 
 func (r brainReader) said(b *cerberusv1.Brain) schema {
@@ -73,6 +79,8 @@ type brainRow struct {
 	Owner string
 	// PerBlock reports that the price is for a block of tokens.
 	PerBlock bool
+	// Seal is the key of the word for a sealed list or Brain; empty for other Brains.
+	Seal string
 	track
 }
 
@@ -169,12 +177,21 @@ func (s *Server) findBrains(v *visit, text string) (brainsView, error) {
 	if err != nil {
 		return out, err
 	}
+	seals, err := s.brains.Seals(v.Context(), v.lang)
+	if err != nil {
+		return out, err
+	}
+	kinds := make(map[string]string)
+	for _, seal := range seals {
+		brains, kinds[seal.Seal.Name] = append(brains, seal.Summary), sealWord(seal)
+	}
 	if text != "" {
 		brains = rankBrains(text, brains)
 	}
 	for i, b := range brains {
 		row := newBrainRow(v.lang, b.Record, nil)
 		row.Title, row.Summary, row.track = b.Text.Title, b.Text.Summary, tracks[row.Number]
+		row.Seal = kinds[row.Name]
 		switch {
 		case i >= gateway.MatchesDefault && !row.contains(text):
 		case len(out.Rows) == rowsMax:

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -47,6 +48,8 @@ func (f fakeBrains) Summaries(ctx context.Context, language string) ([]client.Su
 	}
 	return list, err
 }
+
+func (f fakeBrains) Seals(context.Context, string) ([]gateway.Sealed, error) { return nil, nil }
 
 func (f fakeBrains) learn(context.Context, []*cerberusv1.Brain) {}
 

@@ -91,7 +91,7 @@ type choice struct {
 func (s *Server) newForm(lang string, b schema, values filled) *form {
 	m := b.Manifest()
 	f := &form{
-		Brain: m.Name, Module: b.Module().String(), Words: b.About(lang), Price: b.Price(),
+		Brain: nameOf(b), Module: b.Module().String(), Words: b.About(lang), Price: b.Price(),
 		Agree: field{Name: "agree", ID: "agree", Value: values.text["agree"]},
 		say: func(key string, args ...any) string {
 			return s.words.text(lang, "form."+key, args...)

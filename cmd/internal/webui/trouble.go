@@ -18,7 +18,9 @@ func (s *Server) explain(lang string, err error) trouble {
 	switch {
 	case p.Code == client.ProblemMisdescribed:
 		return trouble{s.words.text(lang, "trouble.misdescribed"), err.Error()}
-	case p.Code == client.ProblemRefused && p.Values["reason"] == "too_few_units":
+	case reasonWord(p.Values["reason"]) != reasonWord(""):
+		return trouble{s.words.text(lang, reasonWord(p.Values["reason"])), err.Error()}
+	case p.Values["reason"] == "too_few_units":
 		return trouble{s.words.text(lang, "trouble.units"), err.Error()}
 	}
 	for _, k := range []struct {

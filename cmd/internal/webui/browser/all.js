@@ -6,6 +6,7 @@ import { chatting } from './chat.js'
 import { findChromium } from './chromium.js'
 import { entering } from './enter.js'
 import { guarding } from './guard.js'
+import { listing } from './lists.js'
 import { looking } from './look.js'
 import { arriving } from './newcomer.js'
 import { World } from './world.js'
@@ -28,6 +29,7 @@ describe('the page in Chromium', { timeout: 900_000, skip }, () => {
     asking(world)
     chatting(world)
     guarding(world)
+    listing(world)
     looking(world)
   })
   describe('one by one', () => changing(world))

@@ -1,5 +1,6 @@
 // Takes pictures of every page: `make web-pictures` puts them into bin/pictures.
 import { join } from 'node:path'
+import { publishWatch, screenTable } from './lists.js'
 import { entries } from './look.js'
 import { askExample, askLibrary, askTable, asNewcomer, makeLibrary } from './newcomer.js'
 import { desktop, phone, settled, World } from './world.js'
@@ -12,6 +13,7 @@ import { desktop, phone, settled, World } from './world.js'
 const folder = process.argv[2] ?? 'pictures'
 const world = await World.start()
 try {
+  await publishWatch(world)
   for (const [width, size] of Object.entries({ desktop, phone })) {
     for (const locale of ['en', 'ja']) {
       await asNewcomer(world, { ...size, locale }, async (page) => {
@@ -27,6 +29,9 @@ try {
         await askTable(page, look)
         await makeLibrary(world, page, `handbook-${width}-${locale}`, look)
         await askLibrary(page, look)
+        await open(page, 'ask?brain=watch')
+        await screenTable(page)
+        await look('list')
         for (const view of await entries(page)) {
           await open(page, view)
           await look(view)
