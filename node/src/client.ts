@@ -2,7 +2,7 @@
 
 import { type ChatStream, startChat } from './chat.js'
 import { toFields, toFlags, toJSON, toPath, toRows } from './encode.js'
-import { processError, usageError } from './errors.js'
+import { NotAskedError, processError, usageError } from './errors.js'
 import { Model, type Prediction } from './model.js'
 import type {
   AskOptions,
@@ -13,6 +13,7 @@ import type {
   FindOptions,
   RegisterOptions,
   RowsOptions,
+  ScreenOptions,
 } from './options.js'
 import { Pipe } from './pipe.js'
 import { programPath } from './program.js'
@@ -24,6 +25,7 @@ import type {
   Message,
   Registration,
   Result,
+  Screening,
   Sheet,
 } from './results.js'
 
@@ -73,7 +75,7 @@ export class Client implements AsyncDisposable {
     return this.#pipe.pid
   }
 
-  /** Returns the Brains and libraries that are nearest to the words, which no node sees. */
+  /** Returns the Brains, libraries and lists that are nearest to the words, which no node sees. */
   find(words = '', options: FindOptions = {}): Promise<Match[]> {
     return this.#call('find', { words }, options)
   }
@@ -111,6 +113,31 @@ export class Client implements AsyncDisposable {
     const lines = toRows(table).map((row) => toJSON(row))
     if (lines.length === 0) return { rows: [], tasks: 0, refused: 0 }
     return this.#call('rows', { name, table: lines.join('\n') }, options)
+  }
+
+  /**
+   * Looks up keys in a sealed list (experimental). No node sees them or the answers. A key is a
+   * string, or an array or object if the list has several key columns. If a key was not asked, the
+   * call throws a `NotAskedError` unless `errors` is `coerce`.
+   */
+  async screen(
+    name: string,
+    keys: Iterable<string | number | object>,
+    { errors = 'raise', record, ...options }: ScreenOptions = {},
+  ): Promise<Screening> {
+    if (errors !== 'raise' && errors !== 'coerce') {
+      throw usageError('options', `errors is ${errors}; choose raise or coerce`)
+    }
+    if (typeof keys === 'string') {
+      throw usageError('request', 'screen takes many keys; for one, pass [key]')
+    }
+    const fields = { name, keys: toRows(keys), record: record && toPath(record) }
+    try {
+      return await this.#call<Screening>('screen', fields, options)
+    } catch (error) {
+      if (errors === 'coerce' && error instanceof NotAskedError) return error.screening
+      throw error
+    }
   }
 
   /** Returns a Brain as a model with `predict`. P is the type of one prediction. */

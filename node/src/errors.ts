@@ -1,4 +1,4 @@
-import type { ErrorDetails, Sheet } from './results.js'
+import type { ErrorDetails, Screening, Sheet } from './results.js'
 
 /** The base class of all errors of this package. Its message says what to do. */
 export class CerberusError extends Error {
@@ -28,6 +28,13 @@ export class UsageError extends CerberusError {
 /** A row given to `predict` has no answer. `values` has its `index` and the code of the `cause`. */
 export class RowError extends UsageError {
   override name = 'RowError'
+}
+
+/** A key of a list was not asked, so it may or may not be listed. `values` has the `cause`. */
+export class NotAskedError extends CerberusError {
+  override name = 'NotAskedError'
+  /** The answers about all keys, of which some have the status `not asked`. */
+  declare screening: Screening
 }
 
 /** The cluster, or a limit or a pin of this client, does not permit the call. */
@@ -63,6 +70,7 @@ export class AbortError extends CerberusError {
 /** Returns the error of the matching class for an error that the program reported. */
 export function toError(reported: ErrorDetails): CerberusError {
   const details = { ...reported, text: nameOptions(reported.text) }
+  if (details.code === 'key_not_asked') return new NotAskedError(details)
   switch (details.kind) {
     case 'usage':
       return new UsageError(details)
@@ -106,6 +114,6 @@ export function camelCase(name: string): string {
 /** Replaces the program's flags in a message by the client's options, except in quoted commands. */
 export function nameOptions(text: string): string {
   const flags =
-    /`[^`]*`|--(budget|max-price|payer|attest|allow-development-setup|accept-new|node(?=\)))/g
+    /`[^`]*`|--(budget|max-price|payer|attest|allow-development-setup|accept-new|one-node|node(?=\)))/g
   return text.replace(flags, (all, flag?: string) => (flag ? `the option ${camelCase(flag)}` : all))
 }

@@ -4,6 +4,7 @@ export {
   AbortError,
   BudgetError,
   CerberusError,
+  NotAskedError,
   ProcessError,
   RefusedError,
   RowError,

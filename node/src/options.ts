@@ -20,6 +20,8 @@ export interface ClientOptions {
   allowDevelopmentSetup?: boolean | undefined
   /** Accept a Brain, node or cluster that changed since its first use. */
   acceptNew?: boolean | undefined
+  /** Accept the word of one member of a seal, where a second one is absent. */
+  oneNode?: boolean | undefined
   /** How long a call waits for a node that is starting or has no leader, such as `10s`. */
   wait?: string | undefined
   /** The path of the cerberus program. The default is `programPath()`. */
@@ -62,6 +64,15 @@ export interface RowsOptions extends AskOptions {
 
 export interface PredictOptions extends Omit<RowsOptions, 'strict'> {
   /** Whether a refused row throws, which is the default, or becomes null. */
+  errors?: 'raise' | 'coerce' | undefined
+}
+
+export interface ScreenOptions extends CallOptions {
+  /** The property of each key column that has another name in your objects. */
+  columns?: Readonly<Record<string, string>> | undefined
+  /** A directory that keeps the answers for `cerberus verify`, and saves the quota next time. */
+  record?: string | undefined
+  /** Whether a key that was not asked throws, which is the default, or gets that status. */
   errors?: 'raise' | 'coerce' | undefined
 }
 

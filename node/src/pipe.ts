@@ -1,7 +1,7 @@
 import { Child, type Command } from './child.js'
 import { toJSON } from './encode.js'
-import { abortError, type CerberusError, toError, usageError } from './errors.js'
-import type { Budget, ErrorDetails, Sheet } from './results.js'
+import { abortError, type CerberusError, NotAskedError, toError, usageError } from './errors.js'
+import type { Budget, ErrorDetails, Screening, Sheet } from './results.js'
 
 /** The program's limit on the size of a call. */
 const callBytesMax = 64 << 20
@@ -17,7 +17,7 @@ interface Message {
   text?: string
   result?: unknown
   error?: ErrorDetails
-  partial?: Sheet
+  partial?: Sheet | Screening
   budget?: Budget
 }
 
@@ -135,7 +135,8 @@ export class Pipe {
     }
     const canceled = message.error.kind === 'failure' && this.#canceled(call)
     const error = canceled ? abortError(call.signal) : toError(message.error)
-    if (message.partial) error.partial = message.partial
+    if (message.partial && 'rows' in message.partial) error.partial = message.partial
+    else if (message.partial && error instanceof NotAskedError) error.screening = message.partial
     call.reject(error)
   }
 

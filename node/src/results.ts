@@ -19,11 +19,13 @@ export interface Budget {
   left: string
 }
 
-/** A Brain or a library in the node's list. Authors write these texts. */
+/** A Brain, a library or a sealed list, as the node lists it. Authors write these texts. */
 export interface Match {
   name: string
-  kind: Open<'brain' | 'library'>
-  /** Empty for a library. */
+  kind: Open<'brain' | 'library' | 'list'>
+  /** Set if the model or the list stays with nodes that its author chose. */
+  sealed?: true
+  /** Empty for a library or a list. */
   task: Open<'classify' | 'regress' | 'text' | 'chat' | 'embed'>
   language_model: boolean
   title: string
@@ -54,6 +56,8 @@ export interface Description extends Match {
   schema: Record<string, unknown>
   /** A valid request, if the author gave one. */
   example: Record<string, unknown> | null
+  /** The edition and the rules of a sealed list. */
+  list?: ListInfo
 }
 
 /** The decrypted answer. Its numbers are fields beside the label. */
@@ -66,7 +70,18 @@ export interface Answer {
 
 /** How an answer was checked, as a state and as a sentence for the user. */
 export interface Proof {
-  state: Open<'proven' | 'operator' | 'trial' | 'rerun' | 'checked' | 'local' | 'none'>
+  state: Open<
+    | 'proven'
+    | 'operator'
+    | 'trial'
+    | 'rerun'
+    | 'checked'
+    | 'local'
+    | 'members'
+    | 'member'
+    | 'signed'
+    | 'none'
+  >
   text: string
 }
 
@@ -81,7 +96,9 @@ export interface Result {
   not_for?: string
   proof: Proof
   attestation: {
-    state: Open<'verified' | 'rerun' | 'unverified' | 'none'>
+    state: Open<'verified' | 'rerun' | 'unverified' | 'members' | 'none'>
+    /** How many nodes signed the answer of a sealed Brain. */
+    members?: number
     setup: string
     kind: string
     prove_ms: number
@@ -145,6 +162,54 @@ export interface Sheet {
   /** The columns that stayed on this machine. */
   ignored?: string[]
   not_for?: string
+}
+
+/** An edition of a sealed list. */
+export interface ListInfo {
+  list: string
+  edition: number
+  /** The digest of this edition. */
+  header: string
+  date: string
+  last_day: string
+  author: string
+  entries: number
+  /** The columns that make a key, each with its rule of matching. */
+  keys: { column: string; rule: Open<'exact' | 'text' | 'digits' | 'name' | 'alike'> }[]
+  /** The names of an entry's values. */
+  values: string[]
+  /** The number of questions that one key takes from the quota. */
+  questions_per_key: number
+  /** The price of one question; absent if questions are free. */
+  price?: string
+}
+
+/** An entry of a sealed list. Its texts are the author's. */
+export interface Entry {
+  /** The entry's spelling, if the list matches alike names. */
+  name?: string
+  /** By the names in the list's `values`. */
+  values?: Record<string, string>
+}
+
+/** A sealed list's answer about one key. A key that was not asked may or may not be listed. */
+export type Listing = { key: string[] } & (
+  | { status: 'listed' | 'alike'; entries: Entry[]; more?: boolean }
+  | { status: 'not listed' }
+  | { status: 'not asked'; cause: string; reason: string }
+)
+
+/** The result of `screen`. */
+export interface Screening extends ListInfo {
+  /** In the order of the keys. */
+  answers: Listing[]
+  /** The number of answers with the status `not asked`. */
+  not_asked: number
+  /** The number of questions that the call took from the quota. */
+  questions: number
+  proof: Proof
+  /** The price of all questions; absent if they were free. */
+  cost?: { price?: string; payer?: string }
 }
 
 /** A part of a library's document. */

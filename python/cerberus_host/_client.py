@@ -1,5 +1,6 @@
 """The client: one child process that serves all calls."""
 
+import json
 import os
 from collections.abc import Generator, Iterable, Mapping, Sequence
 from contextlib import closing
@@ -7,11 +8,12 @@ from decimal import Decimal
 from typing import Any, Literal, Protocol, Self, TypeAlias, TypedDict, Unpack, overload
 
 from cerberus_host._advice import BUDGET_OF_COPY, call_error
-from cerberus_host._errors import CerberusError, RowError, UsageError, row_error
+from cerberus_host._errors import CerberusError, NotAskedError, RowError, UsageError, row_error
+from cerberus_host._lists import frame_of_screening, read_keys
 from cerberus_host._model import Errors, Model
 from cerberus_host._options import amount, path, seconds
 from cerberus_host._pipe import Message, Session
-from cerberus_host._process import StrPath
+from cerberus_host._process import StrPath, find_program, run_command
 from cerberus_host._results import (
     Answer,
     Budget,
@@ -21,9 +23,11 @@ from cerberus_host._results import (
     Passage,
     Registration,
     Reply,
+    Screening,
     read_answer,
     read_partial,
     read_proof,
+    read_screening,
 )
 from cerberus_host._tables import Table, frame_of, plain, read_table
 
@@ -60,6 +64,18 @@ class ChatOptions(TypedDict, total=False):
     prompt_tokens: int
 
 
+class ScreenOptions(TypedDict, total=False):
+    """The options of `Client.screen`.
+
+    columns maps the list's key columns to yours. record is a directory that keeps the answers for
+    `cerberus verify`, and saves the quota when the same keys are screened again.
+    """
+
+    columns: Mapping[str, str]
+    record: StrPath
+    errors: Errors
+
+
 class Client:
     """A connection to a cluster. It is safe for threads, and starts its program at the first call.
 
@@ -81,6 +97,7 @@ class Client:
         language: str | None = None,
         allow_development_setup: bool = False,
         accept_new: bool = False,
+        one_node: bool = False,
         wait: float | None = None,
         timeout: float | None = None,
         program: StrPath | None = None,
@@ -99,6 +116,7 @@ class Client:
             language: A tag such as "de", for titles and the names of labels.
             allow_development_setup: Accept proofs under any insecure development setup.
             accept_new: Accept a Brain, node or cluster that changed since its first use.
+            one_node: Accept the word of one member of a seal, where a second one is absent.
             wait: The seconds that a call waits for a node that is starting or has no leader.
             timeout: The seconds after which a call is canceled; by default there is no limit.
             program: The path of the program cerberus; by default the one of this package.
@@ -113,6 +131,7 @@ class Client:
             "region": (regions if isinstance(regions, str) else ",".join(regions)) or None,
             "allow-development-setup": "true" if allow_development_setup else None,
             "accept-new": "true" if accept_new else None,
+            "one-node": "true" if one_node else None,
             "wait": None if wait is None else f"{seconds('wait', wait):f}s",
         }
         self._flags = [f"--{name}={value}" for name, value in flags.items() if value is not None]
@@ -156,7 +175,7 @@ class Client:
     @overload
     def ask(self, name: str, request: Frame | Series, *, errors: Errors = "raise") -> Any: ...
     def ask(self, name: str, request: Any, *, errors: Errors = "raise") -> Any:
-        """Ask a Brain about a text or a dict, or about each row of a DataFrame.
+        """Ask a Brain or a sealed list about a text or a dict, or about each row of a DataFrame.
 
         A DataFrame is answered with a DataFrame that has the same index, and so is a Series of
         values for a Brain with one input. Any other Series is one row.
@@ -166,7 +185,12 @@ class Client:
         if isinstance(request, str):
             return read_answer(self._call("ask", name=name, text=request, language=self._language))
         if hasattr(request, "columns") and not hasattr(request, "to_frame"):
-            return frame_of(self.rows(name, request, errors=errors), request)
+            try:
+                return frame_of(self.rows(name, request, errors=errors), request)
+            except UsageError as error:
+                if error.code != "is_list":
+                    raise
+            return self.screen(name, request, errors=errors)
         if not hasattr(request, "items"):
             raise UsageError("a request is a text, a dict or a DataFrame; pass a list to rows")
         fields = plain(request)
@@ -185,6 +209,31 @@ class Client:
             raise UsageError("the rows have no column names; pass dicts, or use model(name)")
         return self._rows(name, read, errors, together=together)
 
+    @overload
+    def screen(self, name: str, keys: Frame, **options: Unpack[ScreenOptions]) -> Any: ...
+    @overload
+    def screen(
+        self, name: str, keys: Iterable[Any], **options: Unpack[ScreenOptions]
+    ) -> Screening: ...
+    def screen(self, name: str, keys: Any, **options: Unpack[ScreenOptions]) -> Any:
+        """Look up many keys in a sealed list (experimental). No node sees them or the answers.
+
+        A key is a text, or a tuple or dict if the list has several key columns. A DataFrame is
+        answered with a DataFrame that has the same index. If a key was not asked, the call raises
+        NotAskedError, or with errors="coerce" gives that key the status "not asked".
+        """
+        errors = checked_errors(options.pop("errors", "raise"))
+        if record := options.get("record"):
+            options["record"] = str(path("record", record))
+        try:
+            found = read_screening(self._call("screen", name=name, keys=read_keys(keys), **options))
+        except NotAskedError as error:
+            if errors == "raise":
+                raise
+            found = error.screening
+        is_frame = hasattr(keys, "columns") and not hasattr(keys, "to_frame")
+        return frame_of_screening(found, keys) if is_frame else found
+
     def model(self, name: str, /, *, classes: Iterable[Any] | None = None, **fixed: Any) -> Model:
         """Return a Brain as a fitted scikit-learn estimator.
 
@@ -195,12 +244,12 @@ class Client:
         return Model(self, self.describe(name), fixed, classes)
 
     def find(self, words: str = "", *, limit: int = 5) -> list[Match]:
-        """Return the Brains and libraries nearest to some words, which no node sees."""
+        """Return the Brains, libraries and lists nearest to some words, which no node sees."""
         matches = self._call("find", words=words, limit=limit, language=self._language)
         return [Match._read(match) for match in matches]
 
     def describe(self, name: str) -> Description:
-        """Return a Brain's texts, price, inputs and outputs."""
+        """Return a Brain's texts, price, inputs and outputs, or a list's key columns."""
         return Description._read(self._call("describe", name=name, language=self._language))
 
     def search(self, library: str, question: str) -> Found:
@@ -238,6 +287,25 @@ class Client:
         weights = None if model is None else str(path("model", model))
         return Registration._read(self._call("register", file=file, model=weights, brain=brain))
 
+    def publish_seal(
+        self,
+        file: StrPath,
+        *,
+        members: Sequence[str] = (),
+        allow: Mapping[str, int] | None = None,
+        options: Sequence[str] = (),
+    ) -> Mapping[str, Any]:
+        """Run `cerberus seal publish` (experimental) for a sealed module or a list.
+
+        members are the addresses of the nodes that get the secret. allow maps addresses, or
+        "anybody", to numbers of questions. options are further flags. This needs the author role.
+        """
+        flags = [flag for flag in self._flags if flag.startswith(("--node=", "--home="))]
+        flags += [f"--member={member}" for member in members]
+        flags += [f"--allow={account}={count}" for account, count in (allow or {}).items()]
+        command = ["seal", "publish", path("file", file), "--json", *flags, *options]
+        return dict(json.loads(run_command(find_program(self._program), *command)))
+
     def budget(self) -> Budget:
         """Return the state of the budget."""
         limit, left = self._session().budget, Decimal(self._call("budget")["left"])
@@ -267,6 +335,8 @@ class Client:
                 if "error" in message:
                     error = call_error(message["error"])
                     error.partial = read_partial(message)
+                    if isinstance(error, NotAskedError):
+                        error.screening = read_screening(message["partial"])
                     if error.code == "budget" and session.budget < self._limit:
                         error.args = (BUDGET_OF_COPY,)
                     raise error
@@ -279,8 +349,7 @@ class Client:
     def _rows(
         self, name: str, table: Table, errors: Errors, **fields: Any
     ) -> list[Answer | RowError]:
-        if errors not in ("raise", "coerce"):
-            raise UsageError(f'errors must be "raise" or "coerce", not {errors!r}')
+        checked_errors(errors)
         if not table.index:
             return []
         fields |= {"table": table.text(), "strict": errors == "raise", "language": self._language}
@@ -341,6 +410,13 @@ class ChatStream:
     def close(self) -> None:
         """Cancel the call if it is still open."""
         self._messages.close()
+
+
+def checked_errors(errors: Errors) -> Errors:
+    """Return the option errors, if it is valid."""
+    if errors not in ("raise", "coerce"):
+        raise UsageError(f'errors must be "raise" or "coerce", not {errors!r}')
+    return errors
 
 
 default = Client()

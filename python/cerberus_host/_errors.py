@@ -4,7 +4,7 @@ import re
 from collections.abc import Hashable, Mapping, Sequence
 from typing import Any
 
-from cerberus_host._results import Answer
+from cerberus_host._results import Answer, Screening
 
 
 class CerberusError(Exception):
@@ -48,6 +48,16 @@ class RowError(UsageError):
     index: Hashable
 
 
+class NotAskedError(CerberusError):
+    """A key of a list was not asked, so it may or may not be listed. `values` has the cause.
+
+    Attributes:
+        screening: The answers about all keys, of which some have the status "not asked".
+    """
+
+    screening: Screening
+
+
 class RefusedError(CerberusError):
     """The cluster or a limit of this client refused the call."""
 
@@ -80,9 +90,17 @@ def read_error(data: Mapping[str, Any]) -> CerberusError:
     chosen = next((c for c in classes if c.kind == data["kind"]), CerberusError)
     if data["code"] in ("budget", "allowance"):
         chosen = BudgetError
+    elif data["code"] == "key_not_asked":
+        chosen = NotAskedError
     error = chosen(with_options(printable(data["text"])), data["code"], data.get("values"))
     error.kind = data["kind"]
     return error
+
+
+def command_error(status: int, text: str) -> CerberusError:
+    """Return the exception for a command that ended with a status and a message."""
+    kind = {2: "usage", 3: "refused", 4: "verification", 5: "unreachable"}.get(status, "failure")
+    return read_error({"kind": kind, "code": kind, "text": text.strip()})
 
 
 def row_error(cause: CerberusError, position: int, index: Sequence[Hashable]) -> RowError:
@@ -98,6 +116,7 @@ def row_error(cause: CerberusError, position: int, index: Sequence[Hashable]) ->
 def with_options(text: str) -> str:
     """Replace the program's flags with the options of Client, except in quoted commands."""
     flags = "budget|max-price|payer|attest|accept-new|allow-development-setup|node|home|key|wait"
+    flags += "|one-node"
     return re.sub(
         rf"`[^`]*`|--({flags})(?![\w-])=?",
         lambda match: match[1].replace("-", "_") + "=" if match[1] else match[0],

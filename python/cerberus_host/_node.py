@@ -3,7 +3,6 @@
 import json
 import os
 import shutil
-import subprocess
 import tempfile
 import threading
 import time
@@ -13,9 +12,9 @@ from contextlib import ExitStack
 from typing import Any, Self
 
 from cerberus_host._client import Client
-from cerberus_host._errors import ProcessError, UsageError, read_error
+from cerberus_host._errors import ProcessError, UsageError
 from cerberus_host._options import path, seconds
-from cerberus_host._process import POLL, Child, StrPath, find_program
+from cerberus_host._process import POLL, Child, StrPath, find_program, run_command
 
 
 class LocalNode:
@@ -100,19 +99,7 @@ class LocalNode:
 
     def run(self, *arguments: StrPath) -> str:
         """Run a command of the program as the node's admin, and return its output."""
-        done = subprocess.run(
-            [self._program, f"--node={self.url}", f"--home={self.home}", "--quiet", *arguments],
-            stdin=subprocess.DEVNULL,
-            capture_output=True,
-            encoding="utf-8",
-            check=False,
-        )
-        if done.returncode:
-            kinds = {2: "usage", 3: "refused", 4: "verification", 5: "unreachable"}
-            kind = kinds.get(done.returncode, "failure")
-            text = done.stderr.strip()
-            raise read_error({"kind": kind, "code": kind, "text": text})
-        return done.stdout
+        return run_command(self._program, f"--node={self.url}", f"--home={self.home}", *arguments)
 
     def close(self) -> None:
         """Close the node's clients, stop it, and remove its temporary data."""

@@ -11,7 +11,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import IO, TypeAlias, cast
 
-from cerberus_host._errors import ProcessError, printable
+from cerberus_host._errors import ProcessError, command_error, printable
 
 StrPath: TypeAlias = str | os.PathLike[str]
 
@@ -47,6 +47,20 @@ def installed() -> Path | None:
             if path.is_file():
                 return path.resolve()
     return None
+
+
+def run_command(program: str, *arguments: StrPath) -> str:
+    """Run a command of the program to its end, and return its output."""
+    done = subprocess.run(
+        [program, "--quiet", *arguments],
+        stdin=subprocess.DEVNULL,
+        capture_output=True,
+        encoding="utf-8",
+        check=False,
+    )
+    if done.returncode:
+        raise command_error(done.returncode, done.stderr)
+    return done.stdout
 
 
 class Child:

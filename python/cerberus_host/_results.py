@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, fields
 from decimal import Decimal
-from typing import Any, Self
+from typing import Any, Literal, NoReturn, Self
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -32,11 +32,28 @@ class Proof(Result):
 
 
 @dataclass(frozen=True, kw_only=True)
+class Entry(Result):
+    """An entry of a sealed list. `name` is its spelling there, if the list matches alike names."""
+
+    name: str = ""
+    values: Mapping[str, str] = field(default_factory=dict)
+
+
+def read_entries(answer: Mapping[str, Any]) -> tuple[Entry, ...]:
+    """Return the entries of a list's answer."""
+    return tuple(map(Entry._read, answer.get("entries") or ()))
+
+
+@dataclass(frozen=True, kw_only=True)
 class Answer(Result):
-    """A decrypted answer. Nodes could read only the `public_arguments` of its request."""
+    """A decrypted answer. Nodes could read only the `public_arguments` of its request.
+
+    A sealed list answers the label "listed", "alike" or "not listed", and its `entries`.
+    """
 
     label: str | None = None
     numbers: Mapping[str, float]
+    entries: tuple[Entry, ...] = field(default=(), repr=False)
     proof: Proof
     price: Decimal = Decimal(0)
     label_name: str = field(default="", repr=False)
@@ -53,7 +70,15 @@ def read_answer(data: Mapping[str, Any]) -> Answer:
     """Return the answer in a result of `ask`, or in a row of `rows`."""
     numbers = dict(data.get("answer") or {})
     label = numbers.pop("label", None)
-    return Answer._read(data, label=label, numbers=numbers, proof=read_proof(data))
+    listed: dict[str, Any] = {}
+    if "list" in data:
+        listed = {"entries": read_entries(data["answers"][0]), "price": read_cost(data)}
+    return Answer._read(data, label=label, numbers=numbers, proof=read_proof(data), **listed)
+
+
+def read_cost(screening: Mapping[str, Any]) -> Decimal:
+    """Return the price of all questions to a list."""
+    return Decimal((screening.get("cost") or {}).get("price") or 0)
 
 
 def read_partial(reply: Mapping[str, Any]) -> dict[int, Answer]:
@@ -69,11 +94,61 @@ def read_proof(data: Mapping[str, Any]) -> Proof:
 
 
 @dataclass(frozen=True, kw_only=True)
+class Listing(Result):
+    """A sealed list's answer about one key. If the key was not asked, `cause` says why."""
+
+    key: tuple[str, ...]
+    status: Literal["listed", "alike", "not listed", "not asked"]
+    entries: tuple[Entry, ...] = ()
+    more: bool = field(default=False, repr=False)
+    cause: str = ""
+    reason: str = field(default="", repr=False)
+
+    def __bool__(self) -> NoReturn:
+        """Raise TypeError, because "not asked" must not pass for either truth value."""
+        raise TypeError('a Listing is neither true nor false; compare its status, as to "listed"')
+
+
+@dataclass(frozen=True, kw_only=True)
+class Screening(Result):
+    """A sealed list's answers, in the order of the keys. `questions` were taken from the quota."""
+
+    list: str
+    edition: int
+    answers: tuple[Listing, ...] = field(repr=False)
+    not_asked: int = 0
+    questions: int = 0
+    proof: Proof
+    price: Decimal = Decimal(0)
+    date: str = field(default="", repr=False)
+    author: str = field(default="", repr=False)
+
+    def __iter__(self) -> Iterator[Listing]:
+        """Iterate over the answers."""
+        return iter(self.answers)
+
+    def __len__(self) -> int:
+        """Return the number of keys."""
+        return len(self.answers)
+
+    def __getitem__(self, position: int) -> Listing:
+        """Return the answer about the key at a position."""
+        return self.answers[position]
+
+
+def read_screening(data: Mapping[str, Any]) -> Screening:
+    """Return the result of `screen`."""
+    answers = tuple(Listing._read(a, entries=read_entries(a)) for a in data["answers"] or ())
+    return Screening._read(data, answers=answers, proof=read_proof(data), price=read_cost(data))
+
+
+@dataclass(frozen=True, kw_only=True)
 class Match(Result):
-    """A Brain or a library, as its author describes it. `kind` is "brain" or "library"."""
+    """An entry of the cluster, as its author describes it. `kind` is brain, library or list."""
 
     name: str
     kind: str
+    sealed: bool = field(default=False, repr=False)
     title: str = ""
     price: Decimal = Decimal(0)
     task: str = field(default="", repr=False)

@@ -106,7 +106,7 @@ def spellings(value: Any) -> list[str]:
 
 
 def frame_of(answers: Sequence[Answer | Exception], like: Any) -> Any:
-    """Return answers as a DataFrame of the same library, and with the same index, as `like`."""
+    """Return answers as a DataFrame that resembles `like`."""
     records: list[dict[str, Any]] = []
     for answer in answers:
         if isinstance(answer, Exception):
@@ -115,7 +115,11 @@ def frame_of(answers: Sequence[Answer | Exception], like: Any) -> Any:
             label = {} if answer.label is None else {"label": answer.label}
             records.append({**label, **answer.numbers, "proof": answer.proof.state})
     names = sorted(dict.fromkeys(k for r in records for k in r), key=lambda k: k == "error")
-    columns = {name: [record.get(name) for record in records] for name in names}
+    return frame_like({name: [record.get(name) for record in records] for name in names}, like)
+
+
+def frame_like(columns: dict[str, list[Any]], like: Any) -> Any:
+    """Return columns as a DataFrame of the same library, and with the same index, as `like`."""
     if hasattr(like, "iloc"):
         import pandas
 

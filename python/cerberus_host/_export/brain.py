@@ -21,6 +21,7 @@ def export(
     *,
     out: str | Path = ".",
     labels: Sequence[Any] = (),
+    sealed: bool = False,
     program: str | Path | None = None,
     options: Sequence[str] = (),
 ) -> Path:
@@ -30,6 +31,9 @@ def export(
     names in the model's output order, for models that do not record them. options are additional
     flags for `cerberus brain import`, such as "--agree=0.95". The model is not modified, and no
     rows are left on disk. Every failure is an ExportError.
+
+    A sealed Brain (experimental) is published with `Client.publish_seal`, and its weights stay with
+    the nodes that you choose.
     """
     try:
         found = find_program(program)
@@ -56,6 +60,8 @@ def export(
             command.append(f"--label={table.listed(rows.answers)}")
         if len(labels):
             command.append(f"--labels={table.listed(labels)}")
+        if sealed:
+            command.append("--sealed")
         run([*command, *options])
     return Path(out, f"{name}.wasm")
 
@@ -72,6 +78,11 @@ def run(command: list[str]) -> None:
         r"(?m)^next:  cerberus brain register (.*) --brain \d+ --activate$",
         lambda match: f"next:  client.register({match[1]!r})",
         done.stdout,
+    )
+    report = re.sub(
+        r"(?m)^next:  cerberus seal publish (.*\.wasm).*$",
+        lambda match: f"next:  client.publish_seal({match[1]!r})",
+        report,
     )
     # A console's encoding may lack the script of a column name.
     encoding = getattr(sys.stdout, "encoding", None) or "utf-8"

@@ -1,0 +1,64 @@
+"""Convert keys for a sealed list, and its answers to a DataFrame."""
+
+import math
+from collections.abc import Iterable, Mapping
+from datetime import datetime, time
+from typing import Any
+
+from cerberus_host._errors import UsageError
+from cerberus_host._results import Screening
+from cerberus_host._tables import frame_like, is_missing, read_table
+
+
+def read_keys(keys: Any) -> list[Any]:
+    """Return the keys in a DataFrame, a Series, an array or an iterable, as the pipe takes them."""
+    if hasattr(keys, "columns") and not hasattr(keys, "to_frame"):
+        columns = read_table(keys).columns
+        keys = [dict(zip(columns, row, strict=True)) for row in zip(*columns.values(), strict=True)]
+    if isinstance(keys, str | bytes | Mapping) or not isinstance(keys, Iterable):
+        raise UsageError("screen takes many keys; put a single key into a list, or use ask", "input")
+    return [read_key(key) for key in keys]
+
+
+def read_key(key: Any) -> Any:
+    """Convert one key: a value, a sequence of values, or a dict by column."""
+    if hasattr(key, "items"):
+        return {str(column): key_cell(value) for column, value in key.items()}
+    if isinstance(key, list | tuple) or getattr(key, "ndim", 0):
+        return [key_cell(value) for value in key]
+    return key_cell(key)
+
+
+def key_cell(value: Any) -> str | float:
+    """Return a value as a spreadsheet writes it. A missing or compound one is empty."""
+    if hasattr(value, "dtype") and not getattr(value, "ndim", 0):
+        # NumPy converts times in nanoseconds to integers.
+        value = (value.astype("datetime64[us]") if value.dtype.kind == "M" else value).tolist()
+    if isinstance(value, bytes | list | tuple) or getattr(value, "ndim", 0) or is_missing(value):
+        return ""
+    if isinstance(value, datetime) and value.time() == time():
+        return value.date().isoformat()
+    if isinstance(value, float) and math.isfinite(value):
+        return value  # The program writes 1970.0 as 1970, and refuses numbers that lost digits.
+    return str(value)
+
+
+def frame_of_screening(screening: Screening, like: Any) -> Any:
+    """Return a row for each key, with the values of its nearest entry.
+
+    There is no boolean column, because a key that was not asked is neither listed nor unlisted.
+    """
+    nearest = [answer.entries[0] if answer.entries else None for answer in screening]
+    columns: dict[str, list[Any]] = {
+        "status": [answer.status for answer in screening],
+        "entries": [None if a.status == "not asked" else len(a.entries) for a in screening],
+        "cause": [answer.cause or None for answer in screening],
+    }
+    if any(key["rule"] == "alike" for key in screening.raw["keys"]):
+        columns["listed_name"] = [entry and entry.name for entry in nearest]
+    for name in screening.raw.get("values") or ():
+        column = name
+        while column in columns:
+            column = f"value_{column}"
+        columns[column] = [entry and entry.values.get(name, "") for entry in nearest]
+    return frame_like(columns, like)
