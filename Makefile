@@ -72,6 +72,10 @@ demo-chat: build ## Download SmolLM2-135M, chat with it on a node that cannot re
 demo-library: build ## Start three nodes, search Go's documentation privately, check their disks for the query
 	examples/library.sh
 
+.PHONY: demo-sealed
+demo-sealed: build ## Start three nodes, sell answers of a hidden model, screen against a hidden list, search the disks
+	examples/sealed.sh
+
 .PHONY: demo-network
 demo-network: build ## Start three nodes, pay one question on its proof while the leader dies, refund another
 	examples/network.sh
