@@ -214,5 +214,8 @@ func size(n int64) string {
 	if n < 1e6 {
 		return fmt.Sprintf("%d KB", (n+999)/1000)
 	}
+	if n >= 999.5e6 {
+		return fmt.Sprintf("%.3g GB", float64(n)/1e9)
+	}
 	return fmt.Sprintf("%.3g MB", float64(n)/1e6)
 }

@@ -47,8 +47,8 @@ func (s *search) sealedReport(c *client, f *fitted, d *draft) *Sealed {
 	case r.Linear:
 		r.Public, r.CopyAnswers = append(r.Public, "that the model is linear"), len(c.slots)+1
 	case s.network == nil:
-		r.Public = append(r.Public, fmt.Sprintf("%d leaves, each on at most %s", units,
-			some(len(f.layers[0].series)-1, "column")))
+		r.Public = append(r.Public, fmt.Sprintf("%d leaves, each on at most %d columns", units,
+			max(len(f.layers[0].series)-1, f.layers[0].table.rows+1)))
 		r.CopyAnswers = roughly(units)
 	default:
 		r.Public = append(r.Public, "layers of "+strings.Join(widths, ", ")+" units, and their degrees")

@@ -52,7 +52,7 @@ func (s *search) sealTrees(ctx context.Context, e *ensemble, t *table) (*draft, 
 		return nil, err
 	}
 	room := min(stepsMax, sealedCountsMax/period(e.leaves))
-	total := min(room, abi.VectorLengthMax/period(e.leaves))
+	total := min(room, sealedCountsMax/2/period(e.leaves))
 	if e.depth == 1 { // More inputs would let a seal allow more answers than a copy takes.
 		total = min(room, period(4*e.leaves))
 	}
@@ -248,27 +248,39 @@ func (f *sealedForest) sum(boxes []box, slots int) fittedLayer {
 // layers returns layers that each find as many leaves as one line of a recipe has room for, and the
 // layer that adds up their values. Matrices written as diagonals would show the splits.
 func (f *sealedForest) layers(boxes []box, slots, depth int) (out []fittedLayer) {
-	step := 2 * inside / float64(depth)
+	if perUnit(period(depth)) { // Such polynomials save a level, and let the compiler pack matrices.
+		depth = period(depth)
+	}
+	step, indicator := 2*inside/float64(depth), leafIndicator(depth)
 	scores := affineMap{offset: make([]float64, len(f.offset))}
-	for chunk := range slices.Chunk(boxes, abi.VectorLengthMax/period(slots)) {
-		atom := fmt.Sprint(leavesAtom, len(out))
-		count := matrix{atom: clientVector, rows: len(chunk)}.widened(slots)
-		values := matrix{atom: atom, rows: len(f.offset)}.widened(len(chunk))
-		offset := make([]float64, len(chunk))
-		for r, b := range chunk {
+	u := units{size: make(map[string][]float64), shift: make(map[string][]float64)}
+	count := (len(boxes)*period(slots)-1)/abi.VectorLengthMax + 1
+	for n := range count {
+		part := boxes[n*len(boxes)/count : (n+1)*len(boxes)/count]
+		l := fittedLayer{kind: stepCurve, out: fmt.Sprint(leavesAtom, n)}
+		wrong := matrix{atom: clientVector, rows: len(part)}.widened(slots)
+		values := matrix{atom: l.out, rows: len(f.offset)}.widened(len(part))
+		offset := make([]float64, len(part))
+		for r, b := range part {
 			offset[r] = inside - float64(step*float64(len(b.cells)))
 			for _, i := range slices.Sorted(maps.Keys(b.cells)) {
-				offset[r] += f.axes[i].addFunction(count.weights[r*slots:], b.cells[i], step)
+				offset[r] += f.axes[i].addFunction(wrong.weights[r*slots:], b.cells[i], step)
 			}
 			for k, v := range b.values {
-				values.weights[k*len(chunk)+r] = v
+				values.weights[k*len(part)+r] = v
 			}
 		}
-		scores.parts = append(scores.parts, values)
-		out = append(out, fittedLayer{
-			kind: stepCurve, out: atom, series: leafIndicator(depth),
-			arguments: []affineMap{{parts: []matrix{count}, offset: offset}},
-		})
+		p := &polynomials{
+			each: len(part), intervals: []interval{{half: 1}}, sizes: []float64{1},
+			series: grid{rows: 1, cols: depth + 1, v: indicator},
+		}
+		if !perUnit(depth) {
+			p.shared = indicator
+		}
+		u.curve(&l, affineMap{parts: []matrix{wrong}, offset: offset}, p)
+		out, scores.parts = append(out, l), append(scores.parts, values)
 	}
-	return append(out, fittedLayer{kind: stepScores, arguments: []affineMap{scores}})
+	return append(out, fittedLayer{
+		kind: stepScores, arguments: []affineMap{u.node(scores, []float64{1})},
+	})
 }
