@@ -26,11 +26,7 @@ const (
 
 // measureImport imports trained models, a row for each. One that is refused has its reason.
 func measureImport(ctx context.Context, b *bench, f *benchfile.Imports) error {
-	var files []string
-	for _, dir := range filepath.SplitList(os.Getenv(ModelsFolder)) {
-		found, _ := filepath.Glob(filepath.Join(dir, "*", "model.onnx")) // An invalid pattern finds none.
-		files = append(files, found...)
-	}
+	files := modelFiles()
 	if len(files) == 0 {
 		return fmt.Errorf("%s does not name a directory of models: each needs model.onnx and rows.csv",
 			ModelsFolder)
@@ -47,6 +43,16 @@ func measureImport(ctx context.Context, b *bench, f *benchfile.Imports) error {
 		f.Add(row)
 	}
 	return nil
+}
+
+// modelFiles returns the ONNX files of the models that [ModelsFolder] lists.
+func modelFiles() []string {
+	var files []string
+	for _, dir := range filepath.SplitList(os.Getenv(ModelsFolder)) {
+		found, _ := filepath.Glob(filepath.Join(dir, "*", "model.onnx")) // An invalid pattern finds none.
+		files = append(files, found...)
+	}
+	return files
 }
 
 // importModel makes a Brain of one model, and measures a run of its Plan.

@@ -70,6 +70,10 @@ const proofRatio = 1.3
 // keyBudget returns the fewest rotation keys whose proof is within [proofRatio] of that without a
 // budget, or 0 if no key can be saved.
 func keyBudget(ctx context.Context, d *draft) (int, error) {
+	// The packed matrices of large sealed trees need most of their keys, and take seconds to compile.
+	if d.manifest.IsSealed() && len(d.model) > largeModel {
+		return 0, nil
+	}
 	free, err := preview(ctx, d, 0)
 	if err != nil {
 		return 0, err

@@ -3,6 +3,7 @@ package importer
 import (
 	"context"
 	"os"
+	"testing"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
@@ -91,3 +92,36 @@ func (d *Draft) Manifest() *abi.Manifest { return d.draft.manifest }
 
 // Source returns the draft's recipe and weights.
 func (d *Draft) Source() string { return d.draft.recipe.Text() + string(d.draft.model) }
+
+// Asker is [Draft.Ask] for many requests.
+func (d *Draft) Asker(t *testing.T) func(request string) (hostcall.Answer, error) {
+	t.Helper()
+	w, err := newTwin(d.draft)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return func(request string) (hostcall.Answer, error) {
+		results, err := w.results([]byte(request))
+		if err != nil {
+			return hostcall.Answer{}, err
+		}
+		return w.decode(results)
+	}
+}
+
+// Range returns the range of a column as the module states it.
+func (d *Draft) Range(column string) (low, high float64) {
+	in := d.draft.about.Languages["en"].Inputs[column]
+	return *in.Min, *in.Max
+}
+
+// Parts returns the files that go into the module, and the weights.
+func (d *Draft) Parts(t *testing.T) (public, secret string) {
+	t.Helper()
+	files, err := d.draft.files()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(files["recipe.txt"]) + string(files[manifestFile]) + string(files[aboutFile]),
+		string(files[modelFile])
+}

@@ -56,7 +56,11 @@ func (s *search) lowerNetwork(ctx context.Context, m *mapper, v *view, t *table)
 	if err != nil {
 		return nil, err
 	}
-	e.bound(s.domain)
+	if e.bound(s.domain); s.domain != nil {
+		if s.corners, s.atCorners, err = e.corners(known); err != nil {
+			return nil, err
+		}
+	}
 	good, short, err := s.candidates(ctx, e)
 	if err != nil {
 		return nil, err

@@ -103,11 +103,13 @@ func price(ctx context.Context, d *draft) (deployment, error) {
 	})
 }
 
+// largeModel is the size in bytes above which a model's Plans take much time and memory.
+const largeModel = 4 << 20
+
 // collect frees the Plans of a large draft that are no longer used. Otherwise the next Plan would
 // be allocated beside them.
 func (d *draft) collect() {
-	const large = 4 << 20
-	if len(d.model) > large {
+	if len(d.model) > largeModel {
 		runtime.GC()
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/internal/learn"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 )
 
@@ -259,4 +260,32 @@ func (f *fitted) checkBounds(d *domain) error {
 		}
 	}
 	return nil
+}
+
+// corners returns some vectors whose numbers are at random ends of their ranges, and the model's
+// scores for them. Their other slots are those of the rows.
+func (e *examples) corners(rows grid) (x, scores grid, err error) {
+	random := learn.NewRandom(1)
+	x = newGrid(batchRows, rows.cols)
+	for r := range x.rows {
+		row := x.row(r)
+		copy(row, rows.row(r%rows.rows))
+		for i, s := range e.domain.client.slots {
+			switch ends := e.domain.spans[i]; {
+			case s.kind == slotSquare:
+				row[i] = row[s.of] * row[s.of]
+			case s.kind == slotEmpty:
+				row[i] = 0
+			case s.kind == slotNumber:
+				row[i] = [2]float64{ends.low, ends.high}[random.Uint64()%2]
+			}
+		}
+	}
+	atoms := (*sphere)(nil).atoms(x)
+	for atom, p := range e.products {
+		atoms[atom] = newGrid(x.rows, p.rows)
+		atoms[atom].addMatrix(x, p)
+	}
+	scores, err = e.exact(atoms)
+	return x, scores, err
 }

@@ -91,9 +91,8 @@ func (g *function) at(v cell) float64 {
 
 // scan is a function of a number, sampled over the column's range.
 type scan struct {
-	of func(cell) float64
-	x  []float32
-	y  []float64
+	x []float32
+	y []float64
 }
 
 // scan samples a function on an even grid, and at the numbers of the rows. It skips a sentinel.
@@ -107,33 +106,13 @@ func (a *axis) scan(of func(cell) float64) *scan {
 		x = append(x, float32(code))
 	}
 	slices.Sort(x)
-	s := &scan{of: of}
+	s := &scan{}
 	for _, v := range slices.Compact(x) {
 		if y := of(cell{number: float64(v)}); finite(y) && v != float32(a.col.missingNumber()) {
 			s.x, s.y = append(s.x, v), append(s.y, y)
 		}
 	}
 	return s
-}
-
-// crossings returns the numbers above which the function passes a level.
-func (s *scan) crossings(level, weight float64) (out []threshold) {
-	for i := 1; i < len(s.x); i++ {
-		above := s.y[i] > level
-		if above == (s.y[i-1] > level) {
-			continue
-		}
-		low, high := s.x[i-1], s.x[i]
-		for range 24 {
-			if middle := low/2 + high/2; s.of(cell{number: float64(middle)}) > level == above {
-				high = middle
-			} else {
-				low = middle
-			}
-		}
-		out = append(out, threshold{low, weight})
-	}
-	return out
 }
 
 // line returns the slope and the offset of the function if it is affine.
@@ -233,7 +212,6 @@ func (s *search) conceal(t *table) error {
 	var stepped []*axis
 	for _, a := range axes {
 		if !r.addAffine(c, a, hidden[a]) {
-			a.askLevels(hidden[a])
 			stepped = append(stepped, a)
 		}
 	}
@@ -255,21 +233,6 @@ func (s *search) conceal(t *table) error {
 	r.apply(s.network)
 	c.send(r.to)
 	return nil
-}
-
-// askLevels asks for thresholds at which the functions pass evenly spaced levels.
-func (a *axis) askLevels(hidden []hiddenSlot) {
-	const levels = 32
-	for _, h := range hidden {
-		if h.scan == nil || len(h.scan.y) == 0 {
-			continue
-		}
-		low, high := slices.Min(h.scan.y), slices.Max(h.scan.y)
-		for i := range levels {
-			level := low + float64((high-low)*(float64(i)+0.5)/levels)
-			a.asked = append(a.asked, h.scan.crossings(level, 1)...)
-		}
-	}
 }
 
 // rewriting expresses each slot of the client's vector as an affine function of a new vector.

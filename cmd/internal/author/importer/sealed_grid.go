@@ -8,8 +8,10 @@ import (
 
 // The client of a sealed Brain must not know the model's thresholds. It compares a number with all
 // points of a grid of round numbers instead, and so tells the node in which cell the number lies.
-// Any function of the cell is linear in those comparisons, so the thresholds become weights. The
-// grids are a fixed family; the thresholds decide only how fine the grid of each column is.
+// Any function of the cell is linear in those comparisons, so the thresholds become weights.
+//
+// The choice of a grid ignores where the thresholds lie within a column's range: a grid that suits
+// them would point to them. It follows from the rows, and from how much the column matters.
 
 // axis divides the values of one column into cells: its categories, or the intervals between the
 // edges of a grid and, last, a missing number.
@@ -24,20 +26,16 @@ type axis struct {
 	// are multiples of resolution, unless that is 0.
 	values, distinct []float32
 	resolution       float64
-	// asked has the thresholds that the model needs on the column.
-	asked []threshold
+	// weight is the column's effect on the scores. below and above report that the model has a
+	// threshold beyond that end of the range.
+	weight       float64
+	below, above bool
 	// first is the index of the first slot.
 	first int
 }
 
-// threshold is a number at which a function of a column changes, with the size of the change.
-type threshold struct {
-	at     float32
-	weight float64
-}
-
 func newAxis(t *table, known []int, at int) *axis {
-	a := &axis{column: at, col: &t.client.columns[at]}
+	a := &axis{column: at, col: &t.client.columns[at], weight: 0x1p-20}
 	if !a.col.numeric() {
 		return a
 	}
@@ -143,36 +141,39 @@ func atMost(values []float32, v float32) int {
 	return sort.Search(len(values), func(i int) bool { return values[i] > v })
 }
 
-// mass estimates how many rows have a number of at most v, up to a constant. A value that occurs
-// once is spread out to its neighbour, so that the estimate also holds for other rows.
-func (a *axis) mass(v float32) float64 {
+// rank estimates how many different numbers are at most v, up to a constant. It interpolates
+// between those of the rows, and adds a uniform distribution over the range.
+func (a *axis) rank(v float32) float64 {
 	n := atMost(a.distinct, v)
-	mass := float64(atMost(a.values, v))
+	rank := float64(n)
 	if n > 0 && n < len(a.distinct) {
-		mass += (float64(v) - float64(a.distinct[n-1])) / float64(a.distinct[n]-a.distinct[n-1])
+		rank += (float64(v) - float64(a.distinct[n-1])) / float64(a.distinct[n]-a.distinct[n-1])
 	}
 	position := (float64(v) - a.col.low) / max(a.col.high-a.col.low, 0x1p-60)
-	const outsideWeight = 0.1
-	inside := min(max(position, 0), 1)
-	position = inside + float64(outsideWeight*min(max(position-inside, -1), 1))
-	return mass + float64(uniformWeight*float64(len(a.values)+1)*position)
+	return rank + float64(uniformWeight*float64(len(a.distinct)+1)*min(max(position, 0), 1))
 }
 
-// wrong estimates how many rows a grid puts on the wrong side of a threshold, times its weight.
+// wrong estimates how many rows a grid puts on the wrong side of a threshold that is distributed as
+// the column's different numbers are, times the weight as a power of two.
 func (a *axis) wrong(edges []float32) (sum float64) {
-	for _, t := range a.asked {
-		k, exact := slices.BinarySearch(edges, t.at)
+	for k := range len(edges) + 1 {
 		typical, only := a.typical(edges, k)
-		if exact || only {
+		if only {
 			continue
 		}
-		low, end := a.ends(edges, k)
-		if typical > t.at {
-			end = low
-		}
-		sum += float64(t.weight * math.Abs(a.mass(end)-a.mass(t.at)))
+		low, high := a.ends(edges, k)
+		different := a.rank(high) - a.rank(low)
+		// Rows that repeat the typical number are on the right side of every threshold.
+		repeated := a.repeats(low, high) - a.repeats(before(typical), typical)
+		sum += float64(different * (different + float64(repeated)))
 	}
-	return sum
+	return math.Ldexp(sum, shiftFor(a.weight)) / float64(len(a.distinct)+1)
+}
+
+// repeats returns how many rows above low and at most high repeat an earlier number.
+func (a *axis) repeats(low, high float32) int {
+	return atMost(a.values, high) - atMost(a.values, low) -
+		(atMost(a.distinct, high) - atMost(a.distinct, low))
 }
 
 // stepsMax bounds the comparisons of a request.
@@ -241,16 +242,12 @@ func (a *axis) grid(step, growth float64) []float32 {
 
 // outer returns a few points beyond each end of the column's range that a threshold lies beyond.
 func (a *axis) outer() (points []float64) {
-	var below, above bool
-	for _, t := range a.asked {
-		below, above = below || float64(t.at) < a.col.low, above || float64(t.at) > a.col.high
-	}
 	for _, steps := range []float64{1, 2, 4, 8, 16, 32} {
 		by := float64(steps * roundStep(a.col.high-a.col.low))
-		if below {
+		if a.below {
 			points = append(points, a.col.low-by)
 		}
-		if above {
+		if a.above {
 			points = append(points, a.col.high+by)
 		}
 	}

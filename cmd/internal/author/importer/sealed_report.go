@@ -17,6 +17,9 @@ type Sealed struct {
 	Bits       int `json:"bits"`
 	// Rounding is the most that rounding changes a score, such as a logit, in the score's unit.
 	Rounding float64 `json:"rounding"`
+	// Corners is the largest error of a network's scores at some corners of the columns' ranges, as a
+	// share of the largest score there. The polynomials are fitted to the rows, which lie far inside.
+	Corners float64 `json:"corners,omitempty"`
 	// Public lists the properties of the model that the module shows.
 	Public []string `json:"public"`
 	// Linear reports that the scores are linear in the client's vector. CopyAnswers is then enough to
@@ -33,6 +36,11 @@ func (s *search) sealedReport(c *client, f *fitted, d *draft) *Sealed {
 		Public:   c.publicParts(),
 	}
 	r.Numbers = r.Bits / r.AnswerBits
+	if largest := most(s.atCorners.v); largest > 0 && finite(largest) {
+		scores, _ := f.answers(s.corners)
+		addScaled(scores.v, -1, s.atCorners.v)
+		r.Corners = most(scores.v) / largest
+	}
 	units, weights := 0, 0
 	var widths []string
 	for i, l := range f.layers {
@@ -91,6 +99,10 @@ func (c *client) publicParts() []string {
 
 // text writes the lines of a report that only a sealed Brain has.
 func (r *Sealed) text(line func(label, format string, args ...any)) {
+	if r.Corners > 0 {
+		line("corners", "of the ranges, far from the rows: scores are off by up to %s of the largest",
+			percent(math.Ceil(1000*r.Corners)/1000))
+	}
 	line("public", "%s", strings.Join(r.Public, "; "))
 	line("an answer", "%s of %d bits; rounding changes a score by at most %s",
 		some(r.Numbers, "number"), r.AnswerBits, brief(r.Rounding))

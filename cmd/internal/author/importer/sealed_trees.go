@@ -107,7 +107,6 @@ func (s *search) draftBoxes(
 func (s *search) newSealedForest(e *ensemble, t *table) (*sealedForest, error) {
 	f := &sealedForest{ensemble: e, functions: make(map[int]*function), axisOf: make(map[int]int)}
 	var axes []*axis
-	scans := make(map[int]*scan)
 	for at := range t.client.columns {
 		reaches, tested := e.reaches[feature{column: at}]
 		if !tested {
@@ -122,19 +121,15 @@ func (s *search) newSealedForest(e *ensemble, t *table) (*sealedForest, error) {
 			i, axes = len(axes), append(axes, newAxis(t, s.known, g.source))
 			axes[i].reached = reaches
 		}
-		if f.functions[at], f.axisOf[at] = g, i; g.calculator != nil && axes[i].col.numeric() {
-			scans[at] = axes[i].scan(g.at)
-		}
+		f.functions[at], f.axisOf[at] = g, i
 	}
 	for _, nodes := range e.trees {
 		nodes.weigh(0, 1, func(q *question, weight float64) {
 			a := axes[f.axisOf[q.column]]
-			for _, edge := range q.thresholds {
-				if scan := scans[q.column]; scan != nil {
-					a.asked = append(a.asked, scan.crossings(float64(edge), weight)...)
-				} else {
-					a.asked = append(a.asked, threshold{edge, weight})
-				}
+			a.weight += weight
+			if a.column == q.column && len(q.thresholds) > 0 {
+				a.below = a.below || float64(q.thresholds[0]) < a.col.low
+				a.above = a.above || float64(slices.Max(q.thresholds)) > a.col.high
 			}
 		})
 	}

@@ -28,8 +28,10 @@ type search struct {
 	x       grid
 	known   []int
 	options Options
-	// domain is nil unless the model is a sealed network.
-	domain *domain
+	// domain is nil unless the model is a sealed network. If that has hidden layers, corners has some
+	// corners of the domain, and atCorners the model's scores for them.
+	domain             *domain
+	corners, atCorners grid
 	tried  []Tried
 }
 

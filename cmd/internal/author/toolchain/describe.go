@@ -36,7 +36,7 @@ func Describe(m *abi.Manifest, words about.Words) (string, error) {
 		describeKeys(&b, f, words.Inputs)
 	}
 	line("answers", describeAnswer(m, words))
-	if m.NeedsRerun() {
+	if m.NeedsRerun() && !m.IsSealed() {
 		line("check", rerunText)
 	}
 	line("example", string(example))

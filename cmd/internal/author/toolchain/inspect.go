@@ -82,10 +82,15 @@ func (f *Facts) Text() string {
 
 // describeVectors lists the request, vectors and model of a Brain that records Programs.
 func describeVectors(line func(label, format string, args ...any), m *abi.Manifest) {
-	if m.NeedsRerun() {
+	switch {
+	case m.IsSealed():
+		line("parameters", "%s", m.Params)
+		line("sealed", "members keep the model, and round each number to %d bits",
+			m.Model.Sealed.AnswerBits)
+	case m.NeedsRerun():
 		line("parameters", "%s", m.Params)
 		line("check", rerunText)
-	} else {
+	default:
 		line("parameters", "%s, tolerance 2^-%d of the bound", m.Params, m.ToleranceBits)
 	}
 	for _, x := range m.Request {

@@ -1,0 +1,37 @@
+package abi_test
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/cerberus-host/cerberus/abi"
+)
+
+func TestSealedManifest(t *testing.T) {
+	for want, change := range map[string]func(m *abi.Manifest){
+		"":                func(*abi.Manifest) {},
+		"is 7, outside":   func(m *abi.Manifest) { m.Model.Sealed.AnswerBits = 7 },
+		"is 17, outside":  func(m *abi.Manifest) { m.Model.Sealed.AnswerBits = 17 },
+		"32 random bytes": func(m *abi.Manifest) { m.Model.Bytes-- },
+		"public fields":   func(m *abi.Manifest) { m.Request[0].Public = true },
+		"loss_bits":       func(m *abi.Manifest) { m.LossBits, m.Inputs[0].Calibration = 8, "w" },
+		"language Brain": func(m *abi.Manifest) {
+			*m = *chatManifest()
+			m.Model.Sealed = &abi.Sealed{AnswerBits: 12}
+		},
+	} {
+		m := sampleManifest(t)
+		m.Request = m.Request[3:]
+		m.Inputs = []abi.Input{{Name: "v", Packing: abi.PackSlots, Length: 3, Bound: 1}}
+		m.Answer = abi.Answer{Labels: []string{"ill", "well"}}
+		m.Model.Bytes += abi.SealedRandomBytes
+		m.Model.Sealed = &abi.Sealed{AnswerBits: 12}
+		change(m)
+		parsed, err := abi.ParseManifest(canonical(t, m))
+		if want == "" && (err != nil || !parsed.IsSealed()) ||
+			want != "" && (!errors.Is(err, abi.ErrManifest) || !strings.Contains(err.Error(), want)) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+}
