@@ -48,7 +48,8 @@ Some areas have further options or requirements:
              million entries, most of them random fillers. --large adds ten
              million, which takes 3 GB of memory. $CERBERUS_SANCTIONS, a
              directory with the US Treasury's sdn.csv and alt.csv, adds the
-             names that the rule alike finds.
+             names that the rule alike finds. $CERBERUS_MODELS adds the models
+             of the area import as sealed Brains.
   squeeze    --block adds the benchmark plugins/block, which needs Go, the
              cerberus source, 8 GB of memory and several minutes.`
 

@@ -21,5 +21,8 @@ func measureSealed(ctx context.Context, b *bench, f *benchfile.File) error {
 			return err
 		}
 	}
-	return b.measureAlike(ctx, f)
+	if err := b.measureAlike(ctx, f); err != nil {
+		return err
+	}
+	return b.measureSealedBrains(ctx, f)
 }

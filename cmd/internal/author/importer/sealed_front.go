@@ -230,6 +230,11 @@ func (s *search) conceal(t *table) error {
 			}
 		}
 	}
+	if slices.ContainsFunc(r.to, func(s slot) bool { return s.kind == slotStep }) {
+		s.judge.notes = append(s.judge.notes, fmt.Sprintf("the first steps (%s) have trained "+
+			"parameters, so the node computes them on the grid, with one value for each cell",
+			list(c.front.operators)))
+	}
 	r.apply(s.network)
 	c.send(r.to)
 	return nil

@@ -255,10 +255,15 @@ var plantedModels = map[string]struct {
 	},
 	"calibration": {
 		func(p *plane, x float32) string {
-			score := p.dense("X", []float32{2, 3}, 1)
-			odds := p.op("Exp", p.op("Add", p.op("Mul", -2.0, score), float64(x)))
-			return p.op("Div", 1.0, p.op("Add", 1.0, odds))
-		}, true, false,
+			scores := p.dense("X", []float32{1, 1, -1, 1}, 0, 0.5)
+			member := func(at int64) string {
+				score := p.op("ArrayFeatureExtractor", scores, []int64{at})
+				odds := p.op("Exp", p.op("Add", p.op("Mul", -2.0, score), float64(x)))
+				second := p.op("Div", 1.0, p.op("Add", 1.0, odds))
+				return p.op("Concat", p.op("Sub", 1.0, second), second, integer("axis", 1))
+			}
+			return p.op("Div", p.op("Sum", member(0), member(1)), 2.0)
+		}, true, true,
 	},
 }
 
@@ -282,7 +287,11 @@ func TestSealedSecrets(t *testing.T) {
 				return d, public, secret
 			}
 			d, public, secret := parts(1.2345, true)
-			_, otherPublic, otherSecret := parts(1.4567, true)
+			other := float32(1.3012)
+			if name == "stump" { // Its grid is coarser.
+				other = 1.4567
+			}
+			_, otherPublic, otherSecret := parts(other, true)
 			if name == "leaf" { // The mean of the leaves is an offset, which is public.
 				public, otherPublic = withoutLine(public, "plus "), withoutLine(otherPublic, "plus ")
 			}
@@ -290,12 +299,12 @@ func TestSealedSecrets(t *testing.T) {
 				t.Errorf("the module depends on the parameter, or the model does not:\n%s\n%s", public,
 					otherPublic)
 			}
-			if d.Sealed.Linear != c.linear {
-				t.Errorf("%+v", d.Sealed)
+			if d.Sealed.Linear != c.linear || d.All.Share < 0.9 {
+				t.Error(d.Text())
 			}
 			if c.public {
 				_, public, _ = parts(1.2345, false)
-				if _, other, _ := parts(1.4567, false); public == other {
+				if _, otherPublic, _ = parts(other, false); public == otherPublic {
 					t.Error("a public module hides the parameter too")
 				}
 			}

@@ -32,7 +32,7 @@ type search struct {
 	// corners of the domain, and atCorners the model's scores for them.
 	domain             *domain
 	corners, atCorners grid
-	tried  []Tried
+	tried              []Tried
 }
 
 // candidate is a fitted network, and its agreement with the model on the known rows.
