@@ -20,7 +20,7 @@ const (
 	// stripBytes is about how much of the table one core computes the hint of at once, in five times
 	// as much memory. stripsMax bounds the strips in memory.
 	stripBytes = 16 << 20
-	stripsMax  = 4
+	stripsMax  = 2
 )
 
 // NewTable returns the table from which a node answers private fetches. It returns [ErrFormat] if
