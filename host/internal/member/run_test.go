@@ -17,10 +17,13 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/native"
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/identity"
+	"github.com/cerberus-host/cerberus/host/miner/worker"
 	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/internal/blind"
 	"github.com/cerberus-host/cerberus/internal/blind/blindtest"
+	"github.com/cerberus-host/cerberus/internal/face"
 	"github.com/cerberus-host/cerberus/internal/seal"
+	"github.com/cerberus-host/cerberus/proofs/attest"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -155,7 +158,9 @@ func TestRunAnswersOrSigns(t *testing.T) {
 			t.Errorf("score %d is %v, want %v", i, got[i], want)
 		}
 	}
-	req.SignatureOnly = true
+	// An input that was uploaded is the same question as one that the call holds.
+	w.blobs.put(req.GetInputs()[0].GetData())
+	req.SignatureOnly, req.Inputs[0].Data = true, nil
 	second := must(w.run(1, s, req))
 	if len(second.GetAnswer()) > 0 {
 		t.Error("the second member returned the answer")
@@ -256,6 +261,18 @@ func TestRunRefusesHostileQuestions(t *testing.T) {
 		}
 	}
 	w.expectLeft(w.members[0], s, alice(), 1)
+}
+
+// TestRunNeedsInputsInOrder swaps the names of two inputs. That question would have another answer,
+// but the same digest, and would be free as a repetition.
+func TestRunNeedsInputsInOrder(t *testing.T) {
+	b := &sealedBrain{face: &face.Face{
+		Inputs: []fhe.PlanInput{{Name: "a"}, {Name: "b"}}, Keys: fhe.KeyNeed{Relin: true},
+	}}
+	task := worker.Task{Inputs: []attest.NamedDigest{{Name: "b"}, {Name: "a"}}}
+	if err := b.check(new(blind.Question), task); reasonOf(err) != api.InputMismatch {
+		t.Errorf("got %v", err)
+	}
 }
 
 // TestRunFailuresLookAlike has a member refuse Brains for different reasons, while the model is both

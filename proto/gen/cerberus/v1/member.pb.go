@@ -643,9 +643,7 @@ type RunResponse struct {
 	// The node's signature of seal, inputs, key set and the answer's digest.
 	Signature []byte `protobuf:"bytes,2,opt,name=signature,proto3" json:"signature,omitempty"`
 	// The questions that remain of the caller's share at this member.
-	Left uint64 `protobuf:"varint,3,opt,name=left,proto3" json:"left,omitempty"`
-	// How long the run took, in microseconds.
-	ExecuteUs     int64 `protobuf:"varint,4,opt,name=execute_us,json=executeUs,proto3" json:"execute_us,omitempty"`
+	Left          uint64 `protobuf:"varint,3,opt,name=left,proto3" json:"left,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -701,13 +699,6 @@ func (x *RunResponse) GetLeft() uint64 {
 	return 0
 }
 
-func (x *RunResponse) GetExecuteUs() int64 {
-	if x != nil {
-		return x.ExecuteUs
-	}
-	return 0
-}
-
 var File_cerberus_v1_member_proto protoreflect.FileDescriptor
 
 const file_cerberus_v1_member_proto_rawDesc = "" +
@@ -753,13 +744,11 @@ const file_cerberus_v1_member_proto_rawDesc = "" +
 	"\x06inputs\x18\x03 \x03(\v2\x16.cerberus.v1.NamedBlobB\n" +
 	"\xbaH\a\x92\x01\x04\b\x01\x10\x10R\x06inputs\x12\x1d\n" +
 	"\x04zero\x18\x04 \x01(\fB\t\xbaH\x06z\x04\x18\x80\x80 R\x04zero\x12%\n" +
-	"\x0esignature_only\x18\x05 \x01(\bR\rsignatureOnly\"v\n" +
+	"\x0esignature_only\x18\x05 \x01(\bR\rsignatureOnly\"W\n" +
 	"\vRunResponse\x12\x16\n" +
 	"\x06answer\x18\x01 \x01(\fR\x06answer\x12\x1c\n" +
 	"\tsignature\x18\x02 \x01(\fR\tsignature\x12\x12\n" +
-	"\x04left\x18\x03 \x01(\x04R\x04left\x12\x1d\n" +
-	"\n" +
-	"execute_us\x18\x04 \x01(\x03R\texecuteUs2\x91\x03\n" +
+	"\x04left\x18\x03 \x01(\x04R\x04left2\x91\x03\n" +
 	"\rMemberService\x12X\n" +
 	"\fGetRecipient\x12 .cerberus.v1.GetRecipientRequest\x1a!.cerberus.v1.GetRecipientResponse\"\x03\x90\x02\x01\x12U\n" +
 	"\vConfirmSeal\x12\x1f.cerberus.v1.ConfirmSealRequest\x1a .cerberus.v1.ConfirmSealResponse\"\x03\x90\x02\x02\x12L\n" +
