@@ -46,8 +46,8 @@ type Result struct {
 	PublicArguments map[string]string `json:"public_arguments"`
 	Bytes           Bytes             `json:"bytes"`
 	Timings         Timings           `json:"timings_ms"`
-	// Precision is nil unless the Brain is sealed, or the answer was verified or rerun by the call that
-	// asked for it.
+	// Precision is nil unless the Brain is sealed, or the answer was verified or rerun by the call
+	// that asked for it.
 	Precision *Precision `json:"precision,omitempty"`
 	// Engine is what the node says it computed with, Gas what it says the task cost; it signed both
 	// if the attestation is verified.
@@ -84,9 +84,9 @@ type Result struct {
 //
 // A language Brain answers without a task and without a proof, as in [Language.Ask].
 //
-// A sealed Brain answers without a task, too. Its answer is decrypted only if two members have signed
-// it ([OpenOptions.OneNode]). Members that lie together can hide parts of the secret key in a score,
-// so never let them see an answer, and never ask again or stop asking because of one.
+// A sealed Brain answers without a task, too. Its answer is decrypted only if two members have
+// signed it ([OpenOptions.OneNode]). Members that lie together can hide parts of the secret key in
+// a score, so never let them see an answer, and never ask again or stop asking because of one.
 func (b *Brain) Ask(ctx context.Context, request []byte) (_ *Result, err error) {
 	defer b.client.closing(ctx, &err)
 	if b.language != nil {

@@ -41,8 +41,8 @@ type OpenOptions struct {
 	// Author, if not zero, requires the Brain to be sealed by this account. Otherwise the author of a
 	// sealed Brain is pinned at first use.
 	Author abi.Address
-	// OneNode accepts the answer of a sealed Brain on the word of one member. Otherwise a second member
-	// must sign the same answer, unless the seal has only one.
+	// OneNode accepts the answer of a sealed Brain on the word of one member. Otherwise a second
+	// member must sign the same answer, unless the seal has only one.
 	OneNode bool
 }
 

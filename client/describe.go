@@ -65,7 +65,7 @@ func (c *Client) Describe(ctx context.Context, ref string) (_ *Description, err 
 		price: found.GetBrain().GetPrice(), usual: usualOf(found),
 	}
 	if s != nil {
-		b.sealed = &sealedBrain{seal: s}
+		b.sealed = new(sealedBrain)
 	}
 	if len(found.GetManifest()) > 0 {
 		// First, so that whoever opens the Brain meanwhile finds it.

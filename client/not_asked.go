@@ -9,12 +9,12 @@ import (
 )
 
 // ErrNotAsked is returned, beside the cause, when the members of a seal gave no answer that can be
-// trusted: the seal has expired or was changed, a member is absent or lies, or the quota is used up.
-// Nothing was decrypted.
+// trusted: the seal has expired or was changed, a member is absent or lies, or the quota is used
+// up. Nothing was decrypted.
 var ErrNotAsked = errors.New("not asked")
 
-// ProblemNotAsked is the [Problem] of [ErrNotAsked], unless the cause has a more specific one. Values:
-// seal; reason, one of docs/ERRORS.md or "verification_failed"; message.
+// ProblemNotAsked is the [Problem] of [ErrNotAsked], unless the cause has a more specific one.
+// Values: seal; reason, one of docs/ERRORS.md or "verification_failed"; message.
 const ProblemNotAsked = "not_asked"
 
 // notAsked marks the error of a question to a seal, unless the caller has given up.

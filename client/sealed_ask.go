@@ -76,13 +76,12 @@ func (b *Brain) exchangeSealed(
 ) (*sealedQuestion, *blind.Answer, error) {
 	ctx, end := traceQuestion(ctx, "ask")
 	defer end()
-	m := b.client.newMembers(b.sealed.seal, b.payment, b.signed)
-	defer func() { r.Cost = m.hangUp(ctx) }()
-	// No key is made and no quota is spent for an answer that could not be confirmed.
-	err := m.reach(ctx, 1)
-	if err == nil && !b.sealed.oneNode {
-		err = b.withoutSecond(m.reach(ctx, 2))
+	m, err := b.reachMembers(ctx)
+	if (refusedFor(err, sealReplaced) || refusedFor(err, sealExpired)) && b.renewSeal(ctx, m.record) {
+		m.hangUp(ctx)
+		m, err = b.reachMembers(ctx)
 	}
+	defer func() { r.Cost = m.hangUp(ctx) }()
 	if err != nil {
 		return nil, nil, notAsked(ctx, b.name, err)
 	}
@@ -115,14 +114,14 @@ func (b *Brain) signedAnswer(
 		return nil, err
 	}
 	watch.lap(&r.Timings.Execute)
-	statement := q.Statement(b.sealed.seal.signed.Digest(), resp.GetAnswer())
+	statement := q.Statement(m.record.Digest(), resp.GetAnswer())
 	answer, err := b.sealed.scheme.Parse(resp.GetAnswer())
 	if err != nil || !signedBy(first, statement, resp.GetSignature()) {
 		return nil, fmt.Errorf("%w: the answer of member %s is malformed or lacks its signature; tell "+
 			"the author of %s", ErrVerification, first, b.name)
 	}
 	r.Attestation = Attestation{State: AttestationMembers, Members: 1}
-	if b.sealed.oneNode {
+	if !b.needsSecond(m) {
 		return answer, nil
 	}
 	b.client.event(ctx, Event{Phase: "verify"})
@@ -135,21 +134,31 @@ func (b *Brain) signedAnswer(
 		return nil, fmt.Errorf("no second member signed the answer: %w", err)
 	}
 	if !signedBy(second, statement, resp.GetSignature()) {
-		return nil, fmt.Errorf("%w: members %s and %s did not sign the same answer; tell the author of %s",
-			ErrVerification, first, second, b.name)
+		return nil, fmt.Errorf("%w: members %s and %s did not sign the same answer; tell the "+
+			"author of %s", ErrVerification, first, second, b.name)
 	}
 	watch.lap(&r.Timings.Attest)
 	r.Attestation.Members++
 	return answer, nil
 }
 
-// withoutSecond explains why no second member can be reached. It returns nil for nil.
-func (b *Brain) withoutSecond(cause error) error {
-	if cause == nil {
-		return nil
+// reachMembers connects to as many members as an answer needs, so that no key is made and no quota
+// is spent in vain. The caller must hang up, also after an error.
+func (b *Brain) reachMembers(ctx context.Context) (*members, error) {
+	m := b.client.newMembers(b.sealed.seal.Load(), b.payment, b.signed)
+	if err := m.reach(ctx, 1); err != nil || !b.needsSecond(m) {
+		return m, err
 	}
-	return explain(fmt.Errorf("no second member can sign the answer (--one-node trusts one member "+
-		"alone): %w", cause), ProblemOneNode, "seal", b.name, "reason", notAskedReason(cause))
+	if err := m.reach(ctx, 2); err != nil {
+		return m, explain(fmt.Errorf("no second member can sign the answer (--one-node trusts one "+
+			"member alone): %w", err), ProblemOneNode, "seal", b.name, "reason", notAskedReason(err))
+	}
+	return m, nil
+}
+
+// needsSecond reports whether a second member must sign an answer.
+func (b *Brain) needsSecond(m *members) bool {
+	return !b.sealed.oneNode && len(m.record.Members) > 1
 }
 
 // encryptSealed encrypts a request and uploads the keys, and the inputs if no call can hold them.

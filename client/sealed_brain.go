@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
@@ -16,14 +17,15 @@ import (
 // sealedKeyLabel separates the names of the keys for sealed Brains from every other digest.
 const sealedKeyLabel = "cerberus client sealed key name v1"
 
-// sealedBrain is what a [Brain] has instead of a model and Plans if it is sealed.
+// sealedBrain is what a [Brain] has instead of a model and Plans if it is sealed. It is empty in a
+// [Description].
 type sealedBrain struct {
-	seal *Seal
-	// oneNode is set if the answer of one member suffices.
+	// seal is the newest known seal of the same author and module.
+	seal atomic.Pointer[Seal]
+	// oneNode is that of [OpenOptions].
 	oneNode bool
-	// face and scheme are nil in a [Description].
-	face   *face.Face
-	scheme *blind.Scheme
+	face    *face.Face
+	scheme  *blind.Scheme
 }
 
 // Sealed reports whether the Brain's model stays with the members of a seal. Such a Brain answers
@@ -67,7 +69,8 @@ func (c *Client) findAny(
 
 // openSealed finishes [Client.Open] for the Brain of a seal.
 func (b *Brain) openSealed(ctx context.Context, s *Seal, oneNode bool) (*Brain, error) {
-	b.sealed = &sealedBrain{seal: s, oneNode: oneNode || len(s.Members) == 1}
+	b.sealed = &sealedBrain{oneNode: oneNode}
+	b.sealed.seal.Store(s)
 	if b.attest != AttestDefault {
 		return nil, b.unlessSealed("a proof or a rerun needs the model, so its members sign the answer " +
 			"instead; ask without --attest")
@@ -84,6 +87,17 @@ func (b *Brain) openSealed(ctx context.Context, s *Seal, oneNode bool) (*Brain, 
 		return nil, err
 	}
 	return b, nil
+}
+
+// renewSeal takes over a newer seal of the same author and module, and reports whether it did.
+// Authors replace a seal whenever they extend it or change a quota.
+func (b *Brain) renewSeal(ctx context.Context, old *seal.Signed) bool {
+	s, err := b.client.Seal(ctx, old.Name, SealOptions{Author: old.Author})
+	if err != nil || s.Serial <= old.Serial || s.Kind != SealBrain || s.Subject != old.Subject {
+		return false
+	}
+	b.sealed.seal.Store(s)
+	return true
 }
 
 // unlessSealed returns a usage error with the given reason if the Brain is sealed.

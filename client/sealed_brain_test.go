@@ -67,6 +67,7 @@ func TestSealedBrain(t *testing.T) {
 		{"needs two honest members", r.needsHonestMembers},
 		{"wild scores change no call", r.wildScoresChangeNoCall},
 		{"quota and pins", r.quotaAndPins},
+		{"has a price", r.hasPrice},
 		{"leaves no secret", r.leavesNoSecret},
 		{"absent member", r.absentMember},
 	} {
@@ -74,7 +75,9 @@ func TestSealedBrain(t *testing.T) {
 	}
 }
 
-func (*sealedRig) seal(t *testing.T, by *client.Client, b *blindtest.Brain, terms client.SealTerms) {
+func (*sealedRig) seal(
+	t *testing.T, by *client.Client, b *blindtest.Brain, terms client.SealTerms,
+) {
 	t.Helper()
 	if _, err := by.PublishSealedBrain(t.Context(), b.Module, b.Model, terms); err != nil {
 		t.Fatal(err)
@@ -99,17 +102,19 @@ func (r *sealedRig) answers(t *testing.T) {
 	score, _ := got.Answer.Get("score")
 	p := got.Precision
 	if got.Answer.Label != "yes" || math.Abs(score-math.Pi/4) > p.Numbers["score"] ||
-		math.Abs(p.Numbers["score"]-p.Scores) > 1e-9 || p.Scores > 0.01 || p.Label != client.LabelSettled {
+		math.Abs(p.Numbers["score"]-p.Scores) > 1e-9 || p.Scores > 0.01 ||
+		p.Label != client.LabelSettled {
 		t.Errorf("%+v with the precision %+v", got.Answer, p)
 	}
 	if got.Attestation.String() != "the word of 2 members" || got.Bytes.Keys == 0 ||
 		u.wire.count(runProcedure) != 2 {
 		t.Errorf("%+v after %d runs", got, u.wire.count(runProcedure))
 	}
-	if tie := ask(t, u, "risk", `{"x": 0}`); tie.Precision.Label != client.LabelOpen || tie.Bytes.Keys != 0 {
+	tie := ask(t, u, "risk", `{"x": 0}`)
+	if tie.Precision.Label != client.LabelOpen || tie.Bytes.Keys != 0 {
 		t.Errorf("a score of 0 has the precision %+v, and sent %+v", tie.Precision, tie.Bytes)
 	}
-	r.seal(t, r.author, r.brain,
+	r.seal(t, r.author, blindtest.New(t),
 		client.SealTerms{Name: "alone", Members: r.members[:1], Anybody: new(uint64(1))})
 	if a := ask(t, u, "alone", `{"x": 1}`).Attestation; a.String() != "the word of 1 member" {
 		t.Errorf("a seal with one member gives %v", a)
@@ -187,7 +192,7 @@ func (r *sealedRig) forge(t *testing.T, u *user, change func(answer []byte), lia
 		keys[key.Address()] = key
 	}
 	var answer []byte
-	u.wire.after[runProcedure] = changeAnswer(t, new(cerberusv1.RunResponse), func(resp *cerberusv1.RunResponse) {
+	lie := func(resp *cerberusv1.RunResponse) {
 		req := new(cerberusv1.RunRequest)
 		if err := proto.Unmarshal(u.wire.bodies[len(u.wire.bodies)-1], req); err != nil {
 			t.Error(err)
@@ -209,7 +214,8 @@ func (r *sealedRig) forge(t *testing.T, u *user, change func(answer []byte), lia
 		if resp.Signature = signature[:]; !req.GetSignatureOnly() {
 			resp.Answer = answer
 		}
-	})
+	}
+	u.wire.after[runProcedure] = changeAnswer(t, new(cerberusv1.RunResponse), lie)
 }
 
 // nudge changes the lowest bit of the first of an answer's four numbers of 12 bits.
@@ -238,8 +244,8 @@ func (r *sealedRig) needsHonestMembers(t *testing.T) {
 		}
 		c.lie(u)
 		got, err := b.Ask(client.WithEvents(t.Context(), h.tell), []byte(`{"x": 1}`))
-		if got != nil || !errors.Is(err, client.ErrNotAsked) || !errors.Is(err, client.ErrVerification) ||
-			h.has("decrypt") {
+		if got != nil || !errors.Is(err, client.ErrNotAsked) ||
+			!errors.Is(err, client.ErrVerification) || h.has("decrypt") {
 			t.Errorf("%s: %+v, %v", name, got, err)
 		}
 	}
@@ -295,6 +301,14 @@ func (r *sealedRig) quotaAndPins(t *testing.T) {
 	ask(t, u, "few", `{"x": 1}`)
 	notAsked(t, b, "quota_used_up")
 
+	// A Brain that is open follows new terms, but not another module.
+	terms.Allow[u.Address()] = 3
+	if _, err := r.author.SetSeal(ctx, "few", client.SealTerms{Allow: terms.Allow}); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := b.Ask(ctx, []byte(`{"x": 1}`)); err != nil {
+		t.Errorf("after the quota was raised: %v", err)
+	}
 	r.seal(t, r.author, blindtest.New(t), terms)
 	notAsked(t, b, "seal_replaced")
 	if _, err := u.Open(ctx, "few", client.OpenOptions{}); !errors.Is(err, client.ErrChanged) {
@@ -312,6 +326,41 @@ func (r *sealedRig) quotaAndPins(t *testing.T) {
 	}
 	if _, err := u.Open(ctx, "risk", client.OpenOptions{}); !errors.Is(err, client.ErrNotAsked) {
 		t.Errorf("a changed seal: %v", err)
+	}
+}
+
+// hasPrice asks by the Brain's number. The second member's signature costs nothing.
+func (r *sealedRig) hasPrice(t *testing.T) {
+	u, request := r.asker(t), []byte(`{"x": 1}`)
+	err := r.author.SetNetwork(t.Context(), &cerberusv1.Terms{
+		PaidOn: cerberusv1.PaidOn_PAID_ON_RESULT, MinerShare: 25, OwnerShare: 75,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.seal(t, r.author, blindtest.New(t), client.SealTerms{
+		Name: "sold", Members: r.members, Anybody: new(uint64(10)), Brain: 7, Price: "0.25",
+	})
+	payer := u.Address()
+	_, err = r.author.IssueUnits(t.Context(),
+		&cerberusv1.IssueUnitsRequest{To: payer[:], Amount: "1"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	b := u.open(t, "7")
+	if _, err := b.Ask(t.Context(), request); !errors.Is(err, client.ErrPrice) {
+		t.Errorf("without an agreed price: %v", err)
+	}
+	b, err = b.Paying(client.Payment{MaxPrice: "0.25", MaxTotal: "0.25"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	got, err := b.Ask(t.Context(), request)
+	if err != nil || got.Brain != "sold" || got.Price != "0.25" || got.Attestation.Members != 2 {
+		t.Fatalf("%+v, %v", got, err)
+	}
+	if _, err := b.Ask(t.Context(), request); !errors.Is(err, client.ErrPrice) {
+		t.Errorf("beyond the total: %v", err)
 	}
 }
 

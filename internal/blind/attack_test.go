@@ -71,14 +71,15 @@ func newAttacker(v *victim) *attacker {
 	raw := must(lattigo.GenerateSecret(p, source)).Bytes()
 	clear(raw[len(raw)-p.N()/4:])
 	a := &attacker{secret: must(lattigo.ParseSecret(p, raw))}
-	a.keys = must(lattigo.GenerateKeysFor(context.Background(), a.secret, plan.KeyNeed(), source, nil))
+	ctx := context.Background()
+	a.keys = must(lattigo.GenerateKeysFor(ctx, a.secret, plan.KeyNeed(), source, nil))
 	a.ones = must(lattigo.EncryptVector(a.secret, plan.Inputs[0], []float64{1, 1, 1, 1}, source))[0]
 	a.zero = must(v.parseZero(must(v.EncryptZero(a.secret, source))))
 	clear(a.zero.C[0].Limbs[0])
 	return a
 }
 
-// read decodes a polynomial as if it were the plaintext of the output o, at a multiple of its scale.
+// read decodes a polynomial as the plaintext of the output o, at a multiple of its scale.
 func (a *attacker) read(o fhe.PlanOutput, plaintext []uint64, gain uint64) []float64 {
 	o.Scale = o.Scale.MulInt(gain)
 	ct := fhe.Ciphertext{Packing: o.Packing, Length: o.Length, Period: o.Period, Scale: o.Scale}
@@ -127,14 +128,16 @@ func TestChosenKeysGetOnlyTheStatedBits(t *testing.T) {
 		a := newAttacker(v)
 		outputs, answer := v.ask(lattigo.New(), a, a.ones)
 		rotated := slices.Concat(v.weights[1:], v.weights[:1])
-		if d := distance(a.read(v.outputs[1].PlanOutput, outputs[1].C[0].Limbs[0], 1), rotated); d > 1e-7 {
+		got := a.read(v.outputs[1].PlanOutput, outputs[1].C[0].Limbs[0], 1)
+		if d := distance(got, rotated); d > 1e-7 {
 			t.Fatalf("the attack misses the weights of a plain output by %g", d)
 		}
 		if rest := len(answer) - 2*rns.PackedBytes(v.params.N(), v.params.Q(0)); 8*rest != 2*4*12 {
 			t.Fatalf("the answer has %d bits beside c1", 8*rest)
 		}
 		kept[i] = must(v.Parse(answer)).kept
-		if _, other := v.ask(must(native.New(native.Options{})), a, a.ones); !slices.Equal(answer, other) {
+		_, other := v.ask(must(native.New(native.Options{})), a, a.ones)
+		if !slices.Equal(answer, other) {
 			t.Error("the engines give different answers")
 		}
 	}

@@ -45,7 +45,9 @@ func scheme(params string, bits int, outputs ...fhe.PlanOutput) (*Scheme, error)
 }
 
 // encrypted returns a ciphertext of values that could be the output o.
-func encrypted(s *lattigo.SecretKey, o fhe.PlanOutput, values []float64, r *rand.ChaCha8) fhe.Ciphertext {
+func encrypted(
+	s *lattigo.SecretKey, o fhe.PlanOutput, values []float64, r *rand.ChaCha8,
+) fhe.Ciphertext {
 	in := fhe.PlanInput{
 		Packing: o.Packing, Length: o.Length, Period: o.Period, Bound: 8, Scale: o.Scale, Count: 1,
 	}
@@ -86,7 +88,8 @@ func TestOpenAgreesWithLattigo(t *testing.T) {
 	} {
 		o := shape("y", c.length, c.period)
 		s := must(scheme(c.params, c.bits, o))
-		b, secret := must(NewBlinder(s, [KeyBytes]byte{1})), must(lattigo.GenerateSecret(s.params, source))
+		b := must(NewBlinder(s, [KeyBytes]byte{1}))
+		secret := must(lattigo.GenerateSecret(s.params, source))
 		var worst, squares, simulated float64
 		for round := range 60 {
 			values := make([]float64, c.length)
@@ -214,7 +217,8 @@ func TestZeroMustBeSeeded(t *testing.T) {
 		"an output": outputs[0],
 	} {
 		q := &Question{Zero: zero}
-		if _, err := b.Blind(q, outputs); !errors.Is(err, ErrZero) || !errors.Is(b.CheckZero(q), ErrZero) {
+		_, err := b.Blind(q, outputs)
+		if !errors.Is(err, ErrZero) || !errors.Is(b.CheckZero(q), ErrZero) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -1,5 +1,5 @@
-// Package blind shortens the answers of a sealed Brain, so that they reveal a bounded number of bits
-// of its model, whatever keys and ciphertexts a client sends.
+// Package blind shortens the answers of a sealed Brain, so that they reveal a bounded number of
+// bits of its model, whatever keys and ciphertexts a client sends.
 //
 // With each question the client sends an encryption of zero (b, a) at level 0, where a is expanded
 // from a seed ([Scheme.EncryptZero]). For each output (c0, c1) a member ([Blinder.Blind])

@@ -57,7 +57,9 @@ type output struct {
 
 // New returns the Scheme that rounds a Plan's outputs to bits leading bits. The bounds of the
 // outputs are those that the manifest declares.
-func New(p *fhe.Params, outputs []fhe.PlanOutput, declared []abi.Output, bits int) (*Scheme, error) {
+func New(
+	p *fhe.Params, outputs []fhe.PlanOutput, declared []abi.Output, bits int,
+) (*Scheme, error) {
 	if bits < BitsMin || bits > BitsMax {
 		return nil, fmt.Errorf("%w: a number has %d to %d bits, not %d", ErrLength, BitsMin, BitsMax,
 			bits)

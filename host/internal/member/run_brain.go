@@ -92,7 +92,9 @@ type program struct {
 }
 
 // open reads the module of a seal and checks its face. It does not compile the model.
-func (r *runner) open(ctx context.Context, record *seal.Signed, model []byte) (*sealedBrain, error) {
+func (r *runner) open(
+	ctx context.Context, record *seal.Signed, model []byte,
+) (*sealedBrain, error) {
 	module, err := r.Blobs.ReadAll(record.Subject, abi.ModuleBytesMax)
 	if err != nil {
 		return nil, api.Refuse(api.HoldersAway, "", "this member cannot read the module: %v", err)
@@ -137,8 +139,8 @@ func (b *sealedBrain) program(ctx context.Context) (*program, error) {
 	return nil, b.fail(ctx, err)
 }
 
-// fail logs the kind of a failure for the operator, and returns the refusal that all failures share.
-// The text of err is dropped, because the compiler's errors quote weights.
+// fail logs the kind of a failure for the operator, and returns the refusal that all failures
+// share. The text of err is dropped, because the compiler's errors can quote weights.
 func (b *sealedBrain) fail(ctx context.Context, err error) error {
 	cause, lasting := "the module does not compile with its model", true
 	switch {
@@ -195,7 +197,9 @@ func (b *sealedBrain) compile(ctx context.Context) (*program, int64, error) {
 }
 
 // Variant implements [worker.Variants] with the one Plan that a sealed Brain has.
-func (p *program) Variant(context.Context, abi.Digest, abi.Args, abi.Digest) (*registry.Variant, error) {
+func (p *program) Variant(
+	context.Context, abi.Digest, abi.Args, abi.Digest,
+) (*registry.Variant, error) {
 	return p.variant, nil
 }
 

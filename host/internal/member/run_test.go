@@ -235,7 +235,9 @@ func TestRunRefusesHostileQuestions(t *testing.T) {
 		"no key set":      {keySet(nil), api.KeySetMismatch},
 		"short digest":    {keySet([]byte{1}), api.InvalidArgument},
 		"unknown key set": {keySet(bytes.Repeat([]byte{1}, 32)), api.UnknownBlob},
-		"other keys":      {keySet(w.keys(fhe.KeyNeed{Galois: []uint64{5}, Levels: 1})), api.KeySetMismatch},
+		"other keys": {
+			keySet(w.keys(fhe.KeyNeed{Galois: []uint64{5}, Levels: 1})), api.KeySetMismatch,
+		},
 		"more keys": {
 			keySet(w.keys(fhe.KeyNeed{Relin: true, Galois: []uint64{5}, Levels: f.Keys.Levels})),
 			api.KeySetMismatch,
@@ -243,11 +245,16 @@ func TestRunRefusesHostileQuestions(t *testing.T) {
 		"private key set": {keySet(w.blobs.put([]byte(private))), api.KeySetMismatch},
 		"private input":   {stored([]byte(private)), api.InputMismatch},
 		"zero as input":   {stored(w.question().GetZero()), api.InputMismatch},
-		"other data":      {func(r *request) { r.Inputs[0].Data = w.question().Inputs[0].Data }, api.DigestMismatch},
-		"other name":      {func(r *request) { r.Inputs[0].Name = "z" }, api.InputMismatch},
-		"input twice":     {func(r *request) { r.Inputs = append(r.Inputs, r.Inputs[0]) }, api.InputMismatch},
-		"no input":        {func(r *request) { r.Inputs = nil }, api.InputMismatch},
-		"no zero":         {func(r *request) { r.Zero = nil }, api.InputMismatch},
+		"other data": {
+			func(r *request) { r.Inputs[0].Data = w.question().GetInputs()[0].GetData() },
+			api.DigestMismatch,
+		},
+		"other name": {func(r *request) { r.Inputs[0].Name = "z" }, api.InputMismatch},
+		"input twice": {
+			func(r *request) { r.Inputs = append(r.Inputs, r.GetInputs()[0]) }, api.InputMismatch,
+		},
+		"no input": {func(r *request) { r.Inputs = nil }, api.InputMismatch},
+		"no zero":  {func(r *request) { r.Zero = nil }, api.InputMismatch},
 		"unseeded zero": {func(r *request) {
 			cts := must(fhe.ParseCiphertexts(f.Params, r.GetZero()))
 			cts[0].Seeded = false
@@ -275,8 +282,8 @@ func TestRunNeedsInputsInOrder(t *testing.T) {
 	}
 }
 
-// TestRunFailuresLookAlike has a member refuse Brains for different reasons, while the model is both
-// in another seal and among the cluster's blobs.
+// TestRunFailuresLookAlike has a member refuse Brains for different reasons, while the model is
+// both in another seal and among the cluster's blobs.
 func TestRunFailuresLookAlike(t *testing.T) {
 	w := newBrainWorld(t)
 	w.blobs.put(w.brain.Model)
@@ -304,7 +311,8 @@ func TestRunFailuresLookAlike(t *testing.T) {
 		t.Errorf("without memory: %v", err)
 	}
 	for line := range strings.Lines(w.log.String()) {
-		if _, cause, _ := strings.Cut(line, "cause="); cause == "" || strings.ContainsAny(cause, "0123456789") {
+		_, cause, _ := strings.Cut(line, "cause=")
+		if cause == "" || strings.ContainsAny(cause, "0123456789") {
 			t.Errorf("the log has %s", line)
 		}
 	}

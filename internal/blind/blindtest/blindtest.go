@@ -31,8 +31,8 @@ type Brain struct {
 	Face          *face.Face
 }
 
-// New returns the Brain with a new model secret. Each change is applied to the manifest and the face
-// after they were made, and before they are attached to the module.
+// New returns the Brain with a new model secret. Each change is applied to the manifest and the
+// face before they are attached to the module.
 func New(tb testing.TB, changes ...func(*Brain)) *Brain {
 	tb.Helper()
 	b := new(Brain)
