@@ -30,10 +30,9 @@
 // # Caveats
 //
 // The Brain depends only on the input files and the options, apart from the random bytes that end
-// a sealed model, and contains no row of the table. A
-// number derived from the rows is a bound with a margin or an aggregate of many rows, except that a
-// column of integers that differ by less than 10 has its exact range. That is no guarantee of
-// differential privacy.
+// a sealed model, and contains no row of the table. A number derived from the rows is a bound with
+// a margin or an aggregate of many rows, except that a column of integers that differ by less than
+// 10 has its exact range. That is no guarantee of differential privacy.
 //
 // The report is written to the Brain's directory too. It has measured times, and its notes and
 // errors can quote single cells of the table.

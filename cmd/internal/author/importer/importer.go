@@ -205,10 +205,10 @@ type draft struct {
 	rounding *blind.Scheme
 }
 
-// mixed returns the scores after the part of an ending that the node computes.
+// mixed returns the one score that an ending makes of several.
 func (a affineMap) mixed(e ending) affineMap {
 	if e.mix == nil {
-		return a.folding(e.folded)
+		return a
 	}
 	out := affineMap{offset: []float64{e.plus}}
 	for r, by := range e.mix {

@@ -37,55 +37,38 @@ func (o Options) checkSealed() error {
 	return nil
 }
 
-// prepareSealed refuses a model whose ending or ranges rule out a seal. It moves the affine steps
-// that begin the ending, such as those of a sigmoid calibration, from the client to the node.
-func (v *view) prepareSealed(j *judge, o Options) error {
+// checkSealed refuses a model whose ranges or last steps rule out a seal. The affine step of a
+// sigmoid calibration is not among those, because it is part of the last weights.
+func (v *view) checkSealed(o Options) error {
 	if o.Outside == OutsideWarn && len(forests(v.model, v.ending.scores)) == 0 {
 		return Problem{
 			"a sealed model without trees cannot answer outside its columns' ranges, because clients " +
 				"cannot tell whether its scores overflow", "omit --outside, or use --outside clamp",
 		}
 	}
-	var steps []recipe.Line
-	leading, curved := true, make(map[int]bool)
-	for _, line := range j.ending.steps {
-		step, single := line.(*recipe.Apply)
-		switch leading = leading && single; {
-		case !single:
-		case leading && step.Function == recipe.ApplyAffine && !curved[step.Score]:
-			v.ending.folded = append(v.ending.folded, *step)
+	for _, line := range v.ending.steps {
+		step, ok := line.(*recipe.Apply)
+		if !ok || step.Function == recipe.ApplyPower && usualExponent(step.Numbers[0]) {
 			continue
-		case slices.ContainsFunc(step.Numbers, trained):
-			return Problem{
-				fmt.Sprintf("clients would apply the step %q to the scores, which makes its trained "+
-					"parameters public", step.Function),
-				"calibrate with method=\"sigmoid\" and scale no transformed target" + orPublic,
-			}
-		default:
-			curved[step.Score] = true
 		}
-		steps = append(steps, line)
+		if step.Function == recipe.ApplyInterpolate || slices.ContainsFunc(step.Numbers, trained) {
+			return Problem{
+				"clients would compute the model's last steps, such as an isotonic calibration, which " +
+					"makes their trained parameters public",
+				"calibrate with method=\"sigmoid\", or transform the target with log1p" + orPublic,
+			}
+		}
 	}
-	j.ending.steps = steps
 	return nil
 }
+
+func usualExponent(v float64) bool { return slices.Contains([]float64{-1, 0.5, 2, 3, 4}, v) }
 
 // trained reports whether a constant may be the result of training, unlike those that are part of
 // common functions, such as the 1 of log1p or the tiny number that guards a division.
 func trained(v float64) bool {
 	const tiny = 1e-11
-	return finite(v) && math.Abs(v) > tiny && math.Abs(v) != 1
-}
-
-// folding returns the scores after affine steps on single scores.
-func (a affineMap) folding(steps []recipe.Apply) affineMap {
-	for _, step := range steps {
-		by := slices.Repeat([]float64{1}, len(a.offset))
-		by[step.Score] = 1 / step.Numbers[0]
-		a = a.scaled(nil, by)
-		a.offset[step.Score] += step.Numbers[1]
-	}
-	return a
+	return math.Abs(v) < math.MaxFloat32 && math.Abs(v) > tiny && math.Abs(v) != 1
 }
 
 // checkAnswer refuses a sealed model with too many scores for one answer.

@@ -36,7 +36,7 @@ func (f *formula) secretOperand(x *formula) bool {
 	case recipe.OpLess, recipe.OpAtMost:
 		return x.number != 0
 	case recipe.OpPow:
-		return !slices.Contains([]float64{-1, 0.5, 2, 3, 4}, x.number)
+		return !usualExponent(x.number)
 	case recipe.OpIf:
 		return f.operands[0].op == recipe.OpMissing || trained(x.number)
 	}

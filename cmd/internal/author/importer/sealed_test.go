@@ -227,8 +227,8 @@ func (p *plane) stump(threshold, leaf float32, deeper bool) string {
 	return "tree"
 }
 
-// plantedModels have the parameter x in the place that their name says. A public module shows it,
-// apart from weights and leaves.
+// plantedModels have the parameter x in the place that their name says. If public is set, a
+// public module shows it.
 var plantedModels = map[string]struct {
 	build          func(p *plane, x float32) string
 	linear, public bool
@@ -263,7 +263,7 @@ var plantedModels = map[string]struct {
 				return p.op("Concat", p.op("Sub", 1.0, second), second, integer("axis", 1))
 			}
 			return p.op("Div", p.op("Sum", member(0), member(1)), 2.0)
-		}, true, true,
+		}, true, false,
 	},
 }
 
@@ -378,7 +378,7 @@ func TestSealedRefusals(t *testing.T) {
 			weights[0] = 1
 			return p.dense("X", weights, make([]float32, 17)...)
 		}},
-		"would apply the step": {build: func(p *plane) string { return p.calibrator(linear(p)) }},
+		"isotonic calibration": {build: func(p *plane) string { return p.calibrator(linear(p)) }},
 		"would combine the columns": {build: func(p *plane) string {
 			scaled := p.op("Add", "X", []float32{0.3, 4.7})
 			return p.dense(p.op("LpNormalization", scaled, integer("axis", 1)), []float32{1, 2}, 0)

@@ -17,8 +17,6 @@ type ending struct {
 	// mix, if not nil, has the weights of a sum that replaces the scores, and plus is its constant.
 	mix  []float64
 	plus float64
-	// folded has the affine steps on single scores that the node of a sealed Brain computes.
-	folded []recipe.Apply
 	// steps lead from the scores to the numbers that the model answers.
 	steps []recipe.Line
 	// The label is that of the largest number, or of the smallest if least is set. bias, if not nil,
