@@ -22,6 +22,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/internal/goldentest"
 	"github.com/cerberus-host/cerberus/internal/ingest"
+	"github.com/cerberus-host/cerberus/internal/seal"
 	"github.com/cerberus-host/cerberus/internal/search"
 	"github.com/cerberus-host/cerberus/library"
 	"github.com/cerberus-host/cerberus/library/extract"
@@ -189,6 +190,10 @@ func stateLimits() []limit {
 			"retention of a replaced collection",
 			time.Duration(state.EditionKeptMS) * time.Millisecond,
 		},
+		{"seals", state.SealsMax},
+		{"removed seals whose serials are remembered", state.RemovedSealsMax},
+		{"members of one seal", seal.MembersMax},
+		{"accounts with their own quota in one seal", seal.AccountsMax},
 		{"queued or running tasks of one client", state.LiveTasksPerClientDefault},
 		{"queued or running tasks", state.LiveTasksDefault},
 		{"time that a task waits for a node", time.Duration(state.QueueDeadlineDefaultMS) * time.Millisecond},

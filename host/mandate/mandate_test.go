@@ -48,7 +48,7 @@ type row struct {
 
 func rows(t testing.TB) []row {
 	return slices.Concat(nodeRows(), blobRows(t), brainRows(t), taskRows(t), libraryRows(),
-		networkRows())
+		networkRows(), sealRows(t))
 }
 
 func nodeRows() []row {

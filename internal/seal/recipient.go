@@ -49,10 +49,10 @@ func (k *Key) Recipient(cluster string, node *identity.Key) Recipient {
 
 // Recipient is a member's claim that envelopes for it are to be encrypted to a public key.
 type Recipient struct {
-	Member abi.Address
+	Member abi.Address `json:"member"`
 	// Text is a hybrid age recipient.
-	Text      string
-	Signature []byte
+	Text      string `json:"recipient"`
+	Signature []byte `json:"signature"`
 }
 
 // Verify returns [ErrRecipient] unless Member has signed a hybrid recipient for the cluster.

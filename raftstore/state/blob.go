@@ -153,7 +153,10 @@ func (c *call) prolongs(d abi.Digest) bool {
 // mayCommit refuses clients and authors that commit what the cluster itself makes.
 func (c *call) mayCommit(kind BlobKind) *Error {
 	node := c.may(c.signer, RoleNode)
-	if (kind == BlobLibrary || kind == BlobEnvelope) && !node && !c.may(c.signer, RoleAuthor) {
+	if kind == BlobEnvelope && !node && !c.may(c.signer, RoleAuthor) {
+		return refuse(CodePermissionDenied, "kind", "%s may not commit an envelope", c.signer)
+	}
+	if kind == BlobLibrary && !node && !c.may(c.signer, RoleAuthor) {
 		return refuse(CodePermissionDenied, "kind", "%s may not commit a %s", c.signer, kind)
 	}
 	if (kind == BlobBundle && !node) || ((kind == BlobSetup || kind == BlobBackup ||

@@ -16,7 +16,7 @@ import (
 func FuzzApply(f *testing.F) {
 	x := newScript(f)
 	for line := range strings.Lines(goldenScript + attestedScript + clusterScript + levelScript +
-		libraryScript + networkScript + promiseScript) {
+		libraryScript + networkScript + promiseScript + sealCommands) {
 		verb, fl := parseLine(strings.TrimSpace(line))
 		cmd, err := x.build(verb, fl)
 		if err != nil {
@@ -44,7 +44,7 @@ func fuzzBases(f *testing.F) [][]byte {
 	return [][]byte{
 		encode(f, attestedState(f)), encode(f, clusterState(f)), encode(f, levelState(f)),
 		encode(f, libraryState(f)), encode(f, networkState(f)), encode(f, promiseState(f)),
-		encode(f, goldenStateOf(f, languageScript)),
+		encode(f, goldenStateOf(f, sealScript)),
 	}
 }
 
@@ -151,6 +151,7 @@ func FuzzDecode(f *testing.F) {
 	f.Add(encode(f, libraryState(f)))
 	f.Add(encode(f, networkState(f)))
 	f.Add(encode(f, promiseState(f)))
+	f.Add(encode(f, goldenStateOf(f, sealScript)))
 	f.Add(encodeAs(f, goldenState(f), 1))
 	f.Add(encodeAs(f, attestedState(f), 2))
 	f.Fuzz(func(t *testing.T, b []byte) {

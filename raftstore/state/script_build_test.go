@@ -70,6 +70,8 @@ func (x *script) build(verb string, f fields) (*raftlogv1.Command, error) {
 		})
 	case "unpublish":
 		return NewCommand(r, &raftlogv1.RemoveLibrary{Name: f["name"]})
+	case "put-seal", "remove-seal":
+		return x.buildSeal(verb, f, r)
 	case "retire":
 		return NewCommand(r, &raftlogv1.RetireBrain{Brain: uint32(f.num("brain", 1))})
 	}

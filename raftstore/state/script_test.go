@@ -274,7 +274,7 @@ func (x *script) print(r Response, events []Event) string {
 			fmt.Fprintf(&b, " %d %s %s", e.Brain, e.Module, e.ModuleState)
 		case EventBrain:
 			fmt.Fprintf(&b, " %d", e.Brain)
-		case EventBlob, EventBlobForgotten, EventLibrary:
+		case EventBlob, EventBlobForgotten, EventLibrary, EventSeal:
 			fmt.Fprintf(&b, " %s", e.Blob)
 		case EventNode, EventCopies, EventChallenge:
 			fmt.Fprintf(&b, " %s", e.Node)
@@ -314,6 +314,8 @@ func (x *script) show(what string, f fields) string {
 		return x.showBooks()
 	case "calls":
 		return x.showCalls(f)
+	case "seals":
+		return x.showSeals(f)
 	case "licences":
 		return x.showLicences()
 	case "counts":

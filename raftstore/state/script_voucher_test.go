@@ -48,7 +48,7 @@ func (x *script) redemption(f fields) (*raftlogv1.Command, error) {
 		}
 		return &typed.Voucher{
 			Payer: abi.Address(x.address(g["payer"])), Node: abi.Address(x.address(g["node"])),
-			Brain: uint64(g.num("brain", 1)), Subject: abi.Digest(x.digest(g["subject"])),
+			Brain: uint64(g.num("brain", 1)), Subject: x.voucherSubject(g["subject"]),
 			Count: uint64(g.num("count", 1)), Work: uint64(g.num("work", 0)),
 			Amount: typed.Amount(g.num("amount", 0)),
 		}

@@ -333,6 +333,10 @@ func TestGoldenSnapshots(t *testing.T) {
 			Accounts: 13, Blobs: 20, Brains: 2, Tasks: 13, Queued: 4, Running: 2, Requests: 4,
 			Proving: 1, Conducts: 3, Nodes: 7, Tokens: 1, Seats: 6, Challenges: 2,
 		}},
+		{"testdata/formats/v8/seals.bin", 8, goldenStateOf(t, sealScript), Counts{
+			Accounts: 13, Blobs: 24, Brains: 1, Tasks: 13, Queued: 4, Running: 2, Requests: 135,
+			Proving: 1, Conducts: 3, Nodes: 7, Tokens: 1, Seats: 6, Challenges: 2,
+		}},
 	} {
 		want := encodeAs(t, g.state, g.version)
 		if goldentest.Missing(g.file) {
@@ -553,6 +557,10 @@ func TestGoldenEntries(t *testing.T) {
 		{
 			"testdata/formats/v8/rewound.txt", timeScript, 8,
 			"sha256:794eaf6afd40bd9164f1f757c99d6522fec52e63493913b2c3a0998912f366c9",
+		},
+		{
+			"testdata/formats/v8/seals.txt", sealScript, 8,
+			"sha256:024e74685a224c7a8c5d909b40b91b2daff064c835b00dc04833f4bf157ad85d",
 		},
 	} {
 		if goldentest.Missing(g.file) {

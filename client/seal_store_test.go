@@ -1,0 +1,100 @@
+package client
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"os"
+	"testing"
+	"time"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/host/identity"
+	"github.com/cerberus-host/cerberus/internal/goldentest"
+	"github.com/cerberus-host/cerberus/internal/seal"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+)
+
+func (s *Seal) Signed() *seal.Signed { return s.signed }
+
+func (c *Client) SigningKey() *identity.Key { return c.identity }
+
+func (c *Client) SendSeal(ctx context.Context, req *cerberusv1.PublishSealRequest) error {
+	_, err := c.sendSeal(ctx, req)
+	return err
+}
+
+const (
+	authoredSample = "testdata/formats/v1/seal-terms.json"
+	sealPinsSample = "testdata/formats/v1/seals.lock"
+)
+
+// The samples were written once, and every later version has to read all their fields.
+func TestStoredSealFormats(t *testing.T) {
+	quotas := seal.Quotas{Accounts: map[abi.Address]uint64{{1}: 10}, Anybody: 3}
+	for path, c := range map[string]struct{ want, got any }{
+		authoredSample: {&authored{
+			Format: authoredFormat, Serial: 8,
+			Published: &publishedSeal{
+				sealSubject: sealSubject{seal.List, abi.Digest{2}, []abi.Digest{{3}}, 13},
+				Serial:      7, Record: abi.Digest{4}, SecretID: abi.Digest{5}, Quotas: quotas, Valid: time.Hour,
+				Recipients: []seal.Recipient{{Member: abi.Address{6}, Text: "age1pq1", Signature: []byte{7}}},
+			},
+			Secrets: map[abi.Digest]secretHistory{{5}: {[]abi.Address{{6}}, quotas, true}},
+		}, new(authored)},
+		sealPinsSample: {map[string]sealPin{
+			"cluster/watch": {abi.Address{1}, map[abi.Address]seenSeal{{1}: {7, abi.Digest{4}}}},
+		}, new(map[string]sealPin)},
+	} {
+		want, err := json.MarshalIndent(c.want, "", "  ")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if goldentest.Missing(path) {
+			goldentest.Equal(t, path, string(want)+"\n", "")
+		}
+		stored, err := os.ReadFile(path)
+		if err == nil {
+			err = json.Unmarshal(stored, c.got)
+		}
+		if got, _ := json.MarshalIndent(c.got, "", "  "); err != nil || !bytes.Equal(got, want) { //nolint:errchkjson // it is compared
+			t.Errorf("%s is read as %s, %v", path, got, err)
+		}
+	}
+}
+
+// FuzzSealStore uses any bytes as an author's terms and as the pins.
+func FuzzSealStore(f *testing.F) {
+	for _, path := range []string{authoredSample, sealPinsSample} {
+		sample, err := os.ReadFile(path)
+		if err != nil {
+			f.Fatal(err)
+		}
+		f.Add(sample)
+	}
+	f.Add([]byte(`{"cluster/watch": null}`))
+	record := &seal.Signed{Record: seal.Record{
+		Cluster: "cluster", Name: "watch", Author: abi.Address{1}, Serial: 9,
+	}}
+	f.Fuzz(func(t *testing.T, data []byte) {
+		if a := new(authored); a.parse(data) == nil {
+			for _, h := range a.Secrets {
+				if h.grant(seal.Quotas{Anybody: 1}, 13, false) == nil && !h.AllowCopy && h.Granted.Total() > 13 {
+					t.Errorf("%+v was granted", h.Granted)
+				}
+			}
+		}
+		c := &Client{store: NewMemStore()}
+		if err := c.store.Write(sealsLock, data); err != nil {
+			t.Fatal(err)
+		}
+		if c.pinSeal(record, SealOptions{}) != nil {
+			return
+		}
+		older := *record
+		older.Serial--
+		if c.pinSeal(&older, SealOptions{AcceptNew: true}) == nil {
+			t.Error("a lower serial was accepted")
+		}
+	})
+}
