@@ -68,6 +68,9 @@ func (c *Client) Library(
 	if err := l.meet(ctx, greeting{&cerberusv1.GetLibraryRequest{Name: name}, read}); err != nil {
 		return nil, err
 	}
+	if err := c.refuseUnsealed(name, opts.AcceptNew); err != nil {
+		return nil, err
+	}
 	if err := l.pin(opts.AcceptNew); err != nil {
 		return nil, err
 	}

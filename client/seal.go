@@ -145,6 +145,7 @@ func expiredSeal(r *seal.Signed) error {
 		Doing: "ask " + r.Name, Code: connect.CodeFailedPrecondition, Reason: sealExpired,
 		Message: "the seal's last day was " + r.LastDay.Format(time.DateOnly),
 		Fix:     "Ask the author to renew it with `cerberus seal set`.", kind: ErrRefused,
+		cause: seal.ErrExpired,
 	}
 }
 

@@ -32,8 +32,9 @@ type sealDraft struct {
 	// member.
 	previous *publishedSeal
 
-	record seal.Record
-	next   publishedSeal
+	record  seal.Record
+	next    publishedSeal
+	history *secretHistory
 }
 
 // draftSeal begins the next record of a name, with a serial above all that are known.
@@ -115,7 +116,8 @@ func (d *sealDraft) publish(
 	}
 	// From here on the serial is used and the members may have the secret, whatever the node responds.
 	d.stored.Serial = signed.Serial
-	if err := c.writeAuthored(d.stored); err != nil {
+	err = errors.Join(c.writeAuthored(d.stored), c.writeSealFile(d.history.path, d.history))
+	if err != nil {
 		return nil, err
 	}
 	if _, err := c.upload(ctx, cerberusv1.BlobKind_BLOB_KIND_ENVELOPE, signed.Envelope, envelope, nil,
@@ -137,7 +139,10 @@ func (d *sealDraft) publish(
 	if err != nil {
 		return nil, fmt.Errorf("serial %d of %s is published, but: %w", signed.Serial, signed.Name, err)
 	}
-	return c.sealStatus(ctx, d.conn, published, d.stored), nil
+	status := c.sealStatus(ctx, d.conn, published, d.stored)
+	status.MembersChanged = d.previous != nil && d.previous.SecretID == d.next.SecretID &&
+		!slices.Equal(d.previous.members(), signed.Members)
+	return status, nil
 }
 
 // applyTerms fills the record from the terms and the previous record, and checks it against the
@@ -147,7 +152,7 @@ func (d *sealDraft) applyTerms(
 ) (err error) {
 	previous := cmp.Or(d.previous, &publishedSeal{Valid: defaultSealValid})
 	d.next = publishedSeal{
-		sealSubject: subject, Serial: d.record.Serial, SecretID: d.record.SecretID(secret),
+		sealSubject: subject, Serial: d.record.Serial, Secret: abi.SumDigest(secret),
 		Quotas: terms.quotas(previous.Quotas), Valid: cmp.Or(terms.Valid, previous.Valid),
 	}
 	if err := d.next.Quotas.Validate(); err != nil {
@@ -161,17 +166,17 @@ func (d *sealDraft) applyTerms(
 	if r.Members, err = d.chooseMembers(ctx, terms.Members); err != nil {
 		return err
 	}
-	history := d.stored.Secrets[d.next.SecretID]
+	d.next.SecretID = r.SecretID(secret)
+	d.history, err = d.client.readSecretHistory(r.Cluster, d.next.SecretID)
 	switch {
+	case err != nil:
+		return err
 	case subject.Kind == seal.List:
-		err = history.addHolders(r.Members)
+		return d.history.addHolders(r.Members)
 	case subject.CopyAnswers > 0:
-		err = history.grant(d.next.Quotas, subject.CopyAnswers, terms.AllowCopy)
-	default:
-		return nil
+		return d.history.grant(r, d.next.Quotas, subject.CopyAnswers, terms.AllowCopy)
 	}
-	d.stored.Secrets[d.next.SecretID] = history
-	return err
+	return nil
 }
 
 // quotas returns the previous quotas with the changes of t.

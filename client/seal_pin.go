@@ -1,6 +1,7 @@
 package client
 
 import (
+	"encoding/hex"
 	"encoding/json"
 	"fmt"
 
@@ -13,10 +14,13 @@ const sealsLock = "seals.lock"
 
 // sealPin is what the client remembers about a name.
 type sealPin struct {
+	// Author is zero if the user has accepted a Brain or library in the place of the seal.
 	Author abi.Address `json:"author"`
 	// Newest has the highest serial that was seen of each author, so that a change of the author and
 	// back does not admit older records.
 	Newest map[abi.Address]seenSeal `json:"newest"`
+	// Several is set for good once a record of the name has had more than one member.
+	Several bool `json:"several_members,omitempty"`
 }
 
 type seenSeal struct {
@@ -51,7 +55,37 @@ func (c *Client) pinSeal(s *seal.Signed, opts SealOptions) error {
 		pin.Newest = map[abi.Address]seenSeal{}
 	}
 	pin.Author, pin.Newest[s.Author] = s.Author, seen
+	pin.Several = pin.Several || len(s.Members) > 1
 	pins[key] = pin
+	return c.writeSealPins(pins)
+}
+
+// refuseUnsealed refuses a public Brain or library whose name is pinned as a seal. A node could
+// otherwise deny the seal, and answer in its place without the author's signature. With acceptNew it
+// releases the name instead, and keeps the serials. The client must be connected.
+func (c *Client) refuseUnsealed(name string, acceptNew bool) error {
+	c.lockMu.Lock()
+	defer c.lockMu.Unlock()
+	pins, err := c.readSealPins()
+	if err != nil || len(pins) == 0 {
+		return err
+	}
+	key := hex.EncodeToString(c.typed.cluster.Load()[:]) + "/" + name
+	pin := pins[key]
+	switch {
+	case pin.Author.IsZero():
+		return nil
+	case !acceptNew:
+		return fmt.Errorf("%w: %w: %s was a seal of %s, but the node now offers a public Brain or "+
+			"library of that name; if you expected that, retry with --accept-new", ErrRefused, ErrChanged,
+			name, pin.Author)
+	}
+	pin.Author = abi.Address{}
+	pins[key] = pin
+	return c.writeSealPins(pins)
+}
+
+func (c *Client) writeSealPins(pins map[string]sealPin) error {
 	b, err := json.MarshalIndent(pins, "", "  ")
 	if err != nil {
 		return fmt.Errorf("write pins: %w", err)

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"slices"
 	"time"
 
@@ -37,7 +38,8 @@ type SealTerms struct {
 	// Brain is the slot under which questions are booked. A seal with a price and no slot takes the
 	// lowest available one.
 	Brain abi.BrainID
-	// Price is that of one question, in units, such as "0.1"; "0" makes questions free.
+	// Price is that of one question, in units, such as "0.1"; "0" makes questions free. It is set in the
+	// log just after the record, which does not contain it.
 	Price string
 	// AllowCopy accepts quotas that are large enough to copy a linear model.
 	AllowCopy bool
@@ -137,7 +139,7 @@ func (c *Client) SetSeal(
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
-	if d.previous == nil || d.record.SecretID(secret) != d.previous.SecretID {
+	if d.previous == nil || !abi.SumDigest(secret).Equal(d.previous.Secret) {
 		return nil, fmt.Errorf("%w: this store does not have the secret and quotas of the newest seal "+
 			"%s: use the --home that published it, or run `cerberus seal publish` with all quotas",
 			ErrUsage, name)
@@ -147,24 +149,47 @@ func (c *Client) SetSeal(
 
 // RemoveSeal takes a seal out of service and frees its name and slot. It is for its author and for
 // admins. The store forgets the secret and the quotas; former members may keep them.
-func (c *Client) RemoveSeal(ctx context.Context, name string) (err error) {
+//
+// Members learn of a removal from the log, which a dishonest leader can hold back until the seal's
+// last day. With the store that published the seal, RemoveSeal therefore first publishes a record
+// without quotas. It returns the members that have not confirmed such a record.
+func (c *Client) RemoveSeal(ctx context.Context, name string) (unconfirmed []abi.Address, err error) {
 	defer c.closing(ctx, &err)
-	if !abi.ValidName(name) {
-		return noSealError(name)
-	}
 	conn, err := c.connect(ctx, false)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if _, err := c.seals.RemoveSeal(ctx, &cerberusv1.RemoveSealRequest{Name: name}); err != nil {
-		return wrapRPC("remove seal", err)
+	s, err := c.findSeal(ctx, name)
+	if err != nil {
+		return nil, err
 	}
-	stored, err := c.readAuthored(conn.cluster, name)
+	unconfirmed = c.closeSeal(ctx, conn, s)
+	if _, err := c.seals.RemoveSeal(ctx, &cerberusv1.RemoveSealRequest{Name: s.Name}); err != nil {
+		return nil, wrapRPC("remove seal", err)
+	}
+	stored, err := c.readAuthored(conn.cluster, s.Name)
 	if err != nil || stored.Published == nil {
-		return err
+		return unconfirmed, err
 	}
 	stored.Published = nil
-	return errors.Join(c.writeAuthored(stored), c.store.Remove(stored.path+".secret"))
+	return unconfirmed, errors.Join(c.writeAuthored(stored), c.store.Remove(stored.path+".secret"),
+		c.refuseUnsealed(s.Name, true))
+}
+
+// closeSeal tries to publish a record without quotas, and returns the members that have not
+// confirmed it. A failure must not prevent the removal, so it only leaves all members unconfirmed.
+func (c *Client) closeSeal(ctx context.Context, conn *connection, s *Seal) []abi.Address {
+	stored, err := c.readAuthored(conn.cluster, s.Name)
+	if err != nil || stored.Published == nil {
+		return s.Members
+	}
+	closed, err := c.SetSeal(ctx, s.Name, SealTerms{
+		Anybody: new(uint64), Pooled: slices.Collect(maps.Keys(stored.Published.Quotas.Accounts)),
+	})
+	if err != nil {
+		return s.Members
+	}
+	return closed.Unconfirmed()
 }
 
 // sendSeal asks a node to publish a record whose blobs are uploaded. Checking a large list can take

@@ -23,10 +23,11 @@ import (
 	"github.com/cerberus-host/cerberus/internal/blind/blindtest"
 	"github.com/cerberus-host/cerberus/internal/list"
 	"github.com/cerberus-host/cerberus/internal/seal"
+	"github.com/cerberus-host/cerberus/library"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// replacer is a transport that replaces the successful responses of some methods.
+// replacer is a transport that replaces the responses of some methods.
 type replacer struct {
 	next http.RoundTripper
 	// responses maps the names of methods to messages.
@@ -36,12 +37,12 @@ type replacer struct {
 func (r *replacer) RoundTrip(req *http.Request) (*http.Response, error) {
 	resp, err := r.next.RoundTrip(req)
 	m, replaced := r.responses.Load(path.Base(req.URL.Path))
-	if err != nil || !replaced || resp.StatusCode != http.StatusOK {
+	if err != nil || !replaced {
 		return resp, err
 	}
 	body, err := proto.Marshal(m.(proto.Message))
 	err = errors.Join(err, resp.Body.Close())
-	resp.Header.Del("Content-Length")
+	resp.StatusCode, resp.Header = http.StatusOK, http.Header{"Content-Type": {"application/proto"}}
 	resp.Body, resp.ContentLength = io.NopCloser(bytes.NewReader(body)), int64(len(body))
 	return resp, err
 }
@@ -111,7 +112,9 @@ func TestPublishingSeals(t *testing.T) {
 		{"linear model", testSealCopies},
 		{"lying node", testSealVerification},
 		{"pinned author", testSealAuthorPin},
+		{"no downgrade", testSealDowngrade},
 		{"lying member", testSealRecipients},
+		{"removal held back", testSealRemoval},
 		{"blobs", testSealBlobs},
 		{"absent member", testSealAbsentMember},
 	} {
@@ -153,12 +156,12 @@ func testSealTerms(t *testing.T, r *memberRig, a *sealAuthor) {
 	other := newSealAuthor(r)
 	_, err = other.SetSeal(ctx, "terms", client.SealTerms{})
 	wantSealError(t, err, client.ErrUsage, "--home")
-	if err := a.RemoveSeal(ctx, "terms"); err != nil {
-		t.Fatal(err)
+	if unconfirmed, err := a.RemoveSeal(ctx, "terms"); err != nil || len(unconfirmed) > 0 {
+		t.Fatalf("unconfirmed: %v; %v", unconfirmed, err)
 	}
 	_, err = a.SetSeal(ctx, "terms", client.SealTerms{})
 	wantSealError(t, err, client.ErrNoSeal, "terms")
-	if s := other.published(other.publishList(key, client.SealTerms{Name: "terms", Members: r.members})); s.Serial != 4 {
+	if s := other.published(other.publishList(key, client.SealTerms{Name: "terms", Members: r.members})); s.Serial != 5 {
 		t.Errorf("after its removal the seal has serial %d", s.Serial)
 	}
 }
@@ -166,10 +169,12 @@ func testSealTerms(t *testing.T, r *memberRig, a *sealAuthor) {
 func testSealKeyHolders(t *testing.T, r *memberRig, a *sealAuthor) {
 	key, fewer := list.NewSecretKey(), client.SealTerms{Name: "holders", Members: r.members[:1]}
 	a.published(a.publishList(key, fewer))
-	a.published(a.SetSeal(t.Context(), "holders", client.SealTerms{Members: r.members}))
+	if !a.published(a.SetSeal(t.Context(), "holders", client.SealTerms{Members: r.members})).MembersChanged {
+		t.Error("the author is not told that the shares have changed")
+	}
 	_, err := a.SetSeal(t.Context(), "holders", fewer)
 	wantSealError(t, err, client.ErrUsage, "--new-key")
-	if err := a.RemoveSeal(t.Context(), "holders"); err != nil {
+	if _, err := a.RemoveSeal(t.Context(), "holders"); err != nil {
 		t.Fatal(err)
 	}
 	_, err = a.publishList(key, fewer)
@@ -191,6 +196,11 @@ func testSealCopies(t *testing.T, r *memberRig, a *sealAuthor) {
 	if _, err := a.PublishSealedBrain(ctx, b.Module, b.Model, terms); err != nil {
 		t.Fatal(err)
 	}
+	// Another name does not hide the model, and the second member's share would grow.
+	first := slices.MinFunc(r.members, seal.CompareAddresses)
+	terms.Name, terms.Members = "again", slices.DeleteFunc(slices.Clone(r.members), func(m abi.Address) bool { return m == first })
+	_, err = a.PublishSealedBrain(ctx, b.Module, b.Model, terms)
+	wantSealError(t, err, client.ErrUsage, "--allow-copy")
 	// The pool may have been used, so moving its quota to an account adds answers.
 	moved := client.SealTerms{Anybody: new(uint64(0)), Allow: map[abi.Address]uint64{{1}: 1}}
 	_, err = a.SetSeal(ctx, "linear", moved)
@@ -254,7 +264,7 @@ func testSealVerification(t *testing.T, r *memberRig, a *sealAuthor) {
 		_, err := u.Seal(ctx, "lies", client.SealOptions{AcceptNew: true})
 		wantSealError(t, err, c.kind, c.text)
 	}
-	_, err := u.Seal(ctx, "nothing", client.SealOptions{})
+	_, err := r.user().Seal(ctx, "nothing", client.SealOptions{})
 	wantSealError(t, err, client.ErrNoSeal, "nothing")
 }
 
@@ -282,6 +292,41 @@ func testSealAuthorPin(t *testing.T, r *memberRig, a *sealAuthor) {
 	wantSealError(t, err, client.ErrVerification, "2 was seen before")
 }
 
+// A public Brain could take a list's key as a public argument, or answer "not listed".
+func testSealDowngrade(t *testing.T, r *memberRig, a *sealAuthor) {
+	ctx, node := t.Context(), &replacer{next: r.transport()}
+	u := r.userBy(client.Config{Transport: node})
+	a.published(a.publishList(list.NewSecretKey(), client.SealTerms{Name: "swap", Members: r.members}))
+	if _, err := u.Seal(ctx, "swap", client.SealOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	module := abi.Digest{1}
+	node.responses.Store("GetBrain", &cerberusv1.GetBrainResponse{Brain: &cerberusv1.Brain{
+		Number: 9, Name: "swap", ActiveModule: module[:],
+		Versions: []*cerberusv1.ModuleVersion{{ModuleDigest: module[:]}},
+	}})
+	for _, ref := range []string{"swap", "9"} {
+		_, err := u.Open(ctx, ref, client.OpenOptions{})
+		wantSealError(t, err, client.ErrChanged, "swap was a seal")
+	}
+	_, err := u.Describe(ctx, "swap")
+	wantSealError(t, err, client.ErrChanged, "swap was a seal")
+
+	texts, err := library.Build(ctx, []library.Passage{{Title: "a", Source: "a", Text: "not listed"}},
+		library.Options{Name: "swap"})
+	if _, removal := a.RemoveSeal(ctx, "swap"); err != nil || removal != nil {
+		t.Fatal(err, removal)
+	}
+	publish(t, r.cluster.Node(0).Admin, texts)
+	_, err = u.Library(ctx, "swap", client.LibraryOptions{})
+	wantSealError(t, err, client.ErrChanged, "swap was a seal")
+	for _, opts := range []client.LibraryOptions{{AcceptNew: true}, {}} {
+		if _, err := u.Library(ctx, "swap", opts); err != nil {
+			t.Errorf("%+v: %v", opts, err)
+		}
+	}
+}
+
 func testSealRecipients(t *testing.T, r *memberRig, a *sealAuthor) {
 	ctx, terms := t.Context(), client.SealTerms{Name: "forged", Members: r.members[:1]}
 	s := a.published(a.publishList(list.NewSecretKey(), terms))
@@ -300,6 +345,33 @@ func testSealRecipients(t *testing.T, r *memberRig, a *sealAuthor) {
 	a.node.responses.Store("ConfirmSeal", &cerberusv1.ConfirmSealResponse{Signature: s.Signed().Confirm(thief)})
 	if s, err := a.SealStatus(ctx, "forged"); err != nil || s.Serial != 1 || s.Reports[0].Confirmed {
 		t.Errorf("with a forged confirmation: %+v, %v", s, err)
+	}
+}
+
+// dropRemoval is a transport that loses every RemoveSeal, as a dishonest leader could.
+type dropRemoval struct{ next http.RoundTripper }
+
+func (d dropRemoval) RoundTrip(r *http.Request) (*http.Response, error) {
+	if path.Base(r.URL.Path) != "RemoveSeal" {
+		return d.next.RoundTrip(r)
+	}
+	header := http.Header{"Content-Type": {"application/proto"}}
+	return &http.Response{StatusCode: http.StatusOK, Header: header, Body: http.NoBody}, r.Body.Close()
+}
+
+func testSealRemoval(t *testing.T, r *memberRig, a *sealAuthor) {
+	u, key := r.user(), list.NewSecretKey()
+	a.node.next = dropRemoval{a.node.next}
+	a.published(a.publishList(key, client.SealTerms{
+		Name: "removed", Members: r.members, Anybody: new(uint64(9)), Allow: map[abi.Address]uint64{u.Address(): 9},
+	}))
+	if unconfirmed, err := a.RemoveSeal(t.Context(), "removed"); err != nil || len(unconfirmed) > 0 {
+		t.Fatalf("unconfirmed: %v; %v", unconfirmed, err)
+	}
+	wantEvaluated(t, probeMembers(t, u, "removed", key, client.Payment{}), 1, 0, "quota_used_up")
+	// Without the secret, no member can be asked to confirm.
+	if unconfirmed, err := newSealAuthor(r).RemoveSeal(t.Context(), "removed"); err != nil || len(unconfirmed) != 2 {
+		t.Errorf("unconfirmed: %v; %v", unconfirmed, err)
 	}
 }
 

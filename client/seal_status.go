@@ -20,6 +20,20 @@ type SealStatus struct {
 	Quotas *SealQuotas `json:"quotas,omitempty"`
 	// Reports has one element for each member if this client is the author, and is empty otherwise.
 	Reports []MemberReport `json:"reports,omitempty"`
+	// MembersChanged reports that this call has changed the members under the same secret. The shares
+	// are divided anew and a new member begins at 0, so an account can exceed its quota.
+	MembersChanged bool `json:"members_changed,omitempty"`
+}
+
+// Unconfirmed returns the members that were asked to confirm the seal and have not.
+func (s *SealStatus) Unconfirmed() []abi.Address {
+	var members []abi.Address
+	for _, r := range s.Reports {
+		if !r.Confirmed {
+			members = append(members, r.Address)
+		}
+	}
+	return members
 }
 
 // SealQuotas are numbers of questions under the secret of a seal, at all members together.

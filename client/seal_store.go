@@ -5,15 +5,15 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"slices"
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/internal/order"
 	"github.com/cerberus-host/cerberus/internal/seal"
 )
 
-// authoredFormat is the format of an [authored] file.
+// authoredFormat is the format of the files [authored] and [secretHistory].
 const authoredFormat = 1
 
 // authored is what an author's store keeps about one seal in one cluster, in seals/ID.json. The
@@ -25,8 +25,6 @@ type authored struct {
 	Serial uint64 `json:"serial"`
 	// Published is nil before the first record was published, and after the seal was removed.
 	Published *publishedSeal `json:"published,omitempty"`
-	// Secrets has the history of every secret that was put into an envelope, by its id.
-	Secrets map[abi.Digest]secretHistory `json:"secrets"`
 
 	// path is the file's name without its extension.
 	path string
@@ -47,6 +45,7 @@ type publishedSeal struct {
 
 	Serial   uint64        `json:"serial"`
 	Record   abi.Digest    `json:"record"`
+	Secret   abi.Digest    `json:"secret_digest"`
 	SecretID abi.Digest    `json:"secret_id"`
 	Quotas   seal.Quotas   `json:"quotas"`
 	Valid    time.Duration `json:"valid_ns"`
@@ -54,53 +53,71 @@ type publishedSeal struct {
 	Recipients []seal.Recipient `json:"recipients"`
 }
 
-// secretHistory is what earlier envelopes have disclosed, which no later record can take back.
+// secretHistory is what the envelopes of one secret have disclosed in one cluster, under any name. No
+// later record can take that back. It is kept in seals/ID.history.json.
 type secretHistory struct {
+	Format int `json:"format"`
 	// Holders are the nodes that received the key of a list.
 	Holders []abi.Address `json:"holders,omitempty"`
-	// Granted has the highest quota that each account had for a linear model, until AllowCopy is set.
-	Granted   seal.Quotas `json:"granted"`
-	AllowCopy bool        `json:"allow_copy,omitempty"`
+	// Granted has, for each node that was ever a member of a linear model, the highest share of each
+	// account. It is dropped when AllowCopy is set.
+	Granted   map[abi.Address]seal.Quotas `json:"granted,omitempty"`
+	AllowCopy bool                        `json:"allow_copy,omitempty"`
+
+	path string
 }
 
 func (c *Client) readAuthored(cluster, name string) (*authored, error) {
-	// Names are hashed, because some are no valid file names or differ only in case.
-	id := order.SealSubject(c.Address(), cluster+"/"+name)
-	a := &authored{Format: authoredFormat, path: fmt.Sprintf("seals/%x", id[:16])}
-	data, err := c.store.Read(a.path + ".json")
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, err
-	}
-	if err == nil {
-		if err := a.parse(data); err != nil {
-			return nil, fmt.Errorf("%w: %s.json, the terms of seal %s: %w; rename it and publish the seal "+
-				"again", ErrStore, a.path, name, err)
-		}
-	}
-	if a.Secrets == nil {
-		a.Secrets = map[abi.Digest]secretHistory{}
-	}
-	return a, nil
+	a := &authored{Format: authoredFormat, path: c.sealPath(cluster, "name", []byte(name))}
+	return a, c.readSealFile(a.path+".json", a, &a.Format)
 }
 
-func (a *authored) parse(data []byte) error {
-	if err := json.Unmarshal(data, a); err != nil {
-		return fmt.Errorf("the file is corrupt: %w", err)
+func (c *Client) readSecretHistory(cluster string, id abi.Digest) (*secretHistory, error) {
+	h := &secretHistory{
+		Format: authoredFormat, path: c.sealPath(cluster, "secret", id[:]) + ".history.json",
 	}
-	if a.Format != authoredFormat {
-		return fmt.Errorf("the file has format %d, but this binary reads format %d", a.Format,
-			authoredFormat)
+	return h, c.readSealFile(h.path, h, &h.Format)
+}
+
+// sealPath returns a name in the store without its extension. It is a hash, because some names of
+// seals are no valid file names, or differ only in case.
+func (c *Client) sealPath(cluster, what string, id []byte) string {
+	author := c.Address()
+	d := abi.LabelledDigest("cerberus seal store 1", []byte(cluster), author[:], []byte(what), id)
+	return fmt.Sprintf("seals/%x", d[:16])
+}
+
+// readSealFile decodes a file into v, whose field format it then checks. A missing file leaves v
+// unchanged.
+func (c *Client) readSealFile(path string, v any, format *int) error {
+	data, err := c.store.Read(path)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil
+	case err != nil:
+		return err
+	}
+	err = json.Unmarshal(data, v)
+	if *format != authoredFormat {
+		return fmt.Errorf("%w: %s has format %d, but this binary reads format %d: install a newer "+
+			"release", ErrStore, path, *format, authoredFormat)
+	}
+	if err != nil {
+		return fmt.Errorf("%w: %s is corrupt: %w; rename it and publish the seal again", ErrStore, path,
+			err)
 	}
 	return nil
 }
 
-func (c *Client) writeAuthored(a *authored) error {
-	data, err := json.MarshalIndent(a, "", "  ")
+func (c *Client) writeSealFile(path string, v any) error {
+	data, err := json.MarshalIndent(v, "", "  ")
 	if err != nil {
-		return fmt.Errorf("write the terms of a seal: %w", err)
+		return fmt.Errorf("write %s: %w", path, err)
 	}
-	return c.store.Write(a.path+".json", append(data, '\n'))
+	return c.store.Write(path, append(data, '\n'))
 }
+
+func (c *Client) writeAuthored(a *authored) error { return c.writeSealFile(a.path+".json", a) }
 
 // members returns the members of the published record.
 func (p *publishedSeal) members() []abi.Address {
@@ -124,26 +141,30 @@ func (h *secretHistory) addHolders(members []abi.Address) error {
 	return nil
 }
 
-// grant records the quotas of a linear model with the given number of inputs. It refuses them if,
-// together with the earlier ones, they allow enough answers to solve for the weights.
-func (h *secretHistory) grant(q seal.Quotas, inputs uint64, allowCopy bool) error {
+// grant records the members' shares of a linear model with the given number of inputs. It refuses them
+// if, together with the earlier ones, they allow enough answers to solve for the weights.
+func (h *secretHistory) grant(r *seal.Record, q seal.Quotas, inputs uint64, allowCopy bool) error {
 	if h.AllowCopy || allowCopy {
-		*h = secretHistory{AllowCopy: true}
+		h.Granted, h.AllowCopy = nil, true
 		return nil
 	}
-	granted := seal.Quotas{
-		Anybody: max(q.Anybody, h.Granted.Anybody), Accounts: map[abi.Address]uint64{},
-	}
-	for _, accounts := range []map[abi.Address]uint64{h.Granted.Accounts, q.Accounts} {
-		for account, n := range accounts {
-			if n > granted.Accounts[account] {
-				granted.Accounts[account] = n
-			}
+	granted := map[abi.Address]seal.Quotas{}
+	maps.Copy(granted, h.Granted)
+	for _, member := range r.Members {
+		shares := r.Shares(q, member)
+		shares.Anybody = max(shares.Anybody, granted[member].Anybody)
+		for account, n := range granted[member].Accounts {
+			shares.Accounts[account] = max(shares.Accounts[account], n)
 		}
+		granted[member] = shares
 	}
-	if total := granted.Total(); total > inputs {
+	var total uint64
+	for _, shares := range granted {
+		total += shares.Total()
+	}
+	if total > inputs {
 		return fmt.Errorf("%w: the model is linear in %d inputs, so about as many answers make a copy, "+
-			"and its quotas so far add up to %d: lower them, or accept that with --allow-copy", ErrUsage,
+			"and its quotas so far allow %d: lower them, or accept that with --allow-copy", ErrUsage,
 			inputs, total)
 	}
 	h.Granted = granted

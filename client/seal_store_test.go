@@ -26,6 +26,7 @@ func (c *Client) SendSeal(ctx context.Context, req *cerberusv1.PublishSealReques
 
 const (
 	authoredSample = "testdata/formats/v1/seal-terms.json"
+	historySample  = "testdata/formats/v1/seal-history.json"
 	sealPinsSample = "testdata/formats/v1/seals.lock"
 )
 
@@ -37,13 +38,16 @@ func TestStoredSealFormats(t *testing.T) {
 			Format: authoredFormat, Serial: 8,
 			Published: &publishedSeal{
 				sealSubject: sealSubject{seal.List, abi.Digest{2}, []abi.Digest{{3}}, 13},
-				Serial:      7, Record: abi.Digest{4}, SecretID: abi.Digest{5}, Quotas: quotas, Valid: time.Hour,
+				Serial:      7, Record: abi.Digest{4}, Secret: abi.Digest{8}, SecretID: abi.Digest{5}, Quotas: quotas, Valid: time.Hour,
 				Recipients: []seal.Recipient{{Member: abi.Address{6}, Text: "age1pq1", Signature: []byte{7}}},
 			},
-			Secrets: map[abi.Digest]secretHistory{{5}: {[]abi.Address{{6}}, quotas, true}},
 		}, new(authored)},
+		historySample: {&secretHistory{
+			Format: authoredFormat, Holders: []abi.Address{{6}}, AllowCopy: true,
+			Granted: map[abi.Address]seal.Quotas{{6}: quotas},
+		}, new(secretHistory)},
 		sealPinsSample: {map[string]sealPin{
-			"cluster/watch": {abi.Address{1}, map[abi.Address]seenSeal{{1}: {7, abi.Digest{4}}}},
+			"cluster/watch": {abi.Address{1}, map[abi.Address]seenSeal{{1}: {7, abi.Digest{4}}}, true},
 		}, new(map[string]sealPin)},
 	} {
 		want, err := json.MarshalIndent(c.want, "", "  ")
@@ -63,9 +67,9 @@ func TestStoredSealFormats(t *testing.T) {
 	}
 }
 
-// FuzzSealStore uses any bytes as an author's terms and as the pins.
+// FuzzSealStore uses any bytes as an author's terms, a secret's history and the pins.
 func FuzzSealStore(f *testing.F) {
-	for _, path := range []string{authoredSample, sealPinsSample} {
+	for _, path := range []string{authoredSample, historySample, sealPinsSample} {
 		sample, err := os.ReadFile(path)
 		if err != nil {
 			f.Fatal(err)
@@ -75,18 +79,21 @@ func FuzzSealStore(f *testing.F) {
 	f.Add([]byte(`{"cluster/watch": null}`))
 	record := &seal.Signed{Record: seal.Record{
 		Cluster: "cluster", Name: "watch", Author: abi.Address{1}, Serial: 9,
+		Members: []abi.Address{{6}},
 	}}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		if a := new(authored); a.parse(data) == nil {
-			for _, h := range a.Secrets {
-				if h.grant(seal.Quotas{Anybody: 1}, 13, false) == nil && !h.AllowCopy && h.Granted.Total() > 13 {
-					t.Errorf("%+v was granted", h.Granted)
-				}
-			}
-		}
 		c := &Client{store: NewMemStore()}
 		if err := c.store.Write(sealsLock, data); err != nil {
 			t.Fatal(err)
+		}
+		if a := new(authored); c.readSealFile(sealsLock, a, &a.Format) == nil && a.Published != nil &&
+			len(a.Published.members()) != len(a.Published.Recipients) {
+			t.Error("a recipient has no member")
+		}
+		if h := new(secretHistory); c.readSealFile(sealsLock, h, &h.Format) == nil &&
+			h.grant(&record.Record, seal.Quotas{Anybody: 1}, 13, false) == nil && !h.AllowCopy &&
+			h.Granted[record.Members[0]].Anybody == 0 {
+			t.Error("a share was not recorded")
 		}
 		if c.pinSeal(record, SealOptions{}) != nil {
 			return

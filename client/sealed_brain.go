@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -43,8 +44,13 @@ func (c *Client) findAny(
 	var public error
 	if opts.Author.IsZero() {
 		f, err := c.lookUp(ctx, name, pin)
+		if err == nil {
+			// The two differ if name is a number.
+			return f, nil, cmp.Or(c.refuseUnsealed(name, opts.AcceptNew),
+				c.refuseUnsealed(f.GetBrain().GetName(), opts.AcceptNew))
+		}
 		if !errors.Is(err, ErrRefused) {
-			return f, nil, err
+			return nil, nil, err
 		}
 		public = err
 	}

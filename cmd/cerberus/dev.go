@@ -209,6 +209,7 @@ func devConfig(
 		return config.Config{}, nil, fmt.Errorf("load or create admin key: %w", err)
 	}
 	cfg.Admins = append(cfg.Admins, key.Address())
+	cfg.SealsOf = append(cfg.SealsOf, key.Address())
 	return cfg, key, nil
 }
 

@@ -39,10 +39,11 @@ import --sealed". The list's key or the model is encrypted to the members, whose
 operators must have named you with --seals-of. It requires the author role, and
 is experimental.
 
-On a cluster of one node, that node is the default member. Only you may ask
-until --allow gives quotas. A quota counts all questions under one key or model,
-and is never renewed. Publishing a name again keeps its members, quotas and
-price unless flags change them.
+If the node says that it is the cluster's only one, it is the default member.
+Only you may ask until --allow gives quotas. A quota counts all questions under
+one key or model, and is never renewed. Publishing a name again keeps its
+members, quotas and price unless flags change them. A price takes effect a
+moment after the quotas, so set it first if no question may be free.
 
 The command fails if a member has not confirmed the seal, which is published
 nevertheless.`
@@ -221,21 +222,23 @@ func newSealShow(g *globals) *cobra.Command {
 
 const sealRemoveLong = `Remove takes a seal out of service and frees its name and slot. Only its author
 or an admin may remove it. Former members may keep the secret, and they keep
-their counts in case it is published again. Seals are experimental.`
+their counts in case it is published again.
+
+With the --home that published the seal, the command first sets all quotas to 0
+and names the members that have not confirmed this. Those members stop when they
+receive the removal from the log. Seals are experimental.`
 
 func newSealRemove(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use: "remove NAME", Short: "Remove a seal from the cluster (authors, admins)",
 		Long: sealRemoveLong, Example: "  cerberus seal remove watch", Args: cobra.ExactArgs(1),
 		RunE: g.withClient(func(ctx context.Context, o *opened, args []string) error {
-			if err := o.RemoveSeal(ctx, args[0]); err != nil {
+			unconfirmed, err := o.RemoveSeal(ctx, args[0])
+			if err != nil {
 				return err
 			}
 			o.progress.done()
-			if g.json {
-				return g.printJSON(map[string]string{"removed": args[0]})
-			}
-			return g.printf("removed the seal %s\n", args[0])
+			return g.printRemovedSeal(args[0], unconfirmed)
 		}),
 	}
 	g.addWait(c)

@@ -42,17 +42,36 @@ func (g *globals) printPublishedSeal(o *opened, s *client.SealStatus) error {
 	if err := g.printSeal(s); err != nil {
 		return err
 	}
-	var missing []string
-	for _, r := range s.Reports {
-		if !r.Confirmed {
-			missing = append(missing, r.Address.String())
-		}
-	}
+	missing := s.Unconfirmed()
 	if len(missing) == 0 {
 		return nil
 	}
 	return fmt.Errorf("serial %d is published, but not confirmed by %s; `cerberus seal show %q` asks "+
-		"again", s.Serial, strings.Join(missing, " and "), s.Name)
+		"again", s.Serial, membersText(missing), s.Name)
+}
+
+func membersText(members []abi.Address) string {
+	texts := make([]string, len(members))
+	for i, member := range members {
+		texts[i] = member.String()
+	}
+	return strings.Join(texts, " and ")
+}
+
+// printRemovedSeal prints the removal, and the members that know of it only through the log.
+func (g *globals) printRemovedSeal(name string, unconfirmed []abi.Address) error {
+	if g.json {
+		return g.printJSON(struct {
+			Removed     string        `json:"removed"`
+			Unconfirmed []abi.Address `json:"unconfirmed"`
+		}{name, append([]abi.Address{}, unconfirmed...)})
+	}
+	text := "removed the seal " + name + "\n"
+	if len(unconfirmed) > 0 {
+		text += "  not confirmed by " + membersText(unconfirmed) + "; a member that does not receive " +
+			"the log serves the seal until its last day\n"
+	}
+	return g.printf("%s", text)
 }
 
 func (g *globals) printSeal(s *client.SealStatus) error {
@@ -83,7 +102,11 @@ func (g *globals) printSeal(s *client.SealStatus) error {
 		line("quota", "%s", text)
 	}
 	if s.Kind == client.SealBrain && len(s.Members) == 1 {
-		line("note", "no second member checks the answers, so clients need --one-node")
+		line("note", "with one member, no second member checks the answers")
+	}
+	if s.MembersChanged {
+		line("note", "the members have changed: each allows its new share, and a new one counts from 0, "+
+			"so an account can exceed its quota")
 	}
 	return g.printf("%s", b.String())
 }

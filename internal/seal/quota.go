@@ -76,17 +76,36 @@ func (r *Record) Allowance(q Quotas, member, caller abi.Address) Allowance {
 	if n, named := q.Accounts[caller]; named {
 		a = Allowance{Account: caller, Whole: n}
 	}
-	members := uint64(len(r.Members))
-	a.Share = a.Whole / members
-	if uint64(index) < a.Whole%members {
-		a.Share++
-	}
+	a.Share = r.share(a.Whole, index)
 	return a
 }
 
+// Shares returns a member's part of all quotas. member must be a member.
+func (r *Record) Shares(q Quotas, member abi.Address) Quotas {
+	index := slices.Index(r.Members, member)
+	shares := Quotas{Accounts: map[abi.Address]uint64{}, Anybody: r.share(q.Anybody, index)}
+	for account, n := range q.Accounts {
+		shares.Accounts[account] = r.share(n, index)
+	}
+	return shares
+}
+
+func (r *Record) share(quota uint64, index int) uint64 {
+	members := uint64(len(r.Members))
+	if uint64(index) < quota%members {
+		return quota/members + 1
+	}
+	return quota / members
+}
+
 // SecretID names the counts of a secret. It depends on the author but not on the name or the serial,
-// so that publishing a secret again renews no quota.
+// so that publishing a secret again renews no quota. For a Brain it leaves out the random bytes at
+// the end of the model, which every build of the same weights draws anew. Weights can be guessed from
+// it, so it is as secret as they are.
 func (r *Record) SecretID(secret []byte) abi.Digest {
+	if r.Kind == Brain && len(secret) > abi.SealedRandomBytes {
+		secret = secret[:len(secret)-abi.SealedRandomBytes]
+	}
 	h := sha256.New()
 	h.Write([]byte("cerberus seal secret 1\n"))
 	h.Write(r.Author[:])

@@ -269,6 +269,16 @@ func TestSecretIDDependsOnAuthorAndSecretOnly(t *testing.T) {
 	}
 }
 
+func TestRebuildingAModelRenewsNoQuota(t *testing.T) {
+	model := func(weight, random byte) []byte {
+		return append([]byte{weight}, bytes.Repeat([]byte{random}, abi.SealedRandomBytes)...)
+	}
+	r := Record{Kind: Brain}
+	if id := r.SecretID(model(1, 1)); id != r.SecretID(model(1, 2)) || id == r.SecretID(model(2, 1)) {
+		t.Error("the counts do not follow the weights alone")
+	}
+}
+
 func TestQuotasAreBounded(t *testing.T) {
 	f := newFixture(t)
 	many := map[abi.Address]uint64{}

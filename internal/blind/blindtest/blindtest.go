@@ -40,7 +40,8 @@ func New(tb testing.TB, changes ...func(*Brain)) *Brain {
 		mantissa := int32(math.Ldexp(weight, frac))
 		b.Model = binary.LittleEndian.AppendUint32(b.Model, uint32(mantissa))
 	}
-	secret := make([]byte, abi.SealedRandomBytes)
+	// With 8 more random bytes, members count each Brain as a model of its own.
+	secret := make([]byte, 8+abi.SealedRandomBytes)
 	_, _ = rand.Read(secret) // it never fails
 	b.Model = append(b.Model, secret...)
 	b.Manifest = manifest(b.Model)
