@@ -88,6 +88,8 @@ type rig struct {
 	submits, writes atomic.Int32
 	// alter, if set, replaces the node's response to the submission with that number, from 1.
 	alter     func(number int32, resp *http.Response) (*http.Response, error)
+	// alterRun, if set, changes a member's response to a question.
+	alterRun  func(resp *http.Response)
 	transport http.Transport
 }
 
@@ -135,6 +137,9 @@ func (r *rig) RoundTrip(req *http.Request) (*http.Response, error) {
 		r.writes.Add(1)
 	}
 	resp, err := r.transport.RoundTrip(req)
+	if path == cerberusv1connect.MemberServiceRunProcedure && r.alterRun != nil && err == nil {
+		r.alterRun(resp)
+	}
 	if !submit || err != nil {
 		return resp, err
 	}

@@ -2,6 +2,7 @@ package gateway_test
 
 import (
 	"errors"
+	"net/http"
 	"slices"
 	"testing"
 
@@ -108,10 +109,24 @@ func TestAnswersOfASealedBrainChangeNoCall(t *testing.T) {
 	r.wantSpent(g, "0.2")
 
 	// The open Brain has the seal that this replaces.
-	_, err = r.admin.SetSeal(t.Context(), "renamed", r.terms(5))
+	_, err = r.admin.SetSeal(t.Context(), "renamed", r.terms(10))
 	r.check(err)
 	a, err := g.Ask(t.Context(), gateway.Question{Name: "renamed", Request: []byte(`{"x":1}`)})
 	if err != nil || a.Answer.Label != "yes" {
 		t.Errorf("after the quota was raised: %+v, %v", a, err)
+	}
+
+	// A member that returns no signed answer is paid for one row, and gets no other.
+	runs := 0
+	r.alterRun = func(resp *http.Response) {
+		runs++
+		r.check(resp.Body.Close())
+		resp.Body, resp.ContentLength = http.NoBody, 0
+		resp.Header.Del("Content-Encoding")
+	}
+	sheet, err = g.Rows(t.Context(), table)
+	if e := wantCode(t, err, client.ProblemNotAsked); e.Kind != gateway.KindVerification ||
+		len(sheet.Rows) != 0 || runs != 1 {
+		t.Errorf("a lying member got %d questions: %+v, %v", runs, sheet, err)
 	}
 }

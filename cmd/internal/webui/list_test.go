@@ -35,6 +35,7 @@ func sealVisitor(t *testing.T) (*visitor, *client.Client) {
 	})
 	v := newVisitor(t)
 	v.server.client = open(node.URL, client.NewMemStore())
+	v.server.tasks = v.server.client
 	return v, open(node.URL, store)
 }
 
