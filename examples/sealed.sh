@@ -12,17 +12,17 @@ reader=$(address_of reader)
 say "Start three nodes that accept the author's seals. Seals need no proving setup."
 CERBERUS_SEALS_OF=$author start_cluster ""
 members=(--member "$(node_address 1)" --member "$(node_address 2)")
-cerberus network use shared
+cerberus network use market
 cerberus role grant "$author" author
 cerberus role grant "$reader" client
 cerberus network issue "$reader" 10 --note for-the-reader
 
-say "The author seals 100 boosted trees for nodes 1 and 2, and sells 20 answers at 0.05 units."
+say "The author seals boosted trees for nodes 1 and 2, and sells 10 answers at 0.05 units."
 as author
 mkdir author
 cp "$trained"/{model.onnx,rows.csv} author
 cerberus brain import author/model.onnx --data author/rows.csv --name iris --sealed --out author
-cerberus seal publish author/iris.wasm "${members[@]}" --allow "$reader=20" --price 0.05
+cerberus seal publish author/iris.wasm "${members[@]}" --allow "$reader=10" --price 0.05
 
 say "The reader buys three answers. The members see neither the flowers nor the answers."
 as reader
@@ -30,9 +30,9 @@ mkdir reader
 head -n 4 "$trained/rows.csv" >reader/flowers.csv
 cerberus ask iris @reader/flowers.csv --author "$author" --max-price 0.05
 
-say "The author has earned a share of each price."
+say "The author, who had no units, has earned a tenth of each price."
 as author
-wait_for "the author's share" holds '.free | tonumber > 0' account
+wait_for "the author's share" holds '.earned == "0.015"' account
 cerberus account statement
 
 say "The author seals a watch list, of which the reader may test 24 names (96 questions)."
@@ -64,7 +64,7 @@ stop_nodes
 as auditor
 cerberus verify reader/screened
 cerberus verify reader/screened --json >verified.json
-check verified.json '[.. | .answers? // empty | .[].status] == ["listed", "not listed", "alike"]'
+check verified.json '[.screenings[].answers[].status] == ["listed", "not listed", "alike"]'
 
 # holders FILE PATH... prints the files below the paths that contain the bytes of FILE.
 holders() {
@@ -98,7 +98,7 @@ printf 'Quillfeather' >secret
 hidden "a name that was not asked about" secret author "${others[@]}"
 printf 'forged invoices' >secret
 hidden "the reason for that entry" secret author "${others[@]}"
-cat home/author/lists/*.key >secret
+jq -r .secret home/author/lists/watch.key | perl -MMIME::Base64 -ne 'print decode_base64 $_' >secret
 hidden "the list's key" secret author "${others[@]}"
 
 say "Search the disks of all nodes for the reader's questions."

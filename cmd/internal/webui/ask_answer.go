@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -92,9 +93,21 @@ func viewAnswer(b schema, r *client.Result, lang string) *answerView {
 			continue
 		}
 		label, unit := words.Quantity(n.Name)
-		v.Numbers = append(v.Numbers, numberView{label, figure(n.Value), unit})
+		v.Numbers = append(v.Numbers, numberView{label, numberText(r, n.Name, n.Value), unit})
 	}
 	return v
+}
+
+// numberText formats a number of an answer. A sealed Brain's has only the digits that its rounding
+// leaves, and its error.
+func numberText(r *client.Result, name string, value float64) string {
+	if r.Attestation.State != client.AttestationMembers || r.Precision.Numbers[name] <= 0 {
+		return figure(value)
+	}
+	bound := r.Precision.Numbers[name]
+	digits := max(0, -int(math.Floor(math.Log10(bound))))
+	scale := math.Pow10(digits)
+	return fmt.Sprintf("%.*f ± %.*f", digits, value, digits, math.Ceil(bound*scale+.5)/scale)
 }
 
 // missingNotice is part of the client's notice about missing values, which the page words itself.
