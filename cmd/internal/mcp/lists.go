@@ -49,8 +49,10 @@ func (s *server) lookUp(ctx context.Context, q gateway.Question) (reply, error) 
 	}
 	switch a.Status {
 	case client.Alike:
-		r.Advice = "The key is not listed as written, but resembles these entries. They may be " +
-			"other persons or firms."
+		r.Advice = "The key resembles these entries, which may be other persons or firms."
+		if a.More {
+			r.Advice += " The list has further ones, so the key itself may be listed."
+		}
 	case client.NotListed:
 		r.Advice = "No entry matches under the list's rules. Another spelling may still be listed."
 	}
