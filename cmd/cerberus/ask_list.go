@@ -41,8 +41,8 @@ func (g *globals) askList(
 		return err
 	}
 	opts := client.ListOptions{OneNode: f.library.OneNode, NoDownload: f.library.NoDownload}
-	if dir, _ := c.Flags().GetString("record"); dir != "" {
-		if opts.Record, err = client.NewDirStore(dir); err != nil {
+	if f.list.record != "" {
+		if opts.Record, err = client.NewDirStore(f.list.record); err != nil {
 			return usagef("--record: %w", err)
 		}
 	}
