@@ -152,15 +152,25 @@ type ListRows struct {
 // ReadKeys reads a table as [Brain.ReadRows] does, and finds the list's key columns in it by their
 // names or by [RowOptions.Columns]. For a list with one key column it also reads a file with one
 // key on each line. name is the file's name, whose extension helps to tell the two apart; it may be
-// empty.
+// empty. A file that may be a table but lacks the key column is refused.
 func (l *List) ReadKeys(file []byte, name string, o RowOptions) (*ListRows, error) {
+	return l.readKeys(file, name, false, o)
+}
+
+// ReadLines reads a file with one key on each line, even if the lines resemble rows of a table.
+func (l *List) ReadLines(file []byte, o RowOptions) (*ListRows, error) {
+	return l.readKeys(file, "", true, o)
+}
+
+func (l *List) readKeys(file []byte, name string, lines bool, o RowOptions) (*ListRows, error) {
 	options, err := o.internal()
 	if err != nil {
 		return nil, err
 	}
-	columns := rows.KeyColumns{Verbatim: l.header.Keys[0].Rule == list.Exact}
+	columns := rows.KeyColumns{Lines: lines}
 	for _, column := range l.Info().Keys {
 		columns.Names = append(columns.Names, column.Column)
+		columns.Exact = append(columns.Exact, column.Rule == string(list.Exact))
 	}
 	read, keys, err := rows.ReadKeys(file, name, columns, options)
 	if err != nil {

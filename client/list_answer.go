@@ -74,6 +74,9 @@ type ListAnswer struct {
 	// more entries for the key than a list holds.
 	Entries []ListEntry `json:"entries,omitempty"`
 	More    bool        `json:"more,omitempty"`
+	// MayBeListed reports that the status is [Alike], but that the name itself may be among the
+	// entries that the list does not hold.
+	MayBeListed bool `json:"may_be_listed,omitempty"`
 	// Err says why the key was not asked, Cause is its text, and Reason is a stable code such as
 	// [ReasonInvalidKey], "seal_expired", "quota_used_up" or "member_absent".
 	Err    error  `json:"-"`
@@ -121,10 +124,22 @@ func (info *ListInfo) Describe(a *ListAnswer) []string {
 		}
 		lines = append(lines, line)
 	}
-	if a.More {
-		lines = append(lines, "and further entries that the list does not hold")
+	if note := a.Incomplete(); note != "" {
+		lines = append(lines, note)
 	}
 	return lines
+}
+
+// Incomplete says which entries may be missing from the answer, or returns "".
+func (a *ListAnswer) Incomplete() string {
+	switch {
+	case a.MayBeListed:
+		return "may be listed: more names are alike than the list holds for one key"
+	case a.More:
+		return "the key has further entries that the list does not hold"
+	default:
+		return ""
+	}
 }
 
 // refuse records why the key was not asked.
@@ -137,6 +152,7 @@ func (a *ListAnswer) refuse(reason string, err error) {
 // set records the result of a search whose rows have been verified.
 func (a *ListAnswer) set(found *list.Answer, columns []string) {
 	a.Status, a.More = ListStatus(found.Verdict), found.More
+	a.MayBeListed = a.More && a.Status != Listed
 	for _, match := range found.Matches {
 		entry := ListEntry{Status: ListStatus(match.Verdict), Name: clean(match.Name)}
 		if match.Name != "" {

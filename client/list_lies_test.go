@@ -185,12 +185,16 @@ func recordChanges(h *list.Header) map[string]recordChange {
 	const answers, entries = "screenings/*", `,"entries":[{"status":"listed","values":` +
 		`{"reason":"fraud, 2024"}}]`
 	return map[string]recordChange{
-		"status":  {answers, replace(`"status":"not listed"`, `"status":"listed"`), false},
-		"hit":     {answers, replace(`"status":"listed"`+entries, `"status":"not listed"`), false},
-		"value":   {answers, replace("fraud", "error"), false},
-		"key":     {answers, replace("other", "another"), false},
-		"seal":    {answers, replace("serial 1", "serial 2"), false},
-		"time":    {answers, replace(`"time":"2`, `"time":"3`), false},
+		"status": {answers, replace(`"status":"not listed"`, `"status":"listed"`), false},
+		"hit":    {answers, replace(`"status":"listed"`+entries, `"status":"not listed"`), false},
+		"value":  {answers, replace("fraud", "error"), false},
+		"key":    {answers, replace("other", "another"), false},
+		"seal":   {answers, replace("serial 1", "serial 2"), false},
+		"time":   {answers, replace(`"time":"2`, `"time":"3`), false},
+		"early":  {answers, replace(`"time":"2`, `"time":"1`), false},
+		"values": {
+			answers, replace(`"answers":[`, `"x":[`+strings.Repeat("0,", 4<<20)+`0],"answers":[`), false,
+		},
 		"header":  {"editions/*/header", replace(h.Text(), renamed.Text()), false},
 		"digests": {"editions/*/digests", flip, false},
 		"row":     {"editions/*/rows/*", flip, true},

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"bytes"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
@@ -90,6 +91,19 @@ func changedRecord(name string, err error) error {
 		clean(name), err)
 }
 
+// tooLargeForRecord reports whether a JSON file has too many values to decode. Every value but the
+// first of an array or object follows a comma.
+func tooLargeForRecord(data []byte) bool {
+	return len(data) >= recordFileBytesMax || bytes.Count(data, []byte(",")) > recordValuesMax
+}
+
+func decodeRecordFile(data []byte, to any) error {
+	if tooLargeForRecord(data) {
+		return errors.New("it has too many values")
+	}
+	return json.Unmarshal(data, to)
+}
+
 // recordFiles lists the files of a directory, without the hidden ones that file managers add.
 func recordFiles(from recordReader, dir string) ([]string, error) {
 	names, err := from.List(dir)
@@ -118,7 +132,7 @@ func readOutputs(from recordReader, key list.PublicKey) (knownOutputs, error) {
 			return nil, fmt.Errorf("read the record: %w", err)
 		}
 		transcript := new(list.Transcript)
-		if err := json.Unmarshal(data, transcript); err != nil {
+		if err := decodeRecordFile(data, transcript); err != nil {
 			return nil, changedRecord(name, err)
 		}
 		outputs, err := transcript.Verify(key)
@@ -285,9 +299,8 @@ func (r *listRecord) addAnswers(s *Screening) error {
 	if err != nil {
 		return err
 	}
-	if len(data) >= recordFileBytesMax {
-		return fmt.Errorf("%w: the answers have more than %d MiB: split the table", ErrUsage,
-			recordFileBytesMax>>20)
+	if tooLargeForRecord(data) {
+		return fmt.Errorf("%w: the answers are too many for one screening: split the table", ErrUsage)
 	}
 	earlier, err := recordFiles(r.store, screeningsDir)
 	if err != nil {

@@ -154,6 +154,7 @@ func TestLists(t *testing.T) {
 		test func(*testing.T, *listRig)
 	}{
 		{"Answers", testListAnswers},
+		{"Doubts", testListDoubts},
 		{"Quota", testListQuota},
 		{"Batches", testListBatches},
 		{"DownloadWhenCheaper", testListDownloadWhenCheaper},
@@ -188,6 +189,29 @@ func testListAnswers(t *testing.T, r *listRig) {
 		if w.sent("ACME") || w.sent("another") {
 			t.Error("a key was sent in clear")
 		}
+	}
+}
+
+// testListDoubts checks the keys for which "not listed" or "alike" alone could be false.
+func testListDoubts(t *testing.T, r *listRig) {
+	r.publish(t, "errors", 1, list.Text, 10)
+	l := openList(t, r.user(), "errors", client.ListOptions{})
+	expectAnswers(t, screen(t, l, "#N/A"), client.ReasonInvalidKey)
+
+	var crowd []string
+	for i := range list.EntriesPerKeyMax + 1 {
+		crowd = append(crowd, "Bo"+strings.Repeat("o", i)+"lt")
+	}
+	r.publish(t, "crowd", 1, list.Alike, 100, crowd...)
+	s := screen(t, openList(t, r.user(), "crowd", client.ListOptions{}), crowd...)
+	for i, a := range s.Answers {
+		said := strings.Contains(strings.Join(s.Describe(&s.Answers[i]), "\n"), "may be listed")
+		if a.MayBeListed != (a.Status != client.Listed) || said != a.MayBeListed {
+			t.Errorf("%s is %s, and MayBeListed is %v", a.Key, a.Status, a.MayBeListed)
+		}
+	}
+	if s.Count(client.Alike) != 1 {
+		t.Errorf("%d names are only alike", s.Count(client.Alike))
 	}
 }
 

@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -17,8 +16,14 @@ import (
 	"github.com/cerberus-host/cerberus/internal/seal"
 )
 
-// recordFileBytesMax bounds a file of a record.
-const recordFileBytesMax = 512 << 20
+const (
+	// recordFileBytesMax bounds a file of a record, and recordValuesMax its JSON values, which is
+	// enough for a million keys of one column.
+	recordFileBytesMax = 256 << 20
+	recordValuesMax    = 4 << 20
+	// recordClockSkew is how far a client's clock may lag behind the author's.
+	recordClockSkew = time.Hour
+)
 
 // VerifyScreenings repeats every answer in a directory that [ListOptions.Record] has filled, and
 // returns the screenings in their order. It calls no node. It returns [ErrVerification] if an
@@ -69,7 +74,7 @@ func (v *recordVerifier) verify(name string) (*Screening, error) {
 		return nil, fmt.Errorf("read the record: %w", err)
 	}
 	var recorded recordedScreening
-	if err := json.Unmarshal(data, &recorded); err != nil {
+	if err := decodeRecordFile(data, &recorded); err != nil {
 		return nil, changedRecord(name, err)
 	}
 	if recorded.Format != recordFormat {
@@ -95,7 +100,7 @@ func (v *recordVerifier) verify(name string) (*Screening, error) {
 	return s, nil
 }
 
-// checkSeal verifies the author's signature, and that the seal had not expired at the stated time.
+// checkSeal verifies the author's signature, and that the seal was valid at the stated time.
 func (r *recordedScreening) checkSeal() (*seal.Signed, time.Time, error) {
 	at, err := time.Parse(time.RFC3339, r.Time)
 	if err != nil {
@@ -107,6 +112,9 @@ func (r *recordedScreening) checkSeal() (*seal.Signed, time.Time, error) {
 	}
 	if signed.Kind != seal.List {
 		return nil, at, errors.New("its seal is not that of a list")
+	}
+	if at.Add(recordClockSkew).Before(signed.Date) {
+		return nil, at, errors.New("its time is before the seal was signed")
 	}
 	return signed, at, signed.Check(signed.Cluster, signed.Name, at)
 }
@@ -182,7 +190,8 @@ func (v *recordVerifier) repeat(recorded *recordedAnswer, columns []string) (Lis
 	if a.Status != recorded.Status {
 		return a, fmt.Errorf("the key is %s, but the record says %.20q", a.Status, recorded.Status)
 	}
-	if a.More != recorded.More || !slices.EqualFunc(a.Entries, recorded.Entries, sameEntry) {
+	if a.More != recorded.More || a.MayBeListed != recorded.MayBeListed ||
+		!slices.EqualFunc(a.Entries, recorded.Entries, sameEntry) {
 		return a, errors.New("the recorded entries are not those of the list")
 	}
 	return a, nil

@@ -13,15 +13,20 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/internal/ingest"
+	"github.com/cerberus-host/cerberus/internal/list"
 	"github.com/cerberus-host/cerberus/internal/rows"
 )
 
 // listFlags are the flags of ask that are for sealed lists only.
-type listFlags struct{ record string }
+type listFlags struct {
+	record string
+	lines  bool
+}
 
 func (f *listFlags) add(c *cobra.Command) {
 	c.Flags().StringVar(&f.record, "record", "",
 		"keep a list's answers and proofs in this directory")
+	c.Flags().BoolVar(&f.lines, "lines", false, "read one key of a list from each line of the file")
 }
 
 // notForLists are the flags of ask that mean nothing to a list.
@@ -118,7 +123,7 @@ func readKeys(
 	if len(args) > 1 && every(args, isFile) {
 		return nil, false, usagef("screen one file at a time, not %d", len(args))
 	}
-	if r.file == "" && !(strings.HasPrefix(args[0], "{") && json.Valid(r.bytes)) {
+	if r.file == "" && (takesBytes(l) || !strings.HasPrefix(args[0], "{") || !json.Valid(r.bytes)) {
 		table, err = argumentKey(l, args)
 		return table, true, err
 	}
@@ -128,7 +133,12 @@ func readKeys(
 			return nil, false, err
 		}
 	}
-	if table, err = l.ReadKeys(r.bytes, r.file, options); err != nil {
+	if f.list.lines {
+		table, err = l.ReadLines(r.bytes, options)
+	} else {
+		table, err = l.ReadKeys(r.bytes, r.file, options)
+	}
+	if err != nil {
 		return nil, false, err
 	}
 	if options.Limit > len(table.List) {
@@ -137,6 +147,13 @@ func readKeys(
 	}
 	table.List, table.Keys = table.List[first-1:], table.Keys[first-1:]
 	return table, len(table.Keys) == 1 && (f.row != "" || !every(args, isFile)), nil
+}
+
+// takesBytes reports whether a list's key is one exact column, for which an argument such as
+// "key=123" is the key itself.
+func takesBytes(l *client.List) bool {
+	keys := l.Info().Keys
+	return len(keys) == 1 && keys[0].Rule == string(list.Exact)
 }
 
 // argumentKey reads one key from arguments: a COLUMN=VALUE for each key column, or the bare value
@@ -150,13 +167,16 @@ func argumentKey(l *client.List, args []string) (*client.ListRows, error) {
 	for _, arg := range args {
 		name, value, isPair := strings.Cut(arg, "=")
 		i := slices.IndexFunc(columns, func(c string) bool { return rows.Alike(ingest.Normal(name), c) })
-		if isPair && i >= 0 {
+		if isPair && i >= 0 && !takesBytes(l) {
 			key[i], given[i] = value, true
-		} else if len(columns) == 1 {
+		} else if takesBytes(l) || len(columns) == 1 && !isPair {
 			key[0], given[0] = arg, true
 		}
 	}
 	if len(given) != len(columns) || len(args) != len(columns) {
+		if takesBytes(l) {
+			return nil, usagef("a key of %s is one argument; put it in quotes", plain(l.Name()))
+		}
 		return nil, usagef("a key of %s has the form %s", plain(l.Name()), strings.Join(forms, " "))
 	}
 	return &client.ListRows{

@@ -59,7 +59,16 @@ func tallyLine(s *client.Screening) string {
 			parts = append(parts, fmt.Sprintf("%d %s", n, status))
 		}
 	}
-	return counted(len(s.Answers), "key") + ": " + strings.Join(parts, ", ")
+	line, open := counted(len(s.Answers), "key")+": "+strings.Join(parts, ", "), 0
+	for i := range s.Answers {
+		if s.Answers[i].MayBeListed {
+			open++
+		}
+	}
+	if open > 0 {
+		line += fmt.Sprintf("; %d of those that are alike may be listed", open)
+	}
+	return line
 }
 
 // screeningNotes says what the answers rest on, and what they cost.

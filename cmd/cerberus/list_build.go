@@ -9,7 +9,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -182,14 +181,13 @@ func (b *listBuild) open(path string) (io.ReaderAt, int64, func(), error) {
 
 // chooseLines reads a file as lines if no flag says how to read it. A table is an error instead,
 // because a list of its whole lines would silently match nothing.
-func (b *listBuild) chooseLines(path string, from io.Reader) error {
+func (b *listBuild) chooseLines(path string, from *io.SectionReader) error {
 	o := &b.config
 	if len(o.Keys) > 0 || o.Lines != "" {
 		return nil
 	}
-	tables := []string{".csv", ".tsv", ".xlsx", ".xlsm", ".xls", ".ods", ".json", ".jsonl", ".ndjson"}
 	if len(o.Values) == 0 && o.Sheet == "" &&
-		!slices.Contains(tables, strings.ToLower(filepath.Ext(path))) {
+		!ingest.MayBeTable(io.NewSectionReader(from, 0, from.Size()), path, o.Encoding) {
 		o.Lines = list.Exact
 		return nil
 	}

@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
+	"golang.org/x/text/unicode/norm"
 )
 
 // pieceBytes is how much of a large file is decoded at once. It bounds a row.
@@ -30,6 +31,8 @@ type Rows struct {
 
 	// next returns nil at the end.
 	next func() ([]Cell, error)
+	// composed reports that the text read so far was not in NFC.
+	composed bool
 }
 
 // All yields the remaining rows, and stops after an error.
@@ -37,6 +40,9 @@ func (r *Rows) All() iter.Seq2[[]Cell, error] {
 	return func(yield func([]Cell, error) bool) {
 		for {
 			row, err := r.next()
+			for i := 0; r.composed && i < len(row); i++ {
+				row[i].Changed = row[i].Changed || utf8.RuneCountInString(row[i].Text) < len(row[i].Text)
+			}
 			if row == nil && err == nil || !yield(row, err) || err != nil {
 				return
 			}
@@ -74,6 +80,7 @@ func openRows(from io.Reader, size int, encoding, sheet, example string, known f
 	if err != nil {
 		return nil, err
 	}
+	p.composed = &r.composed
 	text, err := p.extend("", size)
 	if err == nil && p.ended {
 		text = unfenced(text)
@@ -153,6 +160,8 @@ type pieces struct {
 	legacy *string
 	// utf16 reports that from decodes UTF-16.
 	utf16, verbatim bool
+	// composed, if not nil, is set when a piece is not in NFC.
+	composed *bool
 
 	pending []byte
 	// lines counts the line breaks that were returned.
@@ -243,6 +252,9 @@ func (p *pieces) decode(raw []byte) (string, error) {
 	if p.verbatim && !named && kindOf(raw) == "" && bytes.IndexByte(raw, 0) < 0 {
 		return strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(
 			strings.TrimPrefix(string(raw), mark)), nil
+	}
+	if p.composed != nil && utf8.Valid(raw) && !norm.NFC.IsNormal(raw) {
+		*p.composed = true
 	}
 	text, legacy, err := Decode(raw, p.name)
 	if legacy != "" {

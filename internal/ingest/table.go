@@ -35,9 +35,16 @@ type Cell struct {
 	// Exact tells that the text is a number of JSON, which has one way to write it.
 	Exact bool
 	Kind  CellKind
+	// Changed reports that Text may differ from the bytes in delimited text: spaces around it were
+	// removed, or, from [OpenRows], its characters were composed.
+	Changed bool
 
 	inSheet bool
 }
+
+// ChangedText explains why a cell with [Cell.Changed] cannot be compared byte for byte.
+const ChangedText = "the rule exact needs the cell's bytes, but a table is read without spaces " +
+	"around cells and with composed characters; quote the cell, or use a file of lines"
 
 // Errorf returns an error at the cell.
 func (c Cell) Errorf(format string, args ...any) error {
@@ -314,7 +321,7 @@ func (c *cutter) cell() (Cell, error) {
 				c.place(open).Errorf("unterminated quote; write a quote inside a cell twice"))
 		}
 	}
-	c.at, cell.Text = end, text
+	c.at, cell.Text, cell.Changed = end, text, len(text) < end-from
 	return cell, nil
 }
 

@@ -78,6 +78,11 @@ func (h *Header) Question(cells ...string) (*Question, error) {
 		return nil, fmt.Errorf("%w: got %d cells, but the list's key is %s", ErrKey, len(cells),
 			h.Rules())
 	}
+	for i, c := range h.Keys {
+		if damage := c.Rule.Damage(cells[i]); damage != "" {
+			return nil, &CellError{Index: i, Column: c.Name, Err: fmt.Errorf("%w: %s", ErrKey, damage)}
+		}
+	}
 	f, cellErr := normalise(h.Keys, cells)
 	if cellErr != nil {
 		return nil, cellErr

@@ -6,21 +6,22 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"path"
 	"slices"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
-// linesSampled is how many lines decide whether a file without a telling name is delimited text.
-const linesSampled = 20
+// titlesMax is how many lines can precede the header of a table.
+const titlesMax = 20
 
 // KeyColumns describes the key of a sealed list.
 type KeyColumns struct {
 	Names []string
-	// Verbatim keeps the bytes of each line, see [ingest.OpenLines].
-	Verbatim bool
+	// Exact marks the columns whose bytes must not change.
+	Exact []bool
+	// Lines reads one key on each line, even if the file may be a table.
+	Lines bool
 }
 
 // ReadKeys reads the keys with which a sealed list is asked. name is the file's name, which may be
@@ -32,20 +33,22 @@ type KeyColumns struct {
 // refused.
 func ReadKeys(raw []byte, name string, k KeyColumns, o Options) (*List, [][]string, error) {
 	columns := k.Names
-	r := &keyReader{reader: reader{options: o}, fields: columns}
+	r := &keyReader{reader: reader{options: o}, fields: columns, exact: k.Exact}
 	for _, field := range slices.Sorted(maps.Keys(o.Columns)) {
 		if !slices.ContainsFunc(columns, func(c string) bool { return Alike(c, field) }) {
 			return nil, nil, ingest.Coded(CodeUnknownField, &ingest.InputError{Text: fmt.Sprintf(
 				"the list has no key column %.80q; it has %s", field, ingest.List(columns))}, "field", field)
 		}
 	}
-	extension := strings.ToLower(path.Ext(name))
-	tables := []string{".csv", ".tsv", ".tab", ".json", ".jsonl", ".ndjson"}
-	if len(columns) > 1 || len(o.Columns) > 0 || ingest.IsWorkbook(raw) ||
-		slices.Contains(tables, extension) {
+	if k.Lines && (len(columns) > 1 || len(o.Columns) > 0) {
+		return nil, nil, &ingest.InputError{Text: "a file of lines has only one column; the list's key " +
+			"has " + ingest.List(columns) + ", which need a table"}
+	}
+	if len(columns) > 1 || len(o.Columns) > 0 ||
+		!k.Lines && ingest.MayBeTable(bytes.NewReader(raw), name, o.Encoding) {
 		return r.readTable(raw)
 	}
-	lines, err := ingest.OpenLines(bytes.NewReader(raw), o.Encoding, k.Verbatim)
+	lines, err := ingest.OpenLines(bytes.NewReader(raw), o.Encoding, k.Exact[0])
 	if err != nil {
 		return nil, nil, err
 	}
@@ -53,8 +56,7 @@ func ReadKeys(raw []byte, name string, k KeyColumns, o Options) (*List, [][]stri
 	if err != nil {
 		return nil, nil, err
 	}
-	if first := cells[0][0].Text; r.isHeader(first) || isDelimited(cells, "\t") ||
-		extension != ".txt" && (ingest.IsJSON(first) || isDelimited(cells, ",;|")) {
+	if !k.Lines && slices.ContainsFunc(cells[:min(len(cells), titlesMax)], r.isHeader) {
 		return r.readTable(raw)
 	}
 	r.table = &ingest.Table{Columns: []ingest.Cell{{Text: columns[0]}}, Rows: cells}
@@ -88,6 +90,7 @@ type keyReader struct {
 	reader
 
 	fields []string
+	exact  []bool
 }
 
 // header returns the name of the column that holds a field.
@@ -105,17 +108,11 @@ func (r *keyReader) isKey(name string) bool {
 }
 
 // isHeader reports whether a line names the key column among others.
-func (r *keyReader) isHeader(line string) bool {
-	names := strings.FieldsFunc(strings.ReplaceAll(line, `"`, ""), func(c rune) bool {
+func (r *keyReader) isHeader(line []ingest.Cell) bool {
+	names := strings.FieldsFunc(strings.ReplaceAll(line[0].Text, `"`, ""), func(c rune) bool {
 		return strings.ContainsRune(",;|\t", c)
 	})
 	return len(names) > 1 && slices.ContainsFunc(names, r.isKey)
-}
-
-// isDelimited reports whether the first lines, at least two, all contain one of the separators.
-func isDelimited(lines [][]ingest.Cell, separators string) bool {
-	plain := func(line []ingest.Cell) bool { return !strings.ContainsAny(line[0].Text, separators) }
-	return len(lines) > 1 && !slices.ContainsFunc(lines[:min(len(lines), linesSampled)], plain)
 }
 
 // readTable reads cells in the same way as the builder of lists does.
@@ -207,7 +204,7 @@ func (r *keyReader) missing(field string, names []string) error {
 	text := fmt.Sprintf("no column is named %.80q; the columns are %s: choose one with --column "+
 		"%s=COLUMN", r.header(field), ingest.List(names), field)
 	if len(r.fields) == 1 && r.table.Sheet == "" {
-		text += ", or use a .txt file with one key on each line"
+		text += ", or pass --lines if each line is one key"
 	}
 	return ingest.Coded(CodeMissingColumn, &ingest.InputError{Text: text},
 		"field", field, "columns", strings.Join(names, ", "))
@@ -216,6 +213,9 @@ func (r *keyReader) missing(field string, names []string) error {
 func (r *keyReader) key(cells []ingest.Cell, places []int) (key []string, err error) {
 	for i, at := range places {
 		key, err = append(key, cells[at].Text), errors.Join(err, unusable(cells[at], r.fields[i]))
+		if r.exact[i] && cells[at].Changed {
+			err = errors.Join(err, cells[at].Errorf("%s: %s", r.fields[i], ingest.ChangedText))
+		}
 	}
 	if err != nil {
 		return nil, err

@@ -9,9 +9,11 @@ import (
 )
 
 func TestReadKeys(t *testing.T) {
-	name := rows.KeyColumns{Names: []string{"name"}}
-	both := rows.KeyColumns{Names: []string{"name", "born"}}
-	password := rows.KeyColumns{Names: []string{"password"}, Verbatim: true}
+	name := rows.KeyColumns{Names: []string{"name"}, Exact: []bool{false}}
+	lines := name
+	lines.Lines = true
+	both := rows.KeyColumns{Names: []string{"name", "born"}, Exact: []bool{false, false}}
+	password := rows.KeyColumns{Names: []string{"password"}, Exact: []bool{true}}
 	for _, c := range []struct {
 		about, file, text string
 		columns           rows.KeyColumns
@@ -22,17 +24,23 @@ func TestReadKeys(t *testing.T) {
 		{"two columns", "", "born;name\n1970;Doe\n", both, nil, `2["Doe" "1970"]`},
 		{"assigned", "a.csv", "id,firm\n7,A\n", name, map[string]string{"name": "firm"}, `2["A"]`},
 		{"lines", "", "A\n\nB, C\n", name, nil, `1["A"] 3["B, C"]`},
-		{"lines with commas", "a.txt", "Doe, J\nRoe, R\n", name, nil, `1["Doe, J"] 2["Roe, R"]`},
+		{"lines with commas", "a.txt", "Doe, J\nRoe, R\n", lines, nil, `1["Doe, J"] 2["Roe, R"]`},
 		{"table on a pipe", "", "id,name\n7,A\n", name, nil, `2["A"]`},
 		{"tabs in a text file", "a.txt", "id\tname\n7\tA\n", name, nil, `2["A"]`},
 		{"JSON lines", "", "{\"name\":\"A\"}\n", name, nil, `1["A"]`},
 		{"verbatim", "", "password\r\n a\xff \n", password, nil, `1["password"] 2[" a\xff "]`},
 		{"header as a key", "a.csv", "password\npassword\n", password, nil, `2["password"]`},
+		{"title on a pipe", "", "Export\nof\ntoday\nid,name\n7,A\n", name, nil, `5["A"]`},
+		{"trimmed", "a.csv", "id,password\n1, a\n2,\" a\"\n", password, nil, `2[] 3[" a"]`},
+		{"composed", "a.csv", "password\ne\u0301\ne\n", password, nil, `2[] 3["e"]`},
 		{"shifted cells", "a.csv", "name,id\nDoe, J,7\nA,8\n", name, nil, `2[] 3["A"]`},
 
 		{"other columns", "a.csv", "id,firm\n7,A\n", name, nil, `--column name=COLUMN`},
 		{"other columns on a pipe", "", "id,firm\n7,A\n", name, nil, `the columns are "id", "firm"`},
 		{"other tabs", "a.txt", "id\tfirm\n7\tA\n", name, nil, `no column is named "name"`},
+		{"other title", "", "Export\nid,firm\n7,A\n", name, nil, `no column is named "name"`},
+		{"other text file", "a.txt", "id;firm\n7;A\n", name, nil, `or pass --lines`},
+		{"quoted", "", "\"firm\"\n\"A\"\n", name, nil, `no column is named "name"`},
 		{"one of two", "a.csv", "name,id\nA,7\n", both, nil, `no column is named "born"`},
 		{"twice", "a.csv", "name,Name\nA,B\n", name, nil, `two columns are named`},
 		{"unknown field", "", "A\n", name, map[string]string{"x": "y"}, `no key column "x"`},
@@ -61,7 +69,7 @@ func FuzzReadKeys(f *testing.F) {
 	f.Add([]byte("A\n\xff\n"), "")
 	f.Add([]byte(`[{"name":"A"},{"id":1}]`), "a.json")
 	f.Fuzz(func(t *testing.T, raw []byte, file string) {
-		columns := rows.KeyColumns{Names: []string{"name"}, Verbatim: len(raw)%2 == 0}
+		columns := rows.KeyColumns{Names: []string{"name"}, Exact: []bool{len(raw)%2 == 0}}
 		list, keys, err := rows.ReadKeys(raw, file, columns, rows.Options{})
 		if err != nil {
 			return

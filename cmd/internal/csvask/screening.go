@@ -1,6 +1,7 @@
 package csvask
 
 import (
+	"cmp"
 	"encoding/csv"
 	"fmt"
 	"io"
@@ -34,10 +35,7 @@ func WriteScreening(
 			}
 			cells[j] = Cell(strings.Join(texts, " | "))
 		}
-		note := a.Cause
-		if a.More {
-			note = "the key has further entries that the list does not hold"
-		}
+		note := cmp.Or(a.Cause, a.Incomplete())
 		rows = append(rows, slices.Concat(
 			[]string{strconv.Itoa(table.List[i].Line)}, rowTexts(table.List[i], separator),
 			[]string{string(a.Status)}, cells, []string{Cell(note), strconv.FormatUint(s.Edition, 10)}))

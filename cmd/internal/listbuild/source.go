@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -17,12 +16,6 @@ import (
 
 // examplesMax is how many skipped rows are reported one by one.
 const examplesMax = 5
-
-// floatPattern matches a whole number that a program wrote as a float, which adds or drops digits.
-var floatPattern = regexp.MustCompile(`^(\d+\.0|\d([.,]\d+)?[eE]\+\d+)$`)
-
-// errorPattern matches the error of a formula in a file that a spreadsheet exported as text.
-var errorPattern = regexp.MustCompile(`^#(N/A|NAME\?|(DIV/0|VALUE|REF|NUM|NULL|SPILL|CALC)!)$`)
 
 // source reads the entries of the author's file, once for each pass of the build.
 type source struct {
@@ -185,15 +178,15 @@ func (s *source) entry(row []ingest.Cell, columns int, indices []int,
 // checkCell rejects a cell that a spreadsheet has damaged. rule is empty for a value.
 func checkCell(c ingest.Cell, column string, rule list.Rule) *ingest.InputError {
 	var problem string
-	// An exact key can be any text, and a value is stored as the file has it.
-	normalised := rule != "" && rule != list.Exact
 	switch {
-	case c.Kind == ingest.CellError, normalised && errorPattern.MatchString(c.Text):
+	case c.Kind == ingest.CellError:
 		problem = "the cell has the error " + c.Text
 	case c.Kind == ingest.CellFormula:
 		problem = "the cell has a formula without a saved result"
-	case rule == list.Digits && floatPattern.MatchString(c.Text):
-		problem = "the number is written as a float, which changes its digits; export the column as text"
+	case rule == list.Exact && c.Changed:
+		problem = ingest.ChangedText
+	case rule != "" && rule.Damage(c.Text) != "":
+		problem = rule.Damage(c.Text)
 	default:
 		return nil
 	}
