@@ -98,7 +98,7 @@ func newAsk(g *globals) *cobra.Command {
 			"row", "ignore", "column", "sheet", "encoding", "decimal", "strict",
 		}},
 		flagGroup{"Library Flags", libraryOnly()},
-		flagGroup{"Seal Flags (experimental)", []string{"author", "one-node", "record"}},
+		flagGroup{"Seal Flags (experimental)", []string{"author", "one-node", "record", "lines"}},
 	)
 	return c
 }
@@ -186,7 +186,7 @@ func (g *globals) askNamed(
 	if err := refuseFlags(c, libraryOnly(), args[0], "a Brain", "libraries"); err != nil {
 		return err
 	}
-	if err := refuseFlags(c, []string{"record"}, args[0], "a Brain", "sealed lists"); err != nil {
+	if err := refuseFlags(c, listOnly(), args[0], "a Brain", "sealed lists"); err != nil {
 		return err
 	}
 	if !brain.Sealed() && f.OneNode {

@@ -94,7 +94,7 @@ func (g *globals) askLibrary(
 	if err := refuseFlags(c, brainOnly(), name, "a library", "Brains"); err != nil {
 		return err
 	}
-	if err := refuseFlags(c, []string{"record"}, name, "a library", "sealed lists"); err != nil {
+	if err := refuseFlags(c, listOnly(), name, "a library", "sealed lists"); err != nil {
 		return err
 	}
 	if err := oneRequest(args); err != nil {

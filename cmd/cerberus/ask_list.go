@@ -29,6 +29,9 @@ func (f *listFlags) add(c *cobra.Command) {
 	c.Flags().BoolVar(&f.lines, "lines", false, "read one key of a list from each line of the file")
 }
 
+// listOnly returns the names of the listFlags.
+func listOnly() []string { return []string{"record", "lines"} }
+
 // notForLists are the flags of ask that mean nothing to a list.
 func notForLists() []string {
 	return []string{
