@@ -42,7 +42,7 @@ type OpenOptions struct {
 	// sealed Brain is pinned at first use.
 	Author abi.Address
 	// OneNode accepts the answer of a sealed Brain on the word of one member. Otherwise a second
-	// member must sign the same answer, unless the seal has only one.
+	// member must sign the same answer, unless this client has only ever seen the seal with one.
 	OneNode bool
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/internal/blind"
+	"github.com/cerberus-host/cerberus/internal/seal"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -121,7 +122,7 @@ func (b *Brain) signedAnswer(
 			"the author of %s", ErrVerification, first, b.name)
 	}
 	r.Attestation = Attestation{State: AttestationMembers, Members: 1}
-	if !b.needsSecond(m) {
+	if b.sealed.oneNode || len(m.record.Members) == 1 {
 		return answer, nil
 	}
 	b.client.event(ctx, Event{Phase: "verify"})
@@ -146,19 +147,30 @@ func (b *Brain) signedAnswer(
 // is spent in vain. The caller must hang up, also after an error.
 func (b *Brain) reachMembers(ctx context.Context) (*members, error) {
 	m := b.client.newMembers(b.sealed.seal.Load(), b.payment, b.signed)
-	if err := m.reach(ctx, 1); err != nil || !b.needsSecond(m) {
+	if err := m.reach(ctx, 1); err != nil || b.sealed.oneNode {
 		return m, err
 	}
-	if err := m.reach(ctx, 2); err != nil {
-		return m, explain(fmt.Errorf("no second member can sign the answer (--one-node trusts one "+
-			"member alone): %w", err), ProblemOneNode, "seal", b.name, "reason", notAskedReason(err))
+	var err error
+	if len(m.record.Members) == 1 {
+		err = b.client.checkAlwaysAlone(m.record)
+	} else if err = m.reach(ctx, 2); err != nil {
+		err = explain(fmt.Errorf("no second member can sign the answer (--one-node trusts one member "+
+			"alone): %w", err), ProblemOneNode, "seal", b.name, "reason", notAskedReason(err))
 	}
-	return m, nil
+	return m, err
 }
 
-// needsSecond reports whether a second member must sign an answer.
-func (b *Brain) needsSecond(m *members) bool {
-	return !b.sealed.oneNode && len(m.record.Members) > 1
+// checkAlwaysAlone refuses a seal with one member if this client has seen its name with several.
+// Its user has not agreed to the word of one member then.
+func (c *Client) checkAlwaysAlone(s *seal.Signed) error {
+	c.lockMu.Lock()
+	defer c.lockMu.Unlock()
+	pins, err := c.readSealPins()
+	if err != nil || !pins[s.Cluster+"/"+s.Name].Several {
+		return err
+	}
+	return explain(fmt.Errorf("%w: %s had several members and now has one; to trust that member alone, "+
+		"retry with --one-node", ErrRefused, s.Name), ProblemOneNode, "seal", s.Name)
 }
 
 // encryptSealed encrypts a request and uploads the keys, and the inputs if no call can hold them.

@@ -67,6 +67,7 @@ func TestSealedBrain(t *testing.T) {
 		{"needs two honest members", r.needsHonestMembers},
 		{"wild scores change no call", r.wildScoresChangeNoCall},
 		{"quota and pins", r.quotaAndPins},
+		{"loses a member", r.losesMember},
 		{"has a price", r.hasPrice},
 		{"leaves no secret", r.leavesNoSecret},
 		{"absent member", r.absentMember},
@@ -329,6 +330,21 @@ func (r *sealedRig) quotaAndPins(t *testing.T) {
 	}
 }
 
+func (r *sealedRig) losesMember(t *testing.T) {
+	brain, u := blindtest.New(t), r.asker(t)
+	terms := client.SealTerms{Name: "shrunk", Members: r.members, Anybody: new(uint64(10))}
+	r.seal(t, r.author, brain, terms)
+	before := u.open(t, "shrunk")
+	terms.Members = r.members[:1]
+	r.seal(t, r.author, brain, terms)
+	for _, b := range []*client.Brain{before, u.open(t, "shrunk")} {
+		if code := notAsked(t, b, ""); code != client.ProblemOneNode {
+			t.Errorf("the problem is %s", code)
+		}
+	}
+	r.askOneNode(t, u, "shrunk")
+}
+
 // hasPrice asks by the Brain's number. The second member's signature costs nothing.
 func (r *sealedRig) hasPrice(t *testing.T) {
 	u, request := r.asker(t), []byte(`{"x": 1}`)
@@ -412,7 +428,12 @@ func (r *sealedRig) absentMember(t *testing.T) {
 	if n := u.wire.count(runProcedure); n != 0 {
 		t.Errorf("%d questions were spent", n)
 	}
-	b, err := u.Open(t.Context(), "risk", client.OpenOptions{OneNode: true})
+	r.askOneNode(t, u, "risk")
+}
+
+func (*sealedRig) askOneNode(t *testing.T, u *user, name string) {
+	t.Helper()
+	b, err := u.Open(t.Context(), name, client.OpenOptions{OneNode: true})
 	if err != nil {
 		t.Fatal(err)
 	}

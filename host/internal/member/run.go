@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/api"
@@ -16,9 +17,12 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
+// compileTimeout bounds the compilation of a sealed Brain.
+const compileTimeout = 5 * time.Minute
+
 // Run answers one question to a sealed Brain with blinded outputs and signs the answer, or returns
-// only the signature. A question is counted after its keys and inputs were checked, and before
-// anything is computed from them.
+// only the signature. A question is counted before its keys and inputs are read, because loading
+// a key set costs as much as a run, even if the set is then refused.
 func (m *Member) Run(
 	ctx context.Context, caller api.Caller, req *cerberusv1.RunRequest,
 ) (*cerberusv1.RunResponse, error) {
@@ -46,14 +50,15 @@ func (m *Member) Run(
 	if err := b.check(q, task); err != nil {
 		return nil, err
 	}
-	p, err := b.program(ctx)
+	// A caller that hangs up must not be able to make the member start over.
+	compiling, cancel := context.WithTimeout(context.WithoutCancel(ctx), compileTimeout)
+	defer cancel()
+	defer context.AfterFunc(m.cfg.Serving, cancel)()
+	p, err := b.program(compiling)
 	if err != nil {
 		return nil, err
 	}
 	task.Module, task.Program, task.Plan = b.module, p.variant.ProgramDigest, p.variant.PlanDigest
-	if err := p.worker.Prepare(ctx, task); err != nil {
-		return nil, runRefusal(ctx, err)
-	}
 	if err := a.count(ctx); err != nil {
 		return nil, err
 	}

@@ -217,7 +217,7 @@ func TestRunCountsBeforeWork(t *testing.T) {
 
 func TestRunRefusesHostileQuestions(t *testing.T) {
 	w := newBrainWorld(t)
-	s, f := w.sealBrain("risk", w.brain, 2), w.brain.Face
+	s, f := w.sealBrain("risk", w.brain, 200), w.brain.Face
 	w.beforeRun = func() error {
 		t.Error("the member ran the Plan")
 		return nil
@@ -267,7 +267,29 @@ func TestRunRefusesHostileQuestions(t *testing.T) {
 			t.Errorf("%s: got %v, want %s", name, err, c.want)
 		}
 	}
-	w.expectLeft(w.members[0], s, alice(), 1)
+	// The six questions whose key set or input had to be read were counted.
+	w.expectLeft(w.members[0], s, alice(), 100-6)
+}
+
+// TestRunCompilesOnce has the caller hang up during the compilation, before anything is counted.
+func TestRunCompilesOnce(t *testing.T) {
+	w := newBrainWorld(t)
+	m, s, req := w.members[0], w.sealBrain("risk", w.brain, 2), w.question()
+	ctx, hangUp := context.WithCancel(t.Context())
+	defer hangUp()
+	compilations := 0
+	m.runner.RunBytes = func(*fhe.Plan) (int64, error) {
+		compilations++
+		hangUp()
+		return 1, nil
+	}
+	req.Call = callOf(m, s)
+	if _, err := m.Run(ctx, w.caller(alice()), req); !errors.Is(err, context.Canceled) {
+		t.Errorf("after hanging up: %v", err)
+	}
+	if must(w.run(0, s, req)); compilations != 1 {
+		t.Errorf("the Brain was compiled %d times", compilations)
+	}
 }
 
 // TestRunNeedsInputsInOrder swaps the names of two inputs. That question would have another answer,
