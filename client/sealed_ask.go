@@ -78,7 +78,8 @@ func (b *Brain) exchangeSealed(
 	ctx, end := traceQuestion(ctx, "ask")
 	defer end()
 	m, err := b.reachMembers(ctx)
-	if (refusedFor(err, sealReplaced) || refusedFor(err, sealExpired)) && b.renewSeal(ctx, m.record) {
+	// The members of an old seal may be absent, or refuse it for any reason.
+	if err != nil && b.renewSeal(ctx, m.record) {
 		m.hangUp(ctx)
 		m, err = b.reachMembers(ctx)
 	}

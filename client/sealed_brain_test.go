@@ -21,6 +21,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/internal/blind"
 	"github.com/cerberus-host/cerberus/internal/blind/blindtest"
+	"github.com/cerberus-host/cerberus/internal/seal"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
 )
@@ -335,7 +336,8 @@ func (r *sealedRig) losesMember(t *testing.T) {
 	terms := client.SealTerms{Name: "shrunk", Members: r.members, Anybody: new(uint64(10))}
 	r.seal(t, r.author, brain, terms)
 	before := u.open(t, "shrunk")
-	terms.Members = r.members[:1]
+	// The member that leaves is the one that the client calls first.
+	terms.Members = []abi.Address{slices.MaxFunc(r.members, seal.CompareAddresses)}
 	r.seal(t, r.author, brain, terms)
 	for _, b := range []*client.Brain{before, u.open(t, "shrunk")} {
 		if code := notAsked(t, b, ""); code != client.ProblemOneNode {
@@ -382,9 +384,10 @@ func (r *sealedRig) hasPrice(t *testing.T) {
 
 // leavesNoSecret searches the logs and the disks of all nodes for the model and for ciphertexts.
 func (r *sealedRig) leavesNoSecret(t *testing.T) {
+	random := r.brain.Model[len(r.brain.Model)-blind.KeyBytes:]
 	search := func(where string, data []byte) {
 		for name, secret := range map[string][]byte{
-			"weights": r.brain.Model[:8], "the model's secret": r.brain.Model[16:],
+			"weights": r.brain.Model[:8], "the model's secret": random,
 			"a weight in digits": []byte("3.14159"), "a ciphertext": []byte("CBCT\x01\x00"),
 		} {
 			if bytes.Contains(data, secret) {
