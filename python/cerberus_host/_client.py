@@ -303,7 +303,7 @@ class Client:
         flags = [flag for flag in self._flags if flag.startswith(("--node=", "--home="))]
         flags += [f"--member={member}" for member in members]
         flags += [f"--allow={account}={count}" for account, count in (allow or {}).items()]
-        command = ["seal", "publish", path("file", file), "--json", *flags, *options]
+        command = ["seal", "publish", str(path("file", file)), "--json", *flags, *options]
         return dict(json.loads(run_command(find_program(self._program), *command)))
 
     def budget(self) -> Budget:

@@ -16,7 +16,9 @@ def read_keys(keys: Any) -> list[Any]:
         columns = read_table(keys).columns
         keys = [dict(zip(columns, row, strict=True)) for row in zip(*columns.values(), strict=True)]
     if isinstance(keys, str | bytes | Mapping) or not isinstance(keys, Iterable):
-        raise UsageError("screen takes many keys; put a single key into a list, or use ask", "input")
+        raise UsageError(
+            "screen takes many keys; put a single key into a list, or use ask", "input"
+        )
     return [read_key(key) for key in keys]
 
 
@@ -24,17 +26,23 @@ def read_key(key: Any) -> Any:
     """Convert one key: a value, a sequence of values, or a dict by column."""
     if hasattr(key, "items"):
         return {str(column): key_cell(value) for column, value in key.items()}
-    if isinstance(key, list | tuple) or getattr(key, "ndim", 0):
+    if is_sequence(key):
         return [key_cell(value) for value in key]
     return key_cell(key)
 
 
+def is_sequence(value: Any) -> bool:
+    """Report whether a value is a list, a tuple or an array."""
+    dimensions: int = getattr(value, "ndim", 0)
+    return isinstance(value, list | tuple) or dimensions > 0
+
+
 def key_cell(value: Any) -> str | float:
     """Return a value as a spreadsheet writes it. A missing or compound one is empty."""
-    if hasattr(value, "dtype") and not getattr(value, "ndim", 0):
+    if hasattr(value, "dtype") and not is_sequence(value):
         # NumPy converts times in nanoseconds to integers.
         value = (value.astype("datetime64[us]") if value.dtype.kind == "M" else value).tolist()
-    if isinstance(value, bytes | list | tuple) or getattr(value, "ndim", 0) or is_missing(value):
+    if isinstance(value, bytes) or is_sequence(value) or is_missing(value):
         return ""
     if isinstance(value, datetime) and value.time() == time():
         return value.date().isoformat()
