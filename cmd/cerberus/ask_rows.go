@@ -169,6 +169,10 @@ func (g *globals) askTable(
 	}
 	if done := len(sheet.Rows); err != nil && done < len(table.List) {
 		err = fmt.Errorf("%s: %w", rowName(table.List[done].Line, table.List[done].File), err)
+		if brain.Sealed() {
+			err = fmt.Errorf("%d of %d rows were not asked, from %w", len(table.List)-done,
+				len(table.List), err)
+		}
 	}
 	return g.finishTable(brain, table, sheet, f, err)
 }
@@ -178,6 +182,9 @@ func (g *globals) finishTable(
 	brain *client.Brain, table *client.Rows, sheet *gateway.Sheet, f *askFlags, err error,
 ) error {
 	answers, refused := sheet.Answers(), sheet.Refused
+	if brain.Sealed() {
+		answers = csvask.Complete(table, answers)
+	}
 	if f.sheet != "" {
 		err = errors.Join(csvask.Write(g.out, table, answers, rune(f.sheet[0])), err)
 		err = errors.Join(err, g.noticeRows(answers))

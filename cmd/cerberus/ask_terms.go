@@ -19,6 +19,8 @@ func attestRows(ctx context.Context, o *opened, ref string) (client.AttestMode, 
 	switch {
 	case err != nil:
 		return "", err
+	case brain.Sealed(): // eval refuses it for want of the model
+		return client.AttestDefault, nil
 	case brain.Manifest().NeedsRerun():
 		return client.AttestRerun, nil
 	case brain.Price() == "":

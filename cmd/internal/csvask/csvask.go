@@ -58,11 +58,12 @@ func Ask(
 			return a, nil
 		}
 		// After a task nothing more may run: it would delay the next row, and so tell the node.
-		if errors.Is(err, client.ErrNoAnswer) || errors.As(err, new(*runtime.RunError)) {
+		switch {
+		case errors.Is(err, client.ErrNoAnswer) || errors.As(err, new(*runtime.RunError)):
 			refused = err
-		} else if brain.Sealed() { // the members did not answer, and there is no model to try here
+		case brain.Sealed(): // the members did not answer, and there is no model to try here
 			return a, err
-		} else { // If there is no answer without a node either, it is up to the row.
+		default: // If there is no answer without a node either, it is up to the row.
 			_, refused = brain.Plain(ctx, row.Request)
 		}
 		if refused == nil || ctx.Err() != nil {
@@ -71,6 +72,17 @@ func Ask(
 	}
 	a.Refused, a.Why = refused.Error(), refused
 	return a, nil
+}
+
+// Complete returns the answers with one that says "not asked" for each further row of the table.
+func Complete(table *client.Rows, answers []Answer) []Answer {
+	answers = slices.Clone(answers)
+	for _, row := range table.List[len(answers):] {
+		answers = append(answers, Answer{
+			Line: row.Line, File: row.File, Refused: client.ErrNotAsked.Error(),
+		})
+	}
+	return answers
 }
 
 // Write writes the columns that were read, and the answers beside them, with separator between the

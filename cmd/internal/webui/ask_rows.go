@@ -175,6 +175,9 @@ func (s *Server) saveAnswers(w http.ResponseWriter, r *http.Request) {
 			answers[i].Refused = s.refusal(language(r), q.brain, a.Why)
 		}
 	}
+	if q.brain != nil && q.brain.Sealed() {
+		answers = csvask.Complete(q.table.rows, answers)
+	}
 	w.Header().Set("Content-Type", "text/csv; charset=utf-8")
 	_ = csvask.Write(w, q.table.rows, answers, separatorOf(r))
 }
