@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,7 +17,11 @@ import (
 // Describe tells people who want to ask a Brain what it takes and answers, with an example. words
 // are the texts in their language.
 func Describe(m *abi.Manifest, words about.Words) (string, error) {
-	example, err := json.Marshal(sampleForm{1, 3}.request(m, m.Combinations()[0], words.Inputs))
+	form := sampleForm{1, 3}
+	if m.IsSealed() { // it was imported, and may need every column
+		form.keys = math.MaxInt
+	}
+	example, err := json.Marshal(form.request(m, m.Combinations()[0], words.Inputs))
 	if err != nil {
 		return "", fmt.Errorf("describe %s: %w", m.Name, err)
 	}
