@@ -131,7 +131,7 @@ test-next: ## Run the tests of levels and versions with the build tag next
 	$(TEST_NEXT) ./proofs/... ./fhe/squeeze ./raftstore/... ./client ./host/...
 
 .PHONY: test-slow
-test-slow: test-next $(TOOLS)/goreleaser ## Also run the slow tests: full parameter sets, every crash point
+test-slow: test-next test-upgrade $(TOOLS)/goreleaser ## Also run the slow tests: full parameter sets, every crash point, upgrades
 	go test -tags slow -timeout 120m ./...
 
 .PHONY: test-s3
