@@ -25,8 +25,8 @@ type sealDraft struct {
 	client *Client
 	conn   *connection
 	stored *authored
-	// exists reports that the cluster has a seal of this author and name.
-	exists bool
+	// current is the cluster's seal of this author and name, or nil.
+	current *seal.Signed
 	// previous is the last record that the store has published. It is nil if the cluster has a newer
 	// one. Defaults come from here and never from the node, which could send a record with a former
 	// member.
@@ -74,9 +74,12 @@ func (c *Client) draftSeal(ctx context.Context, name string) (*sealDraft, error)
 			return nil, fmt.Errorf("%w: %w", ErrVerification, err)
 		}
 		live := i >= len(resp.GetRemoved())
-		if s.ID() == d.record.ID() {
-			newest, d.exists = max(newest, s.Serial), d.exists || live
-		} else if live {
+		switch own := s.ID() == d.record.ID(); {
+		case own && live:
+			newest, d.current = max(newest, s.Serial), s
+		case own:
+			newest = max(newest, s.Serial)
+		case live:
 			return nil, fmt.Errorf("%w: the seal %s belongs to %s: only its author can change it, so "+
 				"publish yours with another --name", ErrRefused, name, s.Author)
 		}
@@ -150,6 +153,13 @@ func (d *sealDraft) publish(
 func (d *sealDraft) applyTerms(
 	ctx context.Context, subject sealSubject, secret []byte, terms SealTerms,
 ) (err error) {
+	if d.current != nil && d.current.Kind != subject.Kind {
+		return fmt.Errorf("%w: %s is a sealed %s: publish this file with another --name, or run "+
+			"`cerberus seal remove %[2]q` first", ErrUsage, d.current.Name, d.current.Kind)
+	}
+	if d.previous != nil && d.previous.Kind != subject.Kind {
+		d.previous = nil // an admin has removed that seal
+	}
 	previous := cmp.Or(d.previous, &publishedSeal{Valid: defaultSealValid})
 	d.next = publishedSeal{
 		sealSubject: subject, Serial: d.record.Serial, Secret: abi.SumDigest(secret),

@@ -48,6 +48,7 @@ type SealTerms struct {
 // PublishList uploads the list in a file of size bytes, as `cerberus list build` writes it, and seals
 // its secret key to the members. It needs the author role and cluster level 5. The store keeps key
 // and quotas for [Client.SetSeal]. The result names the members that have not confirmed the seal.
+// An older edition than the published one is refused, and so is the name of a sealed Brain.
 func (c *Client) PublishList(
 	ctx context.Context, file io.ReaderAt, size int64, key []byte, terms SealTerms,
 ) (_ *SealStatus, err error) {
@@ -64,11 +65,34 @@ func (c *Client) PublishList(
 	if err != nil {
 		return nil, err
 	}
+	if now := c.sealedHeader(ctx, d.current); now != nil && now.PublicKey == h.PublicKey &&
+		h.Edition < now.Edition {
+		return nil, fmt.Errorf("%w: the file has edition %d, but %s already serves edition %d: publish "+
+			"the newest file, or run `cerberus list build` again to go back to the earlier entries",
+			ErrUsage, h.Edition, d.record.Name, now.Edition)
+	}
 	subject := sealSubject{Kind: seal.List, Digest: h.Digest()}
 	for _, b := range h.Blobs() {
 		subject.Parts = append(subject.Parts, b.Digest)
 	}
 	return d.publish(ctx, subject, key, terms, func() error { return c.uploadList(ctx, edition) })
+}
+
+// sealedHeader returns the header of a list's record. It returns nil for any other record, and if the
+// header cannot be read, as after the loss of its blob.
+func (c *Client) sealedHeader(ctx context.Context, s *seal.Signed) *list.Header {
+	if s == nil || s.Kind != seal.List {
+		return nil
+	}
+	text, err := c.download(ctx, s.Subject, list.HeaderBytesMax)
+	if err != nil {
+		return nil
+	}
+	h, err := list.ParseHeader(string(text))
+	if err != nil {
+		return nil
+	}
+	return h
 }
 
 func (c *Client) uploadList(ctx context.Context, edition *list.File) error {
@@ -132,7 +156,7 @@ func (c *Client) SetSeal(
 	if err != nil {
 		return nil, err
 	}
-	if !d.exists {
+	if d.current == nil {
 		return nil, noSealError(name)
 	}
 	secret, err := c.store.Read(d.stored.path + ".secret")

@@ -196,6 +196,8 @@ func testSealCopies(t *testing.T, r *memberRig, a *sealAuthor) {
 	if _, err := a.PublishSealedBrain(ctx, b.Module, b.Model, terms); err != nil {
 		t.Fatal(err)
 	}
+	_, err = a.publishList(list.NewSecretKey(), terms)
+	wantSealError(t, err, client.ErrUsage, "seal remove")
 	// Another name does not hide the model, and the second member's share would grow.
 	first := slices.MinFunc(r.members, seal.CompareAddresses)
 	terms.Name, terms.Members = "again", slices.DeleteFunc(slices.Clone(r.members), func(m abi.Address) bool { return m == first })

@@ -14,6 +14,8 @@ import (
 type SealStatus struct {
 	*Seal
 
+	// Edition is that of a list; 0 for a Brain, or if the list's header cannot be read.
+	Edition uint64 `json:"edition,omitempty"`
 	// Problem says why clients refuse the seal, for example because it has expired; empty if valid.
 	Problem string `json:"problem,omitempty"`
 	// Quotas is nil unless this client's store has published the record.
@@ -82,6 +84,9 @@ func (c *Client) sealStatus(
 	status := &SealStatus{Seal: s}
 	if err := s.signed.Check(conn.cluster, s.Name, c.now()); err != nil {
 		status.Problem = err.Error()
+	}
+	if h := c.sealedHeader(ctx, s.signed); h != nil {
+		status.Edition = h.Edition
 	}
 	if p := stored.Published; p != nil && p.Record == s.signed.Digest() {
 		status.Quotas = (*SealQuotas)(&p.Quotas)

@@ -86,6 +86,9 @@ func (g *globals) printSeal(s *client.SealStatus) error {
 	if s.Kind == client.SealBrain {
 		kind = "Brain"
 	}
+	if s.Edition > 0 {
+		kind += fmt.Sprintf(", edition %d", s.Edition)
+	}
 	fmt.Fprintf(&b, "%s: sealed %s, serial %d of %s, valid through %s\n", s.Name, kind, s.Serial,
 		s.Date.Format(time.DateOnly), s.LastDay.Format(time.DateOnly))
 	if s.Problem != "" {
