@@ -196,7 +196,8 @@ func testListAnswers(t *testing.T, r *listRig) {
 func testListDoubts(t *testing.T, r *listRig) {
 	r.publish(t, "errors", 1, list.Text, 10)
 	l := openList(t, r.user(), "errors", client.ListOptions{})
-	expectAnswers(t, screen(t, l, "#N/A"), client.ReasonInvalidKey)
+	expectAnswers(t, screen(t, l, "#N/A", "Nut\nAcme Trading"), client.ReasonInvalidKey,
+		client.ReasonInvalidKey)
 
 	var crowd []string
 	for i := range list.EntriesPerKeyMax + 1 {

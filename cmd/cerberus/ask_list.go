@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -136,7 +137,10 @@ func readKeys(
 			return nil, false, err
 		}
 	}
-	if f.list.lines {
+	// A single piped password is the key, even if it looks like JSON.
+	piped := takesBytes(l) && !every(args, isFile) && len(options.Columns) == 0 &&
+		!bytes.Contains(bytes.TrimSpace(r.bytes), []byte("\n")) && !ingest.IsWorkbook(r.bytes)
+	if f.list.lines || piped {
 		table, err = l.ReadLines(r.bytes, options)
 	} else {
 		table, err = l.ReadKeys(r.bytes, r.file, options)

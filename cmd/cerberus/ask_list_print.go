@@ -44,7 +44,11 @@ func answerLine(s *client.Screening, a *client.ListAnswer, kept []client.KeptCel
 	for i, text := range a.Key[:min(len(a.Key), len(s.Keys))] {
 		cells = append(cells, client.KeptCell{Column: s.Keys[i].Column, Text: text})
 	}
-	line := strings.Join(s.Describe(a), " | ") + keptText(append(cells, kept...)) + "\n"
+	line := strings.Join(s.Describe(a), " | ")
+	if a.Reason != "" && a.Reason != client.ReasonInvalidKey { // Many rows share such a cause.
+		line = string(a.Status) + ": " + strings.ReplaceAll(a.Reason, "_", " ")
+	}
+	line += keptText(append(cells, kept...)) + "\n"
 	if a.Line == 0 {
 		return line
 	}

@@ -68,6 +68,10 @@ func newVerify(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if isScreening(data) {
+				return usagef("%s is part of a record of screenings; verify its whole directory, %s",
+					plain(args[0]), plain(filepath.Join(args[0], "..", "..")))
+			}
 			if client.IsPlacement(data) {
 				return g.verifyPlacement(args[0], data)
 			}

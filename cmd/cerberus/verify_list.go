@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"os"
@@ -9,6 +10,11 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 )
+
+// isScreening reports whether data is one file of a record of screenings.
+func isScreening(data []byte) bool {
+	return bytes.HasPrefix(data, []byte(`{"format":"cerberus screening `))
+}
 
 // verifyList repeats the screenings in a directory of `cerberus ask --record`.
 func (g *globals) verifyList(ctx context.Context, dir, author string) (err error) {

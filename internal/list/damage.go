@@ -17,6 +17,8 @@ func (r Rule) Damage(text string) string {
 	switch text = strings.TrimSpace(text); {
 	case r != Exact && errorPattern.MatchString(text):
 		return "the cell has the error " + text
+	case r != Exact && strings.ContainsAny(text, "\r\n"):
+		return "the cell has a line break; a stray quote may have joined several rows"
 	case r == Digits && floatPattern.MatchString(text):
 		return "the number is written as a float, which changes its digits; export the column as text"
 	default:

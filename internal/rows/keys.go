@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
@@ -60,8 +61,7 @@ func ReadKeys(raw []byte, name string, k KeyColumns, o Options) (*List, [][]stri
 		return r.readTable(raw)
 	}
 	r.table = &ingest.Table{Columns: []ingest.Cell{{Text: columns[0]}}, Rows: cells}
-	list, keys := r.list([]int{0})
-	list.Encoding = lines.Encoding
+	list, keys := r.list([]int{0}, lines.Encoding)
 	return list, keys, nil
 }
 
@@ -91,6 +91,8 @@ type keyReader struct {
 
 	fields []string
 	exact  []bool
+	// guessed is the legacy encoding that was detected. Many are alike, so only ASCII is certain.
+	guessed string
 }
 
 // header returns the name of the column that holds a field.
@@ -133,8 +135,8 @@ func (r *keyReader) readTable(raw []byte) (*List, [][]string, error) {
 	if r.table.Rows, err = collect(source); err != nil {
 		return nil, nil, err
 	}
-	list, keys := r.list(places)
-	list.Encoding, list.Sheet = source.Encoding, source.Sheet
+	list, keys := r.list(places, source.Encoding)
+	list.Sheet = source.Sheet
 	if source.Sheet != "" {
 		if file, err := ingest.Open(raw, o.Encoding, o.Sheet); err == nil {
 			list.Sheets = file.Sheets()
@@ -157,8 +159,11 @@ func (r *keyReader) explainHeader(raw []byte, example string, cause error) error
 }
 
 // list returns the rows of the table and their keys, whose columns are at places.
-func (r *keyReader) list(places []int) (*List, [][]string) {
-	list := &List{Columns: r.columnNames()}
+func (r *keyReader) list(places []int, encoding string) (*List, [][]string) {
+	list := &List{Columns: r.columnNames(), Encoding: encoding}
+	if r.options.Encoding == "" && !strings.HasPrefix(encoding, "UTF-") {
+		r.guessed = encoding
+	}
 	for i, column := range list.Columns {
 		ignored := slices.ContainsFunc(r.options.Ignore, func(n string) bool { return Alike(n, column) })
 		if !slices.Contains(places, i) && !ignored {
@@ -213,6 +218,11 @@ func (r *keyReader) missing(field string, names []string) error {
 func (r *keyReader) key(cells []ingest.Cell, places []int) (key []string, err error) {
 	for i, at := range places {
 		key, err = append(key, cells[at].Text), errors.Join(err, unusable(cells[at], r.fields[i]))
+		if text := cells[at].Text; r.guessed != "" && utf8.RuneCountInString(text) < len(text) {
+			err = errors.Join(err, ingest.Coded(ingest.CodeEncoding, cells[at].Errorf("%s: the key depends "+
+				"on the file's encoding: save it as UTF-8, or confirm the guess with --encoding %s",
+				r.fields[i], r.guessed)))
+		}
 		if r.exact[i] && cells[at].Changed {
 			err = errors.Join(err, cells[at].Errorf("%s: %s", r.fields[i], ingest.ChangedText))
 		}

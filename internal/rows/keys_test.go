@@ -33,6 +33,7 @@ func TestReadKeys(t *testing.T) {
 		{"title on a pipe", "", "Export\nof\ntoday\nid,name\n7,A\n", name, nil, `5["A"]`},
 		{"trimmed", "a.csv", "id,password\n1, a\n2,\" a\"\n", password, nil, `2[] 3[" a"]`},
 		{"composed", "a.csv", "password\ne\u0301\ne\n", password, nil, `2[] 3["e"]`},
+		{"guessed encoding", "a.csv", "name\n\xddbrahim I\xfe\xfdk\nA\n", name, nil, `2[] 3["A"]`},
 		{"shifted cells", "a.csv", "name,id\nDoe, J,7\nA,8\n", name, nil, `2[] 3["A"]`},
 
 		{"other columns", "a.csv", "id,firm\n7,A\n", name, nil, `--column name=COLUMN`},

@@ -79,7 +79,7 @@ func Build(ctx context.Context, from io.ReaderAt, size int64, c Config) (*Built,
 	if err != nil {
 		return nil, err
 	}
-	key.Edition = max(key.Edition, last) + 1
+	key.Edition = max(key.Edition, last.Edition) + 1
 	s := &source{Config: &c, from: from, size: size}
 	o := c.options()
 	o.Key, o.Edition, o.Invalid = key.Key, key.Edition, s.invalid
@@ -95,31 +95,35 @@ func Build(ctx context.Context, from io.ReaderAt, size int64, c Config) (*Built,
 		return nil, err
 	}
 	built.Skipped = s.skipped
+	if now := built.Header.Rules(); last.Edition > 0 && last.Rules() != now {
+		built.Notices = append(built.Notices, fmt.Sprintf("the previous edition used the key %s, and this "+
+			"one uses %s: clients will get other answers, and spend quota again", last.Rules(), now))
+	}
 	built.Notices = append(append(built.Notices, s.notices()...), advice(built.Report)...)
 	return built, nil
 }
 
-// lastEdition returns the edition in the file that the build replaces, or 0. A file that is not a
-// list is an error, so that it is not overwritten.
-func lastEdition(path, name string) (uint64, error) {
+// lastEdition returns the header in the file that the build replaces, or a zero one. A file that is
+// not a list is an error, so that it is not overwritten.
+func lastEdition(path, name string) (*list.Header, error) {
 	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return 0, nil
+		return new(list.Header), nil
 	}
 	if err != nil {
-		return 0, fmt.Errorf("open the existing list: %w", err)
+		return nil, fmt.Errorf("open the existing list: %w", err)
 	}
 	defer func() { _ = f.Close() }()
 	head := make([]byte, 64)
 	if n, _ := f.ReadAt(head, 0); !list.IsFile(head[:n]) {
-		return 0, fmt.Errorf("%s exists and is not a list: choose another file with -o", path)
+		return nil, fmt.Errorf("%s exists and is not a list: choose another file with -o", path)
 	}
 	if info, err := f.Stat(); err == nil {
 		if old, err := list.OpenFile(f, info.Size()); err == nil && old.Header.Name == name {
-			return old.Header.Edition, nil
+			return old.Header, nil
 		}
 	}
-	return 0, nil // a corrupt list is rebuilt
+	return new(list.Header), nil // a corrupt list is rebuilt
 }
 
 // chooseKey returns the stored key of the list, or a new one.
