@@ -72,8 +72,8 @@ func neither(notBrain, notLibrary error) error {
 		return notBrain
 	case library.Reason == "unknown_library":
 		both := *brain
-		both.Message += ", nor a library of that name"
-		both.Fix = "List them with `cerberus brains` and `cerberus library list`"
+		both.Message += ", nor a library or seal of that name"
+		both.Fix = "List Brains, libraries and seals with `cerberus brains`"
 		return &both
 	default:
 		return notLibrary

@@ -96,8 +96,8 @@ func Build(ctx context.Context, from io.ReaderAt, size int64, c Config) (*Built,
 	}
 	built.Skipped = s.skipped
 	if now := built.Header.Rules(); last.Edition > 0 && last.Rules() != now {
-		built.Notices = append(built.Notices, fmt.Sprintf("the previous edition used the key %s, and this "+
-			"one uses %s: clients will get other answers, and spend quota again", last.Rules(), now))
+		built.Notices = append(built.Notices, fmt.Sprintf("the previous edition used the key %s, and "+
+			"this one uses %s: clients will get other answers, and spend quota again", last.Rules(), now))
 	}
 	built.Notices = append(append(built.Notices, s.notices()...), advice(built.Report)...)
 	return built, nil
