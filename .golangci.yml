@@ -134,6 +134,9 @@ linters:
             - "!**/test/simulate/engine.go"
             - "!**/cmd/internal/bench/library_texts.go"
             - "!**/cmd/internal/bench/clients_tables.go"
+            # An import simulates rounding errors from a fixed seed. Members draw nothing from it.
+            - "!**/cmd/internal/author/importer/sealed.go"
+            - "!**/internal/blind/scheme.go"
           deny:
             - pkg: math/rand/v2
               desc: use crypto/rand, or take the source as a parameter

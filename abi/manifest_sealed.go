@@ -11,8 +11,10 @@ type Sealed struct {
 }
 
 const (
-	// AnswerBitsMin and AnswerBitsMax bound [Sealed.AnswerBits].
-	AnswerBitsMin, AnswerBitsMax = 8, 16
+	// AnswerBitsMin is the lowest [Sealed.AnswerBits].
+	AnswerBitsMin = 8
+	// AnswerBitsMax is the highest [Sealed.AnswerBits].
+	AnswerBitsMax = 16
 	// SealedRandomBytes is the number of random bytes that follow the tensors of a sealed model. They
 	// keep anyone from testing a guess of the weights against the model's digest.
 	SealedRandomBytes = 32

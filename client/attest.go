@@ -62,7 +62,7 @@ const (
 	AttestationChecked = "checked"
 	// AttestationLocal: this client computed the answer of a language Brain without a node.
 	AttestationLocal = "local"
-	// AttestationMembers: members of a sealed Brain signed the answer. There is no proof.
+	// AttestationMembers: members of a sealed Brain signed the answer, which has no proof.
 	AttestationMembers = "members"
 )
 

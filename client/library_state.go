@@ -10,7 +10,7 @@ import (
 	"github.com/cerberus-host/cerberus/library"
 )
 
-// libraryState is what the client remembers of one version of a library or a list, in the store's
+// libraryState is the client's record of one version of a library or a list, in the store's
 // cache.
 type libraryState struct {
 	Header abi.Digest `json:"header"`

@@ -18,7 +18,7 @@ type ListOptions struct {
 	OneNode bool
 	// NoDownload fetches rows privately even if downloading the whole table would be cheaper.
 	NoDownload bool
-	// Payment says what a question may cost, and who pays.
+	// Payment limits the price of a question and names the payer.
 	Payment Payment
 	// Record, if not nil, stores the evidence for every answer, for [VerifyScreenings]. Keys that it
 	// already holds cost no question while the author keeps the list's secret. It contains the keys
@@ -106,7 +106,7 @@ func corruptList(s *seal.Signed, err error) error {
 // Name returns the list's name.
 func (l *List) Name() string { return l.seal.signed.Name }
 
-// Price returns what a question cost when the list was opened, in units; empty if it is free.
+// Price returns a question's price when the list was opened, in units; empty if it is free.
 func (l *List) Price() string { return l.seal.Price }
 
 // Info describes the edition.

@@ -90,8 +90,9 @@ func testListChangedRow(t *testing.T, r *listRig) {
 	c, w := r.wired(t, client.Config{})
 	w.after[cerberusv1connect.LibraryServiceScanProcedure] = changeAnswer(t,
 		new(cerberusv1.ScanResponse), func(m *cerberusv1.ScanResponse) {
-			_, _ = rand.Read(m.Answers[1][:len(m.Answers[1])-1])
-			m.Answers = m.Answers[:2]
+			answers := m.GetAnswers()
+			_, _ = rand.Read(answers[1][:len(answers[1])-1])
+			m.Answers = answers[:2]
 		})
 	l := openList(t, c, "row", client.ListOptions{NoDownload: true})
 	s, err := l.Screen(t.Context(), keysOf(acme, acme, acme))

@@ -27,7 +27,7 @@ const (
 
 // VerifyScreenings repeats every answer in a directory that [ListOptions.Record] has filled, and
 // returns the screenings in their order. It calls no node. It returns [ErrVerification] if an
-// answer does not follow from the author's signature, and [ErrUsage] if there is no screening.
+// answer does not follow from the author's signature, and [ErrUsage] if the screening is missing.
 //
 // Anybody can sign a list, so the caller must compare each Author with the expected one. Nothing
 // proves a screening's Time, the cause of a [NotAsked], or that no screening or key was removed.

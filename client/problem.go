@@ -42,7 +42,7 @@ const (
 	// ProblemLibraryChanged: a library has another author, or other texts than newer ones. Values:
 	// library; author and old_author if that is it.
 	ProblemLibraryChanged = "library_changed"
-	// ProblemOneNode: two nodes have to sign what a library, a list or a sealed Brain answers, and
+	// ProblemOneNode: two nodes have to sign the answers of a library, list or sealed Brain, and
 	// one does. Values: library, list or seal; node. The option OneNode goes on.
 	ProblemOneNode = "one_node"
 	// ProblemSetupUntrusted: the user does not trust the setup of a proof. Values: digest, kind.

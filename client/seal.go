@@ -25,7 +25,7 @@ const (
 // ErrNoSeal is returned, beside [ErrRefused], when no seal has a name or number.
 var ErrNoSeal = errors.New("no such seal")
 
-// Seal describes a list or Brain whose secret stays with the nodes that its author chose. The author
+// Seal describes a list or Brain whose secret stays with nodes that its author chose. The author
 // has signed all fields but Brain, Price and Bytes, which are the node's word. Seals are
 // experimental.
 type Seal struct {
@@ -105,8 +105,8 @@ func (c *Client) Seals(ctx context.Context) ([]*Seal, error) {
 	return list, nil
 }
 
-// findSeal returns the seal with a name or, failing that, with a slot's number. It verifies only the
-// signature and the name.
+// findSeal returns the seal with a name or, failing that, with a slot's number. It verifies only
+// the signature and the name.
 func (c *Client) findSeal(ctx context.Context, ref string) (*Seal, error) {
 	missing := noSealError(ref)
 	if !abi.ValidName(ref) {

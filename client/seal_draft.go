@@ -41,7 +41,7 @@ type sealDraft struct {
 func (c *Client) draftSeal(ctx context.Context, name string) (*sealDraft, error) {
 	if !abi.ValidName(name) {
 		return nil, fmt.Errorf("%w: %q is not a valid name for a seal: use 1 to 64 letters from a to z, "+
-			"digits, spaces, _, - and .", ErrUsage, name)
+			"digits, spaces, underscores, hyphens and dots", ErrUsage, name)
 	}
 	conn, err := c.connect(ctx, false)
 	if err != nil {
@@ -203,7 +203,7 @@ func (t *SealTerms) quotas(previous seal.Quotas) seal.Quotas {
 	return q
 }
 
-// chooseMembers returns the given members in order, or else the previous ones, or else the only node.
+// chooseMembers returns the given members in order, else the previous ones, else the only node.
 func (d *sealDraft) chooseMembers(ctx context.Context, given []abi.Address) ([]abi.Address, error) {
 	members := slices.Compact(slices.SortedFunc(slices.Values(given), seal.CompareAddresses))
 	switch {

@@ -29,7 +29,8 @@ const (
 	sealReplaced = "seal_replaced"
 )
 
-// A memberUse is what a member returns for a question. Each use has its own quota and vouchers.
+// A memberUse is the kind of a member's reply to a question. Each use has its own quota and
+// vouchers.
 type memberUse int
 
 const (
@@ -55,7 +56,7 @@ type members struct {
 	answered atomic.Uint64
 }
 
-// memberState is what a round knows about one member.
+// memberState is a round's record of one member.
 type memberState struct {
 	address abi.Address
 
@@ -63,7 +64,7 @@ type memberState struct {
 	mu ctxMutex
 	// conn is nil until the member has been reached.
 	conn *memberConn
-	// left is what remains of the caller's quota, without the calls in flight.
+	// left is the remainder of the caller's quota, without the calls in flight.
 	left   [memberUses]uint64
 	payers [memberUses]prepayer
 	// failure is why the member is not called.
@@ -334,8 +335,8 @@ func (m *members) afterFailure(
 		s.fail(use, at.session, cause)
 		return nil
 	}
-	// Another process has used the same quota. The payment remains for the next call, and what is left
-	// must shrink, so that a member cannot keep the client in a loop.
+	// Another process has used the same quota. The payment remains for the next call, and the
+	// remainder must shrink, so that a member cannot keep the client in a loop.
 	if at.session != nil {
 		at.session.spent -= uint64(at.count) * order.Unit
 	}

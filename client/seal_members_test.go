@@ -102,7 +102,7 @@ func refuseAll(reason api.Reason) func(*http.Request) (*http.Response, error) {
 	}
 }
 
-// takenBudget sums what was taken, up to a limit.
+// takenBudget sums the amounts taken, up to a limit.
 type takenBudget struct{ taken, limit typed.Amount }
 
 func (b *takenBudget) Take(amount typed.Amount) error {
@@ -129,6 +129,8 @@ func (l *sharedLog) Write(p []byte) (int, error) {
 }
 
 // TestMembers has two members and a third node. Its parts share the cluster, in order.
+//
+//nolint:tparallel // The parts run in order.
 func TestMembers(t *testing.T) {
 	t.Parallel()
 	log := new(sharedLog)
@@ -193,7 +195,7 @@ func testMemberQuotas(t *testing.T, r *memberRig) {
 	}
 	wantEvaluated(t, m, 1, 0, "seal_replaced")
 	m = probeMembers(t, u, "quotas", key, client.Payment{})
-	spy.evaluate = refuseAll(api.QuotaUsedUp)
+	spy.evaluate = refuseAll(api.QuotaUsedUp) //nolint:bodyclose // The client closes the body.
 	wantEvaluated(t, m, 9, 0, "quota_used_up")
 	m.HangUp(t.Context())
 	spy.evaluate = nil
@@ -254,7 +256,8 @@ func testMemberPrices(t *testing.T, r *memberRig) {
 	m.HangUp(ctx)
 
 	// Members that keep losing sessions get two vouchers each.
-	budget.limit, spy.evaluate = 100*typed.Unit, refuseAll(api.UnknownSession)
+	budget.limit = 100 * typed.Unit
+	spy.evaluate = refuseAll(api.UnknownSession) //nolint:bodyclose // The client closes the body.
 	if wantEvaluated(t, m, 1, 0, "unknown_session"); budget.taken != 2_700_000 {
 		t.Errorf("%s units are signed", budget.taken)
 	}

@@ -12,7 +12,7 @@ import (
 // sealsLock is the name of the pins of seals in the store.
 const sealsLock = "seals.lock"
 
-// sealPin is what the client remembers about a name.
+// sealPin is the client's record of a name.
 type sealPin struct {
 	// Author is zero if the user has accepted a Brain or library in the place of the seal.
 	Author abi.Address `json:"author"`
@@ -61,8 +61,8 @@ func (c *Client) pinSeal(s *seal.Signed, opts SealOptions) error {
 }
 
 // refuseUnsealed refuses a public Brain or library whose name is pinned as a seal. A node could
-// otherwise deny the seal, and answer in its place without the author's signature. With acceptNew it
-// releases the name instead, and keeps the serials. The client must be connected.
+// otherwise deny the seal, and answer in its place without the author's signature. With acceptNew
+// it releases the name instead, and keeps the serials. The client must be connected.
 func (c *Client) refuseUnsealed(name string, acceptNew bool) error {
 	c.lockMu.Lock()
 	defer c.lockMu.Unlock()

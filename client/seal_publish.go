@@ -18,16 +18,17 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// SealTerms say who holds the secret of a seal, and who may ask. A zero field keeps the value of the
-// previous record that this client's store has published under the name.
+// SealTerms say who holds the secret of a seal, and who may ask. A zero field keeps the value of
+// the previous record that this client's store has published under the name.
 type SealTerms struct {
 	// Name is the seal's name. Empty means that of the list or the Brain. [Client.SetSeal] ignores it.
 	Name string
 	// Members replace the nodes that hold the secret, 1 to 7. On a cluster of one node, that node is
 	// the default. A list that loses a member needs a new key.
 	Members []abi.Address
-	// Allow sets the quotas of accounts, at most 1,024 in all. A quota is the total number of questions
-	// under one secret, including those already asked. An account with 0 cannot use the pool.
+	// Allow sets the quotas of accounts, at most 1,024 in all. A quota is the total number of
+	// questions under one secret, including those already asked. An account with 0 cannot use the
+	// pool.
 	Allow map[abi.Address]uint64
 	// Pooled lists accounts that lose their own quota and use the pool again.
 	Pooled []abi.Address
@@ -38,17 +39,18 @@ type SealTerms struct {
 	// Brain is the slot under which questions are booked. A seal with a price and no slot takes the
 	// lowest available one.
 	Brain abi.BrainID
-	// Price is that of one question, in units, such as "0.1"; "0" makes questions free. It is set in the
-	// log just after the record, which does not contain it.
+	// Price is that of one question, in units, such as "0.1"; "0" makes questions free. It is set in
+	// the log just after the record, which does not contain it.
 	Price string
 	// AllowCopy accepts quotas that are large enough to copy a linear model.
 	AllowCopy bool
 }
 
-// PublishList uploads the list in a file of size bytes, as `cerberus list build` writes it, and seals
-// its secret key to the members. It needs the author role and cluster level 5. The store keeps key
-// and quotas for [Client.SetSeal]. The result names the members that have not confirmed the seal.
-// An older edition than the published one is refused, and so is the name of a sealed Brain.
+// PublishList uploads the list in a file of size bytes, as `cerberus list build` writes it, and
+// seals its secret key to the members. It needs the author role and cluster level 5. The store
+// keeps key and quotas for [Client.SetSeal]. The result names the members that have not confirmed
+// the seal. An older edition than the published one is refused, and so is the name of a sealed
+// Brain.
 func (c *Client) PublishList(
 	ctx context.Context, file io.ReaderAt, size int64, key []byte, terms SealTerms,
 ) (_ *SealStatus, err error) {
@@ -78,8 +80,8 @@ func (c *Client) PublishList(
 	return d.publish(ctx, subject, key, terms, func() error { return c.uploadList(ctx, edition) })
 }
 
-// sealedHeader returns the header of a list's record. It returns nil for any other record, and if the
-// header cannot be read, as after the loss of its blob.
+// sealedHeader returns the header of a list's record. It returns nil for any other record, and if
+// the header cannot be read, as after the loss of its blob.
 func (c *Client) sealedHeader(ctx context.Context, s *seal.Signed) *list.Header {
 	if s == nil || s.Kind != seal.List {
 		return nil
@@ -117,8 +119,8 @@ func (c *Client) uploadList(ctx context.Context, edition *list.File) error {
 	return wrapRPC("upload the header of the list", err)
 }
 
-// PublishSealedBrain uploads a module of `cerberus brain import --sealed`, and seals its model to the
-// members. The model leaves the client only inside the envelope. Otherwise it works like
+// PublishSealedBrain uploads a module of `cerberus brain import --sealed`, and seals its model to
+// the members. The model leaves the client only inside the envelope. Otherwise it works like
 // [Client.PublishList].
 func (c *Client) PublishSealedBrain(
 	ctx context.Context, module, model []byte, terms SealTerms,
@@ -177,7 +179,8 @@ func (c *Client) SetSeal(
 // Members learn of a removal from the log, which a dishonest leader can hold back until the seal's
 // last day. With the store that published the seal, RemoveSeal therefore first publishes a record
 // without quotas. It returns the members that have not confirmed such a record.
-func (c *Client) RemoveSeal(ctx context.Context, name string) (unconfirmed []abi.Address, err error) {
+func (c *Client) RemoveSeal(ctx context.Context, name string,
+) (unconfirmed []abi.Address, err error) {
 	defer c.closing(ctx, &err)
 	conn, err := c.connect(ctx, false)
 	if err != nil {

@@ -65,12 +65,15 @@ func newSealAuthor(r *memberRig) *sealAuthor {
 }
 
 // publishList builds an edition of one entry under key, and publishes it.
-func (a *sealAuthor) publishList(key *list.SecretKey, terms client.SealTerms) (*client.SealStatus, error) {
+func (a *sealAuthor) publishList(key *list.SecretKey, terms client.SealTerms,
+) (*client.SealStatus, error) {
 	a.t.Helper()
 	file := filepath.Join(a.t.TempDir(), "list")
 	_, err := list.Build(a.t.Context(), file, func(yield func(list.Entry, error) bool) {
 		yield(list.Entry{Keys: []string{"Acme"}}, nil)
-	}, list.Options{Name: terms.Name, Edition: 1, Key: key, Keys: []list.Column{{Name: "key", Rule: list.Exact}}})
+	}, list.Options{
+		Name: terms.Name, Edition: 1, Key: key, Keys: []list.Column{{Name: "key", Rule: list.Exact}},
+	})
 	data, readErr := os.ReadFile(file)
 	if err := errors.Join(err, readErr); err != nil {
 		a.t.Fatal(err)
@@ -100,6 +103,8 @@ func wantSealError(t *testing.T, err, kind error, text string) {
 }
 
 // TestPublishingSeals has two members and a third node. Its parts share the cluster, in order.
+//
+//nolint:tparallel // The parts run in order.
 func TestPublishingSeals(t *testing.T) {
 	t.Parallel()
 	r := startMembers(t, 3, 2)
@@ -130,7 +135,8 @@ func testSealTerms(t *testing.T, r *memberRig, a *sealAuthor) {
 	ctx, key := t.Context(), list.NewSecretKey()
 	_, err := a.publishList(key, client.SealTerms{Name: "terms"})
 	wantSealError(t, err, client.ErrUsage, "--member")
-	_, err = a.publishList(key, client.SealTerms{Name: "terms", Members: []abi.Address{r.cluster.Node(2).Address()}})
+	_, err = a.publishList(key,
+		client.SealTerms{Name: "terms", Members: []abi.Address{r.cluster.Node(2).Address()}})
 	wantSealError(t, err, client.ErrRefused, "seals-of")
 	_, err = a.publishList(key, client.SealTerms{Name: "terms", Members: r.members, Price: "1"})
 	wantSealError(t, err, client.ErrRefused, "nothing has a price")
@@ -143,8 +149,10 @@ func testSealTerms(t *testing.T, r *memberRig, a *sealAuthor) {
 		Valid: 48 * time.Hour,
 	}))
 	s := a.published(a.publishList(key, client.SealTerms{Name: "terms"}))
-	if s.Serial != 3 || len(s.Members) != 2 || s.Brain != 77 || s.LastDay.Sub(s.Date) != 48*time.Hour ||
-		s.Quotas.Anybody != 4 || !maps.Equal(s.Quotas.Accounts, map[abi.Address]uint64{{1}: 10, {3}: 30}) {
+	if s.Serial != 3 || len(s.Members) != 2 || s.Brain != 77 ||
+		s.LastDay.Sub(s.Date) != 48*time.Hour ||
+		s.Quotas.Anybody != 4 ||
+		!maps.Equal(s.Quotas.Accounts, map[abi.Address]uint64{{1}: 10, {3}: 30}) {
 		t.Errorf("a new edition has %+v and %+v", s.Seal, s.Quotas)
 	}
 	if seen, err := r.user().SealStatus(ctx, "77"); err != nil || seen.Name != "terms" ||
@@ -161,7 +169,8 @@ func testSealTerms(t *testing.T, r *memberRig, a *sealAuthor) {
 	}
 	_, err = a.SetSeal(ctx, "terms", client.SealTerms{})
 	wantSealError(t, err, client.ErrNoSeal, "terms")
-	if s := other.published(other.publishList(key, client.SealTerms{Name: "terms", Members: r.members})); s.Serial != 5 {
+	sameName := client.SealTerms{Name: "terms", Members: r.members}
+	if s := other.published(other.publishList(key, sameName)); s.Serial != 5 {
 		t.Errorf("after its removal the seal has serial %d", s.Serial)
 	}
 }
@@ -169,7 +178,8 @@ func testSealTerms(t *testing.T, r *memberRig, a *sealAuthor) {
 func testSealKeyHolders(t *testing.T, r *memberRig, a *sealAuthor) {
 	key, fewer := list.NewSecretKey(), client.SealTerms{Name: "holders", Members: r.members[:1]}
 	a.published(a.publishList(key, fewer))
-	if !a.published(a.SetSeal(t.Context(), "holders", client.SealTerms{Members: r.members})).MembersChanged {
+	allMembers := client.SealTerms{Members: r.members}
+	if !a.published(a.SetSeal(t.Context(), "holders", allMembers)).MembersChanged {
 		t.Error("the author is not told that the shares have changed")
 	}
 	_, err := a.SetSeal(t.Context(), "holders", fewer)
@@ -200,7 +210,8 @@ func testSealCopies(t *testing.T, r *memberRig, a *sealAuthor) {
 	wantSealError(t, err, client.ErrUsage, "seal remove")
 	// Another name does not hide the model, and the second member's share would grow.
 	first := slices.MinFunc(r.members, seal.CompareAddresses)
-	terms.Name, terms.Members = "again", slices.DeleteFunc(slices.Clone(r.members), func(m abi.Address) bool { return m == first })
+	terms.Name, terms.Members = "again", slices.DeleteFunc(slices.Clone(r.members),
+		func(m abi.Address) bool { return m == first })
 	_, err = a.PublishSealedBrain(ctx, b.Module, b.Model, terms)
 	wantSealError(t, err, client.ErrUsage, "--allow-copy")
 	// The pool may have been used, so moving its quota to an account adds answers.
@@ -215,7 +226,8 @@ func testSealCopies(t *testing.T, r *memberRig, a *sealAuthor) {
 }
 
 // changedRecord returns a valid record that differs from s by a change, signed by key.
-func changedRecord(t *testing.T, s *client.Seal, key *identity.Key, change func(*seal.Record)) []byte {
+func changedRecord(t *testing.T, s *client.Seal, key *identity.Key, change func(*seal.Record),
+) []byte {
 	t.Helper()
 	sealKey, err := seal.GenerateKey()
 	if err != nil {
@@ -236,13 +248,15 @@ func changedRecord(t *testing.T, s *client.Seal, key *identity.Key, change func(
 func lyingNode(r *memberRig) (*client.Client, func(record []byte)) {
 	node := &replacer{next: r.transport()}
 	return r.userBy(client.Config{Transport: node}), func(record []byte) {
-		node.responses.Store("GetSeal", &cerberusv1.GetSealResponse{Seal: &cerberusv1.Seal{Record: record}})
+		node.responses.Store("GetSeal",
+			&cerberusv1.GetSealResponse{Seal: &cerberusv1.Seal{Record: record}})
 	}
 }
 
 func testSealVerification(t *testing.T, r *memberRig, a *sealAuthor) {
 	ctx, key := t.Context(), a.SigningKey()
-	old := a.published(a.publishList(list.NewSecretKey(), client.SealTerms{Name: "lies", Members: r.members}))
+	old := a.published(a.publishList(list.NewSecretKey(),
+		client.SealTerms{Name: "lies", Members: r.members}))
 	s := a.published(a.SetSeal(ctx, "lies", client.SealTerms{})).Seal
 	u, send := lyingNode(r)
 	if _, err := u.Seal(ctx, "lies", client.SealOptions{}); err != nil {
@@ -272,7 +286,8 @@ func testSealVerification(t *testing.T, r *memberRig, a *sealAuthor) {
 
 func testSealAuthorPin(t *testing.T, r *memberRig, a *sealAuthor) {
 	ctx, other := t.Context(), r.user().SigningKey()
-	old := a.published(a.publishList(list.NewSecretKey(), client.SealTerms{Name: "pins", Members: r.members}))
+	old := a.published(a.publishList(list.NewSecretKey(),
+		client.SealTerms{Name: "pins", Members: r.members}))
 	s := a.published(a.SetSeal(ctx, "pins", client.SealTerms{})).Seal
 	u, send := lyingNode(r)
 	_, err := u.Seal(ctx, "pins", client.SealOptions{Author: other.Address()})
@@ -344,7 +359,8 @@ func testSealRecipients(t *testing.T, r *memberRig, a *sealAuthor) {
 	_, err = a.SetSeal(ctx, "forged", terms)
 	wantSealError(t, err, client.ErrVerification, "not signed by "+r.members[0].String())
 
-	a.node.responses.Store("ConfirmSeal", &cerberusv1.ConfirmSealResponse{Signature: s.Signed().Confirm(thief)})
+	a.node.responses.Store("ConfirmSeal",
+		&cerberusv1.ConfirmSealResponse{Signature: s.Signed().Confirm(thief)})
 	if s, err := a.SealStatus(ctx, "forged"); err != nil || s.Serial != 1 || s.Reports[0].Confirmed {
 		t.Errorf("with a forged confirmation: %+v, %v", s, err)
 	}
@@ -365,33 +381,38 @@ func testSealRemoval(t *testing.T, r *memberRig, a *sealAuthor) {
 	u, key := r.user(), list.NewSecretKey()
 	a.node.next = dropRemoval{a.node.next}
 	a.published(a.publishList(key, client.SealTerms{
-		Name: "removed", Members: r.members, Anybody: new(uint64(9)), Allow: map[abi.Address]uint64{u.Address(): 9},
+		Name: "removed", Members: r.members, Anybody: new(uint64(9)),
+		Allow: map[abi.Address]uint64{u.Address(): 9},
 	}))
 	if unconfirmed, err := a.RemoveSeal(t.Context(), "removed"); err != nil || len(unconfirmed) > 0 {
 		t.Fatalf("unconfirmed: %v; %v", unconfirmed, err)
 	}
 	wantEvaluated(t, probeMembers(t, u, "removed", key, client.Payment{}), 1, 0, "quota_used_up")
 	// Without the secret, no member can be asked to confirm.
-	if unconfirmed, err := newSealAuthor(r).RemoveSeal(t.Context(), "removed"); err != nil || len(unconfirmed) != 2 {
+	unconfirmed, err := newSealAuthor(r).RemoveSeal(t.Context(), "removed")
+	if err != nil || len(unconfirmed) != 2 {
 		t.Errorf("unconfirmed: %v; %v", unconfirmed, err)
 	}
 }
 
 func testSealBlobs(t *testing.T, r *memberRig, a *sealAuthor) {
 	ctx := t.Context()
-	s := a.published(a.publishList(list.NewSecretKey(), client.SealTerms{Name: "blobs", Members: r.members}))
+	s := a.published(a.publishList(list.NewSecretKey(),
+		client.SealTerms{Name: "blobs", Members: r.members}))
 	envelope := &cerberusv1.ReadBlobRequest{Digest: s.Signed().Envelope[:], Limit: 1}
 	if _, err := r.cluster.Node(0).Admin.Blobs.ReadBlob(ctx, envelope); err == nil {
 		t.Error("another admin has read the envelope")
 	}
 	// A list whose record keeps other blobs alive than its header names.
 	record := changedRecord(t, s.Seal, a.SigningKey(), func(r *seal.Record) { r.Serial++ })
-	err := a.SendSeal(ctx, &cerberusv1.PublishSealRequest{Record: record, PartDigests: [][]byte{s.Subject[:]}})
+	err := a.SendSeal(ctx,
+		&cerberusv1.PublishSealRequest{Record: record, PartDigests: [][]byte{s.Subject[:]}})
 	wantSealError(t, err, client.ErrRefused, "names other blobs")
 }
 
 func testSealAbsentMember(t *testing.T, r *memberRig, a *sealAuthor) {
-	a.published(a.publishList(list.NewSecretKey(), client.SealTerms{Name: "absent", Members: r.members}))
+	a.published(a.publishList(list.NewSecretKey(),
+		client.SealTerms{Name: "absent", Members: r.members}))
 	r.cluster.Stop(1)
 	s, err := a.SetSeal(t.Context(), "absent", client.SealTerms{})
 	if err != nil {
@@ -405,6 +426,7 @@ func testSealAbsentMember(t *testing.T, r *memberRig, a *sealAuthor) {
 	r.cluster.Restart(1, nil)
 	r.cluster.Await("the confirmation of the member that was absent", func() bool {
 		s, err := a.SealStatus(t.Context(), "absent")
-		return err == nil && !slices.ContainsFunc(s.Reports, func(r client.MemberReport) bool { return !r.Confirmed })
+		return err == nil &&
+			!slices.ContainsFunc(s.Reports, func(r client.MemberReport) bool { return !r.Confirmed })
 	})
 }

@@ -80,7 +80,7 @@ func (r *memberRig) userBy(cfg client.Config) *client.Client {
 func (r *memberRig) transport() *http.Transport {
 	transport := &http.Transport{
 		DialContext:     r.cluster.Connect,
-		TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, //nolint:gosec // the test's own nodes
+		TLSClientConfig: &tls.Config{InsecureSkipVerify: true},
 	}
 	r.t.Cleanup(transport.CloseIdleConnections)
 	return transport

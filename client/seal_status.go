@@ -49,7 +49,7 @@ type SealQuotas struct {
 type MemberReport struct {
 	Address abi.Address `json:"address"`
 	// Confirmed reports that the member has signed that it serves this record and no older one.
-	// Otherwise it may still apply earlier quotas, and Problem says what failed.
+	// Otherwise it may still apply earlier quotas, and Problem names the failure.
 	Confirmed bool   `json:"confirmed"`
 	Problem   string `json:"problem,omitempty"`
 	// Asked is the member's own count of the questions that each account has asked under the seal's
@@ -58,9 +58,9 @@ type MemberReport struct {
 	AskedByAnybody uint64                 `json:"asked_by_anybody"`
 }
 
-// SealStatus returns the seal with a name or a slot's number, even if it has expired. It verifies the
-// signature but pins nothing. For the seal's author it also asks each member for its confirmation and
-// its counts.
+// SealStatus returns the seal with a name or a slot's number, even if it has expired. It verifies
+// the signature but pins nothing. For the seal's author it also asks each member for its
+// confirmation and its counts.
 func (c *Client) SealStatus(ctx context.Context, ref string) (_ *SealStatus, err error) {
 	defer c.closing(ctx, &err)
 	conn, err := c.connect(ctx, false)

@@ -16,12 +16,12 @@ import (
 // authoredFormat is the format of the files [authored] and [secretHistory].
 const authoredFormat = 1
 
-// authored is what an author's store keeps about one seal in one cluster, in seals/ID.json. The
+// authored is the author's stored record of one seal in one cluster, in seals/ID.json. The
 // secret of the published record is in seals/ID.secret.
 type authored struct {
 	Format int `json:"format"`
-	// Serial is the highest serial that was signed, even if publishing then failed. No serial is signed
-	// twice.
+	// Serial is the highest serial that was signed, even if publishing then failed. No serial is
+	// signed twice.
 	Serial uint64 `json:"serial"`
 	// Published is nil before the first record was published, and after the seal was removed.
 	Published *publishedSeal `json:"published,omitempty"`
@@ -53,8 +53,8 @@ type publishedSeal struct {
 	Recipients []seal.Recipient `json:"recipients"`
 }
 
-// secretHistory is what the envelopes of one secret have disclosed in one cluster, under any name. No
-// later record can take that back. It is kept in seals/ID.history.json.
+// secretHistory records the disclosures by one secret's envelopes in one cluster, under any name.
+// No later record can take that back. It is kept in seals/ID.history.json.
 type secretHistory struct {
 	Format int `json:"format"`
 	// Holders are the nodes that received the key of a list.
@@ -128,8 +128,8 @@ func (p *publishedSeal) members() []abi.Address {
 	return list
 }
 
-// addHolders records the members of a list. It refuses to leave out a node that already has the key,
-// because that node could go on asking without a quota.
+// addHolders records the members of a list. It refuses to leave out a node that already has the
+// key, because that node could go on asking without a quota.
 func (h *secretHistory) addHolders(members []abi.Address) error {
 	for _, holder := range h.Holders {
 		if !slices.Contains(members, holder) {
@@ -141,8 +141,8 @@ func (h *secretHistory) addHolders(members []abi.Address) error {
 	return nil
 }
 
-// grant records the members' shares of a linear model with the given number of inputs. It refuses them
-// if, together with the earlier ones, they allow enough answers to solve for the weights.
+// grant records the members' shares of a linear model with the given number of inputs. It refuses
+// them if, together with the earlier ones, they allow enough answers to solve for the weights.
 func (h *secretHistory) grant(r *seal.Record, q seal.Quotas, inputs uint64, allowCopy bool) error {
 	if h.AllowCopy || allowCopy {
 		h.Granted, h.AllowCopy = nil, true

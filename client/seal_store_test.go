@@ -38,7 +38,8 @@ func TestStoredSealFormats(t *testing.T) {
 			Format: authoredFormat, Serial: 8,
 			Published: &publishedSeal{
 				sealSubject: sealSubject{seal.List, abi.Digest{2}, []abi.Digest{{3}}, 13},
-				Serial:      7, Record: abi.Digest{4}, Secret: abi.Digest{8}, SecretID: abi.Digest{5}, Quotas: quotas, Valid: time.Hour,
+				Serial:      7, Record: abi.Digest{4}, Secret: abi.Digest{8}, SecretID: abi.Digest{5},
+				Quotas: quotas, Valid: time.Hour,
 				Recipients: []seal.Recipient{{Member: abi.Address{6}, Text: "age1pq1", Signature: []byte{7}}},
 			},
 		}, new(authored)},
@@ -61,7 +62,8 @@ func TestStoredSealFormats(t *testing.T) {
 		if err == nil {
 			err = json.Unmarshal(stored, c.got)
 		}
-		if got, _ := json.MarshalIndent(c.got, "", "  "); err != nil || !bytes.Equal(got, want) { //nolint:errchkjson // it is compared
+		got, _ := json.MarshalIndent(c.got, "", "  ") //nolint:errchkjson // it is compared
+		if err != nil || !bytes.Equal(got, want) {
 			t.Errorf("%s is read as %s, %v", path, got, err)
 		}
 	}

@@ -18,7 +18,7 @@ import (
 // sealedKeyLabel separates the names of the keys for sealed Brains from every other digest.
 const sealedKeyLabel = "cerberus client sealed key name v1"
 
-// sealedBrain is what a [Brain] has instead of a model and Plans if it is sealed. It is empty in a
+// sealedBrain replaces the model and Plans of a [Brain] that is sealed. It is empty in a
 // [Description].
 type sealedBrain struct {
 	// seal is the newest known seal of the same author and module.

@@ -253,8 +253,8 @@ func (r *sealedRig) needsHonestMembers(t *testing.T) {
 	}
 }
 
-// wildScoresChangeNoCall compares the calls for a table that is answered with those for a table whose
-// scores colluding members have replaced, and for one that the module refuses.
+// wildScoresChangeNoCall compares the calls for a table that is answered with those for a table
+// whose scores colluding members have replaced, and for one that the module refuses.
 func (r *sealedRig) wildScoresChangeNoCall(t *testing.T) {
 	u := r.asker(t)
 	ask(t, u, "risk", `{"x": 1}`)

@@ -33,7 +33,7 @@ const (
 	unknownSession = "unknown_session"
 )
 
-// A tariff says what vouchers buy, and under which payment options.
+// A tariff names the work that vouchers buy, and the payment options.
 type tariff struct {
 	client  *Client
 	cluster [clusterIDBytes]byte

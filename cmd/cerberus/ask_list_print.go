@@ -75,7 +75,7 @@ func tallyLine(s *client.Screening) string {
 	return line
 }
 
-// screeningNotes says what the answers rest on, and what they cost.
+// screeningNotes describes the basis and the cost of the answers.
 func screeningNotes(s *client.Screening, verbose bool) []string {
 	notes := []string{fmt.Sprintf("edition %d of %s, signed by %s", s.Edition, s.Date, s.Author)}
 	if s.Count(client.NotListed) > 0 || verbose {

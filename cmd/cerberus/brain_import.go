@@ -50,7 +50,7 @@ With --sealed (experimental), NAME.wasm has no trained parameters, and only the
 nodes that you name in "cerberus seal publish" get NAME.model. They round each
 score to --answer-bits. Thresholds move to a public grid of round numbers, and
 models without trees refuse numbers outside their columns' ranges. The report
-says what stays public, and about how many answers copy the model.
+lists the public parts, and says about how many answers copy the model.
 
 Decision trees are imported exactly. By default the node evaluates trees that
 have at most 1,024 leaves in all and a depth of at most 7, and the client walks

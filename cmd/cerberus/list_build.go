@@ -45,7 +45,7 @@ type listBuild struct {
 	lines  string
 }
 
-// builtList is what the command prints as JSON.
+// builtList is the command's JSON output.
 type builtList struct {
 	File       string        `json:"file"`
 	Bytes      int64         `json:"bytes"`

@@ -18,8 +18,8 @@ const keySetLife = 30 * 24 * time.Hour
 // backupLife is how long a backup can be fetched after it was made.
 const backupLife = time.Hour
 
-// libraryLife is how long an author has to publish what was uploaded for a library or a seal, and how
-// long it stays when that is gone.
+// libraryLife is how long an author has to publish the blobs uploaded for a library or a seal, and
+// how long it stays when that is gone.
 const libraryLife = 24 * time.Hour
 
 // Catalog is the log's list of blobs, with the copies that the nodes keep of them.

@@ -41,7 +41,7 @@ func (c memberCluster) Find(
 			return err
 		}
 		if !ok {
-			return api.Refuse(api.UnknownSeal, "", "there is no seal %q", name)
+			return api.Refuse(api.UnknownSeal, "", "no seal is named %q", name)
 		}
 		listing = sealmember.Listing{Record: s.Record, Brain: s.Brain}
 		if s.Brain == 0 {

@@ -65,8 +65,8 @@ func (b *seals) PublishSeal(
 	return &cerberusv1.PublishSealResponse{Seal: published.GetSeal()}, nil
 }
 
-// checkList refuses a list unless parts are the blobs that its header names, and hint and row digests
-// belong to its table.
+// checkList refuses a list unless parts are the blobs that its header names, and hint and row
+// digests belong to its table.
 func (b *seals) checkList(ctx context.Context, header abi.Digest, parts [][]byte) error {
 	err := b.read(ctx, func(v *state.View) error { return committed(v, "record", header) })
 	if err != nil {

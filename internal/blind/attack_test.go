@@ -87,8 +87,8 @@ func (a *attacker) read(o fhe.PlanOutput, plaintext []uint64, gain uint64) []flo
 	return must(lattigo.DecryptVector(a.secret, o, ct))
 }
 
-// TestChosenPolynomialReadsNoWeights puts a plaintext where c1 belongs. The plain output then has the
-// weights in its c1, which is not rounded.
+// TestChosenPolynomialReadsNoWeights puts a plaintext where c1 belongs. The plain output then has
+// the weights in its c1, which is not rounded.
 func TestChosenPolynomialReadsNoWeights(t *testing.T) {
 	v := newVictim(t, 0x1234567, -0x2345678, 0x3456789, 0x0456789)
 	a, y := newAttacker(v), v.outputs[0]

@@ -12,8 +12,10 @@ import (
 )
 
 const (
-	// BitsMin and BitsMax bound the bits of one number of an answer.
-	BitsMin, BitsMax = 8, 16
+	// BitsMin is the fewest bits of one number of an answer.
+	BitsMin = 8
+	// BitsMax is the most bits of one number of an answer.
+	BitsMax = 16
 	// AnswerBitsMax bounds the bits of all numbers of an answer. The security argument needs it.
 	AnswerBitsMax = 256
 	// KeyBytes is the length of the model's secret from which a member derives its randomness.

@@ -34,7 +34,7 @@ func compile(t testing.TB, square bool) (*abi.Manifest, *fhe.Compiled) {
 	}
 	last := "score output h"
 	if square {
-		last = "s times h h\nscore output s"
+		last = "s times h h\nscore output s" //nolint:dupword // The square of h.
 	}
 	r, err := recipe.Parse("cerberus recipe 1\nencode\nvector x 3\nnumber x 0 7 age \"\"\ninfer\n" +
 		"x input x\nh matrix w 2 3 x\n" + last + "\ndecode\nscores score 1\nnumbers a b\n")

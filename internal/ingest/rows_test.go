@@ -67,6 +67,7 @@ func TestRowsInPiecesEqualTheWholeTable(t *testing.T) {
 }
 
 func TestRowsKeepTheNameOfASingleColumn(t *testing.T) {
+	//nolint:dupword // The first row repeats the header.
 	rows, err := allRows(OpenRows(strings.NewReader("name\nname\nother\n"), "", "", "", knownName))
 	if err != nil || len(rows) != 2 {
 		t.Errorf("got %v, %v", rows, err)

@@ -297,7 +297,7 @@ func (b *builder) evaluate(ctx context.Context, entries iter.Seq2[Entry, error])
 	}, func(p *prepared) error {
 		if p.invalid != nil {
 			invalid++
-			return nil
+			return nil //nolint:nilerr // Invalid entries are counted and skipped.
 		}
 		if valid++; len(p.value) > b.header.ValueBytes {
 			return changed

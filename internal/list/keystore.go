@@ -91,6 +91,7 @@ func (s *StoredKey) Expired(now time.Time) bool { return now.Sub(s.Created).Abs(
 // Save replaces the record of the list with a valid name. Only the user can read it.
 func (s *StoredKey) Save(home, name string) error {
 	path := keyPath(home, name)
+	//nolint:gosec // G117: the file stores the secret key, and only its owner can read it.
 	data, err := json.Marshal(keyFile{keyFormat, s.Key.Bytes(), s.Created.UTC(), s.Edition})
 	if err == nil {
 		err = os.MkdirAll(filepath.Dir(path), 0o700)

@@ -146,7 +146,7 @@ func betweenInitials(text []rune, i int) bool {
 type wordSplitter struct {
 	words []string
 	word  []byte
-	// last is the class of the last letter. gap and comma report what has followed it.
+	// last is the class of the last letter. gap and comma report the separators after it.
 	last       class
 	gap, comma bool
 	// beforeComma is the number of words before the first comma.

@@ -32,7 +32,7 @@ func TestNormalForms(t *testing.T) {
 		{Name, "José Núñez-Öztürk", "jose nunez ozturk"},
 		{Name, "Łukasz Søren Đặng Æsir İpek Işık", "aesir dang ipek isik lukasz soren"},
 		{Name, "Παπαδόπουλος Пётр", "παπαδοπουλοσ петр"},
-		{Name, "O'Brien O’Brien O´Brien", "obrien obrien obrien"},
+		{Name, "O'Brien O’Brien O´Brien", "obrien obrien obrien"}, //nolint:dupword // Three spellings.
 		{Name, "A&B (Holdings) Co.,Ltd.", "a b co holdings ltd"},
 		{Name, "É.S.p.A. J.Smith", "espa j smith"},
 		{Name, "ヤマダ・タロウ", "やまた\u3099たろう"},

@@ -136,7 +136,7 @@ func (r rowReader) hint(ctx context.Context, pool *cores.Pool, size int, progres
 				hints[first+i] = table.Hint()
 			}
 		})
-		if err := errors.Join(append(errs, ctx.Err())...); err != nil {
+		if err := errors.Join(errors.Join(errs...), ctx.Err()); err != nil {
 			return nil, err
 		}
 	}

@@ -94,8 +94,8 @@ func (s *Signed) Open(envelope []byte, k *Key) (*Contents, error) {
 	return c, nil
 }
 
-// binding returns the text with which the envelope of r begins: the record's body with a zero digest
-// for the envelope.
+// binding returns the text with which the envelope of r begins: the record's body with a zero
+// digest for the envelope.
 func (r *Record) binding() []byte {
 	unsealed := *r
 	unsealed.Envelope = abi.Digest{}

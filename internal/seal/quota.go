@@ -19,7 +19,8 @@ const (
 	Unlimited = math.MaxUint64
 )
 
-// Quotas are numbers of questions under one secret, at all members together. They are never renewed.
+// Quotas are numbers of questions under one secret, at all members together. They are never
+// renewed.
 type Quotas struct {
 	// Accounts have quotas of their own. An account with a quota of 0 cannot use the pool.
 	Accounts map[abi.Address]uint64 `json:"accounts,omitempty"`
@@ -52,7 +53,7 @@ func (q Quotas) Total() uint64 {
 	return total
 }
 
-// Allowance is what one member permits one caller.
+// Allowance is one caller's quota at one member.
 type Allowance struct {
 	// Account is the count that the caller's questions are added to. The zero address is the pool.
 	Account abi.Address
@@ -62,7 +63,7 @@ type Allowance struct {
 	Whole uint64
 }
 
-// Allowance returns what member permits caller. If a quota does not divide evenly, the first members
+// Allowance returns caller's quota at member. If a quota does not divide evenly, the first members
 // allow one question more. A node that is not a member allows nothing.
 func (r *Record) Allowance(q Quotas, member, caller abi.Address) Allowance {
 	index := slices.Index(r.Members, member)
@@ -98,10 +99,10 @@ func (r *Record) share(quota uint64, index int) uint64 {
 	return quota / members
 }
 
-// SecretID names the counts of a secret. It depends on the author but not on the name or the serial,
-// so that publishing a secret again renews no quota. For a Brain it leaves out the random bytes at
-// the end of the model, which every build of the same weights draws anew. Weights can be guessed from
-// it, so it is as secret as they are.
+// SecretID names the counts of a secret. It depends on the author but not on the name or the
+// serial, so that publishing a secret again renews no quota. For a Brain it leaves out the random
+// bytes at the end of the model, which every build of the same weights draws anew. Weights can be
+// guessed from it, so it is as secret as they are.
 func (r *Record) SecretID(secret []byte) abi.Digest {
 	if r.Kind == Brain && len(secret) > abi.SealedRandomBytes {
 		secret = secret[:len(secret)-abi.SealedRandomBytes]

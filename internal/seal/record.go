@@ -28,7 +28,7 @@ const (
 	day         = 24 * time.Hour
 )
 
-// Kind says what a seal's secret is.
+// Kind is the type of a seal's secret.
 type Kind string
 
 // The kinds of seals.
@@ -39,7 +39,7 @@ const (
 	Brain Kind = "brain"
 )
 
-// Record is what the author of a seal signs.
+// Record is the statement that the author of a seal signs.
 type Record struct {
 	// Cluster is the id of the only cluster in which the seal is valid.
 	Cluster string

@@ -203,7 +203,9 @@ func TestEnvelopeIsBoundToEveryField(t *testing.T) {
 func TestForgedRecipientIsRefused(t *testing.T) {
 	f := newFixture(t)
 	honest, thief := f.recipients[0], must(GenerateKey())
-	classic := Recipient{Member: honest.Member, Text: must(age.GenerateX25519Identity()).Recipient().String()}
+	classic := Recipient{
+		Member: honest.Member, Text: must(age.GenerateX25519Identity()).Recipient().String(),
+	}
 	signature := account(2).Sign(classic.digest(cluster))
 	classic.Signature = signature[:]
 	stolen := thief.Recipient(cluster, account(9))
@@ -255,7 +257,8 @@ func TestSharesAddUpToTheQuota(t *testing.T) {
 	if a := r.Allowance(q, r.Members[0], r.Author); a.Share != Unlimited || a.Account != r.Author {
 		t.Errorf("the author: %+v", a)
 	}
-	if a, b := r.Allowance(q, stranger, r.Author), r.Allowance(q, r.Members[0], abi.Address{}); a.Share+b.Share != 0 {
+	atStranger := r.Allowance(q, stranger, r.Author)
+	if a, b := atStranger, r.Allowance(q, r.Members[0], abi.Address{}); a.Share+b.Share != 0 {
 		t.Errorf("no member: %+v; no caller: %+v", a, b)
 	}
 }
@@ -316,15 +319,18 @@ func TestStoredFormats(t *testing.T) {
 	if want.Envelope = abi.SumDigest(samples["envelope.age"]); !reflect.DeepEqual(s.Record, want) {
 		t.Errorf("the record is %+v, want %+v", s.Record, want)
 	}
-	if c, err := s.Open(samples["envelope.age"], key); err != nil || !reflect.DeepEqual(*c, f.contents) {
+	if c, err := s.Open(samples["envelope.age"], key); err != nil ||
+		!reflect.DeepEqual(*c, f.contents) {
 		t.Errorf("the envelope has %+v, %v", c, err)
 	}
 	// Key file and envelope are age's own formats.
 	identities := must(age.ParseIdentities(bytes.NewReader(samples["identity.txt"])))
-	plain := must(io.ReadAll(must(age.Decrypt(bytes.NewReader(samples["envelope.age"]), identities...))))
+	envelopeFile := bytes.NewReader(samples["envelope.age"])
+	plain := must(io.ReadAll(must(age.Decrypt(envelopeFile, identities...))))
 	goldentest.Equal(t, "testdata/v1/derived.txt", fmt.Sprintf(
 		"plaintext %q\nid %s\nsecret id %s\nrecipient signature %x\nconfirmation %x\n", plain, s.ID(),
-		s.SecretID(f.contents.Secret), key.Recipient(cluster, account(2)).Signature, s.Confirm(account(2))),
+		s.SecretID(f.contents.Secret), key.Recipient(cluster, account(2)).Signature,
+		s.Confirm(account(2))),
 		"Stored counts, vouchers and other releases depend on these values.")
 }
 
@@ -344,7 +350,8 @@ func FuzzOpen(f *testing.F) {
 	f.Add(append(appendQuotas(nil, x.contents.Quotas), x.contents.Secret...))
 	f.Add(x.envelope)
 	f.Fuzz(func(t *testing.T, b []byte) {
-		if c, ok := parseContents(b); ok && !bytes.Equal(slices.Concat(appendQuotas(nil, c.Quotas), c.Secret), b) {
+		if c, ok := parseContents(b); ok &&
+			!bytes.Equal(slices.Concat(appendQuotas(nil, c.Quotas), c.Secret), b) {
 			t.Errorf("%x is parsed as %+v", b, c)
 		}
 		s := *x.signed

@@ -44,7 +44,8 @@ func (x *Seal) Blobs() []abi.Digest {
 	return append([]abi.Digest{x.Subject, x.Envelope}, x.Parts...)
 }
 
-// kindOf returns the kind of the i-th element of [Seal.Blobs], and the command's field that names it.
+// kindOf returns the kind of the i-th element of [Seal.Blobs], and the command's field that names
+// it.
 func (x *Seal) kindOf(i int) (BlobKind, string) {
 	switch {
 	case i > 1:
@@ -186,8 +187,8 @@ func (s *State) refuseSealName(name string) *Error {
 	return nil
 }
 
-// chooseSealSlot returns the slot of the seal that replaces old, or 0. Where slots need licences, the
-// author must own the licence, even if the author is an admin.
+// chooseSealSlot returns the slot of the seal that replaces old, or 0. Where slots need licences,
+// the author must own the licence, even if the author is an admin.
 func (c *call) chooseSealSlot(m *raftlogv1.PublishSeal, old *Seal) (abi.BrainID, *Error) {
 	number := m.GetBrain()
 	switch {

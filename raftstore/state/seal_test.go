@@ -15,7 +15,8 @@ import (
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 )
 
-// sealCommands need a cluster of level 5 with prices, in which Dora is an author and slot 2 is hers.
+// sealCommands need a cluster of level 5 with prices, in which Dora is an author and slot 2 is
+// hers.
 const sealCommands = `blob by=Dora name=list kind=library holders=n1,n2
 blob by=Dora name=rows kind=library holders=n1,n2
 blob by=Dora name=hint kind=library holders=n1,n2
@@ -121,7 +122,8 @@ func TestSealsSurviveTheLossOfTheirCluster(t *testing.T) {
 	v := decode(t, encode(t, lost)).View()
 	x, ok := v.Seal("watch")
 	envelope, _ := v.Blob(x.Envelope)
-	if !ok || v.Price(x.Brain) != 700 || len(envelope.Holders) != 0 || len(v.RemovedSeals("old")) != 1 {
+	if !ok || v.Price(x.Brain) != 700 || len(envelope.Holders) != 0 ||
+		len(v.RemovedSeals("old")) != 1 {
 		t.Errorf("%+v costs %d, and has the envelope %+v", x, v.Price(x.Brain), envelope)
 	}
 }

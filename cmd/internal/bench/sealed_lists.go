@@ -147,7 +147,7 @@ func (r *listRun) use(ctx context.Context, o client.ListOptions, f func(*client.
 	return f(l)
 }
 
-// listCost is what some calls cost.
+// listCost is the cost of some calls.
 type listCost struct {
 	took, client, node time.Duration
 	bytes              int64

@@ -173,7 +173,7 @@ func noListError(name string) error {
 	return &Error{
 		Kind: KindRefused, Code: CodeUnknownList, Values: map[string]string{},
 		causes: []error{client.ErrRefused},
-		Text:   fmt.Sprintf("there is no sealed list %.80q; `cerberus brains` shows all names", name),
+		Text:   fmt.Sprintf("no sealed list is named %.80q; `cerberus brains` shows all names", name),
 	}
 }
 

@@ -11,7 +11,8 @@ import (
 )
 
 // Explain returns an error as programs receive it, or nil for nil. The client's messages are
-// written for the command line; where their advice does not fit a program, the text has other advice.
+// written for the command line; where their advice does not fit a program, the text has other
+// advice.
 func Explain(err error) *Error {
 	if err == nil {
 		return nil

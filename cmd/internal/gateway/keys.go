@@ -54,6 +54,7 @@ func parseKey(key json.RawMessage, columns []string) ([]string, error) {
 	cells := make([]string, len(values))
 	for i, value := range values {
 		if cells[i], err = keyCell(value); err != nil {
+			//nolint:gosec // G602: the lengths are equal.
 			return nil, fmt.Errorf("has %w in the column %q; pass a string", err, columns[i])
 		}
 	}
@@ -67,7 +68,7 @@ func keyValues(key json.RawMessage, columns []string) (values []json.RawMessage,
 	case bytes.HasPrefix(key, []byte("[")) && json.Unmarshal(key, &values) == nil:
 		return values, nil
 	case !bytes.HasPrefix(key, []byte("{")) || json.Unmarshal(key, &object) != nil:
-		return []json.RawMessage{key}, nil
+		return []json.RawMessage{key}, nil //nolint:nilerr // Any other key is a single value.
 	}
 	for _, column := range columns {
 		value, ok := object[column]

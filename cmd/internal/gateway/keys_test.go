@@ -30,7 +30,7 @@ func TestKeysAreReadExactlyOrRefused(t *testing.T) {
 			t.Errorf("%s: got %q, %v; want %q", key, got, err, want)
 		}
 	}
-	if _, err := parseKeys(nil, columns, map[string]string{"nmae": "who"}); err == nil {
+	if _, err := parseKeys(nil, columns, map[string]string{"nome": "who"}); err == nil {
 		t.Error("a misspelt key column is accepted")
 	}
 }

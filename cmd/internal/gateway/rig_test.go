@@ -87,7 +87,7 @@ type rig struct {
 	// submits and writes count the user's tasks, and its tasks, uploads and vouchers.
 	submits, writes atomic.Int32
 	// alter, if set, replaces the node's response to the submission with that number, from 1.
-	alter     func(number int32, resp *http.Response) (*http.Response, error)
+	alter func(number int32, resp *http.Response) (*http.Response, error)
 	// alterRun, if set, changes a member's response to a question.
 	alterRun  func(resp *http.Response)
 	transport http.Transport

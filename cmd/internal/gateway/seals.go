@@ -74,8 +74,8 @@ func IsList(err error) bool {
 	return ok && e.Code == CodeIsList
 }
 
-// unlessList returns the error of opening a Brain, unless the name is that of a sealed list. It calls
-// a node, and so must not be given an error that can depend on a question or an answer.
+// unlessList returns the error of opening a Brain, unless the name is that of a sealed list. It
+// calls a node, and so must not be given an error that can depend on a question or an answer.
 func (g *Gateway) unlessList(ctx context.Context, ref string, err error) error {
 	if err == nil || errors.Is(err, client.ErrUnreachable) || refusedFor(err, CodeUnknownBrain) {
 		return err

@@ -21,12 +21,13 @@ func (e unknownError) Unwrap() error { return e.error }
 
 func (e unknownError) text() string {
 	if e.similar == "" {
-		return fmt.Sprintf("there is no Brain %q", e.name)
+		return fmt.Sprintf("no Brain is named %q", e.name)
 	}
-	return fmt.Sprintf("there is no Brain %q (did you mean %q?)", e.name, e.similar)
+	return fmt.Sprintf("no Brain is named %q (did you mean %q?)", e.name, e.similar)
 }
 
-// withSuggestion returns an [unknownError] if err says that there is no Brain ref, and otherwise err.
+// withSuggestion returns an [unknownError] if err says that the Brain ref is unknown, otherwise
+// err.
 func (g *Gateway) withSuggestion(ctx context.Context, ref string, err error) error {
 	if !refusedFor(err, CodeUnknownBrain) {
 		return err

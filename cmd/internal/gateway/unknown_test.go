@@ -11,8 +11,8 @@ func TestUnknownBrainSuggestion(t *testing.T) {
 	t.Parallel()
 	g := newRig(t).gateway(gateway.Options{})
 	for name, want := range map[string]string{
-		"sqaures": `there is no Brain "sqaures" (did you mean "squares"?);`,
-		"weather": `there is no Brain "weather";`,
+		"sqaures": `no Brain is named "sqaures" (did you mean "squares"?);`, //nolint:misspell // A typo.
+		"weather": `no Brain is named "weather";`,
 	} {
 		_, askErr := g.Ask(t.Context(), gateway.Question{Name: name})
 		_, describeErr := g.Describe(t.Context(), gateway.DescribeRequest{Name: name})

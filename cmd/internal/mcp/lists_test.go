@@ -9,7 +9,8 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 )
 
-// LookUp answers the key "listed" with an entry, and any other with f.err after spending a question.
+// LookUp answers the key "listed" with an entry, and any other with f.err after spending a
+// question.
 func (f *fakeGateway) LookUp(ctx context.Context, q gateway.Question) (*gateway.Listing, error) {
 	_, err := f.send(ctx)
 	a := client.ListAnswer{Status: client.NotAsked}

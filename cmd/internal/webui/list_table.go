@@ -39,7 +39,7 @@ type listTableView struct {
 	Job             *jobView
 }
 
-// postListTable reads a table, and tells what screening it would take.
+// postListTable reads a table, and reports the cost of screening it.
 func (s *Server) postListTable(v *visit) (part, error) {
 	values, err := readFilled(v.Request)
 	if err != nil {
@@ -136,7 +136,8 @@ func (s *Server) listSettings(lang string, t *listTable, fault error) []field {
 		e := field{Name: columnControl(i), ID: columnControl(i)}
 		e.Label = s.words.text(lang, "list.column", k.Column)
 		wanted := cmp.Or(t.options.Columns[k.Column], k.Column)
-		if at := slices.IndexFunc(columns, func(c string) bool { return rows.Alike(c, wanted) }); at >= 0 {
+		alike := func(c string) bool { return rows.Alike(c, wanted) }
+		if at := slices.IndexFunc(columns, alike); at >= 0 {
 			e.Value = columns[at]
 		}
 		e.choose(columns, e.Value == "")

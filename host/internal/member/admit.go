@@ -31,7 +31,7 @@ type question struct {
 // An admission is a call that may use a secret once it has been counted.
 type admission struct {
 	seal *opened
-	// left is what remains of the caller's share of answers, once the call has been counted.
+	// left is the remainder of the caller's share of answers, once the call has been counted.
 	left uint64
 
 	member   *Member

@@ -29,7 +29,7 @@ const (
 	pruneBatch = 16
 )
 
-// A use is what a caller gets for a question. Each use has its own count.
+// A use is the kind of reply to a question. Each use has its own count.
 type use uint8
 
 const (
@@ -53,7 +53,7 @@ func (t tally) row() []byte {
 	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, t[0]), t[1])
 }
 
-// A quota is what one caller may use of a seal at this member.
+// A quota is one caller's allowance for a seal at this member.
 type quota struct {
 	record *seal.Signed
 	secret abi.Digest
@@ -62,7 +62,7 @@ type quota struct {
 
 func (q quota) key() []byte { return slices.Concat(q.secret[:], q.Account[:]) }
 
-// left returns what remains of the quota after the given counts. An author may have lowered the
+// left returns the remainder of the quota after the given counts. An author may have lowered the
 // quota below them.
 func (q quota) left(used tally) tally {
 	return tally{
@@ -148,7 +148,7 @@ func (q quota) usedUp() error {
 		whose = q.Account.String()
 	}
 	return api.Refuse(api.QuotaUsedUp, "",
-		"the call exceeds what %s may still ask of %s at this member", whose, q.record.Name)
+		"the call exceeds the questions that %s may still ask of %s at this member", whose, q.record.Name)
 }
 
 // check returns the refusal that count would return now, and whether the call is a repetition.
@@ -161,7 +161,7 @@ func (s *store) check(c charge, now time.Time) (repeat bool, err error) {
 	return repeat, err
 }
 
-// count writes a charge to disk, and returns what remains of the quota. Unless the call is a
+// count writes a charge to disk, and returns the remainder of the quota. Unless the call is a
 // repetition, it calls pay last before it commits, and counts nothing if pay fails.
 func (s *store) count(c charge, now time.Time, pay func() error) (left tally, err error) {
 	err = s.db.Update(func(tx *bbolt.Tx) error {
@@ -220,7 +220,7 @@ func prune(tx *bbolt.Tx, beforeMS int64) error {
 	return nil
 }
 
-// left returns what remains of a quota.
+// left returns the remainder of a quota.
 func (s *store) left(q quota) (left tally, err error) {
 	err = s.db.View(func(tx *bbolt.Tx) error {
 		left = q.left(parseTally(tx.Bucket([]byte(countsBucket)).Get(q.key())))

@@ -20,7 +20,7 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// Listing is what the log says about a seal.
+// Listing is the log's record of a seal.
 type Listing struct {
 	// Record is the text of the signed record, not yet verified.
 	Record []byte

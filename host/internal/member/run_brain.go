@@ -38,7 +38,7 @@ type PublicBlobs interface {
 	Open(d abi.Digest) (io.ReadCloser, int64, error)
 }
 
-// RunConfig holds what a member needs to run sealed Brains.
+// RunConfig holds the settings that a member needs to run sealed Brains.
 type RunConfig struct {
 	// Sandbox runs the module, which is public. It never sees the model.
 	Sandbox *runtime.Runtime

@@ -147,7 +147,7 @@ func (m *Member) entry(text []byte) (*entry, error) {
 	return m.entries[digest], nil
 }
 
-// quota returns what a caller may use of a seal at this member.
+// quota returns a caller's allowance for a seal at this member.
 func (m *Member) quota(ctx context.Context, e *entry, caller abi.Address) (quota, error) {
 	t, err := m.terms(ctx, e)
 	if err != nil {

@@ -63,7 +63,7 @@ type Session struct {
 	Brain           abi.BrainID
 	// Module is the subject of the vouchers: the digest of a module, or the ID of a seal.
 	Module abi.Digest
-	// Price is what the vouchers pay for one unit of work, in micro-units.
+	// Price is the amount that the vouchers pay for one unit of work, in micro-units.
 	Price uint64
 }
 

@@ -203,7 +203,8 @@ func (f *fitted) bounds(d *domain) (reach float64, inside bool) {
 	atoms := make(map[string][]span)
 	inside = true
 	within := func(values []span, limit float64) []span {
-		inside = inside && !slices.ContainsFunc(values, func(s span) bool { return !(s.reach() <= limit) })
+		inside = inside &&
+			!slices.ContainsFunc(values, func(s span) bool { return !(s.reach() <= limit) })
 		return values
 	}
 	for _, l := range f.layers {
@@ -271,13 +272,15 @@ func (e *examples) corners(rows grid) (x, scores grid, err error) {
 		row := x.row(r)
 		copy(row, rows.row(r%rows.rows))
 		for i, s := range e.domain.client.slots {
-			switch ends := e.domain.spans[i]; {
-			case s.kind == slotSquare:
+			switch s.kind {
+			case slotSquare:
 				row[i] = row[s.of] * row[s.of]
-			case s.kind == slotEmpty:
+			case slotEmpty:
 				row[i] = 0
-			case s.kind == slotNumber:
+			case slotNumber:
+				ends := e.domain.spans[i]
 				row[i] = [2]float64{ends.low, ends.high}[random.Uint64()%2]
+			default: // Other slots keep the row's value.
 			}
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// Sealed describes what the module and the answers of a sealed Brain reveal.
+// Sealed describes the information that the module and the answers of a sealed Brain reveal.
 type Sealed struct {
 	// An answer has Numbers numbers of AnswerBits bits each, and Bits in all.
 	AnswerBits int `json:"answer_bits"`
@@ -75,7 +75,7 @@ func roughly(n int) int {
 	return max(1, n/unit*unit)
 }
 
-// publicParts describes what the client's part of a sealed model shows.
+// publicParts describes the information in the client's part of a sealed model.
 func (c *client) publicParts() []string {
 	parts := []string{some(c.asked(), "column") + " with their ranges and categories"}
 	steps, stepped := 0, make(map[int]bool)

@@ -102,10 +102,13 @@ var cornerModels = map[string]struct {
 			above := p.op("Cast", p.op("Greater", "X", []float32{0.3217, -1.1}), integer("to", 1))
 			return p.dense(above, []float32{20, -19}, 0)
 		},
-		func(u, v float64) float64 { return float64(20*btoi(u > 0.3217) - 19*btoi(v > -1.1)) }, false, 1e-4,
+		func(u, v float64) float64 { return float64(20*btoi(u > 0.3217) - 19*btoi(v > -1.1)) },
+		false, 1e-4,
 	},
 	"ReLU with an imputer": {
-		func(p *plane) string { return p.dense(p.relu(p.hidden(p.imputed(0.5, -3))), []float32{1, 2}, 0) },
+		func(p *plane) string {
+			return p.dense(p.relu(p.hidden(p.imputed(0.5, -3))), []float32{1, 2}, 0)
+		},
 		func(u, v float64) float64 {
 			a, b := hiddenAt(orElse(u, 0.5), orElse(v, -3))
 			return relu(a) + 2*relu(b)

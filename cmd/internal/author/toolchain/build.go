@@ -316,7 +316,9 @@ func readText(path string, limit int64) ([]byte, error) {
 }
 
 // replaceFile writes a file so that a reader sees the old one or the new one.
-func replaceFile(path string, content []byte) error { return replaceFileAs(path, fileMode, content) }
+func replaceFile(path string, content []byte) error {
+	return replaceFileAs(path, fileMode, content)
+}
 
 // replaceFileAs is like replaceFile for a file with the given mode.
 func replaceFileAs(path string, mode fs.FileMode, content []byte) error {
