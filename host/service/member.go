@@ -3,6 +3,7 @@ package service
 import (
 	"context"
 	"encoding/hex"
+	"errors"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/api"
@@ -72,5 +73,12 @@ func (c memberCluster) Envelope(
 	ctx context.Context, digest abi.Digest, limit int64,
 ) ([]byte, error) {
 	data, err := c.replicas.ReadAll(ctx, digest, limit, holdings.Run)
+	if errors.Is(err, replica.ErrUnavailable) {
+		return nil, &api.Error{
+			Reason:  api.HoldersAway,
+			Message: "the seal's envelope is missing or damaged here, and no other node can supply it",
+			Fix:     "Retry later, or ask the author to replace it with `cerberus seal set`.",
+		}
+	}
 	return data, refusal(err)
 }
