@@ -103,7 +103,7 @@ export async function failure(
 }
 
 /** The name of the guide's language model, under which the tests import a tiny random one. */
-export const chatModel = 'smollm2-135m-instruct'
+export const chatModel = 'smollm2'
 
 async function startNode(): Promise<LocalNode> {
   const tiny = join(root, 'cmd/internal/author/language/testdata/llama')
