@@ -43,10 +43,11 @@ cerberus brain build --module scorer.wasm --manifest manifest.json -o out/scorer
 [BRAINS.md](BRAINS.md#the-manifest) explains manifest.json. The descriptions come from an
 about.json in the same directory.
 
-A [sealed Brain](BRAINS.md#sealed-brains) has a third section, ` + "`cerberus.face`" + `, which the command
-also writes. It is canonical JSON of at most 64 KiB with the compiler's version, the parameter set,
-the shape, level and scale of each input and output, the keys, the bits of an answer, and whether the
-Plan is linear. Clients use it in place of the Plan, and members refuse a face that is not their Plan's.
+A [sealed Brain](BRAINS.md#sealed-brains) has a third section, ` + "`cerberus.face`" + `,
+which the command also writes. It is canonical JSON of at most 64 KiB with the compiler's version,
+the parameter set, the shape, level and scale of each input and output, the keys, the bits of an
+answer, and whether the Plan is linear. Clients use it in place of the Plan, and members refuse a
+face that is not their Plan's.
 
 ## Conventions
 
