@@ -95,8 +95,10 @@ NEXT_PACKAGES = $(shell grep -rl --include='*.go' '^//go:build next$$' . | xargs
 	grep -vxE './(client|fhe/squeeze|host|host/(miner/worker|validator)|proofs/(bundle|identity))')
 TEST_NEXT     = go test -vet=off -tags next -run 'Compilers|Golden|Later|Level|Next|Version'
 
-# Twice as many packages at once as there are cores: tests of clusters wait much of their time.
-PARALLEL = $(shell echo $$((2 * $$(getconf _NPROCESSORS_ONLN))))
+# Tests of clusters wait much of their time, so more packages run at once than there are cores, and
+# the longest of them start first.
+PARALLEL = $(shell echo $$((2 * $$(getconf _NPROCESSORS_ONLN) + 1)))
+LONGEST  := ./cmd/cerberus ./host ./client
 
 # The revision that `make quick` compares the working tree with.
 BASE ?= HEAD
@@ -121,7 +123,7 @@ test: ## Run the tests (small rings, a few minutes)
 		echo 'skipped: the SDK for C (clang and lld)'
 	mkdir -p bin
 	status=0
-	go test -vet=off -p $(PARALLEL) -timeout 40m ./... 2>&1 | tee bin/test.log || status=$$?
+	go test -vet=off -p $(PARALLEL) -timeout 40m $(LONGEST) ./... 2>&1 | tee bin/test.log || status=$$?
 	$(TEST_NEXT) $(NEXT_PACKAGES) 2>&1 | tee -a bin/test.log || status=$$?
 	awk -f tools/summary.awk bin/test.log
 	exit $$status
