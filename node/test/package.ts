@@ -25,7 +25,7 @@ test('import and require give the same classes', async () => {
     const required = createRequire(import.meta.url)('@cerberus-host/client')
     console.log(Object.keys(required).filter((name) => imported[name] === required[name]).length)`,
   )
-  assert.equal(await run('node', [script]), '12\n')
+  assert.equal(await run('node', [script]), '13\n')
 })
 
 test('without its program the client asks no registry, and names the missing file', async (t) => {
