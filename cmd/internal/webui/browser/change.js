@@ -30,6 +30,10 @@ export function changing(world) {
       await page.goto(`${at.url}/#/ask?brain=sentiment`)
       await page.fill('textarea', 'a secret')
       const { key } = JSON.parse(await page.evaluate(() => localStorage.getItem('browser') ?? ''))
+      // A poll of the bar would notice the end first and remove the button, so it waits for the click.
+      const clicks = new EventTarget()
+      const clicked = once(clicks, 'click')
+      await page.route('**/prove', (route) => clicked.then(() => route.continue()))
       await at.stop()
       let heard = ''
       const other = createServer(async (request, answer) => {
@@ -40,6 +44,7 @@ export function changing(world) {
       t.after(() => other.close())
       await once(other, 'listening')
       await page.click('#ask')
+      clicks.dispatchEvent(new Event('click'))
       await page.getByRole('heading', { name: /has ended/ }).waitFor()
       assert(heard.includes('/prove'), 'the page asked nothing')
       assert(!heard.includes(key) && !heard.includes('secret'), heard)
