@@ -11,7 +11,7 @@ func (v *View) Licence(id abi.BrainID) (Licence, bool) {
 	return l, ok
 }
 
-// EmptySlots lists the slots that somebody has a licence for and that are free, in order.
+// EmptySlots lists the slots that are licensed and free, in order.
 func (v *View) EmptySlots() []abi.BrainID {
 	var list []abi.BrainID
 	for id := abi.BrainID(1); id <= abi.BrainsMax; id++ {

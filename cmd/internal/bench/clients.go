@@ -34,7 +34,7 @@ const (
 	warmUpTurns = 5
 )
 
-// frontReply is what one call through a front took and returned.
+// frontReply holds the latency and the result of one call through a front.
 type frontReply struct {
 	Took   time.Duration `json:"ns"`
 	Labels []string      `json:"labels"`

@@ -23,7 +23,7 @@ type Query struct {
 type Found struct {
 	*client.Found
 
-	// Learned says what the nodes know after the question.
+	// Learned describes the metadata that the question revealed to nodes.
 	Learned string   `json:"nodes_learned"`
 	Answer  *Written `json:"answer,omitempty"`
 }
@@ -139,7 +139,7 @@ func AskLibrary(ctx context.Context, library *client.Library, question string) (
 	return &Found{Found: found, Learned: Learned(found, asked)}, nil
 }
 
-// Learned says what the nodes know after a question at the given time.
+// Learned describes the metadata that a question at the given time revealed to nodes.
 func Learned(f *client.Found, at time.Time) string {
 	what := "asked " + f.Library
 	switch {
