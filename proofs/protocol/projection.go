@@ -19,8 +19,9 @@ const planeBytes = Rows / 8
 type Projection struct {
 	columns []byte
 	n       int
-	// eights hold, for each eight columns and each row, the bits of the two planes.
-	eights [][Rows][2]byte
+	// eights are the result of [Projection.Selectors], which only a prover needs.
+	eights     [][Rows][2]byte
+	transposed sync.Once
 
 	// vector is what [Projection.Powers] returned last, for rho: all tasks of a batch ask for it.
 	mu     sync.Mutex
@@ -59,14 +60,35 @@ func NewProjection(seed [32]byte, n int) *Projection {
 	return p
 }
 
-// transpose fills eights, which only a prover needs.
-func (p *Projection) transpose() {
-	p.eights = make([][Rows][2]byte, p.n/8)
-	for j := range p.n {
-		column, rows := p.columns[j*2*planeBytes:][:2*planeBytes], &p.eights[j/8]
-		for row := range rows {
-			rows[row][0] |= column[row/8] >> (row % 8) & 1 << (j % 8)
-			rows[row][1] |= column[planeBytes+row/8] >> (row % 8) & 1 << (j % 8)
+// Selectors returns the matrix by rows: for each group of eight columns and each row, the bits b1
+// and the bits b2, with the first column in the lowest bit. The result is shared and must not be
+// changed.
+func (p *Projection) Selectors() [][Rows][2]byte {
+	p.transposed.Do(func() {
+		p.eights = make([][Rows][2]byte, p.n/8)
+		for g := range p.eights {
+			transposeGroup(&p.eights[g], p.columns[g*8*2*planeBytes:])
+		}
+	})
+	return p.eights
+}
+
+// transposeGroup transposes eight columns, in squares of 8 by 8 bits.
+func transposeGroup(rows *[Rows][2]byte, columns []byte) {
+	for at := range 2 * planeBytes {
+		var x uint64
+		for k := range 8 {
+			x |= uint64(columns[k*2*planeBytes+at]) << (8 * k)
+		}
+		// Exchange bits across the diagonal, then squares of 2 by 2 bits, then those of 4 by 4.
+		t := (x ^ x>>7) & 0x00aa00aa00aa00aa
+		x ^= t ^ t<<7
+		t = (x ^ x>>14) & 0x0000cccc0000cccc
+		x ^= t ^ t<<14
+		t = (x ^ x>>28) & 0x00000000f0f0f0f0
+		x ^= t ^ t<<28
+		for k := range 8 {
+			rows[at%planeBytes*8+k][at/planeBytes] = byte(x >> (8 * k))
 		}
 	}
 }
@@ -74,17 +96,14 @@ func (p *Projection) transpose() {
 // Projector computes projections. It is not safe for concurrent use; several may share one
 // Projection.
 type Projector struct {
-	p *Projection
+	eights [][Rows][2]byte
 }
 
 // Projectors returns count projectors of one matrix.
 func (p *Projection) Projectors(count int) []*Projector {
-	if p.eights == nil {
-		p.transpose()
-	}
 	out := make([]*Projector, count)
 	for i := range out {
-		out[i] = &Projector{p: p}
+		out[i] = &Projector{eights: p.Selectors()}
 	}
 	return out
 }
@@ -119,14 +138,14 @@ func (q *Projector) Project(w []int64) (out [Rows]Row) {
 // a time, a table of the sums of all subsets of their coefficients serves all rows.
 func (q *Projector) sums(w []int64, without uint) (out [Rows]int64) {
 	var subsets [256]int64
-	for g := range q.p.eights {
+	for g := range q.eights {
 		for k, c := range w[g*8 : g*8+8] {
 			before, with := subsets[:1<<k], subsets[1<<k:][:1<<k]
 			for i, x := range before {
 				with[i] = x + c>>(without&63)
 			}
 		}
-		rows := &q.p.eights[g]
+		rows := &q.eights[g]
 		for row := range rows {
 			out[row] += subsets[rows[row][0]] - subsets[rows[row][1]]
 		}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"iter"
 	"math/bits"
-	"sync"
 	"time"
 
 	"github.com/cerberus-host/cerberus/proofs/identity"
@@ -22,10 +21,9 @@ type Batch struct {
 	prover  *Prover
 	ctx     context.Context //nolint:containedctx // lives as long as the batch
 	members []*member
-	// matrix is that of the projections, the same for all tasks.
-	matrix     *protocol.Projection
-	makeMatrix sync.Once
-	opening    time.Duration
+	// matrices holds the projection matrix, which is the same for all tasks.
+	matrices protocol.Projections
+	opening  time.Duration
 }
 
 // Result is the outcome of one task of a [Batch].
@@ -139,15 +137,6 @@ func (b *Batch) challenge() {
 	}
 }
 
-// projection returns the matrix of a seed, which is that of all tasks.
-func (b *Batch) projection(seed [32]byte, degree int) *protocol.Projection {
-	b.makeMatrix.Do(func() {
-		b.matrix = protocol.NewProjection(seed, degree)
-		b.matrix.Projectors(0) // makes what they share
-	})
-	return b.matrix
-}
-
 // open joins the products of all tasks and opens the root.
 func (b *Batch) open() {
 	root, paths := b.products()
@@ -195,4 +184,9 @@ func (b *Batch) products() (root folded, paths [][]folded) {
 func (b *Batch) committed(f *folded) bool {
 	point, err := b.prover.cfg.Setup.CommitScalars(f.vector)
 	return err == nil && point.Equal(&f.C)
+}
+
+// projection returns the matrix of a seed, which is that of all tasks.
+func (b *Batch) projection(seed [32]byte, degree int) *protocol.Projection {
+	return b.matrices.New(seed, degree)
 }
