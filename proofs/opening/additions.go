@@ -6,86 +6,107 @@ import (
 )
 
 const (
-	// additionsMax is the number of additions that share an inversion. Their coordinates stay in a
-	// core's cache.
+	// additionsMax is the number of additions that share an inversion. Their intermediate values stay
+	// in a core's second-level cache.
 	additionsMax = 1024
-	// lanes is the number of products that run side by side: a processor with vectors multiplies
-	// many elements in the time of a few.
+	// sumsSpare is how many sums beyond those of its pairs an arithmetic may overwrite, and
+	// pairsSpare how many pairs beyond its own it may overwrite or read.
+	sumsSpare, pairsSpare = 8, 24
+	// lanes is the number of products that the portable arithmetic runs side by side: gnark-crypto
+	// multiplies vectors faster than their elements.
 	lanes = 32
-	// additionsSpare is how many points behind the sums may be written to.
-	additionsSpare = 8
-	// pointBytes is the size of an affine point in memory.
-	pointBytes = 2 * fp.Bytes
 )
 
-// place says where a point lies in a list, in bytes. It is odd for the negated point.
+// place refers to a point: it is an index, shifted by placeShift, with flags. Zero is no point.
 type place = uint32
 
-func placeOf(index int) place { return place(index) * pointBytes }
+const (
+	// placeNegated negates the point.
+	placeNegated place = 1 << iota
+	// placeIsSum says that the index is that of a sum, not of an input.
+	placeIsSum
+	// placeTaken is set in the place of every point.
+	placeTaken
+	placeShift = iota
+)
 
-func pointAt(points []bn254.G1Affine, at place) bn254.G1Affine {
-	p := points[at/pointBytes]
-	if at%2 == 1 {
+func inputPlace(index int) place { return place(index)<<placeShift | placeTaken }
+
+func sumPlace(index int) place { return inputPlace(index) | placeIsSum }
+
+// pair has the operands of an addition.
+type pair struct{ first, second place }
+
+// arithmetic adds affine points in batches that share one inversion. It holds a list of inputs and
+// a list of sums in a representation of its choice. No point that it adds is infinite.
+type arithmetic interface {
+	// reserve makes room for so many sums, and may discard the present ones.
+	reserve(sums int)
+	// add computes the sums of 1 to additionsMax pairs, from the index at on. The slice has the
+	// capacity for pairsSpare more. It reports false if the points of a pair have the same abscissa.
+	add(at int, pairs []pair) bool
+	point(at place) bn254.G1Affine
+	setSum(index int, p *bn254.G1Affine)
+}
+
+// pointLists holds the points of an arithmetic.
+type pointLists[P any] struct{ inputs, sums []P }
+
+func (l *pointLists[P]) reserve(sums int) {
+	if len(l.sums) < sums+sumsSpare {
+		l.sums = make([]P, sums+sumsSpare)
+	}
+}
+
+// at returns the point at a place, without its sign.
+func (l *pointLists[P]) at(at place) *P {
+	list := l.inputs
+	if at&placeIsSum != 0 {
+		list = l.sums
+	}
+	return &list[at>>placeShift]
+}
+
+// affinePoints holds points in gnark-crypto's representation.
+type affinePoints struct{ pointLists[bn254.G1Affine] }
+
+func (l *affinePoints) point(at place) bn254.G1Affine {
+	p := *l.at(at)
+	if at&placeNegated != 0 {
 		p.Y.Neg(&p.Y)
 	}
 	return p
 }
 
-// additions are affine sums of two points on their way, coordinate by coordinate.
-type additions struct {
+func (l *affinePoints) setSum(index int, p *bn254.G1Affine) { l.sums[index] = *p }
+
+// portableArithmetic adds points with gnark-crypto's field arithmetic.
+type portableArithmetic struct {
+	affinePoints
+
 	// x and y are the coordinates of the first points, dx and dy those of the second, then the
 	// differences.
-	x, y, dx, dy, inverses fp.Vector
-	// out has the index of each sum.
-	out     []int
-	vectors vectorAdditions
-	// special says that the vector kernels are not to be used: a sum may be infinite.
-	special bool
+	x, y, dx, dy, inverses [additionsMax]fp.Element
 }
 
-// add writes the sums of pairs of points to out, which has room for [additionsSpare] more.
-func (a *additions) add(out, points []bn254.G1Affine, first, second []place) {
-	for begin := 0; begin < len(first); begin += additionsMax {
-		end := min(begin+additionsMax, len(first))
-		if !a.special && a.vectors.add(out[begin:], points, first[begin:end], second[begin:end]) {
-			continue
-		}
-		a.special = true
-		for i := begin; i < end; i++ {
-			x, y := pointAt(points, first[i]), pointAt(points, second[i])
-			if x.X.Equal(&y.X) || x.IsInfinity() || y.IsInfinity() {
-				out[i].Add(&x, &y)
-			} else {
-				a.begin(&x, &y, i)
-			}
-		}
-		a.finish(out)
-	}
+func newPortableArithmetic(inputs []bn254.G1Affine) arithmetic {
+	a := new(portableArithmetic)
+	a.inputs = inputs
+	return a
 }
 
-// begin takes the operands of an addition.
-func (a *additions) begin(first, second *bn254.G1Affine, out int) {
-	if a.x == nil {
-		for _, v := range []*fp.Vector{&a.x, &a.y, &a.dx, &a.dy, &a.inverses} {
-			*v = make(fp.Vector, additionsMax)
+func (a *portableArithmetic) add(at int, pairs []pair) bool {
+	n := (len(pairs) + lanes - 1) / lanes * lanes
+	x, y := fp.Vector(a.x[:n]), fp.Vector(a.y[:n])
+	dx, slope := fp.Vector(a.dx[:n]), fp.Vector(a.dy[:n])
+	for i := range n {
+		operands := pairs[min(i, len(pairs)-1)]
+		p, q := a.point(operands.first), a.point(operands.second)
+		if p.X.Equal(&q.X) {
+			return false
 		}
+		x[i], y[i], dx[i], slope[i] = p.X, p.Y, q.X, q.Y
 	}
-	i := len(a.out)
-	a.x[i], a.y[i], a.dx[i], a.dy[i] = first.X, first.Y, second.X, second.Y
-	a.out = append(a.out, out)
-}
-
-// finish writes the sums to their places.
-func (a *additions) finish(points []bn254.G1Affine) {
-	if len(a.out) == 0 {
-		return
-	}
-	n := (len(a.out) + lanes - 1) / lanes * lanes
-	for i := len(a.out); i < n; i++ { // whatever can be divided by
-		a.x[i].SetZero()
-		a.dx[i].SetOne()
-	}
-	x, y, dx, slope := a.x[:n], a.y[:n], a.dx[:n], a.dy[:n]
 	dx.Sub(dx, x)
 	slope.Sub(slope, y)
 	inverses := a.invert(dx)
@@ -98,16 +119,16 @@ func (a *additions) finish(points []bn254.G1Affine) {
 	x.Sub(x, abscissas)
 	x.Mul(x, slope)
 	x.Sub(x, y)
-	for i, at := range a.out {
-		points[at] = bn254.G1Affine{X: abscissas[i], Y: x[i]}
+	for i := range pairs {
+		a.sums[at+i] = bn254.G1Affine{X: abscissas[i], Y: x[i]}
 	}
-	a.out = a.out[:0]
+	return true
 }
 
 // invert returns the inverses of elements that are not 0, a multiple of lanes of them, with one
 // inversion. Lane by lane each element is multiplied by those before it.
-func (a *additions) invert(v fp.Vector) fp.Vector {
-	out := a.inverses[:len(v)]
+func (a *portableArithmetic) invert(v fp.Vector) fp.Vector {
+	out := fp.Vector(a.inverses[:len(v)])
 	copy(out[:lanes], v)
 	for at := lanes; at < len(v); at += lanes {
 		row := out[at : at+lanes]

@@ -1,125 +1,41 @@
 package opening
 
 import (
-	"math/big"
-	"slices"
-	"sync"
-
 	"github.com/consensys/gnark-crypto/ecc/bn254"
-	"github.com/consensys/gnark-crypto/ecc/bn254/fp"
 	"golang.org/x/sys/cpu"
 )
 
 //go:generate go -C ../../fhe/native/kernel/asm run ./curve
 
-const (
-	limbBits = 52
-	limbMask = 1<<limbBits - 1
-	// ifmaLanes is how many pairs the kernels add at a time.
-	ifmaLanes = 8
-)
-
-// fieldConstants are what the kernels know of the field.
-type fieldConstants struct {
-	// multiples are the prime, twice and three times the prime.
-	multiples            [3][5]uint64
-	negatedInverse, mask uint64
+func hasIFMA() bool {
+	x := &cpu.X86
+	return x.HasAVX512F && x.HasAVX512DQ && x.HasAVX512VL && x.HasAVX512IFMA
 }
 
-//nolint:gochecknoglobals // never written
-var ifmaConstants = sync.OnceValue(func() *fieldConstants {
-	c, base := &fieldConstants{mask: limbMask}, new(big.Int).Lsh(big.NewInt(1), limbBits)
-	c.negatedInverse = -new(big.Int).ModInverse(fp.Modulus(), base).Uint64() & limbMask
-	for i := range c.multiples {
-		rest := new(big.Int).Mul(fp.Modulus(), big.NewInt(int64(i+1)))
-		for k := range c.multiples[i] {
-			c.multiples[i][k] = new(big.Int).Mod(rest, base).Uint64()
-			rest.Rsh(rest, limbBits)
-		}
+// newAffineArithmetic returns the fastest arithmetic that takes the inputs as they are.
+func newAffineArithmetic(inputs []bn254.G1Affine) arithmetic {
+	if hasIFMA() {
+		return newIFMAArithmetic(inputs)
 	}
-	return c
-})
-
-// eight is eight numbers in limbs of 52 bits, the lowest limbs first.
-type eight [5][ifmaLanes]uint64
-
-// words returns one of the numbers, which has to be below 2^256.
-func (e *eight) words(lane int) (out fp.Element) {
-	for i := range out {
-		at := i * (64 - limbBits)
-		out[i] = e[i][lane]>>at | e[i+1][lane]<<(limbBits-at)
-	}
-	return out
+	return newPortableArithmetic(inputs)
 }
 
-func (e *eight) set(lane int, words *fp.Element) {
-	for i := range e {
-		word, at := i*limbBits/64, i*limbBits%64
-		limb := words[word] >> at
-		if word+1 < len(words) {
-			limb |= words[word+1] << (64 - at)
-		}
-		e[i][lane] = limb & limbMask
+// tableArithmetic returns a constructor of the fastest arithmetic for inputs that many sums share.
+// Only commitments use it, so no verification depends on the AVX2 kernels.
+func tableArithmetic(inputs []bn254.G1Affine) func() arithmetic {
+	if hasIFMA() || !cpu.X86.HasAVX2 {
+		return func() arithmetic { return newAffineArithmetic(inputs) }
 	}
+	converted := limbPointsOf(inputs)
+	return func() arithmetic { return newAVX2Arithmetic(converted) }
 }
 
-// eightPairs is what the first kernel leaves for the second: the first points, what leads to the
-// second ones, and the product of all divisors before.
-type eightPairs struct{ x, y, dx, dy, before eight } //nolint:unused // only the kernels read y
-
-// vectorAdditions adds points with AVX-512 IFMA.
-type vectorAdditions struct {
-	kept          []eightPairs
-	first, second []place
-}
-
-// add is [additions.add] for points that are not infinite. It reports false, and writes nothing, if
-// the processor has no such instructions or two points of a pair have the same abscissa.
-func (v *vectorAdditions) add(out, points []bn254.G1Affine, first, second []place) bool {
-	if x := &cpu.X86; !x.HasAVX512F || !x.HasAVX512DQ || !x.HasAVX512VL || !x.HasAVX512IFMA {
-		return false
+// padPairs repeats the last pair in the slice's spare capacity, which the kernels read, and returns
+// the number of groups of that size.
+func padPairs(pairs []pair, size int) (groups int) {
+	spare := pairs[len(pairs) : len(pairs)+pairsSpare]
+	for i := range spare {
+		spare[i] = pairs[len(pairs)-1]
 	}
-	if v.kept == nil {
-		v.kept = make([]eightPairs, additionsMax/ifmaLanes)
-	}
-	groups := (len(first) + ifmaLanes - 1) / ifmaLanes
-	kept, out := v.kept[:groups], out[:groups*ifmaLanes]
-	v.first, v.second = padded(v.first, first), padded(v.second, second)
-	product, constants := eight{{1, 1, 1, 1, 1, 1, 1, 1}}, &ifmaConstants().multiples[0][0]
-	ifmaDivisors(&kept[0].x[0][0], &product[0][0], &points[0].X[0], &v.first[0], &v.second[0],
-		constants, uint64(groups))
-	if !product.invert() {
-		return false
-	}
-	ifmaSums(&out[len(out)-ifmaLanes].X[0], &kept[groups-1].x[0][0], &product[0][0], constants,
-		uint64(groups))
-	return true
-}
-
-// padded copies places to a buffer and repeats the last one for what the kernels read beyond.
-func padded(buffer, list []place) []place {
-	buffer = append(buffer[:0], list...)
-	for range 3 * ifmaLanes {
-		buffer = append(buffer, list[len(list)-1])
-	}
-	return buffer
-}
-
-// invert replaces numbers below twice the prime by 2^518 over them, and reports whether all have an
-// inverse.
-func (e *eight) invert() bool {
-	var list [ifmaLanes]fp.Element
-	for lane := range list {
-		words := e.words(lane)
-		list[lane].Add(&words, new(fp.Element)) // takes the prime off
-	}
-	if slices.Contains(list[:], fp.Element{}) {
-		return false
-	}
-	// Words stand for their 2^256th part, so that those of an inverse are 2^512 over them.
-	missing := fp.NewElement(1 << (518 - 512))
-	for lane, inverse := range fp.BatchInvert(list[:]) {
-		e.set(lane, inverse.Mul(&inverse, &missing))
-	}
-	return true
+	return (len(pairs) + size - 1) / size
 }

@@ -1,8 +1,11 @@
 package opening
 
 import (
-	"encoding/binary"
+	"math/big"
 	"math/rand/v2"
+	"os"
+	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/consensys/gnark-crypto/ecc/bn254"
@@ -10,92 +13,121 @@ import (
 	"golang.org/x/sys/cpu"
 )
 
-// sameSums holds the kernels to the portable additions. Neither asks whether points are on the
-// curve, so coordinates can be whatever makes limbs carry.
-func sameSums(t *testing.T, points []bn254.G1Affine, first, second []place) {
-	t.Helper()
-	got := make([]bn254.G1Affine, len(first), len(first)+additionsSpare)
-	want := make([]bn254.G1Affine, len(first))
-	equal := false
-	for i := range first {
-		equal = equal || points[first[i]/pointBytes].X == points[second[i]/pointBytes].X
+// arithmetics returns the constructors of the arithmetics that this processor has.
+func arithmetics() map[string]constructor {
+	all := map[string]constructor{"portable": newPortableArithmetic}
+	if hasIFMA() {
+		all["ifma"] = newIFMAArithmetic
 	}
-	if added := new(vectorAdditions).add(got, points, first, second); added != (!equal &&
-		cpu.X86.HasAVX512IFMA) {
-		t.Fatalf("equal abscissas: %t, added: %t", equal, added)
-	} else if !added {
-		return
-	}
-	(&additions{special: true}).add(want, points, first, second)
-	for i := range want {
-		if got[i] != want[i] {
-			t.Fatalf("%x + %x: %x instead of %x", pointAt(points, first[i]), pointAt(points, second[i]),
-				got[i], want[i])
+	if cpu.X86.HasAVX2 {
+		all["avx2"] = func(inputs []bn254.G1Affine) arithmetic {
+			return newAVX2Arithmetic(limbPointsOf(inputs))
 		}
 	}
+	return all
 }
 
-// edges are field elements whose words are near 0, near the prime, or near a limb's end.
-func edges() (list []fp.Element) {
-	for _, x := range []fp.Element{
-		{},
-		{1},
-		{2},
-		{limbMask},
-		{limbMask + 1},
-		{^uint64(0), ^uint64(0), ^uint64(0)},
-		{3: 1 << 16},
-		{3: 1 << 60},
-		fp.One(),
-	} {
-		list = append(list, x, *new(fp.Element).Neg(&x))
+func (n *narrow) integer() *big.Int {
+	x := new(big.Int)
+	for i, limb := range n {
+		x.Add(x, new(big.Int).Lsh(big.NewInt(int64(limb)), uint(i*narrowBits)))
 	}
-	return list[1:]
+	return x
 }
 
-// TestVectorAdditions: for every number of pairs, either sign, and extreme coordinates.
-func TestVectorAdditions(t *testing.T) {
+// topRange returns the least and the greatest highest limb of a number between -p/8 and 5p/4.
+func topRange() (least, greatest int32) {
+	top := int32(new(big.Int).Rsh(fp.Modulus(), (narrowLimbs-1)*narrowBits).Int64())
+	return -top / 8, top + top/4 - 1
+}
+
+// extremeLimbs returns a number each of whose limbs is at one of its bounds. In half of the numbers
+// all lower limbs are equal.
+func extremeLimbs(r *rand.Rand) (n narrow) {
+	pattern := []uint32{0, ^uint32(0), r.Uint32(), r.Uint32()}[r.IntN(4)]
+	for i := range n {
+		n[i] = int32(pattern>>i&1) * narrowMask
+	}
+	least, greatest := topRange()
+	n[narrowLimbs-1] = []int32{least, -1, 0, greatest}[r.IntN(4)]
+	return n
+}
+
+func TestNarrowIsMontgomeryForm(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
-	var points []bn254.G1Affine
-	for _, x := range edges() {
-		for _, y := range edges()[1:] {
-			random := fp.Element{r.Uint64(), r.Uint64(), r.Uint64(), r.Uint64N(1 << 61)}
-			points = append(points, bn254.G1Affine{X: x, Y: y}, bn254.G1Affine{X: random, Y: y})
+	for range 200 {
+		n := extremeLimbs(r)
+		e := n.element()
+		want := e.BigInt(new(big.Int))
+		want.Lsh(want, narrowLimbs*narrowBits).Mod(want, fp.Modulus())
+		back := narrowOf(e)
+		if got := n.integer(); got.Mod(got, fp.Modulus()).Cmp(want) != 0 {
+			t.Fatalf("%x is read as %v", n, &e)
 		}
-	}
-	for round := range 200 {
-		var first, second []place
-		for len(first) < min(1+round*round/16+round%8, additionsMax) {
-			a, b := r.IntN(len(points)), r.IntN(len(points))
-			if points[a].X != points[b].X || round%10 == 0 {
-				first, second = append(first, placeOf(a)+r.Uint32N(2)), append(second, placeOf(b)+r.Uint32N(2))
-			}
+		if back.integer().Cmp(want) != 0 {
+			t.Fatalf("%v is written as %x", &e, back)
 		}
-		sameSums(t, points, first, second)
 	}
 }
 
-func FuzzVectorAdditions(f *testing.F) {
-	f.Add([]byte("a seed that is long enough for two points"), true)
-	f.Fuzz(func(t *testing.T, data []byte, negated bool) {
-		data = append(data, make([]byte, 2*pointBytes)...)
-		var coordinates [4]fp.Element
-		for i := range coordinates {
-			for k := range coordinates[i] {
-				coordinates[i][k] = binary.LittleEndian.Uint64(data[i*fp.Bytes+8*k:])
+// TestAVX2LimbsAtBounds adds operands that are not the least residues, as earlier sums may be, and
+// checks that the sums are within the same bounds.
+func TestAVX2LimbsAtBounds(t *testing.T) {
+	if !cpu.X86.HasAVX2 {
+		t.Skip("the processor has no AVX2")
+	}
+	r := rand.New(rand.NewPCG(3, 4))
+	inputs := make([]limbPoint, 256)
+	for i := range inputs {
+		inputs[i] = joinLimbs(extremeLimbs(r), extremeLimbs(r))
+	}
+	a := newAVX2Arithmetic(inputs)
+	a.reserve(additionsMax)
+	least, greatest := topRange()
+	for range 4 {
+		checkSums(t, a, 0, randomPairs(r, a, len(inputs), additionsMax))
+		for _, sum := range a.sums[:additionsMax] {
+			x, y := sum.split()
+			for _, n := range []narrow{x, y} {
+				for i, limb := range n {
+					top := i == narrowLimbs-1
+					if top && (limb < least || limb > greatest) || !top && limb&^narrowMask != 0 {
+						t.Fatalf("limb %d of %x is out of bounds", i, n)
+					}
+				}
 			}
-			coordinates[i][3] >>= 2
-			coordinates[i].Add(&coordinates[i], new(fp.Element)) // below the prime
 		}
-		points := []bn254.G1Affine{
-			{X: coordinates[0], Y: coordinates[1]}, {X: coordinates[2], Y: coordinates[3]},
+	}
+}
+
+// TestAVX2SeesEveryFormOfZero adds points whose abscissas differ by p.
+func TestAVX2SeesEveryFormOfZero(t *testing.T) {
+	if !cpu.X86.HasAVX2 {
+		t.Skip("the processor has no AVX2")
+	}
+	var prime narrow
+	for i := range prime {
+		prime[i] = int32(new(big.Int).Rsh(fp.Modulus(), uint(i*narrowBits)).Uint64() & narrowMask)
+	}
+	a := newAVX2Arithmetic([]limbPoint{joinLimbs(narrow{}, narrow{1}), joinLimbs(prime, narrow{2})})
+	a.reserve(1)
+	for i := range 2 {
+		if a.add(0, withSpare([]pair{{inputPlace(i), inputPlace(1 - i)}})) {
+			t.Errorf("order %d: a multiple of p was inverted", i)
 		}
-		second := placeOf(1)
-		if negated {
-			second++
-		}
-		if !points[0].IsInfinity() && !points[1].IsInfinity() {
-			sameSums(t, points, []place{0}, []place{second})
-		}
-	})
+	}
+}
+
+// TestAVX2KernelsNeedNoAVX512 guards against avo's allocator, which takes the sixteen registers of
+// AVX-512 when it runs out of others.
+func TestAVX2KernelsNeedNoAVX512(t *testing.T) {
+	source, err := os.ReadFile("kernels_amd64.s")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, kernels, found := strings.Cut(string(source), "TEXT ·avx2")
+	wide := regexp.MustCompile(`\b([XY](1[6-9]|[23]\d)|[ZK]\d+)\b`).FindString(kernels)
+	if !found || wide != "" {
+		t.Errorf("kernels found: %t; register of AVX-512: %q", found, wide)
+	}
 }

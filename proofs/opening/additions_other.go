@@ -4,7 +4,10 @@ package opening
 
 import "github.com/consensys/gnark-crypto/ecc/bn254"
 
-// vectorAdditions would add points with vector instructions; there are kernels for amd64 alone.
-type vectorAdditions struct{}
+// newAffineArithmetic returns the fastest arithmetic that takes the inputs as they are.
+func newAffineArithmetic(inputs []bn254.G1Affine) arithmetic { return newPortableArithmetic(inputs) }
 
-func (*vectorAdditions) add(_, _ []bn254.G1Affine, _, _ []place) bool { return false }
+// tableArithmetic returns a constructor of the fastest arithmetic for inputs that many sums share.
+func tableArithmetic(inputs []bn254.G1Affine) func() arithmetic {
+	return func() arithmetic { return newPortableArithmetic(inputs) }
+}

@@ -13,43 +13,9 @@ import (
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
 )
 
-// TestReduce sums runs in which points repeat and cancel: a basis does not have
-// such points, but sums of its points may be.
-func TestReduce(t *testing.T) {
-	g, err := bn254.HashToG1([]byte("some point"), []byte("test"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	multiples := make([]bn254.G1Affine, 3)
-	for i := range multiples {
-		multiples[i].ScalarMultiplication(&g, big.NewInt(int64(i+1)))
-	}
-	r := rand.New(rand.NewPCG(1, 2))
-	for range 200 {
-		a := &adder{}
-		const keys = 6
-		var want [keys]bn254.G1Affine
-		for k := range int32(1 + r.IntN(keys)) {
-			begin := int32(len(a.order))
-			for range 1 + r.IntN(1+r.IntN(20)) {
-				at := placeOf(r.IntN(len(multiples))) + r.Uint32N(2)
-				a.order = append(a.order, at)
-				want[k].Add(&want[k], new(pointAt(multiples, at)))
-			}
-			a.runs = append(a.runs, run{key: k, begin: begin, end: int32(len(a.order))})
-		}
-		var got [keys]bn254.G1Affine
-		a.reduce(multiples, got[:])
-		if got != want {
-			t.Fatalf("got %v instead of %v", got, want)
-		}
-	}
-}
-
 // TestDigits puts coefficients together again from their digits.
 func TestDigits(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 4))
-	const buckets = bucketRow * bucketRow
 	var values []int64
 	for width := range commitBits {
 		values = append(values, 2<<width-1, 1-2<<width, 1<<width, -1<<width)
@@ -59,10 +25,13 @@ func TestDigits(t *testing.T) {
 	}
 	for _, want := range values {
 		var got int64
-		digits := smallDigits(nil, []int64{want}, 1, bits.Len64(magnitude(want)))
-		for window, d := range digits {
-			if window >= windows || max(d, -d) > buckets {
-				t.Fatalf("%d: window %d, digit %d", want, window, d)
+		count, digitMax := windowsFor(bits.Len64(magnitude(want)))
+		for window := range count {
+			var digits [1]int16
+			smallDigits(digits[:], []int64{want}, window, count)
+			d := int(digits[0])
+			if window >= windows || max(d, -d) > digitMax || digitMax > 1<<digitBitsMax {
+				t.Fatalf("%d: window %d, digit %d of at most %d", want, window, d, digitMax)
 			}
 			got += int64(d) << (windowBits * window)
 		}
@@ -119,8 +88,8 @@ func TestScalarDigits(t *testing.T) {
 	for i := range int64(4) {
 		list[i].SetInt64(i - 2)
 	}
-	for _, width := range []int{scalarBits, tableBits} {
-		digits := slices.Collect(slices.Chunk(digitsOf(list, width, len(list)), len(list)))
+	for _, width := range []int{scalarBits, windowBits} {
+		digits := slices.Collect(slices.Chunk(digitsOf(list, width), len(list)))
 		for i := range list {
 			got := new(big.Int)
 			for _, of := range slices.Backward(digits) {
@@ -134,38 +103,6 @@ func TestScalarDigits(t *testing.T) {
 				t.Errorf("%v instead of %v", got, want)
 			}
 		}
-	}
-}
-
-// TestTable: commitments are the same with a table and without, also to vectors that are shorter
-// than the basis, and the table is made when many were asked for.
-func TestTable(t *testing.T) {
-	_, _, generator, _ := bn254.Generators() //nolint:dogsled // in the affine form of G1 only
-	points := make([]bn254.G1Affine, tableMin+3)
-	for i := range points {
-		points[i] = generator
-		generator.Double(&generator)
-	}
-	b := newBasis(points)
-	b.long.Store(tableAfter - 2)
-	scalars := make(fr.Vector, tableMin+1)
-	scalars.MustSetRandom()
-	scalars[0].SetZero()
-	var made [3]bn254.G1Affine
-	for i := range made {
-		if (b.table.Load() != nil) != (i == 2) {
-			t.Errorf("a table before commitment %d: %t", i, b.table.Load() != nil)
-		}
-		var err error
-		if made[i], err = b.commitScalars(scalars); err != nil {
-			t.Fatal(err)
-		}
-		if !made[i].Equal(&made[0]) {
-			t.Errorf("commitment %d differs", i)
-		}
-	}
-	if b.tableFor(tableMin-1) != nil {
-		t.Error("a table for a short vector")
 	}
 }
 

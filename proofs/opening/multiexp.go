@@ -11,11 +11,9 @@ import (
 )
 
 const (
-	// scalarBits is the width of a signed digit of a field element, scalarRow the square root of
-	// the number of buckets for one, and scalarDigits the number of digits with the last one's
-	// carry.
+	// scalarBits is the width of a signed digit of a field element, and scalarDigits the number of
+	// digits with the last one's carry.
 	scalarBits   = 11
-	scalarRow    = 1 << ((scalarBits - 1) / 2)
 	scalarDigits = (fr.Bits + scalarBits) / scalarBits
 )
 
@@ -40,7 +38,7 @@ func sumOfProducts(points []bn254.G1Affine, scalars []fr.Element, workers int) b
 // gnark-crypto's takes.
 func multiExp(points []bn254.G1Affine, scalars []fr.Element, workers int) bn254.G1Jac {
 	n := len(scalars)
-	digits := digitsOf(scalars, scalarBits, n)
+	digits := digitsOf(scalars, scalarBits)
 	for i := range n {
 		if points[i].IsInfinity() {
 			for at := i; at < len(digits); at += n {
@@ -51,10 +49,11 @@ func multiExp(points []bn254.G1Affine, scalars []fr.Element, workers int) bn254.
 	var sums [scalarDigits]bn254.G1Jac
 	var next atomic.Int64
 	work := func() {
-		a := borrowAdder()
-		defer adders.Put(a)
+		a := &adder{arithmetic: newAffineArithmetic(points)}
 		for at := int(next.Add(1) - 1); at < scalarDigits; at = int(next.Add(1) - 1) {
-			sums[at] = a.sum(points, digits[at*n:][:n], scalarRow)
+			a.begin(n, 1<<(scalarBits-1))
+			a.addMultiples(0, digits[at*n:][:n])
+			sums[at] = a.total()
 		}
 	}
 	var others sync.WaitGroup
@@ -77,9 +76,9 @@ func multiExp(points []bn254.G1Affine, scalars []fr.Element, workers int) bn254.
 func everyCore() int { return runtime.GOMAXPROCS(0) }
 
 // digitsOf returns the digits of field elements, which are at most half of the base in absolute
-// value: the lowest of all, then from stride on the next ones, and so on.
-func digitsOf(scalars []fr.Element, width, stride int) []int16 {
-	lists := (fr.Bits + width) / width
+// value: the lowest digit of each element, then the next of each, and so on.
+func digitsOf(scalars []fr.Element, width int) []int16 {
+	lists, stride := (fr.Bits+width)/width, len(scalars)
 	out := make([]int16, lists*stride)
 	mask, half := uint64(1)<<width-1, uint64(1)<<(width-1)
 	for i := range scalars {

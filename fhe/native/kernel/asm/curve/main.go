@@ -1,14 +1,9 @@
-// Command curve generates the assembly kernels that add points of BN254's G1, eight pairs at a
-// time: run go generate in package proofs/opening.
+// Command curve generates the assembly kernels that add points of BN254's G1, for AVX-512 IFMA and
+// for AVX2: run go generate in package proofs/opening.
 //
 // The sum of two affine points takes the slope of the line through them, and so a division. Many
-// sums share one: the first kernel multiplies all divisors, lane by lane, Go inverts the eight
-// products, and the second kernel goes backwards and takes each divisor's inverse out of them.
-//
-// Coordinates enter and leave in gnark-crypto's representation: times 2^256, below the prime p, in
-// four words. In between they have five limbs of 52 bits, and a product of two is divided by 2^260
-// (field.go). Slopes are stored times 2^258, so that the results are times 2^256 again; the
-// inverses computed in Go supply that factor.
+// sums share one: the first kernel multiplies all divisors, lane by lane, Go inverts the products,
+// and the second kernel goes backwards and takes each divisor's inverse out of them.
 package main
 
 import (
@@ -16,146 +11,52 @@ import (
 
 	. "github.com/mmcloughlin/avo/build"
 	. "github.com/mmcloughlin/avo/operand"
-	"github.com/mmcloughlin/avo/reg"
-)
-
-const (
-	lanes       = 8
-	vectorBytes = 8 * lanes
-	numberBytes = limbs * vectorBytes
-	// ahead is how many pairs before their turn points are fetched into the cache.
-	ahead = 2 * lanes
-)
-
-// What the first kernel keeps of eight pairs, in the order of the fields of type eightPairs in
-// package opening.
-const (
-	keptX = numberBytes * iota
-	keptY
-	keptDX
-	keptDY
-	keptBefore
-	keptBytes
 )
 
 func main() {
 	const to = "../../../../proofs/opening/"
 	os.Args = append(os.Args,
-		"-pkg", "opening", "-out", to+"ifma_amd64.s", "-stubs", to+"ifma_stubs_amd64.go")
+		"-pkg", "opening", "-out", to+"kernels_amd64.s", "-stubs", to+"kernels_stubs_amd64.go")
 	ConstraintExpr("amd64")
-	divisors()
-	sums()
+	ifmaDivisors()
+	ifmaSums()
+	constants := narrowConstants()
+	avx2Divisors(constants)
+	avx2Sums(constants)
 	Generate()
 }
 
 func pointer(name string) Mem { return Mem{Base: Load(Param(name), GP64())} }
 
-func divisors() {
-	TEXT("ifmaDivisors", NOSPLIT,
-		"func(kept, product, points *uint64, first, second *uint32, constants *uint64, groups uint64)")
-	Pragma("noescape")
-	Doc("ifmaDivisors reads groups of eight pairs of points and multiplies product by the difference",
-		"of their abscissas. It reads sixteen places beyond the ends of first and second.")
-	kept, product, points := pointer("kept"), pointer("product"), pointer("points")
-	first, second := pointer("first"), pointer("second")
-	f, groups := newField(pointer("constants")), Load(Param("groups"), GP64())
-	Label("next")
-	x, y := f.read(points, first)
-	x.store(kept.Offset(keptX))
-	y = f.carry(y)
-	y.store(kept.Offset(keptY))
-	otherX, otherY := f.read(points, second)
-	f.carry(f.subtract(otherY, load(kept.Offset(keptY)), onceP)).store(kept.Offset(keptDY))
-	dx := f.carry(f.subtract(otherX, load(kept.Offset(keptX)), onceP))
-	dx.store(kept.Offset(keptDX))
-	before := load(product)
-	before.store(kept.Offset(keptBefore))
-	f.multiply(before, dx).store(product)
-	ADDQ(U32(keptBytes), kept.Base)
-	ADDQ(U8(4*lanes), first.Base)
-	ADDQ(U8(4*lanes), second.Base)
-	DECQ(groups)
-	JNZ(LabelRef("next"))
-	VZEROUPPER()
-	RET()
+// The layout of the types pair and place in package opening. A place is eight times an index plus
+// flags, the lowest of which negates the point.
+const (
+	first, second = 0, 1
+	placeBytes    = 4
+	pairBytes     = 2 * placeBytes
+	placeIsSum    = 2
+	placeFlags    = 7
+)
+
+// operands are a list of pairs and the two lists of points that their places refer to.
+type operands struct{ inputs, sums, pairs Mem }
+
+func loadOperands() operands {
+	return operands{pointer("inputs"), pointer("sums"), pointer("pairs")}
 }
 
-func sums() {
-	TEXT("ifmaSums", NOSPLIT, "func(out, kept, inverse, constants *uint64, groups uint64)")
-	Pragma("noescape")
-	Doc("ifmaSums writes the sums of the pairs, from the last group on, to which out and kept point.",
-		"inverse is 2^518 over the product of ifmaDivisors.")
-	out, kept, inverse := pointer("out"), pointer("kept"), pointer("inverse")
-	f, groups := newField(pointer("constants")), Load(Param("groups"), GP64())
-	at := func(offset int) number { return load(kept.Offset(offset)) }
-	Label("next")
-	own := f.multiply(load(inverse), at(keptBefore))
-	f.multiply(load(inverse), at(keptDX)).store(inverse)
-	slope := f.multiply(own, at(keptDY))
-	// The abscissas of both points are 2x + dx - p together, so this lies between 0 and 4p.
-	x := f.subtract(f.multiply(slope, slope), add(at(keptDX), shift(at(keptX), 1)), thriceP)
-	x = f.least(x)
-	x.store(kept.Offset(keptDX))
-	run := f.carry(shift(f.subtract(at(keptX), x, onceP), 2))
-	y := f.least(f.subtract(f.multiply(slope, run), at(keptY), onceP))
-	for i, point := range transpose([lanes]vector(append(words(at(keptDX)), words(y)...))) {
-		VMOVDQU64(point, out.Offset(i*vectorBytes))
+// address returns the address of the first or second point of a pair. A point has nine words if it
+// is in limbs, and eight otherwise.
+func (o operands) address(pair, side int, inLimbs bool) Mem {
+	place, list := GP64(), GP64()
+	MOVL(o.pairs.Offset(pair*pairBytes+side*placeBytes), place.As32())
+	MOVQ(o.inputs.Base, list)
+	TESTL(U32(placeIsSum), place.As32())
+	CMOVQNE(o.sums.Base, list)
+	ANDL(I8(^placeFlags), place.As32())
+	if inLimbs {
+		ADDQ(place, list)
 	}
-	SUBQ(U32(keptBytes), kept.Base)
-	SUBQ(U32(lanes*vectorBytes), out.Base)
-	DECQ(groups)
-	JNZ(LabelRef("next"))
-	VZEROUPPER()
-	RET()
-}
-
-// read returns the coordinates of eight points. Their places are in bytes, and odd for a point that
-// is to be negated; the limbs of its ordinate may be negative then.
-func (f field) read(points, places Mem) (x, y number) {
-	var rows [lanes]vector
-	for i := range rows {
-		place := func(at int) reg.GPVirtual {
-			r := GP64()
-			MOVL(places.Offset(4*at), r.As32())
-			ANDL(I8(-2), r.As32())
-			return r
-		}
-		PREFETCHT0(points.Idx(place(i+ahead), 1))
-		rows[i] = ZMM()
-		VMOVDQU64(points.Idx(place(i), 1), rows[i])
-	}
-	columns := transpose(rows)
-	x, y = f.limbs(columns[:4]), f.limbs(columns[4:])
-	odd, negated := YMM(), K()
-	VMOVDQU32(places, odd)
-	VPSLLD(U8(31), odd, odd)
-	VPMOVD2M(odd, negated)
-	for i := range y {
-		p := ZMM()
-		VPBROADCASTQ(f.word(onceP, i), p)
-		VPSUBQ(y[i], p, negated, y[i])
-	}
-	return x, y
-}
-
-// transpose turns eight vectors into the vectors of their first words, second words and so on.
-func transpose(rows [lanes]vector) [lanes]vector {
-	const even, odd = 0x88, 0xdd
-	var a, b, c [lanes]vector
-	for i := range lanes {
-		a[i], b[i], c[i] = ZMM(), ZMM(), ZMM()
-	}
-	for i := 0; i < lanes; i += 2 {
-		VPUNPCKLQDQ(rows[i+1], rows[i], a[i])
-		VPUNPCKHQDQ(rows[i+1], rows[i], a[i+1])
-	}
-	for _, i := range []int{0, 1, 4, 5} {
-		VSHUFI64X2(U8(even), a[i+2], a[i], b[i])
-		VSHUFI64X2(U8(odd), a[i+2], a[i], b[i+2])
-	}
-	for i := range lanes / 2 {
-		VSHUFI64X2(U8(even), b[i+4], b[i], c[i])
-		VSHUFI64X2(U8(odd), b[i+4], b[i], c[i+4])
-	}
-	return c
+	LEAQ(Mem{Base: list, Index: place, Scale: 8}, list)
+	return Mem{Base: list}
 }
