@@ -59,6 +59,7 @@ func (l *loadedPlan) loadConstants(ctx context.Context, encoded []fhe.Poly, s *f
 // that other stages read.
 func (c *constants) settle(stages []stage, first slot) {
 	needed := make([]bool, len(c.short))
+	var a access
 	for _, s := range stages {
 		if sum, ok := s.(*dots); ok && c.areShort(sum.factors) {
 			sum.short = true
@@ -69,10 +70,12 @@ func (c *constants) settle(stages []stage, first slot) {
 			}
 			continue
 		}
-		read, _ := s.slots()
-		for _, s := range read {
-			if s >= first && int(s) < len(c.short) && c.whole[s] == nil && c.short[s] != nil {
-				c.whole[s] = lengthen(c.short[s])
+		for unit := range s.units() {
+			a.of(s, unit)
+			for _, s := range a.reads {
+				if s >= first && int(s) < len(c.short) && c.whole[s] == nil && c.short[s] != nil {
+					c.whole[s] = lengthen(c.short[s])
+				}
 			}
 		}
 	}

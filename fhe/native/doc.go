@@ -10,19 +10,22 @@
 //
 // Loading a Plan lays it out (layout.go): every step becomes a few stages, and every limb of every
 // value gets a slot in the memory of a run. A stage is a set of independent units of work, one per
-// limb or digit, that can run concurrently. Independent stages form a wave (waves.go). A run
-// (run.go) executes the waves in order and makes no decisions. The computation of each stage is
-// next to its layout code, in linear.go, rescale.go, keyswitch.go and extended.go. Their tables are
-// in tables.go, and the constants of a Plan in constants.go.
+// limb or digit. On one core, a run (run.go) executes the stages in order. The computation of each
+// stage is next to its layout code, in linear.go, rescale.go, keyswitch.go and extended.go. Their
+// tables are in tables.go, and the constants of a Plan in constants.go.
 //
 // # Parallelism
 //
-// A small ring has too few limbs to occupy many cores, so steps also run concurrently. Every stage
-// declares the slots that it reads and writes, and joins the first wave after its dependencies,
-// unless that wave already has enough work for all cores. The steps need not be adjacent in the
-// Plan. Reusing a slot that was just freed would make the next step wait for the previous one;
-// where cores would be idle, reuse is delayed, which costs the memory of up to three more key
-// switches. A recorded run executes the same stages sequentially, in Plan order.
+// On several cores there are no barriers between stages or steps. Every unit declares the slots
+// that it reads and writes (access.go), from which loading derives a dependency graph (graph.go).
+// A [cores.Walk] starts each unit as soon as its predecessors have ended, so a core that cannot
+// continue with one step works on another. Each prime has a home core, which keeps its limbs in
+// one cache from step to step; a core takes another's units only when none of its own is ready.
+//
+// Reusing a slot that was just freed makes its next writer wait for its last readers. Where a step
+// has too few limbs for all cores, reuse is delayed, which costs the memory of up to three more key
+// switches. A recorded run needs its integers in Plan order, so it executes one stage at a time and
+// shares only the units of that stage among the cores.
 //
 // # Steps
 //

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/internal/cores"
 )
 
 // Guarded runs f as every exported entry of this package runs.
@@ -15,73 +16,106 @@ func Guarded(f func()) (err error) {
 	return nil
 }
 
-// Waves returns how often a run of a Plan waits for all cores, and how often it would with one
-// stage after the other.
-func Waves(plan fhe.LoadedPlan) (waves, stages int, err error) {
-	l, ok := plan.(*loadedPlan)
-	if !ok {
-		return 0, 0, fhe.ErrForeign
-	}
-	for _, s := range l.layout.stages {
-		if s.units() > 0 {
-			stages++
-		}
-	}
-	return len(l.layout.waves.list), stages, nil
+// Stepper runs the tasks of a Plan's graph one at a time, in the order that a test chooses.
+type Stepper struct {
+	// Nodes are the predecessors and homes of the tasks.
+	Nodes []cores.Task
+	// Results are complete once all tasks have run.
+	Results []fhe.Ciphertext
+	frame   *frame
+	tasks   []task
 }
 
-// CheckSlots runs a Plan stage by stage and returns what a stage reads or writes beyond the slots
-// that it names: each runs a second time with noise in all others.
-func CheckSlots(plan fhe.LoadedPlan, keys fhe.LoadedKeys, inputs []fhe.Ciphertext) error {
+// NewStepper prepares a run.
+func NewStepper(plan fhe.LoadedPlan, keys fhe.LoadedKeys, in []fhe.Ciphertext) (*Stepper, error) {
 	l, okPlan := plan.(*loadedPlan)
 	k, okKeys := keys.(*loadedKeys)
 	if !okPlan || !okKeys {
-		return fhe.ErrForeign
+		return nil, fhe.ErrForeign
 	}
-	f := newFrame(l)
-	f.keys = k
-	f.connect(0, inputs)
-	f.connect(l.layout.results, l.results())
-	own := f.limbs[l.layout.own:]
-	var found []error
-	for i, s := range l.layout.stages {
-		named := make([]bool, len(own))
-		read, written := s.slots()
-		for _, s := range slices.Concat(read, written) {
-			if s >= l.layout.own {
-				named[s-l.layout.own] = true
-			}
-		}
-		before := cloneLimbs(own)
-		f.each(l.layout.stages[i : i+1])
-		after := cloneLimbs(own)
-		for at, limb := range own {
-			if !slices.Equal(before[at], after[at]) &&
-				!slices.Contains(written, l.layout.own+slot(at)) {
-				found = append(found, fmt.Errorf("stage %d (%T) writes slot %d unnamed", i, s, at))
-			}
-			copy(limb, before[at])
-			if !named[at] {
-				for n := range limb {
-					limb[n] ^= 1
-				}
-			}
-		}
-		f.each(l.layout.stages[i : i+1])
-		for at, limb := range own {
-			if named[at] && !slices.Equal(limb, after[at]) {
-				found = append(found, fmt.Errorf("stage %d (%T) reads slots unnamed", i, s))
-			}
-			copy(limb, after[at])
-		}
-	}
-	return errors.Join(found...)
+	s := &Stepper{Results: l.results(), frame: newFrame(l)}
+	s.tasks, s.Nodes = dependencies(l.layout)
+	s.frame.keys = k
+	s.frame.connect(0, in)
+	s.frame.connect(l.layout.results, s.Results)
+	return s, nil
 }
 
-func cloneLimbs(limbs [][]uint64) [][]uint64 {
-	out := make([][]uint64, len(limbs))
-	for i, limb := range limbs {
-		out[i] = slices.Clone(limb)
+// Run runs a task.
+func (s *Stepper) Run(i int) {
+	t := s.tasks[i]
+	s.frame.plan.layout.stages[t.stage].work(s.frame, &s.frame.benches[0], int(t.unit))
+}
+
+func (s *Stepper) access(i int) (a access) {
+	a.of(s.frame.plan.layout.stages[s.tasks[i].stage], int(s.tasks[i].unit))
+	return a
+}
+
+// Accesses returns the slots that a task declares.
+func (s *Stepper) Accesses(i int) (reads, writes []int) {
+	a := s.access(i)
+	for _, slot := range a.reads {
+		reads = append(reads, int(slot))
 	}
-	return out
+	for _, slot := range a.writes {
+		writes = append(writes, int(slot))
+	}
+	return reads, writes
+}
+
+// RunChecked runs a task and returns an error unless it uses exactly the slots that it declares.
+func (s *Stepper) RunChecked(i int) error {
+	a, l := s.access(i), s.frame.plan.layout
+	name := fmt.Sprintf("unit %d of a %T", s.tasks[i].unit, l.stages[s.tasks[i].stage])
+	const none = -1
+	got, err := s.isolated(i, none)
+	if err != nil {
+		return fmt.Errorf("%s uses a slot that it does not declare: %w", name, err)
+	}
+	var without [][][]uint64
+	for _, omitted := range a.reads {
+		if limbs, err := s.isolated(i, omitted); err == nil && omitted >= l.own {
+			without = append(without, limbs)
+		}
+	}
+	s.Run(i)
+	differs := func(limbs [][]uint64) bool {
+		return slices.ContainsFunc(slices.Concat(a.reads, a.writes), func(at slot) bool {
+			return limbs[at] != nil && !slices.Equal(limbs[at], s.frame.limbs[at])
+		})
+	}
+	if differs(got) {
+		return fmt.Errorf("%s depends on more than its reads, or omits one of its writes", name)
+	}
+	if slices.ContainsFunc(without, func(limbs [][]uint64) bool { return !differs(limbs) }) {
+		return fmt.Errorf("%s declares a read that it does not need", name)
+	}
+	return nil
+}
+
+// isolated runs a task on copies of the slots that it reads, except for one, and on noise in those
+// that it only writes. All other slots are nil, so that a kernel panics if it is given one.
+func (s *Stepper) isolated(i int, omitted slot) (limbs [][]uint64, err error) {
+	a, all := s.access(i), s.frame.limbs
+	limbs = make([][]uint64, len(all))
+	for _, at := range a.writes {
+		limbs[at] = slices.Repeat([]uint64{12345}, len(all[at]))
+	}
+	for _, at := range a.reads {
+		if at != omitted {
+			limbs[at] = slices.Clone(all[at])
+		}
+	}
+	s.frame.limbs = limbs
+	defer func() { s.frame.limbs = all }()
+	if err := Guarded(func() { s.Run(i) }); err != nil {
+		return nil, err
+	}
+	for _, at := range a.reads {
+		if at != omitted && !slices.Contains(a.writes, at) && !slices.Equal(limbs[at], all[at]) {
+			return nil, errors.New("a slot that is only read has changed")
+		}
+	}
+	return limbs, nil
 }

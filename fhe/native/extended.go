@@ -110,11 +110,6 @@ type turn struct {
 	zeros  slot
 }
 
-func (s *turn) slots() (read, written []slot) {
-	read, written = s.gadget.slots()
-	return append(slices.Concat(read, s.plus), s.zeros), written
-}
-
 func (s *turn) work(f *frame, b *bench, unit int) {
 	prime, place := f.target(s.level, unit)
 	p, digits := f.prime(prime), s.operands(f, b, prime, place)

@@ -1,8 +1,6 @@
 package native
 
 import (
-	"slices"
-
 	"github.com/cerberus-host/cerberus/fhe"
 )
 
@@ -11,6 +9,8 @@ type lifted struct {
 	// level is that of the polynomial, own its transformed limbs.
 	level int
 	own   polynomial
+	// alpha is the number of primes of a full digit.
+	alpha int
 	// y has a limb for each prime of the level, v one for each digit of several primes.
 	y, v polynomial
 }
@@ -31,9 +31,7 @@ func (l *layout) lift(r fhe.Reg) *lifted {
 // liftPolynomial splits a transformed polynomial, whose coefficients may be there already.
 func (l *layout) liftPolynomial(own, coeffs polynomial) *lifted {
 	level := len(own) - 1
-	s := &split{
-		lifted: lifted{level: level, own: own}, coeffs: coeffs, alpha: l.params.Alpha(),
-	}
+	s := &split{lifted: lifted{level: level, own: own, alpha: l.params.Alpha()}, coeffs: coeffs}
 	l.wires(fhe.WireDigit, 0, l.params.Digits(level), func(digit int) wires {
 		lo, hi := l.params.DigitRange(digit, level)
 		return wires{limbs: s.own[lo:hi], transformed: true, last: hi - 1, check: l.params.QCount()}
@@ -58,9 +56,6 @@ func (l *layout) liftPolynomial(own, coeffs polynomial) *lifted {
 	return &s.lifted
 }
 
-// slots returns all that the digits are made of.
-func (s *lifted) slots() []slot { return slices.Concat(s.own, s.y, s.v) }
-
 // dropLifted frees what lift took.
 func (l *layout) dropLifted(s *lifted) {
 	l.drop(s.y...)
@@ -76,17 +71,9 @@ type split struct {
 	lifted
 	// coeffs are the coefficients if they are there already.
 	coeffs polynomial
-	// alpha is the number of primes of a full digit.
-	alpha int
 }
 
 func (s *split) units() int { return len(s.v) }
-
-func (s *split) slots() (read, written []slot) {
-	return slices.Concat(s.own, s.coeffs), slices.Concat(s.y, s.v)
-}
-
-func (s *split) near(digit int) slot { return s.y[digit*s.alpha] }
 
 func (s *split) work(f *frame, b *bench, digit int) {
 	lo, hi := f.tables.params.DigitRange(digit, s.level)
@@ -145,27 +132,6 @@ type spread struct {
 
 func (s *spread) units() int { return len(s.digits) * len(s.digits[0]) }
 
-func (s *spread) slots() (read, written []slot) {
-	for _, digit := range s.digits {
-		for place, to := range digit {
-			if place > s.from.level || to != s.from.own[place] {
-				written = append(written, to)
-			}
-		}
-	}
-	return s.from.slots(), written
-}
-
-func (s *spread) near(unit int) slot {
-	return s.digits[unit%len(s.digits)][s.place(unit)]
-}
-
-// place returns the place of the limb that a unit makes, special ones first.
-func (s *spread) place(unit int) int {
-	limbs := len(s.digits[0])
-	return (unit/len(s.digits) + s.from.level + 1) % limbs
-}
-
 func (s *spread) work(f *frame, b *bench, unit int) {
 	digit := unit % len(s.digits)
 	prime, place := f.target(s.from.level, unit/len(s.digits))
@@ -216,17 +182,6 @@ type gadget struct {
 }
 
 func (s *gadget) units() int { return len(s.acc[0]) }
-
-func (s *gadget) slots() (read, written []slot) {
-	if s.from != nil {
-		read = s.from.slots()
-	}
-	return append(read, slices.Concat(s.digits...)...), slices.Concat(s.acc[:]...)
-}
-
-func (s *gadget) near(unit int) slot {
-	return s.acc[0][(unit+s.level+1)%len(s.acc[0])]
-}
 
 func (s *gadget) work(f *frame, b *bench, unit int) {
 	prime, place := f.target(s.level, unit)
@@ -299,13 +254,6 @@ type quotient struct {
 
 func (s *quotient) units() int { return len(s.acc) * (s.level + 1) }
 
-func (s *quotient) slots() (read, written []slot) {
-	read = slices.Concat(slices.Concat(s.acc...), s.v, slices.Concat(s.plus...))
-	return read, slices.Concat(s.out...)
-}
-
-func (s *quotient) near(unit int) slot { return s.out[unit%len(s.out)][unit/len(s.out)] }
-
 func (s *quotient) work(f *frame, b *bench, unit int) {
 	c, i := unit%len(s.acc), unit/len(s.acc)
 	p, acc, rest := f.prime(i), f.limbs[s.acc[c][i]], b.scratch[0]
@@ -332,28 +280,8 @@ type splitRemainder struct {
 	*quotient
 }
 
-// splitParts is the number of units that one component is to splitRemainder.
-const splitParts = 8
+func (s *splitRemainder) units() int { return len(s.acc) }
 
-func (s *splitRemainder) units() int { return len(s.acc) * splitParts }
-
-func (s *splitRemainder) slots() (read, written []slot) {
-	written = slices.Clone(s.v)
-	for _, p := range s.acc {
-		written = append(written, p[s.level+1:]...)
-	}
-	return nil, written
-}
-
-// near spreads the parts over the cores.
-func (s *splitRemainder) near(unit int) slot { return s.acc[0][unit%len(s.acc[0])] }
-
-func (s *splitRemainder) work(f *frame, b *bench, unit int) {
-	c, size := unit/splitParts, f.tables.params.N()/splitParts
-	from := unit % splitParts * size
-	x := f.gather(b.left[:0], s.acc[c][s.level+1:])
-	for i := range x {
-		x[i] = x[i][from : from+size]
-	}
-	f.tables.special.split(x, f.limbs[s.v[c]][from:from+size])
+func (s *splitRemainder) work(f *frame, b *bench, c int) {
+	f.tables.special.split(f.gather(b.left[:0], s.acc[c][s.level+1:]), f.limbs[s.v[c]])
 }

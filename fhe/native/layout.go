@@ -62,8 +62,8 @@ type layout struct {
 	stages  []stage
 	// ends[i] is the number of stages up to the end of step i.
 	ends []int
-	// waves are the same stages as they run when nobody asks for their order.
-	waves waves
+	// units is the number of units of all stages.
+	units int
 }
 
 // newLayout lays out a valid Plan for a number of cores.
@@ -102,27 +102,30 @@ func newLayout(p *fhe.Plan, s *fhe.Schedule, cores int) *layout {
 		}
 		l.release(step.Out)
 		l.ends = append(l.ends, len(l.stages))
-		l.waves.end(i + 1)
 	}
 	l.finish()
-	l.waves.end(len(p.Steps))
 	return l
 }
+
+const (
+	// unitsPerCore is the number of independent units for each core that keeps all cores busy.
+	unitsPerCore = 2
+	// overlapMax is the largest number of concurrent key switches that memory is taken for.
+	overlapMax = 4
+)
 
 // spreadOver decides how much is done at once, and takes memory for it: where a step alone has too
 // few limbs for the cores, freed slots rest for as long as a few key switches take new ones.
 func (l *layout) spreadOver(cores int) {
-	l.waves.own = l.own
 	if cores == 1 {
 		return
 	}
-	l.waves.full = waveUnits * cores
 	level := 0
 	for _, s := range l.plan.Steps {
 		level = max(level, s.Level)
 	}
 	limbs := level + 1 + l.params.PCount()
-	steps := min(waveSteps, (l.waves.full+limbs-1)/limbs)
+	steps := min(overlapMax, (unitsPerCore*cores+limbs-1)/limbs)
 	// Short polynomials belong to few cores.
 	of, most := make([]int, len(l.free)), 0
 	for at := range limbs {
@@ -157,9 +160,6 @@ func (l *layout) coreOf(at, level int) uint8 {
 	return uint8(at % len(l.free))
 }
 
-// core returns the core that a slot belongs to.
-func (l *layout) core(s slot) int { return int(l.cores[s]) }
-
 // constant returns the slots of an encoded constant in a form.
 func (l *layout) constant(index int, transformed bool) polynomial {
 	limbs := len(l.plan.Constants[index].Moduli(l.params))
@@ -192,7 +192,6 @@ func (l *layout) take(at, level int) slot {
 func (l *layout) takeNew(core uint8) slot {
 	l.holders = append(l.holders, 1)
 	l.cores = append(l.cores, core)
-	l.waves.open = append(l.waves.open, opening{})
 	return l.own + slot(len(l.holders)-1)
 }
 
@@ -265,7 +264,7 @@ func (l *layout) release(r fhe.Reg) {
 // emit appends a stage whose units need that many vectors for themselves.
 func (l *layout) emit(s stage, scratch int) {
 	l.stages = append(l.stages, s)
-	l.waves.add(s)
+	l.units += s.units()
 	l.scratch = max(l.scratch, scratch)
 }
 

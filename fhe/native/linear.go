@@ -1,8 +1,6 @@
 package native
 
 import (
-	"slices"
-
 	"github.com/cerberus-host/cerberus/fhe"
 )
 
@@ -37,15 +35,6 @@ func (s *limbwise) add(prime int, out, a, b slot) {
 }
 
 func (s *limbwise) units() int { return len(s.parts) }
-
-func (s *limbwise) slots() (read, written []slot) {
-	for _, part := range s.parts {
-		read, written = append(read, part.a, part.b), append(written, part.out)
-	}
-	return read, written
-}
-
-func (s *limbwise) near(unit int) slot { return s.parts[unit].out }
 
 func (s *limbwise) work(f *frame, _ *bench, unit int) {
 	part := s.parts[unit]
@@ -231,12 +220,6 @@ type product struct {
 const blockSize = 512
 
 func (s *product) units() int { return len(s.out[0]) }
-
-func (s *product) slots() (read, written []slot) {
-	return slices.Concat(s.a[0], s.a[1], s.b[0], s.b[1]), slices.Concat(s.out[:]...)
-}
-
-func (s *product) near(unit int) slot { return s.out[0][unit] }
 
 func (s *product) work(f *frame, b *bench, unit int) {
 	p := f.prime(unit)

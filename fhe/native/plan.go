@@ -15,6 +15,8 @@ type loadedPlan struct {
 	tables *tables
 	plan   *fhe.Plan
 	layout *layout
+	// graph is nil on one core.
+	graph *graph
 
 	constants     constants
 	automorphisms map[uint64]*kernel.Automorphism
@@ -67,6 +69,10 @@ func (e *Engine) LoadPlan(ctx context.Context, c *fhe.Compiled) (out fhe.LoadedP
 	}
 	if err := l.loadConstants(ctx, c.Encoded, s); err != nil {
 		return nil, err
+	}
+	if e.cores.Cores() > 1 {
+		l.graph = newGraph(l.layout)
+		l.bytes += l.graph.bytes()
 	}
 	for _, g := range c.Plan.Galois {
 		if l.automorphisms[g], err = kernel.NewAutomorphism(c.Plan.Params.LogN(), g); err != nil {

@@ -21,10 +21,6 @@ type wires struct {
 
 func (s *wires) units() int { return 0 }
 
-func (s *wires) slots() (read, written []slot) { return nil, nil }
-
-func (s *wires) near(int) slot { return 0 }
-
 func (s *wires) work(*frame, *bench, int) {}
 
 // wires lays out the records of the integer polynomials from index on of the current step.

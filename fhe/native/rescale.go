@@ -1,8 +1,6 @@
 package native
 
 import (
-	"slices"
-
 	"github.com/cerberus-host/cerberus/fhe"
 )
 
@@ -57,12 +55,6 @@ type rounding struct {
 }
 
 func (s *rounding) units() int { return len(s.in) * s.level }
-
-func (s *rounding) slots() (read, written []slot) {
-	return append(slices.Concat(s.in...), s.last...), slices.Concat(s.out...)
-}
-
-func (s *rounding) near(unit int) slot { return s.out[unit%len(s.in)][unit/len(s.in)] }
 
 func (s *rounding) work(f *frame, b *bench, unit int) {
 	c, i := unit%len(s.in), unit/len(s.in)

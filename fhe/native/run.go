@@ -3,20 +3,17 @@ package native
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/native/kernel"
+	"github.com/cerberus-host/cerberus/internal/cores"
 )
 
 // stage is work that follows on other work: its units may be done in any order and at once.
 type stage interface {
 	units() int
-	// slots returns those that the units read and those that they write, in new lists.
-	slots() (read, written []slot)
-	// near returns a slot that a unit writes, or else reads: the unit is best done on the core
-	// that this slot belongs to.
-	near(unit int) slot
+	// access declares the slots that a unit reads and writes.
+	access(a *access, unit int)
 	// work does one unit. The bench is its own.
 	work(f *frame, b *bench, unit int)
 }
@@ -37,26 +34,29 @@ type frame struct {
 	// limbs are the vectors behind the slots.
 	limbs   [][]uint64
 	benches []bench
-	// queue lists the units of the current stages, those of each core together, up to ends. do,
-	// which is made once because closures take memory, works on one of them.
-	queue []place
-	ends  []int
-	do    func(core, at int)
-}
-
-// place is a unit of a stage.
-type place struct {
-	stage stage
-	unit  int
+	// do works on a unit of the current stage. It is made once, because a closure allocates.
+	current stage
+	do      func(seat, unit int)
+	// walk runs the graph of the Plan, if it has one.
+	walk *cores.Walk
 }
 
 // limbPadding is the number of residues between two limbs. Without it all limbs would begin at the
 // same place of a page, and so compete for the same few lines of the first cache.
 const limbPadding = 64
 
-// runBytes returns the memory that a run takes on that many cores, beside inputs and results.
-func (l *layout) runBytes(cores int) int64 {
-	return int64(len(l.holders)+cores*l.scratch) * wordBytes * int64(l.params.N()+limbPadding)
+// arenaWords returns the size of the vectors of a run with a number of benches.
+func (l *layout) arenaWords(benches int) int {
+	return (len(l.holders) + benches*l.scratch) * (l.params.N() + limbPadding)
+}
+
+// runBytes returns the memory that a run takes on a number of cores, beside inputs and results.
+func (l *layout) runBytes(count int) int64 {
+	bytes := wordBytes * int64(l.arenaWords(count))
+	if count > 1 {
+		bytes += cores.WalkBytes(l.units)
+	}
+	return bytes
 }
 
 // newFrame allocates everything that a run needs.
@@ -67,7 +67,7 @@ func newFrame(plan *loadedPlan) *frame {
 		benches: make([]bench, plan.engine.cores.Cores()),
 	}
 	copy(f.limbs, plan.constants.whole)
-	arena := make([]uint64, l.runBytes(len(f.benches))/wordBytes)
+	arena := make([]uint64, l.arenaWords(len(f.benches)))
 	next := func() []uint64 {
 		limb := arena[:n:n]
 		arena = arena[n+limbPadding:]
@@ -82,10 +82,12 @@ func newFrame(plan *loadedPlan) *frame {
 			f.benches[i].scratch[k] = next()
 		}
 	}
-	f.ends = make([]int, len(f.benches))
-	f.do = func(core, at int) {
-		next := f.queue[at]
-		next.stage.work(f, &f.benches[core], next.unit)
+	f.do = func(seat, unit int) { f.current.work(f, &f.benches[seat], unit) }
+	if g := plan.graph; g != nil {
+		f.walk = plan.engine.cores.NewWalk(g.Graph, func(seat, i int) {
+			t := g.tasks[i]
+			g.stages[t.stage].work(f, &f.benches[seat], int(t.unit))
+		})
 	}
 	return f
 }
@@ -109,34 +111,34 @@ func (f *frame) connect(first slot, cts []fhe.Ciphertext) {
 	}
 }
 
-// run does all steps.
+// run does all steps. A recorder needs their integers in order, so it rules out the graph.
 func (f *frame) run(ctx context.Context, opts fhe.RunOptions) error {
-	if opts.Recorder != nil {
-		return f.record(ctx, opts)
+	if f.walk == nil || opts.Recorder != nil {
+		return f.runInOrder(ctx, opts)
 	}
-	done := 0
-	for _, w := range f.plan.layout.waves.list {
-		if err := ctx.Err(); err != nil {
-			return err
-		}
-		f.each(w.stages)
-		for ; done < w.done; done++ {
-			if opts.Progress != nil {
-				opts.Progress(done + 1)
+	ends, steps := f.plan.graph.ends, 0
+	return f.walk.Run(func(done int) error {
+		for {
+			if err := ctx.Err(); err != nil {
+				return err
 			}
+			if opts.Progress == nil || steps == len(ends) || ends[steps] > done {
+				return nil
+			}
+			steps++
+			opts.Progress(steps)
 		}
-	}
-	return nil
+	})
 }
 
-// record does one step after the other, because their integers are wanted in this order.
-func (f *frame) record(ctx context.Context, opts fhe.RunOptions) error {
+// runInOrder does one step after the other.
+func (f *frame) runInOrder(ctx context.Context, opts fhe.RunOptions) error {
 	l, done := f.plan.layout, 0
 	for i, end := range l.ends {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		if err := f.inOrder(l.stages[done:end], opts); err != nil {
+		if err := f.runStages(l.stages[done:end], opts); err != nil {
 			return fmt.Errorf("step %d: %w", i, err)
 		}
 		done = end
@@ -144,56 +146,22 @@ func (f *frame) record(ctx context.Context, opts fhe.RunOptions) error {
 			opts.Progress(i + 1)
 		}
 	}
-	return f.inOrder(l.stages[done:], opts)
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	return f.runStages(l.stages[done:], opts)
 }
 
-func (f *frame) inOrder(stages []stage, opts fhe.RunOptions) error {
-	for i, s := range stages {
-		if w, ok := s.(*wires); ok {
+// runStages does one stage after the other, the units of each on every core that is free.
+func (f *frame) runStages(stages []stage, opts fhe.RunOptions) error {
+	for _, s := range stages {
+		if w, ok := s.(*wires); ok && opts.Recorder != nil {
 			if err := w.record(f.tables, f.gather(nil, w.limbs), opts); err != nil {
 				return err
 			}
 		}
-		f.each(stages[i : i+1])
+		f.current = s
+		f.plan.engine.cores.EachSeat(s.units(), f.do)
 	}
 	return nil
-}
-
-// each does all units of stages on every core that is free. A core begins with the units whose
-// limbs it worked on before, because it has them in its cache: fetching them from that of another
-// core takes as long as an element-wise product.
-func (f *frame) each(stages []stage) {
-	if len(f.benches) == 1 {
-		for _, s := range stages {
-			for unit := range s.units() {
-				s.work(f, &f.benches[0], unit)
-			}
-		}
-		return
-	}
-	f.line(stages)
-	f.plan.engine.cores.Share(f.ends, f.do)
-}
-
-// line sorts the units of stages by their core, counting first how many each core has.
-func (f *frame) line(stages []stage) {
-	core := f.plan.layout.core
-	clear(f.ends)
-	for _, s := range stages {
-		for unit := range s.units() {
-			f.ends[core(s.near(unit))]++
-		}
-	}
-	total := 0
-	for k, count := range f.ends {
-		f.ends[k], total = total, total+count
-	}
-	f.queue = slices.Grow(f.queue[:0], total)[:total]
-	for _, s := range stages {
-		for unit := range s.units() {
-			at := &f.ends[core(s.near(unit))]
-			f.queue[*at] = place{s, unit}
-			*at++
-		}
-	}
 }

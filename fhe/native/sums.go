@@ -112,16 +112,6 @@ type dots struct {
 
 func (s *dots) units() int { return len(s.primes) }
 
-func (s *dots) slots() (read, written []slot) {
-	read = slices.Concat(s.factors...)
-	for _, p := range slices.Concat(s.with, s.plus) {
-		read = append(read, slices.Concat(p...)...)
-	}
-	return read, slices.Concat(s.out...)
-}
-
-func (s *dots) near(unit int) slot { return s.out[0][unit] }
-
 func (s *dots) work(f *frame, b *bench, unit int) {
 	p, count := f.prime(s.primes[unit]), len(s.factors)
 	left, right, other := b.left[:count], b.right[:count], b.other[:count]

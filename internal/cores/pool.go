@@ -33,15 +33,15 @@ type Pool struct {
 	seats []atomic.Pointer[job]
 	awake *job
 	work  sync.WaitGroup
-	// jobs are those that ended, so that a call need not allocate one.
-	jobs sync.Pool
+	// callers counts the loops and walks in progress.
+	callers atomic.Int32
+	// loops are those that ended, so that a call need not allocate one.
+	loops sync.Pool
 }
 
-// job is one call of Each or Share: workers take the next index until there is none.
+// job is work that workers may join: a loop or a walk.
 type job struct {
-	do func(seat, i int)
-	// queues has one for every seat.
-	queues []queue
+	run func(seat int)
 	// busy counts the workers that joined, left does, too, for those who look and do not sleep.
 	busy sync.WaitGroup
 	left atomic.Int64
@@ -49,11 +49,14 @@ type job struct {
 	failed atomic.Pointer[any]
 }
 
-// queue is a range of indices, in a cache line of its own.
-type queue struct {
+// loop is one call of Each: workers take the next index until there is none.
+type loop struct {
+	job job
+	do  func(seat, i int)
+	end int64
+	_   [cacheLine]byte
+	// next is in a cache line of its own, because all workers write it.
 	next atomic.Int64
-	end  int64
-	_    [48]byte
 }
 
 // New starts the workers for a number of cores; 0 means GOMAXPROCS. Close stops them.
@@ -123,50 +126,41 @@ func (p *Pool) Each(n int, do func(i int)) {
 // EachSeat is [Pool.Each] for work that needs memory of its own: calls that run at the same time
 // have different seats, numbers below [Pool.Cores].
 func (p *Pool) EachSeat(n int, do func(seat, i int)) {
-	ends := [1]int{n}
-	p.Share(ends[:], do)
-}
-
-// Share is [Pool.EachSeat] with a wish: that seat k works on the indices from ends[k-1], or 0, to
-// ends[k]-1. Others do so only when they have nothing else to do. What a seat works on in call
-// after call mostly stays in the cache of one core. ends has at most [Pool.Cores] numbers,
-// ascending.
-func (p *Pool) Share(ends []int, do func(seat, i int)) {
-	n := ends[len(ends)-1]
 	if p == nil || n <= 1 || p.count == 0 {
 		for i := range n {
 			do(0, i)
 		}
 		return
 	}
-	j, ok := p.jobs.Get().(*job)
+	p.callers.Add(1)
+	defer p.callers.Add(-1)
+	l, ok := p.loops.Get().(*loop)
 	if !ok {
-		j = &job{queues: make([]queue, p.Cores())}
+		l = &loop{}
+		l.job.run = l.run
 	}
-	j.do = do
-	from := 0
-	for k := range j.queues {
-		to := from
-		if k < len(ends) {
-			to = ends[k]
-		}
-		j.queues[k].next.Store(int64(from))
-		j.queues[k].end = int64(to)
-		from = to
-	}
-	p.invite(j, n-1)
-	j.run(0)
-	for times := 0; times < looksMax && j.left.Load() > 0; times++ {
-		looked(times)
-	}
-	j.busy.Wait()
-	if failure := j.failed.Load(); failure != nil {
-		panic(*failure)
-	}
-	// Only a job that ended well is used again: after a panic of the caller's part workers may
+	l.do, l.end = do, int64(n)
+	l.next.Store(0)
+	p.invite(&l.job, n-1)
+	l.run(0)
+	l.job.wait()
+	// Only a loop that ended well is used again: after a panic of the caller's part workers may
 	// still be at it.
-	j.do = nil
-	p.jobs.Put(j)
+	l.do = nil
+	p.loops.Put(l)
+}
+
+// run takes indices until none is left.
+func (l *loop) run(seat int) {
+	for i := l.next.Add(1) - 1; i < l.end; i = l.next.Add(1) - 1 {
+		l.do(seat, int(i))
+	}
+}
+
+// share returns the number of cores that each caller may occupy, rounded up.
+func (p *Pool) share() int {
+	callers := max(1, int(p.callers.Load()))
+	return (p.Cores() + callers - 1) / callers
 }
 
 // invite hands the job to workers that have nothing to do, as many as wanted: first to those that
@@ -215,16 +209,13 @@ func (j *job) join(seat int) {
 	j.run(seat)
 }
 
-// run works on a seat's own queue, then on those of the others.
-func (j *job) run(seat int) {
-	for k := range j.queues {
-		q := &j.queues[(seat+k)%len(j.queues)]
-		for q.next.Load() < q.end {
-			i := q.next.Add(1) - 1
-			if i >= q.end {
-				break
-			}
-			j.do(seat, int(i))
-		}
+// wait returns when all workers have left, and continues the panic of one of them.
+func (j *job) wait() {
+	for times := 0; times < looksMax && j.left.Load() > 0; times++ {
+		looked(times)
+	}
+	j.busy.Wait()
+	if failure := j.failed.Swap(nil); failure != nil {
+		panic(*failure)
 	}
 }
