@@ -25,7 +25,8 @@ func newAVX2(t *rns.Table) *avx2 {
 	m, degree := t.Modulus(), uint64(t.Degree())
 	a := &avx2{q: m.Value(), prime: float64(m.Value()), reciprocal: 1 / float64(m.Value())}
 	psiInverse := m.Pow(t.Psi(), 2*degree-1)
-	a.down, a.up = newFactorTree(t, t.Psi()), newFactorTree(t, psiInverse)
+	a.down = newFactorTree(m, twiddles(t, t.Psi()))
+	a.up = newFactorTree(m, twiddles(t, psiInverse))
 
 	division := m.Pow(degree, a.q-2)
 	a.last[0], a.last[1] = centred(division, a.q)
@@ -54,13 +55,8 @@ type factorTree struct {
 	leaves [][16]float64
 }
 
-func newFactorTree(t *rns.Table, base uint64) factorTree {
-	m, degree := t.Modulus(), t.Degree()
-	factors, power := make([]uint64, degree), uint64(1)
-	for i := range factors {
-		factors[bits.Reverse64(uint64(i))>>(64-t.LogDegree())] = power
-		power = m.Mul(power, base)
-	}
+func newFactorTree(m rns.Modulus, factors []uint64) factorTree {
+	degree := len(factors)
 	tree := factorTree{
 		nodes:  make([][8]float64, degree/8),
 		leaves: make([][16]float64, degree/16),

@@ -1868,3 +1868,509 @@ term:
 	JNE          next
 	VZEROUPPER
 	RET
+
+// func avx2LiftedStart2(dst []uint64, src []uint64, nodes *[8]float64, from float64, edge float64, q float64, inverse float64)
+// Requires: AVX, AVX2, FMA3, MMX+
+TEXT ·avx2LiftedStart2(SB), NOSPLIT, $160-88
+	MOVQ         $0x4330000000000000, AX
+	VMOVQ        AX, X0
+	VPBROADCASTQ X0, Y0
+	VBROADCASTSD from+56(FP), Y1
+	VMOVUPD      Y1, (SP)
+	VBROADCASTSD edge+64(FP), Y1
+	VMOVUPD      Y1, 32(SP)
+	MOVQ         nodes+48(FP), AX
+	VBROADCASTSD (AX), Y1
+	VBROADCASTSD 8(AX), Y2
+	VBROADCASTSD 16(AX), Y3
+	VBROADCASTSD 24(AX), Y3
+	VBROADCASTSD 32(AX), Y4
+	VBROADCASTSD 40(AX), Y4
+	VBROADCASTSD q+72(FP), Y5
+	VBROADCASTSD inverse+80(FP), Y6
+	VMOVUPD      Y2, 64(SP)
+	VMOVUPD      Y3, 96(SP)
+	VMOVUPD      Y4, 128(SP)
+	MOVQ         dst_len+8(FP), AX
+	SHLQ         $0x02, AX
+	MOVQ         dst_base+0(FP), DX
+	LEAQ         (DX)(AX*1), BX
+	MOVQ         src_base+24(FP), SI
+	LEAQ         (SI)(AX*1), DI
+	XORQ         CX, CX
+
+next:
+	PREFETCHT0   768(SI)(CX*1)
+	VORPD        (SI)(CX*1), Y0, Y2
+	VSUBPD       Y0, Y2, Y2
+	VCMPPD       $0x0d, 32(SP), Y2, Y3
+	VANDPD       (SP), Y3, Y3
+	VSUBPD       Y3, Y2, Y2
+	PREFETCHT0   768(DI)(CX*1)
+	VORPD        (DI)(CX*1), Y0, Y3
+	VSUBPD       Y0, Y3, Y3
+	VCMPPD       $0x0d, 32(SP), Y3, Y4
+	VANDPD       (SP), Y4, Y4
+	VSUBPD       Y4, Y3, Y3
+	VMULPD       Y1, Y3, Y4
+	VMULPD       64(SP), Y3, Y6
+	VFMSUB132PD  Y1, Y4, Y3
+	VROUNDPD     $0x08, Y6, Y6
+	VFNMADD231PD Y5, Y6, Y4
+	VADDPD       Y4, Y3, Y3
+	VSUBPD       Y3, Y2, Y4
+	VADDPD       Y3, Y2, Y2
+	VMOVUPD      Y2, (DX)(CX*1)
+	VMOVUPD      Y4, (BX)(CX*1)
+	ADDQ         $0x20, CX
+	CMPQ         CX, AX
+	JNE          next
+	VZEROUPPER
+	RET
+
+// func avx2SignedStart2(dst []uint64, src []int64, nodes *[8]float64, q float64, inverse float64)
+// Requires: AVX, AVX2, FMA3, MMX+
+TEXT ·avx2SignedStart2(SB), NOSPLIT, $128-72
+	MOVQ         $0x4330000000000000, AX
+	VMOVQ        AX, X0
+	VPBROADCASTQ X0, Y0
+	MOVQ         $0x4530000080000000, AX
+	VMOVQ        AX, X1
+	VPBROADCASTQ X1, Y1
+	VMOVUPD      Y1, (SP)
+	MOVQ         nodes+48(FP), AX
+	VBROADCASTSD (AX), Y1
+	VBROADCASTSD 8(AX), Y2
+	VBROADCASTSD 16(AX), Y3
+	VBROADCASTSD 24(AX), Y3
+	VBROADCASTSD 32(AX), Y4
+	VBROADCASTSD 40(AX), Y4
+	VBROADCASTSD q+56(FP), Y5
+	VBROADCASTSD inverse+64(FP), Y6
+	VMOVUPD      Y2, 32(SP)
+	VMOVUPD      Y3, 64(SP)
+	VMOVUPD      Y4, 96(SP)
+	MOVQ         dst_len+8(FP), AX
+	SHLQ         $0x02, AX
+	MOVQ         dst_base+0(FP), DX
+	LEAQ         (DX)(AX*1), BX
+	MOVQ         src_base+24(FP), SI
+	LEAQ         (SI)(AX*1), DI
+	XORQ         CX, CX
+
+next:
+	PREFETCHT0   768(SI)(CX*1)
+	VMOVDQU      (SI)(CX*1), Y2
+	VPSRLQ       $0x20, Y2, Y3
+	VPXOR        (SP), Y3, Y3
+	VSUBPD       (SP), Y3, Y3
+	VMULPD       Y6, Y3, Y4
+	VROUNDPD     $0x08, Y4, Y4
+	VFNMADD231PD Y5, Y4, Y3
+	VPBLENDD     $0xaa, Y0, Y2, Y2
+	VSUBPD       Y0, Y2, Y2
+	VADDPD       Y2, Y3, Y2
+	PREFETCHT0   768(DI)(CX*1)
+	VMOVDQU      (DI)(CX*1), Y3
+	VPSRLQ       $0x20, Y3, Y4
+	VPXOR        (SP), Y4, Y4
+	VSUBPD       (SP), Y4, Y4
+	VMULPD       Y6, Y4, Y7
+	VROUNDPD     $0x08, Y7, Y7
+	VFNMADD231PD Y5, Y7, Y4
+	VPBLENDD     $0xaa, Y0, Y3, Y3
+	VSUBPD       Y0, Y3, Y3
+	VADDPD       Y3, Y4, Y3
+	VMULPD       Y1, Y3, Y4
+	VMULPD       32(SP), Y3, Y7
+	VFMSUB132PD  Y1, Y4, Y3
+	VROUNDPD     $0x08, Y7, Y7
+	VFNMADD231PD Y5, Y7, Y4
+	VADDPD       Y4, Y3, Y3
+	VSUBPD       Y3, Y2, Y4
+	VADDPD       Y3, Y2, Y2
+	VMOVUPD      Y2, (DX)(CX*1)
+	VMOVUPD      Y4, (BX)(CX*1)
+	ADDQ         $0x20, CX
+	CMPQ         CX, AX
+	JNE          next
+	VZEROUPPER
+	RET
+
+// func avx2LiftedStart4(dst []uint64, src []uint64, nodes *[8]float64, from float64, edge float64, q float64, inverse float64)
+// Requires: AVX, AVX2, FMA3, MMX+
+TEXT ·avx2LiftedStart4(SB), NOSPLIT, $160-88
+	MOVQ         $0x4330000000000000, AX
+	VMOVQ        AX, X0
+	VPBROADCASTQ X0, Y0
+	VBROADCASTSD from+56(FP), Y1
+	VMOVUPD      Y1, (SP)
+	VBROADCASTSD edge+64(FP), Y1
+	VMOVUPD      Y1, 32(SP)
+	MOVQ         nodes+48(FP), AX
+	VBROADCASTSD (AX), Y1
+	VBROADCASTSD 8(AX), Y2
+	VBROADCASTSD 16(AX), Y3
+	VBROADCASTSD 24(AX), Y4
+	VBROADCASTSD 32(AX), Y5
+	VBROADCASTSD 40(AX), Y6
+	VBROADCASTSD q+72(FP), Y7
+	VBROADCASTSD inverse+80(FP), Y8
+	VMOVUPD      Y2, 64(SP)
+	VMOVUPD      Y4, 96(SP)
+	VMOVUPD      Y6, 128(SP)
+	MOVQ         dst_len+8(FP), AX
+	SHLQ         $0x01, AX
+	MOVQ         dst_base+0(FP), DX
+	LEAQ         (DX)(AX*1), BX
+	LEAQ         (BX)(AX*1), SI
+	LEAQ         (SI)(AX*1), DI
+	MOVQ         src_base+24(FP), R8
+	LEAQ         (R8)(AX*1), R9
+	LEAQ         (R9)(AX*1), R10
+	LEAQ         (R10)(AX*1), R11
+	XORQ         CX, CX
+
+next:
+	PREFETCHT0   768(R8)(CX*1)
+	VORPD        (R8)(CX*1), Y0, Y2
+	VSUBPD       Y0, Y2, Y2
+	VCMPPD       $0x0d, 32(SP), Y2, Y4
+	VANDPD       (SP), Y4, Y4
+	VSUBPD       Y4, Y2, Y2
+	PREFETCHT0   768(R9)(CX*1)
+	VORPD        (R9)(CX*1), Y0, Y4
+	VSUBPD       Y0, Y4, Y4
+	VCMPPD       $0x0d, 32(SP), Y4, Y6
+	VANDPD       (SP), Y6, Y6
+	VSUBPD       Y6, Y4, Y4
+	PREFETCHT0   768(R10)(CX*1)
+	VORPD        (R10)(CX*1), Y0, Y6
+	VSUBPD       Y0, Y6, Y6
+	VCMPPD       $0x0d, 32(SP), Y6, Y8
+	VANDPD       (SP), Y8, Y8
+	VSUBPD       Y8, Y6, Y6
+	PREFETCHT0   768(R11)(CX*1)
+	VORPD        (R11)(CX*1), Y0, Y8
+	VSUBPD       Y0, Y8, Y8
+	VCMPPD       $0x0d, 32(SP), Y8, Y9
+	VANDPD       (SP), Y9, Y9
+	VSUBPD       Y9, Y8, Y8
+	VMULPD       Y1, Y6, Y9
+	VMULPD       Y1, Y8, Y10
+	VMULPD       64(SP), Y6, Y11
+	VMULPD       64(SP), Y8, Y12
+	VFMSUB132PD  Y1, Y9, Y6
+	VFMSUB132PD  Y1, Y10, Y8
+	VROUNDPD     $0x08, Y11, Y11
+	VROUNDPD     $0x08, Y12, Y12
+	VFNMADD231PD Y7, Y11, Y9
+	VFNMADD231PD Y7, Y12, Y10
+	VADDPD       Y9, Y6, Y6
+	VADDPD       Y10, Y8, Y8
+	VSUBPD       Y6, Y2, Y9
+	VADDPD       Y6, Y2, Y2
+	VSUBPD       Y8, Y4, Y6
+	VADDPD       Y8, Y4, Y4
+	VMULPD       Y3, Y4, Y8
+	VMULPD       Y5, Y6, Y10
+	VMULPD       96(SP), Y4, Y11
+	VMULPD       128(SP), Y6, Y12
+	VFMSUB132PD  Y3, Y8, Y4
+	VFMSUB132PD  Y5, Y10, Y6
+	VROUNDPD     $0x08, Y11, Y11
+	VROUNDPD     $0x08, Y12, Y12
+	VFNMADD231PD Y7, Y11, Y8
+	VFNMADD231PD Y7, Y12, Y10
+	VADDPD       Y8, Y4, Y4
+	VADDPD       Y10, Y6, Y6
+	VSUBPD       Y4, Y2, Y8
+	VADDPD       Y4, Y2, Y2
+	VSUBPD       Y6, Y9, Y4
+	VADDPD       Y6, Y9, Y6
+	VMOVUPD      Y2, (DX)(CX*1)
+	VMOVUPD      Y8, (BX)(CX*1)
+	VMOVUPD      Y6, (SI)(CX*1)
+	VMOVUPD      Y4, (DI)(CX*1)
+	ADDQ         $0x20, CX
+	CMPQ         CX, AX
+	JNE          next
+	VZEROUPPER
+	RET
+
+// func avx2SignedStart4(dst []uint64, src []int64, nodes *[8]float64, q float64, inverse float64)
+// Requires: AVX, AVX2, FMA3, MMX+
+TEXT ·avx2SignedStart4(SB), NOSPLIT, $128-72
+	MOVQ         $0x4330000000000000, AX
+	VMOVQ        AX, X0
+	VPBROADCASTQ X0, Y0
+	MOVQ         $0x4530000080000000, AX
+	VMOVQ        AX, X1
+	VPBROADCASTQ X1, Y1
+	VMOVUPD      Y1, (SP)
+	MOVQ         nodes+48(FP), AX
+	VBROADCASTSD (AX), Y1
+	VBROADCASTSD 8(AX), Y2
+	VBROADCASTSD 16(AX), Y3
+	VBROADCASTSD 24(AX), Y4
+	VBROADCASTSD 32(AX), Y5
+	VBROADCASTSD 40(AX), Y6
+	VBROADCASTSD q+56(FP), Y7
+	VBROADCASTSD inverse+64(FP), Y8
+	VMOVUPD      Y2, 32(SP)
+	VMOVUPD      Y4, 64(SP)
+	VMOVUPD      Y6, 96(SP)
+	MOVQ         dst_len+8(FP), AX
+	SHLQ         $0x01, AX
+	MOVQ         dst_base+0(FP), DX
+	LEAQ         (DX)(AX*1), BX
+	LEAQ         (BX)(AX*1), SI
+	LEAQ         (SI)(AX*1), DI
+	MOVQ         src_base+24(FP), R8
+	LEAQ         (R8)(AX*1), R9
+	LEAQ         (R9)(AX*1), R10
+	LEAQ         (R10)(AX*1), R11
+	XORQ         CX, CX
+
+next:
+	PREFETCHT0   768(R8)(CX*1)
+	VMOVDQU      (R8)(CX*1), Y2
+	VPSRLQ       $0x20, Y2, Y4
+	VPXOR        (SP), Y4, Y4
+	VSUBPD       (SP), Y4, Y4
+	VMULPD       Y8, Y4, Y6
+	VROUNDPD     $0x08, Y6, Y6
+	VFNMADD231PD Y7, Y6, Y4
+	VPBLENDD     $0xaa, Y0, Y2, Y2
+	VSUBPD       Y0, Y2, Y2
+	VADDPD       Y2, Y4, Y2
+	PREFETCHT0   768(R9)(CX*1)
+	VMOVDQU      (R9)(CX*1), Y4
+	VPSRLQ       $0x20, Y4, Y6
+	VPXOR        (SP), Y6, Y6
+	VSUBPD       (SP), Y6, Y6
+	VMULPD       Y8, Y6, Y9
+	VROUNDPD     $0x08, Y9, Y9
+	VFNMADD231PD Y7, Y9, Y6
+	VPBLENDD     $0xaa, Y0, Y4, Y4
+	VSUBPD       Y0, Y4, Y4
+	VADDPD       Y4, Y6, Y4
+	PREFETCHT0   768(R10)(CX*1)
+	VMOVDQU      (R10)(CX*1), Y6
+	VPSRLQ       $0x20, Y6, Y9
+	VPXOR        (SP), Y9, Y9
+	VSUBPD       (SP), Y9, Y9
+	VMULPD       Y8, Y9, Y10
+	VROUNDPD     $0x08, Y10, Y10
+	VFNMADD231PD Y7, Y10, Y9
+	VPBLENDD     $0xaa, Y0, Y6, Y6
+	VSUBPD       Y0, Y6, Y6
+	VADDPD       Y6, Y9, Y6
+	PREFETCHT0   768(R11)(CX*1)
+	VMOVDQU      (R11)(CX*1), Y9
+	VPSRLQ       $0x20, Y9, Y10
+	VPXOR        (SP), Y10, Y10
+	VSUBPD       (SP), Y10, Y10
+	VMULPD       Y8, Y10, Y11
+	VROUNDPD     $0x08, Y11, Y11
+	VFNMADD231PD Y7, Y11, Y10
+	VPBLENDD     $0xaa, Y0, Y9, Y9
+	VSUBPD       Y0, Y9, Y9
+	VADDPD       Y9, Y10, Y9
+	VMULPD       Y1, Y6, Y10
+	VMULPD       Y1, Y9, Y11
+	VMULPD       32(SP), Y6, Y12
+	VMULPD       32(SP), Y9, Y13
+	VFMSUB132PD  Y1, Y10, Y6
+	VFMSUB132PD  Y1, Y11, Y9
+	VROUNDPD     $0x08, Y12, Y12
+	VROUNDPD     $0x08, Y13, Y13
+	VFNMADD231PD Y7, Y12, Y10
+	VFNMADD231PD Y7, Y13, Y11
+	VADDPD       Y10, Y6, Y6
+	VADDPD       Y11, Y9, Y9
+	VSUBPD       Y6, Y2, Y10
+	VADDPD       Y6, Y2, Y2
+	VSUBPD       Y9, Y4, Y6
+	VADDPD       Y9, Y4, Y4
+	VMULPD       Y3, Y4, Y9
+	VMULPD       Y5, Y6, Y11
+	VMULPD       64(SP), Y4, Y12
+	VMULPD       96(SP), Y6, Y13
+	VFMSUB132PD  Y3, Y9, Y4
+	VFMSUB132PD  Y5, Y11, Y6
+	VROUNDPD     $0x08, Y12, Y12
+	VROUNDPD     $0x08, Y13, Y13
+	VFNMADD231PD Y7, Y12, Y9
+	VFNMADD231PD Y7, Y13, Y11
+	VADDPD       Y9, Y4, Y4
+	VADDPD       Y11, Y6, Y6
+	VSUBPD       Y4, Y2, Y9
+	VADDPD       Y4, Y2, Y2
+	VSUBPD       Y6, Y10, Y4
+	VADDPD       Y6, Y10, Y6
+	VMOVUPD      Y2, (DX)(CX*1)
+	VMOVUPD      Y9, (BX)(CX*1)
+	VMOVUPD      Y6, (SI)(CX*1)
+	VMOVUPD      Y4, (DI)(CX*1)
+	ADDQ         $0x20, CX
+	CMPQ         CX, AX
+	JNE          next
+	VZEROUPPER
+	RET
+
+// func avx2Signed(dst []uint64, src []int64, q float64, inverse float64)
+// Requires: AVX, AVX2, FMA3, MMX+
+TEXT ·avx2Signed(SB), NOSPLIT, $32-64
+	VBROADCASTSD q+48(FP), Y0
+	VBROADCASTSD inverse+56(FP), Y1
+	MOVQ         $0x4330000000000000, AX
+	VMOVQ        AX, X2
+	VPBROADCASTQ X2, Y2
+	MOVQ         $0x4530000080000000, AX
+	VMOVQ        AX, X3
+	VPBROADCASTQ X3, Y3
+	VMOVUPD      Y3, (SP)
+	MOVQ         dst_base+0(FP), CX
+	MOVQ         src_base+24(FP), DX
+	MOVQ         dst_len+8(FP), BX
+	SHLQ         $0x03, BX
+	XORQ         AX, AX
+
+next:
+	PREFETCHT0   768(DX)(AX*1)
+	VMOVDQU      (DX)(AX*1), Y3
+	VPSRLQ       $0x20, Y3, Y4
+	VPXOR        (SP), Y4, Y4
+	VSUBPD       (SP), Y4, Y4
+	VMULPD       Y1, Y4, Y5
+	VROUNDPD     $0x08, Y5, Y5
+	VFNMADD231PD Y0, Y5, Y4
+	VPBLENDD     $0xaa, Y2, Y3, Y3
+	VSUBPD       Y2, Y3, Y3
+	VADDPD       Y3, Y4, Y3
+	VMOVDQU      32(DX)(AX*1), Y4
+	VPSRLQ       $0x20, Y4, Y5
+	VPXOR        (SP), Y5, Y5
+	VSUBPD       (SP), Y5, Y5
+	VMULPD       Y1, Y5, Y6
+	VROUNDPD     $0x08, Y6, Y6
+	VFNMADD231PD Y0, Y6, Y5
+	VPBLENDD     $0xaa, Y2, Y4, Y4
+	VSUBPD       Y2, Y4, Y4
+	VADDPD       Y4, Y5, Y4
+	VADDPD       Y0, Y3, Y5
+	VADDPD       Y0, Y4, Y6
+	VBLENDVPD    Y3, Y5, Y3, Y3
+	VBLENDVPD    Y4, Y6, Y4, Y4
+	VADDPD       Y2, Y3, Y3
+	VADDPD       Y2, Y4, Y4
+	VXORPD       Y2, Y3, Y3
+	VMOVUPD      Y3, (CX)(AX*1)
+	VXORPD       Y2, Y4, Y4
+	VMOVUPD      Y4, 32(CX)(AX*1)
+	ADDQ         $0x00000040, AX
+	CMPQ         AX, BX
+	JNE          next
+	VZEROUPPER
+	RET
+
+// func avx2DotRepeated(dst []uint64, a [][]uint64, b [][]uint64, q float64, inverse float64)
+// Requires: AVX, AVX2, CMOV, FMA3, MMX+
+TEXT ·avx2DotRepeated(SB), NOSPLIT, $0-88
+	VBROADCASTSD q+72(FP), Y0
+	VBROADCASTSD inverse+80(FP), Y1
+	MOVQ         $0x4330000000000000, AX
+	VMOVQ        AX, X2
+	VPBROADCASTQ X2, Y2
+	MOVQ         a_len+32(FP), BX
+	IMUL3Q       $0x18, BX, BX
+	MOVQ         a_base+24(FP), SI
+	MOVQ         b_base+48(FP), DI
+	MOVQ         $0x4670000000000000, AX
+	VMOVQ        AX, X3
+	VPBROADCASTQ X3, Y3
+	MOVQ         dst_base+0(FP), R9
+	MOVQ         dst_len+8(FP), R10
+	SHLQ         $0x03, R10
+	XORQ         AX, AX
+
+next:
+	MOVQ   AX, R8
+	SHRQ   $0x04, R8
+	ANDQ   $-8, R8
+	VXORPD Y5, Y5, Y5
+	VXORPD Y7, Y7, Y7
+	XORQ   CX, CX
+	MOVQ   $0x00000060, DX
+
+group:
+	CMPQ    DX, BX
+	CMOVQGT BX, DX
+	VMOVAPD Y3, Y4
+	VMOVAPD Y3, Y6
+
+term:
+	MOVQ         (SI)(CX*1), R11
+	MOVQ         (DI)(CX*1), R12
+	PREFETCHT0   1024(R12)(AX*1)
+	VPBROADCASTQ (R11)(R8*1), Y8
+	VORPD        Y2, Y8, Y8
+	VSUBPD       Y2, Y8, Y8
+	VORPD        (R12)(AX*1), Y2, Y9
+	VSUBPD       Y2, Y9, Y9
+	VMOVAPD      Y4, Y10
+	VFMADD231PD  Y9, Y8, Y4
+	VSUBPD       Y4, Y10, Y10
+	VFMADD231PD  Y9, Y8, Y10
+	VADDPD       Y10, Y5, Y5
+	VORPD        32(R12)(AX*1), Y2, Y9
+	VSUBPD       Y2, Y9, Y9
+	VMOVAPD      Y6, Y10
+	VFMADD231PD  Y9, Y8, Y6
+	VSUBPD       Y6, Y10, Y10
+	VFMADD231PD  Y9, Y8, Y10
+	VADDPD       Y10, Y7, Y7
+	ADDQ         $0x18, CX
+	CMPQ         CX, DX
+	JNE          term
+	VMULPD       Y1, Y5, Y8
+	VMULPD       Y1, Y7, Y9
+	VROUNDPD     $0x08, Y8, Y8
+	VROUNDPD     $0x08, Y9, Y9
+	VFNMADD231PD Y0, Y8, Y5
+	VFNMADD231PD Y0, Y9, Y7
+	VSUBPD       Y3, Y4, Y4
+	VMULPD       Y1, Y4, Y8
+	VSUBPD       Y3, Y6, Y6
+	VMULPD       Y1, Y6, Y9
+	VROUNDPD     $0x08, Y8, Y8
+	VFNMADD231PD Y0, Y8, Y4
+	VROUNDPD     $0x08, Y9, Y9
+	VFNMADD231PD Y0, Y9, Y6
+	VADDPD       Y4, Y5, Y5
+	VADDPD       Y6, Y7, Y7
+	VMULPD       Y1, Y5, Y4
+	VMULPD       Y1, Y7, Y6
+	VROUNDPD     $0x08, Y4, Y4
+	VROUNDPD     $0x08, Y6, Y6
+	VFNMADD231PD Y0, Y4, Y5
+	VFNMADD231PD Y0, Y6, Y7
+	ADDQ         $0x48, DX
+	CMPQ         CX, BX
+	JNE          group
+	VADDPD       Y0, Y5, Y4
+	VADDPD       Y0, Y7, Y6
+	VBLENDVPD    Y5, Y4, Y5, Y5
+	VBLENDVPD    Y7, Y6, Y7, Y7
+	VADDPD       Y2, Y5, Y5
+	VADDPD       Y2, Y7, Y7
+	VXORPD       Y2, Y5, Y5
+	VMOVUPD      Y5, (R9)(AX*1)
+	VXORPD       Y2, Y7, Y7
+	VMOVUPD      Y7, 32(R9)(AX*1)
+	ADDQ         $0x00000040, AX
+	CMPQ         AX, R10
+	JNE          next
+	VZEROUPPER
+	RET

@@ -126,3 +126,33 @@ func avx2Combine(dst []uint64, y [][]uint64, v []uint64, by *[33][2]float64, plu
 //
 //go:noescape
 func avx2Split(y [][]uint64, v []uint64, x [][]uint64, primes *[32][4]float64)
+
+// avx2LiftedStart2 starts a forward transform of centred residues modulo another prime.
+//
+//go:noescape
+func avx2LiftedStart2(dst []uint64, src []uint64, nodes *[8]float64, from float64, edge float64, q float64, inverse float64)
+
+// avx2SignedStart2 starts a forward transform of signed words.
+//
+//go:noescape
+func avx2SignedStart2(dst []uint64, src []int64, nodes *[8]float64, q float64, inverse float64)
+
+// avx2LiftedStart4 starts a forward transform of centred residues modulo another prime.
+//
+//go:noescape
+func avx2LiftedStart4(dst []uint64, src []uint64, nodes *[8]float64, from float64, edge float64, q float64, inverse float64)
+
+// avx2SignedStart4 starts a forward transform of signed words.
+//
+//go:noescape
+func avx2SignedStart4(dst []uint64, src []int64, nodes *[8]float64, q float64, inverse float64)
+
+// avx2Signed reduces signed words.
+//
+//go:noescape
+func avx2Signed(dst []uint64, src []int64, q float64, inverse float64)
+
+// avx2DotRepeated does avx2Dot for repeated vectors a.
+//
+//go:noescape
+func avx2DotRepeated(dst []uint64, a [][]uint64, b [][]uint64, q float64, inverse float64)

@@ -51,7 +51,7 @@ func (p *ifma) root(w uint64) ifmaRoot {
 func newIFMA(t *rns.Table) *ifma {
 	q := t.Modulus().Value()
 	p := &ifma{m: t.Modulus()}
-	p.ifmaTables = newIFMATables(t)
+	p.ifmaTables = newIFMATables(p.m, twiddles(t, t.Psi()))
 	c := &ifmaConstants{
 		negQ: 1<<LazyBits - q, q: q, twiceQ: 2 * q, mask: 1<<LazyBits - 1, unit: 1,
 		oneCompanion: ifmaCompanion(1, q),

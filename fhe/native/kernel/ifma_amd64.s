@@ -14762,6 +14762,170 @@ done:
 	JNZ              column
 	RET
 
+// func ifmaDotRepeated(dst0 *uint64, a *[]uint64, b *[]uint64, constants *uint64, terms uint64, chunk uint64, length uint64)
+// Requires: AVX512F, AVX512IFMA, CMOV, MMX+
+TEXT ·ifmaDotRepeated(SB), NOSPLIT, $0-56
+	MOVQ         constants+24(FP), AX
+	VPBROADCASTQ (AX), Z0
+	MOVQ         a+8(FP), CX
+	MOVQ         b+16(FP), DX
+	MOVQ         dst0+0(FP), BX
+	MOVQ         terms+32(FP), R8
+	MOVQ         chunk+40(FP), R9
+	MOVQ         length+48(FP), R10
+	SHRQ         $0x05, R10
+	XORQ         R11, R11
+
+column:
+	XORQ   SI, SI
+	MOVQ   R11, DI
+	SHRQ   $0x04, DI
+	VPXORQ Z0, Z0, Z1
+	VPXORQ Z0, Z0, Z2
+	VPXORQ Z0, Z0, Z3
+	VPXORQ Z0, Z0, Z4
+	VPXORQ Z0, Z0, Z5
+	VPXORQ Z0, Z0, Z6
+	VPXORQ Z0, Z0, Z7
+	VPXORQ Z0, Z0, Z8
+	MOVQ   R8, R12
+
+chunk:
+	MOVQ    R9, R13
+	CMPQ    R12, R13
+	CMOVQLT R12, R13
+	SUBQ    R13, R12
+
+term:
+	MOVQ             (CX)(SI*1), R14
+	VPBROADCASTQ     (R14)(DI*1), Z9
+	VPBROADCASTQ     8(R14)(DI*1), Z10
+	MOVQ             (DX)(SI*1), R14
+	VMOVDQU64        (R14)(R11*1), Z11
+	PREFETCHT0       1024(R14)(R11*1)
+	VPMADD52LUQ      Z11, Z9, Z2
+	VPMADD52HUQ      Z11, Z9, Z1
+	VMOVDQU64        64(R14)(R11*1), Z11
+	PREFETCHT0       1088(R14)(R11*1)
+	VPMADD52LUQ      Z11, Z9, Z4
+	VPMADD52HUQ      Z11, Z9, Z3
+	VMOVDQU64        128(R14)(R11*1), Z9
+	PREFETCHT0       1152(R14)(R11*1)
+	VPMADD52LUQ      Z9, Z10, Z6
+	VPMADD52HUQ      Z9, Z10, Z5
+	VMOVDQU64        192(R14)(R11*1), Z9
+	PREFETCHT0       1216(R14)(R11*1)
+	VPMADD52LUQ      Z9, Z10, Z8
+	VPMADD52HUQ      Z9, Z10, Z7
+	ADDQ             $0x18, SI
+	DECQ             R13
+	JNZ              term
+	TESTQ            R12, R12
+	JZ               done
+	VPSRLQ           $0x34, Z2, Z9
+	VPADDQ           Z9, Z1, Z1
+	VPXORQ           Z0, Z0, Z9
+	VPXORQ           Z0, Z0, Z10
+	VPMADD52HUQ.BCST 56(AX), Z1, Z9
+	VPMADD52LUQ.BCST 48(AX), Z1, Z10
+	VPMADD52LUQ      Z0, Z9, Z10
+	VPANDQ.BCST      24(AX), Z10, Z10
+	VPANDQ.BCST      24(AX), Z2, Z2
+	VPADDQ           Z10, Z2, Z2
+	VPXORQ           Z0, Z0, Z1
+	VPSRLQ           $0x34, Z4, Z9
+	VPADDQ           Z9, Z3, Z3
+	VPXORQ           Z0, Z0, Z9
+	VPXORQ           Z0, Z0, Z10
+	VPMADD52HUQ.BCST 56(AX), Z3, Z9
+	VPMADD52LUQ.BCST 48(AX), Z3, Z10
+	VPMADD52LUQ      Z0, Z9, Z10
+	VPANDQ.BCST      24(AX), Z10, Z10
+	VPANDQ.BCST      24(AX), Z4, Z4
+	VPADDQ           Z10, Z4, Z4
+	VPXORQ           Z0, Z0, Z3
+	VPSRLQ           $0x34, Z6, Z9
+	VPADDQ           Z9, Z5, Z5
+	VPXORQ           Z0, Z0, Z9
+	VPXORQ           Z0, Z0, Z10
+	VPMADD52HUQ.BCST 56(AX), Z5, Z9
+	VPMADD52LUQ.BCST 48(AX), Z5, Z10
+	VPMADD52LUQ      Z0, Z9, Z10
+	VPANDQ.BCST      24(AX), Z10, Z10
+	VPANDQ.BCST      24(AX), Z6, Z6
+	VPADDQ           Z10, Z6, Z6
+	VPXORQ           Z0, Z0, Z5
+	VPSRLQ           $0x34, Z8, Z9
+	VPADDQ           Z9, Z7, Z7
+	VPXORQ           Z0, Z0, Z9
+	VPXORQ           Z0, Z0, Z10
+	VPMADD52HUQ.BCST 56(AX), Z7, Z9
+	VPMADD52LUQ.BCST 48(AX), Z7, Z10
+	VPMADD52LUQ      Z0, Z9, Z10
+	VPANDQ.BCST      24(AX), Z10, Z10
+	VPANDQ.BCST      24(AX), Z8, Z8
+	VPADDQ           Z10, Z8, Z8
+	VPXORQ           Z0, Z0, Z7
+	JMP              chunk
+
+done:
+	VPSRLQ           $0x34, Z2, Z9
+	VPADDQ           Z9, Z1, Z1
+	VPXORQ           Z0, Z0, Z9
+	VPMADD52HUQ.BCST 40(AX), Z2, Z9
+	VPMADD52HUQ.BCST 56(AX), Z1, Z9
+	VPMADD52LUQ.BCST 48(AX), Z1, Z2
+	VPMADD52LUQ      Z0, Z9, Z2
+	VPANDQ.BCST      24(AX), Z2, Z2
+	VPSUBQ.BCST      16(AX), Z2, Z1
+	VPMINUQ          Z1, Z2, Z2
+	VPSUBQ.BCST      8(AX), Z2, Z1
+	VPMINUQ          Z1, Z2, Z2
+	VMOVDQU64        Z2, (BX)(R11*1)
+	VPSRLQ           $0x34, Z4, Z1
+	VPADDQ           Z1, Z3, Z3
+	VPXORQ           Z0, Z0, Z1
+	VPMADD52HUQ.BCST 40(AX), Z4, Z1
+	VPMADD52HUQ.BCST 56(AX), Z3, Z1
+	VPMADD52LUQ.BCST 48(AX), Z3, Z4
+	VPMADD52LUQ      Z0, Z1, Z4
+	VPANDQ.BCST      24(AX), Z4, Z4
+	VPSUBQ.BCST      16(AX), Z4, Z1
+	VPMINUQ          Z1, Z4, Z4
+	VPSUBQ.BCST      8(AX), Z4, Z1
+	VPMINUQ          Z1, Z4, Z4
+	VMOVDQU64        Z4, 64(BX)(R11*1)
+	VPSRLQ           $0x34, Z6, Z1
+	VPADDQ           Z1, Z5, Z5
+	VPXORQ           Z0, Z0, Z1
+	VPMADD52HUQ.BCST 40(AX), Z6, Z1
+	VPMADD52HUQ.BCST 56(AX), Z5, Z1
+	VPMADD52LUQ.BCST 48(AX), Z5, Z6
+	VPMADD52LUQ      Z0, Z1, Z6
+	VPANDQ.BCST      24(AX), Z6, Z6
+	VPSUBQ.BCST      16(AX), Z6, Z1
+	VPMINUQ          Z1, Z6, Z6
+	VPSUBQ.BCST      8(AX), Z6, Z1
+	VPMINUQ          Z1, Z6, Z6
+	VMOVDQU64        Z6, 128(BX)(R11*1)
+	VPSRLQ           $0x34, Z8, Z1
+	VPADDQ           Z1, Z7, Z7
+	VPXORQ           Z0, Z0, Z1
+	VPMADD52HUQ.BCST 40(AX), Z8, Z1
+	VPMADD52HUQ.BCST 56(AX), Z7, Z1
+	VPMADD52LUQ.BCST 48(AX), Z7, Z8
+	VPMADD52LUQ      Z0, Z1, Z8
+	VPANDQ.BCST      24(AX), Z8, Z8
+	VPSUBQ.BCST      16(AX), Z8, Z1
+	VPMINUQ          Z1, Z8, Z8
+	VPSUBQ.BCST      8(AX), Z8, Z1
+	VPMINUQ          Z1, Z8, Z8
+	VMOVDQU64        Z8, 192(BX)(R11*1)
+	ADDQ             $+256, R11
+	DECQ             R10
+	JNZ              column
+	RET
+
 // func ifmaDotTwoRepeated(dst0 *uint64, dst1 *uint64, a *[]uint64, b0 *[]uint64, b1 *[]uint64, constants *uint64, terms uint64, chunk uint64, length uint64)
 // Requires: AVX512F, AVX512IFMA, CMOV, MMX+
 TEXT ·ifmaDotTwoRepeated(SB), NOSPLIT, $8-72

@@ -21,14 +21,8 @@ type ifmaTables struct {
 // third.
 const ifmaVectorWords = 56
 
-func newIFMATables(t *rns.Table) ifmaTables {
-	m, n := t.Modulus(), t.Degree()
-	powers := make([]uint64, n)
-	power := uint64(1)
-	for i := range powers {
-		powers[bits.Reverse64(uint64(i))>>(64-t.LogDegree())] = power
-		power = m.Mul(power, t.Psi())
-	}
+func newIFMATables(m rns.Modulus, powers []uint64) ifmaTables {
+	n := len(powers)
 	roots := make([]ifmaRoot, n/8)
 	for i := range roots {
 		roots[i] = ifmaRoot{powers[i], ifmaCompanion(powers[i], m.Value())}

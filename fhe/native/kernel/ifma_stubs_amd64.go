@@ -234,6 +234,11 @@ func ifmaDot(dst0 *uint64, a *[]uint64, b *[]uint64, constants *uint64, terms ui
 //go:noescape
 func ifmaDotTwo(dst0 *uint64, dst1 *uint64, a *[]uint64, b0 *[]uint64, b1 *[]uint64, constants *uint64, terms uint64, chunk uint64, length uint64)
 
+// ifmaDotRepeated does ifmaDot for repeated vectors a[k].
+//
+//go:noescape
+func ifmaDotRepeated(dst0 *uint64, a *[]uint64, b *[]uint64, constants *uint64, terms uint64, chunk uint64, length uint64)
+
 // ifmaDotTwoRepeated does ifmaDotTwo for repeated vectors a[k].
 //
 //go:noescape

@@ -34,21 +34,30 @@ const (
 func (p *portable) setTwiddles(t *rns.Table) {
 	m, degree := t.Modulus(), uint64(t.Degree())
 	psiInverse := m.Pow(t.Psi(), 2*degree-1)
-	p.down, p.up = newNodes(t, t.Psi()), newNodes(t, psiInverse)
+	p.down, p.up = newNodes(m, twiddles(t, t.Psi())), newNodes(m, twiddles(t, psiInverse))
 	division := m.Pow(degree, p.q-2)
 	for i, w := range []uint64{division, m.Mul(p.up[1].own.w, division)} {
 		p.last[i] = twiddle{w, m.Shoup(w)}
 	}
 }
 
-// newNodes returns the nodes that have children; number 0 is none.
-func newNodes(t *rns.Table, base uint64) []node {
-	m, list, power := t.Modulus(), make([]twiddle, t.Degree()), uint64(1)
-	for i := range list {
-		list[bits.Reverse64(uint64(i))>>(64-t.LogDegree())] = twiddle{power, m.Shoup(power)}
+// twiddles returns the factor of every node of the tree: base^rev(i) for node i.
+func twiddles(t *rns.Table, base uint64) []uint64 {
+	m, factors, power := t.Modulus(), make([]uint64, t.Degree()), uint64(1)
+	for i := range factors {
+		factors[bits.Reverse64(uint64(i))>>(64-t.LogDegree())] = power
 		power = m.Mul(power, base)
 	}
-	nodes := make([]node, t.Degree()/2)
+	return factors
+}
+
+// newNodes returns the nodes that have children; number 0 is none.
+func newNodes(m rns.Modulus, factors []uint64) []node {
+	list := make([]twiddle, len(factors))
+	for i, w := range factors {
+		list[i] = twiddle{w, m.Shoup(w)}
+	}
+	nodes := make([]node, len(factors)/2)
 	for i := range nodes {
 		nodes[i] = node{list[i], list[2*i], list[2*i+1]}
 	}

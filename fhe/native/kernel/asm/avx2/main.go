@@ -38,5 +38,6 @@ func main() {
 	centring()
 	combination()
 	splitting()
+	cosetKernels()
 	Generate()
 }

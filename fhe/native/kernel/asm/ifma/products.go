@@ -13,6 +13,7 @@ import (
 func innerProducts() {
 	dot("ifmaDot", "sums a[k]*b[k].", []string{"b"}, false)
 	dot("ifmaDotTwo", "sums a[k]*b0[k] and a[k]*b1[k].", []string{"b0", "b1"}, false)
+	dot("ifmaDotRepeated", "does ifmaDot for repeated vectors a[k].", []string{"b"}, true)
 	dot("ifmaDotTwoRepeated", "does ifmaDotTwo for repeated vectors a[k].",
 		[]string{"b0", "b1"}, true)
 	combine()

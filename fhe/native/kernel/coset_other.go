@@ -1,0 +1,7 @@
+//go:build !amd64
+
+package kernel
+
+func newCosetArithmetic(p *Prime, factors []uint64) cosetArithmetic {
+	return newPortableCoset(p.modulus, factors)
+}
