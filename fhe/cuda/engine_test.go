@@ -61,6 +61,18 @@ func TestConformance(t *testing.T) {
 	}
 }
 
+// TestSpreadInput sends a Plan whose input has an arrangement, which is part of the Plan's digest.
+func TestSpreadInput(t *testing.T) {
+	c := someCase(t)
+	in := &c.Compiled.Plan.Inputs[0]
+	in.Length, in.Spread = in.Period/4, fhe.Spread{Run: 2, Block: 8}
+	c.Inputs[0].Length = in.Length
+	want := digest(t, c, lattigo.New(), fhe.RunOptions{})
+	if digest(t, c, start(t, cuda.Options{}), fhe.RunOptions{}) != want {
+		t.Error("the results differ from the reference's")
+	}
+}
+
 // someCase is a Plan with all kinds of steps.
 func someCase(t testing.TB) known.Case {
 	t.Helper()

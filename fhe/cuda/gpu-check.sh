@@ -7,7 +7,7 @@ set -eu
 cd "$(dirname "$0")"
 export CERBERUS_CUDA_LIBRARY=libcuda.so.1
 nvidia-smi || true
-./conformance -test.run 'TestConformance|TestCommit|TestMemory|TestBatch$' -test.timeout 20m
+./conformance -test.run 'TestConformance|TestEvery|TestCommit|TestMemory|TestBatch$' -test.timeout 20m
 ./conformance -test.run '^$' -test.bench . -test.benchtime 1s
 if [ -x cerberus ]; then
     ./cerberus bench gpu --brains brains --json | tee gpu.json

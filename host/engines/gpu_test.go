@@ -12,6 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/cuda"
 	"github.com/cerberus-host/cerberus/fhe/cuda/stubtest"
+	"github.com/cerberus-host/cerberus/fhe/fhetest"
 	"github.com/cerberus-host/cerberus/fhe/known"
 	"github.com/cerberus-host/cerberus/host/config"
 	"github.com/cerberus-host/cerberus/host/telemetry"
@@ -93,6 +94,36 @@ func TestGPU(t *testing.T) {
 	}
 	if !strings.Contains(log.String(), "a GPU failed") {
 		t.Errorf("the log does not tell that the GPU was lost:\n%s", log.String())
+	}
+}
+
+// TestGPURefusesSet checks that the CPU runs a parameter set that the GPU engine does not support,
+// and that this does not count as a failure of the GPU.
+func TestGPURefusesSet(t *testing.T) {
+	metrics, err := telemetry.NewMetrics(nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	engines, err := withGPU(t, "", io.Discard, metrics)
+	if err != nil {
+		t.Fatal(err)
+	}
+	sets, err := fhetest.SuiteParams()
+	if err != nil {
+		t.Fatal(err)
+	}
+	unnamed, named := sets[len(sets)-1], sets[0]
+	if e, err := engines.For(t.Context(), unnamed); err != nil || e.Name() == cuda.Name {
+		t.Fatalf("%s is served by %v, error %v", unnamed, e, err)
+	}
+	if err := known.Check(t.Context(), engines, unnamed); err != nil {
+		t.Error(err)
+	}
+	if e, err := engines.For(t.Context(), named); err != nil || e.Name() != cuda.Name {
+		t.Errorf("afterwards %s is served by %v, error %v", named, e, err)
+	}
+	if moved := engines.gpus.moved.Load(); moved != 0 {
+		t.Errorf("%d failures of the GPU were counted", moved)
 	}
 }
 

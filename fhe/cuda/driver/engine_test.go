@@ -59,7 +59,7 @@ func TestConformance(t *testing.T) {
 			Emulated: os.Getenv(stubtest.LibraryVariable) == "",
 		}
 	}
-	if wholeSuite() || os.Getenv(stubtest.LibraryVariable) != "" {
+	if fullSize() {
 		fhetest.Run(t, candidate(kernels.Floats), candidate(kernels.Words))
 		return
 	}

@@ -1,0 +1,151 @@
+//go:build linux
+
+package driver_test
+
+import (
+	"errors"
+	"math"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/fhe/cuda/driver/kernels"
+	"github.com/cerberus-host/cerberus/fhe/cuda/stubtest"
+	"github.com/cerberus-host/cerberus/fhe/fhetest"
+	"github.com/cerberus-host/cerberus/fhe/known"
+	"github.com/cerberus-host/cerberus/fhe/lattigo"
+	"github.com/cerberus-host/cerberus/fhe/rns"
+)
+
+// smallLogN is log2 of the smallest ring degree that the engine supports.
+const smallLogN = 10
+
+// fullSize reports whether the tests can afford large rings: in the slow tests, and on a GPU.
+func fullSize() bool { return wholeSuite() || os.Getenv(stubtest.LibraryVariable) != "" }
+
+// arithmetics returns the kernels to test. The integer kernels are slow on the stub.
+func arithmetics() []kernels.Arithmetic {
+	if fullSize() {
+		return []kernels.Arithmetic{kernels.Floats, kernels.Words}
+	}
+	return []kernels.Arithmetic{kernels.Floats}
+}
+
+func namedParams(t *testing.T, name string) *fhe.Params {
+	t.Helper()
+	p, err := fhe.ParamsByName(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return p
+}
+
+// onSmallRing returns the primes of a named set on the smallest ring, whose NTT they also support.
+func onSmallRing(t *testing.T, name string) *fhe.Params {
+	t.Helper()
+	set, err := rns.NamedPrimes(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	set.Name, set.LogN = "insecure-small-"+name, smallLogN
+	p, err := fhe.NewParams(set)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return p
+}
+
+// compare runs a case on the reference engine and on the GPU engine, and compares the results.
+// With wires it also compares the integers that a prover would record.
+func compare(t *testing.T, c known.Case, wires bool) {
+	t.Helper()
+	run := func(e fhe.Engine, record bool) (string, *fhetest.Tape) {
+		t.Helper()
+		tape, opts := &fhetest.Tape{}, fhe.RunOptions{}
+		if record {
+			opts.Recorder = tape
+		}
+		results, err := c.Execute(t.Context(), e, opts)
+		if err != nil {
+			t.Fatalf("%s on %s: %v", c.Name, e.Name(), err)
+		}
+		digest, err := known.ResultsDigest(c.Compiled.Plan.Params, results)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return digest.String(), tape
+	}
+	want, wantTape := run(lattigo.New(), wires)
+	for _, a := range arithmetics() {
+		e := forgetful{open(t, a)}
+		if got, _ := run(e, false); got != want {
+			t.Errorf("%s, %s: the results differ from the reference's", c.Name, a)
+		}
+		if !wires {
+			continue
+		}
+		got, tape := run(e, true)
+		if err := tape.Diff(wantTape); err != nil || got != want {
+			t.Errorf("%s, %s: the recorded run differs from the reference's: %v", c.Name, a, err)
+		}
+	}
+}
+
+// TestEveryStep checks that the cases with known answers have every kind of step. The other tests
+// and a node's self-test of its GPU rely on these cases.
+func TestEveryStep(t *testing.T) {
+	var steps []fhe.Step
+	for c, err := range known.Cases(namedParams(t, "insecure-10-4")) {
+		if err != nil {
+			t.Fatal(err)
+		}
+		steps = append(steps, c.Compiled.Plan.Steps...)
+	}
+	for i := range math.MaxUint8 + 1 {
+		op := fhe.StepOp(i)
+		defined := !strings.HasPrefix(op.String(), "step(")
+		used := slices.ContainsFunc(steps, func(s fhe.Step) bool { return s.Op == op })
+		if used != defined {
+			t.Errorf("step %s: has a name: %t, has a known answer: %t", op, defined, used)
+		}
+	}
+}
+
+// TestEverySet runs every kind of step under every named parameter set that the engine supports.
+// The quick tests take only the secure sets, and use their lower primes on a small ring.
+func TestEverySet(t *testing.T) {
+	const quickLevelMax = 8
+	for _, name := range fhe.ParamsNames() {
+		t.Run(name, func(t *testing.T) {
+			p := namedParams(t, name)
+			if err := open(t, kernels.Floats).Supports(p); errors.Is(err, fhe.ErrUnsupported) {
+				t.Skipf("a node runs this set on the CPU: %v", err)
+			}
+			level := p.MaxLevel()
+			switch {
+			case !fullSize() && !p.Secure():
+				t.Skip("a set for tests: run it with -tags slow")
+			case !fullSize():
+				p, level = onSmallRing(t, name), min(level, quickLevelMax)
+			case p.Secure():
+				for _, a := range arithmetics() {
+					if err := known.Check(t.Context(), forgetful{open(t, a)}, p); err != nil {
+						t.Errorf("%s: %v", a, err)
+					}
+				}
+				return
+			}
+			for _, build := range []func(*fhe.Params, int) (known.Case, error){
+				known.StepsCase, known.ExtendedCase,
+			} {
+				c, err := build(p, level)
+				if err != nil {
+					t.Fatal(err)
+				}
+				compare(t, c, false)
+			}
+		})
+	}
+}
