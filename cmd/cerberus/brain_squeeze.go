@@ -16,6 +16,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/proofs/identity"
+	"github.com/cerberus-host/cerberus/proofs/prover"
 )
 
 const squeezeLong = `Squeeze compiles a module's Programs as registration does, and then again with
@@ -151,15 +152,20 @@ func timeOf(
 	return t, err
 }
 
-// commitmentOf counts what the prover of a Plan commits to.
+// commitmentOf counts what the prover of a Plan commits to in the newest version of proofs, and
+// estimates its time.
 func commitmentOf(plan *fhe.Plan) (*toolchain.Commitment, error) {
-	s, err := identity.Build(plan, identity.Options{})
+	s, err := identity.Build(plan, identity.Options{Version: prover.Versions()[0]})
 	if errors.Is(err, identity.ErrBound) {
 		return nil, nil //nolint:nilnil // nil says that the Plan cannot be proven
 	}
 	if err != nil {
 		return nil, err
 	}
+	took, err := prover.ProofTime(s, setupSize)
+	if err != nil {
+		return nil, err
+	}
 	wires, committed := s.Committed()
-	return &toolchain.Commitment{Wires: wires, Bits: committed, ProveUS: s.ProveMicros()}, nil
+	return &toolchain.Commitment{Wires: wires, Bits: committed, ProveUS: took.Microseconds()}, nil
 }

@@ -53,16 +53,20 @@ const (
 	wireNs, pointNs = 25_000, 10_000
 	// openingNs is the opening's fixed part, openingPs its share of each element.
 	openingNs, openingPs = 6_000_000, 3_000_000
-	// proveBitPs is a committed bit to a prover, proveNs an opening of 8192 elements, transformPs the
-	// transforms of a factor of a product modulo all words, for each coefficient, log N and coset.
-	proveBitPs, proveNs = 18_000, 350_000_000
-	transformPs         = 1_700
 )
 
-// Advise returns the advice for a Plan under openings of that many elements. Errors are
-// those of [Build].
+// The prices of [System.ProveMicros], which must not change.
+const (
+	// proveBitPs is a committed bit, and proveNs an opening of 8192 elements.
+	proveBitPs, proveNs = 18_000, 350_000_000
+	// transformPs is a factor's transforms modulo all words, per coefficient, log N and coset.
+	transformPs = 1_700
+)
+
+// Advise returns the advice for proofs of the newest version of a Plan, under openings of that many
+// elements. Errors are those of [Build].
 func Advise(plan *fhe.Plan, openingSize int) (Advice, error) {
-	s, err := Build(plan, Options{})
+	s, err := Build(plan, Options{Version: newest})
 	if err != nil {
 		return Advice{}, fmt.Errorf("advice: %w", err)
 	}
@@ -72,7 +76,9 @@ func Advise(plan *fhe.Plan, openingSize int) (Advice, error) {
 // Advise is [Advise] for the System's Plan. It builds the System for the other way to have keys,
 // which takes as long as the first did.
 func (s *System) Advise(openingSize int) (Advice, error) {
-	other, err := Build(s.Plan, Options{CommittedKeys: !s.Options.CommittedKeys})
+	other, err := Build(s.Plan, Options{
+		CommittedKeys: !s.Options.CommittedKeys, Version: s.Options.Version,
+	})
 	if err != nil {
 		return Advice{}, fmt.Errorf("advice: %w", err)
 	}
@@ -130,8 +136,10 @@ func (s *System) publicFactors() map[factorAt]bool {
 	return seen
 }
 
-// ProveMicros returns what a proof takes, in microseconds of one core: like the figures of
-// [Advice] it follows from counts and fixed prices, and is as rough.
+// ProveMicros returns the nominal cost of a proof, in microseconds of one core at fixed prices. It
+// is the same on every machine and in every release, because the importer chooses a Brain's
+// rotation keys, and thus its Plan and gas, by it. For an estimate of the actual time, use
+// ProofTime of package prover.
 func (s *System) ProveMicros() int64 {
 	factors := make(map[factorAt]bool)
 	for _, id := range s.Identities {

@@ -54,3 +54,45 @@ func TestAdvice(t *testing.T) {
 		t.Errorf("two rotations: %+v", one)
 	}
 }
+
+// TestAdviceKeepsVersion checks that both ways to have keys are priced for the System's version.
+func TestAdviceKeepsVersion(t *testing.T) {
+	p, err := fhe.ParamsByName("ckks-13")
+	if err != nil {
+		t.Fatal(err)
+	}
+	plan := rotations(t, p, 8, 2)
+	want, err := identity.Advise(plan, 8192)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, committed := range []bool{false, true} {
+		s, err := identity.Build(plan, identity.Options{
+			CommittedKeys: committed, Version: identity.Versions()[0],
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, err := s.Advise(8192); err != nil || got != want {
+			t.Errorf("committed keys %t: %+v, error %v; want %+v", committed, got, err, want)
+		}
+	}
+}
+
+// TestProveMicrosIsFrozen pins the nominal cost of proofs. If it changed, importing the same model
+// again could yield another Plan.
+func TestProveMicrosIsFrozen(t *testing.T) {
+	for name, want := range map[string]int64{"ckks-13": 1_049_662, "ckks-14": 3_961_669} {
+		p, err := fhe.ParamsByName(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		s, err := identity.Build(rotations(t, p, 8, 2), identity.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := s.ProveMicros(); got != want {
+			t.Errorf("%s: %d, want %d", name, got, want)
+		}
+	}
+}

@@ -32,7 +32,7 @@ func proveBrains(t *testing.T, params string, openingSize int) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				t.Logf("predicted %d ms of a core: %+v", r.System.ProveMicros()/1000, *stats)
+				t.Logf("%+v", *stats)
 				if err := verify(r, setup, proof); err != nil {
 					t.Error(err)
 				}

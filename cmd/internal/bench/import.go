@@ -14,6 +14,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/internal/benchfile"
 	"github.com/cerberus-host/cerberus/proofs/identity"
+	"github.com/cerberus-host/cerberus/proofs/prover"
 )
 
 const (
@@ -114,12 +115,14 @@ func (b *bench) importModel(
 
 // estimateProof says what a proof of a run takes, if there can be one.
 func estimateProof(plan *fhe.Plan, row *benchfile.Import) error {
-	s, err := identity.Build(plan, identity.Options{})
+	s, err := identity.Build(plan, identity.Options{Version: prover.Versions()[0]})
 	if errors.Is(err, identity.ErrBound) {
 		return nil
 	}
-	if err == nil {
-		row.ProofEstimateMS = float64(s.ProveMicros()) / 1000
+	if err != nil {
+		return err
 	}
+	took, err := prover.ProofTime(s, openingSize)
+	row.ProofEstimateMS = millis(took)
 	return err
 }

@@ -192,13 +192,20 @@ func (d *draft) sign(proof []byte, with Proving) (Proof, error) {
 	return d.proof, nil
 }
 
-// ProofTime returns about how long a proof of a task takes, on one core.
+// usualOpeningSize is the size of the setup that [Worker.ProofTime] assumes without a prover.
+const usualOpeningSize = 8192
+
+// ProofTime returns about how long a proof of a task takes, on one core of this machine.
 func (w *Worker) ProofTime(ctx context.Context, t Task, with Proving) (time.Duration, error) {
 	s, err := w.subject(ctx, t, with)
 	if err != nil {
 		return 0, err
 	}
-	return time.Duration(s.system.ProveMicros()) * time.Microsecond, nil
+	size := usualOpeningSize
+	if with.Prover != nil {
+		size = with.Prover.Verifier().Size()
+	}
+	return prover.ProofTime(s.system, size)
 }
 
 // keyCommitments returns the commitments that stand for the Plan's keys, nil if none do.

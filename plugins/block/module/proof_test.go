@@ -30,8 +30,7 @@ func prove(t *testing.T, b brain.Brain, s layer.Shape, params string, openingSiz
 	setup := prooftest.Clear(t, openingSize)
 	r := prooftest.Execute(t, compiled, setup, prooftest.Options{Seed: 1, WitnessBytesMax: 1 << 30})
 	wires, committed := r.System.Committed()
-	t.Logf("%d steps, %d wires, %d committed bits, predicted %d ms", len(compiled.Plan.Steps), wires,
-		committed, r.System.ProveMicros()/1000)
+	t.Logf("%d steps, %d wires, %d committed bits", len(compiled.Plan.Steps), wires, committed)
 	p, err := prover.New(prover.Config{Setup: setup, Now: time.Now})
 	if err != nil {
 		t.Fatal(err)

@@ -97,8 +97,9 @@ func keyBudget(ctx context.Context, d *draft) (int, error) {
 	return high, nil
 }
 
-// effort describes a Plan by its rotation keys, its work, and the predicted time of its proof,
-// which is 0 if there can be none.
+// effort describes a Plan by its rotation keys, its work, and the nominal cost of its proof, which
+// is 0 if there can be none. The cost is that of version 1 at fixed prices, so that the same model
+// gets the same Plan on every machine, however fast the prover becomes.
 type effort struct {
 	keys          int
 	work, proveUS int64
@@ -127,7 +128,7 @@ func preview(ctx context.Context, d *draft, keys int) (effort, error) {
 	})
 }
 
-// slowdown returns the ratio of the times of two proofs, or that of the work if one is missing.
+// slowdown returns the ratio of the costs of two proofs, or that of the work if one is missing.
 func (e effort) slowdown(base effort) float64 {
 	if e.proveUS == 0 || base.proveUS == 0 {
 		return float64(e.work) / float64(base.work)

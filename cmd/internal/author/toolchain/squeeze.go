@@ -41,7 +41,7 @@ type RunTime struct {
 type Commitment struct {
 	Wires int   `json:"wires"`
 	Bits  int64 `json:"committed_bits"`
-	// ProveUS are microseconds of one core that a proof takes, predicted from the bits.
+	// ProveUS are microseconds of one core that a proof takes, predicted from counts.
 	ProveUS int64 `json:"predicted_prove_us"`
 }
 
