@@ -17,6 +17,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/cerberus-host/cerberus/fhe/native/kernel"
 	"github.com/cerberus-host/cerberus/internal/oldbuild"
 	"github.com/cerberus-host/cerberus/plugins"
 )
@@ -37,7 +38,7 @@ type devNode struct {
 }
 
 // startDev starts a program's node with further flags. Nodes share their home, and so the
-// development setup, which is made once.
+// development setup, which is made once. Of the user's settings they inherit only the kernel path.
 func (b *bench) startDev(
 	ctx context.Context, program, name string, flags ...string,
 ) (*devNode, error) {
@@ -51,7 +52,7 @@ func (b *bench) startDev(
 	}, flags...)
 	n := &devNode{cmd: exec.CommandContext(ctx, program, flags...)}
 	n.cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool {
-		return strings.HasPrefix(v, "CERBERUS_")
+		return strings.HasPrefix(v, "CERBERUS_") && !strings.HasPrefix(v, kernel.PathVariable+"=")
 	})
 	n.cmd.Env = append(n.cmd.Env, "CERBERUS_HOME="+filepath.Join(b.scratch, "home"))
 	n.cmd.Cancel = func() error { return n.cmd.Process.Signal(syscall.SIGTERM) }
