@@ -7,6 +7,7 @@ import (
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
 
 	"github.com/cerberus-host/cerberus/proofs/identity"
+	"github.com/cerberus-host/cerberus/proofs/internal/publics"
 	"github.com/cerberus-host/cerberus/proofs/opening"
 	"github.com/cerberus-host/cerberus/proofs/protocol"
 )
@@ -68,43 +69,25 @@ func (j *job) claim() (*protocol.Claim, []fr.Element, error) {
 	s := j.request.System
 	powers := protocol.Powers(j.ch.Gamma, j.shape.Degree)
 	evaluator := protocol.NewEvaluator(powers)
-	evaluate := func(keys []factorKey) ([]fr.Element, error) {
-		out := make([]fr.Element, len(keys))
-		err := j.parallel(PhaseOpen, len(keys), func(_, i int) error {
-			w, err := j.factor(keys[i])
-			if err != nil {
-				return err
-			}
-			out[i] = evaluator.Eval(w)
-			return nil
-		})
-		return out, err
-	}
-	claimed := make([]factorKey, len(s.Claims))
-	for i, f := range s.Claims {
-		claimed[i] = factorKey{factor: f}
-	}
-	var err error
-	if j.proof.Claims, err = evaluate(claimed); err != nil {
-		return nil, nil, err
-	}
-	j.ch.Rho, j.ch.Tau = j.session.Claims(j.proof.Claims)
-	var public []factorKey
-	for _, key := range j.terms.factors {
-		if !s.Polys[key.factor.Poly].Committed {
-			public = append(public, key)
+	j.proof.Claims = make([]fr.Element, len(s.Claims))
+	err := j.parallel(PhaseOpen, len(s.Claims), func(_, i int) error {
+		w, err := j.coeffs(s.Claims[i].Poly)
+		if err != nil {
+			return err
 		}
-	}
-	list, err := evaluate(public)
+		rotated := make([]int64, len(w))
+		identity.Rotate(rotated, w, s.Claims[i].Galois)
+		j.proof.Claims[i] = evaluator.Eval(rotated)
+		return nil
+	})
 	if err != nil {
 		return nil, nil, err
 	}
-	values := make(map[factorKey]fr.Element, len(public))
-	for i, key := range public {
-		values[key] = list[i]
+	j.ch.Rho, j.ch.Tau = j.session.Claims(j.proof.Claims)
+	task := publics.Task{System: s, Public: j.request.Public}
+	known, err := publics.Evaluate(j.ctx, task, powers, j.prover.cfg.Cores)
+	if err != nil {
+		return nil, nil, err
 	}
-	known := protocol.Values{Factor: func(prime int, f identity.Factor) fr.Element {
-		return values[keyOf(prime, f)]
-	}}
 	return j.shape.Claim(&j.ch, known, j.proof.Claims, j.proof.Projections), powers, nil
 }

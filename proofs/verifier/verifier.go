@@ -12,6 +12,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/proofs/identity"
+	"github.com/cerberus-host/cerberus/proofs/internal/publics"
 	"github.com/cerberus-host/cerberus/proofs/opening"
 	"github.com/cerberus-host/cerberus/proofs/protocol"
 )
@@ -117,7 +118,8 @@ func (c *check) run() error {
 	ch.Rho, ch.Tau = session.Claims(p.Claims)
 	c.watch.lap(&c.took.Transcript)
 	powers := protocol.Powers(ch.Gamma, sh.Degree)
-	values, err := c.publicValues(powers)
+	task := publics.Task{System: sh.System, Public: c.request.Public}
+	values, err := publics.Evaluate(c.ctx, task, powers, publics.NewAllCores())
 	if err != nil {
 		return err
 	}

@@ -1,7 +1,8 @@
-package verifier
+package publics
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 
@@ -11,6 +12,32 @@ import (
 	"github.com/cerberus-host/cerberus/proofs/identity"
 	"github.com/cerberus-host/cerberus/proofs/protocol"
 )
+
+// Task is a System with the public polynomials of one run.
+type Task struct {
+	System *identity.System
+	Public *identity.Publics
+}
+
+// Workers run a loop in parallel.
+type Workers interface {
+	// Cores bounds the seats.
+	Cores() int
+	// EachSeat calls do with 0 to n-1. Concurrent calls have different seats.
+	EachSeat(n int, do func(seat, i int))
+}
+
+// AllCores are [Workers] that start a goroutine for each core.
+type AllCores struct{ count int }
+
+// NewAllCores returns as many workers as protocol.Workers.
+func NewAllCores() AllCores { return AllCores{protocol.Workers()} }
+
+// Cores implements [Workers].
+func (a AllCores) Cores() int { return a.count }
+
+// EachSeat implements [Workers].
+func (a AllCores) EachSeat(n int, do func(seat, i int)) { protocol.Parallel(n, a.count, do) }
 
 // valued is a public factor in an identity modulo a prime.
 type valued struct {
@@ -52,24 +79,26 @@ func (e *evaluation) order(other *evaluation) int {
 }
 
 // findGap sets the gap. Only constants have one: everything else is as good as random.
-func (c *check) findGap(e *evaluation) {
-	s, f := c.shape.System, e.of.factor
+func (c Task) findGap(e *evaluation) {
+	s, f := c.System, e.of.factor
 	if e.gap = 1; e.identity >= 0 || f.Scale != 1 || s.Polys[f.Poly].Kind != identity.KindConstant {
 		return
 	}
-	if coeffs, prime, err := c.request.Public.Residues(s, f.Poly); err == nil { // else evaluate tells
+	if coeffs, prime, err := c.Public.Residues(s, f.Poly); err == nil { // else evaluate tells
 		e.gap = protocol.Residues{Coeffs: coeffs, Prime: prime}.Gap()
 	}
 }
 
-// publicValues evaluates everything public at gamma, whose powers are given, one view after
-// the other.
-func (c *check) publicValues(powers []fr.Element) (protocol.Values, error) {
+// Evaluate evaluates everything public at gamma, whose powers are given, one view after the other.
+// It returns identity.ErrPublic if a polynomial is missing, and the context's error.
+func Evaluate(
+	ctx context.Context, c Task, powers []fr.Element, workers Workers,
+) (protocol.Values, error) {
 	list := c.evaluations()
-	protocol.Parallel(len(list), protocol.Workers(), func(_, i int) { c.findGap(list[i]) })
+	workers.EachSeat(len(list), func(_, i int) { c.findGap(list[i]) })
 	slices.SortStableFunc(list, (*evaluation).order)
 	whole := protocol.NewPoint(powers)
-	scratch := make([][]uint64, protocol.Workers())
+	scratch := make([][]uint64, workers.Cores())
 	for from := 0; from < len(list); {
 		to := from + 1
 		for to < len(list) && list[to].order(list[from]) == 0 {
@@ -80,8 +109,11 @@ func (c *check) publicValues(powers []fr.Element) (protocol.Values, error) {
 			point = whole.Every(list[from].gap)
 		}
 		view := point.View(list[from].view())
-		protocol.Parallel(to-from, len(scratch), func(worker, i int) {
-			c.evaluate(view, list[from+i], &scratch[worker])
+		workers.EachSeat(to-from, func(seat, i int) {
+			e := list[from+i]
+			if e.err = ctx.Err(); e.err == nil {
+				c.evaluate(view, e, &scratch[seat])
+			}
 		})
 		from = to
 	}
@@ -104,8 +136,8 @@ func (c *check) publicValues(powers []fr.Element) (protocol.Values, error) {
 }
 
 // evaluations lists what a claim is made of, in the order of the System.
-func (c *check) evaluations() []*evaluation {
-	s := c.shape.System
+func (c Task) evaluations() []*evaluation {
+	s := c.System
 	seen := make(map[valued]bool)
 	var list []*evaluation
 	for i, id := range s.Identities {
@@ -132,12 +164,9 @@ func (c *check) evaluations() []*evaluation {
 
 // evaluate evaluates one. Scratch is for polynomials that are made for it alone, and is made
 // when one is.
-func (c *check) evaluate(view *protocol.View, e *evaluation, scratch *[]uint64) {
-	if e.err = c.ctx.Err(); e.err != nil {
-		return
-	}
+func (c Task) evaluate(view *protocol.View, e *evaluation, scratch *[]uint64) {
 	if *scratch == nil && (e.identity >= 0 || e.of.factor.Scale != 1) {
-		*scratch = make([]uint64, c.shape.Degree)
+		*scratch = make([]uint64, c.System.Plan.Params.N())
 	}
 	var p protocol.Residues
 	if p, e.err = c.residues(e, *scratch); e.err != nil {
@@ -148,16 +177,16 @@ func (c *check) evaluate(view *protocol.View, e *evaluation, scratch *[]uint64) 
 	}
 	e.value = view.Eval(p)
 	if e.identity >= 0 {
-		id := c.shape.System.Identities[e.identity]
+		id := c.System.Identities[e.identity]
 		var coef fr.Element
-		coef.SetInt64(id.Terms[c.shape.System.Summed(id)[0]].Coef)
+		coef.SetInt64(id.Terms[c.System.Summed(id)[0]].Coef)
 		e.value.Mul(&e.value, &coef)
 	}
 }
 
 // residues returns the polynomial that is evaluated. It may be in scratch.
-func (c *check) residues(e *evaluation, scratch []uint64) (protocol.Residues, error) {
-	s, public := c.shape.System, c.request.Public
+func (c Task) residues(e *evaluation, scratch []uint64) (protocol.Residues, error) {
+	s, public := c.System, c.Public
 	if e.identity >= 0 {
 		err := public.Sum(s, s.Identities[e.identity], scratch)
 		return protocol.Residues{Coeffs: scratch, Prime: identity.SumPrime}, err

@@ -1,4 +1,4 @@
-package verifier
+package publics
 
 import (
 	"testing"
@@ -9,34 +9,26 @@ import (
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/fhetest"
 	"github.com/cerberus-host/cerberus/proofs/identity"
-	"github.com/cerberus-host/cerberus/proofs/opening"
 	"github.com/cerberus-host/cerberus/proofs/protocol"
 )
 
-// BenchmarkPublicValues evaluates the public polynomials of 64 rotations over 16 keys in the
+// BenchmarkEvaluate evaluates the public polynomials of 64 rotations over 16 keys in the
 // ring of ckks-14, whose keys alone are 1,280 of them.
-func BenchmarkPublicValues(b *testing.B) {
+func BenchmarkEvaluate(b *testing.B) {
 	params, err := fhe.ParamsByName("ckks-14")
 	if err != nil {
 		b.Fatal(err)
 	}
-	c := &check{ctx: b.Context(), request: rotations(b, params, 64, 16)}
-	setup, err := opening.NewClear(8192)
-	if err != nil {
-		b.Fatal(err)
-	}
-	v := setup.Verifier()
-	if c.shape, err = protocol.NewShape(c.request.System, v.Size(), v.OpeningBytes()); err != nil {
-		b.Fatal(err)
-	}
+	c := rotations(b, params, 64, 16)
 	var gamma fr.Element
 	gamma.SetUint64(3).Inverse(&gamma)
 	powers := protocol.Powers(gamma, params.N())
-	if _, err := c.publicValues(powers); err != nil { // keys are expanded once
+	// The first call expands the keys.
+	if _, err := Evaluate(b.Context(), c, powers, NewAllCores()); err != nil {
 		b.Fatal(err)
 	}
 	for b.Loop() {
-		if _, err := c.publicValues(powers); err != nil {
+		if _, err := Evaluate(b.Context(), c, powers, NewAllCores()); err != nil {
 			b.Fatal(err)
 		}
 	}
@@ -44,7 +36,7 @@ func BenchmarkPublicValues(b *testing.B) {
 }
 
 // rotations is a sum of rotations of as few inputs as do, with uniform operands and keys.
-func rotations(b *testing.B, params *fhe.Params, count, keys int) Request {
+func rotations(b *testing.B, params *fhe.Params, count, keys int) Task {
 	b.Helper()
 	plan := fhetest.NewPlanBuilder(params, abi.PackSlots)
 	var sum, in fhe.Reg
@@ -76,5 +68,5 @@ func rotations(b *testing.B, params *fhe.Params, count, keys int) Request {
 	if public.Keys, err = fhetest.UniformKeys(params, compiled.Plan.KeyNeed()); err != nil {
 		b.Fatal(err)
 	}
-	return Request{System: system, Public: public}
+	return Task{System: system, Public: public}
 }
