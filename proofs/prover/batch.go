@@ -97,11 +97,18 @@ func (b *Batch) Prove() []Result {
 func (b *Batch) Opening() time.Duration { return b.opening }
 
 // advance goes on with all proofs until they meet again, and reports whether any does.
+//
+// Each core takes whole proofs. Those that do not divide evenly come in a loop of their own and
+// spread over the cores: in a single loop, the cores that finish first would wait for them.
 func (b *Batch) advance() bool {
-	b.prover.cfg.Cores.Each(len(b.members), func(i int) {
-		m := b.members[i]
-		_, m.alive = m.next()
-	})
+	pool := b.prover.cfg.Cores
+	even := len(b.members) - len(b.members)%pool.Cores()
+	for _, members := range [][]*member{b.members[:even], b.members[even:]} {
+		pool.Each(len(members), func(i int) {
+			m := members[i]
+			_, m.alive = m.next()
+		})
+	}
 	return b.first() != nil
 }
 
@@ -184,9 +191,4 @@ func (b *Batch) products() (root folded, paths [][]folded) {
 func (b *Batch) committed(f *folded) bool {
 	point, err := b.prover.cfg.Setup.CommitScalars(f.vector)
 	return err == nil && point.Equal(&f.C)
-}
-
-// projection returns the matrix of a seed, which is that of all tasks.
-func (b *Batch) projection(seed [32]byte, degree int) *protocol.Projection {
-	return b.matrices.New(seed, degree)
 }
