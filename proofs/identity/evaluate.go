@@ -2,6 +2,7 @@ package identity
 
 import (
 	"fmt"
+	"math/bits"
 	"runtime"
 	"slices"
 	"sync"
@@ -17,52 +18,68 @@ type evaluation struct {
 	system *System
 	public *Publics
 	wires  *Witness
-	tables map[int]*rns.Table
+	fast   func(q uint64, logN int) (Arithmetic, bool)
+	fields map[int]*field
 	cache  map[evaluated][]uint64
 }
 
-// evaluated names a factor modulo a prime.
+// field is a prime with its arithmetic on numbers and on vectors.
+type field struct {
+	ring    ring
+	vectors Arithmetic
+}
+
+// evaluated names a factor modulo a prime. Its scale is 1: scales are multiplied into coefficients.
 type evaluated struct {
-	factor Factor
+	poly   int
+	galois uint64
 	prime  int
 }
 
-func newEvaluation(s *System, public *Publics, w *Witness) *evaluation {
+func newEvaluation(
+	s *System, public *Publics, w *Witness, fast func(q uint64, logN int) (Arithmetic, bool),
+) *evaluation {
 	return &evaluation{
-		system: s, public: public, wires: w, tables: make(map[int]*rns.Table),
+		system: s, public: public, wires: w, fast: fast, fields: make(map[int]*field),
 		cache: make(map[evaluated][]uint64),
 	}
 }
 
-// table returns the transform modulo a prime.
-func (v *evaluation) table(prime int) (*rns.Table, error) {
-	if t, ok := v.tables[prime]; ok {
-		return t, nil
+// field returns the arithmetic modulo a prime.
+func (v *evaluation) field(prime int) (*field, error) {
+	if f, ok := v.fields[prime]; ok {
+		return f, nil
 	}
 	m, err := rns.NewModulus(v.system.Prime(prime))
 	if err != nil {
 		return nil, fmt.Errorf("prime %d: %w", prime, err)
 	}
-	t, err := rns.NewTable(m, v.system.Plan.Params.LogN())
-	if err != nil {
-		return nil, fmt.Errorf("prime %d: %w", prime, err)
+	logN := v.system.Plan.Params.LogN()
+	f, ok := &field{ring: ring{m, logN}}, false
+	if v.fast != nil {
+		f.vectors, ok = v.fast(m.Value(), logN)
 	}
-	v.tables[prime] = t
-	return t, nil
+	if !ok {
+		if f.vectors, err = newReference(m, logN); err != nil {
+			return nil, fmt.Errorf("prime %d: %w", prime, err)
+		}
+	}
+	v.fields[prime] = f
+	return f, nil
 }
 
 // define returns the lifted polynomial with which the identity holds. It stands in the
 // identity once, by itself.
 func (v *evaluation) define(id Identity, at int) ([]int64, error) {
-	table, err := v.table(id.Prime)
+	f, err := v.field(id.Prime)
 	if err != nil {
 		return nil, err
 	}
 	if err := v.prepare(id, at); err != nil {
 		return nil, err
 	}
-	r := ring{table.Modulus(), v.system.Plan.Params.LogN()}
-	sum := make([]uint64, table.Degree())
+	r, n := f.ring, v.system.Plan.Params.N()
+	sum, term := make([]uint64, n), make([]uint64, n)
 	var own uint64
 	for _, t := range id.Terms {
 		coef := r.residue(t.Coef)
@@ -70,15 +87,24 @@ func (v *evaluation) define(id Identity, at int) ([]int64, error) {
 			own = coef
 			continue
 		}
-		v.addProduct(sum, r, id.Prime, coef, t.Factors)
+		var product []uint64
+		for _, factor := range t.Factors {
+			coef = r.Mul(coef, factor.Scale)
+			values := v.cache[evaluated{factor.Poly, factor.Galois, id.Prime}]
+			if product != nil {
+				f.vectors.Mul(term, product, values)
+				values = term
+			}
+			product = values
+		}
+		f.vectors.Scale(term, product, coef)
+		f.vectors.Add(sum, sum, term)
 	}
-	if err := table.Inverse(sum); err != nil {
-		return nil, fmt.Errorf("transform: %w", err)
-	}
-	divisor := r.Neg(r.inverse(own)) // the other side of the identity
-	out := make([]int64, len(sum))
+	f.vectors.Scale(sum, sum, r.Neg(r.inverse(own))) // to the other side of the identity
+	f.vectors.Inverse(sum, sum)
+	out := make([]int64, n)
 	for i, x := range sum {
-		out[i] = Lift(r.Mul(x, divisor), r.Value())
+		out[i] = Lift(x, r.Value())
 	}
 	return out, nil
 }
@@ -86,30 +112,13 @@ func (v *evaluation) define(id Identity, at int) ([]int64, error) {
 // isAtom reports whether a term is one polynomial.
 func isAtom(t Term, poly int) bool { return len(t.Factors) == 1 && t.Factors[0].Poly == poly }
 
-// addProduct adds coef times the product of prepared factors to sum.
-func (v *evaluation) addProduct(sum []uint64, r ring, prime int, coef uint64, factors []Factor) {
-	first := v.cache[evaluated{factors[0], prime}]
-	var others [][]uint64
-	for _, f := range factors[1:] {
-		others = append(others, v.cache[evaluated{f, prime}])
-	}
-	companion := r.Shoup(coef)
-	for i := range sum {
-		x := first[i]
-		for _, y := range others {
-			x = r.Mul(x, y[i])
-		}
-		sum[i] = r.Add(sum[i], r.MulShoup(x, coef, companion))
-	}
-}
-
 // prepare transforms the factors of an identity but the polynomial at, on all processors.
 func (v *evaluation) prepare(id Identity, at int) error {
 	need := make(map[evaluated]bool)
 	var order []evaluated
 	for _, t := range id.Terms {
 		for _, f := range t.Factors {
-			if e := (evaluated{f, id.Prime}); !need[e] && !isAtom(t, at) {
+			if e := (evaluated{f.Poly, f.Galois, id.Prime}); !need[e] && !isAtom(t, at) {
 				need[e] = true
 				order = append(order, e)
 			}
@@ -126,7 +135,7 @@ func (v *evaluation) prepare(id Identity, at int) error {
 	for w := range workers {
 		group.Go(func() {
 			for i := w; i < len(order); i += workers {
-				results[i], failures[i] = v.transformed(order[i].factor, v.tables[id.Prime])
+				results[i], failures[i] = v.transformed(order[i])
 			}
 		})
 	}
@@ -141,25 +150,40 @@ func (v *evaluation) prepare(id Identity, at int) error {
 }
 
 // transformed returns a factor in transformed form.
-func (v *evaluation) transformed(f Factor, table *rns.Table) ([]uint64, error) {
-	coeffs, err := v.system.coeffs(v.public, v.wires, f.Poly)
-	if err != nil {
-		return nil, err
-	}
-	if f.Galois != 1 {
-		turned := make([]int64, len(coeffs))
-		Rotate(turned, coeffs, f.Galois)
-		coeffs = turned
-	}
-	r := ring{table.Modulus(), v.system.Plan.Params.LogN()}
-	out := make([]uint64, len(coeffs))
-	for i, c := range coeffs {
-		if out[i] = r.residue(c); f.Scale != 1 {
-			out[i] = r.Mul(out[i], f.Scale)
+func (v *evaluation) transformed(e evaluated) ([]uint64, error) {
+	f, out := v.fields[e.prime], make([]uint64, v.system.Plan.Params.N())
+	if v.system.Polys[e.poly].Kind.Public() {
+		in, prime, err := v.public.Residues(v.system, e.poly)
+		if err != nil {
+			return nil, err
 		}
+		if prime == f.ring.Value() && e.galois == 1 {
+			f.vectors.Forward(out, in)
+			return out, nil
+		}
+		ScaleResidues(out, in, prime, e.galois, 1, f.ring.Modulus)
+	} else {
+		in, err := v.wires.Read(e.poly)
+		if err != nil {
+			return nil, err
+		}
+		rotatedResidues(out, in, e.galois, f.ring.Modulus)
 	}
-	if err := table.Forward(out); err != nil {
-		return nil, fmt.Errorf("transform: %w", err)
-	}
+	f.vectors.Forward(out, out)
 	return out, nil
+}
+
+// rotatedResidues writes the residues of a polynomial's image under X -> X^galois. Signs are
+// random, so it does not branch on them.
+func rotatedResidues(out []uint64, in []int64, galois uint64, m rns.Modulus) {
+	n, q, one := uint64(len(in)), m.Value(), m.Shoup(1)
+	beyond := bits.LeadingZeros64(n) // shifts N to the sign
+	at := uint64(0)
+	for _, c := range in {
+		negative := (c ^ int64(at<<beyond)) >> 63
+		r := int64(m.MulShoup(uint64(max(c, -c)), 1, one))
+		r = (r ^ negative) - negative
+		out[at&(n-1)] = uint64(r) + q&uint64(r>>63)
+		at += galois
+	}
 }

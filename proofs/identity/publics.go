@@ -1,6 +1,7 @@
 package identity
 
 import (
+	"cmp"
 	"fmt"
 	"math/bits"
 	"sync"
@@ -22,6 +23,16 @@ type Publics struct {
 
 	mu       sync.Mutex
 	expanded map[keyDigit]*expansion
+	// origin, if not nil, keeps the expanded polynomials in place of this value.
+	origin *Publics
+}
+
+// Share returns the public polynomials of another task with the same Plan and keys, without inputs
+// and outputs. Both expand each polynomial of a key once between them.
+func (p *Publics) Share() *Publics {
+	return &Publics{
+		Params: p.Params, Constants: p.Constants, Keys: p.Keys, origin: cmp.Or(p.origin, p),
+	}
 }
 
 // keyDigit names a digit of a key.
@@ -207,6 +218,9 @@ func (p *Publics) limb(poly Poly) ([]uint64, int, error) {
 func (p *Publics) key(poly Poly) (fhe.Poly, error) {
 	if p.Keys == nil {
 		return fhe.Poly{}, fmt.Errorf("%w: no keys", ErrPublic)
+	}
+	if p.origin != nil && p.origin.Keys == p.Keys {
+		return p.origin.key(poly)
 	}
 	key, ok := p.Keys.Key(poly.Galois)
 	if !ok || poly.Index >= len(key.B) {

@@ -303,3 +303,31 @@ func TestSummed(t *testing.T) {
 		}
 	}
 }
+
+// TestPublicsShare checks that tasks share the memory of expanded keys, but neither their inputs
+// nor the polynomials of a key set that was replaced.
+func TestPublicsShare(t *testing.T) {
+	r := record(t, shape{4, 5, 2}, 3)
+	poly := slices.IndexFunc(r.system.Polys, func(p identity.Poly) bool {
+		return p.Kind == identity.KindKey && p.Component == 1
+	})
+	first := func(p *identity.Publics) *uint64 {
+		limb, _, err := p.Residues(r.system, poly)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return &limb[0]
+	}
+	shared := r.public.Share()
+	if shared.Inputs != nil || shared.Outputs != nil {
+		t.Error("inputs or outputs are shared")
+	}
+	if want := first(shared); first(r.public) != want || first(shared.Share()) != want {
+		t.Error("a key was expanded twice")
+	}
+	replaced, keys := r.public.Share(), *r.public.Keys
+	replaced.Keys = &keys
+	if first(replaced) == first(r.public) {
+		t.Error("another key set has the polynomials of the first")
+	}
+}

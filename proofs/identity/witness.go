@@ -55,6 +55,8 @@ type Collector struct {
 	memory int64
 	dir    string
 	spool  *spool
+	// fast is the function that [Collector.Accelerate] was given, or nil.
+	fast func(q uint64, logN int) (Arithmetic, bool)
 }
 
 // recorded names an integer polynomial as engines do.
@@ -87,6 +89,10 @@ func NewCollector(s *System) *Collector {
 // before the first Record; the Witness must be closed in the end, and the Collector if there
 // is none. Reading a wire back takes a fraction of what recording it again would.
 func (c *Collector) Spool(dir string, memory int64) { c.dir, c.memory = dir, memory }
+
+// Accelerate makes [Collector.Witness] compute modulo each prime q, in the ring of degree 2^logN,
+// with the arithmetic that fast returns. Where fast reports false, package rns is used.
+func (c *Collector) Accelerate(fast func(q uint64, logN int) (Arithmetic, bool)) { c.fast = fast }
 
 // Close removes the file of a Collector of which nobody has the Witness, because the run
 // failed. Once [Collector.Witness] has returned one, the file is the Witness's and Close does
@@ -177,7 +183,7 @@ func (c *Collector) Record(w fhe.Wire) error {
 func (c *Collector) Witness(public *Publics) (*Witness, error) {
 	s := c.system
 	w := &Witness{first: s.Wires, wires: c.wires}
-	v := newEvaluation(s, public, w)
+	v := newEvaluation(s, public, w, c.fast)
 	for at := s.Wires; at < s.Quotients; at++ {
 		w.spool = c.spool
 		if c.there[at-s.Wires] {
