@@ -85,10 +85,11 @@ func (a *attester) proveNext(ctx context.Context, work *sync.WaitGroup) bool {
 		return false
 	}
 	var list, promised []state.Task
-	coming := false
+	var coming []abi.Digest
 	err := a.Raft.Read(ctx, func(v *state.View) error {
-		list = a.owed(v)
-		coming = len(list) == 1 && a.coming(v, &list[0])
+		if list = a.owed(v); len(list) > 0 {
+			coming = a.coming(v)
+		}
 		if !a.setup.IsZero() {
 			promised = v.PromisedTasks(a.Self(), a.setup, promisesNamed)
 		}
@@ -105,7 +106,7 @@ func (a *attester) proveNext(ctx context.Context, work *sync.WaitGroup) bool {
 	}
 	slices.SortStableFunc(list, func(x, y state.Task) int { return patience(&x) - patience(&y) })
 	together, version := a.company(list)
-	if len(together) == len(list) && a.lingers(together, coming) {
+	if len(together) == len(list) && a.lingers(together, slices.Contains(coming, list[0].Plan)) {
 		return false
 	}
 	a.begin(together)

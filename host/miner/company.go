@@ -37,11 +37,11 @@ func (a *attester) lingers(together []state.Task, coming bool) bool {
 	if a.version(first.ProofVersion) < identity.Batched {
 		return false
 	}
-	own, opening := a.pace.parts(first.Plan)
-	if own > opening/2 || len(together) >= a.pace.together(first.Plan) {
+	if len(together) >= a.pace.together(first.Plan) {
 		return false
 	}
-	wait := linger(together, coming, opening, a.LogTime())
+	own, opening := a.pace.parts(first.Plan)
+	wait := linger(together, coming, own, opening, a.LogTime())
 	if wait > 0 {
 		time.AfterFunc(wait, a.bell.Ring)
 	}
@@ -49,11 +49,15 @@ func (a *attester) lingers(together []state.Task, coming bool) bool {
 }
 
 // linger returns how much longer a batch waits for the next task. That pays while results keep
-// coming, where a task's own work is little beside the opening. A client that waits for a proof
-// alone is not held up, several for three openings at most.
+// coming. Where a task's own work is more than half of the opening, the batch waits only for a task
+// that is under way. A client that waits for a proof alone is not held up, several for three
+// openings at most.
 func linger(
-	together []state.Task, coming bool, opening time.Duration, now time.Time,
+	together []state.Task, coming bool, own, opening time.Duration, now time.Time,
 ) time.Duration {
+	if own > opening/2 && !coming {
+		return 0
+	}
 	oldest, newest, waited := together[0].EndedMS, together[0].EndedMS, false
 	for i := range together {
 		t := &together[i]
@@ -71,13 +75,16 @@ func linger(
 	return min(left(newest, opening/4), left(oldest, 3*opening))
 }
 
-// coming reports whether this node runs a task whose proof could join another, or will soon.
-func (a *attester) coming(v *state.View, first *state.Task) bool {
+// coming returns the Plans of the tasks with proofs that this node runs, or will soon.
+func (a *attester) coming(v *state.View) (plans []abi.Digest) {
 	next := slices.Concat(v.LeasedTasks(a.Self()),
 		v.LeasableTasks(state.LeaseFilter{Node: a.Self()}, promisesNamed))
-	return slices.ContainsFunc(next, func(t state.Task) bool {
-		return t.State != state.TaskDone && t.Plan == first.Plan && t.Attestation.OfProof()
-	})
+	for i := range next {
+		if t := &next[i]; t.State != state.TaskDone && t.Attestation.OfProof() {
+			plans = append(plans, t.Plan)
+		}
+	}
+	return plans
 }
 
 // inTurn returns so many of some tasks, at least the first: those that somebody waits for, then

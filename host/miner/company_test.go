@@ -60,8 +60,14 @@ func TestLinger(t *testing.T) {
 		for _, age := range c.agesMS {
 			tasks = append(tasks, state.Task{EndedMS: now.UnixMilli() - age, ProofLater: c.later})
 		}
-		if got := linger(tasks, c.coming, opening, now); got != c.want {
+		if got := linger(tasks, c.coming, opening/2, opening, now); got != c.want {
 			t.Errorf("%s: %v instead of %v", name, got, c.want)
+		}
+		if !c.coming {
+			c.want = 0
+		}
+		if got := linger(tasks, c.coming, opening, opening, now); got != c.want {
+			t.Errorf("%s, with longer proofs: %v instead of %v", name, got, c.want)
 		}
 	}
 }
