@@ -47,6 +47,7 @@ type Outcome struct {
 // NewBatch returns an empty batch. What its tasks hold together is bounded by
 // Proving.WitnessBytesMax; only the first may take more, in a file.
 func (w *Worker) NewBatch(ctx context.Context, with Proving) *Batch {
+	with.shared = new(sharedPublics)
 	b := &Batch{ctx: ctx, worker: w, with: with, free: math.MaxInt64}
 	if with.WitnessBytesMax > 0 {
 		b.free = with.WitnessBytesMax

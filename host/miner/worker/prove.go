@@ -39,6 +39,9 @@ type Proving struct {
 	// KeyCommitments, if not nil, returns commitments to a key set under the prover's setup for
 	// that version, or nil if there are none; the proof is made without them then.
 	KeyCommitments func(p *fhe.Params, keySet abi.Digest, v identity.Version) *keyset.Checked
+
+	// shared is set by a [Batch].
+	shared *sharedPublics
 }
 
 // Proven is a task whose result is to be proved.
@@ -228,16 +231,14 @@ func (w *Worker) record(
 	if err != nil {
 		return nil, nil, err
 	}
-	public := &identity.Publics{Params: v.Compiled.Plan.Params, Constants: v.Compiled.Encoded}
-	if !v.Compiled.Plan.KeyNeed().IsEmpty() {
-		if public.Keys, err = w.keySet(v.Compiled.Plan.Params, t.KeySet); err != nil {
-			return nil, nil, err
-		}
+	public, err := w.publics(v, t.KeySet, with.shared)
+	if err != nil {
+		return nil, nil, err
 	}
 	if public.Inputs, err = w.inputs(v.Compiled.Plan, t.Task); err != nil {
 		return nil, nil, err
 	}
-	collector := identity.NewCollector(system)
+	collector := with.Prover.NewCollector(system)
 	defer func() { err = errors.Join(err, collector.Close()) }()
 	if with.WitnessBytesMax > 0 {
 		collector.Spool(with.SpoolDir, with.WitnessBytesMax)
@@ -252,19 +253,6 @@ func (w *Worker) record(
 		return nil, nil, &Error{Cause: CauseEngine, Err: err}
 	}
 	return public, witness, nil
-}
-
-// keySet reads the polynomials of a key set, which the engine's form does not give back.
-func (w *Worker) keySet(params *fhe.Params, digest abi.Digest) (*fhe.KeySet, error) {
-	r, _, err := w.cfg.Blobs.Open(digest)
-	if err != nil {
-		return nil, fmt.Errorf("read key set: %w", err)
-	}
-	set, err := fhe.ReadKeySet(r, params)
-	if err := errors.Join(err, r.Close()); err != nil {
-		return nil, badInput("key_set", err)
-	}
-	return set, nil
 }
 
 // statement says what is proved of a run: the task's own digests, and outputs that must be those
