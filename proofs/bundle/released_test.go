@@ -112,10 +112,13 @@ func readReleased(t testing.TB, v proofs.Version, name string) []byte {
 func TestReleasedVersionBytes(t *testing.T) {
 	eachReleased(t, func(t *testing.T, v proofs.Version) {
 		want := string(readReleased(t, v, bytesFile))
-		got := describe(t, releasedTask(t, v, prooftest.Clear(t, openingSize)))
-		if got != want {
-			t.Errorf("this is made now:\n%s\nand this was released:\n%s", got, want)
-		}
+		prooftest.EachPath(t, func(t *testing.T) {
+			t.Helper()
+			got := describe(t, releasedTask(t, v, prooftest.Clear(t, openingSize)))
+			if got != want {
+				t.Errorf("this is made now:\n%s\nand this was released:\n%s", got, want)
+			}
+		})
 	})
 }
 

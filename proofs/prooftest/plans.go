@@ -2,6 +2,7 @@ package prooftest
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -45,4 +46,27 @@ func Rescaled(p *fhe.Params) *fhe.Compiled {
 	b := fhetest.NewPlanBuilder(p, abi.PackSlots)
 	b.Output(b.Unary(fhe.StepRescale, b.Input(p.MaxLevel(), fhetest.WideBits(p))))
 	return b.Compiled()
+}
+
+// Sparse adds a constant in X^gap to a Plan, with the scale of x and otherwise uniform, and returns
+// its index. The coefficients at the strays are not zero either.
+func Sparse(t testing.TB, b *fhetest.PlanBuilder, x fhe.Reg, gap int, strays ...int) int {
+	t.Helper()
+	p := b.Plan.Params
+	poly, err := fhetest.UniformPoly(p.N(), p.Moduli(p.MaxLevel()), uint64(len(b.Plan.Constants)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, limb := range poly.Limbs {
+		for i := range limb {
+			if i%gap != 0 && !slices.Contains(strays, i) {
+				limb[i] = 0
+			}
+		}
+	}
+	at, err := b.Constant(poly, b.Scale(x))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return at
 }

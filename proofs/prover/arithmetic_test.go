@@ -169,10 +169,8 @@ func TestWord(t *testing.T) {
 					a[c.n-1], a[r.IntN(c.n-1)] = r.Int64()>>20, -r.Int64()>>20
 				}
 				want = multiply(w.m, want, a)
-				s := newSource(a, 1<<logDegreeMin)
-				if s.large != (k == 0) {
-					t.Fatalf("factor %d: large %t", k, s.large)
-				}
+				s := source{coeffs: make([]int64, 1<<logDegreeMin)}
+				copy(s.coeffs, a)
 				for at := range values {
 					v := make([]uint64, 1<<logDegreeMin)
 					if w.values(v, s, at); k > 0 {
@@ -181,7 +179,11 @@ func TestWord(t *testing.T) {
 					values[at] = v
 				}
 			}
-			got := w.coefficients(values)
+			got := make([]uint64, len(want))
+			for at, v := range values {
+				w.inverse(v, at)
+				w.interpolate(got, v, at, c.cosets)
+			}
 			if !slices.Equal(got, want) {
 				t.Fatal("another product")
 			}
@@ -233,7 +235,11 @@ func TestTerms(t *testing.T) {
 				slices.Sort(p[:])
 				want[p] += term.Coef
 			}
-			if got := list.expand(list.identities[i]); !maps.Equal(got, want) {
+			got := make(map[product8]int64)
+			for _, p := range list.identities[i] {
+				maps.Copy(got, list.expand(p.sum))
+			}
+			if !maps.Equal(got, want) {
 				t.Errorf("%s, identity %d: %v instead of %v", plan.name, i, got, want)
 			}
 		}
@@ -263,28 +269,6 @@ func (t *terms) expand(number int32) map[product8]int64 {
 		}
 	}
 	return out
-}
-
-// TestScaleLift: scaled factors are those of package identity, for coefficients of the prime
-// and of larger ones.
-func TestScaleLift(t *testing.T) {
-	primes, err := rns.PrimesBelow(40, 6, 1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	m, err := rns.NewModulus(primes[0])
-	if err != nil {
-		t.Fatal(err)
-	}
-	q := int64(m.Value())
-	w := append(edges(rand.New(rand.NewPCG(11, 12)), 40), q-1, q, 1-q, -q, q/2, -q/2)
-	want := make([]int64, len(w))
-	for _, by := range []uint64{1, 2, m.Value() / 3, m.Value() - 1} {
-		identity.ScaleLift(want, w, by, m)
-		if got := scaleLift(w, by, m); !slices.Equal(got, want) {
-			t.Errorf("times %d: %v instead of %v", by, got, want)
-		}
-	}
 }
 
 // TestFold: sums of weighed polynomials are those of the field, in more than one stretch.

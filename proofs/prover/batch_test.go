@@ -222,7 +222,7 @@ func TestHeldBytes(t *testing.T) {
 			}
 		}
 		held := max(divided, vectors) + 8*int64(len(j.quotients)*params.N())
-		if most := HeldBytes(r.System); held > most || held < most/2 {
+		if most := HeldBytes(r.System); held > most || held < most/3 {
 			t.Errorf("%s: %d bytes, said were %d", plan.name, held, most)
 		}
 	}

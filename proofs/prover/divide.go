@@ -14,28 +14,27 @@ import (
 // bits, for a small part of what the field would cost.
 func (j *job) divide() error {
 	s := j.request.System
-	weights, first := make([][][]uint64, len(s.Groups)), make([]int, len(s.Groups))
-	j.quotients = make([][]int64, len(s.Polys)-s.Quotients)
-	for at, g := range s.Groups {
-		if weights[at] = j.ch.Combinations[at]; g.Rounds == 0 {
-			weights[at] = [][]uint64{{1}}
-		}
-		first[at] = len(j.high)
-		j.high = append(j.high, make([][][]int64, g.Combinations())...)
-	}
-	if err := j.prepare(); err != nil {
-		return err
-	}
 	equations := s.Equations()
-	whole, all, err := j.chinese(equations)
+	groups, wholes, err := j.chooseWords(equations)
 	if err != nil {
 		return err
 	}
-	low := make([][][]uint64, len(j.high))
-	err = j.sums(all.words, weights, func(group, row int, residues [][]uint64) {
+	j.quotients = make([][]int64, len(s.Polys)-s.Quotients)
+	first := make([]int, len(s.Groups))
+	for at, g := range s.Groups {
+		first[at] = len(j.high)
+		j.high = append(j.high, make([][][]int64, g.Combinations())...)
+	}
+	low, whole := make([][][]uint64, len(j.high)), make([]*chinese, len(j.high))
+	for i, e := range equations {
+		for _, r := range e.Rows {
+			whole[first[r.Group]+r.Round] = wholes[i]
+		}
+	}
+	err = j.sums(groups, func(group, row int, residues [][]uint64) {
 		at := first[group] + row
-		j.high[at] = all.split(residues, j.shape.Degree*(s.HBlocks+1), j.shape.Degree)
-		low[at] = j.divided(whole, residues, s.Prime(s.Groups[group].Prime))
+		j.high[at] = groups[group].words.split(residues, j.shape.Degree*(s.HBlocks+1), j.shape.Degree)
+		low[at] = j.divided(whole[at], residues, s.Prime(s.Groups[group].Prime))
 	})
 	if err != nil {
 		return err
@@ -46,52 +45,75 @@ func (j *job) divide() error {
 		for _, r := range equations[i].Rows {
 			summands = append(summands, low[first[r.Group]+r.Round])
 		}
-		failed[i] = !j.cut(whole, summands, equations[i].Quotient)
+		failed[i] = !j.cut(wholes[i], summands, equations[i].Quotient)
 		return nil
 	})
 	if err != nil {
 		return err
 	}
 	if at := slices.Index(failed, true); at >= 0 {
-		return j.explain(all, equations[at].Rows)
+		return j.explain(groups, equations[at].Rows)
 	}
-	j.sources, j.words = nil, all.words
+	j.sources = nil
 	return nil
 }
 
-// chinese returns the words that quotients need, and those that combinations need.
-func (j *job) chinese(equations []identity.Equation) (whole, all *chinese, err error) {
+// chooseWords prepares the factors and sets the job's words. It returns the combinations of each
+// group with the words that they need, and the words that each equation's quotient needs.
+func (j *job) chooseWords(equations []identity.Equation) ([]rows, []*chinese, error) {
 	s := j.request.System
-	quotient, sum := 0, 0
-	for _, e := range equations {
-		bound := new(big.Int)
-		for part, poly := range e.Quotient {
-			b := s.PolyBound(poly)
-			bound.Add(bound, b.Lsh(b, uint(part*identity.PartBits)))
+	factors, err := j.prepare()
+	if err != nil {
+		return nil, nil, err
+	}
+	bounds := j.terms.bounds(factors)
+	groups, widths := make([]rows, len(s.Groups)), make([]int, len(s.Groups))
+	for at, g := range s.Groups {
+		if groups[at].weights = j.ch.Combinations[at]; g.Rounds == 0 {
+			groups[at].weights = [][]uint64{{1}}
 		}
-		quotient = max(quotient, bound.BitLen())
+		widths[at] = j.terms.width(bounds, g.Identities, groups[at].weights)
 	}
-	for _, g := range s.Groups {
-		sum = max(sum, s.CombinationBound(g).BitLen())
+	counts, widest := make([]int, len(equations)), 0
+	for i, e := range equations {
+		width := quotientWidth(s, e)
+		if counts[i] = wordCount(width + quotientSlack); counts[i] > wholeMax {
+			return nil, nil, fmt.Errorf("%w: a quotient of %d bits", identity.ErrBound, width)
+		}
+		for _, r := range e.Rows {
+			widths[r.Group] = max(widths[r.Group], width+quotientSlack)
+			widest = max(widest, widths[r.Group])
+		}
 	}
-	primes, err := wordPrimes(max(quotient+quotientSlack, sum+sumSlack), j.logDegree,
-		s.Plan.Params.ModuliQP())
+	primes, err := wordPrimes(widest, j.logDegree, s.Plan.Params.ModuliQP())
 	if err != nil {
 		return nil, nil, err
 	}
-	cosets := ((s.HBlocks+1)*j.shape.Degree + j.degree - 1) / j.degree
-	words, err := j.prover.wordsFor(primes, j.logDegree, cosets)
+	if j.words, err = j.prover.wordsFor(primes, j.logDegree, j.cosets(s.HBlocks+1)); err != nil {
+		return nil, nil, err
+	}
+	all, err := newChinese(j.words)
 	if err != nil {
 		return nil, nil, err
 	}
-	if all, err = newChinese(words); err != nil {
-		return nil, nil, err
+	for at := range groups {
+		groups[at].words = all.first(wordCount(widths[at]))
 	}
-	count := wordCount(quotient + quotientSlack)
-	if count > wholeMax {
-		return nil, nil, fmt.Errorf("%w: a quotient of %d bits", identity.ErrBound, quotient)
+	wholes := make([]*chinese, len(equations))
+	for i := range wholes {
+		wholes[i] = all.first(counts[i])
 	}
-	return &chinese{words[:count], all.inverses[:count]}, all, nil
+	return groups, wholes, nil
+}
+
+// quotientWidth returns the number of bits that the parts of an equation's quotient can hold.
+func quotientWidth(s *identity.System, e identity.Equation) int {
+	bound := new(big.Int)
+	for part, poly := range e.Quotient {
+		b := s.PolyBound(poly)
+		bound.Add(bound, b.Lsh(b, uint(part*identity.PartBits)))
+	}
+	return bound.BitLen()
 }
 
 // divided returns a combination modulo X^N+1, divided by its prime, modulo each word.
@@ -189,14 +211,14 @@ func beyond(words [wholeWords]uint64, at int) bool {
 
 // explain returns the error for an equation of which a combination is not divisible: it names the
 // identity that does not hold.
-func (j *job) explain(c *chinese, rows []identity.Row) error {
-	for _, r := range rows {
-		if err := j.checkGroup(c, r.Group); err != nil {
+func (j *job) explain(groups []rows, failed []identity.Row) error {
+	for _, r := range failed {
+		if err := j.checkGroup(groups[r.Group].words, r.Group); err != nil {
 			return err
 		}
 	}
 	return fmt.Errorf("%w: a quotient modulo %d exceeds its bound", identity.ErrWitness,
-		j.request.System.Modulus(rows))
+		j.request.System.Modulus(failed))
 }
 
 // checkGroup looks at the identities of a group one by one.
@@ -208,11 +230,10 @@ func (j *job) checkGroup(c *chinese, group int) error {
 		return fmt.Errorf("prime: %w", err)
 	}
 	for at, id := range g.Identities {
-		weights := make([][][]uint64, len(s.Groups))
-		weights[group] = [][]uint64{make([]uint64, len(g.Identities))}
-		weights[group][0][at] = 1
+		weights, groups := make([]uint64, len(g.Identities)), make([]rows, len(s.Groups))
+		weights[at], groups[group] = 1, rows{[][]uint64{weights}, c}
 		wrong := -1
-		err := j.sums(c.words, weights, func(_, _ int, residues [][]uint64) {
+		err := j.sums(groups, func(_, _ int, residues [][]uint64) {
 			for i := j.shape.Degree - 1; i >= 0; i-- {
 				var digits [wordsMax]uint64
 				for k := range c.words {

@@ -17,11 +17,19 @@
 // # Computation
 //
 // Both quotients of a combination, by its prime and by X^N+1, are integers of about two hundred
-// bits. They are computed together, modulo five 50-bit primes with the kernels of the native
-// engine, on as many cosets as a product has factors, so that products are not reduced by X^N+1.
-// Subexpressions common to the terms of all identities are computed once, and nothing is
-// transformed over the field. Most of the time then goes into commitments, in proportion to the
-// bits of wires and quotients.
+// bits. They are computed together, modulo a few 50-bit primes (words) with the kernels of the
+// native engine, and nothing is transformed over the field:
+//
+//   - The norms of the factors bound each group's combinations, and so decide how many words the
+//     group takes, usually four or five (norms.go).
+//   - A product is evaluated on as many cosets as it has factors, so that it is not reduced by
+//     X^N+1. Terms with a single factor are added as coefficients, without a transform (sums.go).
+//   - Subexpressions common to the terms of all identities are computed once (terms.go).
+//   - Public polynomials and wires are transformed from the request's memory; only rotated and
+//     scaled ones are copied. A constant in X^gap gets a shorter transform, and from a gap of 16 on
+//     its values stay short in products (source.go, evaluator.go).
+//
+// Most of the time then goes into commitments, in proportion to the bits of wires and quotients.
 //
 // # Memory
 //
@@ -30,9 +38,10 @@
 // four times. A proof holds its quotients (8 bytes per coefficient; their number depends on the
 // primes of the parameter set, not on the Plan's length), up to 200 bytes per coefficient of a
 // combination, 4 KiB of projections per wire and quotient, and factors, transforms and public
-// vectors up to Config.MemoryMax; each worker holds a few dozen more polynomials. Each concurrent
-// proof takes that much again. The tasks of a batch share Config.MemoryMax, but each holds its
-// witness and [HeldBytes] until all are done.
+// vectors up to Config.MemoryMax. Copies of factors take at most half of that; those that do not
+// fit are rebuilt for each transform. Each worker holds up to two dozen more polynomials for each
+// prime of the parameter set. Each concurrent proof takes that much again. The tasks of a batch
+// share Config.MemoryMax, but each holds its witness and [HeldBytes] until all are done.
 //
 // # Caveats
 //

@@ -88,22 +88,22 @@ func New(cfg Config) (*Prover, error) {
 func (p *Prover) wordsFor(primes []uint64, logDegree, cosets int) ([]*word, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	same := len(p.words) == len(primes)
-	for i := 0; same && i < len(primes); i++ {
-		same = p.words[i].m.Value() == primes[i] && p.words[i].logDegree == logDegree &&
-			len(p.words[i].cosets) == cosets
-	}
-	if same {
-		return p.words, nil
-	}
 	words := make([]*word, len(primes))
 	for i, q := range primes {
+		if i < len(p.words) && p.words[i].m.Value() == q && p.words[i].logDegree == logDegree &&
+			len(p.words[i].cosets) == cosets {
+			words[i] = p.words[i]
+			continue
+		}
 		var err error
 		if words[i], err = newWord(p.path, q, logDegree, cosets); err != nil {
 			return nil, err
 		}
 	}
-	p.words = words
+	// The next witness of the same Plan may need a word more.
+	if len(words) > len(p.words) || !slices.Equal(words, p.words[:len(words)]) {
+		p.words = words
+	}
 	return words, nil
 }
 

@@ -1,271 +1,207 @@
 package prover
 
 import (
+	"cmp"
 	"slices"
+	"sync"
+
+	"github.com/cerberus-host/cerberus/fhe/native/kernel"
 )
 
-// evaluator computes the values of sums at one place: on a coset, modulo a word. Vectors that are
-// needed again are kept as long as there is room; the others are made again.
-type evaluator struct {
-	job   *job
-	word  *word
-	coset int
-	// kept are the values of factors and sums, by their place in the terms, uses how often they
-	// will still be asked for, and lent how often they are on loan.
-	kept [][]uint64
-	uses []int32
-	lent []int32
-	room int
-	free [][]uint64
+// rows are the combinations of one group's identities that [job.sums] computes.
+type rows struct {
+	// weights has, for each combination, the coefficient of each identity.
+	weights [][]uint64
+	// words are the first few of the job's: as many as the combinations need.
+	words *chinese
 }
 
-func (j *job) newEvaluator(w *word, coset int) *evaluator {
-	return &evaluator{
-		job: j, word: w, coset: coset, room: j.room,
-		kept: make([][]uint64, len(j.terms.uses)), uses: slices.Clone(j.terms.uses),
-		lent: make([]int32, len(j.terms.uses)),
-	}
+// entry is a part of an identity, with the identity's number, its group and its position there.
+type entry struct {
+	part
+
+	identity, group, at int
 }
 
-func (e *evaluator) vector() []uint64 {
-	if last := len(e.free) - 1; last >= 0 {
-		v := e.free[last]
-		e.free = e.free[:last]
-		return v
-	}
-	return make([]uint64, e.job.degree)
+// summation is the state of one call of [job.sums].
+type summation struct {
+	job    *job
+	groups []rows
+	// entries are in the order of the Plan's steps rather than by group. The identities of one step
+	// share their wires, so that few transformed vectors are alive at a time.
+	entries []entry
+	// residues has the coefficients of the combinations, by group, row and word. Each place adds
+	// its share under the lock of its word.
+	residues [][][][]uint64
+	locks    [wordsMax]sync.Mutex
 }
 
-// loan is a vector that [evaluator.back] takes back.
-type loan struct {
-	v []uint64
-	// kept is where it stays, or -1.
-	kept int
-}
-
-// take returns the values of a factor or a sum.
-func (e *evaluator) take(number int32) (loan, error) {
-	at := e.job.terms.place(number)
-	e.uses[at]--
-	if v := e.kept[at]; v != nil {
-		e.lent[at]++
-		return loan{v, at}, nil
-	}
-	v, err := e.values(number)
-	if err != nil {
-		return loan{}, err
-	}
-	if e.uses[at] > 0 && e.room > 0 {
-		e.kept[at] = v
-		e.lent[at]++
-		e.room--
-		return loan{v, at}, nil
-	}
-	return loan{v, -1}, nil
-}
-
-func (e *evaluator) values(number int32) ([]uint64, error) {
-	if number < 0 {
-		return e.sum(e.job.terms.sums[-number-1])
-	}
-	s, err := e.job.source(number)
-	if err != nil {
-		return nil, err
-	}
-	v := e.vector()
-	e.word.values(v, s, e.coset)
-	return v, nil
-}
-
-// back takes vectors back. One that will not be asked for again may still be on loan: to a product
-// with a sum that has it, too.
-func (e *evaluator) back(loans []loan) {
-	for _, l := range loans {
-		if l.kept < 0 {
-			e.free = append(e.free, l.v)
-			continue
-		}
-		if e.lent[l.kept]--; e.lent[l.kept] == 0 && e.uses[l.kept] <= 0 {
-			e.free = append(e.free, l.v)
-			e.kept[l.kept] = nil
-			e.room++
+// sums computes combinations of identities and calls do with each of them, several at a time: for
+// each of its words the coefficients of the remainder by X^N+1, then those of the quotient.
+func (j *job) sums(groups []rows, do func(group, row int, residues [][]uint64)) error {
+	s := j.newSummation(groups)
+	// Places with more work come first, so that the workers finish together.
+	var places []place
+	for k, w := range j.words {
+		for c := range w.cosets {
+			places = append(places, place{k, c})
 		}
 	}
-}
-
-const (
-	// productsMax is the number of products that are added up at a time, and partsMax that of
-	// vectors: they stay in a core's cache.
-	productsMax, partsMax = 8, 8
-)
-
-// combination is a sum with constants on its way.
-type combination struct {
-	evaluator *evaluator
-	out       []uint64
-	loans     []loan
-	vectors   [][]uint64
-	by        []uint64
-}
-
-func (c *combination) add(l loan, by uint64) {
-	c.loans, c.vectors, c.by = append(c.loans, l), append(c.vectors, l.v), append(c.by, by)
-	if len(c.loans) == partsMax {
-		c.flush()
+	for k := range j.words {
+		places = append(places, place{k, noCoset})
 	}
-}
-
-func (c *combination) flush() {
-	switch {
-	case len(c.loans) == 0:
-		return
-	case c.out == nil && len(c.loans) == 1 && c.by[0] == 1 && c.loans[0].kept < 0:
-		c.out = c.loans[0].v
-		c.loans = c.loans[:0]
-	case c.out == nil:
-		c.out = c.evaluator.vector()
-		c.evaluator.word.Combine(c.out, c.vectors, c.by)
-	default:
-		c.evaluator.word.Combine(c.out, append(c.vectors, c.out), append(c.by, 1))
+	evaluators := make([]evaluator, j.prover.cfg.Cores.Cores())
+	for i := range evaluators {
+		evaluators[i] = evaluator{job: j, free: make(map[int][][]uint64)}
 	}
-	c.evaluator.back(c.loans)
-	c.loans, c.vectors, c.by = c.loans[:0], c.vectors[:0], c.by[:0]
-}
-
-// sum returns the values of a sum in a vector of its own.
-func (e *evaluator) sum(list []summand) ([]uint64, error) {
-	c := combination{evaluator: e}
-	for len(list) > 0 {
-		coef := residue(list[0].coef, e.word.m)
-		if list[0].b == 0 {
-			l, err := e.take(list[0].a)
-			if err != nil {
-				return nil, err
-			}
-			c.add(l, coef)
-			list = list[1:]
-			continue
-		}
-		n := 1
-		for n < min(len(list), productsMax) && list[n].coef == list[0].coef && list[n].b != 0 {
-			n++
-		}
-		v, err := e.products(list[:n])
-		if err != nil {
-			return nil, err
-		}
-		c.add(loan{v, -1}, coef)
-		list = list[n:]
-	}
-	if c.flush(); c.out == nil {
-		c.out = make([]uint64, e.job.degree)
-	}
-	return c.out, nil
-}
-
-// products adds up products of two polynomials, without their coefficients.
-func (e *evaluator) products(list []summand) ([]uint64, error) {
-	var loans [2 * productsMax]loan
-	var a, b [productsMax][]uint64
-	for i, s := range list {
-		for k, number := range [2]int32{s.a, s.b} {
-			l, err := e.take(number)
-			if err != nil {
-				return nil, err
-			}
-			loans[2*i+k] = l
-		}
-		a[i], b[i] = loans[2*i].v, loans[2*i+1].v
-	}
-	out := e.vector()
-	e.word.Dot(out, a[:len(list)], b[:len(list)])
-	e.back(loans[:2*len(list)])
-	return out, nil
-}
-
-// rows returns, for each group, the values of its combinations: weights has the coefficients of
-// each of them.
-func (e *evaluator) rows(weights [][][]uint64) ([][][]uint64, error) {
-	out := make([][][]uint64, len(weights))
-	for g, rows := range weights {
-		out[g] = make([][]uint64, len(rows))
-		for t := range rows {
-			out[g][t] = make([]uint64, e.job.degree)
-		}
-		var some []int
-		for at := range e.job.request.System.Groups[g].Identities {
-			if slices.ContainsFunc(rows, func(row []uint64) bool { return row[at] != 0 }) {
-				some = append(some, at)
-			}
-		}
-		for part := range slices.Chunk(some, partsMax) {
-			if err := e.addRows(out[g], rows, g, part); err != nil {
-				return nil, err
-			}
-		}
-	}
-	return out, nil
-}
-
-// addRows adds a few identities to the combinations of their group.
-func (e *evaluator) addRows(out, rows [][]uint64, group int, some []int) error {
-	ids := e.job.request.System.Groups[group].Identities
-	var loans []loan
-	var vectors [][]uint64
-	for _, at := range some {
-		l, err := e.take(e.job.terms.identities[ids[at]])
-		if err != nil {
-			return err
-		}
-		loans, vectors = append(loans, l), append(vectors, l.v)
-	}
-	vectors = append(vectors, nil)
-	by := make([]uint64, len(vectors))
-	for t := range rows {
-		for i, at := range some {
-			by[i] = e.word.m.Reduce(rows[t][at])
-		}
-		vectors[len(some)], by[len(some)] = out[t], 1
-		e.word.Combine(out[t], vectors, by)
-	}
-	e.back(loans)
-	return nil
-}
-
-// sums computes combinations of identities, whose coefficients weights has for each group, and
-// calls do with each of them, several at a time: for each word the coefficients of what remains
-// when the sum is divided by X^N+1, then those of the quotient.
-func (j *job) sums(
-	words []*word, weights [][][]uint64, do func(group, row int, residues [][]uint64),
-) error {
-	cosets := len(words[0].cosets)
-	values := make([][][][]uint64, len(words)*cosets)
-	err := j.parallel(PhaseDivide, len(values), func(_, i int) error {
-		var err error
-		values[i], err = j.newEvaluator(words[i/cosets], i%cosets).rows(weights)
-		return err
+	err := j.parallel(PhaseDivide, len(places), func(worker, i int) error {
+		return s.evaluate(&evaluators[worker], places[i])
 	})
 	if err != nil {
 		return err
 	}
-	type place struct{ group, row int }
-	var list []place
-	for g := range weights {
-		for t := range weights[g] {
-			list = append(list, place{g, t})
+	var list [][2]int
+	for g := range groups {
+		for row := range groups[g].weights {
+			list = append(list, [2]int{g, row})
 		}
 	}
 	return j.parallel(PhaseDivide, len(list), func(_, i int) error {
-		at, residues := list[i], make([][]uint64, len(words))
-		for k, w := range words {
-			on := make([][]uint64, cosets)
-			for c := range on {
-				on[c] = values[k*cosets+c][at.group][at.row]
-			}
-			residues[k] = w.coefficients(on)
-			w.divide(residues[k], j.shape.Degree)
+		g, row := list[i][0], list[i][1]
+		residues := s.residues[g][row]
+		s.residues[g][row] = nil
+		for k := range residues {
+			j.words[k].divide(residues[k], j.shape.Degree)
 		}
-		do(at.group, at.row, residues)
+		do(g, row, residues)
 		return nil
 	})
+}
+
+func (j *job) newSummation(groups []rows) *summation {
+	s := &summation{job: j, groups: groups, residues: make([][][][]uint64, len(groups))}
+	for g, r := range groups {
+		for range r.weights {
+			residues := make([][]uint64, len(r.words.words))
+			for k, w := range r.words.words {
+				residues[k] = make([]uint64, len(w.cosets)*j.degree)
+			}
+			s.residues[g] = append(s.residues[g], residues)
+		}
+		for at, id := range j.request.System.Groups[g].Identities {
+			if !slices.ContainsFunc(r.weights, func(row []uint64) bool { return row[at] != 0 }) {
+				continue
+			}
+			for _, p := range j.terms.identities[id] {
+				s.entries = append(s.entries, entry{p, id, g, at})
+			}
+		}
+	}
+	slices.SortStableFunc(s.entries, func(a, b entry) int {
+		return cmp.Compare(a.identity, b.identity)
+	})
+	return s
+}
+
+// cosets returns the number of cosets that determine a product of so many factors.
+func (j *job) cosets(factors int) int {
+	return (factors*j.shape.Degree + j.degree - 1) / j.degree
+}
+
+// needs reports whether a part of an identity is evaluated at a place.
+func (s *summation) needs(x entry, p place) bool {
+	switch {
+	case p.word >= len(s.groups[x.group].words.words):
+		return false
+	case x.factors == 1:
+		return p.coset == noCoset
+	default:
+		return p.coset != noCoset && p.coset < s.job.cosets(x.factors)
+	}
+}
+
+// partial accumulates the combinations of a group at one place, over the parts with one number of
+// factors.
+type partial struct {
+	// values has a vector for each combination, from the first flush on.
+	values [][]uint64
+	// loans are the parts that have not been added yet, and at their positions in the group.
+	loans []loan
+	at    []int
+}
+
+// evaluate adds the share of one place to the residues.
+func (s *summation) evaluate(e *evaluator, p place) error {
+	list := slices.DeleteFunc(slices.Clone(s.entries), func(x entry) bool { return !s.needs(x, p) })
+	e.moveTo(s.job.words[p.word], p.coset, list)
+	last := make([][factorsMax + 1]int, len(s.groups))
+	for i, x := range list {
+		last[x.group][x.factors] = i
+	}
+	partials := make([][factorsMax + 1]partial, len(s.groups))
+	for i, x := range list {
+		l, err := e.take(x.sum)
+		if err != nil {
+			return err
+		}
+		sum, done := &partials[x.group][x.factors], i == last[x.group][x.factors]
+		sum.loans, sum.at = append(sum.loans, l), append(sum.at, x.at)
+		if done || len(sum.loans) == partsMax {
+			sum.flush(e, s.groups[x.group].weights)
+		}
+		if !done {
+			continue
+		}
+		for row, v := range sum.values {
+			s.add(s.residues[x.group][row][p.word], v, p, x.factors)
+			e.release(v)
+		}
+	}
+	return nil
+}
+
+// stripe is the number of residues of each vector that all combinations read before they go on, so
+// that only the first of them misses the cache.
+const stripe = kernel.ShortMin
+
+// flush adds the waiting parts to the combinations.
+func (p *partial) flush(e *evaluator, weights [][]uint64) {
+	n, first := len(p.loans), p.values == nil
+	by, terms := make([][]uint64, len(weights)), n+1
+	for row := range weights {
+		for _, at := range p.at {
+			by[row] = append(by[row], e.word.m.Reduce(weights[row][at]))
+		}
+		if by[row] = append(by[row], 1); first {
+			p.values, terms = append(p.values, e.vector(e.job.degree)), n
+		}
+	}
+	vectors := make([][]uint64, n+1)
+	for from := 0; from < e.job.degree; from += stripe {
+		for i, l := range p.loans {
+			vectors[i] = l.v[from:][:stripe]
+		}
+		for row, v := range p.values {
+			vectors[n] = v[from:][:stripe]
+			e.word.Combine(vectors[n], vectors[:terms], by[row][:terms])
+		}
+	}
+	e.back(p.loans...)
+	p.loans, p.at = p.loans[:0], p.at[:0]
+}
+
+// add adds to the coefficients of a combination the share of its values at one place, which are
+// overwritten. The values are those of its parts with so many factors.
+func (s *summation) add(coeffs, values []uint64, p place, factors int) {
+	w := s.job.words[p.word]
+	if p.coset != noCoset {
+		w.inverse(values, p.coset)
+	}
+	s.locks[p.word].Lock()
+	defer s.locks[p.word].Unlock()
+	if p.coset == noCoset {
+		w.Add(coeffs[:len(values)], coeffs[:len(values)], values)
+		return
+	}
+	w.interpolate(coeffs, values, p.coset, s.job.cosets(factors))
 }

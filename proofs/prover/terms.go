@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/cerberus-host/cerberus/fhe/rns"
 	"github.com/cerberus-host/cerberus/proofs/identity"
 )
 
@@ -67,11 +66,18 @@ type terms struct {
 	system  *identity.System
 	factors []factorKey
 	// sums are in the order in which they can be computed; the summands in that of their
-	// coefficients. identities tells which of them each identity is.
-	sums       [][]summand
-	identities []int32
-	// uses counts how often a factor occurs, and then each sum.
-	uses []int32
+	// coefficients. degrees has the largest number of factors in a product of each.
+	sums    [][]summand
+	degrees []int
+	// identities are the parts that each identity is the sum of.
+	identities [][]part
+}
+
+// part is the summands of an identity whose longest products have the same number of factors. Each
+// part is evaluated only on as many cosets as it needs.
+type part struct {
+	sum     int32
+	factors int
 }
 
 func newTerms(s *identity.System) (*terms, error) {
@@ -94,9 +100,8 @@ func newTerms(s *identity.System) (*terms, error) {
 				list[i].product[k] = numbers[key]
 			}
 		}
-		out.identities = append(out.identities, out.sum(list, known))
+		out.identities = append(out.identities, out.parts(out.summands(list, known)))
 	}
-	out.count()
 	return out, nil
 }
 
@@ -112,6 +117,51 @@ func (t *terms) sum(list []monomial, known map[string]int32) int32 {
 	if at, ok := known[string(name)]; ok {
 		return at
 	}
+	at := t.add(t.summands(list, known))
+	known[string(name)] = at
+	return at
+}
+
+// add appends a sum and returns its number.
+func (t *terms) add(sum []summand) int32 {
+	degree := 0
+	for _, s := range sum {
+		degree = max(degree, t.degree(s))
+	}
+	t.sums, t.degrees = append(t.sums, sum), append(t.degrees, degree)
+	return -int32(len(t.sums))
+}
+
+// degree returns the largest number of factors in a product of a summand, multiplied out.
+func (t *terms) degree(s summand) int {
+	degree := 0
+	for _, number := range [2]int32{s.a, s.b} {
+		if number > 0 {
+			degree++
+		} else if number < 0 {
+			degree += t.degrees[-number-1]
+		}
+	}
+	return degree
+}
+
+// parts splits the summands of an identity by their degree.
+func (t *terms) parts(sum []summand) []part {
+	var byDegree [factorsMax + 1][]summand
+	for _, s := range sum {
+		byDegree[t.degree(s)] = append(byDegree[t.degree(s)], s)
+	}
+	var out []part
+	for degree, list := range byDegree {
+		if list != nil {
+			out = append(out, part{t.add(list), degree})
+		}
+	}
+	return out
+}
+
+// summands factors out what the monomials of a sum have in common.
+func (t *terms) summands(list []monomial, known map[string]int32) []summand {
 	var out []summand
 	var common []int32
 	rests := make(map[int32][]monomial)
@@ -145,10 +195,7 @@ func (t *terms) sum(list []monomial, known map[string]int32) int32 {
 		out = append(out, summand{coef, f, t.sum(rest, known)})
 	}
 	slices.SortStableFunc(out, func(a, b summand) int { return cmp.Compare(a.coef, b.coef) })
-	t.sums = append(t.sums, out)
-	at := -int32(len(t.sums))
-	known[string(name)] = at
-	return at
+	return out
 }
 
 // common returns which factor of a product others are looked for with, or -1: a constant, because
@@ -170,7 +217,7 @@ func (t *terms) common(p *product) int {
 	return 0
 }
 
-// place returns where a polynomial stands in uses.
+// place returns the index of a polynomial in a list of all factors, followed by all sums.
 func (t *terms) place(number int32) int {
 	if number > 0 {
 		return int(number - 1)
@@ -178,54 +225,15 @@ func (t *terms) place(number int32) int {
 	return len(t.factors) - int(number+1)
 }
 
-func (t *terms) count() {
-	t.uses = make([]int32, len(t.factors)+len(t.sums))
-	for _, sum := range t.sums {
-		for _, s := range sum {
-			t.uses[t.place(s.a)]++
-			if s.b != 0 {
-				t.uses[t.place(s.b)]++
-			}
+// count adds one use of a factor or a sum to uses. The first use of a sum also counts its operands.
+func (t *terms) count(uses []int32, number int32) {
+	at := t.place(number)
+	if uses[at]++; number > 0 || uses[at] > 1 {
+		return
+	}
+	for _, s := range t.sums[-number-1] {
+		if t.count(uses, s.a); s.b != 0 {
+			t.count(uses, s.b)
 		}
 	}
-	for _, sum := range t.identities {
-		t.uses[t.place(sum)]++
-	}
-}
-
-// factor returns the coefficients of a factor: turned, scaled. They may be shared.
-func (j *job) factor(k factorKey) ([]int64, error) {
-	f := k.factor
-	w, err := j.coeffs(f.Poly)
-	if err != nil {
-		return nil, err
-	}
-	if f.Galois != 1 {
-		turned := make([]int64, len(w))
-		identity.Rotate(turned, w, f.Galois)
-		w = turned
-	}
-	if f.Scale != 1 {
-		m, err := rns.NewModulus(j.request.System.Prime(k.prime))
-		if err != nil {
-			return nil, fmt.Errorf("prime: %w", err)
-		}
-		w = scaleLift(w, f.Scale, m)
-	}
-	return w, nil
-}
-
-// scaleLift is identity.ScaleLift with a fixed factor's companion.
-func scaleLift(w []int64, by uint64, m rns.Modulus) []int64 {
-	q := m.Value()
-	companion := m.Shoup(by)
-	out := make([]int64, len(w))
-	for i, c := range w {
-		r := uint64(c) + q&uint64(c>>63) // publics are below their prime
-		if r >= q {                      // of another prime
-			r = residue(c, m)
-		}
-		out[i] = identity.Lift(m.MulShoup(r, by, companion), q)
-	}
-	return out
 }

@@ -220,7 +220,9 @@ func multiply(a, b poly) poly {
 	x := new(big.Int)
 	for i := range a {
 		for j := range b {
-			out[i+j].Add(out[i+j], x.Mul(a[i], b[j]))
+			if b[j].Sign() != 0 {
+				out[i+j].Add(out[i+j], x.Mul(a[i], b[j]))
+			}
 		}
 	}
 	return out

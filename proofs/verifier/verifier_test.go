@@ -11,6 +11,8 @@ import (
 	"github.com/consensys/gnark-crypto/ecc/bn254"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/fhe/fhetest"
 	"github.com/cerberus-host/cerberus/proofs/identity"
 	"github.com/cerberus-host/cerberus/proofs/opening"
 	"github.com/cerberus-host/cerberus/proofs/prooftest"
@@ -43,15 +45,40 @@ func TestReference(t *testing.T) {
 				compiled = prooftest.Random(t, params, 3)
 			}
 			s := stage(t, compiled, setup, identity.Options{CommittedKeys: each.keys}, 1)
-			proof := s.proveFast(t)
-			if err := s.verify(proof); err != nil {
-				t.Error(err)
-			}
-			if !bytes.Equal(s.prove(t, forgery{}), proof) {
-				t.Error("the reference proof differs")
-			}
+			s.matchReference(t)
 		})
 	}
+}
+
+// TestReferenceShortTransforms is TestReference on the smallest ring in which constants in X^gap get
+// short transforms. The last constant has one coefficient off its gap.
+func TestReferenceShortTransforms(t *testing.T) {
+	p := prooftest.Params(t, 11, 2, 1)
+	b := fhetest.NewPlanBuilder(p, abi.PackSlots)
+	x := b.Input(p.MaxLevel(), fhetest.HalfBits(p))
+	times := func(gap int, strays ...int) fhe.Reg {
+		at := prooftest.Sparse(t, b, x, gap, strays...)
+		return b.Do(fhe.Step{Op: fhe.StepMulConst, A: x, Const: at})
+	}
+	sum := b.Binary(fhe.StepAdd, times(64), times(256, 2))
+	b.Output(b.Unary(fhe.StepRescale, b.Binary(fhe.StepAdd, sum, times(256, p.N()-1))))
+	stage(t, b.Compiled(), prooftest.Clear(t, 256), identity.Options{}, 1).matchReference(t)
+}
+
+// matchReference checks that the reference proof verifies, and that the fast prover makes the same
+// one on every kernel path.
+func (s *scene) matchReference(t *testing.T) {
+	t.Helper()
+	want := s.prove(t, forgery{})
+	if err := s.verify(want); err != nil {
+		t.Error(err)
+	}
+	prooftest.EachPath(t, func(t *testing.T) {
+		t.Helper()
+		if !bytes.Equal(s.proveFast(t), want) {
+			t.Error("the reference proof differs")
+		}
+	})
 }
 
 // TestGroth16: the same with the opening that is the default. A setup counts for itself only.
