@@ -4,6 +4,7 @@
 // [New] creates a [Yardstick] with its own keys and operands; each method runs one operation into
 // preallocated memory.
 //
-// The operands are synthetic and the results are discarded, so the package is not a test oracle;
-// the tests of package fhe/lattigo compare bytes. Only benchmarks import it.
+// The operands encrypt zeros unless [Yardstick.SetOperands] replaces them, and [Yardstick.Result]
+// lets a benchmark check the work that it timed. The package is not a test oracle; the tests of
+// package fhe/lattigo compare bytes. Only benchmarks import it.
 package yardstick

@@ -13,8 +13,11 @@ import (
 // and for a rotation by one, and memory for results. It is not safe for concurrent use.
 type Yardstick struct {
 	evaluator      *ckks.Evaluator
-	x, y           *rlwe.Ciphertext
+	secret         *rlwe.SecretKey
+	x, y, product  *rlwe.Ciphertext
 	out, shortened *rlwe.Ciphertext
+	// last is the result of the latest operation.
+	last *rlwe.Ciphertext
 }
 
 // New makes keys and operands. The randomness is Lattigo's own.
@@ -33,20 +36,59 @@ func New(p *fhe.Params) (*Yardstick, error) {
 	level := params.MaxLevel()
 	s := &Yardstick{
 		evaluator: ckks.NewEvaluator(params, keys),
+		secret:    secret,
 		out:       ckks.NewCiphertext(params, 1, level),
 		shortened: ckks.NewCiphertext(params, 1, level-1),
 	}
-	encryptor := rlwe.NewEncryptor(params, secret)
-	for _, ct := range []**rlwe.Ciphertext{&s.x, &s.y} {
-		if *ct, err = encryptor.EncryptNew(ckks.NewPlaintext(params, level)); err != nil {
-			return nil, fmt.Errorf("encrypt with Lattigo: %w", err)
-		}
+	s.last = s.out
+	zeros := make([]float64, p.Slots())
+	if err := s.SetOperands(zeros, zeros); err != nil {
+		return nil, err
 	}
 	return s, nil
 }
 
+// SetOperands encrypts two vectors of slots as the operands of the following operations.
+func (s *Yardstick) SetOperands(x, y []float64) (err error) {
+	if s.x, err = s.encrypt(x); err != nil {
+		return err
+	}
+	if s.y, err = s.encrypt(y); err != nil {
+		return err
+	}
+	if s.product, err = s.evaluator.MulRelinNew(s.x, s.y); err != nil {
+		return fmt.Errorf("multiply with Lattigo: %w", err)
+	}
+	return nil
+}
+
+func (s *Yardstick) encrypt(values []float64) (*rlwe.Ciphertext, error) {
+	params := *s.evaluator.GetParameters()
+	plaintext := ckks.NewPlaintext(params, params.MaxLevel())
+	if err := s.evaluator.Encode(values, plaintext); err != nil {
+		return nil, fmt.Errorf("encode with Lattigo: %w", err)
+	}
+	ct, err := rlwe.NewEncryptor(params, s.secret).EncryptNew(plaintext)
+	if err != nil {
+		return nil, fmt.Errorf("encrypt with Lattigo: %w", err)
+	}
+	return ct, nil
+}
+
+// Result decrypts the result of the latest operation.
+func (s *Yardstick) Result() ([]float64, error) {
+	params := *s.evaluator.GetParameters()
+	values := make([]float64, params.MaxSlots())
+	plaintext := rlwe.NewDecryptor(params, s.secret).DecryptNew(s.last)
+	if err := s.evaluator.Decode(plaintext, values); err != nil {
+		return nil, fmt.Errorf("decode with Lattigo: %w", err)
+	}
+	return values, nil
+}
+
 // MulRelin multiplies the two ciphertexts and relinearises.
 func (s *Yardstick) MulRelin() error {
+	s.last = s.out
 	if err := s.evaluator.MulRelin(s.x, s.y, s.out); err != nil {
 		return fmt.Errorf("multiply with Lattigo: %w", err)
 	}
@@ -55,15 +97,17 @@ func (s *Yardstick) MulRelin() error {
 
 // Rotate rotates a ciphertext by one slot.
 func (s *Yardstick) Rotate() error {
+	s.last = s.out
 	if err := s.evaluator.Rotate(s.x, 1, s.out); err != nil {
 		return fmt.Errorf("rotate with Lattigo: %w", err)
 	}
 	return nil
 }
 
-// Rescale divides a ciphertext by the last prime.
+// Rescale divides the product of the operands by the last prime.
 func (s *Yardstick) Rescale() error {
-	if err := s.evaluator.Rescale(s.x, s.shortened); err != nil {
+	s.last = s.shortened
+	if err := s.evaluator.Rescale(s.product, s.shortened); err != nil {
 		return fmt.Errorf("rescale with Lattigo: %w", err)
 	}
 	return nil
