@@ -226,10 +226,10 @@ $(PYTHON_TOOLS)/installed: .ci/python-tools.txt
 
 .PHONY: check-python
 check-python: $(PYTHON_TOOLS)/installed ## Lint all Python, and check the package's types (installs ruff and mypy)
-	$(PYTHON_TOOLS)/bin/ruff format --no-cache --diff --quiet python test/mcp
+	$(PYTHON_TOOLS)/bin/ruff format --no-cache --diff --quiet python test/mcp $(PEERS)
 	$(PYTHON_TOOLS)/bin/ruff check --no-cache .
 	$(PYTHON_TOOLS)/bin/mypy --config-file python/pyproject.toml --cache-dir bin/mypy-cache \
-		python/cerberus python/cerberus_host test/mcp
+		python/cerberus python/cerberus_host test/mcp $(PEERS)
 
 # What passes here is recorded beside the generated code, by digest. So `make check` notices every
 # schema that did not pass, without the minutes that it takes to build buf.
@@ -308,6 +308,26 @@ gpu-check: ## Build bin/gpu-check, whose program run checks and measures a machi
 .PHONY: bench
 bench: build ## Measure and write docs/benchmarks
 	bin/cerberus bench --large --record docs/benchmarks
+
+PEERS     := cmd/internal/bench/peers
+PEERS_ENV := bin/peers-env
+
+# No version of Python loads both wheels on every supported system, so each has its own environment.
+$(PEERS_ENV)/openfhe/installed: PEER_PYTHON := 3.10
+$(PEERS_ENV)/seal/installed: PEER_PYTHON := 3.12
+$(PEERS_ENV)/%/installed: $(PEERS)/%.txt
+	rm -rf $(@D)
+	if command -v micromamba >/dev/null; then
+		micromamba create -y -q -p $(CURDIR)/$(@D) -c conda-forge python=$(PEER_PYTHON) pip
+	else
+		python$(PEER_PYTHON) -m venv $(@D)
+	fi
+	$(@D)/bin/python -m pip install --quiet --no-compile --only-binary :all: -r $<
+	touch $@
+
+.PHONY: bench-peers
+bench-peers: $(PEERS_ENV)/openfhe/installed $(PEERS_ENV)/seal/installed ## Compare with OpenFHE, SEAL and Lattigo; write docs/benchmarks/peers.* (needs micromamba, or Python 3.10 and 3.12)
+	go run ./$(PEERS) -environments $(PEERS_ENV) -record docs/benchmarks
 
 # bench-fhe, bench-proofs and so on measure one area and write nothing.
 bench-%: build

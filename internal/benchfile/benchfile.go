@@ -33,6 +33,9 @@ type Libraries = Table[Library]
 // Imports is what one area measured of trained models, an [Import] for each.
 type Imports = Table[Import]
 
+// Peers compares FHE libraries, with a [Peer] for each library, operation and ring.
+type Peers = Table[Peer]
+
 // Table is what one area measured. Its JSON form is that of docs/benchmarks.
 type Table[R Kind] struct {
 	// Area is one word, unique among the files.
@@ -52,7 +55,7 @@ type Table[R Kind] struct {
 
 // Kind is a kind of rows.
 type Kind interface {
-	Row | Operation | Saving | Library | Import
+	Row | Operation | Saving | Library | Import | Peer
 	fmt.Stringer
 	// name is unique in a table, cells are what people see of the row.
 	name() string
@@ -120,6 +123,8 @@ func (f *Table[R]) Add(r R) {
 	case *Library:
 		*r = r.rounded()
 	case *Import:
+		*r = r.rounded()
+	case *Peer:
 		*r = r.rounded()
 	}
 	f.Rows = append(f.Rows, r)

@@ -5,6 +5,8 @@
 // [Run] prints a table or JSON, and writes the result files in docs/benchmarks. Where possible, it
 // measures a baseline in the same run. It needs built Brains (`make build`).
 //
+// [MeasurePeers] compares the engine with OpenFHE, SEAL and Lattigo for `make bench-peers`.
+//
 // # Caveats
 //
 // Durations are wall-clock times; on a busy machine, read the minima and the CPU times. Client and

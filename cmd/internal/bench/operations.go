@@ -63,8 +63,13 @@ var ErrBusy = errors.New("the machine is too busy to benchmark; stop other proce
 // plan is a Plan that does the operation count times. All of them add the same number of results up
 // and multiply and rotate the sum, so that they need the same keys.
 func (o operation) plan(p *fhe.Params, count int) *known.PlanBuilder {
+	return o.planAt(p, count, known.HalfBits(p))
+}
+
+// planAt is plan with operands at the scale 2^scaleBits.
+func (o operation) planAt(p *fhe.Params, count, scaleBits int) *known.PlanBuilder {
 	b, half := known.NewPlanBuilder(p, abi.PackSlots), known.HalfBits(p)
-	x, y := o.prepare(b, b.Input(p.MaxLevel(), half), b.Input(p.MaxLevel(), half))
+	x, y := o.prepare(b, b.Input(p.MaxLevel(), scaleBits), b.Input(p.MaxLevel(), scaleBits))
 	results := make([]fhe.Reg, count)
 	for i := range results {
 		results[i] = o.do(b, x, y)

@@ -1,0 +1,51 @@
+package main
+
+import (
+	"encoding/json"
+	"errors"
+	"os"
+	"testing"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/bench"
+	"github.com/cerberus-host/cerberus/internal/benchfile"
+	"github.com/cerberus-host/cerberus/internal/goldentest"
+)
+
+const recorded = "../../../../docs/benchmarks/peers"
+
+func TestPageAndChartShowTheRecord(t *testing.T) {
+	data, err := os.ReadFile(recorded + ".json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var f benchfile.Peers
+	if err := errors.Join(json.Unmarshal(data, &f), f.Check(), checkTimes(&f)); err != nil {
+		t.Fatal(err)
+	}
+	old, err := os.ReadFile(recorded + ".md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	page, err := fillPage(string(old), &f)
+	if err != nil {
+		t.Fatal(err)
+	}
+	goldentest.Equal(t, recorded+".md", page, "")
+	goldentest.Equal(t, recorded+".svg", chart(&f), "")
+
+	if _, err := fillPage("<!-- times -->\n", &f); !errors.Is(err, errMarker) {
+		t.Errorf("a page without markers: error %v", err)
+	}
+}
+
+func TestImpossibleTimesAreRejected(t *testing.T) {
+	for _, row := range []benchfile.Peer{
+		{Trial: benchfile.Trial{NS: -1}},
+		{Trial: benchfile.Trial{NS: 9}, Limit: &benchfile.Limit{CoreNS: 10}},
+	} {
+		err := checkTimes(&benchfile.Peers{Rows: []benchfile.Peer{row}})
+		if !errors.Is(err, bench.ErrBusy) {
+			t.Errorf("%v: error %v", row, err)
+		}
+	}
+}
