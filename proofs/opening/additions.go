@@ -8,7 +8,7 @@ import (
 const (
 	// additionsMax is the number of additions that share an inversion. Their intermediate values stay
 	// in a core's second-level cache.
-	additionsMax = 1024
+	additionsMax = 2048
 	// sumsSpare is how many sums beyond those of its pairs an arithmetic may overwrite, and
 	// pairsSpare how many pairs beyond its own it may overwrite or read.
 	sumsSpare, pairsSpare = 8, 24

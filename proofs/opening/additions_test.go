@@ -69,7 +69,7 @@ func edgePoints(r *rand.Rand) (points []bn254.G1Affine) {
 		{3: 1 << 40},
 		fp.One(),
 	} {
-		narrow := *new(fp.Element).Div(&x, new(fp.NewElement(1 << (261 - 256))))
+		narrow := *new(fp.Element).Div(&x, new(fp.NewElement(1<<(261-256))))
 		edges = append(edges, x, narrow, *new(fp.Element).Neg(&x), *new(fp.Element).Neg(&narrow))
 	}
 	for _, x := range edges {

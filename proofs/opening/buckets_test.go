@@ -130,11 +130,11 @@ func TestRepeatedAndOppositePoints(t *testing.T) {
 // TestCommitOnEveryPath covers every width, and vectors that are shorter than the basis.
 func TestCommitOnEveryPath(t *testing.T) {
 	points := distinctPoints(40)
-	multiples := multiplesOf(points, windows, windowBits)
+	table := tableOf(points)
 	forEachArithmetic(t, func(t *testing.T, newArithmetic constructor) {
 		t.Helper()
 		r := rand.New(rand.NewPCG(5, 6))
-		b := basisWith(points, func() arithmetic { return newArithmetic(multiples) })
+		b := basisWith(points, func() arithmetic { return newArithmetic(table) })
 		for width := range commitBits + 1 {
 			w, largest := make([]int64, len(points)-width%3), int64(1)<<width-1
 			for i := range w {

@@ -25,15 +25,15 @@ func TestDigits(t *testing.T) {
 	}
 	for _, want := range values {
 		var got int64
-		count, digitMax := windowsFor(bits.Len64(magnitude(want)))
-		for window := range count {
+		form := digitFormOf(bits.Len64(magnitude(want)))
+		for window := range form.count {
 			var digits [1]int16
-			smallDigits(digits[:], []int64{want}, window, count)
+			form.digits(digits[:], []int64{want}, window)
 			d := int(digits[0])
-			if window >= windows || max(d, -d) > digitMax || digitMax > 1<<digitBitsMax {
-				t.Fatalf("%d: window %d, digit %d of at most %d", want, window, d, digitMax)
+			if window >= windows || max(d, -d) > form.digitMax || form.digitMax > 1<<digitBitsMax {
+				t.Fatalf("%d: window %d, digit %d of at most %d", want, window, d, form.digitMax)
 			}
-			got += int64(d) << (windowBits * window)
+			got += int64(d) << (form.bits * window)
 		}
 		if got != want {
 			t.Errorf("got %d instead of %d", got, want)

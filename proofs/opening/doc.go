@@ -22,6 +22,19 @@
 //	proof, err := setup.Open(ctx, elements, y, s)
 //	err = setup.Verifier().Verify(c, y, s, proof)
 //
+// # Computing commitments
+//
+// A commitment cuts its coefficients into signed digits of 12 or 13 bits. A table has the basis
+// times every digit's weight (576 bytes per element at most), so all digits share one set of
+// buckets (commit.go). Points are paired as they arrive in a bucket, without sorting, and added in
+// affine form, in batches that share one inversion (buckets.go). A block of 8,192 coefficients of
+// 47 bits takes 35,000 additions.
+//
+// The additions use AVX-512 IFMA, AVX2 or gnark-crypto's field arithmetic, whichever the processor
+// has; GODEBUG=cpu.avx512f=off and cpu.avx2=off mask the first two. All give the same points. A
+// batch with equal or opposite operands falls back to Jacobian additions. Verification never uses
+// the AVX2 kernels. The time of a commitment depends on the vector.
+//
 // # Trust
 //
 // Anyone who knows the secrets of a setup can open any commitment to any value. A development setup
