@@ -123,7 +123,9 @@ func (l *nativeLibrary) enterPath(
 }
 
 // check decrypts the first output of [operation.plan], which is a rotated sum of results.
-func (l *nativeLibrary) check(op operation, out fhe.PlanOutput, ct fhe.Ciphertext) (float64, error) {
+func (l *nativeLibrary) check(
+	op operation, out fhe.PlanOutput, ct fhe.Ciphertext,
+) (float64, error) {
 	got, err := lattigo.DecryptVector(l.secret, out, ct)
 	if err != nil {
 		return 0, err
