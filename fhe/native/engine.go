@@ -93,6 +93,8 @@ type loadedKeys struct {
 // key switch works on one prime after the other. Primes of higher levels than the key's have none.
 type loadedKey struct {
 	rows [][2][][]uint64
+	// pairs has, for each prime and digit, the memory of both limbs, for prefetching.
+	pairs [][][]uint64
 }
 
 // Missing implements [fhe.LoadedKeys].
@@ -141,6 +143,7 @@ func keyWords(p *fhe.Params, level int) int {
 func newLoadedKey(p *fhe.Params, level int) *loadedKey {
 	backing, digits, n := make([]uint64, keyWords(p, level)), p.Digits(level), p.N()
 	k := &loadedKey{rows: make([][2][][]uint64, p.QCount()+p.PCount())}
+	k.pairs = make([][][]uint64, len(k.rows))
 	for i := range k.rows {
 		if i > level && i < p.QCount() {
 			continue
@@ -149,6 +152,7 @@ func newLoadedKey(p *fhe.Params, level int) *loadedKey {
 			k.rows[i][c] = make([][]uint64, digits)
 		}
 		for d := range digits {
+			k.pairs[i] = append(k.pairs[i], backing[:2*(n+limbPadding)])
 			for c := range k.rows[i] {
 				k.rows[i][c][d] = backing[:n:n]
 				backing = backing[n+limbPadding:]

@@ -91,11 +91,12 @@ func (s *split) work(f *frame, b *bench, digit int) {
 	}
 }
 
-// digit sets dst to a digit modulo a prime outside it, in coefficient form.
-func (s *lifted) digit(f *frame, b *bench, dst []uint64, digit, prime int) {
+// digit sets dst to a digit modulo a prime outside it, transformed and lazy. Meanwhile it may
+// prefetch next.
+func (s *lifted) digit(f *frame, b *bench, dst []uint64, digit, prime int, next []uint64) {
 	lo, hi := f.tables.params.DigitRange(digit, s.level)
 	y := f.gather(b.right[:0], s.y[lo:hi])
-	f.tables.digits[hi-1].apply(f.tables, prime, dst, y, f.limbs[s.v[digit]])
+	f.tables.digits[hi-1].forward(f.tables, prime, dst, y, f.limbs[s.v[digit]], next)
 }
 
 // target returns the prime that unit i of a stage over the primes of a level and all special ones
@@ -139,8 +140,7 @@ func (s *spread) work(f *frame, b *bench, unit int) {
 		return // that limb is the polynomial's own
 	}
 	out := f.limbs[s.digits[digit][place]]
-	s.from.digit(f, b, out, digit, prime)
-	f.prime(prime).ForwardLazy(out, out)
+	s.from.digit(f, b, out, digit, prime, nil)
 }
 
 // switchPolynomials is about how many polynomials, with the special primes, a key switch takes.
@@ -209,8 +209,7 @@ func (s *gadget) operands(f *frame, b *bench, prime, place int) [][]uint64 {
 			continue
 		}
 		digits[d] = b.scratch[d]
-		s.from.digit(f, b, digits[d], d, prime)
-		f.prime(prime).ForwardLazy(digits[d], digits[d])
+		s.from.digit(f, b, digits[d], d, prime, f.keys.keys[s.galois].pairs[prime][d])
 	}
 	return digits
 }
@@ -258,8 +257,7 @@ func (s *quotient) work(f *frame, b *bench, unit int) {
 	c, i := unit%len(s.acc), unit/len(s.acc)
 	p, acc, rest := f.prime(i), f.limbs[s.acc[c][i]], b.scratch[0]
 	y := f.gather(b.right[:0], s.acc[c][s.level+1:])
-	f.tables.special.apply(f.tables, i, rest, y, f.limbs[s.v[c]])
-	p.ForwardLazy(rest, rest)
+	f.tables.special.forward(f.tables, i, rest, y, f.limbs[s.v[c]], acc)
 	to := f.limbs[s.out[c][i]]
 	out := to
 	if s.galois != fhe.RelinElement {

@@ -174,11 +174,14 @@ func (r *ring) several(count int) [][]uint64 {
 // just before is in the cache, other values may be, keys and constants are not.
 func (r *Rates) call(c ratedCall) (func(), error) {
 	p, v, hot, out := r.primes[0], &r.values, r.hot[0], r.out
+	from := r.primes[1].Modulus().Value()
 	switch c.Op {
 	case kernel.OpForward:
 		return func() { p.Forward(out, v.next()) }, nil
 	case kernel.OpForwardLazy:
 		return func() { p.ForwardLazy(out, hot) }, nil
+	case kernel.OpForwardCentred:
+		return func() { p.ForwardCentred(out, v.next(), from, from/2, nil) }, nil
 	case kernel.OpInverse:
 		return func() { p.Inverse(out, v.next()) }, nil
 	case kernel.OpAdd:
@@ -192,7 +195,6 @@ func (r *Rates) call(c ratedCall) (func(), error) {
 	case kernel.OpSubScaleAdd:
 		return func() { p.SubScaleAdd(v.next(), v.next(), hot, 1, v.next()) }, nil
 	case kernel.OpCentre:
-		from := r.primes[1].Modulus().Value()
 		return func() { p.Centre(out, v.next(), from, from/2) }, nil
 	case kernel.OpPermute:
 		return func() { r.turn.Apply(v.next(), hot) }, nil

@@ -62,8 +62,7 @@ func (s *rounding) work(f *frame, b *bench, unit int) {
 	in, out, last := f.limbs[s.in[c][i]], f.limbs[s.out[c][i]], f.limbs[s.last[c]]
 	rest := b.scratch[0]
 	if s.transformed {
-		p.Centre(rest, last, e.from, e.edge)
-		p.ForwardLazy(rest, rest)
+		p.ForwardCentred(rest, last, e.from, e.edge, in)
 		p.SubScale(out, in, rest, by)
 		return
 	}

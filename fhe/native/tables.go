@@ -159,3 +159,14 @@ func (e *extension) apply(t *tables, prime int, dst []uint64, y [][]uint64, v []
 	}
 	e.to[prime].Apply(dst, y, v)
 }
+
+// forward sets dst to the transform of the integers modulo a prime, in lazy residues. Meanwhile it
+// may prefetch next.
+func (e *extension) forward(t *tables, prime int, dst []uint64, y [][]uint64, v, next []uint64) {
+	if e.basis == nil {
+		t.primes[prime].ForwardCentred(dst, y[0], e.from, e.edge, next)
+		return
+	}
+	e.to[prime].Apply(dst, y, v)
+	t.primes[prime].ForwardBefore(dst, dst, next)
+}

@@ -45,7 +45,10 @@ func newMock(plan *loadedPlan, tally kernel.Tally) *frame {
 	p, l := plan.plan.Params, plan.layout
 	limb, spare := make([]uint64, p.N()), make([]uint64, p.N())
 	digits := slices.Repeat([][]uint64{limb}, p.Digits(p.MaxLevel()))
-	key := &loadedKey{rows: slices.Repeat([][2][][]uint64{{digits, digits}}, len(plan.tables.primes))}
+	key := &loadedKey{
+		rows:  slices.Repeat([][2][][]uint64{{digits, digits}}, len(plan.tables.primes)),
+		pairs: slices.Repeat([][][]uint64{digits}, len(plan.tables.primes)),
+	}
 	f := &frame{
 		plan: plan, tables: plan.tables, keys: &loadedKeys{keys: map[uint64]*loadedKey{}},
 		limbs:   slices.Repeat([][]uint64{limb}, int(l.own)+len(l.holders)),

@@ -16,8 +16,10 @@ type Automorphism struct {
 	blocks []uint32
 	// orders lists, for each order, the position in the source's block.
 	orders [8][8]uint64
-	// vector is set if whole blocks are permuted at once, which path IFMA does.
-	vector bool
+	// halves is orders for registers of four words: the 32-bit lanes within half a block.
+	halves [8][16]uint32
+	// path is the fastest one that may be taken.
+	path Path
 	// tally, if not nil, counts in place of permuting.
 	tally Tally
 }
@@ -28,7 +30,10 @@ func NewAutomorphism(logN int, g uint64) (*Automorphism, error) {
 		return nil, fmt.Errorf("%w: Galois element %d, ring degree 2^%d", rns.ErrGalois, g, logN)
 	}
 	path, err := Detect()
-	a := &Automorphism{blocks: make([]uint32, 1<<(logN-3)), vector: err == nil && path == IFMA}
+	if err != nil {
+		path = Portable
+	}
+	a := &Automorphism{blocks: make([]uint32, 1<<(logN-3)), path: path}
 	// Position i holds the value at psi^(2*rev(i)+1).
 	exponent := func(i uint64) uint64 { return 2*(bits.Reverse64(i)>>(64-logN)) + 1 }
 	position := func(e uint64) uint64 { return bits.Reverse64(e>>1) >> (64 - logN) }
@@ -39,6 +44,7 @@ func NewAutomorphism(logN int, g uint64) (*Automorphism, error) {
 		for j := range a.orders[order] {
 			at := position(exponent(uint64(b*8+j)) * g & (2<<logN - 1))
 			a.orders[order][j] = at & 7
+			a.halves[order][2*j], a.halves[order][2*j+1] = uint32(at&3*2), uint32(at&3*2+1)
 		}
 	}
 	return a, nil

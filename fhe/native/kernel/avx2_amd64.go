@@ -11,11 +11,14 @@ import (
 // avx2 is arithmetic with fused multiply-add of four 64-bit floats. The assembly is explained where
 // it is made, in asm/avx2.
 type avx2 struct {
-	q uint64
+	modulus rns.Modulus
+	q       uint64
 	// prime is q as a float, and reciprocal 1/q.
 	prime, reciprocal float64
 	// down and up have the factors of the forward and of the inverse transform.
 	down, up factorTree
+	// biased takes the place of down if the prime is small enough.
+	biased *biased
 	// last has the factors of the inverse's last pass, each before its quotient by q: 1/N, and that
 	// times the factor of node 1.
 	last [4]float64
@@ -23,10 +26,13 @@ type avx2 struct {
 
 func newAVX2(t *rns.Table) *avx2 {
 	m, degree := t.Modulus(), uint64(t.Degree())
-	a := &avx2{q: m.Value(), prime: float64(m.Value()), reciprocal: 1 / float64(m.Value())}
+	a := &avx2{modulus: m, q: m.Value(), prime: float64(m.Value()), biased: newBiased(t)}
+	a.reciprocal = 1 / a.prime
 	psiInverse := m.Pow(t.Psi(), 2*degree-1)
-	a.down = newFactorTree(m, twiddles(t, t.Psi()))
 	a.up = newFactorTree(m, twiddles(t, psiInverse))
+	if a.biased == nil {
+		a.down = newFactorTree(m, twiddles(t, t.Psi()))
+	}
 
 	division := m.Pow(degree, a.q-2)
 	a.last[0], a.last[1] = centred(division, a.q)
@@ -87,6 +93,11 @@ const nearWords = 1 << 11
 func evenLevels(degree int) bool { return bits.Len(uint(degree))%2 == 1 }
 
 func (a *avx2) forward(dst, src []uint64) {
+	if a.biased != nil {
+		a.biased.forward(dst, src, nil)
+		a.centre(dst, dst, 0, 0)
+		return
+	}
 	// The other passes do two levels each.
 	if evenLevels(len(dst)) {
 		avx2ForwardStart4(dst, src, &a.down.nodes[1], a.prime, a.reciprocal)
@@ -97,8 +108,24 @@ func (a *avx2) forward(dst, src []uint64) {
 	}
 }
 
-// forwardLazy gains nothing from lazy residues: to end with them would take as long.
-func (a *avx2) forwardLazy(dst, src []uint64) { a.forward(dst, src) }
+func (a *avx2) forwardLazy(dst, src []uint64) { a.forwardBefore(dst, src, nil) }
+
+func (a *avx2) forwardBefore(dst, src, next []uint64) {
+	if a.biased == nil {
+		a.forward(dst, src) // to end with lazy residues would take as long
+		return
+	}
+	a.biased.forward(dst, src, next)
+}
+
+func (a *avx2) forwardCentred(dst, src []uint64, from, edge uint64, next []uint64) {
+	if a.biased == nil || max(edge, from-edge) > a.biased.room {
+		a.centre(dst, src, from, edge)
+		a.forwardBefore(dst, dst, next)
+		return
+	}
+	a.biased.forwardCentred(dst, src, from, edge, next)
+}
 
 // descend finishes the transform of neighbouring blocks of one size, of which node is the first.
 func (a *avx2) descend(x []uint64, size, node int) {
@@ -170,7 +197,9 @@ func (a *avx2) dotTwo(dst0, dst1 []uint64, x, y0, y1 [][]uint64) {
 }
 
 func (a *avx2) dotTwoRepeated(dst0, dst1 []uint64, x, y0, y1 [][]uint64) {
-	avx2DotTwoRepeated(dst0, dst1, x, y0, y1, a.prime, a.reciprocal)
+	// The processor reads half as many vectors at a time faster.
+	avx2DotRepeated(dst0, x, y0, a.prime, a.reciprocal)
+	avx2DotRepeated(dst1, x, y1, a.prime, a.reciprocal)
 }
 
 func (a *avx2) subScale(dst, x, y []uint64, c uint64) {
@@ -190,6 +219,10 @@ func (a *avx2) centre(dst, src []uint64, from, edge uint64) {
 func (a *avx2) combine(
 	dst []uint64, y [][]uint64, v []uint64, by []uint64, byV, plus uint64,
 ) {
+	if biasedCombines(a.q, len(y)) {
+		biasedCombine(a.modulus, dst, y, v, by, byV, plus)
+		return
+	}
 	var factors [BasisMax + 1][2]float64
 	factors[0][0], factors[0][1] = centred(byV, a.q)
 	for i, w := range by {

@@ -127,6 +127,8 @@ next:
 // func avx2ForwardPass(x []uint64, span int, nodes *[8]float64, q float64, inverse float64)
 // Requires: AVX, FMA3
 TEXT ·avx2ForwardPass(SB), NOSPLIT, $0-56
+	VBROADCASTSD q+40(FP), Y0
+	VBROADCASTSD inverse+48(FP), Y1
 	MOVQ         x_base+0(FP), AX
 	MOVQ         x_len+8(FP), CX
 	MOVQ         span+24(FP), DX
@@ -134,8 +136,6 @@ TEXT ·avx2ForwardPass(SB), NOSPLIT, $0-56
 	LEAQ         (AX)(CX*8), CX
 	SHLQ         $0x03, DX
 	LEAQ         (DX)(DX*2), SI
-	VBROADCASTSD q+40(FP), Y0
-	VBROADCASTSD inverse+48(FP), Y1
 
 block:
 	VBROADCASTSD (BX), Y2
@@ -202,7 +202,7 @@ next:
 	RET
 
 // func avx2ForwardLeaves(x []uint64, leaves *[16]float64, q float64, inverse float64)
-// Requires: AVX, FMA3
+// Requires: AVX, FMA3, MMX+
 TEXT ·avx2ForwardLeaves(SB), NOSPLIT, $0-48
 	VBROADCASTSD q+32(FP), Y0
 	VBROADCASTSD inverse+40(FP), Y1
@@ -213,6 +213,8 @@ TEXT ·avx2ForwardLeaves(SB), NOSPLIT, $0-48
 	XORQ         CX, CX
 
 next:
+	PREFETCHT0   2048(AX)
+	PREFETCHT0   2112(AX)
 	VMOVUPD      (DX)(CX*1), Y2
 	VMOVUPD      32(DX)(CX*1), Y3
 	VMOVUPD      64(DX)(CX*1), Y4
@@ -372,7 +374,7 @@ next:
 	RET
 
 // func avx2InverseLeaves(x []uint64, leaves *[16]float64, q float64, inverse float64)
-// Requires: AVX, FMA3
+// Requires: AVX, FMA3, MMX+
 TEXT ·avx2InverseLeaves(SB), NOSPLIT, $0-48
 	VBROADCASTSD q+32(FP), Y0
 	VBROADCASTSD inverse+40(FP), Y1
@@ -383,6 +385,8 @@ TEXT ·avx2InverseLeaves(SB), NOSPLIT, $0-48
 	XORQ         CX, CX
 
 next:
+	PREFETCHT0   2048(AX)
+	PREFETCHT0   2112(AX)
 	VMOVUPD      (DX)(CX*1), Y2
 	VMOVUPD      32(DX)(CX*1), Y3
 	VMOVUPD      64(DX)(CX*1), Y4
@@ -444,6 +448,8 @@ next:
 // func avx2InversePass(x []uint64, span int, nodes *[8]float64, q float64, inverse float64)
 // Requires: AVX, FMA3
 TEXT ·avx2InversePass(SB), NOSPLIT, $0-56
+	VBROADCASTSD q+40(FP), Y0
+	VBROADCASTSD inverse+48(FP), Y1
 	MOVQ         x_base+0(FP), AX
 	MOVQ         x_len+8(FP), CX
 	MOVQ         span+24(FP), DX
@@ -451,8 +457,6 @@ TEXT ·avx2InversePass(SB), NOSPLIT, $0-56
 	LEAQ         (AX)(CX*8), CX
 	SHLQ         $0x03, DX
 	LEAQ         (DX)(DX*2), SI
-	VBROADCASTSD q+40(FP), Y0
-	VBROADCASTSD inverse+48(FP), Y1
 
 block:
 	VBROADCASTSD (BX), Y2
@@ -614,6 +618,645 @@ next:
 	ADDQ         $0x20, CX
 	CMPQ         CX, AX
 	JNE          next
+	VZEROUPPER
+	RET
+
+// func avx2BiasedStart2(dst []uint64, src []uint64, nodes *[6]float64, constants *[12]uint64, bias uint64)
+// Requires: AVX, AVX2, FMA3
+TEXT ·avx2BiasedStart2(SB), NOSPLIT, $0-72
+	MOVQ         constants+56(FP), AX
+	VMOVUPD      (AX), Y0
+	MOVQ         nodes+48(FP), CX
+	VBROADCASTSD (CX), Y1
+	VBROADCASTSD 8(CX), Y2
+	VBROADCASTSD 16(CX), Y3
+	VBROADCASTSD 24(CX), Y3
+	VBROADCASTSD 32(CX), Y3
+	VBROADCASTSD 40(CX), Y3
+	VBROADCASTSD bias+64(FP), Y3
+	MOVQ         dst_len+8(FP), CX
+	SHLQ         $0x02, CX
+	MOVQ         dst_base+0(FP), BX
+	LEAQ         (BX)(CX*1), SI
+	MOVQ         src_base+24(FP), DI
+	LEAQ         (DI)(CX*1), R8
+	XORQ         DX, DX
+
+next:
+	VPADDQ       (DI)(DX*1), Y3, Y4
+	VPADDQ       (R8)(DX*1), Y3, Y5
+	VMULPD       Y1, Y5, Y6
+	VROUNDPD     $0x08, Y6, Y6
+	VFMSUB231PD  Y1, Y5, Y6
+	VFMADD231PD  Y2, Y5, Y6
+	VFMADD231PD  Y0, Y6, Y4
+	VFNMADD132PD 32(AX), Y4, Y6
+	VMOVUPD      Y4, (BX)(DX*1)
+	VMOVUPD      Y6, (SI)(DX*1)
+	ADDQ         $0x20, DX
+	CMPQ         DX, CX
+	JNE          next
+	VZEROUPPER
+	RET
+
+// func avx2BiasedStart4(dst []uint64, src []uint64, nodes *[6]float64, constants *[12]uint64, bias uint64)
+// Requires: AVX, AVX2, FMA3
+TEXT ·avx2BiasedStart4(SB), NOSPLIT, $0-72
+	MOVQ         constants+56(FP), AX
+	VMOVUPD      (AX), Y0
+	MOVQ         nodes+48(FP), CX
+	VBROADCASTSD (CX), Y1
+	VBROADCASTSD 8(CX), Y2
+	VBROADCASTSD 16(CX), Y3
+	VBROADCASTSD 24(CX), Y4
+	VBROADCASTSD 32(CX), Y5
+	VBROADCASTSD 40(CX), Y6
+	VBROADCASTSD bias+64(FP), Y7
+	MOVQ         dst_len+8(FP), CX
+	SHLQ         $0x01, CX
+	MOVQ         dst_base+0(FP), BX
+	LEAQ         (BX)(CX*1), SI
+	LEAQ         (SI)(CX*1), DI
+	LEAQ         (DI)(CX*1), R8
+	MOVQ         src_base+24(FP), R9
+	LEAQ         (R9)(CX*1), R10
+	LEAQ         (R10)(CX*1), R11
+	LEAQ         (R11)(CX*1), R12
+	XORQ         DX, DX
+
+next:
+	VPADDQ       (R9)(DX*1), Y7, Y8
+	VPADDQ       (R10)(DX*1), Y7, Y9
+	VPADDQ       (R11)(DX*1), Y7, Y10
+	VPADDQ       (R12)(DX*1), Y7, Y11
+	VMULPD       Y1, Y10, Y12
+	VMULPD       Y1, Y11, Y13
+	VROUNDPD     $0x08, Y12, Y12
+	VROUNDPD     $0x08, Y13, Y13
+	VFMSUB231PD  Y1, Y10, Y12
+	VFMSUB231PD  Y1, Y11, Y13
+	VFMADD231PD  Y2, Y10, Y12
+	VFMADD231PD  Y2, Y11, Y13
+	VFMADD231PD  Y0, Y12, Y8
+	VFNMADD132PD 32(AX), Y8, Y12
+	VFMADD231PD  Y0, Y13, Y9
+	VFNMADD132PD 32(AX), Y9, Y13
+	VMULPD       Y3, Y9, Y10
+	VMULPD       Y5, Y13, Y11
+	VROUNDPD     $0x08, Y10, Y10
+	VROUNDPD     $0x08, Y11, Y11
+	VFMSUB231PD  Y3, Y9, Y10
+	VFMSUB231PD  Y5, Y13, Y11
+	VFMADD231PD  Y4, Y9, Y10
+	VFMADD231PD  Y6, Y13, Y11
+	VFMADD231PD  Y0, Y10, Y8
+	VFNMADD132PD 32(AX), Y8, Y10
+	VFMADD231PD  Y0, Y11, Y12
+	VFNMADD132PD 32(AX), Y12, Y11
+	VMOVUPD      Y8, (BX)(DX*1)
+	VMOVUPD      Y10, (SI)(DX*1)
+	VMOVUPD      Y12, (DI)(DX*1)
+	VMOVUPD      Y11, (R8)(DX*1)
+	ADDQ         $0x20, DX
+	CMPQ         DX, CX
+	JNE          next
+	VZEROUPPER
+	RET
+
+// func avx2BiasedCentre2(dst []uint64, src []uint64, nodes *[6]float64, constants *[12]uint64, bias uint64, from uint64, edge uint64)
+// Requires: AVX, AVX2, FMA3
+TEXT ·avx2BiasedCentre2(SB), NOSPLIT, $0-88
+	MOVQ         constants+56(FP), AX
+	VMOVUPD      (AX), Y0
+	MOVQ         nodes+48(FP), CX
+	VBROADCASTSD (CX), Y1
+	VBROADCASTSD 8(CX), Y2
+	VBROADCASTSD 16(CX), Y3
+	VBROADCASTSD 24(CX), Y3
+	VBROADCASTSD 32(CX), Y3
+	VBROADCASTSD 40(CX), Y3
+	VBROADCASTSD bias+64(FP), Y3
+	VBROADCASTSD from+72(FP), Y4
+	VBROADCASTSD edge+80(FP), Y5
+	MOVQ         dst_len+8(FP), CX
+	SHLQ         $0x02, CX
+	MOVQ         dst_base+0(FP), BX
+	LEAQ         (BX)(CX*1), SI
+	MOVQ         src_base+24(FP), DI
+	LEAQ         (DI)(CX*1), R8
+	XORQ         DX, DX
+
+next:
+	VPCMPGTQ     (DI)(DX*1), Y5, Y6
+	VPAND        Y4, Y6, Y6
+	VPADDQ       (DI)(DX*1), Y6, Y6
+	VPADDQ       Y3, Y6, Y6
+	VPCMPGTQ     (R8)(DX*1), Y5, Y7
+	VPAND        Y4, Y7, Y7
+	VPADDQ       (R8)(DX*1), Y7, Y7
+	VPADDQ       Y3, Y7, Y7
+	VMULPD       Y1, Y7, Y8
+	VROUNDPD     $0x08, Y8, Y8
+	VFMSUB231PD  Y1, Y7, Y8
+	VFMADD231PD  Y2, Y7, Y8
+	VFMADD231PD  Y0, Y8, Y6
+	VFNMADD132PD 32(AX), Y6, Y8
+	VMOVUPD      Y6, (BX)(DX*1)
+	VMOVUPD      Y8, (SI)(DX*1)
+	ADDQ         $0x20, DX
+	CMPQ         DX, CX
+	JNE          next
+	VZEROUPPER
+	RET
+
+// func avx2BiasedCentre4(dst []uint64, src []uint64, nodes *[6]float64, constants *[12]uint64, bias uint64, from uint64, edge uint64)
+// Requires: AVX, AVX2, FMA3
+TEXT ·avx2BiasedCentre4(SB), NOSPLIT, $0-88
+	MOVQ         constants+56(FP), AX
+	VMOVUPD      (AX), Y0
+	MOVQ         nodes+48(FP), CX
+	VBROADCASTSD (CX), Y1
+	VBROADCASTSD 8(CX), Y2
+	VBROADCASTSD 16(CX), Y3
+	VBROADCASTSD 24(CX), Y4
+	VBROADCASTSD 32(CX), Y5
+	VBROADCASTSD 40(CX), Y6
+	VBROADCASTSD bias+64(FP), Y7
+	VBROADCASTSD from+72(FP), Y8
+	VBROADCASTSD edge+80(FP), Y9
+	MOVQ         dst_len+8(FP), CX
+	SHLQ         $0x01, CX
+	MOVQ         dst_base+0(FP), BX
+	LEAQ         (BX)(CX*1), SI
+	LEAQ         (SI)(CX*1), DI
+	LEAQ         (DI)(CX*1), R8
+	MOVQ         src_base+24(FP), R9
+	LEAQ         (R9)(CX*1), R10
+	LEAQ         (R10)(CX*1), R11
+	LEAQ         (R11)(CX*1), R12
+	XORQ         DX, DX
+
+next:
+	VPCMPGTQ     (R9)(DX*1), Y9, Y10
+	VPAND        Y8, Y10, Y10
+	VPADDQ       (R9)(DX*1), Y10, Y10
+	VPADDQ       Y7, Y10, Y10
+	VPCMPGTQ     (R10)(DX*1), Y9, Y11
+	VPAND        Y8, Y11, Y11
+	VPADDQ       (R10)(DX*1), Y11, Y11
+	VPADDQ       Y7, Y11, Y11
+	VPCMPGTQ     (R11)(DX*1), Y9, Y12
+	VPAND        Y8, Y12, Y12
+	VPADDQ       (R11)(DX*1), Y12, Y12
+	VPADDQ       Y7, Y12, Y12
+	VPCMPGTQ     (R12)(DX*1), Y9, Y13
+	VPAND        Y8, Y13, Y13
+	VPADDQ       (R12)(DX*1), Y13, Y13
+	VPADDQ       Y7, Y13, Y13
+	VMULPD       Y1, Y12, Y14
+	VMULPD       Y1, Y13, Y15
+	VROUNDPD     $0x08, Y14, Y14
+	VROUNDPD     $0x08, Y15, Y15
+	VFMSUB231PD  Y1, Y12, Y14
+	VFMSUB231PD  Y1, Y13, Y15
+	VFMADD231PD  Y2, Y12, Y14
+	VFMADD231PD  Y2, Y13, Y15
+	VFMADD231PD  Y0, Y14, Y10
+	VFNMADD132PD 32(AX), Y10, Y14
+	VFMADD231PD  Y0, Y15, Y11
+	VFNMADD132PD 32(AX), Y11, Y15
+	VMULPD       Y3, Y11, Y12
+	VMULPD       Y5, Y15, Y13
+	VROUNDPD     $0x08, Y12, Y12
+	VROUNDPD     $0x08, Y13, Y13
+	VFMSUB231PD  Y3, Y11, Y12
+	VFMSUB231PD  Y5, Y15, Y13
+	VFMADD231PD  Y4, Y11, Y12
+	VFMADD231PD  Y6, Y15, Y13
+	VFMADD231PD  Y0, Y12, Y10
+	VFNMADD132PD 32(AX), Y10, Y12
+	VFMADD231PD  Y0, Y13, Y14
+	VFNMADD132PD 32(AX), Y14, Y13
+	VMOVUPD      Y10, (BX)(DX*1)
+	VMOVUPD      Y12, (SI)(DX*1)
+	VMOVUPD      Y14, (DI)(DX*1)
+	VMOVUPD      Y13, (R8)(DX*1)
+	ADDQ         $0x20, DX
+	CMPQ         DX, CX
+	JNE          next
+	VZEROUPPER
+	RET
+
+// func avx2BiasedPass(x []uint64, span int, nodes *[6]float64, constants *[12]uint64, next *uint64, step int)
+// Requires: AVX, FMA3, MMX+
+TEXT ·avx2BiasedPass(SB), NOSPLIT, $0-64
+	MOVQ    constants+40(FP), AX
+	VMOVUPD (AX), Y0
+	MOVQ    next+48(FP), CX
+	MOVQ    step+56(FP), DX
+	MOVQ    x_base+0(FP), BX
+	MOVQ    x_len+8(FP), SI
+	MOVQ    span+24(FP), DI
+	MOVQ    nodes+32(FP), R8
+	LEAQ    (BX)(SI*8), SI
+	SHLQ    $0x03, DI
+	LEAQ    (DI)(DI*2), R9
+
+block:
+	VBROADCASTSD (R8), Y1
+	VBROADCASTSD 8(R8), Y2
+	VBROADCASTSD 16(R8), Y3
+	VBROADCASTSD 24(R8), Y4
+	VBROADCASTSD 32(R8), Y5
+	VBROADCASTSD 40(R8), Y6
+	MOVQ         BX, R10
+	LEAQ         (BX)(DI*1), R11
+
+next:
+	PREFETCHT1   (CX)
+	PREFETCHT1   64(CX)
+	ADDQ         DX, CX
+	VMULPD       (R10)(DI*2), Y1, Y7
+	VMULPD       (R10)(R9*1), Y1, Y8
+	VROUNDPD     $0x08, Y7, Y7
+	VROUNDPD     $0x08, Y8, Y8
+	VFMSUB231PD  (R10)(DI*2), Y1, Y7
+	VFMSUB231PD  (R10)(R9*1), Y1, Y8
+	VFMADD231PD  (R10)(DI*2), Y2, Y7
+	VFMADD231PD  (R10)(R9*1), Y2, Y8
+	VMOVAPD      Y7, Y9
+	VFMADD213PD  (R10), Y0, Y9
+	VFNMADD213PD (R10), Y0, Y7
+	VMOVAPD      Y8, Y10
+	VFMADD213PD  (R10)(DI*1), Y0, Y10
+	VFNMADD213PD (R10)(DI*1), Y0, Y8
+	VMULPD       32(R10)(DI*2), Y1, Y11
+	VMULPD       32(R10)(R9*1), Y1, Y12
+	VROUNDPD     $0x08, Y11, Y11
+	VROUNDPD     $0x08, Y12, Y12
+	VFMSUB231PD  32(R10)(DI*2), Y1, Y11
+	VFMSUB231PD  32(R10)(R9*1), Y1, Y12
+	VFMADD231PD  32(R10)(DI*2), Y2, Y11
+	VFMADD231PD  32(R10)(R9*1), Y2, Y12
+	VMOVAPD      Y11, Y13
+	VFMADD213PD  32(R10), Y0, Y13
+	VFNMADD213PD 32(R10), Y0, Y11
+	VMOVAPD      Y12, Y14
+	VFMADD213PD  32(R10)(DI*1), Y0, Y14
+	VFNMADD213PD 32(R10)(DI*1), Y0, Y12
+	VMULPD       Y3, Y10, Y15
+	VROUNDPD     $0x08, Y15, Y15
+	VFMSUB231PD  Y3, Y10, Y15
+	VFMADD231PD  Y4, Y10, Y15
+	VFMADD231PD  Y0, Y15, Y9
+	VFNMADD132PD 32(AX), Y9, Y15
+	VMOVUPD      Y9, (R10)
+	VMOVUPD      Y15, (R10)(DI*1)
+	VMULPD       Y5, Y8, Y9
+	VROUNDPD     $0x08, Y9, Y9
+	VFMSUB231PD  Y5, Y8, Y9
+	VFMADD231PD  Y6, Y8, Y9
+	VFMADD231PD  Y0, Y9, Y7
+	VFNMADD132PD 32(AX), Y7, Y9
+	VMOVUPD      Y7, (R10)(DI*2)
+	VMOVUPD      Y9, (R10)(R9*1)
+	VMULPD       Y3, Y14, Y7
+	VROUNDPD     $0x08, Y7, Y7
+	VFMSUB231PD  Y3, Y14, Y7
+	VFMADD231PD  Y4, Y14, Y7
+	VFMADD231PD  Y0, Y7, Y13
+	VFNMADD132PD 32(AX), Y13, Y7
+	VMOVUPD      Y13, 32(R10)
+	VMOVUPD      Y7, 32(R10)(DI*1)
+	VMULPD       Y5, Y12, Y7
+	VROUNDPD     $0x08, Y7, Y7
+	VFMSUB231PD  Y5, Y12, Y7
+	VFMADD231PD  Y6, Y12, Y7
+	VFMADD231PD  Y0, Y7, Y11
+	VFNMADD132PD 32(AX), Y11, Y7
+	VMOVUPD      Y11, 32(R10)(DI*2)
+	VMOVUPD      Y7, 32(R10)(R9*1)
+	ADDQ         $0x40, R10
+	CMPQ         R10, R11
+	JNE          next
+	LEAQ         (BX)(DI*4), BX
+	ADDQ         $0x30, R8
+	CMPQ         BX, SI
+	JNE          block
+	VZEROUPPER
+	RET
+
+// func avx2BiasedTwigs(x []uint64, leaves *[24]float64, constants *[12]uint64)
+// Requires: AVX, FMA3, MMX+
+TEXT ·avx2BiasedTwigs(SB), NOSPLIT, $0-40
+	MOVQ    constants+32(FP), AX
+	VMOVUPD (AX), Y0
+	MOVQ    leaves+24(FP), CX
+	MOVQ    x_base+0(FP), BX
+	MOVQ    x_len+8(FP), SI
+	SHLQ    $0x03, SI
+	XORQ    DX, DX
+
+next:
+	PREFETCHT0     2048(CX)
+	PREFETCHT0     2112(CX)
+	PREFETCHT0     2176(CX)
+	VBROADCASTF128 32(BX)(DX*1), Y1
+	VINSERTF128    $0x01, 160(BX)(DX*1), Y1, Y1
+	VBROADCASTF128 96(BX)(DX*1), Y2
+	VINSERTF128    $0x01, 224(BX)(DX*1), Y2, Y2
+	VUNPCKLPD      Y2, Y1, Y3
+	VUNPCKHPD      Y2, Y1, Y1
+	VBROADCASTF128 48(BX)(DX*1), Y2
+	VINSERTF128    $0x01, 176(BX)(DX*1), Y2, Y2
+	VBROADCASTF128 112(BX)(DX*1), Y4
+	VINSERTF128    $0x01, 240(BX)(DX*1), Y4, Y4
+	VUNPCKLPD      Y4, Y2, Y5
+	VUNPCKHPD      Y4, Y2, Y2
+	VBROADCASTF128 (BX)(DX*1), Y4
+	VINSERTF128    $0x01, 128(BX)(DX*1), Y4, Y4
+	VBROADCASTF128 64(BX)(DX*1), Y6
+	VINSERTF128    $0x01, 192(BX)(DX*1), Y6, Y6
+	VUNPCKLPD      Y6, Y4, Y7
+	VUNPCKHPD      Y6, Y4, Y4
+	VBROADCASTF128 16(BX)(DX*1), Y6
+	VINSERTF128    $0x01, 144(BX)(DX*1), Y6, Y6
+	VBROADCASTF128 80(BX)(DX*1), Y8
+	VINSERTF128    $0x01, 208(BX)(DX*1), Y8, Y8
+	VUNPCKLPD      Y8, Y6, Y9
+	VUNPCKHPD      Y8, Y6, Y6
+	VMULPD         (CX), Y3, Y8
+	VMULPD         (CX), Y1, Y10
+	VMULPD         (CX), Y5, Y11
+	VMULPD         (CX), Y2, Y12
+	VROUNDPD       $0x08, Y8, Y8
+	VROUNDPD       $0x08, Y10, Y10
+	VROUNDPD       $0x08, Y11, Y11
+	VROUNDPD       $0x08, Y12, Y12
+	VFMSUB231PD    (CX), Y3, Y8
+	VFMSUB231PD    (CX), Y1, Y10
+	VFMSUB231PD    (CX), Y5, Y11
+	VFMSUB231PD    (CX), Y2, Y12
+	VFMADD231PD    32(CX), Y3, Y8
+	VFMADD231PD    32(CX), Y1, Y10
+	VFMADD231PD    32(CX), Y5, Y11
+	VFMADD231PD    32(CX), Y2, Y12
+	VFMADD231PD    Y0, Y8, Y7
+	VFNMADD132PD   32(AX), Y7, Y8
+	VFMADD231PD    Y0, Y10, Y4
+	VFNMADD132PD   32(AX), Y4, Y10
+	VFMADD231PD    Y0, Y11, Y9
+	VFNMADD132PD   32(AX), Y9, Y11
+	VFMADD231PD    Y0, Y12, Y6
+	VFNMADD132PD   32(AX), Y6, Y12
+	VMULPD         64(CX), Y9, Y1
+	VMULPD         64(CX), Y6, Y2
+	VMULPD         128(CX), Y11, Y3
+	VMULPD         128(CX), Y12, Y5
+	VROUNDPD       $0x08, Y1, Y1
+	VROUNDPD       $0x08, Y2, Y2
+	VROUNDPD       $0x08, Y3, Y3
+	VROUNDPD       $0x08, Y5, Y5
+	VFMSUB231PD    64(CX), Y9, Y1
+	VFMSUB231PD    64(CX), Y6, Y2
+	VFMSUB231PD    128(CX), Y11, Y3
+	VFMSUB231PD    128(CX), Y12, Y5
+	VFMADD231PD    96(CX), Y9, Y1
+	VFMADD231PD    96(CX), Y6, Y2
+	VFMADD231PD    160(CX), Y11, Y3
+	VFMADD231PD    160(CX), Y12, Y5
+	VFMADD231PD    Y0, Y1, Y7
+	VFNMADD132PD   32(AX), Y7, Y1
+	VFMADD231PD    Y0, Y2, Y4
+	VFNMADD132PD   32(AX), Y4, Y2
+	VFMADD231PD    Y0, Y3, Y8
+	VFNMADD132PD   32(AX), Y8, Y3
+	VFMADD231PD    Y0, Y5, Y10
+	VFNMADD132PD   32(AX), Y10, Y5
+	VMOVUPD        Y7, (BX)(DX*1)
+	VMOVUPD        Y4, 32(BX)(DX*1)
+	VMOVUPD        Y1, 64(BX)(DX*1)
+	VMOVUPD        Y2, 96(BX)(DX*1)
+	VMOVUPD        Y8, 128(BX)(DX*1)
+	VMOVUPD        Y10, 160(BX)(DX*1)
+	VMOVUPD        Y3, 192(BX)(DX*1)
+	VMOVUPD        Y5, 224(BX)(DX*1)
+	ADDQ           $0x000000c0, CX
+	ADDQ           $0x00000100, DX
+	CMPQ           DX, SI
+	JNE            next
+	VZEROUPPER
+	RET
+
+// func avx2BiasedLeaves(x []uint64, leaves *[32]float64, constants *[12]uint64)
+// Requires: AVX, AVX2, FMA3, MMX+
+TEXT ·avx2BiasedLeaves(SB), NOSPLIT, $0-40
+	MOVQ    constants+32(FP), AX
+	VMOVUPD (AX), Y0
+	VMOVDQU 64(AX), Y1
+	MOVQ    leaves+24(FP), AX
+	MOVQ    x_base+0(FP), DX
+	MOVQ    x_len+8(FP), BX
+	SHLQ    $0x03, BX
+	XORQ    CX, CX
+
+next:
+	PREFETCHT0   2048(AX)
+	PREFETCHT0   2112(AX)
+	PREFETCHT0   2176(AX)
+	PREFETCHT0   2240(AX)
+	VMOVUPD      32(DX)(CX*1), Y2
+	VMOVUPD      96(DX)(CX*1), Y3
+	VMOVUPD      160(DX)(CX*1), Y4
+	VMOVUPD      224(DX)(CX*1), Y5
+	VMULPD       (AX), Y2, Y6
+	VMULPD       64(AX), Y3, Y7
+	VMULPD       128(AX), Y4, Y8
+	VMULPD       192(AX), Y5, Y9
+	VROUNDPD     $0x08, Y6, Y6
+	VROUNDPD     $0x08, Y7, Y7
+	VROUNDPD     $0x08, Y8, Y8
+	VROUNDPD     $0x08, Y9, Y9
+	VFMSUB231PD  (AX), Y2, Y6
+	VFMSUB231PD  64(AX), Y3, Y7
+	VFMSUB231PD  128(AX), Y4, Y8
+	VFMSUB231PD  192(AX), Y5, Y9
+	VFMADD231PD  32(AX), Y2, Y6
+	VFMADD231PD  96(AX), Y3, Y7
+	VFMADD231PD  160(AX), Y4, Y8
+	VFMADD231PD  224(AX), Y5, Y9
+	VMOVAPD      Y6, Y2
+	VFMADD213PD  (DX)(CX*1), Y0, Y2
+	VFNMADD213PD (DX)(CX*1), Y0, Y6
+	VMOVAPD      Y7, Y3
+	VFMADD213PD  64(DX)(CX*1), Y0, Y3
+	VFNMADD213PD 64(DX)(CX*1), Y0, Y7
+	VMOVAPD      Y8, Y4
+	VFMADD213PD  128(DX)(CX*1), Y0, Y4
+	VFNMADD213PD 128(DX)(CX*1), Y0, Y8
+	VMOVAPD      Y9, Y5
+	VFMADD213PD  192(DX)(CX*1), Y0, Y5
+	VFNMADD213PD 192(DX)(CX*1), Y0, Y9
+	VUNPCKLPD    Y6, Y2, Y10
+	VUNPCKHPD    Y6, Y2, Y2
+	VUNPCKLPD    Y7, Y3, Y6
+	VUNPCKHPD    Y7, Y3, Y3
+	VPERM2F128   $0x20, Y6, Y10, Y7
+	VPERM2F128   $0x20, Y3, Y2, Y11
+	VPERM2F128   $0x31, Y6, Y10, Y6
+	VPERM2F128   $0x31, Y3, Y2, Y2
+	VPSUBQ       Y1, Y7, Y7
+	VMOVDQU      Y7, (DX)(CX*1)
+	VPSUBQ       Y1, Y11, Y11
+	VMOVDQU      Y11, 64(DX)(CX*1)
+	VPSUBQ       Y1, Y6, Y6
+	VMOVDQU      Y6, 128(DX)(CX*1)
+	VPSUBQ       Y1, Y2, Y2
+	VMOVDQU      Y2, 192(DX)(CX*1)
+	VUNPCKLPD    Y8, Y4, Y2
+	VUNPCKHPD    Y8, Y4, Y3
+	VUNPCKLPD    Y9, Y5, Y4
+	VUNPCKHPD    Y9, Y5, Y5
+	VPERM2F128   $0x20, Y4, Y2, Y6
+	VPERM2F128   $0x20, Y5, Y3, Y7
+	VPERM2F128   $0x31, Y4, Y2, Y2
+	VPERM2F128   $0x31, Y5, Y3, Y3
+	VPSUBQ       Y1, Y6, Y6
+	VMOVDQU      Y6, 32(DX)(CX*1)
+	VPSUBQ       Y1, Y7, Y7
+	VMOVDQU      Y7, 96(DX)(CX*1)
+	VPSUBQ       Y1, Y2, Y2
+	VMOVDQU      Y2, 160(DX)(CX*1)
+	VPSUBQ       Y1, Y3, Y3
+	VMOVDQU      Y3, 224(DX)(CX*1)
+	ADDQ         $0x00000100, AX
+	ADDQ         $0x00000100, CX
+	CMPQ         CX, BX
+	JNE          next
+	VZEROUPPER
+	RET
+
+// func avx2BiasedCombine(dst []uint64, y [][]uint64, v []uint64, by *[33][2]float64, plus float64, q float64)
+// Requires: AVX, AVX2, FMA3
+TEXT ·avx2BiasedCombine(SB), NOSPLIT, $0-96
+	MOVQ         $0x4330000000000000, AX
+	VMOVQ        AX, X0
+	VPBROADCASTQ X0, Y0
+	VBROADCASTSD q+88(FP), Y1
+	VBROADCASTSD plus+80(FP), Y2
+	MOVQ         by+72(FP), CX
+	MOVQ         y_len+32(FP), SI
+	IMUL3Q       $0x18, SI, SI
+	MOVQ         y_base+24(FP), DI
+	VBROADCASTSD (CX), Y3
+	MOVQ         dst_base+0(FP), R8
+	MOVQ         v_base+48(FP), R9
+	MOVQ         dst_len+8(FP), R10
+	SHLQ         $0x03, R10
+	XORQ         AX, AX
+
+next:
+	VORPD       (R9)(AX*1), Y0, Y4
+	VSUBPD      Y0, Y4, Y4
+	VORPD       32(R9)(AX*1), Y0, Y5
+	VSUBPD      Y0, Y5, Y5
+	VORPD       64(R9)(AX*1), Y0, Y6
+	VSUBPD      Y0, Y6, Y6
+	VORPD       96(R9)(AX*1), Y0, Y7
+	VSUBPD      Y0, Y7, Y7
+	VFMADD213PD Y2, Y3, Y4
+	VFMADD213PD Y2, Y3, Y5
+	VFMADD213PD Y2, Y3, Y6
+	VFMADD213PD Y2, Y3, Y7
+	MOVQ        CX, DX
+	XORQ        BX, BX
+
+term:
+	MOVQ         (DI)(BX*1), R11
+	VBROADCASTSD 16(DX), Y8
+	VBROADCASTSD 24(DX), Y9
+	VORPD        (R11)(AX*1), Y0, Y10
+	VMULPD       Y8, Y10, Y11
+	VROUNDPD     $0x08, Y11, Y11
+	VFMSUB231PD  Y8, Y10, Y11
+	VFMADD231PD  Y9, Y10, Y11
+	VADDPD       Y11, Y4, Y4
+	VORPD        32(R11)(AX*1), Y0, Y10
+	VMULPD       Y8, Y10, Y11
+	VROUNDPD     $0x08, Y11, Y11
+	VFMSUB231PD  Y8, Y10, Y11
+	VFMADD231PD  Y9, Y10, Y11
+	VADDPD       Y11, Y5, Y5
+	VORPD        64(R11)(AX*1), Y0, Y10
+	VMULPD       Y8, Y10, Y11
+	VROUNDPD     $0x08, Y11, Y11
+	VFMSUB231PD  Y8, Y10, Y11
+	VFMADD231PD  Y9, Y10, Y11
+	VADDPD       Y11, Y6, Y6
+	VORPD        96(R11)(AX*1), Y0, Y10
+	VMULPD       Y8, Y10, Y11
+	VROUNDPD     $0x08, Y11, Y11
+	VFMSUB231PD  Y8, Y10, Y11
+	VFMADD231PD  Y9, Y10, Y11
+	VADDPD       Y11, Y7, Y7
+	ADDQ         $0x10, DX
+	ADDQ         $0x18, BX
+	CMPQ         BX, SI
+	JNE          term
+	VROUNDPD     $0x09, Y4, Y8
+	VSUBPD       Y8, Y4, Y4
+	VFMADD213PD  Y0, Y1, Y4
+	VXORPD       Y0, Y4, Y4
+	VMOVUPD      Y4, (R8)(AX*1)
+	VROUNDPD     $0x09, Y5, Y4
+	VSUBPD       Y4, Y5, Y5
+	VFMADD213PD  Y0, Y1, Y5
+	VXORPD       Y0, Y5, Y5
+	VMOVUPD      Y5, 32(R8)(AX*1)
+	VROUNDPD     $0x09, Y6, Y4
+	VSUBPD       Y4, Y6, Y6
+	VFMADD213PD  Y0, Y1, Y6
+	VXORPD       Y0, Y6, Y6
+	VMOVUPD      Y6, 64(R8)(AX*1)
+	VROUNDPD     $0x09, Y7, Y4
+	VSUBPD       Y4, Y7, Y7
+	VFMADD213PD  Y0, Y1, Y7
+	VXORPD       Y0, Y7, Y7
+	VMOVUPD      Y7, 96(R8)(AX*1)
+	ADDQ         $0x00000080, AX
+	CMPQ         AX, R10
+	JNE          next
+	VZEROUPPER
+	RET
+
+// func avx2Permute(dst []uint64, src []uint64, blocks *uint32, orders *[8][16]uint32)
+// Requires: AVX, AVX2
+TEXT ·avx2Permute(SB), NOSPLIT, $0-64
+	MOVQ src_base+24(FP), AX
+	MOVQ blocks+48(FP), CX
+	MOVQ orders+56(FP), DX
+	MOVQ dst_base+0(FP), SI
+	MOVQ dst_len+8(FP), DI
+	SHLQ $0x03, DI
+	XORQ BX, BX
+
+next:
+	MOVL    (CX), R8
+	MOVQ    R8, R9
+	ANDQ    $0x07, R9
+	SHLQ    $0x06, R9
+	ANDQ    $-4, R8
+	VMOVDQU (DX)(R9*1), Y0
+	VPERMD  (AX)(R8*8), Y0, Y0
+	VMOVDQU Y0, (SI)(BX*1)
+	XORQ    $0x04, R8
+	VMOVDQU 32(DX)(R9*1), Y0
+	VPERMD  (AX)(R8*8), Y0, Y0
+	VMOVDQU Y0, 32(SI)(BX*1)
+	ADDQ    $0x04, CX
+	ADDQ    $0x00000040, BX
+	CMPQ    BX, DI
+	JNE     next
 	VZEROUPPER
 	RET
 
@@ -939,60 +1582,71 @@ next:
 
 // func avx2Dot(dst []uint64, a [][]uint64, b [][]uint64, q float64, inverse float64)
 // Requires: AVX, AVX2, CMOV, FMA3, MMX+
-TEXT ·avx2Dot(SB), NOSPLIT, $0-88
+TEXT ·avx2Dot(SB), NOSPLIT, $16-88
 	VBROADCASTSD q+72(FP), Y0
 	VBROADCASTSD inverse+80(FP), Y1
 	MOVQ         $0x4330000000000000, AX
 	VMOVQ        AX, X2
 	VPBROADCASTQ X2, Y2
-	MOVQ         a_len+32(FP), BX
-	IMUL3Q       $0x18, BX, BX
-	MOVQ         a_base+24(FP), SI
-	MOVQ         b_base+48(FP), DI
-	MOVQ         $0x4670000000000000, AX
-	VMOVQ        AX, X3
+	MOVQ         a_len+32(FP), AX
+	IMUL3Q       $0x18, AX, AX
+	MOVQ         a_base+24(FP), DX
+	MOVQ         b_base+48(FP), BX
+	MOVQ         $0x430fffffffffffff, CX
+	SUBQ         q+72(FP), CX
+	SHRQ         $0x35, CX
+	MOVQ         $0x00000060, SI
+	SHLQ         CL, SI
+	MOVQ         SI, (SP)
+	MOVQ         $0x00000048, SI
+	SHLQ         CL, SI
+	MOVQ         SI, 8(SP)
+	SHLQ         $0x34, CX
+	MOVQ         $0x4670000000000000, SI
+	SUBQ         CX, SI
+	VMOVQ        SI, X3
 	VPBROADCASTQ X3, Y3
 	MOVQ         dst_base+0(FP), R8
 	MOVQ         dst_len+8(FP), R9
 	SHLQ         $0x03, R9
-	XORQ         AX, AX
+	XORQ         CX, CX
 
 next:
 	VXORPD Y5, Y5, Y5
 	VXORPD Y7, Y7, Y7
-	XORQ   CX, CX
-	MOVQ   $0x00000060, DX
+	XORQ   SI, SI
+	MOVQ   (SP), DI
 
 group:
-	CMPQ    DX, BX
-	CMOVQGT BX, DX
+	CMPQ    DI, AX
+	CMOVQGT AX, DI
 	VMOVAPD Y3, Y4
 	VMOVAPD Y3, Y6
 
 term:
-	MOVQ         (SI)(CX*1), R10
-	MOVQ         (DI)(CX*1), R11
-	PREFETCHT0   1024(R11)(AX*1)
-	VORPD        (R10)(AX*1), Y2, Y8
+	MOVQ         (DX)(SI*1), R10
+	MOVQ         (BX)(SI*1), R11
+	PREFETCHT0   256(R11)(CX*1)
+	VORPD        (R10)(CX*1), Y2, Y8
 	VSUBPD       Y2, Y8, Y8
-	VORPD        32(R10)(AX*1), Y2, Y9
+	VORPD        32(R10)(CX*1), Y2, Y9
 	VSUBPD       Y2, Y9, Y9
-	VORPD        (R11)(AX*1), Y2, Y10
+	VORPD        (R11)(CX*1), Y2, Y10
 	VSUBPD       Y2, Y10, Y10
 	VMOVAPD      Y4, Y11
 	VFMADD231PD  Y10, Y8, Y4
 	VSUBPD       Y4, Y11, Y11
 	VFMADD231PD  Y10, Y8, Y11
 	VADDPD       Y11, Y5, Y5
-	VORPD        32(R11)(AX*1), Y2, Y8
+	VORPD        32(R11)(CX*1), Y2, Y8
 	VSUBPD       Y2, Y8, Y8
 	VMOVAPD      Y6, Y10
 	VFMADD231PD  Y8, Y9, Y6
 	VSUBPD       Y6, Y10, Y10
 	VFMADD231PD  Y8, Y9, Y10
 	VADDPD       Y10, Y7, Y7
-	ADDQ         $0x18, CX
-	CMPQ         CX, DX
+	ADDQ         $0x18, SI
+	CMPQ         SI, DI
 	JNE          term
 	VMULPD       Y1, Y5, Y8
 	VMULPD       Y1, Y7, Y9
@@ -1016,8 +1670,8 @@ term:
 	VROUNDPD     $0x08, Y6, Y6
 	VFNMADD231PD Y0, Y4, Y5
 	VFNMADD231PD Y0, Y6, Y7
-	ADDQ         $0x48, DX
-	CMPQ         CX, BX
+	ADDQ         8(SP), DI
+	CMPQ         SI, AX
 	JNE          group
 	VADDPD       Y0, Y5, Y4
 	VADDPD       Y0, Y7, Y6
@@ -1026,93 +1680,104 @@ term:
 	VADDPD       Y2, Y5, Y5
 	VADDPD       Y2, Y7, Y7
 	VXORPD       Y2, Y5, Y5
-	VMOVUPD      Y5, (R8)(AX*1)
+	VMOVUPD      Y5, (R8)(CX*1)
 	VXORPD       Y2, Y7, Y7
-	VMOVUPD      Y7, 32(R8)(AX*1)
-	ADDQ         $0x00000040, AX
-	CMPQ         AX, R9
+	VMOVUPD      Y7, 32(R8)(CX*1)
+	ADDQ         $0x00000040, CX
+	CMPQ         CX, R9
 	JNE          next
 	VZEROUPPER
 	RET
 
 // func avx2DotTwo(dst0 []uint64, dst1 []uint64, a [][]uint64, b0 [][]uint64, b1 [][]uint64, q float64, inverse float64)
 // Requires: AVX, AVX2, CMOV, FMA3, MMX+
-TEXT ·avx2DotTwo(SB), NOSPLIT, $0-136
+TEXT ·avx2DotTwo(SB), NOSPLIT, $16-136
 	VBROADCASTSD q+120(FP), Y0
 	VBROADCASTSD inverse+128(FP), Y1
 	MOVQ         $0x4330000000000000, AX
 	VMOVQ        AX, X2
 	VPBROADCASTQ X2, Y2
-	MOVQ         a_len+56(FP), BX
-	IMUL3Q       $0x18, BX, BX
-	MOVQ         a_base+48(FP), SI
-	MOVQ         b0_base+72(FP), DI
-	MOVQ         b1_base+96(FP), R8
-	MOVQ         $0x4670000000000000, AX
-	VMOVQ        AX, X3
+	MOVQ         a_len+56(FP), AX
+	IMUL3Q       $0x18, AX, AX
+	MOVQ         a_base+48(FP), DX
+	MOVQ         b0_base+72(FP), BX
+	MOVQ         b1_base+96(FP), SI
+	MOVQ         $0x430fffffffffffff, CX
+	SUBQ         q+120(FP), CX
+	SHRQ         $0x35, CX
+	MOVQ         $0x00000060, DI
+	SHLQ         CL, DI
+	MOVQ         DI, (SP)
+	MOVQ         $0x00000048, DI
+	SHLQ         CL, DI
+	MOVQ         DI, 8(SP)
+	SHLQ         $0x34, CX
+	MOVQ         $0x4670000000000000, DI
+	SUBQ         CX, DI
+	VMOVQ        DI, X3
 	VPBROADCASTQ X3, Y3
 	MOVQ         dst0_base+0(FP), R9
 	MOVQ         dst1_base+24(FP), R10
 	MOVQ         dst0_len+8(FP), R11
 	SHLQ         $0x03, R11
-	XORQ         AX, AX
+	XORQ         CX, CX
 
 next:
 	VXORPD Y5, Y5, Y5
 	VXORPD Y7, Y7, Y7
 	VXORPD Y9, Y9, Y9
 	VXORPD Y11, Y11, Y11
-	XORQ   CX, CX
-	MOVQ   $0x00000060, DX
+	XORQ   DI, DI
+	MOVQ   (SP), R8
 
 group:
-	CMPQ    DX, BX
-	CMOVQGT BX, DX
+	CMPQ    R8, AX
+	CMOVQGT AX, R8
 	VMOVAPD Y3, Y4
 	VMOVAPD Y3, Y6
 	VMOVAPD Y3, Y8
 	VMOVAPD Y3, Y10
 
 term:
-	MOVQ         (SI)(CX*1), R12
-	MOVQ         (DI)(CX*1), R13
-	MOVQ         (R8)(CX*1), R14
-	PREFETCHT0   1024(R13)(AX*1)
-	PREFETCHT0   1024(R14)(AX*1)
-	VORPD        (R12)(AX*1), Y2, Y12
+	MOVQ         (DX)(DI*1), R12
+	MOVQ         (BX)(DI*1), R13
+	MOVQ         (SI)(DI*1), R14
+	PREFETCHT0   256(R13)(CX*1)
+	PREFETCHT0   256(R14)(CX*1)
+	VORPD        (R12)(CX*1), Y2, Y12
 	VSUBPD       Y2, Y12, Y12
-	VORPD        32(R12)(AX*1), Y2, Y13
+	VORPD        32(R12)(CX*1), Y2, Y13
 	VSUBPD       Y2, Y13, Y13
-	VORPD        (R13)(AX*1), Y2, Y14
+	VORPD        (R13)(CX*1), Y2, Y14
 	VSUBPD       Y2, Y14, Y14
 	VMOVAPD      Y4, Y15
 	VFMADD231PD  Y14, Y12, Y4
 	VSUBPD       Y4, Y15, Y15
 	VFMADD231PD  Y14, Y12, Y15
 	VADDPD       Y15, Y5, Y5
-	VORPD        32(R13)(AX*1), Y2, Y14
+	VORPD        32(R13)(CX*1), Y2, Y14
 	VSUBPD       Y2, Y14, Y14
 	VMOVAPD      Y6, Y15
 	VFMADD231PD  Y14, Y13, Y6
 	VSUBPD       Y6, Y15, Y15
 	VFMADD231PD  Y14, Y13, Y15
 	VADDPD       Y15, Y7, Y7
-	VORPD        (R14)(AX*1), Y2, Y14
+	VORPD        (R14)(CX*1), Y2, Y14
 	VSUBPD       Y2, Y14, Y14
 	VMOVAPD      Y8, Y15
 	VFMADD231PD  Y14, Y12, Y8
 	VSUBPD       Y8, Y15, Y15
 	VFMADD231PD  Y14, Y12, Y15
 	VADDPD       Y15, Y9, Y9
-	VORPD        32(R14)(AX*1), Y2, Y12
+	VORPD        32(R14)(CX*1), Y2, Y12
 	VSUBPD       Y2, Y12, Y12
 	VMOVAPD      Y10, Y14
 	VFMADD231PD  Y12, Y13, Y10
 	VSUBPD       Y10, Y14, Y14
 	VFMADD231PD  Y12, Y13, Y14
 	VADDPD       Y14, Y11, Y11
-	ADDQ         $0x18, CX
-	CMPQ         CX, DX
+	ADDQ         $0x18, DI
+	CMPQ         DI, R8
 	JNE          term
 	VMULPD       Y1, Y5, Y12
 	VMULPD       Y1, Y7, Y13
@@ -1158,8 +1823,8 @@ term:
 	VFNMADD231PD Y0, Y6, Y7
 	VFNMADD231PD Y0, Y8, Y9
 	VFNMADD231PD Y0, Y10, Y11
-	ADDQ         $0x48, DX
-	CMPQ         CX, BX
+	ADDQ         8(SP), R8
+	CMPQ         DI, AX
 	JNE          group
 	VADDPD       Y0, Y5, Y4
 	VADDPD       Y0, Y7, Y6
@@ -1168,9 +1833,9 @@ term:
 	VADDPD       Y2, Y5, Y5
 	VADDPD       Y2, Y7, Y7
 	VXORPD       Y2, Y5, Y5
-	VMOVUPD      Y5, (R9)(AX*1)
+	VMOVUPD      Y5, (R9)(CX*1)
 	VXORPD       Y2, Y7, Y7
-	VMOVUPD      Y7, 32(R9)(AX*1)
+	VMOVUPD      Y7, 32(R9)(CX*1)
 	VADDPD       Y0, Y9, Y4
 	VADDPD       Y0, Y11, Y5
 	VBLENDVPD    Y9, Y4, Y9, Y9
@@ -1178,165 +1843,11 @@ term:
 	VADDPD       Y2, Y9, Y9
 	VADDPD       Y2, Y11, Y11
 	VXORPD       Y2, Y9, Y9
-	VMOVUPD      Y9, (R10)(AX*1)
+	VMOVUPD      Y9, (R10)(CX*1)
 	VXORPD       Y2, Y11, Y11
-	VMOVUPD      Y11, 32(R10)(AX*1)
-	ADDQ         $0x00000040, AX
-	CMPQ         AX, R11
-	JNE          next
-	VZEROUPPER
-	RET
-
-// func avx2DotTwoRepeated(dst0 []uint64, dst1 []uint64, a [][]uint64, b0 [][]uint64, b1 [][]uint64, q float64, inverse float64)
-// Requires: AVX, AVX2, CMOV, FMA3, MMX+
-TEXT ·avx2DotTwoRepeated(SB), NOSPLIT, $0-136
-	VBROADCASTSD q+120(FP), Y0
-	VBROADCASTSD inverse+128(FP), Y1
-	MOVQ         $0x4330000000000000, AX
-	VMOVQ        AX, X2
-	VPBROADCASTQ X2, Y2
-	MOVQ         a_len+56(FP), BX
-	IMUL3Q       $0x18, BX, BX
-	MOVQ         a_base+48(FP), SI
-	MOVQ         b0_base+72(FP), DI
-	MOVQ         b1_base+96(FP), R8
-	MOVQ         $0x4670000000000000, AX
-	VMOVQ        AX, X3
-	VPBROADCASTQ X3, Y3
-	MOVQ         dst0_base+0(FP), R10
-	MOVQ         dst1_base+24(FP), R11
-	MOVQ         dst0_len+8(FP), R12
-	SHLQ         $0x03, R12
-	XORQ         AX, AX
-
-next:
-	MOVQ   AX, R9
-	SHRQ   $0x04, R9
-	ANDQ   $-8, R9
-	VXORPD Y5, Y5, Y5
-	VXORPD Y7, Y7, Y7
-	VXORPD Y9, Y9, Y9
-	VXORPD Y11, Y11, Y11
-	XORQ   CX, CX
-	MOVQ   $0x00000060, DX
-
-group:
-	CMPQ    DX, BX
-	CMOVQGT BX, DX
-	VMOVAPD Y3, Y4
-	VMOVAPD Y3, Y6
-	VMOVAPD Y3, Y8
-	VMOVAPD Y3, Y10
-
-term:
-	MOVQ         (SI)(CX*1), R13
-	MOVQ         (DI)(CX*1), R14
-	MOVQ         (R8)(CX*1), R15
-	PREFETCHT0   1024(R14)(AX*1)
-	PREFETCHT0   1024(R15)(AX*1)
-	VPBROADCASTQ (R13)(R9*1), Y12
-	VORPD        Y2, Y12, Y12
-	VSUBPD       Y2, Y12, Y12
-	VORPD        (R14)(AX*1), Y2, Y13
-	VSUBPD       Y2, Y13, Y13
-	VMOVAPD      Y4, Y14
-	VFMADD231PD  Y13, Y12, Y4
-	VSUBPD       Y4, Y14, Y14
-	VFMADD231PD  Y13, Y12, Y14
-	VADDPD       Y14, Y5, Y5
-	VORPD        32(R14)(AX*1), Y2, Y13
-	VSUBPD       Y2, Y13, Y13
-	VMOVAPD      Y6, Y14
-	VFMADD231PD  Y13, Y12, Y6
-	VSUBPD       Y6, Y14, Y14
-	VFMADD231PD  Y13, Y12, Y14
-	VADDPD       Y14, Y7, Y7
-	VORPD        (R15)(AX*1), Y2, Y13
-	VSUBPD       Y2, Y13, Y13
-	VMOVAPD      Y8, Y14
-	VFMADD231PD  Y13, Y12, Y8
-	VSUBPD       Y8, Y14, Y14
-	VFMADD231PD  Y13, Y12, Y14
-	VADDPD       Y14, Y9, Y9
-	VORPD        32(R15)(AX*1), Y2, Y13
-	VSUBPD       Y2, Y13, Y13
-	VMOVAPD      Y10, Y14
-	VFMADD231PD  Y13, Y12, Y10
-	VSUBPD       Y10, Y14, Y14
-	VFMADD231PD  Y13, Y12, Y14
-	VADDPD       Y14, Y11, Y11
-	ADDQ         $0x18, CX
-	CMPQ         CX, DX
-	JNE          term
-	VMULPD       Y1, Y5, Y12
-	VMULPD       Y1, Y7, Y13
-	VMULPD       Y1, Y9, Y14
-	VMULPD       Y1, Y11, Y15
-	VROUNDPD     $0x08, Y12, Y12
-	VROUNDPD     $0x08, Y13, Y13
-	VROUNDPD     $0x08, Y14, Y14
-	VROUNDPD     $0x08, Y15, Y15
-	VFNMADD231PD Y0, Y12, Y5
-	VFNMADD231PD Y0, Y13, Y7
-	VFNMADD231PD Y0, Y14, Y9
-	VFNMADD231PD Y0, Y15, Y11
-	VSUBPD       Y3, Y4, Y4
-	VMULPD       Y1, Y4, Y12
-	VSUBPD       Y3, Y6, Y6
-	VMULPD       Y1, Y6, Y13
-	VSUBPD       Y3, Y8, Y8
-	VMULPD       Y1, Y8, Y14
-	VSUBPD       Y3, Y10, Y10
-	VMULPD       Y1, Y10, Y15
-	VROUNDPD     $0x08, Y12, Y12
-	VFNMADD231PD Y0, Y12, Y4
-	VROUNDPD     $0x08, Y13, Y13
-	VFNMADD231PD Y0, Y13, Y6
-	VROUNDPD     $0x08, Y14, Y14
-	VFNMADD231PD Y0, Y14, Y8
-	VROUNDPD     $0x08, Y15, Y15
-	VFNMADD231PD Y0, Y15, Y10
-	VADDPD       Y4, Y5, Y5
-	VADDPD       Y6, Y7, Y7
-	VADDPD       Y8, Y9, Y9
-	VADDPD       Y10, Y11, Y11
-	VMULPD       Y1, Y5, Y4
-	VMULPD       Y1, Y7, Y6
-	VMULPD       Y1, Y9, Y8
-	VMULPD       Y1, Y11, Y10
-	VROUNDPD     $0x08, Y4, Y4
-	VROUNDPD     $0x08, Y6, Y6
-	VROUNDPD     $0x08, Y8, Y8
-	VROUNDPD     $0x08, Y10, Y10
-	VFNMADD231PD Y0, Y4, Y5
-	VFNMADD231PD Y0, Y6, Y7
-	VFNMADD231PD Y0, Y8, Y9
-	VFNMADD231PD Y0, Y10, Y11
-	ADDQ         $0x48, DX
-	CMPQ         CX, BX
-	JNE          group
-	VADDPD       Y0, Y5, Y4
-	VADDPD       Y0, Y7, Y6
-	VBLENDVPD    Y5, Y4, Y5, Y5
-	VBLENDVPD    Y7, Y6, Y7, Y7
-	VADDPD       Y2, Y5, Y5
-	VADDPD       Y2, Y7, Y7
-	VXORPD       Y2, Y5, Y5
-	VMOVUPD      Y5, (R10)(AX*1)
-	VXORPD       Y2, Y7, Y7
-	VMOVUPD      Y7, 32(R10)(AX*1)
-	VADDPD       Y0, Y9, Y4
-	VADDPD       Y0, Y11, Y5
-	VBLENDVPD    Y9, Y4, Y9, Y9
-	VBLENDVPD    Y11, Y5, Y11, Y11
-	VADDPD       Y2, Y9, Y9
-	VADDPD       Y2, Y11, Y11
-	VXORPD       Y2, Y9, Y9
-	VMOVUPD      Y9, (R11)(AX*1)
-	VXORPD       Y2, Y11, Y11
-	VMOVUPD      Y11, 32(R11)(AX*1)
-	ADDQ         $0x00000040, AX
-	CMPQ         AX, R12
+	VMOVUPD      Y11, 32(R10)(CX*1)
+	ADDQ         $0x00000040, CX
+	CMPQ         CX, R11
 	JNE          next
 	VZEROUPPER
 	RET
@@ -1733,7 +2244,7 @@ term:
 	VMOVAPD      Y4, Y7
 	VMULPD       Y1, Y6, Y9
 	VMULPD       Y1, Y8, Y10
-	ADDQ         $0x48, SI
+	ADDQ         $0x00000048, SI
 	CMPQ         BX, DI
 	JNE          group
 	VADDPD       Y0, Y6, Y5
@@ -2277,100 +2788,162 @@ next:
 
 // func avx2DotRepeated(dst []uint64, a [][]uint64, b [][]uint64, q float64, inverse float64)
 // Requires: AVX, AVX2, CMOV, FMA3, MMX+
-TEXT ·avx2DotRepeated(SB), NOSPLIT, $0-88
+TEXT ·avx2DotRepeated(SB), NOSPLIT, $16-88
 	VBROADCASTSD q+72(FP), Y0
 	VBROADCASTSD inverse+80(FP), Y1
 	MOVQ         $0x4330000000000000, AX
 	VMOVQ        AX, X2
 	VPBROADCASTQ X2, Y2
-	MOVQ         a_len+32(FP), BX
-	IMUL3Q       $0x18, BX, BX
-	MOVQ         a_base+24(FP), SI
-	MOVQ         b_base+48(FP), DI
-	MOVQ         $0x4670000000000000, AX
-	VMOVQ        AX, X3
+	MOVQ         a_len+32(FP), AX
+	IMUL3Q       $0x18, AX, AX
+	MOVQ         a_base+24(FP), DX
+	MOVQ         b_base+48(FP), BX
+	MOVQ         $0x430fffffffffffff, CX
+	SUBQ         q+72(FP), CX
+	SHRQ         $0x35, CX
+	MOVQ         $0x00000060, SI
+	SHLQ         CL, SI
+	MOVQ         SI, (SP)
+	MOVQ         $0x00000048, SI
+	SHLQ         CL, SI
+	MOVQ         SI, 8(SP)
+	SHLQ         $0x34, CX
+	MOVQ         $0x4670000000000000, SI
+	SUBQ         CX, SI
+	VMOVQ        SI, X3
 	VPBROADCASTQ X3, Y3
 	MOVQ         dst_base+0(FP), R9
 	MOVQ         dst_len+8(FP), R10
 	SHLQ         $0x03, R10
-	XORQ         AX, AX
+	XORQ         CX, CX
 
 next:
-	MOVQ   AX, R8
+	MOVQ   CX, R8
 	SHRQ   $0x04, R8
 	ANDQ   $-8, R8
 	VXORPD Y5, Y5, Y5
 	VXORPD Y7, Y7, Y7
-	XORQ   CX, CX
-	MOVQ   $0x00000060, DX
+	VXORPD Y9, Y9, Y9
+	VXORPD Y11, Y11, Y11
+	XORQ   SI, SI
+	MOVQ   (SP), DI
 
 group:
-	CMPQ    DX, BX
-	CMOVQGT BX, DX
+	CMPQ    DI, AX
+	CMOVQGT AX, DI
 	VMOVAPD Y3, Y4
 	VMOVAPD Y3, Y6
+	VMOVAPD Y3, Y8
+	VMOVAPD Y3, Y10
 
 term:
-	MOVQ         (SI)(CX*1), R11
-	MOVQ         (DI)(CX*1), R12
-	PREFETCHT0   1024(R12)(AX*1)
-	VPBROADCASTQ (R11)(R8*1), Y8
-	VORPD        Y2, Y8, Y8
-	VSUBPD       Y2, Y8, Y8
-	VORPD        (R12)(AX*1), Y2, Y9
-	VSUBPD       Y2, Y9, Y9
-	VMOVAPD      Y4, Y10
-	VFMADD231PD  Y9, Y8, Y4
-	VSUBPD       Y4, Y10, Y10
-	VFMADD231PD  Y9, Y8, Y10
-	VADDPD       Y10, Y5, Y5
-	VORPD        32(R12)(AX*1), Y2, Y9
-	VSUBPD       Y2, Y9, Y9
-	VMOVAPD      Y6, Y10
-	VFMADD231PD  Y9, Y8, Y6
-	VSUBPD       Y6, Y10, Y10
-	VFMADD231PD  Y9, Y8, Y10
-	VADDPD       Y10, Y7, Y7
-	ADDQ         $0x18, CX
-	CMPQ         CX, DX
+	MOVQ         (DX)(SI*1), R11
+	MOVQ         (BX)(SI*1), R12
+	PREFETCHT0   256(R12)(CX*1)
+	PREFETCHT0   320(R12)(CX*1)
+	VPBROADCASTQ (R11)(R8*1), Y12
+	VORPD        Y2, Y12, Y12
+	VSUBPD       Y2, Y12, Y12
+	VORPD        (R12)(CX*1), Y2, Y13
+	VSUBPD       Y2, Y13, Y13
+	VMOVAPD      Y4, Y14
+	VFMADD231PD  Y13, Y12, Y4
+	VSUBPD       Y4, Y14, Y14
+	VFMADD231PD  Y13, Y12, Y14
+	VADDPD       Y14, Y5, Y5
+	VORPD        32(R12)(CX*1), Y2, Y13
+	VSUBPD       Y2, Y13, Y13
+	VMOVAPD      Y6, Y14
+	VFMADD231PD  Y13, Y12, Y6
+	VSUBPD       Y6, Y14, Y14
+	VFMADD231PD  Y13, Y12, Y14
+	VADDPD       Y14, Y7, Y7
+	VORPD        64(R12)(CX*1), Y2, Y13
+	VSUBPD       Y2, Y13, Y13
+	VMOVAPD      Y8, Y14
+	VFMADD231PD  Y13, Y12, Y8
+	VSUBPD       Y8, Y14, Y14
+	VFMADD231PD  Y13, Y12, Y14
+	VADDPD       Y14, Y9, Y9
+	VORPD        96(R12)(CX*1), Y2, Y13
+	VSUBPD       Y2, Y13, Y13
+	VMOVAPD      Y10, Y14
+	VFMADD231PD  Y13, Y12, Y10
+	VSUBPD       Y10, Y14, Y14
+	VFMADD231PD  Y13, Y12, Y14
+	VADDPD       Y14, Y11, Y11
+	ADDQ         $0x18, SI
+	CMPQ         SI, DI
 	JNE          term
-	VMULPD       Y1, Y5, Y8
-	VMULPD       Y1, Y7, Y9
-	VROUNDPD     $0x08, Y8, Y8
-	VROUNDPD     $0x08, Y9, Y9
-	VFNMADD231PD Y0, Y8, Y5
-	VFNMADD231PD Y0, Y9, Y7
+	VMULPD       Y1, Y5, Y12
+	VMULPD       Y1, Y7, Y13
+	VMULPD       Y1, Y9, Y14
+	VMULPD       Y1, Y11, Y15
+	VROUNDPD     $0x08, Y12, Y12
+	VROUNDPD     $0x08, Y13, Y13
+	VROUNDPD     $0x08, Y14, Y14
+	VROUNDPD     $0x08, Y15, Y15
+	VFNMADD231PD Y0, Y12, Y5
+	VFNMADD231PD Y0, Y13, Y7
+	VFNMADD231PD Y0, Y14, Y9
+	VFNMADD231PD Y0, Y15, Y11
 	VSUBPD       Y3, Y4, Y4
-	VMULPD       Y1, Y4, Y8
+	VMULPD       Y1, Y4, Y12
 	VSUBPD       Y3, Y6, Y6
-	VMULPD       Y1, Y6, Y9
-	VROUNDPD     $0x08, Y8, Y8
-	VFNMADD231PD Y0, Y8, Y4
-	VROUNDPD     $0x08, Y9, Y9
-	VFNMADD231PD Y0, Y9, Y6
+	VMULPD       Y1, Y6, Y13
+	VSUBPD       Y3, Y8, Y8
+	VMULPD       Y1, Y8, Y14
+	VSUBPD       Y3, Y10, Y10
+	VMULPD       Y1, Y10, Y15
+	VROUNDPD     $0x08, Y12, Y12
+	VFNMADD231PD Y0, Y12, Y4
+	VROUNDPD     $0x08, Y13, Y13
+	VFNMADD231PD Y0, Y13, Y6
+	VROUNDPD     $0x08, Y14, Y14
+	VFNMADD231PD Y0, Y14, Y8
+	VROUNDPD     $0x08, Y15, Y15
+	VFNMADD231PD Y0, Y15, Y10
 	VADDPD       Y4, Y5, Y5
 	VADDPD       Y6, Y7, Y7
+	VADDPD       Y8, Y9, Y9
+	VADDPD       Y10, Y11, Y11
 	VMULPD       Y1, Y5, Y4
 	VMULPD       Y1, Y7, Y6
+	VMULPD       Y1, Y9, Y8
+	VMULPD       Y1, Y11, Y10
 	VROUNDPD     $0x08, Y4, Y4
 	VROUNDPD     $0x08, Y6, Y6
+	VROUNDPD     $0x08, Y8, Y8
+	VROUNDPD     $0x08, Y10, Y10
 	VFNMADD231PD Y0, Y4, Y5
 	VFNMADD231PD Y0, Y6, Y7
-	ADDQ         $0x48, DX
-	CMPQ         CX, BX
+	VFNMADD231PD Y0, Y8, Y9
+	VFNMADD231PD Y0, Y10, Y11
+	ADDQ         8(SP), DI
+	CMPQ         SI, AX
 	JNE          group
 	VADDPD       Y0, Y5, Y4
 	VADDPD       Y0, Y7, Y6
+	VADDPD       Y0, Y9, Y8
+	VADDPD       Y0, Y11, Y10
 	VBLENDVPD    Y5, Y4, Y5, Y5
 	VBLENDVPD    Y7, Y6, Y7, Y7
+	VBLENDVPD    Y9, Y8, Y9, Y9
+	VBLENDVPD    Y11, Y10, Y11, Y11
 	VADDPD       Y2, Y5, Y5
 	VADDPD       Y2, Y7, Y7
+	VADDPD       Y2, Y9, Y9
+	VADDPD       Y2, Y11, Y11
 	VXORPD       Y2, Y5, Y5
-	VMOVUPD      Y5, (R9)(AX*1)
+	VMOVUPD      Y5, (R9)(CX*1)
 	VXORPD       Y2, Y7, Y7
-	VMOVUPD      Y7, 32(R9)(AX*1)
-	ADDQ         $0x00000040, AX
-	CMPQ         AX, R10
+	VMOVUPD      Y7, 32(R9)(CX*1)
+	VXORPD       Y2, Y9, Y9
+	VMOVUPD      Y9, 64(R9)(CX*1)
+	VXORPD       Y2, Y11, Y11
+	VMOVUPD      Y11, 96(R9)(CX*1)
+	ADDQ         $0x00000080, CX
+	CMPQ         CX, R10
 	JNE          next
 	VZEROUPPER
 	RET

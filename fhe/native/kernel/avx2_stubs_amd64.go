@@ -52,6 +52,51 @@ func avx2InverseEnd1(x []uint64, last *[4]float64, q float64, inverse float64)
 //go:noescape
 func avx2InverseEnd2(x []uint64, last *[4]float64, q float64, inverse float64)
 
+// avx2BiasedStart2 biases residues and does the first level.
+//
+//go:noescape
+func avx2BiasedStart2(dst []uint64, src []uint64, nodes *[6]float64, constants *[12]uint64, bias uint64)
+
+// avx2BiasedStart4 biases residues and does the first two levels.
+//
+//go:noescape
+func avx2BiasedStart4(dst []uint64, src []uint64, nodes *[6]float64, constants *[12]uint64, bias uint64)
+
+// avx2BiasedCentre2 does avx2BiasedStart2 on centred integers.
+//
+//go:noescape
+func avx2BiasedCentre2(dst []uint64, src []uint64, nodes *[6]float64, constants *[12]uint64, bias uint64, from uint64, edge uint64)
+
+// avx2BiasedCentre4 does avx2BiasedStart4 on centred integers.
+//
+//go:noescape
+func avx2BiasedCentre4(dst []uint64, src []uint64, nodes *[6]float64, constants *[12]uint64, bias uint64, from uint64, edge uint64)
+
+// avx2BiasedPass does two levels of a forward transform on biased floats.
+//
+//go:noescape
+func avx2BiasedPass(x []uint64, span int, nodes *[6]float64, constants *[12]uint64, next *uint64, step int)
+
+// avx2BiasedTwigs does the two levels before the last, and leaves each four blocks of eight transposed.
+//
+//go:noescape
+func avx2BiasedTwigs(x []uint64, leaves *[24]float64, constants *[12]uint64)
+
+// avx2BiasedLeaves does the last level of a forward transform and leaves lazy residues.
+//
+//go:noescape
+func avx2BiasedLeaves(x []uint64, leaves *[32]float64, constants *[12]uint64)
+
+// avx2BiasedCombine does avx2Combine for a small prime and few terms.
+//
+//go:noescape
+func avx2BiasedCombine(dst []uint64, y [][]uint64, v []uint64, by *[33][2]float64, plus float64, q float64)
+
+// avx2Permute permutes blocks of eight words and the words within them.
+//
+//go:noescape
+func avx2Permute(dst []uint64, src []uint64, blocks *uint32, orders *[8][16]uint32)
+
 // avx2Add adds residues.
 //
 //go:noescape
@@ -91,11 +136,6 @@ func avx2Dot(dst []uint64, a [][]uint64, b [][]uint64, q float64, inverse float6
 //
 //go:noescape
 func avx2DotTwo(dst0 []uint64, dst1 []uint64, a [][]uint64, b0 [][]uint64, b1 [][]uint64, q float64, inverse float64)
-
-// avx2DotTwoRepeated does avx2DotTwo for repeated vectors a.
-//
-//go:noescape
-func avx2DotTwoRepeated(dst0 []uint64, dst1 []uint64, a [][]uint64, b0 [][]uint64, b1 [][]uint64, q float64, inverse float64)
 
 // avx2Narrow1 sums narrow products with 1 vectors.
 //

@@ -298,6 +298,21 @@ func FuzzCentre(f *testing.F) {
 	})
 }
 
+// FuzzForwardCentred compares the fused call with its two steps, which have targets of their own.
+func FuzzForwardCentred(f *testing.F) {
+	const n = 1 << fuzzLogN
+	fuzzPrimes(f, func(t *testing.T, p *Prime, in *source) {
+		from := 1 + in.below(1<<PrimeBits-1)
+		edge, src := in.below(from+1), in.vector(n, from)
+		copy(src, []uint64{edge % from, (edge + from - 1) % from, (edge + 1) % from})
+		want := make([]uint64, n)
+		p.Centre(want, src, from, edge)
+		p.Forward(want, want)
+		p.ForwardCentred(src, src, from, edge, want[:in.below(n)])
+		equalLazy(t, fmt.Sprintf("from %d at %d on path %s", from, edge, pathOf(p)), p, src, want)
+	})
+}
+
 // rootPowers returns the powers 0 to 2N-1 of the root that transforms evaluate at.
 func rootPowers(t testing.TB, q uint64) (*rns.Table, []*big.Int) {
 	t.Helper()
@@ -389,13 +404,16 @@ func FuzzAutomorphism(f *testing.F) {
 		src, dst := make([]uint64, 1<<logN), make([]uint64, 1<<logN)
 		exponent := func(i int) uint64 { return 2*(bits.Reverse64(uint64(i))>>(64-logN)) + 1 }
 		for i := range src {
-			src[i] = exponent(i) << 33 // more than 32 bits must move
+			src[i] = exponent(i)<<33 | exponent(i) // both halves must move
 		}
-		a.Apply(dst, src)
-		for i, x := range dst {
-			if want := exponent(i) * g & (2<<logN - 1); x != want<<33 {
-				t.Fatalf("X -> X^%d, degree 2^%d: position %d holds the value at power %d instead of %d",
-					g, logN, i, x>>33, want)
+		for _, a.path = range Paths() {
+			clear(dst)
+			a.Apply(dst, src)
+			for i, x := range dst {
+				if want := exponent(i) * g & (2<<logN - 1); x != want<<33|want {
+					t.Fatalf("X -> X^%d, degree 2^%d, path %s: position %d holds %#x instead of power %d",
+						g, logN, a.path, i, x, want)
+				}
 			}
 		}
 	})

@@ -130,11 +130,13 @@ func TestKernelsStayInBounds(t *testing.T) {
 			t.Run(fmt.Sprintf("%s/%s", path, where), func(t *testing.T) {
 				f := &fenced{t: t, where: where, rng: rand.New(rand.NewPCG(5, 6))}
 				for logN := minLogDegree; logN <= maxLogDegree; logN++ {
-					f.transforms(path, logN)
+					f.transforms(path, f.prime(path, logN))
+					f.transforms(path, f.smallPrime(path, logN))
 				}
 				for _, blocks := range []int{1, 2, 3, 8} {
 					f.elementWise(path, blocks*Lanes)
-					f.changesOfBasis(path, blocks*Lanes)
+					f.changesOfBasis(path, f.prime(path, minLogDegree), blocks*Lanes)
+					f.changesOfBasis(path, f.smallPrime(path, minLogDegree), blocks*Lanes)
 				}
 				f.narrow(path)
 			})
@@ -162,18 +164,27 @@ func (f *fenced) prime(path Path, logN int) *Prime {
 	return p
 }
 
-func (f *fenced) transforms(path Path, logN int) {
+// smallPrime returns one of 40 bits, for which paths have other kernels.
+func (f *fenced) smallPrime(path Path, logN int) *Prime {
 	f.t.Helper()
-	p, n := f.prime(path, logN), 1<<logN
-	src, dst, own := f.operand(n, p.modulus.Value()), f.result(n), f.result(n)
+	return primeOn(f.t, path, testPrimes(f.t, logN)[5], logN)
+}
+
+func (f *fenced) transforms(path Path, p *Prime) {
+	f.t.Helper()
+	logN, n, q := p.logN, 1<<p.logN, p.modulus.Value()
+	src, dst, own := f.operand(n, q), f.result(n), f.result(n)
 	a, err := NewAutomorphism(logN, 5)
 	if err != nil {
 		f.t.Fatal(err)
 	}
+	a.path = path
 	// What is left of a lazy transform in place is no operand for the next call.
 	f.run(n, map[string]func(){
 		"Forward":              func() { p.Forward(dst, src) },
 		"ForwardLazy":          func() { p.ForwardLazy(dst, src) },
+		"ForwardBefore":        func() { p.ForwardBefore(dst, src, src) },
+		"ForwardCentred":       func() { p.ForwardCentred(dst, src, q, q/2, src[1:]) },
 		"Inverse":              func() { p.Inverse(dst, src) },
 		"Forward in place":     func() { p.Forward(own, own) },
 		"ForwardLazy in place": func() { p.ForwardLazy(own, own); clear(own) },
@@ -233,10 +244,9 @@ func (f *fenced) narrow(path Path) {
 	}
 }
 
-func (f *fenced) changesOfBasis(path Path, n int) {
+func (f *fenced) changesOfBasis(path Path, to *Prime, n int) {
 	f.t.Helper()
 	moduli := testPrimes(f.t, minLogDegree)
-	to := f.prime(path, minLogDegree)
 	calls := map[string]func(){}
 	var primes []*Prime
 	for _, q := range moduli {

@@ -82,6 +82,18 @@ func equal(t *testing.T, what string, got, want []uint64) {
 	}
 }
 
+// equalLazy reduces got, and fails the test unless it was lazy and now equals want.
+func equalLazy(t *testing.T, what string, p *Prime, got, want []uint64) {
+	t.Helper()
+	for i, x := range got {
+		if x>>LazyBits != 0 {
+			t.Fatalf("%s: entry %d is %d, which is not lazy", what, i, x)
+		}
+		got[i] = p.modulus.Reduce(x)
+	}
+	equal(t, what, got, want)
+}
+
 func TestTransforms(t *testing.T) {
 	for logN := minLogDegree; logN <= maxLogDegree; logN++ {
 		overPaths(t, logN, func(t *testing.T, got, want *Prime, rng *rand.Rand) {
@@ -100,13 +112,9 @@ func TestTransforms(t *testing.T) {
 			want.Forward(expected, src)
 			equal(t, "Forward", dst, expected)
 			got.ForwardLazy(dst, src)
-			for i, x := range dst {
-				if x>>LazyBits != 0 {
-					t.Fatalf("ForwardLazy: entry %d is %d", i, x)
-				}
-				dst[i] = want.modulus.Reduce(x)
-			}
-			equal(t, "ForwardLazy", dst, expected)
+			equalLazy(t, "ForwardLazy", want, dst, expected)
+			got.ForwardBefore(dst, src, expected)
+			equalLazy(t, "ForwardBefore", want, dst, expected)
 			got.Inverse(dst, dst)
 			equal(t, "Inverse", dst, src)
 			copy(dst, src)

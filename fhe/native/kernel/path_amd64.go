@@ -30,9 +30,12 @@ func newArithmetic(path Path, t *rns.Table) arithmetic {
 }
 
 func permute(dst, src []uint64, a *Automorphism) {
-	if !a.vector {
+	switch a.path {
+	case IFMA:
+		ifmaPermute(&dst[0], &src[0], &a.blocks[0], &a.orders[0][0], uint64(len(a.blocks)))
+	case AVX2:
+		avx2Permute(dst, src, &a.blocks[0], &a.halves)
+	default:
 		permuteBlocks(dst, src, a)
-		return
 	}
-	ifmaPermute(&dst[0], &src[0], &a.blocks[0], &a.orders[0][0], uint64(len(a.blocks)))
 }

@@ -51,6 +51,13 @@ type transformer interface {
 	inverse(dst, src []uint64)
 }
 
+// fusedTransformer is a path that does other work during a lazy forward transform.
+type fusedTransformer interface {
+	// forwardBefore may prefetch next, and forwardCentred also does centre first.
+	forwardBefore(dst, src, next []uint64)
+	forwardCentred(dst, src []uint64, from, edge uint64, next []uint64)
+}
+
 // multiplier is what a path does to multiply.
 type multiplier interface {
 	mul(dst, a, b []uint64)
@@ -114,6 +121,18 @@ func (p *Prime) Forward(dst, src []uint64) {
 func (p *Prime) ForwardLazy(dst, src []uint64) {
 	p.checkDegree(dst)
 	check(dst, src)
+	p.do.forwardLazy(dst, src)
+}
+
+// ForwardBefore is [Prime.ForwardLazy] for a caller that is about to read next, which may have any
+// length. A transform leaves main memory idle, so it may prefetch up to about 2N words of it.
+func (p *Prime) ForwardBefore(dst, src, next []uint64) {
+	p.checkDegree(dst)
+	check(dst, src)
+	if fused, ok := p.do.(fusedTransformer); ok {
+		fused.forwardBefore(dst, src, next)
+		return
+	}
 	p.do.forwardLazy(dst, src)
 }
 
@@ -215,10 +234,27 @@ func (p *Prime) SubScaleAdd(dst, a, b []uint64, c uint64, d []uint64) {
 // on stand for x-from. from lies below 2^[PrimeBits] and edge in [0, from].
 func (p *Prime) Centre(dst, src []uint64, from, edge uint64) {
 	check(dst, src)
+	checkThreshold(from, edge)
+	p.do.centre(dst, src, from, edge)
+}
+
+// ForwardCentred is [Prime.Centre] followed by [Prime.ForwardBefore], in one pass less if possible.
+func (p *Prime) ForwardCentred(dst, src []uint64, from, edge uint64, next []uint64) {
+	p.checkDegree(dst)
+	check(dst, src)
+	checkThreshold(from, edge)
+	if fused, ok := p.do.(fusedTransformer); ok {
+		fused.forwardCentred(dst, src, from, edge, next)
+		return
+	}
+	p.do.centre(dst, src, from, edge)
+	p.do.forwardLazy(dst, dst)
+}
+
+func checkThreshold(from, edge uint64) {
 	if from>>PrimeBits != 0 || edge > from {
 		broken("the source modulus or its threshold is out of range")
 	}
-	p.do.centre(dst, src, from, edge)
 }
 
 // checkDegree panics unless a vector is a polynomial.

@@ -6,14 +6,15 @@ import (
 	. "github.com/mmcloughlin/avo/reg"
 )
 
-// centring reduces integers x in [0, from), those from edge on as x-from.
+// centring reduces integers x in [0, from), those from edge on as x-from. With from = 0 it reduces
+// lazy residues.
 func centring() {
 	text("avx2Centre", "func(dst, src []uint64, from, edge, q, inverse float64)",
 		"reduces integers that stand for others.")
 	f, c, from, edge := loadField(), newCodec(), broadcastParam("from"), broadcastParam("edge")
 	const notLess = U8(13)
 	along(GP64(), []string{"dst", "src"}, 4, func(at func(string) []Mem) {
-		x := c.loadAll(at("src"), 1)
+		x := c.loadAll(at("src"), lazyBound)
 		for i := range x {
 			off := YMM()
 			VCMPPD(notLess, edge, x[i], off)
@@ -57,7 +58,8 @@ func combination() {
 			ADDQ(U8(16), next)
 		}
 		add(at("v"))
-		t.groups(group, group, 2, func() {}, func(term [][]Mem) { add(term[0]) }, func() {
+		size := U32(group * sliceBytes)
+		t.groups(size, size, 2, func() {}, func(term [][]Mem) { add(term[0]) }, func() {
 			s.settleBy(f, sums, quotients)
 			s.beginBy(f, sums, quotients)
 		})

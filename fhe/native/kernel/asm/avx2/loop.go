@@ -109,12 +109,12 @@ func (t terms) each(count int, body func(at [][]Mem)) {
 }
 
 // groups does it for groups of terms, the first of one size and the others of another, with
-// something to do around each.
+// something to do around each. The sizes are in bytes of a list.
 func (t terms) groups(
-	first, others, count int, before func(), body func(at [][]Mem), after func(),
+	first, others Op, count int, before func(), body func(at [][]Mem), after func(),
 ) {
 	XORQ(t.index, t.index)
-	MOVQ(U32(first*sliceBytes), t.stop)
+	MOVQ(first, t.stop)
 	Label("group")
 	CMPQ(t.stop, t.end)
 	CMOVQGT(t.end, t.stop)
@@ -124,7 +124,7 @@ func (t terms) groups(
 	CMPQ(t.index, t.stop)
 	JNE(LabelRef("term"))
 	after()
-	ADDQ(U8(others*sliceBytes), t.stop)
+	ADDQ(others, t.stop)
 	CMPQ(t.index, t.end)
 	JNE(LabelRef("group"))
 }

@@ -3,6 +3,7 @@
 // They multiply residues as 64-bit floats and recover the rounding error of each product with a
 // fused multiply-add. number.go explains the method and why the result is exact, and sum.go does so
 // for sums of products. The kernels themselves are in transform.go, product.go and basis.go.
+// biased.go has a shorter method for primes of up to about 47 bits, and permute.go automorphisms.
 package main
 
 import . "github.com/mmcloughlin/avo/build"
@@ -19,6 +20,16 @@ func main() {
 	inverseEnd1()
 	inverseEnd2()
 
+	biasedStart("avx2BiasedStart2", "biases residues and does the first level.", 2, false)
+	biasedStart("avx2BiasedStart4", "biases residues and does the first two levels.", 4, false)
+	biasedStart("avx2BiasedCentre2", "does avx2BiasedStart2 on centred integers.", 2, true)
+	biasedStart("avx2BiasedCentre4", "does avx2BiasedStart4 on centred integers.", 4, true)
+	biasedPass()
+	biasedTwigs()
+	biasedLeaves()
+	biasedCombination()
+	permutation()
+
 	addition("avx2Add", "adds residues.", false)
 	addition("avx2Sub", "subtracts residues.", true)
 	multiplication()
@@ -28,8 +39,6 @@ func main() {
 	innerProducts("avx2Dot", "sums products.", []string{"dst"}, []string{"b"}, false)
 	innerProducts("avx2DotTwo", "sums products with two lists of vectors.",
 		[]string{"dst0", "dst1"}, []string{"b0", "b1"}, false)
-	innerProducts("avx2DotTwoRepeated", "does avx2DotTwo for repeated vectors a.",
-		[]string{"dst0", "dst1"}, []string{"b0", "b1"}, true)
 
 	for _, count := range []int{1, 2, 4} {
 		narrowProducts(count)

@@ -28,8 +28,8 @@ const (
 	rounding, more = 1.0 / (1 << 53), 1 + 1.0/(1<<40)
 	// widest bounds the primes.
 	widest = 1 << 50
-	// nearest and towardZero are rounding modes of VROUNDPD.
-	nearest, towardZero = U8(8), U8(11)
+	// nearest, down and towardZero are rounding modes of VROUNDPD.
+	nearest, down, towardZero = U8(8), U8(9), U8(11)
 )
 
 // need stops the generator where a bound does not hold.
@@ -57,7 +57,7 @@ type field struct {
 // loadField broadcasts the parameters q and inverse.
 func loadField() field { return field{q: broadcastParam("q"), inverse: broadcastParam("inverse")} }
 
-// broadcastParam puts a float parameter in every lane.
+// broadcastParam puts a parameter of 64 bits in every lane.
 func broadcastParam(name string) VecVirtual {
 	at, err := Param(name).Resolve()
 	if err != nil {

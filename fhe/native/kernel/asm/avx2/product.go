@@ -1,6 +1,7 @@
 package main
 
 import (
+	"slices"
 	"strings"
 
 	. "github.com/mmcloughlin/avo/build"
@@ -94,7 +95,7 @@ func scaledDifference(name, doc string, add bool) {
 // soon is how many bytes before their turn the right operands of inner products are fetched. They
 // are keys and constants, mostly in no cache, and too many vectors at once for the processor to see
 // by itself what comes next. To fetch from beyond a vector does nothing.
-const soon = 1024
+const soon = 256
 
 // logRepeats is log2 of how many neighbours a residue of a repeated vector stands for.
 const logRepeats = 4
@@ -108,34 +109,40 @@ func innerProducts(name, doc string, dsts, rights []string, repeated bool) {
 	offset := GP64()
 	t := newTerms(offset, append([]string{"a"}, rights...)...)
 	s := summing{base: 1 << 104, first: 4, terms: 3, x: lazyBound, y: 1}
-	s.ground = constant(s.base)
+	first, others := s.fitToPrime()
 	if repeated {
 		t.first = GP64()
 	}
-	along(offset, dsts, 2, func(at func(string) []Mem) {
+	// There are registers for four sums, but not for four left operands beside them.
+	count := 2
+	if repeated {
+		count = 4 / len(dsts)
+	}
+	along(offset, dsts, count, func(at func(string) []Mem) {
 		if repeated {
 			MOVQ(offset, t.first)
 			SHRQ(U8(logRepeats), t.first)
 			ANDQ(I8(-8), t.first)
 		}
-		sums := zeros(2 * len(dsts))
-		t.groups(s.first, s.terms, 2, func() { s.begin(sums) }, func(term [][]Mem) {
+		sums := zeros(count * len(dsts))
+		t.groups(first, others, count, func() { s.begin(sums) }, func(term [][]Mem) {
 			for _, right := range term[1:] {
-				PREFETCHT0(right[0].Offset(soon))
+				for i := 0; i < count; i += lineBytes / registerBytes {
+					PREFETCHT0(right[i].Offset(soon))
+				}
 			}
 			var a []number
 			if repeated {
-				one := c.loadOne(term[0][0], lazyBound)
-				a = []number{one, one}
+				a = slices.Repeat([]number{c.loadOne(term[0][0], lazyBound)}, count)
 			} else {
 				a = c.loadAll(term[0], lazyBound)
 			}
 			for i, sum := range sums {
-				sum.add(c.load(term[1+i/2][i%2], 1), a[i%2].VecVirtual)
+				sum.add(c.load(term[1+i/count][i%count], 1), a[i%count].VecVirtual)
 			}
 		}, func() { s.settle(f, sums) })
 		for i, dst := range dsts {
-			c.finish(f, lows(sums[2*i:2*i+2]), at(dst))
+			c.finish(f, lows(sums[count*i:][:count]), at(dst))
 		}
 	})
 }

@@ -31,6 +31,36 @@ type summing struct {
 	start float64
 }
 
+// fitToPrime sets ground for the parameter q, and returns the sizes of groups for [terms.groups].
+//
+// One factor of each product is below q. If q has 2j bits less than the widest prime, groups are
+// 2^j times as long and the base is 2^j times smaller. The high parts then fill the same share of
+// their range, the low parts have the same bound, and so the checks hold for every j.
+func (s *summing) fitToPrime() (first, others Mem) {
+	const fractionBits = 52
+	at, err := Param("q").Resolve()
+	if err != nil {
+		panic(err)
+	}
+	x := GP64()
+	MOVQ(U64(math.Float64bits(widest)-1), RCX)
+	SUBQ(at.Addr, RCX)
+	SHRQ(U8(fractionBits+1), RCX)
+	first, others = AllocLocal(8), AllocLocal(8)
+	for i, size := range []Mem{first, others} {
+		MOVQ(U32([]int{s.first, s.terms}[i]*sliceBytes), x)
+		SHLQ(CL, x)
+		MOVQ(x, size)
+	}
+	SHLQ(U8(fractionBits), RCX)
+	MOVQ(U64(math.Float64bits(s.base)), x)
+	SUBQ(RCX, x)
+	s.ground = YMM()
+	VMOVQ(x, s.ground.AsX())
+	VPBROADCASTQ(s.ground.AsX(), s.ground)
+	return first, others
+}
+
 // add adds x*y.
 func (a *accumulator) add(x Op, y VecVirtual) {
 	rest := YMM()

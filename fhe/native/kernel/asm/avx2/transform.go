@@ -29,6 +29,11 @@ const (
 	// factors of their nodes, the quotients of these by q, and the factors of the even and of the
 	// odd children.
 	leafBytes = 128
+	// lineBytes is the size of a cache line.
+	lineBytes = 64
+	// leavesAhead is the prefetch distance in bytes for the factors of the last levels. They are as
+	// large as the vector, and other primes' have often displaced them from the caches.
+	leavesAhead = 2048
 )
 
 // nodeFactor loads the factor at a place in a record.
@@ -222,29 +227,39 @@ const inverseEndSignature = "func(x []uint64, last *[4]float64, q, inverse float
 // passOverBlocks does two levels on all blocks of x, each of four spans and with a node's record.
 func passOverBlocks(name, doc string, body func(f field, w []factor, at []Mem)) {
 	text(name, "func(x []uint64, span int, nodes *[8]float64, q, inverse float64)", doc)
+	f := loadField()
+	overBlocks(nodeBytes, registerBytes, func(nodes GPVirtual) func(at []Mem) {
+		w := twoLevels(nodes)
+		return func(at []Mem) { body(f, w, at) }
+	})
+}
+
+// overBlocks loops over the blocks of the parameter x, whose records of recordBytes are at nodes.
+// block begins one and returns the body that handles the next stepBytes of each of its four spans.
+func overBlocks(recordBytes, stepBytes uint8, block func(nodes GPVirtual) func(at []Mem)) {
 	base, end := argument(Param("x").Base()), argument(Param("x").Len())
 	span, nodes, three := argument(Param("span")), argument(Param("nodes")), GP64()
 	LEAQ(Mem{Base: base, Index: end, Scale: 8}, end)
 	SHLQ(U8(3), span)
 	LEAQ(Mem{Base: span, Index: span, Scale: 2}, three)
-	f, cursor, stop := loadField(), GP64(), GP64()
+	cursor, stop := GP64(), GP64()
 
 	Label("block")
-	w := twoLevels(nodes)
+	body := block(nodes)
 	MOVQ(base, cursor)
 	LEAQ(Mem{Base: base, Index: span, Scale: 1}, stop)
 	Label("next")
-	body(f, w, []Mem{
+	body([]Mem{
 		{Base: cursor},
 		{Base: cursor, Index: span, Scale: 1},
 		{Base: cursor, Index: span, Scale: 2},
 		{Base: cursor, Index: three, Scale: 1},
 	})
-	ADDQ(U8(32), cursor)
+	ADDQ(U8(stepBytes), cursor)
 	CMPQ(cursor, stop)
 	JNE(LabelRef("next"))
 	LEAQ(Mem{Base: base, Index: span, Scale: 4}, base)
-	ADDQ(U8(nodeBytes), nodes)
+	ADDQ(U8(recordBytes), nodes)
 	CMPQ(base, end)
 	JNE(LabelRef("block"))
 	VZEROUPPER()
@@ -256,6 +271,8 @@ func passOverLeaves(name, doc string, body func(f field, w []factor, at []Mem)) 
 	text(name, "func(x []uint64, leaves *[16]float64, q, inverse float64)", doc)
 	f, leaves := loadField(), argument(Param("leaves"))
 	along(GP64(), []string{"x"}, 4, func(at func(string) []Mem) {
+		PREFETCHT0(Mem{Base: leaves, Disp: leavesAhead})
+		PREFETCHT0(Mem{Base: leaves, Disp: leavesAhead + lineBytes})
 		body(f, leafFactors(leaves), at("x"))
 		ADDQ(U8(leafBytes), leaves)
 	})

@@ -1,0 +1,317 @@
+package main
+
+import (
+	. "github.com/mmcloughlin/avo/build"
+	. "github.com/mmcloughlin/avo/operand"
+	. "github.com/mmcloughlin/avo/reg"
+)
+
+// Primes of up to about 47 bits have a forward transform with six instructions in a butterfly,
+// instead of the eight and the reductions of transform.go.
+//
+// It keeps each residue as a biased float: a congruent integer in [2^52, 2^53), near a multiple of
+// q in the middle of that range. Every result in this range is rounded to an integer, and an
+// integer addition turns a residue into such a float or back.
+//
+// A twiddle factor w is a ratio: w/q in [-1/2, 1/2] as the sum of two floats, high and low. For a
+// biased y, with k the integer next to the rounded product y*high,
+//
+//	r = (y*high - k) + y*low
+//
+// takes two fused operations and is y*w/q less an integer. Its absolute value is at most 1: k misses
+// by 1/2 and by the 1/4 of rounding a product below 2^52, and y*low is below 2^53 * 2^-55. Its error
+// is below 2^-52: 2^-54 from each rounding, and 2^-55 from that of low. So r*q and 2*r*q are within
+// 1/4 of integers, to which the fused x + r*q and x + r*q - 2*r*q round them.
+//
+// Each level thus moves a number by q at most, and nothing is reduced. The caller checks that the
+// range has room for all levels.
+
+// The offsets of the fields of biasedConstants in package kernel, each four lanes wide.
+const (
+	primeAt = registerBytes * iota
+	twiceAt
+	floorAt
+)
+
+// ratioBytes is the size of a ratio, and ratioNodeBytes that of a node's record: its own ratio and
+// those of its two children.
+const ratioBytes, ratioNodeBytes = 16, 3 * ratioBytes
+
+// ratio is a factor divided by q, in registers or in memory.
+type ratio struct{ high, low Op }
+
+// loadRatio broadcasts the ratio at a place in a record.
+func loadRatio(record GPVirtual, index int) ratio {
+	at := Mem{Base: record, Disp: ratioBytes * index}
+	return ratio{broadcast(at), broadcast(at.Offset(8))}
+}
+
+// loadRatios returns those of a node and its children, numbered as by twoLevels.
+func loadRatios(record GPVirtual) []ratio {
+	return []ratio{1: loadRatio(record, 0), 2: loadRatio(record, 1), 3: loadRatio(record, 2)}
+}
+
+// fractions returns the r of each y and its ratio. Either may be in memory, but not both.
+func fractions(y []Op, w []ratio) []VecVirtual {
+	r := registers(len(y))
+	each := func(instruction func(...Op), part func(ratio) Op) {
+		for i, y := range y {
+			if IsMem(y) {
+				instruction(y, part(w[i]), r[i])
+			} else {
+				instruction(part(w[i]), y, r[i])
+			}
+		}
+	}
+	high := func(w ratio) Op { return w.high }
+	each(VMULPD, high)
+	for _, r := range r {
+		VROUNDPD(nearest, r, r)
+	}
+	each(VFMSUB231PD, high)
+	each(VFMADD231PD, func(w ratio) Op { return w.low })
+	return r
+}
+
+// biasedField holds q in a register and the other constants of a prime in memory.
+type biasedField struct {
+	q         VecVirtual
+	constants Mem
+}
+
+func loadBiasedField() biasedField {
+	f := biasedField{q: YMM(), constants: Mem{Base: argument(Param("constants"))}}
+	VMOVUPD(f.constants.Offset(primeAt), f.q)
+	return f
+}
+
+// butterflies replaces the numbers of pairs, which may be in memory, with registers.
+func (f biasedField) butterflies(x []Op, w []ratio, pairs []pair) {
+	var right []Op
+	var ratios []ratio
+	for _, p := range pairs {
+		right, ratios = append(right, x[p.right]), append(ratios, w[p.node])
+	}
+	for i, r := range fractions(right, ratios) {
+		p := pairs[i]
+		if left := x[p.left]; IsMem(left) {
+			sum := YMM()
+			VMOVAPD(r, sum)
+			VFMADD213PD(left, f.q, sum)
+			VFNMADD213PD(left, f.q, r)
+			x[p.left] = sum
+		} else {
+			VFMADD231PD(f.q, r, left)
+			VFNMADD132PD(f.constants.Offset(twiceAt), left, r)
+		}
+		x[p.right] = r
+	}
+}
+
+// treeLevel returns the butterflies at a depth below the root, for a power of two of numbers.
+func treeLevel(numbers, depth int) []pair {
+	var pairs []pair
+	half := numbers >> (depth + 1)
+	for i := range numbers {
+		if i&half == 0 {
+			pairs = append(pairs, pair{i, i + half, 1<<depth + i/(2*half)})
+		}
+	}
+	return pairs
+}
+
+// levels does all levels on two, four or eight numbers.
+func (f biasedField) levels(x []Op, w []ratio) {
+	for depth := 0; 1<<depth < len(x); depth++ {
+		f.butterflies(x, w, treeLevel(len(x), depth))
+	}
+}
+
+func storeAll(x []Op, at []Mem) {
+	for i, x := range x {
+		VMOVUPD(x, at[i])
+	}
+}
+
+// biasedStart biases integers and takes them through the first level or the first two. If centre is
+// set, it adds from to those below edge, and the caller has taken from off the bias.
+func biasedStart(name, doc string, parts int, centre bool) {
+	signature := "func(dst, src []uint64, nodes *[6]float64, constants *[12]uint64, bias"
+	if centre {
+		signature += ", from, edge"
+	}
+	text(name, signature+" uint64)", doc)
+	f, w := loadBiasedField(), loadRatios(argument(Param("nodes")))
+	bias := broadcastParam("bias")
+	var from, edge VecVirtual
+	if centre {
+		from, edge = broadcastParam("from"), broadcastParam("edge")
+	}
+	alongParts([]string{"dst", "src"}, parts, func(at func(string) []Mem) {
+		var x []Op
+		for _, src := range at("src") {
+			v := YMM()
+			if centre {
+				VPCMPGTQ(src, edge, v)
+				VPAND(from, v, v)
+				VPADDQ(src, v, v)
+				VPADDQ(bias, v, v)
+			} else {
+				VPADDQ(src, bias, v)
+			}
+			x = append(x, v)
+		}
+		f.levels(x, w)
+		storeAll(x, at("dst"))
+	})
+}
+
+// biasedPass does two levels on all blocks of x, each of four spans, a cache line at a time. For
+// every four lines it prefetches two from next on, and then moves on by step bytes.
+func biasedPass() {
+	text("avx2BiasedPass", "func(x []uint64, span int, nodes *[6]float64, constants *[12]uint64, "+
+		"next *uint64, step int)", "does two levels of a forward transform on biased floats.")
+	f, next, step := loadBiasedField(), argument(Param("next")), argument(Param("step"))
+	overBlocks(ratioNodeBytes, lineBytes, func(nodes GPVirtual) func(at []Mem) {
+		w := loadRatios(nodes)
+		return func(at []Mem) {
+			PREFETCHT1(Mem{Base: next})
+			PREFETCHT1(Mem{Base: next, Disp: lineBytes})
+			ADDQ(step, next)
+			var x [2][]Op
+			var to [2][]Mem
+			for i := range x {
+				for _, m := range at {
+					m = m.Offset(i * registerBytes)
+					x[i], to[i] = append(x[i], m), append(to[i], m)
+				}
+				f.butterflies(x[i], w, treeLevel(4, 0))
+			}
+			// There are registers for only one more butterfly at a time.
+			for i := range x {
+				for _, p := range treeLevel(4, 1) {
+					f.butterflies(x[i], w, []pair{p})
+					storeAll(x[i][p.left:p.right+1], to[i][p.left:])
+				}
+			}
+		}
+	})
+}
+
+// overLeaves runs body on four neighbouring blocks of eight at a time, one in each lane. Their
+// record has the high and the low parts of count ratios in turn, which are numbered from 1.
+func overLeaves(count int, body func(w []ratio, at []Mem)) {
+	leaves := argument(Param("leaves"))
+	along(GP64(), []string{"x"}, 8, func(at func(string) []Mem) {
+		w := make([]ratio, 1+count)
+		for i := range count {
+			high := Mem{Base: leaves, Disp: lineBytes * i}
+			PREFETCHT0(high.Offset(leavesAhead))
+			w[1+i] = ratio{high, high.Offset(registerBytes)}
+		}
+		body(w, at("x"))
+		ADDQ(U32(lineBytes*count), leaves)
+	})
+}
+
+// biasedTwigs transposes blocks of eight and does the two levels before the last. A single pass for
+// all three would be a chain too long for the processor to overlap it with the next.
+func biasedTwigs() {
+	text("avx2BiasedTwigs", "func(x []uint64, leaves *[24]float64, constants *[12]uint64)",
+		"does the two levels before the last, and leaves each four blocks of eight transposed.")
+	f := loadBiasedField()
+	overLeaves(3, func(w []ratio, at []Mem) {
+		second := loadColumns(everyOther(at[1:]))
+		x := append(loadColumns(everyOther(at)), second...)
+		f.butterflies(x, w, treeLevel(len(x), 0))
+		f.butterflies(x, w, treeLevel(len(x), 1))
+		storeAll(x, at)
+	})
+}
+
+// biasedLeaves does the last level, undoes the transposition and takes the bias off.
+func biasedLeaves() {
+	text("avx2BiasedLeaves", "func(x []uint64, leaves *[32]float64, constants *[12]uint64)",
+		"does the last level of a forward transform and leaves lazy residues.")
+	f, floor := loadBiasedField(), YMM()
+	VMOVDQU(f.constants.Offset(floorAt), floor)
+	overLeaves(4, func(w []ratio, at []Mem) {
+		x := make([]Op, len(at))
+		var pairs []pair
+		for i := 0; i < len(x); i += 2 {
+			right := YMM()
+			VMOVUPD(at[i+1], right)
+			x[i], x[i+1], pairs = at[i], right, append(pairs, pair{i, i + 1, 1 + i/2})
+		}
+		f.butterflies(x, w, pairs)
+		for half := range 2 {
+			rows := make([]number, 4)
+			for i := range rows {
+				rows[i].VecVirtual = x[4*half+i].(VecVirtual)
+			}
+			transpose(rows)
+			for i, to := range everyOther(at[half:]) {
+				VPSUBQ(floor, rows[i], rows[i])
+				VMOVDQU(rows[i], to)
+			}
+		}
+	})
+}
+
+func everyOther(at []Mem) []Mem { return []Mem{at[0], at[2], at[4], at[6]} }
+
+// loadColumns reads four rows of four words and returns the columns.
+func loadColumns(rows []Mem) []Op {
+	var columns []Op
+	for _, disp := range []int{0, registerBytes / 2} {
+		halves, even, odd := registers(2), YMM(), YMM()
+		for i, half := range halves {
+			VBROADCASTF128(rows[i].Offset(disp), half)
+			VINSERTF128(U8(1), rows[i+2].Offset(disp), half, half)
+		}
+		VUNPCKLPD(halves[1], halves[0], even)
+		VUNPCKHPD(halves[1], halves[0], odd)
+		columns = append(columns, even, odd)
+	}
+	return columns
+}
+
+// biasedCombination sums the fractions of products with constants, and multiplies the fractional
+// part of the sum by q. by has the ratio of v, of which the high part is enough, then those of y.
+//
+// The y are biased by 2^52, and plus makes up for that. It also adds 1/(4q), so that the sum is
+// never next to an integer and rounding it down is safe. The caller checks that all errors together
+// stay below that quarter.
+func biasedCombination() {
+	text("avx2BiasedCombine",
+		"func(dst []uint64, y [][]uint64, v []uint64, by *[33][2]float64, plus, q float64)",
+		"does avx2Combine for a small prime and few terms.")
+	const count = 4
+	c, q, plus := newCodec(), broadcastParam("q"), broadcastParam("plus")
+	offset, ratios, next := GP64(), argument(Param("by")), GP64()
+	t, byV := newTerms(offset, "y"), broadcast(Mem{Base: ratios})
+	along(offset, []string{"dst", "v"}, count, func(at func(string) []Mem) {
+		sums := c.loadAll(at("v"), 1)
+		for _, sum := range sums {
+			VFMADD213PD(plus, byV, sum)
+		}
+		MOVQ(ratios, next)
+		t.each(count, func(term [][]Mem) {
+			w := loadRatio(next, 1)
+			for i, sum := range sums {
+				y := YMM()
+				VORPD(term[0][i], c.shift, y)
+				VADDPD(fractions([]Op{y}, []ratio{w})[0], sum, sum)
+			}
+			ADDQ(U8(ratioBytes), next)
+		})
+		for i, sum := range sums {
+			whole := YMM()
+			VROUNDPD(down, sum, whole)
+			VSUBPD(whole, sum, sum)
+			VFMADD213PD(c.shift, q, sum)
+			VXORPD(c.shift, sum, sum)
+			VMOVUPD(sum, at("dst")[i])
+		}
+	})
+}

@@ -1,0 +1,138 @@
+package kernel
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"github.com/cerberus-host/cerberus/fhe/rns"
+)
+
+// primeBelow returns the largest prime below a bound that suits a ring degree.
+func primeBelow(bound uint64, logN int) uint64 {
+	q := (bound-2)>>(logN+1)<<(logN+1) + 1
+	for !rns.IsNTTPrime(q, logN) {
+		q -= 2 << logN
+	}
+	return q
+}
+
+// onAVX2 returns a prime on the AVX2 path, its biased transform or nil, and the reference.
+func onAVX2(t *testing.T, q uint64, logN int) (got *Prime, b *biased, want *Prime) {
+	t.Helper()
+	if err := AVX2.Check(); err != nil {
+		t.Skip(err)
+	}
+	got = primeOn(t, AVX2, q, logN)
+	a, ok := got.do.(*avx2)
+	if !ok {
+		t.Fatalf("the arithmetic is a %T", got.do)
+	}
+	return got, a.biased, primeOn(t, byHand, q, logN)
+}
+
+// TestBiasedRange checks that every level can move a number by q without leaving [2^52, 2^53).
+// Actual transforms stay far from this bound, so no comparison of results would notice a violation.
+func TestBiasedRange(t *testing.T) {
+	for _, logN := range []int{minLogDegree, 13} {
+		taken := 0
+		for parts := range uint64(8) {
+			q := primeBelow(1<<51/(uint64(logN)+parts), logN)
+			_, b, _ := onAVX2(t, q, logN)
+			if b == nil {
+				continue
+			}
+			taken++
+			const first, end = 0x433 << 52, 0x434 << 52 // the bits of 2^52 and 2^53
+			reach, floor := b.room+uint64(logN)*q, b.constants[len(b.constants)-1]
+			if b.room < q || b.bias+reach >= end || b.bias-reach < floor || floor < first {
+				t.Errorf("prime %d, degree 2^%d: bias %#x, room %d", q, logN, b.bias, b.room)
+			}
+		}
+		if taken < 5 {
+			t.Errorf("degree 2^%d: only %d primes have a biased transform", logN, taken)
+		}
+	}
+}
+
+// TestBiasedTransformAtItsLimits transforms the largest integers that fit the room of the largest
+// primes, and the first that do not.
+func TestBiasedTransformAtItsLimits(t *testing.T) {
+	rng := rand.New(rand.NewPCG(7, 8))
+	for _, logN := range []int{10, 11, 14} {
+		q := primeBelow(1<<51/uint64(logN+3), logN)
+		got, b, want := onAVX2(t, q, logN)
+		if b == nil {
+			t.Fatalf("prime %d has no biased transform of degree 2^%d", q, logN)
+		}
+		dst, expected := make([]uint64, 1<<logN), make([]uint64, 1<<logN)
+		for _, from := range []uint64{b.room, b.room + 1, 1<<PrimeBits - 1} {
+			for _, edge := range []uint64{0, from / 2, from} {
+				src := fill(make([]uint64, len(dst)), from, rng)
+				got.ForwardCentred(dst, src, from, edge, nil)
+				want.Centre(expected, src, from, edge)
+				want.Forward(expected, expected)
+				equalLazy(t, fmt.Sprintf("from %d at %d", from, edge), want, dst, expected)
+			}
+		}
+	}
+}
+
+// TestBiasedCombinationAtItsLimits uses the largest prime that each number of terms allows, and a
+// far larger one, for which the other kernel must be chosen. Results of 0 and q-1 are the closest to
+// a wrong rounding.
+func TestBiasedCombinationAtItsLimits(t *testing.T) {
+	const logN, n = minLogDegree, 16 * Lanes
+	rng := rand.New(rand.NewPCG(9, 10))
+	for _, terms := range []int{1, 2, 3, 6, BasisMax} {
+		limit := uint64(1) << PrimeBits
+		for !biasedCombines(limit, terms) {
+			limit -= limit / 64
+		}
+		for _, bound := range []uint64{limit, 1 << PrimeBits} {
+			q := primeBelow(bound, logN)
+			got, _, want := onAVX2(t, q, logN)
+			by, v := fill(make([]uint64, terms), q, rng), fill(make([]uint64, n), uint64(terms+1), rng)
+			y := make([][]uint64, terms)
+			for i := range y {
+				y[i] = fill(make([]uint64, n), 1<<PrimeBits, rng)
+			}
+			dst, expected := make([]uint64, n), make([]uint64, n)
+			want.do.combine(expected, y, v, by, q/2, 0)
+			for _, x := range slices.Clone(expected[:8]) {
+				for _, plus := range []uint64{want.modulus.Neg(x), q - 1 - x} {
+					got.do.combine(dst, y, v, by, q/2, plus)
+					want.do.combine(expected, y, v, by, q/2, plus)
+					equal(t, fmt.Sprintf("%d terms modulo %d", terms, q), dst, expected)
+				}
+			}
+		}
+	}
+}
+
+// TestAVX2InnerProductsOfEveryWidth sums the largest products modulo the largest prime of each
+// width, because the length of a group of terms depends on the width.
+func TestAVX2InnerProductsOfEveryWidth(t *testing.T) {
+	const logN = minLogDegree
+	rng := rand.New(rand.NewPCG(11, 12))
+	for width := 36; width <= PrimeBits; width++ {
+		q := primeBelow(1<<width, logN)
+		got, _, want := onAVX2(t, q, logN)
+		// Equal terms have equal rounding errors, which add up fastest.
+		near := func(bound uint64) [][]uint64 {
+			v := make([]uint64, Lanes)
+			for i := range v {
+				v[i] = bound - 1 - rng.Uint64N(bound>>10)
+			}
+			return slices.Repeat([][]uint64{v}, TermsMax)
+		}
+		a, b := near(1<<LazyBits), near(q)
+		dst, expected := make([]uint64, Lanes), make([]uint64, Lanes)
+		for terms := 1; terms <= TermsMax; terms++ {
+			got.Dot(dst, a[:terms], b[:terms])
+			want.Dot(expected, a[:terms], b[:terms])
+			equal(t, fmt.Sprintf("%d terms modulo %d", terms, q), dst, expected)
+		}
+	}
+}
