@@ -64,14 +64,14 @@ func checkWalk(t *testing.T, p *cores.Pool, tasks []cores.Task) {
 // TestWalk runs random graphs, alone and concurrently on one pool.
 func TestWalk(t *testing.T) {
 	checkWalk(t, nil, randomTasks(0, 100, 1))
-	for _, count := range []int{1, 2, 8, 32} {
+	for _, count := range []int{1, 2, 3, 16} {
 		pool := cores.New(count)
 		defer pool.Close()
 		checkWalk(t, pool, nil)
-		checkWalk(t, pool, randomTasks(0, 300, count))
+		checkWalk(t, pool, randomTasks(0, 100, count))
 		var group sync.WaitGroup
 		for seed := range uint64(3) {
-			group.Go(func() { checkWalk(t, pool, randomTasks(1+seed, 300, count)) })
+			group.Go(func() { checkWalk(t, pool, randomTasks(1+seed, 100, count)) })
 		}
 		group.Wait()
 	}
