@@ -8,7 +8,8 @@
 //     knows. Prover and verifier build the same System independently.
 //   - [Publics] holds the public polynomials of one task, validated and lifted to integers.
 //   - [Collector] is the recorder that an engine fills while it runs the Plan; [Witness] holds the
-//     recorded integers and the values derived from them.
+//     recorded integers and the values derived from them. A prover passes in an [Arithmetic] with
+//     vector kernels for those values, so that this package and its verifiers import none.
 //   - [CheckExact] checks every identity with big integers and serves as the test oracle.
 //
 // # How steps become identities
