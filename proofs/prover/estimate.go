@@ -16,14 +16,18 @@ import (
 //
 // The estimate differs between machines and releases, so it must not decide a Plan, a price or
 // the effect of a log entry. ProofTime returns [ErrConfig] if the environment names an unknown
-// kernel path.
+// kernel path, and identity.ErrBound if the System's products have too many factors.
 func ProofTime(s *identity.System, openingSize int) (time.Duration, error) {
 	path, err := kernel.Detect()
 	if err != nil {
 		return 0, fmt.Errorf("%w: %w", ErrConfig, err)
 	}
+	phases, err := countWork(s, openingSize)
+	if err != nil {
+		return 0, err
+	}
 	var total time.Duration
-	for _, phase := range countWork(s, openingSize) {
+	for _, phase := range phases {
 		total += phase.duration(ratesOf(path))
 	}
 	return total, nil
@@ -35,9 +39,9 @@ const (
 	perBit = iota
 	// perButterfly is a butterfly in the NTT of a factor, on one coset modulo one word.
 	perButterfly
-	// perValue is a value of a factor, on one coset modulo one word.
-	perValue
-	// perResidue is a coefficient of a combination modulo one word.
+	// perSummand is a value of a summand of [terms], on one coset modulo one word.
+	perSummand
+	// perResidue is a value of a combination, on one coset modulo one word.
 	perResidue
 	// perProjected is a coefficient of a projected polynomial.
 	perProjected
@@ -52,6 +56,10 @@ const (
 	unitCount
 )
 
+// boundExcess is the usual number of bits by which the bound of a combination exceeds the width
+// that the prover derives from the norms of its factors.
+const boundExcess = 12
+
 // work counts the units of one phase.
 type work [unitCount]int64
 
@@ -62,11 +70,11 @@ type rates [unitCount]float64
 func ratesOf(path kernel.Path) rates {
 	switch path {
 	case kernel.IFMA:
-		return rates{9, 0, 3.3, 20.3, 0, 1900, 8.73, 225, 45000}
+		return rates{6, 0.6, 0.3, 12.3, 2.66, 1700, 5.91, 728, 50000}
 	case kernel.AVX2:
-		return rates{18, 0, 6.56, 20.3, 0, 3838, 8.73, 225, 69111}
+		return rates{8.33, 1.18, 0.48, 12.3, 2.66, 2293, 5.91, 728, 74248}
 	default:
-		return rates{18, 0, 20, 20.3, 0, 3838, 8.73, 225, 69111}
+		return rates{18, 3, 1.5, 20, 10, 4500, 5.91, 728, 74248}
 	}
 }
 
@@ -79,29 +87,37 @@ func (w work) duration(r rates) time.Duration {
 }
 
 // countWork returns the work of the phases of a proof, in the order of their durations in [Stats].
-func countWork(s *identity.System, openingSize int) [5]work {
-	n, blocks := int64(s.Plan.Params.N()), int64(s.HBlocks)
-	polys := int64(len(s.Polys) - s.Wires)
-	var words, combinations int64
-	for _, g := range s.Groups {
-		words = max(words, int64(wordCount(s.CombinationBound(g).BitLen()+sumSlack)))
-		combinations += int64(g.Combinations())
+func countWork(s *identity.System, openingSize int) ([5]work, error) {
+	t, err := newTerms(s)
+	if err != nil {
+		return [5]work{}, err
 	}
-	factors, butterflies := countFactors(s)
-	passes := words * (blocks + 1)
+	n, blocks := int64(s.Plan.Params.N()), int64(s.HBlocks)
+	wires, quotients := s.Polys[s.Wires:s.Quotients], s.Polys[s.Quotients:]
+	polys := int64(len(wires) + len(quotients))
+	words := make([]int64, len(s.Groups))
+	var wordsMost, residues, summands int64
+	for i, g := range s.Groups {
+		words[i] = int64(wordCount(max(0, s.CombinationBound(g).BitLen()-boundExcess)))
+		wordsMost = max(wordsMost, words[i])
+		residues += words[i] * int64(g.Combinations()) * n
+	}
+	for _, sum := range t.sums {
+		summands += int64(len(sum))
+	}
 	return [...]work{
-		{perBit: n * widths(s.Polys[s.Wires:s.Quotients])},
+		{perBit: widths(wires) * n},
 		{
-			perButterfly: passes * butterflies, perValue: passes * factors * n,
-			perResidue: passes * combinations * n,
+			perButterfly: butterflies(s, words), perSummand: summands * wordsMost * (blocks + 1) * n,
+			perResidue: residues * (blocks + 1),
 		},
-		{perBit: n * widths(s.Polys[s.Quotients:]), perProjected: polys * n},
-		{perScalar: blocks * n, perEvaluated: words * combinations * blocks * n},
+		{perBit: widths(quotients) * n, perProjected: polys * n},
+		{perScalar: blocks * n, perEvaluated: residues * blocks},
 		{
-			perEvaluated: (factors + 2*polys) * n, perView: int64(len(s.Views)+1) * n,
+			perEvaluated: (int64(len(s.Claims)) + 2*polys) * n, perView: int64(len(s.Views)+1) * n,
 			perOpened: int64(openingSize),
 		},
-	}
+	}, nil
 }
 
 // widths returns the sum of the widths of the polynomials' coefficients, signs included.
@@ -112,27 +128,35 @@ func widths(polys []identity.Poly) (sum int64) {
 	return sum
 }
 
-// countFactors returns the number of distinct factors, and the butterflies of one NTT of each.
-func countFactors(s *identity.System) (factors, butterflies int64) {
-	seen := make(map[factorKey]bool)
-	for _, id := range s.Identities {
-		for _, t := range id.Terms {
-			for _, f := range t.Factors {
-				key := keyOf(id.Prime, f)
-				if seen[key] {
+// butterflies counts those of the NTTs of all factors, given the number of words of each group. A
+// factor is transformed on as many cosets as its longest product has factors.
+func butterflies(s *identity.System, words []int64) (total int64) {
+	transforms := make(map[factorKey]int64)
+	for i, g := range s.Groups {
+		for _, id := range g.Identities {
+			for _, t := range s.Identities[id].Terms {
+				if len(t.Factors) == 1 {
 					continue
 				}
-				seen[key] = true
-				degree := s.Plan.Params.N()
-				if p := s.Polys[f.Poly]; p.Kind == identity.KindConstant {
-					// Slots that repeat make a polynomial in a power of X, whose NTT is shorter.
-					if c := s.Plan.Constants[p.Index]; c.Arrangement == fhe.ArrangeSlots && c.Period > 0 {
-						degree = min(degree, 2*c.Period)
-					}
+				for _, f := range t.Factors {
+					key := keyOf(g.Prime, f)
+					transforms[key] = max(transforms[key], words[i]*int64(len(t.Factors)))
 				}
-				butterflies += int64(degree / 2 * bits.TrailingZeros(uint(degree)))
 			}
 		}
 	}
-	return int64(len(seen)), butterflies
+	for key, count := range transforms {
+		degree := transformDegree(s.Plan, s.Polys[key.factor.Poly])
+		total += count * int64(degree/2*bits.TrailingZeros(uint(degree)))
+	}
+	return total
+}
+
+// transformDegree returns the length of a polynomial's NTT. A constant whose slots repeat is a
+// polynomial in a power of X, and has a shorter one.
+func transformDegree(plan *fhe.Plan, p identity.Poly) int {
+	if p.Kind != identity.KindConstant || plan.Constants[p.Index].Arrangement != fhe.ArrangeSlots {
+		return plan.Params.N()
+	}
+	return min(plan.Params.N(), max(kernel.ShortMin, 2*plan.Constants[p.Index].Period))
 }

@@ -20,8 +20,12 @@ func TestCountedBits(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		phases, err := countWork(r.System, params.N())
+		if err != nil {
+			t.Fatal(err)
+		}
 		var got int64
-		for _, phase := range countWork(r.System, params.N()) {
+		for _, phase := range phases {
 			got += phase[perBit]
 		}
 		if want := int64(stats.CommittedBits * params.N()); got != want {

@@ -62,9 +62,12 @@ func TestFitRates(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", plan.name, err)
 		}
+		counted, err := countWork(r.System, openingSize)
+		if err != nil {
+			t.Fatal(err)
+		}
 		samples = append(samples, sample{
-			plan.name, countWork(r.System, openingSize),
-			[...]time.Duration{s.Commit, s.Divide, s.Project, s.Combine, s.Reduce},
+			plan.name, counted, [...]time.Duration{s.Commit, s.Divide, s.Project, s.Combine, s.Reduce},
 		})
 	}
 	fitted := fit(samples)
