@@ -1960,6 +1960,15 @@ next:
 	VPADDQ         Y9, Y0, Y0
 	VPMULDQ        544(R8), Y1, Y1
 	VPADDQ         672(R8), Y1, Y1
+	MOVL           160(BX), R9
+	MOVQ           CX, R10
+	TESTL          $0x00000002, R9
+	CMOVQNE        DX, R10
+	ANDL           $-8, R9
+	ADDQ           R9, R10
+	LEAQ           (R10)(R9*8), R10
+	PREFETCHT0     (R10)
+	PREFETCHT0     64(R10)
 	VMOVSHDUP      320(AX), Y9
 	VPMULDQ        (DI), Y9, Y10
 	VPADDQ         Y10, Y2, Y2
@@ -2040,6 +2049,15 @@ next:
 	VPADDQ         Y9, Y2, Y2
 	VPMULDQ        544(R8), Y3, Y3
 	VPADDQ         672(R8), Y3, Y3
+	MOVL           168(BX), R9
+	MOVQ           CX, R10
+	TESTL          $0x00000002, R9
+	CMOVQNE        DX, R10
+	ANDL           $-8, R9
+	ADDQ           R9, R10
+	LEAQ           (R10)(R9*8), R10
+	PREFETCHT0     (R10)
+	PREFETCHT0     64(R10)
 	VMOVSHDUP      384(AX), Y9
 	VPMULDQ        (DI), Y9, Y10
 	VPADDQ         Y10, Y4, Y4
@@ -2120,6 +2138,15 @@ next:
 	VPADDQ         Y9, Y4, Y4
 	VPMULDQ        544(R8), Y5, Y5
 	VPADDQ         672(R8), Y5, Y5
+	MOVL           176(BX), R9
+	MOVQ           CX, R10
+	TESTL          $0x00000002, R9
+	CMOVQNE        DX, R10
+	ANDL           $-8, R9
+	ADDQ           R9, R10
+	LEAQ           (R10)(R9*8), R10
+	PREFETCHT0     (R10)
+	PREFETCHT0     64(R10)
 	VMOVSHDUP      448(AX), Y9
 	VPMULDQ        (DI), Y9, Y10
 	VPADDQ         Y10, Y6, Y6
@@ -2200,6 +2227,15 @@ next:
 	VPADDQ         Y9, Y6, Y6
 	VPMULDQ        544(R8), Y7, Y7
 	VPADDQ         672(R8), Y7, Y7
+	MOVL           184(BX), R9
+	MOVQ           CX, R10
+	TESTL          $0x00000002, R9
+	CMOVQNE        DX, R10
+	ANDL           $-8, R9
+	ADDQ           R9, R10
+	LEAQ           (R10)(R9*8), R10
+	PREFETCHT0     (R10)
+	PREFETCHT0     64(R10)
 	VMOVSHDUP      512(AX), Y9
 	VPMULDQ        (DI), Y9, Y10
 	VPADDQ         Y10, Y8, Y8
@@ -2313,78 +2349,6 @@ next:
 	VMOVDQU        Y0, 800(AX)
 	VPSRLQ         $0x1d, Y8, Y0
 	VMOVDQU        Y0, 832(AX)
-	MOVL           64(BX), R9
-	MOVQ           CX, R10
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R10
-	ANDL           $-8, R9
-	ADDQ           R9, R10
-	LEAQ           (R10)(R9*8), R10
-	PREFETCHT0     (R10)
-	PREFETCHT0     64(R10)
-	MOVL           68(BX), R9
-	MOVQ           CX, R10
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R10
-	ANDL           $-8, R9
-	ADDQ           R9, R10
-	LEAQ           (R10)(R9*8), R10
-	PREFETCHT0     (R10)
-	PREFETCHT0     64(R10)
-	MOVL           72(BX), R9
-	MOVQ           CX, R10
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R10
-	ANDL           $-8, R9
-	ADDQ           R9, R10
-	LEAQ           (R10)(R9*8), R10
-	PREFETCHT0     (R10)
-	PREFETCHT0     64(R10)
-	MOVL           76(BX), R9
-	MOVQ           CX, R10
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R10
-	ANDL           $-8, R9
-	ADDQ           R9, R10
-	LEAQ           (R10)(R9*8), R10
-	PREFETCHT0     (R10)
-	PREFETCHT0     64(R10)
-	MOVL           80(BX), R9
-	MOVQ           CX, R10
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R10
-	ANDL           $-8, R9
-	ADDQ           R9, R10
-	LEAQ           (R10)(R9*8), R10
-	PREFETCHT0     (R10)
-	PREFETCHT0     64(R10)
-	MOVL           84(BX), R9
-	MOVQ           CX, R10
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R10
-	ANDL           $-8, R9
-	ADDQ           R9, R10
-	LEAQ           (R10)(R9*8), R10
-	PREFETCHT0     (R10)
-	PREFETCHT0     64(R10)
-	MOVL           88(BX), R9
-	MOVQ           CX, R10
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R10
-	ANDL           $-8, R9
-	ADDQ           R9, R10
-	LEAQ           (R10)(R9*8), R10
-	PREFETCHT0     (R10)
-	PREFETCHT0     64(R10)
-	MOVL           92(BX), R9
-	MOVQ           CX, R10
-	TESTL          $0x00000002, R9
-	CMOVQNE        DX, R10
-	ANDL           $-8, R9
-	ADDQ           R9, R10
-	LEAQ           (R10)(R9*8), R10
-	PREFETCHT0     (R10)
-	PREFETCHT0     64(R10)
 	VMOVDQU        (DI), Y0
 	VPMULDQ        288(AX), Y0, Y1
 	VPADDQ         640(R8), Y1, Y1
@@ -2425,6 +2389,15 @@ next:
 	VPADDQ         Y9, Y0, Y0
 	VPMULDQ        544(R8), Y1, Y1
 	VPADDQ         672(R8), Y1, Y1
+	MOVL           164(BX), R9
+	MOVQ           CX, R10
+	TESTL          $0x00000002, R9
+	CMOVQNE        DX, R10
+	ANDL           $-8, R9
+	ADDQ           R9, R10
+	LEAQ           (R10)(R9*8), R10
+	PREFETCHT0     (R10)
+	PREFETCHT0     64(R10)
 	VMOVDQU        32(DI), Y9
 	VPMULDQ        288(AX), Y9, Y10
 	VPADDQ         Y10, Y2, Y2
@@ -2505,6 +2478,15 @@ next:
 	VPADDQ         Y9, Y2, Y2
 	VPMULDQ        544(R8), Y3, Y3
 	VPADDQ         672(R8), Y3, Y3
+	MOVL           172(BX), R9
+	MOVQ           CX, R10
+	TESTL          $0x00000002, R9
+	CMOVQNE        DX, R10
+	ANDL           $-8, R9
+	ADDQ           R9, R10
+	LEAQ           (R10)(R9*8), R10
+	PREFETCHT0     (R10)
+	PREFETCHT0     64(R10)
 	VMOVDQU        96(DI), Y9
 	VPMULDQ        288(AX), Y9, Y10
 	VPADDQ         Y10, Y4, Y4
@@ -2585,6 +2567,15 @@ next:
 	VPADDQ         Y9, Y4, Y4
 	VPMULDQ        544(R8), Y5, Y5
 	VPADDQ         672(R8), Y5, Y5
+	MOVL           180(BX), R9
+	MOVQ           CX, R10
+	TESTL          $0x00000002, R9
+	CMOVQNE        DX, R10
+	ANDL           $-8, R9
+	ADDQ           R9, R10
+	LEAQ           (R10)(R9*8), R10
+	PREFETCHT0     (R10)
+	PREFETCHT0     64(R10)
 	VMOVDQU        160(DI), Y9
 	VPMULDQ        288(AX), Y9, Y10
 	VPADDQ         Y10, Y6, Y6
@@ -2665,6 +2656,15 @@ next:
 	VPADDQ         Y9, Y6, Y6
 	VPMULDQ        544(R8), Y7, Y7
 	VPADDQ         672(R8), Y7, Y7
+	MOVL           188(BX), R9
+	MOVQ           CX, R10
+	TESTL          $0x00000002, R9
+	CMOVQNE        DX, R10
+	ANDL           $-8, R9
+	ADDQ           R9, R10
+	LEAQ           (R10)(R9*8), R10
+	PREFETCHT0     (R10)
+	PREFETCHT0     64(R10)
 	VMOVDQU        224(DI), Y9
 	VPMULDQ        288(AX), Y9, Y10
 	VPADDQ         Y10, Y8, Y8
@@ -3188,11 +3188,11 @@ next:
 	VMOVDQU      Y0, 512(DX)
 	VPSRLQ       $0x1d, Y8, Y0
 	VMOVDQU      Y0, 544(DX)
-	PREFETCHT0   -288(AX)
-	PREFETCHT0   -224(AX)
-	PREFETCHT0   -160(AX)
-	PREFETCHT0   -96(AX)
-	PREFETCHT0   -32(AX)
+	PREFETCHT0   -1440(AX)
+	PREFETCHT0   -1376(AX)
+	PREFETCHT0   -1312(AX)
+	PREFETCHT0   -1248(AX)
+	PREFETCHT0   -1184(AX)
 	VMOVDQU      (DX), Y0
 	VPMULDQ      288(CX), Y0, Y1
 	VPADDQ       640(BX), Y1, Y1

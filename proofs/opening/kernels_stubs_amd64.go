@@ -17,7 +17,7 @@ func ifmaDivisors(kept *uint64, product *uint64, inputs *uint64, sums *uint64, p
 func ifmaSums(out *uint64, kept *uint64, inverse *uint64, constants *uint64, groups uint64)
 
 // avx2Divisors reads groups of four pairs of points and multiplies the product in scratch by
-// the difference of their abscissas. It reads eight pairs beyond the last group.
+// the difference of their abscissas. It reads twenty pairs beyond the last group.
 //
 //go:noescape
 func avx2Divisors(kept *uint64, scratch *uint64, inputs *uint64, sums *uint64, pairs *uint32, groups uint64)

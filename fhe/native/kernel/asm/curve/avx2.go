@@ -11,7 +11,7 @@ const (
 	limbPointBytes = 8 * narrowLimbs
 	cacheLineBytes = 64
 	// narrowAhead is how many pairs before their turn points are fetched into the cache.
-	narrowAhead = 2 * narrowLanes
+	narrowAhead = 5 * narrowLanes
 )
 
 // The offsets of the fields of type fourPairs in package opening.
@@ -49,7 +49,7 @@ func avx2Divisors(constants Mem) {
 		"func(kept, scratch, inputs, sums *uint64, pairs *uint32, groups uint64)")
 	Pragma("noescape")
 	Doc("avx2Divisors reads groups of four pairs of points and multiplies the product in scratch by",
-		"the difference of their abscissas. It reads eight pairs beyond the last group.")
+		"the difference of their abscissas. It reads twenty pairs beyond the last group.")
 	kept, from, groups := pointer("kept"), loadOperands(), Load(Param("groups"), GP64())
 	product := stored{reduced(), pointer("scratch").Offset(scratchProduct)}
 	f, k, ordinate := newNarrowField(constants), fourPairsAt(kept), reduced().eitherSign()
@@ -63,19 +63,28 @@ func avx2Divisors(constants Mem) {
 		VPSUBD(firsts[limb], v, v)
 		k.difference.store(limb, v)
 	})
-	f.multiply(k.difference.high(ordinate.plus(ordinate)), product).reduce(nil, k.numerator.store)
-	for i := range 2 * narrowLanes {
-		point := from.address(narrowAhead+i/2, i%2, true)
-		PREFETCHT0(point)
-		PREFETCHT0(point.Offset(cacheLineBytes))
-	}
-	f.multiply(product.low(), k.difference).reduce(nil, product.store)
+	rise := k.difference.high(ordinate.plus(ordinate))
+	f.multiply(prefetching(rise, from, first), product).reduce(nil, k.numerator.store)
+	f.multiply(prefetching(product.low(), from, second), k.difference).reduce(nil, product.store)
 	ADDQ(U32(fourPairsBytes), kept.Base)
 	ADDQ(U8(narrowLanes*pairBytes), from.pairs.Base)
 	DECQ(groups)
 	JNZ(LabelRef("next"))
 	VZEROUPPER()
 	RET()
+}
+
+// prefetching returns a factor that fetches the first or second points of a later group as its
+// limbs are loaded, which spreads the cache misses over a product.
+func prefetching(factor streamed, from operands, side int) streamed {
+	return streamed{factor.bounds, func(limb int) vector {
+		if limb%2 == 1 {
+			point := from.address(narrowAhead+limb/2, side, true)
+			PREFETCHT0(point)
+			PREFETCHT0(point.Offset(cacheLineBytes))
+		}
+		return factor.load(limb)
+	}}
 }
 
 func avx2Sums(constants Mem) {
@@ -102,7 +111,7 @@ func avx2Sums(constants Mem) {
 	Label("next")
 	f.multiply(inverse.low(), k.numerator).reduce(nil, slope.store)
 	for offset := 0; offset < narrowLanes*limbPointBytes; offset += cacheLineBytes {
-		PREFETCHT0(out.Offset(offset - narrowLanes*limbPointBytes))
+		PREFETCHT0(out.Offset(offset - narrowAhead*limbPointBytes))
 	}
 	// The square needs all limbs of the slope at once; this product runs while they are carried.
 	f.multiply(inverse.low(), k.difference).reduce(nil, inverse.store)

@@ -191,7 +191,8 @@ func (f *narrowField) square(a stored) *columns {
 }
 
 func (f *narrowField) newColumns(a, b bounds) *columns {
-	return &columns{narrowField: f, value: a.value.times(b.value).over(narrowBase / inTopUnits(prime()))}
+	radix := narrowBase / inTopUnits(prime()) // 2^261 in multiples of p
+	return &columns{narrowField: f, value: a.value.times(b.value).over(radix)}
 }
 
 // add adds xy to a column; x is a register.

@@ -43,7 +43,9 @@ type bounds struct{ value, limbs interval }
 // results are checked against the same bounds, so sums can be added again to any depth.
 func reduced() bounds { return bounds{interval{-0.125, 1.25}, interval{0, narrowMask}} }
 
-func (a bounds) plus(b bounds) bounds { return bounds{a.value.plus(b.value), a.limbs.plus(b.limbs)} }
+func (a bounds) plus(b bounds) bounds {
+	return bounds{a.value.plus(b.value), a.limbs.plus(b.limbs)}
+}
 
 func (a bounds) negated() bounds { return bounds{a.value.negated(), a.limbs.negated()} }
 
