@@ -174,7 +174,7 @@ func TestWord(t *testing.T) {
 				for at := range values {
 					v := make([]uint64, 1<<logDegreeMin)
 					if w.values(v, s, at); k > 0 {
-						w.Mul(v, v, values[at])
+						w.cosets[at].Dot(v, [][]uint64{v}, values[at:at+1])
 					}
 					values[at] = v
 				}

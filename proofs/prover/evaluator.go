@@ -3,9 +3,10 @@ package prover
 import "github.com/cerberus-host/cerberus/fhe/native/kernel"
 
 const (
-	// productsMax is the number of products that are added up at a time, and partsMax that of
-	// vectors: they stay in a core's cache. Products with repeated vectors take half the room.
-	productsMax, repeatedMax, partsMax = 8, 16, 8
+	// productsMax is the number of products that are added up at a time, repeatedMax that of
+	// products with repeated vectors, and partsMax that of vectors that join an existing sum. Their
+	// operands stay in a core's cache, and the AVX2 kernels reduce a sum after every seven terms.
+	productsMax, repeatedMax, partsMax = 7, 14, 6
 	// noCoset takes the place of a coset for sums without products, which are computed on their
 	// coefficients and need no transform.
 	noCoset = -1
@@ -189,9 +190,9 @@ func (c *combination) flush() {
 		c.loans = c.loans[:0]
 	case c.out == nil:
 		c.out = e.vector(e.job.degree)
-		e.word.Combine(c.out, c.vectors, c.by)
+		e.word.elements().Combine(c.out, c.vectors, c.by)
 	default:
-		e.word.Combine(c.out, append(c.vectors, c.out), append(c.by, 1))
+		e.word.elements().Combine(c.out, append(c.vectors, c.out), append(c.by, 1))
 	}
 	c.evaluator.back(c.loans...)
 	c.loans, c.vectors, c.by = c.loans[:0], c.vectors[:0], c.by[:0]
@@ -223,9 +224,9 @@ func (e *evaluator) sum(list []summand) ([]uint64, error) {
 // same kernel. It returns their sum without the coefficient, and their number.
 func (e *evaluator) products(list []summand) (sum loan, n int, err error) {
 	repeated, most := e.repeated(list[0].a), productsMax
-	dot := e.word.Dot
+	dot := e.word.elements().Dot
 	if repeated {
-		dot, most = e.word.cosets[e.coset].DotRepeated, repeatedMax
+		dot, most = e.word.elements().DotRepeated, repeatedMax
 	}
 	var loans []loan
 	var a, b [][]uint64

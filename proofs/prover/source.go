@@ -122,20 +122,3 @@ func rotate[T int64 | uint64](out []int64, in []T, prime, galois uint64) {
 		at += galois
 	}
 }
-
-// factor returns the coefficients of a factor, rotated and scaled.
-func (j *job) factor(k factorKey) ([]int64, error) {
-	w, err := j.coeffs(k.factor.Poly)
-	if err != nil {
-		return nil, err
-	}
-	out := make([]int64, len(w))
-	if rotate(out, w, 0, k.factor.Galois); k.factor.Scale != 1 {
-		m, err := rns.NewModulus(j.request.System.Prime(k.prime))
-		if err != nil {
-			return nil, fmt.Errorf("prime: %w", err)
-		}
-		identity.ScaleLift(out, out, k.factor.Scale, m)
-	}
-	return out, nil
-}

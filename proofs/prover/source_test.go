@@ -24,6 +24,7 @@ func sourceValues(t *testing.T, w *word, s source, coset int) []uint64 {
 	if err != nil {
 		t.Fatal(err)
 	}
+	w.elements().Residues(l.v, l.v)
 	return l.v
 }
 

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"slices"
 	"sync"
-
-	"github.com/cerberus-host/cerberus/fhe/native/kernel"
 )
 
 // rows are the combinations of one group's identities that [job.sums] computes.
@@ -160,31 +158,21 @@ func (s *summation) evaluate(e *evaluator, p place) error {
 	return nil
 }
 
-// stripe is the number of residues of each vector that all combinations read before they go on, so
-// that only the first of them misses the cache.
-const stripe = kernel.ShortMin
-
 // flush adds the waiting parts to the combinations.
 func (p *partial) flush(e *evaluator, weights [][]uint64) {
-	n, first := len(p.loans), p.values == nil
-	by, terms := make([][]uint64, len(weights)), n+1
+	var vectors [][]uint64
+	var by []uint64
 	for row := range weights {
-		for _, at := range p.at {
-			by[row] = append(by[row], e.word.m.Reduce(weights[row][at]))
-		}
-		if by[row] = append(by[row], 1); first {
-			p.values, terms = append(p.values, e.vector(e.job.degree)), n
-		}
-	}
-	vectors := make([][]uint64, n+1)
-	for from := 0; from < e.job.degree; from += stripe {
+		vectors, by = vectors[:0], by[:0]
 		for i, l := range p.loans {
-			vectors[i] = l.v[from:][:stripe]
+			vectors, by = append(vectors, l.v), append(by, e.word.m.Reduce(weights[row][p.at[i]]))
 		}
-		for row, v := range p.values {
-			vectors[n] = v[from:][:stripe]
-			e.word.Combine(vectors[n], vectors[:terms], by[row][:terms])
+		if row < len(p.values) {
+			vectors, by = append(vectors, p.values[row]), append(by, 1)
+		} else {
+			p.values = append(p.values, e.vector(e.job.degree))
 		}
+		e.word.elements().Combine(p.values[row], vectors, by)
 	}
 	e.back(p.loans...)
 	p.loans, p.at = p.loans[:0], p.at[:0]
@@ -194,9 +182,7 @@ func (p *partial) flush(e *evaluator, weights [][]uint64) {
 // overwritten. The values are those of its parts with so many factors.
 func (s *summation) add(coeffs, values []uint64, p place, factors int) {
 	w := s.job.words[p.word]
-	if p.coset != noCoset {
-		w.inverse(values, p.coset)
-	}
+	w.inverse(values, p.coset)
 	s.locks[p.word].Lock()
 	defer s.locks[p.word].Unlock()
 	if p.coset == noCoset {

@@ -2730,18 +2730,63 @@ next:
 	VZEROUPPER
 	RET
 
+// func avx2CosetEnd(x []uint64, q float64, inverse float64)
+// Requires: AVX, FMA3
+TEXT ·avx2CosetEnd(SB), NOSPLIT, $0-40
+	VBROADCASTSD q+24(FP), Y0
+	VBROADCASTSD inverse+32(FP), Y1
+	MOVQ         x_base+0(FP), CX
+	MOVQ         x_len+8(FP), DX
+	SHLQ         $0x03, DX
+	XORQ         AX, AX
+
+next:
+	VMOVUPD      (CX)(AX*1), Y2
+	VMOVUPD      32(CX)(AX*1), Y3
+	VMOVUPD      64(CX)(AX*1), Y4
+	VMOVUPD      96(CX)(AX*1), Y5
+	VUNPCKLPD    Y3, Y2, Y6
+	VUNPCKHPD    Y3, Y2, Y2
+	VUNPCKLPD    Y5, Y4, Y3
+	VUNPCKHPD    Y5, Y4, Y4
+	VPERM2F128   $0x20, Y3, Y6, Y5
+	VPERM2F128   $0x20, Y4, Y2, Y7
+	VPERM2F128   $0x31, Y3, Y6, Y3
+	VPERM2F128   $0x31, Y4, Y2, Y2
+	VMULPD       Y1, Y5, Y4
+	VMULPD       Y1, Y7, Y6
+	VMULPD       Y1, Y3, Y8
+	VMULPD       Y1, Y2, Y9
+	VROUNDPD     $0x08, Y4, Y4
+	VROUNDPD     $0x08, Y6, Y6
+	VROUNDPD     $0x08, Y8, Y8
+	VROUNDPD     $0x08, Y9, Y9
+	VFNMADD231PD Y0, Y4, Y5
+	VFNMADD231PD Y0, Y6, Y7
+	VFNMADD231PD Y0, Y8, Y3
+	VFNMADD231PD Y0, Y9, Y2
+	VMOVUPD      Y5, (CX)(AX*1)
+	VMOVUPD      Y7, 32(CX)(AX*1)
+	VMOVUPD      Y3, 64(CX)(AX*1)
+	VMOVUPD      Y2, 96(CX)(AX*1)
+	ADDQ         $0x00000080, AX
+	CMPQ         AX, DX
+	JNE          next
+	VZEROUPPER
+	RET
+
 // func avx2Signed(dst []uint64, src []int64, q float64, inverse float64)
 // Requires: AVX, AVX2, FMA3, MMX+
 TEXT ·avx2Signed(SB), NOSPLIT, $32-64
-	VBROADCASTSD q+48(FP), Y0
-	VBROADCASTSD inverse+56(FP), Y1
 	MOVQ         $0x4330000000000000, AX
-	VMOVQ        AX, X2
-	VPBROADCASTQ X2, Y2
+	VMOVQ        AX, X0
+	VPBROADCASTQ X0, Y0
 	MOVQ         $0x4530000080000000, AX
-	VMOVQ        AX, X3
-	VPBROADCASTQ X3, Y3
-	VMOVUPD      Y3, (SP)
+	VMOVQ        AX, X1
+	VPBROADCASTQ X1, Y1
+	VMOVUPD      Y1, (SP)
+	VBROADCASTSD q+48(FP), Y1
+	VBROADCASTSD inverse+56(FP), Y2
 	MOVQ         dst_base+0(FP), CX
 	MOVQ         src_base+24(FP), DX
 	MOVQ         dst_len+8(FP), BX
@@ -2754,34 +2799,507 @@ next:
 	VPSRLQ       $0x20, Y3, Y4
 	VPXOR        (SP), Y4, Y4
 	VSUBPD       (SP), Y4, Y4
-	VMULPD       Y1, Y4, Y5
+	VMULPD       Y2, Y4, Y5
 	VROUNDPD     $0x08, Y5, Y5
-	VFNMADD231PD Y0, Y5, Y4
-	VPBLENDD     $0xaa, Y2, Y3, Y3
-	VSUBPD       Y2, Y3, Y3
+	VFNMADD231PD Y1, Y5, Y4
+	VPBLENDD     $0xaa, Y0, Y3, Y3
+	VSUBPD       Y0, Y3, Y3
 	VADDPD       Y3, Y4, Y3
 	VMOVDQU      32(DX)(AX*1), Y4
 	VPSRLQ       $0x20, Y4, Y5
 	VPXOR        (SP), Y5, Y5
 	VSUBPD       (SP), Y5, Y5
-	VMULPD       Y1, Y5, Y6
+	VMULPD       Y2, Y5, Y6
 	VROUNDPD     $0x08, Y6, Y6
-	VFNMADD231PD Y0, Y6, Y5
-	VPBLENDD     $0xaa, Y2, Y4, Y4
-	VSUBPD       Y2, Y4, Y4
+	VFNMADD231PD Y1, Y6, Y5
+	VPBLENDD     $0xaa, Y0, Y4, Y4
+	VSUBPD       Y0, Y4, Y4
 	VADDPD       Y4, Y5, Y4
-	VADDPD       Y0, Y3, Y5
-	VADDPD       Y0, Y4, Y6
+	VADDPD       Y1, Y3, Y5
+	VADDPD       Y1, Y4, Y6
 	VBLENDVPD    Y3, Y5, Y3, Y3
 	VBLENDVPD    Y4, Y6, Y4, Y4
-	VADDPD       Y2, Y3, Y3
-	VADDPD       Y2, Y4, Y4
-	VXORPD       Y2, Y3, Y3
+	VADDPD       Y0, Y3, Y3
+	VADDPD       Y0, Y4, Y4
+	VXORPD       Y0, Y3, Y3
 	VMOVUPD      Y3, (CX)(AX*1)
-	VXORPD       Y2, Y4, Y4
+	VXORPD       Y0, Y4, Y4
 	VMOVUPD      Y4, 32(CX)(AX*1)
 	ADDQ         $0x00000040, AX
 	CMPQ         AX, BX
+	JNE          next
+	VZEROUPPER
+	RET
+
+// func avx2SignedElements(dst []uint64, src []int64, q float64, inverse float64)
+// Requires: AVX, AVX2, FMA3, MMX+
+TEXT ·avx2SignedElements(SB), NOSPLIT, $32-64
+	MOVQ         $0x4330000000000000, AX
+	VMOVQ        AX, X0
+	VPBROADCASTQ X0, Y0
+	MOVQ         $0x4530000080000000, AX
+	VMOVQ        AX, X1
+	VPBROADCASTQ X1, Y1
+	VMOVUPD      Y1, (SP)
+	VBROADCASTSD q+48(FP), Y1
+	VBROADCASTSD inverse+56(FP), Y2
+	MOVQ         dst_base+0(FP), CX
+	MOVQ         src_base+24(FP), DX
+	MOVQ         dst_len+8(FP), BX
+	SHLQ         $0x03, BX
+	XORQ         AX, AX
+
+next:
+	PREFETCHT0   768(DX)(AX*1)
+	VMOVDQU      (DX)(AX*1), Y3
+	VPSRLQ       $0x20, Y3, Y4
+	VPXOR        (SP), Y4, Y4
+	VSUBPD       (SP), Y4, Y4
+	VMULPD       Y2, Y4, Y5
+	VROUNDPD     $0x08, Y5, Y5
+	VFNMADD231PD Y1, Y5, Y4
+	VPBLENDD     $0xaa, Y0, Y3, Y3
+	VSUBPD       Y0, Y3, Y3
+	VADDPD       Y3, Y4, Y3
+	VMOVDQU      32(DX)(AX*1), Y4
+	VPSRLQ       $0x20, Y4, Y5
+	VPXOR        (SP), Y5, Y5
+	VSUBPD       (SP), Y5, Y5
+	VMULPD       Y2, Y5, Y6
+	VROUNDPD     $0x08, Y6, Y6
+	VFNMADD231PD Y1, Y6, Y5
+	VPBLENDD     $0xaa, Y0, Y4, Y4
+	VSUBPD       Y0, Y4, Y4
+	VADDPD       Y4, Y5, Y4
+	VMOVUPD      Y3, (CX)(AX*1)
+	VMOVUPD      Y4, 32(CX)(AX*1)
+	ADDQ         $0x00000040, AX
+	CMPQ         AX, BX
+	JNE          next
+	VZEROUPPER
+	RET
+
+// func avx2LiftedElements(dst []uint64, src []uint64, from float64, edge float64, q float64, inverse float64)
+// Requires: AVX, AVX2, FMA3, MMX+
+TEXT ·avx2LiftedElements(SB), NOSPLIT, $64-80
+	MOVQ         $0x4330000000000000, AX
+	VMOVQ        AX, X0
+	VPBROADCASTQ X0, Y0
+	VBROADCASTSD from+48(FP), Y1
+	VMOVUPD      Y1, (SP)
+	VBROADCASTSD edge+56(FP), Y1
+	VMOVUPD      Y1, 32(SP)
+	VBROADCASTSD q+64(FP), Y1
+	VBROADCASTSD inverse+72(FP), Y2
+	MOVQ         dst_base+0(FP), CX
+	MOVQ         src_base+24(FP), DX
+	MOVQ         dst_len+8(FP), BX
+	SHLQ         $0x03, BX
+	XORQ         AX, AX
+
+next:
+	PREFETCHT0   768(DX)(AX*1)
+	VORPD        (DX)(AX*1), Y0, Y3
+	VSUBPD       Y0, Y3, Y3
+	VCMPPD       $0x0d, 32(SP), Y3, Y4
+	VANDPD       (SP), Y4, Y4
+	VSUBPD       Y4, Y3, Y3
+	VORPD        32(DX)(AX*1), Y0, Y4
+	VSUBPD       Y0, Y4, Y4
+	VCMPPD       $0x0d, 32(SP), Y4, Y5
+	VANDPD       (SP), Y5, Y5
+	VSUBPD       Y5, Y4, Y4
+	VMULPD       Y2, Y3, Y5
+	VMULPD       Y2, Y4, Y6
+	VROUNDPD     $0x08, Y5, Y5
+	VROUNDPD     $0x08, Y6, Y6
+	VFNMADD231PD Y1, Y5, Y3
+	VFNMADD231PD Y1, Y6, Y4
+	VMOVUPD      Y3, (CX)(AX*1)
+	VMOVUPD      Y4, 32(CX)(AX*1)
+	ADDQ         $0x00000040, AX
+	CMPQ         AX, BX
+	JNE          next
+	VZEROUPPER
+	RET
+
+// func avx2Residues(dst []uint64, src []uint64, q float64, inverse float64)
+// Requires: AVX, AVX2, MMX+
+TEXT ·avx2Residues(SB), NOSPLIT, $0-64
+	MOVQ         $0x4330000000000000, AX
+	VMOVQ        AX, X0
+	VPBROADCASTQ X0, Y0
+	VBROADCASTSD q+48(FP), Y1
+	VBROADCASTSD inverse+56(FP), Y2
+	MOVQ         dst_base+0(FP), CX
+	MOVQ         src_base+24(FP), DX
+	MOVQ         dst_len+8(FP), BX
+	SHLQ         $0x03, BX
+	XORQ         AX, AX
+
+next:
+	PREFETCHT0 768(DX)(AX*1)
+	VMOVUPD    (DX)(AX*1), Y2
+	VMOVUPD    32(DX)(AX*1), Y3
+	VADDPD     Y1, Y2, Y4
+	VADDPD     Y1, Y3, Y5
+	VBLENDVPD  Y2, Y4, Y2, Y2
+	VBLENDVPD  Y3, Y5, Y3, Y3
+	VADDPD     Y0, Y2, Y2
+	VADDPD     Y0, Y3, Y3
+	VXORPD     Y0, Y2, Y2
+	VMOVUPD    Y2, (CX)(AX*1)
+	VXORPD     Y0, Y3, Y3
+	VMOVUPD    Y3, 32(CX)(AX*1)
+	ADDQ       $0x00000040, AX
+	CMPQ       AX, BX
+	JNE        next
+	VZEROUPPER
+	RET
+
+// func avx2ElementDot(dst []uint64, a [][]uint64, b [][]uint64, q float64, inverse float64)
+// Requires: AVX, AVX2, CMOV, FMA3, MMX+
+TEXT ·avx2ElementDot(SB), NOSPLIT, $64-88
+	MOVQ         a_len+32(FP), BX
+	IMUL3Q       $0x18, BX, BX
+	MOVQ         a_base+24(FP), SI
+	MOVQ         b_base+48(FP), DI
+	VBROADCASTSD q+72(FP), Y0
+	VMOVUPD      Y0, (SP)
+	VBROADCASTSD inverse+80(FP), Y0
+	VMOVUPD      Y0, 32(SP)
+	MOVQ         $0x4658000000000000, AX
+	VMOVQ        AX, X0
+	VPBROADCASTQ X0, Y0
+	MOVQ         dst_base+0(FP), R8
+	MOVQ         dst_len+8(FP), R9
+	SHLQ         $0x03, R9
+	XORQ         AX, AX
+
+next:
+	VXORPD Y2, Y2, Y2
+	VXORPD Y4, Y4, Y4
+	VXORPD Y6, Y6, Y6
+	VXORPD Y8, Y8, Y8
+	XORQ   CX, CX
+	MOVQ   $0x000000a8, DX
+
+group:
+	CMPQ    DX, BX
+	CMOVQGT BX, DX
+	VMOVAPD Y0, Y1
+	VMOVAPD Y0, Y3
+	VMOVAPD Y0, Y5
+	VMOVAPD Y0, Y7
+
+term:
+	MOVQ         (SI)(CX*1), R10
+	MOVQ         (DI)(CX*1), R11
+	PREFETCHT0   512(R11)(AX*1)
+	PREFETCHT0   576(R11)(AX*1)
+	PREFETCHT0   512(R10)(AX*1)
+	PREFETCHT0   576(R10)(AX*1)
+	VMOVUPD      (R10)(AX*1), Y9
+	VMOVUPD      32(R10)(AX*1), Y10
+	VMOVUPD      64(R10)(AX*1), Y11
+	VMOVUPD      96(R10)(AX*1), Y12
+	VMOVUPD      (R11)(AX*1), Y13
+	VMOVAPD      Y1, Y14
+	VFMADD231PD  Y13, Y9, Y1
+	VSUBPD       Y1, Y14, Y14
+	VFMADD231PD  Y13, Y9, Y14
+	VADDPD       Y14, Y2, Y2
+	VMOVUPD      32(R11)(AX*1), Y9
+	VMOVAPD      Y3, Y13
+	VFMADD231PD  Y9, Y10, Y3
+	VSUBPD       Y3, Y13, Y13
+	VFMADD231PD  Y9, Y10, Y13
+	VADDPD       Y13, Y4, Y4
+	VMOVUPD      64(R11)(AX*1), Y9
+	VMOVAPD      Y5, Y10
+	VFMADD231PD  Y9, Y11, Y5
+	VSUBPD       Y5, Y10, Y10
+	VFMADD231PD  Y9, Y11, Y10
+	VADDPD       Y10, Y6, Y6
+	VMOVUPD      96(R11)(AX*1), Y9
+	VMOVAPD      Y7, Y10
+	VFMADD231PD  Y9, Y12, Y7
+	VSUBPD       Y7, Y10, Y10
+	VFMADD231PD  Y9, Y12, Y10
+	VADDPD       Y10, Y8, Y8
+	ADDQ         $0x18, CX
+	CMPQ         CX, DX
+	JNE          term
+	VSUBPD       Y0, Y1, Y1
+	VSUBPD       Y0, Y3, Y3
+	VSUBPD       Y0, Y5, Y5
+	VSUBPD       Y0, Y7, Y7
+	VMULPD       32(SP), Y1, Y9
+	VMULPD       32(SP), Y3, Y10
+	VMULPD       32(SP), Y5, Y11
+	VMULPD       32(SP), Y7, Y12
+	VROUNDPD     $0x08, Y9, Y9
+	VROUNDPD     $0x08, Y10, Y10
+	VROUNDPD     $0x08, Y11, Y11
+	VROUNDPD     $0x08, Y12, Y12
+	VFNMADD231PD (SP), Y9, Y1
+	VFNMADD231PD (SP), Y10, Y3
+	VFNMADD231PD (SP), Y11, Y5
+	VFNMADD231PD (SP), Y12, Y7
+	VADDPD       Y1, Y2, Y2
+	VADDPD       Y3, Y4, Y4
+	VADDPD       Y5, Y6, Y6
+	VADDPD       Y7, Y8, Y8
+	VMULPD       32(SP), Y2, Y1
+	VMULPD       32(SP), Y4, Y3
+	VMULPD       32(SP), Y6, Y5
+	VMULPD       32(SP), Y8, Y7
+	VROUNDPD     $0x08, Y1, Y1
+	VROUNDPD     $0x08, Y3, Y3
+	VROUNDPD     $0x08, Y5, Y5
+	VROUNDPD     $0x08, Y7, Y7
+	VFNMADD231PD (SP), Y1, Y2
+	VFNMADD231PD (SP), Y3, Y4
+	VFNMADD231PD (SP), Y5, Y6
+	VFNMADD231PD (SP), Y7, Y8
+	ADDQ         $0x000000a8, DX
+	CMPQ         CX, BX
+	JNE          group
+	VMOVUPD      Y2, (R8)(AX*1)
+	VMOVUPD      Y4, 32(R8)(AX*1)
+	VMOVUPD      Y6, 64(R8)(AX*1)
+	VMOVUPD      Y8, 96(R8)(AX*1)
+	ADDQ         $0x00000080, AX
+	CMPQ         AX, R9
+	JNE          next
+	VZEROUPPER
+	RET
+
+// func avx2ElementDotRepeated(dst []uint64, a [][]uint64, b [][]uint64, q float64, inverse float64)
+// Requires: AVX, AVX2, CMOV, FMA3, MMX+
+TEXT ·avx2ElementDotRepeated(SB), NOSPLIT, $64-88
+	MOVQ         a_len+32(FP), BX
+	IMUL3Q       $0x18, BX, BX
+	MOVQ         a_base+24(FP), SI
+	MOVQ         b_base+48(FP), DI
+	VBROADCASTSD q+72(FP), Y0
+	VMOVUPD      Y0, (SP)
+	VBROADCASTSD inverse+80(FP), Y0
+	VMOVUPD      Y0, 32(SP)
+	MOVQ         $0x4658000000000000, AX
+	VMOVQ        AX, X0
+	VPBROADCASTQ X0, Y0
+	MOVQ         dst_base+0(FP), R9
+	MOVQ         dst_len+8(FP), R10
+	SHLQ         $0x03, R10
+	XORQ         AX, AX
+
+next:
+	MOVQ   AX, R8
+	SHRQ   $0x04, R8
+	VXORPD Y2, Y2, Y2
+	VXORPD Y4, Y4, Y4
+	VXORPD Y6, Y6, Y6
+	VXORPD Y8, Y8, Y8
+	XORQ   CX, CX
+	MOVQ   $0x000000a8, DX
+
+group:
+	CMPQ    DX, BX
+	CMOVQGT BX, DX
+	VMOVAPD Y0, Y1
+	VMOVAPD Y0, Y3
+	VMOVAPD Y0, Y5
+	VMOVAPD Y0, Y7
+
+term:
+	MOVQ         (SI)(CX*1), R11
+	MOVQ         (DI)(CX*1), R12
+	PREFETCHT0   512(R12)(AX*1)
+	PREFETCHT0   576(R12)(AX*1)
+	VBROADCASTSD (R11)(R8*1), Y9
+	VMOVUPD      (R12)(AX*1), Y10
+	VMOVAPD      Y1, Y11
+	VFMADD231PD  Y10, Y9, Y1
+	VSUBPD       Y1, Y11, Y11
+	VFMADD231PD  Y10, Y9, Y11
+	VADDPD       Y11, Y2, Y2
+	VMOVUPD      32(R12)(AX*1), Y10
+	VMOVAPD      Y3, Y11
+	VFMADD231PD  Y10, Y9, Y3
+	VSUBPD       Y3, Y11, Y11
+	VFMADD231PD  Y10, Y9, Y11
+	VADDPD       Y11, Y4, Y4
+	VMOVUPD      64(R12)(AX*1), Y10
+	VMOVAPD      Y5, Y11
+	VFMADD231PD  Y10, Y9, Y5
+	VSUBPD       Y5, Y11, Y11
+	VFMADD231PD  Y10, Y9, Y11
+	VADDPD       Y11, Y6, Y6
+	VMOVUPD      96(R12)(AX*1), Y10
+	VMOVAPD      Y7, Y11
+	VFMADD231PD  Y10, Y9, Y7
+	VSUBPD       Y7, Y11, Y11
+	VFMADD231PD  Y10, Y9, Y11
+	VADDPD       Y11, Y8, Y8
+	ADDQ         $0x18, CX
+	CMPQ         CX, DX
+	JNE          term
+	VSUBPD       Y0, Y1, Y1
+	VSUBPD       Y0, Y3, Y3
+	VSUBPD       Y0, Y5, Y5
+	VSUBPD       Y0, Y7, Y7
+	VMULPD       32(SP), Y1, Y9
+	VMULPD       32(SP), Y3, Y10
+	VMULPD       32(SP), Y5, Y11
+	VMULPD       32(SP), Y7, Y12
+	VROUNDPD     $0x08, Y9, Y9
+	VROUNDPD     $0x08, Y10, Y10
+	VROUNDPD     $0x08, Y11, Y11
+	VROUNDPD     $0x08, Y12, Y12
+	VFNMADD231PD (SP), Y9, Y1
+	VFNMADD231PD (SP), Y10, Y3
+	VFNMADD231PD (SP), Y11, Y5
+	VFNMADD231PD (SP), Y12, Y7
+	VADDPD       Y1, Y2, Y2
+	VADDPD       Y3, Y4, Y4
+	VADDPD       Y5, Y6, Y6
+	VADDPD       Y7, Y8, Y8
+	VMULPD       32(SP), Y2, Y1
+	VMULPD       32(SP), Y4, Y3
+	VMULPD       32(SP), Y6, Y5
+	VMULPD       32(SP), Y8, Y7
+	VROUNDPD     $0x08, Y1, Y1
+	VROUNDPD     $0x08, Y3, Y3
+	VROUNDPD     $0x08, Y5, Y5
+	VROUNDPD     $0x08, Y7, Y7
+	VFNMADD231PD (SP), Y1, Y2
+	VFNMADD231PD (SP), Y3, Y4
+	VFNMADD231PD (SP), Y5, Y6
+	VFNMADD231PD (SP), Y7, Y8
+	ADDQ         $0x000000a8, DX
+	CMPQ         CX, BX
+	JNE          group
+	VMOVUPD      Y2, (R9)(AX*1)
+	VMOVUPD      Y4, 32(R9)(AX*1)
+	VMOVUPD      Y6, 64(R9)(AX*1)
+	VMOVUPD      Y8, 96(R9)(AX*1)
+	ADDQ         $0x00000080, AX
+	CMPQ         AX, R10
+	JNE          next
+	VZEROUPPER
+	RET
+
+// func avx2ElementCombine(dst []uint64, a [][]uint64, by *float64, q float64, inverse float64)
+// Requires: AVX, AVX2, CMOV, FMA3, MMX+
+TEXT ·avx2ElementCombine(SB), NOSPLIT, $64-72
+	MOVQ         by+48(FP), AX
+	MOVQ         a_len+32(FP), DI
+	IMUL3Q       $0x18, DI, DI
+	MOVQ         a_base+24(FP), R8
+	VBROADCASTSD q+56(FP), Y0
+	VMOVUPD      Y0, (SP)
+	VBROADCASTSD inverse+64(FP), Y0
+	VMOVUPD      Y0, 32(SP)
+	MOVQ         $0x4658000000000000, CX
+	VMOVQ        CX, X0
+	VPBROADCASTQ X0, Y0
+	MOVQ         dst_base+0(FP), R9
+	MOVQ         dst_len+8(FP), R10
+	SHLQ         $0x03, R10
+	XORQ         DX, DX
+
+next:
+	MOVQ   AX, CX
+	VXORPD Y2, Y2, Y2
+	VXORPD Y4, Y4, Y4
+	VXORPD Y6, Y6, Y6
+	VXORPD Y8, Y8, Y8
+	XORQ   BX, BX
+	MOVQ   $0x000000a8, SI
+
+group:
+	CMPQ    SI, DI
+	CMOVQGT DI, SI
+	VMOVAPD Y0, Y1
+	VMOVAPD Y0, Y3
+	VMOVAPD Y0, Y5
+	VMOVAPD Y0, Y7
+
+term:
+	MOVQ         (R8)(BX*1), R11
+	PREFETCHT0   512(R11)(DX*1)
+	PREFETCHT0   576(R11)(DX*1)
+	VBROADCASTSD (CX), Y9
+	ADDQ         $0x08, CX
+	VMOVUPD      (R11)(DX*1), Y10
+	VMOVAPD      Y1, Y11
+	VFMADD231PD  Y10, Y9, Y1
+	VSUBPD       Y1, Y11, Y11
+	VFMADD231PD  Y10, Y9, Y11
+	VADDPD       Y11, Y2, Y2
+	VMOVUPD      32(R11)(DX*1), Y10
+	VMOVAPD      Y3, Y11
+	VFMADD231PD  Y10, Y9, Y3
+	VSUBPD       Y3, Y11, Y11
+	VFMADD231PD  Y10, Y9, Y11
+	VADDPD       Y11, Y4, Y4
+	VMOVUPD      64(R11)(DX*1), Y10
+	VMOVAPD      Y5, Y11
+	VFMADD231PD  Y10, Y9, Y5
+	VSUBPD       Y5, Y11, Y11
+	VFMADD231PD  Y10, Y9, Y11
+	VADDPD       Y11, Y6, Y6
+	VMOVUPD      96(R11)(DX*1), Y10
+	VMOVAPD      Y7, Y11
+	VFMADD231PD  Y10, Y9, Y7
+	VSUBPD       Y7, Y11, Y11
+	VFMADD231PD  Y10, Y9, Y11
+	VADDPD       Y11, Y8, Y8
+	ADDQ         $0x18, BX
+	CMPQ         BX, SI
+	JNE          term
+	VSUBPD       Y0, Y1, Y1
+	VSUBPD       Y0, Y3, Y3
+	VSUBPD       Y0, Y5, Y5
+	VSUBPD       Y0, Y7, Y7
+	VMULPD       32(SP), Y1, Y9
+	VMULPD       32(SP), Y3, Y10
+	VMULPD       32(SP), Y5, Y11
+	VMULPD       32(SP), Y7, Y12
+	VROUNDPD     $0x08, Y9, Y9
+	VROUNDPD     $0x08, Y10, Y10
+	VROUNDPD     $0x08, Y11, Y11
+	VROUNDPD     $0x08, Y12, Y12
+	VFNMADD231PD (SP), Y9, Y1
+	VFNMADD231PD (SP), Y10, Y3
+	VFNMADD231PD (SP), Y11, Y5
+	VFNMADD231PD (SP), Y12, Y7
+	VADDPD       Y1, Y2, Y2
+	VADDPD       Y3, Y4, Y4
+	VADDPD       Y5, Y6, Y6
+	VADDPD       Y7, Y8, Y8
+	VMULPD       32(SP), Y2, Y1
+	VMULPD       32(SP), Y4, Y3
+	VMULPD       32(SP), Y6, Y5
+	VMULPD       32(SP), Y8, Y7
+	VROUNDPD     $0x08, Y1, Y1
+	VROUNDPD     $0x08, Y3, Y3
+	VROUNDPD     $0x08, Y5, Y5
+	VROUNDPD     $0x08, Y7, Y7
+	VFNMADD231PD (SP), Y1, Y2
+	VFNMADD231PD (SP), Y3, Y4
+	VFNMADD231PD (SP), Y5, Y6
+	VFNMADD231PD (SP), Y7, Y8
+	ADDQ         $0x000000a8, SI
+	CMPQ         BX, DI
+	JNE          group
+	VMOVUPD      Y2, (R9)(DX*1)
+	VMOVUPD      Y4, 32(R9)(DX*1)
+	VMOVUPD      Y6, 64(R9)(DX*1)
+	VMOVUPD      Y8, 96(R9)(DX*1)
+	ADDQ         $0x00000080, DX
+	CMPQ         DX, R10
 	JNE          next
 	VZEROUPPER
 	RET

@@ -187,10 +187,45 @@ func avx2LiftedStart4(dst []uint64, src []uint64, nodes *[8]float64, from float6
 //go:noescape
 func avx2SignedStart4(dst []uint64, src []int64, nodes *[8]float64, q float64, inverse float64)
 
-// avx2Signed reduces signed words.
+// avx2CosetEnd ends a forward transform with elements.
+//
+//go:noescape
+func avx2CosetEnd(x []uint64, q float64, inverse float64)
+
+// avx2Signed reduces signed words to residues.
 //
 //go:noescape
 func avx2Signed(dst []uint64, src []int64, q float64, inverse float64)
+
+// avx2SignedElements reduces signed words to elements.
+//
+//go:noescape
+func avx2SignedElements(dst []uint64, src []int64, q float64, inverse float64)
+
+// avx2LiftedElements reduces centred residues modulo another prime to elements.
+//
+//go:noescape
+func avx2LiftedElements(dst []uint64, src []uint64, from float64, edge float64, q float64, inverse float64)
+
+// avx2Residues turns elements into residues.
+//
+//go:noescape
+func avx2Residues(dst []uint64, src []uint64, q float64, inverse float64)
+
+// avx2ElementDot sums products of elements.
+//
+//go:noescape
+func avx2ElementDot(dst []uint64, a [][]uint64, b [][]uint64, q float64, inverse float64)
+
+// avx2ElementDotRepeated does avx2ElementDot for repeated vectors a.
+//
+//go:noescape
+func avx2ElementDotRepeated(dst []uint64, a [][]uint64, b [][]uint64, q float64, inverse float64)
+
+// avx2ElementCombine sums products of elements with centred constants.
+//
+//go:noescape
+func avx2ElementCombine(dst []uint64, a [][]uint64, by *float64, q float64, inverse float64)
 
 // avx2DotRepeated does avx2Dot for repeated vectors a.
 //

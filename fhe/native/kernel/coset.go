@@ -13,10 +13,14 @@ import (
 //
 // A polynomial in X^gap has runs of gap equal values. It can be given by its N/gap coefficients, at
 // least [ShortMin], and then gets one value for each run from a transform of that length.
+//
+// The vectors of a Coset hold elements: residues in the form that its path multiplies fastest.
+// Elements may be copied and rearranged, and the word 0 is the element 0; [Coset.Residues] converts
+// them for all other uses. Cosets of one [Prime] have the same elements.
 type Coset struct {
 	// byGap[k] transforms polynomials in X^(2^k).
-	byGap  []cosetArithmetic
-	degree int
+	byGap []cosetArithmetic
+	prime *Prime
 }
 
 // ShortMin is the length of the shortest transform of a [Coset].
@@ -27,7 +31,11 @@ type cosetArithmetic interface {
 	forwardSigned(dst []uint64, src []int64)
 	forwardLifted(dst, src []uint64, from uint64)
 	reduceSigned(dst []uint64, src []int64)
+	reduceLifted(dst, src []uint64, from uint64)
+	residues(dst, src []uint64)
+	dot(dst []uint64, a, b [][]uint64)
 	dotRepeated(dst []uint64, a, b [][]uint64)
+	combineElements(dst []uint64, a [][]uint64, by []uint64)
 }
 
 // NewCoset computes the tables for the shift x, with the path and the ring degree of p. It returns
@@ -50,8 +58,8 @@ func NewCoset(p *Prime, x uint64) (*Coset, error) {
 		power = m.Mul(power, power)
 	}
 	// A short transform consists of the upper levels of the same tree.
-	c := &Coset{degree: len(factors)}
-	for n := c.degree; n >= ShortMin; n /= 2 {
+	c := &Coset{prime: p}
+	for n := len(factors); n >= ShortMin; n /= 2 {
 		c.byGap = append(c.byGap, newCosetArithmetic(p, factors[:n]))
 	}
 	return c, nil
@@ -65,13 +73,11 @@ func (c *Coset) Forward(dst []uint64, src []int64) {
 // ForwardLifted transforms coefficients that are given as residues modulo from, which is below
 // 2^[PrimeBits]: a residue r stands for itself below floor(from/2), and otherwise for r-from.
 func (c *Coset) ForwardLifted(dst, src []uint64, from uint64) {
-	if from>>PrimeBits != 0 {
-		broken("the source modulus is out of range")
-	}
+	checkSource(from)
 	c.transform(len(dst), len(src)).forwardLifted(dst, src, from)
 }
 
-// Reduce sets dst to the residues of integers of any size.
+// Reduce sets dst to the elements of integers of any size, without a transform.
 func (c *Coset) Reduce(dst []uint64, src []int64) {
 	check(dst)
 	if len(src) != len(dst) {
@@ -80,7 +86,40 @@ func (c *Coset) Reduce(dst []uint64, src []int64) {
 	c.byGap[0].reduceSigned(dst, src)
 }
 
-// DotRepeated is [Prime.Dot] for repeated vectors a, such as the values of polynomials in
+// ReduceLifted is Reduce for integers that are given as for [Coset.ForwardLifted].
+func (c *Coset) ReduceLifted(dst, src []uint64, from uint64) {
+	check(dst, src)
+	checkSource(from)
+	c.byGap[0].reduceLifted(dst, src, from)
+}
+
+// Residues converts elements to reduced residues.
+func (c *Coset) Residues(dst, src []uint64) {
+	check(dst, src)
+	c.byGap[0].residues(dst, src)
+}
+
+// Combine is [Prime.Combine] for elements. The constants are reduced residues.
+func (c *Coset) Combine(dst []uint64, a [][]uint64, by []uint64) {
+	if len(a) == 0 || len(a) != len(by) || len(a) > BasisMax {
+		broken("a combination has too few or too many terms")
+	}
+	check(dst, a...)
+	for _, x := range by {
+		c.prime.checkReduced(x)
+	}
+	c.byGap[0].combineElements(dst, a, by)
+}
+
+// Dot is [Prime.Dot] for elements.
+func (c *Coset) Dot(dst []uint64, a, b [][]uint64) {
+	checkTerms(a, b)
+	check(dst, a...)
+	check(dst, b...)
+	c.byGap[0].dot(dst, a, b)
+}
+
+// DotRepeated is [Coset.Dot] for repeated vectors a, such as the values of polynomials in
 // X^[Repeats]: entry i of one stands for the [Repeats] entries from i*[Repeats] on.
 func (c *Coset) DotRepeated(dst []uint64, a, b [][]uint64) {
 	checkTerms(a, b)
@@ -95,12 +134,20 @@ func (c *Coset) DotRepeated(dst []uint64, a, b [][]uint64) {
 
 // transform returns the transform for vectors of the given lengths, and panics if there is none.
 func (c *Coset) transform(dst, src int) cosetArithmetic {
-	if dst != src || dst < ShortMin || dst > c.degree || dst&(dst-1) != 0 {
+	degree := 1 << c.prime.logN
+	if dst != src || dst < ShortMin || dst > degree || dst&(dst-1) != 0 {
 		broken("no transform has the length of a vector")
 	}
-	return c.byGap[bits.TrailingZeros(uint(c.degree/dst))]
+	return c.byGap[bits.TrailingZeros(uint(degree/dst))]
 }
 
+func checkSource(from uint64) {
+	if from>>PrimeBits != 0 {
+		broken("the source modulus is out of range")
+	}
+}
+
+// newPortableCoset returns the portable path, whose elements are reduced residues.
 func newPortableCoset(m rns.Modulus, factors []uint64) *portable {
 	q := m.Value()
 	return &portable{
@@ -114,11 +161,21 @@ func (p *portable) forwardSigned(dst []uint64, src []int64) {
 }
 
 func (p *portable) forwardLifted(dst, src []uint64, from uint64) {
+	p.reduceLifted(dst, src, from)
+	p.forward(dst, dst)
+}
+
+func (p *portable) residues(dst, src []uint64) { copy(dst, src) }
+
+func (p *portable) combineElements(dst []uint64, a [][]uint64, by []uint64) {
+	p.combine(dst, a, a[0], by, 0, 0)
+}
+
+func (p *portable) reduceLifted(dst, src []uint64, from uint64) {
 	src, shift := src[:len(dst)], p.q-from
 	for i, x := range src {
 		dst[i] = x + shift&uint64(int64(from>>1-1-x)>>63)
 	}
-	p.forward(dst, dst)
 }
 
 func (p *portable) reduceSigned(dst []uint64, src []int64) {

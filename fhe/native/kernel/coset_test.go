@@ -70,6 +70,19 @@ func onCoset(t *testing.T, p *Prime, coeffs []int64) []uint64 {
 	return out
 }
 
+func residuesOf(c *Coset, elements []uint64) []uint64 {
+	out := make([]uint64, len(elements))
+	c.Residues(out, elements)
+	return out
+}
+
+// holds reports whether elements stand for the given integers.
+func holds(p *Prime, c *Coset, elements []uint64, integers []int64) bool {
+	return slices.EqualFunc(residuesOf(c, elements), integers, func(r uint64, x int64) bool {
+		return r == residue(big.NewInt(x), p.modulus)
+	})
+}
+
 func TestCosetTransforms(t *testing.T) {
 	overCosets(t, 14, func(t *testing.T, p *Prime, c *Coset) {
 		t.Helper()
@@ -77,7 +90,7 @@ func TestCosetTransforms(t *testing.T) {
 		for n := ShortMin; n <= 1<<p.logN; n *= 2 {
 			got, intact := vector(n)
 			words := signedWords(n, int64(p.modulus.Value()), rng)
-			if c.Forward(got, words); !slices.Equal(got, onCoset(t, p, words)) {
+			if c.Forward(got, words); !slices.Equal(residuesOf(c, got), onCoset(t, p, words)) {
 				t.Errorf("wrong values of %d signed words", n)
 			}
 			for _, from := range []uint64{12289, 1<<PrimeBits - 1} {
@@ -88,7 +101,11 @@ func TestCosetTransforms(t *testing.T) {
 						words[i] -= int64(from)
 					}
 				}
-				if c.ForwardLifted(got, residues, from); !slices.Equal(got, onCoset(t, p, words)) {
+				if c.ReduceLifted(got, residues, from); !holds(p, c, got, words) {
+					t.Errorf("wrong elements of %d residues modulo %d", n, from)
+				}
+				c.ForwardLifted(got, residues, from)
+				if !slices.Equal(residuesOf(c, got), onCoset(t, p, words)) {
 					t.Errorf("wrong values of %d residues modulo %d", n, from)
 				}
 			}
@@ -104,30 +121,58 @@ func TestCosetReduce(t *testing.T) {
 		t.Helper()
 		words := signedWords(ShortMin, int64(p.modulus.Value()), rand.New(rand.NewPCG(3, 4)))
 		got := make([]uint64, len(words))
-		c.Reduce(got, words)
-		for i, x := range words {
-			if want := residue(big.NewInt(x), p.modulus); got[i] != want {
-				t.Errorf("%d reduces to %d, want %d", x, got[i], want)
-			}
+		if c.Reduce(got, words); !holds(p, c, got, words) {
+			t.Error("wrong elements")
 		}
 	})
 }
 
-func TestCosetDotRepeated(t *testing.T) {
+// TestCosetSums checks sums of every length. The first positions hold the integers near q/2 with
+// which all products are as large as they can be and have the same sign.
+func TestCosetSums(t *testing.T) {
 	overCosets(t, minLogDegree, func(t *testing.T, p *Prime, c *Coset) {
 		t.Helper()
-		const n = 2 * Lanes
+		const n = Lanes * Repeats
 		rng, m := rand.New(rand.NewPCG(5, 6)), p.modulus
-		var a, b [][]uint64
-		got, want := make([]uint64, n), make([]uint64, n)
-		for k := range TermsMax {
-			a = append(a, fill(make([]uint64, n/Repeats), m.Value(), rng))
-			b = append(b, fill(make([]uint64, n), m.Value(), rng))
-			for i := range want {
-				want[i] = m.Add(want[i], m.Mul(a[k][i/Repeats], b[k][i]))
+		half := int64(m.Value() / 2)
+		operand := func(length, positive, negative int) (elements, residues []uint64) {
+			words := make([]int64, length)
+			for i := range words {
+				switch words[i] = int64(rng.Uint64()); {
+				case i < positive:
+					words[i] = half - rng.Int64N(1<<30)
+				case i < positive+negative:
+					words[i] = rng.Int64N(1<<30) - half
+				}
 			}
-			if c.DotRepeated(got, a, b); !slices.Equal(got, want) {
+			elements = make([]uint64, length)
+			c.Reduce(elements, words)
+			return elements, residuesOf(c, elements)
+		}
+		var full, short, right [][]uint64
+		var by []uint64
+		got, want := make([]uint64, n), [3][n]uint64{}
+		for k := range TermsMax {
+			a, x := operand(n, 2*Lanes, 0)
+			r, y := operand(n/Repeats, 2*Lanes/Repeats, 0)
+			b, z := operand(n, Lanes, Lanes)
+			full, short, right, by = append(full, a), append(short, r), append(right, b), append(by, x[0])
+			for i := range n {
+				for kind, left := range [3]uint64{x[i], y[i/Repeats], x[0]} {
+					want[kind][i] = m.Add(want[kind][i], m.Mul(left, z[i]))
+				}
+			}
+			if c.Dot(got, full, right); !slices.Equal(residuesOf(c, got), want[0][:]) {
 				t.Errorf("wrong sum of %d products", k+1)
+			}
+			if c.DotRepeated(got, short, right); !slices.Equal(residuesOf(c, got), want[1][:]) {
+				t.Errorf("wrong sum of %d products with repeated vectors", k+1)
+			}
+			if k >= BasisMax {
+				continue
+			}
+			if c.Combine(got, right, by); !slices.Equal(residuesOf(c, got), want[2][:]) {
+				t.Errorf("wrong sum of %d products with constants", k+1)
 			}
 		}
 	})

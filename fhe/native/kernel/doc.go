@@ -10,7 +10,8 @@
 // [Prime] is arithmetic modulo one prime (prime.go), [Basis] and [Conversion] convert integers from
 // one set of primes to others (basis.go), and [Automorphism] permutes transformed vectors
 // (automorphism.go). [Narrow] sums products of residues that take half the memory (narrow.go);
-// fhe/scan uses it to read large tables.
+// fhe/scan uses it to read large tables. [Coset] evaluates and multiplies integer polynomials for
+// proofs/prover (coset.go).
 //
 // # Ranges
 //

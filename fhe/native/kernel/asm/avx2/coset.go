@@ -7,8 +7,8 @@ import (
 	. "github.com/mmcloughlin/avo/operand"
 )
 
-// The kernels of this file read integers instead of residues. Their bounds assume a prime above
-// 2^49, as NewCoset in package kernel requires.
+// The kernels of this file turn integers into the elements of a Coset in package kernel: floats
+// within nearHalf of 0. Their bounds assume a prime above 2^49, as NewCoset requires.
 
 // sourceAhead is the prefetch distance in bytes for the coefficients of a transform, which
 // usually come from main memory.
@@ -19,26 +19,36 @@ func cosetKernels() {
 		liftedStart(parts)
 		signedStart(parts)
 	}
-	signedResidues()
+	cosetEnd()
+	conversions()
+	elementSums()
 	innerProducts("avx2DotRepeated", "does avx2Dot for repeated vectors a.",
 		[]string{"dst"}, []string{"b"}, true)
 }
 
-// liftedStart starts a forward transform of residues modulo another prime, from. Those from edge
-// on stand for x-from; edge is half of from, so that the integers are at most 2^49 in size.
+// liftedStart starts a forward transform of residues modulo another prime.
 func liftedStart(parts int) {
 	text(fmt.Sprint("avx2LiftedStart", parts),
 		"func(dst, src []uint64, nodes *[8]float64, from, edge, q, inverse float64)",
 		"starts a forward transform of centred residues modulo another prime.")
+	startWith(parts, liftedLoader())
+}
+
+// loader reads four integers as a number of at most q in size.
+type loader func(f field, at Mem) number
+
+// liftedLoader reads residues modulo the parameter from. Those from the parameter edge on stand
+// for x-from; edge is half of from, so that the integers are at most 2^49 in size.
+func liftedLoader() loader {
 	c, from, edge := newCodec(), spilled(broadcastParam("from")), spilled(broadcastParam("edge"))
 	const notLess = U8(13)
-	startWith(parts, func(_ field, at Mem) number {
+	return func(_ field, at Mem) number {
 		x, off := c.load(at, 1), YMM()
 		VCMPPD(notLess, edge, x, off)
 		VANDPD(from, off, off)
 		VSUBPD(off, x, x)
 		return x
-	})
+	}
 }
 
 // signedStart starts a forward transform of signed words.
@@ -51,7 +61,7 @@ func signedStart(parts int) {
 
 // startWith does the first level of a forward transform, or the first two, on the numbers that
 // load returns.
-func startWith(parts int, load func(f field, at Mem) number) {
+func startWith(parts int, load loader) {
 	w, f := twoLevels(argument(Param("nodes"))), loadField()
 	for i := range w[1:] {
 		w[i+1].quotient = spilled(w[i+1].quotient)
@@ -67,15 +77,50 @@ func startWith(parts int, load func(f field, at Mem) number) {
 	})
 }
 
-// signedResidues reduces signed words.
-func signedResidues() {
-	text("avx2Signed", "func(dst []uint64, src []int64, q, inverse float64)",
-		"reduces signed words.")
-	f, s := loadField(), newSignedCodec()
+// cosetEnd ends a forward transform with elements instead of residues.
+func cosetEnd() {
+	text("avx2CosetEnd", "func(x []uint64, q, inverse float64)",
+		"ends a forward transform with elements.")
+	f := loadField()
+	along(GP64(), []string{"x"}, 4, func(at func(string) []Mem) {
+		x := loadFloats(at("x"), exact)
+		transpose(x)
+		f.reduce(pointers(x)...)
+		storeFloats(x, at("x"), nearHalf)
+	})
+}
+
+// conversions writes the kernels that convert without a transform.
+func conversions() {
+	const signed = "func(dst []uint64, src []int64, q, inverse float64)"
+	elements := func(f field, x []number, dst []Mem) {
+		f.limit(nearHalf, pointers(x)...)
+		storeFloats(x, dst, nearHalf)
+	}
+	text("avx2Signed", signed, "reduces signed words to residues.")
+	s := newSignedCodec()
+	convert(s.load, s.finish)
+
+	text("avx2SignedElements", signed, "reduces signed words to elements.")
+	convert(newSignedCodec().load, elements)
+
+	text("avx2LiftedElements", "func(dst, src []uint64, from, edge, q, inverse float64)",
+		"reduces centred residues modulo another prime to elements.")
+	convert(liftedLoader(), elements)
+
+	text("avx2Residues", "func(dst, src []uint64, q, inverse float64)",
+		"turns elements into residues.")
+	convert(func(_ field, at Mem) number { return loadFloats([]Mem{at}, nearHalf)[0] },
+		newCodec().finish)
+}
+
+// convert writes the loop of a conversion.
+func convert(load loader, store func(f field, x []number, dst []Mem)) {
+	f := loadField()
 	along(GP64(), []string{"dst", "src"}, 2, func(at func(string) []Mem) {
 		src := at("src")
 		PREFETCHT0(src[0].Offset(sourceAhead))
-		s.finish(f, []number{s.load(f, src[0]), s.load(f, src[1])}, at("dst"))
+		store(f, []number{load(f, src[0]), load(f, src[1])}, at("dst"))
 	})
 }
 
@@ -111,5 +156,6 @@ func (s signedCodec) load(f field, at Mem) number {
 	f.reduce(&x)
 	VPBLENDD(upperHalves, s.shift, low, low)
 	VSUBPD(s.shift, low, low)
+	x.bound = 0.5 + 1.0/(1<<30) // tighter than nearHalf, because the prime is large
 	return x.plus(number{low, 1.0 / (1 << 17)})
 }
