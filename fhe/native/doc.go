@@ -45,7 +45,8 @@
 //     the prime, transforms it, and multiplies all digits by the key at once. Digits thus need only
 //     a few vectors of memory, and one prime's share of the key is read sequentially. A digit
 //     modulo its own primes equals the polynomial that was split, so those limbs need no transform.
-//     The special primes come first, because their coefficients are needed next.
+//     The special primes come first, because their coefficients are needed next. On AVX2 the
+//     conversion is part of the transform's first pass, and the other passes prefetch the key.
 //   - The division by P converts the remainders to the other primes, transforms them, and in one
 //     pass subtracts them, divides, and adds the components that needed no key switch. A rotation
 //     permutes last.
@@ -68,5 +69,6 @@
 // operands that are dead. The memory of a run is therefore known before it starts
 // ([Engine.RunBytes]). It is allocated in one piece, plus a few vectors per core, and is pooled
 // between runs; a step does not allocate. Limbs are padded by a few residues, because vectors that
-// all start at the same page offset compete for the same cache lines.
+// all start at the same page offset compete for the same cache lines. On Linux, keys and the memory
+// of a run get huge pages if the system grants them on request (pages_linux.go).
 package native

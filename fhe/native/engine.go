@@ -141,7 +141,7 @@ func keyWords(p *fhe.Params, level int) int {
 
 // newLoadedKey allocates a key in one piece, in the order in which it is read.
 func newLoadedKey(p *fhe.Params, level int) *loadedKey {
-	backing, digits, n := make([]uint64, keyWords(p, level)), p.Digits(level), p.N()
+	backing, digits, n := allocate(keyWords(p, level)), p.Digits(level), p.N()
 	k := &loadedKey{rows: make([][2][][]uint64, p.QCount()+p.PCount())}
 	k.pairs = make([][][]uint64, len(k.rows))
 	for i := range k.rows {

@@ -1,0 +1,41 @@
+package native
+
+import (
+	"bytes"
+	"os"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+)
+
+// hugePageBytes is the size of a huge page where ordinary pages have 4 KiB.
+const hugePageBytes = 2 << 20
+
+// allocate returns a vector of zeros, in huge pages if the system grants them on request. A run
+// goes through far more memory than the TLB covers with ordinary pages.
+//
+// MADV_COLLAPSE, unlike MADV_HUGEPAGE, leaves no mark on the range that would outlive the vector
+// and keep the Go runtime from returning single pages.
+func allocate(words int) []uint64 {
+	v := make([]uint64, words)
+	size := words * wordBytes
+	if size < 2*hugePageBytes || !hugePagesOnRequest() {
+		return v
+	}
+	first := unsafe.Pointer(&v[0]) //nolint:gosec // the system call takes the vector's bytes
+	skip := int(-uintptr(first) % hugePageBytes)
+	pages := unsafe.Slice((*byte)(first), size)[skip:] //nolint:gosec // as above
+	pages = pages[:len(pages)/hugePageBytes*hugePageBytes]
+	for at := 0; at < len(pages); at += hugePageBytes {
+		pages[at] = 0 // a range that was never written cannot be collapsed
+	}
+	_ = unix.Madvise(pages, unix.MADV_COLLAPSE) // ordinary pages work too
+	return v
+}
+
+// hugePagesOnRequest reports whether transparent huge pages are in the mode "madvise". In the mode
+// "always" there is no need to ask, and MADV_COLLAPSE would override the mode "never".
+func hugePagesOnRequest() bool {
+	mode, err := os.ReadFile("/sys/kernel/mm/transparent_hugepage/enabled")
+	return err == nil && bytes.Contains(mode, []byte("[madvise]"))
+}
