@@ -2,6 +2,7 @@ package native
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/cerberus-host/cerberus/fhe"
@@ -54,8 +55,9 @@ func NewRates(path kernel.Path, p *fhe.Params, clock func() time.Duration) (*Rat
 		return nil, err
 	}
 	r := &Rates{params: p, clock: clock, each: map[ratedCall]float64{}}
-	// A basis has up to alpha primes, and there is one more to convert to.
-	for _, q := range p.ModuliQP()[:p.Alpha()+1] {
+	// A basis has up to alpha primes, and there is one more to convert to, on which calls are
+	// measured. That is not the first prime of the set, which is wider and may have slower kernels.
+	for _, q := range slices.Backward(p.ModuliQP()[:p.Alpha()+1]) {
 		prime, err := kernel.NewPrime(path, q, p.LogN())
 		if err != nil {
 			return nil, fmt.Errorf("measure kernels: %w", err)
@@ -75,7 +77,7 @@ func NewRates(path kernel.Path, p *fhe.Params, clock func() time.Duration) (*Rat
 
 // vectors returns vectors of ones, which are reduced modulo every prime, spaced like limbs.
 func vectors(count, n int) [][]uint64 {
-	backing := make([]uint64, count*(n+limbPadding))
+	backing := allocate(count * (n + limbPadding))
 	for i := range backing {
 		backing[i] = 1
 	}
@@ -178,8 +180,6 @@ func (r *Rates) call(c ratedCall) (func(), error) {
 	switch c.Op {
 	case kernel.OpForward:
 		return func() { p.Forward(out, v.next()) }, nil
-	case kernel.OpForwardLazy:
-		return func() { p.ForwardLazy(out, hot) }, nil
 	case kernel.OpForwardCentred:
 		return func() { p.ForwardCentred(out, v.next(), from, from/2, nil) }, nil
 	case kernel.OpInverse:
@@ -221,7 +221,7 @@ func (r *Rates) callOfMany(c ratedCall) (func(), error) {
 		return func() {
 			p.DotTwo(v.next(), v.next(), r.hot[:terms], c.from.several(terms), c.from.several(terms))
 		}, nil
-	case kernel.OpSplit, kernel.OpConvert:
+	case kernel.OpSplit, kernel.OpForwardConverted:
 	default:
 		return nil, fmt.Errorf("%w: no rate for %q", fhe.ErrUnsupported, c.Op)
 	}
@@ -234,5 +234,5 @@ func (r *Rates) callOfMany(c ratedCall) (func(), error) {
 		return func() { basis.Split(v.several(terms), estimates, r.hot[:terms]) }, nil
 	}
 	to := basis.To(p)
-	return func() { to.Apply(r.out, r.hot[:terms], estimates) }, nil
+	return func() { to.Forward(r.out, r.hot[:terms], estimates, nil) }, nil
 }

@@ -167,6 +167,5 @@ func (e *extension) forward(t *tables, prime int, dst []uint64, y [][]uint64, v,
 		t.primes[prime].ForwardCentred(dst, y[0], e.from, e.edge, next)
 		return
 	}
-	e.to[prime].Apply(dst, y, v)
-	t.primes[prime].ForwardBefore(dst, dst, next)
+	e.to[prime].Forward(dst, y, v, next)
 }

@@ -110,6 +110,7 @@ func (a *avx2) forward(dst, src []uint64) {
 
 func (a *avx2) forwardLazy(dst, src []uint64) { a.forwardBefore(dst, src, nil) }
 
+// forwardBefore is a lazy transform that may prefetch next.
 func (a *avx2) forwardBefore(dst, src, next []uint64) {
 	if a.biased == nil {
 		a.forward(dst, src) // to end with lazy residues would take as long
@@ -125,6 +126,17 @@ func (a *avx2) forwardCentred(dst, src []uint64, from, edge uint64, next []uint6
 		return
 	}
 	a.biased.forwardCentred(dst, src, from, edge, next)
+}
+
+func (a *avx2) forwardConverted(dst []uint64, y [][]uint64, v, next []uint64, c *Conversion) {
+	if a.biased == nil || !biasedCombines(a.q, len(y)) || uint64(2*len(y)+1)*a.q > a.biased.room {
+		a.combine(dst, y, v, c.by, c.byD, c.plus)
+		a.forwardBefore(dst, dst, next)
+		return
+	}
+	var ratios combination
+	ratios.set(a.modulus, c.by, c.byD, c.plus)
+	a.biased.forwardCombined(dst, y, v, next, &ratios)
 }
 
 // descend finishes the transform of neighbouring blocks of one size, of which node is the first.
@@ -220,7 +232,9 @@ func (a *avx2) combine(
 	dst []uint64, y [][]uint64, v []uint64, by []uint64, byV, plus uint64,
 ) {
 	if biasedCombines(a.q, len(y)) {
-		biasedCombine(a.modulus, dst, y, v, by, byV, plus)
+		var c combination
+		c.set(a.modulus, by, byV, plus)
+		avx2BiasedCombine(dst, y, v, &c.by, c.plus, a.prime)
 		return
 	}
 	var factors [BasisMax + 1][2]float64

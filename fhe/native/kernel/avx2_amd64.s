@@ -847,6 +847,236 @@ next:
 	VZEROUPPER
 	RET
 
+// func avx2CombinedStart2(dst []uint64, y [][]uint64, v []uint64, by *[33][2]float64, plus float64, nodes *[6]float64, constants *[12]uint64, bias uint64)
+// Requires: AVX, AVX2, FMA3
+TEXT ·avx2CombinedStart2(SB), NOSPLIT, $0-112
+	MOVQ         dst_len+8(FP), CX
+	MOVQ         nodes+88(FP), DX
+	MOVQ         by+72(FP), BX
+	MOVQ         $0x4330000000000000, AX
+	VMOVQ        AX, X0
+	VPBROADCASTQ X0, Y0
+	MOVQ         y_len+32(FP), DI
+	IMUL3Q       $0x18, DI, DI
+	MOVQ         y_base+24(FP), R8
+	VBROADCASTSD (BX), Y1
+	VBROADCASTSD plus+80(FP), Y2
+	MOVQ         constants+96(FP), R9
+	VMOVUPD      (R9), Y3
+	VBROADCASTSD bias+104(FP), Y4
+	SHLQ         $0x02, CX
+	MOVQ         dst_base+0(FP), R10
+	MOVQ         v_base+48(FP), R11
+	XORQ         AX, AX
+
+next:
+	LEAQ        (R11)(AX*1), SI
+	LEAQ        (SI)(CX*1), R12
+	VORPD       (SI), Y0, Y5
+	VSUBPD      Y0, Y5, Y5
+	VORPD       32(SI), Y0, Y6
+	VSUBPD      Y0, Y6, Y6
+	VORPD       (R12), Y0, Y7
+	VSUBPD      Y0, Y7, Y7
+	VORPD       32(R12), Y0, Y8
+	VSUBPD      Y0, Y8, Y8
+	VFMADD213PD Y2, Y1, Y5
+	VFMADD213PD Y2, Y1, Y6
+	VFMADD213PD Y2, Y1, Y7
+	VFMADD213PD Y2, Y1, Y8
+	MOVQ        BX, R12
+	XORQ        SI, SI
+
+term:
+	MOVQ         (R8)(SI*1), R13
+	VBROADCASTSD 16(R12), Y9
+	VBROADCASTSD 24(R12), Y10
+	LEAQ         (R13)(AX*1), R13
+	LEAQ         (R13)(CX*1), R14
+	VORPD        (R13), Y0, Y11
+	VMULPD       Y9, Y11, Y12
+	VROUNDPD     $0x08, Y12, Y12
+	VFMSUB231PD  Y9, Y11, Y12
+	VFMADD231PD  Y10, Y11, Y12
+	VADDPD       Y12, Y5, Y5
+	VORPD        32(R13), Y0, Y11
+	VMULPD       Y9, Y11, Y12
+	VROUNDPD     $0x08, Y12, Y12
+	VFMSUB231PD  Y9, Y11, Y12
+	VFMADD231PD  Y10, Y11, Y12
+	VADDPD       Y12, Y6, Y6
+	VORPD        (R14), Y0, Y11
+	VMULPD       Y9, Y11, Y12
+	VROUNDPD     $0x08, Y12, Y12
+	VFMSUB231PD  Y9, Y11, Y12
+	VFMADD231PD  Y10, Y11, Y12
+	VADDPD       Y12, Y7, Y7
+	VORPD        32(R14), Y0, Y11
+	VMULPD       Y9, Y11, Y12
+	VROUNDPD     $0x08, Y12, Y12
+	VFMSUB231PD  Y9, Y11, Y12
+	VFMADD231PD  Y10, Y11, Y12
+	VADDPD       Y12, Y8, Y8
+	ADDQ         $0x10, R12
+	ADDQ         $0x18, SI
+	CMPQ         SI, DI
+	JNE          term
+	VFMADD213PD  Y4, Y3, Y5
+	VFMADD213PD  Y4, Y3, Y6
+	VFMADD213PD  Y4, Y3, Y7
+	VFMADD213PD  Y4, Y3, Y8
+	VBROADCASTSD (DX), Y9
+	VBROADCASTSD 8(DX), Y10
+	VMULPD       Y9, Y7, Y11
+	VMULPD       Y9, Y8, Y12
+	VROUNDPD     $0x08, Y11, Y11
+	VROUNDPD     $0x08, Y12, Y12
+	VFMSUB231PD  Y9, Y7, Y11
+	VFMSUB231PD  Y9, Y8, Y12
+	VFMADD231PD  Y10, Y7, Y11
+	VFMADD231PD  Y10, Y8, Y12
+	VFMADD231PD  Y3, Y11, Y5
+	VFNMADD132PD 32(R9), Y5, Y11
+	VFMADD231PD  Y3, Y12, Y6
+	VFNMADD132PD 32(R9), Y6, Y12
+	LEAQ         (R10)(AX*1), SI
+	LEAQ         (SI)(CX*1), R12
+	VMOVUPD      Y5, (SI)
+	VMOVUPD      Y6, 32(SI)
+	VMOVUPD      Y11, (R12)
+	VMOVUPD      Y12, 32(R12)
+	ADDQ         $0x40, AX
+	CMPQ         AX, CX
+	JNE          next
+	VZEROUPPER
+	RET
+
+// func avx2CombinedStart4(dst []uint64, y [][]uint64, v []uint64, by *[33][2]float64, plus float64, nodes *[6]float64, constants *[12]uint64, bias uint64)
+// Requires: AVX, AVX2, FMA3
+TEXT ·avx2CombinedStart4(SB), NOSPLIT, $8-112
+	MOVQ         dst_len+8(FP), CX
+	MOVQ         nodes+88(FP), DX
+	MOVQ         by+72(FP), BX
+	MOVQ         $0x4330000000000000, AX
+	VMOVQ        AX, X0
+	VPBROADCASTQ X0, Y0
+	MOVQ         y_len+32(FP), DI
+	IMUL3Q       $0x18, DI, DI
+	MOVQ         y_base+24(FP), R8
+	VBROADCASTSD (BX), Y1
+	VBROADCASTSD plus+80(FP), Y2
+	MOVQ         constants+96(FP), R9
+	VMOVUPD      (R9), Y3
+	VBROADCASTSD bias+104(FP), Y4
+	SHLQ         $0x01, CX
+	MOVQ         dst_base+0(FP), R10
+	MOVQ         v_base+48(FP), R11
+	XORQ         AX, AX
+
+next:
+	LEAQ        (R11)(AX*1), SI
+	LEAQ        (SI)(CX*1), R12
+	LEAQ        (R12)(CX*1), R13
+	LEAQ        (R13)(CX*1), R14
+	VORPD       (SI), Y0, Y5
+	VSUBPD      Y0, Y5, Y5
+	VORPD       (R12), Y0, Y6
+	VSUBPD      Y0, Y6, Y6
+	VORPD       (R13), Y0, Y7
+	VSUBPD      Y0, Y7, Y7
+	VORPD       (R14), Y0, Y8
+	VSUBPD      Y0, Y8, Y8
+	VFMADD213PD Y2, Y1, Y5
+	VFMADD213PD Y2, Y1, Y6
+	VFMADD213PD Y2, Y1, Y7
+	VFMADD213PD Y2, Y1, Y8
+	MOVQ        BX, R12
+	XORQ        SI, SI
+
+term:
+	MOVQ         (R8)(SI*1), R13
+	VBROADCASTSD 16(R12), Y9
+	VBROADCASTSD 24(R12), Y10
+	LEAQ         (R13)(AX*1), R13
+	LEAQ         (R13)(CX*1), R14
+	LEAQ         (R14)(CX*1), R15
+	LEAQ         (R15)(CX*1), BP
+	VORPD        (R13), Y0, Y11
+	VMULPD       Y9, Y11, Y12
+	VROUNDPD     $0x08, Y12, Y12
+	VFMSUB231PD  Y9, Y11, Y12
+	VFMADD231PD  Y10, Y11, Y12
+	VADDPD       Y12, Y5, Y5
+	VORPD        (R14), Y0, Y11
+	VMULPD       Y9, Y11, Y12
+	VROUNDPD     $0x08, Y12, Y12
+	VFMSUB231PD  Y9, Y11, Y12
+	VFMADD231PD  Y10, Y11, Y12
+	VADDPD       Y12, Y6, Y6
+	VORPD        (R15), Y0, Y11
+	VMULPD       Y9, Y11, Y12
+	VROUNDPD     $0x08, Y12, Y12
+	VFMSUB231PD  Y9, Y11, Y12
+	VFMADD231PD  Y10, Y11, Y12
+	VADDPD       Y12, Y7, Y7
+	VORPD        (BP), Y0, Y11
+	VMULPD       Y9, Y11, Y12
+	VROUNDPD     $0x08, Y12, Y12
+	VFMSUB231PD  Y9, Y11, Y12
+	VFMADD231PD  Y10, Y11, Y12
+	VADDPD       Y12, Y8, Y8
+	ADDQ         $0x10, R12
+	ADDQ         $0x18, SI
+	CMPQ         SI, DI
+	JNE          term
+	VFMADD213PD  Y4, Y3, Y5
+	VFMADD213PD  Y4, Y3, Y6
+	VFMADD213PD  Y4, Y3, Y7
+	VFMADD213PD  Y4, Y3, Y8
+	VBROADCASTSD (DX), Y9
+	VBROADCASTSD 8(DX), Y10
+	VMULPD       Y9, Y7, Y11
+	VMULPD       Y9, Y8, Y12
+	VROUNDPD     $0x08, Y11, Y11
+	VROUNDPD     $0x08, Y12, Y12
+	VFMSUB231PD  Y9, Y7, Y11
+	VFMSUB231PD  Y9, Y8, Y12
+	VFMADD231PD  Y10, Y7, Y11
+	VFMADD231PD  Y10, Y8, Y12
+	VFMADD231PD  Y3, Y11, Y5
+	VFNMADD132PD 32(R9), Y5, Y11
+	VFMADD231PD  Y3, Y12, Y6
+	VFNMADD132PD 32(R9), Y6, Y12
+	VBROADCASTSD 16(DX), Y7
+	VBROADCASTSD 24(DX), Y8
+	VBROADCASTSD 32(DX), Y9
+	VBROADCASTSD 40(DX), Y10
+	VMULPD       Y7, Y6, Y13
+	VMULPD       Y9, Y12, Y14
+	VROUNDPD     $0x08, Y13, Y13
+	VROUNDPD     $0x08, Y14, Y14
+	VFMSUB231PD  Y7, Y6, Y13
+	VFMSUB231PD  Y9, Y12, Y14
+	VFMADD231PD  Y8, Y6, Y13
+	VFMADD231PD  Y10, Y12, Y14
+	VFMADD231PD  Y3, Y13, Y5
+	VFNMADD132PD 32(R9), Y5, Y13
+	VFMADD231PD  Y3, Y14, Y11
+	VFNMADD132PD 32(R9), Y11, Y14
+	LEAQ         (R10)(AX*1), SI
+	LEAQ         (SI)(CX*1), R12
+	LEAQ         (R12)(CX*1), R13
+	LEAQ         (R13)(CX*1), R14
+	VMOVUPD      Y5, (SI)
+	VMOVUPD      Y13, (R12)
+	VMOVUPD      Y11, (R13)
+	VMOVUPD      Y14, (R14)
+	ADDQ         $0x20, AX
+	CMPQ         AX, CX
+	JNE          next
+	VZEROUPPER
+	RET
+
 // func avx2BiasedPass(x []uint64, span int, nodes *[6]float64, constants *[12]uint64, next *uint64, step int)
 // Requires: AVX, FMA3, MMX+
 TEXT ·avx2BiasedPass(SB), NOSPLIT, $0-64
@@ -1139,42 +1369,42 @@ next:
 // func avx2BiasedCombine(dst []uint64, y [][]uint64, v []uint64, by *[33][2]float64, plus float64, q float64)
 // Requires: AVX, AVX2, FMA3
 TEXT ·avx2BiasedCombine(SB), NOSPLIT, $0-96
+	MOVQ         by+72(FP), CX
 	MOVQ         $0x4330000000000000, AX
 	VMOVQ        AX, X0
 	VPBROADCASTQ X0, Y0
-	VBROADCASTSD q+88(FP), Y1
+	MOVQ         y_len+32(FP), BX
+	IMUL3Q       $0x18, BX, BX
+	MOVQ         y_base+24(FP), SI
+	VBROADCASTSD (CX), Y1
 	VBROADCASTSD plus+80(FP), Y2
-	MOVQ         by+72(FP), CX
-	MOVQ         y_len+32(FP), SI
-	IMUL3Q       $0x18, SI, SI
-	MOVQ         y_base+24(FP), DI
-	VBROADCASTSD (CX), Y3
-	MOVQ         dst_base+0(FP), R8
-	MOVQ         v_base+48(FP), R9
-	MOVQ         dst_len+8(FP), R10
-	SHLQ         $0x03, R10
+	VBROADCASTSD q+88(FP), Y3
+	MOVQ         dst_base+0(FP), DI
+	MOVQ         v_base+48(FP), R8
+	MOVQ         dst_len+8(FP), R9
+	SHLQ         $0x03, R9
 	XORQ         AX, AX
 
 next:
-	VORPD       (R9)(AX*1), Y0, Y4
+	VORPD       (R8)(AX*1), Y0, Y4
 	VSUBPD      Y0, Y4, Y4
-	VORPD       32(R9)(AX*1), Y0, Y5
+	VORPD       32(R8)(AX*1), Y0, Y5
 	VSUBPD      Y0, Y5, Y5
-	VORPD       64(R9)(AX*1), Y0, Y6
+	VORPD       64(R8)(AX*1), Y0, Y6
 	VSUBPD      Y0, Y6, Y6
-	VORPD       96(R9)(AX*1), Y0, Y7
+	VORPD       96(R8)(AX*1), Y0, Y7
 	VSUBPD      Y0, Y7, Y7
-	VFMADD213PD Y2, Y3, Y4
-	VFMADD213PD Y2, Y3, Y5
-	VFMADD213PD Y2, Y3, Y6
-	VFMADD213PD Y2, Y3, Y7
-	MOVQ        CX, DX
-	XORQ        BX, BX
+	VFMADD213PD Y2, Y1, Y4
+	VFMADD213PD Y2, Y1, Y5
+	VFMADD213PD Y2, Y1, Y6
+	VFMADD213PD Y2, Y1, Y7
+	MOVQ        CX, R10
+	XORQ        DX, DX
 
 term:
-	MOVQ         (DI)(BX*1), R11
-	VBROADCASTSD 16(DX), Y8
-	VBROADCASTSD 24(DX), Y9
+	MOVQ         (SI)(DX*1), R11
+	VBROADCASTSD 16(R10), Y8
+	VBROADCASTSD 24(R10), Y9
 	VORPD        (R11)(AX*1), Y0, Y10
 	VMULPD       Y8, Y10, Y11
 	VROUNDPD     $0x08, Y11, Y11
@@ -1199,32 +1429,32 @@ term:
 	VFMSUB231PD  Y8, Y10, Y11
 	VFMADD231PD  Y9, Y10, Y11
 	VADDPD       Y11, Y7, Y7
-	ADDQ         $0x10, DX
-	ADDQ         $0x18, BX
-	CMPQ         BX, SI
+	ADDQ         $0x10, R10
+	ADDQ         $0x18, DX
+	CMPQ         DX, BX
 	JNE          term
 	VROUNDPD     $0x09, Y4, Y8
 	VSUBPD       Y8, Y4, Y4
-	VFMADD213PD  Y0, Y1, Y4
+	VFMADD213PD  Y0, Y3, Y4
 	VXORPD       Y0, Y4, Y4
-	VMOVUPD      Y4, (R8)(AX*1)
+	VMOVUPD      Y4, (DI)(AX*1)
 	VROUNDPD     $0x09, Y5, Y4
 	VSUBPD       Y4, Y5, Y5
-	VFMADD213PD  Y0, Y1, Y5
+	VFMADD213PD  Y0, Y3, Y5
 	VXORPD       Y0, Y5, Y5
-	VMOVUPD      Y5, 32(R8)(AX*1)
+	VMOVUPD      Y5, 32(DI)(AX*1)
 	VROUNDPD     $0x09, Y6, Y4
 	VSUBPD       Y4, Y6, Y6
-	VFMADD213PD  Y0, Y1, Y6
+	VFMADD213PD  Y0, Y3, Y6
 	VXORPD       Y0, Y6, Y6
-	VMOVUPD      Y6, 64(R8)(AX*1)
+	VMOVUPD      Y6, 64(DI)(AX*1)
 	VROUNDPD     $0x09, Y7, Y4
 	VSUBPD       Y4, Y7, Y7
-	VFMADD213PD  Y0, Y1, Y7
+	VFMADD213PD  Y0, Y3, Y7
 	VXORPD       Y0, Y7, Y7
-	VMOVUPD      Y7, 96(R8)(AX*1)
+	VMOVUPD      Y7, 96(DI)(AX*1)
 	ADDQ         $0x00000080, AX
-	CMPQ         AX, R10
+	CMPQ         AX, R9
 	JNE          next
 	VZEROUPPER
 	RET

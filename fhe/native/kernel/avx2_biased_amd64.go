@@ -133,15 +133,31 @@ func biasedCombines(q uint64, terms int) bool {
 	return uint64(terms+2+terms*(2*terms+3)+1)*q < 1<<(53-2)
 }
 
-// biasedCombine is [converter.combine] where [biasedCombines] allows it.
-func biasedCombine(m rns.Modulus, dst []uint64, y [][]uint64, v, by []uint64, byV, plus uint64) {
-	var ratios [BasisMax + 1][2]float64
+// combination holds the constants of [converter.combine] as ratios, for biased operands.
+type combination struct {
+	by   [BasisMax + 1][2]float64
+	plus float64
+}
+
+func (c *combination) set(m rns.Modulus, by []uint64, byV, plus uint64) {
 	q, sum := m.Value(), uint64(0)
-	ratios[0][0], _ = ratio(byV, q)
+	c.by[0][0], _ = ratio(byV, q)
 	for i, w := range by {
-		ratios[i+1][0], ratios[i+1][1] = ratio(w, q)
+		c.by[i+1][0], c.by[i+1][1] = ratio(w, q)
 		sum += w
 	}
 	start := m.Reduce(plus + m.Neg(m.Mul(m.Reduce(sum), m.Reduce(1<<52))))
-	avx2BiasedCombine(dst, y, v, &ratios, (float64(start)+0.25)/float64(q), float64(q))
+	c.plus = (float64(start) + 0.25) / float64(q)
+}
+
+// forwardCombined transforms a combination that [biasedCombines] allows. It is not reduced, so room
+// must hold 2*len(y)+1 times the prime.
+func (b *biased) forwardCombined(dst []uint64, y [][]uint64, v, next []uint64, c *combination) {
+	if evenLevels(len(dst)) {
+		avx2CombinedStart2(dst, y, v, &c.by, c.plus, &b.nodes[1], &b.constants, b.bias)
+		b.descend(dst, len(dst)/2, 2, next)
+	} else {
+		avx2CombinedStart4(dst, y, v, &c.by, c.plus, &b.nodes[1], &b.constants, b.bias)
+		b.descend(dst, len(dst)/4, 4, next)
+	}
 }

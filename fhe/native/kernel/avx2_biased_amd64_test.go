@@ -79,9 +79,28 @@ func TestBiasedTransformAtItsLimits(t *testing.T) {
 	}
 }
 
+// TestBiasedTransformNeedsRoom checks that operands beyond the room are reduced first. Only the
+// worst case would give wrong residues, but the lazy representatives show which way was taken.
+func TestBiasedTransformNeedsRoom(t *testing.T) {
+	const logN, n = minLogDegree, 1 << minLogDegree
+	q, rng := primeBelow(1<<51/(logN+3), logN), rand.New(rand.NewPCG(13, 14))
+	p, b, _ := onAVX2(t, q, logN)
+	got, want, src := make([]uint64, n), make([]uint64, n), fill(make([]uint64, n), b.room+1, rng)
+	p.ForwardCentred(got, src, b.room+1, 0, nil)
+	p.Centre(want, src, b.room+1, 0)
+	p.ForwardLazy(want, want)
+	equal(t, "ForwardCentred", got, want)
+
+	c, v := &Conversion{to: p, by: []uint64{q / 3}, byD: q / 2}, fill(make([]uint64, n), 2, rng)
+	c.Forward(got, [][]uint64{src}, v, nil)
+	c.Apply(want, [][]uint64{src}, v)
+	p.ForwardLazy(want, want)
+	equal(t, "Conversion.Forward", got, want)
+}
+
 // TestBiasedCombinationAtItsLimits uses the largest prime that each number of terms allows, and a
-// far larger one, for which the other kernel must be chosen. Results of 0 and q-1 are the closest to
-// a wrong rounding.
+// far larger one, for which the other kernel must be chosen. Results of 0 and q-1 are the closest
+// to a wrong rounding.
 func TestBiasedCombinationAtItsLimits(t *testing.T) {
 	const logN, n = minLogDegree, 16 * Lanes
 	rng := rand.New(rand.NewPCG(9, 10))
@@ -108,6 +127,24 @@ func TestBiasedCombinationAtItsLimits(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+// TestConvertedTransform covers both first passes, with primes on either side of the limits.
+func TestConvertedTransform(t *testing.T) {
+	for _, logN := range []int{10, 11} {
+		overPaths(t, logN, func(t *testing.T, got, want *Prime, rng *rand.Rand) {
+			const n = 3 * Lanes
+			q, applied := want.modulus.Value(), make([]uint64, n)
+			var y [][]uint64
+			for terms := 1; terms <= 6; terms++ {
+				y = append(y, fill(make([]uint64, n), 1<<PrimeBits, rng))
+				v, by := fill(make([]uint64, n), uint64(terms+1), rng), fill(make([]uint64, terms), q, rng)
+				c := &Conversion{to: got, by: by, byD: q / 2, plus: q - 1}
+				want.do.combine(applied, y, v, c.by, c.byD, c.plus)
+				checkConvertedTransform(t, fmt.Sprint(terms, " terms"), c, y, v, applied)
+			}
+		})
 	}
 }
 

@@ -72,6 +72,16 @@ func avx2BiasedCentre2(dst []uint64, src []uint64, nodes *[6]float64, constants 
 //go:noescape
 func avx2BiasedCentre4(dst []uint64, src []uint64, nodes *[6]float64, constants *[12]uint64, bias uint64, from uint64, edge uint64)
 
+// avx2CombinedStart2 starts a forward transform of a combination.
+//
+//go:noescape
+func avx2CombinedStart2(dst []uint64, y [][]uint64, v []uint64, by *[33][2]float64, plus float64, nodes *[6]float64, constants *[12]uint64, bias uint64)
+
+// avx2CombinedStart4 starts a forward transform of a combination.
+//
+//go:noescape
+func avx2CombinedStart4(dst []uint64, y [][]uint64, v []uint64, by *[33][2]float64, plus float64, nodes *[6]float64, constants *[12]uint64, bias uint64)
+
 // avx2BiasedPass does two levels of a forward transform on biased floats.
 //
 //go:noescape

@@ -100,10 +100,27 @@ func (b *Basis) To(p *Prime) *Conversion {
 
 // Apply sets dst to the integers that [Basis.Split] prepared, modulo the prime.
 func (c *Conversion) Apply(dst []uint64, y [][]uint64, v []uint64) {
+	c.check(dst, y, v)
+	c.to.do.combine(dst, y, v, c.by, c.byD, c.plus)
+}
+
+// Forward is Apply followed by [Prime.ForwardLazy], in one pass less if possible. It may prefetch
+// next, as [Prime.ForwardCentred] does.
+func (c *Conversion) Forward(dst []uint64, y [][]uint64, v, next []uint64) {
+	c.to.checkDegree(dst)
+	c.check(dst, y, v)
+	if fused, ok := c.to.do.(fusedTransformer); ok {
+		fused.forwardConverted(dst, y, v, next, c)
+		return
+	}
+	c.to.do.combine(dst, y, v, c.by, c.byD, c.plus)
+	c.to.do.forwardLazy(dst, dst)
+}
+
+func (c *Conversion) check(dst []uint64, y [][]uint64, v []uint64) {
 	if len(y) != len(c.by) {
 		broken("the number of vectors differs from the number of primes in the basis")
 	}
 	check(dst, y...)
 	check(dst, v)
-	c.to.do.combine(dst, y, v, c.by, c.byD, c.plus)
 }

@@ -149,6 +149,7 @@ func checkBasis(t *testing.T, what string, from []*Prime, to *Prime, in *source)
 		}
 		return sum.Sub(sum, new(big.Int).Mul(integer(v[j]), d))
 	})
+	checkConvertedTransform(t, what, basis.To(to), y, v, dst)
 	// Results may take the place of operands.
 	basis.Split(x, v, x)
 	for i := range x {
@@ -159,4 +160,22 @@ func checkBasis(t *testing.T, what string, from []*Prime, to *Prime, in *source)
 	equal(t, "Apply of "+what+" in place", x[last], dst)
 	basis.To(to).Apply(v, y, v)
 	equal(t, "Apply of "+what+" to the quotients", v, dst)
+}
+
+// checkConvertedTransform repeats the operands and the result of Apply up to the ring degree, and
+// compares Conversion.Forward with the transform of that result.
+func checkConvertedTransform(t *testing.T, what string, c *Conversion, y [][]uint64,
+	v, applied []uint64,
+) {
+	t.Helper()
+	n := 1 << c.to.logN
+	long := func(x []uint64) []uint64 { return slices.Repeat(x, n/len(x)+1)[:n] }
+	var parts [][]uint64
+	for _, part := range y {
+		parts = append(parts, long(part))
+	}
+	want := long(applied)
+	c.to.Forward(want, want)
+	c.Forward(parts[0], parts, long(v), want)
+	equalLazy(t, "Forward of "+what, c.to, parts[0], want)
 }

@@ -179,11 +179,19 @@ func (f *fenced) transforms(path Path, p *Prime) {
 		f.t.Fatal(err)
 	}
 	a.path = path
+	moduli := testPrimes(f.t, minLogDegree)
+	basis, err := NewBasis([]*Prime{
+		primeOn(f.t, path, moduli[0], minLogDegree), primeOn(f.t, path, moduli[1], minLogDegree),
+	})
+	if err != nil {
+		f.t.Fatal(err)
+	}
+	conversion, zeros := basis.To(p), f.result(n)
 	// What is left of a lazy transform in place is no operand for the next call.
 	f.run(n, map[string]func(){
 		"Forward":              func() { p.Forward(dst, src) },
 		"ForwardLazy":          func() { p.ForwardLazy(dst, src) },
-		"ForwardBefore":        func() { p.ForwardBefore(dst, src, src) },
+		"Conversion.Forward":   func() { conversion.Forward(dst, [][]uint64{src, src}, zeros, src) },
 		"ForwardCentred":       func() { p.ForwardCentred(dst, src, q, q/2, src[1:]) },
 		"Inverse":              func() { p.Inverse(dst, src) },
 		"Forward in place":     func() { p.Forward(own, own) },

@@ -113,8 +113,6 @@ func TestTransforms(t *testing.T) {
 			equal(t, "Forward", dst, expected)
 			got.ForwardLazy(dst, src)
 			equalLazy(t, "ForwardLazy", want, dst, expected)
-			got.ForwardBefore(dst, src, expected)
-			equalLazy(t, "ForwardBefore", want, dst, expected)
 			got.Inverse(dst, dst)
 			equal(t, "Inverse", dst, src)
 			copy(dst, src)

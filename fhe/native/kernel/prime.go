@@ -51,11 +51,11 @@ type transformer interface {
 	inverse(dst, src []uint64)
 }
 
-// fusedTransformer is a path that does other work during a lazy forward transform.
+// fusedTransformer is a path that can centre or combine in the first pass of a lazy forward
+// transform, and prefetch next in the others.
 type fusedTransformer interface {
-	// forwardBefore may prefetch next, and forwardCentred also does centre first.
-	forwardBefore(dst, src, next []uint64)
 	forwardCentred(dst, src []uint64, from, edge uint64, next []uint64)
+	forwardConverted(dst []uint64, y [][]uint64, v, next []uint64, c *Conversion)
 }
 
 // multiplier is what a path does to multiply.
@@ -121,18 +121,6 @@ func (p *Prime) Forward(dst, src []uint64) {
 func (p *Prime) ForwardLazy(dst, src []uint64) {
 	p.checkDegree(dst)
 	check(dst, src)
-	p.do.forwardLazy(dst, src)
-}
-
-// ForwardBefore is [Prime.ForwardLazy] for a caller that is about to read next, which may have any
-// length. A transform leaves main memory idle, so it may prefetch up to about 2N words of it.
-func (p *Prime) ForwardBefore(dst, src, next []uint64) {
-	p.checkDegree(dst)
-	check(dst, src)
-	if fused, ok := p.do.(fusedTransformer); ok {
-		fused.forwardBefore(dst, src, next)
-		return
-	}
 	p.do.forwardLazy(dst, src)
 }
 
@@ -238,7 +226,10 @@ func (p *Prime) Centre(dst, src []uint64, from, edge uint64) {
 	p.do.centre(dst, src, from, edge)
 }
 
-// ForwardCentred is [Prime.Centre] followed by [Prime.ForwardBefore], in one pass less if possible.
+// ForwardCentred is [Prime.Centre] followed by [Prime.ForwardLazy], in one pass less if possible.
+//
+// next, of any length, is memory that the caller is about to read. A transform leaves main memory
+// idle, so it may prefetch up to about 2N words of it.
 func (p *Prime) ForwardCentred(dst, src []uint64, from, edge uint64, next []uint64) {
 	p.checkDegree(dst)
 	check(dst, src)

@@ -11,21 +11,22 @@ type Op string
 
 // The operations. OpAdd stands for [Prime.Sub], too.
 const (
-	OpForward        Op = "forward"
-	OpForwardLazy    Op = "forward lazy"
-	OpForwardCentred Op = "forward centred"
-	OpInverse        Op = "inverse"
-	OpAdd            Op = "add"
-	OpMul            Op = "mul"
-	OpScale          Op = "scale"
-	OpDot            Op = "dot"
-	OpDotTwo         Op = "dot two"
-	OpSubScale       Op = "subscale"
-	OpSubScaleAdd    Op = "subscale add"
-	OpCentre         Op = "centre"
-	OpSplit          Op = "split"
-	OpConvert        Op = "convert"
-	OpPermute        Op = "permute"
+	OpForward          Op = "forward"
+	OpForwardLazy      Op = "forward lazy"
+	OpForwardCentred   Op = "forward centred"
+	OpForwardConverted Op = "forward converted"
+	OpInverse          Op = "inverse"
+	OpAdd              Op = "add"
+	OpMul              Op = "mul"
+	OpScale            Op = "scale"
+	OpDot              Op = "dot"
+	OpDotTwo           Op = "dot two"
+	OpSubScale         Op = "subscale"
+	OpSubScaleAdd      Op = "subscale add"
+	OpCentre           Op = "centre"
+	OpSplit            Op = "split"
+	OpConvert          Op = "convert"
+	OpPermute          Op = "permute"
 )
 
 // Call is a kind of call. Terms are those of an inner product, or the primes of a [Basis] that is
@@ -56,8 +57,15 @@ func (t Tally) Automorphism(logN int) *Automorphism {
 
 // Transforms returns the residues of all transforms.
 func (t Tally) Transforms() int64 {
-	return t[Call{OpForward, 1}] + t[Call{OpForwardLazy, 1}] + t[Call{OpForwardCentred, 1}] +
-		t[Call{OpInverse, 1}]
+	sum := int64(0)
+	for c, count := range t {
+		switch c.Op {
+		case OpForward, OpForwardLazy, OpForwardCentred, OpForwardConverted, OpInverse:
+			sum += count
+		default:
+		}
+	}
+	return sum
 }
 
 // Products returns the products of two residues outside transforms. Those that prepare a change of
@@ -67,7 +75,7 @@ func (t Tally) Products() int64 {
 	sum := int64(0)
 	for c, count := range t {
 		switch c.Op {
-		case OpMul, OpScale, OpDot, OpCentre, OpForwardCentred, OpConvert:
+		case OpMul, OpScale, OpDot, OpCentre, OpForwardCentred, OpConvert, OpForwardConverted:
 			sum += count * int64(c.Terms)
 		case OpDotTwo:
 			sum += 2 * count * int64(c.Terms)
@@ -88,7 +96,9 @@ func (c counting) forward(dst, _ []uint64)     { c.note(OpForward, 1, dst) }
 func (c counting) forwardLazy(dst, _ []uint64) { c.note(OpForwardLazy, 1, dst) }
 func (c counting) inverse(dst, _ []uint64)     { c.note(OpInverse, 1, dst) }
 
-func (c counting) forwardBefore(dst, src, _ []uint64) { c.forwardLazy(dst, src) }
+func (c counting) forwardConverted(dst []uint64, y [][]uint64, _, _ []uint64, _ *Conversion) {
+	c.note(OpForwardConverted, len(y), dst)
+}
 
 func (c counting) forwardCentred(dst, _ []uint64, _, _ uint64, _ []uint64) {
 	c.note(OpForwardCentred, 1, dst)

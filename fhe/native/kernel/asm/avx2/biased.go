@@ -18,10 +18,10 @@ import (
 //
 //	r = (y*high - k) + y*low
 //
-// takes two fused operations and is y*w/q less an integer. Its absolute value is at most 1: k misses
-// by 1/2 and by the 1/4 of rounding a product below 2^52, and y*low is below 2^53 * 2^-55. Its error
-// is below 2^-52: 2^-54 from each rounding, and 2^-55 from that of low. So r*q and 2*r*q are within
-// 1/4 of integers, to which the fused x + r*q and x + r*q - 2*r*q round them.
+// takes two fused operations and is y*w/q less an integer. Its absolute value is at most 1: k
+// misses by 1/2 and by the 1/4 of rounding a product below 2^52, and y*low is below 2^53 * 2^-55.
+// Its error is below 2^-52: 2^-54 from each rounding, and 2^-55 from that of low. So r*q and 2*r*q
+// are within 1/4 of integers, to which the fused x + r*q and x + r*q - 2*r*q round them.
 //
 // Each level thus moves a number by q at most, and nothing is reduced. The caller checks that the
 // range has room for all levels.
@@ -276,42 +276,112 @@ func loadColumns(rows []Mem) []Op {
 	return columns
 }
 
-// biasedCombination sums the fractions of products with constants, and multiplies the fractional
-// part of the sum by q. by has the ratio of v, of which the high part is enough, then those of y.
-//
-// The y are biased by 2^52, and plus makes up for that. It also adds 1/(4q), so that the sum is
-// never next to an integer and rounding it down is safe. The caller checks that all errors together
-// stay below that quarter.
+// fractionSums sums the fractions of products with constants: the parameter by has the ratio of v,
+// of which the high part is enough, then those of y. The y are biased by 2^52, and the parameter
+// plus makes up for that. The caller checks that all errors together stay below 1/(4q).
+type fractionSums struct {
+	codec
+
+	terms     terms
+	ratios    GPVirtual
+	byV, plus VecVirtual
+}
+
+func newFractionSums(offset GPVirtual) fractionSums {
+	ratios := argument(Param("by"))
+	return fractionSums{
+		codec: newCodec(), terms: newTerms(offset, "y"), ratios: ratios,
+		byV: broadcast(Mem{Base: ratios}), plus: broadcastParam("plus"),
+	}
+}
+
+// at returns the sums at the addresses that spread makes of a vector's address at the offset.
+func (s fractionSums) at(v Mem, spread func(Mem) []Mem) []number {
+	sums, next := s.loadAll(spread(v), 1), GP64()
+	for _, sum := range sums {
+		VFMADD213PD(s.plus, s.byV, sum)
+	}
+	MOVQ(s.ratios, next)
+	s.terms.each(1, func(term [][]Mem) {
+		w := loadRatio(next, 1)
+		for i, at := range spread(term[0][0]) {
+			y := YMM()
+			VORPD(at, s.shift, y)
+			VADDPD(fractions([]Op{y}, []ratio{w})[0], sums[i], sums[i])
+		}
+		ADDQ(U8(ratioBytes), next)
+	})
+	return sums
+}
+
+const combinationParameters = "dst []uint64, y [][]uint64, v []uint64, by *[33][2]float64, " +
+	"plus float64"
+
+// biasedCombination multiplies the fractional part of each sum by q. plus includes 1/(4q), so that
+// a sum is never next to an integer and rounding it down is safe.
 func biasedCombination() {
-	text("avx2BiasedCombine",
-		"func(dst []uint64, y [][]uint64, v []uint64, by *[33][2]float64, plus, q float64)",
+	text("avx2BiasedCombine", "func("+combinationParameters+", q float64)",
 		"does avx2Combine for a small prime and few terms.")
 	const count = 4
-	c, q, plus := newCodec(), broadcastParam("q"), broadcastParam("plus")
-	offset, ratios, next := GP64(), argument(Param("by")), GP64()
-	t, byV := newTerms(offset, "y"), broadcast(Mem{Base: ratios})
+	offset := GP64()
+	s, q := newFractionSums(offset), broadcastParam("q")
 	along(offset, []string{"dst", "v"}, count, func(at func(string) []Mem) {
-		sums := c.loadAll(at("v"), 1)
-		for _, sum := range sums {
-			VFMADD213PD(plus, byV, sum)
-		}
-		MOVQ(ratios, next)
-		t.each(count, func(term [][]Mem) {
-			w := loadRatio(next, 1)
-			for i, sum := range sums {
-				y := YMM()
-				VORPD(term[0][i], c.shift, y)
-				VADDPD(fractions([]Op{y}, []ratio{w})[0], sum, sum)
-			}
-			ADDQ(U8(ratioBytes), next)
-		})
-		for i, sum := range sums {
+		for i, sum := range s.at(at("v")[0], func(m Mem) []Mem { return neighbours(m, count) }) {
 			whole := YMM()
 			VROUNDPD(down, sum, whole)
 			VSUBPD(whole, sum, sum)
-			VFMADD213PD(c.shift, q, sum)
-			VXORPD(c.shift, sum, sum)
+			VFMADD213PD(s.shift, q, sum)
+			VXORPD(s.shift, sum, sum)
 			VMOVUPD(sum, at("dst")[i])
 		}
 	})
+}
+
+// neighbours returns the addresses of count registers full from m on.
+func neighbours(m Mem, count int) []Mem {
+	at := make([]Mem, count)
+	for i := range at {
+		at[i] = m.Offset(i * registerBytes)
+	}
+	return at
+}
+
+// combinedStart is biasedStart on the sums times q, which need no reduction.
+func combinedStart(name string, parts int) {
+	text(name, "func("+combinationParameters+", nodes *[6]float64, constants *[12]uint64, "+
+		"bias uint64)", "starts a forward transform of a combination.")
+	offset, span, nodes := GP64(), argument(Param("dst").Len()), argument(Param("nodes"))
+	s, f, bias := newFractionSums(offset), loadBiasedField(), broadcastParam("bias")
+	SHLQ(U8(3-depths(parts)), span)
+	width := 4 / parts
+	spread := func(m Mem) []Mem {
+		var at []Mem
+		for range parts {
+			base := GP64()
+			LEAQ(m, base)
+			at = append(at, neighbours(Mem{Base: base}, width)...)
+			m = Mem{Base: base, Index: span, Scale: 1}
+		}
+		return at
+	}
+	dst, v := argument(Param("dst").Base()), argument(Param("v").Base())
+	XORQ(offset, offset)
+
+	Label("next")
+	var x []Op
+	for _, sum := range s.at(part(v, offset, 1)[0], spread) {
+		VFMADD213PD(bias, f.q, sum)
+		x = append(x, sum.VecVirtual)
+	}
+	w := []ratio{1: loadRatio(nodes, 0)}
+	f.butterflies(x, w, treeLevel(len(x), 0))
+	if parts == 4 {
+		f.butterflies(x, append(w, loadRatio(nodes, 1), loadRatio(nodes, 2)), treeLevel(len(x), 1))
+	}
+	storeAll(x, spread(part(dst, offset, 1)[0]))
+	ADDQ(U8(width*registerBytes), offset)
+	CMPQ(offset, span)
+	JNE(LabelRef("next"))
+	VZEROUPPER()
+	RET()
 }

@@ -24,6 +24,8 @@ func main() {
 	biasedStart("avx2BiasedStart4", "biases residues and does the first two levels.", 4, false)
 	biasedStart("avx2BiasedCentre2", "does avx2BiasedStart2 on centred integers.", 2, true)
 	biasedStart("avx2BiasedCentre4", "does avx2BiasedStart4 on centred integers.", 4, true)
+	combinedStart("avx2CombinedStart2", 2)
+	combinedStart("avx2CombinedStart4", 4)
 	biasedPass()
 	biasedTwigs()
 	biasedLeaves()

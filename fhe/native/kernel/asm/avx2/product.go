@@ -94,7 +94,8 @@ func scaledDifference(name, doc string, add bool) {
 
 // soon is how many bytes before their turn the right operands of inner products are fetched. They
 // are keys and constants, mostly in no cache, and too many vectors at once for the processor to see
-// by itself what comes next. To fetch from beyond a vector does nothing.
+// by itself what comes next. A longer distance is slower, because the lines of all vectors must
+// stay in the nearest cache until then. To fetch from beyond a vector does nothing.
 const soon = 256
 
 // logRepeats is log2 of how many neighbours a residue of a repeated vector stands for.
