@@ -215,6 +215,7 @@ func (b *Brain) materials(ctx context.Context, s *sending) (*bundle.Materials, e
 	}
 	m := &bundle.Materials{
 		Compiled: compiled, KeySet: s.keys.digest, Setup: s.proof.setup, Systems: &b.client.systems,
+		Projections: &b.client.projections,
 	}
 	for i, in := range s.plan.Inputs {
 		m.InputDigests = append(m.InputDigests, attest.NamedDigest{

@@ -99,6 +99,10 @@ type Client struct {
 	development bool
 	// systems keeps what checking a proof needs of the Plans that were checked last.
 	systems bundle.Systems
+	// projections keeps the matrix of the batch whose proof was checked last.
+	projections bundle.Projections
+	// comparing is held while key commitments are compared with their key set.
+	comparing sync.Mutex
 
 	identity *identity.Key
 	signer   *identity.Transport

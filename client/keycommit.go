@@ -35,6 +35,13 @@ func (c *Client) commitKeys(
 		return fmt.Errorf("find key commitments: %w", err)
 	}
 	c.event(ctx, Event{Phase: "check key commitments"})
+	// The proofs of a batch arrive together: one request compares, and the others find its result.
+	c.comparing.Lock()
+	defer c.comparing.Unlock()
+	if known, err := c.knownCommitments(file, m, st); known != nil || err != nil {
+		m.KeyCommitments = known
+		return err
+	}
 	made, err := keyset.Parse(data)
 	if err == nil {
 		m.KeyCommitments, err = made.Check(ctx, m.Keys, m.KeySet, m.Setup)
