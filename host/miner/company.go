@@ -24,11 +24,15 @@ func (a *attester) company(list []state.Task) ([]state.Task, identity.Version) {
 			a.version(t.ProofVersion) != version
 	})
 	most := a.pace.together(first.Plan)
-	if len(same) <= min(most+most/2, prover.BatchMax) {
-		most = len(same) // a few that are left over would need an opening of their own
+	if len(same) <= stretched(most) {
+		most = len(same)
 	}
 	return inTurn(same, most), version
 }
+
+// stretched returns the size to which a batch may grow if that leaves no task behind: a few that
+// are left over would need an opening of their own.
+func stretched(size int) int { return min(size+size/2, prover.BatchMax) }
 
 // lingers reports whether a batch is to wait for more tasks, and has the bell rung when that ends.
 // coming says that a task of its Plan is under way.
@@ -37,7 +41,11 @@ func (a *attester) lingers(together []state.Task, coming bool) bool {
 	if a.version(first.ProofVersion) < identity.Batched {
 		return false
 	}
-	if len(together) >= a.pace.together(first.Plan) {
+	most := a.pace.together(first.Plan)
+	if coming {
+		most = stretched(most)
+	}
+	if len(together) >= most {
 		return false
 	}
 	own, opening := a.pace.parts(first.Plan)
