@@ -12,7 +12,7 @@ import (
 
 // ProofTime estimates the CPU time of one proof of a System, under a setup whose openings have
 // that many elements. It multiplies counts of each phase's work by rates that were measured for
-// the kernel path of this process, on the machine that docs/benchmarks describes.
+// the kernel path of this process, on one core of an AMD Zen 4.
 //
 // The estimate differs between machines and releases, so it must not decide a Plan, a price or
 // the effect of a log entry. ProofTime returns [ErrConfig] if the environment names an unknown
@@ -70,11 +70,11 @@ type rates [unitCount]float64
 func ratesOf(path kernel.Path) rates {
 	switch path {
 	case kernel.IFMA:
-		return rates{6, 0.6, 0.3, 12.3, 2.66, 1700, 5.91, 728, 50000}
+		return rates{5.1, 0.903, 0.475, 24.2, 6.72, 936, 13.4, 458, 76268}
 	case kernel.AVX2:
-		return rates{8.33, 1.18, 0.48, 12.3, 2.66, 2293, 5.91, 728, 74248}
+		return rates{7.57, 0.675, 0.416, 35, 1.11, 2017, 8.75, 0, 78326}
 	default:
-		return rates{18, 3, 1.5, 20, 10, 4500, 5.91, 728, 74248}
+		return rates{14.3, 3.73, 0.642, 44.2, 21.4, 3642, 10.5, 520, 69372}
 	}
 }
 
