@@ -1,16 +1,25 @@
 package opening
 
 import (
+	"os"
+
 	"github.com/consensys/gnark-crypto/ecc/bn254"
 	"golang.org/x/sys/cpu"
 )
 
 //go:generate go -C ../../fhe/native/kernel/asm run ./curve
 
+// pathVariable is kernel.PathVariable, which caps the instruction set. A verifier must not import
+// that package.
+const pathVariable = "CERBERUS_CPU"
+
 func hasIFMA() bool {
-	x := &cpu.X86
-	return x.HasAVX512F && x.HasAVX512DQ && x.HasAVX512VL && x.HasAVX512IFMA
+	x, path := &cpu.X86, os.Getenv(pathVariable)
+	return x.HasAVX512F && x.HasAVX512DQ && x.HasAVX512VL && x.HasAVX512IFMA &&
+		path != "avx2" && path != "portable"
 }
+
+func hasAVX2() bool { return cpu.X86.HasAVX2 && os.Getenv(pathVariable) != "portable" }
 
 // newAffineArithmetic returns the fastest arithmetic that takes the inputs as they are.
 func newAffineArithmetic(inputs []bn254.G1Affine) arithmetic {
@@ -23,7 +32,7 @@ func newAffineArithmetic(inputs []bn254.G1Affine) arithmetic {
 // tableArithmetic returns a constructor of the fastest arithmetic for inputs that many sums share.
 // Only commitments use it, so no verification depends on the AVX2 kernels.
 func tableArithmetic(inputs []bn254.G1Affine) func() arithmetic {
-	if hasIFMA() || !cpu.X86.HasAVX2 {
+	if hasIFMA() || !hasAVX2() {
 		return func() arithmetic { return newAffineArithmetic(inputs) }
 	}
 	converted := limbPointsOf(inputs)

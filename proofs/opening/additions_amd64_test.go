@@ -1,6 +1,7 @@
 package opening
 
 import (
+	"fmt"
 	"math/big"
 	"math/rand/v2"
 	"os"
@@ -11,6 +12,8 @@ import (
 	"github.com/consensys/gnark-crypto/ecc/bn254"
 	"github.com/consensys/gnark-crypto/ecc/bn254/fp"
 	"golang.org/x/sys/cpu"
+
+	"github.com/cerberus-host/cerberus/fhe/native/kernel"
 )
 
 // arithmetics returns the constructors of the arithmetics that this processor has.
@@ -129,5 +132,15 @@ func TestAVX2KernelsNeedNoAVX512(t *testing.T) {
 	wide := regexp.MustCompile(`\b([XY](1[6-9]|[23]\d)|[ZK]\d+)\b`).FindString(kernels)
 	if !found || wide != "" {
 		t.Errorf("kernels found: %t; register of AVX-512: %q", found, wide)
+	}
+}
+
+func TestPathVariable(t *testing.T) {
+	for _, path := range kernel.Paths() {
+		t.Setenv(kernel.PathVariable, string(path))
+		got := fmt.Sprintf("%T", tableArithmetic(nil)())
+		if !strings.Contains(got, string(path)) {
+			t.Errorf("%s=%s selects %s", kernel.PathVariable, path, got)
+		}
 	}
 }
