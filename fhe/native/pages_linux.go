@@ -33,9 +33,13 @@ func allocate(words int) []uint64 {
 	return v
 }
 
-// hugePagesOnRequest reports whether transparent huge pages are in the mode "madvise". In the mode
-// "always" there is no need to ask, and MADV_COLLAPSE would override the mode "never".
+// hugePagesOnRequest reports whether transparent huge pages are in the mode "madvise", and whether
+// a request may wait for the compaction of memory. MADV_COLLAPSE would override both settings, and
+// in the mode "always" there is no need to ask.
 func hugePagesOnRequest() bool {
-	mode, err := os.ReadFile("/sys/kernel/mm/transparent_hugepage/enabled")
-	return err == nil && bytes.Contains(mode, []byte("[madvise]"))
+	const dir = "/sys/kernel/mm/transparent_hugepage/"
+	enabled, _ := os.ReadFile(dir + "enabled") // empty if the kernel has no huge pages
+	defrag, _ := os.ReadFile(dir + "defrag")
+	return bytes.Contains(enabled, []byte("[madvise]")) &&
+		!bytes.Contains(defrag, []byte("[defer]")) && !bytes.Contains(defrag, []byte("[never]"))
 }
