@@ -102,7 +102,7 @@ type Client struct {
 	// projections keeps the matrix of the batch whose proof was checked last.
 	projections bundle.Projections
 	// comparing is held while key commitments are compared with their key set.
-	comparing sync.Mutex
+	comparing ctxMutex
 
 	identity *identity.Key
 	signer   *identity.Transport
@@ -167,7 +167,7 @@ func New(cfg Config) (*Client, error) {
 		insecure:    cfg.AllowInsecureParams,
 		development: cfg.AllowDevelopmentSetup, keysMu: newCtxMutex(), keys: make(map[string]*keys),
 		direct: make(map[string]*failover), downloadedAtOnce: downloadedAtOnce,
-		checkOneIn: checkOneIn,
+		checkOneIn: checkOneIn, comparing: newCtxMutex(),
 	}
 	if c.compilers = cfg.Compilers; c.compilers == nil {
 		c.compilers = squeeze.Versions()

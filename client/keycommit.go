@@ -36,7 +36,9 @@ func (c *Client) commitKeys(
 	}
 	c.event(ctx, Event{Phase: "check key commitments"})
 	// The proofs of a batch arrive together: one request compares, and the others find its result.
-	c.comparing.Lock()
+	if err := c.comparing.lock(ctx); err != nil {
+		return err
+	}
 	defer c.comparing.Unlock()
 	if known, err := c.knownCommitments(file, m, st); known != nil || err != nil {
 		m.KeyCommitments = known

@@ -58,8 +58,8 @@ func (a *attester) lingers(together []state.Task, coming bool) bool {
 
 // linger returns how much longer a batch waits for the next task. That pays while results keep
 // coming. Where a task's own work is more than half of the opening, the batch waits only for a task
-// that is under way. A client that waits for a proof alone is not held up, several for three
-// openings at most.
+// that is under way, and for three openings at most. A client that waits for its proof is held up
+// only if another task is under way or has just ended, and also for three openings at most.
 func linger(
 	together []state.Task, coming bool, own, opening time.Duration, now time.Time,
 ) time.Duration {
@@ -75,6 +75,8 @@ func linger(
 		return min(d, time.UnixMilli(sinceMS).Add(d).Sub(now))
 	}
 	switch {
+	case !waited && len(together) < promisesNamed && own > opening/2:
+		return min(left(newest, 2*opening), left(oldest, 3*opening))
 	case !waited && len(together) < promisesNamed:
 		return left(newest, 2*opening)
 	case !waited || (len(together) == 1 && !coming):

@@ -70,4 +70,10 @@ func TestLinger(t *testing.T) {
 			t.Errorf("%s, with longer proofs: %v instead of %v", name, got, c.want)
 		}
 	}
+	promises := []state.Task{
+		{EndedMS: now.UnixMilli() - 1190, ProofLater: true}, {EndedMS: now.UnixMilli(), ProofLater: true},
+	}
+	if got := linger(promises, true, opening, opening, now); got != 10*ms {
+		t.Errorf("promises of long proofs wait %v more, want 10ms", got)
+	}
 }

@@ -27,8 +27,9 @@ type evaluator struct {
 	uses, lent []int32
 	// room is the number of residues that may still be kept.
 	room int64
-	// free holds unused vectors by their length.
+	// free holds unused vectors by their length, and idle counts their residues.
 	free map[int][][]uint64
+	idle int64
 }
 
 // moveTo prepares for the given parts of identities at another place.
@@ -51,12 +52,21 @@ func (e *evaluator) moveTo(w *word, coset int, list []entry) {
 func (e *evaluator) vector(n int) []uint64 {
 	if list := e.free[n]; len(list) > 0 {
 		e.free[n] = list[:len(list)-1]
+		e.idle -= int64(n)
 		return list[len(list)-1]
+	}
+	// Unused vectors of other lengths count against the room, apart from a working set.
+	if e.idle > e.room+int64(2*repeatedMax*e.job.degree) {
+		clear(e.free)
+		e.idle = 0
 	}
 	return make([]uint64, n)
 }
 
-func (e *evaluator) release(v []uint64) { e.free[len(v)] = append(e.free[len(v)], v) }
+func (e *evaluator) release(v []uint64) {
+	e.free[len(v)] = append(e.free[len(v)], v)
+	e.idle += int64(len(v))
+}
 
 // loan is a vector that [evaluator.back] takes back.
 type loan struct {

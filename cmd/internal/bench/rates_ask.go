@@ -191,7 +191,7 @@ func everybody(
 // for answers whose proofs come later, or not at all.
 func (a *asker) measureWaits(ctx context.Context, url string) error {
 	for _, r := range []way{
-		{label: "sentiment", asked: "<= 3000 ms"}, {label: "medical, breast", asked: "<= 6000 ms"},
+		{label: "sentiment", asked: "<= 3000 ms"}, {label: "medical, breast", asked: "<= 5000 ms"},
 	} {
 		q, ok := a.question(r.label)
 		if !ok {
