@@ -127,6 +127,19 @@ func report(brain string, samples [2]map[string][]sample) {
 		base, now := median(samples[0][row.request], row.value), median(samples[1][row.request], row.value)
 		fmt.Printf("| %s | %s | %.1f | %.1f | %.2f |\n", brain, row.name, base/1e6, now/1e6, now/base)
 	}
+	if len(samples[0]["run1"]) > 0 && len(samples[0]["run2"]) > 0 {
+		fmt.Printf("| %s | speed-up of two cores | %.2f | %.2f | |\n", brain, speedUp(samples[0]),
+			speedUp(samples[1]))
+	}
+}
+
+// speedUp returns the median over the turns of the time on one core divided by that on two.
+func speedUp(samples map[string][]sample) float64 {
+	ratios := slices.Clone(samples["run1"])
+	for i := range ratios {
+		ratios[i].Wall /= samples["run2"][i].Wall
+	}
+	return median(ratios, func(s sample) float64 { return s.Wall })
 }
 
 func median(samples []sample, value func(sample) float64) float64 {
