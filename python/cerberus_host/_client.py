@@ -114,7 +114,7 @@ class Client:
             key: The name of the secret key.
             regions: The declared regions in which tasks must stay.
             language: A tag such as "de", for titles and the names of labels.
-            allow_development_setup: Accept proofs under any insecure development setup.
+            allow_development_setup: Accept proofs under an insecure development setup.
             accept_new: Accept a Brain, node or cluster that changed since its first use.
             one_node: Accept the word of one member of a seal, where a second one is absent.
             wait: The seconds that a call waits for a node that is starting or has no leader.
