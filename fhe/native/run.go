@@ -67,7 +67,7 @@ func newFrame(plan *loadedPlan) *frame {
 		benches: make([]bench, plan.engine.cores.Cores()),
 	}
 	copy(f.limbs, plan.constants.whole)
-	arena := allocate(int(l.arenaWords(len(f.benches))))
+	arena := allocate(l.arenaWords(len(f.benches)))
 	next := func() []uint64 {
 		limb := arena[:n:n]
 		arena = arena[n+limbPadding:]

@@ -3,7 +3,8 @@ package cores
 import "slices"
 
 // Graph is a directed acyclic graph of tasks, numbered from 0 in an order in which one core could
-// run them. It is immutable, and may be walked by several callers at once, each with its own [Walk].
+// run them. It is immutable, and may be walked by several callers at once, each with its own
+// [Walk].
 type Graph struct {
 	// homes has the seat that each task prefers, and needs its number of predecessors.
 	homes, needs []int32

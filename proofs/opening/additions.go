@@ -27,8 +27,10 @@ const (
 	placeIsSum
 	// placeTaken is set in the place of every point.
 	placeTaken
-	placeShift = iota
 )
+
+// placeShift is the number of flags.
+const placeShift = 3
 
 func inputPlace(index int) place { return place(index)<<placeShift | placeTaken }
 

@@ -22,7 +22,6 @@ import (
 	"github.com/cerberus-host/cerberus/proofs/prooftest"
 )
 
-//nolint:gochecknoglobals // a flag of the test binary
 var fitSetup = flag.String("fit", "",
 	"run TestFitRates with the development setup in this directory, which is created if missing")
 

@@ -50,8 +50,8 @@ func TestReference(t *testing.T) {
 	}
 }
 
-// TestReferenceShortTransforms is TestReference on the smallest ring in which constants in X^gap get
-// short transforms. The last constant has one coefficient off its gap.
+// TestReferenceShortTransforms is TestReference on the smallest ring in which constants in X^gap
+// get short transforms. The last constant has one coefficient off its gap.
 func TestReferenceShortTransforms(t *testing.T) {
 	p := prooftest.Params(t, 11, 2, 1)
 	b := fhetest.NewPlanBuilder(p, abi.PackSlots)

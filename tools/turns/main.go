@@ -77,7 +77,8 @@ func (o *options) measure(
 	}
 	var workers [2]*process
 	for i, program := range programs {
-		if workers[i], err = start(ctx, program, "-setup", filepath.Join(o.dir, "setup"), dir); err != nil {
+		workers[i], err = start(ctx, program, "-setup", filepath.Join(o.dir, "setup"), dir)
+		if err != nil {
 			return samples, err
 		}
 		defer func() { err = errors.Join(err, workers[i].close()) }()
@@ -124,7 +125,8 @@ func report(brain string, samples [2]map[string][]sample) {
 		if len(samples[0][row.request]) == 0 {
 			continue
 		}
-		base, now := median(samples[0][row.request], row.value), median(samples[1][row.request], row.value)
+		base := median(samples[0][row.request], row.value)
+		now := median(samples[1][row.request], row.value)
 		fmt.Printf("| %s | %s | %.1f | %.1f | %.2f |\n", brain, row.name, base/1e6, now/1e6, now/base)
 	}
 	if len(samples[0]["run1"]) > 0 && len(samples[0]["run2"]) > 0 {

@@ -5,8 +5,8 @@
 //
 //	worker [-setup DIR] [-cpuprofile FILE] CASE
 //
-// CASE is a directory that turns wrote. The worker reads the words prove, verify, run1 and run2 from
-// standard input, and answers each with one line of JSON.
+// CASE is a directory that turns wrote. The worker reads the words prove, verify, run1 and run2
+// from standard input, and answers each with one line of JSON.
 package main
 
 import (
@@ -38,7 +38,7 @@ func serve(ctx context.Context, dir, setup, profile string) (err error) {
 		return err
 	}
 	if profile != "" {
-		f, createErr := os.Create(profile) //nolint:gosec // named on the command line
+		f, createErr := os.Create(profile)
 		if createErr != nil {
 			return createErr
 		}
@@ -55,7 +55,7 @@ func serve(ctx context.Context, dir, setup, profile string) (err error) {
 		if err != nil {
 			return fmt.Errorf("%s: %w", in.Text(), err)
 		}
-		if err := out.Encode(s); err != nil {
+		if err := out.Encode(s); err != nil { //nolint:musttag // prover.Stats keeps its names
 			return err
 		}
 	}
