@@ -76,4 +76,6 @@ const (
 	LibraryEncoders = 5
 	// Seals are lists and Brains whose secret stays with the nodes that their author chose.
 	Seals = 5
+	// Studies are sums over the data of several owners, by secure aggregation.
+	Studies = 5
 )

@@ -53,6 +53,10 @@ const (
 	BlobKind_BLOB_KIND_RECEIPTS BlobKind = 12
 	// The encrypted secret and quotas of a seal. Authors only. From level 5 on.
 	BlobKind_BLOB_KIND_ENVELOPE BlobKind = 13
+	// A contribution to a study, or a share. The commands of studies commit it. From level 5 on.
+	BlobKind_BLOB_KIND_STUDY BlobKind = 14
+	// An issuer's list of members, which is public. From level 5 on.
+	BlobKind_BLOB_KIND_MEMBERS BlobKind = 15
 )
 
 // Enum value maps for BlobKind.
@@ -72,6 +76,8 @@ var (
 		11: "BLOB_KIND_LIBRARY",
 		12: "BLOB_KIND_RECEIPTS",
 		13: "BLOB_KIND_ENVELOPE",
+		14: "BLOB_KIND_STUDY",
+		15: "BLOB_KIND_MEMBERS",
 	}
 	BlobKind_value = map[string]int32{
 		"BLOB_KIND_UNSPECIFIED": 0,
@@ -88,6 +94,8 @@ var (
 		"BLOB_KIND_LIBRARY":     11,
 		"BLOB_KIND_RECEIPTS":    12,
 		"BLOB_KIND_ENVELOPE":    13,
+		"BLOB_KIND_STUDY":       14,
+		"BLOB_KIND_MEMBERS":     15,
 	}
 )
 
@@ -451,7 +459,7 @@ const file_cerberus_raftlog_v1_blob_proto_rawDesc = "" +
 	"ForgetBlob\x12\x16\n" +
 	"\x06digest\x18\x01 \x01(\fR\x06digest\"#\n" +
 	"\vExpireBlobs\x12\x14\n" +
-	"\x05limit\x18\x01 \x01(\rR\x05limit*\xcc\x02\n" +
+	"\x05limit\x18\x01 \x01(\rR\x05limit*\xf8\x02\n" +
 	"\bBlobKind\x12\x19\n" +
 	"\x15BLOB_KIND_UNSPECIFIED\x10\x00\x12\x14\n" +
 	"\x10BLOB_KIND_MODULE\x10\x01\x12\x13\n" +
@@ -467,7 +475,9 @@ const file_cerberus_raftlog_v1_blob_proto_rawDesc = "" +
 	"\x12\x15\n" +
 	"\x11BLOB_KIND_LIBRARY\x10\v\x12\x16\n" +
 	"\x12BLOB_KIND_RECEIPTS\x10\f\x12\x16\n" +
-	"\x12BLOB_KIND_ENVELOPE\x10\rBKZIgithub.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1;raftlogv1b\x06proto3"
+	"\x12BLOB_KIND_ENVELOPE\x10\r\x12\x13\n" +
+	"\x0fBLOB_KIND_STUDY\x10\x0e\x12\x15\n" +
+	"\x11BLOB_KIND_MEMBERS\x10\x0fBKZIgithub.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1;raftlogv1b\x06proto3"
 
 var (
 	file_cerberus_raftlog_v1_blob_proto_rawDescOnce sync.Once

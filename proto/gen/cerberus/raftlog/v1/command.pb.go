@@ -131,6 +131,24 @@ const (
 	CommandType_COMMAND_TYPE_REPLACE_NAMES CommandType = 77
 	// Body: Redeem.
 	CommandType_COMMAND_TYPE_REDEEM CommandType = 78
+	// Body: OpenStudy.
+	CommandType_COMMAND_TYPE_OPEN_STUDY CommandType = 80
+	// Body: EndorseStudy.
+	CommandType_COMMAND_TYPE_ENDORSE_STUDY CommandType = 81
+	// Body: AcceptStudy.
+	CommandType_COMMAND_TYPE_ACCEPT_STUDY CommandType = 82
+	// Body: Contribute.
+	CommandType_COMMAND_TYPE_CONTRIBUTE CommandType = 83
+	// Body: Withdraw.
+	CommandType_COMMAND_TYPE_WITHDRAW CommandType = 84
+	// Body: CheckStudy.
+	CommandType_COMMAND_TYPE_CHECK_STUDY CommandType = 85
+	// Body: GiveShare.
+	CommandType_COMMAND_TYPE_GIVE_SHARE CommandType = 86
+	// Body: EndStudy.
+	CommandType_COMMAND_TYPE_END_STUDY CommandType = 87
+	// Body: AdvanceStudies.
+	CommandType_COMMAND_TYPE_ADVANCE_STUDIES CommandType = 88
 )
 
 // Enum value maps for CommandType.
@@ -186,6 +204,15 @@ var (
 		76: "COMMAND_TYPE_ERASE_NAMES",
 		77: "COMMAND_TYPE_REPLACE_NAMES",
 		78: "COMMAND_TYPE_REDEEM",
+		80: "COMMAND_TYPE_OPEN_STUDY",
+		81: "COMMAND_TYPE_ENDORSE_STUDY",
+		82: "COMMAND_TYPE_ACCEPT_STUDY",
+		83: "COMMAND_TYPE_CONTRIBUTE",
+		84: "COMMAND_TYPE_WITHDRAW",
+		85: "COMMAND_TYPE_CHECK_STUDY",
+		86: "COMMAND_TYPE_GIVE_SHARE",
+		87: "COMMAND_TYPE_END_STUDY",
+		88: "COMMAND_TYPE_ADVANCE_STUDIES",
 	}
 	CommandType_value = map[string]int32{
 		"COMMAND_TYPE_UNSPECIFIED":      0,
@@ -238,6 +265,15 @@ var (
 		"COMMAND_TYPE_ERASE_NAMES":      76,
 		"COMMAND_TYPE_REPLACE_NAMES":    77,
 		"COMMAND_TYPE_REDEEM":           78,
+		"COMMAND_TYPE_OPEN_STUDY":       80,
+		"COMMAND_TYPE_ENDORSE_STUDY":    81,
+		"COMMAND_TYPE_ACCEPT_STUDY":     82,
+		"COMMAND_TYPE_CONTRIBUTE":       83,
+		"COMMAND_TYPE_WITHDRAW":         84,
+		"COMMAND_TYPE_CHECK_STUDY":      85,
+		"COMMAND_TYPE_GIVE_SHARE":       86,
+		"COMMAND_TYPE_END_STUDY":        87,
+		"COMMAND_TYPE_ADVANCE_STUDIES":  88,
 	}
 )
 
@@ -501,7 +537,7 @@ const file_cerberus_raftlog_v1_command_proto_rawDesc = "" +
 	"\aRequest\x12\x16\n" +
 	"\x06signer\x18\x01 \x01(\fR\x06signer\x12\x14\n" +
 	"\x05nonce\x18\x02 \x01(\fR\x05nonce\x12\x1b\n" +
-	"\texpiry_ms\x18\x03 \x01(\x03R\bexpiryMs*\xd6\f\n" +
+	"\texpiry_ms\x18\x03 \x01(\x03R\bexpiryMs*\x99\x0f\n" +
 	"\vCommandType\x12\x1c\n" +
 	"\x18COMMAND_TYPE_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16COMMAND_TYPE_BOOTSTRAP\x10\x01\x12\x19\n" +
@@ -553,7 +589,16 @@ const file_cerberus_raftlog_v1_command_proto_rawDesc = "" +
 	"\x16COMMAND_TYPE_SEAL_PAGE\x10K\x1a\x04\xa0\xbb\x18\x03\x12\"\n" +
 	"\x18COMMAND_TYPE_ERASE_NAMES\x10L\x1a\x04\xa0\xbb\x18\x03\x12$\n" +
 	"\x1aCOMMAND_TYPE_REPLACE_NAMES\x10M\x1a\x04\xa0\xbb\x18\x03\x12\x1d\n" +
-	"\x13COMMAND_TYPE_REDEEM\x10N\x1a\x04\xa0\xbb\x18\x05BKZIgithub.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1;raftlogv1b\x06proto3"
+	"\x13COMMAND_TYPE_REDEEM\x10N\x1a\x04\xa0\xbb\x18\x05\x12!\n" +
+	"\x17COMMAND_TYPE_OPEN_STUDY\x10P\x1a\x04\xa0\xbb\x18\x05\x12$\n" +
+	"\x1aCOMMAND_TYPE_ENDORSE_STUDY\x10Q\x1a\x04\xa0\xbb\x18\x05\x12#\n" +
+	"\x19COMMAND_TYPE_ACCEPT_STUDY\x10R\x1a\x04\xa0\xbb\x18\x05\x12!\n" +
+	"\x17COMMAND_TYPE_CONTRIBUTE\x10S\x1a\x04\xa0\xbb\x18\x05\x12\x1f\n" +
+	"\x15COMMAND_TYPE_WITHDRAW\x10T\x1a\x04\xa0\xbb\x18\x05\x12\"\n" +
+	"\x18COMMAND_TYPE_CHECK_STUDY\x10U\x1a\x04\xa0\xbb\x18\x05\x12!\n" +
+	"\x17COMMAND_TYPE_GIVE_SHARE\x10V\x1a\x04\xa0\xbb\x18\x05\x12 \n" +
+	"\x16COMMAND_TYPE_END_STUDY\x10W\x1a\x04\xa0\xbb\x18\x05\x12&\n" +
+	"\x1cCOMMAND_TYPE_ADVANCE_STUDIES\x10X\x1a\x04\xa0\xbb\x18\x05BKZIgithub.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1;raftlogv1b\x06proto3"
 
 var (
 	file_cerberus_raftlog_v1_command_proto_rawDescOnce sync.Once
