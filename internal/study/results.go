@@ -1,0 +1,93 @@
+package study
+
+import "errors"
+
+// ErrImpossible is returned for sums that no rows could have produced, so that a contributor must
+// have sent a wrong vector.
+var ErrImpossible = errors.New("the sums are impossible")
+
+// Results are the solved sums of a study. All numbers are finite.
+type Results struct {
+	// Contributors is the number of sites or people in the sums.
+	Contributors int `json:"contributors"`
+	// Rows is the number of rows of all sites, or the number of people.
+	Rows int64 `json:"rows"`
+	// Analyses are in the order of [Study.Analyses].
+	Analyses []Result `json:"analyses"`
+}
+
+// Result is the result of one analysis.
+type Result struct {
+	Kind Kind `json:"kind"`
+	// Title is [Analysis.String].
+	Title   string `json:"title"`
+	Outcome string `json:"outcome,omitempty"`
+	// Columns is [Analysis.On].
+	Columns []string `json:"columns,omitempty"`
+	// Cells are those of a count or a mean. The last column varies fastest.
+	Cells []Cell `json:"cells,omitempty"`
+	// Fit is that of a regression.
+	Fit *Fit `json:"fit,omitempty"`
+}
+
+// Cell is a group of rows.
+type Cell struct {
+	// Values has one value for each of [Result.Columns].
+	Values []string `json:"values"`
+	Count  int64    `json:"count"`
+	// Mean is nil in a count and in an empty cell.
+	Mean *Estimate `json:"mean,omitempty"`
+	// SD is the sample standard deviation of a mean of at least two rows.
+	SD float64 `json:"sd,omitempty"`
+}
+
+// Estimate is a value with its uncertainty.
+type Estimate struct {
+	Value float64 `json:"value"`
+	// SE is the standard error. It is 0 if Interval is nil.
+	SE float64 `json:"se,omitempty"`
+	// Interval is the 95 % confidence interval. It is nil without degrees of freedom, and in a
+	// logistic regression over more than five sites.
+	Interval *Interval `json:"interval,omitempty"`
+}
+
+// Interval is a confidence interval.
+type Interval struct {
+	Low  float64 `json:"low"`
+	High float64 `json:"high"`
+}
+
+// Fit is a fitted regression.
+type Fit struct {
+	// Problem explains why the rows do not determine the coefficients. Terms is then empty.
+	Problem string `json:"problem,omitempty"`
+	// Approximate marks a logistic regression in one round.
+	Approximate bool `json:"approximate,omitempty"`
+	BySite      bool `json:"by_site,omitempty"`
+	// Event is the outcome's second value, whose log odds a logistic regression predicts.
+	Event string `json:"event,omitempty"`
+	// Terms are in the columns' own units. The intercept is first, unless BySite is set.
+	Terms []Term `json:"terms,omitempty"`
+	// DF, Sigma and R2 are the residual degrees of freedom, the residual standard deviation and the
+	// explained share of the variance of a linear regression, within sites if BySite is set.
+	DF    int64   `json:"df,omitempty"`
+	Sigma float64 `json:"sigma,omitempty"`
+	R2    float64 `json:"r2,omitempty"`
+}
+
+// Term is a coefficient of a regression.
+type Term struct {
+	Estimate
+
+	// Name is "intercept", a number's column, or a choice and its value, as in "sex: male".
+	Name string `json:"name"`
+	// Column is empty for the intercept.
+	Column string `json:"column,omitempty"`
+	// Level is the indicated value of a choice, and Reference its first value.
+	Level     string `json:"level,omitempty"`
+	Reference string `json:"reference,omitempty"`
+	// P is the two-sided p-value. It is nil if Interval is.
+	P *float64 `json:"p,omitempty"`
+	// OddsRatio is the exponential of a logistic coefficient and of its interval, without SE.
+	OddsRatio *Estimate `json:"odds_ratio,omitempty"`
+}

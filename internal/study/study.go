@@ -1,0 +1,170 @@
+package study
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/proofs/typed"
+)
+
+// The limits of a study file.
+const (
+	// FileBytesMax bounds the file.
+	FileBytesMax = 64 << 10
+	// SitesMin and SitesMax bound the sites.
+	SitesMin, SitesMax = 3, 32
+	// AggregatorsMin and AggregatorsMax bound the aggregators of a study of people.
+	AggregatorsMin, AggregatorsMax = 2, 7
+	// NumbersMax bounds a site's vector, and BallotNumbersMax a person's.
+	NumbersMax, BallotNumbersMax = 4096, 512
+	// CoefficientsMax bounds the coefficients of a regression, including the intercept.
+	CoefficientsMax = 64
+	// PeopleMin and PeopleDefault are the smallest and the default [Study.Minimum].
+	PeopleMin, PeopleDefault = 20, 100
+	// PeopleMax bounds the people in a study.
+	PeopleMax = 16384
+	// AttributesMax bounds the conditions on a member's attributes.
+	AttributesMax = 4
+
+	crossedMax = 3
+	columnsMax = 128
+	valuesMax  = 256
+)
+
+// NoAnswer is the additional value of every question in a study of people.
+const NoAnswer = "no answer"
+
+// Study is a valid study file, as [Parse] returns it. It must not be modified.
+type Study struct {
+	// Name has 1 to 40 lower-case letters, digits and hyphens.
+	Name string
+	// Purpose is one line of printable text.
+	Purpose string
+	// Ends is in UTC and in whole seconds. A date in the file means the last second of that day.
+	Ends time.Time
+	// Pay is the amount that each contributor receives.
+	Pay      typed.Amount
+	Columns  []Column
+	Analyses []Analysis
+
+	// Sites is empty in a study of people.
+	Sites []abi.Address
+
+	// Issuer, Members and Where are set in a study of people. Members is the digest of the issuer's
+	// list, and Where is sorted by attribute.
+	Issuer  abi.Address
+	Members abi.Digest
+	Where   []Condition
+
+	// Aggregators equals Sites in a study of sites.
+	Aggregators []abi.Address
+	// Minimum and Most bound the contributors. In a study of sites both are the number of sites.
+	Minimum, Most int
+
+	file []byte
+}
+
+// Condition is the inclusive range in which a member's attribute must lie.
+type Condition struct {
+	Attribute string
+	Min, Max  uint32
+}
+
+// Column is a number or a choice.
+type Column struct {
+	Name string
+	// Question is the text that people are shown. It can be empty.
+	Question string
+	// Range has the smallest and the largest value of a number, and is nil for a choice.
+	Range []float64
+	// Cuts divides a number into a choice. A value equal to a cut belongs to the higher group.
+	Cuts []float64
+	// Values are those of a choice, or the labels of the groups of Cuts, without [NoAnswer].
+	Values []string
+}
+
+// Kind is the kind of an analysis.
+type Kind string
+
+// The kinds of analyses.
+const (
+	Count    Kind = "count"
+	Mean     Kind = "mean"
+	Linear   Kind = "linear"
+	Logistic Kind = "logistic"
+)
+
+// Analysis is one released table or regression.
+type Analysis struct {
+	Kind Kind
+	// Outcome is the column that is averaged or predicted. A count has none.
+	Outcome string
+	// On names the crossed columns of a count, the groups of a mean, or the predictors.
+	On []string
+	// BySite gives each site its own intercept, which is not released.
+	BySite bool
+}
+
+// String describes the analysis, as in "mean age by sex".
+func (a Analysis) String() string {
+	if a.Kind == Count && len(a.On) == 1 {
+		return "counts of " + a.On[0]
+	}
+	if a.Kind == Count {
+		return strings.Join(a.On, " by ")
+	}
+	if a.Kind == Mean {
+		return strings.Join(append([]string{"mean " + a.Outcome}, a.On...), " by ")
+	}
+	text := string(a.Kind) + " regression of " + a.Outcome + " on " + strings.Join(a.On, ", ")
+	if a.BySite {
+		text += ", within sites"
+	}
+	return text
+}
+
+func (a Analysis) regression() bool { return a.Kind == Linear || a.Kind == Logistic }
+
+// columns returns the names of all columns that the analysis uses, with the outcome last.
+func (a Analysis) columns() []string {
+	if a.Kind == Count {
+		return a.On
+	}
+	return append(slices.Clone(a.On), a.Outcome)
+}
+
+// Digest identifies one opening of a study file on one cluster.
+func Digest(cluster []byte, owner abi.Address, readerKey, nonce, file []byte) abi.Digest {
+	return abi.LabelledDigest("cerberus/v1/study", cluster, owner[:], readerKey, nonce, file)
+}
+
+// File returns the bytes that the study was parsed from.
+func (s *Study) File() []byte { return slices.Clone(s.file) }
+
+// People reports whether the contributors are people rather than sites.
+func (s *Study) People() bool { return len(s.Sites) == 0 }
+
+// Column returns the column with the given name, or nil.
+func (s *Study) Column(name string) *Column {
+	if i := s.index(name); i >= 0 {
+		return &s.Columns[i]
+	}
+	return nil
+}
+
+func (s *Study) index(name string) int {
+	return slices.IndexFunc(s.Columns, func(c Column) bool { return c.Name == name })
+}
+
+// Releases describes each analysis for a contributor's consent.
+func (s *Study) Releases() []string {
+	texts := make([]string, len(s.Analyses))
+	for i, a := range s.Analyses {
+		if texts[i] = a.String(); a.regression() {
+			texts[i] = "a " + texts[i]
+		}
+	}
+	return texts
+}
