@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"strings"
 	"time"
 
 	"connectrpc.com/connect"
@@ -102,7 +103,8 @@ func repeatable(spec connect.Spec) bool {
 		cerberusv1connect.TaskServiceSubmitTaskProcedure: // it has an idempotency key
 		return true
 	}
-	return spec.IdempotencyLevel == connect.IdempotencyNoSideEffects
+	return spec.IdempotencyLevel == connect.IdempotencyNoSideEffects ||
+		strings.HasPrefix(spec.Procedure, "/"+cerberusv1connect.StudyServiceName+"/")
 }
 
 // broken reports whether an attempt failed on the way, or on a node that asks to come back.

@@ -81,6 +81,8 @@ type Client struct {
 	// node is what the caller named, addresses are the base URLs in it.
 	node      string
 	addresses []string
+	// config is the caller's, for [Client.WithIdentity].
+	config Config
 
 	store   Store
 	sandbox *runtime.Runtime
@@ -116,6 +118,7 @@ type Client struct {
 	// libraries publishes them. Questions go to single nodes.
 	libraries cerberusv1connect.LibraryServiceClient
 	seals     cerberusv1connect.SealServiceClient
+	studies   cerberusv1connect.StudyServiceClient
 	accounts  cerberusv1connect.AccountServiceClient
 	network   cerberusv1connect.NetworkServiceClient
 	debug     cerberusv1connect.DebugServiceClient
@@ -152,7 +155,10 @@ type Client struct {
 
 // New creates a client, and generates its signing key if the store has none. It does not contact
 // a node.
-func New(cfg Config) (*Client, error) {
+func New(cfg Config) (*Client, error) { return newClient(cfg, nil) }
+
+// newClient creates a client that signs with key, or with the store's key if that is nil.
+func newClient(cfg Config, key *identity.Key) (*Client, error) {
 	cfg.Node = cmp.Or(cfg.Node, DefaultNode)
 	nodes, err := parseNodes(cfg.Node)
 	if err != nil {
@@ -167,7 +173,7 @@ func New(cfg Config) (*Client, error) {
 		insecure:    cfg.AllowInsecureParams,
 		development: cfg.AllowDevelopmentSetup, keysMu: newCtxMutex(), keys: make(map[string]*keys),
 		direct: make(map[string]*failover), downloadedAtOnce: downloadedAtOnce,
-		checkOneIn: checkOneIn, comparing: newCtxMutex(),
+		checkOneIn: checkOneIn, comparing: newCtxMutex(), config: cfg, identity: key,
 	}
 	if c.compilers = cfg.Compilers; c.compilers == nil {
 		c.compilers = squeeze.Versions()
@@ -179,9 +185,10 @@ func New(cfg Config) (*Client, error) {
 		c.now = time.Now
 	}
 	c.effort = func() effort { return beginEffort(c.now) }
-	c.identity, err = c.loadIdentity()
-	if err != nil {
-		return nil, err
+	if c.identity == nil {
+		if c.identity, err = c.loadIdentity(); err != nil {
+			return nil, err
+		}
 	}
 	if c.sandbox == nil {
 		if c.sandbox, err = runtime.New(context.Background(), runtime.Config{}); err != nil {
@@ -216,6 +223,7 @@ func (c *Client) dial(cfg Config, nodes []*url.URL) {
 	c.tasks = cerberusv1connect.NewTaskServiceClient(httpClient, c.addresses[0], opts)
 	c.libraries = cerberusv1connect.NewLibraryServiceClient(httpClient, c.addresses[0], opts)
 	c.seals = cerberusv1connect.NewSealServiceClient(httpClient, c.addresses[0], opts)
+	c.studies = cerberusv1connect.NewStudyServiceClient(httpClient, c.addresses[0], opts)
 	c.accounts = cerberusv1connect.NewAccountServiceClient(httpClient, c.addresses[0], opts)
 	c.network = cerberusv1connect.NewNetworkServiceClient(httpClient, c.addresses[0], opts)
 	c.debug = cerberusv1connect.NewDebugServiceClient(httpClient, c.addresses[0], opts)

@@ -216,6 +216,8 @@ func short(procedure string) bool {
 		cerberusv1connect.BlobServiceStatBlobProcedure,
 		cerberusv1connect.BrainServiceListBrainsProcedure,
 		cerberusv1connect.BrainServiceGetBrainProcedure,
+		cerberusv1connect.StudyServiceListStudiesProcedure,
+		cerberusv1connect.StudyServiceGetStudyProcedure,
 		cerberusv1connect.TaskServiceGetTaskProcedure,
 		cerberusv1connect.TaskServiceWatchTaskProcedure, // its first answer is the task as it is
 		cerberusv1connect.TaskServiceListTasksProcedure:

@@ -42,6 +42,27 @@ func (c *Client) newIdentity() ([]byte, error) {
 	return c.store.Read(identityFile)
 }
 
+// WithIdentity returns a client of the same nodes and store that signs with key, or with a new
+// random key if that is nil. The key is not stored. The new client records no traces and, unless
+// [Config.Transport] was set, opens its own connections, so only the network address and the time
+// link its calls to those of c. Close it before c, whose sandbox it uses.
+func (c *Client) WithIdentity(key *IdentityKey) (_ *Client, err error) {
+	if key == nil {
+		if key, err = identity.GenerateKey(c.rand); err != nil {
+			return nil, fmt.Errorf("generate signing key: %w", err)
+		}
+	}
+	cfg := c.config
+	cfg.Sandbox, cfg.TracerProvider = c.sandbox, nil
+	other, err := newClient(cfg, key)
+	if err != nil {
+		return nil, err
+	}
+	other.authorities = c.authorities
+	other.via.current.Store(c.via.current.Load())
+	return other, nil
+}
+
 // Sign signs a digest with the client's identity, as package identity does. What is signed
 // must be a digest under a label of its own, never one that somebody else chose.
 func (c *Client) Sign(digest abi.Digest) [identity.SignatureBytes]byte {

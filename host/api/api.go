@@ -39,6 +39,8 @@ type Config struct {
 	Seals Seals
 	// Member serves the seals that the node is a member of; nil leaves the service out.
 	Member Member
+	// Studies runs studies; nil leaves the service out.
+	Studies Studies
 	// Debug serves profiles and diagnostics; nil leaves the service out.
 	Debug Debug
 	// Interceptors wrap every call whose signature is valid or absent, and see its final error.
@@ -106,6 +108,9 @@ func New(cfg Config) (http.Handler, error) {
 		member := memberService{caller: c, backend: cfg.Member}
 		mux.Handle(cerberusv1connect.NewMemberServiceHandler(member, options))
 	}
+	if cfg.Studies != nil {
+		mux.Handle(cerberusv1connect.NewStudyServiceHandler(studyService{c, cfg.Studies}, options))
+	}
 	if cfg.Debug != nil {
 		mux.Handle(cerberusv1connect.NewDebugServiceHandler(debugService{c, cfg.Debug}, options))
 	}
@@ -124,7 +129,7 @@ func serviceNames() []string {
 		cerberusv1connect.NetworkServiceName, cerberusv1connect.LanguageServiceName,
 		cerberusv1connect.VoucherServiceName, cerberusv1connect.DebugServiceName,
 		cerberusv1connect.TimeServiceName, cerberusv1connect.SealServiceName,
-		cerberusv1connect.MemberServiceName,
+		cerberusv1connect.MemberServiceName, cerberusv1connect.StudyServiceName,
 	}
 }
 

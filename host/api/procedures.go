@@ -17,7 +17,7 @@ func Procedures() []string {
 		cerberusv1.File_cerberus_v1_network_proto, cerberusv1.File_cerberus_v1_language_proto,
 		cerberusv1.File_cerberus_v1_voucher_proto, cerberusv1.File_cerberus_v1_debug_proto,
 		cerberusv1.File_cerberus_v1_time_proto, cerberusv1.File_cerberus_v1_seal_proto,
-		cerberusv1.File_cerberus_v1_member_proto,
+		cerberusv1.File_cerberus_v1_member_proto, cerberusv1.File_cerberus_v1_study_proto,
 	} {
 		for i := range file.Services().Len() {
 			service := file.Services().Get(i)

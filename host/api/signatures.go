@@ -12,7 +12,7 @@ import (
 )
 
 // openProcedures are the calls that need no signature: they tell what everybody may know. Backends
-// look at who asks for a blob.
+// look at who asks for a blob or a study.
 func openProcedures() []string {
 	return []string{
 		cerberusv1connect.NodeServiceGetStatusProcedure,
@@ -27,6 +27,9 @@ func openProcedures() []string {
 		cerberusv1connect.LibraryServiceListLibrariesProcedure,
 		cerberusv1connect.SealServiceGetSealProcedure,
 		cerberusv1connect.SealServiceListSealsProcedure,
+		cerberusv1connect.StudyServiceListStudiesProcedure,
+		cerberusv1connect.StudyServiceGetStudyProcedure,
+		cerberusv1connect.StudyServiceListContributionsProcedure,
 		cerberusv1connect.NetworkServiceGetNetworkProcedure,
 		cerberusv1connect.AccountServiceGetCheckpointProcedure,
 		// Each of its calls carries the token of a session.

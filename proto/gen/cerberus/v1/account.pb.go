@@ -46,6 +46,11 @@ const (
 	// A node redeemed a voucher for the calls of one session. It names the Brain, the module and the
 	// node, and is never proven.
 	ReceiptKind_RECEIPT_KIND_CALLS ReceiptKind = 10
+	// A site or a person contributed to a study, or, with the refund CANCELLED, withdrew. The module
+	// digest is the study's, and the note its name.
+	ReceiptKind_RECEIPT_KIND_CONTRIBUTION ReceiptKind = 11
+	// A contributor to a study was paid. It names the study in the same way.
+	ReceiptKind_RECEIPT_KIND_STUDY_PAY ReceiptKind = 12
 )
 
 // Enum value maps for ReceiptKind.
@@ -62,19 +67,23 @@ var (
 		8:  "RECEIPT_KIND_VALIDATING",
 		9:  "RECEIPT_KIND_RESTORE",
 		10: "RECEIPT_KIND_CALLS",
+		11: "RECEIPT_KIND_CONTRIBUTION",
+		12: "RECEIPT_KIND_STUDY_PAY",
 	}
 	ReceiptKind_value = map[string]int32{
-		"RECEIPT_KIND_UNSPECIFIED": 0,
-		"RECEIPT_KIND_TASK":        1,
-		"RECEIPT_KIND_ISSUE":       2,
-		"RECEIPT_KIND_SEND":        3,
-		"RECEIPT_KIND_BURN":        4,
-		"RECEIPT_KIND_STAKE":       5,
-		"RECEIPT_KIND_RELEASE":     6,
-		"RECEIPT_KIND_CORRECTION":  7,
-		"RECEIPT_KIND_VALIDATING":  8,
-		"RECEIPT_KIND_RESTORE":     9,
-		"RECEIPT_KIND_CALLS":       10,
+		"RECEIPT_KIND_UNSPECIFIED":  0,
+		"RECEIPT_KIND_TASK":         1,
+		"RECEIPT_KIND_ISSUE":        2,
+		"RECEIPT_KIND_SEND":         3,
+		"RECEIPT_KIND_BURN":         4,
+		"RECEIPT_KIND_STAKE":        5,
+		"RECEIPT_KIND_RELEASE":      6,
+		"RECEIPT_KIND_CORRECTION":   7,
+		"RECEIPT_KIND_VALIDATING":   8,
+		"RECEIPT_KIND_RESTORE":      9,
+		"RECEIPT_KIND_CALLS":        10,
+		"RECEIPT_KIND_CONTRIBUTION": 11,
+		"RECEIPT_KIND_STUDY_PAY":    12,
 	}
 )
 
@@ -2445,7 +2454,7 @@ const file_cerberus_v1_account_proto_rawDesc = "" +
 	"\x11SetBudgetResponse\"6\n" +
 	"\x11EraseNamesRequest\x12!\n" +
 	"\aaddress\x18\x01 \x01(\fB\a\xbaH\x04z\x02h\x14R\aaddress\"\x14\n" +
-	"\x12EraseNamesResponse*\xa6\x02\n" +
+	"\x12EraseNamesResponse*\xe1\x02\n" +
 	"\vReceiptKind\x12\x1c\n" +
 	"\x18RECEIPT_KIND_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11RECEIPT_KIND_TASK\x10\x01\x12\x16\n" +
@@ -2458,7 +2467,9 @@ const file_cerberus_v1_account_proto_rawDesc = "" +
 	"\x17RECEIPT_KIND_VALIDATING\x10\b\x12\x18\n" +
 	"\x14RECEIPT_KIND_RESTORE\x10\t\x12\x16\n" +
 	"\x12RECEIPT_KIND_CALLS\x10\n" +
-	"*\x88\x02\n" +
+	"\x12\x1d\n" +
+	"\x19RECEIPT_KIND_CONTRIBUTION\x10\v\x12\x1a\n" +
+	"\x16RECEIPT_KIND_STUDY_PAY\x10\f*\x88\x02\n" +
 	"\fRefundReason\x12\x1d\n" +
 	"\x19REFUND_REASON_UNSPECIFIED\x10\x00\x12 \n" +
 	"\x1cREFUND_REASON_NOBODY_TOOK_IT\x10\x01\x12\x1c\n" +

@@ -40,6 +40,10 @@ const (
 	BlobKind_BLOB_KIND_LIBRARY BlobKind = 11
 	// The encrypted secret and quotas of a seal. Uploaded by authors; no other account can read it.
 	BlobKind_BLOB_KIND_ENVELOPE BlobKind = 13
+	// A contribution to a study, or a share. StudyService stores and reads it.
+	BlobKind_BLOB_KIND_STUDY BlobKind = 14
+	// An issuer's list of members. Uploaded by clients, read by anybody.
+	BlobKind_BLOB_KIND_MEMBERS BlobKind = 15
 )
 
 // Enum value maps for BlobKind.
@@ -55,6 +59,8 @@ var (
 		10: "BLOB_KIND_BACKUP",
 		11: "BLOB_KIND_LIBRARY",
 		13: "BLOB_KIND_ENVELOPE",
+		14: "BLOB_KIND_STUDY",
+		15: "BLOB_KIND_MEMBERS",
 	}
 	BlobKind_value = map[string]int32{
 		"BLOB_KIND_UNSPECIFIED": 0,
@@ -67,6 +73,8 @@ var (
 		"BLOB_KIND_BACKUP":      10,
 		"BLOB_KIND_LIBRARY":     11,
 		"BLOB_KIND_ENVELOPE":    13,
+		"BLOB_KIND_STUDY":       14,
+		"BLOB_KIND_MEMBERS":     15,
 	}
 )
 
@@ -932,7 +940,7 @@ const file_cerberus_v1_blob_proto_rawDesc = "" +
 	"\x06digest\x18\x02 \x01(\fR\x06digest\x12\x12\n" +
 	"\x04text\x18\x03 \x01(\fR\x04text\x12\x1c\n" +
 	"\tsignature\x18\x04 \x01(\fR\tsignature\x12\x18\n" +
-	"\amissing\x18\x05 \x01(\tR\amissing*\xf1\x01\n" +
+	"\amissing\x18\x05 \x01(\tR\amissing*\x9d\x02\n" +
 	"\bBlobKind\x12\x19\n" +
 	"\x15BLOB_KIND_UNSPECIFIED\x10\x00\x12\x14\n" +
 	"\x10BLOB_KIND_MODULE\x10\x01\x12\x13\n" +
@@ -944,7 +952,9 @@ const file_cerberus_v1_blob_proto_rawDesc = "" +
 	"\x10BLOB_KIND_BACKUP\x10\n" +
 	"\x12\x15\n" +
 	"\x11BLOB_KIND_LIBRARY\x10\v\x12\x16\n" +
-	"\x12BLOB_KIND_ENVELOPE\x10\r2\xe8\x03\n" +
+	"\x12BLOB_KIND_ENVELOPE\x10\r\x12\x13\n" +
+	"\x0fBLOB_KIND_STUDY\x10\x0e\x12\x15\n" +
+	"\x11BLOB_KIND_MEMBERS\x10\x0f2\xe8\x03\n" +
 	"\vBlobService\x12P\n" +
 	"\vStartUpload\x12\x1f.cerberus.v1.StartUploadRequest\x1a .cerberus.v1.StartUploadResponse\x12G\n" +
 	"\bPutChunk\x12\x1c.cerberus.v1.PutChunkRequest\x1a\x1d.cerberus.v1.PutChunkResponse\x12S\n" +
