@@ -9,16 +9,14 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"unicode"
-	"unicode/utf8"
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/host/runtime"
-	"github.com/cerberus-host/cerberus/internal/ingest"
+	"github.com/cerberus-host/cerberus/internal/spreadsheet"
 )
 
 // ByteOrderMark tells spreadsheets that a table is UTF-8.
-const ByteOrderMark = "\ufeff"
+const ByteOrderMark = spreadsheet.ByteOrderMark
 
 // Answer is the answer to a row, as JSON.
 type Answer struct {
@@ -173,22 +171,5 @@ func cellTexts(cells []string) []string {
 	return out
 }
 
-// Cell keeps a spreadsheet from taking a text for a formula, which could send the other cells
-// away. Numbers stay as they are.
-func Cell(cell string) string {
-	cell = strings.Map(func(r rune) rune { // The table may be printed on a terminal.
-		if unicode.IsControl(r) && !strings.ContainsRune("\t\n\r", r) {
-			return unicode.ReplacementChar
-		}
-		return r
-	}, cell)
-	// LibreOffice can trim the spaces before a formula.
-	first, _ := utf8.DecodeRuneInString(strings.TrimLeft(cell, " \n"))
-	if !strings.ContainsRune("=+-@\t\r＝＋－＠", first) {
-		return cell
-	}
-	if _, err := ingest.Number(strings.TrimSuffix(cell, "%"), '.'); err == nil {
-		return cell
-	}
-	return "'" + cell
-}
+// Cell is [spreadsheet.Cell].
+func Cell(cell string) string { return spreadsheet.Cell(cell) }

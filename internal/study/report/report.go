@@ -1,0 +1,174 @@
+// Package report presents the results of a study as text for a terminal, as CSV and as HTML.
+//
+// It only formats: every estimate, interval and p value comes from [study.Study.Solve]. The texts
+// of a study are written by its owner, so each format escapes them.
+package report
+
+import (
+	"fmt"
+	"math"
+	"strconv"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/internal/study"
+)
+
+// A Report is the results of one study.
+type Report struct {
+	Study   *study.Study
+	Results *study.Results
+	// ID is the study's name with its digest. It is empty in a rehearsal.
+	ID string
+	// Pooled, if not nil, has the results of the pooled rows. Text and HTML then show the pooled
+	// estimate beside each coefficient.
+	Pooled *study.Results
+}
+
+// A section is one analysis, as text and HTML show it.
+type section struct {
+	Title string
+	Head  []string
+	Rows  [][]string
+	// Labels is the number of leading columns that name a row. The others hold numbers.
+	Labels int
+	// Plot is nil, or has a mark for each row.
+	Plot  *forest
+	Notes []string
+}
+
+const intervalHead = "95 % interval"
+
+// title returns the heading of the report.
+func (r *Report) title() string {
+	if r.ID == "" {
+		return r.Study.Name + " (rehearsal)"
+	}
+	return r.ID
+}
+
+// size returns how many took part.
+func (r *Report) size() string {
+	if r.Study.People() {
+		return counted(int64(r.Results.Contributors), "person", "people")
+	}
+	return counted(r.Results.Rows, "row", "rows") + " from " +
+		counted(int64(r.Results.Contributors), "site", "sites")
+}
+
+func (r *Report) sections() []section {
+	out := make([]section, len(r.Results.Analyses))
+	for i := range out {
+		switch a := &r.Results.Analyses[i]; {
+		case a.Kind == study.Count:
+			out[i] = counts(a)
+		case a.Kind == study.Mean:
+			out[i] = means(a)
+		case r.Pooled != nil:
+			out[i] = regression(a, r.Pooled.Analyses[i].Fit)
+		default:
+			out[i] = regression(a, nil)
+		}
+		out[i].Title = fmt.Sprintf("%d. %s", i+1, r.Results.Analyses[i].Title)
+		if fit := r.Results.Analyses[i].Fit; fit != nil && fit.Approximate {
+			out[i].Title += " (approximate)"
+		}
+	}
+	return out
+}
+
+// counts lists the cells of a table. A share is that of the cells that differ in the last column.
+func counts(a *study.Result) section {
+	last := len(a.Columns) - 1
+	s := section{Labels: len(a.Columns)}
+	s.Head = append(append(s.Head, a.Columns...), "count", "share")
+	group := func(c study.Cell) string { return strings.Join(c.Values[:last], "\n") }
+	totals := make(map[string]int64)
+	for _, c := range a.Cells {
+		totals[group(c)] += c.Count
+	}
+	for _, c := range a.Cells {
+		share := ""
+		if total := totals[group(c)]; total > 0 {
+			share = fmt.Sprintf("%.1f %%", 100*float64(c.Count)/float64(total))
+		}
+		s.add(c.Values, strconv.FormatInt(c.Count, 10), share)
+	}
+	if last > 0 {
+		s.Notes = append(s.Notes, "Shares are within each "+strings.Join(a.Columns[:last], " and ")+".")
+	}
+	s.warnOfSmallGroups(a.Cells)
+	return s
+}
+
+func means(a *study.Result) section {
+	s := section{Labels: len(a.Columns)}
+	s.Head = append(append(s.Head, a.Columns...), "rows", "mean", "SD", intervalHead)
+	for _, c := range a.Cells {
+		var mean, deviation, interval string
+		if c.Mean != nil {
+			digits := digitsFor(c.Mean)
+			mean, interval = number(c.Mean.Value, digits), intervalText(c.Mean.Interval, digits)
+		}
+		if c.Count > 1 {
+			deviation = number(c.SD, digitsMin)
+		}
+		s.add(c.Values, strconv.FormatInt(c.Count, 10), mean, deviation, interval)
+	}
+	s.warnOfSmallGroups(a.Cells)
+	return s
+}
+
+func (s *section) add(labels []string, numbers ...string) {
+	row := make([]string, 0, len(labels)+len(numbers))
+	s.Rows = append(s.Rows, append(append(row, labels...), numbers...))
+}
+
+func (s *section) warnOfSmallGroups(cells []study.Cell) {
+	for _, c := range cells {
+		if c.Count == 1 || c.Count == 2 {
+			s.Notes = append(s.Notes, "A group of one or two can identify a person: merge or omit it "+
+				"before you publish this table.")
+			return
+		}
+	}
+}
+
+// Numbers have digitsMin significant digits, and up to digitsMax if their interval is narrow.
+const digitsMin, digitsMax = 3, 10
+
+// digitsFor returns enough significant digits to show the width of an estimate's interval.
+func digitsFor(e *study.Estimate) int {
+	if e.Interval == nil || e.Interval.High <= e.Interval.Low || e.Value == 0 {
+		return digitsMin
+	}
+	digits := exponent(e.Value) - exponent(e.Interval.High-e.Interval.Low) + 2
+	return min(max(digits, digitsMin), digitsMax)
+}
+
+// exponent returns the power of ten of the first digit of v, which must not be zero.
+func exponent(v float64) int { return int(math.Floor(math.Log10(math.Abs(v)))) }
+
+// number formats v with some significant digits. Only tiny and huge numbers get an exponent.
+func number(v float64, digits int) string {
+	switch size := math.Abs(v); {
+	case size == 0:
+		return "0"
+	case size < 1e-5 || size >= 1e12:
+		return strconv.FormatFloat(v, 'e', digits-1, 64)
+	}
+	return strconv.FormatFloat(v, 'f', max(0, digits-1-exponent(v)), 64)
+}
+
+func intervalText(i *study.Interval, digits int) string {
+	if i == nil {
+		return ""
+	}
+	return number(i.Low, digits) + " to " + number(i.High, digits)
+}
+
+func counted(n int64, one, many string) string {
+	if n == 1 {
+		return "1 " + one
+	}
+	return strconv.FormatInt(n, 10) + " " + many
+}
