@@ -32,6 +32,8 @@ type column struct {
 	// low and high are the ends of the range, and whole is set if all numbers are integers.
 	low, high float64
 	whole     bool
+	// unbounded is set if requests need not keep to the range.
+	unbounded bool
 	// empty is set if the value may be missing. absent is the category or the sentinel that the
 	// model then takes; a number without a sentinel is NaN.
 	empty  bool

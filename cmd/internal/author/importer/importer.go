@@ -56,6 +56,11 @@ type Options struct {
 	// Outside says how clients treat a number outside its column's range. If it is empty, they warn
 	// where the model still answers accurately, and otherwise refuse.
 	Outside string
+	// Ranges has the known ranges of columns, which replace those that the rows suggest. A column
+	// that the model only compares with thresholds may have an infinite range.
+	Ranges map[string][2]float64
+	// IntendedUse, if set, replaces the default in the Brain's manifest.
+	IntendedUse string
 	// Sealed keeps the model's parameters out of the module, and has members round each number of an
 	// answer to AnswerBits bits.
 	Sealed     bool

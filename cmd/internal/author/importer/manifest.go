@@ -21,9 +21,10 @@ func (s *search) manifest(t *table, f *fitted, w *writer) *abi.Manifest {
 			Name: scoreVector, Length: len(f.layers[len(f.layers)-1].arguments[0].offset),
 			Bound: bound(f.limit),
 		}},
-		Model:       &abi.Model{File: modelFile, Tensors: w.tensors},
-		Answer:      abi.Answer{Labels: s.judge.labels, Numbers: s.judge.numbers},
-		IntendedUse: fmt.Sprintf("Gives the answers of the trained model %s.", s.options.Name),
+		Model:  &abi.Model{File: modelFile, Tensors: w.tensors},
+		Answer: abi.Answer{Labels: s.judge.labels, Numbers: s.judge.numbers},
+		IntendedUse: cmp.Or(s.options.IntendedUse,
+			fmt.Sprintf("Gives the answers of the trained model %s.", s.options.Name)),
 	}
 	if s.options.Sealed {
 		m.Model.Sealed = &abi.Sealed{AnswerBits: s.options.AnswerBits}

@@ -19,8 +19,9 @@ const (
 // costs a bit of precision, or two if the model also takes the squares of the numbers.
 const headroomBits, squaresHeadroomBits = 4, 1
 
-// measure sets the ranges of the columns from the rows that are not held out.
-func (t *table) measure(m *onnx.Model) {
+// measure sets the ranges of the columns from the rows that are not held out, unless they are
+// declared.
+func (t *table) measure(m *onnx.Model, declared map[string][2]float64) {
 	c := t.client
 	var rows [][]cell
 	for _, at := range cut(len(t.rows)).known {
@@ -42,7 +43,23 @@ func (t *table) measure(m *onnx.Model) {
 	if c.picture || c.saturates(rows) {
 		c.shareRange()
 	}
+	c.declare(declared)
 	c.widenComputed(rows)
+}
+
+// declare sets the ranges of [Options.Ranges].
+func (c *client) declare(ranges map[string][2]float64) {
+	for i := range c.columns {
+		col := &c.columns[i]
+		r, ok := ranges[col.name]
+		switch {
+		case !ok || col.formula != nil:
+		case finite(r[0]) && finite(r[1]):
+			col.low, col.high = r[0], r[1]
+		default:
+			col.unbounded = col.use == columnRead
+		}
+	}
 }
 
 // finiteIn returns the finite numbers of a column.
@@ -256,7 +273,8 @@ func (c *client) numberSlot(at int) slot {
 // ranged reports whether the column's range applies to requests. Numbers that only select a
 // category have none.
 func (c *column) ranged() bool {
-	return c.numeric() && c.use != columnUnused && (c.codes == nil || c.use == columnSent)
+	return c.numeric() && c.use != columnUnused && !c.unbounded &&
+		(c.codes == nil || c.use == columnSent)
 }
 
 // clamped reports whether the recipe clamps a column's numbers to its range. A column with a

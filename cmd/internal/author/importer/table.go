@@ -68,7 +68,7 @@ func readTable(raw []byte, m *onnx.Model, o Options) (*table, error) {
 		return nil, err
 	}
 	t.keep(func(row int) bool { return row < rowsMax })
-	t.measure(m)
+	t.measure(m, o.Ranges)
 	return t, nil
 }
 
