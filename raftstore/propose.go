@@ -191,6 +191,8 @@ func (n *Node) checkDisk(kind raftlogv1.CommandType) error {
 		raftlogv1.CommandType_COMMAND_TYPE_REGISTER_MODULE,
 		raftlogv1.CommandType_COMMAND_TYPE_PUBLISH_LIBRARY,
 		raftlogv1.CommandType_COMMAND_TYPE_PUBLISH_SEAL,
+		raftlogv1.CommandType_COMMAND_TYPE_OPEN_STUDY,
+		raftlogv1.CommandType_COMMAND_TYPE_CONTRIBUTE,
 		raftlogv1.CommandType_COMMAND_TYPE_SUBMIT_TASK,
 		raftlogv1.CommandType_COMMAND_TYPE_LEASE_TASK:
 	default:

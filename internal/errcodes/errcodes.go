@@ -35,5 +35,5 @@ type Row struct {
 // Rows lists all refusals, in the order of their numbers.
 func Rows() []Row {
 	return slices.Concat(requests(), blobs(), brains(), tasks(), proofs(), nodes(), challenges(),
-		libraries(), seals(), network())
+		libraries(), seals(), network(), studies())
 }

@@ -95,10 +95,17 @@ func Parse(b []byte) (r Receipt, err error) {
 
 // validKind reports whether the kind is known and allows the receipt's refund and flags.
 func (r *Receipt) validKind() bool {
-	if r.Kind == Calls {
-		return (r.Refund == 0 || r.Refund == NotCovered) && !r.Done && !r.Proven
+	plain := !r.Done && !r.Proven
+	switch r.Kind {
+	case Calls:
+		return plain && (r.Refund == 0 || r.Refund == NotCovered)
+	case Contribution:
+		return plain && (r.Refund == 0 || r.Refund == Cancelled)
+	case StudyPay:
+		return plain && r.Refund == 0
+	default:
+		return r.Kind >= Task && r.Kind <= Restore && r.Refund <= Cancelled
 	}
-	return r.Kind >= Task && r.Kind <= Restore && r.Refund <= Cancelled
 }
 
 // addresses lists the fields in the order of the canonical form.

@@ -18,6 +18,13 @@ const (
 	Restore    Kind = 9
 	// Calls books a session of calls that a node served outside the log. It is never proven.
 	Calls Kind = 10
+	// Contribution records a contribution to a study, or its withdrawal if the refund is
+	// [Cancelled]. Module is the study's digest, Statement the contribution's, and the note the
+	// study's name. It moves no units.
+	Contribution Kind = 11
+	// StudyPay is the pay for a contribution, and names it in the same way. ToMiner is the
+	// contributor's part.
+	StudyPay Kind = 12
 )
 
 // Refund is the reason why a payer was refunded; 0 if it was paid, or if there was none. The

@@ -145,13 +145,18 @@ func FuzzParse(f *testing.F) {
 // TestKindsLimitFlags checks that no receipt of calls can claim a proof or a refund.
 func TestKindsLimitFlags(t *testing.T) {
 	for r, valid := range map[receipt.Receipt]bool{
-		{Kind: receipt.Calls}:                             true,
-		{Kind: receipt.Calls, Refund: receipt.NotCovered}: true,
-		{Kind: receipt.Calls, Proven: true}:               false,
-		{Kind: receipt.Calls, Done: true}:                 false,
-		{Kind: receipt.Calls, Refund: receipt.RunFailed}:  false,
-		{Kind: receipt.Task, Refund: receipt.NotCovered}:  false,
-		{Kind: receipt.Calls + 1}:                         false,
+		{Kind: receipt.Calls}:                                   true,
+		{Kind: receipt.Calls, Refund: receipt.NotCovered}:       true,
+		{Kind: receipt.Calls, Proven: true}:                     false,
+		{Kind: receipt.Calls, Done: true}:                       false,
+		{Kind: receipt.Calls, Refund: receipt.RunFailed}:        false,
+		{Kind: receipt.Task, Refund: receipt.NotCovered}:        false,
+		{Kind: receipt.Contribution}:                            true,
+		{Kind: receipt.Contribution, Refund: receipt.Cancelled}: true,
+		{Kind: receipt.Contribution, Done: true}:                false,
+		{Kind: receipt.StudyPay}:                                true,
+		{Kind: receipt.StudyPay, Refund: receipt.Cancelled}:     false,
+		{Kind: receipt.StudyPay + 1}:                            false,
 	} {
 		if _, err := receipt.Parse(r.Append(nil)); (err == nil) != valid {
 			t.Errorf("kind %d, refund %d, done %t, proven %t: %v", r.Kind, r.Refund, r.Done, r.Proven, err)

@@ -110,7 +110,7 @@ func ParseJSON(b []byte) (*Data, error) {
 func messages() []What {
 	return []What{
 		&Send{}, &SetBond{}, &Allow{}, &MintBrain{}, &TransferBrain{}, &ReleaseBrain{}, &SetPrice{},
-		&Ask{}, &Administer{}, &Voucher{},
+		&Ask{}, &Administer{}, &Voucher{}, &OpenStudy{},
 	}
 }
 

@@ -21,6 +21,9 @@ const (
 	causeStaleProof    = "the proof of the receipt is invalid or out of date"
 	causeSameLibrary   = "the collection is already published"
 	causeCorrectedOnce = "the payment was already corrected"
+	causeStudyPay      = "the pay of a study is a transfer of units"
+	causeStudiesHold   = "studies hold pay"
+	causeNoParty       = "the study has no such party"
 )
 
 // advice returns the next step for a refusal with that message, or "" if the advice of its code
@@ -45,6 +48,10 @@ func advice(message string) string {
 		{causeCorrectedOnce, "`cerberus account statement ADDRESS` shows the correction."},
 		{causeStaleProof, "Run `cerberus account correct` again."},
 		{causeSameLibrary, "Use it under that name, or remove it first: `cerberus library remove`."},
+		{causeStudyPay, "Remove \"pay\" from the study file, or ask an admin to run " +
+			"`cerberus network use market`."},
+		{causeStudiesHold, "Wait until `cerberus study list` shows that they have ended."},
+		{causeNoParty, "Compare `cerberus role whoami` with the addresses in `cerberus study show`."},
 	} {
 		if strings.HasPrefix(message, row.cause) {
 			return row.fix

@@ -57,6 +57,8 @@ type call struct {
 	events []Event
 	// record is what the audit log is to say of the entry; nil for nothing.
 	record *AuditRecord
+	// dryRun asks for the checks of a command without its effect.
+	dryRun bool
 }
 
 // emit appends an event of this entry.

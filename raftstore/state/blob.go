@@ -156,6 +156,9 @@ func (c *call) mayCommit(kind BlobKind) *Error {
 	if kind == BlobEnvelope && !node && !c.may(c.signer, RoleAuthor) {
 		return refuse(CodePermissionDenied, "kind", "%s may not commit an envelope", c.signer)
 	}
+	if kind == BlobStudy && !node {
+		return refuse(CodePermissionDenied, "kind", "only the commands of a study commit its blobs")
+	}
 	if kind == BlobLibrary && !node && !c.may(c.signer, RoleAuthor) {
 		return refuse(CodePermissionDenied, "kind", "%s may not commit a %s", c.signer, kind)
 	}

@@ -20,7 +20,7 @@ const (
 	potBonds
 	// potLocked: staked for licences.
 	potLocked
-	// potOpen: the prices of open tasks.
+	// potOpen: the prices of open tasks, and the pay that studies hold.
 	potOpen
 	// potValidators: what validators get at the end of the day.
 	potValidators

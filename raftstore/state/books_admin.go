@@ -77,11 +77,14 @@ func (c *call) mayUse(t ledger.Terms) *Error {
 	for _, n := range b.pots[:ownPots] {
 		owned += n
 	}
-	switch {
+	switch held := c.heldForStudies(); {
+	case !t.Transfers && held > 0:
+		return refuse(CodeInvalidArgument, "terms.transfers",
+			causeStudiesHold+" of %s units, which contributors could not collect", typed.Amount(held))
 	case t.Free() && owned+b.pots[potValidators] > 0:
 		return refuse(CodeInvalidArgument, "terms",
 			causeUnitsOwned+", but accounts hold %s", typed.Amount(owned+b.pots[potValidators]))
-	case t.PaidOn == ledger.PaidOnNothing && b.pots[potOpen] > 0:
+	case t.PaidOn == ledger.PaidOnNothing && b.pots[potOpen] > held:
 		return refuse(CodeInvalidArgument, "terms.paid_on", causePricedTasks)
 	case !t.Licences && b.pots[potLocked] > 0:
 		return refuse(CodeInvalidArgument, "terms.licences",
@@ -200,7 +203,7 @@ type taking struct {
 // take gives what somebody had earned to somebody else.
 func (b *books) take(x taking, to abi.Address) {
 	p := b.purses[x.from.who]
-	p.earned -= x.amount
+	p.earned -= min(p.earned, x.amount) // the pay of a study may not count as earned
 	b.put(x.from.who, p)
 	b.move(x.amount, x.from, place{potFree, to})
 }

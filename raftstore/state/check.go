@@ -39,6 +39,9 @@ func (s *State) Check() error {
 	if err := s.checkSeals(names); err != nil {
 		return err
 	}
+	if err := s.checkStudies(); err != nil {
+		return err
+	}
 	keys := map[taskKey]bool{}
 	for _, t := range s.tasks {
 		if err := s.checkTask(t); err != nil {
@@ -81,7 +84,8 @@ func (s *State) checkCluster() error {
 	if s.clusterID == "" {
 		if len(s.roles)+len(s.blobs)+len(s.brains)+len(s.tasks)+len(s.conducts)+len(s.nodes)+
 			len(s.tokens)+len(s.seats)+len(s.challenges)+len(s.served)+len(s.libraries) > 0 ||
-			len(s.seals)+len(s.removedSeals) > 0 || !s.setup.IsZero() || s.totals != (Totals{}) {
+			len(s.seals)+len(s.removedSeals)+len(s.studies) > 0 || !s.setup.IsZero() ||
+			s.totals != (Totals{}) {
 			return broken("there are records without a cluster id")
 		}
 		if s.policy != defaultPolicy() {

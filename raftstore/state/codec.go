@@ -148,6 +148,14 @@ func (c *coder) str(v *string, limit int) {
 	*v = string(b)
 }
 
+// bytes codes at most limit bytes; none are read as nil.
+func (c *coder) bytes(v *[]byte, limit int) {
+	if n := c.length(len(*v), limit); c.reading && n > 0 {
+		*v = make([]byte, n)
+	}
+	c.fixed(*v)
+}
+
 // length codes the length of a string or list of at most limit.
 func (c *coder) length(n, limit int) int {
 	u := uint32(n)

@@ -38,7 +38,10 @@ type Body interface {
 		*raftlogv1.Act | *raftlogv1.SetNetwork | *raftlogv1.IssueUnits | *raftlogv1.CorrectUnits |
 		*raftlogv1.SetBudget | *raftlogv1.SealPage | *raftlogv1.EraseNames |
 		*raftlogv1.ReplaceNames | *raftlogv1.ConfirmTasks | *raftlogv1.Redeem |
-		*raftlogv1.SetTime | *raftlogv1.LiftBan | *raftlogv1.PublishSeal | *raftlogv1.RemoveSeal
+		*raftlogv1.SetTime | *raftlogv1.LiftBan | *raftlogv1.PublishSeal | *raftlogv1.RemoveSeal |
+		*raftlogv1.OpenStudy | *raftlogv1.EndorseStudy | *raftlogv1.AcceptStudy |
+		*raftlogv1.Contribute | *raftlogv1.Withdraw | *raftlogv1.CheckStudy | *raftlogv1.GiveShare |
+		*raftlogv1.EndStudy | *raftlogv1.AdvanceStudies
 
 	proto.Message
 }

@@ -12,7 +12,7 @@ import (
 // commandRows returns one row per command: its type, its handler and its flags. The handler's
 // parameter determines the message, and the schema's command_level option determines the level.
 func commandRows() []commandRow {
-	return []commandRow{
+	return append([]commandRow{
 		// Access and membership.
 		newRow(raftlogv1.CommandType_COMMAND_TYPE_BOOTSTRAP, (*call).bootstrap, 0),
 		newRow(raftlogv1.CommandType_COMMAND_TYPE_SET_ROLE, (*call).setRole, signed),
@@ -79,6 +79,23 @@ func commandRows() []commandRow {
 		newRow(raftlogv1.CommandType_COMMAND_TYPE_ERASE_NAMES, (*call).eraseNames, signed),
 		newRow(raftlogv1.CommandType_COMMAND_TYPE_REPLACE_NAMES, (*call).replaceNames, 0),
 		newRow(raftlogv1.CommandType_COMMAND_TYPE_REDEEM, (*call).redeem, 0),
+	}, studyRows()...)
+}
+
+// studyRows returns the rows of the commands of studies. The log must not record the network
+// address of a contributor.
+func studyRows() []commandRow {
+	const step = unaudited | hasDryRun
+	return []commandRow{
+		newRow(raftlogv1.CommandType_COMMAND_TYPE_OPEN_STUDY, staged((*call).openStudy), step),
+		newRow(raftlogv1.CommandType_COMMAND_TYPE_ENDORSE_STUDY, staged((*call).endorseStudy), step),
+		newRow(raftlogv1.CommandType_COMMAND_TYPE_ACCEPT_STUDY, staged((*call).acceptStudy), step),
+		newRow(raftlogv1.CommandType_COMMAND_TYPE_CONTRIBUTE, staged((*call).contribute), step),
+		newRow(raftlogv1.CommandType_COMMAND_TYPE_WITHDRAW, staged((*call).withdraw), step),
+		newRow(raftlogv1.CommandType_COMMAND_TYPE_CHECK_STUDY, staged((*call).checkStudy), step),
+		newRow(raftlogv1.CommandType_COMMAND_TYPE_GIVE_SHARE, staged((*call).giveShare), step),
+		newRow(raftlogv1.CommandType_COMMAND_TYPE_END_STUDY, staged((*call).endStudy), hasDryRun),
+		newRow(raftlogv1.CommandType_COMMAND_TYPE_ADVANCE_STUDIES, (*call).advanceStudies, 0),
 	}
 }
 
@@ -108,6 +125,8 @@ const (
 	// unknownAtLevel0 reports every refusal at level 0 as an unknown command type. Replicas that
 	// only support level 0 do so, and the code of a refusal is part of the state.
 	unknownAtLevel0
+	// hasDryRun marks a handler that changes nothing if call.dryRun is set. See [staged].
+	hasDryRun
 )
 
 func (r commandRow) has(flag commandFlags) bool { return r.flags&flag != 0 }

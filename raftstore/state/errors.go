@@ -123,6 +123,12 @@ const (
 	CodePurseTableFull Code = 174
 	CodeReceiptsWait   Code = 175
 	CodeNotOperator    Code = 176
+
+	CodeUnknownStudy  Code = 180
+	CodeStudyLimit    Code = 181
+	CodeStudyPhase    Code = 182
+	CodeStudyClosed   Code = 183
+	CodeStudyConflict Code = 184
 )
 
 // row returns the code's row in package errcodes; an unknown code has an empty row.
@@ -158,7 +164,8 @@ func (c Code) Valid() bool {
 		(c >= CodeTokenRefused && c <= CodeSeatLimit) ||
 		(c >= CodeChallengeOpen && c <= CodeCommitmentMismatch) ||
 		(c >= CodeUnknownLibrary && c <= CodeSealLimit) ||
-		(c >= CodeTooFewUnits && c <= CodeNotOperator)
+		(c >= CodeTooFewUnits && c <= CodeNotOperator) ||
+		(c >= CodeUnknownStudy && c <= CodeStudyConflict)
 }
 
 // Codes returns every code in ascending order, [CodeOK] first.

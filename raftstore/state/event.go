@@ -50,6 +50,8 @@ const (
 	// EventSeal: a seal was published, replaced or removed; Blob, its subject, is set. A list also
 	// has an EventLibrary.
 	EventSeal EventKind = 16
+	// EventStudy: a study was opened, changed or dropped; Blob is the study's digest.
+	EventStudy EventKind = 17
 )
 
 // String returns the kind's word.
@@ -60,9 +62,9 @@ func (k EventKind) String() string {
 		EventAccess: "access", EventSetup: "setup", EventMark: "mark",
 		EventMismatch: "mismatch", EventNode: "node", EventCopies: "copies",
 		EventChallenge: "challenge", EventLevel: "level",
-		EventLibrary: "library", EventSeal: "seal",
+		EventLibrary: "library", EventSeal: "seal", EventStudy: "study",
 	}
-	if k >= EventTask && k <= EventSeal {
+	if k >= EventTask && k <= EventStudy {
 		return words[k]
 	}
 	return fmt.Sprintf("event_%d", uint8(k))

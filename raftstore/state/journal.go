@@ -100,6 +100,9 @@ func codeEntry(c *coder, e *receipt.Entry) {
 	if e.Kind == receipt.Calls && c.version < snapshotVouchers {
 		c.failf("a receipt of calls is newer than the state")
 	}
+	if e.Kind >= receipt.Contribution && c.version < snapshotStudies {
+		c.failf("a receipt of a study is newer than the state")
+	}
 }
 
 func (s *State) checkJournal() error {

@@ -166,7 +166,8 @@ func (t *Task) refund() receipt.Refund {
 	return receipt.ProofLate
 }
 
-// checkPayments holds what is set aside to the open tasks, and bonds to their nodes.
+// checkPayments compares the units that are set aside with the open tasks and the studies, and
+// bonds with their nodes.
 func (s *State) checkPayments() error {
 	b := &s.network.books
 	open, bonds := map[abi.Address]uint64{}, map[abi.Address]uint64{}
@@ -182,6 +183,9 @@ func (s *State) checkPayments() error {
 			open[x.Payer] += x.Price
 		}
 	}
+	for _, x := range s.studies {
+		open[x.Owner] += x.Held
+	}
 	for node, x := range b.backings {
 		if _, there := s.nodes[node]; !there || x == (Backing{}) || (x.Bond > 0) != !x.Owner.IsZero() {
 			return broken("node %s has an invalid bond", node)
@@ -192,6 +196,11 @@ func (s *State) checkPayments() error {
 		if x.has[potOpen] != open[who] || x.has[potBonds] != bonds[who] {
 			return broken("%s has %d in open tasks and %d in bonds, not %d and %d", who,
 				x.has[potOpen], x.has[potBonds], open[who], bonds[who])
+		}
+	}
+	for who, amount := range open {
+		if _, there := b.purses[who]; !there && amount > 0 {
+			return broken("%s has %d set aside, but no account", who, amount)
 		}
 	}
 	return nil

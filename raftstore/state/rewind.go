@@ -39,6 +39,7 @@ func (s *State) rewind(toMS int64) {
 	s.rewindTasks(by)
 	s.rewindNodes(by)
 	s.rewindContent(by)
+	s.rewindStudies(by)
 	s.rewindBooks(by)
 }
 

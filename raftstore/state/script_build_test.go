@@ -214,7 +214,7 @@ func (x *script) blob(f fields) *raftlogv1.CommitBlob {
 		Owner: x.address(owner), Kind: raftlogv1.BlobKind(99),
 		Holders: x.addresses(f["holders"]), Regions: words(f["regions"]),
 	}
-	for k := BlobModule; k <= BlobEnvelope; k++ {
+	for k := BlobModule; k <= BlobMembers; k++ {
 		if strings.ReplaceAll(k.String(), " ", "-") == f["kind"] {
 			m.Kind = raftlogv1.BlobKind(k)
 		}

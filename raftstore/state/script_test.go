@@ -274,7 +274,7 @@ func (x *script) print(r Response, events []Event) string {
 			fmt.Fprintf(&b, " %d %s %s", e.Brain, e.Module, e.ModuleState)
 		case EventBrain:
 			fmt.Fprintf(&b, " %d", e.Brain)
-		case EventBlob, EventBlobForgotten, EventLibrary, EventSeal:
+		case EventBlob, EventBlobForgotten, EventLibrary, EventSeal, EventStudy:
 			fmt.Fprintf(&b, " %s", e.Blob)
 		case EventNode, EventCopies, EventChallenge:
 			fmt.Fprintf(&b, " %s", e.Node)

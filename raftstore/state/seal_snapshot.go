@@ -14,8 +14,8 @@ import (
 // snapshotSeals is the first snapshot version that can have seals.
 const snapshotSeals = snapshotClustered + level.Seals
 
-// sealImage is the last section of a snapshot. It is left out if it is empty, because version 8 was
-// in use before there were seals.
+// sealImage is an optional section of a snapshot. It is left out if it is empty and no studies
+// follow, because version 8 was in use before there were seals.
 type sealImage struct {
 	// seals are sorted by name, and removed by the time of their removal.
 	seals   []*Seal
@@ -26,8 +26,10 @@ func compareSeals(a, b *Seal) int { return strings.Compare(a.Name, b.Name) }
 
 func (im *sealImage) empty() bool { return len(im.seals)+len(im.removed) == 0 }
 
-func (im *sealImage) code(c *coder) {
-	if c.version < snapshotSeals || (c.reading && !c.more()) || (!c.reading && im.empty()) {
+// code codes the section. followed tells an encoder that another section follows.
+func (im *sealImage) code(c *coder, followed bool) {
+	if c.version < snapshotSeals || (c.reading && !c.more()) ||
+		(!c.reading && im.empty() && !followed) {
 		return
 	}
 	list(c, &im.seals, SealsMax, pointer(codeSeal))
@@ -35,9 +37,9 @@ func (im *sealImage) code(c *coder) {
 		c.str(&r.name, abi.NameBytesMax)
 		c.fixed(r.author[:])
 		c.u64(&r.serial)
-		codeSealRecord(c, &r.record)
+		c.bytes(&r.record, SealRecordBytesMax)
 	})
-	if im.empty() {
+	if c.reading && im.empty() && !c.more() {
 		c.failf("the section of seals is empty")
 	}
 }
@@ -58,20 +60,12 @@ func codeSeal(c *coder, x *Seal) {
 	c.str(&x.Name, abi.NameBytesMax)
 	c.fixed(x.Author[:])
 	c.u64(&x.Serial)
-	codeSealRecord(c, &x.Record)
+	c.bytes(&x.Record, SealRecordBytesMax)
 	c.fixed(x.Subject[:])
 	c.fixed(x.Envelope[:])
 	list(c, &x.Parts, PartsMax, func(c *coder, d *abi.Digest) { c.fixed(d[:]) })
 	c.u16((*uint16)(&x.Brain))
 	c.time(&x.PublishedMS)
-}
-
-func codeSealRecord(c *coder, record *[]byte) {
-	text := string(*record)
-	c.str(&text, SealRecordBytesMax)
-	if c.reading {
-		*record = []byte(text)
-	}
 }
 
 // checkSeals returns ErrSnapshot if the seals break an invariant. brains are the names of the slots

@@ -11,10 +11,10 @@ import (
 )
 
 // NewSignedCommand is [NewCommand] for a caller that holds the signer's key. It signs, for the
-// given cluster, the data that replicas verify: a signed transaction, an order with a price, a
-// verdict, and the commands reserved for admins and Brain owners. The nonce of a signed
-// transaction has [NonceBytesMax] bytes and any other has [NonceBytesMin]. The expiry must be a
-// whole second.
+// given cluster, the data that replicas verify: a signed transaction, an order with a price, the
+// cost of a study, a verdict, and the commands reserved for admins and Brain owners. The nonce of a
+// signed transaction has [NonceBytesMax] bytes and any other has [NonceBytesMin]. The expiry must
+// be a whole second.
 func NewSignedCommand[B Body](
 	r Request, cluster string, sign func(abi.Digest) attest.Signature, body B,
 ) (*raftlogv1.Command, error) {
@@ -29,6 +29,10 @@ func NewSignedCommand[B Body](
 	case *raftlogv1.SubmitTask:
 		if m.GetMaxPrice() > 0 {
 			m.OrderSignature = over(order.Ask(m))
+		}
+	case *raftlogv1.OpenStudy:
+		if x, refused := parseStudy(cluster, r.Signer, m); refused == nil && x.Pay > 0 {
+			m.OrderSignature = over(x.order(m))
 		}
 	case *raftlogv1.JudgeTask:
 		v := attest.Verdict{Validator: r.Signer, Accepted: m.GetAccepted(), Reason: m.GetReason()}

@@ -51,6 +51,7 @@ type image struct {
 	libraries []*Library
 	network   network
 	sealed    sealImage
+	studies   []studyImage
 	clusterImage
 }
 
@@ -74,7 +75,7 @@ func (f *Frozen) image() *image {
 	im := &image{
 		index: f.index, nowMS: f.nowMS, clusterID: f.clusterID, policy: f.policy,
 		setup: f.setup, totals: f.totals, trial: f.trial, audit: f.audit,
-		network:  f.network,
+		network: f.network, studies: f.studyImages(),
 		accounts: sortedAccounts(f.roles),
 		blobs:    make([]*Blob, 0, len(f.blobs)),
 		brains:   make([]*Brain, 0, len(f.brains)),
@@ -166,12 +167,13 @@ func Decode(r io.Reader) (*State, error) {
 		s.seals[x.Name] = x
 	}
 	s.removedSeals = im.sealed.removed
+	s.restoreStudies(im.studies)
 	im.restore(s)
 	if c.version < snapshotClustered {
 		s.adoptNodes()
 	}
-	if len(s.tasks) != len(im.tasks) {
-		c.failf("duplicate task id")
+	if len(s.tasks) != len(im.tasks) || len(s.studies) != len(im.studies) {
+		c.failf("duplicate task id or study")
 		return nil, c.err
 	}
 	s.rebuild()
@@ -204,6 +206,7 @@ func (im *image) checkOrder(c *coder) {
 	ascending(c, "conducts", im.conducts, compareConducts)
 	ascending(c, "libraries", im.libraries, compareLibraries)
 	ascending(c, "seals", im.sealed.seals, compareSeals)
+	ascending(c, "studies", im.studies, compareStudyImages)
 	im.clusterImage.checkOrder(c)
 }
 
@@ -250,7 +253,8 @@ func (im *image) code(c *coder) {
 	}
 	im.network.code(c)
 	im.trial.code(c)
-	im.sealed.code(c)
+	im.sealed.code(c, len(im.studies) > 0)
+	codeStudies(c, &im.studies)
 }
 
 // pointer makes the function of a record serve a list of pointers to it.

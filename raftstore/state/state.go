@@ -41,6 +41,10 @@ type State struct {
 	// in place.
 	seals        map[string]*Seal
 	removedSeals []removedSeal
+	// studies and their contributions are by the study's digest. A list of contributions is in the
+	// order of the log; unlike its records, the list is changed in place.
+	studies       map[abi.Digest]*Study
+	contributions map[abi.Digest][]*Contribution
 
 	network network
 
@@ -59,6 +63,8 @@ type derived struct {
 	names map[string]abi.BrainID
 	// sealSlots maps the slots that seals have to the seals' names.
 	sealSlots map[abi.BrainID]string
+	// studyIndexes has an index for each study.
+	studyIndexes map[abi.Digest]*studyIndex
 	// keys finds a task by its client's idempotency key.
 	keys map[taskKey]abi.TaskID
 	// order lists every task, queue those that wait for a node, running those that a node
@@ -130,6 +136,8 @@ func New() *State {
 		seals:      map[string]*Seal{},
 		network:    newNetwork(),
 		derived:    newDerived(),
+
+		studies: map[abi.Digest]*Study{}, contributions: map[abi.Digest][]*Contribution{},
 	}
 }
 
@@ -145,7 +153,7 @@ func newDerived() derived {
 		places: map[string]uint32{}, judges: map[abi.Address]struct{}{},
 		taken: map[abi.Address]uint64{}, tree: &receipt.Tree{},
 		promises: map[abi.Address]uint32{}, unfetched: map[abi.Address]uint32{},
-		sealSlots: map[abi.BrainID]string{},
+		sealSlots: map[abi.BrainID]string{}, studyIndexes: map[abi.Digest]*studyIndex{},
 	}
 }
 
@@ -176,6 +184,9 @@ func (s *State) rebuild() {
 	}
 	for _, x := range s.seals {
 		s.indexSeal(x)
+	}
+	for _, x := range s.studies {
+		s.indexStudy(x)
 	}
 	if !s.setup.IsZero() {
 		s.refer([]abi.Digest{s.setup.Key}, 1)
@@ -315,6 +326,7 @@ func (s *State) Freeze() *Frozen {
 		audit:     auditLog{s.audit.latest, slices.Clip(s.audit.records)},
 		libraries: maps.Clone(s.libraries), network: s.network.clone(),
 		seals: maps.Clone(s.seals), removedSeals: s.removedSeals,
+		studies: maps.Clone(s.studies), contributions: cloneContributions(s.contributions),
 	}
 }
 
@@ -345,6 +357,9 @@ type Frozen struct {
 
 	seals        map[string]*Seal
 	removedSeals []removedSeal
+
+	studies       map[abi.Digest]*Study
+	contributions map[abi.Digest][]*Contribution
 
 	trial trial
 }

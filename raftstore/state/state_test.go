@@ -67,13 +67,13 @@ func TestNumbersAreThoseOfTheLog(t *testing.T) {
 	if n := len(raftlogv1.Role_name); n != int(RoleValidator)+1 {
 		t.Errorf("the log has %d roles", n)
 	}
-	for k := BlobModule; k <= BlobEnvelope; k++ {
+	for k := BlobModule; k <= BlobMembers; k++ {
 		want := "BLOB_KIND_" + strings.ToUpper(strings.ReplaceAll(k.String(), " ", ""))
 		if got := raftlogv1.BlobKind(k).String(); got != want {
 			t.Errorf("kind %d is %s here and %s in the log", k, want, got)
 		}
 	}
-	if n := len(raftlogv1.BlobKind_name); n != int(BlobEnvelope)+1 {
+	if n := len(raftlogv1.BlobKind_name); n != int(BlobMembers)+1 {
 		t.Errorf("the log has %d kinds", n)
 	}
 	if n := len(raftlogv1.FailureCode_name); n != int(FailureNotTaken)+1 {

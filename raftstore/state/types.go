@@ -121,6 +121,8 @@ const (
 	BlobLibrary    BlobKind = 11
 	BlobReceipts   BlobKind = 12
 	BlobEnvelope   BlobKind = 13
+	BlobStudy      BlobKind = 14
+	BlobMembers    BlobKind = 15
 )
 
 // String returns the kind's word.
@@ -130,7 +132,7 @@ func (k BlobKind) String() string {
 		BlobCiphertext: "ciphertext", BlobConstants: "constants", BlobProgram: "program",
 		BlobPlan: "plan", BlobBundle: "bundle", BlobSetup: "setup",
 		BlobBackup: "backup", BlobLibrary: "library", BlobReceipts: "receipts",
-		BlobEnvelope: "envelope",
+		BlobEnvelope: "envelope", BlobStudy: "study", BlobMembers: "members",
 	}
 	if k.Valid() {
 		return words[k]
@@ -139,7 +141,7 @@ func (k BlobKind) String() string {
 }
 
 // Valid reports whether k is one of the listed kinds.
-func (k BlobKind) Valid() bool { return k >= BlobModule && k <= BlobEnvelope }
+func (k BlobKind) Valid() bool { return k >= BlobModule && k <= BlobMembers }
 
 // BlobKinds is the set of kinds that one content was committed as. It is a set so that
 // nobody can block a module by committing its bytes as something else first.
@@ -159,7 +161,7 @@ func newestKind(clusterLevel int) BlobKind {
 	case clusterLevel < level.Seals:
 		return BlobReceipts
 	}
-	return BlobEnvelope
+	return BlobMembers
 }
 
 // Has reports whether the content was committed as k.
@@ -168,7 +170,7 @@ func (s BlobKinds) Has(k BlobKind) bool { return k.Valid() && s&(1<<k) != 0 }
 // List returns the kinds in ascending order.
 func (s BlobKinds) List() []BlobKind {
 	var list []BlobKind
-	for k := BlobModule; k <= BlobEnvelope; k++ {
+	for k := BlobModule; k <= BlobMembers; k++ {
 		if s.Has(k) {
 			list = append(list, k)
 		}
