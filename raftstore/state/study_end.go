@@ -26,7 +26,8 @@ func (c *call) giveShare(m *raftlogv1.GiveShare) (effect, *Error) {
 	}
 	p := x.Parties[i]
 	signature, err := verifyStatement(
-		&statement.Share{Study: x.Study, Aggregator: c.signer, Blob: digest}, m.GetSignature())
+		&statement.Share{Study: x.Study, Aggregator: c.signer, List: p.List, Blob: digest},
+		m.GetSignature())
 	switch {
 	case err != nil:
 		return nil, err

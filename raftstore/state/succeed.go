@@ -17,14 +17,16 @@ var ErrSucceed = errors.New("a backup of another cluster can only be restored in
 // Brains and the audit log are those of the backup. Its nodes are gone, and with them every blob:
 // tasks are dropped, and what Brains need has no holder until somebody uploads it again. Name and
 // level stay those of the new cluster: clients see that it is another one. Seals keep their names,
-// slots and prices, but their authors have to sign them again for the new cluster.
+// slots and prices, but their authors have to sign them again for the new cluster. Studies are
+// bound to the old cluster, so they are dropped and their pay returns to their owners.
 func (s *State) Succeed(now *Frozen) error {
 	if len(now.brains)+len(now.tasks)+len(now.libraries) > 0 {
 		return fmt.Errorf("%w: this one already has %d Brains, %d tasks and %d libraries", ErrSucceed,
 			len(now.brains), len(now.tasks), len(now.libraries))
 	}
-	if len(now.seals) > 0 {
-		return fmt.Errorf("%w: this one already has %d seals", ErrSucceed, len(now.seals))
+	if len(now.seals)+len(now.studies) > 0 {
+		return fmt.Errorf("%w: this one already has %d seals and %d studies", ErrSucceed,
+			len(now.seals), len(now.studies))
 	}
 	s.clusterID, s.level = now.clusterID, max(s.level, now.level)
 	s.index, s.nowMS = max(s.index, now.index), max(s.nowMS, now.nowMS)
@@ -38,6 +40,7 @@ func (s *State) Succeed(now *Frozen) error {
 	s.returnUnits(now)
 	s.inheritRoles(now)
 	s.tasks, s.served = map[abi.TaskID]*Task{}, map[abi.Address]Index{}
+	s.studies, s.contributions = map[abi.Digest]*Study{}, map[abi.Digest][]*Contribution{}
 	s.conducts, s.seats = map[abi.Address]*Conduct{}, seatTable{}
 	s.challenges = map[[ChallengeIDBytes]byte]*Challenge{}
 	s.keepBrains()
@@ -116,13 +119,16 @@ func (s *State) keepBlobs(now *Frozen) {
 	s.blobs = blobs
 }
 
-// returnUnits gives back what was set aside for tasks and nodes that are no more.
+// returnUnits gives back what was set aside for tasks, studies and nodes that are no more.
 func (s *State) returnUnits(now *Frozen) {
 	b := &s.network.books
 	for _, t := range s.tasks {
 		if payer := t.Charge.Payer; t.Open() {
 			b.move(t.Charge.Price, place{potOpen, payer}, place{potFree, payer})
 		}
+	}
+	for _, x := range s.studies {
+		b.move(x.Held, place{potOpen, x.Owner}, place{potFree, x.Owner})
 	}
 	for node, x := range b.backings {
 		n, there := now.nodes[node]

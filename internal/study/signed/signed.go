@@ -211,7 +211,10 @@ func (m *Check) Digest() abi.Digest {
 type Share struct {
 	Study      abi.Digest
 	Aggregator abi.Address
-	Blob       abi.Digest
+	// List is that of the aggregator's own [Check], and zero for a site. An aggregator may sign
+	// several checks, but only one share.
+	List abi.Digest
+	Blob abi.Digest
 }
 
 // Signer returns the aggregator.
@@ -219,7 +222,8 @@ func (m *Share) Signer() abi.Address { return m.Aggregator }
 
 // Digest returns the digest that is signed.
 func (m *Share) Digest() abi.Digest {
-	return abi.LabelledDigest("cerberus study share v1", m.Study[:], m.Aggregator[:], m.Blob[:])
+	return abi.LabelledDigest("cerberus study share v1", m.Study[:], m.Aggregator[:], m.List[:],
+		m.Blob[:])
 }
 
 // Ending ends a study without a result.
