@@ -22,10 +22,11 @@ const pieceBytes = 1 << 20
 // Rows reads a table or a file of lines row by row. Delimited text and lines can have any length,
 // and take constant memory.
 type Rows struct {
-	// Columns, Sheet and Hidden are those of a [Table]. A file of lines has no Columns.
-	Columns []Cell
-	Sheet   string
-	Hidden  []int
+	// Columns, Separator, Sheet and Hidden are those of a [Table]. A file of lines has no Columns.
+	Columns   []Cell
+	Separator byte
+	Sheet     string
+	Hidden    []int
 	// Encoding is the legacy encoding of the rows read so far, as [Decode] returns it.
 	Encoding string
 
@@ -102,6 +103,7 @@ func openRows(from io.Reader, size int, encoding, sheet, example string, known f
 	if err != nil {
 		return nil, err
 	}
+	r.Separator = c.separator
 	r.Columns, r.next = t.Columns, func() ([]Cell, error) { return p.row(c, t) }
 	return r, nil
 }

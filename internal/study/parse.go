@@ -22,6 +22,8 @@ const (
 	// magnitudeMax and widthMin bound a range, so that every result is a finite float64.
 	magnitudeMax = 1e18
 	widthMin     = 1e-18
+	// relativeWidthMin keeps a range far wider than the rounding error of its numbers.
+	relativeWidthMin = 1e-10
 )
 
 // Parse reads and validates a study file. Unknown and repeated keys are errors. An error has the
@@ -208,6 +210,9 @@ func (p *parser) column(n *node) Column {
 	}
 	if min(len(c.Range), 1)+min(len(c.Cuts), 1)+min(len(c.Values), 1) != 1 {
 		p.failf(n, `%s: a column has exactly one of "range", "cuts" and "values"`, c.Name)
+	}
+	if r := c.Range; r != nil && r[1]-r[0] < relativeWidthMin*max(-r[0], r[1]) {
+		p.failf(n, "%s: the range is too narrow for numbers of this size: widen it", c.Name)
 	}
 	if c.Cuts != nil {
 		c.Values = []string{"<" + formatNumber(c.Cuts[0])}

@@ -135,11 +135,6 @@ func (a Analysis) columns() []string {
 	return append(slices.Clone(a.On), a.Outcome)
 }
 
-// Digest identifies one opening of a study file on one cluster.
-func Digest(cluster []byte, owner abi.Address, readerKey, nonce, file []byte) abi.Digest {
-	return abi.LabelledDigest("cerberus/v1/study", cluster, owner[:], readerKey, nonce, file)
-}
-
 // File returns the bytes that the study was parsed from.
 func (s *Study) File() []byte { return slices.Clone(s.file) }
 

@@ -1,0 +1,222 @@
+package study
+
+import (
+	"errors"
+	"math"
+	"strconv"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/cerberus-host/cerberus/internal/ingest"
+)
+
+const (
+	// spellingsMax bounds the cached texts of a choice.
+	spellingsMax = 4 * valuesMax
+	// deferredMax bounds the numbers that wait for the decimal separator.
+	deferredMax = 1 << 20
+)
+
+// errAmbiguous is returned for a number that depends on a decimal separator not yet known.
+var errAmbiguous = errors.New("ambiguous number")
+
+// missing reports whether a cell has no value. Stata and SAS write a point, and databases \N.
+func missing(text string) bool {
+	switch strings.ToLower(strings.TrimSpace(text)) {
+	case ".", `\n`, "--", "n.a.", "<na>", "missing", "unknown":
+		return true
+	}
+	return ingest.Missing(text)
+}
+
+// cell reads a cell of a declared column.
+func (r *reader) cell(column int, cell ingest.Cell) (v float64, present bool, err error) {
+	c := &r.table.study.Columns[column]
+	switch {
+	case cell.Kind == ingest.CellFormula:
+		return 0, false, cell.Errorf("%s: the formula has no saved result: open the workbook in a "+
+			"spreadsheet, recalculate it and save it", c.Name)
+	case cell.Kind == ingest.CellError && !missing(cell.Text):
+		return 0, false, cell.Errorf("%s: the cell has the error %.20q: correct or clear it",
+			c.Name, cell.Text)
+	case c.Range == nil && c.Cuts == nil:
+		i, err := r.choice(column, cell)
+		return float64(i), i >= 0, err
+	case missing(cell.Text):
+		return 0, false, nil
+	case cell.Kind == ingest.CellDate:
+		return 0, false, cell.Errorf("%s: the cell is a date or a time: format it as a number, and "+
+			"check its value", c.Name)
+	}
+	v, err = r.numbers.read(cell)
+	if errors.Is(err, errAmbiguous) {
+		if len(r.deferred) < deferredMax {
+			cell.Text = strings.Clone(cell.Text) // releases the piece of the file around it
+			r.deferred = append(r.deferred, deferredCell{cell, column, r.table.Rows})
+			return 0, true, nil
+		}
+		if err := r.numbers.settle(r.rows); err != nil {
+			return 0, false, err
+		}
+		v, err = ingest.Number(cell.Text, r.numbers.decimal)
+	}
+	if truth, ok := truth(cell.Text); err != nil && ok && c.Range != nil && c.Range[1] == 1 {
+		v, err = truth, nil
+	}
+	if err != nil {
+		return 0, false, cell.Errorf("%s: %.40q: %v; clear the cell if the value is missing",
+			c.Name, cell.Text, err)
+	}
+	return v, true, c.checkRange(cell, v)
+}
+
+func (c *Column) checkRange(cell ingest.Cell, v float64) error {
+	if c.Range != nil && (v < c.Range[0] || v > c.Range[1]) {
+		return cell.Errorf("%s: %.40s is outside the study's range of %s to %s: correct it, or clear "+
+			"the cell to leave the row out", c.Name, strconv.FormatFloat(v, 'g', 15, 64),
+			formatNumber(c.Range[0]), formatNumber(c.Range[1]))
+	}
+	return nil
+}
+
+// choice returns the index of a cell's value, or -1 if it is missing.
+func (r *reader) choice(column int, cell ingest.Cell) (int, error) {
+	c, cache := &r.table.study.Columns[column], r.spellings[column]
+	i, ok := cache[cell.Text]
+	if ok {
+		return i, nil
+	}
+	if i = c.find(cell.Text); i < 0 && !missing(cell.Text) {
+		var guessed bool
+		if i, guessed = c.synonym(cell.Text); i < 0 {
+			return 0, cell.Errorf("%s: %.40q is not one of %s: correct it, or clear the cell to leave "+
+				"the row out", c.Name, cell.Text, ingest.List(c.Values))
+		}
+		if guessed && len(cache) < spellingsMax {
+			r.notef("In %s, %.40q is read as %q.", c.Name, cell.Text, c.Values[i])
+		}
+	}
+	if len(cache) < spellingsMax {
+		cache[strings.Clone(cell.Text)] = i
+	}
+	return i, nil
+}
+
+// synonym returns the index of the only value that text can stand for, or -1: the same number, the
+// same truth value, or the value that begins with a single letter. All but the first are guesses.
+func (c *Column) synonym(text string) (index int, guessed bool) {
+	number := func(s string) (float64, bool) {
+		v, err := ingest.Number(s, 0)
+		return v, err == nil
+	}
+	initial := func(s string) (float64, bool) {
+		first, _ := utf8.DecodeRuneInString(foldValue(s))
+		return float64(first), unicode.IsLetter(first) && utf8.RuneCountInString(foldValue(text)) == 1
+	}
+	for i, meaning := range []func(string) (float64, bool){number, truth, initial} {
+		want, ok := meaning(text)
+		matches := 0
+		for j, value := range c.Values {
+			if got, known := meaning(value); ok && known && got == want {
+				index, matches = j, matches+1
+			}
+		}
+		if matches == 1 {
+			return index, i > 0
+		}
+	}
+	return -1, false
+}
+
+// truth reads the spellings of yes as 1, and those of no as 0.
+func truth(text string) (float64, bool) {
+	switch foldValue(text) {
+	case "yes", "y", "1", "1.0":
+		return 1, true
+	case "no", "n", "0", "0.0":
+		return 0, true
+	}
+	return ingest.Truth(text)
+}
+
+// numberReader reads numbers, and learns the decimal separator from those that show it.
+type numberReader struct {
+	decimal ingest.Decimal
+	// given reports that the user chose the separator.
+	given bool
+	// mixed reports that the table uses both separators.
+	mixed bool
+	// ambiguous is the first number that depends on the separator.
+	ambiguous *ingest.Cell
+	// ambiguousComma reports that one of those numbers has a comma.
+	ambiguousComma bool
+}
+
+func (n *numberReader) read(cell ingest.Cell) (float64, error) {
+	v, point, ok := plainNumber(cell.Text)
+	if cell.Exact {
+		if v, err := strconv.ParseFloat(cell.Text, 64); err == nil && !math.IsNaN(v) && !math.IsInf(v, 0) {
+			return v, nil
+		}
+	}
+	switch {
+	case ok && point == 0:
+		return v, nil
+	case ok && point != len(".000"):
+		n.learn('.')
+		return v, nil
+	case ok && n.decimal == '.' && (n.given || n.ambiguous != nil):
+		return v, nil
+	}
+	v, err := ingest.Number(cell.Text, 0)
+	if e, ok := errors.AsType[*ingest.InputError](err); !ok || e.Code != ingest.CodeDecimal {
+		n.learn(ingest.DecimalOf(cell.Text))
+		return v, err
+	}
+	if n.ambiguous == nil {
+		n.ambiguous = new(cell)
+	}
+	if n.ambiguousComma = n.ambiguousComma || strings.Contains(cell.Text, ","); n.decimal == 0 {
+		return 0, errAmbiguous
+	}
+	return ingest.Number(cell.Text, n.decimal)
+}
+
+func (n *numberReader) learn(d ingest.Decimal) {
+	if n.decimal == 0 {
+		n.decimal = d
+	}
+	n.mixed = n.mixed || d != 0 && d != n.decimal
+}
+
+// settle decides the separator for the ambiguous numbers, or returns an error at the first of them.
+func (n *numberReader) settle(rows *ingest.Rows) error {
+	if n.given || n.ambiguous == nil {
+		return nil
+	}
+	// A locale with points between thousands has no commas between cells.
+	either := rows.Separator == ';' || rows.Separator == '\t' || rows.Sheet != ""
+	if n.decimal == 0 && !either && !n.ambiguousComma {
+		n.decimal = '.'
+	}
+	if n.decimal == 0 || n.mixed {
+		_, err := ingest.Number(n.ambiguous.Text, 0)
+		return ingest.Coded(ingest.CodeDecimal, n.ambiguous.Errorf("%v", err))
+	}
+	return nil
+}
+
+// plainNumber is the fast path for digits with an optional sign and point. point is the length of
+// the text from the point on, or 0 if it has none.
+func plainNumber(text string) (v float64, point int, ok bool) {
+	for i := range len(text) {
+		if c := text[i]; c == '.' {
+			point = len(text) - i
+		} else if (c < '0' || c > '9') && (c != '-' || i > 0) {
+			return 0, 0, false
+		}
+	}
+	v, err := strconv.ParseFloat(text, 64)
+	return v, point, err == nil
+}

@@ -1,0 +1,107 @@
+package study
+
+import (
+	"fmt"
+	"slices"
+)
+
+const (
+	// groupMin is the fewest rows in a group that is not empty.
+	groupMin = 3
+	// rowsPerCoefficient is the fewest rows for each coefficient of a regression.
+	rowsPerCoefficient = 3
+	// leverageMax is the largest share of any combination of variables that one row may have.
+	leverageMax = 0.9
+)
+
+// Disclosures returns a sentence for each way in which the site's sums could reveal a row or the
+// site. They name no value of a row other than its groups.
+func (t *Table) Disclosures() []string {
+	var found []string
+	for _, a := range t.study.Analyses {
+		for _, text := range t.disclosures(a) {
+			if !slices.Contains(found, text) {
+				found = append(found, text)
+			}
+		}
+	}
+	return found
+}
+
+func (t *Table) disclosures(a Analysis) (found []string) {
+	s := t.study
+	choices := slices.DeleteFunc(slices.Clone(a.columns()), func(name string) bool {
+		return s.Column(name).Values == nil
+	})
+	for _, name := range choices {
+		if cell := slices.Index(t.counts([]string{name}), int64(t.Rows)); cell >= 0 {
+			found = append(found, fmt.Sprintf("All rows have %s, which may identify this site.",
+				s.cellName([]string{name}, cell)))
+		}
+		found = append(found, t.smallGroups(name)...)
+	}
+	if a.regression() {
+		// The products of two choices' indicators are the cells of the table that crosses them.
+		for i, name := range choices {
+			for _, other := range choices[i+1:] {
+				found = append(found, t.smallGroups(name, other)...)
+			}
+		}
+		if n := len(s.terms(a.On)) + 1; n*rowsPerCoefficient > t.Rows {
+			return append(found, fmt.Sprintf("The %s has %d coefficients, which need %d rows; the "+
+				"table has %d.", a, n, n*rowsPerCoefficient, t.Rows))
+		}
+	} else {
+		found = append(found, t.smallGroups(a.On...)...)
+	}
+	// The outcome counts like a predictor: its products with them are released too.
+	variables := a.columns()
+	if a.Kind == Mean {
+		variables = []string{a.Outcome}
+	}
+	if a.Kind != Count {
+		if row, h := t.leverage(variables); h > leverageMax {
+			found = append(found, fmt.Sprintf("The row in line %d stands out in the %s, whose sums could "+
+				"spell it out: its leverage is %.2f, and the limit is %g.", t.lines[row], a, h, leverageMax))
+		}
+	}
+	return found
+}
+
+// smallGroups describes the cells with too few rows in the table that crosses the choices.
+func (t *Table) smallGroups(names ...string) (found []string) {
+	for cell, rows := range t.counts(names) {
+		if rows == 0 || rows >= groupMin {
+			continue
+		}
+		subject := "Only 1 row has"
+		if rows > 1 {
+			subject = fmt.Sprintf("Only %d rows have", rows)
+		}
+		group := t.study.cellName(names, cell)
+		if len(names) == 0 {
+			group = "all of the study's values"
+		}
+		found = append(found, fmt.Sprintf("%s %s; a group needs %d.", subject, group, groupMin))
+	}
+	return found
+}
+
+// leverage returns the row with the largest leverage among the columns and an intercept.
+func (t *Table) leverage(names []string) (row int, h float64) {
+	var b basis
+	b.extend(ones(t.Rows))
+	for _, v := range t.study.terms(names) {
+		x := t.variable(v)
+		centre(x)
+		b.extend(x)
+	}
+	leverages := make([]float64, t.Rows)
+	for _, q := range b.q {
+		for i, v := range q {
+			leverages[i] += v * v
+		}
+	}
+	h = slices.Max(leverages)
+	return slices.Index(leverages, h), h
+}

@@ -1,0 +1,169 @@
+package study
+
+import (
+	"errors"
+	"math"
+	"slices"
+)
+
+const (
+	// pull moves a site's outcomes towards 1/2, which keeps its own fit finite if they are separated.
+	pull = 0.1
+	// ridge determines the coefficients that a site's rows leave open.
+	ridge = 1e-8
+	// damping keeps Newton's system positive definite after rounding. It does not move the solution.
+	damping = 1e-12
+	// stepMax bounds the change of any row's log odds in one step, and stepMin ends the iteration.
+	stepMax, stepMin = 8, 1e-9
+	stepsMax         = 200
+)
+
+// errDiverged is returned if a site's own logistic fit does not converge.
+var errDiverged = errors.New("the fit of this table does not converge: check it for extreme values")
+
+func sigmoid(t float64) float64 { return 1 / (1 + math.Exp(-t)) }
+
+// variance returns p(1-p) for the log odds t, without cancellation.
+func variance(t float64) float64 {
+	e := math.Exp(-math.Abs(t))
+	return e / ((1 + e) * (1 + e))
+}
+
+func dot(x, y []float64) (sum float64) {
+	y = y[:len(x)]
+	for i := range x {
+		sum += x[i] * y[i]
+	}
+	return sum
+}
+
+// addScaled adds a*x to y.
+func addScaled(y []float64, a float64, x []float64) {
+	x = x[:len(y)]
+	for i := range y {
+		y[i] += a * x[i]
+	}
+}
+
+// centre subtracts the mean from x, and returns it. A constant becomes exactly 0.
+func centre(x []float64) float64 {
+	var sum float64
+	for _, v := range x {
+		sum += v - x[0]
+	}
+	mean := x[0] + sum/float64(len(x))
+	for i := range x {
+		x[i] -= mean
+	}
+	return mean
+}
+
+func ones(n int) []float64 { return slices.Repeat([]float64{1}, n) }
+
+// information returns the matrix of a logistic regression in the vector's units: the information H
+// at the site's own fit b, bordered by Hb + g. The fit uses predictors centred at the site, so that
+// a range far wider than the data costs no precision.
+func (t *Table) information(a Analysis) (matrix, error) {
+	x, intercept := [][]float64{ones(t.Rows)}, []float64{1}
+	var maps []affine
+	for _, v := range t.study.terms(a.On) {
+		column, unit := t.variable(v), t.study.unscaled(v).scale
+		mean, divisor := centre(column), toFloat(unit)
+		for i := range column {
+			column[i] /= divisor
+		}
+		f := t.study.scaled(v, affine{unit, fromFloat(mean)})
+		x, maps, intercept = append(x, column), append(maps, f), append(intercept, -toFloat(f.shift))
+	}
+	y := t.variable(term{t.study.index(a.Outcome), 1})
+	odds, err := shrunkFit(x, y, intercept)
+	if err != nil {
+		return nil, err
+	}
+	for i, o := range odds {
+		y[i] += variance(o)*o - sigmoid(o)
+	}
+	m := bordered(x, odds, y)
+	for i, f := range maps {
+		m.transform(i+1, f)
+	}
+	return m, nil
+}
+
+// bordered returns the information at the log odds, with the product of x and r as a last column.
+func bordered(x [][]float64, odds, r []float64) matrix {
+	m, w, weighted := newMatrix(len(x)+1), make([]float64, len(r)), make([]float64, len(r))
+	for row, o := range odds {
+		w[row] = variance(o)
+	}
+	for i := range x {
+		for row := range w {
+			weighted[row] = w[row] * x[i][row]
+		}
+		for j := range i + 1 {
+			m.set(i, j, fromFloat(dot(weighted, x[j])))
+		}
+		m.set(i, len(x), fromFloat(dot(x[i], r)))
+	}
+	return m
+}
+
+// shrunkFit returns each row's log odds under the site's own fit, by Newton's method. The ridge
+// applies in the vector's units, where the intercept is the product of the coefficients with
+// intercept.
+func shrunkFit(x [][]float64, y, intercept []float64) ([]float64, error) {
+	rows, last := len(y), len(x)
+	e := pull * float64(last) / float64(rows)
+	b, step := make([]float64, last), make([]float64, last)
+	odds, change, residual := make([]float64, rows), make([]float64, rows), make([]float64, rows)
+	for range stepsMax {
+		for i, o := range odds {
+			residual[i] = (y[i]+e/2)/(1+e) - sigmoid(o)
+		}
+		m := bordered(x, odds, residual)
+		penalise(m, b, intercept)
+		for k := range last {
+			if m[k][k].Sign() <= 0 {
+				return nil, errDiverged
+			}
+			m.sweep(k)
+		}
+		clear(change)
+		for k := range step {
+			step[k] = toFloat(m[k][last])
+			addScaled(change, step[k], x[k])
+		}
+		largest := max(slices.Max(change), -slices.Min(change))
+		if !finite(largest) {
+			break
+		}
+		length := 1 / max(1, largest/stepMax)
+		addScaled(b, length, step)
+		addScaled(odds, length, change)
+		if largest < stepMin {
+			return odds, nil
+		}
+	}
+	return nil, errDiverged
+}
+
+// penalise adds the ridge at the coefficients b to Newton's system.
+func penalise(m matrix, b, intercept []float64) {
+	last := len(b)
+	for i := range last {
+		m[i][i] = mul(m[i][i], fromFloat(1+damping))
+		for j := range i + 1 {
+			m.set(i, j, add(m[i][j], mul(fromFloat(ridge), mul(fromFloat(intercept[i]),
+				fromFloat(intercept[j])))))
+		}
+		slope := intercept[i] * dot(intercept, b)
+		if i > 0 {
+			m[i][i], slope = add(m[i][i], fromFloat(ridge)), slope+b[i]
+		}
+		m.set(i, last, sub(m[i][last], fromFloat(ridge*slope)))
+	}
+}
+
+func finite(values ...float64) bool {
+	return !slices.ContainsFunc(values, func(v float64) bool { return math.IsNaN(v) || math.IsInf(v, 0) })
+}

@@ -1,0 +1,195 @@
+package study
+
+import (
+	"errors"
+	"math"
+	"slices"
+
+	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
+)
+
+// pooledStepsMax bounds the iterations of a pooled logistic fit, which diverges on separated rows.
+const pooledStepsMax = 40
+
+// Rehearse runs the study on tables in the clear. joint has the results that sites with these tables
+// would get. pooled has the ordinary analysis of all their rows together, computed from the rows by
+// QR decomposition and without the vector.
+func (s *Study) Rehearse(tables []*Table) (joint, pooled *Results, err error) {
+	if len(tables) == 0 {
+		return nil, nil, errors.New("a rehearsal needs a table")
+	}
+	sum, all := make(fr.Vector, s.Len()), &Table{study: s, data: make([][]float64, len(s.Columns))}
+	for _, t := range tables {
+		v, err := t.Sums()
+		if err != nil {
+			return nil, nil, err
+		}
+		sum.Add(sum, v)
+		all.Rows += t.Rows
+		for i := range all.data {
+			all.data[i] = append(all.data[i], t.data[i]...)
+		}
+	}
+	if joint, err = s.Solve(sum, len(tables)); err != nil {
+		return nil, nil, err
+	}
+	pooled = &Results{Contributors: len(tables), Rows: int64(all.Rows)}
+	for _, a := range s.Analyses {
+		r := newResult(a)
+		if a.regression() {
+			r.Fit = all.pooledFit(a, tables)
+		} else {
+			r.Cells = all.pooledCells(a)
+		}
+		pooled.Analyses = append(pooled.Analyses, r)
+	}
+	return joint, pooled, nil
+}
+
+func (t *Table) pooledCells(a Analysis) []Cell {
+	cells := make([]Cell, t.study.cells(a.On))
+	groups, outcome := make([][]float64, len(cells)), t.study.index(a.Outcome)
+	for row, cell := range t.cellOf(a.On) {
+		if cells[cell].Count++; a.Kind == Mean {
+			groups[cell] = append(groups[cell], t.data[outcome][row])
+		}
+	}
+	for i, x := range groups {
+		if cells[i].Values = t.study.cellValues(a.On, i); x != nil {
+			mean := centre(x)
+			cells[i].setMean(mean, dot(x, x))
+		}
+	}
+	return cells
+}
+
+// pooledFit fits t, which has the rows of the sites in their order.
+func (t *Table) pooledFit(a Analysis, sites []*Table) *Fit {
+	x, skipped := [][]float64{ones(t.Rows)}, 0
+	if a.BySite {
+		x, skipped = nil, len(sites)
+		start := 0
+		for _, site := range sites {
+			indicator := make([]float64, t.Rows)
+			start += copy(indicator[start:], ones(site.Rows))
+			x = append(x, indicator)
+		}
+	}
+	intercepts, terms := len(x), t.study.terms(a.columns())
+	for _, v := range terms {
+		x = append(x, t.variable(v))
+	}
+	x, y := x[:len(x)-1], x[len(x)-1]
+	b := weightedBasis(x, ones(t.Rows))
+	if len(b.q) < len(x) {
+		return t.study.undetermined(a, terms[len(b.q)-intercepts])
+	}
+	sol := solution{rows: int64(t.Rows), sites: len(sites)}
+	if a.Kind == Linear {
+		coordinates := b.project(y)
+		sol.values, sol.residual = b.solve(coordinates), dot(y, y)
+		sol.total = sol.residual + dot(coordinates[intercepts:], coordinates[intercepts:])
+	} else if sol.values, b = maximumLikelihood(x, y); b == nil {
+		return &Fit{BySite: a.BySite, Problem: "the predictors separate the outcomes, so that the " +
+			"ordinary fit is infinite"}
+	}
+	sol.values, sol.inverse = sol.values[skipped:], b.inverseDiagonal()[skipped:]
+	return t.study.describe(a, sol)
+}
+
+// weightedBasis decomposes the columns with each row times its factor. It stops at the first column
+// that depends on the earlier ones.
+func weightedBasis(x [][]float64, factors []float64) *basis {
+	b := new(basis)
+	for _, column := range x {
+		column = slices.Clone(column)
+		for i, f := range factors {
+			column[i] *= f
+		}
+		if !b.extend(column) {
+			break
+		}
+	}
+	return b
+}
+
+// maximumLikelihood fits a logistic regression by iteratively reweighted least squares. It returns
+// the decomposition of the last step, or nil if the fit diverges.
+func maximumLikelihood(x [][]float64, y []float64) ([]float64, *basis) {
+	values, odds := make([]float64, len(x)), make([]float64, len(y))
+	factors, residual := make([]float64, len(y)), make([]float64, len(y))
+	for range pooledStepsMax {
+		for i, o := range odds {
+			factors[i] = math.Sqrt(variance(o))
+			residual[i] = (y[i] - sigmoid(o)) / max(factors[i], math.SmallestNonzeroFloat64)
+		}
+		b := weightedBasis(x, factors)
+		if len(b.q) < len(x) {
+			break
+		}
+		step, change := b.solve(b.project(residual)), make([]float64, len(y))
+		for k := range x {
+			addScaled(change, step[k], x[k])
+		}
+		largest := max(slices.Max(change), -slices.Min(change))
+		length := 1 / max(1, largest/stepMax)
+		addScaled(values, length, step)
+		addScaled(odds, length, change)
+		if largest < stepMin {
+			return values, b
+		}
+	}
+	return nil, nil
+}
+
+// Accuracy returns the share of the table's rows whose outcome f predicts. f must be a fit of the
+// logistic regression with the given index, with an intercept; otherwise Accuracy returns 0.
+func (t *Table) Accuracy(analysis int, f *Fit) float64 {
+	a := t.study.Analyses[analysis]
+	terms := t.study.terms(a.On)
+	if a.Kind != Logistic || len(f.Terms) != len(terms)+1 {
+		return 0
+	}
+	odds := slices.Repeat([]float64{f.Terms[0].Value}, t.Rows)
+	for i, v := range terms {
+		addScaled(odds, f.Terms[i+1].Value, t.variable(v))
+	}
+	right, outcome := 0, t.study.index(a.Outcome)
+	for row, o := range odds {
+		if (o > 0) == (t.level(outcome, row) == 1) {
+			right++
+		}
+	}
+	return float64(right) / float64(t.Rows)
+}
+
+// Distance compares the exact parts of two results of one study. It reports whether all counts are
+// equal, and returns the largest difference of a mean, a linear coefficient or their standard
+// errors, relative to the value where that exceeds 1.
+func Distance(a, b *Results) (countsEqual bool, worst float64) {
+	compare := func(x, y Estimate) {
+		worst = max(worst, math.Abs(x.Value-y.Value)/max(1, math.Abs(y.Value)),
+			math.Abs(x.SE-y.SE)/max(1, y.SE))
+	}
+	countsEqual = a.Rows == b.Rows
+	for i, r := range a.Analyses {
+		other := b.Analyses[i]
+		for j, c := range r.Cells {
+			countsEqual = countsEqual && c.Count == other.Cells[j].Count
+			if c.Mean != nil && other.Cells[j].Mean != nil {
+				compare(*c.Mean, *other.Cells[j].Mean)
+			}
+		}
+		if r.Kind != Linear {
+			continue
+		}
+		if len(r.Fit.Terms) != len(other.Fit.Terms) {
+			worst = math.MaxFloat64
+			continue
+		}
+		for j, t := range r.Fit.Terms {
+			compare(t.Estimate, other.Fit.Terms[j].Estimate)
+		}
+	}
+	return countsEqual, worst
+}

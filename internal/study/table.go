@@ -1,0 +1,307 @@
+package study
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/ingest"
+	"github.com/cerberus-host/cerberus/internal/suggest"
+)
+
+const (
+	// RowsMax bounds the rows of one site.
+	RowsMax = 10_000_000
+	// tableValuesMax bounds a site's rows times the variables of the study, and so its memory.
+	tableValuesMax = 1 << 26
+)
+
+// ReadOptions settle what a table's file leaves open. The zero value detects everything.
+type ReadOptions struct {
+	// Encoding and Sheet are passed to [ingest.OpenRows].
+	Encoding, Sheet string
+	// Decimal is the decimal separator.
+	Decimal ingest.Decimal
+}
+
+// Table has the declared columns of a site's complete rows.
+type Table struct {
+	// Rows is the number of rows that all analyses use. LeftOut more have a missing value.
+	Rows, LeftOut int
+	// Read and NotRead are the names of the file's columns, safe to print.
+	Read, NotRead []string
+	// Notes describe the assumptions that were made about the file, for the user to check.
+	Notes []string
+
+	study *Study
+	// data has the cells of each declared column: numbers, also for cuts, or indexes of values.
+	data [][]float64
+	// lines has the line of each row in the file.
+	lines []int32
+}
+
+// level returns the index of the value that a choice has in a row.
+func (t *Table) level(column, row int) int {
+	if c := &t.study.Columns[column]; c.Cuts != nil {
+		return c.group(t.data[column][row])
+	}
+	return int(t.data[column][row])
+}
+
+// cellOf returns the cell of each row in the table that crosses the choices.
+func (t *Table) cellOf(names []string) []int {
+	cells := make([]int, t.Rows)
+	for _, name := range names {
+		column := t.study.index(name)
+		for row := range cells {
+			cells[row] = cells[row]*len(t.study.Columns[column].Values) + t.level(column, row)
+		}
+	}
+	return cells
+}
+
+// counts returns the rows in each cell of the table that crosses the choices.
+func (t *Table) counts(names []string) []int64 {
+	counts := make([]int64, t.study.cells(names))
+	for _, cell := range t.cellOf(names) {
+		counts[cell]++
+	}
+	return counts
+}
+
+// variable returns a copy of a term's value in each row.
+func (t *Table) variable(v term) []float64 {
+	if v.level == 0 {
+		return slices.Clone(t.data[v.column])
+	}
+	x := make([]float64, t.Rows)
+	for row := range x {
+		if t.level(v.column, row) == v.level {
+			x[row] = 1
+		}
+	}
+	return x
+}
+
+// ReadTable reads a site's table: delimited text, JSON rows or an xlsx workbook. It keeps only the
+// declared columns, and leaves out each row that lacks one of their values. A value that does not
+// fit its column is an error with the position of the cell.
+func (s *Study) ReadTable(from io.Reader, o ReadOptions) (*Table, error) {
+	if s.People() {
+		return nil, errors.New("a study of people takes answers, not a table")
+	}
+	known := make(map[string]bool)
+	for _, c := range s.Columns {
+		known[foldName(c.Name)] = true
+	}
+	rows, err := ingest.OpenRows(from, o.Encoding, o.Sheet, strings.Join(s.names(), ","),
+		func(name string) bool { return known[foldName(name)] || known[foldName(withoutUnit(name))] })
+	if err != nil {
+		return nil, err
+	}
+	r := &reader{
+		table: &Table{study: s, data: make([][]float64, len(s.Columns))},
+		rows:  rows, numbers: numberReader{decimal: o.Decimal, given: o.Decimal != 0},
+		rowsMax: min(RowsMax, tableValuesMax/len(s.Columns)),
+	}
+	for _, a := range s.Analyses {
+		if a.regression() {
+			r.rowsMax = min(r.rowsMax, tableValuesMax/len(s.terms(a.columns())))
+		}
+	}
+	if err := r.header(); err != nil {
+		return nil, err
+	}
+	for cells, err := range rows.All() {
+		if err == nil {
+			err = r.row(cells)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	if err := r.finish(); err != nil {
+		return nil, err
+	}
+	return r.table, nil
+}
+
+// reader fills a [Table].
+type reader struct {
+	table   *Table
+	rows    *ingest.Rows
+	rowsMax int
+	numbers numberReader
+	// sources has the position in the file of each declared column.
+	sources []int
+	// spellings caches the index of the value for each text of a choice.
+	spellings []map[string]int
+	// missing counts the missing values of each declared column.
+	missing []int
+	// deferred has the numbers that wait for the decimal separator.
+	deferred []deferredCell
+}
+
+// deferredCell is a number such as 1,234. Its row is -1 if that was left out.
+type deferredCell struct {
+	cell        ingest.Cell
+	column, row int
+}
+
+func (r *reader) notef(format string, args ...any) {
+	r.table.Notes = append(r.table.Notes, fmt.Sprintf(format, args...))
+}
+
+// withoutUnit removes a unit in brackets from the end of a column's name.
+func withoutUnit(name string) string {
+	if at := strings.IndexAny(name, "(["); at > 0 && strings.ContainsAny(name[len(name)-1:], ")]") {
+		return name[:at]
+	}
+	return name
+}
+
+func (r *reader) header() error {
+	t := r.table
+	for _, c := range t.study.Columns {
+		source, err := r.source(c.Name)
+		if err != nil {
+			return err
+		}
+		if first := slices.Index(r.sources, source); first >= 0 {
+			return r.rows.Columns[source].Errorf("the study reads this column twice, as %q and as %q: "+
+				"ask its owner to declare it once", t.study.Columns[first].Name, c.Name)
+		}
+		r.sources, r.spellings = append(r.sources, source), append(r.spellings, map[string]int{})
+	}
+	r.missing = make([]int, len(r.sources))
+	for i, header := range r.rows.Columns {
+		name := abi.Printable(strings.Join(strings.Fields(header.Text), " "), nameBytesMax)
+		if slices.Contains(r.sources, i) {
+			t.Read = append(t.Read, name)
+		} else if name != "" {
+			t.NotRead = append(t.NotRead, name)
+		}
+	}
+	return nil
+}
+
+// source returns the position in the file of a declared column.
+func (r *reader) source(name string) (int, error) {
+	headers := r.rows.Columns
+	for _, form := range []func(string) string{strings.TrimSpace, withoutUnit} {
+		same := func(h ingest.Cell) bool { return foldName(form(h.Text)) == foldName(name) }
+		i := slices.IndexFunc(headers, same)
+		if i < 0 {
+			continue
+		}
+		if next := slices.IndexFunc(headers[i+1:], same); next >= 0 {
+			return 0, headers[i+1+next].Errorf("two columns are called %q: rename or remove one", name)
+		}
+		if foldName(headers[i].Text) != foldName(name) {
+			r.notef("The column %.60q is read as %s: check that the study means the same unit.",
+				headers[i].Text, name)
+		}
+		return i, nil
+	}
+	var all, unused []string
+	for _, h := range headers {
+		text := abi.Printable(h.Text, nameBytesMax)
+		if all = append(all, text); r.table.study.Column(text) == nil {
+			unused = append(unused, text)
+		}
+	}
+	if near, ok := suggest.Near(name, unused); ok {
+		return 0, headers[0].Errorf("the table has no column %q: if %q is that column, rename it",
+			name, near)
+	}
+	return 0, headers[0].Errorf("the table has no column %q: add it, or rename one of %s",
+		name, ingest.List(all))
+}
+
+// isTotal reports whether a row is labelled as the total of the others.
+func isTotal(cells []ingest.Cell) bool {
+	switch strings.ToLower(strings.Trim(cells[0].Text, " :")) {
+	case "total", "totals", "grand total", "sum", "summe", "gesamt", "gesamtergebnis", "合計", "総計":
+		return true
+	}
+	return false
+}
+
+func (r *reader) row(cells []ingest.Cell) error {
+	t := r.table
+	// In a workbook, cells beside the table are notes: they cannot have shifted the others.
+	if n := len(r.rows.Columns); len(cells) > n && r.rows.Sheet == "" {
+		return cells[n].Errorf("the row has %d cells, but there are %d columns: quote any cell that "+
+			"contains the separator", len(cells), n)
+	}
+	if t.Rows+t.LeftOut == r.rowsMax {
+		return cells[0].Errorf("the table has more than %d rows, the limit for this study", r.rowsMax)
+	}
+	if first := slices.Index(r.sources, 0); isTotal(cells) &&
+		(first < 0 || t.study.Columns[first].find(cells[0].Text) < 0) {
+		r.notef("Line %d is labelled as a total, and is not read.", cells[0].Line)
+		return nil
+	}
+	complete, deferred := true, len(r.deferred)
+	for column, source := range r.sources {
+		v, present, err := r.cell(column, cells[source])
+		if err != nil {
+			return err
+		}
+		if t.data[column] = append(t.data[column][:t.Rows], v); !present {
+			complete = false
+			r.missing[column]++
+		}
+	}
+	if complete {
+		t.Rows, t.lines = t.Rows+1, append(t.lines, cells[0].Line)
+		return nil
+	}
+	t.LeftOut++
+	for i := deferred; i < len(r.deferred); i++ {
+		r.deferred[i].row = -1
+	}
+	return nil
+}
+
+// finish reads the deferred numbers, and checks the table as a whole.
+func (r *reader) finish() error {
+	t := r.table
+	if err := r.numbers.settle(r.rows); err != nil {
+		return err
+	}
+	for _, d := range r.deferred {
+		c := &t.study.Columns[d.column]
+		v, err := ingest.Number(d.cell.Text, r.numbers.decimal)
+		if err != nil {
+			return d.cell.Errorf("%s: %v", c.Name, err)
+		}
+		if err := c.checkRange(d.cell, v); err != nil {
+			return err
+		}
+		if d.row >= 0 {
+			t.data[d.column][d.row] = v
+		}
+	}
+	if t.Rows+t.LeftOut == 0 {
+		return errors.New("the table has a header, but no rows")
+	}
+	if worst := slices.Max(r.missing); t.Rows == 0 {
+		return fmt.Errorf("no row has all of the study's values: %s is missing in %d of %d rows",
+			t.study.Columns[slices.Index(r.missing, worst)].Name, worst, t.LeftOut)
+	}
+	for column := range t.data {
+		t.data[column] = t.data[column][:t.Rows]
+	}
+	if r.rows.Encoding != "" {
+		r.notef("The file is read as %s; --encoding chooses another encoding.", r.rows.Encoding)
+	}
+	if len(r.rows.Hidden) > 0 {
+		r.notef("Rows that the sheet hides or filters out are included: %d, from row %d.",
+			len(r.rows.Hidden), r.rows.Hidden[0])
+	}
+	return nil
+}
