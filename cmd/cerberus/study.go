@@ -30,7 +30,9 @@ func studyOwnerCommands(g *globals) []*cobra.Command {
 
 func studyContributorCommands(g *globals) []*cobra.Command {
 	return []*cobra.Command{
-		// contributor
+		newStudyLeave(g),
+		newStudyList(g),
+		newStudyShow(g),
 	}
 }
 

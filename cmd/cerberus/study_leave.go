@@ -1,0 +1,46 @@
+package main
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/studies"
+)
+
+const studyLeaveLong = `Leave ends a study for everybody, without a result. A site or an aggregator can
+leave until it has made its share. Its key is erased first, so its contribution
+stays secret even if the cluster ignores the request.
+
+The owner can cancel a study in the same way until the first share is given.
+Units that were not paid return to the owner. Studies are experimental.`
+
+func newStudyLeave(g *globals) *cobra.Command {
+	c := &cobra.Command{
+		Use:     "leave NAME[@DIGEST]",
+		Short:   "Leave or cancel a study",
+		Long:    studyLeaveLong,
+		Example: "  cerberus study leave heart-2027",
+		Args:    cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			return g.withStudies(g.leaveStudy)(c, args)
+		},
+	}
+	g.addWait(c)
+	return c
+}
+
+func (g *globals) leaveStudy(ctx context.Context, s *studies.Session, args []string) error {
+	st, err := s.Find(ctx, args[0])
+	if err != nil {
+		return err
+	}
+	if err := s.Leave(ctx, st); err != nil {
+		return err
+	}
+	view := viewStudy(s, st, nil)
+	if g.json {
+		return g.printJSON(view)
+	}
+	return g.printf("%s %s\n", view.Ref, plain(view.Status))
+}

@@ -1,0 +1,146 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/studies"
+)
+
+const studyShowLong = `Show describes a study: its purpose, what it releases, and the steps that each
+site or aggregator has taken. It verifies their signatures, and refuses a study
+whose parties, end or pay in the log differ from its file. Studies are
+experimental.`
+
+func newStudyShow(g *globals) *cobra.Command {
+	var namesFile string
+	var file bool
+	c := &cobra.Command{
+		Use:   "show NAME[@DIGEST]",
+		Short: "Describe a study and its progress",
+		Long:  studyShowLong,
+		Example: "  cerberus study show heart-2027 --names sites.csv\n" +
+			"  cerberus study show heart-2027 --file",
+		Args: cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			known, err := readStudyNames(namesFile)
+			if err != nil {
+				return err
+			}
+			return g.withStudies(func(ctx context.Context, s *studies.Session, _ []string) error {
+				st, err := s.Find(ctx, args[0])
+				switch {
+				case err != nil:
+					return err
+				case file:
+					return g.printf("%s", st.File.File())
+				default:
+					return g.printStudy(viewStudy(s, st, known))
+				}
+			})(c, nil)
+		},
+	}
+	g.addWait(c)
+	addStudyNames(c, &namesFile)
+	c.Flags().BoolVar(&file, "file", false, "print the study's file")
+	return c
+}
+
+// studyView is a study as the commands print it.
+type studyView struct {
+	Ref     string     `json:"ref"`
+	Name    string     `json:"name"`
+	Digest  abi.Digest `json:"digest"`
+	Purpose string     `json:"purpose"`
+	// Kind is "sites" or "people".
+	Kind     string      `json:"kind"`
+	Owner    abi.Address `json:"owner"`
+	Issuer   abi.Address `json:"issuer,omitzero"`
+	Ends     time.Time   `json:"ends"`
+	Pay      string      `json:"pay"`
+	Held     string      `json:"held"`
+	Releases []string    `json:"releases"`
+	// State is "running", "complete" or "ended". Status adds the cause or the missing parties.
+	State  string `json:"state"`
+	Status string `json:"status"`
+	// Contributions is the node's count, without the withdrawn ones.
+	Contributions uint32           `json:"contributions"`
+	Parties       []studyPartyView `json:"parties"`
+}
+
+// studyPartyView has the steps of a site or an aggregator.
+type studyPartyView struct {
+	Address     abi.Address `json:"address"`
+	Name        string      `json:"name,omitempty"`
+	You         bool        `json:"you"`
+	Accepted    bool        `json:"accepted"`
+	Contributed bool        `json:"contributed"`
+	Checked     bool        `json:"checked"`
+	Shared      bool        `json:"shared"`
+}
+
+func viewStudy(s *studies.Session, st *studies.Study, known studies.Names) *studyView {
+	node, now := st.Node.GetStudy(), s.Now()
+	v := &studyView{
+		Ref: st.Ref(), Name: st.File.Name, Digest: st.Digest, Purpose: st.File.Purpose, Kind: "sites",
+		Owner: st.Opening.Owner, Issuer: st.File.Issuer, Ends: st.File.Ends, Pay: st.File.Pay.String(),
+		Held: cmp.Or(node.GetHeld(), "0"), Releases: st.File.Releases(), State: "running",
+		Status:        st.Status(now, known),
+		Contributions: node.GetContributions() - min(node.GetWithdrawn(), node.GetContributions()),
+	}
+	if st.File.People() {
+		v.Kind = "people"
+	}
+	if st.Complete() {
+		v.State = "complete"
+	} else if st.Ended() || st.Missed(now) {
+		v.State = "ended"
+	}
+	for _, who := range st.File.Aggregators {
+		v.Parties = append(v.Parties, studyPartyView{
+			Address: who, Name: known[who], You: who == s.Client.Address(), Accepted: st.Accepted(who),
+			Contributed: st.Contributed(who), Checked: st.Checked(who), Shared: st.Shared(who),
+		})
+	}
+	return v
+}
+
+func (g *globals) printStudy(v *studyView) error {
+	if g.json {
+		return g.printJSON(v)
+	}
+	var b strings.Builder
+	line := func(label string, value any) {
+		fmt.Fprintf(&b, "  %-9s %s\n", label, plain(fmt.Sprint(value)))
+	}
+	fmt.Fprintf(&b, "%s: %s\n", v.Ref, v.Purpose)
+	line("status", v.Status)
+	line("owner", v.Owner)
+	line("ends", v.Ends.Format(time.RFC3339))
+	line("pay", v.Pay+" units for each contributor")
+	line("releases", strings.Join(v.Releases, "; "))
+	t := newTable("SITE", "NAME", "ACCEPTED", "CONTRIBUTED", "SHARE")
+	if v.Kind == "people" {
+		line("issuer", v.Issuer)
+		line("ballots", v.Contributions)
+		t = newTable("AGGREGATOR", "NAME", "ACCEPTED", "CHECKED", "SHARE")
+	}
+	word := map[bool]string{true: "yes", false: "no"}
+	for _, p := range v.Parties {
+		name := cmp.Or(p.Name, "-")
+		if p.You {
+			name = "you"
+		}
+		t.row(p.Address, name, word[p.Accepted], word[p.Contributed || p.Checked], word[p.Shared])
+	}
+	if err := g.printf("%s\n", b.String()); err != nil {
+		return err
+	}
+	return t.print(g)
+}
