@@ -19,23 +19,23 @@ func TestForest(t *testing.T) {
 		axis, mark string
 	}{
 		"ratio": {
-			estimate(1, 0.1, 10), true, "0.1         1          10", "------------*------------",
+			estimate(1, 0.1, 10), true, "0.1       1        10", "----------*----------",
 		},
 		"ratio beyond the axis": {
 			estimate(1e9, 10, math.MaxFloat64), true,
-			"1                     100", "|           ------------>",
+			"1                 100", "|         ---------->",
 		},
 		"ratio that underflows": {
-			estimate(0.1, 0, 1), true, "0.01                    1", "<-----------*-----------|",
+			estimate(0.1, 0, 1), true, "0.01                1", "<---------*---------|",
 		},
 		"coefficient": {
-			estimate(-0.5, -1, 0.9), false, "-1          0           1", "------*-----|----------- ",
+			estimate(-0.5, -1, 0.9), false, "-1        0         1", "-----*----|--------- ",
 		},
 		"no interval": {
-			&study.Estimate{Value: 15}, false, "0                      20", "|                 *      ",
+			&study.Estimate{Value: 15}, false, "0                  20", "|              *     ",
 		},
 		"no effect": {
-			&study.Estimate{}, false, "0                       1", "*                        ",
+			&study.Estimate{}, false, "0                   1", "*                    ",
 		},
 	} {
 		f := newForest([]*study.Estimate{c.e}, c.ratios)

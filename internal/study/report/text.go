@@ -14,7 +14,7 @@ import (
 const (
 	// lineColumns is the width at which notes are wrapped, and plotColumns that of a forest plot.
 	lineColumns = 80
-	plotColumns = 25
+	plotColumns = 21
 	// gap indents tables and separates their columns.
 	gap = "  "
 )
