@@ -13,9 +13,9 @@ import (
 
 const benchLong = `Bench measures this machine and prints each figure with its value, unit and
 target, and a baseline from the same run. Without arguments it runs every area
-except clients, gpu, import, language and sealed, which takes several minutes.
-Progress goes to standard error. After a failure, the completed figures are
-printed but not recorded.
+except clients, gpu, import, language, sealed and study, which takes several
+minutes. Progress goes to standard error. After a failure, the completed figures
+are printed but not recorded.
 
 Some areas have further options or requirements:
 
@@ -51,7 +51,11 @@ Some areas have further options or requirements:
              names that the rule alike finds. $CERBERUS_MODELS adds the models
              of the area import as sealed Brains.
   squeeze    --block adds the benchmark plugins/block, which needs Go, the
-             cerberus source, 8 GB of memory and several minutes.`
+             cerberus source, 8 GB of memory and several minutes.
+  study      Experimental. Runs studies of sites and of people on synthetic
+             data. Compares with statsmodels if $CERBERUS_PYTHON names a Python
+             that has it. $CERBERUS_DATA, a directory with heart-train.csv,
+             pima-train.csv and wdbc-train.csv, adds logistic accuracy.`
 
 func newBench(g *globals) *cobra.Command {
 	var o bench.Options
@@ -101,5 +105,6 @@ func newBench(g *globals) *cobra.Command {
 		"language: hub name or directory (default: SmolLM2-135M-Instruct)")
 	flags.IntVar(&o.Asks, "asks", 50,
 		"node, library, clients, sealed: number of questions of each kind")
+	flags.IntVar(&o.People, "people", 10_000, "study: number of people in the poll, or 0 for none")
 	return c
 }

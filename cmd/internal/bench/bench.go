@@ -44,6 +44,8 @@ type Options struct {
 	Large bool
 	// Asks is the number of questions of each kind in areas node, library, clients and sealed.
 	Asks int
+	// People is the size of the poll in area study; 0 leaves it out.
+	People int
 	// Program is the command whose nodes area questions asks for attested answers, a built cerberus;
 	// empty leaves these rows out.
 	Program string
@@ -82,6 +84,7 @@ func Run(ctx context.Context, o Options) (err error) {
 	b := &bench{
 		asks: o.Asks, baseline: o.Baseline, block: o.Block, large: o.Large, compiler: o.Compiler,
 		program: o.Program, released: o.Released, models: o.Models, home: o.Home, log: o.Log,
+		people: o.People,
 	}
 	if slices.ContainsFunc(chosen, func(a area) bool { return !a.plain }) {
 		if b.brains, err = readBrains(o.Brains); err != nil {
@@ -148,6 +151,7 @@ type bench struct {
 	scratch  string
 	home     string
 	asks     int
+	people   int
 	baseline bool
 	block    bool
 	large    bool
@@ -202,6 +206,7 @@ func areas() []area {
 		{name: "gpu", compare: measureGPU, named: true},
 		{name: "import", models: measureImport, plain: true, named: true},
 		{name: "sealed", measure: measureSealed, named: true},
+		{name: "study", measure: measureStudy, plain: true, named: true},
 	}
 }
 

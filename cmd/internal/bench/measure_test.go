@@ -50,7 +50,7 @@ func TestChooseAreas(t *testing.T) {
 		t.Errorf("%v, error %v", got, err)
 	}
 	// Those that need a GPU or models are measured only if somebody asks for them.
-	if got, err := chooseAreas(nil); err != nil || len(got) != len(areas())-5 ||
+	if got, err := chooseAreas(nil); err != nil || len(got) != len(areas())-6 ||
 		slices.ContainsFunc(got, func(a area) bool {
 			return a.name == "gpu" || a.name == "import" || a.name == "language"
 		}) {
