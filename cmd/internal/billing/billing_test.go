@@ -93,6 +93,24 @@ func TestNoStatement(t *testing.T) {
 	}
 }
 
+// TestStudyPay checks that the contributor is not credited with the fund's part.
+func TestStudyPay(t *testing.T) {
+	owner, site := abi.Address{1}, abi.Address{2}
+	r := &cerberusv1.Receipt{
+		Kind: cerberusv1.ReceiptKind_RECEIPT_KIND_STUDY_PAY, Payer: owner[:], Payee: site[:],
+		Amount: "102", ToMiner: "100", ToFund: "2",
+	}
+	for who, want := range map[abi.Address]string{
+		owner: "-102 pay for a study's contributor " + site.String(),
+		site:  "100 pay from a study of " + owner.String(),
+	} {
+		micro, err := effect(r, who)
+		if m := newMoved(r, micro, who); err != nil || m.Amount+" "+m.What != want {
+			t.Errorf("got %s %s, %v, want %s", m.Amount, m.What, err, want)
+		}
+	}
+}
+
 func TestCalls(t *testing.T) {
 	payer, operator, owner := abi.Address{1}, abi.Address{2}, abi.Address{3}
 	r := &cerberusv1.Receipt{

@@ -125,7 +125,8 @@ func effect(r *cerberusv1.Receipt, who abi.Address) (int64, error) {
 		sum += sign * int64(a)
 	}
 	switch r.GetKind() {
-	case cerberusv1.ReceiptKind_RECEIPT_KIND_TASK, cerberusv1.ReceiptKind_RECEIPT_KIND_CALLS:
+	case cerberusv1.ReceiptKind_RECEIPT_KIND_TASK, cerberusv1.ReceiptKind_RECEIPT_KIND_CALLS,
+		cerberusv1.ReceiptKind_RECEIPT_KIND_STUDY_PAY:
 		add(r.GetPayer(), r.GetAmount(), -1)
 		add(r.GetPayee(), r.GetToMiner(), 1)
 		add(r.GetOwner(), r.GetToOwner(), 1)
@@ -241,6 +242,16 @@ func movedText(r *cerberusv1.Receipt, who abi.Address) string {
 		return "an admin undid a payment"
 	case cerberusv1.ReceiptKind_RECEIPT_KIND_VALIDATING:
 		return "part of a day's validating"
+	case cerberusv1.ReceiptKind_RECEIPT_KIND_CONTRIBUTION:
+		if r.GetRefund() == cerberusv1.RefundReason_REFUND_REASON_CANCELLED {
+			return "withdrawal from a study"
+		}
+		return "contribution to a study"
+	case cerberusv1.ReceiptKind_RECEIPT_KIND_STUDY_PAY:
+		if spent {
+			return "pay for a study's contributor " + other(r.GetPayee())
+		}
+		return "pay from a study of " + other(r.GetPayer())
 	default:
 		return KindWord(r.GetKind())
 	}

@@ -361,6 +361,13 @@ func (s *Server) moved(lang string, m billing.Moved) string {
 		return say("receipts.corrected")
 	case cerberusv1.ReceiptKind_RECEIPT_KIND_VALIDATING:
 		return say("receipts.validated")
+	case cerberusv1.ReceiptKind_RECEIPT_KIND_CONTRIBUTION:
+		if r.GetRefund() == cerberusv1.RefundReason_REFUND_REASON_CANCELLED {
+			return say("receipts.withdrew")
+		}
+		return say("receipts.contributed")
+	case cerberusv1.ReceiptKind_RECEIPT_KIND_STUDY_PAY:
+		return say("receipts.studyPay")
 	default:
 		return m.Kind
 	}
