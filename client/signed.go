@@ -26,7 +26,8 @@ type besideCall struct{ request any }
 
 type besideKey struct{}
 
-// signedBeside has calls signed a second time that administer, or that order a task with a price.
+// signedBeside has calls signed a second time that administer, order a task with a price, or open a
+// study with pay.
 type signedBeside struct{}
 
 var _ connect.Interceptor = signedBeside{}
@@ -97,6 +98,13 @@ func (b besideCall) what(
 			return nil // the node refuses it
 		}
 		return order.Ask(cmd)
+	}
+	if req, ok := b.request.(*cerberusv1.OpenStudyRequest); ok {
+		cmd, err := logcmd.OpenStudy(req)
+		if err != nil || cmd.GetPay() == 0 {
+			return nil
+		}
+		return logcmd.StudyOrder(hex.EncodeToString(cluster[:]), client, cmd)
 	}
 	kind, body, ok := logcmd.Administer(b.request, expiryMS)
 	if !ok {

@@ -270,6 +270,7 @@ func TestLimitsPage(t *testing.T) {
 		{"Libraries", "at most", libraryLimits()},
 		{"Language Brains", "at most", languageLimits()},
 		{"Seals", "at most", sealLimits()},
+		{"Studies", "at most", studyLimits()},
 		{"The replicated state", "at most", stateLimits()},
 		{"Prices of host calls", "units of gas", callPrices()},
 		{"Settings of a node", "default", settings()},

@@ -296,6 +296,7 @@ func (n *Node) serve(metrics *telemetry.Metrics) (http.Handler, error) {
 		Interceptors: n.book.Tracer.Interceptors(),
 		Times:        n.service.Times(n.clock.Clock),
 		Seals:        n.service.Seals(),
+		Studies:      n.service.Studies(),
 		Member:       n.member,
 	})
 	if err != nil {

@@ -140,6 +140,7 @@ func Reasons() []ReasonRow {
 	rows = append(rows, languageReasons()...)
 	rows = append(rows, receiptReasons()...)
 	rows = append(rows, voucherReasons()...)
+	rows = append(rows, studyReasons()...)
 	for _, r := range errcodes.Rows() {
 		rows = append(rows, ReasonRow{Reason(r.Word), connect.Code(r.Status), r.Meaning, r.Fix})
 	}

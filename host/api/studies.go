@@ -3,8 +3,32 @@ package api
 import (
 	"context"
 
+	"connectrpc.com/connect"
+
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
+
+// Reasons about studies. The log has more, see package errcodes.
+const (
+	UnknownStudy      Reason = "unknown_study"
+	NotInStudy        Reason = "not_in_study"
+	CredentialInvalid Reason = "credential_invalid"
+)
+
+func studyReasons() []ReasonRow {
+	return []ReasonRow{
+		{
+			NotInStudy, connect.CodePermissionDenied,
+			"The caller is not the study's owner, a site or an aggregator.",
+			"Use the --home whose address the study names, or ask one of them for the result file.",
+		},
+		{
+			CredentialInvalid, connect.CodePermissionDenied,
+			"The proof of membership does not hold for this study, address and nullifier.",
+			"Ask the issuer to check the list and the ranges with which it endorsed the study.",
+		},
+	}
+}
 
 // Studies is the backend of StudyService.
 type Studies interface {

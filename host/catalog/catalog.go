@@ -19,7 +19,7 @@ const keySetLife = 30 * 24 * time.Hour
 const backupLife = time.Hour
 
 // libraryLife is how long an author has to publish the blobs uploaded for a library or a seal, and
-// how long it stays when that is gone.
+// how long it stays when that is gone. An issuer has as long to endorse a study with a list.
 const libraryLife = 24 * time.Hour
 
 // Catalog is the log's list of blobs, with the copies that the nodes keep of them.
@@ -39,7 +39,7 @@ func (c *Catalog) Life(k state.BlobKind, fromMS int64) int64 {
 		return fromMS + c.Retention.Milliseconds()
 	case state.BlobKeySet:
 		return fromMS + keySetLife.Milliseconds()
-	case state.BlobLibrary, state.BlobEnvelope:
+	case state.BlobLibrary, state.BlobEnvelope, state.BlobMembers:
 		return fromMS + libraryLife.Milliseconds()
 	case state.BlobBackup:
 		return fromMS + backupLife.Milliseconds()

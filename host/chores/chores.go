@@ -272,9 +272,9 @@ func needsEntry(v *state.View, nowMS int64) bool {
 		len(v.Bans(nowMS)) < len(v.Bans(v.NowMS()))
 }
 
-// ExpireLeases requeues the tasks whose lease is over, keeps log time current and keeps the tables
-// from filling up, until ctx ends. The leader does it for all; in an idle cluster it writes one
-// entry a minute.
+// ExpireLeases requeues the tasks whose lease is over, advances studies, keeps log time current and
+// keeps the tables from filling up, until ctx ends. The leader does it for all; in an idle cluster
+// it writes one entry a minute.
 func (c *Chores) ExpireLeases(ctx context.Context) {
 	tick := time.NewTicker(logbook.LookInterval)
 	defer tick.Stop()
@@ -301,6 +301,9 @@ func (c *Chores) ExpireLeases(ctx context.Context) {
 		}
 		if err := c.makeRoom(ctx); err != nil && !logbook.IsTransient(err) && ctx.Err() == nil {
 			c.Log.WarnContext(ctx, "pruning finished tasks failed", "error", err)
+		}
+		if err := c.advanceStudies(ctx); err != nil && !logbook.IsTransient(err) && ctx.Err() == nil {
+			c.Log.WarnContext(ctx, "paying or expiring studies failed", "error", err)
 		}
 	}
 }

@@ -17,6 +17,9 @@ import (
 // Otherwise it returns [ErrMandate], or the error of [identity.Call.Verify].
 func Check(call identity.Call, cluster []byte, cmd *raftlogv1.Command) error {
 	rule, ok := rules()[call.Procedure]
+	if !ok {
+		rule, ok = studyRules()[call.Procedure]
+	}
 	if !ok || rule.kind != cmd.GetType() {
 		return fmt.Errorf("%w: procedure %.80q does not authorize a command of type %d", ErrMandate,
 			call.Procedure, cmd.GetType())

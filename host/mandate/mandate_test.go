@@ -48,7 +48,7 @@ type row struct {
 
 func rows(t testing.TB) []row {
 	return slices.Concat(nodeRows(), blobRows(t), brainRows(t), taskRows(t), libraryRows(),
-		networkRows(), sealRows(t))
+		networkRows(), sealRows(t), studyRows(), studyBlobRows(t))
 }
 
 func nodeRows() []row {

@@ -20,7 +20,8 @@ type rule struct {
 	check func(g grant, body []byte) error
 }
 
-// rules has a row for every procedure whose command is proposed in the client's name.
+// rules and [studyRules] have a row for every procedure whose command is proposed in the client's
+// name.
 func rules() map[string]rule {
 	return map[string]rule{
 		cerberusv1connect.NodeServiceSetRoleProcedure: {

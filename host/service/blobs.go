@@ -12,6 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/replica"
 	"github.com/cerberus-host/cerberus/host/telemetry"
 	"github.com/cerberus-host/cerberus/internal/seal"
+	"github.com/cerberus-host/cerberus/internal/study/credential"
 	"github.com/cerberus-host/cerberus/library"
 	"github.com/cerberus-host/cerberus/proofs/bundle"
 	"github.com/cerberus-host/cerberus/proofs/opening"
@@ -64,6 +65,9 @@ func (b *Blobs) StartUpload(
 			return refuseLevel(v)
 		}
 		if err := needSeals(v); err != nil && state.BlobKind(up.Kind) == state.BlobEnvelope {
+			return err
+		}
+		if err := needStudies(v); err != nil && state.BlobKind(up.Kind) == state.BlobMembers {
 			return err
 		}
 		return need(v, caller, uploader(state.BlobKind(up.Kind)))
@@ -133,6 +137,11 @@ func checkSize(up blob.Upload) error {
 		limit = library.BlobBytesMax
 	case state.BlobEnvelope:
 		limit = seal.EnvelopeBytesMax
+	case state.BlobMembers:
+		limit = int64(credential.ListBytesMax)
+	case state.BlobStudy:
+		return api.Refuse(api.InvalidArgument, "kind",
+			"contributions and shares are sent with Contribute and GiveShare")
 	case state.BlobBundle:
 		limit = int64(bundle.BytesMax)
 	case state.BlobSetup:
@@ -271,8 +280,9 @@ func (b *Blobs) StatBlob(
 }
 
 // readable returns a blob that the caller may read: what modules are made of is public, and
-// so are setups; libraries and lists are for accounts that may ask; envelopes are for their owner;
-// ciphertexts, key sets and bundles are for their owner and for the client whose task made them.
+// so are setups and lists of members; libraries and lists are for accounts that may ask; envelopes
+// and the blobs of a study are for their owner; ciphertexts, key sets and bundles are for their
+// owner and for the client whose task made them.
 func readable(v *state.View, caller api.Caller, d abi.Digest) (state.Blob, error) {
 	found, ok := v.Blob(d)
 	if !ok {
@@ -280,7 +290,7 @@ func readable(v *state.View, caller api.Caller, d abi.Digest) (state.Blob, error
 	}
 	public := []state.BlobKind{
 		state.BlobModule, state.BlobModel, state.BlobConstants, state.BlobProgram, state.BlobPlan,
-		state.BlobSetup,
+		state.BlobSetup, state.BlobMembers,
 	}
 	switch {
 	case slices.ContainsFunc(public, found.Kinds.Has):

@@ -93,7 +93,7 @@ type StudyEndCause int32
 
 const (
 	StudyEndCause_STUDY_END_CAUSE_UNSPECIFIED StudyEndCause = 0
-	// The owner ended it.
+	// The owner or an admin ended it.
 	StudyEndCause_STUDY_END_CAUSE_CANCELLED StudyEndCause = 1
 	// An aggregator ended it.
 	StudyEndCause_STUDY_END_CAUSE_LEFT StudyEndCause = 2
@@ -521,6 +521,7 @@ func (x *StudyAggregator) GetShare() *StudyShare {
 	return nil
 }
 
+// The list that its statement names is that of the aggregator's check, or zero for a site.
 type StudyShare struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	BlobDigest    []byte                 `protobuf:"bytes,1,opt,name=blob_digest,json=blobDigest,proto3" json:"blob_digest,omitempty"`

@@ -77,14 +77,15 @@ type StudyServiceClient interface {
 	// Stores and records a contribution. Signed by a site, or by the address that a person's
 	// credential names. The node verifies the credential before it stores anything.
 	Contribute(context.Context, *v1.ContributeRequest) (*v1.ContributeResponse, error)
-	// Withdraws a person's contribution before the study's end. Signed by the same address.
+	// Withdraws a person's contribution before the study's end, and deletes its blob. Signed by the
+	// same address, which cannot contribute again.
 	Withdraw(context.Context, *v1.WithdrawRequest) (*v1.WithdrawResponse, error)
 	// Records which people an aggregator refuses, after the study's end.
 	CheckStudy(context.Context, *v1.CheckStudyRequest) (*v1.CheckStudyResponse, error)
 	// Stores and records an aggregator's share.
 	GiveShare(context.Context, *v1.GiveShareRequest) (*v1.GiveShareResponse, error)
-	// Ends a study without a result. Signed by the owner before the first share, or by an aggregator
-	// before its own.
+	// Ends a study without a result. Signed by the owner or an admin before the first share, or by an
+	// aggregator before its own.
 	EndStudy(context.Context, *v1.EndStudyRequest) (*v1.EndStudyResponse, error)
 	// Lists the studies that the caller may see, sorted by digest.
 	ListStudies(context.Context, *v1.ListStudiesRequest) (*v1.ListStudiesResponse, error)
@@ -323,14 +324,15 @@ type StudyServiceHandler interface {
 	// Stores and records a contribution. Signed by a site, or by the address that a person's
 	// credential names. The node verifies the credential before it stores anything.
 	Contribute(context.Context, *v1.ContributeRequest) (*v1.ContributeResponse, error)
-	// Withdraws a person's contribution before the study's end. Signed by the same address.
+	// Withdraws a person's contribution before the study's end, and deletes its blob. Signed by the
+	// same address, which cannot contribute again.
 	Withdraw(context.Context, *v1.WithdrawRequest) (*v1.WithdrawResponse, error)
 	// Records which people an aggregator refuses, after the study's end.
 	CheckStudy(context.Context, *v1.CheckStudyRequest) (*v1.CheckStudyResponse, error)
 	// Stores and records an aggregator's share.
 	GiveShare(context.Context, *v1.GiveShareRequest) (*v1.GiveShareResponse, error)
-	// Ends a study without a result. Signed by the owner before the first share, or by an aggregator
-	// before its own.
+	// Ends a study without a result. Signed by the owner or an admin before the first share, or by an
+	// aggregator before its own.
 	EndStudy(context.Context, *v1.EndStudyRequest) (*v1.EndStudyResponse, error)
 	// Lists the studies that the caller may see, sorted by digest.
 	ListStudies(context.Context, *v1.ListStudiesRequest) (*v1.ListStudiesResponse, error)
