@@ -11,10 +11,12 @@ Studies are experimental: no outside cryptographer has reviewed them.`
 
 func newStudy(g *globals) *cobra.Command {
 	c := &cobra.Command{
-		Use:     "study",
-		Short:   "Learn from many owners' data without seeing it (experimental)",
-		Long:    studyLong,
-		Example: "  cerberus study --help",
+		Use:   "study",
+		Short: "Learn from many owners' data without seeing it (experimental)",
+		Long:  studyLong,
+		Example: "  cerberus study open heart.json\n" +
+			"  cerberus study join heart-2027 patients.csv --names sites.csv\n" +
+			"  cerberus study show heart-2027",
 	}
 	addGroup(c, "Design a study and read its result:", studyOwnerCommands(g)...)
 	addGroup(c, "Contribute:", studyContributorCommands(g)...)
@@ -24,12 +26,13 @@ func newStudy(g *globals) *cobra.Command {
 
 func studyOwnerCommands(g *globals) []*cobra.Command {
 	return []*cobra.Command{
-		// owner
+		newStudyOpen(g),
 	}
 }
 
 func studyContributorCommands(g *globals) []*cobra.Command {
 	return []*cobra.Command{
+		newStudyJoin(g),
 		newStudyLeave(g),
 		newStudyList(g),
 		newStudyShow(g),

@@ -1,0 +1,163 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/studies"
+	"github.com/cerberus-host/cerberus/internal/study"
+)
+
+const studyJoinLong = `Join contributes the sums of your table to a study of sites. No row leaves this
+machine, and the sums leave it only under masks. The command first shows who
+learns what, and asks. It then waits for the other sites, and gives your share.
+You can interrupt it at any time, and run it again to continue. Once you have
+contributed, it also continues without the table.
+
+You must know two of the other sites. Get their addresses from the sites
+themselves, never from the owner, and pass them with --names.
+
+Join stops if a group of rows is so small that the sums could disclose a person,
+or if you have contributed one of the columns to another study. These checks are
+rules of thumb. Studies are experimental.`
+
+// joinFlags are the flags of "study join".
+type joinFlags struct {
+	table               studyTableFlags
+	names               string
+	again, smallGroups  bool
+	yes, dryRun, noWait bool
+}
+
+func newStudyJoin(g *globals) *cobra.Command {
+	var f joinFlags
+	c := &cobra.Command{
+		Use:   "join NAME[@DIGEST] [TABLE]",
+		Short: "Contribute to a study",
+		Long:  studyJoinLong,
+		Example: "  cerberus study join heart-2027 patients.csv --names sites.csv\n" +
+			"  cerberus study join heart-2027 patients.csv --names sites.csv --dry-run",
+		Args: cobra.RangeArgs(1, 2),
+		RunE: func(c *cobra.Command, args []string) error {
+			return g.joinAsSite(c, &f, args)
+		},
+	}
+	g.addWait(c)
+	addStudyNames(c, &f.names)
+	flags := c.Flags()
+	flags.BoolVar(&f.dryRun, "dry-run", false, "show what would be released, and send nothing")
+	flags.BoolVar(&f.yes, "yes", false, "agree without being asked")
+	flags.BoolVar(&f.noWait, "no-wait", false, "stop instead of waiting for other sites")
+	flags.BoolVar(&f.again, "again", false, "allow columns that you contributed to another study")
+	flags.BoolVar(&f.smallGroups, "allow-small-groups", false,
+		"allow sums that could disclose a person")
+	f.table.add(c)
+	return c
+}
+
+func (g *globals) joinAsSite(c *cobra.Command, f *joinFlags, args []string) error {
+	known, err := readStudyNames(f.names)
+	if err != nil {
+		return err
+	}
+	return g.withStudies(func(ctx context.Context, s *studies.Session, _ []string) error {
+		st, err := s.Find(ctx, args[0])
+		if err != nil {
+			return err
+		}
+		var rows *study.Table
+		if len(args) == 2 && !st.File.People() { // Prepare refuses a study of people
+			if rows, err = f.table.read(st.File, args[1]); err != nil {
+				return err
+			}
+			for _, note := range rows.Notes {
+				s.Progress(note)
+			}
+		}
+		consent, err := s.Prepare(ctx, st, rows,
+			studies.JoinOptions{Names: known, Again: f.again, AllowSmallGroups: f.smallGroups})
+		if err != nil {
+			return err
+		}
+		if f.dryRun {
+			return errors.Join(g.printDryJoin(s, consent, known), consent.Err())
+		}
+		if _, err := fmt.Fprint(g.err, consent.Text()); err != nil {
+			return fmt.Errorf("write the consent: %w", err)
+		}
+		if err := consent.Err(); err != nil {
+			return err
+		}
+		given := st.Shared(s.Client.Address()) // then there is nothing left to agree to
+		if err := g.askConsent(ctx, "Contribute?", f.yes || given); err != nil {
+			return err
+		}
+		if err := s.Join(ctx, consent, !f.noWait); err != nil {
+			return err
+		}
+		return g.printJoined(s, consent, known)
+	})(c, nil)
+}
+
+// joinView is the JSON of a site's "study join".
+type joinView struct {
+	studies.Usage
+
+	Study       *studyView `json:"study"`
+	SmallGroups []string   `json:"small_groups"`
+	Overlaps    []string   `json:"overlaps"`
+	// Shared reports whether the site has given its share, which is its last step.
+	Shared bool `json:"shared"`
+	// Sums are shown only by --dry-run.
+	Sums []labelledSum `json:"sums,omitempty"`
+}
+
+type labelledSum struct {
+	Label string `json:"label"`
+	Value string `json:"value"`
+}
+
+func viewJoin(s *studies.Session, c *studies.Consent, known studies.Names) *joinView {
+	return &joinView{
+		Usage: c.Usage, Study: viewStudy(s, c.Study, known), Shared: c.Study.Shared(s.Client.Address()),
+		SmallGroups: append([]string{}, c.SmallGroups...), Overlaps: append([]string{}, c.Overlaps...),
+	}
+}
+
+func (g *globals) printDryJoin(s *studies.Session, c *studies.Consent, known studies.Names) error {
+	view, t := viewJoin(s, c, known), newTable("YOUR SUM", "VALUE")
+	if c.Sums != nil {
+		labels := c.Study.File.Labels()
+		for i, value := range c.Study.File.Format(c.Sums) {
+			view.Sums = append(view.Sums, labelledSum{labels[i], value})
+			t.row(labels[i], value)
+		}
+	}
+	if g.json {
+		return g.printJSON(view)
+	}
+	if err := g.printf("%s", c.Text()); err != nil || c.Sums == nil {
+		return err
+	}
+	if err := g.printf("\n"); err != nil {
+		return err
+	}
+	return t.print(g)
+}
+
+func (g *globals) printJoined(s *studies.Session, c *studies.Consent, known studies.Names) error {
+	view := viewJoin(s, c, known)
+	ref, status := view.Study.Ref, plain(view.Study.Status)
+	switch {
+	case g.json:
+		return g.printJSON(view)
+	case !view.Shared:
+		return g.printf("%s is %s; run this command again to continue\n", ref, status)
+	default:
+		return g.printf("you gave your share; %s is %s\nread the result with `cerberus study result "+
+			"%[1]s`\n", ref, status)
+	}
+}

@@ -1,0 +1,63 @@
+package main
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/studies"
+)
+
+const studyOpenLong = `Open publishes a study file in the cluster, and prints the name by which the
+others join it. It sets the pay of all contributors aside, with the fund's part;
+whatever is not paid returns to you.
+
+The key with which you read the result is kept in your --home. Opening the same
+file again changes nothing while its study is running. Studies are experimental.`
+
+func newStudyOpen(g *globals) *cobra.Command {
+	c := &cobra.Command{
+		Use:     "open FILE",
+		Short:   "Open a study in the cluster",
+		Long:    studyOpenLong,
+		Example: "  cerberus study open heart.json",
+		Args:    cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			file, err := readStudy(args[0])
+			if err != nil {
+				return err
+			}
+			return g.withStudies(func(ctx context.Context, s *studies.Session, _ []string) error {
+				st, err := s.Open(ctx, file.File())
+				if err != nil {
+					return err
+				}
+				return g.printOpenedStudy(s, st)
+			})(c, nil)
+		},
+	}
+	g.addWait(c)
+	return c
+}
+
+func (g *globals) printOpenedStudy(s *studies.Session, st *studies.Study) error {
+	view := viewStudy(s, st, nil)
+	if g.json {
+		return g.printJSON(view)
+	}
+	if err := g.printf("%s\n", st.Ref()); err != nil {
+		return err
+	}
+	if st.File.Pay > 0 {
+		if err := g.noticeLine(view.Held + " units are set aside"); err != nil {
+			return err
+		}
+	}
+	if st.File.People() {
+		return g.noticeLine(fmt.Sprintf("next, the issuer runs `cerberus study endorse %s`, and each "+
+			"aggregator `cerberus study aggregate %[1]s`", st.Ref()))
+	}
+	return g.noticeLine(fmt.Sprintf("next, each site runs `cerberus study join %s TABLE --names "+
+		"SITES.csv`", st.Ref()))
+}
