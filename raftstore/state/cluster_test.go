@@ -192,7 +192,7 @@ func TestRandomClusters(t *testing.T) {
 }
 
 // checkDerived compares what was kept up to date with what is computed from the tables.
-func checkDerived(t *testing.T, s *State) {
+func checkDerived(t testing.TB, s *State) {
 	t.Helper()
 	fresh := decode(t, encode(t, s))
 	kept := s.derived

@@ -44,7 +44,7 @@ func fuzzBases(f *testing.F) [][]byte {
 	return [][]byte{
 		encode(f, attestedState(f)), encode(f, clusterState(f)), encode(f, levelState(f)),
 		encode(f, libraryState(f)), encode(f, networkState(f)), encode(f, promiseState(f)),
-		encode(f, goldenStateOf(f, sealScript)),
+		encode(f, goldenStateOf(f, sealScript)), encode(f, goldenStateOf(f, studyScript())),
 	}
 }
 
@@ -132,6 +132,13 @@ func addBodies(f *testing.F, x *script) {
 		"transfer by=Eve brain=3 to=Dora",
 		"release by=Eve brain=3",
 		"price by=Alice brain=1 price=0",
+		"open-study by=Olga name=new parties=A,B,C ends=2000000",
+		"accept by=A study=Olga/heart",
+		"contribute by=Eve study=Olga/poll nullifier=new",
+		"check by=A study=Olga/poll",
+		"share by=A study=Olga/heart",
+		"end-study by=B study=Olga/poll",
+		"advance by=n1",
 	} {
 		verb, fl := parseLine(line)
 		cmd, err := x.build(verb, fl)
@@ -152,6 +159,7 @@ func FuzzDecode(f *testing.F) {
 	f.Add(encode(f, networkState(f)))
 	f.Add(encode(f, promiseState(f)))
 	f.Add(encode(f, goldenStateOf(f, sealScript)))
+	f.Add(encode(f, goldenStateOf(f, studyScript())))
 	f.Add(encodeAs(f, goldenState(f), 1))
 	f.Add(encodeAs(f, attestedState(f), 2))
 	f.Fuzz(func(t *testing.T, b []byte) {

@@ -23,6 +23,9 @@ func (x *script) build(verb string, f fields) (*raftlogv1.Command, error) {
 	if cmd, err := x.buildReceipts(verb, f); cmd != nil || err != nil {
 		return cmd, err
 	}
+	if cmd, err := x.buildStudy(verb, f); cmd != nil || err != nil {
+		return cmd, err
+	}
 	r := x.request(f)
 	switch verb {
 	case "bootstrap":
