@@ -171,6 +171,9 @@ func (s *Study) Share(aggregator Signer, key Key, log *Log, blobs Blobs) (Share,
 	}
 	blob := joinShare(sign(aggregator, &tally{aggregator.Address(), s.listDigest(counted)}), sealed)
 	m := signed.Share{Study: s.Digest, Aggregator: aggregator.Address(), Blob: abi.SumDigest(blob)}
+	if s.File.People() {
+		m.List = s.listDigest(log.Contributions)
+	}
 	return Share{m, sign(aggregator, &m)}, blob, nil
 }
 

@@ -177,7 +177,7 @@ func (m *Share) UnmarshalBinary(data []byte) error {
 }
 
 func (m *Share) fields(c *codec) {
-	c.fixed(m.Study[:], m.Aggregator[:], m.Blob[:])
+	c.fixed(m.Study[:], m.Aggregator[:], m.List[:], m.Blob[:])
 	c.fixed(m.Signature[:])
 }
 
