@@ -36,11 +36,13 @@ func studyContributorCommands(g *globals) []*cobra.Command {
 		newStudyLeave(g),
 		newStudyList(g),
 		newStudyShow(g),
+		newStudyCollect(g),
 	}
 }
 
 func studyIssuerCommands(g *globals) []*cobra.Command {
 	return []*cobra.Command{
-		// issuer
+		newStudyEndorse(g),
+		newStudyAggregate(g),
 	}
 }

@@ -22,12 +22,20 @@ themselves, never from the owner, and pass them with --names.
 
 Join stops if a group of rows is so small that the sums could disclose a person,
 or if you have contributed one of the columns to another study. These checks are
-rules of thumb. Studies are experimental.`
+rules of thumb.
+
+Without a table, join sends your ballot to a study of people that your issuer
+endorsed; see "cerberus study key". It asks the questions unless --answer gives
+answers. The ballot proves that you are a member, and does not say which one. It
+cannot change, but "cerberus study leave" withdraws it until the end.
+
+Studies are experimental.`
 
 // joinFlags are the flags of "study join".
 type joinFlags struct {
 	table               studyTableFlags
 	names               string
+	answers             []string
 	again, smallGroups  bool
 	yes, dryRun, noWait bool
 }
@@ -39,10 +47,18 @@ func newStudyJoin(g *globals) *cobra.Command {
 		Short: "Contribute to a study",
 		Long:  studyJoinLong,
 		Example: "  cerberus study join heart-2027 patients.csv --names sites.csv\n" +
-			"  cerberus study join heart-2027 patients.csv --names sites.csv --dry-run",
+			"  cerberus study join heart-2027 patients.csv --names sites.csv --dry-run\n" +
+			"  cerberus study join wages --answer wage=14 --answer shift=night",
 		Args: cobra.RangeArgs(1, 2),
 		RunE: func(c *cobra.Command, args []string) error {
-			return g.joinAsSite(c, &f, args)
+			switch {
+			case len(args) == 1:
+				return g.joinWithoutTable(c, &f, args[0])
+			case len(f.answers) > 0:
+				return usagef("--answer is for a study of people, which takes no table")
+			default:
+				return g.joinAsSite(c, &f, args)
+			}
 		},
 	}
 	g.addWait(c)
@@ -54,6 +70,7 @@ func newStudyJoin(g *globals) *cobra.Command {
 	flags.BoolVar(&f.again, "again", false, "allow columns that you contributed to another study")
 	flags.BoolVar(&f.smallGroups, "allow-small-groups", false,
 		"allow sums that could disclose a person")
+	flags.StringArrayVar(&f.answers, "answer", nil, "a person's answer, as QUESTION=CHOICE")
 	f.table.add(c)
 	return c
 }

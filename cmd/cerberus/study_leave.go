@@ -13,9 +13,13 @@ leave until it has made its share. Its key is erased first, so its contribution
 stays secret even if the cluster ignores the request.
 
 The owner can cancel a study in the same way until the first share is given.
-Units that were not paid return to the owner. Studies are experimental.`
+Units that were not paid return to the owner.
+
+If you joined as a person, leave only withdraws your ballot. That is possible
+until the study's end, and you cannot join again. Studies are experimental.`
 
 func newStudyLeave(g *globals) *cobra.Command {
+	var end bool
 	c := &cobra.Command{
 		Use:     "leave NAME[@DIGEST]",
 		Short:   "Leave or cancel a study",
@@ -23,10 +27,18 @@ func newStudyLeave(g *globals) *cobra.Command {
 		Example: "  cerberus study leave heart-2027",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			return g.withStudies(g.leaveStudy)(c, args)
+			switch voted, err := g.hasBallot(c.Context(), args[0]); {
+			case err != nil:
+				return err
+			case voted && !end:
+				return g.leaveAsPerson(c, args[0])
+			default:
+				return g.withStudies(g.leaveStudy)(c, args)
+			}
 		},
 	}
 	g.addWait(c)
+	c.Flags().BoolVar(&end, "end", false, "end the study instead of withdrawing your ballot")
 	return c
 }
 

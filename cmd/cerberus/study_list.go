@@ -10,9 +10,14 @@ import (
 )
 
 const studyListLong = `List shows the studies that you own or are invited to, and all studies of
-people, newest first. Studies are experimental.`
+people, newest first.
+
+If you have a member key, it shows instead the studies that you can join and
+your ballots: whether each was counted, and its pay. The node is not told your
+address. Studies are experimental.`
 
 func newStudyList(g *globals) *cobra.Command {
+	var all bool
 	c := &cobra.Command{
 		Use:     "list",
 		Short:   "List the studies that concern you",
@@ -20,10 +25,18 @@ func newStudyList(g *globals) *cobra.Command {
 		Example: "  cerberus study list",
 		Args:    cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			return g.withStudies(g.listStudies)(c, nil)
+			switch member, err := g.isMember(c.Context()); {
+			case err != nil:
+				return err
+			case member && !all:
+				return g.listAsPerson(c)
+			default:
+				return g.withStudies(g.listStudies)(c, nil)
+			}
 		},
 	}
 	g.addWait(c)
+	c.Flags().BoolVar(&all, "all", false, "list all studies although you have a member key")
 	return c
 }
 

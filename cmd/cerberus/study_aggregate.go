@@ -1,0 +1,81 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/studies"
+)
+
+const studyAggregateLong = `Aggregate takes an aggregator's next steps in a study of people. Run it three
+times with the same --home, or once with --wait:
+
+  1. Before people join, it publishes a key for this study.
+  2. After the end, by this machine's clock, it checks every ballot.
+  3. When all aggregators have checked, it gives your share and erases the key.
+
+It ends the study instead of giving a share if fewer ballots than the minimum
+remain, or if the others refuse more than one in twenty of those you accepted.
+
+Never copy or restore the key: two shares can disclose a ballot. If the key is
+lost, the study has no result. Studies are experimental.`
+
+func newStudyAggregate(g *globals) *cobra.Command {
+	var wait bool
+	c := &cobra.Command{
+		Use:   "aggregate NAME[@DIGEST]",
+		Short: "Accept a study, check its ballots and give your share (aggregators)",
+		Long:  studyAggregateLong,
+		Example: "  cerberus study aggregate wages@41b7c09e5d3a2f68\n" +
+			"  cerberus study aggregate wages@41b7c09e5d3a2f68 --wait",
+		Args: cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			g.wait = time.Minute // for the node; here --wait is for the study
+			return g.withStudies(func(ctx context.Context, s *studies.Session, _ []string) error {
+				st, err := s.Find(ctx, args[0])
+				if err != nil {
+					return err
+				}
+				visit, err := s.Aggregate(ctx, st, wait)
+				if err != nil {
+					return err
+				}
+				return g.printVisit(visitView{Visit: visit, Study: viewStudy(s, st, nil)})
+			})(c, nil)
+		},
+	}
+	g.addAccept(c)
+	c.Flags().BoolVar(&wait, "wait", false, "wait for the end and for the other aggregators")
+	return c
+}
+
+// visitView is the JSON of "study aggregate".
+type visitView struct {
+	*studies.Visit
+
+	Study *studyView `json:"study"`
+}
+
+func (g *globals) printVisit(v visitView) error {
+	if g.json {
+		return g.printJSON(v)
+	}
+	var text string
+	if v.Accepted {
+		text += "published your key\n"
+	}
+	if v.Checked {
+		text += fmt.Sprintf("checked %d ballots and refused %d\n", v.Ballots, v.Refused)
+	}
+	if v.Shared {
+		text += "gave your share and erased your key\n"
+	}
+	next := "run this command again when that has changed, or with --wait"
+	if v.Done {
+		next = "read the result with `cerberus study result " + v.Study.Ref + "`"
+	}
+	return g.printf("%s%s is %s\n%s\n", text, v.Study.Ref, plain(v.Study.Status), next)
+}

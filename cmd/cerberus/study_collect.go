@@ -1,0 +1,71 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/studies"
+)
+
+const studyCollectLong = `Collect moves your pay for ballots to your account, from the studies that you
+name or from all of them. Each study pays an address that only your member key
+controls. The pay can stay there for any time, and can be moved once the day
+after its payment has ended, in UTC.
+
+Collecting shows the cluster that the account's owner took part in those
+studies. The command warns of that, and asks. Studies are experimental.`
+
+func newStudyCollect(g *globals) *cobra.Command {
+	var to string
+	var yes bool
+	c := &cobra.Command{
+		Use:     "collect [NAME[@DIGEST]]...",
+		Short:   "Move the pay for your ballots to your account (members)",
+		Long:    studyCollectLong,
+		Example: "  cerberus study collect\n  cerberus study collect wages --to 0x31…aa",
+		RunE: func(c *cobra.Command, refs []string) error {
+			account, err := abi.ParseAddress(to)
+			if to != "" && err != nil {
+				return usagef("--to: %w", err)
+			}
+			return g.withPerson(c, func(ctx context.Context, p *studies.Person, o *opened) error {
+				if to == "" {
+					account = o.Address()
+				}
+				if _, err := fmt.Fprintln(g.err, studies.CollectWarning); err != nil {
+					return fmt.Errorf("write the warning: %w", err)
+				}
+				if err := g.askConsent(ctx, "Collect to "+account.String()+"?", yes); err != nil {
+					return err
+				}
+				collected, err := p.Collect(ctx, account, refs...)
+				if err != nil {
+					return err
+				}
+				return g.printCollected(collected)
+			})
+		},
+	}
+	g.addWait(c)
+	c.Flags().StringVar(&to, "to", "", "address that receives the units (default: your own)")
+	c.Flags().BoolVar(&yes, "yes", false, "agree without being asked")
+	return c
+}
+
+func (g *globals) printCollected(c *studies.Collected) error {
+	if g.json {
+		return g.printJSON(c)
+	}
+	text := "there is no pay to collect now\n"
+	if len(c.Studies) > 0 {
+		text = fmt.Sprintf("moved %s units to %s from %s\n", c.Units, c.To, strings.Join(c.Studies, ", "))
+	}
+	if c.Held != "0" {
+		text += c.Held + " units are held until the day after their payment has ended, in UTC\n"
+	}
+	return g.printf("%s", text)
+}

@@ -1,0 +1,93 @@
+package main
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/studies"
+	"github.com/cerberus-host/cerberus/internal/study/credential"
+)
+
+const studyEndorseLong = `Endorse publishes your list of members and lets them join a study of people.
+Members join only studies that you endorsed, so they rely on your judgement of
+the questions and the aggregators, of whom at least one must be honest. The
+command shows these, and asks. It requires the client role.
+
+It stops if the study repeats a question that you have endorsed for some of the
+same members, because the difference of two results can show a member's answer.
+It compares only the names and texts of questions. Studies are experimental.`
+
+type endorseFlags struct {
+	list       string
+	again, yes bool
+}
+
+func newStudyEndorse(g *globals) *cobra.Command {
+	var f endorseFlags
+	c := &cobra.Command{
+		Use:     "endorse NAME[@DIGEST]",
+		Short:   "Let your members join a study (issuers)",
+		Long:    studyEndorseLong,
+		Example: "  cerberus study endorse wages@41b7c09e5d3a2f68",
+		Args:    cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) (err error) {
+			var list []byte
+			if f.list != "" {
+				if list, err = readFile(f.list, int64(credential.ListBytesMax)); err != nil {
+					return err
+				}
+			}
+			return g.withStudies(func(ctx context.Context, s *studies.Session, _ []string) error {
+				return g.endorseStudy(ctx, s, args[0], list, f)
+			})(c, nil)
+		},
+	}
+	g.addWait(c)
+	flags := c.Flags()
+	flags.StringVar(&f.list, "list", "", "your list of members, if it was made in another home")
+	flags.BoolVar(&f.again, "again", false, "allow questions of other studies that you endorsed")
+	flags.BoolVar(&f.yes, "yes", false, "agree without being asked")
+	return c
+}
+
+// endorseView is the JSON of "study endorse".
+type endorseView struct {
+	Study    *studyView `json:"study"`
+	Overlaps []string   `json:"overlaps"`
+}
+
+func (g *globals) endorseStudy(
+	ctx context.Context, s *studies.Session, ref string, list []byte, f endorseFlags,
+) error {
+	st, err := s.Find(ctx, ref)
+	if err != nil {
+		return err
+	}
+	review, err := s.Review(ctx, st, list)
+	if err != nil {
+		return err
+	}
+	text := review.Text
+	for _, overlap := range review.Overlaps {
+		text += "Overlap: " + overlap + "\n"
+	}
+	if _, err := fmt.Fprint(g.err, text); err != nil {
+		return fmt.Errorf("write the study: %w", err)
+	}
+	if err := review.Err(f.again); err != nil {
+		return err
+	}
+	if err := g.askConsent(ctx, "Endorse?", f.yes); err != nil {
+		return err
+	}
+	if err := s.Endorse(ctx, review, f.again); err != nil {
+		return err
+	}
+	view := endorseView{viewStudy(s, st, nil), append([]string{}, review.Overlaps...)}
+	if g.json {
+		return g.printJSON(view)
+	}
+	return g.printf("endorsed %s, which is %s\n", view.Study.Ref, plain(view.Study.Status))
+}
