@@ -42,7 +42,9 @@ func (n *node) get(key string) *node {
 // member, yields the zero value.
 type parser struct {
 	text string
-	err  error
+	// draft allows an empty list of sites.
+	draft bool
+	err   error
 }
 
 func (p *parser) failf(n *node, format string, args ...any) {

@@ -71,11 +71,11 @@ func (t *Table) Footprint() Footprint {
 func (f Footprint) Overlap(earlier Footprint) []string {
 	var shared, changed, forms []string
 	for _, c := range f.Columns {
-		// A header such as "age (years)" serves both of these names.
 		i := slices.IndexFunc(earlier.Columns, func(e ColumnFootprint) bool {
 			return foldName(e.Name) == foldName(c.Name)
 		})
 		if i < 0 {
+			// The column can be the same under a name with a unit, or under any name with equal numbers.
 			i = slices.IndexFunc(earlier.Columns, func(e ColumnFootprint) bool {
 				return foldName(withoutUnit(e.Name)) == foldName(withoutUnit(c.Name)) ||
 					e.Cells == c.Cells && f.Rows > 0 && strings.HasPrefix(c.Form, "a number")

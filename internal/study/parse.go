@@ -28,7 +28,13 @@ const (
 
 // Parse reads and validates a study file. Unknown and repeated keys are errors. An error has the
 // line and the column of its cause.
-func Parse(file []byte) (*Study, error) {
+func Parse(file []byte) (*Study, error) { return parse(file, false) }
+
+// ParseDraft is like [Parse], but also accepts an empty list of sites, for a rehearsal. Such a study
+// cannot be opened.
+func ParseDraft(file []byte) (*Study, error) { return parse(file, true) }
+
+func parse(file []byte, draft bool) (*Study, error) {
 	if len(file) > FileBytesMax {
 		return nil, fmt.Errorf("the study file is larger than %d KiB", FileBytesMax>>10)
 	}
@@ -36,7 +42,7 @@ func Parse(file []byte) (*Study, error) {
 	if err != nil {
 		return nil, err
 	}
-	p, s := &parser{text: text}, &Study{file: slices.Clone(file)}
+	p, s := &parser{text: text, draft: draft}, &Study{file: slices.Clone(file)}
 	root := p.document()
 	for _, step := range []func(*node, *Study){p.head, p.parties, p.columns, p.analyses} {
 		if p.err == nil {
@@ -106,6 +112,13 @@ func (p *parser) time(n *node) time.Time {
 
 func (p *parser) parties(root *node, s *Study) {
 	if n := root.get("sites"); n != nil {
+		if n.token == json.Delim('[') && n.items == nil {
+			if !p.draft {
+				p.failf(n, "sites: list the addresses of %d to %d sites, which each site must send you",
+					SitesMin, SitesMax)
+			}
+			return
+		}
 		s.Sites = p.addresses(n, SitesMin, SitesMax)
 		s.Aggregators, s.Minimum, s.Most = s.Sites, len(s.Sites), len(s.Sites)
 		return

@@ -6,25 +6,26 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/study/signed"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 )
 
 // The limits of a study file.
 const (
 	// FileBytesMax bounds the file.
-	FileBytesMax = 64 << 10
+	FileBytesMax = signed.FileBytesMax
 	// SitesMin and SitesMax bound the sites.
-	SitesMin, SitesMax = 3, 32
+	SitesMin, SitesMax = signed.SitesMin, signed.SitesMax
 	// AggregatorsMin and AggregatorsMax bound the aggregators of a study of people.
-	AggregatorsMin, AggregatorsMax = 2, 7
+	AggregatorsMin, AggregatorsMax = signed.AggregatorsMin, signed.AggregatorsMax
 	// NumbersMax bounds a site's vector, and BallotNumbersMax a person's.
 	NumbersMax, BallotNumbersMax = 4096, 512
 	// CoefficientsMax bounds the coefficients of a regression, including the intercept.
 	CoefficientsMax = 64
 	// PeopleMin and PeopleDefault are the smallest and the default [Study.Minimum].
-	PeopleMin, PeopleDefault = 20, 100
+	PeopleMin, PeopleDefault = signed.PeopleMin, 100
 	// PeopleMax bounds the people in a study.
-	PeopleMax = 16384
+	PeopleMax = signed.PeopleMax
 	// AttributesMax bounds the conditions on a member's attributes.
 	AttributesMax = 4
 
@@ -139,7 +140,7 @@ func (a Analysis) columns() []string {
 func (s *Study) File() []byte { return slices.Clone(s.file) }
 
 // People reports whether the contributors are people rather than sites.
-func (s *Study) People() bool { return len(s.Sites) == 0 }
+func (s *Study) People() bool { return !s.Issuer.IsZero() }
 
 // Column returns the column with the given name, or nil.
 func (s *Study) Column(name string) *Column {

@@ -1,0 +1,113 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/study"
+)
+
+// studyDraftDays is the time from a draft to the end that it proposes.
+const studyDraftDays = 30
+
+const studyNewLong = `New writes the draft of a study file with the columns of an example table: a count
+of each choice, the mean of each number, and a regression of the last column on
+the others. Edit the purpose, the ranges and the analyses, and rehearse the file
+with "cerberus study try". It needs no node, and is experimental.
+
+An opened study's file is public. The draft omits columns that look like
+identifiers or free text, but lists the values of each choice in the example.`
+
+func newStudyNew(g *globals) *cobra.Command {
+	var (
+		table studyTableFlags
+		like  string
+		sites []string
+	)
+	c := &cobra.Command{
+		Use:   "new FILE --like TABLE",
+		Short: "Draft a study file from an example table",
+		Long:  studyNewLong,
+		Example: "  cerberus study new heart.json --like example.csv\n" +
+			"  cerberus study new heart.json --like example.xlsx \\\n" +
+			"    --site 0x7d…11 --site 0x31…aa --site 0x5c…0e",
+		Args: cobra.ExactArgs(1),
+		RunE: func(_ *cobra.Command, args []string) error {
+			d, err := newStudyDraft(args[0], sites)
+			if err != nil {
+				return err
+			}
+			return g.draftStudy(d, args[0], like, &table)
+		},
+	}
+	c.Flags().StringVar(&like, "like", "", "example `table` with the study's columns")
+	c.Flags().StringSliceVar(&sites, "site", nil, "`address` of a site; repeat it for all, 3 to 32")
+	table.add(c)
+	return c
+}
+
+func newStudyDraft(path string, sites []string) (study.Draft, error) {
+	d := study.Draft{
+		Name: strings.TrimSuffix(filepath.Base(path), filepath.Ext(path)),
+		Ends: time.Now().AddDate(0, 0, studyDraftDays),
+	}
+	for _, text := range sites {
+		site, err := abi.ParseAddress(text)
+		if err != nil {
+			return d, usagef("--site: %w", err)
+		}
+		if slices.Contains(d.Sites, site) {
+			return d, usagef("--site names %s twice", site)
+		}
+		d.Sites = append(d.Sites, site)
+	}
+	if n := len(d.Sites); n > 0 && n < study.SitesMin || n > study.SitesMax {
+		return d, usagef("a study has %d to %d sites, but --site names %d",
+			study.SitesMin, study.SitesMax, n)
+	}
+	return d, nil
+}
+
+func (g *globals) draftStudy(d study.Draft, path, like string, table *studyTableFlags) error {
+	if like == "" {
+		return usagef("give --like a table with the study's columns; a few invented rows are enough")
+	}
+	o, err := table.options()
+	if err != nil {
+		return err
+	}
+	example, err := os.Open(like)
+	if err != nil {
+		return usageError{err}
+	}
+	defer func() { _ = example.Close() }() // nothing was written
+	file, omitted, err := d.Like(example, o)
+	if err != nil {
+		return usagef("%s: %w", like, err)
+	}
+	if err := writeNew(path, file, 0o644); err != nil {
+		return err
+	}
+	if g.json {
+		return g.printJSON(struct {
+			File    string   `json:"file"`
+			Omitted []string `json:"omitted"`
+		}{path, append([]string{}, omitted...)})
+	}
+	text, edit := fmt.Sprintf("Wrote %s.\n", path), "purpose, ranges and analyses"
+	if omitted != nil {
+		text += "Omitted as identifiers, free text or constants: " + strings.Join(omitted, ", ") + ".\n"
+	}
+	if d.Sites == nil {
+		edit = "sites, " + edit
+	}
+	return g.printf("%sEdit its %s, and rehearse it:\n  cerberus study try %s %s\n",
+		text, edit, path, like)
+}

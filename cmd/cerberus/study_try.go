@@ -1,0 +1,96 @@
+package main
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cerberus-host/cerberus/internal/study"
+	"github.com/cerberus-host/cerberus/internal/study/report"
+)
+
+const studyTryLong = `Try rehearses a study of sites on this machine, with one table for each site. It
+prints the checks at which "cerberus study join" would stop, and the report that
+the study would give, beside the ordinary fit of all rows together. The file's
+list of sites may be empty. Nothing is sent or stored. It is experimental.`
+
+func newStudyTry(g *globals) *cobra.Command {
+	var table studyTableFlags
+	c := &cobra.Command{
+		Use:     "try FILE TABLE...",
+		Short:   "Rehearse a study on local tables",
+		Long:    studyTryLong,
+		Example: "  cerberus study try heart.json north.csv south.csv",
+		Args:    cobra.RangeArgs(2, 1+study.SitesMax),
+		RunE: func(_ *cobra.Command, args []string) error {
+			return g.tryStudy(args[0], args[1:], &table)
+		},
+	}
+	table.add(c)
+	return c
+}
+
+// rehearsedTable describes one table of a rehearsal.
+type rehearsedTable struct {
+	File        string   `json:"file"`
+	Rows        int      `json:"rows"`
+	LeftOut     int      `json:"left_out"`
+	Notes       []string `json:"notes,omitempty"`
+	Disclosures []string `json:"disclosures,omitempty"`
+}
+
+func (g *globals) tryStudy(path string, files []string, flags *studyTableFlags) error {
+	s, err := readStudyWith(study.ParseDraft, path)
+	if err != nil {
+		return err
+	}
+	if s.People() {
+		return usagef("%s is a valid study of people, but only a study of sites can be rehearsed", path)
+	}
+	tables, views := make([]*study.Table, len(files)), make([]rehearsedTable, len(files))
+	for i, file := range files {
+		t, err := flags.read(s, file)
+		if err != nil {
+			return err
+		}
+		tables[i], views[i] = t, rehearsedTable{file, t.Rows, t.LeftOut, t.Notes, t.Disclosures()}
+	}
+	joint, pooled, err := s.Rehearse(tables)
+	if err != nil {
+		return err
+	}
+	if g.json {
+		return g.printJSON(struct {
+			Tables  []rehearsedTable `json:"tables"`
+			Results *study.Results   `json:"results"`
+			Pooled  *study.Results   `json:"pooled"`
+		}{views, joint, pooled})
+	}
+	var b strings.Builder
+	for _, v := range views {
+		v.write(&b)
+	}
+	return g.printf("%s\n%s", &b, (&report.Report{Study: s, Results: joint, Pooled: pooled}).Text())
+}
+
+func (v *rehearsedTable) write(b *strings.Builder) {
+	unit := "rows"
+	if v.Rows == 1 {
+		unit = "row"
+	}
+	fmt.Fprintf(b, "%s: %d %s", v.File, v.Rows, unit)
+	if v.LeftOut > 0 {
+		fmt.Fprintf(b, "; %d left out for missing values", v.LeftOut)
+	}
+	b.WriteString(".\n")
+	for _, note := range v.Notes {
+		fmt.Fprintf(b, "  %s\n", note)
+	}
+	if v.Disclosures != nil {
+		b.WriteString("  Without --allow-small-groups, join would stop:\n")
+	}
+	for _, text := range v.Disclosures {
+		fmt.Fprintf(b, "  - %s\n", text)
+	}
+}

@@ -1,0 +1,183 @@
+package study
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/ingest"
+)
+
+// draftValuesMax bounds the values of a choice in a draft.
+const draftValuesMax = 12
+
+// Draft is the outline of a study of sites.
+type Draft struct {
+	Name string
+	// Sites can be empty; see [ParseDraft].
+	Sites []abi.Address
+	Ends  time.Time
+}
+
+// Like returns a study file with the columns of an example table, a count of each choice, the mean
+// of each number, and a regression of the last column on the others. A study file is public, so it
+// omits the columns that look like identifiers or free text, and returns their names. Ranges are
+// rounded outwards, and so do not show the example's extremes.
+func (d Draft) Like(example io.Reader, o ReadOptions) (file []byte, omitted []string, err error) {
+	raw, err := io.ReadAll(io.LimitReader(example, ingest.TableBytesMax+1))
+	if err != nil {
+		return nil, nil, err
+	}
+	f, err := ingest.Open(raw, o.Encoding, o.Sheet)
+	if err != nil {
+		return nil, nil, err
+	}
+	t, err := f.Guess("age,sex,ill")
+	if err != nil {
+		return nil, nil, err
+	}
+	s, seen := new(Study), make(map[string]bool)
+	for i, header := range t.Columns {
+		c := Column{Name: abi.Printable(strings.Join(strings.Fields(header.Text), " "), nameBytesMax-3)}
+		key := foldName(c.Name)
+		if key != "" && !seen[key] && !identifier(c.Name) && len(s.Columns) < columnsMax-1 &&
+			c.guess(t, i, o.Decimal) {
+			s.Columns, seen[key] = append(s.Columns, c), true
+		} else if key != "" {
+			omitted = append(omitted, c.Name)
+		}
+	}
+	if len(s.Columns) == 0 {
+		return nil, nil, errors.New("no column of the example has numbers or a few repeated values")
+	}
+	file = d.format(s)
+	if _, err := ParseDraft(file); err != nil {
+		return nil, nil, fmt.Errorf("the draft would be invalid: %w", err)
+	}
+	return file, omitted, nil
+}
+
+// identifier reports whether a column's name suggests that it identifies a person.
+func identifier(name string) bool {
+	words := strings.FieldsFunc(strings.ToLower(name), func(r rune) bool { return r < 'a' || r > 'z' })
+	return strings.HasSuffix(name, "ID") && name != strings.ToUpper(name) ||
+		slices.ContainsFunc(words, func(word string) bool {
+			return slices.Contains(strings.Fields("id name surname email phone address zip postcode mrn ssn"), word)
+		})
+}
+
+// guess sets the range or the values from a column of the example, and reports whether it could.
+func (c *Column) guess(t *ingest.Table, column int, decimal ingest.Decimal) bool {
+	var cells []ingest.Cell
+	for _, row := range t.Rows {
+		if cell := row[column]; !missing(cell.Text) && !isTotal(row) {
+			cells, decimal = append(cells, cell), cmp.Or(decimal, ingest.DecimalOf(cell.Text))
+		}
+	}
+	spellings, numbers := make(map[string]string), make(map[float64]bool)
+	numeric := true
+	for _, cell := range cells {
+		if cell.Kind != ingest.CellPlain && cell.Kind != ingest.CellPercent {
+			return false
+		}
+		v, err := ingest.Number(cell.Text, cmp.Or(decimal, '.'))
+		numbers[v], numeric = true, numeric && err == nil && math.Abs(v) < magnitudeMax/100
+		if key := foldValue(cell.Text); len(spellings) <= draftValuesMax && spellings[key] == "" {
+			spellings[key] = strings.TrimSpace(cell.Text)
+		}
+	}
+	if sorted := slices.Sorted(maps.Keys(numbers)); numeric && len(sorted) > 0 {
+		if slices.Equal(sorted, []float64{0, 1}) {
+			c.Values = []string{"0", "1"}
+		} else {
+			c.Range = []float64{0 - roundBound(-sorted[0]), roundBound(sorted[len(sorted)-1])}
+		}
+		return c.Range == nil || c.Range[1]-c.Range[0] >= widthMin
+	}
+	for _, key := range slices.Sorted(maps.Keys(spellings)) {
+		if c.Values = append(c.Values, spellings[key]); !printable(spellings[key], nameBytesMax) {
+			return false
+		}
+	}
+	return len(c.Values) >= 2 && len(c.Values) <= min(draftValuesMax, max(2, len(cells)/2))
+}
+
+// roundBound returns the first of 1, 2, 5, 10, ... or their tenths that leaves room above v, or 0 if
+// v is not positive.
+func roundBound(v float64) float64 {
+	for exponent := -15; v > 0; exponent++ {
+		for _, digit := range []string{"1e", "2e", "5e"} {
+			if bound, _ := strconv.ParseFloat(digit+strconv.Itoa(exponent), 64); bound >= 1.5*v {
+				return bound
+			}
+		}
+	}
+	return 0
+}
+
+// quoted returns texts as JSON strings with commas between them.
+func quoted(texts ...string) string {
+	var list []string
+	for _, text := range texts {
+		var b strings.Builder
+		e := json.NewEncoder(&b)
+		e.SetEscapeHTML(false)
+		_ = e.Encode(text) //nolint:errchkjson // A string always encodes.
+		list = append(list, strings.TrimSpace(b.String()))
+	}
+	return strings.Join(list, ", ")
+}
+
+// format writes the file with one line for each site, column and analysis.
+func (d Draft) format(s *Study) []byte {
+	var sites, columns, analyses []string
+	for _, site := range d.Sites {
+		sites = append(sites, quoted(site.String()))
+	}
+	for _, c := range s.Columns {
+		name := quoted(c.Name)
+		if c.Range == nil {
+			columns = append(columns, fmt.Sprintf(`{"name": %s, "values": [%s]}`, name, quoted(c.Values...)))
+			analyses = append(analyses, fmt.Sprintf(`{"count": [%s]}`, name))
+			continue
+		}
+		columns = append(columns, fmt.Sprintf(`{"name": %s, "range": [%s, %s]}`, name,
+			formatNumber(c.Range[0]), formatNumber(c.Range[1])))
+		analyses = append(analyses, fmt.Sprintf(`{"mean": %s}`, name))
+	}
+	last := len(s.Columns) - 1
+	kind, on := Logistic, s.names()[:last]
+	if s.Columns[last].Range != nil {
+		kind = Linear
+	}
+	if last > 0 && len(s.Columns[last].Values) <= 2 && len(s.terms(on)) < CoefficientsMax {
+		analyses = append(analyses, fmt.Sprintf(`{%q: %s, "on": [%s]}`, kind,
+			quoted(s.Columns[last].Name), quoted(on...)))
+	}
+	lines := func(items []string) string {
+		if items == nil {
+			return "[]"
+		}
+		return "[\n    " + strings.Join(items, ",\n    ") + "\n  ]"
+	}
+	return fmt.Appendf(nil, `{
+  "study": 1,
+  "name": %q,
+  "purpose": "Describe the purpose here; each site reads it before it consents",
+  "sites": %s,
+  "ends": %q,
+  "pay": "0",
+  "columns": %s,
+  "analyses": %s
+}
+`, slug(d.Name), lines(sites), d.Ends.Format(time.DateOnly), lines(columns), lines(analyses))
+}
