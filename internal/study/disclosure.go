@@ -30,10 +30,7 @@ func (t *Table) Disclosures() []string {
 
 func (t *Table) disclosures(a Analysis) (found []string) {
 	s := t.study
-	choices := slices.DeleteFunc(slices.Clone(a.columns()), func(name string) bool {
-		return s.Column(name).Values == nil
-	})
-	for _, name := range choices {
+	for _, name := range s.choices(a) {
 		if cell := slices.Index(t.counts([]string{name}), int64(t.Rows)); cell >= 0 {
 			found = append(found, fmt.Sprintf("All rows have %s, which may identify this site.",
 				s.cellName([]string{name}, cell)))
@@ -41,12 +38,6 @@ func (t *Table) disclosures(a Analysis) (found []string) {
 		found = append(found, t.smallGroups(name)...)
 	}
 	if a.regression() {
-		// The products of two choices' indicators are the cells of the table that crosses them.
-		for i, name := range choices {
-			for _, other := range choices[i+1:] {
-				found = append(found, t.smallGroups(name, other)...)
-			}
-		}
 		if n := len(s.terms(a.On)) + 1; n*rowsPerCoefficient > t.Rows {
 			return append(found, fmt.Sprintf("The %s has %d coefficients, which need %d rows; the "+
 				"table has %d.", a, n, n*rowsPerCoefficient, t.Rows))
@@ -68,10 +59,38 @@ func (t *Table) disclosures(a Analysis) (found []string) {
 	return found
 }
 
+// choices returns the choices among the columns of an analysis.
+func (s *Study) choices(a Analysis) []string {
+	return slices.DeleteFunc(slices.Clone(a.columns()), func(name string) bool {
+		return s.Column(name).Values == nil
+	})
+}
+
+// smallPairs returns a note if a regression counts a small group: the products of two choices'
+// indicators are the cells of the table that crosses them. Such cells are common in tables of a
+// hundred rows, and no other value is summed within them, so they do not stop a contribution.
+func (t *Table) smallPairs() []string {
+	for _, a := range t.study.Analyses {
+		choices := t.study.choices(a)
+		for i := 0; a.regression() && i < len(choices); i++ {
+			for _, other := range choices[i+1:] {
+				pair := []string{choices[i], other}
+				if cell := slices.IndexFunc(t.counts(pair), small); cell >= 0 {
+					return []string{fmt.Sprintf("A regression's sums also count pairs of values, and fewer "+
+						"than %d rows have %s.", groupMin, t.study.cellName(pair, cell))}
+				}
+			}
+		}
+	}
+	return nil
+}
+
+func small(rows int64) bool { return rows > 0 && rows < groupMin }
+
 // smallGroups describes the cells with too few rows in the table that crosses the choices.
 func (t *Table) smallGroups(names ...string) (found []string) {
 	for cell, rows := range t.counts(names) {
-		if rows == 0 || rows >= groupMin {
+		if !small(rows) {
 			continue
 		}
 		subject := "Only 1 row has"

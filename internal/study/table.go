@@ -33,7 +33,7 @@ type Table struct {
 	Rows, LeftOut int
 	// Read and NotRead are the names of the file's columns, safe to print.
 	Read, NotRead []string
-	// Notes describe the assumptions that were made about the file, for the user to check.
+	// Notes describe the assumptions about the file, and lesser risks, for the user to check.
 	Notes []string
 
 	study *Study
@@ -126,6 +126,7 @@ func (s *Study) ReadTable(from io.Reader, o ReadOptions) (*Table, error) {
 	if err := r.finish(); err != nil {
 		return nil, err
 	}
+	r.table.Notes = append(r.table.Notes, r.table.smallPairs()...)
 	return r.table, nil
 }
 
