@@ -24,7 +24,8 @@ import (
 // TestScripts runs testdata/script against one node with the test Brains. A script finds in
 // its environment the node's address, the admin's key file ($ADMIN), the folder of built
 // Brains ($BRAINS), that of their sources ($SRC), the verifying key of a small development
-// setup ($SETUP), and its own empty store. Its commands beyond those of testscript:
+// setup ($SETUP), a date ($NEXT_WEEK), and its own empty store. Its commands beyond those of
+// testscript:
 //
 //	exits CODE COMMAND [ARG…]    run a command, which must end with that code
 //	members [PATH] NAME…         the JSON object at PATH (a.b.0) of the last output has
@@ -70,6 +71,7 @@ func runScripts(t *testing.T, folder string, node *devNode) {
 			e.Setenv("BRAINS", built.dir)
 			e.Setenv("SRC", src)
 			e.Setenv("SETUP", setup)
+			e.Setenv("NEXT_WEEK", time.Now().AddDate(0, 0, 7).Format(time.DateOnly))
 			e.Setenv("EXAM", built.exam.Module.String())
 			e.Values[liarKey{}] = &scriptLiar{node: node.URL, module: built.exam.Module[:]}
 			return nil

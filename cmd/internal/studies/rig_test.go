@@ -43,6 +43,7 @@ func startRig(t *testing.T, nodes int) *rig {
 		return err == nil && status.GetLevel() >= level.Studies
 	})
 	must(t, r.admin.Client.SetNetwork(t.Context(), &cerberusv1.Terms{
+		PaidOn:     cerberusv1.PaidOn_PAID_ON_RESULT,
 		MinerShare: 60, OwnerShare: 30, FundShare: 10, Transfers: true,
 	}))
 	_, err := r.admin.Client.IssueUnits(t.Context(),

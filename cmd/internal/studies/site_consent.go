@@ -61,7 +61,8 @@ func (s *Session) Prepare(
 		return nil, err
 	}
 	c := &Consent{Study: st, me: s.Client.Address(), options: o}
-	stored, err := s.siteRecord(ctx, st.Digest)
+	var stored siteRecord
+	_, err := s.Store.peek(st.Digest, siteFile, &stored)
 	if err != nil {
 		return nil, err
 	}

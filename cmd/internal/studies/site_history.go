@@ -26,14 +26,6 @@ type siteRecord struct {
 	Blob         []byte `json:"blob,omitempty"`
 }
 
-func (s *Session) siteRecord(ctx context.Context, digest abi.Digest) (r siteRecord, err error) {
-	err = s.Store.update(ctx, digest, func(f *Folder) error {
-		_, err := f.ReadJSON(siteFile, &r)
-		return err
-	})
-	return r, err
-}
-
 // JoinedAsSite reports whether the store has a site's consent to a study that ref names. It needs
 // no cluster.
 func (s *Store) JoinedAsSite(ctx context.Context, ref string) (joined bool, err error) {
@@ -56,13 +48,11 @@ func (s *Store) eachSite(ctx context.Context, visit func(*Folder, abi.Digest, si
 		return err
 	}
 	for _, digest := range digests {
-		err := s.update(ctx, digest, func(f *Folder) error {
-			var record siteRecord
-			if found, err := f.ReadJSON(siteFile, &record); !found {
-				return err
-			}
-			return visit(f, digest, record)
-		})
+		var record siteRecord
+		found, err := s.peek(digest, siteFile, &record)
+		if found {
+			err = s.update(ctx, digest, func(f *Folder) error { return visit(f, digest, record) })
+		}
 		if err != nil {
 			return err
 		}

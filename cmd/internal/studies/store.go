@@ -125,22 +125,21 @@ func (s *Store) eraseExpired(ctx context.Context, now time.Time) error {
 		return err
 	}
 	for _, study := range list {
-		err := s.update(ctx, study, func(f *Folder) error {
-			var expires time.Time
-			if found, err := f.ReadJSON(expiryFile, &expires); !found || !now.After(expires) {
-				return err
-			}
-			isKey := func(name string) bool { return strings.HasSuffix(name, keySuffix) }
-			if err := f.removeIf(isKey); err != nil {
-				return err
-			}
-			return f.Remove(expiryFile)
-		})
+		var expires time.Time
+		found, err := s.peek(study, expiryFile, &expires)
+		if found && now.After(expires) {
+			err = s.update(ctx, study, (*Folder).eraseKeys)
+		}
 		if err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// peek is [Folder.ReadJSON] without the lock, which another process may hold for a long step.
+func (s *Store) peek(study abi.Digest, name string, v any) (bool, error) {
+	return (&Folder{store: s, name: hex.EncodeToString(study[:])}).ReadJSON(name, v)
 }
 
 // A Folder is a locked directory of a [Store]. Each change is atomic, and is on disk when its
@@ -210,12 +209,21 @@ func (f *Folder) Expire(ends time.Time) error {
 	return f.WriteJSON(expiryFile, ends.Add(retention))
 }
 
+func (f *Folder) eraseKeys() error {
+	err := f.removeIf(func(name string) bool { return strings.HasSuffix(name, keySuffix) })
+	if err != nil {
+		return err
+	}
+	return f.Remove(expiryFile)
+}
+
 func (f *Folder) path(name string) string { return filepath.Join(f.store.root, f.name, name) }
 
 // recover finishes the work of a process that was killed while it held the lock. A temporary file
 // could hold a key or a share, and a rename must be on disk before anything relies on it.
 func (f *Folder) recover() error {
-	if err := f.removeIf(func(n string) bool { return strings.HasPrefix(n, tempPrefix) }); err != nil {
+	err := f.removeIf(func(name string) bool { return strings.HasPrefix(name, tempPrefix) })
+	if err != nil {
 		return err
 	}
 	return syncDirs(f.path(""))
