@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -11,9 +10,9 @@ import (
 )
 
 const (
-	// studyAttemptsMax is how often a step of a study is sent to nodes that are busy or have no
-	// leader, and studyPauseMax the longest pause between two attempts.
-	studyAttemptsMax = 8
+	// studyAttemptsMax is how often a step of a study is sent to a busy node, and studyPauseMax
+	// the longest pause between two attempts.
+	studyAttemptsMax = 12
 	studyPauseMax    = 2 * time.Second
 	// studiesMax and contributionsMax bound the lists that a node may return.
 	studiesMax       = 1 << 12
@@ -182,8 +181,8 @@ func studyStep[Req, Resp any](
 	return err
 }
 
-// studyCall calls StudyService. It retries while the nodes answer that they are busy or
-// unavailable, as during an election. Nodes that cannot be reached get the usual attempts only.
+// studyCall calls StudyService. Beyond the usual failover, it retries while the node is busy, as it
+// is when many people contribute at once.
 func studyCall[Req, Resp any](
 	ctx context.Context, c *Client, doing string, call func(context.Context, Req) (Resp, error),
 	req Req,
@@ -197,10 +196,7 @@ func studyCall[Req, Resp any](
 	for attempt, pause := 1, retryPause; ; attempt, pause = attempt+1, min(2*pause, studyPauseMax) {
 		resp, err = call(ctx, req)
 		err = wrapRPC(doing, err)
-		refusal, ok := errors.AsType[*RPCError](err)
-		again := ok && (refusal.Reason == "busy" ||
-			refusal.Reason != "" && errors.Is(err, ErrUnreachable))
-		if !again || attempt == studyAttemptsMax || !rest(ctx, pause) {
+		if !refusedFor(err, "busy") || attempt == studyAttemptsMax || !rest(ctx, pause) {
 			return resp, err
 		}
 	}

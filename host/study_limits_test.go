@@ -3,6 +3,7 @@ package host_test
 import (
 	"time"
 
+	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/internal/ballot"
 	"github.com/cerberus-host/cerberus/internal/study"
 	"github.com/cerberus-host/cerberus/internal/study/credential"
@@ -21,7 +22,7 @@ func studyLimits() []limit {
 		{"members in an issuer's list", credential.MembersMax},
 		{"an issuer's list", bytesOf(credential.ListBytesMax)},
 		{"a study file", bytesOf(signed.FileBytesMax)},
-		{"a contribution or a share", bytesOf(signed.ContributionBytesMax)},
+		{"a contribution or a share", bytesOf(api.StudyBlobBytesMax)},
 		{"credentials that wait for verification at one node", ballot.QueueMax},
 		{"studies of a cluster, including ended ones that are kept", state.StudiesMax},
 		{"studies of one owner", state.StudiesPerOwnerMax},

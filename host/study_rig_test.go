@@ -159,6 +159,19 @@ func contributeRequest(m *protocol.Contribution, data []byte) *cerberusv1.Contri
 	return req
 }
 
+// withData replaces the blob of a contribution, and signs it again.
+func withData(
+	req *cerberusv1.ContributeRequest, key *identity.Key, data []byte,
+) *cerberusv1.ContributeRequest {
+	m := protocol.Contribution{Contribution: signed.Contribution{
+		Study: abi.Digest(req.GetStudy()), Contributor: key.Address(), Blob: abi.SumDigest(data),
+		Commitments: req.GetCommitments(),
+	}}
+	copy(m.Nullifier[:], req.GetNullifier())
+	m.Signature = attest.Signature(key.Sign(m.Digest()))
+	return contributeRequest(&m, data)
+}
+
 // memberSecret returns the secret of the member with a number.
 func memberSecret(member int) credential.Secret {
 	return credential.Secret(abi.SumDigest(fmt.Append(nil, member)))

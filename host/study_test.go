@@ -60,12 +60,34 @@ func TestStudySurvivesItsLeader(t *testing.T) {
 	if digest := abi.SumDigest(first.GetData()); len(disks.holders(digest[:])) < 2 {
 		t.Errorf("a recorded contribution is on the nodes %v", disks.holders(digest[:]))
 	}
+	testLargestContributions(t, c.Node(c.Others(leader)[0]), first)
 	c.Kill(leader)
 	succeed(t, r.aggregators[0].Contribute(t.Context(), first))
 	r.contribute(1)
 	r.contribute(2)
 	if sums := r.finish().Sums; sums[0].Uint64() != 1+2+3 {
 		t.Errorf("the sums are %v", sums)
+	}
+}
+
+// testLargestContributions sends contributions of the greatest size through a follower, and reads
+// them back, which takes two pages. like supplies their commitments.
+func testLargestContributions(t *testing.T, n *hosttest.Node, like *cerberusv1.ContributeRequest) {
+	t.Helper()
+	r := newStudyRig(t, n.URL, n.Admin.Key, time.Now)
+	for len(r.aggregators) < 9 {
+		r.aggregators = append(r.aggregators, r.party(hosttest.Key(t)))
+	}
+	r.openForSites()
+	like = &cerberusv1.ContributeRequest{Study: r.study.Digest[:], Commitments: like.GetCommitments()}
+	for i, site := range r.aggregators {
+		data := bytes.Repeat([]byte{byte(i)}, api.StudyBlobBytesMax+1)
+		refusedAs(t, site.Contribute(t.Context(), withData(like, site.signer, data)),
+			api.InvalidArgument, "data")
+		succeed(t, site.Contribute(t.Context(), withData(like, site.signer, data[1:])))
+	}
+	if r.fetch(); len(r.log.Contributions) != len(r.aggregators) {
+		t.Errorf("%d contributions are listed", len(r.log.Contributions))
 	}
 }
 

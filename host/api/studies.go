@@ -8,6 +8,10 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
+// StudyBlobBytesMax is the schema's limit for a contribution or a share. A follower forwards the
+// whole call to the leader, so it must fit a proposal, also as JSON.
+const StudyBlobBytesMax = 512 << 10
+
 // Reasons about studies. The log has more, see package errcodes.
 const (
 	UnknownStudy      Reason = "unknown_study"
