@@ -36,12 +36,14 @@ func studyContributorCommands(g *globals) []*cobra.Command {
 		newStudyLeave(g),
 		newStudyList(g),
 		newStudyShow(g),
+		newStudyKey(g),
 		newStudyCollect(g),
 	}
 }
 
 func studyIssuerCommands(g *globals) []*cobra.Command {
 	return []*cobra.Command{
+		newStudyMembers(g),
 		newStudyEndorse(g),
 		newStudyAggregate(g),
 	}

@@ -201,6 +201,8 @@ func TestUnsafePowers(t *testing.T) {
 		"zero": {func(p *powers) {
 			clear(p.monomials[1:])
 			p.tau = bn254.G2Affine{}
+			p.lagrange[0].ScalarMultiplicationBase(new(big.Int).ModInverse(big.NewInt(rows), fr.Modulus()))
+			p.lagrange = slices.Repeat(p.lagrange[:1], rows)
 		}, "tau is zero"},
 		"another generator": {func(p *powers) {
 			for _, points := range [][]bn254.G1Affine{p.monomials, p.lagrange} {

@@ -1,0 +1,119 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/studies"
+	"github.com/cerberus-host/cerberus/internal/ingest"
+	"github.com/cerberus-host/cerberus/internal/study/credential"
+)
+
+const studyMembersLong = `Members makes an issuer's list from a table (CSV, xlsx or JSON rows). You are
+the issuer. It needs no node.
+
+The column "key" has the keys that members got from "cerberus study key". Up to
+four other columns are attributes: whole numbers, such as a year of birth or a
+branch, to which a study can be restricted. Anyone who fetches the list sees the
+attributes of every key, so leave out names and numbers that identify a person.
+
+The list also carries a new setup for the members' proofs, whose secret is
+discarded. A study names the list by its digest, so each run makes another list.`
+
+// memberList is the command's JSON output.
+type memberList struct {
+	File       string      `json:"file"`
+	Issuer     abi.Address `json:"issuer"`
+	Members    abi.Digest  `json:"members"`
+	Count      int         `json:"count"`
+	Attributes []string    `json:"attributes"`
+	NotRead    []string    `json:"not_read"`
+}
+
+func newStudyMembers(g *globals) *cobra.Command {
+	var (
+		o   studies.MemberOptions
+		out string
+	)
+	c := &cobra.Command{
+		Use:   "members TABLE",
+		Short: "Make an issuer's list of members (experimental)",
+		Long:  studyMembersLong,
+		Example: "  cerberus study members members.csv --out union.members\n" +
+			"  cerberus study members staff.xlsx --attributes born,branch",
+		Args: cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			path := args[0]
+			table, err := readMemberTable(path, o)
+			if err != nil {
+				return err
+			}
+			name := strings.TrimSuffix(filepath.Base(path), filepath.Ext(path)) + ".members"
+			return g.withKeys(func(own *opened, _ []string) error {
+				return g.writeMembers(c.Context(), own.Address(), table, cmp.Or(out, name))
+			})(c, args)
+		},
+	}
+	c.Flags().StringVarP(&out, "out", "o", "", "output file (default: the table's name with .members)")
+	c.Flags().StringSliceVar(&o.Attributes, "attributes", nil,
+		"`COLUMNS` to publish, or \"\" for none (default: all but the keys)")
+	addFileFlags(c, &o.Encoding, &o.Sheet)
+	return c
+}
+
+func readMemberTable(path string, o studies.MemberOptions) (*studies.MemberTable, error) {
+	if err := ingest.CheckEncoding(o.Encoding); err != nil {
+		return nil, usageError{err}
+	}
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, usageError{err}
+	}
+	defer f.Close()
+	table, err := studies.ReadMembers(f, o)
+	if err != nil {
+		return nil, usagef("%s: %w", path, err)
+	}
+	return table, nil
+}
+
+func (g *globals) writeMembers(
+	ctx context.Context, issuer abi.Address, table *studies.MemberTable, out string,
+) error {
+	list, err := credential.NewList(issuer, table.Attributes, table.Members, rand.Reader)
+	if err != nil {
+		return err
+	}
+	if err := writeNew(out, list, 0o644); err != nil {
+		return err
+	}
+	if err := studies.KeepList(ctx, g.home, list); err != nil {
+		_ = os.Remove(out) // its studies could not be endorsed
+		return err
+	}
+	if table.Hidden > 0 {
+		err := g.noticeLine(fmt.Sprintf("the list includes %d rows that the sheet hides", table.Hidden))
+		if err != nil {
+			return err
+		}
+	}
+	made := memberList{
+		File: out, Issuer: issuer, Members: abi.SumDigest(list), Count: len(table.Members),
+		Attributes: append([]string{}, table.Attributes...), NotRead: append([]string{}, table.NotRead...),
+	}
+	if g.json {
+		return g.printJSON(made)
+	}
+	names := func(columns []string) string { return cmp.Or(plain(strings.Join(columns, ", ")), "none") }
+	return g.printf("wrote %s with %d members\nPublic for every key: %s. Not read: %s.\n"+
+		"A study of these members has in its file:\n  \"issuer\": \"%s\",\n  \"members\": \"%s\",\n",
+		out, made.Count, names(made.Attributes), names(made.NotRead), issuer, made.Members)
+}
