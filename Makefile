@@ -150,6 +150,13 @@ test-web: ## Use the page of `cerberus web` in Chromium, beside a node of its ow
 	CERBERUS_BINARY=$(CURDIR)/bin/cerberus npm test --silent
 	wait $$!
 
+.PHONY: test-web-poll
+test-web-poll: ## Take part in a whole poll from the page, in Chromium (needs npm, 2 minutes)
+	go build -o bin/cerberus ./cmd/cerberus
+	cd cmd/internal/webui/browser
+	npm ci --silent
+	CERBERUS_BINARY=$(CURDIR)/bin/cerberus node --test-reporter=spec poll.js
+
 .PHONY: web-pictures
 web-pictures: ## Put screenshots of every page of `cerberus web` into bin/pictures (needs npm and Chromium)
 	go build -o bin/cerberus ./cmd/cerberus

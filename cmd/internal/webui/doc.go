@@ -1,5 +1,5 @@
 // Package webui serves the local web interface for asking Brains, chatting with them, and managing
-// keys, tasks and units.
+// keys, tasks, units and a person's part in studies.
 //
 // A [Server] is an [http.Handler] that wraps one [client.Client] and runs on the user's own
 // machine. Plaintext input reaches only this process, which encrypts it; nodes see only the
@@ -16,6 +16,7 @@
 // attributes listed at its top. A new page therefore needs a section in Go, a template and its
 // texts in files/words, but rarely any JavaScript.
 //
-// Request values are sent only in POST bodies, and never appear in a URL, a log or a file. Only the
-// documents of a new library are written to disk, into a private directory, until they are read.
+// Request values are sent only in POST bodies, and never appear in a URL, a log or a file. There
+// are two exceptions on disk: the documents of a new library are in a private directory until they
+// are read, and the answers to a study stay with their ballot in the user's home.
 package webui

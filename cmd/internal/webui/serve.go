@@ -55,6 +55,7 @@ func Run(ctx context.Context, c *client.Client, o Options) (err error) {
 	defer func() { err = errors.Join(err, s.Close()) }()
 	s.AnswerWith(o.Write)
 	s.drafts.build = o.Build
+	s.openStudies(o.Build.Home)
 	if o.Trials {
 		s.gateway().AllowDevelopmentSetup()
 	}

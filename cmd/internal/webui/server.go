@@ -44,6 +44,7 @@ type Server struct {
 	units   treasury
 	pending pendingActs
 	brains  brainKeeper
+	studies studiesPage
 }
 
 // section is an entry of the bar at the top, with all that belongs to it.
@@ -65,6 +66,7 @@ func (s *Server) sections() []section {
 		s.askSection(),
 		s.chatSection(),
 		s.librarySection(),
+		s.studiesSection(),
 		s.tasksSection(),
 		s.brainsSection(),
 		s.networkSection(),
