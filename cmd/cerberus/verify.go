@@ -17,6 +17,7 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/chatrecord"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
+	"github.com/cerberus-host/cerberus/internal/study/protocol"
 )
 
 const verifyLong = `Verify checks a file offline. It contacts no node and decrypts nothing.
@@ -40,7 +41,10 @@ For a record from "cerberus chat --record", it computes every answer again. The
 module and the whole model are looked up as for a bundle.
 
 For a directory from "cerberus ask LIST --record" (experimental), it repeats
-every answer from the proofs and rows, up to the signature of the list's author.`
+every answer from the proofs and rows, up to the signature of the list's author.
+
+For a file from "cerberus study result --out" (experimental), it verifies that
+the sums are the total of the signed contributions, and prints the report again.`
 
 func newVerify(g *globals) *cobra.Command {
 	var (
@@ -51,7 +55,7 @@ func newVerify(g *globals) *cobra.Command {
 	)
 	c := &cobra.Command{
 		Use:   "verify (FILE | DIR)",
-		Short: "Verify an attestation, receipt, report or record offline",
+		Short: "Verify an attestation, receipt, record or study result offline",
 		Long:  verifyLong,
 		Example: "  cerberus verify answer.bundle --explain\n" +
 			"  cerberus verify answer.bundle --with brains\n" +
@@ -71,6 +75,9 @@ func newVerify(g *globals) *cobra.Command {
 			if isScreening(data) {
 				return usagef("%s is part of a record of screenings; verify its whole directory, %s",
 					plain(args[0]), plain(filepath.Join(args[0], "..", "..")))
+			}
+			if protocol.IsResult(data) {
+				return g.verifyStudy(args[0], data)
 			}
 			if client.IsPlacement(data) {
 				return g.verifyPlacement(args[0], data)

@@ -1,0 +1,171 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/studies"
+	"github.com/cerberus-host/cerberus/cmd/internal/studybrain"
+	"github.com/cerberus-host/cerberus/internal/study/protocol"
+)
+
+const studyResultLong = `Result prints the report of a finished study (experimental). It opens the
+aggregators' shares and checks their sum against the signed commitments. Only the
+study's readers can do so: its owner, and its sites or aggregators.
+
+Given a result file from --out, it verifies that file and needs no cluster.
+Anyone who has the file can read all the sums.
+
+--brain turns a linear or logistic regression into a Brain that takes the study's
+columns, and writes NAME.wasm, NAME.model and the directory NAME. The Brain holds
+no row, but nodes and all who may ask it can read its coefficients.`
+
+// resultFlags are the flags of `study result`.
+type resultFlags struct {
+	out, csv, html, brain string
+	analysis              int
+}
+
+func newStudyResult(g *globals) *cobra.Command {
+	var f resultFlags
+	c := &cobra.Command{
+		Use:   "result (STUDY | FILE)",
+		Short: "Print a study's report, and save it or its model",
+		Long:  studyResultLong,
+		Example: "  cerberus study result heart-2027 --out heart.result --html heart.html\n" +
+			"  cerberus study result heart.result --csv heart.csv --brain heart",
+		Args: cobra.ExactArgs(1),
+	}
+	c.RunE = func(c *cobra.Command, args []string) error {
+		if c.Flags().Changed("analysis") && f.brain == "" {
+			return usagef("--analysis applies only with --brain")
+		}
+		if !strings.ContainsAny(args[0], `./\`) { // A study's name has none of these.
+			return g.withStudies(func(ctx context.Context, s *studies.Session, _ []string) error {
+				file, err := s.Result(ctx, args[0])
+				if err != nil {
+					return err
+				}
+				return g.showResult(ctx, args[0], file, f)
+			})(c, args)
+		}
+		file, err := readFile(args[0], protocol.ResultBytesMax)
+		if err != nil {
+			return err
+		}
+		if !protocol.IsResult(file) {
+			return usagef("%s is not a result file; pass a study's name, or a file from --out",
+				plain(args[0]))
+		}
+		return g.showResult(c.Context(), args[0], file, f)
+	}
+	flags := c.Flags()
+	flags.StringVarP(&f.out, "out", "o", "", `write the result file for "cerberus verify"`)
+	flags.StringVar(&f.csv, "csv", "", "write the estimates to this file, for R or a spreadsheet")
+	flags.StringVar(&f.html, "html", "", "write the report to this file, as one page")
+	flags.StringVar(&f.brain, "brain", "", "create a Brain with this name, or DIRECTORY/NAME")
+	flags.IntVar(&f.analysis, "analysis", 0,
+		"with --brain: the regression's number in the report (default: the only one)")
+	return c
+}
+
+// showResult verifies a result file, writes the requested files and prints the report.
+func (g *globals) showResult(ctx context.Context, name string, file []byte, f resultFlags) error {
+	result, err := verifyResult(name, file)
+	if err != nil {
+		return err
+	}
+	var model *studybrain.Model
+	if f.brain != "" {
+		model, err = studybrain.Choose(result.report.Study, result.Results, f.analysis)
+		if err != nil {
+			return usageError{err}
+		}
+	}
+	if result.Files, err = saveResult(result, file, f); err != nil {
+		return err
+	}
+	if !g.json {
+		if err := g.printf("%s", result.report.Text()); err != nil {
+			return err
+		}
+	}
+	var brain *importer.Report
+	if model != nil {
+		if brain, err = g.importResult(ctx, model, result.Study, f.brain); err != nil {
+			return err
+		}
+		result.Brain = &resultBrain{Name: brain.Name, Module: brain.Module, File: brain.ModulePath}
+		result.Files = append(result.Files, brain.ModulePath,
+			strings.TrimSuffix(brain.ModulePath, ".wasm")+".model")
+	}
+	if g.json {
+		return g.printJSON(result)
+	}
+	var text string
+	if result.Files != nil {
+		text = "\nwrote: " + plain(strings.Join(result.Files, ", ")) + "\n"
+	}
+	if brain != nil {
+		text += "next:  " + plain(afterImport(brain)) + "\n"
+	}
+	return g.printf("%s", text)
+}
+
+// saveResult writes the files that the flags name, and returns their names. It replaces no file,
+// but accepts one that already has the right contents, so that the command can be run again.
+func saveResult(result *verifiedResult, file []byte, f resultFlags) ([]string, error) {
+	page, err := result.report.HTML()
+	if err != nil {
+		return nil, err
+	}
+	var names []string
+	for _, out := range []struct {
+		name string
+		data []byte
+	}{{f.out, file}, {f.csv, result.report.CSV()}, {f.html, page}} {
+		if out.name == "" {
+			continue
+		}
+		if !fileHolds(out.name, out.data) {
+			if err := writeNew(out.name, out.data, 0o600); err != nil {
+				return nil, err
+			}
+		}
+		names = append(names, out.name)
+	}
+	return names, nil
+}
+
+// fileHolds reports whether a regular file has exactly these contents.
+func fileHolds(name string, data []byte) bool {
+	info, err := os.Stat(name)
+	if err != nil || !info.Mode().IsRegular() {
+		return false
+	}
+	old, err := readFile(name, int64(len(data)))
+	return err == nil && bytes.Equal(old, data)
+}
+
+func (g *globals) importResult(
+	ctx context.Context, model *studybrain.Model, studyID, path string,
+) (*importer.Report, error) {
+	p := newProgress(g)
+	defer p.done()
+	brain, err := model.Import(ctx, studyID, importer.Options{
+		Name: filepath.Base(path), Out: filepath.Dir(path),
+		Compiler: compilerCommand(), Progress: importProgress(g, p, time.Now),
+	})
+	if err != nil {
+		return nil, fmt.Errorf("--brain: %w", err)
+	}
+	return brain, nil
+}
