@@ -60,7 +60,7 @@ func (b *bench) serve(
 	if err != nil {
 		return err
 	}
-	nodes, err := startLibrarians(ctx, folder, admin)
+	nodes, err := startNodes(ctx, folder, admin, librarians, time.Now)
 	defer func() { err = errors.Join(err, closeAll(nodes), os.RemoveAll(folder)) }()
 	if err != nil {
 		return err
@@ -170,9 +170,9 @@ func (d *doors) dial(ctx context.Context, network, name string) (net.Conn, error
 	return new(net.Dialer).DialContext(ctx, network, addr)
 }
 
-// startLibrarians starts the nodes of a cluster, and returns those that run also with an error.
-func startLibrarians(
-	ctx context.Context, folder string, admin *identity.Key,
+// startNodes starts the nodes of a cluster, and returns those that run also with an error.
+func startNodes(
+	ctx context.Context, folder string, admin *identity.Key, count int, now func() time.Time,
 ) (nodes []*host.Node, err error) {
 	token, err := form.NewToken(rand.Reader)
 	if err != nil {
@@ -184,7 +184,7 @@ func startLibrarians(
 	}
 	at := &doors{at: map[string]string{}}
 	var names []string
-	for i := range librarians {
+	for i := range count {
 		names = append(names, fmt.Sprintf("node-%d:7411", i))
 	}
 	for _, name := range names {
@@ -197,7 +197,7 @@ func startLibrarians(
 			return nodes, err
 		}
 		n, err := host.Open(ctx, host.Options{
-			Config: cfg, Now: time.Now, Version: "bench", Connect: at.dial,
+			Config: cfg, Now: now, Version: "bench", Connect: at.dial,
 		})
 		if err != nil {
 			return nodes, err
