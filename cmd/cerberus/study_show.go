@@ -33,7 +33,7 @@ func newStudyShow(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return g.withStudies(func(ctx context.Context, s *studies.Session, _ []string) error {
+			return g.readStudies(c, func(ctx context.Context, s *studies.Session) error {
 				st, err := s.Find(ctx, args[0])
 				switch {
 				case err != nil:
@@ -43,7 +43,7 @@ func newStudyShow(g *globals) *cobra.Command {
 				default:
 					return g.printStudy(viewStudy(s, st, known))
 				}
-			})(c, nil)
+			})
 		},
 	}
 	g.addWait(c)
