@@ -37,9 +37,9 @@ func TestPeople(t *testing.T) {
 		{"Endorsement", testEndorsement, false},
 		{"Overlaps", testOverlaps, false},
 		{"Poll", testPoll, false},
-		{"LyingNodes", testLyingNodes, false},
+		{"LyingNodes", testLyingNodes, true},
 		{"TooFew", testTooFew, false},
-		{"FalseRefusals", testFalseRefusals, false},
+		{"FalseRefusals", testFalseRefusals, true},
 		{"ForgedPolicy", testForgedPolicy, true},
 		{"Wait", testAggregatorsWait, true},
 	} {
