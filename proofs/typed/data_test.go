@@ -59,7 +59,7 @@ func readAgain(t testing.TB, d *typed.Data) *typed.Data {
 
 func TestVectors(t *testing.T) {
 	list := vectors(t)
-	if len(list) != 10 {
+	if len(list) != 11 {
 		t.Fatalf("%d vectors", len(list))
 	}
 	for _, v := range list {

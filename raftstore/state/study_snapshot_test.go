@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/slowtest"
 	"github.com/cerberus-host/cerberus/proofs/attest"
 )
 
@@ -52,6 +53,7 @@ func TestImpossibleStudies(t *testing.T) {
 }
 
 func TestForgedSnapshotsOfStudies(t *testing.T) {
+	slowtest.Only(t)
 	t.Parallel()
 	x := newStudyRun(t, fullHeart+"share by=B study=Olga/heart\n"+at(2*RequestTTLMaxMS)+"advance by=n1")
 	forge(t, encode(t, x.s))

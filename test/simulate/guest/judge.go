@@ -191,6 +191,10 @@ func (j *judge) conclude() {
 	}
 	if err := h.end(); err != nil {
 		j.run.brokenf("%w", err)
+		return
+	}
+	if err := j.run.expireStudies(h.last); err != nil {
+		j.run.brokenf("%w", err)
 	}
 }
 

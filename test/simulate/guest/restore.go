@@ -138,8 +138,8 @@ func (r *run) checkRestored(saved *backup, before uint64) error {
 		}
 		if err := l.node.ReadStale(func(v *state.View) error {
 			b, list := v.Books(), v.OpenReceipts()
-			if b.Issued != saved.books.Issued || b.Open != 0 || b.Free+b.Held+b.Bonded+b.Locked+
-				b.Validators+b.Fund+b.Burnt != b.Issued {
+			if b.Issued != saved.books.Issued || b.Open != heldByStudies(v) ||
+				b.Free+b.Held+b.Bonded+b.Locked+b.Open+b.Validators+b.Fund+b.Burnt != b.Issued {
 				return fmt.Errorf("the ledger is %+v, but the backup had %+v", b, saved.books)
 			}
 			if v.Level() == state.Level && (list[saved.receipts].Kind != receipt.Restore ||

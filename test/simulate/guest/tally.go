@@ -24,6 +24,7 @@ type tally struct {
 	moves  int
 	// vouchers are the redeemed ones, by the number of their receipt.
 	vouchers map[uint64]order
+	studies  map[abi.Digest]*studyModel
 	// counted are the tasks that need no receipt any more: those that have one, and those that ended
 	// below the level that has receipts. Some of unsure ended in the entry that raised it.
 	counted, unsure map[abi.TaskID]bool
@@ -40,6 +41,7 @@ func newTally() *tally {
 	return &tally{
 		worth: map[abi.Address]int64{}, orders: map[abi.TaskID]order{}, vouchers: map[uint64]order{},
 		counted: map[abi.TaskID]bool{}, unsure: map[abi.TaskID]bool{},
+		studies: map[abi.Digest]*studyModel{},
 	}
 }
 
@@ -100,6 +102,7 @@ func (t *tally) visit(cmd *raftlogv1.Command, resp state.Response) error {
 		}
 		t.act(cmd.GetRequest().GetSigner(), m)
 	default:
+		return t.visitStudy(cmd)
 	}
 	return nil
 }

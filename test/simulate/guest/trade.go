@@ -59,6 +59,8 @@ func (r *run) openBooks() {
 	}
 	close(r.trades)
 	r.work.Go(r.backNodes)
+	r.work.Go(func() { r.runStudies(false) })
+	r.work.Go(func() { r.runStudies(true) })
 	for i := range taskClients {
 		r.work.Go(func() { r.trade(i) })
 	}
