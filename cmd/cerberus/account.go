@@ -137,7 +137,7 @@ func (v *purseView) print(g *globals) error {
 		{"held", v.Held, "earned lately: it is yours the day after tomorrow at the latest"},
 		{"bonds", v.Bonded, "behind nodes"},
 		{"locked", v.Locked, "staked for Brains"},
-		{"open", v.Open, "prices of questions that have not ended"},
+		{"open", v.Open, "set aside for questions and studies that have not ended"},
 		{"earned", v.Earned, "since the cluster began"},
 	}
 	if err := g.printf("%s\n", v.Address); err != nil {

@@ -22,7 +22,8 @@ shows the amounts and asks for confirmation. A receipt can be corrected once.
 For an answer, the payer gets back the shares of the node's account and of the
 Brain's owner; the validators and the fund keep theirs. Use it when an answer
 turns out to be wrong although validators accepted its proof. It works only
-while the units are held: until the end of the next day (UTC).
+while the units are held: until the end of the next day (UTC). The pay for a
+contribution to a study is reversed in the same way.
 
 An issue can be reversed at any time, as far as its recipient has free units.
 They cease to exist, or, with --to-fund, go to the fund.`
@@ -161,9 +162,9 @@ func correction(r *cerberusv1.Receipt, note string) (*cerberusv1.CorrectUnitsReq
 	refuse := func(why string) (*cerberusv1.CorrectUnitsRequest, error) {
 		return nil, fmt.Errorf("%w: receipt %d %s", client.ErrRefused, r.GetNumber(), why)
 	}
-	if !billing.IsWork(r) {
-		return refuse("is neither a payment for an answer nor an issue of units; ask the recipient " +
-			"to send the units back")
+	if !billing.IsWork(r) && !billing.IsStudyPay(r) {
+		return refuse("is neither a payment for an answer or in a study nor an issue of units; ask " +
+			"the recipient to send the units back")
 	}
 	sums := make(map[string]billing.Quantity)
 	for _, part := range []struct {

@@ -93,6 +93,7 @@ type receiptView struct {
 	Task   string `json:"task,omitempty"`
 	Brain  uint32 `json:"brain,omitempty"`
 	Module string `json:"module,omitempty"`
+	Study  string `json:"study,omitempty"`
 	Node   string `json:"node,omitempty"`
 	Done   bool   `json:"done"`
 	Proven bool   `json:"proven"`
@@ -141,6 +142,9 @@ func newReceiptView(r *cerberusv1.Receipt) *receiptView {
 	if billing.IsWork(r) {
 		v.Module = digestText(r.GetModuleDigest())
 	}
+	if billing.IsStudyPay(r) || r.GetKind() == cerberusv1.ReceiptKind_RECEIPT_KIND_CONTRIBUTION {
+		v.Study = digestText(r.GetModuleDigest())
+	}
 	return v
 }
 
@@ -187,7 +191,10 @@ func (g *globals) printReceipt(v *receiptView) error {
 	if v.Kind == "calls" {
 		state, refund[0] = "served, without a proof", "unpaid"
 	}
-	lines := [][2]string{{"ended", v.Ended}}
+	if v.Study != "" && v.Refund != "" {
+		refund = [2]string{"state", "withdrawn"}
+	}
+	lines := [][2]string{{"ended", v.Ended}, {"study", v.Study}}
 	if v.Module != "" {
 		lines = append(lines, [][2]string{
 			{"task", v.Task},
@@ -228,12 +235,16 @@ func (g *globals) printReceipt(v *receiptView) error {
 
 // amountText says how much it was, and who got how much of a price.
 func (v *receiptView) amountText() string {
+	payee := "the node"
+	if v.Study != "" {
+		payee = "the contributor"
+	}
 	var parts []string
 	for _, p := range []struct {
 		amount billing.Quantity
 		who    string
 	}{
-		{v.ToMiner, "the node"},
+		{v.ToMiner, payee},
 		{v.ToValidators, "validators"},
 		{v.ToOwner, "the Brain's owner"},
 		{v.ToFund, "the fund"},

@@ -152,7 +152,7 @@ func (b *booksView) lines() [][2]string {
 		{b.Held, "earned lately, and held for a day"},
 		{b.Bonded, "in bonds"},
 		{b.Locked, "locked for Brains"},
-		{b.Open, "in open questions"},
+		{b.Open, "in open questions and studies"},
 		{b.Validators, "for validators"},
 		{b.Fund, "in the fund"},
 		{b.Burnt, "burnt"},

@@ -33,7 +33,8 @@ func (x *script) buildStudy(verb string, f fields) (*raftlogv1.Command, error) {
 	case "open-study":
 		return x.buildOpening(f)
 	case "advance":
-		return NewCommand(x.request(f), &raftlogv1.AdvanceStudies{Limit: uint32(f.num("limit", BatchMax))})
+		limit := uint32(f.num("limit", BatchMax))
+		return NewCommand(x.request(f), &raftlogv1.AdvanceStudies{Limit: limit})
 	case "endorse", "accept", "contribute", "withdraw", "check", "share", "end-study":
 		return x.buildStep(verb, f)
 	}

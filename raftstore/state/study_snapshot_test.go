@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -23,11 +22,13 @@ func TestImpossibleStudies(t *testing.T) {
 		sites, people []*Contribution
 	}
 	for name, change := range map[string]func(tables){
-		"a site twice":      func(s tables) { s.heart.Aggregators[0] = s.heart.Aggregators[1] },
-		"a party too few":   func(s tables) { s.heart.Parties = s.heart.Parties[:2] },
-		"opened later":      func(s tables) { s.heart.OpenedMS = 1 << 40 },
-		"another cost":      func(s tables) { s.heart.Pay++ },
-		"no escrow":         func(s tables) { s.network.books.move(1, place{potOpen, s.heart.Owner}, place{pot: potFund}) },
+		"a site twice":    func(s tables) { s.heart.Aggregators[0] = s.heart.Aggregators[1] },
+		"a party too few": func(s tables) { s.heart.Parties = s.heart.Parties[:2] },
+		"opened later":    func(s tables) { s.heart.OpenedMS = 1 << 40 },
+		"another cost":    func(s tables) { s.heart.Pay++ },
+		"no escrow": func(s tables) {
+			s.network.books.move(1, place{potOpen, s.heart.Owner}, place{pot: potFund})
+		},
 		"ended, no cause":   func(s tables) { s.poll.EndedMS = 1 },
 		"cursor":            func(s tables) { s.poll.settled = 24 },
 		"dropped early":     func(s tables) { s.poll.dropped = 1 },
@@ -45,7 +46,9 @@ func TestImpossibleStudies(t *testing.T) {
 		"paid, no share":    func(s tables) { s.sites[0].Paid = true },
 	} {
 		s := decode(t, image)
-		change(tables{s, s.studies[heart], s.studies[poll], s.contributions[heart], s.contributions[poll]})
+		change(tables{
+			s, s.studies[heart], s.studies[poll], s.contributions[heart], s.contributions[poll],
+		})
 		if _, err := Decode(bytes.NewReader(encode(t, s))); !errors.Is(err, ErrSnapshot) {
 			t.Errorf("%s: %v", name, err)
 		}
@@ -55,7 +58,8 @@ func TestImpossibleStudies(t *testing.T) {
 func TestForgedSnapshotsOfStudies(t *testing.T) {
 	slowtest.Only(t)
 	t.Parallel()
-	x := newStudyRun(t, fullHeart+"share by=B study=Olga/heart\n"+at(2*RequestTTLMaxMS)+"advance by=n1")
+	x := newStudyRun(t, fullHeart+"share by=B study=Olga/heart\n"+at(2*RequestTTLMaxMS)+
+		"advance by=n1")
 	forge(t, encode(t, x.s))
 }
 
@@ -94,7 +98,7 @@ func TestStudiesEndWithTheirCluster(t *testing.T) {
 	t.Parallel()
 	x := newStudyRun(t, fullHeart+"share by=B study=Olga/heart")
 	young := runScript(t, "bootstrap by=n9 cluster=young admin=zoe node=n9\n")
-	if err := young.s.Succeed(x.s.Freeze()); err == nil || !strings.Contains(err.Error(), "1 studies") {
+	if err := young.s.Succeed(x.s.Freeze()); !errors.Is(err, ErrSucceed) {
 		t.Errorf("a cluster with a study is replaced: %v", err)
 	}
 	if err := x.s.Succeed(young.s.Freeze()); err != nil {

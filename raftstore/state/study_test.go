@@ -413,7 +413,8 @@ func TestPeopleArePaidInBatches(t *testing.T) {
 		ballots(n)+closePoll+"share by=A study=Olga/poll\nend-study by=B study=Olga/poll")
 	for _, want := range []int{BatchMax, BatchMax + 4, n - 3} {
 		poll, due := x.study("Olga/poll"), x.s.View().StudiesDue(0)
-		if left := n - 3 - want; poll.Paid != want || poll.Held != uint64(left)*102e6 || due != (left > 0) {
+		left := n - 3 - want
+		if poll.Paid != want || poll.Held != uint64(left)*102e6 || due != (left > 0) {
 			t.Fatalf("%d are paid and %d held, want %d paid; due: %t", poll.Paid, poll.Held, want, due)
 		}
 		x.do("advance by=n1 limit=4")
@@ -470,7 +471,9 @@ func TestBlobsOfAStudy(t *testing.T) {
 	for _, step := range []struct {
 		after int64
 		blobs uint64
-	}{{ContributionKeptMS - 1, 26}, {ContributionKeptMS, 23}, {StudyKeptMS - 1, 23}, {StudyKeptMS, 22}} {
+	}{
+		{ContributionKeptMS - 1, 26}, {ContributionKeptMS, 23}, {StudyKeptMS - 1, 23}, {StudyKeptMS, 22},
+	} {
 		x.do(at(studyEndsMS+step.after) + "advance by=n1 limit=2\nadvance by=n1 limit=2")
 		if got := x.s.View().OwnedBytes(x.who("Olga")); got != 10*step.blobs {
 			t.Errorf("after %d ms Olga owns %d bytes, want %d", step.after, got, 10*step.blobs)

@@ -73,7 +73,7 @@ func (cs *Corrections) Resolve(
 		Address: address, UntilMs: open[0].Receipt.GetEndedMs() + 1,
 		FromMs: max(0, open[len(open)-1].Receipt.GetEndedMs()-heldMax.Milliseconds()),
 	}, func(r *cerberusv1.Receipt) error {
-		if IsWork(r) {
+		if IsWork(r) || IsStudyPay(r) {
 			open = slices.DeleteFunc(open, func(c *Correction) bool { return c.match(r) })
 		}
 		return nil
@@ -85,6 +85,9 @@ func (cs *Corrections) Resolve(
 	for _, c := range cs.list {
 		if _, linked := Corrects(c.Receipt); linked && c.Paid == nil && len(c.Receipt.GetPayee()) == 0 {
 			continue // the reversal of an issue to an address that was erased
+		}
+		if IsStudyPay(c.Paid) {
+			continue // it corrects no question
 		}
 		if err := c.divide(); err != nil {
 			return nil, err

@@ -128,6 +128,21 @@ func TestExportAgreesWithStatements(t *testing.T) {
 	}
 }
 
+func TestExportOmitsCorrectedPayOfStudies(t *testing.T) {
+	begin := time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)
+	owner, site := (&abi.Address{1})[:], (&abi.Address{2})[:]
+	h := history{{
+		Kind: cerberusv1.ReceiptKind_RECEIPT_KIND_STUDY_PAY, EndedMs: begin.UnixMilli(), Payer: owner,
+		Payee: site, Amount: "102", ToMiner: "100", ToFund: "2",
+	}, {
+		Kind: cerberusv1.ReceiptKind_RECEIPT_KIND_CORRECTION, EndedMs: begin.UnixMilli() + 1, Number: 1,
+		Payer: site, Payee: owner, Amount: "100", Corrects: new(uint64(0)),
+	}}
+	if rows := exported(t, h, Month{begin, begin.AddDate(0, 1, 0)}, nil); len(rows) != 0 {
+		t.Errorf("the export of questions has the row %+v", rows[0])
+	}
+}
+
 func same(address string) string { return address }
 
 // exported returns the rows of a month, as seen on a machine whose clock is behind log time.

@@ -45,6 +45,11 @@ func IsCalls(r *cerberusv1.Receipt) bool {
 	return r.GetKind() == cerberusv1.ReceiptKind_RECEIPT_KIND_CALLS
 }
 
+// IsStudyPay reports whether a receipt books the pay for a contribution to a study.
+func IsStudyPay(r *cerberusv1.Receipt) bool {
+	return r.GetKind() == cerberusv1.ReceiptKind_RECEIPT_KIND_STUDY_PAY
+}
+
 // IsReversal reports whether a receipt books the reversal of an issue of units.
 func IsReversal(r *cerberusv1.Receipt) bool {
 	return r.GetKind() == cerberusv1.ReceiptKind_RECEIPT_KIND_CORRECTION &&

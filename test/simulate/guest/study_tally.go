@@ -122,8 +122,8 @@ func (r *run) expireStudies(s *state.State) error {
 	}
 	for _, p := range before {
 		// Validators may have got more in the meantime.
-		want := p.Free + p.Held + p.Open
-		if now := v.Purse(p.Address); p.Open != held[p.Address] || now.Open != 0 || now.Free+now.Held < want {
+		want, now := p.Free+p.Held+p.Open, v.Purse(p.Address)
+		if p.Open != held[p.Address] || now.Open != 0 || now.Free+now.Held < want {
 			return fmt.Errorf("%s had %+v before its studies ended, and has %+v", p.Address, p, now)
 		}
 	}
