@@ -153,9 +153,9 @@ func (s *Study) VerifyEnding(e Ending) error {
 	if e.Party != s.Opening.Owner && !slices.Contains(s.File.Aggregators, e.Party) {
 		return fmt.Errorf("%w: %s is neither its owner nor an aggregator", ErrRole, e.Party)
 	}
-	sites := s.File.Sites
-	if !e.Accused.IsZero() && (!slices.Contains(sites, e.Party) || !slices.Contains(sites, e.Accused)) {
-		return fmt.Errorf("%w: only a site can accuse, and only a site", ErrRole)
+	amongSites := slices.Contains(s.File.Sites, e.Party) && slices.Contains(s.File.Sites, e.Accused)
+	if !e.Accused.IsZero() && !amongSites {
+		return fmt.Errorf("%w: the accuser and the accused must be sites", ErrRole)
 	}
 	return s.verify("ending", e.Study, &e.Ending, e.Signature)
 }

@@ -36,7 +36,8 @@ func TestWrongShareNamesItsAggregator(t *testing.T) {
 	check(t, p.Share())
 	scheme := secagg.New(p.Study.Digest,
 		secagg.Shape{Aggregators: p.Study.File.Aggregators, Length: p.Study.File.Len()})
-	readers := slices.Repeat([]secagg.PublicKey{must(secagg.ParsePublicKey(p.Owner.Reader.Public()))}, 4)
+	owner := must(secagg.ParsePublicKey(p.Owner.Reader.Public()))
+	readers := slices.Repeat([]secagg.PublicKey{owner}, 4)
 	for i, a := range p.Aggregators {
 		blob := must(p.Blob(p.Log.Shares[i].Blob))
 		numbers := must(scheme.Unseal(i, 0, 4, p.Owner.Reader, blob[shareHeader:]))
@@ -64,12 +65,13 @@ func TestSecondContributionFramesNoAggregator(t *testing.T) {
 	check(t, p.Share())
 	p.Log.Contributions = p.Log.Contributions[:2]
 	check(t, p.Contribute(2, constant(p, 9)))
-	if err := result(p, &p.Log); !errors.Is(err, protocol.ErrLog) || errors.Is(err, protocol.ErrShare) {
+	err := result(p, &p.Log)
+	if !errors.Is(err, protocol.ErrLog) || errors.Is(err, protocol.ErrShare) {
 		t.Errorf("got %v", err)
 	}
 }
 
-// Each field of a result file is signed or committed to, and none is shorter than the step.
+// Every byte of a result file is signed or committed to. The test changes a sample of them.
 func TestChangedResultFile(t *testing.T) {
 	for name, step := range map[string]int{"sites.result": 19, "people.result": 61} {
 		file := sample(t, name)

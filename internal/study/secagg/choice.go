@@ -7,8 +7,8 @@ import (
 )
 
 // A choiceProof shows that a committed vector x has one 1 in each table and 0 elsewhere. It is the
-// proof for bits in figure 4 of Bootle, Cerulli, Chaidos, Ghadafi, Groth and Petit, "Short
-// Accountable Ring Signatures Based on DDH" (ESORICS 2015), with a hashed challenge.
+// proof for bits of Bootle, Cerulli, Chaidos, Ghadafi, Groth and Petit (ESORICS 2015), with a
+// hashed challenge.
 //
 // The prover commits to a random vector a whose cells add up to 0 in each table, and answers the
 // challenge e with f = e·x + a. Then, in each cell,

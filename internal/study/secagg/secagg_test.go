@@ -267,7 +267,8 @@ func FuzzContribution(f *testing.F) {
 		list := []Contribution{{c.Contributor, commitments, data}}
 		share := s.NewSum()
 		checked, added := a.Check(list)[0], a.Add(share, list[0])
-		if verified := s.VerifyShare(list, 0, share); checked == nil && (added != nil || verified != nil) {
+		verified := s.VerifyShare(list, 0, share)
+		if checked == nil && (added != nil || verified != nil) {
 			t.Errorf("an accepted contribution spoils the share: %v, %v", added, verified)
 		}
 	})
