@@ -227,18 +227,13 @@ func TestManyPeople(t *testing.T) {
 	// A node verifies only the credential, so the rest of one ballot serves for all.
 	first := r.credential(0)
 	like, ballots := r.ballot(r.address(0), first), make([]*cerberusv1.ContributeRequest, people)
-	var work sync.WaitGroup
-	for worker := range atOnce {
-		work.Go(func() {
-			for i := worker; i < people; i += atOnce {
-				own := r.credential(i)
-				ballots[i] = withData(&cerberusv1.ContributeRequest{
-					Study: like.GetStudy(), Commitments: like.GetCommitments(), Nullifier: own.Nullifier[:],
-				}, r.address(i), bytes.Replace(like.GetData(), first.Proof, own.Proof, 1))
-			}
-		})
+	for i := range ballots {
+		own := r.credential(i)
+		ballots[i] = withData(&cerberusv1.ContributeRequest{
+			Study: like.GetStudy(), Commitments: like.GetCommitments(), Nullifier: own.Nullifier[:],
+		}, r.address(i), bytes.Replace(like.GetData(), first.Proof, own.Proof, 1))
 	}
-	work.Wait()
+	var work sync.WaitGroup
 	began, failures := time.Now(), make([]error, atOnce)
 	for worker := range atOnce {
 		work.Go(func() {

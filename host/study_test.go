@@ -214,3 +214,24 @@ func TestStudiesNeedTheirLevel(t *testing.T) {
 	refusedAs(t, r.open("sites", map[string]any{"name": "heart"}, ""), api.Unsupported, fix)
 	refusedAs(t, onlyError(r.owner.UploadMembers(t.Context(), []byte{1})), api.Unsupported, fix)
 }
+
+// TestLeaderExpiresAStudy lets a study wait for a site that never answers.
+func TestLeaderExpiresAStudy(t *testing.T) {
+	t.Parallel()
+	var clock skippingClock
+	disk := make(directories, 1)
+	n := hosttest.Start(t, clock.now, func(o *host.Options) { disk.remember(0, o) })
+	r := newStudyRig(t, n.URL, n.Admin.Key, clock.now)
+	r.openForSites()
+	blob := abi.SumDigest(r.contribute(0).GetData())
+	expiry := r.ends.Add(state.StudyGraceMS * time.Millisecond)
+	clock.skipTo(expiry.Add(time.Minute))
+	hosttest.Await(t, "the study to expire", func() bool {
+		s, _ := r.owner.Study(t.Context(), r.study.Digest)
+		return s.GetStudy().GetEnd().GetCause() == cerberusv1.StudyEndCause_STUDY_END_CAUSE_EXPIRED
+	})
+	clock.skipTo(expiry.Add(state.ContributionKeptMS*time.Millisecond + time.Hour))
+	hosttest.Await(t, "the contribution to go", func() bool { return len(disk.holders(blob[:])) == 0 })
+	refusedAs(t, onlyError(r.owner.Contributions(t.Context(), r.study.Digest, true)),
+		api.UnknownBlob, "deleted a day after")
+}
