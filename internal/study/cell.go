@@ -2,7 +2,6 @@ package study
 
 import (
 	"errors"
-	"math"
 	"strconv"
 	"strings"
 	"unicode"
@@ -61,8 +60,10 @@ func (r *reader) cell(column int, cell ingest.Cell) (v float64, present bool, er
 		}
 		v, err = ingest.Number(cell.Text, r.numbers.decimal)
 	}
-	if truth, ok := truth(cell.Text); err != nil && ok && c.Range != nil && c.Range[1] == 1 {
-		v, err = truth, nil
+	if err != nil && c.Range != nil && c.Range[1] == 1 {
+		if indicator, ok := truth(cell.Text); ok {
+			v, err = indicator, nil
+		}
 	}
 	if err != nil {
 		return 0, false, cell.Errorf("%s: %.40q: %v; clear the cell if the value is missing",
@@ -87,7 +88,10 @@ func (r *reader) choice(column int, cell ingest.Cell) (int, error) {
 	if ok {
 		return i, nil
 	}
-	if i = c.find(cell.Text); i < 0 && !missing(cell.Text) {
+	if i = c.find(cell.Text); i < 0 {
+		i = c.find(strings.TrimSuffix(cell.Text, "."))
+	}
+	if i < 0 && !missing(cell.Text) {
 		var guessed bool
 		if i, guessed = c.synonym(cell.Text); i < 0 {
 			return 0, cell.Errorf("%s: %.40q is not one of %s: correct it, or clear the cell to leave "+
@@ -156,7 +160,7 @@ type numberReader struct {
 func (n *numberReader) read(cell ingest.Cell) (float64, error) {
 	v, point, ok := plainNumber(cell.Text)
 	if cell.Exact {
-		if v, err := strconv.ParseFloat(cell.Text, 64); err == nil && !math.IsNaN(v) && !math.IsInf(v, 0) {
+		if v, err := strconv.ParseFloat(cell.Text, 64); err == nil && finite(v) {
 			return v, nil
 		}
 	}

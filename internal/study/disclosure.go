@@ -3,6 +3,7 @@ package study
 import (
 	"fmt"
 	"slices"
+	"strings"
 )
 
 const (
@@ -12,6 +13,8 @@ const (
 	rowsPerCoefficient = 3
 	// leverageMax is the largest share of any combination of variables that one row may have.
 	leverageMax = 0.9
+	// combinedWorkMax bounds the rows times the squared variables of the checks across analyses.
+	combinedWorkMax = 1 << 33
 )
 
 // Disclosures returns a sentence for each way in which the site's sums could reveal a row or the
@@ -25,7 +28,52 @@ func (t *Table) Disclosures() []string {
 			}
 		}
 	}
+	if found == nil {
+		return t.combinedDisclosure()
+	}
 	return found
+}
+
+// combinedDisclosure looks for a row that several analyses isolate together. If two columns differ
+// in one row, and each is released in a product with a third, the difference of the products is
+// that row's value of the third.
+func (t *Table) combinedDisclosure() []string {
+	s, checked := t.study, make(map[string]bool)
+	var work int64
+	for _, c := range s.Columns {
+		partners := s.partners(c.Name)
+		key := strings.Join(partners, "\n")
+		if partners == nil || checked[key] {
+			continue
+		}
+		checked[key] = true
+		n := int64(len(s.terms(partners)))
+		if work += n * n * int64(t.Rows); work > combinedWorkMax || n*int64(t.Rows) > tableValuesMax {
+			return []string{"The analyses of " + c.Name + " have too many variables to be checked together."}
+		}
+		if row, h := t.leverage(partners); h > leverageMax {
+			return []string{fmt.Sprintf("The row in line %d stands out in the analyses of %s together, "+
+				"whose sums could spell it out: its leverage is %.2f, and the limit is %g.",
+				t.lines[row], c.Name, h, leverageMax)}
+		}
+	}
+	return nil
+}
+
+// partners returns the other columns of the analyses that use a column, or nil if one analysis has
+// them all.
+func (s *Study) partners(name string) (list []string) {
+	most := 0
+	for _, a := range s.Analyses {
+		if columns := a.columns(); slices.Contains(columns, name) {
+			list, most = append(list, columns...), max(most, len(columns))
+		}
+	}
+	slices.Sort(list)
+	if list = slices.Compact(list); len(list) == most {
+		return nil
+	}
+	return slices.DeleteFunc(list, func(other string) bool { return other == name })
 }
 
 func (t *Table) disclosures(a Analysis) (found []string) {

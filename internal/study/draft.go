@@ -68,10 +68,10 @@ func (d Draft) Like(example io.Reader, o ReadOptions) (file []byte, omitted []st
 
 // identifier reports whether a column's name suggests that it identifies a person.
 func identifier(name string) bool {
-	words := strings.FieldsFunc(strings.ToLower(name), func(r rune) bool { return r < 'a' || r > 'z' })
+	known := strings.Fields("id name surname email phone address zip postcode mrn ssn")
 	return strings.HasSuffix(name, "ID") && name != strings.ToUpper(name) ||
-		slices.ContainsFunc(words, func(word string) bool {
-			return slices.Contains(strings.Fields("id name surname email phone address zip postcode mrn ssn"), word)
+		slices.ContainsFunc(strings.Split(slug(name), "-"), func(word string) bool {
+			return slices.Contains(known, word)
 		})
 }
 
@@ -146,7 +146,8 @@ func (d Draft) format(s *Study) []byte {
 	for _, c := range s.Columns {
 		name := quoted(c.Name)
 		if c.Range == nil {
-			columns = append(columns, fmt.Sprintf(`{"name": %s, "values": [%s]}`, name, quoted(c.Values...)))
+			columns = append(columns, fmt.Sprintf(`{"name": %s, "values": [%s]}`, name,
+				quoted(c.Values...)))
 			analyses = append(analyses, fmt.Sprintf(`{"count": [%s]}`, name))
 			continue
 		}

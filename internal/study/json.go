@@ -60,12 +60,29 @@ func (p *parser) document() *node {
 		if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
 			at.offset = syntax.Offset - 1
 		}
-		p.failf(at, "the study file is not valid JSON: %v", err)
+		p.failf(at, "the study file is not valid JSON: %s", syntaxCause(p.text, at.offset, err))
 		return at
 	}
 	d := json.NewDecoder(strings.NewReader(p.text))
 	d.UseNumber()
 	return p.value(d, "the file", 0)
+}
+
+// syntaxCause explains the common mistakes in JSON that is written by hand.
+func syntaxCause(text string, offset int64, err error) string {
+	if strings.TrimSpace(text) == "" {
+		return "it is empty; `cerberus study new` writes a draft"
+	}
+	offset = max(0, offset)
+	switch c := text[offset]; {
+	case c == '/' || c == '#':
+		return "remove the comment"
+	case c == '`':
+		return "remove the lines with backquotes"
+	case (c == '}' || c == ']') && strings.HasSuffix(strings.TrimSpace(text[:offset]), ","):
+		return "remove the comma before this bracket"
+	}
+	return err.Error()
 }
 
 func (p *parser) value(d *json.Decoder, key string, depth int) *node {
@@ -181,9 +198,10 @@ func (p *parser) number(n *node) float64 {
 
 func (p *parser) integer(n *node, least, most uint32) uint32 {
 	text, _ := n.token.(json.Number)
-	v, err := strconv.ParseUint(string(text), 10, 32)
-	if err != nil || uint32(v) < least || uint32(v) > most {
-		p.failf(n, "%s: expected an integer from %d to %d", n.key, least, most)
+	v, err := strconv.ParseFloat(string(text), 64)
+	if err != nil || v != math.Trunc(v) || v < float64(least) || v > float64(most) {
+		p.failf(n, "%s: expected an integer from %d to %d, without quotes", n.key, least, most)
+		return least
 	}
 	return uint32(v)
 }

@@ -95,7 +95,7 @@ func (f Footprint) Overlap(earlier Footprint) []string {
 	if shared == nil {
 		return nil
 	}
-	found := []string{fmt.Sprintf("The study %s also used %s.", earlier.Study, strings.Join(shared, ", "))}
+	found := []string{"The study " + earlier.Study + " also used " + strings.Join(shared, ", ") + "."}
 	if absent := without(earlier.Sites, f.Sites); absent != "" {
 		found = append(found, "The difference of the results exposes the sites that are now absent: "+
 			absent+".")

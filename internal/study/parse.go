@@ -56,8 +56,8 @@ func parse(file []byte, draft bool) (*Study, error) {
 }
 
 func (p *parser) head(root *node, s *Study) {
-	if n := root.get("study"); n != nil && n.token != json.Number("1") {
-		p.failf(n, `this version of cerberus reads only "study": 1`)
+	if n := root.get("study"); n != nil && p.integer(n, 1, math.MaxUint32) != 1 {
+		p.failf(n, `this version of cerberus reads only "study": 1; upgrade it`)
 	}
 	keys := []string{"study", "name", "purpose", "ends", "columns", "analyses"}
 	if root.get("sites") == nil && (root.get("issuer") != nil || root.get("members") != nil) {
@@ -66,7 +66,7 @@ func (p *parser) head(root *node, s *Study) {
 	} else {
 		p.object(root, append(keys, "sites"), "pay")
 	}
-	if s.Name = p.line(root.get("name"), studyNameBytesMax); s.Name != slug(s.Name) {
+	if s.Name = p.line(root.get("name"), studyNameBytesMax); !validName(s.Name) {
 		p.failf(root.get("name"), "name: use lower-case letters, digits and hyphens, as in %q",
 			slug(s.Name))
 	}
@@ -84,14 +84,16 @@ func (p *parser) head(root *node, s *Study) {
 	}
 }
 
+func validName(name string) bool {
+	return name != "" && name[0] != '-' &&
+		strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789-") == ""
+}
+
 // slug returns a valid name of a study that resembles text.
 func slug(text string) string {
-	name := strings.TrimLeft(strings.Map(func(r rune) rune {
-		if r >= 'a' && r <= 'z' || r >= '0' && r <= '9' {
-			return r
-		}
-		return '-'
-	}, strings.ToLower(text)), "-")
+	name := strings.Join(strings.FieldsFunc(strings.ToLower(text), func(r rune) bool {
+		return (r < 'a' || r > 'z') && (r < '0' || r > '9')
+	}), "-")
 	if name == "" {
 		return "study"
 	}
@@ -180,7 +182,9 @@ func (p *parser) conditions(n *node) (list []Condition) {
 			list = append(list, Condition{item.key, low, p.integer(bounds[1], low, math.MaxUint32)})
 		}
 	}
-	slices.SortFunc(list, func(a, b Condition) int { return strings.Compare(a.Attribute, b.Attribute) })
+	slices.SortFunc(list, func(a, b Condition) int {
+		return strings.Compare(a.Attribute, b.Attribute)
+	})
 	return list
 }
 
@@ -214,12 +218,13 @@ func (p *parser) column(n *node) Column {
 	if foldName(c.Name) == "" {
 		p.failf(n, "name: %q has no letter or digit", c.Name)
 	}
+	seen := make(map[string]bool)
 	for _, item := range p.list(n.get("values"), 2, valuesMax) {
 		value := p.scalar(item)
-		if c.find(value) >= 0 {
+		if seen[foldValue(value)] {
 			p.failf(item, "%s: the value %q is listed twice", c.Name, value)
 		}
-		c.Values = append(c.Values, value)
+		c.Values, seen[foldValue(value)] = append(c.Values, value), true
 	}
 	if min(len(c.Range), 1)+min(len(c.Cuts), 1)+min(len(c.Values), 1) != 1 {
 		p.failf(n, `%s: a column has exactly one of "range", "cuts" and "values"`, c.Name)
@@ -305,7 +310,13 @@ func (p *parser) names(n *node, s *Study, most int) (list []string) {
 
 func (p *parser) name(n *node, s *Study) string {
 	name := p.line(n, nameBytesMax)
-	if p.err == nil && s.Column(name) == nil {
+	folded := foldName(name)
+	for _, c := range s.Columns {
+		if foldName(c.Name) == folded {
+			return c.Name
+		}
+	}
+	if p.err == nil {
 		if near, ok := suggest.Near(name, s.names()); ok {
 			p.failf(n, "the column %q is not declared: did you mean %q?", name, near)
 		}

@@ -1,0 +1,89 @@
+package study
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+)
+
+func TestDisclosures(t *testing.T) {
+	t.Parallel()
+	// The patient in line 2 is the only one of 99, and the only one with a rare number. Only for her
+	// do the choices ill and treated differ.
+	rows := heartRows(t)
+	for i, row := range rows {
+		rows[i] = row + ",0," + row[strings.LastIndex(row, ",")+1:] + ",a"
+	}
+	rows[0] = "99,250,female,70,yes,1,no,a"
+	const header = heartHeader + ",rare,treated,ward"
+	columns := heartColumns + `, {"name": "rare", "range": [0, 1]},
+{"name": "treated", "values": ["no", "yes"]}, {"name": "ward", "values": ["a", "b"]}`
+	oldest := strings.Replace(columns, `"range": [18, 100]`, `"cuts": [99]`, 1)
+	for _, c := range []struct {
+		columns, analyses string
+		rows              int
+		want              string
+	}{
+		{columns, heartAnalyses, 120, ""},
+		{oldest, `{"linear": "weight", "on": ["age", "sex"]}`, 120, "Only 1 row has age = >=99"},
+		{oldest, `{"mean": "weight", "by": "age"}`, 120, "Only 1 row has age = >=99"},
+		{columns, `{"count": ["ill", "treated"]}`, 120, "Only 1 row has ill = yes, treated = no"},
+		{columns, `{"mean": "age"}`, 2, "Only 2 rows have all of the study's values"},
+		{columns, `{"linear": "weight", "on": ["age", "rare"]}`, 120, "line 2 stands out in the linear"},
+		{columns, `{"logistic": "ill", "on": ["age", "rare"]}`, 120, "line 2 stands out in the logistic"},
+		{columns, `{"linear": "rare", "on": ["age", "sex"]}`, 120, "line 2 stands out in the linear"},
+		{columns, `{"mean": "rare", "by": "sex"}`, 120, "line 2 stands out in the mean"},
+		{
+			columns, `{"mean": "age", "by": "ill"}, {"mean": "age", "by": "treated"}`, 120,
+			"line 2 stands out in the analyses of age together",
+		},
+		{columns, `{"linear": "weight", "on": ["age", "chol"]}`, 11, "need 12 rows; the table has 11"},
+		{columns, `{"mean": "age", "by": "ward"}`, 120, "All rows have ward = a"},
+	} {
+		table := mustRead(t, mustParse(t, sitesFile(c.columns, c.analyses)), header, rows[:c.rows]...)
+		got := strings.Join(table.Disclosures(), "\n")
+		if !strings.Contains(got, c.want) || c.want == "" && got != "" {
+			t.Errorf("%s: got %q, want %q", c.analyses, got, c.want)
+		}
+	}
+	s := mustParse(t, sitesFile(columns, `{"linear": "age", "on": ["ill", "treated"]}`))
+	if notes := mustRead(t, s, header, rows...).Notes; len(notes) != 1 ||
+		!strings.Contains(notes[0], "fewer than 3 rows have ill = yes, treated = no") {
+		t.Errorf("the notes are %q", notes)
+	}
+}
+
+func TestOverlap(t *testing.T) {
+	t.Parallel()
+	file, rows := sitesFile(heartColumns, `{"mean": "age"}`), heartRows(t)
+	stored, err := json.Marshal(mustRead(t, mustParse(t, file), heartHeader, rows...).Footprint())
+	var earlier Footprint
+	if err != nil || json.Unmarshal(stored, &earlier) != nil {
+		t.Fatalf("%s: %v", stored, err)
+	}
+	changed := append([]string{"99" + rows[0][2:]}, rows[1:]...)
+	only := func(name string) string {
+		return sitesFile(`{"name": "`+name+`", "range": [0, 200]}`, `{"mean": "`+name+`"}`)
+	}
+	for _, c := range []struct {
+		file, header string
+		rows         []string
+		want         string
+	}{
+		{file, heartHeader, rows, "also used age, chol, sex, weight, ill. The sites, the number"},
+		{file, heartHeader, rows[1:], "It had 120 of your rows, and this one has 119"},
+		{file, heartHeader, changed, "other values of age:"},
+		{strings.Replace(file, address(3), address(4), 1), heartHeader, rows, "absent: " + address(3)[1:43]},
+		{strings.Replace(file, "240]", "241]", 1), heartHeader, rows, "is now the groups <200, 200 to <241"},
+		{only("AGE"), heartHeader, changed, "also used AGE."},
+		{only("age (y)"), "age (y),b,c,d,e", changed, "also used age (y)."},
+		{only("years"), "years,b,c,d,e", rows, "also used years."},
+		{only("height"), "height", []string{"170"}, ""},
+	} {
+		f := mustRead(t, mustParse(t, c.file), c.header, c.rows...).Footprint()
+		got := strings.Join(f.Overlap(earlier), " ")
+		if !strings.Contains(got, c.want) || c.want == "" && got != "" {
+			t.Errorf("got %q, want %q", got, c.want)
+		}
+	}
+}
