@@ -10,10 +10,11 @@ import (
 	"github.com/cerberus-host/cerberus/internal/study/report"
 )
 
-const studyTryLong = `Try rehearses a study of sites on this machine, with one table for each site. It
-prints the checks at which "cerberus study join" would stop, and the report that
-the study would give, beside the ordinary fit of all rows together. The file's
-list of sites may be empty. Nothing is sent or stored. It is experimental.`
+const studyTryLong = `Try rehearses a study of sites on this machine, with one table for each site.
+It prints the checks at which "cerberus study join" would stop, and the report
+that the study would give, beside the ordinary fit of all rows together. The
+file's list of sites may be empty. Nothing is sent or stored.
+Studies are experimental.`
 
 func newStudyTry(g *globals) *cobra.Command {
 	var table studyTableFlags

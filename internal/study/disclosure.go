@@ -2,8 +2,8 @@ package study
 
 import (
 	"fmt"
+	"math"
 	"slices"
-	"strings"
 )
 
 const (
@@ -13,6 +13,9 @@ const (
 	rowsPerCoefficient = 3
 	// leverageMax is the largest share of any combination of variables that one row may have.
 	leverageMax = 0.9
+	// weightedLeverageMax is that share under the weights of a logistic regression. It is higher
+	// because ordinary tables that are easy to classify, such as wdbc in thirds, reach 0.97.
+	weightedLeverageMax = 0.98
 	// combinedWorkMax bounds the rows times the squared variables of the checks across analyses.
 	combinedWorkMax = 1 << 33
 )
@@ -34,47 +37,63 @@ func (t *Table) Disclosures() []string {
 	return found
 }
 
-// combinedDisclosure looks for a row that several analyses isolate together. If two columns differ
-// in one row, and each is released in a product with a third, the difference of the products is
-// that row's value of the third.
+// combinedDisclosure looks for a row that several analyses isolate together. If two variables
+// differ in one row, and each is released in a product with a third, the difference of the products
+// is that row's value of the third.
 func (t *Table) combinedDisclosure() []string {
 	s, checked := t.study, make(map[string]bool)
 	var work int64
 	for _, c := range s.Columns {
 		partners := s.partners(c.Name)
-		key := strings.Join(partners, "\n")
+		key := fmt.Sprintf("%q", partners)
 		if partners == nil || checked[key] {
 			continue
 		}
 		checked[key] = true
-		n := int64(len(s.terms(partners)))
-		if work += n * n * int64(t.Rows); work > combinedWorkMax || n*int64(t.Rows) > tableValuesMax {
-			return []string{"The analyses of " + c.Name + " have too many variables to be checked together."}
+		var n int64
+		for _, names := range partners {
+			n += int64(max(1, s.cells(names)-1))
 		}
-		if row, h := t.leverage(partners); h > leverageMax {
-			return []string{fmt.Sprintf("The row in line %d stands out in the analyses of %s together, "+
-				"whose sums could spell it out: its leverage is %.2f, and the limit is %g.",
-				t.lines[row], c.Name, h, leverageMax)}
+		if work += n * n * int64(t.Rows); work > combinedWorkMax || n*int64(t.Rows) > tableValuesMax {
+			return []string{"The analyses of " + c.Name + " are too large to be checked together."}
+		}
+		where := "analyses of " + c.Name + " together"
+		if found := t.standsOut(where, t.span(partners), leverageMax); found != nil {
+			return found
 		}
 	}
 	return nil
 }
 
-// partners returns the other columns of the analyses that use a column, or nil if one analysis has
-// them all.
-func (s *Study) partners(name string) (list []string) {
+// partners returns the variables that the analyses multiply with a column: single columns, and sets
+// of crossed choices. It returns nil if one analysis has them all.
+func (s *Study) partners(name string) (list [][]string) {
 	most := 0
 	for _, a := range s.Analyses {
-		if columns := a.columns(); slices.Contains(columns, name) {
-			list, most = append(list, columns...), max(most, len(columns))
+		others := slices.Sorted(slices.Values(a.On))
+		others = slices.DeleteFunc(others, func(other string) bool { return other == name })
+		if a.Outcome != name && len(others) == len(a.On) {
+			continue
 		}
+		var own [][]string
+		if a.regression() {
+			own = singly(others)
+		} else if len(others) > 0 {
+			own = [][]string{others}
+		}
+		if a.Kind != Count && a.Outcome != name {
+			own = append(own, []string{a.Outcome})
+		}
+		list, most = append(list, own...), max(most, len(own))
 	}
-	slices.Sort(list)
-	if list = slices.Compact(list); len(list) == most {
+	slices.SortFunc(list, slices.Compare)
+	if list = slices.CompactFunc(list, slices.Equal); len(list) == most {
 		return nil
 	}
-	return slices.DeleteFunc(list, func(other string) bool { return other == name })
+	return list
 }
+
+func singly(names []string) [][]string { return slices.Collect(slices.Chunk(names, 1)) }
 
 func (t *Table) disclosures(a Analysis) (found []string) {
 	s := t.study
@@ -93,18 +112,19 @@ func (t *Table) disclosures(a Analysis) (found []string) {
 	} else {
 		found = append(found, t.smallGroups(a.On...)...)
 	}
+	switch a.Kind {
+	case Count:
+		return found
+	case Mean:
+		return append(found, t.standsOut(a.String(), t.span([][]string{{a.Outcome}}), leverageMax)...)
+	case Linear, Logistic:
+	}
 	// The outcome counts like a predictor: its products with them are released too.
-	variables := a.columns()
-	if a.Kind == Mean {
-		variables = []string{a.Outcome}
+	row := t.standsOut(a.String(), t.span(singly(a.columns())), leverageMax)
+	if row == nil && a.Kind == Logistic {
+		row = t.standsOut(a.String(), t.weightedSpan(a), weightedLeverageMax)
 	}
-	if a.Kind != Count {
-		if row, h := t.leverage(variables); h > leverageMax {
-			found = append(found, fmt.Sprintf("The row in line %d stands out in the %s, whose sums could "+
-				"spell it out: its leverage is %.2f, and the limit is %g.", t.lines[row], a, h, leverageMax))
-		}
-	}
-	return found
+	return append(found, row...)
 }
 
 // choices returns the choices among the columns of an analysis.
@@ -154,21 +174,61 @@ func (t *Table) smallGroups(names ...string) (found []string) {
 	return found
 }
 
-// leverage returns the row with the largest leverage among the columns and an intercept.
-func (t *Table) leverage(names []string) (row int, h float64) {
-	var b basis
+// span returns a basis of the intercept, the numbers, and the cells of each set of choices.
+func (t *Table) span(sets [][]string) *basis {
+	b := new(basis)
 	b.extend(ones(t.Rows))
-	for _, v := range t.study.terms(names) {
-		x := t.variable(v)
-		centre(x)
+	for _, names := range sets {
+		if t.study.Column(names[0]).Range != nil {
+			x := t.variable(term{column: t.study.index(names[0])})
+			centre(x)
+			b.extend(x)
+			continue
+		}
+		cells := t.cellOf(names)
+		for cell := 1; cell < t.study.cells(names); cell++ {
+			x := make([]float64, t.Rows)
+			for row := range x {
+				if cells[row] == cell {
+					x[row] = 1
+				}
+			}
+			b.extend(x)
+		}
+	}
+	return b
+}
+
+// weightedSpan returns a basis of the predictors of a logistic regression, with each row weighted
+// as in the information. At a nearly separated site, the few rows near the boundary dominate it.
+func (t *Table) weightedSpan(a Analysis) *basis {
+	b := new(basis)
+	f, err := t.localFit(a)
+	if err != nil {
+		return b // Sums fails too, so that nothing is released.
+	}
+	for _, x := range f.x {
+		for row, o := range f.odds {
+			x[row] *= math.Sqrt(variance(o))
+		}
 		b.extend(x)
 	}
+	return b
+}
+
+// standsOut describes the row with the largest leverage in a span, if that exceeds the limit.
+func (t *Table) standsOut(where string, b *basis, limit float64) []string {
 	leverages := make([]float64, t.Rows)
 	for _, q := range b.q {
 		for i, v := range q {
 			leverages[i] += v * v
 		}
 	}
-	h = slices.Max(leverages)
-	return slices.Index(leverages, h), h
+	h := slices.Max(leverages)
+	if h <= limit {
+		return nil
+	}
+	return []string{fmt.Sprintf("The row in line %d stands out in the %s, whose sums could reveal "+
+		"it: its leverage is %.2f, and the limit is %g.",
+		t.lines[slices.Index(leverages, h)], where, h, limit)}
 }

@@ -2,6 +2,7 @@ package study
 
 import (
 	"encoding/json"
+	"fmt"
 	"strings"
 	"testing"
 )
@@ -29,9 +30,9 @@ func TestDisclosures(t *testing.T) {
 		{oldest, `{"mean": "weight", "by": "age"}`, 120, "Only 1 row has age = >=99"},
 		{columns, `{"count": ["ill", "treated"]}`, 120, "Only 1 row has ill = yes, treated = no"},
 		{columns, `{"mean": "age"}`, 2, "Only 2 rows have all of the study's values"},
-		{columns, `{"linear": "weight", "on": ["age", "rare"]}`, 120, "line 2 stands out in the linear"},
-		{columns, `{"logistic": "ill", "on": ["age", "rare"]}`, 120, "line 2 stands out in the logistic"},
-		{columns, `{"linear": "rare", "on": ["age", "sex"]}`, 120, "line 2 stands out in the linear"},
+		{columns, `{"linear": "weight", "on": ["age", "rare"]}`, 120, "2 stands out in the linear"},
+		{columns, `{"logistic": "ill", "on": ["age", "rare"]}`, 120, "2 stands out in the logistic"},
+		{columns, `{"linear": "rare", "on": ["age", "sex"]}`, 120, "2 stands out in the linear"},
 		{columns, `{"mean": "rare", "by": "sex"}`, 120, "line 2 stands out in the mean"},
 		{
 			columns, `{"mean": "age", "by": "ill"}, {"mean": "age", "by": "treated"}`, 120,
@@ -53,6 +54,39 @@ func TestDisclosures(t *testing.T) {
 	}
 }
 
+func TestDisclosureByCrossedCells(t *testing.T) {
+	t.Parallel()
+	// c is "a and b" in all rows but the first, which no sum of a and b approximates.
+	rows := []string{"5,1,1,0"}
+	for i := range 40 {
+		a, b := i%2, i/2%2
+		rows = append(rows, fmt.Sprintf("%d,%d,%d,%d", i, a, b, a*b))
+	}
+	s := mustParse(t, sitesFile(`{"name": "y", "range": [0, 50]}, {"name": "a", "values": [0, 1]},
+{"name": "b", "values": [0, 1]}, {"name": "c", "values": [0, 1]}`,
+		`{"mean": "y", "by": ["a", "b"]}, {"mean": "y", "by": "c"}`))
+	got := strings.Join(mustRead(t, s, "y,a,b,c", rows...).Disclosures(), " ")
+	if !strings.Contains(got, "line 2 stands out in the analyses of y together") {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestDisclosureByWeight(t *testing.T) {
+	t.Parallel()
+	// The outcomes are separated, and the first row is the only healthy one near the boundary.
+	rows := []string{"0,no", "-0.9,no", "-0.8,no", "-0.7,no"}
+	for range 10 {
+		rows = append(rows, "0.1,yes", "0.9,yes")
+	}
+	s := mustParse(t, sitesFile(`{"name": "x", "range": [-1, 1]},
+{"name": "y", "values": ["no", "yes"]}`,
+		`{"logistic": "y", "on": "x"}`))
+	got := strings.Join(mustRead(t, s, "x,y", rows...).Disclosures(), " ")
+	if !strings.Contains(got, "line 2 stands out in the logistic") {
+		t.Errorf("got %q", got)
+	}
+}
+
 func TestOverlap(t *testing.T) {
 	t.Parallel()
 	file, rows := sitesFile(heartColumns, `{"mean": "age"}`), heartRows(t)
@@ -62,6 +96,7 @@ func TestOverlap(t *testing.T) {
 		t.Fatalf("%s: %v", stored, err)
 	}
 	changed := append([]string{"99" + rows[0][2:]}, rows[1:]...)
+	otherSite := strings.Replace(file, address(3), address(4), 1)
 	only := func(name string) string {
 		return sitesFile(`{"name": "`+name+`", "range": [0, 200]}`, `{"mean": "`+name+`"}`)
 	}
@@ -73,8 +108,8 @@ func TestOverlap(t *testing.T) {
 		{file, heartHeader, rows, "also used age, chol, sex, weight, ill. The sites, the number"},
 		{file, heartHeader, rows[1:], "It had 120 of your rows, and this one has 119"},
 		{file, heartHeader, changed, "other values of age:"},
-		{strings.Replace(file, address(3), address(4), 1), heartHeader, rows, "absent: " + address(3)[1:43]},
-		{strings.Replace(file, "240]", "241]", 1), heartHeader, rows, "is now the groups <200, 200 to <241"},
+		{otherSite, heartHeader, rows, "absent: " + address(3)[1:43]},
+		{strings.Replace(file, "240]", "241]", 1), heartHeader, rows, "now the groups <200, 200 to <241"},
 		{only("AGE"), heartHeader, changed, "also used AGE."},
 		{only("age (y)"), "age (y),b,c,d,e", changed, "also used age (y)."},
 		{only("years"), "years,b,c,d,e", rows, "also used years."},

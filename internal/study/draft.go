@@ -111,8 +111,8 @@ func (c *Column) guess(t *ingest.Table, column int, decimal ingest.Decimal) bool
 	return len(c.Values) >= 2 && len(c.Values) <= min(draftValuesMax, max(2, len(cells)/2))
 }
 
-// roundBound returns the first of 1, 2, 5, 10, ... or their tenths that leaves room above v, or 0 if
-// v is not positive.
+// roundBound returns a power of ten times 1, 2 or 5 that leaves room above v, or 0 if v is not
+// positive.
 func roundBound(v float64) float64 {
 	for exponent := -15; v > 0; exponent++ {
 		for _, digit := range []string{"1e", "2e", "5e"} {

@@ -60,32 +60,46 @@ func centre(x []float64) float64 {
 
 func ones(n int) []float64 { return slices.Repeat([]float64{1}, n) }
 
-// information returns the matrix of a logistic regression in the vector's units: the information H
-// at the site's own fit b, bordered by Hb + g. The fit uses predictors centred at the site, so that
-// a range far wider than the data costs no precision.
-func (t *Table) information(a Analysis) (matrix, error) {
-	x, intercept := [][]float64{ones(t.Rows)}, []float64{1}
-	var maps []affine
+// fitted is a site's own logistic fit. Its predictors are centred at the site, so that a range far
+// wider than the data costs no precision.
+type fitted struct {
+	// x has the intercept and the predictors, and maps converts the predictors to the vector's units.
+	x    [][]float64
+	maps []affine
+	// y and odds have each row's outcome and fitted log odds.
+	y, odds []float64
+}
+
+func (t *Table) localFit(a Analysis) (f fitted, err error) {
+	f.x, f.y = [][]float64{ones(t.Rows)}, t.variable(term{t.study.index(a.Outcome), 1})
+	intercept := []float64{1}
 	for _, v := range t.study.terms(a.On) {
 		column, unit := t.variable(v), t.study.unscaled(v).scale
 		mean, divisor := centre(column), toFloat(unit)
 		for i := range column {
 			column[i] /= divisor
 		}
-		f := t.study.scaled(v, affine{unit, fromFloat(mean)})
-		x, maps, intercept = append(x, column), append(maps, f), append(intercept, -toFloat(f.shift))
+		toVector := t.study.scaled(v, affine{unit, fromFloat(mean)})
+		f.x, f.maps = append(f.x, column), append(f.maps, toVector)
+		intercept = append(intercept, -toFloat(toVector.shift))
 	}
-	y := t.variable(term{t.study.index(a.Outcome), 1})
-	odds, err := shrunkFit(x, y, intercept)
+	f.odds, err = shrunkFit(f.x, f.y, intercept)
+	return f, err
+}
+
+// information returns the matrix of a logistic regression in the vector's units: the information H
+// at the site's own fit b, bordered by Hb + g.
+func (t *Table) information(a Analysis) (matrix, error) {
+	f, err := t.localFit(a)
 	if err != nil {
 		return nil, err
 	}
-	for i, o := range odds {
-		y[i] += variance(o)*o - sigmoid(o)
+	for i, o := range f.odds {
+		f.y[i] += variance(o)*o - sigmoid(o)
 	}
-	m := bordered(x, odds, y)
-	for i, f := range maps {
-		m.transform(i+1, f)
+	m := bordered(f.x, f.odds, f.y)
+	for i, toVector := range f.maps {
+		m.transform(i+1, toVector)
 	}
 	return m, nil
 }

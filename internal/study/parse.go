@@ -30,8 +30,8 @@ const (
 // line and the column of its cause.
 func Parse(file []byte) (*Study, error) { return parse(file, false) }
 
-// ParseDraft is like [Parse], but also accepts an empty list of sites, for a rehearsal. Such a study
-// cannot be opened.
+// ParseDraft is like [Parse], but also accepts an empty list of sites, for a rehearsal. Such a
+// study cannot be opened.
 func ParseDraft(file []byte) (*Study, error) { return parse(file, true) }
 
 func parse(file []byte, draft bool) (*Study, error) {

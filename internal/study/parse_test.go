@@ -11,7 +11,8 @@ import (
 
 func TestParse(t *testing.T) {
 	t.Parallel()
-	s := mustParse(t, "\ufeff"+strings.ReplaceAll(sitesFile(heartColumns, heartAnalyses), "\n", "\r\n"))
+	file := sitesFile(heartColumns, heartAnalyses)
+	s := mustParse(t, "\ufeff"+strings.ReplaceAll(file, "\n", "\r\n"))
 	if s.People() || s.Pay != 100*typed.Unit || s.Ends.String() != "2027-03-01 23:59:59 +0000 UTC" ||
 		len(s.Aggregators) != 3 || s.Minimum != 3 {
 		t.Errorf("parsed %+v", s)
@@ -108,7 +109,8 @@ func TestBallot(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if cell := r.Analyses[0].Cells[choices[0]]; cell.Count != 1 || !slices.Equal(cell.Values, c.want) {
+		cell := r.Analyses[0].Cells[choices[0]]
+		if cell.Count != 1 || !slices.Equal(cell.Values, c.want) {
 			t.Errorf("%v are counted as %+v", c.answers, cell)
 		}
 	}
@@ -128,7 +130,8 @@ func FuzzParse(f *testing.F) {
 	f.Add(`[{"sites": []}]`)
 	f.Add(`{"study": `)
 	f.Fuzz(func(t *testing.T, file string) {
-		if s, err := Parse([]byte(file)); err == nil && (s.Len() > NumbersMax || len(s.Labels()) != s.Len()) {
+		s, err := Parse([]byte(file))
+		if err == nil && (s.Len() > NumbersMax || len(s.Labels()) != s.Len()) {
 			t.Errorf("%d numbers and %d labels", s.Len(), len(s.Labels()))
 		}
 	})

@@ -11,9 +11,9 @@ import (
 // pooledStepsMax bounds the iterations of a pooled logistic fit, which diverges on separated rows.
 const pooledStepsMax = 40
 
-// Rehearse runs the study on tables in the clear. joint has the results that sites with these tables
-// would get. pooled has the ordinary analysis of all their rows together, computed from the rows by
-// QR decomposition and without the vector.
+// Rehearse runs the study on tables in the clear. joint has the results that sites with these
+// tables would get. pooled has the ordinary analysis of all their rows together, computed from the
+// rows by QR decomposition and without the vector.
 func (s *Study) Rehearse(tables []*Table) (joint, pooled *Results, err error) {
 	if len(tables) == 0 {
 		return nil, nil, errors.New("a rehearsal needs a table")

@@ -8,6 +8,7 @@ import (
 	"math/big"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -18,13 +19,14 @@ import (
 )
 
 // reference returns an entry of testdata/reference.json. Its values are those of statsmodels 0.15
-// (OLS, Logit, DescrStatsW) on rows.csv, of SciPy for the distributions, and of an independent NumPy
-// implementation for the logistic regression in one round.
+// (OLS, Logit, DescrStatsW) on rows.csv, of SciPy for the distributions, and of an independent
+// NumPy implementation for the logistic regression in one round.
 func reference[T any](t *testing.T, name string) (v T) {
 	t.Helper()
 	data, err := os.ReadFile("testdata/reference.json")
 	var entries map[string]json.RawMessage
-	if err := errors.Join(err, json.Unmarshal(data, &entries), json.Unmarshal(entries[name], &v)); err != nil {
+	err = errors.Join(err, json.Unmarshal(data, &entries), json.Unmarshal(entries[name], &v))
+	if err != nil {
 		t.Fatal(err)
 	}
 	return v
@@ -85,7 +87,7 @@ func TestDistributionsMatchSciPy(t *testing.T) {
 func TestLogisticWithUnusualSite(t *testing.T) {
 	t.Parallel()
 	for name, change := range map[string]func(cells []string){
-		"separated":   func(c []string) { c[4] = map[bool]string{false: "no", true: "yes"}[c[0] >= "55"] },
+		"separated":   func(c []string) { c[4] = strconv.FormatBool(c[0] >= "55") },
 		"only_male":   func(c []string) { c[2] = "male" },
 		"only_female": func(c []string) { c[2] = "female" },
 	} {
@@ -119,8 +121,8 @@ func TestLogisticHasNoIntervalsAboveFiveSites(t *testing.T) {
 func TestUndeterminedRegression(t *testing.T) {
 	t.Parallel()
 	for columns, want := range map[string]string{
-		strings.Replace(heartColumns, "240]", "400]", 1):          `"chol: >=400" is the same in all rows`,
-		strings.Replace(heartColumns, `["fe`, `["other", "fe`, 1): `"sex: male" is the same in all rows, or`,
+		strings.Replace(heartColumns, "240]", "400]", 1):          `"chol: >=400" is the same`,
+		strings.Replace(heartColumns, `["fe`, `["other", "fe`, 1): `"sex: male" is the same`,
 	} {
 		joint, pooled := rehearse(t, threeSites(t, mustParse(t, sitesFile(columns, heartAnalyses)),
 			heartRows(t))...)
@@ -134,8 +136,8 @@ func TestUndeterminedRegression(t *testing.T) {
 	}
 }
 
-// The owner chooses the ranges. If they changed how rows are rounded, the low bits of the sums would
-// tell him more than the sums: see [Table.integers].
+// The owner chooses the ranges. If they changed how rows are rounded, the low bits of the sums
+// would tell him more than the sums: see [Table.integers].
 func TestRangesDoNotChangeExactResults(t *testing.T) {
 	t.Parallel()
 	want, _ := rehearse(t, threeSites(t, heart(t), heartRows(t))...)
@@ -158,7 +160,8 @@ func TestManySitesAndRows(t *testing.T) {
 func checkManySites(t *testing.T, largest int) {
 	t.Helper()
 	s, rows := heart(t), heartRows(t)
-	tables := []*Table{mustRead(t, s, heartHeader, slices.Repeat(rows, largest/len(rows)+1)[:largest]...)}
+	many := slices.Repeat(rows, largest/len(rows)+1)[:largest]
+	tables := []*Table{mustRead(t, s, heartHeader, many...)}
 	for i := range SitesMax - 1 {
 		tables = append(tables, mustRead(t, s, heartHeader, rows[i:i+50]...))
 	}
@@ -214,7 +217,8 @@ func TestImpossibleSums(t *testing.T) {
 func TestResultsAreReproducible(t *testing.T) {
 	t.Parallel()
 	s := mustParse(t, sitesFile(heartColumns,
-		`{"mean": "age"}, {"linear": "weight", "on": ["age", "sex"]}, {"logistic": "ill", "on": "age"}`))
+		`{"mean": "age"}, {"linear": "weight", "on": ["age", "sex"]},
+{"logistic": "ill", "on": "age"}`))
 	sum := total(t, threeSites(t, s, heartRows(t))...)
 	// A site's own logistic sums may depend on its machine.
 	for i, v := range []float64{25.5, -2.25, 1.75, 3.125, 5.5} {

@@ -22,17 +22,18 @@ func TestReadTableAsPeopleTypeIt(t *testing.T) {
 		"Ward 3\n\ndose;ill\r\n1,125;no\r\n1.500,5;yes\r\n3;yes\r\n;;\r\n":               "",
 		"dose,ill\n9.125,\n1.125,no\nNA,no\n\"1,500.5\",yes\n.,no\n３,yes\n4,?":           "",
 		`[{"dose":1.125,"ill":"no"},{"dose":1500.5,"ill":"yes"},{"dose":3,"ill":"yes"}]`: "",
-		"dose (mg)\till\n1.125\tno\n1500.5\tyes\n3\tyes":                                 "the same unit",
-		"dose,ill\n1.125,0\n1500.5,TRUE\n3,Y":                                            `"0" is read as "no"`,
-		"id,dose,ill\n1,1.125,no\n2,1500.5,yes\n3,3,yes\nTotal,1504.625,":                "Line 5 is labelled",
-		"n,dose,ill\nJos\xe9,1.125,no\nM\xfcller,1500.5,yes\nNu\xf1ez,3,yes\n":           "is read as windows-1252",
+
+		"dose (mg)\till\n1.125\tno\n1500.5\tyes\n3\tyes":                       "the same unit",
+		"dose,ill\n1.125,0\n1500.5,TRUE\n3,Y":                                  `"0" is read as "no"`,
+		"id,dose,ill\n1,1.125,no\n2,1500.5,yes\n3,3,yes\nTotal,1504.625,":      "Line 5 is labelled",
+		"n,dose,ill\nJos\xe9,1.125,no\nM\xfcller,1500.5,yes\nNu\xf1ez,3,yes\n": "1252",
 	} {
 		table := mustRead(t, s, text)
 		if !slices.Equal(total(t, table), want) {
 			t.Errorf("%q has the sums %v", text, s.Format(total(t, table)))
 		}
 		notes := strings.Join(table.Notes, " ")
-		if !strings.Contains(strings.ToLower(notes), strings.ToLower(note)) || note == "" && notes != "" {
+		if !strings.Contains(notes, note) || note == "" && notes != "" {
 			t.Errorf("%q has the notes %q, want %q", text, notes, note)
 		}
 	}
@@ -42,13 +43,13 @@ func TestReadTableRejects(t *testing.T) {
 	t.Parallel()
 	s := smallStudy(t)
 	for text, want := range map[string]string{
-		"ill,dose\nno,5\nyes,2000.5":         "line 3, column 5: dose: 2000.5 is outside the study's range",
+		"ill,dose\nno,5\nyes,2000.5":         "line 3, column 5: dose: 2000.5 is outside",
 		"ill,dose\nno,5\n,-1":                "line 3, column 2: dose: -1 is outside",
 		"ill;dose\nno;2.500\nno;0,5":         "line 2, column 4: dose: 2500 is outside",
 		"ill;dose\nno;1.125":                 "line 2, column 4: 1.125 can be 1125 or 1.125",
 		"ill;dose\nno;1.5\nno;1.125\nno;1,5": "line 3, column 4: 1.125 can be",
 		"ill,dose\nno,5 mg":                  `line 2, column 4: dose: "5 mg": not a number`,
-		"ill,dose\nmaybe,5":                  `line 2, column 1: ill: "maybe" is not one of "no", "yes"`,
+		"ill,dose\nmaybe,5":                  `line 2, column 1: ill: "maybe" is not one of`,
 		"ill,dose\nno,1,5":                   "the row has 3 cells",
 		"ill,dosis\nno,5":                    `no column "dose": if "dosis" is that column`,
 		"ill,dose,Dose\nno,5,6":              `two columns are called "dose"`,
@@ -58,14 +59,16 @@ func TestReadTableRejects(t *testing.T) {
 		_, err := s.ReadTable(strings.NewReader(text), ReadOptions{})
 		wantError(t, err, want)
 	}
-	if _, err := s.ReadTable(strings.NewReader("ill;dose\nno;1.125"), ReadOptions{Decimal: ','}); err != nil {
+	_, err := s.ReadTable(strings.NewReader("ill;dose\nno;1.125"), ReadOptions{Decimal: ','})
+	if err != nil {
 		t.Error(err)
 	}
 }
 
 func TestOneColumnCannotServeTwoDeclarations(t *testing.T) {
 	t.Parallel()
-	s := mustParse(t, sitesFile(`{"name": "age", "cuts": [80]}, {"name": "age (years)", "cuts": [81]}`,
+	s := mustParse(t, sitesFile(`{"name": "age", "cuts": [80]},
+{"name": "age (years)", "cuts": [81]}`,
 		`{"count": "age"}, {"count": "age (years)"}`))
 	_, err := s.ReadTable(strings.NewReader("age (years)\n50"), ReadOptions{})
 	wantError(t, err, "reads this column twice")
