@@ -20,7 +20,7 @@ const openMs = 1000 * Number(process.env.POLL_SECONDS ?? 75)
 /** With the page's user, they are the smallest number of people that a study can have. */
 const others = Array.from({ length: 19 }, (_, i) => `person-${i}`)
 const aggregators = ['aggregator-1', 'aggregator-2']
-const purpose = 'Prepare the <b>2027</b> wage talks <img src=x>'
+const markup = 'Prepare the <b>2027</b> wage talks <img src=x>'
 
 /** @type {World} */
 let w
@@ -81,7 +81,7 @@ async function open(name, { issuer, members }, ends) {
   const study = {
     study: 1,
     name,
-    purpose,
+    purpose: name === 'wages' ? markup : 'Learn whether pay differs between the shifts',
     issuer,
     members,
     where: { age: [18, 65] },
@@ -100,7 +100,7 @@ async function open(name, { issuer, members }, ends) {
   const [ref] =
     (await run('node-home', 'study', 'open', `${name}.json`)).match(/\S+@\w+/) ?? []
   assert(ref, 'open printed no study')
-  await run('node-home', 'study', 'endorse', ref, '--yes')
+  await run('node-home', 'study', 'endorse', ref, '--yes', '--again')
   await aggregate(ref)
   return ref
 }
@@ -141,18 +141,19 @@ it('takes a person through a poll', { timeout: openMs + 600_000 }, async () => {
     await w.open(page, 'studies')
     await look(page, 'offers')
     await w.open(page, `studies?study=${first}`)
-    assert.equal(await page.innerText('.lead'), purpose)
     assert.match(await page.innerText('main'), /Is your pay fair\? × Which shift.*5 units/s)
     await look(page, 'study')
     await lookOnPhone(`studies?study=${first}`, 'study')
     await answer(page, 'canteen')
     await page.getByRole('button', { name: 'Withdraw' }).click()
     await page.getByRole('button', { name: 'Yes' }).click()
-    await page.getByRole('status').getByText('You withdrew').waitFor()
+    await page.locator('.says').getByText('You withdrew').waitFor()
 
     // The other runs to its end. Only the user says "no".
     const ends = Date.now() + openMs
     const ref = await open('wages', list, ends)
+    await w.open(page, `studies?study=${ref}`)
+    assert.equal(await page.innerText('.lead'), markup)
     await answer(page, 'wages')
     const answers = ['--answer', 'fair=yes', '--answer', 'shift=day']
     for (const person of others) await run(person, 'study', 'join', ref, '--yes', ...answers)
