@@ -26,7 +26,10 @@ func newStudy(g *globals) *cobra.Command {
 
 func studyOwnerCommands(g *globals) []*cobra.Command {
 	return []*cobra.Command{
+		newStudyNew(g),
+		newStudyTry(g),
 		newStudyOpen(g),
+		newStudyResult(g),
 	}
 }
 
