@@ -76,6 +76,10 @@ demo-library: build ## Start three nodes, search Go's documentation privately, c
 demo-sealed: build ## Start three nodes, sell answers of a hidden model, screen against a hidden list, search the disks
 	examples/sealed.sh
 
+.PHONY: demo-study
+demo-study: build ## Start three nodes, fit a model over three hospitals while the leader dies, ask it encrypted
+	examples/study.sh
+
 .PHONY: demo-network
 demo-network: build ## Start three nodes, pay one question on its proof while the leader dies, refund another
 	examples/network.sh
