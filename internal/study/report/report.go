@@ -76,25 +76,26 @@ func (r *Report) sections() []section {
 	return out
 }
 
-// counts lists the cells of a table. A share is that of the cells that differ in the last column.
+// counts lists the cells of a table. Percentages add up over the values of the last column.
 func counts(a *study.Result) section {
 	last := len(a.Columns) - 1
 	s := section{Labels: len(a.Columns)}
-	s.Head = append(append(s.Head, a.Columns...), "count", "share")
+	s.Head = append(append(s.Head, a.Columns...), "count", "percent")
 	group := func(c study.Cell) string { return strings.Join(c.Values[:last], "\n") }
 	totals := make(map[string]int64)
 	for _, c := range a.Cells {
 		totals[group(c)] += c.Count
 	}
 	for _, c := range a.Cells {
-		share := ""
+		percent := ""
 		if total := totals[group(c)]; total > 0 {
-			share = fmt.Sprintf("%.1f %%", 100*float64(c.Count)/float64(total))
+			percent = fmt.Sprintf("%.1f %%", 100*float64(c.Count)/float64(total))
 		}
-		s.add(c.Values, strconv.FormatInt(c.Count, 10), share)
+		s.add(c.Values, strconv.FormatInt(c.Count, 10), percent)
 	}
 	if last > 0 {
-		s.Notes = append(s.Notes, "Shares are within each "+strings.Join(a.Columns[:last], " and ")+".")
+		s.Notes = append(s.Notes,
+			"Percentages are within each group of "+strings.Join(a.Columns[:last], " and ")+".")
 	}
 	s.warnOfSmallGroups(a.Cells)
 	return s
