@@ -16,6 +16,9 @@ const (
 	// weightedLeverageMax is that share under the weights of a logistic regression. It is higher
 	// because ordinary tables that are easy to classify, such as wdbc in thirds, reach 0.97.
 	weightedLeverageMax = 0.98
+	// In a cell of fewer than cellLeverageRows, ordinary values often exceed leverageMax. There the
+	// limit is soleLeverage, which a row reaches if all others are equal.
+	cellLeverageRows, soleLeverage = 10, 1 - 1e-9
 	// combinedWorkMax bounds the rows times the squared variables of the checks across analyses.
 	combinedWorkMax = 1 << 33
 )
@@ -116,7 +119,7 @@ func (t *Table) disclosures(a Analysis) (found []string) {
 	case Count:
 		return found
 	case Mean:
-		return append(found, t.standsOut(a.String(), t.span([][]string{{a.Outcome}}), leverageMax)...)
+		return append(found, t.standsOutInCell(a)...)
 	case Linear, Logistic:
 	}
 	// The outcome counts like a predictor: its products with them are released too.
@@ -216,6 +219,35 @@ func (t *Table) weightedSpan(a Analysis) *basis {
 	return b
 }
 
+// standsOutInCell describes a row that has nearly all the variance of its cell of a mean: the
+// cell's sum and sum of squares then give its value.
+func (t *Table) standsOutInCell(a Analysis) []string {
+	cells, outcome := make([][]int, t.study.cells(a.On)), t.data[t.study.index(a.Outcome)]
+	for row, cell := range t.cellOf(a.On) {
+		cells[cell] = append(cells[cell], row)
+	}
+	for _, rows := range cells {
+		if len(rows) < groupMin {
+			continue
+		}
+		part, x, b := &Table{Rows: len(rows)}, make([]float64, len(rows)), new(basis)
+		for i, row := range rows {
+			x[i], part.lines = outcome[row], append(part.lines, t.lines[row])
+		}
+		centre(x)
+		b.extend(ones(len(rows)))
+		b.extend(x)
+		limit := leverageMax
+		if len(rows) < cellLeverageRows {
+			limit = soleLeverage
+		}
+		if found := part.standsOut(a.String(), b, limit); found != nil {
+			return found
+		}
+	}
+	return nil
+}
+
 // standsOut describes the row with the largest leverage in a span, if that exceeds the limit.
 func (t *Table) standsOut(where string, b *basis, limit float64) []string {
 	leverages := make([]float64, t.Rows)
@@ -229,6 +261,6 @@ func (t *Table) standsOut(where string, b *basis, limit float64) []string {
 		return nil
 	}
 	return []string{fmt.Sprintf("The row in line %d stands out in the %s, whose sums could reveal "+
-		"it: its leverage is %.2f, and the limit is %g.",
-		t.lines[slices.Index(leverages, h)], where, h, limit)}
+		"it: its leverage is %.2f of at most 1.",
+		t.lines[slices.Index(leverages, h)], where, h)}
 }

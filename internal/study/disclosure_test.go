@@ -3,6 +3,7 @@ package study
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -68,6 +69,21 @@ func TestDisclosureByCrossedCells(t *testing.T) {
 	got := strings.Join(mustRead(t, s, "y,a,b,c", rows...).Disclosures(), " ")
 	if !strings.Contains(got, "line 2 stands out in the analyses of y together") {
 		t.Errorf("got %q", got)
+	}
+}
+
+func TestDisclosureWithinCell(t *testing.T) {
+	t.Parallel()
+	treated := slices.Repeat([]string{"10,yes", "25,yes", "40,yes"}, 10)
+	for untreated, want := range map[string]bool{
+		"23,no" + strings.Repeat("\n0,no\n1,no", 15): true,
+		"23,no\n0,no\n0,no":                          true,
+		"23,no\n0,no\n1,no":                          false,
+	} {
+		got := mustRead(t, smallStudy(t), "dose,ill\n"+untreated, treated...).Disclosures()
+		if strings.Contains(strings.Join(got, " "), "line 2 stands out") != want {
+			t.Errorf("%q: got %q", untreated, got)
+		}
 	}
 }
 
