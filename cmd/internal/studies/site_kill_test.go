@@ -149,12 +149,12 @@ func (w watchedStore) Write(name string, data []byte) error {
 }
 
 // testKilledSite kills a site before and after each of its writes. The three sites of a study die
-// at different moments. The quick run begins with the contribution.
+// at different moments. The quick run begins with the key.
 func (r *rig) testKilledSite(t *testing.T) {
 	// A site writes its consent, the expiry, two keys, the contribution, the mark of its release and
 	// its share, and sends three messages.
 	const moments = 2 * (7 + 3)
-	for first := slowtest.Or(9, 0); first < moments; first += 3 {
+	for first := slowtest.Or(6, 0); first < moments; first += 3 {
 		x := r.openTrial(t)
 		var machines []*machine
 		for i, s := range x.sites {
@@ -245,6 +245,11 @@ func (r *rig) testRestoredHome(t *testing.T) {
 
 	expectError(t, x.visit(restore(empty)), ErrStoreDiffers, "key", "study leave")
 	expectError(t, x.visit(restore(accepted)), ErrStoreDiffers, "contribution")
+	var record siteRecord
+	_, err := m.start().Store.peek(x.find(r.admin).Digest, siteFile, &record)
+	if err != nil || len(m.keys) != 1 || record.Contribution != nil {
+		t.Errorf("a restored home made a second key or contribution: %v", err)
+	}
 
 	// A copy that made a key of its own, while a node hid the first, does not use it.
 	m.home = copyHome(t, empty)
