@@ -23,6 +23,8 @@ const (
 	storeDir  = "studies"
 	sharedDir = "shared"
 	lockFile  = "lock"
+	// formatFile has the version of all files in the store, which is storeFormat.
+	formatFile, storeFormat = "format", "1"
 	// expiryFile has the time at which a folder's keys are erased.
 	expiryFile = "expires.json"
 	// keySuffix ends the names of the files that expire.
@@ -50,7 +52,27 @@ func OpenStore(home string) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Store{root: files.Root(), files: files}, nil
+	s := &Store{root: files.Root(), files: files}
+	if err := s.checkFormat(); err != nil {
+		return nil, err
+	}
+	return s, nil
+}
+
+// checkFormat records the format of a new store, and refuses any other.
+func (s *Store) checkFormat() error {
+	format, err := s.files.Read(formatFile)
+	if errors.Is(err, fs.ErrNotExist) {
+		if err = s.files.Create(formatFile, []byte(storeFormat+"\n")); !errors.Is(err, fs.ErrExist) {
+			return err
+		}
+		format, err = s.files.Read(formatFile) // another process was faster
+	}
+	if found := strings.TrimSpace(string(format)); err == nil && found != storeFormat {
+		return fmt.Errorf("%w: %s has format %.20q, but this binary reads format %s: install a newer "+
+			"release", client.ErrStore, s.root, found, storeFormat)
+	}
+	return err
 }
 
 // Lock returns the folder of a study with an exclusive lock, which also ends with the process. The
