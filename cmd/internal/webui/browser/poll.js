@@ -16,7 +16,7 @@ import { phone, World } from './world.js'
 
 /** @typedef {import('playwright-core').Page} Page */
 
-const openMs = 1000 * Number(process.env.POLL_SECONDS ?? 75)
+const openMs = 1000 * Number(process.env.POLL_SECONDS ?? 80)
 /** With the page's user, they are the smallest number of people that a study can have. */
 const others = Array.from({ length: 19 }, (_, i) => `person-${i}`)
 const aggregators = ['aggregator-1', 'aggregator-2']
@@ -97,8 +97,7 @@ async function open(name, { issuer, members }, ends) {
     analyses: [{ count: ['fair', 'shift'] }],
   }
   await writeFile(join(w.folder, `${name}.json`), JSON.stringify(study))
-  const [ref] =
-    (await run('node-home', 'study', 'open', `${name}.json`)).match(/\S+@\w+/) ?? []
+  const [ref] = (await run('node-home', 'study', 'open', `${name}.json`)).match(/\S+@\w+/) ?? []
   assert(ref, 'open printed no study')
   await run('node-home', 'study', 'endorse', ref, '--yes', '--again')
   await aggregate(ref)
