@@ -10,7 +10,8 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/studies"
 )
 
-const studyAggregateLong = `Aggregate takes an aggregator's next steps in a study of people. Run it three
+const studyAggregateLong = "" +
+	`Aggregate takes an aggregator's next steps in a study of people. Run it three
 times with the same --home, or once with --wait:
 
   1. Before people join, it publishes a key for this study.

@@ -11,7 +11,8 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/studies"
 )
 
-const studyCollectLong = `Collect moves your pay for ballots to your account, from the studies that you
+const studyCollectLong = "" +
+	`Collect moves your pay for ballots to your account, from the studies that you
 name or from all of them. Each study pays an address that only your member key
 controls. The pay can stay there for any time, and can be moved once the day
 after its payment has ended, in UTC.

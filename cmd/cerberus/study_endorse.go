@@ -10,14 +10,15 @@ import (
 	"github.com/cerberus-host/cerberus/internal/study/credential"
 )
 
-const studyEndorseLong = `Endorse publishes your list of members and lets them join a study of people.
+const studyEndorseLong = "" +
+	`Endorse publishes your list of members and lets them join a study of people.
 Members join only studies that you endorsed, so they rely on your judgement of
 the questions and the aggregators, of whom at least one must be honest. The
 command shows these, and asks. It requires the client role.
 
-It stops if the study repeats a question that you have endorsed for some of the
-same members, because the difference of two results can show a member's answer.
-It compares only the names and texts of questions. Studies are experimental.`
+It stops if you have endorsed one of the questions for some of the same members,
+or any study for nearly the same members, because the difference of two results
+can show a member's answer. Studies are experimental.`
 
 type endorseFlags struct {
 	list       string
@@ -47,7 +48,7 @@ func newStudyEndorse(g *globals) *cobra.Command {
 	g.addWait(c)
 	flags := c.Flags()
 	flags.StringVar(&f.list, "list", "", "your list of members, if it was made in another home")
-	flags.BoolVar(&f.again, "again", false, "allow questions of other studies that you endorsed")
+	flags.BoolVar(&f.again, "again", false, "allow overlaps with studies that you endorsed")
 	flags.BoolVar(&f.yes, "yes", false, "agree without being asked")
 	return c
 }

@@ -11,7 +11,8 @@ import (
 	"github.com/cerberus-host/cerberus/internal/study"
 )
 
-const studyJoinLong = `Join contributes the sums of your table to a study of sites. No row leaves this
+const studyJoinLong = "" +
+	`Join contributes the sums of your table to a study of sites. No row leaves this
 machine, and the sums leave it only under masks. The command first shows who
 learns what, and asks. It then waits for the other sites, and gives your share.
 You can interrupt it at any time, and run it again to continue. Once you have

@@ -8,14 +8,15 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/studies"
 )
 
-const studyLeaveLong = `Leave ends a study for everybody, without a result. A site or an aggregator can
+const studyLeaveLong = "" +
+	`Leave ends a study for everybody, without a result. A site or an aggregator can
 leave until it has made its share. Its key is erased first, so its contribution
 stays secret even if the cluster ignores the request.
 
 The owner can cancel a study in the same way until the first share is given.
 Units that were not paid return to the owner.
 
-If you joined as a person, leave only withdraws your ballot. That is possible
+If you have a member key, leave only withdraws your ballot. That is possible
 until the study's end, and you cannot join again. Studies are experimental.`
 
 func newStudyLeave(g *globals) *cobra.Command {
@@ -27,10 +28,10 @@ func newStudyLeave(g *globals) *cobra.Command {
 		Example: "  cerberus study leave heart-2027",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			switch voted, err := g.hasBallot(c.Context(), args[0]); {
+			switch member, err := g.actsAsMember(c.Context(), args[0]); {
 			case err != nil:
 				return err
-			case voted && !end:
+			case member && !end:
 				return g.leaveAsPerson(c, args[0])
 			default:
 				return g.withStudies(g.leaveStudy)(c, args)

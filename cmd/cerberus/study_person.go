@@ -10,12 +10,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/studies"
 	"github.com/cerberus-host/cerberus/internal/study"
 )
 
-// withPerson runs body for the home's person. Unlike [globals.withClient], it does not even wait for
-// the node under the home's identity, which would name the sender of the next ballot.
+// withPerson runs body for the home's person. Unlike [globals.withClient], it does not even wait
+// for the node under the home's identity, which would name the sender of the next ballot.
 func (g *globals) withPerson(
 	c *cobra.Command, body func(context.Context, *studies.Person, *opened) error,
 ) (err error) {
@@ -63,23 +64,42 @@ func (g *globals) hasBallot(ctx context.Context, ref string) (bool, error) {
 	return studies.HasBallot(ctx, home, ref)
 }
 
-// readStudies runs a body that only reads. A member reads anonymously, and signs with the home's
-// identity only for a study that is not public.
-func (g *globals) readStudies(
-	c *cobra.Command, body func(context.Context, *studies.Session) error,
-) error {
-	member, err := g.isMember(c.Context())
-	if member {
-		err = g.withPerson(c, func(ctx context.Context, p *studies.Person, _ *opened) error {
-			return p.Read(func(s *studies.Session) error { return body(ctx, s) })
-		})
+// actsAsMember reports whether the home has a member key and is no site of the study that ref
+// names. It calls no node, so a node cannot make a member sign with the home's identity.
+func (g *globals) actsAsMember(ctx context.Context, ref string) (bool, error) {
+	if member, err := g.isMember(ctx); !member || err != nil {
+		return false, err
 	}
-	if (member || err != nil) && !errors.Is(err, studies.ErrUnknown) {
+	store, err := studies.OpenStore(g.home)
+	if err != nil {
+		return false, err
+	}
+	site, err := store.JoinedAsSite(ctx, ref)
+	return !site, err
+}
+
+// readStudy runs a body that reads the study that ref names. A member reads anonymously, unless
+// signed is set.
+func (g *globals) readStudy(
+	c *cobra.Command, ref string, signed bool, body func(context.Context, *studies.Session) error,
+) error {
+	member, err := g.actsAsMember(c.Context(), ref)
+	if err != nil {
 		return err
 	}
-	return g.withStudies(func(ctx context.Context, s *studies.Session, _ []string) error {
-		return body(ctx, s)
-	})(c, nil)
+	if !member || signed {
+		return g.withStudies(func(ctx context.Context, s *studies.Session, _ []string) error {
+			return body(ctx, s)
+		})(c, nil)
+	}
+	err = g.withPerson(c, func(ctx context.Context, p *studies.Person, _ *opened) error {
+		return p.Read(func(s *studies.Session) error { return body(ctx, s) })
+	})
+	if errors.Is(err, studies.ErrUnknown) {
+		return fmt.Errorf("%w: the cluster has no study of people called %.100q; for a study of sites "+
+			"pass --signed, which tells the node your address", client.ErrRefused, ref)
+	}
+	return err
 }
 
 // joinWithoutTable continues a site's contribution, or joins as a person. It decides before any
@@ -121,14 +141,14 @@ func (g *globals) joinAsPerson(c *cobra.Command, f *joinFlags, ref string) error
 		if f.dryRun {
 			return g.printOffer(offer, answers)
 		}
-		joined, err := g.hasBallot(ctx, offer.Ref)
+		joined, err := g.hasBallot(ctx, offer.ID)
 		if err == nil && !joined {
 			answers, err = g.consentAsPerson(ctx, offer, answers, f.yes)
 		}
 		if err != nil {
 			return err
 		}
-		grant, err := p.Join(ctx, offer.Ref, answers)
+		grant, err := p.Join(ctx, offer.ID, answers)
 		if err != nil {
 			return err
 		}

@@ -20,7 +20,7 @@ experimental.`
 
 func newStudyShow(g *globals) *cobra.Command {
 	var namesFile string
-	var file bool
+	var file, signed bool
 	c := &cobra.Command{
 		Use:   "show NAME[@DIGEST]",
 		Short: "Describe a study and its progress",
@@ -33,7 +33,7 @@ func newStudyShow(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return g.readStudies(c, func(ctx context.Context, s *studies.Session) error {
+			return g.readStudy(c, args[0], signed, func(ctx context.Context, s *studies.Session) error {
 				st, err := s.Find(ctx, args[0])
 				switch {
 				case err != nil:
@@ -49,6 +49,7 @@ func newStudyShow(g *globals) *cobra.Command {
 	g.addWait(c)
 	addStudyNames(c, &namesFile)
 	c.Flags().BoolVar(&file, "file", false, "print the study's file")
+	c.Flags().BoolVar(&signed, "signed", false, "ask under your address, even with a member key")
 	return c
 }
 

@@ -74,8 +74,9 @@ func (p *poll) sendBallots(ctx context.Context) error {
 		return err
 	}
 	n := float64(len(p.secrets))
-	p.add("a ballot", float64(meter.payload.Load())/n/1e3, "KB", "<= 7 KB", fmt.Sprintf("%d questions, "+
-		"%d aggregators; with credential, commitments and signature", pollQuestions, pollAggregators))
+	p.add("a ballot", float64(meter.payload.Load())/n/1e3, "KB", "<= 7 KB", fmt.Sprintf(
+		"%d questions, %d aggregators; with credential, commitments and signature",
+		pollQuestions, pollAggregators))
 	p.add("a ballot on the wire", float64(meter.wire.Load())/n/1e3, "KB", "",
 		"the calls for the node's status and the ballot, in both directions, with HTTP headers")
 	p.add("ballots made and recorded", n/took.Seconds(), "1/s", "", fmt.Sprintf("%d nodes in this "+

@@ -73,7 +73,9 @@ func (p *Person) Read(use func(*Session) error) error { return p.as(nil, use) }
 
 // An Offer is a study that a person can join.
 type Offer struct {
-	// Ref is NAME@DIGEST.
+	// ID is NAME@DIGEST with the whole digest. Ref is shorter, for display: an owner can find two
+	// studies with one Ref.
+	ID      string    `json:"id"`
 	Ref     string    `json:"study"`
 	Name    string    `json:"name"`
 	Purpose string    `json:"purpose"`
@@ -171,7 +173,7 @@ func (p *Person) Offer(ctx context.Context, ref string) (offer *Offer, err error
 		for _, st := range found {
 			switch o, err := s.offer(ctx, st, secrets); {
 			case err == nil:
-				offer, refs = o, append(refs, o.Ref)
+				offer, refs = o, append(refs, o.ID)
 			case why == nil || errors.Is(why, ErrNotEndorsed):
 				why = err
 			}
@@ -236,8 +238,8 @@ func (s *Session) offer(
 
 // misuseOfKind reports a study of sites where one of people is needed.
 func misuseOfKind(st *Study) error {
-	return refusal(protocol.ErrRole, "%s is a study of sites, not of people: each site runs `cerberus "+
-		"study join %[1]s TABLE`", st.Ref())
+	return refusal(protocol.ErrRole, "%s is a study of sites, not of people: each site runs "+
+		"`cerberus study join %[1]s TABLE`", st.Ref())
 }
 
 // checkOpen returns [ErrEnded] unless a study takes ballots and withdrawals.
@@ -257,7 +259,7 @@ func newOffer(st *Study, r *roll, secret credential.Secret) *Offer {
 		Ref: st.Ref(), Name: file.Name, Purpose: file.Purpose, Ends: file.Ends, Pay: file.Pay.String(),
 		Issuer: file.Issuer, Owner: st.Opening.Owner, Aggregators: file.Aggregators,
 		Members: r.Len(), Eligible: r.Count(r.ranges), Minimum: file.Minimum,
-		study: st, roll: r, secret: secret,
+		ID: fmt.Sprintf("%s@%x", file.Name, st.Digest[:]), study: st, roll: r, secret: secret,
 	}
 	for _, c := range file.Columns {
 		q := Question{Name: c.Name, Text: c.Question, Choices: c.Values}

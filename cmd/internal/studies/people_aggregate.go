@@ -18,7 +18,7 @@ type Visit struct {
 	Accepted bool `json:"accepted"`
 	Checked  bool `json:"checked"`
 	Shared   bool `json:"shared"`
-	// Ballots is the number of ballots that this call checked, and Refused how many of them it refused.
+	// Ballots is the number of ballots that this call checked, and Refused those that it refused.
 	Ballots int `json:"ballots"`
 	Refused int `json:"refused"`
 	// Done reports whether the log has the user's share.

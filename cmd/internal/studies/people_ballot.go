@@ -29,6 +29,7 @@ type ballot struct {
 	Issuer  abi.Address   `json:"issuer"`
 	Readers []abi.Address `json:"readers"`
 	Pay     typed.Amount  `json:"pay"`
+	Address abi.Address   `json:"address"`
 
 	// Contribution is the signed message and Blob its blob. All four are empty if another copy of the
 	// home sent the ballot.
@@ -42,16 +43,17 @@ type ballot struct {
 	Left bool `json:"left,omitempty"`
 	// Outcome is set once the study is over.
 	Outcome GrantState `json:"outcome,omitempty"`
-	// Earned is the highest pay that was seen at the study's address.
-	Earned typed.Amount `json:"earned,omitempty"`
+	// Due is the time from which the pay can be collected, and zero until the ballot is paid.
+	Due       time.Time `json:"due,omitzero"`
+	Collected bool      `json:"collected,omitempty"`
 }
 
-func newBallot(st *Study) *ballot {
+func newBallot(st *Study, address abi.Address) *ballot {
 	file := st.File
 	return &ballot{
 		Study: st.Digest, Cluster: st.Cluster, Name: file.Name, Purpose: file.Purpose, Ends: file.Ends,
 		Issuer: file.Issuer, Readers: append([]abi.Address{st.Opening.Owner}, file.Aggregators...),
-		Pay: file.Pay,
+		Pay: file.Pay, Address: address,
 	}
 }
 
@@ -106,7 +108,8 @@ func (p *Person) findBallot(ctx context.Context, ref string) (*ballot, error) {
 	list = slices.DeleteFunc(list, func(b *ballot) bool { return !r.matches(b.Name, b.Study) })
 	if len(list) == 0 {
 		return nil, refusal(ErrNoBallot, "this home has no ballot for %.100q; `cerberus study list` "+
-			"shows the studies that you have joined", ref)
+			"shows the studies that you have joined, and an owner or aggregator ends a study with "+
+			"`cerberus study leave --end`", ref)
 	}
 	if len(list) == 1 || p.Now().Before(list[0].Ends) && !p.Now().Before(list[1].Ends) {
 		return list[0], nil
@@ -148,7 +151,7 @@ func (p *Person) asVoter(ctx context.Context, b *ballot, use func(*Session) erro
 	return p.as(secret.Account(b.Study), use)
 }
 
-// Join sends the person's only ballot for the study that ref names, which should be the Ref of the
+// Join sends the person's only ballot for the study that ref names, which should be the ID of the
 // [Offer] that the person consented to. answers maps the name of a question to a choice; a question
 // that it lacks has no answer.
 //
@@ -165,7 +168,7 @@ func (p *Person) Join(ctx context.Context, ref string, answers map[string]string
 	}
 	var grant *Grant
 	err = p.as(o.secret.Account(o.study.Digest), func(s *Session) error {
-		st, b := o.study, newBallot(o.study)
+		st, b := o.study, newBallot(o.study, s.Client.Address())
 		if err := s.Refresh(ctx, st); err != nil {
 			return err
 		}

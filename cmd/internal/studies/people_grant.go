@@ -1,6 +1,7 @@
 package studies
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,7 +10,9 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/internal/study/protocol"
+	"github.com/cerberus-host/cerberus/internal/study/signed"
 	"github.com/cerberus-host/cerberus/proofs/typed"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
 // GrantState says what became of a ballot.
@@ -41,7 +44,8 @@ const (
 // CollectWarning must be shown before [Person.Collect].
 const CollectWarning = "Collecting moves your pay from each study's anonymous address to one " +
 	"account. The cluster then knows that this account's owner took part in these studies, and " +
-	"which ballot is yours. It still cannot read your answers, but all aggregators together could."
+	"which ballot is yours. It can also guess your other ballots from the same network address. It " +
+	"still cannot read your answers, but all aggregators together could."
 
 // A Grant is a ballot that a person gave.
 type Grant struct {
@@ -59,20 +63,20 @@ type Grant struct {
 	CanLeave bool   `json:"can_leave"`
 	// Address signs and is paid in this study only.
 	Address abi.Address `json:"address"`
-	// Pay is the promised amount, and Earned the amount that was paid. Uncollected is still at
-	// Address, and Held is the part of that which cannot be collected yet. All are in units.
+	// Pay is the promised amount, and Earned the amount that was paid. This home has not
+	// collected Uncollected, and Held is the part of that which is not due yet. All are in units.
 	Pay         string `json:"pay"`
 	Earned      string `json:"earned"`
 	Uncollected string `json:"uncollected"`
 	Held        string `json:"held"`
 }
 
-// Grants returns the person's ballots in this cluster, those with the latest end first.
+// Grants returns the person's ballots in this cluster, those with the latest end first. It finds
+// them in the studies' public lists, so that no call names or links their addresses.
 func (p *Person) Grants(ctx context.Context) (grants []*Grant, err error) {
-	err = p.eachBallot(ctx, nil, func(s *Session, b *ballot) error {
-		g, err := s.grant(ctx, b)
+	err = p.eachBallot(ctx, nil, func(_ *ballot, g *Grant) error {
 		grants = append(grants, g)
-		return err
+		return nil
 	})
 	if err != nil {
 		return nil, err
@@ -80,10 +84,10 @@ func (p *Person) Grants(ctx context.Context) (grants []*Grant, err error) {
 	return grants, nil
 }
 
-// eachBallot calls use, under each ballot's own address, for the ballots that refs name, or for all
-// in this cluster.
+// eachBallot calls use for the ballots that refs name, or for all in this cluster. It reads each
+// one's grant under a new random key.
 func (p *Person) eachBallot(
-	ctx context.Context, refs []string, use func(*Session, *ballot) error,
+	ctx context.Context, refs []string, use func(*ballot, *Grant) error,
 ) error {
 	list, err := p.store.ballots(ctx)
 	if len(refs) > 0 {
@@ -101,34 +105,47 @@ func (p *Person) eachBallot(
 		return err
 	})
 	for _, b := range list {
-		if err == nil && b.Cluster == cluster {
-			err = p.asVoter(ctx, b, func(s *Session) error { return use(s, b) })
+		if err != nil || b.Cluster != cluster {
+			continue
 		}
+		err = p.as(nil, func(s *Session) error {
+			g, err := s.grant(ctx, b)
+			if err != nil {
+				return err
+			}
+			return use(b, g)
+		})
 	}
 	return err
 }
 
-// grant reads the state and the pay of a ballot. The session has the ballot's address.
+// grant reads the state and the pay of a ballot.
 func (s *Session) grant(ctx context.Context, b *ballot) (*Grant, error) {
 	state, err := s.ballotState(ctx, b)
 	if err != nil {
 		return nil, err
 	}
-	free, held, err := s.balance(ctx, b)
-	if err != nil {
-		return nil, err
+	var earned, uncollected, held typed.Amount
+	if !b.Due.IsZero() {
+		earned = b.Pay
+	}
+	if !b.Collected {
+		uncollected = earned
+	}
+	if s.Now().Before(b.Due) {
+		held = uncollected
 	}
 	open := b.Outcome == "" && s.Now().Before(b.Ends)
 	return &Grant{
 		Ref: b.ref(), Name: b.Name, Purpose: b.Purpose, Ends: b.Ends, Readers: b.Readers,
 		Answers: b.Answers, State: state, Says: describeState(state, b, open),
-		CanLeave: open && state != GrantWithdrawn && state != GrantUnknown, Address: s.Client.Address(),
-		Pay: b.Pay.String(), Earned: b.Earned.String(), Uncollected: (free + held).String(),
+		CanLeave: open && state != GrantWithdrawn && state != GrantUnknown, Address: b.Address,
+		Pay: b.Pay.String(), Earned: earned.String(), Uncollected: uncollected.String(),
 		Held: held.String(),
 	}, nil
 }
 
-// ballotState finds out what became of a ballot, and stores the outcome of a study that is over.
+// ballotState finds out what became of a ballot, and stores its outcome and whether it was paid.
 func (s *Session) ballotState(ctx context.Context, b *ballot) (GrantState, error) {
 	// That a study failed can be the node's word alone, so it is read again.
 	if b.Outcome != "" && b.Outcome != GrantFailed {
@@ -136,32 +153,77 @@ func (s *Session) ballotState(ctx context.Context, b *ballot) (GrantState, error
 	}
 	st := &Study{Study: &protocol.Study{Digest: b.Study}}
 	err := s.Refresh(ctx, st)
-	state := GrantFailed
-	switch {
-	case errors.Is(err, ErrUnknown) && b.Outcome == "":
-		return GrantUnknown, nil
-	case errors.Is(err, ErrUnknown):
-		return b.Outcome, nil
-	case err != nil:
+	if errors.Is(err, ErrUnknown) {
+		return cmp.Or(b.Outcome, GrantUnknown), nil
+	}
+	if err != nil {
 		return "", err
+	}
+	own, err := s.ownRecord(ctx, st, b)
+	if err != nil {
+		return "", err
+	}
+	// Another copy of the home may have withdrawn the ballot.
+	withdrawn := signed.Verify(&signed.Withdrawal{Study: b.Study, Contributor: b.Address},
+		own.GetWithdrawalSignature()) == nil
+	state, outcome := b.state(own != nil && !withdrawn, withdrawn, GrantSent), b.Outcome
+	switch {
 	case st.Complete():
-		if state, err = s.finalState(ctx, st, b); err != nil {
+		if state, err = s.finalState(ctx, st, b, withdrawn); err != nil {
 			return "", err
 		}
-	case !st.Ended():
-		own := st.Node.GetOwn()
-		withdrawn := len(own.GetWithdrawalSignature()) > 0
-		return b.state(own != nil && !withdrawn, withdrawn, GrantSent), nil
+		outcome = state
+	case st.Ended():
+		state, outcome = GrantFailed, GrantFailed
 	}
-	if state == b.Outcome {
+	paid := own.GetPaid() || outcome == GrantCounted || outcome == GrantIgnored
+	if paid = paid && b.Pay > 0 && b.Due.IsZero(); !paid && outcome == b.Outcome {
 		return state, nil
 	}
-	return state, s.Store.changeBallot(ctx, b, func() { b.Outcome, b.Blob = state, nil })
+	return state, s.Store.changeBallot(ctx, b, func() {
+		if b.Outcome = outcome; outcome != "" {
+			b.Blob = nil
+		}
+		if paid {
+			b.Due = payDue(st, s.Now())
+		}
+	})
+}
+
+// payDue returns a time by which pay that is seen at the time now is no longer held.
+func payDue(st *Study, now time.Time) time.Time {
+	const day = 24 * time.Hour
+	if ms := st.Node.GetStudy().GetEndedMs(); ms > 0 && ms < now.UnixMilli() {
+		now = time.UnixMilli(ms)
+	}
+	return now.UTC().Truncate(day).Add(2 * day)
+}
+
+// ownRecord returns the log's record of a ballot, or nil. Unless the session has the ballot's
+// address, it reads the whole list.
+func (s *Session) ownRecord(
+	ctx context.Context, st *Study, b *ballot,
+) (own *cerberusv1.Contribution, err error) {
+	if s.Client.Address() == b.Address {
+		return st.Node.GetOwn(), nil
+	}
+	err = s.Retry(ctx, func() error {
+		list, err := s.Client.Contributions(ctx, st.Digest, false)
+		for _, c := range list {
+			if addressOf(c.GetContributor()) == b.Address {
+				own = c
+			}
+		}
+		return err
+	})
+	return own, err
 }
 
 // finalState looks for a ballot in the list that all aggregators signed with their shares. It
 // relies on none of the node's flags.
-func (s *Session) finalState(ctx context.Context, st *Study, b *ballot) (GrantState, error) {
+func (s *Session) finalState(
+	ctx context.Context, st *Study, b *ballot, withdrawn bool,
+) (GrantState, error) {
 	if _, err := s.Contributions(ctx, st, false); err != nil {
 		return "", err
 	}
@@ -169,15 +231,11 @@ func (s *Session) finalState(ctx context.Context, st *Study, b *ballot) (GrantSt
 	if err != nil {
 		return "", stepError(st, err)
 	}
-	me := s.Client.Address()
-	mine := func(c protocol.Contribution) bool { return c.Contributor == me }
+	mine := func(c protocol.Contribution) bool { return c.Contributor == b.Address }
 	listed := slices.ContainsFunc(st.Log.Contributions, mine)
 	if listed && !slices.ContainsFunc(counted, mine) {
 		return GrantRefused, nil
 	}
-	// Another copy of the home may have withdrawn the ballot.
-	withdrawal := st.Withdraw(s.Signer())
-	withdrawn := slices.Equal(st.Node.GetOwn().GetWithdrawalSignature(), withdrawal.Signature[:])
 	return b.state(listed, withdrawn, GrantCounted), nil
 }
 
@@ -233,31 +291,6 @@ func describeState(state GrantState, b *ballot, open bool) string {
 	}
 }
 
-// balance returns the units at a ballot's address that can be sent and those that are still held,
-// and records them as earned.
-func (s *Session) balance(ctx context.Context, b *ballot) (free, held typed.Amount, err error) {
-	if b.Pay == 0 {
-		return 0, 0, nil
-	}
-	err = s.Retry(ctx, func() error {
-		purse, err := s.Client.Account(ctx, s.Client.Address())
-		if err != nil {
-			return err
-		}
-		var errFree, errHeld error
-		free, errFree = typed.ParseAmount(purse.GetFree())
-		held, errHeld = typed.ParseAmount(purse.GetHeld())
-		if err := errors.Join(errFree, errHeld); err != nil {
-			return unverified(b.ref(), fmt.Errorf("the balance of your address: %w", err))
-		}
-		return nil
-	})
-	if earned := min(free+held, b.Pay); err == nil && earned > b.Earned {
-		err = s.Store.changeBallot(ctx, b, func() { b.Earned = earned })
-	}
-	return free, held, err
-}
-
 // Collected is the outcome of [Person.Collect].
 type Collected struct {
 	To abi.Address `json:"to"`
@@ -269,26 +302,60 @@ type Collected struct {
 	Held string `json:"held"`
 }
 
-// Collect sends the pay of the studies that refs name, or of all studies, to an account. This links
-// those ballots to the account; see [CollectWarning]. After an error, a further call moves the rest.
+// Collect sends the pay of the studies that refs name, or of all whose pay is due, to an account.
+// This links those ballots to the account; see [CollectWarning]. After an error, a further call
+// moves the rest.
 func (p *Person) Collect(ctx context.Context, to abi.Address, refs ...string) (*Collected, error) {
 	var moved, waiting typed.Amount
 	collected := &Collected{To: to, Studies: []string{}}
-	err := p.eachBallot(ctx, refs, func(s *Session, b *ballot) error {
-		free, held, err := s.balance(ctx, b)
-		if waiting += held; free == 0 || err != nil {
+	err := p.eachBallot(ctx, refs, func(b *ballot, g *Grant) error {
+		switch {
+		case b.Pay == 0:
+			return nil
+		case len(refs) > 0: // the node is asked, whatever the store says
+		case b.Collected, b.Due.IsZero() && g.State != GrantUnknown:
+			return nil
+		case p.Now().Before(b.Due):
+			waiting += b.Pay
+			return nil
+		}
+		return p.asVoter(ctx, b, func(s *Session) error {
+			sent, held, err := s.collect(ctx, b, to)
+			if moved, waiting = moved+sent, waiting+held; sent > 0 {
+				collected.Studies = append(collected.Studies, b.ref())
+			}
 			return err
-		}
-		if _, err := s.Client.Act(ctx, &typed.Send{To: to, Amount: free}); err != nil {
-			return fmt.Errorf("collect the pay of study %s: %w", b.ref(), err)
-		}
-		moved += free
-		collected.Studies = append(collected.Studies, b.ref())
-		return nil
+		})
 	})
 	if err != nil {
 		return nil, err
 	}
 	collected.Units, collected.Held = moved.String(), waiting.String()
 	return collected, nil
+}
+
+// collect sends the free units of a ballot's address, which the session has.
+func (s *Session) collect(
+	ctx context.Context, b *ballot, to abi.Address,
+) (sent, held typed.Amount, err error) {
+	purse, err := s.Client.Account(ctx, b.Address)
+	if err != nil {
+		return 0, 0, err
+	}
+	free, errFree := typed.ParseAmount(purse.GetFree())
+	held, errHeld := typed.ParseAmount(purse.GetHeld())
+	if err := errors.Join(errFree, errHeld); err != nil {
+		return 0, 0, unverified(b.ref(), fmt.Errorf("the balance of your address: %w", err))
+	}
+	if free > 0 {
+		if _, err := s.Client.Act(ctx, &typed.Send{To: to, Amount: free}); err != nil {
+			return 0, 0, fmt.Errorf("collect the pay of study %s: %w", b.ref(), err)
+		}
+	}
+	return free, held, s.Store.changeBallot(ctx, b, func() {
+		if b.Due.IsZero() && free >= b.Pay { // the cluster removed the study before the person looked
+			b.Due = s.Now()
+		}
+		b.Collected = held == 0 && (free >= b.Pay || !b.Due.IsZero() && !s.Now().Before(b.Due))
+	})
 }

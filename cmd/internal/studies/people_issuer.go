@@ -21,6 +21,8 @@ const endorsedFile = "endorsed.json"
 type endorsedStudy struct {
 	Study abi.Digest `json:"study"`
 	File  []byte     `json:"file"`
+	// Eligible is the number of members who may join it.
+	Eligible int `json:"eligible"`
 }
 
 // A Review is the text that an issuer reads before it endorses a study.
@@ -29,7 +31,8 @@ type Review struct {
 	// Text describes the study. Each of its lines ends in a newline.
 	Text string
 	// Overlaps has a sentence for each endorsed study that asks some of the same members one of the
-	// same questions. The difference of two such results can show the answers of a few members.
+	// same questions, or nearly the same members any question. The difference of two such results can
+	// show the answers of a few members.
 	Overlaps []string
 
 	list []byte
@@ -44,8 +47,8 @@ func (s *Session) Review(ctx context.Context, st *Study, list []byte) (r *Review
 	case !file.People():
 		return nil, misuseOfKind(st)
 	case me != file.Issuer:
-		return nil, refusal(protocol.ErrRole, "the issuer of study %s is %s, but your address is %s; use "+
-			"the issuer's --home", st.Ref(), file.Issuer, me)
+		return nil, refusal(protocol.ErrRole, "the issuer of study %s is %s, but your address is %s; "+
+			"use the issuer's --home", st.Ref(), file.Issuer, me)
 	}
 	if err := s.checkOpen(st); err != nil {
 		return nil, err
@@ -91,7 +94,7 @@ func (r *Review) findOverlaps(shared *Folder) (endorsed []endorsedStudy, err err
 		if err != nil {
 			return nil, fmt.Errorf("%w: %s is corrupt: %w", client.ErrStore, shared.path(endorsedFile), err)
 		}
-		if text := r.overlap(earlier); text != "" {
+		if text := r.overlap(earlier, e.Eligible); text != "" {
 			r.Overlaps = append(r.Overlaps, Ref(earlier.Name, e.Study)+" "+text)
 		}
 	}
@@ -99,13 +102,17 @@ func (r *Review) findOverlaps(shared *Folder) (endorsed []endorsedStudy, err err
 }
 
 func (r *Review) among(endorsed []endorsedStudy) bool {
-	return slices.ContainsFunc(endorsed, func(e endorsedStudy) bool { return e.Study == r.Study.Digest })
+	return slices.ContainsFunc(endorsed, func(e endorsedStudy) bool {
+		return e.Study == r.Study.Digest
+	})
 }
 
-// overlap describes the questions and members that the study shares with an earlier one, if any.
-func (r *Review) overlap(earlier *study.Study) string {
+// overlap describes how the study relates to an earlier one of some of the same members. Since the
+// owner can reword a question, it does so for any questions if the two groups are nearly equal.
+func (r *Review) overlap(earlier *study.Study, eligible int) string {
+	file, own := r.Study.File, r.roll.Count(r.roll.ranges)
 	var questions []string
-	for _, c := range r.Study.File.Columns {
+	for _, c := range file.Columns {
 		if slices.ContainsFunc(earlier.Columns, func(e study.Column) bool {
 			return strings.EqualFold(e.Name, c.Name) ||
 				c.Question != "" && strings.EqualFold(e.Question, c.Question)
@@ -113,24 +120,28 @@ func (r *Review) overlap(earlier *study.Study) string {
 			questions = append(questions, c.Name)
 		}
 	}
-	if len(questions) == 0 {
-		return ""
-	}
 	text := "also asks " + strings.Join(questions, ", ")
+	if len(questions) == 0 {
+		text = "asks nearly the same members (" + strings.Join(earlier.Releases(), "; ") + ")"
+	}
 	other, err := r.roll.Ranges(whereOf(earlier))
-	if earlier.Members != r.Study.File.Members || err != nil {
-		return text + ", of another list of yours."
+	if earlier.Members != file.Members || err != nil {
+		if len(questions) == 0 && max(own-eligible, eligible-own) >= file.Minimum {
+			return ""
+		}
+		return fmt.Sprintf("%s: %d members of another list may join it, and %d this one.", text,
+			eligible, own)
 	}
 	both := other
-	for i, own := range r.roll.ranges {
-		both[i] = [2]uint32{max(own[0], other[i][0]), min(own[1], other[i][1])}
+	for i, mine := range r.roll.ranges {
+		both[i] = [2]uint32{max(mine[0], other[i][0]), min(mine[1], other[i][1])}
 	}
 	common := r.roll.Count(both)
-	if common == 0 {
+	if common == 0 || len(questions) == 0 && eligible+own-2*common >= file.Minimum {
 		return ""
 	}
 	return fmt.Sprintf("%s: %d members may join both, %d only that study, and %d only this one.", text,
-		common, r.roll.Count(other)-common, r.roll.Count(r.roll.ranges)-common)
+		common, eligible-common, own-common)
 }
 
 // Err returns [ErrOverlap] if the study overlaps another and again is false.
@@ -138,9 +149,9 @@ func (r *Review) Err(again bool) error {
 	if again || len(r.Overlaps) == 0 {
 		return nil
 	}
-	return refusal(ErrOverlap, "study %s repeats questions of studies that you endorsed, and the "+
-		"difference of two results can show the answers of the members who joined only one; pass "+
-		"--again to endorse it anyway", r.Study.Ref())
+	return refusal(ErrOverlap, "study %s overlaps studies that you endorsed; if a question recurs, "+
+		"the difference of two results can show the answers of the members who joined only one; "+
+		"pass --again to endorse it anyway", r.Study.Ref())
 }
 
 // Endorse publishes the list, and lets its members join the study. It records the study before its
@@ -188,6 +199,7 @@ func (s *Session) recordEndorsement(ctx context.Context, r *Review, again bool) 
 	if err := r.Err(again); err != nil {
 		return err
 	}
-	return shared.WriteJSON(endorsedFile,
-		append(endorsed, endorsedStudy{Study: r.Study.Digest, File: r.Study.File.File()}))
+	return shared.WriteJSON(endorsedFile, append(endorsed, endorsedStudy{
+		Study: r.Study.Digest, File: r.Study.File.File(), Eligible: r.roll.Count(r.roll.ranges),
+	}))
 }

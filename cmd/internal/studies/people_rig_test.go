@@ -88,8 +88,10 @@ func (u *union) propose(name string, fields map[string]any) *Study {
 	file := map[string]any{
 		"study": 1, "name": name, "purpose": "Wages by shift", "pay": "2", "minimum": 20, "most": 30,
 		"issuer": u.issuer.Client.Address(), "members": abi.SumDigest(u.list),
-		"aggregators": []abi.Address{u.aggregators[0].Client.Address(), u.aggregators[1].Client.Address()},
-		"ends":        u.now().Add(pollLength).UTC().Format(time.RFC3339),
+		"aggregators": []abi.Address{
+			u.aggregators[0].Client.Address(), u.aggregators[1].Client.Address(),
+		},
+		"ends": u.now().Add(pollLength).UTC().Format(time.RFC3339),
 		"columns": []map[string]any{
 			{"name": "wage", "question": "Your hourly wage?", "cuts": []int{15}},
 			{"name": "shift", "values": []string{"day", "night"}},
@@ -166,11 +168,13 @@ func (u *union) crowd(st *Study, n int) {
 // join stores a simulated ballot in a member's home, and has the member send it.
 func (u *union) join(st *Study, member int, via proxy) *Person {
 	u.t.Helper()
-	p, b := u.person(member, via), newBallot(st)
+	p, b := u.person(member, via), newBallot(st, u.secrets[member].Account(st.Digest).Address())
 	m, blob := u.simulate(st, member)
 	encoded, err := m.MarshalBinary()
 	must(u.t, err)
-	must(u.t, p.store.changeBallot(u.t.Context(), b, func() { b.Contribution, b.Blob = encoded, blob }))
+	must(u.t, p.store.changeBallot(u.t.Context(), b, func() {
+		b.Contribution, b.Blob = encoded, blob
+	}))
 	_, err = p.Join(u.t.Context(), st.Ref(), nil)
 	must(u.t, err)
 	return p
@@ -210,7 +214,8 @@ func (u *union) refuse(st *Study, positions ...int) {
 // wantGrant returns a member's grant for a study, which must be in a state.
 func (u *union) wantGrant(st *Study, member int, want GrantState) *Grant {
 	u.t.Helper()
-	grants, err := u.person(member, nil).Grants(u.t.Context())
+	address := u.secrets[member].Account(st.Digest).Address()
+	grants, err := u.person(member, u.unnamed(st, address, address[:], nil)).Grants(u.t.Context())
 	must(u.t, err)
 	for _, g := range grants {
 		if g.Ref == st.Ref() {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/hex"
 	"errors"
+	"fmt"
 	"io"
 	"maps"
 	"net/http"
@@ -141,7 +142,7 @@ func (u *union) endorseWith(issuer *Session, st *Study, policy *credential.Polic
 func testOverlaps(t *testing.T, u *union) {
 	review := func(name, column string, oldest int) (*Review, error) {
 		return u.issuer.Review(t.Context(), u.propose(name, map[string]any{
-			"columns":  []map[string]any{{"name": column, "question": "Ill?", "values": []string{"a", "b"}}},
+			"columns":  []map[string]any{{"name": column, "question": column, "values": []string{"a", "b"}}},
 			"analyses": []map[string]any{{"count": []string{column}}},
 			"where":    map[string][]int{"age": {0, oldest}},
 		}), nil)
@@ -151,12 +152,12 @@ func testOverlaps(t *testing.T, u *union) {
 	// This one is reviewed before the first is endorsed, and renames the question.
 	younger, err := review("younger", "sick", 48)
 	must(t, err)
-	must(t, u.issuer.Endorse(t.Context(), all, false))
+	must(t, u.issuer.Endorse(t.Context(), all, true))
 	must(t, u.issuer.Endorse(t.Context(), all, false))
 	wantCause(t, u.issuer.Endorse(t.Context(), younger, false), ErrOverlap)
-	want := all.Study.Ref() + " also asks sick: 29 members may join both, 1 only that study, and 0 " +
-		"only this one."
-	if !slices.Equal(younger.Overlaps, []string{want}) {
+	want := all.Study.Ref() + " asks nearly the same members (counts of ill): 29 members may " +
+		"join both, 1 only that study, and 0 only this one."
+	if !slices.Contains(younger.Overlaps, want) {
 		t.Errorf("got the overlaps %q, want %q", younger.Overlaps, want)
 	}
 	must(t, u.issuer.Endorse(t.Context(), younger, true))
@@ -164,10 +165,16 @@ func testOverlaps(t *testing.T, u *union) {
 	wantCause(t, err, protocol.ErrTooFew)
 }
 
-// anonymous returns a proxy that fails the test if a call names or is signed by the home's identity.
+// anonymous returns a proxy that fails the test if a call has the home's identity or member key.
 func (u *union) anonymous(st *Study, member int, then proxy) proxy {
-	t, named := u.t, u.session(u.homes[member], nil).Client.Address()
 	key := u.secrets[member].Key()
+	return u.unnamed(st, u.session(u.homes[member], nil).Client.Address(), key[:], then)
+}
+
+// unnamed returns a proxy that fails the test if a call is signed by an address, or contains it or
+// a key.
+func (u *union) unnamed(st *Study, named abi.Address, key []byte, then proxy) proxy {
+	t := u.t
 	cluster, err := hex.DecodeString(st.Cluster)
 	must(t, err)
 	return func(req *http.Request, next http.RoundTripper) (*http.Response, error) {
@@ -181,7 +188,7 @@ func (u *union) anonymous(st *Study, member int, then proxy) proxy {
 			Signature: req.Header.Get(identity.Header),
 		}.Verify(cluster)
 		if err == nil && caller.Address == named || bytes.Contains(body, named[:]) ||
-			bytes.Contains(body, key[:]) {
+			bytes.Contains(body, key) {
 			t.Errorf("%s names the person", req.URL.Path)
 		}
 		if then == nil {
@@ -206,7 +213,7 @@ func joinWithKill(t *testing.T, u *union, st *Study) {
 			stored, _ = store.ballots(t.Context())
 			kill()
 			return nil, context.Canceled
-		})).Join(ctx, st.Ref(), answers)
+		})).Join(ctx, fmt.Sprintf("wages@%x", st.Digest[:]), answers)
 	if err == nil || len(stored) != 1 {
 		t.Fatalf("got %v, and %d ballots were on disk while one was sent", err, len(stored))
 	}
@@ -282,7 +289,8 @@ func testPoll(t *testing.T, u *union) {
 func collectPay(t *testing.T, u *union, st *Study) {
 	ctx, p, to := t.Context(), u.person(0, u.anonymous(st, 0, nil)), abi.Address{7}
 	u.cluster.Await("the pay", func() bool { return u.wantGrant(st, 0, GrantCounted).Earned == "2" })
-	if u.wantGrant(st, 1, GrantWithdrawn).Earned != "0" || u.wantGrant(st, 2, GrantRefused).Earned != "0" {
+	if u.wantGrant(st, 1, GrantWithdrawn).Earned != "0" ||
+		u.wantGrant(st, 2, GrantRefused).Earned != "0" {
 		t.Error("a ballot that was not counted was paid")
 	}
 	if c, err := p.Collect(ctx, to); err != nil || c.Units != "0" || c.Held != "2" {
