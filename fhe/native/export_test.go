@@ -88,7 +88,12 @@ func (s *Stepper) RunChecked(i int) error {
 	if differs(got) {
 		return fmt.Errorf("%s depends on more than its reads, or omits one of its writes", name)
 	}
-	if slices.ContainsFunc(without, func(limbs [][]uint64) bool { return !differs(limbs) }) {
+	// A random Plan may compute x - x or 0·x in place, which gives zero from noise too.
+	nonzero := slices.ContainsFunc(a.writes, func(at slot) bool {
+		return slices.Max(s.frame.limbs[at]) > 0
+	})
+	same := func(limbs [][]uint64) bool { return !differs(limbs) }
+	if nonzero && slices.ContainsFunc(without, same) {
 		return fmt.Errorf("%s declares a read that it does not need", name)
 	}
 	return nil
