@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/studies"
+	"github.com/cerberus-host/cerberus/proofs/typed"
 )
 
 const studyCollectLong = "" +
@@ -37,6 +38,15 @@ func newStudyCollect(g *globals) *cobra.Command {
 				if to == "" {
 					account = o.Address()
 				}
+				if len(refs) == 0 {
+					switch due, held, err := duePay(ctx, p); {
+					case err != nil:
+						return err
+					case !due:
+						return g.printCollected(
+							&studies.Collected{To: account, Units: "0", Studies: []string{}, Held: held.String()})
+					}
+				}
 				if _, err := fmt.Fprintln(g.err, studies.CollectWarning); err != nil {
 					return fmt.Errorf("write the warning: %w", err)
 				}
@@ -55,6 +65,17 @@ func newStudyCollect(g *globals) *cobra.Command {
 	c.Flags().StringVar(&to, "to", "", "address that receives the units (default: your own)")
 	c.Flags().BoolVar(&yes, "yes", false, "agree without being asked")
 	return c
+}
+
+// duePay reports whether there may be pay to collect now, and returns the pay that is still held.
+func duePay(ctx context.Context, p *studies.Person) (due bool, held typed.Amount, err error) {
+	grants, err := p.Grants(ctx)
+	for _, x := range grants {
+		due = due || x.Uncollected != x.Held || x.State == studies.GrantUnknown && x.Earned != x.Pay
+		amount, _ := typed.ParseAmount(x.Held) // it is the text of an Amount
+		held += amount
+	}
+	return due, held, err
 }
 
 func (g *globals) printCollected(c *studies.Collected) error {

@@ -254,11 +254,7 @@ func readUnbufferedLine(ctx context.Context, in io.Reader) (string, error) {
 func describeAnswers(offer *studies.Offer, answers map[string]string) string {
 	texts := make([]string, len(offer.Questions))
 	for i, q := range offer.Questions {
-		choice := answers[q.Name]
-		if choice == "" {
-			choice = study.NoAnswer
-		}
-		texts[i] = q.Name + ": " + plain(choice)
+		texts[i] = q.Name + ": " + offer.Choice(q, answers[q.Name])
 	}
 	return strings.Join(texts, "; ")
 }

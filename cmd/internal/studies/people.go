@@ -10,6 +10,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/internal/study"
 	"github.com/cerberus-host/cerberus/internal/study/credential"
 	"github.com/cerberus-host/cerberus/internal/study/protocol"
 )
@@ -117,6 +118,18 @@ func (o *Offer) Check(answers map[string]string) error {
 	return err
 }
 
+// Choice returns the choice that a valid answer is sent as, such as "<15" for the number 14.
+func (o *Offer) Choice(q Question, answer string) string {
+	file := o.study.File
+	given, _ := file.Choices(map[string]string{q.Name: answer}) // an invalid one matches no choice
+	for _, choice := range q.Choices {
+		if sent, _ := file.Choices(map[string]string{q.Name: choice}); slices.Equal(sent, given) {
+			return choice
+		}
+	}
+	return study.NoAnswer
+}
+
 func choicesOf(st *Study, answers map[string]string) ([]int, error) {
 	choices, err := st.File.Choices(answers)
 	if err != nil {
@@ -184,6 +197,12 @@ func (p *Person) Offer(ctx context.Context, ref string) (offer *Offer, err error
 		case len(refs) > 1:
 			return misuse("%d studies are called %s; name one of them: %s", len(refs), r.name,
 				strings.Join(refs, ", "))
+		case len(found) > 1 && errors.Is(why, ErrNotEndorsed):
+			for _, st := range found {
+				refs = append(refs, st.Ref())
+			}
+			return refusal(ErrNotEndorsed, "%d studies are called %s, and no issuer of yours has "+
+				"endorsed any of them: %s", len(refs), r.name, strings.Join(refs, ", "))
 		case why != nil:
 			return why
 		}

@@ -187,7 +187,8 @@ func (p *Person) Join(ctx context.Context, ref string, answers map[string]string
 		if err != nil {
 			return err
 		}
-		if answers != nil && b.Choices != nil && !slices.Equal(choices, b.Choices) {
+		left := b.Left || len(st.Node.GetOwn().GetWithdrawalSignature()) > 0
+		if !left && answers != nil && b.Choices != nil && !slices.Equal(choices, b.Choices) {
 			return refusal(ErrAnswersDiffer, "you have already joined study %s with other answers, and a "+
 				"ballot cannot change; `cerberus study leave %[1]s` withdraws it", st.Ref())
 		}
@@ -231,8 +232,8 @@ func (s *Session) sendBallot(ctx context.Context, st *Study, b *ballot) error {
 	blob := abi.SumDigest(b.Blob)
 	switch {
 	case b.Left || len(own.GetWithdrawalSignature()) > 0:
-		return refusal(ErrWithdrawn, "you have left study %s, and each member can join it only once",
-			st.Ref())
+		return refusal(ErrWithdrawn, "you have withdrawn your ballot from study %s, and each member "+
+			"can join it only once", st.Ref())
 	case b.Contribution == nil || own != nil && !bytes.Equal(own.GetBlobDigest(), blob[:]):
 		return refusal(ErrStoreDiffers, "the cluster has a ballot for study %s that was sent with your "+
 			"member key from another home; `cerberus study leave %[1]s` withdraws it", st.Ref())

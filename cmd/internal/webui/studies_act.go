@@ -74,11 +74,11 @@ func (s *Server) postBallot(v *visit) (part, error) {
 		}
 		f.Controls[i].Chosen, answers[q.Name] = chosen, chosen
 	}
-	if v.PostFormValue("agree") != o.Ref {
+	if v.PostFormValue("agree") != o.ID {
 		f.Agree.Fault = s.words.text(v.lang, "studies.agree-fault")
 		return part{template: "ballot", data: f, status: http.StatusUnprocessableEntity}, nil
 	}
-	return s.sendBallot(v.lang, o.Ref, answers)
+	return s.sendBallot(v.lang, o.ID, answers)
 }
 
 // resendBallot sends a stored ballot that has not reached the cluster. Without one it does

@@ -41,7 +41,8 @@ func (*fakePerson) Offer(_ context.Context, ref string) (*studies.Offer, error) 
 		return nil, studies.ErrNotEndorsed
 	}
 	return &studies.Offer{
-		Ref: pollRef, Name: "wages", Purpose: markup, Pay: "1500", Owner: abi.Address{0x9a},
+		ID: pollRef, Ref: pollRef, Name: "wages", Purpose: markup,
+		Pay: "1500", Owner: abi.Address{0x9a},
 		Aggregators: []abi.Address{{0x11}, {0x22}}, Members: 300, Eligible: 240, Minimum: 100,
 		Questions: []studies.Question{
 			{Name: "fair", Text: "Is your pay fair?", Choices: []string{"yes", markup}},
