@@ -103,6 +103,7 @@ linters:
             - github.com/cerberus-host/cerberus/internal/errcodes
             - github.com/cerberus-host/cerberus/internal/level
             - github.com/cerberus-host/cerberus/internal/order
+            - github.com/cerberus-host/cerberus/internal/study/signed
             - github.com/cerberus-host/cerberus/proofs/attest
             - github.com/cerberus-host/cerberus/proofs/receipt
             - github.com/cerberus-host/cerberus/proofs/typed
@@ -273,8 +274,8 @@ linters:
         linters:
           - forbidigo
         text: (prints nothing|ends the process|clock as a parameter)
-      # The default of Config.Now.
-      - path: ^client/client\.go$
+      # The defaults of the fields Now.
+      - path: ^(client/client|cmd/internal/studies/(people|session))\.go$
         linters:
           - forbidigo
         text: clock as a parameter

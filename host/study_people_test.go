@@ -34,6 +34,8 @@ func receivedBytes(t *testing.T, n *hosttest.Node) string {
 
 // TestCredentialComesBeforeTheDisk sends contributions that their signers have signed correctly, so
 // that only the credential, the nullifier or the size is wrong.
+//
+//nolint:tparallel // the cases count the blobs of one node
 func TestCredentialComesBeforeTheDisk(t *testing.T) {
 	t.Parallel()
 	ctx, n := t.Context(), hosttest.Start(t, time.Now, closedToClients)
@@ -212,7 +214,8 @@ func TestPersonNeverSignsWithTheStoresKey(t *testing.T) {
 	succeed(t, onlyError(reader.Contributions(ctx, r.study.Digest, false)))
 	refusedAs(t, onlyError(person.Contributions(ctx, r.study.Digest, true)), api.NotInStudy, "only")
 	succeed(t, r.withdraw(person))
-	if slices.Contains(spy.signers, home.Address()) || !slices.Contains(spy.signers, person.Address()) {
+	if slices.Contains(spy.signers, home.Address()) ||
+		!slices.Contains(spy.signers, person.Address()) {
 		t.Errorf("%v have signed; the store's key is %s", spy.signers, home.Address())
 	}
 }

@@ -77,7 +77,7 @@ func readMemberTable(path string, o studies.MemberOptions) (*studies.MemberTable
 	if err != nil {
 		return nil, usageError{err}
 	}
-	defer f.Close()
+	defer func() { _ = f.Close() }() // only read
 	table, err := studies.ReadMembers(f, o)
 	if err != nil {
 		return nil, usagef("%s: %w", path, err)
@@ -107,12 +107,15 @@ func (g *globals) writeMembers(
 	}
 	made := memberList{
 		File: out, Issuer: issuer, Members: abi.SumDigest(list), Count: len(table.Members),
-		Attributes: append([]string{}, table.Attributes...), NotRead: append([]string{}, table.NotRead...),
+		Attributes: append([]string{}, table.Attributes...),
+		NotRead:    append([]string{}, table.NotRead...),
 	}
 	if g.json {
 		return g.printJSON(made)
 	}
-	names := func(columns []string) string { return cmp.Or(plain(strings.Join(columns, ", ")), "none") }
+	names := func(columns []string) string {
+		return cmp.Or(plain(strings.Join(columns, ", ")), "none")
+	}
 	return g.printf("wrote %s with %d members\nPublic for every key: %s. Not read: %s.\n"+
 		"A study of these members has in its file:\n  \"issuer\": \"%s\",\n  \"members\": \"%s\",\n",
 		out, made.Count, names(made.Attributes), names(made.NotRead), issuer, made.Members)

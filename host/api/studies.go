@@ -16,7 +16,7 @@ const StudyBlobBytesMax = 512 << 10
 const (
 	UnknownStudy      Reason = "unknown_study"
 	NotInStudy        Reason = "not_in_study"
-	CredentialInvalid Reason = "credential_invalid"
+	CredentialInvalid Reason = "credential_invalid" //nolint:gosec // a reason, not a secret
 )
 
 func studyReasons() []ReasonRow {
@@ -35,6 +35,8 @@ func studyReasons() []ReasonRow {
 }
 
 // Studies is the backend of StudyService.
+//
+//nolint:interfacebloat // one method for each call
 type Studies interface {
 	OpenStudy(ctx context.Context, caller Caller, req *cerberusv1.OpenStudyRequest) error
 	EndorseStudy(ctx context.Context, caller Caller, req *cerberusv1.EndorseStudyRequest) error

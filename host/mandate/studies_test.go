@@ -78,7 +78,9 @@ func studyBlobRows(t testing.TB) []row {
 	return []row{
 		{
 			studyService + "Contribute",
-			&cerberusv1.ContributeRequest{Study: a, Data: data, Commitments: b, Nullifier: c, Signature: sig},
+			&cerberusv1.ContributeRequest{
+				Study: a, Data: data, Commitments: b, Nullifier: c, Signature: sig,
+			},
 			raftlogv1.CommandType_COMMAND_TYPE_CONTRIBUTE,
 			&raftlogv1.Contribute{Study: a, Blob: blob, Commitments: b, Nullifier: c, Signature: sig}, nil,
 		},

@@ -15,15 +15,19 @@ const (
 	// FileBytesMax bounds the file.
 	FileBytesMax = signed.FileBytesMax
 	// SitesMin and SitesMax bound the sites.
-	SitesMin, SitesMax = signed.SitesMin, signed.SitesMax
+	SitesMin = signed.SitesMin
+	SitesMax = signed.SitesMax
 	// AggregatorsMin and AggregatorsMax bound the aggregators of a study of people.
-	AggregatorsMin, AggregatorsMax = signed.AggregatorsMin, signed.AggregatorsMax
+	AggregatorsMin = signed.AggregatorsMin
+	AggregatorsMax = signed.AggregatorsMax
 	// NumbersMax bounds a site's vector, and BallotNumbersMax a person's.
-	NumbersMax, BallotNumbersMax = 4096, 512
+	NumbersMax       = 4096
+	BallotNumbersMax = 512
 	// CoefficientsMax bounds the coefficients of a regression, including the intercept.
 	CoefficientsMax = 64
 	// PeopleMin and PeopleDefault are the smallest and the default [Study.Minimum].
-	PeopleMin, PeopleDefault = signed.PeopleMin, 100
+	PeopleMin     = signed.PeopleMin
+	PeopleDefault = 100
 	// PeopleMax bounds the people in a study.
 	PeopleMax = signed.PeopleMax
 	// AttributesMax bounds the conditions on a member's attributes.

@@ -78,7 +78,7 @@ func (t *Table) integers(v term) ([]int64, affine) {
 // int128 is a sum in two's complement. It holds [RowsMax] products of two numbers of 15 digits.
 type int128 struct{ high, low uint64 }
 
-//nolint:gosec // The conversions reinterpret two's complement.
+// addProduct adds a·b. Its conversions reinterpret two's complement.
 func (s *int128) addProduct(a, b int64) {
 	high, low := bits.Mul64(uint64(a), uint64(b))
 	high -= uint64(a>>63&b) + uint64(b>>63&a)
@@ -87,7 +87,6 @@ func (s *int128) addProduct(a, b int64) {
 	s.high += high + carry
 }
 
-//nolint:gosec // The conversion reinterprets two's complement.
 func (s *int128) float() *big.Float {
 	return add(newFloat().SetMantExp(fromInt(int64(s.high)), 64), newFloat().SetUint64(s.low))
 }

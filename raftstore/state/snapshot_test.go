@@ -347,16 +347,21 @@ func TestGoldenSnapshots(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s := decode(t, b)
-		if !bytes.Equal(encodeAs(t, s, g.version), b) {
-			t.Errorf("%s is not what its state encodes to", g.file)
-		}
 		if !bytes.Equal(b, want) {
 			t.Errorf("the same commands give another state than when %s was written", g.file)
 		}
-		if c := s.View().Counts(); c != g.counts {
-			t.Errorf("%s holds %+v", g.file, c)
-		}
+		checkGoldenSnapshot(t, g.file, b, g.version, g.counts)
+	}
+}
+
+func checkGoldenSnapshot(t *testing.T, file string, b []byte, version uint16, counts Counts) {
+	t.Helper()
+	s := decode(t, b)
+	if !bytes.Equal(encodeAs(t, s, version), b) {
+		t.Errorf("%s changes when it is decoded and encoded again", file)
+	}
+	if c := s.View().Counts(); c != counts {
+		t.Errorf("%s holds %+v", file, c)
 	}
 }
 

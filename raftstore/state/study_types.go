@@ -12,17 +12,20 @@ import (
 // Limits of studies. A study counts until its record is dropped.
 const (
 	// StudiesMax bounds the studies of a cluster, and StudiesPerOwnerMax those of one owner.
-	StudiesMax, StudiesPerOwnerMax = 512, 64
+	StudiesMax         = 512
+	StudiesPerOwnerMax = 64
 	// ContributionsMax bounds the contributions to all studies, and ContributionsPerOwnerMax those
 	// to the studies of one owner. An open study counts with the most that it can have.
-	ContributionsMax, ContributionsPerOwnerMax = 1 << 18, 1 << 16
+	ContributionsMax         = 1 << 18
+	ContributionsPerOwnerMax = 1 << 16
 	// StudyAheadMaxMS bounds how far ahead of log time a study may end.
 	StudyAheadMaxMS = 400 * ledger.DayMS
 	// StudyGraceMS is how long after its end date a study waits for checks and shares.
 	StudyGraceMS = 30 * ledger.DayMS
 	// ContributionKeptMS is how long the blobs of contributions outlive their study, and
 	// StudyKeptMS how long its record and its shares do.
-	ContributionKeptMS, StudyKeptMS = ledger.DayMS, 30 * ledger.DayMS
+	ContributionKeptMS = ledger.DayMS
+	StudyKeptMS        = 30 * ledger.DayMS
 )
 
 // StudyPhase is the step that a study waits for.

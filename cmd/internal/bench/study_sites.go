@@ -219,6 +219,7 @@ func (b *bench) statsmodels(ctx context.Context, python string, texts []string) 
 		return s, err
 	}
 	var stderr bytes.Buffer
+	//nolint:gosec // the user names the interpreter
 	cmd := exec.CommandContext(ctx, python, "-c", statsmodelsScript, path)
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()

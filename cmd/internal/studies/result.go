@@ -46,7 +46,7 @@ func (s *Session) Result(ctx context.Context, ref string) ([]byte, error) {
 	if _, err := s.Contributions(ctx, st, false); err != nil {
 		return nil, err
 	}
-	result, err := st.Study.Result(reader, &st.Log, s.shareBlobs(ctx, st))
+	result, err := st.Result(reader, &st.Log, s.shareBlobs(ctx, st))
 	if err != nil {
 		return nil, stepError(st, err)
 	}

@@ -147,7 +147,7 @@ func (s *Session) shareAsSite(ctx context.Context, st *Study, names Names) error
 		}
 		return share, blob, err
 	})
-	fault, ok := errors.AsType[*protocol.Fault](err)
+	fault, ok := errors.AsType[*protocol.FaultError](err)
 	if !ok || !errors.Is(err, protocol.ErrUnfit) {
 		return err
 	}

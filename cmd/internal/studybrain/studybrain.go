@@ -1,7 +1,7 @@
 // Package studybrain turns a regression of a study into a Brain.
 //
-// It writes the fit as an ONNX model and passes it to the importer, with rows that it makes up within
-// the study's ranges. The Brain's requests have the study's columns, in their own units.
+// It writes the fit as an ONNX model and passes it to the importer, with rows that it makes up
+// within the study's ranges. The Brain's requests have the study's columns, in their own units.
 package studybrain
 
 import (
@@ -29,8 +29,8 @@ type Model struct {
 	predictors []predictor
 }
 
-// A predictor is a column with its coefficients: one for a number, and otherwise one for each value.
-// That of the first value is zero.
+// A predictor is a column with its coefficients: one for a number, and otherwise one for each
+// value. That of the first value is zero.
 type predictor struct {
 	*study.Column
 
@@ -70,7 +70,8 @@ func newModel(s *study.Study, result *study.Result) *Model {
 	m := &Model{result: result, outcome: s.Column(result.Outcome)}
 	for _, name := range result.Columns {
 		column := s.Column(name)
-		m.predictors = append(m.predictors, predictor{column, make([]float64, max(1, len(column.Values)))})
+		coefficients := make([]float64, max(1, len(column.Values)))
+		m.predictors = append(m.predictors, predictor{column, coefficients})
 	}
 	for _, t := range result.Fit.Terms {
 		if t.Column == "" {
@@ -86,7 +87,8 @@ func newModel(s *study.Study, result *study.Result) *Model {
 func (m *Model) logistic() bool { return m.result.Kind == study.Logistic }
 
 // Import writes the Brain. Of o it needs Name, Out and Compiler; studyID names the study in the
-// Brain's manifest. The importer refuses a Brain whose answers differ from those of the coefficients.
+// Brain's manifest. The importer refuses a Brain whose answers differ from those of the
+// coefficients.
 func (m *Model) Import(
 	ctx context.Context, studyID string, o importer.Options,
 ) (_ *importer.Report, err error) {

@@ -31,7 +31,7 @@ func (k *Keys) load(dir string) bool {
 	if err != nil {
 		return false
 	}
-	defer f.Close()
+	defer func() { _ = f.Close() }() // only read
 	subtrees := make([]fr.Element, k.list.subtreeCount())
 	size := PolicyBytes + len(subtrees)*fr.Bytes
 	b := make([]byte, size+abi.DigestBytes)

@@ -77,5 +77,5 @@ func compile() (*cs.SparseR1CS, error) {
 	if err != nil {
 		return nil, fmt.Errorf("compile the credential's circuit: %w", err)
 	}
-	return compiled.(*cs.SparseR1CS), nil //nolint:forcetypeassert // by the field and the builder
+	return compiled.(*cs.SparseR1CS), nil //nolint:forcetypeassert,errcheck // by the builder
 }

@@ -272,7 +272,9 @@ func TestCache(t *testing.T) {
 	for name, test := range map[string]struct {
 		list *List
 		file []byte
-	}{"truncated": {k.list, good[:99]}, "damaged": {k.list, damaged}, "another list's": {&other, good}} {
+	}{
+		"truncated": {k.list, good[:99]}, "damaged": {k.list, damaged}, "another list's": {&other, good},
+	} {
 		loaded := &Keys{list: test.list}
 		if err := os.WriteFile(loaded.cachePath(dir), test.file, 0o600); err != nil {
 			t.Fatal(err)

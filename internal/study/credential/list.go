@@ -58,9 +58,9 @@ func NewList(issuer abi.Address, attributes []string, members []Member, random i
 		return nil, err
 	}
 	b := append(append([]byte(listMagic), listVersion), issuer[:]...)
-	b = append(b, byte(len(attributes))) //nolint:gosec // checked above
+	b = append(b, byte(len(attributes)))
 	for _, name := range attributes {
-		b = append(append(b, byte(len(name))), name...) //nolint:gosec // checked above
+		b = append(append(b, byte(len(name))), name...)
 	}
 	return append(setup.appendTo(b), l.members...), nil
 }

@@ -54,7 +54,7 @@ func newPowers(tau fr.Element) *powers {
 	fft.NewDomain(rows).FFTInverse(lagrange, fft.DIF)
 	utils.BitReverse(lagrange)
 
-	_, _, g1, _ := bn254.Generators()
+	_, _, g1, _ := bn254.Generators() //nolint:dogsled // the others are not needed
 	points := bn254.BatchScalarMultiplicationG1(&g1, scalars)
 	p := &powers{monomials: points[:powerCount], lagrange: points[powerCount:]}
 	p.tau.ScalarMultiplicationBase(tau.BigInt(new(big.Int)))

@@ -142,8 +142,8 @@ func (s *Study) Check(
 // caller must replace the key before it sends them. It needs all Acceptances, the Contributions,
 // and for people all Checks.
 //
-// A site checks the contributions here, and gets a [*Fault] with [ErrUnfit] for one that does not
-// fit. An aggregator of people may get [ErrTooFew] or [ErrRefusals]. All three end the study.
+// A site checks the contributions here, and gets a [*FaultError] with [ErrUnfit] for one that does
+// not fit. An aggregator of people may get [ErrTooFew] or [ErrRefusals]. All three end the study.
 func (s *Study) Share(aggregator Signer, key Key, log *Log, blobs Blobs) (Share, []byte, error) {
 	v, err := s.visit(aggregator, key, log, blobs)
 	if err != nil {
@@ -187,7 +187,7 @@ func (s *Study) checkSites(v *visit, list []Contribution) error {
 	}
 	for i, reason := range reasons {
 		if reason != nil {
-			return &Fault{list[i].Contributor, fmt.Errorf("%w: %w", ErrUnfit, reason)}
+			return &FaultError{list[i].Contributor, fmt.Errorf("%w: %w", ErrUnfit, reason)}
 		}
 	}
 	return nil
@@ -225,7 +225,7 @@ func (s *Study) add(v *visit, counted []Contribution) (fr.Vector, error) {
 				err = v.Add(part, c.masked(data))
 			}
 			if err != nil {
-				return &Fault{c.Contributor, fmt.Errorf("%w: %w", ErrUnfit, err)}
+				return &FaultError{c.Contributor, fmt.Errorf("%w: %w", ErrUnfit, err)}
 			}
 		}
 		mu.Lock()

@@ -65,7 +65,7 @@ func record(p *studytest.Play) []byte {
 		add("withdrawal", new(p.Study.Withdraw(person(20))))
 		add("check", &p.Log.Checks[0])
 	}
-	return append(must(json.MarshalIndent(r, "", " ")), '\n')
+	return append(must(json.MarshalIndent(r, "", " ")), '\n') //nolint:musttag // the sample's names
 }
 
 // sample returns a file of testdata. With -update it writes the files if there are none.
@@ -84,7 +84,7 @@ func sample(t testing.TB, name string) []byte {
 func recorded(t testing.TB, kind string) *recording {
 	t.Helper()
 	r := new(recording)
-	check(t, json.Unmarshal(sample(t, kind+".json"), r))
+	check(t, json.Unmarshal(sample(t, kind+".json"), r)) //nolint:musttag // the sample's names
 	return r
 }
 

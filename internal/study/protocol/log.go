@@ -64,7 +64,7 @@ func fromEach[M any, P interface {
 		ordered[slices.Index(s.File.Aggregators, by)] = messages[i]
 	}
 	if len(missing) > 0 {
-		return nil, &Waiting{For: kind, Parties: missing}
+		return nil, &WaitingError{For: kind, Parties: missing}
 	}
 	return ordered, nil
 }
@@ -84,7 +84,7 @@ func (s *Study) publicKeys(log *Log) (*publicKeys, error) {
 	}
 	owner, err := secagg.ParsePublicKey(s.Opening.ReaderKey)
 	if err != nil {
-		return nil, &Fault{s.Opening.Owner, err}
+		return nil, &FaultError{s.Opening.Owner, err}
 	}
 	keys := &publicKeys{acceptances: acceptances, readers: []secagg.PublicKey{owner}}
 	for _, a := range acceptances {
@@ -93,11 +93,11 @@ func (s *Study) publicKeys(log *Log) (*publicKeys, error) {
 		}
 		key, err := secagg.ParsePublicKey(a.Key)
 		if err != nil {
-			return nil, &Fault{a.Aggregator, err}
+			return nil, &FaultError{a.Aggregator, err}
 		}
 		reader, err := secagg.ParsePublicKey(a.ReaderKey)
 		if err != nil {
-			return nil, &Fault{a.Aggregator, err}
+			return nil, &FaultError{a.Aggregator, err}
 		}
 		keys.envelopes, keys.readers = append(keys.envelopes, key), append(keys.readers, reader)
 	}

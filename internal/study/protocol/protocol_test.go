@@ -164,7 +164,7 @@ func TestAllSitesOrNothing(t *testing.T) {
 	p := sites(t, 4)
 	log := clone(p.Log)
 	log.Contributions = log.Contributions[:3]
-	w, ok := errors.AsType[*protocol.Waiting](share(p, 0, log))
+	w, ok := errors.AsType[*protocol.WaitingError](share(p, 0, log))
 	if !ok || w.For != "contribution" || !slices.Equal(w.Parties, studytest.Addresses(4)[3:]) {
 		t.Errorf("a list without one site: %v", w)
 	}

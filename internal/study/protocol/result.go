@@ -70,7 +70,7 @@ func (f *resultFile) fields(c *codec) {
 }
 
 // Result is a reader's step, with the reader key of the owner or of an aggregator. It needs the
-// whole log and the blobs of the shares. A wrong share gives a [*Fault] with [ErrShare].
+// whole log and the blobs of the shares. A wrong share gives a [*FaultError] with [ErrShare].
 func (s *Study) Result(reader Key, log *Log, blobs Blobs) (*Result, error) {
 	position, err := s.readerPosition(reader, log)
 	if err != nil {
@@ -125,7 +125,7 @@ func VerifyResult(file []byte) (*Result, error) {
 
 // describe words the error of a step for a file, which comes from no node.
 func describe(err error) string {
-	if w, ok := errors.AsType[*Waiting](err); ok {
+	if w, ok := errors.AsType[*WaitingError](err); ok {
 		return fmt.Sprintf("it lacks the %s of %s", w.For, w.Parties[0])
 	}
 	return strings.NewReplacer(ErrLog.Error()+": ", "", ErrFormat.Error()+": result: ", "").
@@ -230,14 +230,14 @@ func (s *Study) unseal(
 			shares[i], err = s.scheme.Unseal(i, position, 1+len(messages), reader, sealed)
 		}
 		if err != nil {
-			return nil, nil, &Fault{m.Aggregator, fmt.Errorf("%w: %w", ErrShare, err)}
+			return nil, nil, &FaultError{m.Aggregator, fmt.Errorf("%w: %w", ErrShare, err)}
 		}
 	}
 	return shares, tallies, nil
 }
 
-// verifyTallies checks that each aggregator summed these contributions. A failure is no [Fault]:
-// the aggregator may have been shown another list.
+// verifyTallies checks that each aggregator summed these contributions. A failure is no
+// [FaultError]: the aggregator may have been shown another list.
 func (s *Study) verifyTallies(counted []Contribution, tallies []attest.Signature) error {
 	if len(tallies) != len(s.File.Aggregators) {
 		return fmt.Errorf("%w: %d of %d aggregators signed the list",
@@ -257,7 +257,7 @@ func (s *Study) blame(list []secagg.Contribution, shares []fr.Vector, cause erro
 	var faults []error
 	for i, share := range shares {
 		if err := s.scheme.VerifyShare(list, i, share); errors.Is(err, secagg.ErrSum) {
-			faults = append(faults, &Fault{s.File.Aggregators[i], fmt.Errorf("%w: %w", ErrShare, err)})
+			faults = append(faults, &FaultError{s.File.Aggregators[i], fmt.Errorf("%w: %w", ErrShare, err)})
 		}
 	}
 	if len(faults) == 0 {

@@ -105,7 +105,7 @@ func share(p *studytest.Play, aggregator int, log *protocol.Log) error {
 
 func must[T any](v T, err error) T {
 	if err != nil {
-		panic(err) //nolint:forbidigo // a fixture is broken
+		panic(err)
 	}
 	return v
 }
@@ -126,7 +126,8 @@ func want(t *testing.T, name string, got, target error) {
 
 func wantFault(t *testing.T, name string, got, target error, party abi.Address) {
 	t.Helper()
-	if f, ok := errors.AsType[*protocol.Fault](got); !ok || f.Party != party || !errors.Is(f, target) {
+	f, ok := errors.AsType[*protocol.FaultError](got)
+	if !ok || f.Party != party || !errors.Is(f, target) {
 		t.Errorf("%s: got %v, want %s: %v", name, got, party, target)
 	}
 }

@@ -135,7 +135,7 @@ func (s *Scheme) hold(claims []claim) bool {
 	if len(claims) == 0 {
 		return true
 	}
-	points, factors := slices.Clone(s.basis()), make(fr.Vector, s.width())
+	points, factors := slices.Clone(s.basis()), s.NewSum()
 	weights := random(len(claims))
 	var t fr.Element
 	for k, c := range claims {

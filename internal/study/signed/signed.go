@@ -11,11 +11,14 @@ import (
 // Limits of a study and its statements.
 const (
 	// SitesMin and SitesMax bound the sites of a study.
-	SitesMin, SitesMax = 3, 32
+	SitesMin = 3
+	SitesMax = 32
 	// AggregatorsMin and AggregatorsMax bound the aggregators of a study of people.
-	AggregatorsMin, AggregatorsMax = 2, 7
+	AggregatorsMin = 2
+	AggregatorsMax = 7
 	// PeopleMin is the lowest minimum of a study of people, and PeopleMax its largest size.
-	PeopleMin, PeopleMax = 20, 1 << 14
+	PeopleMin = 20
+	PeopleMax = 1 << 14
 	// FileBytesMax bounds a study file.
 	FileBytesMax = 64 << 10
 	// NonceBytes is the length of the nonce of a study.
@@ -29,7 +32,9 @@ const (
 	CommitmentBytesMax = 64
 	// BallotBytesMax bounds the blob of a person's contribution, ContributionBytesMax that of a
 	// site's, and ShareBytesMax that of a share.
-	BallotBytesMax, ContributionBytesMax, ShareBytesMax = 128 << 10, 1 << 20, 8 << 20
+	BallotBytesMax       = 128 << 10
+	ContributionBytesMax = 1 << 20
+	ShareBytesMax        = 8 << 20
 )
 
 // A Statement is a message with one signer.

@@ -34,8 +34,10 @@ func (t *tally) visitStudy(cmd *raftlogv1.Command) error {
 	case raftlogv1.CommandType_COMMAND_TYPE_OPEN_STUDY:
 		o := &raftlogv1.OpenStudy{}
 		err := proto.Unmarshal(cmd.GetBody(), o)
-		t.studies[signed.StudyDigest(clusterID, who, o.GetReaderKey(), o.GetNonce(), o.GetFile())] =
-			&studyModel{owner: who, people: len(o.GetIssuer()) > 0, refused: map[abi.Address]bool{}}
+		digest := signed.StudyDigest(clusterID, who, o.GetReaderKey(), o.GetNonce(), o.GetFile())
+		t.studies[digest] = &studyModel{
+			owner: who, people: len(o.GetIssuer()) > 0, refused: map[abi.Address]bool{},
+		}
 		return err
 	case raftlogv1.CommandType_COMMAND_TYPE_CONTRIBUTE:
 		m = &raftlogv1.Contribute{}

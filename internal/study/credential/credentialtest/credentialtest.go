@@ -10,6 +10,7 @@ import (
 	"bytes"
 	"fmt"
 	"math/big"
+	"slices"
 
 	"github.com/consensys/gnark-crypto/ecc/bn254"
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
@@ -48,11 +49,11 @@ func Policy() *credential.Policy {
 	b[0] = 1 // the version
 	secret := tau()
 	inG2 := new(bn254.G2Affine).ScalarMultiplicationBase(secret.BigInt(new(big.Int))).Bytes()
-	b = append(b, inG2[:]...)
+	b = slices.Concat(b, inG2[:])
 	for range commitments {
 		point := times(generator(), secret)
 		compressed := point.Bytes()
-		b = append(b, compressed[:]...)
+		b = slices.Concat(b, compressed[:])
 		secret.Square(&secret)
 	}
 	policy, _ := credential.ParsePolicy(b) // well-formed, as this package's test shows

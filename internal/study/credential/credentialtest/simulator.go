@@ -103,7 +103,7 @@ func marshal(points ...point) []byte {
 }
 
 func generator() point {
-	_, _, g, _ := bn254.Generators()
+	_, _, g, _ := bn254.Generators() //nolint:dogsled // the others are not needed
 	return g
 }
 
