@@ -151,7 +151,7 @@ func (c *Client) StudyBlob(ctx context.Context, study, digest abi.Digest) ([]byt
 	return resp.GetData(), nil
 }
 
-// UploadMembers stores an issuer's list of members, which anybody can then read, and returns its
+// UploadMembers stores an issuer's list of members, which any caller can then read, and returns its
 // digest. It needs the client role.
 func (c *Client) UploadMembers(ctx context.Context, list []byte) (abi.Digest, error) {
 	digest := abi.SumDigest(list)

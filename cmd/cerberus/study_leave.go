@@ -9,7 +9,7 @@ import (
 )
 
 const studyLeaveLong = "" +
-	`Leave ends a study for everybody, without a result. A site or an aggregator can
+	`Leave ends a study for all parties, without a result. A site or an aggregator can
 leave until it has made its share. Its key is erased first, so its contribution
 stays secret even if the cluster ignores the request.
 

@@ -98,7 +98,7 @@ func (b *studies) EndStudy(
 	return proposeStep(ctx, b, caller, logcmd.EndStudy(req))
 }
 
-// Contribute implements api.Studies. Anybody can call it, so the cheap checks of the state come
+// Contribute implements api.Studies. It needs no role, so the cheap checks of the state come
 // first, then the credential, and only then the disk and the log.
 func (b *studies) Contribute(
 	ctx context.Context, caller api.Caller, req *cerberusv1.ContributeRequest,

@@ -63,7 +63,7 @@ func (s *Session) Find(ctx context.Context, ref string) (*Study, error) {
 }
 
 // List returns the studies that the cluster shows the user, newest first. It leaves out those that
-// fail verification, since anybody with the client role can open one.
+// fail verification, since any account with the client role can open one.
 func (s *Session) List(ctx context.Context) ([]*Study, error) {
 	found, _, err := s.loadAll(ctx, reference{})
 	return found, err

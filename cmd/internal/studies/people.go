@@ -216,7 +216,7 @@ func (p *Person) Offer(ctx context.Context, ref string) (offer *Offer, err error
 }
 
 // offer checks that the person can join a study. It downloads no list before it has verified the
-// endorsement, because anybody can put a public leaf into a list of invented members.
+// endorsement, because anyone can put a public leaf into a list of invented members.
 func (s *Session) offer(
 	ctx context.Context, st *Study, secrets map[abi.Address]credential.Secret,
 ) (*Offer, error) {

@@ -94,7 +94,7 @@ func readSecrets(f *Folder) (map[abi.Address]credential.Secret, error) {
 }
 
 // KeepList records a list of members as one that the owner of a home directory made. An issuer
-// endorses only studies of such lists, because anybody can write its address into a list.
+// endorses only studies of such lists, because anyone can write its address into a list.
 func KeepList(ctx context.Context, home string, list []byte) error {
 	store, err := OpenStore(home)
 	if err != nil {

@@ -17,7 +17,7 @@ const (
 	ahead = 2 * lanes
 )
 
-// What the first kernel keeps of eight pairs, in the order of the fields of type eightPairs in
+// The first kernel's state for eight pairs, in the order of the fields of type eightPairs in
 // package opening.
 const (
 	keptX = numberBytes * iota
