@@ -124,7 +124,7 @@ async function answer(page, name) {
 /** outcome waits for the end of an action. @param {Page} page */
 const outcome = (page) => page.locator('main :is(.says, .trouble)').first().innerText()
 
-it('takes a person through a poll', { timeout: openMs + 600_000 }, async () => {
+it('takes a person through a poll', { timeout: openMs + 600_000 }, async (t) => {
   await run('node-home', 'network', 'use', 'community')
   const owner = await addressOf('node-home')
   await run('node-home', 'network', 'issue', owner, '1000')
@@ -169,16 +169,11 @@ it('takes a person through a poll', { timeout: openMs + 600_000 }, async () => {
     assert.match(await grant.innerText(), /were counted.*Earned: 5 units/s)
     assert.match(await page.innerText('#earned'), /collect 0 now\. 5 units are held/)
 
-    // Pay is held for a day, so the test collects other units from the ballot's address.
-    const fresh = (await grant.locator('code').last().textContent()) ?? ''
-    await run('node-home', 'network', 'issue', fresh, '2')
-    await w.open(page, 'studies')
+    // Pay is held for a day. The Go tests of this package and of package studies collect it.
+    assert.equal(await page.locator('#collect').count(), 0)
     await grant.locator('summary').click()
     await look(page, 'grants')
     await lookOnPhone('studies', 'grants')
-    await page.click('#collect')
-    await page.check('#understood[aria-invalid]')
-    await page.click('#collect')
-    assert.equal(await outcome(page), `Moved 2 units to ${await addressOf('user')}.`)
+    t.diagnostic(`${await grant.locator('.state').innerText()} ${await page.innerText('#earned')}`)
   })
 })
