@@ -3,7 +3,9 @@
 package driver_test
 
 import (
+	"context"
 	"errors"
+	"io"
 	"math"
 	"os"
 	"slices"
@@ -11,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/fhe/cuda/driver"
 	"github.com/cerberus-host/cerberus/fhe/cuda/driver/kernels"
 	"github.com/cerberus-host/cerberus/fhe/cuda/stubtest"
 	"github.com/cerberus-host/cerberus/fhe/fhetest"
@@ -113,6 +116,32 @@ func TestEveryStep(t *testing.T) {
 	}
 }
 
+// scoped closes its Plans and keys when a test ends. Finalizers are too late for the large sets,
+// which fill the device.
+type scoped struct {
+	*driver.Engine
+
+	t *testing.T
+}
+
+func (e scoped) LoadPlan(ctx context.Context, c *fhe.Compiled) (fhe.LoadedPlan, error) {
+	plan, err := e.Engine.LoadPlan(ctx, c)
+	e.closeLater(plan)
+	return plan, err
+}
+
+func (e scoped) LoadKeys(ctx context.Context, k *fhe.KeySet) (fhe.LoadedKeys, error) {
+	keys, err := e.Engine.LoadKeys(ctx, k)
+	e.closeLater(keys)
+	return keys, err
+}
+
+func (e scoped) closeLater(loaded any) {
+	if c, ok := loaded.(io.Closer); ok {
+		e.t.Cleanup(func() { _ = c.Close() })
+	}
+}
+
 // TestEverySet runs every kind of step under every named parameter set that the engine supports.
 // The quick tests take only the secure sets, and use their lower primes on a small ring.
 func TestEverySet(t *testing.T) {
@@ -131,9 +160,11 @@ func TestEverySet(t *testing.T) {
 				p, level = onSmallRing(t, name), min(level, quickLevelMax)
 			case p.Secure():
 				for _, a := range arithmetics() {
-					if err := known.Check(t.Context(), forgetful{open(t, a)}, p); err != nil {
-						t.Errorf("%s: %v", a, err)
-					}
+					t.Run(string(a), func(t *testing.T) {
+						if err := known.Check(t.Context(), scoped{open(t, a), t}, p); err != nil {
+							t.Error(err)
+						}
+					})
 				}
 				return
 			}
