@@ -12,7 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/internal/study/report"
 )
 
-// verifiedResult is what `study result --json` and `verify --json` print of a result file.
+// verifiedResult is the JSON output of `study result` and `verify` for a result file.
 type verifiedResult struct {
 	Study   string      `json:"study"`
 	Digest  abi.Digest  `json:"digest"`

@@ -60,8 +60,8 @@ func (e *eight) set(lane int, words *fp.Element) {
 	}
 }
 
-// eightPairs is what the first kernel leaves for the second: the first points, what leads to the
-// second ones, and the product of all divisors before.
+// eightPairs is the state that the first kernel passes to the second: the first points, their
+// differences to the second points, and the product of all earlier divisors.
 type eightPairs struct{ x, y, dx, dy, before eight } //nolint:unused // only the kernels read y
 
 // ifmaArithmetic adds points with AVX-512 IFMA.

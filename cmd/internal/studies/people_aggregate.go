@@ -12,7 +12,7 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// A Visit is what one call of [Session.Aggregate] did.
+// A Visit is the outcome of one call of [Session.Aggregate].
 type Visit struct {
 	// Accepted, Checked and Shared report the steps that this call took.
 	Accepted bool `json:"accepted"`

@@ -15,7 +15,7 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// GrantState says what became of a ballot.
+// GrantState is the status of a ballot.
 type GrantState string
 
 // The states of a ballot. Once a study is complete, its state rests on the signatures of all

@@ -76,7 +76,7 @@ func (s *Session) readerKey(f *Folder, st *Study) (protocol.Key, error) {
 		}
 	}
 	if !st.Complete() {
-		return protocol.Key{}, nil // the caller says what the study waits for
+		return protocol.Key{}, nil // the caller reports the missing steps
 	}
 	return protocol.Key{}, refusal(ErrStoreDiffers, "this home has no reader key for study %s: use the "+
 		"--home that opened or joined it, or ask another reader for the result file", st.Ref())
