@@ -96,14 +96,14 @@ func transposeGroup(rows *[Rows][2]byte, columns []byte) {
 // Projector computes projections. It is not safe for concurrent use; several may share one
 // Projection.
 type Projector struct {
-	eights [][Rows][2]byte
+	p *Projection // a pointer keeps the type comparable
 }
 
 // Projectors returns count projectors of one matrix.
 func (p *Projection) Projectors(count int) []*Projector {
 	out := make([]*Projector, count)
 	for i := range out {
-		out[i] = &Projector{eights: p.Selectors()}
+		out[i] = &Projector{p: p}
 	}
 	return out
 }
@@ -138,14 +138,15 @@ func (q *Projector) Project(w []int64) (out [Rows]Row) {
 // a time, a table of the sums of all subsets of their coefficients serves all rows.
 func (q *Projector) sums(w []int64, without uint) (out [Rows]int64) {
 	var subsets [256]int64
-	for g := range q.eights {
+	eights := q.p.Selectors()
+	for g := range eights {
 		for k, c := range w[g*8 : g*8+8] {
 			before, with := subsets[:1<<k], subsets[1<<k:][:1<<k]
 			for i, x := range before {
 				with[i] = x + c>>(without&63)
 			}
 		}
-		rows := &q.eights[g]
+		rows := &eights[g]
 		for row := range rows {
 			out[row] += subsets[rows[row][0]] - subsets[rows[row][1]]
 		}
