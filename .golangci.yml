@@ -142,6 +142,8 @@ linters:
             - pkg: math/rand/v2
               desc: use crypto/rand, or take the source as a parameter
         everywhere:
+          list-mode: lax
+          allow: [golang.org/x/exp/apidiff] # only the repository's own checks use it
           deny:
             - pkg: math/rand$
               desc: math/rand/v2 in tests, crypto/rand elsewhere

@@ -14,7 +14,7 @@ lint:
     - proto/onnx
   disallow_comment_ignores: true
 # proto/image.binpb has the schemas of the last release; `make api` writes it. Validation
-# rules are compared by tools/internal/apilist/rules.
+# rules are compared by tools/internal/compat/rules.
 breaking:
   use:
     - FILE

@@ -67,7 +67,7 @@ func steps() []step {
 
 func run(ctx context.Context, args []string) error {
 	flags := flag.NewFlagSet("upgrade", flag.ContinueOnError)
-	from := flags.String("from", "", "`commit` of the release to upgrade from (default: each release)")
+	from := flags.String("from", "", "`commit` of the release to upgrade from, or latest (default: all)")
 	count := flags.Int("steps", len(steps()), "number of steps to run")
 	binaries := flags.String("programs", filepath.Join("bin", "upgrade"),
 		"`directory` for the binaries; released ones are cached there")

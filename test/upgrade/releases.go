@@ -32,16 +32,22 @@ func releases() []release {
 				"--region", "eu-de", "--account", "0xe8749a35bc39c6ed4d89ddb01b24adfc288e9839",
 			},
 		},
+		{commit: "872348e", bundle: "operator.bundle"},
 	}
 }
 
-// selectReleases returns the release with the given commit, or all releases if commit is empty.
+// selectReleases returns the release with the given commit, the last one for "latest", or all
+// releases if commit is empty.
 func selectReleases(commit string) ([]release, error) {
-	if commit == "" {
-		return releases(), nil
+	all := releases()
+	switch commit {
+	case "":
+		return all, nil
+	case "latest":
+		return all[len(all)-1:], nil
 	}
-	var known []string
-	for _, r := range releases() {
+	known := []string{"latest"}
+	for _, r := range all {
 		if r.commit == commit {
 			return []release{r}, nil
 		}

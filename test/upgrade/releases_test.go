@@ -25,6 +25,9 @@ func TestSelectReleases(t *testing.T) {
 			t.Errorf("selectReleases(%q) = %v, %v", r.commit, one, err)
 		}
 	}
+	if one, _ := selectReleases("latest"); len(one) != 1 || one[0].commit != commits[len(all)-1] {
+		t.Errorf("the latest release is %v", one)
+	}
 	slices.Sort(commits)
 	if !slices.Equal(commits, archived) {
 		t.Errorf("the releases are %v, but the archives are %v", commits, archived)

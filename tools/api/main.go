@@ -1,7 +1,6 @@
-// Command api writes the file of a release to the directory api: the lines of the public Go API
-// that no earlier release has.
+// Command api records the public Go API of a release in the directory api; see package compat.
 //
-//	go run ./tools/api -release v0.2.0 [-from dir]
+//	go run ./tools/api -release 872348e [-from dir]
 package main
 
 import (
@@ -12,16 +11,14 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
-	"strings"
 
-	"github.com/cerberus-host/cerberus/tools/internal/apilist"
+	"github.com/cerberus-host/cerberus/tools/internal/compat"
 )
 
-var errName = errors.New("name the release, for example -release v0.2.0")
+var errName = errors.New("name the release, for example -release 872348e")
 
 func main() {
-	release := flag.String("release", "", "name of the release; the file gets it")
+	release := flag.String("release", "", "name of the release and its archive")
 	from := flag.String("from", ".", "directory with the sources of the release")
 	flag.Parse()
 	if err := run(context.Background(), *release, *from); err != nil {
@@ -31,22 +28,16 @@ func main() {
 }
 
 func run(ctx context.Context, release, from string) error {
-	if !regexp.MustCompile(`^[0-9A-Za-z][0-9A-Za-z.-]*$`).MatchString(release) || release == "except" {
+	if !regexp.MustCompile(`^[0-9A-Za-z][0-9A-Za-z.-]*$`).MatchString(release) {
 		return errName
 	}
-	api, err := apilist.Load(ctx, from)
+	api, err := compat.Load(ctx, from)
 	if err != nil {
 		return err
 	}
-	file := release + ".txt"
-	earlier, err := apilist.Released("api", file)
+	archive, err := api.Marshal()
 	if err != nil {
 		return err
 	}
-	lines := slices.DeleteFunc(api.Lines(), func(line string) bool {
-		_, found := slices.BinarySearch(earlier, line)
-		return found
-	})
-	text := strings.Join(append(lines, ""), "\n")
-	return os.WriteFile(filepath.Join("api", file), []byte(text), 0o644)
+	return os.WriteFile(filepath.Join("api", release+".zip"), archive, 0o644)
 }

@@ -8,51 +8,61 @@ import (
 
 	"google.golang.org/protobuf/reflect/protoregistry"
 
+	"github.com/cerberus-host/cerberus/internal/fixtures"
 	_ "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
-	"github.com/cerberus-host/cerberus/tools/internal/apilist"
-	"github.com/cerberus-host/cerberus/tools/internal/apilist/rules"
+	"github.com/cerberus-host/cerberus/tools/internal/compat"
+	"github.com/cerberus-host/cerberus/tools/internal/compat/rules"
 )
 
-// TestPublicAPI refuses to take away what released programs use: a line of the public Go
-// packages, or a request that the rules of the schemas allowed.
+// TestPublicAPI rejects changes that break released programs: to the importable Go packages, or to
+// the validation rules of the schemas.
 func TestPublicAPI(t *testing.T) {
-	folder := filepath.Join(root, "api")
-	released, err := apilist.Released(folder, "")
+	data, err := os.ReadFile(filepath.Join(root, "api", "except.txt"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	today, err := apilist.Load(t.Context(), root)
+	excepted, err := compat.Exceptions(data)
 	if err != nil {
 		t.Fatal(err)
 	}
-	data, err := os.ReadFile(filepath.Join(folder, "except.txt"))
-	if err != nil {
-		t.Fatal(err)
+	breaks := slices.Concat(incompatibleChanges(t), stricterRules(t))
+	forbidden, unused := compat.Permit(breaks, excepted)
+	for _, line := range forbidden {
+		t.Errorf("this change breaks released programs:\n\t%s\nKeep the old form and add the new one "+
+			"beside it, or list this line in api/except.txt with its reason.", line)
 	}
-	excepted, err := apilist.Exceptions(data)
-	if err != nil {
-		t.Fatal(err)
-	}
-	const except = "If it has to be, write this line into api/except.txt, with the reason above it."
-	lost, stricter := today.Lost(released), stricterRules(t)
-	for _, line := range without(lost, excepted) {
-		t.Errorf("released programs may need this, and it is gone or changed:\n\t%s\n"+
-			"Keep it, and put the new one beside it. A type that moves leaves an alias. "+except, line)
-	}
-	for _, line := range without(stricter, excepted) {
-		t.Errorf("released clients may send what this refuses:\n\t%s\n"+
-			"Allow what the last release allowed. "+except, line)
-	}
-	for _, line := range without(excepted, slices.Concat(lost, stricter)) {
-		t.Errorf("api/except.txt: delete this line, because nothing breaks it:\n\t%s", line)
+	for _, line := range unused {
+		t.Errorf("delete this unused line from api/except.txt:\n\t%s", line)
 	}
 }
 
-// without returns the lines that the other list lacks.
-func without(lines, others []string) []string {
-	return slices.DeleteFunc(slices.Clone(lines), func(line string) bool {
-		return slices.Contains(others, line)
-	})
+// incompatibleChanges compares the importable packages with those of each release. Every line
+// starts with the name of the release.
+func incompatibleChanges(t *testing.T) []string {
+	t.Helper()
+	current, err := compat.Load(t.Context(), root)
+	if err != nil {
+		t.Fatal(err)
+	}
+	versions, err := fixtures.Versions()
+	if err != nil {
+		t.Fatal(err)
+	}
+	var lines []string
+	for _, version := range versions {
+		archive, err := os.ReadFile(filepath.Join(root, "api", version+".zip"))
+		if err != nil {
+			t.Fatalf("%v; record the release with make api", err)
+		}
+		released, err := compat.Unmarshal(archive)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, line := range compat.Breaks(released, current) {
+			lines = append(lines, version+" "+line)
+		}
+	}
+	return lines
 }
 
 // stricterRules compares the public messages with those of the last release.

@@ -1,4 +1,4 @@
-package apilist
+package compat
 
 import (
 	"bytes"
@@ -14,16 +14,19 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
-	"sync"
 )
 
-const modulePath = "github.com/cerberus-host/cerberus/"
+const modulePath = "github.com/cerberus-host/cerberus"
 
 // ErrLoad is returned when the go command cannot compile the packages.
-var ErrLoad = errors.New("apilist: cannot load the public packages")
+var ErrLoad = errors.New("compat: cannot load the public packages")
+
+// API holds the importable packages of the module, by the name of their build.
+type API map[string][]*types.Package
 
 // build is a set of packages that one run of the go command compiles.
 type build struct {
+	name     string
 	env      []string
 	patterns []string
 }
@@ -32,10 +35,11 @@ type build struct {
 // usually compiled with, so that it hits the build cache.
 func builds() []build {
 	return []build{
-		{patterns: []string{"./..."}},
+		{name: "native", patterns: []string{"./..."}},
 		{
+			name:     "wasip1",
 			env:      []string{"GOOS=wasip1", "GOARCH=wasm", "CGO_ENABLED=0", "GOFLAGS="},
-			patterns: []string{modulePath + "sdk-wasm/go"},
+			patterns: []string{modulePath + "/sdk-wasm/go"},
 		},
 	}
 }
@@ -45,20 +49,18 @@ func importable(name, importPath string) bool {
 	return name != "main" && !slices.Contains(strings.Split(importPath, "/"), "internal")
 }
 
-// Load lists the API of every package that another module can import from the module in root. It
-// compiles the packages that are missing from the build cache.
-func Load(ctx context.Context, root string) (*API, error) {
-	sets := builds()
-	packages, errs := make([][]*types.Package, len(sets)), make([]error, len(sets))
-	var group sync.WaitGroup
-	for i, b := range sets {
-		group.Go(func() { packages[i], errs[i] = b.load(ctx, root) })
+// Load returns the API of the module in root. It compiles the packages that are missing from the
+// build cache.
+func Load(ctx context.Context, root string) (API, error) {
+	a := make(API)
+	for _, b := range builds() {
+		packages, err := b.load(ctx, root)
+		if err != nil {
+			return nil, err
+		}
+		a[b.name] = packages
 	}
-	group.Wait()
-	if err := errors.Join(errs...); err != nil {
-		return nil, err
-	}
-	return New(slices.Concat(packages...)), nil
+	return a, nil
 }
 
 // load reads the types from the compiler's export data.
@@ -102,5 +104,3 @@ func (b build) load(ctx context.Context, root string) ([]*types.Package, error) 
 	}
 	return packages, nil
 }
-
-func relative(importPath string) string { return strings.TrimPrefix(importPath, modulePath) }
