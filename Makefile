@@ -11,8 +11,11 @@ MAKEFLAGS   += --warn-undefined-variables --no-builtin-rules --no-print-director
 # The product is pure Go and static; only `race` needs cgo, and says so.
 export CGO_ENABLED := 0
 
-# No target passes compiler flags that are part of the build cache's key, so make, .ci/run and a
-# plain go command share their compiled packages. `make release` builds with -trimpath.
+# All targets use the same flags, so they share their compiled packages; docs/RATIONALE.md explains
+# each flag. Guests and `make release` ignore them. For a debugger, use a plain `go build`.
+FAST_BUILD := -gcflags=all=-dwarf=false -ldflags=-s '-toolexec=env GOGC=off GOMEMLIMIT=2GiB' \
+	'-gcflags=github.com/cerberus-host/cerberus/proto/gen/...connect=-dwarf=false -l'
+export GOFLAGS := $(FAST_BUILD) $(shell go env GOFLAGS)
 
 TOOLS      := bin/tools
 TOOL_LIST  := .ci/tools.txt
@@ -49,6 +52,10 @@ help: ## List the targets
 deps: $(addprefix $(TOOLS)/,$(TOOL_NAMES)) ## Download the modules and install the linter
 	go mod download
 	(cd $(FAULTS) && go mod download)
+
+.PHONY: install
+install: ## Install cerberus into GOBIN (default: ~/go/bin)
+	go install ./cmd/cerberus
 
 .PHONY: build
 build: ## Build bin/cerberus, bin/cerberus-gpu and the Brains that ship, in bin/brains
@@ -255,7 +262,7 @@ generate: $(addprefix $(TOOLS)/,$(GENERATORS)) ## Check the schemas, regenerate 
 	go test -count=1 -run '^TestGeneratedCode$$' ./tools/internal/lint -update
 
 .PHONY: api
-api: $(TOOLS)/buf ## Record the public API of a release: RELEASE=v0.2.0
+api: $(TOOLS)/buf ## Record the public API of a release: RELEASE=COMMIT
 	go run ./tools/api -release '$(RELEASE)'
 	# The guest of recipes stays in the program from then on.
 	sed -i 's/^sha256:[0-9a-f]*$$/& $(RELEASE)/' internal/recipe/pack/guests/list.txt
