@@ -76,7 +76,7 @@ linters:
             - pkg: github.com/hashicorp/raft
               desc: only raftstore uses raft
         bbolt:
-          files: ["!**/raftstore/*.go", "!**/host/internal/member/*.go", "!**/cmd/internal/bench/{hostile/*_test.go,baseline/*.go}"]
+          files: ["!**/raftstore/*.go", "!**/host/internal/seal/member/*.go", "!**/cmd/internal/bench/{hostile/*_test.go,baseline/*.go}"]
           deny:
             - pkg: go.etcd.io/bbolt
               desc: only the log and the counts of a member are in bbolt
@@ -137,7 +137,7 @@ linters:
             - "!**/cmd/internal/bench/clients_tables.go"
             # An import simulates rounding errors from a fixed seed. Members draw nothing from it.
             - "!**/cmd/internal/author/importer/sealed.go"
-            - "!**/internal/blind/scheme.go"
+            - "!**/internal/seal/blind/scheme.go"
           deny:
             - pkg: math/rand/v2
               desc: use crypto/rand, or take the source as a parameter

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/internal/blind/blindtest"
-	"github.com/cerberus-host/cerberus/internal/list"
 	"github.com/cerberus-host/cerberus/internal/seal"
+	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
+	"github.com/cerberus-host/cerberus/internal/seal/list"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
 )

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/internal/face"
-	"github.com/cerberus-host/cerberus/internal/list"
 	"github.com/cerberus-host/cerberus/internal/seal"
+	"github.com/cerberus-host/cerberus/internal/seal/face"
+	"github.com/cerberus-host/cerberus/internal/seal/list"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 

@@ -20,9 +20,9 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/host/identity"
-	"github.com/cerberus-host/cerberus/internal/blind/blindtest"
-	"github.com/cerberus-host/cerberus/internal/list"
 	"github.com/cerberus-host/cerberus/internal/seal"
+	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
+	"github.com/cerberus-host/cerberus/internal/seal/list"
 	"github.com/cerberus-host/cerberus/library"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/internal/blind/blindtest"
+	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
 )
 
 // silentNode fails the test if the client sends anything.

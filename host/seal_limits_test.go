@@ -2,9 +2,9 @@ package host_test
 
 import (
 	"github.com/cerberus-host/cerberus/host/config"
-	"github.com/cerberus-host/cerberus/host/internal/member"
-	"github.com/cerberus-host/cerberus/internal/list"
+	"github.com/cerberus-host/cerberus/host/internal/seal/member"
 	"github.com/cerberus-host/cerberus/internal/seal"
+	"github.com/cerberus-host/cerberus/internal/seal/list"
 )
 
 func sealLimits() []limit {

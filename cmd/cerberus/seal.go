@@ -11,7 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/internal/list"
+	"github.com/cerberus-host/cerberus/internal/seal/list"
 )
 
 const sealLong = `A seal keeps a list's key or a Brain's model with the nodes that you choose, its

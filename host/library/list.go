@@ -6,7 +6,7 @@ import (
 	"io"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/internal/list"
+	"github.com/cerberus-host/cerberus/internal/seal/list"
 	"github.com/cerberus-host/cerberus/library"
 )
 

@@ -8,8 +8,8 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	shelf "github.com/cerberus-host/cerberus/host/library"
-	"github.com/cerberus-host/cerberus/internal/list"
-	"github.com/cerberus-host/cerberus/internal/list/listtest"
+	"github.com/cerberus-host/cerberus/internal/seal/list"
+	"github.com/cerberus-host/cerberus/internal/seal/list/listtest"
 )
 
 // TestListIsCheckedBeforeItIsServed checks that a node vouches for no hint or row digest that does

@@ -14,7 +14,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe/scan"
-	"github.com/cerberus-host/cerberus/internal/list"
+	"github.com/cerberus-host/cerberus/internal/seal/list"
 	"github.com/cerberus-host/cerberus/library"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/internal/blind/blindtest"
+	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
 )
 
 func TestNoLevelAllowsSealedModule(t *testing.T) {

@@ -9,9 +9,9 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
-	"github.com/cerberus-host/cerberus/internal/blind/blindtest"
-	"github.com/cerberus-host/cerberus/internal/list"
-	"github.com/cerberus-host/cerberus/internal/list/listtest"
+	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
+	"github.com/cerberus-host/cerberus/internal/seal/list"
+	"github.com/cerberus-host/cerberus/internal/seal/list/listtest"
 )
 
 // terms returns those of a seal at 0.05 units, with a quota for the user.

@@ -12,9 +12,9 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/hosttest"
-	"github.com/cerberus-host/cerberus/internal/blind/blindtest"
-	"github.com/cerberus-host/cerberus/internal/list"
-	"github.com/cerberus-host/cerberus/internal/list/listtest"
+	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
+	"github.com/cerberus-host/cerberus/internal/seal/list"
+	"github.com/cerberus-host/cerberus/internal/seal/list/listtest"
 )
 
 // sealVisitor returns a visitor and the admin of a node that serves the admin's seals.

@@ -18,8 +18,8 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
 	"github.com/cerberus-host/cerberus/fhe"
-	"github.com/cerberus-host/cerberus/internal/blind"
 	"github.com/cerberus-host/cerberus/internal/recipe"
+	"github.com/cerberus-host/cerberus/internal/seal/blind"
 )
 
 // Options configure an import.

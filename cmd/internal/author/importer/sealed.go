@@ -8,9 +8,9 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/internal/blind"
 	"github.com/cerberus-host/cerberus/internal/learn"
 	"github.com/cerberus-host/cerberus/internal/recipe"
+	"github.com/cerberus-host/cerberus/internal/seal/blind"
 )
 
 // DefaultAnswerBits is the usual value of [Options.AnswerBits].

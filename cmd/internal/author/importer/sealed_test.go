@@ -12,7 +12,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
-	"github.com/cerberus-host/cerberus/internal/face"
+	"github.com/cerberus-host/cerberus/internal/seal/face"
 	format "github.com/cerberus-host/cerberus/proto/gen/onnx"
 )
 

@@ -15,9 +15,9 @@ import (
 	"github.com/cerberus-host/cerberus/host/registry"
 	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/internal/brainsrc"
-	"github.com/cerberus-host/cerberus/internal/face"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/language/cost"
+	"github.com/cerberus-host/cerberus/internal/seal/face"
 	brain "github.com/cerberus-host/cerberus/sdk-wasm/go"
 )
 

@@ -14,8 +14,8 @@ import (
 	"github.com/cerberus-host/cerberus/host/admit"
 	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/internal/brainsrc"
-	"github.com/cerberus-host/cerberus/internal/face"
 	"github.com/cerberus-host/cerberus/internal/nativerun"
+	"github.com/cerberus-host/cerberus/internal/seal/face"
 	brain "github.com/cerberus-host/cerberus/sdk-wasm/go"
 )
 

@@ -7,9 +7,9 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
-	"github.com/cerberus-host/cerberus/internal/blind"
 	"github.com/cerberus-host/cerberus/internal/brainsrc"
-	"github.com/cerberus-host/cerberus/internal/face"
+	"github.com/cerberus-host/cerberus/internal/seal/blind"
+	"github.com/cerberus-host/cerberus/internal/seal/face"
 )
 
 // secretMode is the mode of the file of a sealed model.

@@ -1,0 +1,148 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"sync/atomic"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/internal/seal"
+	"github.com/cerberus-host/cerberus/internal/seal/blind"
+	"github.com/cerberus-host/cerberus/internal/seal/face"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+)
+
+// sealedKeyLabel separates the names of the keys for sealed Brains from every other digest.
+const sealedKeyLabel = "cerberus client sealed key name v1"
+
+// sealedBrain replaces the model and Plans of a [Brain] that is sealed. It is empty in a
+// [Description].
+type sealedBrain struct {
+	// seal is the newest known seal of the same author and module.
+	seal atomic.Pointer[Seal]
+	// oneNode is that of [OpenOptions].
+	oneNode bool
+	face    *face.Face
+	scheme  *blind.Scheme
+}
+
+// Sealed reports whether the Brain's model stays with the members of a seal. Such a Brain answers
+// [Brain.Ask] with rounded scores on the word of its members. Sealed Brains are experimental.
+func (b *Brain) Sealed() bool { return b.sealed != nil }
+
+// Sealed is [Brain.Sealed].
+func (d *Description) Sealed() bool { return d.brain.Sealed() }
+
+// findAny returns the public Brain or else the sealed Brain of a name or number. Only a seal has an
+// author, so a caller that names one gets no public Brain.
+func (c *Client) findAny(
+	ctx context.Context, name string, pin *abi.Digest, opts SealOptions,
+) (*found, *Seal, error) {
+	var public error
+	if opts.Author.IsZero() {
+		f, err := c.lookUp(ctx, name, pin)
+		if err == nil {
+			// The two differ if name is a number.
+			return f, nil, cmp.Or(c.refuseUnsealed(name, opts.AcceptNew),
+				c.refuseUnsealed(f.GetBrain().GetName(), opts.AcceptNew))
+		}
+		if !errors.Is(err, ErrRefused) {
+			return nil, nil, err
+		}
+		public = err
+	}
+	s, err := c.Seal(ctx, name, opts)
+	switch {
+	case public != nil && errors.Is(err, ErrNoSeal):
+		return nil, nil, public
+	case errors.Is(err, ErrVerification), errors.Is(err, seal.ErrExpired):
+		return nil, nil, notAsked(ctx, name, err)
+	case err != nil:
+		return nil, nil, err
+	case s.Kind != SealBrain:
+		return nil, nil, fmt.Errorf("%w: %s is a sealed list, not a Brain", ErrUsage, s.Name)
+	case pin != nil && *pin != s.Subject:
+		return nil, nil, fmt.Errorf("%w: Brain %s runs %s, not the pinned %s", ErrRefused, s.Name,
+			s.Subject, pin)
+	}
+	record := &cerberusv1.Brain{Number: uint32(s.Brain), Name: s.Name, Price: s.Price}
+	return &found{GetBrainResponse: &cerberusv1.GetBrainResponse{Brain: record}, module: s.Subject},
+		s, nil
+}
+
+// openSealed finishes [Client.Open] for the Brain of a seal.
+func (b *Brain) openSealed(ctx context.Context, s *Seal, oneNode bool) (*Brain, error) {
+	b.sealed = &sealedBrain{oneNode: oneNode}
+	b.sealed.seal.Store(s)
+	if b.attest != AttestDefault {
+		return nil, b.unlessSealed("a proof or a rerun needs the model, so its members sign the answer " +
+			"instead; ask without --attest")
+	}
+	if len(b.regions) > 0 {
+		return nil, b.unlessSealed("its questions go to the members that its author chose, in any " +
+			"region; ask without --region")
+	}
+	// Members that lie together can put parts of the secret key into a score. If that score reaches
+	// them, the key must protect nothing but the questions to this module of this author.
+	d := abi.LabelledDigest(sealedKeyLabel, []byte(b.keyName), s.Author[:], s.Subject[:])
+	b.keyName = fmt.Sprintf("sealed-%x", d[:20])
+	if err := b.load(ctx); err != nil {
+		return nil, err
+	}
+	return b, nil
+}
+
+// renewSeal takes over a newer seal of the same author and module, and reports whether it did.
+// Authors replace a seal whenever they extend it or change a quota.
+func (b *Brain) renewSeal(ctx context.Context, old *seal.Signed) bool {
+	s, err := b.client.Seal(ctx, old.Name, SealOptions{Author: old.Author})
+	if err != nil || s.Serial <= old.Serial || s.Kind != SealBrain || s.Subject != old.Subject {
+		return false
+	}
+	b.sealed.seal.Store(s)
+	return true
+}
+
+// unlessSealed returns a usage error with the given reason if the Brain is sealed.
+func (b *Brain) unlessSealed(reason string) error {
+	if b.sealed == nil {
+		return nil
+	}
+	return fmt.Errorf("%w: Brain %s is sealed: %s", ErrUsage, b.name, reason)
+}
+
+// oneByOne refuses to put several requests into one question to a sealed Brain.
+func (b *Brain) oneByOne() error {
+	return b.unlessSealed("its members count every question and shorten every answer; ask without " +
+		"--together")
+}
+
+// needsModel refuses to evaluate a sealed Brain on this machine.
+func (b *Brain) needsModel() error {
+	return b.unlessSealed("only its members have the model, so it cannot be evaluated in clear")
+}
+
+// loadFace reads and checks the face of a sealed module.
+func (b *Brain) loadFace(module []byte) error {
+	if b.sealed == nil {
+		return fmt.Errorf("%w: the node offers the sealed module of %s as a public Brain",
+			ErrVerification, b.name)
+	}
+	f, _, err := face.Read(module)
+	if err == nil {
+		b.sealed.scheme, err = blind.New(f.Params, f.Outputs, b.manifest.Outputs, f.AnswerBits)
+	}
+	if err != nil {
+		return fmt.Errorf("%w: Brain %s: %w", ErrVerification, b.name, err)
+	}
+	b.sealed.face = f
+	return nil
+}
+
+// derived returns the part of the Plan that encryption needs.
+func (s *sealedBrain) derived() *derived {
+	return &derived{plan: &fhe.Plan{Params: s.face.Params, Inputs: s.face.Inputs}}
+}

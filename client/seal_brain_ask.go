@@ -1,0 +1,244 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/host/identity"
+	"github.com/cerberus-host/cerberus/internal/seal"
+	"github.com/cerberus-host/cerberus/internal/seal/blind"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+)
+
+// runEnclosedBytesMax is how many bytes of inputs fit into a call beside the encryption of zero.
+const runEnclosedBytesMax = 3 << 20
+
+// sealedQuestion is an encrypted question to a sealed Brain.
+type sealedQuestion struct {
+	blind.Question
+
+	keys   *keys
+	inputs []*cerberusv1.NamedBlob
+}
+
+// askSealed is [Brain.Ask] for a sealed Brain. It decrypts only after its last call, so no call
+// depends on a score.
+func (b *Brain) askSealed(ctx context.Context, request []byte) (*Result, error) {
+	r := &Result{Brain: b.name, Module: b.module, PublicArguments: argsMap(nil)}
+	watch := stopwatch{now: b.client.now, last: b.client.now()}
+	started := watch.last
+	enc, err := b.encode(ctx, request, false)
+	if err != nil {
+		return nil, err
+	}
+	watch.lap(&r.Timings.Encode)
+	q, answer, err := b.exchangeSealed(ctx, enc, &watch, r)
+	if err != nil {
+		return nil, err
+	}
+	b.client.event(ctx, Event{Phase: "decrypt"})
+	values, err := b.sealed.scheme.Open(q.keys.secret, answer)
+	if err != nil {
+		return nil, b.keyError(err)
+	}
+	e := evidence{rounding: b.sealed.scheme.Errors()}
+	enc.refused = cmp.Or(enc.refused, b.checkScores(values, e.rounding))
+	reply := b.decodeAll(ctx, []*encoded{enc}, []scores{values}, e)[0]
+	if reply.Err != nil {
+		return nil, reply.Err
+	}
+	r.Answer, r.Precision = reply.Answer, reply.Precision
+	r.Notices, r.NotGiven = enc.notices, enc.notGiven
+	watch.lap(&r.Timings.Decrypt)
+	r.Timings.Total = millis(b.client.now().Sub(started))
+	return r, nil
+}
+
+// checkScores refuses scores beyond their declared bounds, which the Brain never returns for a
+// request within its ranges.
+func (b *Brain) checkScores(values scores, rounding map[string]float64) error {
+	for _, o := range b.manifest.Outputs {
+		for _, v := range values[o.Name] {
+			if math.Abs(v) > float64(o.Bound)+2*rounding[o.Name] {
+				return fmt.Errorf("%w: the members returned a score beyond the bound of output %s; keep "+
+					"this error from them, because it depends on your secret key", ErrRefused, o.Name)
+			}
+		}
+	}
+	return nil
+}
+
+// exchangeSealed sends a request to the members and returns the answer that they have signed.
+func (b *Brain) exchangeSealed(
+	ctx context.Context, enc *encoded, watch *stopwatch, r *Result,
+) (*sealedQuestion, *blind.Answer, error) {
+	ctx, end := traceQuestion(ctx, "ask")
+	defer end()
+	m, err := b.reachMembers(ctx)
+	// The members of an old seal may be absent, or refuse it for any reason.
+	if err != nil && b.renewSeal(ctx, m.record) {
+		m.hangUp(ctx)
+		m, err = b.reachMembers(ctx)
+	}
+	defer func() { r.Cost = m.hangUp(ctx) }()
+	if err != nil {
+		return nil, nil, notAsked(ctx, b.name, err)
+	}
+	watch.lap(&r.Timings.Queue)
+	q, err := b.encryptSealed(ctx, enc, watch, r)
+	if err != nil {
+		return nil, nil, err
+	}
+	answer, err := b.signedAnswer(ctx, m, q, watch, r)
+	if err != nil {
+		return nil, nil, notAsked(ctx, b.name, err)
+	}
+	return q, answer, nil
+}
+
+// signedAnswer gets the answer from one member and its signature from another. It does not look for
+// a third member if they disagree: either of them could be the one that lies.
+func (b *Brain) signedAnswer(
+	ctx context.Context, m *members, q *sealedQuestion, watch *stopwatch, r *Result,
+) (*blind.Answer, error) {
+	var resp *cerberusv1.RunResponse
+	var first, second abi.Address
+	b.client.event(ctx, Event{Phase: "task running"})
+	_, err := m.ask(ctx, 1, func(ctx context.Context, at memberCall) (err error) {
+		first = at.member
+		resp, err = q.run(ctx, at, false, &r.Bytes)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	watch.lap(&r.Timings.Execute)
+	statement := q.Statement(m.record.Digest(), resp.GetAnswer())
+	answer, err := b.sealed.scheme.Parse(resp.GetAnswer())
+	if err != nil || !signedBy(first, statement, resp.GetSignature()) {
+		return nil, fmt.Errorf("%w: the answer of member %s is malformed or lacks its signature; tell "+
+			"the author of %s", ErrVerification, first, b.name)
+	}
+	r.Attestation = Attestation{State: AttestationMembers, Members: 1}
+	if b.sealed.oneNode || len(m.record.Members) == 1 {
+		return answer, nil
+	}
+	b.client.event(ctx, Event{Phase: "verify"})
+	err = m.cosign(ctx, first, func(ctx context.Context, at memberCall) (err error) {
+		second = at.member
+		resp, err = q.run(ctx, at, true, &r.Bytes)
+		return err
+	})
+	if err != nil {
+		return nil, fmt.Errorf("no second member signed the answer: %w", err)
+	}
+	if !signedBy(second, statement, resp.GetSignature()) {
+		return nil, fmt.Errorf("%w: members %s and %s did not sign the same answer; tell the "+
+			"author of %s", ErrVerification, first, second, b.name)
+	}
+	watch.lap(&r.Timings.Attest)
+	r.Attestation.Members++
+	return answer, nil
+}
+
+// reachMembers connects to as many members as an answer needs, so that no key is made and no quota
+// is spent in vain. The caller must hang up, also after an error.
+func (b *Brain) reachMembers(ctx context.Context) (*members, error) {
+	m := b.client.newMembers(b.sealed.seal.Load(), b.payment, b.signed)
+	if err := m.reach(ctx, 1); err != nil || b.sealed.oneNode {
+		return m, err
+	}
+	var err error
+	if len(m.record.Members) == 1 {
+		err = b.client.checkAlwaysAlone(m.record)
+	} else if err = m.reach(ctx, 2); err != nil {
+		err = explain(fmt.Errorf("no second member can sign the answer (--one-node trusts one member "+
+			"alone): %w", err), ProblemOneNode, "seal", b.name, "reason", notAskedReason(err))
+	}
+	return m, err
+}
+
+// checkAlwaysAlone refuses a seal with one member if this client has seen its name with several.
+// Its user has not agreed to the word of one member then.
+func (c *Client) checkAlwaysAlone(s *seal.Signed) error {
+	c.lockMu.Lock()
+	defer c.lockMu.Unlock()
+	pins, err := c.readSealPins()
+	if err != nil || !pins[s.Cluster+"/"+s.Name].Several {
+		return err
+	}
+	return explain(fmt.Errorf("%w: %s had several members and now has one; to trust that member alone, "+
+		"retry with --one-node", ErrRefused, s.Name), ProblemOneNode, "seal", s.Name)
+}
+
+// encryptSealed encrypts a request and uploads the keys, and the inputs if no call can hold them.
+func (b *Brain) encryptSealed(
+	ctx context.Context, enc *encoded, watch *stopwatch, r *Result,
+) (q *sealedQuestion, err error) {
+	f := b.sealed.face
+	q = &sealedQuestion{Question: blind.Question{Module: b.module}}
+	q.keys, err = b.client.keysFor(ctx, keyOrder{name: b.keyName, params: f.Params, need: f.Keys})
+	if err != nil {
+		return nil, err
+	}
+	watch.lap(&r.Timings.Keygen)
+	inputs, err := b.encrypt(ctx, enc, q.keys)
+	if err != nil {
+		return nil, err
+	}
+	if q.Zero, err = b.sealed.scheme.EncryptZero(q.keys.secret, b.client.rand); err != nil {
+		return nil, b.keyError(err)
+	}
+	watch.lap(&r.Timings.Encrypt)
+	q.KeySet = q.keys.digest
+	total := 0
+	for _, in := range inputs {
+		total += len(in.data)
+	}
+	for _, in := range inputs {
+		named := &cerberusv1.NamedBlob{Name: in.name, Digest: in.digest[:], Bytes: int64(len(in.data))}
+		if total <= runEnclosedBytesMax {
+			named.Data = in.data
+		}
+		q.Inputs, q.inputs = append(q.Inputs, in.digest), append(q.inputs, named)
+	}
+	if total <= runEnclosedBytesMax {
+		inputs = nil
+	}
+	if _, err := b.uploadAll(ctx, q.keys, inputs, &r.Bytes); err != nil {
+		return nil, err
+	}
+	watch.lap(&r.Timings.Upload)
+	return q, nil
+}
+
+// run sends the question to one member.
+func (q *sealedQuestion) run(
+	ctx context.Context, at memberCall, signatureOnly bool, traffic *Bytes,
+) (*cerberusv1.RunResponse, error) {
+	req := &cerberusv1.RunRequest{
+		Call: at.call, Inputs: q.inputs, Zero: q.Zero, SignatureOnly: signatureOnly,
+	}
+	if !q.KeySet.IsZero() {
+		req.KeySet = q.KeySet[:]
+	}
+	traffic.Upload += int64(len(q.Zero))
+	for _, in := range q.inputs {
+		traffic.Upload += int64(len(in.GetData()))
+	}
+	resp, err := at.calls.Run(ctx, req)
+	traffic.Download += int64(len(resp.GetAnswer()) + len(resp.GetSignature()))
+	return resp, err
+}
+
+// signedBy reports whether signature is the member's signature of the statement.
+func signedBy(member abi.Address, statement abi.Digest, signature []byte) bool {
+	if len(signature) != len(identity.Signature{}) {
+		return false
+	}
+	signer, err := identity.Recover(statement, identity.Signature(signature))
+	return err == nil && signer == member
+}

@@ -1,0 +1,189 @@
+package client
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/rows"
+	"github.com/cerberus-host/cerberus/internal/seal"
+	"github.com/cerberus-host/cerberus/internal/seal/list"
+)
+
+// ListOptions configure [Client.OpenList].
+type ListOptions struct {
+	// OneNode accepts one node's check of the table's hint where two have checked it before.
+	OneNode bool
+	// NoDownload fetches rows privately even if downloading the whole table would be cheaper.
+	NoDownload bool
+	// Payment limits the price of a question and names the payer.
+	Payment Payment
+	// Record, if not nil, stores the evidence for every answer, for [VerifyScreenings]. Keys that it
+	// already holds cost no question while the author keeps the list's secret. It contains the keys
+	// and the answers in clear.
+	Record Store
+}
+
+// List is one edition of a sealed list, ready to be asked. It is safe for concurrent use.
+//
+// Sealed lists are experimental.
+type List struct {
+	seal   *Seal
+	header *list.Header
+	opts   ListOptions
+	// total sums the vouchers under opts.Payment.
+	total *signedTotal
+	table *listTable
+	// record is nil without [ListOptions.Record].
+	record *listRecord
+}
+
+// ListInfo is the public description of an edition of a list. The author has signed all of it but
+// the price.
+type ListInfo struct {
+	Name    string `json:"list"`
+	Edition uint64 `json:"edition"`
+	// Header is the digest that identifies the edition.
+	Header abi.Digest `json:"header"`
+	// Date is the day on which the author signed the seal, and LastDay the last day on which it is
+	// valid. Both have the form 2006-01-02.
+	Date    string      `json:"date"`
+	LastDay string      `json:"last_day"`
+	Author  abi.Address `json:"author"`
+	Entries int         `json:"entries"`
+	// Keys are the columns that form a key, and Values those that a listed entry reveals.
+	Keys   []ListColumn `json:"keys"`
+	Values []string     `json:"values"`
+	// QuestionsPerKey is how many questions of the quota one key costs.
+	QuestionsPerKey int `json:"questions_per_key"`
+	// Price is that of one question, in units; empty if questions are free.
+	Price string `json:"price,omitempty"`
+}
+
+// ListColumn is a key column with its rule of matching: exact, text, digits, name or alike.
+type ListColumn struct {
+	Column string `json:"column"`
+	Rule   string `json:"rule"`
+}
+
+// OpenList reads the header of the list that a result of [Client.Seal] names. It asks no question,
+// and the context bounds the call only.
+func (c *Client) OpenList(ctx context.Context, s *Seal, opts ListOptions) (_ *List, err error) {
+	defer c.closing(ctx, &err)
+	if s.signed == nil || s.signed.Kind != seal.List {
+		return nil, fmt.Errorf("%w: %s is not a sealed list", ErrUsage, clean(s.Name))
+	}
+	if err := opts.Payment.check(); err != nil {
+		return nil, err
+	}
+	conn, err := c.connect(ctx, false)
+	if err != nil {
+		return nil, err
+	}
+	text, err := c.download(ctx, s.signed.Subject, list.HeaderBytesMax)
+	if err != nil {
+		return nil, wrapRPC("fetch the header of list "+s.signed.Name, err)
+	}
+	l := &List{seal: s, opts: opts, total: new(signedTotal)}
+	if l.header, err = list.ParseHeader(string(text)); err != nil {
+		return nil, corruptList(s.signed, err)
+	}
+	l.table = c.newListTable(conn.id, s.signed, l.header, opts)
+	if opts.Record != nil {
+		l.record = &listRecord{store: opts.Record, seal: s.signed, header: l.header}
+	}
+	return l, nil
+}
+
+// corruptList blames the author for invalid data that has the digest which the seal names.
+func corruptList(s *seal.Signed, err error) error {
+	return fmt.Errorf("%w: list %s is corrupt as published by its author, %s: %w", ErrVerification,
+		s.Name, s.Author, err)
+}
+
+// Name returns the list's name.
+func (l *List) Name() string { return l.seal.signed.Name }
+
+// Price returns a question's price when the list was opened, in units; empty if it is free.
+func (l *List) Price() string { return l.seal.Price }
+
+// Info describes the edition.
+func (l *List) Info() ListInfo {
+	info := describeList(l.seal.signed, l.header)
+	info.Price = l.Price()
+	return info
+}
+
+func describeList(s *seal.Signed, h *list.Header) ListInfo {
+	info := ListInfo{
+		Name: s.Name, Edition: h.Edition, Header: s.Subject, Date: s.Date.Format(time.DateOnly),
+		LastDay: s.LastDay.Format(time.DateOnly), Author: s.Author, Entries: h.Entries,
+		Values: []string{}, QuestionsPerKey: h.KeysPerQuestion(),
+	}
+	for _, column := range h.Keys {
+		info.Keys = append(info.Keys, ListColumn{clean(column.Name), string(column.Rule)})
+	}
+	for _, name := range h.Values {
+		info.Values = append(info.Values, clean(name))
+	}
+	return info
+}
+
+// Paying returns the list with other terms of payment. The two share their table and record.
+func (l *List) Paying(p Payment) (*List, error) {
+	if err := p.check(); err != nil {
+		return nil, err
+	}
+	other := *l
+	other.opts.Payment, other.total = p, new(signedTotal)
+	return &other, nil
+}
+
+// ListRows is a table of keys. Its rows have no Request.
+type ListRows struct {
+	*Rows
+
+	// Keys has the key of each row, or nil for a row with an error.
+	Keys [][]string
+}
+
+// ReadKeys reads a table as [Brain.ReadRows] does, and finds the list's key columns in it by their
+// names or by [RowOptions.Columns]. For a list with one key column it also reads a file with one
+// key on each line. name is the file's name, whose extension helps to tell the two apart; it may be
+// empty. A file that may be a table but lacks the key column is refused.
+func (l *List) ReadKeys(file []byte, name string, o RowOptions) (*ListRows, error) {
+	return l.readKeys(file, name, false, o)
+}
+
+// ReadLines reads a file with one key on each line, even if the lines resemble rows of a table.
+func (l *List) ReadLines(file []byte, o RowOptions) (*ListRows, error) {
+	return l.readKeys(file, "", true, o)
+}
+
+func (l *List) readKeys(file []byte, name string, lines bool, o RowOptions) (*ListRows, error) {
+	options, err := o.internal()
+	if err != nil {
+		return nil, err
+	}
+	columns := rows.KeyColumns{Lines: lines}
+	for _, column := range l.Info().Keys {
+		columns.Names = append(columns.Names, column.Column)
+		columns.Exact = append(columns.Exact, column.Rule == string(list.Exact))
+	}
+	read, keys, err := rows.ReadKeys(file, name, columns, options)
+	if err != nil {
+		return nil, invalidInput(err)
+	}
+	table := &Rows{
+		Columns: slices.Clone(read.Columns), Encoding: read.Encoding, Sheets: read.Sheets,
+		Sheet: read.Sheet, Hidden: read.Hidden, kept: read.Kept, keptNames: read.KeptNames,
+	}
+	for _, row := range read.Rows {
+		table.List = append(table.List, Row{
+			Line: row.Line, Cells: row.Cells, Err: inputProblem(row.Err), Numeric: row.Numeric,
+		})
+	}
+	return &ListRows{table, keys}, nil
+}

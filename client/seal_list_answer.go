@@ -1,0 +1,169 @@
+package client
+
+import (
+	"strings"
+
+	"github.com/cerberus-host/cerberus/internal/seal/list"
+)
+
+// ListStatus is the result for one key.
+type ListStatus string
+
+// The results for a key.
+const (
+	// Listed means that an entry has this key, under the list's rules.
+	Listed ListStatus = "listed"
+	// Alike means that entries have a similar name, but none has the same.
+	Alike ListStatus = "alike"
+	// NotListed means that the edition which the author signed has no entry for the key.
+	NotListed ListStatus = "not listed"
+	// NotAsked means that nothing is known about the key.
+	NotAsked ListStatus = "not asked"
+)
+
+// The reasons of [NotAsked] that are particular to lists.
+const (
+	// ReasonInvalidKey means that the key is empty under its rule, or cannot be read.
+	ReasonInvalidKey = "invalid_key"
+	// ReasonRowChanged means that a node sent a row which does not have the digest that the author
+	// signed. Asking about such keys again can tell that node their rows.
+	ReasonRowChanged = "row_changed"
+)
+
+// Screening has the answers of one edition of a list to a series of keys.
+type Screening struct {
+	ListInfo
+
+	// Time is when the keys were screened, by the client's clock, in the form of RFC 3339.
+	Time string `json:"time"`
+	// Answers has one answer for each key, in order.
+	Answers []ListAnswer `json:"answers"`
+	// Way is [LibraryAsked] if rows were fetched privately, and [LibraryDownloaded] if this machine
+	// has the whole table. It is empty if neither happened.
+	Way string `json:"way,omitempty"`
+	// Questions is how many members have answered, and so counted against the quota.
+	Questions int  `json:"questions"`
+	Cost      Cost `json:"cost"`
+	// Signed are the nodes that checked the hint with which rows were fetched. If there is only one,
+	// Alone says why.
+	Signed []Signer `json:"signed,omitempty"`
+	Alone  string   `json:"alone,omitempty"`
+	// Traffic includes the download of the hint or the table, if this screening needed it.
+	Traffic Traffic `json:"traffic"`
+}
+
+// Count returns the number of answers with a status.
+func (s *Screening) Count(status ListStatus) (n int) {
+	for i := range s.Answers {
+		if s.Answers[i].Status == status {
+			n++
+		}
+	}
+	return n
+}
+
+// ListAnswer is the answer for one key. All of it is as secret as the key: no call to a node may
+// depend on it.
+type ListAnswer struct {
+	// Line is the line of the key's row; 0 for a key that is not from a table.
+	Line int `json:"line,omitempty"`
+	// Key has the caller's cells, one for each of [ListInfo.Keys].
+	Key    []string   `json:"key"`
+	Status ListStatus `json:"status"`
+	// Entries are the matching entries, the nearest first. More reports that the author's table had
+	// more entries for the key than a list holds.
+	Entries []ListEntry `json:"entries,omitempty"`
+	More    bool        `json:"more,omitempty"`
+	// MayBeListed reports that the status is [Alike], but that the name itself may be among the
+	// entries that the list does not hold.
+	MayBeListed bool `json:"may_be_listed,omitempty"`
+	// Err says why the key was not asked, Cause is its text, and Reason is a stable code such as
+	// [ReasonInvalidKey], "seal_expired", "quota_used_up" or "member_absent".
+	Err    error  `json:"-"`
+	Cause  string `json:"cause,omitempty"`
+	Reason string `json:"reason,omitempty"`
+	// Columns are the other cells of the key's row, by their names. They stay on this machine.
+	Columns map[string]string `json:"columns,omitempty"`
+}
+
+// ListEntry is an entry of a list. Its texts are the author's, and safe to print on a terminal.
+type ListEntry struct {
+	// Status is [Listed] or [Alike].
+	Status ListStatus `json:"status"`
+	// Name is the listed name and Similarity its likeness to the key, from 0 to 100. Only lists with
+	// the rule alike have them.
+	Name       string `json:"name,omitempty"`
+	Similarity int    `json:"similarity,omitempty"`
+	// Values has a text for each of [ListInfo.Values].
+	Values map[string]string `json:"values,omitempty"`
+}
+
+// Describe returns an answer as text, such as "listed: fraud, 2024", with one string for each
+// entry.
+func (info *ListInfo) Describe(a *ListAnswer) []string {
+	if a.Status == NotAsked {
+		return []string{string(NotAsked) + ": " + a.Cause}
+	}
+	if len(a.Entries) == 0 {
+		return []string{string(a.Status)}
+	}
+	var lines []string
+	for _, entry := range a.Entries {
+		var parts []string
+		if entry.Name != "" {
+			parts = append(parts, entry.Name)
+		}
+		for _, column := range info.Values {
+			if value := entry.Values[column]; value != "" {
+				parts = append(parts, value)
+			}
+		}
+		line := string(entry.Status)
+		if len(parts) > 0 {
+			line += ": " + strings.Join(parts, "; ")
+		}
+		lines = append(lines, line)
+	}
+	if note := a.Incomplete(); note != "" {
+		lines = append(lines, note)
+	}
+	return lines
+}
+
+// Incomplete says which entries may be missing from the answer, or returns "".
+func (a *ListAnswer) Incomplete() string {
+	switch {
+	case a.MayBeListed:
+		return "may be listed: more names are alike than the list holds for one key"
+	case a.More:
+		return "the key has further entries that the list does not hold"
+	default:
+		return ""
+	}
+}
+
+// refuse records why the key was not asked.
+func (a *ListAnswer) refuse(reason string, err error) {
+	a.Status, a.Reason, a.Err = NotAsked, reason, err
+	a.Cause = clean(strings.TrimPrefix(strings.TrimPrefix(err.Error(), ErrUsage.Error()+": "),
+		ErrRefused.Error()+": "))
+}
+
+// set records the result of a search whose rows have been verified.
+func (a *ListAnswer) set(found *list.Answer, columns []string) {
+	a.Status, a.More = ListStatus(found.Verdict), found.More
+	a.MayBeListed = a.More && a.Status != Listed
+	for _, match := range found.Matches {
+		entry := ListEntry{Status: ListStatus(match.Verdict), Name: clean(match.Name)}
+		if match.Name != "" {
+			entry.Similarity = match.Similarity
+		}
+		if len(match.Values) > 0 {
+			entry.Values = make(map[string]string)
+		}
+		for i, value := range match.Values[:min(len(match.Values), len(columns))] {
+			entry.Values[columns[i]] = clean(value)
+		}
+		a.Entries = append(a.Entries, entry)
+	}
+}

@@ -1,0 +1,192 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/internal/ingest"
+	"github.com/cerberus-host/cerberus/internal/rows"
+	"github.com/cerberus-host/cerberus/internal/seal/list"
+)
+
+// listFlags are the flags of ask that are for sealed lists only.
+type listFlags struct {
+	record string
+	lines  bool
+}
+
+func (f *listFlags) add(c *cobra.Command) {
+	c.Flags().StringVar(&f.record, "record", "",
+		"keep a list's answers and proofs in this directory")
+	c.Flags().BoolVar(&f.lines, "lines", false, "read one key of a list from each line of the file")
+}
+
+// listOnly returns the names of the listFlags.
+func listOnly() []string { return []string{"record", "lines"} }
+
+// notForLists are the flags of ask that mean nothing to a list.
+func notForLists() []string {
+	return []string{
+		"key", "region", "guest-time", "attest", "decimal", "together", "detach", "local",
+		"allow-development-setup", "answer-with", "model", "prompt-bytes", "answer-elsewhere",
+	}
+}
+
+// askList asks a sealed list about one key, or screens a table.
+func (g *globals) askList(
+	c *cobra.Command, o *opened, s *client.Seal, args []string, r request, f *askFlags,
+) (err error) {
+	ctx := c.Context()
+	if err := refuseFlags(c, notForLists(), s.Name, "a list", "Brains or libraries"); err != nil {
+		return err
+	}
+	opts := client.ListOptions{OneNode: f.library.OneNode, NoDownload: f.library.NoDownload}
+	if f.list.record != "" {
+		if opts.Record, err = client.NewDirStore(f.list.record); err != nil {
+			return usagef("--record: %w", err)
+		}
+	}
+	l, err := o.OpenList(ctx, s, opts)
+	if err != nil {
+		return fmt.Errorf("%s: %w", client.NotAsked, err)
+	}
+	table, single, err := readKeys(l, args[1:], r, f)
+	if err != nil {
+		return err
+	}
+	o.progress.done()
+	if err := errors.Join(g.noticeFile(args[1:]), g.noticeTable(table.Rows)); err != nil {
+		return err
+	}
+	if l, err = payingList(ctx, o, l, table); err != nil {
+		return fmt.Errorf("%s: %w", client.NotAsked, err)
+	}
+	screening, failure := l.ScreenRows(ctx, table)
+	if screening == nil {
+		return failure
+	}
+	// The time that printing takes depends on the answers, so the client ends first.
+	closeErr := o.close(ctx)
+	o.progress.done()
+	if err := g.printScreening(table, screening, single, f.sheet); err != nil {
+		return errors.Join(err, failure, closeErr)
+	}
+	return errors.Join(screeningError(screening, failure, f.rows.strict), closeErr)
+}
+
+// payingList settles who pays for the questions that a table needs.
+func payingList(
+	ctx context.Context, o *opened, l *client.List, table *client.ListRows,
+) (*client.List, error) {
+	questions, err := l.Questions(table.Keys)
+	if err != nil || questions == 0 {
+		return l, err
+	}
+	p, err := o.gateway.Payment(ctx, gateway.Priced{Name: l.Name(), Price: l.Price()}, questions, nil)
+	if err != nil {
+		return nil, err
+	}
+	return l.Paying(p)
+}
+
+// screeningError returns the command's error. Whether keys are listed never affects it.
+func screeningError(s *client.Screening, failure error, strict bool) error {
+	missing, keys := s.Count(client.NotAsked), len(s.Answers)
+	switch {
+	case missing == 0:
+		return failure
+	case failure != nil && keys == 1:
+		return fmt.Errorf("%s: %w", client.NotAsked, failure)
+	case failure != nil:
+		return fmt.Errorf("%d of %d keys were not asked: %w", missing, keys, failure)
+	case keys == 1:
+		return usagef("%s: %s", client.NotAsked, s.Answers[0].Cause)
+	case missing == keys:
+		return usagef("all %d keys are invalid and were not asked; first error: %s", keys,
+			s.Answers[0].Cause)
+	case strict:
+		return fmt.Errorf("%w for %d of %d rows", gateway.ErrRow, missing, keys)
+	default:
+		return nil
+	}
+}
+
+// readKeys returns the keys that the arguments name, and whether the user asked about a single one.
+func readKeys(
+	l *client.List, args []string, r request, f *askFlags,
+) (table *client.ListRows, single bool, err error) {
+	if len(args) > 1 && every(args, isFile) {
+		return nil, false, usagef("screen one file at a time, not %d", len(args))
+	}
+	if r.file == "" && (takesBytes(l) || !strings.HasPrefix(args[0], "{") || !json.Valid(r.bytes)) {
+		table, err = argumentKey(l, args)
+		return table, true, err
+	}
+	first, options := 1, f.rows.RowOptions
+	if f.row != "" {
+		if first, options.Limit, err = rowRange(f.row); err != nil {
+			return nil, false, err
+		}
+	}
+	// A single piped password is the key, even if it looks like JSON.
+	piped := takesBytes(l) && !every(args, isFile) && len(options.Columns) == 0 &&
+		!bytes.Contains(bytes.TrimSpace(r.bytes), []byte("\n")) && !ingest.IsWorkbook(r.bytes)
+	if f.list.lines || piped {
+		table, err = l.ReadLines(r.bytes, options)
+	} else {
+		table, err = l.ReadKeys(r.bytes, r.file, options)
+	}
+	if err != nil {
+		return nil, false, err
+	}
+	if options.Limit > len(table.List) {
+		return nil, false, usagef("--row %s is out of range: the table has the rows 1 to %d", f.row,
+			len(table.List))
+	}
+	table.List, table.Keys = table.List[first-1:], table.Keys[first-1:]
+	return table, len(table.Keys) == 1 && (f.row != "" || !every(args, isFile)), nil
+}
+
+// takesBytes reports whether a list's key is one exact column, for which an argument such as
+// "key=123" is the key itself.
+func takesBytes(l *client.List) bool {
+	keys := l.Info().Keys
+	return len(keys) == 1 && keys[0].Rule == string(list.Exact)
+}
+
+// argumentKey reads one key from arguments: a COLUMN=VALUE for each key column, or the bare value
+// if there is one column.
+func argumentKey(l *client.List, args []string) (*client.ListRows, error) {
+	var columns, forms []string
+	for _, k := range l.Info().Keys {
+		columns, forms = append(columns, k.Column), append(forms, shellQuote(k.Column+"=VALUE"))
+	}
+	key, given := make([]string, len(columns)), make(map[int]bool)
+	for _, arg := range args {
+		name, value, isPair := strings.Cut(arg, "=")
+		i := slices.IndexFunc(columns, func(c string) bool { return rows.Alike(ingest.Normal(name), c) })
+		if isPair && i >= 0 && !takesBytes(l) {
+			key[i], given[i] = value, true
+		} else if takesBytes(l) || len(columns) == 1 && !isPair {
+			key[0], given[0] = arg, true
+		}
+	}
+	if len(given) != len(columns) || len(args) != len(columns) {
+		if takesBytes(l) {
+			return nil, usagef("a key of %s is one argument; put it in quotes", plain(l.Name()))
+		}
+		return nil, usagef("a key of %s has the form %s", plain(l.Name()), strings.Join(forms, " "))
+	}
+	return &client.ListRows{
+		Rows: &client.Rows{Columns: columns, List: []client.Row{{Cells: key}}}, Keys: [][]string{key},
+	}, nil
+}

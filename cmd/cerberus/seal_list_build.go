@@ -1,0 +1,240 @@
+package main
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/seal/build"
+	"github.com/cerberus-host/cerberus/internal/ingest"
+	"github.com/cerberus-host/cerberus/internal/seal/list"
+)
+
+const listBuildLong = `Build encrypts a table (CSV, xlsx or JSON rows), or a file with one key
+per line, into NAME.list. It needs no node. FILE can be "-" for standard input.
+
+The columns of --key together form the key. Each has a rule:
+  exact    the same bytes (default)
+  text     ignores case, character width and repeated spaces
+  digits   compares only the digits
+  name     like text; also ignores accents, punctuation and word order
+  alike    like name; also finds similar spellings and an omitted word
+
+The list's secret key stays in your --home, under the list's name. Rebuilds keep
+it for 30 days, so that clients need not spend their quota on the same questions
+again. After removing a member from the seal, rebuild with --new-key.`
+
+// pipedListBytesMax bounds a source that is kept in memory because it cannot be read twice.
+const pipedListBytesMax = 1 << 30
+
+// listBuild has the flags of the command.
+type listBuild struct {
+	g      *globals
+	config build.Config
+	keys   []string
+	lines  string
+}
+
+// builtList is the command's JSON output.
+type builtList struct {
+	File       string        `json:"file"`
+	Bytes      int64         `json:"bytes"`
+	Name       string        `json:"name"`
+	Edition    uint64        `json:"edition"`
+	Digest     string        `json:"digest"`
+	Keys       []list.Column `json:"keys"`
+	Values     []string      `json:"values"`
+	ValueBytes int           `json:"value_bytes"`
+	TableBytes int64         `json:"table_bytes"`
+	Entries    int           `json:"entries"`
+	Duplicates int           `json:"duplicates"`
+	Skipped    int           `json:"skipped"`
+	Truncated  int           `json:"truncated"`
+	Crowded    int           `json:"crowded"`
+	NewKey     bool          `json:"new_key"`
+	KeyExpires string        `json:"key_expires"`
+	Notices    []string      `json:"notices"`
+}
+
+func newListBuild(g *globals) *cobra.Command {
+	b := &listBuild{g: g}
+	c := &cobra.Command{
+		Use:   "build FILE",
+		Short: "Build a sealed list from a table or from lines (experimental)",
+		Long:  listBuildLong,
+		Example: "  cerberus list build watch.csv --key name=name --value reason\n" +
+			"  cerberus list build persons.xlsx --key name=alike --key born=digits\n" +
+			"  cerberus list build passwords.txt",
+		Args: cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error { return b.run(c.Context(), args[0]) },
+	}
+	f, o := c.Flags(), &b.config
+	f.StringArrayVar(&b.keys, "key", nil, "key column, as `COLUMN[=RULE]` (repeatable)")
+	f.StringArrayVar(&o.Values, "value", nil, "`COLUMN` that a match reveals (repeatable)")
+	f.StringVar(&b.lines, "lines", "", "read one key per line with this `RULE` (without --key: exact)")
+	f.StringVar(&o.Name, "name", "", "name of the list (default: the file's name)")
+	f.StringVarP(&o.Out, "out", "o", "", "output file (default: NAME.list)")
+	f.IntVar(&o.ValueBytes, "value-bytes", 0,
+		"pad or truncate values to this length, at most 256 (default: the longest)")
+	f.BoolVar(&o.SkipInvalid, "skip-invalid", false, "leave out invalid rows, such as empty keys")
+	f.BoolVar(&o.NewKey, "new-key", false, "replace the list's secret key now")
+	addFileFlags(c, &o.Encoding, &o.Sheet)
+	return c
+}
+
+func (b *listBuild) run(ctx context.Context, path string) error {
+	if err := b.complete(path); err != nil {
+		return err
+	}
+	from, size, closeSource, err := b.open(path)
+	if err != nil {
+		return err
+	}
+	defer closeSource()
+	if err := b.chooseLines(path, io.NewSectionReader(from, 0, size)); err != nil {
+		return err
+	}
+	if err := b.config.Validate(); err != nil {
+		return usageError{err}
+	}
+	p := newProgress(b.g)
+	b.config.Progress, b.config.Now = p.steps, time.Now()
+	built, err := build.Build(ctx, from, size, b.config)
+	p.done()
+	if err != nil {
+		return fmt.Errorf("build a list from %s: %w", path, err)
+	}
+	return b.print(built)
+}
+
+// complete parses the flags and fills in their defaults.
+func (b *listBuild) complete(path string) (err error) {
+	o := &b.config
+	for _, flag := range b.keys {
+		c := list.Column{Name: flag, Rule: list.Exact}
+		if at := strings.LastIndexByte(flag, '='); at >= 0 {
+			if c.Rule, err = list.ParseRule(flag[at+1:]); err != nil {
+				return usagef("--key %.80q: %w", flag, err)
+			}
+			c.Name = flag[:at]
+		}
+		o.Keys = append(o.Keys, c)
+	}
+	if b.lines != "" {
+		if len(o.Keys)+len(o.Values) > 0 || o.Sheet != "" {
+			return usagef("--lines reads a file without columns: leave out --key, --value and --sheet")
+		}
+		if o.Lines, err = list.ParseRule(b.lines); err != nil {
+			return usagef("--lines: %w", err)
+		}
+	}
+	if err := ingest.CheckEncoding(o.Encoding); err != nil {
+		return usageError{err}
+	}
+	if o.Name == "" && path == "-" {
+		return usagef("a list from standard input needs --name")
+	}
+	o.Name = cmp.Or(o.Name, strings.TrimSuffix(filepath.Base(path), filepath.Ext(path)))
+	if !abi.ValidName(o.Name) {
+		return usagef("invalid list name %.80q: set --name to at most %d of the letters a to z and "+
+			"A to Z, digits, \"_\", \"-\", \".\" and inner spaces", o.Name, abi.NameBytesMax)
+	}
+	o.Out = cmp.Or(o.Out, o.Name+list.FileExtension)
+	o.Home, err = b.g.homeDir()
+	return err
+}
+
+// open returns the source and its size, and a function that closes it.
+func (b *listBuild) open(path string) (io.ReaderAt, int64, func(), error) {
+	from := b.g.in
+	if path != "-" {
+		f, err := os.Open(path)
+		if err != nil {
+			return nil, 0, nil, fmt.Errorf("read the entries: %w", err)
+		}
+		closeFile := func() { _ = f.Close() }
+		if info, err := f.Stat(); err == nil && info.Mode().IsRegular() {
+			return f, info.Size(), closeFile, nil
+		}
+		defer closeFile()
+		from = f
+	}
+	data, err := io.ReadAll(io.LimitReader(from, pipedListBytesMax+1))
+	if err == nil && len(data) > pipedListBytesMax {
+		err = errors.New("a pipe can carry at most 1 GiB: save the entries in a file")
+	}
+	if err != nil {
+		return nil, 0, nil, fmt.Errorf("read the entries: %w", err)
+	}
+	return bytes.NewReader(data), int64(len(data)), func() {}, nil
+}
+
+// chooseLines reads a file as lines if no flag says how to read it. A table is an error instead,
+// because a list of its whole lines would silently match nothing.
+func (b *listBuild) chooseLines(path string, from *io.SectionReader) error {
+	o := &b.config
+	if len(o.Keys) > 0 || o.Lines != "" {
+		return nil
+	}
+	if len(o.Values) == 0 && o.Sheet == "" &&
+		!ingest.MayBeTable(io.NewSectionReader(from, 0, from.Size()), path, o.Encoding) {
+		o.Lines = list.Exact
+		return nil
+	}
+	columns := ""
+	if names := build.Columns(from, o.Encoding, o.Sheet); len(names) > 0 {
+		columns = "; the columns are " + ingest.List(names)
+	}
+	return usagef("name the key's column with --key COLUMN=RULE, or use --lines exact if each whole "+
+		"line is a key%s", columns)
+}
+
+func (b *listBuild) print(built *build.Built) error {
+	h, out, expires := built.Header, b.config.Out, built.KeyExpires.UTC()
+	if b.g.json {
+		return b.g.printJSON(builtList{
+			File: out, Bytes: built.Bytes, Name: h.Name, Edition: h.Edition, Digest: h.Digest().String(),
+			Keys: h.Keys, Values: append([]string{}, h.Values...), ValueBytes: h.ValueBytes,
+			TableBytes: h.TableBytes(), Entries: built.Entries, Duplicates: built.Duplicates,
+			Skipped: built.Skipped, Truncated: built.Truncated, Crowded: built.Crowded,
+			NewKey: built.NewKey, KeyExpires: expires.Format(time.RFC3339),
+			Notices: append([]string{}, built.Notices...),
+		})
+	}
+	for _, notice := range built.Notices {
+		if err := b.g.noticeLine(notice); err != nil {
+			return err
+		}
+	}
+	summary := fmt.Sprintf("%d entries", built.Entries)
+	if built.Entries == 1 {
+		summary = "1 entry"
+	}
+	if built.Duplicates > 0 {
+		summary += ", " + counted(built.Duplicates, "duplicate") + " merged"
+	}
+	if built.Skipped > 0 {
+		summary += ", " + counted(built.Skipped, "invalid row") + " skipped"
+	}
+	values, secret := "none", "unchanged"
+	if len(h.Values) > 0 {
+		values = fmt.Sprintf("%s (%s each)", strings.Join(h.Values, ", "), counted(h.ValueBytes, "byte"))
+	}
+	if built.NewKey {
+		secret = "new"
+	}
+	return b.g.printf("%s  edition %d; %s; %s\n  key     %s\n  values  %s\n"+
+		"  secret  %s; rebuilds keep it until %s\nlet clients ask it: cerberus seal publish %q\n",
+		plain(out), h.Edition, summary, megabytes(built.Bytes), plain(h.Rules()), plain(values), secret,
+		expires.Format(time.DateOnly), plain(out))
+}

@@ -1,0 +1,179 @@
+package member
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/host/api"
+	"github.com/cerberus-host/cerberus/host/blob"
+	"github.com/cerberus-host/cerberus/host/miner/worker"
+	"github.com/cerberus-host/cerberus/internal/seal"
+	"github.com/cerberus-host/cerberus/internal/seal/blind"
+	"github.com/cerberus-host/cerberus/proofs/attest"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+)
+
+// compileTimeout bounds the compilation of a sealed Brain.
+const compileTimeout = 5 * time.Minute
+
+// Run answers one question to a sealed Brain with blinded outputs and signs the answer, or returns
+// only the signature. A question is counted before its keys and inputs are read, because loading
+// a key set costs as much as a run, even if the set is then refused.
+func (m *Member) Run(
+	ctx context.Context, caller api.Caller, req *cerberusv1.RunRequest,
+) (*cerberusv1.RunResponse, error) {
+	q, task, err := parseRun(req)
+	if err != nil {
+		return nil, err
+	}
+	use := useAnswer
+	if req.GetSignatureOnly() {
+		use = useSignature
+	}
+	// The digest lacks the module, which follows from the seal that the call names.
+	a, err := m.admit(ctx, question{
+		caller: caller, call: req.GetCall(), kind: seal.Brain, use: use, count: 1, digest: q.Digest(),
+	})
+	if err != nil {
+		return nil, err
+	}
+	defer a.release()
+	b, err := m.brainOf(ctx, a)
+	if err != nil {
+		return nil, err
+	}
+	q.Module = b.module
+	if err := b.check(q, task); err != nil {
+		return nil, err
+	}
+	// A caller that hangs up must not be able to make the member start over.
+	compiling, cancel := context.WithTimeout(context.WithoutCancel(ctx), compileTimeout)
+	defer cancel()
+	defer context.AfterFunc(m.cfg.Serving, cancel)()
+	p, err := b.program(compiling)
+	if err != nil {
+		return nil, err
+	}
+	task.Module, task.Program, task.Plan = b.module, p.variant.ProgramDigest, p.variant.PlanDigest
+	if err := a.count(ctx); err != nil {
+		return nil, err
+	}
+	answer, err := b.answer(ctx, p, q, task)
+	if err != nil {
+		return nil, runRefusal(ctx, err)
+	}
+	signature := m.cfg.Key.Sign(q.Statement(abi.Digest(req.GetCall().GetSealDigest()), answer))
+	resp := &cerberusv1.RunResponse{Signature: signature[:], Left: a.left}
+	if !req.GetSignatureOnly() {
+		resp.Answer = answer
+	}
+	return resp, nil
+}
+
+func (m *Member) brainOf(ctx context.Context, a *admission) (*sealedBrain, error) {
+	attached, err := a.seal.attach(ctx, func(ctx context.Context) (io.Closer, error) {
+		return m.runner.open(ctx, a.seal.record, a.seal.secret)
+	})
+	if err != nil {
+		return nil, err
+	}
+	b, _ := attached.(*sealedBrain) // nothing else is attached to the seal of a Brain
+	return b, nil
+}
+
+// parseRun returns the question and the task of a request, without their module.
+func parseRun(req *cerberusv1.RunRequest) (q *blind.Question, task worker.Task, err error) {
+	q = &blind.Question{Zero: req.GetZero()}
+	if len(req.GetKeySet()) > 0 {
+		if q.KeySet, err = abi.DigestFromBytes(req.GetKeySet()); err != nil {
+			return nil, task, api.Refuse(api.InvalidArgument, "key_set", "it is not a digest")
+		}
+	}
+	task = worker.Task{KeySet: q.KeySet, Enclosed: make(map[abi.Digest]blob.Summed)}
+	for _, in := range req.GetInputs() {
+		d, err := abi.DigestFromBytes(in.GetDigest())
+		if err != nil {
+			return nil, task, api.Refuse(api.InvalidArgument, "inputs", "an input has no digest")
+		}
+		if len(in.GetData()) > 0 {
+			// Blinding and counting know an input only by its digest.
+			if task.Enclosed[d] = blob.Sum(in.GetData()); task.Enclosed[d].Digest() != d {
+				return nil, task, api.Refuse(api.DigestMismatch, "inputs",
+					"the data of input %q does not have its digest", in.GetName())
+			}
+		}
+		q.Inputs = append(q.Inputs, d)
+		task.Inputs = append(task.Inputs, attest.NamedDigest{Name: in.GetName(), Digest: d})
+	}
+	return q, task, nil
+}
+
+// check compares a question with the face. The worker checks the contents of keys and inputs.
+func (b *sealedBrain) check(q *blind.Question, task worker.Task) error {
+	if len(task.Inputs) != len(b.face.Inputs) {
+		return api.Refuse(api.InputMismatch, "inputs", "the Brain takes %d inputs", len(b.face.Inputs))
+	}
+	for i, in := range b.face.Inputs {
+		// In another order, the same digests would be another question.
+		if task.Inputs[i].Name != in.Name {
+			return api.Refuse(api.InputMismatch, "inputs", "input %d must be %q", i+1, in.Name)
+		}
+	}
+	if q.KeySet.IsZero() != b.face.Keys.IsEmpty() {
+		return errKeySet()
+	}
+	if err := b.blinder.CheckZero(q); err != nil {
+		return api.Refuse(api.InputMismatch, "zero", "%v", err)
+	}
+	return nil
+}
+
+// answer runs the Plan and blinds its outputs, which leave this function in no other form.
+func (b *sealedBrain) answer(
+	ctx context.Context, p *program, q *blind.Question, task worker.Task,
+) ([]byte, error) {
+	outputs, err := p.worker.Outputs(ctx, task)
+	if err != nil {
+		return nil, err
+	}
+	defer func() {
+		for _, o := range outputs {
+			clear(o)
+		}
+	}()
+	return b.blinder.Blind(q, outputs)
+}
+
+// runRefusal replaces an error of the worker with a fixed text. The original may quote the Plan's
+// digest, which confirms a guess of the model, or a blob of another account that the caller named.
+func runRefusal(ctx context.Context, err error) error {
+	failure, _ := errors.AsType[*worker.Error](err)
+	switch {
+	case ctx.Err() != nil:
+		return fmt.Errorf("run a sealed Brain: %w", ctx.Err())
+	case errors.Is(err, errKeySetSize), failure != nil && failure.Field == "key_set":
+		return errKeySet()
+	case failure != nil && failure.Cause == worker.CauseBadInput:
+		return api.Refuse(api.InputMismatch, failure.Field,
+			"an input is not a ciphertext of the shape that the module's face states")
+	case errors.Is(err, blob.ErrUnknown):
+		return api.Refuse(api.UnknownBlob, "", "the key set or an input has not been uploaded")
+	case errors.Is(err, errFetch):
+		return api.Refuse(api.HoldersAway, "", "this member cannot read the key set or an input")
+	}
+	return errBrainFailed()
+}
+
+func errKeySet() error {
+	return api.Refuse(api.KeySetMismatch, "key_set",
+		"the key set does not have exactly the keys that the module's face lists")
+}
+
+// errBrainFailed is the only report of a module or model that cannot be compiled or run.
+func errBrainFailed() error {
+	return api.Refuse(api.SealedBrainFailed, "", "this member cannot run the sealed Brain")
+}

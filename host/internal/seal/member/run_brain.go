@@ -1,0 +1,261 @@
+package member
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/fhe/encode"
+	"github.com/cerberus-host/cerberus/fhe/squeeze"
+	"github.com/cerberus-host/cerberus/host/api"
+	"github.com/cerberus-host/cerberus/host/blob"
+	"github.com/cerberus-host/cerberus/host/miner/worker"
+	"github.com/cerberus-host/cerberus/host/registry"
+	"github.com/cerberus-host/cerberus/host/runtime"
+	"github.com/cerberus-host/cerberus/internal/seal"
+	"github.com/cerberus-host/cerberus/internal/seal/blind"
+	"github.com/cerberus-host/cerberus/internal/seal/face"
+)
+
+// keyRoomFactor times the size of a key set's blob holds the loaded keys of about five clients.
+const keyRoomFactor = 16
+
+var (
+	errFetch      = errors.New("fetch a blob")
+	errKeySetSize = errors.New("the key set is larger than the face requires")
+	errFace       = errors.New("the face is not that of the Plan")
+)
+
+// PublicBlobs reads the cluster's blobs. It has no method that stores one.
+type PublicBlobs interface {
+	ReadAll(d abi.Digest, limit int64) ([]byte, error)
+	Open(d abi.Digest) (io.ReadCloser, int64, error)
+}
+
+// RunConfig holds the settings that a member needs to run sealed Brains.
+type RunConfig struct {
+	// Sandbox runs the module, which is public. It never sees the model.
+	Sandbox *runtime.Runtime
+	// Blobs has modules, key sets and inputs.
+	Blobs PublicBlobs
+	// Engines must compute on the CPU.
+	Engines *fhe.Choice
+	// RunBytes and AllowInsecure are those of [registry.Config].
+	RunBytes      func(*fhe.Plan) (int64, error)
+	AllowInsecure bool
+	// MemoryBytes bounds the Plans and keys that are kept for all seals together, and the memory of
+	// one run.
+	MemoryBytes int64
+}
+
+// A runner compiles sealed Brains, and keeps those that were used last.
+type runner struct {
+	RunConfig
+
+	now      func() time.Time
+	log      *slog.Logger
+	programs *registry.Cache[*sealedBrain, *program]
+}
+
+func newRunner(cfg RunConfig, now func() time.Time, log *slog.Logger) *runner {
+	return &runner{
+		RunConfig: cfg, now: now, log: log,
+		programs: registry.NewCache[*sealedBrain, *program](cfg.MemoryBytes),
+	}
+}
+
+// A sealedBrain is the Brain of one seal. It shares no registry or worker with the node or with
+// another seal: a registry finds a model by its digest, which any module can name, and the node's
+// worker stores its outputs.
+type sealedBrain struct {
+	runner *runner
+	name   string
+	module abi.Digest
+	// blobs holds the module and the model.
+	blobs   memoryBlobs
+	face    *face.Face
+	blinder *blind.Blinder
+	// failed is set when a compilation has failed for a reason that a retry does not remove.
+	failed atomic.Bool
+}
+
+// A program is a compiled sealed Brain.
+type program struct {
+	variant *registry.Variant
+	worker  *worker.Worker
+}
+
+// open reads the module of a seal and checks its face. It does not compile the model.
+func (r *runner) open(
+	ctx context.Context, record *seal.Signed, model []byte,
+) (*sealedBrain, error) {
+	module, err := r.Blobs.ReadAll(record.Subject, abi.ModuleBytesMax)
+	if err != nil {
+		return nil, api.Refuse(api.HoldersAway, "", "this member cannot read the module: %v", err)
+	}
+	b := &sealedBrain{
+		runner: r, name: record.Name, module: record.Subject,
+		blobs: memoryBlobs{record.Subject: module, abi.SumDigest(model): model},
+	}
+	f, manifest, err := face.Read(module)
+	if err != nil || len(model) < blind.KeyBytes {
+		return nil, b.fail(ctx, errFace)
+	}
+	scheme, err := blind.New(f.Params, f.Outputs, manifest.Outputs, f.AnswerBits)
+	if err == nil {
+		b.blinder, err = blind.NewBlinder(scheme, [blind.KeyBytes]byte(model[len(model)-blind.KeyBytes:]))
+	}
+	if err != nil {
+		return nil, b.fail(ctx, errFace)
+	}
+	b.face = f
+	return b, nil
+}
+
+// Close drops the compiled Plan.
+func (b *sealedBrain) Close() error {
+	b.runner.programs.Remove(b)
+	return nil
+}
+
+// program returns the compiled Brain, from the cache or compiled now.
+func (b *sealedBrain) program(ctx context.Context) (*program, error) {
+	if b.failed.Load() {
+		return nil, errBrainFailed()
+	}
+	p, err := b.runner.programs.Get(ctx, b, b.compile)
+	switch {
+	case err == nil:
+		return p, nil
+	case ctx.Err() != nil:
+		return nil, fmt.Errorf("compile a sealed Brain: %w", ctx.Err())
+	}
+	return nil, b.fail(ctx, err)
+}
+
+// fail logs the kind of a failure for the operator, and returns the refusal that all failures
+// share. The text of err is dropped, because the compiler's errors can quote weights.
+func (b *sealedBrain) fail(ctx context.Context, err error) error {
+	cause, lasting := "the module does not compile with its model", true
+	switch {
+	case errors.Is(err, errFace):
+		cause = "the module's face is invalid or does not match its Plan"
+	case errors.Is(err, registry.ErrMemory):
+		cause = "the Brain needs more memory; raise --memory-bytes"
+	case errors.Is(err, registry.ErrVersion):
+		cause = "the module needs another release's compiler; upgrade this node"
+	case errors.Is(err, runtime.ErrDeadline), errors.Is(err, runtime.ErrBusy),
+		errors.Is(err, runtime.ErrCompile):
+		cause, lasting = "the sandbox did not finish loading or running the module", false
+	}
+	b.failed.Store(lasting)
+	b.runner.log.WarnContext(ctx, "cannot run a sealed Brain", "seal", b.name, "cause", cause)
+	return errBrainFailed()
+}
+
+// compile makes the Plan, compares it with the face, and returns the most memory that the program
+// can keep.
+func (b *sealedBrain) compile(ctx context.Context) (*program, int64, error) {
+	r := b.runner
+	v, err := registry.New(registry.Config{
+		Sandbox: r.Sandbox, Blobs: b.blobs, Encoder: encode.New(), Supports: r.Engines.Supports,
+		RunBytes: r.RunBytes, AllowInsecure: r.AllowInsecure, ConstantBytesMax: r.MemoryBytes / 2,
+		Versions: []squeeze.Version{squeeze.Version(b.face.Compiler)},
+	}).Variant(ctx, b.module, nil, abi.Digest{})
+	if err != nil {
+		return nil, 0, err
+	}
+	if b.face.Match(v.Compiled.Plan) != nil {
+		return nil, 0, errFace
+	}
+	engine, err := r.Engines.For(ctx, b.face.Params)
+	if err != nil {
+		return nil, 0, fmt.Errorf("choose an engine: %w", err)
+	}
+	loaded, err := engine.LoadPlan(ctx, v.Compiled)
+	if err != nil {
+		return nil, 0, fmt.Errorf("load the Plan: %w", err)
+	}
+	planBytes := v.Compiled.Plan.Cost().EncodedBytes + loaded.Bytes()
+	keyBytes := b.face.Keys.Bytes(b.face.Params)
+	keyRoom := min(keyRoomFactor*keyBytes, r.MemoryBytes-planBytes)
+	if keyRoom < keyBytes || v.PeakBytes > r.MemoryBytes {
+		return nil, 0, registry.ErrMemory
+	}
+	p := &program{variant: v}
+	p.worker = worker.New(worker.Config{
+		Blobs: questionBlobs{r.Blobs, keyBytes}, Variants: p, Engines: loadedEngine{engine, loaded},
+		Now: r.now, KeyBytesMax: keyRoom,
+	})
+	return p, planBytes + keyRoom, nil
+}
+
+// Variant implements [worker.Variants] with the one Plan that a sealed Brain has.
+func (p *program) Variant(
+	context.Context, abi.Digest, abi.Args, abi.Digest,
+) (*registry.Variant, error) {
+	return p.variant, nil
+}
+
+// loadedEngine is an engine that has loaded the only Plan that it will run.
+type loadedEngine struct {
+	fhe.Engine
+
+	plan fhe.LoadedPlan
+}
+
+// For implements [worker.Engines].
+func (e loadedEngine) For(context.Context, *fhe.Params) (fhe.Engine, error) { return e, nil }
+
+// LoadPlan implements [fhe.Engine].
+func (e loadedEngine) LoadPlan(context.Context, *fhe.Compiled) (fhe.LoadedPlan, error) {
+	return e.plan, nil
+}
+
+// memoryBlobs holds blobs by their digests.
+type memoryBlobs map[abi.Digest][]byte
+
+// ReadAll implements [registry.Blobs].
+func (m memoryBlobs) ReadAll(d abi.Digest, limit int64) ([]byte, error) {
+	data, ok := m[d]
+	if !ok || int64(len(data)) > limit {
+		return nil, blob.ErrUnknown
+	}
+	return data, nil
+}
+
+// questionBlobs gives a worker the key sets and inputs of questions, and stores nothing.
+type questionBlobs struct {
+	blobs       PublicBlobs
+	keyBytesMax int64
+}
+
+// ReadAll implements [worker.Blobs].
+func (q questionBlobs) ReadAll(d abi.Digest, limit int64) ([]byte, error) {
+	data, err := q.blobs.ReadAll(d, limit)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", errFetch, err)
+	}
+	return data, nil
+}
+
+// Open implements [worker.Blobs] for key sets.
+func (q questionBlobs) Open(d abi.Digest) (io.ReadCloser, int64, error) {
+	r, size, err := q.blobs.Open(d)
+	if err != nil {
+		return nil, 0, fmt.Errorf("%w: %w", errFetch, err)
+	}
+	if size > q.keyBytesMax {
+		return nil, 0, errors.Join(errKeySetSize, r.Close())
+	}
+	return r, size, nil
+}
+
+// Put implements [worker.Blobs] by refusing: an output that is not blinded reveals the model.
+func (questionBlobs) Put([]byte) (abi.Digest, error) { return abi.Digest{}, errors.ErrUnsupported }

@@ -1,0 +1,158 @@
+// Package blindtest builds a small sealed Brain for tests.
+//
+// Its request is {"x": number}, with x in [-1, 1]. It computes w*x*x for four secret weights w, and
+// answers the first result as "score", with the label "yes" if that is positive and "no" otherwise.
+package blindtest
+
+import (
+	"crypto/rand"
+	"encoding/binary"
+	"math"
+	"testing"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/fhe/encode"
+	"github.com/cerberus-host/cerberus/fhe/squeeze"
+	w "github.com/cerberus-host/cerberus/host/wasmtest"
+	"github.com/cerberus-host/cerberus/internal/seal/face"
+)
+
+// The weights have frac fractional bits.
+const length, frac = 4, 24
+
+// Weights returns the secret weights.
+func Weights() []float64 { return []float64{math.Pi, -math.E, math.Sqrt2, -math.Phi} }
+
+// A Brain is a sealed module with its model.
+type Brain struct {
+	Module, Model []byte
+	Manifest      *abi.Manifest
+	Face          *face.Face
+}
+
+// New returns the Brain with a new model secret. Each change is applied to the manifest and the
+// face before they are attached to the module.
+func New(tb testing.TB, changes ...func(*Brain)) *Brain {
+	tb.Helper()
+	b := new(Brain)
+	for _, weight := range Weights() {
+		mantissa := int32(math.Ldexp(weight, frac))
+		b.Model = binary.LittleEndian.AppendUint32(b.Model, uint32(mantissa))
+	}
+	// With 8 more random bytes, members count each Brain as a model of its own.
+	secret := make([]byte, 8+abi.SealedRandomBytes)
+	_, _ = rand.Read(secret) // it never fails
+	b.Model = append(b.Model, secret...)
+	b.Manifest = manifest(b.Model)
+	b.Face = check[*face.Face](tb)(face.New(b.Manifest, compile(tb, b.Manifest, b.Model)))
+	for _, change := range changes {
+		change(b)
+	}
+	b.Module = check[[]byte](tb)(abi.AttachManifest(code(), b.Manifest))
+	b.Module = check[[]byte](tb)(abi.AppendSection(b.Module, face.Section, b.Face.Encode()))
+	return b
+}
+
+// check returns a function that ends the test on an error.
+func check[T any](tb testing.TB) func(T, error) T {
+	tb.Helper()
+	return func(v T, err error) T {
+		tb.Helper()
+		if err != nil {
+			tb.Fatal(err)
+		}
+		return v
+	}
+}
+
+func manifest(model []byte) *abi.Manifest {
+	return &abi.Manifest{
+		Manifest: abi.ManifestVersion, ABI: abi.Version, Name: "risk", Version: "1",
+		Task: abi.TaskClassify, Params: "insecure-10-4", ToleranceBits: 4, IntendedUse: "tests",
+		Request: []abi.Field{{Name: "x", Type: abi.FieldNumber}},
+		Inputs:  []abi.Input{{Name: "x", Packing: abi.PackSlots, Length: length, Bound: 1}},
+		Outputs: []abi.Output{{Name: "y", Length: length, Bound: 4}},
+		Answer:  abi.Answer{Labels: []string{"yes", "no"}},
+		Model: &abi.Model{
+			Digest: abi.SumDigest(model), Bytes: int64(len(model)), Sealed: &abi.Sealed{AnswerBits: 12},
+			Tensors: []abi.Tensor{{Name: "w", Type: abi.Int32, Shape: []int{length}, Frac: frac}},
+		},
+	}
+}
+
+// compile makes the Plan of the Program that the module's infer records.
+func compile(tb testing.TB, m *abi.Manifest, model []byte) *fhe.Compiled {
+	tb.Helper()
+	node := check[fhe.NodeID](tb)
+	b := fhe.NewBuilder(check[*fhe.Params](tb)(fhe.ParamsByName(m.Params)))
+	x := node(b.Input(m.Inputs[0]))
+	square := node(b.Mul(x, x))
+	weights := node(b.Model(fhe.ModelRange{
+		Digest: m.Model.Digest, Type: abi.Int32, Count: length, Frac: frac,
+	}))
+	if err := b.Output("y", node(b.MulPlain(square, weights))); err != nil {
+		tb.Fatal(err)
+	}
+	return check[*fhe.Compiled](tb)(squeeze.CompileWith(check[*fhe.Program](tb)(b.Finish()),
+		fhe.ReadModel(model), encode.New(), squeeze.Versions()[0].OptionsFor(m, nil)))
+}
+
+// The indices of the module's imports.
+const (
+	callNumber = iota
+	callPut
+	callInput
+	callMul
+	callModel
+	callMulPlain
+	callOutput
+	callResult
+	callLabel
+	callAnswer
+)
+
+// code returns the module without its sections.
+func code() []byte {
+	const (
+		names, buffer = "xywyesnoscore", 16
+		f64           = "\x7c"
+		drop, trapIf  = "\x1a", "\x04\x40\x00\x0b"
+		load          = "\x2b\x03\x00"
+		// ifPositive begins a block that runs if the number on the stack is above zero.
+		ifPositive, otherwise, end = "\x44\x00\x00\x00\x00\x00\x00\x00\x00\x64\x04\x40", "\x05", "\x0b"
+	)
+	call := func(function int, then string, operands ...[]byte) []byte {
+		return w.Cat(w.Cat(operands...), w.Call(function), []byte(then))
+	}
+	pair := func(a, b int) []byte { return w.Cat(w.I32Const(a), w.I32Const(b)) }
+	x, y, score := call(callInput, "", pair(0, 1)), pair(1, 1), w.Cat(w.I32Const(buffer), []byte(load))
+	m := w.Brain(
+		w.Cat(call(callNumber, trapIf, pair(0, 1), pair(0, 0), w.I32Const(buffer)),
+			call(callPut, trapIf, pair(0, 1), w.I32Const(0), pair(buffer, 1))),
+		call(callOutput, drop, y, call(callMulPlain, "", call(callMul, "", x, x),
+			call(callModel, "", pair(2, 1), pair(0, length)))),
+		w.Cat(call(callResult, drop, y, pair(buffer, length)), score, []byte(ifPositive),
+			call(callLabel, drop+otherwise, pair(3, 3)), call(callLabel, drop+end, pair(6, 2)),
+			call(callAnswer, drop, pair(8, 5), score)))
+	i32s := func(n int) string { return string(w.Repeat([]byte(w.I32), n)) }
+	for _, i := range []w.Import{
+		{Name: "request_number", Params: i32s(5), Results: w.I32},
+		{Name: "encode_put", Params: i32s(5), Results: w.I32},
+		{Name: "input", Params: i32s(2), Results: w.I64},
+		{Name: "mul", Params: w.I64 + w.I64, Results: w.I64},
+		{Name: "model", Params: i32s(4), Results: w.I64},
+		{Name: "mul_plain", Params: w.I64 + w.I64, Results: w.I64},
+		{Name: "output", Params: i32s(2) + w.I64, Results: w.I32},
+		{Name: "result", Params: i32s(4), Results: w.I32},
+		{Name: "answer_label", Params: i32s(2), Results: w.I32},
+		{Name: "answer_number", Params: i32s(2) + f64, Results: w.I32},
+	} {
+		i.Module = abi.ImportModule
+		m.Import(i)
+	}
+	const dataSection = 11
+	m.Extra = append(m.Extra,
+		w.Section(dataSection, []byte{1, 0}, w.I32Const(0), []byte(end), w.Name(names)))
+	return m.Bytes()
+}

@@ -1,0 +1,162 @@
+package face_test
+
+import (
+	"bytes"
+	"errors"
+	"reflect"
+	"strings"
+	"testing"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/fhe/encode"
+	"github.com/cerberus-host/cerberus/fhe/squeeze"
+	"github.com/cerberus-host/cerberus/internal/recipe"
+	"github.com/cerberus-host/cerberus/internal/recipe/fit"
+	"github.com/cerberus-host/cerberus/internal/seal/face"
+)
+
+// compile returns a sealed Brain that multiplies three numbers with a matrix and, with square,
+// squares the results.
+func compile(t testing.TB, square bool) (*abi.Manifest, *fhe.Compiled) {
+	t.Helper()
+	model := append([]byte{1, 2, 3, 4, 5, 6}, make([]byte, abi.SealedRandomBytes)...)
+	m := &abi.Manifest{
+		Manifest: abi.ManifestVersion, ABI: abi.Version, Name: "risk", Version: "1", Params: "ckks-13",
+		Task: abi.TaskRegress, IntendedUse: "Tests.", Answer: abi.Answer{Numbers: []string{"a", "b"}},
+		Request: []abi.Field{{Name: "age", Type: abi.FieldNumber}},
+		Inputs:  []abi.Input{{Name: "x", Packing: abi.PackSlots, Length: 3, Bound: 1}},
+		Outputs: []abi.Output{{Name: "score", Length: 2, Bound: 1}},
+		Model: &abi.Model{
+			Digest: abi.SumDigest(model), Bytes: int64(len(model)), Sealed: &abi.Sealed{AnswerBits: 12},
+			Tensors: []abi.Tensor{{Name: "w", Type: abi.Int8, Shape: []int{2, 3}, Frac: 4}},
+		},
+	}
+	last := "score output h"
+	if square {
+		last = "s times h h\nscore output s" //nolint:dupword // The square of h.
+	}
+	r, err := recipe.Parse("cerberus recipe 1\nencode\nvector x 3\nnumber x 0 7 age \"\"\ninfer\n" +
+		"x input x\nh matrix w 2 3 x\n" + last + "\ndecode\nscores score 1\nnumbers a b\n")
+	if err != nil {
+		t.Fatal(err)
+	}
+	program, err := fit.Program(r, m)
+	if err != nil {
+		t.Fatal(err)
+	}
+	c, err := squeeze.CompileWith(program, fhe.ReadModel(model), encode.New(),
+		squeeze.OptionsFor(m, m.Combinations()[0]))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return m, c
+}
+
+func encoded(t testing.TB, square bool) (*abi.Manifest, *fhe.Compiled, []byte) {
+	t.Helper()
+	m, c := compile(t, square)
+	f, err := face.New(m, c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return m, c, f.Encode()
+}
+
+// module returns a module without code.
+func module(t *testing.T, m *abi.Manifest, section []byte) []byte {
+	t.Helper()
+	file, err := abi.AttachManifest([]byte("\x00asm\x01\x00\x00\x00"), m)
+	if err == nil && section != nil {
+		file, err = abi.AppendSection(file, face.Section, section)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return file
+}
+
+func TestRead(t *testing.T) {
+	for _, square := range []bool{false, true} {
+		m, c, section := encoded(t, square)
+		f, _, err := face.Read(module(t, m, section))
+		if err != nil {
+			t.Fatal(err)
+		}
+		want := c.Plan.Outputs[0]
+		want.Reg = 0
+		if !reflect.DeepEqual(f.Inputs, c.Plan.Inputs) || f.Outputs[0] != want ||
+			!reflect.DeepEqual(f.Keys, c.Plan.KeyNeed()) || f.Compiler != c.Squeezer {
+			t.Errorf("%s does not describe the Plan", section)
+		}
+		if inputs, linear := f.CopiedBy(); inputs != 3 || linear == square {
+			t.Errorf("with square %t: %d inputs, linear %t", square, inputs, linear)
+		}
+		if err := f.Match(c.Plan); err != nil {
+			t.Error(err)
+		}
+		if _, _, err := face.Read(module(t, m, nil)); !errors.Is(err, face.ErrFace) {
+			t.Errorf("without a face: %v", err)
+		}
+		m.Model.Sealed = nil
+		if _, _, err := face.Read(module(t, m, section)); !errors.Is(err, face.ErrFace) {
+			t.Errorf("a public module: %v", err)
+		}
+	}
+}
+
+// TestChangedFace changes one field at a time. A client must refuse the faces that have a reason,
+// and a member all others.
+func TestChangedFace(t *testing.T) {
+	m, c, section := encoded(t, false)
+	for _, change := range []struct{ old, changed, reason string }{
+		{`"face":1`, `"face":2`, "version 2"},
+		{`{"face"`, `{ "face"`, "canonical"},
+		{`"cerberus-squeeze/4"`, `"\u001b[2J"`, "not a version"},
+		{`"ckks-13"`, `"ckks-99"`, "ckks-99"},
+		{`"ckks-13"`, `"ckks-14"`, "in the parameter set"},
+		{`"name":"x"`, `"name":"y"`, "in the inputs"},
+		{`"bound":1`, `"bound":2`, "in the inputs"},
+		{`"bound":1`, `"bound":1,"run":3,"block":4`, "runs of 3"},
+		{`"length":2`, `"length":1`, "in the outputs"},
+		{`"period":4`, `"period":3`, "period 3"},
+		{`"period":4`, `"period":1048576`, "period 1048576"},
+		{`"level":1`, `"level":40`, "level 40"},
+		{`"level":0`, `"level":-1`, "level -1"},
+		{`p-87"`, `p87"`, "the scale"},
+		{`"galois":[`, `"galois":[2,`, "alois"},
+		{`"galois":[`, `"galois":[5,`, "ascending"},
+		{`"key_levels":`, `"key_levels":4`, "levels"},
+		{`"answer_bits":12`, `"answer_bits":16`, "in the bits"},
+		{`"answer_bits":12`, `"answer_bits":17`, "17 bits"},
+		{`"period":4`, `"period":8`, ""},
+		{`"key_levels":1`, `"key_levels":2`, ""},
+		{`"relin":false`, `"relin":true`, ""},
+		{`"linear":true`, `"linear":false`, ""},
+	} {
+		changed := bytes.Replace(section, []byte(change.old), []byte(change.changed), 1)
+		f, _, err := face.Read(module(t, m, changed))
+		if change.reason == "" && err == nil {
+			err, change.reason = f.Match(c.Plan), "the module's Plan"
+		}
+		if !errors.Is(err, face.ErrFace) || !strings.Contains(err.Error(), change.reason) {
+			t.Errorf("%s: got %v, want %q\n%s", change.changed, err, change.reason, changed)
+		}
+	}
+}
+
+func FuzzParse(f *testing.F) {
+	for _, square := range []bool{false, true} {
+		_, _, section := encoded(f, square)
+		f.Add(section)
+	}
+	f.Fuzz(func(t *testing.T, section []byte) {
+		parsed, err := face.Parse(section)
+		if err != nil {
+			return
+		}
+		if !bytes.Equal(parsed.Encode(), section) || parsed.Keys.Bytes(parsed.Params) < 0 {
+			t.Errorf("%s is accepted", section)
+		}
+	})
+}
