@@ -280,7 +280,7 @@ golden: ## Regenerate all golden files; review the diff before you commit it
 .PHONY: brains
 brains: ## Rebuild the Brains that are embedded in the binary
 	go test -count=1 -run '^Test(Shipped|Guest)$$' ./cmd/internal/author/toolchain -update
-	go test -count=1 -run '^TestGuest$$' ./cmd/internal/author/language -update
+	go test -count=1 -run '^TestGuest$$' ./cmd/internal/language/convert -update
 
 KERNELS    := fhe/cuda/driver/kernels
 CUDA_TOOLS := bin/cuda-tools

@@ -8,8 +8,8 @@ import (
 	"path"
 	"slices"
 
-	"github.com/cerberus-host/cerberus/client/internal/answer"
-	"github.com/cerberus-host/cerberus/client/internal/enrol"
+	"github.com/cerberus-host/cerberus/client/internal/language/answer"
+	"github.com/cerberus-host/cerberus/client/internal/language/enrol"
 	"github.com/cerberus-host/cerberus/internal/cores"
 	"github.com/cerberus-host/cerberus/internal/language/cost"
 	"github.com/cerberus-host/cerberus/internal/language/executor"

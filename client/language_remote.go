@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/cerberus-host/cerberus/client/internal/supply"
+	"github.com/cerberus-host/cerberus/client/internal/language/supply"
 	"github.com/cerberus-host/cerberus/internal/language/mask"
 	"github.com/cerberus-host/cerberus/internal/language/talk"
 	"github.com/cerberus-host/cerberus/proofs/typed"

@@ -15,7 +15,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/cmd/internal/chatrecord"
+	"github.com/cerberus-host/cerberus/cmd/internal/language/record"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/internal/study/protocol"
 )
@@ -92,7 +92,7 @@ func newVerify(g *globals) *cobra.Command {
 				}
 				sources = append(sources, client.DirSource(with))
 			}
-			if chatrecord.Is(data) {
+			if record.Is(data) {
 				return g.verifyChat(c.Context(), args[0], data, sources)
 			}
 			pack, err := client.ParsePack(data)

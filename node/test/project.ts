@@ -106,7 +106,7 @@ export async function failure(
 export const chatModel = 'smollm2'
 
 async function startNode(): Promise<LocalNode> {
-  const tiny = join(root, 'cmd/internal/author/language/testdata/llama')
+  const tiny = join(root, 'cmd/internal/language/convert/testdata/llama')
   await command('brain', 'import', tiny, '--name', chatModel)
   const models = [`${chatModel}.wasm`]
   const node = await cerberus.LocalNode.start({ home, dataDir, models, proofs: slow })

@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/cmd/internal/author/hub"
 	"github.com/cerberus-host/cerberus/cmd/internal/encoders"
+	"github.com/cerberus-host/cerberus/cmd/internal/language/hub"
 	"github.com/cerberus-host/cerberus/internal/benchfile"
 	"github.com/cerberus-host/cerberus/internal/language/encoder"
 	"github.com/cerberus-host/cerberus/plugins"

@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/cmd/internal/author/hub"
-	"github.com/cerberus-host/cerberus/cmd/internal/author/language"
+	"github.com/cerberus-host/cerberus/cmd/internal/language/convert"
+	"github.com/cerberus-host/cerberus/cmd/internal/language/hub"
 	"github.com/cerberus-host/cerberus/internal/language/encoder"
 	"github.com/cerberus-host/cerberus/plugins"
 )
@@ -71,7 +71,7 @@ func Get(ctx context.Context, source string, o Options) (module, model []byte, e
 
 // imported returns the path of the module for a directory or a name on the hub.
 func (o Options) imported(ctx context.Context, source string) (string, error) {
-	dir, options := source, language.Options{Progress: o.phase("quantise"), EncoderOnly: true}
+	dir, options := source, convert.Options{Progress: o.phase("quantise"), EncoderOnly: true}
 	if info, err := os.Stat(source); err != nil || !info.IsDir() {
 		snapshot, err := hub.Fetch(ctx, source, hub.Options{
 			CacheDir: filepath.Join(o.Home, "cache", "downloads"), BytesMax: downloadBytesMax,
@@ -89,7 +89,7 @@ func (o Options) imported(ctx context.Context, source string) (string, error) {
 		dir, options.Commit, options.Licence = snapshot.Dir, snapshot.Commit, snapshot.Licence
 		options.Source, _, _ = strings.Cut(source, "@")
 	}
-	return language.Cached(ctx, filepath.Join(o.Home, "cache", "imported"), dir, options)
+	return convert.Cached(ctx, filepath.Join(o.Home, "cache", "imported"), dir, options)
 }
 
 func (o Options) phase(name string) func(done, total int64) {

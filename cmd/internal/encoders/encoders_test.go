@@ -9,13 +9,13 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/cerberus-host/cerberus/cmd/internal/author/hub"
-	"github.com/cerberus-host/cerberus/cmd/internal/author/language"
+	"github.com/cerberus-host/cerberus/cmd/internal/language/convert"
+	"github.com/cerberus-host/cerberus/cmd/internal/language/hub"
 	"github.com/cerberus-host/cerberus/internal/language/encoder"
 	"github.com/cerberus-host/cerberus/internal/language/encoder/encodertest"
 )
 
-const models = "../author/language/testdata/"
+const models = "../language/convert/testdata/"
 
 func TestDirectoryIsImportedOnce(t *testing.T) {
 	imports := 0
@@ -36,7 +36,7 @@ func TestDirectoryIsImportedOnce(t *testing.T) {
 	if err != nil || !bytes.Equal(again, module) || imports > 0 {
 		t.Errorf("got %v after %d further imports", err, imports)
 	}
-	if _, _, err := Get(t.Context(), models+"llama", o); !errors.Is(err, language.ErrModel) {
+	if _, _, err := Get(t.Context(), models+"llama", o); !errors.Is(err, convert.ErrModel) {
 		t.Errorf("got %v for a chat model", err)
 	}
 }

@@ -7,8 +7,8 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/cerberus-host/cerberus/cmd/internal/author/hub"
 	"github.com/cerberus-host/cerberus/cmd/internal/encoders"
+	"github.com/cerberus-host/cerberus/cmd/internal/language/hub"
 	"github.com/cerberus-host/cerberus/library"
 )
 

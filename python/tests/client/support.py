@@ -13,7 +13,7 @@ from pathlib import Path
 import cerberus_host as cerberus
 
 ROOT = Path(__file__).resolve().parents[3]
-TINY_CHAT = ROOT / "cmd/internal/author/language/testdata/qwen2"
+TINY_CHAT = ROOT / "cmd/internal/language/convert/testdata/qwen2"
 JOY = "a joy from start to end"
 
 # Seconds after which a wait counts as hung.

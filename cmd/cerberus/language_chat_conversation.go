@@ -1,0 +1,218 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"golang.org/x/term"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/language/record"
+)
+
+// conversation is the state of the chat command.
+type conversation struct {
+	*globals
+	progress *progress
+	language *client.Language
+	flags    *chatFlags
+	chat     *client.Chat
+	record   record.Record
+	// last is set if no answer follows this one, and cut if the latest answer can be continued.
+	last, cut bool
+	// held is nil if answers are printed at once.
+	held *heldOutput
+	// refused joins the Brain's refusals. They do not end the conversation, which a node would see.
+	refused error
+	// used is the usage that has been reported.
+	used client.LanguageUsage
+}
+
+func newConversation(
+	g *globals, p *progress, l *client.Language, f *chatFlags,
+) (*conversation, error) {
+	t := &conversation{globals: g, progress: p, language: l, flags: f}
+	// A closed pipe must end the text, not the work, or the node would see when it closed.
+	signal.Ignore(syscall.SIGPIPE)
+	if f.record != "" {
+		file, err := os.OpenFile(f.record, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+		if err != nil {
+			return nil, usagef("--record needs a new file: %w", err)
+		}
+		if err := errors.Join(file.Close(), os.Remove(f.record)); err != nil {
+			return nil, err
+		}
+	}
+	return t, t.restart()
+}
+
+func (t *conversation) restart() (err error) {
+	t.record = record.Record{Version: record.Version, Module: t.language.Brain().Module()}
+	t.chat, err = t.language.NewChat()
+	return err
+}
+
+// once answers a single prompt.
+func (t *conversation) once(ctx context.Context, prompt string) error {
+	t.last = true
+	err := t.answer(ctx, t.userMessages(prompt))
+	return errors.Join(t.refused, err)
+}
+
+// terminal reports whether a person types the messages.
+func (t *conversation) terminal() bool {
+	in, ok := t.in.(*os.File)
+	return ok && term.IsTerminal(int(in.Fd()))
+}
+
+func (t *conversation) userMessages(text string) []client.Message {
+	var list []client.Message
+	if len(t.record.Turns) == 0 && t.flags.system != "" {
+		list = append(list, client.Message{Role: abi.RoleSystem, Content: t.flags.system})
+	}
+	return append(list, client.Message{Role: abi.RoleUser, Content: text})
+}
+
+// answer adds messages to the conversation and prints the answer. Without messages it continues the
+// last answer.
+func (t *conversation) answer(ctx context.Context, messages []client.Message) error {
+	out := &chatOutput{out: t.out, progress: t.progress}
+	opts := t.flags.answer
+	if !t.json && !opts.Strict {
+		opts.OnText = out.write
+	}
+	var work context.Context
+	var stop context.CancelFunc
+	if t.language.Local() {
+		work, stop = context.WithCancel(ctx)
+		out.failed = stop // there is no node to hide a closed pipe from
+	} else {
+		work, stop = outlastInterrupt(ctx, t.err, &out.muted)
+	}
+	defer stop()
+	work = client.WithEvents(work, out.event)
+	t.progress.pause(true)
+	started := time.Now()
+	reply, err := t.chat.Reply(work, append(t.record.Messages(), messages...), opts)
+	took := time.Since(started)
+	t.progress.pause(false)
+	out.endLine()
+	t.progress.done()
+	if err != nil && t.language.Local() && out.muted.Load() {
+		return out.err
+	}
+	if err != nil {
+		return err
+	}
+	t.refused, t.cut = errors.Join(t.refused, reply.Refused), reply.Cut
+	t.record.Turns = append(t.record.Turns, record.Turn{
+		Messages: messages, Options: reply.Options, Answer: reply.Text,
+	})
+	usage := t.language.Usage()
+	return errors.Join(ctx.Err(), t.held.add(func() (err error) {
+		if opts.Strict && !t.json {
+			out.write(reply.Text)
+			out.endLine()
+		}
+		if reply.Refused == nil {
+			err = t.report(reply, usage, took)
+		}
+		return errors.Join(err, out.err, t.save())
+	}))
+}
+
+// outlastInterrupt returns the context for an answer. The first interrupt only mutes the text,
+// because the node would see when the work stops; the second one ends the work.
+func outlastInterrupt(
+	ctx context.Context, notices io.Writer, muted *atomic.Bool,
+) (context.Context, context.CancelFunc) {
+	work, stop := context.WithCancel(context.WithoutCancel(ctx))
+	go func() {
+		select {
+		case <-work.Done():
+			return
+		case <-ctx.Done():
+		}
+		muted.Store(true)
+		again, release := signal.NotifyContext(work, os.Interrupt, syscall.SIGTERM)
+		defer release()
+		fmt.Fprintln(notices, "\nfinishing the answer, so that the node cannot tell when you stopped it; "+
+			"interrupt again to stop now")
+		<-again.Done()
+		stop()
+	}()
+	return work, stop
+}
+
+// report prints the facts about an answer, and with --json the answer too.
+func (t *conversation) report(
+	reply *client.ChatReply, now client.LanguageUsage, took time.Duration,
+) error {
+	before := t.used
+	t.used = now
+	for _, w := range now.Warnings[len(before.Warnings):] {
+		fmt.Fprintf(t.err, "warning: another node took over: %s\n", w)
+	}
+	if reply.Truncated {
+		fmt.Fprintf(t.err, "warning: the model saw only the start of the message, which has more than "+
+			"%d tokens; shorten it, or ask again with --prompt-tokens %d\n", reply.Options.PromptTokens,
+			2*reply.Options.PromptTokens)
+	}
+	brain, attestation := t.language.Brain(), client.AttestationChecked
+	if t.language.Local() {
+		attestation = client.AttestationLocal
+	}
+	if t.json {
+		return t.printJSON(struct {
+			*client.ChatReply
+
+			Brain       string               `json:"brain"`
+			Module      abi.Digest           `json:"module"`
+			Attestation string               `json:"attestation"`
+			Seconds     float64              `json:"seconds"`
+			Usage       client.LanguageUsage `json:"usage"`
+		}{reply, brain.Name(), brain.Module(), attestation, took.Seconds(), now})
+	}
+	switch {
+	case reply.Cut && t.last:
+		t.note(fmt.Sprintf("  cut after %d tokens; raise --max-tokens for more", reply.Tokens))
+	case reply.Cut:
+		t.note(fmt.Sprintf("  cut after %d tokens; /more continues", reply.Tokens))
+	}
+	if t.language.Local() {
+		t.note(fmt.Sprintf("  computed on this machine: %d tokens in %.1f s", reply.Tokens, took.Seconds()))
+		return nil
+	}
+	t.note(fmt.Sprintf("  checked: every product, on this machine\n"+
+		"  %d tokens in %.1f s; the node saw %d slots for prompt and answer, and %s of traffic",
+		reply.Tokens, took.Seconds(), reply.Slots,
+		megabytes(now.Sent+now.Received-before.Sent-before.Received)))
+	if now.Amount != "" {
+		t.note(fmt.Sprintf("  price so far: %s units for %d blocks", now.Amount, now.Blocks))
+	}
+	return nil
+}
+
+// save writes the record, if there is to be one.
+func (t *conversation) save() error {
+	if t.flags.record == "" {
+		return nil
+	}
+	data, err := json.MarshalIndent(t.record, "", "  ")
+	if err == nil {
+		err = os.WriteFile(t.flags.record, append(data, '\n'), 0o600)
+	}
+	if err != nil {
+		return fmt.Errorf("write the record: %w", err)
+	}
+	return nil
+}

@@ -1,0 +1,69 @@
+package main
+
+import (
+	"context"
+	"path/filepath"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/language/convert"
+	"github.com/cerberus-host/cerberus/plugins"
+)
+
+const modelUsage = "language model to add: a name on the Hugging Face Hub, a directory or NAME.wasm " +
+	"(repeatable)"
+
+// readModels returns the Brains for the values of --model. Their names must differ from each other
+// and from those of the other Brains, because a name selects a slot.
+func (g *globals) readModels(
+	ctx context.Context, sources []string, others []plugins.Brain,
+) ([]plugins.Brain, error) {
+	taken := make(map[string]bool)
+	for _, b := range others {
+		if m, err := abi.ModuleManifest(b.Module); err == nil {
+			taken[m.Name] = true
+		}
+	}
+	var models []plugins.Brain
+	for _, source := range sources {
+		b, err := g.readModel(ctx, source)
+		if err != nil {
+			return nil, err
+		}
+		m, err := abi.ModuleManifest(b.Module)
+		if err != nil {
+			return nil, usagef("--model %s: %w", source, err)
+		}
+		if taken[m.Name] {
+			return nil, usagef("--model %s: another Brain is already named %s; import the model with "+
+				"`cerberus brain import --name OTHER`, and pass --model OTHER.wasm", source, m.Name)
+		}
+		taken[m.Name], models = true, append(models, b)
+	}
+	return models, nil
+}
+
+// readModel reads a built Brain, or imports a model into the cache under --home.
+func (g *globals) readModel(ctx context.Context, source string) (plugins.Brain, error) {
+	if filepath.Ext(source) == ".wasm" {
+		b, err := plugins.ReadBrain(source)
+		if err != nil {
+			return b, usageError{err}
+		}
+		return b, nil
+	}
+	home, err := g.homeDir()
+	if err != nil {
+		return plugins.Brain{}, err
+	}
+	p := newProgress(g)
+	defer p.done()
+	dir, o, err := g.findLanguageModel(ctx, source, p)
+	if err != nil {
+		return plugins.Brain{}, err
+	}
+	module, err := convert.Cached(ctx, filepath.Join(home, "cache", "imported"), dir, o)
+	if err != nil {
+		return plugins.Brain{}, importError(err)
+	}
+	return plugins.ReadBrain(module)
+}

@@ -1,0 +1,187 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/language/convert"
+	"github.com/cerberus-host/cerberus/cmd/internal/language/hub"
+)
+
+// renderTemplate is the name of the hidden command that runs a model's chat template.
+const renderTemplate = "render-template"
+
+// newRenderTemplate returns the command of the process in which an import renders a chat template,
+// so that a template can neither hang nor crash the import.
+func newRenderTemplate(g *globals) *cobra.Command {
+	return &cobra.Command{
+		Use: renderTemplate, Hidden: true, Args: cobra.NoArgs,
+		RunE: func(*cobra.Command, []string) error { return convert.RenderChild(g.in, g.out) },
+	}
+}
+
+// isLanguageModel reports whether the argument of `brain import` is a directory or a name on the
+// hub rather than an ONNX file.
+func isLanguageModel(source string) bool {
+	if info, err := os.Stat(source); err == nil {
+		return info.IsDir() || isModelFile(source)
+	}
+	return strings.Contains(source, "/") && !strings.EqualFold(filepath.Ext(source), ".onnx")
+}
+
+// checkImportSource explains an argument of `brain import` that is neither a file nor a hub name.
+func checkImportSource(source string) error {
+	if _, err := os.Stat(source); errors.Is(err, os.ErrNotExist) &&
+		!strings.EqualFold(filepath.Ext(source), ".onnx") {
+		return usagef("there is no file or directory %s; a model on the hub is named OWNER/NAME",
+			plain(source))
+	}
+	return nil
+}
+
+// isModelFile reports whether a file stands for the language model in its directory.
+func isModelFile(name string) bool {
+	return filepath.Base(name) == convert.ConfigFile || filepath.Ext(name) == ".safetensors"
+}
+
+// findLanguageModel returns the directory of a model and the options to import it. A source that is
+// not a local path is downloaded into the cache under --home.
+func (g *globals) findLanguageModel(
+	ctx context.Context, source string, p *progress,
+) (dir string, o convert.Options, err error) {
+	self, err := os.Executable()
+	if err != nil {
+		return "", o, fmt.Errorf("find this program: %w", err)
+	}
+	o.Renderer = []string{self, renderTemplate}
+	o.Progress = func(done, total int64) {
+		p.event(client.Event{Phase: "quantise", Done: done, Total: total})
+	}
+	switch info, err := os.Stat(source); {
+	case err == nil && info.IsDir():
+		return source, o, nil
+	case err == nil && isModelFile(source):
+		return filepath.Dir(source), o, nil
+	case err == nil:
+		return "", o, usagef("%s is a file: name the model's directory, which has %s", source,
+			convert.ConfigFile)
+	}
+	snapshot, err := g.download(ctx, source, p)
+	o.Source, _, _ = strings.Cut(source, "@")
+	o.Commit, o.Licence = snapshot.Commit, snapshot.Licence
+	return snapshot.Dir, o, err
+}
+
+func (g *globals) download(ctx context.Context, name string, p *progress) (hub.Snapshot, error) {
+	home, err := g.homeDir()
+	if err != nil {
+		return hub.Snapshot{}, err
+	}
+	defer p.done()
+	cache := filepath.Join(home, "cache", "downloads")
+	snapshot, err := hub.Fetch(ctx, name, hub.Options{
+		CacheDir: cache, Endpoint: os.Getenv("HF_ENDPOINT"), Token: os.Getenv("HF_TOKEN"),
+		Announce: func(s hub.Snapshot) error {
+			if !g.quiet {
+				fmt.Fprintf(g.err, "downloading %s (%s, licence %s) to %s\n", name, megabytes(s.Bytes),
+					plain(cmp.Or(s.Licence, "unknown")), cache)
+			}
+			return nil
+		},
+		Progress: func(done, total int64) {
+			p.event(client.Event{Phase: "download", Done: done, Total: total})
+		},
+	})
+	switch {
+	case errors.Is(err, hub.ErrName):
+		err = usagef("%.200q is neither a directory nor a name on the Hugging Face Hub, such as "+
+			"HuggingFaceTB/SmolLM2-135M-Instruct", name)
+	case errors.Is(err, hub.ErrNotFound), errors.Is(err, hub.ErrNoWeights):
+		err = usageError{err}
+	}
+	return snapshot, err
+}
+
+// importError makes the refusal of a model a usage error.
+func importError(err error) error {
+	if errors.Is(err, convert.ErrModel) {
+		return usageError{err}
+	}
+	return err
+}
+
+// importLanguageModel is `brain import` for a language model.
+func (g *globals) importLanguageModel(c *cobra.Command, source, name, out string) error {
+	for _, flag := range []string{
+		"label", "columns", "ignore", "labels", "agree", "params", "degree", "edges", "outside",
+		"explain", "sealed", "answer-bits",
+	} {
+		if c.Flags().Changed(flag) {
+			return usagef("--%s applies only to an ONNX model, with --data", flag)
+		}
+	}
+	if name != "" && !abi.ValidName(name) {
+		return usagef("invalid --name %.80q: use up to %d letters, digits, _, - and .", name,
+			abi.NameBytesMax)
+	}
+	p := newProgress(g)
+	defer p.done()
+	dir, o, err := g.findLanguageModel(c.Context(), source, p)
+	if err != nil {
+		return err
+	}
+	o.Name, o.Out = name, out
+	b, err := convert.Import(c.Context(), dir, o)
+	p.done()
+	if err != nil {
+		return importError(err)
+	}
+	if !g.json {
+		return g.printf("%s", importSummary(b, o))
+	}
+	return g.printJSON(map[string]any{
+		"name": b.Name, "task": b.Manifest.Task, "architecture": b.Architecture,
+		"chat_template": b.Templated, "context": b.Manifest.Inputs[0].Length,
+		"source": o.Source, "commit": o.Commit, "licence": o.Licence,
+		"module": abi.SumDigest(b.Module), "module_path": b.ModulePath, "module_bytes": len(b.Module),
+		"model_path": b.ModelPath, "model_bytes": b.Manifest.Model.Size(), "costs": b.Costs,
+	})
+}
+
+func importSummary(b *convert.Brain, o convert.Options) string {
+	var s strings.Builder
+	m := b.Manifest
+	kind, use := "base model, which continues a text", "chat "+b.Name
+	switch {
+	case m.Task == abi.TaskClassify:
+		kind, use = "classifier with "+fmt.Sprint(len(m.Answer.Labels))+" labels", "ask "+b.Name+" TEXT"
+	case m.Task == abi.TaskEmbed:
+		kind, use = "sentence encoder with "+fmt.Sprint(m.Outputs[0].Length)+" dimensions",
+			"ask "+b.Name+" TEXT"
+	case b.Templated:
+		kind = "chat model"
+	}
+	fmt.Fprintf(&s, "%s: %s (%s), context of %d tokens\n", b.Name, kind, b.Architecture,
+		m.Inputs[0].Length)
+	if o.Source != "" {
+		fmt.Fprintf(&s, "  source   %s at %.12s, licence %s\n", o.Source, o.Commit,
+			plain(cmp.Or(o.Licence, "unknown")))
+	}
+	fmt.Fprintf(&s, "  files    %s (%s), %s (%s)\n", b.ModulePath, megabytes(int64(len(b.Module))),
+		b.ModelPath, megabytes(m.Model.Size()))
+	fmt.Fprintf(&s, "  memory   %s on a node; %s per token of context on a client\n",
+		megabytes(b.Costs.NodeBytes), megabytes(b.Costs.CacheBytes))
+	fmt.Fprintf(&s, "  traffic  %s and %d round trips per token\n", megabytes(b.Costs.TrafficBytes),
+		b.Costs.Products)
+	fmt.Fprintf(&s, "next:  cerberus dev --model %s\nthen:  cerberus %s\n", b.ModulePath, use)
+	return s.String()
+}

@@ -1,0 +1,51 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/language/record"
+)
+
+// verifyChat replays a recorded conversation on this machine.
+func (g *globals) verifyChat(
+	ctx context.Context, name string, data []byte, sources []client.Source,
+) (err error) {
+	chat, err := record.Parse(data)
+	if err != nil {
+		return usagef("%s: %w", plain(name), err)
+	}
+	o, err := g.open(ctx)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, o.close(ctx)) }()
+	brain, err := o.OpenStored(ctx, chat.Module, sources...)
+	if errors.Is(err, client.ErrMissing) {
+		return fmt.Errorf("%w; `cerberus chat BRAIN --local </dev/null` downloads the Brain with its "+
+			"model", err)
+	}
+	if err != nil {
+		return err
+	}
+	l, err := brain.Language(ctx, client.LanguageOptions{Local: true})
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(chat.Replay(ctx, l), l.Close(ctx)); err != nil {
+		return err
+	}
+	o.progress.done()
+	if g.json {
+		return g.printJSON(struct {
+			Brain  string     `json:"brain"`
+			Module abi.Digest `json:"module"`
+			Turns  int        `json:"turns"`
+		}{brain.Name(), chat.Module, len(chat.Turns)})
+	}
+	return g.printf("replayed: Brain %s (%s) gives every recorded answer\n"+
+		"  this does not show that the conversation took place\n", plain(brain.Name()), chat.Module)
+}
