@@ -66,7 +66,7 @@ linters:
             - pkg: github.com/tuneinsight/lattigo
               desc: only fhe/lattigo uses the FHE library
         wazero:
-          files: ["!**/host/runtime/**", "!**/cmd/internal/{bench,documents}/**", "!**/test/simulate/**", "!$test"]
+          files: ["!**/host/runtime/**", "!**/cmd/internal/{bench,library/documents}/**", "!**/test/simulate/**", "!$test"]
           deny:
             - pkg: github.com/tetratelabs/wazero
               desc: only host/runtime runs guests; benchmarks, simulation and the PDF reader use the runtime directly

@@ -9,7 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/internal/search"
+	"github.com/cerberus-host/cerberus/internal/library/search"
 	"github.com/cerberus-host/cerberus/library"
 )
 

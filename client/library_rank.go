@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cerberus-host/cerberus/internal/search"
+	"github.com/cerberus-host/cerberus/internal/library/search"
 	"github.com/cerberus-host/cerberus/library"
 	"github.com/cerberus-host/cerberus/library/embed"
 )

@@ -7,7 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/internal/language/encoder"
-	"github.com/cerberus-host/cerberus/internal/search"
+	"github.com/cerberus-host/cerberus/internal/library/search"
 )
 
 // Encoder is a sentence encoder, as `cerberus brain import` writes it. A collection contains its

@@ -15,7 +15,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
-	"github.com/cerberus-host/cerberus/cmd/internal/rag"
+	"github.com/cerberus-host/cerberus/cmd/internal/library/rag"
 )
 
 const askLong = `The request is encrypted on this machine. It is JSON, or plain text if the Brain

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/cmd/internal/libbuild"
+	"github.com/cerberus-host/cerberus/cmd/internal/library/build"
 	"github.com/cerberus-host/cerberus/library"
 	"github.com/cerberus-host/cerberus/library/extract"
 )
@@ -101,7 +101,7 @@ func (b *libraryBuild) run(ctx context.Context, from []string) error {
 	if err != nil {
 		return err
 	}
-	built, err := libbuild.Build(ctx, found.Passages, libbuild.Options{
+	built, err := build.Build(ctx, found.Passages, build.Options{
 		Name: b.name, Serial: b.serial, Encoder: b.encoder, Home: home, Previous: previous,
 		Progress: p.steps, Notice: func(text string) {
 			if p.done(); !b.g.quiet {
@@ -189,7 +189,7 @@ func writeLibrary(path string, c *library.Collection) (int64, error) {
 	return bytes, nil
 }
 
-func (b *libraryBuild) print(built *libbuild.Built, found *extract.Found, bytes int64) error {
+func (b *libraryBuild) print(built *build.Built, found *extract.Found, bytes int64) error {
 	h, changed, offline := built.Header, built.Changed, ""
 	if built.Offline != nil {
 		offline = built.Offline.Error()
@@ -216,7 +216,7 @@ func (b *libraryBuild) print(built *libbuild.Built, found *extract.Found, bytes 
 }
 
 // encoderLine says how the vectors were computed.
-func encoderLine(built *libbuild.Built) string {
+func encoderLine(built *build.Built) string {
 	if built.Header.Encoder == "" {
 		return "built-in embedding"
 	}

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/cmd/internal/encoders"
+	"github.com/cerberus-host/cerberus/cmd/internal/library/build"
 	"github.com/cerberus-host/cerberus/fhe/scan"
 	shelf "github.com/cerberus-host/cerberus/host/library"
 	"github.com/cerberus-host/cerberus/internal/benchfile"
@@ -73,8 +73,8 @@ func measureLibraries(ctx context.Context, b *bench, f *benchfile.Libraries) (er
 // syntheticEncoder returns the default encoder, or nil if it cannot be downloaded. Clients encode
 // their questions with it, but passages get synthetic vectors, since real ones would take an hour.
 func (b *bench) syntheticEncoder(ctx context.Context) (*library.Encoder, error) {
-	module, model, err := b.getEncoder(ctx, encoders.English)
-	if errors.Is(err, encoders.ErrOffline) {
+	module, model, err := b.getEncoder(ctx, build.English)
+	if errors.Is(err, build.ErrOffline) {
 		return nil, nil //nolint:nilnil // the built-in embedding is measured instead
 	}
 	vectors := func(ctx context.Context, texts []string) ([][]int16, error) {

@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/cmd/internal/encoders"
 	"github.com/cerberus-host/cerberus/cmd/internal/language/hub"
+	"github.com/cerberus-host/cerberus/cmd/internal/library/build"
 	"github.com/cerberus-host/cerberus/internal/benchfile"
 	"github.com/cerberus-host/cerberus/internal/language/encoder"
 	"github.com/cerberus-host/cerberus/plugins"
@@ -25,7 +25,7 @@ import (
 const (
 	// pythonVariable names a Python that has onnxruntime, tokenizers and huggingface_hub.
 	pythonVariable = "CERBERUS_PYTHON"
-	// onnxEncoder is [encoders.English] in ONNX, with float32 weights.
+	// onnxEncoder is [build.English] in ONNX, with float32 weights.
 	onnxEncoder = "Xenova/all-MiniLM-L6-v2"
 	// encoderRuns is the number of times that each figure of an encoder is measured.
 	encoderRuns = 15
@@ -45,9 +45,9 @@ var (
 func (b *bench) measureEncoders(ctx context.Context) ([]benchfile.Row, error) {
 	f := new(benchfile.File)
 	f.OnAdd(func(r benchfile.Row) { b.sayf("%v", r) })
-	for _, source := range []string{encoders.English, encoders.Multilingual} {
+	for _, source := range []string{build.English, build.Multilingual} {
 		module, model, err := b.getEncoder(ctx, source)
-		if errors.Is(err, encoders.ErrOffline) {
+		if errors.Is(err, build.ErrOffline) {
 			b.sayf("skip the encoder: %v", err)
 			continue
 		}
@@ -66,7 +66,7 @@ func (b *bench) getEncoder(ctx context.Context, source string) (module, model []
 	if b.home == "" {
 		return nil, nil, errors.New("there is no directory for encoders; use --home")
 	}
-	return encoders.Get(ctx, source, encoders.Options{
+	return build.GetEncoder(ctx, source, build.EncoderOptions{
 		Home: b.home,
 		Announce: func(s hub.Snapshot) error {
 			b.sayf("download %s (%d MB)", source, s.Bytes/1e6)
@@ -87,7 +87,7 @@ func (b *bench) measureEncoder(
 	if err != nil {
 		return err
 	}
-	if python := os.Getenv(pythonVariable); python != "" && source == encoders.English {
+	if python := os.Getenv(pythonVariable); python != "" && source == build.English {
 		baseline, err := runONNX(ctx, python, englishPassage)
 		if err != nil {
 			return err
@@ -97,7 +97,7 @@ func (b *bench) measureEncoder(
 			cosine(vector, baseline.Vector))
 	}
 	f.Add(row)
-	if source == encoders.Multilingual {
+	if source == build.Multilingual {
 		if row, _, err = measurePassage(ctx, e, name+", Japanese", japanesePassage); err != nil {
 			return err
 		}

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cerberus-host/cerberus/cmd/internal/encoders"
+	"github.com/cerberus-host/cerberus/cmd/internal/library/build"
 	"github.com/cerberus-host/cerberus/internal/benchfile"
 	"github.com/cerberus-host/cerberus/internal/language/encoder/encodertest"
 )
@@ -19,7 +19,7 @@ func TestEncoderFigures(t *testing.T) {
 		t.Fatalf("without a network: %v, %v, %q", err, rows, &out)
 	}
 	module, model := encodertest.Build(t, 1)
-	if err := b.measureEncoder(t.Context(), f, encoders.Multilingual, module, model); err != nil {
+	if err := b.measureEncoder(t.Context(), f, build.Multilingual, module, model); err != nil {
 		t.Fatal(err)
 	}
 	if err := f.Print(&out); err != nil {

@@ -15,8 +15,8 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/cmd/internal/documents"
-	"github.com/cerberus-host/cerberus/cmd/internal/libbuild"
+	"github.com/cerberus-host/cerberus/cmd/internal/library/build"
+	"github.com/cerberus-host/cerberus/cmd/internal/library/documents"
 	"github.com/cerberus-host/cerberus/internal/language/encoder"
 	"github.com/cerberus-host/cerberus/library"
 	"github.com/cerberus-host/cerberus/library/extract"
@@ -81,7 +81,7 @@ func (b *bench) readManual(ctx context.Context, dir string) (*manual, error) {
 			m.passages = append(m.passages, p)
 		}
 	}
-	m.files.Module, m.files.Model, err = b.getEncoder(ctx, libbuild.DefaultEncoder(m.passages))
+	m.files.Module, m.files.Model, err = b.getEncoder(ctx, build.DefaultEncoder(m.passages))
 	if err != nil {
 		return nil, err
 	}

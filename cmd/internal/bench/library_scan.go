@@ -8,7 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/fhe/scan"
 	"github.com/cerberus-host/cerberus/internal/benchfile"
-	ranking "github.com/cerberus-host/cerberus/internal/search"
+	ranking "github.com/cerberus-host/cerberus/internal/library/search"
 	"github.com/cerberus-host/cerberus/library"
 	"github.com/cerberus-host/cerberus/library/embed"
 )

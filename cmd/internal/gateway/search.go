@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/cmd/internal/rag"
+	"github.com/cerberus-host/cerberus/cmd/internal/library/rag"
 	"github.com/cerberus-host/cerberus/internal/clock"
 )
 

@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/cmd/internal/documents"
-	"github.com/cerberus-host/cerberus/cmd/internal/libbuild"
+	"github.com/cerberus-host/cerberus/cmd/internal/library/build"
+	"github.com/cerberus-host/cerberus/cmd/internal/library/documents"
 	"github.com/cerberus-host/cerberus/library"
 	"github.com/cerberus-host/cerberus/library/extract"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -49,7 +49,7 @@ type draftPage struct {
 	// temp is the directory for uploads; empty means that of the system.
 	temp string
 	// build holds the choice of the encoder.
-	build libbuild.Options
+	build build.Options
 
 	// life ends when the server closes.
 	life context.Context //nolint:containedctx // drafts outlive requests

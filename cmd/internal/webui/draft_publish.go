@@ -12,7 +12,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/cmd/internal/libbuild"
+	"github.com/cerberus-host/cerberus/cmd/internal/library/build"
 	"github.com/cerberus-host/cerberus/library"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -103,13 +103,13 @@ func (d draft) chosen() []library.Passage {
 
 // publish builds and uploads a library, and returns the draft's final state. After a failure the
 // draft can be published again.
-func (s *Server) publish(ctx context.Context, j *job, d draft, options libbuild.Options) draft {
+func (s *Server) publish(ctx context.Context, j *job, d draft, options build.Options) draft {
 	before := d
 	options.Progress = func(done, total int, what string) {
 		before.report(j, buildStep(what), int64(done), int64(total))
 	}
 	var file bytes.Buffer
-	built, err := libbuild.Build(ctx, d.chosen(), options)
+	built, err := build.Build(ctx, d.chosen(), options)
 	if err == nil {
 		_, err = built.WriteTo(&file)
 	}
@@ -141,7 +141,7 @@ func (s *Server) publish(ctx context.Context, j *job, d draft, options libbuild.
 	return d
 }
 
-// buildStep returns the key of a text for a step of [libbuild.Build].
+// buildStep returns the key of a text for a step of [build.Build].
 func buildStep(what string) string {
 	switch {
 	case strings.HasPrefix(what, "download"):

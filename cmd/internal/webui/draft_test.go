@@ -15,7 +15,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/cmd/internal/libbuild"
+	"github.com/cerberus-host/cerberus/cmd/internal/library/build"
 	"github.com/cerberus-host/cerberus/library"
 	"github.com/cerberus-host/cerberus/library/extract"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -76,7 +76,7 @@ func newAuthor(t *testing.T) *author {
 	t.Helper()
 	a := &author{newVisitor(t), new(fakeCluster), t.TempDir()}
 	a.server.drafts.cluster, a.server.library.shelf = a.cluster, a.cluster
-	a.server.drafts.build.Encoder, a.server.drafts.temp = libbuild.Builtin, a.temp
+	a.server.drafts.build.Encoder, a.server.drafts.temp = build.Builtin, a.temp
 	return a
 }
 
@@ -182,7 +182,7 @@ func TestLibraryIsReplacedOnlyOnRequest(t *testing.T) {
 func TestOfflineBuildIsAnnounced(t *testing.T) {
 	t.Setenv("HF_HUB_OFFLINE", "1")
 	a := newAuthor(t)
-	a.server.drafts.build = libbuild.Options{Home: t.TempDir()}
+	a.server.drafts.build = build.Options{Home: t.TempDir()}
 	own := a.cluster.Address()
 	a.cluster.records = []*cerberusv1.LibraryRecord{{Name: "mine", Serial: 1, Author: own[:]}}
 	a.drop("a.md", "A text.")

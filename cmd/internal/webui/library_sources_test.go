@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/cmd/internal/rag"
+	"github.com/cerberus-host/cerberus/cmd/internal/library/rag"
 )
 
 // fixedShelf finds the same for every question.

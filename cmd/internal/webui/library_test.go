@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/cmd/internal/rag"
+	"github.com/cerberus-host/cerberus/cmd/internal/library/rag"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 

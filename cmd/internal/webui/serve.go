@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/cmd/internal/libbuild"
+	"github.com/cerberus-host/cerberus/cmd/internal/library/build"
+	"github.com/cerberus-host/cerberus/cmd/internal/library/rag"
 	"github.com/cerberus-host/cerberus/cmd/internal/loopback"
-	"github.com/cerberus-host/cerberus/cmd/internal/rag"
 )
 
 const (
@@ -33,7 +33,7 @@ type Options struct {
 	// Write writes answers from what libraries have; nil for none.
 	Write rag.Writer
 	// Build selects the sentence encoder of libraries that are made on the page.
-	Build libbuild.Options
+	Build build.Options
 	// Trials says that proofs under trial setups count, as the client does.
 	Trials bool
 	// Invite is given links that let one browser in, once, whenever the ones before were used or ran

@@ -1,10 +1,9 @@
-package libbuild
+package build
 
 import (
 	"strings"
 	"unicode"
 
-	"github.com/cerberus-host/cerberus/cmd/internal/encoders"
 	"github.com/cerberus-host/cerberus/library"
 )
 
@@ -50,7 +49,7 @@ func DefaultEncoder(passages []library.Passage) string {
 		foreign += min(max(sum, -1), 1)
 	}
 	if foreign > 0 {
-		return encoders.Multilingual
+		return Multilingual
 	}
-	return encoders.English
+	return English
 }

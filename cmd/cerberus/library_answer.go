@@ -11,7 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/cmd/internal/rag"
+	"github.com/cerberus-host/cerberus/cmd/internal/library/rag"
 )
 
 // answerFlags say who writes an answer from a library's passages.

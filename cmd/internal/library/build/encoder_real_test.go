@@ -1,4 +1,4 @@
-package encoders
+package build
 
 import (
 	"bytes"
@@ -25,11 +25,11 @@ func TestAgainstTransformers(t *testing.T) {
 	if python == "" {
 		t.Skip("set CERBERUS_PYTHON to a Python with torch and transformers")
 	}
-	texts := samplePassages(t, cmp.Or(os.Getenv("CERBERUS_MANUALS"), "../../../docs"))
-	o := Options{Home: cmp.Or(os.Getenv("CERBERUS_HOME"), t.TempDir())}
+	texts := samplePassages(t, cmp.Or(os.Getenv("CERBERUS_MANUALS"), "../../../../docs"))
+	o := EncoderOptions{Home: cmp.Or(os.Getenv("CERBERUS_HOME"), t.TempDir())}
 	for _, source := range []string{English, Multilingual} {
 		t.Run(path.Base(source), func(t *testing.T) {
-			module, model, err := Get(t.Context(), source, o)
+			module, model, err := GetEncoder(t.Context(), source, o)
 			if err != nil {
 				t.Fatal(err)
 			}

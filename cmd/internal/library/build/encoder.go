@@ -1,5 +1,4 @@
-// Package encoders gets the sentence encoder of a library from a model hub or from local files.
-package encoders
+package build
 
 import (
 	"context"
@@ -29,21 +28,21 @@ const downloadBytesMax = 5 * encoder.ModelBytesMax
 // ErrOffline is returned if the encoder is not in the cache and the hub cannot be reached.
 var ErrOffline = hub.ErrOffline
 
-// Options configures [Get].
-type Options struct {
+// EncoderOptions configures [GetEncoder].
+type EncoderOptions struct {
 	// Home is the user's directory for Cerberus. The cache is in its subdirectory "cache".
 	Home string
-	// Announce, if not nil, is called before a download. If it returns an error, Get stops.
+	// Announce, if not nil, is called before a download. If it returns an error, GetEncoder stops.
 	Announce func(hub.Snapshot) error
 	// Progress, if not nil, is called with the bytes of the phases "download" and "quantise".
 	Progress func(phase string, done, total int64)
 }
 
-// Get returns the module and the model of a sentence encoder, whose digests it has checked. The
-// source is a name on the hub, a model's directory, or the file NAME.wasm of an imported Brain. Get
+// GetEncoder returns the module and the model of a sentence encoder, whose digests it has checked. The
+// source is a name on the hub, a model's directory, or the file NAME.wasm of an imported Brain. GetEncoder
 // honours HF_ENDPOINT, HF_TOKEN and HF_HUB_OFFLINE. It does not retry if the hub does not answer at
 // all, but returns [ErrOffline] within seconds.
-func Get(ctx context.Context, source string, o Options) (module, model []byte, err error) {
+func GetEncoder(ctx context.Context, source string, o EncoderOptions) (module, model []byte, err error) {
 	path := source
 	if filepath.Ext(source) != ".wasm" {
 		if path, err = o.imported(ctx, source); err != nil {
@@ -70,7 +69,7 @@ func Get(ctx context.Context, source string, o Options) (module, model []byte, e
 }
 
 // imported returns the path of the module for a directory or a name on the hub.
-func (o Options) imported(ctx context.Context, source string) (string, error) {
+func (o EncoderOptions) imported(ctx context.Context, source string) (string, error) {
 	dir, options := source, convert.Options{Progress: o.phase("quantise"), EncoderOnly: true}
 	if info, err := os.Stat(source); err != nil || !info.IsDir() {
 		snapshot, err := hub.Fetch(ctx, source, hub.Options{
@@ -92,7 +91,7 @@ func (o Options) imported(ctx context.Context, source string) (string, error) {
 	return convert.Cached(ctx, filepath.Join(o.Home, "cache", "imported"), dir, options)
 }
 
-func (o Options) phase(name string) func(done, total int64) {
+func (o EncoderOptions) phase(name string) func(done, total int64) {
 	if o.Progress == nil {
 		return nil
 	}

@@ -1,5 +1,5 @@
-// Package libbuild builds a library with the default choices of `cerberus library build`.
-package libbuild
+// Package build builds a library with the default choices of `cerberus library build`.
+package build
 
 import (
 	"cmp"
@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/cerberus-host/cerberus/cmd/internal/encoders"
 	"github.com/cerberus-host/cerberus/cmd/internal/language/hub"
 	"github.com/cerberus-host/cerberus/library"
 )
@@ -21,7 +20,7 @@ type Options struct {
 	Name string
 	// Serial 0 means that of Previous, plus 1 if the library has changed, or else 1.
 	Serial uint64
-	// Encoder is [Builtin], or a source for [encoders.Get]. If it is empty, Build keeps the encoder
+	// Encoder is [Builtin], or a source for [GetEncoder]. If it is empty, Build keeps the encoder
 	// of Previous, or else takes [DefaultEncoder] if that is cached or the hub can be reached.
 	Encoder string
 	// Home is the user's directory for Cerberus, in which encoders are cached.
@@ -59,7 +58,7 @@ func Build(ctx context.Context, passages []library.Passage, o Options) (*Built, 
 	}
 	b := new(Built)
 	encoder, err := o.choose(ctx, passages)
-	if o.Encoder == "" && errors.Is(err, encoders.ErrOffline) {
+	if o.Encoder == "" && errors.Is(err, ErrOffline) {
 		b.Offline = err
 		o.Notice("The encoder could not be downloaded, so this library uses the built-in embedding, " +
 			"which finds fewer passages. Build it again with a network, or with --encoder DIRECTORY.")
@@ -104,7 +103,7 @@ func (o Options) choose(ctx context.Context, passages []library.Passage) (*libra
 	case source == "":
 		source = DefaultEncoder(passages)
 	}
-	module, model, err := encoders.Get(ctx, source, encoders.Options{
+	module, model, err := GetEncoder(ctx, source, EncoderOptions{
 		Home: o.Home,
 		Announce: func(s hub.Snapshot) error {
 			o.Notice(fmt.Sprintf("Downloading the encoder %s (%.0f MB, licence: %s).", source,

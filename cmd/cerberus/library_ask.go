@@ -11,7 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
-	"github.com/cerberus-host/cerberus/cmd/internal/rag"
+	"github.com/cerberus-host/cerberus/cmd/internal/library/rag"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 

@@ -1,4 +1,4 @@
-package encoders
+package build
 
 import (
 	"bytes"
@@ -15,16 +15,16 @@ import (
 	"github.com/cerberus-host/cerberus/internal/language/encoder/encodertest"
 )
 
-const models = "../language/convert/testdata/"
+const models = "../../language/convert/testdata/"
 
 func TestDirectoryIsImportedOnce(t *testing.T) {
 	imports := 0
-	o := Options{Home: t.TempDir(), Progress: func(_ string, done, total int64) {
+	o := EncoderOptions{Home: t.TempDir(), Progress: func(_ string, done, total int64) {
 		if done == total {
 			imports++
 		}
 	}}
-	module, model, err := Get(t.Context(), models+"bert", o)
+	module, model, err := GetEncoder(t.Context(), models+"bert", o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -32,11 +32,11 @@ func TestDirectoryIsImportedOnce(t *testing.T) {
 		t.Fatalf("got %v after %d imports", err, imports)
 	}
 	imports = 0
-	again, _, err := Get(t.Context(), models+"bert", o)
+	again, _, err := GetEncoder(t.Context(), models+"bert", o)
 	if err != nil || !bytes.Equal(again, module) || imports > 0 {
 		t.Errorf("got %v after %d further imports", err, imports)
 	}
-	if _, _, err := Get(t.Context(), models+"llama", o); !errors.Is(err, convert.ErrModel) {
+	if _, _, err := GetEncoder(t.Context(), models+"llama", o); !errors.Is(err, convert.ErrModel) {
 		t.Errorf("got %v for a chat model", err)
 	}
 }
@@ -58,7 +58,7 @@ func TestFilesAreChecked(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, _, err := Get(t.Context(), base+".wasm", Options{}); !errors.Is(err, c.want) {
+		if _, _, err := GetEncoder(t.Context(), base+".wasm", EncoderOptions{}); !errors.Is(err, c.want) {
 			t.Errorf("%s: got %v, want %v", name, err, c.want)
 		}
 	}
@@ -83,7 +83,7 @@ func TestOnlyAnUnreachableHubIsOffline(t *testing.T) {
 		{"no-such-directory", "", hub.ErrName},
 	} {
 		t.Setenv("HF_HUB_OFFLINE", c.offline)
-		_, _, err := Get(t.Context(), c.source, Options{Home: t.TempDir()})
+		_, _, err := GetEncoder(t.Context(), c.source, EncoderOptions{Home: t.TempDir()})
 		if !errors.Is(err, c.want) || errors.Is(err, ErrOffline) != errors.Is(c.want, ErrOffline) {
 			t.Errorf("%s: got %v, want %v", c.source, err, c.want)
 		}

@@ -1,4 +1,4 @@
-package libbuild_test
+package build_test
 
 import (
 	"errors"
@@ -7,8 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/cerberus-host/cerberus/cmd/internal/encoders"
-	"github.com/cerberus-host/cerberus/cmd/internal/libbuild"
+	"github.com/cerberus-host/cerberus/cmd/internal/library/build"
 	"github.com/cerberus-host/cerberus/internal/language/encoder/encodertest"
 	"github.com/cerberus-host/cerberus/library"
 )
@@ -23,11 +22,11 @@ func passages(texts ...string) (list []library.Passage) {
 func TestDefaultEncoder(t *testing.T) {
 	const english, code = "Restart the node if it is not ready.", "x := strings.Cut(y, z)"
 	for want, texts := range map[string][]string{
-		encoders.English: {
+		build.English: {
 			english, code, "The café of Zoë serves crème brûlée, and it is open.",
 			"Pass -la to ls, or use the file /etc/de.conf from example.com with care.",
 		},
-		encoders.Multilingual: {
+		build.Multilingual: {
 			"ノードの準備ができていない場合は restart を実行します。", "Перезапустите узел.",
 			"Starten Sie den Knoten neu, wenn er nicht bereit ist.", "如果节点未就绪，请重新启动。",
 			"Redémarrez le nœud s'il n'est pas prêt.", "Reinicie el nodo para que funcione.",
@@ -36,7 +35,7 @@ func TestDefaultEncoder(t *testing.T) {
 	} {
 		for _, text := range texts {
 			// The text has the majority of the prose.
-			if got := libbuild.DefaultEncoder(passages(text, text, english, code, code)); got != want {
+			if got := build.DefaultEncoder(passages(text, text, english, code, code)); got != want {
 				t.Errorf("%s: %s", text, got)
 			}
 		}
@@ -63,17 +62,17 @@ func TestWithoutNetwork(t *testing.T) {
 		encoded     int
 		offline     bool
 	}{
-		{"", "", libbuild.Builtin, 1, 2, true},
+		{"", "", build.Builtin, 1, 2, true},
 		{tiny, "", "tiny-encoder", 2, 2, false},
 		{"", "", "tiny-encoder", 2, 0, false},
 		{"", "Boil the eggs.", "tiny-encoder", 3, 1, false},
-		{libbuild.Builtin, "", libbuild.Builtin, 4, 3, false},
+		{build.Builtin, "", build.Builtin, 4, 3, false},
 	} {
 		if c.added != "" {
 			texts = slices.Concat(texts, passages(c.added))
 		}
 		noticed := false
-		b, err := libbuild.Build(t.Context(), texts, libbuild.Options{
+		b, err := build.Build(t.Context(), texts, build.Options{
 			Name: "notes", Home: dir, Encoder: c.flag, Previous: previous,
 			Notice: func(string) { noticed = true },
 		})
@@ -81,15 +80,15 @@ func TestWithoutNetwork(t *testing.T) {
 			t.Fatalf("build %d: %v", i, err)
 		}
 		if b.Encoder != c.encoder || b.Header.Serial != c.serial || b.Encoded != c.encoded ||
-			noticed != c.offline || errors.Is(b.Offline, encoders.ErrOffline) != c.offline {
+			noticed != c.offline || errors.Is(b.Offline, build.ErrOffline) != c.offline {
 			t.Errorf("build %d: %+v, serial %d, %d encoded", i, b, b.Header.Serial, b.Encoded)
 		}
 		previous = b.Collection
 	}
-	_, err = libbuild.Build(t.Context(), texts, libbuild.Options{
-		Name: "notes", Home: dir, Encoder: encoders.English,
+	_, err = build.Build(t.Context(), texts, build.Options{
+		Name: "notes", Home: dir, Encoder: build.English,
 	})
-	if !errors.Is(err, encoders.ErrOffline) {
+	if !errors.Is(err, build.ErrOffline) {
 		t.Errorf("a named encoder: %v", err)
 	}
 }
