@@ -277,7 +277,7 @@ linters:
           - forbidigo
         text: (prints nothing|ends the process|clock as a parameter)
       # The defaults of the fields Now.
-      - path: ^(client/client|cmd/internal/studies/(people|session))\.go$
+      - path: ^(client/client|cmd/internal/study/party/(people|session))\.go$
         linters:
           - forbidigo
         text: clock as a parameter

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/host/api"
-	"github.com/cerberus-host/cerberus/host/internal/ballot"
+	"github.com/cerberus-host/cerberus/host/internal/study/ballot"
 	"github.com/cerberus-host/cerberus/internal/study"
 	"github.com/cerberus-host/cerberus/internal/study/credential"
 	"github.com/cerberus-host/cerberus/internal/study/signed"

@@ -32,7 +32,7 @@ func TestLateCeremonyNamesTheNextStep(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if _, err := ceremony.Contribute(t.Context(), dir, party{key}, start); err != nil {
+			if _, err := ceremony.Contribute(t.Context(), dir, contributor{key}, start); err != nil {
 				t.Fatal(err)
 			}
 		}

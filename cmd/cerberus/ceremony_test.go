@@ -13,22 +13,22 @@ import (
 	"github.com/cerberus-host/cerberus/proofs/ceremony"
 )
 
-// party is an identity that contributes.
-type party struct{ *identity.Key }
+// contributor is an identity that contributes.
+type contributor struct{ *identity.Key }
 
-func (p party) Sign(d abi.Digest) [identity.SignatureBytes]byte { return p.Key.Sign(d) }
+func (p contributor) Sign(d abi.Digest) [identity.SignatureBytes]byte { return p.Key.Sign(d) }
 
 // TestCeremonyEndsInASetup: three parties, two phases and two beacons give a setup whose
 // digest everybody computes, and whose key can be trusted as a ceremony's.
 func TestCeremonyEndsInASetup(t *testing.T) {
 	folder := filepath.Join(t.TempDir(), "talk")
-	parties := make([]party, ceremony.ContributionsMin)
+	parties := make([]contributor, ceremony.ContributionsMin)
 	for i := range parties {
 		key, err := identity.GenerateKey(rand.Reader)
 		if err != nil {
 			t.Fatal(err)
 		}
-		parties[i] = party{key}
+		parties[i] = contributor{key}
 	}
 	clock := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	var out bytes.Buffer

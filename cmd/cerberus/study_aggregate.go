@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cerberus-host/cerberus/cmd/internal/studies"
+	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 )
 
 const studyAggregateLong = "" +
@@ -35,7 +35,7 @@ func newStudyAggregate(g *globals) *cobra.Command {
 		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			g.wait = time.Minute // for the node; here --wait is for the study
-			return g.withStudies(func(ctx context.Context, s *studies.Session, _ []string) error {
+			return g.withStudies(func(ctx context.Context, s *party.Session, _ []string) error {
 				st, err := s.Find(ctx, args[0])
 				if err != nil {
 					return err
@@ -55,7 +55,7 @@ func newStudyAggregate(g *globals) *cobra.Command {
 
 // visitView is the JSON of "study aggregate".
 type visitView struct {
-	*studies.Visit
+	*party.Visit
 
 	Study *studyView `json:"study"`
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/cmd/internal/studies"
+	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 )
 
@@ -34,7 +34,7 @@ func newStudyCollect(g *globals) *cobra.Command {
 			if to != "" && err != nil {
 				return usagef("--to: %w", err)
 			}
-			return g.withPerson(c, func(ctx context.Context, p *studies.Person, o *opened) error {
+			return g.withPerson(c, func(ctx context.Context, p *party.Person, o *opened) error {
 				if to == "" {
 					account = o.Address()
 				}
@@ -44,10 +44,10 @@ func newStudyCollect(g *globals) *cobra.Command {
 						return err
 					case !due:
 						return g.printCollected(
-							&studies.Collected{To: account, Units: "0", Studies: []string{}, Held: held.String()})
+							&party.Collected{To: account, Units: "0", Studies: []string{}, Held: held.String()})
 					}
 				}
-				if _, err := fmt.Fprintln(g.err, studies.CollectWarning); err != nil {
+				if _, err := fmt.Fprintln(g.err, party.CollectWarning); err != nil {
 					return fmt.Errorf("write the warning: %w", err)
 				}
 				if err := g.askConsent(ctx, "Collect to "+account.String()+"?", yes); err != nil {
@@ -68,17 +68,17 @@ func newStudyCollect(g *globals) *cobra.Command {
 }
 
 // duePay reports whether there may be pay to collect now, and returns the pay that is still held.
-func duePay(ctx context.Context, p *studies.Person) (due bool, held typed.Amount, err error) {
+func duePay(ctx context.Context, p *party.Person) (due bool, held typed.Amount, err error) {
 	grants, err := p.Grants(ctx)
 	for _, x := range grants {
-		due = due || x.Uncollected != x.Held || x.State == studies.GrantUnknown && x.Earned != x.Pay
+		due = due || x.Uncollected != x.Held || x.State == party.GrantUnknown && x.Earned != x.Pay
 		amount, _ := typed.ParseAmount(x.Held) // it is the text of an Amount
 		held += amount
 	}
 	return due, held, err
 }
 
-func (g *globals) printCollected(c *studies.Collected) error {
+func (g *globals) printCollected(c *party.Collected) error {
 	if g.json {
 		return g.printJSON(c)
 	}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cerberus-host/cerberus/cmd/internal/studies"
+	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 	"github.com/cerberus-host/cerberus/internal/study/credential"
 )
 
@@ -40,7 +40,7 @@ func newStudyEndorse(g *globals) *cobra.Command {
 					return err
 				}
 			}
-			return g.withStudies(func(ctx context.Context, s *studies.Session, _ []string) error {
+			return g.withStudies(func(ctx context.Context, s *party.Session, _ []string) error {
 				return g.endorseStudy(ctx, s, args[0], list, f)
 			})(c, nil)
 		},
@@ -60,7 +60,7 @@ type endorseView struct {
 }
 
 func (g *globals) endorseStudy(
-	ctx context.Context, s *studies.Session, ref string, list []byte, f endorseFlags,
+	ctx context.Context, s *party.Session, ref string, list []byte, f endorseFlags,
 ) error {
 	st, err := s.Find(ctx, ref)
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cerberus-host/cerberus/cmd/internal/studies"
+	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 	"github.com/cerberus-host/cerberus/internal/study"
 )
 
@@ -81,7 +81,7 @@ func (g *globals) joinAsSite(c *cobra.Command, f *joinFlags, args []string) erro
 	if err != nil {
 		return err
 	}
-	return g.withStudies(func(ctx context.Context, s *studies.Session, _ []string) error {
+	return g.withStudies(func(ctx context.Context, s *party.Session, _ []string) error {
 		st, err := s.Find(ctx, args[0])
 		if err != nil {
 			return err
@@ -96,7 +96,7 @@ func (g *globals) joinAsSite(c *cobra.Command, f *joinFlags, args []string) erro
 			}
 		}
 		consent, err := s.Prepare(ctx, st, rows,
-			studies.JoinOptions{Names: known, Again: f.again, AllowSmallGroups: f.smallGroups})
+			party.JoinOptions{Names: known, Again: f.again, AllowSmallGroups: f.smallGroups})
 		if err != nil {
 			return err
 		}
@@ -122,7 +122,7 @@ func (g *globals) joinAsSite(c *cobra.Command, f *joinFlags, args []string) erro
 
 // joinView is the JSON of a site's "study join".
 type joinView struct {
-	studies.Usage
+	party.Usage
 
 	Study       *studyView `json:"study"`
 	SmallGroups []string   `json:"small_groups"`
@@ -138,14 +138,14 @@ type labelledSum struct {
 	Value string `json:"value"`
 }
 
-func viewJoin(s *studies.Session, c *studies.Consent, known studies.Names) *joinView {
+func viewJoin(s *party.Session, c *party.Consent, known party.Names) *joinView {
 	return &joinView{
 		Usage: c.Usage, Study: viewStudy(s, c.Study, known), Shared: c.Study.Shared(s.Client.Address()),
 		SmallGroups: append([]string{}, c.SmallGroups...), Overlaps: append([]string{}, c.Overlaps...),
 	}
 }
 
-func (g *globals) printDryJoin(s *studies.Session, c *studies.Consent, known studies.Names) error {
+func (g *globals) printDryJoin(s *party.Session, c *party.Consent, known party.Names) error {
 	view, t := viewJoin(s, c, known), newTable("YOUR SUM", "VALUE")
 	if c.Sums != nil {
 		labels := c.Study.File.Labels()
@@ -166,7 +166,7 @@ func (g *globals) printDryJoin(s *studies.Session, c *studies.Consent, known stu
 	return t.print(g)
 }
 
-func (g *globals) printJoined(s *studies.Session, c *studies.Consent, known studies.Names) error {
+func (g *globals) printJoined(s *party.Session, c *party.Consent, known party.Names) error {
 	view := viewJoin(s, c, known)
 	ref, status := view.Study.Ref, plain(view.Study.Status)
 	switch {

@@ -4,7 +4,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/cmd/internal/studies"
+	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 	"github.com/cerberus-host/cerberus/internal/study/credential"
 )
 
@@ -34,7 +34,7 @@ func newStudyKey(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			key, created, err := studies.MemberKey(c.Context(), home, issuer)
+			key, created, err := party.MemberKey(c.Context(), home, issuer)
 			if err != nil {
 				return err
 			}

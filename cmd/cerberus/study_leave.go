@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cerberus-host/cerberus/cmd/internal/studies"
+	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 )
 
 const studyLeaveLong = "" +
@@ -43,7 +43,7 @@ func newStudyLeave(g *globals) *cobra.Command {
 	return c
 }
 
-func (g *globals) leaveStudy(ctx context.Context, s *studies.Session, args []string) error {
+func (g *globals) leaveStudy(ctx context.Context, s *party.Session, args []string) error {
 	st, err := s.Find(ctx, args[0])
 	if err != nil {
 		return err

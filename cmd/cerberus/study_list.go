@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cerberus-host/cerberus/cmd/internal/studies"
+	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 )
 
 const studyListLong = `List shows the studies that you own or are invited to, and all studies of
@@ -40,7 +40,7 @@ func newStudyList(g *globals) *cobra.Command {
 	return c
 }
 
-func (g *globals) listStudies(ctx context.Context, s *studies.Session, _ []string) error {
+func (g *globals) listStudies(ctx context.Context, s *party.Session, _ []string) error {
 	list, err := s.List(ctx)
 	if err != nil {
 		return err

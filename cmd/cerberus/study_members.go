@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/cmd/internal/studies"
+	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/study/credential"
 )
@@ -40,7 +40,7 @@ type memberList struct {
 
 func newStudyMembers(g *globals) *cobra.Command {
 	var (
-		o   studies.MemberOptions
+		o   party.MemberOptions
 		out string
 	)
 	c := &cobra.Command{
@@ -69,7 +69,7 @@ func newStudyMembers(g *globals) *cobra.Command {
 	return c
 }
 
-func readMemberTable(path string, o studies.MemberOptions) (*studies.MemberTable, error) {
+func readMemberTable(path string, o party.MemberOptions) (*party.MemberTable, error) {
 	if err := ingest.CheckEncoding(o.Encoding); err != nil {
 		return nil, usageError{err}
 	}
@@ -78,7 +78,7 @@ func readMemberTable(path string, o studies.MemberOptions) (*studies.MemberTable
 		return nil, usageError{err}
 	}
 	defer func() { _ = f.Close() }() // only read
-	table, err := studies.ReadMembers(f, o)
+	table, err := party.ReadMembers(f, o)
 	if err != nil {
 		return nil, usagef("%s: %w", path, err)
 	}
@@ -86,7 +86,7 @@ func readMemberTable(path string, o studies.MemberOptions) (*studies.MemberTable
 }
 
 func (g *globals) writeMembers(
-	ctx context.Context, issuer abi.Address, table *studies.MemberTable, out string,
+	ctx context.Context, issuer abi.Address, table *party.MemberTable, out string,
 ) error {
 	list, err := credential.NewList(issuer, table.Attributes, table.Members, rand.Reader)
 	if err != nil {
@@ -95,7 +95,7 @@ func (g *globals) writeMembers(
 	if err := writeNew(out, list, 0o644); err != nil {
 		return err
 	}
-	if err := studies.KeepList(ctx, g.home, list); err != nil {
+	if err := party.KeepList(ctx, g.home, list); err != nil {
 		_ = os.Remove(out) // its studies could not be endorsed
 		return err
 	}

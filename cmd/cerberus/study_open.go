@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cerberus-host/cerberus/cmd/internal/studies"
+	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 )
 
 const studyOpenLong = `Open publishes a study file in the cluster, and prints the name by which the
@@ -28,7 +28,7 @@ func newStudyOpen(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return g.withStudies(func(ctx context.Context, s *studies.Session, _ []string) error {
+			return g.withStudies(func(ctx context.Context, s *party.Session, _ []string) error {
 				st, err := s.Open(ctx, file.File())
 				if err != nil {
 					return err
@@ -41,7 +41,7 @@ func newStudyOpen(g *globals) *cobra.Command {
 	return c
 }
 
-func (g *globals) printOpenedStudy(s *studies.Session, st *studies.Study) error {
+func (g *globals) printOpenedStudy(s *party.Session, st *party.Study) error {
 	view := viewStudy(s, st, nil)
 	if g.json {
 		return g.printJSON(view)

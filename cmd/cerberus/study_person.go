@@ -11,14 +11,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/cmd/internal/studies"
+	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 	"github.com/cerberus-host/cerberus/internal/study"
 )
 
 // withPerson runs body for the home's person. Unlike [globals.withClient], it does not even wait
 // for the node under the home's identity, which would name the sender of the next ballot.
 func (g *globals) withPerson(
-	c *cobra.Command, body func(context.Context, *studies.Person, *opened) error,
+	c *cobra.Command, body func(context.Context, *party.Person, *opened) error,
 ) (err error) {
 	ctx := c.Context()
 	o, err := g.open(ctx)
@@ -37,7 +37,7 @@ func (g *globals) withPerson(
 	}
 	o.progress.pause(true)
 	o.progress.done()
-	p, err := studies.NewPerson(o.Client, g.home)
+	p, err := party.NewPerson(o.Client, g.home)
 	if err != nil {
 		return err
 	}
@@ -51,7 +51,7 @@ func (g *globals) isMember(ctx context.Context) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	issuers, err := studies.Issuers(ctx, home)
+	issuers, err := party.Issuers(ctx, home)
 	return len(issuers) > 0, err
 }
 
@@ -61,7 +61,7 @@ func (g *globals) hasBallot(ctx context.Context, ref string) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	return studies.HasBallot(ctx, home, ref)
+	return party.HasBallot(ctx, home, ref)
 }
 
 // actsAsMember reports whether the home has a member key and is no site of the study that ref
@@ -70,7 +70,7 @@ func (g *globals) actsAsMember(ctx context.Context, ref string) (bool, error) {
 	if member, err := g.isMember(ctx); !member || err != nil {
 		return false, err
 	}
-	store, err := studies.OpenStore(g.home)
+	store, err := party.OpenStore(g.home)
 	if err != nil {
 		return false, err
 	}
@@ -81,21 +81,21 @@ func (g *globals) actsAsMember(ctx context.Context, ref string) (bool, error) {
 // readStudy runs a body that reads the study that ref names. A member reads anonymously, unless
 // signed is set.
 func (g *globals) readStudy(
-	c *cobra.Command, ref string, signed bool, body func(context.Context, *studies.Session) error,
+	c *cobra.Command, ref string, signed bool, body func(context.Context, *party.Session) error,
 ) error {
 	member, err := g.actsAsMember(c.Context(), ref)
 	if err != nil {
 		return err
 	}
 	if !member || signed {
-		return g.withStudies(func(ctx context.Context, s *studies.Session, _ []string) error {
+		return g.withStudies(func(ctx context.Context, s *party.Session, _ []string) error {
 			return body(ctx, s)
 		})(c, nil)
 	}
-	err = g.withPerson(c, func(ctx context.Context, p *studies.Person, _ *opened) error {
-		return p.Read(func(s *studies.Session) error { return body(ctx, s) })
+	err = g.withPerson(c, func(ctx context.Context, p *party.Person, _ *opened) error {
+		return p.Read(func(s *party.Session) error { return body(ctx, s) })
 	})
-	if errors.Is(err, studies.ErrUnknown) {
+	if errors.Is(err, party.ErrUnknown) {
 		return fmt.Errorf("%w: the cluster has no study of people called %.100q; for a study of sites "+
 			"pass --signed, which tells the node your address", client.ErrRefused, ref)
 	}
@@ -109,7 +109,7 @@ func (g *globals) joinWithoutTable(c *cobra.Command, f *joinFlags, ref string) e
 	if err != nil {
 		return err
 	}
-	store, err := studies.OpenStore(g.home)
+	store, err := party.OpenStore(g.home)
 	if err != nil {
 		return err
 	}
@@ -118,7 +118,7 @@ func (g *globals) joinWithoutTable(c *cobra.Command, f *joinFlags, ref string) e
 		return err
 	}
 	if !site || len(f.answers) > 0 {
-		if err := g.joinAsPerson(c, f, ref); member || !errors.Is(err, studies.ErrUnknown) {
+		if err := g.joinAsPerson(c, f, ref); member || !errors.Is(err, party.ErrUnknown) {
 			return err
 		}
 	}
@@ -130,7 +130,7 @@ func (g *globals) joinAsPerson(c *cobra.Command, f *joinFlags, ref string) error
 	if err != nil {
 		return err
 	}
-	return g.withPerson(c, func(ctx context.Context, p *studies.Person, _ *opened) error {
+	return g.withPerson(c, func(ctx context.Context, p *party.Person, _ *opened) error {
 		offer, err := p.Offer(ctx, ref)
 		if err != nil {
 			return err
@@ -177,7 +177,7 @@ func parseStudyAnswers(flags []string) (answers map[string]string, err error) {
 // consentAsPerson shows the consent text, asks the questions unless there are answers, and returns
 // the answers if the person agrees.
 func (g *globals) consentAsPerson(
-	ctx context.Context, offer *studies.Offer, answers map[string]string, yes bool,
+	ctx context.Context, offer *party.Offer, answers map[string]string, yes bool,
 ) (map[string]string, error) {
 	if answers == nil && yes {
 		return nil, usagef("--yes needs at least one --answer, because a ballot cannot change; " +
@@ -202,7 +202,7 @@ func (g *globals) consentAsPerson(
 
 // askStudyQuestion asks one question until it gets a valid choice.
 func (g *globals) askStudyQuestion(
-	ctx context.Context, offer *studies.Offer, q studies.Question,
+	ctx context.Context, offer *party.Offer, q party.Question,
 ) (string, error) {
 	for {
 		fmt.Fprintf(g.err, "%s [%s; Enter for %s] ", q.Text, strings.Join(q.Choices, ", "),
@@ -251,7 +251,7 @@ func readUnbufferedLine(ctx context.Context, in io.Reader) (string, error) {
 	}
 }
 
-func describeAnswers(offer *studies.Offer, answers map[string]string) string {
+func describeAnswers(offer *party.Offer, answers map[string]string) string {
 	texts := make([]string, len(offer.Questions))
 	for i, q := range offer.Questions {
 		texts[i] = q.Name + ": " + offer.Choice(q, answers[q.Name])
@@ -259,7 +259,7 @@ func describeAnswers(offer *studies.Offer, answers map[string]string) string {
 	return strings.Join(texts, "; ")
 }
 
-func (g *globals) printOffer(offer *studies.Offer, answers map[string]string) error {
+func (g *globals) printOffer(offer *party.Offer, answers map[string]string) error {
 	if g.json {
 		return g.printJSON(offer)
 	}
@@ -277,7 +277,7 @@ func (g *globals) printOffer(offer *studies.Offer, answers map[string]string) er
 	return t.print(g)
 }
 
-func (g *globals) printGrant(grant *studies.Grant) error {
+func (g *globals) printGrant(grant *party.Grant) error {
 	if g.json {
 		return g.printJSON(grant)
 	}
@@ -285,7 +285,7 @@ func (g *globals) printGrant(grant *studies.Grant) error {
 }
 
 func (g *globals) leaveAsPerson(c *cobra.Command, ref string) error {
-	return g.withPerson(c, func(ctx context.Context, p *studies.Person, _ *opened) error {
+	return g.withPerson(c, func(ctx context.Context, p *party.Person, _ *opened) error {
 		grant, err := p.Leave(ctx, ref)
 		if err != nil {
 			return err
@@ -296,12 +296,12 @@ func (g *globals) leaveAsPerson(c *cobra.Command, ref string) error {
 
 // personView is the JSON of a member's "study list".
 type personView struct {
-	Offers []*studies.Offer `json:"offers"`
-	Grants []*studies.Grant `json:"grants"`
+	Offers []*party.Offer `json:"offers"`
+	Grants []*party.Grant `json:"grants"`
 }
 
 func (g *globals) listAsPerson(c *cobra.Command) error {
-	return g.withPerson(c, func(ctx context.Context, p *studies.Person, _ *opened) error {
+	return g.withPerson(c, func(ctx context.Context, p *party.Person, _ *opened) error {
 		offers, err := p.Offers(ctx)
 		if err != nil {
 			return err
@@ -312,7 +312,7 @@ func (g *globals) listAsPerson(c *cobra.Command) error {
 			return err
 		case g.json:
 			return g.printJSON(personView{
-				Offers: append([]*studies.Offer{}, offers...), Grants: append([]*studies.Grant{}, grants...),
+				Offers: append([]*party.Offer{}, offers...), Grants: append([]*party.Grant{}, grants...),
 			})
 		case len(offers)+len(grants) == 0:
 			return g.noticeLine("no open study fits your member keys; --all lists all studies")
@@ -321,7 +321,7 @@ func (g *globals) listAsPerson(c *cobra.Command) error {
 	})
 }
 
-func (g *globals) printPersonStudies(offers []*studies.Offer, grants []*studies.Grant) error {
+func (g *globals) printPersonStudies(offers []*party.Offer, grants []*party.Grant) error {
 	t := newTable("STUDY", "BALLOT", "ENDS", "PAY", "EARNED", "UNCOLLECTED", "PURPOSE")
 	for _, o := range offers {
 		t.row(o.Ref, "you can join", o.Ends.Format(time.RFC3339), o.Pay, "-", "-", o.Purpose)
@@ -331,7 +331,7 @@ func (g *globals) printPersonStudies(offers []*studies.Offer, grants []*studies.
 		t.row(x.Ref, strings.ReplaceAll(string(x.State), "_", " "), x.Ends.Format(time.RFC3339), x.Pay,
 			x.Earned, x.Uncollected, x.Purpose)
 		switch x.State {
-		case studies.GrantSent, studies.GrantCounted, studies.GrantWithdrawn, studies.GrantFailed:
+		case party.GrantSent, party.GrantCounted, party.GrantWithdrawn, party.GrantFailed:
 		default:
 			notes += x.Ref + ": " + x.Says + "\n"
 		}

@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
-	"github.com/cerberus-host/cerberus/cmd/internal/studies"
-	"github.com/cerberus-host/cerberus/cmd/internal/studybrain"
+	"github.com/cerberus-host/cerberus/cmd/internal/study/brain"
+	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 	"github.com/cerberus-host/cerberus/internal/study/protocol"
 )
 
@@ -49,7 +49,7 @@ func newStudyResult(g *globals) *cobra.Command {
 			return usagef("--analysis applies only with --brain")
 		}
 		if !strings.ContainsAny(args[0], `./\`) { // A study's name has none of these.
-			return g.withStudies(func(ctx context.Context, s *studies.Session, _ []string) error {
+			return g.withStudies(func(ctx context.Context, s *party.Session, _ []string) error {
 				file, err := s.Result(ctx, args[0])
 				if err != nil {
 					return err
@@ -83,9 +83,9 @@ func (g *globals) showResult(ctx context.Context, name string, file []byte, f re
 	if err != nil {
 		return err
 	}
-	var model *studybrain.Model
+	var model *brain.Model
 	if f.brain != "" {
-		model, err = studybrain.Choose(result.report.Study, result.Results, f.analysis)
+		model, err = brain.Choose(result.report.Study, result.Results, f.analysis)
 		if err != nil {
 			return usageError{err}
 		}
@@ -98,14 +98,16 @@ func (g *globals) showResult(ctx context.Context, name string, file []byte, f re
 			return err
 		}
 	}
-	var brain *importer.Report
+	var imported *importer.Report
 	if model != nil {
-		if brain, err = g.importResult(ctx, model, result.Study, f.brain); err != nil {
+		if imported, err = g.importResult(ctx, model, result.Study, f.brain); err != nil {
 			return err
 		}
-		result.Brain = &resultBrain{Name: brain.Name, Module: brain.Module, File: brain.ModulePath}
-		result.Files = append(result.Files, brain.ModulePath,
-			strings.TrimSuffix(brain.ModulePath, ".wasm")+".model")
+		result.Brain = &resultBrain{
+			Name: imported.Name, Module: imported.Module, File: imported.ModulePath,
+		}
+		result.Files = append(result.Files, imported.ModulePath,
+			strings.TrimSuffix(imported.ModulePath, ".wasm")+".model")
 	}
 	if g.json {
 		return g.printJSON(result)
@@ -114,8 +116,8 @@ func (g *globals) showResult(ctx context.Context, name string, file []byte, f re
 	if result.Files != nil {
 		text = "\nwrote: " + plain(strings.Join(result.Files, ", ")) + "\n"
 	}
-	if brain != nil {
-		text += "next:  " + plain(afterImport(brain)) + "\n"
+	if imported != nil {
+		text += "next:  " + plain(afterImport(imported)) + "\n"
 	}
 	return g.printf("%s", text)
 }
@@ -156,16 +158,16 @@ func fileHolds(name string, data []byte) bool {
 }
 
 func (g *globals) importResult(
-	ctx context.Context, model *studybrain.Model, studyID, path string,
+	ctx context.Context, model *brain.Model, studyID, path string,
 ) (*importer.Report, error) {
 	p := newProgress(g)
 	defer p.done()
-	brain, err := model.Import(ctx, studyID, importer.Options{
+	imported, err := model.Import(ctx, studyID, importer.Options{
 		Name: filepath.Base(path), Out: filepath.Dir(path),
 		Compiler: compilerCommand(), Progress: importProgress(g, p, time.Now),
 	})
 	if err != nil {
 		return nil, fmt.Errorf("--brain: %w", err)
 	}
-	return brain, nil
+	return imported, nil
 }

@@ -11,16 +11,16 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/cmd/internal/studies"
+	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 )
 
 // withStudies makes a command's body that has a session with a ready node. Its progress is a line
 // for each change, also in a pipe, because a study can wait for days.
 func (g *globals) withStudies(
-	body func(ctx context.Context, s *studies.Session, args []string) error,
+	body func(ctx context.Context, s *party.Session, args []string) error,
 ) func(*cobra.Command, []string) error {
 	return g.withClient(func(ctx context.Context, o *opened, args []string) error {
-		s, err := studies.NewSession(o.Client, g.home)
+		s, err := party.NewSession(o.Client, g.home)
 		if err != nil {
 			return err
 		}
@@ -70,7 +70,7 @@ func addStudyNames(c *cobra.Command, file *string) {
 }
 
 // readStudyNames reads the file of --names. It returns nil without one.
-func readStudyNames(file string) (known studies.Names, err error) {
+func readStudyNames(file string) (known party.Names, err error) {
 	if file == "" {
 		return known, nil
 	}
@@ -78,7 +78,7 @@ func readStudyNames(file string) (known studies.Names, err error) {
 	if err != nil {
 		return nil, err
 	}
-	known = make(studies.Names, len(list))
+	known = make(party.Names, len(list))
 	for text, name := range list {
 		who, err := abi.ParseAddress(text)
 		if err != nil {

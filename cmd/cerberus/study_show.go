@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/cmd/internal/studies"
+	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 )
 
 const studyShowLong = `Show describes a study: its purpose, what it releases, and the steps that each
@@ -33,7 +33,7 @@ func newStudyShow(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return g.readStudy(c, args[0], signed, func(ctx context.Context, s *studies.Session) error {
+			return g.readStudy(c, args[0], signed, func(ctx context.Context, s *party.Session) error {
 				st, err := s.Find(ctx, args[0])
 				switch {
 				case err != nil:
@@ -86,7 +86,7 @@ type studyPartyView struct {
 	Shared      bool        `json:"shared"`
 }
 
-func viewStudy(s *studies.Session, st *studies.Study, known studies.Names) *studyView {
+func viewStudy(s *party.Session, st *party.Study, known party.Names) *studyView {
 	node, now := st.Node.GetStudy(), s.Now()
 	v := &studyView{
 		Ref: st.Ref(), Name: st.File.Name, Digest: st.Digest, Purpose: st.File.Purpose, Kind: "sites",

@@ -16,11 +16,11 @@ import (
 	"github.com/cerberus-host/cerberus/proofs/opening"
 )
 
-// party is a contributor.
-type party struct{ *identity.Key }
+// contributor is an identity that contributes to a ceremony.
+type contributor struct{ *identity.Key }
 
 // Sign implements ceremony.Signer.
-func (p party) Sign(d abi.Digest) [attest.SignatureBytes]byte {
+func (p contributor) Sign(d abi.Digest) [attest.SignatureBytes]byte {
 	return p.Key.Sign(d)
 }
 
@@ -30,13 +30,13 @@ func (b *bench) measureCeremony(
 	ctx context.Context, _ *opening.Setup, f *benchfile.File,
 ) error {
 	folder := filepath.Join(b.scratch, "ceremony")
-	parties := make([]party, ceremony.ContributionsMin)
+	parties := make([]contributor, ceremony.ContributionsMin)
 	for i := range parties {
 		key, err := identity.GenerateKey(rand.Reader)
 		if err != nil {
 			return err
 		}
-		parties[i] = party{key}
+		parties[i] = contributor{key}
 	}
 	now := time.Now().UTC().Truncate(time.Second)
 	rules := ceremony.Rules{
@@ -49,7 +49,7 @@ func (b *bench) measureCeremony(
 	for phase, end := range []time.Time{rules.End1, rules.End2} {
 		b.sayf("contribute to phase %d of a ceremony", phase+1)
 		before := estimate.CPUTime()
-		s, err := repeatEach(parties, func(p party) error {
+		s, err := repeatEach(parties, func(p contributor) error {
 			_, err := ceremony.Contribute(ctx, folder, p, now)
 			return err
 		})
@@ -87,7 +87,7 @@ func (b *bench) measureCeremony(
 }
 
 // repeatEach times f for each party.
-func repeatEach(parties []party, f func(party) error) (samples, error) {
+func repeatEach(parties []contributor, f func(contributor) error) (samples, error) {
 	var s samples
 	for _, p := range parties {
 		d, err := timed(func() error { return f(p) })

@@ -14,7 +14,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/cmd/internal/studies"
+	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/internal/benchfile"
 	"github.com/cerberus-host/cerberus/internal/level"
@@ -47,13 +47,13 @@ type poll struct {
 	ahead atomic.Int64
 
 	// issuer is also the owner and the admin.
-	issuer      *studies.Session
-	aggregators []*studies.Session
+	issuer      *party.Session
+	aggregators []*party.Session
 	clients     []*client.Client
 	list        []byte
 	// secrets are those of all people but the first, whose home has its own.
 	secrets []credential.Secret
-	study   *studies.Study
+	study   *party.Study
 }
 
 // measurePeople runs a poll through three nodes, and checks its counts.
@@ -109,7 +109,7 @@ func (p *poll) add(figure string, value float64, unit, target, reference string)
 }
 
 // session returns a session with a new home, and with a new identity if key is nil.
-func (p *poll) session(name string, key *identity.Key) (*studies.Session, error) {
+func (p *poll) session(name string, key *identity.Key) (*party.Session, error) {
 	home := filepath.Join(p.dir, name)
 	store, err := client.NewDirStore(home)
 	if err == nil && key != nil {
@@ -123,7 +123,7 @@ func (p *poll) session(name string, key *identity.Key) (*studies.Session, error)
 		return nil, err
 	}
 	p.clients = append(p.clients, c)
-	s, err := studies.NewSession(c, home)
+	s, err := party.NewSession(c, home)
 	if err != nil {
 		return nil, err
 	}
@@ -156,7 +156,7 @@ func (p *poll) startParties(ctx context.Context, admin *identity.Key) (err error
 // makeList makes a list whose tau is known, so that credentials for it can be simulated.
 func (p *poll) makeList(ctx context.Context) error {
 	issuer := p.issuer.Client.Address()
-	key, _, err := studies.MemberKey(ctx, filepath.Join(p.dir, "person"), issuer)
+	key, _, err := party.MemberKey(ctx, filepath.Join(p.dir, "person"), issuer)
 	if err != nil {
 		return err
 	}
@@ -246,7 +246,7 @@ func (p *poll) joinTwice(ctx context.Context) error {
 		if err := p.open(ctx, join.name); err != nil {
 			return err
 		}
-		person, err := studies.NewPerson(s.Client, filepath.Join(p.dir, "person"))
+		person, err := party.NewPerson(s.Client, filepath.Join(p.dir, "person"))
 		if err != nil {
 			return err
 		}

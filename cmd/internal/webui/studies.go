@@ -9,19 +9,19 @@ import (
 	"sync"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/cmd/internal/studies"
+	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 	"github.com/cerberus-host/cerberus/internal/study/credential"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 )
 
-// participant is the user as a member of issuers' lists. [studies.Person] implements it.
+// participant is the user as a member of issuers' lists. [party.Person] implements it.
 type participant interface {
-	Offers(ctx context.Context) ([]*studies.Offer, error)
-	Offer(ctx context.Context, ref string) (*studies.Offer, error)
-	Join(ctx context.Context, ref string, answers map[string]string) (*studies.Grant, error)
-	Leave(ctx context.Context, ref string) (*studies.Grant, error)
-	Grants(ctx context.Context) ([]*studies.Grant, error)
-	Collect(ctx context.Context, to abi.Address, refs ...string) (*studies.Collected, error)
+	Offers(ctx context.Context) ([]*party.Offer, error)
+	Offer(ctx context.Context, ref string) (*party.Offer, error)
+	Join(ctx context.Context, ref string, answers map[string]string) (*party.Grant, error)
+	Leave(ctx context.Context, ref string) (*party.Grant, error)
+	Grants(ctx context.Context) ([]*party.Grant, error)
+	Collect(ctx context.Context, to abi.Address, refs ...string) (*party.Collected, error)
 }
 
 // studiesPage is the state of the section. Without a home directory it has no studies.
@@ -36,7 +36,7 @@ var errNoHome = errors.New("the page has no home directory for member keys")
 
 func (s *Server) openStudies(home string) {
 	s.studies.home = home
-	s.studies.person = func() (participant, error) { return studies.NewPerson(s.client, home) }
+	s.studies.person = func() (participant, error) { return party.NewPerson(s.client, home) }
 }
 
 func (s *Server) studiesSection() section {
@@ -73,8 +73,8 @@ type studiesView struct {
 
 	Keys   []memberKey
 	Issuer field
-	Offers []*studies.Offer
-	Grants []*studies.Grant
+	Offers []*party.Offer
+	Grants []*party.Grant
 	// Unread says why offers or grants are missing.
 	Unread *trouble
 
@@ -115,12 +115,12 @@ func (s *Server) overview(ctx context.Context, lang string) studiesView {
 }
 
 func (s *Server) fillOverview(ctx context.Context, view *studiesView) error {
-	issuers, err := studies.Issuers(ctx, s.studies.home)
+	issuers, err := party.Issuers(ctx, s.studies.home)
 	if err != nil || len(issuers) == 0 {
 		return err
 	}
 	for _, issuer := range issuers {
-		key, _, err := studies.MemberKey(ctx, s.studies.home, issuer)
+		key, _, err := party.MemberKey(ctx, s.studies.home, issuer)
 		if err != nil {
 			return err
 		}
@@ -151,7 +151,7 @@ func (s *Server) postMemberKey(v *visit) (part, error) {
 	if !ok {
 		return part{template: "issuer-form", data: typedIn, status: http.StatusUnprocessableEntity}, nil
 	}
-	if _, _, err := studies.MemberKey(v.Context(), s.studies.home, issuer); err != nil {
+	if _, _, err := party.MemberKey(v.Context(), s.studies.home, issuer); err != nil {
 		return part{}, err
 	}
 	return part{next: "#/studies"}, nil
@@ -174,13 +174,13 @@ func (s *Server) explainStudy(lang string, err error) trouble {
 		key  string
 	}{
 		{credential.ErrPowers, "studies.unsafe"},
-		{studies.ErrNotEndorsed, "studies.not-endorsed"},
-		{studies.ErrNotMember, "studies.not-member"},
-		{studies.ErrNotEligible, "studies.not-eligible"},
-		{studies.ErrNotOpen, "studies.not-open"},
-		{studies.ErrWithdrawn, "studies.state.withdrawn"},
-		{studies.ErrEnded, "studies.ended"},
-		{studies.ErrAnswersDiffer, "studies.differ"},
+		{party.ErrNotEndorsed, "studies.not-endorsed"},
+		{party.ErrNotMember, "studies.not-member"},
+		{party.ErrNotEligible, "studies.not-eligible"},
+		{party.ErrNotOpen, "studies.not-open"},
+		{party.ErrWithdrawn, "studies.state.withdrawn"},
+		{party.ErrEnded, "studies.ended"},
+		{party.ErrAnswersDiffer, "studies.differ"},
 		{errStudyBusy, "studies.busy"},
 	} {
 		if errors.Is(err, k.kind) {
@@ -195,11 +195,11 @@ func (s *Server) studyTrouble(lang string, err error) (part, error) {
 }
 
 // tablesOf returns the released tables of an offer, each by the texts of its questions.
-func tablesOf(o *studies.Offer) [][]string {
+func tablesOf(o *party.Offer) [][]string {
 	tables := make([][]string, len(o.Tables))
 	for i, names := range o.Tables {
 		for _, name := range names {
-			at := slices.IndexFunc(o.Questions, func(q studies.Question) bool { return q.Name == name })
+			at := slices.IndexFunc(o.Questions, func(q party.Question) bool { return q.Name == name })
 			if at >= 0 {
 				name = o.Questions[at].Text
 			}

@@ -8,7 +8,7 @@ import (
 	"strconv"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/cmd/internal/studies"
+	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 )
 
 // studiesSubject is the subject of the section's jobs.
@@ -21,7 +21,7 @@ var (
 
 // ballotForm is a study's consent text and questions.
 type ballotForm struct {
-	*studies.Offer
+	*party.Offer
 
 	Released [][]string
 	Controls []ballotControl
@@ -34,7 +34,7 @@ type ballotControl struct {
 	Choices           []string
 }
 
-func newBallotForm(o *studies.Offer) ballotForm {
+func newBallotForm(o *party.Offer) ballotForm {
 	f := ballotForm{Offer: o, Released: tablesOf(o), Agree: field{ID: "agree"}}
 	for i, q := range o.Questions {
 		f.Controls = append(f.Controls, ballotControl{
@@ -44,7 +44,7 @@ func newBallotForm(o *studies.Offer) ballotForm {
 	return f
 }
 
-func (s *Server) offer(ctx context.Context, ref string) (*studies.Offer, error) {
+func (s *Server) offer(ctx context.Context, ref string) (*party.Offer, error) {
 	person, err := s.studies.person()
 	if err != nil {
 		return nil, err
@@ -92,7 +92,7 @@ func (s *Server) resendBallot(v *visit) (part, error) {
 		if err != nil {
 			return "", err
 		}
-		if !slices.ContainsFunc(grants, func(g *studies.Grant) bool { return g.Ref == ref }) {
+		if !slices.ContainsFunc(grants, func(g *party.Grant) bool { return g.Ref == ref }) {
 			return "", errBallot
 		}
 		return s.join(ctx, v.lang, p, ref, nil)

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/cmd/internal/studies"
+	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 )
 
 const (
@@ -21,30 +21,30 @@ const (
 
 // fakePerson has one study, and records what it is asked to do.
 type fakePerson struct {
-	grants    []*studies.Grant
+	grants    []*party.Grant
 	answers   map[string]string
 	collected []abi.Address
 	// hold, if not nil, delays Join until it is closed.
 	hold chan struct{}
 }
 
-func (f *fakePerson) Offers(ctx context.Context) ([]*studies.Offer, error) {
+func (f *fakePerson) Offers(ctx context.Context) ([]*party.Offer, error) {
 	if len(f.grants) > 0 {
 		return nil, nil
 	}
 	o, err := f.Offer(ctx, "wages")
-	return []*studies.Offer{o}, err
+	return []*party.Offer{o}, err
 }
 
-func (*fakePerson) Offer(_ context.Context, ref string) (*studies.Offer, error) {
+func (*fakePerson) Offer(_ context.Context, ref string) (*party.Offer, error) {
 	if !strings.HasPrefix(pollRef, ref) {
-		return nil, studies.ErrNotEndorsed
+		return nil, party.ErrNotEndorsed
 	}
-	return &studies.Offer{
+	return &party.Offer{
 		ID: pollRef, Ref: pollRef, Name: "wages", Purpose: markup,
 		Pay: "1500", Owner: abi.Address{0x9a},
 		Aggregators: []abi.Address{{0x11}, {0x22}}, Members: 300, Eligible: 240, Minimum: 100,
-		Questions: []studies.Question{
+		Questions: []party.Question{
 			{Name: "fair", Text: "Is your pay fair?", Choices: []string{"yes", markup}},
 			{Name: markup, Text: markup, Choices: []string{"day", "night"}},
 		},
@@ -54,30 +54,30 @@ func (*fakePerson) Offer(_ context.Context, ref string) (*studies.Offer, error) 
 
 func (f *fakePerson) Join(
 	_ context.Context, ref string, answers map[string]string,
-) (*studies.Grant, error) {
+) (*party.Grant, error) {
 	if f.hold != nil {
 		<-f.hold
 	}
 	f.answers = answers
-	f.grants = []*studies.Grant{{
-		Ref: ref, Name: "wages", Purpose: markup, Answers: answers, State: studies.GrantSent,
+	f.grants = []*party.Grant{{
+		Ref: ref, Name: "wages", Purpose: markup, Answers: answers, State: party.GrantSent,
 		CanLeave: true,
 	}}
 	return f.grants[0], nil
 }
 
-func (f *fakePerson) Leave(context.Context, string) (*studies.Grant, error) {
-	f.grants[0].State, f.grants[0].CanLeave = studies.GrantWithdrawn, false
+func (f *fakePerson) Leave(context.Context, string) (*party.Grant, error) {
+	f.grants[0].State, f.grants[0].CanLeave = party.GrantWithdrawn, false
 	return f.grants[0], nil
 }
 
-func (f *fakePerson) Grants(context.Context) ([]*studies.Grant, error) { return f.grants, nil }
+func (f *fakePerson) Grants(context.Context) ([]*party.Grant, error) { return f.grants, nil }
 
 func (f *fakePerson) Collect(
 	_ context.Context, to abi.Address, _ ...string,
-) (*studies.Collected, error) {
+) (*party.Collected, error) {
 	f.collected = append(f.collected, to)
-	return &studies.Collected{To: to, Units: "1500"}, nil
+	return &party.Collected{To: to, Units: "1500"}, nil
 }
 
 // memberVisitor returns a visitor who has a member key.
@@ -105,7 +105,7 @@ func (v *visitor) studies() string {
 
 func TestMemberKeyIsThatOfTheCommand(t *testing.T) {
 	v, _ := memberVisitor(t)
-	key, created, err := studies.MemberKey(t.Context(), v.server.studies.home, abi.Address{0x88})
+	key, created, err := party.MemberKey(t.Context(), v.server.studies.home, abi.Address{0x88})
 	if err != nil || created {
 		t.Fatal(created, err)
 	}
@@ -166,9 +166,9 @@ func TestOneActionOnStudiesAtATime(t *testing.T) {
 
 func TestCollectingNeedsTheWarning(t *testing.T) {
 	v, person := memberVisitor(t)
-	person.grants = []*studies.Grant{
-		{State: studies.GrantCounted, Earned: "1500", Uncollected: "1500", Held: "0"},
-		{State: studies.GrantCounted, Earned: "2.5", Uncollected: "2.5", Held: "2.5"},
+	person.grants = []*party.Grant{
+		{State: party.GrantCounted, Earned: "1500", Uncollected: "1500", Held: "0"},
+		{State: party.GrantCounted, Earned: "2.5", Uncollected: "2.5", Held: "2.5"},
 	}
 	wantText(t, v.studies(), "earned 1,502.5 units. You can collect 1,500 now. 2.5 units are held",
 		"Collecting shows the cluster")
@@ -185,13 +185,13 @@ func TestCollectingNeedsTheWarning(t *testing.T) {
 func TestEveryStateOfABallotHasWords(t *testing.T) {
 	v := newVisitor(t)
 	for _, v.lang = range languages {
-		for _, state := range []studies.GrantState{
-			studies.GrantUnsent, studies.GrantSent, studies.GrantWithdrawn, studies.GrantCounted,
-			studies.GrantRefused, studies.GrantDropped, studies.GrantIgnored, studies.GrantFailed,
-			studies.GrantUnknown,
+		for _, state := range []party.GrantState{
+			party.GrantUnsent, party.GrantSent, party.GrantWithdrawn, party.GrantCounted,
+			party.GrantRefused, party.GrantDropped, party.GrantIgnored, party.GrantFailed,
+			party.GrantUnknown,
 		} {
-			page := v.rendered("grant", &studies.Grant{State: state, CanLeave: true})
-			missing := state == studies.GrantUnsent || state == studies.GrantDropped
+			page := v.rendered("grant", &party.Grant{State: state, CanLeave: true})
+			missing := state == party.GrantUnsent || state == party.GrantDropped
 			if strings.Contains(page, "/studies/resend/") != missing {
 				t.Errorf("%s: %s", state, page)
 			}

@@ -1,0 +1,92 @@
+package main
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
+	"github.com/cerberus-host/cerberus/internal/study"
+	"github.com/cerberus-host/cerberus/internal/study/protocol"
+	"github.com/cerberus-host/cerberus/internal/study/report"
+)
+
+// verifiedResult is the JSON output of `study result` and `verify` for a result file.
+type verifiedResult struct {
+	Study   string      `json:"study"`
+	Digest  abi.Digest  `json:"digest"`
+	Purpose string      `json:"purpose"`
+	Cluster string      `json:"cluster"`
+	Owner   abi.Address `json:"owner"`
+	// A study has either Sites, or an Issuer, Aggregators and a number of Refused people.
+	Sites       []abi.Address  `json:"sites,omitempty"`
+	Issuer      abi.Address    `json:"issuer,omitzero"`
+	Aggregators []abi.Address  `json:"aggregators,omitempty"`
+	Refused     int            `json:"refused,omitempty"`
+	Results     *study.Results `json:"results"`
+	// Files and Brain are the output of `study result`.
+	Files []string     `json:"files,omitempty"`
+	Brain *resultBrain `json:"brain,omitempty"`
+
+	report *report.Report
+}
+
+type resultBrain struct {
+	Name   string     `json:"name"`
+	Module abi.Digest `json:"module"`
+	File   string     `json:"file"`
+}
+
+// verifyResult checks a result file and solves its sums. name is for errors.
+func verifyResult(name string, file []byte) (*verifiedResult, error) {
+	result, err := protocol.VerifyResult(file)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %s: %w", client.ErrVerification, plain(name), err)
+	}
+	s := result.Study
+	solved, err := s.File.Solve(result.Sums, len(result.Contributors))
+	if err != nil {
+		return nil, fmt.Errorf("%w: %s: %w", client.ErrVerification, plain(name), err)
+	}
+	v := &verifiedResult{
+		Study: party.Ref(s.File.Name, s.Digest), Digest: s.Digest,
+		Purpose: s.File.Purpose, Cluster: s.Cluster, Owner: s.Opening.Owner, Sites: s.File.Sites,
+		Results: solved,
+	}
+	if s.File.People() {
+		v.Issuer, v.Aggregators, v.Refused = s.File.Issuer, s.File.Aggregators, result.Refused
+	}
+	v.report = &report.Report{Study: s.File, Results: solved, ID: v.Study}
+	return v, nil
+}
+
+// verifyStudy verifies a file from `cerberus study result --out`, and prints its report again.
+func (g *globals) verifyStudy(name string, file []byte) error {
+	v, err := verifyResult(name, file)
+	if err != nil {
+		return err
+	}
+	if g.json {
+		return g.printJSON(v)
+	}
+	var b strings.Builder
+	line := func(label string, value any) { fmt.Fprintf(&b, "  %-11s %v\n", label, value) }
+	b.WriteString("verified: the sums are the total of the signed contributions\n")
+	line("cluster", plain(v.Cluster))
+	line("owner", v.Owner)
+	for _, site := range v.Sites {
+		line("site", site)
+	}
+	limits := "this does not show that the data are true"
+	if v.report.Study.People() {
+		line("issuer", v.Issuer)
+		for _, aggregator := range v.Aggregators {
+			line("aggregator", aggregator)
+		}
+		line("refused", v.Refused)
+		limits = "that the people were members and gave valid ballots is the aggregators' word"
+	}
+	return g.printf("%s\n%s\n%s\nanybody can run a study: compare the addresses with those that you "+
+		"know\n", b.String(), v.report.Text(), limits)
+}

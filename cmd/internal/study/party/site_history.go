@@ -1,0 +1,122 @@
+package party
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/study"
+)
+
+// siteFile has a [siteRecord].
+const siteFile = "site.json"
+
+// siteRecord is a site's consent to one study, and its contribution. It has no row and no sum in
+// the clear, and it never expires, because later studies are compared with it.
+type siteRecord struct {
+	Name      string          `json:"name"`
+	Ends      time.Time       `json:"ends"`
+	Usage     Usage           `json:"usage"`
+	Footprint study.Footprint `json:"footprint"`
+	// Sums is a digest of the sums to which the site consented.
+	Sums abi.Digest `json:"sums"`
+	// Contribution is the signed message, and Blob has the masked sums. They are set once.
+	Contribution []byte `json:"contribution,omitempty"`
+	Blob         []byte `json:"blob,omitempty"`
+}
+
+// JoinedAsSite reports whether the store has a site's consent to a study that ref names. It needs
+// no cluster.
+func (s *Store) JoinedAsSite(ctx context.Context, ref string) (joined bool, err error) {
+	r, err := parseReference(ref)
+	if err != nil {
+		return false, err
+	}
+	err = s.eachSite(ctx, func(_ *Folder, digest abi.Digest, record siteRecord) error {
+		joined = joined || r.matches(record.Name, digest)
+		return nil
+	})
+	return joined, err
+}
+
+// eachSite calls visit with the locked folder of each study to which the user consented as a site.
+func (s *Store) eachSite(ctx context.Context, visit func(*Folder, abi.Digest, siteRecord) error,
+) error {
+	digests, err := s.Studies()
+	if err != nil {
+		return err
+	}
+	for _, digest := range digests {
+		var record siteRecord
+		found, err := s.peek(digest, siteFile, &record)
+		if found {
+			err = s.update(ctx, digest, func(f *Folder) error { return visit(f, digest, record) })
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// overlaps compares a table with those of the other studies, in any cluster, for which the site has
+// given a share or still can.
+func (s *Session) overlaps(ctx context.Context, digest abi.Digest, table study.Footprint,
+) (found []string, err error) {
+	err = s.Store.eachSite(ctx, func(f *Folder, other abi.Digest, earlier siteRecord) error {
+		released, err := f.released()
+		if other == digest || err != nil {
+			return err
+		}
+		record, _, err := f.aggregator()
+		if err != nil {
+			return err
+		}
+		expired := record.Key == nil && s.Now().After(earlier.Ends.Add(retention))
+		if !released && (record.Left || expired) {
+			return nil
+		}
+		for _, sentence := range table.Overlap(earlier.Footprint) {
+			found = append(found, Ref(earlier.Name, other)+": "+sentence)
+		}
+		return nil
+	})
+	return found, err
+}
+
+// eraseKeysOfEnded erases the site's keys of the studies that failed before its share. They then no
+// longer count as overlaps, which is safe even if the node lied about their end.
+func (s *Session) eraseKeysOfEnded(ctx context.Context) error {
+	var pending []abi.Digest
+	err := s.Store.eachSite(ctx, func(f *Folder, digest abi.Digest, _ siteRecord) error {
+		record, _, err := f.aggregator()
+		if record.Key != nil {
+			pending = append(pending, digest)
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	for _, digest := range pending {
+		// A study that cannot be read may be in another cluster, and goes on counting.
+		if st, err := s.load(ctx, digest); err == nil {
+			if err := s.checkRunning(ctx, st, nil); err != nil && !errors.Is(err, ErrOver) {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// checkRunning returns [ErrOver] for a study that can get no result. If the log says that it has
+// ended, the user's key is erased first.
+func (s *Session) checkRunning(ctx context.Context, st *Study, names Names) error {
+	if st.Ended() {
+		if err := s.eraseKey(ctx, st); err != nil && !errors.Is(err, ErrShareGiven) {
+			return err
+		}
+	}
+	return st.over(s.Now(), names)
+}
