@@ -154,7 +154,7 @@ test-s3: $(TOOLS)/versitygw ## Build an S3 server and test host/bucket against i
 .PHONY: test-web
 test-web: ## Use the page of `cerberus web` in Chromium, beside a node of its own (needs npm)
 	go build -o bin/cerberus ./cmd/cerberus &
-	cd cmd/internal/webui/browser
+	cd cmd/internal/frontend/webui/browser
 	npm ci --silent
 	wait $$!
 	npm run --silent check &
@@ -164,14 +164,14 @@ test-web: ## Use the page of `cerberus web` in Chromium, beside a node of its ow
 .PHONY: test-web-poll
 test-web-poll: ## Take part in a whole poll from the page, in Chromium (needs npm, 2 minutes)
 	go build -o bin/cerberus ./cmd/cerberus
-	cd cmd/internal/webui/browser
+	cd cmd/internal/frontend/webui/browser
 	npm ci --silent
 	CERBERUS_BINARY=$(CURDIR)/bin/cerberus node --test-reporter=spec poll.js
 
 .PHONY: web-pictures
 web-pictures: ## Put screenshots of every page of `cerberus web` into bin/pictures (needs npm and Chromium)
 	go build -o bin/cerberus ./cmd/cerberus
-	cd cmd/internal/webui/browser
+	cd cmd/internal/frontend/webui/browser
 	npm ci --silent
 	CERBERUS_BINARY=$(CURDIR)/bin/cerberus node pictures.js $(CURDIR)/bin/pictures
 
@@ -180,7 +180,7 @@ test-web-client: ## Ask with package client from a web page in Chromium (builds 
 	go build -o bin/cerberus ./cmd/cerberus
 	GOOS=js GOARCH=wasm go build -ldflags='-s -w' -o bin/ask.wasm ./cmd/cerberus-wasm
 	cp "$$(go env GOROOT)/lib/wasm/wasm_exec.js" bin
-	cd cmd/internal/webui/browser
+	cd cmd/internal/frontend/webui/browser
 	npm ci --silent
 	CERBERUS_BINARY=$(CURDIR)/bin/cerberus CERBERUS_WASM=$(CURDIR)/bin node --test-reporter=spec origin.js
 

@@ -15,9 +15,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/frontend/loopback"
+	"github.com/cerberus-host/cerberus/cmd/internal/frontend/openai"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
-	"github.com/cerberus-host/cerberus/cmd/internal/loopback"
-	"github.com/cerberus-host/cerberus/cmd/internal/openai"
 )
 
 const (

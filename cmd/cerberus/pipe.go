@@ -12,7 +12,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/cmd/internal/pipe"
+	"github.com/cerberus-host/cerberus/cmd/internal/frontend/pipe"
 )
 
 const pipeLong = `Pipe answers the calls of the program that started it, one JSON object a line on

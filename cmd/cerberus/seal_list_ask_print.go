@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/cmd/internal/csvask"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
 )
 
 // printScreening prints the answers of a list. The notes about a table go to standard error, so

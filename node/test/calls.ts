@@ -69,7 +69,7 @@ describe('one client', { concurrency: true }, () => {
     client = await (await localNode).client({ attest: 'none' })
   })
 
-  const lines = readFileSync(join(root, 'cmd/internal/pipe/testdata/lines.jsonl'), 'utf8')
+  const lines = readFileSync(join(root, 'cmd/internal/frontend/pipe/testdata/lines.jsonl'), 'utf8')
   for (const line of lines.trim().split('\n')) {
     const { about, raw, call, result, error } = JSON.parse(line)
     if (raw || call.do === 'hello') continue

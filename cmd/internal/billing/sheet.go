@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/cmd/internal/csvask"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
 )
 
 // Sheet writes a table for spreadsheets, row by row.

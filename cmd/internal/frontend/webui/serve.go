@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/frontend/loopback"
 	"github.com/cerberus-host/cerberus/cmd/internal/library/build"
 	"github.com/cerberus-host/cerberus/cmd/internal/library/rag"
-	"github.com/cerberus-host/cerberus/cmd/internal/loopback"
 )
 
 const (

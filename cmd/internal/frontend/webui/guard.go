@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/cerberus-host/cerberus/cmd/internal/loopback"
+	"github.com/cerberus-host/cerberus/cmd/internal/frontend/loopback"
 )
 
 const (

@@ -11,8 +11,8 @@ import (
 	"sync"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/frontend/loopback"
 	"github.com/cerberus-host/cerberus/cmd/internal/keybackup"
-	"github.com/cerberus-host/cerberus/cmd/internal/loopback"
 )
 
 // passphraseBytesMax bounds what a person types as a passphrase.

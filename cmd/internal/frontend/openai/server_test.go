@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/cmd/internal/loopback"
+	"github.com/cerberus-host/cerberus/cmd/internal/frontend/loopback"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/cmd/internal/csvask"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
 	"github.com/cerberus-host/cerberus/host/hosttest"
 )
 

@@ -17,7 +17,7 @@ const run = promisify(execFile)
 /** Why some tests are left out. */
 const skip = elsewhere && 'it needs a node of its own'
 /** The Brain that changes: questions to it take the least work. */
-const sentiment = new URL('../../../../plugins/sentiment/', import.meta.url)
+const sentiment = new URL('../../../../../plugins/sentiment/', import.meta.url)
 
 /** @param {() => import('./world.js').World} world */
 export function changing(world) {

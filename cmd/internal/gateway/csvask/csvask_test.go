@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/cmd/internal/csvask"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway/csvask"
 )
 
 func TestCellDisarmsFormulas(t *testing.T) {

@@ -3,7 +3,7 @@ import { cp, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
-const testdata = fileURLToPath(new URL('../../language/convert/testdata/', import.meta.url))
+const testdata = fileURLToPath(new URL('../../../language/convert/testdata/', import.meta.url))
 
 /** Each token of the chat model's answers has this text, followed by a number. */
 export const markup = '<img/src="/leak"><a/href="/leak">![x](/leak)</a><script>leak()</script>'
