@@ -448,11 +448,11 @@ wheel: ## Write the Python wheels of TARGETS, with the program inside, to dist
 	rm -f dist/cerberus_*.whl
 	go run ./tools/release -only wheel -out dist -targets '$(TARGETS)' -version '$(VERSION)'
 
-NODE_TOOLS := node/node_modules/.package-lock.json
+NODE_TOOLS := js/node_modules/.package-lock.json
 NODE_TEST  := bin/node-test
 
-$(NODE_TOOLS): node/package-lock.json
-	cd node && npm ci --silent --include=dev
+$(NODE_TOOLS): js/package-lock.json
+	cd js && npm ci --silent --include=dev
 
 .PHONY: npm
 npm: $(NODE_TOOLS) ## Write the npm packages, one with the program for each of TARGETS, to dist
@@ -461,7 +461,7 @@ npm: $(NODE_TOOLS) ## Write the npm packages, one with the program for each of T
 
 .PHONY: check-node
 check-node: $(NODE_TOOLS) ## Lint the Node package and its tests, and check their types (needs npm)
-	cd node
+	cd js
 	node_modules/.bin/biome ci --error-on-warnings .
 	node_modules/.bin/tsc -p test --noEmit
 
@@ -475,7 +475,7 @@ SLOW ?=
 .PHONY: test-node
 test-node: $(NODE_TOOLS) ## Install the npm packages, and test them; SLOW=1 also runs their guide (Linux)
 	rm -rf $(NODE_TEST)
-	node/node_modules/.bin/tsc -p node/test --noCheck --outDir $(NODE_TEST)
+	js/node_modules/.bin/tsc -p js/test --noCheck --outDir $(NODE_TEST)
 	if [[ -z '$(PACKAGES)' ]]; then
 		go build -o bin/cerberus ./cmd/cerberus &
 		printf '#!/bin/sh\nexec "%s" "$$@"\n' '$(CURDIR)/bin/cerberus' >$(NODE_TEST)/launcher

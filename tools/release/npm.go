@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	npmFolder   = "node"
+	npmFolder   = "js"
 	npmScope    = "cerberus-host"
 	npmManifest = "package.json"
 )

@@ -26,7 +26,7 @@ func TestNPMNames(t *testing.T) {
 		system, cpu := p.npmNames()
 		names += " " + system + "-" + cpu
 	}
-	// node/src/program.ts has the same list.
+	// js/src/program.ts has the same list.
 	if want := " linux-x64 linux-arm64 darwin-arm64 win32-x64"; names != want {
 		t.Errorf("got%s, want%s", names, want)
 	}

@@ -31,7 +31,7 @@ test('the examples type-check against the installed package', async () => {
   const common = `import { Client } from '@cerberus-host/client'
     // @ts-expect-error: amounts are strings.
     export const open = () => Client.open({ budget: 2 })`
-  const modules = join(root, 'node/node_modules')
+  const modules = join(root, 'js/node_modules')
   await run(join(modules, '.bin/tsc'), [
     ...['--strict', '--target', 'es2022', '--lib', 'es2022', '--module', 'nodenext'],
     ...['--types', 'node', '--typeRoots', join(modules, '@types')],

@@ -14,7 +14,7 @@ test('the installed program runs through npx', () => {
 })
 
 test('the lock file names no registry', () => {
-  assert.doesNotMatch(readFileSync(join(root, 'node/package-lock.json'), 'utf8'), /"resolved"/)
+  assert.doesNotMatch(readFileSync(join(root, 'js/package-lock.json'), 'utf8'), /"resolved"/)
 })
 
 test('import and require give the same classes', async () => {
