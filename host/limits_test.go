@@ -23,6 +23,7 @@ import (
 	"github.com/cerberus-host/cerberus/internal/goldentest"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/library/search"
+	"github.com/cerberus-host/cerberus/internal/picture"
 	"github.com/cerberus-host/cerberus/internal/seal"
 	"github.com/cerberus-host/cerberus/library"
 	"github.com/cerberus-host/cerberus/library/extract"
@@ -74,8 +75,8 @@ func fileLimits() []limit {
 		{"table of requests, as UTF-8", bytesOf(ingest.TableBytesMax)},
 		{"cells of a table", ingest.CellsMax},
 		{"XML unpacked from a workbook", bytesOf(ingest.WorkbookBytesMax)},
-		{"image", bytesOf(ingest.PictureBytesMax)},
-		{"pixels of an image", ingest.PixelsMax},
+		{"image", bytesOf(picture.BytesMax)},
+		{"pixels of an image", picture.PixelsMax},
 		{"document of a library", bytesOf(extract.FileBytesMax)},
 	}
 }

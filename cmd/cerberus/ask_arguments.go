@@ -11,6 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/internal/ingest"
+	"github.com/cerberus-host/cerberus/internal/picture"
 )
 
 // severalArguments reports whether the arguments after a Brain's name are all files, or all
@@ -66,7 +67,7 @@ func takesText(brain *client.Brain) bool {
 
 // decodeRequest converts a file in a legacy encoding to UTF-8. Other files stay as they are.
 func (g *globals) decodeRequest(r request, encoding string) ([]byte, error) {
-	if ingest.IsPicture(r.bytes) {
+	if picture.Is(r.bytes) {
 		return r.bytes, nil
 	}
 	text, legacy, err := ingest.Decode(r.bytes, encoding)

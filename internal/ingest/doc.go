@@ -1,5 +1,5 @@
-// Package ingest parses user input: text, tables and images, in the formats that editors,
-// spreadsheets and phones save.
+// Package ingest parses user input: text and tables, in the formats that editors and spreadsheets
+// save.
 //
 // [Text] decodes Unicode text files. It normalises them, so that the same text yields the
 // same string with or without a byte order mark, in UTF-8 or UTF-16, with Windows or Unix line
@@ -12,15 +12,12 @@
 // ambiguous one unless [DecimalOf] determines the decimal separator from other cells. [OpenRows]
 // and [OpenLines] read files of any length row by row.
 //
-// [Picture] scales a PNG, JPEG or PGM image to a Brain's input size, and locates the drawing or
-// writing in it. It rejects a photograph that does not show one drawing.
-//
 // The package opens no files and is independent of Brains. Package hostcall uses it to read
-// requests, and package rows to build requests from tables and images.
+// requests, and package rows to build requests from tables.
 //
 // # Caveats
 //
 // All input is untrusted. Text has no size limit of its own, and its output is at most a few times
-// the size of its input; tables and images have their own limits. Errors are of type [*InputError],
-// with the line and column where they apply.
+// the size of its input; tables have their own limits. Errors are of type [*InputError], with the
+// line and column where they apply.
 package ingest

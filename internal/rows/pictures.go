@@ -10,6 +10,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/internal/ingest"
+	"github.com/cerberus-host/cerberus/internal/picture"
 )
 
 // SamplePicture is a small plain PGM file with a 3, for requests that are made up.
@@ -33,7 +34,7 @@ func Pictures(request []byte, m *abi.Manifest, texts *about.Section) ([]byte, er
 	if len(images) == 0 {
 		return request, nil
 	}
-	if !ingest.IsPicture(request) {
+	if !picture.Is(request) {
 		text, err := ingest.Text(request)
 		if err != nil {
 			return nil, fmt.Errorf("%w; the Brain expects a PNG, JPEG or PGM image", err)
@@ -106,7 +107,7 @@ func Picture(file string, image *about.Image, bytesMax int) (string, error) {
 		}
 		file = string(raw)
 	}
-	return ingest.Picture([]byte(file), ingest.Frame{
+	return picture.Read([]byte(file), picture.Frame{
 		Width: image.Width, Height: image.Height, Margin: image.Margin,
 		Drawing: image.Ground != "", Light: image.Ground == about.GroundLight,
 	}, bytesMax)

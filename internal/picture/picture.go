@@ -1,19 +1,27 @@
-package ingest
+// Package picture scales a PNG, JPEG or PGM image to a Brain's input size, and locates the drawing
+// or writing in it. It rejects a photograph that does not show one drawing.
+//
+// All input is untrusted, and its size is checked before it is decoded. Errors are of type
+// [*ingest.InputError].
+package picture
 
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"image"
 	"image/color"
 	"image/jpeg"
 	"image/png"
 	"io"
 	"strings"
+
+	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
 const (
-	// PictureBytesMax bounds the file of a picture.
-	PictureBytesMax = 64 << 20
+	// BytesMax bounds the file of a picture.
+	BytesMax = 64 << 20
 	// PixelsMax bounds the pixels that a picture is decoded to.
 	PixelsMax = 1 << 26
 	// memoryMax bounds the memory that this takes.
@@ -22,8 +30,8 @@ const (
 	sideMax = 512
 )
 
-// IsPicture reports whether a file is a picture of a kind that [Picture] reads.
-func IsPicture(raw []byte) bool { return readerOf(raw) != nil }
+// Is reports whether a file is a picture of a kind that [Read] reads.
+func Is(raw []byte) bool { return readerOf(raw) != nil }
 
 // readerOf returns what decodes a picture; nil if it is none, or of another kind.
 func readerOf(raw []byte) func([]byte) (image.Image, error) {
@@ -51,12 +59,12 @@ type Frame struct {
 	Light bool
 }
 
-// Picture reads a PNG, JPEG or PGM picture of any size and returns it as a plain PGM file ("P2") of
+// Read reads a PNG, JPEG or PGM picture of any size and returns it as a plain PGM file ("P2") of
 // the frame's size that has at most bytesMax bytes. Strokes can be darker or lighter than their
 // ground.
-func Picture(raw []byte, f Frame, bytesMax int) (string, error) {
-	if len(raw) > PictureBytesMax {
-		return "", inputError("the image is larger than %d MiB", PictureBytesMax>>20)
+func Read(raw []byte, f Frame, bytesMax int) (string, error) {
+	if len(raw) > BytesMax {
+		return "", inputError("the image is larger than %d MiB", BytesMax>>20)
 	}
 	read := readerOf(raw)
 	if read == nil {
@@ -148,4 +156,8 @@ func damaged(kind string, err error) error {
 		return inputError("the %s image is truncated: copy it again", kind)
 	}
 	return inputError("the %s image cannot be read: %v", kind, err)
+}
+
+func inputError(format string, args ...any) *ingest.InputError {
+	return &ingest.InputError{Text: fmt.Sprintf(format, args...)}
 }

@@ -1,4 +1,4 @@
-package ingest
+package picture
 
 // flattenShare is half of how wide a stroke can be at most, as a share of a picture's longer side.
 const flattenShare = 0.12

@@ -1,8 +1,10 @@
-package ingest
+package picture
 
 import (
 	"cmp"
 	"slices"
+
+	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
 const (
@@ -32,12 +34,12 @@ const (
 )
 
 func blankPicture() error {
-	return Coded(CodeBlank, inputError("the image is blank, or its strokes are too faint: draw with a "+
+	return ingest.Coded(ingest.CodeBlank, inputError("the image is blank, or its strokes are too faint: draw with a "+
 		"dark pen, and take the picture in good light"))
 }
 
 func unclearPicture(cause string) error {
-	return Coded(CodeUnclear, inputError("the image %s: draw one character with a dark pen on plain "+
+	return ingest.Coded(ingest.CodeUnclear, inputError("the image %s: draw one character with a dark pen on plain "+
 		"paper, and photograph it from above in even light, with only paper around it", cause))
 }
 

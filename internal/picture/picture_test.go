@@ -1,4 +1,4 @@
-package ingest_test
+package picture_test
 
 import (
 	"bytes"
@@ -14,7 +14,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cerberus-host/cerberus/internal/ingest"
+	"github.com/cerberus-host/cerberus/internal/picture"
 )
 
 // corner is what tests draw: an L, which tells left from right and top from bottom.
@@ -109,7 +109,7 @@ func differences(a, b string) (n int) {
 
 // TestDrawingsAreFound: whatever size, ground, light and format a drawing has, the same is read.
 func TestDrawingsAreFound(t *testing.T) {
-	frame := ingest.Frame{Width: 12, Height: 12, Drawing: true, Margin: 1}
+	frame := picture.Frame{Width: 12, Height: 12, Drawing: true, Margin: 1}
 	noise := rand.New(rand.NewPCG(1, 2))
 	onPaper := drawn(300, 400, func(ink bool, x, y int) color.Color {
 		light := 0.9 - float64(x)/700 - float64(y)/1500 + 0.02*noise.NormFloat64()
@@ -135,7 +135,7 @@ func TestDrawingsAreFound(t *testing.T) {
 		"light on dark": asPNG(t, onDark), "photograph": asJPEG(t, onPaper),
 		"16 bits": asPNG(t, onPaper), "transparent ground": asPNG(t, see), "raw PGM": []byte(pgm),
 	} {
-		text, err := ingest.Picture(raw, frame, 1000)
+		text, err := picture.Read(raw, frame, 1000)
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 			continue
@@ -155,16 +155,16 @@ func TestDrawingsAreFound(t *testing.T) {
 			turned.Set(y, 299-x, onPaper.At(x, y))
 		}
 	}
-	text, err := ingest.Picture(held(asJPEG(t, turned), 6), frame, 1000)
+	text, err := picture.Read(held(asJPEG(t, turned), 6), frame, 1000)
 	if err != nil || differences(ink(t, text), want) > 4 {
 		t.Errorf("turned: %v\n%s", err, ink(t, text))
 	}
-	text, err = ingest.Picture(heldPNG(asPNG(t, turned), 6), frame, 1000)
+	text, err = picture.Read(heldPNG(asPNG(t, turned), 6), frame, 1000)
 	if err != nil || differences(ink(t, text), want) > 4 {
 		t.Errorf("turned PNG: %v\n%s", err, ink(t, text))
 	}
 	frame.Light = true
-	if text, err = ingest.Picture(asPNG(t, onDark), frame, 1000); err != nil ||
+	if text, err = picture.Read(asPNG(t, onDark), frame, 1000); err != nil ||
 		strings.Count(ink(t, text), "#") < 72 {
 		t.Errorf("dark on light: %v\n%s", err, text)
 	}
@@ -172,12 +172,12 @@ func TestDrawingsAreFound(t *testing.T) {
 
 func TestPicturesWithoutADrawing(t *testing.T) {
 	half := drawn(24, 24, func(_ bool, x, _ int) color.Color { return grey(float64(x / 12)) })
-	text, err := ingest.Picture(asPNG(t, half), ingest.Frame{Width: 12, Height: 12}, 1000)
+	text, err := picture.Read(asPNG(t, half), picture.Frame{Width: 12, Height: 12}, 1000)
 	if err != nil || ink(t, text) != strings.Repeat("......######\n", 12) {
 		t.Errorf("%v\n%s", err, text)
 	}
 	// It has as many levels of grey as have room.
-	text, err = ingest.Picture(asPNG(t, half), ingest.Frame{Width: 12, Height: 12}, 310)
+	text, err = picture.Read(asPNG(t, half), picture.Frame{Width: 12, Height: 12}, 310)
 	if err != nil || ink(t, text) != strings.Repeat("......######\n", 12) || len(text) > 310 {
 		t.Errorf("%v\n%s", err, text)
 	}
@@ -210,12 +210,12 @@ func TestPicturesAreRefused(t *testing.T) {
 		"large":    {[]byte("P5 99999 99999 255 "), "scale it down"},
 		"empty":    {nil, "not a PNG"},
 	} {
-		_, err := ingest.Picture(c.raw, ingest.Frame{Width: 12, Height: 12, Drawing: true}, 1000)
+		_, err := picture.Read(c.raw, picture.Frame{Width: 12, Height: 12, Drawing: true}, 1000)
 		if err == nil || !strings.Contains(err.Error(), c.problem) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	_, err := ingest.Picture(asPNG(t, blank), ingest.Frame{Width: 12, Height: 12}, 200)
+	_, err := picture.Read(asPNG(t, blank), picture.Frame{Width: 12, Height: 12}, 200)
 	if err == nil {
 		t.Error("a picture was written in fewer bytes than it has pixels")
 	}
@@ -235,10 +235,10 @@ func FuzzPicture(f *testing.F) {
 	f.Add([]byte("P2 5 5 1 0 0 0 0 0 0 0 1 0 0 0 0 1 0 0 0 0 1 0 0 0 0 0 0 0"))
 	f.Add([]byte("P5 1 3 300 \x01\x00\x00\x00\x01\x00"))
 	f.Fuzz(func(t *testing.T, raw []byte) {
-		for _, frame := range []ingest.Frame{
+		for _, frame := range []picture.Frame{
 			{Width: 12, Height: 12, Drawing: true, Margin: 2}, {Width: 12, Height: 12, Light: true},
 		} {
-			text, err := ingest.Picture(raw, frame, 1000)
+			text, err := picture.Read(raw, frame, 1000)
 			if err == nil && (len(text) > 1000 || !strings.HasPrefix(text, "P2")) {
 				t.Errorf("%q", text)
 			}
