@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"github.com/cerberus-host/cerberus/internal/atomicfile"
 )
 
 // Store holds a client's persistent state: its identity and secret keys, pins, and caches that
@@ -30,9 +32,8 @@ type Store interface {
 }
 
 const (
-	storeDirMode = 0o700
-	// tmpPrefix begins the names of files that are not written to their end yet.
-	tmpPrefix = ".tmp-"
+	storeDirMode  = 0o700
+	storeFileMode = 0o600
 )
 
 // DirStore is a Store in a directory: files of mode 0600 in directories of mode 0700.
@@ -43,7 +44,7 @@ type DirStore struct {
 // NewDirStore opens the directory, creating it if needed. A directory that other users can write
 // to is rejected, since its secret keys could be replaced.
 func NewDirStore(root string) (*DirStore, error) {
-	if err := os.MkdirAll(root, storeDirMode); err != nil {
+	if err := atomicfile.MkdirAll(root, storeDirMode); err != nil {
 		return nil, fmt.Errorf("open client store: %w", err)
 	}
 	info, err := os.Stat(root)
@@ -100,41 +101,28 @@ func (d *DirStore) Read(name string) (_ []byte, err error) {
 	return b, nil
 }
 
-// Write implements [Store]: a temporary file, fsync, rename.
+// Write implements [Store]. The file is durable when Write returns.
 func (d *DirStore) Write(name string, data []byte) error {
-	return d.put(name, data, os.Rename)
+	return d.put(name, data, atomicfile.Write)
 }
 
-// Create implements [Store]: a temporary file, fsync, link.
+// Create implements [Store]. The file is durable when Create returns.
 func (d *DirStore) Create(name string, data []byte) error {
-	return d.put(name, data, func(tmp, path string) error {
-		if err := os.Link(tmp, path); err != nil {
-			return err
-		}
-		return os.Remove(tmp)
-	})
+	return d.put(name, data, atomicfile.Create)
 }
 
-// put writes a temporary file and gives it its name with publish.
-func (d *DirStore) put(name string, data []byte, publish func(tmp, path string) error) error {
+func (d *DirStore) put(
+	name string, data []byte, write func(string, []byte, fs.FileMode) error,
+) error {
 	path, err := d.Path(name)
 	if err != nil {
 		return err
 	}
-	if err := os.MkdirAll(filepath.Dir(path), storeDirMode); err != nil {
-		return fmt.Errorf("write to client store: %w", err)
-	}
-	tmp, err := os.CreateTemp(filepath.Dir(path), tmpPrefix+"*") // made with mode 0600
-	if err != nil {
-		return fmt.Errorf("write to client store: %w", err)
-	}
-	_, werr := tmp.Write(data)
-	err = errors.Join(werr, tmp.Sync(), tmp.Close())
-	if err == nil {
-		err = publish(tmp.Name(), path)
+	if err = atomicfile.MkdirAll(filepath.Dir(path), storeDirMode); err == nil {
+		err = write(path, data, storeFileMode)
 	}
 	if err != nil {
-		return fmt.Errorf("write to client store: %w", errors.Join(err, os.Remove(tmp.Name())))
+		return fmt.Errorf("write to client store: %w", err)
 	}
 	return nil
 }
@@ -166,7 +154,7 @@ func removeTwins(path string) error {
 		return err
 	}
 	for _, e := range entries {
-		if !strings.HasPrefix(e.Name(), tmpPrefix) {
+		if !strings.HasPrefix(e.Name(), atomicfile.TempPrefix) {
 			continue
 		}
 		twin, err := e.Info()
@@ -189,7 +177,7 @@ func (d *DirStore) List(prefix string) ([]string, error) {
 	}
 	var names []string
 	err = filepath.WalkDir(base, func(path string, e fs.DirEntry, err error) error {
-		if err != nil || e.IsDir() || strings.HasPrefix(e.Name(), tmpPrefix) {
+		if err != nil || e.IsDir() || strings.HasPrefix(e.Name(), atomicfile.TempPrefix) {
 			return err
 		}
 		rel, err := filepath.Rel(d.root, path)

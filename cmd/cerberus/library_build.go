@@ -13,6 +13,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/library/build"
+	"github.com/cerberus-host/cerberus/internal/atomicfile"
 	"github.com/cerberus-host/cerberus/library"
 	"github.com/cerberus-host/cerberus/library/extract"
 )
@@ -169,21 +170,13 @@ func libraryAt(path string) (*library.Collection, func(), error) {
 	return c, closeFile, nil
 }
 
-// writeLibrary puts a library in place of the one that is there, whole or not at all.
-func writeLibrary(path string, c *library.Collection) (int64, error) {
-	f, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*.tmp")
+// writeLibrary creates or replaces a library's file, and returns its size.
+func writeLibrary(path string, c *library.Collection) (bytes int64, err error) {
+	err = atomicfile.WriteFunc(path, 0o644, func(f *os.File) error {
+		bytes, err = c.WriteTo(f)
+		return err
+	})
 	if err != nil {
-		return 0, fmt.Errorf("write library: %w", err)
-	}
-	defer func() { _ = os.Remove(f.Name()) }() // nothing is there after the renaming
-	bytes, err := c.WriteTo(f)
-	if err == nil {
-		err = f.Chmod(0o644) // it is for everybody
-	}
-	if err = errors.Join(err, f.Close()); err != nil {
-		return 0, fmt.Errorf("write library: %w", err)
-	}
-	if err := os.Rename(f.Name(), path); err != nil {
 		return 0, fmt.Errorf("write library: %w", err)
 	}
 	return bytes, nil

@@ -17,6 +17,7 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/language/record"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
+	"github.com/cerberus-host/cerberus/internal/atomicfile"
 	"github.com/cerberus-host/cerberus/internal/study/protocol"
 )
 
@@ -255,18 +256,17 @@ func (g *globals) exportAttestation(
 	return g.printf("%s  %s, the bundle and %d blobs\n", e.File, kilobytes(int64(e.Bytes)), e.Blobs)
 }
 
-// writeNew writes a file that is not there yet, whole or not at all.
+// writeNew writes a file that must not exist yet. A name that cannot be created is a usage error.
 func writeNew(name string, data []byte, mode fs.FileMode) error {
-	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
-	if errors.Is(err, fs.ErrExist) {
+	err := atomicfile.Create(name, data, mode)
+	switch e, _ := errors.AsType[*fs.PathError](err); {
+	case err == nil:
+		return nil
+	case errors.Is(err, fs.ErrExist):
 		return usagef("%s already exists: choose another file", name)
-	}
-	if err != nil {
+	case e != nil && e.Op == "open":
 		return usageError{err}
+	default:
+		return fmt.Errorf("write %s: %w", name, err)
 	}
-	_, werr := f.Write(data)
-	if err := errors.Join(werr, f.Sync(), f.Close()); err != nil {
-		return fmt.Errorf("write %s: %w", name, errors.Join(err, os.Remove(name)))
-	}
-	return nil
 }

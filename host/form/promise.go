@@ -8,12 +8,11 @@ import (
 	"hash/crc32"
 	"io/fs"
 	"os"
-	"path/filepath"
-	"runtime"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/atomicfile"
 	peerv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/peer/v1"
 )
 
@@ -82,34 +81,8 @@ func storePromise(path string, p *peerv1.Promise) error {
 	if err != nil {
 		return err
 	}
-	f, err := os.Create(path + ".new") // of a crash in between only this name is left
-	if err != nil {
+	if err := atomicfile.Write(path, b, 0o600); err != nil {
 		return fmt.Errorf("write promise: %w", err)
-	}
-	_, err = f.Write(b)
-	if err == nil {
-		err = f.Sync()
-	}
-	if err = errors.Join(err, f.Close()); err != nil {
-		return fmt.Errorf("write promise: %w", err)
-	}
-	if err := os.Rename(f.Name(), path); err != nil {
-		return fmt.Errorf("write promise: %w", err)
-	}
-	return syncDir(filepath.Dir(path))
-}
-
-// syncDir makes the new name durable, on systems where that takes a call.
-func syncDir(dir string) error {
-	if runtime.GOOS == "windows" {
-		return nil
-	}
-	d, err := os.Open(dir)
-	if err != nil {
-		return fmt.Errorf("sync directory: %w", err)
-	}
-	if err := errors.Join(d.Sync(), d.Close()); err != nil {
-		return fmt.Errorf("sync directory: %w", err)
 	}
 	return nil
 }

@@ -6,9 +6,9 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"runtime"
 
+	"github.com/cerberus-host/cerberus/internal/atomicfile"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
@@ -31,7 +31,7 @@ func LoadOrCreateKey(path string, random io.Reader) (key *Key, created bool, err
 	if err != nil {
 		return nil, false, err
 	}
-	if err := writeKey(path, key); err != nil {
+	if err := atomicfile.Create(path, key.Marshal(), keyFileMode); err != nil {
 		return nil, false, fmt.Errorf("write key file: %w", err)
 	}
 	return key, true, nil
@@ -77,54 +77,4 @@ func readSecret(path string, kind error) ([]byte, error) {
 		return nil, fmt.Errorf("%w: %s: %w", kind, path, err)
 	}
 	return []byte(text), nil
-}
-
-// writeKey writes the file so that a crash leaves no file or the whole one.
-func writeKey(path string, key *Key) (err error) {
-	f, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".tmp-*")
-	if err != nil {
-		return err
-	}
-	defer func() {
-		if err != nil {
-			err = errors.Join(err, os.Remove(f.Name()))
-		}
-	}()
-	if err := fillKey(f, key); err != nil {
-		return errors.Join(err, f.Close())
-	}
-	if err := f.Close(); err != nil {
-		return err
-	}
-	// A link, unlike a rename, never replaces a key that another process just made.
-	if err := os.Link(f.Name(), path); err != nil {
-		return err
-	}
-	if err := os.Remove(f.Name()); err != nil {
-		return err
-	}
-	return syncDir(filepath.Dir(path))
-}
-
-func fillKey(f *os.File, key *Key) error {
-	if err := f.Chmod(keyFileMode); err != nil && runtime.GOOS != "windows" {
-		return err
-	}
-	if _, err := f.Write(key.Marshal()); err != nil {
-		return err
-	}
-	return f.Sync()
-}
-
-// syncDir makes the directory's entries durable; systems whose directories cannot be
-// synced make them so by themselves.
-func syncDir(dir string) error {
-	if runtime.GOOS == "windows" || runtime.GOOS == "js" {
-		return nil
-	}
-	d, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(d.Sync(), d.Close())
 }

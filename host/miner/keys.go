@@ -17,6 +17,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/blob"
 	"github.com/cerberus-host/cerberus/host/logbook"
 	"github.com/cerberus-host/cerberus/host/replica"
+	"github.com/cerberus-host/cerberus/internal/atomicfile"
 	"github.com/cerberus-host/cerberus/proofs/identity"
 	"github.com/cerberus-host/cerberus/proofs/keyset"
 	"github.com/cerberus-host/cerberus/proofs/opening"
@@ -172,7 +173,7 @@ func (k *keyCommitter) commit(
 	if err != nil {
 		return nil, err
 	}
-	return checked, writeFile(k.file(d), checked.Bytes())
+	return checked, atomicfile.WriteCache(k.file(d), checked.Bytes(), 0o600)
 }
 
 // read loads a key set, unless it is larger than this node commits to.
@@ -262,17 +263,4 @@ func (k *keyCommitter) file(d keysFor) string {
 		name = fmt.Sprintf("%s%s%d", name, versionMark, n)
 	}
 	return filepath.Join(k.dir, name+commitSuffix)
-}
-
-// writeFile writes a whole file or none. A power failure may leave a damaged one, which its
-// reader notices.
-func writeFile(path string, data []byte) error {
-	part := path + ".part"
-	if err := os.WriteFile(part, data, 0o600); err != nil {
-		return fmt.Errorf("write %s: %w", filepath.Base(path), err)
-	}
-	if err := os.Rename(part, path); err != nil {
-		return fmt.Errorf("write %s: %w", filepath.Base(path), err)
-	}
-	return nil
 }

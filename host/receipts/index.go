@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/atomicfile"
 	"github.com/cerberus-host/cerberus/proofs/receipt"
 )
 
@@ -98,12 +99,7 @@ func (s *Store) index(names abi.Digest, entries []*receipt.Entry) error {
 			add(taskKey(e.Task))
 		}
 	}
-	// Whoever reads it finds all of it, or nothing.
-	path := s.indexPath(names)
-	if err := os.WriteFile(path+".new", filter, 0o600); err != nil {
-		return fmt.Errorf("write the receipt index: %w", err)
-	}
-	if err := os.Rename(path+".new", path); err != nil {
+	if err := atomicfile.Write(s.indexPath(names), filter, 0o600); err != nil {
 		return fmt.Errorf("write the receipt index: %w", err)
 	}
 	return nil

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/atomicfile"
 	"github.com/cerberus-host/cerberus/proofs/attest"
 )
 
@@ -201,22 +202,13 @@ func readFile(folder, name string, limit int) ([]byte, error) {
 }
 
 // writeFile writes a file that appears whole or not at all. It replaces one only if told so.
-func writeFile(folder, name string, data []byte, replace bool) (err error) {
+func writeFile(folder, name string, data []byte, replace bool) error {
 	target := filepath.Join(folder, name)
 	if _, err := os.Lstat(target); err == nil && !replace {
 		return fmt.Errorf("%w: %s already exists", fs.ErrExist, name)
 	}
-	f, err := os.CreateTemp(folder, ".new-*")
-	if err != nil {
+	if err := atomicfile.Write(target, data, 0o644); err != nil {
 		return fmt.Errorf("write ceremony: %w", err)
-	}
-	_, err = f.Write(data)
-	err = errors.Join(err, f.Chmod(0o644), f.Sync(), f.Close())
-	if err == nil {
-		err = os.Rename(f.Name(), target)
-	}
-	if err != nil {
-		return errors.Join(fmt.Errorf("write ceremony: %w", err), os.Remove(f.Name()))
 	}
 	return nil
 }

@@ -9,6 +9,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"github.com/cerberus-host/cerberus/internal/atomicfile"
 )
 
 // The names of a setup's files in its folder.
@@ -53,7 +55,7 @@ func (s *Setup) Save(folder string) error {
 		}
 		return errors.Join(fmt.Errorf("save setup: %w", err), os.RemoveAll(temporary))
 	}
-	return nil
+	return errors.Join(atomicfile.SyncDir(folder), atomicfile.SyncDir(filepath.Dir(folder)))
 }
 
 func writeFile(name string, write func(io.Writer) error) error {

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/cerberus-host/cerberus/host/blob"
+	"github.com/cerberus-host/cerberus/internal/atomicfile"
 )
 
 // Dir is a [Store] in a directory, which Put creates if necessary.
@@ -22,25 +22,11 @@ type Dir struct {
 
 // Put implements [Store].
 func (d Dir) Put(_ context.Context, name string, data []byte) error {
-	if err := os.MkdirAll(d.Path, 0o700); err != nil {
+	if err := atomicfile.MkdirAll(d.Path, 0o700); err != nil {
 		return err
 	}
-	temporary := filepath.Join(d.Path, d.Temporary)
-	if err := os.Remove(temporary); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	f, err := os.OpenFile(temporary, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(data)
-	if err = errors.Join(err, f.Sync(), f.Close()); err == nil {
-		err = os.Rename(temporary, filepath.Join(d.Path, name))
-	}
-	if err != nil {
-		return errors.Join(err, os.Remove(temporary))
-	}
-	return blob.Disk{}.SyncDir(d.Path)
+	temp := filepath.Join(d.Path, d.Temporary)
+	return atomicfile.WriteVia(temp, filepath.Join(d.Path, name), data, 0o600)
 }
 
 // Open implements [Store].

@@ -22,11 +22,11 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"runtime"
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/identity"
+	"github.com/cerberus-host/cerberus/internal/atomicfile"
 	"github.com/cerberus-host/cerberus/raftstore"
 )
 
@@ -203,7 +203,7 @@ func Label(dir string, self abi.Address) error {
 	if err := os.Remove(filepath.Join(dir, incompleteFile)); err != nil {
 		return fmt.Errorf("label data directory: %w", err)
 	}
-	return syncDir(dir)
+	return atomicfile.SyncDir(dir)
 }
 
 // readLabel returns the label of a part, or the zero label if it has none.
@@ -255,20 +255,5 @@ func writeFile(dir, name, text string) error {
 	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
 		return fmt.Errorf("label data directory: %w", err)
 	}
-	return syncDir(dir)
-}
-
-// syncDir makes the names in a directory durable. Windows cannot sync a directory.
-func syncDir(dir string) error {
-	if runtime.GOOS == "windows" {
-		return nil
-	}
-	d, err := os.Open(dir)
-	if err == nil {
-		err = errors.Join(d.Sync(), d.Close())
-	}
-	if err != nil {
-		return fmt.Errorf("sync data directory: %w", err)
-	}
-	return nil
+	return atomicfile.SyncDir(dir)
 }

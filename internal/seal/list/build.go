@@ -12,6 +12,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/cerberus-host/cerberus/internal/atomicfile"
 	"github.com/cerberus-host/cerberus/internal/cores"
 )
 
@@ -110,7 +111,7 @@ func Build(ctx context.Context, path string, entries iter.Seq2[Entry, error], o 
 	_, _ = rand.Read(h.Salt[:]) // it never fails
 	b := &builder{Options: o, header: h, report: &Report{Header: h}, spool: s, pool: cores.New(0)}
 	defer b.pool.Close()
-	err = replaceFile(path, func(f *os.File) error {
+	err = atomicfile.WriteFunc(path, 0o600, func(f *os.File) error {
 		if err := b.validate(ctx, entries); err != nil {
 			return err
 		}

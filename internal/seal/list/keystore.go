@@ -8,6 +8,8 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"github.com/cerberus-host/cerberus/internal/atomicfile"
 )
 
 const (
@@ -94,32 +96,13 @@ func (s *StoredKey) Save(home, name string) error {
 	//nolint:gosec // G117: the file stores the secret key, and only its owner can read it.
 	data, err := json.Marshal(keyFile{keyFormat, s.Key.Bytes(), s.Created.UTC(), s.Edition})
 	if err == nil {
-		err = os.MkdirAll(filepath.Dir(path), 0o700)
+		err = atomicfile.MkdirAll(filepath.Dir(path), 0o700)
 	}
 	if err == nil {
-		err = replaceFile(path, func(f *os.File) error {
-			_, err := f.Write(append(data, '\n'))
-			return err
-		})
+		err = atomicfile.Write(path, append(data, '\n'), 0o600)
 	}
 	if err != nil {
 		return fmt.Errorf("save the list's secret key: %w", err)
 	}
 	return nil
-}
-
-// replaceFile calls write with a new private file, and moves it to path if write succeeds.
-func replaceFile(path string, write func(*os.File) error) error {
-	f, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*.tmp")
-	if err != nil {
-		return err
-	}
-	defer func() { _ = os.Remove(f.Name()) }() // it is gone after the rename
-	if err = write(f); err == nil {
-		err = f.Sync()
-	}
-	if err = errors.Join(err, f.Close()); err != nil {
-		return err
-	}
-	return os.Rename(f.Name(), path)
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/host/registry"
 	"github.com/cerberus-host/cerberus/host/runtime"
+	"github.com/cerberus-host/cerberus/internal/atomicfile"
 	"github.com/cerberus-host/cerberus/internal/brainsrc"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/language/cost"
@@ -170,12 +171,12 @@ func (b *Built) write(name string, module []byte, read *brainsrc.Brain) error {
 		if b.Sealed {
 			mode = secretMode
 		}
-		if err := replaceFileAs(b.ModelPath, mode, read.Model); err != nil {
+		if err := atomicfile.Write(b.ModelPath, read.Model, mode); err != nil {
 			return fmt.Errorf("write model: %w", err)
 		}
 	}
 	b.ModulePath = name + ".wasm"
-	if err := replaceFile(b.ModulePath, module); err != nil {
+	if err := atomicfile.Write(b.ModulePath, module, fileMode); err != nil {
 		return fmt.Errorf("write module: %w", err)
 	}
 	return nil
@@ -313,35 +314,4 @@ func readText(path string, limit int64) ([]byte, error) {
 		return nil, fmt.Errorf("%w: %s: %w", ErrSource, path, err)
 	}
 	return []byte(text), nil
-}
-
-// replaceFile writes a file so that a reader sees the old one or the new one.
-func replaceFile(path string, content []byte) error {
-	return replaceFileAs(path, fileMode, content)
-}
-
-// replaceFileAs is like replaceFile for a file with the given mode.
-func replaceFileAs(path string, mode fs.FileMode, content []byte) error {
-	return replaceWith(path, mode, func(f *os.File) error {
-		_, err := f.Write(content)
-		return err
-	})
-}
-
-// replaceWith is like replaceFile for the content that write produces. If write fails, the old file
-// stays.
-func replaceWith(path string, mode fs.FileMode, write func(*os.File) error) (err error) {
-	f, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*.tmp")
-	if err != nil {
-		return err
-	}
-	defer func() {
-		if err != nil {
-			_ = os.Remove(f.Name())
-		}
-	}()
-	if err = errors.Join(write(f), f.Chmod(mode), f.Close()); err != nil {
-		return err
-	}
-	return os.Rename(f.Name(), path)
 }

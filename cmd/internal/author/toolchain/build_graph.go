@@ -13,6 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/safetensors"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/weights"
 	"github.com/cerberus-host/cerberus/host/runtime"
+	"github.com/cerberus-host/cerberus/internal/atomicfile"
 	"github.com/cerberus-host/cerberus/internal/brainsrc"
 	"github.com/cerberus-host/cerberus/internal/language/cost"
 	"github.com/cerberus-host/cerberus/internal/language/graph"
@@ -42,7 +43,7 @@ func buildLanguage(
 		file []byte
 		g    *graph.Graph
 	)
-	err = replaceWith(name+".model", fileMode, func(model *os.File) (err error) {
+	err = atomicfile.WriteFunc(name+".model", fileMode, func(model *os.File) (err error) {
 		if err := writeLanguageModel(ctx, model, b, dir); err != nil {
 			return err
 		}
@@ -55,7 +56,7 @@ func buildLanguage(
 	if err != nil {
 		return nil, explain(err, calls)
 	}
-	if err := replaceFile(name+".wasm", file); err != nil {
+	if err := atomicfile.Write(name+".wasm", file, fileMode); err != nil {
 		return nil, fmt.Errorf("write module: %w", err)
 	}
 	for _, c := range calls {

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/atomicfile"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 	"github.com/cerberus-host/cerberus/internal/recipe/fit"
 	"github.com/cerberus-host/cerberus/internal/recipe/follow"
@@ -116,7 +117,8 @@ func nameGuest(dir string, guest abi.Digest) error {
 	}
 	text := string(raw)
 	if !old.IsZero() {
-		return replaceFile(path, []byte(strings.ReplaceAll(text, old.String(), guest.String())))
+		text = strings.ReplaceAll(text, old.String(), guest.String())
+		return atomicfile.Write(path, []byte(text), fileMode)
 	}
 	before, after, ok := strings.Cut(text, "{")
 	if !ok {
@@ -126,7 +128,7 @@ func nameGuest(dir string, guest abi.Digest) error {
 	if strings.TrimSpace(after) != "}" {
 		member += ","
 	}
-	return replaceFile(path, []byte(before+member+after))
+	return atomicfile.Write(path, []byte(before+member+after), fileMode)
 }
 
 // RecipeFacts say which recipe a module follows.

@@ -3,7 +3,6 @@ package hub
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"io"
 	"os"
 	"path/filepath"
@@ -11,6 +10,8 @@ import (
 	"strings"
 
 	"github.com/rogpeppe/go-internal/lockedfile"
+
+	"github.com/cerberus-host/cerberus/internal/atomicfile"
 )
 
 const (
@@ -88,27 +89,11 @@ func (c cache) store(revision string, r record) error {
 	if err != nil {
 		return err
 	}
-	if err := replace(c.recordPath(r.Commit), data); err != nil {
+	if err := os.MkdirAll(filepath.Dir(c.recordPath(r.Commit)), 0o750); err != nil {
 		return err
 	}
-	return replace(c.recordPath(revision), data)
-}
-
-// replace writes a file atomically.
-func replace(path string, data []byte) error {
-	if err := os.MkdirAll(filepath.Dir(path), 0o750); err != nil {
+	if err := atomicfile.Write(c.recordPath(r.Commit), data, 0o600); err != nil {
 		return err
 	}
-	out, err := os.CreateTemp(filepath.Dir(path), ".record")
-	if err != nil {
-		return err
-	}
-	_, err = out.Write(data)
-	if err = errors.Join(err, out.Sync(), out.Close()); err == nil {
-		err = os.Rename(out.Name(), path)
-	}
-	if err != nil {
-		return errors.Join(err, os.Remove(out.Name()))
-	}
-	return nil
+	return atomicfile.Write(c.recordPath(revision), data, 0o600)
 }

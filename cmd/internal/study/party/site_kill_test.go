@@ -16,6 +16,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/internal/atomicfile"
 	"github.com/cerberus-host/cerberus/internal/slowtest"
 	"github.com/cerberus-host/cerberus/internal/study/protocol"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -143,7 +144,8 @@ func (w watchedStore) Write(name string, data []byte) error {
 	}
 	if err := w.m.moment(); err != nil {
 		// The process died before it renamed its temporary file.
-		return errors.Join(err, w.Store.Write(path.Join(path.Dir(name), tempPrefix+"1"), data))
+		temp := path.Join(path.Dir(name), atomicfile.TempPrefix+"1")
+		return errors.Join(err, w.Store.Write(temp, data))
 	}
 	return errors.Join(w.Store.Write(name, data), w.m.moment())
 }

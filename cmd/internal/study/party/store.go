@@ -9,7 +9,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"time"
 
@@ -17,6 +16,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/internal/atomicfile"
 )
 
 const (
@@ -29,8 +29,6 @@ const (
 	expiryFile = "expires.json"
 	// keySuffix ends the names of the files that expire.
 	keySuffix = ".key"
-	// tempPrefix begins the names of the files that [client.DirStore] has not finished writing.
-	tempPrefix = ".tmp-"
 
 	// retention is how long after its end a study can still be completed and read.
 	retention = 30 * 24 * time.Hour
@@ -244,11 +242,11 @@ func (f *Folder) path(name string) string { return filepath.Join(f.store.root, f
 // recover finishes the work of a process that was killed while it held the lock. A temporary file
 // could hold a key or a share, and a rename must be on disk before anything relies on it.
 func (f *Folder) recover() error {
-	err := f.removeIf(func(name string) bool { return strings.HasPrefix(name, tempPrefix) })
-	if err != nil {
+	temporary := func(name string) bool { return strings.HasPrefix(name, atomicfile.TempPrefix) }
+	if err := f.removeIf(temporary); err != nil {
 		return err
 	}
-	return syncDirs(f.path(""))
+	return atomicfile.SyncDir(f.path(""))
 }
 
 func (f *Folder) removeIf(matches func(name string) bool) error {
@@ -269,22 +267,6 @@ func (f *Folder) removeIf(matches func(name string) bool) error {
 
 // sync makes the folder's names durable, and the folder itself, which may be new.
 func (f *Folder) sync() error {
-	return syncDirs(f.path(""), f.store.root, filepath.Dir(f.store.root))
-}
-
-// syncDirs makes the names in directories durable. Windows cannot sync a directory.
-func syncDirs(dirs ...string) error {
-	if runtime.GOOS == "windows" {
-		return nil
-	}
-	for _, dir := range dirs {
-		d, err := os.Open(dir)
-		if err == nil {
-			err = errors.Join(d.Sync(), d.Close())
-		}
-		if err != nil {
-			return fmt.Errorf("sync directory: %w", err)
-		}
-	}
-	return nil
+	return errors.Join(atomicfile.SyncDir(f.path("")), atomicfile.SyncDir(f.store.root),
+		atomicfile.SyncDir(filepath.Dir(f.store.root)))
 }

@@ -7,12 +7,12 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"runtime"
 	"time"
 
 	"go.etcd.io/bbolt"
 
 	"github.com/cerberus-host/cerberus/host/api"
+	"github.com/cerberus-host/cerberus/internal/atomicfile"
 	"github.com/cerberus-host/cerberus/internal/seal"
 )
 
@@ -61,7 +61,7 @@ func openStore(dir string) (*store, error) {
 		return nil, openError(path, err)
 	}
 	s := &store{db: db, rowsMax: RowsMax}
-	if err := errors.Join(db.Update(s.load), syncDir(dir), syncDir(filepath.Dir(dir))); err != nil {
+	if err := errors.Join(db.Update(s.load), atomicfile.SyncDir(dir), atomicfile.SyncDir(filepath.Dir(dir))); err != nil {
 		return nil, errors.Join(openError(path, err), db.Close())
 	}
 	return s, nil
@@ -100,18 +100,6 @@ func initialize(tx *bbolt.Tx) error {
 	meta := tx.Bucket([]byte(metaBucket))
 	return errors.Join(meta.Put([]byte("format"), []byte(storeFormat)),
 		meta.Put([]byte("key"), key.Marshal()))
-}
-
-// syncDir makes the names in a directory durable. Windows cannot sync a directory.
-func syncDir(dir string) error {
-	if runtime.GOOS == "windows" {
-		return nil
-	}
-	d, err := os.Open(dir)
-	if err != nil {
-		return fmt.Errorf("sync directory: %w", err)
-	}
-	return errors.Join(d.Sync(), d.Close())
 }
 
 // advance records a seal as the newest of its name. It refuses a seal that has been replaced.
