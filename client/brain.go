@@ -12,6 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/host/runtime"
+	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -82,7 +83,7 @@ type Brain struct {
 	// sealed is nil unless this is a sealed Brain, which has no model above and no info.
 	sealed *sealedBrain
 
-	mu    ctxMutex
+	mu    ctxmutex.Mutex
 	plans map[planKey]*derived
 	again repeater
 }
@@ -151,8 +152,8 @@ func (c *Client) Open(ctx context.Context, ref string, opts OpenOptions) (_ *Bra
 		development: opts.AllowDevelopmentSetup, guestTime: opts.GuestTime,
 		level: status.status.GetLevel(),
 		price: found.GetBrain().GetPrice(), payment: opts.Payment, usual: usualOf(found),
-		signed: new(signedTotal), mu: newCtxMutex(), plans: make(map[planKey]*derived),
-		again: repeater{ctxMutex: newCtxMutex()},
+		signed: new(signedTotal), mu: ctxmutex.New(), plans: make(map[planKey]*derived),
+		again: repeater{Mutex: ctxmutex.New()},
 	}
 	if s != nil {
 		return b.openSealed(ctx, s, opts.OneNode)

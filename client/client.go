@@ -21,6 +21,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/host/runtime"
+	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 	"github.com/cerberus-host/cerberus/proofs/bundle"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -104,7 +105,7 @@ type Client struct {
 	// projections keeps the matrix of the batch whose proof was checked last.
 	projections bundle.Projections
 	// comparing is held while key commitments are compared with their key set.
-	comparing ctxMutex
+	comparing ctxmutex.Mutex
 
 	identity *identity.Key
 	signer   *identity.Transport
@@ -148,7 +149,7 @@ type Client struct {
 	// described holds the nodes' descriptions of Brains that were not opened yet.
 	described describedModules
 
-	keysMu ctxMutex
+	keysMu ctxmutex.Mutex
 	// keys holds what was loaded, by the name of the key set; nil once the client is closed.
 	keys map[string]*keys
 }
@@ -171,9 +172,9 @@ func newClient(cfg Config, key *identity.Key) (*Client, error) {
 		node: cfg.Node, addresses: addresses(nodes), store: tellingStore{cfg.Store}, sandbox: cfg.Sandbox,
 		rand: cfg.Rand, now: cfg.Now, onEvent: cfg.OnEvent,
 		insecure:    cfg.AllowInsecureParams,
-		development: cfg.AllowDevelopmentSetup, keysMu: newCtxMutex(), keys: make(map[string]*keys),
+		development: cfg.AllowDevelopmentSetup, keysMu: ctxmutex.New(), keys: make(map[string]*keys),
 		direct: make(map[string]*failover), downloadedAtOnce: downloadedAtOnce,
-		checkOneIn: checkOneIn, comparing: newCtxMutex(), config: cfg, identity: key,
+		checkOneIn: checkOneIn, comparing: ctxmutex.New(), config: cfg, identity: key,
 	}
 	if c.compilers = cfg.Compilers; c.compilers == nil {
 		c.compilers = squeeze.Versions()

@@ -52,7 +52,7 @@ func (b *Brain) deriveFor(ctx context.Context, args abi.Args, many bool) (*deriv
 		return nil, fmt.Errorf("%w: Brain %s is a language model, which answers without tasks: it cannot "+
 			"answer later or several requests together", ErrUsage, b.name)
 	}
-	if err := b.mu.lock(ctx); err != nil {
+	if err := b.mu.LockContext(ctx); err != nil {
 		return nil, err
 	}
 	defer b.mu.Unlock()
@@ -175,7 +175,7 @@ func checkPrecision(compiled *fhe.Compiled, m *abi.Manifest, args abi.Args) erro
 // constants returns the Plan with its encoded constants, which a cached Plan is without:
 // then they are made again, and must be those of the Plan.
 func (b *Brain) constants(ctx context.Context, args abi.Args, d *derived) (*fhe.Compiled, error) {
-	if err := b.mu.lock(ctx); err != nil {
+	if err := b.mu.LockContext(ctx); err != nil {
 		return nil, err
 	}
 	defer b.mu.Unlock()

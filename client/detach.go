@@ -12,6 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
+	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -184,7 +185,7 @@ func (c *Client) OpenTask(ctx context.Context, id abi.TaskID) (_ *Brain, err err
 	b := &Brain{
 		client: c, number: abi.BrainID(found.GetBrain().GetNumber()), name: r.Brain, keyName: r.Key,
 		module: r.Module, cluster: status.id, setup: status.setup, development: r.Development,
-		mu: newCtxMutex(), plans: make(map[planKey]*derived), again: repeater{ctxMutex: newCtxMutex()},
+		mu: ctxmutex.New(), plans: make(map[planKey]*derived), again: repeater{Mutex: ctxmutex.New()},
 	}
 	for _, v := range found.GetBrain().GetVersions() {
 		if bytes.Equal(v.GetModuleDigest(), r.Module[:]) {

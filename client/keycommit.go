@@ -36,7 +36,7 @@ func (c *Client) commitKeys(
 	}
 	c.event(ctx, Event{Phase: "check key commitments"})
 	// The proofs of a batch arrive together: one request compares, and the others find its result.
-	if err := c.comparing.lock(ctx); err != nil {
+	if err := c.comparing.LockContext(ctx); err != nil {
 		return err
 	}
 	defer c.comparing.Unlock()

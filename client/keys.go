@@ -71,7 +71,7 @@ func (b *Brain) keysFor(ctx context.Context, plan *fhe.Plan) (*keys, error) {
 // keysFor returns the secret key and the key set that are ordered, making what is missing. Of the
 // key sets that will do, the one with the fewest levels is taken.
 func (c *Client) keysFor(ctx context.Context, o keyOrder) (*keys, error) {
-	if err := c.keysMu.lock(ctx); err != nil {
+	if err := c.keysMu.LockContext(ctx); err != nil {
 		return nil, err
 	}
 	defer c.keysMu.Unlock()

@@ -8,6 +8,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/internal/cores"
+	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 	"github.com/cerberus-host/cerberus/internal/language/executor"
 )
 
@@ -38,7 +39,7 @@ type Language struct {
 	products executor.Multiplier
 	remote   *remote
 
-	mu     ctxMutex
+	mu     ctxmutex.Mutex
 	closed bool
 }
 
@@ -63,7 +64,7 @@ func (b *Brain) Language(ctx context.Context, opts LanguageOptions) (_ *Language
 		return nil, fmt.Errorf("%w: Brain %s needs %d MB of memory on this machine, and the limit is %d "+
 			"MB; `cerberus chat --memory-bytes` raises it", ErrRefused, b.name, need/1e6, limit/1e6)
 	}
-	l := &Language{brain: b, pool: cores.New(0), mu: newCtxMutex()}
+	l := &Language{brain: b, pool: cores.New(0), mu: ctxmutex.New()}
 	if l.languageModel, err = b.loadLanguage(ctx, l.pool, opts.Local); err != nil {
 		l.pool.Close()
 		return nil, err
@@ -86,8 +87,8 @@ func (b *Brain) Language(ctx context.Context, opts LanguageOptions) (_ *Language
 func (c *Client) OpenBuilt(ctx context.Context, module, model []byte) (_ *Brain, err error) {
 	defer c.closing(ctx, &err)
 	b := &Brain{
-		client: c, module: abi.SumDigest(module), mu: newCtxMutex(),
-		again: repeater{ctxMutex: newCtxMutex()},
+		client: c, module: abi.SumDigest(module), mu: ctxmutex.New(),
+		again: repeater{Mutex: ctxmutex.New()},
 	}
 	if b.manifest, err = abi.ModuleManifest(module); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUsage, err)
@@ -156,13 +157,12 @@ func (l *Language) Local() bool { return l.remote == nil }
 // while the user types. It returns at once, and does nothing while an answer is computed.
 // Preparation is paid whether or not the masks are used.
 func (l *Language) Warm() {
-	select {
-	case l.mu <- struct{}{}:
-		defer l.mu.Unlock()
-		if l.remote != nil && !l.closed {
-			l.remote.warm()
-		}
-	default:
+	if !l.mu.TryLock() {
+		return
+	}
+	defer l.mu.Unlock()
+	if l.remote != nil && !l.closed {
+		l.remote.warm()
 	}
 }
 
@@ -219,7 +219,7 @@ func (l *Language) Close(ctx context.Context) error {
 
 // lock takes the right to compute.
 func (l *Language) lock(ctx context.Context) error {
-	if err := l.mu.lock(ctx); err != nil {
+	if err := l.mu.LockContext(ctx); err != nil {
 		return err
 	}
 	if l.closed {

@@ -112,7 +112,7 @@ func (b *Brain) loadGraph(ctx context.Context, module []byte) (err error) {
 func (b *Brain) loadLanguage(
 	ctx context.Context, pool *cores.Pool, local bool,
 ) (_ *languageModel, err error) {
-	if err := b.mu.lock(ctx); err != nil {
+	if err := b.mu.LockContext(ctx); err != nil {
 		return nil, err
 	}
 	defer b.mu.Unlock()

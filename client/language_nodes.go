@@ -210,7 +210,7 @@ func (r *remote) unplaced() (first, count int) {
 // place finds a node for every matrix that has none. Each node takes as many consecutive matrices
 // as fit its memory, so a model that is too large for one node is spread over several.
 func (r *remote) place(ctx context.Context) error {
-	if err := r.placing.lock(ctx); err != nil {
+	if err := r.placing.LockContext(ctx); err != nil {
 		return err
 	}
 	defer r.placing.Unlock()

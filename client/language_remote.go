@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/client/internal/language/supply"
+	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 	"github.com/cerberus-host/cerberus/internal/language/mask"
 	"github.com/cerberus-host/cerberus/internal/language/talk"
 	"github.com/cerberus-host/cerberus/proofs/typed"
@@ -43,7 +44,7 @@ type remote struct {
 	products, sent, received atomic.Int64
 
 	// placing is held while matrices are assigned to nodes.
-	placing ctxMutex
+	placing ctxmutex.Mutex
 	// mu guards the fields below, and the failures and idle streams of the nodes.
 	mu sync.Mutex
 	// owners has the node of each matrix, or nil.
@@ -55,7 +56,7 @@ type remote struct {
 func newRemote(ctx context.Context, b *Brain, keys []*mask.Key, keepHints bool) *remote {
 	start := b.client.now()
 	r := &remote{
-		brain: b, keepHints: keepHints, placing: newCtxMutex(), owners: make([]*productNode, len(keys)),
+		brain: b, keepHints: keepHints, placing: ctxmutex.New(), owners: make([]*productNode, len(keys)),
 		skew: func() time.Duration {
 			now := b.client.now()
 			return now.Round(0).Sub(start.Round(0)) - now.Sub(start)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 	"github.com/cerberus-host/cerberus/library"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -56,7 +57,7 @@ func (c *Client) Library(
 		return nil, err
 	}
 	l := &Library{opts: opts, servedTable: servedTable{
-		client: c, cluster: conn.cluster, clusterID: conn.id, oneNode: opts.OneNode, mu: newCtxMutex(),
+		client: c, cluster: conn.cluster, clusterID: conn.id, oneNode: opts.OneNode, mu: ctxmutex.New(),
 	}}
 	read := func(resp *cerberusv1.GetLibraryResponse) (*libraryRecord, error) {
 		record, header, err := readRecord(l.cluster, name, resp)

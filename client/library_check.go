@@ -19,7 +19,7 @@ const checkOneIn = 16
 
 // checkNewNode checks a node before its first question about a version.
 func (l *Library) checkNewNode(ctx context.Context, parts *libraryParts, cost *trafficSum) error {
-	if err := l.mu.lock(ctx); err != nil {
+	if err := l.mu.LockContext(ctx); err != nil {
 		return err
 	}
 	defer l.mu.Unlock()

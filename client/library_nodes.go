@@ -13,6 +13,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/identity"
+	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 	"github.com/cerberus-host/cerberus/library"
 	"github.com/cerberus-host/cerberus/proofs/attest"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -42,7 +43,7 @@ type servedTable struct {
 	// alone says why there is one node only.
 	alone string
 
-	mu    ctxMutex
+	mu    ctxmutex.Mutex
 	state libraryState
 }
 

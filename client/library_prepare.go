@@ -42,7 +42,7 @@ type libraryParts struct {
 // the texts, it fetches those. The traffic for the model is added to common, because a download of
 // the texts would not save it.
 func (l *Library) prepare(ctx context.Context, cost, common *trafficSum) (*libraryParts, error) {
-	if err := l.mu.lock(ctx); err != nil {
+	if err := l.mu.LockContext(ctx); err != nil {
 		return nil, err
 	}
 	defer l.mu.Unlock()

@@ -61,7 +61,7 @@ func (l *servedTable) keepState() error {
 
 // spend adds what a question has cost.
 func (l *servedTable) spend(ctx context.Context, cost Traffic) error {
-	if err := l.mu.lock(ctx); err != nil {
+	if err := l.mu.LockContext(ctx); err != nil {
 		return err
 	}
 	defer l.mu.Unlock()

@@ -10,6 +10,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/lattigo"
 	"github.com/cerberus-host/cerberus/fhe/native"
+	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -29,7 +30,7 @@ func (b *Brain) resolveAttest() error {
 // repeater computes here what nodes computed. It keeps what it loaded last: most questions have the
 // Plan and the keys of the one before.
 type repeater struct {
-	ctxMutex
+	ctxmutex.Mutex
 
 	engines *fhe.Choice
 	plan    fhe.LoadedPlan
@@ -122,7 +123,7 @@ func (a *repeater) run(ctx context.Context, b *Brain, s *sending) ([]fhe.Ciphert
 func (a *repeater) load(
 	ctx context.Context, b *Brain, s *sending,
 ) (fhe.LoadedPlan, fhe.LoadedKeys, error) {
-	if err := a.lock(ctx); err != nil {
+	if err := a.LockContext(ctx); err != nil {
 		return nil, nil, err
 	}
 	defer a.Unlock()

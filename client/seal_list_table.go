@@ -10,6 +10,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe/scan"
+	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 	"github.com/cerberus-host/cerberus/internal/seal"
 	"github.com/cerberus-host/cerberus/internal/seal/list"
 	"github.com/cerberus-host/cerberus/library"
@@ -60,7 +61,7 @@ func (c *Client) newListTable(
 ) *listTable {
 	t := &listTable{seal: s, header: h, noDownload: opts.NoDownload, servedTable: servedTable{
 		client: c, cluster: s.Cluster, clusterID: cluster, isList: true, oneNode: opts.OneNode,
-		record: libraryRecord{name: s.Name, digest: s.Subject}, mu: newCtxMutex(),
+		record: libraryRecord{name: s.Name, digest: s.Subject}, mu: ctxmutex.New(),
 	}}
 	for _, b := range h.Blobs() {
 		t.blobs = append(t.blobs, library.Blob(b))
@@ -72,7 +73,7 @@ func (c *Client) newListTable(
 func (t *listTable) prepare(
 	ctx context.Context, fetches int, cost *trafficSum,
 ) (_ *rowSource, err error) {
-	if err := t.mu.lock(ctx); err != nil {
+	if err := t.mu.LockContext(ctx); err != nil {
 		return nil, err
 	}
 	defer t.mu.Unlock()

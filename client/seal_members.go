@@ -13,6 +13,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 	"github.com/cerberus-host/cerberus/internal/order"
 	"github.com/cerberus-host/cerberus/internal/seal"
 	"github.com/cerberus-host/cerberus/internal/seal/list"
@@ -61,7 +62,7 @@ type memberState struct {
 	address abi.Address
 
 	// mu guards the fields below. It is not held while a question is on its way.
-	mu ctxMutex
+	mu ctxmutex.Mutex
 	// conn is nil until the member has been reached.
 	conn *memberConn
 	// left is the remainder of the caller's quota, without the calls in flight.
@@ -108,7 +109,7 @@ func (c *Client) newMembers(s *Seal, payment Payment, total *signedTotal) *membe
 func (m *members) newRound() {
 	m.list = nil
 	for _, address := range m.record.Members {
-		m.list = append(m.list, &memberState{address: address, mu: newCtxMutex()})
+		m.list = append(m.list, &memberState{address: address, mu: ctxmutex.New()})
 	}
 }
 
@@ -175,7 +176,7 @@ func (m *members) firstWithQuota(
 	}
 	var failures []error
 	for _, s := range candidates {
-		if err := s.mu.lock(ctx); err != nil {
+		if err := s.mu.LockContext(ctx); err != nil {
 			return nil, err
 		}
 		if s.conn == nil && s.failure == nil {
@@ -291,7 +292,7 @@ func (m *members) callInTurn(
 func (m *members) reserve(
 	ctx context.Context, s *memberState, use memberUse, want int,
 ) (memberCall, error) {
-	if err := s.mu.lock(ctx); err != nil {
+	if err := s.mu.LockContext(ctx); err != nil {
 		return memberCall{}, err
 	}
 	defer s.mu.Unlock()
@@ -326,7 +327,7 @@ func (m *members) afterFailure(
 		refusedFor(cause, sealReplaced) {
 		return cause
 	}
-	if err := s.mu.lock(ctx); err != nil {
+	if err := s.mu.LockContext(ctx); err != nil {
 		return err
 	}
 	defer s.mu.Unlock()

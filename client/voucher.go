@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 	"github.com/cerberus-host/cerberus/internal/order"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 )
@@ -26,7 +27,7 @@ type meter struct {
 	// started is the wall-clock time at which the meter was created.
 	started time.Time
 	// paying is held by the one goroutine that sends requests, and guards till.
-	paying ctxMutex
+	paying ctxmutex.Mutex
 	till   till
 
 	// mu guards the fields below and the sessions. It is never held during a request.
@@ -64,7 +65,7 @@ type voucherSession struct {
 // the node for it. Nothing is sent before the first call of spend.
 func (b *Brain) newMeter(node candidate) *meter {
 	return &meter{
-		brain: b, started: b.client.now().Round(0), paying: newCtxMutex(),
+		brain: b, started: b.client.now().Round(0), paying: ctxmutex.New(),
 		till: till{tariff: b.tariff(), node: node},
 	}
 }
@@ -76,7 +77,7 @@ func (m *meter) spend(ctx context.Context, work uint64) ([]byte, error) {
 	if token := m.take(ctx, work); token != nil {
 		return token, nil
 	}
-	if err := m.paying.lock(ctx); err != nil {
+	if err := m.paying.LockContext(ctx); err != nil {
 		return nil, err
 	}
 	defer m.paying.Unlock()
@@ -103,7 +104,7 @@ func (m *meter) take(ctx context.Context, work uint64) []byte {
 	}
 	s.spent += work
 	m.spent += work
-	if (s.left() < order.Unit || !now.Before(s.renewAt)) && !s.stalled && m.paying.tryLock() {
+	if (s.left() < order.Unit || !now.Before(s.renewAt)) && !s.stalled && m.paying.TryLock() {
 		go m.payAhead(context.WithoutCancel(ctx), s)
 	}
 	return s.token
@@ -249,7 +250,7 @@ func (m *meter) handOver(ctx context.Context) {
 // close ends the meter's sessions and waits until the node has redeemed them. No call may be in
 // flight. A later call of spend opens a new session.
 func (m *meter) close(ctx context.Context) error {
-	if err := m.paying.lock(ctx); err != nil {
+	if err := m.paying.LockContext(ctx); err != nil {
 		return err
 	}
 	defer m.paying.Unlock()

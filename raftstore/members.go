@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
@@ -19,7 +20,7 @@ import (
 type Members struct {
 	node *Node
 	// one change is made at a time, because each begins with a look at the list.
-	changing turn
+	changing ctxmutex.Mutex
 }
 
 // MemberStatus is a member and what this node knows about it.

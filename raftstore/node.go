@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
@@ -28,7 +29,7 @@ type Node struct {
 	// library is the current run of the raft library; starting is held while another one
 	// replaces it.
 	library  atomic.Pointer[library]
-	starting turn
+	starting ctxmutex.Mutex
 	// incoming are connections from other members, for whichever run there is.
 	incoming chan net.Conn
 	// wedged asks for another run of the library and says why: it is stuck.
@@ -41,9 +42,9 @@ type Node struct {
 
 	// secured is the level that no older program can go behind; securing guards it.
 	secured  int
-	securing turn
+	securing ctxmutex.Mutex
 	// raising is held while the level is raised, or a backup restored.
-	raising turn
+	raising ctxmutex.Mutex
 
 	// told keeps the library from repeating itself.
 	told *told
@@ -76,9 +77,9 @@ func Open(cfg Config) (*Node, error) {
 		wedged: make(chan string, 1),
 		lead:   newLeadership(), proposals: make(chan struct{}, proposalsMax),
 		stopped: make(chan struct{}), told: &told{now: cfg.Now},
-		starting: newTurn(), securing: newTurn(), raising: newTurn(),
+		starting: ctxmutex.New(), securing: ctxmutex.New(), raising: ctxmutex.New(),
 	}
-	n.followers, n.members = newFollowers(n.cfg.Now), &Members{node: n, changing: newTurn()}
+	n.followers, n.members = newFollowers(n.cfg.Now), &Members{node: n, changing: ctxmutex.New()}
 	n.fsm.fatal = n.onFatal
 	n.here, n.away = newQuestion(n.proveLeadership), newQuestion(n.askLeader)
 	if n.cfg.Disk == nil {

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 )
 
 // brainsMax bounds the Brains that stay open. The least recently used one is dropped.
@@ -14,7 +15,7 @@ const brainsMax = 16
 
 // A slot holds a Brain that is opened once for all callers.
 type slot struct {
-	opening lock
+	opening ctxmutex.Mutex
 	// The Gateway's mutex guards the fields below. users counts the calls of Open in progress.
 	brain *client.Brain
 	users int
@@ -26,10 +27,10 @@ type slot struct {
 func (g *Gateway) Open(ctx context.Context, ref string) (*client.Brain, error) {
 	s := g.enter(ref)
 	defer g.leave(ref, s)
-	if err := s.opening.acquire(ctx); err != nil {
+	if err := s.opening.LockContext(ctx); err != nil {
 		return nil, err
 	}
-	defer s.opening.release()
+	defer s.opening.Unlock()
 	g.mu.Lock()
 	b, options := s.brain, g.options.Open
 	options.AllowDevelopmentSetup = options.AllowDevelopmentSetup || g.development
@@ -51,7 +52,7 @@ func (g *Gateway) enter(ref string) *slot {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.brains[ref] == nil {
-		g.brains[ref] = &slot{opening: newLock()}
+		g.brains[ref] = &slot{opening: ctxmutex.New()}
 	}
 	g.uses++
 	g.brains[ref].used = g.uses

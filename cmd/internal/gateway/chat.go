@@ -7,6 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 )
 
 // A Conversation is a request to a chat Brain.
@@ -40,7 +41,7 @@ type chatSlot struct {
 	// call is the context of the latest call, for [Options.OnSpend].
 	call atomic.Pointer[context.Context]
 	// turn guards the fields below.
-	turn lock
+	turn ctxmutex.Mutex
 	// brain is the opened Brain from which language was made.
 	brain         *client.Brain
 	language      *client.Language
@@ -54,10 +55,10 @@ type chatSlot struct {
 // time. Ending ctx during an answer shows the node when that happened.
 func (g *Gateway) Chat(ctx context.Context, c Conversation) (*Reply, error) {
 	s := &g.chat
-	if err := s.turn.acquire(ctx); err != nil {
+	if err := s.turn.LockContext(ctx); err != nil {
 		return nil, err
 	}
-	defer s.turn.release()
+	defer s.turn.Unlock()
 	s.call.Store(&ctx)
 	if err := g.load(ctx, c); err != nil {
 		g.payers.forgetAfter(err)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 )
 
 // Options configure a Gateway. The zero value asks only Brains that are free.
@@ -62,7 +63,7 @@ func New(c *client.Client, o Options) (*Gateway, error) {
 	}
 	o.Language = cmp.Or(o.Language, "en")
 	return &Gateway{
-		client: c, options: o, budget: b, chat: chatSlot{turn: newLock()},
+		client: c, options: o, budget: b, chat: chatSlot{turn: ctxmutex.New()},
 		brains: make(map[string]*slot), libraries: make(map[string]openLibrary),
 	}, nil
 }
@@ -73,27 +74,11 @@ func (g *Gateway) Client() *client.Client { return g.client }
 // Close waits for a running chat answer and unloads the model. It does not close the client.
 func (g *Gateway) Close(ctx context.Context) error {
 	ctx = context.WithoutCancel(ctx)
-	if err := g.chat.turn.acquire(ctx); err != nil {
+	if err := g.chat.turn.LockContext(ctx); err != nil {
 		return err
 	}
-	defer g.chat.turn.release()
+	defer g.chat.turn.Unlock()
 	g.chat.unload(ctx)
 	g.chat.closed = true
 	return nil
 }
-
-// A lock is a mutex for which a caller can stop waiting.
-type lock chan struct{}
-
-func newLock() lock { return make(lock, 1) }
-
-func (l lock) acquire(ctx context.Context) error {
-	select {
-	case l <- struct{}{}:
-		return nil
-	case <-ctx.Done():
-		return fmt.Errorf("wait for another call: %w", ctx.Err())
-	}
-}
-
-func (l lock) release() { <-l }

@@ -74,11 +74,11 @@ func (m *Member) admit(ctx context.Context, q question) (_ *admission, err error
 			return nil, err
 		}
 	}
-	if err := m.slots.acquire(ctx); err != nil {
+	if err := m.slots.LockContext(ctx); err != nil {
 		return nil, err
 	}
 	if a.seal, err = m.acquire(ctx, e); err != nil {
-		m.slots.release()
+		m.slots.Unlock()
 		return nil, err
 	}
 	return a, nil
@@ -137,5 +137,5 @@ func (a *admission) count(ctx context.Context) error {
 // release ends the call's use of the secret and frees its work slot.
 func (a *admission) release() {
 	a.member.release(a.seal)
-	a.member.slots.release()
+	a.member.slots.Unlock()
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/host/internal/voucher"
+	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 	"github.com/cerberus-host/cerberus/internal/seal"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -75,7 +76,7 @@ type Member struct {
 	// store is nil if there are no authors. Every call is then refused before it needs one.
 	store *store
 	// slots bounds the admitted calls.
-	slots  lock
+	slots  ctxmutex.Mutex
 	runner *runner
 
 	counted [uses]atomic.Uint64
@@ -96,7 +97,7 @@ var _ api.Member = (*Member)(nil)
 // core dumps for the process, and opens or creates the seal key.
 func Open(cfg Config) (_ *Member, err error) {
 	m := &Member{
-		cfg: cfg, slots: make(lock, 2*runtime.GOMAXPROCS(0)),
+		cfg: cfg, slots: ctxmutex.NewCounting(2 * runtime.GOMAXPROCS(0)),
 		entries: make(map[abi.Digest]*entry), runner: newRunner(cfg.Run, cfg.Now, cfg.Log),
 	}
 	if len(cfg.Authors) == 0 {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/api"
+	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 	"github.com/cerberus-host/cerberus/internal/seal"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/raftstore/state"
@@ -25,7 +26,7 @@ const (
 type entry struct {
 	record *seal.Signed
 	// opening is held while the envelope is being opened.
-	opening lock
+	opening ctxmutex.Mutex
 
 	// The fields below are guarded by Member.mu. Once the envelope has been tried, terms or invalid
 	// is set for good, so that a caller without quota cannot make the member decrypt it again.
@@ -48,36 +49,22 @@ type opened struct {
 	secret []byte
 
 	// attaching guards attached.
-	attaching lock
+	attaching ctxmutex.Mutex
 	attached  io.Closer
 	// users counts the admitted calls, and one more while the seal is in Member.loaded. It is guarded
 	// by Member.mu.
 	users int
 }
 
-// A lock is a semaphore whose waiters give up when their context ends.
-type lock chan struct{}
-
-func (l lock) acquire(ctx context.Context) error {
-	select {
-	case l <- struct{}{}:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}
-
-func (l lock) release() { <-l }
-
 // attach returns the value that open has returned for this seal, and calls open if there is none.
 // The value is closed once the secret has left the cache and its last call has been released.
 func (o *opened) attach(
 	ctx context.Context, open func(context.Context) (io.Closer, error),
 ) (io.Closer, error) {
-	if err := o.attaching.acquire(ctx); err != nil {
+	if err := o.attaching.LockContext(ctx); err != nil {
 		return nil, err
 	}
-	defer o.attaching.release()
+	defer o.attaching.Unlock()
 	if o.attached == nil {
 		value, err := open(ctx)
 		if err != nil {
@@ -142,7 +129,7 @@ func (m *Member) entry(text []byte) (*entry, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.entries[digest] == nil {
-		m.entries[digest] = &entry{record: record, opening: make(lock, 1)}
+		m.entries[digest] = &entry{record: record, opening: ctxmutex.New()}
 	}
 	return m.entries[digest], nil
 }
@@ -175,10 +162,10 @@ func (m *Member) terms(ctx context.Context, e *entry) (*terms, error) {
 
 // acquire returns a seal with its secret. The caller must release it.
 func (m *Member) acquire(ctx context.Context, e *entry) (*opened, error) {
-	if err := e.opening.acquire(ctx); err != nil {
+	if err := e.opening.LockContext(ctx); err != nil {
 		return nil, err
 	}
-	defer e.opening.release()
+	defer e.opening.Unlock()
 	if o, err := m.cached(e); o != nil || err != nil {
 		return o, err
 	}
@@ -222,7 +209,7 @@ func (m *Member) cached(e *entry) (*opened, error) {
 
 // load caches the contents of an envelope, and returns them acquired.
 func (m *Member) load(e *entry, contents *seal.Contents) *opened {
-	o := &opened{record: e.record, secret: contents.Secret, attaching: make(lock, 1), users: 1}
+	o := &opened{record: e.record, secret: contents.Secret, attaching: ctxmutex.New(), users: 1}
 	t := &terms{quotas: contents.Quotas, secret: e.record.SecretID(contents.Secret)}
 	m.mu.Lock()
 	e.terms = t
