@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -45,7 +44,7 @@ func (c *Client) Checkpoint(ctx context.Context) (*Checkpoint, error) {
 func (c *Client) lastCheckpoint(cluster string) (*receipt.Checkpoint, error) {
 	c.lockMu.Lock()
 	defer c.lockMu.Unlock()
-	known, err := c.readCheckpoints()
+	known, err := readTable[string](c.store, checkpointsLock)
 	if err != nil {
 		return nil, err
 	}
@@ -55,28 +54,20 @@ func (c *Client) lastCheckpoint(cluster string) (*receipt.Checkpoint, error) {
 	}
 	last, err := receipt.ParseCheckpoint(text)
 	if err != nil {
-		return nil, damagedCheckpoints(err)
+		return nil, corruptTable(checkpointsLock, err)
 	}
 	return last, nil
 }
 
-// keepCheckpoint remembers a checkpoint, unless another call has kept a later one meanwhile.
+// keepCheckpoint stores a checkpoint, unless another call has stored a later one.
 func (c *Client) keepCheckpoint(now *receipt.Checkpoint) error {
-	c.lockMu.Lock()
-	defer c.lockMu.Unlock()
-	known, err := c.readCheckpoints()
-	if err != nil {
-		return err
-	}
-	if old, err := receipt.ParseCheckpoint(known[now.Cluster]); err == nil && old.Size >= now.Size {
-		return nil
-	}
-	known[now.Cluster] = now.Text()
-	b, err := json.MarshalIndent(known, "", "  ")
-	if err != nil {
-		return fmt.Errorf("write checkpoints: %w", err)
-	}
-	return c.store.Write(checkpointsLock, append(b, '\n'))
+	return updateTable(c, checkpointsLock, func(known map[string]string) (bool, error) {
+		if old, err := receipt.ParseCheckpoint(known[now.Cluster]); err == nil && old.Size >= now.Size {
+			return false, nil
+		}
+		known[now.Cluster] = now.Text()
+		return true, nil
+	})
 }
 
 // checkpointSince asks for a checkpoint that continues another one; a zero one for any.
@@ -136,13 +127,4 @@ func pathOf(hashes [][]byte) ([]abi.Digest, error) {
 		path = append(path, d)
 	}
 	return path, nil
-}
-
-func (c *Client) readCheckpoints() (map[string]string, error) {
-	return readTable[string](c.store, checkpointsLock, damagedCheckpoints)
-}
-
-func damagedCheckpoints(err error) error {
-	return fmt.Errorf("%w: %s is corrupt: %w; rename it to start again",
-		ErrStore, checkpointsLock, err)
 }

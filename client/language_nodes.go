@@ -11,7 +11,6 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/internal/language/talk"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
@@ -317,30 +316,23 @@ func (r *remote) reach(ctx context.Context, n *productNode) (same bool, err erro
 		return false, err
 	}
 	via := c.directTo(urls[0])
-	signer := identity.NewTransport(via, c.identity, c.now, c.rand)
-	signer.SetCluster(r.brain.cluster[:])
-	signed := &http.Client{Transport: signer, CheckRedirect: stay}
-	limit := connect.WithReadMaxBytes(readBytesMax)
+	conn := c.dialNode(via, r.brain.cluster, withoutRetries)
 	greeting, stop := context.WithTimeout(ctx, answerPatience)
 	defer stop()
-	status, err := cerberusv1connect.NewNodeServiceClient(signed, n.url, limit).
-		GetStatus(greeting, &cerberusv1.GetStatusRequest{})
+	address, err := conn.address(greeting, "connect to "+n.String())
 	if err != nil {
-		return false, wrapRPC("connect to "+n.String(), err)
-	}
-	if len(status.GetNodeAddress()) != abi.AddressBytes {
-		return false, fmt.Errorf("%w: %s reports an invalid address", ErrVerification, n)
+		return false, err
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	n.address = abi.Address(status.GetNodeAddress())
+	n.address = address
 	if slices.ContainsFunc(r.nodes, func(m *productNode) bool {
 		return m.meter != nil && m.address == n.address
 	}) {
 		return true, nil
 	}
 	n.setTransports(via.base)
-	n.calls = cerberusv1connect.NewLanguageServiceClient(signed, n.url, limit)
+	n.calls = cerberusv1connect.NewLanguageServiceClient(conn.http, conn.url, conn.options)
 	n.meter = r.brain.newMeter(n.candidate)
 	return false, nil
 }

@@ -4,15 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
-	"net/url"
 	"slices"
 	"time"
 
 	"connectrpc.com/connect"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 	"github.com/cerberus-host/cerberus/library"
 	"github.com/cerberus-host/cerberus/proofs/attest"
@@ -272,27 +269,6 @@ func (c *Client) libraryCalls(
 	if err != nil {
 		return nil, err
 	}
-	via := c.directTo(nodes[0])
-	signer := identity.NewTransport(via, c.identity, c.now, c.rand)
-	signer.SetCluster(cluster[:])
-	return cerberusv1connect.NewLibraryServiceClient(
-		&http.Client{Transport: signer, CheckRedirect: stay}, nodes[0].String(),
-		connect.WithReadMaxBytes(readBytesMax), connect.WithInterceptors(policy{via}),
-	), nil
-}
-
-// directTo returns the connection to one node. It ends with the client.
-func (c *Client) directTo(node *url.URL) *failover {
-	c.lockMu.Lock()
-	defer c.lockMu.Unlock()
-	if via, known := c.direct[node.String()]; known {
-		return via
-	}
-	via := &failover{base: c.via.base, nodes: []*url.URL{node}}
-	if own, ok := via.base.(routes); ok && own[node.String()] == nil {
-		via.base = c.transport(via.nodes, true)
-	}
-	via.closed.Store(c.via.closed.Load())
-	c.direct[node.String()] = via
-	return via
+	conn := c.dialNode(c.directTo(nodes[0]), cluster, withRetries)
+	return cerberusv1connect.NewLibraryServiceClient(conn.http, conn.url, conn.options), nil
 }

@@ -1,13 +1,13 @@
 package client
 
 import (
-	"encoding/json"
 	"fmt"
 
 	"github.com/cerberus-host/cerberus/abi"
 )
 
-// librariesLock is the name of the pins of libraries in the store.
+// librariesLock is the file with the pins of libraries, by the cluster's id and the library's name,
+// joined by "/".
 const librariesLock = "libraries.lock"
 
 // libraryPin is what the client remembers of a library from its use.
@@ -20,49 +20,30 @@ type libraryPin struct {
 	Nodes int `json:"nodes"`
 }
 
-// readLibraryPins returns the pins, by the cluster's id and the library's name, joined by "/".
-func (c *Client) readLibraryPins() (map[string]libraryPin, error) {
-	return readTable[libraryPin](c.store, librariesLock, func(err error) error {
-		return fmt.Errorf("%w: %s is corrupt: %w; rename it to pin again", ErrStore, librariesLock, err)
-	})
-}
-
-// pin holds what the nodes have signed against what was there before, and remembers it.
+// pin checks the signed record against the stored pin and updates it.
 func (l *servedTable) pin(acceptNew bool) error {
-	c, r := l.client, l.record
-	c.lockMu.Lock()
-	defer c.lockMu.Unlock()
-	pins, err := c.readLibraryPins()
-	if err != nil {
-		return err
-	}
+	r := l.record
 	key := l.cluster + "/" + r.name
 	if l.isList { // A library can have had the same name.
 		key = l.cluster + "/lists/" + r.name
 	}
-	now := libraryPin{Author: r.author, Serial: r.serial, Header: r.digest, Nodes: len(l.nodes)}
-	if old, seen := pins[key]; seen {
-		if !acceptNew {
+	return updateTable(l.client, librariesLock, func(pins map[string]libraryPin) (bool, error) {
+		old, seen := pins[key]
+		if seen && !acceptNew {
 			if err := old.allows(r); err != nil {
-				return old.problem(r, err)
+				return false, old.problem(r, err)
 			}
 		}
-		if old.Nodes > now.Nodes && !l.oneNode {
-			return explain(fmt.Errorf("%w: %d nodes signed %s %s before, but only %s does now: %s. To "+
-				"trust it alone, retry with --one-node", ErrRefused, old.Nodes, l.noun(), r.name,
+		if old.Nodes > len(l.nodes) && !l.oneNode {
+			return false, explain(fmt.Errorf("%w: %d nodes signed %s %s before, but only %s does now: %s. "+
+				"To trust it alone, retry with --one-node", ErrRefused, old.Nodes, l.noun(), r.name,
 				l.nodes[0], l.alone), ProblemOneNode, l.noun(), r.name, "node", l.nodes[0].url)
 		}
-		now.Nodes = max(now.Nodes, old.Nodes)
-		if now == old {
-			return nil
+		pins[key] = libraryPin{
+			Author: r.author, Serial: r.serial, Header: r.digest, Nodes: max(len(l.nodes), old.Nodes),
 		}
-	}
-	pins[key] = now
-	b, err := json.MarshalIndent(pins, "", "  ")
-	if err != nil {
-		return fmt.Errorf("write pins: %w", err)
-	}
-	return c.store.Write(librariesLock, append(b, '\n'))
+		return pins[key] != old, nil
+	})
 }
 
 // problem explains what allows refused.

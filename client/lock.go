@@ -59,13 +59,7 @@ func (c *Client) readLock() (*Lock, error) {
 	return l, nil
 }
 
-func (c *Client) writeLock(l *Lock) error {
-	b, err := json.MarshalIndent(l, "", "  ")
-	if err != nil {
-		return fmt.Errorf("write pins: %w", err)
-	}
-	return c.store.Write(lockFile, append(b, '\n'))
-}
+func (c *Client) writeLock(l *Lock) error { return writeIndented(c.store, lockFile, l) }
 
 // pinCluster checks the cluster's id against the one seen first at each of the addresses.
 func (c *Client) pinCluster(id string, acceptNew bool) error {
@@ -147,28 +141,4 @@ func (c *Client) pinSetup(cluster string, setup abi.Digest, acceptNew bool) erro
 		delete(l.Setups, cluster)
 	}
 	return c.writeLock(l)
-}
-
-// readTable returns a file of the store that has a value for each name. Without the file it is
-// empty; damaged says what to do about one that cannot be read.
-func readTable[V any](store Store, file string, damaged func(error) error) (map[string]V, error) {
-	table := make(map[string]V)
-	b, err := store.Read(file)
-	if errors.Is(err, fs.ErrNotExist) {
-		return table, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	text, err := ingest.Text(b) // people edit it
-	if err == nil {
-		err = json.Unmarshal([]byte(text), &table)
-	}
-	if err == nil && table == nil {
-		err = errors.New("it is null")
-	}
-	if err != nil {
-		return nil, damaged(err)
-	}
-	return table, nil
 }

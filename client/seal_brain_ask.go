@@ -166,7 +166,7 @@ func (b *Brain) reachMembers(ctx context.Context) (*members, error) {
 func (c *Client) checkAlwaysAlone(s *seal.Signed) error {
 	c.lockMu.Lock()
 	defer c.lockMu.Unlock()
-	pins, err := c.readSealPins()
+	pins, err := readTable[sealPin](c.store, sealsLock)
 	if err != nil || !pins[s.Cluster+"/"+s.Name].Several {
 		return err
 	}

@@ -87,7 +87,7 @@ func (c *Client) draftSeal(ctx context.Context, name string) (*sealDraft, error)
 	if p := stored.Published; p != nil && p.Serial >= newest {
 		d.previous = p
 	}
-	pins, err := c.readSealPins()
+	pins, err := readTable[sealPin](c.store, sealsLock)
 	pinned := pins[conn.cluster+"/"+name].Newest[c.Address()].Serial
 	d.record.Serial = max(newest, stored.Serial, pinned) + 1
 	return d, err

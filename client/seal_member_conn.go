@@ -13,7 +13,6 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/identity"
-	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
 )
 
@@ -80,25 +79,21 @@ func (c *Client) dialMemberAt(
 	}
 	via := &failover{base: c.memberTransport(nodes[0], member), nodes: nodes[:1]}
 	via.closed.Store(c.via.closed.Load())
-	signer := identity.NewTransport(via, c.identity, c.now, c.rand)
-	signer.SetCluster(cluster[:])
-	signed, base := &http.Client{Transport: signer, CheckRedirect: stay}, nodes[0].String()
-	options := connect.WithClientOptions(
-		connect.WithReadMaxBytes(readBytesMax), connect.WithInterceptors(policy{via}))
+	conn := c.dialNode(via, *cluster, withRetries)
 	ctx, stop := context.WithTimeout(ctx, answerPatience)
 	defer stop()
-	status, err := cerberusv1connect.NewNodeServiceClient(signed, base, options).
-		GetStatus(ctx, &cerberusv1.GetStatusRequest{})
-	if err == nil && string(status.GetNodeAddress()) != string(member[:]) {
-		err = errOtherNode
+	address, err := conn.address(ctx, conn.url)
+	if err == nil && address != member {
+		err = wrapRPC(conn.url, errOtherNode)
 	}
 	if err != nil {
 		via.close()
-		return nil, wrapRPC(base, err)
+		return nil, err
 	}
 	return &memberConn{
-		url: base, via: via, calls: cerberusv1connect.NewMemberServiceClient(signed, base, options),
-		vouchers: cerberusv1connect.NewVoucherServiceClient(signed, base, options),
+		url: conn.url, via: via,
+		calls:    cerberusv1connect.NewMemberServiceClient(conn.http, conn.url, conn.options),
+		vouchers: cerberusv1connect.NewVoucherServiceClient(conn.http, conn.url, conn.options),
 	}, nil
 }
 

@@ -2,14 +2,14 @@ package client
 
 import (
 	"encoding/hex"
-	"encoding/json"
 	"fmt"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/internal/seal"
 )
 
-// sealsLock is the name of the pins of seals in the store.
+// sealsLock is the file with the pins of seals, by the cluster's id and the seal's name, joined by
+// "/".
 const sealsLock = "seals.lock"
 
 // sealPin is the client's record of a name.
@@ -28,69 +28,49 @@ type seenSeal struct {
 	Record abi.Digest `json:"record"`
 }
 
-// readSealPins returns the pins, by the cluster's id and the seal's name, joined by "/".
-func (c *Client) readSealPins() (map[string]sealPin, error) {
-	return readTable[sealPin](c.store, sealsLock, func(err error) error {
-		return fmt.Errorf("%w: %s is corrupt: %w; rename it to pin again", ErrStore, sealsLock, err)
-	})
-}
-
 // pinSeal compares a verified record with the earlier ones of its name, and remembers it.
 func (c *Client) pinSeal(s *seal.Signed, opts SealOptions) error {
-	c.lockMu.Lock()
-	defer c.lockMu.Unlock()
-	pins, err := c.readSealPins()
-	if err != nil {
-		return err
-	}
 	key, seen := s.Cluster+"/"+s.Name, seenSeal{Serial: s.Serial, Record: s.Digest()}
-	pin := pins[key]
-	if err := pin.allows(s, opts); err != nil {
-		return err
-	}
-	if pin.Author == s.Author && pin.Newest[s.Author] == seen {
-		return nil
-	}
-	if pin.Newest == nil {
-		pin.Newest = map[abi.Address]seenSeal{}
-	}
-	pin.Author, pin.Newest[s.Author] = s.Author, seen
-	pin.Several = pin.Several || len(s.Members) > 1
-	pins[key] = pin
-	return c.writeSealPins(pins)
+	return updateTable(c, sealsLock, func(pins map[string]sealPin) (bool, error) {
+		pin := pins[key]
+		if err := pin.allows(s, opts); err != nil {
+			return false, err
+		}
+		if pin.Author == s.Author && pin.Newest[s.Author] == seen {
+			return false, nil
+		}
+		if pin.Newest == nil {
+			pin.Newest = map[abi.Address]seenSeal{}
+		}
+		pin.Author, pin.Newest[s.Author] = s.Author, seen
+		pin.Several = pin.Several || len(s.Members) > 1
+		pins[key] = pin
+		return true, nil
+	})
 }
 
 // refuseUnsealed refuses a public Brain or library whose name is pinned as a seal. A node could
 // otherwise deny the seal, and answer in its place without the author's signature. With acceptNew
 // it releases the name instead, and keeps the serials. The client must be connected.
 func (c *Client) refuseUnsealed(name string, acceptNew bool) error {
-	c.lockMu.Lock()
-	defer c.lockMu.Unlock()
-	pins, err := c.readSealPins()
-	if err != nil || len(pins) == 0 {
-		return err
-	}
-	key := hex.EncodeToString(c.typed.cluster.Load()[:]) + "/" + name
-	pin := pins[key]
-	switch {
-	case pin.Author.IsZero():
-		return nil
-	case !acceptNew:
-		return fmt.Errorf("%w: %w: %s was a seal of %s, but the node now offers a public Brain or "+
-			"library of that name; if you expected that, retry with --accept-new", ErrRefused, ErrChanged,
-			name, pin.Author)
-	}
-	pin.Author = abi.Address{}
-	pins[key] = pin
-	return c.writeSealPins(pins)
-}
-
-func (c *Client) writeSealPins(pins map[string]sealPin) error {
-	b, err := json.MarshalIndent(pins, "", "  ")
-	if err != nil {
-		return fmt.Errorf("write pins: %w", err)
-	}
-	return c.store.Write(sealsLock, append(b, '\n'))
+	return updateTable(c, sealsLock, func(pins map[string]sealPin) (bool, error) {
+		if len(pins) == 0 {
+			return false, nil
+		}
+		key := hex.EncodeToString(c.typed.cluster.Load()[:]) + "/" + name
+		pin := pins[key]
+		switch {
+		case pin.Author.IsZero():
+			return false, nil
+		case !acceptNew:
+			return false, fmt.Errorf("%w: %w: %s was a seal of %s, but the node now offers a public Brain "+
+				"or library of that name; if you expected that, retry with --accept-new", ErrRefused,
+				ErrChanged, name, pin.Author)
+		}
+		pin.Author = abi.Address{}
+		pins[key] = pin
+		return true, nil
+	})
 }
 
 func (p sealPin) allows(s *seal.Signed, opts SealOptions) error {

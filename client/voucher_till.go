@@ -6,14 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
 	"sync"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/internal/order"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -176,24 +172,13 @@ func (t *till) connect(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	via := c.directTo(nodes[0])
-	signer := identity.NewTransport(via, c.identity, c.now, c.rand)
-	signer.SetCluster(t.tariff.cluster[:])
-	httpClient, url := &http.Client{Transport: signer, CheckRedirect: stay}, nodes[0].String()
-	options := connect.WithClientOptions(
-		connect.WithReadMaxBytes(readBytesMax), connect.WithInterceptors(policy{via}))
+	conn := c.dialNode(c.directTo(nodes[0]), t.tariff.cluster, withRetries)
 	if t.node.address.IsZero() {
-		status, err := cerberusv1connect.NewNodeServiceClient(httpClient, url, options).
-			GetStatus(ctx, &cerberusv1.GetStatusRequest{})
-		if err != nil {
-			return wrapRPC("ask "+url+" for its status", err)
+		if t.node.address, err = conn.address(ctx, "ask "+conn.url+" for its status"); err != nil {
+			return err
 		}
-		if len(status.GetNodeAddress()) != abi.AddressBytes {
-			return fmt.Errorf("%w: %s reports an invalid address", ErrVerification, url)
-		}
-		t.node.address = abi.Address(status.GetNodeAddress())
 	}
-	t.calls = cerberusv1connect.NewVoucherServiceClient(httpClient, url, options)
+	t.calls = cerberusv1connect.NewVoucherServiceClient(conn.http, conn.url, conn.options)
 	return nil
 }
 
