@@ -5,7 +5,7 @@ import (
 	"math"
 	"strconv"
 
-	"github.com/cerberus-host/cerberus/internal/rows"
+	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
 // NumberScore compares the numbers that a Brain answered with the right ones, in their unit.
@@ -43,7 +43,7 @@ func (b *Brain) target(table *Rows) string {
 		return ""
 	}
 	for _, name := range b.manifest.Answer.Numbers {
-		if rows.Alike(name, table.label) {
+		if ingest.SameColumn(name, table.label) {
 			return name
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -14,7 +13,6 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/internal/ingest"
-	"github.com/cerberus-host/cerberus/internal/rows"
 	"github.com/cerberus-host/cerberus/internal/seal/list"
 )
 
@@ -173,7 +171,7 @@ func argumentKey(l *client.List, args []string) (*client.ListRows, error) {
 	key, given := make([]string, len(columns)), make(map[int]bool)
 	for _, arg := range args {
 		name, value, isPair := strings.Cut(arg, "=")
-		i := slices.IndexFunc(columns, func(c string) bool { return rows.Alike(ingest.Normal(name), c) })
+		i, _ := ingest.FindColumn(ingest.Normal(name), columns) // an ambiguous name is no column
 		if isPair && i >= 0 && !takesBytes(l) {
 			key[i], given[i] = value, true
 		} else if takesBytes(l) || len(columns) == 1 && !isPair {

@@ -10,7 +10,7 @@
 // does so for JSON rows. [Open] recognises these formats and xlsx workbooks by their content. Each
 // cell records its position. [Number] parses a cell in the common number notations, and rejects an
 // ambiguous one unless [DecimalOf] determines the decimal separator from other cells. [OpenRows]
-// and [OpenLines] read files of any length row by row.
+// and [OpenLines] read files of any length row by row. [FindColumn] matches a name with a header.
 //
 // The package opens no files and is independent of Brains. Package hostcall uses it to read
 // requests, and package rows to build requests from tables.

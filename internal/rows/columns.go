@@ -38,7 +38,7 @@ func (r *reader) mapping() error {
 		}
 		i := slices.Index(r.columnNames(), name)
 		if i < 0 {
-			i = slices.IndexFunc(r.columnNames(), func(s string) bool { return Alike(s, name) })
+			i = slices.IndexFunc(r.columnNames(), func(s string) bool { return ingest.SameColumn(s, name) })
 		}
 		if i < 0 {
 			all := ingest.List(r.columnNames())
@@ -104,11 +104,11 @@ func (r *reader) sortColumns() (err error) {
 			other, taken = r.columnOf(to)
 		}
 		switch {
-		case Alike(c.Text, o.Label) && r.label < 0:
+		case ingest.SameColumn(c.Text, o.Label) && r.label < 0:
 			r.label = i
-		case o.Original != "" && Alike(c.Text, o.Original) && r.original < 0:
+		case o.Original != "" && ingest.SameColumn(c.Text, o.Original) && r.original < 0:
 			r.original = i
-		case slices.ContainsFunc(o.Ignore, func(name string) bool { return Alike(name, c.Text) }),
+		case ingest.HasColumn(c.Text, o.Ignore),
 			strings.TrimSpace(c.Text) == "" && r.withoutData(i):
 			r.ignored = append(r.ignored, c.Text)
 		case !known || taken && r.assigned(to):

@@ -36,7 +36,7 @@ func ReadKeys(raw []byte, name string, k KeyColumns, o Options) (*List, [][]stri
 	columns := k.Names
 	r := &keyReader{reader: reader{options: o}, fields: columns, exact: k.Exact}
 	for _, field := range slices.Sorted(maps.Keys(o.Columns)) {
-		if !slices.ContainsFunc(columns, func(c string) bool { return Alike(c, field) }) {
+		if !ingest.HasColumn(field, columns) {
 			return nil, nil, ingest.Coded(CodeUnknownField, &ingest.InputError{Text: fmt.Sprintf(
 				"the list has no key column %.80q; it has %s", field, ingest.List(columns))}, "field", field)
 		}
@@ -98,7 +98,7 @@ type keyReader struct {
 // header returns the name of the column that holds a field.
 func (r *keyReader) header(field string) string {
 	for assigned, column := range r.options.Columns {
-		if Alike(assigned, field) {
+		if ingest.SameColumn(assigned, field) {
 			return column
 		}
 	}
@@ -106,7 +106,8 @@ func (r *keyReader) header(field string) string {
 }
 
 func (r *keyReader) isKey(name string) bool {
-	return slices.ContainsFunc(r.fields, func(f string) bool { return Alike(name, r.header(f)) })
+	same := func(field string) bool { return ingest.SameColumn(name, r.header(field)) }
+	return slices.ContainsFunc(r.fields, same)
 }
 
 // isHeader reports whether a line names the key column among others.
@@ -165,8 +166,7 @@ func (r *keyReader) list(places []int, encoding string) (*List, [][]string) {
 		r.guessed = encoding
 	}
 	for i, column := range list.Columns {
-		ignored := slices.ContainsFunc(r.options.Ignore, func(n string) bool { return Alike(n, column) })
-		if !slices.Contains(places, i) && !ignored {
+		if !slices.Contains(places, i) && !ingest.HasColumn(column, r.options.Ignore) {
 			r.kept = append(r.kept, i)
 		}
 	}
@@ -190,15 +190,14 @@ func (r *keyReader) list(places []int, encoding string) (*List, [][]string) {
 func (r *keyReader) findKeys() (places []int, err error) {
 	names := r.columnNames()
 	for _, field := range r.fields {
-		matches := func(name string) bool { return Alike(name, r.header(field)) }
-		at := slices.IndexFunc(names, matches)
+		at, err := ingest.FindColumn(r.header(field), names)
+		if e, ok := errors.AsType[*ingest.AmbiguousColumnError](err); ok {
+			other := r.table.Columns[e.Second]
+			return nil, ingest.Coded(CodeDuplicateColumn, other.Errorf("two columns are named %.80q: "+
+				"rename one", other.Text), "name", other.Text, "other", names[e.First], "field", field)
+		}
 		if at < 0 {
 			return nil, r.missing(field, names)
-		}
-		if next := slices.IndexFunc(names[at+1:], matches); next >= 0 {
-			other := r.table.Columns[at+1+next]
-			return nil, ingest.Coded(CodeDuplicateColumn, other.Errorf("two columns are named %.80q: "+
-				"rename one", other.Text), "name", other.Text, "other", names[at], "field", field)
 		}
 		places = append(places, at)
 	}

@@ -43,7 +43,7 @@ func TestReadKeys(t *testing.T) {
 		{"other text file", "a.txt", "id;firm\n7;A\n", name, nil, `or pass --lines`},
 		{"quoted", "", "\"firm\"\n\"A\"\n", name, nil, `no column is named "name"`},
 		{"one of two", "a.csv", "name,id\nA,7\n", both, nil, `no column is named "born"`},
-		{"twice", "a.csv", "name,Name\nA,B\n", name, nil, `two columns are named`},
+		{"twice", "a.csv", "NAME,Name\nA,B\n", name, nil, `two columns are named`},
 		{"unknown field", "", "A\n", name, map[string]string{"x": "y"}, `no key column "x"`},
 		{"empty", "", "\n", name, nil, `no keys`},
 	} {

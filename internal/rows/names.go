@@ -66,7 +66,7 @@ func newNames(m *abi.Manifest, texts *about.Section) *names {
 			to, ok := n.exact[name]
 			unit := "(" + in.Unit + ")"
 			for _, text := range []string{in.Label, name + unit, in.Label + unit} {
-				if _, taken := own[alike(text)]; ok && !taken && in.Label != "" {
+				if _, taken := own[ingest.FoldColumn(text)]; ok && !taken && in.Label != "" {
 					n.add(text, to)
 				}
 			}
@@ -79,7 +79,7 @@ func (n *names) add(name string, to place) {
 	if _, taken := n.exact[name]; !taken {
 		n.exact[name] = to
 	}
-	key := alike(name)
+	key := ingest.FoldColumn(name)
 	if other, taken := n.alike[key]; taken && other != to {
 		n.unclear[key] = true
 	}
@@ -92,23 +92,10 @@ func (n *names) find(name string) (place, bool) {
 	if p, ok := n.exact[name]; ok {
 		return p, true
 	}
-	key := alike(name)
+	key := ingest.FoldColumn(name)
 	p, ok := n.alike[key]
 	return p, ok && !n.unclear[key]
 }
-
-// alike gives names the same form that differ only in case, width, spaces and marks between words.
-func alike(name string) string {
-	return strings.Map(func(r rune) rune {
-		if strings.ContainsRune(" _-.\u00a0\t\n", r) {
-			return -1
-		}
-		return r
-	}, strings.ToLower(width.Fold.String(name)))
-}
-
-// Alike reports whether two names differ in case, spaces and marks between words at most.
-func Alike(a, b string) bool { return alike(a) == alike(b) }
 
 // match returns the one of the known values that a text means: itself, or without case and spaces,
 // or what people call it. called returns a value's names for people.

@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/cerberus-host/cerberus/abi/about"
+	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/suggest"
 )
 
@@ -43,9 +44,10 @@ type input struct {
 func newResemblance(names []string, texts *about.Section) *resemblance {
 	r := &resemblance{left: comparisonsMax}
 	for _, name := range names {
-		in := input{name: name, alike: alike(name), words: wordsOf(name)}
+		in := input{name: name, alike: ingest.FoldColumn(name), words: wordsOf(name)}
 		for _, label := range said(texts, func(t about.Text) string { return t.Inputs[name].Label }) {
-			in.labels, in.words = append(in.labels, alike(label)), append(in.words, wordsOf(label)...)
+			in.labels = append(in.labels, ingest.FoldColumn(label))
+			in.words = append(in.words, wordsOf(label)...)
 		}
 		r.inputs = append(r.inputs, in)
 	}
@@ -57,7 +59,7 @@ func (r *resemblance) nearest(column string) (name string) {
 	if r.left -= len(r.inputs); len(column) > columnBytesMax || r.left < 0 {
 		return ""
 	}
-	key, words, best := alike(column), wordsOf(column), 0.0
+	key, words, best := ingest.FoldColumn(column), wordsOf(column), 0.0
 	for _, in := range r.inputs {
 		if score := in.score(key, words); score > best {
 			name, best = in.name, score

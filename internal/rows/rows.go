@@ -158,9 +158,9 @@ func (r *reader) load(raw []byte) (err error) {
 func (r *reader) known(name string) bool {
 	_, ok := r.names.find(name)
 	for column := range maps.Values(r.options.Columns) {
-		ok = ok || Alike(name, column) && name != ""
+		ok = ok || ingest.SameColumn(name, column) && name != ""
 	}
-	return ok || Alike(name, r.options.Label)
+	return ok || ingest.SameColumn(name, r.options.Label)
 }
 
 // IsTable reports whether a file without a telling name is a table, and no request: it is a

@@ -20,6 +20,8 @@ func foldName(name string) string {
 	}, foldValue(name))
 }
 
+func sameName(a, b string) bool { return foldName(a) == foldName(b) }
+
 // foldValue maps values that differ only in case, width and spaces to the same string.
 func foldValue(text string) string {
 	return strings.Join(strings.Fields(strings.ToLower(width.Fold.String(ingest.Normal(text)))), "")

@@ -192,16 +192,13 @@ func (r *reader) header() error {
 // source returns the position in the file of a declared column.
 func (r *reader) source(name string) (int, error) {
 	headers := r.rows.Columns
-	for _, form := range []func(string) string{strings.TrimSpace, withoutUnit} {
-		same := func(h ingest.Cell) bool { return foldName(form(h.Text)) == foldName(name) }
-		i := slices.IndexFunc(headers, same)
-		if i < 0 {
-			continue
-		}
-		if next := slices.IndexFunc(headers[i+1:], same); next >= 0 {
-			return 0, headers[i+1+next].Errorf("two columns are called %q: rename or remove one", name)
-		}
-		if foldName(headers[i].Text) != foldName(name) {
+	i, err := ingest.FindColumn(name, ingest.Texts(headers), sameName,
+		func(name, header string) bool { return sameName(name, withoutUnit(header)) })
+	if e, ok := errors.AsType[*ingest.AmbiguousColumnError](err); ok {
+		return 0, headers[e.Second].Errorf("two columns are called %q: rename or remove one", name)
+	}
+	if i >= 0 {
+		if !sameName(name, headers[i].Text) {
 			r.notef("The column %.60q is read as %s: check that the study means the same unit.",
 				headers[i].Text, name)
 		}

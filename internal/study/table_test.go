@@ -52,7 +52,7 @@ func TestReadTableRejects(t *testing.T) {
 		"ill,dose\nmaybe,5":                  `line 2, column 1: ill: "maybe" is not one of`,
 		"ill,dose\nno,1,5":                   "the row has 3 cells",
 		"ill,dosis\nno,5":                    `no column "dose": if "dosis" is that column`,
-		"ill,dose,Dose\nno,5,6":              `two columns are called "dose"`,
+		"ill,DOSE,Dose\nno,5,6":              `two columns are called "dose"`,
 		"ill,dose\nno,\nyes,":                "dose is missing in 2 of 2 rows",
 		"ill,dose\n":                         "no rows",
 	} {

@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -19,7 +20,14 @@ type headers struct {
 
 // take gives a column its meaning.
 func (h *headers) take(name, what string) (string, error) {
-	i := findName(name, h.left)
+	i, err := ingest.FindColumn(name, h.left, samePlain)
+	if e, ok := errors.AsType[*ingest.AmbiguousColumnError](err); ok {
+		return "", Problem{
+			What: fmt.Sprintf("the columns %q and %q both match %q, which %s", h.left[e.First],
+				h.left[e.Second], name, what),
+			Try: "spell the name as the table does, or rename one of the columns",
+		}
+	}
 	if i < 0 {
 		return "", Problem{
 			What: fmt.Sprintf("the table has no column %q, which %s", name, what),
@@ -86,7 +94,7 @@ func assign(header *ingest.Table, m *onnx.Model, o Options) (*table, error) {
 	if t.ignored, err = h.takeAll(o.Ignore, "--ignore names"); err != nil {
 		return nil, err
 	}
-	if len(h.left) > 0 && isIndex(h.left[0]) && findName(h.left[0], o.Columns) < 0 {
+	if len(h.left) > 0 && isIndex(h.left[0]) && !ingest.HasColumn(h.left[0], o.Columns) {
 		t.ignored, h.left = append(t.ignored, h.left[0]), h.left[1:]
 	}
 	places := t.client.places()

@@ -25,7 +25,7 @@ func readHeader(file *ingest.File, m *onnx.Model, o Options) (*ingest.Table, err
 		example = strings.Join(named, ",")
 	}
 	t, err := file.Table(example, func(name string) bool {
-		return findName(name, named) >= 0 || slices.Contains(named, exported(name))
+		return ingest.HasColumn(name, named) || slices.Contains(named, exported(name))
 	})
 	if e, ok := errors.AsType[*ingest.InputError](err); !ok || e.Code == ingest.CodeSheet {
 		return t, err
@@ -61,14 +61,9 @@ func checkHeader(header *ingest.Table) error {
 	return nil
 }
 
-// findName returns the place of a name among others: case, spaces and marks between words do not
-// count unless they decide.
-func findName(name string, names []string) int {
-	if i := slices.Index(names, name); i >= 0 {
-		return i
-	}
-	return slices.IndexFunc(names, func(other string) bool { return plain(other) == plain(name) })
-}
+// samePlain is the importer's rule for [ingest.FindColumn]. Unlike [ingest.SameColumn], it
+// distinguishes character widths.
+func samePlain(name, column string) bool { return plain(name) == plain(column) }
 
 // columnsFor returns the columns that an input of the model can stand for. Exporters rename
 // columns, and other programs change their case and their marks.

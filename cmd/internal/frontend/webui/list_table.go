@@ -136,8 +136,7 @@ func (s *Server) listSettings(lang string, t *listTable, fault error) []field {
 		e := field{Name: columnControl(i), ID: columnControl(i)}
 		e.Label = s.words.text(lang, "list.column", k.Column)
 		wanted := cmp.Or(t.options.Columns[k.Column], k.Column)
-		alike := func(c string) bool { return rows.Alike(c, wanted) }
-		if at := slices.IndexFunc(columns, alike); at >= 0 {
+		if at, _ := ingest.FindColumn(wanted, columns); at >= 0 { // otherwise the user chooses
 			e.Value = columns[at]
 		}
 		e.choose(columns, e.Value == "")

@@ -54,6 +54,8 @@ func TestTables(t *testing.T) {
 	for _, source := range []string{
 		"name,reason\nMüller Trading,\"fraud, 2024\"\n",
 		"Watch list\r\n\r\nid;Reason; NAME \r\n1;fraud, 2024;M\xfcller Trading\r\n",
+		"N-A-M-E,rea.son\nMüller Trading,\"fraud, 2024\"\n",
+		"n-ame,Name,reason\nother,Müller Trading,\"fraud, 2024\"\n",
 		`[{"name": "Müller Trading", "reason": "fraud, 2024"}]`,
 	} {
 		c := config(t)

@@ -72,9 +72,7 @@ func (s *source) open() (*ingest.Rows, []int, error) {
 	}
 	wanted = append(wanted, s.Values...)
 	rows, err := ingest.OpenRows(s.reader(), s.Encoding, s.Sheet, strings.Join(wanted, ","),
-		func(name string) bool {
-			return slices.ContainsFunc(wanted, func(w string) bool { return sameName(w, name) })
-		})
+		func(name string) bool { return ingest.HasColumn(name, wanted, sameName) })
 	if e, ok := errors.AsType[*ingest.InputError](err); ok && e.Code == ingest.CodeNoHeader {
 		if names := Columns(s.reader(), s.Encoding, s.Sheet); len(names) > 0 {
 			err = fmt.Errorf("%w; if these are not column names, add a first line with them",
@@ -86,7 +84,7 @@ func (s *source) open() (*ingest.Rows, []int, error) {
 	}
 	indices := make([]int, len(wanted))
 	for i, name := range wanted {
-		if indices[i], err = findColumn(name, texts(rows.Columns)); err != nil {
+		if indices[i], err = findColumn(name, ingest.Texts(rows.Columns)); err != nil {
 			return nil, nil, err
 		}
 	}
@@ -100,18 +98,11 @@ func Columns(from io.Reader, encoding, sheet string) []string {
 	if err != nil {
 		return nil
 	}
-	return texts(rows.Columns)
+	return ingest.Texts(rows.Columns)
 }
 
-func texts(cells []ingest.Cell) []string {
-	names := make([]string, len(cells))
-	for i, c := range cells {
-		names[i] = c.Text
-	}
-	return names
-}
-
-// sameName compares column names without regard to case, and to how their words are separated.
+// sameName ignores case, and whether spaces or underscores separate the words. It takes precedence
+// over [ingest.SameColumn], so "a_b" prefers the column "A B" to the column "ab".
 func sameName(a, b string) bool {
 	plain := func(name string) string {
 		return strings.Join(strings.Fields(strings.ReplaceAll(ingest.Normal(name), "_", " ")), " ")
@@ -119,19 +110,16 @@ func sameName(a, b string) bool {
 	return strings.EqualFold(plain(a), plain(b))
 }
 
-// findColumn returns the index of the column with exactly this name, or else with a similar one.
+// findColumn returns the index of the column with a name.
 func findColumn(name string, columns []string) (int, error) {
-	identical := func(a, b string) bool { return a == b }
-	for _, equal := range []func(a, b string) bool{identical, sameName} {
-		matches := func(c string) bool { return equal(name, c) }
-		if i := slices.IndexFunc(columns, matches); i >= 0 {
-			if slices.ContainsFunc(columns[i+1:], matches) {
-				return 0, fmt.Errorf("the table has several columns %q: rename all but one", name)
-			}
-			return i, nil
-		}
+	switch i, err := ingest.FindColumn(name, columns, sameName); {
+	case err != nil:
+		return 0, fmt.Errorf("the table has several columns %q: rename all but one", name)
+	case i < 0:
+		return 0, noColumn(name, columns)
+	default:
+		return i, nil
 	}
-	return 0, noColumn(name, columns)
 }
 
 func noColumn(name string, columns []string) error {

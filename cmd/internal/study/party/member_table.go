@@ -1,11 +1,11 @@
 package party
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"math"
-	"slices"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/internal/ingest"
@@ -35,7 +35,7 @@ type MemberTable struct {
 // numbers. An error in a cell has its line and column.
 func ReadMembers(from io.Reader, o MemberOptions) (*MemberTable, error) {
 	rows, err := ingest.OpenRows(from, o.Encoding, o.Sheet, "key,age", func(name string) bool {
-		return strings.EqualFold(name, keyColumn) || slices.Contains(o.Attributes, name)
+		return ingest.SameColumn(name, keyColumn) || ingest.HasColumn(name, o.Attributes)
 	})
 	if err != nil {
 		return nil, err
@@ -74,27 +74,33 @@ func ReadMembers(from io.Reader, o MemberOptions) (*MemberTable, error) {
 
 // chooseColumns returns the position of the keys, followed by those of the attributes.
 func (t *MemberTable) chooseColumns(header []ingest.Cell, chosen []string) ([]int, error) {
-	names := make([]string, len(header))
-	for i, c := range header {
-		names[i] = c.Text
+	names := ingest.Texts(header)
+	key, err := ingest.FindColumn(keyColumn, names, strings.EqualFold)
+	if err != nil {
+		return nil, err
 	}
-	key := slices.IndexFunc(names, func(s string) bool { return strings.EqualFold(s, keyColumn) })
 	if key < 0 {
 		return nil, fmt.Errorf("the first line must name a column %q, with the keys that members got "+
 			"from `cerberus study key`", keyColumn)
 	}
+	attributes := make(map[int]string) // by column, spelled as the issuer chose them
 	for _, name := range chosen {
-		if i := slices.Index(names, name); i < 0 || i == key {
+		i, err := ingest.FindColumn(name, names)
+		if err != nil {
+			return nil, err
+		}
+		if i < 0 || i == key {
 			return nil, fmt.Errorf("the attribute %.80q is not a column besides the keys; the table has %s",
 				name, ingest.List(names))
 		}
+		attributes[i] = name
 	}
 	columns := []int{key}
 	for i, name := range names {
-		switch {
+		switch attribute, ok := attributes[i]; {
 		case i == key:
-		case chosen == nil || slices.Contains(chosen, name):
-			columns, t.Attributes = append(columns, i), append(t.Attributes, name)
+		case ok || chosen == nil:
+			columns, t.Attributes = append(columns, i), append(t.Attributes, cmp.Or(attribute, name))
 		default:
 			t.NotRead = append(t.NotRead, name)
 		}
