@@ -162,34 +162,3 @@ func (t *Table) Accuracy(analysis int, f *Fit) float64 {
 	}
 	return float64(right) / float64(t.Rows)
 }
-
-// Distance compares the exact parts of two results of one study. It reports whether all counts are
-// equal, and returns the largest difference of a mean, a linear coefficient or their standard
-// errors, relative to the value where that exceeds 1.
-func Distance(a, b *Results) (countsEqual bool, worst float64) {
-	compare := func(x, y Estimate) {
-		worst = max(worst, math.Abs(x.Value-y.Value)/max(1, math.Abs(y.Value)),
-			math.Abs(x.SE-y.SE)/max(1, y.SE))
-	}
-	countsEqual = a.Rows == b.Rows
-	for i, r := range a.Analyses {
-		other := b.Analyses[i]
-		for j, c := range r.Cells {
-			countsEqual = countsEqual && c.Count == other.Cells[j].Count
-			if c.Mean != nil && other.Cells[j].Mean != nil {
-				compare(*c.Mean, *other.Cells[j].Mean)
-			}
-		}
-		if r.Kind != Linear {
-			continue
-		}
-		if len(r.Fit.Terms) != len(other.Fit.Terms) {
-			worst = math.MaxFloat64
-			continue
-		}
-		for j, t := range r.Fit.Terms {
-			compare(t.Estimate, other.Fit.Terms[j].Estimate)
-		}
-	}
-	return countsEqual, worst
-}

@@ -144,7 +144,7 @@ func TestRangesDoNotChangeExactResults(t *testing.T) {
 	wide := mustParse(t, sitesFile(strings.NewReplacer("[18, 100]", "[-7, 123456789]",
 		"[30, 200]", "[0.1, 987654321]").Replace(heartColumns), heartAnalyses))
 	got, _ := rehearse(t, threeSites(t, wide, heartRows(t))...)
-	if equal, worst := Distance(got, want); !equal || worst > 1e-15 {
+	if equal, worst := distance(got, want); !equal || worst > 1e-15 {
 		t.Errorf("counts equal: %t; distance %g", equal, worst)
 	}
 }
@@ -165,7 +165,7 @@ func checkManySites(t *testing.T, largest int) {
 	for i := range SitesMax - 1 {
 		tables = append(tables, mustRead(t, s, heartHeader, rows[i:i+50]...))
 	}
-	if equal, worst := Distance(rehearse(t, tables...)); !equal || worst > 1e-10 {
+	if equal, worst := distance(rehearse(t, tables...)); !equal || worst > 1e-10 {
 		t.Errorf("counts equal: %t; distance %g", equal, worst)
 	}
 }
@@ -255,4 +255,35 @@ func FuzzSolve(f *testing.F) {
 			t.Error(err)
 		}
 	})
+}
+
+// distance compares the exact parts of two results of one study. It reports whether all counts are
+// equal, and returns the largest difference of a mean, a linear coefficient or their standard
+// errors, relative to the value where that exceeds 1.
+func distance(a, b *Results) (countsEqual bool, worst float64) {
+	compare := func(x, y Estimate) {
+		worst = max(worst, math.Abs(x.Value-y.Value)/max(1, math.Abs(y.Value)),
+			math.Abs(x.SE-y.SE)/max(1, y.SE))
+	}
+	countsEqual = a.Rows == b.Rows
+	for i, r := range a.Analyses {
+		other := b.Analyses[i]
+		for j, c := range r.Cells {
+			countsEqual = countsEqual && c.Count == other.Cells[j].Count
+			if c.Mean != nil && other.Cells[j].Mean != nil {
+				compare(*c.Mean, *other.Cells[j].Mean)
+			}
+		}
+		if r.Kind != Linear {
+			continue
+		}
+		if len(r.Fit.Terms) != len(other.Fit.Terms) {
+			worst = math.MaxFloat64
+			continue
+		}
+		for j, t := range r.Fit.Terms {
+			compare(t.Estimate, other.Fit.Terms[j].Estimate)
+		}
+	}
+	return countsEqual, worst
 }

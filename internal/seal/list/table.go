@@ -55,15 +55,6 @@ func NewTable(h *Header, open func(Blob) (io.ReaderAt, error)) (*scan.Table, err
 	return table, nil
 }
 
-// RowBytes returns a row from the numbers that a private fetch opened.
-func RowBytes(numbers []int32) []byte {
-	row := make([]byte, len(numbers))
-	for i, n := range numbers {
-		row[i] = byte(n + byteOffset)
-	}
-	return row
-}
-
 // rowReader reads rows from the blobs of a table.
 type rowReader struct {
 	header *Header

@@ -32,7 +32,7 @@ func TestPrivateFetch(t *testing.T) {
 		index, selector := h.RowOf(outputs[0]), make([]int32, h.Rows)
 		selector[index] = 1
 		fetch := must(asker.Ask(selector))
-		data := RowBytes(must(fetch.Open(must(table.Answer(t.Context(), fetch.Bytes()))[0])))
+		data := openedRow(must(fetch.Open(must(table.Answer(t.Context(), fetch.Bytes()))[0])))
 		row := must(l.digests().Row(index, data))
 		if got := answerText(must(q.Answer(outputs, []Row{row}))); got != want {
 			t.Errorf("%s: got %q, want %q", question, got, want)
@@ -120,4 +120,13 @@ func TestWrongRowsGiveNoAnswer(t *testing.T) {
 			t.Errorf("%s: got %+v, %v", name, a, err)
 		}
 	}
+}
+
+// openedRow returns a row from the numbers that a private fetch opened.
+func openedRow(numbers []int32) []byte {
+	row := make([]byte, len(numbers))
+	for i, n := range numbers {
+		row[i] = byte(n + byteOffset)
+	}
+	return row
 }

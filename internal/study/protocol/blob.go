@@ -31,11 +31,6 @@ func ContributionBytesMax(file *study.Study) int {
 	return n
 }
 
-// ShareBytes returns the length of the blob of a share in a study with this file.
-func ShareBytes(file *study.Study) int {
-	return shareHeaderBytes + shapeOf(file).SealedBytes(1+len(file.Aggregators))
-}
-
 // CredentialOf returns the credential's proof in the blob of a person's contribution.
 func CredentialOf(blob []byte) ([]byte, error) {
 	proof, _, err := splitContribution(blob)

@@ -16,11 +16,11 @@ import (
 	"time"
 )
 
-func TestIsName(t *testing.T) {
+func TestNames(t *testing.T) {
 	for _, name := range []string{
 		"a/b", "Qwen/Qwen2.5-0.5B_x", "a/b@v1.0", "a/b@refs/pr/1", "a/b@" + commit,
 	} {
-		if !IsName(name) {
+		if !isName(name) {
 			t.Errorf("%q is refused", name)
 		}
 	}
@@ -29,7 +29,7 @@ func TestIsName(t *testing.T) {
 		"a/b@", "a/b@../x", "a/b@x//y", "a/b@x@y", "a/" + strings.Repeat("b", 97),
 		"a/b@" + strings.Repeat("x/", 64) + "x",
 	} {
-		if _, err := Fetch(t.Context(), name, Options{}); IsName(name) || !errors.Is(err, ErrName) {
+		if _, err := Fetch(t.Context(), name, Options{}); isName(name) || !errors.Is(err, ErrName) {
 			t.Errorf("%q is accepted: %v", name, err)
 		}
 	}
@@ -266,4 +266,9 @@ func TestLicence(t *testing.T) {
 			t.Errorf("got %q, want %q", got, test.want)
 		}
 	}
+}
+
+func isName(s string) bool {
+	_, _, ok := parseName(s)
+	return ok
 }

@@ -11,13 +11,7 @@ const (
 	commitDigits = 40
 )
 
-// IsName reports whether s has the form OWNER/NAME or OWNER/NAME@REVISION. A relative path such as
-// models/small has that form too, so a caller that accepts both should look for a directory first.
-func IsName(s string) bool {
-	_, _, ok := parseName(s)
-	return ok
-}
-
+// parseName splits OWNER/NAME or OWNER/NAME@REVISION.
 func parseName(s string) (repository, revision string, ok bool) {
 	repository, revision, found := strings.Cut(s, "@")
 	if !found {
