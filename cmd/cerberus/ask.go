@@ -163,11 +163,7 @@ func (g *globals) askNamed(
 	f.ref, f.Author, f.OneNode = args[0], f.author, f.library.OneNode
 	brain, err := g.openBrain(c.Context(), o, f.ref, f.OpenOptions)
 	if gateway.IsList(err) {
-		seal, err := o.Seal(c.Context(), f.ref, client.SealOptions{Author: f.author, AcceptNew: g.accept})
-		if err != nil {
-			return fmt.Errorf("not asked: %w", err)
-		}
-		return g.askList(c, o, seal, args, request, f)
+		return g.askList(c, o, args, request, f)
 	}
 	if noBrain(err) {
 		if request.file != "" {
@@ -177,8 +173,7 @@ func (g *globals) askNamed(
 			}
 			request.bytes = text
 		}
-		bindWriter(write, o, client.OpenOptions{AcceptNew: g.accept, Payment: f.Payment}, true)
-		return g.askLibrary(c, o, args, request, f.library.LibraryOptions, write, err)
+		return g.askLibrary(c, o, args, request, f, write, err)
 	}
 	if err != nil {
 		return err

@@ -43,11 +43,19 @@ func (f *paymentFlags) payment() (p client.Payment, err error) {
 	return p, nil
 }
 
-// openBrain opens a Brain through a gateway at which a person agrees to prices. The gateway holds
-// nothing that needs closing unless it chats.
+// openBrain opens a Brain through a new gateway.
 func (g *globals) openBrain(
 	ctx context.Context, o *opened, ref string, opts client.OpenOptions,
-) (_ *client.Brain, err error) {
+) (*client.Brain, error) {
+	if err := g.setGateway(o, opts); err != nil {
+		return nil, err
+	}
+	return o.gateway.Open(ctx, ref)
+}
+
+// setGateway gives o a gateway at which a person agrees to prices. The gateway holds nothing that
+// needs closing unless it chats.
+func (g *globals) setGateway(o *opened, opts client.OpenOptions) (err error) {
 	opts.AcceptNew = g.accept
 	o.gateway, err = gateway.New(o.Client, gateway.Options{
 		Open: opts, Budget: gateway.Unlimited, Language: userLanguage(),
@@ -64,10 +72,7 @@ func (g *globals) openBrain(
 			return g.noticeBonds(ctx, o, b.Price)
 		},
 	})
-	if err != nil {
-		return nil, err
-	}
-	return o.gateway.Open(ctx, ref)
+	return err
 }
 
 // askToPay asks somebody at the terminal about the price.

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
@@ -14,7 +13,7 @@ func (g *globals) findBrains(ctx context.Context, o *opened, words string) (err 
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, gw.Close(ctx)) }()
+	defer gw.Close(ctx)
 	matches, err := gw.Find(ctx, gateway.FindRequest{Words: words})
 	if err != nil {
 		return err

@@ -2,7 +2,6 @@ package main
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"fmt"
 	"strconv"
@@ -43,12 +42,11 @@ func (g *globals) askLanguage(
 	if len(bytes.TrimSpace(r.bytes)) == 0 {
 		return usagef("the text is empty")
 	}
-	l, err := g.openLanguage(ctx, o, brain, client.LanguageOptions{Local: f.local})
-	if err != nil {
+	opts := client.LanguageOptions{Local: f.local}
+	if err := g.noticeCost(o, brain, opts); err != nil {
 		return err
 	}
-	result, err := l.Ask(ctx, r.bytes)
-	_ = l.Close(context.WithoutCancel(ctx)) // a node that is not told books the work by itself
+	result, err := o.gateway.AskLanguage(ctx, brain, opts, r.bytes)
 	if err != nil {
 		return err
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/frontend/openai"
 	"github.com/cerberus-host/cerberus/internal/bytesize"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
@@ -144,21 +145,28 @@ func (g *globals) chat(c *cobra.Command, args []string, f *chatFlags) (err error
 	if brain.Manifest().Task != abi.TaskChat {
 		return usagef("Brain %s does not chat; use `cerberus ask %[1]s`", plain(brain.Name()))
 	}
-	l, err := g.openLanguage(ctx, o, brain, f.language)
-	if err != nil {
+	if err := g.noticeCost(o, brain, f.language); err != nil {
 		return err
 	}
+	slot, source := o.gateway.ChatSlot(), o.gateway.ChatSource(brain, f.language, nil)
 	// A node that is not told of the end books the work by itself.
-	defer func() { _ = l.Close(ctx) }()
+	defer func() { _ = slot.Close(ctx) }()
+	if err := slot.Load(ctx, source); err != nil {
+		return err
+	}
 	if f.serve {
 		o.progress.done()
-		return g.serveChat(ctx, l, f.answer, f.server)
+		return g.serveChat(ctx, f.server, openai.Config{
+			Slot: slot, Source: source, Name: brain.Name(), Defaults: f.answer,
+		})
 	}
-	t, err := newConversation(g, o.progress, l, f)
-	if err != nil {
+	t := &conversation{
+		globals: g, progress: o.progress, brain: brain, slot: slot, source: source, flags: f,
+	}
+	if err := t.begin(); err != nil {
 		return err
 	}
-	if f.answer.Strict && !l.Local() && (len(args) > 1 || !t.terminal()) {
+	if f.answer.Strict && !f.language.Local && (len(args) > 1 || !t.terminal()) {
 		t.held = held
 	}
 	if len(args) > 1 {
@@ -200,7 +208,9 @@ func (g *globals) openLanguageBrain(
 		return nil, nil, err
 	}
 	if isFile {
-		brain, err = openBuilt(ctx, o, base)
+		if err = g.setGateway(o, opts); err == nil {
+			brain, err = openBuilt(ctx, o, base)
+		}
 	} else {
 		brain, err = g.openBrain(ctx, o, ref, opts)
 	}
@@ -239,22 +249,15 @@ func openBuilt(ctx context.Context, o *opened, base string) (*client.Brain, erro
 	return o.OpenBuilt(ctx, module, model)
 }
 
-// openLanguage states what a language Brain costs, agrees on its price, and makes it ready.
-func (g *globals) openLanguage(
-	ctx context.Context, o *opened, brain *client.Brain, opts client.LanguageOptions,
-) (*client.Language, error) {
+// noticeCost states the traffic and the downloads of a language Brain.
+func (g *globals) noticeCost(o *opened, brain *client.Brain, opts client.LanguageOptions) error {
 	cost, err := brain.LanguageCost()
 	if err != nil {
-		return nil, err
+		return err
 	}
 	o.progress.done()
 	g.note(costNotice(plain(brain.Name()), cost, opts))
-	if !opts.Local {
-		if brain, err = o.gateway.Pay(ctx, brain, 1, nil); err != nil {
-			return nil, err
-		}
-	}
-	return brain.Language(ctx, opts)
+	return nil
 }
 
 // localAdviceBytes is the memory up to which a model is small enough to recommend --local.

@@ -16,6 +16,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/cmd/internal/language/record"
 )
 
@@ -23,9 +24,10 @@ import (
 type conversation struct {
 	*globals
 	progress *progress
-	language *client.Language
+	brain    *client.Brain
+	slot     *gateway.ChatSlot
+	source   gateway.ChatSource
 	flags    *chatFlags
-	chat     *client.Chat
 	record   record.Record
 	// last is set if no answer follows this one, and cut if the latest answer can be continued.
 	last, cut bool
@@ -37,28 +39,25 @@ type conversation struct {
 	used client.LanguageUsage
 }
 
-func newConversation(
-	g *globals, p *progress, l *client.Language, f *chatFlags,
-) (*conversation, error) {
-	t := &conversation{globals: g, progress: p, language: l, flags: f}
+// begin prepares for the first message.
+func (t *conversation) begin() error {
 	// A closed pipe must end the text, not the work, or the node would see when it closed.
 	signal.Ignore(syscall.SIGPIPE)
-	if f.record != "" {
-		file, err := os.OpenFile(f.record, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if name := t.flags.record; name != "" {
+		file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 		if err != nil {
-			return nil, usagef("--record needs a new file: %w", err)
+			return usagef("--record needs a new file: %w", err)
 		}
-		if err := errors.Join(file.Close(), os.Remove(f.record)); err != nil {
-			return nil, err
+		if err := errors.Join(file.Close(), os.Remove(name)); err != nil {
+			return err
 		}
 	}
-	return t, t.restart()
+	t.restart()
+	return nil
 }
 
-func (t *conversation) restart() (err error) {
-	t.record = record.Record{Version: record.Version, Module: t.language.Brain().Module()}
-	t.chat, err = t.language.NewChat()
-	return err
+func (t *conversation) restart() {
+	t.record = record.Record{Version: record.Version, Module: t.brain.Module()}
 }
 
 // once answers a single prompt.
@@ -90,24 +89,25 @@ func (t *conversation) answer(ctx context.Context, messages []client.Message) er
 	if !t.json && !opts.Strict {
 		opts.OnText = out.write
 	}
-	var work context.Context
+	var abort context.Context
 	var stop context.CancelFunc
-	if t.language.Local() {
-		work, stop = context.WithCancel(ctx)
+	if t.flags.language.Local {
+		abort, stop = context.WithCancel(ctx)
 		out.failed = stop // there is no node to hide a closed pipe from
 	} else {
-		work, stop = outlastInterrupt(ctx, t.err, &out.muted)
+		abort, stop = secondInterrupt(ctx, t.err, &out.muted)
 	}
 	defer stop()
-	work = client.WithEvents(work, out.event)
 	t.progress.pause(true)
 	started := time.Now()
-	reply, err := t.chat.Reply(work, append(t.record.Messages(), messages...), opts)
+	reply, err := t.slot.Reply(client.WithEvents(ctx, out.event), gateway.ChatRequest{
+		Source: t.source, Messages: append(t.record.Messages(), messages...), Options: opts, Abort: abort,
+	})
 	took := time.Since(started)
 	t.progress.pause(false)
 	out.endLine()
 	t.progress.done()
-	if err != nil && t.language.Local() && out.muted.Load() {
+	if err != nil && t.flags.language.Local && out.muted.Load() {
 		return out.err
 	}
 	if err != nil {
@@ -117,22 +117,21 @@ func (t *conversation) answer(ctx context.Context, messages []client.Message) er
 	t.record.Turns = append(t.record.Turns, record.Turn{
 		Messages: messages, Options: reply.Options, Answer: reply.Text,
 	})
-	usage := t.language.Usage()
 	return errors.Join(ctx.Err(), t.held.add(func() (err error) {
 		if opts.Strict && !t.json {
 			out.write(reply.Text)
 			out.endLine()
 		}
 		if reply.Refused == nil {
-			err = t.report(reply, usage, took)
+			err = t.report(reply.ChatReply, reply.Usage, took)
 		}
 		return errors.Join(err, out.err, t.save())
 	}))
 }
 
-// outlastInterrupt returns the context for an answer. The first interrupt only mutes the text,
-// because the node would see when the work stops; the second one ends the work.
-func outlastInterrupt(
+// secondInterrupt returns a context that ends at the second interrupt. The first one, which ends
+// ctx, only mutes the text.
+func secondInterrupt(
 	ctx context.Context, notices io.Writer, muted *atomic.Bool,
 ) (context.Context, context.CancelFunc) {
 	work, stop := context.WithCancel(context.WithoutCancel(ctx))
@@ -167,8 +166,8 @@ func (t *conversation) report(
 			"%d tokens; shorten it, or ask again with --prompt-tokens %d\n", reply.Options.PromptTokens,
 			2*reply.Options.PromptTokens)
 	}
-	brain, attestation := t.language.Brain(), client.AttestationChecked
-	if t.language.Local() {
+	brain, attestation := t.brain, client.AttestationChecked
+	if t.flags.language.Local {
 		attestation = client.AttestationLocal
 	}
 	if t.json {
@@ -188,7 +187,7 @@ func (t *conversation) report(
 	case reply.Cut:
 		t.note(fmt.Sprintf("  cut after %d tokens; /more continues", reply.Tokens))
 	}
-	if t.language.Local() {
+	if t.flags.language.Local {
 		t.note(fmt.Sprintf("  computed on this machine: %d tokens in %.1f s", reply.Tokens, took.Seconds()))
 		return nil
 	}

@@ -32,12 +32,9 @@ func (t *conversation) loop(ctx context.Context) (err error) {
 		defer stop()
 	}
 	lines, readErr := readLines(ctx, t.in, terminal)
-	for first := true; ; first = false {
-		// After a strict answer, calls would show how long the terminal took to draw it.
-		if terminal && (first || !t.flags.answer.Strict) {
-			t.language.Warm()
-		}
+	for {
 		if terminal {
+			t.slot.Warm(ctx, t.source)
 			fmt.Fprint(t.err, "> ")
 		}
 		turn, stop := signal.NotifyContext(ctx, os.Interrupt)
@@ -108,7 +105,8 @@ func (t *conversation) handle(ctx context.Context, line string) (quit bool, err 
 	case word == "/new" && t.flags.record != "" && len(t.record.Turns) > 0:
 		return false, usagef("--record holds one conversation; quit, and start again with another file")
 	case word == "/new":
-		return false, t.restart()
+		t.restart()
+		return false, nil
 	// In a pipe, an answer that has ended must not change the calls.
 	case word == "/more" && (len(t.record.Turns) == 0 || !t.cut && t.terminal()):
 		return false, usagef("there is no cut answer to continue")

@@ -14,10 +14,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/loopback"
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/openai"
-	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 )
 
 const (
@@ -34,14 +32,9 @@ func (f *serveFlags) add(c *cobra.Command) {
 		"loopback address for --serve (the API key is generated, or read from "+apiKeyEnv+")")
 }
 
-// serveChat serves an OpenAI-compatible API for l until ctx ends. defaults apply where a request
-// sets no value.
-func (g *globals) serveChat(
-	ctx context.Context, l *client.Language, defaults client.ChatOptions, f serveFlags,
-) error {
-	if _, err := l.NewChat(); err != nil {
-		return err
-	}
+// serveChat serves an OpenAI-compatible API until ctx ends. It adds the key, the port and the
+// callbacks to config.
+func (g *globals) serveChat(ctx context.Context, f serveFlags, config openai.Config) error {
 	given := os.Getenv(apiKeyEnv)
 	if strings.ContainsFunc(given, func(r rune) bool { return r <= ' ' || r > '~' }) {
 		return usagef("%s must be printable ASCII without spaces; unset it to generate a key", apiKeyEnv)
@@ -55,14 +48,11 @@ func (g *globals) serveChat(
 		return fmt.Errorf("%w; choose another port with --listen", err)
 	}
 	var mu sync.Mutex
-	config := openai.Config{
-		Model: gateway.LanguageModel{Language: l}, Name: l.Brain().Name(),
-		Key: cmp.Or(given, "sk-"+rand.Text()), Port: port, Defaults: defaults, Now: time.Now,
-		Warn: func(warning string) {
-			mu.Lock()
-			defer mu.Unlock()
-			fmt.Fprintf(g.err, "warning: %s\n", warning)
-		},
+	config.Key, config.Port, config.Now = cmp.Or(given, "sk-"+rand.Text()), port, time.Now
+	config.Warn = func(warning string) {
+		mu.Lock()
+		defer mu.Unlock()
+		fmt.Fprintf(g.err, "warning: %s\n", warning)
 	}
 	at := endpoint{BaseURL: "http://" + listener.Addr().String() + "/v1", Model: config.Name}
 	if given == "" {

@@ -153,7 +153,7 @@ func (w noticeWriter) Write(p []byte) (int, error) {
 func TestInterruptEndsOnlyTheText(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
 	notice, o := make(noticeWriter), new(chatOutput)
-	work, stop := outlastInterrupt(ctx, notice, &o.muted)
+	work, stop := secondInterrupt(ctx, notice, &o.muted)
 	defer stop()
 	interrupt()
 	<-notice

@@ -10,7 +10,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/library/rag"
 )
 
@@ -62,11 +61,4 @@ func (g *globals) isChatBrain(ctx context.Context, name string) bool {
 	}
 	d, err := o.Describe(ctx, name)
 	return errors.Join(err, o.close(ctx)) == nil && d.Manifest().Task == abi.TaskChat
-}
-
-// bindWriter gives a writer that is a chat Brain its client; last is [rag.Brain.Last].
-func bindWriter(w rag.Writer, o *opened, opts client.OpenOptions, last bool) {
-	if b, ok := w.(*rag.Brain); ok {
-		b.Client, b.Options, b.Last = o.Client, opts, last
-	}
 }

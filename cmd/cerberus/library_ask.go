@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -82,51 +83,52 @@ func neither(notBrain, notLibrary error) error {
 
 // askLibrary asks the library that args name; notBrain is why there is no Brain to ask.
 func (g *globals) askLibrary(
-	c *cobra.Command, o *opened, args []string, r request, opts client.LibraryOptions,
-	write rag.Writer, notBrain error,
+	c *cobra.Command, o *opened, args []string, r request, f *askFlags, write rag.Writer,
+	notBrain error,
 ) error {
-	ctx, name := c.Context(), args[0]
-	opts.AcceptNew, opts.Padded = g.accept, rag.Always(write)
-	library, err := o.Library(ctx, name, opts)
-	if err != nil {
+	// The other flags do not apply to a Brain that writes the answer.
+	if err := g.setGateway(o, client.OpenOptions{Payment: f.Payment}); err != nil {
+		return err
+	}
+	ctx := c.Context()
+	var closeErr error
+	question, misuse := libraryQuestion(c, args, r)
+	q := gateway.Query{
+		Library: args[0], Question: question, Options: f.library.LibraryOptions, Writer: write,
+		OnWrite:       func() { o.progress.event(client.Event{Phase: "writing the answer"}) },
+		AfterLastCall: func() { closeErr = o.close(ctx) },
+	}
+	if misuse != nil {
+		if _, err := o.gateway.OpenLibrary(ctx, q); err != nil {
+			return neither(notBrain, err)
+		}
+		return misuse
+	}
+	found, err := o.gateway.Search(ctx, q)
+	if found == nil {
 		return neither(notBrain, err)
 	}
-	if err := refuseFlags(c, brainOnly(), name, "a library", "Brains"); err != nil {
-		return err
-	}
-	if err := refuseFlags(c, listOnly(), name, "a library", "sealed lists"); err != nil {
-		return err
-	}
-	if err := oneRequest(args); err != nil {
-		return err
-	}
-	question, err := ingest.Text(r.bytes)
-	if err != nil {
-		return usagef("read the question: %w", err)
-	}
-	question = strings.TrimSpace(question)
-	found, err := gateway.AskLibrary(ctx, library, question)
-	if err != nil {
-		return err
-	}
-	if !rag.Always(write) {
-		// How long the writing and the printing take depends on the passages, so the client ends
-		// before both.
-		if err := o.close(ctx); err != nil {
-			return err
-		}
-	}
-	if write != nil {
-		o.progress.event(client.Event{Phase: "writing the answer"})
-		found.Answer, err = gateway.Write(ctx, write, question, found.Found)
-	}
+	err = errors.Join(err, closeErr)
 	o.progress.done()
-	// Passages are printed also if nobody wrote an answer: nodes would notice who asks again.
+	// The passages are printed even if the writer failed, since nodes would notice a retry.
 	if g.json {
 		return errors.Join(err, g.printJSON(found))
 	}
 	return errors.Join(err, g.printFound(found.Found, found.Answer, found.Learned),
 		g.noticePrompt(found.Answer, len(found.Passages)))
+}
+
+// libraryQuestion returns the question of a command, or its usage error if args[0] is a library.
+func libraryQuestion(c *cobra.Command, args []string, r request) (string, error) {
+	if err := cmp.Or(refuseFlags(c, brainOnly(), args[0], "a library", "Brains"),
+		refuseFlags(c, listOnly(), args[0], "a library", "sealed lists"), oneRequest(args)); err != nil {
+		return "", err
+	}
+	question, err := ingest.Text(r.bytes)
+	if err != nil {
+		return "", usagef("read the question: %w", err)
+	}
+	return strings.TrimSpace(question), nil
 }
 
 // noticePrompt says if the writer of an answer did not get all passages.

@@ -23,7 +23,7 @@ const (
 // opened is a client and what has to be closed with it.
 type opened struct {
 	*client.Client
-	// gateway is nil unless [globals.openBrain] was called.
+	// gateway is nil unless [globals.setGateway] was called.
 	gateway  *gateway.Gateway
 	progress *progress
 	sandbox  *runtime.Runtime

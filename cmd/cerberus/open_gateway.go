@@ -90,5 +90,6 @@ func (g *globals) openGateway(ctx context.Context, f *gatewayFlags) (*openedGate
 
 // close closes the gateway and its client, also when ctx has ended.
 func (o *openedGateway) close(ctx context.Context) error {
-	return errors.Join(o.Close(ctx), o.opened.close(ctx))
+	o.Close(ctx)
+	return o.opened.close(ctx)
 }

@@ -2,7 +2,6 @@ package main
 
 import (
 	"bytes"
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -41,23 +40,22 @@ func notForLists() []string {
 
 // askList asks a sealed list about one key, or screens a table.
 func (g *globals) askList(
-	c *cobra.Command, o *opened, s *client.Seal, args []string, r request, f *askFlags,
+	c *cobra.Command, o *opened, args []string, r request, f *askFlags,
 ) (err error) {
 	ctx := c.Context()
-	if err := refuseFlags(c, notForLists(), s.Name, "a list", "Brains or libraries"); err != nil {
+	if err := refuseFlags(c, notForLists(), args[0], "a list", "Brains or libraries"); err != nil {
 		return err
 	}
-	opts := client.ListOptions{OneNode: f.library.OneNode, NoDownload: f.library.NoDownload}
+	batch := gateway.Batch{Name: args[0], NoDownload: f.library.NoDownload}
 	if f.list.record != "" {
-		if opts.Record, err = client.NewDirStore(f.list.record); err != nil {
+		if batch.Record, err = client.NewDirStore(f.list.record); err != nil {
 			return usagef("--record: %w", err)
 		}
 	}
-	l, err := o.OpenList(ctx, s, opts)
-	if err != nil {
+	if batch.List, err = o.gateway.OpenList(ctx, batch); err != nil {
 		return fmt.Errorf("%s: %w", client.NotAsked, err)
 	}
-	table, single, err := readKeys(l, args[1:], r, f)
+	table, single, err := readKeys(batch.List, args[1:], r, f)
 	if err != nil {
 		return err
 	}
@@ -65,35 +63,16 @@ func (g *globals) askList(
 	if err := errors.Join(g.noticeFile(args[1:]), g.noticeTable(table.Rows)); err != nil {
 		return err
 	}
-	if l, err = payingList(ctx, o, l, table); err != nil {
-		return fmt.Errorf("%s: %w", client.NotAsked, err)
+	var closeErr error
+	batch.Rows, batch.AfterLastCall = table, func() { closeErr = o.close(ctx) }
+	s, err := o.gateway.Screen(ctx, batch)
+	if s == nil {
+		return errors.Join(fmt.Errorf("%s: %w", client.NotAsked, err), closeErr)
 	}
-	screening, failure := l.ScreenRows(ctx, table)
-	if screening == nil {
-		return failure
+	if err := g.printScreening(table, s.Screening, single, f.sheet); err != nil {
+		return errors.Join(err, s.Failure, closeErr)
 	}
-	// The time that printing takes depends on the answers, so the client ends first.
-	closeErr := o.close(ctx)
-	o.progress.done()
-	if err := g.printScreening(table, screening, single, f.sheet); err != nil {
-		return errors.Join(err, failure, closeErr)
-	}
-	return errors.Join(screeningError(screening, failure, f.rows.strict), closeErr)
-}
-
-// payingList settles who pays for the questions that a table needs.
-func payingList(
-	ctx context.Context, o *opened, l *client.List, table *client.ListRows,
-) (*client.List, error) {
-	questions, err := l.Questions(table.Keys)
-	if err != nil || questions == 0 {
-		return l, err
-	}
-	p, err := o.gateway.Payment(ctx, gateway.Priced{Name: l.Name(), Price: l.Price()}, questions, nil)
-	if err != nil {
-		return nil, err
-	}
-	return l.Paying(p)
+	return errors.Join(screeningError(s.Screening, s.Failure, f.rows.strict), closeErr)
 }
 
 // screeningError returns the command's error. Whether keys are listed never affects it.

@@ -2,12 +2,11 @@ package gateway
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"sync/atomic"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 )
 
 // A Conversation is a request to a chat Brain.
@@ -36,104 +35,142 @@ type Reply struct {
 	Warnings []string `json:"warnings,omitempty"`
 }
 
-// chatSlot holds the one chat model that is loaded.
-type chatSlot struct {
-	// call is the context of the latest call, for [Options.OnSpend].
-	call atomic.Pointer[context.Context]
-	// turn guards the fields below.
-	turn ctxmutex.Mutex
-	// brain is the opened Brain from which language was made.
-	brain         *client.Brain
-	language      *client.Language
-	conversations Conversations
-	// reported is the model's usage at the previous answer.
-	reported client.LanguageUsage
-	closed   bool
-}
-
-// Chat answers a conversation. One model is loaded at a time, and its answers are computed one at a
-// time. Ending ctx during an answer shows the node when that happened.
+// Chat answers a conversation for a program, in the Gateway's [ChatSlot]. Ending ctx cancels a
+// running answer, which shows the node when that happened.
 func (g *Gateway) Chat(ctx context.Context, c Conversation) (*Reply, error) {
-	s := &g.chat
-	if err := s.turn.LockContext(ctx); err != nil {
+	if err := g.chat.mu.LockContext(ctx); err != nil {
 		return nil, err
 	}
-	defer s.turn.Unlock()
-	s.call.Store(&ctx)
-	if err := g.load(ctx, c); err != nil {
+	defer g.chat.mu.Unlock()
+	b, err := g.chatBrain(ctx, c)
+	if err != nil {
 		g.payers.forgetAfter(err)
 		return nil, err
 	}
-	reply, _, err := s.conversations.Reply(ctx, LanguageModel{s.language}, c.Messages, c.Options)
+	result, err := g.chat.reply(ctx, ChatRequest{
+		Source:   g.ChatSource(b, client.LanguageOptions{Local: c.Local}, nil),
+		Messages: c.Messages, Options: c.Options, Abort: ctx, Interleaved: true,
+	})
 	if err != nil {
+		if ctx.Err() != nil && errors.Is(err, context.Canceled) {
+			err = fmt.Errorf("chat: %w", ctx.Err()) // it can be a timeout
+		}
 		if g.payers.forgetAfter(err); KindOf(err) != KindUsage {
-			s.unload(context.WithoutCancel(ctx)) // the next call chooses payer and nodes again
+			_ = g.chat.unload(context.WithoutCancel(ctx)) // the next call chooses payer and nodes again
 		}
 		return nil, err
 	}
-	return s.describe(reply), nil
+	return newReply(b, result, c.Local), nil
 }
 
-// load makes the current version of a conversation's Brain the loaded model.
-func (g *Gateway) load(ctx context.Context, c Conversation) error {
-	s := &g.chat
-	if s.closed {
-		return client.ErrClosed
-	}
+// chatBrain opens the current version of a conversation's Brain.
+func (g *Gateway) chatBrain(ctx context.Context, c Conversation) (*client.Brain, error) {
 	b, err := g.Current(ctx, c.Name)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if err := checkModule(b, c.Module); err != nil {
-		return err
+		return nil, err
 	}
 	if b.Manifest().Task != abi.TaskChat {
-		return fmt.Errorf("%w: Brain %s does not chat; use ask", client.ErrUsage, b.Name())
+		return nil, fmt.Errorf("%w: Brain %s does not chat; use ask", client.ErrUsage, b.Name())
 	}
-	if s.brain == b && s.language.Local() == c.Local {
-		return nil
-	}
-	var p client.Payment
-	if !c.Local {
-		if p, err = g.Payment(ctx, priced(b), 1, nil); err != nil {
-			return err
-		}
-		p.Budget = g.announce(g.budget, func() context.Context { return *s.call.Load() })
-	}
-	paying, err := b.Paying(p)
-	if err != nil {
-		return err
-	}
-	s.unload(ctx)
-	if s.language, err = paying.Language(ctx, client.LanguageOptions{Local: c.Local}); err == nil {
-		s.brain = b
-	}
-	return err
+	return b, nil
 }
 
-func (s *chatSlot) unload(ctx context.Context) {
-	if s.brain != nil {
-		_ = s.language.Close(ctx) // a node that is not told books the work by itself
-	}
-	s.brain, s.language, s.conversations, s.reported = nil, nil, nil, client.LanguageUsage{}
-}
-
-func (s *chatSlot) describe(reply *client.ChatReply) *Reply {
-	usage, checked := s.language.Usage(), client.Attestation{State: client.AttestationChecked}
-	if s.language.Local() {
+func newReply(b *client.Brain, result *ChatResult, local bool) *Reply {
+	checked := client.Attestation{State: client.AttestationChecked}
+	if local {
 		checked.State = client.AttestationLocal
 	}
 	r := &Reply{
-		ChatReply: reply, Brain: s.brain.Name(), Module: s.brain.Module(), Proof: ProofOf(checked),
-		Warnings: usage.Warnings[len(s.reported.Warnings):],
+		ChatReply: result.ChatReply, Brain: b.Name(), Module: b.Module(), Proof: ProofOf(checked),
+		Warnings: result.Warnings(),
 	}
-	if reply.Refused != nil {
-		r.Refusal = Explain(reply.Refused).Text
+	if result.Refused != nil {
+		r.Refusal = Explain(result.Refused).Text
 	}
-	before, _ := parsePrice(s.reported.Amount) // the client has computed both
-	if now, _ := parsePrice(usage.Amount); now > before {
+	before, _ := parsePrice(result.Before.Amount) // the client has computed both
+	if now, _ := parsePrice(result.Usage.Amount); now > before {
 		r.Price = (now - before).String()
 	}
-	s.reported = usage
 	return r
+}
+
+// ChatSlot returns the Gateway's slot, for a front end at which a person reads the answers.
+func (g *Gateway) ChatSlot() *ChatSlot { return g.chat }
+
+// ChatSource returns the source that loads an opened chat Brain into the Gateway's slot. consent
+// may be nil.
+func (g *Gateway) ChatSource(
+	b *client.Brain, opts client.LanguageOptions, consent *Consent,
+) ChatSource {
+	s := brainSource{gateway: g, brain: b, options: opts}
+	if consent != nil {
+		s.consent, s.consented = *consent, true
+	}
+	return s
+}
+
+type brainSource struct {
+	gateway *Gateway
+	brain   *client.Brain
+	options client.LanguageOptions
+	// consent is held by value, so that equal sources compare equal.
+	consent   Consent
+	consented bool
+}
+
+// Load implements [ChatSource].
+func (s brainSource) Load(ctx context.Context) (Model, error) {
+	g := s.gateway
+	var consent *Consent
+	if s.consented {
+		consent = &s.consent
+	}
+	// The model outlives this call, and its vouchers belong to the request that needs them.
+	l, err := g.language(ctx, s.brain, s.options, consent,
+		func() context.Context { return *g.chat.call.Load() })
+	if err != nil {
+		return nil, err
+	}
+	return languageModel{l}, nil
+}
+
+// languageModel makes a Language a [Model].
+type languageModel struct{ *client.Language }
+
+// NewChat implements [Model].
+func (m languageModel) NewChat() (Chat, error) { return m.Language.NewChat() }
+
+// AskLanguage loads an opened language Brain for one request, and unloads it before it returns.
+func (g *Gateway) AskLanguage(
+	ctx context.Context, b *client.Brain, opts client.LanguageOptions, request []byte,
+) (*client.Result, error) {
+	l, err := g.language(ctx, b, opts, nil, func() context.Context { return ctx })
+	if err != nil {
+		return nil, err
+	}
+	// A node that is not told books the work by itself.
+	defer func() { _ = l.Close(context.WithoutCancel(ctx)) }()
+	return l.Ask(ctx, request)
+}
+
+// language settles the payment of a language Brain, unless it runs locally, and loads it. call
+// returns the context for [Options.OnSpend].
+func (g *Gateway) language(
+	ctx context.Context, b *client.Brain, opts client.LanguageOptions, consent *Consent,
+	call func() context.Context,
+) (*client.Language, error) {
+	if !opts.Local {
+		p, err := g.Payment(ctx, priced(b), 1, consent)
+		if err != nil {
+			return nil, err
+		}
+		p.Budget = g.announce(g.budget, call)
+		if b, err = b.Paying(p); err != nil {
+			return nil, err
+		}
+	}
+	return b.Language(ctx, opts)
 }

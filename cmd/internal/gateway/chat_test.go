@@ -50,7 +50,7 @@ func TestChatStopsAtTheBudget(t *testing.T) {
 			client.Message{Role: abi.RoleUser, Content: "More"})
 	}
 	wantCode(t, err, gateway.CodeBudget)
-	r.check(g.Close(t.Context()))
+	g.Close(t.Context())
 	if charged := r.charged(); answers == 0 || charged == 0 || charged > r.amount(g.Budget().Spent) {
 		t.Errorf("%d answers cost %s, and the budget is %+v", answers, charged, g.Budget())
 	}

@@ -9,34 +9,16 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 )
 
-// chatsMax is the number of conversations whose state is cached.
+// chatsMax is the number of conversations that are cached for [ChatRequest.Interleaved].
 const chatsMax = 4
 
-// A Model starts conversations.
-type Model interface {
-	NewChat() (Chat, error)
-}
-
-// Chat is implemented by [client.Chat].
-type Chat interface {
-	Reply(
-		ctx context.Context, messages []client.Message, opts client.ChatOptions,
-	) (*client.ChatReply, error)
-}
-
-// LanguageModel makes a Language a [Model].
-type LanguageModel struct{ *client.Language }
-
-// NewChat implements [Model].
-func (m LanguageModel) NewChat() (Chat, error) { return m.Language.NewChat() }
-
-// Conversations holds the cached conversations of one model, the least recently used first. It is
+// conversations holds the cached conversations of one model, the least recently used first. It is
 // not safe for concurrent use.
 //
 // Callers keep no state, so a request is matched to a conversation by its messages. The choice uses
 // only their text: a node sees how much of a prompt was cached, and token counts come from the
 // author's tokeniser.
-type Conversations []*conversation
+type conversations []*conversation
 
 // conversation is a Chat and a record of the turns that it has cached.
 type conversation struct {
@@ -53,16 +35,16 @@ type turn struct {
 	tokens int
 }
 
-// Reply answers in the conversation that has most of the messages cached. It also returns the
-// number of tokens that were cached.
-func (all *Conversations) Reply(
-	ctx context.Context, model Model, messages []client.Message, opts client.ChatOptions,
+// reply answers in the conversation that has most of the messages cached. It also returns the
+// number of tokens that were cached. At most limit conversations are kept.
+func (all *conversations) reply(
+	ctx context.Context, model Model, limit int, messages []client.Message, opts client.ChatOptions,
 ) (reply *client.ChatReply, cached int, err error) {
 	digests := make([]abi.Digest, len(messages)+1)
 	for i, m := range messages {
 		digests[i+1] = extend(digests[i], m)
 	}
-	c, err := all.choose(model, digests)
+	c, err := all.choose(model, limit, digests)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -94,7 +76,9 @@ func extend(d abi.Digest, m client.Message) abi.Digest {
 
 // choose returns the conversation with the longest match, and among those the one that loses the
 // fewest turns. Without a match it returns a new conversation, or the least recently used.
-func (all *Conversations) choose(model Model, digests []abi.Digest) (*conversation, error) {
+func (all *conversations) choose(
+	model Model, limit int, digests []abi.Digest,
+) (*conversation, error) {
 	best, longest, fewest := 0, 0, 0
 	for i, c := range *all {
 		kept, from := c.match(digests)
@@ -107,7 +91,7 @@ func (all *Conversations) choose(model Model, digests []abi.Digest) (*conversati
 		// A conversation whose first request failed has nothing to lose.
 		best = slices.IndexFunc(*all, func(c *conversation) bool { return len(c.turns) == 0 })
 	}
-	if best < 0 && len(*all) < chatsMax {
+	if best < 0 && len(*all) < limit {
 		chat, err := model.NewChat()
 		if err != nil {
 			return nil, err

@@ -10,7 +10,11 @@ import (
 )
 
 // fakeModel numbers its chats from 1, and records the one that answered last.
-type fakeModel struct{ chats, used int }
+type fakeModel struct {
+	Model
+
+	chats, used int
+}
 
 func (m *fakeModel) NewChat() (Chat, error) {
 	m.chats++
@@ -31,7 +35,7 @@ func (c fakeChat) Reply(
 
 func TestConversationsKeepTheirCaches(t *testing.T) {
 	model := new(fakeModel)
-	var all Conversations
+	var all conversations
 	for _, step := range []struct {
 		// texts alternate between the user and the assistant, whose answers are trimmed.
 		texts        string
@@ -56,7 +60,7 @@ func TestConversationsKeepTheirCaches(t *testing.T) {
 			role := []string{abi.RoleUser, abi.RoleAssistant}[i%2]
 			messages = append(messages, client.Message{Role: role, Content: text})
 		}
-		_, cached, err := all.Reply(t.Context(), model, messages, client.ChatOptions{})
+		_, cached, err := all.reply(t.Context(), model, chatsMax, messages, client.ChatOptions{})
 		if err != nil || model.used != step.chat || cached != step.cached {
 			t.Fatalf("%+v: Chat %d with %d cached tokens, %v", step, model.used, cached, err)
 		}

@@ -12,6 +12,13 @@
 //
 // Results are the values that `--json` prints. Progress is reported with [client.WithEvents].
 //
+// # Timing
+//
+// A node sees when calls begin and end, so they must not depend on a result or on the user's
+// reaction to it. The [ChatSlot] enforces that for chat, and [Query.AfterLastCall] lets a command
+// close its client before it prints. Only [Gateway.Chat], which serves programs, cancels a running
+// answer when its context ends.
+//
 // # Budget
 //
 // The budget is the most that one Gateway may spend; by default it is zero. A call reserves its

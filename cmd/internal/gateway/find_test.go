@@ -2,7 +2,6 @@ package gateway_test
 
 import (
 	"bytes"
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -86,9 +85,7 @@ func tappedGateway(tb testing.TB, log io.Writer, brains [][2]string) (*gateway.G
 		tb.Fatal(err)
 	}
 	tb.Cleanup(func() {
-		if err := g.Close(context.WithoutCancel(tb.Context())); err != nil {
-			tb.Error(err)
-		}
+		g.Close(tb.Context())
 		c.Close()
 		wire.CloseIdleConnections()
 	})

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
-	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 )
 
 // Options configure a Gateway. The zero value asks only Brains that are free.
@@ -40,7 +39,7 @@ type Gateway struct {
 	options Options
 	budget  *budget
 	payers  payers
-	chat    chatSlot
+	chat    *ChatSlot
 	lists   openLists
 
 	mu     sync.Mutex
@@ -63,7 +62,7 @@ func New(c *client.Client, o Options) (*Gateway, error) {
 	}
 	o.Language = cmp.Or(o.Language, "en")
 	return &Gateway{
-		client: c, options: o, budget: b, chat: chatSlot{turn: ctxmutex.New()},
+		client: c, options: o, budget: b, chat: NewChatSlot(),
 		brains: make(map[string]*slot), libraries: make(map[string]openLibrary),
 	}, nil
 }
@@ -72,13 +71,6 @@ func New(c *client.Client, o Options) (*Gateway, error) {
 func (g *Gateway) Client() *client.Client { return g.client }
 
 // Close waits for a running chat answer and unloads the model. It does not close the client.
-func (g *Gateway) Close(ctx context.Context) error {
-	ctx = context.WithoutCancel(ctx)
-	if err := g.chat.turn.LockContext(ctx); err != nil {
-		return err
-	}
-	defer g.chat.turn.Unlock()
-	g.chat.unload(ctx)
-	g.chat.closed = true
-	return nil
+func (g *Gateway) Close(ctx context.Context) {
+	_ = g.chat.Close(context.WithoutCancel(ctx)) // a node that is not told books the work by itself
 }

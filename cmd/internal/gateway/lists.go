@@ -27,9 +27,13 @@ type Batch struct {
 	// by column. Columns maps key columns to other names in such objects.
 	JSON    []json.RawMessage
 	Columns map[string]string
-	// Record and OneNode are those of [client.ListOptions].
-	Record  client.Store
-	OneNode bool
+	// Record, OneNode and NoDownload are those of [client.ListOptions].
+	Record              client.Store
+	OneNode, NoDownload bool
+	// List, if not nil, is the result of [Gateway.OpenList] for this Batch, and is not opened again.
+	List *client.List
+	// AfterLastCall is as in [Query].
+	AfterLastCall func()
 }
 
 // Screening is the result of a Batch.
@@ -39,6 +43,8 @@ type Screening struct {
 	// NotAsked counts the keys that may or may not be listed.
 	NotAsked int   `json:"not_asked"`
 	Proof    Proof `json:"proof"`
+	// Failure is the error that ended the asking early, or nil if only invalid keys were not asked.
+	Failure error `json:"-"`
 }
 
 // Listing is the Screening of one key, with its status as the label of an answer.
@@ -68,8 +74,10 @@ func (g *Gateway) OpenList(ctx context.Context, b Batch) (*client.List, error) {
 	if now := seal.Subject.String(); b.Module != "" && b.Module != now {
 		return nil, editionError(b.Name, b.Module, now)
 	}
-	options := client.ListOptions{OneNode: o.OneNode || b.OneNode, Record: b.Record}
-	if b.OneNode || b.Record != nil { // these apply to one call
+	options := client.ListOptions{
+		OneNode: o.OneNode || b.OneNode, NoDownload: b.NoDownload, Record: b.Record,
+	}
+	if b.OneNode || b.NoDownload || b.Record != nil { // these apply to one call
 		return g.client.OpenList(ctx, seal, options)
 	}
 	return g.lists.open(ctx, g.client, seal, options)
@@ -118,10 +126,12 @@ func (o *openLists) open(
 //
 // If any key was not asked, Screen returns the answers together with an error, so that a caller
 // cannot overlook it. The Screening is nil if the asking never began.
-func (g *Gateway) Screen(ctx context.Context, b Batch) (*Screening, error) {
-	l, err := g.OpenList(ctx, b)
-	if err != nil {
-		return nil, err
+func (g *Gateway) Screen(ctx context.Context, b Batch) (_ *Screening, err error) {
+	l := b.List
+	if l == nil {
+		if l, err = g.OpenList(ctx, b); err != nil {
+			return nil, err
+		}
 	}
 	if b.Rows != nil {
 		b.Keys = b.Rows.Keys
@@ -134,7 +144,11 @@ func (g *Gateway) Screen(ctx context.Context, b Batch) (*Screening, error) {
 	if err != nil {
 		return nil, err
 	}
-	p, r, err := g.payment(ctx, Priced{Name: l.Name(), Price: l.Price()}, questions, b.Consent)
+	priced := Priced{Name: l.Name()}
+	if questions > 0 { // a record can have all answers already
+		priced.Price = l.Price()
+	}
+	p, r, err := g.payment(ctx, priced, questions, b.Consent)
 	if err != nil {
 		g.payers.forgetAfter(err)
 		return nil, err
@@ -144,11 +158,14 @@ func (g *Gateway) Screen(ctx context.Context, b Batch) (*Screening, error) {
 		return nil, err
 	}
 	found, err := b.screen(ctx, l)
+	if b.AfterLastCall != nil {
+		b.AfterLastCall()
+	}
 	paid, _ := r.release()
 	if found == nil {
 		return nil, withPaid(err, paid)
 	}
-	s := &Screening{Screening: found, Proof: proofIn("signed")}
+	s := &Screening{Screening: found, Proof: proofIn("signed"), Failure: err}
 	for _, a := range s.Answers {
 		if a.Status == client.NotAsked {
 			s.NotAsked++

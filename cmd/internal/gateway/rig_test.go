@@ -86,6 +86,8 @@ type rig struct {
 	broken atomic.Bool
 	// submits and writes count the user's tasks, and its tasks, uploads and vouchers.
 	submits, writes atomic.Int32
+	// requests counts all requests of the user.
+	requests atomic.Int32
 	// alter, if set, replaces the node's response to the submission with that number, from 1.
 	alter func(number int32, resp *http.Response) (*http.Response, error)
 	// alterRun, if set, changes a member's response to a question.
@@ -131,6 +133,7 @@ func newRig(tb testing.TB) *rig {
 
 // RoundTrip implements http.RoundTripper for the user.
 func (r *rig) RoundTrip(req *http.Request) (*http.Response, error) {
+	r.requests.Add(1)
 	path := req.URL.Path
 	submit := path == cerberusv1connect.TaskServiceSubmitTaskProcedure
 	if submit || strings.Contains(path, "Upload") || strings.Contains(path, "Voucher") {
@@ -198,7 +201,7 @@ func (r *rig) gateway(o gateway.Options) *gateway.Gateway {
 	r.tb.Helper()
 	g, err := gateway.New(r.user, o)
 	r.check(err)
-	r.tb.Cleanup(func() { r.check(g.Close(r.tb.Context())) })
+	r.tb.Cleanup(func() { g.Close(r.tb.Context()) })
 	return g
 }
 

@@ -17,6 +17,12 @@ type Query struct {
 	// Writer, if not nil, writes an answer from the passages. A [rag.Brain] needs only its name, and
 	// is paid from the budget.
 	Writer rag.Writer
+	// OnWrite, if not nil, is called when the Writer begins.
+	OnWrite func()
+	// AfterLastCall, if not nil, is called as soon as the last call to a node has returned, before any
+	// work whose duration depends on the result. A command closes its client there, because the node
+	// sees when the connection ends.
+	AfterLastCall func()
 }
 
 // Found is the result of a Query.
@@ -58,44 +64,62 @@ func (g *Gateway) Search(ctx context.Context, q Query) (*Found, error) {
 		return nil, fmt.Errorf("%w: regions apply only to Brains; search library %.80q with a client "+
 			"that has none (--region)", client.ErrUsage, q.Library)
 	}
-	writer, err := g.bind(ctx, q.Writer)
+	q.Options.Padded = q.Options.Padded || rag.Always(q.Writer)
+	library, err := g.OpenLibrary(ctx, q)
 	if err != nil {
 		return nil, err
 	}
-	q.Options.Padded = q.Options.Padded || rag.Always(writer)
-	library, err := g.library(ctx, q.Library, q.Options)
+	writer, err := g.Bind(ctx, q.Writer, nil, q.AfterLastCall)
 	if err != nil {
 		return nil, err
 	}
-	found, err := AskLibrary(ctx, library, q.Question)
+	asked := clock.System()
+	passages, err := library.Ask(ctx, q.Question)
 	if err != nil {
 		return nil, err
 	}
-	found.Answer, err = Write(ctx, writer, q.Question, found.Found)
+	if q.AfterLastCall != nil && !rag.Always(writer) {
+		q.AfterLastCall()
+	}
+	if q.OnWrite != nil && writer != nil {
+		q.OnWrite()
+	}
+	found := &Found{Found: passages, Learned: Learned(passages, asked)}
+	found.Answer, err = Write(ctx, writer, q.Question, passages)
 	return found, err
 }
 
-// bind gives a writer that is a chat Brain the Gateway's client and budget.
-func (g *Gateway) bind(ctx context.Context, w rag.Writer) (rag.Writer, error) {
+// Bind settles the payment of a writer that is a chat Brain, and returns a writer that loads the
+// Brain for each answer. Any other writer is returned unchanged. consent and afterLastCall may be
+// nil.
+func (g *Gateway) Bind(
+	ctx context.Context, w rag.Writer, consent *Consent, afterLastCall func(),
+) (rag.Writer, error) {
 	writer, ok := w.(*rag.Brain)
 	if !ok {
 		return w, nil
 	}
 	b, err := g.Current(ctx, writer.Name)
+	if err == nil {
+		b, err = g.Pay(ctx, b, 1, consent)
+	}
 	if err != nil {
 		return nil, err
 	}
-	options := g.options.Open
-	if options.Payment, err = g.Payment(ctx, priced(b), 1, nil); err != nil {
-		return nil, err
+	// The model does not use the chat slot, where it would replace that of a conversation.
+	load := func(ctx context.Context) (*client.Language, error) {
+		return b.Language(ctx, client.LanguageOptions{})
 	}
-	return &rag.Brain{Name: writer.Name, Client: g.client, Options: options}, nil
+	return &rag.Brain{Name: writer.Name, Load: load, AfterLastCall: afterLastCall}, nil
 }
 
-// library returns a library in the version that the cluster has now.
-func (g *Gateway) library(
-	ctx context.Context, name string, options client.LibraryOptions,
-) (*client.Library, error) {
+// OpenLibrary returns the library of a query, in the version that the cluster has now.
+func (g *Gateway) OpenLibrary(ctx context.Context, q Query) (*client.Library, error) {
+	name, options := q.Library, q.Options
+	if q.AfterLastCall != nil { // no query follows, so there is nothing to cache
+		options.AcceptNew = options.AcceptNew || g.options.Open.AcceptNew
+		return g.client.Library(ctx, name, options)
+	}
 	// Accepting another author for one query does not accept another cluster.
 	if _, err := g.client.Connect(ctx, g.options.Open.AcceptNew); err != nil {
 		return nil, err
@@ -127,16 +151,6 @@ func (g *Gateway) library(
 		g.libraries[name] = now
 	}
 	return now.library, nil
-}
-
-// AskLibrary searches a library that the caller has opened.
-func AskLibrary(ctx context.Context, library *client.Library, question string) (*Found, error) {
-	asked := clock.System()
-	found, err := library.Ask(ctx, question)
-	if err != nil {
-		return nil, err
-	}
-	return &Found{Found: found, Learned: Learned(found, asked)}, nil
 }
 
 // Learned describes the metadata that a question at the given time revealed to nodes.

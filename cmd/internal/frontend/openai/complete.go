@@ -8,6 +8,7 @@ import (
 	"net/http"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 )
 
 // completion is a response, or one chunk of a streamed response.
@@ -106,10 +107,10 @@ func (s *server) complete(life context.Context, w http.ResponseWriter, r *http.R
 		if !req.options.Strict {
 			req.options.OnText = out.add
 		}
-		out.finish(s.answer(life, r.Context().Done(), req))
+		out.finish(s.answer(life, r.Context(), req))
 		return
 	}
-	res, err := s.answer(life, r.Context().Done(), req)
+	res, err := s.answer(life, r.Context(), req)
 	if err != nil {
 		s.fail(w, err)
 		return
@@ -138,40 +139,23 @@ func (s *server) read(w http.ResponseWriter, r *http.Request) (*request, error) 
 	return req, err
 }
 
-// answer waits for its turn and computes an answer. gone is closed when the caller disconnects,
-// which withdraws the request only while it is queued.
-func (s *server) answer(life context.Context, gone <-chan struct{}, req *request) (*result, error) {
-	select {
-	case s.turn <- struct{}{}:
-	case <-gone:
-		return nil, context.Canceled
-	case <-life.Done():
-		return nil, life.Err()
-	}
-	res, err := s.compute(life, req)
-	<-s.turn // before anything that can block
+// answer waits for its turn and computes an answer. caller ends when the caller disconnects, which
+// withdraws the request only while it is queued.
+func (s *server) answer(life, caller context.Context, req *request) (*result, error) {
+	reply, err := s.Slot.Reply(caller, gateway.ChatRequest{
+		Source: s.Source, Messages: req.messages, Options: req.options, Abort: life,
+		Interleaved: true, Warm: true,
+	})
 	if err != nil {
-		if asError(err).status >= http.StatusInternalServerError && life.Err() == nil {
+		canceled := life.Err() != nil || errors.Is(err, context.Canceled)
+		if !canceled && asError(err).status >= http.StatusInternalServerError {
 			s.Warn(err.Error())
 		}
 		return nil, err
 	}
+	res := newResult(reply.ChatReply, reply.Cached, reply.Warnings())
 	for _, warning := range res.report.Warnings {
 		s.Warn(warning)
 	}
 	return res, nil
-}
-
-// compute computes an answer. The caller holds the turn.
-func (s *server) compute(ctx context.Context, req *request) (*result, error) {
-	reply, cached, err := s.chats.Reply(ctx, s.Model, req.messages, req.options)
-	if err != nil {
-		return nil, err
-	}
-	if !req.options.Strict {
-		s.Model.Warm()
-	}
-	warnings := s.Model.Usage().Warnings[s.warned:]
-	s.warned += len(warnings)
-	return newResult(reply, cached, warnings), nil
 }

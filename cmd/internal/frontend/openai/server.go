@@ -24,19 +24,11 @@ const (
 	headerBytesMax  = 64 << 10
 )
 
-// Model is the part of a [client.Language] that the server uses.
-type Model interface {
-	gateway.Model
-	Warm()
-	Usage() client.LanguageUsage
-}
-
-// Chat is implemented by [client.Chat].
-type Chat = gateway.Chat
-
 // Config configures [Serve].
 type Config struct {
-	Model Model
+	// Slot computes the answers, with the model of Source.
+	Slot   *gateway.ChatSlot
+	Source gateway.ChatSource
 	// Name is the model's name in requests and responses.
 	Name string
 	// Key is the bearer token that every request must have.
@@ -57,18 +49,10 @@ type server struct {
 	started time.Time
 	// admitted has an element for each completion in progress.
 	admitted chan struct{}
-	// turn has an element while an answer is computed, and guards the fields below.
-	turn  chan struct{}
-	chats gateway.Conversations
-	// warned is the number of the model's warnings that were reported.
-	warned int
 }
 
 func newServer(c Config) *server {
-	return &server{
-		Config: c, started: c.Now(),
-		admitted: make(chan struct{}, requestsMax), turn: make(chan struct{}, 1),
-	}
+	return &server{Config: c, started: c.Now(), admitted: make(chan struct{}, requestsMax)}
 }
 
 // Serve answers requests on l until ctx ends, which also cancels a running answer. It closes l.
@@ -78,7 +62,7 @@ func Serve(ctx context.Context, l net.Listener, c Config) error {
 	web := &http.Server{
 		Handler: newServer(c).routes(ctx), ReadTimeout: ioTimeout, MaxHeaderBytes: headerBytesMax,
 	}
-	c.Model.Warm()
+	c.Slot.Warm(ctx, c.Source)
 	failed := make(chan error, 1)
 	go func() { failed <- web.Serve(l) }()
 	select {

@@ -18,6 +18,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/frontend/loopback"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 )
 
 const (
@@ -40,8 +41,12 @@ type fakeModel struct {
 
 func (m *fakeModel) Warm()                       { m.warmed.Add(1) }
 func (m *fakeModel) Usage() client.LanguageUsage { return client.LanguageUsage{} }
+func (m *fakeModel) Local() bool                 { return false }
+func (m *fakeModel) Close(context.Context) error { return nil }
 
-func (m *fakeModel) NewChat() (Chat, error) {
+func (m *fakeModel) Load(context.Context) (gateway.Model, error) { return m, nil }
+
+func (m *fakeModel) NewChat() (gateway.Chat, error) {
 	m.chats++
 	return fakeChat{m, m.chats}, nil
 }
@@ -73,9 +78,10 @@ func says(reply client.ChatReply, then func(context.Context) error) replyFunc {
 	}
 }
 
-func config(m Model) Config {
+func config(m gateway.ChatSource) Config {
 	return Config{
-		Model: m, Name: "tiny", Key: testKey, Port: "7480", Now: time.Now, Warn: func(string) {},
+		Slot: gateway.NewChatSlot(), Source: m, Name: "tiny", Key: testKey, Port: "7480",
+		Now: time.Now, Warn: func(string) {},
 	}
 }
 

@@ -33,8 +33,7 @@ func (s *Server) chatSection() section {
 
 // chatPage holds the conversations, which exist only in memory.
 type chatPage struct {
-	open   func(ctx context.Context, name string) (chatBrain, error)
-	runner *chatRunner
+	open func(ctx context.Context, name string) (chatBrain, error)
 
 	// mu guards the fields below and the conversations.
 	mu            sync.Mutex
@@ -191,7 +190,7 @@ func (s *Server) answerAgain(c *conversation, p *chatPanel) {
 	}
 	last := len(c.turns) - 1
 	t := turnOf(c.turns[last])
-	if t.Answered && (!t.Cut || !s.chat.runner.has(t.session, c.chatSettings)) {
+	if t.Answered && (!t.Cut || !s.gateway().ChatSlot().Has(t.session, c.source())) {
 		p.Fault = "chat.cannot-continue"
 		return
 	}
@@ -218,7 +217,7 @@ func (s *Server) warmChat(v *visit) (part, error) {
 	defer s.chat.mu.Unlock()
 	if c := s.chat.conversations[v.PathValue("brain")]; c != nil && c.Agreed() && !s.chat.busy() {
 		if cost, err := c.brain.LanguageCost(); err == nil && !firstUse(cost, c.Local) {
-			s.chat.runner.warm(c.chatSettings)
+			s.gateway().ChatSlot().Warm(s.life, c.source())
 		}
 	}
 	return part{}, nil

@@ -2,7 +2,6 @@ package webui
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -15,18 +14,21 @@ type chatBrain interface {
 	schema
 	LanguageCost() (client.LanguageCost, error)
 	// start loads the model. It agrees to the Brain's price.
-	start(ctx context.Context, local bool) (chatSession, error)
+	start(ctx context.Context, local bool) (gateway.Model, error)
 }
 
-// chatSession is a [client.Language] with one [client.Chat].
-type chatSession interface {
-	Reply(
-		ctx context.Context, messages []client.Message, opts client.ChatOptions,
-	) (*client.ChatReply, error)
-	Warm()
-	Usage() client.LanguageUsage
-	Close(ctx context.Context) error
+// chatSource implements [gateway.ChatSource].
+type chatSource struct {
+	brain chatBrain
+	local bool
 }
+
+// Load implements [gateway.ChatSource].
+func (s chatSource) Load(ctx context.Context) (gateway.Model, error) {
+	return s.brain.start(ctx, s.local)
+}
+
+func (c chatSettings) source() chatSource { return chatSource{c.brain, c.Local} }
 
 // openChat opens a chat Brain with its current version and price.
 func (s *Server) openChat(ctx context.Context, name string) (chatBrain, error) {
@@ -52,39 +54,31 @@ type clientBrain struct {
 	memory  *memoryLimit
 }
 
-func (b clientBrain) start(ctx context.Context, local bool) (_ chatSession, err error) {
-	paying := b.Brain
-	if !local {
-		if paying, err = b.gateway.Pay(ctx, b.Brain, 1, &gateway.Consent{Price: b.Price()}); err != nil {
-			return nil, err
-		}
-	}
+func (b clientBrain) start(ctx context.Context, local bool) (_ gateway.Model, err error) {
 	restore := b.memory.allow(b.Brain, local)
-	s := &clientSession{release: func() {
+	m := &loadedModel{release: func() {
 		restore()
 		rest(b.Brain)
 	}}
-	if s.Language, err = paying.Language(ctx, client.LanguageOptions{Local: local}); err != nil {
-		s.release()
+	consent := &gateway.Consent{Price: b.Price()}
+	source := b.gateway.ChatSource(b.Brain, client.LanguageOptions{Local: local}, consent)
+	if m.Model, err = source.Load(ctx); err != nil {
+		m.release()
 		return nil, err
 	}
-	if s.Chat, err = s.NewChat(); err != nil {
-		return nil, errors.Join(err, s.Close(ctx))
-	}
-	return s, nil
+	return m, nil
 }
 
-// clientSession implements chatSession with package client.
-type clientSession struct {
-	*client.Language
-	*client.Chat
+// loadedModel is a model for which the memory limit was raised.
+type loadedModel struct {
+	gateway.Model
 	release func()
 }
 
-// Close closes the Language and frees the model's memory.
-func (s *clientSession) Close(ctx context.Context) error {
-	err := s.Language.Close(ctx)
-	s.Language, s.Chat = nil, nil
-	s.release()
+// Close closes the model and frees its memory.
+func (m *loadedModel) Close(ctx context.Context) error {
+	err := m.Model.Close(ctx)
+	m.Model = nil
+	m.release()
 	return err
 }

@@ -14,14 +14,15 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
 // fakeChat is a chat Brain and its session. The test supplies each reply.
 type fakeChat struct {
 	described
-	enrolled bool
-	replies  chan *replyCall
+	enrolled, local bool
+	replies         chan *replyCall
 
 	mu    sync.Mutex
 	calls []string
@@ -52,13 +53,16 @@ func (f *fakeChat) LanguageCost() (client.LanguageCost, error) {
 	return client.LanguageCost{ModelBytes: 135e6, TokenBytes: 9.3e6, Enrolled: f.enrolled}, nil
 }
 
-func (f *fakeChat) start(_ context.Context, local bool) (chatSession, error) {
+func (f *fakeChat) start(_ context.Context, local bool) (gateway.Model, error) {
+	f.local = local
 	f.note(fmt.Sprint("start local=", local))
 	return f, nil
 }
 
-func (f *fakeChat) Warm()                       { f.note("warm") }
-func (f *fakeChat) Usage() client.LanguageUsage { return client.LanguageUsage{} }
+func (f *fakeChat) NewChat() (gateway.Chat, error) { return f, nil }
+func (f *fakeChat) Local() bool                    { return f.local }
+func (f *fakeChat) Warm()                          { f.note("warm") }
+func (f *fakeChat) Usage() client.LanguageUsage    { return client.LanguageUsage{} }
 
 func (f *fakeChat) Close(context.Context) error {
 	f.note("close")
@@ -137,11 +141,10 @@ func (c *chatter) end(call *replyCall, err error) string {
 	return c.page()
 }
 
-// wantCalls waits for the runner and compares the calls since the last comparison.
+// wantCalls waits for the chat slot and compares the calls since the last comparison.
 func (c *chatter) wantCalls(want ...string) {
 	c.tb.Helper()
-	c.server.chat.runner.mu.Lock()
-	defer c.server.chat.runner.mu.Unlock()
+	c.server.gateway().ChatSlot().Wait()
 	if !slices.Equal(c.brain.calls, want) {
 		c.tb.Errorf("the calls are %q, want %q", c.brain.calls, want)
 	}
@@ -218,10 +221,10 @@ func TestStopEndsTheTextButNotTheWork(t *testing.T) {
 				t.Fatalf("%s during an answer: %d: %s", button, status, plainText(page))
 			}
 		}
-		c.wantText(c.end(call, nil), "seen Stopped. Show the rest of the answer unseen")
 		if err := call.ctx.Err(); err != nil {
 			t.Errorf("the reply's context ended: %v", err)
 		}
+		c.wantText(c.end(call, nil), "seen Stopped. Show the rest of the answer unseen")
 		if got := contents(c.begin("send", "two").messages); !strings.Contains(got, ":seenunseen|") {
 			t.Errorf("the next turn has the messages %q", got)
 		}

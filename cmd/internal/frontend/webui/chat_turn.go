@@ -7,6 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 )
 
 // The sampling of the Chat page, which is the default of `cerberus chat`.
@@ -81,7 +82,7 @@ func (s *Server) beginTurn(c *conversation, t turn) {
 	}
 	messages = t.messages(messages)
 	s.chat.latest = s.begin(c.subject(), "chat-turn", t, func(ctx context.Context, j *job) {
-		(&runningTurn{job: j, turn: t}).run(ctx, s.chat.runner, messages)
+		(&runningTurn{job: j, turn: t}).run(ctx, messages)
 	})
 	c.turns = append(c.turns, s.chat.latest)
 }
@@ -102,30 +103,38 @@ func (r *runningTurn) update(change func(*turn)) {
 
 // run computes the answer. ctx is the job's: its cancellation is the user's request to stop, and
 // its deadline does not apply.
-func (r *runningTurn) run(ctx context.Context, runner *chatRunner, messages []client.Message) {
+func (r *runningTurn) run(ctx context.Context, messages []client.Message) {
+	server, settings := r.turn.server, r.turn.chatSettings
 	stopped := func() bool { return errors.Is(ctx.Err(), context.Canceled) }
-	request := chatRequest{
-		chatSettings: r.turn.chatSettings, messages: messages,
-		onEvent: func(e client.Event) { r.update(func(t *turn) { t.Event = e }) },
-		onText: func(text string) {
+	opts := client.ChatOptions{
+		Temperature: chatTemperature, TopP: chatTopP, Strict: settings.Strict && !settings.Local,
+	}
+	if !opts.Strict {
+		opts.OnText = func(text string) {
 			r.update(func(t *turn) {
 				if t.Stopped = stopped(); !t.Stopped {
 					t.shown += text
 				}
 				t.Event = client.Event{Phase: phaseWrite}
 			})
-		},
+		}
 	}
-	var abandon context.CancelFunc
-	request.loading, abandon = context.WithCancel(runner.life)
-	defer abandon()
+	reader, leave := context.WithCancel(client.WithEvents(server.life, func(e client.Event) {
+		r.update(func(t *turn) { t.Event = e })
+	}))
+	defer leave()
 	defer context.AfterFunc(ctx, func() {
 		if stopped() {
 			r.update(func(t *turn) { t.Stopped = true })
-			abandon()
+			leave()
 		}
 	})()
-	result, err := runner.reply(request)
+	result, err := server.gateway().ChatSlot().Reply(reader, gateway.ChatRequest{
+		Source: settings.source(), Messages: messages, Options: opts, Abort: server.life, Warm: true,
+	})
+	if stopped() && errors.Is(err, context.Canceled) {
+		err = errStopped
+	}
 	r.update(func(t *turn) {
 		if t.Stopped, t.err = stopped(), err; err == nil {
 			t.finish(result)
@@ -134,10 +143,11 @@ func (r *runningTurn) run(ctx context.Context, runner *chatRunner, messages []cl
 }
 
 // finish adds a reply to the turn.
-func (t *turn) finish(r chatResult) {
-	t.Answered, t.answer, t.session, t.Checked = true, t.answer+r.Text, r.session, !t.Local
+func (t *turn) finish(r *gateway.ChatResult) {
+	t.Answered, t.answer, t.session, t.Checked = true, t.answer+r.Text, r.Session, !t.Local
 	t.Cut, t.Truncated = r.Cut, t.Truncated || r.Truncated
-	t.Tokens, t.Usage = t.Tokens+r.Tokens, r.usage
+	t.Tokens, t.Usage = t.Tokens+r.Tokens, r.Usage
+	t.Usage.Warnings = r.Warnings()
 	if r.Refused != nil {
 		t.Refused = r.Refused.Error()
 	}

@@ -215,7 +215,7 @@ func (s *Server) search(ctx context.Context, j *job, q search, lang string) {
 		return
 	}
 	if q.Committed = rag.Always(s.library.writer); q.Committed {
-		ctx = s.chat.runner.life
+		ctx = s.life
 	} else {
 		q.Found = found // rendering it beside a chat Brain would delay calls that a node sees
 	}
@@ -258,7 +258,12 @@ func searchStep(phase string) string {
 func (s *Server) write(
 	ctx context.Context, question string, found *client.Found,
 ) (*writtenAnswer, error) {
-	a, err := gateway.Write(ctx, s.library.writer, question, found)
+	// The page shows no price for the writer, so the user has agreed to none.
+	writer, err := s.gateway().Bind(ctx, s.library.writer, new(gateway.Consent), nil)
+	if err != nil {
+		return nil, fmt.Errorf("write an answer: %w", err)
+	}
+	a, err := gateway.Write(ctx, writer, question, found)
 	if err != nil {
 		return nil, fmt.Errorf("write an answer: %w", err)
 	}

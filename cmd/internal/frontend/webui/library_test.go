@@ -193,7 +193,8 @@ func TestBrainIsCalledWithoutPassages(t *testing.T) {
 	defer c.Close()
 	v := newVisitor(t)
 	v.server.library.shelf = emptyShelf{}
-	v.server.AnswerWith(&rag.Brain{Name: "tiny", Client: c})
+	v.server.client = c
+	v.server.AnswerWith(&rag.Brain{Name: "tiny"})
 	if text := plainText(ask(v)); !called.Load() {
 		t.Errorf("the Brain was not opened: %s", text)
 	}

@@ -25,6 +25,10 @@ const viewLife = 30 * time.Second
 
 // Server is the page. It is safe for concurrent use.
 type Server struct {
+	// life ends when the server closes. Nothing else cancels a chat Brain's answer.
+	life context.Context //nolint:containedctx // answers outlive requests and jobs
+	end  context.CancelFunc
+
 	client *client.Client
 	// gateway returns the gateway through which the page asks.
 	gateway func() *gateway.Gateway
@@ -113,9 +117,8 @@ func New(c *client.Client, guard *Guard) (*Server, error) {
 	s.library.shelf, s.drafts = &librarian{Client: c, gateway: s.gateway}, newDraftPage(c)
 	s.keys.pins, s.keys.work = c, keybackup.Work
 	s.brains = brainReader{s}
-	s.chat = chatPage{
-		open: s.openChat, runner: newChatRunner(), conversations: make(map[string]*conversation),
-	}
+	s.chat = chatPage{open: s.openChat, conversations: make(map[string]*conversation)}
+	s.life, s.end = context.WithCancel(context.Background())
 	mux := http.NewServeMux()
 	for path, kind := range map[string]string{
 		"/{$}": "text/html", "/app.js": "text/javascript", "/ask.js": "text/javascript",
@@ -156,7 +159,8 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) { s.mux.Serve
 // nodes to book the work.
 func (s *Server) Close() error {
 	s.drafts.close()
-	return s.chat.runner.close()
+	s.end()
+	return s.gateway().ChatSlot().Close(context.Background())
 }
 
 // Idle is how long nobody has used the page; 0 while it works, or has an answer that nobody saw.

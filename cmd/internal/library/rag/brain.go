@@ -27,12 +27,10 @@ const (
 // Brain writes answers with a chat Brain, so that nodes see neither question nor passages.
 type Brain struct {
 	Name string
-	// Client must be set before Write is called.
-	Client  *client.Client
-	Options client.OpenOptions
-	// Last closes the client before Write returns, so that a node cannot see how long the caller takes
-	// to print the answer.
-	Last bool
+	// Load returns the loaded Brain, which Write closes. The gateway sets it.
+	Load func(context.Context) (*client.Language, error)
+	// AfterLastCall, if not nil, is called when Write has made its last call to a node.
+	AfterLastCall func()
 }
 
 // Always reports whether w must be called even if no passage was found, because nodes would notice
@@ -68,15 +66,11 @@ func paddedPrompt(question string, passages []Passage, now func() time.Time) str
 }
 
 func (b *Brain) reply(ctx context.Context, question string, passages []Passage) (Written, error) {
-	if b.Last {
-		defer b.Client.Close()
+	if b.AfterLastCall != nil {
+		defer b.AfterLastCall()
 	}
 	text := paddedPrompt(question, passages, clock.System)
-	brain, err := b.Client.Open(ctx, b.Name, b.Options)
-	if err != nil {
-		return Written{}, err
-	}
-	l, err := brain.Language(ctx, client.LanguageOptions{})
+	l, err := b.Load(ctx)
 	if err != nil {
 		return Written{}, err
 	}
@@ -85,6 +79,7 @@ func (b *Brain) reply(ctx context.Context, question string, passages []Passage) 
 	if err != nil {
 		return Written{}, err
 	}
+	brain := l.Brain()
 	m, whole := brain.Manifest(), len(text)
 	text = strings.ToValidUTF8(text[:min(len(text), promptBytes, m.Request[0].MaxBytes)], "")
 	reply, err := chat.Reply(ctx, []client.Message{{Role: abi.RoleUser, Content: text}},
