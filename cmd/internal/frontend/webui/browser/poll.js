@@ -169,7 +169,7 @@ it('takes a person through a poll', { timeout: openMs + 600_000 }, async (t) => 
     assert.match(await grant.innerText(), /were counted.*Earned: 5 units/s)
     assert.match(await page.innerText('#earned'), /collect 0 now\. 5 units are held/)
 
-    // Pay is held for a day. The Go tests of this package and of package studies collect it.
+    // Pay is held for a day. The Go tests of this package and of package party collect it.
     assert.equal(await page.locator('#collect').count(), 0)
     await grant.locator('summary').click()
     await look(page, 'grants')
