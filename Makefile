@@ -46,7 +46,7 @@ START ?= 1
 
 .PHONY: help
 help: ## List the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  %-15s %s\n", $$1, $$2 }' Makefile
+	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  %-18s %s\n", $$1, $$2 }' Makefile
 
 .PHONY: deps
 deps: $(addprefix $(TOOLS)/,$(TOOL_NAMES)) ## Download the modules and install the linter
@@ -118,10 +118,8 @@ BASE ?= HEAD
 quick: $(TOOLS)/golangci-lint ## Test and lint the packages that changed since BASE (HEAD)
 	tools/quick.sh $(BASE)
 
-# The timeout catches hanging tests; a busy machine can exceed the default of 10 minutes. The
-# linters run vet, with more checks than `go test` does.
-.PHONY: test
-test: ## Run the tests (small rings, a few minutes)
+.PHONY: list-skipped
+list-skipped:
 	@[[ -d ../shared/data ]] ||
 		echo 'skipped: the tests that retrain the shipped Brains (no data sets in ../shared/data)'
 	[[ -n $${CERBERUS_MODELS-} ]] ||
@@ -132,6 +130,11 @@ test: ## Run the tests (small rings, a few minutes)
 		echo 'skipped: the SDK for Rust (cargo with the target wasm32-unknown-unknown)'
 	{ command -v clang && command -v wasm-ld; } >/dev/null ||
 		echo 'skipped: the SDK for C (clang and lld)'
+
+# The timeout catches hanging tests; a busy machine can exceed the default of 10 minutes. The
+# linters run vet, with more checks than `go test` does.
+.PHONY: test
+test: list-skipped ## Run the tests (small rings, a few minutes)
 	mkdir -p bin
 	status=0
 	go test -vet=off -p $(PARALLEL) -timeout 40m $(LONGEST) ./... 2>&1 | tee bin/test.log || status=$$?
@@ -144,8 +147,15 @@ test-next: ## Run the tests of levels and versions with the build tag next
 	$(TEST_NEXT) ./proofs/... ./fhe/squeeze ./raftstore/... ./client ./host/...
 
 .PHONY: test-slow
-test-slow: test-next test-upgrade $(TOOLS)/goreleaser ## Also run the slow tests: full parameter sets, every crash point, upgrades
+test-slow: list-skipped test-next test-upgrade $(TOOLS)/goreleaser ## Also run the slow tests: full parameter sets, every crash point, upgrades
 	go test -tags slow -timeout 120m ./...
+
+# Test targets that `make test-release` leaves out, separated by spaces.
+SKIP ?=
+
+.PHONY: test-release
+test-release: ## Run every test target that CI omits, and list the skipped ones (hours)
+	SKIP='$(SKIP)' PYTHON='$(PYTHON)' exec tools/test-release.sh
 
 .PHONY: test-s3
 test-s3: $(TOOLS)/versitygw ## Build an S3 server and test host/bucket against it
@@ -184,7 +194,8 @@ test-web-client: ## Ask with package client from a web page in Chromium (builds 
 	npm ci --silent
 	CERBERUS_BINARY=$(CURDIR)/bin/cerberus CERBERUS_WASM=$(CURDIR)/bin node --test-reporter=spec origin.js
 
-# Empty values run all steps from every release. A shallow clone lacks the releases' commits.
+# Empty values run all steps from every release; FROM is a commit or `latest`. A shallow clone lacks
+# the releases' commits.
 STEPS ?=
 FROM  ?=
 
