@@ -36,8 +36,8 @@ func corruptTable(file string, err error) error {
 	return fmt.Errorf("%w: %s is corrupt: %w; rename it to pin again", ErrStore, file, err)
 }
 
-// updateTable calls update with the table in a file, and stores the table if update reports a change
-// and no error. It holds c.lockMu meanwhile.
+// updateTable calls update with the table in a file, and stores the table if update reports a
+// change and no error. It holds c.lockMu meanwhile.
 func updateTable[V any](
 	c *Client, file string, update func(table map[string]V) (changed bool, err error),
 ) error {

@@ -8,7 +8,7 @@ import (
 )
 
 // findBrains prints the Brains, libraries and lists that are nearest to some words.
-func (g *globals) findBrains(ctx context.Context, o *opened, words string) (err error) {
+func (g *globals) findBrains(ctx context.Context, o *opened, words string) error {
 	gw, err := gateway.New(o.Client, gateway.Options{Language: userLanguage()})
 	if err != nil {
 		return err

@@ -32,8 +32,8 @@ func WriteFunc(path string, mode fs.FileMode, fill func(*os.File) error) error {
 	return system().replace(tempName(path), path, mode, fill)
 }
 
-// WriteVia is like [Write] with the given temporary file, which it removes first. Crashes thus leave
-// at most one such file. No other writer may use temp.
+// WriteVia is like [Write] with the given temporary file, which it removes first. Crashes thus
+// leave at most one such file. No other writer may use temp.
 func WriteVia(temp, path string, data []byte, mode fs.FileMode) error {
 	if err := os.Remove(temp); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err

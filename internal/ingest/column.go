@@ -35,10 +35,12 @@ func (e *AmbiguousColumnError) Error() string {
 		e.Second+1, e.Name)
 }
 
-// FindColumn returns the index of the column with a name, or -1 if there is none. It tries the exact
-// name, then each of the caller's rules, then [SameColumn], and stops at the first that matches. If
-// that matches several columns, it returns -1 and an [*AmbiguousColumnError].
-func FindColumn(name string, columns []string, rules ...func(name, column string) bool) (int, error) {
+// FindColumn returns the index of the column with a name, or -1 if there is none. It tries the
+// exact name, then each of the caller's rules, then [SameColumn], and stops at the first that
+// matches. If that matches several columns, it returns -1 and an [*AmbiguousColumnError].
+func FindColumn(
+	name string, columns []string, rules ...func(name, column string) bool,
+) (int, error) {
 	type rule = func(name, column string) bool
 	exact := func(name, column string) bool { return name == column }
 	for _, same := range slices.Concat([]rule{exact}, rules, []rule{SameColumn}) {

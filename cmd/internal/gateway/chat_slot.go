@@ -159,9 +159,9 @@ func (s *ChatSlot) Load(ctx context.Context, source ChatSource) error {
 	return s.load(ctx, source)
 }
 
-// Warm prepares masks for a message that the user has begun to type. If necessary it first loads the
-// model, in the background and under ctx. It does nothing while the slot is busy, or after a strict
-// answer.
+// Warm prepares masks for a message that the user has begun to type. If necessary it first loads
+// the model, in the background and under ctx. It does nothing while the slot is busy, or after a
+// strict answer.
 func (s *ChatSlot) Warm(ctx context.Context, source ChatSource) {
 	if !s.mu.TryLock() {
 		return

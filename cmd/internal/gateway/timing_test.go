@@ -138,8 +138,9 @@ func TestNoCallFollowsAStrictAnswer(t *testing.T) {
 		local.local = true
 		answer(local, false)
 		model.want(t, "close load begin end")
-		answer(model, false)
-		model.want(t, "close load begin end warm warm")
+		model.finish <- struct{}{}
+		<-send(t.Context(), slot, gateway.ChatRequest{Source: model, Warm: true})
+		model.want(t, "close load begin end warm")
 	})
 }
 
@@ -160,8 +161,8 @@ func TestAfterLastCall(t *testing.T) {
 	f, key := listtest.File(t, list.Options{}, list.Entry{Keys: []string{"acme"}})
 	_, err := r.admin.PublishList(ctx, f, f.Size(), key, r.terms(3))
 	r.check(err)
-	c, err := library.Build(ctx, []library.Passage{{Title: "Doors", Source: "a.md", Text: "Doors open."}},
-		library.Options{Name: "handbook"})
+	passages := []library.Passage{{Title: "Doors", Source: "a.md", Text: "Doors open."}}
+	c, err := library.Build(ctx, passages, library.Options{Name: "handbook"})
 	r.check(err)
 	var file bytes.Buffer
 	_, err = c.WriteTo(&file)
@@ -176,7 +177,9 @@ func TestAfterLastCall(t *testing.T) {
 			t.Errorf("%s: called after %d of %d requests", name, requests, r.requests.Load())
 		}
 	}
-	_, err = g.Screen(ctx, gateway.Batch{Name: "watch", Keys: [][]string{{"acme"}}, AfterLastCall: last})
+	_, err = g.Screen(ctx, gateway.Batch{
+		Name: "watch", Keys: [][]string{{"acme"}}, AfterLastCall: last,
+	})
 	r.check(err)
 	check("list")
 	for name, writer := range map[string]rag.Writer{

@@ -38,11 +38,13 @@ type EncoderOptions struct {
 	Progress func(phase string, done, total int64)
 }
 
-// GetEncoder returns the module and the model of a sentence encoder, whose digests it has checked. The
-// source is a name on the hub, a model's directory, or the file NAME.wasm of an imported Brain. GetEncoder
-// honours HF_ENDPOINT, HF_TOKEN and HF_HUB_OFFLINE. It does not retry if the hub does not answer at
-// all, but returns [ErrOffline] within seconds.
-func GetEncoder(ctx context.Context, source string, o EncoderOptions) (module, model []byte, err error) {
+// GetEncoder returns the module and the model of a sentence encoder, whose digests it has checked.
+// The source is a name on the hub, a model's directory, or the file NAME.wasm of an imported Brain.
+// GetEncoder honours HF_ENDPOINT, HF_TOKEN and HF_HUB_OFFLINE. It does not retry if the hub does
+// not answer at all, but returns [ErrOffline] within seconds.
+func GetEncoder(
+	ctx context.Context, source string, o EncoderOptions,
+) (module, model []byte, err error) {
 	path := source
 	if filepath.Ext(source) != ".wasm" {
 		if path, err = o.imported(ctx, source); err != nil {

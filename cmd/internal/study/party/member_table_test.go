@@ -26,7 +26,8 @@ func TestMemberColumns(t *testing.T) {
 			if err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("%s: got %v, want %q", header, err, want)
 			}
-		} else if err != nil || !slices.Equal(columns, []int{0, 1}) || table.Attributes[0] != "birth_year" {
+		} else if err != nil || !slices.Equal(columns, []int{0, 1}) ||
+			table.Attributes[0] != "birth_year" {
 			t.Errorf("%s: got the columns %v as %q, %v", header, columns, table.Attributes, err)
 		}
 	}

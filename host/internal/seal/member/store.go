@@ -61,7 +61,8 @@ func openStore(dir string) (*store, error) {
 		return nil, openError(path, err)
 	}
 	s := &store{db: db, rowsMax: RowsMax}
-	if err := errors.Join(db.Update(s.load), atomicfile.SyncDir(dir), atomicfile.SyncDir(filepath.Dir(dir))); err != nil {
+	if err := errors.Join(db.Update(s.load), atomicfile.SyncDir(dir),
+		atomicfile.SyncDir(filepath.Dir(dir))); err != nil {
 		return nil, errors.Join(openError(path, err), db.Close())
 	}
 	return s, nil
