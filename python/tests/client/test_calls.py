@@ -46,7 +46,9 @@ class CallTest(Case):
 
     def test_shared_lines(self):
         """The calls that every client of the pipe is tested with."""
-        lines = (ROOT / "cmd/internal/frontend/pipe/testdata/lines.jsonl").read_text(encoding="utf-8")
+        lines = (ROOT / "cmd/internal/frontend/pipe/testdata/lines.jsonl").read_text(
+            encoding="utf-8"
+        )
         cases = [case for case in map(json.loads, lines.splitlines()) if not case.get("raw")]
         self.assertTrue(cases)
         for case in cases:
