@@ -8,6 +8,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/holdings"
+	released "github.com/cerberus-host/cerberus/host/internal/member"
 	sealmember "github.com/cerberus-host/cerberus/host/internal/seal/member"
 	"github.com/cerberus-host/cerberus/host/replica"
 	"github.com/cerberus-host/cerberus/internal/order"
@@ -15,7 +16,7 @@ import (
 )
 
 // MemberCluster returns the view of the cluster that the node needs as a member of seals.
-func (s *Service) MemberCluster(replicas *replica.Store) sealmember.Cluster {
+func (s *Service) MemberCluster(replicas *replica.Store) released.Cluster {
 	return memberCluster{s.base, replicas}
 }
 
