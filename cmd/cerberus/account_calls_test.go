@@ -1,12 +1,9 @@
 package main
 
-import (
-	"path/filepath"
-	"testing"
-)
+import "testing"
 
 // TestVoucherScripts runs testdata/vouchers against its own node, whose terms they change.
 func TestVoucherScripts(t *testing.T) {
-	llama := filepath.Join("..", "internal", "author", "language", "testdata", "llama")
+	llama := tinyModels + "llama"
 	runScripts(t, "vouchers", startDevWithModels(t, llama))
 }

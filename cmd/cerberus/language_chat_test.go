@@ -61,8 +61,7 @@ func checkNodeLacks(t *testing.T, n *devNode, word string) {
 
 // TestLanguageScripts runs testdata/language against a node with tiny random models.
 func TestLanguageScripts(t *testing.T) {
-	tiny := filepath.Join("..", "internal", "author", "language", "testdata")
-	n := startDevWithModels(t, filepath.Join(tiny, "llama"), filepath.Join(tiny, "distilbert"))
+	n := startDevWithModels(t, tinyModels+"llama", tinyModels+"distilbert")
 	t.Cleanup(func() { checkNodeLacks(t, n, "confidential") })
 	runScripts(t, "language", n)
 }
