@@ -35,11 +35,8 @@ type KeyColumns struct {
 func ReadKeys(raw []byte, name string, k KeyColumns, o Options) (*List, [][]string, error) {
 	columns := k.Names
 	r := &keyReader{reader: reader{options: o}, fields: columns, exact: k.Exact}
-	for _, field := range slices.Sorted(maps.Keys(o.Columns)) {
-		if !ingest.HasColumn(field, columns) {
-			return nil, nil, ingest.Coded(CodeUnknownField, &ingest.InputError{Text: fmt.Sprintf(
-				"the list has no key column %.80q; it has %s", field, ingest.List(columns))}, "field", field)
-		}
+	if err := r.assign(); err != nil {
+		return nil, nil, err
 	}
 	if k.Lines && (len(columns) > 1 || len(o.Columns) > 0) {
 		return nil, nil, &ingest.InputError{Text: "a file of lines has only one column; the list's key " +
@@ -91,24 +88,34 @@ type keyReader struct {
 
 	fields []string
 	exact  []bool
+	// headers has the name of each field's column.
+	headers []string
 	// guessed is the legacy encoding that was detected. Many are alike, so only ASCII is certain.
 	guessed string
 }
 
-// header returns the name of the column that holds a field.
-func (r *keyReader) header(field string) string {
-	for assigned, column := range r.options.Columns {
-		if ingest.SameColumn(assigned, field) {
-			return column
+// assign sets the header of each field: the column that the options name, or the field's own name.
+func (r *keyReader) assign() error {
+	r.headers = slices.Clone(r.fields)
+	assigned := make(map[int]bool)
+	for _, field := range slices.Sorted(maps.Keys(r.options.Columns)) {
+		column := r.options.Columns[field]
+		i, _ := ingest.FindColumn(field, r.fields) // An ambiguous name is no field.
+		if i < 0 {
+			return ingest.Coded(CodeUnknownField, &ingest.InputError{Text: fmt.Sprintf(
+				"the list has no key column %.80q; it has %s", field, ingest.List(r.fields))}, "field", field)
 		}
+		if other := r.headers[i]; assigned[i] && other != column {
+			return ingest.Coded(CodeDuplicateColumn, &ingest.InputError{Text: fmt.Sprintf(
+				"both %.80q and %.80q are assigned to the key column %.80q: choose one", other, column,
+				r.fields[i])}, "name", column, "other", other, "field", r.fields[i])
+		}
+		r.headers[i], assigned[i] = column, true
 	}
-	return field
+	return nil
 }
 
-func (r *keyReader) isKey(name string) bool {
-	same := func(field string) bool { return ingest.SameColumn(name, r.header(field)) }
-	return slices.ContainsFunc(r.fields, same)
-}
+func (r *keyReader) isKey(name string) bool { return ingest.HasColumn(name, r.headers) }
 
 // isHeader reports whether a line names the key column among others.
 func (r *keyReader) isHeader(line []ingest.Cell) bool {
@@ -186,27 +193,45 @@ func (r *keyReader) list(places []int, encoding string) (*List, [][]string) {
 	return list, keys
 }
 
-// findKeys returns the index of each field's column.
+// findKeys returns the index of each field's column. An ignored column serves only if no other
+// matches, and two fields share a column only if both name it in the same way.
 func (r *keyReader) findKeys() (places []int, err error) {
-	names := r.columnNames()
-	for _, field := range r.fields {
-		at, err := ingest.FindColumn(r.header(field), names)
+	names, wanted := r.columnNames(), r.columnNames()
+	for i, name := range names {
+		if slices.Contains(r.options.Ignore, name) {
+			wanted[i] = "\x00" // It matches no header.
+		}
+	}
+	for i, header := range r.headers {
+		at, err := ingest.FindColumn(header, wanted)
+		if at < 0 && err == nil {
+			at, err = ingest.FindColumn(header, names)
+		}
 		if e, ok := errors.AsType[*ingest.AmbiguousColumnError](err); ok {
-			other := r.table.Columns[e.Second]
-			return nil, ingest.Coded(CodeDuplicateColumn, other.Errorf("two columns are named %.80q: "+
-				"rename one", other.Text), "name", other.Text, "other", names[e.First], "field", field)
+			first, second := names[e.First], r.table.Columns[e.Second]
+			return nil, ingest.Coded(CodeDuplicateColumn, second.Errorf("two columns are named %.80q "+
+				"and %.80q: rename one", first, second.Text),
+				"name", second.Text, "other", first, "field", r.fields[i])
 		}
 		if at < 0 {
-			return nil, r.missing(field, names)
+			return nil, r.missing(i, names)
+		}
+		if other := slices.Index(places, at); other >= 0 && r.headers[other] != header {
+			if names[at] == header {
+				return nil, r.missing(other, names)
+			}
+			return nil, r.missing(i, names)
 		}
 		places = append(places, at)
 	}
 	return places, nil
 }
 
-func (r *keyReader) missing(field string, names []string) error {
+// missing returns the error for a table without the column of the field with index i.
+func (r *keyReader) missing(i int, names []string) error {
+	field := r.fields[i]
 	text := fmt.Sprintf("no column is named %.80q; the columns are %s: choose one with --column "+
-		"%s=COLUMN", r.header(field), ingest.List(names), field)
+		"%s=COLUMN", r.headers[i], ingest.List(names), field)
 	if len(r.fields) == 1 && r.table.Sheet == "" {
 		text += ", or pass --lines if each line is one key"
 	}

@@ -65,6 +65,42 @@ func TestReadKeys(t *testing.T) {
 	}
 }
 
+// TestSimilarKeyColumns has names that differ only in case and spaces. A key from the wrong column
+// would be reported as not listed.
+func TestSimilarKeyColumns(t *testing.T) {
+	type columns = map[string]string
+	two := rows.KeyColumns{Names: []string{"Case ID", "case_id"}, Exact: []bool{false, false}}
+	one := rows.KeyColumns{Names: []string{"Case ID"}, Exact: []bool{false}}
+	for _, c := range []struct {
+		header  string
+		keys    rows.KeyColumns
+		options rows.Options
+		want    string
+	}{
+		{"case_id,Case ID", two, rows.Options{}, `[["2" "1"]]`},
+		{"a,b", two, rows.Options{Columns: columns{"Case ID": "a", "case_id": "b"}}, `[["1" "2"]]`},
+		{"a,case_id", two, rows.Options{Columns: columns{"Case ID": "a"}}, `[["1" "2"]]`},
+		{"a,b", two, rows.Options{Columns: columns{"Case ID": "a", "case_id": "a"}}, `[["1" "1"]]`},
+		{"Case ID,case_id", one, rows.Options{Ignore: []string{"Case ID"}}, `[["2"]]`},
+		{"Case ID,b", one, rows.Options{Ignore: []string{"Case ID"}}, `[["1"]]`},
+
+		{"case_id,b", two, rows.Options{}, `no column is named "Case ID"`},
+		{"Case ID,b", two, rows.Options{}, `no column is named "case_id"`},
+		{"a,b", two, rows.Options{Columns: columns{"CASEID": "a"}}, `no key column "CASEID"`},
+		{"a,b", one, rows.Options{Columns: columns{"Case ID": "a", "caseid": "b"}}, `both "a" and "b"`},
+		{"CASEID,caseid", one, rows.Options{}, `two columns are named "CASEID" and "caseid"`},
+	} {
+		_, keys, err := rows.ReadKeys([]byte(c.header+"\n1,2\n"), "a.csv", c.keys, c.options)
+		got := fmt.Sprintf("%q", keys)
+		if err != nil {
+			got = err.Error()
+		}
+		if !strings.Contains(got, c.want) {
+			t.Errorf("%s with %+v: got %s, want %s", c.header, c.options, got, c.want)
+		}
+	}
+}
+
 func FuzzReadKeys(f *testing.F) {
 	f.Add([]byte("id,name\n7,A\n"), "a.csv")
 	f.Add([]byte("A\n\xff\n"), "")
