@@ -261,7 +261,13 @@ func (r *reader) missing() error {
 		}[f.Type]
 		name, field := f.Name, f.Name
 		if f.Type == abi.FieldNumbers {
-			name, field = strings.Join(r.open(), ", "), "FIELD"
+			keys := r.open()
+			if len(keys) == 0 { // No row selects a set of keys.
+				for _, value := range slices.Sorted(maps.Keys(f.Keys)) {
+					keys = append(keys, f.Keys[value]...)
+				}
+			}
+			name, field = strings.Join(keys, ", "), "FIELD"
 			what = "with numbers, or one of several such columns"
 		}
 		all := ingest.List(r.columnNames())

@@ -149,6 +149,7 @@ func TestWrongColumns(t *testing.T) {
 		{reviews, "text;label\n\"a;b\n", "line 2, column 1: unterminated quote"},
 		{exams, "age,sex\n1,2\n", "there is no column exam, with heart or eye"},
 		{exams, "exam\nheart\n", "there is no column age, sex, blood pressure_max, with numbers"},
+		{exams, "exam\nlungs\n", "age, sex, blood pressure_max, with numbers"},
 		{exams, "exam,age,sx\nheart,1,2\n", `"sx"; the closest match is "sex"`},
 		{exams, "exam,age,pressure max\nheart,1,2\n", `--ignore "pressure max"`},
 		{reviews, "PK\x03\x04", "the workbook is damaged"},
