@@ -83,6 +83,8 @@ func (h *pipeHandler) handle(ctx context.Context, c *pipe.Call) (any, error) {
 		h.ready.Store(true)
 	}
 	if c.Do == "register" {
+		h.registering.Lock()
+		defer h.registering.Unlock()
 		return h.register(ctx, c)
 	}
 	defaults := client.ChatOptions{Temperature: chatTemperature, TopP: chatTopP}
@@ -100,14 +102,18 @@ func (h *pipeHandler) register(ctx context.Context, c *pipe.Call) (any, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", client.ErrUsage, err)
 	}
-	h.registering.Lock()
-	defer h.registering.Unlock()
 	o, digest := h.gateway.opened, abi.SumDigest(module)
 	id, err := slotFor(ctx, o, m.Name, c.Brain)
 	if err != nil {
 		return nil, err
 	}
 	v, err := o.RegisterFrom(ctx, id, module, model)
+	if errors.Is(err, client.ErrRefused) && c.Brain == 0 {
+		// Another process may have taken the slot meanwhile.
+		if next, _ := slotFor(ctx, o, m.Name, 0); next > id {
+			return h.register(ctx, c)
+		}
+	}
 	if err == nil {
 		err = o.Activate(ctx, id, digest)
 	}
