@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/estimate"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
@@ -183,6 +184,8 @@ func checkImport(o importer.Options) error {
 		return usagef("invalid --pool %.20q: the only choice is average", o.Pool)
 	case !(o.MaxError >= 0 && o.MaxError <= math.MaxFloat32):
 		return usagef("invalid --max-error %v: it must be a positive number", o.MaxError)
+	case len(o.IntendedUse) > about.ProseBytesMax:
+		return usagef("--summary has %d bytes; shorten it to %d", len(o.IntendedUse), about.ProseBytesMax)
 	case !slices.Contains(edges, o.Edges):
 		return usagef("invalid --edges %.20q: choose data, model or walk", o.Edges)
 	case !slices.Contains([]string{
@@ -203,6 +206,7 @@ func importFlags(c *cobra.Command, o *importer.Options) {
 	f.StringSliceVar(&o.Ignore, "ignore", nil, "columns to ignore")
 	f.StringSliceVar(&o.Labels, "labels", nil, "output labels, in the model's order")
 	f.StringVar(&o.Name, "name", "", "name of the Brain (default: derived from the model's)")
+	f.StringVar(&o.IntendedUse, "summary", "", "purpose of the Brain, for listings and searches")
 	f.StringVarP(&o.Out, "out", "o", ".", "output directory")
 	f.StringSliceVar(&o.Original, "original", nil,
 		"columns with the trained model's own answers (default: compare with the file)")
