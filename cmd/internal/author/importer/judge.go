@@ -43,6 +43,7 @@ func newJudge(v *view, t *table, o Options) (*judge, error) {
 		}
 	}
 	j := &judge{table: t, ending: v.ending}
+	j.dropGuessedTruth(v, t, o)
 	if err := j.name(v, t, o); err != nil {
 		return nil, err
 	}
@@ -68,6 +69,18 @@ func newJudge(v *view, t *table, o Options) (*judge, error) {
 		j.notes = append(j.notes, lostGaps+"; compare with the trained model's answers to be sure")
 	}
 	return j, j.plausible(t, o)
+}
+
+// dropGuessedTruth ignores a column that was taken for the correct answers of a clustering only
+// because the model does not read it. The column stays if it has the model's own clusters.
+func (j *judge) dropGuessedTruth(v *view, t *table, o Options) {
+	if !j.ending.least || len(o.Label) > 0 || len(t.labels) == 0 ||
+		slices.Equal(t.column(), v.file.labels) {
+		return
+	}
+	j.notes = append(j.notes, "the model is a clustering, so "+list(t.labels)+" is not compared with "+
+		"its answers; name a column of expected clusters with --label")
+	t.ignored, t.labels = append(t.ignored, t.labels...), nil
 }
 
 // lostGaps describes the models for which [view.lostGaps] is true.

@@ -215,6 +215,7 @@ func (t *tail) search() (ending, bool) {
 	if first := slices.IndexFunc(all, weighted); first > 0 && t.answer.numbers != "" {
 		all = all[first:] // Saturated probabilities can follow from the inputs by coincidence.
 	}
+	bias := t.labelBias()
 	for _, cut := range all {
 		scores, ok := t.rowsOf(cut)
 		if !ok || t.answer.numbers == "" && !computable(t.model, cut) {
@@ -226,7 +227,7 @@ func (t *tail) search() (ending, bool) {
 			}
 			for _, steps := range endings() {
 				for _, least := range []bool{false, true} {
-					e := ending{scores: cut, mix: mix, steps: steps, least: least}
+					e := ending{scores: cut, mix: mix, steps: steps, least: least, bias: bias}
 					if t.fits(&e, scores, exact) {
 						return e, true
 					}
@@ -238,6 +239,26 @@ func (t *tail) search() (ending, bool) {
 		}
 	}
 	return ending{}, false
+}
+
+// labelBias returns the constant that the file adds to its numbers before it takes the largest as
+// the label, or nil. A classifier with a chosen threshold has one.
+func (t *tail) labelBias() []float64 {
+	made := producers(t.model)
+	n := made[t.answer.label]
+	if n != nil && n.Op == "Gather" {
+		n = made[n.Inputs[1]]
+	}
+	if n == nil || n.Op != "ArgMax" {
+		return nil
+	}
+	if n = made[n.Inputs[0]]; n == nil || n.Op != "Add" || n.Inputs[0] != t.answer.numbers {
+		return nil
+	}
+	if bias := t.model.Constants[n.Inputs[1]]; bias != nil && len(bias.Values) == t.want.numbers.cols {
+		return bias.Values
+	}
+	return nil
 }
 
 // rowsOf returns the values of a tensor that has numbers for each row.
@@ -327,7 +348,8 @@ func (t *tail) fits(e *ending, scores grid, tolerance float64) bool {
 		if len(want) == 1 && len(have) == 2 && e.endsIn(recipe.Sigmoid, recipe.Margin) {
 			have = have[1:] // The second of two classes stands for both.
 		}
-		if have == nil || len(want) > 0 && !slices.EqualFunc(have, want, within) {
+		if have == nil || e.bias != nil && len(e.bias) != len(numbers[i]) ||
+			len(want) > 0 && !slices.EqualFunc(have, want, within) {
 			return false
 		}
 	}

@@ -53,6 +53,12 @@ func (t *tail) extend() error {
 			}
 		}
 	}
+	if ends := r.voters(e.scores); len(ends) > 0 {
+		times := &recipe.TimesNumbers{Numbers: slices.Repeat([]float64{float64(len(ends))}, len(ends))}
+		if ok, err := r.adopt(ends, times, &recipe.Average{Classes: 1}); ok || err != nil {
+			return err
+		}
+	}
 	ends := make([]element, scores.cols)
 	for i := range ends {
 		ends[i] = element{e.scores, i}
@@ -130,6 +136,22 @@ func (r *tracer) calibrators(tensor string, seen map[string]bool) (ends []elemen
 	}
 	for _, in := range n.Inputs {
 		ends = append(ends, r.calibrators(in, seen)...)
+	}
+	return ends
+}
+
+// voters returns the weighted probability that each member of a soft vote gives the second of two
+// classes, if the tensor is their sum.
+func (r *tracer) voters(tensor string) (ends []element) {
+	n := r.made[tensor]
+	if n == nil || n.Op != "Sum" || len(n.Inputs) > chainsMax {
+		return nil
+	}
+	for _, in := range n.Inputs {
+		if g, ok := r.rowsOf(in); !ok || g.cols != 2 {
+			return nil
+		}
+		ends = append(ends, element{in, 1})
 	}
 	return ends
 }

@@ -68,6 +68,20 @@ var lastSteps = map[string]struct {
 			return []float64{1 - second, second}
 		},
 	},
+	"weighted vote of two classifiers": {
+		func(p *plane, score func(int64) string, _ string) string {
+			voter := func(at int64, weight float64) string {
+				second := p.op("Sigmoid", score(at))
+				both := p.op("Concat", p.op("Sub", 1.0, second), second, integer("axis", 1))
+				return p.op("Mul", both, weight)
+			}
+			return p.op("Sum", voter(0, 0.25), voter(1, 0.75))
+		},
+		func(s []float64) []float64 {
+			second := 0.25*logistic(s[0]) + 0.75*logistic(s[1])
+			return []float64{1 - second, second}
+		},
+	},
 	"isotonic calibration of three classes": {
 		func(p *plane, score func(int64) string, _ string) string {
 			all := p.op("Concat", p.calibrator(score(0)), p.calibrator(score(1)), p.calibrator(score(2)),
@@ -123,6 +137,37 @@ func TestSmallestNumberWins(t *testing.T) {
 		a := askAt(t, converted(t, o), -1, 0)
 		if distance, _ := a.Get(want); a.Label != want || math.Abs(distance-2) > 1e-5 {
 			t.Errorf("got %+v, want %s at the distance 2", a, want)
+		}
+	}
+}
+
+// TestClusteringIgnoresOtherLabels has a column that the model never saw, with one name for each
+// cluster.
+func TestClusteringIgnoresOtherLabels(t *testing.T) {
+	t.Parallel()
+	p := &plane{}
+	distances := p.dense("X", []float32{1, -1, 0, 0}, 3, 3)
+	table := tableOf(scatter(60), "cultivar", func(_, v float64) string {
+		return map[bool]string{true: "red", false: "white"}[v > 0]
+	})
+	d := converted(t, p.options(t, table, p.op("ArgMin", distances, integer("axis", 1)), distances))
+	if a := askAt(t, d, -1, 0); a.Label != "0" || !strings.Contains(d.Text(), "is a clustering") {
+		t.Errorf("got %+v from %s", a, d.Text())
+	}
+}
+
+// TestChosenThreshold has the second label from a probability of 0.2.
+func TestChosenThreshold(t *testing.T) {
+	t.Parallel()
+	p := &plane{}
+	second := p.op("Sigmoid", p.dense("X", []float32{4, 0}, 0))
+	shares := p.op("Concat", p.op("Sub", 1.0, second), second, integer("axis", 1))
+	label := p.op("ArgMax", p.op("Add", shares, []float32{0.2, 0.8}), integer("axis", 1))
+	d := converted(t, p.options(t, tableOf(scatter(60), "", nil), label, shares))
+	for u, want := range map[float64]string{-0.36: "0", -0.33: "1", 0.5: "1"} {
+		a := askAt(t, d, u, 0)
+		if got, _ := a.Get("1"); a.Label != want || math.Abs(got-logistic(4*u)) > 1e-5 {
+			t.Errorf("at %v: got %+v, want the label %s", u, a, want)
 		}
 	}
 }

@@ -75,7 +75,7 @@ func (s *search) lowerTrees(ctx context.Context, m *mapper, v *view, t *table) (
 	if err != nil {
 		return nil, err
 	}
-	d.recipe.Decode = e.decode(d.recipe.Decode, d.report)
+	d.recipe.Decode = e.decode(d.recipe.Decode, d.report, s.judge.ending.bias == nil)
 	d.notes = append(d.notes, note)
 	if e.doubtful {
 		d.notes = append(d.notes, "some rows lie exactly on a threshold behind a scaler, where the "+
@@ -92,9 +92,11 @@ func (s *search) placeTrees(
 ) (d *draft, note string, err error) {
 	const (
 		onNode = "the node evaluates the trees (--edges %s)%s; the recipe shows %s, and the weights " +
-			"show the splits and the leaves"
-		onClient = "clients walk the trees (--edges walk)%s; the trees are public in the recipe, and " +
-			"the weights show the values of their leaves"
+			"show the splits and the leaves. The trees are public either way, and --edges walk needs " +
+			"a fraction of the keys and of the node's time"
+		onClient = "clients walk the trees (--edges walk)%s; the node only adds up the values of the " +
+			"leaves. The trees and these values are public, so a client could compute the answer " +
+			"alone. With --sealed the node does the work and the trees stay secret"
 	)
 	if s.options.Sealed {
 		d, err = s.sealTrees(ctx, e, t)
@@ -155,8 +157,9 @@ func (e *ensemble) tieWidth(r *Report) float64 {
 }
 
 // decode completes the lines of a recipe's decode section, which apply only the largest gain. It
-// keeps noise from making a score negative, or from deciding a tie between the votes of a forest.
-func (e *ensemble) decode(lines []recipe.Line, r *Report) []recipe.Line {
+// keeps noise from making a score negative, or, with ties, from deciding a tie between the votes of
+// a forest. A threshold for the label has a margin of its own instead.
+func (e *ensemble) decode(lines []recipe.Line, r *Report, ties bool) []recipe.Line {
 	var scale []recipe.Line
 	if largest := slices.Max(e.gains); slices.Min(e.gains) < largest {
 		factors := make([]float64, len(e.gains))
@@ -172,7 +175,7 @@ func (e *ensemble) decode(lines []recipe.Line, r *Report) []recipe.Line {
 		if _, reads := line.(*recipe.Scores); !reads {
 			out, scale = append(out, scale...), nil
 		}
-		if _, labels := line.(*recipe.Labels); labels && e.positive {
+		if _, labels := line.(*recipe.Labels); labels && e.positive && ties {
 			out = append(out, &recipe.Ties{Within: e.tieWidth(r)})
 		}
 		out = append(out, line)

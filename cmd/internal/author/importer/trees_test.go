@@ -29,7 +29,8 @@ func TestTreesAreExact(t *testing.T) {
 	later := append(g.rows(30), []float64{nan, nan, nan}, []float64{nan, 3, 4}, []float64{2, nan, 7},
 		[]float64{1e30, -1e300, 1e9}, []float64{-5, 1e6, nan})
 	for edges, note := range map[string]string{
-		"": "the node evaluates the trees (--edges model), because", "walk": "clients walk the trees",
+		"":     "the node evaluates the trees (--edges model), because",
+		"walk": "clients walk the trees (--edges walk); the node only adds",
 	} {
 		o := treeOptions(t, g.rows(60), regressor(trees, "X", "p"))
 		o.Edges = edges
