@@ -37,7 +37,7 @@ Messages: TypeAlias = str | Sequence[Mapping[str, str]]
 
 
 class Frame(Protocol):
-    """A DataFrame of pandas or Polars."""
+    """A DataFrame of pandas or Polars, or an Arrow table."""
 
     @property
     def columns(self) -> Any:

@@ -6,8 +6,9 @@ from datetime import datetime, time
 from typing import Any
 
 from cerberus_host._errors import UsageError
+from cerberus_host._frames import frame_like
 from cerberus_host._results import Screening
-from cerberus_host._tables import frame_like, is_missing, read_table
+from cerberus_host._tables import is_missing, read_table
 
 
 def read_keys(keys: Any) -> list[Any]:

@@ -7,6 +7,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Literal, NoReturn, TypeAlias
 
 from cerberus_host._errors import RowError, UsageError
+from cerberus_host._labels import quote, unquote
 from cerberus_host._results import Answer, Description
 from cerberus_host._tables import Table, read_table, spellings
 
@@ -136,6 +137,14 @@ class Model:
         columns = table.columns
         by_name = table.named and (not self._numbered or set(self._columns) & set(columns))
         if not by_name:
+            if table.named and not all(name.isdigit() for name in columns):
+                read = ", ".join(map(repr, list(columns)[: self.n_features_in_]))
+                warnings.warn(
+                    f"X has column names, but {self.description.name} was exported without any; "
+                    f"it reads the columns {read} by position. Export it with a DataFrame to match "
+                    "columns by name, or pass an array",
+                    stacklevel=4,
+                )
             columns = self._by_position(list(columns.values()))
         if missing := [name for name in self._columns if name not in columns]:
             raise UsageError(
@@ -203,12 +212,13 @@ def typed_classes(labels: Sequence[str], given: Iterable[Any] | None) -> dict[st
                 return {label: kind(label) for label in labels}
         except ValueError:
             continue
-    return {label: label for label in labels}
+    return {label: unquote(label) for label in labels}
 
 
 def spelled(value: Any, choices: set[str]) -> str:
     """Return the choice that stands for a value, or else the text that the exporter gives it."""
     texts = spellings(value)
+    texts += [quote(text) for text in texts]
     return next((text for text in texts if text in choices), texts[0])
 
 

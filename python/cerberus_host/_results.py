@@ -69,7 +69,7 @@ class Answer(Result):
 def read_answer(data: Mapping[str, Any]) -> Answer:
     """Return the answer in a result of `ask`, or in a row of `rows`."""
     numbers = dict(data.get("answer") or {})
-    label = numbers.pop("label", None)
+    label = numbers.pop("label", None) or None  # A regression has the empty label.
     listed: dict[str, Any] = {}
     if "list" in data:
         listed = {"entries": read_entries(data["answers"][0]), "price": read_cost(data)}

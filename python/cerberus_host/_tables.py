@@ -9,6 +9,7 @@ from numbers import Real
 from typing import Any
 
 from cerberus_host._errors import UsageError
+from cerberus_host._frames import column_names, column_values, frame_like
 from cerberus_host._results import Answer
 
 
@@ -28,14 +29,16 @@ class Table:
 
 
 def read_table(data: Any) -> Table:
-    """Read a DataFrame, a Series, an array, or a list of dicts, lists or single values."""
+    """Read a DataFrame, an Arrow table, a Series, an array, or a list of rows or values."""
     if hasattr(data, "columns"):
-        names = [str(name) for name in data.columns]
+        names = column_names(data)
         if len(set(names)) != len(names):
             twice = next(name for name in names if names.count(name) > 1)
             raise UsageError(f"two columns are called {twice!r}; rename one", "input")
-        columns = {str(name): data[name].to_list() for name in data.columns}
+        columns = {name: column_values(data, i) for i, name in enumerate(names)}
         return Table(columns, index_of(data), named=True)
+    if hasattr(data, "to_pylist"):
+        data = data.to_pylist()
     if hasattr(data, "toarray"):
         data = data.toarray()
     if isinstance(data, str | bytes | Mapping) or not isinstance(data, Iterable):
@@ -116,12 +119,3 @@ def frame_of(answers: Sequence[Answer | Exception], like: Any) -> Any:
             records.append({**label, **answer.numbers, "proof": answer.proof.state})
     names = sorted(dict.fromkeys(k for r in records for k in r), key=lambda k: k == "error")
     return frame_like({name: [record.get(name) for record in records] for name in names}, like)
-
-
-def frame_like(columns: dict[str, list[Any]], like: Any) -> Any:
-    """Return columns as a DataFrame of the same library, and with the same index, as `like`."""
-    if hasattr(like, "iloc"):
-        import pandas
-
-        return pandas.DataFrame(columns, index=like.index)
-    return type(like)(columns)

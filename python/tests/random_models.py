@@ -1,8 +1,10 @@
-"""Seeded random models and pipelines, mostly with their libraries' default settings."""
+"""Seeded random models and pipelines, with default and other settings."""
 
 from dataclasses import dataclass
+from functools import partial
 from typing import Any
 
+import catboost
 import lightgbm
 import numpy as np
 import pandas as pd
@@ -18,6 +20,7 @@ from sklearn.impute import SimpleImputer
 from sklearn.multioutput import MultiOutputRegressor
 from sklearn.pipeline import make_pipeline
 
+from random_settings import vary
 from random_tables import ROWS, TRAIN, Data, make_amounts, make_classes, make_table, pick
 
 SCALERS = [
@@ -25,6 +28,7 @@ SCALERS = [
     preprocessing.StandardScaler,
     preprocessing.MinMaxScaler,
     preprocessing.RobustScaler,
+    preprocessing.MaxAbsScaler,
 ]
 
 
@@ -152,12 +156,27 @@ def lightgbm_trees(random):
     return case
 
 
+def catboost_trees(random):
+    """Return CatBoost, alone or in a pipeline."""
+    settings = {"iterations": 100, "verbose": 0, "allow_writing_files": False, "thread_count": 1}
+    kinds = catboost.CatBoostClassifier, catboost.CatBoostRegressor
+    case = trees(random, *([partial(kind, **settings)] for kind in kinds))
+    case.plain = False
+    return case
+
+
 def native_categories(random):
-    """Return XGBoost or LightGBM on `category` columns."""
+    """Return XGBoost, LightGBM or histogram boosting on `category` columns."""
     light = random.random() < 0.5
     data = make_table(random, categories=(1, 3), gaps=True, unseen=light)
     data.X = data.X.astype(dict.fromkeys(data.categories, "category"))
-    if light:
+    if light and random.random() < 0.4:
+        classes = (
+            [ensemble.HistGradientBoostingClassifier],
+            [ensemble.HistGradientBoostingRegressor],
+        )
+        model, y = with_task(random, data, *classes)
+    elif light:
         model, y = with_task(random, data, [lightgbm.LGBMClassifier], [lightgbm.LGBMRegressor])
     else:
         model, y = with_task(
@@ -216,9 +235,15 @@ def client_steps(random):
         [preprocessing.PolynomialFeatures(), last],
         [preprocessing.PowerTransformer(), last],
         [preprocessing.Normalizer(), last],
+        [preprocessing.KBinsDiscretizer(), last],
+        [preprocessing.SplineTransformer(), last],
         [CalibratedClassifierCV(last, method=pick(random, ["sigmoid", "isotonic"]))],
     ]
-    return Case(prepared(random, data, *pick(random, steps)), data, make_classes(random, data))
+    steps = pick(random, steps)
+    plain = not isinstance(
+        steps[0], (preprocessing.KBinsDiscretizer, preprocessing.SplineTransformer)
+    )
+    return Case(prepared(random, data, *steps), data, make_classes(random, data), plain=plain)
 
 
 def perceptron(random):
@@ -254,7 +279,7 @@ def network(random):
 
 KINDS = [
     *(linear, forest, xgboost_trees, lightgbm_trees, text, perceptron, native_categories),
-    *(boosting, clusters, several_outputs, client_steps, network),
+    *(boosting, clusters, several_outputs, client_steps, network, catboost_trees),
 ]
 
 
@@ -264,6 +289,7 @@ def make_case(seed):
     np.random.seed(seed)  # The default random_state of scikit-learn.
     torch.manual_seed(seed)
     case = kind(np.random.default_rng(seed))
+    case.plain &= not vary(np.random.default_rng([seed, 1]), case.model)
     train(case)
     return kind.__name__, case
 
@@ -316,4 +342,6 @@ def predict(case, X):
         m for m in ("predict_proba", "decision_function", "transform") if hasattr(model, m)
     )
     numbers = getattr(model, method)(X)
-    return predicted.astype(str), numbers if numbers.ndim > 1 else np.stack([-numbers, numbers], 1)
+    return predicted.ravel().astype(str), numbers if numbers.ndim > 1 else np.stack(
+        [-numbers, numbers], 1
+    )

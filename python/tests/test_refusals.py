@@ -9,15 +9,23 @@ from unittest import mock
 
 import numpy as np
 import pandas as pd
-from sklearn.ensemble import HistGradientBoostingRegressor, RandomForestRegressor
-from sklearn.impute import SimpleImputer
+from lightgbm import LGBMRegressor
+from sklearn.ensemble import RandomForestRegressor, VotingClassifier
+from sklearn.impute import KNNImputer, SimpleImputer
+from sklearn.kernel_approximation import SkewedChi2Sampler
 from sklearn.linear_model import LogisticRegression, Ridge
+from sklearn.neighbors import KNeighborsRegressor
 from sklearn.pipeline import make_pipeline
-from sklearn.preprocessing import FunctionTransformer, SplineTransformer
-from sklearn.tree import DecisionTreeClassifier
+from sklearn.preprocessing import (
+    FunctionTransformer,
+    MaxAbsScaler,
+    OneHotEncoder,
+    SplineTransformer,
+)
+from sklearn.tree import DecisionTreeClassifier, DecisionTreeRegressor
 
 import cerberus_host as cerberus
-from cerberus_host._export import exporters, repairs
+from cerberus_host._export import boosters, exporters, nodes, repairs
 from cerberus_host._export.table import read_table
 
 
@@ -85,8 +93,8 @@ class RefusalTest(unittest.TestCase):
         self.refused("cannot predict X: ValueError", self.model, self.X[:, :2], self.y)
         model = make_pipeline(FunctionTransformer(np.sin), Ridge()).fit(self.X, self.y)
         self.refused("function sin cannot be exported; apply it", model, self.X, self.y)
-        model = make_pipeline(SplineTransformer(), Ridge()).fit(self.X, self.y)
-        self.refused("skl2onnx cannot export.*\nReplace the step", model, self.X, self.y)
+        model = make_pipeline(SkewedChi2Sampler(), Ridge()).fit(self.X, self.y)
+        self.refused("^SkewedChi2Sampler cannot be exported.*; replace it", model, self.X, self.y)
         made = exporters.from_sklearn(self.model, self.X, read_table(self.X, self.y))
         made.graph.node[0].op_type = "Unknown"
         with mock.patch.object(exporters, "from_sklearn", lambda *_: made):
@@ -99,13 +107,53 @@ class RefusalTest(unittest.TestCase):
         with mock.patch.dict(repairs.CONVERTERS, clear=True):
             self.refused("row [0-9]+ of X: the model predicts", model, X, self.y)
 
+    def test_probes(self) -> None:
+        """A file that is right on all held-out rows is refused if it is wrong on other values."""
+        X = pd.DataFrame(1 + (self.X * 10).round(), columns=["a", "b", "c"])
+        zeros = X.mask(self.X < 0.3, 0)
+        clipped = make_pipeline(MaxAbsScaler(clip=True), Ridge()).fit(X, self.y)
+        forest = RandomForestRegressor(5, random_state=1).fit(X.mask(self.X < 0.3), self.y)
+        for model, reason in (clipped, "with [-0-9.]+ in column"), (forest, "with a missing value"):
+            with mock.patch.dict(repairs.CONVERTERS, clear=True):
+                self.refused(reason, model, X, self.y)
+        model = LGBMRegressor(zero_as_missing=True, min_child_samples=3, verbose=-1).fit(
+            zeros, self.y
+        )
+        with mock.patch.object(boosters, "repair_lightgbm", lambda *_: []):
+            self.refused("with 0.0 in column", model, X, self.y)
+
+        def strict(*arguments):
+            made = convert(*arguments)
+            (node,) = nodes.tree_nodes(made.graph)
+            modes = nodes.attribute(node, "nodes_modes")
+            nodes.set_attribute(node, "nodes_modes", [m.replace(b"LEQ", b"LT") for m in modes])
+            return made
+
+        convert, model = exporters.from_sklearn, DecisionTreeRegressor(max_depth=2).fit(X, self.y)
+        with mock.patch.object(exporters, "from_sklearn", strict):
+            self.refused(r"with [0-9]+\.5 in column", model, X, self.y)
+
+    def test_probes_of_categories(self) -> None:
+        """The categories that the held-out rows lack are compared too."""
+        X = pd.DataFrame({"kind": ["a", "b", "rare"] * 20})
+        model, wrong = (make_pipeline(OneHotEncoder(), Ridge()).fit(X, self.y) for _ in range(2))
+        wrong[-1].coef_[2] += 1
+        convert, common = exporters.from_sklearn, X["kind"] != "rare"
+        with mock.patch.object(exporters, "from_sklearn", lambda _, *a: convert(wrong, *a)):
+            self.refused("with 'rare' in column 'kind'", model, X[common], self.y[common])
+
     def test_settings(self) -> None:
         """Settings that no file can express are named."""
         model = make_pipeline(SimpleImputer(add_indicator=True), Ridge()).fit(self.X, self.y)
         self.refused("SimpleImputer with add_indicator", model, self.X, self.y)
-        frame = pd.DataFrame({"kind": pd.Categorical(self.X[:, 0] > 0.5), "size": self.X[:, 1]})
-        model = HistGradientBoostingRegressor(max_iter=2).fit(frame, self.y)
-        self.refused("categorical features; encode them", model, frame, self.y)
+        for model, reason in [
+            (make_pipeline(SplineTransformer(extrapolation="linear"), Ridge()), "extrapolation="),
+            (make_pipeline(KNNImputer(), Ridge()), "training rows.*use a SimpleImputer"),
+            (KNeighborsRegressor(), "KNeighborsRegressor .* training rows"),
+        ]:
+            self.refused(reason, model.fit(self.X, self.y), self.X, self.y)
+        model = VotingClassifier([("a", LogisticRegression())]).fit(self.X, self.y > 3)
+        self.refused('with voting="soft"', model, self.X, self.y > 3)
         model = DecisionTreeClassifier().fit(self.X, self.X > 0.5)
         self.refused("one classifier for each target", model, self.X, self.X > 0.5)
 

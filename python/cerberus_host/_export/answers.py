@@ -1,21 +1,32 @@
 """Compare the predictions of the exported ONNX file with those of the model."""
 
+import copy
 import re
-from collections.abc import Callable
-from dataclasses import dataclass
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 from typing import Any
 
 import numpy as np
 
-from cerberus_host._export.exporters import as_tensor, evaluating, library_of
-from cerberus_host._export.nodes import set_attribute, thresholds_of, tree_nodes
+from cerberus_host._export.exporters import as_tensor, evaluating, is_regressor, library_of
+from cerberus_host._export.nodes import (
+    LABEL_BIAS,
+    set_attribute,
+    thresholds_of,
+    tree_nodes,
+)
 from cerberus_host._export.problem import ExportError, explained, need
 from cerberus_host._export.table import Table, is_text
 
 # ONNX files compute in float32, while models may use float64.
 NEAR = 1e-4
+
+# The file's sensitivity to a column is measured with a relative step. The step is so large that a
+# jump, as at a category, counts for little once it is scaled to a few roundings of float32.
+STEP, ROUNDINGS = 2.0**-12, 2.0**-21
 
 
 @dataclass(frozen=True)
@@ -33,8 +44,24 @@ class Answers:
         numbers = self.distances if self.numbers is None else self.numbers
         return labels + ([] if numbers is None else list(numbers.T))
 
-    def differ(self, other: "Answers") -> np.ndarray:
-        """Report for each row whether the predictions differ by more than rounding."""
+    def scale(self) -> Any:
+        """Return the size of the numbers: one for probabilities, and one for each target."""
+        if self.numbers is None:
+            return 1.0
+        scale = np.abs(self.numbers).max(axis=0 if self.labels is None else None)
+        return np.where(scale > 0, scale, 1)
+
+    def finite(self) -> np.ndarray:
+        """Report for each row whether all its numbers are finite."""
+        numbers = np.zeros((len(self.columns()[0]), 0)) if self.numbers is None else self.numbers
+        return np.asarray(np.isfinite(numbers).all(axis=1))
+
+    def differ(self, other: "Answers", near: Any = None, bias: Any = 0) -> np.ndarray:
+        """Report for each row whether the predictions differ by more than `near`.
+
+        The label is that of the largest number after the bias is added.
+        """
+        near = NEAR * self.scale() if near is None else near
         wrong = np.zeros(len(self.columns()[0]), dtype=bool)
         if self.labels is not None and other.labels is not None:
             text = is_text(self.labels) or is_text(other.labels)
@@ -43,12 +70,9 @@ class Answers:
         if self.numbers is not None and other.numbers is not None:
             if self.numbers.shape != other.numbers.shape:
                 return np.ones_like(wrong)
-            # Probabilities share a scale, while each target of a regression has its own.
-            scale = np.abs(self.numbers).max(axis=0 if self.labels is None else None)
-            near = NEAR * np.where(scale > 0, scale, 1)
             if self.labels is not None:  # Rounding decides a tie.
-                best = self.numbers.max(axis=1, keepdims=True)
-                wrong &= (self.numbers >= best - near).sum(axis=1) == 1
+                merits = self.numbers + bias
+                wrong &= (merits >= merits.max(axis=1, keepdims=True) - near).sum(axis=1) == 1
             wrong |= ~(np.abs(self.numbers - other.numbers) <= near).all(axis=1)
         return wrong
 
@@ -70,7 +94,7 @@ def of_model(model: Any, X: Any, table: Table) -> Answers:
         if library == "keras":
             return Answers(None, matrix(model.predict(X, verbose=0), rows))
         predicted = np.asarray(model.predict(X))
-        if not hasattr(model, "get_params") or need("sklearn.base").is_regressor(model):
+        if not hasattr(model, "get_params") or is_regressor(model):
             return Answers(None, matrix(predicted, rows))
         if predicted.size != rows:
             raise ExportError("a Brain answers one label; export one classifier for each target")
@@ -92,13 +116,17 @@ def check(want: Answers, table: Table, path: Path, exporter: str) -> Table:
     threshold may differ, because float32 decides its branch; the import counts such rows.
     """
     advice = f"Try another version of {exporter} or of onnxruntime."
+    for name, column in table.inputs.items():
+        if column.dtype.kind in "iu" and (column.astype(np.float32) != column).any():
+            advice = (
+                f"Column {name!r} has integers that the file's 32-bit floats cannot tell apart: "
+                f"convert codes to text, and subtract an offset from other numbers. {advice}"
+            )
+            break
     with explained(f"onnxruntime cannot run the file from {exporter}", advice):
         file = File(path, table)
         got = file.answers()
-        wrong = want.differ(got) & (not file.isotonic)
-        for shift in (NEAR, -NEAR):
-            if wrong.any():
-                wrong &= ~got.differ(File(path, table, shift).answers())
+        wrong = file.wrong(want, table, want.scale()) & (not file.isotonic)
     if wrong.any():
         row = int(wrong.argmax())
         raise ExportError(
@@ -111,33 +139,99 @@ def check(want: Answers, table: Table, path: Path, exporter: str) -> Table:
 class File:
     """An ONNX file in onnxruntime, with the columns that it reads."""
 
-    def __init__(self, path: Path, table: Table, shift: float = 0) -> None:
-        """Load the file, and move its trees' thresholds by a share of their feature's size."""
-        runtime = need("onnxruntime", "onnx")
+    def __init__(
+        self, path: Path, table: Table, shift: float = 0, fixed: Sequence[dict[int, str]] = ()
+    ) -> None:
+        """Load the file, and move its trees' thresholds by a share of their feature's size.
+
+        fixed has the features of each tree node whose thresholds stay.
+        """
         model = need("onnx").load(str(path))
+        self.path, self.model, self.graph = path, model, model.graph
         self.text_steps = take_text_steps(model.graph)
+        constants = {t.name: t for t in model.graph.initializer}
         # skl2onnx takes the nearest point of an isotonic calibration. The importer interpolates as
         # scikit-learn does, so only the import can compare such a file with the model.
-        self.isotonic = any("calibrator_x" in t.name for t in model.graph.initializer)
-        for node in tree_nodes(model.graph) if shift else []:
+        self.isotonic = any("calibrator_x" in name for name in constants)
+        bias = constants.get(LABEL_BIAS)
+        self.bias = 0 if bias is None else need("onnx").numpy_helper.to_array(bias)
+        for i, node in enumerate(tree_nodes(model.graph) if shift else []):
             features, thresholds = thresholds_of(node)
-            for feature in np.unique(features[features >= 0]):
+            for feature in set(features[features >= 0]) - set(fixed[i] if fixed else ()):
                 at = (features == feature) & np.isfinite(thresholds)
                 thresholds[at] += shift * np.abs(thresholds[at]).max(initial=0)
             set_attribute(node, "nodes_values", thresholds.tolist())
-        quiet = runtime.SessionOptions()
-        quiet.log_severity_level = 4  # Errors are raised; exporters declare some shapes wrongly.
-        self.session = runtime.InferenceSession(
-            model.SerializeToString(), quiet, providers=["CPUExecutionProvider"]
+        inputs = [value for value in model.graph.input if value.name not in constants]
+        single = all(
+            len(s := i.type.tensor_type.shape.dim) == 2 and s[1].dim_value == 1 for i in inputs
         )
-        inputs = self.session.get_inputs()
-        self.by_name = all(i.name in table.inputs and i.shape[1:] == [1] for i in inputs)
+        self.by_name = single and all(i.name in table.inputs for i in inputs)
         self.table = table.only([i.name for i in inputs] if self.by_name else table.inputs)
         self.table.reject_times()
+        self.session = open_session(model)
 
-    def answers(self) -> Answers:
-        """Return the predictions for all rows."""
-        given, columns = {}, self.table.inputs
+    def wrong(
+        self,
+        want: Answers,
+        table: Table,
+        scale: Any,
+        slack: float = 1,
+        fixed: Sequence[dict[int, str]] = (),
+    ) -> np.ndarray:
+        """Report for each row whether the file differs from the model by more than rounding."""
+        got = self.answers(table)
+        both = want.numbers is not None and got.numbers is not None
+        if both and np.shape(want.numbers) != np.shape(got.numbers):
+            return want.differ(got)
+        near = slack * NEAR * np.maximum(scale, 0 if want.numbers is None else np.abs(want.numbers))
+        wrong = want.differ(got, near, self.bias)
+        if wrong.any() and not self.isotonic:
+            wrong &= want.differ(got, near + self.rounding(table, got), self.bias)
+        if wrong.any() and want.numbers is None and got.numbers is not None:
+            wrong &= ~tied(got.numbers, slack)
+        for shift in (NEAR, -NEAR) if tree_nodes(self.graph) else ():
+            if wrong.any():
+                shifted = File(self.path, self.table, shift, fixed).answers(table)
+                wrong &= ~got.differ(shifted, NEAR * scale)
+        return wrong
+
+    def rounding(self, table: Table, got: Answers) -> Any:
+        """Return the error that float32 can cause in the file's numbers, as for Unix times."""
+        if got.numbers is None:
+            return 0.0
+        total = np.zeros_like(got.numbers)
+        for name in self.table.inputs:
+            column = table.inputs[name]
+            if column.dtype.kind in "iuf":
+                moved = replace(table, inputs=table.inputs | {name: column * (1 + STEP)})
+                with suppress(Exception):  # An encoder rejects the new number.
+                    changed = np.asarray(self.answers(moved).numbers)
+                    total += np.nan_to_num(np.abs(changed - got.numbers))
+        return total * ROUNDINGS / STEP
+
+    def direct_features(self) -> list[dict[int, str]]:
+        """Return, for each tree node, the columns that its features equal, apart from imputing."""
+        inputs = [node.input[0] for node in tree_nodes(self.graph)]
+        if not inputs:
+            return []
+        model = copy.deepcopy(self.model)
+        del model.graph.output[:]
+        model.graph.output.extend(
+            map(need("onnx").helper.make_empty_tensor_value_info, set(inputs))
+        )
+        found = []
+        for features in open_session(model).run(inputs, self.feed(self.table)):
+            direct: dict[int, str] = {}
+            for name, column in self.table.inputs.items():
+                if not is_text(column) and (at := np.isfinite(column) & (column != 0)).any():
+                    same = (features[at] == column[at, None].astype(np.float32)).all(axis=0)
+                    direct |= dict.fromkeys(np.flatnonzero(same).tolist(), name)
+            found.append(direct)
+        return found
+
+    def feed(self, table: Table) -> dict[str, np.ndarray]:
+        """Return the file's inputs for the rows of a table."""
+        given, columns = {}, table.only(self.table.inputs).inputs
         for i in self.session.get_inputs():
             values = np.stack([columns[i.name]] if self.by_name else list(columns.values()), axis=1)
             if i.type == "tensor(string)":
@@ -146,13 +240,36 @@ class File:
             else:
                 values = values.astype(np.float64 if i.type == "tensor(double)" else np.float32)
             given[i.name] = values.reshape(len(values), *i.shape[1:])
+        return given
+
+    def answers(self, table: Table | None = None) -> Answers:
+        """Return the predictions for the rows of a table, by default the file's own."""
+        table = self.table if table is None else table
         labels = numbers = None
-        for out in map(np.asarray, self.session.run(None, given)):
+        for out in map(np.asarray, self.session.run(None, self.feed(table))):
             if is_text(out) or out.dtype.kind == "i":
                 labels = out.ravel() if labels is None else labels
             elif numbers is None:
-                numbers = matrix(out, len(self.table))
+                numbers = matrix(out, len(table))
         return Answers(labels, numbers)
+
+
+def open_session(model: Any) -> Any:
+    """Load a model into onnxruntime."""
+    runtime = need("onnxruntime", "onnx")
+    quiet = runtime.SessionOptions()
+    quiet.log_severity_level = 4  # Errors are raised; exporters declare some shapes wrongly.
+    return runtime.InferenceSession(
+        model.SerializeToString(), quiet, providers=["CPUExecutionProvider"]
+    )
+
+
+def tied(scores: np.ndarray, slack: float) -> np.ndarray:
+    """Report for each row whether its two largest or two smallest scores are nearly equal."""
+    if scores.shape[1] < 2:
+        return np.zeros(len(scores), dtype=bool)
+    gaps = np.diff(np.sort(scores), axis=1)[:, [0, -1]].min(axis=1)
+    return np.asarray(gaps <= slack * NEAR * np.abs(scores).max(axis=1))
 
 
 def take_text_steps(graph: Any) -> dict[str, list[Callable[[str], str]]]:

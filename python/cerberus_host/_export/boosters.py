@@ -1,26 +1,31 @@
-"""Make the models of XGBoost and LightGBM steps that skl2onnx can export."""
+"""Make the models of XGBoost, LightGBM and CatBoost steps that skl2onnx can export."""
 
 import copy
 import json
+from collections.abc import Sequence
 from itertools import pairwise
 from typing import Any
 
 import numpy as np
+import onnx
 import skl2onnx
 from scipy.sparse import issparse
+from skl2onnx.common.data_types import FloatTensorType, Int64TensorType
 from skl2onnx.common.shape_calculator import (
     calculate_linear_classifier_output_shapes,
     calculate_linear_regressor_output_shapes,
 )
-from sklearn.base import is_classifier
 from sklearn.compose import make_column_transformer
 from sklearn.pipeline import Pipeline, make_pipeline
 from sklearn.preprocessing import OrdinalEncoder
 
-from cerberus_host._export.exporters import libraries_of
-from cerberus_host._export.nodes import attribute, set_attribute
+from cerberus_host._export.ensembles import convert_catboost
+from cerberus_host._export.exporters import is_regressor, libraries_of
+from cerberus_host._export.nodes import at_most, attribute, set_attribute, thresholds_of
 from cerberus_host._export.problem import need
 from cerberus_host._export.table import Table, is_text
+
+FLOAT_MAX = float(np.finfo(np.float32).max)
 
 
 def last_step(model: Any) -> Any:
@@ -87,24 +92,77 @@ def xgboost_categories(model: Any, X: Any) -> list[list[Any]]:
 
 
 def register(model: Any) -> None:
-    """Register the converter of an XGBoost or LightGBM model with skl2onnx; ignore others."""
-    library = booster_library(model)
-    if not library:
+    """Register the converter of an XGBoost, LightGBM or CatBoost model; ignore others."""
+    if library := booster_library(model):
+        need("onnxmltools", "skl2onnx")
+        convert = convert_xgboost if library == "xgboost" else convert_lightgbm
+    elif "catboost" in libraries_of(model):
+        convert = convert_catboost
+    else:
         return
-    need("onnxmltools", "skl2onnx")
-    convert = convert_xgboost if library == "xgboost" else convert_lightgbm
     shapes, options = calculate_linear_regressor_output_shapes, None
-    if is_classifier(model):
+    if not is_regressor(model):
         shapes = calculate_linear_classifier_output_shapes
         options = {"nocl": [True, False], "zipmap": [True, False, "columns"]}
-    name = type(model).__name__
-    skl2onnx.update_registered_converter(type(model), name, shapes, convert, options=options)
+    name, parser = type(model).__name__, None if library else parse_catboost
+    skl2onnx.update_registered_converter(
+        type(model), name, shapes, convert, options=options, parser=parser
+    )
+
+
+def parse_catboost(scope: Any, model: Any, inputs: Any, custom_parsers: Any = None) -> Any:
+    """Declare the outputs of CatBoost, whose classifier skl2onnx does not recognise as one."""
+    operator = scope.declare_local_operator(type(model).__name__, model)
+    operator.inputs = inputs
+    names = ["variable"] if is_regressor(model) else ["label", "probabilities"]
+    for name in names:
+        kind = Int64TensorType() if name == "label" else FloatTensorType()
+        operator.outputs.append(scope.declare_local_variable(name, kind))
+    return operator.outputs
 
 
 def convert_lightgbm(scope: Any, operator: Any, container: Any) -> None:
     """Add the nodes of a LightGBM model."""
     converter = need("onnxmltools.convert.lightgbm.operator_converters.LightGbm")
+    first = len(container.nodes)
     converter.convert_lightgbm(scope, operator, container)
+    container.nodes[first:first] = repair_lightgbm(
+        container.nodes[first:], operator.raw_operator.booster_
+    )
+
+
+def repair_lightgbm(nodes: Sequence[Any], booster: Any) -> list[Any]:
+    """Correct the thresholds of LightGBM's trees, and return the nodes that must precede them."""
+    splits, waiting = [], [tree["tree_structure"] for tree in booster.dump_model()["tree_info"]]
+    while waiting:
+        if "split_feature" in (split := waiting.pop()):
+            waiting += [split["left_child"], split["right_child"]]
+            splits += [split] if split["decision_type"] == "<=" else []
+    exact = np.array([split["threshold"] for split in splits], dtype=float).clip(
+        -FLOAT_MAX, FLOAT_MAX
+    )
+    keys = zip((split["split_feature"] for split in splits), exact.astype(np.float32), strict=True)
+    rounded = dict(zip(keys, at_most(exact), strict=True))
+    zeros = {split["split_feature"] for split in splits if split["missing_type"] == "Zero"}
+    before = []
+    for node in (node for node in nodes if attribute(node, "nodes_featureids")):
+        features, thresholds = thresholds_of(node)
+        pairs = zip(features.tolist(), thresholds.astype(np.float32), strict=True)
+        set_attribute(node, "nodes_values", [float(rounded.get(pair, pair[1])) for pair in pairs])
+        if zeros:  # zero_as_missing=True
+            given, node.input[0] = node.input[0], f"{node.output[0]}/present"
+            fills = [np.nan if i in zeros else 0.0 for i in range(booster.num_feature())]
+            before.append(
+                onnx.helper.make_node(
+                    "Imputer",
+                    [given],
+                    node.input[:1],
+                    domain="ai.onnx.ml",
+                    replaced_value_float=0.0,
+                    imputed_value_floats=fills,
+                )
+            )
+    return before
 
 
 def convert_xgboost(scope: Any, operator: Any, container: Any) -> None:

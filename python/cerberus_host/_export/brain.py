@@ -21,6 +21,7 @@ def export(
     *,
     out: str | Path = ".",
     labels: Sequence[Any] = (),
+    summary: str = "",
     sealed: bool = False,
     program: str | Path | None = None,
     options: Sequence[str] = (),
@@ -28,9 +29,10 @@ def export(
     """Convert a trained model to a Brain, and return the path of its module.
 
     X and y are held-out rows and their targets; y is None for a clustering. labels are the class
-    names in the model's output order, for models that do not record them. options are additional
-    flags for `cerberus brain import`, such as "--agree=0.95". The model is not modified, and no
-    rows are left on disk. Every failure is an ExportError.
+    names in the model's output order, for models that do not record them. summary says what the
+    Brain is for, in listings and searches. options are additional flags for `cerberus brain
+    import`, such as "--agree=0.95". The model is not modified, and no rows are left on disk. Every
+    failure is an ExportError.
 
     A sealed Brain (experimental) is published with `Client.publish_seal`, and its weights stay with
     the nodes that you choose.
@@ -40,9 +42,10 @@ def export(
     except ProcessError as err:
         raise ExportError(str(err), err.code) from None
     need("numpy")
-    from cerberus_host._export import answers, exporters, table
+    from cerberus_host._export import answers, exporters, probes, table
 
     rows = table.read_table(X, y)
+    model = exporters.as_estimator(model)
     if not exporters.can_drop_columns(model):
         rows.reject_times()
     expected = answers.of_model(model, X, rows)
@@ -52,7 +55,11 @@ def export(
     ):
         file, data = Path(directory, "model.onnx"), Path(directory, "rows.json")
         exporter = exporters.write_onnx(model, X, rows, file)
-        rows = answers.check(expected, rows, file, exporter)
+        held_out, rows = rows, answers.check(expected, rows, file, exporter)
+        probes.check(model, X, held_out, answers.File(file, held_out), exporter)
+        if expected.labels is not None and table.is_text(expected.labels):
+            exporters.quote_classes(file, model.classes_)
+            rows = rows.with_quoted_labels()
         rows.write(data)
         command = [found, "brain", "import", str(file), f"--data={data}", f"--name={name}"]
         command += ["--quiet", f"--out={out}", f"--original={table.listed(rows.original)}"]
@@ -60,6 +67,8 @@ def export(
             command.append(f"--label={table.listed(rows.answers)}")
         if len(labels):
             command.append(f"--labels={table.listed(labels)}")
+        if summary:
+            command.append(f"--summary={summary}")
         if sealed:
             command.append("--sealed")
         run([*command, *options])

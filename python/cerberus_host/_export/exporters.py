@@ -1,5 +1,6 @@
 """Export a model to an ONNX file with its library's exporter."""
 
+import json
 from collections.abc import Iterator
 from contextlib import contextmanager
 from functools import partial
@@ -10,15 +11,17 @@ import numpy as np
 
 from cerberus_host._export.problem import ExportError, explained, need
 from cerberus_host._export.table import Table
+from cerberus_host._labels import quote
 
 # The newest opset that both the exporters and the importer support.
 OPSET = 17
 
-# The exporter of each library. XGBoost and LightGBM come first, because their models also derive
+# The exporter of each library. The boosting libraries come first, because their models can derive
 # from scikit-learn's classes.
 EXPORTERS = {
     "xgboost": "onnxmltools",
     "lightgbm": "onnxmltools",
+    "catboost": "skl2onnx",
     "torch": "torch.onnx",
     "keras": "Keras",
     "sklearn": "skl2onnx",
@@ -36,9 +39,31 @@ def library_of(model: Any) -> str:
         if name in libraries_of(model):
             return name
     raise ExportError(
-        f"{type(model).__name__} is not a scikit-learn, PyTorch, Keras, XGBoost or LightGBM "
-        "model; export it as ONNX yourself and run: cerberus brain import"
+        f"{type(model).__name__} is not a scikit-learn, PyTorch, Keras, XGBoost, LightGBM or "
+        "CatBoost model; export it as ONNX yourself and run: cerberus brain import"
     )
+
+
+def is_regressor(model: Any) -> bool:
+    """Report whether a model with scikit-learn's interface predicts numbers."""
+    while type(model).__name__ == "Pipeline":
+        model = model[-1]
+    if "catboost" in libraries_of(model):  # It lacks scikit-learn's tags.
+        return not hasattr(model, "predict_proba")
+    return bool(need("sklearn.base").is_regressor(model))
+
+
+def as_estimator(model: Any) -> Any:
+    """Return a Booster of XGBoost's own interface as an estimator, and any other model as it is."""
+    if library_of(model) != "xgboost" or hasattr(model, "get_params"):
+        return model
+    booster, xgboost = model.copy(), need("xgboost")
+    booster.set_attr(best_iteration=None, scikit_learn=None)  # Booster.predict uses all trees.
+    objective = json.loads(booster.save_config())["learner"]["objective"]["name"]
+    classifies = objective in ("binary:logistic", "multi:softprob", "multi:softmax")
+    estimator = (xgboost.XGBClassifier if classifies else xgboost.XGBRegressor)()
+    estimator.load_model(bytearray(booster.save_raw()))
+    return estimator.set_params(enable_categorical="c" in (booster.feature_types or ()))
 
 
 def can_drop_columns(model: Any) -> bool:
@@ -66,6 +91,20 @@ def write_onnx(model: Any, X: Any, table: Table, path: Path) -> str:
     return exporter
 
 
+def quote_classes(path: Path, classes: Any) -> None:
+    """Spell the class names in a file as the labels of a Brain."""
+    names, labels = ([f(str(c)).encode() for c in classes] for f in (str, quote))
+    if names == labels:
+        return
+    model = need("onnx").load(str(path))
+    lists = [tensor.string_data for tensor in model.graph.initializer]
+    lists += [a.strings for node in model.graph.node for a in node.attribute if "label" in a.name]
+    for strings in lists:
+        if list(strings) == names:
+            strings[:] = labels
+    path.write_bytes(model.SerializeToString())
+
+
 def from_sklearn(model: Any, X: Any, table: Table) -> Any:
     """Export a model or pipeline that has scikit-learn's interface."""
     need("skl2onnx")
@@ -79,7 +118,12 @@ def from_booster(model: Any, table: Table) -> Any:
     onnxmltools = need("onnxmltools", "skl2onnx")
     types = need("onnxmltools.convert.common.data_types")
     inputs = [("x", types.FloatTensorType([None, len(table.inputs)]))]
-    return onnxmltools.convert_lightgbm(model, initial_types=inputs, zipmap=False)
+    made = onnxmltools.convert_lightgbm(model, initial_types=inputs, zipmap=False)
+    from cerberus_host._export import boosters
+
+    for i, node in enumerate(boosters.repair_lightgbm(made.graph.node, model)):
+        made.graph.node.insert(i, node)
+    return made
 
 
 def write_torch(model: Any, X: Any, path: Path) -> None:

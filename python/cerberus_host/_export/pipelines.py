@@ -1,6 +1,7 @@
 """Export scikit-learn models and pipelines, including those that end in XGBoost or LightGBM."""
 
 import copy
+import re
 from collections.abc import Iterator
 from typing import Any
 
@@ -9,21 +10,44 @@ import onnx
 import skl2onnx
 from skl2onnx.common._registration import get_converter
 from skl2onnx.common.data_types import FloatTensorType, StringTensorType
-from sklearn.base import is_regressor
+from skl2onnx.common.exceptions import MissingShapeCalculator
 from sklearn.compose import ColumnTransformer, TransformedTargetRegressor
 from sklearn.pipeline import Pipeline
-from sklearn.preprocessing import FunctionTransformer, StandardScaler
+from sklearn.preprocessing import (
+    FunctionTransformer,
+    KBinsDiscretizer,
+    OneHotEncoder,
+    SplineTransformer,
+    StandardScaler,
+)
 
-from cerberus_host._export import boosters, repairs, thresholds
-from cerberus_host._export.exporters import OPSET
+from cerberus_host._export import boosters, ensembles, repairs, steps, thresholds, wrappers
+from cerberus_host._export.exporters import OPSET, is_regressor
+from cerberus_host._export.nodes import attribute
 from cerberus_host._export.problem import ExportError
 from cerberus_host._export.table import Table, is_text
 
 
-def convert(model: Any, X: Any, table: Table) -> Any:
+def convert(model: Any, X: Any, table: Table, by_name: bool = False) -> Any:
     """Return the ONNX model. Its inputs are one matrix, or the columns that it reads, by name."""
+    model = getattr(model, "best_estimator_", model)
+    if found := wrappers.without_threshold(model):
+        made = convert(found[0], X, table, by_name)
+        classes = np.asarray(found[0].classes_)
+        wrappers.set_outputs(made.graph, made.graph.output[1].name, classes, found[1])
+        return made
+    if members := wrappers.members(model):
+        by_name |= any(
+            isinstance(part, ColumnTransformer) for part in parts([m for m, _ in members])
+        )
+        files = [convert(member, X, table, by_name) for member, _ in members]
+        return wrappers.average(files, [w for _, w in members], np.asarray(model.classes_))
     # The converters need changes to the estimators, which the caller must not see.
-    model = copy.deepcopy(getattr(model, "best_estimator_", model))
+    return convert_pipeline(copy.deepcopy(model), X, table, by_name)
+
+
+def convert_pipeline(model: Any, X: Any, table: Table, by_name: bool) -> Any:
+    """Return the ONNX model of a pipeline that skl2onnx converts as a whole, and may change."""
     targets = np.asarray(model.predict(X)).size // len(table) if is_regressor(model) else 1
     inverse: repairs.Operators = []
     if isinstance(model, TransformedTargetRegressor):
@@ -31,10 +55,17 @@ def convert(model: Any, X: Any, table: Table) -> Any:
     model = boosters.prepare(model, X, table)
     # The converters change estimators, after which they cannot transform rows.
     scaled = thresholds.scaled_features(model, X, table)
-    by_name = any(map(is_text, table.inputs.values()))
+    model = ensembles.with_encoder(model)
+    by_name |= any(map(is_text, table.inputs.values()))
     for part in parts(model):
         boosters.register(part)
         check_supported(part)
+        if isinstance(part, KBinsDiscretizer) and hasattr(part, "bin_edges_"):
+            steps.prepare_bins(part)
+        if isinstance(part, SplineTransformer):
+            skl2onnx.update_registered_converter(
+                SplineTransformer, "Splines", steps.declare_width, steps.convert_splines
+            )
         if isinstance(part, FunctionTransformer) and part.func is not None:
             # skl2onnx computes the shape only for the identity.
             part.operators_, part.func = repairs.operators_of(part.func), None
@@ -43,14 +74,23 @@ def convert(model: Any, X: Any, table: Table) -> Any:
             by_name = True
     names = column_order(model, table)
     inputs = [(f"column{i}_", type_of(table.inputs.get(name))) for i, name in enumerate(names)]
-    made = skl2onnx.convert_sklearn(
-        model,
-        initial_types=inputs if by_name else [("x", FloatTensorType([None, len(names)]))],
-        target_opset={"": OPSET, "ai.onnx.ml": 3},
-        options=without_zipmap(boosters.last_step(model)),
-        custom_conversion_functions=repairs.CONVERTERS,
-    )
+    try:
+        made = skl2onnx.convert_sklearn(
+            model,
+            initial_types=inputs if by_name else [("x", FloatTensorType([None, len(names)]))],
+            target_opset={"": OPSET, "ai.onnx.ml": 3},
+            options=without_zipmap(boosters.last_step(model)),
+            custom_conversion_functions=repairs.CONVERTERS,
+            custom_shape_calculators={OneHotEncoder: steps.declare_one_hot},
+        )
+    except MissingShapeCalculator as err:
+        found = re.search(r"(\w+)'>", str(err))
+        raise ExportError(
+            f"{found[1] if found else 'a step'} cannot be exported, because skl2onnx has no "
+            "converter for it; replace it, or apply it to X and export the steps after it"
+        ) from err
     thresholds.separate(made.graph, scaled)
+    widen_codes(made.graph)
     if by_name:
         name_inputs(made.graph, names)
     if targets > 1:
@@ -79,16 +119,22 @@ def parts(value: Any) -> Iterator[Any]:
 
 
 def check_supported(part: Any) -> None:
-    """Reject the settings that skl2onnx ignores, and for which it writes a different model."""
-    setting = advice = None
-    if getattr(part, "is_categorical_", None) is not None:
-        setting, advice = "categorical features", "encode them with a OneHotEncoder"
-    elif getattr(part, "add_indicator", False):
+    """Reject the steps and the settings that no file expresses."""
+    name, setting, advice = type(part).__name__, None, None
+    if name.startswith(("KNeighbors", "RadiusNeighbors", "KNNImputer")):
+        other = "a SimpleImputer" if name == "KNNImputer" else "trees or a linear model"
+        raise ExportError(
+            f"{name} cannot be exported, because it consists of the training rows, and a Brain "
+            f"contains none; use {other}"
+        )
+    if getattr(part, "add_indicator", False):
         setting, advice = "add_indicator=True", "train without it, or add the indicators to X"
     elif getattr(part, "stop_words", None) not in (None, "english") and part.ngram_range[1] > 1:
         setting, advice = "n-grams and a list of stop_words", "use max_df in place of the list"
+    elif isinstance(part, SplineTransformer) and part.extrapolation != "constant":
+        setting, advice = f"extrapolation={part.extrapolation!r}", 'train it with "constant"'
     if setting:
-        raise ExportError(f"skl2onnx cannot export {type(part).__name__} with {setting}; {advice}")
+        raise ExportError(f"skl2onnx cannot export {name} with {setting}; {advice}")
 
 
 def select_by_position(columns: ColumnTransformer) -> None:
@@ -128,6 +174,27 @@ def name_inputs(graph: Any, names: list[str]) -> None:
             graph.input.remove(value)
     for node in graph.node:
         node.input[:] = [original.get(name, name) for name in node.input]
+
+
+def widen_codes(graph: Any) -> None:
+    """Make the inputs that only hold codes float64, if float32 cannot represent all codes."""
+    names = "cats_int64s", "keys_int64s"
+    codes = [code for node in graph.node for name in names for code in attribute(node, name) or ()]
+    if all(abs(code) <= 2**24 for code in codes):
+        return
+
+    def only_cast(tensor: str) -> bool:
+        return all(
+            only_cast(node.output[0])
+            if node.op_type == "Gather"
+            else node.op_type == "Cast" and attribute(node, "to") == onnx.TensorProto.INT64
+            for node in graph.node
+            if tensor in node.input
+        )
+
+    for value in graph.input:
+        if value.type.tensor_type.elem_type == onnx.TensorProto.FLOAT and only_cast(value.name):
+            value.type.tensor_type.elem_type = onnx.TensorProto.DOUBLE
 
 
 def widen_output(graph: Any, targets: int) -> None:

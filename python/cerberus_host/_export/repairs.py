@@ -13,8 +13,9 @@ from skl2onnx.operator_converters.common import concatenate_variables
 from sklearn import ensemble, tree
 from sklearn.feature_extraction import text
 from sklearn.impute import SimpleImputer
-from sklearn.preprocessing import FunctionTransformer, OneHotEncoder, OrdinalEncoder
+from sklearn.preprocessing import FunctionTransformer, MaxAbsScaler, OneHotEncoder, OrdinalEncoder
 
+from cerberus_host._export import ensembles, steps
 from cerberus_host._export.nodes import attribute, set_attribute
 from cerberus_host._export.problem import ExportError
 from cerberus_host._export.table import text_of
@@ -81,6 +82,9 @@ def convert_imputer(scope: Any, operator: Any, container: Any) -> None:
 def convert_one_hot(scope: Any, operator: Any, container: Any) -> None:
     """Make the category of missing strings the empty string; skl2onnx writes "nan" or "None"."""
     model = operator.raw_operator
+    if not steps.is_plain(model):
+        steps.convert_one_hot(scope, operator, container)
+        return
     nodes = convert(scope, operator, container, "OneHotEncoder")
     for node, categories in zip(nodes, model.categories_, strict=True):
         if keys := attribute(node, "cats_strings"):
@@ -161,6 +165,7 @@ WORDS = re.compile(r"(\(\?u\))?(\\b)?(?P<run>(\\w)+)(\+|\{(?P<least>\d+),\})(\\b
 CONVERTERS: dict[type, Callable[[Any, Any, Any], None]] = {
     FunctionTransformer: convert_function,
     SimpleImputer: convert_imputer,
+    MaxAbsScaler: steps.convert_max_abs,
     OneHotEncoder: convert_one_hot,
     OrdinalEncoder: convert_ordinal,
     text.CountVectorizer: convert_text,
@@ -172,6 +177,8 @@ CONVERTERS: dict[type, Callable[[Any, Any, Any], None]] = {
     tree.ExtraTreeRegressor: convert_trees,
     ensemble.ExtraTreesClassifier: convert_trees,
     ensemble.ExtraTreesRegressor: convert_trees,
+    ensemble.HistGradientBoostingClassifier: ensembles.convert_histograms,
+    ensemble.HistGradientBoostingRegressor: ensembles.convert_histograms,
     ensemble.RandomForestClassifier: convert_trees,
     ensemble.RandomForestRegressor: convert_trees,
 }

@@ -1,8 +1,10 @@
 """Convert rows to the input formats of the ONNX file and of `cerberus brain import`."""
 
+import datetime
 import json
 from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
+from decimal import Decimal
 from numbers import Real
 from pathlib import Path
 from typing import Any
@@ -10,6 +12,9 @@ from typing import Any
 import numpy as np
 
 from cerberus_host._export.problem import ExportError, explained
+from cerberus_host._export.rows import as_array
+from cerberus_host._frames import column_names, column_values
+from cerberus_host._labels import quote
 
 
 @dataclass(frozen=True)
@@ -41,6 +46,17 @@ class Table:
         named = {f"prediction {i}": column for i, column in enumerate(columns)}
         return replace(self, original=distinct(named, self.inputs | self.answers, "model"))
 
+    def with_quoted_labels(self) -> "Table":
+        """Return the table with class names spelled as the labels of a Brain."""
+
+        def spelled(columns: dict[str, np.ndarray]) -> dict[str, np.ndarray]:
+            return {
+                name: np.array([quote(str(v)) for v in c], dtype=object) if is_text(c) else c
+                for name, c in columns.items()
+            }
+
+        return replace(self, answers=spelled(self.answers), original=spelled(self.original))
+
     def write(self, path: Path) -> None:
         """Write the rows as JSON, whose number format is unambiguous."""
         columns = self.inputs | self.answers | self.original
@@ -50,7 +66,7 @@ class Table:
 
 
 def read_table(X: Any, y: Any) -> Table:
-    """Read the rows and their targets from pandas, arrays or lists."""
+    """Read the rows and their targets from tables, arrays or lists."""
     with explained("X and y cannot be read", "Pass arrays, DataFrames or lists of equal rows."):
         inputs = read_columns(X, "x")
         answers = {} if y is None else distinct(read_columns(y, "answer"), inputs, "answer")
@@ -75,8 +91,11 @@ def read_columns(data: Any, name: str) -> dict[str, np.ndarray]:
         frame = data if hasattr(data, "columns") else data.to_frame(data.name or name)
         names = [str(c) for c in frame.columns]
         columns = [read_series(frame.iloc[:, i]) for i in range(len(names))]
+    elif hasattr(data, "columns"):
+        names = column_names(data)
+        columns = [read_values(column_values(data, i)) for i in range(len(names))]
     else:
-        array = np.asarray(data.detach().cpu() if hasattr(data, "detach") else data)
+        array = as_array(data)
         if array.ndim == 0 or array.size == 0:
             raise ExportError(
                 "X and y must be arrays, DataFrames or lists of rows, and not empty; "
@@ -102,6 +121,17 @@ def read_series(series: Any) -> np.ndarray:
     if series.isna().any():
         return np.asarray(series.to_numpy(dtype="float64", na_value=np.nan))
     return np.asarray(series.to_numpy(dtype=getattr(series.dtype, "numpy_dtype", series.dtype)))
+
+
+def read_values(values: list[Any]) -> np.ndarray:
+    """Return a column of Polars or Arrow as numbers, times or strings. None is a missing value."""
+    present = [v for v in values if v is not None]
+    if present and all(isinstance(v, datetime.date | datetime.timedelta) for v in present):
+        return np.zeros(len(values), dtype="datetime64[s]")  # A Brain never reads them.
+    if all(isinstance(v, Real | Decimal) for v in present):
+        exact = len(present) == len(values) and not isinstance(values[0], Decimal)
+        return np.array(values, dtype=None if exact else float)
+    return np.array([text_of(v) for v in values], dtype=object)
 
 
 def read_objects(column: np.ndarray) -> np.ndarray:

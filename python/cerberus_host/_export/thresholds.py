@@ -10,9 +10,11 @@ from typing import Any
 import numpy as np
 from scipy.sparse import issparse
 from sklearn import ensemble, tree
+from sklearn.calibration import CalibratedClassifierCV
 from sklearn.pipeline import Pipeline
 
 from cerberus_host._export.nodes import set_attribute, thresholds_of, tree_nodes
+from cerberus_host._export.rows import changed_rows
 from cerberus_host._export.table import Table, is_text
 
 # A bound on the relative error of scaling in float32.
@@ -50,15 +52,19 @@ def separate(graph: Any, scaled: list[Scaled]) -> None:
 
 def scaled_features(model: Any, X: Any, table: Table) -> list[Scaled]:
     """Return the features of a pipeline's trees that are scaled discrete columns."""
-    if not (isinstance(model, Pipeline) and len(model) > 1 and isinstance(model[-1], TREES)):
+    if not (isinstance(model, Pipeline) and len(model) > 1):
+        return []
+    last = model[-1].estimator if isinstance(model[-1], CalibratedClassifierCV) else model[-1]
+    if not isinstance(last, TREES):
         return []
     found = []
     for position, column in enumerate(table.inputs.values()):
         values = None if is_text(column) else possible_values(column)
         if values is None:
             continue
+        rows = changed_rows(X, np.zeros(len(values), dtype=int), {position: values})
         try:
-            features = model[:-1].transform(with_values(X, position, values))
+            features = model[:-1].transform(rows)
         except ValueError:  # An encoder rejects the values that it does not know.
             continue
         features = np.asarray(features.toarray() if issparse(features) else features, dtype=float)
@@ -84,15 +90,3 @@ def possible_values(column: np.ndarray) -> np.ndarray | None:
             values = np.arange(low - margin, high + margin + 1) / 10**decimals
             return values.astype(column.dtype) if column.dtype.kind == "f" else values
     return None
-
-
-def with_values(X: Any, position: int, values: np.ndarray) -> Any:
-    """Return a copy of the first row of X for each value, with that value in one column."""
-    first = np.zeros(len(values), dtype=int)
-    if hasattr(X, "iloc"):
-        rows = X.iloc[first].reset_index(drop=True)
-        rows.isetitem(position, values)
-    else:
-        rows = np.asarray(X)[first]
-        rows[:, position] = values
-    return rows

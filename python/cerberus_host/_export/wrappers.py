@@ -1,0 +1,125 @@
+"""Convert the classifiers that wrap others: soft voting, calibration and chosen thresholds."""
+
+import copy
+from collections.abc import Sequence
+from typing import Any
+
+import numpy as np
+import onnx
+from sklearn.calibration import CalibratedClassifierCV
+from sklearn.ensemble import VotingClassifier
+from sklearn.pipeline import Pipeline, make_pipeline
+
+from cerberus_host._export.nodes import LABEL_BIAS, append_node
+from cerberus_host._export.problem import ExportError
+
+# A probability that equals the threshold gives the positive class. The margin keeps it there after
+# rounding and encryption, since the probabilities of a forest often equal a round threshold.
+MARGIN = 1e-5
+
+
+def split(model: Any) -> tuple[list[Any], Any]:
+    """Return the steps before the final estimator, and that estimator."""
+    if not isinstance(model, Pipeline):
+        return [], model
+    steps, last = split(model[-1])
+    return [*(step for _, step in model.steps[:-1]), *steps], last
+
+
+def joined(steps: Sequence[Any], last: Any) -> Any:
+    """Return the pipeline of some steps and an estimator, which may be a pipeline itself."""
+    more, last = split(last)
+    return make_pipeline(*steps, *more, last) if steps or more else last
+
+
+def members(model: Any) -> list[tuple[Any, float]]:
+    """Return the pipelines whose probabilities a model averages, with their weights.
+
+    The list is empty for a model that skl2onnx converts as a whole.
+    """
+    steps, last = split(model)
+    if isinstance(last, VotingClassifier):
+        if last.voting != "soft":
+            raise ExportError(
+                'a VotingClassifier with voting="hard" has no probabilities to export; train it '
+                'with voting="soft"'
+            )
+        weights = last._weights_not_none or [1] * len(last.estimators_)
+        return [(joined(steps, e), w) for e, w in zip(last.estimators_, weights, strict=True) if w]
+    if not isinstance(last, CalibratedClassifierCV):
+        return []
+    found, nested = [], False
+    for calibrated in last.calibrated_classifiers_:
+        fold, alone = copy.copy(calibrated), copy.copy(last)
+        estimator = fold.estimator
+        if type(estimator).__name__ == "FrozenEstimator":
+            estimator, nested = estimator.estimator, True
+        inner, fold.estimator = split(estimator)
+        alone.calibrated_classifiers_, alone.estimator = [fold], fold.estimator
+        found.append((joined([*steps, *inner], alone), 1.0))
+        nested |= isinstance(estimator, Pipeline)
+    return found if nested else []
+
+
+def average(files: Sequence[Any], weights: Sequence[float], classes: np.ndarray) -> Any:
+    """Return a classifier that averages the probabilities of others with the same inputs."""
+    made = onnx.helper.make_model(onnx.helper.make_graph([], "average", [], []))
+    made.ir_version, graph = files[0].ir_version, made.graph
+    versions: dict[str, int] = {"": 13}
+    shares = []
+    for i, file in enumerate(files):
+        member = onnx.compose.add_prefix_graph(file.graph, f"member{i}/", rename_inputs=False)
+        graph.input.extend(v for v in member.input if v.name not in {w.name for w in graph.input})
+        graph.node.extend(member.node)
+        graph.initializer.extend(member.initializer)
+        shares.append(member.output[1].name)
+        for opset in file.opset_import:
+            versions[opset.domain] = max(opset.version, versions.get(opset.domain, 0))
+    del made.opset_import[:]
+    made.opset_import.extend(onnx.helper.make_opsetid(*item) for item in versions.items())
+    factors = np.array(weights, np.float32) / sum(weights)
+    weighted = [append_node(graph, "Mul", *pair) for pair in zip(shares, factors, strict=True)]
+    set_outputs(graph, append_node(graph, "Sum", *weighted), classes)
+    return made
+
+
+def without_threshold(model: Any) -> tuple[Any, np.ndarray] | None:
+    """Return the classifier inside one with a threshold, and the bias that selects its label."""
+    steps, last = split(model)
+    if type(last).__name__ not in ("FixedThresholdClassifier", "TunedThresholdClassifierCV"):
+        return None
+    inner = getattr(last, "estimator_", last.estimator)
+    inner = inner.estimator if type(inner).__name__ == "FrozenEstimator" else inner
+    if last.response_method == "decision_function" or not hasattr(inner, "predict_proba"):
+        raise ExportError(
+            f"{type(last).__name__} can be exported only with a threshold on predict_proba; "
+            "use a classifier with probabilities, such as a CalibratedClassifierCV"
+        )
+    if hasattr(last, "best_threshold_"):
+        threshold, positive = last.best_threshold_, last._curve_scorer._get_pos_label()
+    else:
+        threshold, positive = 0.5 if last.threshold == "auto" else last.threshold, last.pos_label
+    bias = np.array([threshold - MARGIN, 1 - threshold + MARGIN], np.float32)
+    first = positive is not None and positive == inner.classes_[0]
+    return joined(steps, inner), bias[::-1] if first else bias
+
+
+def set_outputs(graph: Any, shares: str, classes: np.ndarray, bias: Any = None) -> None:
+    """Output probabilities, and the class of the largest one after a bias is added."""
+    merits = shares
+    if bias is not None:
+        graph.initializer.append(onnx.numpy_helper.from_array(np.array(bias), LABEL_BIAS))
+        merits = append_node(graph, "Add", shares, LABEL_BIAS)
+    classes = classes.astype(object if classes.dtype.kind in "OU" else np.int64)
+    best = append_node(graph, "ArgMax", merits, axis=1, keepdims=0)
+    kind = onnx.TensorProto.STRING if classes.dtype == object else onnx.TensorProto.INT64
+    describe = onnx.helper.make_tensor_value_info
+    label = describe(append_node(graph, "Gather", classes, best), kind, [None])
+    del graph.output[:]
+    graph.output.extend([label, describe(shares, onnx.TensorProto.FLOAT, [None, len(classes)])])
+    needed = {output.name for output in graph.output}
+    for node in reversed(list(graph.node)):
+        if needed.intersection(node.output):
+            needed.update(node.input)
+        else:
+            graph.node.remove(node)
