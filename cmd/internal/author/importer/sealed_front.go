@@ -76,6 +76,25 @@ func (c *client) function(at int) (*function, error) {
 	return g, nil
 }
 
+// sentinels returns the numbers that the function replaces with a missing value.
+func (g *function) sentinels() (numbers []float64) {
+	if g.calculator == nil {
+		return nil
+	}
+	for _, f := range g.calculator.order {
+		if f.kind != formulaOperation || f.op != recipe.OpIf || f.operands[0].op != recipe.OpEqual ||
+			f.operands[1].kind != formulaConstant || !math.IsNaN(f.operands[1].number) {
+			continue
+		}
+		for _, x := range f.operands[0].operands {
+			if x.kind == formulaConstant && math.IsNaN(g.at(cell{number: x.number})) {
+				numbers = append(numbers, x.number)
+			}
+		}
+	}
+	return numbers
+}
+
 // at returns the function's value. The value of a category itself is its index.
 func (g *function) at(v cell) float64 {
 	if g.calculator != nil {

@@ -30,6 +30,8 @@ type axis struct {
 	// threshold beyond that end of the range.
 	weight       float64
 	below, above bool
+	// sentinels are the numbers that the model takes for missing values. Each has a cell of its own.
+	sentinels []float32
 	// first is the index of the first slot.
 	first int
 }
@@ -38,6 +40,9 @@ func newAxis(t *table, known []int, at int) *axis {
 	a := &axis{column: at, col: &t.client.columns[at], weight: 0x1p-20}
 	if !a.col.numeric() {
 		return a
+	}
+	if v, ok := a.col.sentinel(); ok {
+		a.isolate(v)
 	}
 	for _, row := range known {
 		if v := t.rows[row][at].number; finite(v) {
@@ -54,6 +59,15 @@ func newAxis(t *table, known []int, at int) *axis {
 		}
 	}
 	return a
+}
+
+// isolate gives numbers a cell of their own, unless they are categories.
+func (a *axis) isolate(numbers ...float64) {
+	for _, v := range numbers {
+		if finite(v) && !slices.Contains(a.col.codes, v) && !slices.Contains(a.sentinels, float32(v)) {
+			a.sentinels = append(a.sentinels, float32(v))
+		}
+	}
 }
 
 // optional reports whether the axis has a cell for a missing number.
@@ -233,8 +247,8 @@ func (a *axis) grid(step, growth float64) []float32 {
 		}
 		edges = append(edges, writable(edge))
 	}
-	if v, ok := a.col.sentinel(); ok {
-		edges = append(edges, writable(before(float32(v))), writable(float32(v)))
+	for _, v := range a.sentinels {
+		edges = append(edges, writable(before(v)), writable(v))
 	}
 	slices.Sort(edges)
 	return slices.Compact(edges)

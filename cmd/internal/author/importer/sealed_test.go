@@ -58,9 +58,13 @@ func corners(d *importer.Draft, missing bool) (requests []string, rows [][]float
 }
 
 func (p *plane) imputed(values ...float32) string {
-	out := p.op("Imputer", "X", floats("imputed_value_floats", values...), &format.AttributeProto{
+	return p.replaced("X", float32(math.NaN()), values...)
+}
+
+func (p *plane) replaced(in string, old float32, values ...float32) string {
+	out := p.op("Imputer", in, floats("imputed_value_floats", values...), &format.AttributeProto{
 		Name: new("replaced_value_float"), Type: format.AttributeProto_FLOAT.Enum(),
-		F: new(float32(math.NaN())),
+		F: new(old),
 	})
 	p.nodes[len(p.nodes)-1].Domain = new("ai.onnx.ml")
 	return out
@@ -214,6 +218,32 @@ func TestSealedTrees(t *testing.T) {
 				if got := answer.Numbers[k].Value; math.Abs(got-want) > 1e-4*float64(g.units[k]) {
 					t.Errorf("depth %d, row %v: got %v, want %v", depth, row, got, want)
 				}
+			}
+		}
+	}
+}
+
+// TestSealedSentinel has trees that take zero for a missing value, in both columns or in the first.
+// No row has a zero, and the grid is much coarser than the rows.
+func TestSealedSentinel(t *testing.T) {
+	t.Parallel()
+	nan := float32(math.NaN())
+	points := scatter(60)
+	for i := range points {
+		points[i][0] = points[i][0]*1000 + 0.1234567
+	}
+	for i, fills := range [][]float32{{nan, nan}, {nan, 0}, {nan, nan}, {nan, 0}} {
+		p, in := &plane{}, "X"
+		if i >= 2 { // The node computes a step with trained parameters on the grid.
+			in = p.imputed(7.5, 0.25)
+		}
+		tree := &split{mode: "LEQ", threshold: -500, missingYes: true, yes: leafOf(1), no: leafOf(3)}
+		forest := regressor([]*split{tree}, p.replaced(in, 0, fills...), "tree")
+		p.nodes = append(p.nodes, forest)
+		d := converted(t, sealed(p.options(t, tableOf(points, "", nil), "tree")))
+		for u, want := range map[float64]float64{-0.01: 3, 0: 1, 0.01: 3} {
+			if got := askAt(t, d, u, 0.5).Numbers[0].Value; math.Abs(got-want) > 0.01 {
+				t.Errorf("case %d at %v: got %v, want %v", i, u, got, want)
 			}
 		}
 	}

@@ -121,12 +121,18 @@ func (s *search) newSealedForest(e *ensemble, t *table) (*sealedForest, error) {
 			i, axes = len(axes), append(axes, newAxis(t, s.known, g.source))
 			axes[i].reached = reaches
 		}
+		axes[i].isolate(g.sentinels()...)
 		f.functions[at], f.axisOf[at] = g, i
 	}
 	for _, nodes := range e.trees {
 		nodes.weigh(0, 1, func(q *question, weight float64) {
 			a := axes[f.axisOf[q.column]]
 			a.weight += weight
+			for _, v := range q.sentinels {
+				if a.col.numeric() && f.functions[q.column].at(cell{number: v}) == v {
+					a.isolate(v)
+				}
+			}
 			if a.column == q.column && len(q.thresholds) > 0 {
 				a.below = a.below || float64(q.thresholds[0]) < a.col.low
 				a.above = a.above || float64(slices.Max(q.thresholds)) > a.col.high

@@ -179,8 +179,9 @@ func (s *source) observe(p probe, col *column, unit, first, v float64) {
 type question struct {
 	feature
 	thresholds []float32
-	// missing is the answer for an empty cell.
-	missing bool
+	// missing is the answer for an empty cell, and for the sentinels.
+	missing   bool
+	sentinels []float64
 }
 
 func (q *question) answer(v float64) bool {
@@ -242,6 +243,10 @@ func (s *source) question(f *onnx.Forest, b *onnx.Branch, col *column) (q questi
 		inverted = s.holds(f, b, s.offset)
 	default:
 		q.thresholds, inverted = s.thresholds(f, b)
+		// Behind other arithmetic, a sentinel would reveal the scaler's parameters.
+		if s.offset == 0 && (s.factor == 1 || slices.Equal(f.Absent, []float64{0})) {
+			q.sentinels = f.Absent
+		}
 	}
 	q.missing = s.varies && col.empty && !col.text && s.holds(f, b, s.missing) != inverted
 	return q, inverted
