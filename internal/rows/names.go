@@ -3,6 +3,7 @@ package rows
 import (
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"golang.org/x/text/width"
@@ -98,7 +99,8 @@ func (n *names) find(name string) (place, bool) {
 }
 
 // match returns the one of the known values that a text means: itself, or without case and spaces,
-// or what people call it. called returns a value's names for people.
+// or what people call it, or an integer with ".0" appended, as pandas writes a column with gaps.
+// called returns a value's names for people.
 func match(text string, known []string, called func(value string) []string) (string, bool) {
 	text = strings.TrimSpace(text)
 	if slices.Contains(known, text) {
@@ -108,7 +110,7 @@ func match(text string, known []string, called func(value string) []string) (str
 		return strings.Join(strings.Fields(strings.ToLower(width.Fold.String(s))), "")
 	}
 	for _, names := range []func(string) []string{
-		func(value string) []string { return []string{value} }, called,
+		func(value string) []string { return []string{value} }, called, asFloat,
 	} {
 		var found []string
 		for _, value := range known {
@@ -121,6 +123,16 @@ func match(text string, known []string, called func(value string) []string) (str
 		}
 	}
 	return "", false
+}
+
+// asFloat returns the spelling of an integer as a floating-point number, if the value is one.
+func asFloat(value string) []string {
+	const exact = 1 << 53
+	n, err := strconv.ParseInt(value, 10, 64)
+	if err != nil || strconv.FormatInt(n, 10) != value || n >= exact || n <= -exact {
+		return nil
+	}
+	return []string{value + ".0"}
 }
 
 // Label returns the label of a Brain's answers that a text means: case and spaces do not count, and

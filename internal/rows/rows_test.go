@@ -80,6 +80,18 @@ func TestRowsOfTexts(t *testing.T) {
 }
 
 // TestOriginal: a column can have the answers of another model, by any spelling of its name.
+// TestIntegerCategories has the floats that pandas makes of integers if one of them is missing.
+func TestIntegerCategories(t *testing.T) {
+	const plans = `{"name":"plans","request":[{"name":"plan","type":"enum","values":["20","05"]}]}`
+	list, err := read(t, plans, "plan\n20.0\n20.5\n05.0\n", rows.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if r := list.Rows; string(r[0].Request) != `{"plan":"20"}` || r[1].Err == nil || r[2].Err == nil {
+		t.Errorf("got %s", requests(list))
+	}
+}
+
 func TestOriginal(t *testing.T) {
 	const table = "text,label,the_model\na joy,positive,negative\ndull,negative,\n"
 	list, err := read(t, reviews, table, rows.Options{Original: "The model"})
