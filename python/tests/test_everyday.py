@@ -125,6 +125,8 @@ class EverydayTest(Exporting):
             preprocessing.SplineTransformer(degree=1, knots="quantile", include_bias=False),
         ]:
             self.check(make_pipeline(step, PoissonRegressor(alpha=0.01)), X, y, X[LATER] * 1.1)
+        bins = preprocessing.KBinsDiscretizer(10)
+        self.check(make_pipeline(StandardScaler(), bins, Ridge()), X / 100, y)
 
     def test_calibration_around_a_pipeline(self):
         """Each fold has its own scaler and encoder."""
@@ -138,6 +140,18 @@ class EverydayTest(Exporting):
         ]:
             self.check(model, X, y)
 
+    def test_calibration_of_boosted_trees(self):
+        """A calibration reads logits if the classifier has them, and otherwise probabilities."""
+        X, y = customers()
+        X, three = X[NUMBERS], y.mask(X["age"] > 70, 2)
+        for model in (
+            HistGradientBoostingClassifier(max_iter=5),
+            LGBMClassifier(n_estimators=5, verbose=-1),
+        ):
+            self.check(CalibratedClassifierCV(model, cv=2), X, y)
+            self.check(CalibratedClassifierCV(model, cv=2), X, three)
+        self.check(CalibratedClassifierCV(xgboost.XGBClassifier(n_estimators=5), cv=2), X, y)
+
     def test_soft_voting(self):
         """Voters of one kind may have weights."""
         X, y = customers()
@@ -148,6 +162,13 @@ class EverydayTest(Exporting):
         ]:
             named = [(str(i), voter) for i, voter in enumerate(voters)]
             self.check(encoded(VotingClassifier(named, voting="soft", weights=[1, 2, 4])), X, y)
+        for other, labels, cause in [
+            (LogisticRegression(), y, "mixes trees with other models"),
+            (LGBMClassifier(verbose=-1), y.mask(X["age"] > 70, 2), "more than two classes"),
+        ]:
+            model = VotingClassifier([("a", forest), ("b", other)], voting="soft")
+            with self.assertRaisesRegex(cerberus.ExportError, cause):
+                self.export(model.fit(X[NUMBERS], labels), X[NUMBERS], labels)
 
     def test_histogram_boosting(self):
         """Categories may be missing or unknown, and a Poisson loss has a link."""
@@ -169,6 +190,9 @@ class EverydayTest(Exporting):
         X = X[NUMBERS].assign(visits=X["visits"].mask(X.index % 9 == 0))
         self.check(CatBoostClassifier(**settings), X, three)
         self.check(CatBoostRegressor(nan_mode="Max", **settings), X, X["age"] + 20 * y)
+        chosen = CatBoostClassifier(**settings).fit(X[TRAIN], y[TRAIN])
+        chosen.set_probability_threshold(0.7)
+        self.compare(chosen, self.export(chosen, X, y), X[LATER])
 
     def test_rare_categories(self):
         """Infrequent categories share an output, which unknown ones may join."""

@@ -115,14 +115,7 @@ def check(want: Answers, table: Table, path: Path, exporter: str) -> Table:
     Return the columns that the file reads, with the model's predictions. A row on a tree's
     threshold may differ, because float32 decides its branch; the import counts such rows.
     """
-    advice = f"Try another version of {exporter} or of onnxruntime."
-    for name, column in table.inputs.items():
-        if column.dtype.kind in "iu" and (column.astype(np.float32) != column).any():
-            advice = (
-                f"Column {name!r} has integers that the file's 32-bit floats cannot tell apart: "
-                f"convert codes to text, and subtract an offset from other numbers. {advice}"
-            )
-            break
+    advice = f"{large_integers(table)}Try another version of {exporter} or of onnxruntime."
     with explained(f"onnxruntime cannot run the file from {exporter}", advice):
         file = File(path, table)
         got = file.answers()
@@ -134,6 +127,17 @@ def check(want: Answers, table: Table, path: Path, exporter: str) -> Table:
             f"predicts {got.show(row)}\n{advice} Otherwise train with default settings."
         )
     return file.table.with_original(want.columns())
+
+
+def large_integers(table: Table) -> str:
+    """Return advice on the first column with integers that float32 rounds, or the empty string."""
+    for name, column in table.inputs.items():
+        if column.dtype.kind in "iu" and (column.astype(np.float32) != column).any():
+            return (
+                f"Column {name!r} has integers that the file's 32-bit floats cannot tell apart: "
+                "convert codes to text, and subtract an offset from other numbers. "
+            )
+    return ""
 
 
 class File:

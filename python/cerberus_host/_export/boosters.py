@@ -19,7 +19,8 @@ from sklearn.compose import make_column_transformer
 from sklearn.pipeline import Pipeline, make_pipeline
 from sklearn.preprocessing import OrdinalEncoder
 
-from cerberus_host._export.ensembles import convert_catboost
+from cerberus_host._export.builder import Builder
+from cerberus_host._export.ensembles import convert_catboost, finish_classifier, wants_logits
 from cerberus_host._export.exporters import is_regressor, libraries_of
 from cerberus_host._export.nodes import at_most, attribute, set_attribute, thresholds_of
 from cerberus_host._export.problem import need
@@ -104,6 +105,7 @@ def register(model: Any) -> None:
     if not is_regressor(model):
         shapes = calculate_linear_classifier_output_shapes
         options = {"nocl": [True, False], "zipmap": [True, False, "columns"]}
+        options["raw_scores"] = [True, False]
     name, parser = type(model).__name__, None if library else parse_catboost
     skl2onnx.update_registered_converter(
         type(model), name, shapes, convert, options=options, parser=parser
@@ -129,6 +131,26 @@ def convert_lightgbm(scope: Any, operator: Any, container: Any) -> None:
     container.nodes[first:first] = repair_lightgbm(
         container.nodes[first:], operator.raw_operator.booster_
     )
+    builder = Builder(scope, operator, container)
+    if not is_regressor(operator.raw_operator) and wants_logits(builder):
+        output_logits(builder, first)
+
+
+def output_logits(builder: Builder, first: int) -> None:
+    """Replace a classifier's trees, and the nodes after them, with the sums of their leaves."""
+    nodes, classes = builder.container.nodes, builder.operator.raw_operator.classes_
+    at = next(i for i in range(first, len(nodes)) if nodes[i].op_type == "TreeEnsembleClassifier")
+    trees = nodes[at]
+    del nodes[at:]
+    builder.container._added_names_ -= set(builder.operator.output_full_names)
+    attributes = {
+        a.name.replace("class_", "target_"): attribute(trees, a.name)
+        for a in trees.attribute
+        if a.name.startswith(("nodes_", "class_"))
+    }
+    count = 1 if len(classes) == 2 else len(classes)
+    scores = builder.add("TreeEnsembleRegressor", trees.input[0], n_targets=count, **attributes)
+    finish_classifier(builder, scores, classes)
 
 
 def repair_lightgbm(nodes: Sequence[Any], booster: Any) -> list[Any]:

@@ -63,9 +63,21 @@ class Trees:
         )
 
 
+def wants_logits(builder: Builder) -> bool:
+    """Report whether a calibration reads the classifier's decision_function."""
+    model = builder.operator.raw_operator
+    if not hasattr(model, "decision_function"):
+        return False
+    return bool(builder.container.get_options(model, {"raw_scores": False})["raw_scores"])
+
+
 def finish_classifier(builder: Builder, scores: str, classes: np.ndarray) -> None:
     """Output the label and the probabilities for logits, of which two classes have only one."""
-    if len(classes) == 2:
+    if wants_logits(builder):
+        shares = scores
+        if len(classes) == 2:
+            shares = builder.add("Concat", builder.add("Neg", scores), scores, axis=1)
+    elif len(classes) == 2:
         positive = builder.add("Sigmoid", scores)
         shares = builder.add("Concat", builder.add("Sub", 1.0, positive), positive, axis=1)
     else:

@@ -61,7 +61,7 @@ def convert_pipeline(model: Any, X: Any, table: Table, by_name: bool) -> Any:
         boosters.register(part)
         check_supported(part)
         if isinstance(part, KBinsDiscretizer) and hasattr(part, "bin_edges_"):
-            steps.prepare_bins(part)
+            steps.prepare_bins(part, follows_scaler(part, model))
         if isinstance(part, SplineTransformer):
             skl2onnx.update_registered_converter(
                 SplineTransformer, "Splines", steps.declare_width, steps.convert_splines
@@ -116,6 +116,17 @@ def parts(value: Any) -> Iterator[Any]:
     elif hasattr(value, "get_params") and not isinstance(value, type):
         yield value
         yield from parts([v for name, v in vars(value).items() if not name.startswith("_")])
+
+
+def follows_scaler(step: Any, model: Any) -> bool:
+    """Report whether a scaler precedes a step in one of a model's pipelines."""
+    for pipeline in (part for part in parts(model) if isinstance(part, Pipeline)):
+        scaled = False
+        for _, own in pipeline.steps:
+            if scaled and any(part is step for part in parts(own)):
+                return True
+            scaled |= type(own).__name__.endswith("Scaler")
+    return False
 
 
 def check_supported(part: Any) -> None:

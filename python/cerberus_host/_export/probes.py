@@ -140,11 +140,14 @@ class Prober:
             row = int(wrong.argmax())
             position, value = probes[row]
             shown = repr(value) if text_of(value) else "a missing value"
+            advice = answers.large_integers(self.table) or (
+                "The exporter ignores a setting of a step that reads this column. Train that step "
+                "with its default settings, or apply it to X and export the rest."
+            )
             raise ExportError(
                 f"with {shown} in column {self.names[position]!r}, the model predicts "
                 f"{want.show(row)}, but the file from {self.exporter} predicts {got.show(row)}\n"
-                "The exporter ignores a setting of a step that reads this column. Train that step "
-                "with its default settings, or apply it to X and export the rest."
+                + advice.strip()
             )
 
     def rows(self, probes: list[tuple[int, Any]]) -> Any:

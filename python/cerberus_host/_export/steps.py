@@ -10,6 +10,9 @@ from cerberus_host._export.builder import FLOAT, INT64, Builder
 from cerberus_host._export.nodes import at_most
 from cerberus_host._export.table import text_of
 
+# A bound on the error of scaling in float32, relative to the largest scaled value.
+SCALING_ERROR = 2.0**-19
+
 
 def declare_width(operator: Any) -> None:
     """Declare that a step outputs a number for each of its features' names."""
@@ -90,11 +93,16 @@ def convert_max_abs(scope: Any, operator: Any, container: Any) -> None:
     builder.finish(builder.add("Clip", scaled, -1.0, 1.0))
 
 
-def prepare_bins(bins: Any) -> None:
-    """Make a KBinsDiscretizer dense, and round its edges so that decimals keep their bins."""
+def prepare_bins(bins: Any, scaled: bool) -> None:
+    """Make a KBinsDiscretizer dense, and round its edges so that decimals keep their bins.
+
+    Quantiles are often values of the column. If it is scaled first, the edges are lowered by the
+    error of scaling in float32, so that those values stay in the upper bin.
+    """
     bins.encode = "onehot-dense" if bins.encode == "onehot" else bins.encode
     for i, edges in enumerate(bins.bin_edges_):
-        bins.bin_edges_[i] = -at_most(-edges)
+        margin = SCALING_ERROR * np.abs(edges[np.isfinite(edges)]).max(initial=0) * scaled
+        bins.bin_edges_[i] = -at_most(margin - edges)
 
 
 def convert_splines(scope: Any, operator: Any, container: Any) -> None:

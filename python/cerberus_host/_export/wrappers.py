@@ -1,6 +1,7 @@
 """Convert the classifiers that wrap others: soft voting, calibration and chosen thresholds."""
 
 import copy
+import re
 from collections.abc import Sequence
 from typing import Any
 
@@ -44,6 +45,7 @@ def members(model: Any) -> list[tuple[Any, float]]:
                 'a VotingClassifier with voting="hard" has no probabilities to export; train it '
                 'with voting="soft"'
             )
+        check_voters(last)
         weights = last._weights_not_none or [1] * len(last.estimators_)
         return [(joined(steps, e), w) for e, w in zip(last.estimators_, weights, strict=True) if w]
     if not isinstance(last, CalibratedClassifierCV):
@@ -59,6 +61,24 @@ def members(model: Any) -> list[tuple[Any, float]]:
         found.append((joined([*steps, *inner], alone), 1.0))
         nested |= isinstance(estimator, Pipeline)
     return found if nested else []
+
+
+def check_voters(voting: Any) -> None:
+    """Reject the combinations of voters that the import cannot evaluate together."""
+    names = [type(split(voter)[1]).__name__ for voter in voting.estimators_]
+    forests = [bool(re.search("Forest|Tree", name)) for name in names]
+    boosted = [bool(re.search("Boost|^XGB|^LGBM", name)) for name in names]
+    trees = sum(forests) + sum(boosted)
+    if 0 < trees < len(names) and not any(name.startswith("Calibrated") for name in names):
+        problem = "mixes trees with other models"
+    elif len(voting.classes_) > 2 and any(boosted) and len(names) > 1:
+        problem = "has boosted trees and more than two classes"
+    else:
+        return
+    raise ExportError(
+        f"a VotingClassifier of {', '.join(names)} cannot be exported, because it {problem}; "
+        "export each voter, and average their probabilities"
+    )
 
 
 def average(files: Sequence[Any], weights: Sequence[float], classes: np.ndarray) -> Any:
@@ -86,6 +106,12 @@ def average(files: Sequence[Any], weights: Sequence[float], classes: np.ndarray)
 def without_threshold(model: Any) -> tuple[Any, np.ndarray] | None:
     """Return the classifier inside one with a threshold, and the bias that selects its label."""
     steps, last = split(model)
+    if hasattr(last, "get_probability_threshold") and len(last.classes_) == 2:  # CatBoost
+        if (threshold := last.get_probability_threshold()) == 0.5:
+            return None
+        inner = last.copy()
+        inner.set_probability_threshold(None)
+        return joined(steps, inner), np.array([threshold, 1 - threshold], np.float32)
     if type(last).__name__ not in ("FixedThresholdClassifier", "TunedThresholdClassifierCV"):
         return None
     inner = getattr(last, "estimator_", last.estimator)
