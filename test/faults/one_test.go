@@ -136,6 +136,7 @@ func TestFullDisk(t *testing.T) {
 		})
 	}
 	l.halt()
+	l.submit(t.Context(), 0, 0, "last") // The full disk may have failed every other task.
 	l.verify()
 	t.Logf("disk: %+v", n.disk.Counts())
 }
