@@ -36,6 +36,7 @@ from sklearn.pipeline import Pipeline
 
 import brains
 import cerberus_host as cerberus
+from cerberus_host._export import brain
 from random_models import KINDS, make_case, predict
 from random_tables import IMPORT, TRAIN, unusual_rows
 
@@ -166,7 +167,7 @@ def export_plain(case, directory):
 def import_case(case, name, directory, plain, options=()):
     """Import the model, and keep the command and its files in the directory."""
     X, y = case.data.X[HELD_OUT], None if case.y is None else case.y[HELD_OUT]
-    run = cerberus.brain.run
+    run = brain.run
 
     def record(command):
         source = Path(command[3]).parent
@@ -176,7 +177,7 @@ def import_case(case, name, directory, plain, options=()):
         (directory / "import.sh").write_text(f"{line}\n", encoding="utf-8")
         run(command)
 
-    with redirect_stdout(io.StringIO()), mock.patch.object(cerberus.brain, "run", record):
+    with redirect_stdout(io.StringIO()), mock.patch.object(brain, "run", record):
         if not plain:
             return cerberus.export(case.model, X, y, name, out=directory, options=options)
         pd.concat([X, y], axis=1).to_csv(directory / "rows.csv", index=False)
