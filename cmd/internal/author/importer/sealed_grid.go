@@ -42,7 +42,7 @@ func newAxis(t *table, known []int, at int) *axis {
 		return a
 	}
 	if v, ok := a.col.sentinel(); ok {
-		a.isolate(v)
+		a.sentinels = []float32{float32(v)}
 	}
 	for _, row := range known {
 		if v := t.rows[row][at].number; finite(v) {
