@@ -114,8 +114,11 @@ func askLibrary(
 	for _, blob := range h.Blobs()[len(h.Vectors)+len(h.Texts):] {
 		row.OnceReceived += blob.Bytes
 	}
-	row.SearchSent = first.Traffic.Sent - later.Sent
-	row.SearchReceived = first.Traffic.Received - later.Received - row.OnceReceived
+	// The first question can also draw random checks, each of which is another search.
+	more := first.Traffic.Sent - later.Sent
+	searches := max(more/int64(librarians*h.SearchShape().QuestionBytes()), 1)
+	row.SearchSent = more / searches
+	row.SearchReceived = (first.Traffic.Received - later.Received - row.OnceReceived) / searches
 	row.QuestionSent, row.QuestionReceived = later.Sent, later.Received
 	row.QuestionMS, row.QuestionLeastMS = millis(took.median()), millis(took.least())
 	row.QuestionWorkMS = millis(work.median())
