@@ -41,6 +41,13 @@ func (r *Run) Continue(i Initialized) {
 	r.log = runLog{text: slices.Clone(i.log.text), dropped: i.log.dropped}
 }
 
+// After returns the state for a run that follows r in the same instance, whose clock must not go
+// back.
+func (i Initialized) After(r *Run) Initialized {
+	i.clock = r.wasi.clock
+	return i
+}
+
 // mayCall reports whether a function with these phases can be called now. inInitialize says
 // that it can be called in _initialize, which is no phase.
 func (r *Run) mayCall(phases abi.Phase, inInitialize bool) bool {

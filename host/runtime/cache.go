@@ -96,6 +96,13 @@ func (c *compiledCache) pin(digest abi.Digest) (e *entry, found bool, err error)
 	return e, found, nil
 }
 
+// pinAgain adds a pin to an entry that is pinned.
+func (c *compiledCache) pinAgain(e *entry) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	e.pins++
+}
+
 // fill compiles for the caller that made the entry. A context that ends while it waits for
 // its turn fails the entry, as a failed compilation does.
 func (c *compiledCache) fill(ctx context.Context, e *entry, m *admit.Module) {

@@ -52,11 +52,11 @@ func secureDir(path string) error {
 	return nil
 }
 
-// moduleDir names a module's directory after its code and all that was put into it; the
-// runtime adds its own version and the processor.
+// moduleDir names the directory of native code after the code that is compiled, so modules with the
+// same code share it. The runtime adds its own version and the CPU.
 func moduleDir(root string, m *admit.Module) cacheDir {
 	costs := meter.CostDigest()
-	key := abi.LabelledDigest("cerberus/compiled/v2", m.Digest[:], m.Code,
+	key := abi.LabelledDigest("cerberus/compiled/v3", m.Code,
 		[]byte(admit.Rewriting), costs[:], []byte(abi.Version))
 	return cacheDir(filepath.Join(root, key.String()[len("sha256:"):]))
 }

@@ -23,12 +23,14 @@ const compileWorkersMax = 4
 const nativeBytesFactor = 4
 
 // program is one module's compiled code. Each has a runtime of its own, so that dropping
-// the module drops all that belongs to it, and so that its files on disk are its own.
+// the module drops all that belongs to it. Modules share native code only through its file.
 type program struct {
 	runtime  wazero.Runtime
 	compiled wazero.CompiledModule
 	cache    wazero.CompilationCache // nil without a directory
 	bytes    int64
+	// data are the segments that were left out of the compiled code.
+	data []segment
 
 	// globals are the exports of the module's own mutable globals.
 	globals []string
@@ -38,9 +40,22 @@ type program struct {
 	snapshot atomic.Pointer[snapshot]
 }
 
-// compile makes a module's program: from the directory of compiled code, if it is there,
-// else in a child process, if there is one, else in this process.
+// compile makes a module's program.
 func (r *Runtime) compile(ctx context.Context, m *admit.Module) (*program, error) {
+	bare := *m
+	code, data := splitData(m.Code)
+	bare.Code = code
+	p, err := r.compileCode(ctx, &bare)
+	if err != nil {
+		return nil, err
+	}
+	p.data, p.bytes = data, p.bytes+int64(len(m.Code)-len(code))
+	return p, nil
+}
+
+// compileCode takes the native code from the directory of compiled code, if it is there. Otherwise
+// it compiles in a child process, if there is one, or in this process.
+func (r *Runtime) compileCode(ctx context.Context, m *admit.Module) (*program, error) {
 	if r.config.Interpreter {
 		return r.compileHere(ctx, m, r.config)
 	}

@@ -16,7 +16,8 @@
 // Compiled code is cached in memory up to a size limit. The least recently used code is evicted
 // first, but never during a run. If a directory is configured, the code is also cached on disk,
 // from where it loads in a seventh of the compile time. It is native code: the directory must
-// belong to this process alone, and its files must never come from another machine.
+// belong to this process alone, and its files must never come from another machine. A module is
+// compiled without its data segments, so modules that differ only in those share one file.
 //
 // # Stopping a guest
 //
@@ -42,7 +43,7 @@
 // caller, since _initialize sees neither arguments nor phase (see package hostcall); its gas, calls
 // and log count towards every run. An instance is discarded if its memory has grown or its run did
 // not return. Modules that could change state outside the snapshot (tables, segments, references)
-// are never pooled.
+// are never pooled. [Module.Series] gives up the isolation between some runs of trusted code.
 //
 // # Caveats
 //

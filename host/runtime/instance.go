@@ -41,6 +41,10 @@ func (p *program) instantiate(ctx context.Context) (*instance, error) {
 		return nil, fmt.Errorf("instantiate: %w", err)
 	}
 	i := &instance{module: module, memory: module.Memory()}
+	if err := writeData(i.memory, p.data); err != nil {
+		i.close(ctx)
+		return nil, fmt.Errorf("instantiate: %w", err)
+	}
 	for _, name := range append([]string{meter.ExportGas, meter.ExportDepth}, p.globals...) {
 		g, ok := module.ExportedGlobal(name).(api.MutableGlobal)
 		if !ok {

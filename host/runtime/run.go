@@ -100,6 +100,9 @@ func (m *Module) failedRun(run *hostcall.Run, err error) error {
 
 // run calls one entry point and reports.
 func (m *Module) run(ctx context.Context, run *hostcall.Run, export string) error {
+	if m.series != nil && m.series.broken {
+		return m.failed(run.Phase(), "", ErrSeries)
+	}
 	r := m.runtime
 	e, err := r.cache.acquire(ctx, m.admitted)
 	if err != nil {
@@ -141,7 +144,7 @@ func (r *Runtime) look(ctx context.Context) func() error {
 }
 
 // call runs the entry point in an instance in which nothing has run but _initialize, if the
-// module has that.
+// module has that, and the earlier runs of a series.
 func (m *Module) call(
 	ctx context.Context, e *entry, c *call, export string, report *Report,
 ) error {
@@ -149,30 +152,44 @@ func (m *Module) call(
 	if i == nil {
 		return err
 	}
+	if s := m.series; s != nil && s.instance == nil {
+		s.hold(m.runtime.cache, e, i, c)
+	}
 	if err == nil {
 		c.gauge.grant = m.grant
 		err = c.enter(ctx, i, export)
 	}
 	report.Gas, report.Restored = c.gauge.used(), i.uses > 0
 	report.MemoryBytes = int64(i.memory.Size())
-	// What the run has left is wiped out before it returns, not when the next one begins.
-	if err == nil && i.reset(e.program.snapshot.Load()) {
+	if m.series != nil {
+		m.series.broken, m.series.done = err != nil, m.series.done.After(c.run)
+	} else {
+		m.retire(ctx, e, i, err == nil)
+	}
+	return err
+}
+
+// retire erases the data of an instance's runs, before the last of them returns. It pools the
+// instance if it is reusable and can be restored.
+func (m *Module) retire(ctx context.Context, e *entry, i *instance, reusable bool) {
+	if reusable && i.reset(e.program.snapshot.Load()) {
 		m.runtime.pool.put(e.program, i)
 	} else {
 		i.close(ctx)
 	}
-	return err
 }
 
 // begin makes an instance, or takes one that waits in the pool. If there is an error, the
 // instance is nil or can only be closed.
 func (m *Module) begin(ctx context.Context, e *entry, c *call) (*instance, error) {
+	if s := m.series; s != nil && s.instance != nil {
+		return s.resume(c), nil
+	}
 	p := e.program
 	// If its gas would not do for _initialize, the run has to fail there.
 	if s := p.snapshot.Load(); s != nil && s.gas <= c.gauge.allowance {
 		if i := m.runtime.pool.get(p); i != nil {
-			c.gauge.global, c.gauge.base = i.gas, s.gas
-			c.run.Continue(s.done)
+			c.resume(i, s.gas, s.done)
 			return i, nil
 		}
 	}
@@ -196,7 +213,7 @@ func (m *Module) begin(ctx context.Context, e *entry, c *call) (*instance, error
 	done := c.run.Initialized()
 	c.gauge.rebase()
 	c.run = run
-	c.run.Continue(done)
+	c.resume(i, c.gauge.base, done)
 	// The graph of a language Brain is recorded once, so its instance is not worth keeping.
 	once := run.Phase() == abi.PhaseInfer && m.admitted.Manifest.IsLanguage()
 	if p.pooled && !once && p.snapshot.Load() == nil && i.memory.Size() <= snapshotBytesMax {
@@ -215,6 +232,14 @@ type call struct {
 	gauge gauge
 	// deep says that calls were nested too deep.
 	deep bool
+	// done describes the instance's _initialize.
+	done hostcall.Initialized
+}
+
+// resume begins the run in an instance whose _initialize has used that much gas.
+func (c *call) resume(i *instance, gas int64, done hostcall.Initialized) {
+	c.gauge.global, c.gauge.base, c.done = i.gas, gas, done
+	c.run.Continue(done)
 }
 
 // callKey is where a call's context carries its *call: host functions belong to the runtime,

@@ -1,0 +1,58 @@
+package runtime
+
+import (
+	"context"
+	"errors"
+
+	"github.com/cerberus-host/cerberus/host/hostcall"
+)
+
+// ErrSeries is returned for the runs of a series that follow one that did not return.
+var ErrSeries = errors.New("an earlier run of the series was stopped")
+
+// series is the state of the runs that [Module.Series] allows.
+type series struct {
+	// entry pins the program while instance is not nil.
+	entry    *entry
+	instance *instance
+	// gas and done describe the instance's _initialize, which counts towards every run.
+	gas  int64
+	done hostcall.Initialized
+	// broken is set once a run has not returned, which leaves the guest's memory in any state.
+	broken bool
+}
+
+// Series calls runs with a module whose runs share one instance. They must not be concurrent. The
+// instance is restored or closed before Series returns, but not between the runs, which saves most
+// of the time of a short run. So a run can read and change the data of the others: use Series only
+// for code that is known not to.
+//
+// After a trap or a stop, the remaining runs fail with [ErrSeries].
+func (m *Module) Series(ctx context.Context, runs func(*Module)) {
+	with := *m
+	with.series = new(series)
+	defer with.endSeries(ctx)
+	runs(&with)
+}
+
+func (m *Module) endSeries(ctx context.Context) {
+	s := m.series
+	if s.instance != nil {
+		m.retire(ctx, s.entry, s.instance, !s.broken)
+		m.runtime.cache.release(s.entry)
+	}
+	*s = series{broken: true}
+}
+
+// hold keeps the instance of the first run, which is about to enter the guest.
+func (s *series) hold(cache *compiledCache, e *entry, i *instance, c *call) {
+	cache.pinAgain(e)
+	s.entry, s.instance, s.gas, s.done = e, i, c.gauge.base, c.done
+}
+
+// resume prepares the instance for a further run.
+func (s *series) resume(c *call) *instance {
+	s.instance.gas.Set(0)
+	c.resume(s.instance, s.gas, s.done)
+	return s.instance
+}
