@@ -38,13 +38,13 @@ func ExpandCiphertext(p *Params, seed [SeedBytes]byte, index, level int) (Poly, 
 	return expandPoly(p.N(), p.Moduli(level), seed, ciphertextDomain, uint64(index))
 }
 
-// CiphertextCount returns the number of ciphertexts that a vector takes: one with slot
-// packing, ceil(length/N) with coefficient packing.
+// CiphertextCount returns the number of ciphertexts that a vector takes: ceil(length/N) with
+// coefficient packing, and one with slot packing unless it is longer than the slots.
 func CiphertextCount(p *Params, packing abi.Packing, length int) int {
 	if packing == abi.PackCoeffs {
 		return (length + p.N() - 1) / p.N()
 	}
-	return 1
+	return max(1, (length+p.Slots()-1)/p.Slots())
 }
 
 // checkShape holds packing, length and period of a vector to their rules.
@@ -58,6 +58,9 @@ func checkShape(p *Params, packing abi.Packing, length, period int) *FormatError
 			return formatError("period", "%d, must be 0 with coefficient packing", period)
 		}
 	case abi.PackSlots:
+		if period == p.Slots() && length%period == 0 { // several full ciphertexts
+			break
+		}
 		if period < length || period > p.Slots() || period&(period-1) != 0 {
 			return formatError("period", "%d is not a power of two in [%d, %d]", period, length,
 				p.Slots())

@@ -20,7 +20,7 @@ import (
 func EvalClear(prog *Program, model Model, inputs map[string][]float64) (
 	map[string][]float64, error,
 ) {
-	return (&clearTwin{prog: prog, model: model}).eval(inputs)
+	return (&clearTwin{Twin: &Twin{prog: prog, model: model}}).eval(inputs)
 }
 
 // EvalRequest is [EvalClear] for a request that is to be encrypted. It returns [ErrRange], too, if
@@ -45,7 +45,14 @@ func EvalRequest(
 func EvalWithin(
 	prog *Program, model Model, inputs map[string][]float64, outputs []abi.Output, factorMax int,
 ) (map[string][]float64, error) {
-	twin := &clearTwin{prog: prog, model: model, strict: true, factorMax: float64(factorMax)}
+	return (&Twin{prog: prog, model: model}).EvalWithin(inputs, outputs, factorMax)
+}
+
+// EvalWithin is [EvalWithin] for the Twin's Program and model.
+func (w *Twin) EvalWithin(
+	inputs map[string][]float64, outputs []abi.Output, factorMax int,
+) (map[string][]float64, error) {
+	twin := &clearTwin{Twin: w, strict: true, factorMax: float64(factorMax)}
 	values, err := twin.eval(inputs)
 	if err != nil {
 		return nil, err
@@ -96,8 +103,8 @@ func (c *Compiled) CheckLoss(
 // clearTwin holds the values of the nodes that are still to be used, so that its memory
 // follows what the Program keeps alive and not its length.
 type clearTwin struct {
-	prog   *Program
-	model  Model
+	*Twin
+
 	values [][]float64
 	users  []int
 	// strict refuses arguments outside the intervals of Chebyshev series and curves.
@@ -209,6 +216,13 @@ func clearConstant(n Node, model Model) ([]float64, error) {
 
 // node evaluates an operation; the Program is valid, so lengths agree.
 func (t *clearTwin) node(n Node) ([]float64, error) {
+	if m := t.matrices[n.A]; m != nil && n.Op == NodeMatVec {
+		x, err := t.operand(n.B)
+		if err != nil {
+			return nil, err
+		}
+		return m.times(x, n.Rows), nil
+	}
 	a, err := t.operand(n.A)
 	if err != nil {
 		return nil, err

@@ -65,8 +65,8 @@ type PlanInput struct {
 	Bound int
 	Level int
 	Scale Scale
-	// Reg is the first register, Count the number of ciphertexts: 1 with slot packing,
-	// ceil(Length / N) with coefficient packing.
+	// Reg is the first register, Count the number of ciphertexts, see [CiphertextCount]. A slot
+	// vector of several fills each of them in turn.
 	Reg   Reg
 	Count int
 }

@@ -389,8 +389,9 @@ func (c *planChecker) outputs() error {
 		if err := checkShape(p.Params, o.Packing, o.Length, o.Period); err != nil {
 			return fmt.Errorf("output %q: %w", o.Name, err)
 		}
-		if o.Packing == abi.PackCoeffs && o.Length != 1 {
-			return fmt.Errorf("output %q: length %d with coefficient packing", o.Name, o.Length)
+		if o.Length > max(1, o.Period) {
+			return fmt.Errorf("output %q: length %d with packing %s and period %d", o.Name, o.Length,
+				o.Packing, o.Period)
 		}
 		r, err := c.operand(o.Reg)
 		if err != nil {

@@ -93,7 +93,7 @@ func (s *SecretKey) checkInput(in fhe.PlanInput, values []float64) error {
 	if in.Count != fhe.CiphertextCount(p, in.Packing, in.Length) {
 		return fmt.Errorf("%w: input %q takes %d ciphertexts", fhe.ErrOperand, in.Name, in.Count)
 	}
-	if in.Packing != abi.PackCoeffs && (in.Period < in.Length || in.Period > p.Slots() ||
+	if in.Packing != abi.PackCoeffs && (in.Period*in.Count < in.Length || in.Period > p.Slots() ||
 		in.Period&(in.Period-1) != 0) {
 		return fmt.Errorf("%w: input %q has %d values of period %d", fhe.ErrOperand, in.Name,
 			in.Length, in.Period)
@@ -140,7 +140,7 @@ func (s *SecretKey) encode(in fhe.PlanInput, k int, values []float64, message ri
 	padded := make([]float64, in.Period)
 	defer clear(padded)
 	for slot := range padded {
-		if i := in.Spread.Element(slot); i < len(values) {
+		if i := k*in.Period + in.Spread.Element(slot); i < len(values) {
 			padded[slot] = values[i]
 		}
 	}

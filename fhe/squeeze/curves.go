@@ -42,32 +42,37 @@ type curveEvaluator struct {
 	basis map[int]valueID
 }
 
-// curves lowers a curves node with argument x. The polynomials are divided by C_(d/2), and the
-// quotients and remainders in turn. Every quotient of the leading term is monic, so that no level
-// is spent on a leading coefficient. Degrees 2, 4 and 8 take 1, 2 and 5 ciphertext products.
-func (l *lowerer) curves(id fhe.NodeID, n fhe.Node, x valueID) (valueID, error) {
+// curveRows returns the coefficients of a curves node, a row for each degree below the leading one.
+func (l *lowerer) curveRows(id fhe.NodeID, n fhe.Node) (rows slotSeries, frac int, err error) {
 	table, frac, err := l.values(id, n.B)
 	if err != nil {
-		return 0, err
+		return nil, 0, err
 	}
 	if widest(table) > abi.FracBitsMax { // the divisions add up to four coefficients
-		return 0, fmt.Errorf("%w: a coefficient of curves has more than %d bits; use fewer "+
+		return nil, 0, fmt.Errorf("%w: a coefficient of curves has more than %d bits; use fewer "+
 			"fractional bits", fhe.ErrRange, abi.FracBitsMax)
 	}
-	length := n.Type.Length
+	return append(slotSeries{make([]int64, n.Type.Length)}, chunks(table, n.Type.Length)...), frac, nil
+}
+
+// curves lowers curves with argument x. The polynomials are divided by C_(d/2), and the quotients
+// and remainders in turn. Every quotient of the leading term is monic, so that no level is spent on
+// a leading coefficient. Degrees 2, 4 and 8 take 1, 2 and 5 ciphertext products.
+func (l *lowerer) curves(x valueID, rows slotSeries, frac, period int) valueID {
+	length := len(rows[0])
 	e := &curveEvaluator{
-		lowerer: l, period: l.period(id), frac: frac, basis: map[int]valueID{1: x},
-		zero: make([]int64, length), one: slices.Repeat([]int64{1 << frac}, length),
+		lowerer: l, period: period, frac: frac, basis: map[int]valueID{1: x},
+		zero: rows[0], one: slices.Repeat([]int64{1 << frac}, length),
 	}
 	minusTwo := slices.Repeat([]int64{-2 << frac}, length)
-	for k := 1; k < n.Degree; k *= 2 {
+	for k := 1; k < len(rows); k *= 2 {
 		if k > 1 {
 			e.basis[k] = e.plus(l.graph.product(e.basis[k/2], e.basis[k/2]), minusTwo)
 		}
 		e.known(e.basis[k], append(slices.Repeat(slotSeries{e.zero}, k), e.one))
 	}
-	s := slices.Concat(slotSeries{e.zero}, chunks(table, length), slotSeries{e.one})
-	return e.known(e.eval(s), s), nil
+	s := slices.Concat(rows, slotSeries{e.one})
+	return e.known(e.eval(s), s)
 }
 
 // known records that v is the series s of the argument, for the noise bound, and returns v.

@@ -145,6 +145,9 @@ func (e *emitter) inputs() {
 			in.Spread = e.low.spreads[fhe.NodeID(id)]
 			in.Period = spreadPeriod(in.Spread, n.Type.Period()) * e.low.places
 		}
+		if slots := e.prog.Params.Slots(); in.Period > slots {
+			in.Length, in.Period = in.Count*slots, slots
+		}
 		for _, v := range vector {
 			e.lev.of[v] = level
 			e.keep(v, e.register(level, in.Scale))

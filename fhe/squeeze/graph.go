@@ -301,6 +301,14 @@ func (g *graph) scaled(a valueID, konst int) valueID {
 	return g.settled(v)
 }
 
+// scaledAlone is scaled for a term of a long sum. It is not shared with an equal product, because
+// a product with two users is rescaled by itself.
+func (g *graph) scaledAlone(a valueID, konst int) valueID {
+	v := g.like(opMulConst, a)
+	v.konst, v.pending = konst, 1
+	return g.rescaled(g.add(v))
+}
+
 // settled adds a product and what it waits for, once for equal products.
 func (g *graph) settled(v value) valueID {
 	if id, ok := g.products[v]; ok {

@@ -19,8 +19,8 @@ const constantReadsMax = 1 << 28
 // lowered is a Program in primitive operations.
 type lowered struct {
 	graph *graph
-	// vectors holds the ciphertexts of every encrypted node: one with slot packing, one for
-	// each N elements with coefficient packing.
+	// vectors holds the ciphertexts of every encrypted node: one with slot packing, except in
+	// a block, and one for each N elements with coefficient packing.
 	vectors [][]valueID
 	// water is, for a coefficient-packed node, the logarithm of the largest scale of the
 	// inputs it came from; no rescale goes below it.
@@ -87,6 +87,8 @@ type lowerer struct {
 	// node's result.
 	same  []fhe.NodeID
 	ahead []int
+	// halves has another form of some polynomials of a block.
+	halves map[valueID]halves
 	folds
 }
 
@@ -102,6 +104,7 @@ func lower(prog *fhe.Program, model fhe.Model, passes passes, baby int) (*lowere
 			precise: passes.precise,
 		},
 		prog: prog, model: model, passes: passes, baby: baby, same: shareNodes(prog),
+		halves: make(map[valueID]halves),
 	}
 	if err := l.findFolds(); err != nil {
 		return nil, err
@@ -126,7 +129,10 @@ func lower(prog *fhe.Program, model fhe.Model, passes passes, baby int) (*lowere
 		}
 		l.vectors[id] = v
 	}
-	return &l.lowered, nil
+	if passes.block {
+		err = l.moveOutputs()
+	}
+	return &l.lowered, err
 }
 
 // findAhead finds for every node how many levels its results still go down. Of equal nodes
@@ -167,13 +173,17 @@ func (l *lowerer) findAhead() error {
 func (l *lowerer) values(id, c fhe.NodeID) (values []int64, frac int, err error) {
 	n := l.prog.Nodes[c]
 	if l.reads += n.Type.Length; l.reads > constantReadsMax {
-		return nil, 0, fmt.Errorf("%w: the Program's nodes read more than %d numbers from constants",
-			fhe.ErrLimit, constantReadsMax)
+		return nil, 0, errConstantReads()
 	}
 	if values, frac, err = l.model.ConstantValues(n); err != nil {
 		return nil, 0, err
 	}
 	return l.factor[id].times(values, frac)
+}
+
+func errConstantReads() error {
+	return fmt.Errorf("%w: the Program's nodes read more than %d numbers from constants",
+		fhe.ErrLimit, constantReadsMax)
 }
 
 func (l *lowerer) node(id fhe.NodeID, n fhe.Node) ([]valueID, error) {
@@ -191,6 +201,12 @@ func (l *lowerer) node(id fhe.NodeID, n fhe.Node) ([]valueID, error) {
 		}
 		return l.slotsDot(id, n)
 	default:
+		switch {
+		case l.passes.block && n.Op == fhe.NodeMatVec:
+			return l.blockMatrix(id, n)
+		case l.wide(id):
+			return l.elementwise(id, n)
+		}
 		return l.slots(id, n)
 	}
 }
@@ -227,11 +243,15 @@ func (l *lowerer) slots(id fhe.NodeID, n fhe.Node) ([]valueID, error) {
 			l.graph.factor(x, l.argument[id].log2())
 		}
 		split := l.polynomialSplit(series, l.ahead[id])
-		y, err := series.evaluate(l.graph, x, n.Type.Length*l.places, period, split)
-		return []valueID{y}, err
+		e := series.evaluator(l.graph, x, n.Type.Length*l.places, period, split)
+		y := e.polynomial(series.coeffs, series.polyDepth())
+		return []valueID{y}, e.err
 	case fhe.NodeCurves:
-		y, err := l.curves(id, n, x)
-		return []valueID{y}, err
+		rows, frac, err := l.curveRows(id, n)
+		if err != nil {
+			return nil, err
+		}
+		return []valueID{l.curves(x, rows, frac, period)}, nil
 	default:
 		return nil, fmt.Errorf("%w: node kind %.20q is unknown", fhe.ErrType, n.Op)
 	}
@@ -251,7 +271,7 @@ func (l *lowerer) input(id fhe.NodeID, n fhe.Node) []valueID {
 		bits = inputScaleBits(l.prog.Params, n)
 		l.water[id] = bits
 	}
-	out := make([]valueID, fhe.CiphertextCount(l.prog.Params, n.Type.Packing, n.Type.Length))
+	out := make([]valueID, fhe.CiphertextCount(l.prog.Params, n.Type.Packing, n.Type.Length*l.places))
 	for i := range out {
 		out[i] = l.graph.add(value{
 			op: opInput, input: id, chunk: i, packing: n.Type.Packing, bits: bits,
@@ -341,11 +361,14 @@ func (l *lowerer) addends(id, c fhe.NodeID, negate bool) ([]int, error) {
 			return nil, err
 		}
 	}
+	if l.wide(id) {
+		return l.wideConstants(id, values, frac), nil
+	}
 	if t.Packing == abi.PackSlots {
 		return []int{l.slotsValues(values, l.period(id), frac)}, nil
 	}
 	var out []int
-	for _, chunk := range chunks(values, l.prog.Params.N()) {
+	for _, chunk := range chunks(l.passes.layout.forEachRow(values), l.prog.Params.N()) {
 		out = append(out, l.graph.constant(fhe.ArrangeCoeffs, 0, chunk, frac))
 	}
 	return out, nil

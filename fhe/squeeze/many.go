@@ -78,9 +78,12 @@ func (r *rules) forMany() *rules {
 	return &own
 }
 
-// places returns how many questions the vectors of a Plan hold.
-func (r *rules) places(prog *fhe.Program) (int, error) {
-	if !r.many {
+// places returns how many questions the slot vectors of a Plan hold.
+func (p passes) places(prog *fhe.Program) (int, error) {
+	if p.block && p.layout.Stride == 0 {
+		return p.layout.Rows, nil
+	}
+	if !p.many {
 		return 1, nil
 	}
 	longest := 1
@@ -148,4 +151,24 @@ func repeated(values []int64, times int) []int64 {
 		}
 	}
 	return out
+}
+
+// sideBySideMax bounds the rows of [SideBySide].
+const sideBySideMax = 512
+
+// SideBySide returns the arrangement in which a Plan for one question answers many without a
+// change, or false if there is none. The Plan must have coefficient packing, and must not round:
+// only then does its proof fix every coefficient, and its error bound hold for each. Constants that
+// it adds reach only the first row.
+func SideBySide(plan *fhe.Plan) (Block, bool) {
+	stride := 1
+	for _, in := range plan.Inputs {
+		if in.Packing != abi.PackCoeffs {
+			return Block{}, false
+		}
+		stride = max(stride, in.Length)
+	}
+	rounds := slices.ContainsFunc(plan.Steps, func(s fhe.Step) bool { return s.Op == fhe.StepRescale })
+	rows := min(plan.Params.N()/stride, sideBySideMax)
+	return Block{Rows: rows, Stride: stride}, rows > 1 && !rounds
 }

@@ -60,6 +60,9 @@ type passes struct {
 	run []Pass
 	// spreads are the inputs to spread, see [cheapestPlan].
 	spreads map[fhe.NodeID]fhe.Spread
+	// layout and sparse are zero except for [VersionBlock], see [blockPlan].
+	layout Block
+	sparse map[fhe.NodeID]bool
 }
 
 func (p passes) has(pass Pass) bool { return slices.Contains(p.run, pass) }

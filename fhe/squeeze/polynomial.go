@@ -136,26 +136,33 @@ func (s *series) depth() int {
 	return d
 }
 
-// evaluate adds the polynomial of x, a slot value with that length and period, to the
-// graph, with 2^split baby steps. Every constant is zero beyond the length, and so is the result.
-func (s *series) evaluate(g *graph, x valueID, length, period, split int) (valueID, error) {
+// evaluator returns the evaluator of the polynomial at x, a slot value with that length and period,
+// with 2^split baby steps. Every constant is zero beyond the length, and so is the result.
+func (s *series) evaluator(g *graph, x valueID, length, period, split int) *evaluator {
 	e := &evaluator{series: s, g: g, length: length, period: period}
-	if s.degree() == 0 {
-		zero := g.difference(x, x)
-		if len(s.coeffs) == 0 {
-			return zero, e.err
+	if s.degree() > 0 {
+		if s.chebyshev {
+			if !s.scale.isOne() {
+				x = g.scaled(x, e.vector(big.NewInt(s.scale.mantissa), s.scale.frac))
+			}
+			x = e.plus(x, big.NewInt(s.shift.mantissa), s.shift.frac)
 		}
-		return e.plus(zero, s.coeffs[0], s.frac), e.err
+		g.unit[x] = g.unit[x] || s.unit
 	}
-	if s.chebyshev {
-		if !s.scale.isOne() {
-			x = g.scaled(x, e.vector(big.NewInt(s.scale.mantissa), s.scale.frac))
-		}
-		x = e.plus(x, big.NewInt(s.shift.mantissa), s.shift.frac)
-	}
-	g.unit[x] = g.unit[x] || s.unit
 	e.start(x, split)
-	return e.eval(s.coeffs, s.polyDepth()), e.err
+	return e
+}
+
+// polynomial is [evaluator.eval] for a polynomial that may be constant.
+func (e *evaluator) polynomial(c []*big.Int, budget int) valueID {
+	if len(c) > 1 {
+		return e.eval(c, budget)
+	}
+	zero := e.g.difference(e.x, e.x)
+	if len(c) == 0 {
+		return zero
+	}
+	return e.plus(zero, c[0], e.frac)
 }
 
 // evaluator evaluates one series at one value. It follows Paterson and Stockmeyer: with

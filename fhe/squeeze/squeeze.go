@@ -159,6 +159,9 @@ func relaxedPlan(prog *fhe.Program, model fhe.Model, opts Options) (*emitter, *r
 		return nil, nil, err
 	}
 	plan := func(prog *fhe.Program) (*emitter, error) {
+		if rules.block {
+			return blockPlan(prog, model, passes, bounds)
+		}
 		return cheapestPlan(prog, model, passes, bounds, opts.RotationKeysMax)
 	}
 	e, err := plan(relaxed.prog)

@@ -83,6 +83,8 @@ type rules struct {
 	sets []string
 	// many tells that Plans are for many questions at once, see [Version.Many].
 	many bool
+	// block is set for [VersionBlock].
+	block bool
 	// precise selects the choices that keep the proven error small. See [Version.rulesFor].
 	precise bool
 }
@@ -132,6 +134,9 @@ func (v Version) rules() (*rules, error) {
 	if v == "" {
 		v = newest
 	}
+	if v == VersionBlock {
+		return blockRules(), nil
+	}
 	one, many := v.one()
 	list := all()
 	i := slices.IndexFunc(list, func(r *rules) bool { return r.version == one })
@@ -169,6 +174,9 @@ func (v Version) rulesFor(prog *fhe.Program) (*rules, error) {
 // they have and try, and a new version changes it only for the Plans that it changes.
 func firstMaker(made *fhe.Plan, prog *fhe.Program, model fhe.Model, opts Options) Version {
 	maker := opts.Version.For(prog)
+	if maker == VersionBlock {
+		return maker
+	}
 	one, many := maker.one()
 	text := made.Text()
 	for _, older := range slices.Backward(all()) {

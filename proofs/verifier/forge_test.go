@@ -12,7 +12,9 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/fhe/encode"
 	"github.com/cerberus-host/cerberus/fhe/fhetest"
+	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/proofs/identity"
 	"github.com/cerberus-host/cerberus/proofs/opening"
 	"github.com/cerberus-host/cerberus/proofs/prooftest"
@@ -67,6 +69,41 @@ func TestForgeOutputCoefficient(t *testing.T) {
 			s.refusedBothWays(t, "output", forgery{})
 			limb[3] = was
 		}
+	}
+}
+
+// TestForgeLinearRows changes each coefficient of the output of a dot product. A client puts rows
+// side by side, and then reads more than the coefficient that the Plan declares.
+func TestForgeLinearRows(t *testing.T) {
+	b := fhe.NewBuilder(prooftest.Params(t, 4, 2, 1))
+	x, errX := b.Input(abi.Input{Name: "x", Packing: abi.PackCoeffs, Length: 3, Bound: 1, ScaleBits: 20})
+	weights, errWeights := b.Constant([]int64{1, -2, 3}, 4)
+	score, errScore := b.Dot(x, weights)
+	errOutput := b.Output("y", score)
+	prog, err := b.Finish()
+	if err = errors.Join(errX, errWeights, errScore, errOutput, err); err != nil {
+		t.Fatal(err)
+	}
+	c, err := squeeze.Compile(prog, fhe.Model{}, encode.New())
+	if err != nil {
+		t.Fatal(err)
+	}
+	block, ok := squeeze.SideBySide(c.Plan)
+	if !ok || block.Rows != 5 {
+		t.Fatalf("the Plan has room for %+v", block)
+	}
+	s := stage(t, c, prooftest.Clear(t, 16), identity.Options{}, 1)
+	limb := s.Public.Outputs[0].C[0].Limbs[0]
+	for row := range block.Rows {
+		was := limb[row*block.Stride]
+		limb[row*block.Stride] = (was + 1) % s.System.Prime(0)
+		if err := s.verify(s.prove(t, forgery{})); err == nil {
+			t.Errorf("the score of row %d was changed", row)
+		}
+		limb[row*block.Stride] = was
+	}
+	if err := s.verify(s.prove(t, forgery{})); err != nil {
+		t.Error(err)
 	}
 }
 
