@@ -83,9 +83,10 @@ type Brain struct {
 	// sealed is nil unless this is a sealed Brain, which has no model above and no info.
 	sealed *sealedBrain
 
-	mu    ctxmutex.Mutex
-	plans map[planKey]*derived
-	again repeater
+	mu     ctxmutex.Mutex
+	plans  map[planKey]*derived
+	tables tableBudgets
+	again  repeater
 }
 
 // Name returns the Brain's name in its cluster.
@@ -220,6 +221,7 @@ func (b *Brain) load(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("%w: load module: %w", ErrRefused, err)
 	}
+	b.tables.module = module
 	if b.manifest.Model == nil || b.sealed != nil {
 		return nil
 	}

@@ -75,7 +75,7 @@ func (b *Brain) deriveFor(ctx context.Context, args abi.Args, many bool) (*deriv
 // loadPlan returns the Plan from the cache or compiles it. A sealed Brain has only its face.
 func (b *Brain) loadPlan(ctx context.Context, args abi.Args, key planKey) (*derived, error) {
 	if b.sealed != nil {
-		return b.sealed.derived(), nil
+		return cmp.Or(b.sealed.row, b.sealed.block).derived(), nil
 	}
 	// A cached Plan that is damaged, or not registered any more, is made again before the node is
 	// blamed.

@@ -28,40 +28,44 @@ type encoded struct {
 	notGiven *NotGiven
 	// local is set for [Brain.Plain], which sends nothing.
 	local bool
+	// budgets are those of the series that the request is part of.
+	budgets *pace
 }
 
 // encode checks the request against the schema, copies the public arguments out of it and
 // runs the module's encode in the sandbox.
 func (b *Brain) encode(ctx context.Context, request []byte, local bool) (*encoded, error) {
-	list, err := b.encodeAll(ctx, [][]byte{request}, local)
+	b.client.event(ctx, Event{Phase: "encode"})
+	parsed, args, err := b.parse(request)
+	if err != nil {
+		return nil, err
+	}
+	list, err := b.encodeAll(ctx, []*hostcall.Request{parsed}, args, local)
 	if err != nil {
 		return nil, err
 	}
 	return list[0], nil
 }
 
-// encodeAll does so for requests with the same public arguments. Their runs share a budget.
-func (b *Brain) encodeAll(ctx context.Context, requests [][]byte, local bool) ([]*encoded, error) {
-	b.client.event(ctx, Event{Phase: "encode"})
-	var args abi.Args
-	parsed := make([]*hostcall.Request, len(requests))
-	for i, request := range requests {
-		var err error
-		if parsed[i], args, err = b.parse(request); err != nil {
-			return nil, err
-		}
-	}
+// encodeAll runs encode for requests with the same public arguments. The runs share a budget.
+func (b *Brain) encodeAll(
+	ctx context.Context, requests []*hostcall.Request, args abi.Args, local bool,
+) ([]*encoded, error) {
 	d, err := b.derive(ctx, args)
+	if err != nil {
+		return nil, err
+	}
+	budgets, err := b.budgetsFor(ctx, d, args, len(requests))
 	if err != nil {
 		return nil, err
 	}
 	list := make([]*encoded, len(requests))
 	of := series{phase: abi.PhaseEncode, count: len(requests), local: local}
-	b.paced(ctx, d.pace, of, func(s *share) {
-		for i, req := range parsed {
+	b.paced(ctx, budgets, of, func(s *share) {
+		for i, req := range requests {
 			list[i] = &encoded{
 				derived: d, args: args, local: local, notices: b.texts.Notices(b.manifest, req),
-				notGiven: b.notGiven(req),
+				notGiven: b.notGiven(req), budgets: budgets,
 			}
 			if err = b.encodeOne(ctx, s, req, list[i]); err != nil {
 				return
@@ -156,10 +160,11 @@ func (b *Brain) decodeAll(
 		phase: abi.PhaseDecode, count: len(questions),
 		extra: len(questions) * e.runs(b.manifest.OutputsFor(first.args)),
 	}
-	b.paced(ctx, first.pace, of, func(s *share) {
+	b.paced(ctx, cmp.Or(first.budgets, first.pace), of, func(s *share) {
 		for i, enc := range questions {
 			list[i].Answer, list[i].Err = s.decode(ctx, enc, values[i], enc.refused)
 			list[i].Err = noAnswer(list[i].Err)
+			list[i].notices, list[i].notGiven = enc.notices, enc.notGiven
 		}
 		for i, enc := range questions {
 			if list[i].Err == nil {

@@ -22,10 +22,14 @@ func (b *Brain) encrypt(ctx context.Context, enc *encoded, k *keys) ([]blob, err
 	b.client.event(ctx, Event{Phase: "encrypt"})
 	out := make([]blob, 0, len(enc.plan.Inputs))
 	for _, in := range enc.plan.Inputs {
-		cts, err := lattigo.EncryptVector(k.secret, in, enc.inputs[in.Name], b.client.rand)
+		// Rows side by side are longer than the input, whose length the ciphertext must declare.
+		filled := in
+		filled.Length = max(in.Length, len(enc.inputs[in.Name]))
+		cts, err := lattigo.EncryptVector(k.secret, filled, enc.inputs[in.Name], b.client.rand)
 		if err != nil {
 			return nil, b.keyError(fmt.Errorf("encrypt input %s: %w", in.Name, err))
 		}
+		cts[0].Length = in.Length
 		data, err := fhe.EncodeCiphertexts(enc.plan.Params, cts)
 		if err != nil {
 			return nil, fmt.Errorf("encrypt input %s: %w", in.Name, err)

@@ -4,9 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
+	"github.com/cerberus-host/cerberus/host/hostcall"
 )
 
 // Replies is the outcome of [Brain.AskMany].
@@ -26,6 +29,9 @@ type Reply struct {
 	Precision *Precision `json:"precision,omitempty"`
 	// Err says why there is no answer.
 	Err error `json:"-"`
+
+	notices  []string
+	notGiven *NotGiven
 }
 
 // ErrRoom is returned for more requests than a Brain answers at once.
@@ -49,7 +55,7 @@ func (b *Brain) Places(ctx context.Context, request []byte) (_ int, err error) {
 
 // deriveMany returns the Plan for many questions, or that for one if the Brain has no other.
 func (b *Brain) deriveMany(ctx context.Context, args abi.Args) (*derived, error) {
-	if err := b.oneByOne(); err != nil {
+	if err := b.unlessSealed("it has no tasks; ask about a table with AskRow"); err != nil {
 		return nil, err
 	}
 	one, err := b.derive(ctx, args)
@@ -71,7 +77,15 @@ func (b *Brain) deriveMany(ctx context.Context, args abi.Args) (*derived, error)
 }
 
 // places returns how many questions the Plan answers at once.
-func (d *derived) places() int { return squeeze.Places(d.program, d.plan) }
+func (d *derived) places() int { return d.layout().Rows }
+
+// layout returns the arrangement of several questions in the Plan's vectors.
+func (d *derived) layout() squeeze.Block {
+	if layout, ok := squeeze.SideBySide(d.plan); ok {
+		return layout
+	}
+	return squeeze.Block{Rows: squeeze.Places(d.program, d.plan)}
+}
 
 // AskMany is [Brain.Ask] for several requests with the same public arguments, at most as many as
 // [Brain.Places] says. One task answers all of them, with one proof, for what a single question
@@ -101,11 +115,11 @@ func (b *Brain) AskMany(ctx context.Context, requests [][]byte) (_ *Replies, err
 	if err != nil {
 		return nil, err
 	}
-	values, err := b.decrypt(ctx, all.plan, sent.keys, outputs)
+	values, err := b.decryptPlaces(ctx, all.derived, sent.keys, outputs)
 	if err != nil {
 		return nil, err
 	}
-	r.List = b.decodeAll(ctx, all.questions, all.separate(values), sent.evidence)
+	r.List = b.decodeAll(ctx, all.questions, values, sent.evidence)
 	if ctx.Err() != nil {
 		return nil, fmt.Errorf("decode answers: %w", ctx.Err())
 	}
@@ -122,25 +136,31 @@ type gathered struct {
 	questions []*encoded
 }
 
-// separate returns the results of each request.
-func (g *gathered) separate(values scores) []scores {
-	parts := make([]scores, len(g.questions))
+// decryptPlaces returns the results at each place of a Plan.
+func (b *Brain) decryptPlaces(
+	ctx context.Context, d *derived, k *keys, outputs map[string]fhe.Ciphertext,
+) ([]scores, error) {
+	if d.layout().Stride > 0 {
+		return b.decryptSideBySide(ctx, d, k, outputs)
+	}
+	values, err := b.decrypt(ctx, d.plan, k, outputs)
+	parts := make([]scores, d.places())
 	for place := range parts {
 		parts[place] = make(scores, len(values))
 		for name, v := range values {
-			parts[place][name] = squeeze.Separate(v, place, g.places())
+			parts[place][name] = squeeze.Separate(v, place, len(parts))
 		}
 	}
-	return parts
+	return parts, err
 }
 
 // gather encodes all requests and checks them: a value for which the Plan has no room would spoil
-// the answers to the others. In places without a question that passed is a copy of one that did.
+// the answers to the others.
 func (b *Brain) gather(ctx context.Context, requests [][]byte) (*gathered, error) {
 	if len(requests) == 0 {
 		return nil, fmt.Errorf("%w: there is no request", ErrUsage)
 	}
-	args, err := b.sameArguments(requests)
+	parsed, args, err := b.parseAll(requests)
 	if err != nil {
 		return nil, err
 	}
@@ -153,48 +173,58 @@ func (b *Brain) gather(ctx context.Context, requests [][]byte) (*gathered, error
 			len(requests), b.name, most)
 	}
 	all := &gathered{encoded: encoded{derived: d, args: args}}
-	if all.questions, err = b.encodeAll(ctx, requests, false); err != nil {
+	b.client.event(ctx, Event{Phase: "encode"})
+	if all.questions, err = b.encodeAll(ctx, parsed, args, false); err != nil {
 		return nil, err
 	}
-	var fit *encoded
 	for _, one := range all.questions {
 		one.derived = d
 		if err := b.check(ctx, one); err != nil {
 			return nil, err
 		}
+	}
+	all.inputs = packRows(d.plan.Inputs, d.layout(), all.questions)
+	return all, nil
+}
+
+// packRows returns the inputs of a Plan for several questions. A place without a question, or with
+// a refused one, gets a copy of one that passed, because zeros can be outside the Plan's ranges.
+func packRows(
+	inputs []fhe.PlanInput, layout squeeze.Block, questions []*encoded,
+) map[string][]float64 {
+	fit := questions[0]
+	for _, one := range questions {
 		if one.refused == nil {
 			fit = one
 		}
 	}
-	if fit == nil {
-		fit = all.questions[0]
-	}
-	all.inputs = make(map[string][]float64)
-	for name := range fit.inputs {
-		vectors := make([][]float64, d.places())
-		for place := range vectors {
-			vectors[place] = fit.inputs[name]
-			if place < len(requests) && all.questions[place].refused == nil {
-				vectors[place] = all.questions[place].inputs[name]
+	packed := make(map[string][]float64, len(inputs))
+	for _, in := range inputs {
+		rows := slices.Repeat([][]float64{fit.inputs[in.Name]}, layout.Rows)
+		for place, one := range questions {
+			if one.refused == nil {
+				rows[place] = one.inputs[in.Name]
 			}
 		}
-		all.inputs[name] = squeeze.Interleave(vectors, len(vectors))
+		if packed[in.Name] = rows[0]; layout.Rows > 1 {
+			packed[in.Name] = layout.Pack(in, rows)
+		}
 	}
-	return all, nil
+	return packed
 }
 
-// sameArguments returns the public arguments that all requests have.
-func (b *Brain) sameArguments(requests [][]byte) (args abi.Args, err error) {
+// parseAll reads requests, and returns the public arguments that all of them must have.
+func (b *Brain) parseAll(requests [][]byte) (parsed []*hostcall.Request, args abi.Args, err error) {
 	for i, request := range requests {
-		_, own, err := b.parse(request)
+		req, own, err := b.parse(request)
 		if err != nil {
-			return nil, fmt.Errorf("request %d: %w", i+1, err)
+			return nil, nil, fmt.Errorf("request %d: %w", i+1, err)
 		}
 		if i > 0 && !own.Equal(args) {
-			return nil, fmt.Errorf("%w: request %d has the public arguments %q, but the first has %q: send "+
-				"them in separate tasks", ErrUsage, i+1, own.String(), args.String())
+			return nil, nil, fmt.Errorf("%w: request %d has the public arguments %q, but the first has %q: "+
+				"send them in separate tasks", ErrUsage, i+1, own.String(), args.String())
 		}
-		args = own
+		parsed, args = append(parsed, req), own
 	}
-	return args, nil
+	return parsed, args, nil
 }

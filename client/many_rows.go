@@ -1,6 +1,11 @@
 package client
 
-import "context"
+import (
+	"context"
+	"slices"
+
+	"github.com/cerberus-host/cerberus/abi"
+)
 
 // rowReply is the answer to a row that was asked about with another one, or why there is none.
 type rowReply struct {
@@ -12,54 +17,69 @@ type rowReply struct {
 // ([RowOptions]), the task answers the rows behind it, too, as many as the Brain has room for, and
 // their answers are kept until they are asked for. Each has the bytes and times of the whole task,
 // and the first answer its price. A table is not safe for concurrent use then.
+//
+// A sealed Brain answers such rows in blocks, and each row has the price of a question.
 func (b *Brain) AskRow(ctx context.Context, table *Rows, i int) (*Result, error) {
-	request := table.List[i].Request
 	if !table.together {
-		return b.Ask(ctx, request)
+		return b.Ask(ctx, table.List[i].Request)
 	}
-	if reply, ok := table.ahead[i]; ok {
-		delete(table.ahead, i)
-		return reply.result, reply.err
+	if _, ok := table.ahead[i]; !ok {
+		ask := b.askAhead
+		if b.sealed != nil {
+			ask = b.askBlockAhead
+		}
+		if err := ask(ctx, table, i); err != nil {
+			return nil, err
+		}
 	}
-	places, err := b.Places(ctx, request)
+	reply := table.ahead[i]
+	delete(table.ahead, i)
+	return reply.result, reply.err
+}
+
+// askAhead has one task answer row i and the rows behind it.
+func (b *Brain) askAhead(ctx context.Context, table *Rows, i int) error {
+	places, err := b.Places(ctx, table.List[i].Request)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if places == 1 {
-		return b.Ask(ctx, request)
+		result, err := b.Ask(ctx, table.List[i].Request)
+		table.ahead[i] = rowReply{result, err}
+		return nil
 	}
 	rows, requests, err := b.alike(table, i, places)
 	if err != nil {
-		return nil, err
-	}
-	// This comes first, so that the time until the next task does not show which rows were answered.
-	notices, notGiven := make([][]string, len(requests)), make([]*NotGiven, len(requests))
-	for k, request := range requests {
-		notices[k], notGiven[k] = b.Notices(request), b.NotGiven(request)
+		return err
 	}
 	replies, err := b.AskMany(ctx, requests)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	for k, reply := range replies.List {
-		if reply.Err != nil {
-			table.ahead[rows[k]] = rowReply{err: reply.Err}
-			continue
+	for k := range replies.List {
+		reply := replies.of(k)
+		if table.ahead[rows[k]] = reply; reply.err == nil {
+			reply.result.Place, replies.Cost = k, Cost{}
 		}
-		result := replies.Result
-		result.Answer, result.Precision, result.Place = reply.Answer, reply.Precision, k
-		result.Notices, result.NotGiven = notices[k], notGiven[k]
-		table.ahead[rows[k]] = rowReply{result: &result}
-		replies.Cost = Cost{}
 	}
-	first := table.ahead[i]
-	delete(table.ahead, i)
-	return first.result, first.err
+	return nil
+}
+
+// of returns the reply to request k as a result of its own.
+func (r *Replies) of(k int) rowReply {
+	reply, result := r.List[k], r.Result
+	if reply.Err != nil {
+		return rowReply{err: reply.Err}
+	}
+	result.Answer, result.Precision = reply.Answer, reply.Precision
+	result.Notices, result.NotGiven = reply.notices, reply.notGiven
+	return rowReply{result: &result}
 }
 
 // Tasks counts the tasks that asking about all rows of a table takes: each has the Brain's price.
+// For a sealed Brain it counts the questions.
 func (b *Brain) Tasks(ctx context.Context, table *Rows) (int, error) {
-	if !table.together {
+	if !table.together || b.sealed != nil {
 		return table.Requests(), nil
 	}
 	tasks, room := 0, make(map[string]int)
@@ -67,7 +87,7 @@ func (b *Brain) Tasks(ctx context.Context, table *Rows) (int, error) {
 		if row.Err != nil {
 			continue
 		}
-		_, args, err := b.parse(row.Request)
+		args, err := b.argumentsOf(row.Request)
 		if err != nil {
 			return 0, err
 		}
@@ -85,18 +105,26 @@ func (b *Brain) Tasks(ctx context.Context, table *Rows) (int, error) {
 // alike returns row i of a table and those behind it that have its public arguments and were not
 // answered yet, at most so many.
 func (b *Brain) alike(table *Rows, i, most int) (rows []int, requests [][]byte, err error) {
-	_, args, err := b.parse(table.List[i].Request)
+	args, err := b.argumentsOf(table.List[i].Request)
 	if err != nil {
 		return nil, nil, err
 	}
 	for k := i; k < len(table.List) && len(rows) < most; k++ {
 		row := table.List[k]
-		if _, answered := table.ahead[k]; answered || row.Err != nil {
+		if _, answered := table.ahead[k]; k > i && (answered || row.Err != nil) {
 			continue
 		}
-		if _, own, err := b.parse(row.Request); err == nil && own.Equal(args) {
+		if own, err := b.argumentsOf(row.Request); err == nil && own.Equal(args) {
 			rows, requests = append(rows, k), append(requests, row.Request)
 		}
 	}
 	return rows, requests, nil
+}
+
+// argumentsOf returns the public arguments of a row. It parses the row only if there can be any.
+func (b *Brain) argumentsOf(request []byte) (abi.Args, error) {
+	if !slices.ContainsFunc(b.manifest.Request, func(f abi.Field) bool { return f.Public }) {
+		return nil, nil
+	}
+	return b.PublicArguments(request)
 }

@@ -24,7 +24,7 @@ type RowOptions struct {
 	// Limit is how many rows are wanted; 0 means all.
 	Limit int
 	// Together has [Brain.AskRow] and [Brain.EvalRows] ask about as many rows in one task as the Brain
-	// has room for.
+	// has room for. A sealed Brain needs [Brain.HasBlocks] for that.
 	Together bool
 	// Columns assigns columns to inputs whose name they do not have: its keys are fields, or keys of
 	// fields with several numbers, and its values are names of columns.
@@ -78,6 +78,8 @@ type Rows struct {
 	together        bool
 	// ahead has answers to rows that [Brain.AskRow] was not asked about yet.
 	ahead map[int]rowReply
+	// singly counts the rows that a sealed Brain is asked one by one before a block is tried again.
+	singly int
 }
 
 // Requests counts the rows that are requests.
@@ -89,6 +91,10 @@ func (r *Rows) Requests() (n int) {
 	}
 	return n
 }
+
+// Ahead counts the rows that were asked about together with an earlier one, and whose answers
+// [Brain.AskRow] has not returned yet.
+func (r *Rows) Ahead() int { return len(r.ahead) }
 
 // KeptCell is a cell that stays on this machine.
 type KeptCell struct{ Column, Text string }
@@ -129,8 +135,9 @@ type Row struct {
 // column. A fault of the table as a whole is an error; a row that is no request says so
 // itself. Both have a [ProblemInput].
 func (b *Brain) ReadRows(r io.Reader, o RowOptions) (*Rows, error) {
-	if err := b.oneByOne(); err != nil && o.Together {
-		return nil, err
+	if o.Together && b.Sealed() && !b.HasBlocks() {
+		return nil, b.unlessSealed("it was built without blocks, so its members answer one row at a " +
+			"time; ask without --together")
 	}
 	raw, options, err := readRowFile(r, o)
 	if err != nil {

@@ -25,13 +25,24 @@ type sealedBrain struct {
 	seal atomic.Pointer[Seal]
 	// oneNode is that of [OpenOptions].
 	oneNode bool
-	face    *face.Face
-	scheme  *blind.Scheme
+	faces   *face.Module
+	// row and block are the Plans for one row and for a block. One of them can be nil.
+	row, block *sealedPlan
+}
+
+// A sealedPlan is the part of a sealed Brain's Plan that a client knows.
+type sealedPlan struct {
+	face   *face.Face
+	scheme *blind.Scheme
 }
 
 // Sealed reports whether the Brain's model stays with the members of a seal. Such a Brain answers
 // [Brain.Ask] with rounded scores on the word of its members. Sealed Brains are experimental.
 func (b *Brain) Sealed() bool { return b.sealed != nil }
+
+// HasBlocks reports whether the Brain is sealed and answers the rows of a table in blocks. A block
+// counts and costs as much as its rows asked one by one, and takes much less time.
+func (b *Brain) HasBlocks() bool { return b.sealed != nil && b.sealed.block != nil }
 
 // Sealed is [Brain.Sealed].
 func (d *Description) Sealed() bool { return d.brain.Sealed() }
@@ -114,12 +125,6 @@ func (b *Brain) unlessSealed(reason string) error {
 	return fmt.Errorf("%w: Brain %s is sealed: %s", ErrUsage, b.name, reason)
 }
 
-// oneByOne refuses to put several requests into one question to a sealed Brain.
-func (b *Brain) oneByOne() error {
-	return b.unlessSealed("its members count every question and shorten every answer; ask without " +
-		"--together")
-}
-
 // needsModel refuses to evaluate a sealed Brain on this machine.
 func (b *Brain) needsModel() error {
 	return b.unlessSealed("only its members have the model, so it cannot be evaluated in clear")
@@ -131,18 +136,34 @@ func (b *Brain) loadFace(module []byte) error {
 		return fmt.Errorf("%w: the node offers the sealed module of %s as a public Brain",
 			ErrVerification, b.name)
 	}
-	f, _, err := face.Read(module)
+	s := b.sealed
+	var err error
+	if s.faces, err = face.Read(module); err == nil {
+		s.row, err = b.newSealedPlan(s.faces.Row)
+	}
 	if err == nil {
-		b.sealed.scheme, err = blind.New(f.Params, f.Outputs, b.manifest.Outputs, f.AnswerBits)
+		s.block, err = b.newSealedPlan(s.faces.Block)
 	}
 	if err != nil {
 		return fmt.Errorf("%w: Brain %s: %w", ErrVerification, b.name, err)
 	}
-	b.sealed.face = f
 	return nil
 }
 
+// newSealedPlan returns the Plan of a face, or nil if the face is.
+func (b *Brain) newSealedPlan(f *face.Face) (*sealedPlan, error) {
+	if f == nil {
+		return nil, nil //nolint:nilnil // A module need not have both Plans.
+	}
+	// A block need not have the manifest's parameter set, which is checked later.
+	if _, err := b.client.params(f.Params.Name()); err != nil && f.IsBlock() {
+		return nil, err
+	}
+	scheme, err := blind.New(f, b.manifest.Outputs)
+	return &sealedPlan{f, scheme}, err
+}
+
 // derived returns the part of the Plan that encryption needs.
-func (s *sealedBrain) derived() *derived {
-	return &derived{plan: &fhe.Plan{Params: s.face.Params, Inputs: s.face.Inputs}}
+func (p *sealedPlan) derived() *derived {
+	return &derived{plan: &fhe.Plan{Params: p.face.Params, Inputs: p.face.Inputs}}
 }

@@ -7,6 +7,7 @@ import (
 	"math"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/internal/seal"
 	"github.com/cerberus-host/cerberus/internal/seal/blind"
@@ -20,38 +21,65 @@ const runEnclosedBytesMax = 3 << 20
 type sealedQuestion struct {
 	blind.Question
 
+	plan *sealedPlan
+	// rows are the rows in the inputs. A member may answer only the first of a block's rows.
+	rows   []*encoded
 	keys   *keys
 	inputs []*cerberusv1.NamedBlob
+	// uploaded are the inputs that were sent as blobs.
+	uploaded []blob
+	// scheme is that of the answer, which is set once a member has sent it.
+	scheme *blind.Scheme
+	answer *blind.Answer
 }
 
-// askSealed is [Brain.Ask] for a sealed Brain. It decrypts only after its last call, so no call
-// depends on a score.
+// askSealed is [Brain.Ask] for a sealed Brain.
 func (b *Brain) askSealed(ctx context.Context, request []byte) (*Result, error) {
-	r := &Result{Brain: b.name, Module: b.module, PublicArguments: argsMap(nil)}
+	parsed, _, err := b.parse(request)
+	if err != nil {
+		return nil, err
+	}
+	replies, err := b.askMembers(ctx, []*hostcall.Request{parsed}, 0)
+	if err != nil {
+		return nil, err
+	}
+	reply := replies.of(0)
+	return reply.result, reply.err
+}
+
+// askMembers has the first of some requests answered, and as many of the others as one block can
+// take now. A table has more rows behind them. The cost is that of each reply. It decrypts only
+// after its last call, so no call depends on a score.
+func (b *Brain) askMembers(
+	ctx context.Context, requests []*hostcall.Request, more int,
+) (*Replies, error) {
+	r := &Replies{Result: Result{Brain: b.name, Module: b.module, PublicArguments: argsMap(nil)}}
 	watch := stopwatch{now: b.client.now, last: b.client.now()}
 	started := watch.last
-	enc, err := b.encode(ctx, request, false)
+	b.client.event(ctx, Event{Phase: "encode"})
+	rows, err := b.encodeAll(ctx, requests, nil, false)
 	if err != nil {
 		return nil, err
 	}
 	watch.lap(&r.Timings.Encode)
-	q, answer, err := b.exchangeSealed(ctx, enc, &watch, r)
-	if err != nil {
+	q := &sealedQuestion{Question: blind.Question{Module: b.module}, rows: rows}
+	if err := b.exchangeSealed(ctx, q, more, &watch, &r.Result); err != nil {
 		return nil, err
 	}
 	b.client.event(ctx, Event{Phase: "decrypt"})
-	values, err := b.sealed.scheme.Open(q.keys.secret, answer)
+	opened, err := q.scheme.Open(q.keys.secret, q.answer)
 	if err != nil {
 		return nil, b.keyError(err)
 	}
-	e := evidence{rounding: b.sealed.scheme.Errors()}
-	enc.refused = cmp.Or(enc.refused, b.checkScores(values, e.rounding))
-	reply := b.decodeAll(ctx, []*encoded{enc}, []scores{values}, e)[0]
-	if reply.Err != nil {
-		return nil, reply.Err
+	e, values := evidence{rounding: q.scheme.Errors()}, make([]scores, max(1, q.Rows))
+	for i := range values {
+		values[i] = make(scores, len(opened))
+		for _, o := range b.manifest.Outputs {
+			values[i][o.Name] = opened[o.Name][i*o.Length:][:o.Length]
+		}
+		rows[i].refused = cmp.Or(rows[i].refused, b.checkScores(values[i], e.rounding))
 	}
-	r.Answer, r.Precision = reply.Answer, reply.Precision
-	r.Notices, r.NotGiven = enc.notices, enc.notGiven
+	r.List = b.decodeAll(ctx, rows[:len(values)], values, e)
 	watch.lap(&r.Timings.Decrypt)
 	r.Timings.Total = millis(b.client.now().Sub(started))
 	return r, nil
@@ -71,10 +99,10 @@ func (b *Brain) checkScores(values scores, rounding map[string]float64) error {
 	return nil
 }
 
-// exchangeSealed sends a request to the members and returns the answer that they have signed.
+// exchangeSealed sends a question to the members, and sets the answer that they have signed.
 func (b *Brain) exchangeSealed(
-	ctx context.Context, enc *encoded, watch *stopwatch, r *Result,
-) (*sealedQuestion, *blind.Answer, error) {
+	ctx context.Context, q *sealedQuestion, more int, watch *stopwatch, r *Result,
+) error {
 	ctx, end := traceQuestion(ctx, "ask")
 	defer end()
 	m, err := b.reachMembers(ctx)
@@ -83,65 +111,76 @@ func (b *Brain) exchangeSealed(
 		m.hangUp(ctx)
 		m, err = b.reachMembers(ctx)
 	}
-	defer func() { r.Cost = m.hangUp(ctx) }()
+	defer func() { r.Cost = m.hangUp(ctx).each(max(1, q.Rows)) }()
+	if err == nil {
+		err = b.choosePlan(ctx, m, q, more)
+	}
 	if err != nil {
-		return nil, nil, notAsked(ctx, b.name, err)
+		return notAsked(ctx, b.name, err)
 	}
 	watch.lap(&r.Timings.Queue)
-	q, err := b.encryptSealed(ctx, enc, watch, r)
-	if err != nil {
-		return nil, nil, err
+	defer b.revokeBlock(ctx, q)
+	if err := b.encryptSealed(ctx, q, watch, r); err != nil {
+		return err
 	}
-	answer, err := b.signedAnswer(ctx, m, q, watch, r)
-	if err != nil {
-		return nil, nil, notAsked(ctx, b.name, err)
+	if err := b.signedAnswer(ctx, m, q, watch, r); err != nil {
+		return notAsked(ctx, b.name, err)
 	}
-	return q, answer, nil
+	return nil
 }
 
 // signedAnswer gets the answer from one member and its signature from another. It does not look for
 // a third member if they disagree: either of them could be the one that lies.
 func (b *Brain) signedAnswer(
 	ctx context.Context, m *members, q *sealedQuestion, watch *stopwatch, r *Result,
-) (*blind.Answer, error) {
+) error {
 	var resp *cerberusv1.RunResponse
 	var first, second abi.Address
 	b.client.event(ctx, Event{Phase: "task running"})
-	_, err := m.ask(ctx, 1, func(ctx context.Context, at memberCall) (err error) {
-		first = at.member
+	d := demand{use: useAnswer, least: 1, most: 1}
+	if q.Rows > 0 {
+		d = demand{use: useAnswer, block: true, least: b.sealed.faces.RowsMin(), most: q.Rows}
+	}
+	count, err := m.askOnce(ctx, d, func(ctx context.Context, at memberCall) (err error) {
+		if first = at.member; d.block {
+			q.Rows = at.count
+		}
 		resp, err = q.run(ctx, at, false, &r.Bytes)
 		return err
 	})
 	if err != nil {
-		return nil, err
+		return err
 	}
 	watch.lap(&r.Timings.Execute)
 	statement := q.Statement(m.record.Digest(), resp.GetAnswer())
-	answer, err := b.sealed.scheme.Parse(resp.GetAnswer())
+	if q.scheme, err = q.plan.scheme.First(q.Rows); err == nil {
+		q.answer, err = q.scheme.Parse(resp.GetAnswer())
+	}
 	if err != nil || !signedBy(first, statement, resp.GetSignature()) {
-		return nil, fmt.Errorf("%w: the answer of member %s is malformed or lacks its signature; tell "+
+		return fmt.Errorf("%w: the answer of member %s is malformed or lacks its signature; tell "+
 			"the author of %s", ErrVerification, first, b.name)
 	}
 	r.Attestation = Attestation{State: AttestationMembers, Members: 1}
 	if b.sealed.oneNode || len(m.record.Members) == 1 {
-		return answer, nil
+		return nil
 	}
 	b.client.event(ctx, Event{Phase: "verify"})
-	err = m.cosign(ctx, first, func(ctx context.Context, at memberCall) (err error) {
+	d.least, d.most = count, count
+	err = m.cosign(ctx, first, d, func(ctx context.Context, at memberCall) (err error) {
 		second = at.member
 		resp, err = q.run(ctx, at, true, &r.Bytes)
 		return err
 	})
 	if err != nil {
-		return nil, fmt.Errorf("no second member signed the answer: %w", err)
+		return fmt.Errorf("no second member signed the answer: %w", err)
 	}
 	if !signedBy(second, statement, resp.GetSignature()) {
-		return nil, fmt.Errorf("%w: members %s and %s did not sign the same answer; tell the "+
+		return fmt.Errorf("%w: members %s and %s did not sign the same answer; tell the "+
 			"author of %s", ErrVerification, first, second, b.name)
 	}
 	watch.lap(&r.Timings.Attest)
 	r.Attestation.Members++
-	return answer, nil
+	return nil
 }
 
 // reachMembers connects to as many members as an answer needs, so that no key is made and no quota
@@ -174,23 +213,26 @@ func (c *Client) checkAlwaysAlone(s *seal.Signed) error {
 		"retry with --one-node", ErrRefused, s.Name), ProblemOneNode, "seal", s.Name)
 }
 
-// encryptSealed encrypts a request and uploads the keys, and the inputs if no call can hold them.
+// encryptSealed encrypts a question and uploads the keys, and the inputs if no call can hold them.
 func (b *Brain) encryptSealed(
-	ctx context.Context, enc *encoded, watch *stopwatch, r *Result,
-) (q *sealedQuestion, err error) {
-	f := b.sealed.face
-	q = &sealedQuestion{Question: blind.Question{Module: b.module}}
+	ctx context.Context, q *sealedQuestion, watch *stopwatch, r *Result,
+) (err error) {
+	f := q.plan.face
+	enc := &encoded{derived: q.plan.derived(), inputs: q.rows[0].inputs}
+	if f.IsBlock() {
+		enc.inputs = packRows(f.Inputs, f.Block, q.rows)
+	}
 	q.keys, err = b.client.keysFor(ctx, keyOrder{name: b.keyName, params: f.Params, need: f.Keys})
 	if err != nil {
-		return nil, err
+		return err
 	}
 	watch.lap(&r.Timings.Keygen)
 	inputs, err := b.encrypt(ctx, enc, q.keys)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	if q.Zero, err = b.sealed.scheme.EncryptZero(q.keys.secret, b.client.rand); err != nil {
-		return nil, b.keyError(err)
+	if q.Zero, err = q.plan.scheme.EncryptZero(q.keys.secret, b.client.rand); err != nil {
+		return b.keyError(err)
 	}
 	watch.lap(&r.Timings.Encrypt)
 	q.KeySet = q.keys.digest
@@ -205,14 +247,14 @@ func (b *Brain) encryptSealed(
 		}
 		q.Inputs, q.inputs = append(q.Inputs, in.digest), append(q.inputs, named)
 	}
-	if total <= runEnclosedBytesMax {
-		inputs = nil
+	if total > runEnclosedBytesMax {
+		q.uploaded = inputs
 	}
-	if _, err := b.uploadAll(ctx, q.keys, inputs, &r.Bytes); err != nil {
-		return nil, err
+	if _, err := b.uploadAll(ctx, q.keys, q.uploaded, &r.Bytes); err != nil {
+		return err
 	}
 	watch.lap(&r.Timings.Upload)
-	return q, nil
+	return nil
 }
 
 // run sends the question to one member.
@@ -221,6 +263,7 @@ func (q *sealedQuestion) run(
 ) (*cerberusv1.RunResponse, error) {
 	req := &cerberusv1.RunRequest{
 		Call: at.call, Inputs: q.inputs, Zero: q.Zero, SignatureOnly: signatureOnly,
+		Rows: uint32(q.Rows),
 	}
 	if !q.KeySet.IsZero() {
 		req.KeySet = q.KeySet[:]

@@ -70,6 +70,11 @@ func TestSealedBrain(t *testing.T) {
 		{"quota and pins", r.quotaAndPins},
 		{"loses a member", r.losesMember},
 		{"has a price", r.hasPrice},
+		{"answers blocks", r.answersBlocks},
+		{"quota ends in blocks", r.quotaEndsInBlocks},
+		{"blocks keep their answers", r.blocksKeepTheirAnswers},
+		{"blocks look alike", r.blocksLookAlike},
+		{"blocks have the price of rows", r.blocksHaveThePriceOfRows},
 		{"leaves no secret", r.leavesNoSecret},
 		{"absent member", r.absentMember},
 	} {
@@ -128,13 +133,13 @@ func (r *sealedRig) refusesOptions(t *testing.T) {
 	b := u.open(t, "risk")
 	last := func(_ any, err error) error { return err }
 	for want, err := range map[string]error{
-		"--attest":      last(u.Open(ctx, "risk", client.OpenOptions{Attest: client.AttestRerun})),
-		"--region":      last(u.Open(ctx, "risk", client.OpenOptions{Regions: []string{"eu"}})),
-		"--detach":      last(b.Submit(ctx, request)),
-		"--together":    last(b.AskMany(ctx, [][]byte{request})),
-		"members count": last(b.ReadRows(strings.NewReader("x\n1\n"), client.RowOptions{Together: true})),
-		"in clear":      last(b.Plain(ctx, request)),
-		"the model":     last(b.Eval(ctx, strings.NewReader("x,label\n1,yes\n"), 0, nil)),
+		"--attest":   last(u.Open(ctx, "risk", client.OpenOptions{Attest: client.AttestRerun})),
+		"--region":   last(u.Open(ctx, "risk", client.OpenOptions{Regions: []string{"eu"}})),
+		"--detach":   last(b.Submit(ctx, request)),
+		"AskRow":     last(b.AskMany(ctx, [][]byte{request})),
+		"--together": last(b.ReadRows(strings.NewReader("x\n1\n"), client.RowOptions{Together: true})),
+		"in clear":   last(b.Plain(ctx, request)),
+		"the model":  last(b.Eval(ctx, strings.NewReader("x,label\n1,yes\n"), 0, nil)),
 	} {
 		if !errors.Is(err, client.ErrUsage) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", want, err)

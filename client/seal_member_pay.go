@@ -3,6 +3,9 @@ package client
 import (
 	"context"
 	"errors"
+	"fmt"
+
+	"connectrpc.com/connect"
 
 	"github.com/cerberus-host/cerberus/internal/order"
 )
@@ -15,13 +18,25 @@ type prepayer struct {
 	current *voucherSession
 }
 
-// pay pays for at least one and at most want questions. It returns their number and their session.
-func (p *prepayer) pay(ctx context.Context, want uint64) (*voucherSession, uint64, error) {
+// pay pays for least to want questions. It returns their number and their session.
+func (p *prepayer) pay(ctx context.Context, least, want uint64) (*voucherSession, uint64, error) {
 	s := p.current
-	if s == nil || s.spent == s.countMax*order.Unit || !p.till.tariff.client.now().Before(s.renewAt) {
+	if s == nil || s.spent/order.Unit+least > s.countMax ||
+		!p.till.tariff.client.now().Before(s.renewAt) {
+		wanted := uint64(0)
+		if least > 1 { // the call cannot be divided among sessions
+			wanted = want
+		}
 		var err error
-		if s, err = p.open(ctx, want); err != nil {
+		if s, err = p.open(ctx, want, wanted); err != nil {
 			return nil, 0, err
+		}
+	}
+	if s.countMax < least {
+		return nil, 0, &RPCError{
+			Doing: "pay for " + p.till.tariff.name, Code: connect.CodeResourceExhausted,
+			Reason: "session_limit", kind: ErrRefused,
+			Message: fmt.Sprintf("the account's credit there covers %d of %d rows", s.countMax, least),
 		}
 	}
 	used := s.spent / order.Unit
@@ -31,8 +46,8 @@ func (p *prepayer) pay(ctx context.Context, want uint64) (*voucherSession, uint6
 		switch {
 		case err == nil:
 			s.count = count
-		case payerFault(err) && count > used+1:
-			count = used + (count-used)/2 // the payer may be able to afford fewer
+		case payerFault(err) && count > used+least:
+			count = used + max(least, (count-used)/2) // the payer may be able to afford fewer
 		default:
 			return nil, 0, err
 		}
@@ -42,7 +57,8 @@ func (p *prepayer) pay(ctx context.Context, want uint64) (*voucherSession, uint6
 }
 
 // open replaces the current session. The first voucher is for no more than every node must accept.
-func (p *prepayer) open(ctx context.Context, want uint64) (*voucherSession, error) {
+// If wanted is not 0, the node is asked to reserve credit for that many questions.
+func (p *prepayer) open(ctx context.Context, want, wanted uint64) (*voucherSession, error) {
 	if old := p.current; old != nil {
 		// Closing returns the credit that the session has reserved. If it fails, the session expires.
 		_, _ = p.till.closeSession(ctx, old.token, old.spent)
@@ -53,6 +69,7 @@ func (p *prepayer) open(ctx context.Context, want uint64) (*voucherSession, erro
 	if err != nil {
 		return nil, err
 	}
+	s.wanted = wanted
 	count := min(want, sessionCountMin)
 	resp, err := p.till.send(ctx, s, count)
 	if err != nil && payerFault(err) && count > 1 {

@@ -40,6 +40,14 @@ const (
 	memberUses
 )
 
+// A demand is the number of questions that one call may have.
+type demand struct {
+	use memberUse
+	// block means that the questions are the rows of a block, which older members do not support.
+	block       bool
+	least, most int
+}
+
 // members calls the members of one seal in turn. Its requests depend only on the numbers of
 // questions and on the members' responses to earlier ones. It is safe for concurrent use.
 //
@@ -68,6 +76,8 @@ type memberState struct {
 	// left is the remainder of the caller's quota, without the calls in flight.
 	left   [memberUses]uint64
 	payers [memberUses]prepayer
+	// blocks reports that the member supports blocks of rows.
+	blocks bool
 	// failure is why the member is not called.
 	failure error
 	// reopened is set once the member has lost a session.
@@ -135,18 +145,33 @@ func (m *members) check() error {
 // ask has n questions answered, in as many calls as the members' shares and sessions require. The
 // first done questions were answered, and err is why the others were not asked.
 func (m *members) ask(ctx context.Context, n int, send memberFunc) (done int, err error) {
-	m.round.RLock()
-	defer m.round.RUnlock()
-	done, err = m.callInTurn(ctx, m.list, useAnswer, n, send)
-	m.answered.Add(uint64(done))
+	for done < n && err == nil {
+		var count int
+		count, err = m.askOnce(ctx, demand{use: useAnswer, least: 1, most: n - done},
+			func(ctx context.Context, at memberCall) error {
+				at.first = done
+				return send(ctx, at)
+			})
+		done += count
+	}
 	return done, err
 }
 
-// cosign has one question run by a member other than first, which returns only its signature.
-func (m *members) cosign(ctx context.Context, first abi.Address, send memberFunc) error {
+// askOnce has one call answered, and returns the number of its questions.
+func (m *members) askOnce(ctx context.Context, d demand, send memberFunc) (int, error) {
 	m.round.RLock()
 	defer m.round.RUnlock()
-	_, err := m.callInTurn(ctx, m.others(first), useSignature, 1, send)
+	count, err := m.callInTurn(ctx, m.list, d, send)
+	m.answered.Add(uint64(count))
+	return count, err
+}
+
+// cosign has a call run by a member other than first, which returns only its signature.
+func (m *members) cosign(ctx context.Context, first abi.Address, d demand, send memberFunc) error {
+	m.round.RLock()
+	defer m.round.RUnlock()
+	d.use = useSignature
+	_, err := m.callInTurn(ctx, m.others(first), d, send)
 	return err
 }
 
@@ -160,16 +185,16 @@ func (m *members) others(address abi.Address) []*memberState {
 func (m *members) reach(ctx context.Context, wanted int) error {
 	m.round.RLock()
 	defer m.round.RUnlock()
-	first, err := m.firstWithQuota(ctx, m.list, useAnswer)
+	first, err := m.firstWithQuota(ctx, m.list, demand{use: useAnswer, least: 1})
 	if err == nil && wanted > 1 {
-		_, err = m.firstWithQuota(ctx, m.others(first.address), useSignature)
+		_, err = m.firstWithQuota(ctx, m.others(first.address), demand{use: useSignature, least: 1})
 	}
 	return err
 }
 
 // firstWithQuota returns the first of some members that is present and has quota for the caller.
 func (m *members) firstWithQuota(
-	ctx context.Context, candidates []*memberState, use memberUse,
+	ctx context.Context, candidates []*memberState, d demand,
 ) (*memberState, error) {
 	if err := m.check(); err != nil {
 		return nil, err
@@ -184,14 +209,18 @@ func (m *members) firstWithQuota(
 				s.failure = err
 			}
 		}
-		failure, left := s.failure, s.left[use]
+		failure, left := s.failure, s.left[d.use]
+		if failure == nil && d.block && !s.blocks {
+			failure = fmt.Errorf("%w: member %s cannot answer blocks of rows: ask its operator to upgrade it",
+				ErrRefused, s.address)
+		}
 		s.mu.Unlock()
 		switch {
 		case ctx.Err() != nil:
 			return nil, fmt.Errorf("ask %s: %w", m.record.Name, ctx.Err())
 		case failure != nil:
 			failures = append(failures, failure)
-		case left > 0:
+		case left >= uint64(d.least):
 			return s, nil
 		}
 	}
@@ -237,6 +266,7 @@ func (m *members) greet(ctx context.Context, s *memberState) error {
 		return m.callError(s, err)
 	}
 	s.conn, s.left = conn, [memberUses]uint64{resp.GetQuestionsLeft(), resp.GetSignaturesLeft()}
+	s.blocks = resp.GetBlocks()
 	for use, t := range m.tariffs {
 		s.payers[use].till = till{tariff: t, node: candidate{conn.url, s.address}, calls: conn.vouchers}
 	}
@@ -258,20 +288,21 @@ func (m *members) callError(s *memberState, err error) error {
 	return err
 }
 
-// callInTurn spends n questions at the first of the candidates that has quota, then at the next.
+// callInTurn makes one call at the first of the candidates that has quota and responds, and returns
+// the number of its questions.
 func (m *members) callInTurn(
-	ctx context.Context, candidates []*memberState, use memberUse, n int, send memberFunc,
-) (done int, err error) {
-	for done < n {
-		s, err := m.firstWithQuota(ctx, candidates, use)
+	ctx context.Context, candidates []*memberState, d demand, send memberFunc,
+) (int, error) {
+	for {
+		s, err := m.firstWithQuota(ctx, candidates, d)
 		if err != nil {
-			return done, err
+			return 0, err
 		}
-		at, err := m.reserve(ctx, s, use, n-done)
+		at, err := m.reserve(ctx, s, d)
 		if err != nil {
-			return done, err
+			return 0, err
 		}
-		if at.first = done; at.count == 0 {
+		if at.count == 0 {
 			continue
 		}
 		err = send(ctx, at)
@@ -279,31 +310,29 @@ func (m *members) callInTurn(
 			err = send(ctx, at)
 		}
 		if err == nil {
-			done += at.count
-		} else if err := m.afterFailure(ctx, s, use, at, m.callError(s, err)); err != nil {
-			return done, err
+			return at.count, nil
+		}
+		if err := m.afterFailure(ctx, s, d.use, at, m.callError(s, err)); err != nil {
+			return 0, err
 		}
 	}
-	return done, nil
 }
 
-// reserve takes up to want questions from a member's quota and pays for them. Their count is 0 if
-// the member cannot take any. An error ends the caller's questions.
-func (m *members) reserve(
-	ctx context.Context, s *memberState, use memberUse, want int,
-) (memberCall, error) {
+// reserve takes the demanded questions from a member's quota and pays for them. Their count is 0 if
+// the member cannot take enough. An error ends the caller's questions.
+func (m *members) reserve(ctx context.Context, s *memberState, d demand) (memberCall, error) {
 	if err := s.mu.LockContext(ctx); err != nil {
 		return memberCall{}, err
 	}
 	defer s.mu.Unlock()
-	count := min(uint64(want), list.BatchMax, s.left[use])
-	if count == 0 || s.failure != nil {
+	use, count := d.use, min(uint64(d.most), list.BatchMax, s.left[d.use])
+	if count < uint64(d.least) || s.failure != nil {
 		return memberCall{}, nil
 	}
 	at := memberCall{calls: s.conn.calls, call: m.sealCall(s), member: s.address}
 	if m.tariffs[use].number != 0 {
 		var err error
-		at.session, count, err = s.payers[use].pay(ctx, count)
+		at.session, count, err = s.payers[use].pay(ctx, uint64(d.least), count)
 		if err != nil && (ctx.Err() != nil || payerFault(err)) {
 			return memberCall{}, err
 		}

@@ -126,10 +126,11 @@ func (c *Client) PublishSealedBrain(
 	ctx context.Context, module, model []byte, terms SealTerms,
 ) (_ *SealStatus, err error) {
 	defer c.closing(ctx, &err)
-	f, manifest, err := face.Read(module)
+	f, err := face.Read(module)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUsage, err)
 	}
+	manifest := f.Manifest
 	if !abi.SumDigest(model).Equal(manifest.Model.Digest) {
 		return nil, fmt.Errorf("%w: the module %s was built with another model", ErrUsage, manifest.Name)
 	}

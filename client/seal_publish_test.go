@@ -195,8 +195,7 @@ func testSealKeyHolders(t *testing.T, r *memberRig, a *sealAuthor) {
 func testSealCopies(t *testing.T, r *memberRig, a *sealAuthor) {
 	ctx := t.Context()
 	b := blindtest.New(t, func(b *blindtest.Brain) { b.Face.Linear = true })
-	n, _ := b.Face.CopiedBy()
-	inputs := uint64(n)
+	inputs := uint64(b.Manifest.Inputs[0].Length)
 	terms := client.SealTerms{Name: "linear", Members: r.members, Anybody: new(inputs + 1)}
 	_, err := a.PublishSealedBrain(ctx, b.Module, b.Model[1:], terms)
 	wantSealError(t, err, client.ErrUsage, "another model")

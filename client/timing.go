@@ -58,6 +58,8 @@ type pace struct {
 	Day    int64  `json:"day"`
 	Encode budget `json:"encode"`
 	Decode budget `json:"decode"`
+	// Shared means that the runs of a series share an instance: see timing_table.go.
+	Shared bool `json:"shared,omitempty"`
 }
 
 // budget is the gas limit and the padded CPU time of one entry point.
@@ -87,6 +89,9 @@ type series struct {
 // share tracks the gas of a series. Its runs follow each other on one thread.
 type share struct {
 	brain *Brain
+	// module runs the guest. If shared is set, it has one instance, whose _initialize ran only once.
+	module *runtime.Module
+	shared bool
 	// each is the limit of one run, and left what remains for all of them.
 	each, left uint64
 	// charged is the gas of all runs so far, _initialize included.
@@ -101,15 +106,29 @@ func (b *Brain) paced(ctx context.Context, p *pace, of series, runs func(*share)
 	}
 	further := of.count - 1
 	total := limit.Guest + limit.Around + time.Duration(further)*limit.Again
-	total += time.Duration(of.extra) * max(limit.Again-againRoom, 0)
-	s := &share{brain: b, each: limit.Gas, left: limit.Gas + uint64(further+of.extra)*limit.GasAgain}
+	room := againRoom
+	if p.Shared {
+		room = tableRoom
+	}
+	total += time.Duration(of.extra) * max(limit.Again-room, 0)
+	s := &share{
+		brain: b, module: b.sandbox, shared: p.Shared, each: limit.Gas,
+		left: limit.Gas + uint64(further+of.extra)*limit.GasAgain,
+	}
 	name := b.paddingName(of)
 	level := b.client.loadPadding(name).level()
 
 	goruntime.LockOSThread()
 	defer goruntime.UnlockOSThread()
 	work := b.client.effort()
-	runs(s)
+	if p.Shared {
+		b.sandbox.Series(ctx, func(m *runtime.Module) {
+			s.module = m
+			runs(s)
+		})
+	} else {
+		runs(s)
+	}
 	needed := levelFor(work.spent(s.charged), total)
 	work.useUp(ctx, total<<max(level, needed))
 	if needed <= level {
@@ -126,15 +145,18 @@ func (s *share) run(run func(*runtime.Module) error) error {
 	}
 	// began is the gas at the first check, when _initialize is over.
 	began := uint64(math.MaxUint64)
-	return run(s.brain.sandbox.Supervised(func(gas uint64) (uint64, error) {
+	return run(s.module.Supervised(func(gas uint64) (uint64, error) {
 		began = min(began, gas)
 		if gas-began >= limit {
 			return 0, s.exceeded()
 		}
 		return limit - (gas - began), nil
 	}).Observed(func(r runtime.Report) {
-		s.charged += r.Gas
-		s.left -= min(limit, r.Gas-min(began, r.Gas))
+		used := r.Gas - min(began, r.Gas)
+		if s.charged += used; !s.shared || s.charged == used {
+			s.charged += r.Gas - used
+		}
+		s.left -= min(limit, used)
 	}))
 }
 
@@ -149,24 +171,14 @@ func (s *share) exceeded() error {
 		"more, set --guest-time above %v", errGasLimit, now)
 }
 
-// paceOf returns the budgets for public arguments. They are cached for a day, after which the
-// machine or its load may have changed.
+// paceOf returns the budgets for public arguments.
 func (b *Brain) paceOf(ctx context.Context, args abi.Args) (*pace, error) {
-	name, today := b.planName(planKey{args: args.String()})+".pace", b.client.now().Unix()/(24*60*60)
-	p, err := b.cachedPace(name)
-	if err != nil || p.Day != today || p.Encode.Gas == 0 {
-		if p, err = b.calibrate(ctx, args); err != nil {
-			return nil, err
-		}
-		p.Day = today
-		text, err := json.Marshal(p)
-		if err != nil {
-			return nil, fmt.Errorf("cache the module's budgets: %w", err)
-		}
-		digest := abi.SumDigest(text)
-		if err := b.client.store.Write(name, append(digest[:], text...)); err != nil {
-			return nil, err
-		}
+	p, err := b.dailyPace(b.planName(planKey{args: args.String()})+".pace", func() (*pace, error) {
+		p := new(pace)
+		return p, b.calibrate(ctx, args, p)
+	})
+	if err != nil {
+		return nil, err
 	}
 	if t := b.guestTime; t > 0 {
 		for _, limit := range []*budget{&p.Encode, &p.Decode} {
@@ -177,7 +189,27 @@ func (b *Brain) paceOf(ctx context.Context, args abi.Args) (*pace, error) {
 	return p, nil
 }
 
-// cachedPace reads the file that paceOf wrote: a digest, then the JSON that it covers.
+// dailyPace returns the budgets in a file of the store, or calibrates them. They are cached for a
+// day, after which the machine or its load may have changed.
+func (b *Brain) dailyPace(name string, calibrate func() (*pace, error)) (*pace, error) {
+	today := b.client.now().Unix() / (24 * 60 * 60)
+	p, err := b.cachedPace(name)
+	if err == nil && p.Day == today && p.Encode.Gas != 0 {
+		return p, nil
+	}
+	if p, err = calibrate(); err != nil {
+		return nil, err
+	}
+	p.Day = today
+	text, err := json.Marshal(p)
+	if err != nil {
+		return nil, fmt.Errorf("cache the module's budgets: %w", err)
+	}
+	digest := abi.SumDigest(text)
+	return p, b.client.store.Write(name, append(digest[:], text...))
+}
+
+// cachedPace reads the file that dailyPace wrote: a digest, then the JSON that it covers.
 func (b *Brain) cachedPace(name string) (*pace, error) {
 	raw, err := b.client.store.Read(name)
 	if err != nil {
@@ -191,10 +223,10 @@ func (b *Brain) cachedPace(name string) (*pace, error) {
 	return p, json.Unmarshal(text, p)
 }
 
-// calibrate derives the budgets from runs on long synthetic requests and on results that are zero.
+// calibrate raises the budgets to cover runs on long synthetic requests and on results of zero.
 // It ignores what the module returns, but fails if a run was interrupted: the gas of such a run
 // depends on the load.
-func (b *Brain) calibrate(ctx context.Context, args abi.Args) (*pace, error) {
+func (b *Brain) calibrate(ctx context.Context, args abi.Args, p *pace) error {
 	var interrupted error
 	note := func(_ any, err error) {
 		if errors.Is(err, runtime.ErrDeadline) || errors.Is(err, runtime.ErrClosed) {
@@ -206,23 +238,30 @@ func (b *Brain) calibrate(ctx context.Context, args abi.Args) (*pace, error) {
 		results[o.Name] = make([]float64, o.Length)
 	}
 	decode := func(m *runtime.Module) { note(m.RunDecode(ctx, args, results)) }
-	b.measure(decode, 0) // a module's first run does work that later ones skip
-	p := &pace{Decode: b.measure(decode, decodeRoom)}
+	measure := b.measure
+	if p.Shared {
+		measure = func(run func(*runtime.Module), _ time.Duration) budget {
+			return b.measureShared(ctx, run)
+		}
+	} else {
+		measure(decode, 0) // a module's first run does work that later ones skip
+	}
+	p.Decode.cover(measure(decode, decodeRoom))
 	for _, text := range []func(int) string{numberedWords, commonWords} {
 		req, size, err := b.syntheticRequest(args, text)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		encode := func(m *runtime.Module) { note(m.RunEncode(ctx, args, req)) }
-		p.Encode.cover(b.measure(encode, encodeRoom+requestRoom*time.Duration(size)))
+		p.Encode.cover(measure(encode, encodeRoom+requestRoom*time.Duration(size)))
 	}
 	if err := ctx.Err(); err != nil {
-		return nil, fmt.Errorf("calibrate the module's budgets: %w", err)
+		return fmt.Errorf("calibrate the module's budgets: %w", err)
 	}
 	if interrupted != nil {
-		return nil, fmt.Errorf("%w: calibrate the module's budgets: %w", ErrRefused, interrupted)
+		return fmt.Errorf("%w: calibrate the module's budgets: %w", ErrRefused, interrupted)
 	}
-	return p, nil
+	return nil
 }
 
 // syntheticRequest returns a long request and its size in bytes.

@@ -1,7 +1,10 @@
 package client
 
 import (
+	"bytes"
+	"cmp"
 	"encoding/json"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -11,6 +14,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/host/hosttest"
 	"github.com/cerberus-host/cerberus/host/runtime"
+	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 	"github.com/cerberus-host/cerberus/internal/recipe/pack"
 	"github.com/cerberus-host/cerberus/plugins"
@@ -122,13 +126,13 @@ func checkSpareGas(t *testing.T, b *Brain, chosen []abi.Arg) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, err := b.calibrate(t.Context(), args)
-	if err != nil {
+	p := new(pace)
+	if err := b.calibrate(t.Context(), args, p); err != nil {
 		t.Fatal(err)
 	}
 	// The module may reject a request; only its gas matters.
 	check := func(limit budget, what string, run func(*runtime.Module) error) {
-		s := &share{brain: b, each: limit.Gas, left: limit.Gas}
+		s := &share{brain: b, module: b.sandbox, each: limit.Gas, left: limit.Gas}
 		err := s.run(run)
 		if used := limit.Gas - s.left; used > limit.GasAgain/2 {
 			t.Errorf("%s %.40q: %d of %d units (%v)", args, what, used, limit.GasAgain, err)
@@ -153,5 +157,57 @@ func checkSpareGas(t *testing.T, b *Brain, chosen []abi.Arg) {
 	check(p.Decode, "decode", func(m *runtime.Module) error {
 		_, err := m.RunDecode(t.Context(), args, results)
 		return err
+	})
+}
+
+// TestOnlyKnownGuestsShareAnInstance also runs a table of long texts in one instance, whose garbage
+// collections must fit the budget.
+func TestOnlyKnownGuestsShareAnInstance(t *testing.T) {
+	if testing.Short() {
+		t.Skip("compiles the guest")
+	}
+	ctx := t.Context()
+	c, err := New(Config{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	module := importedText(t)
+	b := &Brain{client: c, mu: ctxmutex.New()}
+	if b.sandbox, err = c.sandbox.Load(ctx, module); err != nil {
+		t.Fatal(err)
+	}
+	b.manifest = b.sandbox.Manifest()
+	d := new(derived)
+	if d.pace, err = b.paceOf(ctx, nil); err != nil {
+		t.Fatal(err)
+	}
+	b.tables.module = bytes.Replace(module, []byte("is missing: the"), []byte("is missing; the"), 1)
+	if p, err := b.budgetsFor(ctx, d, nil, 100); err != nil || p.Shared {
+		t.Fatalf("a guest with other data shares an instance; %v", err)
+	}
+	b.tables.module = module
+	p, err := b.budgetsFor(ctx, d, nil, 100)
+	if err != nil || !p.Shared {
+		t.Fatalf("a known guest does not share an instance; %v", err)
+	}
+	requests, want := costlyRequests(t, b, nil), make(map[int][]float64)
+	limits := *p
+	limits.Encode.Again = 0 // the test need not wait
+	b.paced(ctx, &limits, series{phase: abi.PhaseEncode, count: 100, local: true}, func(s *share) {
+		for i := range 100 {
+			req, _, err := b.parse(requests[i%len(requests)])
+			enc := new(encoded)
+			if err = cmp.Or(err, b.encodeOne(ctx, s, req, enc), enc.refused); err != nil {
+				t.Fatalf("row %d: %v", i, err)
+			}
+			if i < len(requests) {
+				alone, _ := b.sandbox.RunEncode(ctx, nil, req)
+				want[i] = alone["x"]
+			}
+			if !slices.Equal(enc.inputs["x"], want[i%len(requests)]) {
+				t.Fatalf("row %d has the vector %v, but alone %v", i, enc.inputs["x"], want[i%len(requests)])
+			}
+		}
 	})
 }

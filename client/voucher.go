@@ -47,6 +47,8 @@ type voucherSession struct {
 	expires uint64
 	// signed is the highest count that was signed, whether or not the node accepted it.
 	signed uint64
+	// wanted is the countMax to ask for, or 0.
+	wanted uint64
 
 	token []byte
 	// count is the number of units that the node has accepted, and countMax its limit.

@@ -125,11 +125,13 @@ func (t *till) send(
 		Cluster: b.cluster, From: b.client.Address(), What: v, Expires: s.expires, Nonce: s.id,
 	}
 	signature := b.client.identity.Sign(data.Digest())
-	resp, err := t.calls.Pay(ctx, &cerberusv1.PayRequest{Token: s.token, Voucher: &cerberusv1.Voucher{
+	voucher := &cerberusv1.Voucher{
 		Session: s.id[:], Payer: v.Payer[:], Brain: uint32(b.number), Subject: v.Subject[:],
 		Count: count, Work: v.Work, Amount: v.Amount.String(), Expires: s.expires,
 		Signature: signature[:],
-	}})
+	}
+	resp, err := t.calls.Pay(ctx,
+		&cerberusv1.PayRequest{Token: s.token, Voucher: voucher, CountWanted: uint32(s.wanted)})
 	t.refusal = wrapRPC("pay "+t.node.url+" for "+b.name, err)
 	return resp, t.refusal
 }

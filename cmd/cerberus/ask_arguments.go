@@ -35,6 +35,10 @@ func isValue(arg string) bool {
 func (g *globals) askArgumentList(
 	c *cobra.Command, o *opened, brain *client.Brain, args []string, first request, f *askFlags,
 ) (err error) {
+	// Blocks change no row's fields or price. Shared tasks do, so they need the flag.
+	if !c.Flags().Changed("together") {
+		f.rows.Together = brain.HasBlocks()
+	}
 	switch {
 	case len(args) > 1 && every(args, isFile):
 		return g.askFiles(c.Context(), o, brain, args, f)

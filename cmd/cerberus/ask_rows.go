@@ -2,10 +2,12 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -32,7 +34,7 @@ func (f *rowFlags) add(c *cobra.Command) {
 		"decimal separator, \".\" or \",\" (default: detected)")
 	addFileFlags(c, &f.Encoding, &f.Sheet)
 	c.Flags().BoolVar(&f.Together, "together", false,
-		"batch rows into one task, with one proof and one price")
+		"batch rows into one task, with one proof and one price (default for seals)")
 	c.Flags().BoolVar(&f.strict, "strict", false, "exit with status 6 if any row has no answer")
 }
 
@@ -144,26 +146,21 @@ func (g *globals) askTable(
 	if err := errors.Join(g.showPublicFields(o, brain), g.noticeTable(table)); err != nil {
 		return err
 	}
-	next := func(done int) {
-		if done < len(table.List) {
-			o.progress.event(client.Event{Phase: fmt.Sprintf("row %d of %d", done+1, len(table.List))})
-		}
+	if err := g.suggestTogether(ctx, brain, table, f); err != nil {
+		return err
 	}
-	next(0)
+	o.progress.rows(0, len(table.List))
 	sheet, err := o.gateway.Rows(ctx, gateway.Table{
-		Name: f.ref, Module: brain.Module().String(), Read: table,
-		OnAsked: next,
+		Name: f.ref, Module: brain.Module().String(), Read: table, OnAsked: o.progress.rows,
 		OnRow: func(row gateway.Row) error {
-			if o.progress.done(); !brain.Sealed() {
-				defer next(row.Index + 1)
-			}
+			o.progress.done()
 			if f.sheet != "" {
 				return nil
 			}
 			return g.printRow(brain, row.Answer)
 		},
 	})
-	o.progress.done()
+	o.progress.rows(0, 0)
 	if sheet == nil {
 		return err
 	}
@@ -173,8 +170,29 @@ func (g *globals) askTable(
 			err = fmt.Errorf("%d of %d rows were not asked, from %w", len(table.List)-done,
 				len(table.List), err)
 		}
+		if done > 0 && table.List[done].File == "" {
+			first, _, _ := rowRange(cmp.Or(f.row, "1"))
+			err = errors.Join(err, g.noticeLine(fmt.Sprintf("to ask about the remaining rows, use --row %d-%d",
+				first+done, first+len(table.List)-1)))
+		}
 	}
 	return g.finishTable(brain, table, sheet, f, err)
+}
+
+// suggestTogether tells a person at a terminal if --together would make a long table much faster.
+func (g *globals) suggestTogether(
+	ctx context.Context, brain *client.Brain, table *client.Rows, f *askFlags,
+) error {
+	const long = 20
+	first := slices.IndexFunc(table.List, func(r client.Row) bool { return r.Err == nil })
+	if f.rows.Together || brain.Sealed() || table.Requests() < long || !isTerminal(g.err) {
+		return nil
+	}
+	if places, err := brain.Places(ctx, table.List[first].Request); err == nil && places > 1 {
+		return g.noticeLine(fmt.Sprintf("with --together, one task and one price would answer up to %d "+
+			"rows", places))
+	}
+	return nil
 }
 
 // finishTable prints the spreadsheet and the notices of a table, also if err has ended it early.

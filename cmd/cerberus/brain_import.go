@@ -51,7 +51,9 @@ With --sealed (experimental), NAME.wasm has no trained parameters, and only the
 nodes that you name in "cerberus seal publish" get NAME.model. They round each
 score to --answer-bits. Thresholds move to a public grid of round numbers, and
 models without trees refuse numbers outside their columns' ranges. The report
-lists the public parts, and says about how many answers copy the model.
+lists the public parts, and says about how many answers copy the model. Members
+answer a table in blocks of up to 256 rows; for trees, a smaller --grid makes
+their upload smaller.
 
 Decision trees are imported exactly. By default the node evaluates trees that
 have at most 1,024 leaves in all and a depth of at most 7, and the client walks
@@ -96,7 +98,7 @@ func newBrainImport(g *globals) *cobra.Command {
 			defer p.done()
 			o.Model, o.Compiler, o.Progress = args[0], compilerCommand(), importProgress(g, p, time.Now)
 			o.Price = func(compiled *fhe.Compiled, costs *importer.Costs) error {
-				return priceImport(runs, compiled, costs)
+				return priceImport(runs, compiled, costs, o.Sealed)
 			}
 			var graph []importer.Operator
 			if explain {
@@ -225,15 +227,23 @@ func importFlags(c *cobra.Command, o *importer.Options) {
 	f.BoolVar(&o.Sealed, "sealed", false, "keep the model secret from clients (experimental)")
 	f.IntVar(&o.AnswerBits, "answer-bits", importer.DefaultAnswerBits,
 		"with --sealed: bits of each score in an answer, 8 to 16")
+	f.IntVar(&o.Grid, "grid", 0,
+		"with --sealed trees: comparisons in a request, up to 4096 (default: as accuracy needs)")
 }
 
 // priceImport adds what a run takes on this machine.
-func priceImport(runs *estimate.Runs, compiled *fhe.Compiled, costs *importer.Costs) error {
+func priceImport(
+	runs *estimate.Runs, compiled *fhe.Compiled, costs *importer.Costs, sealed bool,
+) error {
 	took, err := runs.Predict(compiled.Plan)
 	if err != nil {
 		return err
 	}
 	costs.RunUS = took.Microseconds()
+	took, err = estimate.Encryption(compiled.Plan)
+	if costs.EncryptUS = took.Microseconds(); err != nil || sealed {
+		return err
+	}
 	proof, err := commitmentOf(compiled.Plan)
 	if err != nil || proof == nil {
 		return err

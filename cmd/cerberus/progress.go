@@ -16,6 +16,8 @@ type progress struct {
 	mu    sync.Mutex
 	out   io.Writer
 	shown bool
+	// prefix precedes the client's events while a table is asked about.
+	prefix string
 	// paused ignores the client's events, while the caller selects those to show.
 	paused atomic.Bool
 }
@@ -42,7 +44,7 @@ func (p *progress) show(e client.Event) {
 	if p.out == nil {
 		return
 	}
-	text := e.Phase
+	text := p.prefix + e.Phase
 	if e.Detail != "" {
 		text += ": " + e.Detail
 	}
@@ -56,6 +58,21 @@ func (p *progress) show(e client.Event) {
 // steps shows a long computation, step by step.
 func (p *progress) steps(done, total int, what string) {
 	p.event(client.Event{Phase: what, Done: int64(done), Total: int64(total)})
+}
+
+// rows shows how many rows of a table are done, also in front of later events. A total of 0 ends
+// that.
+func (p *progress) rows(done, total int) {
+	p.mu.Lock()
+	if p.prefix = ""; total > 0 {
+		p.prefix = fmt.Sprintf("%s %d of %d rows  ", bar(int64(done), int64(total)), done, total)
+	}
+	p.mu.Unlock()
+	if total > 0 {
+		p.event(client.Event{})
+	} else {
+		p.done()
+	}
 }
 
 // done clears the line.

@@ -69,7 +69,8 @@ func memberReasons() []ReasonRow {
 		{
 			SealedBrainFailed, connect.CodeFailedPrecondition,
 			"The member cannot compile or run the sealed Brain. The cause is withheld, because it could " +
-				"reveal the model.", "Ask the author to import and publish the Brain again.",
+				"reveal the model.", "Ask the member's operator for the cause in its log. Often it needs the " +
+				"--memory-bytes that the Brain's report states.",
 		},
 	}
 }

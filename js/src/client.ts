@@ -107,12 +107,15 @@ export class Client implements AsyncDisposable {
   async rows(
     name: string,
     table: string | Iterable<object>,
-    options: RowsOptions = {},
+    { onProgress, signal, ...options }: RowsOptions = {},
   ): Promise<Sheet> {
-    if (typeof table === 'string') return this.#call('rows', { name, table }, options)
-    const lines = toRows(table).map((row) => toJSON(row))
-    if (lines.length === 0) return { rows: [], tasks: 0, refused: 0 }
-    return this.#call('rows', { name, table: lines.join('\n') }, options)
+    if (typeof table !== 'string') {
+      const lines = toRows(table).map((row) => toJSON(row))
+      if (lines.length === 0) return { rows: [], tasks: 0, refused: 0 }
+      table = lines.join('\n')
+    }
+    const fields = { ...toFields(options), name, table, progress: onProgress && true }
+    return this.#pipe.call('rows', fields, signal, { onProgress })
   }
 
   /**

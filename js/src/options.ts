@@ -60,6 +60,8 @@ export interface RowsOptions extends AskOptions {
   decimal?: '.' | ',' | undefined
   /** Fail with a `RowError` if a row is refused, where possible before anything is sent. */
   strict?: boolean | undefined
+  /** Receives the number of rows that are done, after each task or block. */
+  onProgress?: ((done: number, total: number) => void) | undefined
 }
 
 export interface PredictOptions extends Omit<RowsOptions, 'strict'> {

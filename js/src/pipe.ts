@@ -15,15 +15,18 @@ interface Message {
   id: number
   event?: string
   text?: string
+  done?: number
+  total?: number
   result?: unknown
   error?: ErrorDetails
   partial?: Sheet | Screening
   budget?: Budget
 }
 
-/** The receiver of a call's text events. */
+/** The receiver of a call's events. */
 export interface Stream {
-  onText(text: string): void
+  onText?(text: string): void
+  onProgress?: ((done: number, total: number) => void) | undefined
   /** Set by the pipe to a function that cancels the call if it is still open. */
   cancel?: () => void
 }
@@ -124,7 +127,10 @@ export class Pipe {
     const call = this.#sent.get(message.id)
     if (!call) return
     if (message.event !== undefined) {
-      if (message.event === 'text') call.stream?.onText(message.text ?? '')
+      if (message.event === 'text') call.stream?.onText?.(message.text ?? '')
+      if (message.event === 'progress') {
+        call.stream?.onProgress?.(message.done ?? 0, message.total ?? 0)
+      }
       return
     }
     this.#forget(call)

@@ -14,6 +14,7 @@ from cerberus_host._model import Errors, Model
 from cerberus_host._options import amount, path, seconds
 from cerberus_host._pipe import Message, Session
 from cerberus_host._process import StrPath, find_program, run_command
+from cerberus_host._progress import Bar, is_watched
 from cerberus_host._results import (
     Answer,
     Budget,
@@ -202,7 +203,8 @@ class Client:
         """Ask about each row of a DataFrame or a list of dicts, as `cerberus ask NAME @FILE` does.
 
         With errors="coerce", a refused row has a RowError in place of its answer. Rows share
-        tasks, proofs and prices unless together is false.
+        tasks, proofs and prices unless together is false. The rows of a sealed Brain share blocks,
+        and each has the price of a question.
         """
         read = read_table(table)
         if read.index and not read.named:
@@ -346,6 +348,15 @@ class Client:
         with closing(self._exchange({"do": do, **fields})) as messages:
             return next(m["result"] for m in messages if "event" not in m)
 
+    def _sheet(self, name: str, fields: Mapping[str, Any]) -> Any:
+        """Call "rows", with a progress bar if a person may be watching."""
+        call = {"do": "rows", "name": name, **fields} | ({"progress": True} if is_watched() else {})
+        with closing(self._exchange(call)) as messages, Bar(name) as bar:
+            while "event" in (message := next(messages)):
+                if message["event"] == "progress":
+                    bar.show(message["done"], message["total"])
+            return message["result"]
+
     def _rows(
         self, name: str, table: Table, errors: Errors, **fields: Any
     ) -> list[Answer | RowError]:
@@ -354,7 +365,7 @@ class Client:
             return []
         fields |= {"table": table.text(), "strict": errors == "raise", "language": self._language}
         try:
-            sheet = self._call("rows", name=name, **fields)
+            sheet = self._sheet(name, fields)
         except CerberusError as error:
             if error.code != "row_refused":
                 raise

@@ -31,8 +31,8 @@ type Table struct {
 	// OnRow, if not nil, receives the rows in order. An error ends the call. The rows of a sealed
 	// Brain come after the last question, so that no answer can delay or end the calls to its members.
 	OnRow func(Row) error
-	// OnAsked, if not nil, receives the number of rows that a sealed Brain was asked about so far.
-	OnAsked func(rows int)
+	// OnAsked, if not nil, receives the number of rows that are done after each task or block.
+	OnAsked func(done, total int)
 }
 
 // Sheet is the result of a Table.
@@ -114,11 +114,15 @@ func (g *Gateway) Rows(ctx context.Context, t Table) (*Sheet, error) {
 	return sheet, nil
 }
 
+// CanShare reports whether a Brain can answer rows together, in a task or in a block.
+func CanShare(b *client.Brain) bool {
+	return !b.Manifest().IsLanguage() && (!b.Sealed() || b.HasBlocks())
+}
+
 func (t *Table) read(b *client.Brain) (table *client.Rows, err error) {
 	if table = t.Read; table == nil {
 		options := t.Options
-		// These Brains have no tasks.
-		options.Together = options.Together && !b.Manifest().IsLanguage() && !b.Sealed()
+		options.Together = options.Together && CanShare(b)
 		if table, err = b.ReadRows(bytes.NewReader(t.Data), options); err != nil {
 			return nil, err
 		}
@@ -135,12 +139,7 @@ func (t *Table) read(b *client.Brain) (table *client.Rows, err error) {
 func (t *Table) askSealed(
 	ctx context.Context, b *client.Brain, r *reservation, table *client.Rows, sheet *Sheet,
 ) error {
-	silent := Table{Language: t.Language, OnRow: func(row Row) error {
-		if t.OnAsked != nil {
-			t.OnAsked(row.Index + 1)
-		}
-		return nil
-	}}
+	silent := Table{Language: t.Language, OnAsked: t.OnAsked}
 	err := silent.ask(ctx, b, r, table, sheet)
 	if t.OnRow == nil {
 		return err
@@ -157,11 +156,15 @@ func (t *Table) askSealed(
 func (t *Table) ask(
 	ctx context.Context, b *client.Brain, r *reservation, table *client.Rows, sheet *Sheet,
 ) error {
-	sum := billing.Quantity("0")
+	sum, done := billing.Quantity("0"), 0
 	for i := range table.List {
 		a, err := csvask.Ask(ctx, b, table, i, t.Language)
 		if err != nil {
 			return err
+		}
+		if asked := i + 1 + table.Ahead(); asked > done && t.OnAsked != nil {
+			done = asked
+			t.OnAsked(done, len(table.List))
 		}
 		if settle(r, b, a.Result); a.Result != nil && a.Price != "" {
 			if err := sum.Add(billing.Quantity(a.Price)); err != nil {

@@ -50,6 +50,7 @@ func (b *Book) Pay(
 	if err != nil {
 		return nil, err
 	}
+	v.wanted = uint64(req.GetCountWanted())
 	if len(req.GetToken()) == 0 {
 		if err := b.cfg.Ready(); err != nil {
 			return nil, api.Refuse(api.NotReady, "", "%s", err)
@@ -182,7 +183,8 @@ func (b *Book) grant(view *state.View, v *voucher) (uint64, error) {
 			"the %d sessions of %s have used up its credit of %s units at this node", open, v.Payer,
 			typed.Amount(credit))
 	}
-	return min(max(left/v.price()/creditShare, sessionCountMin), sessionCountMax), nil
+	units := left / v.price()
+	return min(max(units/creditShare, min(v.wanted, units), sessionCountMin), sessionCountMax), nil
 }
 
 // isLimit reports whether err is a refusal that the end of another session may lift.

@@ -20,6 +20,8 @@ type voucher struct {
 	session   sessionID
 	expiry    time.Time
 	signature []byte
+	// wanted is the count that the client needs in one session; it is not signed.
+	wanted uint64
 }
 
 // parse checks that client has signed the voucher for the given cluster and node. The message must

@@ -10,7 +10,7 @@ import (
 
 // Decode makes the answer.
 func (f follower) Decode(res *brain.Result, ans *brain.Answer) error {
-	lines, err := recipe.ParseSection(f.text(), recipe.Decode)
+	lines, err := f.decode()
 	if err != nil {
 		return err
 	}

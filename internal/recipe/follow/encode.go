@@ -29,7 +29,7 @@ type encoder struct {
 
 // Encode makes the vectors.
 func (f follower) Encode(req *brain.Request, enc *brain.Encoder) error {
-	lines, err := recipe.ParseSection(f.text(), recipe.Encode)
+	lines, err := f.encode()
 	if err != nil {
 		return err
 	}

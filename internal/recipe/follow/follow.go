@@ -2,6 +2,7 @@ package follow
 
 import (
 	"errors"
+	"sync"
 
 	"github.com/cerberus-host/cerberus/internal/recipe"
 	brain "github.com/cerberus-host/cerberus/sdk-wasm/go"
@@ -10,11 +11,21 @@ import (
 // errRecipe is returned for a recipe that does not fit itself.
 var errRecipe = errors.New("the recipe of this module is damaged: build it again")
 
-type follower struct{ text func() string }
+type follower struct {
+	text func() string
+	// encode and decode parse a section at the first call. They are the only state that outlasts a
+	// run, and no run changes the lines, so the runs of a table may share an instance.
+	encode, decode func() ([]recipe.Line, error)
+}
 
-// New returns the Brain of a recipe. text is called in each run, as the recipe comes into a
-// module's memory after it was compiled.
-func New(text func() string) brain.Brain { return follower{text} }
+// New returns the Brain of a recipe. text is not called before the first run, as the recipe comes
+// into a module's memory after it was compiled.
+func New(text func() string) brain.Brain {
+	section := func(s recipe.Section) func() ([]recipe.Line, error) {
+		return sync.OnceValues(func() ([]recipe.Line, error) { return recipe.ParseSection(text(), s) })
+	}
+	return follower{text, section(recipe.Encode), section(recipe.Decode)}
+}
 
 // Infer records the Program.
 func (f follower) Infer(g *brain.Graph) error {

@@ -8,6 +8,7 @@ import (
 
 	w "github.com/cerberus-host/cerberus/host/wasmtest"
 	"github.com/cerberus-host/cerberus/internal/recipe"
+	"github.com/cerberus-host/cerberus/internal/wasmdata"
 )
 
 // segmentOf is an active data segment.
@@ -33,7 +34,7 @@ func TestPut(t *testing.T) {
 		!bytes.Equal(made, want) {
 		t.Errorf("%v\n%x, not\n%x", err, made, want)
 	}
-	if text := lastSegment(made); string(text) != r.Text() {
+	if text, _ := wasmdata.Last(made); string(text) != r.Text() {
 		t.Errorf("%q came out again", text)
 	}
 	if got := Take(made); got == nil || got.Recipe.Text() != r.Text() || !got.Guest.IsZero() {

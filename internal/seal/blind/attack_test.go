@@ -13,6 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/native"
 	"github.com/cerberus-host/cerberus/fhe/rns"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
+	"github.com/cerberus-host/cerberus/internal/seal/face"
 )
 
 // weightFrac is the number of fractional bits of the victim's weights.
@@ -41,7 +42,8 @@ func newVictim(t *testing.T, mantissas ...int64) *victim {
 	v := &victim{compiled: must(squeeze.CompileWith(must(b.Finish()), fhe.Model{}, encode.New(),
 		squeeze.Options{Outputs: declared}))}
 	plan := v.compiled.Plan
-	v.Blinder = must(NewBlinder(must(New(plan.Params, plan.Outputs, declared, 12)), [KeyBytes]byte{1}))
+	f := &face.Face{Params: plan.Params, Outputs: plan.Outputs, AnswerBits: 12}
+	v.Blinder = must(NewBlinder(must(New(f, declared)), [KeyBytes]byte{1}))
 	for _, m := range mantissas {
 		v.weights = append(v.weights, math.Ldexp(float64(m), -weightFrac))
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/lattigo"
+	"github.com/cerberus-host/cerberus/internal/seal/face"
 )
 
 const testParams = "insecure-10-4"
@@ -41,7 +42,8 @@ func scheme(params string, bits int, outputs ...fhe.PlanOutput) (*Scheme, error)
 	for _, o := range outputs {
 		declared = append(declared, abi.Output{Name: o.Name, Length: o.Length, Bound: 8})
 	}
-	return New(must(fhe.ParamsByName(params)), outputs, declared, bits)
+	p := must(fhe.ParamsByName(params))
+	return New(&face.Face{Params: p, Outputs: outputs, AnswerBits: bits}, declared)
 }
 
 // encrypted returns a ciphertext of values that could be the output o.
@@ -259,7 +261,7 @@ func FuzzOpen(f *testing.F) {
 	s := must(scheme(testParams, 9, shape("y", 3, 4), shape("z", 1, 0)))
 	secret := must(lattigo.GenerateSecret(s.params, seeded(1)))
 	for _, fill := range []byte{0, 1, 0xff} {
-		f.Add(bytes.Repeat([]byte{fill}, s.answerBytes()))
+		f.Add(bytes.Repeat([]byte{fill}, s.AnswerBytes()))
 	}
 	f.Add([]byte{1})
 	f.Fuzz(func(t *testing.T, data []byte) {

@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math/bits"
+	"strconv"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
@@ -74,6 +75,10 @@ func (b *Blinder) Blind(q *Question, outputs [][]byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	s, err := b.First(q.Rows)
+	if err != nil {
+		return nil, err
+	}
 	if len(outputs) != len(b.outputs) {
 		return nil, fmt.Errorf("%w: %d instead of %d", ErrShape, len(outputs), len(b.outputs))
 	}
@@ -81,14 +86,19 @@ func (b *Blinder) Blind(q *Question, outputs [][]byte) ([]byte, error) {
 		b.forward(part.Limbs[0])
 	}
 	question := q.Digest()
-	answer := make([]byte, 0, b.answerBytes())
-	for i, o := range b.outputs {
-		c, err := fhe.ParseOutput(b.params, o.PlanOutput, outputs[i])
+	answer := make([]byte, 0, s.AnswerBytes())
+	for i, p := range s.pieces {
+		o := b.outputs[p.output]
+		c, err := fhe.ParseOutput(b.params, o.PlanOutput, outputs[p.output])
 		if err != nil {
 			return nil, fmt.Errorf("%w: %q is not the Plan's", ErrShape, o.Name)
 		}
-		u, e := b.sample(b.seed(question, o.Name, outputs[i]))
-		c1, kept := b.blind(o, c, zero, u, e)
+		name := o.Name
+		if q.Rows > 0 {
+			name += "/" + strconv.Itoa(i)
+		}
+		u, e := b.sample(b.seed(question, name, outputs[p.output]))
+		c1, kept := b.blind(o.gain, p.kept, c, zero, u, e)
 		if answer, err = rns.AppendPacked(answer, c1, b.params.Q(0)); err == nil {
 			answer, err = rns.AppendPacked(answer, kept, 1<<b.bits)
 		}
@@ -99,8 +109,8 @@ func (b *Blinder) Blind(q *Question, outputs [][]byte) ([]byte, error) {
 	return answer, nil
 }
 
-// seed returns the seed of u and e. It covers the output itself, so that a faulty run gets other
-// ones than a correct run of the same question.
+// seed returns the seed of u and e for the piece with that name. It covers the output itself, so
+// that a faulty run gets other ones than a correct run of the same question.
 func (b *Blinder) seed(question abi.Digest, name string, output []byte) []byte {
 	c := abi.SumDigest(output)
 	d := abi.LabelledDigest(seedLabel, question[:], []byte(name), c[:])
@@ -125,9 +135,11 @@ func (b *Blinder) sample(seed []byte) (u, e []uint64) {
 	return u, e
 }
 
-// blind returns the new c1 and the kept numbers of an output. The polynomials of zero are
-// transformed. It overwrites c, u and e.
-func (b *Blinder) blind(o output, c, zero fhe.Ciphertext, u, e []uint64) (c1, kept []uint64) {
+// blind returns the new c1 and the numbers at the given indices of an output. The polynomials of
+// zero are transformed. It overwrites c, u and e.
+func (b *Blinder) blind(
+	gain uint64, at []int, c, zero fhe.Ciphertext, u, e []uint64,
+) (c1, kept []uint64) {
 	m := b.table.Modulus()
 	b.forward(u)
 	mask := make([]uint64, len(u))
@@ -138,16 +150,16 @@ func (b *Blinder) blind(o output, c, zero fhe.Ciphertext, u, e []uint64) (c1, ke
 		b.inverse(mask)
 		limb := c.C[part].Limbs[0]
 		for i := range limb {
-			limb[i] = m.Add(m.Mul(o.gain, limb[i]), mask[i])
+			limb[i] = m.Add(m.Mul(gain, limb[i]), mask[i])
 		}
 	}
 	c0, c1 := c.C[0].Limbs[0], c.C[1].Limbs[0]
 	for i := range c1 {
 		c1[i] = m.Add(c1[i], e[i])
 	}
-	kept = make([]uint64, o.kept)
-	for j := range kept {
-		kept[j] = rescale(c0[j*o.stride], m.Value(), 1<<b.bits)
+	kept = make([]uint64, len(at))
+	for j, i := range at {
+		kept[j] = rescale(c0[i], m.Value(), 1<<b.bits)
 	}
 	for _, secret := range [][]uint64{c0, mask, u, e} {
 		clear(secret)

@@ -3,6 +3,7 @@ package blind
 import (
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
@@ -22,14 +23,14 @@ func (s *Scheme) EncryptZero(secret *lattigo.SecretKey, rand io.Reader) ([]byte,
 
 // An Answer is a well-formed answer that has not been decrypted.
 type Answer struct {
-	// c1 and kept have an element for each output.
+	// c1 and kept have an element for each piece.
 	c1, kept [][]uint64
 }
 
 // Parse decodes the result of [Blinder.Blind]. Its errors wrap [ErrAnswer].
 func (s *Scheme) Parse(data []byte) (*Answer, error) {
-	if len(data) != s.answerBytes() {
-		return nil, fmt.Errorf("%w: %d bytes instead of %d", ErrAnswer, len(data), s.answerBytes())
+	if len(data) != s.AnswerBytes() {
+		return nil, fmt.Errorf("%w: %d bytes instead of %d", ErrAnswer, len(data), s.AnswerBytes())
 	}
 	unpack := func(n int, q uint64) ([]uint64, error) {
 		numbers, size := make([]uint64, n), rns.PackedBytes(n, q)
@@ -38,12 +39,13 @@ func (s *Scheme) Parse(data []byte) (*Answer, error) {
 		return numbers, err
 	}
 	a := new(Answer)
-	for _, o := range s.outputs {
+	for _, p := range s.pieces {
+		o := s.outputs[p.output]
 		c1, err := unpack(s.params.N(), s.params.Q(0))
 		if err != nil {
 			return nil, fmt.Errorf("%w: output %q: %w", ErrAnswer, o.Name, err)
 		}
-		kept, err := unpack(o.kept, 1<<s.bits)
+		kept, err := unpack(len(p.kept), 1<<s.bits)
 		if err != nil {
 			return nil, fmt.Errorf("%w: output %q: %w", ErrAnswer, o.Name, err)
 		}
@@ -52,17 +54,18 @@ func (s *Scheme) Parse(data []byte) (*Answer, error) {
 	return a, nil
 }
 
-// Open decrypts an answer that s has parsed, and returns the values of each output. It succeeds for
-// every such answer unless the key was wiped.
+// Open decrypts an answer that s has parsed, and returns the values of each output, row after row.
+// It succeeds for every such answer unless the key was wiped.
 //
 // Members that lie together can make the values depend on the secret key. They must never see the
 // values, or anything that depends on them.
 func (s *Scheme) Open(secret *lattigo.SecretKey, a *Answer) (map[string][]float64, error) {
-	values := make(map[string][]float64, len(s.outputs))
-	for i, o := range s.outputs {
+	coeffs := make([][]float64, len(s.outputs))
+	for i, p := range s.pieces {
+		o := s.outputs[p.output]
 		// The kept coefficients are read as part of a vector in coefficient packing.
 		shape := fhe.PlanOutput{
-			Name: o.Name, Packing: abi.PackCoeffs, Length: (o.kept-1)*o.stride + 1,
+			Name: o.Name, Packing: abi.PackCoeffs, Length: slices.Max(p.kept) + 1,
 			Scale: fhe.ScaleOfBits(0),
 		}
 		ct := fhe.Ciphertext{
@@ -70,18 +73,20 @@ func (s *Scheme) Open(secret *lattigo.SecretKey, a *Answer) (map[string][]float6
 			C: [2]fhe.Poly{fhe.NewPoly(s.params.N(), 1), {Limbs: [][]uint64{a.c1[i]}}},
 		}
 		for j, v := range a.kept[i] {
-			ct.C[0].Limbs[0][j*o.stride] = rescale(v, 1<<s.bits, s.params.Q(0))
+			ct.C[0].Limbs[0][p.kept[j]] = rescale(v, 1<<s.bits, s.params.Q(0))
 		}
 		all, err := lattigo.DecryptVector(secret, shape, ct)
 		if err != nil {
 			return nil, fmt.Errorf("decrypt output %s: %w", o.Name, err)
 		}
-		coeffs := make([]float64, o.kept)
-		for j := range coeffs {
-			coeffs[j] = all[j*o.stride]
+		for _, at := range p.kept {
+			coeffs[p.output] = append(coeffs[p.output], all[at])
 		}
 		clear(all) // the other coefficients are those of c1 times the secret key
-		values[o.Name] = o.decode(coeffs)
+	}
+	values := make(map[string][]float64, len(s.outputs))
+	for i, o := range s.outputs {
+		values[o.Name] = s.decode(o, coeffs[i])
 	}
 	return values, nil
 }

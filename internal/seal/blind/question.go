@@ -1,12 +1,15 @@
 package blind
 
 import (
+	"strconv"
+
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
 )
 
 const (
 	questionLabel  = "cerberus sealed question v1"
+	blockLabel     = "cerberus sealed block v1"
 	statementLabel = "cerberus sealed answer v1"
 )
 
@@ -19,6 +22,8 @@ type Question struct {
 	Inputs []abi.Digest
 	// Zero is the result of [Scheme.EncryptZero].
 	Zero []byte
+	// Rows is the number of a block's rows to answer, or 0 for the Plan for one row.
+	Rows int
 }
 
 // Digest returns a digest of all fields.
@@ -28,7 +33,11 @@ func (q *Question) Digest() abi.Digest {
 	for _, in := range q.Inputs {
 		parts = append(parts, in[:])
 	}
-	return abi.LabelledDigest(questionLabel, parts...)
+	if q.Rows == 0 {
+		return abi.LabelledDigest(questionLabel, parts...)
+	}
+	// With the masks of n rows, an unpaid signature for n+1 rows would confirm guesses of the last.
+	return abi.LabelledDigest(blockLabel, append(parts, []byte(strconv.Itoa(q.Rows)))...)
 }
 
 // Statement returns the digest that a member signs for its answer under the given seal.

@@ -5,10 +5,13 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/rns"
+	"github.com/cerberus-host/cerberus/fhe/squeeze"
+	"github.com/cerberus-host/cerberus/internal/seal/face"
 )
 
 const (
@@ -16,7 +19,8 @@ const (
 	BitsMin = 8
 	// BitsMax is the most bits of one number of an answer.
 	BitsMax = 16
-	// AnswerBitsMax bounds the bits of all numbers of an answer. The security argument needs it.
+	// AnswerBitsMax bounds the bits of a row's answer, and of all numbers that share their masks. The
+	// security argument needs it.
 	AnswerBitsMax = 256
 	// KeyBytes is the length of the model's secret from which a member derives its randomness.
 	KeyBytes = 32
@@ -47,21 +51,32 @@ type Scheme struct {
 	params  *fhe.Params
 	outputs []output
 	bits    int
+	// block is zero in the Scheme of a Plan for one row. rows is the number of rows that are released.
+	block squeeze.Block
+	rows  int
+	// pieces are the parts of an answer, in order.
+	pieces []piece
+}
+
+// A piece is a part of an answer that has its own masks.
+type piece struct {
+	// output is the index of an output, and kept has the indices of the released coefficients.
+	output int
+	kept   []int
 }
 
 type output struct {
 	fhe.PlanOutput
 
 	gain uint64
-	// kept is the number of coefficients that are kept, and stride their distance.
-	kept, stride int
+	// kept is the number of coefficients that are released for one row.
+	kept int
 }
 
-// New returns the Scheme that rounds a Plan's outputs to bits leading bits. The bounds of the
-// outputs are those that the manifest declares.
-func New(
-	p *fhe.Params, outputs []fhe.PlanOutput, declared []abi.Output, bits int,
-) (*Scheme, error) {
+// New returns the Scheme that rounds the outputs of a face's Plan. The bounds of the outputs are
+// those that the manifest declares. For a block it releases as many rows as an answer has room for.
+func New(f *face.Face, declared []abi.Output) (*Scheme, error) {
+	p, outputs, bits := f.Params, f.Outputs, f.AnswerBits
 	if bits < BitsMin || bits > BitsMax {
 		return nil, fmt.Errorf("%w: a number has %d to %d bits, not %d", ErrLength, BitsMin, BitsMax,
 			bits)
@@ -70,14 +85,21 @@ func New(
 	for _, d := range declared {
 		bounds[d.Name] = d.Bound
 	}
-	s := &Scheme{params: p, bits: bits}
+	s := &Scheme{params: p, bits: bits, block: f.Block}
 	for _, o := range outputs {
 		out, err := newOutput(p, o, bounds[o.Name])
 		if err != nil {
 			return nil, err
 		}
 		delete(bounds, o.Name) // a second output of this name finds no bound
+		if f.IsBlock() && o.Packing == abi.PackSlots {
+			out.kept = o.Length / f.Block.Rows
+		}
 		s.outputs = append(s.outputs, out)
+	}
+	s.split(f.Block.Rows)
+	for s.rows > 1 && s.AnswerBytes() > answerBytesMax {
+		s.split(s.rows - 1)
 	}
 	switch {
 	case len(outputs) == 0 || len(bounds) > 0:
@@ -85,7 +107,7 @@ func New(
 	case s.Bits() > AnswerBitsMax:
 		return nil, fmt.Errorf("%w: %d numbers of %d bits exceed %d bits", ErrLength, s.Bits()/bits,
 			bits, AnswerBitsMax)
-	case s.answerBytes() > answerBytesMax:
+	case s.AnswerBytes() > answerBytesMax:
 		return nil, fmt.Errorf("%w: %d outputs of %s exceed %d MiB", ErrLength, len(outputs), p.Name(),
 			answerBytesMax>>20)
 	}
@@ -111,11 +133,42 @@ func newOutput(p *fhe.Params, o fhe.PlanOutput, bound int) (output, error) {
 	// Scales are computed with integers, so all machines find the same gain.
 	room := fhe.ScaleOfInt(p.Q(0)).MulInt(fillPercent).DivInt(100)
 	gain, _ := room.Div(o.Scale.MulInt(uint64(bound))).Float().Uint64()
-	out.gain, out.stride = max(gain, 1), p.N()/(2*out.kept)
+	out.gain = max(gain, 1)
 	return out, nil
 }
 
-// Bits returns the bits of all numbers of an answer.
+// split divides the answer to some rows of a block, or to a single row if rows is 0, into pieces of
+// at most [AnswerBitsMax] bits.
+func (s *Scheme) split(rows int) {
+	s.rows, s.pieces = rows, nil
+	for i, o := range s.outputs {
+		kept := make([]int, o.kept*max(1, rows))
+		for j := range kept {
+			if kept[j] = j * s.params.Slots() / o.kept; rows > 0 {
+				kept[j] = s.block.Coefficient(s.params, o.PlanOutput, j/o.kept, j%o.kept)
+			}
+		}
+		for part := range slices.Chunk(kept, AnswerBitsMax/s.bits) {
+			s.pieces = append(s.pieces, piece{i, part})
+		}
+	}
+}
+
+// Rows returns the number of a block's rows that an answer has. It is 0 for a Plan for one row.
+func (s *Scheme) Rows() int { return s.rows }
+
+// First returns the Scheme that releases only the first rows. It returns [ErrLength] unless rows is
+// from 1 to [Scheme.Rows], or both are 0.
+func (s *Scheme) First(rows int) (*Scheme, error) {
+	if rows < min(1, s.rows) || rows > s.rows {
+		return nil, fmt.Errorf("%w: %d rows of a block of %d", ErrLength, rows, s.rows)
+	}
+	first := *s
+	first.split(rows)
+	return &first, nil
+}
+
+// Bits returns the bits of all numbers of one row's answer.
 func (s *Scheme) Bits() int {
 	numbers := 0
 	for _, o := range s.outputs {
@@ -124,11 +177,11 @@ func (s *Scheme) Bits() int {
 	return numbers * s.bits
 }
 
-// answerBytes returns the length of an encoded answer.
-func (s *Scheme) answerBytes() int {
+// AnswerBytes returns the length of an encoded answer.
+func (s *Scheme) AnswerBytes() int {
 	size := 0
-	for _, o := range s.outputs {
-		size += rns.PackedBytes(s.params.N(), s.params.Q(0)) + rns.PackedBytes(o.kept, 1<<s.bits)
+	for _, p := range s.pieces {
+		size += rns.PackedBytes(s.params.N(), s.params.Q(0)) + rns.PackedBytes(len(p.kept), 1<<s.bits)
 	}
 	return size
 }
@@ -139,7 +192,7 @@ func (s *Scheme) Errors() map[string]float64 {
 	bounds := make(map[string]float64, len(s.outputs))
 	for _, o := range s.outputs {
 		weight := 1.0
-		for j := 1; j < o.kept; j++ {
+		for j := 1; j < o.kept && s.rows == 0; j++ {
 			weight += 2 * math.Cos(math.Pi*float64(j)/float64(2*o.kept))
 		}
 		bounds[o.Name] = weight * (s.step()/2 + noise) / o.unit()
@@ -156,7 +209,7 @@ func (s *Scheme) Simulate(values map[string][]float64, rng *rand.Rand) map[strin
 		for j := range coeffs {
 			coeffs[j] = (rng.Float64() - 0.5) * s.step()
 		}
-		rounded[o.Name] = o.decode(coeffs)
+		rounded[o.Name] = s.decode(o, coeffs)
 		for i, v := range values[o.Name] {
 			rounded[o.Name][i] += v
 		}
@@ -171,6 +224,18 @@ func (s *Scheme) step() float64 { return math.Ldexp(float64(s.params.Q(0)), -s.b
 func (o output) unit() float64 {
 	unit, _ := o.Scale.MulInt(o.gain).Float().Float64()
 	return unit
+}
+
+// decode returns the values of an output. The Plan of a block has moved them into coefficients.
+func (s *Scheme) decode(o output, coeffs []float64) []float64 {
+	if s.rows == 0 {
+		return o.decode(coeffs)
+	}
+	unit := o.unit()
+	for j := range coeffs {
+		coeffs[j] /= unit
+	}
+	return coeffs
 }
 
 // decode returns the values of an output from its kept coefficients m_j. Slots of period p are the

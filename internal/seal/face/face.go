@@ -4,7 +4,7 @@
 // model, and must not get the Plan, whose digests of constants would confirm guesses of the
 // weights. The face is the part of the Plan that a client needs to make keys, encrypt a request and
 // open an answer. `cerberus brain build` stores it in a custom section of the module, so the
-// module's digest binds it.
+// module's digest binds it. An imported Brain has a second face, for its Plan for a block of rows.
 package face
 
 import (
@@ -15,10 +15,14 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/fhe/squeeze"
 )
 
-// Section is the name of the custom section that holds the face.
-const Section = "cerberus.face"
+// The names of the custom sections that hold the faces of the Plans for one row and for a block.
+const (
+	Section      = "cerberus.face"
+	BlockSection = "cerberus.face.block"
+)
 
 // ErrFace is returned for a face that is missing or malformed, or that contradicts its manifest or
 // its Plan.
@@ -38,25 +42,30 @@ type Face struct {
 	AnswerBits int
 	// Linear reports that the Plan multiplies no ciphertexts with each other.
 	Linear bool
+	// Block is zero in the face of the Plan for one row.
+	Block squeeze.Block
 }
 
-// New returns the face of the compiled Plan of a sealed Brain.
-func New(m *abi.Manifest, c *fhe.Compiled) (*Face, error) {
+// New returns the face of a Plan that was compiled from the Program of a sealed Brain.
+func New(m *abi.Manifest, prog *fhe.Program, c *fhe.Compiled) (*Face, error) {
 	if !m.IsSealed() {
 		return nil, errNotSealed(m)
 	}
-	f := describe(c.Plan, c.Squeezer, m.Model.Sealed.AnswerBits)
+	f := describe(prog, c.Plan, c.Squeezer, m.Model.Sealed.AnswerBits)
 	if err := f.Check(m); err != nil {
 		return nil, err
 	}
 	return f, nil
 }
 
-func describe(plan *fhe.Plan, compiler string, answerBits int) *Face {
+func describe(prog *fhe.Program, plan *fhe.Plan, compiler string, answerBits int) *Face {
 	f := &Face{
 		Compiler: compiler, Params: plan.Params, Inputs: slices.Clone(plan.Inputs),
 		Outputs: slices.Clone(plan.Outputs), Keys: plan.KeyNeed(), AnswerBits: answerBits,
 		Linear: !slices.ContainsFunc(plan.Steps, func(s fhe.Step) bool { return s.Op == fhe.StepTensor }),
+	}
+	if squeeze.Version(compiler) == squeeze.VersionBlock {
+		f.Block = squeeze.BlockOf(prog, plan)
 	}
 	for i := range f.Inputs {
 		f.Inputs[i].Reg = 0
@@ -65,33 +74,6 @@ func describe(plan *fhe.Plan, compiler string, answerBits int) *Face {
 		f.Outputs[i].Reg = 0
 	}
 	return f
-}
-
-// Read returns the face and the manifest of a sealed module, after checking that they agree.
-func Read(module []byte) (*Face, *abi.Manifest, error) {
-	m, err := abi.ModuleManifest(module)
-	if err != nil {
-		return nil, nil, err
-	}
-	if !m.IsSealed() {
-		return nil, nil, errNotSealed(m)
-	}
-	section, err := abi.CustomSection(module, Section)
-	if err != nil {
-		return nil, nil, err
-	}
-	if section == nil {
-		return nil, nil, fmt.Errorf("%w: the module has no %q section: build it with `cerberus brain "+
-			"build`", ErrFace, Section)
-	}
-	f, err := Parse(section)
-	if err == nil {
-		err = f.Check(m)
-	}
-	if err != nil {
-		return nil, nil, err
-	}
-	return f, m, nil
 }
 
 func errNotSealed(m *abi.Manifest) error {
@@ -107,18 +89,18 @@ func (f *Face) Check(m *abi.Manifest) error {
 	}
 	hasInput := func(want abi.Input) bool {
 		return slices.ContainsFunc(f.Inputs, func(in fhe.PlanInput) bool {
-			return in.Name == want.Name && in.Packing == want.Packing && in.Length == want.Length &&
+			return in.Name == want.Name && in.Packing == want.Packing && f.holds(in, want.Length) &&
 				in.Bound == want.Bound
 		})
 	}
 	hasOutput := func(want abi.Output) bool {
 		return slices.ContainsFunc(f.Outputs, func(o fhe.PlanOutput) bool {
-			return o.Name == want.Name && o.Length == want.Length
+			return o.Name == want.Name && o.Length == want.Length*f.places()
 		})
 	}
 	var differs string
 	switch {
-	case f.Params.Name() != m.Params:
+	case f.Params.Name() != m.Params && !f.IsBlock(): // a block may need more levels
 		differs = "parameter set"
 	case f.AnswerBits != m.Model.Sealed.AnswerBits:
 		differs = "bits of an answer"
@@ -132,25 +114,35 @@ func (f *Face) Check(m *abi.Manifest) error {
 	return fmt.Errorf("%w: it differs from the manifest in the %s", ErrFace, differs)
 }
 
+// IsBlock reports whether the face is that of a Plan for a block of rows.
+func (f *Face) IsBlock() bool { return f.Block.Rows > 0 }
+
+// places returns how many slots one element of a vector takes.
+func (f *Face) places() int {
+	if f.Block.Stride > 0 {
+		return 1
+	}
+	return max(1, f.Block.Rows)
+}
+
+// holds reports whether an input has room for exactly the rows' vectors of that length.
+func (f *Face) holds(in fhe.PlanInput, length int) bool {
+	length *= f.places()
+	if slots := f.Params.Slots(); f.IsBlock() && in.Packing == abi.PackSlots && length > slots {
+		length = (length + slots - 1) / slots * slots
+	}
+	return in.Length == length
+}
+
 func all[T any](list []T, holds func(T) bool) bool {
 	return !slices.ContainsFunc(list, func(v T) bool { return !holds(v) })
 }
 
 // Match returns [ErrFace] unless f is the face of the Plan, which the version f.Compiler has
 // compiled. The error says nothing about the Plan.
-func (f *Face) Match(plan *fhe.Plan) error {
-	if !bytes.Equal(f.Encode(), describe(plan, f.Compiler, f.AnswerBits).Encode()) {
+func (f *Face) Match(prog *fhe.Program, plan *fhe.Plan) error {
+	if !bytes.Equal(f.Encode(), describe(prog, plan, f.Compiler, f.AnswerBits).Encode()) {
 		return fmt.Errorf("%w: it does not describe the module's Plan", ErrFace)
 	}
 	return nil
-}
-
-// CopiedBy returns the number of the model's inputs, and whether the model is linear in them, as
-// regressions, scorecards and trees of depth 1 are. Each answer of such a model is an equation in
-// its weights, so about that many answers copy it.
-func (f *Face) CopiedBy() (inputs int, linear bool) {
-	for _, in := range f.Inputs {
-		inputs += in.Length
-	}
-	return inputs, f.Linear
 }

@@ -18,7 +18,9 @@ import (
 
 // compile returns a sealed Brain that multiplies three numbers with a matrix and, with square,
 // squares the results.
-func compile(t testing.TB, square bool) (*abi.Manifest, *fhe.Compiled) {
+func compile(
+	t testing.TB, square bool, v squeeze.Version,
+) (*abi.Manifest, *fhe.Program, *fhe.Compiled) {
 	t.Helper()
 	model := append([]byte{1, 2, 3, 4, 5, 6}, make([]byte, abi.SealedRandomBytes)...)
 	m := &abi.Manifest{
@@ -46,17 +48,17 @@ func compile(t testing.TB, square bool) (*abi.Manifest, *fhe.Compiled) {
 		t.Fatal(err)
 	}
 	c, err := squeeze.CompileWith(program, fhe.ReadModel(model), encode.New(),
-		squeeze.OptionsFor(m, m.Combinations()[0]))
+		v.OptionsFor(m, m.Combinations()[0]))
 	if err != nil {
 		t.Fatal(err)
 	}
-	return m, c
+	return m, program, c
 }
 
 func encoded(t testing.TB, square bool) (*abi.Manifest, *fhe.Compiled, []byte) {
 	t.Helper()
-	m, c := compile(t, square)
-	f, err := face.New(m, c)
+	m, program, c := compile(t, square, "")
+	f, err := face.New(m, program, c)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -79,27 +81,27 @@ func module(t *testing.T, m *abi.Manifest, section []byte) []byte {
 func TestRead(t *testing.T) {
 	for _, square := range []bool{false, true} {
 		m, c, section := encoded(t, square)
-		f, _, err := face.Read(module(t, m, section))
+		f, err := face.Read(module(t, m, section))
 		if err != nil {
 			t.Fatal(err)
 		}
 		want := c.Plan.Outputs[0]
 		want.Reg = 0
-		if !reflect.DeepEqual(f.Inputs, c.Plan.Inputs) || f.Outputs[0] != want ||
-			!reflect.DeepEqual(f.Keys, c.Plan.KeyNeed()) || f.Compiler != c.Squeezer {
+		if !reflect.DeepEqual(f.Row.Inputs, c.Plan.Inputs) || f.Row.Outputs[0] != want ||
+			!reflect.DeepEqual(f.Row.Keys, c.Plan.KeyNeed()) || f.Row.Compiler != c.Squeezer {
 			t.Errorf("%s does not describe the Plan", section)
 		}
 		if inputs, linear := f.CopiedBy(); inputs != 3 || linear == square {
 			t.Errorf("with square %t: %d inputs, linear %t", square, inputs, linear)
 		}
-		if err := f.Match(c.Plan); err != nil {
+		if err := f.Row.Match(nil, c.Plan); err != nil {
 			t.Error(err)
 		}
-		if _, _, err := face.Read(module(t, m, nil)); !errors.Is(err, face.ErrFace) {
+		if _, err := face.Read(module(t, m, nil)); !errors.Is(err, face.ErrFace) {
 			t.Errorf("without a face: %v", err)
 		}
 		m.Model.Sealed = nil
-		if _, _, err := face.Read(module(t, m, section)); !errors.Is(err, face.ErrFace) {
+		if _, err := face.Read(module(t, m, section)); !errors.Is(err, face.ErrFace) {
 			t.Errorf("a public module: %v", err)
 		}
 	}
@@ -135,12 +137,54 @@ func TestChangedFace(t *testing.T) {
 		{`"linear":true`, `"linear":false`, ""},
 	} {
 		changed := bytes.Replace(section, []byte(change.old), []byte(change.changed), 1)
-		f, _, err := face.Read(module(t, m, changed))
+		f, err := face.Read(module(t, m, changed))
 		if change.reason == "" && err == nil {
-			err, change.reason = f.Match(c.Plan), "the module's Plan"
+			err, change.reason = f.Row.Match(nil, c.Plan), "the module's Plan"
 		}
 		if !errors.Is(err, face.ErrFace) || !strings.Contains(err.Error(), change.reason) {
 			t.Errorf("%s: got %v, want %q\n%s", change.changed, err, change.reason, changed)
+		}
+	}
+}
+
+func encodedBlock(t testing.TB) (*abi.Manifest, *fhe.Program, *fhe.Compiled, []byte) {
+	t.Helper()
+	m, program, c := compile(t, true, squeeze.VersionBlock)
+	f, err := face.New(m, program, c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return m, program, c, f.Encode()
+}
+
+// TestChangedBlockFace changes the fields that a client uses as indices.
+func TestChangedBlockFace(t *testing.T) {
+	m, program, c, section := encodedBlock(t)
+	read := func(section []byte) (*face.Module, error) {
+		file, err := abi.AppendSection(module(t, m, nil), face.BlockSection, section)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return face.Read(file)
+	}
+	f, err := read(section)
+	if err != nil || f.Row != nil || f.RowsMin() != 1 || f.Block.Match(program, c.Plan) != nil {
+		t.Fatalf("%+v, %v", f, err)
+	}
+	if _, err := face.Read(module(t, m, section)); !errors.Is(err, face.ErrFace) {
+		t.Errorf("in the section of the other Plan: %v", err)
+	}
+	for _, change := range [][2]string{
+		{`"rows":128`, `"rows":256`}, {`"rows":128`, `"rows":64`}, {`"rows":128`, `"rows":-128`},
+		{`,"rows":128`, ``}, {`"rows":128`, `"rows":128,"stride":3`},
+		{`"rows":128`, `"rows":128,"stride":-1`}, {`5-block`, `5`},
+		{`"length":384,"period":512`, `"length":16384,"period":8192`},
+		{`"length":256,"period":256`, `"length":256,"period":512`},
+		{`"bound":1`, `"bound":1,"run":4,"block":4`},
+	} {
+		changed := bytes.Replace(section, []byte(change[0]), []byte(change[1]), 1)
+		if _, err := read(changed); !errors.Is(err, face.ErrFace) {
+			t.Errorf("%s: got %v\n%s", change[1], err, changed)
 		}
 	}
 }
@@ -150,6 +194,8 @@ func FuzzParse(f *testing.F) {
 		_, _, section := encoded(f, square)
 		f.Add(section)
 	}
+	_, _, _, block := encodedBlock(f)
+	f.Add(block)
 	f.Fuzz(func(t *testing.T, section []byte) {
 		parsed, err := face.Parse(section)
 		if err != nil {

@@ -2,6 +2,7 @@ package face
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/fhe/squeeze"
 )
 
 const (
@@ -30,6 +32,8 @@ type document struct {
 	KeyLevels  int      `json:"key_levels"`
 	AnswerBits int      `json:"answer_bits"`
 	Linear     bool     `json:"linear"`
+	Rows       int      `json:"rows,omitempty"`
+	Stride     int      `json:"stride,omitempty"`
 }
 
 type vector struct {
@@ -54,6 +58,7 @@ func (f *Face) Encode() []byte {
 	d := document{
 		Face: version, Compiler: f.Compiler, Params: f.Params.Name(), Relin: f.Keys.Relin,
 		Galois: f.Keys.Galois, KeyLevels: f.Keys.Levels, AnswerBits: f.AnswerBits, Linear: f.Linear,
+		Rows: f.Block.Rows, Stride: f.Block.Stride,
 	}
 	for _, in := range f.Inputs {
 		d.Inputs = append(d.Inputs, input{
@@ -96,7 +101,8 @@ func parse(encoded []byte) (*Face, error) {
 	}
 	f := &Face{
 		Compiler: d.Compiler, Params: p, AnswerBits: d.AnswerBits, Linear: d.Linear,
-		Keys: fhe.KeyNeed{Relin: d.Relin, Galois: d.Galois, Levels: d.KeyLevels},
+		Keys:  fhe.KeyNeed{Relin: d.Relin, Galois: d.Galois, Levels: d.KeyLevels},
+		Block: squeeze.Block{Rows: d.Rows, Stride: d.Stride},
 	}
 	for _, in := range d.Inputs {
 		parsed, err := in.parse(p)
@@ -107,15 +113,15 @@ func parse(encoded []byte) (*Face, error) {
 	}
 	for _, o := range d.Outputs {
 		parsed, err := o.parse(p)
-		if err == nil && o.Packing == abi.PackCoeffs && o.Length != 1 {
-			err = fmt.Errorf("length %d with coefficient packing", o.Length)
+		if err == nil && o.Length > max(1, o.Period) {
+			err = fmt.Errorf("length %d with packing %s and period %d", o.Length, o.Packing, o.Period)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("output %.64q: %w", o.Name, err)
 		}
 		f.Outputs = append(f.Outputs, parsed)
 	}
-	if err := checkKeys(p, f.Keys); err != nil {
+	if err := cmp.Or(checkKeys(p, f.Keys), f.checkBlock()); err != nil {
 		return nil, err
 	}
 	if !bytes.Equal(f.Encode(), encoded) {
@@ -144,8 +150,8 @@ func (d *document) checkHeader() error {
 // parse checks the fields that inputs and outputs share, and returns them as an output.
 func (v vector) parse(p *fhe.Params) (fhe.PlanOutput, error) {
 	scale, err := fhe.ParseScale(v.Scale)
-	slots := v.Packing == abi.PackSlots && v.Length <= v.Period && v.Period <= p.Slots() &&
-		v.Period&(v.Period-1) == 0
+	slots := v.Packing == abi.PackSlots && v.Period <= p.Slots() && v.Period&(v.Period-1) == 0 &&
+		(v.Length <= v.Period || v.Period == p.Slots() && v.Length%v.Period == 0)
 	switch {
 	case err != nil:
 	case !abi.ValidName(v.Name):
@@ -176,6 +182,31 @@ func (in input) parse(p *fhe.Params) (fhe.PlanInput, error) {
 		Count: fhe.CiphertextCount(p, v.Packing, v.Length),
 	}
 	return parsed, parsed.CheckSpread()
+}
+
+// checkBlock checks that the rows of a block fit into its vectors, and that only a block has slot
+// inputs of several ciphertexts.
+func (f *Face) checkBlock() error {
+	b, packing := f.Block, abi.PackSlots
+	if b.Stride != 0 {
+		packing = abi.PackCoeffs
+	}
+	fits := b.Rows >= 2 && b.Rows <= squeeze.BlockScoresMax && b.Stride >= 0 &&
+		b.Stride <= f.Params.N()/b.Rows && all(f.Inputs, func(in fhe.PlanInput) bool {
+		return in.Packing == packing && in.Spread == fhe.Spread{} &&
+			(in.Length <= b.Stride || b.Stride == 0 && in.Period%b.Rows == 0)
+	}) && all(f.Outputs, func(o fhe.PlanOutput) bool {
+		return o.Packing == packing && o.Period <= squeeze.BlockScoresMax && o.Period%b.Rows == 0
+	})
+	if f.Compiler != string(squeeze.VersionBlock) {
+		fits = b == squeeze.Block{} && all(f.Inputs, func(in fhe.PlanInput) bool {
+			return in.Count == 1 || in.Packing == abi.PackCoeffs
+		})
+	}
+	if !fits {
+		return fmt.Errorf("its vectors do not suit %d rows with a stride of %d", b.Rows, b.Stride)
+	}
+	return nil
 }
 
 // modulus returns the product of the primes up to a level.

@@ -14,6 +14,7 @@ import (
 // deployment is a draft with its Plan.
 type deployment struct {
 	draft    *draft
+	program  *fhe.Program
 	compiled *fhe.Compiled
 	costs    Costs
 }
@@ -32,6 +33,9 @@ var errNoise = errors.New("the noise of encryption would change the answers")
 func deploy(ctx context.Context, d *draft, params *fhe.Params) (deployment, error) {
 	m := d.manifest
 	m.Params = params.Name()
+	if err := d.dropLargeRow(ctx); err != nil {
+		return deployment{}, err
+	}
 	budget, err := keyBudget(ctx, d)
 	if err != nil {
 		return deployment{}, err
@@ -71,7 +75,7 @@ const proofRatio = 1.3
 // budget, or 0 if no key can be saved.
 func keyBudget(ctx context.Context, d *draft) (int, error) {
 	// The packed matrices of large sealed trees need most of their keys, and take seconds to compile.
-	if d.manifest.IsSealed() && len(d.model) > largeModel {
+	if d.block || d.manifest.IsSealed() && len(d.model) > largeModel {
 		return 0, nil
 	}
 	free, err := preview(ctx, d, 0)

@@ -29,7 +29,7 @@ func (s *search) draft(ctx context.Context, t *table, f *fitted) (*draft, error)
 	if err != nil {
 		return nil, err
 	}
-	return s.finish(t, f, out, bits)
+	return s.finish(ctx, t, f, out, bits)
 }
 
 // rerunNote tells the author that a Brain is of the class [abi.CheckRerun].
@@ -37,7 +37,9 @@ const rerunNote = "no precision can be proven, so the Brain is of the class reru
 	"each answer by doing the node's work again, and has no proof to show to others"
 
 // finish completes the costs of a deployment, and begins its report.
-func (s *search) finish(t *table, f *fitted, out deployment, bits int) (*draft, error) {
+func (s *search) finish(
+	ctx context.Context, t *table, f *fitted, out deployment, bits int,
+) (*draft, error) {
 	out.draft.factorMax = out.compiled.FactorMax
 	if out.draft.manifest.NeedsRerun() && !s.options.Sealed {
 		out.draft.notes = append(out.draft.notes, rerunNote)
@@ -49,14 +51,17 @@ func (s *search) finish(t *table, f *fitted, out deployment, bits int) (*draft, 
 		}
 	}
 	out.draft.report = s.report(t, f, bits, out.costs)
+	d := out.draft
 	if s.options.Sealed {
 		if err := s.seal(t, f, out); err != nil {
 			return nil, err
 		}
 	}
 	out.compiled = nil
-	out.draft.collect()
-	return out.draft, nil
+	if d.collect(); s.options.Sealed && !d.block {
+		return d, s.addBlock(ctx, d)
+	}
+	return d, nil
 }
 
 // cheapest deploys the network as matrices or, if that is cheaper, as inner products.
@@ -122,6 +127,7 @@ func (s *search) matrices(
 func (s *search) files(t *table, f *fitted, w *writer, dots bool) *draft {
 	d := &draft{
 		manifest: s.manifest(t, f, w), about: t.client.about(s.options.Name), model: w.blob.Bytes(),
+		forest: s.options.Sealed && s.network == nil, block: s.blockOnly,
 	}
 	m := d.manifest
 	if dots {

@@ -20,6 +20,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/internal/recipe"
 	"github.com/cerberus-host/cerberus/internal/seal/blind"
+	"github.com/cerberus-host/cerberus/internal/seal/face"
 )
 
 // Options configure an import.
@@ -65,9 +66,11 @@ type Options struct {
 	// answer to AnswerBits bits.
 	Sealed     bool
 	AnswerBits int
+	// Grid, if not 0, is the number of comparisons that a client of sealed trees sends for a row.
+	Grid int
 	// Compiler is as in [toolchain.BuildOptions].
 	Compiler []string
-	// Price, if set, adds to the costs the time that this machine needs for a run and its proof.
+	// Price, if set, adds to the costs the times that this machine needs.
 	Price func(*fhe.Compiled, *Costs) error
 	// Progress, if set, receives a description of each step.
 	Progress func(string)
@@ -206,8 +209,12 @@ type draft struct {
 	// factorMax is that of the compiled Plan, see [fhe.Compiled].
 	factorMax int
 	judge     *judge
-	// rounding is nil unless the Brain is sealed.
+	// rounding and faces are nil unless the Brain is sealed.
 	rounding *blind.Scheme
+	faces    []*face.Face
+	// forest is set for sealed trees. block means that the first Plan, and so the only one, is that
+	// for a block.
+	forest, block bool
 }
 
 // mixed returns the one score that an ending makes of several.
@@ -267,7 +274,7 @@ func (d *draft) write(ctx context.Context, o Options) (*Report, error) {
 		}
 	}
 	built, err := toolchain.Build(ctx, toolchain.BuildOptions{
-		Dir: dir, Out: o.Out, Compiler: o.Compiler,
+		Dir: dir, Out: o.Out, Compiler: o.Compiler, Faces: d.faces,
 	})
 	if err != nil {
 		return nil, err

@@ -31,6 +31,12 @@ type Costs struct {
 	// RunUS and ProveUS are microseconds of one core, predicted.
 	RunUS   int64 `json:"run_us,omitempty"`
 	ProveUS int64 `json:"prove_us,omitempty"`
+	// EncryptUS is the time of a client to encrypt the inputs.
+	EncryptUS int64 `json:"encrypt_us,omitempty"`
+	// Rows is the number of a table's rows that share a run, if the Plan is linear or for a block.
+	Rows int `json:"rows,omitempty"`
+	// MemberBytes is the --memory-bytes that a member needs for the Plan of a sealed Brain.
+	MemberBytes int64 `json:"member_bytes,omitempty"`
 	// Layers are those of a network with several, in order.
 	Layers []Layer `json:"layers,omitempty"`
 }
@@ -83,6 +89,9 @@ func (d *draft) program() (*fhe.Program, fhe.Model, squeeze.Options, error) {
 	m.Model, declared.Digest = &declared, blob.Digest() // The build fills in the draft's own.
 	p, err := fit.Program(d.recipe, &m)
 	options := squeeze.OptionsFor(&m, m.Combinations()[0])
+	if d.block {
+		options.Version = squeeze.VersionBlock
+	}
 	options.ToleranceBits = 0 // The importer measures the precision instead of demanding it.
 	return p, blob, options, err
 }
@@ -96,7 +105,7 @@ func price(ctx context.Context, d *draft) (deployment, error) {
 			out.compiled, err = squeeze.CompileWith(p, blob, encode.New(), options)
 		}
 		if err == nil {
-			out.draft = d
+			out.draft, out.program = d, p
 			out.costs, err = costsOf(d.manifest, out.compiled)
 		}
 		return out, err
@@ -121,14 +130,23 @@ func costsOf(m *abi.Manifest, compiled *fhe.Compiled) (Costs, error) {
 	if len(compiled.Factors) > 0 {
 		compiled.FactorMax = factorMax
 	}
-	noise, err := compiled.Noise()
-	if err != nil {
-		return Costs{}, err
-	}
 	cost := compiled.Plan.Cost()
 	c := Costs{
 		Params: m.Params, Levels: cost.Depth, KeyBytes: cost.KeyBytes, UploadBytes: cost.InputBytes,
 		DownloadBytes: cost.OutputBytes, NodeBytes: cost.KeyBytes + cost.EncodedBytes + cost.Peak,
+	}
+	// The analysis of noise is for slots, but the scores of a block end in coefficients. Their noise
+	// is below the finest rounding of an answer.
+	if compiled.Squeezer == string(squeeze.VersionBlock) {
+		c.Params, c.HonestBits = compiled.Plan.Params.Name(), abi.AnswerBitsMax
+		return c, nil
+	}
+	if layout, ok := squeeze.SideBySide(compiled.Plan); ok && !m.IsSealed() {
+		c.Rows = layout.Rows
+	}
+	noise, err := compiled.Noise()
+	if err != nil {
+		return Costs{}, err
 	}
 	for i, o := range noise.Outputs {
 		of := 0

@@ -52,6 +52,10 @@ type Report struct {
 	Tried   []Tried  `json:"also_tried,omitempty"`
 	// Sealed is nil unless the Brain is sealed. Same, All and Bounds then include the rounding.
 	Sealed *Sealed `json:"sealed,omitempty"`
+	// Plans names the Plans of a sealed Brain, and Block has the costs of that for a block of rows.
+	// Costs are the same if it has no Plan for one row.
+	Plans []string `json:"plans,omitempty"`
+	Block *Costs   `json:"block,omitempty"`
 	// Graph is set if [Options.Explain] is.
 	Graph []Operator `json:"graph,omitempty"`
 	// Module and ModulePath identify the built module.
@@ -77,19 +81,11 @@ func (r *Report) Text() string {
 		line("clamped", "a number outside its column's range counts as the nearer end, so a wrong "+
 			"unit goes unnoticed")
 	}
-	k := r.Costs
-	line("costs", "%s, %s; keys %s once, %s for each question, %s back; a node needs %s",
-		k.Params, some(k.Levels, "level"), size(k.KeyBytes), size(k.UploadBytes),
-		size(k.DownloadBytes), size(k.NodeBytes))
-	switch {
-	case k.RunUS > 0 && r.Sealed != nil:
-		line("time", "about %.2g s of one core of this machine", float64(k.RunUS)/1e6)
-	case k.RunUS > 0:
-		line("time", "about %.2g s of one core of this machine; a proof about %.2g s",
-			float64(k.RunUS)/1e6, float64(k.ProveUS)/1e6)
-	}
 	if r.Sealed == nil {
+		r.Costs.publicText(line)
 		line("precision", "%s", r.precisionText())
+	} else {
+		r.plansText(line)
 	}
 	if len(r.Degrees) > 0 {
 		line("curves", "polynomials of degree %s", strings.Trim(fmt.Sprint(r.Degrees), "[]"))
@@ -110,6 +106,51 @@ func (r *Report) Text() string {
 		line("warning", "%s", w)
 	}
 	return b.String()
+}
+
+// publicText writes the costs of a public Brain.
+func (k Costs) publicText(line func(label, format string, args ...any)) {
+	line("costs", "%s, %s; keys %s once, %s for each question, %s back; a node needs %s",
+		k.Params, some(k.Levels, "level"), size(k.KeyBytes), size(k.UploadBytes),
+		size(k.DownloadBytes), size(k.NodeBytes))
+	if k.RunUS > 0 {
+		line("time", "about %s of one core of this machine; a proof about %s; a client encrypts for %s, "+
+			"and pads a single question to about 0.1 s", seconds(k.RunUS), seconds(k.ProveUS),
+			seconds(k.EncryptUS))
+	}
+	if k.Rows > 0 {
+		line("a table", "%d rows share one task, its proof and its price", k.Rows)
+	}
+}
+
+// plansText writes the costs of each Plan of a sealed Brain.
+func (r *Report) plansText(line func(label, format string, args ...any)) {
+	plan := func(label string, k *Costs) {
+		times := ""
+		if k.RunUS > 0 {
+			times = fmt.Sprintf("; about %s on a member and %s to encrypt", seconds(k.RunUS),
+				seconds(k.EncryptUS))
+		}
+		line(label, "%s, %s; keys %s once, %s up, %s back%s; a member needs --memory-bytes %s",
+			k.Params, some(k.Levels, "level"), size(k.KeyBytes), size(k.UploadBytes),
+			size(k.DownloadBytes), times, strings.ReplaceAll(size(k.MemberBytes), " ", ""))
+	}
+	if r.Costs.Rows == 0 {
+		plan("one row", &r.Costs)
+	} else {
+		line("one row", "takes the time and the upload of a whole block")
+	}
+	if r.Block != nil {
+		plan(fmt.Sprint(r.Block.Rows, " rows"), r.Block)
+	}
+}
+
+// seconds formats microseconds with about two significant digits.
+func seconds(us int64) string {
+	if us >= 10e6 {
+		return fmt.Sprintf("%d s", us/1e6)
+	}
+	return fmt.Sprintf("%.2g s", float64(us)/1e6)
 }
 
 // textConfidence is the confidence of the text's conclusions about other rows.

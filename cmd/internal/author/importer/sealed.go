@@ -1,7 +1,6 @@
 package importer
 
 import (
-	"errors"
 	"fmt"
 	"math"
 	"math/rand/v2"
@@ -22,6 +21,10 @@ const orPublic = ", or omit --sealed if the model may be public"
 // checkSealed refuses the options that would make a part of a sealed model public.
 func (o Options) checkSealed() error {
 	switch {
+	case o.Grid != 0 && (!o.Sealed || o.Grid < 0 || o.Grid > stepsMax):
+		return Problem{
+			fmt.Sprintf("--grid needs --sealed and a number from 1 to %d", stepsMax), "omit --grid",
+		}
 	case !o.Sealed:
 	case o.AnswerBits < abi.AnswerBitsMin || o.AnswerBits > abi.AnswerBitsMax:
 		return Problem{
@@ -95,18 +98,15 @@ func (s *search) checkAnswer(scores int, linear bool) error {
 // seal completes a sealed deployment. Its answers have no proof, because a second member checks
 // them by running the Plan again.
 func (s *search) seal(t *table, f *fitted, out deployment) error {
-	d, plan := out.draft, out.compiled.Plan
-	m := d.manifest
-	m.ToleranceBits, m.CheckedBy = 0, abi.CheckRerun
+	d := out.draft
+	d.manifest.ToleranceBits, d.manifest.CheckedBy = 0, abi.CheckRerun
 	var err error
-	d.rounding, err = blind.New(plan.Params, plan.Outputs, m.Outputs, s.options.AnswerBits)
-	if errors.Is(err, blind.ErrLength) {
-		return Problem{err.Error(), "use fewer --answer-bits"}
+	if d.rounding, err = d.addFace(out, &d.report.Costs); err != nil {
+		return err
 	}
-	if err != nil {
-		return fmt.Errorf("%w: %w", ErrModel, err)
+	if d.block {
+		d.report.Block = new(d.report.Costs)
 	}
-	d.report.Costs.ProvenBits, d.report.Costs.ProveUS = 0, 0
 	d.report.Sealed = s.sealedReport(t.client, f, d)
 	return nil
 }

@@ -7,11 +7,14 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"reflect"
 	"strings"
 	"testing"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/toolchain"
+	"github.com/cerberus-host/cerberus/internal/recipe/pack"
 	"github.com/cerberus-host/cerberus/internal/seal/face"
 	format "github.com/cerberus-host/cerberus/proto/gen/onnx"
 )
@@ -362,9 +365,21 @@ func TestSealedModule(t *testing.T) {
 			t.Fatal(err)
 		}
 		module, model := read(t, r.ModulePath), read(t, filepath.Join(o.Out, "model.model"))
-		f, m, err := face.Read(module)
+		f, err := face.Read(module)
 		if err != nil {
 			t.Fatal(err)
+		}
+		// A new build compiles the Plans that the import has only described.
+		built, err := toolchain.Build(t.Context(), toolchain.BuildOptions{
+			Dir: filepath.Join(o.Out, "model"), Out: t.TempDir(),
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		again, err := face.Read(read(t, built.ModulePath))
+		if err != nil || !reflect.DeepEqual(again.Row, f.Row) || !reflect.DeepEqual(again.Block, f.Block) ||
+			f.Block.Block.Rows != r.Block.Rows || pack.Take(module).Guest.IsZero() {
+			t.Errorf("%s: a new build has other faces, or the guest is unknown; %v", name, err)
 		}
 		inputs, linear := f.CopiedBy()
 		if linear != plantedModels[name].linear || linear && r.Sealed.CopyAnswers != inputs+1 {
@@ -372,7 +387,7 @@ func TestSealedModule(t *testing.T) {
 		}
 		weights := read(t, filepath.Join(o.Out, "model", "model.bin"))
 		random, ok := bytes.CutPrefix(model, weights)
-		if !ok || len(random) != abi.SealedRandomBytes || m.Model.Digest != abi.SumDigest(model) ||
+		if !ok || len(random) != abi.SealedRandomBytes || f.Manifest.Model.Digest != abi.SumDigest(model) ||
 			bytes.Count(random, []byte{0}) > abi.SealedRandomBytes/2 {
 			t.Errorf("%s: the model ends with %x", name, random)
 		}

@@ -15,11 +15,13 @@ import (
 // polynomial is the number of columns on a path, and not its length.
 
 const (
-	// sealedLeavesMax bounds the leaves, and sealedCountsMax the elements of the matrices that count.
+	// sealedLeavesMax bounds the leaves. sealedCountsMax bounds the elements of the matrices that
+	// count in a Plan for one row; with finer grids a Brain has only the Plan for a block.
 	sealedLeavesMax = 8192
 	sealedCountsMax = 1 << 23
 	// sealedColumnsMax bounds the columns on the path to a leaf.
-	sealedColumnsMax = 31
+	// Up to sealedColumnsAdvised of them fit the smaller parameter set in any case.
+	sealedColumnsMax, sealedColumnsAdvised = 31, 15
 	// differMax is the share of the known rows that may change their label before finer grids are
 	// tried.
 	differMax = 0.002
@@ -45,41 +47,82 @@ type box struct {
 // answers.
 func (s *search) sealTrees(ctx context.Context, e *ensemble, t *table) (*draft, error) {
 	if p := (treeLimits{sealedLeavesMax, math.MaxInt}).exceeded(e, t.client); p.What != "" {
+		if e.leaves > sealedLeavesMax && len(e.trees) <= sealedLeavesMax/8 {
+			p.Try = fmt.Sprintf("train the %d trees with max_leaf_nodes=%d (max_leaves in XGBoost, num_leaves "+
+				"in LightGBM) and max_depth=%d", len(e.trees), sealedLeavesMax/len(e.trees), sealedColumnsAdvised)
+		}
 		return nil, Problem{p.What + ", which a sealed Brain does not support", p.Try + orPublic}
 	}
 	forest, err := s.newSealedForest(e, t)
 	if err != nil {
 		return nil, err
 	}
+	if depth := forest.columnsOnPath(); depth > sealedColumnsMax {
+		return nil, Problem{
+			fmt.Sprintf("the path to a leaf tests %d columns, more than %d", depth, sealedColumnsMax),
+			fmt.Sprintf("train the trees with max_depth=%d", sealedColumnsAdvised) + orPublic,
+		}
+	}
 	room := min(stepsMax, sealedCountsMax/period(e.leaves))
 	total := min(room, sealedCountsMax/2/period(e.leaves))
 	if e.depth == 1 { // More inputs would let a seal allow more answers than a copy takes.
 		total = min(room, period(4*e.leaves))
 	}
-	for ; ; total *= 2 {
+	if s.options.Grid != 0 && (e.depth > 1 || s.options.Grid < total) {
+		total = s.options.Grid
+	}
+	for ; ; total = min(2*total, stepsMax) {
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
 		s.options.Progress(fmt.Sprintf("moving the thresholds to a grid of %d numbers", total))
 		slots := forest.choose(nil, total)
-		if len(slots) > room {
+		if len(slots) > stepsMax {
 			return nil, Problem{
-				fmt.Sprintf("the trees' columns and categories need %d comparisons, and with %d leaves "+
-					"a node has room for %d", len(slots), e.leaves, room),
-				"train fewer trees, or on fewer columns" + orPublic,
+				fmt.Sprintf("the trees' columns and categories need %d comparisons, but a request has room "+
+					"for %d", len(slots), stepsMax),
+				"train on fewer columns or categories" + orPublic,
 			}
 		}
 		boxes := forest.boxes()
 		same := s.judge.compare(forest.scores(boxes, t, s.known), s.known)
-		last := total >= room
-		if s.enough(same) && (last || 1-same.Share <= differMax) {
+		// Grids beyond the room of a Plan for one row are tried only to avoid a refusal.
+		enough, fixed := s.enough(same), s.options.Grid != 0
+		if enough && (fixed || total >= room || 1-same.Share <= differMax) {
 			t.client.send(slots)
+			s.blockOnly = e.depth > 1 && len(slots) > room
 			return s.draftBoxes(ctx, t, forest, boxes)
 		}
-		if last {
-			return nil, same.refusal(numberMargin)
+		if fixed || total == stepsMax || e.depth == 1 && total >= room {
+			refusal := same.refusal(numberMargin)
+			if fixed && total < stepsMax {
+				refusal.try = append(refusal.try, "use a larger --grid")
+			}
+			return nil, refusal
 		}
 	}
+}
+
+// columnsOnPath returns the most columns that the path to a leaf tests.
+func (f *sealedForest) columnsOnPath() int {
+	tests := make([]int, len(f.axes))
+	var below func(t tree, at int) int
+	below = func(t tree, at int) int {
+		n := &t[at]
+		if n.values != nil {
+			return 0
+		}
+		i := f.axisOf[n.column]
+		tests[i]++
+		depth := max(below(t, at+1), below(t, n.yes))
+		tests[i]--
+		return depth + btoi(tests[i] == 0)
+	}
+	depth := 0
+	for _, t := range f.trees {
+		depth = max(depth, below(t, 0))
+	}
+	return depth
 }
 
 func (s *search) draftBoxes(
@@ -88,12 +131,6 @@ func (s *search) draftBoxes(
 	depth := 0
 	for _, b := range boxes {
 		depth = max(depth, len(b.cells))
-	}
-	if depth > sealedColumnsMax {
-		return nil, Problem{
-			fmt.Sprintf("the path to a leaf tests %d columns, more than %d", depth, sealedColumnsMax),
-			fmt.Sprintf("train the trees with max_depth=%d", sealedColumnsMax) + orPublic,
-		}
 	}
 	if err := s.checkAnswer(len(forest.offset), depth <= 1); err != nil {
 		return nil, err

@@ -33,6 +33,8 @@ type search struct {
 	domain             *domain
 	corners, atCorners grid
 	tried              []Tried
+	// blockOnly is set for sealed trees with too many weights for a Plan for one row.
+	blockOnly bool
 }
 
 // candidate is a fitted network, and its agreement with the model on the known rows.

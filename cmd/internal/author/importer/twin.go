@@ -21,8 +21,7 @@ import (
 type twin struct {
 	manifest *abi.Manifest
 	texts    *about.Section
-	model    fhe.Model
-	program  *fhe.Program
+	program  *fhe.Twin
 	// encoder and decoder each follow one section of the recipe, which saves parsing the others.
 	encoder, decoder brain.Brain
 	factorMax        int
@@ -44,14 +43,17 @@ func newTwin(d *draft) (*twin, error) {
 		return follow.New(func() string { return text })
 	}
 	w := &twin{
-		manifest: source.Manifest, model: fhe.ReadModel(source.Model), factorMax: d.factorMax,
+		manifest: source.Manifest, factorMax: d.factorMax,
 		encoder: follower(recipe.Recipe{Encode: d.recipe.Encode}),
 		decoder: follower(recipe.Recipe{Decode: d.recipe.Decode}),
 	}
 	if w.texts, err = about.ParseSource(files[aboutFile], w.manifest); err != nil {
 		return nil, err
 	}
-	w.program, err = nativerun.Infer(follower(*d.recipe), abi.Digest{}, w.manifest, nil)
+	program, err := nativerun.Infer(follower(*d.recipe), abi.Digest{}, w.manifest, nil)
+	if err == nil {
+		w.program, err = fhe.NewTwin(program, fhe.ReadModel(source.Model))
+	}
 	return w, err
 }
 
@@ -75,7 +77,7 @@ func (w *twin) results(request []byte) (map[string][]float64, error) {
 	if err != nil {
 		return nil, err
 	}
-	return fhe.EvalWithin(w.program, w.model, inputs, w.manifest.Outputs, w.factorMax)
+	return w.program.EvalWithin(inputs, w.manifest.Outputs, w.factorMax)
 }
 
 // decode returns the answer that the client makes of the node's results.

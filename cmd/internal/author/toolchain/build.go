@@ -55,6 +55,9 @@ type BuildOptions struct {
 	// Compiler is the command of a process that compiles the module, as in the sandbox's
 	// configuration; nil means in this process.
 	Compiler []string
+	// Faces, if not nil, are those of a sealed Brain whose Plans the caller has just compiled. Build
+	// then compiles none, and [Built] has no Programs.
+	Faces []*face.Face
 }
 
 // Built is the result of [Build].
@@ -88,9 +91,6 @@ type BuiltProgram struct {
 	Nodes   int        `json:"nodes"`
 	Plan    abi.Digest `json:"plan"`
 	Steps   int        `json:"steps"`
-
-	// face is the encoded face of a sealed Brain.
-	face string
 }
 
 // Build makes a module of a Brain's folder. Errors wrap [ErrSource], [ErrToolchain], those
@@ -130,7 +130,7 @@ func Build(ctx context.Context, o BuildOptions) (*Built, error) {
 	calls := findCalls(o)
 	code, err := codeOf(ctx, o, manifest)
 	if err == nil {
-		file, programs, err = record(ctx, o.Compiler, code, texts, read)
+		file, programs, err = record(ctx, o, code, texts, read)
 	}
 	if err == nil && o.NewGuest && !code.guest.IsZero() {
 		var note string
@@ -220,7 +220,9 @@ func stripped(path string) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read module: %w", err)
 	}
-	for _, section := range []string{abi.ManifestSection, about.SectionName, face.Section} {
+	for _, section := range []string{
+		abi.ManifestSection, about.SectionName, face.Section, face.BlockSection,
+	} {
 		if file, err = abi.RemoveSection(file, section); err != nil {
 			return nil, fmt.Errorf("%s: %w", path, err)
 		}

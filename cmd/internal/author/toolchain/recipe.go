@@ -74,24 +74,30 @@ func packRecipe(o BuildOptions, m *abi.Manifest) (c code, err error) {
 	return c, err
 }
 
+// report has the members of [ReportFile] that decide a build.
+type report struct {
+	Guest string   `json:"guest"`
+	Plans []string `json:"plans"`
+}
+
+// readReport returns the report of a folder, which is empty if there is none.
+func readReport(dir string) (r report, err error) {
+	raw, err := readBounded(filepath.Join(dir, ReportFile), reportBytesMax)
+	if err == nil {
+		err = json.Unmarshal(raw, &r)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return r, fmt.Errorf("%w: read the guest's name in %s: %w", ErrSource, ReportFile, err)
+	}
+	return r, nil
+}
+
 // namedGuest returns the guest that the folder's report names; zero if there is no report, or none
 // in it.
 func namedGuest(dir string) (abi.Digest, error) {
-	raw, err := readBounded(filepath.Join(dir, ReportFile), reportBytesMax)
-	if errors.Is(err, fs.ErrNotExist) {
-		return abi.Digest{}, nil
-	}
-	var report struct {
-		Guest string `json:"guest"`
-	}
-	if err == nil {
-		err = json.Unmarshal(raw, &report)
-	}
-	if err != nil {
-		return abi.Digest{}, fmt.Errorf("%w: read the guest's name in %s: %w", ErrSource, ReportFile, err)
-	}
-	if report.Guest == "" {
-		return abi.Digest{}, nil
+	report, err := readReport(dir)
+	if err != nil || report.Guest == "" {
+		return abi.Digest{}, err
 	}
 	guest, err := abi.ParseDigest(report.Guest)
 	if err != nil {

@@ -28,11 +28,11 @@ type recorded struct {
 // record makes the module file of its code, runs infer for every combination of public arguments
 // and compiles what it recorded, as registration will: what a node would refuse is refused here.
 func record(
-	ctx context.Context, compiler []string, code code, texts *about.Section, b *brainsrc.Brain,
+	ctx context.Context, o BuildOptions, code code, texts *about.Section, b *brainsrc.Brain,
 ) (file []byte, programs []BuiltProgram, err error) {
 	var sandbox *runtime.Runtime
 	if code.known == nil {
-		if sandbox, err = runtime.New(ctx, runtime.Config{Compiler: compiler}); err != nil {
+		if sandbox, err = runtime.New(ctx, runtime.Config{Compiler: o.Compiler}); err != nil {
 			return nil, nil, err
 		}
 		defer func() { err = errors.Join(err, sandbox.Close(context.WithoutCancel(ctx))) }()
@@ -45,18 +45,26 @@ func record(
 	if b.Manifest.Model != nil && b.Model == nil {
 		return file, nil, nil
 	}
-	programs, err = compileAll(found, model, b)
+	if o.Faces != nil {
+		file, err = withFaces(file, o.Faces)
+		return file, nil, err
+	}
+	versions, err := versionsOf(o.Dir, b.Manifest)
+	if err != nil {
+		return nil, nil, err
+	}
+	programs, faces, err := compileAll(found, model, b, versions)
 	if errors.Is(err, fhe.ErrRange) && fitScales(found, model, b) {
 		if file, found, err = infer(ctx, sandbox, code, texts, b.Manifest); err == nil {
-			programs, err = compileAll(found, model, b)
+			programs, faces, err = compileAll(found, model, b, versions)
 		}
 		if errors.Is(err, fhe.ErrNoise) {
 			err = fmt.Errorf("%w: the weights have too many fractional bits: lower frac, or keep the "+
 				"weights as f32 and omit frac", err)
 		}
 	}
-	if err == nil && b.Manifest.IsSealed() {
-		file, err = abi.AppendSection(file, face.Section, []byte(programs[0].face))
+	if err == nil {
+		file, err = withFaces(file, faces)
 	}
 	return file, programs, err
 }
@@ -111,36 +119,56 @@ func inferKnown(known brain.Brain, file []byte, m *abi.Manifest) (found []record
 	return found, nil
 }
 
-// compileAll also holds the Plans to the precision that the manifest promises. One that promises
-// none is noted: a node refuses it, but it can be measured.
-func compileAll(found []recorded, model fhe.Model, b *brainsrc.Brain) ([]BuiltProgram, error) {
-	m := b.Manifest
-	programs := make([]BuiltProgram, 0, len(found))
+// compileAll compiles each Program with each version, and returns the faces if the Brain is sealed.
+// A BuiltProgram describes the Plan of the first version.
+func compileAll(
+	found []recorded, model fhe.Model, b *brainsrc.Brain, versions []squeeze.Version,
+) (programs []BuiltProgram, faces []*face.Face, err error) {
 	for _, r := range found {
-		compiled, err := squeeze.CompileWith(r.program, model, encode.New(),
-			squeeze.OptionsFor(m, r.args))
-		if err != nil {
-			return nil, fmt.Errorf("compile the Program for %q: %w", r.args.String(), err)
-		}
-		err = checkPrecision(compiled, m, r.args)
-		if errors.Is(err, fhe.ErrNoise) && m.ToleranceBits == 0 {
-			b.Notes = append(b.Notes, "tolerance_bits is 0, which promises no precision: this Brain can be "+
-				`measured, and a node refuses it unless the manifest has "check": "rerun": `+err.Error())
-		} else if err != nil {
-			return nil, fmt.Errorf("precision of the Program for %q: %w", r.args.String(), err)
-		}
-		var described []byte
-		if m.IsSealed() {
-			if described, err = faceOf(m, compiled); err != nil {
-				return nil, err
+		for i, version := range versions {
+			compiled, err := compileOne(r, model, b, version)
+			if err != nil {
+				return nil, nil, err
+			}
+			if b.Manifest.IsSealed() {
+				f, _, err := FaceOf(b.Manifest, r.program, compiled)
+				if err != nil {
+					return nil, nil, err
+				}
+				faces = append(faces, f)
+			}
+			if i == 0 {
+				programs = append(programs, BuiltProgram{
+					Args: r.args.String(), Program: r.program.Digest(), Nodes: len(r.program.Nodes),
+					Plan: compiled.Plan.Digest(), Steps: len(compiled.Plan.Steps),
+				})
 			}
 		}
-		programs = append(programs, BuiltProgram{
-			Args: r.args.String(), Program: r.program.Digest(), Nodes: len(r.program.Nodes),
-			Plan: compiled.Plan.Digest(), Steps: len(compiled.Plan.Steps), face: string(described),
-		})
 	}
-	return programs, nil
+	return programs, faces, nil
+}
+
+// compileOne also holds a Plan for one row to the precision that the manifest promises. One that
+// promises none is noted: a node refuses it, but it can be measured.
+func compileOne(
+	r recorded, model fhe.Model, b *brainsrc.Brain, version squeeze.Version,
+) (*fhe.Compiled, error) {
+	m := b.Manifest
+	compiled, err := squeeze.CompileWith(r.program, model, encode.New(), version.OptionsFor(m, r.args))
+	if err != nil {
+		return nil, fmt.Errorf("compile the Program for %q: %w", r.args.String(), err)
+	}
+	if version == squeeze.VersionBlock {
+		return compiled, nil
+	}
+	err = checkPrecision(compiled, m, r.args)
+	if errors.Is(err, fhe.ErrNoise) && m.ToleranceBits == 0 {
+		b.Notes = append(b.Notes, "tolerance_bits is 0, which promises no precision: this Brain can be "+
+			`measured, and a node refuses it unless the manifest has "check": "rerun": `+err.Error())
+	} else if err != nil {
+		return nil, fmt.Errorf("precision of the Program for %q: %w", r.args.String(), err)
+	}
+	return compiled, nil
 }
 
 // fitScales lowers the scales of inputs in coefficient packing as little as it takes for the

@@ -3,10 +3,13 @@ package toolchain
 import (
 	"crypto/rand"
 	"fmt"
+	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/internal/brainsrc"
 	"github.com/cerberus-host/cerberus/internal/seal/blind"
 	"github.com/cerberus-host/cerberus/internal/seal/face"
@@ -35,14 +38,54 @@ func randomise(b *brainsrc.Brain) error {
 	return m.Check()
 }
 
-// faceOf returns the encoded face of a sealed Brain, if members can blind its answers.
-func faceOf(m *abi.Manifest, c *fhe.Compiled) ([]byte, error) {
-	f, err := face.New(m, c)
+// The names of a sealed Brain's Plans in the list "plans" of [ReportFile]. Without the list it has
+// only the Plan for one row.
+const (
+	PlanRow   = "row"
+	PlanBlock = "block"
+)
+
+// FaceOf returns the face of a sealed Brain's Plan and the scheme of its answers, if members can
+// blind them.
+func FaceOf(m *abi.Manifest, p *fhe.Program, c *fhe.Compiled) (*face.Face, *blind.Scheme, error) {
+	f, err := face.New(m, p, c)
 	if err != nil {
+		return nil, nil, err
+	}
+	scheme, err := blind.New(f, m.Outputs)
+	if err != nil {
+		return nil, nil, fmt.Errorf("%w: model.sealed: %w", ErrSource, err)
+	}
+	return f, scheme, nil
+}
+
+// versionsOf returns the version of the compiler for each Plan of a Brain. The empty one is the
+// newest for one row.
+func versionsOf(dir string, m *abi.Manifest) ([]squeeze.Version, error) {
+	if !m.IsSealed() || dir == "" || !isFile(filepath.Join(dir, RecipeFile)) {
+		return []squeeze.Version{""}, nil
+	}
+	report, err := readReport(dir)
+	switch plans := strings.Join(report.Plans, " "); {
+	case err != nil:
 		return nil, err
+	case plans == "" || plans == PlanRow:
+		return []squeeze.Version{""}, nil
+	case plans == PlanBlock:
+		return []squeeze.Version{squeeze.VersionBlock}, nil
+	case plans == PlanRow+" "+PlanBlock:
+		return []squeeze.Version{"", squeeze.VersionBlock}, nil
 	}
-	if _, err := blind.New(f.Params, f.Outputs, m.Outputs, f.AnswerBits); err != nil {
-		return nil, fmt.Errorf("%w: model.sealed: %w", ErrSource, err)
+	return nil, fmt.Errorf("%w: %s: plans must list %q, %q or both in this order", ErrSource,
+		ReportFile, PlanRow, PlanBlock)
+}
+
+// withFaces returns a module file with the faces of its Plans.
+func withFaces(file []byte, faces []*face.Face) (_ []byte, err error) {
+	for _, f := range faces {
+		if file, err = abi.AppendSection(file, f.Section(), f.Encode()); err != nil {
+			return nil, err
+		}
 	}
-	return f.Encode(), nil
+	return file, nil
 }

@@ -38,6 +38,7 @@ type Call struct {
 	Columns  map[string]string `json:"columns"`
 	Ignore   []string          `json:"ignore"`
 	Decimal  string            `json:"decimal"`
+	Progress bool              `json:"progress"`
 
 	Keys   []json.RawMessage `json:"keys"`
 	Record string            `json:"record"`
@@ -71,7 +72,7 @@ func signatures() map[string]signature {
 		"find":     {"", "words limit language"},
 		"describe": {"name", "language"},
 		"ask":      {"name", "request text module language"},
-		"rows":     {"name table", "module language together columns ignore decimal strict"},
+		"rows":     {"name table", "module language together columns ignore decimal strict progress"},
 		"screen":   {"name keys", "module columns record"},
 		"search":   {"name text", ""},
 		"register": {"file", "model brain"},

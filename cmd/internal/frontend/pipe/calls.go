@@ -41,13 +41,7 @@ func (h Calls) Handle(ctx context.Context, c *Call) (any, error) {
 	case "screen":
 		return result(h.screen(ctx, c))
 	case "rows":
-		return result(g.Rows(ctx, gateway.Table{
-			Name: c.Name, Module: c.Module, Language: c.Language, Data: []byte(c.Table), Strict: c.Strict,
-			Options: client.RowOptions{
-				Together: valueOr(c.Together, true), Columns: c.Columns, Ignore: c.Ignore,
-				Decimal: c.Decimal,
-			},
-		}))
+		return result(h.rows(ctx, c))
 	case "search":
 		return result(g.Search(ctx, gateway.Query{Library: c.Name, Question: *c.Text}))
 	case "chat":
@@ -70,6 +64,21 @@ func valueOr[T any](p *T, otherwise T) T {
 		return otherwise
 	}
 	return *p
+}
+
+func (h Calls) rows(ctx context.Context, c *Call) (*gateway.Sheet, error) {
+	t := gateway.Table{
+		Name: c.Name, Module: c.Module, Language: c.Language, Data: []byte(c.Table), Strict: c.Strict,
+		Options: client.RowOptions{
+			Together: valueOr(c.Together, true), Columns: c.Columns, Ignore: c.Ignore, Decimal: c.Decimal,
+		},
+	}
+	if c.Progress {
+		t.OnAsked = func(done, total int) {
+			emit(ctx, message{Event: "progress", Done: done, Total: total})
+		}
+	}
+	return h.Gateway.Rows(ctx, t)
 }
 
 func (h Calls) screen(ctx context.Context, c *Call) (_ *gateway.Screening, err error) {

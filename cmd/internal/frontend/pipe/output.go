@@ -18,6 +18,8 @@ type message struct {
 	ID      int64           `json:"id"`
 	Event   string          `json:"event,omitempty"`
 	Text    string          `json:"text,omitempty"`
+	Done    int             `json:"done,omitempty"`
+	Total   int             `json:"total,omitempty"`
 	Result  any             `json:"result,omitempty"`
 	Error   *gateway.Error  `json:"error,omitempty"`
 	Partial any             `json:"partial,omitempty"`

@@ -27,7 +27,7 @@ type tableRun struct {
 	// kept has the indices of the columns that are shown beside the answers.
 	kept    []int
 	answers []csvask.Answer
-	// asked counts the rows of a sealed Brain, whose answers come at the end.
+	// asked counts the rows that are done. The answers of a sealed Brain come at the end.
 	asked int
 	took  time.Duration
 }
@@ -57,8 +57,7 @@ func (s *Server) postRows(v *visit) (part, error) {
 	}}, nil
 }
 
-// askRows asks about the rows of a table, one after the other. price is the amount agreed to
-// pay for each.
+// askRows asks about the rows of a table. price is the amount agreed to pay for each task.
 func (s *Server) askRows(name, lang string, run tableRun, price string) *job {
 	begun := s.guard.now()
 	run.answers, run.asked, run.took = nil, 0, 0
@@ -76,14 +75,14 @@ func (s *Server) askRows(name, lang string, run tableRun, price string) *job {
 		_, q.err = s.gateway().Rows(ctx, gateway.Table{
 			Name: name, Module: run.module, Read: run.rows, Language: lang,
 			Consent: &gateway.Consent{Price: price},
-			OnAsked: func(rows int) {
+			OnAsked: func(rows, _ int) {
 				next := *q.table
 				next.asked, next.took, q.table = rows, s.guard.now().Sub(begun), &next
 				j.show(q)
 			},
 			OnRow: func(row gateway.Row) error {
 				next := *q.table
-				next.answers = append(slices.Clip(next.answers), row.Answer)
+				next.answers = append(next.answers, row.Answer) // earlier views read only their own part
 				next.took, q.table = s.guard.now().Sub(begun), &next
 				j.show(q)
 				return nil

@@ -3,6 +3,7 @@ package webui
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"crypto/rand"
 	"errors"
 	"net/http"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/rows"
 	"github.com/cerberus-host/cerberus/proofs/typed"
@@ -92,7 +94,7 @@ func (s *Server) postTable(v *visit) (part, error) {
 			return part{}, err
 		}
 	}
-	return s.readTable(v.lang, t, false)
+	return s.readTable(v, t, false)
 }
 
 // postColumns reads the table again with the user's choices.
@@ -115,21 +117,21 @@ func (s *Server) postColumns(v *visit) (part, error) {
 	if h == nil || t.options.Sheet != "" && t.options.Sheet != h.Sheet ||
 		t.options.Encoding != "" && t.options.Encoding != h.Encoding {
 		t.header = nil // the choices were for other columns
-		return s.readTable(v.lang, t, false)
+		return s.readTable(v, t, false)
 	}
 	t.options.Columns = make(map[string]string)
 	for i, c := range h.Columns {
 		choice := values[columnControl(i)]
 		if input, ok := strings.CutPrefix(choice, columnFeeds); ok && slices.Contains(h.Fields, input) {
 			if err := assignable(h.Columns, i); err != nil {
-				return s.showTable(v.lang, t, err, true)
+				return s.showTable(v, t, err, true)
 			}
 			t.options.Columns[input] = c.Name
 		} else if choice == columnStays {
 			t.options.Ignore = append(t.options.Ignore, c.Name)
 		}
 	}
-	return s.readTable(v.lang, t, true)
+	return s.readTable(v, t, true)
 }
 
 // errSameName is returned for a column that cannot be told from an earlier one by its name.
@@ -148,24 +150,25 @@ func assignable(columns []client.Column, i int) error {
 func columnControl(i int) string { return "column-" + strconv.Itoa(i) }
 
 // readTable reads a table with its options, and shows the result. open unfolds the columns.
-func (s *Server) readTable(lang string, t table, open bool) (part, error) {
+func (s *Server) readTable(v *visit, t table, open bool) (part, error) {
 	h, err := t.brain.ReadHeader(bytes.NewReader(t.raw), t.options)
 	if err == nil {
-		t.header = h
+		t.header, t.options.Together = h, gateway.CanShare(t.brain)
 		t.rows, err = t.brain.ReadRows(bytes.NewReader(t.raw), t.options)
 	}
-	return s.showTable(lang, t, err, open)
+	return s.showTable(v, t, err, open)
 }
 
 // showTable keeps a table for the next request and describes it. fault says why it has no rows.
-func (s *Server) showTable(lang string, t table, fault error, open bool) (part, error) {
+func (s *Server) showTable(v *visit, t table, fault error, open bool) (part, error) {
+	lang := v.lang
 	t.id = rand.Text()
 	view := tableView{
 		Brain: t.brain.Name(), FileMax: tableBytesMax, ID: t.id, File: t.file, Name: t.name,
 	}
 	if fault != nil {
 		t.rows, view.Fault = nil, s.refusal(lang, t.brain, fault)
-	} else if err := s.countRows(lang, &t, &view); err != nil {
+	} else if err := s.countRows(v.Context(), lang, &t, &view); err != nil {
 		return part{}, err
 	}
 	p, _ := errors.AsType[client.Problem](fault)
@@ -185,7 +188,7 @@ func (s *Server) showTable(lang string, t table, fault error, open bool) (part, 
 }
 
 // countRows fills in a table's counts and price.
-func (s *Server) countRows(lang string, t *table, view *tableView) (err error) {
+func (s *Server) countRows(ctx context.Context, lang string, t *table, view *tableView) error {
 	for _, row := range t.rows.List {
 		if row.Err != nil {
 			if view.Refused++; view.First == "" {
@@ -199,7 +202,13 @@ func (s *Server) countRows(lang string, t *table, view *tableView) (err error) {
 		view.Fault = s.words.text(lang, "table.none-fits", view.First)
 	}
 	view.Hidden, view.Fractions = t.rows.Hidden, inputLabels(t.brain.About(lang), t.rows.Fractions)
-	view.Sum, err = sum(t.brain.Price(), view.Requests)
+	if t.brain.Price() == "" {
+		return nil
+	}
+	tasks, err := t.brain.Tasks(ctx, t.rows)
+	if err == nil {
+		view.Sum, err = sum(t.brain.Price(), tasks)
+	}
 	return err
 }
 

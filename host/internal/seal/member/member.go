@@ -207,7 +207,7 @@ func (m *Member) GetQuota(
 		return nil, m.storeError(ctx, err)
 	}
 	return &cerberusv1.GetQuotaResponse{
-		QuestionsLeft: left[useAnswer], SignaturesLeft: left[useSignature],
+		QuestionsLeft: left[useAnswer], SignaturesLeft: left[useSignature], Blocks: true,
 	}, nil
 }
 

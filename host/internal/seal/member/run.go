@@ -20,9 +20,9 @@ import (
 // compileTimeout bounds the compilation of a sealed Brain.
 const compileTimeout = 5 * time.Minute
 
-// Run answers one question to a sealed Brain with blinded outputs and signs the answer, or returns
-// only the signature. A question is counted before its keys and inputs are read, because loading
-// a key set costs as much as a run, even if the set is then refused.
+// Run answers one question or a block of rows to a sealed Brain with blinded outputs and signs the
+// answer, or returns only the signature. A question is counted before its keys and inputs are read,
+// because loading a key set costs as much as a run, even if the set is then refused.
 func (m *Member) Run(
 	ctx context.Context, caller api.Caller, req *cerberusv1.RunRequest,
 ) (*cerberusv1.RunResponse, error) {
@@ -36,13 +36,14 @@ func (m *Member) Run(
 	}
 	// The digest lacks the module, which follows from the seal that the call names.
 	a, err := m.admit(ctx, question{
-		caller: caller, call: req.GetCall(), kind: seal.Brain, use: use, count: 1, digest: q.Digest(),
+		caller: caller, call: req.GetCall(), kind: seal.Brain, use: use, count: max(1, q.Rows),
+		digest: q.Digest(),
 	})
 	if err != nil {
 		return nil, err
 	}
 	defer a.release()
-	b, err := m.brainOf(ctx, a)
+	b, err := m.planOf(ctx, a, q.Rows)
 	if err != nil {
 		return nil, err
 	}
@@ -54,12 +55,17 @@ func (m *Member) Run(
 	compiling, cancel := context.WithTimeout(context.WithoutCancel(ctx), compileTimeout)
 	defer cancel()
 	defer context.AfterFunc(m.cfg.Serving, cancel)()
+	counting := ctx
+	if _, compiled := m.runner.programs.Peek(b); !compiled {
+		// The Plans of a Brain can evict each other, so a caller could cause compilations for free.
+		counting = compiling
+	}
 	p, err := b.program(compiling)
 	if err != nil {
 		return nil, err
 	}
 	task.Module, task.Program, task.Plan = b.module, p.variant.ProgramDigest, p.variant.PlanDigest
-	if err := a.count(ctx); err != nil {
+	if err := a.count(counting); err != nil {
 		return nil, err
 	}
 	answer, err := b.answer(ctx, p, q, task)
@@ -74,7 +80,7 @@ func (m *Member) Run(
 	return resp, nil
 }
 
-func (m *Member) brainOf(ctx context.Context, a *admission) (*sealedBrain, error) {
+func (m *Member) planOf(ctx context.Context, a *admission, rows int) (*sealedPlan, error) {
 	attached, err := a.seal.attach(ctx, func(ctx context.Context) (io.Closer, error) {
 		return m.runner.open(ctx, a.seal.record, a.seal.secret)
 	})
@@ -82,12 +88,12 @@ func (m *Member) brainOf(ctx context.Context, a *admission) (*sealedBrain, error
 		return nil, err
 	}
 	b, _ := attached.(*sealedBrain) // nothing else is attached to the seal of a Brain
-	return b, nil
+	return b.planFor(rows)
 }
 
 // parseRun returns the question and the task of a request, without their module.
 func parseRun(req *cerberusv1.RunRequest) (q *blind.Question, task worker.Task, err error) {
-	q = &blind.Question{Zero: req.GetZero()}
+	q = &blind.Question{Zero: req.GetZero(), Rows: int(req.GetRows())}
 	if len(req.GetKeySet()) > 0 {
 		if q.KeySet, err = abi.DigestFromBytes(req.GetKeySet()); err != nil {
 			return nil, task, api.Refuse(api.InvalidArgument, "key_set", "it is not a digest")
@@ -113,7 +119,7 @@ func parseRun(req *cerberusv1.RunRequest) (q *blind.Question, task worker.Task, 
 }
 
 // check compares a question with the face. The worker checks the contents of keys and inputs.
-func (b *sealedBrain) check(q *blind.Question, task worker.Task) error {
+func (b *sealedPlan) check(q *blind.Question, task worker.Task) error {
 	if len(task.Inputs) != len(b.face.Inputs) {
 		return api.Refuse(api.InputMismatch, "inputs", "the Brain takes %d inputs", len(b.face.Inputs))
 	}
@@ -133,7 +139,7 @@ func (b *sealedBrain) check(q *blind.Question, task worker.Task) error {
 }
 
 // answer runs the Plan and blinds its outputs, which leave this function in no other form.
-func (b *sealedBrain) answer(
+func (b *sealedPlan) answer(
 	ctx context.Context, p *program, q *blind.Question, task worker.Task,
 ) ([]byte, error) {
 	outputs, err := p.worker.Outputs(ctx, task)

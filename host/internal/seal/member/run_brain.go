@@ -60,13 +60,13 @@ type runner struct {
 
 	now      func() time.Time
 	log      *slog.Logger
-	programs *registry.Cache[*sealedBrain, *program]
+	programs *registry.Cache[*sealedPlan, *program]
 }
 
 func newRunner(cfg RunConfig, now func() time.Time, log *slog.Logger) *runner {
 	return &runner{
 		RunConfig: cfg, now: now, log: log,
-		programs: registry.NewCache[*sealedBrain, *program](cfg.MemoryBytes),
+		programs: registry.NewCache[*sealedPlan, *program](cfg.MemoryBytes),
 	}
 }
 
@@ -78,20 +78,29 @@ type sealedBrain struct {
 	name   string
 	module abi.Digest
 	// blobs holds the module and the model.
-	blobs   memoryBlobs
+	blobs memoryBlobs
+	faces *face.Module
+	// row and block are the Plans for one row and for a block. One of them can be nil.
+	row, block *sealedPlan
+}
+
+// A sealedPlan is a Plan of a sealed Brain, which is compiled at its first use.
+type sealedPlan struct {
+	*sealedBrain
+
 	face    *face.Face
 	blinder *blind.Blinder
 	// failed is set when a compilation has failed for a reason that a retry does not remove.
 	failed atomic.Bool
 }
 
-// A program is a compiled sealed Brain.
+// A program is a compiled sealedPlan.
 type program struct {
 	variant *registry.Variant
 	worker  *worker.Worker
 }
 
-// open reads the module of a seal and checks its face. It does not compile the model.
+// open reads the module of a seal and checks its faces. It does not compile the model.
 func (r *runner) open(
 	ctx context.Context, record *seal.Signed, model []byte,
 ) (*sealedBrain, error) {
@@ -103,29 +112,55 @@ func (r *runner) open(
 		runner: r, name: record.Name, module: record.Subject,
 		blobs: memoryBlobs{record.Subject: module, abi.SumDigest(model): model},
 	}
-	f, manifest, err := face.Read(module)
-	if err != nil || len(model) < blind.KeyBytes {
-		return nil, b.fail(ctx, errFace)
+	if b.faces, err = face.Read(module); err == nil {
+		b.row, err = b.newPlan(b.faces.Row, model)
 	}
-	scheme, err := blind.New(f.Params, f.Outputs, manifest.Outputs, f.AnswerBits)
 	if err == nil {
-		b.blinder, err = blind.NewBlinder(scheme, [blind.KeyBytes]byte(model[len(model)-blind.KeyBytes:]))
+		b.block, err = b.newPlan(b.faces.Block, model)
 	}
 	if err != nil {
-		return nil, b.fail(ctx, errFace)
+		b.logFailure(ctx, errFace)
+		return nil, errBrainFailed()
 	}
-	b.face = f
 	return b, nil
 }
 
-// Close drops the compiled Plan.
+// newPlan returns the Plan of a face, or nil if the face is.
+func (b *sealedBrain) newPlan(f *face.Face, model []byte) (*sealedPlan, error) {
+	if f == nil {
+		return nil, nil //nolint:nilnil // A module need not have both Plans.
+	}
+	scheme, err := blind.New(f, b.faces.Manifest.Outputs)
+	if err != nil || len(model) < blind.KeyBytes {
+		return nil, errFace
+	}
+	blinder, err := blind.NewBlinder(scheme, [blind.KeyBytes]byte(model[len(model)-blind.KeyBytes:]))
+	return &sealedPlan{sealedBrain: b, face: f, blinder: blinder}, err
+}
+
+// planFor returns the Plan that answers a block of that many rows, or a single row if rows is 0.
+func (b *sealedBrain) planFor(rows int) (*sealedPlan, error) {
+	switch {
+	case rows == 0 && b.row != nil:
+		return b.row, nil
+	case b.block == nil:
+		return nil, api.Refuse(api.InvalidArgument, "rows", "the Brain answers no blocks")
+	case rows < b.faces.RowsMin() || rows > b.block.blinder.Rows():
+		return nil, api.Refuse(api.InvalidArgument, "rows", "a block has %d to %d rows, not %d",
+			b.faces.RowsMin(), b.block.blinder.Rows(), rows)
+	}
+	return b.block, nil
+}
+
+// Close drops the compiled Plans.
 func (b *sealedBrain) Close() error {
-	b.runner.programs.Remove(b)
+	b.runner.programs.Remove(b.row)
+	b.runner.programs.Remove(b.block)
 	return nil
 }
 
-// program returns the compiled Brain, from the cache or compiled now.
-func (b *sealedBrain) program(ctx context.Context) (*program, error) {
+// program returns the compiled Plan, from the cache or compiled now.
+func (b *sealedPlan) program(ctx context.Context) (*program, error) {
 	if b.failed.Load() {
 		return nil, errBrainFailed()
 	}
@@ -136,12 +171,13 @@ func (b *sealedBrain) program(ctx context.Context) (*program, error) {
 	case ctx.Err() != nil:
 		return nil, fmt.Errorf("compile a sealed Brain: %w", ctx.Err())
 	}
-	return nil, b.fail(ctx, err)
+	b.failed.Store(b.logFailure(ctx, err))
+	return nil, errBrainFailed()
 }
 
-// fail logs the kind of a failure for the operator, and returns the refusal that all failures
-// share. The text of err is dropped, because the compiler's errors can quote weights.
-func (b *sealedBrain) fail(ctx context.Context, err error) error {
+// logFailure logs the kind of a failure for the operator, and reports whether a retry would fail
+// too. The text of err is dropped, because the compiler's errors can quote weights.
+func (b *sealedBrain) logFailure(ctx context.Context, err error) bool {
 	cause, lasting := "the module does not compile with its model", true
 	switch {
 	case errors.Is(err, errFace):
@@ -154,14 +190,13 @@ func (b *sealedBrain) fail(ctx context.Context, err error) error {
 		errors.Is(err, runtime.ErrCompile):
 		cause, lasting = "the sandbox did not finish loading or running the module", false
 	}
-	b.failed.Store(lasting)
 	b.runner.log.WarnContext(ctx, "cannot run a sealed Brain", "seal", b.name, "cause", cause)
-	return errBrainFailed()
+	return lasting
 }
 
 // compile makes the Plan, compares it with the face, and returns the most memory that the program
 // can keep.
-func (b *sealedBrain) compile(ctx context.Context) (*program, int64, error) {
+func (b *sealedPlan) compile(ctx context.Context) (*program, int64, error) {
 	r := b.runner
 	v, err := registry.New(registry.Config{
 		Sandbox: r.Sandbox, Blobs: b.blobs, Encoder: encode.New(), Supports: r.Engines.Supports,
@@ -171,7 +206,7 @@ func (b *sealedBrain) compile(ctx context.Context) (*program, int64, error) {
 	if err != nil {
 		return nil, 0, err
 	}
-	if b.face.Match(v.Compiled.Plan) != nil {
+	if b.face.Match(v.Program, v.Compiled.Plan) != nil {
 		return nil, 0, errFace
 	}
 	engine, err := r.Engines.For(ctx, b.face.Params)
@@ -196,7 +231,7 @@ func (b *sealedBrain) compile(ctx context.Context) (*program, int64, error) {
 	return p, planBytes + keyRoom, nil
 }
 
-// Variant implements [worker.Variants] with the one Plan that a sealed Brain has.
+// Variant implements [worker.Variants] with the program's only Plan.
 func (p *program) Variant(
 	context.Context, abi.Digest, abi.Args, abi.Digest,
 ) (*registry.Variant, error) {

@@ -106,7 +106,7 @@ func newBrainWorld(t *testing.T) *brainWorld {
 		}, w.now, w.members[i].cfg.Log)
 	}
 	f := w.brain.Face
-	w.scheme = must(blind.New(f.Params, f.Outputs, w.brain.Manifest.Outputs, f.AnswerBits))
+	w.scheme = must(blind.New(f, w.brain.Manifest.Outputs))
 	w.secret = must(lattigo.GenerateSecret(f.Params, rand.Reader))
 	w.keySet = w.keys(f.Keys)
 	return w
@@ -271,7 +271,7 @@ func TestRunRefusesHostileQuestions(t *testing.T) {
 	w.expectLeft(w.members[0], s, alice(), 100-6)
 }
 
-// TestRunCompilesOnce has the caller hang up during the compilation, before anything is counted.
+// TestRunCompilesOnce has the caller hang up during the compilation. Its question counts.
 func TestRunCompilesOnce(t *testing.T) {
 	w := newBrainWorld(t)
 	m, s, req := w.members[0], w.sealBrain("risk", w.brain, 2), w.question()
@@ -287,6 +287,7 @@ func TestRunCompilesOnce(t *testing.T) {
 	if _, err := m.Run(ctx, w.caller(alice()), req); !errors.Is(err, context.Canceled) {
 		t.Errorf("after hanging up: %v", err)
 	}
+	w.expectLeft(m, s, alice(), 0)
 	if must(w.run(0, s, req)); compilations != 1 {
 		t.Errorf("the Brain was compiled %d times", compilations)
 	}
@@ -295,7 +296,7 @@ func TestRunCompilesOnce(t *testing.T) {
 // TestRunNeedsInputsInOrder swaps the names of two inputs. That question would have another answer,
 // but the same digest, and would be free as a repetition.
 func TestRunNeedsInputsInOrder(t *testing.T) {
-	b := &sealedBrain{face: &face.Face{
+	b := &sealedPlan{face: &face.Face{
 		Inputs: []fhe.PlanInput{{Name: "a"}, {Name: "b"}}, Keys: fhe.KeyNeed{Relin: true},
 	}}
 	task := worker.Task{Inputs: []attest.NamedDigest{{Name: "b"}, {Name: "a"}}}

@@ -28,7 +28,8 @@ func Weights() []float64 { return []float64{math.Pi, -math.E, math.Sqrt2, -math.
 type Brain struct {
 	Module, Model []byte
 	Manifest      *abi.Manifest
-	Face          *face.Face
+	// Face and BlockFace are left out of the module if they are nil.
+	Face, BlockFace *face.Face
 }
 
 // New returns the Brain with a new model secret. Each change is applied to the manifest and the
@@ -45,13 +46,29 @@ func New(tb testing.TB, changes ...func(*Brain)) *Brain {
 	_, _ = rand.Read(secret) // it never fails
 	b.Model = append(b.Model, secret...)
 	b.Manifest = manifest(b.Model)
-	b.Face = check[*face.Face](tb)(face.New(b.Manifest, compile(tb, b.Manifest, b.Model)))
+	b.Face = faceOf(tb, b, squeeze.Versions()[0])
 	for _, change := range changes {
 		change(b)
 	}
 	b.Module = check[[]byte](tb)(abi.AttachManifest(code(), b.Manifest))
-	b.Module = check[[]byte](tb)(abi.AppendSection(b.Module, face.Section, b.Face.Encode()))
+	for i, f := range []*face.Face{b.Face, b.BlockFace} {
+		if section := []string{face.Section, face.BlockSection}[i]; f != nil {
+			b.Module = check[[]byte](tb)(abi.AppendSection(b.Module, section, f.Encode()))
+		}
+	}
 	return b
+}
+
+// BlockRows is the size of the block that [WithBlock] adds.
+const BlockRows = 64
+
+// WithBlock returns the change that adds the face of a Plan for a block, in a larger ring.
+func WithBlock(tb testing.TB) func(*Brain) {
+	tb.Helper()
+	return func(b *Brain) {
+		b.Manifest.Params = "insecure-12-4"
+		b.Face, b.BlockFace = faceOf(tb, b, squeeze.Versions()[0]), faceOf(tb, b, squeeze.VersionBlock)
+	}
 }
 
 // check returns a function that ends the test on an error.
@@ -81,9 +98,10 @@ func manifest(model []byte) *abi.Manifest {
 	}
 }
 
-// compile makes the Plan of the Program that the module's infer records.
-func compile(tb testing.TB, m *abi.Manifest, model []byte) *fhe.Compiled {
+// faceOf compiles the Program that the module's infer records.
+func faceOf(tb testing.TB, brain *Brain, version squeeze.Version) *face.Face {
 	tb.Helper()
+	m := brain.Manifest
 	node := check[fhe.NodeID](tb)
 	b := fhe.NewBuilder(check[*fhe.Params](tb)(fhe.ParamsByName(m.Params)))
 	x := node(b.Input(m.Inputs[0]))
@@ -94,8 +112,10 @@ func compile(tb testing.TB, m *abi.Manifest, model []byte) *fhe.Compiled {
 	if err := b.Output("y", node(b.MulPlain(square, weights))); err != nil {
 		tb.Fatal(err)
 	}
-	return check[*fhe.Compiled](tb)(squeeze.CompileWith(check[*fhe.Program](tb)(b.Finish()),
-		fhe.ReadModel(model), encode.New(), squeeze.Versions()[0].OptionsFor(m, nil)))
+	prog := check[*fhe.Program](tb)(b.Finish())
+	c := check[*fhe.Compiled](tb)(squeeze.CompileWith(prog, fhe.ReadModel(brain.Model), encode.New(),
+		version.OptionsFor(m, nil)))
+	return check[*face.Face](tb)(face.New(m, prog, c))
 }
 
 // The indices of the module's imports.

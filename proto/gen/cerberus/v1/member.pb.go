@@ -392,8 +392,10 @@ type GetQuotaResponse struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	QuestionsLeft  uint64                 `protobuf:"varint,1,opt,name=questions_left,json=questionsLeft,proto3" json:"questions_left,omitempty"`
 	SignaturesLeft uint64                 `protobuf:"varint,2,opt,name=signatures_left,json=signaturesLeft,proto3" json:"signatures_left,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The member supports RunRequest.rows.
+	Blocks        bool `protobuf:"varint,3,opt,name=blocks,proto3" json:"blocks,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetQuotaResponse) Reset() {
@@ -438,6 +440,13 @@ func (x *GetQuotaResponse) GetSignaturesLeft() uint64 {
 		return x.SignaturesLeft
 	}
 	return 0
+}
+
+func (x *GetQuotaResponse) GetBlocks() bool {
+	if x != nil {
+		return x.Blocks
+	}
+	return false
 }
 
 type EvaluateRequest struct {
@@ -567,6 +576,8 @@ type RunRequest struct {
 	Zero []byte `protobuf:"bytes,4,opt,name=zero,proto3" json:"zero,omitempty"`
 	// Compute the answer and sign it, but do not send it.
 	SignatureOnly bool `protobuf:"varint,5,opt,name=signature_only,json=signatureOnly,proto3" json:"signature_only,omitempty"`
+	// The rows of a block to answer, each of which counts as a question; 0 selects the Plan for one row.
+	Rows          uint32 `protobuf:"varint,6,opt,name=rows,proto3" json:"rows,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -634,6 +645,13 @@ func (x *RunRequest) GetSignatureOnly() bool {
 		return x.SignatureOnly
 	}
 	return false
+}
+
+func (x *RunRequest) GetRows() uint32 {
+	if x != nil {
+		return x.Rows
+	}
+	return 0
 }
 
 type RunResponse struct {
@@ -726,17 +744,18 @@ const file_cerberus_v1_member_proto_rawDesc = "" +
 	"signatures\x18\x03 \x01(\x04R\n" +
 	"signatures\"D\n" +
 	"\x0fGetQuotaRequest\x121\n" +
-	"\x04call\x18\x01 \x01(\v2\x15.cerberus.v1.SealCallB\x06\xbaH\x03\xc8\x01\x01R\x04call\"b\n" +
+	"\x04call\x18\x01 \x01(\v2\x15.cerberus.v1.SealCallB\x06\xbaH\x03\xc8\x01\x01R\x04call\"z\n" +
 	"\x10GetQuotaResponse\x12%\n" +
 	"\x0equestions_left\x18\x01 \x01(\x04R\rquestionsLeft\x12'\n" +
-	"\x0fsignatures_left\x18\x02 \x01(\x04R\x0esignaturesLeft\"m\n" +
+	"\x0fsignatures_left\x18\x02 \x01(\x04R\x0esignaturesLeft\x12\x16\n" +
+	"\x06blocks\x18\x03 \x01(\bR\x06blocks\"m\n" +
 	"\x0fEvaluateRequest\x121\n" +
 	"\x04call\x18\x01 \x01(\v2\x15.cerberus.v1.SealCallB\x06\xbaH\x03\xc8\x01\x01R\x04call\x12'\n" +
 	"\belements\x18\x02 \x01(\fB\v\xbaH\bz\x06\x10 \x18\x80\x80\x02R\belements\"X\n" +
 	"\x10EvaluateResponse\x12\x1a\n" +
 	"\belements\x18\x01 \x01(\fR\belements\x12\x14\n" +
 	"\x05proof\x18\x02 \x01(\fR\x05proof\x12\x12\n" +
-	"\x04left\x18\x03 \x01(\x04R\x04left\"\xe3\x01\n" +
+	"\x04left\x18\x03 \x01(\x04R\x04left\"\x81\x02\n" +
 	"\n" +
 	"RunRequest\x121\n" +
 	"\x04call\x18\x01 \x01(\v2\x15.cerberus.v1.SealCallB\x06\xbaH\x03\xc8\x01\x01R\x04call\x12 \n" +
@@ -744,7 +763,8 @@ const file_cerberus_v1_member_proto_rawDesc = "" +
 	"\x06inputs\x18\x03 \x03(\v2\x16.cerberus.v1.NamedBlobB\n" +
 	"\xbaH\a\x92\x01\x04\b\x01\x10\x10R\x06inputs\x12\x1d\n" +
 	"\x04zero\x18\x04 \x01(\fB\t\xbaH\x06z\x04\x18\x80\x80 R\x04zero\x12%\n" +
-	"\x0esignature_only\x18\x05 \x01(\bR\rsignatureOnly\"W\n" +
+	"\x0esignature_only\x18\x05 \x01(\bR\rsignatureOnly\x12\x1c\n" +
+	"\x04rows\x18\x06 \x01(\rB\b\xbaH\x05*\x03\x18\x80\x02R\x04rows\"W\n" +
 	"\vRunResponse\x12\x16\n" +
 	"\x06answer\x18\x01 \x01(\fR\x06answer\x12\x1c\n" +
 	"\tsignature\x18\x02 \x01(\fR\tsignature\x12\x12\n" +

@@ -144,7 +144,10 @@ type PayRequest struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Voucher *Voucher               `protobuf:"bytes,1,opt,name=voucher,proto3" json:"voucher,omitempty"`
 	// The token of the session to raise; empty to open one.
-	Token         []byte `protobuf:"bytes,2,opt,name=token,proto3" json:"token,omitempty"`
+	Token []byte `protobuf:"bytes,2,opt,name=token,proto3" json:"token,omitempty"`
+	// The count_max that a new session needs for one call. The node grants it as far as the payer's
+	// remaining credit allows.
+	CountWanted   uint32 `protobuf:"varint,3,opt,name=count_wanted,json=countWanted,proto3" json:"count_wanted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -191,6 +194,13 @@ func (x *PayRequest) GetToken() []byte {
 		return x.Token
 	}
 	return nil
+}
+
+func (x *PayRequest) GetCountWanted() uint32 {
+	if x != nil {
+		return x.CountWanted
+	}
+	return 0
 }
 
 type PayResponse struct {
@@ -372,11 +382,12 @@ const file_cerberus_v1_voucher_proto_rawDesc = "" +
 	"\x04work\x18\x06 \x01(\x04R\x04work\x12\x1f\n" +
 	"\x06amount\x18\a \x01(\tB\a\xbaH\x04r\x02\x18 R\x06amount\x12&\n" +
 	"\aexpires\x18\b \x01(\x04B\f\xbaH\t2\a\x18\xff\x82\xd1\xff\xaf\aR\aexpires\x12%\n" +
-	"\tsignature\x18\t \x01(\fB\a\xbaH\x04z\x02hAR\tsignature\"c\n" +
+	"\tsignature\x18\t \x01(\fB\a\xbaH\x04z\x02hAR\tsignature\"\x90\x01\n" +
 	"\n" +
 	"PayRequest\x126\n" +
 	"\avoucher\x18\x01 \x01(\v2\x14.cerberus.v1.VoucherB\x06\xbaH\x03\xc8\x01\x01R\avoucher\x12\x1d\n" +
-	"\x05token\x18\x02 \x01(\fB\a\xbaH\x04z\x02\x18@R\x05token\"a\n" +
+	"\x05token\x18\x02 \x01(\fB\a\xbaH\x04z\x02\x18@R\x05token\x12+\n" +
+	"\fcount_wanted\x18\x03 \x01(\rB\b\xbaH\x05*\x03\x18\x80\x02R\vcountWanted\"a\n" +
 	"\vPayResponse\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\fR\x05token\x12\x1b\n" +
 	"\tcount_max\x18\x02 \x01(\x04R\bcountMax\x12\x1f\n" +

@@ -1,0 +1,93 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"math"
+	goruntime "runtime"
+	"time"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/host/runtime"
+	"github.com/cerberus-host/cerberus/internal/recipe/pack"
+)
+
+// Restoring an instance takes longer than an imported model needs for a row. The guests of this
+// program keep no data of a request, so the runs for a table share one instance, and have smaller
+// budgets. Any other module could carry one row into the answer to another.
+
+const (
+	// tableRowsMin is the fewest rows for which the budgets of a table are worth calibrating.
+	tableRowsMin = 2
+	// tableRoom replaces againRoom for the runs of a table.
+	tableRoom = 100 * time.Microsecond
+	// collectRoom is added once to the budget of a table, for a garbage collection that calibration
+	// did not see.
+	collectRoom = 10 * time.Millisecond
+	// Calibration ends after tableRuns runs, or earlier if they have used tableGas.
+	tableRuns, tableGas = 256, 1 << 30
+)
+
+// tableBudgets has the budgets of tables by public arguments. The Brain's mutex guards it.
+type tableBudgets struct {
+	// module is the Brain's file until the first table, which sets trusted.
+	module  []byte
+	trusted bool
+	paces   map[string]*pace
+}
+
+// budgetsFor returns the budgets for encoding and decoding some rows.
+func (b *Brain) budgetsFor(ctx context.Context, d *derived, args abi.Args, rows int) (*pace, error) {
+	if rows < tableRowsMin || b.guestTime > 0 {
+		return d.pace, nil
+	}
+	if err := b.mu.LockContext(ctx); err != nil {
+		return nil, err
+	}
+	defer b.mu.Unlock()
+	t := &b.tables
+	if t.module != nil {
+		taken := pack.Take(t.module)
+		*t = tableBudgets{trusted: taken != nil && !taken.Guest.IsZero(), paces: make(map[string]*pace)}
+	}
+	if p := t.paces[args.String()]; p != nil || !t.trusted {
+		return cmp.Or(p, d.pace), nil
+	}
+	p, err := b.dailyPace(b.planName(planKey{args: args.String()})+".table", func() (*pace, error) {
+		p := &pace{Encode: d.pace.Encode.firstOfTable(), Decode: d.pace.Decode.firstOfTable()}
+		p.Shared = true
+		return p, b.calibrate(ctx, args, p)
+	})
+	if err == nil {
+		t.paces[args.String()] = p
+	}
+	return p, err
+}
+
+// firstOfTable returns the part of a table's budget that does not grow with its rows.
+func (l *budget) firstOfTable() budget {
+	return budget{Guest: l.Guest + collectRoom, Around: l.Around, Gas: l.Gas + gasFor(collectRoom)}
+}
+
+// measureShared returns the budget that each run adds to a series in one instance. It takes the
+// mean of many runs, so that garbage collection counts.
+func (b *Brain) measureShared(ctx context.Context, run func(*runtime.Module)) (l budget) {
+	goruntime.LockOSThread()
+	defer goruntime.UnlockOSThread()
+	b.sandbox.Series(ctx, func(m *runtime.Module) {
+		run(m) // it parses the recipe
+		var gas, began uint64
+		m = m.Supervised(func(used uint64) (uint64, error) {
+			began = min(began, used)
+			return math.MaxUint64, nil
+		}).Observed(func(r runtime.Report) { gas += r.Gas - min(began, r.Gas) })
+		work, runs := b.client.effort(), 0
+		for ; runs < tableRuns && gas < tableGas; runs++ {
+			began = math.MaxUint64
+			run(m)
+		}
+		l.Again = 2*work.spent(gas)/time.Duration(runs) + tableRoom
+		l.GasAgain = gasFactor*gas/uint64(runs) + gasFor(tableRoom)
+	})
+	return l
+}

@@ -1,0 +1,84 @@
+package face
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/cerberus-host/cerberus/abi"
+)
+
+// blockRowsMin is the fewest rows for which a member does the work of a whole block, if that is more
+// than the work of one row.
+const blockRowsMin = 16
+
+// A Module has the manifest and the faces of a sealed module.
+type Module struct {
+	Manifest *abi.Manifest
+	// Row and Block are the faces of the Plans for one row and for a block. One of them can be nil.
+	Row, Block *Face
+}
+
+// Read returns the faces and the manifest of a sealed module, after checking that they agree.
+func Read(module []byte) (*Module, error) {
+	manifest, err := abi.ModuleManifest(module)
+	if err != nil {
+		return nil, err
+	}
+	if !manifest.IsSealed() {
+		return nil, errNotSealed(manifest)
+	}
+	m := &Module{Manifest: manifest}
+	if m.Row, err = readSection(module, Section, manifest); err != nil {
+		return nil, err
+	}
+	if m.Block, err = readSection(module, BlockSection, manifest); err != nil {
+		return nil, err
+	}
+	if m.Row == nil && m.Block == nil {
+		return nil, fmt.Errorf("%w: the module has no %q section: build it with `cerberus brain "+
+			"build`", ErrFace, Section)
+	}
+	return m, nil
+}
+
+// readSection returns the face in a section, or nil if the module lacks the section.
+func readSection(module []byte, name string, m *abi.Manifest) (*Face, error) {
+	section, err := abi.CustomSection(module, name)
+	if err != nil || section == nil {
+		return nil, err
+	}
+	f, err := Parse(section)
+	if err != nil {
+		return nil, err
+	}
+	if f.Section() != name {
+		return nil, fmt.Errorf("%w: section %q has the face of the other Plan", ErrFace, name)
+	}
+	return f, f.Check(m)
+}
+
+// Section returns the name of the section in which the face belongs.
+func (f *Face) Section() string {
+	if f.IsBlock() {
+		return BlockSection
+	}
+	return Section
+}
+
+// RowsMin returns the fewest rows that members answer as a block. The module must have a block.
+func (m *Module) RowsMin() int {
+	if m.Row == nil || m.Block.Block.Stride > 0 {
+		return 1
+	}
+	return min(blockRowsMin, m.Block.Block.Rows)
+}
+
+// CopiedBy returns the number of one row's inputs, and whether the model is linear in them, as
+// regressions, scorecards and trees of depth 1 are. Each answer of such a model is an equation in
+// its weights, so about that many answers copy it.
+func (m *Module) CopiedBy() (inputs int, linear bool) {
+	for _, in := range m.Manifest.Inputs {
+		inputs += in.Length
+	}
+	return inputs, cmp.Or(m.Row, m.Block).Linear
+}
