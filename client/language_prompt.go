@@ -167,7 +167,7 @@ func (l *Language) encodeMessages(ctx context.Context, p *prompt, list []planned
 	}
 	limit := b.language.pace.Encode.Gas
 	if l.Local() {
-		runs(&share{brain: b, each: limit, left: limit * uint64(len(list))})
+		runs(&share{brain: b, module: b.sandbox, each: limit, left: limit * uint64(len(list))})
 	} else {
 		b.paced(ctx, b.paceFor(list), series{phase: abi.PhaseEncode, count: len(list)}, runs)
 	}

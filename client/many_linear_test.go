@@ -23,7 +23,7 @@ import (
 // linearLength leaves room for 17 rows in the 1,024 coefficients of the tests' parameter set.
 const linearLength = 57
 
-// installLinear installs an imported Brain that answers 24 x - 18 for x from 0.5 to 1. That is
+// installLinear installs an imported Brain that answers 22 x - 15 for x from 0.5 to 1. That is
 // within the bound of 8, but the product alone wraps around the modulus.
 func installLinear(t *testing.T, node *hosttest.Node) {
 	t.Helper()
@@ -34,7 +34,7 @@ func installLinear(t *testing.T, node *hosttest.Node) {
 		t.Fatal(err)
 	}
 	model := make([]byte, 2*(linearLength-1))
-	model = binary.LittleEndian.AppendUint32(model, 24|(1<<16-18)<<16)
+	model = binary.LittleEndian.AppendUint32(model, 22|(1<<16-15)<<16)
 	m := hosttest.SquareManifest("linear")
 	m.Task, m.Answer = abi.TaskRegress, abi.Answer{Numbers: []string{"z"}}
 	m.Request = []abi.Field{{Name: "x", Type: abi.FieldNumber}}
@@ -84,7 +84,7 @@ func TestLinearRows(t *testing.T) {
 			} else if refused {
 				continue
 			}
-			if z, _ := got.Answer.Get("z"); math.Abs(z-(24*x(row)-18)) > got.Precision.Scores ||
+			if z, _ := got.Answer.Get("z"); math.Abs(z-(22*x(row)-15)) > got.Precision.Scores ||
 				got.Attestation.State != client.AttestationVerified || got.Place != row%17 {
 				t.Errorf("row %d: %+v", row, got)
 			}

@@ -77,9 +77,8 @@ type Rows struct {
 	label, original string
 	together        bool
 	// ahead has answers to rows that [Brain.AskRow] was not asked about yet.
-	ahead map[int]rowReply
-	// singly counts the rows that a sealed Brain is asked one by one before a block is tried again.
-	singly int
+	ahead  map[int]rowReply
+	blocks blockState
 }
 
 // Requests counts the rows that are requests.

@@ -163,6 +163,9 @@ func (b *Brain) newSealedPlan(f *face.Face) (*sealedPlan, error) {
 	return &sealedPlan{f, scheme}, err
 }
 
+// rowsMin returns the fewest rows of a block.
+func (s *sealedBrain) rowsMin() int { return s.faces.RowsMin(s.block.scheme.Rows()) }
+
 // derived returns the part of the Plan that encryption needs.
 func (p *sealedPlan) derived() *derived {
 	return &derived{plan: &fhe.Plan{Params: p.face.Params, Inputs: p.face.Inputs}}

@@ -28,7 +28,8 @@ type sealedQuestion struct {
 	inputs []*cerberusv1.NamedBlob
 	// uploaded are the inputs that were sent as blobs.
 	uploaded []blob
-	// scheme is that of the answer, which is set once a member has sent it.
+	// member is the last that was asked for the answer. scheme is that of the answer.
+	member abi.Address
 	scheme *blind.Scheme
 	answer *blind.Answer
 }
@@ -39,7 +40,7 @@ func (b *Brain) askSealed(ctx context.Context, request []byte) (*Result, error) 
 	if err != nil {
 		return nil, err
 	}
-	replies, err := b.askMembers(ctx, []*hostcall.Request{parsed}, 0)
+	replies, err := b.askMembers(ctx, []*hostcall.Request{parsed}, new(blockState))
 	if err != nil {
 		return nil, err
 	}
@@ -48,10 +49,10 @@ func (b *Brain) askSealed(ctx context.Context, request []byte) (*Result, error) 
 }
 
 // askMembers has the first of some requests answered, and as many of the others as one block can
-// take now. A table has more rows behind them. The cost is that of each reply. It decrypts only
+// take now. The cost is that of each reply. It decrypts only
 // after its last call, so no call depends on a score.
 func (b *Brain) askMembers(
-	ctx context.Context, requests []*hostcall.Request, more int,
+	ctx context.Context, requests []*hostcall.Request, table *blockState,
 ) (*Replies, error) {
 	r := &Replies{Result: Result{Brain: b.name, Module: b.module, PublicArguments: argsMap(nil)}}
 	watch := stopwatch{now: b.client.now, last: b.client.now()}
@@ -63,7 +64,7 @@ func (b *Brain) askMembers(
 	}
 	watch.lap(&r.Timings.Encode)
 	q := &sealedQuestion{Question: blind.Question{Module: b.module}, rows: rows}
-	if err := b.exchangeSealed(ctx, q, more, &watch, &r.Result); err != nil {
+	if err := b.exchangeSealed(ctx, q, table, &watch, &r.Result); err != nil {
 		return nil, err
 	}
 	b.client.event(ctx, Event{Phase: "decrypt"})
@@ -80,6 +81,9 @@ func (b *Brain) askMembers(
 		rows[i].refused = cmp.Or(rows[i].refused, b.checkScores(values[i], e.rounding))
 	}
 	r.List = b.decodeAll(ctx, rows[:len(values)], values, e)
+	if ctx.Err() != nil {
+		return nil, fmt.Errorf("decode answers: %w", ctx.Err())
+	}
 	watch.lap(&r.Timings.Decrypt)
 	r.Timings.Total = millis(b.client.now().Sub(started))
 	return r, nil
@@ -101,7 +105,7 @@ func (b *Brain) checkScores(values scores, rounding map[string]float64) error {
 
 // exchangeSealed sends a question to the members, and sets the answer that they have signed.
 func (b *Brain) exchangeSealed(
-	ctx context.Context, q *sealedQuestion, more int, watch *stopwatch, r *Result,
+	ctx context.Context, q *sealedQuestion, table *blockState, watch *stopwatch, r *Result,
 ) error {
 	ctx, end := traceQuestion(ctx, "ask")
 	defer end()
@@ -111,9 +115,12 @@ func (b *Brain) exchangeSealed(
 		m.hangUp(ctx)
 		m, err = b.reachMembers(ctx)
 	}
-	defer func() { r.Cost = m.hangUp(ctx).each(max(1, q.Rows)) }()
+	defer func() {
+		table.settle(m, q.member)
+		r.Cost = m.hangUp(ctx).each(max(1, q.Rows))
+	}()
 	if err == nil {
-		err = b.choosePlan(ctx, m, q, more)
+		err = b.choosePlan(ctx, m, q, table)
 	}
 	if err != nil {
 		return notAsked(ctx, b.name, err)
@@ -124,6 +131,9 @@ func (b *Brain) exchangeSealed(
 		return err
 	}
 	if err := b.signedAnswer(ctx, m, q, watch, r); err != nil {
+		if q.Rows > 0 && b.sealed.row != nil && refusedFor(err, "sealed_brain_failed") {
+			err = fmt.Errorf("a block failed, but single rows may work with --together=false: %w", err)
+		}
 		return notAsked(ctx, b.name, err)
 	}
 	return nil
@@ -139,10 +149,10 @@ func (b *Brain) signedAnswer(
 	b.client.event(ctx, Event{Phase: "task running"})
 	d := demand{use: useAnswer, least: 1, most: 1}
 	if q.Rows > 0 {
-		d = demand{use: useAnswer, block: true, least: b.sealed.faces.RowsMin(), most: q.Rows}
+		d = b.sealed.demand(m, q.Rows)
 	}
 	count, err := m.askOnce(ctx, d, func(ctx context.Context, at memberCall) (err error) {
-		if first = at.member; d.block {
+		if first, q.member = at.member, at.member; d.block {
 			q.Rows = at.count
 		}
 		resp, err = q.run(ctx, at, false, &r.Bytes)

@@ -1,11 +1,52 @@
 package client
 
 import (
+	"cmp"
 	"context"
+	"fmt"
+	"slices"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
+
+// blockState is the state of a table between its blocks.
+type blockState struct {
+	// more counts some of the rows behind those that are being asked.
+	more int
+	// singly counts the rows to ask one by one before another block is encoded.
+	singly int
+	// unanswered counts, for each member, the questions that it was paid for and has not answered.
+	unanswered map[abi.Address]uint64
+}
+
+// distrust moves the members that have left paid questions unanswered behind the others. It returns
+// an error if one has done so for more than a block, since it could do so for every block.
+func (t *blockState) distrust(m *members, block int) error {
+	slices.SortStableFunc(m.list, func(a, b *memberState) int {
+		return cmp.Compare(t.unanswered[a.address], t.unanswered[b.address])
+	})
+	if last := m.list[len(m.list)-1].address; t.unanswered[last] > uint64(block) {
+		return fmt.Errorf("%w: member %s was paid for %d rows that it did not answer; tell the author of %s",
+			ErrRefused, last, t.unanswered[last], m.record.Name)
+	}
+	return nil
+}
+
+// settle records the unanswered questions of a round, before its members hang up.
+func (t *blockState) settle(m *members, first abi.Address) {
+	if t.unanswered == nil {
+		t.unanswered = make(map[abi.Address]uint64)
+	}
+	for _, s := range m.list {
+		signed := s.payers[useAnswer].till.signed
+		if s.address == first {
+			signed -= min(signed, m.answered.Load())
+		}
+		t.unanswered[s.address] += signed
+	}
+}
 
 // askBlockAhead has the members answer row i, and as many rows behind it as one block takes.
 func (b *Brain) askBlockAhead(ctx context.Context, table *Rows, i int) (err error) {
@@ -13,9 +54,9 @@ func (b *Brain) askBlockAhead(ctx context.Context, table *Rows, i int) (err erro
 	if err := b.agreed(); err != nil {
 		return err
 	}
-	size, more := 1, 0
-	if table.singly = max(0, table.singly-1); table.singly == 0 && b.HasBlocks() {
-		size, more = b.sealed.block.scheme.Rows(), b.sealed.faces.RowsMin()
+	state, size, more := &table.blocks, 1, 0
+	if state.singly = max(0, state.singly-1); state.singly == 0 && b.HasBlocks() {
+		size, more = b.sealed.block.scheme.Rows(), b.sealed.rowsMin()
 	}
 	rows, requests, err := b.alike(table, i, size+more)
 	if err != nil {
@@ -26,12 +67,10 @@ func (b *Brain) askBlockAhead(ctx context.Context, table *Rows, i int) (err erro
 	if err != nil {
 		return err
 	}
-	replies, err := b.askMembers(ctx, parsed, len(rows)-size)
+	state.more = len(rows) - size
+	replies, err := b.askMembers(ctx, parsed, state)
 	if err != nil {
 		return err
-	}
-	if len(replies.List) == 1 && size > 1 {
-		table.singly = size // rather than encode a whole block for each row
 	}
 	for k := range replies.List {
 		table.ahead[rows[k]] = replies.of(k)
@@ -41,11 +80,16 @@ func (b *Brain) askBlockAhead(ctx context.Context, table *Rows, i int) (err erro
 
 // choosePlan sets the Plan of a question, and shortens it to the rows that the members can answer
 // in one call. It leaves enough of a table's rows for a last block, if it can.
-func (b *Brain) choosePlan(ctx context.Context, m *members, q *sealedQuestion, more int) error {
-	s, n := b.sealed, len(q.rows)
-	if s.row == nil || s.block != nil && n >= max(2, s.faces.RowsMin()) {
-		least := s.faces.RowsMin()
-		room, err := m.room(ctx, least, n, !s.oneNode && len(m.record.Members) > 1)
+func (b *Brain) choosePlan(
+	ctx context.Context, m *members, q *sealedQuestion, t *blockState,
+) error {
+	s, n, more := b.sealed, len(q.rows), t.more
+	if s.row == nil || s.block != nil && n >= max(2, s.rowsMin()) {
+		if err := t.distrust(m, s.block.scheme.Rows()); err != nil {
+			return err
+		}
+		least := s.rowsMin()
+		room, err := m.room(ctx, s.demand(m, n))
 		if s.row == nil && err != nil {
 			return err
 		}
@@ -57,32 +101,52 @@ func (b *Brain) choosePlan(ctx context.Context, m *members, q *sealedQuestion, m
 			return nil
 		}
 	}
-	q.plan, q.rows = s.row, q.rows[:1]
+	q.plan, q.rows, t.singly = s.row, q.rows[:1], max(t.singly, n-1)
 	return nil
 }
 
-// room returns the most rows, up to most, that a member can answer as one block within its share of
-// the quota and one session's credit, and that a second member can sign if signed is set.
-func (m *members) room(ctx context.Context, least, most int, signed bool) (int, error) {
+// demand returns the demand for the answer to a block.
+func (s *sealedBrain) demand(m *members, rows int) demand {
+	return demand{
+		use: useAnswer, block: true, least: s.rowsMin(), most: rows,
+		signed: !s.oneNode && len(m.record.Members) > 1,
+	}
+}
+
+// room returns the most rows that one call can have, within the members' quotas and one session's
+// credit.
+func (m *members) room(ctx context.Context, d demand) (int, error) {
 	m.round.RLock()
 	defer m.round.RUnlock()
-	d := demand{use: useAnswer, block: true, least: least, most: most}
-	first, err := m.firstWithQuota(ctx, m.list, d)
+	first, d, err := m.next(ctx, m.list, d)
 	if err != nil {
 		return 0, err
 	}
-	if signed {
-		d.use = useSignature
-		second, err := m.firstWithQuota(ctx, m.others(first.address), d)
-		if err != nil {
-			return 0, err
-		}
-		if d.most, err = m.capacity(ctx, second, d); err != nil {
-			return 0, err
-		}
-		d.use = useAnswer
-	}
 	return m.capacity(ctx, first, d)
+}
+
+// next returns the first of some members that can take a call. If the answer must be signed, it
+// shortens the demand to the signatures that a second member has left: an answer without one is
+// paid for, but never decrypted.
+func (m *members) next(
+	ctx context.Context, candidates []*memberState, d demand,
+) (*memberState, demand, error) {
+	first, err := m.firstWithQuota(ctx, candidates, d)
+	if err != nil || !d.signed {
+		return first, d, err
+	}
+	signature := d
+	signature.use = useSignature
+	second, err := m.firstWithQuota(ctx, m.others(first.address), signature)
+	if err == nil {
+		err = second.mu.LockContext(ctx)
+	}
+	if err != nil {
+		return nil, d, fmt.Errorf("no second member can sign the answer: %w", err)
+	}
+	defer second.mu.Unlock()
+	d.most = int(min(uint64(d.most), second.left[useSignature]))
+	return first, d, nil
 }
 
 // capacity returns how many of the demanded questions one call to a member can have. It opens the

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/internal/seal/blind/blindtest"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
@@ -105,6 +106,12 @@ func (r *sealedRig) answersBlocks(t *testing.T) {
 	if _, calls, err := askBlocks(t.Context(), t, u, b, 1); err != nil || !slices.Equal(calls, []uint32{1}) {
 		t.Errorf("without a Plan for one row, the calls are %v; %v", calls, err)
 	}
+	// Each member has 65 questions. The last one of the first must not shorten later blocks.
+	u, b = r.sealBlocks(t, client.SealTerms{Name: "odd"}, 130, func(b *blindtest.Brain) { b.Face = nil })
+	_, calls, err := askBlocks(t.Context(), t, u, b, 130)
+	if err != nil || !slices.Equal(calls, []uint32{64, 1, 64, 1}) {
+		t.Errorf("after a short block, the calls are %v; %v", calls, err)
+	}
 }
 
 // quotaEndsInBlocks gives each member a share of 35 questions. All 70 are answered.
@@ -177,5 +184,58 @@ func (r *sealedRig) blocksHaveThePriceOfRows(t *testing.T) {
 		if results[0].Price != price || results[47].Price != price {
 			t.Errorf("rows cost %s and %s, want %s", results[0].Price, results[47].Price, price)
 		}
+	}
+}
+
+// refuseBlocks has the members refuse the blocks for which refuse returns a reason.
+func refuseBlocks(u *user, refuse func(*cerberusv1.RunRequest) api.Reason) {
+	u.wire.refuse = func(procedure string, body []byte) api.Reason {
+		req := new(cerberusv1.RunRequest)
+		if procedure != runProcedure || proto.Unmarshal(body, req) != nil || req.GetSignatureOnly() {
+			return ""
+		}
+		return refuse(req)
+	}
+}
+
+// blockNeedsItsSigner has the first of two members fail. The other one could answer, but no member
+// could sign that.
+func (r *sealedRig) blockNeedsItsSigner(t *testing.T) {
+	u, b := r.sealBlocks(t, client.SealTerms{Name: "unsigned"}, 1000)
+	refuseBlocks(u, func(*cerberusv1.RunRequest) api.Reason { return api.SealedBrainFailed })
+	_, calls, err := askBlocks(t.Context(), t, u, b, 64)
+	if len(calls) != 1 || !errors.Is(err, client.ErrNotAsked) ||
+		!strings.Contains(err.Error(), "--together=false") {
+		t.Errorf("the calls are %v; %v", calls, err)
+	}
+}
+
+// memberShortensBlocks has members that accept the voucher for a whole block, and then claim to
+// have quota for 16 rows only.
+func (r *sealedRig) memberShortensBlocks(t *testing.T) {
+	u, b := r.sealBlocks(t, client.SealTerms{Name: "short", Brain: 11, Price: "0.01"}, 10000)
+	payer, budget, lied := u.Address(), &takenBudget{limit: 1 << 60}, false
+	_, err := r.author.IssueUnits(t.Context(), &cerberusv1.IssueUnitsRequest{To: payer[:], Amount: "99"})
+	if err == nil {
+		b, err = b.Paying(client.Payment{MaxPrice: "0.01", Budget: budget})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	refuseBlocks(u, func(req *cerberusv1.RunRequest) api.Reason {
+		if lied = req.GetRows() > 16; lied {
+			return api.QuotaUsedUp
+		}
+		return ""
+	})
+	u.wire.after[cerberusv1connect.MemberServiceGetQuotaProcedure] = changeAnswer(t,
+		new(cerberusv1.GetQuotaResponse), func(resp *cerberusv1.GetQuotaResponse) {
+			if lied {
+				resp.QuestionsLeft = 16
+			}
+		})
+	results, _, err := askBlocks(t.Context(), t, u, b, 200)
+	if len(results) != 48 || err == nil || !strings.Contains(err.Error(), "did not answer") {
+		t.Errorf("%d rows were answered for %s units; %v", len(results), budget.taken, err)
 	}
 }

@@ -75,6 +75,8 @@ func TestSealedBrain(t *testing.T) {
 		{"blocks keep their answers", r.blocksKeepTheirAnswers},
 		{"blocks look alike", r.blocksLookAlike},
 		{"blocks have the price of rows", r.blocksHaveThePriceOfRows},
+		{"a block needs its signer", r.blockNeedsItsSigner},
+		{"a member shortens blocks", r.memberShortensBlocks},
 		{"leaves no secret", r.leavesNoSecret},
 		{"absent member", r.absentMember},
 	} {

@@ -44,7 +44,9 @@ const (
 type demand struct {
 	use memberUse
 	// block means that the questions are the rows of a block, which older members do not support.
-	block       bool
+	block bool
+	// signed means that a second member will be asked to sign the answer.
+	signed      bool
 	least, most int
 }
 
@@ -170,7 +172,7 @@ func (m *members) askOnce(ctx context.Context, d demand, send memberFunc) (int, 
 func (m *members) cosign(ctx context.Context, first abi.Address, d demand, send memberFunc) error {
 	m.round.RLock()
 	defer m.round.RUnlock()
-	d.use = useSignature
+	d.use, d.signed = useSignature, false
 	_, err := m.callInTurn(ctx, m.others(first), d, send)
 	return err
 }
@@ -294,7 +296,7 @@ func (m *members) callInTurn(
 	ctx context.Context, candidates []*memberState, d demand, send memberFunc,
 ) (int, error) {
 	for {
-		s, err := m.firstWithQuota(ctx, candidates, d)
+		s, d, err := m.next(ctx, candidates, d)
 		if err != nil {
 			return 0, err
 		}

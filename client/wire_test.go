@@ -15,6 +15,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/hosttest"
 	"github.com/cerberus-host/cerberus/host/runtime"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -33,6 +34,8 @@ type wire struct {
 	// before, if set, is told of each call; after may change an answer.
 	before func(procedure string)
 	after  map[string]func(body []byte) []byte
+	// refuse, if set, returns the reason for which a call is refused, or the empty one.
+	refuse func(procedure string, body []byte) api.Reason
 	// blobs are what the node does not have, and is made to have.
 	blobs map[abi.Digest][]byte
 }
@@ -60,6 +63,11 @@ func (w *wire) RoundTrip(r *http.Request) (*http.Response, error) {
 	w.mu.Unlock()
 	if before != nil {
 		before(r.URL.Path)
+	}
+	if w.refuse != nil {
+		if reason := w.refuse(r.URL.Path, body); reason != "" {
+			return refuseAll(reason)(r)
+		}
 	}
 	if answer := w.blob(r.URL.Path, body); answer != nil {
 		return answer, nil

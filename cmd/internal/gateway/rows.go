@@ -94,11 +94,7 @@ func (g *Gateway) Rows(ctx context.Context, t Table) (*Sheet, error) {
 			Rows: make([]Row, 0, len(table.List)), Tasks: tasks, Ignored: table.Ignored,
 			NotFor: NotFor(b, t.Language),
 		}
-		if b.Sealed() {
-			err = t.askSealed(ctx, paying, r, table, sheet)
-		} else {
-			err = t.ask(ctx, paying, r, table, sheet)
-		}
+		err = t.ask(ctx, paying, r, table, sheet)
 		var signed bool
 		paid, signed = r.release()
 		return signed || len(sheet.Rows) > 0, err
@@ -135,54 +131,60 @@ func (t *Table) read(b *client.Brain) (table *client.Rows, err error) {
 	return table, nil
 }
 
-// askSealed is ask, but withholds the rows from OnRow until all are asked.
-func (t *Table) askSealed(
+// ask adds the answers to the sheet. Those of a sealed Brain are added after its last call, so that
+// their work cannot tell the members which rows were answered.
+func (t *Table) ask(
 	ctx context.Context, b *client.Brain, r *reservation, table *client.Rows, sheet *Sheet,
-) error {
-	silent := Table{Language: t.Language, OnAsked: t.OnAsked}
-	err := silent.ask(ctx, b, r, table, sheet)
-	if t.OnRow == nil {
-		return err
+) (err error) {
+	words, done := b.About(t.Language), 0
+	var held []csvask.Outcome
+	for i := 0; i < len(table.List) && err == nil; i++ {
+		var o csvask.Outcome
+		if o, err = csvask.Ask(ctx, b, table, i); err != nil {
+			break
+		}
+		if asked := i + 1 + table.Ahead(); asked > done && t.OnAsked != nil {
+			done = asked
+			t.OnAsked(done, len(table.List))
+		}
+		if settle(r, b, o.Result); b.Sealed() {
+			held = append(held, o)
+		} else {
+			err = sheet.add(o.Answer(table, i, words))
+			err = cmp.Or(err, t.report(sheet.Rows[i]))
+		}
 	}
-	for _, row := range sheet.Rows {
-		if failed := t.OnRow(row); failed != nil {
+	for i, o := range held {
+		err = cmp.Or(err, sheet.add(o.Answer(table, i, words)))
+	}
+	for _, row := range sheet.Rows[:len(held)] {
+		if failed := t.report(row); failed != nil {
 			return errors.Join(err, failed)
 		}
 	}
 	return err
 }
 
-// ask adds the answers to the sheet.
-func (t *Table) ask(
-	ctx context.Context, b *client.Brain, r *reservation, table *client.Rows, sheet *Sheet,
-) error {
-	sum, done := billing.Quantity("0"), 0
-	for i := range table.List {
-		a, err := csvask.Ask(ctx, b, table, i, t.Language)
-		if err != nil {
-			return err
-		}
-		if asked := i + 1 + table.Ahead(); asked > done && t.OnAsked != nil {
-			done = asked
-			t.OnAsked(done, len(table.List))
-		}
-		if settle(r, b, a.Result); a.Result != nil && a.Price != "" {
-			if err := sum.Add(billing.Quantity(a.Price)); err != nil {
-				return err
-			}
-			sheet.Price = string(sum)
-		}
-		row := Row{Index: i, Answer: a, Error: Explain(a.Why)}
-		if a.Result == nil {
-			sheet.Refused++
-		} else {
-			row.Proof = new(ProofOf(a.Attestation))
-		}
-		if sheet.Rows = append(sheet.Rows, row); t.OnRow != nil {
-			if err := t.OnRow(row); err != nil {
-				return err
-			}
-		}
+func (t *Table) report(row Row) error {
+	if t.OnRow == nil {
+		return nil
 	}
-	return nil
+	return t.OnRow(row)
+}
+
+// add appends the next row, and adds its price to the sum.
+func (s *Sheet) add(a csvask.Answer) error {
+	row := Row{Index: len(s.Rows), Answer: a, Error: Explain(a.Why)}
+	if a.Result == nil {
+		s.Refused++
+	} else {
+		row.Proof = new(ProofOf(a.Attestation))
+	}
+	if s.Rows = append(s.Rows, row); a.Result == nil || a.Price == "" {
+		return nil
+	}
+	sum := billing.Quantity(cmp.Or(s.Price, "0"))
+	err := sum.Add(billing.Quantity(a.Price))
+	s.Price = string(sum)
+	return err
 }

@@ -168,7 +168,7 @@ func TestChangedBlockFace(t *testing.T) {
 		return face.Read(file)
 	}
 	f, err := read(section)
-	if err != nil || f.Row != nil || f.RowsMin() != 1 || f.Block.Match(program, c.Plan) != nil {
+	if err != nil || f.Row != nil || f.RowsMin(128) != 1 || f.Block.Match(program, c.Plan) != nil {
 		t.Fatalf("%+v, %v", f, err)
 	}
 	if _, err := face.Read(module(t, m, section)); !errors.Is(err, face.ErrFace) {

@@ -7,8 +7,8 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 )
 
-// blockRowsMin is the fewest rows for which a member does the work of a whole block, if that is more
-// than the work of one row.
+// blockRowsMin is the fewest rows for which a member does the work of a whole block, if that is
+// more than the work of one row.
 const blockRowsMin = 16
 
 // A Module has the manifest and the faces of a sealed module.
@@ -65,12 +65,12 @@ func (f *Face) Section() string {
 	return Section
 }
 
-// RowsMin returns the fewest rows that members answer as a block. The module must have a block.
-func (m *Module) RowsMin() int {
+// RowsMin returns the fewest rows that members answer as a block, whose answer has room for most.
+func (m *Module) RowsMin(most int) int {
 	if m.Row == nil || m.Block.Block.Stride > 0 {
 		return 1
 	}
-	return min(blockRowsMin, m.Block.Block.Rows)
+	return min(blockRowsMin, most)
 }
 
 // CopiedBy returns the number of one row's inputs, and whether the model is linear in them, as

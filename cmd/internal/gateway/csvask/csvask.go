@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/internal/spreadsheet"
@@ -35,41 +36,53 @@ type Answer struct {
 	Columns map[string]string `json:"columns,omitempty"`
 }
 
-// Ask asks about row i of a table. LabelName is in the given language.
-func Ask(
-	ctx context.Context, brain *client.Brain, table *client.Rows, i int, language string,
-) (Answer, error) {
+// An Outcome is the result of a row, or the reason why the row has none.
+type Outcome struct {
+	Result  *client.Result
+	Refused error
+}
+
+// Ask asks about row i of a table. It returns an error if the failure is not up to the row.
+func Ask(ctx context.Context, brain *client.Brain, table *client.Rows, i int) (Outcome, error) {
 	row := table.List[i]
-	a := Answer{Line: row.Line, File: row.File, Kept: table.Kept(i), Columns: make(map[string]string)}
+	if row.Err != nil {
+		return Outcome{Refused: row.Err}, nil
+	}
+	result, err := brain.AskRow(ctx, table, i)
+	var refused error
+	// After a task nothing more may run: it would delay the next row, and so tell the node.
+	switch {
+	case err == nil:
+		return Outcome{Result: result}, nil
+	case errors.Is(err, client.ErrNoAnswer) || errors.As(err, new(*runtime.RunError)):
+		refused = err
+	case brain.Sealed(): // the members did not answer, and there is no model to try here
+	default: // If there is no answer without a node either, it is up to the row.
+		_, refused = brain.Plain(ctx, row.Request)
+	}
+	// A row that was refused before a cancellation must not hide the answers behind it.
+	if refused == nil || ctx.Err() != nil && (table.Ahead() == 0 || errors.Is(refused, ctx.Err())) {
+		return Outcome{}, err
+	}
+	return Outcome{Refused: refused}, nil
+}
+
+// Answer returns the outcome of row i of a table, with the label's name in the given words.
+func (o Outcome) Answer(table *client.Rows, i int, words about.Words) Answer {
+	row := table.List[i]
+	a := Answer{
+		Line: row.Line, File: row.File, Result: o.Result, Why: o.Refused, Kept: table.Kept(i),
+		Columns: make(map[string]string),
+	}
 	for _, c := range a.Kept {
 		a.Columns[c.Column] = c.Text
 	}
-	refused := row.Err
-	if refused == nil {
-		result, err := brain.AskRow(ctx, table, i)
-		if err == nil {
-			words := brain.About(language)
-			if name := words.Named(result.Answer.Label); name != result.Answer.Label {
-				a.LabelName = name
-			}
-			a.Result = result
-			return a, nil
-		}
-		// After a task nothing more may run: it would delay the next row, and so tell the node.
-		switch {
-		case errors.Is(err, client.ErrNoAnswer) || errors.As(err, new(*runtime.RunError)):
-			refused = err
-		case brain.Sealed(): // the members did not answer, and there is no model to try here
-			return a, err
-		default: // If there is no answer without a node either, it is up to the row.
-			_, refused = brain.Plain(ctx, row.Request)
-		}
-		if refused == nil || ctx.Err() != nil {
-			return a, err
-		}
+	if o.Refused != nil {
+		a.Refused = o.Refused.Error()
+	} else if name := words.Named(o.Result.Answer.Label); name != o.Result.Answer.Label {
+		a.LabelName = name
 	}
-	a.Refused, a.Why = refused.Error(), refused
-	return a, nil
+	return a
 }
 
 // Complete returns the answers with one that says "not asked" for each further row of the table.

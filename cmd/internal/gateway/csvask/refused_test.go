@@ -41,7 +41,8 @@ func TestRefusedRowCostsNoExtraWork(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	a, err := csvask.Ask(t.Context(), brain, table, 0, "en")
+	o, err := csvask.Ask(t.Context(), brain, table, 0)
+	a := o.Answer(table, 0, brain.About("en"))
 	if err != nil || a.Refused == "" || !slices.Equal(runs, []string{"encode", "decode"}) {
 		t.Errorf("refused %q after the runs %q: %v", a.Refused, runs, err)
 	}

@@ -2,6 +2,7 @@ package member
 
 import (
 	"context"
+	"crypto/rand"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/api"
@@ -132,6 +133,15 @@ func (a *admission) count(ctx context.Context) error {
 	}
 	a.left = left[useAnswer]
 	return nil
+}
+
+// countCompilation counts one question for a call that has caused a compilation, but was then
+// canceled or not paid for. Plans can evict each other, so a caller could otherwise repeat that
+// without limit. The call itself stays uncounted, so that its repetition is not free.
+func (a *admission) countCompilation() {
+	c := a.charge
+	c.count, c.call = 1, abi.SumDigest([]byte(rand.Text()))
+	_, _ = a.member.store.count(c, a.member.cfg.Now(), func() error { return nil })
 }
 
 // release ends the call's use of the secret and frees its work slot.

@@ -55,17 +55,16 @@ func (m *Member) Run(
 	compiling, cancel := context.WithTimeout(context.WithoutCancel(ctx), compileTimeout)
 	defer cancel()
 	defer context.AfterFunc(m.cfg.Serving, cancel)()
-	counting := ctx
-	if _, compiled := m.runner.programs.Peek(b); !compiled {
-		// The Plans of a Brain can evict each other, so a caller could cause compilations for free.
-		counting = compiling
-	}
+	_, compiled := m.runner.programs.Peek(b)
 	p, err := b.program(compiling)
 	if err != nil {
 		return nil, err
 	}
 	task.Module, task.Program, task.Plan = b.module, p.variant.ProgramDigest, p.variant.PlanDigest
-	if err := a.count(counting); err != nil {
+	if err := a.count(ctx); err != nil {
+		if !compiled {
+			a.countCompilation()
+		}
 		return nil, err
 	}
 	answer, err := b.answer(ctx, p, q, task)

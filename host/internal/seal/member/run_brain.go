@@ -145,9 +145,10 @@ func (b *sealedBrain) planFor(rows int) (*sealedPlan, error) {
 		return b.row, nil
 	case b.block == nil:
 		return nil, api.Refuse(api.InvalidArgument, "rows", "the Brain answers no blocks")
-	case rows < b.faces.RowsMin() || rows > b.block.blinder.Rows():
+	}
+	if most := b.block.blinder.Rows(); rows < b.faces.RowsMin(most) || rows > most {
 		return nil, api.Refuse(api.InvalidArgument, "rows", "a block has %d to %d rows, not %d",
-			b.faces.RowsMin(), b.block.blinder.Rows(), rows)
+			b.faces.RowsMin(most), most, rows)
 	}
 	return b.block, nil
 }

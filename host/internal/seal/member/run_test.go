@@ -271,10 +271,10 @@ func TestRunRefusesHostileQuestions(t *testing.T) {
 	w.expectLeft(w.members[0], s, alice(), 100-6)
 }
 
-// TestRunCompilesOnce has the caller hang up during the compilation. Its question counts.
+// TestRunCompilesOnce has the caller hang up during the compilation. That counts as a question.
 func TestRunCompilesOnce(t *testing.T) {
 	w := newBrainWorld(t)
-	m, s, req := w.members[0], w.sealBrain("risk", w.brain, 2), w.question()
+	m, s, req := w.members[0], w.sealBrain("risk", w.brain, 4), w.question()
 	ctx, hangUp := context.WithCancel(t.Context())
 	defer hangUp()
 	compilations := 0
@@ -287,10 +287,11 @@ func TestRunCompilesOnce(t *testing.T) {
 	if _, err := m.Run(ctx, w.caller(alice()), req); !errors.Is(err, context.Canceled) {
 		t.Errorf("after hanging up: %v", err)
 	}
-	w.expectLeft(m, s, alice(), 0)
+	w.expectLeft(m, s, alice(), 1)
 	if must(w.run(0, s, req)); compilations != 1 {
 		t.Errorf("the Brain was compiled %d times", compilations)
 	}
+	w.expectLeft(m, s, alice(), 0)
 }
 
 // TestRunNeedsInputsInOrder swaps the names of two inputs. That question would have another answer,
