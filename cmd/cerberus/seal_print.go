@@ -12,7 +12,11 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/fhe/squeeze"
+	"github.com/cerberus-host/cerberus/host/config"
+	"github.com/cerberus-host/cerberus/internal/order"
 	"github.com/cerberus-host/cerberus/internal/seal"
+	"github.com/cerberus-host/cerberus/proofs/typed"
 )
 
 func (g *globals) listSeals(ctx context.Context, o *opened) error {
@@ -97,6 +101,13 @@ func (g *globals) printSeal(s *client.SealStatus) error {
 	line("author", "%s", s.Author)
 	if s.Brain != 0 {
 		line("price", "%s units for a question, in slot %d", cmp.Or(s.Price, "0"), s.Brain)
+	}
+	if price, err := typed.ParseAmount(s.Price); err == nil && s.Kind == client.SealBrain &&
+		price > config.CreditDefault/squeeze.BlockScoresMax {
+		if credit, ok := order.Times(squeeze.BlockScoresMax, uint64(price)); ok {
+			line("credit", "blocks of %d rows need members with --credit %s; with less they are shorter",
+				squeeze.BlockScoresMax, typed.Amount(credit))
+		}
 	}
 	for i, member := range s.Members {
 		line("member", "%s%s", member, confirmationText(s, i))

@@ -308,6 +308,12 @@ class Client:
         command = ["seal", "publish", str(path("file", file)), "--json", *flags, *options]
         return dict(json.loads(run_command(find_program(self._program), *command)))
 
+    def address(self) -> str:
+        """Return this client's account, which the author of a seal needs to give it a quota."""
+        flags = [flag for flag in self._flags if flag.startswith("--home=")]
+        output = run_command(find_program(self._program), "role", "whoami", "--json", *flags)
+        return str(json.loads(output)["address"])
+
     def budget(self) -> Budget:
         """Return the state of the budget."""
         limit, left = self._session().budget, Decimal(self._call("budget")["left"])

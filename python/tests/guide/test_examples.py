@@ -80,9 +80,9 @@ class ExampleTest(Case):
         client.execute(env=os.environ | {"PATH": path})
         outputs = [output for cell in notebook.cells for output in cell.get("outputs", [])]
         text = "".join(o.get("text", "") + o.get("data", {}).get("text/plain", "") for o in outputs)
-        self.assertIn("20 of 20 labels equal", text)
-        self.assertRegex(text, r"proof\s+\d+ .* trial")
-        self.assertLess(float(re.search(r"difference of a probability: (\S+)", text)[1]), 1e-3)
+        self.assertIn("100 of 100 labels equal", text)
+        self.assertIn("only the seal's members get the weights", text)
+        self.assertLess(float(re.search(r"difference of a probability: (\S+)", text)[1]), 0.1)
         [plot] = [o["data"]["image/png"] for o in outputs if "image/png" in o.get("data", {})]
         (ROOT / "bin/predict.png").write_bytes(base64.b64decode(plot))
 

@@ -12,7 +12,7 @@ import (
 // relaxationsMax bounds how often [advise] loosens the limits.
 const relaxationsMax = 5
 
-// sealedAdvice is for a sealed model that misses the limits by far.
+// sealedAdvice is for a sealed model that misses the limits by far, or is too large to try again.
 const sealedAdvice = "a sealed network must hold for all requests within the columns' ranges, so " +
 	"use one hidden layer and take the logarithm of skewed columns" + orPublic
 
@@ -25,7 +25,7 @@ func advise(ctx context.Context, o Options, missed *limitError) error {
 	o.Progress = func(text string) { progress("the limits are missed; trying other flags: " + text) }
 	try := missed.try
 	if o.Sealed {
-		if missed.what = "as a sealed Brain, " + missed.what; missed.share < anotherModel {
+		if missed.what = "as a sealed Brain, " + missed.what; missed.share < anotherModel || missed.slow {
 			return Problem{missed.what, sealedAdvice}
 		}
 		finer := o

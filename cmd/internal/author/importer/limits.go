@@ -77,6 +77,8 @@ type limitError struct {
 	maxError float64
 	// share is [agreement.Share].
 	share float64
+	// slow reports that the search takes minutes, so that other flags should not be tried.
+	slow bool
 }
 
 func (e *limitError) Error() string { return e.what }

@@ -66,10 +66,24 @@ func (s *search) lowerNetwork(ctx context.Context, m *mapper, v *view, t *table)
 		return nil, err
 	}
 	d, err := s.choose(ctx, t, good, short)
+	if missed, ok := errors.AsType[*limitError](err); ok {
+		missed.slow = s.network.units() > slowUnits
+	}
 	if err == nil && v.unpooled != nil {
 		d.notes = append(d.notes, poolNote)
 	}
 	return d, err
+}
+
+// slowUnits is the number of units above which fitting all degrees takes minutes.
+const slowUnits = 2000
+
+// units counts the values that the network's layers compute.
+func (n *network) units() (count int) {
+	for _, l := range n.layers {
+		count += len(l.arguments[0].offset)
+	}
+	return count
 }
 
 // checkSize refuses a network that is too wide, before its weights are recovered.
