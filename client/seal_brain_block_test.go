@@ -49,9 +49,8 @@ func askBlocks(
 	before := u.wire.before
 	defer func() { u.wire.before = before }()
 	u.wire.before = func(procedure string) {
-		req := new(cerberusv1.RunRequest)
-		if procedure == runProcedure && proto.Unmarshal(u.wire.bodies[len(u.wire.bodies)-1], req) == nil &&
-			!req.GetSignatureOnly() {
+		req, body := new(cerberusv1.RunRequest), u.wire.bodies[len(u.wire.bodies)-1]
+		if procedure == runProcedure && proto.Unmarshal(body, req) == nil && !req.GetSignatureOnly() {
 			calls = append(calls, req.GetRows())
 		}
 		if before != nil {
@@ -92,7 +91,8 @@ func (r *sealedRig) answersBlocks(t *testing.T) {
 	for rows, want := range map[int][]uint32{
 		1: {0}, 7: make([]uint32, 7), 16: {16}, 64: {64}, 65: {49, 16}, 150: {64, 64, 22},
 	} {
-		if _, calls, err := askBlocks(t.Context(), t, u, b, rows); err != nil || !slices.Equal(calls, want) {
+		_, calls, err := askBlocks(t.Context(), t, u, b, rows)
+		if err != nil || !slices.Equal(calls, want) {
 			t.Errorf("%d rows take the calls %v, want %v; %v", rows, calls, want, err)
 		}
 	}
@@ -102,13 +102,15 @@ func (r *sealedRig) answersBlocks(t *testing.T) {
 	if _, calls, err := askBlocks(t.Context(), t, u, b, 16); err != nil || len(calls) != 16 {
 		t.Errorf("old members get the calls %v; %v", calls, err)
 	}
-	u, b = r.sealBlocks(t, client.SealTerms{Name: "only"}, 100, func(b *blindtest.Brain) { b.Face = nil })
-	if _, calls, err := askBlocks(t.Context(), t, u, b, 1); err != nil || !slices.Equal(calls, []uint32{1}) {
+	only := func(b *blindtest.Brain) { b.Face = nil }
+	u, b = r.sealBlocks(t, client.SealTerms{Name: "only"}, 100, only)
+	_, calls, err := askBlocks(t.Context(), t, u, b, 1)
+	if err != nil || !slices.Equal(calls, []uint32{1}) {
 		t.Errorf("without a Plan for one row, the calls are %v; %v", calls, err)
 	}
 	// Each member has 65 questions. The last one of the first must not shorten later blocks.
-	u, b = r.sealBlocks(t, client.SealTerms{Name: "odd"}, 130, func(b *blindtest.Brain) { b.Face = nil })
-	_, calls, err := askBlocks(t.Context(), t, u, b, 130)
+	u, b = r.sealBlocks(t, client.SealTerms{Name: "odd"}, 130, only)
+	_, calls, err = askBlocks(t.Context(), t, u, b, 130)
 	if err != nil || !slices.Equal(calls, []uint32{64, 1, 64, 1}) {
 		t.Errorf("after a short block, the calls are %v; %v", calls, err)
 	}
@@ -215,7 +217,8 @@ func (r *sealedRig) blockNeedsItsSigner(t *testing.T) {
 func (r *sealedRig) memberShortensBlocks(t *testing.T) {
 	u, b := r.sealBlocks(t, client.SealTerms{Name: "short", Brain: 11, Price: "0.01"}, 10000)
 	payer, budget, lied := u.Address(), &takenBudget{limit: 1 << 60}, false
-	_, err := r.author.IssueUnits(t.Context(), &cerberusv1.IssueUnitsRequest{To: payer[:], Amount: "99"})
+	_, err := r.author.IssueUnits(t.Context(),
+		&cerberusv1.IssueUnitsRequest{To: payer[:], Amount: "99"})
 	if err == nil {
 		b, err = b.Paying(client.Payment{MaxPrice: "0.01", Budget: budget})
 	}

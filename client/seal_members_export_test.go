@@ -59,7 +59,8 @@ func (m MembersProbe) AnswerForSignature(ctx context.Context, first abi.Address)
 		return err.Error()
 	}
 	reason = "the voucher was refused"
-	_ = m.members.cosign(ctx, first, demand{least: 1, most: 1}, func(ctx context.Context, at memberCall) error {
+	one := demand{least: 1, most: 1}
+	_ = m.members.cosign(ctx, first, one, func(ctx context.Context, at memberCall) error {
 		_, err := at.calls.Evaluate(ctx,
 			&cerberusv1.EvaluateRequest{Call: at.call, Elements: request.Blinded()})
 		reason = notAskedReason(wrapRPC("", err))

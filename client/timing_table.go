@@ -37,7 +37,9 @@ type tableBudgets struct {
 }
 
 // budgetsFor returns the budgets for encoding and decoding some rows.
-func (b *Brain) budgetsFor(ctx context.Context, d *derived, args abi.Args, rows int) (*pace, error) {
+func (b *Brain) budgetsFor(
+	ctx context.Context, d *derived, args abi.Args, rows int,
+) (*pace, error) {
 	if rows < tableRowsMin || b.guestTime > 0 {
 		return d.pace, nil
 	}

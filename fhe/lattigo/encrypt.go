@@ -137,6 +137,7 @@ func (s *SecretKey) encode(in fhe.PlanInput, k int, values []float64, message ri
 		return nil
 	}
 	pt := s.plaintext(in.Level, in.Period, in.Scale, message)
+	pt.IsNTT = in.Period < s.rings.params.Slots() // a full vector needs no transform and its inverse
 	padded := make([]float64, in.Period)
 	defer clear(padded)
 	for slot := range padded {
@@ -147,7 +148,11 @@ func (s *SecretKey) encode(in fhe.PlanInput, k int, values []float64, message ri
 	if err := s.encoder.ShallowCopy().Encode(padded, pt); err != nil {
 		return fmt.Errorf("%w: encode: %w", ErrLibrary, err)
 	}
-	at.INTT(message, message)
+	if pt.IsNTT {
+		at.INTT(message, message)
+	} else {
+		at.Reduce(message, message)
+	}
 	return nil
 }
 

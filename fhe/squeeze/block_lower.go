@@ -88,7 +88,9 @@ func (l *lowerer) widePolynomial(id fhe.NodeID, n fhe.Node) ([]valueID, error) {
 		out[i] = e.polynomial(s.coeffs, s.polyDepth())
 		if m >= 4 && s.degree()-m < m/2 && s.polyDepth() > ceilLog2(m) {
 			q, r := e.divide(s.coeffs, m)
-			l.halves[out[i]] = halves{e.polynomial(q, ceilLog2(m)-1), e.power(m), e.polynomial(r, ceilLog2(m))}
+			l.halves[out[i]] = halves{
+				e.polynomial(q, ceilLog2(m)-1), e.power(m), e.polynomial(r, ceilLog2(m)),
+			}
 		}
 		if e.err != nil {
 			return nil, e.err
@@ -100,7 +102,9 @@ func (l *lowerer) widePolynomial(id fhe.NodeID, n fhe.Node) ([]valueID, error) {
 // babyGiant returns the sum of count diagonals, which are unit slots apart. add adds to a sum the
 // products of diagonal giant+step, of the operand rotated by step, and rotated back by giant. All
 // giant steps share one key.
-func (l *lowerer) babyGiant(count, baby, unit int, add func(sum *partial, step, giant int)) partial {
+func (l *lowerer) babyGiant(
+	count, baby, unit int, add func(sum *partial, step, giant int),
+) partial {
 	var sum partial
 	for giant := (count - 1) / baby * baby; giant >= 0 && l.graph.err == nil; giant -= baby {
 		if sum.some {

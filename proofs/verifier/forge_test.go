@@ -76,7 +76,9 @@ func TestForgeOutputCoefficient(t *testing.T) {
 // side by side, and then reads more than the coefficient that the Plan declares.
 func TestForgeLinearRows(t *testing.T) {
 	b := fhe.NewBuilder(prooftest.Params(t, 4, 2, 1))
-	x, errX := b.Input(abi.Input{Name: "x", Packing: abi.PackCoeffs, Length: 3, Bound: 1, ScaleBits: 20})
+	x, errX := b.Input(abi.Input{
+		Name: "x", Packing: abi.PackCoeffs, Length: 3, Bound: 1, ScaleBits: 20,
+	})
 	weights, errWeights := b.Constant([]int64{1, -2, 3}, 4)
 	score, errScore := b.Dot(x, weights)
 	errOutput := b.Output("y", score)

@@ -53,7 +53,9 @@ class TableTest(Exporting):
 
     def check_sealed(self, name, model, X, y, options=()):
         """Seal a model, and ask it from another account."""
-        module = self.export(model.fit(X[TRAIN], y[TRAIN]), X, y, name, sealed=True, options=options)
+        module = self.export(
+            model.fit(X[TRAIN], y[TRAIN]), X, y, name, sealed=True, options=options
+        )
         asker = self.node.client(home=self.enterContext(tempfile.TemporaryDirectory()))
         self.node.client().publish_seal(
             module, allow={asker.address(): 1000}, options=["--allow-copy"]

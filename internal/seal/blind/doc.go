@@ -17,8 +17,8 @@
 // difference.
 //
 // The Plan of a block leaves each score of each row in one coefficient. A member keeps those of the
-// rows that it has counted, and cuts them into pieces of at most [AnswerBitsMax] bits. Each piece is
-// blinded like the output of a single question, with its own u and e.
+// rows that it has counted, and cuts them into pieces of at most [AnswerBitsMax] bits. Each piece
+// is blinded like the output of a single question, with its own u and e.
 //
 // An answer has, for each output or piece in order, the canonical bytes of c1 and then the kept
 // numbers, packed in the same way ([rns.AppendPacked]).

@@ -147,19 +147,14 @@ func TestChangedFace(t *testing.T) {
 	}
 }
 
-func encodedBlock(t testing.TB) (*abi.Manifest, *fhe.Program, *fhe.Compiled, []byte) {
-	t.Helper()
+// TestChangedBlockFace changes the fields that a client uses as indices.
+func TestChangedBlockFace(t *testing.T) {
 	m, program, c := compile(t, true, squeeze.VersionBlock)
-	f, err := face.New(m, program, c)
+	block, err := face.New(m, program, c)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return m, program, c, f.Encode()
-}
-
-// TestChangedBlockFace changes the fields that a client uses as indices.
-func TestChangedBlockFace(t *testing.T) {
-	m, program, c, section := encodedBlock(t)
+	section := block.Encode()
 	read := func(section []byte) (*face.Module, error) {
 		file, err := abi.AppendSection(module(t, m, nil), face.BlockSection, section)
 		if err != nil {
@@ -175,9 +170,13 @@ func TestChangedBlockFace(t *testing.T) {
 		t.Errorf("in the section of the other Plan: %v", err)
 	}
 	for _, change := range [][2]string{
-		{`"rows":128`, `"rows":256`}, {`"rows":128`, `"rows":64`}, {`"rows":128`, `"rows":-128`},
-		{`,"rows":128`, ``}, {`"rows":128`, `"rows":128,"stride":3`},
-		{`"rows":128`, `"rows":128,"stride":-1`}, {`5-block`, `5`},
+		{`"rows":128`, `"rows":256`},
+		{`"rows":128`, `"rows":64`},
+		{`"rows":128`, `"rows":-128`},
+		{`,"rows":128`, ``},
+		{`"rows":128`, `"rows":128,"stride":3`},
+		{`"rows":128`, `"rows":128,"stride":-1`},
+		{`5-block`, `5`},
 		{`"length":384,"period":512`, `"length":16384,"period":8192`},
 		{`"length":256,"period":256`, `"length":256,"period":512`},
 		{`"bound":1`, `"bound":1,"run":4,"block":4`},
@@ -194,8 +193,9 @@ func FuzzParse(f *testing.F) {
 		_, _, section := encoded(f, square)
 		f.Add(section)
 	}
-	_, _, _, block := encodedBlock(f)
-	f.Add(block)
+	if block, err := face.New(compile(f, true, squeeze.VersionBlock)); err == nil {
+		f.Add(block.Encode())
+	}
 	f.Fuzz(func(t *testing.T, section []byte) {
 		parsed, err := face.Parse(section)
 		if err != nil {

@@ -2,7 +2,6 @@ package importer
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -21,10 +20,9 @@ func (s *search) manifest(t *table, f *fitted, w *writer) *abi.Manifest {
 			Name: scoreVector, Length: len(f.layers[len(f.layers)-1].arguments[0].offset),
 			Bound: bound(f.limit),
 		}},
-		Model:  &abi.Model{File: modelFile, Tensors: w.tensors},
-		Answer: abi.Answer{Labels: s.judge.labels, Numbers: s.judge.numbers},
-		IntendedUse: cmp.Or(s.options.IntendedUse,
-			fmt.Sprintf("Gives the answers of the trained model %s.", s.options.Name)),
+		Model:       &abi.Model{File: modelFile, Tensors: w.tensors},
+		Answer:      abi.Answer{Labels: s.judge.labels, Numbers: s.judge.numbers},
+		IntendedUse: cmp.Or(s.options.IntendedUse, t.client.summary(s.options.Name)),
 	}
 	if s.options.Sealed {
 		m.Model.Sealed = &abi.Sealed{AnswerBits: s.options.AnswerBits}
@@ -40,6 +38,26 @@ func (s *search) manifest(t *table, f *fitted, w *writer) *abi.Manifest {
 		}
 	}
 	return m
+}
+
+// summary returns the default description of a Brain. It names the first columns, which say more to
+// a search than the model's name.
+func (c *client) summary(name string) string {
+	const columnsMax, bytesMax = 12, 40
+	var names []string
+	for _, col := range c.columns {
+		if col.asked() && !c.picture && len(names) < columnsMax {
+			names = append(names, abi.Printable(col.name, bytesMax))
+		}
+	}
+	text := "Gives the answers of the trained model " + name
+	if len(names) > 0 {
+		text += ", from " + strings.Join(names, ", ")
+	}
+	if len(names) > 0 && c.asked() > len(names) {
+		text += " and more"
+	}
+	return text + "."
 }
 
 // about describes the inputs, for the author to correct and to add units to. Clients take their

@@ -109,17 +109,17 @@ func (r *Report) Text() string {
 }
 
 // publicText writes the costs of a public Brain.
-func (k Costs) publicText(line func(label, format string, args ...any)) {
+func (c Costs) publicText(line func(label, format string, args ...any)) {
 	line("costs", "%s, %s; keys %s once, %s for each question, %s back; a node needs %s",
-		k.Params, some(k.Levels, "level"), size(k.KeyBytes), size(k.UploadBytes),
-		size(k.DownloadBytes), size(k.NodeBytes))
-	if k.RunUS > 0 {
+		c.Params, some(c.Levels, "level"), size(c.KeyBytes), size(c.UploadBytes),
+		size(c.DownloadBytes), size(c.NodeBytes))
+	if c.RunUS > 0 {
 		line("time", "about %s of one core of this machine; a proof about %s; a client encrypts for %s, "+
-			"and pads a single question to about 0.1 s", seconds(k.RunUS), seconds(k.ProveUS),
-			seconds(k.EncryptUS))
+			"and pads a single question to about 0.1 s", seconds(c.RunUS), seconds(c.ProveUS),
+			seconds(c.EncryptUS))
 	}
-	if k.Rows > 0 {
-		line("a table", "%d rows share one task, its proof and its price", k.Rows)
+	if c.Rows > 0 {
+		line("a table", "%d rows share one task, its proof and its price", c.Rows)
 	}
 }
 

@@ -377,7 +377,8 @@ func TestSealedModule(t *testing.T) {
 			t.Fatal(err)
 		}
 		again, err := face.Read(read(t, built.ModulePath))
-		if err != nil || !reflect.DeepEqual(again.Row, f.Row) || !reflect.DeepEqual(again.Block, f.Block) ||
+		if err != nil || !reflect.DeepEqual(again.Row, f.Row) ||
+			!reflect.DeepEqual(again.Block, f.Block) ||
 			f.Block.Block.Rows != r.Block.Rows || pack.Take(module).Guest.IsZero() {
 			t.Errorf("%s: a new build has other faces, or the guest is unknown; %v", name, err)
 		}
@@ -387,7 +388,8 @@ func TestSealedModule(t *testing.T) {
 		}
 		weights := read(t, filepath.Join(o.Out, "model", "model.bin"))
 		random, ok := bytes.CutPrefix(model, weights)
-		if !ok || len(random) != abi.SealedRandomBytes || f.Manifest.Model.Digest != abi.SumDigest(model) ||
+		if !ok || len(random) != abi.SealedRandomBytes ||
+			f.Manifest.Model.Digest != abi.SumDigest(model) ||
 			bytes.Count(random, []byte{0}) > abi.SealedRandomBytes/2 {
 			t.Errorf("%s: the model ends with %x", name, random)
 		}

@@ -49,7 +49,8 @@ func (s *search) sealTrees(ctx context.Context, e *ensemble, t *table) (*draft, 
 	if p := (treeLimits{sealedLeavesMax, math.MaxInt}).exceeded(e, t.client); p.What != "" {
 		if e.leaves > sealedLeavesMax && len(e.trees) <= sealedLeavesMax/8 {
 			p.Try = fmt.Sprintf("train the %d trees with max_leaf_nodes=%d (max_leaves in XGBoost, num_leaves "+
-				"in LightGBM) and max_depth=%d", len(e.trees), sealedLeavesMax/len(e.trees), sealedColumnsAdvised)
+				"in LightGBM) and max_depth=%d", len(e.trees), sealedLeavesMax/len(e.trees),
+				sealedColumnsAdvised)
 		}
 		return nil, Problem{p.What + ", which a sealed Brain does not support", p.Try + orPublic}
 	}

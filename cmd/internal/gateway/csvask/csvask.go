@@ -46,7 +46,7 @@ type Outcome struct {
 func Ask(ctx context.Context, brain *client.Brain, table *client.Rows, i int) (Outcome, error) {
 	row := table.List[i]
 	if row.Err != nil {
-		return Outcome{Refused: row.Err}, nil
+		return Outcome{Refused: row.Err}, nil //nolint:nilerr // The table goes on.
 	}
 	result, err := brain.AskRow(ctx, table, i)
 	var refused error

@@ -84,7 +84,8 @@ func TestBlockCountsItsRows(t *testing.T) {
 	}
 	w.expectLeft(w.members[0], s, alice(), 30)
 	large := w.sealBrain("large", blindtest.New(t, blindtest.WithBlock(t)), 1000)
-	if _, err := w.run(0, large, w.block(blindtest.BlockRows+1)); reasonOf(err) != api.InvalidArgument {
+	_, err := w.run(0, large, w.block(blindtest.BlockRows+1))
+	if reasonOf(err) != api.InvalidArgument {
 		t.Errorf("more rows than a block has: %v", err)
 	}
 	old := w.sealBrain("old", blindtest.New(t), 100)
