@@ -241,8 +241,8 @@ func (m *members) notAsked(candidates int, failures []error) error {
 		return &RPCError{
 			Doing: "ask " + name, Code: connect.CodeResourceExhausted, Reason: quotaUsedUp,
 			Message: fmt.Sprintf("the quota of %s is used up, or it has none", m.client.Address()),
-			Fix: fmt.Sprintf("Ask the author for more: `cerberus seal set %s --allow %s=N`.", name,
-				m.client.Address()),
+			Fix: fmt.Sprintf("Ask the author for more: `cerberus seal set %s --allow %s=N`, where N "+
+				"includes the questions asked so far.", name, m.client.Address()),
 			kind: ErrRefused,
 		}
 	}

@@ -146,12 +146,25 @@ func (g *globals) askTable(
 	if err := errors.Join(g.showPublicFields(o, brain), g.noticeTable(table)); err != nil {
 		return err
 	}
-	if err := g.suggestTogether(ctx, brain, table, f); err != nil {
-		return err
+	terminal := isTerminal(g.err)
+	if terminal {
+		if err := g.suggestTogether(ctx, brain, table, f); err != nil {
+			return err
+		}
+	}
+	work := ctx
+	if brain.HasBlocks() {
+		var stop context.CancelFunc
+		work, stop = secondInterrupt(ctx, func() {
+			fmt.Fprintln(g.err, "\nfinishing the current block, which counts once it is sent; "+
+				"interrupt again to stop now")
+		})
+		defer stop()
 	}
 	o.progress.rows(0, len(table.List))
-	sheet, err := o.gateway.Rows(ctx, gateway.Table{
+	sheet, err := o.gateway.Rows(work, gateway.Table{
 		Name: f.ref, Module: brain.Module().String(), Read: table, OnAsked: o.progress.rows,
+		Stop: ctx.Done(),
 		OnRow: func(row gateway.Row) error {
 			o.progress.done()
 			if f.sheet != "" {
@@ -161,6 +174,9 @@ func (g *globals) askTable(
 		},
 	})
 	o.progress.rows(0, 0)
+	if errors.Is(err, client.ErrPrice) && !terminal {
+		err = errors.Join(err, g.suggestTogether(ctx, brain, table, f))
+	}
 	if sheet == nil {
 		return err
 	}
@@ -179,13 +195,13 @@ func (g *globals) askTable(
 	return g.finishTable(brain, table, sheet, f, err)
 }
 
-// suggestTogether tells a person at a terminal if --together would make a long table much faster.
+// suggestTogether prints a notice if --together would make a long table much faster and cheaper.
 func (g *globals) suggestTogether(
 	ctx context.Context, brain *client.Brain, table *client.Rows, f *askFlags,
 ) error {
 	const long = 20
 	first := slices.IndexFunc(table.List, func(r client.Row) bool { return r.Err == nil })
-	if f.rows.Together || brain.Sealed() || table.Requests() < long || !isTerminal(g.err) {
+	if f.rows.Together || brain.Sealed() || table.Requests() < long {
 		return nil
 	}
 	if places, err := brain.Places(ctx, table.List[first].Request); err == nil && places > 1 {

@@ -5,10 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"os/signal"
-	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -95,7 +93,7 @@ func (t *conversation) answer(ctx context.Context, messages []client.Message) er
 		abort, stop = context.WithCancel(ctx)
 		out.failed = stop // there is no node to hide a closed pipe from
 	} else {
-		abort, stop = secondInterrupt(ctx, t.err, &out.muted)
+		abort, stop = out.muteOnInterrupt(ctx, t.err)
 	}
 	defer stop()
 	t.progress.pause(true)
@@ -127,29 +125,6 @@ func (t *conversation) answer(ctx context.Context, messages []client.Message) er
 		}
 		return errors.Join(err, out.err, t.save())
 	}))
-}
-
-// secondInterrupt returns a context that ends at the second interrupt. The first one, which ends
-// ctx, only mutes the text.
-func secondInterrupt(
-	ctx context.Context, notices io.Writer, muted *atomic.Bool,
-) (context.Context, context.CancelFunc) {
-	work, stop := context.WithCancel(context.WithoutCancel(ctx))
-	go func() {
-		select {
-		case <-work.Done():
-			return
-		case <-ctx.Done():
-		}
-		muted.Store(true)
-		again, release := signal.NotifyContext(work, os.Interrupt, syscall.SIGTERM)
-		defer release()
-		fmt.Fprintln(notices, "\nfinishing the answer, so that the node cannot tell when you stopped it; "+
-			"interrupt again to stop now")
-		<-again.Done()
-		stop()
-	}()
-	return work, stop
 }
 
 // report prints the facts about an answer, and with --json the answer too.

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -108,4 +109,16 @@ func inert(text string) string {
 			return r
 		}
 	}, text)
+}
+
+// muteOnInterrupt returns a context that ends at the second interrupt. The first one, which ends
+// ctx, only mutes the text.
+func (o *chatOutput) muteOnInterrupt(
+	ctx context.Context, notices io.Writer,
+) (context.Context, context.CancelFunc) {
+	return secondInterrupt(ctx, func() {
+		o.muted.Store(true)
+		fmt.Fprintln(notices, "\nfinishing the answer, so that the node cannot tell when you stopped it; "+
+			"interrupt again to stop now")
+	})
 }

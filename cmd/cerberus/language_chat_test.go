@@ -152,7 +152,7 @@ func (w noticeWriter) Write(p []byte) (int, error) {
 func TestInterruptEndsOnlyTheText(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
 	notice, o := make(noticeWriter), new(chatOutput)
-	work, stop := secondInterrupt(ctx, notice, &o.muted)
+	work, stop := o.muteOnInterrupt(ctx, notice)
 	defer stop()
 	interrupt()
 	<-notice

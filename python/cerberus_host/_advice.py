@@ -22,6 +22,10 @@ ADVICE = {
     r"(field \".*\" has \d+ bytes, more than) (\d+)": r"\1 this Brain's limit of \2",
 }
 
+ANSWERED_ROWS = (
+    "{} other rows were answered and are in this error's partial; asking about them again would "
+    'repeat any charge. With errors="coerce", a refused row raises no error'
+)
 BUDGET_OF_COPY = (
     "the call has a price, but a client that was copied by fork or pickle has no budget; use "
     "threads, or create a Client(budget=...) in this process"

@@ -7,7 +7,7 @@ from contextlib import closing
 from decimal import Decimal
 from typing import Any, Literal, Protocol, Self, TypeAlias, TypedDict, Unpack, overload
 
-from cerberus_host._advice import BUDGET_OF_COPY, call_error
+from cerberus_host._advice import ANSWERED_ROWS, BUDGET_OF_COPY, call_error
 from cerberus_host._errors import CerberusError, NotAskedError, RowError, UsageError, row_error
 from cerberus_host._lists import frame_of_screening, read_keys
 from cerberus_host._model import Errors, Model
@@ -378,6 +378,8 @@ class Client:
             error.code = error.values.get("cause", error.code)
             refused = row_error(error, int(error.values["index"]), table.index)
             refused.partial = error.partial
+            if error.partial:
+                refused.args = (f"{refused}. {ANSWERED_ROWS.format(len(error.partial))}",)
             raise refused from None
         return [
             row_error(call_error(row["error"]), row["index"], table.index)

@@ -60,7 +60,9 @@ class TableTest(Exporting):
         self.node.client().publish_seal(
             module, allow={asker.address(): 1000}, options=["--allow-copy"]
         )
-        self.check(asker, module, X)
+        answer = self.check(asker, module, X)[0]
+        trees = isinstance(model, XGBClassifier | LGBMClassifier)
+        self.assertEqual("near a threshold" in (answer.not_for or ""), trees)
         return brains.read_report(module)
 
     def test_public_linear(self):
@@ -77,6 +79,9 @@ class TableTest(Exporting):
             answers = self.check(client, module, X)
         self.assertEqual(len({a.raw["task"] for a in answers if hasattr(a, "raw")}), 1)
         self.assertIn("257 of 257 rows", shown.getvalue())
+        far = X[:20].assign(age=[40] * 19 + [1e30])
+        with self.assertRaisesRegex(cerberus.RowError, "19 other rows were answered"):
+            client.rows("linear", far)
 
     def test_sealed_linear(self):
         """Three classes."""

@@ -33,6 +33,9 @@ type Table struct {
 	OnRow func(Row) error
 	// OnAsked, if not nil, receives the number of rows that are done after each task or block.
 	OnAsked func(done, total int)
+	// Closing Stop ends the call with [context.Canceled] before the next task or block. Canceling the
+	// context would also lose the answers of the current one, which may have been paid for.
+	Stop <-chan struct{}
 }
 
 // Sheet is the result of a Table.
@@ -139,6 +142,10 @@ func (t *Table) ask(
 	words, done := b.About(t.Language), 0
 	var held []csvask.Outcome
 	for i := 0; i < len(table.List) && err == nil; i++ {
+		if table.Ahead() == 0 && t.stopped() {
+			err = context.Canceled
+			break
+		}
 		var o csvask.Outcome
 		if o, err = csvask.Ask(ctx, b, table, i); err != nil {
 			break
@@ -163,6 +170,15 @@ func (t *Table) ask(
 		}
 	}
 	return err
+}
+
+func (t *Table) stopped() bool {
+	select {
+	case <-t.Stop:
+		return true
+	default:
+		return false
+	}
 }
 
 func (t *Table) report(row Row) error {

@@ -1,6 +1,8 @@
 package gateway_test
 
 import (
+	"context"
+	"errors"
 	"math"
 	"testing"
 
@@ -79,4 +81,21 @@ func TestChangeDuringRows(t *testing.T) {
 		t.Errorf("got %+v after %d rows", e, len(sheet.Rows))
 	}
 	r.wantSpent(g, "0.05")
+}
+
+// TestStopKeepsPaidAnswers checks that a stopped table returns the rows of its last task.
+func TestStopKeepsPaidAnswers(t *testing.T) {
+	t.Parallel()
+	r := newRig(t)
+	g := r.gateway(gateway.Options{Budget: "1"})
+	for together, want := range map[bool]int{false: 1, true: 3} {
+		stop := make(chan struct{})
+		three := table("a\nab\nabc\n", together)
+		three.Stop, three.OnAsked = stop, func(int, int) { close(stop) }
+		sheet, err := g.Rows(t.Context(), three)
+		if len(sheet.Rows) != want || errors.Is(err, context.Canceled) == together {
+			t.Errorf("together %t: got %d rows and %v, want %d rows", together, len(sheet.Rows), err, want)
+		}
+	}
+	r.wantSpent(g, "0.1")
 }

@@ -126,9 +126,14 @@ func (s *search) matrices(
 // files makes the recipe and the manifest. With dots each score is an output by itself.
 func (s *search) files(t *table, f *fitted, w *writer, dots bool) *draft {
 	d := &draft{
-		manifest: s.manifest(t, f, w), about: t.client.about(s.options.Name), model: w.blob.Bytes(),
+		manifest: s.manifest(t, f, w), model: w.blob.Bytes(),
 		forest: s.options.Sealed && s.network == nil, block: s.blockOnly,
 	}
+	notFor := ""
+	if d.forest {
+		notFor = gridLimits
+	}
+	d.about = t.client.about(s.options.Name, notFor)
 	m := d.manifest
 	if dots {
 		m.Inputs[0].Packing = abi.PackCoeffs

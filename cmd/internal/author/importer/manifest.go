@@ -60,11 +60,16 @@ func (c *client) summary(name string) string {
 	return text + "."
 }
 
+// gridLimits is the limit of use of sealed trees. Only the author sees the import's report, and the
+// error bound that a client prints covers rounding alone.
+const gridLimits = "Not for exact agreement with the trained model: a value near a threshold can " +
+	"take the other branch, which the error bound does not cover."
+
 // about describes the inputs, for the author to correct and to add units to. Clients take their
 // warnings from it, and refuse a number outside a range that is not advisory. If the section would
 // be too large, it goes without the longest descriptions.
-func (c *client) about(name string) *about.Section {
-	text := about.Text{Title: name, Inputs: make(map[string]about.Input)}
+func (c *client) about(name, notFor string) *about.Section {
+	text := about.Text{Title: name, NotFor: notFor, Inputs: make(map[string]about.Input)}
 	var described []string
 	sizes := make(map[string]int)
 	for _, col := range c.columns {

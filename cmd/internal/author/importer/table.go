@@ -134,7 +134,7 @@ func (t *table) read(raw []byte, file *ingest.Table) error {
 		}
 	}
 	options := t.readOptions()
-	found, err := rows.Read(raw, m, t.client.about(""), options)
+	found, err := rows.Read(raw, m, t.client.about("", ""), options)
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package csvask
 
 import (
+	"cmp"
 	"context"
 	"encoding/csv"
 	"errors"
@@ -117,16 +118,10 @@ func Write(out io.Writer, table *client.Rows, answers []Answer, separator rune) 
 		if a.Result == nil {
 			row = append(row, make([]string, 2+len(numbers))...)
 		} else {
-			row = append(row, Cell(a.Answer.Label))
+			// A regression has no label, and its number has the name of the label's column.
+			row = append(row, cmp.Or(Cell(a.Answer.Label), numberCell(a, "answer", separator)))
 			for _, name := range numbers {
-				cell := ""
-				if v, ok := a.Answer.Get(name); ok {
-					cell = strconv.FormatFloat(v, 'f', -1, 64)
-				}
-				if separator == ';' {
-					cell = strings.Replace(cell, ".", ",", 1)
-				}
-				row = append(row, cell)
+				row = append(row, numberCell(a, name, separator))
 			}
 			row = append(row, a.Attestation.String())
 		}
@@ -139,6 +134,19 @@ func Write(out io.Writer, table *client.Rows, answers []Answer, separator rune) 
 		return fmt.Errorf("write output: %w", err)
 	}
 	return nil
+}
+
+// numberCell returns the cell for a number of an answer, which is empty if the answer lacks it.
+func numberCell(a Answer, name string, separator rune) string {
+	v, ok := a.Answer.Get(name)
+	if !ok {
+		return ""
+	}
+	cell := strconv.FormatFloat(v, 'f', -1, 64)
+	if separator == ';' {
+		cell = strings.Replace(cell, ".", ",", 1)
+	}
+	return cell
 }
 
 // notGiven returns the cell that counts and names the values that a row lacks.

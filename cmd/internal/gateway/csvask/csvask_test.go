@@ -31,3 +31,15 @@ func TestWorkbookNumbersFollowTheSeparator(t *testing.T) {
 		t.Errorf("%q, %v", out.String(), err)
 	}
 }
+
+// TestRegressionFillsTheAnswerColumn: readers that go by name take the first of two equal names.
+func TestRegressionFillsTheAnswerColumn(t *testing.T) {
+	table := &client.Rows{Columns: []string{"age"}, List: []client.Row{{Cells: []string{"41"}}}}
+	result := &client.Result{}
+	result.Answer.Numbers = []client.Number{{Name: "answer", Value: -1.5}}
+	var out strings.Builder
+	err := csvask.Write(&out, table, []csvask.Answer{{Line: 2, Result: result}}, ',')
+	if err != nil || !strings.Contains(out.String(), "\n2,41,-1.5,-1.5,") {
+		t.Errorf("%q, %v", out.String(), err)
+	}
+}

@@ -1,0 +1,27 @@
+package main
+
+import (
+	"context"
+	"os"
+	"os/signal"
+	"syscall"
+)
+
+// secondInterrupt returns a context that ends at the second interrupt. The first one, which ends
+// ctx, only calls notify.
+func secondInterrupt(ctx context.Context, notify func()) (context.Context, context.CancelFunc) {
+	work, stop := context.WithCancel(context.WithoutCancel(ctx))
+	go func() {
+		select {
+		case <-work.Done():
+			return
+		case <-ctx.Done():
+		}
+		again, release := signal.NotifyContext(work, os.Interrupt, syscall.SIGTERM)
+		defer release()
+		notify()
+		<-again.Done()
+		stop()
+	}()
+	return work, stop
+}
