@@ -61,7 +61,7 @@ SETTINGS = {
     "XGBClassifier": XGBOOST,
     "XGBRegressor": XGBOOST,
     "LGBMClassifier": [*LIGHTGBM, *BALANCED, {"sigmoid": 2.0}],
-    "LGBMRegressor": [*LIGHTGBM, {"objective": "l1"}, {"reg_sqrt": True}],
+    "LGBMRegressor": [*LIGHTGBM, {"objective": "l1"}],
     "CatBoostClassifier": [{"nan_mode": "Max"}, {"depth": 3, "border_count": 16}],
     "CatBoostRegressor": [{"nan_mode": "Max"}, {"loss_function": "MAE"}],
     "MLPClassifier": [{"alpha": 0.1}],

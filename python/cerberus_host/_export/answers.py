@@ -23,6 +23,8 @@ from cerberus_host._export.table import Table, is_text
 
 # ONNX files compute in float32, while models may use float64.
 NEAR = 1e-4
+# Distances are differences of large squares, which lose further digits.
+DISTANCE_SLACK = 10
 
 # The file's sensitivity to a column is measured with a relative step. The step is so large that a
 # jump, as at a category, counts for little once it is scaled to a few roundings of float32.
@@ -192,7 +194,7 @@ class File:
         if wrong.any() and not self.isotonic:
             wrong &= want.differ(got, near + self.rounding(table, got), self.bias)
         if wrong.any() and want.numbers is None and got.numbers is not None:
-            wrong &= ~tied(got.numbers, slack)
+            wrong &= ~tied(got.numbers, slack * (1 if want.distances is None else DISTANCE_SLACK))
         for shift in (NEAR, -NEAR) if tree_nodes(self.graph) else ():
             if wrong.any():
                 shifted = File(self.path, self.table, shift, fixed).answers(table)

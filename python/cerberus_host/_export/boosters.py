@@ -23,7 +23,7 @@ from cerberus_host._export.builder import Builder
 from cerberus_host._export.ensembles import convert_catboost, finish_classifier, wants_logits
 from cerberus_host._export.exporters import is_regressor, libraries_of
 from cerberus_host._export.nodes import at_most, attribute, set_attribute, thresholds_of
-from cerberus_host._export.problem import need
+from cerberus_host._export.problem import ExportError, need
 from cerberus_host._export.table import Table, is_text
 
 FLOAT_MAX = float(np.finfo(np.float32).max)
@@ -127,6 +127,8 @@ def convert_lightgbm(scope: Any, operator: Any, container: Any) -> None:
     """Add the nodes of a LightGBM model."""
     converter = need("onnxmltools.convert.lightgbm.operator_converters.LightGbm")
     first = len(container.nodes)
+    if operator.raw_operator.booster_.params.get("reg_sqrt"):
+        raise ExportError("a Brain cannot undo LightGBM's reg_sqrt=True; train without it")
     converter.convert_lightgbm(scope, operator, container)
     container.nodes[first:first] = repair_lightgbm(
         container.nodes[first:], operator.raw_operator.booster_

@@ -141,7 +141,9 @@ func cuts(m *onnx.Model, outputs ...string) []string {
 		}
 	}
 	for _, in := range m.Inputs {
-		live[in.Name] = true
+		if _, used := last[in.Name]; used {
+			live[in.Name] = true
+		}
 	}
 	look()
 	for i, n := range nodes {
