@@ -29,7 +29,7 @@ say "The university declares the columns and the analyses, and opens the study."
 as university
 cat >heart.json <<JSON
 {
-  "study": 1,
+  "study": 2,
   "name": "heart",
   "purpose": "Risk of heart disease from routine values",
   "sites": ["$(address_of north)", "$(address_of south)", "$(address_of east)"],

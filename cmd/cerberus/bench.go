@@ -54,8 +54,7 @@ Some areas have further options or requirements:
              cerberus source, 8 GB of memory and several minutes.
   study      Experimental. Runs studies of sites and of people on synthetic
              data. Compares with statsmodels if $CERBERUS_PYTHON names a Python
-             that has it. $CERBERUS_DATA, a directory with heart-train.csv,
-             pima-train.csv and wdbc-train.csv, adds logistic accuracy.`
+             that has it.`
 
 func newBench(g *globals) *cobra.Command {
 	var o bench.Options

@@ -73,6 +73,7 @@ func newStudyJoin(g *globals) *cobra.Command {
 		"allow sums that could disclose a person")
 	flags.StringArrayVar(&f.answers, "answer", nil, "a person's answer, as QUESTION=CHOICE")
 	f.table.add(c)
+	f.table.addCodes(c)
 	return c
 }
 

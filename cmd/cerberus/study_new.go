@@ -19,8 +19,9 @@ const studyDraftDays = 30
 
 const studyNewLong = `New drafts a study file with the columns of an example table: a count of each
 choice, the mean of each number, and a regression of the last column on the
-others. Edit the purpose, the ranges and the analyses, and rehearse the file
-with "cerberus study try". It needs no node, and is experimental.
+others, within sites and across them. Edit the purpose, the ranges and the
+analyses, and rehearse the file with "cerberus study try". It needs no node,
+and is experimental.
 
 An opened study's file is public. The draft omits columns that look like
 identifiers or free text, but lists the values of each choice in the example.`

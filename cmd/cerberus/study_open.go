@@ -28,6 +28,9 @@ func newStudyOpen(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if err := g.noticeUnchecked(file); err != nil {
+				return err
+			}
 			return g.withStudies(func(ctx context.Context, s *party.Session, _ []string) error {
 				st, err := s.Open(ctx, file.File())
 				if err != nil {

@@ -30,8 +30,8 @@ no row, but nodes and all who may ask it can read its coefficients.`
 
 // resultFlags are the flags of `study result`.
 type resultFlags struct {
-	out, csv, html, brain string
-	analysis              int
+	out, csv, html, brain, names string
+	analysis                     int
 }
 
 func newStudyResult(g *globals) *cobra.Command {
@@ -71,6 +71,7 @@ func newStudyResult(g *globals) *cobra.Command {
 	flags.StringVarP(&f.out, "out", "o", "", `write the result file for "cerberus verify"`)
 	flags.StringVar(&f.csv, "csv", "", "write the estimates to this file, for R or a spreadsheet")
 	flags.StringVar(&f.html, "html", "", "write the report to this file, as one page")
+	addStudyNames(c, &f.names)
 	flags.StringVar(&f.brain, "brain", "", "create a Brain with this name, or DIRECTORY/NAME")
 	flags.IntVar(&f.analysis, "analysis", 0,
 		"with --brain: the regression's number in the report (default: the only one)")
@@ -81,6 +82,9 @@ func newStudyResult(g *globals) *cobra.Command {
 func (g *globals) showResult(ctx context.Context, name string, file []byte, f resultFlags) error {
 	result, err := verifyResult(name, file)
 	if err != nil {
+		return err
+	}
+	if result.report.Names, err = readStudyNames(f.names); err != nil {
 		return err
 	}
 	var model *brain.Model

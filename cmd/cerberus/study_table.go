@@ -2,6 +2,7 @@ package main
 
 import (
 	"os"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -10,7 +11,11 @@ import (
 )
 
 // studyTableFlags are the flags of the study commands that read a table.
-type studyTableFlags struct{ encoding, sheet, decimal string }
+type studyTableFlags struct {
+	encoding, sheet, decimal string
+	columns                  map[string]string
+	values                   []string
+}
 
 func (f *studyTableFlags) add(c *cobra.Command) {
 	c.Flags().StringVar(&f.decimal, "decimal", "",
@@ -18,8 +23,23 @@ func (f *studyTableFlags) add(c *cobra.Command) {
 	addFileFlags(c, &f.encoding, &f.sheet)
 }
 
+// addCodes adds the flags that translate a site's own names for columns and values.
+func (f *studyTableFlags) addCodes(c *cobra.Command) {
+	c.Flags().Var(columnsFlag{&f.columns}, "column", "read a study's column from one of another name")
+	c.Flags().StringArrayVar(&f.values, "value", nil,
+		"translate a `COLUMN:CODE=VALUE`; no VALUE means missing")
+}
+
 func (f *studyTableFlags) options() (study.ReadOptions, error) {
-	o := study.ReadOptions{Encoding: f.encoding, Sheet: f.sheet}
+	o := study.ReadOptions{Encoding: f.encoding, Sheet: f.sheet, Columns: f.columns}
+	for _, text := range f.values {
+		column, rest, _ := strings.Cut(text, ":")
+		from, to, ok := strings.Cut(rest, "=")
+		if !ok {
+			return o, usagef("--value %.60q: write COLUMN:CODE=VALUE, such as sex:1=male or age:-9=", text)
+		}
+		o.Recodings = append(o.Recodings, study.Recoding{Column: column, From: from, To: to})
+	}
 	switch f.decimal {
 	case "":
 	case ".", ",":
@@ -46,6 +66,15 @@ func (f *studyTableFlags) read(s *study.Study, path string) (*study.Table, error
 		return nil, usagef("%s: %w", path, err)
 	}
 	return t, nil
+}
+
+// noticeUnchecked recommends the current version for a study with a logistic regression.
+func (g *globals) noticeUnchecked(s *study.Study) error {
+	if !s.Unchecked() {
+		return nil
+	}
+	return g.noticeLine(`with "study": 2 in the file, a logistic regression is exact or checked; ` +
+		"version 1 cannot tell when it is wrong")
 }
 
 // readStudy reads a study file.

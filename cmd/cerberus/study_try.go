@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 
@@ -29,6 +30,7 @@ func newStudyTry(g *globals) *cobra.Command {
 		},
 	}
 	table.add(c)
+	table.addCodes(c)
 	return c
 }
 
@@ -37,6 +39,7 @@ type rehearsedTable struct {
 	File        string   `json:"file"`
 	Rows        int      `json:"rows"`
 	LeftOut     int      `json:"left_out"`
+	Partial     int      `json:"partial,omitempty"`
 	Notes       []string `json:"notes,omitempty"`
 	Disclosures []string `json:"disclosures,omitempty"`
 }
@@ -55,10 +58,11 @@ func (g *globals) tryStudy(path string, files []string, flags *studyTableFlags) 
 		if err != nil {
 			return err
 		}
-		tables[i], views[i] = t, rehearsedTable{file, t.Rows, t.LeftOut, t.Notes, t.Disclosures()}
+		tables[i] = t
+		views[i] = rehearsedTable{file, t.Rows, t.LeftOut, t.Partial, t.Notes, t.Disclosures()}
 	}
 	joint, pooled, err := s.Rehearse(tables)
-	if err != nil {
+	if err = errors.Join(err, g.noticeUnchecked(s)); err != nil {
 		return err
 	}
 	if g.json {
@@ -80,11 +84,8 @@ func (v *rehearsedTable) write(b *strings.Builder) {
 	if v.Rows == 1 {
 		unit = "row"
 	}
-	fmt.Fprintf(b, "%s: %d %s", v.File, v.Rows, unit)
-	if v.LeftOut > 0 {
-		fmt.Fprintf(b, "; %d left out for missing values", v.LeftOut)
-	}
-	b.WriteString(".\n")
+	fmt.Fprintf(b, "%s: %d %s%s.\n", v.File, v.Rows, unit,
+		study.DescribeIncomplete(v.LeftOut, v.Partial))
 	for _, note := range v.Notes {
 		fmt.Fprintf(b, "  %s\n", note)
 	}

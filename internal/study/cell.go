@@ -32,6 +32,14 @@ func missing(text string) bool {
 // cell reads a cell of a declared column.
 func (r *reader) cell(column int, cell ingest.Cell) (v float64, present bool, err error) {
 	c := &r.table.study.Columns[column]
+	if to, ok := r.recoded(column, cell); ok {
+		cell.Text, cell.Kind, cell.Exact = to, ingest.CellPlain, false
+	}
+	defer func() {
+		if !present && err == nil {
+			r.absent[column][strings.Clone(strings.TrimSpace(cell.Text))]++
+		}
+	}()
 	switch {
 	case cell.Kind == ingest.CellFormula:
 		return 0, false, cell.Errorf("%s: the formula has no saved result: open the workbook in a "+
@@ -91,11 +99,15 @@ func (r *reader) choice(column int, cell ingest.Cell) (int, error) {
 	if i = c.find(cell.Text); i < 0 {
 		i = c.find(strings.TrimSuffix(cell.Text, "."))
 	}
+	if meant := c.negative(cell.Text); i < 0 && meant != "" {
+		return 0, cell.Errorf("%s: %q can mean %q or a missing value: pass --value %q or --value %q",
+			c.Name, cell.Text, meant, c.Name+":"+cell.Text+"="+meant, c.Name+":"+cell.Text+"=")
+	}
 	if i < 0 && !missing(cell.Text) {
 		var guessed bool
 		if i, guessed = c.synonym(cell.Text); i < 0 {
-			return 0, cell.Errorf("%s: %.40q is not one of %s: correct it, or clear the cell to leave "+
-				"the row out", c.Name, cell.Text, ingest.List(c.Values))
+			return 0, cell.Errorf("%s: %.40q is not one of %s: correct it, translate it with --value, "+
+				"or clear the cell to leave the row out", c.Name, cell.Text, ingest.List(c.Values))
 		}
 		if guessed && len(cache) < spellingsMax {
 			r.notef("In %s, %.40q is read as %q.", c.Name, cell.Text, c.Values[i])

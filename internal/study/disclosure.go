@@ -79,7 +79,7 @@ func (s *Study) partners(name string) (list [][]string) {
 			continue
 		}
 		var own [][]string
-		if a.regression() {
+		if a.regression() && (!s.exact(a) || a.Outcome == name) {
 			own = singly(others)
 		} else if len(others) > 0 {
 			own = [][]string{others}
@@ -101,11 +101,14 @@ func singly(names []string) [][]string { return slices.Collect(slices.Chunk(name
 func (t *Table) disclosures(a Analysis) (found []string) {
 	s := t.study
 	for _, name := range s.choices(a) {
-		if cell := slices.Index(t.counts([]string{name}), int64(t.Rows)); cell >= 0 {
+		if cell := slices.Index(t.counts([]string{name}), int64(t.Rows)); cell >= 0 && !t.part {
 			found = append(found, fmt.Sprintf("All rows have %s, which may identify this site.",
 				s.cellName([]string{name}, cell)))
 		}
 		found = append(found, t.smallGroups(name)...)
+	}
+	if s.exact(a) && len(a.On) > 2 {
+		found = append(found, t.smallGroups(a.On...)...)
 	}
 	if a.regression() {
 		if n := len(s.terms(a.On)) + 1; n*rowsPerCoefficient > t.Rows {
@@ -124,8 +127,10 @@ func (t *Table) disclosures(a Analysis) (found []string) {
 	}
 	// The outcome counts like a predictor: its products with them are released too.
 	row := t.standsOut(a.String(), t.span(singly(a.columns())), leverageMax)
-	if row == nil && a.Kind == Logistic {
-		row = t.standsOut(a.String(), t.weightedSpan(a), weightedLeverageMax)
+	if row == nil && a.Kind == Logistic && !s.exact(a) {
+		// The weights come from one fit of all the rows that the analysis uses.
+		used := t.using(a.columns())
+		row = used.standsOut(a.String(), used.weightedSpan(a), weightedLeverageMax)
 	}
 	return append(found, row...)
 }
@@ -206,13 +211,13 @@ func (t *Table) span(sets [][]string) *basis {
 // as in the information. At a nearly separated site, the few rows near the boundary dominate it.
 func (t *Table) weightedSpan(a Analysis) *basis {
 	b := new(basis)
-	f, err := t.localFit(a)
+	columns, weights, err := t.weights(a)
 	if err != nil {
 		return b // Sums fails too, so that nothing is released.
 	}
-	for _, x := range f.x {
-		for row, o := range f.odds {
-			x[row] *= math.Sqrt(variance(o))
+	for _, x := range columns {
+		for row, w := range weights {
+			x[row] *= math.Sqrt(w)
 		}
 		b.extend(x)
 	}

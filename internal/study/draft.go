@@ -17,8 +17,12 @@ import (
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
-// draftValuesMax bounds the values of a choice in a draft.
-const draftValuesMax = 12
+const (
+	// draftValuesMax bounds the values of a choice in a draft.
+	draftValuesMax = 12
+	// bothTermsMax is the most predictors for which the vector has room for two regressions.
+	bothTermsMax = 48
+)
 
 // Draft is the outline of a study of sites.
 type Draft struct {
@@ -29,9 +33,9 @@ type Draft struct {
 }
 
 // Like returns a study file with the columns of an example table, a count of each choice, the mean
-// of each number, and a regression of the last column on the others. A study file is public, so it
-// omits the columns that look like identifiers or free text, and returns their names. Ranges are
-// rounded outwards, and so do not show the example's extremes.
+// of each number, and a regression of the last column on the others, within sites and across them.
+// A study file is public, so it omits the columns that look like identifiers or free text, and
+// returns their names. Ranges are rounded outwards, and so do not show the example's extremes.
 func (d Draft) Like(example io.Reader, o ReadOptions) (file []byte, omitted []string, err error) {
 	raw, err := io.ReadAll(io.LimitReader(example, ingest.TableBytesMax+1))
 	if err != nil {
@@ -161,8 +165,12 @@ func (d Draft) format(s *Study) []byte {
 		kind = Linear
 	}
 	if last > 0 && len(s.Columns[last].Values) <= 2 && len(s.terms(on)) < CoefficientsMax {
-		analyses = append(analyses, fmt.Sprintf(`{%q: %s, "on": [%s]}`, kind,
-			quoted(s.Columns[last].Name), quoted(on...)))
+		regression := fmt.Sprintf(`{%q: %s, "on": [%s]`, kind, quoted(s.Columns[last].Name),
+			quoted(on...))
+		analyses = append(analyses, regression+`, "by_site": true}`)
+		if len(s.terms(on)) <= bothTermsMax {
+			analyses = append(analyses, regression+"}")
+		}
 	}
 	lines := func(items []string) string {
 		if items == nil {
@@ -171,7 +179,7 @@ func (d Draft) format(s *Study) []byte {
 		return "[\n    " + strings.Join(items, ",\n    ") + "\n  ]"
 	}
 	return fmt.Appendf(nil, `{
-  "study": 1,
+  "study": 2,
   "name": %q,
   "purpose": "Describe the purpose here; each site reads it before it consents",
   "sites": %s,

@@ -30,11 +30,15 @@ func (s *Study) terms(names []string) (list []term) {
 }
 
 func (s *Study) termName(t term) string {
-	c := s.Columns[t.column]
 	if t.level == 0 {
-		return c.Name
+		return s.Columns[t.column].Name
 	}
-	return c.Name + ": " + c.Values[t.level]
+	return s.valueName(t)
+}
+
+// valueName describes a value of a choice, as in "sex: male". Level 0 is the first value.
+func (s *Study) valueName(t term) string {
+	return s.Columns[t.column].Name + ": " + s.Columns[t.column].Values[t.level]
 }
 
 // values returns the values of a choice in the vector.
@@ -54,12 +58,21 @@ func (s *Study) cells(names []string) int {
 	return n
 }
 
+// cellTerms returns the index of the value of each choice in a cell.
+func (s *Study) cellTerms(names []string, cell int) []term {
+	list := make([]term, len(names))
+	for i, name := range slices.Backward(names) {
+		values := len(s.values(name))
+		list[i], cell = term{s.index(name), cell % values}, cell/values
+	}
+	return list
+}
+
 // cellValues returns the value of each choice in a cell.
 func (s *Study) cellValues(names []string, cell int) []string {
 	list := make([]string, len(names))
-	for i, name := range slices.Backward(names) {
-		values := s.values(name)
-		list[i], cell = values[cell%len(values)], cell/len(values)
+	for i, t := range s.cellTerms(names, cell) {
+		list[i] = s.values(names[i])[t.level]
 	}
 	return list
 }
@@ -76,15 +89,23 @@ func (s *Study) cellName(names []string, cell int) string {
 	return strings.Join(list, ", ")
 }
 
+// countsMissing reports whether the vector counts the missing values, and the rows of each
+// analysis.
+func (s *Study) countsMissing() bool { return s.Version > 1 && !s.People() }
+
+// checked reports whether a regression is approximate, and has the sums that check it.
+func (s *Study) checked(a Analysis) bool {
+	return s.Version > 1 && a.Kind == Logistic && !s.exact(a)
+}
+
 // entries returns the row and the column of each number that a regression contributes. Index 0 is
-// the intercept, and the terms of [Analysis.columns] follow.
+// the intercept, and the terms of [Analysis.columns] follow. A checked regression has the sites'
+// own log odds as a further variable.
 func (s *Study) entries(a Analysis) (list [][2]int) {
-	last := len(s.terms(a.columns()))
-	for i := range last + 1 {
-		if i == 0 && a.BySite || i == last && a.Kind == Logistic {
-			continue
-		}
-		for j := i; j <= last; j++ {
+	outcome := len(s.terms(a.columns()))
+	end := outcome + 1 + btoi(s.checked(a))
+	for i := btoi(a.BySite); i < end && !s.exact(a); i++ {
+		for j := i + btoi(i == outcome && a.Kind == Logistic); j < end; j++ {
 			list = append(list, [2]int{i, j})
 		}
 	}
@@ -93,20 +114,25 @@ func (s *Study) entries(a Analysis) (list [][2]int) {
 
 // size returns the numbers that an analysis has in the vector.
 func (s *Study) size(a Analysis) int {
-	if a.regression() {
-		return len(s.entries(a))
+	n := btoi(s.countsMissing())
+	switch {
+	case s.exact(a):
+		return n + 1 + 2*len(s.indicators(a)) + s.cells(a.On)
+	case s.checked(a):
+		return n + 1 + 2*len(s.indicators(a)) + len(diagnosticNames()) + len(s.entries(a))
+	case a.regression():
+		return n + len(s.entries(a))
+	case a.Kind == Mean:
+		return n + meanNumbers*s.cells(a.On)
 	}
-	if a.Kind == Mean {
-		return meanNumbers * s.cells(a.On)
-	}
-	return s.cells(a.On)
+	return n + s.cells(a.On)
 }
 
 // Len returns the length of the study's vectors.
 func (s *Study) Len() int {
-	n := 1
-	if s.People() {
-		n = 0
+	n := btoi(!s.People())
+	if s.countsMissing() {
+		n += 1 + len(s.Columns)
 	}
 	for _, a := range s.Analyses {
 		n += s.size(a)

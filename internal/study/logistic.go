@@ -66,13 +66,13 @@ type fitted struct {
 	// x has the intercept and the predictors, and maps converts the predictors to the vector's units.
 	x    [][]float64
 	maps []affine
-	// y and odds have each row's outcome and fitted log odds.
+	// y has each row's outcome, and odds its fitted log odds in version 1.
 	y, odds []float64
 }
 
-func (t *Table) localFit(a Analysis) (f fitted, err error) {
+// centred returns the variables of a logistic regression, without a fit.
+func (t *Table) centred(a Analysis) (f fitted) {
 	f.x, f.y = [][]float64{ones(t.Rows)}, t.variable(term{t.study.index(a.Outcome), 1})
-	intercept := []float64{1}
 	for _, v := range t.study.terms(a.On) {
 		column, unit := t.variable(v), t.study.unscaled(v).scale
 		mean, divisor := centre(column), toFloat(unit)
@@ -81,14 +81,39 @@ func (t *Table) localFit(a Analysis) (f fitted, err error) {
 		}
 		toVector := t.study.scaled(v, affine{unit, fromFloat(mean)})
 		f.x, f.maps = append(f.x, column), append(f.maps, toVector)
+	}
+	return f
+}
+
+func (t *Table) localFit(a Analysis) (f fitted, err error) {
+	f = t.centred(a)
+	intercept := []float64{1}
+	for _, toVector := range f.maps {
 		intercept = append(intercept, -toFloat(toVector.shift))
 	}
 	f.odds, err = shrunkFit(f.x, f.y, intercept)
 	return f, err
 }
 
-// information returns the matrix of a logistic regression in the vector's units: the information H
-// at the site's own fit b, bordered by Hb + g.
+// weights returns the centred predictors, and the weight of each row in the information.
+func (t *Table) weights(a Analysis) (x [][]float64, weights []float64, err error) {
+	if t.study.Version > 1 {
+		f := t.centred(a)
+		s, err := newSurrogate(f.x, f.y, t.study.terms(a.On))
+		if err != nil {
+			return nil, nil, err
+		}
+		return f.x, s.weights, nil
+	}
+	f, err := t.localFit(a)
+	for _, o := range f.odds {
+		weights = append(weights, variance(o))
+	}
+	return f.x, weights, err
+}
+
+// information returns the matrix of a logistic regression of version 1 in the vector's units: the
+// information H at the site's own fit b, bordered by Hb + g.
 func (t *Table) information(a Analysis) (matrix, error) {
 	f, err := t.localFit(a)
 	if err != nil {
@@ -106,16 +131,13 @@ func (t *Table) information(a Analysis) (matrix, error) {
 
 // bordered returns the information at the log odds, with the product of x and r as a last column.
 func bordered(x [][]float64, odds, r []float64) matrix {
-	m, w, weighted := newMatrix(len(x)+1), make([]float64, len(r)), make([]float64, len(r))
+	m, weights := newMatrix(len(x)+1), make([]float64, len(r))
 	for row, o := range odds {
-		w[row] = variance(o)
+		weights[row] = variance(o)
 	}
-	for i := range x {
-		for row := range w {
-			weighted[row] = w[row] * x[i][row]
-		}
-		for j := range i + 1 {
-			m.set(i, j, fromFloat(dot(weighted, x[j])))
+	for i, products := range weightedProducts(x, weights) {
+		for j, v := range products {
+			m.set(i, j, fromFloat(v))
 		}
 		m.set(i, len(x), fromFloat(dot(x[i], r)))
 	}

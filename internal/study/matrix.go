@@ -2,6 +2,7 @@ package study
 
 import (
 	"math/big"
+	"slices"
 
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
 )
@@ -76,6 +77,14 @@ func newMatrix(size int) matrix {
 		}
 	}
 	return m
+}
+
+func (m matrix) clone() matrix {
+	c := make(matrix, len(m))
+	for i := range m {
+		c[i] = slices.Clone(m[i])
+	}
+	return c
 }
 
 func (m matrix) set(i, j int, v *big.Float) { m[i][j], m[j][i] = v, v }

@@ -44,12 +44,13 @@ func (s *Study) Footprint() Footprint {
 // Footprint returns the footprint of the table's contribution.
 func (t *Table) Footprint() Footprint {
 	f := t.study.Footprint()
-	f.Rows = t.Rows
+	f.Rows = t.Rows + t.Partial
 	for i, c := range t.study.Columns {
 		var cells []byte
+		used := t.using([]string{c.Name})
 		if c.Range == nil && c.Cuts == nil {
 			var groups []string
-			for level, rows := range t.counts([]string{c.Name}) {
+			for level, rows := range used.counts([]string{c.Name}) {
 				if rows > 0 {
 					groups = append(groups, fmt.Sprintln(rows, foldValue(c.Values[level])))
 				}
@@ -57,7 +58,7 @@ func (t *Table) Footprint() Footprint {
 			slices.Sort(groups)
 			cells = []byte(strings.Join(groups, ""))
 		} else {
-			for _, v := range slices.Sorted(slices.Values(t.data[i])) {
+			for _, v := range slices.Sorted(slices.Values(used.data[i])) {
 				cells = binary.LittleEndian.AppendUint64(cells, math.Float64bits(v))
 			}
 		}

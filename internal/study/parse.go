@@ -56,8 +56,11 @@ func parse(file []byte, draft bool) (*Study, error) {
 }
 
 func (p *parser) head(root *node, s *Study) {
-	if n := root.get("study"); n != nil && p.integer(n, 1, math.MaxUint32) != 1 {
-		p.failf(n, `this version of cerberus reads only "study": 1; upgrade it`)
+	if n := root.get("study"); n != nil {
+		version := p.integer(n, 1, math.MaxUint32)
+		if s.Version = int(min(version, Version)); version > Version {
+			p.failf(n, `this version of cerberus reads only "study": 1 and 2; upgrade it`)
+		}
 	}
 	keys := []string{"study", "name", "purpose", "ends", "columns", "analyses"}
 	if root.get("sites") == nil && (root.get("issuer") != nil || root.get("members") != nil) {
@@ -191,7 +194,7 @@ func (p *parser) conditions(n *node) (list []Condition) {
 func (p *parser) columns(root *node, s *Study) {
 	seen := make(map[string]bool)
 	for _, n := range p.list(root.get("columns"), 1, columnsMax) {
-		c := p.column(n)
+		c := p.column(n, s.Version)
 		if seen[foldName(c.Name)] {
 			p.failf(n, "the column %q is declared twice: two forms of one column could differ by a "+
 				"single row, so keep one", c.Name)
@@ -207,10 +210,14 @@ func (p *parser) columns(root *node, s *Study) {
 	}
 }
 
-func (p *parser) column(n *node) Column {
-	p.object(n, []string{"name"}, "range", "cuts", "values", "question")
+func (p *parser) column(n *node, version int) Column {
+	p.object(n, []string{"name"}, "range", "cuts", "values", "question", "label")
+	if label := n.get("label"); label != nil && version == 1 {
+		p.failf(label, `a label needs "study": 2`)
+	}
 	c := Column{
 		Name:     p.line(n.get("name"), nameBytesMax),
+		Label:    p.line(n.get("label"), nameBytesMax),
 		Question: p.line(n.get("question"), purposeBytesMax),
 		Range:    p.ascending(n.get("range"), 2, 2),
 		Cuts:     p.ascending(n.get("cuts"), 1, valuesMax-1),

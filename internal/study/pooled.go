@@ -18,26 +18,29 @@ func (s *Study) Rehearse(tables []*Table) (joint, pooled *Results, err error) {
 	if len(tables) == 0 {
 		return nil, nil, errors.New("a rehearsal needs a table")
 	}
-	sum, all := make(fr.Vector, s.Len()), &Table{study: s, data: make([][]float64, len(s.Columns))}
+	sum := make(fr.Vector, s.Len())
 	for _, t := range tables {
 		v, err := t.Sums()
 		if err != nil {
 			return nil, nil, err
 		}
 		sum.Add(sum, v)
-		all.Rows += t.Rows
-		for i := range all.data {
-			all.data[i] = append(all.data[i], t.data[i]...)
-		}
 	}
 	if joint, err = s.Solve(sum, len(tables)); err != nil {
 		return nil, nil, err
 	}
-	pooled = &Results{Contributors: len(tables), Rows: int64(all.Rows)}
-	for _, a := range s.Analyses {
+	pooled = &Results{
+		Contributors: len(tables), Rows: joint.Rows, Incomplete: joint.Incomplete, Missing: joint.Missing,
+	}
+	for i, a := range s.Analyses {
+		all, sites := tables[0].subset(nil), make([]*Table, len(tables))
+		for k, t := range tables {
+			sites[k] = t.using(a.columns())
+			all.extend(sites[k])
+		}
 		r := newResult(a)
-		if a.regression() {
-			r.Fit = all.pooledFit(a, tables)
+		if r.Rows = joint.Analyses[i].Rows; a.regression() {
+			r.Fit = all.pooledFit(a, sites)
 		} else {
 			r.Cells = all.pooledCells(a)
 		}
@@ -75,16 +78,19 @@ func (t *Table) pooledFit(a Analysis, sites []*Table) *Fit {
 			x = append(x, indicator)
 		}
 	}
-	intercepts, terms := len(x), t.study.terms(a.columns())
-	for _, v := range terms {
+	intercepts, d, terms := len(x), t.study.pooledDesign(a, sites), t.study.terms(a.columns())
+	if d.terms == nil {
+		return t.study.undetermined(a, terms[0])
+	}
+	for _, v := range d.terms {
 		x = append(x, t.variable(v))
 	}
-	x, y := x[:len(x)-1], x[len(x)-1]
+	y := t.variable(terms[len(terms)-1])
 	b := weightedBasis(x, ones(t.Rows))
 	if len(b.q) < len(x) {
-		return t.study.undetermined(a, terms[len(b.q)-intercepts])
+		return t.study.undetermined(a, d.terms[len(b.q)-intercepts])
 	}
-	sol := solution{rows: int64(t.Rows), sites: len(sites)}
+	sol := solution{design: d, rows: int64(t.Rows), sites: len(sites)}
 	if a.Kind == Linear {
 		coordinates := b.project(y)
 		sol.values, sol.residual = b.solve(coordinates), dot(y, y)
@@ -95,6 +101,23 @@ func (t *Table) pooledFit(a Analysis, sites []*Table) *Fit {
 	}
 	sol.values, sol.inverse = sol.values[skipped:], b.inverseDiagonal()[skipped:]
 	return t.study.describe(a, sol)
+}
+
+// pooledDesign returns the terms that the sites' rows determine.
+func (s *Study) pooledDesign(a Analysis, sites []*Table) *design {
+	sum := newMatrix(len(s.terms(a.columns())) + 1)
+	for _, site := range sites {
+		m := site.crossProducts(a)
+		if a.BySite {
+			m.sweep(0)
+		}
+		for i := range m {
+			for j := range m {
+				sum[i][j] = add(sum[i][j], m[i][j])
+			}
+		}
+	}
+	return s.newDesign(a, sum)
 }
 
 // weightedBasis decomposes the columns with each row times its factor. It stops at the first column
@@ -140,25 +163,4 @@ func maximumLikelihood(x [][]float64, y []float64) ([]float64, *basis) {
 		}
 	}
 	return nil, nil
-}
-
-// Accuracy returns the share of the table's rows whose outcome f predicts. f must be a fit of the
-// logistic regression with the given index, with an intercept; otherwise Accuracy returns 0.
-func (t *Table) Accuracy(analysis int, f *Fit) float64 {
-	a := t.study.Analyses[analysis]
-	terms := t.study.terms(a.On)
-	if a.Kind != Logistic || len(f.Terms) != len(terms)+1 {
-		return 0
-	}
-	odds := slices.Repeat([]float64{f.Terms[0].Value}, t.Rows)
-	for i, v := range terms {
-		addScaled(odds, f.Terms[i+1].Value, t.variable(v))
-	}
-	right, outcome := 0, t.study.index(a.Outcome)
-	for row, o := range odds {
-		if (o > 0) == (t.level(outcome, row) == 1) {
-			right++
-		}
-	}
-	return float64(right) / float64(t.Rows)
 }

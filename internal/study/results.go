@@ -10,8 +10,12 @@ var ErrImpossible = errors.New("the sums are impossible")
 type Results struct {
 	// Contributors is the number of sites or people in the sums.
 	Contributors int `json:"contributors"`
-	// Rows is the number of rows of all sites, or the number of people.
+	// Rows is the number of complete rows of all sites, or the number of people.
 	Rows int64 `json:"rows"`
+	// Incomplete is the number of further rows, which lack a value, and Missing counts those by
+	// column. Version 1 records neither.
+	Incomplete int64            `json:"incomplete,omitempty"`
+	Missing    map[string]int64 `json:"missing,omitempty"`
 	// Analyses are in the order of [Study.Analyses].
 	Analyses []Result `json:"analyses"`
 }
@@ -24,6 +28,8 @@ type Result struct {
 	Outcome string `json:"outcome,omitempty"`
 	// Columns is [Analysis.On].
 	Columns []string `json:"columns,omitempty"`
+	// Rows is the number of rows that the analysis uses, if that exceeds [Results.Rows].
+	Rows int64 `json:"rows,omitempty"`
 	// Cells are those of a count or a mean. The last column varies fastest.
 	Cells []Cell `json:"cells,omitempty"`
 	// Fit is that of a regression.
@@ -46,8 +52,8 @@ type Estimate struct {
 	Value float64 `json:"value"`
 	// SE is the standard error. It is 0 if Interval is nil.
 	SE float64 `json:"se,omitempty"`
-	// Interval is the 95 % confidence interval. It is nil without degrees of freedom, and in a
-	// logistic regression over more than five sites.
+	// Interval is the 95 % confidence interval. It is nil without degrees of freedom, and in an
+	// unchecked approximation over more than five sites.
 	Interval *Interval `json:"interval,omitempty"`
 }
 
@@ -59,13 +65,21 @@ type Interval struct {
 
 // Fit is a fitted regression.
 type Fit struct {
-	// Problem explains why the rows do not determine the coefficients. Terms is then empty.
+	// Problem explains why there is no estimate. Terms is then empty.
 	Problem string `json:"problem,omitempty"`
-	// Approximate marks a logistic regression in one round.
+	// Approximate marks a logistic regression that is combined from the sites' own fits. Checked
+	// reports that the sums show the approximation to hold, which those of version 1 cannot.
 	Approximate bool `json:"approximate,omitempty"`
+	Checked     bool `json:"checked,omitempty"`
 	BySite      bool `json:"by_site,omitempty"`
 	// Event is the outcome's second value, whose log odds a logistic regression predicts.
 	Event string `json:"event,omitempty"`
+	// Events is the number of rows with the event. Version 1 does not record it.
+	Events int64 `json:"events,omitempty"`
+	// Omitted names the values that have no term because no row has them, or with BySite because
+	// they vary within no site. Separated describes those whose rows all have one outcome.
+	Omitted   []string `json:"omitted,omitempty"`
+	Separated []string `json:"separated,omitempty"`
 	// Terms are in the columns' own units. The intercept is first, unless BySite is set.
 	Terms []Term `json:"terms,omitempty"`
 	// DF, Sigma and R2 are the residual degrees of freedom, the residual standard deviation and the
@@ -83,7 +97,7 @@ type Term struct {
 	Name string `json:"name"`
 	// Column is empty for the intercept.
 	Column string `json:"column,omitempty"`
-	// Level is the indicated value of a choice, and Reference its first value.
+	// Level is the indicated value of a choice, and Reference its first value that has rows.
 	Level     string `json:"level,omitempty"`
 	Reference string `json:"reference,omitempty"`
 	// P is the two-sided p-value. It is nil if Interval is.

@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	// intervalSitesMax is the most sites for which a logistic regression has intervals. With more,
-	// the bias of one round makes them miss too often.
+	// intervalSitesMax is the most sites for which an unchecked approximation has intervals. With
+	// more, the bias of one round makes them miss too often.
 	intervalSitesMax = 5
 	// roundingSlack exceeds the error of all sites' exact sums after rounding to fixed point.
 	roundingSlack = 0x1p-100
@@ -18,8 +18,6 @@ const (
 	floatSlack = 1e-10
 	// rangeSlack is the factor by which rounding to 15 digits can carry a square beyond its range.
 	rangeSlack = 1.001
-	// A predictor is collinear if the earlier ones leave less than this share of its variance.
-	collinearLinear, collinearLogistic = 1e-20, 1e-11
 )
 
 // Solve turns the total of the vectors of so many contributors into results, which are the same on
@@ -38,21 +36,66 @@ func (s *Study) Solve(sum fr.Vector, contributors int) (*Results, error) {
 		}
 		r.Rows, sum = rows, sum[1:]
 	}
-	sv := &solver{study: s, rows: r.Rows, sites: contributors, margins: make(map[term]int64)}
-	for _, a := range s.Analyses {
-		result, size := newResult(a), s.size(a)
-		var err error
-		if a.regression() {
-			result.Fit, err = sv.fit(a, sum[:size])
-		} else {
-			result.Cells, err = sv.cells(a, sum[:size])
-		}
-		if err != nil {
+	var err error
+	if s.countsMissing() {
+		if sum, err = s.readMissing(r, sum); err != nil {
 			return nil, err
 		}
-		r.Analyses, sum = append(r.Analyses, result), sum[size:]
+	}
+	sv := &solver{study: s, results: r, sites: contributors, margins: make(map[term]int64)}
+	r.Analyses = make([]Result, len(s.Analyses))
+	// The tables come first, because a regression of version 1 may use their counts.
+	for _, regressions := range []bool{false, true} {
+		rest := sum
+		for i, a := range s.Analyses {
+			own := rest[:s.size(a)]
+			if rest = rest[len(own):]; a.regression() != regressions {
+				continue
+			}
+			if r.Analyses[i], err = sv.solve(a, own); err != nil {
+				return nil, err
+			}
+		}
 	}
 	return r, nil
+}
+
+// readMissing reads the counts of missing values into r, and returns the sums that follow.
+func (s *Study) readMissing(r *Results, sum fr.Vector) (fr.Vector, error) {
+	var ok bool
+	var total int64
+	r.Incomplete, ok = count(sum[0], int64(r.Contributors)*RowsMax)
+	r.Missing = make(map[string]int64)
+	for i, name := range s.names() {
+		n, valid := count(sum[1+i], r.Incomplete)
+		if ok, total = ok && valid, total+n; n > 0 {
+			r.Missing[name] = n
+		}
+	}
+	if !ok || total < r.Incomplete {
+		return nil, impossible("the missing values", "their counts contradict each other")
+	}
+	return sum[1+len(s.Columns):], nil
+}
+
+func (sv *solver) solve(a Analysis, sum fr.Vector) (result Result, err error) {
+	r := sv.results
+	result, sv.rows = newResult(a), r.Rows
+	if sv.study.countsMissing() {
+		rows, ok := count(sum[0], r.Rows+r.Incomplete)
+		if !ok || rows < r.Rows {
+			return result, impossible(a, "it has too few or too many rows")
+		}
+		if sv.rows, sum = rows, sum[1:]; rows > r.Rows {
+			result.Rows = rows
+		}
+	}
+	if a.regression() {
+		result.Fit, err = sv.fit(a, sum)
+	} else {
+		result.Cells, err = sv.cells(a, sum)
+	}
+	return result, err
 }
 
 func newResult(a Analysis) Result {
@@ -72,7 +115,9 @@ func count(e fr.Element, limit int64) (int64, bool) {
 
 // solver solves the analyses of one total.
 type solver struct {
-	study *Study
+	study   *Study
+	results *Results
+	// rows is the number of rows of the current analysis.
 	rows  int64
 	sites int
 	// margins has the rows of each value of a choice, as the first analysis with it counted them.
@@ -81,6 +126,9 @@ type solver struct {
 
 // agrees records the rows of a value, and reports whether earlier analyses counted as many.
 func (sv *solver) agrees(t term, rows int64) bool {
+	if sv.rows != sv.results.Rows {
+		return true // The analysis has incomplete rows, which others may lack.
+	}
 	earlier, seen := sv.margins[t]
 	sv.margins[t] = rows
 	// A person's proof covers each table alone, so that one person could make two tables disagree.
@@ -151,161 +199,4 @@ func (c *Cell) setMean(mean, squares float64) {
 		c.SD = math.Sqrt(squares / float64(c.Count-1))
 		*c.Mean = around(mean, c.SD/math.Sqrt(float64(c.Count)), studentQuantile(c.Count-1))
 	}
-}
-
-// possible reports whether the matrix of a regression, in the vector's units, can come from rows.
-func (sv *solver) possible(a Analysis, m matrix) bool {
-	last, rows := len(m)-1, fromInt(sv.rows)
-	for i := range m {
-		for j := i; j <= last; j++ {
-			bound := rangeSlack
-			if a.Kind == Logistic && j < last {
-				bound /= 4 // of p(1-p)
-			} else if a.Kind == Logistic {
-				bound *= 2.5 // twice that of p(1-p)·logit(p) + y - p, for by_site
-			}
-			if !within(m[i][j], mul(rows, fromFloat(bound))) {
-				return false
-			}
-		}
-	}
-	if a.Kind == Logistic {
-		return m.semidefinite(last, mul(rows, fromFloat(floatSlack)))
-	}
-	if a.BySite {
-		return m.semidefinite(len(m), fromFloat(roundingSlack))
-	}
-	for i, t := range sv.study.terms(a.On) {
-		n, _ := m[0][i+1].Int64()
-		if t.level > 0 && (!m[0][i+1].IsInt() || m[i+1][i+1].Cmp(m[0][i+1]) != 0 || !sv.agrees(t, n)) {
-			return false
-		}
-	}
-	return m[0][0].Cmp(rows) == 0 && m.semidefinite(len(m), fromFloat(roundingSlack))
-}
-
-func (sv *solver) fit(a Analysis, sum fr.Vector) (*Fit, error) {
-	s, terms := sv.study, sv.study.terms(a.columns())
-	last := len(terms)
-	m := newMatrix(last + 1)
-	for i, e := range s.entries(a) {
-		m.set(e[0], e[1], decode(sum[i]))
-	}
-	if !sv.possible(a, m) || !a.BySite && m[0][0].Sign() <= 0 {
-		return nil, impossible(a, "the matrix is not one of cross products within the ranges")
-	}
-	// floors has the smallest sum of squares of each variable that is not a rounding error.
-	floors, share := make([]*big.Float, len(m)), fromFloat(collinearLinear)
-	if a.Kind == Logistic {
-		share = fromFloat(collinearLogistic)
-	}
-	for i, t := range terms {
-		own := s.unscaled(t)
-		m.transform(i+1, own)
-		floors[i+1] = mul(fromFloat(roundingSlack), mul(own.scale, own.scale))
-	}
-	first := 1
-	if !a.BySite {
-		first = 0
-		m.sweep(0)
-	}
-	total := m[last][last]
-	for k := 1; k < last; k++ {
-		floors[k] = add(floors[k], mul(share, newFloat().Abs(m[k][k])))
-	}
-	for k := 1; k < last; k++ {
-		if m[k][k].Cmp(floors[k]) <= 0 {
-			return s.undetermined(a, terms[k-1]), nil
-		}
-		m.sweep(k)
-	}
-	sol := solution{rows: sv.rows, sites: sv.sites, approximate: a.Kind == Logistic}
-	for k := first; k < last; k++ {
-		sol.values = append(sol.values, toFloat(m[k][last]))
-		sol.inverse = append(sol.inverse, -toFloat(m[k][k]))
-	}
-	if total.Cmp(floors[last]) > 0 {
-		sol.total = toFloat(total)
-	}
-	if m[last][last].Cmp(floors[last]) > 0 {
-		sol.residual = toFloat(m[last][last])
-	}
-	if f := s.describe(a, sol); f.finite() {
-		return f, nil
-	}
-	return nil, impossible(a, "a coefficient is infinite")
-}
-
-func (s *Study) undetermined(a Analysis, t term) *Fit {
-	cause := "is the same in all rows"
-	if a.BySite {
-		cause = "does not vary within any site"
-	}
-	return &Fit{BySite: a.BySite, Problem: fmt.Sprintf("%q %s, or follows from the predictors before "+
-		"it; a new study needs other predictors or values", s.termName(t), cause)}
-}
-
-// solution is a solved regression in the columns' own units.
-type solution struct {
-	rows        int64
-	sites       int
-	approximate bool
-	// values are the coefficients, and inverse is the diagonal of the inverse of their matrix.
-	values, inverse []float64
-	// residual and total are the sums of squares of a linear regression.
-	residual, total float64
-}
-
-// describe names the coefficients of a solution, and adds their uncertainty.
-func (s *Study) describe(a Analysis, sol solution) *Fit {
-	f := &Fit{BySite: a.BySite, Approximate: sol.approximate}
-	intercepts := sol.sites
-	if !a.BySite {
-		f.Terms, intercepts = []Term{{Name: "intercept"}}, 1
-	}
-	predictors := s.terms(a.On)
-	for _, t := range predictors {
-		c, described := s.Columns[t.column], Term{Name: s.termName(t)}
-		if described.Column = c.Name; t.level > 0 {
-			described.Level, described.Reference = c.Values[t.level], c.Values[0]
-		}
-		f.Terms = append(f.Terms, described)
-	}
-	scale, quantile, tail := 1.0, normalQuantile, normalTail
-	intervals := !sol.approximate || sol.sites <= intervalSitesMax
-	if a.Kind == Logistic {
-		f.Event = s.Column(a.Outcome).Values[1]
-	} else {
-		if sol.total > 0 {
-			f.R2 = 1 - sol.residual/sol.total
-		}
-		f.DF = max(0, sol.rows-int64(intercepts+len(predictors)))
-		if intervals = f.DF > 0; intervals {
-			f.Sigma = math.Sqrt(sol.residual / float64(f.DF))
-			scale, quantile = f.Sigma, studentQuantile(f.DF)
-			tail = func(t float64) float64 { return studentTail(t, f.DF) }
-		}
-	}
-	for i := range f.Terms {
-		t := &f.Terms[i]
-		if t.Value = sol.values[i]; intervals {
-			t.Estimate = around(t.Value, scale*math.Sqrt(sol.inverse[i]), quantile)
-			t.P = new(tail(t.Value / max(t.SE, math.SmallestNonzeroFloat64)))
-		}
-		if a.Kind == Logistic {
-			if t.OddsRatio = (&Estimate{Value: exp(t.Value)}); intervals {
-				t.OddsRatio.Interval = &Interval{exp(t.Interval.Low), exp(t.Interval.High)}
-			}
-		}
-	}
-	return f
-}
-
-func (f *Fit) finite() bool {
-	for _, t := range f.Terms {
-		if !finite(t.Value) || t.Interval != nil && !finite(t.Interval.Low, t.Interval.High, *t.P) {
-			return false
-		}
-	}
-	return finite(f.Sigma, f.R2)
 }

@@ -120,16 +120,50 @@ func TestLogisticHasNoIntervalsAboveFiveSites(t *testing.T) {
 
 func TestUndeterminedRegression(t *testing.T) {
 	t.Parallel()
-	for columns, want := range map[string]string{
-		strings.Replace(heartColumns, "240]", "400]", 1):          `"chol: >=400" is the same`,
-		strings.Replace(heartColumns, `["fe`, `["other", "fe`, 1): `"sex: male" is the same`,
-	} {
-		joint, pooled := rehearse(t, threeSites(t, mustParse(t, sitesFile(columns, heartAnalyses)),
-			heartRows(t))...)
-		for _, r := range []*Results{joint, pooled} {
-			for i, a := range r.Analyses[2:] {
-				if a.Fit.Terms != nil || i%2 == 0 && !strings.HasPrefix(a.Fit.Problem, want) {
-					t.Errorf("%s: %+v", a.Title, a.Fit)
+	rows := heartRows(t)
+	for i, row := range rows {
+		cells := strings.Split(row, ",")
+		cells[0] = map[string]string{"female": "40", "male": "50"}[cells[2]]
+		rows[i] = strings.Join(cells, ",")
+	}
+	joint, pooled := rehearse(t, threeSites(t, heart(t), rows)...)
+	for _, a := range slices.Concat(joint.Analyses[2:], pooled.Analyses[2:]) {
+		if a.Fit.Terms != nil || !strings.HasPrefix(a.Fit.Problem, `"age" `) {
+			t.Errorf("%s: %+v", a.Title, a.Fit)
+		}
+	}
+}
+
+// A declared value that no row has changes no estimate.
+func TestUnusedValueIsOmitted(t *testing.T) {
+	t.Parallel()
+	analyses := heartAnalyses + `, {"logistic": "ill", "on": ["chol", "sex"]}`
+	for _, file := range []func(string, string) string{sitesFile, currentFile} {
+		run := func(columns string) (joint, pooled *Results) {
+			return rehearse(t, threeSites(t, mustParse(t, file(columns, analyses)), heartRows(t))...)
+		}
+		joint, pooled := run(heartColumns)
+		for unused, columns := range map[string]string{
+			"chol: >=400": strings.Replace(heartColumns, "240]", "240, 400]", 1),
+			"sex: other":  strings.Replace(heartColumns, `["fe`, `["other", "fe`, 1),
+		} {
+			ours, theirs := run(columns)
+			want := slices.Concat(joint.Analyses[2:], pooled.Analyses[2:])
+			for i, a := range slices.Concat(ours.Analyses[2:], theirs.Analyses[2:]) {
+				if want[i].Fit.Problem != "" && a.Fit.Problem != "" {
+					continue
+				}
+				if !slices.Equal(a.Fit.Omitted, []string{unused}) ||
+					len(a.Fit.Terms) != len(want[i].Fit.Terms) {
+					t.Fatalf("%s: %+v", a.Title, a.Fit)
+				}
+				// The prior of a site's own fit depends on the number of terms.
+				tolerance := map[bool]float64{false: 1e-8, true: 0.1}[a.Fit.Approximate]
+				for k, term := range want[i].Fit.Terms {
+					near(t, a.Title, []float64{a.Fit.Terms[k].Value}, []float64{term.Value}, tolerance)
+					if a.Fit.Terms[k].Reference != term.Reference {
+						t.Errorf("%s: %+v", a.Title, a.Fit.Terms[k])
+					}
 				}
 			}
 		}

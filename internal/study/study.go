@@ -38,11 +38,16 @@ const (
 	valuesMax  = 256
 )
 
+// Version is the newest version of the study file.
+const Version = 2
+
 // NoAnswer is the additional value of every question in a study of people.
 const NoAnswer = "no answer"
 
 // Study is a valid study file, as [Parse] returns it. It must not be modified.
 type Study struct {
+	// Version is that of the file, 1 or [Version]. It selects the layout of a site's vector.
+	Version int
 	// Name has 1 to 40 lower-case letters, digits and hyphens.
 	Name string
 	// Purpose is one line of printable text.
@@ -80,6 +85,8 @@ type Condition struct {
 // Column is a number or a choice.
 type Column struct {
 	Name string
+	// Label, if not empty, replaces the name in reports. It can state a unit.
+	Label string
 	// Question is the text that people are shown. It can be empty.
 	Question string
 	// Range has the smallest and the largest value of a number, and is nil for a choice.
@@ -158,6 +165,13 @@ func (s *Study) index(name string) int {
 	return slices.IndexFunc(s.Columns, func(c Column) bool { return c.Name == name })
 }
 
+// Unchecked reports whether the study has a logistic regression that cannot show when its
+// approximation fails, because the file has version 1.
+func (s *Study) Unchecked() bool {
+	logistic := func(a Analysis) bool { return a.Kind == Logistic }
+	return s.Version == 1 && slices.ContainsFunc(s.Analyses, logistic)
+}
+
 // Releases describes each analysis for a contributor's consent.
 func (s *Study) Releases() []string {
 	texts := make([]string, len(s.Analyses))
@@ -165,6 +179,12 @@ func (s *Study) Releases() []string {
 		if texts[i] = a.String(); a.regression() {
 			texts[i] = "a " + texts[i]
 		}
+		if s.exact(a) && len(a.On) > 1 {
+			texts[i] += ", with the rows of each combination of these"
+		}
+	}
+	if s.countsMissing() {
+		texts = append(texts, "the number of missing values in each column")
 	}
 	return texts
 }

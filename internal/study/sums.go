@@ -15,33 +15,62 @@ import (
 const digits = 15
 
 // Sums returns the site's vector. It depends only on the study file and on the table.
-func (t *Table) Sums() (fr.Vector, error) {
-	v := appendCounts(make(fr.Vector, 0, t.study.Len()), int64(t.Rows))
-	for _, a := range t.study.Analyses {
-		var m matrix
+func (t *Table) Sums() (v fr.Vector, err error) {
+	s := t.study
+	v = appendCounts(make(fr.Vector, 0, s.Len()), int64(t.Rows))
+	if s.countsMissing() {
+		v = appendCounts(appendCounts(v, int64(t.LeftOut)), t.missing...)
+	}
+	for _, a := range s.Analyses {
+		rows := t.using(a.columns())
+		if s.countsMissing() {
+			v = appendCounts(v, int64(rows.Rows))
+		}
 		switch a.Kind {
 		case Count:
-			v = appendCounts(v, t.counts(a.On)...)
-			continue
+			v = appendCounts(v, rows.counts(a.On)...)
 		case Mean:
-			v = t.appendMeans(v, a)
-			continue
+			v = rows.appendMeans(v, a)
 		case Linear:
-			m = t.crossProducts(a)
+			v = s.appendMatrix(v, a, rows.crossProducts(a))
 		case Logistic:
-			var err error
-			if m, err = t.information(a); err != nil {
+			if v, err = rows.appendLogistic(v, a); err != nil {
 				return nil, fmt.Errorf("%s: %w", a, err)
 			}
 		}
-		if a.BySite {
-			m.sweep(0)
-		}
-		for _, e := range t.study.entries(a) {
-			v = append(v, encode(m[e[0]][e[1]]))
-		}
 	}
 	return v, nil
+}
+
+func (s *Study) appendMatrix(v fr.Vector, a Analysis, m matrix) fr.Vector {
+	if a.BySite {
+		m.sweep(0)
+	}
+	for _, e := range s.entries(a) {
+		v = append(v, encode(m[e[0]][e[1]]))
+	}
+	return v
+}
+
+func (t *Table) appendLogistic(v fr.Vector, a Analysis) (fr.Vector, error) {
+	if t.study.Version == 1 {
+		m, err := t.information(a)
+		if err != nil {
+			return nil, err
+		}
+		return t.study.appendMatrix(v, a, m), nil
+	}
+	if v = t.appendOutcomes(v, a); t.study.exact(a) {
+		return v, nil
+	}
+	m, diagnostics, err := t.surrogateSums(a)
+	if err != nil {
+		return nil, err
+	}
+	for _, d := range diagnostics {
+		v = append(v, encode(fromFloat(d)))
+	}
+	return t.study.appendMatrix(v, a, m), nil
 }
 
 func appendCounts(v fr.Vector, counts ...int64) fr.Vector {
@@ -145,16 +174,18 @@ func (s *Study) numbers() (list []number) {
 	if !s.People() {
 		list = append(list, number{"rows", true})
 	}
+	if s.countsMissing() {
+		list = append(list, number{"rows with a missing value", true})
+		for _, name := range s.names() {
+			list = append(list, number{"rows without " + name, true})
+		}
+	}
 	for _, a := range s.Analyses {
+		if s.countsMissing() {
+			list = append(list, number{"rows in " + a.String(), true})
+		}
 		if a.regression() {
-			names := []string{"1"}
-			for _, t := range s.terms(a.columns()) {
-				names = append(names, s.termName(t))
-			}
-			for _, e := range s.entries(a) {
-				label := fmt.Sprintf("%s %s: (%s) x (%s)", a.Kind, a.Outcome, names[e[0]], names[e[1]])
-				list = append(list, number{label: label})
-			}
+			list = append(list, s.regressionNumbers(a)...)
 			continue
 		}
 		for cell := range s.cells(a.On) {
@@ -164,6 +195,34 @@ func (s *Study) numbers() (list []number) {
 					number{label: "sum of squares of scaled " + a.Outcome + ": " + name})
 			}
 		}
+	}
+	return list
+}
+
+func (s *Study) regressionNumbers(a Analysis) (list []number) {
+	label := func(count bool, text string) {
+		list = append(list, number{fmt.Sprintf("%s %s: %s", a.Kind, a.Outcome, text), count})
+	}
+	if s.Version > 1 && a.Kind == Logistic {
+		label(true, "events")
+		for _, t := range s.indicators(a) {
+			label(true, "rows with "+s.termName(t))
+			label(true, "events with "+s.termName(t))
+		}
+	}
+	for cell := 0; s.exact(a) && cell < s.cells(a.On); cell++ {
+		label(true, "rows with "+s.cellName(a.On, cell))
+	}
+	for i := 0; s.checked(a) && i < len(diagnosticNames()); i++ {
+		label(false, diagnosticNames()[i])
+	}
+	names := []string{"1"}
+	for _, t := range s.terms(a.columns()) {
+		names = append(names, s.termName(t))
+	}
+	names = append(names, "own log odds")
+	for _, e := range s.entries(a) {
+		label(false, fmt.Sprintf("(%s) x (%s)", names[e[0]], names[e[1]]))
 	}
 	return list
 }

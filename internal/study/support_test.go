@@ -31,6 +31,11 @@ func sitesFile(columns, analyses string) string {
 "analyses": [%s]}`, address(1), address(2), address(3), columns, analyses)
 }
 
+// currentFile is like sitesFile, for the newest version.
+func currentFile(columns, analyses string) string {
+	return strings.Replace(sitesFile(columns, analyses), `"study": 1`, `"study": 2`, 1)
+}
+
 func peopleFile() string {
 	return fmt.Sprintf(`{"study": 1, "name": "wages", "purpose": "A poll",
 "ends": "2027-03-01T19:00:00+01:00", "issuer": %s, "members": "sha256:%064x",

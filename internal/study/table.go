@@ -1,9 +1,11 @@
 package study
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"slices"
 	"strings"
 
@@ -25,12 +27,21 @@ type ReadOptions struct {
 	Encoding, Sheet string
 	// Decimal is the decimal separator.
 	Decimal ingest.Decimal
+	// Columns maps a declared column to the table's column for it, if their names differ.
+	Columns map[string]string
+	// Recodings replace the site's own codes before a cell is read.
+	Recodings []Recoding
 }
+
+// A Recoding reads the text From as To in a declared column. An empty To is a missing value.
+type Recoding struct{ Column, From, To string }
 
 // Table has the declared columns of a site's complete rows.
 type Table struct {
 	// Rows is the number of rows that all analyses use. LeftOut more have a missing value.
 	Rows, LeftOut int
+	// Partial is the number of those incomplete rows that some analyses use.
+	Partial int
 	// Read and NotRead are the names of the file's columns, safe to print.
 	Read, NotRead []string
 	// Notes describe the assumptions about the file, and lesser risks, for the user to check.
@@ -41,6 +52,24 @@ type Table struct {
 	data [][]float64
 	// lines has the line of each row in the file.
 	lines []int32
+	// missing counts the missing values of each declared column.
+	missing []int64
+	// partial has the Partial rows, with NaN for a missing value.
+	partial *Table
+	// part is set if the table has only some rows of a site.
+	part bool
+}
+
+// DescribeIncomplete describes the rows of a table that lack a value, of which partial are used by
+// some analyses. The text continues a sentence about the complete rows.
+func DescribeIncomplete(rows, partial int) (text string) {
+	if partial > 0 {
+		text = fmt.Sprintf("; %d more in the analyses whose columns they have", partial)
+	}
+	if rows > partial {
+		text += fmt.Sprintf("; %d left out for missing values", rows-partial)
+	}
+	return text
 }
 
 // level returns the index of the value that a choice has in a row.
@@ -87,8 +116,7 @@ func (t *Table) variable(v term) []float64 {
 }
 
 // ReadTable reads a site's table: delimited text, JSON rows or an xlsx workbook. It keeps only the
-// declared columns, and leaves out each row that lacks one of their values. A value that does not
-// fit its column is an error with the position of the cell.
+// declared columns. A value that does not fit its column is an error with the position of the cell.
 func (s *Study) ReadTable(from io.Reader, o ReadOptions) (*Table, error) {
 	if s.People() {
 		return nil, errors.New("a study of people takes answers, not a table")
@@ -96,6 +124,9 @@ func (s *Study) ReadTable(from io.Reader, o ReadOptions) (*Table, error) {
 	known := make(map[string]bool)
 	for _, c := range s.Columns {
 		known[foldName(c.Name)] = true
+	}
+	for _, header := range o.Columns {
+		known[foldName(header)] = true
 	}
 	rows, err := ingest.OpenRows(from, o.Encoding, o.Sheet, strings.Join(s.names(), ","),
 		func(name string) bool { return known[foldName(name)] || known[foldName(withoutUnit(name))] })
@@ -111,6 +142,9 @@ func (s *Study) ReadTable(from io.Reader, o ReadOptions) (*Table, error) {
 		if a.regression() {
 			r.rowsMax = min(r.rowsMax, tableValuesMax/len(s.terms(a.columns())))
 		}
+	}
+	if err := r.setOptions(o); err != nil {
+		return nil, err
 	}
 	if err := r.header(); err != nil {
 		return nil, err
@@ -140,13 +174,17 @@ type reader struct {
 	sources []int
 	// spellings caches the index of the value for each text of a choice.
 	spellings []map[string]int
-	// missing counts the missing values of each declared column.
-	missing []int
+	// headers has the name that the options give each declared column, or "".
+	headers []string
+	// recodings maps folded texts to their replacements, and absent counts the texts that are read as
+	// missing, for each declared column.
+	recodings []map[string]string
+	absent    []map[string]int
 	// deferred has the numbers that wait for the decimal separator.
 	deferred []deferredCell
 }
 
-// deferredCell is a number such as 1,234. Its row is -1 if that was left out.
+// deferredCell is a number such as 1,234.
 type deferredCell struct {
 	cell        ingest.Cell
 	column, row int
@@ -166,8 +204,8 @@ func withoutUnit(name string) string {
 
 func (r *reader) header() error {
 	t := r.table
-	for _, c := range t.study.Columns {
-		source, err := r.source(c.Name)
+	for i, c := range t.study.Columns {
+		source, err := r.source(cmp.Or(r.headers[i], c.Name))
 		if err != nil {
 			return err
 		}
@@ -177,7 +215,7 @@ func (r *reader) header() error {
 		}
 		r.sources, r.spellings = append(r.sources, source), append(r.spellings, map[string]int{})
 	}
-	r.missing = make([]int, len(r.sources))
+	t.missing = make([]int64, len(r.sources))
 	for i, header := range r.rows.Columns {
 		name := abi.Printable(strings.Join(strings.Fields(header.Text), " "), nameBytesMax)
 		if slices.Contains(r.sources, i) {
@@ -212,8 +250,8 @@ func (r *reader) source(name string) (int, error) {
 		}
 	}
 	if near, ok := suggest.Near(name, unused); ok {
-		return 0, headers[0].Errorf("the table has no column %q: if %q is that column, rename it",
-			name, near)
+		return 0, headers[0].Errorf("the table has no column %q: if %q is that column, rename it "+
+			"or name it with --column", name, near)
 	}
 	return 0, headers[0].Errorf("the table has no column %q: add it, or rename one of %s",
 		name, ingest.List(all))
@@ -235,7 +273,7 @@ func (r *reader) row(cells []ingest.Cell) error {
 		return cells[n].Errorf("the row has %d cells, but there are %d columns: quote any cell that "+
 			"contains the separator", len(cells), n)
 	}
-	if t.Rows+t.LeftOut == r.rowsMax {
+	if t.Rows == r.rowsMax {
 		return cells[0].Errorf("the table has more than %d rows, the limit for this study", r.rowsMax)
 	}
 	if first := slices.Index(r.sources, 0); isTotal(cells) &&
@@ -243,26 +281,39 @@ func (r *reader) row(cells []ingest.Cell) error {
 		r.notef("Line %d is labelled as a total, and is not read.", cells[0].Line)
 		return nil
 	}
-	complete, deferred := true, len(r.deferred)
 	for column, source := range r.sources {
 		v, present, err := r.cell(column, cells[source])
 		if err != nil {
 			return err
 		}
-		if t.data[column] = append(t.data[column][:t.Rows], v); !present {
-			complete = false
-			r.missing[column]++
+		if !present {
+			v = math.NaN()
+			t.missing[column]++
+		}
+		t.data[column] = append(t.data[column], v)
+	}
+	t.Rows, t.lines = t.Rows+1, append(t.lines, cells[0].Line)
+	return nil
+}
+
+// separate takes the incomplete rows out of the table.
+func (t *Table) separate() {
+	var complete, incomplete []int
+	for row, all := 0, t.study.indexes(t.study.names()); row < t.Rows; row++ {
+		if t.has(row, all) {
+			complete = append(complete, row)
+		} else {
+			incomplete = append(incomplete, row)
 		}
 	}
-	if complete {
-		t.Rows, t.lines = t.Rows+1, append(t.lines, cells[0].Line)
-		return nil
+	if incomplete == nil {
+		return
 	}
-	t.LeftOut++
-	for i := deferred; i < len(r.deferred); i++ {
-		r.deferred[i].row = -1
+	if t.study.countsMissing() {
+		t.admit(t.subset(incomplete))
 	}
-	return nil
+	kept := t.subset(complete)
+	t.Rows, t.LeftOut, t.data, t.lines = kept.Rows, len(incomplete), kept.data, kept.lines
 }
 
 // finish reads the deferred numbers, and checks the table as a whole.
@@ -280,20 +331,17 @@ func (r *reader) finish() error {
 		if err := c.checkRange(d.cell, v); err != nil {
 			return err
 		}
-		if d.row >= 0 {
-			t.data[d.column][d.row] = v
-		}
+		t.data[d.column][d.row] = v
 	}
-	if t.Rows+t.LeftOut == 0 {
+	if t.Rows == 0 {
 		return errors.New("the table has a header, but no rows")
 	}
-	if worst := slices.Max(r.missing); t.Rows == 0 {
+	t.separate()
+	if worst := slices.Max(t.missing); t.Rows == 0 {
 		return fmt.Errorf("no row has all of the study's values: %s is missing in %d of %d rows",
-			t.study.Columns[slices.Index(r.missing, worst)].Name, worst, t.LeftOut)
+			t.study.Columns[slices.Index(t.missing, worst)].Name, worst, t.LeftOut)
 	}
-	for column := range t.data {
-		t.data[column] = t.data[column][:t.Rows]
-	}
+	r.noteMissing()
 	if r.rows.Encoding != "" {
 		r.notef("The file is read as %s; --encoding chooses another encoding.", r.rows.Encoding)
 	}

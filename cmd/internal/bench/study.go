@@ -15,8 +15,8 @@ func measureStudy(ctx context.Context, b *bench, f *benchfile.File) error {
 			return fmt.Errorf("%s: %w", size, err)
 		}
 	}
-	if err := b.measureLogistic(ctx, f); err != nil || b.people == 0 {
-		return err
+	if b.people == 0 {
+		return nil
 	}
 	return b.measurePeople(ctx, f, b.people)
 }

@@ -54,7 +54,7 @@ func studyFile(sites int, body string) []byte {
 	for _, a := range studytest.Addresses(sites) {
 		addresses = append(addresses, `"`+a.String()+`"`)
 	}
-	return fmt.Appendf(nil, `{"study": 1, "name": "bench", "purpose": "A benchmark",
+	return fmt.Appendf(nil, `{"study": 2, "name": "bench", "purpose": "A benchmark",
 "ends": "2099-01-01", "sites": [%s], %s}`, strings.Join(addresses, ", "), body)
 }
 

@@ -27,7 +27,7 @@ func (r *Report) CSV() []byte {
 	rows := [][]string{names}
 	for i := range r.Results.Analyses {
 		a := &r.Results.Analyses[i]
-		for _, rec := range append(cellRecords(a), fitRecords(a, r.Results.Rows)...) {
+		for _, rec := range append(cellRecords(a), fitRecords(a, max(a.Rows, r.Results.Rows))...) {
 			rec["analysis"], rec["kind"] = strconv.Itoa(i+1), string(a.Kind)
 			row := make([]string, len(names))
 			for at, name := range names {
@@ -88,6 +88,9 @@ func fitRecords(a *study.Result, rows int64) []record {
 			rec["note"] = "approximate"
 		}
 		records[i] = rec
+	}
+	for _, note := range omissions(a.Fit) {
+		records = append(records, record{"outcome": outcome, "n": n, "note": note})
 	}
 	return records
 }

@@ -5,6 +5,9 @@ import (
 	_ "embed"
 	"fmt"
 	"html/template"
+	"slices"
+
+	"github.com/cerberus-host/cerberus/internal/study"
 )
 
 //go:embed report.html
@@ -20,13 +23,41 @@ func (r *Report) HTML() ([]byte, error) {
 	err = t.Execute(&b, struct {
 		*Report
 
-		Title, Size string
-		Sections    []section
-	}{r, r.title(), r.size(), r.sections()})
+		Title, Size, Missing string
+		Sections             []section
+	}{r, r.title(), r.size(), r.missing(), r.pageSections()})
 	if err != nil {
 		return nil, fmt.Errorf("write the report: %w", err)
 	}
 	return b.Bytes(), nil
+}
+
+// pageSections begins with one table of the counts of single choices and the means of all rows.
+func (r *Report) pageSections() (sections []section) {
+	table := section{
+		Title: "Characteristics", Labels: 2,
+		Head: []string{"variable", "value", "rows", "percent", "mean", "SD", intervalHead},
+	}
+	var cells []study.Cell
+	for i := range r.Results.Analyses {
+		a, s := r.labelled(i), r.section(i, true)
+		switch {
+		case a.Kind == study.Count && len(a.Columns) == 1:
+			for _, row := range s.Rows {
+				table.add(a.Columns, append(row, "", "", "")...)
+			}
+		case a.Kind == study.Mean && len(a.Columns) == 0:
+			table.add([]string{a.Outcome, ""}, slices.Insert(s.Rows[0], 1, "")...)
+		default:
+			sections = append(sections, s)
+			continue
+		}
+		cells = append(cells, a.Cells...)
+	}
+	if table.warnOfSmallGroups(cells); table.Rows == nil {
+		return sections
+	}
+	return append([]section{table}, sections...)
 }
 
 // plotX returns the coordinate of a position in the page's plots, which are 280 pixels wide.

@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -9,14 +10,18 @@ import (
 )
 
 const (
-	approximateNote = "Approximate: each site fitted its own rows once. Small sites and nearly " +
-		"separated outcomes bias the odds ratios, and their intervals can be too narrow."
+	checkedNote = "Approximate: each site fitted its own rows once. The sums show that these fits " +
+		"are close enough to be combined."
+	uncheckedNote = "Approximate: each site fitted its own rows once, and a study of version 1 " +
+		"cannot check that. If the sites' rates of the outcome differ, an odds ratio across sites can " +
+		"even point the wrong way. Small sites and nearly separated outcomes bias it too."
 	noIntervalsNote = "There are no intervals or p values above five sites, where they would often " +
 		"miss the true value."
 )
 
-// regression lists the terms of a fit. pooled may be nil.
-func regression(a *study.Result, pooled *study.Fit) section {
+// regression lists the terms of a fit, and with references also the first value of each choice.
+// pooled may be nil.
+func regression(a *study.Result, pooled *study.Fit, references bool) section {
 	fit := a.Fit
 	if fit.Problem != "" {
 		return section{Notes: []string{"No estimate: " + fit.Problem + "."}}
@@ -40,6 +45,12 @@ func regression(a *study.Result, pooled *study.Fit) section {
 		if logistic && t.Column == "" {
 			continue // The intercept has no odds ratio.
 		}
+		if references && t.Level != "" && (i == 0 || fit.Terms[i-1].Column != t.Column) {
+			cells := make([]string, len(s.Head)-1)
+			cells[0] = "reference"
+			s.add([]string{t.Column + ": " + t.Reference}, cells...)
+			plotted = append(plotted, nil)
+		}
 		e := shown(t)
 		digits := digitsFor(e)
 		numbers := []string{number(e.Value, digits)}
@@ -58,6 +69,13 @@ func regression(a *study.Result, pooled *study.Fit) section {
 	s.Plot, s.Notes = newForest(plotted, logistic), fitNotes(a, intervals)
 	if pooled != nil && pooled.Problem != "" {
 		s.Notes = append(s.Notes, "No pooled estimate: "+pooled.Problem+".")
+	}
+	for i := 0; compared && i < len(fit.Terms); i++ {
+		if t := pooled.Terms[i]; fit.Approximate && math.Abs(fit.Terms[i].Value-t.Value) > t.SE {
+			s.Notes = append(s.Notes, "Do not use this estimate: "+t.Name+" is more than one standard "+
+				"error from the pooled fit.")
+			break
+		}
 	}
 	return s
 }
@@ -94,7 +112,11 @@ func fitNotes(a *study.Result, intervals bool) []string {
 	}
 	var reading []string
 	if a.Kind == study.Logistic {
-		reading = append(reading, "Odds of "+a.Outcome+": "+fit.Event+".")
+		events := ""
+		if fit.Events > 0 {
+			events = " (" + counted(fit.Events, "event", "events") + ")"
+		}
+		reading = append(reading, "Odds of "+a.Outcome+": "+fit.Event+events+".")
 	}
 	if units != nil {
 		reading = append(reading, "Per unit of "+strings.Join(units, ", ")+".")
@@ -114,11 +136,27 @@ func fitNotes(a *study.Result, intervals bool) []string {
 		notes = append(notes, fmt.Sprintf("R2 %.3f%s; residual SD %s on %d degrees of freedom.",
 			fit.R2, within, number(fit.Sigma, digitsMin), fit.DF))
 	}
-	if fit.Approximate {
-		notes = append(notes, approximateNote)
+	notes = append(notes, omissions(fit)...)
+	if fit.Checked {
+		notes = append(notes, checkedNote)
+	} else if fit.Approximate {
+		notes = append(notes, uncheckedNote)
 		if !intervals {
 			notes = append(notes, noIntervalsNote)
 		}
+	}
+	return notes
+}
+
+// omissions describes the values that have no term in a fit.
+func omissions(fit *study.Fit) (notes []string) {
+	if list := strings.Join(fit.Omitted, "; "); list != "" && fit.BySite {
+		notes = append(notes, "Omitted, because no row has it or it varies within no site: "+list+".")
+	} else if list != "" {
+		notes = append(notes, "Omitted, because no row has it: "+list+".")
+	}
+	for _, text := range fit.Separated {
+		notes = append(notes, text+". The other estimates are for the remaining rows.")
 	}
 	return notes
 }

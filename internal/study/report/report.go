@@ -5,11 +5,14 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/internal/study"
 )
 
@@ -22,6 +25,8 @@ type Report struct {
 	// Pooled, if not nil, has the results of the pooled rows. Text and HTML then show the pooled
 	// estimate beside each coefficient.
 	Pooled *study.Results
+	// Names, if not nil, has the names of sites and aggregators, for HTML.
+	Names map[abi.Address]string
 }
 
 // A section is one analysis, as text and HTML show it.
@@ -55,25 +60,75 @@ func (r *Report) size() string {
 		counted(int64(r.Results.Contributors), "site", "sites")
 }
 
-func (r *Report) sections() []section {
-	out := make([]section, len(r.Results.Analyses))
-	for i := range out {
-		switch a := &r.Results.Analyses[i]; {
-		case a.Kind == study.Count:
-			out[i] = counts(a)
-		case a.Kind == study.Mean:
-			out[i] = means(a)
-		case r.Pooled != nil:
-			out[i] = regression(a, r.Pooled.Analyses[i].Fit)
-		default:
-			out[i] = regression(a, nil)
-		}
-		out[i].Title = fmt.Sprintf("%d. %s", i+1, r.Results.Analyses[i].Title)
-		if fit := r.Results.Analyses[i].Fit; fit != nil && fit.Approximate {
-			out[i].Title += " (approximate)"
+// missing describes the rows that lack a value. It returns "" if there is nothing to say.
+func (r *Report) missing() string {
+	if r.Study.Version == 1 && !r.Study.People() {
+		return "Rows with a missing value are left out; a study of version 1 does not count them."
+	}
+	var columns []string
+	for _, c := range r.Study.Columns {
+		if n := r.Results.Missing[c.Name]; n > 0 {
+			columns = append(columns, fmt.Sprintf("%s in %d", r.label(c.Name), n))
 		}
 	}
-	return out
+	if columns == nil {
+		return ""
+	}
+	return fmt.Sprintf("Values are missing in %s (%s). Those are left out, except where a heading "+
+		"states more rows.", counted(r.Results.Incomplete, "further row", "further rows"),
+		strings.Join(columns, ", "))
+}
+
+// label returns the text for a column. An empty name gives an empty text.
+func (r *Report) label(name string) string {
+	if c := r.Study.Column(name); c != nil {
+		return cmp.Or(c.Label, name)
+	}
+	return name
+}
+
+// labelled returns the result of an analysis with labels in place of the columns' names.
+func (r *Report) labelled(i int) *study.Result {
+	a := r.Results.Analyses[i]
+	a.Outcome, a.Columns = r.label(a.Outcome), slices.Clone(a.Columns)
+	for k, name := range a.Columns {
+		a.Columns[k] = r.label(name)
+	}
+	described := r.Study.Analyses[i]
+	described.Outcome, described.On = a.Outcome, a.Columns
+	if a.Title = described.String(); a.Fit == nil {
+		return &a
+	}
+	a.Fit = new(*a.Fit)
+	a.Fit.Terms = slices.Clone(a.Fit.Terms)
+	for k, t := range a.Fit.Terms {
+		label := r.label(t.Column)
+		a.Fit.Terms[k].Name, a.Fit.Terms[k].Column = label+strings.TrimPrefix(t.Name, t.Column), label
+	}
+	return &a
+}
+
+// section returns analysis i. references adds a row for the first value of each predictor.
+func (r *Report) section(i int, references bool) (s section) {
+	a := r.labelled(i)
+	switch {
+	case a.Kind == study.Count:
+		s = counts(a)
+	case a.Kind == study.Mean:
+		s = means(a)
+	case r.Pooled != nil:
+		s = regression(a, r.Pooled.Analyses[i].Fit, references)
+	default:
+		s = regression(a, nil, references)
+	}
+	s.Title = fmt.Sprintf("%d. %s", i+1, a.Title)
+	if a.Rows > 0 {
+		s.Title += fmt.Sprintf(", in %d rows", a.Rows)
+	}
+	if a.Fit != nil && a.Fit.Approximate {
+		s.Title += " (approximate)"
+	}
+	return s
 }
 
 // counts lists the cells of a table. Percentages add up over the values of the last column.

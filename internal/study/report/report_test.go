@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/internal/goldentest"
 	"github.com/cerberus-host/cerberus/internal/learn"
 	"github.com/cerberus-host/cerberus/internal/spreadsheet"
@@ -168,5 +169,35 @@ func TestDegenerateResults(t *testing.T) {
 	}
 	if strings.Count(r.Text(), "can identify a person") != 1 {
 		t.Error(r.Text())
+	}
+}
+
+func TestPageIsReadyForACoAuthor(t *testing.T) {
+	t.Parallel()
+	s, err := study.Parse(fmt.Appendf(nil, `{"study": 2, "name": "trial", "purpose": "A test",
+	  "ends": "2099-01-01", "sites": ["0x%040d", "0x%040d", "0x%040d"], "columns": [
+	    {"name": "horTh", "label": "Therapy", "values": ["no", "yes"]},
+	    {"name": "age", "label": "Age (years)", "range": [0, 100]},
+	    {"name": "cens", "label": "Recurrence", "values": ["no", "yes"]}],
+	  "analyses": [{"count": "horTh"}, {"mean": "age"}, {"logistic": "cens", "on": "horTh"}]}`,
+		1, 2, 3))
+	must(t, err)
+	rows := strings.Repeat("no,40,no\nno,50,yes\nyes,60,no\nyes,70,yes\nyes,,no\nno,,yes\n", 5)
+	table, err := s.ReadTable(strings.NewReader("horTh,age,cens\n"+rows), study.ReadOptions{})
+	must(t, err)
+	joint, _, err := s.Rehearse([]*study.Table{table, table, table})
+	must(t, err)
+	page := html(t, &report.Report{
+		Study: s, Results: joint, Names: map[abi.Address]string{s.Sites[0]: "North <b>"},
+	})
+	for _, want := range []string{
+		"2099-01-01", "30 further rows (Age (years) in 30)", "<h2>Characteristics</h2>",
+		`Age (years)</th><th scope="row" class="label"></th><td>60</td><td></td><td>55.0</td>`,
+		"regression of Recurrence on Therapy, in 90 rows", "Therapy: no</th><td>reference",
+		"Recurrence: yes (45 events)", "North &lt;b&gt; <code>",
+	} {
+		if !strings.Contains(page, want) {
+			t.Errorf("the page lacks %q:\n%s", want, page)
+		}
 	}
 }

@@ -23,7 +23,9 @@ const (
 func (r *Report) Text() string {
 	lines := []string{r.title() + ": " + r.size()}
 	lines = append(lines, wrap(r.Study.Purpose, "")...)
-	for _, s := range r.sections() {
+	lines = append(lines, wrap(r.missing(), "")...)
+	for i := range r.Results.Analyses {
+		s := r.section(i, false)
 		lines = append(append(lines, ""), wrap(s.Title, "")...)
 		lines = append(lines, s.table()...)
 		for _, note := range s.Notes {

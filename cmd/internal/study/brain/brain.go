@@ -15,6 +15,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
 	"github.com/cerberus-host/cerberus/internal/learn"
@@ -38,16 +39,21 @@ type predictor struct {
 }
 
 // Choose returns the regression with a number, counted from 1 among all analyses. For 0 it returns
-// the study's only regression.
+// the study's only regression, or else its only one with an intercept.
 func Choose(s *study.Study, results *study.Results, number int) (*Model, error) {
-	var numbers []int
+	var numbers, across []int
 	for i, a := range results.Analyses {
 		if a.Fit != nil {
 			numbers = append(numbers, i+1)
 		}
+		if a.Fit != nil && !a.Fit.BySite {
+			across = append(across, i+1)
+		}
 	}
 	if number == 0 && len(numbers) == 1 {
 		number = numbers[0]
+	} else if number == 0 && len(across) == 1 {
+		number = across[0]
 	}
 	if len(numbers) == 0 {
 		return nil, errors.New("a Brain needs a linear or logistic regression, and the study has none")
@@ -59,6 +65,9 @@ func Choose(s *study.Study, results *study.Results, number int) (*Model, error) 
 	switch {
 	case result.Fit.Problem != "":
 		return nil, fmt.Errorf("analysis %d has no estimate for a Brain: %s", number, result.Fit.Problem)
+	case result.Fit.Omitted != nil || result.Fit.Separated != nil:
+		return nil, fmt.Errorf("analysis %d cannot become a Brain: some values have no coefficient (%s)",
+			number, strings.Join(slices.Concat(result.Fit.Omitted, result.Fit.Separated), "; "))
 	case result.Fit.BySite:
 		return nil, fmt.Errorf(`analysis %d cannot become a Brain: with "by_site" it has no intercept`,
 			number)

@@ -48,6 +48,7 @@ type Consent struct {
 type Usage struct {
 	Rows    int      `json:"rows"`
 	LeftOut int      `json:"left_out"`
+	Partial int      `json:"partial,omitempty"`
 	Read    []string `json:"read"`
 	NotRead []string `json:"not_read"`
 }
@@ -81,7 +82,7 @@ func (s *Session) Prepare(
 	if err != nil {
 		return nil, fmt.Errorf("encode the sums: %w", err)
 	}
-	c.Usage = Usage{table.Rows, table.LeftOut, table.Read, table.NotRead}
+	c.Usage = Usage{table.Rows, table.LeftOut, table.Partial, table.Read, table.NotRead}
 	c.record = siteRecord{
 		Name: st.File.Name, Ends: st.File.Ends, Usage: c.Usage, Footprint: table.Footprint(),
 		Sums: abi.LabelledDigest("cerberus study sums 1", st.Digest[:], encoded),
@@ -162,10 +163,7 @@ func (c *Consent) Text() string {
 	} else {
 		fmt.Fprintf(&b, "Readers: these and the owner, %s.\n", c.describe(owner))
 	}
-	fmt.Fprintf(&b, "%d rows", c.Rows)
-	if c.LeftOut > 0 {
-		fmt.Fprintf(&b, "; %d left out for missing values", c.LeftOut)
-	}
+	fmt.Fprintf(&b, "%d rows%s", c.Rows, study.DescribeIncomplete(c.LeftOut, c.Partial))
 	fmt.Fprintf(&b, ". Read: %s.", strings.Join(c.Read, ", "))
 	if len(c.NotRead) > 0 {
 		fmt.Fprintf(&b, " Not read: %s.", abi.Printable(strings.Join(c.NotRead, ", "), 1000))

@@ -1,0 +1,100 @@
+package study
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/internal/ingest"
+)
+
+// setOptions checks the site's names for columns and values against the study.
+func (r *reader) setOptions(o ReadOptions) error {
+	s := r.table.study
+	r.headers = make([]string, len(s.Columns))
+	for range s.Columns {
+		r.recodings, r.absent = append(r.recodings, nil), append(r.absent, make(map[string]int))
+	}
+	find := func(flag, name string) (int, error) {
+		i := slices.IndexFunc(s.Columns, func(c Column) bool { return sameName(c.Name, name) })
+		if i < 0 {
+			return 0, fmt.Errorf("%s: the study has no column %.60q, only %s", flag, name,
+				ingest.List(s.names()))
+		}
+		return i, nil
+	}
+	for _, name := range slices.Sorted(maps.Keys(o.Columns)) {
+		i, err := find("--column", name)
+		if err != nil {
+			return err
+		}
+		r.headers[i] = o.Columns[name]
+	}
+	for _, recoding := range o.Recodings {
+		i, err := find("--value", recoding.Column)
+		if err != nil {
+			return err
+		}
+		if r.recodings[i] == nil {
+			r.recodings[i] = make(map[string]string)
+		}
+		from := recodingKey(recoding.From)
+		if to, twice := r.recodings[i][from]; twice && to != recoding.To {
+			return fmt.Errorf("--value: %.40q has two meanings in %s", recoding.From, s.Columns[i].Name)
+		}
+		r.recodings[i][from] = recoding.To
+	}
+	return nil
+}
+
+// recodingKey maps the spellings of one code, such as -9 and -9.0, to the same string.
+func recodingKey(text string) string {
+	if v, err := ingest.Number(text, 0); err == nil {
+		return formatNumber(v)
+	}
+	return foldValue(text)
+}
+
+// recoded returns the text that the options substitute for a cell.
+func (r *reader) recoded(column int, cell ingest.Cell) (string, bool) {
+	if r.recodings[column] == nil || cell.Kind == ingest.CellFormula {
+		return "", false
+	}
+	to, ok := r.recodings[column][recodingKey(cell.Text)]
+	return to, ok
+}
+
+// negative returns the value of a choice for which a mark of a missing value can also stand, or "".
+func (c *Column) negative(text string) string {
+	words := []string{"negative", "neg", "neg."}
+	switch foldValue(text) {
+	case "-", "–", "—":
+	case "none":
+		words = append(words, "no", "n", "0", "false", "absent", "never", "nein", "non")
+	default:
+		return ""
+	}
+	for _, value := range c.Values {
+		if slices.Contains(words, foldValue(value)) {
+			return value
+		}
+	}
+	return ""
+}
+
+// noteMissing names each text that was read as a missing value.
+func (r *reader) noteMissing() {
+	for column, counts := range r.absent {
+		var list []string
+		for _, text := range slices.Sorted(maps.Keys(counts)) {
+			if text != "" {
+				list = append(list, fmt.Sprintf("%d × %q", counts[text], text))
+			}
+		}
+		if list != nil {
+			r.notef("In %s, these are read as missing: %s.", r.table.study.Columns[column].Name,
+				strings.Join(list, ", "))
+		}
+	}
+}
