@@ -151,11 +151,10 @@ func TestApproximationIsRightOrWithheld(t *testing.T) {
 func TestSiteWithOneOutcomeWithholdsACommonIntercept(t *testing.T) {
 	t.Parallel()
 	site := simulated(t, 1, 300, 0.5, -12)[0]
-	for _, a := range site.study.Analyses {
-		_, diagnostics, err := site.surrogateSums(a)
-		if err != nil || (diagnostics[2] > curvatureLimit*SitesMax) == a.BySite {
-			t.Errorf("%s: got %v, %v", a, diagnostics, err)
-		}
+	_, across, err := site.surrogateSums(site.study.Analyses[0])
+	_, within, errWithin := site.surrogateSums(site.study.Analyses[1])
+	if err = errors.Join(err, errWithin); err != nil || across[2]-within[2] < curvatureLimit*SitesMax {
+		t.Errorf("got %v and %v: %v", across, within, err)
 	}
 }
 
