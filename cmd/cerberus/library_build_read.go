@@ -147,6 +147,13 @@ func noticesOf(f extract.File) []string {
 	if f.PrivateComments > 0 {
 		notices = append(notices, "left out "+counted(f.PrivateComments, "private comment"))
 	}
+	if f.UnreadCharacters > 0 {
+		notices = append(notices, "marked "+counted(f.UnreadCharacters, "unknown symbol")+" as \ufffd")
+	}
+	if f.UnreadParts > 0 {
+		notices = append(notices, "left out "+counted(f.UnreadParts, "embedded part")+
+			", such as a chart (save the file as PDF to include its text)")
+	}
 	if n := len(f.UnreadPages); n > 0 {
 		var pages []string
 		for _, page := range f.UnreadPages[:min(n, namedFilesMax)] {

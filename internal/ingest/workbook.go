@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"unicode/utf16"
 )
 
 // An xlsx workbook (ECMA-376) is a ZIP archive of XML parts. The parts are streamed token by token,
@@ -39,8 +40,8 @@ var (
 	errEnough = errors.New("the rest of the part is not needed")
 	// errLongToken is returned when a token exceeds tokenBytesMax.
 	errLongToken = errors.New("an XML element is too long")
-	// escaped matches a character that XML cannot hold, such as _x000D_.
-	escaped = regexp.MustCompile(`_x[0-9A-Fa-f]{4}_`)
+	// escaped matches UTF-16 units that XML cannot hold, such as _x000D_.
+	escaped = regexp.MustCompile(`(_x[0-9A-Fa-f]{4}_)+`)
 )
 
 // IsWorkbook reports whether a file has the container of a workbook. [Open] reads it, or names its
@@ -269,9 +270,13 @@ func (r *richText) take() string {
 // unescape returns a string of a workbook in the form of a CSV cell.
 func unescape(text string) string {
 	if strings.Contains(text, "_x") {
-		text = escaped.ReplaceAllStringFunc(text, func(code string) string {
-			n, _ := strconv.ParseUint(code[2:6], 16, 16) // the pattern allows only hexadecimal digits
-			return string(rune(n))
+		text = escaped.ReplaceAllStringFunc(text, func(codes string) string {
+			var units []uint16
+			for ; codes != ""; codes = codes[len("_x0000_"):] {
+				n, _ := strconv.ParseUint(codes[2:6], 16, 16) // the pattern allows only hexadecimal digits
+				units = append(units, uint16(n))
+			}
+			return string(utf16.Decode(units))
 		})
 	}
 	return strings.TrimSpace(Normal(text))
@@ -317,7 +322,7 @@ func (b *workbook) scan(name string, whole bool, visit func(element) error) erro
 	if err != nil {
 		return damagedBook(err)
 	}
-	err = scanXML(&boundedReader{r: r, budget: &b.budget}, visit)
+	err = scanXML(&boundedReader{r: r, budget: &b.budget}, withoutChoices(visit))
 	if errors.Is(err, errEnough) {
 		err = nil
 	}
@@ -325,6 +330,23 @@ func (b *workbook) scan(name string, whole bool, visit func(element) error) erro
 		return damagedBook(err)
 	}
 	return err
+}
+
+// withoutChoices skips the branches of mc:AlternateContent that need an extension (ECMA-376, part
+// 3). The branch Fallback has the same content without it.
+func withoutChoices(visit func(element) error) func(element) error {
+	open := 0
+	return func(e element) error {
+		switch {
+		case e.name == "Choice" && e.end:
+			open--
+		case e.name == "Choice":
+			open++
+		case open <= 0:
+			return visit(e)
+		}
+		return nil
+	}
 }
 
 func scanXML(r *boundedReader, visit func(element) error) error {

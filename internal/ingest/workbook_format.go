@@ -17,12 +17,14 @@ const (
 	falseLeapDay = 60
 	// paddedMax bounds the digits of a number with leading zeros.
 	paddedMax = 32
+	// exactMax is the smallest number with more than the 15 digits that spreadsheets keep.
+	exactMax = 1e15
 )
 
 var (
 	// formatLiteral matches the parts of a format code that say nothing about the kind of number:
 	// quoted and escaped text, padding, colours, conditions and locales.
-	formatLiteral = regexp.MustCompile(`"[^"]*"|[\\_*].|\[[^\]]*\]|general|g/標準|standard|e[-+]`)
+	formatLiteral = regexp.MustCompile(`"[^"]*"|[\\_*].|\[[^\]]*\]|general|g/標準|standard`)
 	// formatElapsed matches hours, minutes or seconds that do not wrap around.
 	formatElapsed = regexp.MustCompile(`\[(h+|m+|s+)\]`)
 )
@@ -49,10 +51,10 @@ func builtinFormat(id string) format {
 // parseFormat classifies a format code by its section for positive numbers.
 func parseFormat(code string) format {
 	code = strings.ToLower(code)
-	if len(code) > 1 && len(code) <= paddedMax && strings.Trim(code, "0") == "" {
-		return format{digits: len(code)}
-	}
 	bare, _, _ := strings.Cut(formatLiteral.ReplaceAllString(code, ""), ";")
+	if digits := paddedWidth(bare); digits > 1 && digits <= paddedMax {
+		return format{digits: digits}
+	}
 	elapsed := formatElapsed.MatchString(code)
 	return format{
 		date: elapsed || strings.ContainsAny(bare, "ymdhs"), elapsed: elapsed,
@@ -60,12 +62,22 @@ func parseFormat(code string) format {
 	}
 }
 
+// paddedWidth returns the digits that a format for whole numbers always shows, such as 9 for
+// 000-00-0000. It returns 0 for other formats.
+func paddedWidth(bare string) int {
+	first := strings.IndexByte(bare, '0')
+	if first < 0 || strings.Trim(bare, "0#-+() ") != "" {
+		return 0
+	}
+	return strings.Count(bare[first:], "0") + strings.Count(bare[first:], "#")
+}
+
 // apply makes c the cell of a number in this format.
 func (f format) apply(c *Cell, v float64, date1904 bool) {
 	switch {
 	case f.date && v >= 0 && v < serialMax:
 		c.Text, c.Kind = dateText(v, f.elapsed, date1904), CellDate
-	case f.digits > 0 && v >= 0 && v == math.Trunc(v):
+	case f.digits > 0 && v >= 0 && v < exactMax && v == math.Trunc(v):
 		c.Text = fmt.Sprintf("%0*.0f", f.digits, v)
 	default:
 		c.Text, c.Exact = numberText(v), true
@@ -75,9 +87,10 @@ func (f format) apply(c *Cell, v float64, date1904 bool) {
 	}
 }
 
-// numberText writes a finite number as JSON does.
+// numberText writes a finite number. One that may have lost digits gets an exponent, so that it
+// cannot pass for an identifier.
 func numberText(v float64) string {
-	if a := math.Abs(v); a != 0 && (a < 1e-6 || a >= 1e21) {
+	if a := math.Abs(v); a != 0 && (a < 1e-6 || a >= exactMax) {
 		return strconv.FormatFloat(v, 'e', -1, 64)
 	}
 	return strconv.FormatFloat(v, 'f', -1, 64)

@@ -20,7 +20,7 @@ const relationships = "http://schemas.openxmlformats.org/officeDocument/2006/rel
 
 // bookParts returns the parts of a workbook. Each sheet is the XML inside its worksheet element.
 // Styles 1 to 7 are a date, a percentage, a record number, a Japanese date, a number with a unit,
-// elapsed hours and a scientific number.
+// elapsed hours and a scientific number; 8 to 10 pad with zeros, and 11 has two branches.
 func bookParts(sheets ...string) map[string]string {
 	link := func(id, kind, target string) string {
 		return fmt.Sprintf(`<Relationship Id=%q Type=%q Target=%q/>`, id, relationships+kind, target)
@@ -35,10 +35,15 @@ func bookParts(sheets ...string) map[string]string {
 		"xl/styles.xml": `<styleSheet><numFmts><numFmt numFmtId="164" formatCode="00000"/>
 			<numFmt numFmtId="165" formatCode="[$-411]ggge&quot;年&quot;m&quot;月&quot;"/>
 			<numFmt numFmtId="166" formatCode="[Red]0.0\ &quot;mmHg %&quot;"/>
-			<numFmt numFmtId="167" formatCode="[h]"/><numFmt numFmtId="168" formatCode="0.0E+00"/></numFmts>
+			<numFmt numFmtId="167" formatCode="[h]"/><numFmt numFmtId="168" formatCode="0.0E+00"/>
+			<numFmt numFmtId="169" formatCode="000\-00\-0000"/><numFmt numFmtId="171" formatCode="00000;@"/>
+			<numFmt numFmtId="170" formatCode='0#" "##" "##" "##" "##'/></numFmts>
 			<cellStyleXfs><xf numFmtId="14"/></cellStyleXfs>
 			<cellXfs><xf numFmtId="0"/><xf numFmtId="14"/><xf numFmtId="10"/><xf numFmtId="164"/>
-			<xf numFmtId="165"/><xf numFmtId="166"/><xf numFmtId="167"/><xf numFmtId="168"/></cellXfs>
+			<xf numFmtId="165"/><xf numFmtId="166"/><xf numFmtId="167"/><xf numFmtId="168"/>
+			<xf numFmtId="169"/><xf numFmtId="170"/><xf numFmtId="171"/><AlternateContent>
+			<Choice><xf numFmtId="14"/></Choice><Fallback><xf numFmtId="3"/></Fallback></AlternateContent>
+			<xf numFmtId="14"/></cellXfs>
 			<dxfs><dxf><numFmt numFmtId="164" formatCode="yyyy"/></dxf></dxfs></styleSheet>`,
 	}
 	index, links := "", link("s", "sharedStrings", "sharedStrings.xml")+
@@ -123,6 +128,14 @@ func TestWorkbookCells(t *testing.T) {
 		{plain, `s="7"><v>1.5E-9</v>`, "1.5e-09", ingest.CellPlain, true},
 		{plain, `s="5"><v>120</v>`, "120", ingest.CellPlain, true},
 		{plain, `s="3"><v>123</v>`, "00123", ingest.CellPlain, false},
+		{plain, `s="8"><v>12345678</v>`, "012345678", ingest.CellPlain, false},
+		{plain, `s="9"><v>123456789</v>`, "0123456789", ingest.CellPlain, false},
+		{plain, `s="10"><v>123</v>`, "00123", ingest.CellPlain, false},
+		{plain, `s="11"><v>67</v>`, "67", ingest.CellPlain, true},
+		{plain, `s="12"><v>67</v>`, "1900-03-07", ingest.CellDate, false},
+		{plain, `><v>411111111111111</v>`, "411111111111111", ingest.CellPlain, true},
+		{plain, `s="3"><v>4111111111111110</v>`, "4.11111111111111e+15", ingest.CellPlain, true},
+		{plain, `t="str"><v>a_xD83D__xDE00_</v>`, "a😀", ingest.CellPlain, false},
 		{plain, `s="2"><v>0.07</v>`, "7%", ingest.CellPercent, true},
 		{plain, `t="b"><v>0</v>`, "FALSE", ingest.CellPlain, false},
 		{plain, `s="1"><v>59</v>`, "1900-02-28", ingest.CellDate, false},

@@ -19,6 +19,9 @@ type document struct {
 	path []heading
 	// page is the current page, or 0 if the document has no pages.
 	page int
+	// keepsHeadings makes text of a heading that would otherwise be lost. Word's users write whole
+	// clauses in heading styles; on web pages such headings are remains of navigation.
+	keepsHeadings bool
 }
 
 // section is the text below one heading, 0 the level of the text before the first one.
@@ -53,6 +56,9 @@ func (d *document) begin(level int, text string) {
 	if !d.named && (level == 1 || len(d.path) == 0 && repeatsTitle(d.title, text)) {
 		d.title, d.named = text, true
 		d.resume(nil)
+		if d.keepsHeadings && len(text) > labelBytesMax {
+			d.add(text)
+		}
 		return
 	}
 	n := len(d.path)
@@ -60,7 +66,11 @@ func (d *document) begin(level int, text string) {
 		n--
 	}
 	d.resume(append(d.path[:n:n], heading{level, text}))
-	d.sections[len(d.sections)-1].resumed = false
+	s := &d.sections[len(d.sections)-1]
+	s.resumed = false
+	if d.keepsHeadings && len(strings.Join(s.headings, " > ")) > labelBytesMax {
+		d.add(text) // The place has no room for it.
+	}
 }
 
 // repeatsTitle reports whether a page's title is the heading, alone or before the site's name.
@@ -72,6 +82,7 @@ func repeatsTitle(title, heading string) bool {
 
 // resume starts a section below the given headings.
 func (d *document) resume(path []heading) {
+	d.keepHeading(path)
 	d.path = path
 	s := section{resumed: true, page: d.page}
 	for _, h := range path {
@@ -81,6 +92,19 @@ func (d *document) resume(path []heading) {
 		d.sections = d.sections[:n-1]
 	}
 	d.sections = append(d.sections, s)
+}
+
+// keepHeading turns the heading of an empty last section into text of its parent, unless the next
+// section is below it.
+func (d *document) keepHeading(next []heading) {
+	n, depth := len(d.sections), len(d.path)
+	if !d.keepsHeadings || n == 0 || len(next) > depth {
+		return
+	}
+	if s := &d.sections[n-1]; !s.resumed && s.blocks == nil {
+		s.headings, s.resumed = s.headings[:depth-1], true
+		s.blocks = []block{{text: d.path[depth-1].text}}
+	}
 }
 
 // add adds a text to the last section.

@@ -8,7 +8,9 @@ import (
 	"fmt"
 	"html"
 	"path"
+	"strconv"
 	"strings"
+	"unicode"
 )
 
 // word converts a Word document to HTML, as it reads with all tracked changes accepted. Comments,
@@ -20,7 +22,8 @@ type word struct {
 	notes     map[string]*element
 	noteCount int
 
-	out *strings.Builder
+	out    *strings.Builder
+	report *File
 	// pending holds the notes and text boxes that follow the current paragraph or table.
 	pending []aside
 	// flat is set in cells and notes, where a heading is only text.
@@ -56,7 +59,7 @@ func readDOCX(in *input) (*document, error) {
 	}
 	w := &word{
 		styles: stylesOf(parts["styles"]), numbering: numberingOf(parts["numbering"]),
-		notes: map[string]*element{}, out: &strings.Builder{},
+		notes: map[string]*element{}, out: &strings.Builder{}, report: &in.report,
 	}
 	for _, kind := range []string{"footnote", "endnote"} {
 		for _, note := range parts[kind+"s"].all() {
@@ -68,11 +71,15 @@ func readDOCX(in *input) (*document, error) {
 		return nil, errTooLarge
 	}
 	// Word splits text into runs at will, also within an exponent.
-	page := strings.NewReplacer("</sup><sup>", "", "</sub><sub>", "").Replace(w.out.String())
+	text := strings.NewReplacer("</sup><sup>", "", "</sub><sub>", "").Replace(w.out.String())
 	if w.titles == 0 && w.chapters == 1 {
-		page = strings.NewReplacer("<h2>", "<h1>", "</h2>", "</h1>").Replace(page)
+		text = strings.NewReplacer("<h2>", "<h1>", "</h2>", "</h1>").Replace(text)
 	}
-	return pageOf("", page, false)
+	d, err := (&page{doc: &document{keepsHeadings: true}}).read(text)
+	if err == nil {
+		d.keepHeading(nil)
+	}
+	return d, err
 }
 
 // wordParts returns the parts that hold text, by the type of their relationship.
@@ -115,6 +122,8 @@ func (w *word) blocks(parent *element) {
 			w.paragraph(e)
 		case e.name == "tbl":
 			w.table(e)
+		case e.name == "altChunk":
+			w.out.WriteString("<p>" + w.unread("embedded document") + "</p>")
 		default:
 			w.blocks(e)
 		}
@@ -162,11 +171,15 @@ func (w *word) paragraph(p *element) {
 	if strings.HasPrefix(f.name, "toc ") {
 		return
 	}
+	var marker string
+	if mark := p.child("pPr", "rPr"); mark.child("del") == nil && mark.child("moveFrom") == nil {
+		// Word also counts a paragraph that is empty or struck through.
+		marker = html.EscapeString(w.numbering.next(f.list, f.listLevel))
+	}
 	text := w.capture(func() { w.inline(p, f) })
 	if strings.TrimSpace(text) == "" {
 		return
 	}
-	marker := html.EscapeString(w.numbering.next(f.list, f.listLevel))
 	switch level := f.headingLevel(); {
 	case f.name == "title" && !w.flat && w.titles == 0:
 		w.titles++
@@ -193,7 +206,7 @@ func (w *word) inline(parent *element, f formatting) {
 		case "r":
 			w.run(e, f)
 		case "t":
-			w.out.WriteString(html.EscapeString(string(e.text)))
+			w.symbols(f.font, string(e.text))
 		case "tab", "ptab":
 			w.out.WriteString(" ")
 		case "br", "cr":
@@ -201,7 +214,16 @@ func (w *word) inline(parent *element, f formatting) {
 		case "noBreakHyphen":
 			w.out.WriteString("-")
 		case "sym":
-			w.out.WriteString(symbol(e.attribute("font"), e.attribute("char")))
+			code, _ := strconv.ParseUint(e.attribute("char"), 16, 16) // An invalid code is unknown.
+			w.symbols(e.attribute("font"), string(rune(symbolArea|code&0xff)))
+		case "ffData":
+			w.out.WriteString(html.EscapeString(formValue(e)))
+		case "chart":
+			w.out.WriteString(w.unread("chart"))
+		case "relIds":
+			w.out.WriteString(w.unread("diagram"))
+		case "OLEObject":
+			w.out.WriteString(w.unread("embedded object"))
 		case "footnoteReference", "endnoteReference":
 			w.reference(e.name + e.attribute("id"))
 		case "txbxContent":
@@ -221,12 +243,46 @@ func (w *word) run(r *element, paragraph formatting) {
 	}
 	tag := map[string]string{"superscript": "sup", "subscript": "sub"}[f.align]
 	if tag == "" || r.child("t") == nil {
-		w.inline(r, paragraph)
+		w.inline(r, f)
 		return
 	}
 	w.out.WriteString("<" + tag + ">")
-	w.inline(r, paragraph)
+	w.inline(r, f)
 	w.out.WriteString("</" + tag + ">")
+}
+
+// symbols writes a text in a font whose codes may stand for other characters.
+func (w *word) symbols(font, text string) {
+	w.out.WriteString(html.EscapeString(strings.Map(func(r rune) rune {
+		shown := symbol(font, r)
+		if shown == unicode.ReplacementChar {
+			w.report.UnreadCharacters++
+		}
+		return shown
+	}, text)))
+}
+
+// unread counts a part that cannot be read, and returns the remark for its place.
+func (w *word) unread(kind string) string {
+	w.report.UnreadParts++
+	return " [" + kind + " not read] "
+}
+
+// formValue returns the state of a check box or the chosen entry of a list. The value of a text
+// field is in the runs that follow it.
+func formValue(field *element) string {
+	if box := field.child("checkBox"); box != nil {
+		if isOn(cmp.Or(toggle(box.child("checked")), toggle(box.child("default")))) {
+			return "☒"
+		}
+		return "☐"
+	}
+	list := field.child("ddList")
+	entries := within(list, "listEntry")
+	if at := smallNumber(cmp.Or(list.value("result"), list.value("default"))); at < len(entries) {
+		return entries[at].attribute("val")
+	}
+	return ""
 }
 
 // reference writes the number of a note, whose text follows the paragraph.

@@ -17,10 +17,13 @@ const listLevels = 9
 type formatting struct {
 	name, outlineLevel, list, listLevel string
 	hidden, struck, doubleStruck, align string
+	font                                string
 }
 
 func formatOf(paragraph, run *element) formatting {
+	fonts := run.child("rFonts")
 	return formatting{
+		font:         cmp.Or(fonts.attribute("asciiTheme"), fonts.attribute("ascii"), fonts.attribute("hAnsi")),
 		outlineLevel: paragraph.value("outlineLvl"),
 		list:         paragraph.value("numPr", "numId"), listLevel: paragraph.value("numPr", "ilvl"),
 		hidden: toggle(run.child("vanish")), align: run.value("vertAlign"),
@@ -45,6 +48,7 @@ func (f formatting) over(base formatting) formatting {
 		cmp.Or(f.list, base.list), cmp.Or(f.listLevel, base.listLevel),
 		cmp.Or(f.hidden, base.hidden), cmp.Or(f.struck, base.struck),
 		cmp.Or(f.doubleStruck, base.doubleStruck), cmp.Or(f.align, base.align),
+		cmp.Or(f.font, base.font),
 	}
 }
 
@@ -93,6 +97,8 @@ type numbering map[string]*wordList
 // wordList is an instance of a list definition. Instances share its counters.
 type wordList struct {
 	levels *[listLevels]listLevel
+	// overrides holds the levels that this instance formats differently.
+	overrides [listLevels]*listLevel
 	// restarts holds the numbers at which this instance begins its levels.
 	restarts [listLevels]string
 }
@@ -100,27 +106,43 @@ type wordList struct {
 type listLevel struct {
 	format, pattern string
 	start, count    int
+	// legal shows the numbers of all levels as decimals.
+	legal bool
+}
+
+func levelOf(l *element) listLevel {
+	return listLevel{
+		format: l.value("numFmt"), pattern: cutTo(l.value("lvlText"), spanBytesMax),
+		start: smallNumber(l.value("start")), legal: isOn(toggle(l.child("isLgl"))),
+	}
 }
 
 func numberingOf(root *element) numbering {
-	definitions := map[string]*[listLevels]listLevel{}
+	// A definition can refer to a list style, which another definition implements.
+	definitions, styles := map[string]*[listLevels]listLevel{}, map[string]*[listLevels]listLevel{}
+	links := map[string]string{}
 	for _, d := range within(root, "abstractNum") {
-		levels := new([listLevels]listLevel)
-		for _, l := range within(d, "lvl") {
-			levels[smallNumber(l.attribute("ilvl"))%listLevels] = listLevel{
-				format: l.value("numFmt"), pattern: cutTo(l.value("lvlText"), spanBytesMax),
-				start: smallNumber(l.value("start")),
-			}
+		if len(definitions) == listsMax {
+			break
 		}
-		if len(definitions) < listsMax {
-			definitions[d.attribute("abstractNumId")] = levels
+		id, levels := d.attribute("abstractNumId"), new([listLevels]listLevel)
+		for _, l := range within(d, "lvl") {
+			levels[smallNumber(l.attribute("ilvl"))%listLevels] = levelOf(l)
+		}
+		definitions[id], links[id] = levels, d.value("numStyleLink")
+		if style := d.value("styleLink"); style != "" {
+			styles[style] = levels
 		}
 	}
 	lists := numbering{}
 	for _, n := range within(root, "num") {
-		list := &wordList{levels: definitions[n.value("abstractNumId")]}
+		id := n.value("abstractNumId")
+		list := &wordList{levels: cmp.Or(styles[links[id]], definitions[id])}
 		for _, o := range within(n, "lvlOverride") {
-			list.restarts[smallNumber(o.attribute("ilvl"))%listLevels] = o.value("startOverride")
+			at := smallNumber(o.attribute("ilvl")) % listLevels
+			if list.restarts[at] = o.value("startOverride"); o.child("lvl") != nil {
+				list.overrides[at] = new(levelOf(o.child("lvl")))
+			}
 		}
 		lists[n.attribute("numId")] = list
 	}
@@ -134,23 +156,29 @@ func (n numbering) next(id, depth string) string {
 		return ""
 	}
 	level := &list.levels[at]
+	shown := cmp.Or(list.overrides[at], level)
 	if restart := list.restarts[at]; restart != "" {
-		level.start, level.count, list.restarts[at] = smallNumber(restart), 0, ""
+		level.count, list.restarts[at] = 0, ""
+		shown.start = smallNumber(restart)
 	}
 	level.count++
 	for i := at + 1; i < listLevels; i++ {
 		list.levels[i].count = 0
 	}
-	marker := level.pattern
+	marker := shown.pattern
 	switch {
 	case strings.TrimSpace(marker) == "":
 		return ""
-	case level.format == "bullet":
+	case shown.format == "bullet":
 		return "- "
 	}
-	for i, l := range list.levels {
+	for i, counter := range list.levels {
+		l := *cmp.Or(list.overrides[i], &counter)
+		if shown.legal && l.format != "decimalZero" {
+			l.format = "decimal"
+		}
 		marker = strings.ReplaceAll(marker, "%"+strconv.Itoa(i+1),
-			numeral(l.format, l.start+max(l.count, 1)-1))
+			numeral(l.format, l.start+max(counter.count, 1)-1))
 	}
 	return marker + " "
 }
@@ -162,6 +190,8 @@ func numeral(format string, n int) string {
 	switch {
 	case format == "none":
 		return ""
+	case format == "decimalZero" && n < 10:
+		return "0" + text
 	case strings.HasSuffix(format, "Letter") && n >= 1 && n <= 26:
 		text = "abcdefghijklmnopqrstuvwxyz"[n-1 : n]
 	case strings.HasSuffix(format, "Roman") && n >= 1 && n <= romanMax:
@@ -172,16 +202,4 @@ func numeral(format string, n int) string {
 		return strings.ToUpper(text)
 	}
 	return text
-}
-
-// symbol returns the character for a code in one of Word's symbol fonts, or U+FFFD.
-func symbol(font, code string) string {
-	known := map[string]string{
-		"SymbolB1": "±", "SymbolB3": "≥", "SymbolA3": "≤", "SymbolB9": "≠", "SymbolBB": "≈",
-		"SymbolB0": "°", "SymbolB4": "×", "Symbol2D": "−", "Symbol6D": "μ", "Symbol61": "α",
-		"Symbol62": "β", "Symbol44": "Δ", "Symbol57": "Ω", "Symbol70": "π", "SymbolAE": "→",
-		"WingdingsFC": "✓", "WingdingsFB": "✗", "WingdingsFE": "☑", "WingdingsFD": "☒",
-		"WingdingsA8": "☐", "Wingdings6F": "☐", "WingdingsE0": "→",
-	}
-	return cmp.Or(known[font+strings.ToUpper(code[max(0, len(code)-2):])], "\ufffd")
 }

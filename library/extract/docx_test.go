@@ -2,6 +2,7 @@ package extract_test
 
 import (
 	"archive/zip"
+	"fmt"
 	"maps"
 	"strings"
 	"testing"
@@ -37,7 +38,14 @@ func wordFile(t testing.TB, body string) string {
 			`<numFmt val="decimal"/><lvlText val="%1."/></lvl><lvl ilvl="1"><start val="1"/>` +
 			`<numFmt val="lowerLetter"/><lvlText val="%1(%2)"/></lvl></abstractNum>` +
 			`<num numId="1"><abstractNumId val="0"/></num><num numId="2"><abstractNumId val="0"/>` +
-			`<lvlOverride ilvl="0"><startOverride val="7"/></lvlOverride></num></n>`,
+			`<lvlOverride ilvl="0"><startOverride val="7"/></lvlOverride></num>` +
+			`<num numId="3"><abstractNumId val="0"/><lvlOverride ilvl="0"><lvl ilvl="0"><start val="1"/>` +
+			`<numFmt val="lowerLetter"/><lvlText val="(%1)"/></lvl></lvlOverride></num>` +
+			`<abstractNum abstractNumId="1"><numStyleLink val="Legal"/></abstractNum>` +
+			`<abstractNum abstractNumId="2"><styleLink val="Legal"/><lvl ilvl="0"><start val="1"/>` +
+			`<numFmt val="upperRoman"/><lvlText val="Article %1"/></lvl><lvl ilvl="1"><start val="1"/>` +
+			`<numFmt val="decimalZero"/><isLgl/><lvlText val="Section %1.%2"/></lvl></abstractNum>` +
+			`<num numId="4"><abstractNumId val="1"/></num></n>`,
 		"word/f.xml": `<f><footnote id="2"><p><r><t>Local time.</t></r></p></footnote></f>`,
 		"word/c.xml": `<c><comment id="0"><p><r><t>secret</t></r></p></comment></c>`,
 	} {
@@ -63,7 +71,8 @@ func TestWordDocuments(t *testing.T) {
 		return `<p><pPr><numPr><ilvl val="` + level + `"/><numId val="` + list + `"/></numPr></pPr>` +
 			run("", "x") + "</p>"
 	}
-	const raised = `<vertAlign val="superscript"/>`
+	field := func(data string) string { return "<r><fldChar><ffData>" + data + "</ffData></fldChar></r>" }
+	const raised, symbols = `<vertAlign val="superscript"/>`, `<rFonts ascii="Symbol"/>`
 	a, secret := run("", "a"), run("", "secret")
 	box := "<txbxContent><p>" + run("", "box") + "</p></txbxContent>"
 	for _, c := range []struct{ body, want string }{
@@ -78,6 +87,15 @@ func TestWordDocuments(t *testing.T) {
 		{"<p>" + a + "<r><Choice>" + box + "</Choice><Fallback>" + box + "</Fallback></r></p>", "a\n\nbox"},
 		{`<p><r><sym font="Symbol" char="F0B3"/><t>5</t><noBreakHyphen/><t>6</t></r></p>`, "≥5-6"},
 		{item("1", "0") + item("1", "1") + item("1", "0") + item("2", "0"), "1. x\n1(a) x\n2. x\n7. x"},
+		{item("1", "0") + strings.Replace(item("1", "0"), "<rPr>", "<rPr><strike/>", 1) + item("1", "0"), "1. x\n3. x"},
+		{item("1", "0") + `<p><pPr><numPr><numId val="1"/></numPr><rPr><del/></rPr></pPr></p>` + item("1", "0"), "1. x\n2. x"},
+		{item("3", "0") + item("3", "0"), "(a) x\n(b) x"},
+		{item("4", "0") + item("4", "1"), "Article I x\nSection 1.01 x"},
+		{"<p>" + run("", "50 ") + run(symbols, "m") + run("", "g ") + run(symbols, "\uf0b3 3") + "</p>", "50 μg ≥ 3"},
+		{"<p>" + run(symbols, "\uf0a3\uf0d6\uf0f2\uf0ff") + run("", "\uf0b3") + "</p>", "≤√∫\ufffd\ufffd"},
+		{"<p>" + field(`<checkBox><default val="0"/></checkBox>`) + a + field("<checkBox><checked/></checkBox>") + "</p>", "☐a☒"},
+		{"<p>" + field(`<ddList><result val="1"/><listEntry val="A"/><listEntry val="B"/></ddList>`) + "</p>", "B"},
+		{"<p>" + a + `</p><altChunk id="1"/>`, "a\n\n[embedded document not read]"},
 	} {
 		checkTexts(t, "a.docx", map[string]string{wordFile(t, c.body): c.want})
 	}
@@ -88,6 +106,33 @@ func TestWordDocuments(t *testing.T) {
 	row := "<tr><tc><p><r><t>%s</t></r></p></tc><tc><p><r><t>190</t></r></p></tc></tr>"
 	header := strings.NewReplacer("%s", "Country", "190", "Hotel").Replace(row)
 	checkHeaders(t, "a.docx", wordFile(t, "<tbl>"+header+countries(row)+"</tbl>"))
+}
+
+func TestEveryWordReachesAPassage(t *testing.T) {
+	var body strings.Builder
+	var words []string
+	// Each paragraph has an outline level, or 9 for body text, and a number of words.
+	for _, p := range [][2]int{
+		{0, 60}, {1, 2}, {2, 8}, {2, 9}, {2, 3}, {9, 20}, {1, 70}, {2, 4}, {9, 5}, {1, 2}, {2, 2}, {3, 2},
+	} {
+		fmt.Fprintf(&body, `<p><pPr><outlineLvl val="%d"/></pPr><r><t>`, p[0])
+		for range p[1] {
+			words = append(words, fmt.Sprintf("w%dx", len(words)))
+			body.WriteString(words[len(words)-1] + " ")
+		}
+		body.WriteString("</t></r></p>")
+	}
+	body.WriteString("<p><r><t>\ue000</t><drawing><chart/></drawing></r></p><altChunk/>")
+	found := read(t, folder(t, map[string]string{"a.docx": wordFile(t, body.String())}))
+	all := fmt.Sprint(found.Passages)
+	for _, word := range words {
+		if !strings.Contains(all, word) {
+			t.Fatalf("%s is not in %s", word, all)
+		}
+	}
+	if f := found.Files[0]; f.UnreadCharacters != 1 || f.UnreadParts != 2 {
+		t.Errorf("got %+v", f)
+	}
 }
 
 func TestBadWordDocumentsAreNamed(t *testing.T) {

@@ -75,6 +75,10 @@ type File struct {
 	PrivateComments int `json:"private_comments,omitempty"`
 	// UnreadPages lists the pages that are scanned or damaged.
 	UnreadPages []int `json:"unread_pages,omitempty"`
+	// UnreadCharacters counts the symbols of unknown meaning, and UnreadParts the charts, diagrams and
+	// embedded files. The text has U+FFFD or a remark in their place.
+	UnreadCharacters int `json:"unread_characters,omitempty"`
+	UnreadParts      int `json:"unread_parts,omitempty"`
 }
 
 // Unread is a file or directory that was skipped.

@@ -58,11 +58,14 @@ type page struct {
 
 // pageOf reads a page with a default title. Navigation is left out on request.
 func pageOf(title, text string, contentOnly bool) (*document, error) {
+	return (&page{doc: &document{title: title}, contentOnly: contentOnly}).read(text)
+}
+
+func (p *page) read(text string) (*document, error) {
 	root, err := parseTree(text)
 	if err != nil {
 		return nil, err
 	}
-	p := &page{doc: &document{title: title}, contentOnly: contentOnly}
 	p.children(root)
 	p.flush()
 	if p.cells > cellsMax {
