@@ -68,6 +68,8 @@ type Rows struct {
 	Fractions []string
 	// Unassigned are the inputs that the rows can need, but that no column feeds.
 	Unassigned []string
+	// Warnings describe signs that the keys of a list were not read as intended.
+	Warnings []string
 
 	// kept has the indices of the columns that [Rows.Kept] returns, and keptNames their names.
 	kept      []int

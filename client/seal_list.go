@@ -179,6 +179,7 @@ func (l *List) readKeys(file []byte, name string, lines bool, o RowOptions) (*Li
 	table := &Rows{
 		Columns: slices.Clone(read.Columns), Encoding: read.Encoding, Sheets: read.Sheets,
 		Sheet: read.Sheet, Hidden: read.Hidden, kept: read.Kept, keptNames: read.KeptNames,
+		Warnings: read.Warnings,
 	}
 	for _, row := range read.Rows {
 		table.List = append(table.List, Row{

@@ -28,6 +28,9 @@ func (g *globals) noticeLine(text string) error {
 // noticeTable says how a table was read, and which of its columns the Brain does not get.
 func (g *globals) noticeTable(table *client.Rows) error {
 	var lines []string
+	for _, warning := range table.Warnings {
+		lines = append(lines, "warning: "+warning)
+	}
 	if table.Encoding != "" {
 		lines = append(lines, encodingLine("the table", table.Encoding))
 	}

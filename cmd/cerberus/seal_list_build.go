@@ -73,7 +73,7 @@ func newListBuild(g *globals) *cobra.Command {
 		Short: "Build a sealed list from a table or from lines (experimental)",
 		Long:  listBuildLong,
 		Example: "  cerberus list build watch.csv --key name=name --value reason\n" +
-			"  cerberus list build persons.xlsx --key name=alike --key born=digits\n" +
+			"  cerberus list build persons.xlsx --key name=alike --value born\n" +
 			"  cerberus list build passwords.txt",
 		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error { return b.run(c.Context(), args[0]) },
@@ -185,6 +185,9 @@ func (b *listBuild) chooseLines(path string, from *io.SectionReader) error {
 	o := &b.config
 	if len(o.Keys) > 0 || o.Lines != "" {
 		return nil
+	}
+	if err := build.CheckLines(io.NewSectionReader(from, 0, from.Size())); err != nil {
+		return usageError{err}
 	}
 	if len(o.Values) == 0 && o.Sheet == "" &&
 		!ingest.MayBeTable(io.NewSectionReader(from, 0, from.Size()), path, o.Encoding) {

@@ -57,6 +57,10 @@ func ReadKeys(raw []byte, name string, k KeyColumns, o Options) (*List, [][]stri
 	if !k.Lines && slices.ContainsFunc(cells[:min(len(cells), titlesMax)], r.isHeader) {
 		return r.readTable(raw)
 	}
+	if !k.Lines && r.isAligned(cells[0]) {
+		return nil, nil, cells[0][0].Errorf("the file seems to be a table whose columns are aligned " +
+			"with spaces: save it as CSV, or pass --lines if each line is one key")
+	}
 	r.table = &ingest.Table{Columns: []ingest.Cell{{Text: columns[0]}}, Rows: cells}
 	list, keys := r.list([]int{0}, lines.Encoding)
 	return list, keys, nil
@@ -125,6 +129,36 @@ func (r *keyReader) isHeader(line []ingest.Cell) bool {
 	return len(names) > 1 && slices.ContainsFunc(names, r.isKey)
 }
 
+// isAligned reports whether a line names the key column between runs of spaces.
+func (r *keyReader) isAligned(line []ingest.Cell) bool {
+	names := strings.Split(strings.TrimSpace(line[0].Text), "  ")
+	return len(names) > 1 && slices.ContainsFunc(names, func(name string) bool {
+		return r.isKey(strings.TrimSpace(name))
+	})
+}
+
+// warnings names the signs that the keys of a table are not the intended ones.
+func (r *keyReader) warnings(source *ingest.Rows, places []int) (list []string) {
+	for _, row := range r.table.Rows {
+		if cell, joined := source.JoinedRows(row); joined {
+			list = append(list, fmt.Sprintf("a cell in line %d has lines that look like rows, which are "+
+				"not asked: remove a stray quote", cell.Line))
+			break
+		}
+	}
+	given := []string{"first name", "given name", "given names", "forename", "vorname", "prénom"}
+	for i, name := range r.columnNames() {
+		if ingest.HasColumn(name, given) && !slices.Contains(places, i) &&
+			!ingest.HasColumn(name, r.options.Ignore) && slices.ContainsFunc(r.fields, isName) {
+			list = append(list, fmt.Sprintf("the column %.80q is not part of the key, and a surname alone "+
+				"does not find a full name: join the two columns, or pass --ignore", name))
+		}
+	}
+	return list
+}
+
+func isName(field string) bool { return ingest.HasColumn(field, []string{"name", "full name"}) }
+
 // readTable reads cells in the same way as the builder of lists does.
 func (r *keyReader) readTable(raw []byte) (*List, [][]string, error) {
 	o, example := r.options, strings.Join(r.fields, ", ")
@@ -144,7 +178,7 @@ func (r *keyReader) readTable(raw []byte) (*List, [][]string, error) {
 		return nil, nil, err
 	}
 	list, keys := r.list(places, source.Encoding)
-	list.Sheet = source.Sheet
+	list.Sheet, list.Warnings = source.Sheet, r.warnings(source, places)
 	if source.Sheet != "" {
 		if file, err := ingest.Open(raw, o.Encoding, o.Sheet); err == nil {
 			list.Sheets = file.Sheets()

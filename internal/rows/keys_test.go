@@ -42,6 +42,7 @@ func TestReadKeys(t *testing.T) {
 		{"other title", "", "Export\nid,firm\n7,A\n", name, nil, `no column is named "name"`},
 		{"other text file", "a.txt", "id;firm\n7;A\n", name, nil, `or pass --lines`},
 		{"quoted", "", "\"firm\"\n\"A\"\n", name, nil, `no column is named "name"`},
+		{"aligned", "a.txt", "id    name  city\n1001  A B   C\n", name, nil, `aligned with spaces`},
 		{"one of two", "a.csv", "name,id\nA,7\n", both, nil, `no column is named "born"`},
 		{"twice", "a.csv", "NAME,Name\nA,B\n", name, nil, `two columns are named`},
 		{"unknown field", "", "A\n", name, map[string]string{"x": "y"}, `no key column "x"`},
@@ -117,4 +118,22 @@ func FuzzReadKeys(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestDoubtfulKeysGetAWarning(t *testing.T) {
+	name := rows.KeyColumns{Names: []string{"name"}, Exact: []bool{false}}
+	for text, want := range map[string]string{
+		"name,note\nA,\"call\nB,new\nC,15\"\nD,new\n": "a cell in line 2 has lines that look like rows",
+		"First_Name,name\nA,B\n":                      `"First_Name" is not part of the key`,
+		"name,note\nA,\"two\nlines\"\n":               "",
+	} {
+		list, _, err := rows.ReadKeys([]byte(text), "a.csv", name, rows.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := strings.Join(list.Warnings, " ")
+		if !strings.Contains(got, want) || want == "" && got != "" {
+			t.Errorf("%q: got %q, want %q", text, got, want)
+		}
+	}
 }

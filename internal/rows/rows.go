@@ -54,6 +54,8 @@ type List struct {
 	Fractions []string
 	// Unassigned are the inputs that the rows can need, but that no column feeds.
 	Unassigned []string
+	// Warnings describe signs that the keys of a list were not read as intended.
+	Warnings []string
 }
 
 // Row is one request.

@@ -80,7 +80,7 @@ func (h *Header) Question(cells ...string) (*Question, error) {
 	}
 	for i, c := range h.Keys {
 		//nolint:gosec // G602: the lengths are equal.
-		if damage := c.Rule.Damage(cells[i]); damage != "" {
+		if damage := cmp.Or(c.Rule.Damage(cells[i]), c.Rule.Garbled(cells[i])); damage != "" {
 			return nil, &CellError{Index: i, Column: c.Name, Err: fmt.Errorf("%w: %s", ErrKey, damage)}
 		}
 	}

@@ -2,6 +2,7 @@ package build
 
 import (
 	"bytes"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -162,5 +163,39 @@ func TestKeyIsKeptFor30Days(t *testing.T) {
 	c.Home = t.TempDir()
 	if built, err := buildList(t, c, "name,reason\nA,x\n"); err != nil || built.Header.Edition != 7 {
 		t.Errorf("in a new home, the edition must follow the file's: %+v, %v", built, err)
+	}
+}
+
+func TestKeysThatWouldNotMatchAreNamed(t *testing.T) {
+	for rows, want := range map[string]string{
+		"A,1,x\nB;C,2,x\nD|E,3,x":          "several values: 2, first in line 3",
+		"A,1965-03-02,x":                   "dates under the rule digits: 1",
+		"A,GB82WEST12345698765432,x":       "account numbers under the rule digits: 1",
+		"JÃ¼rn,1,x":                        "read as Windows-1252",
+		"A,1,\"call\nB,2,x\nC,3,15\"":      "lines that look like rows: 1, first in line 2",
+		"A,1,\"a note\nof two lines, ok\"": "",
+	} {
+		c := config(t)
+		c.Keys = append(c.Keys, list.Column{Name: "born", Rule: list.Digits})
+		built, err := buildList(t, c, "name,born,reason\n"+rows)
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := strings.Join(built.Notices, "\n")
+		if !strings.Contains(got, want) || want == "" && got != "" {
+			t.Errorf("%q: got %q, want %q", rows, got, want)
+		}
+	}
+}
+
+func TestBlockListsAreRecognised(t *testing.T) {
+	for text, want := range map[string]string{
+		strings.Repeat("F3", 20) + ":1074\r\n":                      "HASH:COUNT",
+		"# Ads\n\n127.0.0.1 localhost\n0.0.0.0 ads.example.com # x": "hosts file",
+		strings.Repeat("F3", 20) + "\n0.0.0.0\nuser:12\n":           "<nil>",
+	} {
+		if got := fmt.Sprint(CheckLines(strings.NewReader(text))); !strings.Contains(got, want) {
+			t.Errorf("%q: got %s, want %s", text, got, want)
+		}
 	}
 }

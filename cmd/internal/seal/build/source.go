@@ -30,6 +30,8 @@ type source struct {
 	examples []*ingest.InputError
 	// notUTF8 and padded count the verbatim lines that are not UTF-8, or have white space at an end.
 	notUTF8, padded int
+	// doubts are the kinds of cells that may not match as their author expects.
+	doubts []*doubt
 }
 
 func (s *source) reader() io.Reader { return io.NewSectionReader(s.from, 0, s.size) }
@@ -140,6 +142,7 @@ func (s *source) entry(row []ingest.Cell, columns int, indices []int,
 	if s.Lines != "" {
 		e.Keys = []string{row[0].Text}
 		s.inspectLine(row[0].Text)
+		s.inspectKey(row[0], s.Lines)
 		return e, checkCell(row[0], "key", s.Lines)
 	}
 	if len(row) > columns && s.rows.Sheet == "" { // a sheet can have notes beside its table
@@ -152,6 +155,10 @@ func (s *source) entry(row []ingest.Cell, columns int, indices []int,
 			return e, err
 		}
 		e.Keys = append(e.Keys, row[indices[i]].Text)
+		s.inspectKey(row[indices[i]], c.Rule)
+	}
+	if cell, joined := s.rows.JoinedRows(row); joined {
+		s.suspect(cell, "cells with lines that look like rows", "remove a stray quote")
 	}
 	for i, name := range s.Values {
 		cell := row[indices[len(s.Keys)+i]]
@@ -235,6 +242,9 @@ func (s *source) notices() (notices []string) {
 		"--encoding names their encoding", s.notUTF8)
 	add(s.padded > 0, "lines that begin or end with white space: %d; the rule exact keeps it, and "+
 		"--lines text ignores it", s.padded)
+	for _, d := range s.doubts {
+		add(true, "warning: %s: %d, first in line %d; %s", d.kind, d.count, d.line, d.fix)
+	}
 	for _, err := range s.examples {
 		add(true, "skipped %v", err)
 	}
