@@ -117,7 +117,7 @@ func containsJSON(got, want any) bool {
 // TestPipeSharedLines replays the lines that the tests of the Python and Node packages replay too.
 func TestPipeSharedLines(t *testing.T) {
 	slowtest.Only(t)
-	lines, err := os.ReadFile(filepath.Join("..", "internal", "pipe", "testdata", "lines.jsonl"))
+	lines, err := os.ReadFile("../internal/frontend/pipe/testdata/lines.jsonl")
 	if err != nil {
 		t.Fatal(err)
 	}

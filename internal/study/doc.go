@@ -22,8 +22,8 @@
 //   - logistic, version 2: the events, and the rows and events of each indicator. If all predictors
 //     are choices with at most 256 combinations and there is no by_site, the rows of each
 //     combination follow. Otherwise three sums follow, of the weights, of the weighted variances of
-//     the log odds, and of the curvature, and then the triangle of version 1 with the site's own log
-//     odds as a last variable. It omits the square of the outcome.
+//     the log odds, and of the curvature, and then the triangle of version 1 with the site's own
+//     log odds as a last variable. It omits the square of the outcome.
 //
 // With by_site, the site eliminates the intercept, whose row is omitted. A person's vector has only
 // the cells of the counts, and each question has the additional value [NoAnswer].

@@ -174,14 +174,16 @@ func (s *Study) Unchecked() bool {
 
 // Releases describes each analysis for a contributor's consent.
 func (s *Study) Releases() []string {
-	texts := make([]string, len(s.Analyses))
-	for i, a := range s.Analyses {
-		if texts[i] = a.String(); a.regression() {
-			texts[i] = "a " + texts[i]
+	texts := make([]string, 0, len(s.Analyses)+1)
+	for _, a := range s.Analyses {
+		text := a.String()
+		if a.regression() {
+			text = "a " + text
 		}
 		if s.exact(a) && len(a.On) > 1 {
-			texts[i] += ", with the rows of each combination of these"
+			text += ", with the rows of each combination of these"
 		}
+		texts = append(texts, text)
 	}
 	if s.countsMissing() {
 		texts = append(texts, "the number of missing values in each column")

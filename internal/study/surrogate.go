@@ -184,7 +184,7 @@ func (t *Table) surrogateSums(a Analysis) (matrix, []float64, error) {
 		response[r] += w * s.odds[r]
 		weight, spread, events = weight+w, spread+w*s.spreads[r]*s.spreads[r], events+f.y[r]
 	}
-	columns, m := append(f.x, s.odds), newMatrix(last+2)
+	columns, m := slices.Concat(f.x, [][]float64{s.odds}), newMatrix(last+2)
 	at := func(i int) int { return i + i/last } // The log odds follow the working response.
 	for i, products := range weightedProducts(columns, s.weights) {
 		for j, v := range products {

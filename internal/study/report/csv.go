@@ -73,8 +73,8 @@ func fitRecords(a *study.Result, rows int64) []record {
 	if a.Fit.Problem != "" {
 		return []record{{"outcome": outcome, "n": n, "note": "no estimate: " + a.Fit.Problem}}
 	}
-	records := make([]record, len(a.Fit.Terms))
-	for i, t := range a.Fit.Terms {
+	var records []record
+	for _, t := range a.Fit.Terms {
 		rec := record{"outcome": outcome, "n": n, "term": t.Name}
 		rec.setEstimate(&t.Estimate)
 		if t.P != nil {
@@ -87,7 +87,7 @@ func fitRecords(a *study.Result, rows int64) []record {
 		if a.Fit.Approximate {
 			rec["note"] = "approximate"
 		}
-		records[i] = rec
+		records = append(records, rec)
 	}
 	for _, note := range omissions(a.Fit) {
 		records = append(records, record{"outcome": outcome, "n": n, "note": note})
