@@ -266,8 +266,8 @@ func (b *Brain) attested(
 	if err != nil {
 		return nil, err
 	}
-	r.Attestation = verified(report)
-	s.evidence.bounds = b.provenBounds(s.args, m.Compiled, report.Noise)
+	report.Noise = withLoss(report.Noise, b.manifest, s.args, m.Compiled)
+	r.Attestation, s.evidence.bounds = verified(report), provenBounds(report.Noise)
 	// The record may be of an earlier run, and nobody signed it.
 	said := report.Statement.Signed
 	r.Engine, r.Gas = clean(said.Engine), uint64(said.Gas)

@@ -141,6 +141,34 @@ func TestEncryptDecryptCoeffs(t *testing.T) {
 	}
 }
 
+// The error of a sum of equal values must grow with the root of their number, as the bounds assume.
+func TestEqualCoefficientsRoundIndependently(t *testing.T) {
+	p := named(t, "insecure-10-4")
+	b, in := newBench(t, p), coeffInput(p, p.N(), 1)
+	scale, _ := in.Scale.Float().Float64()
+	const repeats = 32
+	for _, coefficient := range []float64{1000.4, -0.4} {
+		var sum float64
+		random := stream(3)
+		for range repeats {
+			values := slices.Repeat([]float64{coefficient / scale}, p.N())
+			cts, err := lattigo.EncryptVector(b.secret, in, values, random)
+			if err == nil {
+				values, err = lattigo.DecryptVector(b.secret, output(in), cts[0])
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, v := range values {
+				sum += v*scale - coefficient
+			}
+		}
+		if limit := 6 * 3.3 * math.Sqrt(float64(repeats*p.N())); math.Abs(sum) > limit {
+			t.Errorf("%g: the errors add up to %g, more than %g", coefficient, sum, limit)
+		}
+	}
+}
+
 // TestFreshNoise measures the error of fresh ciphertexts: Gaussian of standard deviation
 // 3.2, and never the same twice.
 func TestFreshNoise(t *testing.T) {

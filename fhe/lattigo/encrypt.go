@@ -1,10 +1,12 @@
 package lattigo
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"io"
 	"math"
 	"math/big"
+	mathrand "math/rand/v2"
 
 	"github.com/tuneinsight/lattigo/v5/core/rlwe"
 	"github.com/tuneinsight/lattigo/v5/ring"
@@ -43,6 +45,7 @@ func EncryptVector(s *SecretKey, in fhe.PlanInput, values []float64, rand io.Rea
 			return nil, fmt.Errorf("%w: %w", ErrRandom, err)
 		}
 	}
+	dither := mathrand.NewChaCha8(sha256.Sum256(key))
 	prng, err := newPRNG(key)
 	if err != nil {
 		return nil, err
@@ -57,7 +60,7 @@ func EncryptVector(s *SecretKey, in fhe.PlanInput, values []float64, rand io.Rea
 	message := at.NewPoly()
 	defer wipe(message)
 	for k := range in.Count {
-		if err := s.encode(in, k, values, message); err != nil {
+		if err := s.encode(in, k, values, dither, message); err != nil {
 			return nil, err
 		}
 		ct := fhe.Ciphertext{
@@ -118,8 +121,17 @@ func (s *SecretKey) checkInput(in fhe.PlanInput, values []float64) error {
 	return nil
 }
 
+// roundAtRandom rounds x up with the probability of its fraction. The noise bounds count roundings
+// as independent errors; rounded to the nearest integer, equal values would all err alike.
+func roundAtRandom(x float64, dither mathrand.Source) int64 {
+	whole := math.Floor(x)
+	return int64(whole) + int64(x-whole+float64(dither.Uint64()>>32)/(1<<32))
+}
+
 // encode writes the coefficients of ciphertext k of an input.
-func (s *SecretKey) encode(in fhe.PlanInput, k int, values []float64, message ring.Poly) error {
+func (s *SecretKey) encode(
+	in fhe.PlanInput, k int, values []float64, dither mathrand.Source, message ring.Poly,
+) error {
 	at := s.rings.q.AtLevel(in.Level)
 	if in.Packing == abi.PackCoeffs {
 		n := s.rings.params.N()
@@ -128,7 +140,7 @@ func (s *SecretKey) encode(in fhe.PlanInput, k int, values []float64, message ri
 		for i := range n {
 			v := int64(0)
 			if i < len(part) {
-				v = int64(math.RoundToEven(part[i] * scale))
+				v = roundAtRandom(part[i]*scale, dither)
 			}
 			for l, sub := range at.SubRings[:in.Level+1] {
 				message.Coeffs[l][i] = residue(v, sub.Modulus)
