@@ -210,6 +210,9 @@ class EverydayTest(Exporting):
         ordinal = preprocessing.OrdinalEncoder(min_frequency=50)
         columns = make_column_transformer((ordinal, ["region"]), remainder="passthrough")
         self.check(make_pipeline(columns, RandomForestClassifier(9)), X, y)
+        X = X.assign(size=np.where(X["age"] > 50, "large", "small"))
+        columns = make_column_transformer((ordinal, ["size", "region"]), remainder="passthrough")
+        self.check(make_pipeline(columns, RandomForestClassifier(9)), X, y)
 
     def test_numbers_as_categories(self):
         """A category may be a fraction, or a code that float32 cannot hold."""

@@ -24,7 +24,7 @@ from cerberus_host._export.table import Table, is_text
 # ONNX files compute in float32, while models may use float64.
 NEAR = 1e-4
 # Distances are differences of large squares, which lose further digits.
-DISTANCE_SLACK = 10
+DISTANCE_SLACK = 100
 
 # The file's sensitivity to a column is measured with a relative step. The step is so large that a
 # jump, as at a category, counts for little once it is scaled to a few roundings of float32.

@@ -96,9 +96,14 @@ def convert_ordinal(scope: Any, operator: Any, container: Any) -> None:
     """Give missing and unknown categories the codes that the encoder gives them."""
     model = operator.raw_operator
     nodes = convert(scope, operator, container, "LabelEncoder")
-    for node, categories in zip(nodes, model.categories_, strict=True):
-        codes = attribute(node, "values_floats") or attribute(node, "values_int64s")
+    rare = getattr(model, "infrequent_categories_", [None] * len(nodes))
+    for node, categories, infrequent in zip(nodes, model.categories_, rare, strict=True):
         keys = [text_of(c) for c in categories]
+        # skl2onnx applies the infrequent categories of an input's first column to all its columns.
+        pooled = set() if infrequent is None else set(map(text_of, infrequent))
+        frequent = {key: i for i, key in enumerate(k for k in keys if k not in pooled)}
+        last = sum(1 for key in frequent if key)
+        codes = [frequent.get(key, last) for key in keys]
         missing = model.encoded_missing_value
         values = [float(code if key else missing) for key, code in zip(keys, codes, strict=True)]
         if attribute(node, "keys_strings"):
