@@ -1,12 +1,12 @@
 package lattigo
 
 import (
-	"crypto/sha256"
+	"crypto/sha3"
+	"encoding/binary"
 	"fmt"
 	"io"
 	"math"
 	"math/big"
-	mathrand "math/rand/v2"
 
 	"github.com/tuneinsight/lattigo/v5/core/rlwe"
 	"github.com/tuneinsight/lattigo/v5/ring"
@@ -45,7 +45,9 @@ func EncryptVector(s *SecretKey, in fhe.PlanInput, values []float64, rand io.Rea
 			return nil, fmt.Errorf("%w: %w", ErrRandom, err)
 		}
 	}
-	dither := mathrand.NewChaCha8(sha256.Sum256(key))
+	dither := sha3.NewCSHAKE256(nil, []byte("cerberus rounding"))
+	_, _ = dither.Write(key) // It never fails.
+	defer dither.Reset()
 	prng, err := newPRNG(key)
 	if err != nil {
 		return nil, err
@@ -123,14 +125,16 @@ func (s *SecretKey) checkInput(in fhe.PlanInput, values []float64) error {
 
 // roundAtRandom rounds x up with the probability of its fraction. The noise bounds count roundings
 // as independent errors; rounded to the nearest integer, equal values would all err alike.
-func roundAtRandom(x float64, dither mathrand.Source) int64 {
+func roundAtRandom(x float64, dither *sha3.SHAKE) int64 {
+	var b [4]byte
+	_, _ = dither.Read(b[:]) // It never fails.
 	whole := math.Floor(x)
-	return int64(whole) + int64(x-whole+float64(dither.Uint64()>>32)/(1<<32))
+	return int64(whole) + int64(x-whole+float64(binary.LittleEndian.Uint32(b[:]))/(1<<32))
 }
 
 // encode writes the coefficients of ciphertext k of an input.
 func (s *SecretKey) encode(
-	in fhe.PlanInput, k int, values []float64, dither mathrand.Source, message ring.Poly,
+	in fhe.PlanInput, k int, values []float64, dither *sha3.SHAKE, message ring.Poly,
 ) error {
 	at := s.rings.q.AtLevel(in.Level)
 	if in.Packing == abi.PackCoeffs {

@@ -22,8 +22,9 @@ type formatting struct {
 
 func formatOf(paragraph, run *element) formatting {
 	fonts := run.child("rFonts")
+	font := cmp.Or(fonts.attribute("asciiTheme"), fonts.attribute("ascii"), fonts.attribute("hAnsi"))
 	return formatting{
-		font:         cmp.Or(fonts.attribute("asciiTheme"), fonts.attribute("ascii"), fonts.attribute("hAnsi")),
+		font:         font,
 		outlineLevel: paragraph.value("outlineLvl"),
 		list:         paragraph.value("numPr", "numId"), listLevel: paragraph.value("numPr", "ilvl"),
 		hidden: toggle(run.child("vanish")), align: run.value("vertAlign"),

@@ -71,7 +71,9 @@ func TestWordDocuments(t *testing.T) {
 		return `<p><pPr><numPr><ilvl val="` + level + `"/><numId val="` + list + `"/></numPr></pPr>` +
 			run("", "x") + "</p>"
 	}
-	field := func(data string) string { return "<r><fldChar><ffData>" + data + "</ffData></fldChar></r>" }
+	field := func(data string) string {
+		return "<r><fldChar><ffData>" + data + "</ffData></fldChar></r>"
+	}
 	const raised, symbols = `<vertAlign val="superscript"/>`, `<rFonts ascii="Symbol"/>`
 	a, secret := run("", "a"), run("", "secret")
 	box := "<txbxContent><p>" + run("", "box") + "</p></txbxContent>"
@@ -95,6 +97,7 @@ func TestWordDocuments(t *testing.T) {
 		{"<p>" + run(symbols, "\uf0a3\uf0d6\uf0f2\uf0ff") + run("", "\uf0b3") + "</p>", "≤√∫\ufffd\ufffd"},
 		{"<p>" + field(`<checkBox><default val="0"/></checkBox>`) + a + field("<checkBox><checked/></checkBox>") + "</p>", "☐a☒"},
 		{"<p>" + field(`<ddList><result val="1"/><listEntry val="A"/><listEntry val="B"/></ddList>`) + "</p>", "B"},
+		{`<p><r><sym font="Wingdings" char="F0FE"/><sym font="Wingdings" char="F021"/></r></p>`, "☑\ufffd"},
 		{"<p>" + a + `</p><altChunk id="1"/>`, "a\n\n[embedded document not read]"},
 	} {
 		checkTexts(t, "a.docx", map[string]string{wordFile(t, c.body): c.want})

@@ -26,7 +26,9 @@ func FuzzMarkup(f *testing.F) {
 		if err != nil {
 			return nil, err
 		}
-		w := &word{styles: stylesOf(body), numbering: numberingOf(body), out: &strings.Builder{}, report: new(File)}
+		w := &word{
+			styles: stylesOf(body), numbering: numberingOf(body), out: &strings.Builder{}, report: new(File),
+		}
 		w.blocks(body)
 		return pageOf("", w.out.String(), false)
 	}

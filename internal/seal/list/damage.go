@@ -11,34 +11,16 @@ var floatPattern = regexp.MustCompile(`^(\d+\.0|\d([.,]\d+)?[eE]\+\d+)$`)
 // roundedPattern matches a number of which a spreadsheet has kept only 15 digits.
 var roundedPattern = regexp.MustCompile(`^\d([.,]\d+)?[eE]\+(1[5-9]|2\d)$`)
 
-// garbledNames has the traces that an export can leave in a name, with their causes.
-var garbledNames = []struct {
-	pattern *regexp.Regexp
-	cause   string
-}{
-	{
-		regexp.MustCompile(`[ÃÂÐ][\x{80}-\x{bf}€‚ƒ„…†‡ˆ‰Š‹ŒŽ‘’“”•–—˜™š›œžŸ]|` +
-			`[ÄÅ][\x{80}-\x{9f}¡-¿‡ˆ‚„™›ŸŒ]|â€`),
-		"the name seems to be UTF-8 that was read as Windows-1252; export it again",
-	},
-	{
-		regexp.MustCompile(`\?\pL|\?\?`),
-		`the name has "?" in place of letters; export it again as UTF-8`,
-	},
-	{
-		regexp.MustCompile(`&(#\d+|#[xX][[:xdigit:]]+|amp|apos|quot|nbsp|szlig|` +
-			`[a-zA-Z](uml|acute|grave|tilde));`),
-		"the name has an HTML entity; replace it with its character",
-	},
-	{
-		regexp.MustCompile(`[a-zA-Z]\p{Cyrillic}|\p{Cyrillic}[a-zA-Z]`),
-		"a word of the name has both Latin and Cyrillic letters; type it again",
-	},
-	{
-		regexp.MustCompile(`^\s*(NULL|null|NaN|nan|N/A|n/a|\\N|<NA>)\s*$`),
-		"the cell marks a missing name",
-	},
-}
+// These match the traces that an export can leave in a name.
+var (
+	misreadPattern = regexp.MustCompile(`[ÃÂÐ][\x{80}-\x{bf}€‚ƒ„…†‡ˆ‰Š‹ŒŽ‘’“”•–—˜™š›œžŸ]|` +
+		`[ÄÅ][\x{80}-\x{9f}¡-¿‡ˆ‚„™›ŸŒ]|â€`)
+	replacedPattern = regexp.MustCompile(`\?\pL|\?\?`)
+	entityPattern   = regexp.MustCompile(`&(#\d+|#[xX][[:xdigit:]]+|amp|apos|quot|nbsp|szlig|` +
+		`[a-zA-Z](uml|acute|grave|tilde));`)
+	mixedPattern = regexp.MustCompile(`[a-zA-Z]\p{Cyrillic}|\p{Cyrillic}[a-zA-Z]`)
+	nullPattern  = regexp.MustCompile(`^\s*(NULL|null|NaN|nan|N/A|n/a|\\N|<NA>)\s*$`)
+)
 
 // errorPattern matches the error of a formula in a file that a spreadsheet exported as text.
 var errorPattern = regexp.MustCompile(`^#(N/A|NAME\?|(DIV/0|VALUE|REF|NUM|NULL|SPILL|CALC)!)$`)
@@ -61,13 +43,20 @@ func (r Rule) Damage(text string) string {
 // Garbled describes how an export seems to have changed a name, or returns "". Such a name would
 // not find its entry, so it must not be asked.
 func (r Rule) Garbled(text string) string {
-	if r != Name && r != Alike {
+	switch {
+	case r != Name && r != Alike:
+		return ""
+	case misreadPattern.MatchString(text):
+		return "the name seems to be UTF-8 that was read as Windows-1252; export it again"
+	case replacedPattern.MatchString(text):
+		return `the name has "?" in place of letters; export it again as UTF-8`
+	case entityPattern.MatchString(text):
+		return "the name has an HTML entity; replace it with its character"
+	case mixedPattern.MatchString(text):
+		return "a word of the name has both Latin and Cyrillic letters; type it again"
+	case nullPattern.MatchString(text):
+		return "the cell marks a missing name"
+	default:
 		return ""
 	}
-	for _, g := range garbledNames {
-		if g.pattern.MatchString(text) {
-			return g.cause
-		}
-	}
-	return ""
 }
