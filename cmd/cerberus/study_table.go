@@ -1,7 +1,9 @@
 package main
 
 import (
+	"maps"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -48,6 +50,31 @@ func (f *studyTableFlags) options() (study.ReadOptions, error) {
 		return o, usagef("--decimal %.20q: give \".\" or \",\"", f.decimal)
 	}
 	return o, nil
+}
+
+// forTable returns the flags that apply to one of several tables: those that begin with its name
+// and a colon, and those that begin with no table's name.
+func (f *studyTableFlags) forTable(table string, all []string) *studyTableFlags {
+	applies := func(text string) (string, bool) {
+		if rest, ok := strings.CutPrefix(text, table+":"); ok {
+			return rest, true
+		}
+		named := func(other string) bool { return strings.HasPrefix(text, other+":") }
+		return text, !slices.ContainsFunc(all, named)
+	}
+	own := *f
+	own.columns, own.values = make(map[string]string), nil
+	for _, field := range slices.Sorted(maps.Keys(f.columns)) {
+		if name, ok := applies(field); ok && (name != field || own.columns[name] == "") {
+			own.columns[name] = f.columns[field]
+		}
+	}
+	for _, text := range f.values {
+		if value, ok := applies(text); ok {
+			own.values = append(own.values, value)
+		}
+	}
+	return &own
 }
 
 // read reads a site's table for a study.

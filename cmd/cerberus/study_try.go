@@ -15,6 +15,10 @@ const studyTryLong = `Try rehearses a study of sites on this machine, with one t
 It prints the checks at which "cerberus study join" would stop, and the report
 that the study would give, beside the ordinary fit of all rows together. The
 file's list of sites may be empty. Nothing is sent or stored.
+
+--column and --value apply to all tables, unless they begin with a table's name
+and a colon, as in --value south.csv:sex:1=male.
+
 Studies are experimental.`
 
 func newStudyTry(g *globals) *cobra.Command {
@@ -54,7 +58,7 @@ func (g *globals) tryStudy(path string, files []string, flags *studyTableFlags) 
 	}
 	tables, views := make([]*study.Table, len(files)), make([]rehearsedTable, len(files))
 	for i, file := range files {
-		t, err := flags.read(s, file)
+		t, err := flags.forTable(file, files).read(s, file)
 		if err != nil {
 			return err
 		}

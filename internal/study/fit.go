@@ -57,14 +57,14 @@ func (sv *solver) fit(a Analysis, sum fr.Vector) (f *Fit, err error) {
 			return nil, err
 		}
 	}
-	events := o.all.events
 	if o.cells != nil {
 		f = sv.exactFit(a, o)
 	} else if _, text := s.separation(a, o); text != "" {
-		f = &Fit{BySite: a.BySite, Problem: text}
+		f = &Fit{BySite: a.BySite, Problem: text + "; merge values, or fit only choices and cuts " +
+			`without "by_site", which estimates the other terms`}
 	}
 	if s.Version > 1 {
-		f.Events = events
+		f.Events = o.all.events
 	}
 	return f, nil
 }

@@ -85,7 +85,8 @@ func TestSeparatedValueLeavesTheOtherEstimates(t *testing.T) {
 	rows := append(heartRows(t), "50,500,male,70,yes", "50,500,female,70,yes", "50,500,male,70,yes")
 	joint, _ := rehearse(t, mustRead(t, s, heartHeader, rows...))
 	f := joint.Analyses[0].Fit
-	if len(f.Terms) != 4 || len(f.Separated) != 1 || len(f.Omitted) != 0 {
+	if len(f.Terms) != 4 || len(f.Separated) != 1 || len(f.Omitted) != 0 || f.Rows != 120 ||
+		f.Events != 59 {
 		t.Fatalf("got %+v", f)
 	}
 	for i, term := range want.Analyses[0].Fit.Terms {

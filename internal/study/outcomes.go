@@ -188,7 +188,9 @@ func (sv *solver) exactFit(a Analysis, o *outcomes) *Fit {
 		return &Fit{Problem: strings.Join(separated, "; ")}
 	}
 	f.Omitted = slices.DeleteFunc(f.Omitted, func(n string) bool { return slices.Contains(names, n) })
-	f.Separated = separated
+	if separated != nil {
+		f.Separated, f.Rows = separated, o.all.rows
+	}
 	return f
 }
 

@@ -1,6 +1,7 @@
 package study
 
 import (
+	"fmt"
 	"maps"
 	"math"
 	"slices"
@@ -74,6 +75,7 @@ func (t *Table) admit(incomplete *Table) {
 		groups[string(serves)] = append(groups[string(serves)], row)
 	}
 	t.partial = incomplete.subset(nil)
+	largest, cause := 0, ""
 	for _, key := range slices.Sorted(maps.Keys(groups)) {
 		if len(groups[key]) < groupMin {
 			continue
@@ -86,9 +88,18 @@ func (t *Table) admit(incomplete *Table) {
 			}
 		}
 		group.study, group.part = &served, true
-		if served.Analyses != nil && group.Disclosures() == nil {
-			t.partial.extend(group)
+		if served.Analyses == nil {
+			continue
 		}
+		if found := group.Disclosures(); found == nil {
+			t.partial.extend(group)
+		} else if group.Rows > largest {
+			largest, cause = group.Rows, found[0]
+		}
+	}
+	if largest > 0 {
+		t.Notes = append(t.Notes, fmt.Sprintf("%d rows with the same gaps are left out, because alone "+
+			"they fail a disclosure check: %s", largest, cause))
 	}
 	t.Partial = t.partial.Rows
 }

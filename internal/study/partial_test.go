@@ -22,6 +22,10 @@ func TestAnalysesUseTheRowsWithTheirColumns(t *testing.T) {
 		"a row that stands out": {[]string{"40,200,male,,no", "40,200,male,,no", "99,200,male,,no"}, 0},
 	} {
 		table := mustRead(t, s, heartHeader, append(heartRows(t), c.more...)...)
+		explained := strings.Contains(strings.Join(table.Notes, " "), "fail a disclosure check")
+		if explained != (c.used == 0 && len(c.more) >= groupMin) {
+			t.Errorf("%s: the notes are %q", name, table.Notes)
+		}
 		joint, pooled := rehearse(t, table)
 		var counted int64
 		for _, cell := range joint.Analyses[0].Cells {

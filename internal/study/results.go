@@ -74,7 +74,9 @@ type Fit struct {
 	BySite      bool `json:"by_site,omitempty"`
 	// Event is the outcome's second value, whose log odds a logistic regression predicts.
 	Event string `json:"event,omitempty"`
-	// Events is the number of rows with the event. Version 1 does not record it.
+	// Rows is the number of rows in the fit, if those of Separated are left out.
+	Rows int64 `json:"rows,omitempty"`
+	// Events is the number of the fit's rows with the event. Version 1 does not record it.
 	Events int64 `json:"events,omitempty"`
 	// Omitted names the values that have no term because no row has them, or with BySite because
 	// they vary within no site. Separated describes those whose rows all have one outcome.

@@ -253,8 +253,8 @@ func (r *reader) source(name string) (int, error) {
 		return 0, headers[0].Errorf("the table has no column %q: if %q is that column, rename it "+
 			"or name it with --column", name, near)
 	}
-	return 0, headers[0].Errorf("the table has no column %q: add it, or rename one of %s",
-		name, ingest.List(all))
+	return 0, headers[0].Errorf("the table has no column %q: add it, or name one of %s with "+
+		"--column", name, ingest.List(all))
 }
 
 // isTotal reports whether a row is labelled as the total of the others.

@@ -2,6 +2,7 @@ package report
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/csv"
 	"strconv"
 	"strings"
@@ -66,7 +67,7 @@ func fitRecords(a *study.Result, rows int64) []record {
 	if a.Fit == nil {
 		return nil
 	}
-	outcome, n := a.Outcome, strconv.FormatInt(rows, 10)
+	outcome, n := a.Outcome, strconv.FormatInt(cmp.Or(a.Fit.Rows, rows), 10)
 	if a.Fit.Event != "" {
 		outcome += ": " + a.Fit.Event
 	}

@@ -156,7 +156,8 @@ func omissions(fit *study.Fit) (notes []string) {
 		notes = append(notes, "Omitted, because no row has it: "+list+".")
 	}
 	for _, text := range fit.Separated {
-		notes = append(notes, text+". The other estimates are for the remaining rows.")
+		notes = append(notes, fmt.Sprintf("%s. The other estimates are for the remaining %d rows.", text,
+			fit.Rows))
 	}
 	return notes
 }
