@@ -167,10 +167,10 @@ func (d Draft) format(s *Study) []byte {
 	if last > 0 && len(s.Columns[last].Values) <= 2 && len(s.terms(on)) < CoefficientsMax {
 		regression := fmt.Sprintf(`{%q: %s, "on": [%s]`, kind, quoted(s.Columns[last].Name),
 			quoted(on...))
-		analyses = append(analyses, regression+`, "by_site": true}`)
 		if len(s.terms(on)) <= bothTermsMax {
 			analyses = append(analyses, regression+"}")
 		}
+		analyses = append(analyses, regression+`, "by_site": true}`)
 	}
 	lines := func(items []string) string {
 		if items == nil {
