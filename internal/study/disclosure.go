@@ -100,16 +100,14 @@ func singly(names []string) [][]string { return slices.Collect(slices.Chunk(name
 
 func (t *Table) disclosures(a Analysis) (found []string) {
 	s := t.study
-	for _, name := range s.choices(a) {
+	for _, name := range s.choices(a.columns()) {
 		if cell := slices.Index(t.counts([]string{name}), int64(t.Rows)); cell >= 0 && !t.part {
 			found = append(found, fmt.Sprintf("All rows have %s, which may identify this site.",
 				s.cellName([]string{name}, cell)))
 		}
 		found = append(found, t.smallGroups(name)...)
 	}
-	if s.exact(a) && len(a.On) > 2 {
-		found = append(found, t.smallGroups(a.On...)...)
-	}
+	found = append(found, t.rareCombinations(a)...)
 	if a.regression() {
 		if n := len(s.terms(a.On)) + 1; n*rowsPerCoefficient > t.Rows {
 			return append(found, fmt.Sprintf("The %s has %d coefficients, which need %d rows; the "+
@@ -122,7 +120,12 @@ func (t *Table) disclosures(a Analysis) (found []string) {
 	case Count:
 		return found
 	case Mean:
-		return append(found, t.standsOutInCell(a)...)
+		row := t.standsOutInCell(a)
+		if row == nil && t.Partial > 0 {
+			// A small group of rows has a lenient limit, but its outlier can dominate the whole cell.
+			row = t.using(a.columns()).standsOutInCell(a)
+		}
+		return append(found, row...)
 	case Linear, Logistic:
 	}
 	// The outcome counts like a predictor: its products with them are released too.
@@ -135,26 +138,65 @@ func (t *Table) disclosures(a Analysis) (found []string) {
 	return append(found, row...)
 }
 
-// choices returns the choices among the columns of an analysis.
-func (s *Study) choices(a Analysis) []string {
-	return slices.DeleteFunc(slices.Clone(a.columns()), func(name string) bool {
+// rareCombinations describes the small groups that a logistic regression of version 2 isolates by
+// crossing its predictors.
+func (t *Table) rareCombinations(a Analysis) (found []string) {
+	s := t.study
+	if s.checked(a) && len(a.On) > 2 && !t.part {
+		// The product of two indicators sums the weights of their rows, and a row's weight is a function
+		// of its other predictors.
+		used := t.using(a.columns())
+		for _, pair := range pairs(s.choices(a.On)) {
+			found = append(found, used.smallGroups(pair...)...)
+		}
+	}
+	if !s.exact(a) || len(a.On) < 2 {
+		return found
+	}
+	if len(a.On) > 2 {
+		found = t.smallGroups(a.On...)
+	}
+	// If the combinations determine the outcome in all rows but one, the events of each value differ
+	// from the rows of those combinations by that row's values.
+	var exceptions int64
+	for cell := range slices.Chunk(t.counts(a.columns()), 2) {
+		exceptions += slices.Min(cell)
+	}
+	if small(exceptions) {
+		found = append(found, fmt.Sprintf("The predictors of the %s determine the outcome in all rows "+
+			"but %d, which its counts could reveal.", a, exceptions))
+	}
+	return found
+}
+
+// choices returns the choices among the named columns.
+func (s *Study) choices(names []string) []string {
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
 		return s.Column(name).Values == nil
 	})
 }
 
+func pairs(names []string) (list [][]string) {
+	for i, name := range names {
+		for _, other := range names[i+1:] {
+			list = append(list, []string{name, other})
+		}
+	}
+	return list
+}
+
 // smallPairs returns a note if a regression counts a small group: the products of two choices'
 // indicators are the cells of the table that crosses them. Such cells are common in tables of a
-// hundred rows, and no other value is summed within them, so they do not stop a contribution.
-func (t *Table) smallPairs() []string {
+// hundred rows, so a count alone does not stop a contribution. rows describes the table's rows.
+func (t *Table) smallPairs(rows string) []string {
 	for _, a := range t.study.Analyses {
-		choices := t.study.choices(a)
-		for i := 0; a.regression() && i < len(choices); i++ {
-			for _, other := range choices[i+1:] {
-				pair := []string{choices[i], other}
-				if cell := slices.IndexFunc(t.counts(pair), small); cell >= 0 {
-					return []string{fmt.Sprintf("A regression's sums also count pairs of values, and fewer "+
-						"than %d rows have %s.", groupMin, t.study.cellName(pair, cell))}
-				}
+		if !a.regression() {
+			continue
+		}
+		for _, pair := range pairs(t.study.choices(a.columns())) {
+			if cell := slices.IndexFunc(t.counts(pair), small); cell >= 0 {
+				return []string{fmt.Sprintf("A regression's sums also count pairs of values, and fewer "+
+					"than %d %s have %s.", groupMin, rows, t.study.cellName(pair, cell))}
 			}
 		}
 	}

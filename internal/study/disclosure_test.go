@@ -138,3 +138,75 @@ func TestOverlap(t *testing.T) {
 		}
 	}
 }
+
+func TestOutlierAmongIncompleteRows(t *testing.T) {
+	t.Parallel()
+	s := mustParse(t, currentFile(`{"name": "cost", "range": [0, 100000]},
+{"name": "lab", "range": [0, 9]}`, `{"mean": "cost"}, {"mean": "lab"}`))
+	complete := slices.Repeat([]string{"10,1", "20,2", "30,3"}, 30)
+	// Three rows alone are too few for an outlier, but the mean is released over all 93.
+	for cost, want := range map[string]bool{"90000": true, "35": false} {
+		got := mustRead(t, s, "cost,lab\n"+cost+",\n10,\n30,", complete...).Disclosures()
+		if strings.Contains(strings.Join(got, " "), "line 2 stands out in the mean") != want {
+			t.Errorf("a cost of %s: got %q", cost, got)
+		}
+	}
+}
+
+const binaryColumns = `{"name": "a", "values": [0, 1]}, {"name": "b", "values": [0, 1]},
+{"name": "y", "values": [0, 1]}, `
+
+func TestExceptionInAnExactFit(t *testing.T) {
+	t.Parallel()
+	s := mustParse(t, currentFile(binaryColumns+`{"name": "c", "values": [0, 1]}`,
+		`{"logistic": "y", "on": ["a", "b", "c"]}`))
+	// y is "a and b", with exceptions. The rows with a, b and c, less the events with c, give their c.
+	for exceptions, want := range []bool{false, true, true, false} {
+		rows := slices.Repeat([]string{"1,1,1,0"}, exceptions)
+		for i := range 80 {
+			rows = append(rows, fmt.Sprintf("%d,%d,%d,%d", i%2, i/2%2, i/4%2, btoi(i%4 == 3)))
+		}
+		if got := mustRead(t, s, "a,b,c,y", rows...).Disclosures(); (got != nil) != want {
+			t.Errorf("%d exceptions: got %q", exceptions, got)
+		}
+	}
+}
+
+func TestWeightOfARarePair(t *testing.T) {
+	t.Parallel()
+	s := mustParse(t, currentFile(binaryColumns+`{"name": "age", "range": [0, 100]}`,
+		`{"logistic": "y", "on": ["a", "b", "age"]}`))
+	var rows []string
+	for i := range 300 {
+		age := 20 + i%61
+		rows = append(rows, fmt.Sprintf("%d,%d,%d,%d", i%3%2, i%3/2, age, btoi(i*37%100 < age)))
+	}
+	product, previous := slices.Index(s.Labels(), "logistic y: (a: 1) x (b: 1)"), 1.0
+	for _, age := range []string{"60", "70", "80"} {
+		table := mustRead(t, s, "a,b,age,y\n1,1,"+age+",1", rows...)
+		weight := toFloat(decode(total(t, table)[product]))
+		if weight >= previous {
+			t.Errorf("the released weight %v does not decrease with the age %s", weight, age)
+		}
+		previous = weight
+		if got := strings.Join(table.Disclosures(), " "); !strings.Contains(got, "has a = 1, b = 1") {
+			t.Errorf("the age %s has the weight %v: got %q", age, weight, got)
+		}
+	}
+}
+
+func TestRarePairAmongIncompleteRows(t *testing.T) {
+	t.Parallel()
+	// The difference of the two analyses crosses a with y in the rows without b.
+	s := mustParse(t, currentFile(strings.TrimSuffix(binaryColumns, ", "),
+		`{"logistic": "y", "on": "a"}, {"count": ["a", "b", "y"]}`))
+	rows := append(slices.Repeat([]string{"0,,0", "0,,1", "1,,0"}, 4), "1,,1")
+	for i := range 40 {
+		rows = append(rows, fmt.Sprintf("%d,%d,%d", i%2, i/2%2, i/4%2))
+	}
+	table := mustRead(t, s, "a,b,y", rows...)
+	const want = "fewer than 3 of 13 rows with the same gaps have a = 1, y = 1"
+	if table.Partial != 13 || !strings.Contains(strings.Join(table.Notes, " "), want) {
+		t.Errorf("%d incomplete rows are used, and the notes are %q", table.Partial, table.Notes)
+	}
+}

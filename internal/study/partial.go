@@ -93,6 +93,8 @@ func (t *Table) admit(incomplete *Table) {
 		}
 		if found := group.Disclosures(); found == nil {
 			t.partial.extend(group)
+			rows := fmt.Sprintf("of %d rows with the same gaps", group.Rows)
+			t.Notes = append(t.Notes, group.smallPairs(rows)...)
 		} else if group.Rows > largest {
 			largest, cause = group.Rows, found[0]
 		}

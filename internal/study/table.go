@@ -160,7 +160,7 @@ func (s *Study) ReadTable(from io.Reader, o ReadOptions) (*Table, error) {
 	if err := r.finish(); err != nil {
 		return nil, err
 	}
-	r.table.Notes = append(r.table.Notes, r.table.smallPairs()...)
+	r.table.Notes = append(r.table.Notes, r.table.smallPairs("rows")...)
 	return r.table, nil
 }
 
