@@ -96,16 +96,42 @@ func (r *Report) labelled(i int) *study.Result {
 	}
 	described := r.Study.Analyses[i]
 	described.Outcome, described.On = a.Outcome, a.Columns
-	if a.Title = described.String(); a.Fit == nil {
-		return &a
-	}
-	a.Fit = new(*a.Fit)
-	a.Fit.Terms = slices.Clone(a.Fit.Terms)
-	for k, t := range a.Fit.Terms {
-		label := r.label(t.Column)
-		a.Fit.Terms[k].Name, a.Fit.Terms[k].Column = label+strings.TrimPrefix(t.Name, t.Column), label
+	if a.Title = described.String(); a.Fit != nil {
+		a.Fit = r.labelledFit(*a.Fit)
 	}
 	return &a
+}
+
+// labelledFit returns a copy of f with labels in its terms and in its messages, which quote terms.
+func (r *Report) labelledFit(f study.Fit) *study.Fit {
+	labels := make(map[string]string)
+	for _, c := range r.Study.Columns {
+		if c.Values == nil {
+			labels[c.Name] = r.label(c.Name)
+		}
+		for _, value := range c.Values {
+			labels[c.Name+": "+value] = r.label(c.Name) + ": " + value
+		}
+	}
+	var quoted []string
+	for name, label := range labels {
+		quoted = append(quoted, strconv.Quote(name), strconv.Quote(label))
+	}
+	relabel := strings.NewReplacer(quoted...).Replace
+	out := f
+	out.Problem, out.Terms, out.Omitted, out.Separated = relabel(f.Problem), nil, nil, nil
+	for _, t := range f.Terms {
+		label := r.label(t.Column)
+		t.Name, t.Column = label+strings.TrimPrefix(t.Name, t.Column), label
+		out.Terms = append(out.Terms, t)
+	}
+	for _, name := range f.Omitted {
+		out.Omitted = append(out.Omitted, labels[name])
+	}
+	for _, text := range f.Separated {
+		out.Separated = append(out.Separated, relabel(text))
+	}
+	return &out
 }
 
 // section returns analysis i. references adds a row for the first value of each predictor.
@@ -117,7 +143,7 @@ func (r *Report) section(i int, references bool) (s section) {
 	case a.Kind == study.Mean:
 		s = means(a)
 	case r.Pooled != nil:
-		s = regression(a, r.Pooled.Analyses[i].Fit, references)
+		s = regression(a, r.labelledFit(*r.Pooled.Analyses[i].Fit), references)
 	default:
 		s = regression(a, nil, references)
 	}

@@ -201,3 +201,29 @@ func TestPageIsReadyForACoAuthor(t *testing.T) {
 		}
 	}
 }
+
+func TestNotesUseLabels(t *testing.T) {
+	t.Parallel()
+	s, err := study.Parse(fmt.Appendf(nil, `{"study": 2, "name": "trial", "purpose": "A test",
+	  "ends": "2099-01-01", "sites": ["0x%040d", "0x%040d", "0x%040d"], "columns": [
+	    {"name": "tgrade", "label": "Grade", "values": ["I", "II", "III", "IV"]},
+	    {"name": "cens", "label": "Recurrence", "values": ["no", "yes"]}],
+	  "analyses": [{"logistic": "cens", "on": "tgrade"},
+	    {"logistic": "cens", "on": "tgrade", "by_site": true}]}`, 1, 2, 3))
+	must(t, err)
+	rows := strings.Repeat("II,no\nII,yes\nIII,no\nIII,yes\nIV,yes\n", 5)
+	table, err := s.ReadTable(strings.NewReader("tgrade,cens\n"+rows), study.ReadOptions{})
+	must(t, err)
+	joint, pooled, err := s.Rehearse([]*study.Table{table, table, table})
+	must(t, err)
+	r := &report.Report{Study: s, Results: joint, Pooled: pooled}
+	text := strings.Join(strings.Fields(r.Text()), " ")
+	const separated = `"Grade: IV" separates the outcomes: all 15 rows with it have "Recurrence: yes"`
+	if strings.Count(text, separated) < 2 || !strings.Contains(text, "no row has it: Grade: I.") ||
+		strings.Contains(text, "tgrade") || strings.Contains(text, "cens") {
+		t.Error(text)
+	}
+	if got := joint.Analyses[0].Fit.Omitted; !slices.Equal(got, []string{"tgrade: I"}) {
+		t.Errorf("the report changed the results: %q", got)
+	}
+}
