@@ -95,6 +95,15 @@ func newModel(s *study.Study, result *study.Result) *Model {
 
 func (m *Model) logistic() bool { return m.result.Kind == study.Logistic }
 
+func (m *Model) intendedUse(studyID string) string {
+	article := "a"
+	if m.result.Fit.Approximate {
+		article = "an approximate"
+	}
+	return fmt.Sprintf("Gives the answers of %s %s regression from the study %s.", article,
+		m.result.Kind, studyID)
+}
+
 // Import writes the Brain. Of o it needs Name, Out and Compiler; studyID names the study in the
 // Brain's manifest. The importer refuses a Brain whose answers differ from those of the
 // coefficients.
@@ -116,11 +125,9 @@ func (m *Model) Import(
 		return nil, err
 	}
 	o.Agree, o.Columns, o.Original = importer.DefaultAgree, m.result.Columns, []string{m.outcome.Name}
-	o.IntendedUse = "Gives the answers of a linear regression from the study " + studyID + "."
+	o.IntendedUse = m.intendedUse(studyID)
 	if m.logistic() {
 		o.Labels = m.outcome.Values
-		o.IntendedUse = "Gives the answers of an approximate logistic regression from the study " +
-			studyID + "."
 	}
 	o.Ranges = make(map[string][2]float64)
 	for _, p := range m.predictors {
