@@ -76,6 +76,18 @@ func TestSeparationIsNamed(t *testing.T) {
 	}
 }
 
+func TestSeparationByACombination(t *testing.T) {
+	t.Parallel()
+	s := mustParse(t, currentFile(exposureColumns+`, {"name": "stage", "values": ["I", "II", "III"]}`,
+		`{"logistic": "ill", "on": ["exposed", "stage"]}`))
+	// Each value that occurs has both outcomes, but the first and the last combination have only one.
+	rows := strings.Fields("no,III,no no,II,no no,II,yes yes,III,no yes,III,yes yes,II,yes")
+	joint, _ := rehearse(t, mustRead(t, s, "exposed,stage,ill", slices.Repeat(rows, 30)...))
+	if f := joint.Analyses[0].Fit; f.Terms != nil || !strings.HasPrefix(f.Problem, "a combination") {
+		t.Errorf("got %+v", f)
+	}
+}
+
 func TestSeparatedValueLeavesTheOtherEstimates(t *testing.T) {
 	t.Parallel()
 	const analysis = `{"logistic": "ill", "on": ["chol", "sex"]}`

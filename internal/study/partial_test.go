@@ -59,3 +59,11 @@ func TestSiteTranslatesItsCodes(t *testing.T) {
 	_, err = s.ReadTable(strings.NewReader(text), o)
 	wantError(t, err, `the study has no column "sick"`)
 }
+
+func TestDashCanMeanNegative(t *testing.T) {
+	t.Parallel()
+	s := mustParse(t, currentFile(`{"name": "test", "values": ["negative", "positive"]}`,
+		`{"count": "test"}`))
+	_, err := s.ReadTable(strings.NewReader("test\npositive\n-\n"), ReadOptions{})
+	wantError(t, err, `"-" can mean "negative" or a missing value`)
+}

@@ -102,6 +102,7 @@ func TestDraft(t *testing.T) {
 	for _, want := range []string{
 		`"heart-2027"`, `{"name": "Alter", "range": [0, 200]}`, `{"name": "Temp", "range": [-5, 5]}`,
 		`"values": ["ja", "nein"]`, `{"logistic": "krank", "on": ["Alter", "Temp"]}`,
+		`{"logistic": "krank", "on": ["Alter", "Temp"], "by_site": true}`,
 	} {
 		if !strings.Contains(string(file), want) {
 			t.Errorf("the draft lacks %s:\n%s", want, file)
