@@ -91,17 +91,12 @@ func viewStudy(s *party.Session, st *party.Study, known party.Names) *studyView 
 	v := &studyView{
 		Ref: st.Ref(), Name: st.File.Name, Digest: st.Digest, Purpose: st.File.Purpose, Kind: "sites",
 		Owner: st.Opening.Owner, Issuer: st.File.Issuer, Ends: st.File.Ends, Pay: st.File.Pay.String(),
-		Held: cmp.Or(node.GetHeld(), "0"), Releases: st.File.Releases(), State: "running",
+		Held: cmp.Or(node.GetHeld(), "0"), Releases: st.File.Releases(), State: st.State(now),
 		Status:        st.Status(now, known),
 		Contributions: node.GetContributions() - min(node.GetWithdrawn(), node.GetContributions()),
 	}
 	if st.File.People() {
 		v.Kind = "people"
-	}
-	if st.Complete() {
-		v.State = "complete"
-	} else if st.Ended() || st.Missed(now) {
-		v.State = "ended"
 	}
 	for _, who := range st.File.Aggregators {
 		v.Parties = append(v.Parties, studyPartyView{

@@ -5,10 +5,8 @@ import (
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
-	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 	"github.com/cerberus-host/cerberus/internal/study"
-	"github.com/cerberus-host/cerberus/internal/study/protocol"
 	"github.com/cerberus-host/cerberus/internal/study/report"
 )
 
@@ -40,24 +38,18 @@ type resultBrain struct {
 
 // verifyResult checks a result file and solves its sums. name is for errors.
 func verifyResult(name string, file []byte) (*verifiedResult, error) {
-	result, err := protocol.VerifyResult(file)
+	r, result, err := party.Report(plain(name), file)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %s: %w", client.ErrVerification, plain(name), err)
+		return nil, err
 	}
 	s := result.Study
-	solved, err := s.File.Solve(result.Sums, len(result.Contributors))
-	if err != nil {
-		return nil, fmt.Errorf("%w: %s: %w", client.ErrVerification, plain(name), err)
-	}
 	v := &verifiedResult{
-		Study: party.Ref(s.File.Name, s.Digest), Digest: s.Digest,
+		Study: r.ID, Digest: s.Digest, Results: r.Results, report: r,
 		Purpose: s.File.Purpose, Cluster: s.Cluster, Owner: s.Opening.Owner, Sites: s.File.Sites,
-		Results: solved,
 	}
 	if s.File.People() {
 		v.Issuer, v.Aggregators, v.Refused = s.File.Issuer, s.File.Aggregators, result.Refused
 	}
-	v.report = &report.Report{Study: s.File, Results: solved, ID: v.Study}
 	return v, nil
 }
 

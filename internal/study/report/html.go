@@ -14,13 +14,21 @@ import (
 var page string
 
 // HTML returns the report as one page, which has no scripts and loads nothing.
-func (r *Report) HTML() ([]byte, error) {
+func (r *Report) HTML() ([]byte, error) { return r.execute("report") }
+
+// Body returns the body of [Report.HTML], for a page that has its own style sheet.
+func (r *Report) Body() (template.HTML, error) {
+	body, err := r.execute("body")
+	return template.HTML(body), err //nolint:gosec // html/template has escaped the study's texts
+}
+
+func (r *Report) execute(name string) ([]byte, error) {
 	t, err := template.New("report").Funcs(template.FuncMap{"x": plotX}).Parse(page)
 	if err != nil {
 		return nil, fmt.Errorf("parse the report's template: %w", err)
 	}
 	var b bytes.Buffer
-	err = t.Execute(&b, struct {
+	err = t.ExecuteTemplate(&b, name, struct {
 		*Report
 
 		Title, Size, Missing string

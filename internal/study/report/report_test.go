@@ -192,7 +192,7 @@ func TestPageIsReadyForACoAuthor(t *testing.T) {
 	})
 	for _, want := range []string{
 		"2099-01-01", "30 further rows (Age (years) in 30)", "<h2>Characteristics</h2>",
-		`Age (years)</th><th scope="row" class="label"></th><td>60</td><td></td><td>55.0</td>`,
+		`Age (years)</th><td></td><td>60</td><td></td><td>55.0</td>`,
 		"regression of Recurrence on Therapy, in 90 rows", "Therapy: no</th><td>reference",
 		"Recurrence: yes (45 events)", "North &lt;b&gt; <code>",
 	} {

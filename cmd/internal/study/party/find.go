@@ -69,6 +69,27 @@ func (s *Session) List(ctx context.Context) ([]*Study, error) {
 	return found, err
 }
 
+// ListOfSites is like [Session.List] for the newest studies of sites, up to limit. It reads no
+// study of people under the user's address, and does not wait for an unreachable cluster.
+func (s *Session) ListOfSites(ctx context.Context, limit int) (found []*Study, err error) {
+	list, err := s.Client.Studies(ctx, "")
+	if err != nil {
+		return nil, err
+	}
+	slices.SortStableFunc(list, byOpening)
+	for _, x := range slices.Backward(list) {
+		if len(found) == limit || !addressOf(x.GetTerms().GetIssuer()).IsZero() {
+			continue
+		}
+		if st, err := s.load(ctx, digestOf(x.GetDigest())); err == nil {
+			found = append(found, st)
+		} else if !errors.Is(err, client.ErrVerification) && !errors.Is(err, ErrUnknown) {
+			return nil, err
+		}
+	}
+	return found, nil
+}
+
 // loadAll returns the studies that match r, newest first, and the error of one that failed
 // verification. A reference without a name matches all.
 func (s *Session) loadAll(ctx context.Context, r reference) (found []*Study, invalid, err error) {

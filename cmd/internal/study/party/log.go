@@ -34,15 +34,15 @@ func (s *Session) digests(ctx context.Context, name string) ([]abi.Digest, error
 		list, err = s.Client.Studies(ctx, name)
 		return err
 	})
-	slices.SortStableFunc(list, func(a, b *cerberusv1.Study) int {
-		return cmp.Compare(a.GetOpenedMs(), b.GetOpenedMs())
-	})
+	slices.SortStableFunc(list, byOpening)
 	digests := make([]abi.Digest, len(list))
 	for i, x := range list {
 		digests[i] = digestOf(x.GetDigest())
 	}
 	return digests, err
 }
+
+func byOpening(a, b *cerberusv1.Study) int { return cmp.Compare(a.GetOpenedMs(), b.GetOpenedMs()) }
 
 // load reads a study from the log, and verifies it.
 func (s *Session) load(ctx context.Context, digest abi.Digest) (*Study, error) {
@@ -115,7 +115,7 @@ func parseStudy(cluster string, digest abi.Digest, node *cerberusv1.GetStudyResp
 			},
 			Signature: signatureOf(e.GetSignature()),
 		}
-		if !st.isParty(st.Ending.Party) { // an admin, whose role only the cluster knows
+		if !st.IsReader(st.Ending.Party) { // an admin, whose role only the cluster knows
 			return st, signed.Verify(&st.Ending.Ending, e.GetSignature())
 		}
 		return st, p.VerifyEnding(*st.Ending)

@@ -40,6 +40,7 @@ func TestPeople(t *testing.T) {
 		{"Poll", testPoll, false},
 		{"LyingNodes", testLyingNodes, true},
 		{"TooFew", testTooFew, false},
+		{"ListOfSites", testListOfSites, false},
 		{"FalseRefusals", testFalseRefusals, true},
 		{"ForgedPolicy", testForgedPolicy, true},
 		{"Wait", testAggregatorsWait, true},
@@ -375,6 +376,13 @@ func testTooFew(t *testing.T, u *union) {
 	u.close(st)
 	u.visit(st, 1)
 	wantNoShare(t, u, st, "fewer than 20 people")
+}
+
+func testListOfSites(t *testing.T, u *union) {
+	u.open("unlisted", nil)
+	if list, err := u.admin.ListOfSites(t.Context(), 1); list != nil || err != nil {
+		t.Errorf("got %v, %v, want no study of people", list, err)
+	}
 }
 
 func testFalseRefusals(t *testing.T, u *union) {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/internal/study/protocol"
+	"github.com/cerberus-host/cerberus/internal/study/report"
 )
 
 // resultFile has a study's result, which outlasts the keys and the cluster's record.
@@ -56,6 +57,20 @@ func (s *Session) Result(ctx context.Context, ref string) ([]byte, error) {
 	})
 }
 
+// Report verifies a result file and solves its sums. name is for errors.
+func Report(name string, file []byte) (*report.Report, *protocol.Result, error) {
+	result, err := protocol.VerifyResult(file)
+	if err != nil {
+		return nil, nil, fmt.Errorf("%w: %s: %w", client.ErrVerification, name, err)
+	}
+	s := result.Study
+	solved, err := s.File.Solve(result.Sums, len(result.Contributors))
+	if err != nil {
+		return nil, nil, fmt.Errorf("%w: %s: %w", client.ErrVerification, name, err)
+	}
+	return &report.Report{Study: s.File, Results: solved, ID: Ref(s.File.Name, s.Digest)}, result, nil
+}
+
 // stepError classifies the error of a protocol step, which may come from fetching a blob.
 func stepError(st *Study, err error) error {
 	if _, fetch := errors.AsType[*client.RPCError](err); fetch || errors.Is(err, context.Canceled) {
@@ -66,7 +81,7 @@ func stepError(st *Study, err error) error {
 
 func (s *Session) readerKey(f *Folder, st *Study) (protocol.Key, error) {
 	me := s.Client.Address()
-	if !st.isParty(me) {
+	if !st.IsReader(me) {
 		return protocol.Key{}, refusal(protocol.ErrNotReader, "your address, %s, is not a reader of "+
 			"study %s; ask its owner for the result file", me, st.Ref())
 	}

@@ -67,6 +67,12 @@ func (r *rig) testComplete(t *testing.T) {
 	x.joinTogether(x.sites...)
 	x.expectResult(r.admin)
 	x.expectResult(x.sites[2])
+	for s, want := range map[*Session]int{x.sites[2]: 1, r.user(): 0} {
+		list, err := s.ListOfSites(t.Context(), 1)
+		if err != nil || len(list) != want || want > 0 && list[0].State(r.now()) != "complete" {
+			t.Errorf("got %v, %v, want %d complete studies", list, err, want)
+		}
+	}
 	purse, err := x.sites[0].Client.Account(t.Context(), abi.Address{})
 	if err != nil || purse.GetHeld() != "9" {
 		t.Errorf("a site earned %s: %v", purse.GetHeld(), err)

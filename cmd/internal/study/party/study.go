@@ -90,6 +90,18 @@ func (st *Study) Step() (string, []abi.Address) {
 	return "", nil
 }
 
+// State returns "running", "complete" or "ended", which means without a result.
+func (st *Study) State(now time.Time) string {
+	switch {
+	case st.Complete():
+		return "complete"
+	case st.Ended() || st.Missed(now):
+		return "ended"
+	default:
+		return "running"
+	}
+}
+
 // Status says in one clause how the study ended, or for whom it waits at the time now.
 func (st *Study) Status(now time.Time, names Names) string {
 	step, missing := st.Step()
@@ -126,7 +138,7 @@ func (st *Study) ending(names Names) string {
 	case e == nil:
 		step, missing := st.Step()
 		return fmt.Sprintf("%s did not %s in time", names.list(missing), step)
-	case !st.isParty(e.Party):
+	case !st.IsReader(e.Party):
 		return "the admin " + names.Of(e.Party) + " cancelled it"
 	case !e.Accused.IsZero():
 		return fmt.Sprintf("%s reports that the contribution of %s does not fit", names.Of(e.Party),
@@ -148,8 +160,8 @@ func (st *Study) over(now time.Time, names Names) error {
 	return refusal(ErrOver, "study %s %s", st.Ref(), st.Status(now, names))
 }
 
-// isParty reports whether an address is the owner, a site or an aggregator. These are the readers.
-func (st *Study) isParty(who abi.Address) bool {
+// IsReader reports whether an address is the owner, a site or an aggregator.
+func (st *Study) IsReader(who abi.Address) bool {
 	return who == st.Opening.Owner || st.Aggregates(who)
 }
 
