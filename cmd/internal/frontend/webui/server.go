@@ -67,6 +67,7 @@ type section struct {
 // sections are those of the page, in the order of the bar.
 func (s *Server) sections() []section {
 	return []section{
+		{name: "home", show: s.showHome},
 		s.askSection(),
 		s.chatSection(),
 		s.librarySection(),

@@ -11,6 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 	"github.com/cerberus-host/cerberus/internal/study/credential"
+	"github.com/cerberus-host/cerberus/internal/study/protocol"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 )
 
@@ -28,6 +29,7 @@ type participant interface {
 type studiesPage struct {
 	home   string
 	person func() (participant, error)
+	reader func() (studyReader, error)
 	// starting is held while a job is started, so that only one runs at a time.
 	starting sync.Mutex
 }
@@ -37,6 +39,7 @@ var errNoHome = errors.New("the page has no home directory for member keys")
 func (s *Server) openStudies(home string) {
 	s.studies.home = home
 	s.studies.person = func() (participant, error) { return party.NewPerson(s.client, home) }
+	s.studies.reader = func() (studyReader, error) { return party.NewSession(s.client, home) }
 }
 
 func (s *Server) studiesSection() section {
@@ -60,16 +63,21 @@ func (s *Server) studiesSection() section {
 	}
 	return section{
 		name: "studies", show: withHome(s.showStudies), calls: calls,
+		raw:   map[string]http.HandlerFunc{"GET /studies/report/{ref}": s.saveReport},
 		there: func(pulse) bool { return s.studies.home != "" },
 	}
 }
 
-// studiesView is the overview of a person's studies.
+// studiesView is the overview of the user's studies.
 type studiesView struct {
 	// Doing is the key of the words for a running action. Done or Failed is its outcome.
 	Doing  string
 	Done   string
 	Failed *trouble
+
+	Sites []siteStudy
+	// SitesUnread says why the studies of sites are missing.
+	SitesUnread *trouble
 
 	Keys   []memberKey
 	Issuer field
@@ -92,6 +100,9 @@ func (s *Server) showStudies(v *visit) (part, error) {
 	if ref := v.URL.Query().Get("study"); ref != "" {
 		return s.showBallot(v, ref)
 	}
+	if ref := v.URL.Query().Get("report"); ref != "" {
+		return s.showReport(v, ref)
+	}
 	var outcome studiesView
 	if j := s.jobs.latest(studiesSubject); j != nil && !j.wasSeen() {
 		job := j.shown()
@@ -102,6 +113,10 @@ func (s *Server) showStudies(v *visit) (part, error) {
 	}
 	view := s.overview(v.Context(), v.lang)
 	view.Done, view.Failed = outcome.Done, outcome.Failed
+	var err error
+	if view.Sites, err = s.siteStudies(v.Context(), rowsMax); err != nil {
+		view.SitesUnread = new(s.explain(v.lang, err))
+	}
 	return part{template: "studies", data: view}, nil
 }
 
@@ -167,7 +182,7 @@ func (s *Server) readAddress(lang string, f *field) (abi.Address, bool) {
 	return form.address, read.Problem == ""
 }
 
-// explainStudy is [Server.explain] with the reasons why a person cannot take part.
+// explainStudy is [Server.explain] with the reasons why a user cannot take part or read a report.
 func (s *Server) explainStudy(lang string, err error) trouble {
 	for _, k := range []struct {
 		kind error
@@ -181,6 +196,8 @@ func (s *Server) explainStudy(lang string, err error) trouble {
 		{party.ErrWithdrawn, "studies.state.withdrawn"},
 		{party.ErrEnded, "studies.ended"},
 		{party.ErrAnswersDiffer, "studies.differ"},
+		{party.ErrUnfinished, "studies.unfinished"},
+		{protocol.ErrNotReader, "studies.not-reader"},
 		{errStudyBusy, "studies.busy"},
 	} {
 		if errors.Is(err, k.kind) {

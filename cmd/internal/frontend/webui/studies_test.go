@@ -86,6 +86,7 @@ func memberVisitor(t *testing.T) (*visitor, *fakePerson) {
 	v, person := newVisitor(t), &fakePerson{}
 	v.server.openStudies(t.TempDir())
 	v.server.studies.person = func() (participant, error) { return person, nil }
+	v.server.studies.reader = func() (studyReader, error) { return new(fakeReader), nil }
 	v.call("POST /studies/key", url.Values{"issuer": {abi.Address{0x88}.String()}})
 	return v, person
 }

@@ -11,7 +11,7 @@ export function entering(world) {
     await w.visit({ fresh: true }, async (page) => {
       await page.goto(link)
       await settled(page)
-      assert.equal((await page.locator('main form').count()) > 0, true, 'the page shows no form')
+      assert.equal(await page.locator('main .kind').count(), 4, 'the first page is not shown')
       assert(!page.url().includes('code'), page.url())
       await page.goBack().catch(() => null)
       assert(!page.url().includes('code'), `a step back shows ${page.url()}`)
@@ -19,7 +19,7 @@ export function entering(world) {
     await w.visit({ fresh: true, expect: /401/ }, async (page) => {
       await page.goto(link)
       await settled(page)
-      assert.equal(await page.locator('main form').count(), 0, 'the link worked twice')
+      assert.equal(await page.locator('main .kind').count(), 0, 'the link worked twice')
       assert.match((await page.textContent('main')) ?? '', /newest link/)
     })
   })

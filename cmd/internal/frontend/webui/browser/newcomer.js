@@ -52,9 +52,12 @@ export async function asNewcomer(w, options, use) {
   }
 }
 
-/** askExample gets an answer with one click. @param {Page} page @param {Look} look */
+/** askExample leads from the first page to an answer. @param {Page} page @param {Look} look */
 export async function askExample(page, look) {
-  // The first view names only the Brains that describe themselves within a second.
+  await look('first')
+  await page.click('main a[href="#/ask"]')
+  await page.waitForSelector('nav.brains')
+  // The view names only the Brains that describe themselves within a second.
   while (!(await page.locator('textarea').count())) {
     await page.click('#bar [aria-pressed=true]')
     await settled(page)

@@ -103,7 +103,7 @@ async function call(path, options = {}) {
 async function enter() {
   const code = new URLSearchParams(location.hash.slice(1)).get('code')
   if (!code) return
-  history.replaceState(null, '', '/#/ask')
+  history.replaceState(null, '', '/#/home')
   const answer = await fetch('/enter', { method: 'POST', headers: { 'Cerberus-Code': code } })
   if (answer.ok) store.setItem('browser', await answer.text())
 }
@@ -111,7 +111,7 @@ async function enter() {
 /** where is the view that the address names, and its query */
 const where = () => {
   const [name, query = ''] = location.hash.slice(2).split('?')
-  return { name: name || 'ask', query }
+  return { name: name || 'home', query }
 }
 
 /** bar shows the entries at the top and how the cluster is, again and again while somebody looks. */

@@ -1,0 +1,67 @@
+package webui
+
+import "cmp"
+
+// homeLinksMax bounds the links of each kind on the first page.
+const homeLinksMax = 8
+
+// homeView is the first page, which introduces the cluster's services.
+type homeView struct {
+	Kinds   []homeKind
+	Trouble *trouble
+}
+
+// homeKind has the Brains, the lists, the libraries or the studies.
+type homeKind struct {
+	// Name selects the texts, and Section is the view that lists all of the kind.
+	Name, Section string
+	Links         []homeLink
+	More, Failed  bool
+}
+
+// homeLink leads to #/View?Key=Name, or without a Key to #/View.
+type homeLink struct{ View, Key, Name, Title, Summary string }
+
+func (k *homeKind) add(view, key, name, title, summary string) {
+	if k.More = len(k.Links) == homeLinksMax; !k.More {
+		k.Links = append(k.Links, homeLink{view, key, name, cmp.Or(title, name), sentence(summary)})
+	}
+}
+
+// showHome shows every kind that can be listed, and the first error of the others.
+func (s *Server) showHome(v *visit) (part, error) {
+	summaries, errBrains := s.brains.Summaries(v.Context(), v.lang)
+	brains := homeKind{Name: "brains", Section: "brains", Failed: errBrains != nil}
+	for _, b := range summaries {
+		brains.add("ask", "brain", b.Record.GetName(), b.Text.Title, b.Text.Summary)
+	}
+	seals, errSeals := s.brains.Seals(v.Context(), v.lang)
+	lists := homeKind{Name: "lists", Section: "brains", Failed: errSeals != nil}
+	for _, seal := range seals {
+		kind := &brains
+		if seal.IsList() {
+			kind = &lists
+		}
+		kind.add("ask", "brain", seal.Seal.Name, seal.Text.Title, seal.Text.Summary)
+	}
+	records, errLibraries := s.library.shelf.Libraries(v.Context())
+	errLibraries = unlessTooOld(errLibraries)
+	libraries := homeKind{Name: "libraries", Section: "library", Failed: errLibraries != nil}
+	for _, r := range records {
+		libraries.add("library", "library", r.GetName(), "", "")
+	}
+	rows, errStudies := s.siteStudies(v.Context(), homeLinksMax+1)
+	studies := homeKind{Name: "studies", Section: "studies", Failed: errStudies != nil}
+	for _, st := range rows {
+		key := ""
+		if st.Readable {
+			key = "report"
+		}
+		studies.add("studies", key, st.Ref, st.Name, st.Purpose)
+	}
+	out := homeView{Kinds: []homeKind{brains, lists, libraries, studies}}
+	if err := cmp.Or(errBrains, errSeals, errLibraries, errStudies); err != nil {
+		out.Trouble = new(s.explain(v.lang, err))
+	}
+	return part{template: "home", data: out}, nil
+}
