@@ -107,11 +107,12 @@ func (d *document) joined() []piece {
 		}
 		if len(out) > 0 {
 			last, more := &out[len(out)-1], "\n\n"+p.text
-			if len(s.headings) > 0 && !s.resumed {
-				more = "\n\n" + s.headings[len(s.headings)-1] + "\n" + p.text
+			if headings := d.newHeadings(last.paths[len(last.paths)-1], s); len(headings) > 0 {
+				more = "\n\n" + strings.Join(headings, "\n") + "\n" + p.text
 			}
 			paths := append(last.paths, s.headings) //nolint:gocritic // kept only if joined
 			if last.accepts(&p) && len(last.text)+len(more) <= passageMax &&
+				(!d.keepsHeadings || sharesParent(paths[0], s.headings)) &&
 				(s.resumed || len(d.place(paths)) <= labelBytesMax) {
 				last.text, last.paths = last.text+more, paths
 				continue
@@ -120,6 +121,26 @@ func (d *document) joined() []piece {
 		out = append(out, p)
 	}
 	return out
+}
+
+// sharesParent reports whether next lies below the parent of first. Only then does the place of
+// both name all headings of first.
+func sharesParent(first, next []string) bool {
+	n := max(len(first)-1, 0)
+	return len(next) >= len(first) && slices.Equal(first[:n], next[:n])
+}
+
+// newHeadings returns the headings that introduce s in a passage, after a section with the previous
+// headings.
+func (d *document) newHeadings(previous []string, s section) []string {
+	from := len(s.headings)
+	if from > 0 && !s.resumed {
+		from--
+	}
+	for d.keepsHeadings && from > 0 && !slices.Contains(previous, s.headings[from-1]) {
+		from--
+	}
+	return s.headings[from:]
 }
 
 // accepts reports whether the next section may share a passage with p. A longer section is joined

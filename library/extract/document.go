@@ -95,13 +95,14 @@ func (d *document) resume(path []heading) {
 }
 
 // keepHeading turns the heading of an empty last section into text of its parent, unless the next
-// section is below it.
+// section is below it or the title has the same text.
 func (d *document) keepHeading(next []heading) {
 	n, depth := len(d.sections), len(d.path)
 	if !d.keepsHeadings || n == 0 || len(next) > depth {
 		return
 	}
-	if s := &d.sections[n-1]; !s.resumed && s.blocks == nil {
+	if s := &d.sections[n-1]; !s.resumed && s.blocks == nil &&
+		(next == nil || d.path[depth-1].text != d.title) {
 		s.headings, s.resumed = s.headings[:depth-1], true
 		s.blocks = []block{{text: d.path[depth-1].text}}
 	}

@@ -53,8 +53,7 @@ func readDOCX(in *input) (*document, error) {
 	if err != nil {
 		return nil, err
 	}
-	body := parts["officeDocument"].child("body")
-	if body == nil {
+	if parts["officeDocument"].child("body") == nil {
 		return nil, errDamaged
 	}
 	w := &word{
@@ -66,7 +65,7 @@ func readDOCX(in *input) (*document, error) {
 			w.notes[kind+"Reference"+note.attribute("id")] = note
 		}
 	}
-	w.blocks(body)
+	w.blocks(parts["officeDocument"]) // Some generators write several bodies.
 	if w.out.Len() > 2*FileBytesMax {
 		return nil, errTooLarge
 	}
@@ -222,6 +221,8 @@ func (w *word) inline(parent *element, f formatting) {
 			w.out.WriteString(w.unread("chart"))
 		case "relIds":
 			w.out.WriteString(w.unread("diagram"))
+		case "control":
+			w.out.WriteString(w.unread("form field"))
 		case "OLEObject":
 			w.out.WriteString(w.unread("embedded object"))
 		case "footnoteReference", "endnoteReference":
@@ -254,7 +255,7 @@ func (w *word) run(r *element, paragraph formatting) {
 // symbols writes a text in a font whose codes may stand for other characters.
 func (w *word) symbols(font, text string) {
 	w.out.WriteString(html.EscapeString(strings.Map(func(r rune) rune {
-		shown := symbol(font, r)
+		shown := Symbol(font, r)
 		if shown == unicode.ReplacementChar {
 			w.report.UnreadCharacters++
 		}

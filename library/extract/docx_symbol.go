@@ -20,8 +20,9 @@ const (
 	wingdings      = " ☺☹●■☐☐☒▪☐➢←→←→✗✓☒☑"
 )
 
-// symbol returns the character that a font shows for r, or U+FFFD if that is unknown.
-func symbol(font string, r rune) rune {
+// Symbol returns the character that a font such as "Symbol" or "Wingdings" shows for r, or U+FFFD
+// if that is unknown.
+func Symbol(font string, r rune) rune {
 	code, font := int(r), strings.ToLower(font)
 	if r&^0xff == symbolArea {
 		code -= symbolArea

@@ -98,6 +98,7 @@ func TestWordDocuments(t *testing.T) {
 		{"<p>" + field(`<checkBox><default val="0"/></checkBox>`) + a + field("<checkBox><checked/></checkBox>") + "</p>", "☐a☒"},
 		{"<p>" + field(`<ddList><result val="1"/><listEntry val="A"/><listEntry val="B"/></ddList>`) + "</p>", "B"},
 		{`<p><r><sym font="Wingdings" char="F0FE"/><sym font="Wingdings" char="F021"/></r></p>`, "☑\ufffd"},
+		{"<p>" + a + "</p></body><body><p>" + a + "</p>", "a\n\na"},
 		{"<p>" + a + `</p><altChunk id="1"/>`, "a\n\n[embedded document not read]"},
 	} {
 		checkTexts(t, "a.docx", map[string]string{wordFile(t, c.body): c.want})
@@ -135,6 +136,22 @@ func TestEveryWordReachesAPassage(t *testing.T) {
 	}
 	if f := found.Files[0]; f.UnreadCharacters != 1 || f.UnreadParts != 2 {
 		t.Errorf("got %+v", f)
+	}
+}
+
+func TestJoinedSectionsKeepAllHeadings(t *testing.T) {
+	// Each digit is the outline level of a paragraph, or 9 for body text.
+	for _, levels := range []string{"91239", "129129", "19119", "1292"} {
+		var body strings.Builder
+		for i, level := range levels {
+			fmt.Fprintf(&body, `<p><pPr><outlineLvl val="%c"/></pPr><r><t>w%d</t></r></p>`, level, i)
+		}
+		found := read(t, folder(t, map[string]string{"a.docx": wordFile(t, body.String())}))
+		for i := range levels {
+			if all := fmt.Sprint(found.Passages); !strings.Contains(all, fmt.Sprint("w", i)) {
+				t.Errorf("%s: paragraph %d is not in %s", levels, i, all)
+			}
+		}
 	}
 }
 

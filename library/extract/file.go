@@ -111,12 +111,17 @@ func readPaged(ctx context.Context, in *input) (*document, error) {
 	if err != nil {
 		return nil, err
 	}
-	in.report.UnreadPages = paged.UnreadPages
-	d := &document{title: label(paged.Title), named: true}
+	in.report.UnreadPages, in.report.UnreadParts = paged.UnreadPages, paged.UnreadParts
+	d := &document{title: label(paged.Title), named: true, keepsHeadings: true}
 	for _, b := range paged.Blocks {
-		if b.Page != d.page {
-			d.page = b.Page
-			d.resume(d.path)
+		in.report.UnreadCharacters += strings.Count(b.Text, "\ufffd")
+		d.page = b.Page
+		if n := len(d.sections); n > 0 && b.Level == 0 && d.sections[n-1].page != b.Page {
+			if d.sections[n-1].blocks == nil { // a heading ended the previous page
+				d.sections[n-1].page = b.Page
+			} else {
+				d.resume(d.path)
+			}
 		}
 		switch {
 		case b.Level > 0:
@@ -127,6 +132,7 @@ func readPaged(ctx context.Context, in *input) (*document, error) {
 			d.add(b.Text)
 		}
 	}
+	d.keepHeading(nil)
 	return d, nil
 }
 

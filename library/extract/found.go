@@ -38,6 +38,8 @@ type Paged struct {
 	Blocks []Block
 	// UnreadPages lists the pages that are scanned or damaged.
 	UnreadPages []int
+	// UnreadParts counts the pictures and form fields that have a remark in place of their text.
+	UnreadParts int
 }
 
 // Block is a heading, a paragraph or a table.
@@ -75,8 +77,8 @@ type File struct {
 	PrivateComments int `json:"private_comments,omitempty"`
 	// UnreadPages lists the pages that are scanned or damaged.
 	UnreadPages []int `json:"unread_pages,omitempty"`
-	// UnreadCharacters counts the symbols of unknown meaning, and UnreadParts the charts, diagrams and
-	// embedded files. The text has U+FFFD or a remark in their place.
+	// UnreadCharacters counts the symbols of unknown meaning, and UnreadParts the charts, diagrams,
+	// pictures, form fields and embedded files. The text has U+FFFD or a remark in their place.
 	UnreadCharacters int `json:"unread_characters,omitempty"`
 	UnreadParts      int `json:"unread_parts,omitempty"`
 }
