@@ -152,7 +152,7 @@ func noticesOf(f extract.File) []string {
 	}
 	if f.UnreadParts > 0 {
 		notices = append(notices, "left out "+counted(f.UnreadParts, "embedded part")+
-			", such as a chart (save the file as PDF to include its text)")
+			", such as a chart or picture (save a Word file as PDF; run OCR on a PDF)")
 	}
 	if n := len(f.UnreadPages); n > 0 {
 		var pages []string

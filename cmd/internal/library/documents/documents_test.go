@@ -31,6 +31,13 @@ type pdf struct {
 	extra, contents        []string
 }
 
+const fonts = `/F<</Type/Font/Subtype/Type1/BaseFont/Helvetica>>
+/Bold<</Type/Font/Subtype/Type1/BaseFont/Helvetica-Bold>>
+/Symbol<</Type/Font/Subtype/Type1/BaseFont/Symbol>>
+/Wingdings<</Type/Font/Subtype/TrueType/BaseFont/Wingdings-Regular/Encoding/WinAnsiEncoding>>
+/Unnamed<</Type/Font/Subtype/Type1/BaseFont/Other/FirstChar 65/Widths[600 600]
+/Encoding<</Differences[65/g1/g2]>>>>`
+
 func stream(dictionary, data string) string {
 	return fmt.Sprintf("<<%s/Length %d>>stream\n%s\nendstream", dictionary, len(data), data)
 }
@@ -47,8 +54,7 @@ func (p pdf) bytes() []byte {
 			len(objects)+2, p.page), content)
 	}
 	objects[1] = fmt.Sprintf("<</Type/Pages/Count %d/Kids[%s]/MediaBox[0 0 600 800]/Resources"+
-		"<</XObject<</X 3 0 R>>/Font<</F<</Type/Font/Subtype/Type1/BaseFont/Helvetica>>>>>>>>",
-		len(p.contents), kids)
+		"<</XObject<</X 3 0 R>>/Font<<%s>>>>>>", len(p.contents), kids, fonts)
 	file, table := "%PDF-1.4\n", "0000000000 65535 f \n"
 	for i, object := range objects {
 		table += fmt.Sprintf("%010d 00000 n \n", len(file))
@@ -279,7 +285,7 @@ func FuzzLayout(f *testing.F) {
 	f.Fuzz(func(t *testing.T, input string) {
 		pages := []page{{bookmarks: []bookmark{{level: 1, title: "a"}}[:len(input)%2]}}
 		var glyphs []glyph
-		at := glyph{font: font{y: 700, size: 10, cos: 1, inMargin: true}}
+		at := glyph{font: font{y: 700, size: 10, cos: 1}}
 		for i := 0; i+1 < len(input); i += 2 {
 			move := input[i+1] % 10
 			at.r, at.space, at.lineEnd, at.struck = rune(input[i]), move == 1, move == 2, move == 9

@@ -28,14 +28,16 @@ type file struct {
 	// scanned and damaged count the pages without readable text, and unread lists them.
 	scanned, damaged int
 	unread           []int
+	unreadParts      int
 	// These count towards the limits.
 	chars, lines, objects, bookmarks int
 }
 
 // page is the text of a page, in the order in which it is drawn.
 type page struct {
-	lines     []line
-	bookmarks []bookmark
+	lines         []line
+	bookmarks     []bookmark
+	unreadPicture bool
 }
 
 // bookmark is an entry of the outline.
@@ -62,7 +64,7 @@ func (f *file) read(raw []byte, progress func()) error {
 			return errTooLarge
 		}
 		progress()
-		lines, err := f.readPage(index)
+		p, err := f.readPage(index)
 		switch {
 		case errors.Is(err, errScanned):
 			f.scanned++
@@ -73,8 +75,8 @@ func (f *file) read(raw []byte, progress func()) error {
 		case err != nil:
 			return err
 		}
-		f.lines += len(lines)
-		f.pages = append(f.pages, page{lines: lines})
+		f.lines += len(p.lines)
+		f.pages = append(f.pages, p)
 	}
 	progress()
 	title, err := f.pdf.FPDF_GetMetaText(
@@ -137,6 +139,7 @@ func (f *file) addBookmark(ref references.FPDF_BOOKMARK, level int) {
 func (f *file) paged() (*extract.Paged, error) {
 	paged := layOut(f.title, f.pages)
 	paged.UnreadPages = f.unread
+	paged.UnreadParts += f.unreadParts
 	switch {
 	case len(paged.Blocks) > 0:
 	case f.scanned > 0:

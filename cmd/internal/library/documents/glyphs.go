@@ -4,6 +4,8 @@ import (
 	"errors"
 	"math"
 	"regexp"
+	"slices"
+	"strings"
 	"unicode"
 	"unicode/utf16"
 	"unicode/utf8"
@@ -11,6 +13,8 @@ import (
 	"github.com/klippa-app/go-pdfium/references"
 	"github.com/klippa-app/go-pdfium/requests"
 	"github.com/klippa-app/go-pdfium/responses"
+
+	"github.com/cerberus-host/cerberus/library/extract"
 )
 
 // errScanned is returned for a page whose text is a picture, or has no known characters.
@@ -19,8 +23,13 @@ var errScanned = errors.New("the page has no readable text")
 // monospaced matches the names of fonts for code.
 var monospaced = regexp.MustCompile(`(?i)mono|courier|consol|cmtt|sftt|menlo|typewriter`)
 
+// boldface matches the names of bold fonts.
+var boldface = regexp.MustCompile(`(?i)bold|black|heavy|demi|-medi(?:ital)?$|cmbx|sfbx`)
+
 // box is a rectangle in points. The y axis points up.
 type box struct{ left, bottom, right, top float64 }
+
+func (b box) center() (x, y float64) { return (b.left + b.right) / 2, (b.bottom + b.top) / 2 }
 
 func (b box) contains(x, y float64) bool {
 	return b.left <= x && x <= b.right && b.bottom <= y && y <= b.top
@@ -35,14 +44,16 @@ type glyph struct {
 	// space and lineEnd report a space or a line end before it.
 	space, lineEnd bool
 	struck         bool
+	// field, if set, is the value of a form field and replaces r.
+	field string
 }
 
 // font is the baseline and the type of a run of glyphs.
 type font struct {
-	y, size float64
-	mono    bool
-	// inMargin reports that the baseline is in the top or bottom fifth of the page.
-	inMargin bool
+	y, size    float64
+	mono, bold bool
+	// margin is the distance from the baseline to the nearer parallel edge, as a share of the page.
+	margin float64
 	// cos and sin give the direction of the line.
 	cos, sin float64
 }
@@ -53,6 +64,9 @@ func (f font) rotate(b box) box {
 	x1, y1 := b.right*f.cos+b.top*f.sin, b.top*f.cos-b.right*f.sin
 	return box{min(x0, x1), min(y0, y1), max(x0, x1), max(y0, y1)}
 }
+
+// direction returns the angle of the line in eighths of a turn.
+func (f font) direction() int { return int(math.Round(math.Atan2(f.sin, f.cos)*4/math.Pi)) & 7 }
 
 // diagonal reports whether text runs at a slant, as a watermark does.
 func (f font) diagonal() bool { return min(math.Abs(f.cos), math.Abs(f.sin)) > 0.3 }
@@ -73,77 +87,120 @@ type textPage struct {
 
 	text  references.FPDF_TEXTPAGE
 	marks *marks
-	// unknown counts the glyphs without a known character.
-	unknown int
 }
 
-// readPage returns the lines of a page.
-func (f *file) readPage(index int) ([]line, error) {
+// readPage returns the content of a page.
+func (f *file) readPage(index int) (page, error) {
 	const captionGlyphs = 20 // a scan may have a stamp or a page number
 	ref := requests.Page{ByIndex: &requests.PageByIndex{Document: f.document, Index: index}}
 	loaded, err := f.pdf.FPDFText_LoadPage(&requests.FPDFText_LoadPage{Page: ref})
 	if err != nil {
-		return nil, err
+		return page{}, err
 	}
 	t := &textPage{file: f, text: loaded.TextPage}
 	count, err := f.pdf.FPDFText_CountChars(&requests.FPDFText_CountChars{TextPage: t.text})
 	if err != nil {
-		return nil, err
+		return page{}, err
 	}
 	if f.chars += count.Count; count.Count > pageCharsMax {
-		return nil, errTooLarge
+		return page{}, errTooLarge
 	}
 	if t.marks, err = f.readMarks(ref); err != nil {
-		return nil, err
+		return page{}, err
 	}
 	chars, err := f.pdf.GetPageTextStructured(&requests.GetPageTextStructured{
 		Page: ref, Mode: requests.GetPageTextStructuredModeChars,
 	})
 	if err != nil {
-		return nil, err
+		return page{}, err
 	}
 	glyphs, err := t.glyphs(chars.Chars)
 	if err != nil {
-		return nil, err
+		return page{}, err
 	}
-	garbled := t.unknown > len(glyphs)/2 || t.unmapped(len(chars.Chars))
+	unknown, drawn := t.markUnknown(glyphs), len(glyphs)
+	for _, field := range t.marks.fields {
+		if x, y := field.center(); t.marks.page.contains(x, y) &&
+			!anyContains(t.marks.redacted, x, y) && !anyContains(t.marks.black, x, y) {
+			glyphs = field.insert(glyphs)
+		}
+	}
+	lines := linesOf(glyphs)
+	for i, l := range lines {
+		lines[i].bold = l.bold && boldface.MatchString(t.fontName(l.last))
+	}
 	if _, err = f.pdf.FPDFText_ClosePage(&requests.FPDFText_ClosePage{TextPage: t.text}); err != nil {
-		return nil, err
+		return page{}, err
 	}
-	if garbled || t.marks.pictured && len(glyphs) == 0 ||
-		t.marks.fullPicture && len(glyphs) < captionGlyphs {
-		return nil, errScanned
+	if 2*unknown > drawn || t.marks.pictured && len(glyphs) == 0 ||
+		t.marks.fullPicture && drawn < captionGlyphs {
+		return page{}, errScanned
 	}
-	return linesOf(glyphs), nil
+	// A picture with text on it is a background, or a scan whose text has been recognized.
+	pictured := slices.ContainsFunc(t.marks.pictures, func(b box) bool {
+		return !slices.ContainsFunc(lines, func(l line) bool {
+			return l.margin > outerMargin && l.rotate(b).contains(l.left, l.y)
+		})
+	})
+	return page{lines: lines, unreadPicture: pictured}, nil
 }
 
-// unmapped reports whether most of a sample of glyphs are in fonts that do not say which characters
-// they stand for. PDFium returns glyph numbers for those, which may look like letters.
-func (t *textPage) unmapped(chars int) bool {
-	const samples = 32
-	failed, letters := 0, 0
-	for i := range min(chars, samples) {
-		index := i * chars / min(chars, samples)
+// markUnknown decodes the glyphs of symbol fonts. It replaces glyphs of unknown meaning with U+FFFD
+// and returns their number.
+func (t *textPage) markUnknown(glyphs []glyph) int {
+	// For a font without a character map, PDFium returns glyph numbers, which may look like letters.
+	unmapped, lower, unknown := map[int]bool{}, 0, 0
+	for i, g := range glyphs {
 		r, err := t.pdf.FPDFText_HasUnicodeMapError(
-			&requests.FPDFText_HasUnicodeMapError{TextPage: t.text, Index: index})
+			&requests.FPDFText_HasUnicodeMapError{TextPage: t.text, Index: g.index})
 		if err == nil && r.HasUnicodeMapError {
-			failed++
-		}
-		c, err := t.pdf.FPDFText_GetUnicode(&requests.FPDFText_GetUnicode{TextPage: t.text, Index: index})
-		if err == nil && c.Unicode >= 'a' && c.Unicode <= 'z' {
-			letters++
+			if unmapped[i] = true; g.r >= 'a' && g.r <= 'z' {
+				lower++
+			}
 		}
 	}
 	// In the bitmap fonts of old TeX files, the numbers are ASCII, and the text is right.
-	return 2*failed > min(chars, samples) && 3*letters < failed
+	ascii := 3*lower >= len(unmapped) && 2*len(unmapped) > len(glyphs)
+	for i := range glyphs {
+		g := &glyphs[i]
+		switch {
+		case unmapped[i] && !ascii, unicode.IsControl(g.r):
+			g.r = unicode.ReplacementChar
+		case i == 0, g.space, g.lineEnd, g.r > '~', !unicode.Is(unicode.Latin, glyphs[i-1].r):
+			g.r = t.symbol(*g) // Asking for the font is slow, so the rest of a word is trusted.
+		}
+		if g.r == unicode.ReplacementChar {
+			unknown++
+		}
+	}
+	return unknown
+}
+
+// symbol returns the character that a glyph shows, if PDFium gave its code in a symbol font.
+func (t *textPage) symbol(g glyph) rune {
+	private := unicode.Is(unicode.Co, g.r)
+	if g.r > unicode.MaxLatin1 && !private {
+		return g.r
+	}
+	family, _, _ := strings.Cut(t.fontName(g.index), "-")
+	family = strings.TrimSuffix(family, "MT")
+	if strings.EqualFold(family, "Symbol") && !private && !unicode.Is(unicode.Latin, g.r) {
+		return g.r // already decoded
+	}
+	return extract.Symbol(family, g.r)
 }
 
 // glyphs returns the visible characters of a page.
 func (t *textPage) glyphs(chars []*responses.GetPageTextStructuredChar) ([]glyph, error) {
 	const lineEndHyphen, otherLineEndHyphen = 2, 0xfffe
+	const watermarkSizeMin = 16
 	var glyphs []glyph
 	var g glyph
 	for i, c := range chars {
+		if utf16.RuneLen(g.r) == 2 && firstRune(c.Text) == utf8.RuneError {
+			g.r = 0 // the second half of a surrogate pair
+			continue
+		}
 		g.r, _ = utf8.DecodeRuneInString(c.Text)
 		hyphen := g.r == lineEndHyphen || g.r == otherLineEndHyphen
 		if g.r == utf8.RuneError {
@@ -158,9 +215,6 @@ func (t *textPage) glyphs(chars []*responses.GetPageTextStructuredChar) ([]glyph
 		case unicode.IsSpace(g.r):
 			g.space = true
 			continue
-		case g.r == utf8.RuneError, unicode.In(g.r, unicode.Cc, unicode.Co):
-			t.unknown++
-			continue
 		}
 		at := c.PointPosition
 		b := box{at.Left, at.Bottom, at.Right, at.Top}
@@ -171,7 +225,7 @@ func (t *textPage) glyphs(chars []*responses.GetPageTextStructuredChar) ([]glyph
 				return nil, err
 			}
 		}
-		if g.diagonal() || t.hidden(i, b) {
+		if g.diagonal() && g.size >= watermarkSizeMin || t.hidden(i, b) {
 			continue
 		}
 		rotated := g.rotate(b)
@@ -240,22 +294,31 @@ func (t *textPage) readFont(index int, f *font, withName bool) error {
 	f.sin, f.cos = math.Sincos(math.Atan2(float64(m.B), float64(m.A)))
 	f.y = origin.Y*f.cos - origin.X*f.sin
 	page := f.rotate(t.marks.page)
-	f.inMargin = min(f.y-page.bottom, page.top-f.y) < (page.top-page.bottom)/5
+	f.margin = min(f.y-page.bottom, page.top-f.y) / (page.top - page.bottom)
 	f.size = math.Abs(size.FontSize * (float64(m.D)*f.cos - float64(m.C)*f.sin))
 	if !(f.size >= 2 && f.size < 1e4) { // bitmap fonts have no meaningful size
 		f.size = 10
 	}
 	if withName {
-		info, err := t.pdf.FPDFText_GetFontInfo(
-			&requests.FPDFText_GetFontInfo{TextPage: t.text, Index: index})
-		f.mono = err == nil && monospaced.MatchString(info.FontName)
+		name := t.fontName(index)
+		f.mono, f.bold = monospaced.MatchString(name), boldface.MatchString(name)
 	}
 	return nil
 }
 
+// fontName returns the name of a character's font, without the prefix of a subset.
+func (t *textPage) fontName(index int) string {
+	info, err := t.pdf.FPDFText_GetFontInfo(
+		&requests.FPDFText_GetFontInfo{TextPage: t.text, Index: index})
+	if err != nil {
+		return ""
+	}
+	return info.FontName[strings.IndexByte(info.FontName, '+')+1:]
+}
+
 // hidden reports whether a character is outside the page, or was blacked out.
 func (t *textPage) hidden(index int, b box) bool {
-	x, y := (b.left+b.right)/2, (b.bottom+b.top)/2
+	x, y := b.center()
 	if !t.marks.page.contains(x, y) || anyContains(t.marks.redacted, x, y) {
 		return true
 	}

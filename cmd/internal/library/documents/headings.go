@@ -30,7 +30,7 @@ func letters(text string) string {
 }
 
 // markHeadings turns the lines that the outline names into headings. Without an outline, lines in
-// large type are headings.
+// large or bold type are headings.
 func markHeadings(pages []page, title string, body typography, join joiner) {
 	if slices.ContainsFunc(pages, func(p page) bool { return len(p.bookmarks) > 0 }) {
 		for i := range pages {
@@ -44,7 +44,7 @@ func markHeadings(pages []page, title string, body typography, join joiner) {
 	large := func(l line) bool {
 		capitals := l.text == strings.ToUpper(l.text) && l.text != strings.ToLower(l.text)
 		return (l.size >= 1.15*body.size || capitals && l.size >= 1.07*body.size) &&
-			len(l.text) <= titleBytesMax/2 && letters(l.text) != ""
+			l.mayBeHeading()
 	}
 	sizes := map[float64]bool{}
 	for _, p := range pages {
@@ -70,6 +70,37 @@ func markHeadings(pages []page, title string, body typography, join joiner) {
 				at += n - 1
 			}
 		}
+		p.markBold(min(len(ranks)+1, bookmarkDepthMax), body, join)
+	}
+}
+
+// mayBeHeading reports whether a line is short, upright text outside tables and key figures.
+func (l line) mayBeHeading() bool {
+	quantity := func(c cell) bool { return c.isFigure() && strings.Trim(c.text, "0123456789.") != "" }
+	return len(l.text) <= titleBytesMax/2 && letters(l.text) != "" && !l.sideways && !l.inTable &&
+		!l.runningHead && !l.labelsFigure && len(l.cells) < 3 && !slices.ContainsFunc(l.cells, quantity)
+}
+
+// markBold turns bold lines into headings if they have space above and a paragraph below.
+func (p *page) markBold(level int, body typography, join joiner) {
+	bold := func(l line) bool {
+		return l.bold && len(l.cells) == 1 && l.size > 0.85*body.size && l.mayBeHeading()
+	}
+	for at := 0; at < len(p.lines); at++ {
+		rest, n := p.lines[at:], 0
+		if at > 0 && math.Abs(p.lines[at-1].y-rest[0].y) < 1.15*body.leading*body.size {
+			continue
+		}
+		for n < sameType(rest[:min(len(rest), headingLinesMax)]) && bold(rest[n]) {
+			n++
+		}
+		if n == 0 || n == len(rest) || isSentence(rest[:n]) {
+			continue
+		}
+		if next := rest[n]; !next.bold && len(next.cells) == 1 && next.y < rest[n-1].y &&
+			2*next.width() > body.width && !unicode.IsLower(firstRune(next.text)) {
+			p.merge(at, n, level, join)
+		}
 	}
 }
 
@@ -87,8 +118,7 @@ func isSentence(lines []line) bool {
 func sameType(lines []line) int {
 	n := 1
 	for n < len(lines) && math.Abs(lines[n].size-lines[0].size) < 0.5 &&
-		math.Abs(lines[n-1].y-lines[n].y) < 1.6*lines[0].size &&
-		lines[n].left <= lines[n-1].right && lines[n-1].left <= lines[n].right {
+		math.Abs(lines[n-1].y-lines[n].y) < 1.6*lines[0].size && lines[n].overlaps(lines[n-1].cell) {
 		n++
 	}
 	return n
@@ -99,7 +129,7 @@ func (p *page) merge(at, n, level int, join joiner) {
 	for _, l := range p.lines[at+1 : at+n] {
 		p.lines[at].text = join(p.lines[at].text, l.text) + l.text
 	}
-	p.lines[at].level, p.lines[at].cells = level, nil
+	p.lines[at].level, p.lines[at].cells, p.lines[at].inTable = level, nil, false
 	p.lines = slices.Delete(p.lines, at+1, at+n)
 }
 
@@ -129,7 +159,7 @@ func (p *page) markBookmark(b bookmark, from int, join joiner) int {
 	if target < 0 {
 		target = len(p.lines)
 	}
-	p.lines = slices.Insert(p.lines, target, line{text: b.title, level: b.level})
+	p.lines = slices.Insert(p.lines, target, line{cell: cell{text: b.title}, level: b.level})
 	return target + 1
 }
 
@@ -154,7 +184,7 @@ func dropContents(pages []page) {
 				if headings[letters(l.text[:at[0]])] {
 					entries = append(entries, k)
 				}
-				l.text, l.cells = l.text[:at[0]]+" … "+l.text[at[2]:], nil
+				l.text, l.cells, l.inTable = l.text[:at[0]]+" … "+l.text[at[2]:], nil, false
 			}
 		}
 		if n := len(entries); n >= entriesMin {
@@ -166,7 +196,10 @@ func dropContents(pages []page) {
 
 // titleOf returns the declared title if the first page shows it, or else that page's largest text,
 // or else the declared title unless it is a file name or a placeholder.
-func titleOf(declared string, first []line, body typography) string {
+func titleOf(declared string, pages []page, body typography) string {
+	first := slices.DeleteFunc(slices.Clone(pages[0].lines), func(l line) bool {
+		return l.sideways || !slices.ContainsFunc(l.cells, func(c cell) bool { return !c.isFigure() })
+	})
 	var all strings.Builder
 	largest := 0
 	for i, l := range first {
@@ -181,11 +214,20 @@ func titleOf(declared string, first []line, body typography) string {
 		declared, key = "", ""
 	}
 	if len(first) == 0 || key != "" && strings.Contains(all.String(), key) ||
-		first[largest].size < 1.3*body.size || letters(first[largest].text) == "" {
+		first[largest].size < 1.15*body.size || letters(first[largest].text) == "" {
+		return declared
+	}
+	// Type that is only a little larger makes a title at the top, if no heading shares it.
+	size, end := first[largest].size, largest+sameType(first[largest:])
+	shares := func(p page) bool {
+		return slices.ContainsFunc(p.lines, func(l line) bool { return math.Abs(l.size-size) < 0.5 })
+	}
+	if size < 1.3*body.size && (first[largest].margin > innerMargin || len(first[largest].cells) > 1 ||
+		shares(page{lines: first[end:]}) || slices.ContainsFunc(pages[1:], shares)) {
 		return declared
 	}
 	title := ""
-	for _, l := range first[largest:][:min(sameType(first[largest:]), headingLinesMax)] {
+	for _, l := range first[largest:min(end, largest+headingLinesMax)] {
 		title += separator(title, l.text) + l.text
 	}
 	return title

@@ -30,8 +30,11 @@ func layOut(title string, pages []page) *extract.Paged {
 		return &extract.Paged{}
 	}
 	l := &layout{body: typographyOf(pages), words: wordsOf(pages)}
-	title = titleOf(title, pages[0].lines, l.body)
+	title = titleOf(title, pages, l.body)
 	dropRunningHeads(pages, l.body)
+	for i, p := range pages {
+		pages[i].lines = orderRows(labelFigures(p.lines, l.body))
+	}
 	markHeadings(pages, title, l.body, l.joined)
 	dropContents(pages)
 	for i, p := range pages {
@@ -45,7 +48,15 @@ func layOut(title string, pages []page) *extract.Paged {
 			l.continueOnPage(&l.blocks[first-1], &l.blocks[first])
 		}
 	}
-	return &extract.Paged{Title: title, Blocks: l.blocks}
+	paged := &extract.Paged{Title: title, Blocks: l.blocks}
+	for i, p := range pages {
+		if p.unreadPicture {
+			paged.UnreadParts++
+			paged.Blocks = append(paged.Blocks, extract.Block{Page: i + 1, Text: "[picture not read]"})
+		}
+	}
+	slices.SortStableFunc(paged.Blocks, func(a, b extract.Block) int { return a.Page - b.Page })
+	return paged
 }
 
 func typographyOf(pages []page) typography {
@@ -53,7 +64,7 @@ func typographyOf(pages []page) typography {
 	for _, p := range pages {
 		for i, l := range p.lines {
 			sizes[int(math.Round(l.size*2))] += len(l.text)
-			widths[int((l.right-l.left)/20)] += len(l.text)
+			widths[int(l.width()/20)] += len(l.text)
 			if i == 0 {
 				continue
 			}
@@ -120,7 +131,7 @@ func (l *layout) next(lines []line) (extract.Block, int) {
 			room = 4 * line.size
 		}
 		short := right-line.right > room && endsLine(line, next) ||
-			2*(line.right-line.left) < l.body.width && !strings.HasSuffix(line.text, "-") &&
+			2*line.width() < l.body.width && !strings.HasSuffix(line.text, "-") &&
 				utf8.RuneCountInString(line.text) > 2
 		if short || line.mono && next.mono || listMarker.MatchString(next.text) ||
 			len(line.cells) > 1 && len(next.cells) > 1 {
@@ -141,7 +152,8 @@ func endsLine(line, next line) bool {
 // continues reports whether b belongs to the same paragraph as a.
 func (l *layout) continues(a, b line) bool {
 	switch distance := a.y - b.y; {
-	case b.level > 0, math.Abs(a.size-b.size) > 0.15*a.size:
+	case b.level > 0, a.sideways != b.sideways, a.labelsFigure && b.labelsFigure,
+		math.Abs(a.size-b.size) > 0.15*a.size:
 		return false
 	case distance < 0: // the next column
 		return !sentenceEnd.MatchString(a.text[max(0, len(a.text)-4):] + " ")
@@ -224,7 +236,10 @@ func tableRows(lines []line) int {
 	const rowsMin, rowsMax, columnsMax = 3, 1000, 64
 	n := 0
 	for n < min(len(lines), rowsMax) && !lines[n].mono &&
-		len(lines[n].cells) > 1 && len(lines[n].cells) <= columnsMax {
+		(len(lines[n].cells) > 1 || lines[n].inTable) && len(lines[n].cells) <= columnsMax {
+		if beginsTable(lines, n) {
+			break
+		}
 		n++
 	}
 	if n >= rowsMin ||
@@ -232,6 +247,18 @@ func tableRows(lines []line) int {
 		return n
 	}
 	return 0
+}
+
+// beginsTable reports whether row n has more cells than the rows before it, and follows either a
+// gap or a row of titles that span columns.
+func beginsTable(lines []line, n int) bool {
+	cells := len(lines[n].cells)
+	if n == 0 || n+1 == len(lines) || 2*len(lines[n+1].cells) <= cells {
+		return false
+	}
+	return n == 1 && cells > 2*len(lines[0].cells) ||
+		n > 2 && cells > max(len(lines[0].cells), len(lines[n-1].cells)) &&
+			lines[n-1].y-lines[n].y > 1.5*math.Abs(lines[n-2].y-lines[n-1].y)
 }
 
 // tableOf puts each cell into the nearest column of the fullest row, so that empty cells keep

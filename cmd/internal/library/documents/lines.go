@@ -1,6 +1,7 @@
 package documents
 
 import (
+	"cmp"
 	"math"
 	"regexp"
 	"strings"
@@ -14,10 +15,15 @@ import (
 // line is a line of text. Wide gaps divide it into cells.
 type line struct {
 	font
+	cell
 
-	text        string
-	left, right float64
-	cells       []cell
+	cells []cell
+	// last is PDFium's index of the last character, and order is the rank in reading order.
+	last, order int
+	// sideways reports that the line does not run in the main direction of its page.
+	sideways bool
+	// These are set by [dropRunningHeads], [labelFigures] and [orderRows].
+	runningHead, labelsFigure, inTable bool
 	// level is that of a heading, and otherwise 0.
 	level int
 }
@@ -27,12 +33,28 @@ type cell struct {
 	left, right float64
 }
 
+func (c cell) width() float64 { return c.right - c.left }
+
+func (c cell) overlaps(d cell) bool { return c.left <= d.right && d.left <= c.right }
+
+func (c cell) isEmpty() bool { return c.text == "" }
+
+func joinCells(cells []cell, separator string) string {
+	texts := make([]string, len(cells))
+	for i, c := range cells {
+		texts[i] = c.text
+	}
+	return strings.Join(texts, separator)
+}
+
 // listMarker matches the bullet or number at the start of a list item.
-var listMarker = regexp.MustCompile(`^(?:[•◦▪■●○‣・–*-]|\(?(?:\d{1,3}|[a-z]|[ivx]{1,4})[.)])(?: |$)`)
+var listMarker = regexp.MustCompile(
+	`^(?:[\x{fffd}•➢✓◦▪■●○‣・–*-]|\(?(?:\d{1,3}|[a-z]|[ivx]{1,4})[.)])(?: |$)`)
 
 // linesOf groups glyphs into lines.
 func linesOf(glyphs []glyph) []line {
 	var lines []line
+	directions := map[int]int{}
 	for len(glyphs) > 0 {
 		f, n := glyphs[0].font, 1
 		for ; n < len(glyphs); n++ {
@@ -46,30 +68,33 @@ func linesOf(glyphs []glyph) []line {
 			}
 		}
 		lines = append(lines, lineOf(f, glyphs[:n]))
+		directions[f.direction()] += n
 		glyphs = glyphs[n:]
+	}
+	main := mode(directions, 0)
+	for i, l := range lines {
+		lines[i].sideways = l.direction() != main
 	}
 	return lines
 }
 
 func lineOf(f font, glyphs []glyph) line {
-	l := line{font: f, left: glyphs[0].left, right: glyphs[len(glyphs)-1].right}
-	var texts []string
+	last := glyphs[len(glyphs)-1]
+	l := line{font: f, cell: cell{left: glyphs[0].left, right: last.right}, last: last.index}
 	for start, i := 0, 1; i <= len(glyphs); i++ {
 		if i < len(glyphs) && (glyphs[i].left-glyphs[i-1].right < 1.1*f.size ||
 			strings.ContainsRune("、。，．）」・：", glyphs[i-1].r)) {
 			continue
 		}
 		text := textOf(f, glyphs[start:i])
-		if n := len(l.cells); n == 1 && listMarker.FindString(texts[0]) == texts[0] {
-			texts[0] += " " + text
-			l.cells[0] = cell{texts[0], l.left, glyphs[i-1].right}
+		if len(l.cells) == 1 && listMarker.FindString(l.cells[0].text) == l.cells[0].text {
+			l.cells[0] = cell{l.cells[0].text + " " + text, l.left, glyphs[i-1].right}
 		} else {
-			texts = append(texts, text)
 			l.cells = append(l.cells, cell{text, glyphs[start].left, glyphs[i-1].right})
 		}
 		start = i
 	}
-	l.text = strings.Join(texts, " ")
+	l.text = joinCells(l.cells, " ")
 	return l
 }
 
@@ -99,7 +124,7 @@ func textOf(f font, glyphs []glyph) string {
 			if end > start && spaced(end) {
 				run.WriteByte(' ')
 			}
-			run.WriteString(plain(glyphs[end].r))
+			run.WriteString(cmp.Or(glyphs[end].field, plain(glyphs[end].r)))
 		}
 		text := run.String()
 		switch {

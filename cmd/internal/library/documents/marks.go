@@ -28,6 +28,9 @@ type marks struct {
 	black, redacted []box
 	// pictured reports that the page has pictures, and fullPicture that one covers half of it.
 	pictured, fullPicture bool
+	// pictures are the images that cover an eighth of the page.
+	pictures []box
+	fields   []field
 }
 
 func boxOf(r structs.FPDF_FS_RECTF) box {
@@ -99,8 +102,10 @@ func (f *file) readObject(m *marks, ref references.FPDF_PAGEOBJECT) {
 	switch {
 	case kind.Type != enums.FPDF_PAGEOBJ_PATH:
 		m.pictured = true
-		m.fullPicture = m.fullPicture || kind.Type == enums.FPDF_PAGEOBJ_IMAGE &&
-			2*b.area() > m.page.area()
+		if kind.Type == enums.FPDF_PAGEOBJ_IMAGE && 8*b.area() > m.page.area() {
+			addMark(&m.pictures, b)
+			m.fullPicture = m.fullPicture || 2*b.area() > m.page.area()
+		}
 	case b.top-b.bottom <= ruleHeightMax:
 		addMark(&m.rules, b)
 	case 2*b.area() < m.page.area() && f.isBlackRectangle(ref):
@@ -123,15 +128,19 @@ func (f *file) isBlackRectangle(ref references.FPDF_PAGEOBJECT) bool {
 	return err == nil && segments.Count <= rectangleSegments
 }
 
-// readAnnotation records a reviewer's mark that strikes out or redacts text.
+// readAnnotation records a form field, or a reviewer's mark that strikes out or redacts text.
 func (f *file) readAnnotation(m *marks, ref references.FPDF_ANNOTATION) {
 	kind, err := f.pdf.FPDFAnnot_GetSubtype(&requests.FPDFAnnot_GetSubtype{Annotation: ref})
 	if err != nil {
 		return
 	}
-	if kind.Subtype == enums.FPDF_ANNOT_SUBTYPE_REDACT {
-		if r, err := f.pdf.FPDFAnnot_GetRect(&requests.FPDFAnnot_GetRect{Annotation: ref}); err == nil {
-			addMark(&m.redacted, boxOf(r.Rect))
+	switch r, err := f.pdf.FPDFAnnot_GetRect(&requests.FPDFAnnot_GetRect{Annotation: ref}); {
+	case err != nil:
+	case kind.Subtype == enums.FPDF_ANNOT_SUBTYPE_REDACT:
+		addMark(&m.redacted, boxOf(r.Rect))
+	case kind.Subtype == enums.FPDF_ANNOT_SUBTYPE_WIDGET && boxOf(r.Rect).area() > 0:
+		if value := f.fieldValue(ref); value != "" {
+			m.fields = append(m.fields, field{boxOf(r.Rect), value})
 		}
 	}
 	for i := uint64(0); kind.Subtype == enums.FPDF_ANNOT_SUBTYPE_STRIKEOUT && i < marksMax; i++ {
