@@ -63,7 +63,8 @@ func markHeadings(pages []page, title string, body typography, join joiner) {
 			// The title may stand above a heading of its own size.
 			if l := p.lines[at]; large(l) && n <= headingLinesMax && at+n < len(p.lines) &&
 				(p.lines[at+n].size < l.size || i == 0 && l.text == title) &&
-				!isSentence(p.lines[at:at+n]) {
+				!isSentence(p.lines[at:at+n]) &&
+				(at == 0 || !isAnswer(p.lines[at-1:at+n+1])) {
 				rank, _ := slices.BinarySearch(ranks, math.Round(l.size))
 				p.merge(at, n, min(len(ranks)-rank, bookmarkDepthMax), join)
 			} else {
@@ -79,6 +80,15 @@ func (l line) mayBeHeading() bool {
 	quantity := func(c cell) bool { return c.isFigure() && strings.Trim(c.text, "0123456789.") != "" }
 	return len(l.text) <= titleBytesMax/2 && letters(l.text) != "" && !l.sideways && !l.inTable &&
 		!l.runningHead && !l.labelsFigure && len(l.cells) < 3 && !slices.ContainsFunc(l.cells, quantity)
+}
+
+// isAnswer reports whether the lines between the first and the last belong to the first, as the
+// answer in a form stands directly below a question in slightly smaller type.
+func isAnswer(lines []line) bool {
+	question, first, n := lines[0], lines[1], len(lines)
+	gap := question.y - first.y
+	return question.size < first.size && first.size < 1.4*question.size &&
+		gap > 0 && gap < min(1.5*first.size, lines[n-2].y-lines[n-1].y)
 }
 
 // markBold turns bold lines into headings if they have space above and a paragraph below.

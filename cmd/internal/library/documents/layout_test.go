@@ -66,7 +66,10 @@ func TestColumnsAreNotReadAsRows(t *testing.T) {
 		"ALL GOODS TRAVEL AT THE RISK", "OF THEIR OWNER UNLESS THE", "CARRIER AGREES IN WRITING",
 	}
 	for name, columns := range map[string][][]string{
-		"narrow prose": {{"We go by sea", "if we can and", "by rail if not."}, {"It is slow but", "it is cheap for", "all of us."}},
+		"narrow prose": {
+			{"We go by sea", "if we can and", "by rail if not."},
+			{"It is slow but", "it is cheap for", "all of us."},
+		},
 		"capitals":     {long, long},
 		"lists":        {{"- Tea", "- Milk", "- Rice"}, {"- Oil", "- Salt", "- Flour"}},
 		"line numbers": {{"7", "8", "9"}, long},
@@ -92,6 +95,11 @@ func TestFiguresStayWithTheirLabels(t *testing.T) {
 			intro + lines(50, 580, 18, "$4.2bn") + lines(50, 564, 9, "Sales") +
 				lines(50, 530, 18, "12%") + lines(50, 514, 9, "Growth"),
 			sentence + "\n\n$4.2bn Sales\n\n12% Growth",
+		},
+		"answer in a form": {
+			intro + lines(50, 580, 9, "Earlier claims:") + lines(50, 567, 11, "None") +
+				lines(50, 544, 9, sentence),
+			sentence + "\n\nEarlier claims:\n\nNone\n\n" + sentence,
 		},
 		"side by side": {
 			intro + lines(50, 580, 9, "Sales") + lines(250, 580, 9, "Staff") +
