@@ -266,7 +266,6 @@ func (b *Brain) attested(
 	if err != nil {
 		return nil, err
 	}
-	report.Noise = withLoss(report.Noise, b.manifest, s.args, m.Compiled)
 	r.Attestation, s.evidence.bounds = verified(report), provenBounds(report.Noise)
 	// The record may be of an earlier run, and nobody signed it.
 	said := report.Statement.Signed

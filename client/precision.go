@@ -51,26 +51,6 @@ type evidence struct {
 	rounding map[string]float64
 }
 
-// withLoss returns how far a proof lets each output be from the recorded Program's: the noise of
-// the Plan, and the loss that the manifest allows if the compiler used it.
-func withLoss(noise fhe.Noise, m *abi.Manifest, args abi.Args, compiled *fhe.Compiled) fhe.Noise {
-	if compiled.Relaxed == nil {
-		return noise
-	}
-	bits := func(distance float64) int { return int(math.Floor(-math.Log2(distance))) }
-	noise.Outputs = slices.Clone(noise.Outputs)
-	for _, declared := range m.OutputsFor(args) {
-		loss := math.Ldexp(float64(declared.Bound), -m.LossBits)
-		for i := range noise.Outputs {
-			if o := &noise.Outputs[i]; o.Name == declared.Name {
-				o.Proven += loss
-				o.ProvenBits, o.HonestBits = bits(o.Proven), min(o.HonestBits, bits(loss))
-			}
-		}
-	}
-	return noise
-}
-
 // provenBounds returns the proven bound of each output.
 func provenBounds(noise fhe.Noise) map[string]float64 {
 	bounds := make(map[string]float64, len(noise.Outputs))

@@ -120,7 +120,6 @@ func (c *Client) verify(
 	if err != nil {
 		return nil, err
 	}
-	report.Noise = withLoss(report.Noise, module.manifest, st.Args, m.Compiled)
 	advice, err := report.Advice()
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrVerification, err)

@@ -2,6 +2,7 @@ package fhe
 
 import (
 	"fmt"
+	"math"
 	"math/big"
 	"slices"
 
@@ -9,7 +10,7 @@ import (
 )
 
 // Noise bounds the difference between the results of a Plan and those of its Program on the
-// client's values, in the units of the results. See [Compiled.Noise].
+// client's values, in the units of the results. See [Compiled.Guarantee].
 type Noise struct {
 	Outputs []OutputNoise
 	// FreshOnly tells that no step rounds and none switches keys: all noise is that of the
@@ -129,28 +130,66 @@ const (
 // products use the largest values that the inputs' bounds allow, and that the intervals of
 // Chebyshev series and curves leave.
 //
+// These figures decide whether a Plan is admitted, so they never change for a released Plan. They
+// omit some errors; use [Compiled.Guarantee] to state the precision of a result.
+//
 // It returns [ErrPlan] if the constants or their values are not the Plan's in number or shape, a
 // register of Unit does not exist, or a [Curve] is malformed. The Plan must be valid.
-func (c *Compiled) Noise() (Noise, error) {
+func (c *Compiled) Noise() (Noise, error) { return c.cachedNoise(false) }
+
+// Guarantee bounds the distance between a decrypted result and that of the recorded Program, for
+// inputs that [EvalWithin] and [Compiled.CheckLoss] accept. Unlike [Compiled.Noise], whose errors
+// it returns, it covers the worst case of every encoding, the loss of lossy passes, and an output
+// that wraps around the modulus. An output that is not declared has the bound 1.
+func (c *Compiled) Guarantee() (Noise, error) {
+	n, err := c.cachedNoise(!c.precise())
+	for i := range n.Outputs {
+		o, out, bound := &n.Outputs[i], c.Plan.Outputs[i], magOf(1, 0)
+		for _, declared := range c.Declared {
+			if declared.Name == o.Name {
+				bound = magOf(uint64(declared.Bound), 0)
+			}
+		}
+		fraction, exponent := math.Frexp(o.Proven) // exact, because it was a mag
+		proven := magOf(uint64(math.Ldexp(fraction, magBits)), exponent-magBits)
+		if c.Relaxed != nil {
+			loss := bound.shift(-c.LossBits)
+			proven, o.HonestBits = proven.add(loss), min(o.HonestBits, loss.precision())
+		}
+		// No coefficient exceeds the largest slot. If one can reach half of the modulus, then only the
+		// modulus bounds it, and a slot is a sum of 2 * Period coefficients.
+		modulus := magBig(productOf(c.Plan.Params.Moduli(out.Level)))
+		if !bound.add(proven).mul(out.Scale.mag()).less(modulus.shift(-1)) {
+			proven = proven.add(modulus.mul(out.Scale.inverse()).mul(magOf(uint64(out.Period+1), 0)))
+		}
+		o.Proven, o.ProvenBits = proven.float(), proven.precision()
+	}
+	return n, err
+}
+
+// foundNoise caches the results of both walks. units counts the registers in Unit and Curves.
+type foundNoise struct {
+	of            *Plan
+	units         int
+	noise, strict Noise
+}
+
+func (c *Compiled) cachedNoise(strict bool) (Noise, error) {
 	if f := c.found; f.of == c.Plan && f.of != nil && f.units == len(c.Unit)+len(c.Curves) &&
 		f.noise.FactorMax == c.FactorMax {
 		n := f.noise
+		if strict {
+			n = f.strict
+		}
 		n.Outputs = slices.Clone(n.Outputs)
 		return n, nil
 	}
-	return c.noise(nil)
-}
-
-// foundNoise caches the noise of a Plan. units counts the registers in Unit and Curves.
-type foundNoise struct {
-	of    *Plan
-	units int
-	noise Noise
+	return c.noise(nil, strict)
 }
 
 // noise keeps what it finds out of constants, if it gets a map.
-func (c *Compiled) noise(constants map[int]constantSlots) (Noise, error) {
-	w, err := newNoiseWalk(c, constants)
+func (c *Compiled) noise(constants map[int]constantSlots, strict bool) (Noise, error) {
+	w, err := newNoiseWalk(c, constants, strict)
 	if err != nil {
 		return Noise{}, err
 	}
@@ -171,7 +210,7 @@ func (c *Compiled) noise(constants map[int]constantSlots) (Noise, error) {
 	for _, o := range c.Plan.Outputs {
 		r := w.regs[o.Reg]
 		honest, proven := r.variance.most(o.Length).sqrt(), r.proven.most(o.Length)
-		if c.precise() { // an error in the padding can wrap around the modulus, too
+		if w.strict { // an error in the padding can wrap around the modulus, too
 			proven = r.proven.most(len(r.proven))
 		}
 		proven = proven.add(r.fresh.sqrt().mul(magOf(tailCoeffs, 0)))

@@ -18,15 +18,20 @@ const factorBits = 30
 //
 // If no bound is enough there is none, and the check says what is missing. The errors are those of
 // [Compiled.Noise].
-func (c *Compiled) BoundFactors(outputs []abi.Output, toleranceBits int) error {
-	c.FactorMax = 0
+func (c *Compiled) BoundFactors(outputs []abi.Output, toleranceBits int) (err error) {
+	c.FactorMax, c.found = 0, foundNoise{}
 	if toleranceBits == 0 || len(c.Factors) == 0 {
 		return nil
 	}
 	constants := make(map[int]constantSlots)
+	defer func() {
+		if err == nil && c.found.of != nil && !c.precise() { // saves a walk in every verification
+			c.found.strict, err = c.noise(constants, true)
+		}
+	}()
 	enough := func(most int) (bool, error) {
 		c.FactorMax = most
-		noise, err := c.noise(constants)
+		noise, err := c.noise(constants, false)
 		if err != nil {
 			return false, err
 		}
@@ -35,7 +40,7 @@ func (c *Compiled) BoundFactors(outputs []abi.Output, toleranceBits int) error {
 			return false, err
 		}
 		if err == nil {
-			c.found = foundNoise{c.Plan, len(c.Unit) + len(c.Curves), noise}
+			c.found = foundNoise{of: c.Plan, units: len(c.Unit) + len(c.Curves), noise: noise}
 		}
 		return err == nil, nil
 	}

@@ -44,6 +44,8 @@ type noiseWalk struct {
 	// constants has the slots of constants, if several walks share them.
 	constants map[int]constantSlots
 	freshOnly bool
+	// strict includes the errors that the released bounds of Plans without Values omit.
+	strict bool
 	// secret and keyError bound the embeddings of a secret and of a key error.
 	secret, keyError mag
 	// short is N * 3.6: times a wire's bound it bounds every slot of the wire.
@@ -59,7 +61,7 @@ type constantSlots struct {
 	coeffs int
 }
 
-func newNoiseWalk(c *Compiled, constants map[int]constantSlots) (*noiseWalk, error) {
+func newNoiseWalk(c *Compiled, constants map[int]constantSlots, strict bool) (*noiseWalk, error) {
 	plan := c.Plan
 	if len(c.Encoded) != len(plan.Constants) {
 		return nil, fmt.Errorf("%w: %d constants instead of %d", ErrPlan, len(c.Encoded),
@@ -80,7 +82,7 @@ func newNoiseWalk(c *Compiled, constants map[int]constantSlots) (*noiseWalk, err
 	w := &noiseWalk{
 		honestNoise: newHonestNoise(plan.Params), compiled: c, regs: make([]noiseState, plan.Registers),
 		turn: make(map[uint64]int, len(plan.Galois)), most: most, freshOnly: true,
-		roots: make(map[int]*roots), constants: constants,
+		roots: make(map[int]*roots), constants: constants, strict: strict || c.precise(),
 	}
 	if w.curves, err = c.curvesByRegister(); err != nil {
 		return nil, err
@@ -162,7 +164,7 @@ func (w *noiseWalk) inputs() {
 				s.variance = profile{variance.mul(w.n)}
 				tail := sub.mul(w.n).sqrt().mul(magOf(tailSlots, 0))
 				s.proven[0] = s.proven[0].add(tail)
-				if w.compiled.precise() {
+				if w.strict {
 					// The encoder rounds 2 * Period coefficients, which can all err towards one slot.
 					s.proven[0] = s.proven[0].add(magOf(uint64(in.Period), 0).mul(unit))
 				}
@@ -269,7 +271,7 @@ func (w *noiseWalk) mulInt(s Step, a noiseState) noiseState {
 		// The scale grows by a factor of which Int is the nearest integer.
 		off := a.scale.mag().mul(s.Scale.inverse()).shift(-1)
 		a.proven = combine(a.value.sizes(), a.proven, func(v, p mag) mag {
-			if w.compiled.precise() {
+			if w.strict {
 				v = v.add(p)
 			}
 			return p.add(v.mul(off))
@@ -368,6 +370,12 @@ func (w *noiseWalk) constant(s Step, a noiseState) (noiseState, error) {
 		c, err := w.slotsOf(s.Const, unit)
 		if err != nil {
 			return a, err
+		}
+		if w.strict && !w.compiled.precise() {
+			// The encoder has also rounded the coefficients that came out as zero.
+			off := magOf(uint64(k.Period), 0).mul(unit).add(magOf(1, -abi.FracBitsMax))
+			c.coeffs, c.errors = 2*k.Period, profile{off}
+			c.slots = c.slots.with(intervals{within(off)}, interval.plus)
 		}
 		variance := magRatio(1, 12).mul(magOf(uint64(c.coeffs), 0)).mul(unit.square())
 		if s.Op == StepAddConst {

@@ -261,6 +261,10 @@ type Compiled struct {
 	// Relaxed is the Program that the Plan computes if a compiler that may lose accuracy made
 	// another one of the recorded Program, or chose another parameter set; else it is nil.
 	Relaxed *Program
+	// Declared and LossBits are the outputs and the loss that the manifest declares, if the compiler
+	// was given them. See [Compiled.Guarantee].
+	Declared []abi.Output
+	LossBits int
 
 	// found is what [Compiled.BoundFactors] found out about the noise.
 	found foundNoise

@@ -117,7 +117,10 @@ func CompileWith(prog *fhe.Program, model fhe.Model, enc fhe.ConstantEncoder, op
 	if err != nil {
 		return nil, fmt.Errorf("compile Program: %w", err)
 	}
-	c.Squeezer = string(squeezer)
+	c.Squeezer, c.Declared = string(squeezer), opts.Outputs
+	if opts.Loss != nil {
+		c.LossBits = opts.Loss.Bits
+	}
 	if err := c.BoundFactors(opts.Outputs, opts.ToleranceBits); err != nil {
 		return nil, fmt.Errorf("compile Program: %w", err)
 	}

@@ -19,7 +19,7 @@ type Report struct {
 	Setup     opening.SetupKind
 	// Proof has the counts of the proof and the ways in which a false one could have passed.
 	Proof *verifier.Report
-	// Noise is how far the results may be from those of the Program.
+	// Noise is how far the results may be from those of the Program: [fhe.Compiled.Guarantee].
 	Noise fhe.Noise
 	// OutputBytes is the length of the output blobs together.
 	OutputBytes int

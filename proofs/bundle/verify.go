@@ -106,7 +106,7 @@ func Verify(ctx context.Context, b *Bundle, e Expect, m Materials, p Policy) (*R
 	if err != nil {
 		return nil, err
 	}
-	noise, err := m.Compiled.Noise()
+	noise, err := m.Compiled.Guarantee()
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrMaterials, err)
 	}
