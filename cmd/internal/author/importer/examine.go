@@ -6,6 +6,8 @@ import (
 	"math"
 	"slices"
 
+	"github.com/cerberus-host/cerberus/internal/recipe"
+	"github.com/cerberus-host/cerberus/internal/recipe/enclosure"
 	"github.com/cerberus-host/cerberus/internal/rows"
 )
 
@@ -51,7 +53,7 @@ func (d *draft) examine(ctx context.Context, raw []byte, progress func(string)) 
 		all = append(all, answer)
 		if _, ok := slices.BinarySearch(heldOut, i); ok {
 			held = append(held, answer)
-			settled += btoi(answer.refused == nil && proven && e.settles(results))
+			settled += btoi(answer.refused == nil && proven && e.settles(d.recipe.Decode, results))
 		}
 	}
 	r.All, r.Same = j.measure(all, sequence(len(all))), j.measure(held, heldOut)
@@ -142,13 +144,12 @@ func (e *examination) decode(results map[string][]float64) reply {
 }
 
 // settles reports whether the label is the same for all results that a proof admits.
-func (e *examination) settles(results map[string][]float64) bool {
-	label := e.decode(results).label
-	return !slices.ContainsFunc(e.twin.disturbed(results, e.costs.ProvenBits, label),
-		func(variant map[string][]float64) bool {
-			r := e.decode(variant)
-			return r.refused != nil || r.label != label
-		})
+func (e *examination) settles(lines []recipe.Line, results map[string][]float64) bool {
+	bounds := make(map[string]float64)
+	for _, o := range e.twin.manifest.Outputs {
+		bounds[o.Name] = math.Ldexp(float64(o.Bound), -e.costs.ProvenBits)
+	}
+	return enclosure.Decode(lines, results, bounds).Label != ""
 }
 
 // Bounds extends the measurements on the held-out rows to other rows from the same source. Each
