@@ -13,6 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/internal/ctxmutex"
+	"github.com/cerberus-host/cerberus/internal/recipe"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -78,6 +79,8 @@ type Brain struct {
 	textsErr error
 	sandbox  *runtime.Module
 	model    fhe.Model
+	// recipe returns nil unless the module is an imported model with a guest of this program.
+	recipe func() *recipe.Recipe
 	// language is nil unless this is a language Brain, which has no model above and no plans.
 	language *languageBrain
 	// sealed is nil unless this is a sealed Brain, which has no model above and no info.
@@ -85,7 +88,7 @@ type Brain struct {
 
 	mu     ctxmutex.Mutex
 	plans  map[planKey]*derived
-	tables tableBudgets
+	tables map[string]*pace // the budgets of tables, by public arguments
 	again  repeater
 }
 
@@ -221,7 +224,7 @@ func (b *Brain) load(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("%w: load module: %w", ErrRefused, err)
 	}
-	b.tables.module = module
+	b.recipe, b.tables = lazyRecipe(module), make(map[string]*pace)
 	if b.manifest.Model == nil || b.sealed != nil {
 		return nil
 	}

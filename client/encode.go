@@ -156,6 +156,9 @@ func (b *Brain) decodeAll(
 ) []Reply {
 	b.client.event(ctx, Event{Phase: "decode"})
 	first, list := questions[0], make([]Reply, len(questions))
+	if e.bounds != nil || e.rounding != nil {
+		e.recipe = b.recipe() // The first call is too slow for the budget.
+	}
 	of := series{
 		phase: abi.PhaseDecode, count: len(questions),
 		extra: len(questions) * e.runs(b.manifest.OutputsFor(first.args)),
@@ -164,12 +167,12 @@ func (b *Brain) decodeAll(
 		for i, enc := range questions {
 			list[i].Answer, list[i].Err = s.decode(ctx, enc, values[i], enc.refused)
 			list[i].Err = noAnswer(list[i].Err)
-			list[i].notices, list[i].notGiven = enc.notices, enc.notGiven
 		}
 		for i, enc := range questions {
 			if list[i].Err == nil {
 				list[i].Precision = s.precision(ctx, enc, e, values[i], list[i].Answer)
 			}
+			list[i].notices, list[i].notGiven = enc.notices, enc.notGiven
 		}
 	})
 	return list

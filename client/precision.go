@@ -2,11 +2,14 @@ package client
 
 import (
 	"context"
+	"errors"
 	"math"
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/internal/recipe"
+	"github.com/cerberus-host/cerberus/internal/recipe/enclosure"
 )
 
 // Precision says how far an answer can be from that of [Brain.Plain]. For a verified answer it is a
@@ -21,7 +24,15 @@ type Precision struct {
 	Numbers map[string]float64 `json:"numbers,omitempty"`
 	// Label is [LabelSettled], [LabelOpen] or [LabelDiffers], and empty for an answer without a label.
 	Label string `json:"label,omitempty"`
+	// Sampled reports that Numbers and Label are no guarantee: they come from decoding the scores at
+	// some corners of their bound, which suffices for thresholds, softmax and changes of unit. It is
+	// false for an imported model, for which they cover all scores within the bound.
+	Sampled bool `json:"sampled,omitempty"`
 }
+
+// unboundedNotice warns of an answer for which the bound of the scores implies nothing.
+const unboundedNotice = "the error of this answer has no known bound: its scores are too close " +
+	"to a point where the model is undefined or not monotone, such as a division by zero"
 
 // The values of [Precision.Label].
 const (
@@ -49,6 +60,8 @@ type evidence struct {
 	rerun bool
 	// rounding has the largest error of each output of a sealed Brain; it is nil for other Brains.
 	rounding map[string]float64
+	// recipe is nil unless the Brain is an imported model.
+	recipe *recipe.Recipe
 }
 
 // provenBounds returns the proven bound of each output.
@@ -60,7 +73,8 @@ func provenBounds(noise fhe.Noise) map[string]float64 {
 	return bounds
 }
 
-// runs returns the largest number of decode calls that precision makes for one request.
+// runs returns the largest number of decode calls that precision makes for one request. Their
+// time also covers the interval arithmetic that replaces them for an imported model.
 func (e evidence) runs(outputs []abi.Output) int {
 	switch n := countScores(outputs); {
 	case e.rerun:
@@ -85,20 +99,44 @@ func countScores(outputs []abi.Output) int {
 }
 
 // precision returns the Precision of an answer that was decoded from values, or nil if the result
-// is unchecked.
+// is unchecked. It may add a notice to enc.
 func (s *share) precision(
 	ctx context.Context, enc *encoded, e evidence, values scores, answer Answer,
 ) *Precision {
-	switch {
-	case e.rerun:
+	if e.rerun {
 		return s.measure(ctx, enc, values, answer)
-	case e.rounding != nil:
-		return s.rounded(ctx, enc, e.rounding, values, answer)
-	case e.bounds != nil:
-		return s.bound(ctx, enc, e.bounds)
-	default:
-		return nil
 	}
+	p, bounds, sealed := new(Precision), e.rounding, e.rounding != nil
+	var err error
+	if !sealed {
+		if e.bounds == nil {
+			return nil
+		}
+		bounds, values = e.bounds, enc.plain
+		answer, err = s.decode(ctx, enc, values, nil)
+	}
+	for _, bound := range bounds {
+		p.Scores = max(p.Scores, bound)
+	}
+	if len(s.brain.manifest.Answer.Labels) > 0 {
+		p.Label = LabelOpen
+	}
+	var bounded bool
+	switch {
+	case err != nil:
+		bounded = errors.Is(err, errGasLimit)
+	case e.recipe != nil:
+		bounded = p.enclose(answer, enclosure.Decode(e.recipe.Decode, values, bounds))
+	default:
+		bounded = s.sample(ctx, enc, p, values, bounds, answer)
+	}
+	if !bounded && p.Label != LabelOpen { // An open label has its own warning.
+		enc.notices = append(enc.notices, unboundedNotice)
+	}
+	if !sealed && p.Label == LabelOpen {
+		p.Numbers = nil
+	}
+	return p
 }
 
 // measure compares the result of a rerun with the plain result.
@@ -115,43 +153,45 @@ func (s *share) measure(ctx context.Context, enc *encoded, values scores, got An
 	case plain.Label != got.Label:
 		p.Label = LabelDiffers
 	default:
-		p.settle(plain, []Answer{got})
+		p.enclose(plain, hull([]Answer{got}))
 	}
 	return p
 }
 
-// bound finds how far a node can move the answer within the proven bounds. It decodes the plain
-// result with each score moved to an end of its bound. That covers all other errors if decode is
-// monotone in each score, as thresholds, softmax and changes of unit are.
-func (s *share) bound(ctx context.Context, enc *encoded, bounds map[string]float64) *Precision {
-	m, p := s.brain.manifest, new(Precision)
-	for _, bound := range bounds {
-		p.Scores = max(p.Scores, bound)
-	}
-	if len(m.Answer.Labels) > 0 {
-		p.Label = LabelOpen
-	}
-	plain, err := s.decode(ctx, enc, enc.plain, nil)
-	if err != nil {
-		return p
-	}
+// sample fills in p for a decode that cannot be analysed, by running it with the scores at the ends
+// of their bounds. centre is the answer for values. It returns false if the runs show that decode
+// is undefined or not monotone there.
+func (s *share) sample(
+	ctx context.Context, enc *encoded, p *Precision, values scores, bounds map[string]float64,
+	centre Answer,
+) bool {
+	m := s.brain.manifest
 	outputs := m.OutputsFor(enc.args)
-	list, all := corners(outputs, enc.plain, m.LabelsFor(enc.args), plain.Label)
+	list, all := corners(outputs, values, m.LabelsFor(enc.args), centre.Label)
+	if s.brain.sealed != nil {
+		list, all = roundingCorners(outputs), true
+	}
 	if list == nil {
-		return p
+		return true
 	}
 	answers := make([]Answer, len(list))
 	for i, up := range list {
-		answers[i], err = s.decode(ctx, enc, moved(outputs, enc.plain, bounds, up), nil)
-		if err != nil || answers[i].Label != plain.Label {
-			return p
+		var err error
+		if answers[i], err = s.decode(ctx, enc, moved(outputs, values, bounds, up), nil); err != nil {
+			return errors.Is(err, errGasLimit)
 		}
 	}
-	p.settle(plain, answers)
-	if !all && len(p.Numbers) > 1 {
-		p.Numbers = nil // the numbers of the other labels have their extremes at other corners
+	ends := hull(answers)
+	if !all && len(centre.Numbers) > 1 {
+		centre.Numbers = nil // the numbers of the other labels have their extremes at other corners
 	}
-	return p
+	for _, n := range centre.Numbers {
+		if r := ends.Numbers[n.Name]; n.Value < r[0] || n.Value > r[1] {
+			return false
+		}
+	}
+	p.Sampled = true
+	return p.enclose(centre, ends)
 }
 
 // A corner reports whether score i is at the upper end of its bound. Scores are counted through all
@@ -189,6 +229,20 @@ func corners(
 	return list, false
 }
 
+// roundingCorners returns all corners if there are few scores. Otherwise it returns those at which
+// one score moves against all others, where the share of its label has its extremes.
+func roundingCorners(outputs []abi.Output) (list []corner) {
+	n := countScores(outputs)
+	if n <= cornersScoresMax {
+		list, _ = corners(outputs, nil, nil, "")
+		return list
+	}
+	for k := range n {
+		list = append(list, func(i int) bool { return i == k }, func(i int) bool { return i != k })
+	}
+	return list
+}
+
 // moved returns the plain scores at a corner.
 func moved(outputs []abi.Output, plain scores, bounds map[string]float64, up corner) scores {
 	out, at := make(scores, len(outputs)), 0
@@ -206,21 +260,39 @@ func moved(outputs []abi.Output, plain scores, bounds map[string]float64, up cor
 	return out
 }
 
-// settle records that some answers have the label of the plain one, and how far their numbers are
-// from its numbers.
-func (p *Precision) settle(plain Answer, answers []Answer) {
-	if plain.Label != "" {
+// hull returns the smallest intervals that contain some answers.
+func hull(answers []Answer) enclosure.Answer {
+	h := enclosure.Answer{Label: answers[0].Label, Numbers: make(map[string][2]float64)}
+	for _, n := range answers[0].Numbers {
+		h.Numbers[n.Name] = [2]float64{n.Value, n.Value}
+	}
+	for _, a := range answers {
+		if a.Label != h.Label {
+			h.Label = ""
+		}
+		for name, r := range h.Numbers {
+			v, ok := a.Get(name)
+			if h.Numbers[name] = [2]float64{min(r[0], v), max(r[1], v)}; !ok {
+				delete(h.Numbers, name)
+			}
+		}
+	}
+	return h
+}
+
+// enclose records how far a set of answers can be from centre, and reports whether all numbers have
+// a finite bound.
+func (p *Precision) enclose(centre Answer, set enclosure.Answer) bool {
+	if centre.Label != "" && centre.Label == set.Label {
 		p.Label = LabelSettled
 	}
-	numbers := make(map[string]float64, len(plain.Numbers))
-	for _, n := range plain.Numbers {
-		for _, a := range answers {
-			v, ok := a.Get(n.Name)
-			if !ok || math.IsInf(v-n.Value, 0) {
-				return
-			}
-			numbers[n.Name] = max(numbers[n.Name], math.Abs(v-n.Value))
+	numbers := make(map[string]float64, len(centre.Numbers))
+	for _, n := range centre.Numbers {
+		r, ok := set.Numbers[n.Name]
+		if numbers[n.Name] = max(n.Value-r[0], r[1]-n.Value); !ok || math.IsInf(numbers[n.Name], 0) {
+			return false
 		}
 	}
 	p.Numbers = numbers
+	return true
 }

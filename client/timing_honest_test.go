@@ -173,7 +173,7 @@ func TestOnlyKnownGuestsShareAnInstance(t *testing.T) {
 	}
 	defer c.Close()
 	module := importedText(t)
-	b := &Brain{client: c, mu: ctxmutex.New()}
+	b := &Brain{client: c, mu: ctxmutex.New(), tables: make(map[string]*pace)}
 	if b.sandbox, err = c.sandbox.Load(ctx, module); err != nil {
 		t.Fatal(err)
 	}
@@ -182,11 +182,12 @@ func TestOnlyKnownGuestsShareAnInstance(t *testing.T) {
 	if d.pace, err = b.paceOf(ctx, nil); err != nil {
 		t.Fatal(err)
 	}
-	b.tables.module = bytes.Replace(module, []byte("is missing: the"), []byte("is missing; the"), 1)
+	b.recipe = lazyRecipe(
+		bytes.Replace(module, []byte("is missing: the"), []byte("is missing; the"), 1))
 	if p, err := b.budgetsFor(ctx, d, nil, 100); err != nil || p.Shared {
 		t.Fatalf("a guest with other data shares an instance; %v", err)
 	}
-	b.tables.module = module
+	b.recipe = lazyRecipe(module)
 	p, err := b.budgetsFor(ctx, d, nil, 100)
 	if err != nil || !p.Shared {
 		t.Fatalf("a known guest does not share an instance; %v", err)

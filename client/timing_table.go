@@ -5,10 +5,12 @@ import (
 	"context"
 	"math"
 	goruntime "runtime"
+	"sync"
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/runtime"
+	"github.com/cerberus-host/cerberus/internal/recipe"
 	"github.com/cerberus-host/cerberus/internal/recipe/pack"
 )
 
@@ -28,12 +30,14 @@ const (
 	tableRuns, tableGas = 256, 1 << 30
 )
 
-// tableBudgets has the budgets of tables by public arguments. The Brain's mutex guards it.
-type tableBudgets struct {
-	// module is the Brain's file until the first table, which sets trusted.
-	module  []byte
-	trusted bool
-	paces   map[string]*pace
+// lazyRecipe returns the value of [Brain.recipe] for a module.
+func lazyRecipe(module []byte) func() *recipe.Recipe {
+	return sync.OnceValue(func() *recipe.Recipe {
+		if taken := pack.Take(module); taken != nil && !taken.Guest.IsZero() {
+			return taken.Recipe
+		}
+		return nil
+	})
 }
 
 // budgetsFor returns the budgets for encoding and decoding some rows.
@@ -47,12 +51,7 @@ func (b *Brain) budgetsFor(
 		return nil, err
 	}
 	defer b.mu.Unlock()
-	t := &b.tables
-	if t.module != nil {
-		taken := pack.Take(t.module)
-		*t = tableBudgets{trusted: taken != nil && !taken.Guest.IsZero(), paces: make(map[string]*pace)}
-	}
-	if p := t.paces[args.String()]; p != nil || !t.trusted {
+	if p := b.tables[args.String()]; p != nil || b.recipe() == nil {
 		return cmp.Or(p, d.pace), nil
 	}
 	p, err := b.dailyPace(b.planName(planKey{args: args.String()})+".table", func() (*pace, error) {
@@ -61,7 +60,7 @@ func (b *Brain) budgetsFor(
 		return p, b.calibrate(ctx, args, p)
 	})
 	if err == nil {
-		t.paces[args.String()] = p
+		b.tables[args.String()] = p
 	}
 	return p, err
 }

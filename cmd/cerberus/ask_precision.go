@@ -21,7 +21,8 @@ func precisionLine(words about.Words, r *client.Result) string {
 	if p == nil {
 		return ""
 	}
-	text := "each score is within " + roundUp(p.Scores)
+	scores := "each score is within " + roundUp(p.Scores)
+	text := scores
 	if n := len(p.Numbers); n > 0 && n <= numbersShownMax {
 		var parts []string
 		for _, name := range slices.Sorted(maps.Keys(p.Numbers)) {
@@ -31,7 +32,16 @@ func precisionLine(words about.Words, r *client.Result) string {
 		}
 		text = strings.Join(parts, " and ")
 	}
-	text += " of the plain result"
+	const sampled = " of the plain result; in spot checks at that bound, "
+	settles := "; that settles the label"
+	switch {
+	case p.Sampled && text != scores:
+		text, settles = scores+sampled+text, " and the label is the same"
+	case p.Sampled && p.Label == client.LabelSettled:
+		text, settles = scores+sampled, "the label is the same"
+	default:
+		text += " of the plain result"
+	}
 	verified := r.Attestation.State == client.AttestationVerified
 	if verified {
 		text = "whatever the node did, " + text
@@ -39,7 +49,7 @@ func precisionLine(words about.Words, r *client.Result) string {
 	if note := labelWarning(p); note != "" {
 		text += "; " + note
 	} else if verified && p.Label == client.LabelSettled {
-		text += "; that settles the label"
+		text += settles
 	}
 	return "  " + text + "\n"
 }

@@ -27,6 +27,19 @@ func TestPrecisionLine(t *testing.T) {
 				"label\n",
 		},
 		{
+			client.AttestationVerified, &client.Precision{
+				Scores: 1, Numbers: map[string]float64{"y": 2}, Label: client.LabelSettled, Sampled: true,
+			},
+			"  whatever the node did, each score is within 1 of the plain result; in spot checks at " +
+				"that bound, y is within 2 and the label is the same\n",
+		},
+		{
+			client.AttestationVerified,
+			&client.Precision{Scores: 1, Label: client.LabelSettled, Sampled: true},
+			"  whatever the node did, each score is within 1 of the plain result; in spot checks at " +
+				"that bound, the label is the same\n",
+		},
+		{
 			client.AttestationRerun,
 			&client.Precision{Scores: 1, Numbers: map[string]float64{"price": 1201, "age": 0}},
 			"  age is within 0 and price is within 1300 of the plain result\n",

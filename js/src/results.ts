@@ -108,8 +108,8 @@ export interface Result {
   }
   /** The fields that were sent in plaintext. */
   public_arguments: Record<string, string>
-  /** The bounds on the answer's error that the proof guarantees. */
-  precision?: { scores: number; numbers?: Record<string, number>; label?: string }
+  /** The bounds on the answer's error that the proof guarantees; if `sampled`, only `scores`. */
+  precision?: { scores: number; numbers?: Record<string, number>; label?: string; sampled?: boolean }
   bytes: { upload: number; keys: number; download: number }
   timings_ms: Record<string, number>
   /** The answer of an embedding model. */
