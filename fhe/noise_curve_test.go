@@ -97,7 +97,7 @@ func TestRangesAreNotComputedAhead(t *testing.T) {
 	}
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	if _, err := newNoiseWalk(c, nil); err != nil {
+	if _, err := newNoiseWalk(c, nil, false); err != nil {
 		t.Fatal(err)
 	}
 	runtime.ReadMemStats(&after)
