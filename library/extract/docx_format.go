@@ -27,9 +27,18 @@ func formatOf(paragraph, run *element) formatting {
 		font:         font,
 		outlineLevel: paragraph.value("outlineLvl"),
 		list:         paragraph.value("numPr", "numId"), listLevel: paragraph.value("numPr", "ilvl"),
-		hidden: toggle(run.child("vanish")), align: run.value("vertAlign"),
+		hidden: toggle(run.child("vanish")), align: verticalAlign(run),
 		struck: toggle(run.child("strike")), doubleStruck: toggle(run.child("dstrike")),
 	}
+}
+
+// verticalAlign returns the alignment of a run. LibreOffice can write a superscript as text of its
+// own size that is raised by some half-points.
+func verticalAlign(run *element) string {
+	if raised, _ := strconv.Atoi(run.value("position")); raised >= 4 && run.value("sz") != "" {
+		return "superscript"
+	}
+	return run.value("vertAlign")
 }
 
 // toggle returns the value of a switch, which is on if it is present without a value.

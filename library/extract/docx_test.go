@@ -81,6 +81,7 @@ func TestWordDocuments(t *testing.T) {
 		{wordBody, "Call by nine[1]\n\n[1] Local time.\n\na | b\na | c\n| d"},
 		{"<p>" + run("<strike/>", "30") + run(`<strike val="0"/>`, "38") + "</p>", "38"},
 		{"<p>" + run("", "10") + run(raised, "-") + run(raised, "6") + "</p>", "10^-6"},
+		{"<p>" + run("", "55") + run(`<position val="8"/><sz val="19"/>`, "1") + "</p>", "55^1"},
 		{"<p>" + a + run("<vanish/>", "secret") + run(`<rStyle val="Note"/>`, "secret") + "</p>", "a"},
 		{"<p>" + a + `<moveFrom>` + secret + `</moveFrom><r><commentReference id="0"/></r></p>`, "a"},
 		{"<p>" + run("<rPrChange><rPr><strike/></rPr></rPrChange>", "&lt;b&gt;") + "</p>", "<b>"},
