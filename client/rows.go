@@ -34,6 +34,8 @@ type RowOptions struct {
 	Encoding string
 	// Sheet names the sheet of a workbook; empty means the one whose header fits the Brain best.
 	Sheet string
+	// NoHeader has [List.ReadKeys] name the columns "1", "2" and so on. Brains need a header.
+	NoHeader bool
 }
 
 func (o RowOptions) internal() (rows.Options, error) {

@@ -24,6 +24,9 @@ type ListOptions struct {
 	// already holds cost no question while the author keeps the list's secret. It contains the keys
 	// and the answers in clear.
 	Record Store
+	// Threshold is the least similarity of a match, from 1 to 100. Zero means the default of the
+	// list's rule. No node learns it.
+	Threshold int
 }
 
 // List is one edition of a sealed list, ready to be asked. It is safe for concurrent use.
@@ -45,6 +48,9 @@ type List struct {
 type ListInfo struct {
 	Name    string `json:"list"`
 	Edition uint64 `json:"edition"`
+	// Title and Source are the author's description of the list and of the origin of its entries.
+	Title  string `json:"title,omitempty"`
+	Source string `json:"source,omitempty"`
 	// Header is the digest that identifies the edition.
 	Header abi.Digest `json:"header"`
 	// Date is the day on which the author signed the seal, and LastDay the last day on which it is
@@ -62,10 +68,19 @@ type ListInfo struct {
 	Price string `json:"price,omitempty"`
 }
 
-// ListColumn is a key column with its rule of matching: exact, text, digits, name or alike.
+// ListColumn is a key column with its rule of matching, such as "party" or "exact".
 type ListColumn struct {
 	Column string `json:"column"`
 	Rule   string `json:"rule"`
+}
+
+// Optional reports whether a key may leave the column with index i empty, as a date beside a name.
+func (info *ListInfo) Optional(i int) bool {
+	columns := make([]list.Column, len(info.Keys))
+	for j, k := range info.Keys {
+		columns[j].Rule = list.Rule(k.Rule)
+	}
+	return i == list.OptionalColumn(columns)
 }
 
 // OpenList reads the header of the list that a result of [Client.Seal] names. It asks no question,
@@ -77,6 +92,9 @@ func (c *Client) OpenList(ctx context.Context, s *Seal, opts ListOptions) (_ *Li
 	}
 	if err := opts.Payment.check(); err != nil {
 		return nil, err
+	}
+	if opts.Threshold < 0 || opts.Threshold > 100 {
+		return nil, fmt.Errorf("%w: the threshold is %d, not 1 to 100", ErrUsage, opts.Threshold)
 	}
 	conn, err := c.connect(ctx, false)
 	if err != nil {
@@ -121,6 +139,7 @@ func describeList(s *seal.Signed, h *list.Header) ListInfo {
 		Name: s.Name, Edition: h.Edition, Header: s.Subject, Date: s.Date.Format(time.DateOnly),
 		LastDay: s.LastDay.Format(time.DateOnly), Author: s.Author, Entries: h.Entries,
 		Values: []string{}, QuestionsPerKey: h.KeysPerQuestion(),
+		Title: clean(h.Title), Source: clean(h.Source),
 	}
 	for _, column := range h.Keys {
 		info.Keys = append(info.Keys, ListColumn{clean(column.Name), string(column.Rule)})
@@ -150,8 +169,10 @@ type ListRows struct {
 }
 
 // ReadKeys reads a table as [Brain.ReadRows] does, and finds the list's key columns in it by their
-// names or by [RowOptions.Columns]. For a list with one key column it also reads a file with one
-// key on each line. name is the file's name, whose extension helps to tell the two apart; it may be
+// names or by [RowOptions.Columns], where "a+b" joins two columns. For a list with one required key
+// column it also reads a file with one key on each line.
+//
+// name is the file's name, whose extension helps to tell the two apart; it may be
 // empty. A file that may be a table but lacks the key column is refused.
 func (l *List) ReadKeys(file []byte, name string, o RowOptions) (*ListRows, error) {
 	return l.readKeys(file, name, false, o)
@@ -167,8 +188,13 @@ func (l *List) readKeys(file []byte, name string, lines bool, o RowOptions) (*Li
 	if err != nil {
 		return nil, err
 	}
-	columns := rows.KeyColumns{Lines: lines}
-	for _, column := range l.Info().Keys {
+	columns := rows.KeyColumns{Lines: lines, NoHeader: o.NoHeader}
+	for i, column := range l.Info().Keys {
+		if i == list.OptionalColumn(l.header.Keys) {
+			columns.Optional = column.Column
+		} else if column.Rule == string(list.Party) {
+			columns.Party = column.Column
+		}
 		columns.Names = append(columns.Names, column.Column)
 		columns.Exact = append(columns.Exact, column.Rule == string(list.Exact))
 	}

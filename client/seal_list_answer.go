@@ -1,6 +1,8 @@
 package client
 
 import (
+	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/internal/seal/list"
@@ -36,6 +38,8 @@ type Screening struct {
 
 	// Time is when the keys were screened, by the client's clock, in the form of RFC 3339.
 	Time string `json:"time"`
+	// Threshold is the least similarity of the entries that the answers have.
+	Threshold int `json:"threshold,omitempty"`
 	// Answers has one answer for each key, in order.
 	Answers []ListAnswer `json:"answers"`
 	// Way is [LibraryAsked] if rows were fetched privately, and [LibraryDownloaded] if this machine
@@ -72,11 +76,14 @@ type ListAnswer struct {
 	Status ListStatus `json:"status"`
 	// Entries are the matching entries, the nearest first. More reports that the author's table had
 	// more entries for the key than a list holds.
-	Entries []ListEntry `json:"entries,omitempty"`
+	Entries []ListEntry `json:"entries,omitzero"`
 	More    bool        `json:"more,omitempty"`
 	// MayBeListed reports that the status is [Alike], but that the name itself may be among the
 	// entries that the list does not hold.
 	MayBeListed bool `json:"may_be_listed,omitempty"`
+	// Caveat is a reason to doubt the status [NotListed]: "single_word", "other_script",
+	// "other_date", "near_match" or "checksum". [ListAnswer.Incomplete] describes it.
+	Caveat string `json:"caveat,omitempty"`
 	// Err says why the key was not asked, Cause is its text, and Reason is a stable code such as
 	// [ReasonInvalidKey], "seal_expired", "quota_used_up" or "member_absent".
 	Err    error  `json:"-"`
@@ -91,9 +98,11 @@ type ListEntry struct {
 	// Status is [Listed] or [Alike].
 	Status ListStatus `json:"status"`
 	// Name is the listed name and Similarity its likeness to the key, from 0 to 100. Only lists with
-	// the rule alike have them.
+	// the rule party, alike, phone or domain have them.
 	Name       string `json:"name,omitempty"`
 	Similarity int    `json:"similarity,omitempty"`
+	// Date is the listed date, if the key has one beside other columns.
+	Date string `json:"date,omitempty"`
 	// Values has a text for each of [ListInfo.Values].
 	Values map[string]string `json:"values,omitempty"`
 }
@@ -104,23 +113,22 @@ func (info *ListInfo) Describe(a *ListAnswer) []string {
 	if a.Status == NotAsked {
 		return []string{string(NotAsked) + ": " + a.Cause}
 	}
-	if len(a.Entries) == 0 {
-		return []string{string(a.Status)}
-	}
 	var lines []string
+	if len(a.Entries) == 0 {
+		lines = []string{string(a.Status)}
+	}
 	for _, entry := range a.Entries {
-		var parts []string
-		if entry.Name != "" {
-			parts = append(parts, entry.Name)
-		}
+		parts := []string{entry.Name, entry.Date}
 		for _, column := range info.Values {
-			if value := entry.Values[column]; value != "" {
-				parts = append(parts, value)
-			}
+			parts = append(parts, entry.Values[column])
 		}
+		parts = slices.DeleteFunc(parts, func(part string) bool { return part == "" })
 		line := string(entry.Status)
 		if len(parts) > 0 {
 			line += ": " + strings.Join(parts, "; ")
+		}
+		if entry.Status == Alike && entry.Name != "" {
+			line += fmt.Sprintf(" (similarity %d)", entry.Similarity)
 		}
 		lines = append(lines, line)
 	}
@@ -137,6 +145,16 @@ func (a *ListAnswer) Incomplete() string {
 		return "may be listed: more names are alike than the list holds for one key"
 	case a.More:
 		return "the key has further entries that the list does not hold"
+	case a.Caveat == string(list.SingleWord):
+		return "a single word does not find a person's full name"
+	case a.Caveat == string(list.OtherScript):
+		return "a name in this script does not find its spelling in Latin letters"
+	case a.Caveat == string(list.OtherDate):
+		return "an entry matches but for its date; ask without the date to see it"
+	case a.Caveat == string(list.NearMatch):
+		return "an entry is similar but below the threshold; the threshold 75 shows it"
+	case a.Caveat == string(list.Checksum):
+		return "the IBAN has wrong check digits; correct it, and remove any text after it"
 	default:
 		return ""
 	}
@@ -151,10 +169,15 @@ func (a *ListAnswer) refuse(reason string, err error) {
 
 // set records the result of a search whose rows have been verified.
 func (a *ListAnswer) set(found *list.Answer, columns []string) {
-	a.Status, a.More = ListStatus(found.Verdict), found.More
+	a.Status, a.More, a.Caveat = ListStatus(found.Verdict), found.More, string(found.Caveat)
 	a.MayBeListed = a.More && a.Status != Listed
+	if a.Status != NotListed {
+		a.Entries = make([]ListEntry, 0, len(found.Matches))
+	}
 	for _, match := range found.Matches {
-		entry := ListEntry{Status: ListStatus(match.Verdict), Name: clean(match.Name)}
+		entry := ListEntry{
+			Status: ListStatus(match.Verdict), Name: clean(match.Name), Date: clean(match.Date),
+		}
 		if match.Name != "" {
 			entry.Similarity = match.Similarity
 		}

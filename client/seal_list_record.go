@@ -28,9 +28,10 @@ import (
 //	proofs/PUBLIC-KEY/DIGEST      keys, blinds and the reply of one call to a member
 const (
 	screeningsDir = "screenings"
-	// recordFormat is the version of a screening's file.
-	recordFormat   = "cerberus screening 1"
-	rowNumberBytes = 4
+	// recordFormat is the version of a screening's file, and thresholdFormat that with a threshold.
+	recordFormat    = "cerberus screening 1"
+	thresholdFormat = "cerberus screening 2"
+	rowNumberBytes  = 4
 	// rowsFileBytes is the size after which a new file of rows begins.
 	rowsFileBytes = 32 << 20
 )
@@ -39,9 +40,10 @@ const (
 type recordedScreening struct {
 	Format string `json:"format"`
 	// Seal is the author's signed record.
-	Seal    string           `json:"seal"`
-	Time    string           `json:"time"`
-	Answers []recordedAnswer `json:"answers"`
+	Seal      string           `json:"seal"`
+	Time      string           `json:"time"`
+	Answers   []recordedAnswer `json:"answers"`
+	Threshold int              `json:"threshold,omitempty"`
 }
 
 // recordedAnswer is an answer without the other columns of its row.
@@ -295,7 +297,11 @@ func (r *listRecord) addAnswers(s *Screening) error {
 	for i := range answers {
 		answers[i] = newRecordedAnswer(&s.Answers[i])
 	}
-	data, err := json.Marshal(recordedScreening{recordFormat, string(r.seal.Text()), s.Time, answers})
+	recorded := recordedScreening{recordFormat, string(r.seal.Text()), s.Time, answers, s.Threshold}
+	if s.Threshold > 0 {
+		recorded.Format = thresholdFormat
+	}
+	data, err := json.Marshal(recorded)
 	if err != nil {
 		return err
 	}

@@ -99,6 +99,7 @@ func (l *List) newRun(answers []ListAnswer) *screeningRun {
 	r := &screeningRun{
 		list: l, result: &Screening{ListInfo: l.Info(), Answers: answers}, rows: map[int]listRow{},
 	}
+	r.result.Threshold = cmp.Or(l.opts.Threshold, l.header.Threshold())
 	for i := range answers {
 		a := &answers[i]
 		if a.Err != nil {
@@ -107,6 +108,7 @@ func (l *List) newRun(answers []ListAnswer) *screeningRun {
 		if question, err := l.header.Question(a.Key...); err != nil {
 			a.refuse(ReasonInvalidKey, fmt.Errorf("%w: %w", ErrUsage, err))
 		} else {
+			question.Threshold = r.result.Threshold
 			r.pending = append(r.pending, &pendingKey{answer: a, question: question})
 		}
 	}

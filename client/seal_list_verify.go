@@ -77,9 +77,13 @@ func (v *recordVerifier) verify(name string) (*Screening, error) {
 	if err := decodeRecordFile(data, &recorded); err != nil {
 		return nil, changedRecord(name, err)
 	}
-	if recorded.Format != recordFormat {
+	if recorded.Format != recordFormat && recorded.Format != thresholdFormat {
 		return nil, fmt.Errorf("%w: %s has the unknown format %.40q; a newer cerberus may read it",
 			ErrUsage, clean(name), recorded.Format)
+	}
+	// A threshold above 100 would hide even the entries that are listed.
+	if t := recorded.Threshold; t < 0 || t > 100 || (t > 0) != (recorded.Format == thresholdFormat) {
+		return nil, changedRecord(name, errors.New("its threshold is invalid"))
 	}
 	signed, at, err := recorded.checkSeal()
 	if err != nil {
@@ -90,10 +94,10 @@ func (v *recordVerifier) verify(name string) (*Screening, error) {
 	}
 	s := &Screening{
 		ListInfo: describeList(signed, v.header), Time: at.UTC().Format(time.RFC3339),
-		Answers: make([]ListAnswer, len(recorded.Answers)),
+		Answers: make([]ListAnswer, len(recorded.Answers)), Threshold: recorded.Threshold,
 	}
 	for i := range s.Answers {
-		if s.Answers[i], err = v.repeat(&recorded.Answers[i], s.Values); err != nil {
+		if s.Answers[i], err = v.repeat(&recorded.Answers[i], s); err != nil {
 			return nil, changedRecord(name, fmt.Errorf("answer %d: %w", i+1, err))
 		}
 	}
@@ -161,16 +165,17 @@ func (v *recordVerifier) blob(name string, digest abi.Digest) ([]byte, error) {
 }
 
 // repeat computes an answer again, and compares it with the recorded one.
-func (v *recordVerifier) repeat(recorded *recordedAnswer, columns []string) (ListAnswer, error) {
+func (v *recordVerifier) repeat(recorded *recordedAnswer, s *Screening) (ListAnswer, error) {
 	a := ListAnswer{Line: recorded.Line, Key: recorded.key(), Status: NotAsked}
 	if recorded.Status == NotAsked {
 		a.Cause, a.Reason = clean(recorded.Cause), clean(recorded.Reason)
 		return a, nil
 	}
-	question, err := v.header.Question(a.Key...)
+	question, err := v.header.QuestionUnchecked(a.Key...)
 	if err != nil {
 		return a, err
 	}
+	question.Threshold = s.Threshold
 	outputs := v.known[v.header.PublicKey].of(question)
 	if outputs == nil {
 		return a, errors.New("no proof covers its key")
@@ -186,12 +191,12 @@ func (v *recordVerifier) repeat(recorded *recordedAnswer, columns []string) (Lis
 	if err != nil {
 		return a, err
 	}
-	a.set(found, columns)
+	a.set(found, s.Values)
 	if a.Status != recorded.Status {
 		return a, fmt.Errorf("the key is %s, but the record says %.20q", a.Status, recorded.Status)
 	}
 	if a.More != recorded.More || a.MayBeListed != recorded.MayBeListed ||
-		!slices.EqualFunc(a.Entries, recorded.Entries, sameEntry) {
+		a.Caveat != recorded.Caveat || !slices.EqualFunc(a.Entries, recorded.Entries, sameEntry) {
 		return a, errors.New("the recorded entries are not those of the list")
 	}
 	return a, nil
@@ -199,7 +204,7 @@ func (v *recordVerifier) repeat(recorded *recordedAnswer, columns []string) (Lis
 
 func sameEntry(a, b ListEntry) bool {
 	return a.Status == b.Status && a.Name == b.Name && a.Similarity == b.Similarity &&
-		maps.Equal(a.Values, b.Values)
+		a.Date == b.Date && maps.Equal(a.Values, b.Values)
 }
 
 // recordFS reads a record whatever the modes of its files, which a copy for an auditor may have

@@ -1,6 +1,7 @@
 package client_test
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"os"
@@ -43,6 +44,12 @@ func FuzzVerifyScreenings(f *testing.F) {
 	if err != nil || stored[0].Count(client.Listed) != 1 || stored[0].Count(client.NotListed) != 1 {
 		f.Fatalf("the stored record: %+v, %v", stored, err)
 	}
+	// Release 872348e answered keys that are now refused as garbled.
+	garbled := bytes.Replace(answers, []byte(`["other"]`), []byte(`["??other"]`), 1)
+	_, err = client.VerifyScreenings(f.Context(), record(garbled, proof, header, digests, rows))
+	if err != nil || bytes.Equal(garbled, answers) {
+		f.Fatalf("a record with a garbled key: %v", err)
+	}
 	f.Add(answers, proof, header, digests, rows)
 	f.Add(answers, []byte(`{"keys":[null]}`), header, digests, rows)
 	f.Add(answers, proof, header, digests, append([]byte{0xff}, rows[1:]...))
@@ -77,7 +84,7 @@ func FuzzVerifyScreenings(f *testing.F) {
 // sameListKey reports whether a list's rules make the cells equal to a name.
 func sameListKey(t *testing.T, h *list.Header, cells []string, name string) bool {
 	t.Helper()
-	a, errCells := h.Question(cells...)
+	a, errCells := h.QuestionUnchecked(cells...)
 	b, errName := h.Question(name)
 	if err := errors.Join(errCells, errName); err != nil {
 		t.Fatal(err)

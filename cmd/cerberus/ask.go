@@ -98,7 +98,7 @@ func newAsk(g *globals) *cobra.Command {
 			"row", "ignore", "column", "sheet", "encoding", "decimal", "strict",
 		}},
 		flagGroup{"Library Flags", libraryOnly()},
-		flagGroup{"Seal Flags (experimental)", []string{"author", "one-node", "record", "lines"}},
+		flagGroup{"Seal Flags (experimental)", append([]string{"author", "one-node"}, listOnly()...)},
 	)
 	return c
 }

@@ -14,6 +14,8 @@ import (
 // sealTitle returns the description of a seal in the brief listing.
 func sealTitle(s gateway.Sealed) string {
 	switch {
+	case s.IsList() && s.Text.Title != s.Seal.Name:
+		return s.Text.Title + " (sealed list)"
 	case s.IsList():
 		return "Sealed list, published " + s.Seal.Date.Format(time.DateOnly)
 	case s.Text.Title == s.Seal.Name:
@@ -65,6 +67,8 @@ func (g *globals) describeList(ctx context.Context, o *opened, ref string) error
 		price = info.Price + " units for a question"
 	}
 	for _, line := range [][2]string{
+		{"title", info.Title},
+		{"source", info.Source},
 		{"edition", fmt.Sprintf("%d of %s, valid until %s", info.Edition, info.Date, info.LastDay)},
 		{"author", info.Author.String()},
 		{"key", strings.Join(rules, "; ")},

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -17,18 +18,22 @@ import (
 
 // listFlags are the flags of ask that are for sealed lists only.
 type listFlags struct {
-	record string
-	lines  bool
+	record          string
+	lines, noHeader bool
+	threshold       int
 }
 
 func (f *listFlags) add(c *cobra.Command) {
 	c.Flags().StringVar(&f.record, "record", "",
 		"keep a list's answers and proofs in this directory")
 	c.Flags().BoolVar(&f.lines, "lines", false, "read one key of a list from each line of the file")
+	c.Flags().BoolVar(&f.noHeader, "no-header", false, "name the columns of a list's keys by number")
+	c.Flags().IntVar(&f.threshold, "threshold", 0,
+		fmt.Sprintf("least similarity of a list's match, 1 to 100 (party: %d)", list.PartyThreshold))
 }
 
 // listOnly returns the names of the listFlags.
-func listOnly() []string { return []string{"record", "lines"} }
+func listOnly() []string { return []string{"record", "lines", "no-header", "threshold"} }
 
 // notForLists are the flags of ask that mean nothing to a list.
 func notForLists() []string {
@@ -46,7 +51,9 @@ func (g *globals) askList(
 	if err := refuseFlags(c, notForLists(), args[0], "a list", "Brains or libraries"); err != nil {
 		return err
 	}
-	batch := gateway.Batch{Name: args[0], NoDownload: f.library.NoDownload}
+	batch := gateway.Batch{
+		Name: args[0], NoDownload: f.library.NoDownload, Threshold: f.list.threshold,
+	}
 	if f.list.record != "" {
 		if batch.Record, err = client.NewDirStore(f.list.record); err != nil {
 			return usagef("--record: %w", err)
@@ -109,6 +116,7 @@ func readKeys(
 		return table, true, err
 	}
 	first, options := 1, f.rows.RowOptions
+	options.NoHeader = f.list.noHeader
 	if f.row != "" {
 		if first, options.Limit, err = rowRange(f.row); err != nil {
 			return nil, false, err
@@ -141,10 +149,15 @@ func takesBytes(l *client.List) bool {
 }
 
 // argumentKey reads one key from arguments: a COLUMN=VALUE for each key column, or the bare value
-// if there is one column.
+// if only one is required.
 func argumentKey(l *client.List, args []string) (*client.ListRows, error) {
 	var columns, forms []string
-	for _, k := range l.Info().Keys {
+	var required []int
+	info := l.Info()
+	for i, k := range info.Keys {
+		if !info.Optional(i) {
+			required = append(required, i)
+		}
 		columns, forms = append(columns, k.Column), append(forms, shellQuote(k.Column+"=VALUE"))
 	}
 	key, given := make([]string, len(columns)), make(map[int]bool)
@@ -153,11 +166,12 @@ func argumentKey(l *client.List, args []string) (*client.ListRows, error) {
 		i, _ := ingest.FindColumn(ingest.Normal(name), columns) // an ambiguous name is no column
 		if isPair && i >= 0 && !takesBytes(l) {
 			key[i], given[i] = value, true
-		} else if takesBytes(l) || len(columns) == 1 && !isPair {
-			key[0], given[0] = arg, true
+		} else if takesBytes(l) || len(required) == 1 && (!isPair || strings.Contains(name, "://")) {
+			key[required[0]], given[required[0]] = arg, true
 		}
 	}
-	if len(given) != len(columns) || len(args) != len(columns) {
+	if len(given) != len(args) ||
+		slices.ContainsFunc(required, func(i int) bool { return !given[i] }) {
 		if takesBytes(l) {
 			return nil, usagef("a key of %s is one argument; put it in quotes", plain(l.Name()))
 		}

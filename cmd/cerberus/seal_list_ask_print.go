@@ -63,11 +63,17 @@ func tallyLine(s *client.Screening) string {
 			parts = append(parts, fmt.Sprintf("%d %s", n, status))
 		}
 	}
-	line, open := counted(len(s.Answers), "key")+": "+strings.Join(parts, ", "), 0
+	line, open, doubtful := counted(len(s.Answers), "key")+": "+strings.Join(parts, ", "), 0, 0
 	for i := range s.Answers {
 		if s.Answers[i].MayBeListed {
 			open++
 		}
+		if s.Answers[i].Caveat != "" {
+			doubtful++
+		}
+	}
+	if doubtful > 0 {
+		line += fmt.Sprintf("; notes cast doubt on %d of those not listed", doubtful)
 	}
 	if open > 0 {
 		line += fmt.Sprintf("; %d of those that are alike may be listed", open)
@@ -82,6 +88,9 @@ func screeningNotes(s *client.Screening, verbose bool) []string {
 		var rules []string
 		for _, k := range s.Keys {
 			rules = append(rules, fmt.Sprintf("%s by the rule %q", k.Column, k.Rule))
+		}
+		if s.Threshold > 0 {
+			rules = append(rules, fmt.Sprintf("with the threshold %d", s.Threshold))
 		}
 		notes = append(notes, "compared "+strings.Join(rules, ", "))
 	}

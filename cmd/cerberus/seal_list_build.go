@@ -20,15 +20,23 @@ import (
 	"github.com/cerberus-host/cerberus/internal/seal/list"
 )
 
-const listBuildLong = `Build encrypts a table (CSV, xlsx or JSON rows), or a file with one key
-per line, into NAME.list. It needs no node. FILE can be "-" for standard input.
+const listBuildLong = `Build encrypts tables (CSV, xlsx or JSON rows), or files with one key per
+line, into NAME.list. It also reads hosts files and lines of HASH:COUNT. It
+needs no node. FILE can be "-" for standard input.
 
-The columns of --key together form the key. Each has a rule:
-  exact    the same bytes (default)
+A question must match every --key. Within one, "a,b" lists both columns, "a+b"
+joins them, and "FILE:a" applies to one file. Its rule is inferred, or one of:
+  party    names of persons and firms, also partial, misspelt or with a title
+  date     dates in any common notation; a year matches its days
+  account  compares only letters and digits, as in an IBAN
+  phone    telephone numbers, with or without the country code
+  domain   domains and their subdomains, also within URLs
+  hash     hexadecimal digests
+  exact    the same bytes
   text     ignores case, character width and repeated spaces
   digits   compares only the digits
   name     like text; also ignores accents, punctuation and word order
-  alike    like name; also finds similar spellings and an omitted word
+  alike    like name; also finds similar spellings, but fewer than party
 
 The list's secret key stays in your --home, under the list's name. Rebuilds keep
 it for 30 days, so that clients need not spend their quota on the same questions
@@ -64,24 +72,33 @@ type builtList struct {
 	NewKey     bool          `json:"new_key"`
 	KeyExpires string        `json:"key_expires"`
 	Notices    []string      `json:"notices"`
+	FirstKeys  [][]string    `json:"first_keys"`
+	Found      int           `json:"found"`
 }
 
 func newListBuild(g *globals) *cobra.Command {
 	b := &listBuild{g: g}
 	c := &cobra.Command{
-		Use:   "build FILE",
+		Use:   "build FILE...",
 		Short: "Build a sealed list from a table or from lines (experimental)",
 		Long:  listBuildLong,
-		Example: "  cerberus list build watch.csv --key name=name --value reason\n" +
-			"  cerberus list build persons.xlsx --key name=alike --value born\n" +
+		Example: "  cerberus list build watch.csv --key name --value reason\n" +
+			"  cerberus list build persons.xlsx --key first+last,aliases --key born\n" +
+			"  cerberus list build sdn.csv alt.csv --no-header --key sdn.csv:2,alt.csv:4\n" +
 			"  cerberus list build passwords.txt",
-		Args: cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error { return b.run(c.Context(), args[0]) },
+		Args: cobra.MinimumNArgs(1),
+		RunE: func(c *cobra.Command, args []string) error { return b.run(c.Context(), args) },
 	}
 	f, o := c.Flags(), &b.config
 	f.StringArrayVar(&b.keys, "key", nil, "key column, as `COLUMN[=RULE]` (repeatable)")
 	f.StringArrayVar(&o.Values, "value", nil, "`COLUMN` that a match reveals (repeatable)")
-	f.StringVar(&b.lines, "lines", "", "read one key per line with this `RULE` (without --key: exact)")
+	f.StringVar(&b.lines, "lines", "", "read one key per line with this `RULE` (default: inferred)")
+	f.Var(columnsFlag{&o.Columns}, "column", "read a key or value from columns of other names")
+	f.BoolVar(&o.NoHeader, "no-header", false, "name the columns by their numbers, from 1")
+	f.StringArrayVar(&o.Empty, "empty", nil, "`TEXT` that marks an empty cell (repeatable)")
+	f.StringVar(&o.Split, "split", "", "`CHARACTERS` between the keys in a cell (default: by the rule)")
+	f.StringVar(&o.Title, "title", "", "public title of the list")
+	f.StringVar(&o.Source, "source", "", "public note on the origin of the entries")
 	f.StringVar(&o.Name, "name", "", "name of the list (default: the file's name)")
 	f.StringVarP(&o.Out, "out", "o", "", "output file (default: NAME.list)")
 	f.IntVar(&o.ValueBytes, "value-bytes", 0,
@@ -92,27 +109,31 @@ func newListBuild(g *globals) *cobra.Command {
 	return c
 }
 
-func (b *listBuild) run(ctx context.Context, path string) error {
-	if err := b.complete(path); err != nil {
+func (b *listBuild) run(ctx context.Context, paths []string) error {
+	if err := b.complete(paths[0]); err != nil {
 		return err
 	}
-	from, size, closeSource, err := b.open(path)
-	if err != nil {
-		return err
-	}
-	defer closeSource()
-	if err := b.chooseLines(path, io.NewSectionReader(from, 0, size)); err != nil {
-		return err
+	files := make([]build.File, len(paths))
+	for i, path := range paths {
+		from, size, closeSource, err := b.open(path)
+		if err != nil {
+			return err
+		}
+		defer closeSource()
+		files[i] = build.File{Name: path, Content: io.NewSectionReader(from, 0, size)}
+		if err := b.checkLines(files[i]); err != nil {
+			return err
+		}
 	}
 	if err := b.config.Validate(); err != nil {
 		return usageError{err}
 	}
 	p := newProgress(b.g)
 	b.config.Progress, b.config.Now = p.steps, time.Now()
-	built, err := build.Build(ctx, from, size, b.config)
+	built, err := build.Build(ctx, files, b.config)
 	p.done()
 	if err != nil {
-		return fmt.Errorf("build a list from %s: %w", path, err)
+		return fmt.Errorf("build a list from %s: %w", strings.Join(paths, ", "), err)
 	}
 	return b.print(built)
 }
@@ -121,7 +142,7 @@ func (b *listBuild) run(ctx context.Context, path string) error {
 func (b *listBuild) complete(path string) (err error) {
 	o := &b.config
 	for _, flag := range b.keys {
-		c := list.Column{Name: flag, Rule: list.Exact}
+		c := list.Column{Name: flag}
 		if at := strings.LastIndexByte(flag, '='); at >= 0 {
 			if c.Rule, err = list.ParseRule(flag[at+1:]); err != nil {
 				return usagef("--key %.80q: %w", flag, err)
@@ -131,8 +152,8 @@ func (b *listBuild) complete(path string) (err error) {
 		o.Keys = append(o.Keys, c)
 	}
 	if b.lines != "" {
-		if len(o.Keys)+len(o.Values) > 0 || o.Sheet != "" {
-			return usagef("--lines reads a file without columns: leave out --key, --value and --sheet")
+		if len(o.Keys)+len(o.Values)+len(o.Columns) > 0 || o.Sheet != "" {
+			return usagef("--lines reads no columns: leave out --key, --value, --column and --sheet")
 		}
 		if o.Lines, err = list.ParseRule(b.lines); err != nil {
 			return usagef("--lines: %w", err)
@@ -179,26 +200,19 @@ func (b *listBuild) open(path string) (io.ReaderAt, int64, func(), error) {
 	return bytes.NewReader(data), int64(len(data)), func() {}, nil
 }
 
-// chooseLines reads a file as lines if no flag says how to read it. A table is an error instead,
-// because a list of its whole lines would silently match nothing.
-func (b *listBuild) chooseLines(path string, from *io.SectionReader) error {
+// checkLines returns an error if no flag says how to read a table, because a list of its whole
+// lines would silently match nothing.
+func (b *listBuild) checkLines(f build.File) error {
 	o := &b.config
-	if len(o.Keys) > 0 || o.Lines != "" {
-		return nil
-	}
-	if err := build.CheckLines(io.NewSectionReader(from, 0, from.Size())); err != nil {
-		return usageError{err}
-	}
-	if len(o.Values) == 0 && o.Sheet == "" &&
-		!ingest.MayBeTable(io.NewSectionReader(from, 0, from.Size()), path, o.Encoding) {
-		o.Lines = list.Exact
+	if len(o.Keys) > 0 || o.Lines != "" ||
+		len(o.Values)+len(o.Columns) == 0 && o.Sheet == "" && !f.MayBeTable(o.Encoding) {
 		return nil
 	}
 	columns := ""
-	if names := build.Columns(from, o.Encoding, o.Sheet); len(names) > 0 {
+	if names := f.Columns(o.Encoding, o.Sheet); len(names) > 0 {
 		columns = "; the columns are " + ingest.List(names)
 	}
-	return usagef("name the key's column with --key COLUMN=RULE, or use --lines exact if each whole "+
+	return usagef("name the key's column with --key COLUMN, or use --lines RULE if each whole "+
 		"line is a key%s", columns)
 }
 
@@ -211,7 +225,8 @@ func (b *listBuild) print(built *build.Built) error {
 			TableBytes: h.TableBytes(), Entries: built.Entries, Duplicates: built.Duplicates,
 			Skipped: built.Skipped, Truncated: built.Truncated, Crowded: built.Crowded,
 			NewKey: built.NewKey, KeyExpires: expires.Format(time.RFC3339),
-			Notices: append([]string{}, built.Notices...),
+			Notices:   append([]string{}, built.Notices...),
+			FirstKeys: built.FirstKeys, Found: built.Found,
 		})
 	}
 	for _, notice := range built.Notices {
@@ -236,8 +251,16 @@ func (b *listBuild) print(built *build.Built) error {
 	if built.NewKey {
 		secret = "new"
 	}
-	return b.g.printf("%s  edition %d; %s; %s\n  key     %s\n  values  %s\n"+
+	rules, first := h.Rules(), make([]string, len(built.FirstKeys))
+	if n := h.KeysPerQuestion(); n > 1 {
+		rules += fmt.Sprintf("; a key takes %d questions of a quota", n)
+	}
+	for i, key := range built.FirstKeys {
+		first[i] = strings.Join(key, " | ")
+	}
+	return b.g.printf("%s  edition %d; %s; %s\n  key     %s\n  first   %s\n  values  %s\n"+
+		"  check   found %d of its own entries, as a sample\n"+
 		"  secret  %s; rebuilds keep it until %s\nlet clients ask it: cerberus seal publish %q\n",
-		plain(out), h.Edition, summary, megabytes(built.Bytes), plain(h.Rules()), plain(values), secret,
-		expires.Format(time.DateOnly), plain(out))
+		plain(out), h.Edition, summary, megabytes(built.Bytes), plain(rules), ingest.List(first),
+		plain(values), built.Found, secret, expires.Format(time.DateOnly), plain(out))
 }

@@ -19,6 +19,9 @@ import (
 // pieceBytes is how much of a large file is decoded at once. It bounds a row.
 const pieceBytes = 1 << 20
 
+// endOfFile is the last character of text files from DOS.
+const endOfFile = "\x1a"
+
 // Rows reads a table or a file of lines row by row. Delimited text and lines can have any length,
 // and take constant memory.
 type Rows struct {
@@ -56,6 +59,12 @@ func (r *Rows) All() iter.Seq2[[]Cell, error] {
 func OpenRows(from io.Reader, encoding, sheet, example string, known func(name string) bool,
 ) (*Rows, error) {
 	return openRows(from, pieceBytes, encoding, sheet, example, known)
+}
+
+// OpenNumbered is like [OpenRows] for a table without a header. Its columns are named "1", "2" and
+// so on.
+func OpenNumbered(from io.Reader, encoding, sheet string) (*Rows, error) {
+	return openRows(from, pieceBytes, encoding, sheet, "", nil)
 }
 
 func openRows(from io.Reader, size int, encoding, sheet, example string, known func(string) bool,
@@ -227,6 +236,10 @@ func (p *pieces) next() (string, error) {
 	}
 	raw := slices.Concat(p.pending, more)
 	if p.ended = len(more) < p.size; p.ended {
+		text, ok := bytes.CutSuffix(bytes.TrimRight(raw, "\r\n"), []byte(endOfFile))
+		if ok && !p.verbatim {
+			raw = text
+		}
 		return p.decode(raw)
 	}
 	end := bytes.LastIndexAny(raw, "\r\n")

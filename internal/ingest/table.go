@@ -1,6 +1,7 @@
 package ingest
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -82,6 +83,8 @@ type Table struct {
 
 	// keepsLoneName keeps a row that repeats the header of a single column, see [OpenRows].
 	keepsLoneName bool
+	// numbered reports that the table has no header, see [OpenNumbered].
+	numbered bool
 }
 
 func largeTable() error {
@@ -122,7 +125,8 @@ func newCutter(text string, known func(name string) bool) (c *cutter, header, na
 	for _, separator := range separators {
 		// The caller reports errors in the rows after the header.
 		rows, _ := (&cutter{text: text, at: from, separator: separator}).rows(headerSearch)
-		if at, found := findHeader(rows, known); found > names {
+		// Without a header, a comma loses a tie: it is the likeliest separator to be part of a text.
+		if at, found := findHeader(rows, known); found > names || at < 0 && found == names && found > 1 {
 			names, header, c.separator = found, at, separator
 		}
 	}
@@ -148,8 +152,14 @@ func separatorsOf(text string) (from int, separators []byte) {
 }
 
 // findHeader returns the index of the row that names the columns, and how many of its names are
-// known; 0 if there is no such row.
+// known; 0 if there is no such row. If known is nil, the table has no header, and the results are
+// -1 and the median number of cells.
 func findHeader(rows [][]Cell, known func(name string) bool) (at, most int) {
+	if known == nil && len(rows) > 0 {
+		sorted := slices.Clone(rows[:min(len(rows), headerSearch)])
+		slices.SortFunc(sorted, func(a, b []Cell) int { return len(a) - len(b) })
+		return -1, len(sorted[len(sorted)/2])
+	}
 	for i, row := range rows[:min(len(rows), headerSearch)] {
 		names := 0
 		for _, c := range row {
@@ -166,14 +176,23 @@ func findHeader(rows [][]Cell, known func(name string) bool) (at, most int) {
 
 // fill sets the columns and the rows. header and names are the results of [findHeader].
 func (t *Table) fill(rows [][]Cell, header, names int, example string) error {
-	if len(rows) == 0 {
+	if len(rows) == 0 && header >= 0 {
 		return Coded(CodeEmpty, inputError("the table is empty"))
 	}
 	if names == 0 {
 		return Coded(CodeNoHeader, rows[0][0].Errorf("the table has no header: add a first line with "+
 			"the column names, such as %s", example))
 	}
-	t.Columns = trimmed(rows[header])
+	if t.numbered = header < 0; t.numbered {
+		for _, row := range rows { // A sheet omits the empty cells at the end of a row.
+			names = max(names, len(row))
+		}
+		for i := range names {
+			t.Columns = append(t.Columns, Cell{Text: strconv.Itoa(i + 1)})
+		}
+	} else {
+		t.Columns = trimmed(rows[header])
+	}
 	if int64(len(t.Columns))*int64(len(rows)-header) > CellsMax {
 		return manyCells()
 	}
@@ -190,7 +209,7 @@ func (t *Table) complete(row []Cell) []Cell {
 	if row = trimmed(row); filled(row) == 0 {
 		return nil
 	}
-	if same(row, t.Columns) && (!t.keepsLoneName || filled(row) > 1) {
+	if !t.numbered && same(row, t.Columns) && (!t.keepsLoneName || filled(row) > 1) {
 		return nil
 	}
 	if row[0].inSheet && filled(row[:min(len(row), len(t.Columns))]) == 0 {

@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/cerberus-host/cerberus/internal/ingest"
+	sealed "github.com/cerberus-host/cerberus/internal/seal/list"
 )
 
 // titlesMax is how many lines can precede the header of a table.
@@ -21,6 +22,11 @@ type KeyColumns struct {
 	Names []string
 	// Exact marks the columns whose bytes must not change.
 	Exact []bool
+	// Optional is the name of a column that a table may lack, and Party that of one for whole names,
+	// whose parts are joined. Both may be empty.
+	Optional, Party string
+	// NoHeader names the columns of a table by their numbers.
+	NoHeader bool
 	// Lines reads one key on each line, even if the file may be a table.
 	Lines bool
 }
@@ -33,20 +39,21 @@ type KeyColumns struct {
 // report all of them as not listed, so a file that may be a table without the key column is
 // refused.
 func ReadKeys(raw []byte, name string, k KeyColumns, o Options) (*List, [][]string, error) {
-	columns := k.Names
-	r := &keyReader{reader: reader{options: o}, fields: columns, exact: k.Exact}
+	columns := slices.DeleteFunc(slices.Clone(k.Names), func(n string) bool { return n == k.Optional })
+	r := &keyReader{reader: reader{options: o}, KeyColumns: k}
 	if err := r.assign(); err != nil {
 		return nil, nil, err
 	}
-	if k.Lines && (len(columns) > 1 || len(o.Columns) > 0) {
+	if k.Lines && (len(columns) != 1 || len(o.Columns) > 0) {
 		return nil, nil, &ingest.InputError{Text: "a file of lines has only one column; the list's key " +
 			"has " + ingest.List(columns) + ", which need a table"}
 	}
-	if len(columns) > 1 || len(o.Columns) > 0 ||
+	if len(columns) != 1 || len(o.Columns) > 0 || k.NoHeader ||
 		!k.Lines && ingest.MayBeTable(bytes.NewReader(raw), name, o.Encoding) {
 		return r.readTable(raw)
 	}
-	lines, err := ingest.OpenLines(bytes.NewReader(raw), o.Encoding, k.Exact[0])
+	only := slices.Index(k.Names, columns[0])
+	lines, err := ingest.OpenLines(bytes.NewReader(raw), o.Encoding, k.Exact[only])
 	if err != nil {
 		return nil, nil, err
 	}
@@ -62,7 +69,9 @@ func ReadKeys(raw []byte, name string, k KeyColumns, o Options) (*List, [][]stri
 			"with spaces: save it as CSV, or pass --lines if each line is one key")
 	}
 	r.table = &ingest.Table{Columns: []ingest.Cell{{Text: columns[0]}}, Rows: cells}
-	list, keys := r.list([]int{0}, lines.Encoding)
+	places := make([][]int, len(k.Names))
+	places[only] = []int{0}
+	list, keys := r.list(places, lines.Encoding)
 	return list, keys, nil
 }
 
@@ -89,9 +98,8 @@ func collect(source *ingest.Rows) (rows [][]ingest.Cell, err error) {
 // keyReader finds the key columns of a list in a table.
 type keyReader struct {
 	reader
+	KeyColumns
 
-	fields []string
-	exact  []bool
 	// headers has the name of each field's column.
 	headers []string
 	// guessed is the legacy encoding that was detected. Many are alike, so only ASCII is certain.
@@ -100,26 +108,30 @@ type keyReader struct {
 
 // assign sets the header of each field: the column that the options name, or the field's own name.
 func (r *keyReader) assign() error {
-	r.headers = slices.Clone(r.fields)
+	r.headers = slices.Clone(r.Names)
 	assigned := make(map[int]bool)
 	for _, field := range slices.Sorted(maps.Keys(r.options.Columns)) {
 		column := r.options.Columns[field]
-		i, _ := ingest.FindColumn(field, r.fields) // An ambiguous name is no field.
+		i, _ := ingest.FindColumn(field, r.Names) // An ambiguous name is no field.
 		if i < 0 {
 			return ingest.Coded(CodeUnknownField, &ingest.InputError{Text: fmt.Sprintf(
-				"the list has no key column %.80q; it has %s", field, ingest.List(r.fields))}, "field", field)
+				"the list has no key column %.80q; it has %s", field, ingest.List(r.Names))}, "field", field)
 		}
 		if other := r.headers[i]; assigned[i] && other != column {
 			return ingest.Coded(CodeDuplicateColumn, &ingest.InputError{Text: fmt.Sprintf(
 				"both %.80q and %.80q are assigned to the key column %.80q: choose one", other, column,
-				r.fields[i])}, "name", column, "other", other, "field", r.fields[i])
+				r.Names[i])}, "name", column, "other", other, "field", r.Names[i])
 		}
 		r.headers[i], assigned[i] = column, true
 	}
 	return nil
 }
 
-func (r *keyReader) isKey(name string) bool { return ingest.HasColumn(name, r.headers) }
+func (r *keyReader) isKey(name string) bool {
+	return ingest.HasColumn(name, r.headers) ||
+		name != "" && ingest.HasColumn(name, strings.Split(strings.Join(r.headers, "+"), "+")) ||
+		r.Party != "" && ingest.IsGivenName(name)
+}
 
 // isHeader reports whether a line names the key column among others.
 func (r *keyReader) isHeader(line []ingest.Cell) bool {
@@ -138,7 +150,7 @@ func (r *keyReader) isAligned(line []ingest.Cell) bool {
 }
 
 // warnings names the signs that the keys of a table are not the intended ones.
-func (r *keyReader) warnings(source *ingest.Rows, places []int) (list []string) {
+func (r *keyReader) warnings(source *ingest.Rows, places [][]int) (list []string) {
 	for _, row := range r.table.Rows {
 		if cell, joined := source.JoinedRows(row); joined {
 			list = append(list, fmt.Sprintf("a cell in line %d has lines that look like rows, which are "+
@@ -146,12 +158,21 @@ func (r *keyReader) warnings(source *ingest.Rows, places []int) (list []string) 
 			break
 		}
 	}
-	given := []string{"first name", "given name", "given names", "forename", "vorname", "prénom"}
-	for i, name := range r.columnNames() {
-		if ingest.HasColumn(name, given) && !slices.Contains(places, i) &&
-			!ingest.HasColumn(name, r.options.Ignore) && slices.ContainsFunc(r.fields, isName) {
-			list = append(list, fmt.Sprintf("the column %.80q is not part of the key, and a surname alone "+
-				"does not find a full name: join the two columns, or pass --ignore", name))
+	names := r.wantedColumns()
+	for i, at := range places {
+		switch field := r.Names[i]; {
+		case len(at) == 0:
+			list = append(list, fmt.Sprintf("the table has no column %.80q, so that every date matches; "+
+				"--column names one", field))
+		case len(at) > 1 && r.headers[i] == field:
+			list = append(list, fmt.Sprintf("read the names from %.200q", ingest.JoinedName(names, at)))
+		case isName(field) || field == r.Party:
+			if parts := ingest.WholeName(names, at, r.headers); len(parts) > len(at) {
+				spec := field + "=" + ingest.JoinedName(names, parts)
+				unused := slices.DeleteFunc(parts, func(i int) bool { return i == at[0] })
+				list = append(list, fmt.Sprintf("the column %.80q is not part of the key, and half a name "+
+					"does not find a full one: pass --column %.200q, or --ignore", names[unused[0]], spec))
+			}
 		}
 	}
 	return list
@@ -161,8 +182,14 @@ func isName(field string) bool { return ingest.HasColumn(field, []string{"name",
 
 // readTable reads cells in the same way as the builder of lists does.
 func (r *keyReader) readTable(raw []byte) (*List, [][]string, error) {
-	o, example := r.options, strings.Join(r.fields, ", ")
-	source, err := ingest.OpenRows(bytes.NewReader(raw), o.Encoding, o.Sheet, example, r.isKey)
+	o, example := r.options, strings.Join(r.Names, ", ")
+	var source *ingest.Rows
+	var err error
+	if r.NoHeader {
+		source, err = ingest.OpenNumbered(bytes.NewReader(raw), o.Encoding, o.Sheet)
+	} else {
+		source, err = ingest.OpenRows(bytes.NewReader(raw), o.Encoding, o.Sheet, example, r.isKey)
+	}
 	if e, ok := errors.AsType[*ingest.InputError](err); ok && e.Code == ingest.CodeNoHeader {
 		return nil, nil, r.explainHeader(raw, example, err)
 	}
@@ -201,13 +228,14 @@ func (r *keyReader) explainHeader(raw []byte, example string, cause error) error
 }
 
 // list returns the rows of the table and their keys, whose columns are at places.
-func (r *keyReader) list(places []int, encoding string) (*List, [][]string) {
+func (r *keyReader) list(places [][]int, encoding string) (*List, [][]string) {
 	list := &List{Columns: r.columnNames(), Encoding: encoding}
 	if r.options.Encoding == "" && !strings.HasPrefix(encoding, "UTF-") {
 		r.guessed = encoding
 	}
+	used := slices.Concat(places...)
 	for i, column := range list.Columns {
-		if !slices.Contains(places, i) && !ingest.HasColumn(column, r.options.Ignore) {
+		if !slices.Contains(used, i) && !ingest.HasColumn(column, r.options.Ignore) {
 			r.kept = append(r.kept, i)
 		}
 	}
@@ -227,31 +255,42 @@ func (r *keyReader) list(places []int, encoding string) (*List, [][]string) {
 	return list, keys
 }
 
-// findKeys returns the index of each field's column. An ignored column serves only if no other
-// matches, and two fields share a column only if both name it in the same way.
-func (r *keyReader) findKeys() (places []int, err error) {
-	names, wanted := r.columnNames(), r.columnNames()
+// wantedColumns returns the names of the columns, with one that matches nothing for each ignored
+// one.
+func (r *keyReader) wantedColumns() []string {
+	names := r.columnNames()
 	for i, name := range names {
 		if slices.Contains(r.options.Ignore, name) {
-			wanted[i] = "\x00" // It matches no header.
+			names[i] = "\x00"
 		}
 	}
+	return names
+}
+
+// findKeys returns the indices of each field's columns. An ignored column serves only if no other
+// matches, and two fields share a column only if both name it in the same way.
+func (r *keyReader) findKeys() (places [][]int, err error) {
+	names, wanted := r.columnNames(), r.wantedColumns()
 	for i, header := range r.headers {
-		at, err := ingest.FindColumn(header, wanted)
-		if at < 0 && err == nil {
-			at, err = ingest.FindColumn(header, names)
+		at, err := ingest.FindJoined(header, wanted)
+		if at == nil && err == nil {
+			at, err = ingest.FindJoined(header, names)
 		}
 		if e, ok := errors.AsType[*ingest.AmbiguousColumnError](err); ok {
 			first, second := names[e.First], r.table.Columns[e.Second]
 			return nil, ingest.Coded(CodeDuplicateColumn, second.Errorf("two columns are named %.80q "+
 				"and %.80q: rename one", first, second.Text),
-				"name", second.Text, "other", first, "field", r.fields[i])
+				"name", second.Text, "other", first, "field", r.Names[i])
 		}
-		if at < 0 {
+		if header == r.Party {
+			at = ingest.WholeName(wanted, at, r.headers)
+		}
+		if at == nil && header != r.Optional {
 			return nil, r.missing(i, names)
 		}
-		if other := slices.Index(places, at); other >= 0 && r.headers[other] != header {
-			if names[at] == header {
+		other := slices.IndexFunc(places, func(p []int) bool { return at != nil && slices.Equal(p, at) })
+		if other >= 0 && r.headers[other] != header {
+			if names[at[0]] == header {
 				return nil, r.missing(other, names)
 			}
 			return nil, r.missing(i, names)
@@ -263,30 +302,44 @@ func (r *keyReader) findKeys() (places []int, err error) {
 
 // missing returns the error for a table without the column of the field with index i.
 func (r *keyReader) missing(i int, names []string) error {
-	field := r.fields[i]
+	field := r.Names[i]
 	text := fmt.Sprintf("no column is named %.80q; the columns are %s: choose one with --column "+
 		"%s=COLUMN", r.headers[i], ingest.List(names), field)
-	if len(r.fields) == 1 && r.table.Sheet == "" {
+	if len(r.Names) == 1 && r.table.Sheet == "" {
 		text += ", or pass --lines if each line is one key"
 	}
 	return ingest.Coded(CodeMissingColumn, &ingest.InputError{Text: text},
 		"field", field, "columns", strings.Join(names, ", "))
 }
 
-func (r *keyReader) key(cells []ingest.Cell, places []int) (key []string, err error) {
-	for i, at := range places {
-		key, err = append(key, cells[at].Text), errors.Join(err, unusable(cells[at], r.fields[i]))
-		if text := cells[at].Text; r.guessed != "" && utf8.RuneCountInString(text) < len(text) {
-			err = errors.Join(err, ingest.Coded(ingest.CodeEncoding, cells[at].Errorf("%s: the key depends "+
-				"on the file's encoding: save it as UTF-8, or confirm the guess with --encoding %s",
-				r.fields[i], r.guessed)))
+func (r *keyReader) key(cells []ingest.Cell, places [][]int) (key []string, err error) {
+	for i, indices := range places {
+		var parts []string
+		for _, at := range indices {
+			err = errors.Join(err, r.checkCell(cells[at], i))
+			if len(indices) == 1 || !sealed.IsNull(cells[at].Text) {
+				parts = append(parts, cells[at].Text)
+			}
 		}
-		if r.exact[i] && cells[at].Changed {
-			err = errors.Join(err, cells[at].Errorf("%s: %s", r.fields[i], ingest.ChangedText))
-		}
+		key = append(key, ingest.JoinTexts(parts))
 	}
 	if err != nil {
 		return nil, err
 	}
 	return key, nil
+}
+
+// checkCell returns an error if a cell of the field with index i may not have been read as
+// intended.
+func (r *keyReader) checkCell(c ingest.Cell, i int) error {
+	err := unusable(c, r.Names[i])
+	if r.guessed != "" && utf8.RuneCountInString(c.Text) < len(c.Text) {
+		err = errors.Join(err, ingest.Coded(ingest.CodeEncoding, c.Errorf("%s: the key depends on the "+
+			"file's encoding: save it as UTF-8, or confirm the guess with --encoding %s", r.Names[i],
+			r.guessed)))
+	}
+	if r.Exact[i] && c.Changed {
+		err = errors.Join(err, c.Errorf("%s: %s", r.Names[i], ingest.ChangedText))
+	}
+	return err
 }

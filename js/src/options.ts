@@ -70,8 +70,10 @@ export interface PredictOptions extends Omit<RowsOptions, 'strict'> {
 }
 
 export interface ScreenOptions extends CallOptions {
-  /** The property of each key column that has another name in your objects. */
+  /** The property of each key column that has another name in your objects; `a+b` joins two. */
   columns?: Readonly<Record<string, string>> | undefined
+  /** The least similarity of a match, from 1 to 100. */
+  threshold?: number | undefined
   /** A directory that keeps the answers for `cerberus verify`, and saves the quota next time. */
   record?: string | undefined
   /** Whether a key that was not asked throws, which is the default, or gets that status. */

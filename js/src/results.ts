@@ -109,7 +109,12 @@ export interface Result {
   /** The fields that were sent in plaintext. */
   public_arguments: Record<string, string>
   /** The bounds on the answer's error that the proof guarantees; if `sampled`, only `scores`. */
-  precision?: { scores: number; numbers?: Record<string, number>; label?: string; sampled?: boolean }
+  precision?: {
+    scores: number
+    numbers?: Record<string, number>
+    label?: string
+    sampled?: boolean
+  }
   bytes: { upload: number; keys: number; download: number }
   timings_ms: Record<string, number>
   /** The answer of an embedding model. */
@@ -167,6 +172,9 @@ export interface Sheet {
 /** An edition of a sealed list. */
 export interface ListInfo {
   list: string
+  /** The author's title, and note on the origin of the entries. */
+  title?: string
+  source?: string
   edition: number
   /** The digest of this edition. */
   header: string
@@ -186,8 +194,12 @@ export interface ListInfo {
 
 /** An entry of a sealed list. Its texts are the author's. */
 export interface Entry {
-  /** The entry's spelling, if the list matches alike names. */
+  /** The entry's spelling, if the list's rule finds similar keys. */
   name?: string
+  /** The likeness of `name` to the key, from 0 to 100. */
+  similarity?: number
+  /** The listed date, if the key has one beside other columns. */
+  date?: string
   /** By the names in the list's `values`. */
   values?: Record<string, string>
 }
@@ -195,7 +207,7 @@ export interface Entry {
 /** A sealed list's answer about one key. A key that was not asked may or may not be listed. */
 export type Listing = { key: string[] } & (
   | { status: 'listed' | 'alike'; entries: Entry[]; more?: boolean }
-  | { status: 'not listed' }
+  | { status: 'not listed'; caveat?: string }
   | { status: 'not asked'; cause: string; reason: string }
 )
 

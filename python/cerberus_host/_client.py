@@ -68,12 +68,14 @@ class ChatOptions(TypedDict, total=False):
 class ScreenOptions(TypedDict, total=False):
     """The options of `Client.screen`.
 
-    columns maps the list's key columns to yours. record is a directory that keeps the answers for
-    `cerberus verify`, and saves the quota when the same keys are screened again.
+    columns maps the list's key columns to yours; "first+last" joins two. record is a directory that
+    keeps the answers for `cerberus verify`, and saves the quota when the same keys are screened
+    again. threshold is the least similarity of a match, from 1 to 100.
     """
 
     columns: Mapping[str, str]
     record: StrPath
+    threshold: int
     errors: Errors
 
 

@@ -63,11 +63,19 @@ def frame_of_screening(screening: Screening, like: Any) -> Any:
         "entries": [None if a.status == "not asked" else len(a.entries) for a in screening],
         "cause": [answer.cause or None for answer in screening],
     }
-    if any(key["rule"] == "alike" for key in screening.raw["keys"]):
+    rules = {key["rule"] for key in screening.raw["keys"]}
+    tolerant = rules & {"alike", "party", "phone", "domain"}
+    if tolerant:
         columns["listed_name"] = [entry and entry.name for entry in nearest]
     for name in screening.raw.get("values") or ():
         column = name
         while column in columns:
             column = f"value_{column}"
         columns[column] = [entry and entry.values.get(name, "") for entry in nearest]
+    if tolerant:
+        columns.setdefault("similarity", [entry and entry.similarity for entry in nearest])
+    if "date" in rules:
+        columns.setdefault("listed_date", [entry and entry.date for entry in nearest])
+    if rules & {"party", "date", "account"} or screening.raw.get("threshold"):
+        columns.setdefault("caveat", [answer.caveat or None for answer in screening])
     return frame_like(columns, like)

@@ -33,9 +33,11 @@ class Proof(Result):
 
 @dataclass(frozen=True, kw_only=True)
 class Entry(Result):
-    """An entry of a sealed list. `name` is its spelling there, if the list matches alike names."""
+    """An entry of a sealed list. Under a tolerant rule it has its `name` and a `similarity`."""
 
     name: str = ""
+    similarity: int | None = field(default=None, compare=False)
+    date: str = ""
     values: Mapping[str, str] = field(default_factory=dict)
 
 
@@ -95,12 +97,16 @@ def read_proof(data: Mapping[str, Any]) -> Proof:
 
 @dataclass(frozen=True, kw_only=True)
 class Listing(Result):
-    """A sealed list's answer about one key. If the key was not asked, `cause` says why."""
+    """A sealed list's answer about one key. If the key was not asked, `cause` says why.
+
+    `caveat` is a reason to doubt "not listed", such as "near_match".
+    """
 
     key: tuple[str, ...]
     status: Literal["listed", "alike", "not listed", "not asked"]
     entries: tuple[Entry, ...] = ()
     more: bool = field(default=False, repr=False)
+    caveat: str = ""
     cause: str = ""
     reason: str = field(default="", repr=False)
 

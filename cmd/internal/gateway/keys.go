@@ -12,6 +12,8 @@ import (
 	"strconv"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/internal/ingest"
+	"github.com/cerberus-host/cerberus/internal/seal/list"
 )
 
 // exactMax is the first integer that a floating-point number may hold in place of another.
@@ -20,8 +22,9 @@ const exactMax = 1 << 53
 // parseKeys reads the keys of [Batch.JSON]. A key of the wrong shape fails the whole call, before
 // anything is sent.
 func parseKeys(
-	keys []json.RawMessage, columns []string, renamed map[string]string,
+	keys []json.RawMessage, info client.ListInfo, renamed map[string]string,
 ) ([][]string, error) {
+	columns := keyColumns(info)
 	for _, column := range slices.Sorted(maps.Keys(renamed)) {
 		if !slices.Contains(columns, column) {
 			return nil, fmt.Errorf("%w: the list has no key column %.80q; it has %q", client.ErrUsage,
@@ -35,48 +38,65 @@ func parseKeys(
 	out := make([][]string, len(keys))
 	for i, key := range keys {
 		var err error
-		if out[i], err = parseKey(key, names); err != nil {
+		if out[i], err = parseKey(bytes.TrimSpace(key), &info, names); err != nil {
 			return nil, fmt.Errorf("%w: the key with index %d %w", client.ErrUsage, i, err)
 		}
 	}
 	return out, nil
 }
 
-func parseKey(key json.RawMessage, columns []string) ([]string, error) {
-	values, err := keyValues(bytes.TrimSpace(key), columns)
+func parseKey(key json.RawMessage, info *client.ListInfo, names []string) ([]string, error) {
+	values, err := keyValues(key, info, names)
 	if err != nil {
 		return nil, err
 	}
-	if len(values) != len(columns) {
-		return nil, fmt.Errorf("has %d values, but the list's keys have the columns %q; pass one "+
-			"value for each", len(values), columns)
-	}
-	cells := make([]string, len(values))
-	for i, value := range values {
-		if cells[i], err = keyCell(value); err != nil {
-			//nolint:gosec // G602: the lengths are equal.
-			return nil, fmt.Errorf("has %w in the column %q; pass a string", err, columns[i])
+	for i := range names {
+		if len(values) == len(names)-1 && info.Optional(i) {
+			values = slices.Insert(values, i, nil)
 		}
+	}
+	if len(values) != len(names) {
+		return nil, fmt.Errorf("has %d values, but the list's keys have the columns %q; pass one "+
+			"value for each", len(values), names)
+	}
+	cells := make([]string, len(names))
+	for i, name := range names {
+		parts := make([]string, len(values[i]))
+		for j, value := range values[i] {
+			if parts[j], err = keyCell(value); err != nil {
+				return nil, fmt.Errorf("has %w in the column %q; pass a string", err, name)
+			}
+		}
+		cells[i] = ingest.JoinTexts(parts)
 	}
 	return cells, nil
 }
 
-// keyValues returns the values of a key. Other members of an object are ignored.
-func keyValues(key json.RawMessage, columns []string) (values []json.RawMessage, _ error) {
+// keyValues returns the parts of each value of a key. Other members of an object are ignored.
+func keyValues(key json.RawMessage, info *client.ListInfo, names []string,
+) ([][]json.RawMessage, error) {
+	var array []json.RawMessage
 	var object map[string]json.RawMessage
 	switch {
-	case bytes.HasPrefix(key, []byte("[")) && json.Unmarshal(key, &values) == nil:
-		return values, nil
+	case bytes.HasPrefix(key, []byte("[")) && json.Unmarshal(key, &array) == nil:
+		return slices.Collect(slices.Chunk(array, 1)), nil
 	case !bytes.HasPrefix(key, []byte("{")) || json.Unmarshal(key, &object) != nil:
-		return []json.RawMessage{key}, nil //nolint:nilerr // Any other key is a single value.
+		return [][]json.RawMessage{{key}}, nil //nolint:nilerr // Any other key is a single value.
 	}
-	for _, column := range columns {
-		value, ok := object[column]
-		if !ok {
-			return nil, fmt.Errorf("lacks the column %.80q; rename yours, or map it with the option "+
-				"columns", column)
+	values, members := make([][]json.RawMessage, len(names)), slices.Sorted(maps.Keys(object))
+	for i, name := range names {
+		at, _ := ingest.FindJoined(name, members) // An ambiguous name is no column.
+		own := name == info.Keys[i].Column
+		if own && info.Keys[i].Rule == string(list.Party) {
+			at = ingest.WholeName(members, at, names)
 		}
-		values = append(values, value)
+		if at == nil && (!own || !info.Optional(i)) {
+			return nil, fmt.Errorf("lacks the column %.80q; rename yours, or map it with the option "+
+				"columns", name)
+		}
+		for _, j := range at {
+			values[i] = append(values[i], object[members[j]])
+		}
 	}
 	return values, nil
 }
@@ -101,11 +121,13 @@ func keyCell(value json.RawMessage) (text string, _ error) {
 func keySchema(info client.ListInfo) *Schema {
 	s := objectSchema()
 	s.Dialect = schemaDialect
-	for _, k := range info.Keys {
+	for i, k := range info.Keys {
 		s.Properties[k.Column] = &Schema{
 			Type: "string", Description: fmt.Sprintf("Matched by the rule %s.", k.Rule),
 		}
-		s.Required = append(s.Required, k.Column)
+		if !info.Optional(i) {
+			s.Required = append(s.Required, k.Column)
+		}
 	}
 	return s
 }

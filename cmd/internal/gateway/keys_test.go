@@ -10,7 +10,8 @@ import (
 )
 
 func TestKeysAreReadExactlyOrRefused(t *testing.T) {
-	columns, renamed := []string{"name", "born"}, map[string]string{"name": "who"}
+	columns := client.ListInfo{Keys: []client.ListColumn{{Column: "name"}, {Column: "born"}}}
+	renamed := map[string]string{"name": "who"}
 	for key, want := range map[string][]string{
 		`["Ann", "01970"]`:                     {"Ann", "01970"},
 		`["Ann", 1970.0]`:                      {"Ann", "1970"},
@@ -35,12 +36,29 @@ func TestKeysAreReadExactlyOrRefused(t *testing.T) {
 	}
 }
 
+func TestKeysJoinNamesAndMayLackTheDate(t *testing.T) {
+	info := client.ListInfo{Keys: []client.ListColumn{
+		{Column: "born", Rule: "date"}, {Column: "name", Rule: "party"},
+	}}
+	for _, key := range []string{
+		`"Ann Lee"`, `{"name": "Ann Lee"}`, `{"first_name": "Ann", "name": "Lee", "born": null}`,
+		`{"Surname": "Lee", "Name": "Ann"}`, `{"first": "Ann", "middle": null, "last": "Lee"}`,
+		`{"first name": "Ann", "name": "Ann Lee"}`,
+	} {
+		got, err := parseKeys([]json.RawMessage{[]byte(key)}, info, nil)
+		if err != nil || !slices.Equal(got[0], []string{"", "Ann Lee"}) {
+			t.Errorf("%s: got %q, %v", key, got, err)
+		}
+	}
+}
+
 func FuzzParseKey(f *testing.F) {
 	for _, seed := range []string{`"a"`, `[1.5]`, `{"name":null}`, `[`, ``} {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, key []byte) {
-		if cells, err := parseKey(key, []string{"name"}); err == nil && len(cells) != 1 {
+		info := &client.ListInfo{Keys: []client.ListColumn{{Column: "name", Rule: "party"}}}
+		if cells, err := parseKey(key, info, []string{"name"}); err == nil && len(cells) != 1 {
 			t.Errorf("%q has the cells %q", key, cells)
 		}
 	})

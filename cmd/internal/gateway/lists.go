@@ -24,11 +24,12 @@ type Batch struct {
 	// Rows, if not nil, is a table that the list has read. It replaces Keys.
 	Rows *client.ListRows
 	// JSON, if not nil, replaces Keys. A key is a string or a number, an array of those, or an object
-	// by column. Columns maps key columns to other names in such objects.
+	// by column. Columns maps key columns to other names in such objects; "a+b" joins two.
 	JSON    []json.RawMessage
 	Columns map[string]string
-	// Record, OneNode and NoDownload are those of [client.ListOptions].
+	// Record, Threshold, OneNode and NoDownload are those of [client.ListOptions].
 	Record              client.Store
+	Threshold           int
 	OneNode, NoDownload bool
 	// List, if not nil, is the result of [Gateway.OpenList] for this Batch, and is not opened again.
 	List *client.List
@@ -76,8 +77,9 @@ func (g *Gateway) OpenList(ctx context.Context, b Batch) (*client.List, error) {
 	}
 	options := client.ListOptions{
 		OneNode: o.OneNode || b.OneNode, NoDownload: b.NoDownload, Record: b.Record,
+		Threshold: b.Threshold,
 	}
-	if b.OneNode || b.NoDownload || b.Record != nil { // these apply to one call
+	if b.OneNode || b.NoDownload || b.Record != nil || b.Threshold != 0 { // these apply to one call
 		return g.client.OpenList(ctx, seal, options)
 	}
 	return g.lists.open(ctx, g.client, seal, options)
@@ -136,7 +138,7 @@ func (g *Gateway) Screen(ctx context.Context, b Batch) (_ *Screening, err error)
 	if b.Rows != nil {
 		b.Keys = b.Rows.Keys
 	} else if b.JSON != nil {
-		if b.Keys, err = parseKeys(b.JSON, keyColumns(l.Info()), b.Columns); err != nil {
+		if b.Keys, err = parseKeys(b.JSON, l.Info(), b.Columns); err != nil {
 			return nil, err
 		}
 	}
@@ -211,8 +213,8 @@ func (g *Gateway) describeList(ctx context.Context, name string) (*Description, 
 	info := l.Info()
 	return &Description{
 		Match: Match{
-			Name: name, Kind: KindList, Sealed: true, Title: name, Price: cmp.Or(info.Price, "0"),
-			Module: info.Header.String(),
+			Name: name, Kind: KindList, Sealed: true, Title: cmp.Or(info.Title, name),
+			Summary: info.Source, Price: cmp.Or(info.Price, "0"), Module: info.Header.String(),
 		},
 		Version: fmt.Sprint(info.Edition), PublicFields: []string{}, Columns: keyColumns(info),
 		Classes: []string{string(client.Listed), string(client.Alike), string(client.NotListed)},

@@ -12,13 +12,13 @@ import (
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// describedSealsMax bounds the sealed Brains whose titles a listing reads: each takes a module.
+// describedSealsMax bounds the seals whose titles a listing reads: each takes a download.
 const describedSealsMax = 32
 
 // Sealed is a sealed list or Brain in a listing.
 type Sealed struct {
 	Seal *client.Seal
-	// Summary has the name as its title for a list, and for a Brain that cannot be described.
+	// Summary has the name as its title if there is no other. A list's summary is its source.
 	client.Summary
 }
 
@@ -38,11 +38,16 @@ func Seals(ctx context.Context, c *client.Client, language string) ([]Sealed, er
 			Record: &cerberusv1.Brain{Number: uint32(seal.Brain), Name: seal.Name, Price: seal.Price},
 			Text:   name, English: name,
 		}}
-		if out[i].IsList() || described == describedSealsMax {
+		if described == describedSealsMax {
 			continue
 		}
 		described++
-		if d, err := c.Describe(ctx, seal.Name); err == nil {
+		if out[i].IsList() {
+			if l, err := c.OpenList(ctx, seal, client.ListOptions{}); err == nil {
+				text := client.SummaryText{Title: cmp.Or(l.Info().Title, seal.Name), Summary: l.Info().Source}
+				out[i].Text, out[i].English = text, text
+			}
+		} else if d, err := c.Describe(ctx, seal.Name); err == nil {
 			out[i].Task = d.Manifest().Task
 			out[i].Text, out[i].English = summaryText(d.About(language)), summaryText(d.About(""))
 		}

@@ -59,29 +59,36 @@ func sound(word string) string {
 	return string(slices.Compact(classes))
 }
 
-// entryVariants returns a name of three or more words with each word left out in turn.
-func entryVariants(words []string) [][]string {
-	if len(words) < 3 {
-		return nil
+// alikeName has the words of a name under the rule [Alike], in their natural order.
+type alikeName []string
+
+// entryForms leaves out each word in turn, if there are at least three.
+func (n alikeName) entryForms() []string {
+	words := sounds(n)
+	forms := []string{sortedWords(words)}
+	for i := 0; len(words) >= 3 && i < len(words); i++ {
+		forms = append(forms, sortedWords(slices.Concat(words[:i], words[i+1:])))
 	}
-	variants := make([][]string, len(words))
-	for i := range words {
-		variants[i] = slices.Concat(words[:i], words[i+1:])
-	}
-	return variants
+	return forms
 }
 
-// questionVariants returns at most three of the [entryVariants]. Of a longer name it leaves out the
+// questionForms returns at most four of the entry's forms. Of a longer name it leaves out the
 // second word or one of the last two, as middle names and second surnames often are.
-func questionVariants(words []string) [][]string {
+func (n alikeName) questionForms() []string {
+	words := sounds(n)
 	if len(words) < alikeKeys {
-		return entryVariants(words)
+		return n.entryForms()
 	}
-	var variants [][]string
+	forms := []string{sortedWords(words)}
 	for _, i := range []int{1, len(words) - 2, len(words) - 1} {
-		variants = append(variants, slices.Concat(words[:i], words[i+1:]))
+		forms = append(forms, sortedWords(slices.Concat(words[:i], words[i+1:])))
 	}
-	return variants
+	return forms
+}
+
+func (n alikeName) similarity(text string) (percent int, ok bool) {
+	listed, _ := nameWords(text) // An invalid name has no words, and is the least similar.
+	return similarity(n, listed), true
 }
 
 // similarity returns the percentage of letters that need no edit to turn one name into the other,

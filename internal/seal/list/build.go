@@ -27,18 +27,19 @@ const (
 type Entry struct {
 	// Keys and Values have one text for each column of the [Options].
 	Keys, Values []string
-	// Line is the entry's position in its source, for errors and the report.
+	// File and Line are the entry's position in its source, for errors and the report.
+	File string
 	Line int
 }
 
 // Options describe the edition to build.
 type Options struct {
-	// Name, Edition, Keys and Values are those of the [Header].
-	Name    string
-	Edition uint64
-	Keys    []Column
-	Values  []string
-	Key     *SecretKey
+	// Name, Title, Source, Edition, Keys and Values are those of the [Header].
+	Name, Title, Source string
+	Edition             uint64
+	Keys                []Column
+	Values              []string
+	Key                 *SecretKey
 
 	// ValueBytes is the length to which values are padded or truncated. If it is 0, the longest value
 	// sets the length, and one above [ValueBytesMax] is invalid.
@@ -60,7 +61,14 @@ func (o *Options) Validate() error {
 	case o.PadTo < 0 || o.PadTo > TableBytesMax/tagBytes:
 		return fmt.Errorf("a list cannot be padded to %d entries", o.PadTo)
 	}
-	return checkSchema(o.Name, o.Keys, o.Values)
+	return o.newHeader().checkSchema()
+}
+
+func (o *Options) newHeader() *Header {
+	return &Header{
+		Name: o.Name, Title: o.Title, Source: o.Source, Edition: o.Edition, Keys: o.Keys,
+		Values: o.Values,
+	}
 }
 
 // Report describes a build.
@@ -72,8 +80,8 @@ type Report struct {
 	Entries, Keys int
 	// Duplicates counts the entries that repeat the key and the values of an earlier one.
 	Duplicates int
-	// Crowded counts the complete keys with more than [EntriesPerKeyMax] entries, of which only the
-	// first are stored.
+	// Crowded counts the complete keys with more than [Header.EntriesPerKey] entries, of which only
+	// the first are stored.
 	Crowded int
 	// Truncated counts the entries whose values were cut to [Options.ValueBytes].
 	Truncated int
@@ -105,9 +113,8 @@ func Build(ctx context.Context, path string, entries iter.Seq2[Entry, error], o 
 		return nil, err
 	}
 	defer s.close()
-	h := &Header{
-		Name: o.Name, Edition: o.Edition, PublicKey: o.Key.Public(), Keys: o.Keys, Values: o.Values,
-	}
+	h := o.newHeader()
+	h.PublicKey = o.Key.Public()
 	_, _ = rand.Read(h.Salt[:]) // it never fails
 	b := &builder{Options: o, header: h, report: &Report{Header: h}, spool: s, pool: cores.New(0)}
 	defer b.pool.Close()
@@ -142,10 +149,11 @@ type builder struct {
 // prepared is an entry with its keys and its encoded value, or with the reason why it is invalid.
 type prepared struct {
 	Entry
-	keys      [][]byte
-	value     []byte
-	truncated bool
-	invalid   *CellError
+	keys       [][]byte
+	value      []byte
+	truncated  bool
+	hashDigits int
+	invalid    *CellError
 	// seeds and err are set by the second pass.
 	seeds []keySeed
 	err   error
@@ -201,22 +209,24 @@ func (b *builder) prepare(p *prepared) bool {
 		err.Entry = p.Entry
 		return false
 	}
-	p.keys = key.keys(entryVariants)
+	p.hashDigits = key.hashDigits()
+	p.keys, _ = key.keys(pattern.entryForms)
 	return true
 }
 
-// encodeValue joins the fields of a value: the listed name under the rule [Alike], and the value
-// columns. The name is never truncated, because clients compare it with their question.
+// encodeValue joins the fields of a value: the [storedColumns] and the value columns. The former
+// are never truncated, because clients compare them with their question.
 func (b *builder) encodeValue(p *prepared) *CellError {
 	limit := b.ValueBytes
 	if limit == 0 {
 		limit = ValueBytesMax
 	}
 	var value string
-	if i := alikeColumn(b.Keys); i >= 0 {
-		if value = strings.TrimSpace(p.Keys[i]); len(value) > limit {
+	for _, i := range storedColumns(b.Keys) {
+		if value += strings.TrimSpace(p.Keys[i]); len(value) > limit {
 			return &CellError{Index: i, Column: b.Keys[i].Name, Err: fmt.Errorf("%w: the name has %d "+
-				"bytes, but the rule %s stores it in a value of at most %d", ErrKey, len(value), Alike, limit)}
+				"bytes, but the rule %s stores it in a value of at most %d", ErrKey, len(value),
+				b.Keys[i].Rule, limit)}
 		}
 		value += valueEnd
 	}
@@ -255,7 +265,11 @@ func (b *builder) validate(ctx context.Context, entries iter.Seq2[Entry, error])
 			b.invalid++
 			return b.Invalid(p.invalid)
 		}
-		b.valid++
+		if b.valid++; b.valid == 1 {
+			b.header.HashDigits = p.hashDigits
+		} else if b.header.HashDigits != p.hashDigits {
+			b.header.HashDigits = 0
+		}
 		keys += int64(len(p.keys))
 		valueBytes += int64(len(p.value))
 		if p.truncated {

@@ -29,17 +29,17 @@ func (b *builder) arrange(ctx context.Context) error {
 		duplicates, crowded int
 		err                 error
 	}
-	loads := make([]int, RowsMax)
+	loads, limit := make([]int, RowsMax), b.header.EntriesPerKey()
 	b.pool.Each(RowsMax, func(bucket int) {
 		c := &counts[bucket]
 		if c.err = ctx.Err(); c.err != nil {
 			return
 		}
 		var keys map[keySeed]*keyEntries
-		keys, c.duplicates, c.err = b.spool.group(bucket)
+		keys, c.duplicates, c.err = b.spool.group(bucket, limit)
 		for _, k := range keys {
-			loads[bucket] += min(len(k.complete)+len(k.shortened), EntriesPerKeyMax)
-			if len(k.complete) > EntriesPerKeyMax {
+			loads[bucket] += min(len(k.complete)+len(k.shortened), limit)
+			if len(k.complete) > limit {
 				c.crowded++
 			}
 		}
@@ -156,17 +156,17 @@ func (b *builder) writeRows(ctx context.Context, out io.Writer) error {
 // random, and which belong to one key.
 func (b *builder) fillRow(row []byte, index int) error {
 	width, buckets := b.header.slotBytes(), RowsMax/b.header.Rows
-	slots := make([][]byte, 0, len(row)/width)
+	slots, limit := make([][]byte, 0, len(row)/width), b.header.EntriesPerKey()
 	for bucket := index * buckets; bucket < (index+1)*buckets; bucket++ {
-		keys, _, err := b.spool.group(bucket)
+		keys, _, err := b.spool.group(bucket, limit)
 		if err != nil {
 			return err
 		}
 		for seed, k := range keys {
-			values, more := k.values()
+			values, more := k.values(limit)
 			for j, value := range values {
 				if more && j == len(values)-1 {
-					j = moreIndex
+					j++ // See [keySeed.lookup].
 				}
 				slots = append(slots, seed.encrypt(j, width, value))
 			}

@@ -19,7 +19,8 @@ var (
 	entityPattern   = regexp.MustCompile(`&(#\d+|#[xX][[:xdigit:]]+|amp|apos|quot|nbsp|szlig|` +
 		`[a-zA-Z](uml|acute|grave|tilde));`)
 	mixedPattern = regexp.MustCompile(`[a-zA-Z]\p{Cyrillic}|\p{Cyrillic}[a-zA-Z]`)
-	nullPattern  = regexp.MustCompile(`^\s*(NULL|null|NaN|nan|N/A|n/a|\\N|<NA>)\s*$`)
+	nullPattern  = regexp.MustCompile(
+		`^\s*(NULL|null|None|undefined|NaN|nan|NaT|N/A|n/a|\\N|<NA>|-0-)\s*$`)
 )
 
 // errorPattern matches the error of a formula in a file that a spreadsheet exported as text.
@@ -33,7 +34,8 @@ func (r Rule) Damage(text string) string {
 		return "the cell has the error " + text
 	case r != Exact && strings.ContainsAny(text, "\r\n"):
 		return "the cell has a line break; a stray quote may have joined several rows"
-	case r == Digits && floatPattern.MatchString(text), r == Text && roundedPattern.MatchString(text):
+	case (r == Digits || r == Account || r == Phone) && floatPattern.MatchString(text),
+		r == Text && roundedPattern.MatchString(text):
 		return "the number is written as a float, which changes its digits; export the column as text"
 	default:
 		return ""
@@ -44,7 +46,11 @@ func (r Rule) Damage(text string) string {
 // not find its entry, so it must not be asked.
 func (r Rule) Garbled(text string) string {
 	switch {
-	case r != Name && r != Alike:
+	case r == Account && IsNull(text):
+		return "the cell marks a missing number"
+	case r == Account && mixedPattern.MatchString(text):
+		return "the number has both Latin and Cyrillic letters; type it again"
+	case r != Name && r != Alike && r != Party:
 		return ""
 	case misreadPattern.MatchString(text):
 		return "the name seems to be UTF-8 that was read as Windows-1252; export it again"
@@ -54,9 +60,12 @@ func (r Rule) Garbled(text string) string {
 		return "the name has an HTML entity; replace it with its character"
 	case mixedPattern.MatchString(text):
 		return "a word of the name has both Latin and Cyrillic letters; type it again"
-	case nullPattern.MatchString(text):
+	case IsNull(text):
 		return "the cell marks a missing name"
 	default:
 		return ""
 	}
 }
+
+// IsNull reports whether a cell is one of the marks that programs write for a missing value.
+func IsNull(text string) bool { return nullPattern.MatchString(text) }

@@ -27,7 +27,8 @@ func sample(t testing.TB) *testList {
 		o.Keys = append(o.Keys, Column{"born", Digits})
 		l := build(t, o, append(numbered("Li Wei|1990=%d|", 17), "Acme Trading|2001=fraud, 2024|court",
 			"Maria Luisa García|1970=|press", "山田 太郎|1985=税|")...)
-		must(0, (&StoredKey{o.Key, sampleDate, o.Edition}).Save("testdata", o.Name))
+		stored := &StoredKey{Key: o.Key, Created: sampleDate, Edition: o.Edition}
+		must(0, stored.Save("testdata", o.Name))
 		must(0, os.WriteFile(samplePath, l.data, 0o644))
 	}
 	data := must(os.ReadFile(samplePath))
@@ -87,7 +88,7 @@ func TestInvalidHeaders(t *testing.T) {
 		{"\nsalt ", "\nsalt 00", "canonical"},
 		{"edition 7\n", "edition 7\nedition 7\n", "canonical"},
 		{"edition", "serial", "unknown line"},
-		{"list 1", "list 2", "newer release"},
+		{"list 1", "list 3", "newer release"},
 		{"list 1", "library 1", "does not begin"},
 	} {
 		_, err := ParseHeader(strings.Replace(h.Text(), c[0], c[1], 1))
@@ -123,7 +124,7 @@ func TestKeyStore(t *testing.T) {
 	if _, err := LoadKey(home, h); !errors.Is(err, ErrNoKey) {
 		t.Errorf("an empty store: %v", err)
 	}
-	must(0, (&StoredKey{NewSecretKey(), sampleDate, 1}).Save(home, h.Name))
+	must(0, (&StoredKey{Key: NewSecretKey(), Created: sampleDate, Edition: 1}).Save(home, h.Name))
 	if _, err := LoadKey(home, h); !errors.Is(err, ErrNoKey) {
 		t.Errorf("a store with a newer key: %v", err)
 	}
@@ -179,7 +180,9 @@ func FuzzValue(f *testing.F) {
 	f.Add("\xfe\x00")
 	q := must(sample(f).Header.Question("Acme Trading", "2001"))
 	f.Fuzz(func(t *testing.T, value string) {
-		m := q.match(value[:min(len(value), ValueBytesMax)])
+		var a Answer
+		q.match(&a, value[:min(len(value), ValueBytesMax)])
+		m := a.Matches[0]
 		if len(m.Values) != 2 || m.Similarity < 0 || (m.Similarity == 100) != (m.Verdict == Listed) {
 			t.Errorf("got %+v", m)
 		}

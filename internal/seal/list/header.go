@@ -23,8 +23,10 @@ const (
 	ColumnBytesMax  = 128
 	// ValueBytesMax bounds the values of an entry, with one byte between each two.
 	ValueBytesMax = 256
-	// EntriesPerKeyMax bounds the entries that one key opens.
+	// EntriesPerKeyMax bounds the entries that one key opens, except under the rule [Party].
 	EntriesPerKeyMax = 16
+	// TextBytesMax bounds the title and the source.
+	TextBytesMax = 256
 	// RowsMax bounds the rows, RowBytesMax a row, and TableBytesMax all rows together. A row has at
 	// most 2^14 tags of 64 bits, so a key is found wrongly with a probability of at most 2^-50.
 	RowsMax       = 1 << 12
@@ -34,7 +36,6 @@ const (
 	// blobBytesMax bounds a blob of rows.
 	blobBytesMax = 64 << 20
 	titlePrefix  = "cerberus list "
-	title        = titlePrefix + "1"
 )
 
 // Column is a column of a list's key.
@@ -48,6 +49,8 @@ type Column struct {
 type Header struct {
 	// Name is the list's name, see [abi.ValidName].
 	Name string
+	// Title and Source describe the list and the origin of its entries. Both may be empty.
+	Title, Source string
 	// Edition rises with every build, from 1.
 	Edition   uint64
 	PublicKey PublicKey
@@ -57,6 +60,8 @@ type Header struct {
 	// Keys are the columns that together form a key, and Values the names of the value columns.
 	Keys   []Column
 	Values []string
+	// HashDigits is the length of all keys with the rule [Hash], or 0 if they differ.
+	HashDigits int
 	// Entries is the number of entries, and ValueBytes the length to which their values are padded.
 	Entries, ValueBytes int
 	// Rows, a power of two, and RowBytes are the size of the table. Together is that of [scan.Shape].
@@ -76,10 +81,10 @@ func ParseHeader(text string) (*Header, error) {
 	first, rest, _ := strings.Cut(text, "\n")
 	switch {
 	case !strings.HasPrefix(first, titlePrefix):
-		return nil, fmt.Errorf("%w: it does not begin with %q", ErrFormat, title)
-	case first != title:
-		return nil, fmt.Errorf("%w: it begins with %.40q, but this binary reads format 1: install a "+
-			"newer release", ErrFormat, first)
+		return nil, fmt.Errorf("%w: it does not begin with %q", ErrFormat, titlePrefix)
+	case first != titlePrefix+"1" && first != titlePrefix+"2":
+		return nil, fmt.Errorf("%w: it begins with %.40q, but this binary reads formats 1 and 2: "+
+			"install a newer release", ErrFormat, first)
 	}
 	h := new(Header)
 	for line := range strings.Lines(rest) {
@@ -103,6 +108,10 @@ func (h *Header) parseLine(line string) (err error) {
 	switch word, value, _ := strings.Cut(line, " "); word {
 	case "name":
 		h.Name = value
+	case "title":
+		h.Title = value
+	case "source":
+		h.Source = value
 	case "edition":
 		h.Edition, err = strconv.ParseUint(value, 10, 64)
 	case "public-key":
@@ -116,6 +125,8 @@ func (h *Header) parseLine(line string) (err error) {
 		h.Keys = append(h.Keys, Column{name, Rule(rule)})
 	case "value":
 		h.Values = append(h.Values, value)
+	case "hash-digits":
+		h.HashDigits, err = strconv.Atoi(value)
 	case "entries":
 		_, err = fmt.Sscanf(value, "%d value-bytes %d", &h.Entries, &h.ValueBytes)
 	case "rows":
@@ -133,16 +144,39 @@ func (h *Header) parseLine(line string) (err error) {
 	return err
 }
 
+// Format returns the oldest format that can express the header, so that older releases read every
+// list that uses no newer feature.
+func (h *Header) Format() int {
+	format := 1
+	if h.Title != "" || h.Source != "" || h.HashDigits > 0 {
+		format = 2
+	}
+	for _, c := range h.Keys {
+		format = max(format, c.Rule.Format())
+	}
+	return format
+}
+
 // Text returns the header's canonical text.
 func (h *Header) Text() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s\nname %s\nedition %d\n", title, h.Name, h.Edition)
+	fmt.Fprintf(&b, "%s%d\nname %s\n", titlePrefix, h.Format(), h.Name)
+	if h.Title != "" {
+		fmt.Fprintf(&b, "title %s\n", h.Title)
+	}
+	if h.Source != "" {
+		fmt.Fprintf(&b, "source %s\n", h.Source)
+	}
+	fmt.Fprintf(&b, "edition %d\n", h.Edition)
 	fmt.Fprintf(&b, "public-key %x\nsalt %x\n", h.PublicKey[:], h.Salt[:])
 	for _, c := range h.Keys {
 		fmt.Fprintf(&b, "key %s %s\n", c.Rule, c.Name)
 	}
 	for _, name := range h.Values {
 		fmt.Fprintf(&b, "value %s\n", name)
+	}
+	if h.HashDigits > 0 {
+		fmt.Fprintf(&b, "hash-digits %d\n", h.HashDigits)
 	}
 	fmt.Fprintf(&b, "entries %d value-bytes %d\n", h.Entries, h.ValueBytes)
 	fmt.Fprintf(&b, "rows %d bytes %d together %d\n", h.Rows, h.RowBytes, h.Together)
@@ -158,7 +192,7 @@ func (h *Header) Digest() abi.Digest { return abi.SumDigest([]byte(h.Text())) }
 
 // Check returns [ErrFormat] unless the header is within all limits and consistent.
 func (h *Header) Check() error {
-	if err := checkSchema(h.Name, h.Keys, h.Values); err != nil {
+	if err := h.checkSchema(); err != nil {
 		return fmt.Errorf("%w: %w", ErrFormat, err)
 	}
 	for _, c := range []struct {
@@ -192,8 +226,12 @@ func (h *Header) Check() error {
 }
 
 // checkSchema checks the part of a header that the author chooses.
-func checkSchema(name string, keys []Column, values []string) error {
+func (h *Header) checkSchema() error {
+	name, keys, values := h.Name, h.Keys, h.Values
 	switch {
+	case !isLine(h.Title, TextBytesMax) || !isLine(h.Source, TextBytesMax):
+		return fmt.Errorf("the title and the source must each be one line of at most %d bytes",
+			TextBytesMax)
 	case !abi.ValidName(name):
 		return fmt.Errorf("%.80q is not a valid name: use up to %d of the letters a to z and A to Z, "+
 			"digits, \"_\", \"-\", \".\" and inner spaces", name, abi.NameBytesMax)
@@ -207,20 +245,24 @@ func checkSchema(name string, keys []Column, values []string) error {
 		if _, err := ParseRule(string(c.Rule)); err != nil {
 			return err
 		}
-		if c.Rule == Alike && alikeColumn(keys) != i {
-			return fmt.Errorf("only one key column can have the rule %s: join the parts of the name in "+
-				"one column", Alike)
+		if first, _ := tolerantColumn(keys); (c.Rule == Alike || c.Rule == Party) && first != i {
+			return fmt.Errorf("only one key column can have the rule %s: join parts of a name with --key "+
+				"%.80q, or match either column with --key %.80q", c.Rule, keys[first].Name+"+"+c.Name,
+				keys[first].Name+","+c.Name)
 		}
 		names = append(names, c.Name)
 	}
 	return errors.Join(checkColumnNames(names), checkColumnNames(values))
 }
 
-func checkColumnNames(names []string) error {
+func isLine(text string, bytesMax int) bool {
 	control := func(r rune) bool { return r < ' ' || r >= 0x7f && r < 0xa0 }
+	return len(text) <= bytesMax && utf8.ValidString(text) && !strings.ContainsFunc(text, control)
+}
+
+func checkColumnNames(names []string) error {
 	for i, name := range names {
-		if name == "" || len(name) > ColumnBytesMax || !utf8.ValidString(name) ||
-			strings.ContainsFunc(name, control) {
+		if name == "" || !isLine(name, ColumnBytesMax) {
 			return fmt.Errorf("the column name %.80q is not one line of 1 to %d bytes", name,
 				ColumnBytesMax)
 		}
@@ -229,11 +271,6 @@ func checkColumnNames(names []string) error {
 		}
 	}
 	return nil
-}
-
-// alikeColumn returns the index of the column with the rule [Alike], or -1.
-func alikeColumn(keys []Column) int {
-	return slices.IndexFunc(keys, func(c Column) bool { return c.Rule == Alike })
 }
 
 // Rules returns the key columns with their rules, as in "name=alike, born=digits".
@@ -247,10 +284,33 @@ func (h *Header) Rules() string {
 
 // KeysPerQuestion returns how many keys every question has, and so how much quota it costs.
 func (h *Header) KeysPerQuestion() int {
-	if alikeColumn(h.Keys) >= 0 {
+	switch _, rule := tolerantColumn(h.Keys); rule { //nolint:exhaustive // The others have one key.
+	case Alike:
 		return alikeKeys
+	case Party:
+		return partyKeys
+	case Phone:
+		return phoneKeys
+	case Domain:
+		return domainKeys
 	}
 	return 1
+}
+
+// EntriesPerKey returns how many entries one key can open.
+func (h *Header) EntriesPerKey() int {
+	if _, rule := tolerantColumn(h.Keys); rule == Party {
+		return partyEntriesPerKey
+	}
+	return EntriesPerKeyMax
+}
+
+// Threshold returns the default for [Question.Threshold].
+func (h *Header) Threshold() int {
+	if _, rule := tolerantColumn(h.Keys); rule == Party {
+		return PartyThreshold
+	}
+	return 0
 }
 
 // Shape returns the shape of the table that a private fetch reads.

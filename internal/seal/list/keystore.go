@@ -26,6 +26,8 @@ type StoredKey struct {
 	Created time.Time
 	// Edition is the number of the last edition that was built.
 	Edition uint64
+	// Columns are the key columns of that edition. Release 872348e did not store them.
+	Columns []Column
 }
 
 // keyFile is the JSON form of a [StoredKey].
@@ -34,6 +36,7 @@ type keyFile struct {
 	Secret  []byte    `json:"secret"`
 	Created time.Time `json:"created"`
 	Edition uint64    `json:"edition"`
+	Columns []Column  `json:"columns,omitempty"`
 }
 
 func keyPath(home, name string) string { return filepath.Join(home, "lists", name+".key") }
@@ -68,7 +71,7 @@ func parseStoredKey(data []byte) (*StoredKey, error) {
 		return nil, fmt.Errorf("%w: its key file is corrupt; delete it and build the list again",
 			ErrFormat)
 	}
-	return &StoredKey{key, f.Created, f.Edition}, nil
+	return &StoredKey{key, f.Created, f.Edition, f.Columns}, nil
 }
 
 // LoadKey returns the secret key with which an edition was built. It returns [ErrNoKey] if the
@@ -94,7 +97,7 @@ func (s *StoredKey) Expired(now time.Time) bool { return now.Sub(s.Created).Abs(
 func (s *StoredKey) Save(home, name string) error {
 	path := keyPath(home, name)
 	//nolint:gosec // G117: the file stores the secret key, and only its owner can read it.
-	data, err := json.Marshal(keyFile{keyFormat, s.Key.Bytes(), s.Created.UTC(), s.Edition})
+	data, err := json.Marshal(keyFile{keyFormat, s.Key.Bytes(), s.Created.UTC(), s.Edition, s.Columns})
 	if err == nil {
 		err = atomicfile.MkdirAll(filepath.Dir(path), 0o700)
 	}

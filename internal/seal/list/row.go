@@ -13,9 +13,6 @@ import (
 
 const (
 	tagBytes = 8
-	// moreIndex replaces the index of a key's last entry if further entries were dropped. The flag
-	// thus takes no space, and only the holder of the key's output can see it.
-	moreIndex = EntriesPerKeyMax
 	// valueEnd separates the fields of a value and pads it. UTF-8 never contains this byte.
 	valueEnd = "\xff"
 
@@ -65,11 +62,14 @@ func (s *keySeed) decrypt(j, slotBytes int, row []byte) (value []byte, found boo
 }
 
 // lookup returns the padded values of all entries of the key, and whether some were dropped.
-func (s *keySeed) lookup(slotBytes int, row []byte) (values [][]byte, more bool) {
-	for j := range EntriesPerKeyMax {
-		value, found := s.decrypt(j, slotBytes, row)
-		if !found && j == EntriesPerKeyMax-1 {
-			value, found = s.decrypt(moreIndex, slotBytes, row)
+//
+// If so, the index of the last entry is one higher. The flag thus takes no space, and only the
+// holder of the key's output can see it.
+func (s *keySeed) lookup(h *Header, row []byte) (values [][]byte, more bool) {
+	for j := range h.EntriesPerKey() {
+		value, found := s.decrypt(j, h.slotBytes(), row)
+		if !found && j == h.EntriesPerKey()-1 {
+			value, found = s.decrypt(j+1, h.slotBytes(), row)
 			more = found
 		}
 		if !found {

@@ -1,6 +1,7 @@
 package list
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -30,51 +31,93 @@ const (
 	Alike Rule = "alike"
 )
 
+// The rules that need format 2.
+const (
+	// Party scores names of persons and organisations. It tolerates titles, legal forms, joined,
+	// added and omitted words, other spellings and typing errors.
+	Party Rule = "party"
+	// Date compares dates in any common notation; see also [OptionalColumn].
+	Date Rule = "date"
+	// Account compares only letters and digits, and ignores case and leading zeros.
+	Account Rule = "account"
+	// Phone compares telephone numbers in national or international notation.
+	Phone Rule = "phone"
+	// Domain compares the hosts of domains, URLs and email addresses, and finds parent domains.
+	Domain Rule = "domain"
+	// Hash compares hexadecimal digests, and rejects any other text.
+	Hash Rule = "hash"
+)
+
 // ParseRule returns the rule with a name.
 func ParseRule(name string) (Rule, error) {
-	if r := Rule(name); slices.Contains([]Rule{Exact, Text, Digits, Name, Alike}, r) {
+	if r := Rule(name); r.Format() > 0 {
 		return r, nil
 	}
-	return "", fmt.Errorf("unknown rule %.40q: use exact, text, digits, name or alike", name)
+	return "", fmt.Errorf("unknown rule %.40q: use exact, text, digits, name or alike, or for a kind of "+
+		"value party, date, account, phone, domain or hash", name)
+}
+
+// Format returns the first format of lists that has the rule, or 0 for an unknown rule.
+func (r Rule) Format() int {
+	switch r {
+	case Exact, Text, Digits, Name, Alike:
+		return 1
+	case Party, Date, Account, Phone, Domain, Hash:
+		return 2
+	}
+	return 0
 }
 
 // Normal returns the normal form of a text. It returns [ErrKey] if the form is empty or too long,
 // and, except for [Exact], if the text is not made of characters of Unicode 15.0.
-func (r Rule) Normal(text string) (string, error) {
-	var form string
+func (r Rule) Normal(text string) (form string, err error) {
 	switch r {
 	case Exact:
 		form = text
-	case Text, Digits:
-		folded, err := fold(text)
-		if err != nil {
-			return "", err
-		}
-		if form = singleSpaces(folded); r == Digits {
-			form = strings.Map(digit, folded)
-		}
-	case Name, Alike:
-		words, err := nameWords(text)
-		if err != nil {
-			return "", err
-		}
-		if r == Alike {
+	case Text:
+		form, err = fold(text)
+		form = singleSpaces(form)
+	case Digits:
+		form, err = fold(text)
+		form = strings.Map(digit, form)
+	case Name, Alike, Party:
+		var words []string
+		if words, err = nameWords(text); r == Alike {
 			words = sounds(words)
 		}
 		form = sortedWords(words)
+	case Phone, Domain:
+		var p pattern
+		if p, err = r.pattern(text); err == nil {
+			form = p.entryForms()[0]
+		}
+	case Date:
+		form, err = normalDay(text)
+	case Account:
+		form, err = normalAccount(text)
+	case Hash:
+		form, err = normalHash(text)
 	default:
-		return "", fmt.Errorf("%w: unknown rule %.40q", ErrKey, r)
+		err = fmt.Errorf("%w: unknown rule %.40q", ErrKey, r)
 	}
-	if err := checkLength(form); err != nil {
+	switch err = cmp.Or(err, checkLength(form)); {
+	case err != nil:
 		return "", err
-	}
-	if form == "" && r == Digits && text != "" {
+	case form == "" && r == Digits && text != "":
 		return "", fmt.Errorf("%w: it has no digits", ErrKey)
-	}
-	if form == "" {
+	case form == "":
 		return "", fmt.Errorf("%w: it is empty", ErrKey)
 	}
 	return form, nil
+}
+
+// Accepts reports whether a text is a valid cell under the rule.
+func (r Rule) Accepts(text string) bool {
+	_, err := r.Normal(text)
+	if r == Date {
+		_, err = parseDates(text)
+	}
+	return err == nil
 }
 
 func checkLength(text string) error {

@@ -20,7 +20,7 @@ const (
 // record is one key of an entry.
 type record struct {
 	seed keySeed
-	// shortened reports that the key is a name with a word left out.
+	// shortened reports that the key is a further form of a pattern, such as a shortened name.
 	shortened bool
 	value     []byte
 }
@@ -120,13 +120,14 @@ type keyEntries struct {
 
 // values returns the values to store. Complete keys come first, so that shortened names cannot
 // displace the entry that a question matches exactly.
-func (k *keyEntries) values() (values [][]byte, more bool) {
+func (k *keyEntries) values(limit int) (values [][]byte, more bool) {
 	values = slices.Concat(k.complete, k.shortened)
-	return values[:min(len(values), EntriesPerKeyMax)], len(values) > EntriesPerKeyMax
+	return values[:min(len(values), limit)], len(values) > limit
 }
 
 // group returns the keys of a bucket with their values, and the number of duplicate entries.
-func (s *spool) group(bucket int) (keys map[keySeed]*keyEntries, duplicates int, err error) {
+func (s *spool) group(bucket, limit int,
+) (keys map[keySeed]*keyEntries, duplicates int, err error) {
 	keys = make(map[keySeed]*keyEntries)
 	err = s.each(bucket, func(r record) {
 		k := keys[r.seed]
@@ -142,7 +143,7 @@ func (s *spool) group(bucket int) (keys map[keySeed]*keyEntries, duplicates int,
 		switch {
 		case duplicate && !r.shortened:
 			duplicates++
-		case !duplicate && len(*values) <= EntriesPerKeyMax:
+		case !duplicate && len(*values) <= limit:
 			*values = append(*values, r.value)
 		}
 	})

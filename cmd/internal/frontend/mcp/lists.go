@@ -55,6 +55,9 @@ func (s *server) lookUp(ctx context.Context, q gateway.Question) (reply, error) 
 		}
 	case client.NotListed:
 		r.Advice = "No entry matches under the list's rules. Another spelling may still be listed."
+		if a.Caveat != "" {
+			r.Advice += " Note: " + a.Incomplete() + "."
+		}
 	case client.Listed, client.NotAsked: // These need no advice.
 	}
 	return r, nil

@@ -40,8 +40,9 @@ type Call struct {
 	Decimal  string            `json:"decimal"`
 	Progress bool              `json:"progress"`
 
-	Keys   []json.RawMessage `json:"keys"`
-	Record string            `json:"record"`
+	Keys      []json.RawMessage `json:"keys"`
+	Record    string            `json:"record"`
+	Threshold int               `json:"threshold"`
 
 	Messages     []client.Message `json:"messages"`
 	MaxTokens    int              `json:"max_tokens"`
@@ -73,7 +74,7 @@ func signatures() map[string]signature {
 		"describe": {"name", "language"},
 		"ask":      {"name", "request text module language"},
 		"rows":     {"name table", "module language together columns ignore decimal strict progress"},
-		"screen":   {"name keys", "module columns record"},
+		"screen":   {"name keys", "module columns record threshold"},
 		"search":   {"name text", ""},
 		"register": {"file", "model brain"},
 		"chat": {

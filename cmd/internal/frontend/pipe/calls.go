@@ -82,7 +82,9 @@ func (h Calls) rows(ctx context.Context, c *Call) (*gateway.Sheet, error) {
 }
 
 func (h Calls) screen(ctx context.Context, c *Call) (_ *gateway.Screening, err error) {
-	b := gateway.Batch{Name: c.Name, Module: c.Module, JSON: c.Keys, Columns: c.Columns}
+	b := gateway.Batch{
+		Name: c.Name, Module: c.Module, JSON: c.Keys, Columns: c.Columns, Threshold: c.Threshold,
+	}
 	if c.Record != "" {
 		if b.Record, err = client.NewDirStore(c.Record); err != nil {
 			return nil, err

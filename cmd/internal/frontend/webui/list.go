@@ -73,7 +73,7 @@ func (s *Server) postList(v *visit) (part, error) {
 	out := part{template: "list-panel", data: f}
 	key := make([]string, len(f.Fields))
 	for i := range f.Fields {
-		if key[i] = f.Fields[i].Value; strings.TrimSpace(key[i]) == "" {
+		if key[i] = f.Fields[i].Value; strings.TrimSpace(key[i]) == "" && !f.Optional(i) {
 			f.Fields[i].Fault = s.words.text(v.lang, "list.empty")
 			out.status = http.StatusUnprocessableEntity
 		}
@@ -137,6 +137,8 @@ type lookupView struct {
 	*gateway.Screening
 
 	Table bool
+	// Kept names the table's other columns that are shown.
+	Kept []string
 	// Counts has the number of keys with each status that occurs, in the order of Rows.
 	Counts []statusCount
 	// Rows has the keys that were not asked, then the hits, then the others; More counts those that
@@ -156,8 +158,9 @@ type listingView struct {
 
 	// Word is the status as a CSS class and among the page's words, and Why the word for its reason.
 	Word, Why string
-	// Name is the key on one line.
+	// Name is the key on one line, and Kept has the cells of [lookupView.Kept].
 	Name string
+	Kept []string
 }
 
 // Result returns the answers; nil if the asking never began.
@@ -166,6 +169,13 @@ func (q lookup) Result() *lookupView {
 		return nil
 	}
 	v := &lookupView{Screening: q.found, Table: q.batch.Rows != nil}
+	for i := 0; v.Table && i < len(q.found.Answers) && len(v.Kept) < keptShown; i++ {
+		for _, cell := range q.batch.Rows.Kept(i) {
+			if len(v.Kept) < keptShown && !slices.Contains(v.Kept, cell.Column) {
+				v.Kept = append(v.Kept, cell.Column)
+			}
+		}
+	}
 	order := []client.ListStatus{client.NotAsked, client.Listed, client.Alike, client.NotListed}
 	for _, status := range order {
 		count := statusCount{Status: strings.ReplaceAll(string(status), " ", "-")}
@@ -177,8 +187,12 @@ func (q lookup) Result() *lookupView {
 				v.More++
 				continue
 			}
-			name := abi.Printable(strings.Join(a.Key, ", "), cellBytesShown)
-			v.Rows = append(v.Rows, listingView{a, count.Status, reasonWord(a.Reason), name})
+			row := listingView{ListAnswer: a, Word: count.Status, Why: reasonWord(a.Reason)}
+			row.Name = abi.Printable(strings.TrimSuffix(strings.Join(a.Key, ", "), ", "), cellBytesShown)
+			for _, column := range v.Kept {
+				row.Kept = append(row.Kept, abi.Printable(a.Columns[column], cellBytesShown))
+			}
+			v.Rows = append(v.Rows, row)
 		}
 		if count.Keys > 0 {
 			v.Counts = append(v.Counts, count)

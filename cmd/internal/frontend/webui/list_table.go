@@ -12,6 +12,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 	"github.com/cerberus-host/cerberus/internal/rows"
+	"github.com/cerberus-host/cerberus/internal/seal/list"
 )
 
 // listTable is a file that waits until the user has reviewed how it is screened. It is never
@@ -37,6 +38,8 @@ type listTableView struct {
 	Rows, Questions int
 	Sum, Fault      string
 	Job             *jobView
+	// Warnings are those of [client.Rows], in English.
+	Warnings []string
 }
 
 // postListTable reads a table, and reports the cost of screening it.
@@ -101,7 +104,7 @@ func (s *Server) readListTable(lang string, t listTable) (part, error) {
 		if view.Sum, err = sum(info.Price, view.Questions); err != nil {
 			return part{}, err
 		}
-		view.Rows = len(t.rows.Keys)
+		view.Rows, view.Warnings = len(t.rows.Keys), t.rows.Warnings
 	}
 	view.Settings = s.listSettings(lang, &t, fault)
 	s.ask.mu.Lock()
@@ -136,10 +139,16 @@ func (s *Server) listSettings(lang string, t *listTable, fault error) []field {
 		e := field{Name: columnControl(i), ID: columnControl(i)}
 		e.Label = s.words.text(lang, "list.column", k.Column)
 		wanted := cmp.Or(t.options.Columns[k.Column], k.Column)
-		if at, _ := ingest.FindColumn(wanted, columns); at >= 0 { // otherwise the user chooses
-			e.Value = columns[at]
+		at, _ := ingest.FindJoined(wanted, columns) // If there is none, the user chooses.
+		whole, choices := ingest.WholeName(columns, at, nil), columns
+		if len(whole) > 1 {
+			choices = append(slices.Clip(columns), ingest.JoinedName(columns, whole))
 		}
-		e.choose(columns, e.Value == "")
+		if k.Rule == string(list.Party) && wanted == k.Column {
+			at = whole
+		}
+		e.Value = ingest.JoinedName(columns, at)
+		e.choose(choices, e.Value == "")
 		settings = append(settings, e)
 	}
 	return settings

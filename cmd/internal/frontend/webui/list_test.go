@@ -83,7 +83,7 @@ func TestListKeepsNotAskedApartFromNotListed(t *testing.T) {
 	_, page = v.call("POST /list/rows", url.Values{"table": {hiddenValue(t, page, "table")}})
 	page = v.last(page)
 	wantText(t, page, "Not asked: 1 of 3 rows", "Not asked: 1 Listed: 1 Not listed: 1",
-		"Answer 4 ACME Trading Not asked You have no questions left", "!All rows")
+		"Answer 4 ACME Trading 3 Not asked You have no questions left", "!All rows")
 	_, saved := v.call("GET "+regexp.MustCompile(`/list/answers/\w+/comma`).FindString(page), nil)
 	if !strings.Contains(saved, "3,ACME Trading,not asked") {
 		t.Errorf("the saved table is %q", saved)
@@ -92,6 +92,29 @@ func TestListKeepsNotAskedApartFromNotListed(t *testing.T) {
 	wantText(t, ask("another firm"), "Not asked", "may or may not", "!Not listed", "!signature")
 	v.lang = "ja"
 	wantText(t, ask("another firm"), "照会できず", "不明", "!掲載なし")
+}
+
+func TestListShowsTitleSimilarityAndOtherColumns(t *testing.T) {
+	v, admin := sealVisitor(t)
+	f, key := listtest.File(t, list.Options{
+		Title: "Barred <i>traders</i>", Source: "Court gazette",
+		Keys: []list.Column{{Name: "name", Rule: list.Party}, {Name: "born", Rule: list.Date}},
+	}, list.Entry{Keys: []string{"QUESSARD, Milo", "1970"}})
+	terms := client.SealTerms{Anybody: new(uint64(100))}
+	if _, err := admin.PublishList(t.Context(), f, f.Size(), key, terms); err != nil {
+		t.Fatal(err)
+	}
+	_, page := v.call("GET /view/ask?brain=watch", nil)
+	wantText(t, page, "Barred <i>traders</i>", "Source: Court gazette")
+	_, page = v.call("POST /list/ask", url.Values{"list": {"watch"}, "key-0": {"Quessard"}})
+	wantText(t, v.last(page), "Not listed", "A single word")
+
+	_, page = v.post("/list/table", formPart{"list", "", "watch"},
+		formPart{"table", "customers.csv", "number,first name,name\nC-17,Milo,Quessadr\nC-18,J?rn,Lo\n"})
+	wantText(t, page, `read the names from "first name+name"`, `no column "born"`)
+	_, page = v.call("POST /list/rows", url.Values{"table": {hiddenValue(t, page, "table")}})
+	wantText(t, v.last(page), "Key number Answer", "in place of letters",
+		"Milo Quessadr C-17 Alike Listed as QUESSARD, Milo Similarity 92 / 100 Listed date 1970")
 }
 
 func TestSealedBrainShowsTheWordOfItsMember(t *testing.T) {

@@ -93,5 +93,5 @@ func (s *Server) saveReport(w http.ResponseWriter, r *http.Request) {
 		page, _ = s.render(language(r), "study-trouble", s.explainStudy(language(r), err))
 		w.WriteHeader(http.StatusNotFound)
 	}
-	_, _ = w.Write(page)
+	_, _ = w.Write(page) //nolint:gosec // G705: html/template has escaped the texts.
 }

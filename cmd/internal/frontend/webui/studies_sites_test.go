@@ -40,7 +40,8 @@ func ownerVisitor(t *testing.T) (*visitor, *fakeReader) {
 "columns": [{"name": "ill", "label": %[4]q, "values": ["no", "yes"]}]}`,
 		sites[0], sites[1], sites[2], markup))
 	check(err)
-	table, err := play.Study.File.ReadTable(strings.NewReader("ill\nno\nno\nno\nyes"),
+	table, err := play.Study.File.ReadTable(strings.NewReader(
+		"ill\n"+strings.Repeat("no\n", 3)+"yes"),
 		study.ReadOptions{})
 	check(err)
 	sums, err := table.Sums()

@@ -2,6 +2,7 @@ package webui
 
 import (
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -43,15 +44,15 @@ func duration(d time.Duration) string {
 	return fmt.Sprintf("%.0f s", d.Seconds())
 }
 
+// sentenceEnd matches the end of a sentence, but not that of an abbreviation such as "U.S.".
+var sentenceEnd = regexp.MustCompile(`[^. ]{2}\. |\PL\. |。`)
+
 // sentence returns the first sentence of a text.
 func sentence(text string) string {
-	end := len(text)
-	for _, mark := range []string{". ", "。"} {
-		if at := strings.Index(text, mark); at >= 0 {
-			end = min(end, at+len(strings.TrimSpace(mark)))
-		}
+	if at := sentenceEnd.FindStringIndex(text); at != nil {
+		return strings.TrimSuffix(text[:at[1]], " ")
 	}
-	return text[:end]
+	return text
 }
 
 // percent says how sure a Brain is; nobody is ever quite sure.

@@ -55,10 +55,17 @@ type entryColumn struct {
 }
 
 func entryColumns(info *client.ListInfo) (columns []entryColumn) {
-	if slices.ContainsFunc(info.Keys, func(c client.ListColumn) bool { return c.Rule == "alike" }) {
+	if info.QuestionsPerKey > 1 { // only tolerant rules take several
 		columns = []entryColumn{
 			{"listed name", func(e client.ListEntry) string { return e.Name }},
 			{"similarity", func(e client.ListEntry) string { return strconv.Itoa(e.Similarity) }},
+		}
+	}
+	for i, k := range info.Keys {
+		if info.Optional(i) {
+			columns = append(columns, entryColumn{
+				"listed " + k.Column, func(e client.ListEntry) string { return e.Date },
+			})
 		}
 	}
 	for _, name := range info.Values {

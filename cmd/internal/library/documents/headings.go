@@ -96,7 +96,7 @@ func (p *page) markBold(level int, body typography, join joiner) {
 	bold := func(l line) bool {
 		return l.bold && len(l.cells) == 1 && l.size > 0.85*body.size && l.mayBeHeading()
 	}
-	for at := 0; at < len(p.lines); at++ {
+	for at := 0; at < len(p.lines); at++ { //nolint:intrange // merge shortens the lines.
 		rest, n := p.lines[at:], 0
 		if at > 0 && math.Abs(p.lines[at-1].y-rest[0].y) < 1.15*body.leading*body.size {
 			continue

@@ -32,7 +32,9 @@ func TestTablesAreReadByRowsInAnyDrawingOrder(t *testing.T) {
 		return content.String()
 	}
 	byColumns := draw(0, 3, 6, 9, 1, 4, 7, 10, 2, 5, 8, 11)
-	prose := []string{"The firms on the left gave", "notice in the spring, and all", "of them in time."}
+	prose := []string{
+		"The firms on the left gave", "notice in the spring, and all", "of them in time.",
+	}
 	checkPages(t, map[string][2]string{
 		"upwards":      {draw(9, 10, 11, 8, 6, 7, 3, 4, 5, 2, 0, 1), table},
 		"by columns":   {byColumns, table},

@@ -1,15 +1,16 @@
-// Package build builds a sealed list from a table or a file of lines, as `cerberus list build`
+// Package build builds a sealed list from tables or files of lines, as `cerberus list build`
 // does. It finds the columns, manages the author's secret key and the edition's number, and words
 // the advice on the result. Package list has the format.
 package build
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/cerberus-host/cerberus/internal/seal/list"
@@ -19,11 +20,21 @@ import (
 type Config struct {
 	// Name is the list's name, Out its file, and Home the directory of the author's keys.
 	Name, Out, Home string
-	// Keys and Values name the columns of a table. If Lines is set, the source has one key in each
-	// line instead, with that rule.
+	// Title and Source are those of [list.Header]. If empty, they are taken from the replaced file.
+	Title, Source string
+	// Keys and Values name the columns of tables. "a+b" joins two columns, a key "a,b" lists both, and
+	// "FILE:a" applies to one file. Without Keys, each line is a key with the rule Lines. An empty
+	// rule is that of the previous edition, or is inferred from the files.
 	Keys   []list.Column
 	Values []string
 	Lines  list.Rule
+	// Columns has the columns of the keys and values that have other public names.
+	Columns map[string]string
+	// NoHeader names the columns by their numbers.
+	NoHeader bool
+	// Empty has further marks of empty cells, and Split the characters between several keys in a cell.
+	Empty []string
+	Split string
 	// Encoding and Sheet are those of package ingest.
 	Encoding, Sheet string
 	// ValueBytes and Progress are those of [list.Options].
@@ -39,17 +50,21 @@ type Config struct {
 // Validate returns an error if no list can be built with this configuration.
 func (c *Config) Validate() error {
 	o := c.options()
+	o.Keys = slices.Clone(o.Keys)
+	if len(o.Keys) == 0 {
+		o.Keys = []list.Column{{Name: "key"}}
+	}
+	for i := range o.Keys {
+		o.Keys[i].Rule = cmp.Or(o.Keys[i].Rule, list.Exact)
+	}
 	return o.Validate()
 }
 
 func (c *Config) options() list.Options {
-	o := list.Options{
-		Name: c.Name, Keys: c.Keys, Values: c.Values, ValueBytes: c.ValueBytes, Progress: c.Progress,
+	return list.Options{
+		Name: c.Name, Title: c.Title, Source: c.Source, Keys: c.Keys, Values: c.Values,
+		ValueBytes: c.ValueBytes, Progress: c.Progress,
 	}
-	if c.Lines != "" {
-		o.Keys = []list.Column{{Name: "key", Rule: c.Lines}}
-	}
-	return o
 }
 
 // Built is the result of a build.
@@ -61,12 +76,16 @@ type Built struct {
 	KeyExpires time.Time
 	// Skipped counts the invalid rows that were left out.
 	Skipped int
+	// FirstKeys has the first keys of each file as they were read. Found counts the sampled entries
+	// that the finished list answered as listed.
+	FirstKeys [][]string
+	Found     int
 	// Notices are warnings and advice for the author.
 	Notices []string
 }
 
-// Build reads a source of size bytes twice, and writes the next edition of the list.
-func Build(ctx context.Context, from io.ReaderAt, size int64, c Config) (*Built, error) {
+// Build reads at least one file, and writes the next edition of the list.
+func Build(ctx context.Context, files []File, c Config) (*Built, error) {
 	if err := c.Validate(); err != nil {
 		return nil, err
 	}
@@ -79,13 +98,22 @@ func Build(ctx context.Context, from io.ReaderAt, size int64, c Config) (*Built,
 	if err != nil {
 		return nil, err
 	}
-	key.Edition = max(key.Edition, last.Edition) + 1
-	s := &source{Config: &c, from: from, size: size}
+	c.Keys, c.Values = slices.Clone(c.Keys), slices.Clone(c.Values)
+	c.Title, c.Source = cmp.Or(c.Title, last.Title), cmp.Or(c.Source, last.Source)
+	s := &source{Config: &c, previous: slices.Concat(last.Keys, key.Columns), stride: 1}
+	s.released = key.Edition > 0 && len(s.previous) == 0
+	for _, f := range files {
+		s.inputs = append(s.inputs, &input{File: f})
+	}
+	if err := s.plan(); err != nil {
+		return nil, err
+	}
+	key.Edition, key.Columns = max(key.Edition, last.Edition)+1, c.Keys
 	o := c.options()
 	o.Key, o.Edition, o.Invalid = key.Key, key.Edition, s.invalid
 	built.Report, err = list.Build(ctx, c.Out, s.entries, o)
 	if errors.Is(err, list.ErrEmpty) && s.skipped > 0 {
-		return nil, fmt.Errorf("%w: all rows are invalid, such as %w", err, s.examples[0])
+		return nil, fmt.Errorf("%w: all rows are invalid, such as %w", err, s.examples[0].err)
 	}
 	if err != nil {
 		return nil, err
@@ -94,7 +122,10 @@ func Build(ctx context.Context, from io.ReaderAt, size int64, c Config) (*Built,
 	if err := key.Save(c.Home, c.Name); err != nil {
 		return nil, err
 	}
-	built.Skipped = s.skipped
+	if built.Found, err = s.askBack(key.Key, built.Bytes); err != nil {
+		return nil, err
+	}
+	built.Skipped, built.FirstKeys = s.skipped, s.first
 	if now := built.Header.Rules(); last.Edition > 0 && last.Rules() != now {
 		built.Notices = append(built.Notices, fmt.Sprintf("the previous edition used the key %s, and "+
 			"this one uses %s: clients will get other answers, and spend quota again", last.Rules(), now))
@@ -153,27 +184,29 @@ func advice(r *list.Report) (notices []string) {
 	if r.Crowded > 0 {
 		notices = append(notices, fmt.Sprintf("keys with more than %[1]d entries: %[2]d; clients get "+
 			"the first %[1]d and learn that there are more. A further --key column tells entries apart",
-			list.EntriesPerKeyMax, r.Crowded))
+			h.EntriesPerKey(), r.Crowded))
 	}
 	if r.Truncated > 0 {
 		notices = append(notices, fmt.Sprintf("entries whose values were truncated to %d bytes: %d",
 			h.ValueBytes, r.Truncated))
 	}
 	const largeTable = 10e6 // clients download smaller tables
-	if r.Truncated == 0 && h.TableBytes() > largeTable && h.ValueBytes > 3*(r.MeanValueBytes+8) {
+	// A stored name cannot be truncated.
+	if r.Truncated == 0 && h.KeysPerQuestion() == 1 && h.TableBytes() > largeTable &&
+		h.ValueBytes > 3*(r.MeanValueBytes+8) {
 		notices = append(notices, fmt.Sprintf("all values are padded to %d bytes (the longest is in "+
 			"line %d), but their mean is %d; a smaller --value-bytes truncates them and makes "+
 			"questions cheaper", h.ValueBytes, r.LongestLine, r.MeanValueBytes))
 	}
-	if h.KeysPerQuestion() > 1 {
-		text := fmt.Sprintf("with the rule alike, a name costs %d questions of a quota, and a guess "+
-			"opens similar entries too", h.KeysPerQuestion())
-		if len(h.Keys) == 1 {
-			text += ": 10,000 guesses opened 27 % of a sanctions list, against 1 % with the rule name. " +
-				"To make copying harder, add a column such as the year of birth: --key born=digits"
+	for _, c := range h.Keys {
+		if c.Rule == list.Alike {
+			notices = append(notices, "warning: the rule alike misses most names with a title, with half "+
+				"of their words or with joined words, and many with another legal form: use the rule party")
 		}
-		notices = append(notices, text, "alike finds other spellings, not other names: give each known "+
-			"alias a row of its own")
+		if c.Rule == list.Alike || c.Rule == list.Party {
+			notices = append(notices, fmt.Sprintf("with the rule %s, a guess opens similar entries too, "+
+				"which helps to copy the list; the rule name is stricter", c.Rule))
+		}
 	}
 	return notices
 }

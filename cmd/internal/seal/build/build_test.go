@@ -2,7 +2,7 @@ package build
 
 import (
 	"bytes"
-	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -22,8 +22,14 @@ func config(t *testing.T) Config {
 	}
 }
 
-func buildList(t *testing.T, c Config, source string) (*Built, error) {
-	return Build(t.Context(), strings.NewReader(source), int64(len(source)), c)
+// buildList builds a list from files that are named a, b and so on.
+func buildList(t *testing.T, c Config, sources ...string) (*Built, error) {
+	files := make([]File, len(sources))
+	for i, text := range sources {
+		content := io.NewSectionReader(strings.NewReader(text), 0, int64(len(text)))
+		files[i] = File{string(rune('a' + i)), content}
+	}
+	return Build(t.Context(), files, c)
 }
 
 // lookup asks the built file with the stored key, and returns the first match.
@@ -168,7 +174,7 @@ func TestKeyIsKeptFor30Days(t *testing.T) {
 
 func TestKeysThatWouldNotMatchAreNamed(t *testing.T) {
 	for rows, want := range map[string]string{
-		"A,1,x\nB;C,2,x\nD|E,3,x":          "several values: 2, first in line 3",
+		"A,1,x\nB,+4420794601,x\nC,+4420794602,x": "telephone numbers under the rule digits: 2, first in line 3",
 		"A,1965-03-02,x":                   "dates under the rule digits: 1",
 		"A,GB82WEST12345698765432,x":       "account numbers under the rule digits: 1",
 		"JÃ¼rn,1,x":                        "read as Windows-1252",
@@ -184,18 +190,6 @@ func TestKeysThatWouldNotMatchAreNamed(t *testing.T) {
 		got := strings.Join(built.Notices, "\n")
 		if !strings.Contains(got, want) || want == "" && got != "" {
 			t.Errorf("%q: got %q, want %q", rows, got, want)
-		}
-	}
-}
-
-func TestBlockListsAreRecognised(t *testing.T) {
-	for text, want := range map[string]string{
-		strings.Repeat("F3", 20) + ":1074\r\n":                      "HASH:COUNT",
-		"# Ads\n\n127.0.0.1 localhost\n0.0.0.0 ads.example.com # x": "hosts file",
-		strings.Repeat("F3", 20) + "\n0.0.0.0\nuser:12\n":           "<nil>",
-	} {
-		if got := fmt.Sprint(CheckLines(strings.NewReader(text))); !strings.Contains(got, want) {
-			t.Errorf("%q: got %s, want %s", text, got, want)
 		}
 	}
 }
