@@ -338,6 +338,9 @@ func (r *keyReader) checkCell(c ingest.Cell, i int) error {
 			"file's encoding: save it as UTF-8, or confirm the guess with --encoding %s", r.Names[i],
 			r.guessed)))
 	}
+	if r.Exact[i] && c.Exact && sealed.Text.Damage(c.Text) != "" { // a rounded number
+		err = errors.Join(err, c.Errorf("%s: %s", r.Names[i], sealed.Text.Damage(c.Text)))
+	}
 	if r.Exact[i] && c.Changed {
 		err = errors.Join(err, c.Errorf("%s: %s", r.Names[i], ingest.ChangedText))
 	}

@@ -120,6 +120,15 @@ func FuzzReadKeys(f *testing.F) {
 	})
 }
 
+func TestRoundedNumberIsNoExactKey(t *testing.T) {
+	card := rows.KeyColumns{Names: []string{"card"}, Exact: []bool{true}}
+	const table = `[{"card": 4.11111111111111e+15}, {"card": "1e+15"}]`
+	_, keys, err := rows.ReadKeys([]byte(table), "a.json", card, rows.Options{})
+	if err != nil || keys[0] != nil || keys[1] == nil {
+		t.Errorf("got %q, %v", keys, err)
+	}
+}
+
 func TestDoubtfulKeysGetAWarning(t *testing.T) {
 	name := rows.KeyColumns{Names: []string{"name"}, Exact: []bool{false}}
 	for text, want := range map[string]string{

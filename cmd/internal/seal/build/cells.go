@@ -65,6 +65,8 @@ func checkCells(row []ingest.Cell, indices []int, column list.Column) error {
 			return fmt.Errorf("column %q: the cell has the error %s", column.Name, c.Text)
 		case c.Kind == ingest.CellFormula:
 			return fmt.Errorf("column %q: the cell has a formula without a saved result", column.Name)
+		case column.Rule == list.Exact && c.Exact && list.Text.Damage(c.Text) != "": // a rounded number
+			return fmt.Errorf("column %q: %s", column.Name, list.Text.Damage(c.Text))
 		case column.Rule == list.Exact && c.Changed:
 			return fmt.Errorf("column %q: %s", column.Name, ingest.ChangedText)
 		}

@@ -45,6 +45,10 @@ func inferRule(column string, keys []string) list.Rule {
 			return k.rule
 		}
 	}
+	// The rule date reports serial numbers and years of two digits, which exact would hide.
+	if regexp.MustCompile(`^(date|born|dob)$|birthda|dateof`).MatchString(ingest.FoldColumn(column)) {
+		return list.Date
+	}
 	for _, k := range kinds {
 		shape := regexp.MustCompile(k.shape)
 		if share(func(key string) bool { return shape.MatchString(key) && k.rule.Accepts(key) }) >= 70 {

@@ -100,6 +100,17 @@ func TestMisleadingFlagsAreNamed(t *testing.T) {
 	}
 }
 
+func TestSpreadsheetDamageIsNamedWithoutARule(t *testing.T) {
+	_, err := buildList(t, withFlags(t, "no", ""), `[{"no": 4.11111111111111e+15}]`)
+	if err == nil || !strings.Contains(err.Error(), "written as a float") {
+		t.Errorf("a rounded number: got %v", err)
+	}
+	built, err := buildList(t, withFlags(t, "name born", ""), "name,born\nIda Brenn,23803\n")
+	if err != nil || !strings.Contains(built.Notices[0], "invalid dates") {
+		t.Errorf("a date's serial number: got %+v, %v", built, err)
+	}
+}
+
 func TestRebuildKeepsItsRules(t *testing.T) {
 	c := withFlags(t, "name", "")
 	rebuild := func(want string, format int) {
