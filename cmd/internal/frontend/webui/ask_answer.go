@@ -107,7 +107,11 @@ func numberText(r *client.Result, name string, value float64) string {
 	bound := r.Precision.Numbers[name]
 	digits := max(0, -int(math.Floor(math.Log10(bound))))
 	scale := math.Pow10(digits)
-	return fmt.Sprintf("%.*f ± %.*f", digits, value, digits, math.Ceil(bound*scale+.5)/scale)
+	sign := "± "
+	if r.Precision.Sampled { // an estimate, and no bound
+		sign = "± ~"
+	}
+	return fmt.Sprintf("%.*f %s%.*f", digits, value, sign, digits, math.Ceil(bound*scale+.5)/scale)
 }
 
 // missingNotice is part of the client's notice about missing values, which the page words itself.

@@ -131,7 +131,7 @@ func TestSealedBrainShowsTheWordOfItsMember(t *testing.T) {
 		fieldName(0): {"0.5"},
 	}
 	_, page = v.call("POST /ask", form)
-	wantText(t, v.last(page), "yes", "0.78", "± 0.0", "The word of one member, not a proof", "!Prove")
+	wantText(t, v.last(page), "yes", "0.78", "± ~0.0", "The word of one member, not a proof", "!Prove")
 	_, page = v.call("POST /ask", form)
 	wantText(t, v.last(page), "No answer", "You have no questions left", "!yes")
 }
