@@ -1,7 +1,6 @@
 package client
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -126,9 +125,6 @@ func (info *ListInfo) Describe(a *ListAnswer) []string {
 		line := string(entry.Status)
 		if len(parts) > 0 {
 			line += ": " + strings.Join(parts, "; ")
-		}
-		if entry.Status == Alike && entry.Name != "" {
-			line += fmt.Sprintf(" (similarity %d)", entry.Similarity)
 		}
 		lines = append(lines, line)
 	}

@@ -22,7 +22,7 @@ func (g *globals) printScreening(
 	case single && s.Answers[0].Status == client.NotAsked:
 		return nil // The command's error says so.
 	case single:
-		return g.printf("%s\n  %s\n", strings.Join(s.Describe(&s.Answers[0]), "\n"),
+		return g.printf("%s\n  %s\n", strings.Join(describeAnswer(s, &s.Answers[0]), "\n"),
 			strings.Join(screeningNotes(s, g.verbose), "\n  "))
 	default:
 		var b strings.Builder
@@ -38,13 +38,24 @@ func (g *globals) printScreening(
 	return err
 }
 
+// describeAnswer is like [client.ListInfo.Describe], and adds the similarity of alike entries.
+func describeAnswer(s *client.Screening, a *client.ListAnswer) []string {
+	lines := s.Describe(a)
+	for i, entry := range a.Entries {
+		if entry.Status == client.Alike && entry.Name != "" {
+			lines[i] += fmt.Sprintf(" (similarity %d)", entry.Similarity)
+		}
+	}
+	return lines
+}
+
 // answerLine returns the answer for a row, followed by its key and the other cells.
 func answerLine(s *client.Screening, a *client.ListAnswer, kept []client.KeptCell) string {
 	var cells []client.KeptCell
 	for i, text := range a.Key[:min(len(a.Key), len(s.Keys))] {
 		cells = append(cells, client.KeptCell{Column: s.Keys[i].Column, Text: text})
 	}
-	line := strings.Join(s.Describe(a), " | ")
+	line := strings.Join(describeAnswer(s, a), " | ")
 	if a.Reason != "" && a.Reason != client.ReasonInvalidKey { // Many rows share such a cause.
 		line = string(a.Status) + ": " + strings.ReplaceAll(a.Reason, "_", " ")
 	}
