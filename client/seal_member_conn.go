@@ -62,7 +62,11 @@ func (c *Client) dialMember(ctx context.Context, member abi.Address) (*memberCon
 	if ctx.Err() != nil || errors.Is(cause, ErrClosed) {
 		return nil, fmt.Errorf("connect to member %s: %w", member, errors.Join(ctx.Err(), cause))
 	}
-	return nil, absentMember("connect to member "+member.String(), cause)
+	doing := "connect to member " + member.String()
+	if timedOut(cause) {
+		return nil, slowMember(doing)
+	}
+	return nil, absentMember(doing, cause)
 }
 
 // dialMemberAt connects to a URL, if the member responds there.
@@ -125,5 +129,23 @@ func absentMember(doing string, cause error) error {
 	return &RPCError{
 		Doing: doing, Code: connect.CodeUnavailable, Reason: memberAbsent,
 		Message: "the member is absent: " + clean(cause.Error()), kind: ErrUnreachable,
+	}
+}
+
+// timedOut reports whether a call missed its deadline, other than by failing to connect.
+func timedOut(err error) bool {
+	e, ok := errors.AsType[*RPCError](err)
+	return ok && e.Code == connect.CodeDeadlineExceeded && !unsent(e)
+}
+
+// slowMember returns the error for a member that missed the deadline of a call. Programs handle it
+// like an absent one, so it has the same code and reason.
+func slowMember(doing string) *RPCError {
+	return &RPCError{
+		Doing: doing, Code: connect.CodeUnavailable, Reason: memberAbsent, kind: ErrUnreachable,
+		Message: "the member did not respond in time; it may be overloaded, or still preparing for " +
+			"its first question",
+		Fix: "Try again in a few minutes. If the error persists, ask the member's operator to give it " +
+			"more CPU time, or the author to name another member.",
 	}
 }

@@ -284,7 +284,15 @@ func (m *members) sealCall(s *memberState) *cerberusv1.SealCall {
 func (m *members) callError(s *memberState, err error) error {
 	doing := fmt.Sprintf("ask %s at member %s", m.record.Name, s.address)
 	err = wrapRPC(doing, err)
-	if e, ok := errors.AsType[*RPCError](err); ok && e.Reason == "" && errors.Is(e, ErrUnreachable) {
+	e, ok := errors.AsType[*RPCError](err)
+	switch {
+	case timedOut(err):
+		slow := slowMember(doing)
+		if e.Reason != "" { // The member noticed the deadline first.
+			slow.Code, slow.Reason = e.Code, e.Reason
+		}
+		return slow
+	case ok && e.Reason == "" && errors.Is(e, ErrUnreachable):
 		return absentMember(doing, errors.New(e.Message))
 	}
 	return err
