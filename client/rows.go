@@ -99,6 +99,12 @@ func (r *Rows) Requests() (n int) {
 // [Brain.AskRow] has not returned yet.
 func (r *Rows) Ahead() int { return len(r.ahead) }
 
+// IsAhead reports whether row i is one of those that [Rows.Ahead] counts.
+func (r *Rows) IsAhead(i int) bool {
+	_, ok := r.ahead[i]
+	return ok
+}
+
 // KeptCell is a cell that stays on this machine.
 type KeptCell struct{ Column, Text string }
 

@@ -153,10 +153,10 @@ func (g *globals) askTable(
 		}
 	}
 	work := ctx
-	if brain.HasBlocks() {
+	if brain.HasBlocks() || f.rows.Together {
 		var stop context.CancelFunc
 		work, stop = secondInterrupt(ctx, func() {
-			fmt.Fprintln(g.err, "\nfinishing the current block, which counts once it is sent; "+
+			fmt.Fprintln(g.err, "\nfinishing the current rows, which count once they are sent; "+
 				"interrupt again to stop now")
 		})
 		defer stop()

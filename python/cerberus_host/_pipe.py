@@ -5,6 +5,7 @@ import json
 import math
 import os
 import queue
+import sys
 import threading
 import time
 import weakref
@@ -15,6 +16,7 @@ from typing import Any, TypeAlias
 
 from cerberus_host._errors import CerberusError, ProcessError, UsageError, with_options
 from cerberus_host._process import POLL, Child, find_program
+from cerberus_host._progress import is_watched
 from cerberus_host._results import read_partial
 
 Message: TypeAlias = dict[str, Any]
@@ -23,6 +25,7 @@ CALL_BYTES_MAX = 64 << 20
 EXIT_USAGE = 2
 # Seconds to wait for the reply to a canceled call.
 CANCEL_WAIT = 2
+FINISHING = "\nfinishing the current rows, which count once they are sent; interrupt again to stop"
 
 
 def encode(call: Mapping[str, Any]) -> bytes:
@@ -75,8 +78,13 @@ class Pipe:
                     message = self._receive(inbox, deadline)
                 except (KeyboardInterrupt, CerberusError) as err:
                     # The reply to a canceled table has the rows that may have been paid for.
-                    self._cancel(number)
-                    vars(err)["partial"] = read_partial(self._last_reply(inbox))
+                    reply: Message = {}
+                    if isinstance(err, KeyboardInterrupt) and call["do"] == "rows":
+                        reply = self._finish(number, inbox, deadline)
+                    if not reply:
+                        self._cancel(number)
+                        reply = self._last_reply(inbox, time.monotonic() + CANCEL_WAIT)
+                    vars(err)["partial"] = read_partial(reply)
                     raise
                 replied = "event" not in message
                 yield message
@@ -85,12 +93,22 @@ class Pipe:
             if not replied:
                 self._cancel(number)
 
-    def _cancel(self, number: int) -> None:
-        self._lines.put(encode({"id": next(self._ids), "do": "cancel", "call": number}))
+    def _cancel(self, number: int, **fields: Any) -> None:
+        self._lines.put(encode({"id": next(self._ids), "do": "cancel", "call": number, **fields}))
 
-    def _last_reply(self, inbox: queue.SimpleQueue[Message | None]) -> Message:
-        """Return the reply to a canceled call, or an empty one if it does not come soon."""
-        deadline = time.monotonic() + CANCEL_WAIT
+    def _finish(
+        self, number: int, inbox: queue.SimpleQueue[Message | None], deadline: float
+    ) -> Message:
+        """End a table after its current task or block. The reply is empty after another Ctrl-C."""
+        with suppress(KeyboardInterrupt):
+            self._cancel(number, finish=True)
+            if is_watched():
+                print(FINISHING, file=sys.stderr, flush=True)
+            return self._last_reply(inbox, deadline)
+        return {}
+
+    def _last_reply(self, inbox: queue.SimpleQueue[Message | None], deadline: float) -> Message:
+        """Return the reply to a canceled call, or an empty one if it does not come in time."""
         with suppress(CerberusError):
             while "event" in (message := self._receive(inbox, deadline)):
                 pass

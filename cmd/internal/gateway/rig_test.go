@@ -23,7 +23,7 @@ import (
 
 // squares returns the Brain "squares", which answers the square of a text's length as z. Its encode
 // refuses a text of more than 4 bytes, and a request of more than 8 is invalid.
-func squares(tb testing.TB, version string) []byte {
+func squares(tb testing.TB, version string, unread ...abi.Field) []byte {
 	tb.Helper()
 	const (
 		x, y, z, text, scratch = 0, 1, 2, 3, 1024
@@ -74,6 +74,7 @@ func squares(tb testing.TB, version string) []byte {
 	m := hosttest.SquareManifest("squares")
 	m.Version, m.Task, m.Answer = version, abi.TaskRegress, abi.Answer{Numbers: []string{"z"}}
 	m.Request[0].MaxBytes = 8
+	m.Request = append(m.Request, unread...)
 	return hosttest.Attach(tb, out.Bytes(), m)
 }
 

@@ -142,7 +142,8 @@ func (t *Table) ask(
 	words, done := b.About(t.Language), 0
 	var held []csvask.Outcome
 	for i := 0; i < len(table.List) && err == nil; i++ {
-		if table.Ahead() == 0 && t.stopped() {
+		needsTask := table.List[i].Err == nil && !table.IsAhead(i)
+		if t.stopped() && (needsTask || table.Ahead() == 0) {
 			err = context.Canceled
 			break
 		}

@@ -6,6 +6,7 @@ import (
 	"math"
 	"testing"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 )
@@ -98,4 +99,25 @@ func TestStopKeepsPaidAnswers(t *testing.T) {
 		}
 	}
 	r.wantSpent(g, "0.1")
+}
+
+// TestStopStartsNoTaskBetweenAnswers has a first task that answers the first and the last row.
+func TestStopStartsNoTaskBetweenAnswers(t *testing.T) {
+	t.Parallel()
+	r := newRig(t)
+	kind := abi.Field{Name: "kind", Type: abi.FieldEnum, Public: true, Values: []string{"p", "q"}}
+	r.install(1, squares(t, "2", kind), nil)
+	stop := make(chan struct{})
+	mixed := table("", true)
+	mixed.Data = []byte("text,kind\na,p\nab,q\nabc,p\n")
+	mixed.Stop, mixed.OnRow = stop, func(row gateway.Row) error {
+		if row.Index == 0 {
+			close(stop)
+		}
+		return nil
+	}
+	_, err := r.gateway(gateway.Options{Budget: "1"}).Rows(t.Context(), mixed)
+	if n := r.submits.Load(); n != 1 || !errors.Is(err, context.Canceled) {
+		t.Errorf("got %d tasks and %v, want 1 task and a cancellation", n, err)
+	}
 }

@@ -15,7 +15,6 @@ import cerberus_host as cerberus
 from cerberus_host import _errors, _model, _options, _results
 from support import (
     JOY,
-    PATIENCE,
     ROOT,
     Case,
     process_of,
@@ -103,7 +102,7 @@ class CallTest(Case):
         self.assertEqual((first.label, [r.position for r in refused]), (answers[0].label, [1, 2]))
 
     def test_interrupted_table(self):
-        """Ctrl-C keeps the rows that were answered."""
+        """Ctrl-C keeps the answer of every task that was sent."""
         pipe, tasks = self.client._session().pipe(), self.tasks()
         receive = pipe._receive
 
@@ -114,10 +113,25 @@ class CallTest(Case):
             raise KeyboardInterrupt
 
         pipe._receive = interrupt
-        patience = mock.patch("cerberus_host._pipe.CANCEL_WAIT", PATIENCE)
-        with patience, self.assertRaises(KeyboardInterrupt) as caught:
+        slow_reply = mock.patch("cerberus_host._pipe.CANCEL_WAIT", 0)
+        with slow_reply, self.assertRaises(KeyboardInterrupt) as caught:
             self.client.rows("sentiment", [{"text": JOY}] * 200, together=False)
-        self.assertEqual(caught.exception.partial[0].label, "positive")
+        partial = caught.exception.partial
+        self.assertEqual(partial[0].label, "positive")
+        self.assertEqual(self.tasks() - tasks - {a.raw["task"] for a in partial.values()}, set())
+
+    def test_table_interrupted_twice(self):
+        """A second Ctrl-C cancels the call without waiting for its task."""
+        pipe = self.client._session().pipe()
+        interrupts = [KeyboardInterrupt, KeyboardInterrupt, {}]
+        with (
+            mock.patch.object(pipe, "_receive", side_effect=interrupts),
+            mock.patch.object(pipe, "_cancel", wraps=pipe._cancel) as cancel,
+            self.assertRaises(KeyboardInterrupt) as caught,
+        ):
+            self.client.rows("sentiment", [{"text": JOY}])
+        self.assertEqual([c.kwargs for c in cancel.call_args_list[:2]], [{"finish": True}, {}])
+        self.assertEqual(caught.exception.partial, {})
 
     def tasks(self):
         """Return the latest tasks on the node."""

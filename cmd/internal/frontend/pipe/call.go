@@ -58,8 +58,12 @@ type Call struct {
 	Model string `json:"model"`
 	Brain int    `json:"brain"`
 
-	// Call is the id of the call to cancel.
-	Call int64 `json:"call"`
+	// Call is the id of the call to cancel. Finish lets a table complete its current task or block.
+	Call   int64 `json:"call"`
+	Finish bool  `json:"finish"`
+
+	// stop is closed when the call is canceled, with or without Finish.
+	stop <-chan struct{}
 }
 
 // signature names the fields of a call, separated by spaces.
@@ -69,7 +73,7 @@ func signatures() map[string]signature {
 	return map[string]signature{
 		"hello":    {},
 		"budget":   {},
-		"cancel":   {"call", ""},
+		"cancel":   {"call", "finish"},
 		"find":     {"", "words limit language"},
 		"describe": {"name", "language"},
 		"ask":      {"name", "request text module language"},

@@ -72,6 +72,7 @@ func (h Calls) rows(ctx context.Context, c *Call) (*gateway.Sheet, error) {
 		Options: client.RowOptions{
 			Together: valueOr(c.Together, true), Columns: c.Columns, Ignore: c.Ignore, Decimal: c.Decimal,
 		},
+		Stop: c.stop,
 	}
 	if c.Progress {
 		t.OnAsked = func(done, total int) {

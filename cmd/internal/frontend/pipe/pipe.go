@@ -54,9 +54,12 @@ type server struct {
 	mu sync.Mutex
 	// open has the calls that can be canceled. count and bytes also cover those whose reply is being
 	// written.
-	open         map[int64]context.CancelFunc
+	open         map[int64]cancelFunc
 	count, bytes int
 }
+
+// A cancelFunc cancels an open call; finish is [Call.Finish].
+type cancelFunc func(finish bool)
 
 // input is a line, or the reason why there is none.
 type input struct {
@@ -71,7 +74,7 @@ func Serve(ctx context.Context, r io.Reader, w io.Writer, config Config) error {
 	defer cancel()
 	s := &server{
 		Config: config, out: newOutput(w, config.Budget, cancel),
-		running: make(chan struct{}, runningMax), open: make(map[int64]context.CancelFunc),
+		running: make(chan struct{}, runningMax), open: make(map[int64]cancelFunc),
 	}
 	defer s.out.abandon()
 	go s.out.abandonAfter(ctx, drainTimeout)
@@ -133,7 +136,7 @@ func (s *server) dispatch(ctx context.Context, line []byte) {
 	case c.Do == "cancel":
 		cancel := s.find(c.Call)
 		if cancel != nil {
-			cancel()
+			cancel(c.Finish)
 		}
 		s.reply(c.ID, map[string]bool{"canceled": cancel != nil}, nil)
 	default:
@@ -142,7 +145,7 @@ func (s *server) dispatch(ctx context.Context, line []byte) {
 }
 
 // find returns the function that cancels an open call, or nil.
-func (s *server) find(id int64) context.CancelFunc {
+func (s *server) find(id int64) cancelFunc {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.open[id]
@@ -150,10 +153,18 @@ func (s *server) find(id int64) context.CancelFunc {
 
 func (s *server) start(ctx context.Context, c *Call, size int) {
 	call, cancel := context.WithCancel(context.WithValue(ctx, callKey{}, events{s.out, c.ID}))
+	stopped, stop := context.WithCancel(call)
+	c.stop = stopped.Done()
+	end := func(finish bool) {
+		if !finish || c.Do != "rows" {
+			cancel()
+		}
+		stop()
+	}
 	s.mu.Lock()
 	admitted := s.count < openMax && s.bytes+size <= openBytesMax
 	if admitted {
-		s.open[c.ID], s.count, s.bytes = cancel, s.count+1, s.bytes+size
+		s.open[c.ID], s.count, s.bytes = end, s.count+1, s.bytes+size
 	}
 	s.mu.Unlock()
 	if !admitted {

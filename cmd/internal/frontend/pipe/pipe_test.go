@@ -55,6 +55,9 @@ func (s *session) handle(ctx context.Context, c *Call) (any, error) {
 	case "wait":
 		<-ctx.Done()
 		return nil, ctx.Err()
+	case "block":
+		<-c.stop
+		return "answered", ctx.Err()
 	case "pay":
 		ReportBudget(ctx)
 		s.paid.Add(1)
@@ -113,6 +116,40 @@ func TestCancel(t *testing.T) {
 		s.send(`{"id":1,"do":"cancel","call":2}`)
 		if m := s.expect(1, ""); fmt.Sprint(m.Result) != "map[canceled:false]" {
 			t.Errorf("a finished call: %+v", m)
+		}
+	})
+}
+
+func TestCancelWithFinish(t *testing.T) {
+	inSession(t, func(t *testing.T, s *session) {
+		cancel := func(finish bool) {
+			s.send(fmt.Sprintf(`{"id":2,"do":"cancel","call":1,"finish":%t}`, finish))
+		}
+		reply := func() message {
+			a, b := s.next(), s.next()
+			if a.ID == 1 {
+				return a
+			}
+			return b
+		}
+		s.send(`{"id":1,"do":"rows","name":"block","table":"a"}`)
+		cancel(true)
+		if m := reply(); m.Result != "answered" {
+			t.Errorf("the current block was abandoned: %+v", m)
+		}
+
+		s.send(`{"id":1,"do":"rows","name":"wait","table":"a"}`)
+		cancel(true)
+		s.expect(2, "")
+		cancel(false)
+		if m := reply(); m.Error.Code != "canceled" {
+			t.Errorf("a second cancel: %+v", m)
+		}
+
+		s.call(1, "wait")
+		cancel(true)
+		if m := reply(); m.Error.Code != "canceled" {
+			t.Errorf("a call without rows: %+v", m)
 		}
 	})
 }
