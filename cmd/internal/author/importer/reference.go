@@ -52,13 +52,28 @@ func (in fileInputs) run(ctx context.Context, m *onnx.Model) (outputs, error) {
 	}
 	for i, v := range out.numbers.v {
 		if !(math.Abs(v) < errorMax) {
-			return out, Problem{
-				fmt.Sprintf("the model's output for row %d is %v", in.places[i/out.numbers.cols]+1, v),
-				"correct or remove that row",
-			}
+			return out, invalidOutput(m, in.places[i/out.numbers.cols]+1, v)
 		}
 	}
 	return out, nil
+}
+
+// invalidOutput returns the problem of a row for which the file computes v.
+func invalidOutput(m *onnx.Model, row int, v float64) Problem {
+	has := func(op string) bool {
+		return slices.ContainsFunc(m.Nodes, func(n *onnx.Node) bool { return n.From == op })
+	}
+	// K-means is exported as sqrt(|x|² - 2x·c + |c|²), and rounding can make the argument negative.
+	if math.IsNaN(v) && has("ReduceSumSquare") && has("Sqrt") {
+		return Problem{
+			fmt.Sprintf("the file's distance for row %d is NaN, as happens when columns are too far "+
+				"from 0 for float32", row),
+			"centre the columns, as StandardScaler() does, and train again",
+		}
+	}
+	return Problem{
+		fmt.Sprintf("the model's output for row %d is %v", row, v), "correct or remove that row",
+	}
 }
 
 // rounding bounds the relative error of a feature that a scaler computes with 32-bit constants.
