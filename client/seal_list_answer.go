@@ -81,7 +81,8 @@ type ListAnswer struct {
 	// entries that the list does not hold.
 	MayBeListed bool `json:"may_be_listed,omitempty"`
 	// Caveat is a reason to doubt the status [NotListed]: "single_word", "other_script",
-	// "other_date", "near_match" or "checksum". [ListAnswer.Incomplete] describes it.
+	// "other_date", "near_match", "checksum" or "national_prefix". [ListAnswer.Incomplete] describes
+	// it.
 	Caveat string `json:"caveat,omitempty"`
 	// Err says why the key was not asked, Cause is its text, and Reason is a stable code such as
 	// [ReasonInvalidKey], "seal_expired", "quota_used_up" or "member_absent".
@@ -151,6 +152,9 @@ func (a *ListAnswer) Incomplete() string {
 		return "an entry is similar but below the threshold; the threshold 75 shows it"
 	case a.Caveat == string(list.Checksum):
 		return "the IBAN has wrong check digits; correct it, and remove any text after it"
+	case a.Caveat == string(list.NationalPrefix):
+		return "the number may have a national prefix, such as 15 in Argentina or 8 in Turkmenistan; " +
+			"ask again in international form, without it"
 	default:
 		return ""
 	}

@@ -195,8 +195,11 @@ func (v *recordVerifier) repeat(recorded *recordedAnswer, s *Screening) (ListAns
 	if a.Status != recorded.Status {
 		return a, fmt.Errorf("the key is %s, but the record says %.20q", a.Status, recorded.Status)
 	}
+	// Records from before this caveat was added lack it.
+	sameCaveat := a.Caveat == recorded.Caveat ||
+		a.Caveat == string(list.NationalPrefix) && recorded.Caveat == ""
 	if a.More != recorded.More || a.MayBeListed != recorded.MayBeListed ||
-		a.Caveat != recorded.Caveat || !slices.EqualFunc(a.Entries, recorded.Entries, sameEntry) {
+		!sameCaveat || !slices.EqualFunc(a.Entries, recorded.Entries, sameEntry) {
 		return a, errors.New("the recorded entries are not those of the list")
 	}
 	return a, nil

@@ -26,6 +26,10 @@ var (
 	// countryPattern matches a calling code of E.164. No code is the prefix of another.
 	countryPattern = regexp.MustCompile(
 		`^(?:[17]|2[07]|3[0-469]|4[013-9]|5[1-8]|6[0-6]|8[1246]|9[0-58]|[2-9]\d\d)`)
+	// prefixedPattern matches the digits of a number with Argentina's mobile prefix 15, or with
+	// Turkmenistan's trunk prefix 8.
+	prefixedPattern = regexp.MustCompile(`^(?:(?:(?:\+|00)?549?)?0?` +
+		`(?:1115\d{8}|[23]\d\d15\d{7}|[23]\d{3}15\d{6})|15\d{8}|(?:(?:\+|00)?993)?8[1-7]\d{7})$`)
 	// hostPattern matches the host of a domain, a URL or an email address.
 	hostPattern = regexp.MustCompile(`^(?:[a-z][a-z\d+.-]*://|//)?(?:[^/\\?# ,;]*@)?(?:\*?\.)?` +
 		`((?:[\w\x{80}-\x{10ffff}-]+\.)+[\w\x{80}-\x{10ffff}-]+)\.?(?::\d+)?(?:[/\\?#][^ ]*)?$`)
@@ -134,6 +138,14 @@ func parsePhone(text string) (phoneNumber, error) {
 		return nil, fmt.Errorf("%w: it is not one telephone number, such as +44 20 7946 0123", ErrKey)
 	}
 	return p, nil
+}
+
+// HasNationalPrefix reports whether a telephone number seems to have a prefix that [Phone] does not
+// remove, so that it differs from its international form.
+func HasNationalPrefix(text string) bool {
+	folded, _ := foldDigits(text) // An invalid cell has its own error.
+	m := phonePattern.FindStringSubmatch(folded)
+	return m != nil && prefixedPattern.MatchString(m[1]+strings.Map(digit, m[2]))
 }
 
 func (p phoneNumber) entryForms() []string { return []string{p[0].national, p[len(p)-1].national} }

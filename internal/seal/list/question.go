@@ -37,6 +37,8 @@ const (
 	NearMatch Caveat = "near_match"
 	// Checksum means that the key looks like an IBAN, but has the wrong check digits.
 	Checksum Caveat = "checksum"
+	// NationalPrefix means that a telephone number seems to have a prefix that the rule keeps.
+	NationalPrefix Caveat = "national_prefix"
 )
 
 // Answer holds the entries that a question found.
@@ -86,6 +88,8 @@ type Question struct {
 	key    *normalKey
 	// forms has the pattern's form in each key before the fillers.
 	forms []string
+	// caveat is the doubt that the cells alone raise.
+	caveat Caveat
 }
 
 // Question returns the question for one cell of each key column. It returns [ErrKey] if a cell has
@@ -123,6 +127,14 @@ func (h *Header) QuestionUnchecked(cells ...string) (*Question, error) {
 	keys, forms := key.keys(pattern.questionForms)
 	n := min(len(keys), h.KeysPerQuestion())
 	q := &Question{Keys: keys[:n], Threshold: h.Threshold(), header: h, key: key, forms: forms[:n]}
+	for i, c := range h.Keys {
+		switch {
+		case c.Rule == Account && InvalidIBAN(key.forms[i]):
+			q.caveat = Checksum
+		case c.Rule == Phone && q.caveat == "" && HasNationalPrefix(cells[i]):
+			q.caveat = NationalPrefix
+		}
+	}
 	// Blinding and the private fetch hide a filler like any other key. Deriving it from the question
 	// lets a client reuse the outputs of a repeated question as a whole.
 	for len(q.Keys) < h.KeysPerQuestion() {
@@ -139,15 +151,10 @@ func (q *Question) Answer(outputs []Output, rows []Row) (*Answer, error) {
 		return nil, fmt.Errorf("%w: %d outputs and %d rows for %d keys", ErrRow, len(outputs),
 			len(rows), len(q.Keys))
 	}
-	a := &Answer{Verdict: NotListed}
+	a := &Answer{Verdict: NotListed, Caveat: q.caveat}
 	party, isParty := q.key.pattern.(*partyName)
-	if isParty {
-		a.Caveat = party.caveat()
-	}
-	for i, c := range h.Keys {
-		if c.Rule == Account && InvalidIBAN(q.key.forms[i]) {
-			a.Caveat = Checksum
-		}
+	if isParty && a.Caveat != Checksum {
+		a.Caveat = cmp.Or(party.caveat(), a.Caveat)
 	}
 	similar := make(map[string]bool) // by the entry's value
 	for i, row := range rows {

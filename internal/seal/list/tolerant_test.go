@@ -169,6 +169,21 @@ func TestDoubtfulAbsenceHasACaveat(t *testing.T) {
 	}
 }
 
+func TestUnknownPhonePrefixHasACaveat(t *testing.T) {
+	l := build(t, options(Phone), "+54 9 11 2345 6789", "+993 65 123456", "0351 15 234 5678")
+	for text, want := range map[string]Caveat{
+		"011 15 2345 6789": "national_prefix", "(02966) 15-234567": "national_prefix",
+		"+54 11 15 2345 6789": "national_prefix", "15 2345-6789": "national_prefix",
+		"8 65 123456": "national_prefix", "+993 8 65 123456": "national_prefix",
+		"0351 15 234 5678": "", "+54 9 11 1545 6789": "", "+993 65 654321": "", "0151 2345678": "",
+		"+351 151 234 567": "", "(865) 123-4567": "", "+34 865 123 456": "",
+	} {
+		if a := l.ask(t, text); a.Caveat != want {
+			t.Errorf("%s: got %+v, want the caveat %q", text, a, want)
+		}
+	}
+}
+
 func TestDroppedEntryIsNotCalledUnlisted(t *testing.T) {
 	o := options(Party)
 	o.Keys = append(o.Keys, Column{"born", Date})

@@ -172,6 +172,19 @@ func TestKeyIsKeptFor30Days(t *testing.T) {
 	}
 }
 
+func TestNationalPhonePrefixesAreNamed(t *testing.T) {
+	c := config(t)
+	c.Keys = []list.Column{{Name: "phone", Rule: list.Phone}}
+	built, err := buildList(t, c, "phone,reason\n+54 9 11 2345 6789,x\n011 15 2345 6780,x\n8 65 123456,x")
+	if err != nil {
+		t.Fatal(err)
+	}
+	const want = "telephone numbers that seem to have a national prefix: 2, first in line 3"
+	if got := strings.Join(built.Notices, "\n"); !strings.Contains(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestKeysThatWouldNotMatchAreNamed(t *testing.T) {
 	for rows, want := range map[string]string{
 		"A,1,x\nB,+4420794601,x\nC,+4420794602,x": "telephone numbers under the rule digits: 2, first in line 3",

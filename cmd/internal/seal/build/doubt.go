@@ -51,6 +51,9 @@ func (s *source) inspectKey(text string, rule list.Rule) {
 		s.suspect("keys that may hold several names", "if so, pass their separator to --split")
 	case rule == list.Account && list.InvalidIBAN(text):
 		s.suspect("IBANs with wrong check digits", "correct them, and remove any text after them")
+	case rule == list.Phone && list.HasNationalPrefix(text):
+		s.suspect("telephone numbers that seem to have a national prefix", "write them in international "+
+			"form, without Argentina's 15 or Turkmenistan's 8")
 	case rule.Format() > 1:
 	case datePattern.MatchString(text):
 		s.suspect("dates under the rule "+string(rule), "another notation is not listed: use the rule date")
