@@ -26,6 +26,9 @@ type word struct {
 	report *File
 	// pending holds the notes and text boxes that follow the current paragraph or table.
 	pending []aside
+	// frame is the drawing that is being written, and pictures holds the ids of the marked images.
+	frame    frame
+	pictures map[string]bool
 	// flat is set in cells and notes, where a heading is only text.
 	flat bool
 	// titles and chapters count the paragraphs in the title's style and the headings of level 1.
@@ -59,6 +62,7 @@ func readDOCX(in *input) (*document, error) {
 	w := &word{
 		styles: stylesOf(parts["styles"]), numbering: numberingOf(parts["numbering"]),
 		notes: map[string]*element{}, out: &strings.Builder{}, report: &in.report,
+		pictures: map[string]bool{},
 	}
 	for _, kind := range []string{"footnote", "endnote"} {
 		for _, note := range parts[kind+"s"].all() {
@@ -217,6 +221,10 @@ func (w *word) inline(parent *element, f formatting) {
 			w.symbols(e.attribute("font"), string(rune(symbolArea|code&0xff)))
 		case "ffData":
 			w.out.WriteString(html.EscapeString(formValue(e)))
+		case "inline", "anchor", "object", "shape", "rect":
+			w.drawing(e, f)
+		case "blip", "imagedata":
+			w.picture(e, f)
 		case "chart":
 			w.out.WriteString(w.unread("chart"))
 		case "relIds":

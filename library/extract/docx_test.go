@@ -179,3 +179,41 @@ func TestBadWordDocumentsAreNamed(t *testing.T) {
 		t.Errorf("%+v", found.Unread)
 	}
 }
+
+func TestWordPicturesAreMarked(t *testing.T) {
+	const mark, a = "[picture not read]", "<r><t>a</t></r>"
+	drawing := func(kind, id, height, properties string) string {
+		return fmt.Sprintf(`<r><drawing><%s><extent cx="900000" cy="%s"/><docPr descr="yes">%s</docPr>`+
+			`<graphic><pic><blipFill><blip embed="%s"/></blipFill></pic></graphic></%[1]s></drawing></r>`,
+			kind, height, properties, id)
+	}
+	p := func(content ...string) string { return "<p>" + strings.Join(content, "") + "</p>" }
+	inline, logo := drawing("inline", "1", "150000", ""), drawing("anchor", "2", "150000", "")
+	const shape = `<shape><imagedata id="3"/></shape>`
+	row := "<tr><tc>" + p(a) + "</tc><tc>" + p(inline) + "</tc></tr>"
+	for name, c := range map[string]struct {
+		body, want string
+		parts      int
+	}{
+		"in a sentence": {p(a, inline, a, inline), "a " + mark + " a " + mark, 2},
+		"VML":           {p(a, "<r><pict>"+shape+"</pict></r>"), "a " + mark, 1},
+		"repeated logo": {p(a, logo, a) + p(logo, a), "aa\n\n" + mark + "\n\na", 1},
+		"bullets":       {p(inline, a) + p(inline, a), mark + " a\n\na", 1},
+		"heading":       {`<p><pPr><pStyle val="H1"/></pPr>` + a + inline + "</p>" + p(a), mark + "\n\na", 1},
+		"cells": {
+			"<tbl>" + row + row + "</tbl>", "a | [picture not read: yes]\na | [picture not read: yes]", 2,
+		},
+		"preview":    {p("<r><object>" + shape + "<OLEObject/></object></r>"), "[embedded object not read]", 1},
+		"rule":       {p(a, drawing("inline", "1", "19050", "")), "a", 0},
+		"VML rule":   {p(a, `<r><pict><shape hr="t"><imagedata id="3"/></shape></pict></r>`), "a", 0},
+		"text box":   {p(a, `<r><pict><shape><imagedata title=""/></shape></pict></r>`), "a", 0},
+		"decorative": {p(a, drawing("inline", "1", "150000", `<extLst><ext/><ext><decorative val="1"/></ext></extLst>`)), "a", 0},
+		"deleted":    {p(a, "<del>"+inline+"</del>"), "a", 0},
+	} {
+		found := read(t, folder(t, map[string]string{"a.docx": wordFile(t, c.body)}))
+		if len(found.Passages) != 1 || found.Passages[0].Text != c.want ||
+			found.Files[0].UnreadParts != c.parts {
+			t.Errorf("%s: got %q, %+v", name, found.Passages, found.Files)
+		}
+	}
+}
