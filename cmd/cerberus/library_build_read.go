@@ -154,6 +154,10 @@ func noticesOf(f extract.File) []string {
 		notices = append(notices, "left out "+counted(f.UnreadParts, "embedded part")+
 			", such as a chart or picture (save a Word file as PDF; run OCR on a PDF)")
 	}
+	if f.MergedCells > 0 {
+		notices = append(notices, "marked "+counted(f.MergedCells, "merged cell")+
+			", whose tables may be misread (use the Word file if there is one)")
+	}
 	if n := len(f.UnreadPages); n > 0 {
 		var pages []string
 		for _, page := range f.UnreadPages[:min(n, namedFilesMax)] {

@@ -112,6 +112,7 @@ func readPaged(ctx context.Context, in *input) (*document, error) {
 		return nil, err
 	}
 	in.report.UnreadPages, in.report.UnreadParts = paged.UnreadPages, paged.UnreadParts
+	in.report.MergedCells = paged.MergedCells
 	d := &document{title: label(paged.Title), named: true, keepsHeadings: true}
 	for _, b := range paged.Blocks {
 		in.report.UnreadCharacters += strings.Count(b.Text, "\ufffd")

@@ -40,6 +40,8 @@ type Paged struct {
 	UnreadPages []int
 	// UnreadParts counts the pictures and form fields that have a remark in place of their text.
 	UnreadParts int
+	// MergedCells counts the table cells that are marked as spanning several rows or columns.
+	MergedCells int
 }
 
 // Block is a heading, a paragraph or a table.
@@ -81,6 +83,9 @@ type File struct {
 	// pictures, form fields and embedded files. The text has U+FFFD or a remark in their place.
 	UnreadCharacters int `json:"unread_characters,omitempty"`
 	UnreadParts      int `json:"unread_parts,omitempty"`
+	// MergedCells counts the cells of PDF tables that seem to span several rows or columns. The text
+	// of each appears only once, with a remark.
+	MergedCells int `json:"merged_cells,omitempty"`
 }
 
 // Unread is a file or directory that was skipped.

@@ -158,7 +158,7 @@ func (e *engine) read(ctx context.Context, raw []byte) (*extract.Paged, error) {
 	watchdog := time.AfterFunc(e.pageTimeout, cancel)
 	defer watchdog.Stop()
 	disarm := context.AfterFunc(ctx, e.interrupt)
-	f := &file{pdf: instance}
+	f := &file{pdf: instance, logos: map[box]bool{}}
 	err = f.read(raw, func() { watchdog.Reset(e.pageTimeout) })
 	if !disarm() {
 		e.stop()

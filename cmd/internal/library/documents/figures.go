@@ -12,6 +12,9 @@ const (
 		`(?i:[mb]illi\w+|trillion|thousand|percent|mio|mrd|bn))\b)`
 )
 
+// displaySize is the size, in points, from which type is large in any document.
+const displaySize = 14
+
 // figure matches a quantity such as "$4.2bn" or "1,200 Employees", but not "2.1 Scope".
 var figure = regexp.MustCompile(`^(?i:[-+−–~≈<>(] ?|over |about |nearly |more than |up to )?(?:` +
 	amount + `\)?|(?:` + currency + ` ?-?` + amount + `|` + amount + ` ?` + unit +
@@ -21,7 +24,7 @@ func (c cell) isFigure() bool { return len(c.text) <= 40 && figure.MatchString(c
 
 // labelFigures moves each figure in large type into its label.
 func labelFigures(lines []line, body typography) []line {
-	const figuresMax, displaySize = 100, 14
+	const figuresMax = 100
 	figures, taken := 0, map[*cell]bool{}
 	for i := range lines {
 		l := &lines[i]

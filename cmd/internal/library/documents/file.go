@@ -29,8 +29,10 @@ type file struct {
 	scanned, damaged int
 	unread           []int
 	unreadParts      int
+	// logos holds the places of the pictures in the top and bottom margins.
+	logos map[box]bool
 	// These count towards the limits.
-	chars, lines, objects, bookmarks int
+	chars, lines, objects, nested, bookmarks int
 }
 
 // page is the text of a page, in the order in which it is drawn.
@@ -38,6 +40,7 @@ type page struct {
 	lines         []line
 	bookmarks     []bookmark
 	unreadPicture bool
+	mergedCells   []box
 }
 
 // bookmark is an entry of the outline.

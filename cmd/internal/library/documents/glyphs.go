@@ -4,7 +4,6 @@ import (
 	"errors"
 	"math"
 	"regexp"
-	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf16"
@@ -125,6 +124,7 @@ func (f *file) readPage(index int) (page, error) {
 			glyphs = field.insert(glyphs)
 		}
 	}
+	glyphs, pictured := t.markPictures(glyphs)
 	lines := linesOf(glyphs)
 	for i, l := range lines {
 		lines[i].bold = l.bold && boldface.MatchString(t.fontName(l.last))
@@ -136,13 +136,7 @@ func (f *file) readPage(index int) (page, error) {
 		t.marks.fullPicture && drawn < captionGlyphs {
 		return page{}, errScanned
 	}
-	// A picture with text on it is a background, or a scan whose text has been recognized.
-	pictured := slices.ContainsFunc(t.marks.pictures, func(b box) bool {
-		return !slices.ContainsFunc(lines, func(l line) bool {
-			return l.margin > outerMargin && l.rotate(b).contains(l.left, l.y)
-		})
-	})
-	return page{lines: lines, unreadPicture: pictured}, nil
+	return page{lines: lines, unreadPicture: pictured, mergedCells: t.marks.mergedCells(lines)}, nil
 }
 
 // markUnknown decodes the glyphs of symbol fonts. It replaces glyphs of unknown meaning with U+FFFD

@@ -39,6 +39,7 @@ func layOut(title string, pages []page) *extract.Paged {
 	dropContents(pages)
 	for i, p := range pages {
 		first := len(l.blocks)
+		p.markMergedCells()
 		for lines := p.lines; len(lines) > 0; {
 			block, n := l.next(lines)
 			block.Page, lines = i+1, lines[n:]
@@ -51,9 +52,12 @@ func layOut(title string, pages []page) *extract.Paged {
 	paged := &extract.Paged{Title: title, Blocks: l.blocks}
 	for i, p := range pages {
 		if p.unreadPicture {
-			paged.UnreadParts++
-			paged.Blocks = append(paged.Blocks, extract.Block{Page: i + 1, Text: "[picture not read]"})
+			paged.Blocks = append(paged.Blocks, extract.Block{Page: i + 1, Text: pictureMark})
 		}
+	}
+	for _, b := range paged.Blocks {
+		paged.UnreadParts += strings.Count(b.Text, pictureMark)
+		paged.MergedCells += strings.Count(b.Text, mergedMark)
 	}
 	slices.SortStableFunc(paged.Blocks, func(a, b extract.Block) int { return a.Page - b.Page })
 	return paged
@@ -233,7 +237,7 @@ func (l *layout) continueOnPage(before, after *extract.Block) {
 
 // tableRows returns the number of leading lines that form a table, or 0.
 func tableRows(lines []line) int {
-	const rowsMin, rowsMax, columnsMax = 3, 1000, 64
+	const rowsMin, rowsMax = 3, 1000
 	n := 0
 	for n < min(len(lines), rowsMax) && !lines[n].mono &&
 		(len(lines[n].cells) > 1 || lines[n].inTable) && len(lines[n].cells) <= columnsMax {

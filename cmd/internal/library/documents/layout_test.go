@@ -188,3 +188,88 @@ func TestSymbolsFieldsAndUnreadParts(t *testing.T) {
 		}
 	}
 }
+
+func image(x, y, width, height int) string {
+	return fmt.Sprintf("q %d 0 0 %d %d %d cm BI /W 1 /H 1 /BPC 8 /CS /G ID x EI Q\n", width, height, x, y)
+}
+
+func TestSmallPicturesAreMarked(t *testing.T) {
+	const mark = "[picture not read]"
+	e := interpreter(t)
+	dose := lines(50, 500, 10, "Take") + lines(90, 500, 10, "daily.")
+	logo := image(500, 740, 60, 30)
+	for name, c := range map[string]struct {
+		file pdf
+		want string
+	}{
+		"in a sentence": {onePage(dose + image(75, 498, 12, 10)), "Take " + mark + " daily."},
+		"in a form": {pdf{
+			extra:    []string{stream("/Subtype/Form/BBox[0 0 600 800]/Matrix[1 0 0 1 5 0]", image(0, 0, 6, 5))},
+			contents: []string{dose + "2 0 0 2 65 498 cm /X Do"},
+		}, "Take " + mark + " daily."},
+		"apart":      {onePage(dose + image(50, 400, 90, 30) + image(50, 300, 90, 30)), "Take daily.\n\n" + mark},
+		"line start": {onePage(dose + image(35, 498, 10, 10)), "Take daily.\n\n" + mark},
+		"rule":       {onePage(dose + image(50, 490, 400, 2)), "Take daily."},
+		"background": {onePage(image(40, 495, 200, 16) + dose), "Take daily."},
+		"bullets": {
+			onePage(lines(50, 500, 10, "Tea", "Rice") + image(40, 500, 6, 6) + image(40, 488, 6, 6)),
+			"Tea Rice",
+		},
+		"repeated logo": {
+			pdf{contents: []string{logo + dose, logo + lines(50, 500, 10, "Rest.")}},
+			"Take daily.\n\n" + mark + "\npage 2: Rest.",
+		},
+	} {
+		found := readFile(t, e, c.file.bytes())
+		if got := placesAndTexts(found); got != "page 1: "+c.want ||
+			found.Files[0].UnreadParts != strings.Count(c.want, mark) {
+			t.Errorf("%s: %q, %+v", name, got, found.Files)
+		}
+	}
+}
+
+func TestMergedCellsAreMarked(t *testing.T) {
+	const mark = " [merged cell]"
+	e := interpreter(t)
+	row := func(y int, texts ...string) (content string) {
+		for i, text := range texts {
+			content += lines(55+100*i, y, 10, text)
+		}
+		return content
+	}
+	// The borders lie at x = 50, 150, 250 and 350, and at y = 615, 595, 575 and 555.
+	const frame = "50 555 300 60 re 50 595 m 350 595 l 150 555 m 150 615 l S "
+	const across, down = "50 575 m 350 575 l S ", "250 555 m 250 615 l S "
+	header := row(600, "Region", "Port", "Tons")
+	osk, pell := row(580, "North", "Osk", "150"), row(560, "South", "Pell", "99")
+	for name, c := range map[string][2]string{
+		"ruled rows": {
+			frame + down + "150 574.5 100 1 re f 250 574.5 100 1 re f " + header +
+				row(580, "", "Osk", "open") + row(560, "North", "Pell", "shut"), "North",
+		},
+		"ruled columns": {
+			frame + across + "250 575 m 250 615 l S " + header + osk + row(560, "South", "closed"), "closed",
+		},
+		"between two rows": {
+			header + row(570, "North") + row(580, "", "Osk", "150") + row(560, "", "Pell", "99"), "North",
+		},
+		"in the first row": {header + osk + row(560, "", "Pell", "99"), "North"},
+		"over two columns": {
+			row(600, "Region", "Freight by port and weight") + osk + pell, "Freight by port and weight",
+		},
+		"centered over two": {row(600, "Region") + lines(200, 600, 10, "Freight") + osk + pell, "Freight"},
+		"plain":             {header + osk + pell},
+		"empty cell":        {header + row(580, "North", "", "150") + pell},
+		"ruled empty cell":  {frame + across + down + header + osk + row(560, "", "Pell", "99")},
+		"open header":       {frame + across + "250 555 m 250 595 l S " + header + osk + pell},
+		"caption":           {lines(55, 620, 10, sentence) + header + osk + pell},
+		"wrapped cell":      {header + osk + row(570, "", "Bay") + pell},
+	} {
+		found := readFile(t, e, onePage(c[0]).bytes())
+		got, want := placesAndTexts(found), min(1, len(c[1]))
+		if strings.Count(got, mark) != want || want > 0 && !strings.Contains(got, c[1]+mark) ||
+			found.Files[0].MergedCells != want {
+			t.Errorf("%s: %q, %+v", name, got, found.Files)
+		}
+	}
+}

@@ -28,9 +28,18 @@ type marks struct {
 	black, redacted []box
 	// pictured reports that the page has pictures, and fullPicture that one covers half of it.
 	pictured, fullPicture bool
-	// pictures are the images that cover an eighth of the page.
+	// pictures are the images that are thicker than a rule.
 	pictures []box
 	fields   []field
+	// across and down are the horizontal and vertical lines, which may be the borders of cells.
+	across, down []border
+	// budget is the number of path segments and objects in forms that may still be read.
+	budget int
+}
+
+func (m *marks) spend() bool {
+	m.budget--
+	return m.budget >= 0
 }
 
 func boxOf(r structs.FPDF_FS_RECTF) box {
@@ -65,6 +74,8 @@ func (f *file) readMarks(ref requests.Page) (*marks, error) {
 		return nil, err
 	}
 	m := &marks{page: boxOf(bounds.Rect), pictured: objects.Count > outlinedObjects}
+	m.budget = min(pageObjectsMax, fileObjectsMax-f.nested)
+	budget := m.budget
 	for i := range min(objects.Count, pageObjectsMax, fileObjectsMax-f.objects) {
 		f.objects++
 		object, err := f.pdf.FPDFPage_GetObject(&requests.FPDFPage_GetObject{Page: ref, Index: i})
@@ -72,7 +83,9 @@ func (f *file) readMarks(ref requests.Page) (*marks, error) {
 			return nil, err
 		}
 		f.readObject(m, object.PageObject)
+		f.readDrawing(m, object.PageObject, identity)
 	}
+	f.nested += budget - max(0, m.budget)
 	annotations, err := f.pdf.FPDFPage_GetAnnotCount(&requests.FPDFPage_GetAnnotCount{Page: ref})
 	if err != nil {
 		return nil, err
@@ -102,9 +115,8 @@ func (f *file) readObject(m *marks, ref references.FPDF_PAGEOBJECT) {
 	switch {
 	case kind.Type != enums.FPDF_PAGEOBJ_PATH:
 		m.pictured = true
-		if kind.Type == enums.FPDF_PAGEOBJ_IMAGE && 8*b.area() > m.page.area() {
-			addMark(&m.pictures, b)
-			m.fullPicture = m.fullPicture || 2*b.area() > m.page.area()
+		if kind.Type == enums.FPDF_PAGEOBJ_IMAGE && 2*b.area() > m.page.area() {
+			m.fullPicture = true
 		}
 	case b.top-b.bottom <= ruleHeightMax:
 		addMark(&m.rules, b)

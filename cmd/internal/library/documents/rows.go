@@ -11,6 +11,9 @@ import (
 // proseWidthMin is the width, in font sizes, of a narrow column of running text.
 const proseWidthMin = 10
 
+// columnsMax bounds the columns of a table.
+const columnsMax = 64
+
 // row is the union of the lines on one baseline.
 type row struct {
 	line
