@@ -121,6 +121,7 @@ func Functions() []Function {
 	out = append(out, decodeFunctions()...)
 	out = append(out, languageFunctions()...)
 	out = append(out, curvesFunction())
+	out = append(out, deepFunctions()...)
 	for i := range out {
 		out[i].Since = Version
 	}
@@ -243,7 +244,7 @@ func inferFunctions() []Function {
 	}
 }
 
-// curvesFunction returns the row of "curves". It comes last so that the others keep their places.
+// curvesFunction returns the row of "curves". It comes late so that the others keep their places.
 func curvesFunction() Function {
 	return Function{
 		Name: "curves", Params: with(handles("a", "table"), Param{"degree", I32}), Result: I64,
@@ -253,6 +254,35 @@ func curvesFunction() Function {
 			"the result is C_d(a[i]) plus the sum of table[(k-1)*n + i] * C_k(a[i]) for k from 1 to " +
 			"d-1, where C_k(x) = 2 T_k(x/2) and T_k is the Chebyshev polynomial. A module that " +
 			"imports it needs cluster level 5. Errors: handle, type, range, depth, limit.",
+	}
+}
+
+// deepFunctions returns the rows of the functions that need a parameter set for bootstrapping.
+func deepFunctions() []Function {
+	const needs = "It needs the parameter set ckks-16b, and a module that imports it needs cluster " +
+		"level 6. "
+	return []Function{
+		{
+			Name: "bound", Params: with(handles("a"), Param{"bound", I32}), Result: I64,
+			Phases: PhaseInfer, Cost: CostNode,
+			Doc: "Returns the slot vector a, and declares that no element exceeds bound, from 1 to " +
+				"65536, in absolute value. The compiler may bootstrap the value here and nowhere else, " +
+				"with an error proportional to bound. " + needs + "Errors: handle, type, range, limit.",
+		},
+		{
+			Name: "diagonals",
+			Params: with(handles("a", "table"), Param{"offsets_ptr", I32}, Param{"count", I32},
+				Param{"blocks", I32}, Param{"repeat", I32}, Param{"length", I32}),
+			Result: I64, Phases: PhaseInfer, Cost: CostNode,
+			Doc: "Applies a linear map, given by 1 to 4096 diagonals, to the slot vector a in one " +
+				"level; the result has the given length. Let p be the period of a, r that of the " +
+				"result, and n the larger one. The count offsets are i64 (little-endian) in [-n, n]. " +
+				"For each offset k, the constant table has blocks values u_k followed by repeat values " +
+				"v_k; both counts are powers of two up to n, and a repeat of 0 makes v_k 1. For i below " +
+				"n, w[i] is the sum over k of u_k[i / (n/blocks)] * v_k[i mod repeat] * " +
+				"a[(i + offsets[k]) mod p]. Element j of the result is the sum of the w[i] with " +
+				"i mod r = j. " + needs + "Errors: fault, handle, type, range, depth, limit.",
+		},
 	}
 }
 

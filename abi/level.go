@@ -22,6 +22,9 @@ func (m *Manifest) Level() int {
 	if m.NeedsRerun() {
 		need = max(need, level.Reruns)
 	}
+	if m.Bootstraps() {
+		need = max(need, level.Bootstrapping)
+	}
 	return need
 }
 
@@ -32,6 +35,8 @@ func FunctionLevel(name string) int {
 	switch {
 	case name == "curves":
 		return level.Curves
+	case name == "bound", name == "diagonals":
+		return level.Bootstrapping
 	case slices.ContainsFunc(languageFunctions(), func(f Function) bool { return f.Name == name }):
 		return level.Language
 	default:

@@ -60,9 +60,23 @@ func TestRerunNeedsLevel5(t *testing.T) {
 }
 
 func TestFunctionLevel(t *testing.T) {
-	for name, want := range map[string]int{"chebyshev": 0, "fd_write": 0, "pool": 5, "curves": 5} {
+	for name, want := range map[string]int{
+		"chebyshev": 0, "fd_write": 0, "pool": 5, "curves": 5, "bound": 6, "diagonals": 6,
+	} {
 		if got := abi.FunctionLevel(name); got != want {
 			t.Errorf("FunctionLevel(%q) = %d, want %d", name, got, want)
 		}
+	}
+}
+
+func TestBootstrappingNeedsRerun(t *testing.T) {
+	m := sampleManifest(t)
+	m.Params, m.ToleranceBits = "ckks-16b", 10
+	if m.Check() == nil {
+		t.Error("a manifest without a rerun was accepted")
+	}
+	m.CheckedBy = abi.CheckRerun
+	if err := m.Check(); err != nil || m.Level() != 6 {
+		t.Errorf("level %d, error %v", m.Level(), err)
 	}
 }

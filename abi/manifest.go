@@ -38,6 +38,8 @@ type Manifest struct {
 	// stay below 2^-ToleranceBits of its bound. Registration holds the Plan's proven noise to
 	// it: the largest error that an attestation leaves possible, not only that of an honest
 	// node. With 0 a module is built whatever its precision is, which serves measurements.
+	// With [Manifest.Bootstraps] nothing is proven, and the client compares each result that it has
+	// rerun with the unencrypted one; 0 then means [BootstrapToleranceBits].
 	ToleranceBits int `json:"tolerance_bits"`
 	// CheckedBy is [CheckRerun] for a Brain whose results are checked by running the Plan again. It is
 	// empty for a Brain whose results can be proven.
@@ -64,6 +66,12 @@ const CheckRerun = "rerun"
 
 // NeedsRerun reports whether the Brain's results are checked by running the Plan again.
 func (m *Manifest) NeedsRerun() bool { return m.CheckedBy == CheckRerun }
+
+// BootstrapToleranceBits is the default of [Manifest.ToleranceBits] with [Manifest.Bootstraps].
+const BootstrapToleranceBits = 8
+
+// Bootstraps reports whether the manifest names a parameter set for bootstrapping.
+func (m *Manifest) Bootstraps() bool { return m.Params == "ckks-16b" || m.Params == "insecure-10b" }
 
 // The kinds of tasks. Each has its member of [Answer].
 const (

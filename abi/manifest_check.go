@@ -155,13 +155,19 @@ func (m *Manifest) Check() error {
 // checkRerun checks the field "check" and the fields that it rules out.
 func (m *Manifest) checkRerun() error {
 	switch {
+	case m.Bootstraps() && !m.NeedsRerun():
+		return manifestError("check", "must be %q with the parameter set %s, because bootstrapping "+
+			"has no proofs", CheckRerun, m.Params)
+	case m.Bootstraps() && m.LossBits != 0:
+		return manifestError("loss_bits", "must be 0 with the parameter set %s, which has no lossy "+
+			"passes", m.Params)
 	case m.CheckedBy == "":
 		return nil
 	case !m.NeedsRerun():
 		return manifestError("check", "is %.80q; it must be %q or absent", m.CheckedBy, CheckRerun)
 	case m.IsLanguage():
 		return manifestError("check", "is not allowed for a language Brain, which has no Plan")
-	case m.ToleranceBits != 0:
+	case m.ToleranceBits != 0 && !m.Bootstraps():
 		return manifestError("tolerance_bits", "must be 0 if check is %q, because no precision is "+
 			"proven", CheckRerun)
 	}

@@ -143,6 +143,37 @@ func callCurves(c call) int64 {
 	})
 }
 
+func callBound(c call) int64 {
+	return c.unary(fhe.NodeBound, func(a fhe.NodeID) (fhe.NodeID, error) {
+		return c.infer.builder.Bound(a, int(c.i32(1)))
+	})
+}
+
+func callDiagonals(c call) int64 {
+	if c.u32(3) > fhe.DiagonalsMax {
+		return c.refuse(abi.ErrnoRange, "%d diagonals, at most %d", c.u32(3), fhe.DiagonalsMax)
+	}
+	raw, ok := c.bytes(2, sizeNumber)
+	if !ok {
+		return -int64(abi.ErrnoFault)
+	}
+	shape := fhe.Diagonals{
+		Offsets: make([]int, len(raw)/sizeNumber),
+		Blocks:  int(c.i32(4)), Repeat: int(c.i32(5)), Length: int(c.i32(6)),
+	}
+	for k := range shape.Offsets {
+		offset := int64(binary.LittleEndian.Uint64(raw[sizeNumber*k:]))
+		if offset != int64(int32(offset)) {
+			return c.refuse(abi.ErrnoRange, "diagonal offset %d exceeds every period", offset)
+		}
+		shape.Offsets[k] = int(offset)
+	}
+	n := recordedNode{op: fhe.NodeDiagonals, rows: shape.Length, diagonals: len(shape.Offsets)}
+	return c.binary(n, func(a, table fhe.NodeID) (fhe.NodeID, error) {
+		return c.infer.builder.Diagonals(a, table, shape)
+	})
+}
+
 func nodeOf(op fhe.NodeOp) recordedNode { return recordedNode{op: op} }
 
 func callInput(c call) int64 {

@@ -54,6 +54,7 @@ type recordedNode struct {
 	a, b       fhe.VectorType
 	rows, cols int
 	degree     int
+	diagonals  int
 }
 
 // Prices need a name for two things that are no nodes.
@@ -94,6 +95,10 @@ func (s steps) cost(n recordedNode) uint64 {
 		return s.polynomial(n)
 	case fhe.NodeCurves:
 		return s.curves(n.degree)
+	case fhe.NodeBound:
+		return bootstrapSwitches*s.keySwitch + bootstrapDiagonals*s.diagonal()
+	case fhe.NodeDiagonals:
+		return s.diagonals(n)
 	default: // constants are encoded when the Program is compiled
 		return 0
 	}
@@ -144,6 +149,22 @@ func (s steps) polynomial(n recordedNode) uint64 {
 func (s steps) curves(degree int) uint64 {
 	terms := uint64(min(max(degree, 1), abi.PolyDegreeMax) - 1)
 	return terms * (s.times() + s.product + s.rescale + 3*s.add)
+}
+
+// Every bound is priced as a bootstrap, because a recorder does not know which ones become one.
+const (
+	bootstrapSwitches  = 88
+	bootstrapDiagonals = 316
+)
+
+// diagonal transforms a narrow constant, multiplies by it and adds the product.
+func (s steps) diagonal() uint64 { return s.transforms/2 + s.product + s.add }
+
+// diagonals counts one rotation for each offset, because offsets need not share baby steps. Like
+// a rotate node, it does not count the further key switches of a composed rotation.
+func (s steps) diagonals(n recordedNode) uint64 {
+	r := fhe.VectorType{Length: min(max(n.rows, 1), s.params.Slots())}.Period()
+	return uint64(n.diagonals)*(s.keySwitch+s.diagonal()) + s.rescale + s.fold(n.a.Period()/r)
 }
 
 // log2 returns the logarithm of n, rounded up; 0 for n below 2.

@@ -20,6 +20,7 @@ type host struct {
 var (
 	_ brain.Host       = (*host)(nil)
 	_ brain.CurvesHost = (*host)(nil)
+	_ brain.DeepHost   = (*host)(nil)
 )
 
 func newHost(run *hostcall.Run) (*host, error) {
@@ -170,6 +171,15 @@ func (h *host) Chebyshev(a, c, lo, hi int64, frac int32) int64 {
 
 func (h *host) Curves(a, table int64, degree int32) int64 {
 	return h.call("curves", uint64(a), uint64(table), i32(degree))
+}
+
+func (h *host) Bound(a int64, bound int32) int64 { return h.call("bound", uint64(a), i32(bound)) }
+
+func (h *host) Diagonals(a, table int64, offsets []int64, blocks, repeat, length int32) int64 {
+	h.begin()
+	at := h.numbers(len(offsets), func(i int) uint64 { return uint64(offsets[i]) })
+	return h.call("diagonals", uint64(a), uint64(table), at, uint64(len(offsets)), i32(blocks),
+		i32(repeat), i32(length))
 }
 
 func (h *host) Output(name string, a int64) int32 {

@@ -11,7 +11,7 @@ import (
 // Level is the highest level of a cluster that this program knows. A level is a set of
 // commands, fields and records that all members know; programs from before there were levels
 // know level 0.
-const Level = 5
+const Level = 6
 
 // trial is what the state has in a program that was built to try the next level; see
 // level_next.go. In all others it is empty.

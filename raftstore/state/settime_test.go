@@ -10,7 +10,6 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/cerberus-host/cerberus/internal/level"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	"github.com/cerberus-host/cerberus/raftstore/ledger"
 )
@@ -282,9 +281,6 @@ func TestForgottenCallsAfterAnEarlierRepair(t *testing.T) {
 
 func TestEmptyListOfRewindsIsRefused(t *testing.T) {
 	state := encode(t, goldenStateOf(t, timeScript))
-	if Level > level.TimeRepair {
-		t.Skip("the rewinds are the last part of the state only at their own level")
-	}
 	const rewindBytes, lengthBytes = 3 * 8, 4
 	state = state[:len(state)-sha256.Size-rewindBytes]
 	clear(state[len(state)-lengthBytes:])

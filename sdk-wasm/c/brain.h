@@ -284,6 +284,31 @@ int64_t cerberus1_pool(int64_t a, int32_t kind);
 BRAIN_IMPORT(curves)
 int64_t cerberus1_curves(int64_t a, int64_t table, int32_t degree);
 
+// Callable in infer. Returns the slot vector a, and declares that no element exceeds bound,
+// from 1 to 65536, in absolute value. The compiler may bootstrap the value here and nowhere
+// else, with an error proportional to bound. It needs the parameter set ckks-16b, and a
+// module that imports it needs cluster level 6. Errors: handle, type, range, limit.
+BRAIN_IMPORT(bound)
+int64_t cerberus1_bound(int64_t a, int32_t bound);
+
+// Callable in infer. Applies a linear map, given by 1 to 4096 diagonals, to the slot vector
+// a in one level; the result has the given length. Let p be the period of a, r that of the
+// result, and n the larger one. The count offsets are i64 (little-endian) in [-n, n]. For
+// each offset k, the constant table has blocks values u_k followed by repeat values v_k;
+// both counts are powers of two up to n, and a repeat of 0 makes v_k 1. For i below n, w[i]
+// is the sum over k of u_k[i / (n/blocks)] * v_k[i mod repeat] * a[(i + offsets[k]) mod p].
+// Element j of the result is the sum of the w[i] with i mod r = j. It needs the parameter
+// set ckks-16b, and a module that imports it needs cluster level 6. Errors: fault, handle,
+// type, range, depth, limit.
+BRAIN_IMPORT(diagonals)
+int64_t cerberus1_diagonals(int64_t a,
+                            int64_t table,
+                            const int64_t *offsets,
+                            int32_t count,
+                            int32_t blocks,
+                            int32_t repeat,
+                            int32_t length);
+
 // End of what is generated.
 
 // What an author writes.
@@ -494,6 +519,24 @@ static inline brain_vector brain_chebyshev(brain_vector a, brain_vector c, int64
 static inline brain_vector brain_curves(brain_vector a, brain_vector table, int32_t degree) {
     return brain_node("curves", NULL,
                       brain_failed() ? 0 : cerberus1_curves(a.handle, table.handle, degree));
+}
+
+// The slot vector a, with the declaration that no element exceeds bound in absolute value. The
+// compiler may bootstrap it here. It needs the parameter set ckks-16b and cluster level 6.
+static inline brain_vector brain_bound(brain_vector a, int32_t bound) {
+    return brain_node("bound", NULL, brain_failed() ? 0 : cerberus1_bound(a.handle, bound));
+}
+
+// A sum of count rotations of the slot vector a, each times a row of the constant table, which has
+// blocks + repeat values; docs/ABI.md has the formula. It needs ckks-16b and cluster level 6.
+static inline brain_vector brain_diagonals(brain_vector a, brain_vector table,
+                                           const int64_t *offsets, int32_t count, int32_t blocks,
+                                           int32_t repeat, int32_t length) {
+    if (brain_failed()) {
+        return brain_node("diagonals", NULL, 0);
+    }
+    int64_t h = cerberus1_diagonals(a.handle, table.handle, offsets, count, blocks, repeat, length);
+    return brain_node("diagonals", NULL, h);
 }
 
 // Makes a the output vector of that name. Every output of the manifest has to be made once.

@@ -67,6 +67,16 @@ func curvesInterface(rows []row, _ map[string]string) ([]byte, error) {
 	return source(&b)
 }
 
+// deepInterface makes the Go form of the functions "bound" and "diagonals".
+func deepInterface(rows []row, _ map[string]string) ([]byte, error) {
+	var b bytes.Buffer
+	b.WriteString(header + "package brain\n\n")
+	writeComment(&b, "", "DeepHost holds the host functions behind [Bound] and [Diagonals]. A "+
+		"[Host] that runs a Brain with either natively must also implement it.")
+	writeInterface(&b, "DeepHost", rowsOf(rows, "DeepHost"))
+	return source(&b)
+}
+
 // rowsOf returns the functions of the named interface of the SDK. The interfaces have separate
 // types in a guest too, because the linker keeps the method table of every type that a module uses:
 // another method would change the digest of every Brain.
@@ -79,6 +89,8 @@ func rowsOf(rows []row, name string) []row {
 			in = "LanguageHost"
 		case "curves":
 			in = "CurvesHost"
+		case "bound", "diagonals":
+			in = "DeepHost"
 		}
 		if in == name {
 			out = append(out, r)
@@ -156,6 +168,15 @@ func curvesStubs(rows []row, _ map[string]string) ([]byte, error) {
 	b.WriteString(header + "package brain\n\n")
 	writeComment(&b, "", "guestCurvesHost is the CurvesHost of a module: its method is one import.")
 	writeStubs(&b, "guestCurvesHost", rowsOf(rows, "CurvesHost"))
+	return source(&b)
+}
+
+// deepStubs is like importStubs for the functions "bound" and "diagonals".
+func deepStubs(rows []row, _ map[string]string) ([]byte, error) {
+	var b bytes.Buffer
+	b.WriteString(header + "package brain\n\nimport \"unsafe\"\n\n")
+	writeComment(&b, "", "guestDeepHost is the DeepHost of a module: each method is one import.")
+	writeStubs(&b, "guestDeepHost", rowsOf(rows, "DeepHost"))
 	return source(&b)
 }
 

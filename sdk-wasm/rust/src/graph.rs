@@ -181,6 +181,30 @@ impl Graph {
         vector("curves", "", host::curves(a.0, table.0, degree))
     }
 
+    /// Returns the slot vector a, and declares that no element exceeds bound in absolute value. The
+    /// compiler may bootstrap it here. It needs the parameter set ckks-16b and cluster level 6.
+    pub fn bound(&self, a: Vector, bound: usize) -> Result<Vector, HostError> {
+        vector("bound", "", host::bound(a.0, fit("bound", "", bound)?))
+    }
+
+    /// Returns a sum of rotations of the slot vector a, each times a row of the table, which has
+    /// blocks + repeat values; docs/ABI.md has the formula. It needs ckks-16b and cluster level 6.
+    pub fn diagonals(
+        &self,
+        a: Vector,
+        table: Constant,
+        offsets: &[i64],
+        blocks: usize,
+        repeat: usize,
+        length: usize,
+    ) -> Result<Vector, HostError> {
+        let blocks = fit("diagonals", "", blocks)?;
+        let repeat = fit("diagonals", "", repeat)?;
+        let length = fit("diagonals", "", length)?;
+        let result = host::diagonals(a.0, table.0, offsets, blocks, repeat, length);
+        vector("diagonals", "", result)
+    }
+
     /// Makes a the output vector of that name; its length must be the manifest's. Every output that
     /// the manifest lists for the run's public arguments must be made once.
     pub fn output(&self, name: &str, a: Vector) -> Result<(), HostError> {

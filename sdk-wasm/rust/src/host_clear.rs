@@ -259,6 +259,47 @@ pub fn curves(a: i64, table: i64, degree: i32) -> i64 {
     })
 }
 
+/// A value beyond the bound is refused, as it is by clients.
+pub fn bound(a: i64, bound: i32) -> i64 {
+    unary(a, |a| {
+        let limit = f64::from(bound) * (1.0 + 1e-9);
+        match (1..=1 << 16).contains(&bound) && a.iter().all(|x| x.abs() <= limit) {
+            true => Ok(a.to_vec()),
+            false => Err(Errno::Range),
+        }
+    })
+}
+
+pub fn diagonals(a: i64, table: i64, offsets: &[i64], blocks: i32, repeat: i32, len: i32) -> i64 {
+    binary(a, table, |a, table| {
+        let (blocks, repeat, len) = (blocks as usize, repeat as usize, len as usize);
+        if !(1..=crate::VECTOR_LENGTH_MAX).contains(&len) || !(1..=4096).contains(&offsets.len()) {
+            return Err(Errno::Range);
+        }
+        let (p, r) = (a.len().next_power_of_two(), len.next_power_of_two());
+        let n = p.max(r);
+        let divides = |d: usize| d.is_power_of_two() && d <= n;
+        let far = offsets.iter().any(|k| k.unsigned_abs() > n as u64);
+        if far || !divides(blocks) || !divides(repeat.max(1)) {
+            return Err(Errno::Range);
+        }
+        if table.len() != offsets.len() * (blocks + repeat) {
+            return Err(Errno::Type);
+        }
+        let mut sums = vec![0.0; r];
+        for (offset, row) in offsets.iter().zip(table.chunks(blocks + repeat)) {
+            let (u, v) = row.split_at(blocks);
+            for i in 0..n {
+                let weight = u[i / (n / blocks)] * v.get(i % repeat.max(1)).unwrap_or(&1.0);
+                let from = (i as i64 + offset).rem_euclid(p as i64) as usize;
+                sums[i % r] += weight * a.get(from).unwrap_or(&0.0);
+            }
+        }
+        sums.truncate(len);
+        Ok(sums)
+    })
+}
+
 pub fn output(name: &str, a: i64) -> i32 {
     with(|run| {
         let values = run.get(a)?.clone();

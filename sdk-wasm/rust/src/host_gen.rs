@@ -53,6 +53,16 @@ mod import {
         pub fn slice(a: i64, from: i32, count: i32) -> i64;
         pub fn pool(a: i64, kind: i32) -> i64;
         pub fn curves(a: i64, table: i64, degree: i32) -> i64;
+        pub fn bound(a: i64, bound: i32) -> i64;
+        pub fn diagonals(
+            a: i64,
+            table: i64,
+            offsets_ptr: *const i64,
+            count: i32,
+            blocks: i32,
+            repeat: i32,
+            length: i32,
+        ) -> i64;
     }
 }
 
@@ -310,4 +320,42 @@ pub fn pool(a: i64, kind: i32) -> i64 {
 /// that imports it needs cluster level 5. Errors: handle, type, range, depth, limit.
 pub fn curves(a: i64, table: i64, degree: i32) -> i64 {
     unsafe { import::curves(a, table, degree) }
+}
+
+/// Callable in infer. Returns the slot vector a, and declares that no element exceeds
+/// bound, from 1 to 65536, in absolute value. The compiler may bootstrap the value here and
+/// nowhere else, with an error proportional to bound. It needs the parameter set ckks-16b,
+/// and a module that imports it needs cluster level 6. Errors: handle, type, range, limit.
+pub fn bound(a: i64, bound: i32) -> i64 {
+    unsafe { import::bound(a, bound) }
+}
+
+/// Callable in infer. Applies a linear map, given by 1 to 4096 diagonals, to the slot
+/// vector a in one level; the result has the given length. Let p be the period of a, r that
+/// of the result, and n the larger one. The count offsets are i64 (little-endian) in [-n,
+/// n]. For each offset k, the constant table has blocks values u_k followed by repeat
+/// values v_k; both counts are powers of two up to n, and a repeat of 0 makes v_k 1. For i
+/// below n, w[i] is the sum over k of u_k[i / (n/blocks)] * v_k[i mod repeat] * a[(i +
+/// offsets[k]) mod p]. Element j of the result is the sum of the w[i] with i mod r = j. It
+/// needs the parameter set ckks-16b, and a module that imports it needs cluster level 6.
+/// Errors: fault, handle, type, range, depth, limit.
+pub fn diagonals(
+    a: i64,
+    table: i64,
+    offsets: &[i64],
+    blocks: i32,
+    repeat: i32,
+    length: i32,
+) -> i64 {
+    unsafe {
+        import::diagonals(
+            a,
+            table,
+            offsets.as_ptr(),
+            offsets.len() as i32,
+            blocks,
+            repeat,
+            length,
+        )
+    }
 }
