@@ -206,3 +206,22 @@ func importAnswerNumber(name string, value float64) int32
 func (guestHost) AnswerNumber(name string, value float64) int32 {
 	return importAnswerNumber(name, value)
 }
+
+// guestDeepHost is the DeepHost of a module: each method is one import.
+type guestDeepHost struct{}
+
+//go:wasmimport cerberus1 bound
+//go:noescape
+func importBound(a int64, bound int32) int64
+
+func (guestDeepHost) Bound(a int64, bound int32) int64 {
+	return importBound(a, bound)
+}
+
+//go:wasmimport cerberus1 diagonals
+//go:noescape
+func importDiagonals(a int64, table int64, offsets unsafe.Pointer, count int32, blocks int32, repeat int32, length int32) int64
+
+func (guestDeepHost) Diagonals(a int64, table int64, offsets []int64, blocks int32, repeat int32, length int32) int64 {
+	return importDiagonals(a, table, unsafe.Pointer(unsafe.SliceData(offsets)), int32(len(offsets)), blocks, repeat, length)
+}

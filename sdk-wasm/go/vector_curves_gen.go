@@ -13,3 +13,24 @@ type CurvesHost interface {
 	// handle, type, range, depth, limit.
 	Curves(a int64, table int64, degree int32) int64
 }
+
+// DeepHost holds the host functions behind [Bound] and [Diagonals]. A [Host] that runs a
+// Brain with either natively must also implement it.
+type DeepHost interface {
+	// Bound is host function "bound", callable in infer. Returns the slot vector a, and
+	// declares that no element exceeds bound, from 1 to 65536, in absolute value. The compiler
+	// may bootstrap the value here and nowhere else, with an error proportional to bound. It
+	// needs the parameter set ckks-16b, and a module that imports it needs cluster level 6.
+	// Errors: handle, type, range, limit.
+	Bound(a int64, bound int32) int64
+	// Diagonals is host function "diagonals", callable in infer. Applies a linear map, given
+	// by 1 to 4096 diagonals, to the slot vector a in one level; the result has the given
+	// length. Let p be the period of a, r that of the result, and n the larger one. The count
+	// offsets are i64 (little-endian) in [-n, n]. For each offset k, the constant table has
+	// blocks values u_k followed by repeat values v_k; both counts are powers of two up to n,
+	// and a repeat of 0 makes v_k 1. For i below n, w[i] is the sum over k of u_k[i /
+	// (n/blocks)] * v_k[i mod repeat] * a[(i + offsets[k]) mod p]. Element j of the result is
+	// the sum of the w[i] with i mod r = j. It needs the parameter set ckks-16b, and a module
+	// that imports it needs cluster level 6. Errors: fault, handle, type, range, depth, limit.
+	Diagonals(a int64, table int64, offsets []int64, blocks int32, repeat int32, length int32) int64
+}

@@ -58,8 +58,6 @@ func generate(root string) ([]file, error) {
 		{"sdk-wasm/go/host_gen.go", hostInterface},
 		{"sdk-wasm/go/vector_curves_gen.go", curvesInterface},
 		{"sdk-wasm/go/vector_curves_gen_wasip1.go", curvesStubs},
-		{"sdk-wasm/go/vector_deep_gen.go", deepInterface},
-		{"sdk-wasm/go/vector_deep_gen_wasip1.go", deepStubs},
 		{"sdk-wasm/go/abi_gen.go", sdkConstants},
 		{"sdk-wasm/go/imports_gen_wasip1.go", importStubs},
 		{"sdk-wasm/go/language_gen.go", languageInterface},

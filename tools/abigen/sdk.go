@@ -57,20 +57,14 @@ func languageInterface(rows []row, _ map[string]string) ([]byte, error) {
 	return source(&b)
 }
 
-// curvesInterface makes the Go form of the function "curves".
+// curvesInterface makes the Go form of the functions "curves", "bound" and "diagonals".
 func curvesInterface(rows []row, _ map[string]string) ([]byte, error) {
 	var b bytes.Buffer
 	b.WriteString(header + "package brain\n\n")
 	writeComment(&b, "", "CurvesHost holds the host function behind [Curves]. A [Host] that runs "+
 		"a Brain with curves natively must also implement it.")
 	writeInterface(&b, "CurvesHost", rowsOf(rows, "CurvesHost"))
-	return source(&b)
-}
-
-// deepInterface makes the Go form of the functions "bound" and "diagonals".
-func deepInterface(rows []row, _ map[string]string) ([]byte, error) {
-	var b bytes.Buffer
-	b.WriteString(header + "package brain\n\n")
+	b.WriteString("\n")
 	writeComment(&b, "", "DeepHost holds the host functions behind [Bound] and [Diagonals]. A "+
 		"[Host] that runs a Brain with either natively must also implement it.")
 	writeInterface(&b, "DeepHost", rowsOf(rows, "DeepHost"))
@@ -149,6 +143,9 @@ func importStubs(rows []row, _ map[string]string) ([]byte, error) {
 	b.WriteString(header + "package brain\n\nimport \"unsafe\"\n\n")
 	writeComment(&b, "", "guestHost is the Host of a module: each method is one import.")
 	writeStubs(&b, "guestHost", rowsOf(rows, "Host"))
+	b.WriteString("\n")
+	writeComment(&b, "", "guestDeepHost is the DeepHost of a module: each method is one import.")
+	writeStubs(&b, "guestDeepHost", rowsOf(rows, "DeepHost"))
 	return source(&b)
 }
 
@@ -168,15 +165,6 @@ func curvesStubs(rows []row, _ map[string]string) ([]byte, error) {
 	b.WriteString(header + "package brain\n\n")
 	writeComment(&b, "", "guestCurvesHost is the CurvesHost of a module: its method is one import.")
 	writeStubs(&b, "guestCurvesHost", rowsOf(rows, "CurvesHost"))
-	return source(&b)
-}
-
-// deepStubs is like importStubs for the functions "bound" and "diagonals".
-func deepStubs(rows []row, _ map[string]string) ([]byte, error) {
-	var b bytes.Buffer
-	b.WriteString(header + "package brain\n\nimport \"unsafe\"\n\n")
-	writeComment(&b, "", "guestDeepHost is the DeepHost of a module: each method is one import.")
-	writeStubs(&b, "guestDeepHost", rowsOf(rows, "DeepHost"))
 	return source(&b)
 }
 
