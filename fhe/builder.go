@@ -83,6 +83,10 @@ func (b *Builder) Input(in abi.Input) (NodeID, error) {
 }
 
 func (b *Builder) checkInput(n Node) error {
+	if p := b.params; p.Bootstraps() &&
+		(n.Type.Packing != abi.PackSlots || n.ScaleBits != 0 && n.ScaleBits != p.ScaleBits()) {
+		return fmt.Errorf("%w: input %q: %s takes only slot inputs without scale_bits", ErrType, n.Name, p)
+	}
 	switch n.Type.Packing {
 	case abi.PackSlots:
 		if err := b.fitsSlots(n.Type.Length); err != nil {
@@ -475,6 +479,11 @@ func (b *Builder) append(n Node, depth int) (NodeID, error) {
 	if len(b.nodes) == abi.ProgramNodesMax {
 		return 0, fmt.Errorf("%w: more than %d nodes in one Program", ErrLimit,
 			abi.ProgramNodesMax)
+	}
+	if have := BootstrapCeiling - BootstrapFloor; b.params.Bootstraps() && depth > have {
+		return 0, fmt.Errorf("%w: %s needs %d levels after the last bound or input, %s has %d; declare "+
+			"a bound on an earlier value, so that it can be bootstrapped", ErrDepth, n.Op, depth,
+			b.params.Name(), have)
 	}
 	if have := b.params.MaxLevel(); depth > have {
 		return 0, fmt.Errorf("%w: %s needs %d levels, %s has %d; %s", ErrDepth, n.Op, depth,

@@ -29,7 +29,8 @@ func EvalClear(prog *Program, model Model, inputs map[string][]float64) (
 // The argument of a Chebyshev series must stay in the declared interval, and that of curves within
 // [CurveBound]: a polynomial grows quickly outside its interval, and the figures of
 // [Compiled.Noise] hold only inside it. An output must stay within the bound that outputs, those of
-// the manifest, declare for it: a larger value would wrap around the modulus.
+// the manifest, declare for it: a larger value would wrap around the modulus. So would a value
+// beyond its [Builder.Bound].
 func EvalRequest(
 	prog *Program, model Model, inputs map[string][]float64, outputs []abi.Output,
 ) (map[string][]float64, error) {
@@ -227,6 +228,9 @@ func (t *clearTwin) node(n Node) ([]float64, error) {
 	if err != nil {
 		return nil, err
 	}
+	if t.strict && n.Op == NodeBound {
+		t.refuse(clearBound(n.Bound, a))
+	}
 	if len(n.Operands()) == 1 {
 		return clearUnary(n, a), nil
 	}
@@ -264,12 +268,14 @@ func (n Node) interval() (lo, hi float64) {
 	return math.Ldexp(float64(n.Lo), -n.Frac), math.Ldexp(float64(n.Hi), -n.Frac)
 }
 
+// clearRounding is the relative slack of a range check.
+const clearRounding = 0x1p-30
+
 // clearInterval checks that the arguments of a series are in its interval, up to the rounding of
 // floats.
 func clearInterval(series string, lo, hi float64, a []float64) error {
-	const rounding = 0x1p-30
 	for i, x := range a {
-		if !(math.Abs(2*x-lo-hi) <= (hi-lo)*(1+rounding)) { // also refuses NaN
+		if !(math.Abs(2*x-lo-hi) <= (hi-lo)*(1+clearRounding)) { // also refuses NaN
 			return fmt.Errorf("%w: element %d of the argument of %s is %.4g, but the "+
 				"series is valid from %.4g to %.4g", ErrRange, i, series, x, lo, hi)
 		}
@@ -277,8 +283,20 @@ func clearInterval(series string, lo, hi float64, a []float64) error {
 	return nil
 }
 
+func clearBound(bound int, a []float64) error {
+	for i, x := range a {
+		if !(math.Abs(x) <= float64(bound)*(1+clearRounding)) { // also refuses NaN
+			return fmt.Errorf("%w: element %d of an intermediate value is %.4g, beyond the bound %d "+
+				"that the Brain declares", ErrRange, i, x, bound)
+		}
+	}
+	return nil
+}
+
 func clearUnary(n Node, a []float64) []float64 {
 	switch n.Op {
+	case NodeBound:
+		return slices.Clone(a)
 	case NodeNeg:
 		return clearMap(a, func(i int) float64 { return -a[i] })
 	case NodeRotate:
@@ -317,6 +335,8 @@ func clearBinary(n Node, a, b []float64) []float64 {
 			}
 			return total
 		})
+	case NodeDiagonals:
+		return n.Diagonals.apply(a, b)
 	case NodePoly:
 		return clearMap(a, func(i int) float64 { return clearHorner(b, a[i]) })
 	case NodeCurves:

@@ -116,7 +116,7 @@ func (c *Compiled) CheckConstants() error {
 			len(p.Constants))
 	}
 	for i, k := range p.Constants {
-		if err := c.Encoded[i].Check(p.Params.N(), k.Moduli(p.Params)); err != nil {
+		if err := k.checkEncoded(p.Params, c.Encoded[i]); err != nil {
 			return fmt.Errorf("%w: constant %d: %w", ErrOperand, i, err)
 		}
 	}

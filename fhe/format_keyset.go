@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe/rns"
@@ -17,6 +18,10 @@ const keySetMagic = "CBKS"
 
 // keySetLimited is the version of a key-set blob that is made for fewer levels than there are.
 const keySetLimited = 2
+
+// keySetLifts is the version of a key-set blob with a key of [StepLift]. Its header is that of
+// version 1.
+const keySetLifts = 3
 
 // keySetFixed is the length of the header of a key-set blob without name and elements.
 const keySetFixed = magicBytes + 2 + 1 + SeedBytes + 4
@@ -31,7 +36,7 @@ const KeySetPrefixMax = magicBytes + 2 + 1 + paramsMax
 // [KeySetPrefixMax] bytes, or all that there are. Errors are [*FormatError] values. It says
 // nothing about the rest of the blob.
 func KeySetParams(head []byte) (string, error) {
-	c := cursor{data: head, newest: keySetLimited}
+	c := cursor{data: head, newest: keySetLifts}
 	name := c.named(keySetMagic)
 	if c.err != nil {
 		return "", c.err
@@ -43,9 +48,14 @@ func KeySetParams(head []byte) (string, error) {
 // [KeyNeed.Bytes] tells that of one which is made for fewer.
 func KeySetBytes(p *Params, keys int) int64 { return keySetBytes(p, p.MaxLevel(), keys) }
 
+// keyBytes returns the length of one key and its element.
+func keyBytes(p *Params, element uint64, level int) int64 {
+	digits, moduli := p.KeyShape(element, level)
+	return 8 + int64(digits)*int64(PolyBytes(p.N(), moduli))
+}
+
 func keySetBytes(p *Params, level, keys int) int64 {
-	perKey := int64(p.Digits(level)) * int64(PolyBytes(p.N(), p.ModuliExtended(level)))
-	size := int64(keySetFixed+len(p.Name())) + int64(keys)*(8+perKey)
+	size := int64(keySetFixed+len(p.Name())) + int64(keys)*keyBytes(p, RelinElement, level)
 	if level < p.MaxLevel() {
 		size += keySetLevel
 	}
@@ -69,9 +79,9 @@ func WriteKeySet(w io.Writer, k *KeySet) error {
 	if _, err := w.Write(header); err != nil {
 		return fmt.Errorf("write key set: %w", err)
 	}
-	moduli := k.Params.ModuliExtended(k.Level())
 	var buffer []byte
 	for _, key := range k.Keys {
+		_, moduli := k.Params.KeyShape(key.Galois, k.Level())
 		for d, b := range key.B {
 			if err := b.Check(k.Params.N(), moduli); err != nil {
 				return keyError(key.Galois, d, err)
@@ -93,6 +103,8 @@ func appendKeySetHeader(dst []byte, k *KeySet) ([]byte, error) {
 	level, version := k.Level(), uint16(formatV1)
 	if level < k.Params.MaxLevel() {
 		version = keySetLimited
+	} else if k.lifts() {
+		version = keySetLifts
 	}
 	dst, err := appendPrefix(dst, keySetMagic, version, k.Params)
 	if err != nil {
@@ -120,11 +132,11 @@ func ReadKeySet(r io.Reader, p *Params) (*KeySet, error) {
 	if err != nil {
 		return nil, err
 	}
-	moduli := p.ModuliExtended(level)
 	buffer := make([]byte, rns.PackedBytes(p.N(), 1<<rns.MaxPrimeBits))
 	for _, g := range elements {
 		key := EvalKey{Galois: g}
-		for d := range p.Digits(level) {
+		digits, moduli := p.KeyShape(g, level)
+		for d := range digits {
 			b := Poly{}
 			for i, q := range moduli {
 				packed := buffer[:rns.PackedBytes(p.N(), q)]
@@ -161,7 +173,7 @@ func readKeySetHeader(in *bufio.Reader, k *KeySet) (elements []uint64, level int
 	if err != nil && !errors.Is(err, io.ErrUnexpectedEOF) && !errors.Is(err, io.EOF) {
 		return nil, 0, fmt.Errorf("read key set: %w", err)
 	}
-	c := cursor{data: head[:n], newest: keySetLimited}
+	c := cursor{data: head[:n], newest: keySetLifts}
 	c.prefix(keySetMagic, p)
 	copy(k.Seed[:], c.take("seed", SeedBytes))
 	count := c.u32("count")
@@ -185,7 +197,14 @@ func readKeySetHeader(in *bufio.Reader, k *KeySet) (elements []uint64, level int
 	for i := range elements {
 		elements[i] = binary.LittleEndian.Uint64(list[8*i:])
 	}
-	return elements, level, checkElements(p, elements)
+	if err := checkElements(p, elements); err != nil {
+		return nil, 0, err
+	}
+	if slices.ContainsFunc(elements, IsLiftElement) != (c.version == keySetLifts) {
+		return nil, 0, formatError("version", "%d, but exactly the sets with lift keys have version %d",
+			c.version, keySetLifts)
+	}
+	return elements, level, nil
 }
 
 // readKeySetLevel reads the level of a set of version 2. What version 1 can say has that version,

@@ -9,7 +9,7 @@ import (
 type KeyNeed struct {
 	// Relin asks for the relinearisation key.
 	Relin bool
-	// Galois lists the Galois elements of rotation keys, ascending.
+	// Galois lists the Galois elements of rotation keys and the keys of [StepLift], ascending.
 	Galois []uint64
 	// Levels is the number of levels, from level 0 up, at which the keys are used; 0 stands for
 	// all.
@@ -26,6 +26,8 @@ func (p *Plan) KeyNeed() KeyNeed {
 		switch s.Op { //nolint:exhaustive // the other kinds use no key
 		case StepRelin, StepRotate, StepRotateExtended:
 			n.Levels = max(n.Levels, s.Level+1)
+		case StepLift:
+			n.Levels = p.Params.QCount()
 		}
 	}
 	return n
@@ -33,7 +35,7 @@ func (p *Plan) KeyNeed() KeyNeed {
 
 // Level returns the highest level at which the keys are used with that parameter set.
 func (n KeyNeed) Level(p *Params) int {
-	if n.Levels <= 0 || n.Levels > p.MaxLevel() {
+	if n.Levels <= 0 || n.Levels > p.MaxLevel() || slices.ContainsFunc(n.Galois, IsLiftElement) {
 		return p.MaxLevel()
 	}
 	return n.Levels - 1
@@ -45,7 +47,11 @@ func (n KeyNeed) Bytes(p *Params) int64 {
 	if n.IsEmpty() {
 		return 0
 	}
-	return keySetBytes(p, n.Level(p), len(n.Elements()))
+	size := keySetBytes(p, n.Level(p), 0)
+	for _, element := range n.Elements() {
+		size += keyBytes(p, element, n.Level(p))
+	}
+	return size
 }
 
 // Elements returns the names of the keys in a new slice, ascending, [RelinElement] first.
@@ -80,6 +86,10 @@ func (n KeyNeed) String() string {
 		}
 		if i == shown {
 			return text + fmt.Sprintf("and %d more", len(n.Galois)-shown)
+		}
+		if IsLiftElement(g) {
+			text += fmt.Sprintf("lift %d", g)
+			continue
 		}
 		text += fmt.Sprintf("Galois %d", g)
 	}

@@ -22,7 +22,8 @@ const RelinElement uint64 = 0
 // the rotations of one ciphertext share its digits. A[d] is not stored: it is expanded from
 // the key set's seed ([KeySet.ExpandA]).
 type EvalKey struct {
-	// Galois names the key; [RelinElement] stands for the relinearisation key.
+	// Galois names the key; [RelinElement] stands for the relinearisation key. The keys of
+	// [StepLift] have another form, see [LiftDownElement].
 	Galois uint64
 	// B has one polynomial per digit, limbs ordered q_0..q_L, p_0..p_k, L being the set's level
 	// ([KeySet.Level]).
@@ -45,10 +46,17 @@ type KeySet struct {
 // Level returns the highest level at which the keys can be used. A set without keys has that of
 // its parameters.
 func (k *KeySet) Level() int {
-	if len(k.Keys) == 0 || len(k.Keys[0].B) == 0 {
+	if len(k.Keys) == 0 || len(k.Keys[0].B) == 0 || k.lifts() {
 		return k.Params.MaxLevel()
 	}
 	return len(k.Keys[0].B[0].Limbs) - k.Params.PCount() - 1
+}
+
+// lifts reports whether the set has a key of [StepLift]. It is then made for all levels.
+func (k *KeySet) lifts() bool {
+	_, down := k.Key(LiftDownElement)
+	_, up := k.Key(LiftUpElement)
+	return down || up
 }
 
 // UpTo returns the set without what its keys need at the levels above one, 0 <= level: the very
@@ -58,9 +66,10 @@ func (k *KeySet) UpTo(level int) *KeySet {
 	if level >= own {
 		return k
 	}
-	out := &KeySet{Params: k.Params, Seed: k.Seed, Keys: make([]EvalKey, len(k.Keys))}
-	for i, key := range k.Keys {
-		out.Keys[i].Galois = key.Galois
+	out := &KeySet{Params: k.Params, Seed: k.Seed, Keys: slices.Clone(k.Keys)}
+	out.Keys = slices.DeleteFunc(out.Keys, func(key EvalKey) bool { return IsLiftElement(key.Galois) })
+	for i, key := range out.Keys {
+		out.Keys[i].B = nil
 		for _, b := range key.B[:k.Params.Digits(level)] {
 			out.Keys[i].B = append(out.Keys[i].B, Poly{
 				Limbs: slices.Concat(b.Limbs[:level+1], b.Limbs[own+1:]),
@@ -108,10 +117,11 @@ func ExpandEvalKeyUpTo(
 	if level < 0 || level > p.MaxLevel() {
 		return Poly{}, fmt.Errorf("%w: level %d", ErrRange, level)
 	}
-	if digit < 0 || digit >= p.Digits(level) {
+	digits, moduli := p.KeyShape(galois, level)
+	if digit < 0 || digit >= digits {
 		return Poly{}, fmt.Errorf("%w: digit %d", ErrRange, digit)
 	}
-	return expandPoly(p.N(), p.ModuliExtended(level), seed, evalKeyDomain, galois, uint64(digit))
+	return expandPoly(p.N(), moduli, seed, evalKeyDomain, galois, uint64(digit))
 }
 
 // Check returns nil if the set is complete and canonical: known parameters, keys ascending
@@ -120,8 +130,8 @@ func (k *KeySet) Check() error {
 	if err := k.checkHeader(); err != nil {
 		return err
 	}
-	moduli := k.Params.ModuliExtended(k.Level())
 	for _, key := range k.Keys {
+		_, moduli := k.Params.KeyShape(key.Galois, k.Level())
 		for d, b := range key.B {
 			if err := b.Check(k.Params.N(), moduli); err != nil {
 				return fmt.Errorf("key %d, digit %d: %w", key.Galois, d, err)
@@ -141,10 +151,9 @@ func (k *KeySet) checkHeader() error {
 			k.Params.MaxLevel())
 	}
 	elements := make([]uint64, len(k.Keys))
-	digits := k.Params.Digits(level)
 	for i, key := range k.Keys {
 		elements[i] = key.Galois
-		if len(key.B) != digits {
+		if digits, _ := k.Params.KeyShape(key.Galois, level); len(key.B) != digits {
 			return formatError("keys", "key %d has %d digits instead of %d", key.Galois,
 				len(key.B), digits)
 		}
@@ -162,7 +171,7 @@ func checkElements(p *Params, elements []uint64) error {
 			return formatError("elements", "%d follows %d, but the order must be ascending",
 				g, elements[i-1])
 		}
-		if g == RelinElement {
+		if g == RelinElement || p.Bootstraps() && IsLiftElement(g) {
 			continue
 		}
 		if err := p.CheckGalois(g); err != nil {

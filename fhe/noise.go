@@ -133,6 +133,8 @@ const (
 // These figures decide whether a Plan is admitted, so they never change for a released Plan. They
 // omit some errors; use [Compiled.Guarantee] to state the precision of a result.
 //
+// With [Params.Bootstraps], both figures are the trivial bound that the modulus gives.
+//
 // It returns [ErrPlan] if the constants or their values are not the Plan's in number or shape, a
 // register of Unit does not exist, or a [Curve] is malformed. The Plan must be valid.
 func (c *Compiled) Noise() (Noise, error) { return c.cachedNoise(false) }
@@ -160,11 +162,17 @@ func (c *Compiled) Guarantee() (Noise, error) {
 		// modulus bounds it, and a slot is a sum of 2 * Period coefficients.
 		modulus := magBig(productOf(c.Plan.Params.Moduli(out.Level)))
 		if !bound.add(proven).mul(out.Scale.mag()).less(modulus.shift(-1)) {
-			proven = proven.add(modulus.mul(out.Scale.inverse()).mul(magOf(uint64(out.Period+1), 0)))
+			proven = proven.add(c.Plan.largestSlot(out))
 		}
 		o.Proven, o.ProvenBits = proven.float(), proven.precision()
 	}
 	return n, err
+}
+
+// largestSlot bounds the decryption of any ciphertext with the shape of an output.
+func (p *Plan) largestSlot(out PlanOutput) mag {
+	modulus := magBig(productOf(p.Params.Moduli(out.Level)))
+	return modulus.mul(out.Scale.inverse()).mul(magOf(uint64(out.Period+1), 0))
 }
 
 // foundNoise caches the results of both walks. units counts the registers in Unit and Curves.
@@ -189,6 +197,9 @@ func (c *Compiled) cachedNoise(strict bool) (Noise, error) {
 
 // noise keeps what it finds out of constants, if it gets a map.
 func (c *Compiled) noise(constants map[int]constantSlots, strict bool) (Noise, error) {
+	if c.Plan.Params.Bootstraps() {
+		return c.unboundedNoise(), nil
+	}
 	w, err := newNoiseWalk(c, constants, strict)
 	if err != nil {
 		return Noise{}, err

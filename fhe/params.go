@@ -35,8 +35,8 @@ type Params struct {
 
 // ParamsByName returns the set of that name: "ckks-13" to "ckks-16" reach 128-bit security
 // at ring degree 2^13 to 2^16, and so do "ckks-14s26" with small scales and "ckks-14m32" with mixed
-// primes; names that begin with "insecure-" do not and serve tests. It returns [ErrParams] for any
-// other name.
+// primes, and "ckks-16b" for bootstrapping; names that begin with "insecure-" do not and serve
+// tests. It returns [ErrParams] for any other name.
 func ParamsByName(name string) (*Params, error) {
 	known, _ := named.Load(name)
 	if p, ok := known.(*Params); ok {
@@ -62,12 +62,14 @@ var named sync.Map //nolint:gochecknoglobals // a name stands for the same prime
 func ParamsNames() []string { return rns.PrimeSetNames() }
 
 // DeeperParams returns the secure sets with at least that many levels and scales of the usual size,
-// those with fewest levels first. Sets with mixed primes fit few Programs and are left out.
+// those with fewest levels first. Sets with mixed primes fit few Programs and are left out, as are
+// those for bootstrapping.
 func DeeperParams(levels int) []*Params {
 	var out []*Params
 	for _, name := range ParamsNames() {
 		p, err := ParamsByName(name)
-		if err == nil && p.Secure() && !p.SmallScales() && !p.MixedPrimes() && p.MaxLevel() >= levels {
+		if err == nil && p.Secure() && !p.SmallScales() && !p.MixedPrimes() && !p.Bootstraps() &&
+			p.MaxLevel() >= levels {
 			out = append(out, p)
 		}
 	}
@@ -79,7 +81,8 @@ func DeeperParams(levels int) []*Params {
 func DepthAdvice(levels int) string {
 	deeper := DeeperParams(levels)
 	if len(deeper) == 0 {
-		return "reduce its depth: no parameter set has that many levels"
+		return "reduce its depth: no parameter set has that many levels, except ckks-16b with " +
+			"bootstrapping, which needs the node bound"
 	}
 	return fmt.Sprintf("reduce its depth, or name %s in the manifest, which has %d",
 		deeper[0].Name(), deeper[0].MaxLevel())
@@ -156,6 +159,9 @@ func (p *Params) checkName() error {
 	if inTable && (known.LogN != p.set.LogN || known.ScaleBits != p.set.ScaleBits ||
 		!slices.Equal(known.Q, p.set.Q) || !slices.Equal(known.P, p.set.P)) {
 		return errors.New("the name belongs to another set of primes")
+	}
+	if p.set.Bootstrap != known.Bootstrap {
+		return errors.New("bootstrapping is defined only for the sets of the table that have it")
 	}
 	insecure := strings.HasPrefix(p.set.Name, insecurePrefix)
 	err = p.set.CheckSecurity()
@@ -262,7 +268,9 @@ func (p *Params) SmallScales() bool { return p.set.Small() }
 // MixedPrimes reports whether some levels of the set have short primes, which serve only for
 // products with constants. Such a set fits only Programs that multiply ciphertexts at the other
 // levels.
-func (p *Params) MixedPrimes() bool { return slices.ContainsFunc(p.set.Q, p.set.Short) }
+func (p *Params) MixedPrimes() bool {
+	return !p.Bootstraps() && slices.ContainsFunc(p.set.Q, p.set.Short)
+}
 
 // DefaultScale returns the scale that inputs have unless their Program says otherwise. Every
 // prime of Q but the first and the short ones ([Params.MixedPrimes]) is close to it: within 2^-16

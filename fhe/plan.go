@@ -45,7 +45,7 @@ type Plan struct {
 	Steps     []Step
 	Outputs   []PlanOutput
 	// Relin tells that the relinearisation key is needed; Galois lists the Galois elements
-	// of the rotation keys that are needed, ascending.
+	// of the rotation keys that are needed, and the keys of [StepLift], ascending.
 	Relin  bool
 	Galois []uint64
 	// Registers is the number of registers.
@@ -124,6 +124,9 @@ const (
 	// ArrangeDot makes the polynomial v_0 - sum over i >= 1 of v_i X^(N-i), so that
 	// coefficient 0 of its product with sum of x_i X^i is sum of x_i v_i.
 	ArrangeDot Arrangement = "dot"
+	// ArrangeComplex is ArrangeSlots with a real and an imaginary part for each slot, in turn. It is
+	// only for narrow constants.
+	ArrangeComplex Arrangement = "complex"
 )
 
 // PlanConstant is a plaintext of a Plan. Its values are fixed-point integers (value =
@@ -141,6 +144,9 @@ type PlanConstant struct {
 	// Extended constants multiply extended registers: the same integer polynomial has limbs for
 	// the special primes, too.
 	Extended bool
+	// Narrow constants are stored as integers instead of limbs, see [NarrowBits]. Only sets with
+	// [Params.Bootstraps] have them.
+	Narrow bool
 }
 
 // Moduli returns the primes of the limbs of the encoded constant in a new slice.
@@ -155,6 +161,9 @@ func (c PlanConstant) Moduli(p *Params) []uint64 {
 // must be. It returns [ErrFormat] for a polynomial of another shape or with residues that are not
 // reduced.
 func (c PlanConstant) EncodedDigest(p *Params, poly Poly) (abi.Digest, error) {
+	if c.Narrow {
+		return c.narrowDigest(p, poly)
+	}
 	return polyDigest(poly, p.N(), c.Moduli(p))
 }
 
@@ -206,6 +215,11 @@ const (
 	// extended. A may be extended, too; then B is NoReg, and only component 1 is divided by P, as
 	// [StepModDown] does it, before it is split into digits.
 	StepRotateExtended StepOp = 15
+	// StepLift reads the components of A, which has level 0, as integers c_0 and c_1 that are negative
+	// from floor(q_0/2) + 1 on. Galois names a key (B, A). With [LiftDownElement] the result is
+	// (F c_0 + c_1 B, c_1 A) at level 2, and the scale grows by F = q_1 q_2. With [LiftUpElement] it
+	// is (c_0 + c_1 B/P, c_1 A/P) at the highest level, rounded as by [StepModDown], at any scale.
+	StepLift StepOp = 16
 )
 
 // Step is one RLWE-level step. Operands that a kind does not use are NoReg or zero.
@@ -238,7 +252,8 @@ type Compiled struct {
 	// Squeezer names the first version of the compiler that makes the Plan.
 	Squeezer string
 	// Encoded are the encoded constants, one polynomial per Plan constant, in coefficient domain
-	// with the limbs that [PlanConstant.Moduli] lists. They are shared and must not be changed.
+	// with the limbs that [PlanConstant.Moduli] lists, or narrow. They are shared and must not be
+	// changed.
 	Encoded []Poly
 	// Unit are the registers, ascending, whose slots lie in [-1, 1] on all inputs on which the
 	// Program keeps the intervals of its Chebyshev series ([EvalRequest]): the series'

@@ -157,7 +157,9 @@ func (c *planChecker) constants() error {
 			err = fmt.Errorf("%d fractional bits, outside 0 to %d", k.Frac, abi.FracBitsMax)
 		case k.Values.IsZero() || k.Encoded.IsZero():
 			err = errors.New("lacks a digest")
-		case k.Arrangement == ArrangeSlots:
+		case k.Narrow && (!c.plan.Params.Bootstraps() || !k.inSlots()):
+			err = errors.New("is narrow, but not a slot constant of a set for bootstrapping")
+		case k.inSlots():
 			if ferr := checkShape(c.plan.Params, abi.PackSlots, 1, k.Period); ferr != nil {
 				err = ferr
 			}
@@ -171,6 +173,10 @@ func (c *planChecker) constants() error {
 		}
 	}
 	return nil
+}
+
+func (c PlanConstant) inSlots() bool {
+	return c.Arrangement == ArrangeSlots || c.Narrow && c.Arrangement == ArrangeComplex
 }
 
 func (c *planChecker) steps() error {
@@ -242,6 +248,8 @@ func (c *planChecker) step(s Step) (regState, error) {
 		return c.rotate(s, a)
 	case StepExtend, StepModDown:
 		return changeForm(s, a)
+	case StepLift:
+		return a, c.lift(s, a)
 	default:
 		return a, errors.New("kind is unknown")
 	}
@@ -256,7 +264,7 @@ func (s Step) checkUnused() error {
 	b := s.Op == StepAdd || s.Op == StepSub || s.Op == StepTensor || turns
 	k := s.Op == StepAddConst || s.Op == StepMulConst
 	if (!b && s.B != NoReg) || (!k && s.Const != 0) || (s.Op != StepMulInt && s.Int != 0) ||
-		(!turns && s.Galois != 0) {
+		(!turns && s.Op != StepLift && s.Galois != 0) {
 		return errors.New("has an operand that its kind does not use")
 	}
 	return nil
@@ -298,7 +306,7 @@ func (c *planChecker) withConstant(s Step, a regState) (regState, error) {
 		return a, errors.New("constant and register are not both extended")
 	case k.Level != a.level:
 		return a, fmt.Errorf("constant of level %d used at level %d", k.Level, a.level)
-	case slots != (k.Arrangement == ArrangeSlots):
+	case slots != k.inSlots():
 		return a, fmt.Errorf("constant arranged as %s used with packing %s", k.Arrangement, a.packing)
 	case s.Op == StepMulConst:
 		return a, same(s, a.level, a.scale.Mul(k.Scale))

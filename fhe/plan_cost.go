@@ -63,7 +63,8 @@ func (p *Plan) Cost() PlanCost {
 	c.Depth = top - bottom
 	c.KeyBytes = p.KeyNeed().Bytes(p.Params)
 	for _, k := range p.Constants {
-		c.EncodedBytes += p.polyMemory(len(k.Moduli(p.Params)))
+		limbs, length := k.Shape(p.Params)
+		c.EncodedBytes += wordBytes * int64(limbs*length)
 	}
 	return c
 }

@@ -34,7 +34,7 @@ func stepName(op StepOp) string {
 		StepMulConst: "mul_const", StepMulInt: "mul_int", StepTensor: "tensor",
 		StepRelin: "relin", StepRescale: "rescale", StepDrop: "drop",
 		StepDecompose: "decompose", StepRotate: "rotate", StepExtend: "extend",
-		StepModDown: "mod_down", StepRotateExtended: "rotate_extended",
+		StepModDown: "mod_down", StepRotateExtended: "rotate_extended", StepLift: "lift",
 	}
 	if int(op) >= len(names) {
 		return ""
@@ -43,7 +43,7 @@ func stepName(op StepOp) string {
 }
 
 func stepNamed(word string) (StepOp, bool) {
-	for op := StepAdd; op <= StepRotateExtended; op++ {
+	for op := StepAdd; op <= StepLift; op++ {
 		if stepName(op) == word {
 			return op, true
 		}
@@ -93,6 +93,9 @@ func (p *Plan) Text() []byte {
 		b = fmt.Appendf(b, "constant %d %s period %d frac %d level %d scale %s values %s "+
 			"encoded %s", i, c.Arrangement, c.Period, c.Frac, c.Level, c.Scale, c.Values,
 			c.Encoded)
+		if c.Narrow {
+			b = append(b, " narrow"...)
+		}
 		if c.Extended {
 			b = append(b, " extended"...)
 		}
@@ -115,6 +118,8 @@ func (s Step) append(b []byte) []byte {
 		b = fmt.Appendf(b, " r%d", s.B)
 	case StepAddConst, StepMulConst:
 		b = fmt.Appendf(b, " constant %d", s.Const)
+	case StepLift:
+		b = fmt.Appendf(b, " key %d", s.Galois)
 	case StepMulInt:
 		b = fmt.Appendf(b, " by %d", s.Int)
 	case StepRotate, StepRotateExtended:
@@ -210,6 +215,9 @@ func parsePlanConstant(f *fieldReader) PlanConstant {
 	c.Values = f.digest()
 	f.literal("encoded")
 	c.Encoded = f.digest()
+	if c.Narrow = strings.HasPrefix(f.rest, "narrow"); c.Narrow {
+		f.literal("narrow")
+	}
 	if c.Extended = f.more; c.Extended {
 		f.literal("extended")
 	}
@@ -240,6 +248,8 @@ func parseStep(out string, f *fieldReader) Step {
 		s.B = f.register(f.word())
 	case StepAddConst, StepMulConst:
 		s.Const = f.labelled("constant")
+	case StepLift:
+		s.Galois = uint64(f.labelled("key"))
 	case StepMulInt:
 		f.literal("by")
 		s.Int = f.integer()

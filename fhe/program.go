@@ -28,6 +28,8 @@ const (
 	NodePoly      NodeOp = "poly"
 	NodeChebyshev NodeOp = "chebyshev"
 	NodeCurves    NodeOp = "curves"
+	NodeBound     NodeOp = "bound"
+	NodeDiagonals NodeOp = "diagonals"
 )
 
 // VectorType is the type of a node; it describes the vector, not its value.
@@ -66,7 +68,7 @@ type Node struct {
 	A, B NodeID
 	Type VectorType
 	// Name, Bound and ScaleBits belong to inputs; ScaleBits 0 means the parameter set's
-	// default scale.
+	// default scale. A bound node has a Bound, too.
 	Name      string
 	Bound     int
 	ScaleBits int
@@ -84,6 +86,8 @@ type Node struct {
 	Lo, Hi int64
 	// Degree is the degree of the polynomials of a curves node.
 	Degree int
+	// Diagonals is the shape of a diagonals node. Its offsets are in [0, period of A).
+	Diagonals Diagonals
 }
 
 // Operands returns the nodes that n takes, in order: none, A, or A and B.
@@ -91,7 +95,7 @@ func (n Node) Operands() []NodeID {
 	switch n.Op {
 	case NodeInput, NodeConstant, NodeModel:
 		return nil
-	case NodeNeg, NodeRotate, NodeSum:
+	case NodeNeg, NodeRotate, NodeSum, NodeBound:
 		return []NodeID{n.A}
 	default:
 		return []NodeID{n.A, n.B}

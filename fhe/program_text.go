@@ -71,6 +71,15 @@ func (n Node) appendAttributes(b []byte) []byte {
 		return fmt.Appendf(b, " lo %d hi %d frac %d", n.Lo, n.Hi, n.Frac)
 	case NodeCurves:
 		return fmt.Appendf(b, " degree %d", n.Degree)
+	case NodeBound:
+		return fmt.Appendf(b, " by %d", n.Bound)
+	case NodeDiagonals:
+		d := n.Diagonals
+		b = fmt.Appendf(b, " blocks %d repeat %d length %d offsets", d.Blocks, d.Repeat, d.Length)
+		for _, offset := range d.Offsets {
+			b = strconv.AppendInt(append(b, ' '), int64(offset), 10)
+		}
+		return b
 	default:
 		return b
 	}
@@ -144,7 +153,7 @@ func parseNode(b *Builder, f *fieldReader) {
 		ref.Offset = f.integer()
 		ref.Count, ref.Frac = f.labelled("count"), f.labelled("frac")
 		f.record(func() (NodeID, error) { return b.Model(ref) })
-	case NodeNeg, NodeRotate, NodeSum:
+	case NodeNeg, NodeRotate, NodeSum, NodeBound:
 		parseUnary(b, f, op)
 	default:
 		parseBinary(b, f, op)
@@ -154,7 +163,7 @@ func parseNode(b *Builder, f *fieldReader) {
 func parseUnary(b *Builder, f *fieldReader, op NodeOp) {
 	a := NodeID(f.count())
 	by := 0
-	if op == NodeRotate {
+	if op == NodeRotate || op == NodeBound {
 		by = f.labelled("by")
 	}
 	f.record(func() (NodeID, error) {
@@ -163,6 +172,8 @@ func parseUnary(b *Builder, f *fieldReader, op NodeOp) {
 			return b.Neg(a)
 		case NodeRotate:
 			return b.Rotate(a, by)
+		case NodeBound:
+			return b.Bound(a, by)
 		default:
 			return b.Sum(a)
 		}
@@ -200,6 +211,14 @@ func parseBinary(b *Builder, f *fieldReader, op NodeOp) {
 	case NodeCurves:
 		degree := f.labelled("degree")
 		f.record(func() (NodeID, error) { return b.Curves(x, y, degree) })
+	case NodeDiagonals:
+		var d Diagonals
+		d.Blocks, d.Repeat, d.Length = f.labelled("blocks"), f.labelled("repeat"), f.labelled("length")
+		f.literal("offsets")
+		for _, offset := range f.integers(DiagonalsMax) {
+			d.Offsets = append(d.Offsets, int(offset))
+		}
+		f.record(func() (NodeID, error) { return b.Diagonals(x, y, d) })
 	default:
 		f.failf("node kind %.20q is unknown", op)
 	}

@@ -44,6 +44,7 @@ func NewSchedule(p *Plan) (*Schedule, error) {
 			s.Transformed[step.A], s.Transformed[step.B] = true, true
 		case StepRelin, StepDecompose, StepRotate, StepExtend, StepModDown, StepRotateExtended:
 			s.Transformed[step.A] = true
+		case StepLift: // reads coefficients
 		case StepAddConst:
 			s.Term[step.Const] = true
 			s.pass(step.A, step.Out)

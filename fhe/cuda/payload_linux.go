@@ -53,7 +53,8 @@ func wordsOf(bytes int) int { return (bytes + wordBytes - 1) / wordBytes }
 // constantWords is the number of words of a Plan's constants.
 func constantWords(p *fhe.Plan) (words int) {
 	for _, c := range p.Constants {
-		words += len(c.Moduli(p.Params)) * p.Params.N()
+		limbs, length := c.Shape(p.Params)
+		words += limbs * length
 	}
 	return words
 }
@@ -92,7 +93,8 @@ func readPlan(m *memory, digest abi.Digest) (*fhe.Compiled, error) {
 	}
 	c, r := &fhe.Compiled{Plan: plan}, reader{rest}
 	for _, k := range plan.Constants {
-		c.Encoded = append(c.Encoded, r.poly(plan.Params.N(), len(k.Moduli(plan.Params))))
+		limbs, length := k.Shape(plan.Params)
+		c.Encoded = append(c.Encoded, r.poly(length, limbs))
 	}
 	return c, nil
 }
@@ -100,7 +102,8 @@ func readPlan(m *memory, digest abi.Digest) (*fhe.Compiled, error) {
 // keyHead is the number of words before the first key.
 const keyHead = 6
 
-// keyWords is the number of words of a key with its element, made for the levels up to one.
+// keyWords is the number of words of a key with its element, made for the levels up to one. A lift
+// key is shorter, and leaves the rest unused.
 func keyWords(p *fhe.Params, level int) int {
 	return 1 + p.Digits(level)*(level+1+p.PCount())*p.N()
 }
@@ -117,10 +120,12 @@ func keysMemory(k *fhe.KeySet) (*memory, error) {
 	w.word(uint64(len(k.Keys)))
 	w.word(uint64(k.Level()))
 	for _, key := range k.Keys {
+		next := w.rest[keyWords(k.Params, k.Level()):]
 		w.word(key.Galois)
 		for _, b := range key.B {
 			w.poly(b)
 		}
+		w.rest = next
 	}
 	return m, nil
 }
@@ -150,11 +155,14 @@ func readKeys(m *memory, params string) (*fhe.KeySet, error) {
 	for at := 0; at < len(k.Seed); at += wordBytes {
 		binary.LittleEndian.PutUint64(k.Seed[at:], r.word())
 	}
-	r.rest = m.words[keyHead:]
-	for range keys {
+	for r.rest = range slices.Chunk(m.words[keyHead:], keyWords(p, int(level))) {
 		key := fhe.EvalKey{Galois: r.word()}
-		for range p.Digits(int(level)) {
-			key.B = append(key.B, r.poly(p.N(), int(level)+1+p.PCount()))
+		digits, moduli := p.KeyShape(key.Galois, int(level))
+		if digits*len(moduli)*p.N() > len(r.rest) {
+			return nil, bad
+		}
+		for range digits {
+			key.B = append(key.B, r.poly(p.N(), len(moduli)))
 		}
 		k.Keys = append(k.Keys, key)
 	}

@@ -33,8 +33,14 @@
 // from exact integer square roots and products with 256 fractional bits and are rounded once, to
 // 126.
 //
+// # Narrow constants
+//
+// The coefficients of a narrow constant ([fhe.NarrowBits]) need less precision, so its transform
+// runs on 64-bit numbers, which is several times as fast. Its slots may be complex. A coefficient
+// is within 0.55 of the exact one.
+//
 // # Caveats
 //
-// The package does not decode, encode complex numbers or check precision: a scale that is too small
-// yields zero. Its running time depends on the values, which are public (model and program).
+// The package does not decode or check precision: a scale that is too small yields zero.
+// Its running time depends on the values, which are public (model and program).
 package encode

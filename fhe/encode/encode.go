@@ -17,6 +17,7 @@ const FracBitsMax = 256
 // use. The zero value is ready.
 type Encoder struct {
 	quarters [rns.MaxLogDegree]quarter
+	stages   [rns.MaxLogDegree]stageRoots
 }
 
 // quarter is the cosines of one period, made when first needed.
@@ -35,6 +36,9 @@ func New() *Encoder { return &Encoder{} }
 // method for the arrangement; an unknown arrangement is [fhe.ErrType].
 func (e *Encoder) EncodeConstant(p *fhe.Params, c fhe.PlanConstant, values []int64,
 ) (fhe.Poly, error) {
+	if c.Narrow {
+		return e.narrow(p, c, values)
+	}
 	r, err := newRounder(p, c.Level, c.Frac, c.Scale)
 	if err == nil && c.Extended {
 		err = r.extend(p, c.Level)

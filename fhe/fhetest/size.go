@@ -38,7 +38,7 @@ func largeParams(t *testing.T) []*fhe.Params {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if p.Secure() {
+		if p.Secure() && !p.Bootstraps() { // see bootstrapCases
 			sets = append(sets, p)
 		}
 	}

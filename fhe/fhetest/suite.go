@@ -95,6 +95,7 @@ func Run(t *testing.T, candidates ...Candidate) {
 			})
 		}
 	})
+	t.Run("bootstrap", func(t *testing.T) { bootstrapCases(t, engines, reference) })
 	for _, p := range largeParams(t) {
 		t.Run(p.Name(), func(t *testing.T) {
 			// The memory has room for the keys of one candidate at a time.

@@ -39,7 +39,7 @@ func knownParams(t *testing.T, all bool) []*fhe.Params {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if p.Secure() && (all || p.LogN() < 14) {
+		if p.Secure() && (all || p.LogN() < 14) || !p.Secure() && p.Bootstraps() {
 			sets = append(sets, p)
 		}
 	}

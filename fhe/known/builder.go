@@ -121,6 +121,11 @@ func (b *PlanBuilder) Do(s fhe.Step) fhe.Reg {
 		level = s.Level
 	case fhe.StepRelin:
 		b.Plan.Relin = true
+	case fhe.StepLift:
+		if level = p.MaxLevel(); s.Galois == fhe.LiftDownElement {
+			level, scale = 2, scale.MulInt(p.Q(1)).MulInt(p.Q(2))
+		}
+		fallthrough
 	case fhe.StepRotate, fhe.StepRotateExtended:
 		if at, ok := slices.BinarySearch(b.Plan.Galois, s.Galois); !ok {
 			b.Plan.Galois = slices.Insert(b.Plan.Galois, at, s.Galois)

@@ -97,6 +97,11 @@ func Levels(p *fhe.Params) []int {
 // because the operands of large rings fill the memory.
 func Cases(p *fhe.Params) iter.Seq2[Case, error] {
 	return func(yield func(Case, error) bool) {
+		// The other cases would take a large set for bootstrapping a gigabyte and half a minute.
+		if p.Bootstraps() {
+			yield(liftCase(p))
+			return
+		}
 		for _, level := range Levels(p) {
 			if !yield(StepsCase(p, level)) || !yield(ExtendedCase(p, level)) {
 				return

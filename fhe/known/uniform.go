@@ -52,8 +52,9 @@ func UniformKeys(p *fhe.Params, need fhe.KeyNeed) (*fhe.KeySet, error) {
 	k := &fhe.KeySet{Params: p, Seed: [fhe.SeedBytes]byte{1}}
 	for _, g := range need.Elements() {
 		key := fhe.EvalKey{Galois: g}
-		for d := range p.Digits(p.MaxLevel()) {
-			b, err := UniformPoly(p.N(), p.ModuliQP(), 1<<32, g, uint64(d))
+		digits, moduli := p.KeyShape(g, p.MaxLevel())
+		for d := range digits {
+			b, err := UniformPoly(p.N(), moduli, 1<<32, g, uint64(d))
 			if err != nil {
 				return nil, err
 			}

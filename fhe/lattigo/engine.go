@@ -8,7 +8,6 @@ import (
 	"github.com/tuneinsight/lattigo/v5/core/rlwe"
 	"github.com/tuneinsight/lattigo/v5/ring"
 	"github.com/tuneinsight/lattigo/v5/ring/ringqp"
-	"github.com/tuneinsight/lattigo/v5/utils/structs"
 
 	"github.com/cerberus-host/cerberus/fhe"
 )
@@ -126,10 +125,9 @@ func (e *Engine) LoadKeys(ctx context.Context, k *fhe.KeySet) (out fhe.LoadedKey
 	loaded := &loadedKeys{
 		engine: e, set: set, level: level, keys: map[uint64]*rlwe.GadgetCiphertext{},
 	}
-	limbs := level + 1 + k.Params.PCount()
 	for i, key := range k.Keys {
 		loaded.keys[key.Galois] = gadgets[i]
-		loaded.bytes += 2 * wordBytes * int64(len(key.B)) * int64(limbs*k.Params.N())
+		loaded.bytes += 2 * wordBytes * int64(len(key.B)) * int64(len(key.B[0].Limbs)*k.Params.N())
 	}
 	return loaded, nil
 }
@@ -137,11 +135,11 @@ func (e *Engine) LoadKeys(ctx context.Context, k *fhe.KeySet) (out fhe.LoadedKey
 // transformKey brings a polynomial of a key that is made for the levels up to one into the form of
 // Lattigo's gadget products, in place.
 func (r *rings) transformKey(level int, p fhe.Poly) ringqp.Poly {
-	qp := ringqp.Poly{
-		Q: ring.Poly{Coeffs: structs.Matrix[uint64](p.Limbs[:level+1])},
-		P: ring.Poly{Coeffs: structs.Matrix[uint64](p.Limbs[level+1:])},
-	}
 	at := ringqp.Ring{RingQ: r.q.AtLevel(level), RingP: r.p}
+	if len(p.Limbs) <= level { // the key of [fhe.LiftDownElement]
+		at = ringqp.Ring{RingQ: r.q.AtLevel(len(p.Limbs) - 1)}
+	}
+	qp := split(p, at.LevelQ()+1)
 	at.NTT(qp, qp)
 	at.MForm(qp, qp)
 	return qp
@@ -149,15 +147,11 @@ func (r *rings) transformKey(level int, p fhe.Poly) ringqp.Poly {
 
 // loadedPlan is a Plan with its schedule and transformed constants.
 type loadedPlan struct {
-	engine   *Engine
-	set      *paramSet
-	plan     *fhe.Plan
-	schedule *fhe.Schedule
-	// factors holds the constants that are multiplied by, transformed and in Montgomery form;
-	// terms those that are added, transformed; encoded those that are added, as they came.
-	factors, terms, encoded []ring.Poly
-	// special holds the limbs of extended factors modulo the special primes.
-	special []ring.Poly
+	engine    *Engine
+	set       *paramSet
+	plan      *fhe.Plan
+	schedule  *fhe.Schedule
+	constants []loadedConstant
 	// permutations holds the index of each automorphism.
 	permutations map[uint64][]uint64
 	bytes        int64
@@ -196,6 +190,9 @@ func (e *Engine) LoadPlan(ctx context.Context, c *fhe.Compiled) (out fhe.LoadedP
 	}
 	n := c.Plan.Params.N()
 	for _, g := range c.Plan.Galois {
+		if fhe.IsLiftElement(g) {
+			continue
+		}
 		if l.permutations[g], err = ring.AutomorphismNTTIndex(n, 2*uint64(n), g); err != nil {
 			return nil, fmt.Errorf("%w: Galois element %d: %w", fhe.ErrPlan, g, err)
 		}
@@ -204,39 +201,66 @@ func (e *Engine) LoadPlan(ctx context.Context, c *fhe.Compiled) (out fhe.LoadedP
 	return l, nil
 }
 
+// loadedConstant is a constant in the forms that the Plan uses.
+type loadedConstant struct {
+	// factor is transformed and in Montgomery form, and special has its limbs modulo the special
+	// primes.
+	factor, special ring.Poly
+	// encoded is a term in coefficient form, and term is its transform.
+	encoded, term ring.Poly
+	// narrow takes the place of the other forms until a step needs them.
+	narrow fhe.Poly
+}
+
 func (l *loadedPlan) loadConstants(ctx context.Context, encoded []fhe.Poly) error {
-	constants := l.plan.Constants
-	l.factors = make([]ring.Poly, len(constants))
-	l.terms = make([]ring.Poly, len(constants))
-	l.encoded = make([]ring.Poly, len(constants))
-	l.special = make([]ring.Poly, len(constants))
-	for i, c := range constants {
+	for i, c := range l.plan.Constants {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		at := l.set.rings.q.AtLevel(c.Level)
-		own, special := encoded[i].Limbs[:c.Level+1], encoded[i].Limbs[c.Level+1:]
-		if c.Extended {
-			l.special[i] = l.transformFactor(l.set.rings.p, special)
+		k := loadedConstant{narrow: encoded[i]}
+		if !c.Narrow {
+			k = l.transformConstant(i, encoded[i])
 		}
-		if l.schedule.Factor[i] {
-			l.factors[i] = l.transformFactor(at, own)
-		}
-		if l.schedule.Term[i] {
-			l.encoded[i], l.terms[i] = ring.Poly{Coeffs: own}, at.NewPoly()
-			at.NTT(l.encoded[i], l.terms[i])
-			l.bytes += 2 * wordBytes * int64((c.Level+1)*at.N())
+		l.constants = append(l.constants, k)
+		for _, p := range []ring.Poly{k.factor, k.special, k.encoded, k.term, poly(k.narrow)} {
+			for _, limb := range p.Coeffs {
+				l.bytes += wordBytes * int64(len(limb))
+			}
 		}
 	}
 	return nil
 }
 
+// constant returns constant i with all its limbs.
+func (l *loadedPlan) constant(i int) loadedConstant {
+	if c := l.plan.Constants[i]; c.Narrow {
+		return l.transformConstant(i, c.Widen(l.plan.Params, l.constants[i].narrow))
+	}
+	return l.constants[i]
+}
+
+func (l *loadedPlan) transformConstant(i int, encoded fhe.Poly) (k loadedConstant) {
+	c := l.plan.Constants[i]
+	at := l.set.rings.q.AtLevel(c.Level)
+	own, special := encoded.Limbs[:c.Level+1], encoded.Limbs[c.Level+1:]
+	if c.Extended {
+		k.special = transformFactor(l.set.rings.p, special)
+	}
+	if l.schedule.Factor[i] {
+		k.factor = transformFactor(at, own)
+	}
+	if l.schedule.Term[i] {
+		k.encoded, k.term = ring.Poly{Coeffs: own}, at.NewPoly()
+		at.NTT(k.encoded, k.term)
+	}
+	return k
+}
+
 // transformFactor returns a constant to multiply by, transformed and in Montgomery form.
-func (l *loadedPlan) transformFactor(at *ring.Ring, limbs [][]uint64) ring.Poly {
+func transformFactor(at *ring.Ring, limbs [][]uint64) ring.Poly {
 	out := at.NewPoly()
 	at.NTT(ring.Poly{Coeffs: limbs}, out)
 	at.MForm(out, out)
-	l.bytes += wordBytes * int64(len(limbs)*at.N())
 	return out
 }
 

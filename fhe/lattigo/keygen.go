@@ -87,6 +87,9 @@ func addKeys(ctx context.Context, s *SecretKey, have *fhe.KeySet, need fhe.KeyNe
 			len(have.Keys)+len(elements), fhe.KeySetKeysMax)
 	}
 	for _, g := range need.Galois {
+		if s.Params().Bootstraps() && fhe.IsLiftElement(g) {
+			continue
+		}
 		if err := s.Params().CheckGalois(g); err != nil {
 			return nil, err
 		}
@@ -141,6 +144,9 @@ type keyMaker struct {
 
 // make makes the key of an element: B = -A*t + e + P*g_d*s' for each digit d.
 func (m *keyMaker) make(galois uint64) (fhe.EvalKey, error) {
+	if fhe.IsLiftElement(galois) {
+		return m.makeLift(galois)
+	}
 	r, at := m.secret.rings, m.ring
 	from, to, err := m.ends(galois)
 	if err != nil {
@@ -150,7 +156,7 @@ func (m *keyMaker) make(galois uint64) (fhe.EvalKey, error) {
 	if galois != fhe.RelinElement {
 		defer wipe(to.Q, to.P)
 	}
-	prng, err := m.errors(galois)
+	prng, err := m.generator(errorLabel, galois)
 	if err != nil {
 		return fhe.EvalKey{}, err
 	}
@@ -202,8 +208,8 @@ func (m *keyMaker) ends(galois uint64) (from ring.Poly, to ringqp.Poly, err erro
 	return from, to, nil
 }
 
-// errors returns the generator of a key's errors.
-func (m *keyMaker) errors(galois uint64) (sampling.PRNG, error) {
+// generator returns the random stream that the secret, the seed, a label and a key's name select.
+func (m *keyMaker) generator(label string, galois uint64) (sampling.PRNG, error) {
 	raw := m.secret.Bytes()
 	defer clear(raw)
 	if raw == nil {
@@ -211,7 +217,7 @@ func (m *keyMaker) errors(galois uint64) (sampling.PRNG, error) {
 	}
 	mac := hmac.New(sha512.New, raw)
 	// Neither write can fail.
-	_, _ = io.WriteString(mac, errorLabel)
+	_, _ = io.WriteString(mac, label)
 	_, _ = mac.Write(binary.LittleEndian.AppendUint64(m.seed[:], galois))
 	return newPRNG(mac.Sum(nil))
 }

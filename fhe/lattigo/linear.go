@@ -50,9 +50,10 @@ func (r *run) addConst(s fhe.Step) value {
 	a := &r.regs[s.A]
 	at, in := r.ring(a.level), a.polys
 	out := value{level: a.level, transformed: a.transformed, polys: r.takeOver(s.A)}
-	term := r.plan.encoded[s.Const]
+	k := r.plan.constant(s.Const)
+	term := k.encoded
 	if a.transformed {
-		term = r.plan.terms[s.Const]
+		term = k.term
 	}
 	at.Add(in[0], term, out.polys[0])
 	for i := 1; i < len(in); i++ {
@@ -66,13 +67,14 @@ func (r *run) mulConst(s fhe.Step) value {
 	r.transform(a)
 	at, in := r.ring(a.level), a.polys
 	out := value{level: a.level, transformed: true, polys: r.takeOver(s.A)}
+	k := r.plan.constant(s.Const)
 	for i := range in {
-		at.MulCoeffsMontgomery(in[i], r.plan.factors[s.Const], out.polys[i])
+		at.MulCoeffsMontgomery(in[i], k.factor, out.polys[i])
 	}
 	at, in = r.plan.set.rings.p, a.special
 	out.special = r.takeOverSpecial(s.A)
 	for i := range in {
-		at.MulCoeffsMontgomery(in[i], r.plan.special[s.Const], out.special[i])
+		at.MulCoeffsMontgomery(in[i], k.special, out.special[i])
 	}
 	return out
 }

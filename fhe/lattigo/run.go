@@ -89,6 +89,8 @@ func (r *run) step(i int) error {
 		out, err = r.reduce(s)
 	case fhe.StepRotateExtended:
 		out, err = r.rotateExtended(s)
+	case fhe.StepLift:
+		out, err = r.lift(s)
 	default:
 		err = fmt.Errorf("%w: operation %d", fhe.ErrUnsupported, s.Op)
 	}

@@ -16,6 +16,8 @@ type constants struct {
 	// whole are the vectors behind the slots of others, as far as no run has its own there, and short
 	// the repeated vectors ([kernel.Repeats]) of the same slots. What no stage reads is nil.
 	whole, short [][]uint64
+	// narrow takes their place for narrow constants.
+	narrow []*narrowLimb
 }
 
 // loadConstants transforms the constants and decides in which form each stage reads them.
@@ -23,19 +25,21 @@ func (l *loadedPlan) loadConstants(ctx context.Context, encoded []fhe.Poly, s *f
 	list, n := l.plan.Constants, l.plan.Params.N()
 	l.constants = constants{
 		whole: make([][]uint64, l.layout.results), short: make([][]uint64, l.layout.results),
+		narrow: make([]*narrowLimb, l.layout.results),
 	}
+	spare := make([]uint64, n*narrowScratch(l.plan.Params, 1))
 	for i, c := range list {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
+		if c.Narrow {
+			l.bytes += l.loadNarrow(i, encoded[i].Limbs[0], spare)
+			continue
+		}
 		transformed := fhe.NewPoly(n, len(encoded[i].Limbs)).Limbs
 		at := int(l.layout.constants[i])
 		l.engine.cores.Each(len(transformed), func(k int) {
-			prime := k
-			if k > c.Level {
-				prime += l.plan.Params.QCount() - c.Level - 1
-			}
-			l.tables.primes[prime].Forward(transformed[k], encoded[i].Limbs[k])
+			l.tables.primes[l.layout.primeAt(c.Level, k)].Forward(transformed[k], encoded[i].Limbs[k])
 			own := at + len(transformed) + k
 			if l.constants.short[own] = shorten(transformed[k]); l.constants.short[own] == nil {
 				l.constants.whole[own] = transformed[k]
@@ -89,7 +93,7 @@ func (c *constants) settle(stages []stage, first slot) {
 func (c *constants) areShort(factors []polynomial) bool {
 	for _, factor := range factors {
 		for _, s := range factor {
-			if c.short[s] == nil {
+			if n := c.narrowAt(s); c.short[s] == nil && (n == nil || n.distinct == nil) {
 				return false
 			}
 		}

@@ -3,6 +3,7 @@ package native
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 
 	"github.com/cerberus-host/cerberus/fhe"
@@ -120,7 +121,7 @@ func (e *Engine) LoadKeys(ctx context.Context, k *fhe.KeySet) (out fhe.LoadedKey
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
-		own := newLoadedKey(k.Params, loaded.level)
+		own := newLoadedKey(k.Params, key.Galois, loaded.level)
 		errs := make([]error, len(key.B))
 		e.cores.Each(len(key.B), func(d int) { errs[d] = own.load(t, k, key, d) })
 		for _, err := range errs {
@@ -129,23 +130,25 @@ func (e *Engine) LoadKeys(ctx context.Context, k *fhe.KeySet) (out fhe.LoadedKey
 			}
 		}
 		loaded.keys[key.Galois] = own
-		loaded.bytes += wordBytes * int64(keyWords(k.Params, loaded.level))
+		loaded.bytes += wordBytes * int64(keyWords(k.Params, key.Galois, loaded.level))
 	}
 	return loaded, nil
 }
 
 // keyWords is the number of words of a key that is made for the levels up to one.
-func keyWords(p *fhe.Params, level int) int {
-	return 2 * p.Digits(level) * (level + 1 + p.PCount()) * (p.N() + limbPadding)
+func keyWords(p *fhe.Params, element uint64, level int) int {
+	digits, moduli := p.KeyShape(element, level)
+	return 2 * digits * len(moduli) * (p.N() + limbPadding)
 }
 
 // newLoadedKey allocates a key in one piece, in the order in which it is read.
-func newLoadedKey(p *fhe.Params, level int) *loadedKey {
-	backing, digits, n := allocate(keyWords(p, level)), p.Digits(level), p.N()
+func newLoadedKey(p *fhe.Params, element uint64, level int) *loadedKey {
+	backing, n := allocate(keyWords(p, element, level)), p.N()
+	digits, moduli := p.KeyShape(element, level)
 	k := &loadedKey{rows: make([][2][][]uint64, p.QCount()+p.PCount())}
 	k.pairs = make([][][]uint64, len(k.rows))
-	for i := range k.rows {
-		if i > level && i < p.QCount() {
+	for i, q := range p.ModuliQP() {
+		if !slices.Contains(moduli, q) {
 			continue
 		}
 		for c := range k.rows[i] {

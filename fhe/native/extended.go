@@ -16,6 +16,14 @@ func (l *layout) prime(v *value, limb int) int {
 	return limb
 }
 
+// primeAt returns the prime of a limb of a polynomial of a level that may have special primes.
+func (l *layout) primeAt(level, place int) int {
+	if place > level {
+		return l.params.QCount() + place - level - 1
+	}
+	return place
+}
+
 // special returns P modulo each prime of Q.
 func (l *layout) special() []uint64 {
 	product := big.NewInt(1)
@@ -111,7 +119,7 @@ type turn struct {
 }
 
 func (s *turn) work(f *frame, b *bench, unit int) {
-	prime, place := f.target(s.level, unit)
+	prime, place := f.target(s.level, unit, s.units())
 	p, digits := f.prime(prime), s.operands(f, b, prime, place)
 	key := &f.keys.keys[s.galois].rows[prime]
 	own := b.scratch[len(digits):]

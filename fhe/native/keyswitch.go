@@ -101,12 +101,9 @@ func (s *lifted) digit(f *frame, b *bench, dst []uint64, digit, prime int, next 
 
 // target returns the prime that unit i of a stage over the primes of a level and all special ones
 // works on, and its place among the limbs: special primes first, because they take longest.
-func (f *frame) target(level, i int) (prime, place int) {
-	p := f.tables.params
-	if i < p.PCount() {
-		return p.QCount() + i, level + 1 + i
-	}
-	return i - p.PCount(), i - p.PCount()
+func (f *frame) target(level, i, limbs int) (prime, place int) {
+	place = specialFirst(i, level, limbs)
+	return f.plan.layout.primeAt(level, place), place
 }
 
 // decompose keeps the digits for many rotations.
@@ -135,7 +132,7 @@ func (s *spread) units() int { return len(s.digits) * len(s.digits[0]) }
 
 func (s *spread) work(f *frame, b *bench, unit int) {
 	digit := unit % len(s.digits)
-	prime, place := f.target(s.from.level, unit/len(s.digits))
+	prime, place := f.target(s.from.level, unit/len(s.digits), len(s.digits[0]))
 	if lo, hi := f.tables.params.DigitRange(digit, s.from.level); prime >= lo && prime < hi {
 		return // that limb is the polynomial's own
 	}
@@ -183,8 +180,15 @@ type gadget struct {
 
 func (s *gadget) units() int { return len(s.acc[0]) }
 
+func (s *gadget) digitCount() int {
+	if s.from == nil {
+		return len(s.digits)
+	}
+	return len(s.from.v)
+}
+
 func (s *gadget) work(f *frame, b *bench, unit int) {
-	prime, place := f.target(s.level, unit)
+	prime, place := f.target(s.level, unit, s.units())
 	p, digits := f.prime(prime), s.operands(f, b, prime, place)
 	key := &f.keys.keys[s.galois].rows[prime]
 	acc0, acc1 := f.limbs[s.acc[0][place]], f.limbs[s.acc[1][place]]
@@ -198,7 +202,7 @@ func (s *gadget) work(f *frame, b *bench, unit int) {
 // operands returns all digits modulo a prime, transformed. Those that are made for it are in the
 // first vectors of the bench.
 func (s *gadget) operands(f *frame, b *bench, prime, place int) [][]uint64 {
-	digits := b.left[:f.tables.params.Digits(s.level)]
+	digits := b.left[:s.digitCount()]
 	for d := range digits {
 		if s.from == nil {
 			digits[d] = f.limbs[s.digits[d][place]]

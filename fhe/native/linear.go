@@ -36,9 +36,12 @@ func (s *limbwise) add(prime int, out, a, b slot) {
 
 func (s *limbwise) units() int { return len(s.parts) }
 
-func (s *limbwise) work(f *frame, _ *bench, unit int) {
+func (s *limbwise) work(f *frame, w *bench, unit int) {
 	part := s.parts[unit]
 	p, out, a, b := f.prime(int(part.prime)), f.limbs[part.out], f.limbs[part.a], f.limbs[part.b]
+	if n := f.plan.constants.narrowAt(part.b); n != nil {
+		b = n.reduced(p, w.scratch[0])
+	}
 	switch s.op {
 	case opForward:
 		p.Forward(out, a)
@@ -91,6 +94,8 @@ func (l *layout) step(s fhe.Step) value {
 		return value{transformed: true, polys: l.modDown(s, 0, 2)}
 	case fhe.StepRotateExtended:
 		return l.rotateExtended(s)
+	case fhe.StepLift:
+		return l.liftStep(s)
 	default:
 		// Plan.Check lets no other kind pass.
 		return value{}
@@ -152,7 +157,7 @@ func (l *layout) unary(s fhe.Step, with *limbwise, polys []polynomial,
 		}
 		out.polys = append(out.polys, result)
 	}
-	l.emit(with, 0)
+	l.emit(with, narrowScratch(l.params, 1))
 	return out
 }
 

@@ -75,6 +75,9 @@ func (e *Engine) LoadPlan(ctx context.Context, c *fhe.Compiled) (out fhe.LoadedP
 		l.bytes += l.graph.bytes()
 	}
 	for _, g := range c.Plan.Galois {
+		if fhe.IsLiftElement(g) {
+			continue
+		}
 		if l.automorphisms[g], err = kernel.NewAutomorphism(c.Plan.Params.LogN(), g); err != nil {
 			return nil, fmt.Errorf("%w: %w", fhe.ErrPlan, err)
 		}

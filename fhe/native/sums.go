@@ -88,7 +88,7 @@ func (l *layout) compute(v *value) {
 	for i := range limbs {
 		with.primes = append(with.primes, l.prime(v, i))
 	}
-	l.emit(with, 0)
+	l.emit(with, narrowScratch(l.params, len(with.factors)))
 	for _, p := range slices.Concat(with.with, with.plus) {
 		l.dropAll(p)
 	}
@@ -121,6 +121,9 @@ func (s *dots) work(f *frame, b *bench, unit int) {
 	}
 	for k, factor := range s.factors {
 		left[k] = constants[factor[unit]]
+		if n := f.plan.constants.narrowAt(factor[unit]); n != nil {
+			left[k] = n.factor(p, b.scratch[k], s.short)
+		}
 		right[k], other[k] = f.limbs[s.with[k][0][unit]], f.limbs[s.with[k][1][unit]]
 	}
 	out := [2][]uint64{f.limbs[s.out[0][unit]], f.limbs[s.out[1][unit]]}

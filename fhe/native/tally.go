@@ -55,6 +55,15 @@ func newMock(plan *loadedPlan, tally kernel.Tally) *frame {
 		benches: make([]bench, 1),
 	}
 	f.benches[0].scratch = slices.Repeat([][]uint64{spare}, l.scratch)
+	plan.constants.narrow = make([]*narrowLimb, l.results)
+	long := &narrowLimb{coeffs: limb[:1], edge: 1, period: p.Slots(), transformed: true}
+	for i, c := range plan.plan.Constants {
+		if c.Narrow && p.Slots()/c.Period < kernel.Repeats {
+			for _, s := range l.constant(i, true) {
+				plan.constants.narrow[s] = long
+			}
+		}
+	}
 	plan.automorphisms = map[uint64]*kernel.Automorphism{}
 	for _, g := range plan.plan.KeyNeed().Elements() {
 		f.keys.keys[g], plan.automorphisms[g] = key, tally.Automorphism(p.LogN())

@@ -212,6 +212,8 @@ func (w *tapeWriter) stage(s stage) error {
 		w.quotient(s)
 	case *rounding:
 		w.rounding(s)
+	case *raising:
+		w.raising(s)
 	case *wires:
 		with := *s
 		with.prepared = w.prepared && s.wire.Kind == fhe.WireModDown
@@ -332,21 +334,13 @@ func (w *tapeWriter) digit(s *lifted, digit, prime int, out Vector) Unit {
 	}
 }
 
-// place returns the prime of a limb of a polynomial with special primes.
-func (w *tapeWriter) prime(level, place int) int {
-	if place > level {
-		return w.tables.params.QCount() + place - level - 1
-	}
-	return place
-}
-
 func (w *tapeWriter) spread(s *spread) {
 	var units []Unit
 	for d, digit := range s.digits {
 		lo, hi := w.tables.params.DigitRange(d, s.from.level)
 		for place, to := range digit {
 			if place < lo || place >= hi {
-				units = append(units, w.digit(s.from, d, w.prime(s.from.level, place), w.at[to]))
+				units = append(units, w.digit(s.from, d, w.layout.primeAt(s.from.level, place), w.at[to]))
 			}
 		}
 	}
@@ -359,12 +353,12 @@ func (w *tapeWriter) multiply(s *gadget) (multiply []Unit, taken []Vector) {
 	var extend []Unit
 	multiply = make([]Unit, len(s.acc[0]))
 	for place := range multiply {
-		prime := w.prime(s.level, place)
+		prime := w.layout.primeAt(s.level, place)
 		u := Unit{
 			Prime: prime, Galois: s.galois,
 			Out: []Vector{w.at[s.acc[0][place]], w.at[s.acc[1][place]]},
 		}
-		for d := range w.tables.params.Digits(s.level) {
+		for d := range s.digitCount() {
 			lo, hi := w.tables.params.DigitRange(d, s.level)
 			switch {
 			case s.from == nil:
@@ -396,7 +390,7 @@ func (w *tapeWriter) gadget(s *gadget) {
 	}
 	w.emit(OpGadget, multiply)
 	w.free = append(w.free, taken...)
-	w.prepared = w.tables.params.PCount() > 1
+	w.prepared = len(multiply) > s.level+2
 }
 
 func (w *tapeWriter) turn(s *turn) {

@@ -26,6 +26,9 @@ type PrimeSet struct {
 	// P are the special primes of key switching. A digit of a key switch takes len(P)
 	// primes of Q, and their product stays below the product of P.
 	P []uint64
+	// Bootstrap reports whether the chain is laid out for bootstrapping. Only the primes of levels 4
+	// to 18 are then next to the scale.
+	Bootstrap bool
 }
 
 // smallScaleBits: sets with scales of fewer bits are small.

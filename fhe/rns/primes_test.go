@@ -47,7 +47,7 @@ func named(tb testing.TB, name string) rns.PrimeSet {
 
 func TestNamedPrimesAreFoundAgain(t *testing.T) {
 	shapes := namedShapes()
-	if names := rns.PrimeSetNames(); len(names) != len(shapes) {
+	if names := rns.PrimeSetNames(); len(names) != len(shapes)+len(bootstrapSets()) {
 		t.Fatalf("%d named sets, %d shapes", len(names), len(shapes))
 	}
 	for name, shape := range shapes {
@@ -69,6 +69,40 @@ func TestNamedPrimesAreFoundAgain(t *testing.T) {
 			!slices.Equal(got.Q, want.Q) || !slices.Equal(got.P, want.P) {
 			t.Errorf("%s: search found %v, the table has %v", name, got, want)
 		}
+	}
+}
+
+func bootstrapSets() []string { return []string{"ckks-16b", "insecure-10b"} }
+
+func TestBootstrapPrimesAreFoundAgain(t *testing.T) {
+	for _, name := range bootstrapSets() {
+		set := named(t, name)
+		below := func(limit uint64, count int) (primes []uint64) {
+			for q := limit + 1; len(primes) < count; {
+				if q -= 2 << set.LogN; rns.IsNTTPrime(q, set.LogN) {
+					primes = append(primes, q)
+				}
+			}
+			return primes
+		}
+		program, err := rns.RescalePrimes(40, set.LogN, 15)
+		if err != nil {
+			t.Fatal(err)
+		}
+		wide := below(7<<44, 18)
+		want := slices.Concat(below(1<<46, 1), below(1<<32, 2), below(1<<38, 1), program, wide[10:],
+			below(1<<44, 3), wide[:10])
+		if !slices.Equal(set.QP(), want) {
+			t.Errorf("%s: search found %v, the table has %v", name, want, set.QP())
+		}
+	}
+}
+
+func TestSparseSecretNeedsASmallModulus(t *testing.T) {
+	set := named(t, "ckks-16b")
+	set.Q[1], set.Q[29] = set.Q[29], set.Q[1] // 122 bits
+	if err := set.CheckSecurity(); !errors.Is(err, rns.ErrInsecure) {
+		t.Errorf("a wider key under the sparse secret: %v", err)
 	}
 }
 
@@ -128,6 +162,9 @@ func TestScaleDrift(t *testing.T) {
 		}
 		ideal := new(big.Rat).SetInt(new(big.Int).Lsh(big.NewInt(1), uint(set.ScaleBits)))
 		scale := new(big.Float).SetPrec(256).SetRat(ideal)
+		if set.Bootstrap {
+			set.Q = set.Q[:19]
+		}
 		for level := len(set.Q) - 1; level > 0; level-- {
 			if set.Short(set.Q[level]) {
 				continue // a product with a constant keeps the scale

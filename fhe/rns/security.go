@@ -10,6 +10,17 @@ const (
 	maxSecureLogN = 16
 )
 
+// A bootstrap publishes one key under a sparse secret, modulo the first primes of Q.
+const (
+	// SparseWeight is the number of nonzero coefficients of that secret.
+	SparseWeight = 32
+	// SparsePrimes is the number of primes of that key.
+	SparsePrimes = 3
+	// sparseBitsMax bounds the width of their product at ring degree 2^16. It is the width that
+	// Lattigo's bootstrapping uses with the same weight.
+	sparseBitsMax = 121
+)
+
 // MaxLogQP returns the largest width in bits of the full modulus Q*P at which a ring of
 // degree 2^logN reaches 128-bit classical security with a uniform ternary secret and
 // errors of standard deviation 3.2. It returns [ErrDegree] for other degrees than 2^10
@@ -43,6 +54,11 @@ func (s PrimeSet) CheckSecurity() error {
 	if width := s.LogQP(); width > limit {
 		return fmt.Errorf("%w: log2(QP) is %d, the limit for ring degree 2^%d is %d",
 			ErrInsecure, width, s.LogN, limit)
+	}
+	width := product(s.Q[:min(SparsePrimes, len(s.Q))]).BitLen()
+	if s.Bootstrap && (s.LogN != maxSecureLogN || width > sparseBitsMax) {
+		return fmt.Errorf("%w: the sparse secret has a modulus of %d bits at ring degree 2^%d, the "+
+			"limit is %d bits at 2^%d", ErrInsecure, width, s.LogN, sparseBitsMax, maxSecureLogN)
 	}
 	return nil
 }

@@ -28,6 +28,8 @@ type Counters struct {
 	// switch that is not extended ends with one.
 	ModDowns int `json:"mod_downs"`
 	Depth    int `json:"depth"`
+	// Bootstraps is the number of bootstraps. The other counters include their steps.
+	Bootstraps int `json:"bootstraps,omitempty"`
 	// The sizes are those of [fhe.Plan.Cost].
 	InputBytes    int64 `json:"input_bytes"`
 	OutputBytes   int64 `json:"output_bytes"`
@@ -50,6 +52,9 @@ func Count(p *fhe.Plan) Counters {
 	for _, s := range p.Steps {
 		if (s.Op == fhe.StepRotate || s.Op == fhe.StepRotateExtended) && s.B != fhe.NoReg {
 			c.HoistedRotations++
+		}
+		if s.Op == fhe.StepLift && s.Galois == fhe.LiftUpElement {
+			c.Bootstraps++
 		}
 	}
 	c.Rotations = cost.Rotations - c.HoistedRotations
@@ -80,6 +85,11 @@ func workOf(p *fhe.Plan, at func(p *fhe.Params, level int) work) int64 {
 				w = w.extended()
 			}
 			total += w.plaintextProduct()
+			if p.Params.Bootstraps() && transformedOnUse(p.Params, p.Constants[s.Const].Period) {
+				total += w.limbs * w.transform
+			}
+		case fhe.StepLift:
+			total += w.lift(s.Galois)
 		case fhe.StepMulInt, fhe.StepExtend:
 			total += w.plaintextProduct()
 		case fhe.StepModDown:
@@ -110,6 +120,11 @@ func workOf(p *fhe.Plan, at func(p *fhe.Params, level int) work) int64 {
 		}
 	}
 	return total
+}
+
+// transformedOnUse reports whether a factor with that period is too large to keep transformed.
+func transformedOnUse(p *fhe.Params, period int) bool {
+	return p.Bootstraps() && period > p.Slots()/16
 }
 
 // work holds the sizes that the closed forms of a level depend on.
@@ -167,6 +182,15 @@ func (w work) innerProduct() int64 {
 // modDown counts the division of two polynomials by the special primes.
 func (w work) modDown() int64 {
 	return 2 * ((w.limbs+w.special)*w.transform + w.special*w.limbs*w.elementwise)
+}
+
+// lift counts the transforms of both components, the product with a key, and any division.
+func (w work) lift(key uint64) int64 {
+	total := 2 * w.limbs * (w.transform + w.key)
+	if key == fhe.LiftUpElement {
+		total += w.special*(w.transform+2*w.key) + w.modDown()
+	}
+	return total
 }
 
 func (w work) keySwitch() int64 { return w.decompose() + w.innerProduct() + w.modDown() }

@@ -71,8 +71,14 @@ func (d *doubler) possible(id valueID, v value) bool {
 		return true
 	case opAdd, opSub:
 		return d.keeps(id, v.a) || d.keeps(id, v.b)
-	case opNeg, opMulConst:
+	case opNeg:
 		return d.keeps(id, v.a)
+	case opMulConst:
+		// A Program's matrix has so many diagonals for each baby step that transforming their
+		// special limbs would cost more than the divisions.
+		c := d.graph.constants[v.konst]
+		return d.keeps(id, v.a) &&
+			(c.arrangement == fhe.ArrangeComplex || !transformedOnUse(d.graph.params, c.period))
 	default:
 		return false
 	}

@@ -233,6 +233,13 @@ func (e *emitter) value(id valueID, v value) {
 			Op: fhe.StepMulInt, A: e.bring(v.a, level), B: fhe.NoReg, Int: 1 << v.by,
 			Level: level, Scale: scale,
 		})
+	case opModRaise:
+		out = e.modRaise(e.bring(v.a, 0), scale)
+	case opRefreshed:
+		out = e.step(fhe.Step{
+			Op: fhe.StepMulInt, A: e.bring(v.a, level), B: fhe.NoReg, Int: int64(v.by),
+			Level: level, Scale: scale,
+		})
 	default:
 		e.fail(fmt.Errorf("%w: operation %d", fhe.ErrPlan, v.op))
 	}
@@ -265,13 +272,21 @@ func (e *emitter) rotate(id valueID, v value, level int) fhe.Reg {
 		}
 	}
 	galois := e.prog.Params.GaloisElement(v.by)
-	if _, ok := e.galois[galois]; !ok {
-		e.galois[galois] = v.by
-		e.plan.Galois = append(e.plan.Galois, galois)
+	if v.by == conjugation && e.prog.Params.Bootstraps() {
+		galois = uint64(2*e.prog.Params.N() - 1)
 	}
+	e.needKey(galois, v.by)
 	return e.step(fhe.Step{
 		Op: op, A: a, B: digits, Galois: galois, Level: level, Scale: e.scales[a],
 	})
+}
+
+// needKey lists a key in the Plan.
+func (e *emitter) needKey(element uint64, by int) {
+	if _, ok := e.galois[element]; !ok {
+		e.galois[element] = by
+		e.plan.Galois = append(e.plan.Galois, element)
+	}
 }
 
 // bring returns the register of a value at a level, at the scale that such values have
@@ -349,7 +364,10 @@ func (e *emitter) drop(id valueID, level int) fhe.Reg {
 func (e *emitter) outputs() {
 	for _, o := range e.prog.Outputs {
 		t := e.prog.Nodes[o.Node].Type
-		r := e.bring(e.low.vectors[o.Node][0], 0)
+		r := e.bring(e.low.vectors[o.Node][0], e.low.graph.floor)
+		if e.low.graph.floor > 0 {
+			r = e.step(fhe.Step{Op: fhe.StepDrop, A: r, B: fhe.NoReg, Scale: e.scales[r]})
+		}
 		if e.err != nil {
 			return
 		}
@@ -375,6 +393,9 @@ func (e *emitter) constant(use constantUse) int {
 	e.plan.Constants = append(e.plan.Constants, fhe.PlanConstant{
 		Arrangement: c.arrangement, Period: c.period, Frac: c.frac, Level: use.level,
 		Scale: use.scale, Values: c.digest, Extended: use.extended,
+		// No coefficient exceeds the largest slot.
+		Narrow: e.prog.Params.Bootstraps() &&
+			widestBits(c.values)-c.frac+use.scale.Log2Floor()+1 < fhe.NarrowBits,
 	})
 	e.constants[use] = i
 	e.from = append(e.from, use.konst)
@@ -412,7 +433,7 @@ func (e *emitter) encodeOne(enc fhe.ConstantEncoder, i int) (fhe.Poly, error) {
 		return p, fmt.Errorf("constant %d at level %d and scale 2^%d: %w", i, c.Level,
 			c.Scale.Log2Floor(), err)
 	}
-	if len(p.Limbs) != len(c.Moduli(e.prog.Params)) {
+	if limbs, _ := c.Shape(e.prog.Params); len(p.Limbs) != limbs {
 		return p, fmt.Errorf("%w: the encoder returned %d limbs for level %d", fhe.ErrOperand,
 			len(p.Limbs), c.Level)
 	}

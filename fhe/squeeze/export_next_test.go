@@ -9,6 +9,6 @@ import (
 
 // TestMain lets the golden files be those of the newest released version.
 func TestMain(m *testing.M) {
-	newest = Version5
+	newest = Version6
 	os.Exit(m.Run())
 }

@@ -111,7 +111,7 @@ func (l *lowerer) takes(id fhe.NodeID) bool {
 		return false
 	}
 	switch n.Op {
-	case fhe.NodeMatVec, fhe.NodeMatMul, fhe.NodeMulPlain, fhe.NodeDot:
+	case fhe.NodeMatVec, fhe.NodeMatMul, fhe.NodeMulPlain, fhe.NodeDot, fhe.NodeDiagonals:
 		return true
 	case fhe.NodeNeg, fhe.NodeRotate, fhe.NodeSum:
 		return l.takes(n.A)

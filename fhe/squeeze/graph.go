@@ -2,6 +2,7 @@ package squeeze
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
@@ -31,6 +32,11 @@ const (
 	opLift
 	// opRaise multiplies a coefficient-packed value's scale by a power of two.
 	opRaise
+	// opModRaise takes a value of level 0 to the highest level, within a bootstrap.
+	opModRaise
+	// opRefreshed ends a bootstrap: it has the level [fhe.BootstrapCeiling], and multiplies by the
+	// bound.
+	opRefreshed
 )
 
 // value is one ciphertext of the graph. It is comparable: equal values compute the same.
@@ -39,7 +45,7 @@ type value struct {
 	a, b valueID
 	// konst is an index into the graph's constants.
 	konst int
-	// by is a rotation's distance to the left or the logarithm of a raise.
+	// by is a rotation's distance to the left, the logarithm of a raise, or a bootstrap's bound.
 	by int
 	// input and chunk name a ciphertext of an input.
 	input fhe.NodeID
@@ -97,6 +103,8 @@ type graph struct {
 	// products maps the operands of a product or of a product with a constant to the
 	// rescaled result.
 	products map[value]valueID
+	// floor is the level of the outputs.
+	floor int
 	// memory is a lower bound of the constants' encoded bytes.
 	memory int64
 	// unit are the values that [fhe.Compiled.Unit] speaks of.
@@ -147,6 +155,7 @@ func (g *graph) sameCurve(v valueID, from *graph, old valueID) {
 // emptyCopy returns a graph without values that has the same constants.
 func (g *graph) emptyCopy() *graph {
 	out := newGraph(g.params)
+	out.floor = g.floor
 	out.constants, out.known, out.memory, out.err = g.constants, g.known, g.memory, g.err
 	return out
 }
@@ -185,6 +194,11 @@ func (g *graph) constant(arrangement fhe.Arrangement, period int, values []int64
 	if g.err != nil {
 		return 0
 	}
+	words := g.params.N()
+	if g.params.Bootstraps() {
+		values, period = shortestPeriod(values, period)
+		words = len(values)
+	}
 	c := constant{
 		arrangement: arrangement, period: period, frac: frac, values: values,
 		digest: fhe.ConstantDigest(values),
@@ -194,7 +208,7 @@ func (g *graph) constant(arrangement fhe.Arrangement, period int, values []int64
 		return i
 	}
 	const residueBytes = 8
-	g.memory += int64(g.params.N()) * residueBytes
+	g.memory += int64(words) * residueBytes
 	if len(g.constants) == fhe.PlanConstantsMax || g.memory > EncodedBytesMax {
 		g.fail(errConstants())
 		return 0
@@ -202,6 +216,18 @@ func (g *graph) constant(arrangement fhe.Arrangement, period int, values []int64
 	g.known[key] = len(g.constants)
 	g.constants = append(g.constants, c)
 	return len(g.constants) - 1
+}
+
+// shortestPeriod returns one period of the values of a slot constant.
+func shortestPeriod(values []int64, period int) (short []int64, shortest int) {
+	short, shortest = values, period
+	for shortest > 1 && slices.Equal(short[:len(short)/2], short[len(short)/2:]) {
+		short, shortest = short[:len(short)/2], shortest/2
+	}
+	if shortest < period {
+		short = slices.Clone(short) // frees the rest
+	}
+	return short, shortest
 }
 
 func errConstants() error {

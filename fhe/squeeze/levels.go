@@ -39,26 +39,37 @@ func assignLevels(prog *fhe.Program, low *lowered) (*levels, error) {
 		return nil, fmt.Errorf("%w: the Program multiplies %d times in a row, %s has %d levels; %s",
 			fhe.ErrDepth, top, g.params.Name(), have, fhe.DepthAdvice(top))
 	}
+	if g.params.Bootstraps() {
+		lev.chain = bootstrapChain(g.params)
+		return lev, nil
+	}
 	return lev, lev.makeChain(prog, g)
 }
 
-// needLevels walks a graph backwards: outputs have level 0, a rescale takes an operand of one
-// level more, and a value has the highest level that a user asks for.
+// needLevels walks a graph backwards: outputs are at its floor, a rescale takes an operand of
+// one level more, and a value has the highest level that a user asks for.
 func needLevels(g *graph, outputs []valueID) []int {
 	of := make([]int, len(g.values))
 	for i := range of {
 		of[i] = notNeeded
 	}
 	for _, v := range outputs {
-		of[v] = max(of[v], 0)
+		of[v] = max(of[v], g.floor)
 	}
 	for id, v := range slices.Backward(g.values) {
 		level := of[id]
 		if level == notNeeded {
 			continue
 		}
-		if v.op == opRescale {
+		switch v.op {
+		case opRescale:
 			level++
+		case opModRaise:
+			level = 0
+		case opRefreshed:
+			level = max(level, fhe.BootstrapCeiling)
+			of[id] = level
+		default: // the operands have the same level
 		}
 		for _, operand := range v.operands() {
 			of[operand] = max(of[operand], level)
@@ -166,7 +177,7 @@ func (lev *levels) checkOutputs(prog *fhe.Program, low *lowered, bounds []int) e
 	room := fhe.ScaleOfInt(lev.params.Q(0)).MulInt(1<<forgiven + 1)
 	for i, o := range prog.Outputs {
 		v := low.graph.values[low.vectors[o.Node][0]]
-		scale := lev.scaleAt(v, 0)
+		scale := lev.scaleAt(v, low.graph.floor)
 		need := scale.MulInt(4 << forgiven).MulInt(uint64(bounds[i]))
 		if need.Cmp(room) <= 0 {
 			continue

@@ -90,6 +90,12 @@ type lowerer struct {
 	// halves has another form of some polynomials of a block.
 	halves map[valueID]halves
 	folds
+	// bootstraps marks the bound nodes that bootstrap. The other fields cache the rotations of each
+	// period, and the bootstrap's matrices.
+	bootstraps []bool
+	routers    map[int]*router
+	stages     map[stage]*linearMap
+	roots      unitRoots
 }
 
 func lower(prog *fhe.Program, model fhe.Model, passes passes, baby int) (*lowered, error) {
@@ -104,7 +110,10 @@ func lower(prog *fhe.Program, model fhe.Model, passes passes, baby int) (*lowere
 			precise: passes.precise,
 		},
 		prog: prog, model: model, passes: passes, baby: baby, same: shareNodes(prog),
-		halves: make(map[valueID]halves),
+		halves: make(map[valueID]halves), routers: make(map[int]*router),
+	}
+	if prog.Params.Bootstraps() {
+		l.graph.floor = fhe.BootstrapFloor
 	}
 	if err := l.findFolds(); err != nil {
 		return nil, err
@@ -139,13 +148,14 @@ func lower(prog *fhe.Program, model fhe.Model, passes passes, baby int) (*lowere
 // the first has what all of them need.
 func (l *lowerer) findAhead() error {
 	l.ahead = make([]int, len(l.prog.Nodes))
+	depths := make([]int, len(l.prog.Nodes))
 	for i, n := range slices.Backward(l.prog.Nodes) {
 		id := fhe.NodeID(i)
 		first := l.same[id]
 		l.ahead[first] = max(l.ahead[first], l.ahead[id])
 		depth := 0
 		switch n.Op {
-		case fhe.NodeMul, fhe.NodeMulPlain, fhe.NodeMatVec, fhe.NodeMatMul:
+		case fhe.NodeMul, fhe.NodeMulPlain, fhe.NodeMatVec, fhe.NodeMatMul, fhe.NodeDiagonals:
 			depth = 1
 		case fhe.NodeDot:
 			if n.Type.Packing == abi.PackSlots {
@@ -164,6 +174,10 @@ func (l *lowerer) findAhead() error {
 		for _, operand := range n.Operands() {
 			l.ahead[operand] = max(l.ahead[operand], l.ahead[id]+depth)
 		}
+		depths[id] = depth
+	}
+	if l.prog.Params.Bootstraps() {
+		return l.placeBootstraps(depths)
 	}
 	return nil
 }
@@ -229,7 +243,14 @@ func (l *lowerer) slots(id fhe.NodeID, n fhe.Node) ([]valueID, error) {
 		k, err := l.slotsConstant(id, n.B, period)
 		return []valueID{l.graph.scaled(x, k)}, err
 	case fhe.NodeRotate:
-		return []valueID{l.graph.rotated(x, n.By*l.places)}, nil
+		return []valueID{l.rotated(x, n.By*l.places, period)}, nil
+	case fhe.NodeBound:
+		if l.bootstraps[id] {
+			x = l.bootstrap(x, n.Bound)
+		}
+		return []valueID{x}, nil
+	case fhe.NodeDiagonals:
+		return l.diagonals(id, n, x)
 	case fhe.NodeSum:
 		return []valueID{l.fold(x, l.places, period)}, nil
 	case fhe.NodeMatVec, fhe.NodeMatMul:
@@ -422,7 +443,7 @@ func (l *lowerer) period(id fhe.NodeID) int { return l.prog.Nodes[id].Type.Perio
 // result has period step. Both are powers of two.
 func (l *lowerer) fold(x valueID, step, period int) valueID {
 	for by := period / 2; by >= step; by /= 2 {
-		x = l.graph.sum(x, l.graph.rotated(x, by))
+		x = l.graph.sum(x, l.rotated(x, by, period))
 	}
 	return x
 }

@@ -86,6 +86,9 @@ func (p passes) places(prog *fhe.Program) (int, error) {
 	if !p.many {
 		return 1, nil
 	}
+	if prog.Params.Bootstraps() {
+		return 0, fmt.Errorf("%w: a Plan of %s answers one question", fhe.ErrLimit, prog.Params)
+	}
 	longest := 1
 	for id, n := range prog.Nodes {
 		if !n.Type.Encrypted {

@@ -84,6 +84,9 @@ func (l *lowerer) matVec(id fhe.NodeID, n fhe.Node, x valueID) ([]valueID, error
 	m := paddedMatrix(n, values)
 	m.spread = l.spreads[n.B]
 	m.c, m.batch = spreadPeriod(m.spread, m.c), m.batch*l.places
+	if l.prog.Params.Bootstraps() {
+		return []valueID{l.deepMatrix(m, frac, x)}, nil
+	}
 	g := l.graph
 	diagonals := m.diagonals()
 	baby := l.matrixSplit(id, diagonals, m.count())

@@ -140,7 +140,7 @@ func (d *drawing) corner(r fhe.Reg) (x, y int) {
 // colour groups the kinds of steps by what they cost: red and orange switch keys.
 func colour(op fhe.StepOp) string {
 	switch op {
-	case fhe.StepRelin:
+	case fhe.StepRelin, fhe.StepLift:
 		return "#c0392b"
 	case fhe.StepRotate, fhe.StepRotateExtended:
 		return "#e67e22"

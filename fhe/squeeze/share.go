@@ -1,6 +1,8 @@
 package squeeze
 
 import (
+	"fmt"
+
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
 )
@@ -18,6 +20,7 @@ type nodeKey struct {
 	batch      int
 	degree     int
 	lo, hi     int64
+	bound      int
 }
 
 // shareNodes returns, for every node, the first node that computes the same.
@@ -27,10 +30,13 @@ func shareNodes(prog *fhe.Program) []fhe.NodeID {
 	for id, n := range prog.Nodes {
 		key := nodeKey{
 			op: n.Op, name: n.Name, model: n.Model, frac: n.Frac, by: n.By, rows: n.Rows,
-			cols: n.Cols, batch: n.Batch, lo: n.Lo, hi: n.Hi, degree: n.Degree,
+			cols: n.Cols, batch: n.Batch, lo: n.Lo, hi: n.Hi, degree: n.Degree, bound: n.Bound,
 		}
 		if n.Op == fhe.NodeConstant {
 			key.values = fhe.ConstantDigest(n.Values)
+		}
+		if n.Op == fhe.NodeDiagonals {
+			key.name = fmt.Sprint(n.Diagonals)
 		}
 		operands := n.Operands()
 		if len(operands) > 0 {

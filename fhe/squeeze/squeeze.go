@@ -165,6 +165,9 @@ func relaxedPlan(prog *fhe.Program, model fhe.Model, opts Options) (*emitter, *r
 		if rules.block {
 			return blockPlan(prog, model, passes, bounds)
 		}
+		if prog.Params.Bootstraps() { // the set has fixed keys
+			return planWith(prog, model, passes, bounds, keyBudget{})
+		}
 		return cheapestPlan(prog, model, passes, bounds, opts.RotationKeysMax)
 	}
 	e, err := plan(relaxed.prog)

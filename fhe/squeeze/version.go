@@ -22,6 +22,10 @@ const Version4 Version = "cerberus-squeeze/4"
 // Programs that use either for a smaller proven error. For all other Programs it is [Version4].
 const Version5 Version = "cerberus-squeeze/5"
 
+// Version6 adds the parameter sets for bootstrapping, with the nodes [fhe.NodeBound] and
+// [fhe.NodeDiagonals]. For all other sets it is [Version5].
+const Version6 Version = "cerberus-squeeze/6"
+
 var (
 	// ErrVersion is returned for a version of the compiler that this program does not have.
 	ErrVersion = errors.New("unknown compiler version")
@@ -31,6 +35,9 @@ var (
 
 // ParamsLevel returns the lowest cluster level at which a Brain may use the parameter set.
 func ParamsLevel(p *fhe.Params) int {
+	if p.Bootstraps() {
+		return level.Bootstrapping
+	}
 	if p.MixedPrimes() {
 		return level.MixedPrimes
 	}
@@ -41,23 +48,25 @@ func ParamsLevel(p *fhe.Params) int {
 // Program's nodes and parameter set.
 func ProgramLevel(prog *fhe.Program) int {
 	if slices.ContainsFunc(prog.Nodes, func(n fhe.Node) bool { return n.Op == fhe.NodeCurves }) {
-		return level.Curves
+		return max(level.Curves, ParamsLevel(prog.Params))
 	}
 	return ParamsLevel(prog.Params)
 }
 
-// For returns the version whose rules v applies to a Program: [Version4] in place of [Version5] if
-// the Program does not need the latter. Both make the same Plan then, so one compilation is enough.
+// For returns the version whose rules v applies to a Program: an older one in place of [Version5]
+// or [Version6] if that accepts the Program. Both make the same Plan, so one compilation is enough.
 func (v Version) For(prog *fhe.Program) Version {
-	v = cmp.Or(v, newest)
-	switch one, many := v.one(); {
-	case one != Version5 || ProgramLevel(prog) >= level.Curves:
-		return v
-	case many:
-		return Version4.Many()
-	default:
-		return Version4
+	one, many := cmp.Or(v, newest).one()
+	if one == Version6 && ProgramLevel(prog) < level.Bootstrapping {
+		one = Version5
 	}
+	if one == Version5 && ProgramLevel(prog) < level.Curves {
+		one = Version4
+	}
+	if many {
+		return one + manySuffix
+	}
+	return one
 }
 
 // rules are the decisions in which versions differ. A released version keeps its own for ever, and
@@ -90,7 +99,13 @@ type rules struct {
 }
 
 // all returns the rules of every version, newest first.
-func all() []*rules { return append(unreleased(), rules5(), rules4()) }
+func all() []*rules { return append(unreleased(), rules6(), rules5(), rules4()) }
+
+func rules6() *rules {
+	r := rules5()
+	r.version, r.level = Version6, level.Bootstrapping
+	return r
+}
 
 func rules5() *rules {
 	r := rules4()
@@ -163,9 +178,11 @@ func (v Version) rulesFor(prog *fhe.Program) (*rules, error) {
 			feature = "the parameter set " + prog.Params.Name()
 		}
 		return nil, fmt.Errorf("%w: %s needs %s and a cluster of level %d, but the compiler is %s",
-			ErrTooOld, feature, Version5, need, r.version)
+			ErrTooOld, feature, Version6.For(prog), need, r.version)
 	}
-	r.precise = need >= level.Curves
+	if r.precise = need == level.Curves; prog.Params.Bootstraps() {
+		r.lossy = nil
+	}
 	return r, nil
 }
 

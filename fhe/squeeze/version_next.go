@@ -10,7 +10,7 @@ const VersionNext Version = "cerberus-squeeze/next"
 var newest = VersionNext //nolint:gochecknoglobals // tests of released versions set it
 
 func unreleased() []*rules {
-	r := rules5()
-	r.version, r.level, r.passes = VersionNext, 6, less(r.passes, []Pass{PassHoist})
+	r := rules6()
+	r.version, r.level, r.passes = VersionNext, 7, less(r.passes, []Pass{PassHoist})
 	return []*rules{r}
 }

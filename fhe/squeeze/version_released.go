@@ -3,6 +3,6 @@
 package squeeze
 
 // newest is the version of [Options] that name none.
-const newest = Version5
+const newest = Version6
 
 func unreleased() []*rules { return nil }

@@ -79,3 +79,9 @@ const (
 	// Studies are sums over the data of several owners, by secure aggregation.
 	Studies = 5
 )
+
+// Features of level 6.
+const (
+	// Bootstrapping allows the parameter set for it, and the host functions "bound" and "diagonals".
+	Bootstrapping = 6
+)

@@ -52,7 +52,7 @@ func onSmallRing(t *testing.T, name string) *fhe.Params {
 	if err != nil {
 		t.Fatal(err)
 	}
-	set.Name, set.LogN = "insecure-small-"+name, smallLogN
+	set.Name, set.LogN, set.Bootstrap = "insecure-small-"+name, smallLogN, false
 	p, err := fhe.NewParams(set)
 	if err != nil {
 		t.Fatal(err)

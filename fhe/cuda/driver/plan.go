@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"runtime"
+	"slices"
 	"sync"
 
 	"github.com/cerberus-host/cerberus/fhe"
@@ -124,34 +125,40 @@ func packed(list []uint32) []uint64 {
 	return words
 }
 
-// loadConstants uploads the constants that are used, in the forms in which they are.
+// loadConstants uploads the constants that are used, in the forms in which they are. Narrow ones
+// get all their limbs.
 func (l *loadedPlan) loadConstants(t *tables, encoded []fhe.Poly) (err error) {
-	defer runtime.KeepAlive(encoded)
 	d, n := l.engine.device, t.params.N()
 	if l.constants, err = d.allocate(int64(len(l.program.constants)*n) * wordBytes); err != nil {
 		return err
 	}
-	var transformed []limb
+	places := make([][]int, len(encoded))
 	for at, v := range l.program.constants {
-		i := len(l.tape.Constants) - 1
-		for l.tape.Constants[i] > v {
-			i--
-		}
-		place, limbs := int(v-l.tape.Constants[i]), encoded[i].Limbs
-		part := place % len(limbs)
-		if place != part {
-			prime := part
-			if level := l.plan.Constants[i].Level; part > level {
-				prime += t.params.QCount() - level - 1
-			}
-			transformed = append(transformed, limb{at: at, prime: prime})
-		}
-		if err := d.upload(0, l.constants.at(int64(at*n)*wordBytes), limbs[part]); err != nil {
-			return errors.Join(err, d.wait(0))
-		}
+		next, _ := slices.BinarySearch(l.tape.Constants, v+1)
+		places[next-1] = append(places[next-1], at)
 	}
-	if err := d.wait(0); err != nil {
-		return err
+	var transformed []limb
+	for i, c := range l.plan.Constants {
+		limbs := c.Widen(t.params, encoded[i]).Limbs
+		for _, at := range places[i] {
+			place := int(l.program.constants[at] - l.tape.Constants[i])
+			part := place % len(limbs)
+			if place != part {
+				prime := part
+				if part > c.Level {
+					prime += t.params.QCount() - c.Level - 1
+				}
+				transformed = append(transformed, limb{at: at, prime: prime})
+			}
+			if err = d.upload(0, l.constants.at(int64(at*n)*wordBytes), limbs[part]); err != nil {
+				break
+			}
+		}
+		err = errors.Join(err, d.wait(0))
+		runtime.KeepAlive(limbs)
+		if err != nil {
+			return err
+		}
 	}
 	return d.transform(t, l.constants, transformed)
 }
