@@ -8,6 +8,8 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+
+	"github.com/cerberus-host/cerberus/internal/sysinfo"
 )
 
 const (
@@ -128,7 +130,7 @@ func (d Disk) SyncDir(dir string) error {
 }
 
 // Free implements [FS].
-func (d Disk) Free(dir string) (int64, error) { return freeBytes(dir) }
+func (d Disk) Free(dir string) (int64, error) { return sysinfo.FreeDisk(dir) }
 
 type diskFile struct {
 	*os.File

@@ -1,4 +1,4 @@
-package blob
+package sysinfo
 
 import (
 	"fmt"
@@ -7,8 +7,8 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// freeBytes asks for what this user can still write.
-func freeBytes(dir string) (int64, error) {
+// FreeDisk asks for what this user can still write.
+func FreeDisk(dir string) (int64, error) {
 	name, err := windows.UTF16PtrFromString(dir)
 	if err != nil {
 		return 0, fmt.Errorf("get free space: %w", err)

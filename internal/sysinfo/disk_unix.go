@@ -1,6 +1,6 @@
 //go:build unix
 
-package blob
+package sysinfo
 
 import (
 	"fmt"
@@ -8,8 +8,8 @@ import (
 	"syscall"
 )
 
-// freeBytes asks for what an ordinary user can still write, without the reserve of root.
-func freeBytes(dir string) (int64, error) {
+// FreeDisk asks for what an ordinary user can still write, without the reserve of root.
+func FreeDisk(dir string) (int64, error) {
 	var s syscall.Statfs_t
 	if err := syscall.Statfs(dir, &s); err != nil {
 		return 0, fmt.Errorf("get free space: %w", err)
