@@ -15,7 +15,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/fhetest"
 )
 
-// sets are the shipped parameter sets.
+// sets are the shipped parameter sets that have proofs.
 func sets(t *testing.T) []*fhe.Params {
 	t.Helper()
 	var out []*fhe.Params
@@ -24,7 +24,9 @@ func sets(t *testing.T) []*fhe.Params {
 		if err != nil {
 			t.Fatal(err)
 		}
-		out = append(out, p)
+		if !p.Bootstraps() {
+			out = append(out, p)
+		}
 	}
 	return out
 }
@@ -378,5 +380,15 @@ func TestForms(t *testing.T) {
 				t.Errorf("a quotient of %d parts", len(parts))
 			}
 		}
+	}
+}
+
+func TestBootstrappingHasNoProofs(t *testing.T) {
+	p, err := fhe.ParamsByName("insecure-10b")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := Build(keySwitchPlan(p), Options{}); !errors.Is(err, ErrBound) {
+		t.Errorf("got %v, want ErrBound", err)
 	}
 }

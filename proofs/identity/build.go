@@ -35,6 +35,10 @@ func Build(plan *fhe.Plan, o Options) (*System, error) {
 	if err := plan.Check(); err != nil {
 		return nil, fmt.Errorf("identities: %w", err)
 	}
+	if plan.Params.Bootstraps() {
+		return nil, fmt.Errorf("%w: %s is a parameter set for bootstrapping, which has no proofs; "+
+			"check the result with a rerun", ErrBound, plan.Params)
+	}
 	var s *System
 	var err error
 	// How many identities share a prime is known at the end: with many of them each one gets

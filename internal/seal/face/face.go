@@ -87,6 +87,10 @@ func (f *Face) Check(m *abi.Manifest) error {
 	if !m.IsSealed() {
 		return errNotSealed(m)
 	}
+	if m.Bootstraps() || f.Params.Bootstraps() {
+		return fmt.Errorf("%w: a Brain that bootstraps cannot be sealed, because clients need its model "+
+			"to check ranges and to rerun it; remove model.sealed and register it", ErrFace)
+	}
 	hasInput := func(want abi.Input) bool {
 		return slices.ContainsFunc(f.Inputs, func(in fhe.PlanInput) bool {
 			return in.Name == want.Name && in.Packing == want.Packing && f.holds(in, want.Length) &&

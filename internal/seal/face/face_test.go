@@ -206,3 +206,15 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+func TestBootstrappingCannotBeSealed(t *testing.T) {
+	m, prog, c := compile(t, true, "")
+	p, err := fhe.ParamsByName("insecure-10b")
+	if err != nil {
+		t.Fatal(err)
+	}
+	m.Params, c.Plan.Params = p.Name(), p
+	if _, err := face.New(m, prog, c); !errors.Is(err, face.ErrFace) {
+		t.Errorf("got %v, want ErrFace", err)
+	}
+}
