@@ -89,3 +89,21 @@ func TestModulesOfLevel5(t *testing.T) {
 		want(t, name, tryRegister(t, n, module), api.Unsupported, "module_digest")
 	}
 }
+
+func TestModulesOfLevel6(t *testing.T) {
+	n := hosttest.Start(t, time.Now, func(o *host.Options) {
+		o.LevelsBehind = state.Level - level.Bootstrapping + 1
+	})
+	importer := w.Brain(nil, nil, nil)
+	importer.Import(w.Import{
+		Module: abi.ImportModule, Name: "bound", Params: w.I64 + w.I32, Results: w.I64,
+	})
+	deep := hosttest.SquareManifest("deep")
+	deep.Params, deep.CheckedBy = "insecure-10b", abi.CheckRerun
+	for name, module := range map[string][]byte{
+		"bound":         hosttest.Attach(t, importer.Bytes(), hosttest.SquareManifest("bound")),
+		"parameter set": hosttest.Attach(t, hosttest.SquareCode(), deep),
+	} {
+		want(t, name, tryRegister(t, n, module), api.Unsupported, "module_digest")
+	}
+}

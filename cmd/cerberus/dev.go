@@ -201,6 +201,9 @@ func devConfig(
 	if err != nil {
 		return config.Config{}, nil, err
 	}
+	if cfg.TaskTimeout == config.TaskTimeoutDefault && !flags.given(c, "task_timeout") {
+		cfg.TaskTimeout *= 3 // the node shares its cores with the client's rerun
+	}
 	if err := os.MkdirAll(cfg.DataDir, 0o700); err != nil {
 		return config.Config{}, nil, fmt.Errorf("create data directory: %w", err)
 	}

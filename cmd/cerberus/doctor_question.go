@@ -60,13 +60,14 @@ func (f *findings) checkQuestion(
 }
 
 // cheapestBrain returns the free Brain with the smallest ciphertexts, and of those the one with
-// the smallest module and model. Language Brains have no parameter set and are left out.
+// the smallest module and model. Language Brains have no parameter set and are left out, as are
+// Brains that bootstrap, which take minutes.
 func cheapestBrain(brains []*cerberusv1.Brain) (name string, found bool) {
 	var least []int64
 	for _, b := range brains {
 		for _, v := range b.GetVersions() {
 			params, err := fhe.ParamsByName(v.GetParams())
-			if err != nil || !params.Secure() || b.GetPrice() != "" ||
+			if err != nil || !params.Secure() || params.Bootstraps() || b.GetPrice() != "" ||
 				v.GetState() != cerberusv1.ModuleState_MODULE_STATE_ACTIVE {
 				continue
 			}

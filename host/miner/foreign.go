@@ -14,8 +14,8 @@ import (
 // this node does, so that the task ends with the reason.
 const foreignPatience = 30 * time.Second
 
-// foreignPlans are those that no version of the compiler here makes: a newer release registered
-// them. It is safe for concurrent use.
+// foreignPlans are those that this node cannot run: a newer release registered them, or they need
+// more memory. It is safe for concurrent use.
 type foreignPlans struct {
 	*logbook.Book
 

@@ -23,6 +23,9 @@ import (
 // awayTimeout is how long a run waits for blobs whose holders are away: longer than a restart.
 const awayTimeout = 30 * time.Second
 
+// fetchRate is the lowest rate, in bytes per second, at which a key set arrives in time.
+const fetchRate = 2 << 20
+
 // taskRunner runs leased tasks and records the outcome.
 type taskRunner struct {
 	*logbook.Book
@@ -59,7 +62,7 @@ func (r *taskRunner) Run(ctx context.Context, lease sched.Lease) {
 		err = r.finish(record, &t, result)
 	} else {
 		returned := ctx.Err() != nil && r.Stopping.Load()
-		if errors.Is(failure, registry.ErrVersion) {
+		if errors.Is(failure, registry.ErrVersion) || errors.Is(failure, registry.ErrMemory) {
 			returned = r.foreign.add(ctx, &t, failure) || returned
 		}
 		err = r.fail(record, &t, failure, returned)
@@ -88,10 +91,16 @@ func fetchInputs(ctx context.Context, from *catalog.Catalog, t *state.Task) erro
 	for _, in := range t.Inputs {
 		blobs = append(blobs, in.Digest)
 	}
+	timeout := awayTimeout
 	if !t.KeySet.IsZero() {
 		blobs = append(blobs, t.KeySet)
+		_ = from.Raft.ReadStale(func(v *state.View) error { // without a state, the timeout stays
+			keys, _ := v.Blob(t.KeySet)
+			timeout += time.Duration(keys.SizeBytes/fetchRate) * time.Second
+			return nil
+		})
 	}
-	ctx, stop := context.WithTimeout(ctx, awayTimeout)
+	ctx, stop := context.WithTimeout(ctx, timeout)
 	defer stop()
 	away := func(err error) bool { return errors.Is(err, replica.ErrUnavailable) }
 	return logbook.RetryWhile(ctx, away, func() error {

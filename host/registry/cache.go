@@ -11,7 +11,8 @@ import (
 // use it. One caller computes a missing value while the others wait. It is safe for concurrent
 // use.
 type Cache[K comparable, V any] struct {
-	max int64
+	max        int64
+	keepNewest bool
 
 	mu      sync.Mutex
 	entries map[K]*list.Element
@@ -34,6 +35,13 @@ type cacheEntry[K comparable, V any] struct {
 // returned but not cached.
 func NewCache[K comparable, V any](maxBytes int64) *Cache[K, V] {
 	return &Cache[K, V]{max: maxBytes, entries: make(map[K]*list.Element), order: list.New()}
+}
+
+// KeepNewest sets whether the newest value is cached even if it exceeds the limit by itself, and
+// returns c. It must be called before c is used.
+func (c *Cache[K, V]) KeepNewest(keep bool) *Cache[K, V] {
+	c.keepNewest = keep
+	return c
 }
 
 // Get returns the value of a key, making it if it is not there. Errors are not kept. When
@@ -109,7 +117,12 @@ func (c *Cache[K, V]) build(
 			return
 		}
 		c.bytes += e.bytes
-		c.evict(c.max, nil)
+		var keep *list.Element
+		if c.keepNewest {
+			keep = c.entries[e.key]
+			c.order.MoveToFront(keep)
+		}
+		c.evict(c.max, keep)
 	}()
 	e.value, e.bytes, e.err = build(ctx)
 }

@@ -136,3 +136,15 @@ func TestCacheSurvivesAPanic(t *testing.T) {
 		t.Fatal(v, err)
 	}
 }
+
+func TestCacheKeepsNewest(t *testing.T) {
+	c, made := registry.NewCache[string, int](100).KeepNewest(true), 0
+	for _, key := range []string{"a", "a", "b", "b"} {
+		if _, err := c.Get(t.Context(), key, value(7, 150, &made)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if made != 2 || c.Bytes() != 150 {
+		t.Errorf("made %d, %d bytes", made, c.Bytes())
+	}
+}

@@ -9,6 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/host/runtime"
+	"github.com/cerberus-host/cerberus/internal/planmem"
 )
 
 // madeKey is a combination and a version of the compiler.
@@ -138,11 +139,14 @@ func (m *loaded) infer(ctx context.Context, args abi.Args) (*fhe.Program, uint64
 
 // compile makes the Plan of a version, and remembers which it is.
 func (r *Registry) compile(rec *recorded, version squeeze.Version) (*Variant, int64, error) {
+	if need, ok := r.oversized.Peek(rec.madeBy(version)); ok {
+		return nil, 0, r.tooLarge(need)
+	}
 	options := version.OptionsFor(rec.guest.Manifest(), rec.args)
 	options.ConstantBytesMax = r.cfg.ConstantBytesMax
 	compiled, err := squeeze.CompileWith(rec.prog, rec.model, r.cfg.Encoder, options)
 	if errors.Is(err, squeeze.ErrMemory) {
-		return nil, 0, fmt.Errorf("%w: %w", ErrMemory, err)
+		return nil, 0, fmt.Errorf("%w: %w; raise its --memory-bytes", ErrMemory, err)
 	}
 	if errors.Is(err, squeeze.ErrVersion) {
 		return nil, 0, fmt.Errorf("%w: %w", ErrVersion, err)
@@ -157,6 +161,9 @@ func (r *Registry) compile(rec *recorded, version squeeze.Version) (*Variant, in
 	// Squeezing may take another parameter set than the manifest names.
 	if err := r.cfg.Supports(compiled.Plan.Params); err != nil {
 		return nil, 0, fmt.Errorf("%w: %w", ErrEngine, err)
+	}
+	if err := r.checkMemory(rec.madeBy(version), compiled.Plan); err != nil {
+		return nil, 0, err
 	}
 	v := &Variant{
 		Args: rec.args, Program: rec.prog, Compiled: compiled, ProgramDigest: rec.prog.Digest(),
@@ -178,4 +185,24 @@ func (r *Registry) compile(rec *recorded, version squeeze.Version) (*Variant, in
 	// The structures take about as much memory as their texts.
 	size := cost.EncodedBytes + int64(len(compiled.Plan.Text())) + int64(len(rec.prog.Text()))
 	return v, size, nil
+}
+
+// checkMemory refuses a Plan for bootstrapping that exceeds the node's memory. The limit is soft
+// for other Plans, but these would exceed it by gigabytes.
+func (r *Registry) checkMemory(key madeKey, plan *fhe.Plan) error {
+	if r.cfg.MemoryBytes == 0 || !plan.Params.Bootstraps() {
+		return nil
+	}
+	need := planmem.Run(plan)
+	if need <= r.cfg.MemoryBytes {
+		return nil
+	}
+	_, _ = r.oversized.Get(context.Background(), key, // it cannot fail
+		func(context.Context) (int64, int64, error) { return need, madeBytes, nil })
+	return r.tooLarge(need)
+}
+
+func (r *Registry) tooLarge(need int64) error {
+	return fmt.Errorf("%w: its limit is %d MB; start it with --memory-bytes %dMB or more", ErrMemory,
+		r.cfg.MemoryBytes/1e6, planmem.Megabytes(need))
 }

@@ -38,6 +38,11 @@ type Config struct {
 	// CompiledBytesMax bounds the compiled Plans that are kept, ConstantBytesMax the constants of
 	// one; 0 is as much as a Plan may have.
 	CompiledBytesMax, ConstantBytesMax int64
+	// KeepNewest keeps the newest Plan even if it exceeds CompiledBytesMax.
+	KeepNewest bool
+	// MemoryBytes, if not 0, is the node's memory limit. A Plan of a set for bootstrapping that needs
+	// more is refused with [ErrMemory].
+	MemoryBytes int64
 	// Versions are those of the compiler that this node has, newest first; nil for all of this
 	// program. Tests give nodes different ones. Those for many questions go with them.
 	Versions []squeeze.Version
@@ -51,6 +56,8 @@ type Registry struct {
 	// kept.
 	made      *Cache[madeKey, abi.Digest]
 	languages *Cache[abi.Digest, *language.Model]
+	// oversized remembers the Plans that exceed MemoryBytes, so that they are compiled only once.
+	oversized *Cache[madeKey, int64]
 	// checks has one seat: a check occupies a core and much memory.
 	checks chan struct{}
 }
@@ -68,7 +75,9 @@ func New(cfg Config) *Registry {
 	}
 	cfg.Versions = squeeze.WithMany(cfg.Versions)
 	return &Registry{
-		cfg: cfg, cache: NewCache[variantKey, *Variant](cfg.CompiledBytesMax),
+		cfg:       cfg,
+		cache:     NewCache[variantKey, *Variant](cfg.CompiledBytesMax).KeepNewest(cfg.KeepNewest),
+		oversized: NewCache[madeKey, int64](madeBytesMax),
 		made:      NewCache[madeKey, abi.Digest](madeBytesMax),
 		languages: NewCache[abi.Digest, *language.Model](languageBytesMax),
 		checks:    make(chan struct{}, 1),

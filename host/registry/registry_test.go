@@ -202,3 +202,28 @@ func TestCheckForManyQuestions(t *testing.T) {
 		t.Errorf("the Plan is not found: %v", err)
 	}
 }
+
+func TestBootstrappingNeedsMemory(t *testing.T) {
+	m, manifest := memory{}, hosttest.SquareManifest("deep")
+	manifest.Params, manifest.CheckedBy, manifest.Outputs[0].Bound = "insecure-10b", abi.CheckRerun, 16
+	d := m.put(hosttest.Attach(t, hosttest.SquareCode(), manifest))
+	for limit, want := range map[int64]error{1 << 10: registry.ErrMemory, 1 << 30: nil} {
+		r := newRegistry(t, m, func(c *registry.Config) { c.MemoryBytes = limit })
+		if _, err := r.CheckAt(t.Context(), d, 6); !errors.Is(err, want) {
+			t.Errorf("registration with %d bytes: %v", limit, err)
+		}
+		if _, err := r.Variant(t.Context(), d, nil, abi.Digest{}); !errors.Is(err, want) {
+			t.Errorf("task with %d bytes: %v", limit, err)
+		}
+	}
+}
+
+// Package abi cannot import the parameter sets, and knows these by name.
+func TestManifestKnowsBootstrappingSets(t *testing.T) {
+	for _, name := range append(fhe.ParamsNames(), "insecure-10b") {
+		p, err := fhe.ParamsByName(name)
+		if m := (abi.Manifest{Params: name}); err != nil || m.Bootstraps() != p.Bootstraps() {
+			t.Errorf("%s: Manifest.Bootstraps is %t; %v", name, m.Bootstraps(), err)
+		}
+	}
+}

@@ -336,6 +336,9 @@ func TestGoldenSnapshots(t *testing.T) {
 		{"testdata/formats/v8/studies.bin", 8, goldenStateOf(t, studyScript()), Counts{
 			Accounts: 6, Blobs: 29, Requests: 4, Nodes: 2,
 		}},
+		{"testdata/formats/v9/state.bin", 9, goldenStateOf(t, studyScript()+raiseTo6), Counts{
+			Accounts: 6, Blobs: 29, Requests: 5, Nodes: 2,
+		}},
 	} {
 		want := encodeAs(t, g.state, g.version)
 		if goldentest.Missing(g.file) {
@@ -353,6 +356,9 @@ func TestGoldenSnapshots(t *testing.T) {
 		checkGoldenSnapshot(t, g.file, b, g.version, g.counts)
 	}
 }
+
+// raiseTo6 ends a script at level 6, which adds no command and no record.
+const raiseTo6 = "raise by=Alice level=6\n"
 
 func checkGoldenSnapshot(t *testing.T, file string, b []byte, version uint16, counts Counts) {
 	t.Helper()

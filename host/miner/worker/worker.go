@@ -47,6 +47,8 @@ type Config struct {
 	// PlanBytesMax and KeyBytesMax bound the loaded Plans and key sets that are kept. A key
 	// set whose blob alone is larger than KeyBytesMax is refused.
 	PlanBytesMax, KeyBytesMax int64
+	// KeepNewest, which is optional, keeps the newest Plan and key set even beyond those limits.
+	KeepNewest bool
 }
 
 // Worker runs tasks. It is safe for concurrent use.
@@ -70,8 +72,9 @@ type keyID struct {
 // New returns a Worker with empty caches.
 func New(cfg Config) *Worker {
 	return &Worker{
-		cfg: cfg, plans: registry.NewCache[abi.Digest, fhe.LoadedPlan](cfg.PlanBytesMax),
-		keys:   registry.NewCache[keyID, fhe.LoadedKeys](cfg.KeyBytesMax),
+		cfg:    cfg,
+		plans:  registry.NewCache[abi.Digest, fhe.LoadedPlan](cfg.PlanBytesMax).KeepNewest(cfg.KeepNewest),
+		keys:   registry.NewCache[keyID, fhe.LoadedKeys](cfg.KeyBytesMax).KeepNewest(cfg.KeepNewest),
 		proofs: registry.NewCache[abi.Digest, int64](roomPlans),
 	}
 }

@@ -1,0 +1,30 @@
+// Package planmem estimates the memory that a Plan takes, before any of it is allocated.
+package planmem
+
+import "github.com/cerberus-host/cerberus/fhe"
+
+// wordBytes is the memory of a residue.
+const wordBytes = 8
+
+// Keys returns the memory of a Plan's decoded key set, which has one polynomial of each pair.
+func Keys(p *fhe.Plan) (total int64) {
+	need := p.KeyNeed()
+	for _, element := range need.Elements() {
+		digits, moduli := p.Params.KeyShape(element, need.Level(p.Params))
+		total += int64(digits*len(moduli)) * int64(p.Params.N()) * wordBytes
+	}
+	return total
+}
+
+// Run returns the memory for loading and running a Plan with narrow constants, which an engine does
+// not copy. The decoded keys exist beside the engine's, which have both polynomials.
+func Run(p *fhe.Plan) int64 {
+	cost := p.Cost()
+	return cost.EncodedBytes + 3*Keys(p) + cost.Peak
+}
+
+// Rerun is like [Run] for a client, which also holds the encoded key set.
+func Rerun(p *fhe.Plan) int64 { return Run(p) + p.KeyNeed().Bytes(p.Params) }
+
+// Megabytes converts bytes for a message, rounding up.
+func Megabytes(bytes int64) int64 { return (bytes + 1e6 - 1) / 1e6 }
