@@ -65,8 +65,8 @@ type Result struct {
 	Truncated bool `json:"truncated,omitempty"`
 	// Warnings are those of [LanguageUsage].
 	Warnings []string `json:"warnings,omitempty"`
-	// Notices are those of [Brain.Notices]. The result of a detached question has none: see
-	// [Submitted].
+	// Notices are those of [Brain.Notices]. A detached question has them in [Submitted] instead.
+	// An answer that is [Brain.Unchecked] has one more.
 	Notices []string `json:"notices,omitempty"`
 	// NotGiven is that of [Brain.NotGiven]; for a detached question see [Submitted].
 	NotGiven *NotGiven `json:"not_given,omitempty"`

@@ -19,6 +19,9 @@ const (
 	callTimeout = 2 * time.Minute
 	// registerTimeout bounds a registration, in which the node compiles every Plan.
 	registerTimeout = 30 * time.Minute
+	// longTaskTimeout bounds the calls in which a node replicates or loads keys for bootstrapping.
+	// Their signatures are valid no longer.
+	longTaskTimeout = 4 * time.Minute
 	// attemptsMax is how often a call is made that may be repeated.
 	attemptsMax = 3
 	// retryPause is the first pause between attempts; each one is four times longer.
@@ -34,11 +37,7 @@ var _ connect.Interceptor = policy{}
 // WrapUnary implements connect.Interceptor.
 func (p policy) WrapUnary(next connect.UnaryFunc) connect.UnaryFunc {
 	return func(ctx context.Context, req connect.AnyRequest) (connect.AnyResponse, error) {
-		timeout := callTimeout
-		if req.Spec().Procedure == cerberusv1connect.BrainServiceRegisterModuleProcedure {
-			timeout = registerTimeout
-		}
-		pause := retryPause
+		timeout, pause := timeoutOf(ctx, req.Spec().Procedure), retryPause
 		for attempt, moves := 1, 1; ; {
 			at := p.nodes.current.Load()
 			resp, err := bounded(ctx, timeout, next, req)
@@ -58,6 +57,19 @@ func (p policy) WrapUnary(next connect.UnaryFunc) connect.UnaryFunc {
 			}
 		}
 	}
+}
+
+func timeoutOf(ctx context.Context, procedure string) time.Duration {
+	switch procedure {
+	case cerberusv1connect.BrainServiceRegisterModuleProcedure:
+		return registerTimeout
+	case cerberusv1connect.BlobServiceCommitUploadProcedure,
+		cerberusv1connect.TaskServiceSubmitTaskProcedure:
+		if ctx.Value(longTaskKey{}) != nil {
+			return longTaskTimeout
+		}
+	}
+	return callTimeout
 }
 
 // misplaced reports whether a node refused a call, and changed nothing, because another one has

@@ -22,6 +22,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/internal/ctxmutex"
+	"github.com/cerberus-host/cerberus/internal/sysinfo"
 	"github.com/cerberus-host/cerberus/proofs/bundle"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -91,6 +92,9 @@ type Client struct {
 	ownSandbox bool
 	rand       io.Reader
 	now        func() time.Time
+	// freeMemory and freeDisk are replaced in tests.
+	freeMemory func() int64
+	freeDisk   func(dir string) (int64, error)
 	// effort begins to measure the work of the calling thread.
 	effort  func() effort
 	onEvent func(Event)
@@ -185,6 +189,7 @@ func newClient(cfg Config, key *identity.Key) (*Client, error) {
 	if c.now == nil {
 		c.now = time.Now
 	}
+	c.freeMemory, c.freeDisk = freeMemory, sysinfo.FreeDisk
 	c.effort = func() effort { return beginEffort(c.now) }
 	if c.identity == nil {
 		if c.identity, err = c.loadIdentity(); err != nil {

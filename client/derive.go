@@ -30,6 +30,8 @@ type derived struct {
 	pace     *pace
 	// key is what the Plan is for.
 	key planKey
+	// fits is set once [Brain.checkMemory] has passed.
+	fits bool
 }
 
 // planKey tells the Plans of a Brain apart.
@@ -105,7 +107,9 @@ func (b *Brain) compile(
 			continue
 		}
 		tried[version.For(program)] = true
-		made, err := compile(program, b.manifest, b.model, args, version)
+		made, err := b.interruptible(ctx, func() (*derived, error) {
+			return compile(program, b.manifest, b.model, args, version)
+		})
 		if err == nil {
 			err = check(args, made)
 		}

@@ -55,7 +55,7 @@ func (b *Brain) Submit(ctx context.Context, request []byte) (_ *Submitted, err e
 	if err := b.check(ctx, enc); err != nil {
 		return nil, err
 	}
-	ctx, end := traceQuestion(ctx, "submit")
+	ctx, end := traceQuestion(b.withLongTask(ctx, enc.plan), "submit")
 	defer end()
 	s, sent := &sending{encoded: enc, detached: true}, new(Result)
 	task, err := b.send(ctx, s, &stopwatch{now: b.client.now}, sent, func() {})
@@ -139,6 +139,9 @@ func (b *Brain) Result(ctx context.Context, id abi.TaskID) (_ *Result, err error
 	r := &Result{
 		Brain: b.name, Module: b.module, PublicArguments: argsMap(args), Work: squeeze.Work(d.plan),
 		Attestation: Attestation{State: AttestationNone},
+	}
+	if b.manifest.Bootstraps() {
+		r.Notices = []string{uncheckedNotice}
 	}
 	outputs, err := b.collect(ctx, task, r, collecting{
 		detached: true, inline: !receipt.Wait,

@@ -165,6 +165,12 @@ func (b *Brain) decodeAll(
 	}
 	b.paced(ctx, cmp.Or(first.budgets, first.pace), of, func(s *share) {
 		for i, enc := range questions {
+			if enc.refused == nil {
+				enc.refused = b.checkTolerance(enc, values[i], e)
+			}
+			if b.Unchecked() {
+				enc.notices = append(enc.notices, uncheckedNotice)
+			}
 			list[i].Answer, list[i].Err = s.decode(ctx, enc, values[i], enc.refused)
 			list[i].Err = noAnswer(list[i].Err)
 		}

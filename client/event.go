@@ -24,6 +24,9 @@ import "context"
 //   - "decrypt"
 //   - "decode": the module turns numbers into the answer.
 //
+// A Brain that bootstraps also has "compile Plan" and "rerun", where Done counts steps. Both can
+// come between the events of its task.
+//
 // "wait for the node" comes whenever it does not answer or is not ready. Detail says why.
 //
 // A language Brain has "enrol" or "fetch model" at first use, where Done counts bytes, and "load the

@@ -41,6 +41,9 @@ func (b *Brain) send(
 	if s.proof, err = b.proving(ctx); err != nil {
 		return nil, err
 	}
+	if err := b.checkMemory(ctx, s.derived); err != nil {
+		return nil, err
+	}
 	watch.skip()
 
 	if s.keys, err = b.keysFor(ctx, s.plan); err != nil {
@@ -109,7 +112,7 @@ func (b *Brain) collect(
 func (b *Brain) exchange(
 	ctx context.Context, enc *encoded, watch *stopwatch, r *Result,
 ) (*sending, map[string]fhe.Ciphertext, error) {
-	ctx, end := traceQuestion(ctx, "ask")
+	ctx, end := traceQuestion(b.withLongTask(ctx, enc.plan), "ask")
 	defer end()
 	s := &sending{encoded: enc}
 	var local localWork

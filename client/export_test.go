@@ -77,3 +77,9 @@ func Corners(labels []string, label string, values ...[]float64) string {
 	}
 	return strings.Join(words, " ")
 }
+
+// SetFree sets the memory and disk space that the client finds available.
+func (c *Client) SetFree(memory, disk int64) {
+	c.freeMemory = func() int64 { return memory }
+	c.freeDisk = func(string) (int64, error) { return disk, nil }
+}

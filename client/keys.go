@@ -184,6 +184,9 @@ func (c *Client) keySet(ctx context.Context, k *keys, o keyOrder) (level int, er
 			return level, err
 		}
 	}
+	if err := c.checkDisk(o); err != nil {
+		return 0, err
+	}
 	set, err := lattigo.GenerateKeysFor(ctx, k.secret, o.need, c.rand, func(done, total int) {
 		c.event(ctx, Event{Phase: "make evaluation keys", Done: int64(done), Total: int64(total)})
 	})

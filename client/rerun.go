@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"runtime"
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -21,7 +22,7 @@ func (b *Brain) resolveAttest() error {
 		return nil
 	}
 	if b.attest = cmp.Or(b.attest, AttestRerun); b.attest.unproven() {
-		return nil
+		return b.separateKey()
 	}
 	return fmt.Errorf("%w: Brain %s has no proven precision, so nodes do not prove its answers: use "+
 		"--attest=rerun, which is its default, or --attest=none", ErrUsage, b.name)
@@ -116,7 +117,8 @@ func (a *repeater) run(ctx context.Context, b *Brain, s *sending) ([]fhe.Ciphert
 	if err != nil {
 		return nil, err
 	}
-	return fhe.Execute(ctx, plan, keys, inputs, fhe.RunOptions{})
+	opts := fhe.RunOptions{Progress: b.client.rerunProgress(ctx, s.plan)}
+	return fhe.Execute(ctx, plan, keys, inputs, opts)
 }
 
 // load returns Plan and keys in the engine's form.
@@ -152,6 +154,10 @@ func (a *repeater) load(
 		return a.plan, nil, nil
 	}
 	if a.keys == nil || !a.set.Equal(s.keys.digest) {
+		if s.plan.Params.Bootstraps() { // collect the gigabytes of garbage from keys and compiler
+			runtime.GC()
+			defer runtime.GC()
+		}
 		set, err := s.keySet()
 		if err != nil {
 			return nil, nil, err

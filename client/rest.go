@@ -6,7 +6,7 @@ package client
 func (b *Brain) Rest() {
 	b.mu.Lock()
 	for _, d := range b.plans {
-		d.compiled = nil
+		d.compiled, d.fits = nil, false
 	}
 	if l := b.language; l != nil {
 		l.hidden, l.weights = nil, nil

@@ -85,7 +85,7 @@ func (c *Client) uploadMissing(
 			}
 			sent += int64(len(part))
 			if progress != nil {
-				progress(sent, int64(len(data)))
+				progress(int64(i*size+len(part)), int64(len(data))) // the node has all earlier chunks
 			}
 		}
 	}

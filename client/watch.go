@@ -116,7 +116,11 @@ func (c *Client) follow(
 			return nil, errors.Join(err, stream.Close())
 		}
 		last = task
-		c.event(ctx, Event{Phase: progressOf(last), Detail: waitOf(last)})
+		detail := waitOf(last)
+		if detail == "" && last.GetState() == cerberusv1.TaskState_TASK_STATE_RUNNING {
+			detail, _ = ctx.Value(longTaskKey{}).(string)
+		}
+		c.event(ctx, Event{Phase: progressOf(last), Detail: detail})
 	}
 	return last, silence(ctx, errors.Join(stream.Err(), stream.Close()))
 }

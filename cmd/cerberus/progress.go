@@ -6,8 +6,10 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/internal/clock"
 )
 
 // progress shows on a terminal, in one line that is written over, what the client does. In
@@ -20,6 +22,8 @@ type progress struct {
 	prefix string
 	// paused ignores the client's events, while the caller selects those to show.
 	paused atomic.Bool
+	// rates has the progress of each phase that shows its remaining time.
+	rates map[string]rate
 }
 
 func newProgress(g *globals) *progress {
@@ -50,9 +54,39 @@ func (p *progress) show(e client.Event) {
 	}
 	if e.Total > 0 {
 		text += fmt.Sprintf(" %s %d %%", bar(e.Done, e.Total), 100*e.Done/e.Total)
+		text += p.remaining(e, clock.System())
 	}
 	fmt.Fprintf(p.out, "\r\x1b[K%s", text)
 	p.shown = true
+}
+
+// rate records that a phase had the count first at the time start, and has since reached last.
+type rate struct {
+	start       time.Time
+	first, last int64
+}
+
+// remaining estimates the time left for key generation, an upload or a rerun, once it has run for
+// two seconds. The caller holds mu.
+func (p *progress) remaining(e client.Event, now time.Time) string {
+	if verb, _, _ := strings.Cut(e.Phase, " "); verb != "make" && verb != "upload" && verb != "rerun" {
+		return ""
+	}
+	if p.rates == nil {
+		p.rates = make(map[string]rate)
+	}
+	r := p.rates[e.Phase]
+	if r.last == 0 || e.Done < r.last { // a resumed upload jumps from 0
+		r.start, r.first = now, e.Done
+	}
+	r.last = e.Done
+	p.rates[e.Phase] = r
+	elapsed := now.Sub(r.start)
+	if elapsed < 2*time.Second || e.Done == r.first || e.Done >= e.Total {
+		return ""
+	}
+	left := time.Duration(float64(elapsed) * float64(e.Total-e.Done) / float64(e.Done-r.first))
+	return fmt.Sprintf(", about %v left", max(left.Round(time.Second), time.Second))
 }
 
 // steps shows a long computation, step by step.

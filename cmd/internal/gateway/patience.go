@@ -40,6 +40,7 @@ func (w *watchdog) event(e client.Event) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	switch {
+	case e.Phase == "rerun": // local work says nothing about the node
 	case e.Phase != waitPhase:
 		w.since = time.Time{}
 	case w.since.IsZero():

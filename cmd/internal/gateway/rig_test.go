@@ -25,6 +25,15 @@ import (
 // refuses a text of more than 4 bytes, and a request of more than 8 is invalid.
 func squares(tb testing.TB, version string, unread ...abi.Field) []byte {
 	tb.Helper()
+	m := hosttest.SquareManifest("squares")
+	m.Version, m.Task, m.Answer = version, abi.TaskRegress, abi.Answer{Numbers: []string{"z"}}
+	m.Request[0].MaxBytes = 8
+	m.Request = append(m.Request, unread...)
+	return squaresWith(tb, m)
+}
+
+func squaresWith(tb testing.TB, m *abi.Manifest) []byte {
+	tb.Helper()
 	const (
 		x, y, z, text, scratch = 0, 1, 2, 3, 1024
 
@@ -71,10 +80,6 @@ func squares(tb testing.TB, version string, unread ...abi.Field) []byte {
 	}
 	data := w.Cat([]byte{1, 0}, w.I32Const(0), []byte("\x0b"), w.Name("xyztext"))
 	out.Extra = append(out.Extra, w.Section(11, data))
-	m := hosttest.SquareManifest("squares")
-	m.Version, m.Task, m.Answer = version, abi.TaskRegress, abi.Answer{Numbers: []string{"z"}}
-	m.Request[0].MaxBytes = 8
-	m.Request = append(m.Request, unread...)
 	return hosttest.Attach(tb, out.Bytes(), m)
 }
 

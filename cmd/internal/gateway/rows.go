@@ -30,6 +30,7 @@ type Table struct {
 	Strict bool
 	// OnRow, if not nil, receives the rows in order. An error ends the call. The rows of a sealed
 	// Brain come after the last question, so that no answer can delay or end the calls to its members.
+	// So do those of a Brain that is [client.Brain.Unchecked].
 	OnRow func(Row) error
 	// OnAsked, if not nil, receives the number of rows that are done after each task or block.
 	OnAsked func(done, total int)
@@ -134,8 +135,8 @@ func (t *Table) read(b *client.Brain) (table *client.Rows, err error) {
 	return table, nil
 }
 
-// ask adds the answers to the sheet. Those of a sealed Brain are added after its last call, so that
-// their work cannot tell the members which rows were answered.
+// ask adds the answers to the sheet. Those of a sealed or unchecked Brain are added after its last
+// call, so that their work cannot tell the nodes which rows were answered.
 func (t *Table) ask(
 	ctx context.Context, b *client.Brain, r *reservation, table *client.Rows, sheet *Sheet,
 ) (err error) {
@@ -155,7 +156,7 @@ func (t *Table) ask(
 			done = asked
 			t.OnAsked(done, len(table.List))
 		}
-		if settle(r, b, o.Result); b.Sealed() {
+		if settle(r, b, o.Result); b.Sealed() || b.Unchecked() {
 			held = append(held, o)
 		} else {
 			err = sheet.add(o.Answer(table, i, words))

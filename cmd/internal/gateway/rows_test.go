@@ -121,3 +121,31 @@ func TestStopStartsNoTaskBetweenAnswers(t *testing.T) {
 		t.Errorf("got %d tasks and %v, want 1 task and a cancellation", n, err)
 	}
 }
+
+// TestUncheckedRows checks that the calls for a table depend on neither refusals nor answers of a
+// Brain that bootstraps.
+func TestUncheckedRows(t *testing.T) {
+	t.Parallel()
+	r := newRig(t)
+	m, err := abi.ModuleManifest(squares(t, "1"))
+	r.check(err)
+	m.Name, m.Params, m.CheckedBy, m.Outputs[0].Bound = "deep", "insecure-10b", abi.CheckRerun, 16
+	r.install(2, squaresWith(t, m), nil)
+	g := r.gateway(gateway.Options{Open: client.OpenOptions{Attest: client.AttestNone}})
+	rows := gateway.Table{Name: "deep", Data: []byte("text\nabcdef\nab\n")}
+	r.broken.Store(true)
+	if _, err := g.Rows(t.Context(), rows); err == nil || r.submits.Load() != 1 {
+		t.Errorf("a failed task for a refused row: %v after %d tasks", err, r.submits.Load())
+	}
+	r.broken.Store(false)
+	r.submits.Store(0)
+	rows.OnRow = func(row gateway.Row) error {
+		if r.submits.Load() != 2 {
+			t.Errorf("row %d was reported before the last question", row.Index)
+		}
+		return nil
+	}
+	if sheet, err := g.Rows(t.Context(), rows); err != nil || sheet.Refused != 1 {
+		t.Errorf("got %+v, %v", sheet, err)
+	}
+}

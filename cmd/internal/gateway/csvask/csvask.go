@@ -58,6 +58,8 @@ func Ask(ctx context.Context, brain *client.Brain, table *client.Rows, i int) (O
 	case errors.Is(err, client.ErrNoAnswer) || errors.As(err, new(*runtime.RunError)):
 		refused = err
 	case brain.Sealed(): // the members did not answer, and there is no model to try here
+	case brain.Manifest().Bootstraps() && !errors.Is(err, client.ErrUsage):
+		// The table also ends at a refused row, which a failing node could otherwise detect.
 	default: // If there is no answer without a node either, it is up to the row.
 		_, refused = brain.Plain(ctx, row.Request)
 	}
