@@ -64,6 +64,11 @@ func newBrainBuild(g *globals) *cobra.Command {
 			if built.Language != nil {
 				err = errors.Join(err, g.printf("\n%s", toolchain.CostText(*built.Language)))
 			}
+			for _, p := range built.Programs {
+				if p.Bootstraps > 0 {
+					err = errors.Join(err, g.printf("  Plan %s, bootstraps: %d\n", p.Plan.Short(), p.Bootstraps))
+				}
+			}
 			for _, note := range built.Notes {
 				err = errors.Join(err, g.printf("  note: %s\n", plain(note)))
 			}

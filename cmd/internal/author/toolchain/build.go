@@ -91,6 +91,8 @@ type BuiltProgram struct {
 	Nodes   int        `json:"nodes"`
 	Plan    abi.Digest `json:"plan"`
 	Steps   int        `json:"steps"`
+	// Bootstraps is the number of bootstraps in the Plan.
+	Bootstraps int `json:"bootstraps,omitempty"`
 }
 
 // Build makes a module of a Brain's folder. Errors wrap [ErrSource], [ErrToolchain], those

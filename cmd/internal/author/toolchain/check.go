@@ -71,6 +71,8 @@ type CheckedPlan struct {
 	Steps   int        `json:"steps"`
 	Levels  int        `json:"levels"`
 	Keys    KeyCost    `json:"keys"`
+	// Bootstraps is the number of bootstraps in the Plan.
+	Bootstraps int `json:"bootstraps,omitempty"`
 	// UploadBytes and DownloadBytes are what a task's inputs and results are on the wire.
 	UploadBytes   int64 `json:"upload_bytes"`
 	DownloadBytes int64 `json:"download_bytes"`
@@ -195,9 +197,9 @@ func (c *checker) run(ctx context.Context) error {
 	c.engine = lattigo.New()
 	c.registry = registry.New(registry.Config{
 		Sandbox: c.sandbox, Blobs: blobs, Encoder: encode.New(), Supports: c.engine.Supports,
-		CompiledBytesMax: plansBytes,
+		CompiledBytesMax: plansBytes, KeepNewest: true,
 	})
-	_, refused := c.registry.Check(ctx, c.report.Module)
+	checked, refused := c.registry.Check(ctx, c.report.Module)
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
@@ -211,8 +213,12 @@ func (c *checker) run(ctx context.Context) error {
 	}
 	c.report.Functions = module.Facts().Functions
 	c.report.HostCalls = module.Facts().HostFunctions
-	for _, args := range module.Manifest().Combinations() {
-		if err := c.plan(ctx, module, args); err != nil {
+	for i, args := range module.Manifest().Combinations() {
+		var digest abi.Digest // with it, the Plan comes from the cache
+		if refused == nil {
+			digest = checked.Variants[i].PlanDigest
+		}
+		if err := c.plan(ctx, module, args, digest); err != nil {
 			return err
 		}
 		if errors.Is(c.last.Err, runtime.ErrGas) || errors.Is(c.last.Err, runtime.ErrDeadline) {
@@ -268,8 +274,10 @@ func (b checkedBlobs) ReadAll(d abi.Digest, limit int64) ([]byte, error) {
 }
 
 // plan adds the Plan of one combination to the report, or the reasons why there is none.
-func (c *checker) plan(ctx context.Context, module *runtime.Module, args abi.Args) error {
-	v, err := c.registry.Variant(ctx, c.report.Module, args, abi.Digest{})
+func (c *checker) plan(
+	ctx context.Context, module *runtime.Module, args abi.Args, digest abi.Digest,
+) error {
+	v, err := c.registry.Variant(ctx, c.report.Module, args, digest)
 	if err == nil {
 		m := module.Manifest()
 		if noise := v.Noise.Check(m.OutputsFor(args), m.ToleranceBits); noise != nil {
@@ -305,7 +313,12 @@ func checkedPlan(v *registry.Variant, m *abi.Manifest) CheckedPlan {
 		},
 		UploadBytes: cost.InputBytes, DownloadBytes: cost.OutputBytes,
 		Work: squeeze.Work(plan), Intervals: v.Noise.Intervals, FactorMax: v.Noise.FactorMax,
-		Precision: []Precision{}, variant: v,
+		Precision: []Precision{}, variant: v, Bootstraps: squeeze.Count(plan).Bootstraps,
+	}
+	for _, element := range plan.Galois {
+		if fhe.IsLiftElement(element) {
+			p.Keys.Rotations--
+		}
 	}
 	for _, o := range v.Noise.Outputs {
 		p.Precision = append(p.Precision, precisionOf(o, m.OutputsFor(v.Args)))

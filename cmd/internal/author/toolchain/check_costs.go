@@ -11,6 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/host/registry"
 	"github.com/cerberus-host/cerberus/host/runtime"
+	"github.com/cerberus-host/cerberus/internal/planmem"
 	"github.com/cerberus-host/cerberus/internal/rows"
 )
 
@@ -44,11 +45,16 @@ func (c *checker) costs(ctx context.Context, module *runtime.Module, p *CheckedP
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
+	if plan.Params.Bootstraps() {
+		p.NodeMemoryBytes = host.MemoryBytes + planmem.Run(plan)
+		p.ClientMemoryBytes = client + planmem.Rerun(plan)
+		return nil
+	}
 	loaded, err := c.engine.LoadPlan(ctx, v.Compiled)
 	if err != nil {
 		return fmt.Errorf("load Plan: %w", err)
 	}
-	keys := keyMemory(plan)
+	keys := planmem.Keys(plan)
 	// A loaded key has both polynomials; while it is made, one of them is a seed.
 	p.NodeMemoryBytes = host.MemoryBytes + loaded.Bytes() + 2*keys + v.PeakBytes
 	p.ClientMemoryBytes = client + plan.Cost().EncodedBytes + keys + inputMemory(plan)
@@ -68,14 +74,6 @@ func unstable(v *registry.Variant, prog *fhe.Program) Reason {
 	r, _ := newReason(v.Args.String(), fmt.Errorf("%w: Programs %s and %s", registry.ErrUnstable,
 		v.ProgramDigest.Short(), prog.Digest().Short()))
 	return r
-}
-
-// keyMemory is one polynomial of each key of a Plan, in memory.
-func keyMemory(p *fhe.Plan) int64 {
-	need := p.KeyNeed()
-	level := need.Level(p.Params)
-	limbs := int64(p.Params.Digits(level) * (level + 1 + p.Params.PCount()))
-	return int64(len(need.Elements())) * limbs * int64(p.Params.N()) * wordBytes
 }
 
 // inputMemory is that of a task's ciphertexts.

@@ -1,6 +1,7 @@
 package toolchain
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -83,8 +84,18 @@ func (r *CheckReport) writePlans(b *strings.Builder) {
 	t := &columns{out: b}
 	t.head("PLAN", "digest", "nodes", "steps", "levels", "keys", "key set", "sent", "received")
 	for _, p := range r.Plans {
-		t.row(p.arguments(), p.Plan.Short(), p.Nodes, p.Steps, p.Levels, p.Keys,
+		var levels any = p.Levels
+		if p.Bootstraps > 0 {
+			levels = "-" // only those before the first bootstrap are counted
+		}
+		t.row(p.arguments(), p.Plan.Short(), p.Nodes, p.Steps, levels, p.Keys,
 			quantity(p.Keys.Bytes), quantity(p.UploadBytes), quantity(p.DownloadBytes))
+	}
+	if r.manifest != nil && r.manifest.Bootstraps() {
+		t.head("BOOTSTRAPS", "count", "error that clients accept")
+		for _, p := range r.Plans {
+			t.row(p.arguments(), p.Bootstraps, bitsOf(cmp.Or(r.Tolerance, abi.BootstrapToleranceBits)))
+		}
 	}
 	t.head("MEMORY", "of the client", "of the node")
 	for _, p := range r.Plans {

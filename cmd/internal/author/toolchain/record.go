@@ -141,6 +141,7 @@ func compileAll(
 				programs = append(programs, BuiltProgram{
 					Args: r.args.String(), Program: r.program.Digest(), Nodes: len(r.program.Nodes),
 					Plan: compiled.Plan.Digest(), Steps: len(compiled.Plan.Steps),
+					Bootstraps: squeeze.Count(compiled.Plan).Bootstraps,
 				})
 			}
 		}

@@ -151,6 +151,9 @@ func Squeeze(ctx context.Context, o SqueezeOptions) (r *SqueezeReport, err error
 func squeezed(
 	program *fhe.Program, model fhe.Model, options squeeze.Options, o SqueezeOptions,
 ) (*SqueezedPlan, error) {
+	if program.Params.Bootstraps() {
+		return squeezedDeep(program, model, options, o)
+	}
 	a, err := squeeze.Ablate(program, model, options)
 	if err != nil {
 		return nil, err

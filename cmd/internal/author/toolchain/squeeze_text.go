@@ -13,6 +13,10 @@ func (r *SqueezeReport) Text(full bool) string {
 	fmt.Fprintf(&b, "%s  %s, %s\n", r.Module, r.File, r.Params)
 	t := &columns{out: &b}
 	for _, p := range r.Plans {
+		if p.Plan.Params.Bootstraps() {
+			p.writeDeep(t, full)
+			continue
+		}
 		t.head(argumentsText(p.Args), "FHE steps", "of baseline", "relin", "rotate", "hoisted",
 			"products", "rescale", "levels", "keys", "key set", "wires", "committed", "of baseline")
 		for _, row := range p.Rows {
