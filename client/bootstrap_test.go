@@ -162,7 +162,8 @@ func TestBootstrappingTolerance(t *testing.T) {
 		t.Fatal(err)
 	}
 	r, err := brain.Ask(ctx, []byte("aaa"))
-	if err != nil || r.Precision != nil || !strings.Contains(strings.Join(r.Notices, ""), "unchecked") {
+	if err != nil || r.Precision != nil ||
+		!strings.Contains(strings.Join(r.Notices, ""), "unchecked") {
 		t.Errorf("without a rerun: %+v, %v", r, err)
 	}
 	if keys, err := u.Keys(); err != nil || len(keys) != 2 || keys[1].Name != "unchecked-default" {

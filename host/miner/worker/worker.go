@@ -71,10 +71,11 @@ type keyID struct {
 
 // New returns a Worker with empty caches.
 func New(cfg Config) *Worker {
+	keep := cfg.KeepNewest
 	return &Worker{
 		cfg:    cfg,
-		plans:  registry.NewCache[abi.Digest, fhe.LoadedPlan](cfg.PlanBytesMax).KeepNewest(cfg.KeepNewest),
-		keys:   registry.NewCache[keyID, fhe.LoadedKeys](cfg.KeyBytesMax).KeepNewest(cfg.KeepNewest),
+		plans:  registry.NewCache[abi.Digest, fhe.LoadedPlan](cfg.PlanBytesMax).KeepNewest(keep),
+		keys:   registry.NewCache[keyID, fhe.LoadedKeys](cfg.KeyBytesMax).KeepNewest(keep),
 		proofs: registry.NewCache[abi.Digest, int64](roomPlans),
 	}
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 )
 
-// squeezedDeep describes the Plan of a set for bootstrapping, which is too large to compile once for
-// each pass. The result has one row, and no baseline, ratio or precision.
+// squeezedDeep describes the Plan of a set for bootstrapping, which is too large to compile once
+// for each pass. The result has one row, and no baseline, ratio or precision.
 func squeezedDeep(
 	program *fhe.Program, model fhe.Model, options squeeze.Options, o SqueezeOptions,
 ) (*SqueezedPlan, error) {
