@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -83,13 +84,9 @@ func Import(ctx context.Context, dir string, o Options) (*Brain, error) {
 	if err != nil {
 		return nil, err
 	}
-	v, err := vocabulary.Load(fsys)
+	v, err := m.readVocabulary(fsys)
 	if err != nil {
-		return nil, refusef("%w", err)
-	}
-	if v.Size() > m.Vocabulary {
-		return nil, refusef("the tokeniser has %d tokens, but vocab_size in %s is %d", v.Size(),
-			ConfigFile, m.Vocabulary)
+		return nil, err
 	}
 	if err := m.readTemplate(ctx, fsys, v, o.Renderer); err != nil {
 		return nil, err
@@ -111,6 +108,18 @@ func Import(ctx context.Context, dir string, o Options) (*Brain, error) {
 		return nil, err
 	}
 	return b, nil
+}
+
+func (m *model) readVocabulary(fsys fs.FS) (*vocabulary.Vocabulary, error) {
+	v, err := vocabulary.Load(fsys)
+	if err != nil {
+		return nil, refusef("%w", err)
+	}
+	if v.Size() > m.Vocabulary {
+		return nil, refusef("the tokeniser has %d tokens, but vocab_size in %s is %d", v.Size(),
+			ConfigFile, m.Vocabulary)
+	}
+	return v, nil
 }
 
 // openWeights opens the safetensors of a directory.
