@@ -27,6 +27,10 @@ a directory with config.json, a tokeniser and safetensors. Llama, Qwen2, GPT-2,
 BERT and DistilBERT are supported. Downloads are cached under --home, and honour
 HF_ENDPOINT and HF_TOKEN. Only --name and --out apply.
 
+With --one-round, a classifier of BERT-tiny's size becomes a Brain that a node
+runs entirely under encryption, for texts of up to 64 tokens. --data is a table
+of typical texts, and --columns names their column. See docs/TRANSFORMERS.md.
+
 An ONNX model is a file exported from scikit-learn, PyTorch, Keras or XGBoost.
 For it, import also writes the directory NAME, which you can edit and rebuild
 with "cerberus brain build NAME".
@@ -68,19 +72,21 @@ larger ones. --edges overrides that choice:
 For details, see docs/IMPORT.md.`
 
 func newBrainImport(g *globals) *cobra.Command {
-	var (
-		o       importer.Options
-		explain bool
-	)
+	var o importer.Options
+	var explain, oneRound bool
 	c := &cobra.Command{
 		Use:   "import {OWNER/NAME | DIRECTORY | MODEL.onnx --data ROWS.csv}",
 		Short: "Create a Brain from a language model or an ONNX model",
 		Long:  importLong,
 		Example: "  cerberus brain import HuggingFaceTB/SmolLM2-135M-Instruct\n" +
+			"  cerberus brain import bert-tiny-sst2/ --one-round --data train.tsv\n" +
 			"  cerberus brain import heart.onnx --data rows.csv\n" +
 			"  cerberus brain import digits.onnx --data rows.csv --label digit --name digits",
 		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
+			if oneRound {
+				return g.importOneRound(c, args[0], o)
+			}
 			if o.Data == "" && isLanguageModel(args[0]) {
 				return g.importLanguageModel(c, args[0], o.Name, o.Out)
 			}
@@ -130,6 +136,7 @@ func newBrainImport(g *globals) *cobra.Command {
 	}
 	importFlags(c, &o)
 	c.Flags().BoolVar(&explain, "explain", false, "also show how each operator was translated")
+	c.Flags().BoolVar(&oneRound, "one-round", false, "run a small BERT entirely under encryption")
 	return c
 }
 

@@ -57,7 +57,7 @@ func (g *globals) readModel(ctx context.Context, source string) (plugins.Brain, 
 	}
 	p := newProgress(g)
 	defer p.done()
-	dir, o, err := g.findLanguageModel(ctx, source, p)
+	dir, o, err := g.findLanguageModel(ctx, source, 0, p)
 	if err != nil {
 		return plugins.Brain{}, err
 	}

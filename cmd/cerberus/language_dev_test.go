@@ -35,6 +35,10 @@ func TestImportLanguageModel(t *testing.T) {
 		{[]string{tinyModels}, exitUsage, "no config.json"},
 		{[]string{tinyModels + "absent"}, exitUsage, "neither a directory nor a name"},
 		{[]string{"models/absent.onnx"}, exitUsage, "--data FILE is required"},
+		{[]string{tinyModels + "bert", "--data", "x"}, exitUsage, "add --one-round"},
+		{[]string{tinyModels + "bert", "--one-round"}, exitUsage, "needs --data"},
+		{[]string{tinyModels + "bert", "--one-round", "--sealed"}, exitUsage, "--sealed applies only"},
+		{[]string{tinyModels + "bert", "--one-round", "--data", "x"}, exitUsage, "trained classifier"},
 	} {
 		if code, text := command(test.args...); code != test.code || !strings.Contains(text, test.says) {
 			t.Errorf("%q: exit code %d, want %d and %q in:\n%s", test.args, code, test.code, test.says, text)

@@ -40,7 +40,12 @@ func isLanguageModel(source string) bool {
 
 // checkImportSource explains an argument of `brain import` that is neither a file nor a hub name.
 func checkImportSource(source string) error {
-	if _, err := os.Stat(source); errors.Is(err, os.ErrNotExist) &&
+	info, err := os.Stat(source)
+	if err == nil && info.IsDir() {
+		return usagef("%s is a directory: name an ONNX file, add --one-round for a BERT classifier, or "+
+			"omit --data for a language model", plain(source))
+	}
+	if errors.Is(err, os.ErrNotExist) &&
 		!strings.EqualFold(filepath.Ext(source), ".onnx") {
 		return usagef("there is no file or directory %s; a model on the hub is named OWNER/NAME",
 			plain(source))
@@ -54,9 +59,9 @@ func isModelFile(name string) bool {
 }
 
 // findLanguageModel returns the directory of a model and the options to import it. A source that is
-// not a local path is downloaded into the cache under --home.
+// not a local path is downloaded into the cache under --home; bytesMax is that of [hub.Options].
 func (g *globals) findLanguageModel(
-	ctx context.Context, source string, p *progress,
+	ctx context.Context, source string, bytesMax int64, p *progress,
 ) (dir string, o convert.Options, err error) {
 	self, err := os.Executable()
 	if err != nil {
@@ -75,13 +80,15 @@ func (g *globals) findLanguageModel(
 		return "", o, usagef("%s is a file: name the model's directory, which has %s", source,
 			convert.ConfigFile)
 	}
-	snapshot, err := g.download(ctx, source, p)
+	snapshot, err := g.download(ctx, source, bytesMax, p)
 	o.Source, _, _ = strings.Cut(source, "@")
 	o.Commit, o.Licence = snapshot.Commit, snapshot.Licence
 	return snapshot.Dir, o, err
 }
 
-func (g *globals) download(ctx context.Context, name string, p *progress) (hub.Snapshot, error) {
+func (g *globals) download(
+	ctx context.Context, name string, bytesMax int64, p *progress,
+) (hub.Snapshot, error) {
 	home, err := g.homeDir()
 	if err != nil {
 		return hub.Snapshot{}, err
@@ -90,6 +97,7 @@ func (g *globals) download(ctx context.Context, name string, p *progress) (hub.S
 	cache := filepath.Join(home, "cache", "downloads")
 	snapshot, err := hub.Fetch(ctx, name, hub.Options{
 		CacheDir: cache, Endpoint: os.Getenv("HF_ENDPOINT"), Token: os.Getenv("HF_TOKEN"),
+		BytesMax: bytesMax,
 		Announce: func(s hub.Snapshot) error {
 			if !g.quiet {
 				fmt.Fprintf(g.err, "downloading %s (%s, licence %s) to %s\n", name, megabytes(s.Bytes),
@@ -135,7 +143,7 @@ func (g *globals) importLanguageModel(c *cobra.Command, source, name, out string
 	}
 	p := newProgress(g)
 	defer p.done()
-	dir, o, err := g.findLanguageModel(c.Context(), source, p)
+	dir, o, err := g.findLanguageModel(c.Context(), source, 0, p)
 	if err != nil {
 		return err
 	}
