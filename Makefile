@@ -75,6 +75,10 @@ demo: build ## Start a node, ask the Brains real questions under encryption, sto
 demo-chat: build ## Download SmolLM2-135M, chat with it on a node that cannot read the prompt (270 MB)
 	examples/chat.sh
 
+.PHONY: demo-transformer
+demo-transformer: build ## Train a classifier on BERT-tiny, and run all of it on an encrypted text (minutes)
+	examples/transformer.sh
+
 .PHONY: demo-library
 demo-library: build ## Start three nodes, search Go's documentation privately, check their disks for the query
 	examples/library.sh
@@ -291,7 +295,7 @@ golden: ## Regenerate all golden files; review the diff before you commit it
 .PHONY: brains
 brains: ## Rebuild the Brains that are embedded in the binary
 	go test -count=1 -run '^Test(Shipped|Guest)$$' ./cmd/internal/author/toolchain -update
-	go test -count=1 -run '^TestGuest$$' ./cmd/internal/language/convert -update
+	go test -count=1 -run '^TestGuest$$' ./cmd/internal/language/convert ./cmd/internal/bert/oneround -update
 
 KERNELS    := fhe/cuda/driver/kernels
 CUDA_TOOLS := bin/cuda-tools
