@@ -1,4 +1,4 @@
-// Package fhe defines the core types for levelled homomorphic encryption in cerberus: parameter
+// Package fhe defines the core types for homomorphic encryption in cerberus: parameter
 // sets, ciphertexts and keys in canonical form, the Program that a Brain records, the Plan that it
 // compiles to, and the Engine interface that executes Plans. It exposes no types of a third-party
 // encryption library.

@@ -14,3 +14,11 @@ func ForEach(ctx context.Context, n int, f func(i int) error) error { return for
 
 // Residue exports residue to tests.
 func Residue(v int64, q uint64) uint64 { return residue(v, q) }
+
+// SparseSecret returns the sparse secret of the key set with that seed.
+func SparseSecret(s *SecretKey, seed [32]byte) (*SecretKey, error) {
+	return (&keyMaker{secret: s, seed: seed}).sparseSecret()
+}
+
+// Coeffs returns the coefficients of a secret.
+func Coeffs(s *SecretKey) []int8 { return s.coeffs }

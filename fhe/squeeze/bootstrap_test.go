@@ -65,7 +65,7 @@ func errorBits(got, want []float64) (rms, worst float64) {
 
 func TestBootstrapKeepsValues(t *testing.T) {
 	p := must(fhe.ParamsByName(deepSet))(t)
-	for _, c := range []struct{ count, bound int }{{1, 1}, {1, 13}, {slowtest.Or(5, 50), 1}} {
+	for _, c := range []struct{ count, bound int }{{1, 1}, {1, 13}, {slowtest.Or(2, 50), 1}} {
 		compiled := must(chain.Compile(p, c.count, c.bound))(t)
 		if n := squeeze.Count(compiled.Plan).Bootstraps; n != c.count {
 			t.Fatalf("%d bootstraps, want %d", n, c.count)
@@ -190,4 +190,61 @@ func TestDeepProgramNeedsBounds(t *testing.T) {
 	if !errors.Is(err, squeeze.ErrTooOld) {
 		t.Errorf("version 5: %v", err)
 	}
+}
+
+func TestValueBeyondItsBoundIsRefused(t *testing.T) {
+	r := record(t, deepSet)
+	x := r.slots("x", 2)
+	r.output("y", r.id(r.b.Bound(r.id(r.b.Add(x, x)), 1)))
+	for v, refused := range map[float64]bool{0.5: false, -0.5: false, 0.5001: true, -0.5001: true} {
+		_, err := fhe.EvalRequest(r.finish(), fhe.Model{}, map[string][]float64{"x": {0, v}}, nil)
+		if errors.Is(err, fhe.ErrRange) != refused {
+			t.Errorf("twice %v: %v", v, err)
+		}
+	}
+}
+
+func TestDiagonalsFoldToAShorterResult(t *testing.T) {
+	r := record(t, deepSet)
+	table := r.constant(0, 1, 2, 1, 0, 3, 0, 1, -1)
+	shape := fhe.Diagonals{Offsets: []int{0, -1}, Blocks: 2, Repeat: 2, Length: 2}
+	r.output("y", r.id(r.b.Diagonals(r.slots("x", 4), table, shape)))
+	x, want := []float64{0.1, 0.2, 0.4, 0.8}, []float64{0.1 + 2*0.4 + 3*0.8, -3 * 0.1}
+	twin := must(fhe.EvalClear(r.finish(), fhe.Model{}, map[string][]float64{"x": x}))(t)
+	c := must(squeeze.Compile(r.finish(), fhe.Model{}, encode.New()))(t)
+	for _, got := range [][]float64{twin["y"], nativeRunner(t, c)(x)} {
+		if _, worst := errorBits(got, want); !(worst < -20) {
+			t.Errorf("got %v, want %v", got, want)
+		}
+	}
+}
+
+// TestNarrowConstantsEqualFullOnes compares the two encoders, which may round differently only next
+// to a tie.
+func TestNarrowConstantsEqualFullOnes(t *testing.T) {
+	p, d := must(fhe.ParamsByName(deepSet))(t), dice(1)
+	for _, period := range []int{1, 2, 32, p.Slots()} {
+		c := fhe.PlanConstant{
+			Arrangement: fhe.ArrangeSlots, Period: period, Frac: 20, Level: 4, Extended: true,
+			Scale: fhe.ScaleOfInt(p.Q(4)).DivInt(3),
+		}
+		values := d.numbers(period, 1<<20)
+		full := must(encode.New().EncodeConstant(p, c, values))(t)
+		c.Narrow = true
+		narrow := must(encode.New().EncodeConstant(p, c, values))(t)
+		if !c.Widen(p, narrow).Equal(full) {
+			t.Errorf("period %d: the polynomials differ", period)
+		}
+		narrow.Limbs[0][0] = 1 << fhe.NarrowBits
+		if _, err := c.EncodedDigest(p, narrow); !errors.Is(err, fhe.ErrFormat) {
+			t.Errorf("a wide coefficient: %v", err)
+		}
+	}
+}
+
+// TestGoldenDeepPlans is TestFrozenPlans for version 6. Its name makes `make cross` run it.
+func TestGoldenDeepPlans(t *testing.T) {
+	holdFamily(t, squeeze.Version6, frozenFamily{"deep", 6, deepCase})
+	c := must(chain.Compile(must(fhe.ParamsByName("ckks-16b"))(t), 1, 3))(t)
+	frozen(t, squeeze.Version6, "bootstrap", c.Plan.Digest().String()+"\n")
 }

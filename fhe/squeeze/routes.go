@@ -62,7 +62,7 @@ func (l *lowerer) rotated(x valueID, by, period int) valueID {
 // babyStep rotates an earlier baby step, which has the distance from, by a key.
 type babyStep struct{ from, key int }
 
-// tree returns the hops that lead from 0 to all targets. It prefers sources from which several keys
+// tree returns the steps that lead from 0 to all targets. It prefers sources from which several keys
 // reach a target, because their rotations share a decomposition.
 func (r *router) tree(targets []int) []babyStep {
 	var hops []babyStep
@@ -93,7 +93,7 @@ func (r *router) tree(targets []int) []babyStep {
 	return hops
 }
 
-// towards returns the first hop of a shortest path from a source to a target.
+// towards returns the first step of a shortest path from a source to a target.
 func (r *router) towards(sources, targets []int) (h babyStep) {
 	least := len(r.hops)
 	for _, from := range sources {

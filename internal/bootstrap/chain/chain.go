@@ -35,5 +35,6 @@ func Compile(p *fhe.Params, count, bound int) (*fhe.Compiled, error) {
 	if err := errors.Join(append(errs, err)...); err != nil {
 		return nil, fmt.Errorf("record a chain of bootstraps: %w", err)
 	}
-	return squeeze.Compile(prog, fhe.Model{}, encode.New())
+	return squeeze.CompileWith(prog, fhe.Model{}, encode.New(),
+		squeeze.Options{Version: squeeze.Version6})
 }
