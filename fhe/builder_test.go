@@ -353,6 +353,9 @@ func FuzzParseProgram(f *testing.F) {
 		"name x\n1 constant frac 3 values 1 2 3 4 5 6 7 8 9\n2 dot 0 1\noutput 2 name y\n"))
 	f.Add([]byte("cerberus program 1\nparams ckks-13\n0 input slots length 1 bound 2 scale 0 " +
 		"name x\n1 constant frac 3 values 1 2 3\n2 curves 0 1 degree 4\noutput 2 name y\n"))
+	f.Add([]byte("cerberus program 1\nparams ckks-16b\n0 input slots length 2 bound 2 scale 0 " +
+		"name x\n1 constant frac 3 values 1 2\n2 diagonals 0 1 blocks 1 repeat 0 length 4 offsets " +
+		"0 1\n3 bound 2 by 8\noutput 3 name y\n"))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		p, err := fhe.ParseProgram(text)
 		if err != nil {

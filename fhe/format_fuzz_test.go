@@ -2,6 +2,7 @@ package fhe_test
 
 import (
 	"bytes"
+	"os"
 	"testing"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -41,8 +42,16 @@ func FuzzReadKeySet(f *testing.F) {
 	f.Add(keySetBytes(f, k.UpTo(1)))
 	k.Keys = k.Keys[:0]
 	f.Add(keySetBytes(f, k))
+	lifts, err := os.ReadFile("testdata/formats/v3/keyset.bin")
+	if err != nil {
+		f.Fatal(err)
+	}
+	f.Add(lifts)
 	f.Fuzz(func(t *testing.T, data []byte) {
 		k, err := fhe.ReadKeySet(bytes.NewReader(data), p)
+		if err != nil {
+			k, err = fhe.ReadKeySet(bytes.NewReader(data), params(t, "insecure-10b"))
+		}
 		if err != nil {
 			return
 		}

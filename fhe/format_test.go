@@ -497,7 +497,7 @@ func TestLimitedKeySetRefusals(t *testing.T) {
 		field string
 		data  []byte
 	}{
-		"a version more":    {"version", edit(some, version, 3)},
+		"a version more":    {"version", edit(some, version, 4)},
 		"version 0":         {"version", edit(some, version, 0)},
 		"all levels":        {"level", edit(some, keyLevel, 2)},
 		"another level":     {"payload", edit(some, keyLevel, 0)},

@@ -39,7 +39,8 @@ func (p *Plan) Extended() []bool {
 
 // Cost counts the Plan's steps and sizes. The Plan must be valid. ModDowns are the divisions by P
 // that are steps of their own. Depth is the number of levels between the highest input and the
-// lowest output. InputBytes and OutputBytes are those of the canonical blobs, inputs seeded;
+// lowest output, counting only the levels of a Program and adding those that bootstraps restore.
+// InputBytes and OutputBytes are those of the canonical blobs, inputs seeded;
 // KeyBytes those of a key set with exactly the Plan's keys, made for the levels at which it uses
 // them. Peak is the largest memory of the registers that are in use at once, with 8 bytes per
 // residue, if each is freed after its last use; EncodedBytes is the memory of the encoded
@@ -49,6 +50,9 @@ func (p *Plan) Cost() PlanCost {
 	for _, s := range p.Steps {
 		if counter := c.counter(s.Op); counter != nil {
 			*counter++
+		}
+		if s.Op == StepLift && s.Galois == LiftUpElement {
+			c.Depth += BootstrapCeiling - BootstrapFloor
 		}
 	}
 	top, bottom := 0, p.Params.MaxLevel()
@@ -60,7 +64,10 @@ func (p *Plan) Cost() PlanCost {
 		bottom = min(bottom, o.Level)
 		c.OutputBytes += CiphertextBytes(p.Params, o.Packing, o.Length, o.Level, false)
 	}
-	c.Depth = top - bottom
+	if p.Params.Bootstraps() {
+		bottom = min(top, BootstrapFloor)
+	}
+	c.Depth += top - bottom
 	c.KeyBytes = p.KeyNeed().Bytes(p.Params)
 	for _, k := range p.Constants {
 		limbs, length := k.Shape(p.Params)

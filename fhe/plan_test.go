@@ -9,6 +9,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/fhe/known"
 	"github.com/cerberus-host/cerberus/fhe/fhetest"
 )
 
@@ -191,6 +192,12 @@ func FuzzParsePlan(f *testing.F) {
 		f.Add([]byte(planText(f, name)))
 	}
 	f.Add([]byte(strings.Replace(planText(f, "linear"), "8 bound", "16 run 2 block 4 bound", 1)))
+	for c, err := range known.Cases(params(f, "insecure-10b")) {
+		if err != nil {
+			f.Fatal(err)
+		}
+		f.Add(c.Compiled.Plan.Text())
+	}
 	f.Fuzz(func(t *testing.T, text []byte) {
 		p, err := fhe.ParsePlan(text)
 		if err != nil {

@@ -61,6 +61,17 @@ func TestConformance(t *testing.T) {
 	}
 }
 
+// TestLiftKeysAndNarrowConstants sends the operands that are shorter than the others.
+func TestLiftKeysAndNarrowConstants(t *testing.T) {
+	p, err := fhe.ParamsByName("insecure-10b")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := known.Check(t.Context(), start(t, cuda.Options{}), p); err != nil {
+		t.Error(err)
+	}
+}
+
 // TestSpreadInput sends a Plan whose input has an arrangement, which is part of the Plan's digest.
 func TestSpreadInput(t *testing.T) {
 	c := someCase(t)

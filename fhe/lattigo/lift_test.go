@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"os"
 	"slices"
 	"testing"
 
@@ -14,6 +15,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/lattigo"
 	"github.com/cerberus-host/cerberus/fhe/rns"
 	"github.com/cerberus-host/cerberus/internal/bootstrap/chain"
+	"github.com/cerberus-host/cerberus/internal/goldentest"
 )
 
 // liftKeys has the keys of one bootstrap, and both secrets.
@@ -176,5 +178,27 @@ func TestBootstrapCoversTheLargestOverflow(t *testing.T) {
 		if worst := math.Max(slices.Max(got), -slices.Min(got)); !(worst < 0x1p-16) {
 			t.Errorf("I = %d: zero returns as %g", 16*sign, worst)
 		}
+	}
+}
+
+// TestStoredLiftKeyIsMadeAgain reads the sample of version 3, whose key must equal a new one.
+func TestStoredLiftKeyIsMadeAgain(t *testing.T) {
+	const sample = "../testdata/formats/v3/keyset.bin"
+	secret, err := lattigo.GenerateSecret(named(t, "insecure-10b"), stream(1))
+	noError(t, err)
+	down := []uint64{fhe.LiftDownElement}
+	set, err := lattigo.GenerateKeys(t.Context(), secret, false, down, stream(2), nil)
+	noError(t, err)
+	if goldentest.Missing(sample) {
+		var blob bytes.Buffer
+		noError(t, fhe.WriteKeySet(&blob, set))
+		noError(t, os.WriteFile(sample, blob.Bytes(), 0o644))
+	}
+	data, err := os.ReadFile(sample)
+	noError(t, err)
+	stored, err := fhe.ReadKeySet(bytes.NewReader(data), set.Params)
+	noError(t, err)
+	if stored.Seed != set.Seed || !stored.Keys[0].B[0].Equal(set.Keys[0].B[0]) {
+		t.Error("the stored key differs")
 	}
 }
