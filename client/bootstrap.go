@@ -28,6 +28,9 @@ func (b *Brain) separateKey() error {
 	reserved := strings.HasPrefix(strings.ToLower(b.keyName), uncheckedPrefix) // disks may ignore case
 	switch {
 	case b.Unchecked() && !reserved:
+		if most := abi.NameBytesMax - len(uncheckedPrefix); len(b.keyName) > most {
+			return fmt.Errorf("%w: with --attest=none, choose a --key of at most %d bytes", ErrUsage, most)
+		}
 		b.keyName = uncheckedPrefix + b.keyName
 	case b.manifest.Bootstraps() && !b.Unchecked() && reserved:
 		return fmt.Errorf("%w: key %s is reserved for questions with --attest=none: choose a --key "+

@@ -84,7 +84,7 @@ func TestBootstrapping(t *testing.T) {
 		r.Attestation.State != client.AttestationRerun || r.Precision.Scores > 1e-3 {
 		t.Errorf("got %+v with the precision %+v", r, r.Precision)
 	}
-	if all := plan.Cost().KeyBytes; r.Bytes.Keys == 0 || r.Bytes.Keys >= all {
+	if all := squeeze.SharedKeys(plan).Bytes(plan.Params); r.Bytes.Keys == 0 || r.Bytes.Keys >= all {
 		t.Errorf("the resumed upload sent %d of %d bytes", r.Bytes.Keys, all)
 	}
 	phases.Clear()

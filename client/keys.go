@@ -15,6 +15,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/lattigo"
+	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/internal/level"
 )
 
@@ -61,7 +62,9 @@ type keyOrder struct {
 
 // keysFor returns the keys for a Plan of the Brain.
 func (b *Brain) keysFor(ctx context.Context, plan *fhe.Plan) (*keys, error) {
-	o := keyOrder{name: b.keyName, params: plan.Params, need: plan.KeyNeed(), regions: b.regions}
+	o := keyOrder{
+		name: b.keyName, params: plan.Params, need: squeeze.SharedKeys(plan), regions: b.regions,
+	}
 	if b.level < level.LimitedKeys {
 		o.need.Levels = 0
 	}

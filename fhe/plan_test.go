@@ -9,8 +9,8 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
-	"github.com/cerberus-host/cerberus/fhe/known"
 	"github.com/cerberus-host/cerberus/fhe/fhetest"
+	"github.com/cerberus-host/cerberus/fhe/known"
 )
 
 // planText is a small valid Plan of the compiler's own making, which uses most step kinds.

@@ -226,11 +226,11 @@ func (n *Node) wire(metrics *telemetry.Metrics) (handler http.Handler, err error
 		CompiledBytesMax: n.opts.share(), RunBytes: n.engines.RunBytes,
 		// An engine has them in its own form, too.
 		ConstantBytesMax: 2 * n.opts.share(), Versions: n.opts.Compilers,
-		KeepNewest: true, MemoryBytes: n.opts.Config.MemoryBytes,
+		MemoryBytes: n.opts.Config.MemoryBytes,
 	})
 	w := worker.New(worker.Config{
 		Blobs: n.replicas.For(holdings.Run), Variants: reg, Engines: n.engines, Now: n.opts.Now,
-		PlanBytesMax: n.opts.share(), KeyBytesMax: n.opts.share(), KeepNewest: true,
+		PlanBytesMax: n.opts.share(), KeyBytesMax: n.opts.share(),
 	})
 	removed := func() { n.fail(ErrRemoved) }
 	n.pulse = pulse.New(pulse.Config{

@@ -18,6 +18,8 @@ type constants struct {
 	whole, short [][]uint64
 	// narrow takes their place for narrow constants.
 	narrow []*narrowLimb
+	// distinctBytes counts towards [distinctBytesMax].
+	distinctBytes int
 }
 
 // loadConstants transforms the constants and decides in which form each stage reads them.

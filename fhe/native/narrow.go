@@ -7,6 +7,10 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/native/kernel"
 )
 
+// distinctBytesMax bounds the memory for the transformed limbs of a Plan's constants with short
+// periods, which is up to 80 times that of their narrow form. Package planmem allows for it.
+const distinctBytesMax = 256 << 20
+
 // narrowLimb stands for one limb of a narrow constant. The limb is computed whenever it is read,
 // because all limbs of a transformer's constants would take tens of gigabytes.
 type narrowLimb struct {
@@ -38,7 +42,8 @@ func (l *loadedPlan) loadNarrow(i int, coeffs, spare []uint64) int64 {
 		switch run := p.Slots() / c.Period; {
 		case len(coeffs) == 1:
 			limb.distinct = []uint64{residue(int64(coeffs[0]), prime.Modulus().Value())}
-		case run >= kernel.Repeats:
+		case run >= kernel.Repeats && l.constants.distinctBytes < distinctBytesMax:
+			l.constants.distinctBytes += wordBytes * 2 * c.Period
 			limb.reduced(prime, spare)
 			limb.distinct = make([]uint64, 2*c.Period)
 			for j := range limb.distinct {

@@ -39,24 +39,25 @@ func sineSeries() []int64 {
 	}
 }
 
-// bootstrap returns x, whose slots are at most bound, at the level [fhe.BootstrapCeiling].
-func (l *lowerer) bootstrap(x valueID, bound int) valueID {
+// bootstrap returns x, the operand of a bound node, at the level [fhe.BootstrapCeiling].
+func (l *lowerer) bootstrap(x valueID, n fhe.Node) valueID {
 	g, r := l.graph, radix(l.prog.Params)
 	// Each matrix leaves its result rotated, so that all its offsets are positive.
-	x = l.transform(x, stage{stride: 1, to: r, divisor: bound})
+	x = l.transform(x, stage{stride: 1, to: r, divisor: n.Bound})
 	x = l.transform(x, stage{stride: r, from: r, to: r * r, divisor: 1})
 	x = l.transform(x, stage{stride: r * r, from: r * r, divisor: 1})
 	x = g.add(g.like(opModRaise, x))
 	x = l.transform(x, stage{stride: r * r, to: -r * r, divisor: r, inverse: true})
 	x = l.transform(x, stage{stride: r, from: -r * r, to: -r, divisor: r, inverse: true})
 	x = l.transform(x, stage{stride: 1, from: -r, divisor: r, inverse: true})
-	v := g.like(opRefreshed, l.sine(g.sum(x, g.rotated(x, conjugation))))
-	v.by = bound
+	v := g.like(opRefreshed, l.sine(g.sum(x, g.rotated(x, conjugation)), n.Type))
+	v.by = n.Bound
 	return g.add(v)
 }
 
-// sine returns headroom/2π * sin(2πt), where x is t divided by the reach.
-func (l *lowerer) sine(x valueID) valueID {
+// sine returns headroom/2π * sin(2πt), where x is t divided by the reach. Its series is zero beyond
+// the vector's length: noise there could grow without limit, unseen by the clear twin.
+func (l *lowerer) sine(x valueID, shape fhe.VectorType) valueID {
 	g, amplitudes := l.graph, sineAmplitudes()
 	minus := func(v valueID, c int64) valueID {
 		return g.plusConstant(v, g.constant(fhe.ArrangeSlots, 1, []int64{-c}, sineFrac))
@@ -69,9 +70,14 @@ func (l *lowerer) sine(x valueID) valueID {
 		s.coeffs = append(s.coeffs, big.NewInt(c))
 	}
 	split := l.polynomialSplit(s, fhe.BootstrapCeiling+len(amplitudes))
-	x = s.evaluator(g, x, 1, 1, split).eval(s.coeffs, s.polyDepth())
+	e := s.evaluator(g, x, 1, 1, split)
+	for i := 2; i < len(s.coeffs); i++ {
+		e.power(i) // with masked constants, these would grow in the padding
+	}
+	e.length, e.period = shape.Length, shape.Period()
+	x = e.eval(s.coeffs, s.polyDepth())
 	for _, a := range amplitudes {
-		x = minus(g.product(x, x), a)
+		x = e.plus(g.product(x, x), big.NewInt(-a), sineFrac)
 	}
 	return x
 }

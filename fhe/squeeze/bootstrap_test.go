@@ -192,6 +192,25 @@ func TestDeepProgramNeedsBounds(t *testing.T) {
 	}
 }
 
+// TestBootstrapClearsThePadding iterates a map that converges for the elements, and doubles any
+// noise in the fourth slot.
+func TestBootstrapClearsThePadding(t *testing.T) {
+	r := record(t, deepSet)
+	x := r.slots("x", 3)
+	for range 60 {
+		x = r.id(r.b.Bound(r.id(r.b.Sub(r.id(r.b.Add(x, x)), r.id(r.b.Mul(x, x)))), 1))
+	}
+	r.output("y", x)
+	c := must(squeeze.Compile(r.finish(), fhe.Model{}, encode.New()))(t)
+	got := nativeRunner(t, c)([]float64{0.5, 0.5, 0.5})
+	if _, worst := errorBits(got, []float64{1, 1, 1}); !(worst < -14) {
+		t.Errorf("got %v, want ones", got)
+	}
+	if keys := squeeze.SharedKeys(c.Plan).Elements(); len(keys) != 12 { // two distances coincide
+		t.Errorf("the shared keys are %v", keys)
+	}
+}
+
 func TestValueBeyondItsBoundIsRefused(t *testing.T) {
 	r := record(t, deepSet)
 	x := r.slots("x", 2)

@@ -246,7 +246,7 @@ func (l *lowerer) slots(id fhe.NodeID, n fhe.Node) ([]valueID, error) {
 		return []valueID{l.rotated(x, n.By*l.places, period)}, nil
 	case fhe.NodeBound:
 		if l.bootstraps[id] {
-			x = l.bootstrap(x, n.Bound)
+			x = l.bootstrap(x, n)
 		}
 		return []valueID{x}, nil
 	case fhe.NodeDiagonals:

@@ -19,6 +19,21 @@ func bootstrapKeys(p *fhe.Params) []int {
 	return []int{1, b, r, b * r, r * r, b * r * r, 2 * r, 4 * r, p.Slots() - 2*r}
 }
 
+// SharedKeys returns the keys that a client should make for a Plan. For a Plan with a bootstrap,
+// these are the keys of all such Plans, so that one upload serves them all.
+func SharedKeys(plan *fhe.Plan) fhe.KeyNeed {
+	need := plan.KeyNeed()
+	if !slices.Contains(need.Galois, fhe.LiftUpElement) {
+		return need
+	}
+	for _, by := range bootstrapKeys(plan.Params) {
+		need.Galois = append(need.Galois, plan.Params.GaloisElement(by))
+	}
+	slices.Sort(need.Galois)
+	need.Galois = slices.Compact(need.Galois)
+	return need
+}
+
 // router composes the rotations of vectors with one period from [bootstrapKeys].
 type router struct {
 	keys []int

@@ -2,11 +2,13 @@ package miner
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/logbook"
+	"github.com/cerberus-host/cerberus/host/registry"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
@@ -14,21 +16,29 @@ import (
 // this node does, so that the task ends with the reason.
 const foreignPatience = 30 * time.Second
 
+// memoryPatience replaces it for a Plan that needs more memory, since a larger node may be busy
+// with such a task for minutes.
+const memoryPatience = 10 * time.Minute
+
 // foreignPlans are those that this node cannot run: a newer release registered them, or they need
 // more memory. It is safe for concurrent use.
 type foreignPlans struct {
 	*logbook.Book
 
 	mu    sync.Mutex
-	plans map[abi.Digest]bool
+	plans map[abi.Digest]time.Duration // the patience for each
 }
 
 // add notes that a task's Plan is foreign, says so in the log the first time, and reports whether
 // another node may run the task.
 func (f *foreignPlans) add(ctx context.Context, t *state.Task, cause error) bool {
+	patience := foreignPatience
+	if errors.Is(cause, registry.ErrMemory) {
+		patience = memoryPatience
+	}
 	f.mu.Lock()
-	known := f.plans[t.Plan]
-	f.plans[t.Plan] = true
+	_, known := f.plans[t.Plan]
+	f.plans[t.Plan] = patience
 	f.mu.Unlock()
 	if !known {
 		f.Log.WarnContext(ctx, "leaving the tasks of a Brain to other nodes", "brain", t.Brain,
@@ -36,7 +46,7 @@ func (f *foreignPlans) add(ctx context.Context, t *state.Task, cause error) bool
 	}
 	left := false
 	err := f.Raft.ReadStale(func(v *state.View) error {
-		left = hasOtherMiner(v, f.Self()) && f.waits(t, v.NowMS())
+		left = hasOtherMiner(v, f.Self()) && waits(t, v.NowMS(), patience)
 		return nil
 	})
 	return left && err == nil
@@ -53,11 +63,12 @@ func (f *foreignPlans) leave(v *state.View) func(t *state.Task) bool {
 	return func(t *state.Task) bool {
 		f.mu.Lock()
 		defer f.mu.Unlock()
-		return f.plans[t.Plan] && f.waits(t, max(now, v.NowMS()))
+		patience, ok := f.plans[t.Plan]
+		return ok && waits(t, max(now, v.NowMS()), patience)
 	}
 }
 
 // waits reports whether it is too early to end a task that nobody has taken.
-func (f *foreignPlans) waits(t *state.Task, nowMS int64) bool {
-	return nowMS-t.SubmittedMS < foreignPatience.Milliseconds()
+func waits(t *state.Task, nowMS int64, patience time.Duration) bool {
+	return nowMS-t.SubmittedMS < patience.Milliseconds()
 }

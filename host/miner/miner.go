@@ -78,7 +78,7 @@ func New(cfg Config) (*Miner, error) {
 	if err != nil {
 		return nil, err
 	}
-	foreign := &foreignPlans{Book: cfg.Book, plans: make(map[abi.Digest]bool)}
+	foreign := &foreignPlans{Book: cfg.Book, plans: make(map[abi.Digest]time.Duration)}
 	return &Miner{Book: cfg.Book, attester: a, scheduler: sched.New(sched.Config{
 		Queue: &taskQueue{
 			Book: cfg.Book, registry: cfg.Registry, foreign: foreign, attester: a,

@@ -12,7 +12,7 @@ import (
 // use.
 type Cache[K comparable, V any] struct {
 	max        int64
-	keepNewest bool
+	keepNewest func(K, V) bool
 
 	mu      sync.Mutex
 	entries map[K]*list.Element
@@ -37,9 +37,9 @@ func NewCache[K comparable, V any](maxBytes int64) *Cache[K, V] {
 	return &Cache[K, V]{max: maxBytes, entries: make(map[K]*list.Element), order: list.New()}
 }
 
-// KeepNewest sets whether the newest value is cached even if it exceeds the limit by itself, and
+// KeepNewest makes c keep its newest value even beyond the limit if keep reports true for it, and
 // returns c. It must be called before c is used.
-func (c *Cache[K, V]) KeepNewest(keep bool) *Cache[K, V] {
+func (c *Cache[K, V]) KeepNewest(keep func(K, V) bool) *Cache[K, V] {
 	c.keepNewest = keep
 	return c
 }
@@ -118,7 +118,7 @@ func (c *Cache[K, V]) build(
 		}
 		c.bytes += e.bytes
 		var keep *list.Element
-		if c.keepNewest {
+		if c.keepNewest != nil && c.keepNewest(e.key, e.value) {
 			keep = c.entries[e.key]
 			c.order.MoveToFront(keep)
 		}

@@ -138,7 +138,8 @@ func TestCacheSurvivesAPanic(t *testing.T) {
 }
 
 func TestCacheKeepsNewest(t *testing.T) {
-	c, made := registry.NewCache[string, int](100).KeepNewest(true), 0
+	always := func(string, int) bool { return true }
+	c, made := registry.NewCache[string, int](100).KeepNewest(always), 0
 	for _, key := range []string{"a", "a", "b", "b"} {
 		if _, err := c.Get(t.Context(), key, value(7, 150, &made)); err != nil {
 			t.Fatal(err)

@@ -38,8 +38,6 @@ type Config struct {
 	// CompiledBytesMax bounds the compiled Plans that are kept, ConstantBytesMax the constants of
 	// one; 0 is as much as a Plan may have.
 	CompiledBytesMax, ConstantBytesMax int64
-	// KeepNewest keeps the newest Plan even if it exceeds CompiledBytesMax.
-	KeepNewest bool
 	// MemoryBytes, if not 0, is the node's memory limit. A Plan of a set for bootstrapping that needs
 	// more is refused with [ErrMemory].
 	MemoryBytes int64
@@ -74,9 +72,10 @@ func New(cfg Config) *Registry {
 		cfg.Versions = squeeze.Versions()
 	}
 	cfg.Versions = squeeze.WithMany(cfg.Versions)
+	deep := func(_ variantKey, v *Variant) bool { return v.Compiled.Plan.Params.Bootstraps() }
 	return &Registry{
 		cfg:       cfg,
-		cache:     NewCache[variantKey, *Variant](cfg.CompiledBytesMax).KeepNewest(cfg.KeepNewest),
+		cache:     NewCache[variantKey, *Variant](cfg.CompiledBytesMax).KeepNewest(deep),
 		oversized: NewCache[madeKey, int64](madeBytesMax),
 		made:      NewCache[madeKey, abi.Digest](madeBytesMax),
 		languages: NewCache[abi.Digest, *language.Model](languageBytesMax),

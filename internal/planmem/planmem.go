@@ -1,14 +1,20 @@
 // Package planmem estimates the memory that a Plan takes, before any of it is allocated.
 package planmem
 
-import "github.com/cerberus-host/cerberus/fhe"
+import (
+	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/fhe/squeeze"
+)
 
 // wordBytes is the memory of a residue.
 const wordBytes = 8
 
+// The native engine keeps constants with short periods transformed, up to a limit.
+const transformedGrowth, transformedMax = 80, 256 << 20
+
 // Keys returns the memory of a Plan's decoded key set, which has one polynomial of each pair.
 func Keys(p *fhe.Plan) (total int64) {
-	need := p.KeyNeed()
+	need := squeeze.SharedKeys(p)
 	for _, element := range need.Elements() {
 		digits, moduli := p.Params.KeyShape(element, need.Level(p.Params))
 		total += int64(digits*len(moduli)) * int64(p.Params.N()) * wordBytes
@@ -20,11 +26,12 @@ func Keys(p *fhe.Plan) (total int64) {
 // not copy. The decoded keys exist beside the engine's, which have both polynomials.
 func Run(p *fhe.Plan) int64 {
 	cost := p.Cost()
-	return cost.EncodedBytes + 3*Keys(p) + cost.Peak
+	transformed := min(transformedMax, transformedGrowth*cost.EncodedBytes)
+	return cost.EncodedBytes + transformed + 3*Keys(p) + cost.Peak
 }
 
 // Rerun is like [Run] for a client, which also holds the encoded key set.
-func Rerun(p *fhe.Plan) int64 { return Run(p) + p.KeyNeed().Bytes(p.Params) }
+func Rerun(p *fhe.Plan) int64 { return Run(p) + squeeze.SharedKeys(p).Bytes(p.Params) }
 
 // Megabytes converts bytes for a message, rounding up.
 func Megabytes(bytes int64) int64 { return (bytes + 1e6 - 1) / 1e6 }

@@ -47,8 +47,6 @@ type Config struct {
 	// PlanBytesMax and KeyBytesMax bound the loaded Plans and key sets that are kept. A key
 	// set whose blob alone is larger than KeyBytesMax is refused.
 	PlanBytesMax, KeyBytesMax int64
-	// KeepNewest, which is optional, keeps the newest Plan and key set even beyond those limits.
-	KeepNewest bool
 }
 
 // Worker runs tasks. It is safe for concurrent use.
@@ -71,11 +69,16 @@ type keyID struct {
 
 // New returns a Worker with empty caches.
 func New(cfg Config) *Worker {
-	keep := cfg.KeepNewest
+	// Plans and keys for bootstrapping take too long to load for every task.
+	deepPlan := func(_ abi.Digest, p fhe.LoadedPlan) bool { return p.Plan().Params.Bootstraps() }
+	deepKeys := func(id keyID, _ fhe.LoadedKeys) bool {
+		p, err := fhe.ParamsByName(id.params)
+		return err == nil && p.Bootstraps()
+	}
 	return &Worker{
 		cfg:    cfg,
-		plans:  registry.NewCache[abi.Digest, fhe.LoadedPlan](cfg.PlanBytesMax).KeepNewest(keep),
-		keys:   registry.NewCache[keyID, fhe.LoadedKeys](cfg.KeyBytesMax).KeepNewest(keep),
+		plans:  registry.NewCache[abi.Digest, fhe.LoadedPlan](cfg.PlanBytesMax).KeepNewest(deepPlan),
+		keys:   registry.NewCache[keyID, fhe.LoadedKeys](cfg.KeyBytesMax).KeepNewest(deepKeys),
 		proofs: registry.NewCache[abi.Digest, int64](roomPlans),
 	}
 }

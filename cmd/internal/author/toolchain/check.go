@@ -197,7 +197,7 @@ func (c *checker) run(ctx context.Context) error {
 	c.engine = lattigo.New()
 	c.registry = registry.New(registry.Config{
 		Sandbox: c.sandbox, Blobs: blobs, Encoder: encode.New(), Supports: c.engine.Supports,
-		CompiledBytesMax: plansBytes, KeepNewest: true,
+		CompiledBytesMax: plansBytes,
 	})
 	checked, refused := c.registry.Check(ctx, c.report.Module)
 	if ctx.Err() != nil {

@@ -84,11 +84,7 @@ func (r *CheckReport) writePlans(b *strings.Builder) {
 	t := &columns{out: b}
 	t.head("PLAN", "digest", "nodes", "steps", "levels", "keys", "key set", "sent", "received")
 	for _, p := range r.Plans {
-		var levels any = p.Levels
-		if p.Bootstraps > 0 {
-			levels = "-" // only those before the first bootstrap are counted
-		}
-		t.row(p.arguments(), p.Plan.Short(), p.Nodes, p.Steps, levels, p.Keys,
+		t.row(p.arguments(), p.Plan.Short(), p.Nodes, p.Steps, p.Levels, p.Keys,
 			quantity(p.Keys.Bytes), quantity(p.UploadBytes), quantity(p.DownloadBytes))
 	}
 	if r.manifest != nil && r.manifest.Bootstraps() {
