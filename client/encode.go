@@ -131,6 +131,11 @@ func (b *Brain) twin(ctx context.Context, enc *encoded) (map[string][]float64, e
 	if enc.refused != nil {
 		return nil, enc.refused
 	}
+	if refused != nil && b.manifest.Bootstraps() {
+		return nil, fmt.Errorf("%w: the request is outside the ranges that the Brain was built for, so "+
+			"its answer would be wrong; the author can widen them with more varied data: %w", ErrRefused,
+			refused)
+	}
 	if refused != nil {
 		return nil, fmt.Errorf("%w: plaintext evaluation: %w", ErrRefused, refused)
 	}

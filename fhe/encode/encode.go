@@ -53,6 +53,7 @@ func (e *Encoder) EncodeConstant(p *fhe.Params, c fhe.PlanConstant, values []int
 		return r.direct(values, forward)
 	case fhe.ArrangeDot:
 		return r.direct(values, backward)
+	case fhe.ArrangeComplex: // only for narrow constants
 	}
 	return fhe.Poly{}, fmt.Errorf("%w: arrangement %.20q", fhe.ErrType, c.Arrangement)
 }

@@ -15,7 +15,7 @@ import (
 func (l *lowerer) placeBootstraps(depth []int) error {
 	const levels = fhe.BootstrapCeiling - fhe.BootstrapFloor
 	nodes := l.prog.Nodes
-	// since is the length of the longest path to a node from a bound or an input, and start its origin.
+	// since is the length of the longest path to a node from a bound or input, and start its origin.
 	since, start := make([]int, len(nodes)), make([]int, len(nodes))
 	for id, n := range nodes {
 		start[id], l.ahead[id] = id, fhe.BootstrapFloor

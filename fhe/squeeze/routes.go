@@ -77,8 +77,8 @@ func (l *lowerer) rotated(x valueID, by, period int) valueID {
 // babyStep rotates an earlier baby step, which has the distance from, by a key.
 type babyStep struct{ from, key int }
 
-// tree returns the steps that lead from 0 to all targets. It prefers sources from which several keys
-// reach a target, because their rotations share a decomposition.
+// tree returns the steps that lead from 0 to all targets. It prefers sources from which several
+// keys reach a target, because their rotations share a decomposition.
 func (r *router) tree(targets []int) []babyStep {
 	var hops []babyStep
 	have := []int{0}

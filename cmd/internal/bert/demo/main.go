@@ -135,7 +135,7 @@ func setClassifier(dir string, weights []float64) error {
 	}
 	rows, bias := make([]float32, 2*width), []float32{0, float32(weights[width])}
 	for i, w := range weights[:width] {
-		rows[width+i] = float32(w)
+		rows[width+i] = float32(w) //nolint:gosec // rows has two rows of that width
 	}
 	tensors["classifier.weight"] = safetensors.Tensor{Shape: []int{2, width}, Values: rows}
 	tensors["classifier.bias"] = safetensors.Tensor{Shape: []int{2}, Values: bias}
