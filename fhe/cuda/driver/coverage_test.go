@@ -100,11 +100,13 @@ func compare(t *testing.T, c known.Case, wires bool) {
 // and a node's self-test of its GPU rely on these cases.
 func TestEveryStep(t *testing.T) {
 	var steps []fhe.Step
-	for c, err := range known.Cases(namedParams(t, "insecure-10-4")) {
-		if err != nil {
-			t.Fatal(err)
+	for _, name := range []string{"insecure-10-4", "insecure-10b"} {
+		for c, err := range known.Cases(namedParams(t, name)) {
+			if err != nil {
+				t.Fatal(err)
+			}
+			steps = append(steps, c.Compiled.Plan.Steps...)
 		}
-		steps = append(steps, c.Compiled.Plan.Steps...)
 	}
 	for i := range math.MaxUint8 + 1 {
 		op := fhe.StepOp(i)

@@ -110,11 +110,22 @@ func smallNetwork(t *testing.T) *fhe.Program {
 	return network(t, onSmallRing(t, "ckks-14m32"), [4]int{100, 30, 4, 2})
 }
 
+// deep returns a Program with the nodes of the sets for bootstrapping. The conformance suite has a
+// whole bootstrap.
+func deep(t *testing.T) *fhe.Program {
+	t.Helper()
+	r := recorder{fhe.NewBuilder(namedParams(t, "insecure-10b")), t}
+	x := r.id(r.Bound(r.input("x", abi.PackSlots, 8), 1))
+	shape := fhe.Diagonals{Offsets: []int{0, 1}, Blocks: 2, Repeat: 2, Length: 8}
+	return r.finish(r.id(r.Diagonals(x, r.constant(8, 8), shape)))
+}
+
 // programs returns Programs that together have every kind of node.
 func programs(t *testing.T) map[string]*fhe.Program {
 	t.Helper()
 	return map[string]*fhe.Program{
 		"arithmetic": arithmetic(t), "coefficients": coefficients(t), "network": smallNetwork(t),
+		"deep": deep(t),
 	}
 }
 
@@ -142,7 +153,7 @@ func TestEveryCompiler(t *testing.T) {
 			t.Run(name+"/"+path.Base(string(v)), func(t *testing.T) {
 				c, err := squeeze.CompileWith(prog, weights(), encode.New(), squeeze.Options{Version: v})
 				switch {
-				case errors.Is(err, squeeze.ErrTooOld), v.IsMany() && name == "coefficients":
+				case errors.Is(err, squeeze.ErrTooOld), v.IsMany() && (name == "coefficients" || name == "deep"):
 					return
 				case err != nil:
 					t.Fatal(err)
