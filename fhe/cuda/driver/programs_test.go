@@ -153,7 +153,8 @@ func TestEveryCompiler(t *testing.T) {
 			t.Run(name+"/"+path.Base(string(v)), func(t *testing.T) {
 				c, err := squeeze.CompileWith(prog, weights(), encode.New(), squeeze.Options{Version: v})
 				switch {
-				case errors.Is(err, squeeze.ErrTooOld), v.IsMany() && (name == "coefficients" || name == "deep"):
+				case errors.Is(err, squeeze.ErrTooOld),
+					v.IsMany() && (name == "coefficients" || name == "deep"):
 					return
 				case err != nil:
 					t.Fatal(err)
