@@ -13,7 +13,7 @@ import (
 )
 
 // Compile returns a Plan that bootstraps a full vector "x" count times with that bound, and returns
-// it as "y". Products with 1 use up the levels after each bootstrap, which adds 2 % to the work.
+// it as "y". Products with 1 use up the levels after each bootstrap.
 func Compile(p *fhe.Params, count, bound int) (*fhe.Compiled, error) {
 	b := fhe.NewBuilder(p)
 	var errs []error
