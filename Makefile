@@ -362,6 +362,10 @@ $(PEERS_ENV)/%/installed: $(PEERS)/%.txt
 bench-peers: $(PEERS_ENV)/openfhe/installed $(PEERS_ENV)/seal/installed ## Compare with OpenFHE, SEAL and Lattigo; write docs/benchmarks/peers.* (needs micromamba, or Python 3.10 and 3.12)
 	go run ./$(PEERS) -environments $(PEERS_ENV) -record docs/benchmarks
 
+.PHONY: bench-peers-bootstrap
+bench-peers-bootstrap: $(PEERS_ENV)/openfhe/installed ## Compare and record only bootstrapping
+	go run ./$(PEERS) -environments $(PEERS_ENV) -record docs/benchmarks -params ''
+
 # bench-fhe, bench-proofs and so on measure one area and write nothing.
 bench-%: build
 	bin/cerberus bench $*

@@ -1,6 +1,6 @@
-// Command peers compares the native engine with OpenFHE, SEAL and Lattigo. It writes peers.json and
-// peers.svg, and replaces the tables in peers.md. `make bench-peers` installs the libraries and
-// runs it.
+// Command peers compares the native engine with OpenFHE, SEAL and Lattigo. It writes peers.json,
+// peers.bootstrap.json and peers.svg, and replaces the tables in peers.md. `make bench-peers`
+// installs the libraries and runs it.
 //
 //	go run ./cmd/internal/bench/peers -environments bin/peers-env -record docs/benchmarks
 package main
@@ -8,6 +8,8 @@ package main
 import (
 	"context"
 	_ "embed"
+	"encoding/json"
+	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -17,6 +19,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/bench"
+	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/internal/benchfile"
 )
 
@@ -35,16 +38,52 @@ func run() error {
 	defer stop()
 	environments := flag.String("environments", "bin/peers-env",
 		"the directory with the Python environments openfhe and seal")
-	params := flag.String("params", "ckks-13,ckks-14,ckks-15", "the parameter sets")
+	params := flag.String("params", "ckks-13,ckks-14,ckks-15", "the sets for operations; empty skips")
+	deep := flag.String("bootstrap", "ckks-16b", "the set for bootstrapping; empty skips")
 	directory := flag.String("record", "", "the directory of peers.md; empty only prints the times")
 	flag.Parse()
 
+	if *params != "" {
+		if err := compareOperations(ctx, *params, *environments, *directory); err != nil {
+			return err
+		}
+	}
+	if *deep == "" {
+		return nil
+	}
+	return compareBootstraps(ctx, *deep, *environments, *directory)
+}
+
+func compareBootstraps(ctx context.Context, params, environments, directory string) error {
+	p, err := fhe.ParamsByName(params)
+	if err != nil {
+		return err
+	}
+	f, err := measureBootstraps(ctx, p, filepath.Join(environments, "openfhe", "bin", "python"))
+	if err != nil || directory == "" {
+		return err
+	}
+	base := filepath.Join(directory, "peers")
+	old, err := os.ReadFile(base + ".md")
+	if err != nil {
+		return err
+	}
+	page, pageErr := fillPart(string(old), "bootstrap", bootstrapTable(f))
+	data, err := json.MarshalIndent(f, "", "  ")
+	if err := errors.Join(pageErr, err); err != nil {
+		return err
+	}
+	return errors.Join(os.WriteFile(base+".bootstrap.json", append(data, '\n'), 0o644),
+		os.WriteFile(base+".md", []byte(page), 0o644))
+}
+
+func compareOperations(ctx context.Context, params, environments, directory string) error {
 	o := bench.PeerOptions{
-		Params: strings.Split(*params, ","), Budget: time.Second, MemoryBytes: 1 << 30,
+		Params: strings.Split(params, ","), Budget: time.Second, MemoryBytes: 1 << 30,
 	}
 	for _, library := range []string{"OpenFHE", "SEAL"} {
 		name := strings.ToLower(library)
-		python := filepath.Join(*environments, name, "bin", "python")
+		python := filepath.Join(environments, name, "bin", "python")
 		o.Workers = append(o.Workers, bench.Worker{
 			Library: library, Command: []string{python, "-c", workerSource, name},
 		})
@@ -54,10 +93,10 @@ func run() error {
 	if err := bench.MeasurePeers(ctx, o, f); err != nil {
 		return err
 	}
-	if err := checkTimes(f); err != nil || *directory == "" {
+	if err := checkTimes(f); err != nil || directory == "" {
 		return err
 	}
-	return record(f, *directory)
+	return record(f, directory)
 }
 
 // checkTimes rejects times that cannot be true. The engine's are differences, which a busy machine

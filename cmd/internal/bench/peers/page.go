@@ -17,7 +17,7 @@ const baseline = "cerberus avx2"
 
 var errMarker = errors.New("the page lacks a pair of markers")
 
-// fillPage replaces the text between <!-- name --> and <!-- /name --> for each generated part.
+// fillPage replaces the parts that show peers.json.
 func fillPage(page string, f *benchfile.Peers) (string, error) {
 	for _, part := range []struct{ name, text string }{
 		{"times", timesTable(f)},
@@ -26,15 +26,23 @@ func fillPage(page string, f *benchfile.Peers) (string, error) {
 		{"limits", limitsTable(f)},
 		{"figures", figuresTable(f)},
 	} {
-		begin, end := "<!-- "+part.name+" -->\n", "<!-- /"+part.name+" -->\n"
-		before, rest, _ := strings.Cut(page, begin)
-		_, after, ok := strings.Cut(rest, end)
-		if !ok {
-			return "", fmt.Errorf("%w: %s", errMarker, part.name)
+		var err error
+		if page, err = fillPart(page, part.name, part.text); err != nil {
+			return "", err
 		}
-		page = before + begin + part.text + end + after
 	}
 	return page, nil
+}
+
+// fillPart replaces the text between <!-- name --> and <!-- /name -->.
+func fillPart(page, name, text string) (string, error) {
+	begin, end := "<!-- "+name+" -->\n", "<!-- /"+name+" -->\n"
+	before, rest, _ := strings.Cut(page, begin)
+	_, after, ok := strings.Cut(rest, end)
+	if !ok {
+		return "", fmt.Errorf("%w: %s", errMarker, name)
+	}
+	return before + begin + text + end + after, nil
 }
 
 // races groups the rows by ring and operation, in their order. Only we have rows for the NTT, so
@@ -182,6 +190,29 @@ func limitsTable(f *benchfile.Peers) string {
 		}
 	}
 	return table(rows)
+}
+
+func bootstrapTable(f *bootstraps) string {
+	rows := [][]string{{
+		"library", "values", "seconds", "µs per real value", "error, rms and largest", "levels left",
+		"keys in memory, GB", "modulus, bits",
+	}}
+	for _, row := range f.Rows {
+		kind, parts, seconds := "real", 1.0, slices.Min(row.Seconds)
+		if row.Complex {
+			kind, parts = "complex", 2
+		}
+		ratio := seconds / slices.Min(f.Rows[0].Seconds)
+		rows = append(rows, []string{
+			row.Library, fmt.Sprintf("%d %s", f.Slots, kind),
+			fmt.Sprintf("%s (%.1f×)", digits(seconds), ratio),
+			fmt.Sprintf("%s (%.1f×)", digits(1e6*seconds/parts/float64(f.Slots)), ratio/parts),
+			fmt.Sprintf("2^-%.1f, 2^-%.1f", row.RMSBits, row.WorstBits),
+			fmt.Sprintf("%d of %d bits", row.Levels, row.ScaleBits),
+			digits(float64(row.KeyBytes) / 1e9), strconv.Itoa(row.ModulusBits),
+		})
+	}
+	return table(rows) + fmt.Sprintf("\nMeasured on %s: %s.\n", f.Date, f.Machine)
 }
 
 func figuresTable(f *benchfile.Peers) string {

@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/json"
 	"errors"
+	"math"
 	"os"
 	"testing"
 
@@ -30,11 +31,33 @@ func TestPageAndChartShowTheRecord(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	text := ""
+	if data, err := os.ReadFile(recorded + ".bootstrap.json"); !errors.Is(err, os.ErrNotExist) {
+		var b bootstraps
+		if err := errors.Join(err, json.Unmarshal(data, &b)); err != nil {
+			t.Fatal(err)
+		}
+		text = bootstrapTable(&b)
+	}
+	if page, err = fillPart(page, "bootstrap", text); err != nil {
+		t.Fatal(err)
+	}
 	goldentest.Equal(t, recorded+".md", page, "")
 	goldentest.Equal(t, recorded+".svg", chart(&f), "")
 
 	if _, err := fillPage("<!-- times -->\n", &f); !errors.Is(err, errMarker) {
 		t.Errorf("a page without markers: error %v", err)
+	}
+}
+
+func TestWrongBootstrapsAreRejected(t *testing.T) {
+	row := bootstrapRow{Levels: 1}
+	for _, o := range []outcome{
+		{row, nil}, {row, []float64{0.99}}, {row, []float64{math.NaN()}}, {Values: []float64{1}},
+	} {
+		if err := o.check([]float64{1}); !errors.Is(err, bench.ErrResult) {
+			t.Errorf("%d levels, values %v: error %v", o.Levels, o.Values, err)
+		}
 	}
 }
 
