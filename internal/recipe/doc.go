@@ -144,6 +144,12 @@
 //	RESULT times A B
 //	RESULT rotate BY A
 //	  Turns the vector left by so many places within its period.
+//	RESULT bound LIMIT A
+//	  Declares that no element exceeds LIMIT in absolute value, so that the vector can be
+//	  bootstrapped. This line and the next need a parameter set for bootstrapping.
+//	RESULT diagonals WEIGHTS BLOCKS REPEAT LENGTH A OFFSET...
+//	  Adds up the rotations of A by each OFFSET, each times a diagonal, into LENGTH elements. A
+//	  diagonal has BLOCKS + REPEAT weights, as in the host function of this name.
 //	OUTPUT output A
 //	  Makes an output of the manifest.
 //

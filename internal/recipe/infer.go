@@ -12,6 +12,11 @@ var inferKinds = [...]kind{
 	{"RESULT add A B", func() Line { return &Pair{Do: Add} }},
 	{"RESULT times A B", func() Line { return &Pair{Do: Times} }},
 	{"RESULT rotate BY A", func() Line { return new(Rotate) }},
+	{"RESULT bound LIMIT A", func() Line { return new(Bound) }},
+	{
+		"RESULT diagonals WEIGHTS BLOCKS REPEAT LENGTH A OFFSET...",
+		func() Line { return new(Diagonals) },
+	},
 	{"OUTPUT output A", func() Line { return new(Output) }},
 }
 
@@ -122,6 +127,48 @@ func (l *Rotate) words(c *codec) {
 	c.keyword("rotate")
 	c.whole(&l.By)
 	c.name(&l.A)
+}
+
+// Bound declares that no element of a vector exceeds Limit in absolute value.
+type Bound struct {
+	Result string
+	Limit  int
+	A      string
+}
+
+func (l *Bound) words(c *codec) {
+	c.name(&l.Result)
+	c.keyword("bound")
+	c.whole(&l.Limit)
+	c.name(&l.A)
+}
+
+// Diagonals multiplies a vector by a matrix that is given by its diagonals.
+type Diagonals struct {
+	Result                 string
+	Weights                Weights
+	Blocks, Repeat, Length int
+	A                      string
+	Offsets                []int
+}
+
+// Count returns the number of weights.
+func (l *Diagonals) Count() int { return len(l.Offsets) * (l.Blocks + l.Repeat) }
+
+func (l *Diagonals) words(c *codec) {
+	c.name(&l.Result)
+	c.keyword("diagonals")
+	c.weights(&l.Weights)
+	c.whole(&l.Blocks)
+	c.whole(&l.Repeat)
+	c.whole(&l.Length)
+	c.name(&l.A)
+	if !c.writing {
+		l.Offsets = make([]int, max(1, len(c.list)-c.at))
+	}
+	for i := range l.Offsets {
+		c.whole(&l.Offsets[i])
+	}
 }
 
 // Output makes an output vector.

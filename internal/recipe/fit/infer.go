@@ -101,6 +101,14 @@ func (r *recording) record(line recipe.Line) (result string, node fhe.NodeID, er
 			node, err = r.builder.Rotate(a, l.By)
 		}
 		return l.Result, node, err
+	case *recipe.Bound:
+		if node, err = r.node(l.A); err == nil {
+			node, err = r.builder.Bound(node, l.Limit)
+		}
+		return l.Result, node, err
+	case *recipe.Diagonals:
+		node, err = r.diagonals(l)
+		return l.Result, node, err
 	case *recipe.Output:
 		return "", 0, r.output(l)
 	default:

@@ -24,3 +24,17 @@ func (r *recording) curves(l *recipe.Curves) (fhe.NodeID, error) {
 	}
 	return r.builder.Curves(a, table, l.Degree)
 }
+
+func (r *recording) diagonals(l *recipe.Diagonals) (fhe.NodeID, error) {
+	table, err := r.weights(l.Weights, l.Count())
+	if err != nil {
+		return 0, err
+	}
+	a, err := r.node(l.A)
+	if err != nil {
+		return 0, err
+	}
+	return r.builder.Diagonals(a, table, fhe.Diagonals{
+		Offsets: l.Offsets, Blocks: l.Blocks, Repeat: l.Repeat, Length: l.Length,
+	})
+}

@@ -17,6 +17,10 @@ func TestCheckNetworkLines(t *testing.T) {
 		{"curve square 3 h", "curves w0 4 3 h", "the degree must be 2, 4 or 8"},
 		{"curve square 3 h", "curves w0 4 2 h", "s curves w0 4 2 h"},
 		{"curve square 3 h", "curves w0 6 4 h", "has 4 elements, so 6 at offset 0 are out of range"},
+		{"curve square 3 h", "bound 1 h", "needs a parameter set for bootstrapping"},
+		{"curve square 3 h", "diagonals w0 1 2 2 h 0", "needs a parameter set for bootstrapping"},
+		{"curve square 3 h", "diagonals w0 1 2 2 h 0 1", "so 6 at offset 0 are out of range"},
+		{"curve square 3 h", "diagonals w0 1 -2 2 h 0", "so -1 at offset 0 are out of range"},
 	} {
 		b := sample.Hidden()
 		b.Recipe = strings.Replace(b.Recipe, c.old, c.mistake, 1)

@@ -57,6 +57,11 @@ func (f follower) Infer(g *brain.Graph) error {
 			}
 		case *recipe.Rotate:
 			v[l.Result] = g.Rotate(v[l.A], l.By)
+		case *recipe.Bound:
+			v[l.Result] = brain.Bound(g, v[l.A], l.Limit)
+		case *recipe.Diagonals:
+			table := g.Model(l.Weights.Tensor, l.Weights.Offset, l.Count())
+			v[l.Result] = brain.Diagonals(g, v[l.A], table, l.Offsets, l.Blocks, l.Repeat, l.Length)
 		case *recipe.Output:
 			g.Output(l.Output, v[l.A])
 		default:

@@ -14,8 +14,13 @@ import (
 var ErrOldGuest = errors.New("the guest is too old for the recipe")
 
 // vocabulary returns the words that a released guest knows in a section: for each kind of line the
-// keyword, and then the words that it chooses from. It returns nil for any other guest.
+// keyword, and then the words that it chooses from. It returns nil if the guest knows them all.
 func vocabulary(guest abi.Digest, s recipe.Section) []string {
+	if guest.Short() == "cb57fadf8348" && s == recipe.Infer {
+		return []string{
+			"input", "matrix", "dot", "plus", "scale", "curve", "curves", "add", "times", "rotate", "output",
+		}
+	}
 	if guest.Short() != "f6a13adad9c8" {
 		return nil
 	}
@@ -45,7 +50,7 @@ func CheckLines(guest abi.Digest, r *recipe.Recipe) error {
 	for i, lines := range [][]recipe.Line{r.Encode, r.Infer, r.Decode} {
 		known := vocabulary(guest, sections[i])
 		if known == nil {
-			return nil
+			continue
 		}
 		for _, l := range lines {
 			words := recipe.Keywords(l)

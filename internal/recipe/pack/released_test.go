@@ -29,3 +29,17 @@ func TestCheckLines(t *testing.T) {
 		}
 	}
 }
+
+func TestSecondGuestCannotBootstrap(t *testing.T) {
+	for line, known := range map[string]bool{
+		"u curves w 3 4 h": true, "u bound 1 h": false, "u diagonals w 1 0 4 h 0": false,
+	} {
+		r, err := recipe.Parse("cerberus recipe 1\nencode\ninfer\n" + line + "\ndecode")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := pack.CheckLines(pack.Guests()[1], r); errors.Is(err, pack.ErrOldGuest) == known {
+			t.Errorf("%s: %v", line, err)
+		}
+	}
+}
