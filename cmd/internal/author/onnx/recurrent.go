@@ -129,7 +129,7 @@ func cellOf(n *Node, in []*Tensor, gates, direction int) (*cell, error) {
 	hidden := in[2].Shape[2]
 	size := gates * hidden
 	c := &cell{
-		gates: gates, hidden: hidden, resetLast: n.Int("linear_before_reset", 0) == 1,
+		gates: gates, hidden: hidden, resetLast: n.Int("linear_before_reset", 0) != 0,
 		inner: make([]float64, size*hidden), biasX: make([]float64, size), biasH: make([]float64, size),
 	}
 	gather(c.inner, in[2].Values, []int{hidden, size}, []int{1, hidden}, direction*size*hidden)
@@ -137,6 +137,14 @@ func cellOf(n *Node, in []*Tensor, gates, direction int) (*cell, error) {
 		copy(c.biasX, in[3].Values[direction*2*size:][:size])
 		copy(c.biasH, in[3].Values[direction*2*size+size:][:size])
 	}
+	f, err := n.Activations(gates, direction)
+	c.gate, c.state, c.out = f[0], f[1], f[2]
+	return c, err
+}
+
+// Activations returns the functions that ONNX calls f, g and h, for one direction of a recurrent
+// node with 1, 3 or 4 gates.
+func (n *Node) Activations(gates, direction int) (f [3]func(float64) float64, err error) {
 	names := n.Texts("activations")
 	standard := map[int][]string{
 		1: {"Tanh"}, 3: {"Sigmoid", "Tanh"}, 4: {"Sigmoid", "Tanh", "Tanh"},
@@ -144,16 +152,16 @@ func cellOf(n *Node, in []*Tensor, gates, direction int) (*cell, error) {
 	if len(names) >= (direction+1)*len(standard) {
 		standard = names[direction*len(standard):]
 	}
-	for i, f := range []*func(float64) float64{&c.gate, &c.state, &c.out} {
+	for i := range f {
 		name := standard[min(i, len(standard)-1)]
-		*f = map[string]func(float64) float64{
+		f[i] = map[string]func(float64) float64{
 			"Sigmoid": sigmoid, "Tanh": math.Tanh, "Relu": relu, "HardSigmoid": hardSigmoid(&Node{}),
 		}[name]
-		if *f == nil {
-			return nil, fmt.Errorf("unsupported activation %q", name)
+		if f[i] == nil {
+			return f, fmt.Errorf("unsupported activation %q", name)
 		}
 	}
-	return c, nil
+	return f, nil
 }
 
 // step moves the states of all rows on by one step.

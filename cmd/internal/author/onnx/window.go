@@ -58,6 +58,33 @@ func windowOf(n *Node, shape, kernel []int) (*window, error) {
 	return w, nil
 }
 
+// Windows returns the geometry of a convolution or a pooling of a tensor with the shape
+// (N, C, ...). For each spatial axis and each output position on it, it has the input position of
+// each element of the kernel, or -1 in the padding.
+func (n *Node) Windows(shape, kernel []int) ([][][]int, error) {
+	const tapsMax = 1 << 22
+	w, err := windowOf(n, shape, kernel)
+	if err != nil {
+		return nil, n.fail(err)
+	}
+	axes := make([][][]int, len(w.out))
+	for d := range axes {
+		if w.out[d] > tapsMax/w.kernel[d] {
+			return nil, n.fail(fmt.Errorf("%w: the kernel is too large", ErrLimit))
+		}
+		for i := range w.out[d] {
+			taps := make([]int, w.kernel[d])
+			for k := range taps {
+				if taps[k] = i*w.stride[d] + k*w.gaps[d] - w.before[d]; taps[k] < 0 || taps[k] >= w.size[d] {
+					taps[k] = -1
+				}
+			}
+			axes[d] = append(axes[d], taps)
+		}
+	}
+	return axes[len(axes)-w.rank:], nil
+}
+
 // place computes padding and output size of one dimension.
 func (w *window) place(i int, n *Node) error {
 	for _, v := range []int{w.kernel[i], w.stride[i], w.gaps[i]} {
