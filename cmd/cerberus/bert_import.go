@@ -18,7 +18,7 @@ const oneRoundBytesMax = 64 << 20
 func checkOneRound(c *cobra.Command, source string, o importer.Options) error {
 	for _, flag := range []string{
 		"ignore", "labels", "original", "params", "degree", "pool", "edges", "outside", "explain",
-		"sealed", "answer-bits", "grid",
+		"sealed", "answer-bits", "grid", "bootstrap",
 	} {
 		if c.Flags().Changed(flag) {
 			return usagef("--%s applies only to an ONNX model, not with --one-round", flag)

@@ -48,6 +48,10 @@ By default --max-error is 0.05 for a probability, and less if its class is rare;
 a fifth of the standard deviation for a regression; and a twentieth of the span
 for other scores.
 
+With --bootstrap, a network can be deep, recurrent or have max pooling. It cannot
+be sealed, and an answer takes up to minutes and has no proof. Without the flag,
+the refusal of such a network states the costs.
+
 The weights are visible to nodes and to anyone who may ask the Brain. Nodes
 cannot read requests or answers.
 
@@ -104,7 +108,7 @@ func newBrainImport(g *globals) *cobra.Command {
 			defer p.done()
 			o.Model, o.Compiler, o.Progress = args[0], compilerCommand(), importProgress(g, p, time.Now)
 			o.Price = func(compiled *fhe.Compiled, costs *importer.Costs) error {
-				return priceImport(runs, compiled, costs, o.Sealed)
+				return priceImport(runs, compiled, costs, o.Sealed || compiled.Plan.Params.Bootstraps())
 			}
 			var graph []importer.Operator
 			if explain {
@@ -225,6 +229,7 @@ func importFlags(c *cobra.Command, o *importer.Options) {
 		"limit on each number's error in 95 % of the rows, in the number's unit")
 	f.StringVar(&o.Params, "params", "", "parameter set (default: the smallest that works)")
 	f.IntVar(&o.Degree, "degree", 0, "degree of all polynomials (default: chosen for each layer)")
+	f.BoolVar(&o.Bootstrap, "bootstrap", false, "import a deep network with bootstrapping (slow)")
 	f.StringVar(&o.Pool, "pool", "",
 		"average: replace max pooling with average pooling, which makes another model")
 	f.StringVar(&o.Edges, "edges", "",
@@ -240,7 +245,7 @@ func importFlags(c *cobra.Command, o *importer.Options) {
 
 // priceImport adds what a run takes on this machine.
 func priceImport(
-	runs *estimate.Runs, compiled *fhe.Compiled, costs *importer.Costs, sealed bool,
+	runs *estimate.Runs, compiled *fhe.Compiled, costs *importer.Costs, unproven bool,
 ) error {
 	took, err := runs.Predict(compiled.Plan)
 	if err != nil {
@@ -248,7 +253,7 @@ func priceImport(
 	}
 	costs.RunUS = took.Microseconds()
 	took, err = estimate.Encryption(compiled.Plan)
-	if costs.EncryptUS = took.Microseconds(); err != nil || sealed {
+	if costs.EncryptUS = took.Microseconds(); err != nil || unproven {
 		return err
 	}
 	proof, err := commitmentOf(compiled.Plan)

@@ -23,6 +23,7 @@ def export(
     labels: Sequence[Any] = (),
     summary: str = "",
     sealed: bool = False,
+    bootstrap: bool = False,
     program: str | Path | None = None,
     options: Sequence[str] = (),
 ) -> Path:
@@ -36,6 +37,9 @@ def export(
 
     A sealed Brain (experimental) is published with `Client.publish_seal`, and its weights stay with
     the nodes that you choose.
+
+    bootstrap admits deep and recurrent networks and max pooling. An answer then takes up to
+    minutes, and has no proof.
     """
     try:
         found = find_program(program)
@@ -71,6 +75,8 @@ def export(
             command.append(f"--summary={summary}")
         if sealed:
             command.append("--sealed")
+        if bootstrap:
+            command.append("--bootstrap")
         run([*command, *options])
     return Path(out, f"{name}.wasm")
 
@@ -80,6 +86,7 @@ def run(command: list[str]) -> None:
     done = subprocess.run(command, capture_output=True, text=True, encoding="utf-8", check=False)
     if done.returncode:
         message = done.stderr.strip() or f"{command[0]}: exit status {done.returncode}"
+        message = message.replace("pass --bootstrap", "pass bootstrap=True")
         if " --" in message:
             message += '\nPass flags to export as options=["--flag=value"].'
         raise ExportError(message)

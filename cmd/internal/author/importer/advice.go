@@ -21,7 +21,7 @@ const sealedAdvice = "a sealed network must hold for all requests within the col
 // recommends.
 func advise(ctx context.Context, o Options, missed *limitError) error {
 	progress := o.Progress
-	o.Explain, o.Price = nil, nil
+	o.Explain, o.Price, o.retry = nil, nil, true
 	o.Progress = func(text string) { progress("the limits are missed; trying other flags: " + text) }
 	try := missed.try
 	if o.Sealed {
@@ -73,7 +73,7 @@ func (o Options) unforced() (Options, string) {
 	if o.Degree != 0 {
 		o.Degree, flags = 0, append(flags, "--degree")
 	}
-	if o.Params != "" {
+	if o.Params != "" && !o.Bootstrap {
 		o.Params, flags = "", append(flags, "--params")
 	}
 	return o, strings.Join(flags, " and ")

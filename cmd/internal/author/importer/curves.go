@@ -20,7 +20,7 @@ type activation struct {
 func (m *mapper) activationOf(from, to string) (activation, error) {
 	shape := m.shape(from)
 	n := width(shape)
-	at := func(x []float64) ([]float64, error) {
+	return classify(func(x []float64) ([]float64, error) {
 		rows := (len(x) + n - 1) / n
 		t := &onnx.Tensor{Shape: append([]int{rows}, shape...), Values: make([]float64, rows*n)}
 		copy(t.Values, x)
@@ -28,11 +28,18 @@ func (m *mapper) activationOf(from, to string) (activation, error) {
 		if err != nil {
 			return nil, err
 		}
-		y := out[to].Values[:len(x)]
+		return out[to].Values[:len(x)], nil
+	})
+}
+
+// classify returns the activation that a function computes.
+func classify(f func(x []float64) ([]float64, error)) (activation, error) {
+	at := func(x []float64) ([]float64, error) {
+		y, err := f(x)
 		for i, v := range y {
 			y[i] = portable(v)
 		}
-		return y, nil
+		return y, err
 	}
 	// The large points tell ReLU from a clipped ReLU.
 	x := []float64{-1, 1, -0x1p12, -4, -0x1p-3, 0x1p-3, 4, 0x1p12}

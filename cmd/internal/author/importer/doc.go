@@ -17,6 +17,7 @@
 //     sphere.go rewrites ReLU networks for inputs of unit norm;
 //   - polynomials.go and train.go fit polynomials on the mixtures of mixtures.go; search.go chooses
 //     their degrees, cheapest first, and deploy.go a parameter set and a budget of keys;
+//   - deep*.go import a network with bootstrapping instead, as DESIGN.md describes;
 //   - ensemble.go collects decision trees; forest.go turns them into layers, and walk.go lets
 //     clients traverse them;
 //   - sealed*.go keep the parameters of a sealed model out of the recipe, and bound its values for

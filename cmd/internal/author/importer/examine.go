@@ -46,7 +46,7 @@ func (d *draft) examine(ctx context.Context, raw []byte, progress func(string)) 
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		if i%progressRows == 0 {
+		if i%progressRows == 0 || w.manifest.Bootstraps() {
 			progress(fmt.Sprintf("asking the Brain row %d of %d", i+1, len(t.places)))
 		}
 		answer, results := e.ask(list.Rows[place], i)

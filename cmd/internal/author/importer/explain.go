@@ -77,7 +77,9 @@ func (v *view) graph(ctx context.Context) []Operator {
 		scores = []string{v.ending.scores}
 	}
 	for _, n := range needed(v.model, scores...) {
-		became[n] = v.found.became(n)
+		if became[n] = v.found.became(n); v.deep {
+			became[n] = acceptDeep(n, became[n])
+		}
 		if became[n] == BecomesClient { // with all that leads to it
 			for _, earlier := range needed(v.model, n.Inputs...) {
 				became[earlier] = BecomesClient

@@ -21,6 +21,15 @@ func (g grid) some(places []int) grid {
 	return out
 }
 
+// sample returns at most n evenly spaced rows.
+func (g grid) sample(n int) grid {
+	places := make([]int, min(n, g.rows))
+	for i := range places {
+		places[i] = i * g.rows / len(places)
+	}
+	return g.some(places)
+}
+
 // largest returns the largest absolute value of each column.
 func (g grid) largest() []float64 {
 	out := make([]float64, g.cols)

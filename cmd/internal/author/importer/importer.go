@@ -49,6 +49,8 @@ type Options struct {
 	MaxError float64
 	// Pool is "average" to replace max pooling with average pooling, which changes the model.
 	Pool string
+	// Bootstrap selects the parameter set for bootstrapping, in which depth is not limited.
+	Bootstrap bool
 	// Params and Degree, if set, fix the parameter set and the degree of all polynomials.
 	Params string
 	Degree int
@@ -76,6 +78,9 @@ type Options struct {
 	Progress func(string)
 	// Explain, if set, receives the translation of each operator, even if the model is refused.
 	Explain func([]Operator)
+
+	// retry is set while [advise] tries other options.
+	retry bool
 }
 
 const (
@@ -109,14 +114,14 @@ func Import(ctx context.Context, o Options) (*Report, error) {
 func convert(ctx context.Context, o Options) (*draft, error) {
 	d, err := attempt(ctx, o)
 	if missed, ok := errors.AsType[*limitError](err); ok {
-		return nil, advise(ctx, o, missed)
+		return nil, offering(advise(ctx, o, missed), missed.offer)
 	}
 	return d, err
 }
 
 // attempt reads the files, and returns a draft that meets the limits.
 func attempt(ctx context.Context, o Options) (*draft, error) {
-	if err := o.checkSealed(); err != nil {
+	if err := cmp.Or(o.checkBootstrap(), o.checkSealed()); err != nil {
 		return nil, err
 	}
 	o.Progress("reading the model")
@@ -157,11 +162,11 @@ func attempt(ctx context.Context, o Options) (*draft, error) {
 		return nil, cmp.Or(failed, err)
 	}
 	d, err := lower(ctx, v, t, o)
-	if err != nil {
-		return nil, err
+	if err == nil {
+		d.notes = append(d.notes, notes...)
+		err = d.examine(ctx, raw, o.Progress)
 	}
-	d.notes = append(d.notes, notes...)
-	return d, d.examine(ctx, raw, o.Progress)
+	return d, withOffer(ctx, v, t, o, err)
 }
 
 // nameOf returns the name of the Brain and of its directory. The default is derived from the name

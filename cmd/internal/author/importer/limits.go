@@ -79,6 +79,8 @@ type limitError struct {
 	share float64
 	// slow reports that the search takes minutes, so that other flags should not be tried.
 	slow bool
+	// offer, if not empty, proposes bootstrapping.
+	offer string
 }
 
 func (e *limitError) Error() string { return e.what }

@@ -23,6 +23,8 @@ type view struct {
 	file outputs
 	// unpooled is nil unless max pooling was replaced. It is then the model with its max pooling.
 	unpooled *onnx.Model
+	// deep reports that the model was lowered with bootstrapping.
+	deep bool
 }
 
 // look runs the model on all rows, and classifies its operators.

@@ -17,6 +17,9 @@ func (s *search) lowerNetwork(ctx context.Context, m *mapper, v *view, t *table)
 	if err := s.checkSize(v); err != nil {
 		return nil, err
 	}
+	if err := m.checkChain(v.found); err != nil && s.options.Params == "" {
+		return nil, err
+	}
 	s.options.Progress("reading the weights")
 	var err error
 	if s.network, err = m.layersOf(v.found); err != nil {
@@ -105,6 +108,34 @@ func (s *search) checkSize(v *view) error {
 	return nil
 }
 
+// checkChain refuses a large network that is too deep, before it takes minutes to recover its
+// weights. Each hidden layer needs at least two levels.
+func (m *mapper) checkChain(a *analysis) error {
+	var atoms []string
+	levels, units, last := make(map[string]int), 0, 0
+	for _, s := range a.steps {
+		last = 0
+		for _, arg := range s.args {
+			for _, atom := range m.reaching(arg, atoms) {
+				last = max(last, levels[atom])
+			}
+		}
+		levels[s.out], atoms, units = last+2, append(atoms, s.out), units+m.width(s.out)
+	}
+	// The client may compute a first layer of squares.
+	if units <= slowUnits || last+1 <= levelsMax+2 {
+		return nil
+	}
+	return tooDeep(last + 1)
+}
+
+func tooDeep(levels int) Problem {
+	return Problem{
+		fmt.Sprintf("the network needs %d levels, but at most %d are available", levels, levelsMax),
+		"use fewer hidden layers",
+	}
+}
+
 // checkDepth refuses a network that no parameter set fits even at the first degrees.
 func (s *search) checkDepth() error {
 	if s.options.Degree > abi.PolyDegreeMax && len(s.network.stages()) > 0 {
@@ -114,10 +145,7 @@ func (s *search) checkDepth() error {
 		return nil
 	}
 	levels, _ := s.network.levels(s.lowest())
-	p := Problem{
-		fmt.Sprintf("the network needs %d levels, but at most %d are available", levels, levelsMax),
-		"use fewer hidden layers",
-	}
+	p := tooDeep(levels)
 	if s.options.Degree > 2 {
 		p.Try = "omit --degree"
 	}

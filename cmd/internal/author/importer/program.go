@@ -18,6 +18,9 @@ import (
 type Costs struct {
 	Params string `json:"params"`
 	Levels int    `json:"levels"`
+	// Bootstraps and Steps, the number of FHE steps, are set with [Options.Bootstrap].
+	Bootstraps int   `json:"bootstraps,omitempty"`
+	Steps      int64 `json:"steps,omitempty"`
 	// KeyBytes are sent once, UploadBytes and DownloadBytes with each request.
 	KeyBytes      int64 `json:"key_bytes"`
 	UploadBytes   int64 `json:"upload_bytes"`

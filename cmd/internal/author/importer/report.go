@@ -110,6 +110,11 @@ func (r *Report) Text() string {
 
 // publicText writes the costs of a public Brain.
 func (c Costs) publicText(line func(label, format string, args ...any)) {
+	if c.Steps > 0 {
+		line("costs", "%s, %s", c.Params, c.bootstrapText())
+		line("traffic", "%s for each question, %s back", size(c.UploadBytes), size(c.DownloadBytes))
+		return
+	}
 	line("costs", "%s, %s; keys %s once, %s for each question, %s back; a node needs %s",
 		c.Params, some(c.Levels, "level"), size(c.KeyBytes), size(c.UploadBytes),
 		size(c.DownloadBytes), size(c.NodeBytes))

@@ -4,6 +4,11 @@ import "context"
 
 // lower finds a recipe that answers as the model does.
 func lower(ctx context.Context, v *view, t *table, o Options) (*draft, error) {
+	if o.Bootstrap {
+		d, err := lowerDeep(ctx, v, t, o, calibrationValues)
+		v.deep = err == nil
+		return d, err
+	}
 	if o.Pool == PoolAverage && len(v.found.problems) > 0 {
 		v.averagePools()
 	}

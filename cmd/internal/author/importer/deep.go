@@ -1,0 +1,181 @@
+package importer
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/packing"
+	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/fhe/squeeze"
+	"github.com/cerberus-host/cerberus/internal/planmem"
+	"github.com/cerberus-host/cerberus/internal/recipe"
+)
+
+const (
+	bootstrapParams = "ckks-16b"
+	smallerNetwork  = "use fewer or smaller layers, or shorter sequences"
+
+	// calibrationValues bounds the rows times the units of a calibration, and offerValues those of
+	// the calibration that only prices an offer.
+	calibrationValues, offerValues = 1 << 27, 1 << 22
+)
+
+// checkBootstrap refuses options that do not go with bootstrapping.
+func (o Options) checkBootstrap() error {
+	params, err := fhe.ParamsByName(cmp.Or(o.Params, bootstrapParams))
+	switch {
+	case !o.Bootstrap:
+	case o.Sealed:
+		return Problem{
+			"an ONNX model that bootstraps cannot be sealed, because clients need its weights to check " +
+				"that a request stays in range", "omit --sealed",
+		}
+	case err != nil || !params.Bootstraps():
+		return Problem{fmt.Sprintf("%.40q is not a set for bootstrapping", o.Params), "omit --params"}
+	case o.Pool != "":
+		return Problem{"with bootstrapping, max pooling needs no replacement", "omit --pool"}
+	case o.Degree > abi.PolyDegreeMax:
+		return Problem{fmt.Sprintf("--degree is at most %d", abi.PolyDegreeMax), "omit --degree"}
+	}
+	return nil
+}
+
+// withOffer adds the cost of bootstrapping to the refusal of a network that may be too deep.
+func withOffer(ctx context.Context, v *view, t *table, o Options, refusal error) error {
+	// Two hidden layers have enough levels for the highest degrees.
+	deep := len(v.found.problems) > 0 || len(v.found.steps) > 3
+	if !deep || !errors.Is(refusal, ErrModel) || o.Bootstrap || o.retry {
+		return refusal
+	}
+	if o.Bootstrap = true; o.checkBootstrap() != nil {
+		return refusal
+	}
+	progress := o.Progress
+	o.Progress = func(text string) { progress("estimating the cost of bootstrapping: " + text) }
+	d, err := lowerDeep(ctx, v, t, o, offerValues)
+	if err != nil {
+		return cmp.Or(ctx.Err(), refusal)
+	}
+	offer := "pass --bootstrap, which takes " + d.report.Costs.bootstrapText()
+	if missed, ok := errors.AsType[*limitError](refusal); ok {
+		missed.offer = offer
+		return refusal
+	}
+	return offering(refusal, offer)
+}
+
+func offering(refusal error, offer string) error {
+	if offer == "" || !errors.Is(refusal, ErrModel) {
+		return refusal
+	}
+	return fmt.Errorf("%w\nAlternatively, %s", refusal, offer)
+}
+
+// bootstrapText describes the costs of a Plan in a set for bootstrapping.
+func (c Costs) bootstrapText() string {
+	took := fmt.Sprintf("%.2f million FHE steps", float64(c.Steps)/1e6)
+	if c.RunUS > 0 {
+		took += fmt.Sprintf(" (about %s of one core)", seconds(c.RunUS))
+	}
+	return fmt.Sprintf("%s and %s for each answer, %s of keys once, and %s of a node's memory; "+
+		"there is no proof, so a client repeats that work to check an answer",
+		some(c.Bootstraps, "bootstrap"), took, size(c.KeyBytes), size(c.NodeBytes))
+}
+
+// lowerDeep returns a draft that bootstraps. It calibrates it on about that many values.
+func lowerDeep(
+	ctx context.Context, v *view, t *table, o Options, values int,
+) (*draft, error) {
+	if len(forests(v.model, v.ending.scores)) > 0 {
+		return nil, Problem{"decision trees do not need bootstrapping", "omit --bootstrap"}
+	}
+	params, failed := fhe.ParamsByName(cmp.Or(o.Params, bootstrapParams))
+	j, err := newJudge(v, t, o)
+	if err = cmp.Or(failed, err, t.client.readable()); err != nil {
+		return nil, err
+	}
+	o.Progress("reading the weights")
+	layers, err := v.unroll(ctx, t.client, params.Slots())
+	if err != nil {
+		return nil, err
+	}
+	o.Progress("arranging the layers")
+	numbers := !slices.ContainsFunc(t.client.slots, func(s slot) bool { return s.kind != slotNumber })
+	layouts, err := packing.Arrange(ctx, layers, params.Slots(), numbers)
+	if err != nil {
+		return nil, err
+	}
+	n := newDeepNetwork(layers, layouts)
+	x := t.client.vectors(t.rows).some(cut(len(t.rows)).known).sample(max(rowsMin, values/n.units()))
+	if err := n.calibrate(ctx, x, o); err != nil {
+		return nil, err
+	}
+	n.placeBounds()
+	o.Progress("compiling for " + params.Name())
+	s := &search{judge: j, options: o}
+	d, err := interruptible(ctx, func() (*draft, error) { return s.deepDraft(t, n, params) })
+	if err != nil {
+		return nil, err
+	}
+	o.Progress("simulating the noise of encryption")
+	d.report.Costs.HonestBits, err = n.precision(ctx, x.sample(rowsMin))
+	return d, err
+}
+
+// deepDraft writes a calibrated network, and begins its report.
+func (s *search) deepDraft(t *table, n *deepNetwork, params *fhe.Params) (*draft, error) {
+	input, scores := n.layers[0], n.layers[len(n.layers)-1]
+	w := &writer{length: input.layout.Length}
+	if err := w.deepNetwork(n); err != nil {
+		return nil, err
+	}
+	// The manifest and the client's lines depend only on the number and the size of the scores.
+	f := &fitted{
+		layers: []fittedLayer{{arguments: []affineMap{{offset: make([]float64, scores.Len())}}}},
+		gain:   scores.result.scale[0], limit: scoreSize,
+	}
+	for _, l := range n.layers {
+		if l.series != nil {
+			f.degrees = append(f.degrees, len(l.series)-1)
+		}
+	}
+	d := s.files(t, f, w, false)
+	d.judge, d.manifest.Params, d.manifest.CheckedBy = s.judge, params.Name(), abi.CheckRerun
+	for _, line := range d.recipe.Encode {
+		if l, ok := line.(*recipe.Number); ok {
+			l.To.Slot = input.layout.Slots[l.To.Slot]
+		}
+	}
+	costs, err := s.deepCosts(d)
+	d.report = s.report(t, f, offsetBits, costs)
+	d.report.Kind = some(len(f.degrees), "layer") + " with curves"
+	return d, err
+}
+
+// deepCosts prices a draft without encoding its constants, which can take minutes.
+func (s *search) deepCosts(d *draft) (Costs, error) {
+	var plan *fhe.Plan
+	p, blob, options, err := d.program()
+	if err == nil {
+		plan, err = squeeze.Preview(p, blob, options)
+	}
+	if err != nil {
+		return Costs{}, Problem{
+			fmt.Sprintf("the model does not fit %s: %v", d.manifest.Params, err), smallerNetwork,
+		}
+	}
+	count := squeeze.Count(plan)
+	c := Costs{
+		Params: d.manifest.Params, Levels: count.Depth, Bootstraps: count.Bootstraps,
+		Steps: count.Work / squeeze.StepWork, KeyBytes: squeeze.SharedKeys(plan).Bytes(plan.Params),
+		UploadBytes: count.InputBytes, DownloadBytes: count.OutputBytes, NodeBytes: planmem.Run(plan),
+	}
+	if s.options.Price != nil {
+		err = s.options.Price(&fhe.Compiled{Plan: plan}, &c)
+	}
+	return c, err
+}

@@ -1,0 +1,45 @@
+package importer
+
+import (
+	"math/rand/v2"
+	"testing"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/fhe"
+	"github.com/cerberus-host/cerberus/fhe/encode"
+	"github.com/cerberus-host/cerberus/fhe/lattigo"
+	"github.com/cerberus-host/cerberus/fhe/native"
+	"github.com/cerberus-host/cerberus/fhe/squeeze"
+	"github.com/cerberus-host/cerberus/host/hostcall"
+	"github.com/cerberus-host/cerberus/internal/nativerun"
+	brain "github.com/cerberus-host/cerberus/sdk-wasm/go"
+)
+
+func Must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+// EncryptedError returns how far the encrypted scores of a request are from those of the twin, as a
+// share of their bound.
+func (d *Draft) EncryptedError(t *testing.T, request []byte) float64 {
+	t.Helper()
+	ctx, random, w := t.Context(), rand.NewChaCha8([32]byte{1}), Must(newTwin(d.draft))
+	parsed := Must(hostcall.ParseRequest(w.manifest, request))
+	run := Must(hostcall.NewEncode(abi.Digest{}, w.manifest, nil, parsed))
+	Must(0, nativerun.Run(run, w.encoder, brain.RunEncode))
+	p, blob, options, err := d.draft.program()
+	c := Must(squeeze.CompileWith(Must(p, err), blob, encode.New(), options))
+	secret := Must(lattigo.GenerateSecret(p.Params, random))
+	set := Must(lattigo.GenerateKeysFor(ctx, secret, c.Plan.KeyNeed(), random, nil))
+	x := Must(run.Inputs())[inputVector]
+	in := Must(lattigo.EncryptVector(secret, c.Plan.Inputs[0], x, random))
+	engine := Must(native.New(native.Options{}))
+	plan, keys := Must(engine.LoadPlan(ctx, c)), Must(engine.LoadKeys(ctx, set))
+	out := Must(fhe.Execute(ctx, plan, keys, in, fhe.RunOptions{}))
+	scores := Must(lattigo.DecryptVector(secret, c.Plan.Outputs[0], out[0]))
+	addScaled(scores, -1, Must(w.results(request))[scoreVector])
+	return most(scores) / scoreSize
+}
