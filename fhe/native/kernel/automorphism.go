@@ -3,6 +3,7 @@ package kernel
 import (
 	"fmt"
 	"math/bits"
+	"slices"
 
 	"github.com/cerberus-host/cerberus/fhe/rns"
 )
@@ -61,6 +62,27 @@ func (a *Automorphism) Apply(dst, src []uint64) {
 		return
 	}
 	permute(dst, src, a)
+}
+
+// Tiles splits the permutation into those of tiles: tile i of the source goes to the position
+// to[i], permuted by within[i].
+func (a *Automorphism) Tiles(tile Tile) (within []Automorphism, to []int) {
+	size, degree := int(tile), 8*len(a.blocks)
+	checkTile(size, 0, degree)
+	within, to = make([]Automorphism, degree/size), make([]int, degree/size)
+	for at := 0; at < degree; at += size {
+		blocks := slices.Clone(a.blocks[at/8:][:size/8])
+		i := int(blocks[0]) / size
+		for k := range blocks {
+			blocks[k] %= uint32(size)
+		}
+		if a.tally != nil {
+			i = at / size // it has no table
+		}
+		within[i], to[i] = *a, at
+		within[i].blocks = blocks
+	}
+	return within, to
 }
 
 // permuteBlocks is the portable way.

@@ -17,8 +17,9 @@ type avx2 struct {
 	prime, reciprocal float64
 	// down and up have the factors of the forward and of the inverse transform.
 	down, up factorTree
-	// biased takes the place of down if the prime is small enough.
-	biased *biased
+	// biased and biasedUp take their places if the prime is small enough.
+	biased   *biased
+	biasedUp *biasedInverse
 	// last has the factors of the inverse's last pass, each before its quotient by q: 1/N, and that
 	// times the factor of node 1.
 	last [4]float64
@@ -29,14 +30,18 @@ func newAVX2(t *rns.Table) *avx2 {
 	a := &avx2{modulus: m, q: m.Value(), prime: float64(m.Value()), biased: newBiased(t)}
 	a.reciprocal = 1 / a.prime
 	psiInverse := m.Pow(t.Psi(), 2*degree-1)
-	a.up = newFactorTree(m, twiddles(t, psiInverse))
 	if a.biased == nil {
 		a.down = newFactorTree(m, twiddles(t, t.Psi()))
 	}
 
 	division := m.Pow(degree, a.q-2)
-	a.last[0], a.last[1] = centred(division, a.q)
-	a.last[2], a.last[3] = centred(m.Mul(m.Pow(psiInverse, degree/2), division), a.q)
+	factors := twiddles(t, psiInverse)
+	last := [2]uint64{division, m.Mul(factors[1], division)}
+	if a.biasedUp = newBiasedInverse(a.biased, a.q, factors, last); a.biasedUp == nil {
+		a.up = newFactorTree(m, factors)
+		a.last[0], a.last[1] = centred(last[0], a.q)
+		a.last[2], a.last[3] = centred(last[1], a.q)
+	}
 	return a
 }
 
@@ -159,6 +164,10 @@ func (a *avx2) descend(x []uint64, size, node int) {
 }
 
 func (a *avx2) inverse(dst, src []uint64) {
+	if a.biasedUp != nil {
+		a.biasedUp.inverse(dst, src)
+		return
+	}
 	if evenLevels(len(dst)) {
 		a.ascend(dst, src, len(dst), 1)
 		avx2InverseEnd1(dst, &a.last, a.prime, a.reciprocal)

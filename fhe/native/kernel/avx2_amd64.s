@@ -621,8 +621,8 @@ next:
 	VZEROUPPER
 	RET
 
-// func avx2BiasedStart2(dst []uint64, src []uint64, nodes *[6]float64, constants *[12]uint64, bias uint64)
-// Requires: AVX, AVX2, FMA3
+// func avx2BiasedStart2(dst []uint64, src []uint64, nodes *[6]float64, constants *[28]uint64, bias uint64)
+// Requires: AVX, AVX2, FMA3, MMX+
 TEXT ·avx2BiasedStart2(SB), NOSPLIT, $0-72
 	MOVQ         constants+56(FP), AX
 	VMOVUPD      (AX), Y0
@@ -643,10 +643,11 @@ TEXT ·avx2BiasedStart2(SB), NOSPLIT, $0-72
 	XORQ         DX, DX
 
 next:
+	PREFETCHT1   2048(DI)(DX*1)
 	VPADDQ       (DI)(DX*1), Y3, Y4
+	PREFETCHT1   2048(R8)(DX*1)
 	VPADDQ       (R8)(DX*1), Y3, Y5
 	VMULPD       Y1, Y5, Y6
-	VROUNDPD     $0x08, Y6, Y6
 	VFMSUB231PD  Y1, Y5, Y6
 	VFMADD231PD  Y2, Y5, Y6
 	VFMADD231PD  Y0, Y6, Y4
@@ -659,8 +660,8 @@ next:
 	VZEROUPPER
 	RET
 
-// func avx2BiasedStart4(dst []uint64, src []uint64, nodes *[6]float64, constants *[12]uint64, bias uint64)
-// Requires: AVX, AVX2, FMA3
+// func avx2BiasedStart4(dst []uint64, src []uint64, nodes *[6]float64, constants *[28]uint64, bias uint64)
+// Requires: AVX, AVX2, FMA3, MMX+
 TEXT ·avx2BiasedStart4(SB), NOSPLIT, $0-72
 	MOVQ         constants+56(FP), AX
 	VMOVUPD      (AX), Y0
@@ -685,14 +686,16 @@ TEXT ·avx2BiasedStart4(SB), NOSPLIT, $0-72
 	XORQ         DX, DX
 
 next:
+	PREFETCHT1   2048(R9)(DX*1)
 	VPADDQ       (R9)(DX*1), Y7, Y8
+	PREFETCHT1   2048(R10)(DX*1)
 	VPADDQ       (R10)(DX*1), Y7, Y9
+	PREFETCHT1   2048(R11)(DX*1)
 	VPADDQ       (R11)(DX*1), Y7, Y10
+	PREFETCHT1   2048(R12)(DX*1)
 	VPADDQ       (R12)(DX*1), Y7, Y11
 	VMULPD       Y1, Y10, Y12
 	VMULPD       Y1, Y11, Y13
-	VROUNDPD     $0x08, Y12, Y12
-	VROUNDPD     $0x08, Y13, Y13
 	VFMSUB231PD  Y1, Y10, Y12
 	VFMSUB231PD  Y1, Y11, Y13
 	VFMADD231PD  Y2, Y10, Y12
@@ -703,8 +706,6 @@ next:
 	VFNMADD132PD 32(AX), Y9, Y13
 	VMULPD       Y3, Y9, Y10
 	VMULPD       Y5, Y13, Y11
-	VROUNDPD     $0x08, Y10, Y10
-	VROUNDPD     $0x08, Y11, Y11
 	VFMSUB231PD  Y3, Y9, Y10
 	VFMSUB231PD  Y5, Y13, Y11
 	VFMADD231PD  Y4, Y9, Y10
@@ -723,8 +724,8 @@ next:
 	VZEROUPPER
 	RET
 
-// func avx2BiasedCentre2(dst []uint64, src []uint64, nodes *[6]float64, constants *[12]uint64, bias uint64, from uint64, edge uint64)
-// Requires: AVX, AVX2, FMA3
+// func avx2BiasedCentre2(dst []uint64, src []uint64, nodes *[6]float64, constants *[28]uint64, bias uint64, from uint64, edge uint64)
+// Requires: AVX, AVX2, FMA3, MMX+
 TEXT ·avx2BiasedCentre2(SB), NOSPLIT, $0-88
 	MOVQ         constants+56(FP), AX
 	VMOVUPD      (AX), Y0
@@ -747,16 +748,17 @@ TEXT ·avx2BiasedCentre2(SB), NOSPLIT, $0-88
 	XORQ         DX, DX
 
 next:
+	PREFETCHT1   2048(DI)(DX*1)
 	VPCMPGTQ     (DI)(DX*1), Y5, Y6
 	VPAND        Y4, Y6, Y6
 	VPADDQ       (DI)(DX*1), Y6, Y6
 	VPADDQ       Y3, Y6, Y6
+	PREFETCHT1   2048(R8)(DX*1)
 	VPCMPGTQ     (R8)(DX*1), Y5, Y7
 	VPAND        Y4, Y7, Y7
 	VPADDQ       (R8)(DX*1), Y7, Y7
 	VPADDQ       Y3, Y7, Y7
 	VMULPD       Y1, Y7, Y8
-	VROUNDPD     $0x08, Y8, Y8
 	VFMSUB231PD  Y1, Y7, Y8
 	VFMADD231PD  Y2, Y7, Y8
 	VFMADD231PD  Y0, Y8, Y6
@@ -769,8 +771,8 @@ next:
 	VZEROUPPER
 	RET
 
-// func avx2BiasedCentre4(dst []uint64, src []uint64, nodes *[6]float64, constants *[12]uint64, bias uint64, from uint64, edge uint64)
-// Requires: AVX, AVX2, FMA3
+// func avx2BiasedCentre4(dst []uint64, src []uint64, nodes *[6]float64, constants *[28]uint64, bias uint64, from uint64, edge uint64)
+// Requires: AVX, AVX2, FMA3, MMX+
 TEXT ·avx2BiasedCentre4(SB), NOSPLIT, $0-88
 	MOVQ         constants+56(FP), AX
 	VMOVUPD      (AX), Y0
@@ -797,26 +799,28 @@ TEXT ·avx2BiasedCentre4(SB), NOSPLIT, $0-88
 	XORQ         DX, DX
 
 next:
+	PREFETCHT1   2048(R9)(DX*1)
 	VPCMPGTQ     (R9)(DX*1), Y9, Y10
 	VPAND        Y8, Y10, Y10
 	VPADDQ       (R9)(DX*1), Y10, Y10
 	VPADDQ       Y7, Y10, Y10
+	PREFETCHT1   2048(R10)(DX*1)
 	VPCMPGTQ     (R10)(DX*1), Y9, Y11
 	VPAND        Y8, Y11, Y11
 	VPADDQ       (R10)(DX*1), Y11, Y11
 	VPADDQ       Y7, Y11, Y11
+	PREFETCHT1   2048(R11)(DX*1)
 	VPCMPGTQ     (R11)(DX*1), Y9, Y12
 	VPAND        Y8, Y12, Y12
 	VPADDQ       (R11)(DX*1), Y12, Y12
 	VPADDQ       Y7, Y12, Y12
+	PREFETCHT1   2048(R12)(DX*1)
 	VPCMPGTQ     (R12)(DX*1), Y9, Y13
 	VPAND        Y8, Y13, Y13
 	VPADDQ       (R12)(DX*1), Y13, Y13
 	VPADDQ       Y7, Y13, Y13
 	VMULPD       Y1, Y12, Y14
 	VMULPD       Y1, Y13, Y15
-	VROUNDPD     $0x08, Y14, Y14
-	VROUNDPD     $0x08, Y15, Y15
 	VFMSUB231PD  Y1, Y12, Y14
 	VFMSUB231PD  Y1, Y13, Y15
 	VFMADD231PD  Y2, Y12, Y14
@@ -827,8 +831,6 @@ next:
 	VFNMADD132PD 32(AX), Y11, Y15
 	VMULPD       Y3, Y11, Y12
 	VMULPD       Y5, Y15, Y13
-	VROUNDPD     $0x08, Y12, Y12
-	VROUNDPD     $0x08, Y13, Y13
 	VFMSUB231PD  Y3, Y11, Y12
 	VFMSUB231PD  Y5, Y15, Y13
 	VFMADD231PD  Y4, Y11, Y12
@@ -847,7 +849,7 @@ next:
 	VZEROUPPER
 	RET
 
-// func avx2CombinedStart2(dst []uint64, y [][]uint64, v []uint64, by *[33][2]float64, plus float64, nodes *[6]float64, constants *[12]uint64, bias uint64)
+// func avx2CombinedStart2(dst []uint64, y [][]uint64, v []uint64, by *[33][2]float64, plus float64, nodes *[6]float64, constants *[28]uint64, bias uint64)
 // Requires: AVX, AVX2, FMA3
 TEXT ·avx2CombinedStart2(SB), NOSPLIT, $0-112
 	MOVQ         dst_len+8(FP), CX
@@ -895,25 +897,21 @@ term:
 	LEAQ         (R13)(CX*1), R14
 	VORPD        (R13), Y0, Y11
 	VMULPD       Y9, Y11, Y12
-	VROUNDPD     $0x08, Y12, Y12
 	VFMSUB231PD  Y9, Y11, Y12
 	VFMADD231PD  Y10, Y11, Y12
 	VADDPD       Y12, Y5, Y5
 	VORPD        32(R13), Y0, Y11
 	VMULPD       Y9, Y11, Y12
-	VROUNDPD     $0x08, Y12, Y12
 	VFMSUB231PD  Y9, Y11, Y12
 	VFMADD231PD  Y10, Y11, Y12
 	VADDPD       Y12, Y6, Y6
 	VORPD        (R14), Y0, Y11
 	VMULPD       Y9, Y11, Y12
-	VROUNDPD     $0x08, Y12, Y12
 	VFMSUB231PD  Y9, Y11, Y12
 	VFMADD231PD  Y10, Y11, Y12
 	VADDPD       Y12, Y7, Y7
 	VORPD        32(R14), Y0, Y11
 	VMULPD       Y9, Y11, Y12
-	VROUNDPD     $0x08, Y12, Y12
 	VFMSUB231PD  Y9, Y11, Y12
 	VFMADD231PD  Y10, Y11, Y12
 	VADDPD       Y12, Y8, Y8
@@ -929,8 +927,6 @@ term:
 	VBROADCASTSD 8(DX), Y10
 	VMULPD       Y9, Y7, Y11
 	VMULPD       Y9, Y8, Y12
-	VROUNDPD     $0x08, Y11, Y11
-	VROUNDPD     $0x08, Y12, Y12
 	VFMSUB231PD  Y9, Y7, Y11
 	VFMSUB231PD  Y9, Y8, Y12
 	VFMADD231PD  Y10, Y7, Y11
@@ -951,7 +947,7 @@ term:
 	VZEROUPPER
 	RET
 
-// func avx2CombinedStart4(dst []uint64, y [][]uint64, v []uint64, by *[33][2]float64, plus float64, nodes *[6]float64, constants *[12]uint64, bias uint64)
+// func avx2CombinedStart4(dst []uint64, y [][]uint64, v []uint64, by *[33][2]float64, plus float64, nodes *[6]float64, constants *[28]uint64, bias uint64)
 // Requires: AVX, AVX2, FMA3
 TEXT ·avx2CombinedStart4(SB), NOSPLIT, $8-112
 	MOVQ         dst_len+8(FP), CX
@@ -1003,25 +999,21 @@ term:
 	LEAQ         (R15)(CX*1), BP
 	VORPD        (R13), Y0, Y11
 	VMULPD       Y9, Y11, Y12
-	VROUNDPD     $0x08, Y12, Y12
 	VFMSUB231PD  Y9, Y11, Y12
 	VFMADD231PD  Y10, Y11, Y12
 	VADDPD       Y12, Y5, Y5
 	VORPD        (R14), Y0, Y11
 	VMULPD       Y9, Y11, Y12
-	VROUNDPD     $0x08, Y12, Y12
 	VFMSUB231PD  Y9, Y11, Y12
 	VFMADD231PD  Y10, Y11, Y12
 	VADDPD       Y12, Y6, Y6
 	VORPD        (R15), Y0, Y11
 	VMULPD       Y9, Y11, Y12
-	VROUNDPD     $0x08, Y12, Y12
 	VFMSUB231PD  Y9, Y11, Y12
 	VFMADD231PD  Y10, Y11, Y12
 	VADDPD       Y12, Y7, Y7
 	VORPD        (BP), Y0, Y11
 	VMULPD       Y9, Y11, Y12
-	VROUNDPD     $0x08, Y12, Y12
 	VFMSUB231PD  Y9, Y11, Y12
 	VFMADD231PD  Y10, Y11, Y12
 	VADDPD       Y12, Y8, Y8
@@ -1037,8 +1029,6 @@ term:
 	VBROADCASTSD 8(DX), Y10
 	VMULPD       Y9, Y7, Y11
 	VMULPD       Y9, Y8, Y12
-	VROUNDPD     $0x08, Y11, Y11
-	VROUNDPD     $0x08, Y12, Y12
 	VFMSUB231PD  Y9, Y7, Y11
 	VFMSUB231PD  Y9, Y8, Y12
 	VFMADD231PD  Y10, Y7, Y11
@@ -1053,8 +1043,6 @@ term:
 	VBROADCASTSD 40(DX), Y10
 	VMULPD       Y7, Y6, Y13
 	VMULPD       Y9, Y12, Y14
-	VROUNDPD     $0x08, Y13, Y13
-	VROUNDPD     $0x08, Y14, Y14
 	VFMSUB231PD  Y7, Y6, Y13
 	VFMSUB231PD  Y9, Y12, Y14
 	VFMADD231PD  Y8, Y6, Y13
@@ -1077,7 +1065,7 @@ term:
 	VZEROUPPER
 	RET
 
-// func avx2BiasedPass(x []uint64, span int, nodes *[6]float64, constants *[12]uint64, next *uint64, step int)
+// func avx2BiasedPass(x []uint64, span int, nodes *[6]float64, constants *[28]uint64, next *uint64, step int)
 // Requires: AVX, FMA3, MMX+
 TEXT ·avx2BiasedPass(SB), NOSPLIT, $0-64
 	MOVQ    constants+40(FP), AX
@@ -1106,65 +1094,61 @@ next:
 	PREFETCHT1   (CX)
 	PREFETCHT1   64(CX)
 	ADDQ         DX, CX
-	VMULPD       (R10)(DI*2), Y1, Y7
-	VMULPD       (R10)(R9*1), Y1, Y8
-	VROUNDPD     $0x08, Y7, Y7
-	VROUNDPD     $0x08, Y8, Y8
-	VFMSUB231PD  (R10)(DI*2), Y1, Y7
-	VFMSUB231PD  (R10)(R9*1), Y1, Y8
-	VFMADD231PD  (R10)(DI*2), Y2, Y7
-	VFMADD231PD  (R10)(R9*1), Y2, Y8
-	VMOVAPD      Y7, Y9
-	VFMADD213PD  (R10), Y0, Y9
-	VFNMADD213PD (R10), Y0, Y7
-	VMOVAPD      Y8, Y10
-	VFMADD213PD  (R10)(DI*1), Y0, Y10
-	VFNMADD213PD (R10)(DI*1), Y0, Y8
-	VMULPD       32(R10)(DI*2), Y1, Y11
-	VMULPD       32(R10)(R9*1), Y1, Y12
-	VROUNDPD     $0x08, Y11, Y11
-	VROUNDPD     $0x08, Y12, Y12
-	VFMSUB231PD  32(R10)(DI*2), Y1, Y11
-	VFMSUB231PD  32(R10)(R9*1), Y1, Y12
-	VFMADD231PD  32(R10)(DI*2), Y2, Y11
-	VFMADD231PD  32(R10)(R9*1), Y2, Y12
-	VMOVAPD      Y11, Y13
-	VFMADD213PD  32(R10), Y0, Y13
-	VFNMADD213PD 32(R10), Y0, Y11
-	VMOVAPD      Y12, Y14
-	VFMADD213PD  32(R10)(DI*1), Y0, Y14
-	VFNMADD213PD 32(R10)(DI*1), Y0, Y12
-	VMULPD       Y3, Y10, Y15
-	VROUNDPD     $0x08, Y15, Y15
-	VFMSUB231PD  Y3, Y10, Y15
-	VFMADD231PD  Y4, Y10, Y15
-	VFMADD231PD  Y0, Y15, Y9
-	VFNMADD132PD 32(AX), Y9, Y15
-	VMOVUPD      Y9, (R10)
-	VMOVUPD      Y15, (R10)(DI*1)
-	VMULPD       Y5, Y8, Y9
-	VROUNDPD     $0x08, Y9, Y9
-	VFMSUB231PD  Y5, Y8, Y9
-	VFMADD231PD  Y6, Y8, Y9
-	VFMADD231PD  Y0, Y9, Y7
-	VFNMADD132PD 32(AX), Y7, Y9
-	VMOVUPD      Y7, (R10)(DI*2)
-	VMOVUPD      Y9, (R10)(R9*1)
-	VMULPD       Y3, Y14, Y7
-	VROUNDPD     $0x08, Y7, Y7
-	VFMSUB231PD  Y3, Y14, Y7
-	VFMADD231PD  Y4, Y14, Y7
-	VFMADD231PD  Y0, Y7, Y13
-	VFNMADD132PD 32(AX), Y13, Y7
-	VMOVUPD      Y13, 32(R10)
+	VMOVUPD      (R10), Y7
+	VMOVUPD      (R10)(DI*1), Y8
+	VMOVUPD      (R10)(DI*2), Y9
+	VMOVUPD      (R10)(R9*1), Y10
+	VMULPD       Y1, Y10, Y11
+	VFMSUB231PD  Y1, Y10, Y11
+	VFMADD231PD  Y2, Y10, Y11
+	VFMADD231PD  Y0, Y11, Y8
+	VFNMADD132PD 32(AX), Y8, Y11
+	VMULPD       Y1, Y9, Y10
+	VFMSUB231PD  Y1, Y9, Y10
+	VFMADD231PD  Y2, Y9, Y10
+	VFMADD231PD  Y0, Y10, Y7
+	VFNMADD132PD 32(AX), Y7, Y10
+	VMOVUPD      32(R10), Y9
+	VMOVUPD      32(R10)(DI*1), Y12
+	VMOVUPD      32(R10)(DI*2), Y13
+	VMOVUPD      32(R10)(R9*1), Y14
+	VMULPD       Y1, Y14, Y15
+	VFMSUB231PD  Y1, Y14, Y15
+	VFMADD231PD  Y2, Y14, Y15
+	VFMADD231PD  Y0, Y15, Y12
+	VFNMADD132PD 32(AX), Y12, Y15
+	VMULPD       Y1, Y13, Y14
+	VFMSUB231PD  Y1, Y13, Y14
+	VFMADD231PD  Y2, Y13, Y14
+	VFMADD231PD  Y0, Y14, Y9
+	VFNMADD132PD 32(AX), Y9, Y14
+	VMULPD       Y3, Y8, Y13
+	VFMSUB231PD  Y3, Y8, Y13
+	VFMADD231PD  Y4, Y8, Y13
+	VFMADD231PD  Y0, Y13, Y7
+	VFNMADD132PD 32(AX), Y7, Y13
+	VMOVUPD      Y7, (R10)
+	VMOVUPD      Y13, (R10)(DI*1)
+	VMULPD       Y5, Y11, Y7
+	VFMSUB231PD  Y5, Y11, Y7
+	VFMADD231PD  Y6, Y11, Y7
+	VFMADD231PD  Y0, Y7, Y10
+	VFNMADD132PD 32(AX), Y10, Y7
+	VMOVUPD      Y10, (R10)(DI*2)
+	VMOVUPD      Y7, (R10)(R9*1)
+	VMULPD       Y3, Y12, Y7
+	VFMSUB231PD  Y3, Y12, Y7
+	VFMADD231PD  Y4, Y12, Y7
+	VFMADD231PD  Y0, Y7, Y9
+	VFNMADD132PD 32(AX), Y9, Y7
+	VMOVUPD      Y9, 32(R10)
 	VMOVUPD      Y7, 32(R10)(DI*1)
-	VMULPD       Y5, Y12, Y7
-	VROUNDPD     $0x08, Y7, Y7
-	VFMSUB231PD  Y5, Y12, Y7
-	VFMADD231PD  Y6, Y12, Y7
-	VFMADD231PD  Y0, Y7, Y11
-	VFNMADD132PD 32(AX), Y11, Y7
-	VMOVUPD      Y11, 32(R10)(DI*2)
+	VMULPD       Y5, Y15, Y7
+	VFMSUB231PD  Y5, Y15, Y7
+	VFMADD231PD  Y6, Y15, Y7
+	VFMADD231PD  Y0, Y7, Y14
+	VFNMADD132PD 32(AX), Y14, Y7
+	VMOVUPD      Y14, 32(R10)(DI*2)
 	VMOVUPD      Y7, 32(R10)(R9*1)
 	ADDQ         $0x40, R10
 	CMPQ         R10, R11
@@ -1176,7 +1160,110 @@ next:
 	VZEROUPPER
 	RET
 
-// func avx2BiasedTwigs(x []uint64, leaves *[24]float64, constants *[12]uint64)
+// func avx2BiasedReducingPass(x []uint64, span int, nodes *[6]float64, constants *[28]uint64, next *uint64, step int)
+// Requires: AVX, FMA3, MMX+
+TEXT ·avx2BiasedReducingPass(SB), NOSPLIT, $0-64
+	MOVQ    constants+40(FP), AX
+	VMOVUPD (AX), Y0
+	MOVQ    next+48(FP), CX
+	MOVQ    step+56(FP), DX
+	MOVQ    x_base+0(FP), BX
+	MOVQ    x_len+8(FP), SI
+	MOVQ    span+24(FP), DI
+	MOVQ    nodes+32(FP), R8
+	LEAQ    (BX)(SI*8), SI
+	SHLQ    $0x03, DI
+	LEAQ    (DI)(DI*2), R9
+
+block:
+	VBROADCASTSD (R8), Y1
+	VBROADCASTSD 8(R8), Y2
+	VBROADCASTSD 16(R8), Y3
+	VBROADCASTSD 24(R8), Y4
+	VBROADCASTSD 32(R8), Y5
+	VBROADCASTSD 40(R8), Y6
+	MOVQ         BX, R10
+	LEAQ         (BX)(DI*1), R11
+
+next:
+	PREFETCHT1   (CX)
+	PREFETCHT1   64(CX)
+	ADDQ         DX, CX
+	VMOVUPD      (R10), Y7
+	VMOVUPD      (R10)(DI*1), Y8
+	VMOVUPD      (R10)(DI*2), Y9
+	VMOVUPD      (R10)(R9*1), Y10
+	VMOVUPD      160(AX), Y11
+	VFMADD231PD  128(AX), Y7, Y11
+	VSUBPD       192(AX), Y11, Y11
+	VFNMADD231PD Y0, Y11, Y7
+	VMULPD       Y1, Y10, Y11
+	VFMSUB231PD  Y1, Y10, Y11
+	VFMADD231PD  Y2, Y10, Y11
+	VFMADD231PD  Y0, Y11, Y8
+	VFNMADD132PD 32(AX), Y8, Y11
+	VMULPD       Y1, Y9, Y10
+	VFMSUB231PD  Y1, Y9, Y10
+	VFMADD231PD  Y2, Y9, Y10
+	VFMADD231PD  Y0, Y10, Y7
+	VFNMADD132PD 32(AX), Y7, Y10
+	VMOVUPD      32(R10), Y9
+	VMOVUPD      32(R10)(DI*1), Y12
+	VMOVUPD      32(R10)(DI*2), Y13
+	VMOVUPD      32(R10)(R9*1), Y14
+	VMOVUPD      160(AX), Y15
+	VFMADD231PD  128(AX), Y9, Y15
+	VSUBPD       192(AX), Y15, Y15
+	VFNMADD231PD Y0, Y15, Y9
+	VMULPD       Y1, Y14, Y15
+	VFMSUB231PD  Y1, Y14, Y15
+	VFMADD231PD  Y2, Y14, Y15
+	VFMADD231PD  Y0, Y15, Y12
+	VFNMADD132PD 32(AX), Y12, Y15
+	VMULPD       Y1, Y13, Y14
+	VFMSUB231PD  Y1, Y13, Y14
+	VFMADD231PD  Y2, Y13, Y14
+	VFMADD231PD  Y0, Y14, Y9
+	VFNMADD132PD 32(AX), Y9, Y14
+	VMULPD       Y3, Y8, Y13
+	VFMSUB231PD  Y3, Y8, Y13
+	VFMADD231PD  Y4, Y8, Y13
+	VFMADD231PD  Y0, Y13, Y7
+	VFNMADD132PD 32(AX), Y7, Y13
+	VMOVUPD      Y7, (R10)
+	VMOVUPD      Y13, (R10)(DI*1)
+	VMULPD       Y5, Y11, Y7
+	VFMSUB231PD  Y5, Y11, Y7
+	VFMADD231PD  Y6, Y11, Y7
+	VFMADD231PD  Y0, Y7, Y10
+	VFNMADD132PD 32(AX), Y10, Y7
+	VMOVUPD      Y10, (R10)(DI*2)
+	VMOVUPD      Y7, (R10)(R9*1)
+	VMULPD       Y3, Y12, Y7
+	VFMSUB231PD  Y3, Y12, Y7
+	VFMADD231PD  Y4, Y12, Y7
+	VFMADD231PD  Y0, Y7, Y9
+	VFNMADD132PD 32(AX), Y9, Y7
+	VMOVUPD      Y9, 32(R10)
+	VMOVUPD      Y7, 32(R10)(DI*1)
+	VMULPD       Y5, Y15, Y7
+	VFMSUB231PD  Y5, Y15, Y7
+	VFMADD231PD  Y6, Y15, Y7
+	VFMADD231PD  Y0, Y7, Y14
+	VFNMADD132PD 32(AX), Y14, Y7
+	VMOVUPD      Y14, 32(R10)(DI*2)
+	VMOVUPD      Y7, 32(R10)(R9*1)
+	ADDQ         $0x40, R10
+	CMPQ         R10, R11
+	JNE          next
+	LEAQ         (BX)(DI*4), BX
+	ADDQ         $0x30, R8
+	CMPQ         BX, SI
+	JNE          block
+	VZEROUPPER
+	RET
+
+// func avx2BiasedTwigs(x []uint64, leaves *[24]float64, constants *[28]uint64)
 // Requires: AVX, FMA3, MMX+
 TEXT ·avx2BiasedTwigs(SB), NOSPLIT, $0-40
 	MOVQ    constants+32(FP), AX
@@ -1219,10 +1306,6 @@ next:
 	VMULPD         (CX), Y1, Y10
 	VMULPD         (CX), Y5, Y11
 	VMULPD         (CX), Y2, Y12
-	VROUNDPD       $0x08, Y8, Y8
-	VROUNDPD       $0x08, Y10, Y10
-	VROUNDPD       $0x08, Y11, Y11
-	VROUNDPD       $0x08, Y12, Y12
 	VFMSUB231PD    (CX), Y3, Y8
 	VFMSUB231PD    (CX), Y1, Y10
 	VFMSUB231PD    (CX), Y5, Y11
@@ -1243,10 +1326,6 @@ next:
 	VMULPD         64(CX), Y6, Y2
 	VMULPD         128(CX), Y11, Y3
 	VMULPD         128(CX), Y12, Y5
-	VROUNDPD       $0x08, Y1, Y1
-	VROUNDPD       $0x08, Y2, Y2
-	VROUNDPD       $0x08, Y3, Y3
-	VROUNDPD       $0x08, Y5, Y5
 	VFMSUB231PD    64(CX), Y9, Y1
 	VFMSUB231PD    64(CX), Y6, Y2
 	VFMSUB231PD    128(CX), Y11, Y3
@@ -1278,7 +1357,7 @@ next:
 	VZEROUPPER
 	RET
 
-// func avx2BiasedLeaves(x []uint64, leaves *[32]float64, constants *[12]uint64)
+// func avx2BiasedLeaves(x []uint64, leaves *[32]float64, constants *[28]uint64)
 // Requires: AVX, AVX2, FMA3, MMX+
 TEXT ·avx2BiasedLeaves(SB), NOSPLIT, $0-40
 	MOVQ    constants+32(FP), AX
@@ -1303,10 +1382,6 @@ next:
 	VMULPD       64(AX), Y3, Y7
 	VMULPD       128(AX), Y4, Y8
 	VMULPD       192(AX), Y5, Y9
-	VROUNDPD     $0x08, Y6, Y6
-	VROUNDPD     $0x08, Y7, Y7
-	VROUNDPD     $0x08, Y8, Y8
-	VROUNDPD     $0x08, Y9, Y9
 	VFMSUB231PD  (AX), Y2, Y6
 	VFMSUB231PD  64(AX), Y3, Y7
 	VFMSUB231PD  128(AX), Y4, Y8
@@ -1366,6 +1441,367 @@ next:
 	VZEROUPPER
 	RET
 
+// func avx2BiasedInverseLeaves(dst []uint64, src []uint64, leaves *[24]float64, constants *[28]uint64)
+// Requires: AVX, AVX2, FMA3, MMX+
+TEXT ·avx2BiasedInverseLeaves(SB), NOSPLIT, $0-64
+	MOVQ    constants+56(FP), AX
+	VMOVUPD (AX), Y0
+	MOVQ    leaves+48(FP), CX
+	MOVQ    dst_base+0(FP), BX
+	MOVQ    src_base+24(FP), SI
+	MOVQ    dst_len+8(FP), DI
+	SHLQ    $0x03, DI
+	XORQ    DX, DX
+
+next:
+	PREFETCHT0     2048(CX)
+	PREFETCHT0     2112(CX)
+	PREFETCHT0     2176(CX)
+	VBROADCASTF128 (SI)(DX*1), Y1
+	VINSERTF128    $0x01, 64(SI)(DX*1), Y1, Y1
+	VBROADCASTF128 32(SI)(DX*1), Y2
+	VINSERTF128    $0x01, 96(SI)(DX*1), Y2, Y2
+	VUNPCKLPD      Y2, Y1, Y3
+	VUNPCKHPD      Y2, Y1, Y1
+	VBROADCASTF128 16(SI)(DX*1), Y2
+	VINSERTF128    $0x01, 80(SI)(DX*1), Y2, Y2
+	VBROADCASTF128 48(SI)(DX*1), Y4
+	VINSERTF128    $0x01, 112(SI)(DX*1), Y4, Y4
+	VUNPCKLPD      Y4, Y2, Y5
+	VUNPCKHPD      Y4, Y2, Y2
+	VPADDQ         96(AX), Y3, Y3
+	VPADDQ         96(AX), Y1, Y1
+	VPADDQ         96(AX), Y5, Y5
+	VPADDQ         96(AX), Y2, Y2
+	VPSUBQ         96(AX), Y1, Y1
+	VPSUBQ         Y1, Y3, Y4
+	VPADDQ         Y1, Y3, Y3
+	VMULPD         64(CX), Y4, Y1
+	VFMSUB231PD    64(CX), Y4, Y1
+	VFMADD231PD    96(CX), Y4, Y1
+	VFMADD213PD    96(AX), Y0, Y1
+	VPSUBQ         96(AX), Y2, Y2
+	VPSUBQ         Y2, Y5, Y4
+	VPADDQ         Y2, Y5, Y5
+	VMULPD         128(CX), Y4, Y2
+	VFMSUB231PD    128(CX), Y4, Y2
+	VFMADD231PD    160(CX), Y4, Y2
+	VFMADD213PD    96(AX), Y0, Y2
+	VPSUBQ         96(AX), Y5, Y5
+	VPSUBQ         Y5, Y3, Y4
+	VPADDQ         Y5, Y3, Y3
+	VMULPD         (CX), Y4, Y5
+	VFMSUB231PD    (CX), Y4, Y5
+	VFMADD231PD    32(CX), Y4, Y5
+	VFMADD213PD    96(AX), Y0, Y5
+	VPSUBQ         96(AX), Y2, Y2
+	VPSUBQ         Y2, Y1, Y4
+	VPADDQ         Y2, Y1, Y1
+	VMULPD         (CX), Y4, Y2
+	VFMSUB231PD    (CX), Y4, Y2
+	VFMADD231PD    32(CX), Y4, Y2
+	VFMADD213PD    96(AX), Y0, Y2
+	VUNPCKLPD      Y1, Y3, Y4
+	VUNPCKHPD      Y1, Y3, Y1
+	VUNPCKLPD      Y2, Y5, Y3
+	VUNPCKHPD      Y2, Y5, Y2
+	VPERM2F128     $0x20, Y3, Y4, Y5
+	VPERM2F128     $0x20, Y2, Y1, Y6
+	VPERM2F128     $0x31, Y3, Y4, Y3
+	VPERM2F128     $0x31, Y2, Y1, Y1
+	VMOVUPD        Y5, (BX)(DX*1)
+	VMOVUPD        Y6, 32(BX)(DX*1)
+	VMOVUPD        Y3, 64(BX)(DX*1)
+	VMOVUPD        Y1, 96(BX)(DX*1)
+	ADDQ           $0x000000c0, CX
+	ADDQ           $0x00000080, DX
+	CMPQ           DX, DI
+	JNE            next
+	VZEROUPPER
+	RET
+
+// func avx2BiasedInverseTwigs(x []uint64, nodes *[6]float64, constants *[28]uint64)
+// Requires: AVX, AVX2, FMA3, MMX+
+TEXT ·avx2BiasedInverseTwigs(SB), NOSPLIT, $0-40
+	MOVQ    constants+32(FP), AX
+	VMOVUPD (AX), Y0
+	MOVQ    nodes+24(FP), CX
+	MOVQ    x_base+0(FP), BX
+	MOVQ    x_len+8(FP), SI
+	SHLQ    $0x03, SI
+	XORQ    DX, DX
+
+next:
+	PREFETCHT0   2048(CX)
+	VBROADCASTSD (CX), Y1
+	VBROADCASTSD 8(CX), Y2
+	VBROADCASTSD 16(CX), Y3
+	VBROADCASTSD 24(CX), Y4
+	VBROADCASTSD 32(CX), Y5
+	VBROADCASTSD 40(CX), Y6
+	VMOVUPD      (BX)(DX*1), Y7
+	VMOVUPD      32(BX)(DX*1), Y8
+	VMOVUPD      64(BX)(DX*1), Y9
+	VMOVUPD      96(BX)(DX*1), Y10
+	VPSUBQ       96(AX), Y8, Y8
+	VPSUBQ       Y8, Y7, Y11
+	VPADDQ       Y8, Y7, Y7
+	VMULPD       Y3, Y11, Y8
+	VFMSUB231PD  Y3, Y11, Y8
+	VFMADD231PD  Y4, Y11, Y8
+	VFMADD213PD  96(AX), Y0, Y8
+	VPSUBQ       96(AX), Y10, Y10
+	VPSUBQ       Y10, Y9, Y3
+	VPADDQ       Y10, Y9, Y9
+	VMULPD       Y5, Y3, Y4
+	VFMSUB231PD  Y5, Y3, Y4
+	VFMADD231PD  Y6, Y3, Y4
+	VFMADD213PD  96(AX), Y0, Y4
+	VPSUBQ       96(AX), Y9, Y9
+	VPSUBQ       Y9, Y7, Y3
+	VPADDQ       Y9, Y7, Y7
+	VMULPD       Y1, Y3, Y5
+	VFMSUB231PD  Y1, Y3, Y5
+	VFMADD231PD  Y2, Y3, Y5
+	VFMADD213PD  96(AX), Y0, Y5
+	VPSUBQ       96(AX), Y4, Y4
+	VPSUBQ       Y4, Y8, Y3
+	VPADDQ       Y4, Y8, Y8
+	VMULPD       Y1, Y3, Y4
+	VFMSUB231PD  Y1, Y3, Y4
+	VFMADD231PD  Y2, Y3, Y4
+	VFMADD213PD  96(AX), Y0, Y4
+	VMOVUPD      160(AX), Y1
+	VFMADD231PD  128(AX), Y7, Y1
+	VSUBPD       192(AX), Y1, Y1
+	VFNMADD231PD Y0, Y1, Y7
+	VMOVUPD      Y7, (BX)(DX*1)
+	VMOVUPD      Y8, 32(BX)(DX*1)
+	VMOVUPD      Y5, 64(BX)(DX*1)
+	VMOVUPD      Y4, 96(BX)(DX*1)
+	ADDQ         $0x30, CX
+	ADDQ         $0x00000080, DX
+	CMPQ         DX, SI
+	JNE          next
+	VZEROUPPER
+	RET
+
+// func avx2BiasedInversePass(x []uint64, span int, nodes *[6]float64, constants *[28]uint64, next *uint64, step int)
+// Requires: AVX, AVX2, FMA3, MMX+
+TEXT ·avx2BiasedInversePass(SB), NOSPLIT, $0-64
+	MOVQ    constants+40(FP), AX
+	VMOVUPD (AX), Y0
+	MOVQ    next+48(FP), CX
+	MOVQ    step+56(FP), DX
+	MOVQ    x_base+0(FP), BX
+	MOVQ    x_len+8(FP), SI
+	MOVQ    span+24(FP), DI
+	MOVQ    nodes+32(FP), R8
+	LEAQ    (BX)(SI*8), SI
+	SHLQ    $0x03, DI
+	LEAQ    (DI)(DI*2), R9
+
+block:
+	VBROADCASTSD (R8), Y1
+	VBROADCASTSD 8(R8), Y2
+	VBROADCASTSD 16(R8), Y3
+	VBROADCASTSD 24(R8), Y4
+	VBROADCASTSD 32(R8), Y5
+	VBROADCASTSD 40(R8), Y6
+	MOVQ         BX, R10
+	LEAQ         (BX)(DI*1), R11
+
+next:
+	PREFETCHT1   (CX)
+	PREFETCHT1   64(CX)
+	ADDQ         DX, CX
+	VMOVUPD      (R10), Y7
+	VMOVUPD      (R10)(DI*1), Y8
+	VMOVUPD      (R10)(DI*2), Y9
+	VMOVUPD      (R10)(R9*1), Y10
+	VPSUBQ       96(AX), Y8, Y8
+	VPSUBQ       Y8, Y7, Y11
+	VPADDQ       Y8, Y7, Y7
+	VMULPD       Y3, Y11, Y8
+	VFMSUB231PD  Y3, Y11, Y8
+	VFMADD231PD  Y4, Y11, Y8
+	VFMADD213PD  96(AX), Y0, Y8
+	VPSUBQ       96(AX), Y10, Y10
+	VPSUBQ       Y10, Y9, Y11
+	VPADDQ       Y10, Y9, Y9
+	VMULPD       Y5, Y11, Y10
+	VFMSUB231PD  Y5, Y11, Y10
+	VFMADD231PD  Y6, Y11, Y10
+	VFMADD213PD  96(AX), Y0, Y10
+	VMOVUPD      32(R10), Y11
+	VMOVUPD      32(R10)(DI*1), Y12
+	VMOVUPD      32(R10)(DI*2), Y13
+	VMOVUPD      32(R10)(R9*1), Y14
+	VPSUBQ       96(AX), Y12, Y12
+	VPSUBQ       Y12, Y11, Y15
+	VPADDQ       Y12, Y11, Y11
+	VMULPD       Y3, Y15, Y12
+	VFMSUB231PD  Y3, Y15, Y12
+	VFMADD231PD  Y4, Y15, Y12
+	VFMADD213PD  96(AX), Y0, Y12
+	VPSUBQ       96(AX), Y14, Y14
+	VPSUBQ       Y14, Y13, Y15
+	VPADDQ       Y14, Y13, Y13
+	VMULPD       Y5, Y15, Y14
+	VFMSUB231PD  Y5, Y15, Y14
+	VFMADD231PD  Y6, Y15, Y14
+	VFMADD213PD  96(AX), Y0, Y14
+	VPSUBQ       96(AX), Y9, Y9
+	VPSUBQ       Y9, Y7, Y15
+	VPADDQ       Y9, Y7, Y7
+	VMULPD       Y1, Y15, Y9
+	VFMSUB231PD  Y1, Y15, Y9
+	VFMADD231PD  Y2, Y15, Y9
+	VFMADD213PD  96(AX), Y0, Y9
+	VPSUBQ       96(AX), Y10, Y10
+	VPSUBQ       Y10, Y8, Y15
+	VPADDQ       Y10, Y8, Y8
+	VMULPD       Y1, Y15, Y10
+	VFMSUB231PD  Y1, Y15, Y10
+	VFMADD231PD  Y2, Y15, Y10
+	VFMADD213PD  96(AX), Y0, Y10
+	VMOVUPD      160(AX), Y15
+	VFMADD231PD  128(AX), Y7, Y15
+	VSUBPD       192(AX), Y15, Y15
+	VFNMADD231PD Y0, Y15, Y7
+	VMOVUPD      Y7, (R10)
+	VMOVUPD      Y8, (R10)(DI*1)
+	VMOVUPD      Y9, (R10)(DI*2)
+	VMOVUPD      Y10, (R10)(R9*1)
+	VPSUBQ       96(AX), Y13, Y13
+	VPSUBQ       Y13, Y11, Y7
+	VPADDQ       Y13, Y11, Y11
+	VMULPD       Y1, Y7, Y8
+	VFMSUB231PD  Y1, Y7, Y8
+	VFMADD231PD  Y2, Y7, Y8
+	VFMADD213PD  96(AX), Y0, Y8
+	VPSUBQ       96(AX), Y14, Y14
+	VPSUBQ       Y14, Y12, Y7
+	VPADDQ       Y14, Y12, Y12
+	VMULPD       Y1, Y7, Y9
+	VFMSUB231PD  Y1, Y7, Y9
+	VFMADD231PD  Y2, Y7, Y9
+	VFMADD213PD  96(AX), Y0, Y9
+	VMOVUPD      160(AX), Y7
+	VFMADD231PD  128(AX), Y11, Y7
+	VSUBPD       192(AX), Y7, Y7
+	VFNMADD231PD Y0, Y7, Y11
+	VMOVUPD      Y11, 32(R10)
+	VMOVUPD      Y12, 32(R10)(DI*1)
+	VMOVUPD      Y8, 32(R10)(DI*2)
+	VMOVUPD      Y9, 32(R10)(R9*1)
+	ADDQ         $0x40, R10
+	CMPQ         R10, R11
+	JNE          next
+	LEAQ         (BX)(DI*4), BX
+	ADDQ         $0x30, R8
+	CMPQ         BX, SI
+	JNE          block
+	VZEROUPPER
+	RET
+
+// func avx2BiasedInverseEnd1(x []uint64, last *[4]float64, constants *[28]uint64, quarter float64)
+// Requires: AVX, AVX2, FMA3
+TEXT ·avx2BiasedInverseEnd1(SB), NOSPLIT, $0-48
+	MOVQ         constants+32(FP), AX
+	VMOVUPD      (AX), Y0
+	MOVQ         $0x4330000000000000, AX
+	VMOVQ        AX, X1
+	VPBROADCASTQ X1, Y1
+	MOVQ         last+24(FP), AX
+	VBROADCASTSD (AX), Y2
+	VBROADCASTSD 8(AX), Y3
+	VBROADCASTSD (AX), Y4
+	VBROADCASTSD 8(AX), Y5
+	VBROADCASTSD quarter+40(FP), Y6
+	MOVQ         x_len+8(FP), AX
+	SHLQ         $0x02, AX
+	MOVQ         x_base+0(FP), DX
+	LEAQ         (DX)(AX*1), BX
+	XORQ         CX, CX
+
+next:
+	VMOVUPD     (DX)(CX*1), Y7
+	VMOVUPD     (BX)(CX*1), Y8
+	VMULPD      Y2, Y7, Y9
+	VMULPD      Y4, Y8, Y10
+	VFMSUB231PD Y2, Y7, Y9
+	VFMSUB231PD Y4, Y8, Y10
+	VFMADD231PD Y3, Y7, Y9
+	VFMADD231PD Y5, Y8, Y10
+	VADDPD      Y6, Y9, Y9
+	VROUNDPD    $0x09, Y9, Y7
+	VSUBPD      Y7, Y9, Y9
+	VFMADD213PD Y1, Y0, Y9
+	VXORPD      Y1, Y9, Y9
+	VMOVUPD     Y9, (DX)(CX*1)
+	VADDPD      Y6, Y10, Y10
+	VROUNDPD    $0x09, Y10, Y7
+	VSUBPD      Y7, Y10, Y10
+	VFMADD213PD Y1, Y0, Y10
+	VXORPD      Y1, Y10, Y10
+	VMOVUPD     Y10, (BX)(CX*1)
+	ADDQ        $0x20, CX
+	CMPQ        CX, AX
+	JNE         next
+	VZEROUPPER
+	RET
+
+// func avx2BiasedInverseEnd2(x []uint64, last *[4]float64, constants *[28]uint64, quarter float64)
+// Requires: AVX, AVX2, FMA3
+TEXT ·avx2BiasedInverseEnd2(SB), NOSPLIT, $0-48
+	MOVQ         constants+32(FP), AX
+	VMOVUPD      (AX), Y0
+	MOVQ         $0x4330000000000000, CX
+	VMOVQ        CX, X1
+	VPBROADCASTQ X1, Y1
+	MOVQ         last+24(FP), CX
+	VBROADCASTSD (CX), Y2
+	VBROADCASTSD 8(CX), Y3
+	VBROADCASTSD 16(CX), Y4
+	VBROADCASTSD 24(CX), Y5
+	VBROADCASTSD quarter+40(FP), Y6
+	MOVQ         x_len+8(FP), CX
+	SHLQ         $0x02, CX
+	MOVQ         x_base+0(FP), BX
+	LEAQ         (BX)(CX*1), SI
+	XORQ         DX, DX
+
+next:
+	VMOVUPD     (BX)(DX*1), Y7
+	VMOVUPD     (SI)(DX*1), Y8
+	VPSUBQ      96(AX), Y8, Y8
+	VPSUBQ      Y8, Y7, Y9
+	VPADDQ      Y8, Y7, Y7
+	VMULPD      Y2, Y7, Y8
+	VMULPD      Y4, Y9, Y10
+	VFMSUB231PD Y2, Y7, Y8
+	VFMSUB231PD Y4, Y9, Y10
+	VFMADD231PD Y3, Y7, Y8
+	VFMADD231PD Y5, Y9, Y10
+	VADDPD      Y6, Y8, Y8
+	VROUNDPD    $0x09, Y8, Y7
+	VSUBPD      Y7, Y8, Y8
+	VFMADD213PD Y1, Y0, Y8
+	VXORPD      Y1, Y8, Y8
+	VMOVUPD     Y8, (BX)(DX*1)
+	VADDPD      Y6, Y10, Y10
+	VROUNDPD    $0x09, Y10, Y7
+	VSUBPD      Y7, Y10, Y10
+	VFMADD213PD Y1, Y0, Y10
+	VXORPD      Y1, Y10, Y10
+	VMOVUPD     Y10, (SI)(DX*1)
+	ADDQ        $0x20, DX
+	CMPQ        DX, CX
+	JNE         next
+	VZEROUPPER
+	RET
+
 // func avx2BiasedCombine(dst []uint64, y [][]uint64, v []uint64, by *[33][2]float64, plus float64, q float64)
 // Requires: AVX, AVX2, FMA3
 TEXT ·avx2BiasedCombine(SB), NOSPLIT, $0-96
@@ -1407,25 +1843,21 @@ term:
 	VBROADCASTSD 24(R10), Y9
 	VORPD        (R11)(AX*1), Y0, Y10
 	VMULPD       Y8, Y10, Y11
-	VROUNDPD     $0x08, Y11, Y11
 	VFMSUB231PD  Y8, Y10, Y11
 	VFMADD231PD  Y9, Y10, Y11
 	VADDPD       Y11, Y4, Y4
 	VORPD        32(R11)(AX*1), Y0, Y10
 	VMULPD       Y8, Y10, Y11
-	VROUNDPD     $0x08, Y11, Y11
 	VFMSUB231PD  Y8, Y10, Y11
 	VFMADD231PD  Y9, Y10, Y11
 	VADDPD       Y11, Y5, Y5
 	VORPD        64(R11)(AX*1), Y0, Y10
 	VMULPD       Y8, Y10, Y11
-	VROUNDPD     $0x08, Y11, Y11
 	VFMSUB231PD  Y8, Y10, Y11
 	VFMADD231PD  Y9, Y10, Y11
 	VADDPD       Y11, Y6, Y6
 	VORPD        96(R11)(AX*1), Y0, Y10
 	VMULPD       Y8, Y10, Y11
-	VROUNDPD     $0x08, Y11, Y11
 	VFMSUB231PD  Y8, Y10, Y11
 	VFMADD231PD  Y9, Y10, Y11
 	VADDPD       Y11, Y7, Y7
@@ -2607,6 +3039,574 @@ term:
 	ADDQ         $0x00000080, AX
 	CMPQ         AX, R10
 	JNE          next
+	VZEROUPPER
+	RET
+
+// func avx2DotAdd(dst0 []uint64, dst1 []uint64, plus0 []uint64, plus1 []uint64, a [][]uint64, b0 [][]uint64, b1 [][]uint64, next [][]uint64, constants *[24]uint64)
+// Requires: AVX, AVX2, FMA3, MMX+
+TEXT ·avx2DotAdd(SB), NOSPLIT, $0-200
+	MOVQ         $0x4330000000000000, AX
+	VMOVQ        AX, X0
+	VPBROADCASTQ X0, Y0
+	MOVQ         constants+192(FP), CX
+	MOVQ         a_len+104(FP), BX
+	IMUL3Q       $0x18, BX, BX
+	MOVQ         a_base+96(FP), SI
+	MOVQ         b0_base+120(FP), DI
+	MOVQ         b1_base+144(FP), R8
+	MOVQ         dst0_base+0(FP), AX
+	MOVQ         dst0_len+8(FP), R9
+	SHLQ         $0x03, R9
+	XORQ         AX, AX
+
+next:
+	MOVQ       plus0_base+48(FP), DX
+	PREFETCHT0 256(DX)(AX*1)
+	MOVQ       plus1_base+72(FP), R10
+	PREFETCHT0 256(R10)(AX*1)
+	VMOVUPD    128(CX), Y1
+	VORPD      (DX)(AX*1), Y0, Y2
+	VADDPD     160(CX), Y2, Y2
+	VMOVUPD    128(CX), Y3
+	VORPD      32(DX)(AX*1), Y0, Y4
+	VADDPD     160(CX), Y4, Y4
+	VMOVUPD    128(CX), Y5
+	VORPD      (R10)(AX*1), Y0, Y6
+	VADDPD     160(CX), Y6, Y6
+	VMOVUPD    128(CX), Y7
+	VORPD      32(R10)(AX*1), Y0, Y8
+	VADDPD     160(CX), Y8, Y8
+	MOVQ       next_base+168(FP), DX
+	MOVQ       next_len+176(FP), R10
+
+prefetch:
+	MOVQ       (DX), R11
+	PREFETCHT1 (R11)(AX*1)
+	ADDQ       $0x18, DX
+	DECQ       R10
+	JNE        prefetch
+	XORQ       DX, DX
+
+term:
+	MOVQ         (SI)(DX*1), R10
+	MOVQ         (DI)(DX*1), R11
+	MOVQ         (R8)(DX*1), R12
+	PREFETCHT0   256(R11)(AX*1)
+	PREFETCHT0   256(R12)(AX*1)
+	VORPD        (R10)(AX*1), Y0, Y9
+	VSUBPD       Y0, Y9, Y9
+	VORPD        32(R10)(AX*1), Y0, Y10
+	VSUBPD       Y0, Y10, Y10
+	VORPD        (R11)(AX*1), Y0, Y11
+	VSUBPD       Y0, Y11, Y11
+	VMOVAPD      Y1, Y12
+	VFMADD231PD  Y11, Y9, Y1
+	VSUBPD       Y1, Y12, Y12
+	VFMADD231PD  Y11, Y9, Y12
+	VADDPD       Y12, Y2, Y2
+	VORPD        32(R11)(AX*1), Y0, Y11
+	VSUBPD       Y0, Y11, Y11
+	VMOVAPD      Y3, Y12
+	VFMADD231PD  Y11, Y10, Y3
+	VSUBPD       Y3, Y12, Y12
+	VFMADD231PD  Y11, Y10, Y12
+	VADDPD       Y12, Y4, Y4
+	VORPD        (R12)(AX*1), Y0, Y11
+	VSUBPD       Y0, Y11, Y11
+	VMOVAPD      Y5, Y12
+	VFMADD231PD  Y11, Y9, Y5
+	VSUBPD       Y5, Y12, Y12
+	VFMADD231PD  Y11, Y9, Y12
+	VADDPD       Y12, Y6, Y6
+	VORPD        32(R12)(AX*1), Y0, Y9
+	VSUBPD       Y0, Y9, Y9
+	VMOVAPD      Y7, Y11
+	VFMADD231PD  Y9, Y10, Y7
+	VSUBPD       Y7, Y11, Y11
+	VFMADD231PD  Y9, Y10, Y11
+	VADDPD       Y11, Y8, Y8
+	ADDQ         $0x18, DX
+	CMPQ         DX, BX
+	JNE          term
+	MOVQ         dst0_base+0(FP), DX
+	PREFETCHT0   256(DX)(AX*1)
+	MOVQ         dst1_base+24(FP), R10
+	PREFETCHT0   256(R10)(AX*1)
+	VMULPD       32(CX), Y1, Y9
+	VFNMADD231PD (CX), Y9, Y1
+	VADDPD       Y1, Y2, Y2
+	VMULPD       32(CX), Y3, Y1
+	VFNMADD231PD (CX), Y1, Y3
+	VADDPD       Y3, Y4, Y4
+	VMULPD       32(CX), Y5, Y1
+	VFNMADD231PD (CX), Y1, Y5
+	VADDPD       Y5, Y6, Y6
+	VMULPD       32(CX), Y7, Y1
+	VFNMADD231PD (CX), Y1, Y7
+	VADDPD       Y7, Y8, Y8
+	VMOVUPD      96(CX), Y1
+	VFMADD231PD  32(CX), Y2, Y1
+	VSUBPD       96(CX), Y1, Y1
+	VFNMADD231PD (CX), Y1, Y2
+	VMOVUPD      96(CX), Y1
+	VFMADD231PD  32(CX), Y4, Y1
+	VSUBPD       96(CX), Y1, Y1
+	VFNMADD231PD (CX), Y1, Y4
+	VMOVUPD      96(CX), Y1
+	VFMADD231PD  32(CX), Y6, Y1
+	VSUBPD       96(CX), Y1, Y1
+	VFNMADD231PD (CX), Y1, Y6
+	VMOVUPD      96(CX), Y1
+	VFMADD231PD  32(CX), Y8, Y1
+	VSUBPD       96(CX), Y1, Y1
+	VFNMADD231PD (CX), Y1, Y8
+	VADDPD       96(CX), Y2, Y2
+	VPSUBQ       96(CX), Y2, Y2
+	VPADDQ       64(CX), Y2, Y1
+	VBLENDVPD    Y2, Y1, Y2, Y2
+	VMOVDQU      Y2, (DX)(AX*1)
+	VADDPD       96(CX), Y4, Y4
+	VPSUBQ       96(CX), Y4, Y4
+	VPADDQ       64(CX), Y4, Y1
+	VBLENDVPD    Y4, Y1, Y4, Y4
+	VMOVDQU      Y4, 32(DX)(AX*1)
+	VADDPD       96(CX), Y6, Y6
+	VPSUBQ       96(CX), Y6, Y6
+	VPADDQ       64(CX), Y6, Y1
+	VBLENDVPD    Y6, Y1, Y6, Y6
+	VMOVDQU      Y6, (R10)(AX*1)
+	VADDPD       96(CX), Y8, Y8
+	VPSUBQ       96(CX), Y8, Y8
+	VPADDQ       64(CX), Y8, Y1
+	VBLENDVPD    Y8, Y1, Y8, Y8
+	VMOVDQU      Y8, 32(R10)(AX*1)
+	ADDQ         $0x00000040, AX
+	CMPQ         AX, R9
+	JNE          next
+	VZEROUPPER
+	RET
+
+// func avx2DotAddRepeated(dst0 []uint64, dst1 []uint64, plus0 []uint64, plus1 []uint64, a [][]uint64, b0 [][]uint64, b1 [][]uint64, next [][]uint64, constants *[24]uint64)
+// Requires: AVX, AVX2, FMA3, MMX+
+TEXT ·avx2DotAddRepeated(SB), NOSPLIT, $0-200
+	MOVQ         $0x4330000000000000, AX
+	VMOVQ        AX, X0
+	VPBROADCASTQ X0, Y0
+	MOVQ         constants+192(FP), CX
+	MOVQ         a_len+104(FP), BX
+	IMUL3Q       $0x18, BX, BX
+	MOVQ         a_base+96(FP), SI
+	MOVQ         b0_base+120(FP), DI
+	MOVQ         b1_base+144(FP), R8
+	MOVQ         dst0_base+0(FP), AX
+	MOVQ         dst0_len+8(FP), R10
+	SHLQ         $0x03, R10
+	XORQ         AX, AX
+
+next:
+	MOVQ       plus0_base+48(FP), DX
+	PREFETCHT0 256(DX)(AX*1)
+	MOVQ       plus1_base+72(FP), R9
+	PREFETCHT0 256(R9)(AX*1)
+	VMOVUPD    128(CX), Y1
+	VORPD      (DX)(AX*1), Y0, Y2
+	VADDPD     160(CX), Y2, Y2
+	VMOVUPD    128(CX), Y3
+	VORPD      32(DX)(AX*1), Y0, Y4
+	VADDPD     160(CX), Y4, Y4
+	VMOVUPD    128(CX), Y5
+	VORPD      (R9)(AX*1), Y0, Y6
+	VADDPD     160(CX), Y6, Y6
+	VMOVUPD    128(CX), Y7
+	VORPD      32(R9)(AX*1), Y0, Y8
+	VADDPD     160(CX), Y8, Y8
+	MOVQ       next_base+168(FP), DX
+	MOVQ       next_len+176(FP), R9
+
+prefetch:
+	MOVQ       (DX), R11
+	PREFETCHT1 (R11)(AX*1)
+	ADDQ       $0x18, DX
+	DECQ       R9
+	JNE        prefetch
+	MOVQ       AX, R9
+	SHRQ       $0x04, R9
+	ANDQ       $-8, R9
+	XORQ       DX, DX
+
+term:
+	MOVQ         (SI)(DX*1), R11
+	MOVQ         (DI)(DX*1), R12
+	MOVQ         (R8)(DX*1), R13
+	PREFETCHT0   256(R12)(AX*1)
+	PREFETCHT0   256(R13)(AX*1)
+	VPBROADCASTQ (R11)(R9*1), Y9
+	VORPD        Y0, Y9, Y9
+	VSUBPD       Y0, Y9, Y9
+	VORPD        (R12)(AX*1), Y0, Y10
+	VSUBPD       Y0, Y10, Y10
+	VMOVAPD      Y1, Y11
+	VFMADD231PD  Y10, Y9, Y1
+	VSUBPD       Y1, Y11, Y11
+	VFMADD231PD  Y10, Y9, Y11
+	VADDPD       Y11, Y2, Y2
+	VORPD        32(R12)(AX*1), Y0, Y10
+	VSUBPD       Y0, Y10, Y10
+	VMOVAPD      Y3, Y11
+	VFMADD231PD  Y10, Y9, Y3
+	VSUBPD       Y3, Y11, Y11
+	VFMADD231PD  Y10, Y9, Y11
+	VADDPD       Y11, Y4, Y4
+	VORPD        (R13)(AX*1), Y0, Y10
+	VSUBPD       Y0, Y10, Y10
+	VMOVAPD      Y5, Y11
+	VFMADD231PD  Y10, Y9, Y5
+	VSUBPD       Y5, Y11, Y11
+	VFMADD231PD  Y10, Y9, Y11
+	VADDPD       Y11, Y6, Y6
+	VORPD        32(R13)(AX*1), Y0, Y10
+	VSUBPD       Y0, Y10, Y10
+	VMOVAPD      Y7, Y11
+	VFMADD231PD  Y10, Y9, Y7
+	VSUBPD       Y7, Y11, Y11
+	VFMADD231PD  Y10, Y9, Y11
+	VADDPD       Y11, Y8, Y8
+	ADDQ         $0x18, DX
+	CMPQ         DX, BX
+	JNE          term
+	MOVQ         dst0_base+0(FP), DX
+	PREFETCHT0   256(DX)(AX*1)
+	MOVQ         dst1_base+24(FP), R9
+	PREFETCHT0   256(R9)(AX*1)
+	VMULPD       32(CX), Y1, Y9
+	VFNMADD231PD (CX), Y9, Y1
+	VADDPD       Y1, Y2, Y2
+	VMULPD       32(CX), Y3, Y1
+	VFNMADD231PD (CX), Y1, Y3
+	VADDPD       Y3, Y4, Y4
+	VMULPD       32(CX), Y5, Y1
+	VFNMADD231PD (CX), Y1, Y5
+	VADDPD       Y5, Y6, Y6
+	VMULPD       32(CX), Y7, Y1
+	VFNMADD231PD (CX), Y1, Y7
+	VADDPD       Y7, Y8, Y8
+	VMOVUPD      96(CX), Y1
+	VFMADD231PD  32(CX), Y2, Y1
+	VSUBPD       96(CX), Y1, Y1
+	VFNMADD231PD (CX), Y1, Y2
+	VMOVUPD      96(CX), Y1
+	VFMADD231PD  32(CX), Y4, Y1
+	VSUBPD       96(CX), Y1, Y1
+	VFNMADD231PD (CX), Y1, Y4
+	VMOVUPD      96(CX), Y1
+	VFMADD231PD  32(CX), Y6, Y1
+	VSUBPD       96(CX), Y1, Y1
+	VFNMADD231PD (CX), Y1, Y6
+	VMOVUPD      96(CX), Y1
+	VFMADD231PD  32(CX), Y8, Y1
+	VSUBPD       96(CX), Y1, Y1
+	VFNMADD231PD (CX), Y1, Y8
+	VADDPD       96(CX), Y2, Y2
+	VPSUBQ       96(CX), Y2, Y2
+	VPADDQ       64(CX), Y2, Y1
+	VBLENDVPD    Y2, Y1, Y2, Y2
+	VMOVDQU      Y2, (DX)(AX*1)
+	VADDPD       96(CX), Y4, Y4
+	VPSUBQ       96(CX), Y4, Y4
+	VPADDQ       64(CX), Y4, Y1
+	VBLENDVPD    Y4, Y1, Y4, Y4
+	VMOVDQU      Y4, 32(DX)(AX*1)
+	VADDPD       96(CX), Y6, Y6
+	VPSUBQ       96(CX), Y6, Y6
+	VPADDQ       64(CX), Y6, Y1
+	VBLENDVPD    Y6, Y1, Y6, Y6
+	VMOVDQU      Y6, (R9)(AX*1)
+	VADDPD       96(CX), Y8, Y8
+	VPSUBQ       96(CX), Y8, Y8
+	VPADDQ       64(CX), Y8, Y1
+	VBLENDVPD    Y8, Y1, Y8, Y8
+	VMOVDQU      Y8, 32(R9)(AX*1)
+	ADDQ         $0x00000040, AX
+	CMPQ         AX, R10
+	JNE          next
+	VZEROUPPER
+	RET
+
+// func avx2ConvertAll(v []uint64, y [][]uint64, targets *uint64, count int, work *[276]uint64)
+// Requires: AVX, AVX2, FMA3, MMX+
+TEXT ·avx2ConvertAll(SB), NOSPLIT, $0-72
+	MOVQ   work+64(FP), CX
+	MOVQ   count+56(FP), BX
+	MOVQ   targets+48(FP), SI
+	ADDQ   $0x1f, CX
+	ANDQ   $-32, CX
+	IMUL3Q $0x00000150, BX, BX
+	ADDQ   SI, BX
+	MOVQ   y_len+32(FP), DI
+	IMUL3Q $0x18, DI, DI
+	MOVQ   y_base+24(FP), R8
+	MOVQ   v_base+0(FP), R9
+	MOVQ   v_len+8(FP), R10
+	SHLQ   $0x03, R10
+	XORQ   AX, AX
+
+next:
+	MOVQ         $0x4330000000000000, DX
+	VMOVQ        DX, X0
+	VPBROADCASTQ X0, Y0
+	VXORPD       Y2, Y2, Y2
+	VXORPD       Y4, Y4, Y4
+	VXORPD       Y6, Y6, Y6
+	VXORPD       Y8, Y8, Y8
+	VMOVUPD      128(SI), Y1
+	VORPD        (R9)(AX*1), Y0, Y3
+	VSUBPD       Y0, Y3, Y3
+	VMOVUPD      Y3, 256(CX)
+	VMOVUPD      128(SI), Y3
+	VORPD        32(R9)(AX*1), Y0, Y5
+	VSUBPD       Y0, Y5, Y5
+	VMOVUPD      Y5, 288(CX)
+	VMOVUPD      128(SI), Y5
+	VORPD        64(R9)(AX*1), Y0, Y7
+	VSUBPD       Y0, Y7, Y7
+	VMOVUPD      Y7, 320(CX)
+	VMOVUPD      128(SI), Y7
+	VORPD        96(R9)(AX*1), Y0, Y9
+	VSUBPD       Y0, Y9, Y9
+	VMOVUPD      Y9, 352(CX)
+	LEAQ         384(CX), R11
+	XORQ         DX, DX
+
+term:
+	MOVQ        (R8)(DX*1), R12
+	ADDQ        $0x18, DX
+	MOVQ        (R8)(DX*1), R13
+	VMOVDQU     (R12)(AX*1), Y9
+	VPSLLQ      $0x04, Y9, Y10
+	VMOVDQU     Y10, (R11)
+	VORPD       Y0, Y9, Y9
+	VMOVDQU     (R13)(AX*1), Y10
+	VPSLLQ      $0x04, Y10, Y11
+	VMOVDQU     Y11, 128(R11)
+	VORPD       Y0, Y10, Y10
+	VSUBPD      Y0, Y9, Y9
+	VSUBPD      Y10, Y0, Y10
+	VMOVAPD     Y1, Y11
+	VFMADD231PD Y9, Y10, Y1
+	VSUBPD      Y1, Y11, Y11
+	VFMADD231PD Y9, Y10, Y11
+	VADDPD      Y11, Y2, Y2
+	VMOVDQU     32(R12)(AX*1), Y9
+	VPSLLQ      $0x04, Y9, Y10
+	VMOVDQU     Y10, 32(R11)
+	VORPD       Y0, Y9, Y9
+	VMOVDQU     32(R13)(AX*1), Y10
+	VPSLLQ      $0x04, Y10, Y11
+	VMOVDQU     Y11, 160(R11)
+	VORPD       Y0, Y10, Y10
+	VSUBPD      Y0, Y9, Y9
+	VSUBPD      Y10, Y0, Y10
+	VMOVAPD     Y3, Y11
+	VFMADD231PD Y9, Y10, Y3
+	VSUBPD      Y3, Y11, Y11
+	VFMADD231PD Y9, Y10, Y11
+	VADDPD      Y11, Y4, Y4
+	VMOVDQU     64(R12)(AX*1), Y9
+	VPSLLQ      $0x04, Y9, Y10
+	VMOVDQU     Y10, 64(R11)
+	VORPD       Y0, Y9, Y9
+	VMOVDQU     64(R13)(AX*1), Y10
+	VPSLLQ      $0x04, Y10, Y11
+	VMOVDQU     Y11, 192(R11)
+	VORPD       Y0, Y10, Y10
+	VSUBPD      Y0, Y9, Y9
+	VSUBPD      Y10, Y0, Y10
+	VMOVAPD     Y5, Y11
+	VFMADD231PD Y9, Y10, Y5
+	VSUBPD      Y5, Y11, Y11
+	VFMADD231PD Y9, Y10, Y11
+	VADDPD      Y11, Y6, Y6
+	VMOVDQU     96(R12)(AX*1), Y9
+	VPSLLQ      $0x04, Y9, Y10
+	VMOVDQU     Y10, 96(R11)
+	VORPD       Y0, Y9, Y9
+	VMOVDQU     96(R13)(AX*1), Y10
+	VPSLLQ      $0x04, Y10, Y11
+	VMOVDQU     Y11, 224(R11)
+	VORPD       Y0, Y10, Y10
+	VSUBPD      Y0, Y9, Y9
+	VSUBPD      Y10, Y0, Y10
+	VMOVAPD     Y7, Y11
+	VFMADD231PD Y9, Y10, Y7
+	VSUBPD      Y7, Y11, Y11
+	VFMADD231PD Y9, Y10, Y11
+	VADDPD      Y11, Y8, Y8
+	ADDQ        $0x00000100, R11
+	ADDQ        $0x18, DX
+	CMPQ        DX, DI
+	JNE         term
+	VMOVUPD     Y1, (CX)
+	VMOVUPD     Y2, 128(CX)
+	VMOVUPD     Y3, 32(CX)
+	VMOVUPD     Y4, 160(CX)
+	VMOVUPD     Y5, 64(CX)
+	VMOVUPD     Y6, 192(CX)
+	VMOVUPD     Y7, 96(CX)
+	VMOVUPD     Y8, 224(CX)
+	MOVQ        SI, DX
+
+target:
+	MOVQ         320(DX), R12
+	ADDQ         AX, R12
+	PREFETCHT0   384(R12)
+	PREFETCHT0   448(R12)
+	MOVQ         312(DX), R12
+	ADDQ         AX, R12
+	PREFETCHT0   384(R12)
+	PREFETCHT0   448(R12)
+	VBROADCASTSD 192(DX), Y0
+	VMOVUPD      (CX), Y1
+	VMOVUPD      160(DX), Y2
+	VFMADD231PD  256(CX), Y0, Y2
+	VADDPD       128(CX), Y2, Y2
+	VMOVUPD      32(CX), Y3
+	VMOVUPD      160(DX), Y4
+	VFMADD231PD  288(CX), Y0, Y4
+	VADDPD       160(CX), Y4, Y4
+	VMOVUPD      64(CX), Y5
+	VMOVUPD      160(DX), Y6
+	VFMADD231PD  320(CX), Y0, Y6
+	VADDPD       192(CX), Y6, Y6
+	VMOVUPD      96(CX), Y7
+	VMOVUPD      160(DX), Y8
+	VFMADD231PD  352(CX), Y0, Y8
+	VADDPD       224(CX), Y8, Y8
+	LEAQ         384(CX), R13
+	LEAQ         200(DX), R14
+
+pair:
+	VBROADCASTSD (R14), Y0
+	VBROADCASTSD 8(R14), Y9
+	VPADDQ       (R13), Y9, Y10
+	VPADDQ       128(R13), Y0, Y11
+	VMOVAPD      Y1, Y12
+	VFMADD231PD  Y10, Y11, Y1
+	VSUBPD       Y1, Y12, Y12
+	VFMADD231PD  Y10, Y11, Y12
+	VADDPD       Y12, Y2, Y2
+	VPADDQ       32(R13), Y9, Y10
+	VPADDQ       160(R13), Y0, Y11
+	VMOVAPD      Y3, Y12
+	VFMADD231PD  Y10, Y11, Y3
+	VSUBPD       Y3, Y12, Y12
+	VFMADD231PD  Y10, Y11, Y12
+	VADDPD       Y12, Y4, Y4
+	VPADDQ       64(R13), Y9, Y10
+	VPADDQ       192(R13), Y0, Y11
+	VMOVAPD      Y5, Y12
+	VFMADD231PD  Y10, Y11, Y5
+	VSUBPD       Y5, Y12, Y12
+	VFMADD231PD  Y10, Y11, Y12
+	VADDPD       Y12, Y6, Y6
+	VPADDQ       96(R13), Y9, Y9
+	VPADDQ       224(R13), Y0, Y0
+	VMOVAPD      Y7, Y10
+	VFMADD231PD  Y9, Y0, Y7
+	VSUBPD       Y7, Y10, Y10
+	VFMADD231PD  Y9, Y0, Y10
+	VADDPD       Y10, Y8, Y8
+	ADDQ         $0x10, R14
+	ADDQ         $0x00000100, R13
+	CMPQ         R13, R11
+	JNE          pair
+	VMULPD       32(DX), Y1, Y0
+	VFNMADD231PD (DX), Y0, Y1
+	VADDPD       Y1, Y2, Y2
+	VMULPD       32(DX), Y3, Y0
+	VFNMADD231PD (DX), Y0, Y3
+	VADDPD       Y3, Y4, Y4
+	VMULPD       32(DX), Y5, Y0
+	VFNMADD231PD (DX), Y0, Y5
+	VADDPD       Y5, Y6, Y6
+	VMULPD       32(DX), Y7, Y0
+	VFNMADD231PD (DX), Y0, Y7
+	VADDPD       Y7, Y8, Y8
+	VMOVUPD      96(DX), Y0
+	VFMADD231PD  32(DX), Y2, Y0
+	VSUBPD       96(DX), Y0, Y0
+	VFNMADD231PD (DX), Y0, Y2
+	VMOVUPD      96(DX), Y0
+	VFMADD231PD  32(DX), Y4, Y0
+	VSUBPD       96(DX), Y0, Y0
+	VFNMADD231PD (DX), Y0, Y4
+	VMOVUPD      96(DX), Y0
+	VFMADD231PD  32(DX), Y6, Y0
+	VSUBPD       96(DX), Y0, Y0
+	VFNMADD231PD (DX), Y0, Y6
+	VMOVUPD      96(DX), Y0
+	VFMADD231PD  32(DX), Y8, Y0
+	VSUBPD       96(DX), Y0, Y0
+	VFNMADD231PD (DX), Y0, Y8
+	VADDPD       96(DX), Y2, Y2
+	VPSUBQ       96(DX), Y2, Y2
+	VPADDQ       64(DX), Y2, Y0
+	VBLENDVPD    Y2, Y0, Y2, Y2
+	VMOVDQU      Y2, (R12)
+	VADDPD       96(DX), Y4, Y4
+	VPSUBQ       96(DX), Y4, Y4
+	VPADDQ       64(DX), Y4, Y0
+	VBLENDVPD    Y4, Y0, Y4, Y4
+	VMOVDQU      Y4, 32(R12)
+	VADDPD       96(DX), Y6, Y6
+	VPSUBQ       96(DX), Y6, Y6
+	VPADDQ       64(DX), Y6, Y0
+	VBLENDVPD    Y6, Y0, Y6, Y6
+	VMOVDQU      Y6, 64(R12)
+	VADDPD       96(DX), Y8, Y8
+	VPSUBQ       96(DX), Y8, Y8
+	VPADDQ       64(DX), Y8, Y0
+	VBLENDVPD    Y8, Y0, Y8, Y8
+	VMOVDQU      Y8, 96(R12)
+	ADDQ         $0x00000150, DX
+	CMPQ         DX, BX
+	JNE          target
+	ADDQ         $0x00000080, AX
+	CMPQ         AX, R10
+	JNE          next
+	VZEROUPPER
+	RET
+
+// func avx2RealStart(dst []uint64, src []uint64, mirror *uint64, nodes *[6]float64, constants *[28]uint64)
+// Requires: AVX, AVX2, FMA3, MMX+
+TEXT ·avx2RealStart(SB), NOSPLIT, $0-72
+	MOVQ         constants+64(FP), AX
+	VMOVUPD      (AX), Y0
+	MOVQ         nodes+56(FP), CX
+	VBROADCASTSD (CX), Y1
+	VBROADCASTSD 8(CX), Y2
+	MOVQ         mirror+48(FP), CX
+	VMOVDQU      96(AX), Y3
+	MOVQ         dst_base+0(FP), DX
+	MOVQ         src_base+24(FP), BX
+	MOVQ         dst_len+8(FP), SI
+	SHLQ         $0x03, SI
+	XORQ         AX, AX
+
+next:
+	PREFETCHT0  2048(BX)(AX*1)
+	PREFETCHT0  -2048(CX)
+	VPERMQ      $0x1b, (CX), Y5
+	VPSUBQ      Y5, Y3, Y5
+	VPADDQ      (BX)(AX*1), Y3, Y4
+	VMULPD      Y1, Y5, Y6
+	VFMSUB231PD Y1, Y5, Y6
+	VFMADD231PD Y2, Y5, Y6
+	VFMADD231PD Y0, Y6, Y4
+	VMOVUPD     Y4, (DX)(AX*1)
+	SUBQ        $0x20, CX
+	ADDQ        $0x00000020, AX
+	CMPQ        AX, SI
+	JNE         next
 	VZEROUPPER
 	RET
 

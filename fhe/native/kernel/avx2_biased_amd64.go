@@ -6,14 +6,17 @@ import (
 	"github.com/cerberus-host/cerberus/fhe/rns"
 )
 
-// biased is the forward transform of the AVX2 path for primes that leave room for a growth by q in
-// every level. The method is explained in asm/avx2/biased.go.
+// biased is the forward transform of the AVX2 path for primes that leave room for a growth by 2q in
+// several levels. The method is explained in asm/avx2/biased.go.
 type biased struct {
-	// constants are q and 2q as floats, and the least multiple of q from 2^52 on, each four times.
-	constants [12]uint64
-	// bias has the bits of a multiple of q halfway between that one and 2^53. Integers of absolute
-	// value up to room may be added to it before the transform.
-	bias, room uint64
+	// constants are floats, each four times: q, 2q, the least multiple of q from 2^52 on, the bias,
+	// 1/q, 2^52, and 2^52 plus the bias divided by q.
+	constants [28]uint64
+	// bias has the bits of a multiple of q halfway between 2^52 and 2^53. Numbers must stay within
+	// half of it, and be within room of it before the transform.
+	bias, half, room uint64
+	// tight tells that some passes reduce.
+	tight bool
 	// nodes[i] has the ratios of node i and of its children, numbered as in [factorTree].
 	nodes [][6]float64
 	// twigs are the two levels before the last and leaves the last, for four neighbouring blocks of
@@ -25,46 +28,71 @@ type biased struct {
 // twigWords is the size of the blocks that the last two passes work on.
 const twigWords = 8
 
+// A tight prime is reduced in the passes over blocks of 2^lowReduction and 2^highReduction words.
+const lowReduction, highReduction = 7, 13
+
 // newBiased returns nil if the prime is too large.
 func newBiased(t *rns.Table) *biased {
 	const binade = 1 << 52
-	q, degree := t.Modulus().Value(), t.Degree()
+	q, degree, levels := t.Modulus().Value(), t.Degree(), uint64(t.LogDegree())
 	floor := (binade + q - 1) / q * q
-	half, growth := (2*binade-1-floor)/(2*q)*q, uint64(t.LogDegree())*q
-	if half < growth+q {
+	half := (2*binade - 1 - floor) / (2 * q) * q
+	if half < (2*lowReduction+1)*q {
 		return nil
 	}
+	factors := twiddles(t, t.Psi())
 	b := &biased{
-		bias: math.Float64bits(float64(floor + half)), room: half - growth,
-		nodes:  make([][6]float64, degree/(2*twigWords)),
-		twigs:  make([][24]float64, degree/(4*twigWords)),
+		bias: math.Float64bits(float64(floor + half)), half: half, tight: half < 3*levels*q,
+		nodes:  nodeRatios(factors[:degree/twigWords], q),
+		twigs:  twigRatios(factors[:degree/2], q),
 		leaves: make([][32]float64, degree/(4*twigWords)),
 	}
+	if b.tight && levels > highReduction {
+		levels -= highReduction
+	} else if b.tight {
+		levels -= lowReduction
+	}
+	b.room = half - 2*levels*q
 	for i := range b.constants {
-		b.constants[i] = math.Float64bits(float64([...]uint64{q, 2 * q, floor}[i/4]))
+		b.constants[i] = math.Float64bits([...]float64{
+			float64(q), float64(2 * q), float64(floor), float64(floor + half), 1 / float64(q), binade,
+			float64(binade + (floor+half)/q),
+		}[i/4])
 	}
-	factors := twiddles(t, t.Psi())
-	for i := range b.nodes {
-		for k, node := range [...]int{i, 2 * i, 2*i + 1} {
-			b.nodes[i][2*k], b.nodes[i][2*k+1] = ratio(factors[node], q)
-		}
-	}
-	for block := range degree / twigWords {
-		twig, leaf := b.twigs[block/4][block%4:], b.leaves[block/4][block%4:]
-		root := degree/twigWords + block
-		for k, node := range [...]int{root, 2 * root, 2*root + 1} {
-			twig[8*k], twig[8*k+4] = ratio(factors[node], q)
-		}
-		for k, w := range factors[4*root:][:4] {
-			leaf[8*k], leaf[8*k+4] = ratio(w, q)
-		}
+	for i, w := range factors[degree/2:] {
+		leaf := b.leaves[i/16][i%4*8+i/4%4:]
+		leaf[0], leaf[4] = ratio(w, q)
 	}
 	return b
 }
 
-// ratio returns w/q or w/q-1, whichever is closer to zero, as the sum of two floats.
+// nodeRatios returns the ratios of each inner node of a tree, with those of its children.
+func nodeRatios(factors []uint64, q uint64) [][6]float64 {
+	nodes := make([][6]float64, len(factors)/2)
+	for i := range nodes {
+		for k, node := range [...]int{i, 2 * i, 2*i + 1} {
+			nodes[i][2*k], nodes[i][2*k+1] = ratio(factors[node], q)
+		}
+	}
+	return nodes
+}
+
+// twigRatios returns the ratios of the last two levels of a tree, with a subtree in each lane.
+func twigRatios(factors []uint64, q uint64) [][24]float64 {
+	twigs := make([][24]float64, len(factors)/16)
+	for block := range len(factors) / 4 {
+		twig, root := twigs[block/4][block%4:], len(factors)/4+block
+		for k, node := range [...]int{root, 2 * root, 2*root + 1} {
+			twig[8*k], twig[8*k+4] = ratio(factors[node], q)
+		}
+	}
+	return twigs
+}
+
+// ratio returns w/q+1 or w/q-2, whichever is closer to zero, as the sum of two floats.
 func ratio(w, q uint64) (high, low float64) {
-	value, high := centred(w, q)
+	value := float64(int64(w + q - 3*q*((q/2-w)>>63)))
+	high = value / float64(q)
 	return high, math.FMA(-high, float64(q), value) / float64(q)
 }
 
@@ -114,13 +142,28 @@ func (b *biased) descend(x []uint64, size, node int, next []uint64) []uint64 {
 
 // pass does two levels, prefetches half as many words of next as x has, and returns the rest.
 func (b *biased) pass(x []uint64, size, node int, next []uint64) []uint64 {
-	if len(next) < len(x)/2 {
-		avx2BiasedPass(x, size/4, &b.nodes[node], &b.constants, &b.constants[0], 0)
-		return nil
+	from, step, rest := b.prefetch(next, len(x)/2)
+	if b.reduces(size) {
+		avx2BiasedReducingPass(x, size/4, &b.nodes[node], &b.constants, from, step)
+	} else {
+		avx2BiasedPass(x, size/4, &b.nodes[node], &b.constants, from, step)
 	}
+	return rest
+}
+
+// reduces reports whether the pass over blocks of a size begins with a reduction.
+func (b *biased) reduces(size int) bool {
+	return b.tight && (size == 1<<lowReduction || size == 1<<highReduction)
+}
+
+// prefetch returns the arguments with which a pass prefetches the first words of next, if there are
+// that many, and the rest of next.
+func (b *biased) prefetch(next []uint64, words int) (from *uint64, step int, rest []uint64) {
 	const twoLines = 128
-	avx2BiasedPass(x, size/4, &b.nodes[node], &b.constants, &next[0], twoLines)
-	return next[len(x)/2:]
+	if len(next) < words {
+		return &b.constants[0], 0, nil
+	}
+	return &next[0], twoLines, next[words:]
 }
 
 // biasedCombines reports whether avx2BiasedCombine is exact for a number of terms.
@@ -141,7 +184,7 @@ type combination struct {
 
 func (c *combination) set(m rns.Modulus, by []uint64, byV, plus uint64) {
 	q, sum := m.Value(), uint64(0)
-	c.by[0][0], _ = ratio(byV, q)
+	_, c.by[0][0] = centred(byV, q)
 	for i, w := range by {
 		c.by[i+1][0], c.by[i+1][1] = ratio(w, q)
 		sum += w

@@ -32,26 +32,62 @@ func onAVX2(t *testing.T, q uint64, logN int) (got *Prime, b *biased, want *Prim
 	return got, a.biased, primeOn(t, byHand, q, logN)
 }
 
-// TestBiasedRange checks that every level can move a number by q without leaving [2^52, 2^53).
+// TestBiasedRange checks that every level can move a number by 2q without leaving [2^52, 2^53).
 // Actual transforms stay far from this bound, so no comparison of results would notice a violation.
 func TestBiasedRange(t *testing.T) {
-	for _, logN := range []int{minLogDegree, 13} {
-		taken := 0
-		for parts := range uint64(8) {
-			q := primeBelow(1<<51/(uint64(logN)+parts), logN)
-			_, b, _ := onAVX2(t, q, logN)
-			if b == nil {
+	for logN := minLogDegree; logN <= maxLogDegree; logN++ {
+		for _, parts := range []uint64{15, 16, 18, 2 * uint64(logN), 3*uint64(logN) + 1} {
+			q := primeBelow(1<<51/parts, logN)
+			p, b, _ := onAVX2(t, q, logN)
+			if (b == nil) != (parts == 15) {
+				t.Fatalf("prime %d, degree 2^%d: biased is %v", q, logN, b != nil)
+			} else if b == nil {
 				continue
 			}
-			taken++
+			reach, worst := b.room, uint64(0)
+			for size := 1 << logN; size > 1; size /= 2 {
+				if size < 1<<logN && b.reduces(size) { // the first pass never reduces
+					reach = q
+				}
+				reach += 2 * q
+				worst = max(worst, reach)
+			}
+			if a, ok := p.do.(*avx2); ok && a.biasedUp != nil {
+				worst = max(worst, 4*4*q)
+			}
 			const first, end = 0x433 << 52, 0x434 << 52 // the bits of 2^52 and 2^53
-			reach, floor := b.room+uint64(logN)*q, b.constants[len(b.constants)-1]
-			if b.room < q || b.bias+reach >= end || b.bias-reach < floor || floor < first {
+			floor := b.constants[8]
+			if b.room < q || b.bias+worst >= end || b.bias-worst < floor || floor < first {
 				t.Errorf("prime %d, degree 2^%d: bias %#x, room %d", q, logN, b.bias, b.room)
 			}
 		}
-		if taken < 5 {
-			t.Errorf("degree 2^%d: only %d primes have a biased transform", logN, taken)
+	}
+}
+
+// TestBiasedPassesAtTheEdges gives the passes numbers that are as far from the bias as they may be,
+// and checks how far their results are.
+func TestBiasedPassesAtTheEdges(t *testing.T) {
+	const logN, size = 12, 1 << lowReduction
+	q, rng := primeBelow(1<<51/17, logN), rand.New(rand.NewPCG(3, 4))
+	p, b, want := onAVX2(t, q, logN)
+	a, ok := p.do.(*avx2)
+	if !ok {
+		t.FailNow()
+	}
+	for _, c := range []struct {
+		pass    func(x []uint64, size, node int, next []uint64) []uint64
+		in, out uint64
+	}{{b.pass, b.half - 2*q, 5 * q}, {a.biasedUp.pass, 4 * q, 4 * q}} {
+		far, near := fill(make([]uint64, 1<<logN), 2*c.in+1, rng), make([]uint64, 1<<logN)
+		for i, x := range far {
+			far[i], near[i] = b.bias+x-c.in, b.bias+x%q
+		}
+		c.pass(far, size, len(far)/size, nil)
+		c.pass(near, size, len(far)/size, nil)
+		for i, x := range far {
+			if x+c.out-b.bias > 2*c.out || want.modulus.Reduce(x) != want.modulus.Reduce(near[i]) {
+				t.Fatalf("entry %d is %#x and %#x, with the bias %#x", i, x, near[i], b.bias)
+			}
 		}
 	}
 }
@@ -60,14 +96,15 @@ func TestBiasedRange(t *testing.T) {
 // primes, and the first that do not.
 func TestBiasedTransformAtItsLimits(t *testing.T) {
 	rng := rand.New(rand.NewPCG(7, 8))
-	for _, logN := range []int{10, 11, 14} {
-		q := primeBelow(1<<51/uint64(logN+3), logN)
+	for _, logN := range []int{10, 11, 13, 16} {
+		q := primeBelow(1<<51/16, logN)
 		got, b, want := onAVX2(t, q, logN)
 		if b == nil {
 			t.Fatalf("prime %d has no biased transform of degree 2^%d", q, logN)
 		}
 		dst, expected := make([]uint64, 1<<logN), make([]uint64, 1<<logN)
 		for _, from := range []uint64{b.room, b.room + 1, 1<<PrimeBits - 1} {
+			from = min(from, 1<<PrimeBits-1)
 			for _, edge := range []uint64{0, from / 2, from} {
 				src := fill(make([]uint64, len(dst)), from, rng)
 				got.ForwardCentred(dst, src, from, edge, nil)
@@ -82,8 +119,8 @@ func TestBiasedTransformAtItsLimits(t *testing.T) {
 // TestBiasedTransformNeedsRoom checks that operands beyond the room are reduced first. Only the
 // worst case would give wrong residues, but the lazy representatives show which way was taken.
 func TestBiasedTransformNeedsRoom(t *testing.T) {
-	const logN, n = minLogDegree, 1 << minLogDegree
-	q, rng := primeBelow(1<<51/(logN+3), logN), rand.New(rand.NewPCG(13, 14))
+	const logN, n = 13, 1 << 13
+	q, rng := primeBelow(1<<51/16, logN), rand.New(rand.NewPCG(13, 14))
 	p, b, _ := onAVX2(t, q, logN)
 	got, want, src := make([]uint64, n), make([]uint64, n), fill(make([]uint64, n), b.room+1, rng)
 	p.ForwardCentred(got, src, b.room+1, 0, nil)
@@ -91,6 +128,7 @@ func TestBiasedTransformNeedsRoom(t *testing.T) {
 	p.ForwardLazy(want, want)
 	equal(t, "ForwardCentred", got, want)
 
+	b.room = 3*q - 1
 	c, v := &Conversion{to: p, by: []uint64{q / 3}, byD: q / 2}, fill(make([]uint64, n), 2, rng)
 	c.Forward(got, [][]uint64{src}, v, nil)
 	c.Apply(want, [][]uint64{src}, v)

@@ -55,47 +55,77 @@ func avx2InverseEnd2(x []uint64, last *[4]float64, q float64, inverse float64)
 // avx2BiasedStart2 biases residues and does the first level.
 //
 //go:noescape
-func avx2BiasedStart2(dst []uint64, src []uint64, nodes *[6]float64, constants *[12]uint64, bias uint64)
+func avx2BiasedStart2(dst []uint64, src []uint64, nodes *[6]float64, constants *[28]uint64, bias uint64)
 
 // avx2BiasedStart4 biases residues and does the first two levels.
 //
 //go:noescape
-func avx2BiasedStart4(dst []uint64, src []uint64, nodes *[6]float64, constants *[12]uint64, bias uint64)
+func avx2BiasedStart4(dst []uint64, src []uint64, nodes *[6]float64, constants *[28]uint64, bias uint64)
 
 // avx2BiasedCentre2 does avx2BiasedStart2 on centred integers.
 //
 //go:noescape
-func avx2BiasedCentre2(dst []uint64, src []uint64, nodes *[6]float64, constants *[12]uint64, bias uint64, from uint64, edge uint64)
+func avx2BiasedCentre2(dst []uint64, src []uint64, nodes *[6]float64, constants *[28]uint64, bias uint64, from uint64, edge uint64)
 
 // avx2BiasedCentre4 does avx2BiasedStart4 on centred integers.
 //
 //go:noescape
-func avx2BiasedCentre4(dst []uint64, src []uint64, nodes *[6]float64, constants *[12]uint64, bias uint64, from uint64, edge uint64)
+func avx2BiasedCentre4(dst []uint64, src []uint64, nodes *[6]float64, constants *[28]uint64, bias uint64, from uint64, edge uint64)
 
 // avx2CombinedStart2 starts a forward transform of a combination.
 //
 //go:noescape
-func avx2CombinedStart2(dst []uint64, y [][]uint64, v []uint64, by *[33][2]float64, plus float64, nodes *[6]float64, constants *[12]uint64, bias uint64)
+func avx2CombinedStart2(dst []uint64, y [][]uint64, v []uint64, by *[33][2]float64, plus float64, nodes *[6]float64, constants *[28]uint64, bias uint64)
 
 // avx2CombinedStart4 starts a forward transform of a combination.
 //
 //go:noescape
-func avx2CombinedStart4(dst []uint64, y [][]uint64, v []uint64, by *[33][2]float64, plus float64, nodes *[6]float64, constants *[12]uint64, bias uint64)
+func avx2CombinedStart4(dst []uint64, y [][]uint64, v []uint64, by *[33][2]float64, plus float64, nodes *[6]float64, constants *[28]uint64, bias uint64)
 
 // avx2BiasedPass does two levels of a forward transform on biased floats.
 //
 //go:noescape
-func avx2BiasedPass(x []uint64, span int, nodes *[6]float64, constants *[12]uint64, next *uint64, step int)
+func avx2BiasedPass(x []uint64, span int, nodes *[6]float64, constants *[28]uint64, next *uint64, step int)
+
+// avx2BiasedReducingPass reduces and does avx2BiasedPass.
+//
+//go:noescape
+func avx2BiasedReducingPass(x []uint64, span int, nodes *[6]float64, constants *[28]uint64, next *uint64, step int)
 
 // avx2BiasedTwigs does the two levels before the last, and leaves each four blocks of eight transposed.
 //
 //go:noescape
-func avx2BiasedTwigs(x []uint64, leaves *[24]float64, constants *[12]uint64)
+func avx2BiasedTwigs(x []uint64, leaves *[24]float64, constants *[28]uint64)
 
 // avx2BiasedLeaves does the last level of a forward transform and leaves lazy residues.
 //
 //go:noescape
-func avx2BiasedLeaves(x []uint64, leaves *[32]float64, constants *[12]uint64)
+func avx2BiasedLeaves(x []uint64, leaves *[32]float64, constants *[28]uint64)
+
+// avx2BiasedInverseLeaves biases residues and does the first two levels of an inverse transform.
+//
+//go:noescape
+func avx2BiasedInverseLeaves(dst []uint64, src []uint64, leaves *[24]float64, constants *[28]uint64)
+
+// avx2BiasedInverseTwigs does avx2BiasedInversePass on blocks of 16.
+//
+//go:noescape
+func avx2BiasedInverseTwigs(x []uint64, nodes *[6]float64, constants *[28]uint64)
+
+// avx2BiasedInversePass does two levels of an inverse transform on biased floats.
+//
+//go:noescape
+func avx2BiasedInversePass(x []uint64, span int, nodes *[6]float64, constants *[28]uint64, next *uint64, step int)
+
+// avx2BiasedInverseEnd1 ends an inverse transform on biased floats.
+//
+//go:noescape
+func avx2BiasedInverseEnd1(x []uint64, last *[4]float64, constants *[28]uint64, quarter float64)
+
+// avx2BiasedInverseEnd2 ends an inverse transform on biased floats.
+//
+//go:noescape
+func avx2BiasedInverseEnd2(x []uint64, last *[4]float64, constants *[28]uint64, quarter float64)
 
 // avx2BiasedCombine does avx2Combine for a small prime and few terms.
 //
@@ -176,6 +206,26 @@ func avx2Combine(dst []uint64, y [][]uint64, v []uint64, by *[33][2]float64, plu
 //
 //go:noescape
 func avx2Split(y [][]uint64, v []uint64, x [][]uint64, primes *[32][4]float64)
+
+// avx2DotAdd adds sums of products to two vectors.
+//
+//go:noescape
+func avx2DotAdd(dst0 []uint64, dst1 []uint64, plus0 []uint64, plus1 []uint64, a [][]uint64, b0 [][]uint64, b1 [][]uint64, next [][]uint64, constants *[24]uint64)
+
+// avx2DotAddRepeated adds sums of products to two vectors.
+//
+//go:noescape
+func avx2DotAddRepeated(dst0 []uint64, dst1 []uint64, plus0 []uint64, plus1 []uint64, a [][]uint64, b0 [][]uint64, b1 [][]uint64, next [][]uint64, constants *[24]uint64)
+
+// avx2ConvertAll converts an even number of vectors to several primes.
+//
+//go:noescape
+func avx2ConvertAll(v []uint64, y [][]uint64, targets *uint64, count int, work *[276]uint64)
+
+// avx2RealStart starts the first half of a symmetric transform.
+//
+//go:noescape
+func avx2RealStart(dst []uint64, src []uint64, mirror *uint64, nodes *[6]float64, constants *[28]uint64)
 
 // avx2LiftedStart2 starts a forward transform of centred residues modulo another prime.
 //

@@ -199,6 +199,24 @@ func (f *fenced) transforms(path Path, p *Prime) {
 		"Inverse in place":     func() { p.Inverse(own, own) },
 		"Automorphism":         func() { a.Apply(dst, src) },
 	})
+	f.tiles(p)
+}
+
+func (f *fenced) tiles(p *Prime) {
+	f.t.Helper()
+	const tile = int(SmallTile)
+	n, q := 1<<p.logN, p.modulus.Value()
+	half, dst, v := f.operand(n/2, q), f.result(n), f.operand(tile, 4)
+	a, short := f.list(3, tile, q), f.list(3, tile/Repeats, q)
+	out, plus := [2][]uint64{f.result(tile), f.result(tile)}, [2][]uint64{a[0]}
+	basis, c := &Basis{primes: []*Prime{p, p, p}}, &Conversion{to: p, by: []uint64{1, 2, 3}}
+	f.run(n, map[string]func(){
+		"StartSigned":        func() { p.StartSigned(dst, half, SmallTile) },
+		"FinishForward":      func() { p.StartForward(dst, SmallTile); finishAll(p, dst, SmallTile) },
+		"DotTwoAdd":          func() { p.DotTwoAdd(out, plus, a, a, a, short) },
+		"DotTwoAdd repeated": func() { p.DotTwoAdd(out, plus, short, a, a, nil) },
+		"ApplyAll":           func() { basis.ApplyAll(out[:], []*Conversion{c, c}, a, v) },
+	})
 }
 
 func (f *fenced) elementWise(path Path, n int) {

@@ -9,3 +9,5 @@ func vectorPaths() []Path { return nil }
 func newArithmetic(_ Path, t *rns.Table) arithmetic { return newPortable(t) }
 
 func permute(dst, src []uint64, a *Automorphism) { permuteBlocks(dst, src, a) }
+
+func newTiler(arithmetic, int) tiler { return nil }

@@ -31,6 +31,8 @@ type Prime struct {
 	modulus rns.Modulus
 	logN    int
 	do      arithmetic
+	// tiles may be nil.
+	tiles tiler
 }
 
 // arithmetic is what a path does modulo one prime. Operands were checked. A path implements what
@@ -104,7 +106,8 @@ func NewPrime(path Path, q uint64, logN int) (*Prime, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrPrime, err)
 	}
-	return &Prime{modulus: m, logN: logN, do: newArithmetic(path, table)}, nil
+	do := newArithmetic(path, table)
+	return &Prime{modulus: m, logN: logN, do: do, tiles: newTiler(do, 1<<logN)}, nil
 }
 
 // Modulus returns the prime.

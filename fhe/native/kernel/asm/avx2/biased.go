@@ -1,36 +1,44 @@
 package main
 
 import (
+	"slices"
+
 	. "github.com/mmcloughlin/avo/build"
 	. "github.com/mmcloughlin/avo/operand"
 	. "github.com/mmcloughlin/avo/reg"
 )
 
-// Primes of up to about 47 bits have a forward transform with six instructions in a butterfly,
+// Primes of up to about 47 bits have a forward transform with five instructions in a butterfly,
 // instead of the eight and the reductions of transform.go.
 //
 // It keeps each residue as a biased float: a congruent integer in [2^52, 2^53), near a multiple of
 // q in the middle of that range. Every result in this range is rounded to an integer, and an
 // integer addition turns a residue into such a float or back.
 //
-// A twiddle factor w is a ratio: w/q in [-1/2, 1/2] as the sum of two floats, high and low. For a
-// biased y, with k the integer next to the rounded product y*high,
+// A twiddle factor w is a ratio: w/q plus an integer, with an absolute value in [1, 3/2], as the
+// sum of two floats, high and low. For a biased y, the rounded product k = y*high is at least 2^52
+// in absolute value, and thus an integer. So
 //
 //	r = (y*high - k) + y*low
 //
-// takes two fused operations and is y*w/q less an integer. Its absolute value is at most 1: k
-// misses by 1/2 and by the 1/4 of rounding a product below 2^52, and y*low is below 2^53 * 2^-55.
-// Its error is below 2^-52: 2^-54 from each rounding, and 2^-55 from that of low. So r*q and 2*r*q
-// are within 1/4 of integers, to which the fused x + r*q and x + r*q - 2*r*q round them.
+// takes two fused operations and is y*w/q less an integer. Its absolute value is at most 2: k is
+// below 2^54 and misses by at most 1, and y*low is below 2^53 * 2^-53. Its error is below 2^-52:
+// the difference is exact, the sum adds 2^-53, and the rounding of low 2^-54. So r*q and 2*r*q are
+// within 1/4 of integers, to which the fused x + r*q and x + r*q - 2*r*q round them.
 //
-// Each level thus moves a number by q at most, and nothing is reduced. The caller checks that the
-// range has room for all levels.
+// Each level thus moves a number by 2q at most. Where the range has no room for all levels, the
+// caller chooses a pass that reduces. All four results of two levels start from the same operand,
+// so only that one is reduced.
 
-// The offsets of the fields of biasedConstants in package kernel, each four lanes wide.
+// The offsets of biased.constants in package kernel, each four lanes wide.
 const (
 	primeAt = registerBytes * iota
 	twiceAt
 	floorAt
+	biasAt
+	reciprocalAt
+	rounderAt
+	middleAt
 )
 
 // ratioBytes is the size of a ratio, and ratioNodeBytes that of a node's record: its own ratio and
@@ -65,9 +73,6 @@ func fractions(y []Op, w []ratio) []VecVirtual {
 	}
 	high := func(w ratio) Op { return w.high }
 	each(VMULPD, high)
-	for _, r := range r {
-		VROUNDPD(nearest, r, r)
-	}
 	each(VFMSUB231PD, high)
 	each(VFMADD231PD, func(w ratio) Op { return w.low })
 	return r
@@ -136,7 +141,7 @@ func storeAll(x []Op, at []Mem) {
 // biasedStart biases integers and takes them through the first level or the first two. If centre is
 // set, it adds from to those below edge, and the caller has taken from off the bias.
 func biasedStart(name, doc string, parts int, centre bool) {
-	signature := "func(dst, src []uint64, nodes *[6]float64, constants *[12]uint64, bias"
+	signature := "func(dst, src []uint64, nodes *[6]float64, constants *[28]uint64, bias"
 	if centre {
 		signature += ", from, edge"
 	}
@@ -151,6 +156,7 @@ func biasedStart(name, doc string, parts int, centre bool) {
 		var x []Op
 		for _, src := range at("src") {
 			v := YMM()
+			PREFETCHT1(src.Offset(leavesAhead))
 			if centre {
 				VPCMPGTQ(src, edge, v)
 				VPAND(from, v, v)
@@ -166,11 +172,20 @@ func biasedStart(name, doc string, parts int, centre bool) {
 	})
 }
 
-// biasedPass does two levels on all blocks of x, each of four spans, a cache line at a time. For
-// every four lines it prefetches two from next on, and then moves on by step bytes.
-func biasedPass() {
-	text("avx2BiasedPass", "func(x []uint64, span int, nodes *[6]float64, constants *[12]uint64, "+
-		"next *uint64, step int)", "does two levels of a forward transform on biased floats.")
+// reduce brings a register to within q of the bias.
+func (f biasedField) reduce(x Op) {
+	k := YMM()
+	VMOVUPD(f.constants.Offset(rounderAt), k)
+	VFMADD231PD(f.constants.Offset(reciprocalAt), x, k)
+	VSUBPD(f.constants.Offset(middleAt), k, k)
+	VFNMADD231PD(f.q, k, x)
+}
+
+// biasedPasses runs body on a cache line of each of the four spans of all blocks of x. For every
+// four lines it prefetches two from next on, and then moves on by step bytes.
+func biasedPasses(name, doc string, body func(f biasedField, w []ratio, at [2][]Mem)) {
+	text(name, "func(x []uint64, span int, nodes *[6]float64, constants *[28]uint64, "+
+		"next *uint64, step int)", doc)
 	f, next, step := loadBiasedField(), argument(Param("next")), argument(Param("step"))
 	overBlocks(ratioNodeBytes, lineBytes, func(nodes GPVirtual) func(at []Mem) {
 		w := loadRatios(nodes)
@@ -178,24 +193,44 @@ func biasedPass() {
 			PREFETCHT1(Mem{Base: next})
 			PREFETCHT1(Mem{Base: next, Disp: lineBytes})
 			ADDQ(step, next)
-			var x [2][]Op
-			var to [2][]Mem
-			for i := range x {
-				for _, m := range at {
-					m = m.Offset(i * registerBytes)
-					x[i], to[i] = append(x[i], m), append(to[i], m)
-				}
-				f.butterflies(x[i], w, treeLevel(4, 0))
+			halves := [2][]Mem{at}
+			for _, m := range at {
+				halves[1] = append(halves[1], m.Offset(registerBytes))
 			}
-			// There are registers for only one more butterfly at a time.
-			for i := range x {
-				for _, p := range treeLevel(4, 1) {
-					f.butterflies(x[i], w, []pair{p})
-					storeAll(x[i][p.left:p.right+1], to[i][p.left:])
-				}
+			body(f, w, halves)
+		}
+	})
+}
+
+// biasedPass does two levels of a forward transform.
+func biasedPass(name, doc string, reduce bool) {
+	biasedPasses(name, doc, func(f biasedField, w []ratio, at [2][]Mem) {
+		var x [2][]Op
+		// There are registers for only one butterfly at a time.
+		for i := range x {
+			if x[i] = loadBiased(at[i]); reduce {
+				f.reduce(x[i][0])
+			}
+			for _, p := range slices.Backward(treeLevel(4, 0)) {
+				f.butterflies(x[i], w, []pair{p})
+			}
+		}
+		for i := range x {
+			for _, p := range treeLevel(4, 1) {
+				f.butterflies(x[i], w, []pair{p})
+				storeAll(x[i][p.left:p.right+1], at[i][p.left:])
 			}
 		}
 	})
+}
+
+func loadBiased(at []Mem) []Op {
+	x := make([]Op, len(at))
+	for i := range x {
+		x[i] = YMM()
+		VMOVUPD(at[i], x[i])
+	}
+	return x
 }
 
 // overLeaves runs body on four neighbouring blocks of eight at a time, one in each lane. Their
@@ -203,21 +238,36 @@ func biasedPass() {
 func overLeaves(count int, body func(w []ratio, at []Mem)) {
 	leaves := argument(Param("leaves"))
 	along(GP64(), []string{"x"}, 8, func(at func(string) []Mem) {
-		w := make([]ratio, 1+count)
-		for i := range count {
-			high := Mem{Base: leaves, Disp: lineBytes * i}
-			PREFETCHT0(high.Offset(leavesAhead))
-			w[1+i] = ratio{high, high.Offset(registerBytes)}
-		}
-		body(w, at("x"))
+		body(leafRatios(leaves, count), at("x"))
 		ADDQ(U32(lineBytes*count), leaves)
 	})
+}
+
+// leafRatios returns the ratios of such a record, and prefetches a later one.
+func leafRatios(leaves GPVirtual, count int) []ratio {
+	w := make([]ratio, 1+count)
+	for i := range count {
+		high := Mem{Base: leaves, Disp: lineBytes * i}
+		PREFETCHT0(high.Offset(leavesAhead))
+		w[1+i] = ratio{high, high.Offset(registerBytes)}
+	}
+	return w
+}
+
+// transposed returns the rows of the first four columns, which are registers.
+func transposed(columns []Op) []number {
+	rows := make([]number, 4)
+	for i := range rows {
+		rows[i].VecVirtual = columns[i].(VecVirtual)
+	}
+	transpose(rows)
+	return rows
 }
 
 // biasedTwigs transposes blocks of eight and does the two levels before the last. A single pass for
 // all three would be a chain too long for the processor to overlap it with the next.
 func biasedTwigs() {
-	text("avx2BiasedTwigs", "func(x []uint64, leaves *[24]float64, constants *[12]uint64)",
+	text("avx2BiasedTwigs", "func(x []uint64, leaves *[24]float64, constants *[28]uint64)",
 		"does the two levels before the last, and leaves each four blocks of eight transposed.")
 	f := loadBiasedField()
 	overLeaves(3, func(w []ratio, at []Mem) {
@@ -231,7 +281,7 @@ func biasedTwigs() {
 
 // biasedLeaves does the last level, undoes the transposition and takes the bias off.
 func biasedLeaves() {
-	text("avx2BiasedLeaves", "func(x []uint64, leaves *[32]float64, constants *[12]uint64)",
+	text("avx2BiasedLeaves", "func(x []uint64, leaves *[32]float64, constants *[28]uint64)",
 		"does the last level of a forward transform and leaves lazy residues.")
 	f, floor := loadBiasedField(), YMM()
 	VMOVDQU(f.constants.Offset(floorAt), floor)
@@ -245,11 +295,7 @@ func biasedLeaves() {
 		}
 		f.butterflies(x, w, pairs)
 		for half := range 2 {
-			rows := make([]number, 4)
-			for i := range rows {
-				rows[i].VecVirtual = x[4*half+i].(VecVirtual)
-			}
-			transpose(rows)
+			rows := transposed(x[4*half:])
 			for i, to := range everyOther(at[half:]) {
 				VPSUBQ(floor, rows[i], rows[i])
 				VMOVDQU(rows[i], to)
@@ -317,8 +363,18 @@ func (s fractionSums) at(v Mem, spread func(Mem) []Mem) []number {
 const combinationParameters = "dst []uint64, y [][]uint64, v []uint64, by *[33][2]float64, " +
 	"plus float64"
 
-// biasedCombination multiplies the fractional part of each sum by q. plus includes 1/(4q), so that
-// a sum is never next to an integer and rounding it down is safe.
+// storeFraction stores the fractional part of x times q as a residue. x must include 1/(4q), so
+// that it is never next to an integer and rounding it down is safe.
+func storeFraction(c codec, x, q VecVirtual, to Mem) {
+	whole := YMM()
+	VROUNDPD(down, x, whole)
+	VSUBPD(whole, x, x)
+	VFMADD213PD(c.shift, q, x)
+	VXORPD(c.shift, x, x)
+	VMOVUPD(x, to)
+}
+
+// biasedCombination multiplies the fractional part of each sum by q. plus includes 1/(4q).
 func biasedCombination() {
 	text("avx2BiasedCombine", "func("+combinationParameters+", q float64)",
 		"does avx2Combine for a small prime and few terms.")
@@ -327,12 +383,7 @@ func biasedCombination() {
 	s, q := newFractionSums(offset), broadcastParam("q")
 	along(offset, []string{"dst", "v"}, count, func(at func(string) []Mem) {
 		for i, sum := range s.at(at("v")[0], func(m Mem) []Mem { return neighbours(m, count) }) {
-			whole := YMM()
-			VROUNDPD(down, sum, whole)
-			VSUBPD(whole, sum, sum)
-			VFMADD213PD(s.shift, q, sum)
-			VXORPD(s.shift, sum, sum)
-			VMOVUPD(sum, at("dst")[i])
+			storeFraction(s.codec, sum.VecVirtual, q, at("dst")[i])
 		}
 	})
 }
@@ -348,7 +399,7 @@ func neighbours(m Mem, count int) []Mem {
 
 // combinedStart is biasedStart on the sums times q, which need no reduction.
 func combinedStart(name string, parts int) {
-	text(name, "func("+combinationParameters+", nodes *[6]float64, constants *[12]uint64, "+
+	text(name, "func("+combinationParameters+", nodes *[6]float64, constants *[28]uint64, "+
 		"bias uint64)", "starts a forward transform of a combination.")
 	offset, span, nodes := GP64(), argument(Param("dst").Len()), argument(Param("nodes"))
 	s, f, bias := newFractionSums(offset), loadBiasedField(), broadcastParam("bias")

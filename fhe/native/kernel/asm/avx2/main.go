@@ -3,7 +3,8 @@
 // They multiply residues as 64-bit floats and recover the rounding error of each product with a
 // fused multiply-add. number.go explains the method and why the result is exact, and sum.go does so
 // for sums of products. The kernels themselves are in transform.go, product.go and basis.go.
-// biased.go has a shorter method for primes of up to about 47 bits, and permute.go automorphisms.
+// biased.go has a shorter method for primes of up to about 47 bits, and biased_inverse.go its
+// inverse transform. tile.go has the kernels for large rings, and permute.go automorphisms.
 package main
 
 import . "github.com/mmcloughlin/avo/build"
@@ -26,9 +27,15 @@ func main() {
 	biasedStart("avx2BiasedCentre4", "does avx2BiasedStart4 on centred integers.", 4, true)
 	combinedStart("avx2CombinedStart2", 2)
 	combinedStart("avx2CombinedStart4", 4)
-	biasedPass()
+	biasedPass("avx2BiasedPass", "does two levels of a forward transform on biased floats.", false)
+	biasedPass("avx2BiasedReducingPass", "reduces and does avx2BiasedPass.", true)
 	biasedTwigs()
 	biasedLeaves()
+	biasedInverseLeaves()
+	biasedInverseTwigs()
+	biasedInversePass()
+	biasedInverseEnd("avx2BiasedInverseEnd1", 1)
+	biasedInverseEnd("avx2BiasedInverseEnd2", 2)
 	biasedCombination()
 	permutation()
 
@@ -49,6 +56,10 @@ func main() {
 	centring()
 	combination()
 	splitting()
+	dotAdd("avx2DotAdd", false)
+	dotAdd("avx2DotAddRepeated", true)
+	conversion()
+	realStart()
 	cosetKernels()
 	Generate()
 }

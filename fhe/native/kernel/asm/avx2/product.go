@@ -120,30 +120,41 @@ func innerProducts(name, doc string, dsts, rights []string, repeated bool) {
 		count = 4 / len(dsts)
 	}
 	along(offset, dsts, count, func(at func(string) []Mem) {
-		if repeated {
-			MOVQ(offset, t.first)
-			SHRQ(U8(logRepeats), t.first)
-			ANDQ(I8(-8), t.first)
-		}
+		t.locateRepeated()
 		sums := zeros(count * len(dsts))
 		t.groups(first, others, count, func() { s.begin(sums) }, func(term [][]Mem) {
-			for _, right := range term[1:] {
-				for i := 0; i < count; i += lineBytes / registerBytes {
-					PREFETCHT0(right[i].Offset(soon))
-				}
-			}
-			var a []number
-			if repeated {
-				a = slices.Repeat([]number{c.loadOne(term[0][0], lazyBound)}, count)
-			} else {
-				a = c.loadAll(term[0], lazyBound)
-			}
-			for i, sum := range sums {
-				sum.add(c.load(term[1+i/count][i%count], 1), a[i%count].VecVirtual)
-			}
+			addProducts(c, sums, term, repeated)
 		}, func() { s.settle(f, sums) })
 		for i, dst := range dsts {
 			c.finish(f, lows(sums[count*i:][:count]), at(dst))
 		}
 	})
+}
+
+// locateRepeated computes the offset in repeated vectors, if the first list has such.
+func (t terms) locateRepeated() {
+	if t.first != nil {
+		MOVQ(t.offset, t.first)
+		SHRQ(U8(logRepeats), t.first)
+		ANDQ(I8(-8), t.first)
+	}
+}
+
+// addProducts adds the products of a term's first vector with each of the others.
+func addProducts(c codec, sums []*accumulator, term [][]Mem, repeated bool) {
+	count := len(term[0])
+	for _, right := range term[1:] {
+		for i := 0; i < count; i += lineBytes / registerBytes {
+			PREFETCHT0(right[i].Offset(soon))
+		}
+	}
+	var a []number
+	if repeated {
+		a = slices.Repeat([]number{c.loadOne(term[0][0], lazyBound)}, count)
+	} else {
+		a = c.loadAll(term[0], lazyBound)
+	}
+	for i, sum := range sums {
+		sum.add(c.load(term[1+i/count][i%count], 1), a[i%count].VecVirtual)
+	}
 }
