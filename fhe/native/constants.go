@@ -29,7 +29,7 @@ func (l *loadedPlan) loadConstants(ctx context.Context, encoded []fhe.Poly, s *f
 		whole: make([][]uint64, l.layout.results), short: make([][]uint64, l.layout.results),
 		narrow: make([]*narrowLimb, l.layout.results),
 	}
-	spare := make([]uint64, n*narrowScratch(l.plan.Params, 1))
+	spare := make([]uint64, n*narrowScratch(l.plan.Params, l.engine.cores.Cores()))
 	for i, c := range list {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -95,7 +95,7 @@ func (c *constants) settle(stages []stage, first slot) {
 func (c *constants) areShort(factors []polynomial) bool {
 	for _, factor := range factors {
 		for _, s := range factor {
-			if n := c.narrowAt(s); c.short[s] == nil && (n == nil || n.distinct == nil) {
+			if c.short[s] == nil {
 				return false
 			}
 		}

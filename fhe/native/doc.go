@@ -53,6 +53,17 @@
 //   - Extended values are transformed and have limbs for the special primes. A rotation that
 //     produces one permutes right after the products with the key, while they are in the CPU cache.
 //
+// # Large rings
+//
+// In a set for bootstrapping a limb has 512 KiB and a digit ten limbs, so the stages above would
+// mostly wait for memory. Such a set has a tiled layout, with the same results:
+//
+//   - A conversion produces up to 16 limbs in one pass over its source (tiled.go).
+//   - After the first levels of a transform, its tiles are independent. A key switch takes each
+//     tile through the remaining levels, the products and the permutation while it is in the cache.
+//   - Sums of the same operands, such as the giant steps of a linear map, are computed together
+//     (matrix.go). Only half of a real constant is transformed, because the other half mirrors it.
+//
 // # Why the results are identical
 //
 // All arithmetic modulo a prime is exact, so neither the order of operations nor the form matters.

@@ -100,7 +100,11 @@ func (l *layout) rotateExtended(s fhe.Step) value {
 	}
 	limbs := s.Level + 1 + l.params.PCount()
 	with.acc = [2]polynomial{l.takeAll(0, limbs, s.Level), l.takeAll(0, limbs, s.Level)}
-	l.emit(with, l.params.Digits(s.Level)+len(with.acc))
+	if l.tiled {
+		l.multiplyTiled(*with)
+	} else {
+		l.emit(with, l.params.Digits(s.Level)+len(with.acc))
+	}
 	if with.from != nil {
 		l.dropLifted(with.from)
 	}

@@ -77,6 +77,7 @@ func eachPlan(t *testing.T, check func(t *testing.T, m *fhetest.PlanBuilder)) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	t.Run("tiled", func(t *testing.T) { check(t, tiledPlan(t, 2, 0)) })
 	for i, p := range sets {
 		if i%slowtest.Or(3, 1) != 0 {
 			continue

@@ -109,6 +109,9 @@ func (f *frame) target(level, i, limbs int) (prime, place int) {
 // decompose keeps the digits for many rotations.
 func (l *layout) decompose(s fhe.Step) value {
 	from := l.lift(s.A)
+	if l.tiled {
+		return l.decomposeTiled(from)
+	}
 	with := &spread{from: from}
 	for d := range l.params.Digits(s.Level) {
 		lo, hi := l.params.DigitRange(d, s.Level)
@@ -155,7 +158,11 @@ func (l *layout) switchKey(s fhe.Step) value {
 	}
 	limbs := s.Level + 1 + l.params.PCount()
 	with.acc = [2]polynomial{l.takeAll(0, limbs, s.Level), l.takeAll(0, limbs, s.Level)}
-	l.emit(with, l.params.Digits(s.Level))
+	if l.tiled {
+		l.multiplyTiled(turn{gadget: *with})
+	} else {
+		l.emit(with, l.params.Digits(s.Level))
+	}
 	if with.from != nil {
 		l.dropLifted(with.from)
 	}
@@ -234,7 +241,11 @@ func (l *layout) divide(with *quotient, first int) []polynomial {
 		}
 		l.emit(&splitRemainder{quotient: with}, 0)
 	}
-	l.emit(with, 1)
+	if l.tiled {
+		l.divideTiled(with)
+	} else {
+		l.emit(with, 1)
+	}
 	for _, p := range with.acc {
 		l.drop(p[low:]...)
 	}

@@ -64,13 +64,22 @@ type layout struct {
 	ends []int
 	// units is the number of units of all stages.
 	units int
+	// tiled selects the stages of tiled.go and matrix.go. Then matrix is the latest such stage, and
+	// history has an entry for each of the run's own slots.
+	tiled   bool
+	matrix  *matrix
+	history []slotHistory
 }
 
 // newLayout lays out a valid Plan for a number of cores.
 func newLayout(p *fhe.Plan, s *fhe.Schedule, cores int) *layout {
+	return layOut(p, s, cores, p.Params.Bootstraps())
+}
+
+func layOut(p *fhe.Plan, s *fhe.Schedule, cores int, tiled bool) *layout {
 	l := &layout{
 		params: p.Params, plan: p, schedule: s, regs: make([]value, p.Registers),
-		free: make([][]slot, min(cores, coresMax)),
+		free: make([][]slot, min(cores, coresMax)), tiled: tiled,
 	}
 	for _, in := range p.Inputs {
 		for i := range in.Count {
@@ -266,6 +275,9 @@ func (l *layout) emit(s stage, scratch int) {
 	l.stages = append(l.stages, s)
 	l.units += s.units()
 	l.scratch = max(l.scratch, scratch)
+	if l.tiled {
+		l.track(len(l.stages) - 1)
+	}
 }
 
 // convert brings registers into one form.

@@ -15,6 +15,7 @@ const (
 	opSub
 	opMul
 	opScale
+	opForwardLazy
 )
 
 // limbwise is a stage that does one operation on many limbs.
@@ -45,6 +46,8 @@ func (s *limbwise) work(f *frame, w *bench, unit int) {
 	switch s.op {
 	case opForward:
 		p.Forward(out, a)
+	case opForwardLazy:
+		p.ForwardLazy(out, a)
 	case opInverse:
 		p.Inverse(out, a)
 	case opCopy:
@@ -89,6 +92,9 @@ func (l *layout) step(s fhe.Step) value {
 	case fhe.StepRelin, fhe.StepRotate:
 		return l.switchKey(s)
 	case fhe.StepExtend:
+		if l.regs[s.A].sum != nil {
+			return l.extendLater(s)
+		}
 		return l.extend(s)
 	case fhe.StepModDown:
 		return value{transformed: true, polys: l.modDown(s, 0, 2)}

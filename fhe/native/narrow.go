@@ -2,6 +2,7 @@ package native
 
 import (
 	"math/bits"
+	"slices"
 
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/native/kernel"
@@ -25,10 +26,11 @@ type narrowLimb struct {
 	distinct []uint64
 }
 
-// loadNarrow prepares the limbs of constant i and returns their memory.
+// loadNarrow prepares the limbs of constant i and returns their memory. spare has a vector for each
+// core.
 func (l *loadedPlan) loadNarrow(i int, coeffs, spare []uint64) int64 {
 	c, p := l.plan.Constants[i], l.plan.Params
-	all, words := uint64(0), len(coeffs)
+	all := uint64(0)
 	for _, v := range coeffs {
 		all |= min(v, -v)
 	}
@@ -36,23 +38,26 @@ func (l *loadedPlan) loadNarrow(i int, coeffs, spare []uint64) int64 {
 	for _, s := range l.layout.constant(i, false) {
 		l.constants.narrow[s] = &plain
 	}
-	for k, s := range l.layout.constant(i, true) {
+	slots, run := l.layout.constant(i, true), p.Slots()/c.Period
+	short := run >= kernel.Repeats && l.constants.distinctBytes < distinctBytesMax
+	l.engine.cores.EachSeat(len(slots), func(seat, k int) {
 		limb, prime := plain, l.tables.primes[l.layout.primeAt(c.Level, k)]
 		limb.transformed = true
-		switch run := p.Slots() / c.Period; {
+		switch {
 		case len(coeffs) == 1:
 			limb.distinct = []uint64{residue(int64(coeffs[0]), prime.Modulus().Value())}
-		case run >= kernel.Repeats && l.constants.distinctBytes < distinctBytesMax:
-			l.constants.distinctBytes += wordBytes * 2 * c.Period
-			limb.reduced(prime, spare)
+		case short:
+			whole := limb.reduced(prime, spare[seat*p.N():][:p.N()])
 			limb.distinct = make([]uint64, 2*c.Period)
 			for j := range limb.distinct {
-				limb.distinct[j] = spare[j*run]
+				limb.distinct[j] = whole[j*run]
 			}
 		}
-		l.constants.narrow[s], words = &limb, words+len(limb.distinct)
-	}
-	return wordBytes * int64(words)
+		l.constants.narrow[slots[k]] = &limb
+	})
+	distinct := len(slots) * len(l.constants.narrow[slots[0]].distinct)
+	l.constants.distinctBytes += wordBytes * distinct
+	return wordBytes * int64(len(coeffs)+distinct)
 }
 
 // expand sets dst to all coefficients modulo 2*edge.
@@ -75,11 +80,14 @@ func (n *narrowLimb) expand(dst []uint64) {
 	}
 }
 
-// repeat fills dst with equally long runs of the distinct values, and returns it.
-func (n *narrowLimb) repeat(dst []uint64) []uint64 {
-	shift := bits.TrailingZeros(uint(len(dst)/len(n.distinct))) & 63
+// repeat fills dst with equally long runs of the distinct values that a limb of that degree has in
+// the size positions from at on, and returns it.
+func (n *narrowLimb) repeat(dst []uint64, at, size, degree int) []uint64 {
+	log := func(v int) int { return bits.TrailingZeros(uint(v)) }
+	run := log(degree) - log(len(n.distinct))
+	values, shift := n.distinct[at>>run:], (run-log(size)+log(len(dst)))&63
 	for i := range dst {
-		dst[i] = n.distinct[i>>shift]
+		dst[i] = values[i>>shift]
 	}
 	return dst
 }
@@ -87,7 +95,7 @@ func (n *narrowLimb) repeat(dst []uint64) []uint64 {
 // reduced computes the limb in dst, and returns it.
 func (n *narrowLimb) reduced(p *kernel.Prime, dst []uint64) []uint64 {
 	if n.distinct != nil {
-		return n.repeat(dst)
+		return n.repeat(dst, 0, len(dst), len(dst))
 	}
 	n.expand(dst)
 	if p.Centre(dst, dst, 2*n.edge, n.edge); n.transformed {
@@ -96,17 +104,41 @@ func (n *narrowLimb) reduced(p *kernel.Prime, dst []uint64) []uint64 {
 	return dst
 }
 
-// factor computes a transformed limb in dst as lazy residues, or as a repeated vector if short.
-func (n *narrowLimb) factor(p *kernel.Prime, dst []uint64, short bool) []uint64 {
-	if short {
-		dst = dst[:len(dst)/kernel.Repeats]
-	}
+// start begins the transform of a limb without distinct values in dst.
+func (n *narrowLimb) start(p *kernel.Prime, dst []uint64) {
 	if n.distinct != nil {
-		return n.repeat(dst)
+		return
 	}
-	n.expand(dst)
-	p.ForwardCentred(dst, dst, 2*n.edge, n.edge, nil)
-	return dst
+	src := n.coeffs
+	if stride := len(dst) / (2 * n.period); stride > 1 {
+		src = dst[len(dst)-len(n.coeffs)*stride:]
+		clear(src)
+		for k, c := range n.coeffs {
+			src[k*stride] = c
+		}
+	}
+	if !p.StartSigned(dst, src, kernel.SmallTile) {
+		n.expand(dst)
+		p.ForwardCentred(dst, dst, 2*n.edge, n.edge, nil)
+	}
+}
+
+// finish returns the tile at a position of a started limb, as lazy residues. The transform of a
+// real constant is a palindrome: a tile of the second half must follow its mirror image, and
+// replaces it.
+func (n *narrowLimb) finish(p *kernel.Prime, limb []uint64, at int) []uint64 {
+	next := at + matrixTile
+	if at >= len(limb)/2 {
+		if len(n.coeffs) == n.period {
+			tile := limb[len(limb)-next:][:matrixTile]
+			slices.Reverse(tile)
+			return tile
+		}
+		next = at - matrixTile
+	}
+	tile := limb[at:][:matrixTile]
+	p.FinishForward(tile, at, [2][]uint64{limb[next:][:matrixTile]})
+	return tile
 }
 
 // narrowAt returns the narrow limb behind a slot, or nil.

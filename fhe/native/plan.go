@@ -20,6 +20,7 @@ type loadedPlan struct {
 
 	constants     constants
 	automorphisms map[uint64]*kernel.Automorphism
+	tileOrders    map[uint64]tileOrder
 	bytes         int64
 	frames        sync.Pool
 }
@@ -83,7 +84,20 @@ func (e *Engine) LoadPlan(ctx context.Context, c *fhe.Compiled) (out fhe.LoadedP
 		}
 		l.bytes += wordBytes / 2 * int64(c.Plan.Params.N()/8)
 	}
+	l.orderTiles()
 	return l, nil
+}
+
+// orderTiles splits the automorphisms for a tiled layout.
+func (l *loadedPlan) orderTiles() {
+	if !l.layout.tiled {
+		return
+	}
+	l.tileOrders = map[uint64]tileOrder{}
+	for g, a := range l.automorphisms {
+		within, to := a.Tiles(keyTile(l.plan.Params))
+		l.tileOrders[g] = tileOrder{within: within, to: to}
+	}
 }
 
 // keysFor returns the keys of a run, or why they cannot be used.

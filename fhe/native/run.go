@@ -21,8 +21,9 @@ type stage interface {
 // bench is what one unit of work needs for itself.
 type bench struct {
 	// left and right are lists of operands in the making.
-	left, right, other [kernel.TermsMax][]uint64
-	scratch            [][]uint64
+	left, right, other, next [kernel.TermsMax][]uint64
+	targets                  [kernel.TargetsMax]*kernel.Conversion
+	scratch                  [][]uint64
 }
 
 // frame is the memory of one run. Between runs it rests in a pool, from which the garbage collector

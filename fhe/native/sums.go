@@ -13,9 +13,11 @@ type sum struct {
 	// factors are the constants, with is what each of them is multiplied by, plus is added.
 	factors    []polynomial
 	with, plus [][]polynomial
+	level      int
 }
 
-// findSums finds the registers that are read once, by an addition.
+// findSums finds the registers that are read once, by an addition. In a tiled layout, a sum may
+// also be extended before it is computed.
 func (l *layout) findSums() {
 	uses := make([]int, l.plan.Registers)
 	l.added = make([]bool, l.plan.Registers)
@@ -23,7 +25,7 @@ func (l *layout) findSums() {
 		for _, r := range []fhe.Reg{s.A, s.B} {
 			if r != fhe.NoReg {
 				uses[r]++
-				l.added[r] = s.Op == fhe.StepAdd && uses[r] == 1
+				l.added[r] = uses[r] == 1 && (s.Op == fhe.StepAdd || l.tiled && s.Op == fhe.StepExtend)
 			}
 		}
 	}
@@ -37,6 +39,7 @@ func (l *layout) later(s fhe.Step) value {
 	a := &l.regs[s.A]
 	return value{transformed: true, extended: a.extended, sum: &sum{
 		factors: []polynomial{l.constant(s.Const, true)}, with: [][]polynomial{l.shareAll(a.polys)},
+		level: s.Level,
 	}}
 }
 
@@ -54,7 +57,7 @@ func (l *layout) addLater(s fhe.Step) value {
 		len(x.factors)+len(y.factors) > kernel.TermsMax {
 		l.compute(&l.regs[s.A])
 	}
-	total := &sum{}
+	total := &sum{level: s.Level}
 	for _, r := range []fhe.Reg{s.A, s.B} {
 		v := &l.regs[r]
 		if v.sum == nil {
@@ -77,19 +80,21 @@ func (l *layout) addLater(s fhe.Step) value {
 
 // compute lays out the sum that a value waits for.
 func (l *layout) compute(v *value) {
-	with := &dots{sum: v.sum}
-	limbs := len(v.sum.factors[0])
-	level := limbs - 1
-	if v.extended {
-		level -= l.params.PCount()
+	s, limbs := v.sum, v.sum.level+1
+	if v.sum = nil; v.extended {
+		limbs += l.params.PCount()
 	}
-	v.sum, v.polys = nil, []polynomial{l.takeAll(0, limbs, level), l.takeAll(0, limbs, level)}
-	with.out = v.polys
-	for i := range limbs {
-		with.primes = append(with.primes, l.prime(v, i))
+	if l.tiled {
+		v.polys = l.computeTiled(s, limbs)
+	} else {
+		v.polys = []polynomial{l.takeAll(0, limbs, s.level), l.takeAll(0, limbs, s.level)}
+		with := &dots{sum: s, out: v.polys}
+		for i := range limbs {
+			with.primes = append(with.primes, l.prime(v, i))
+		}
+		l.emit(with, 0)
 	}
-	l.emit(with, narrowScratch(l.params, len(with.factors)))
-	for _, p := range slices.Concat(with.with, with.plus) {
+	for _, p := range slices.Concat(s.with, s.plus) {
 		l.dropAll(p)
 	}
 }
@@ -121,9 +126,6 @@ func (s *dots) work(f *frame, b *bench, unit int) {
 	}
 	for k, factor := range s.factors {
 		left[k] = constants[factor[unit]]
-		if n := f.plan.constants.narrowAt(factor[unit]); n != nil {
-			left[k] = n.factor(p, b.scratch[k], s.short)
-		}
 		right[k], other[k] = f.limbs[s.with[k][0][unit]], f.limbs[s.with[k][1][unit]]
 	}
 	out := [2][]uint64{f.limbs[s.out[0][unit]], f.limbs[s.out[1][unit]]}

@@ -68,5 +68,6 @@ func newMock(plan *loadedPlan, tally kernel.Tally) *frame {
 	for _, g := range plan.plan.KeyNeed().Elements() {
 		f.keys.keys[g], plan.automorphisms[g] = key, tally.Automorphism(p.LogN())
 	}
+	plan.orderTiles()
 	return f
 }

@@ -117,7 +117,7 @@ func (e *Engine) NewTape(p *fhe.Plan) (out *Tape, err error) {
 	if err != nil {
 		return nil, err
 	}
-	w := newTapeWriter(t, newLayout(p, s, 1))
+	w := newTapeWriter(t, layOut(p, s, 1, false))
 	for _, s := range w.layout.stages {
 		if err := w.stage(s); err != nil {
 			return nil, err

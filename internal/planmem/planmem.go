@@ -12,6 +12,10 @@ const wordBytes = 8
 // The native engine keeps constants with short periods transformed, up to a limit.
 const transformedGrowth, transformedMax = 80, 256 << 20
 
+// workingLimbs is the number of limbs that the native engine needs beside the Plan's registers, for
+// converted digits and for sums that it computes ahead.
+const workingLimbs = 760
+
 // Keys returns the memory of a Plan's decoded key set, which has one polynomial of each pair.
 func Keys(p *fhe.Plan) (total int64) {
 	need := squeeze.SharedKeys(p)
@@ -27,7 +31,8 @@ func Keys(p *fhe.Plan) (total int64) {
 func Run(p *fhe.Plan) int64 {
 	cost := p.Cost()
 	transformed := min(transformedMax, transformedGrowth*cost.EncodedBytes)
-	return cost.EncodedBytes + transformed + 3*Keys(p) + cost.Peak
+	working := workingLimbs * int64(p.Params.N()) * wordBytes
+	return cost.EncodedBytes + transformed + 3*Keys(p) + cost.Peak + working
 }
 
 // Rerun is like [Run] for a client, which also holds the encoded key set.
