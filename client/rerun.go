@@ -11,6 +11,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/lattigo"
 	"github.com/cerberus-host/cerberus/fhe/native"
+	"github.com/cerberus-host/cerberus/internal/cores"
 	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -130,7 +131,7 @@ func (a *repeater) load(
 	}
 	defer a.Unlock()
 	if a.engines == nil {
-		fast, err := native.New(native.Options{})
+		fast, err := rerunEngine(s.plan.Params)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -168,6 +169,22 @@ func (a *repeater) load(
 		a.set = s.keys.digest
 	}
 	return a.plan, a.keys, nil
+}
+
+// rerunEngine returns the native engine. A Plan that bootstraps runs for minutes, so it gets all
+// cores; their goroutines end when the engine is collected.
+func rerunEngine(p *fhe.Params) (*native.Engine, error) {
+	if !p.Bootstraps() {
+		return native.New(native.Options{})
+	}
+	pool := cores.New(0)
+	engine, err := native.New(native.Options{Cores: pool})
+	if err != nil {
+		pool.Close()
+		return nil, err
+	}
+	runtime.AddCleanup(engine, (*cores.Pool).Close, pool)
+	return engine, nil
 }
 
 // rest gives back what the next request loads again.
