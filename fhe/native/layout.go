@@ -199,7 +199,7 @@ func (l *layout) take(at, level int) slot {
 
 // takeNew returns a slot that nobody had, for a core.
 func (l *layout) takeNew(core uint8) slot {
-	l.holders = append(l.holders, 1)
+	l.holders, l.history = append(l.holders, 1), append(l.history, slotHistory{})
 	l.cores = append(l.cores, core)
 	return l.own + slot(len(l.holders)-1)
 }

@@ -47,7 +47,6 @@ type slotHistory struct{ written, used int }
 
 // track records the accesses of the stage at an index.
 func (l *layout) track(index int) {
-	l.history = append(l.history, make([]slotHistory, len(l.holders)-len(l.history))...)
 	var a access
 	for unit := range l.stages[index].units() {
 		l.stages[index].access(&a, unit)
@@ -69,13 +68,14 @@ func (l *layout) takeUnused(index, limbs, level int) polynomial {
 	unused := func(s slot) bool { return l.history[s-l.own].used <= index }
 	for at := range p {
 		core := l.coreOf(at, level)
-		i := slices.IndexFunc(l.free[core], unused)
+		free := l.free[core] // the oldest slots come first
+		i := slices.IndexFunc(free[:min(len(free), 2*limbs)], unused)
 		if i < 0 {
 			p[at] = l.takeNew(core)
 			continue
 		}
-		p[at] = l.free[core][i]
-		l.free[core], l.holders[p[at]-l.own] = slices.Delete(l.free[core], i, i+1), 1
+		p[at], free[i] = free[i], free[0]
+		l.free[core], l.holders[p[at]-l.own] = free[1:], 1
 	}
 	return p
 }

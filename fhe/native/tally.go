@@ -56,7 +56,7 @@ func newMock(plan *loadedPlan, tally kernel.Tally) *frame {
 	}
 	f.benches[0].scratch = slices.Repeat([][]uint64{spare}, l.scratch)
 	plan.constants.narrow = make([]*narrowLimb, l.results)
-	long := &narrowLimb{coeffs: limb[:1], edge: 1, period: p.Slots(), transformed: true}
+	long := &narrowLimb{coeffs: limb, edge: 1, period: p.Slots(), transformed: true}
 	for i, c := range plan.plan.Constants {
 		if c.Narrow && p.Slots()/c.Period < kernel.Repeats {
 			for _, s := range l.constant(i, true) {

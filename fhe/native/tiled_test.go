@@ -8,6 +8,7 @@ import (
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/fhetest"
 	"github.com/cerberus-host/cerberus/fhe/lattigo"
+	"github.com/cerberus-host/cerberus/fhe/native"
 	"github.com/cerberus-host/cerberus/fhe/native/kernel"
 	"github.com/cerberus-host/cerberus/internal/cores"
 	"github.com/cerberus-host/cerberus/internal/slowtest"
@@ -79,13 +80,16 @@ func TestTiledLayout(t *testing.T) {
 	pool := cores.New(3)
 	defer pool.Close()
 	plans := []*fhetest.PlanBuilder{tiledPlan(t, 0, 1), tiledPlan(t, 10, 2), tiledPlan(t, 22, 3)}
-	for seed := range uint64(slowtest.Or(1, 30)) {
+	for seed := range uint64(slowtest.Or(0, 30)) {
 		plans = append(plans, randomPlan(t, named(t, "insecure-10b"), seed), tiledPlan(t, int(seed), 4))
 	}
 	for i, m := range plans {
 		want, err := runner(t, lattigo.New(), m)()
 		if err != nil {
 			t.Fatal(err)
+		}
+		if tally, err := native.Count(m.Plan); err != nil || tally.Transforms() == 0 {
+			t.Errorf("Plan %d has the tally %v; error %v", i, tally, err)
 		}
 		for _, path := range kernel.Paths() {
 			got, err := runner(t, newEngine(t, path, []*cores.Pool{nil, pool}[i%2]), m)()

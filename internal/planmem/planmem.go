@@ -2,6 +2,8 @@
 package planmem
 
 import (
+	"runtime"
+
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 )
@@ -13,8 +15,8 @@ const wordBytes = 8
 const transformedGrowth, transformedMax = 80, 256 << 20
 
 // workingLimbs is the number of limbs that the native engine needs beside the Plan's registers, for
-// converted digits and for sums that it computes ahead.
-const workingLimbs = 760
+// converted digits and for sums that it computes ahead. Each core needs scratchLimbs more.
+const workingLimbs, scratchLimbs = 680, 76
 
 // Keys returns the memory of a Plan's decoded key set, which has one polynomial of each pair.
 func Keys(p *fhe.Plan) (total int64) {
@@ -31,7 +33,7 @@ func Keys(p *fhe.Plan) (total int64) {
 func Run(p *fhe.Plan) int64 {
 	cost := p.Cost()
 	transformed := min(transformedMax, transformedGrowth*cost.EncodedBytes)
-	working := workingLimbs * int64(p.Params.N()) * wordBytes
+	working := int64(workingLimbs+scratchLimbs*runtime.GOMAXPROCS(0)) * int64(p.Params.N()) * wordBytes
 	return cost.EncodedBytes + transformed + 3*Keys(p) + cost.Peak + working
 }
 

@@ -54,7 +54,7 @@ func NewAutomorphism(logN int, g uint64) (*Automorphism, error) {
 // Apply sets dst to the permuted src, which are different vectors of N entries.
 func (a *Automorphism) Apply(dst, src []uint64) {
 	check(dst, src)
-	if len(dst) != 8*len(a.blocks) || &dst[0] == &src[0] {
+	if len(dst) != 8*len(a.blocks) || a.tally == nil && &dst[0] == &src[0] {
 		broken("the vectors of an automorphism have the wrong length or are the same slice")
 	}
 	if a.tally != nil {

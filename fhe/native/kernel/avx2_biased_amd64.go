@@ -171,7 +171,8 @@ func (b *biased) prefetch(next []uint64, words int) (from *uint64, step int, res
 // In units of 2^-53, the sum starts with an error of up to terms+2: v, which is at most terms,
 // multiplies that of its ratio, and the start and plus are rounded. Each term adds less than 2 of
 // its own, and the rounding of a sum below 2*terms+1 adds less than that bound. Taking the
-// fractional part adds 1. The total must stay below 1/(4q).
+// fractional part adds 1. The total must stay below 1/(4q). The sum has that bound because the
+// operands are below 2^50, so that a term is at most 9/8.
 func biasedCombines(q uint64, terms int) bool {
 	return uint64(terms+2+terms*(2*terms+3)+1)*q < 1<<(53-2)
 }

@@ -68,7 +68,7 @@ func (p *Prime) FinishForward(x []uint64, at int, next [2][]uint64) {
 
 // DotTwoAdd is [Prime.DotTwo] for a tile and at most [TileTermsMax] terms. It adds the vectors of
 // plus that are not nil. The vectors of a may all be repeated, as in [Prime.DotTwoRepeated].
-// Meanwhile it may prefetch the tiles that the vectors of next begin with.
+// No destination may be an operand. Meanwhile it may prefetch the first tile of each of next.
 func (p *Prime) DotTwoAdd(dst, plus [2][]uint64, a, b0, b1, next [][]uint64) {
 	checkTerms(a, b0)
 	checkTerms(a, b1)
@@ -102,7 +102,7 @@ func (p *Prime) DotTwoAdd(dst, plus [2][]uint64, a, b0, b1, next [][]uint64) {
 }
 
 // ApplyAll is [Conversion.Apply] for 1 to [TargetsMax] conversions from b. It reads y and v from
-// memory only once. It overwrites the list y, but not its vectors.
+// memory only once. It overwrites the list y, but not its vectors, which may not be destinations.
 func (b *Basis) ApplyAll(dst [][]uint64, to []*Conversion, y [][]uint64, v []uint64) {
 	if len(dst) != len(to) || len(to) == 0 || len(to) > TargetsMax {
 		broken("too few or too many conversions")
