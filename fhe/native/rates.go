@@ -180,6 +180,8 @@ func (r *Rates) call(c ratedCall) (func(), error) {
 	switch c.Op {
 	case kernel.OpForward:
 		return func() { p.Forward(out, v.next()) }, nil
+	case kernel.OpForwardLazy:
+		return func() { p.ForwardLazy(out, v.next()) }, nil
 	case kernel.OpForwardCentred:
 		return func() { p.ForwardCentred(out, v.next(), from, from/2, nil) }, nil
 	case kernel.OpInverse:
@@ -221,7 +223,7 @@ func (r *Rates) callOfMany(c ratedCall) (func(), error) {
 		return func() {
 			p.DotTwo(v.next(), v.next(), r.hot[:terms], c.from.several(terms), c.from.several(terms))
 		}, nil
-	case kernel.OpSplit, kernel.OpForwardConverted:
+	case kernel.OpSplit, kernel.OpConvert, kernel.OpForwardConverted:
 	default:
 		return nil, fmt.Errorf("%w: no rate for %q", fhe.ErrUnsupported, c.Op)
 	}
@@ -234,5 +236,17 @@ func (r *Rates) callOfMany(c ratedCall) (func(), error) {
 		return func() { basis.Split(v.several(terms), estimates, r.hot[:terms]) }, nil
 	}
 	to := basis.To(p)
+	if c.Op == kernel.OpConvert {
+		// A tiled layout converts to many primes at once. Here each gets a part of one vector.
+		n := len(r.out) / kernel.TargetsMax
+		all := slices.Repeat([]*kernel.Conversion{to}, kernel.TargetsMax)
+		return func() {
+			y := v.several(terms)
+			for i := range y {
+				y[i] = y[i][:n]
+			}
+			basis.ApplyAll(slices.Collect(slices.Chunk(v.next(), n)), all, y, estimates[:n])
+		}, nil
+	}
 	return func() { to.Forward(r.out, r.hot[:terms], estimates, nil) }, nil
 }

@@ -3,6 +3,7 @@ package native_test
 import (
 	"math/rand/v2"
 	"testing"
+	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
@@ -88,14 +89,25 @@ func TestTiledLayout(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if tally, err := native.Count(m.Plan); err != nil || tally.Transforms() == 0 {
-			t.Errorf("Plan %d has the tally %v; error %v", i, tally, err)
-		}
 		for _, path := range kernel.Paths() {
 			got, err := runner(t, newEngine(t, path, []*cores.Pool{nil, pool}[i%2]), m)()
 			if err != nil || !sameResults(got, want) {
 				t.Errorf("Plan %d has other results on the path %s; error %v", i, path, err)
 			}
 		}
+	}
+}
+
+func TestTiledPlansHaveRates(t *testing.T) {
+	plan, now := tiledPlan(t, 2, 0).Plan, time.Duration(0)
+	rates, err := native.NewRates(kernel.Paths()[0], plan.Params, func() time.Duration {
+		now += time.Millisecond
+		return now
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if took, err := rates.Predict(plan); err != nil || took == 0 {
+		t.Errorf("predicted %v; error %v", took, err)
 	}
 }
