@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/host"
 	"github.com/cerberus-host/cerberus/host/hosttest"
@@ -21,14 +22,28 @@ func withoutCompiler(o *host.Options) { o.Compilers = []squeeze.Version{"cerberu
 // TestForeignPlans: a node that cannot make the registered Plan leaves its tasks to the others.
 func TestForeignPlans(t *testing.T) {
 	t.Parallel() // it waits for most of its time
+	testLeavesTasks(t, hosttest.Square(t, "square"), withoutCompiler)
+}
+
+// TestBootstrappingIsLeftToLargerNodes: so does a node that lacks the memory.
+func TestBootstrappingIsLeftToLargerNodes(t *testing.T) {
+	t.Parallel()
+	m := hosttest.SquareManifest("deep")
+	m.Params, m.CheckedBy = "insecure-10b", abi.CheckRerun
+	testLeavesTasks(t, hosttest.Attach(t, hosttest.SquareCode(), m),
+		func(o *host.Options) { o.Config.MemoryBytes = 1 << 17 })
+}
+
+func testLeavesTasks(t *testing.T, module []byte, limit func(*host.Options)) {
+	t.Helper()
 	const lacks = 1
 	c := hosttest.StartCluster(t, time.Now, 3, func(i int, o *host.Options) {
 		if i == lacks {
-			withoutCompiler(o)
+			limit(o)
 		}
 	})
 	admin := c.Node(lacks).Admin
-	version := c.Node(0).Admin.Install(1, hosttest.Square(t, "square"))
+	version := c.Node(0).Admin.Install(1, module)
 	q := admin.Encrypt(admin.Plan(version), []float64{1, 2, 3, 4})
 	request := admin.Submission(1, version, q)
 	var tasks [][]byte
