@@ -21,7 +21,10 @@ const uncheckedNotice = "this answer is unchecked: the node could have changed i
 
 // Unchecked reports whether the Brain bootstraps and was opened without a rerun. Its answers may
 // then contain parts of their secret key, so nothing that a node can observe may depend on them.
-func (b *Brain) Unchecked() bool { return b.manifest.Bootstraps() && b.attest != AttestRerun }
+// It is false for a sealed Brain, whose answers always need that care.
+func (b *Brain) Unchecked() bool {
+	return b.manifest.Bootstraps() && b.attest != AttestRerun && !b.Sealed()
+}
 
 // separateKey keeps questions with and without a rerun under different secret keys.
 func (b *Brain) separateKey() error {
@@ -32,6 +35,9 @@ func (b *Brain) separateKey() error {
 			return fmt.Errorf("%w: with --attest=none, choose a --key of at most %d bytes", ErrUsage, most)
 		}
 		b.keyName = uncheckedPrefix + b.keyName
+	case b.manifest.Bootstraps() && strings.HasPrefix(strings.ToLower(b.keyName), sealedPrefix):
+		return fmt.Errorf("%w: key %s is reserved for a sealed Brain: choose a --key that does not "+
+			"begin with %q", ErrUsage, b.keyName, sealedPrefix)
 	case b.manifest.Bootstraps() && !b.Unchecked() && reserved:
 		return fmt.Errorf("%w: key %s is reserved for questions with --attest=none: choose a --key "+
 			"that does not begin with %q", ErrUsage, b.keyName, uncheckedPrefix)

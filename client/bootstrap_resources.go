@@ -37,12 +37,12 @@ func (b *Brain) checkMemory(ctx context.Context, d *derived) error {
 		return err
 	}
 	defer b.mu.Unlock()
-	cost := d.plan.Cost()
-	need, task, fix := planmem.Keys(d.plan)+cost.KeyBytes, "generating the keys of", ""
+	keyBytes := d.plan.KeyNeed().Bytes(d.plan.Params)
+	need, task, fix := planmem.Keys(d.plan)+keyBytes, "generating the keys of", ""
 	if b.attest == AttestRerun {
 		need, task, fix = planmem.Rerun(d.plan), "rerunning", ", or trust the node with --attest=none"
 		if d.compiled != nil {
-			need -= cost.EncodedBytes
+			need -= d.plan.Cost().EncodedBytes
 		}
 	}
 	if free := b.client.freeMemory(); !d.fits && free < need {
@@ -77,7 +77,10 @@ func (b *Brain) withLongTask(ctx context.Context, plan *fhe.Plan) context.Contex
 		return ctx
 	}
 	took, format := b.usual.Result, "it usually takes %v"
-	if took == 0 {
+	if b.sealed != nil {
+		took = time.Duration(b.sealed.row.face.Cost.Steps) * stepTime
+		format = "it takes a member roughly %v of CPU time"
+	} else if took == 0 {
 		took = time.Duration(squeeze.Work(plan)/squeeze.StepWork) * stepTime
 		format = "it takes roughly %v of CPU time"
 	}

@@ -169,9 +169,11 @@ func TestBootstrappingTolerance(t *testing.T) {
 	if keys, err := u.Keys(); err != nil || len(keys) != 2 || keys[1].Name != "unchecked-default" {
 		t.Errorf("the keys are %v, %v", keys, err)
 	}
-	_, err = u.Open(ctx, "bounded", client.OpenOptions{Key: "Unchecked-default"})
-	if !errors.Is(err, client.ErrUsage) {
-		t.Errorf("a rerun under the key of unchecked questions: %v", err)
+	for _, key := range []string{"Unchecked-default", "Sealed-00"} {
+		_, err = u.Open(ctx, "bounded", client.OpenOptions{Key: key})
+		if !errors.Is(err, client.ErrUsage) {
+			t.Errorf("a rerun under the key %s: %v", key, err)
+		}
 	}
 }
 

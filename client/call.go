@@ -22,6 +22,8 @@ const (
 	// longTaskTimeout bounds the calls in which a node replicates or loads keys for bootstrapping.
 	// Their signatures are valid no longer.
 	longTaskTimeout = 4 * time.Minute
+	// longRunTimeout bounds the call in which a member bootstraps, after the runs in its queue.
+	longRunTimeout = time.Hour
 	// attemptsMax is how often a call is made that may be repeated.
 	attemptsMax = 3
 	// retryPause is the first pause between attempts; each one is four times longer.
@@ -67,6 +69,10 @@ func timeoutOf(ctx context.Context, procedure string) time.Duration {
 		cerberusv1connect.TaskServiceSubmitTaskProcedure:
 		if ctx.Value(longTaskKey{}) != nil {
 			return longTaskTimeout
+		}
+	case cerberusv1connect.MemberServiceRunProcedure:
+		if ctx.Value(longTaskKey{}) != nil {
+			return longRunTimeout
 		}
 	}
 	return callTimeout

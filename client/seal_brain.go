@@ -18,6 +18,9 @@ import (
 // sealedKeyLabel separates the names of the keys for sealed Brains from every other digest.
 const sealedKeyLabel = "cerberus client sealed key name v1"
 
+// sealedPrefix begins the names of those keys.
+const sealedPrefix = "sealed-"
+
 // sealedBrain replaces the model and Plans of a [Brain] that is sealed. It is empty in a
 // [Description].
 type sealedBrain struct {
@@ -99,7 +102,7 @@ func (b *Brain) openSealed(ctx context.Context, s *Seal, oneNode bool) (*Brain, 
 	// Members that lie together can put parts of the secret key into a score. If that score reaches
 	// them, the key must protect nothing but the questions to this module of this author.
 	d := abi.LabelledDigest(sealedKeyLabel, []byte(b.keyName), s.Author[:], s.Subject[:])
-	b.keyName = fmt.Sprintf("sealed-%x", d[:20])
+	b.keyName = fmt.Sprintf("%s%x", sealedPrefix, d[:20])
 	if err := b.load(ctx); err != nil {
 		return nil, err
 	}
@@ -166,7 +169,10 @@ func (b *Brain) newSealedPlan(f *face.Face) (*sealedPlan, error) {
 // rowsMin returns the fewest rows of a block.
 func (s *sealedBrain) rowsMin() int { return s.faces.RowsMin(s.block.scheme.Rows()) }
 
-// derived returns the part of the Plan that encryption needs.
+// derived returns the part of the Plan that keys and encryption need.
 func (p *sealedPlan) derived() *derived {
-	return &derived{plan: &fhe.Plan{Params: p.face.Params, Inputs: p.face.Inputs}}
+	f := p.face
+	return &derived{plan: &fhe.Plan{
+		Params: f.Params, Inputs: f.Inputs, Relin: f.Keys.Relin, Galois: f.Keys.Galois,
+	}}
 }

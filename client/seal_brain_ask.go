@@ -7,10 +7,12 @@ import (
 	"math"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/internal/seal"
 	"github.com/cerberus-host/cerberus/internal/seal/blind"
+	"github.com/cerberus-host/cerberus/internal/seal/face"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -62,6 +64,10 @@ func (b *Brain) askMembers(
 	if err != nil {
 		return nil, err
 	}
+	if err := b.checkMemory(ctx, rows[0].derived); err != nil {
+		return nil, err
+	}
+	ctx = b.withLongTask(ctx, rows[0].plan)
 	watch.lap(&r.Timings.Encode)
 	q := &sealedQuestion{Question: blind.Question{Module: b.module}, rows: rows}
 	if err := b.exchangeSealed(ctx, q, table, &watch, &r.Result); err != nil {
@@ -73,6 +79,12 @@ func (b *Brain) askMembers(
 		return nil, b.keyError(err)
 	}
 	e, values := evidence{rounding: q.scheme.Errors()}, make([]scores, max(1, q.Rows))
+	if b.manifest.Bootstraps() {
+		rows[0].refused = cmp.Or(rows[0].refused, checkFlag(q.scheme, opened))
+		// The flag is not a score, so it enters neither the answer nor its precision.
+		clear(opened[face.Flag])
+		delete(e.rounding, face.Flag)
+	}
 	for i := range values {
 		values[i] = make(scores, len(opened))
 		for _, o := range b.manifest.Outputs {
@@ -87,6 +99,16 @@ func (b *Brain) askMembers(
 	watch.lap(&r.Timings.Decrypt)
 	r.Timings.Total = millis(b.client.now().Sub(started))
 	return r, nil
+}
+
+// checkFlag refuses the scores if the range flag is raised. The error omits the flag's numbers.
+func checkFlag(scheme *blind.Scheme, opened scores) error {
+	if !scheme.FlagRaised(opened) {
+		return nil
+	}
+	return fmt.Errorf("%w: %w: the request is unlike those that the Brain was built for, so its "+
+		"answer could be wrong; the question was counted. Do not tell the members or ask again in other "+
+		"words: dishonest ones could learn about the request or your key", ErrRefused, fhe.ErrRange)
 }
 
 // checkScores refuses scores beyond their declared bounds, which the Brain never returns for a
@@ -126,7 +148,7 @@ func (b *Brain) exchangeSealed(
 		return notAsked(ctx, b.name, err)
 	}
 	watch.lap(&r.Timings.Queue)
-	defer b.revokeBlock(ctx, q)
+	defer b.revokeInputs(ctx, q)
 	if err := b.encryptSealed(ctx, q, watch, r); err != nil {
 		return err
 	}
@@ -146,7 +168,8 @@ func (b *Brain) signedAnswer(
 ) error {
 	var resp *cerberusv1.RunResponse
 	var first, second abi.Address
-	b.client.event(ctx, Event{Phase: "task running"})
+	estimate, _ := ctx.Value(longTaskKey{}).(string)
+	b.client.event(ctx, Event{Phase: "task running", Detail: estimate})
 	d := demand{use: useAnswer, least: 1, most: 1}
 	if q.Rows > 0 {
 		d = b.sealed.demand(m, q.Rows)
@@ -174,7 +197,7 @@ func (b *Brain) signedAnswer(
 	if b.sealed.oneNode || len(m.record.Members) == 1 {
 		return nil
 	}
-	b.client.event(ctx, Event{Phase: "verify"})
+	b.client.event(ctx, Event{Phase: "verify", Detail: estimate})
 	d.least, d.most = count, count
 	err = m.cosign(ctx, first, d, func(ctx context.Context, at memberCall) (err error) {
 		second = at.member

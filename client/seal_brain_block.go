@@ -166,10 +166,10 @@ func (m *members) capacity(ctx context.Context, s *memberState, d demand) (int, 
 	return int(count), nil
 }
 
-// revokeBlock deletes the inputs of a block from the cluster, where they would fill the account's
-// quota of blobs. It ignores errors, because unused blobs expire in any case.
-func (b *Brain) revokeBlock(ctx context.Context, q *sealedQuestion) {
-	if q.Rows == 0 {
+// revokeInputs deletes the inputs of a block or a bootstrapping run from the cluster, where they
+// would fill the account's quota of blobs. It ignores errors, because unused blobs expire anyway.
+func (b *Brain) revokeInputs(ctx context.Context, q *sealedQuestion) {
+	if q.Rows == 0 && !b.manifest.Bootstraps() {
 		return
 	}
 	ctx, stop := context.WithTimeout(context.WithoutCancel(ctx), receiptWait)

@@ -142,6 +142,10 @@ func (c *Client) PublishSealedBrain(
 	if err != nil {
 		return nil, err
 	}
+	if has, need := int(d.conn.status.GetLevel()), manifest.Level(); has < need {
+		return nil, fmt.Errorf("%w: this cluster has level %d, and %s needs level %d: upgrade all "+
+			"nodes and run `cerberus cluster upgrade`", ErrRefused, has, manifest.Name, need)
+	}
 	return d.publish(ctx, subject, model, terms, func() error {
 		_, err := c.upload(ctx, cerberusv1.BlobKind_BLOB_KIND_MODULE, subject.Digest, module, nil,
 			c.transfer(ctx, "upload module"))

@@ -200,6 +200,21 @@ func (s *Scheme) Errors() map[string]float64 {
 	return bounds
 }
 
+// FlagRaised reports whether the opened values of a Plan that bootstraps are invalid, because the
+// request left a range. It returns false for other Plans, which have no [face.Flag].
+func (s *Scheme) FlagRaised(values map[string][]float64) bool {
+	if !s.params.Bootstraps() {
+		return false
+	}
+	limit, quiet := face.FlagQuiet+s.Errors()[face.Flag], 0
+	for _, v := range values[face.Flag] {
+		if math.Abs(v) <= limit {
+			quiet++
+		}
+	}
+	return quiet != face.FlagLength
+}
+
 // Simulate returns outputs with a random error of the distribution that rounding causes. The values
 // must be within their bounds.
 func (s *Scheme) Simulate(values map[string][]float64, rng *rand.Rand) map[string][]float64 {

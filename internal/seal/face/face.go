@@ -44,6 +44,8 @@ type Face struct {
 	Linear bool
 	// Block is zero in the face of the Plan for one row.
 	Block squeeze.Block
+	// Cost is zero unless the Plan bootstraps.
+	Cost Cost
 }
 
 // New returns the face of a Plan that was compiled from the Program of a sealed Brain.
@@ -52,6 +54,7 @@ func New(m *abi.Manifest, prog *fhe.Program, c *fhe.Compiled) (*Face, error) {
 		return nil, errNotSealed(m)
 	}
 	f := describe(prog, c.Plan, c.Squeezer, m.Model.Sealed.AnswerBits)
+	f.Cost = costOf(c.Plan)
 	if err := f.Check(m); err != nil {
 		return nil, err
 	}
@@ -87,9 +90,8 @@ func (f *Face) Check(m *abi.Manifest) error {
 	if !m.IsSealed() {
 		return errNotSealed(m)
 	}
-	if m.Bootstraps() || f.Params.Bootstraps() {
-		return fmt.Errorf("%w: a Brain that bootstraps cannot be sealed, because clients need its model "+
-			"to check ranges and to rerun it; remove model.sealed and register it", ErrFace)
+	if err := f.checkFlag(m); err != nil {
+		return err
 	}
 	hasInput := func(want abi.Input) bool {
 		return slices.ContainsFunc(f.Inputs, func(in fhe.PlanInput) bool {
@@ -145,7 +147,9 @@ func all[T any](list []T, holds func(T) bool) bool {
 // Match returns [ErrFace] unless f is the face of the Plan, which the version f.Compiler has
 // compiled. The error says nothing about the Plan.
 func (f *Face) Match(prog *fhe.Program, plan *fhe.Plan) error {
-	if !bytes.Equal(f.Encode(), describe(prog, plan, f.Compiler, f.AnswerBits).Encode()) {
+	want := describe(prog, plan, f.Compiler, f.AnswerBits)
+	want.Cost = f.Cost // estimates may differ between releases
+	if !bytes.Equal(f.Encode(), want.Encode()) {
 		return fmt.Errorf("%w: it does not describe the module's Plan", ErrFace)
 	}
 	return nil

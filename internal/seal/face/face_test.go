@@ -112,7 +112,7 @@ func TestRead(t *testing.T) {
 func TestChangedFace(t *testing.T) {
 	m, c, section := encoded(t, false)
 	for _, change := range []struct{ old, changed, reason string }{
-		{`"face":1`, `"face":2`, "version 2"},
+		{`"face":1`, `"face":3`, "version 3"},
 		{`{"face"`, `{ "face"`, "canonical"},
 		{`"cerberus-squeeze/4"`, `"\u001b[2J"`, "not a version"},
 		{`"ckks-13"`, `"ckks-99"`, "ckks-99"},
@@ -196,6 +196,7 @@ func FuzzParse(f *testing.F) {
 	if block, err := face.New(compile(f, true, squeeze.VersionBlock)); err == nil {
 		f.Add(block.Encode())
 	}
+	f.Add([]byte(flagged))
 	f.Fuzz(func(t *testing.T, section []byte) {
 		parsed, err := face.Parse(section)
 		if err != nil {
@@ -207,7 +208,7 @@ func FuzzParse(f *testing.F) {
 	})
 }
 
-func TestBootstrappingCannotBeSealed(t *testing.T) {
+func TestBootstrappingNeedsAFlag(t *testing.T) {
 	m, prog, c := compile(t, true, "")
 	p, err := fhe.ParamsByName("insecure-10b")
 	if err != nil {
@@ -216,5 +217,34 @@ func TestBootstrappingCannotBeSealed(t *testing.T) {
 	m.Params, c.Plan.Params = p.Name(), p
 	if _, err := face.New(m, prog, c); !errors.Is(err, face.ErrFace) {
 		t.Errorf("got %v, want ErrFace", err)
+	}
+}
+
+// flagged is a sample of version 2.
+const flagged = `{"face":2,"compiler":"cerberus-squeeze/6","params":"insecure-10b","inputs":[` +
+	`{"name":"x","packing":"slots","length":3,"period":4,"level":18,` +
+	`"scale":"0x80000000000000000000000000000000p-87","bound":1}],` +
+	`"outputs":[{"name":"range_flag","packing":"slots","length":4,"period":4,"level":0,` +
+	`"scale":"0x80000000000000000000000000000000p-87"}],` +
+	`"relin":true,"galois":[2,4,5],"key_levels":30,"answer_bits":12,` +
+	`"linear":false,"cost":{"megabytes":100,"steps":100000}}`
+
+func TestFaceWithAFlag(t *testing.T) {
+	m, _, _ := compile(t, true, "")
+	m.Params, m.Outputs = "insecure-10b", []abi.Output{face.FlagOutput()}
+	f, err := face.Parse([]byte(flagged))
+	if err != nil || f.Check(m) != nil {
+		t.Fatalf("the sample is refused: %v", err)
+	}
+	if f.AnswerBits, m.Model.Sealed.AnswerBits = 8, 8; f.Check(m) == nil {
+		t.Error("a flag of 8 bits is accepted")
+	}
+	// A reader of version 1 would ignore the flag.
+	for from, to := range map[string]string{
+		`"face":2`: `"face":1`, `:100,`: `:-1,`, `:100000`: `:100000000000`, `[2,4,5]`: `[2,4,6]`,
+	} {
+		if _, err := face.Parse([]byte(strings.Replace(flagged, from, to, 1))); err == nil {
+			t.Errorf("%s is accepted", to)
+		}
 	}
 }

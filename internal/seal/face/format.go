@@ -16,6 +16,8 @@ import (
 const (
 	// version is the version of the format; do not renumber.
 	version = 1
+	// versionFlag is that of a Plan that bootstraps. Its readers must check the range flag.
+	versionFlag = 2
 	// bytesMax bounds an encoded face.
 	bytesMax = 64 << 10
 )
@@ -34,6 +36,7 @@ type document struct {
 	Linear     bool     `json:"linear"`
 	Rows       int      `json:"rows,omitempty"`
 	Stride     int      `json:"stride,omitempty"`
+	Cost       Cost     `json:"cost,omitzero"`
 }
 
 type vector struct {
@@ -58,7 +61,10 @@ func (f *Face) Encode() []byte {
 	d := document{
 		Face: version, Compiler: f.Compiler, Params: f.Params.Name(), Relin: f.Keys.Relin,
 		Galois: f.Keys.Galois, KeyLevels: f.Keys.Levels, AnswerBits: f.AnswerBits, Linear: f.Linear,
-		Rows: f.Block.Rows, Stride: f.Block.Stride,
+		Rows: f.Block.Rows, Stride: f.Block.Stride, Cost: f.Cost,
+	}
+	if f.Params.Bootstraps() {
+		d.Face = versionFlag
 	}
 	for _, in := range f.Inputs {
 		d.Inputs = append(d.Inputs, input{
@@ -102,7 +108,7 @@ func parse(encoded []byte) (*Face, error) {
 	f := &Face{
 		Compiler: d.Compiler, Params: p, AnswerBits: d.AnswerBits, Linear: d.Linear,
 		Keys:  fhe.KeyNeed{Relin: d.Relin, Galois: d.Galois, Levels: d.KeyLevels},
-		Block: squeeze.Block{Rows: d.Rows, Stride: d.Stride},
+		Block: squeeze.Block{Rows: d.Rows, Stride: d.Stride}, Cost: d.Cost,
 	}
 	for _, in := range d.Inputs {
 		parsed, err := in.parse(p)
@@ -121,7 +127,7 @@ func parse(encoded []byte) (*Face, error) {
 		}
 		f.Outputs = append(f.Outputs, parsed)
 	}
-	if err := cmp.Or(checkKeys(p, f.Keys), f.checkBlock()); err != nil {
+	if err := cmp.Or(checkKeys(p, f.Keys), f.checkBlock(), f.Cost.check(p)); err != nil {
 		return nil, err
 	}
 	if !bytes.Equal(f.Encode(), encoded) {
@@ -132,8 +138,8 @@ func parse(encoded []byte) (*Face, error) {
 
 func (d *document) checkHeader() error {
 	switch {
-	case d.Face != version:
-		return fmt.Errorf("version %d, but this program reads version %d", d.Face, version)
+	case d.Face != version && d.Face != versionFlag:
+		return fmt.Errorf("version %d, but this program reads versions up to %d", d.Face, versionFlag)
 	case d.Compiler == "" || abi.Printable(d.Compiler, abi.NameBytesMax) != d.Compiler:
 		return fmt.Errorf("%.64q is not a version of the compiler", d.Compiler)
 	case len(d.Inputs) < 1 || len(d.Inputs) > abi.InputsMax:
@@ -229,6 +235,9 @@ func checkKeys(p *fhe.Params, keys fhe.KeyNeed) error {
 		return fmt.Errorf("the keys cannot have %d levels", keys.Levels)
 	}
 	for _, g := range keys.Galois {
+		if p.Bootstraps() && fhe.IsLiftElement(g) {
+			continue
+		}
 		if err := p.CheckGalois(g); err != nil {
 			return err
 		}

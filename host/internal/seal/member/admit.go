@@ -3,6 +3,7 @@ package member
 import (
 	"context"
 	"crypto/rand"
+	"sync"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/api"
@@ -39,6 +40,8 @@ type admission struct {
 	question question
 	listing  Listing
 	charge   charge
+	// freeSlot frees the work slot. It may be called repeatedly.
+	freeSlot func()
 }
 
 // admit checks that a call is valid, paid for and within its quota, and waits for a work slot. It
@@ -82,6 +85,7 @@ func (m *Member) admit(ctx context.Context, q question) (_ *admission, err error
 		m.slots.Unlock()
 		return nil, err
 	}
+	a.freeSlot = sync.OnceFunc(m.slots.Unlock)
 	return a, nil
 }
 
@@ -147,5 +151,5 @@ func (a *admission) countCompilation() {
 // release ends the call's use of the secret and frees its work slot.
 func (a *admission) release() {
 	a.member.release(a.seal)
-	a.member.slots.Unlock()
+	a.freeSlot()
 }

@@ -181,6 +181,9 @@ func (m *Member) ConfirmSeal(
 	if err != nil {
 		return nil, err
 	}
+	if err := m.runner.checkMemory(e); err != nil {
+		return nil, err
+	}
 	accounts := append(slices.Collect(maps.Keys(t.quotas.Accounts)), abi.Address{}, caller.Address)
 	slices.SortFunc(accounts, seal.CompareAddresses)
 	counts, err := m.store.counts(t.secret, slices.Compact(accounts))
@@ -200,6 +203,9 @@ func (m *Member) GetQuota(
 	}
 	q, err := m.quota(ctx, e, caller.Address)
 	if err != nil {
+		return nil, err
+	}
+	if err := m.runner.checkMemory(e); err != nil {
 		return nil, err
 	}
 	left, err := m.store.left(q)

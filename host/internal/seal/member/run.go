@@ -51,6 +51,11 @@ func (m *Member) Run(
 	if err := b.check(q, task); err != nil {
 		return nil, err
 	}
+	leave, err := b.enqueue()
+	if err != nil {
+		return nil, err
+	}
+	defer leave()
 	// A caller that hangs up must not be able to make the member start over.
 	compiling, cancel := context.WithTimeout(context.WithoutCancel(ctx), compileTimeout)
 	defer cancel()
@@ -67,6 +72,11 @@ func (m *Member) Run(
 		}
 		return nil, err
 	}
+	done, err := b.awaitTurn(ctx, a)
+	if err != nil {
+		return nil, err
+	}
+	defer done()
 	answer, err := b.answer(ctx, p, q, task)
 	if err != nil {
 		return nil, runRefusal(ctx, err)

@@ -18,6 +18,8 @@ import (
 	"github.com/cerberus-host/cerberus/host/miner/worker"
 	"github.com/cerberus-host/cerberus/host/registry"
 	"github.com/cerberus-host/cerberus/host/runtime"
+	"github.com/cerberus-host/cerberus/internal/ctxmutex"
+	"github.com/cerberus-host/cerberus/internal/planmem"
 	"github.com/cerberus-host/cerberus/internal/seal"
 	"github.com/cerberus-host/cerberus/internal/seal/blind"
 	"github.com/cerberus-host/cerberus/internal/seal/face"
@@ -61,12 +63,16 @@ type runner struct {
 	now      func() time.Time
 	log      *slog.Logger
 	programs *registry.Cache[*sealedPlan, *program]
+	// queue has an element for each call that bootstraps, and turn is held by the one that runs.
+	queue chan struct{}
+	turn  ctxmutex.Mutex
 }
 
 func newRunner(cfg RunConfig, now func() time.Time, log *slog.Logger) *runner {
 	return &runner{
 		RunConfig: cfg, now: now, log: log,
 		programs: registry.NewCache[*sealedPlan, *program](cfg.MemoryBytes),
+		queue:    make(chan struct{}, longRunsMax), turn: ctxmutex.New(),
 	}
 }
 
@@ -198,11 +204,15 @@ func (b *sealedBrain) logFailure(ctx context.Context, err error) bool {
 // compile makes the Plan, compares it with the face, and returns the most memory that the program
 // can keep.
 func (b *sealedPlan) compile(ctx context.Context) (*program, int64, error) {
-	r := b.runner
+	r, bootstraps := b.runner, b.face.Params.Bootstraps()
+	constantsMax := r.MemoryBytes / 2
+	if bootstraps { // the engine shares narrow constants instead of copying them
+		constantsMax = r.MemoryBytes
+	}
 	v, err := registry.New(registry.Config{
 		Sandbox: r.Sandbox, Blobs: b.blobs, Encoder: encode.New(), Supports: r.Engines.Supports,
-		RunBytes: r.RunBytes, AllowInsecure: r.AllowInsecure, ConstantBytesMax: r.MemoryBytes / 2,
-		Versions: []squeeze.Version{squeeze.Version(b.face.Compiler)},
+		RunBytes: r.RunBytes, AllowInsecure: r.AllowInsecure, ConstantBytesMax: constantsMax,
+		Versions: []squeeze.Version{squeeze.Version(b.face.Compiler)}, MemoryBytes: r.MemoryBytes,
 	}).Variant(ctx, b.module, nil, abi.Digest{})
 	if err != nil {
 		return nil, 0, err
@@ -221,6 +231,10 @@ func (b *sealedPlan) compile(ctx context.Context) (*program, int64, error) {
 	planBytes := v.Compiled.Plan.Cost().EncodedBytes + loaded.Bytes()
 	keyBytes := b.face.Keys.Bytes(b.face.Params)
 	keyRoom := min(keyRoomFactor*keyBytes, r.MemoryBytes-planBytes)
+	if bootstraps { // keep the keys of one client
+		planBytes = max(planBytes-loaded.Bytes(), loaded.Bytes())
+		keyRoom = min(2*planmem.Keys(v.Compiled.Plan), r.MemoryBytes-planBytes)
+	}
 	if keyRoom < keyBytes || v.PeakBytes > r.MemoryBytes {
 		return nil, 0, registry.ErrMemory
 	}

@@ -5,12 +5,14 @@ import (
 	"errors"
 	"io"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 	"github.com/cerberus-host/cerberus/internal/seal"
+	"github.com/cerberus-host/cerberus/internal/seal/face"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
@@ -27,6 +29,8 @@ type entry struct {
 	record *seal.Signed
 	// opening is held while the envelope is being opened.
 	opening ctxmutex.Mutex
+	// cost is nil until the module of a Brain has been read.
+	cost atomic.Pointer[face.Cost]
 
 	// The fields below are guarded by Member.mu. Once the envelope has been tried, terms or invalid
 	// is set for good, so that a caller without quota cannot make the member decrypt it again.
