@@ -18,7 +18,7 @@ import (
 )
 
 // compileTimeout bounds the compilation of a sealed Brain.
-const compileTimeout = 5 * time.Minute
+const compileTimeout = 15 * time.Minute
 
 // Run answers one question or a block of rows to a sealed Brain with blinded outputs and signs the
 // answer, or returns only the signature. A question is counted before its keys and inputs are read,
