@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -15,10 +16,33 @@ import (
 // oneRoundBytesMax bounds the download. No model that can answer in one round comes near it.
 const oneRoundBytesMax = 64 << 20
 
+// withEmbeddingFlags adds the flags of `--one-round --sealed` to `brain import`.
+func withEmbeddingFlags(c *cobra.Command) *cobra.Command {
+	f := c.Flags()
+	base := f.String("base", "",
+		"with --one-round --sealed: the pretrained model, whose embeddings must be unchanged")
+	publish := f.Bool("own-embeddings", false,
+		"instead of --base: publish fine-tuned embeddings, which show the training texts' words")
+	c.PreRunE = func(*cobra.Command, []string) error {
+		oneRound, _ := f.GetBool("one-round")
+		sealed, _ := f.GetBool("sealed")
+		switch applies := oneRound && sealed; {
+		case !applies && (*base != "" || *publish):
+			return usagef("--base and --own-embeddings apply only with --one-round --sealed")
+		case applies && (*base != "") == *publish:
+			return usagef("the embeddings of a sealed BERT are public, and fine-tuned ones show the words " +
+				"of the training texts: pass either --base MODEL to check that they are the pretrained " +
+				"model's, or --own-embeddings")
+		}
+		return nil
+	}
+	return c
+}
+
 func checkOneRound(c *cobra.Command, source string, o importer.Options) error {
 	for _, flag := range []string{
 		"ignore", "labels", "original", "params", "degree", "pool", "edges", "outside", "explain",
-		"sealed", "answer-bits", "grid",
+		"answer-bits", "grid",
 	} {
 		if c.Flags().Changed(flag) {
 			return usagef("--%s applies only to an ONNX model, not with --one-round", flag)
@@ -50,12 +74,18 @@ func (g *globals) importOneRound(c *cobra.Command, source string, o importer.Opt
 	if err != nil {
 		return err
 	}
+	base, _ := c.Flags().GetString("base")
+	if base != "" {
+		if base, _, err = g.findLanguageModel(c.Context(), base, oneRoundBytesMax, p); err != nil {
+			return fmt.Errorf("--base: %w", err)
+		}
+	}
 	report, err := oneround.Import(c.Context(), dir, oneround.Options{
 		Name: o.Name, Out: o.Out, Summary: o.IntendedUse,
 		Source: origin.Source, Commit: origin.Commit, Licence: origin.Licence,
 		Data: o.Data, Encoding: o.Encoding, Sheet: o.Sheet,
 		Column: cmp.Or(o.Columns...), Label: cmp.Or(o.Label...), Agree: o.Agree, MaxError: o.MaxError,
-		Progress: importProgress(g, p, time.Now),
+		Sealed: o.Sealed, Base: base, Progress: importProgress(g, p, time.Now),
 	})
 	p.done()
 	if err != nil {
@@ -63,6 +93,9 @@ func (g *globals) importOneRound(c *cobra.Command, source string, o importer.Opt
 	}
 	if g.json {
 		return g.printJSON(report)
+	}
+	if o.Sealed {
+		return g.printf("%snext:  cerberus seal publish %s\n", report.Text(), report.ModulePath)
 	}
 	return g.printf("%snext:  cerberus brain register %s --brain 9 --activate\n", report.Text(),
 		report.ModulePath)

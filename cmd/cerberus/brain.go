@@ -32,7 +32,7 @@ func newBrain(g *globals) *cobra.Command {
 		Long: brainLong,
 		Args: cobra.NoArgs,
 	}
-	addGroup(c, "Create:", newBrainNew(g), newBrainImport(g), newBrainBuild(g))
+	addGroup(c, "Create:", newBrainNew(g), withEmbeddingFlags(newBrainImport(g)), newBrainBuild(g))
 	addGroup(c, "Examine:", newBrainInspect(g), newBrainCheck(g), newBrainSqueeze(g))
 	addGroup(c, "Deploy:", newBrainList(g), newBrainRegister(g), newBrainActivate(g),
 		newBrainQuorum(g), newBrainRetire(g))

@@ -12,6 +12,7 @@ const (
 	OpBound            // A; the bound
 	OpSeries           // the Chebyshev series B at A; the ends of the interval, their fractional bits
 	OpDiagonals        // the table B applied to A; blocks, repeat, length, and then the offsets
+	OpOutput           // makes A the output Name
 )
 
 // A Step records one node of the Program. A and B are indices of earlier steps.
@@ -21,7 +22,7 @@ type Step struct {
 	Args     []int
 }
 
-// Infer records the steps. The last one is the output.
+// Infer records the steps.
 func (c *Classifier) Infer(g *brain.Graph) error {
 	v := make([]brain.Vector, len(c.Steps))
 	for i, s := range c.Steps {
@@ -43,10 +44,11 @@ func (c *Classifier) Infer(g *brain.Graph) error {
 			v[i] = g.Chebyshev(a, b, int64(args[0]), int64(args[1]), args[2])
 		case OpDiagonals:
 			v[i] = brain.Diagonals(g, a, b, args[3:], args[0], args[1], args[2])
+		case OpOutput:
+			g.Output(s.Name, a)
 		default:
 			return ErrDamaged
 		}
 	}
-	g.Output(Output, v[len(v)-1])
 	return nil
 }

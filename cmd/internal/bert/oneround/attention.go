@@ -50,6 +50,9 @@ func (c *circuit) softmax(
 	u := c.mul(c.series(scores, s.exp, s.rough.gain()), c.input(mask, scores.length, 1))
 	u = c.mul(u, c.series(total(u), s.rough, math.Sqrt(s.fine.gain())/s.rough.gain()))
 	u = c.bound(u, 2) // the sum of the squares is about 2 at most
+	if c.sealed {
+		c.guardNorm(total(u), s.rough, math.Sqrt(s.fine.gain()))
+	}
 	weights = c.mul(u, u)
 	return weights, c.series(total(weights), s.fine, 1/s.fine.gain())
 }

@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"github.com/cerberus-host/cerberus/internal/bert"
+	"github.com/cerberus-host/cerberus/internal/seal/face"
 )
 
 const (
@@ -35,9 +36,10 @@ type state struct {
 
 func newCircuit(m *Model, a *approximation, lanes, slots int) (*circuit, error) {
 	s := m.source
-	c := &circuit{model: m, logitScale: 1, Layout: bert.Layout{
+	c := &circuit{model: m, Layout: bert.Layout{
 		Lanes: lanes, Heads: ceilPower(s.Heads), Rows: max(ceilPower(s.HeadSize), lanes), Slots: slots,
 	}}
+	c.sealed = a.guards > 0
 	width := ceilPower(s.Width)
 	x := state{c.input(bert.InputText, width*lanes, c.stateBound()), lanes, m.norm}
 	for i, l := range m.layers {
@@ -49,19 +51,35 @@ func newCircuit(m *Model, a *approximation, lanes, slots int) (*circuit, error) 
 		x = c.feedForward(x, l, a.layers[i])
 	}
 	pooled := c.affine(x.vector, m.pooler.after(x.norm).times(a.pooler.gain()), width, 1, nil)
-	for i, row := range m.head.rows {
-		most := math.Abs(m.head.bias[i])
-		for _, w := range row {
-			most += math.Abs(w)
-		}
-		c.logitScale = max(c.logitScale, most*(1+seriesErrorMax)/outputBound)
+	c.logitScale = logitScale(m.head, c.sealed)
+	c.output(bert.Output,
+		c.affine(c.series(pooled, a.pooler, 1), m.head.times(1/c.logitScale), len(m.head.rows), 1, nil))
+	if c.sealed {
+		c.output(face.Flag, c.flag(guardWeight(a.guards)))
 	}
-	c.affine(c.series(pooled, a.pooler, 1), m.head.times(1/c.logitScale), len(m.head.rows), 1, nil)
 	if !(c.largest <= constantMax) {
 		return nil, refusef("a scaled weight is %.3g, and the limit for one round is %d; %s", c.largest,
 			constantMax, Alternative)
 	}
 	return c, nil
+}
+
+// logitScale returns the divisor that keeps the logits within outputBound. It is public, so a
+// sealed Brain takes a power of two; one below 1 makes the rounding of its answers finer.
+func logitScale(head dense, sealed bool) float64 {
+	scale := 1.0 / outputBound
+	for i, row := range head.rows {
+		most := math.Abs(head.bias[i])
+		for _, w := range row {
+			most += math.Abs(w)
+		}
+		scale = max(scale, most*(1+seriesErrorMax)/outputBound)
+	}
+	if !sealed {
+		return max(scale, 1)
+	}
+	_, exponent := math.Frexp(scale)
+	return math.Ldexp(1, exponent)
 }
 
 // stateBound exceeds sqrt(width), the largest element of a normalised vector.
@@ -98,5 +116,10 @@ func (c *circuit) addAndNormalise(x state, y vector, d dense, n layerNorm, s Ser
 // normalise divides z, which is centred and scaled by normGain, by its standard deviation.
 func (c *circuit) normalise(z vector, lanes int, n layerNorm, s Series) state {
 	inverse := c.series(c.window(c.mul(z, z), lanes, z.length), s, 1/c.normGain(s))
-	return state{c.bound(c.mul(z, inverse), c.stateBound()), lanes, n}
+	y := c.bound(c.mul(z, inverse), c.stateBound())
+	if c.sealed {
+		mean := diagonal{blocks: []float64{1 / float64(c.model.source.Width)}}
+		c.guardNorm(c.window(c.diagonals(c.mul(y, y), y.length, mean), lanes, y.length), s, 1)
+	}
+	return state{y, lanes, n}
 }

@@ -43,6 +43,8 @@ type draft struct {
 	classifier   *bert.Classifier
 	program      *fhe.Program
 	weights      fhe.Model
+	// rounding is nil unless the Brain is sealed.
+	rounding *rounding
 }
 
 func newDraft(c *circuit, o Options, params string, tokensMax int) (*draft, error) {
@@ -52,6 +54,9 @@ func newDraft(c *circuit, o Options, params string, tokensMax int) (*draft, erro
 			"use a smaller vocabulary, or %s", len(packed), bert.BytesMax, Alternative)
 	}
 	d := &draft{blob: c.blob, manifest: c.manifest(o, params, tokensMax)}
+	if c.sealed {
+		d.sealModel()
+	}
 	d.weights = fhe.ReadModel(d.blob)
 	code, err := guest()
 	if err != nil {
@@ -115,9 +120,7 @@ func (d *draft) request(text string) (*hostcall.Request, error) {
 	return hostcall.ParseRequest(d.manifest, document)
 }
 
-// logits evaluates the Brain in clear, as a client does before it encrypts. The error wraps
-// [fhe.ErrRange] if the text leaves a range.
-func (d *draft) logits(text string) ([]float64, error) {
+func (d *draft) encode(text string) (map[string][]float64, error) {
 	request, err := d.request(text)
 	if err != nil {
 		return nil, err
@@ -129,11 +132,20 @@ func (d *draft) logits(text string) ([]float64, error) {
 	if err := nativerun.Run(run, d.classifier, brain.RunEncode); err != nil {
 		return nil, err
 	}
-	inputs, err := run.Inputs()
+	return run.Inputs()
+}
+
+// logits evaluates the Brain in clear. The error wraps [fhe.ErrRange] if a client would refuse the
+// text for leaving a range.
+func (d *draft) logits(text string) ([]float64, error) {
+	inputs, err := d.encode(text)
 	if err != nil {
 		return nil, err
 	}
 	results, err := fhe.EvalRequest(d.program, d.weights, inputs, d.manifest.Outputs)
+	if d.rounding != nil && results != nil { // only the flag decides
+		results, err = d.rounding.apply(results)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -3,7 +3,8 @@
 //
 // [Import] runs the model on sample texts to find the range of every nonlinear function, replaces
 // each with a Chebyshev series, and records the circuit as steps for the guest of package bert. It
-// then compares the Brain's clear twin with the model on other texts.
+// then compares the Brain's clear twin with the model on other texts. The circuit of a sealed Brain
+// also computes a range flag, because its clients have no twin.
 package oneround
 
 import (
@@ -42,6 +43,10 @@ type Options struct {
 	Agree float64
 	// MaxError bounds the error of a probability in 95 % of them. The default is 0.05.
 	MaxError float64
+	// Sealed keeps the weights and ranges out of the module. Base is then the directory of the public
+	// model whose embeddings the classifier must have; if it is empty, its own are published.
+	Sealed bool
+	Base   string
 	// Progress receives a description of the current step. It must not be nil.
 	Progress func(string)
 }
@@ -62,7 +67,11 @@ func Import(ctx context.Context, dir string, o Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	const dirMode, fileMode = 0o755, 0o644 // a Brain is public
+	const dirMode, fileMode = 0o755, 0o644
+	modelMode := os.FileMode(fileMode)
+	if o.Sealed {
+		modelMode = 0o600
+	}
 	if err := os.MkdirAll(filepath.Clean(o.Out), dirMode); err != nil {
 		return nil, err
 	}
@@ -72,7 +81,7 @@ func Import(ctx context.Context, dir string, o Options) (*Report, error) {
 	}
 	base := filepath.Join(o.Out, o.Name)
 	r.ModulePath, r.ModelPath = base+".wasm", base+".model"
-	if err := atomicfile.Write(r.ModelPath, d.blob, fileMode); err != nil {
+	if err := atomicfile.Write(r.ModelPath, d.blob, modelMode); err != nil {
 		return nil, err
 	}
 	return r, atomicfile.Write(r.ModulePath, d.module, fileMode)
@@ -86,6 +95,10 @@ func build(
 	if err != nil {
 		return nil, nil, err
 	}
+	warnings, err := prepareSealed(m, o)
+	if err != nil {
+		return nil, nil, err
+	}
 	tokens := min(lanes, m.source.Positions)
 	texts, err := readData(o, m, tokens)
 	if err != nil {
@@ -95,7 +108,11 @@ func build(
 	if err != nil {
 		return nil, nil, err
 	}
-	a, err := approximate(m, seen, tokens)
+	t := fitter{lanes: lanes, heads: ceilPower(m.source.Heads), slots: params.Slots()}
+	if o.Sealed {
+		t.guards = guardCount(len(m.layers))
+	}
+	a, err := approximate(m, seen, tokens, t)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -112,7 +129,14 @@ func build(
 	if err != nil {
 		return nil, nil, refusef("%w", err)
 	}
+	var sealed *Sealed
+	if o.Sealed {
+		if sealed, err = d.attachFace(plan, o); err != nil {
+			return nil, nil, err
+		}
+	}
 	r := newReport(d, texts, a, plan)
+	r.Sealed, r.Warnings = sealed, append(r.Warnings, warnings...)
 	if r.HeldOut, err = compare(ctx, m, d, texts.heldOut, o.Progress); err != nil {
 		return nil, nil, err
 	}

@@ -121,8 +121,9 @@ func TestEncrypted(t *testing.T) {
 	}
 }
 
-func TestTextOutsideTheRanges(t *testing.T) {
-	f := newFixture(tiny)
+// withOutlier returns a fixture whose ranges a text with the letter z leaves.
+func withOutlier(s shape) *fixture {
+	f := newFixture(s)
 	// Only z has feature 0, to which the keys are sensitive.
 	for _, name := range []string{"word", "position", "token_type"} {
 		for row := range slices.Chunk(f.tensors["embeddings."+name+"_embeddings.weight"].Values, 16) {
@@ -134,9 +135,16 @@ func TestTextOutsideTheRanges(t *testing.T) {
 	}
 	f.tensors["embeddings.word_embeddings.weight"].Values[30*16] = 50
 	f.tensors["embeddings.LayerNorm.weight"].Values[0] = 10
-	_, d, _ := f.build(t, testLanes)
-	if logits, err := d.logits("a z"); !errors.Is(err, fhe.ErrRange) {
-		t.Errorf("got %v, %v; want %v", logits, err, fhe.ErrRange)
+	return f
+}
+
+func TestTextOutsideTheRanges(t *testing.T) {
+	f := withOutlier(tiny)
+	for _, f.options.Sealed = range []bool{false, true} {
+		_, d, _ := f.build(t, testLanes)
+		if logits, err := d.logits("a z"); !errors.Is(err, fhe.ErrRange) {
+			t.Errorf("got %v, %v; want %v", logits, err, fhe.ErrRange)
+		}
 	}
 }
 

@@ -22,6 +22,9 @@ type recorder struct {
 	blob    []byte
 	// largest is the largest absolute value of a constant.
 	largest float64
+	// sealed keeps all trained numbers out of the steps and the manifest, and guards every series.
+	sealed bool
+	guards []guard
 }
 
 func (r *recorder) record(length int, s bert.Step) vector {
@@ -37,17 +40,26 @@ func (r *recorder) input(name string, length, bound int) vector {
 	return r.record(length, bert.Step{Op: bert.OpInput, Name: name})
 }
 
-// constant stores values as fixed-point numbers of 32 bits.
+func (r *recorder) output(name string, x vector) {
+	r.record(x.length, bert.Step{Op: bert.OpOutput, A: x.step, Name: name})
+}
+
+// constant stores values as fixed-point numbers. In a sealed Brain all tensors have one format,
+// because the manifest is public.
 func (r *recorder) constant(values []float64) vector {
+	const fracMax = 40
 	largest := max(slices.Max(values), -slices.Min(values))
 	_, exponent := math.Frexp(largest)
 	t := abi.Tensor{
 		Name: "t" + strconv.Itoa(len(r.tensors)), Type: abi.Int32, Offset: int64(len(r.blob)),
-		Shape: []int{len(values)}, Frac: min(30-exponent, 40),
+		Shape: []int{len(values)}, Frac: min(30-exponent, fracMax),
+	}
+	if r.sealed {
+		t.Type, t.Frac = abi.Int64, fracMax
 	}
 	for _, v := range values {
-		mantissa := int32(math.Round(math.Ldexp(v, t.Frac)))
-		r.blob = binary.LittleEndian.AppendUint32(r.blob, uint32(mantissa))
+		mantissa := int64(math.Round(math.Ldexp(v, t.Frac)))
+		r.blob = binary.LittleEndian.AppendUint64(r.blob, uint64(mantissa))[:len(r.blob)+t.Type.Size()]
 	}
 	r.tensors, r.largest = append(r.tensors, t), max(r.largest, largest)
 	return r.record(len(values), bert.Step{Op: bert.OpTensor, Name: t.Name, Args: t.Shape})
@@ -77,6 +89,9 @@ func (r *recorder) bound(x vector, bound int) vector {
 func (r *recorder) series(x vector, s Series, factor float64) vector {
 	const frac = 28
 	c := r.constant(addScaled(make([]float64, s.Degree+1), factor, s.coefficients))
+	if r.sealed {
+		return r.unitSeries(r.guard(s.Name, x, s.Low*s.gain(), s.guardDegree), c)
+	}
 	low := int(math.Round(math.Ldexp(s.Low*s.gain(), frac)))
 	return r.record(x.length,
 		bert.Step{Op: bert.OpSeries, A: x.step, B: c.step, Args: []int{low, low + 2<<frac, frac}})

@@ -28,6 +28,7 @@ type Report struct {
 	Series   []Series         `json:"series"`
 	Params   string           `json:"params"`
 	Costs    squeeze.Counters `json:"costs"`
+	Sealed   *Sealed          `json:"sealed,omitempty"`
 	Warnings []string         `json:"warnings,omitempty"`
 }
 
@@ -58,8 +59,13 @@ func (r *Report) Text() string {
 		fmt.Fprintf(&s, "  %-11s %s\n", title, fmt.Sprintf(format, args...))
 	}
 	h, c := r.HeldOut, r.Costs
-	fmt.Fprintf(&s, "%s: BERT with %d labels, for texts of up to %d tokens. Nodes and all who may ask "+
-		"can read the weights.\n", r.Name, len(r.Labels), r.TokensMax)
+	readers, checker := "Nodes and all who may ask", "a client"
+	if r.Sealed != nil {
+		readers, checker = "Only the seal's members", "a second member"
+		c.OutputBytes = int64(r.Sealed.AnswerBytes)
+	}
+	fmt.Fprintf(&s, "%s: BERT with %d labels, for texts of up to %d tokens. %s can read the weights.\n",
+		r.Name, len(r.Labels), r.TokensMax, readers)
 	line("texts", "%d in the column %.40q, %d too long; %d chose the ranges, %d others were held out",
 		r.Texts, r.Column, r.TooLong, r.Calibration, h.Texts)
 	if h.Labelled > 0 {
@@ -71,10 +77,13 @@ func (r *Report) Text() string {
 		h.Texts-h.Refused-h.Changed, h.Texts-h.Refused)
 	line("error", "of a probability: within %.2g in 95 %% of them, at most %.2g; of a logit: at most "+
 		"%.2g", h.Error95, h.ErrorMax, h.LogitErrorMax)
-	line("costs", "%s, %d bootstraps, %.2f million FHE steps; a client repeats them to check an answer",
-		r.Params, c.Bootstraps, c.Steps()/1e6)
+	line("costs", "%s, %d bootstraps, %.2f million FHE steps; %s repeats them to check an answer",
+		r.Params, c.Bootstraps, c.Steps()/1e6, checker)
 	line("traffic", "keys %.0f MB once, %.1f MB for each question, %.1f MB back",
 		float64(c.KeyBytes)/1e6, float64(c.InputBytes)/1e6, float64(c.OutputBytes)/1e6)
+	if r.Sealed != nil {
+		r.Sealed.text(line)
+	}
 	line("files", "%s, %s", r.ModulePath, r.ModelPath)
 	for _, w := range r.Warnings {
 		fmt.Fprintf(&s, "warning: %s\n", w)

@@ -64,6 +64,10 @@ type Series struct {
 	Error float64 `json:"error"`
 
 	coefficients []float64
+	// In a sealed Brain, guardDegree is that of the argument's guard. For an inverse, normMin is the
+	// least sum or mean square of the normalised vector for which the flag stays quiet.
+	guardDegree int
+	normMin     float64
 }
 
 // gain is the factor that gives the interval a width of 2, which saves the series a level.
@@ -103,6 +107,8 @@ type approximation struct {
 	pooler Series
 	// all lists the series that determine the precision.
 	all []Series
+	// guards is that of the fitter.
+	guards int
 }
 
 // layerSeries has the series of one layer. The softmax divides exp(score/2) by a rough inverse of
@@ -118,35 +124,36 @@ const seriesErrorWarn, seriesErrorMax = 0.02, 0.1
 
 // approximate fits all series for texts of that many tokens. The degrees fill the levels
 // between two bootstraps.
-func approximate(m *Model, seen *ranges, tokens int) (*approximation, error) {
+func approximate(m *Model, seen *ranges, tokens int, t fitter) (*approximation, error) {
 	inverse := func(x float64) float64 { return 1 / x }
 	inverseRoot := func(x float64) float64 { return 1 / math.Sqrt(x+m.source.Epsilon) }
 	absolute := func(float64) float64 { return 1 }
-	a := new(approximation)
+	a := &approximation{guards: t.guards}
 	for i, r := range seen.layers {
-		name, rough, fine := fmt.Sprintf("layer %d ", i), 31, 63
+		name, rough, fine, lanes := fmt.Sprintf("layer %d ", i), 31, 63, t.lanes
 		if i == len(seen.layers)-1 {
-			rough, fine = 63, 31
+			rough, fine, lanes = 63, 31, 1
 		}
 		var s layerSeries
-		sums := r.sum.doubled()
-		s.exp = interpolate(name+"attention scores", 15, r.score.widened(),
+		var sumMin float64
+		s.rough, sumMin = t.fitInverse(name+"attention sums", rough, r.sum.doubled(), inverse, false,
+			t.heads*lanes)
+		s.exp = t.fit(name+"attention scores", 15, r.score.widened(),
 			func(x float64) float64 { return exp(x / 2) },
-			func(y float64) float64 { return max(y, sums.low) })
-		s.rough = interpolate(name+"attention sums", rough, sums, inverse, math.Abs)
+			func(y float64) float64 { return max(y, sumMin) })
 		// The slack covers the error of the bootstrap between the two inverses.
 		least, most := 0.99*max(1-s.rough.Error, 1e-3), 1.01*(1+s.rough.Error)
 		squares := interval{least * least / float64(tokens), most * most, true}.coarse()
-		s.fine = interpolate(name+"softmax", fine, squares, inverse, math.Abs)
-		s.attentionNorm = interpolate(name+"attention LayerNorm", 15, r.attentionNorm.doubled(),
-			inverseRoot, math.Abs)
-		s.activation = interpolate(name+"activation", 63, r.activation.widened(), m.activation, absolute)
-		s.feedForwardNorm = interpolate(name+"output LayerNorm", 31, r.feedForwardNorm.doubled(),
-			inverseRoot, math.Abs)
+		s.fine = t.fit(name+"softmax", fine, squares, inverse, math.Abs)
+		s.attentionNorm, _ = t.fitInverse(name+"attention LayerNorm", 15, r.attentionNorm.doubled(),
+			inverseRoot, true, lanes)
+		s.activation = t.fit(name+"activation", 63, r.activation.widened(), m.activation, absolute)
+		s.feedForwardNorm, _ = t.fitInverse(name+"output LayerNorm", 31, r.feedForwardNorm.doubled(),
+			inverseRoot, true, lanes)
 		a.layers = append(a.layers, s)
 		a.all = append(a.all, s.exp, s.fine, s.attentionNorm, s.activation, s.feedForwardNorm)
 	}
-	a.pooler = interpolate("pooler", 63, seen.pooler.widened(), tanh, absolute)
+	a.pooler = t.fit("pooler", 63, seen.pooler.widened(), tanh, absolute)
 	a.all = append(a.all, a.pooler)
 	for _, s := range a.all {
 		if !(s.Error <= seriesErrorMax) {
