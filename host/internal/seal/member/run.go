@@ -18,7 +18,7 @@ import (
 )
 
 // compileTimeout bounds the compilation of a sealed Brain.
-const compileTimeout = 5 * time.Minute
+const compileTimeout = 15 * time.Minute
 
 // Run answers one question or a block of rows to a sealed Brain with blinded outputs and signs the
 // answer, or returns only the signature. A question is counted before its keys and inputs are read,
@@ -51,6 +51,11 @@ func (m *Member) Run(
 	if err := b.check(q, task); err != nil {
 		return nil, err
 	}
+	leave, err := b.enqueue()
+	if err != nil {
+		return nil, err
+	}
+	defer leave()
 	// A caller that hangs up must not be able to make the member start over.
 	compiling, cancel := context.WithTimeout(context.WithoutCancel(ctx), compileTimeout)
 	defer cancel()
@@ -67,6 +72,11 @@ func (m *Member) Run(
 		}
 		return nil, err
 	}
+	done, err := b.awaitTurn(ctx, a)
+	if err != nil {
+		return nil, err
+	}
+	defer done()
 	answer, err := b.answer(ctx, p, q, task)
 	if err != nil {
 		return nil, runRefusal(ctx, err)
