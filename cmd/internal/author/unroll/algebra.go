@@ -13,6 +13,9 @@ func (u *unroller) move(n *onnx.Node) [][]Form {
 	for i, name := range n.Inputs {
 		if in[i] = u.fixed(n, i); i == 0 || n.Op == "Concat" || n.Op == "Pad" && i == 2 && name != "" {
 			t := u.tensor(name)
+			if !u.spend(len(t.Forms) * copyWork) {
+				return [][]Form{nil}
+			}
 			in[i] = &onnx.Tensor{Shape: t.Shape}
 			for _, f := range t.Forms {
 				in[i].Values, all = append(in[i].Values, float64(len(all))), append(all, f)

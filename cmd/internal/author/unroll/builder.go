@@ -14,8 +14,9 @@ var ErrLimit = errors.New("the network is too large")
 const (
 	layersMax = 1024
 	// workMax bounds the terms that are ever computed, and so time and memory. A form counts as
-	// formWork terms.
-	workMax, formWork = 1 << 28, 32
+	// formWork terms, and a copy of one as copyWork. It also bounds the terms of all layers: forms can
+	// share their terms, but later stages visit each use.
+	workMax, formWork, copyWork = 1 << 28, 32, 8
 )
 
 // A builder computes with forms, and collects layers. After an error its results have the right
@@ -23,9 +24,9 @@ const (
 type builder struct {
 	layers []*Layer
 	// name is that of new layers, and slots bounds their length.
-	name        string
-	slots, work int
-	err         error
+	name               string
+	slots, work, terms int
+	err                error
 	// The form under construction has the elements in touched, with their weights in sums.
 	sums     [][]float64
 	touched  []Term
@@ -35,7 +36,7 @@ type builder struct {
 func (b *builder) fail(err error) { b.err = cmp.Or(b.err, err) }
 
 func (b *builder) spend(work int) bool {
-	if b.work += work; b.work > workMax && b.err == nil {
+	if b.work += work; max(b.work, b.terms) > workMax && b.err == nil {
 		b.fail(fmt.Errorf("%w: it has more than %d connections", ErrLimit, workMax))
 	}
 	return b.err == nil
@@ -92,7 +93,7 @@ func (b *builder) layer(l *Layer, n int) []Form {
 		b.fail(fmt.Errorf("%w: it unrolls to more than %d layers", ErrLimit, layersMax))
 	}
 	out := make([]Form, n)
-	if !b.spend(n * formWork) {
+	if b.terms += l.Terms(); !b.spend(n * formWork) {
 		return out
 	}
 	if l.ID, l.Name = len(b.layers), b.name; l.Cells == nil {

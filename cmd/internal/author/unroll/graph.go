@@ -148,6 +148,9 @@ func (u *unroller) probe(n *onnx.Node, x float64) []*onnx.Tensor {
 	for i, name := range n.Inputs {
 		if in[i] = u.fixed(n, i); in[i] == nil && name != "" {
 			shape := u.values[name].Shape
+			if !u.spend(count(shape)) {
+				return nil
+			}
 			in[i] = &onnx.Tensor{Shape: shape, Values: slices.Repeat([]float64{x}, count(shape))}
 		}
 	}
@@ -163,7 +166,7 @@ func (u *unroller) node(n *onnx.Node) {
 		if t.Texts != nil || !constant && len(t.Values) == 0 {
 			u.fail(&NodeError{n})
 		}
-		u.spend(len(t.Values) * formWork / 4)
+		u.spend(len(t.Values) * copyWork)
 	}
 	if u.err != nil {
 		return

@@ -55,6 +55,16 @@ type Layer struct {
 // Len returns the number of elements.
 func (l *Layer) Len() int { return len(l.Cells) }
 
+// Terms returns the number of terms in the arguments.
+func (l *Layer) Terms() (n int) {
+	for _, forms := range l.Arguments {
+		for _, f := range forms {
+			n += len(f.Terms)
+		}
+	}
+	return n
+}
+
 // Sources returns the IDs of the layers that the forms depend on, in ascending order.
 func Sources(forms []Form) []int {
 	var seen [layersMax]bool
