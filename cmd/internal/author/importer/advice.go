@@ -18,7 +18,7 @@ const sealedAdvice = "a sealed network must hold for all requests within the col
 
 // advise turns a miss of the limits into a refusal whose advice works. Looser limits can lead the
 // search to a cheaper Brain that misses them too, so it imports the model with every flag that it
-// recommends.
+// recommends. With bootstrapping there is no search, so the report shows which limits hold.
 func advise(ctx context.Context, o Options, missed *limitError) error {
 	progress := o.Progress
 	o.Explain, o.Price, o.retry = nil, nil, true
@@ -42,6 +42,10 @@ func advise(ctx context.Context, o Options, missed *limitError) error {
 	}
 	looser, next := o, missed
 	for range relaxationsMax {
+		if next.report != nil {
+			try = append(try, "accept that with "+looser.accepting(next.report).limitFlags(o))
+			break
+		}
 		if next.agree != nil {
 			looser.Agree = min(looser.Agree, *next.agree)
 		}
@@ -62,6 +66,22 @@ func advise(ctx context.Context, o Options, missed *limitError) error {
 		try = []string{"provide more rows, or train a smaller model"}
 	}
 	return Problem{missed.what, strings.Join(try, ", or ")}
+}
+
+// accepting returns the options with limits that both the held-out rows and all rows meet.
+func (o Options) accepting(r *Report) Options {
+	numbers := max(r.Same.numberExcess(), r.All.numberExcess()) > 1
+	for _, a := range []agreement{r.Same, r.All} {
+		// MaxError replaces the limits of all numbers, including those that hold.
+		met := a.refusal(0)
+		if numbers {
+			o.MaxError = max(o.MaxError, met.maxError)
+		}
+		if met.agree != nil {
+			o.Agree = min(o.Agree, *met.agree)
+		}
+	}
+	return o
 }
 
 // unforced returns the options without those that can cost accuracy, and their flags.

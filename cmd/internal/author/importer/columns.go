@@ -120,7 +120,7 @@ type client struct {
 	headroom     int
 	// sealed is as in [Options].
 	sealed bool
-	// picture is set if the columns form a picture or a series, whose numbers are all of one kind.
+	// picture is set if the columns form a picture or a series, whose numbers share ranges.
 	picture bool
 }
 

@@ -5,7 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
+	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/packing"
@@ -18,11 +20,18 @@ import (
 const (
 	bootstrapParams = "ckks-16b"
 	smallerNetwork  = "use fewer or smaller layers, or shorter sequences"
-
-	// calibrationValues bounds the rows times the units of a calibration, and offerValues those of
-	// the calibration that only prices an offer.
-	calibrationValues, offerValues = 1 << 27, 1 << 22
 )
+
+// A deepBudget bounds the work of [lowerDeep]: the rows of the calibration times the network's
+// units, and times its terms.
+type deepBudget struct{ values, products int64 }
+
+func importBudget() deepBudget { return deepBudget{1 << 27, math.MaxInt64} }
+
+// offerBudget suffices to price ResNet-20.
+func offerBudget() deepBudget { return deepBudget{1 << 22, 1 << 31} }
+
+var errBudget = errors.New("the network is too large for an estimate")
 
 // checkBootstrap refuses options that do not go with bootstrapping.
 func (o Options) checkBootstrap() error {
@@ -51,21 +60,46 @@ func withOffer(ctx context.Context, v *view, t *table, o Options, refusal error)
 	if !deep || !errors.Is(refusal, ErrModel) || o.Bootstrap || o.retry {
 		return refusal
 	}
-	if o.Bootstrap = true; o.checkBootstrap() != nil {
-		return refusal
-	}
-	progress := o.Progress
-	o.Progress = func(text string) { progress("estimating the cost of bootstrapping: " + text) }
-	d, err := lowerDeep(ctx, v, t, o, offerValues)
-	if err != nil {
+	offer := bootstrapOffer(ctx, v, t, o)
+	if offer == "" {
 		return cmp.Or(ctx.Err(), refusal)
 	}
-	offer := "pass --bootstrap, which takes " + d.report.Costs.bootstrapText()
 	if missed, ok := errors.AsType[*limitError](refusal); ok {
 		missed.offer = offer
 		return refusal
 	}
 	return offering(refusal, offer)
+}
+
+// bootstrapOffer proposes bootstrapping, or returns "" if that is known to fail.
+func bootstrapOffer(ctx context.Context, v *view, t *table, o Options) string {
+	var omit []string
+	if o.Pool != "" {
+		o.Pool, omit = "", append(omit, "--pool")
+	}
+	if params, err := fhe.ParamsByName(o.Params); err == nil && !params.Bootstraps() {
+		o.Params, omit = "", append(omit, "--params")
+	}
+	if o.Bootstrap = true; o.checkBootstrap() != nil {
+		return ""
+	}
+	offer, budget := "pass --bootstrap", offerBudget()
+	if omit != nil {
+		// Only check the operators: the view may have lost its max pooling.
+		offer, budget = offer+" without "+strings.Join(omit, " and "), deepBudget{}
+	}
+	progress := o.Progress
+	o.Progress = func(text string) { progress("estimating the cost of bootstrapping: " + text) }
+	d, err := lowerDeep(ctx, v, t, o, budget)
+	switch {
+	case errors.Is(err, errBudget):
+		return offer + ", which is much slower and has no proof. Its cost has not been estimated, " +
+			"and its accuracy has not been tested"
+	case err != nil:
+		return ""
+	}
+	return offer + ", which takes " + d.report.Costs.bootstrapText() +
+		". Its accuracy has not been tested"
 }
 
 func offering(refusal error, offer string) error {
@@ -86,9 +120,9 @@ func (c Costs) bootstrapText() string {
 		some(c.Bootstraps, "bootstrap"), took, size(c.KeyBytes), size(c.NodeBytes))
 }
 
-// lowerDeep returns a draft that bootstraps. It calibrates it on about that many values.
+// lowerDeep returns a draft that bootstraps, or errBudget.
 func lowerDeep(
-	ctx context.Context, v *view, t *table, o Options, values int,
+	ctx context.Context, v *view, t *table, o Options, budget deepBudget,
 ) (*draft, error) {
 	if len(forests(v.model, v.ending.scores)) > 0 {
 		return nil, Problem{"decision trees do not need bootstrapping", "omit --bootstrap"}
@@ -103,6 +137,13 @@ func lowerDeep(
 	if err != nil {
 		return nil, err
 	}
+	var terms int64
+	for _, l := range layers {
+		terms += int64(l.Terms())
+	}
+	if terms*rowsMin > budget.products {
+		return nil, errBudget
+	}
 	o.Progress("arranging the layers")
 	numbers := !slices.ContainsFunc(t.client.slots, func(s slot) bool { return s.kind != slotNumber })
 	layouts, err := packing.Arrange(ctx, layers, params.Slots(), numbers)
@@ -110,10 +151,12 @@ func lowerDeep(
 		return nil, err
 	}
 	n := newDeepNetwork(layers, layouts)
-	x := t.client.vectors(t.rows).some(cut(len(t.rows)).known).sample(max(rowsMin, values/n.units()))
+	rows := int(min(budget.values/int64(n.units()), budget.products/terms))
+	x := t.client.vectors(t.rows).some(cut(len(t.rows)).known).sample(max(rowsMin, rows))
 	if err := n.calibrate(ctx, x, o); err != nil {
 		return nil, err
 	}
+	j.warnings = append(j.warnings, n.warnings()...)
 	n.placeBounds()
 	o.Progress("compiling for " + params.Name())
 	s := &search{judge: j, options: o}

@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -20,8 +21,9 @@ const (
 	boundMargin = 2
 
 	// seriesError is the rms error, as a share of an activation's span, at which a degree suffices.
-	// seriesErrorMax bounds the largest error anywhere on the interval.
-	seriesError, seriesErrorMax = 0x1p-10, 0.1
+	// The largest error on the interval causes a warning above seriesErrorTarget, and a refusal above
+	// seriesErrorMax.
+	seriesError, seriesErrorTarget, seriesErrorMax = 0x1p-10, 0.01, 0.1
 )
 
 // calibrate chooses all scales, bounds and series from rows of the client's vector.
@@ -58,6 +60,17 @@ func (n *deepNetwork) calibrate(ctx context.Context, x grid, o Options) error {
 		return g, nil
 	})
 	return err
+}
+
+// warnings names the least accurate series, if it misses its target.
+func (n *deepNetwork) warnings() []string {
+	l := slices.MaxFunc(n.layers, func(a, b *deepLayer) int { return cmp.Compare(a.worst, b.worst) })
+	if l.worst <= seriesErrorTarget {
+		return nil
+	}
+	return []string{fmt.Sprintf("the least accurate polynomial, in the layer %.80q, is off by up to "+
+		"%s %% of the activation's span; requests unlike your rows can have larger errors than reported",
+		l.Name, brief(100*l.worst))}
 }
 
 func (l *deepLayer) uniform(v float64) []float64 { return slices.Repeat([]float64{v}, l.Len()) }
@@ -127,13 +140,20 @@ func (l *deepLayer) approximate(g grid, degree int) error {
 	if s.y, err = f.at(points); err != nil {
 		return err
 	}
+	if slices.ContainsFunc(s.y, func(y float64) bool { return !finite(y) }) {
+		return Problem{
+			fmt.Sprintf("the activation %.80q is not finite everywhere from %.3g to %.3g, which is the "+
+				"range of its inputs with a margin", l.Name, points[0], points[len(points)-1]),
+			"bound its argument with Clip, to a positive minimum for Sqrt or Log",
+		}
+	}
 	if l.result.scale = a.scale; f.power != 1 {
 		l.result.scale = l.uniform(unitFor(most(s.y)))
 	}
 	for i := range s.y {
 		s.y[i] /= l.result.scale[0]
 	}
-	if l.series = s.lowestSeries(degree, f.power == 1); l.series == nil {
+	if l.series, l.worst = s.lowestSeries(degree, f.power == 1); !(l.worst <= seriesErrorMax) {
 		p := Problem{
 			fmt.Sprintf("no polynomial approximates the activation %.80q from %.3g to %.3g", l.Name,
 				points[0], points[len(points)-1]), "use a continuous activation, and normalise its inputs",
@@ -177,16 +197,16 @@ func (v *deepVector) density(g grid, symmetric bool) (s sampled) {
 }
 
 // lowestSeries returns the series of the given degree, or else with the fewest levels that suffice.
-// It returns nil if even that is far off. If the function is a line plus an even function, as ReLU
+// It also returns the largest error. If the function is a line plus an even function, as ReLU
 // is, kinked drops the other odd terms, which saves products.
-func (s sampled) lowestSeries(degree int, kinked bool) (c []float64) {
+func (s sampled) lowestSeries(degree int, kinked bool) (c []float64, worst float64) {
 	degrees := []int{3, 7, 15, 31, abi.PolyDegreeMax}
 	if degree != 0 {
 		degrees = []int{degree}
 	} else if kinked {
 		degrees = []int{abi.PolyDegreeMax}
 	}
-	span, worst := max(slices.Max(s.y)-slices.Min(s.y), layerNoise), 0.0
+	span := max(slices.Max(s.y)-slices.Min(s.y), layerNoise)
 	for _, d := range degrees {
 		c, _ = s.fit(d)
 		for k := 3; k <= d && kinked; k += 2 {
@@ -198,12 +218,9 @@ func (s sampled) lowestSeries(degree int, kinked bool) (c []float64) {
 			off := distance(series(c, x)/span, s.y[i]/span)
 			squares, worst = squares+float64(s.weight[i]*off*off), max(worst, off)
 		}
-		if math.Sqrt(squares) <= seriesError && worst <= seriesErrorMax/10 {
+		if math.Sqrt(squares) <= seriesError && worst <= seriesErrorTarget {
 			break
 		}
 	}
-	if !(worst <= seriesErrorMax) {
-		return nil
-	}
-	return c
+	return c, worst
 }

@@ -1,10 +1,12 @@
 package importer
 
 import (
+	"bytes"
 	"math/rand/v2"
 	"testing"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/author/onnx"
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/encode"
 	"github.com/cerberus-host/cerberus/fhe/lattigo"
@@ -42,4 +44,19 @@ func (d *Draft) EncryptedError(t *testing.T, request []byte) float64 {
 	scores := Must(lattigo.DecryptVector(secret, c.Plan.Outputs[0], out[0]))
 	addScaled(scores, -1, Must(w.results(request))[scoreVector])
 	return most(scores) / scoreSize
+}
+
+// UpperEnds returns the upper end of each column's range.
+func UpperEnds(model, table []byte) (ends []float64) {
+	for _, col := range Must(readTable(table, Must(onnx.Read(model)), Options{})).client.columns {
+		ends = append(ends, col.high)
+	}
+	return ends
+}
+
+// CheckModel finishes a network whose weights have that many tensors and bytes.
+func CheckModel(tensors, length int) error {
+	var w writer
+	w.tensors, w.blob = make([]abi.Tensor, tensors), *bytes.NewBuffer(make([]byte, length))
+	return w.deepNetwork(&deepNetwork{layers: []*deepLayer{{}}})
 }

@@ -21,7 +21,7 @@ func (v *view) unroll(ctx context.Context, c *client, slots int) ([]*unroll.Laye
 	switch {
 	case ctx.Err() != nil:
 		return nil, ctx.Err()
-	case unsupported && slices.Contains([]string{"RNN", "GRU", "LSTM"}, node.Node.Op):
+	case unsupported && isRecurrent(node.Node):
 		return nil, Problem{err.Error(), "use one sequence of a fixed length for each row"}
 	case unsupported:
 		return nil, Problems{problemOf(node.Node)}
@@ -37,6 +37,8 @@ func (v *view) unroll(ctx context.Context, c *client, slots int) ([]*unroll.Laye
 	}
 	return layers, nil
 }
+
+func isRecurrent(n *onnx.Node) bool { return n.Op == "RNN" || n.Op == "GRU" || n.Op == "LSTM" }
 
 // deepGraph returns the graph after the encoders and imputers, which the client computes.
 func (v *view) deepGraph(m *mapper) (unroll.Graph, error) {

@@ -20,8 +20,10 @@ type deepLayer struct {
 	layout    packing.Layout
 	arguments []*deepArgument
 	result    deepVector
-	// series replaces the activation, in the node's units.
+	// series replaces the activation, in the node's units. worst is its largest error, as a share of
+	// the activation's span.
 	series []float64
+	worst  float64
 	// lastUser is the last layer that reads the result.
 	lastUser *deepLayer
 }

@@ -75,6 +75,7 @@ func TestBootstrapOffer(t *testing.T) {
 		_, err := importer.Convert(t.Context(), o)
 		for _, want := range []string{
 			cause, "pass --bootstrap, which takes 2 bootstraps", "MB of keys", "memory", "no proof",
+			"accuracy has not been tested",
 		} {
 			wantRefusal(t, err, want)
 		}

@@ -165,6 +165,9 @@ func attempt(ctx context.Context, o Options) (*draft, error) {
 	if err == nil {
 		d.notes = append(d.notes, notes...)
 		err = d.examine(ctx, raw, o.Progress)
+		if missed, ok := errors.AsType[*limitError](err); ok && o.Bootstrap {
+			missed.report = d.report
+		}
 	}
 	return d, withOffer(ctx, v, t, o, err)
 }

@@ -81,6 +81,8 @@ type limitError struct {
 	slow bool
 	// offer, if not empty, proposes bootstrapping.
 	offer string
+	// report is set if other limits would lead to the same Brain.
+	report *Report
 }
 
 func (e *limitError) Error() string { return e.what }

@@ -41,7 +41,7 @@ func (t *table) measure(m *onnx.Model, declared map[string][2]float64) {
 	convolves := slices.ContainsFunc(m.Nodes, func(n *onnx.Node) bool { return n.Op == "Conv" })
 	c.picture = len(c.inputs) == 1 && (len(c.inputs[0].Shape) > 1 || convolves)
 	if c.picture || c.saturates(rows) {
-		c.shareRange()
+		c.shareRanges(c.rangeCount(m, rows))
 	}
 	c.declare(declared)
 	c.widenComputed(rows)
@@ -131,21 +131,53 @@ func (c *client) saturates(rows [][]cell) bool {
 	return part*reach >= len(lows)
 }
 
-// shareRange gives all pixels of a picture the same range. The rows alone would refuse a picture
-// with something in a corner where they have nothing.
-func (c *client) shareRange() {
-	low, high := math.Inf(1), math.Inf(-1)
+// rangeCount returns the number of features if the input is a sequence whose features differ widely
+// in scale, and otherwise 1. A feature that is nearly always the same is no evidence: it may be the
+// border of a picture whose rows are the time steps.
+func (c *client) rangeCount(m *onnx.Model, rows [][]cell) int {
+	const widely, tail = 16, 20
+	shape := c.inputs[0].Shape
+	if len(shape) != 2 || shape[1] < 2 || !slices.ContainsFunc(m.Nodes, isRecurrent) {
+		return 1
+	}
+	features := make([][]float64, shape[1])
+	for i, col := range c.columns {
+		if f := col.at % len(features); col.formula == nil {
+			features[f] = append(features[f], finiteIn(rows, i)...)
+		}
+	}
+	low, high, narrowest := math.Inf(1), math.Inf(-1), math.Inf(1)
+	for _, v := range features {
+		if len(v) == 0 {
+			continue
+		}
+		slices.Sort(v)
+		last := len(v) - 1
+		if low, high = min(low, v[0]), max(high, v[last]); v[last/tail] < v[last-last/tail] {
+			narrowest = min(narrowest, v[last]-v[0])
+		}
+	}
+	if widely*narrowest < high-low {
+		return len(features)
+	}
+	return 1
+}
+
+// shareRanges gives the same range to every nth number of the input. The rows alone would refuse a
+// picture with something in a corner where they have nothing.
+func (c *client) shareRanges(n int) {
+	low, high := slices.Repeat([]float64{math.Inf(1)}, n), slices.Repeat([]float64{math.Inf(-1)}, n)
 	for _, col := range c.columns {
 		if !col.numeric() {
 			return
 		}
-		if col.formula == nil {
-			low, high = min(low, col.low), max(high, col.high)
+		if f := col.at % n; col.formula == nil {
+			low[f], high[f] = min(low[f], col.low), max(high[f], col.high)
 		}
 	}
 	for i := range c.columns {
 		if col := &c.columns[i]; col.formula == nil {
-			col.low, col.high = low, high
+			col.low, col.high = low[col.at%n], high[col.at%n]
 		}
 	}
 }

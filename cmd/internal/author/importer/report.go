@@ -39,7 +39,8 @@ type Report struct {
 	// Settled is the share of held-out answers whose label no node can change without failing the
 	// proof. It is nil for a regression, and for a Brain that is checked by running it again.
 	Settled *float64 `json:"settled,omitempty"`
-	// Warnings name the limits that the held-out rows miss by no more than chance explains.
+	// Warnings name the limits that the held-out rows miss by no more than chance explains, and
+	// other risks that do not prevent the import.
 	Warnings []string `json:"warnings,omitempty"`
 	// Clamped reports that numbers outside a column's range are taken as its nearer end.
 	Clamped bool     `json:"clamped,omitempty"`

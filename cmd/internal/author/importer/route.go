@@ -5,7 +5,7 @@ import "context"
 // lower finds a recipe that answers as the model does.
 func lower(ctx context.Context, v *view, t *table, o Options) (*draft, error) {
 	if o.Bootstrap {
-		d, err := lowerDeep(ctx, v, t, o, calibrationValues)
+		d, err := lowerDeep(ctx, v, t, o, importBudget())
 		v.deep = err == nil
 		return d, err
 	}
