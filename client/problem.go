@@ -69,6 +69,10 @@ const (
 	// ProblemDeclined: the Brain cannot answer this request. Values: reason, in its author's words,
 	// which may quote the request.
 	ProblemDeclined = "declined"
+	// ProblemWithheld: a sealed Brain's answer was decrypted and discarded, because its range flag is
+	// raised or a score exceeds its bound. The question was counted. Do not repeat or reword it: that
+	// tells the nodes one bit, which can depend on the request or the secret key.
+	ProblemWithheld = "withheld"
 	// ProblemMisdescribed: the node told something else about a Brain than its module does. Values:
 	// brain. The client does not open this version any more.
 	ProblemMisdescribed = "misdescribed"

@@ -149,6 +149,10 @@ func outerTroubles() map[string]trouble {
 		}, ErrRefused, map[string]string{
 			"message": "the node is too old for this", "fix": "Install a newer cerberus there",
 		}},
+		ProblemWithheld: {func(*testing.T, *Client) error {
+			b := &Brain{manifest: &abi.Manifest{Outputs: []abi.Output{{Name: "y", Bound: 1}}}}
+			return b.checkScores(scores{"y": {2}}, nil)
+		}, ErrRefused, nil},
 		ProblemStore: {func(t *testing.T, c *Client) error {
 			dir, err := NewDirStore(t.TempDir())
 			if err != nil {

@@ -106,9 +106,10 @@ func checkFlag(scheme *blind.Scheme, opened scores) error {
 	if !scheme.FlagRaised(opened) {
 		return nil
 	}
-	return fmt.Errorf("%w: %w: the request is unlike those that the Brain was built for, so its "+
-		"answer could be wrong; the question was counted. Do not tell the members or ask again in other "+
-		"words: dishonest ones could learn about the request or your key", ErrRefused, fhe.ErrRange)
+	return explain(fmt.Errorf("%w: %w: the Brain reports that the request is unlike those that it "+
+		"was built for, so its answer could be wrong; the question was counted. Do not ask again in "+
+		"other words, or tell the author or a node: they could learn about the request or your key",
+		ErrRefused, fhe.ErrRange), ProblemWithheld)
 }
 
 // checkScores refuses scores beyond their declared bounds, which the Brain never returns for a
@@ -117,8 +118,9 @@ func (b *Brain) checkScores(values scores, rounding map[string]float64) error {
 	for _, o := range b.manifest.Outputs {
 		for _, v := range values[o.Name] {
 			if math.Abs(v) > float64(o.Bound)+2*rounding[o.Name] {
-				return fmt.Errorf("%w: the members returned a score beyond the bound of output %s; keep "+
-					"this error from them, because it depends on your secret key", ErrRefused, o.Name)
+				return explain(fmt.Errorf("%w: the members returned a score beyond the bound of output %s; "+
+					"keep this error from them, because it depends on your secret key", ErrRefused, o.Name),
+					ProblemWithheld)
 			}
 		}
 	}
