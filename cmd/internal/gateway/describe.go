@@ -44,6 +44,8 @@ type Description struct {
 	Example json.RawMessage `json:"example"`
 	// List is the edition of a sealed list.
 	List *client.ListInfo `json:"list,omitempty"`
+	// Bootstraps is [abi.Manifest.Bootstraps].
+	Bootstraps bool `json:"-"`
 }
 
 // Variant has the columns and the classes for one combination of public fields.
@@ -82,7 +84,7 @@ func newDescription(m *abi.Manifest, words, english about.Words) *Description {
 		},
 		Version: m.Version, PublicFields: []string{}, Columns: jsonList(rows.Fields(m)),
 		Classes: jsonList(m.Answer.Labels), Numbers: jsonList(m.Answer.Numbers),
-		Calibrated: words.Calibrated, Variants: variants(m),
+		Calibrated: words.Calibrated, Variants: variants(m), Bootstraps: m.Bootstraps(),
 		Schema: requestSchema(m, words), Example: exampleRequest(m, english),
 	}
 	for _, f := range m.PublicFields() {

@@ -10,6 +10,10 @@ import (
 	"github.com/cerberus-host/cerberus/internal/clock"
 )
 
+// BootstrapTimeout is the time that a frontend allows for one question to a Brain that bootstraps:
+// an hour for the keys, and one for each of two members or for a node and the rerun.
+const BootstrapTimeout = 3 * time.Hour
+
 // waitPhase is the event that the client repeats while no node reports on a submitted task.
 const waitPhase = "wait for the node"
 

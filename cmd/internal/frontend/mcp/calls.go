@@ -1,6 +1,7 @@
 package mcp
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -34,6 +35,8 @@ type job struct {
 	// the nodes something.
 	once bool
 	run  func(context.Context) (reply, error)
+	// timeout, if not zero, replaces jobTimeout.
+	timeout time.Duration
 }
 
 // outcome is the result of a job.
@@ -110,7 +113,7 @@ func (c *calls) start(session context.Context, j job) (*call, error) {
 	c.byKey[j.key] = started
 	c.running++
 	c.jobs.Go(func() {
-		ctx, cancel := context.WithTimeout(session, jobTimeout)
+		ctx, cancel := context.WithTimeout(session, cmp.Or(j.timeout, jobTimeout))
 		defer cancel()
 		reply, err := j.run(ctx)
 

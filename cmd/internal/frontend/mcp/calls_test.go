@@ -2,7 +2,9 @@ package mcp
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -174,4 +176,39 @@ func TestEndOfInputCancelsQuestions(t *testing.T) {
 			t.Errorf("the server ended after %s with %d open questions", time.Since(start), open)
 		}
 	})
+}
+
+func TestBootstrappingHasMoreTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := &fakeGateway{delay: 2 * time.Hour}
+		h := connect(t, g)
+		h.call("ask", askArguments("deep", "{}"))
+		<-time.After(g.delay)
+		if r, _ := h.call("ask", askArguments("deep", "{}")); r.Task != "task-1" {
+			t.Errorf("got %+v", r)
+		}
+	})
+}
+
+func TestHiddenRefusalInvitesNoRetry(t *testing.T) {
+	afterRun := func(code string) error {
+		return submittedError{errors.Join(client.ErrNoAnswer, client.Problem{Code: code})}
+	}
+	for _, c := range []struct {
+		name   string
+		err    error
+		hidden bool
+	}{
+		{"brain", afterRun(client.ProblemWithheld), true},
+		{"brain", afterRun(client.ProblemDeclined), false},
+		{"deep", afterRun(client.ProblemDeclined), true},
+		{"deep", afterRun(""), true},
+		{"deep", client.Problem{Code: client.ProblemRequest}, false},
+	} {
+		r, _ := connect(t, &fakeGateway{err: c.err}).call("ask", askArguments(c.name, "{}"))
+		if strings.Contains(r.Advice, adviceHidden) != c.hidden ||
+			strings.Contains(r.Advice, "Correct it") == c.hidden {
+			t.Errorf("%s, %q: %s", c.name, c.err, r.Advice)
+		}
+	}
 }

@@ -138,7 +138,9 @@ func (s *server) ask(a arguments) (job, error) {
 	if err != nil {
 		return job{}, err
 	}
-	j := newJob(func(ctx context.Context) (reply, error) {
+	j := newJob(func(long context.Context) (reply, error) {
+		ctx, cancel := context.WithTimeout(long, jobTimeout)
+		defer cancel()
 		d, err := s.askable(ctx, a.Name)
 		if err != nil {
 			return reply{}, err
@@ -150,9 +152,16 @@ func (s *server) ask(a arguments) (job, error) {
 		if d.List != nil {
 			return s.lookUp(ctx, q)
 		}
-		return s.send(ctx, q)
+		if !d.Bootstraps {
+			return s.send(ctx, q)
+		}
+		r, err := s.send(long, q)
+		if errors.Is(err, client.ErrNoAnswer) {
+			err = hiddenError{err}
+		}
+		return r, err
 	}, "ask", a.Name, a.Module, canonical)
-	j.once = true
+	j.once, j.timeout = true, gateway.BootstrapTimeout
 	return j, nil
 }
 

@@ -45,7 +45,7 @@ func (f *fakeGateway) Describe(
 		list = &client.ListInfo{Name: f.text, Values: []string{f.text}}
 	}
 	return &gateway.Description{
-		List: list,
+		List: list, Bootstraps: r.Name == "deep",
 		Match: gateway.Match{
 			Name: f.text, Title: f.text, Summary: f.text, NotFor: f.text, Price: f.text, Module: module,
 			LanguageModel: r.Name == "chat",

@@ -243,6 +243,7 @@ func (s *Server) postAsk(v *visit) (part, error) {
 	}
 	q := question{server: s, request: request, values: p.Form.kept(), price: p.Form.Price}
 	m := b.Manifest()
+	q.life = questionLife(m, 1)
 	q.steps = steps{language: m.IsLanguage(), rerun: m.NeedsRerun(), sealed: m.IsSealed()}
 	view, _ := s.question(nameOf(b), q).view()
 	p.Job = &view

@@ -140,6 +140,8 @@ func (q question) Failure(lang string) *failure {
 		f.Moved = true
 	case p.Code == client.ProblemSetupUntrusted:
 		f.Untrusted = true
+	case p.Code == client.ProblemWithheld:
+		f.Withheld = true
 	case p.Code == client.ProblemDeclined:
 		f.Declined = p.Values["reason"]
 	case errors.Is(q.err, client.ErrChanged) && p.Values["new"] != "":
@@ -160,6 +162,8 @@ type failure struct {
 	Untrusted bool
 	// Accepted tells that the change was accepted, and the new form is there.
 	Accepted bool
+	// Withheld reports that the answer was decrypted and discarded.
+	Withheld bool
 	// Declined is why the Brain cannot answer, in its author's words.
 	Declined string
 	// Change is what a person can accept.

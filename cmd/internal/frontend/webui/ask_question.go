@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"math"
 	"net/url"
 	"runtime/debug"
 	"sync"
 	"time"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 )
@@ -20,6 +22,8 @@ type question struct {
 	// values are what the form had, so that a page that is loaded again has it, too.
 	values filled
 	price  string
+	// life is the time limit, unless there is a table.
+	life time.Duration
 
 	// table is there if the question is about the rows of one.
 	table *tableRun
@@ -32,10 +36,20 @@ type question struct {
 	accepted bool
 }
 
+// questionLife returns the time limit for asking a Brain about a number of rows.
+func questionLife(m *abi.Manifest, rows int) time.Duration {
+	if !m.Bootstraps() {
+		return jobLife
+	}
+	const rowsMax = int(math.MaxInt64 / gateway.BootstrapTimeout)
+	return time.Duration(min(max(rows, 1), rowsMax)) * gateway.BootstrapTimeout
+}
+
 // question asks a Brain, whether or not somebody looks.
 func (s *Server) question(name string, q question) *job {
 	begun := s.guard.now()
-	return s.begin("brain "+name, "question", q, func(ctx context.Context, j *job) {
+	ctx, stop := context.WithTimeout(context.Background(), q.life)
+	return s.beginWith(ctx, stop, "brain "+name, "question", q, func(ctx context.Context, j *job) {
 		var mu sync.Mutex
 		update := func(change func(q *question)) {
 			mu.Lock()
@@ -113,7 +127,7 @@ func (s *Server) askAgain(v *visit) (part, error) {
 		return part{template: "question-job", data: &view}, nil
 	}
 	view, _ := s.question(name, question{
-		server: s, request: q.request, values: q.values, price: q.price,
+		server: s, request: q.request, values: q.values, price: q.price, life: q.life,
 		steps: steps{language: q.steps.language, rerun: q.steps.rerun, sealed: q.steps.sealed},
 	}).view()
 	return part{template: "question-job", data: &view}, nil

@@ -24,6 +24,8 @@ type tableRun struct {
 	rows *client.Rows
 	// module is the version of the Brain that read the rows.
 	module string
+	// life is the time limit for all rows.
+	life time.Duration
 	// kept has the indices of the columns that are shown beside the answers.
 	kept    []int
 	answers []csvask.Answer
@@ -46,6 +48,7 @@ func (s *Server) postRows(v *visit) (part, error) {
 		return part{}, errGone
 	}
 	run := tableRun{rows: t.rows, module: t.brain.Module().String()}
+	run.life = questionLife(t.brain.Manifest(), len(t.rows.List))
 	for i, c := range t.header.Columns {
 		if c.Field == "" && c.Sample != "" && len(run.kept) < keptShown {
 			run.kept = append(run.kept, i)
@@ -63,7 +66,8 @@ func (s *Server) askRows(name, lang string, run tableRun, price string) *job {
 	run.answers, run.asked, run.took = nil, 0, 0
 	q := question{server: s, price: price, table: &run}
 	q.values.text = map[string]string{"brain": name}
-	return s.begin("brain "+name, "question", q, func(ctx context.Context, j *job) {
+	ctx, stop := context.WithTimeout(context.Background(), run.life)
+	return s.beginWith(ctx, stop, "brain "+name, "question", q, func(ctx context.Context, j *job) {
 		defer func() {
 			j.show(q)
 			rest(q.brain)

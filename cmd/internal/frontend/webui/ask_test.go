@@ -195,3 +195,24 @@ func TestPendingValidatorsAreNoStep(t *testing.T) {
 		t.Errorf("got %+v, want the last step to be current", list)
 	}
 }
+
+func TestWithheldAnswer(t *testing.T) {
+	v, err := newVisitor(t), client.Problem{Code: client.ProblemWithheld}
+	q := question{server: v.server, err: err, steps: steps{at: stepCheck}}
+	for lang, want := range map[string]string{"en": "Do not ask again", "ja": "質問し直さないで"} {
+		v.lang = lang
+		wantText(t, v.rendered("question", jobView{Over: true, Data: q}), want, "!No answer was")
+		wantText(t, v.server.refusal(lang, clinic(t), err), want)
+	}
+}
+
+func TestQuestionLife(t *testing.T) {
+	for _, rows := range []int{1, 100, 1 << 20} {
+		if got := questionLife(&abi.Manifest{Params: "ckks-16b"}, rows); got.Hours() < float64(rows) {
+			t.Errorf("%d rows with bootstrapping have %v", rows, got)
+		}
+		if got := questionLife(new(abi.Manifest), rows); got != jobLife {
+			t.Errorf("%d rows without bootstrapping have %v", rows, got)
+		}
+	}
+}

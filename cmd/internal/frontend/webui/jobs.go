@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// jobLife is how long a question, or anything like it, lasts at most.
+	// jobLife is how long a question, or anything like it, lasts at most; see also questionLife.
 	jobLife = 15 * time.Minute
 	// jobsMax bounds the answers that are kept for the reader; the oldest goes first.
 	jobsMax = 100

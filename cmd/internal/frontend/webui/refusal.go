@@ -30,6 +30,8 @@ func (s *Server) refusal(lang string, b schema, err error) string {
 		return s.inputProblem(lang, p, label)
 	case p.Code == client.ProblemDeclined:
 		return s.words.text(lang, "question.declined") + " " + p.Values["reason"]
+	case p.Code == client.ProblemWithheld:
+		return s.words.text(lang, "trouble.withheld")
 	case p.Code == client.ProblemRange:
 		text := s.words.text(lang, "table.range", label, s.newForm(lang, b, filled{}).hint(in))
 		if unit := p.Values["other_unit"]; unit != "" {

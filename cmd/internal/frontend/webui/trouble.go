@@ -20,6 +20,8 @@ func (s *Server) explain(lang string, err error) trouble {
 	switch {
 	case p.Code == client.ProblemMisdescribed:
 		return trouble{s.words.text(lang, "trouble.misdescribed"), err.Error()}
+	case p.Code == client.ProblemWithheld:
+		return trouble{s.words.text(lang, "trouble.withheld"), err.Error()}
 	case reasonWord(p.Values["reason"]) != reasonWord(""):
 		return trouble{s.words.text(lang, reasonWord(p.Values["reason"])), err.Error()}
 	case p.Values["reason"] == "too_few_units":
