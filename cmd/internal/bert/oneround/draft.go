@@ -95,9 +95,10 @@ func (c *circuit) classifier(tokensMax int) *bert.Classifier {
 func (c *circuit) manifest(o Options, params string, tokensMax int) *abi.Manifest {
 	labels := c.model.source.Encoder.Labels
 	use := cmp.Or(o.Summary, "Classifies a text with a BERT, in one round.")
-	if o.Source != "" {
-		use += fmt.Sprintf(" Imported from %s at commit %s. Licence: %s.", o.Source, o.Commit,
-			abi.Printable(cmp.Or(o.Licence, "unknown"), abi.LabelBytesMax))
+	if o.Sealed {
+		use += credit("Embeddings", o.BaseSource, o.BaseCommit, o.BaseLicence)
+	} else {
+		use += credit("Imported", o.Source, o.Commit, o.Licence)
 	}
 	return &abi.Manifest{
 		Manifest: abi.ManifestVersion, ABI: abi.Version, Name: o.Name, Version: "1.0.0",
@@ -110,6 +111,15 @@ func (c *circuit) manifest(o Options, params string, tokensMax int) *abi.Manifes
 		LimitsOfUse: fmt.Sprintf("A text can have %d tokens, and is refused if it is very unlike those "+
 			"of the import. Results approximate the original model's.", tokensMax),
 	}
+}
+
+// credit returns the sentences that name a model on the hub, or "" if it has no source.
+func credit(lead, source, commit, licence string) string {
+	if source == "" {
+		return ""
+	}
+	return fmt.Sprintf(" %s from %s at commit %s. Licence: %s.", lead, source, commit,
+		abi.Printable(cmp.Or(licence, "unknown"), abi.LabelBytesMax))
 }
 
 func (d *draft) request(text string) (*hostcall.Request, error) {

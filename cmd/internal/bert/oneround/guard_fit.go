@@ -68,7 +68,7 @@ func (t fitter) fitInverse(
 		lowest = float64(v.low * float64(i) / samples)
 		s.Error = max(s.Error, math.Abs(s.at(lowest)/f(lowest)-1))
 	}
-	s.guardDegree = min(degree+1, stageDegree)
+	s.guardDegree, s.lowest = min(degree+1, stageDegree), lowest
 	return s.rebased(interval{0, 2 * v.high / (1 + t.reach(s.guardDegree, distinct)), true}), lowest
 }
 

@@ -35,6 +35,9 @@ type Options struct {
 	Name, Out string
 	// Summary, Source, Commit and Licence are recorded in the manifest if they are known.
 	Summary, Source, Commit, Licence string
+	// BaseSource, BaseCommit and BaseLicence describe Base. A sealed Brain records them instead of
+	// Source, Commit and Licence, which would identify the secret model.
+	BaseSource, BaseCommit, BaseLicence string
 	// Data is a table of typical texts. Encoding and Sheet are those of package ingest.
 	Data, Encoding, Sheet string
 	// Column and Label name the columns of texts and expected labels, unless they have usual names.

@@ -94,11 +94,11 @@ func (s *Sealed) text(line func(title, format string, args ...any)) {
 	if s.BaseEmbeddings {
 		owner = "the base model's"
 	}
-	line("public", "the tokeniser, %s embeddings, sizes, labels, and the logits' bound as a power of "+
-		"two", owner)
+	line("public", "the tokeniser, %s embeddings, sizes, labels, cost, the inputs' levels, and the "+
+		"logits' bound as a power of two", owner)
 	line("an answer", "%d bits with its range flag; rounding changes a logit by at most %.2g", s.Bits,
 		s.Rounding)
-	line("a copy", "takes roughly 1,000 answers: in a trial with BERT-tiny, they gave the same label "+
-		"for 89 %% of new texts; keep the quotas well below")
+	line("a copy", "of BERT-tiny gave the same label for 75 %% of new texts after 250 answers, and "+
+		"for 89 %% after 1,000; a dishonest client may need fewer")
 	line("members", "need --memory-bytes %dMB", s.MemberBytes/1e6)
 }

@@ -19,6 +19,11 @@ func TestSealedShapes(t *testing.T) {
 			!strings.Contains(r.Text(), "own embeddings") {
 			t.Errorf("%v:\n%s", s, r.Text())
 		}
+		for _, series := range r.Series {
+			if strings.HasSuffix(series.Name, "LayerNorm") && series.Low <= 0 {
+				t.Errorf("%v: %s", s, series.describe())
+			}
+		}
 	}
 }
 
@@ -28,7 +33,12 @@ func TestSealedModuleHidesTheTraining(t *testing.T) {
 	delete(base.tensors, "classifier.weight")
 	f := newFixture(tiny)
 	f.options.Sealed, f.options.Base = true, base.write(t)
+	f.options.BaseSource = "public/base"
 	_, first, _ := f.build(t, testLanes)
+	if use := first.manifest.IntendedUse; !strings.Contains(use, "public/base") {
+		t.Errorf("no credit for the base in %q", use)
+	}
+	f.options.Source, f.options.Commit = "private/tuned", "abc123"
 	for name := range f.tensors {
 		if strings.Contains(name, "_embeddings") || strings.HasPrefix(name, "classifier") {
 			f.scale(name, 1.001)

@@ -1,6 +1,7 @@
 package oneround
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 )
@@ -68,6 +69,15 @@ type Series struct {
 	// least sum or mean square of the normalised vector for which the flag stays quiet.
 	guardDegree int
 	normMin     float64
+	// lowest is the argument from which Error holds for a guarded inverse, whose Low is 0.
+	lowest float64
+}
+
+// reported returns the series for a report, with the interval on which its error holds.
+func (s Series) reported() Series {
+	return Series{
+		Name: s.Name, Degree: s.Degree, Low: cmp.Or(s.lowest, s.Low), High: s.High, Error: s.Error,
+	}
 }
 
 // gain is the factor that gives the interval a width of 2, which saves the series a level.
@@ -105,7 +115,7 @@ func interpolate(name string, degree int, v interval, f, unit func(float64) floa
 type approximation struct {
 	layers []layerSeries
 	pooler Series
-	// all lists the series that determine the precision.
+	// all lists the series that determine the precision, as they are reported.
 	all []Series
 	// guards is that of the fitter.
 	guards int
@@ -151,10 +161,11 @@ func approximate(m *Model, seen *ranges, tokens int, t fitter) (*approximation, 
 		s.feedForwardNorm, _ = t.fitInverse(name+"output LayerNorm", 31, r.feedForwardNorm.doubled(),
 			inverseRoot, true, lanes)
 		a.layers = append(a.layers, s)
-		a.all = append(a.all, s.exp, s.fine, s.attentionNorm, s.activation, s.feedForwardNorm)
+		a.all = append(a.all, s.exp.reported(), s.fine.reported(), s.attentionNorm.reported(),
+			s.activation.reported(), s.feedForwardNorm.reported())
 	}
 	a.pooler = t.fit("pooler", 63, seen.pooler.widened(), tanh, absolute)
-	a.all = append(a.all, a.pooler)
+	a.all = append(a.all, a.pooler.reported())
 	for _, s := range a.all {
 		if !(s.Error <= seriesErrorMax) {
 			return nil, refusef("its values vary too widely for one round: %s, and the limit is %g; "+
