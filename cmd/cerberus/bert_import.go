@@ -10,6 +10,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/cmd/internal/author/importer"
 	"github.com/cerberus-host/cerberus/cmd/internal/bert/oneround"
+	"github.com/cerberus-host/cerberus/cmd/internal/language/convert"
 	"github.com/cerberus-host/cerberus/cmd/internal/language/hub"
 )
 
@@ -75,14 +76,16 @@ func (g *globals) importOneRound(c *cobra.Command, source string, o importer.Opt
 		return err
 	}
 	base, _ := c.Flags().GetString("base")
+	var from convert.Options
 	if base != "" {
-		if base, _, err = g.findLanguageModel(c.Context(), base, oneRoundBytesMax, p); err != nil {
+		if base, from, err = g.findLanguageModel(c.Context(), base, oneRoundBytesMax, p); err != nil {
 			return fmt.Errorf("--base: %w", err)
 		}
 	}
 	report, err := oneround.Import(c.Context(), dir, oneround.Options{
 		Name: o.Name, Out: o.Out, Summary: o.IntendedUse,
 		Source: origin.Source, Commit: origin.Commit, Licence: origin.Licence,
+		BaseSource: from.Source, BaseCommit: from.Commit, BaseLicence: from.Licence,
 		Data: o.Data, Encoding: o.Encoding, Sheet: o.Sheet,
 		Column: cmp.Or(o.Columns...), Label: cmp.Or(o.Label...), Agree: o.Agree, MaxError: o.MaxError,
 		Sealed: o.Sealed, Base: base, Progress: importProgress(g, p, time.Now),
