@@ -379,18 +379,11 @@ sandbox-compare: ## Run hostile modules in other hosts, too, and write the table
 eval: build ## Score the Brains on their held-out data, plain and encrypted
 	go run ./tools/eval
 
-# The inner loops of these packages are too slow with the race detector. Lattigo and our arithmetic
-# are instrumented only in the tests that share them among goroutines; gnark and wazero are not.
-UNINSTRUMENTED := consensys/... tuneinsight/... tetratelabs/wazero/internal/... \
-	cerberus-host/cerberus/fhe/rns cerberus-host/cerberus/fhe/encode \
-	cerberus-host/cerberus/fhe/native/kernel
-
+# Every package must be instrumented: with -race=false for some, the detector reports false races in
+# the standard library.
 .PHONY: race
-race: ## Run the short tests under the race detector (needs a C compiler)
-	export CGO_ENABLED=1
-	go test -race -vet=off -run TestConcurrent ./fhe/lattigo ./fhe/encode
-	go test -race -vet=off -short -timeout 120m \
-		$(foreach p,$(UNINSTRUMENTED),'-gcflags=github.com/$(p)=-dwarf=false -race=false') ./...
+race: ## Run the short tests under the race detector (hours; needs a C compiler)
+	CGO_ENABLED=1 go test -race -vet=off -short -timeout 6h ./...
 
 .PHONY: cross
 cross: ## Build for every other target; compare the golden digests on other machines

@@ -61,9 +61,11 @@ func hiddenEqualsLocal(t *testing.T, r *languageRig) {
 			t.Errorf("%s always answers %v", name, texts)
 		}
 	}
-	if bytes.Contains(u.sent.Bytes(), []byte("confidential")) {
-		t.Error("a word of the prompt was sent")
-	}
+	u.set(func() { // preparations go on in the background
+		if bytes.Contains(u.sent.Bytes(), []byte("confidential")) {
+			t.Error("a word of the prompt was sent")
+		}
+	})
 }
 
 // view is everything that a node can count in one turn.
