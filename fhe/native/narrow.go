@@ -56,7 +56,9 @@ func (l *loadedPlan) loadNarrow(i int, coeffs, spare []uint64) int64 {
 		l.constants.narrow[slots[k]] = &limb
 	})
 	distinct := len(slots) * len(l.constants.narrow[slots[0]].distinct)
-	l.constants.distinctBytes += wordBytes * distinct
+	if len(coeffs) > 1 {
+		l.constants.distinctBytes += wordBytes * distinct
+	}
 	return wordBytes * int64(len(coeffs)+distinct)
 }
 

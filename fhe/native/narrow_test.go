@@ -36,7 +36,7 @@ func TestDistinctBytesMax(t *testing.T) {
 			l.loadNarrow(i, c.Encoded[i].Limbs[0], make([]uint64, p.N()*narrowScratch(p, 1)))
 		}
 	}
-	if before < 2 || cached() != 1 {
-		t.Errorf("%d of %d limbs stay transformed, want 1", cached(), before)
+	if limbs := len(p.ModuliQP()); before <= limbs || cached() == 0 || cached() > limbs {
+		t.Errorf("%d of %d limbs stay transformed, want those of one constant", cached(), before)
 	}
 }
