@@ -117,9 +117,9 @@ func (t *conversionTarget) set(c *Conversion) {
 	copy(by[:], c.by)
 	for i, w := range by {
 		t.factors[i] = float64(w + (least-w+q-1)/q*q)
-		if i%2 == 1 {
-			plus = m.Reduce(plus + m.Neg(m.Mul(by[i-1], w)))
-		}
+	}
+	for i := 1; i < len(c.by); i += 2 {
+		plus = m.Reduce(plus + m.Neg(m.Mul(c.by[i-1], c.by[i])))
 	}
 	t.byV, _ = centred(c.byD, q)
 	t.constants.set(m, conversionGround, float64(plus))

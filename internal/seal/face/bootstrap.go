@@ -17,7 +17,8 @@ const (
 	// Flag is the name of the output.
 	Flag = "range_flag"
 	// FlagLength and FlagBound are its length and declared bound.
-	FlagLength, FlagBound = 4, 16
+	FlagLength = 4
+	FlagBound  = 16
 	// FlagBits is the precision of the answers of such a Brain.
 	FlagBits = 12
 	// FlagQuiet bounds the flag's numbers for a request within all ranges.

@@ -113,6 +113,7 @@ func TestDeepRefusals(t *testing.T) {
 		},
 	} {
 		t.Run(want, func(t *testing.T) {
+			t.Parallel()
 			o := bootstrapped(deepOptions(t, "gru"))
 			change(&o)
 			_, err := importer.Convert(t.Context(), o)
@@ -134,6 +135,7 @@ func TestDeepRefusals(t *testing.T) {
 		},
 	} {
 		t.Run(strings.Fields(want)[0], func(t *testing.T) {
+			t.Parallel()
 			p := &plane{}
 			x := p.dense("X", []float32{1, 1, -1, 2}, 0, 0)
 			y := p.dense(p.op("Add", hidden(p, x), "X"), []float32{1, 2}, 0)

@@ -105,8 +105,8 @@ func (o *outcome) check(want []float64) error {
 			len(want), o.Levels)
 	}
 	var squares, worst float64
-	for i, got := range o.Values {
-		e := math.Abs(got - want[i])
+	for i, x := range want {
+		e := math.Abs(o.Values[i] - x)
 		squares, worst = squares+e*e, max(worst, e)
 	}
 	o.RMSBits, o.WorstBits = -math.Log2(squares/float64(len(want)))/2, -math.Log2(worst)

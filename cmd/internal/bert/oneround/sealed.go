@@ -3,7 +3,7 @@ package oneround
 import (
 	crypto "crypto/rand"
 	"fmt"
-	"math/rand/v2"
+	"math/rand/v2" //nolint:depguard // seeded, and only simulates rounding for the report
 	"slices"
 
 	"github.com/cerberus-host/cerberus/abi"
