@@ -151,10 +151,10 @@ func (c *constants) narrowAt(s slot) *narrowLimb {
 	return c.narrow[s]
 }
 
-// narrowScratch returns the number of scratch vectors of a unit that reads that many constants.
-func narrowScratch(p *fhe.Params, constants int) int {
+// narrowScratch returns the number of scratch vectors for computing that many limbs at once.
+func narrowScratch(p *fhe.Params, limbs int) int {
 	if !p.Bootstraps() {
 		return 0
 	}
-	return constants
+	return limbs
 }
