@@ -37,7 +37,7 @@ func TestImportLanguageModel(t *testing.T) {
 		{[]string{"models/absent.onnx"}, exitUsage, "--data FILE is required"},
 		{[]string{tinyModels + "bert", "--data", "x"}, exitUsage, "add --one-round"},
 		{[]string{tinyModels + "bert", "--one-round"}, exitUsage, "needs --data"},
-		{[]string{tinyModels + "bert", "--one-round", "--sealed"}, exitUsage, "--sealed applies only"},
+		{[]string{tinyModels + "bert", "--one-round", "--sealed"}, exitUsage, "--own-embeddings"},
 		{[]string{tinyModels + "bert", "--one-round", "--data", "x"}, exitUsage, "trained classifier"},
 	} {
 		if code, text := command(test.args...); code != test.code || !strings.Contains(text, test.says) {
