@@ -292,6 +292,7 @@ func (g *globals) showPublic(o *opened, brain *client.Brain, request []byte) err
 	if err != nil {
 		return fmt.Errorf("%w; `cerberus brains %s` shows an example", err, plain(brain.Name()))
 	}
+	o.progress.expect(g, brain)
 	if g.quiet || g.brief() && len(args) == 0 {
 		return nil
 	}

@@ -58,13 +58,16 @@ func (g *globals) printResult(r *client.Result, text, precision string) error {
 	if err != nil {
 		return err
 	}
-	t := r.Timings
+	t, received := r.Timings, kilobytes(r.Bytes.Download)
+	if r.Attestation.State == client.AttestationRerun {
+		received = "only the result's digest"
+	}
 	return g.printf("  Brain %s (%s), %.1f FHE steps, engine %s, gas %d\n"+
 		"  sent %s encrypted, %s keys; received %s\n"+
 		"  encode %.1f, keygen %.1f, encrypt %.1f, upload %.1f, queue %.1f, infer %.1f, "+
 		"execute %.1f, attest %.1f, download %.1f, decrypt %.1f ms\n",
 		r.Brain, r.Module, float64(r.Work)/squeeze.StepWork, plain(r.Engine), r.Gas,
-		kilobytes(r.Bytes.Upload), kilobytes(r.Bytes.Keys), kilobytes(r.Bytes.Download),
+		kilobytes(r.Bytes.Upload), kilobytes(r.Bytes.Keys), received,
 		t.Encode, t.Keygen, t.Encrypt, t.Upload, t.Queue, t.Infer, t.Execute, t.Attest, t.Download,
 		t.Decrypt)
 }

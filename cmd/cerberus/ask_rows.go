@@ -161,6 +161,7 @@ func (g *globals) askTable(
 		})
 		defer stop()
 	}
+	o.progress.expect(g, brain)
 	o.progress.rows(0, len(table.List))
 	sheet, err := o.gateway.Rows(work, gateway.Table{
 		Name: f.ref, Module: brain.Module().String(), Read: table, OnAsked: o.progress.rows,

@@ -41,8 +41,12 @@ func withEmbeddingFlags(c *cobra.Command) *cobra.Command {
 }
 
 func checkOneRound(c *cobra.Command, source string, o importer.Options) error {
+	if c.Flags().Changed("labels") {
+		return usagef("with --one-round, the labels are id2label in the model's config.json: edit " +
+			"that file instead of passing --labels")
+	}
 	for _, flag := range []string{
-		"ignore", "labels", "original", "params", "degree", "pool", "edges", "outside", "explain",
+		"ignore", "original", "params", "degree", "pool", "edges", "outside", "explain",
 		"answer-bits", "grid", "bootstrap",
 	} {
 		if c.Flags().Changed(flag) {
@@ -89,6 +93,11 @@ func (g *globals) importOneRound(c *cobra.Command, source string, o importer.Opt
 		Data: o.Data, Encoding: o.Encoding, Sheet: o.Sheet,
 		Column: cmp.Or(o.Columns...), Label: cmp.Or(o.Label...), Agree: o.Agree, MaxError: o.MaxError,
 		Sealed: o.Sealed, Base: base, Progress: importProgress(g, p, time.Now),
+		Warn: func(text string) {
+			if p.done(); !g.quiet {
+				fmt.Fprintln(g.err, "warning:", plain(text))
+			}
+		},
 	})
 	p.done()
 	if err != nil {

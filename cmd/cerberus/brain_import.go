@@ -238,7 +238,7 @@ func importFlags(c *cobra.Command, o *importer.Options) {
 		"for a number outside its column's range: warn, refuse or clamp (default: by model)")
 	f.BoolVar(&o.Sealed, "sealed", false, "keep the model secret from clients (experimental)")
 	f.IntVar(&o.AnswerBits, "answer-bits", importer.DefaultAnswerBits,
-		"with --sealed: bits of each score in an answer, 8 to 16")
+		"for a sealed ONNX model: bits of each score, 8 to 16")
 	f.IntVar(&o.Grid, "grid", 0,
 		"with --sealed trees: comparisons in a request, up to 4096 (default: as accuracy needs)")
 }

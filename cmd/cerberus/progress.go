@@ -12,8 +12,11 @@ import (
 	"github.com/cerberus-host/cerberus/internal/clock"
 )
 
-// progress shows on a terminal, in one line that is written over, what the client does. In
-// a pipe it is silent.
+// logInterval is the least time between two lines about one phase in a pipe.
+const logInterval = 15 * time.Second
+
+// progress shows the client's events on a terminal, in one line that is overwritten. In a pipe it
+// is silent, except after [progress.expect].
 type progress struct {
 	mu    sync.Mutex
 	out   io.Writer
@@ -24,6 +27,11 @@ type progress struct {
 	paused atomic.Bool
 	// rates has the progress of each phase that shows its remaining time.
 	rates map[string]rate
+	// log, if not nil, gets whole lines in place of out. logged is the time of the last one.
+	log    io.Writer
+	logged time.Time
+	// phase is that of the last event that was shown.
+	phase string
 }
 
 func newProgress(g *globals) *progress {
@@ -32,6 +40,15 @@ func newProgress(g *globals) *progress {
 		p.out = g.err
 	}
 	return p
+}
+
+// expect reports progress in a pipe too, if the Brain takes minutes to answer.
+func (p *progress) expect(g *globals, brain *client.Brain) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.out == nil && !g.quiet && brain.Manifest().Bootstraps() {
+		p.log = g.err
+	}
 }
 
 func (p *progress) pause(paused bool) { p.paused.Store(paused) }
@@ -45,19 +62,29 @@ func (p *progress) event(e client.Event) {
 func (p *progress) show(e client.Event) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.out == nil {
+	// The events of a task's whole upload alternate with those of its parts.
+	part := e.Phase == "upload evaluation keys" || strings.HasPrefix(e.Phase, "upload encrypted ")
+	if p.out == nil && p.log == nil || part && p.phase == "upload" {
 		return
 	}
+	now := clock.System()
 	text := p.prefix + e.Phase
 	if e.Detail != "" {
 		text += ": " + e.Detail
 	}
 	if e.Total > 0 {
 		text += fmt.Sprintf(" %s %d %%", bar(e.Done, e.Total), 100*e.Done/e.Total)
-		text += p.remaining(e, clock.System())
+		text += p.remaining(e, now)
 	}
-	fmt.Fprintf(p.out, "\r\x1b[K%s", text)
-	p.shown = true
+	switch {
+	case p.out != nil:
+		fmt.Fprintf(p.out, "\r\x1b[K%s", text)
+		p.shown = true
+	case e.Phase != p.phase || now.Sub(p.logged) >= logInterval:
+		fmt.Fprintln(p.log, text)
+		p.logged = now
+	}
+	p.phase = e.Phase
 }
 
 // rate records that a phase had the count first at the time start, and has since reached last.

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -17,5 +18,18 @@ func TestRemainingTime(t *testing.T) {
 		if got := p.remaining(e, time.Unix(int64(10*i), 0)); got != c.want {
 			t.Errorf("event %d: got %q, want %q", i, got, c.want)
 		}
+	}
+}
+
+func TestProgressInPipe(t *testing.T) {
+	var out strings.Builder
+	p := progress{log: &out}
+	for _, phase := range []string{
+		"encrypt", "upload", "upload evaluation keys", "upload", "upload encrypted x", "rerun", "rerun",
+	} {
+		p.event(client.Event{Phase: phase})
+	}
+	if want := "encrypt\nupload\nrerun\n"; out.String() != want {
+		t.Errorf("got %q, want %q", &out, want)
 	}
 }

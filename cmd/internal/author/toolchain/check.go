@@ -315,7 +315,12 @@ func checkedPlan(v *registry.Variant, m *abi.Manifest) CheckedPlan {
 		Work: squeeze.Work(plan), Intervals: v.Noise.Intervals, FactorMax: v.Noise.FactorMax,
 		Precision: []Precision{}, variant: v, Bootstraps: squeeze.Count(plan).Bootstraps,
 	}
-	for _, element := range plan.Galois {
+	keys := squeeze.SharedKeys(plan)
+	if p.Bootstraps > 0 {
+		p.Keys.Count, p.Keys.Rotations = len(keys.Elements()), len(keys.Galois)
+		p.Keys.Bytes = keys.Bytes(plan.Params)
+	}
+	for _, element := range keys.Galois {
 		if fhe.IsLiftElement(element) {
 			p.Keys.Rotations--
 		}

@@ -52,6 +52,9 @@ type Options struct {
 	Base   string
 	// Progress receives a description of the current step. It must not be nil.
 	Progress func(string)
+	// Warn, if not nil, receives the warnings about the data before the long work begins. The report
+	// repeats them.
+	Warn func(string)
 }
 
 // Import builds a Brain from the model in dir, and writes its files only if it succeeds. The error
@@ -106,6 +109,11 @@ func build(
 	texts, err := readData(o, m, tokens)
 	if err != nil {
 		return nil, nil, refusef("%s: %w", o.Data, err)
+	}
+	if o.Warn != nil {
+		for _, text := range texts.warnings {
+			o.Warn(text)
+		}
 	}
 	seen, err := calibrate(ctx, m, texts.calibration, o.Progress)
 	if err != nil {

@@ -32,7 +32,9 @@ func (r *runner) checkMemory(e *entry) error {
 		return nil
 	}
 	return &api.Error{
-		Reason: api.SealedBrainFailed, Message: "this member has too little memory for " + e.record.Name,
+		Reason: api.SealedBrainFailed,
+		Message: fmt.Sprintf("this member has too little memory for %s: its limit is about %d MB",
+			e.record.Name, face.Cost{Megabytes: r.MemoryBytes / 1e6}.MemberMegabytes()),
 		Fix: fmt.Sprintf("Ask its operator to start it with --memory-bytes %dMB or more.",
 			cost.MemberMegabytes()),
 	}
