@@ -46,9 +46,17 @@ helm install cerberus $chart "${values[@]}" >helm.log
 eventually kubectl get pod cerberus-{0,1,2}
 ok "the API server accepts the chart, and admits its pods under the restricted security standard"
 
+pod_template() { kubectl get statefulset cerberus --output 'jsonpath={.spec.template}'; }
+template=$(pod_template)
+helm upgrade cerberus $chart --reuse-values --set founding=false,replicas=4,updateStrategy=OnDelete >/dev/null
+[[ $(pod_template) == "$template" ]] || die "a change of the members restarts the nodes"
+expect OnDelete kubectl get statefulset cerberus --output 'jsonpath={.spec.updateStrategy.type}'
+helm upgrade cerberus $chart "${values[@]}" >/dev/null
+ok "a change of the members or of the update strategy restarts no node"
+
 # start_pod NAME prepares the volumes of a pod, and starts its container.
 start_pod() {
-  local pod dir=pods/$1 mode secret
+  local pod dir=pods/$1 mode secret members
   pod=$(kubectl get pod "$1" --output json)
   install -d -g 65532 -m 2775 "$dir"/{data,tmp,token,token/..data,setup}
   read -r secret mode < <(jq -r '.spec.volumes[] | select(.name == "token").secret
@@ -57,8 +65,11 @@ start_pod() {
   chmod "$(printf %o "$mode")" "$dir/token/..data/token"
   ln -sf ..data/token "$dir/token/token"
   install -m 444 cluster/setup/setup.{pk,vk} "$dir/setup"
-  jq --arg dir "$dir" '.metadata.name as $name | .spec | {
-    args: .containers[0].args | map(gsub("\\$\\(POD_NAME\\)"; $name)), env: [],
+  members=$(kubectl get configmap --output 'jsonpath={.data}' \
+    "$(jq -r '.spec.containers[0].envFrom[0].configMapRef.name' <<<"$pod")")
+  jq --arg dir "$dir" --argjson members "$members" '.metadata.name as $name | .spec | {
+    args: .containers[0].args | map(gsub("\\$\\(POD_NAME\\)"; $name)),
+    env: $members | to_entries | map("\(.key)=\(.value)"),
     groups: [.securityContext.fsGroup],
     mounts: .containers[0].volumeMounts | map({from: "\($dir)/\(.name)", to: .mountPath, readOnly})
   }' <<<"$pod" >"$dir/container.json"

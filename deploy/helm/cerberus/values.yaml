@@ -14,6 +14,10 @@ replicas: 3
 # then join it.
 founding: true
 
+# RollingUpdate may restart a node while another is down, so update only while all pods are ready.
+# With OnDelete, a pod is updated only when you delete it.
+updateStrategy: RollingUpdate
+
 # Required: the first admins' addresses, in quotes. `cerberus role whoami` prints yours.
 admins: []
 

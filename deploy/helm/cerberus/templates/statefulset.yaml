@@ -11,8 +11,10 @@ metadata:
 spec:
   serviceName: {{ include "cerberus.name" . }}
   replicas: {{ .Values.replicas }}
-  # No node is ready without a majority, so they must start together. Updates remain sequential.
+  # No node is ready without a majority, so they must start together.
   podManagementPolicy: Parallel
+  updateStrategy:
+    type: {{ .Values.updateStrategy | default "RollingUpdate" }}
   minReadySeconds: 10
   selector:
     matchLabels:
@@ -51,8 +53,6 @@ spec:
             - --data-dir=/var/lib/cerberus/node
             - --listen=:7411
             - --advertise=$(POD_NAME).{{ include "cerberus.domain" . }}:7411
-            - --join={{ include "cerberus.nodes" . }}
-            - --expect={{ .Values.founding | ternary .Values.replicas 0 }}
             - --token-file=/etc/cerberus/token/token
             - --admins={{ $admins }}
             - --log-format=json
@@ -72,6 +72,8 @@ spec:
             {{- range .Values.extraArgs }}
             - {{ quote . }}
             {{- end }}
+          envFrom:
+            - configMapRef: { name: {{ include "cerberus.name" . }}-members }
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
