@@ -94,17 +94,35 @@ func (b builder) wheels(ctx context.Context) (files, error) {
 }
 
 // wheelVersion returns a version as Python's tools read it: v0.1.0 is 0.1.0, v0.1.0-7-gabc is
-// 0.1.0+7.gabc, and a commit without a tag is 0+abc.
+// 0.1.0+7.gabc, v0.2.0-rc.1 is 0.2.0rc1, and a commit without a tag is 0+abc.
 func wheelVersion(version string) string {
 	parts := regexp.MustCompile(`^v?([0-9]+(?:\.[0-9]+)+)(?:-(.+))?$`).FindStringSubmatch(version)
 	if parts == nil {
 		parts = []string{"", "0", version}
+	} else {
+		segment, rest := preRelease(strings.ToLower(parts[2]))
+		parts[1], parts[2] = parts[1]+segment, rest
 	}
 	local := strings.Trim(regexp.MustCompile(`[^0-9A-Za-z]+`).ReplaceAllString(parts[2], "."), ".")
 	if local == "" {
 		return parts[1]
 	}
 	return parts[1] + "+" + strings.ToLower(local)
+}
+
+// preRelease splits the suffix of a version into a segment of PEP 440 that ranks below the release,
+// and the rest. The segment is empty if only `git describe` has added the suffix.
+func preRelease(suffix string) (segment, rest string) {
+	described := regexp.MustCompile(`(^|-)([0-9]+-g[0-9a-f]+(-dirty)?|dirty)$`).FindString(suffix)
+	if described == suffix {
+		return "", suffix
+	}
+	parts := regexp.MustCompile(`^(?:(a)(?:lpha)?|(b)(?:eta)?|(rc))[.-]?0*([0-9]*)$`).
+		FindStringSubmatch(strings.TrimSuffix(suffix, described))
+	if parts == nil {
+		return ".dev0", suffix
+	}
+	return parts[1] + parts[2] + parts[3] + cmp.Or(parts[4], "0"), described
 }
 
 func (w wheel) fileName() string {
