@@ -65,7 +65,7 @@ func endpoint() (string, error) {
 		!strings.Contains(exporters, "otlp") {
 		return "", ErrOff
 	}
-	if protocol := setting("PROTOCOL"); protocol != "" && protocol != "http/protobuf" {
+	if p := setting("PROTOCOL"); p != "" && !strings.EqualFold(p, "http/protobuf") {
 		return "", errors.New("OTEL_EXPORTER_OTLP_PROTOCOL must be http/protobuf, which collectors " +
 			"usually serve on port 4318")
 	}

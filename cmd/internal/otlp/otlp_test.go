@@ -42,6 +42,7 @@ func TestSettings(t *testing.T) {
 		base:                                "http://127.0.0.1:1/base/v1/traces",
 		base + "TRACES_ENDPOINT=http://h/x": "http://h/x",
 		base + "PROTOCOL=grpc":              "must be http/protobuf",
+		base + "PROTOCOL=HTTP/PROTOBUF":     "/v1/traces",
 		base + "HEADERS=secret":             "NAME=VALUE",
 		base + "TIMEOUT=1s":                 "milliseconds",
 		base + "CERTIFICATE=secret":         "PEM file",
@@ -95,7 +96,7 @@ func TestExport(t *testing.T) {
 	os.WriteFile(authority, pem.EncodeToMemory(&pem.Block{
 		Type: "CERTIFICATE", Bytes: collector.Certificate().Raw,
 	}), 0o600)
-	setenv(t, "ENDPOINT="+collector.URL+"?secret", "CERTIFICATE="+authority, "COMPRESSION=gzip",
+	setenv(t, "ENDPOINT="+collector.URL+"?secret", "CERTIFICATE="+authority, "COMPRESSION=GZIP",
 		"HEADERS=authorization=Bearer%20a+b", "OTEL_SERVICE_NAME=renamed")
 	if err := export(t); err != nil {
 		t.Fatal(err)

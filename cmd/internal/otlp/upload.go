@@ -7,27 +7,29 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 	"net/url"
 	"os"
 	"strings"
+	"time"
 
 	tracev1 "go.opentelemetry.io/proto/otlp/trace/v1"
 	"golang.org/x/net/http/httpguts"
 	"google.golang.org/protobuf/proto"
 )
 
-// responseBytesMax bounds the part of a response that is read to keep the connection open.
+// responseBytesMax bounds the part of a response that is read.
 const responseBytesMax = 64 << 10
 
-// uploader implements otlptrace.Client for OTLP over HTTP. It does not retry.
+// uploader implements otlptrace.Client for OTLP over HTTP.
 type uploader struct {
 	endpoint string
 	header   http.Header
 	client   *http.Client
 	failed   func(error)
+	// timeout bounds all attempts at one batch together; 0 means no limit.
+	timeout time.Duration
 }
 
 func newUploader(failed func(error)) (*uploader, error) {
@@ -42,15 +44,17 @@ func newUploader(failed func(error)) (*uploader, error) {
 		return nil, err
 	}
 	header.Set("Content-Type", "application/x-protobuf")
-	if setting("COMPRESSION") == "gzip" {
+	if strings.EqualFold(setting("COMPRESSION"), "gzip") {
 		header.Set("Content-Encoding", "gzip")
 	}
-	return &uploader{endpoint: address, header: header, failed: failed, client: &http.Client{
+	client := &http.Client{
 		Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: secure},
-		Timeout:   limit,
 		// A redirect would carry the headers to another server.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-	}}, nil
+	}
+	return &uploader{
+		endpoint: address, header: header, client: client, failed: failed, timeout: limit,
+	}, nil
 }
 
 // parseHeaders parses a comma-separated list of NAME=VALUE with percent-encoded values.
@@ -127,6 +131,22 @@ func (u *uploader) post(ctx context.Context, spans []*tracev1.ResourceSpans) err
 		}
 		body = packed.Bytes()
 	}
+	if u.timeout > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, u.timeout)
+		defer cancel()
+	}
+	for attempt := 1; ; attempt++ {
+		err := u.send(ctx, body)
+		status, ok := errors.AsType[*statusError](err)
+		if !ok || attempt == attemptsMax || !status.backOff(ctx, attempt) {
+			return err
+		}
+	}
+}
+
+// send makes one request.
+func (u *uploader) send(ctx context.Context, body []byte) error {
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, u.endpoint, bytes.NewReader(body))
 	if err != nil {
 		return err
@@ -136,9 +156,10 @@ func (u *uploader) post(ctx context.Context, spans []*tracev1.ResourceSpans) err
 	if err != nil {
 		return err
 	}
-	_, err = io.Copy(io.Discard, io.LimitReader(resp.Body, responseBytesMax))
+	answer, err := io.ReadAll(io.LimitReader(resp.Body, responseBytesMax))
+	err = errors.Join(err, resp.Body.Close())
 	if resp.StatusCode/100 != 2 {
-		err = fmt.Errorf("the collector answered with HTTP status %d", resp.StatusCode)
+		return &statusError{code: resp.StatusCode, header: resp.Header}
 	}
-	return errors.Join(err, resp.Body.Close())
+	return errors.Join(err, rejectedSpans(answer))
 }
