@@ -78,9 +78,7 @@ func Serve(ctx context.Context, g Gateway, o Options, in io.Reader, out io.Write
 	for _, t := range s.tools() {
 		protocol.AddTool(t.definition(), s.handler(ctx, t))
 	}
-	err := protocol.Run(ctx, &sdk.IOTransport{
-		Reader: io.NopCloser(in), Writer: nopCloser{out}, MaxLineLength: messageBytesMax,
-	})
+	err := protocol.Run(ctx, newTransport(in, out))
 	if err != nil && ctx.Err() == nil && !errors.Is(err, io.EOF) {
 		return fmt.Errorf("serve MCP: %w", err)
 	}
@@ -107,7 +105,3 @@ func (s *server) handler(session context.Context, t tool) sdk.ToolHandler {
 		return reply.result()
 	}
 }
-
-type nopCloser struct{ io.Writer }
-
-func (nopCloser) Close() error { return nil }
