@@ -40,6 +40,7 @@ func TestReleased(t *testing.T) {
 	}
 	commands := clusterCommands()
 	commands["keeps"], commands["cells"], commands["sum"] = cmdKeeps, cmdCells, cmdSum
+	commands["replace"] = cmdReplace
 	testscript.Run(t, testscript.Params{
 		Files:               files,
 		RequireExplicitExec: true,

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cerberus-host/cerberus/abi"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -63,10 +64,11 @@ type Receipts = func(
 	context.Context, *cerberusv1.ListReceiptsRequest, func(*cerberusv1.Receipt) error,
 ) (oldest uint64, err error)
 
-// Names tells what modules and nodes are called; a [client.Client] does.
+// Names provides the names of modules, seals and nodes; a [client.Client] does.
 type Names interface {
 	Brains(ctx context.Context) ([]*cerberusv1.Brain, error)
 	Nodes(ctx context.Context) ([]*cerberusv1.Node, error)
+	SealNames(ctx context.Context) (map[abi.Digest]string, error)
 }
 
 // Export makes rows of receipts.
@@ -80,7 +82,7 @@ type Export struct {
 	brains, versions, regions map[string]string
 }
 
-// Learn asks what modules and nodes are called.
+// Learn fetches the names of modules, seals and nodes.
 func (e *Export) Learn(ctx context.Context, o Names) error {
 	e.brains, e.versions = make(map[string]string), make(map[string]string)
 	e.regions = make(map[string]string)
@@ -93,6 +95,15 @@ func (e *Export) Learn(ctx context.Context, o Names) error {
 			digest := digestText(v.GetModuleDigest())
 			e.brains[digest], e.versions[digest] = b.GetName(), v.GetVersion()
 		}
+	}
+	seals, err := o.SealNames(ctx)
+	if err != nil {
+		return err
+	}
+	for id, name := range seals {
+		// A session can span editions, so its receipt names none. The digest tells authors apart.
+		digest := digestText(id[:])
+		e.brains[digest], e.versions[digest] = name, digest
 	}
 	nodes, err := o.Nodes(ctx)
 	for _, n := range nodes {

@@ -106,6 +106,10 @@ func (f *fakeTreasury) Slots(ctx context.Context) (brains, empty []*cerberusv1.B
 	return brains, nil, err
 }
 
+func (f *fakeTreasury) SealNames(context.Context) (map[abi.Digest]string, error) {
+	return map[abi.Digest]string{}, nil
+}
+
 func (f *fakeTreasury) Nodes(context.Context) ([]*cerberusv1.Node, error) {
 	return []*cerberusv1.Node{{
 		Address: make([]byte, 20), Endpoint: hostile, Region: hostile, Miner: true, SlashMarks: 1,

@@ -1,0 +1,49 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/level"
+	"github.com/cerberus-host/cerberus/internal/order"
+)
+
+// SealNames returns the names of seals by the digest that their receipts have in place of a module.
+// It includes a removed seal if this client's store has published or asked it, or if the client may
+// read the audit log and finds it there.
+func (c *Client) SealNames(ctx context.Context) (map[abi.Digest]string, error) {
+	names := map[abi.Digest]string{}
+	add := func(author abi.Address, name string) { names[order.SealSubject(author, name)] = name }
+	conn, err := c.connect(ctx, false)
+	if err != nil || conn.status.GetLevel() < level.Seals {
+		return names, err
+	}
+	seals, errSeals := c.Seals(ctx)
+	for _, s := range seals {
+		add(s.Author, s.Name)
+	}
+	pins, errPins := readTable[sealPin](c.store, sealsLock)
+	for key, pin := range pins {
+		_, name, _ := strings.Cut(key, "/")
+		for author := range pin.Newest {
+			add(author, name)
+		}
+	}
+	records, _, err := c.AuditRecords(ctx, 0)
+	if errors.Is(err, ErrRefused) {
+		err = nil // only admins read the audit log
+	}
+	for _, r := range records {
+		if r.GetAction() != "publish_seal" || len(r.GetSigner()) != abi.AddressBytes {
+			continue
+		}
+		for _, d := range r.GetDetails() {
+			if d.GetName() == "name" && abi.ValidName(d.GetValue()) {
+				add(abi.Address(r.GetSigner()), d.GetValue())
+			}
+		}
+	}
+	return names, errors.Join(errSeals, errPins, err)
+}
