@@ -27,6 +27,8 @@ type sealDraft struct {
 	stored *authored
 	// current is the cluster's seal of this author and name, or nil.
 	current *seal.Signed
+	// price is that of current; empty if it is free.
+	price string
 	// previous is the last record that the store has published. It is nil if the cluster has a newer
 	// one. Defaults come from here and never from the node, which could send a record with a former
 	// member.
@@ -65,7 +67,7 @@ func (c *Client) draftSeal(ctx context.Context, name string) (*sealDraft, error)
 	}
 	texts := resp.GetRemoved()
 	for _, m := range resp.GetSeals() {
-		texts = append(texts, m.GetRecord())
+		texts, d.price = append(texts, m.GetRecord()), m.GetPrice()
 	}
 	var newest uint64
 	for i, text := range texts {
@@ -101,6 +103,9 @@ func (d *sealDraft) publish(
 	c := d.client
 	price, err := c.checkSealPrice(ctx, terms)
 	if err != nil {
+		return nil, err
+	}
+	if err := d.checkPricePause(ctx, price); err != nil {
 		return nil, err
 	}
 	if err := d.applyTerms(ctx, subject, secret, terms); err != nil {
@@ -145,6 +150,9 @@ func (d *sealDraft) publish(
 	status := c.sealStatus(ctx, d.conn, published, d.stored)
 	status.MembersChanged = d.previous != nil && d.previous.SecretID == d.next.SecretID &&
 		!slices.Equal(d.previous.members(), signed.Members)
+	if d.previous == nil && terms.QuotasFrom == "" {
+		status.QuotasElsewhere = c.quotasElsewhere(signed.Cluster, signed.Name)
+	}
 	return status, nil
 }
 
@@ -161,9 +169,13 @@ func (d *sealDraft) applyTerms(
 		d.previous = nil // an admin has removed that seal
 	}
 	previous := cmp.Or(d.previous, &publishedSeal{Valid: defaultSealValid})
+	quotas, err := d.inheritQuotas(terms.QuotasFrom, previous.Quotas)
+	if err != nil {
+		return err
+	}
 	d.next = publishedSeal{
 		sealSubject: subject, Serial: d.record.Serial, Secret: abi.SumDigest(secret),
-		Quotas: terms.quotas(previous.Quotas), Valid: cmp.Or(terms.Valid, previous.Valid),
+		Quotas: terms.quotas(quotas), Valid: cmp.Or(terms.Valid, previous.Valid),
 	}
 	if err := d.next.Quotas.Validate(); err != nil {
 		return fmt.Errorf("%w: %w", ErrUsage, err)
@@ -184,6 +196,9 @@ func (d *sealDraft) applyTerms(
 	case subject.Kind == seal.List:
 		return d.history.addHolders(r.Members)
 	case subject.CopyAnswers > 0:
+		if err := d.inheritGrants(terms.QuotasFrom); err != nil {
+			return err
+		}
 		return d.history.grant(r, d.next.Quotas, subject.CopyAnswers, terms.AllowCopy)
 	}
 	return nil
@@ -303,6 +318,20 @@ func (c *Client) checkSealPrice(ctx context.Context, terms SealTerms) (typed.Amo
 			"admin to run `cerberus network use shared`", ErrRefused)
 	}
 	return price, nil
+}
+
+// checkPricePause refuses a new price just after a restore. The cluster would accept the record and
+// refuse the price, so the quotas could be used for free.
+func (d *sealDraft) checkPricePause(ctx context.Context, price typed.Amount) error {
+	if price == 0 || price.String() == d.price {
+		return nil
+	}
+	health, err := d.client.Health(ctx)
+	if until := time.UnixMilli(health.GetPricesPausedUntilMs()); until.After(d.client.now()) {
+		return fmt.Errorf("%w: prices cannot change so soon after a restore, so nothing was published: "+
+			"retry after %s", ErrRefused, until.UTC().Format(time.RFC3339))
+	}
+	return err
 }
 
 // setSealPrice gives the slot of a seal its price, and updates s.

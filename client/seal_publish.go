@@ -44,6 +44,9 @@ type SealTerms struct {
 	Price string
 	// AllowCopy accepts quotas that are large enough to copy a linear model.
 	AllowCopy bool
+	// QuotasFrom is the ID of another cluster, such as a lost one, in which this client's store has
+	// published the name. Accounts without a quota get the one that they had there. Counts begin at 0.
+	QuotasFrom string
 }
 
 // PublishList uploads the list in a file of size bytes, as `cerberus list build` writes it, and
@@ -163,8 +166,15 @@ func (c *Client) SetSeal(
 	if err != nil {
 		return nil, err
 	}
-	if d.current == nil {
+	republish := fmt.Sprintf("run `cerberus seal publish FILE --name %q` with the newest file", name)
+	switch {
+	case d.current == nil && d.previous != nil:
+		return nil, fmt.Errorf("%w; if a restore has dropped it, %s", noSealError(name), republish)
+	case d.current == nil:
 		return nil, noSealError(name)
+	case d.current.Cluster != d.conn.cluster && d.previous == nil:
+		return nil, fmt.Errorf("%w: seal %s was restored from another cluster, without its files: %s",
+			ErrUsage, name, republish)
 	}
 	secret, err := c.store.Read(d.stored.path + ".secret")
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -175,7 +185,14 @@ func (c *Client) SetSeal(
 			"%s: use the --home that published it, or run `cerberus seal publish` with all quotas",
 			ErrUsage, name)
 	}
-	return d.publish(ctx, d.previous.sealSubject, secret, terms, func() error { return nil })
+	status, err := d.publish(ctx, d.previous.sealSubject, secret, terms, func() error { return nil })
+	if refused, ok := errors.AsType[*RPCError](err); ok && refused.Reason == "unknown_blob" {
+		advised := *refused
+		advised.Message = "the cluster does not have the seal's newest files, as after a restore"
+		advised.Field, advised.Fix = "", "To upload them, "+republish
+		return nil, &advised
+	}
+	return status, err
 }
 
 // RemoveSeal takes a seal out of service and frees its name and slot. It is for its author and for

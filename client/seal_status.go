@@ -25,6 +25,10 @@ type SealStatus struct {
 	// MembersChanged reports that this call has changed the members under the same secret. The shares
 	// are divided anew and a new member begins at 0, so an account can exceed its quota.
 	MembersChanged bool `json:"members_changed,omitempty"`
+	// QuotasElsewhere has the quotas that this client's store has published under the same name in
+	// other clusters, by cluster ID; see [SealTerms.QuotasFrom]. It is set for the store's first
+	// record in this cluster, and while the seal has no quotas.
+	QuotasElsewhere map[string]SealQuotas `json:"quotas_elsewhere,omitempty"`
 }
 
 // Unconfirmed returns the members that were asked to confirm the seal and have not.
@@ -90,6 +94,9 @@ func (c *Client) sealStatus(
 	}
 	if p := stored.Published; p != nil && p.Record == s.signed.Digest() {
 		status.Quotas = (*SealQuotas)(&p.Quotas)
+		if p.Quotas.Total() == 0 {
+			status.QuotasElsewhere = c.quotasElsewhere(conn.cluster, s.Name)
+		}
 	}
 	if s.Author != c.Address() {
 		return status

@@ -22,6 +22,7 @@ const (
 // sealFlags are the flags of "seal publish" and "seal set".
 type sealFlags struct {
 	name, valid, price string
+	quotasFrom         string
 	members, allow     []string
 	brain              uint16
 	allowCopy          bool
@@ -33,6 +34,8 @@ func (f *sealFlags) add(c *cobra.Command) {
 		"`address` of a node that holds the secret; repeat it for all of them, up to 7")
 	flags.StringSliceVar(&f.allow, "allow", nil, "`quota` of questions, repeatable: ADDRESS=N for an "+
 		"account, anybody=N for all others together, ADDRESS=anybody to make it one of those")
+	flags.StringVar(&f.quotasFrom, "quotas-from", "",
+		"take over the seal's quotas from the cluster with this `ID`; counts begin at 0")
 	flags.StringVar(&f.valid, "valid", "", "`days` until the seal expires (default: as before, or 40d)")
 	flags.StringVar(&f.price, "price", "", "price of a question in `units`; 0 for free")
 	flags.Uint16Var(&f.brain, "brain", 0,
@@ -45,7 +48,7 @@ func (f *sealFlags) add(c *cobra.Command) {
 func (f *sealFlags) parse() (client.SealTerms, error) {
 	terms := client.SealTerms{
 		Name: f.name, Brain: abi.BrainID(f.brain), AllowCopy: f.allowCopy,
-		Allow: map[abi.Address]uint64{},
+		Allow: map[abi.Address]uint64{}, QuotasFrom: f.quotasFrom,
 	}
 	for _, text := range f.members {
 		member, err := abi.ParseAddress(text)

@@ -122,6 +122,15 @@ func (g *globals) printSeal(s *client.SealStatus) error {
 		line("note", "the members have changed: each allows its new share, and a new one counts from 0, "+
 			"so an account can exceed its quota")
 	}
+	for _, cluster := range slices.Sorted(maps.Keys(s.QuotasElsewhere)) {
+		q := s.QuotasElsewhere[cluster]
+		line("note", "in another cluster the seal had the quotas below; to grant them here, with counts "+
+			"that begin at 0: cerberus seal set %q --quotas-from %s", s.Name, cluster)
+		for _, account := range slices.SortedFunc(maps.Keys(q.Accounts), seal.CompareAddresses) {
+			line("", "%s=%d", account, q.Accounts[account])
+		}
+		line("", "%s=%d", sealPool, q.Anybody)
+	}
 	return g.printf("%s", b.String())
 }
 
