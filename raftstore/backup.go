@@ -127,6 +127,15 @@ func InspectBackup(r io.ReaderAt, sizeBytes int64) (Backup, error) {
 	return b, err
 }
 
+// ViewBackup is like [InspectBackup], but also returns a view of the state in the backup.
+func ViewBackup(r io.ReaderAt, sizeBytes int64) (Backup, *state.View, error) {
+	b, s, err := readBackup(r, sizeBytes)
+	if err != nil {
+		return b, nil, err
+	}
+	return b, s.View(), nil
+}
+
 func readBackup(r io.ReaderAt, sizeBytes int64) (Backup, *state.State, error) {
 	refused := func(what string) (Backup, *state.State, error) {
 		return Backup{}, nil, fmt.Errorf("%w: %s", ErrBackup, what)

@@ -18,7 +18,9 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/rollback"
 	"github.com/cerberus-host/cerberus/raftstore"
+	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
 const backupLong = `Backup saves and restores a cluster's replicated state: nodes, roles, Brains,
@@ -36,15 +38,16 @@ lacks any later commands that only other nodes have.`
 const restoreLong = `Restore replaces the state of the whole cluster with one of its backups. All
 later changes are lost, including tasks, roles and Brains, and nodes that joined
 later must join again. Blobs deleted since the backup are not recovered, and
-running tasks are aborted. Save a fresh backup first.
+running tasks are aborted. Save a fresh backup first. Restore lists the records
+that it drops, reverts or brings back, and then asks for confirmation.
 
 Use --new-cluster when all machines of the backed-up cluster are lost, with
 --node pointing to a new cluster that has no Brains or tasks. The new cluster
 gets the backup's roles, limits, Brains and audit log, and keeps its own
-identity, nodes, admins and proving setup. Tasks and results are not restored.
-Clients must accept the new cluster with --accept-new.
+identity, nodes, admins and proving setup. Tasks, studies and their results are
+not restored. Clients must accept the new cluster with --accept-new.
 
-Restore then lists each Brain, library and setup that must be supplied again.
+Restore then lists each Brain, library, seal and setup to supply again.
 In a cluster with units, priced questions and the commands of admins and authors
 are then refused for up to ten minutes, and transfers for up to an hour, so that
 none is applied twice.`
@@ -139,24 +142,13 @@ func newBackupRestore(g *globals) *cobra.Command {
 				return err
 			}
 			return g.withClient(func(ctx context.Context, o *opened, _ []string) error {
-				if newCluster {
-					if err := o.RestoreNew(ctx, data); err != nil {
-						return err
-					}
-					return g.printRestore(ctx, o, v, true)
+				if !newCluster {
+					return g.rollBack(ctx, o, data, v, yes)
 				}
-				if !yes {
-					o.progress.done()
-					err := g.confirm(fmt.Sprintf("replace the state of cluster %.16s… with the backup of %s? "+
-						"All later changes will be lost", v.Cluster, v.Made))
-					if err != nil {
-						return err
-					}
-				}
-				if err := o.Restore(ctx, data); err != nil {
+				if err := o.RestoreNew(ctx, data); err != nil {
 					return err
 				}
-				return g.printRestore(ctx, o, v, false)
+				return g.printRestore(ctx, o, v, rollback.IntoNewCluster(v.state), true)
 			})(c, nil)
 		},
 	}
@@ -165,6 +157,44 @@ func newBackupRestore(g *globals) *cobra.Command {
 	c.Flags().BoolVar(&newCluster, "new-cluster", false,
 		"restore a lost cluster's backup into a new cluster")
 	return c
+}
+
+// rollBack restores a backup into its own cluster.
+func (g *globals) rollBack(
+	ctx context.Context, o *opened, data []byte, v *backupView, confirmed bool,
+) error {
+	if !confirmed {
+		fmt.Fprint(g.err, changesText(g.changesSince(ctx, o, v)))
+		err := g.confirm(fmt.Sprintf("replace the state of cluster %.16s… with the backup of %s? "+
+			"All later changes will be lost", v.Cluster, v.Made))
+		if err != nil {
+			return err
+		}
+	}
+	changes := g.changesSince(ctx, o, v) // the state may have changed during the prompt
+	if err := o.Restore(ctx, data); err != nil {
+		return err
+	}
+	return g.printRestore(ctx, o, v, changes, false)
+}
+
+// changesSince compares a backup with the cluster's state. If that state is unreadable, it warns
+// and returns nil, because a restore may be the only repair.
+func (g *globals) changesSince(ctx context.Context, o *opened, v *backupView) []rollback.Change {
+	var now *backupView
+	data, err := o.Backup(ctx)
+	if err == nil {
+		now, err = checkBackup("the current state", data)
+	}
+	o.progress.done()
+	if err != nil {
+		fmt.Fprintf(g.err, "cannot list the changes since the backup: %v\n", err)
+		return nil
+	}
+	if now.Cluster != v.Cluster {
+		return nil // the node refuses the restore
+	}
+	return rollback.Between(now.state, v.state)
 }
 
 // backupView is what a backup says of itself.
@@ -180,10 +210,15 @@ type backupView struct {
 	Brains int         `json:"brains"`
 	Tasks  int         `json:"tasks"`
 	// Open are the tasks among them that wait or run, and would do so again.
-	Open  int `json:"tasks_open"`
-	Blobs int `json:"blobs"`
+	Open      int `json:"tasks_open"`
+	Blobs     int `json:"blobs"`
+	Libraries int `json:"libraries"`
+	Seals     int `json:"seals"`
+	Studies   int `json:"studies"`
 	// Setup is the digest of the cluster's proving setup, if it has one.
 	Setup abi.Digest `json:"setup,omitzero"`
+
+	state *state.View
 }
 
 type memberRow struct {
@@ -192,12 +227,13 @@ type memberRow struct {
 	Voter    bool   `json:"voter"`
 }
 
-func newBackupView(name string, size int, b *raftstore.Backup) *backupView {
+func newBackupView(name string, size int, b *raftstore.Backup, s *state.View) *backupView {
 	v := &backupView{
 		File: name, Bytes: size, Cluster: b.ClusterID, Made: b.Made.UTC().Format(time.RFC3339),
 		Index: uint64(b.Index), Nodes: []memberRow{}, Roles: b.Counts.Accounts,
 		Brains: b.Counts.Brains, Tasks: b.Counts.Tasks, Open: b.Counts.Queued + b.Counts.Running,
-		Blobs: b.Counts.Blobs, Setup: b.Setup,
+		Blobs: b.Counts.Blobs, Setup: b.Setup, Libraries: len(s.Libraries()), Seals: len(s.Seals()),
+		Studies: len(s.Studies()), state: s,
 	}
 	for _, n := range b.Nodes {
 		v.Nodes = append(v.Nodes, memberRow{n.Address.String(), n.Endpoint, n.Voter})
@@ -216,11 +252,11 @@ func readBackup(name string) ([]byte, *backupView, error) {
 }
 
 func checkBackup(name string, data []byte) (*backupView, error) {
-	b, err := raftstore.InspectBackup(bytes.NewReader(data), int64(len(data)))
+	b, s, err := raftstore.ViewBackup(bytes.NewReader(data), int64(len(data)))
 	if err != nil {
 		return nil, fmt.Errorf("%w: %s: %w", client.ErrVerification, name, err)
 	}
-	return newBackupView(name, len(data), &b), nil
+	return newBackupView(name, len(data), &b, s), nil
 }
 
 // writeBackup writes a backup after it was checked as a restore would check it.
@@ -245,8 +281,8 @@ func (g *globals) printBackup(v *backupView, all bool) error {
 		return err
 	}
 	err = g.printf("  %s, last command %d\n  %d Brains, %d tasks (%d open), %d blobs named, "+
-		"%d accounts with roles\n", kilobytes(int64(v.Bytes)), v.Index, v.Brains, v.Tasks, v.Open,
-		v.Blobs, v.Roles)
+		"%d accounts with roles\n  %d libraries, %d seals, %d studies\n", kilobytes(int64(v.Bytes)),
+		v.Index, v.Brains, v.Tasks, v.Open, v.Blobs, v.Roles, v.Libraries, v.Seals, v.Studies)
 	if err != nil {
 		return err
 	}

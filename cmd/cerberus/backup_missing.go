@@ -3,8 +3,10 @@ package main
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/rollback"
 	"github.com/cerberus-host/cerberus/internal/remedy"
 )
 
@@ -12,7 +14,9 @@ import (
 type restoreView struct {
 	*backupView
 
-	Missing []missingPart `json:"missing"`
+	// Changes is nil if the replaced state could not be read.
+	Changes []rollback.Change `json:"changes"`
+	Missing []missingPart     `json:"missing"`
 	// PricesPausedUntil is when priced questions are accepted again; empty if they are now.
 	PricesPausedUntil string `json:"prices_paused_until,omitempty"`
 }
@@ -72,7 +76,7 @@ func setupFix(backup abi.Digest, cluster []byte) string {
 
 // printRestore prints the restored state, the missing blobs and the next steps.
 func (g *globals) printRestore(
-	ctx context.Context, o *opened, v *backupView, newCluster bool,
+	ctx context.Context, o *opened, v *backupView, changes []rollback.Change, newCluster bool,
 ) error {
 	o.progress.done()
 	r, err := examineRestore(ctx, o, v)
@@ -81,6 +85,7 @@ func (g *globals) printRestore(
 		fmt.Fprintf(g.err, "run `cerberus doctor` to see what is missing; checking failed: %v\n", err)
 		r = &restoreView{backupView: v}
 	}
+	r.Changes = changes
 	if g.json {
 		return g.printJSON(r)
 	}
@@ -89,6 +94,7 @@ func (g *globals) printRestore(
 		text = fmt.Sprintf("the new cluster has the roles, limits and Brains of cluster %s, as of %s\n",
 			v.Cluster, v.Made)
 	}
+	text += changesText(changes)
 	for _, m := range r.Missing {
 		text += fmt.Sprintf("  %s is missing. %s\n", plain(m.subject), plain(m.Fix))
 	}
@@ -100,4 +106,12 @@ func (g *globals) printRestore(
 		text += "clients accept the new cluster once: `cerberus doctor --accept-new`\n"
 	}
 	return g.printf("%s", text)
+}
+
+func changesText(changes []rollback.Change) string {
+	var b strings.Builder
+	for _, c := range changes {
+		b.WriteString("  " + plain(c.String()) + "\n")
+	}
+	return b.String()
 }

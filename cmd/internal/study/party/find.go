@@ -58,7 +58,8 @@ func (s *Session) Find(ctx context.Context, ref string) (*Study, error) {
 		return found[0], nil
 	default:
 		return nil, refusal(ErrUnknown, "the cluster has no study %.100q for %s; `cerberus study list` "+
-			"shows yours, and a study is removed 30 days after it is over", ref, s.Client.Address())
+			"shows yours, and a study is removed 30 days after it is over, or by a restore from a backup",
+			ref, s.Client.Address())
 	}
 }
 
