@@ -27,7 +27,7 @@ export KUBECONFIG=$PWD/kubeconfig
 } >/dev/null
 eventually kubectl get --raw /readyz
 kube-controller-manager --kubeconfig "$KUBECONFIG" --leader-elect=false --secure-port 0 \
-  --controllers statefulset,serviceaccount >controllers.log 2>&1 &
+  --controllers statefulset,deployment,replicaset,serviceaccount >controllers.log 2>&1 &
 kubectl create namespace test >/dev/null
 kubectl label namespace test pod-security.kubernetes.io/{enforce,warn}=restricted >/dev/null
 
@@ -53,6 +53,19 @@ helm upgrade cerberus $chart --reuse-values --set founding=false,replicas=4,upda
 expect OnDelete kubectl get statefulset cerberus --output 'jsonpath={.spec.updateStrategy.type}'
 helm upgrade cerberus $chart "${values[@]}" >/dev/null
 ok "a change of the members or of the update strategy restarts no node"
+
+helm upgrade cerberus $chart --reuse-values --set workers.poolSecret=pool,workers.caConfigMap=ca \
+  --set=workers.{miner,validator,miner.autoscaling}.enabled=true >/dev/null
+kubectl get horizontalpodautoscaler cerberus-miner >/dev/null
+eventually kubectl wait deployment/cerberus-{miner,validator} --for 'jsonpath={.status.replicas}=1'
+for kind in service poddisruptionbudget statefulset; do
+  selector=$(kubectl get "$kind" cerberus --output json |
+    jq -r '.spec.selector | .matchLabels // . | to_entries | map("\(.key)=\(.value)") | join(",")')
+  pods=$(kubectl get pods --selector "$selector" --output name)
+  if grep -E 'miner|validator' <<<"$pods"; then die "the nodes' $kind selects a worker"; fi
+done
+[[ $(pod_template) == "$template" ]] || die "adding workers restarts the nodes"
+ok "the workers' pods are admitted, and no selector of the nodes matches them"
 
 # start_pod NAME prepares the volumes of a pod, and starts its container.
 start_pod() {

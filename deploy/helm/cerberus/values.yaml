@@ -65,3 +65,44 @@ nodeSelector: {}
 tolerations: []
 # Empty means that the nodes prefer different machines.
 affinity: {}
+
+# Workers mine or validate without joining the cluster. They use the nodes' image.
+workers:
+  # The name of a Secret whose key "key" holds the file that `cerberus pool add` creates.
+  poolSecret: ""
+
+  # Each role is a Deployment. Autoscaling replaces replicas: it runs one pod for every workPerPod
+  # queued or running tasks, and needs an adapter for external metrics.
+  miner:
+    enabled: false
+    replicas: 1
+    autoscaling: { enabled: false, minReplicas: 1, maxReplicas: 10, workPerPod: 2 }
+    extraArgs: []
+    resources:
+      requests: { cpu: "2", memory: 4Gi }
+      limits: { memory: 4Gi }
+  validator:
+    enabled: false
+    replicas: 1
+    autoscaling: { enabled: false, minReplicas: 1, maxReplicas: 10, workPerPod: 2 }
+    extraArgs: []
+    resources:
+      requests: { cpu: "2", memory: 4Gi }
+      limits: { memory: 4Gi }
+
+  # Further labels that select this cluster's cerberus_work_pending, if its namespace has several.
+  metricLabels: {}
+
+  # How long a stopping worker may take to finish its work.
+  stopTimeoutSeconds: 600
+
+  # The nodes' URLs. Empty means the pods' own names, which a certificate in tlsSecret must cover.
+  nodes: []
+  # The name of a ConfigMap whose key "ca.crt" holds the private authority of that certificate.
+  caConfigMap: ""
+
+  extraEnv: []
+  podAnnotations: {}
+  nodeSelector: {}
+  tolerations: []
+  affinity: {}

@@ -26,3 +26,10 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{ if $i }},{{ end }}{{ include "cerberus.name" $ }}-{{ $i }}.{{ include "cerberus.domain" $ }}:7411
 {{- end -}}
 {{- end }}
+
+{{/* Workers have another name, so that no selector of the nodes matches them. */}}
+{{- define "cerberus.workerSelector" -}}
+app.kubernetes.io/name: cerberus-worker
+app.kubernetes.io/instance: {{ .release | quote }}
+app.kubernetes.io/component: {{ .role }}
+{{- end }}

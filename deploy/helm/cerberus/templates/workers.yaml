@@ -1,0 +1,119 @@
+{{- $workers := .Values.workers | default dict }}
+{{- range $role, $command := dict "miner" "mine" "validator" "validate" }}
+{{- $own := get $workers $role | default dict }}
+{{- if $own.enabled }}
+{{- $secret := required "set workers.poolSecret to a Secret with the pool's key; see docs/DEPLOY.md" $workers.poolSecret }}
+{{- $timeout := required "the workers' defaults are missing; upgrade with --reset-then-reuse-values" $workers.stopTimeoutSeconds | int }}
+{{- $name := print (include "cerberus.name" $) "-" $role }}
+{{- $selector := include "cerberus.workerSelector" (dict "release" $.Release.Name "role" $role) }}
+{{- $labels := merge (fromYaml $selector) (include "cerberus.labels" $ | fromYaml) }}
+{{- $nodes := print "https://" (include "cerberus.nodes" $ | replace "," ",https://") }}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: {{ $name }}
+  labels:
+    {{- toYaml $labels | nindent 4 }}
+spec:
+  {{- if not $own.autoscaling.enabled }}
+  replicas: {{ $own.replicas }}
+  {{- end }}
+  # A worker has no port to probe. This stops an update whose pods exit at once.
+  minReadySeconds: 10
+  selector:
+    matchLabels:
+      {{- $selector | nindent 6 }}
+  template:
+    metadata:
+      labels:
+        {{- $selector | nindent 8 }}
+      {{- with $workers.podAnnotations }}
+      annotations:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: {{ add $timeout 30 }}
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        fsGroup: 65532
+        seccompProfile: { type: RuntimeDefault }
+      containers:
+        - name: {{ $role }}
+          image: {{ printf "%s:%s" $.Values.image.repository $.Values.image.tag | quote }}
+          imagePullPolicy: {{ $.Values.image.pullPolicy }}
+          args:
+            - {{ $command }}
+            - --pool=/etc/cerberus/pool/key
+            - {{ print "--node=" (join "," $workers.nodes | default $nodes) | quote }}
+            - --home=/var/lib/cerberus/home
+            - --cache-dir=/var/lib/cerberus/cache
+            - --stop-timeout={{ $timeout }}s
+            {{- range $own.extraArgs }}
+            - {{ quote . }}
+            {{- end }}
+          {{- with $workers.extraEnv }}
+          env:
+            {{- toYaml . | nindent 12 }}
+          {{- end }}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          resources:
+            {{- toYaml $own.resources | nindent 12 }}
+          volumeMounts:
+            - { name: data, mountPath: /var/lib/cerberus }
+            - { name: tmp, mountPath: /tmp }
+            - { name: pool, mountPath: /etc/cerberus/pool, readOnly: true }
+            {{- if $workers.caConfigMap }}
+            - { name: ca, mountPath: /etc/ssl/certs/private-ca.crt, subPath: ca.crt, readOnly: true }
+            {{- end }}
+      volumes:
+        - { name: data, emptyDir: {} }
+        - { name: tmp, emptyDir: {} }
+        - name: pool
+          secret: { secretName: {{ quote $secret }}, defaultMode: 0440 }
+        {{- with $workers.caConfigMap }}
+        - name: ca
+          configMap: { name: {{ quote . }} }
+        {{- end }}
+      {{- with $.Values.image.pullSecrets }}
+      imagePullSecrets:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- range $field := list "nodeSelector" "tolerations" "affinity" }}
+      {{- with get $workers $field }}
+      {{ $field }}:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- end }}
+{{- if $own.autoscaling.enabled }}
+---
+apiVersion: autoscaling/v2
+kind: HorizontalPodAutoscaler
+metadata:
+  name: {{ $name }}
+  labels:
+    {{- toYaml $labels | nindent 4 }}
+spec:
+  scaleTargetRef: { apiVersion: apps/v1, kind: Deployment, name: {{ $name }} }
+  minReplicas: {{ $own.autoscaling.minReplicas }}
+  maxReplicas: {{ $own.autoscaling.maxReplicas }}
+  metrics:
+    # The autoscaler adds up all matching series, so the adapter must return the nodes' maximum.
+    - type: External
+      external:
+        metric:
+          name: cerberus_work_pending
+          selector:
+            matchLabels:
+              {{- merge (dict "role" $role) ($workers.metricLabels | default dict) | toYaml | nindent 14 }}
+        target: { type: AverageValue, averageValue: {{ quote $own.autoscaling.workPerPod }} }
+{{- end }}
+{{- end }}
+{{- end }}
