@@ -13,6 +13,8 @@ chgrp -R 1000 cluster
 chmod -R g+rX cluster
 printf 'CERBERUS_%s\n' "ADMINS=$admin" GROUP=1000 "VERSION=$version" >.env
 docker-compose config --format json >compose.json
+expect '^node1 node2 node3$' jq -r '.services | keys | join(" ")' compose.json
+expect '^miner$' docker-compose --profile workers config --services
 ok "docker compose config accepts the file"
 
 for name in node{1,2,3}; do
