@@ -85,6 +85,13 @@ nfpms:
         dst: /etc/cerberus/node.env
         type: config|noreplace
         file_info: { mode: 0600 }
+      - src: deploy/systemd/cerberus-worker@.service
+        dst: /usr/lib/systemd/system/cerberus-worker@.service
+        file_info: *public
+      - src: deploy/systemd/worker.env
+        dst: /etc/cerberus/worker.env
+        type: config|noreplace
+        file_info: { mode: 0600 }
       - { src: bin/release/input/brains/*, dst: /usr/share/cerberus/brains/, file_info: *public }
       - src: deploy/prometheus/alerts.yml
         dst: /usr/share/cerberus/prometheus/alerts.yml

@@ -6,10 +6,10 @@ set -eu
 case ${1-} in
 remove | 0)
   if [ -d /run/systemd/system ]; then
-    systemctl stop cerberus.service
+    systemctl stop 'cerberus-worker@*.service' cerberus.service
   fi
   if command -v systemctl >/dev/null; then
-    systemctl --quiet disable cerberus.service || true
+    systemctl --quiet disable cerberus-worker@.service cerberus.service || true
   fi
   ;;
 esac

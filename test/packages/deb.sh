@@ -23,7 +23,7 @@ inside dpkg --install cerberus.deb >dpkg.log
 expect nologin inside getent passwd cerberus
 unit_has ActiveState inactive || die "the installation started the node"
 inside test -s /usr/share/cerberus/prometheus/alerts.yml -a -s /usr/share/cerberus/grafana/cerberus.json
-warnings=$(inside systemd-analyze verify --man=no cerberus.service 2>&1)
+warnings=$(inside systemd-analyze verify --man=no cerberus.service cerberus-worker@mine.service 2>&1)
 [[ -z $warnings ]] || die "systemd-analyze verify: $warnings"
 inside systemd-analyze security --threshold=20 --no-pager cerberus.service >security.log
 ok "dpkg installs the package, and systemd-analyze accepts the unit. $(tail -n 1 security.log)"
