@@ -89,6 +89,9 @@ func (c *Chores) handle(e state.Event) {
 		c.Replicas.Recorded(e.Blob)
 	case state.EventNode:
 		c.countMembers()
+		c.Replicas.ClusterChanged()
+	case state.EventAccess:
+		c.Replicas.ClusterChanged()
 	default:
 	}
 }
@@ -128,6 +131,7 @@ func (c *Chores) CatchUp(ctx context.Context) state.Index {
 		c.Log.WarnContext(ctx, "reading the state failed", "error", err)
 	}
 	c.countMembers()
+	c.Replicas.ClusterChanged()
 	for _, l := range c.Listeners {
 		l.Wake()
 	}

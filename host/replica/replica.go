@@ -101,6 +101,8 @@ type Store struct {
 	// waits is guarded by repairing, which one survey holds from begin to end.
 	repairing sync.Mutex
 	waits     waits
+	// changed wakes the repair loop.
+	changed chan struct{}
 
 	mu      sync.Mutex
 	fetches map[abi.Digest]*fetch
@@ -120,7 +122,7 @@ func New(cfg Config) (*Store, error) {
 	s := &Store{
 		cfg: cfg, local: cfg.Local, claims: newClaims(), cache: newCache(),
 		fresh: newFresh(), offers: newOffers(), holds: newHolds(),
-		fetches: make(map[abi.Digest]*fetch),
+		fetches: make(map[abi.Digest]*fetch), changed: make(chan struct{}, 1),
 	}
 	s.life, s.stop = context.WithCancel(context.Background())
 	return s, s.reconcile()

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -10,6 +11,9 @@ import (
 
 // holdDelay is how long news about copies wait for others, so that one entry tells many.
 const holdDelay = 200 * time.Millisecond
+
+// repairPauseFirst is the first pause between repairs after the nodes have changed.
+const repairPauseFirst = time.Second
 
 // Run keeps the copies in order until ctx ends: it tells the log what this node has, repairs
 // what lacks copies, and checks what is on the disk.
@@ -48,13 +52,45 @@ func (s *Store) tellAll(ctx context.Context) {
 	}
 }
 
+// ClusterChanged tells [Store.Run] that the nodes or the policy may have changed. It does not
+// block.
+func (s *Store) ClusterChanged() {
+	select {
+	case s.changed <- struct{}{}:
+	default:
+	}
+}
+
+// repairAlways repairs every RepairInterval. At the start and after a change of the cluster it
+// begins with short pauses and doubles them, because a new node cannot take copies immediately.
 func (s *Store) repairAlways(ctx context.Context) {
-	for {
+	first := min(repairPauseFirst, s.cfg.RepairInterval)
+	for pause := first; ctx.Err() == nil; pause = min(2*pause, s.cfg.RepairInterval) {
+		before, _ := s.cfg.Directory.Cluster() // Repair reports the error
 		if err := s.Repair(ctx); err != nil && ctx.Err() == nil {
 			s.cfg.Log.WarnContext(ctx, "blob repair failed", "error", err)
 		}
-		if retry.Sleep(ctx, s.cfg.RepairInterval) != nil {
-			return
+		if s.awaitChange(ctx, before, pause) {
+			pause = first
+			_ = retry.Sleep(ctx, first) // this bounds the rate of repairs
+		}
+	}
+}
+
+// awaitChange reports whether the nodes or the number of copies change within a time.
+func (s *Store) awaitChange(ctx context.Context, before Cluster, within time.Duration) bool {
+	end := time.After(within)
+	for {
+		select {
+		case <-s.changed:
+		case <-end:
+			return false
+		case <-ctx.Done():
+			return false
+		}
+		now, err := s.cfg.Directory.Cluster()
+		if err == nil && (now.Copies != before.Copies || !slices.Equal(now.Nodes, before.Nodes)) {
+			return true
 		}
 	}
 }
