@@ -69,11 +69,15 @@ type Pulse struct {
 	since map[abi.Address]time.Time
 	// leads is since when this node has been the leader, as it saw it; zero while it is not.
 	leads time.Time
+	// unreachable is the result of [Pulse.Unreachable].
+	unreachable [][]byte
 
 	// Released counts the silent nodes whose leases this node gave back since its start.
 	Released atomic.Int64
 	// disowned is since when a majority takes this node for no member; zero while none does.
 	disowned time.Time
+	// round is when the current round of Run began.
+	round time.Time
 }
 
 // New returns the Pulse of a node.
@@ -115,6 +119,7 @@ func (p *Pulse) Run(ctx context.Context) {
 func (p *Pulse) once(ctx context.Context) error {
 	ctx, stop := context.WithTimeout(ctx, p.SilenceMax/2)
 	defer stop()
+	p.beginRound(ctx)
 	leader, known := p.Raft.Leader()
 	p.lead(known && leader == p.Self())
 	switch {
@@ -140,6 +145,19 @@ func (p *Pulse) once(ctx context.Context) error {
 	p.disowned = time.Time{}
 	p.told.forget()
 	return p.back(ctx)
+}
+
+// beginRound detects that this process has not run for a while: a round takes at most half of
+// SilenceMax. It could hear no heartbeats meanwhile, so it counts every silence anew.
+func (p *Pulse) beginRound(ctx context.Context) {
+	previous := p.round
+	p.round = p.Now()
+	if gap := p.round.Sub(previous); !previous.IsZero() && gap > p.SilenceMax*3/4 {
+		p.Log.WarnContext(ctx, "this node was paused: its process was stopped or got no CPU time",
+			"paused", gap)
+		p.disowned = time.Time{}
+		p.lead(false)
+	}
 }
 
 // askVoters finds out whether this node is still a member. A voter that was just started may not
@@ -256,7 +274,7 @@ func (p *Pulse) silent(n *state.Node) time.Duration {
 	if heard := p.heard[n.Address].at; heard.After(at) {
 		at = heard
 	}
-	return p.Now().Sub(at)
+	return p.round.Sub(at) // a pause within this round must not count
 }
 
 // yield hands leadership to the voter with most space if this node's disk is full: the leader's
@@ -296,7 +314,7 @@ func (p *Pulse) look(ctx context.Context) error {
 	errs := []error{p.yield(ctx, nodes), p.back(ctx)}
 	for _, n := range nodes {
 		silent := p.silent(&n)
-		if n.Address == p.Self() || silent < p.SilenceMax {
+		if n.Address == p.Self() || silent < p.SilenceMax || !p.Leading() {
 			continue
 		}
 		_, err := logbook.ProposeOwn(ctx, p.Book, &raftlogv1.ReleaseNode{Address: n.Address[:]})

@@ -1,0 +1,84 @@
+package pulse
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"log/slog"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/host/identity"
+	"github.com/cerberus-host/cerberus/host/logbook"
+	"github.com/cerberus-host/cerberus/host/peer"
+	"github.com/cerberus-host/cerberus/raftstore"
+	"github.com/cerberus-host/cerberus/raftstore/state"
+)
+
+// newLeader returns the Pulse of a leader whose clock shows *now, and its log.
+func newLeader(t *testing.T, now *time.Time) (*Pulse, *bytes.Buffer) {
+	t.Helper()
+	key, err := identity.GenerateKey(rand.Reader)
+	if err != nil {
+		t.Fatal(err)
+	}
+	log := new(bytes.Buffer)
+	p := New(Config{Book: &logbook.Book{
+		Key: key, Now: func() time.Time { return *now }, Log: slog.New(slog.NewTextHandler(log, nil)),
+	}})
+	p.lead(true)
+	return p, log
+}
+
+func TestPausedLeaderBlamesNoNode(t *testing.T) {
+	now, other := time.Unix(1e9, 0), &state.Node{}
+	p, log := newLeader(t, &now)
+	// round reports whether the other node is overdue, after pauses before and within the round.
+	round := func(before, within time.Duration) bool {
+		now = now.Add(before)
+		p.beginRound(t.Context())
+		p.lead(true)
+		now = now.Add(within)
+		return p.silent(other) >= p.SilenceMax
+	}
+	if round(0, 0) || round(25*time.Second, 0) || round(time.Second, 25*time.Second) || round(0, 0) {
+		t.Error("the leader's pause counts as another node's silence")
+	}
+	for i := 1; i <= pulsesInSilence; i++ {
+		if overdue := round(time.Second, 0); overdue != (i == pulsesInSilence) {
+			t.Errorf("after %d silent seconds: overdue is %t", i, overdue)
+		}
+	}
+	if strings.Count(log.String(), "this node was paused") != 2 {
+		t.Errorf("want two pauses in the log:\n%s", log)
+	}
+}
+
+func TestProbe(t *testing.T) {
+	now := time.Unix(1e9, 0)
+	p, _ := newLeader(t, &now)
+	nodes := []state.Node{{NodeRecord: state.NodeRecord{Address: abi.Address{1}}}}
+	var failed map[abi.Address]time.Time
+	for i, step := range []struct {
+		heard bool
+		err   error
+		want  int
+	}{
+		{true, peer.ErrUnreachable, 0},
+		{false, peer.ErrUnreachable, 0}, // it is down
+		{true, peer.ErrUnreachable, 1},
+		{true, nil, 0},
+	} {
+		if now = now.Add(time.Second); step.heard {
+			p.hear(nodes[0].Address, nil)
+		}
+		p.AskVoters = func(context.Context, raftstore.Member) ([]abi.Address, error) {
+			return nil, step.err
+		}
+		if failed = p.probe(t.Context(), nodes, failed); len(p.Unreachable()) != step.want {
+			t.Errorf("step %d: %x are unreachable", i, p.Unreachable())
+		}
+	}
+}
