@@ -158,16 +158,7 @@ func Parse(text []byte) (*Signed, error) {
 	if len(text) > RecordBytesMax || !bytes.HasPrefix(text, []byte(recordLabel)) {
 		return nil, fmt.Errorf("%w: it is not a record of format 1", ErrInvalid)
 	}
-	var r Record
-	var signature identity.Signature
-	for line := range strings.Lines(string(text[len(recordLabel):])) {
-		key, value, _ := strings.Cut(strings.TrimSuffix(line, "\n"), " ")
-		if key == "signature" {
-			decodeHex(signature[:], value)
-		} else {
-			r.set(key, value)
-		}
-	}
+	r, signature := scan(text)
 	s := newSigned(&r, signature)
 	if !bytes.Equal(s.text, text) {
 		return nil, fmt.Errorf("%w: the record is malformed", ErrInvalid)
@@ -179,6 +170,24 @@ func Parse(text []byte) (*Signed, error) {
 		return nil, fmt.Errorf("%w: %s is not signed by its author %s", ErrInvalid, r.Name, r.Author)
 	}
 	return s, nil
+}
+
+// Peek returns the fields of a record without validating or verifying it. It is for diagnostics.
+func Peek(text []byte) Record {
+	r, _ := scan(text)
+	return r
+}
+
+func scan(text []byte) (r Record, signature identity.Signature) {
+	for line := range strings.Lines(string(text)) {
+		key, value, _ := strings.Cut(strings.TrimSuffix(line, "\n"), " ")
+		if key == "signature" {
+			decodeHex(signature[:], value)
+		} else {
+			r.set(key, value)
+		}
+	}
+	return r, signature
 }
 
 // set assigns the field of one line. It ignores errors, because [Parse] compares the canonical text

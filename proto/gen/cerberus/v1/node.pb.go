@@ -22,6 +22,61 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+type Severity int32
+
+const (
+	Severity_SEVERITY_UNSPECIFIED Severity = 0
+	// It needs attention, but is as configured or has no repair.
+	Severity_SEVERITY_WARNING Severity = 1
+	// It works, with fewer copies or members than it should have.
+	Severity_SEVERITY_DEGRADED Severity = 2
+	// It cannot be used.
+	Severity_SEVERITY_UNAVAILABLE Severity = 3
+)
+
+// Enum value maps for Severity.
+var (
+	Severity_name = map[int32]string{
+		0: "SEVERITY_UNSPECIFIED",
+		1: "SEVERITY_WARNING",
+		2: "SEVERITY_DEGRADED",
+		3: "SEVERITY_UNAVAILABLE",
+	}
+	Severity_value = map[string]int32{
+		"SEVERITY_UNSPECIFIED": 0,
+		"SEVERITY_WARNING":     1,
+		"SEVERITY_DEGRADED":    2,
+		"SEVERITY_UNAVAILABLE": 3,
+	}
+)
+
+func (x Severity) Enum() *Severity {
+	p := new(Severity)
+	*p = x
+	return p
+}
+
+func (x Severity) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Severity) Descriptor() protoreflect.EnumDescriptor {
+	return file_cerberus_v1_node_proto_enumTypes[0].Descriptor()
+}
+
+func (Severity) Type() protoreflect.EnumType {
+	return &file_cerberus_v1_node_proto_enumTypes[0]
+}
+
+func (x Severity) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Severity.Descriptor instead.
+func (Severity) EnumDescriptor() ([]byte, []int) {
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{0}
+}
+
 type SetupKind int32
 
 const (
@@ -61,11 +116,11 @@ func (x SetupKind) String() string {
 }
 
 func (SetupKind) Descriptor() protoreflect.EnumDescriptor {
-	return file_cerberus_v1_node_proto_enumTypes[0].Descriptor()
+	return file_cerberus_v1_node_proto_enumTypes[1].Descriptor()
 }
 
 func (SetupKind) Type() protoreflect.EnumType {
-	return &file_cerberus_v1_node_proto_enumTypes[0]
+	return &file_cerberus_v1_node_proto_enumTypes[1]
 }
 
 func (x SetupKind) Number() protoreflect.EnumNumber {
@@ -74,7 +129,7 @@ func (x SetupKind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use SetupKind.Descriptor instead.
 func (SetupKind) EnumDescriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{0}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{1}
 }
 
 type Role int32
@@ -117,11 +172,11 @@ func (x Role) String() string {
 }
 
 func (Role) Descriptor() protoreflect.EnumDescriptor {
-	return file_cerberus_v1_node_proto_enumTypes[1].Descriptor()
+	return file_cerberus_v1_node_proto_enumTypes[2].Descriptor()
 }
 
 func (Role) Type() protoreflect.EnumType {
-	return &file_cerberus_v1_node_proto_enumTypes[1]
+	return &file_cerberus_v1_node_proto_enumTypes[2]
 }
 
 func (x Role) Number() protoreflect.EnumNumber {
@@ -130,7 +185,7 @@ func (x Role) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Role.Descriptor instead.
 func (Role) EnumDescriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{1}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{2}
 }
 
 // How a node takes part in raft.
@@ -173,11 +228,11 @@ func (x Suffrage) String() string {
 }
 
 func (Suffrage) Descriptor() protoreflect.EnumDescriptor {
-	return file_cerberus_v1_node_proto_enumTypes[2].Descriptor()
+	return file_cerberus_v1_node_proto_enumTypes[3].Descriptor()
 }
 
 func (Suffrage) Type() protoreflect.EnumType {
-	return &file_cerberus_v1_node_proto_enumTypes[2]
+	return &file_cerberus_v1_node_proto_enumTypes[3]
 }
 
 func (x Suffrage) Number() protoreflect.EnumNumber {
@@ -186,7 +241,7 @@ func (x Suffrage) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Suffrage.Descriptor instead.
 func (Suffrage) EnumDescriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{2}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{3}
 }
 
 type GetStatusRequest struct {
@@ -497,8 +552,16 @@ type NodeHealth struct {
 	BlobsDamaged int64 `protobuf:"varint,7,opt,name=blobs_damaged,json=blobsDamaged,proto3" json:"blobs_damaged,omitempty"`
 	// Whether its latest scheduled backup failed.
 	BackupsFailing bool `protobuf:"varint,8,opt,name=backups_failing,json=backupsFailing,proto3" json:"backups_failing,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// When the certificate of --tls-cert expires, in milliseconds since 1970; 0 without that flag.
+	CertificateExpiryMs int64 `protobuf:"varint,9,opt,name=certificate_expiry_ms,json=certificateExpiryMs,proto3" json:"certificate_expiry_ms,omitempty"`
+	// Whether that certificate has expired or is overdue for renewal.
+	CertificateExpiring bool `protobuf:"varint,10,opt,name=certificate_expiring,json=certificateExpiring,proto3" json:"certificate_expiring,omitempty"`
+	// The seals that name the node as a member and that it does not serve.
+	RefusedSeals []*RefusedSeal `protobuf:"bytes,11,rep,name=refused_seals,json=refusedSeals,proto3" json:"refused_seals,omitempty"`
+	// Only on the leader: the nodes that send heartbeats but do not answer at their endpoints.
+	UnreachableNodes [][]byte `protobuf:"bytes,12,rep,name=unreachable_nodes,json=unreachableNodes,proto3" json:"unreachable_nodes,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *NodeHealth) Reset() {
@@ -587,6 +650,89 @@ func (x *NodeHealth) GetBackupsFailing() bool {
 	return false
 }
 
+func (x *NodeHealth) GetCertificateExpiryMs() int64 {
+	if x != nil {
+		return x.CertificateExpiryMs
+	}
+	return 0
+}
+
+func (x *NodeHealth) GetCertificateExpiring() bool {
+	if x != nil {
+		return x.CertificateExpiring
+	}
+	return false
+}
+
+func (x *NodeHealth) GetRefusedSeals() []*RefusedSeal {
+	if x != nil {
+		return x.RefusedSeals
+	}
+	return nil
+}
+
+func (x *NodeHealth) GetUnreachableNodes() [][]byte {
+	if x != nil {
+		return x.UnreachableNodes
+	}
+	return nil
+}
+
+// RefusedSeal is a seal for which a member refuses every question.
+type RefusedSeal struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The digest of the seal's record.
+	Digest []byte `protobuf:"bytes,1,opt,name=digest,proto3" json:"digest,omitempty"`
+	// The reason of the refusals, such as "envelope_invalid".
+	Reason        string `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RefusedSeal) Reset() {
+	*x = RefusedSeal{}
+	mi := &file_cerberus_v1_node_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RefusedSeal) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RefusedSeal) ProtoMessage() {}
+
+func (x *RefusedSeal) ProtoReflect() protoreflect.Message {
+	mi := &file_cerberus_v1_node_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RefusedSeal.ProtoReflect.Descriptor instead.
+func (*RefusedSeal) Descriptor() ([]byte, []int) {
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *RefusedSeal) GetDigest() []byte {
+	if x != nil {
+		return x.Digest
+	}
+	return nil
+}
+
+func (x *RefusedSeal) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
 // ClusterHealth lists the faults that the replicated state shows.
 type ClusterHealth struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -600,13 +746,17 @@ type ClusterHealth struct {
 	// After a restore, the log time from which priced questions and the commands of admins and
 	// authors are accepted again; 0 if they are accepted now or the cluster has no units.
 	PricesPausedUntilMs int64 `protobuf:"varint,6,opt,name=prices_paused_until_ms,json=pricesPausedUntilMs,proto3" json:"prices_paused_until_ms,omitempty"`
-	unknownFields       protoimpl.UnknownFields
-	sizeCache           protoimpl.SizeCache
+	// Whether the node has made the survey that the request asked for. Earlier releases make none.
+	Surveyed bool `protobuf:"varint,7,opt,name=surveyed,proto3" json:"surveyed,omitempty"`
+	// The findings of the survey, other than those in unavailable.
+	Risks         []*Risk `protobuf:"bytes,8,rep,name=risks,proto3" json:"risks,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ClusterHealth) Reset() {
 	*x = ClusterHealth{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[3]
+	mi := &file_cerberus_v1_node_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -618,7 +768,7 @@ func (x *ClusterHealth) String() string {
 func (*ClusterHealth) ProtoMessage() {}
 
 func (x *ClusterHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[3]
+	mi := &file_cerberus_v1_node_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -631,7 +781,7 @@ func (x *ClusterHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterHealth.ProtoReflect.Descriptor instead.
 func (*ClusterHealth) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{3}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ClusterHealth) GetLogTimeMs() int64 {
@@ -676,10 +826,113 @@ func (x *ClusterHealth) GetPricesPausedUntilMs() int64 {
 	return 0
 }
 
-// Unavailable is a Brain, library or setup that needs a blob which no live node holds.
+func (x *ClusterHealth) GetSurveyed() bool {
+	if x != nil {
+		return x.Surveyed
+	}
+	return false
+}
+
+func (x *ClusterHealth) GetRisks() []*Risk {
+	if x != nil {
+		return x.Risks
+	}
+	return nil
+}
+
+// Risk is something that cannot be used, or that has too little redundancy.
+type Risk struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The check of `cerberus doctor` that reports it: "blobs", "copies" or "seals".
+	Check    string   `protobuf:"bytes,1,opt,name=check,proto3" json:"check,omitempty"`
+	Severity Severity `protobuf:"varint,2,opt,name=severity,proto3,enum=cerberus.v1.Severity" json:"severity,omitempty"`
+	// "brain", "library", "seal", "setup", "study", or "blobs" for a count over all blobs.
+	Kind string `protobuf:"bytes,3,opt,name=kind,proto3" json:"kind,omitempty"`
+	// The parts of a sentence, such as "library house" and "has a blob with 1 of 2 copies".
+	Subject string `protobuf:"bytes,4,opt,name=subject,proto3" json:"subject,omitempty"`
+	Problem string `protobuf:"bytes,5,opt,name=problem,proto3" json:"problem,omitempty"`
+	// The next step.
+	Fix           string `protobuf:"bytes,6,opt,name=fix,proto3" json:"fix,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Risk) Reset() {
+	*x = Risk{}
+	mi := &file_cerberus_v1_node_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Risk) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Risk) ProtoMessage() {}
+
+func (x *Risk) ProtoReflect() protoreflect.Message {
+	mi := &file_cerberus_v1_node_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Risk.ProtoReflect.Descriptor instead.
+func (*Risk) Descriptor() ([]byte, []int) {
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *Risk) GetCheck() string {
+	if x != nil {
+		return x.Check
+	}
+	return ""
+}
+
+func (x *Risk) GetSeverity() Severity {
+	if x != nil {
+		return x.Severity
+	}
+	return Severity_SEVERITY_UNSPECIFIED
+}
+
+func (x *Risk) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *Risk) GetSubject() string {
+	if x != nil {
+		return x.Subject
+	}
+	return ""
+}
+
+func (x *Risk) GetProblem() string {
+	if x != nil {
+		return x.Problem
+	}
+	return ""
+}
+
+func (x *Risk) GetFix() string {
+	if x != nil {
+		return x.Fix
+	}
+	return ""
+}
+
+// Unavailable is a Brain, library, seal or setup that needs a blob which no live node holds.
 type Unavailable struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// "brain", "library" or "setup".
+	// "brain", "library", "seal" or "setup".
 	Kind string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
 	// The name of the Brain or library, and the Brain's slot.
 	Name   string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
@@ -696,7 +949,7 @@ type Unavailable struct {
 
 func (x *Unavailable) Reset() {
 	*x = Unavailable{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[4]
+	mi := &file_cerberus_v1_node_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -708,7 +961,7 @@ func (x *Unavailable) String() string {
 func (*Unavailable) ProtoMessage() {}
 
 func (x *Unavailable) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[4]
+	mi := &file_cerberus_v1_node_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -721,7 +974,7 @@ func (x *Unavailable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unavailable.ProtoReflect.Descriptor instead.
 func (*Unavailable) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{4}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Unavailable) GetKind() string {
@@ -778,7 +1031,7 @@ type Ban struct {
 
 func (x *Ban) Reset() {
 	*x = Ban{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[5]
+	mi := &file_cerberus_v1_node_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -790,7 +1043,7 @@ func (x *Ban) String() string {
 func (*Ban) ProtoMessage() {}
 
 func (x *Ban) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[5]
+	mi := &file_cerberus_v1_node_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -803,7 +1056,7 @@ func (x *Ban) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ban.ProtoReflect.Descriptor instead.
 func (*Ban) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{5}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Ban) GetNode() []byte {
@@ -836,7 +1089,7 @@ type Table struct {
 
 func (x *Table) Reset() {
 	*x = Table{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[6]
+	mi := &file_cerberus_v1_node_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -848,7 +1101,7 @@ func (x *Table) String() string {
 func (*Table) ProtoMessage() {}
 
 func (x *Table) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[6]
+	mi := &file_cerberus_v1_node_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -861,7 +1114,7 @@ func (x *Table) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Table.ProtoReflect.Descriptor instead.
 func (*Table) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{6}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Table) GetName() string {
@@ -897,7 +1150,7 @@ type Setup struct {
 
 func (x *Setup) Reset() {
 	*x = Setup{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[7]
+	mi := &file_cerberus_v1_node_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -909,7 +1162,7 @@ func (x *Setup) String() string {
 func (*Setup) ProtoMessage() {}
 
 func (x *Setup) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[7]
+	mi := &file_cerberus_v1_node_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -922,7 +1175,7 @@ func (x *Setup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Setup.ProtoReflect.Descriptor instead.
 func (*Setup) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{7}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Setup) GetDigest() []byte {
@@ -971,7 +1224,7 @@ type AttestationCounts struct {
 
 func (x *AttestationCounts) Reset() {
 	*x = AttestationCounts{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[8]
+	mi := &file_cerberus_v1_node_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -983,7 +1236,7 @@ func (x *AttestationCounts) String() string {
 func (*AttestationCounts) ProtoMessage() {}
 
 func (x *AttestationCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[8]
+	mi := &file_cerberus_v1_node_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -996,7 +1249,7 @@ func (x *AttestationCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttestationCounts.ProtoReflect.Descriptor instead.
 func (*AttestationCounts) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{8}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *AttestationCounts) GetPending() uint64 {
@@ -1074,7 +1327,7 @@ type SetRoleRequest struct {
 
 func (x *SetRoleRequest) Reset() {
 	*x = SetRoleRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[9]
+	mi := &file_cerberus_v1_node_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1086,7 +1339,7 @@ func (x *SetRoleRequest) String() string {
 func (*SetRoleRequest) ProtoMessage() {}
 
 func (x *SetRoleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[9]
+	mi := &file_cerberus_v1_node_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1099,7 +1352,7 @@ func (x *SetRoleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRoleRequest.ProtoReflect.Descriptor instead.
 func (*SetRoleRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{9}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *SetRoleRequest) GetAddress() []byte {
@@ -1131,7 +1384,7 @@ type SetRoleResponse struct {
 
 func (x *SetRoleResponse) Reset() {
 	*x = SetRoleResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[10]
+	mi := &file_cerberus_v1_node_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1143,7 +1396,7 @@ func (x *SetRoleResponse) String() string {
 func (*SetRoleResponse) ProtoMessage() {}
 
 func (x *SetRoleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[10]
+	mi := &file_cerberus_v1_node_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1156,7 +1409,7 @@ func (x *SetRoleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRoleResponse.ProtoReflect.Descriptor instead.
 func (*SetRoleResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{10}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{12}
 }
 
 type ListRolesRequest struct {
@@ -1167,7 +1420,7 @@ type ListRolesRequest struct {
 
 func (x *ListRolesRequest) Reset() {
 	*x = ListRolesRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[11]
+	mi := &file_cerberus_v1_node_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1179,7 +1432,7 @@ func (x *ListRolesRequest) String() string {
 func (*ListRolesRequest) ProtoMessage() {}
 
 func (x *ListRolesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[11]
+	mi := &file_cerberus_v1_node_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1192,7 +1445,7 @@ func (x *ListRolesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRolesRequest.ProtoReflect.Descriptor instead.
 func (*ListRolesRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{11}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{13}
 }
 
 type Account struct {
@@ -1205,7 +1458,7 @@ type Account struct {
 
 func (x *Account) Reset() {
 	*x = Account{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[12]
+	mi := &file_cerberus_v1_node_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1217,7 +1470,7 @@ func (x *Account) String() string {
 func (*Account) ProtoMessage() {}
 
 func (x *Account) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[12]
+	mi := &file_cerberus_v1_node_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1230,7 +1483,7 @@ func (x *Account) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Account.ProtoReflect.Descriptor instead.
 func (*Account) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{12}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Account) GetAddress() []byte {
@@ -1258,7 +1511,7 @@ type ListRolesResponse struct {
 
 func (x *ListRolesResponse) Reset() {
 	*x = ListRolesResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[13]
+	mi := &file_cerberus_v1_node_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1270,7 +1523,7 @@ func (x *ListRolesResponse) String() string {
 func (*ListRolesResponse) ProtoMessage() {}
 
 func (x *ListRolesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[13]
+	mi := &file_cerberus_v1_node_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1283,7 +1536,7 @@ func (x *ListRolesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRolesResponse.ProtoReflect.Descriptor instead.
 func (*ListRolesResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{13}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ListRolesResponse) GetAccounts() []*Account {
@@ -1301,14 +1554,18 @@ func (x *ListRolesResponse) GetOpenToClients() bool {
 }
 
 type ListNodesRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Also examine every blob, seal and study, and fill in health.risks.
+	Survey bool `protobuf:"varint,1,opt,name=survey,proto3" json:"survey,omitempty"`
+	// With survey: describe the health as it would be after this removal.
+	AfterRemoval  *RemoveNodeRequest `protobuf:"bytes,2,opt,name=after_removal,json=afterRemoval,proto3" json:"after_removal,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ListNodesRequest) Reset() {
 	*x = ListNodesRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[14]
+	mi := &file_cerberus_v1_node_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1320,7 +1577,7 @@ func (x *ListNodesRequest) String() string {
 func (*ListNodesRequest) ProtoMessage() {}
 
 func (x *ListNodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[14]
+	mi := &file_cerberus_v1_node_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1333,7 +1590,21 @@ func (x *ListNodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListNodesRequest.ProtoReflect.Descriptor instead.
 func (*ListNodesRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{14}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *ListNodesRequest) GetSurvey() bool {
+	if x != nil {
+		return x.Survey
+	}
+	return false
+}
+
+func (x *ListNodesRequest) GetAfterRemoval() *RemoveNodeRequest {
+	if x != nil {
+		return x.AfterRemoval
+	}
+	return nil
 }
 
 type Node struct {
@@ -1379,7 +1650,7 @@ type Node struct {
 
 func (x *Node) Reset() {
 	*x = Node{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[15]
+	mi := &file_cerberus_v1_node_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1391,7 +1662,7 @@ func (x *Node) String() string {
 func (*Node) ProtoMessage() {}
 
 func (x *Node) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[15]
+	mi := &file_cerberus_v1_node_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1404,7 +1675,7 @@ func (x *Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Node.ProtoReflect.Descriptor instead.
 func (*Node) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{15}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Node) GetAddress() []byte {
@@ -1572,7 +1843,7 @@ type ListNodesResponse struct {
 
 func (x *ListNodesResponse) Reset() {
 	*x = ListNodesResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[16]
+	mi := &file_cerberus_v1_node_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1584,7 +1855,7 @@ func (x *ListNodesResponse) String() string {
 func (*ListNodesResponse) ProtoMessage() {}
 
 func (x *ListNodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[16]
+	mi := &file_cerberus_v1_node_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1597,7 +1868,7 @@ func (x *ListNodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListNodesResponse.ProtoReflect.Descriptor instead.
 func (*ListNodesResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{16}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ListNodesResponse) GetNodes() []*Node {
@@ -1630,7 +1901,7 @@ type AddTokenRequest struct {
 
 func (x *AddTokenRequest) Reset() {
 	*x = AddTokenRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[17]
+	mi := &file_cerberus_v1_node_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1642,7 +1913,7 @@ func (x *AddTokenRequest) String() string {
 func (*AddTokenRequest) ProtoMessage() {}
 
 func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[17]
+	mi := &file_cerberus_v1_node_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1655,7 +1926,7 @@ func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenRequest.ProtoReflect.Descriptor instead.
 func (*AddTokenRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{17}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *AddTokenRequest) GetSecretDigest() []byte {
@@ -1701,7 +1972,7 @@ type AddTokenResponse struct {
 
 func (x *AddTokenResponse) Reset() {
 	*x = AddTokenResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[18]
+	mi := &file_cerberus_v1_node_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1713,7 +1984,7 @@ func (x *AddTokenResponse) String() string {
 func (*AddTokenResponse) ProtoMessage() {}
 
 func (x *AddTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[18]
+	mi := &file_cerberus_v1_node_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1726,19 +1997,21 @@ func (x *AddTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenResponse.ProtoReflect.Descriptor instead.
 func (*AddTokenResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{18}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{20}
 }
 
 type RemoveNodeRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Address       []byte                 `protobuf:"bytes,1,opt,name=address,proto3" json:"address,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Address []byte                 `protobuf:"bytes,1,opt,name=address,proto3" json:"address,omitempty"`
+	// Do not wait for a live node to hand over the blobs that no other live node holds.
+	Force         bool `protobuf:"varint,2,opt,name=force,proto3" json:"force,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RemoveNodeRequest) Reset() {
 	*x = RemoveNodeRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[19]
+	mi := &file_cerberus_v1_node_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1750,7 +2023,7 @@ func (x *RemoveNodeRequest) String() string {
 func (*RemoveNodeRequest) ProtoMessage() {}
 
 func (x *RemoveNodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[19]
+	mi := &file_cerberus_v1_node_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1763,7 +2036,7 @@ func (x *RemoveNodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNodeRequest.ProtoReflect.Descriptor instead.
 func (*RemoveNodeRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{19}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *RemoveNodeRequest) GetAddress() []byte {
@@ -1771,6 +2044,13 @@ func (x *RemoveNodeRequest) GetAddress() []byte {
 		return x.Address
 	}
 	return nil
+}
+
+func (x *RemoveNodeRequest) GetForce() bool {
+	if x != nil {
+		return x.Force
+	}
+	return false
 }
 
 type RemoveNodeResponse struct {
@@ -1781,7 +2061,7 @@ type RemoveNodeResponse struct {
 
 func (x *RemoveNodeResponse) Reset() {
 	*x = RemoveNodeResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[20]
+	mi := &file_cerberus_v1_node_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1793,7 +2073,7 @@ func (x *RemoveNodeResponse) String() string {
 func (*RemoveNodeResponse) ProtoMessage() {}
 
 func (x *RemoveNodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[20]
+	mi := &file_cerberus_v1_node_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1806,7 +2086,7 @@ func (x *RemoveNodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveNodeResponse.ProtoReflect.Descriptor instead.
 func (*RemoveNodeResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{20}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{22}
 }
 
 type TransferLeadershipRequest struct {
@@ -1819,7 +2099,7 @@ type TransferLeadershipRequest struct {
 
 func (x *TransferLeadershipRequest) Reset() {
 	*x = TransferLeadershipRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[21]
+	mi := &file_cerberus_v1_node_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1831,7 +2111,7 @@ func (x *TransferLeadershipRequest) String() string {
 func (*TransferLeadershipRequest) ProtoMessage() {}
 
 func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[21]
+	mi := &file_cerberus_v1_node_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1844,7 +2124,7 @@ func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipRequest.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{21}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *TransferLeadershipRequest) GetAddress() []byte {
@@ -1862,7 +2142,7 @@ type TransferLeadershipResponse struct {
 
 func (x *TransferLeadershipResponse) Reset() {
 	*x = TransferLeadershipResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[22]
+	mi := &file_cerberus_v1_node_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1874,7 +2154,7 @@ func (x *TransferLeadershipResponse) String() string {
 func (*TransferLeadershipResponse) ProtoMessage() {}
 
 func (x *TransferLeadershipResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[22]
+	mi := &file_cerberus_v1_node_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1887,7 +2167,7 @@ func (x *TransferLeadershipResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipResponse.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{22}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{24}
 }
 
 type CreateBackupRequest struct {
@@ -1898,7 +2178,7 @@ type CreateBackupRequest struct {
 
 func (x *CreateBackupRequest) Reset() {
 	*x = CreateBackupRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[23]
+	mi := &file_cerberus_v1_node_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1910,7 +2190,7 @@ func (x *CreateBackupRequest) String() string {
 func (*CreateBackupRequest) ProtoMessage() {}
 
 func (x *CreateBackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[23]
+	mi := &file_cerberus_v1_node_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1923,7 +2203,7 @@ func (x *CreateBackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateBackupRequest.ProtoReflect.Descriptor instead.
 func (*CreateBackupRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{23}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{25}
 }
 
 type CreateBackupResponse struct {
@@ -1939,7 +2219,7 @@ type CreateBackupResponse struct {
 
 func (x *CreateBackupResponse) Reset() {
 	*x = CreateBackupResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[24]
+	mi := &file_cerberus_v1_node_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1951,7 +2231,7 @@ func (x *CreateBackupResponse) String() string {
 func (*CreateBackupResponse) ProtoMessage() {}
 
 func (x *CreateBackupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[24]
+	mi := &file_cerberus_v1_node_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1964,7 +2244,7 @@ func (x *CreateBackupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateBackupResponse.ProtoReflect.Descriptor instead.
 func (*CreateBackupResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{24}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *CreateBackupResponse) GetDigest() []byte {
@@ -2001,7 +2281,7 @@ type RestoreBackupRequest struct {
 
 func (x *RestoreBackupRequest) Reset() {
 	*x = RestoreBackupRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[25]
+	mi := &file_cerberus_v1_node_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2013,7 +2293,7 @@ func (x *RestoreBackupRequest) String() string {
 func (*RestoreBackupRequest) ProtoMessage() {}
 
 func (x *RestoreBackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[25]
+	mi := &file_cerberus_v1_node_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2026,7 +2306,7 @@ func (x *RestoreBackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreBackupRequest.ProtoReflect.Descriptor instead.
 func (*RestoreBackupRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{25}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *RestoreBackupRequest) GetDigest() []byte {
@@ -2051,7 +2331,7 @@ type RestoreBackupResponse struct {
 
 func (x *RestoreBackupResponse) Reset() {
 	*x = RestoreBackupResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[26]
+	mi := &file_cerberus_v1_node_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2063,7 +2343,7 @@ func (x *RestoreBackupResponse) String() string {
 func (*RestoreBackupResponse) ProtoMessage() {}
 
 func (x *RestoreBackupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[26]
+	mi := &file_cerberus_v1_node_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2076,7 +2356,7 @@ func (x *RestoreBackupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreBackupResponse.ProtoReflect.Descriptor instead.
 func (*RestoreBackupResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{26}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{28}
 }
 
 type RaiseLevelRequest struct {
@@ -2089,7 +2369,7 @@ type RaiseLevelRequest struct {
 
 func (x *RaiseLevelRequest) Reset() {
 	*x = RaiseLevelRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[27]
+	mi := &file_cerberus_v1_node_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2101,7 +2381,7 @@ func (x *RaiseLevelRequest) String() string {
 func (*RaiseLevelRequest) ProtoMessage() {}
 
 func (x *RaiseLevelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[27]
+	mi := &file_cerberus_v1_node_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2114,7 +2394,7 @@ func (x *RaiseLevelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseLevelRequest.ProtoReflect.Descriptor instead.
 func (*RaiseLevelRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{27}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *RaiseLevelRequest) GetLevel() uint32 {
@@ -2134,7 +2414,7 @@ type RaiseLevelResponse struct {
 
 func (x *RaiseLevelResponse) Reset() {
 	*x = RaiseLevelResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[28]
+	mi := &file_cerberus_v1_node_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2146,7 +2426,7 @@ func (x *RaiseLevelResponse) String() string {
 func (*RaiseLevelResponse) ProtoMessage() {}
 
 func (x *RaiseLevelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[28]
+	mi := &file_cerberus_v1_node_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2159,7 +2439,7 @@ func (x *RaiseLevelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseLevelResponse.ProtoReflect.Descriptor instead.
 func (*RaiseLevelResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{28}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *RaiseLevelResponse) GetLevel() uint32 {
@@ -2177,7 +2457,7 @@ type GetPolicyRequest struct {
 
 func (x *GetPolicyRequest) Reset() {
 	*x = GetPolicyRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[29]
+	mi := &file_cerberus_v1_node_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2189,7 +2469,7 @@ func (x *GetPolicyRequest) String() string {
 func (*GetPolicyRequest) ProtoMessage() {}
 
 func (x *GetPolicyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[29]
+	mi := &file_cerberus_v1_node_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2202,7 +2482,7 @@ func (x *GetPolicyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPolicyRequest.ProtoReflect.Descriptor instead.
 func (*GetPolicyRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{29}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{31}
 }
 
 // The limits of the cluster that admins may change.
@@ -2234,7 +2514,7 @@ type Policy struct {
 
 func (x *Policy) Reset() {
 	*x = Policy{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[30]
+	mi := &file_cerberus_v1_node_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2246,7 +2526,7 @@ func (x *Policy) String() string {
 func (*Policy) ProtoMessage() {}
 
 func (x *Policy) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[30]
+	mi := &file_cerberus_v1_node_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2259,7 +2539,7 @@ func (x *Policy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Policy.ProtoReflect.Descriptor instead.
 func (*Policy) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{30}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Policy) GetOpenToClients() bool {
@@ -2348,7 +2628,7 @@ type GetPolicyResponse struct {
 
 func (x *GetPolicyResponse) Reset() {
 	*x = GetPolicyResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[31]
+	mi := &file_cerberus_v1_node_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2360,7 +2640,7 @@ func (x *GetPolicyResponse) String() string {
 func (*GetPolicyResponse) ProtoMessage() {}
 
 func (x *GetPolicyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[31]
+	mi := &file_cerberus_v1_node_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2373,7 +2653,7 @@ func (x *GetPolicyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPolicyResponse.ProtoReflect.Descriptor instead.
 func (*GetPolicyResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{31}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *GetPolicyResponse) GetPolicy() *Policy {
@@ -2404,7 +2684,7 @@ type SetPolicyRequest struct {
 
 func (x *SetPolicyRequest) Reset() {
 	*x = SetPolicyRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[32]
+	mi := &file_cerberus_v1_node_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2416,7 +2696,7 @@ func (x *SetPolicyRequest) String() string {
 func (*SetPolicyRequest) ProtoMessage() {}
 
 func (x *SetPolicyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[32]
+	mi := &file_cerberus_v1_node_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2429,7 +2709,7 @@ func (x *SetPolicyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPolicyRequest.ProtoReflect.Descriptor instead.
 func (*SetPolicyRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{32}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *SetPolicyRequest) GetOpenToClients() bool {
@@ -2519,7 +2799,7 @@ type SetPolicyResponse struct {
 
 func (x *SetPolicyResponse) Reset() {
 	*x = SetPolicyResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[33]
+	mi := &file_cerberus_v1_node_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2531,7 +2811,7 @@ func (x *SetPolicyResponse) String() string {
 func (*SetPolicyResponse) ProtoMessage() {}
 
 func (x *SetPolicyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[33]
+	mi := &file_cerberus_v1_node_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2544,7 +2824,7 @@ func (x *SetPolicyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPolicyResponse.ProtoReflect.Descriptor instead.
 func (*SetPolicyResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{33}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *SetPolicyResponse) GetPolicy() *Policy {
@@ -2566,7 +2846,7 @@ type ListAuditRecordsRequest struct {
 
 func (x *ListAuditRecordsRequest) Reset() {
 	*x = ListAuditRecordsRequest{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[34]
+	mi := &file_cerberus_v1_node_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2578,7 +2858,7 @@ func (x *ListAuditRecordsRequest) String() string {
 func (*ListAuditRecordsRequest) ProtoMessage() {}
 
 func (x *ListAuditRecordsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[34]
+	mi := &file_cerberus_v1_node_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2591,7 +2871,7 @@ func (x *ListAuditRecordsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditRecordsRequest.ProtoReflect.Descriptor instead.
 func (*ListAuditRecordsRequest) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{34}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ListAuditRecordsRequest) GetAfter() uint64 {
@@ -2632,7 +2912,7 @@ type AuditRecord struct {
 
 func (x *AuditRecord) Reset() {
 	*x = AuditRecord{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[35]
+	mi := &file_cerberus_v1_node_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2644,7 +2924,7 @@ func (x *AuditRecord) String() string {
 func (*AuditRecord) ProtoMessage() {}
 
 func (x *AuditRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[35]
+	mi := &file_cerberus_v1_node_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2657,7 +2937,7 @@ func (x *AuditRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditRecord.ProtoReflect.Descriptor instead.
 func (*AuditRecord) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{35}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *AuditRecord) GetNumber() uint64 {
@@ -2719,7 +2999,7 @@ type AuditDetail struct {
 
 func (x *AuditDetail) Reset() {
 	*x = AuditDetail{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[36]
+	mi := &file_cerberus_v1_node_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2731,7 +3011,7 @@ func (x *AuditDetail) String() string {
 func (*AuditDetail) ProtoMessage() {}
 
 func (x *AuditDetail) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[36]
+	mi := &file_cerberus_v1_node_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2744,7 +3024,7 @@ func (x *AuditDetail) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditDetail.ProtoReflect.Descriptor instead.
 func (*AuditDetail) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{36}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *AuditDetail) GetName() string {
@@ -2772,7 +3052,7 @@ type ListAuditRecordsResponse struct {
 
 func (x *ListAuditRecordsResponse) Reset() {
 	*x = ListAuditRecordsResponse{}
-	mi := &file_cerberus_v1_node_proto_msgTypes[37]
+	mi := &file_cerberus_v1_node_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2784,7 +3064,7 @@ func (x *ListAuditRecordsResponse) String() string {
 func (*ListAuditRecordsResponse) ProtoMessage() {}
 
 func (x *ListAuditRecordsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_cerberus_v1_node_proto_msgTypes[37]
+	mi := &file_cerberus_v1_node_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2797,7 +3077,7 @@ func (x *ListAuditRecordsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditRecordsResponse.ProtoReflect.Descriptor instead.
 func (*ListAuditRecordsResponse) Descriptor() ([]byte, []int) {
-	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{37}
+	return file_cerberus_v1_node_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ListAuditRecordsResponse) GetRecords() []*AuditRecord {
@@ -2850,7 +3130,7 @@ const file_cerberus_v1_node_proto_rawDesc = "" +
 	"\vlevel_known\x18\x17 \x01(\rR\n" +
 	"levelKnown\x12*\n" +
 	"\x06tables\x18\x18 \x03(\v2\x12.cerberus.v1.TableR\x06tables\x12/\n" +
-	"\x06health\x18\x19 \x01(\v2\x17.cerberus.v1.NodeHealthR\x06health\"\xcc\x02\n" +
+	"\x06health\x18\x19 \x01(\v2\x17.cerberus.v1.NodeHealthR\x06health\"\xbb\x04\n" +
 	"\n" +
 	"NodeHealth\x122\n" +
 	"\x10not_ready_reason\x18\x01 \x01(\tB\b\xbaH\x05r\x03\x18\xc8\x01R\x0enotReadyReason\x12\x17\n" +
@@ -2860,14 +3140,31 @@ const file_cerberus_v1_node_proto_rawDesc = "" +
 	"\fsetup_digest\x18\x05 \x01(\fB\a\xbaH\x04z\x02\x18 R\vsetupDigest\x12%\n" +
 	"\x0ebucket_failing\x18\x06 \x01(\bR\rbucketFailing\x12#\n" +
 	"\rblobs_damaged\x18\a \x01(\x03R\fblobsDamaged\x12'\n" +
-	"\x0fbackups_failing\x18\b \x01(\bR\x0ebackupsFailing\"\x82\x02\n" +
+	"\x0fbackups_failing\x18\b \x01(\bR\x0ebackupsFailing\x122\n" +
+	"\x15certificate_expiry_ms\x18\t \x01(\x03R\x13certificateExpiryMs\x121\n" +
+	"\x14certificate_expiring\x18\n" +
+	" \x01(\bR\x13certificateExpiring\x12H\n" +
+	"\rrefused_seals\x18\v \x03(\v2\x18.cerberus.v1.RefusedSealB\t\xbaH\x06\x92\x01\x03\x10\x80\x02R\frefusedSeals\x12<\n" +
+	"\x11unreachable_nodes\x18\f \x03(\fB\x0f\xbaH\f\x92\x01\t\x10\x80\x02\"\x04z\x02h\x14R\x10unreachableNodes\"O\n" +
+	"\vRefusedSeal\x12\x1f\n" +
+	"\x06digest\x18\x01 \x01(\fB\a\xbaH\x04z\x02h R\x06digest\x12\x1f\n" +
+	"\x06reason\x18\x02 \x01(\tB\a\xbaH\x04r\x02\x18(R\x06reason\"\xc7\x02\n" +
 	"\rClusterHealth\x12\x1e\n" +
 	"\vlog_time_ms\x18\x01 \x01(\x03R\tlogTimeMs\x12\x17\n" +
 	"\atime_ms\x18\x02 \x01(\x03R\x06timeMs\x12:\n" +
 	"\vunavailable\x18\x03 \x03(\v2\x18.cerberus.v1.UnavailableR\vunavailable\x12$\n" +
 	"\x04bans\x18\x04 \x03(\v2\x10.cerberus.v1.BanR\x04bans\x12!\n" +
 	"\funmet_limits\x18\x05 \x03(\tR\vunmetLimits\x123\n" +
-	"\x16prices_paused_until_ms\x18\x06 \x01(\x03R\x13pricesPausedUntilMs\"\x93\x01\n" +
+	"\x16prices_paused_until_ms\x18\x06 \x01(\x03R\x13pricesPausedUntilMs\x12\x1a\n" +
+	"\bsurveyed\x18\a \x01(\bR\bsurveyed\x12'\n" +
+	"\x05risks\x18\b \x03(\v2\x11.cerberus.v1.RiskR\x05risks\"\xa9\x01\n" +
+	"\x04Risk\x12\x14\n" +
+	"\x05check\x18\x01 \x01(\tR\x05check\x121\n" +
+	"\bseverity\x18\x02 \x01(\x0e2\x15.cerberus.v1.SeverityR\bseverity\x12\x12\n" +
+	"\x04kind\x18\x03 \x01(\tR\x04kind\x12\x18\n" +
+	"\asubject\x18\x04 \x01(\tR\asubject\x12\x18\n" +
+	"\aproblem\x18\x05 \x01(\tR\aproblem\x12\x10\n" +
+	"\x03fix\x18\x06 \x01(\tR\x03fix\"\x93\x01\n" +
 	"\vUnavailable\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
@@ -2909,8 +3206,10 @@ const file_cerberus_v1_node_proto_rawDesc = "" +
 	"\x05roles\x18\x02 \x03(\x0e2\x11.cerberus.v1.RoleR\x05roles\"m\n" +
 	"\x11ListRolesResponse\x120\n" +
 	"\baccounts\x18\x01 \x03(\v2\x14.cerberus.v1.AccountR\baccounts\x12&\n" +
-	"\x0fopen_to_clients\x18\x02 \x01(\bR\ropenToClients\"\x12\n" +
-	"\x10ListNodesRequest\"\xb3\x05\n" +
+	"\x0fopen_to_clients\x18\x02 \x01(\bR\ropenToClients\"o\n" +
+	"\x10ListNodesRequest\x12\x16\n" +
+	"\x06survey\x18\x01 \x01(\bR\x06survey\x12C\n" +
+	"\rafter_removal\x18\x02 \x01(\v2\x1e.cerberus.v1.RemoveNodeRequestR\fafterRemoval\"\xb3\x05\n" +
 	"\x04Node\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\fR\aaddress\x12\x1a\n" +
 	"\bendpoint\x18\x02 \x01(\tR\bendpoint\x12\x14\n" +
@@ -2948,9 +3247,10 @@ const file_cerberus_v1_node_proto_rawDesc = "" +
 	"\x05voter\x18\x03 \x01(\bR\x05voter\x12\x14\n" +
 	"\x05miner\x18\x04 \x01(\bR\x05miner\x12\x1c\n" +
 	"\tvalidator\x18\x05 \x01(\bR\tvalidator\"\x12\n" +
-	"\x10AddTokenResponse\"6\n" +
+	"\x10AddTokenResponse\"L\n" +
 	"\x11RemoveNodeRequest\x12!\n" +
-	"\aaddress\x18\x01 \x01(\fB\a\xbaH\x04z\x02h\x14R\aaddress\"\x14\n" +
+	"\aaddress\x18\x01 \x01(\fB\a\xbaH\x04z\x02h\x14R\aaddress\x12\x14\n" +
+	"\x05force\x18\x02 \x01(\bR\x05force\"\x14\n" +
 	"\x12RemoveNodeResponse\">\n" +
 	"\x19TransferLeadershipRequest\x12!\n" +
 	"\aaddress\x18\x01 \x01(\fB\a\xbaH\x04z\x02\x18\x14R\aaddress\"\x1c\n" +
@@ -3030,7 +3330,12 @@ const file_cerberus_v1_node_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value\"f\n" +
 	"\x18ListAuditRecordsResponse\x122\n" +
 	"\arecords\x18\x01 \x03(\v2\x18.cerberus.v1.AuditRecordR\arecords\x12\x16\n" +
-	"\x06latest\x18\x02 \x01(\x04R\x06latest*u\n" +
+	"\x06latest\x18\x02 \x01(\x04R\x06latest*k\n" +
+	"\bSeverity\x12\x18\n" +
+	"\x14SEVERITY_UNSPECIFIED\x10\x00\x12\x14\n" +
+	"\x10SEVERITY_WARNING\x10\x01\x12\x15\n" +
+	"\x11SEVERITY_DEGRADED\x10\x02\x12\x18\n" +
+	"\x14SEVERITY_UNAVAILABLE\x10\x03*u\n" +
 	"\tSetupKind\x12\x1a\n" +
 	"\x16SETUP_KIND_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16SETUP_KIND_DEVELOPMENT\x10\x01\x12\x17\n" +
@@ -3077,101 +3382,108 @@ func file_cerberus_v1_node_proto_rawDescGZIP() []byte {
 	return file_cerberus_v1_node_proto_rawDescData
 }
 
-var file_cerberus_v1_node_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_cerberus_v1_node_proto_msgTypes = make([]protoimpl.MessageInfo, 38)
+var file_cerberus_v1_node_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
+var file_cerberus_v1_node_proto_msgTypes = make([]protoimpl.MessageInfo, 40)
 var file_cerberus_v1_node_proto_goTypes = []any{
-	(SetupKind)(0),                     // 0: cerberus.v1.SetupKind
-	(Role)(0),                          // 1: cerberus.v1.Role
-	(Suffrage)(0),                      // 2: cerberus.v1.Suffrage
-	(*GetStatusRequest)(nil),           // 3: cerberus.v1.GetStatusRequest
-	(*GetStatusResponse)(nil),          // 4: cerberus.v1.GetStatusResponse
-	(*NodeHealth)(nil),                 // 5: cerberus.v1.NodeHealth
-	(*ClusterHealth)(nil),              // 6: cerberus.v1.ClusterHealth
-	(*Unavailable)(nil),                // 7: cerberus.v1.Unavailable
-	(*Ban)(nil),                        // 8: cerberus.v1.Ban
-	(*Table)(nil),                      // 9: cerberus.v1.Table
-	(*Setup)(nil),                      // 10: cerberus.v1.Setup
-	(*AttestationCounts)(nil),          // 11: cerberus.v1.AttestationCounts
-	(*SetRoleRequest)(nil),             // 12: cerberus.v1.SetRoleRequest
-	(*SetRoleResponse)(nil),            // 13: cerberus.v1.SetRoleResponse
-	(*ListRolesRequest)(nil),           // 14: cerberus.v1.ListRolesRequest
-	(*Account)(nil),                    // 15: cerberus.v1.Account
-	(*ListRolesResponse)(nil),          // 16: cerberus.v1.ListRolesResponse
-	(*ListNodesRequest)(nil),           // 17: cerberus.v1.ListNodesRequest
-	(*Node)(nil),                       // 18: cerberus.v1.Node
-	(*ListNodesResponse)(nil),          // 19: cerberus.v1.ListNodesResponse
-	(*AddTokenRequest)(nil),            // 20: cerberus.v1.AddTokenRequest
-	(*AddTokenResponse)(nil),           // 21: cerberus.v1.AddTokenResponse
-	(*RemoveNodeRequest)(nil),          // 22: cerberus.v1.RemoveNodeRequest
-	(*RemoveNodeResponse)(nil),         // 23: cerberus.v1.RemoveNodeResponse
-	(*TransferLeadershipRequest)(nil),  // 24: cerberus.v1.TransferLeadershipRequest
-	(*TransferLeadershipResponse)(nil), // 25: cerberus.v1.TransferLeadershipResponse
-	(*CreateBackupRequest)(nil),        // 26: cerberus.v1.CreateBackupRequest
-	(*CreateBackupResponse)(nil),       // 27: cerberus.v1.CreateBackupResponse
-	(*RestoreBackupRequest)(nil),       // 28: cerberus.v1.RestoreBackupRequest
-	(*RestoreBackupResponse)(nil),      // 29: cerberus.v1.RestoreBackupResponse
-	(*RaiseLevelRequest)(nil),          // 30: cerberus.v1.RaiseLevelRequest
-	(*RaiseLevelResponse)(nil),         // 31: cerberus.v1.RaiseLevelResponse
-	(*GetPolicyRequest)(nil),           // 32: cerberus.v1.GetPolicyRequest
-	(*Policy)(nil),                     // 33: cerberus.v1.Policy
-	(*GetPolicyResponse)(nil),          // 34: cerberus.v1.GetPolicyResponse
-	(*SetPolicyRequest)(nil),           // 35: cerberus.v1.SetPolicyRequest
-	(*SetPolicyResponse)(nil),          // 36: cerberus.v1.SetPolicyResponse
-	(*ListAuditRecordsRequest)(nil),    // 37: cerberus.v1.ListAuditRecordsRequest
-	(*AuditRecord)(nil),                // 38: cerberus.v1.AuditRecord
-	(*AuditDetail)(nil),                // 39: cerberus.v1.AuditDetail
-	(*ListAuditRecordsResponse)(nil),   // 40: cerberus.v1.ListAuditRecordsResponse
+	(Severity)(0),                      // 0: cerberus.v1.Severity
+	(SetupKind)(0),                     // 1: cerberus.v1.SetupKind
+	(Role)(0),                          // 2: cerberus.v1.Role
+	(Suffrage)(0),                      // 3: cerberus.v1.Suffrage
+	(*GetStatusRequest)(nil),           // 4: cerberus.v1.GetStatusRequest
+	(*GetStatusResponse)(nil),          // 5: cerberus.v1.GetStatusResponse
+	(*NodeHealth)(nil),                 // 6: cerberus.v1.NodeHealth
+	(*RefusedSeal)(nil),                // 7: cerberus.v1.RefusedSeal
+	(*ClusterHealth)(nil),              // 8: cerberus.v1.ClusterHealth
+	(*Risk)(nil),                       // 9: cerberus.v1.Risk
+	(*Unavailable)(nil),                // 10: cerberus.v1.Unavailable
+	(*Ban)(nil),                        // 11: cerberus.v1.Ban
+	(*Table)(nil),                      // 12: cerberus.v1.Table
+	(*Setup)(nil),                      // 13: cerberus.v1.Setup
+	(*AttestationCounts)(nil),          // 14: cerberus.v1.AttestationCounts
+	(*SetRoleRequest)(nil),             // 15: cerberus.v1.SetRoleRequest
+	(*SetRoleResponse)(nil),            // 16: cerberus.v1.SetRoleResponse
+	(*ListRolesRequest)(nil),           // 17: cerberus.v1.ListRolesRequest
+	(*Account)(nil),                    // 18: cerberus.v1.Account
+	(*ListRolesResponse)(nil),          // 19: cerberus.v1.ListRolesResponse
+	(*ListNodesRequest)(nil),           // 20: cerberus.v1.ListNodesRequest
+	(*Node)(nil),                       // 21: cerberus.v1.Node
+	(*ListNodesResponse)(nil),          // 22: cerberus.v1.ListNodesResponse
+	(*AddTokenRequest)(nil),            // 23: cerberus.v1.AddTokenRequest
+	(*AddTokenResponse)(nil),           // 24: cerberus.v1.AddTokenResponse
+	(*RemoveNodeRequest)(nil),          // 25: cerberus.v1.RemoveNodeRequest
+	(*RemoveNodeResponse)(nil),         // 26: cerberus.v1.RemoveNodeResponse
+	(*TransferLeadershipRequest)(nil),  // 27: cerberus.v1.TransferLeadershipRequest
+	(*TransferLeadershipResponse)(nil), // 28: cerberus.v1.TransferLeadershipResponse
+	(*CreateBackupRequest)(nil),        // 29: cerberus.v1.CreateBackupRequest
+	(*CreateBackupResponse)(nil),       // 30: cerberus.v1.CreateBackupResponse
+	(*RestoreBackupRequest)(nil),       // 31: cerberus.v1.RestoreBackupRequest
+	(*RestoreBackupResponse)(nil),      // 32: cerberus.v1.RestoreBackupResponse
+	(*RaiseLevelRequest)(nil),          // 33: cerberus.v1.RaiseLevelRequest
+	(*RaiseLevelResponse)(nil),         // 34: cerberus.v1.RaiseLevelResponse
+	(*GetPolicyRequest)(nil),           // 35: cerberus.v1.GetPolicyRequest
+	(*Policy)(nil),                     // 36: cerberus.v1.Policy
+	(*GetPolicyResponse)(nil),          // 37: cerberus.v1.GetPolicyResponse
+	(*SetPolicyRequest)(nil),           // 38: cerberus.v1.SetPolicyRequest
+	(*SetPolicyResponse)(nil),          // 39: cerberus.v1.SetPolicyResponse
+	(*ListAuditRecordsRequest)(nil),    // 40: cerberus.v1.ListAuditRecordsRequest
+	(*AuditRecord)(nil),                // 41: cerberus.v1.AuditRecord
+	(*AuditDetail)(nil),                // 42: cerberus.v1.AuditDetail
+	(*ListAuditRecordsResponse)(nil),   // 43: cerberus.v1.ListAuditRecordsResponse
 }
 var file_cerberus_v1_node_proto_depIdxs = []int32{
-	10, // 0: cerberus.v1.GetStatusResponse.setup:type_name -> cerberus.v1.Setup
-	11, // 1: cerberus.v1.GetStatusResponse.attestations:type_name -> cerberus.v1.AttestationCounts
-	9,  // 2: cerberus.v1.GetStatusResponse.tables:type_name -> cerberus.v1.Table
-	5,  // 3: cerberus.v1.GetStatusResponse.health:type_name -> cerberus.v1.NodeHealth
-	7,  // 4: cerberus.v1.ClusterHealth.unavailable:type_name -> cerberus.v1.Unavailable
-	8,  // 5: cerberus.v1.ClusterHealth.bans:type_name -> cerberus.v1.Ban
-	0,  // 6: cerberus.v1.Setup.kind:type_name -> cerberus.v1.SetupKind
-	1,  // 7: cerberus.v1.SetRoleRequest.role:type_name -> cerberus.v1.Role
-	1,  // 8: cerberus.v1.Account.roles:type_name -> cerberus.v1.Role
-	15, // 9: cerberus.v1.ListRolesResponse.accounts:type_name -> cerberus.v1.Account
-	2,  // 10: cerberus.v1.Node.suffrage:type_name -> cerberus.v1.Suffrage
-	5,  // 11: cerberus.v1.Node.health:type_name -> cerberus.v1.NodeHealth
-	18, // 12: cerberus.v1.ListNodesResponse.nodes:type_name -> cerberus.v1.Node
-	6,  // 13: cerberus.v1.ListNodesResponse.health:type_name -> cerberus.v1.ClusterHealth
-	33, // 14: cerberus.v1.GetPolicyResponse.policy:type_name -> cerberus.v1.Policy
-	33, // 15: cerberus.v1.SetPolicyResponse.policy:type_name -> cerberus.v1.Policy
-	39, // 16: cerberus.v1.AuditRecord.details:type_name -> cerberus.v1.AuditDetail
-	38, // 17: cerberus.v1.ListAuditRecordsResponse.records:type_name -> cerberus.v1.AuditRecord
-	3,  // 18: cerberus.v1.NodeService.GetStatus:input_type -> cerberus.v1.GetStatusRequest
-	12, // 19: cerberus.v1.NodeService.SetRole:input_type -> cerberus.v1.SetRoleRequest
-	14, // 20: cerberus.v1.NodeService.ListRoles:input_type -> cerberus.v1.ListRolesRequest
-	17, // 21: cerberus.v1.NodeService.ListNodes:input_type -> cerberus.v1.ListNodesRequest
-	20, // 22: cerberus.v1.NodeService.AddToken:input_type -> cerberus.v1.AddTokenRequest
-	22, // 23: cerberus.v1.NodeService.RemoveNode:input_type -> cerberus.v1.RemoveNodeRequest
-	24, // 24: cerberus.v1.NodeService.TransferLeadership:input_type -> cerberus.v1.TransferLeadershipRequest
-	26, // 25: cerberus.v1.NodeService.CreateBackup:input_type -> cerberus.v1.CreateBackupRequest
-	28, // 26: cerberus.v1.NodeService.RestoreBackup:input_type -> cerberus.v1.RestoreBackupRequest
-	30, // 27: cerberus.v1.NodeService.RaiseLevel:input_type -> cerberus.v1.RaiseLevelRequest
-	32, // 28: cerberus.v1.NodeService.GetPolicy:input_type -> cerberus.v1.GetPolicyRequest
-	35, // 29: cerberus.v1.NodeService.SetPolicy:input_type -> cerberus.v1.SetPolicyRequest
-	37, // 30: cerberus.v1.NodeService.ListAuditRecords:input_type -> cerberus.v1.ListAuditRecordsRequest
-	4,  // 31: cerberus.v1.NodeService.GetStatus:output_type -> cerberus.v1.GetStatusResponse
-	13, // 32: cerberus.v1.NodeService.SetRole:output_type -> cerberus.v1.SetRoleResponse
-	16, // 33: cerberus.v1.NodeService.ListRoles:output_type -> cerberus.v1.ListRolesResponse
-	19, // 34: cerberus.v1.NodeService.ListNodes:output_type -> cerberus.v1.ListNodesResponse
-	21, // 35: cerberus.v1.NodeService.AddToken:output_type -> cerberus.v1.AddTokenResponse
-	23, // 36: cerberus.v1.NodeService.RemoveNode:output_type -> cerberus.v1.RemoveNodeResponse
-	25, // 37: cerberus.v1.NodeService.TransferLeadership:output_type -> cerberus.v1.TransferLeadershipResponse
-	27, // 38: cerberus.v1.NodeService.CreateBackup:output_type -> cerberus.v1.CreateBackupResponse
-	29, // 39: cerberus.v1.NodeService.RestoreBackup:output_type -> cerberus.v1.RestoreBackupResponse
-	31, // 40: cerberus.v1.NodeService.RaiseLevel:output_type -> cerberus.v1.RaiseLevelResponse
-	34, // 41: cerberus.v1.NodeService.GetPolicy:output_type -> cerberus.v1.GetPolicyResponse
-	36, // 42: cerberus.v1.NodeService.SetPolicy:output_type -> cerberus.v1.SetPolicyResponse
-	40, // 43: cerberus.v1.NodeService.ListAuditRecords:output_type -> cerberus.v1.ListAuditRecordsResponse
-	31, // [31:44] is the sub-list for method output_type
-	18, // [18:31] is the sub-list for method input_type
-	18, // [18:18] is the sub-list for extension type_name
-	18, // [18:18] is the sub-list for extension extendee
-	0,  // [0:18] is the sub-list for field type_name
+	13, // 0: cerberus.v1.GetStatusResponse.setup:type_name -> cerberus.v1.Setup
+	14, // 1: cerberus.v1.GetStatusResponse.attestations:type_name -> cerberus.v1.AttestationCounts
+	12, // 2: cerberus.v1.GetStatusResponse.tables:type_name -> cerberus.v1.Table
+	6,  // 3: cerberus.v1.GetStatusResponse.health:type_name -> cerberus.v1.NodeHealth
+	7,  // 4: cerberus.v1.NodeHealth.refused_seals:type_name -> cerberus.v1.RefusedSeal
+	10, // 5: cerberus.v1.ClusterHealth.unavailable:type_name -> cerberus.v1.Unavailable
+	11, // 6: cerberus.v1.ClusterHealth.bans:type_name -> cerberus.v1.Ban
+	9,  // 7: cerberus.v1.ClusterHealth.risks:type_name -> cerberus.v1.Risk
+	0,  // 8: cerberus.v1.Risk.severity:type_name -> cerberus.v1.Severity
+	1,  // 9: cerberus.v1.Setup.kind:type_name -> cerberus.v1.SetupKind
+	2,  // 10: cerberus.v1.SetRoleRequest.role:type_name -> cerberus.v1.Role
+	2,  // 11: cerberus.v1.Account.roles:type_name -> cerberus.v1.Role
+	18, // 12: cerberus.v1.ListRolesResponse.accounts:type_name -> cerberus.v1.Account
+	25, // 13: cerberus.v1.ListNodesRequest.after_removal:type_name -> cerberus.v1.RemoveNodeRequest
+	3,  // 14: cerberus.v1.Node.suffrage:type_name -> cerberus.v1.Suffrage
+	6,  // 15: cerberus.v1.Node.health:type_name -> cerberus.v1.NodeHealth
+	21, // 16: cerberus.v1.ListNodesResponse.nodes:type_name -> cerberus.v1.Node
+	8,  // 17: cerberus.v1.ListNodesResponse.health:type_name -> cerberus.v1.ClusterHealth
+	36, // 18: cerberus.v1.GetPolicyResponse.policy:type_name -> cerberus.v1.Policy
+	36, // 19: cerberus.v1.SetPolicyResponse.policy:type_name -> cerberus.v1.Policy
+	42, // 20: cerberus.v1.AuditRecord.details:type_name -> cerberus.v1.AuditDetail
+	41, // 21: cerberus.v1.ListAuditRecordsResponse.records:type_name -> cerberus.v1.AuditRecord
+	4,  // 22: cerberus.v1.NodeService.GetStatus:input_type -> cerberus.v1.GetStatusRequest
+	15, // 23: cerberus.v1.NodeService.SetRole:input_type -> cerberus.v1.SetRoleRequest
+	17, // 24: cerberus.v1.NodeService.ListRoles:input_type -> cerberus.v1.ListRolesRequest
+	20, // 25: cerberus.v1.NodeService.ListNodes:input_type -> cerberus.v1.ListNodesRequest
+	23, // 26: cerberus.v1.NodeService.AddToken:input_type -> cerberus.v1.AddTokenRequest
+	25, // 27: cerberus.v1.NodeService.RemoveNode:input_type -> cerberus.v1.RemoveNodeRequest
+	27, // 28: cerberus.v1.NodeService.TransferLeadership:input_type -> cerberus.v1.TransferLeadershipRequest
+	29, // 29: cerberus.v1.NodeService.CreateBackup:input_type -> cerberus.v1.CreateBackupRequest
+	31, // 30: cerberus.v1.NodeService.RestoreBackup:input_type -> cerberus.v1.RestoreBackupRequest
+	33, // 31: cerberus.v1.NodeService.RaiseLevel:input_type -> cerberus.v1.RaiseLevelRequest
+	35, // 32: cerberus.v1.NodeService.GetPolicy:input_type -> cerberus.v1.GetPolicyRequest
+	38, // 33: cerberus.v1.NodeService.SetPolicy:input_type -> cerberus.v1.SetPolicyRequest
+	40, // 34: cerberus.v1.NodeService.ListAuditRecords:input_type -> cerberus.v1.ListAuditRecordsRequest
+	5,  // 35: cerberus.v1.NodeService.GetStatus:output_type -> cerberus.v1.GetStatusResponse
+	16, // 36: cerberus.v1.NodeService.SetRole:output_type -> cerberus.v1.SetRoleResponse
+	19, // 37: cerberus.v1.NodeService.ListRoles:output_type -> cerberus.v1.ListRolesResponse
+	22, // 38: cerberus.v1.NodeService.ListNodes:output_type -> cerberus.v1.ListNodesResponse
+	24, // 39: cerberus.v1.NodeService.AddToken:output_type -> cerberus.v1.AddTokenResponse
+	26, // 40: cerberus.v1.NodeService.RemoveNode:output_type -> cerberus.v1.RemoveNodeResponse
+	28, // 41: cerberus.v1.NodeService.TransferLeadership:output_type -> cerberus.v1.TransferLeadershipResponse
+	30, // 42: cerberus.v1.NodeService.CreateBackup:output_type -> cerberus.v1.CreateBackupResponse
+	32, // 43: cerberus.v1.NodeService.RestoreBackup:output_type -> cerberus.v1.RestoreBackupResponse
+	34, // 44: cerberus.v1.NodeService.RaiseLevel:output_type -> cerberus.v1.RaiseLevelResponse
+	37, // 45: cerberus.v1.NodeService.GetPolicy:output_type -> cerberus.v1.GetPolicyResponse
+	39, // 46: cerberus.v1.NodeService.SetPolicy:output_type -> cerberus.v1.SetPolicyResponse
+	43, // 47: cerberus.v1.NodeService.ListAuditRecords:output_type -> cerberus.v1.ListAuditRecordsResponse
+	35, // [35:48] is the sub-list for method output_type
+	22, // [22:35] is the sub-list for method input_type
+	22, // [22:22] is the sub-list for extension type_name
+	22, // [22:22] is the sub-list for extension extendee
+	0,  // [0:22] is the sub-list for field type_name
 }
 
 func init() { file_cerberus_v1_node_proto_init() }
@@ -3179,14 +3491,14 @@ func file_cerberus_v1_node_proto_init() {
 	if File_cerberus_v1_node_proto != nil {
 		return
 	}
-	file_cerberus_v1_node_proto_msgTypes[32].OneofWrappers = []any{}
+	file_cerberus_v1_node_proto_msgTypes[34].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cerberus_v1_node_proto_rawDesc), len(file_cerberus_v1_node_proto_rawDesc)),
-			NumEnums:      3,
-			NumMessages:   38,
+			NumEnums:      4,
+			NumMessages:   40,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
