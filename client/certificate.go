@@ -10,6 +10,7 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/cerberus-host/cerberus/host/identity"
 )
@@ -90,10 +91,25 @@ func (c *Client) checkNode(node *url.URL, s tls.ConnectionState) error {
 		return c.pinNode(node.String(), address.String())
 	}
 	if err := c.checkAuthority(host, s); err != nil {
+		if expired := c.checkExpiry(node, s.PeerCertificates[0]); expired != nil {
+			return &strangerError{expired}
+		}
 		return &strangerError{fmt.Errorf("%w: the certificate of %s is neither a node's (%w) nor one "+
 			"that this machine trusts (%w)", ErrVerification, node, notNode, err)}
 	}
 	return c.pinNode(node.String(), byAuthority)
+}
+
+// checkExpiry explains an operator's certificate that has expired. A node renews its own
+// certificate, so wrong dates in that one mean a wrong clock.
+func (c *Client) checkExpiry(node *url.URL, leaf *x509.Certificate) error {
+	_, notNode := identity.PeerAddress([]*x509.Certificate{leaf}, leaf.NotAfter)
+	if now := c.now(); notNode != nil && now.After(leaf.NotAfter) {
+		return fmt.Errorf("%w: the certificate of %s expired at %s, and it is now %s; its operator must "+
+			"renew it (--tls-cert)", ErrVerification, node, leaf.NotAfter.UTC().Format(time.RFC3339),
+			now.UTC().Format(time.RFC3339))
+	}
+	return nil
 }
 
 // checkAuthority does what package tls does by default.

@@ -147,3 +147,23 @@ func TestAnotherNodeIsAcceptedOnce(t *testing.T) {
 		t.Errorf("%v", err)
 	}
 }
+
+func TestExpiredCertificateIsNamed(t *testing.T) {
+	node := newSecureNode(t)
+	operators, _ := authority(t, net.IPv4(127, 0, 0, 1))
+	later := func() time.Time { return time.Now().AddDate(1, 0, 0) }
+	for want, cert := range map[string]*tls.Certificate{
+		"its operator must renew it": operators, "compare the clocks": ownCertificate(t, 0),
+	} {
+		node.current.Store(cert)
+		c, err := New(Config{Node: node.url, Store: NewMemStore(), Sandbox: newSandbox(t), Now: later})
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, err = c.Connect(t.Context(), false)
+		if !errors.Is(err, ErrVerification) || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+		c.Close()
+	}
+}

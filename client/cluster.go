@@ -41,11 +41,21 @@ func (c *Client) AddToken(
 }
 
 // RemoveNode ends a node's membership. It needs the admin role.
+// A live node first hands over the blobs that no other live node holds.
 func (c *Client) RemoveNode(ctx context.Context, node abi.Address) error {
+	return c.removeNode(ctx, node, false)
+}
+
+// ForceRemoveNode is [Client.RemoveNode] without the handover, so it may lose blobs.
+func (c *Client) ForceRemoveNode(ctx context.Context, node abi.Address) error {
+	return c.removeNode(ctx, node, true)
+}
+
+func (c *Client) removeNode(ctx context.Context, node abi.Address, force bool) error {
 	if _, err := c.connect(ctx, false); err != nil {
 		return err
 	}
-	_, err := c.nodes.RemoveNode(ctx, &cerberusv1.RemoveNodeRequest{Address: node[:]})
+	_, err := c.nodes.RemoveNode(ctx, &cerberusv1.RemoveNodeRequest{Address: node[:], Force: force})
 	return wrapRPC("remove node", err)
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/cerberus-host/cerberus/abi"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -13,7 +14,22 @@ const sampleTextBytes = 40
 // Health returns the faults that the cluster's state shows, such as Brains whose modules are
 // lost. It returns nil if the node runs a release that does not report them.
 func (c *Client) Health(ctx context.Context) (*cerberusv1.ClusterHealth, error) {
-	resp, err := c.nodes.ListNodes(ctx, &cerberusv1.ListNodesRequest{})
+	return c.survey(ctx, nil)
+}
+
+// HealthAfterRemoval predicts the result of [Client.Health] just after [Client.RemoveNode], or with
+// force after [Client.ForceRemoveNode]. The result is no prediction unless Surveyed is set in it.
+func (c *Client) HealthAfterRemoval(
+	ctx context.Context, node abi.Address, force bool,
+) (*cerberusv1.ClusterHealth, error) {
+	return c.survey(ctx, &cerberusv1.RemoveNodeRequest{Address: node[:], Force: force})
+}
+
+func (c *Client) survey(
+	ctx context.Context, removal *cerberusv1.RemoveNodeRequest,
+) (*cerberusv1.ClusterHealth, error) {
+	resp, err := c.nodes.ListNodes(ctx,
+		&cerberusv1.ListNodesRequest{Survey: true, AfterRemoval: removal})
 	if err != nil {
 		return nil, wrapRPC("list nodes", err)
 	}

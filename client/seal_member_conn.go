@@ -19,6 +19,9 @@ import (
 // errOtherNode is why a URL is passed over in the search for a member.
 var errOtherNode = errors.New("another node responds there")
 
+// errNotListed is why a member is absent that was removed from the cluster, or never joined it.
+var errNotListed = errors.New("the cluster does not list this node")
+
 // A memberConn is a connection to one member that no other calls share.
 type memberConn struct {
 	url      string
@@ -39,7 +42,7 @@ func (c *Client) dialMember(ctx context.Context, member abi.Address) (*memberCon
 		return conn, nil
 	}
 	if errors.Is(cause, errOtherNode) {
-		cause = errors.New("the cluster does not list this node")
+		cause = errNotListed
 	}
 	listed, err := c.listed(ctx)
 	if err != nil {
@@ -126,9 +129,14 @@ func (c *Client) memberTransport(node *url.URL, member abi.Address) http.RoundTr
 
 // absentMember returns the error for a member that cannot be reached.
 func absentMember(doing string, cause error) error {
+	fix := "If it stays away, ask"
+	if errors.Is(cause, errNotListed) {
+		fix = "Ask"
+	}
 	return &RPCError{
 		Doing: doing, Code: connect.CodeUnavailable, Reason: memberAbsent,
 		Message: "the member is absent: " + clean(cause.Error()), kind: ErrUnreachable,
+		Fix: fix + " the author to name another member: `cerberus seal set NAME --member NODE`.",
 	}
 }
 

@@ -45,6 +45,10 @@ func (n *Node) health() *cerberusv1.NodeHealth {
 		digest := n.opts.Setup.Verifier().Digest()
 		h.SetupDigest = digest[:]
 	}
+	if expiry, expiring := n.net.port.CertificateExpiry(); !expiry.IsZero() {
+		h.CertificateExpiryMs, h.CertificateExpiring = expiry.UnixMilli(), expiring
+	}
+	h.RefusedSeals, h.UnreachableNodes = n.member.Refused(), n.pulse.Unreachable()
 	h.TimeMs = n.opts.Now().UnixMilli()
 	return h
 }

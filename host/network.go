@@ -75,6 +75,10 @@ func (n *Node) openNetwork(ctx context.Context) error {
 	return err
 }
 
+// ReloadCertificate reads the files of the TLS certificate again, and logs the outcome. If they are
+// invalid, the previous certificate stays in use.
+func (n *Node) ReloadCertificate() { n.net.port.ReloadCertificate() }
+
 // servePeers makes the server for other nodes.
 func (n *Node) servePeers() (err error) {
 	cfg := peer.ServerConfig{

@@ -306,6 +306,7 @@ func (n *Node) serve(metrics *telemetry.Metrics) (http.Handler, error) {
 	err = gauges.Register(metrics, gauges.Parts{
 		Book: n.book, Miner: n.miner, Store: n.store, Replicas: n.replicas, Pulse: n.pulse,
 		Port: n.net.port, Ready: n.accepting, Health: n.service.Nodes.Health,
+		Survey: n.service.Nodes.SurveyHere,
 	})
 	if err != nil {
 		return nil, err

@@ -220,19 +220,6 @@ func (g *globals) writeToken(path string, token form.Token) error {
 	return g.printf("wrote %s: keep it secret, because it admits a node to the cluster\n", path)
 }
 
-func newClusterRemove(g *globals) *cobra.Command {
-	c := &cobra.Command{
-		Use:   "remove NODE",
-		Short: "Remove a node and reassign its tasks",
-		Args:  cobra.ExactArgs(1), ValidArgsFunction: g.completeNodes,
-		RunE: g.withNode(func(ctx context.Context, o *opened, node abi.Address) error {
-			return o.RemoveNode(ctx, node)
-		}),
-	}
-	g.addWait(c)
-	return c
-}
-
 func newClusterTransfer(g *globals) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "transfer [NODE]",

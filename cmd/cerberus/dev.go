@@ -123,7 +123,7 @@ func (g *globals) runDev(
 		return err
 	}
 	prepared := make(chan struct{})
-	n, err := g.startNode(c.Context(), cfg, setup, prepared)
+	n, err := g.startNode(c.Context(), cfg, setup, prepared, nil)
 	if err != nil {
 		return err
 	}

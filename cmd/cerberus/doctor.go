@@ -259,6 +259,7 @@ func (f *findings) checkCluster(
 	}
 	f.fail("bucket", checkBuckets(reports))
 	f.fail("backups", checkBackups(reports))
+	f.checkCertificates(reports, time.Now().Add(trueOffset))
 	if text := damagedText(reports); text != "" {
 		f.warn("corruption", text)
 	}
@@ -276,6 +277,7 @@ func (f *findings) checkCluster(
 		fmt.Sprintf("%d, all alive", len(nodes))) && nodesErr != nil {
 		return brains
 	}
+	f.fail("endpoints", checkEndpoints(nodes))
 	f.add("level", nil, newLevels(via.status, nodes).text())
 	text, err = checkVoters(nodes)
 	f.add("voters", err, text)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/internal/health"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -163,6 +164,44 @@ func checkBackups(reports []nodeReport) error {
 	}
 	return problems(failing, "the node's log says why; until --backup-to works again, run "+
 		"`cerberus backup save FILE`")
+}
+
+// checkCertificates fails for a certificate of --tls-cert that has expired, and warns of one that
+// soon will. It is listed only if a node has one.
+func (f *findings) checkCertificates(reports []nodeReport, now time.Time) {
+	var due []string
+	var firstMS int64
+	for _, r := range reports {
+		ms := r.GetCertificateExpiryMs()
+		if ms == 0 {
+			continue
+		}
+		firstMS = min(cmp.Or(firstMS, ms), ms)
+		if ms < now.UnixMilli() {
+			due = append(due, "the certificate of "+r.name+" expired at "+utcText(ms))
+		} else if r.GetCertificateExpiring() {
+			due = append(due, "the certificate of "+r.name+" expires at "+utcText(ms))
+		}
+	}
+	err := problems(due, "clients reject an expired one: replace the files of --tls-cert and "+
+		"--tls-key, which the node reloads")
+	if err != nil && firstMS >= now.UnixMilli() {
+		f.warn("certificate", err.Error())
+	} else if firstMS != 0 {
+		f.add("certificate", err, "the first expires at "+utcText(firstMS))
+	}
+}
+
+// checkEndpoints names the nodes that the leader hears but cannot call.
+func checkEndpoints(nodes []*cerberusv1.Node) error {
+	var faults []string
+	if i := slices.IndexFunc(nodes, (*cerberusv1.Node).GetLeader); i >= 0 {
+		for _, address := range nodes[i].GetHealth().GetUnreachableNodes() {
+			faults = append(faults, health.NodeName(address, nodes)+" does not answer at its endpoint")
+		}
+	}
+	return problems(faults, "check its --advertise and its firewall, stop any node that runs from "+
+		"a copy of its data directory, and restart it with `cerberus node`")
 }
 
 // damagedText names the nodes whose disks have corrupted blobs; it is empty if there are none.

@@ -1,14 +1,13 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"strings"
 	"time"
 
-	"github.com/cerberus-host/cerberus/internal/remedy"
+	"github.com/cerberus-host/cerberus/internal/health"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -28,11 +27,7 @@ func (f *findings) checkState(
 	}
 	f.add("log-time", checkLogTime(time.UnixMilli(h.GetLogTimeMs()), time.Now().Add(trueOffset)),
 		"not ahead of the clocks")
-	var lost []error
-	for _, u := range h.GetUnavailable() {
-		lost = append(lost, errors.New(unavailableText(u, nodes)))
-	}
-	f.add("blobs", errors.Join(lost...), "every Brain and library has its blobs")
+	f.checkRisks(h, nodes)
 	f.fail("bans", checkBans(h.GetBans(), nodes))
 	var unmet error
 	if len(h.GetUnmetLimits()) > 0 {
@@ -56,28 +51,24 @@ func checkLogTime(log, now time.Time) error {
 		"nodes' clocks, then run `cerberus cluster set-time`", offsetText(ahead))
 }
 
-// unavailableText says why a Brain, library or setup cannot be used, and who has to do what.
-func unavailableText(u *cerberusv1.Unavailable, nodes []*cerberusv1.Node) string {
-	if len(u.GetHolders()) == 0 {
-		return fmt.Sprintf("%s has lost every copy of a blob. %s", remedy.Subject(u), remedy.Lost(u))
-	}
-	var holders []string
-	for _, h := range u.GetHolders() {
-		holders = append(holders, memberText(h, nodes))
-	}
-	return fmt.Sprintf("%s needs a blob that only silent nodes hold: start %s with `cerberus node`",
-		remedy.Subject(u), strings.Join(holders, " or "))
-}
-
-// memberText names a node by its address and, if it is in the list, its endpoint.
-func memberText(address []byte, nodes []*cerberusv1.Node) string {
-	for _, n := range nodes {
-		if bytes.Equal(n.GetAddress(), address) {
-			return nodeText(n)
+// checkRisks reports on blobs, copies and seals.
+func (f *findings) checkRisks(h *cerberusv1.ClusterHealth, nodes []*cerberusv1.Node) {
+	for _, c := range health.Checks(h, nodes) {
+		switch {
+		case c.Failed():
+			f.fail(c.Name, errors.New(c.Detail))
+		case c.Severity == health.Warning:
+			f.warn(c.Name, c.Detail)
+		default:
+			f.add(c.Name, nil, c.Detail)
 		}
 	}
-	return fmt.Sprintf("0x%x", address)
+	if !h.GetSurveyed() {
+		f.skip(health.CheckCopies, noSurvey)
+	}
 }
+
+const noSurvey = "this node's release does not report missing copies, studies or the members of seals"
 
 // checkBans names the nodes that get no priced tasks.
 func checkBans(bans []*cerberusv1.Ban, nodes []*cerberusv1.Node) error {
@@ -85,8 +76,8 @@ func checkBans(bans []*cerberusv1.Ban, nodes []*cerberusv1.Node) error {
 	for _, b := range bans {
 		errs = append(errs, fmt.Errorf("%s let the lease of a priced task expire, and is banned from "+
 			"priced tasks until %s; find the cause in its log, then wait or run "+
-			"`cerberus cluster unban 0x%x`", memberText(b.GetNode(), nodes), utcText(b.GetUntilMs()),
-			b.GetNode()))
+			"`cerberus cluster unban 0x%x`", health.NodeName(b.GetNode(), nodes),
+			utcText(b.GetUntilMs()), b.GetNode()))
 	}
 	return errors.Join(errs...)
 }

@@ -54,6 +54,7 @@ cluster nodes: cluster nodes
 cluster policy: cluster policy
 cluster policy: cluster policy --open-to-clients=false --blob-bytes-per-owner-max 10GB
 cluster recover: cluster recover --data-dir /var/lib/cerberus
+cluster remove: cluster remove 0x31…aa --dry-run
 cluster remove: cluster remove 0x31…aa
 cluster set-time: cluster set-time
 cluster time: cluster time

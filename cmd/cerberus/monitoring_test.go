@@ -88,6 +88,7 @@ func TestMonitoringAdviceExists(t *testing.T) {
 	for _, file := range []string{
 		"deploy/prometheus/alerts.yml", "deploy/grafana/cerberus.json", "docs/MONITORING.md",
 		"cmd/cerberus/doctor_nodes.go", "cmd/cerberus/doctor_state.go", "internal/remedy/remedy.go",
+		"internal/health/survey.go", "internal/health/seals.go",
 	} {
 		for _, m := range command.FindAllStringSubmatch(repositoryText(t, file), -1) {
 			c, rest, err := newRoot(streams{}).Find(strings.Fields(m[1]))

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"net"
 	"os"
+	"os/signal"
 	"strings"
 	"syscall"
 	"time"
@@ -118,6 +119,10 @@ func newNode(g *globals) *cobra.Command {
 		if err != nil {
 			return err
 		}
+		hangups := make(chan os.Signal, 1)
+		signal.Notify(hangups, syscall.SIGHUP)
+		defer close(hangups)
+		defer signal.Stop(hangups)
 		started := func() {}
 		if isTerminal(g.in) { // a service has no use for a home directory
 			started = g.markStarting(cfg.Listen)
@@ -127,7 +132,7 @@ func newNode(g *globals) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		n, err := g.startNode(c.Context(), cfg, setup, nil)
+		n, err := g.startNode(c.Context(), cfg, setup, nil, hangups)
 		if err != nil {
 			return err
 		}
@@ -177,9 +182,11 @@ func loadSetup(folder string) (*opening.Setup, error) {
 }
 
 // startNode opens and starts a node which proves if setup is not nil, and waits until it takes
-// tasks; others learn that it does when prepared is closed.
+// tasks; others learn that it does when prepared is closed. Unless reloads is nil, the node reloads
+// its certificate for each signal on it, until it is closed.
 func (g *globals) startNode(
 	ctx context.Context, cfg config.Config, setup *opening.Setup, prepared <-chan struct{},
+	reloads <-chan os.Signal,
 ) (*host.Node, error) {
 	log, err := telemetry.NewLogger(g.err, cfg.LogFormat, cfg.LogLevel)
 	if err != nil {
@@ -192,6 +199,14 @@ func (g *globals) startNode(
 	})
 	if err != nil {
 		return nil, openError(cfg, err)
+	}
+	if reloads != nil {
+		go func() {
+			for range reloads {
+				log.InfoContext(ctx, "received SIGHUP")
+				n.ReloadCertificate()
+			}
+		}()
 	}
 	err = n.Start(ctx)
 	if err == nil {

@@ -173,6 +173,10 @@ func (g *globals) warnOfLimits(ctx context.Context, o *opened, p *cerberusv1.Pol
 	if err != nil {
 		return
 	}
+	if p.GetBlobCopies() == 1 && len(nodes) > 1 {
+		fmt.Fprintln(g.err, "warning: blob-copies is 1, so the loss of one disk loses data; "+
+			"`cerberus doctor` names it")
+	}
 	for _, warning := range feasible.Unmet(p, nodes) {
 		fmt.Fprintf(g.err, "warning: %s\n", warning)
 	}

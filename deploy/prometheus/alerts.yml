@@ -42,6 +42,29 @@ groups:
           summary: "The leader does not hear {{ $value }} of the nodes"
           description: "Their tasks were reassigned. Run `cerberus doctor`, which names them."
 
+      - alert: CerberusNodeUnreachable
+        expr: max by (job) (cerberus_nodes_unreachable) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} of the nodes run but do not answer at their endpoints"
+          description: "Run `cerberus doctor`, which names them. Check --advertise and the firewall."
+
+      - alert: CerberusCertificateExpiring
+        expr: cerberus_certificate_expiring == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The certificate of {{ $labels.instance }} is overdue for renewal"
+          description: "Replace the files of --tls-cert and --tls-key. The node reloads them."
+
+      - alert: CerberusCertificateExpired
+        expr: 0 < cerberus_certificate_expiry_timestamp_seconds < time()
+        labels: {severity: critical}
+        annotations:
+          summary: "The certificate of {{ $labels.instance }} has expired"
+          description: "Clients reject the node. Replace the files of --tls-cert and --tls-key."
+
       - alert: CerberusNodesFlapping
         expr: increase(cerberus_nodes_released_total[1h]) > 2.5
         labels: {severity: warning}
@@ -151,8 +174,26 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "A {{ $labels.kind }} needs a blob that no live node holds"
+          summary: "A {{ $labels.kind }} cannot be used"
           description: "Run `cerberus doctor`, which names it and the command that restores it."
+
+      - alert: CerberusAtRisk
+        expr: max by (job, subject) (cerberus_risk) >= 2
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.subject }} lacks copies or members, or cannot be used"
+          description: "Stop and remove no node. Run `cerberus doctor`, which gives the next step."
+
+      - alert: CerberusNeedsAttention
+        expr: max by (job, subject) (cerberus_risk) == 1
+        for: 10m
+        labels: {severity: info}
+        annotations:
+          summary: "{{ $labels.subject }} needs attention"
+          description: >-
+            It has no copy or member to spare, expires soon, or has lost blobs that cannot be
+            replaced. Run `cerberus doctor`.
 
       - alert: CerberusBucketFailing
         expr: cerberus_bucket_failing == 1

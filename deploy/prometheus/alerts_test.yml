@@ -339,3 +339,58 @@ tests:
       - eval_time: 90m
         expr: count by (alertname) (ALERTS{alertstate="firing"})
         exp_samples: [{labels: '{alertname="CerberusMemoryOverLimit"}', value: 1}]
+
+  - name: CerberusAtRisk
+    interval: 1m
+    input_series:
+      - series: cerberus_risk{subject="seal watch",job="cerberus",instance="a"}
+        values: 0+0x70 2+0x20
+    promql_expr_test:
+      - {eval_time: 70m, expr: ALERTS, exp_samples: []}
+      - eval_time: 90m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: [{labels: '{alertname="CerberusAtRisk"}', value: 1}]
+
+  - name: CerberusNeedsAttention
+    interval: 1m
+    input_series:
+      - series: cerberus_risk{subject="seal watch",job="cerberus",instance="a"}
+        values: 0+0x70 1+0x20
+    promql_expr_test:
+      - {eval_time: 70m, expr: ALERTS, exp_samples: []}
+      - eval_time: 90m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: [{labels: '{alertname="CerberusNeedsAttention"}', value: 1}]
+
+  - name: CerberusNodeUnreachable
+    interval: 1m
+    input_series:
+      - series: cerberus_nodes_unreachable{job="cerberus",instance="a"}
+        values: 0+0x70 1+0x20
+    promql_expr_test:
+      - {eval_time: 70m, expr: ALERTS, exp_samples: []}
+      - eval_time: 90m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: [{labels: '{alertname="CerberusNodeUnreachable"}', value: 1}]
+
+  - name: CerberusCertificateExpiring
+    interval: 1m
+    input_series:
+      - series: cerberus_certificate_expiring{job="cerberus",instance="a"}
+        values: 0+0x70 1+0x20
+    promql_expr_test:
+      - {eval_time: 70m, expr: ALERTS, exp_samples: []}
+      - eval_time: 90m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: [{labels: '{alertname="CerberusCertificateExpiring"}', value: 1}]
+
+  - name: CerberusCertificateExpired
+    interval: 1m
+    input_series:
+      - series: cerberus_certificate_expiry_timestamp_seconds{job="cerberus",instance="a"}
+        values: 0+0x70 4800+0x20
+    promql_expr_test:
+      - {eval_time: 70m, expr: ALERTS, exp_samples: []}
+      - eval_time: 90m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: [{labels: '{alertname="CerberusCertificateExpired"}', value: 1}]

@@ -40,6 +40,13 @@ type Nodes interface {
 	RestoreBackup(ctx context.Context, caller Caller, req *cerberusv1.RestoreBackupRequest) error
 }
 
+// Surveyor is implemented by a [Nodes] that can examine every blob, seal and study.
+type Surveyor interface {
+	// Survey is Members with the cluster's risks, as they would be after removal if that is not nil.
+	Survey(ctx context.Context, removal *cerberusv1.RemoveNodeRequest) (
+		*cerberusv1.ListNodesResponse, error)
+}
+
 // Rules is the backend of the NodeService calls that concern the whole cluster.
 type Rules interface {
 	Policy(ctx context.Context) (*cerberusv1.GetPolicyResponse, error)

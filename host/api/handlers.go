@@ -70,8 +70,11 @@ func (s nodeService) ListRoles(
 }
 
 func (s nodeService) ListNodes(
-	ctx context.Context, _ *cerberusv1.ListNodesRequest,
+	ctx context.Context, req *cerberusv1.ListNodesRequest,
 ) (*cerberusv1.ListNodesResponse, error) {
+	if surveyor, ok := s.backend.(Surveyor); ok && req.GetSurvey() {
+		return surveyor.Survey(ctx, req.GetAfterRemoval())
+	}
 	return s.backend.Members(ctx)
 }
 

@@ -22,7 +22,7 @@ const unread = -1
 // scarceLook is how many blobs are looked at, at once, for those with too few copies.
 const scarceLook = 1024
 
-// Parts are the components of a node that supply metrics. All fields but Health are required.
+// Parts are the components of a node that supply metrics. Health and Survey are optional.
 type Parts struct {
 	Book     *logbook.Book
 	Miner    *miner.Miner
@@ -34,6 +34,8 @@ type Parts struct {
 	Ready func() error
 	// Health returns the faults that the replicated state shows.
 	Health func() *cerberusv1.ClusterHealth
+	// Survey is Health with the risks of every blob, seal and study. Only the leader calls it.
+	Survey func() *cerberusv1.ClusterHealth
 }
 
 // Register registers the metrics that are evaluated at scrape time.

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/cerberus-host/cerberus/host/telemetry"
+	"github.com/cerberus-host/cerberus/internal/health"
 	"github.com/cerberus-host/cerberus/internal/remedy"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/raftstore/state"
@@ -33,8 +34,21 @@ func (n Parts) healthGauges(m *telemetry.Metrics) error {
 		m.GaugeBy("cerberus_nodes", "Members of the cluster, by whether the leader hears them.",
 			"state", n.members),
 		m.GaugeBy("cerberus_unavailable",
-			"Brains, libraries and setups that need a blob which no live node holds.",
+			"Brains, libraries, seals, setups and studies that cannot be used. Only the leader examines "+
+				"studies and the members of seals.",
 			"kind", n.unavailable),
+		m.GaugeBy("cerberus_risk",
+			"Findings about blobs, copies and seals: 1 is a warning, 2 degraded, 3 unavailable.",
+			"subject", n.risks),
+		m.Gauge("cerberus_nodes_unreachable",
+			"Nodes that send heartbeats but do not answer at their endpoints; 0 except on the leader.",
+			func() float64 { return float64(len(n.Pulse.Unreachable())) }),
+		m.Gauge("cerberus_certificate_expiry_timestamp_seconds",
+			"When the certificate of --tls-cert expires, in seconds since 1970; 0 without that flag.",
+			func() float64 { return float64(n.Pulse.Report().GetCertificateExpiryMs()) / millisPerSecond }),
+		m.Gauge("cerberus_certificate_expiring",
+			"1 if the certificate of --tls-cert has expired or is overdue for renewal.",
+			func() float64 { return telemetry.Truth(n.Pulse.Report().GetCertificateExpiring()) }),
 		m.Gauge("cerberus_nodes_banned", "Nodes that are banned from priced tasks.",
 			cluster(func(h *cerberusv1.ClusterHealth) int { return len(h.GetBans()) })),
 		m.Gauge("cerberus_limits_unmet", "Limits of the policy that this cluster cannot meet.",
@@ -85,10 +99,31 @@ func (n Parts) members() map[string]float64 {
 	return counts
 }
 
+func (n Parts) findings() []*cerberusv1.Risk {
+	if n.Survey != nil && n.Book.Leading() {
+		return health.Risks(n.Survey(), nil)
+	}
+	return health.Risks(n.Health(), nil)
+}
+
 func (n Parts) unavailable() map[string]float64 {
-	counts := map[string]float64{remedy.Brain: 0, remedy.Library: 0, remedy.Setup: 0}
-	for _, u := range n.Health().GetUnavailable() {
-		counts[u.GetKind()]++
+	counts := map[string]float64{
+		remedy.Brain: 0, remedy.Library: 0, remedy.Seal: 0, remedy.Setup: 0, health.Study: 0,
+	}
+	counted := make(map[string]bool)
+	for _, r := range n.findings() {
+		if r.GetSeverity() == health.Unavailable && !counted[r.GetSubject()] {
+			counted[r.GetSubject()] = true
+			counts[r.GetKind()]++
+		}
 	}
 	return counts
+}
+
+func (n Parts) risks() map[string]float64 {
+	worst := map[string]float64{health.WholeCluster: 0}
+	for _, r := range n.findings() {
+		worst[r.GetSubject()] = max(worst[r.GetSubject()], float64(r.GetSeverity()))
+	}
+	return worst
 }

@@ -2,6 +2,7 @@ package port
 
 import (
 	"crypto/tls"
+	"crypto/x509"
 	"fmt"
 	"io/fs"
 	"log/slog"
@@ -13,6 +14,34 @@ import (
 
 // keyFilesPause is the least time between two looks at the operator's files.
 const keyFilesPause = time.Second
+
+// expiryNotice is how long before its end a certificate is reported. A short-lived one is reported
+// in the last quarter of its life, since automatic renewals are due after two thirds.
+const expiryNotice = 14 * 24 * time.Hour
+
+// CertificateExpiry returns when the operator's certificate expires, and whether that time is near
+// or past. The time is zero if there is no such certificate.
+func (p *Port) CertificateExpiry() (expiry time.Time, expiring bool) {
+	if p.files == nil {
+		return time.Time{}, false
+	}
+	leaf := p.files.certificate().Leaf
+	return leaf.NotAfter, p.files.expiring(leaf)
+}
+
+// ReloadCertificate reads the operator's certificate even if its files look unchanged, and logs the
+// outcome.
+func (p *Port) ReloadCertificate() {
+	k := p.files
+	if k == nil {
+		p.cfg.Log.Info("there is no TLS certificate to reload; other settings need a restart")
+		return
+	}
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.seen, k.complaint = [2]fs.FileInfo{}, ""
+	k.refresh()
+}
 
 // keyFiles is the operator's certificate, as it stands in two files now.
 type keyFiles struct {
@@ -29,6 +58,8 @@ type keyFiles struct {
 	seen [2]fs.FileInfo
 	// complaint is the latest error that the log was told of.
 	complaint string
+	// warned is when the expiry of the current certificate was last logged.
+	warned time.Time
 }
 
 // openKeyFiles reads the files. It returns [ErrConfig] if they hold no pair of certificate
@@ -40,7 +71,28 @@ func openKeyFiles(
 	if err := k.read(); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrConfig, err)
 	}
+	k.warn()
 	return k, nil
+}
+
+func (k *keyFiles) expiring(leaf *x509.Certificate) bool {
+	return leaf.NotAfter.Sub(k.now()) < min(expiryNotice, leaf.NotAfter.Sub(leaf.NotBefore)/4)
+}
+
+// warn logs a certificate that needs renewal, once an hour.
+func (k *keyFiles) warn() {
+	leaf, now := k.current.Load().Leaf, k.now()
+	if !k.expiring(leaf) || now.Sub(k.warned) < time.Hour {
+		return
+	}
+	k.warned = now
+	if now.After(leaf.NotAfter) {
+		k.log.Error("the TLS certificate has expired, and clients reject it: renew it",
+			"file", k.certFile, "until", leaf.NotAfter)
+		return
+	}
+	k.log.Warn("the TLS certificate expires soon: renew it", "file", k.certFile,
+		"until", leaf.NotAfter)
 }
 
 // certificate returns the latest certificate that was whole.
@@ -73,6 +125,7 @@ func (k *keyFiles) refresh() {
 			k.current.Load().Leaf.NotAfter)
 	}
 	k.complaint = complaint
+	k.warn()
 }
 
 // read reads the files unless they are the ones that were read last.
@@ -95,6 +148,7 @@ func (k *keyFiles) read() error {
 		return fmt.Errorf("TLS certificate %s with key %s: %w", k.certFile, k.keyFile, err)
 	}
 	k.current.Store(&pair)
+	k.warned = time.Time{}
 	return nil
 }
 

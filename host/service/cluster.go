@@ -7,6 +7,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/blob"
 	"github.com/cerberus-host/cerberus/host/pulse"
+	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 	"github.com/cerberus-host/cerberus/internal/logcmd"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/raftstore"
@@ -24,9 +25,14 @@ type Nodes struct {
 	engines []string
 	// ready returns nil, or why the node takes no tasks now.
 	ready func() error
+	// surveying is held during a survey and the pause after it.
+	surveying ctxmutex.Mutex
 }
 
-var _ api.Nodes = (*Nodes)(nil)
+var (
+	_ api.Nodes    = (*Nodes)(nil)
+	_ api.Surveyor = (*Nodes)(nil)
+)
 
 // Status implements api.Nodes. It answers also while the node is not ready, from what this
 // node knows.

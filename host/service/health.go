@@ -1,85 +1,37 @@
 package service
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/blob"
 	"github.com/cerberus-host/cerberus/internal/feasible"
+	"github.com/cerberus-host/cerberus/internal/health"
 	"github.com/cerberus-host/cerberus/internal/remedy"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
-// asset is a Brain, a library, a seal or the setup, with the blobs that a question to it needs.
-type asset struct {
-	kind, name string
-	number     abi.BrainID
-	author     abi.Address
-	blobs      []abi.Digest
-}
+const (
+	// surveyRest is the pause after a survey, as a multiple of its duration. Any caller may ask for
+	// one, and it holds up the log while it reads every blob's record.
+	surveyRest    = 9
+	surveyRestMax = time.Second
+)
 
-// assets lists the active version of each Brain, the newest collection of each library, the
-// seals, and the setup.
-func assets(v *state.View) []asset {
-	var list []asset
-	for _, b := range v.Brains() {
-		active, ok := b.Active()
-		if !ok {
-			continue
-		}
-		blobs := []abi.Digest{active.Module}
-		if !active.Model.IsZero() {
-			blobs = append(append(blobs, active.Model), active.ModelParts...)
-		}
-		list = append(list, asset{remedy.Brain, b.Name, b.ID, v.Owner(&b), blobs})
-	}
-	for _, l := range v.Libraries() {
-		newest := l.Newest()
-		list = append(list, asset{
-			kind: remedy.Library, name: l.Name, author: l.Author,
-			blobs: append([]abi.Digest{newest.Header}, newest.Parts...),
-		})
-	}
-	for _, s := range v.Seals() {
-		list = append(list, asset{remedy.Seal, s.Name, s.Brain, s.Author, s.Blobs()})
-	}
-	if setup := v.Setup(); !setup.IsZero() {
-		list = append(list, asset{kind: remedy.Setup, blobs: []abi.Digest{setup.Key}})
-	}
-	return list
-}
-
-// unavailable returns nil if a live node holds each blob of the asset. It reports a lost blob in
-// preference to one whose holders are silent. This node's own store overrides the log, which
-// learns of a lost copy a little later.
-func (b *Blobs) unavailable(v *state.View, a *asset) *cerberusv1.Unavailable {
-	var found *cerberusv1.Unavailable
-	for _, d := range a.blobs {
-		record, known := v.Blob(d)
-		live := known && b.catalog.Replicas.Has(d)
-		var silent [][]byte
-		for _, holder := range record.Holders {
-			if n, member := v.Node(holder); member && holder != b.Self() {
-				live = live || !n.Released
-				silent = append(silent, holder[:])
-			}
-		}
-		if live {
-			continue
-		}
-		found = &cerberusv1.Unavailable{
-			Kind: a.kind, Name: a.name, Number: uint32(a.number), Author: a.author[:], Blob: d[:],
-			Holders: silent,
-		}
-		if len(silent) == 0 {
-			break
-		}
-	}
-	return found
+// examine returns the cluster as this node sees it, after a removal if that is not nil.
+func (b *Blobs) examine(
+	v *state.View, nodes []*cerberusv1.Node, removal *cerberusv1.RemoveNodeRequest,
+) *health.Cluster {
+	return health.New(health.Config{
+		State: v, Nodes: nodes, Self: b.Self(), Has: b.catalog.Replicas.Has, Now: b.Time(),
+		Removal: removal,
+	})
 }
 
 // readRefusal is refusal for an error from reading the blob d or loading the asset that d belongs
@@ -92,11 +44,10 @@ func (b *Blobs) readRefusal(err error, d abi.Digest) error {
 	var lost *cerberusv1.Unavailable
 	// Without the state, the original error is all that is known.
 	_ = b.Raft.ReadStale(func(v *state.View) error {
-		list := assets(v)
-		if i := slices.IndexFunc(list, func(a asset) bool {
-			return slices.Contains(a.blobs, d)
-		}); i >= 0 {
-			lost = b.unavailable(v, &list[i])
+		users := slices.DeleteFunc(v.Assets(),
+			func(a state.Asset) bool { return !slices.Contains(a.Blobs, d) })
+		if list := b.examine(v, protoNodes(v), nil).Unavailable(users...); len(list) > 0 {
+			lost = list[0]
 		}
 		return nil
 	})
@@ -114,28 +65,58 @@ func (b *Blobs) readRefusal(err error, d abi.Digest) error {
 // log is closed.
 func (b *Nodes) Health() (h *cerberusv1.ClusterHealth) {
 	_ = b.Raft.ReadStale(func(v *state.View) error {
-		h = b.health(v)
+		h = b.health(v, protoNodes(v))
 		return nil
 	})
 	return h
 }
 
-func (b *Nodes) health(v *state.View) *cerberusv1.ClusterHealth {
+// SurveyHere is [Nodes.Health] with a survey. It asks no other node, so only the leader's result
+// includes the seals that members refuse.
+func (b *Nodes) SurveyHere() *cerberusv1.ClusterHealth {
+	out, _ := b.survey(b.Last, nil, b.pulse.Heard(b.Last, false))
+	return out.GetHealth()
+}
+
+// Survey implements api.Surveyor.
+func (b *Nodes) Survey(
+	ctx context.Context, removal *cerberusv1.RemoveNodeRequest,
+) (*cerberusv1.ListNodesResponse, error) {
+	heard := b.heard(ctx)
+	if err := b.read(ctx, func(*state.View) error { return nil }); err != nil {
+		return nil, err
+	}
+	return b.survey(ctx, removal, heard)
+}
+
+// survey examines this node's copy of the state.
+func (b *Nodes) survey(
+	ctx context.Context, removal *cerberusv1.RemoveNodeRequest, heard beats,
+) (*cerberusv1.ListNodesResponse, error) {
+	if err := b.surveying.LockContext(ctx); err != nil {
+		return nil, err
+	}
+	began := b.Now()
+	defer func() {
+		time.AfterFunc(min(surveyRest*b.Now().Sub(began), surveyRestMax), b.surveying.Unlock)
+	}()
+	out := &cerberusv1.ListNodesResponse{}
+	list := b.lister(heard, out)
+	return out, refusal(b.Raft.ReadStale(func(v *state.View) error {
+		err := list(v)
+		b.blobs.examine(v, out.GetNodes(), removal).Survey(out.GetHealth())
+		return err
+	}))
+}
+
+func (b *Nodes) health(v *state.View, nodes []*cerberusv1.Node) *cerberusv1.ClusterHealth {
 	h := &cerberusv1.ClusterHealth{LogTimeMs: v.NowMS(), TimeMs: b.Now().UnixMilli()}
 	// Log time lags by up to a minute in an idle cluster, and the next question would move it.
 	if until := v.PricesPausedUntilMS(); until > b.Time().UnixMilli() {
 		h.PricesPausedUntilMs = until
 	}
-	for _, a := range assets(v) {
-		if u := b.blobs.unavailable(v, &a); u != nil {
-			h.Unavailable = append(h.Unavailable, u)
-		}
-	}
+	h.Unavailable = b.blobs.examine(v, nodes, nil).Unavailable(v.Assets()...)
 	h.Bans = protoBans(v)
-	var nodes []*cerberusv1.Node
-	for _, n := range v.Nodes() {
-		nodes = append(nodes, &cerberusv1.Node{Miner: n.Miner, Validator: n.Validator})
-	}
 	h.UnmetLimits = feasible.Unmet(protoPolicy(v.Policy()), nodes)
 	return h
 }

@@ -3,19 +3,40 @@ package service
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/api"
+	"github.com/cerberus-host/cerberus/host/replica"
 	"github.com/cerberus-host/cerberus/internal/logcmd"
+	peerv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/peer/v1"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/raftstore"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
+// handOverTimeout bounds how long a removal waits for copies. It is below the timeouts of clients
+// and of common proxies.
+const handOverTimeout = 45 * time.Second
+
+// beats holds the latest heartbeat of each node.
+type beats = map[abi.Address]*peerv1.Beat
+
 // Members implements api.Nodes.
 func (b *Nodes) Members(ctx context.Context) (*cerberusv1.ListNodesResponse, error) {
 	out := &cerberusv1.ListNodesResponse{}
+	return out, b.read(ctx, b.lister(b.heard(ctx), out))
+}
+
+// heard returns the leader's heartbeats. A request for a stale read does not wait for the leader.
+func (b *Nodes) heard(ctx context.Context) beats {
+	_, stale := api.Staleness(ctx)
+	return b.pulse.Heard(ctx, !stale)
+}
+
+// lister returns a reader of the state that fills in out.
+func (b *Nodes) lister(heard beats, out *cerberusv1.ListNodesResponse) func(*state.View) error {
 	suffrage := make(map[abi.Address]cerberusv1.Suffrage)
 	for _, m := range b.Raft.Members().List() {
 		suffrage[m.Address] = cerberusv1.Suffrage_SUFFRAGE_NONVOTER
@@ -24,10 +45,7 @@ func (b *Nodes) Members(ctx context.Context) (*cerberusv1.ListNodesResponse, err
 		}
 	}
 	leader, _ := b.Raft.Leader()
-	_, old := api.Staleness(ctx) // who takes an older answer does not wait for the leader
-	heard := b.pulse.Heard(ctx, !old)
-	err := b.read(ctx, func(v *state.View) error {
-		out.Health = b.health(v)
+	return func(v *state.View) error {
 		for _, n := range v.Nodes() {
 			node := protoNode(v, &n)
 			node.Leader = n.Address == leader
@@ -45,9 +63,16 @@ func (b *Nodes) Members(ctx context.Context) (*cerberusv1.ListNodesResponse, err
 			}
 			out.Nodes = append(out.Nodes, node)
 		}
+		out.Health = b.health(v, out.GetNodes())
 		return nil
-	})
-	return out, err
+	}
+}
+
+func protoNodes(v *state.View) (nodes []*cerberusv1.Node) {
+	for _, n := range v.Nodes() {
+		nodes = append(nodes, protoNode(v, &n))
+	}
+	return nodes
 }
 
 func protoNode(v *state.View, n *state.Node) *cerberusv1.Node {
@@ -89,11 +114,41 @@ func (b *Nodes) RemoveNode(
 	if err := b.permit(ctx, caller, state.RoleNode, state.RoleAdmin); err != nil {
 		return err
 	}
+	if err := b.handOver(ctx, caller, req); err != nil {
+		return err
+	}
 	if b.expiredEarly(caller) {
 		return b.removeForRepair(ctx, caller, logcmd.RemoveNode(req))
 	}
 	_, err := proposeFor(ctx, b.base, caller, logcmd.RemoveNode(req))
 	return err
+}
+
+// handOver saves the blobs that the removal of a live node would lose.
+func (b *Nodes) handOver(
+	ctx context.Context, caller api.Caller, req *cerberusv1.RemoveNodeRequest,
+) error {
+	node := abi.Address(req.GetAddress())
+	// Any node gets this far, and must not be able to move the blobs of others.
+	var entitled bool
+	err := b.Raft.ReadStale(func(v *state.View) error {
+		n, _ := v.Node(caller.Address)
+		entitled = caller.Address == node || n.Voter || v.May(caller.Address, state.RoleAdmin)
+		return nil
+	})
+	if err != nil || !entitled || req.GetForce() {
+		return refusal(err)
+	}
+	ctx, stop := context.WithTimeout(ctx, handOverTimeout)
+	defer stop()
+	err = b.blobs.catalog.Replicas.HandOver(ctx, node)
+	if !errors.Is(err, replica.ErrCopies) {
+		return refusal(err)
+	}
+	return &api.Error{
+		Reason: api.TooFewCopies, Message: "the node was not removed: " + err.Error(),
+		Fix: "Run the command again to continue copying, or add --force to give those blobs up.",
+	}
 }
 
 // TransferLeadership implements api.Nodes. Only the leader can do it: others pass the call on.

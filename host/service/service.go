@@ -18,6 +18,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/receipts"
 	"github.com/cerberus-host/cerberus/host/registry"
 	"github.com/cerberus-host/cerberus/host/telemetry"
+	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 )
 
 // replayNonces is how many nonces of reads and chunks are remembered, about 100 MB.
@@ -77,7 +78,7 @@ func New(cfg Config) *Service {
 		base: f, workers: cfg.Workers,
 		Nodes: &Nodes{
 			base: f, store: cfg.Store, blobs: blobs, pulse: cfg.Pulse, version: cfg.Version,
-			engines: cfg.Engines, ready: cfg.Ready,
+			engines: cfg.Engines, ready: cfg.Ready, surveying: ctxmutex.New(),
 		},
 		Blobs: blobs,
 		Brains: &Brains{

@@ -81,6 +81,8 @@ type Member struct {
 
 	counted [uses]atomic.Uint64
 	refused atomic.Uint64
+	// changed wakes Audit.
+	changed chan struct{}
 
 	// mu guards the fields below, and those of entries and opened seals that say so.
 	mu sync.Mutex
@@ -89,6 +91,8 @@ type Member struct {
 	// loaded lists the entries whose secret is in memory, the least recently used first.
 	loaded []*entry
 	closed bool
+	// unserved is the result of the latest audit.
+	unserved []*cerberusv1.RefusedSeal
 }
 
 var _ api.Member = (*Member)(nil)
@@ -99,6 +103,7 @@ func Open(cfg Config) (_ *Member, err error) {
 	m := &Member{
 		cfg: cfg, slots: ctxmutex.NewCounting(2 * runtime.GOMAXPROCS(0)),
 		entries: make(map[abi.Digest]*entry), runner: newRunner(cfg.Run, cfg.Now, cfg.Log),
+		changed: make(chan struct{}, 1),
 	}
 	if len(cfg.Authors) == 0 {
 		return m, nil

@@ -282,6 +282,14 @@ func (m *Member) Hear(e state.Event) {
 
 // Wake forgets all seals that are no longer in the log. Their counts and serials remain.
 func (m *Member) Wake() {
+	m.prune()
+	select {
+	case m.changed <- struct{}{}:
+	default:
+	}
+}
+
+func (m *Member) prune() {
 	if m.store != nil {
 		m.retain(m.cfg.Cluster.Records())
 	}
