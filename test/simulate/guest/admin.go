@@ -30,6 +30,7 @@ func (r *run) replace(old *member) {
 		go next.keep(nil)
 		if r.join(next) && r.swap(old, next) {
 			r.count("node replaced")
+			r.examine()
 		}
 	})
 }

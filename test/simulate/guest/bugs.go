@@ -25,11 +25,13 @@ const (
 	bugNoDedupe bug = "no-dedupe"
 	// bugWallClock stamps commands with the leader's wall clock.
 	bugWallClock bug = "wall-clock"
+	// bugNoSurvey has doctor ignore the members of seals.
+	bugNoSurvey bug = "no-survey"
 )
 
 func parseBug(s string) (bug, error) {
 	switch b := bug(s); b {
-	case bugNoFsync, bugNoFence, bugNoDedupe, bugWallClock:
+	case bugNoFsync, bugNoFence, bugNoDedupe, bugWallClock, bugNoSurvey:
 		return b, nil
 	}
 	return "", fmt.Errorf("unknown bug %q", s)

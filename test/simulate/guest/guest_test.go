@@ -54,9 +54,9 @@ func TestClustersSurvive(t *testing.T) {
 // TestPlantedBugsAreFound: a simulation that finds nothing proves something only if it would.
 func TestPlantedBugsAreFound(t *testing.T) {
 	slowtest.Heavy(t)
-	// Few seeds give the leader a wrong date, so that search begins at one that does.
-	first := map[bug]uint64{bugWallClock: 15}
-	for _, planted := range []bug{bugNoFsync, bugNoFence, bugNoDedupe, bugWallClock} {
+	// Few seeds show some of the bugs, so each search begins at one that does.
+	first := map[bug]uint64{bugNoFence: 12, bugWallClock: 27, bugNoSurvey: 3}
+	for _, planted := range []bug{bugNoFsync, bugNoFence, bugNoDedupe, bugWallClock, bugNoSurvey} {
 		seed := first[planted]
 		for ; seed < bugSeedsMax; seed++ {
 			if r, _ := play(t, seed, planted); r.Failure != "" {

@@ -93,6 +93,7 @@ func (r *run) restore() {
 			return
 		}
 	}
+	r.examine()
 	if err := r.checkRestored(saved, before); err != nil {
 		r.brokenf("after a restore: %w", err)
 	}

@@ -49,6 +49,8 @@ type run struct {
 	members []*member
 	counts  map[string]uint64
 	people  map[abi.Address]*person
+	// seals holds the seals by their serials, which are unique across names.
+	seals map[uint64]sealed
 	// signs is set when the cluster knows signatures beside commands.
 	signs bool
 	// saved is a backup from before the cluster came to rest.
@@ -72,6 +74,7 @@ func newRun(p plan, s *story) *run {
 		plan: p, rand: sim.NewRand(p.seed), story: s, counts: make(map[string]uint64),
 		settled: make(chan struct{}), turn: make(chan struct{}, 1),
 		people: make(map[abi.Address]*person), trades: make(chan struct{}),
+		seals: make(map[uint64]sealed),
 	}
 	r.meet("admin")
 	r.world = sim.NewWorld(sim.Config{Rand: r.rand.Fork(), Now: trueTime, Note: s.tell})

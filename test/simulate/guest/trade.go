@@ -59,6 +59,7 @@ func (r *run) openBooks() {
 	}
 	close(r.trades)
 	r.work.Go(r.backNodes)
+	r.work.Go(r.publishSeals)
 	r.work.Go(func() { r.runStudies(false) })
 	r.work.Go(func() { r.runStudies(true) })
 	for i := range taskClients {

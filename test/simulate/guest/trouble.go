@@ -84,6 +84,7 @@ func (r *run) trouble() {
 		}
 		r.story.tell("trouble " + k.name + " " + m.machine.Name())
 		end := k.begin(r, m)
+		r.examine()
 		if end == nil {
 			continue
 		}
@@ -91,6 +92,7 @@ func (r *run) trouble() {
 			pause(r.storm, r.rand.Between(troubleMin, troubleMax))
 			r.story.tell("trouble over " + k.name + " " + m.machine.Name())
 			end()
+			r.examine()
 		})
 	}
 }
