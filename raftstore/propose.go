@@ -194,6 +194,7 @@ func (n *Node) checkDisk(kind raftlogv1.CommandType) error {
 		raftlogv1.CommandType_COMMAND_TYPE_OPEN_STUDY,
 		raftlogv1.CommandType_COMMAND_TYPE_CONTRIBUTE,
 		raftlogv1.CommandType_COMMAND_TYPE_SUBMIT_TASK,
+		raftlogv1.CommandType_COMMAND_TYPE_ASSIGN_WORK,
 		raftlogv1.CommandType_COMMAND_TYPE_LEASE_TASK:
 	default:
 		floor /= floorHard

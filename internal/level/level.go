@@ -84,4 +84,8 @@ const (
 const (
 	// Bootstrapping allows the parameter set for it, and the host functions "bound" and "diagonals".
 	Bootstrapping = 6
+	// Pools lets workers outside the cluster mine and validate.
+	Pools = 6
+	// RegisteredWork records the work of a Plan with its registration, and scales deadlines by it.
+	RegisteredWork = 6
 )

@@ -55,6 +55,12 @@ func administer(req any, expiryMS int64) (raftlogv1.CommandType, proto.Message) 
 		return raftlogv1.CommandType_COMMAND_TYPE_SET_BUDGET, SetBudget(req)
 	case *cerberusv1.EraseNamesRequest:
 		return raftlogv1.CommandType_COMMAND_TYPE_ERASE_NAMES, EraseNames(req)
+	case *cerberusv1.SetPoolRequest:
+		return raftlogv1.CommandType_COMMAND_TYPE_SET_POOL, SetPool(req)
+	case *cerberusv1.SetPoolStakeRequest:
+		return raftlogv1.CommandType_COMMAND_TYPE_SET_POOL_STAKE, SetPoolStake(req)
+	case *cerberusv1.SetBrainMembersRequest:
+		return raftlogv1.CommandType_COMMAND_TYPE_SET_BRAIN_MEMBERS, SetBrainMembers(req)
 	}
 	return raftlogv1.CommandType_COMMAND_TYPE_UNSPECIFIED, nil
 }

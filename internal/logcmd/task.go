@@ -23,7 +23,7 @@ func SubmitTask(
 		// The numbers of the public policies are those of the log.
 		Attestation: raftlogv1.AttestationPolicy(req.GetAttestation()),
 		SetupDigest: req.GetSetupDigest(), Regions: slices.Sorted(slices.Values(req.GetRegions())),
-		ProofLater: req.GetProofLater(), Detached: req.GetDetached(),
+		ProofLater: req.GetProofLater(), Detached: req.GetDetached(), Outsource: req.GetOutsource(),
 	}
 	if req.GetProofVersion() > 1 { // absent means 1
 		cmd.ProofVersion = req.GetProofVersion()

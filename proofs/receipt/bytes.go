@@ -101,7 +101,7 @@ func (r *Receipt) validKind() bool {
 		return plain && (r.Refund == 0 || r.Refund == NotCovered)
 	case Contribution:
 		return plain && (r.Refund == 0 || r.Refund == Cancelled)
-	case StudyPay:
+	case StudyPay, Forfeit:
 		return plain && r.Refund == 0
 	default:
 		return r.Kind >= Task && r.Kind <= Restore && r.Refund <= Cancelled

@@ -25,6 +25,8 @@ const (
 	// StudyPay is the pay for a contribution, and names it in the same way. ToMiner is the
 	// contributor's part.
 	StudyPay Kind = 12
+	// Forfeit moves a stake of a bonded pool to the fund. Node is the pool, and the payer its account.
+	Forfeit Kind = 13
 )
 
 // Refund is the reason why a payer was refunded; 0 if it was paid, or if there was none. The

@@ -156,7 +156,7 @@ func TestKindsLimitFlags(t *testing.T) {
 		{Kind: receipt.Contribution, Done: true}:                false,
 		{Kind: receipt.StudyPay}:                                true,
 		{Kind: receipt.StudyPay, Refund: receipt.Cancelled}:     false,
-		{Kind: receipt.StudyPay + 1}:                            false,
+		{Kind: receipt.Forfeit + 1}:                             false,
 	} {
 		if _, err := receipt.Parse(r.Append(nil)); (err == nil) != valid {
 			t.Errorf("kind %d, refund %d, done %t, proven %t: %v", r.Kind, r.Refund, r.Done, r.Proven, err)

@@ -285,6 +285,9 @@ func (c *call) setRole(m *raftlogv1.SetRole) *Error {
 	if !m.GetGrant() && role == RoleAdmin && c.adminCount() == 1 {
 		return refuse(CodeLastAdmin, "address", "%s is the only admin", who)
 	}
+	if m.GetGrant() && c.isBonded(who) {
+		return refuse(CodeInvalidArgument, "address", "%s is a bonded pool, and can hold no role", who)
+	}
 	if role == RoleNode {
 		return c.setNodeRole(who, m.GetGrant())
 	}
@@ -307,8 +310,8 @@ func (c *call) setNodeRole(who abi.Address, grant bool) *Error {
 	if !c.alone() {
 		return refuse(CodeTokenRefused, "role", "nodes of this cluster join with a token")
 	}
-	if len(c.nodes) >= NodesMax {
-		return refuse(CodeNodeTableFull, "", "the cluster has %d nodes", len(c.nodes))
+	if err := c.checkRoom(who); err != nil {
+		return err
 	}
 	c.adopt(who)
 	c.takeCopies(who)

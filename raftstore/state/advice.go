@@ -21,6 +21,17 @@ const (
 	causeStaleProof    = "the proof of the receipt is invalid or out of date"
 	causeSameLibrary   = "the collection is already published"
 	causeCorrectedOnce = "the payment was already corrected"
+	causePoolKey       = "a pool needs a key of its own"
+	causeNoPool        = "no pool has the address"
+	causePoolLimit     = "there is no room for another pool"
+	causeMemberLimit   = "the list of members is full"
+	causePoolTerms     = "bonded pools need terms that pay on proof"
+	causePoolJudges    = "bonded pools need a trusted miner, and validators of two operators"
+	causeNoStake       = "the cluster is closed to bonded pools"
+	causeClosedBrain   = "the Brain is closed to this account"
+	causeBelowStake    = "the bond is below the stake"
+	causeNoFreeStake   = "the bond has no free stake"
+	causeLocked        = "a part of the bond is reserved or frozen"
 	causeStudyPay      = "the pay of a study is a transfer of units"
 	causeStudiesHold   = "studies hold pay"
 	causeNoParty       = "the study has no such party"
@@ -48,6 +59,17 @@ func advice(message string) string {
 		{causeCorrectedOnce, "`cerberus account statement ADDRESS` shows the correction."},
 		{causeStaleProof, "Run `cerberus account correct` again."},
 		{causeSameLibrary, "Use it under that name, or remove it first: `cerberus library remove`."},
+		{causePoolKey, "Name a new file, in which the command creates a key."},
+		{causeNoPool, "See `cerberus pool list`."},
+		{causePoolLimit, "Start more workers of an existing pool, or ask an admin to remove idle pools."},
+		{causeMemberLimit, "Remove accounts, or open the role with --anyone."},
+		{causePoolTerms, "An admin can choose them; see `cerberus network --help`."},
+		{causePoolJudges, "An admin can add nodes or admitted pools that work for other accounts."},
+		{causeNoStake, "An admin can open it with `cerberus pool stake UNITS`."},
+		{causeClosedBrain, "Its owner can add the account with `cerberus brain members`."},
+		{causeBelowStake, "Bond at least that many units."},
+		{causeNoFreeStake, "Raise it with `cerberus pool bond`, or wait until frozen units thaw."},
+		{causeLocked, "Stop the workers and wait for open tasks. Frozen units thaw within two days."},
 		{causeStudyPay, "Remove \"pay\" from the study file, or ask an admin to run " +
 			"`cerberus network use market`."},
 		{causeStudiesHold, "Wait until `cerberus study list` shows that they have ended."},

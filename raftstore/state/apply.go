@@ -84,7 +84,10 @@ func (s *State) Apply(index Index, entry []byte) (Response, []Event) {
 	if refused != nil {
 		return refusal(index, refused), nil
 	}
-	s.nowMS = max(s.nowMS, cmd.logTimeMS)
+	gap := cmd.logTimeMS - s.nowMS
+	if s.nowMS = max(s.nowMS, cmd.logTimeMS); gap > OutageMS {
+		s.excuseAssignments(shift{s.nowMS, s.nowMS})
+	}
 	c := &call{State: s, cmd: &cmd, signer: cmd.key.signer, resp: Response{Index: index}}
 	if s.level >= level.Network {
 		c.endDay()

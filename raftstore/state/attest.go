@@ -60,7 +60,9 @@ func (c *call) awaitProof(t *Task) {
 		return
 	}
 	a.Reported = true
-	a.Lease.DeadlineMS = c.nowMS + c.policy.ProofDeadlineMS
+	if !c.isBonded(a.Lease.Node) { // a bonded pool has one deadline for result and proof
+		a.Lease.DeadlineMS = c.nowMS + c.policy.ProofDeadlineMS
+	}
 }
 
 // finishAgain records what another run of a task, a copy, reported. The first result stays
@@ -106,11 +108,20 @@ func (c *call) attestTask(m *raftlogv1.AttestTask) *Error {
 	if err := c.checkAwaited(&t, m, bundle); err != nil {
 		return err
 	}
+	if staked, ok := c.bondedMiner(old); ok {
+		if err := c.checkClaim(old, staked, m.GetClaim(), staked.claim, bundle, statement); err != nil {
+			return err
+		}
+		if c.nodes[c.blobs[bundle].Owner] == nil { // its owner could revoke it after the payment
+			return refuse(CodePermissionDenied, "bundle_digest", "%s belongs to a client", bundle)
+		}
+		timings = nil
+	}
 	a.State = AttestProved
 	a.Bundle, a.Statement, a.Timings = bundle, statement, timings
 	a.Failure = Failure{}
 	a.ProvedMS = c.nowMS
-	a.Lease.DeadlineMS = c.nowMS + c.policy.VerdictDeadlineMS
+	a.Lease.DeadlineMS = c.nowMS + c.verdictMS(&t)
 	c.putTask(t)
 	c.keepSeat(seatRow{brain: t.Brain}, c.signer)
 	return nil
@@ -149,7 +160,7 @@ func (c *call) checkAwaited(t *Task, m *raftlogv1.AttestTask, bundle abi.Digest)
 // help and the policy allows it. No miner is marked for it.
 func (c *call) endAttempt(t Task, failure Failure, retry bool) {
 	t.Attestation.Failure = failure
-	if retry && t.Attestation.Attempts < c.policy.ProofAttemptsMax {
+	if retry && t.Attestation.Attempts < c.proofAttemptsMax(&t) {
 		c.runAgain(t)
 		return
 	}
@@ -201,7 +212,7 @@ func (c *call) expireProof(t Task) {
 		c.totals.ProofsExpired++
 		c.conduct(a.Lease.Node, func(k *Conduct) { k.ProofsExpired++ })
 	}
-	if a.Attempts >= c.policy.ProofAttemptsMax {
+	if a.Attempts >= c.proofAttemptsMax(&t) {
 		failure.Code = FailureAttempts
 	}
 	c.endAttempt(t, failure, true)
@@ -214,7 +225,7 @@ func (c *call) conduct(who abi.Address, change func(*Conduct)) {
 	switch {
 	case known:
 		k = *old
-	case len(c.conducts) >= ConductsMax:
+	case len(c.conducts) >= ConductsMax, c.isBonded(who): // strangers must not fill the table
 		return
 	}
 	change(&k)

@@ -92,11 +92,13 @@ func (v *View) WhyQueued(t *Task) string {
 	var silent bool
 	var first *Node
 	var why *Error
-	for _, n := range v.s.nodes {
+	for n := range v.s.machines() {
 		if !n.Miner || !InRegions(t.Regions, n.Region) {
 			continue
 		}
-		if n.Released {
+		// The state does not know idle workers, but one would have taken the task.
+		if n.Released || v.s.isPool(n.Address) && len(v.s.leases[n.Address]) == 0 &&
+			v.s.nowMS-t.waitsSince() > OutageMS {
 			silent = true
 			continue
 		}

@@ -19,6 +19,7 @@ func (c *call) endDay() {
 		return
 	}
 	b.release(today == b.day+1)
+	c.thaw(today == b.day+1)
 	b.firstBefore = b.firstToday
 	if today > b.day+1 {
 		b.firstBefore = c.network.journal.size

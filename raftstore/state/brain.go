@@ -211,7 +211,7 @@ func parseVariant(m *raftlogv1.Variant) (Variant, *Error) {
 	if err != nil {
 		return Variant{}, err
 	}
-	v := Variant{Args: args, NeedsKeys: m.GetNeedsKeys()}
+	v := Variant{Args: args, NeedsKeys: m.GetNeedsKeys(), Work: min(m.GetWork(), workMax)}
 	if v.Program, err = parseDigest("variants.program_digest", m.GetProgramDigest()); err != nil {
 		return Variant{}, err
 	}
@@ -382,6 +382,7 @@ func (c *call) releaseName(b *Brain) {
 		delete(c.names, b.Name)
 		delete(c.seats, seatRow{b.ID, false})
 		delete(c.seats, seatRow{b.ID, true})
+		c.clearMembers(b.ID)
 		delete(c.network.prices, b.ID)
 		if c.network.licences[b.ID].Released {
 			c.endLicence(b.ID)
@@ -416,7 +417,9 @@ func (c *call) setBrainQuorum(m *raftlogv1.SetBrainQuorum) *Error {
 func (c *call) closeTask(t *Task) {
 	c.countLive(t, -1)
 	if c.level >= level.Network {
-		c.enterTask(t, c.settlePrice(t))
+		paid := c.settlePrice(t)
+		c.enterTask(t, paid)
+		c.closePools(t, paid)
 	}
 	b, ok := c.brains[t.Brain]
 	if !ok || c.open[versionKey{t.Brain, t.Module}] > 0 {

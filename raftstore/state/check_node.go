@@ -129,7 +129,8 @@ func (s *State) checkPlace(t *Task) error {
 		}
 	}
 	if who := t.worker(); !who.IsZero() {
-		if n, ok := s.nodes[who]; !ok || !InRegions(t.Regions, n.Region) {
+		_, assigned := s.assignmentOf(t.ID, who)
+		if n, ok := s.nodes[who]; !assigned && (!ok || !InRegions(t.Regions, n.Region)) {
 			return broken("task %s is leased to %s, which may not run it", t.ID, who)
 		}
 	}

@@ -41,7 +41,9 @@ type Body interface {
 		*raftlogv1.SetTime | *raftlogv1.LiftBan | *raftlogv1.PublishSeal | *raftlogv1.RemoveSeal |
 		*raftlogv1.OpenStudy | *raftlogv1.EndorseStudy | *raftlogv1.AcceptStudy |
 		*raftlogv1.Contribute | *raftlogv1.Withdraw | *raftlogv1.CheckStudy | *raftlogv1.GiveShare |
-		*raftlogv1.EndStudy | *raftlogv1.AdvanceStudies
+		*raftlogv1.EndStudy | *raftlogv1.AdvanceStudies | *raftlogv1.SetPool |
+		*raftlogv1.SetPoolStake | *raftlogv1.SetBrainMembers | *raftlogv1.AssignWork |
+		*raftlogv1.RenewWork
 
 	proto.Message
 }

@@ -79,7 +79,20 @@ func commandRows() []commandRow {
 		newRow(raftlogv1.CommandType_COMMAND_TYPE_ERASE_NAMES, (*call).eraseNames, signed),
 		newRow(raftlogv1.CommandType_COMMAND_TYPE_REPLACE_NAMES, (*call).replaceNames, 0),
 		newRow(raftlogv1.CommandType_COMMAND_TYPE_REDEEM, (*call).redeem, 0),
-	}, studyRows()...)
+	}, append(studyRows(), poolRows()...)...)
+}
+
+// poolRows returns the rows of the commands of pools.
+func poolRows() []commandRow {
+	const set = signed | hasDryRun
+	return []commandRow{
+		newRow(raftlogv1.CommandType_COMMAND_TYPE_SET_POOL, staged((*call).setPool), set),
+		newRow(raftlogv1.CommandType_COMMAND_TYPE_SET_POOL_STAKE, staged((*call).setPoolStake), set),
+		newRow(raftlogv1.CommandType_COMMAND_TYPE_SET_BRAIN_MEMBERS, staged((*call).setBrainMembers),
+			set),
+		newRow(raftlogv1.CommandType_COMMAND_TYPE_ASSIGN_WORK, (*call).assignWork, 0),
+		newRow(raftlogv1.CommandType_COMMAND_TYPE_RENEW_WORK, (*call).renewWork, 0),
+	}
 }
 
 // studyRows returns the rows of the commands of studies. The log must not record the network

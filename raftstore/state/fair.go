@@ -22,7 +22,7 @@ type LeaseFilter struct {
 // since it asked; of each client the oldest submission comes first. The cost is that of one look
 // at every client with tasks that wait, and at every task that the node may not have.
 func (v *View) LeasableTasks(f LeaseFilter, limit int) []Task {
-	node, ok := v.s.nodes[f.Node]
+	node, ok := v.s.machine(f.Node)
 	if !ok || !node.Miner || len(v.s.leases[f.Node]) >= LeasesPerNodeMax {
 		return nil
 	}

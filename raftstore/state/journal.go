@@ -100,6 +100,9 @@ func codeEntry(c *coder, e *receipt.Entry) {
 	if e.Kind == receipt.Calls && c.version < snapshotVouchers {
 		c.failf("a receipt of calls is newer than the state")
 	}
+	if e.Kind == receipt.Forfeit && c.version < snapshotPools {
+		c.failf("a receipt of a forfeit is newer than the state")
+	}
 	if e.Kind >= receipt.Contribution && c.version < snapshotStudies {
 		c.failf("a receipt of a study is newer than the state")
 	}
@@ -204,6 +207,7 @@ func (s *State) Restored(atMS int64, from *Frozen) {
 	s.nowMS = max(s.nowMS, atMS, from.nowMS)
 	s.network.restoredMS = s.nowMS
 	s.keepRewinds(from)
+	s.excuseAssignments(shift{s.nowMS, s.nowMS})
 	s.requests.forget(s.nowMS)
 	before := &from.network.journal
 	root, err := before.tree().Root(before.size)

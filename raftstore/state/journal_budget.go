@@ -1,6 +1,8 @@
 package state
 
 import (
+	"slices"
+
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/internal/level"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
@@ -148,6 +150,18 @@ func (t *Task) work() uint64 {
 		}
 	}
 	return 0
+}
+
+// correctWork replaces the work in the result of any miner but a voter by that of the Plan, if it
+// is known. A false figure would use up the budgets of the Plan's clients.
+func (s *State) correctWork(t *Task, r *Result) {
+	v, miner := s.variantOf(t), s.nodes[t.Current().Node]
+	if s.level < level.RegisteredWork || v == nil || v.Work == 0 || miner != nil && miner.Voter {
+		return
+	}
+	if known := (Counter{CounterWork, v.Work}); !slices.Contains(r.Counters, known) {
+		r.Counters = []Counter{known}
+	}
 }
 
 // learnWork remembers what a run took, so that the next task of the same Plan books as much before

@@ -15,10 +15,15 @@ func (c *call) judgeTask(m *raftlogv1.JudgeTask) *Error {
 	if err != nil {
 		return err
 	}
-	if err := c.need(RoleValidator); err != nil {
+	relayed := c.relays(validator)
+	if relayed && c.isBonded(validator) {
+		return c.judgeBlind(m, validator)
+	}
+	relayed = relayed && c.may(validator, RoleValidator)
+	if err := c.need(RoleValidator); err != nil && !relayed {
 		return err
 	}
-	if c.signer != validator {
+	if c.signer != validator && !relayed {
 		return refuse(CodePermissionDenied, "validator", "%s may not submit a verdict on behalf of %s",
 			c.signer, validator)
 	}
@@ -62,6 +67,9 @@ func (c *call) judge(m *raftlogv1.JudgeTask, validator abi.Address) *Error {
 			a.State)
 	}
 	if err := c.mayJudge(&t, validator); err != nil {
+		return err
+	}
+	if err := c.checkRelayed(&t, &verdict, m.GetClaim()); err != nil {
 		return err
 	}
 	row := seatRow{brain: t.Brain, validators: true}
@@ -177,7 +185,7 @@ func (c *call) decide(t Task) {
 	case accepting >= quorum:
 		a.Quorum = quorum
 		c.settle(t)
-	case rejecting >= quorum:
+	case rejecting >= quorum && (rejecting >= operatorsToForfeit || !c.isBonded(a.Lease.Node)):
 		a.Quorum = quorum
 		c.reject(t)
 	default:
@@ -220,7 +228,12 @@ func (c *call) reject(t Task) {
 		}
 	}
 	mark.Reason = mark.Verdicts[0].Reason
-	c.turnAway(&t)
+	if staked, ok := c.bondedMiner(&t); ok {
+		staked.failed, staked.refuted, staked.HeardMS = true, true, c.nowMS
+		c.putAssignment(staked)
+	} else {
+		c.turnAway(&t)
+	}
 	c.totals.SlashMarks++
 	c.conduct(a.Lease.Node, func(k *Conduct) {
 		k.ProofsRejected++
@@ -230,7 +243,7 @@ func (c *call) reject(t Task) {
 	c.emit(Event{
 		Kind: EventMark, Task: t.ID, Brain: t.Brain, Node: a.Lease.Node, Blob: a.Bundle,
 	})
-	if a.Attempts < c.policy.ProofAttemptsMax {
+	if a.Attempts < c.proofAttemptsMax(&t) {
 		c.runAgain(t)
 		return
 	}

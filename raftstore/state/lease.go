@@ -32,13 +32,23 @@ func (c *call) leaseTask(m *raftlogv1.LeaseTask) *Error {
 	if old, err = c.chooseTask(old, node, m); err != nil {
 		return err
 	}
-	t := *old
-	t.Attempts++
 	lease := Lease{Node: node, Fence: c.index, DeadlineMS: m.GetDeadlineMs()}
-	if t.Charge.Price > 0 {
-		lease.DeadlineMS = min(lease.DeadlineMS, c.nowMS+PricedLeaseMaxMS)
+	if old.Charge.Price > 0 {
+		lease.DeadlineMS = min(lease.DeadlineMS, c.nowMS+c.leaseMS(old))
 	}
-	c.takenBy(&t, node)
+	c.grant(*old, lease, m.GetPromise())
+	c.takeSeat(seatRow{brain: old.Brain}, node)
+	if n := *c.nodes[node]; n.Released {
+		n.Released = false
+		c.putNode(n)
+	}
+	return nil
+}
+
+// grant starts the lease of a task, a copy, for a run or for its promised proof.
+func (c *call) grant(t Task, lease Lease, promise bool) {
+	t.Attempts++
+	c.takenBy(&t, lease.Node)
 	if t.State == TaskQueued {
 		t.State = TaskRunning
 		t.LeasedMS = c.nowMS
@@ -47,21 +57,15 @@ func (c *call) leaseTask(m *raftlogv1.LeaseTask) *Error {
 		t.Attestation.Attempts++
 		t.Attestation.Lease = lease
 	}
-	if m.GetPromise() {
+	if promise {
 		c.awaitProof(&t)
 	}
 	c.putTask(t)
 	// Logs of before there were clusters lead to states without this.
-	if _, more := c.waiting[t.Client]; more && !c.alone() && !m.GetPromise() {
+	if _, more := c.waiting[t.Client]; more && !c.alone() && !promise {
 		c.served[t.Client] = c.index
 	}
-	c.takeSeat(seatRow{brain: t.Brain}, node)
-	if n := *c.nodes[node]; n.Released {
-		n.Released = false
-		c.putNode(n)
-	}
 	c.resp.Fence = c.index
-	return nil
 }
 
 // chooseTask returns the first of the named tasks that a node may have, or why it may not have
@@ -150,7 +154,7 @@ func (c *call) checkLease(id, node []byte, fence uint64) (*Task, *Error) {
 		return nil, err
 	}
 	switch {
-	case c.signer != holder:
+	case c.signer != holder && !c.relays(holder):
 		return nil, refuse(CodePermissionDenied, "node", "%s may not report for %s", c.signer,
 			holder)
 	case t.Lease.holds(holder, fence), t.Attestation.Lease.holds(holder, fence):
@@ -169,6 +173,13 @@ func (l Lease) holds(node abi.Address, fence uint64) bool {
 // failTask ends an attempt at a result or a proof. The task waits for another one if that
 // may help.
 func (c *call) failTask(m *raftlogv1.FailTask) *Error {
+	// A bonded pool has no say about a task, and neither has a validator without a verdict.
+	id, _ := parseTaskID(m.GetTaskId())
+	a, ok := c.View().Assignment(id, Index(m.GetFence()))
+	if ok && (a.stake > 0 || a.Verdict) && (c.signer == a.Pool || c.trusted()) {
+		c.takeBack(a, "a bonded pool did not finish it")
+		return nil
+	}
 	old, err := c.checkLease(m.GetTaskId(), m.GetNode(), m.GetFence())
 	if err != nil {
 		return err
@@ -226,7 +237,7 @@ func (c *call) requeue(t Task) {
 
 // expireLeases ends the attempts whose lease is over, then those whose proof did not come in
 // time, then the attestations that too few validators judged in time, then what no node took; of
-// each the oldest submissions first. Challenges come last.
+// each the oldest submissions first. Challenges and abandoned assignments come last.
 func (c *call) expireLeases(m *raftlogv1.ExpireLeases) *Error {
 	if err := c.needTrusted(); err != nil {
 		return err
@@ -243,8 +254,12 @@ func (c *call) expireLeases(m *raftlogv1.ExpireLeases) *Error {
 	for _, x := range challenges {
 		c.expireChallenge(x)
 	}
+	abandoned := c.abandoned(c.nowMS, limit-len(due)-len(challenges))
+	for _, a := range abandoned {
+		c.takeBack(a, "the worker that had it is gone")
+	}
 	c.resp.Task, c.resp.Brain = abi.TaskID{}, 0
-	c.resp.Count = uint32(len(due) + len(challenges))
+	c.resp.Count = uint32(len(due) + len(challenges) + len(abandoned))
 	return nil
 }
 
@@ -263,7 +278,12 @@ func (s *State) overdue(nowMS int64, limit int) []*Task {
 
 // expire ends what a task, a copy, has waited for in vain.
 func (c *call) expire(t Task) {
-	switch {
+	switch a, bonded := c.bondedMiner(&t); {
+	case bonded:
+		if _, rejecting := t.Attestation.tally(); a.ended && rejecting == 0 {
+			a.excused = true // the validators are late
+		}
+		c.takeBack(a, "the result of a bonded pool was not accepted in time")
 	case t.Attestation.Promised():
 		c.breakPromise(&t, FailureNotTaken, "no node had time for the proof")
 	case t.Leasable():

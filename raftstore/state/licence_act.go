@@ -67,6 +67,7 @@ func (c *call) transferBrain(m *raftlogv1.TransferBrain) *Error {
 	}
 	c.note("transfer_brain", "brain", id, "to", to)
 	l.Owner = to
+	c.clearMembers(id)
 	c.network.licences[id] = l
 	c.emit(Event{Kind: EventBrain, Brain: id})
 	return nil

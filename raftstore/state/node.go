@@ -120,8 +120,11 @@ func (s *State) checkJoin(m *raftlogv1.JoinNode) (NodeRecord, *Error) {
 	return record, s.checkRoom(record.Address)
 }
 
-// checkRoom refuses a new node when a table is full.
+// checkRoom refuses a new node when a table is full, or if its key is a pool's.
 func (s *State) checkRoom(who abi.Address) *Error {
+	if s.isPool(who) {
+		return refuse(CodeNodeConflict, "node", "%s is a pool", who)
+	}
 	if len(s.nodes) >= NodesMax {
 		return refuse(CodeNodeTableFull, "", "the cluster has %d nodes", len(s.nodes))
 	}
@@ -357,17 +360,22 @@ func (c *call) giveBack(who abi.Address, match func(*Task) bool) uint32 {
 			continue
 		}
 		count++
-		lost := Failure{Code: FailureInternal, Message: "the node that had it is gone"}
-		switch {
-		case t.State != TaskRunning:
-			c.endAttempt(t, lost, true)
-		case t.Attempts < c.policy.AttemptsMax:
-			t.Failure = lost
-			c.requeue(t)
-		default:
-			t.Failure = Failure{Code: FailureAttempts, Message: "the last node that had it is gone"}
-			c.endTask(t, TaskFailed)
-		}
+		c.loseTask(t, "the node that had it is gone")
 	}
 	return count
+}
+
+// loseTask ends the attempt at a task, a copy, whose miner will not finish it.
+func (c *call) loseTask(t Task, why string) {
+	lost := Failure{Code: FailureInternal, Message: why}
+	switch {
+	case t.State != TaskRunning:
+		c.endAttempt(t, lost, true)
+	case t.Attempts < c.policy.AttemptsMax:
+		t.Failure = lost
+		c.requeue(t)
+	default:
+		t.Failure = Failure{Code: FailureAttempts, Message: "the last node that had it is gone"}
+		c.endTask(t, TaskFailed)
+	}
 }

@@ -39,18 +39,16 @@ func (s *State) parseOperator(field string, m *raftlogv1.NodeRecord, r *NodeReco
 }
 
 func (s *State) signedAccount(node, account abi.Address, sinceMS int64, sig []byte) bool {
-	if len(sig) != attest.SignatureBytes {
-		return false
-	}
-	signer, err := attest.Recover(attest.AccountDigest(s.clusterID, node, account, sinceMS),
-		attest.Signature(sig))
-	return err == nil && signer == node
+	return signedBy(node, attest.AccountDigest(s.clusterID, node, account, sinceMS), sig)
 }
 
 // operatorOf returns for whose account somebody works: the one that he named as a node, or his own.
 func (s *State) operatorOf(who abi.Address) abi.Address {
 	if n, ok := s.nodes[who]; ok {
 		return n.operator()
+	}
+	if p, ok := s.outside.pools[who]; ok {
+		return p.Account
 	}
 	return who
 }

@@ -34,6 +34,10 @@ type payment struct {
 	amount, miner, validators, owner, fund uint64
 	// from paid, payee is the miner's account, and ownedBy that of the Brain's owner.
 	from, payee, ownedBy abi.Address
+	// If halved is set, a bonded validator gets half of the miner's share. That is rerun, which counts
+	// among the validators' share.
+	halved bool
+	rerun  uint64
 }
 
 // charge takes the price of a run from whoever pays, before a task, which is new, is queued.
@@ -122,6 +126,9 @@ func (c *call) settlePrice(t *Task) payment {
 		amount: x.Price, from: x.Payer, payee: x.Operator,
 		ownedBy: c.ownerOf(c.brains[t.Brain]),
 	}
+	if a, ok := c.staked(t.ID); ok {
+		p.halved = t.Attestation.verdict(a.Pool) >= 0
+	}
 	b := &c.network.books
 	b.share(&p, c.network.terms, place{potOpen, x.Payer})
 	if backing := b.backings[t.credited()]; backing.Lapses > 0 {
@@ -135,6 +142,10 @@ func (c *call) settlePrice(t *Task) payment {
 func (b *books) share(p *payment, terms ledger.Terms, from place) {
 	parts := ledger.Split(p.amount, terms.Shares())
 	p.miner, p.validators, p.owner, p.fund = parts[0], parts[1], parts[2], parts[3]
+	if p.halved {
+		p.rerun = p.miner / 2
+		p.miner, p.validators = p.miner-p.rerun, p.validators+p.rerun
+	}
 	if !b.pay(p.payee, p.miner, from) {
 		p.miner, p.fund = 0, p.fund+p.miner
 	}
@@ -191,6 +202,9 @@ func (s *State) checkPayments() error {
 			return broken("node %s has an invalid bond", node)
 		}
 		bonds[x.Owner] += x.Bond
+	}
+	for _, p := range s.outside.pools {
+		bonds[p.Account] += p.Bond
 	}
 	for who, x := range b.purses {
 		if x.has[potOpen] != open[who] || x.has[potBonds] != bonds[who] {

@@ -24,7 +24,7 @@ type Backing struct {
 }
 
 const (
-	// PricedLeaseMaxMS bounds the lease of a task with a price: its payer waits, and his units do.
+	// PricedLeaseMaxMS bounds the lease of a task with a price, unless [View.RunMS] is longer.
 	PricedLeaseMaxMS = 10 * 60 * 1000
 	// lapseMS is how much longer a node waits after each lease that lapses.
 	lapseMS = 10 * 60 * 1000
@@ -105,7 +105,7 @@ func (s *State) mayEarn(t *Task, n *Node) *Error {
 	case s.banned(t, n):
 		return refuse(CodeNodeLapsed, "node", "%s let %d leases expire; it may take the next one at %d",
 			n.Address, backing.Lapses, backing.BarredMS)
-	case need > backing.Bond:
+	case need > backing.Bond && !s.isPool(n.Address):
 		return refuse(CodeBondTooSmall, "node", "%s units are bonded for %s, but %s are needed",
 			typed.Amount(backing.Bond), n.Address, typed.Amount(need))
 	case slices.Contains(t.Charge.Against, operator):
@@ -178,7 +178,7 @@ func (s *State) canBeJudged(regions []string) bool {
 	case all < need:
 		return false
 	}
-	for _, n := range s.nodes {
+	for n := range s.machines() {
 		if n.Miner && InRegions(regions, n.Region) && s.canJudge(n.operator(), regions) {
 			return true
 		}
@@ -207,6 +207,9 @@ func (s *State) quorumOf(t *Task) uint32 {
 	if others >= quorumWithOthers &&
 		s.countJudges(t.Charge.Operator, t.Regions, validatorsForTwo, self) == validatorsForTwo {
 		quorum = max(quorum, quorumWithOthers)
+	}
+	if a, _ := s.staked(t.ID); a.contests(t) {
+		quorum = max(quorum, operatorsToForfeit)
 	}
 	return max(min(quorum, uint32(others)), s.policy.VerdictQuorum)
 }
@@ -260,18 +263,19 @@ func (s *State) countPrice(t *Task, sign int64) {
 // checkVerdict refuses a verdict about a price that its validator has not signed: a leader could
 // have made it up.
 func checkVerdict(t *Task, v *Verdict) *Error {
-	if t.Charge.Price == 0 {
-		return nil
+	if t.Charge.Price > 0 && !signedBy(v.Validator, v.digest(t), v.Signature[:]) {
+		return refuse(CodeNotSigned, "signature", "%s has not signed this verdict", v.Validator)
 	}
+	return nil
+}
+
+// digest returns the digest that a validator signs for its verdict on a task.
+func (v *Verdict) digest(t *Task) abi.Digest {
 	signed := attest.Verdict{
 		Task: t.ID, Statement: t.Attestation.Statement, Bundle: t.Attestation.Bundle,
 		Validator: v.Validator, Accepted: v.Accepted, Reason: v.Reason,
 	}
-	who, err := attest.Recover(signed.SigningDigest(), v.Signature)
-	if err != nil || who != v.Validator {
-		return refuse(CodeNotSigned, "signature", "%s has not signed this verdict", v.Validator)
-	}
-	return nil
+	return signed.SigningDigest()
 }
 
 func codeBacking(c *coder, node *abi.Address, x *Backing) {

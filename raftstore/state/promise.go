@@ -126,7 +126,7 @@ func (v *View) Promises() int { return len(v.s.promised) }
 // PromisedTasks returns at most limit tasks with a promised proof that a node may make now under a
 // setup, the oldest submissions first.
 func (v *View) PromisedTasks(node abi.Address, setup abi.Digest, limit int) []Task {
-	n, ok := v.s.nodes[node]
+	n, ok := v.s.machine(node)
 	if !ok || !n.Miner || len(v.s.leases[node]) >= LeasesPerNodeMax {
 		return nil
 	}

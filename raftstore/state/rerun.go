@@ -1,22 +1,13 @@
 package state
 
 import (
-	"encoding/binary"
-
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/internal/level"
+	"github.com/cerberus-host/cerberus/internal/pool"
 )
 
 // snapshotReruns is the first snapshot version with attestations by rerun.
 const snapshotReruns = snapshotClustered + level.Reruns
-
-// The labels separate the digests of an attestation by rerun from those of a proof, so that a
-// verdict on one cannot pass for a verdict on the other.
-const (
-	rerunStatementLabel = "cerberus rerun statement v1"
-	rerunBlobsLabel     = "cerberus rerun blobs v1"
-	rerunRunLabel       = "cerberus rerun run v1"
-)
 
 // awaitRerun submits the reported outputs of a task, a copy, to the validators. The outputs take
 // the place of a proof, so the attestation goes straight to [AttestProved].
@@ -25,7 +16,7 @@ func (c *call) awaitRerun(t *Task) {
 	a.State, a.Reported, a.Failure = AttestProved, true, Failure{}
 	a.Statement, a.Bundle = t.rerunDigests()
 	a.ProvedMS = c.nowMS
-	a.Lease.DeadlineMS = c.nowMS + c.policy.VerdictDeadlineMS
+	a.Lease.DeadlineMS = c.nowMS + c.verdictMS(t)
 }
 
 // refuted reports whether a rerun has shown the task's outputs to be wrong, and no later run has
@@ -38,20 +29,9 @@ func (a *Attestation) refuted() bool {
 // statement says that the Plan turns the task's inputs into the reported outputs. The second digest
 // also names the lease, so that a verdict on one run does not count for the next.
 func (t *Task) rerunDigests() (statement, run abi.Digest) {
-	inputs, outputs := sumNamed(t.Inputs), sumNamed(t.Proven().Outputs)
-	statement = abi.LabelledDigest(rerunStatementLabel, t.ID[:], t.Plan[:], t.KeySet[:], inputs[:],
-		outputs[:])
+	statement = t.job().Result(namedDigests(t.Proven().Outputs))
 	lease := t.Attestation.Lease
-	return statement, abi.LabelledDigest(rerunRunLabel, statement[:], lease.Node[:],
-		binary.BigEndian.AppendUint64(nil, uint64(lease.Fence)))
-}
-
-func sumNamed(list []NamedBlob) abi.Digest {
-	parts := make([][]byte, 0, 2*len(list))
-	for i := range list {
-		parts = append(parts, []byte(list[i].Name), list[i].Digest[:])
-	}
-	return abi.LabelledDigest(rerunBlobsLabel, parts...)
+	return statement, pool.Run(statement, lease.Node, uint64(lease.Fence))
 }
 
 // checkByRerun returns ErrSnapshot if an attestation by rerun awaits a proof, or if its digests are

@@ -26,6 +26,14 @@ func (c *call) finishTask(m *raftlogv1.FinishTask) *Error {
 	if old.State != TaskRunning && !again {
 		return refuse(CodeTaskEnded, "task_id", "task %s is %s", old.ID, old.State)
 	}
+	staked, bonded := c.bondedMiner(old)
+	if bonded {
+		result = Result{Outputs: result.Outputs}
+		staked.claim = old.job().Result(namedDigests(result.Outputs))
+		if err := c.checkClaim(old, staked, m.GetClaim(), staked.claim); err != nil {
+			return err
+		}
+	}
 	if err := c.bring(m.GetBlobs(), result.Outputs, func() *Error {
 		for _, b := range result.Outputs {
 			if err := c.holdWithin("outputs", b.Digest, BlobCiphertext, old.Regions); err != nil {
@@ -36,6 +44,10 @@ func (c *call) finishTask(m *raftlogv1.FinishTask) *Error {
 	}); err != nil {
 		return err
 	}
+	if bonded {
+		c.putAssignment(staked)
+	}
+	c.correctWork(old, &result)
 	t := *old
 	c.keepSeat(seatRow{brain: t.Brain}, c.signer)
 	if again {

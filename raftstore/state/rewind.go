@@ -37,6 +37,7 @@ func (s *State) rewind(toMS int64) {
 	s.nowMS = toMS
 	s.rewindRequests()
 	s.rewindTasks(by)
+	s.excuseAssignments(by)
 	s.rewindNodes(by)
 	s.rewindContent(by)
 	s.rewindStudies(by)

@@ -63,7 +63,7 @@ func (t seatTable) drop(row seatRow, who abi.Address) {
 // would take; nobody's if one is free.
 func (s *State) findSeat(row seatRow, who abi.Address) (from abi.Address, ok bool) {
 	seats := s.seats[row]
-	if _, has := seats[who]; has || len(seats) < row.seats() || s.alone() {
+	if _, has := seats[who]; has || len(seats) < row.seats() || s.alone() || s.isPool(who) {
 		return from, true
 	}
 	oldest := s.nowMS
@@ -85,7 +85,7 @@ func (s *State) needSeat(row seatRow, who abi.Address) *Error {
 
 // takeSeat records that somebody works for a Brain now. There has to be a seat.
 func (s *State) takeSeat(row seatRow, who abi.Address) {
-	if s.alone() {
+	if s.alone() || s.isPool(who) {
 		return
 	}
 	if from, _ := s.findSeat(row, who); !from.IsZero() {

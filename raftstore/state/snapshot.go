@@ -52,6 +52,7 @@ type image struct {
 	network   network
 	sealed    sealImage
 	studies   []studyImage
+	outside   outside
 	clusterImage
 }
 
@@ -75,7 +76,7 @@ func (f *Frozen) image() *image {
 	im := &image{
 		index: f.index, nowMS: f.nowMS, clusterID: f.clusterID, policy: f.policy,
 		setup: f.setup, totals: f.totals, trial: f.trial, audit: f.audit,
-		network: f.network, studies: f.studyImages(),
+		network: f.network, studies: f.studyImages(), outside: f.outside,
 		accounts: sortedAccounts(f.roles),
 		blobs:    make([]*Blob, 0, len(f.blobs)),
 		brains:   make([]*Brain, 0, len(f.brains)),
@@ -129,7 +130,7 @@ func compareRequests(a, b request) int {
 // [Level] is ErrLevel as well.
 func Decode(r io.Reader) (*State, error) {
 	c := newDecoder(r)
-	im := &image{network: newNetwork()}
+	im := &image{network: newNetwork(), outside: newOutside()}
 	im.code(c)
 	if err := c.finish(); err != nil {
 		return nil, err
@@ -141,7 +142,7 @@ func Decode(r io.Reader) (*State, error) {
 	s := New()
 	s.index, s.nowMS, s.clusterID, s.policy = im.index, im.nowMS, im.clusterID, im.policy
 	s.setup, s.totals, s.trial, s.audit = im.setup, im.totals, im.trial, im.audit
-	s.network, s.level = im.network, levelOf(c.version)
+	s.network, s.outside, s.level = im.network, im.outside, levelOf(c.version)
 	for _, k := range im.conducts {
 		s.conducts[k.Address] = k
 	}
@@ -253,8 +254,10 @@ func (im *image) code(c *coder) {
 	}
 	im.network.code(c)
 	im.trial.code(c)
-	im.sealed.code(c, len(im.studies) > 0)
-	codeStudies(c, &im.studies)
+	pools := c.version >= snapshotPools && !im.outside.empty()
+	im.sealed.code(c, len(im.studies) > 0 || pools)
+	codeStudies(c, &im.studies, pools)
+	im.outside.code(c)
 }
 
 // pointer makes the function of a record serve a list of pointers to it.

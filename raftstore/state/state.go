@@ -47,6 +47,7 @@ type State struct {
 	contributions map[abi.Digest][]*Contribution
 
 	network network
+	outside outside
 
 	trial trial
 
@@ -96,6 +97,8 @@ type derived struct {
 	judges map[abi.Address]struct{}
 	// taken sums the prices of the open tasks that a node has, or has proved.
 	taken map[abi.Address]uint64
+	// assigned lists the tasks at which a pool has an assignment.
+	assigned taskLists
 	// tree has the hashes of the receipts.
 	tree *receipt.Tree
 }
@@ -135,6 +138,7 @@ func New() *State {
 		libraries:  map[string]*Library{},
 		seals:      map[string]*Seal{},
 		network:    newNetwork(),
+		outside:    newOutside(),
 		derived:    newDerived(),
 
 		studies: map[abi.Digest]*Study{}, contributions: map[abi.Digest][]*Contribution{},
@@ -151,7 +155,7 @@ func newDerived() derived {
 		owned:  map[abi.Address]uint64{},
 		leases: taskLists{}, waiting: taskLists{}, busy: map[abi.Address]uint32{},
 		places: map[string]uint32{}, judges: map[abi.Address]struct{}{},
-		taken: map[abi.Address]uint64{}, tree: &receipt.Tree{},
+		taken: map[abi.Address]uint64{}, tree: &receipt.Tree{}, assigned: taskLists{},
 		promises: map[abi.Address]uint32{}, unfetched: map[abi.Address]uint32{},
 		sealSlots: map[abi.BrainID]string{}, studyIndexes: map[abi.Digest]*studyIndex{},
 	}
@@ -218,6 +222,9 @@ func (s *State) rebuildTasks() {
 	s.order.sort()
 	for _, r := range s.order {
 		s.place(nil, s.tasks[r.id])
+		for _, a := range s.outside.assignments[r.id] {
+			s.assigned.set(a.Pool, s.tasks[r.id], true)
+		}
 	}
 }
 
@@ -324,7 +331,7 @@ func (s *State) Freeze() *Frozen {
 		tokens: maps.Clone(s.tokens), seats: s.seats.clone(),
 		challenges: maps.Clone(s.challenges), served: maps.Clone(s.served), trial: s.trial,
 		audit:     auditLog{s.audit.latest, slices.Clip(s.audit.records)},
-		libraries: maps.Clone(s.libraries), network: s.network.clone(),
+		libraries: maps.Clone(s.libraries), network: s.network.clone(), outside: s.outside.clone(),
 		seals: maps.Clone(s.seals), removedSeals: s.removedSeals,
 		studies: maps.Clone(s.studies), contributions: cloneContributions(s.contributions),
 	}
@@ -354,6 +361,7 @@ type Frozen struct {
 	audit      auditLog
 	libraries  map[string]*Library
 	network    network
+	outside    outside
 
 	seals        map[string]*Seal
 	removedSeals []removedSeal

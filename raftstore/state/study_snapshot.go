@@ -29,10 +29,11 @@ func (f *Frozen) studyImages() []studyImage {
 	return list
 }
 
-// codeStudies codes the section after that of seals. It is left out if there are no studies,
-// because version 8 was in use before there were any.
-func codeStudies(c *coder, studies *[]studyImage) {
-	if c.version < snapshotStudies || (c.reading && !c.more()) || (!c.reading && len(*studies) == 0) {
+// codeStudies codes the section after that of seals. It is left out if it is empty and not
+// followed by another, because version 8 was in use before there were any.
+func codeStudies(c *coder, studies *[]studyImage, followed bool) {
+	if c.version < snapshotStudies || (c.reading && !c.more()) ||
+		(!c.reading && len(*studies) == 0 && !followed) {
 		return
 	}
 	list(c, studies, StudiesMax, func(c *coder, im *studyImage) {
@@ -41,7 +42,7 @@ func codeStudies(c *coder, studies *[]studyImage) {
 			codeContribution(c, im.study, n)
 		}))
 	})
-	if len(*studies) == 0 {
+	if c.reading && len(*studies) == 0 && !c.more() {
 		c.failf("the section of studies is empty")
 	}
 }

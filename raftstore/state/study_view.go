@@ -86,6 +86,7 @@ func (v *View) StudiesDue(nowMS int64) bool {
 // CheckStudyCommand returns the refusal that the command of a study's party would get at the given
 // time, and changes nothing. It does not require the holders of an enclosed blob, so a node can
 // call it before it stores the blob. repeated reports that the state already records the command.
+// It also checks the commands that change pools.
 func (v *View) CheckStudyCommand(cmd *raftlogv1.Command, nowMS int64) (repeated bool, err error) {
 	if !commandIndex().byKind[cmd.GetType()].has(hasDryRun) {
 		return false, unknownType(cmd.GetType())

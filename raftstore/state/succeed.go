@@ -18,7 +18,8 @@ var ErrSucceed = errors.New("a backup of another cluster can only be restored in
 // tasks are dropped, and what Brains need has no holder until somebody uploads it again. Name and
 // level stay those of the new cluster: clients see that it is another one. Seals keep their names,
 // slots and prices, but their authors have to sign them again for the new cluster. Studies are
-// bound to the old cluster, so they are dropped and their pay returns to their owners.
+// bound to the old cluster, so they are dropped and their pay returns to their owners. So are pools,
+// with their bonds.
 func (s *State) Succeed(now *Frozen) error {
 	if len(now.brains)+len(now.tasks)+len(now.libraries) > 0 {
 		return fmt.Errorf("%w: this one already has %d Brains, %d tasks and %d libraries", ErrSucceed,
@@ -27,6 +28,9 @@ func (s *State) Succeed(now *Frozen) error {
 	if len(now.seals)+len(now.studies) > 0 {
 		return fmt.Errorf("%w: this one already has %d seals and %d studies", ErrSucceed,
 			len(now.seals), len(now.studies))
+	}
+	if n := len(now.outside.pools); n > 0 {
+		return fmt.Errorf("%w: this one already has %d pools", ErrSucceed, n)
 	}
 	s.clusterID, s.level = now.clusterID, max(s.level, now.level)
 	s.index, s.nowMS = max(s.index, now.index), max(s.nowMS, now.nowMS)
@@ -38,6 +42,7 @@ func (s *State) Succeed(now *Frozen) error {
 		}
 	}
 	s.returnUnits(now)
+	s.dropPools()
 	s.inheritRoles(now)
 	s.tasks, s.served = map[abi.TaskID]*Task{}, map[abi.Address]Index{}
 	s.studies, s.contributions = map[abi.Digest]*Study{}, map[abi.Digest][]*Contribution{}
@@ -83,6 +88,7 @@ func (s *State) keepBrains() {
 		s.brains[id] = &b
 		if !s.occupied(id) {
 			s.keepLicence(id)
+			s.clearMembers(id)
 		}
 	}
 }

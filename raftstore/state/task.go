@@ -67,6 +67,9 @@ func (c *call) queueTask(t *Task, m *raftlogv1.SubmitTask) *Error {
 	}
 	c.bookWork(t)
 	c.countUnfetched(t, 1)
+	if m.GetOutsource() && !m.GetProofLater() && !m.GetDetached() {
+		c.outsource(t)
+	}
 	c.order.add(t)
 	c.putTask(*t)
 	return nil
@@ -293,6 +296,7 @@ func (c *call) putTask(t Task) {
 		c.referTask(old, -1)
 	}
 	c.place(old, &t)
+	c.endAssignments(&t)
 	if _, waits := c.waiting[t.Client]; !waits {
 		delete(c.served, t.Client)
 	}

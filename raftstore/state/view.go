@@ -200,7 +200,8 @@ func (v *View) TasksToJudge(validator abi.Address, limit int) []Task {
 		if len(refs) >= limit {
 			break
 		}
-		if t.Attestation.verdict(validator) < 0 && v.s.mayJudge(t, validator) == nil {
+		if t.Attestation.verdict(validator) < 0 && v.s.mayJudge(t, validator) == nil &&
+			!v.s.awaitsBlind(t) {
 			refs = append(refs, r)
 		}
 	}
@@ -225,11 +226,12 @@ func (v *View) Validators() []NodeRecord {
 	return list
 }
 
-// Overdue counts, up to limit, the tasks and challenges that ExpireLeases would change at a log
-// time.
+// Overdue counts, up to limit, the tasks, challenges and assignments that ExpireLeases would change
+// at a log time.
 func (v *View) Overdue(nowMS int64, limit int) int {
 	n := len(v.s.overdue(nowMS, limit))
-	return n + len(v.s.overdueChallenges(nowMS, limit-n))
+	n += len(v.s.overdueChallenges(nowMS, limit-n))
+	return n + len(v.s.abandoned(nowMS, limit-n))
 }
 
 func (v *View) list(refs taskList, limit int) []Task {

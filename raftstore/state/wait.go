@@ -27,7 +27,7 @@ func (s *State) forgotten(due []*Task, nowMS int64, limit int) []*Task {
 		if len(due) >= limit || t.SubmittedMS >= before {
 			break // those that follow were submitted later
 		}
-		if t.waitsSince() < before {
+		if a, _ := s.staked(t.ID); max(t.waitsSince(), a.HeardMS) < before {
 			due = append(due, t)
 		}
 	}
@@ -55,7 +55,7 @@ func (c *call) giveUp(t Task) {
 // the state and must not change; errcodes.FailureTexts has their display wording.
 func (s *State) whyNotTaken(t *Task) string {
 	there, alive := false, false
-	for _, n := range s.nodes {
+	for n := range s.machines() {
 		if n.Miner && InRegions(t.Regions, n.Region) {
 			there, alive = true, alive || !n.Released
 		}

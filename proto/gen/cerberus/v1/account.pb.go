@@ -51,6 +51,8 @@ const (
 	ReceiptKind_RECEIPT_KIND_CONTRIBUTION ReceiptKind = 11
 	// A contributor to a study was paid. It names the study in the same way.
 	ReceiptKind_RECEIPT_KIND_STUDY_PAY ReceiptKind = 12
+	// A bonded pool lost a stake to the fund. The payer is the pool's account, and the node the pool.
+	ReceiptKind_RECEIPT_KIND_FORFEIT ReceiptKind = 13
 )
 
 // Enum value maps for ReceiptKind.
@@ -69,6 +71,7 @@ var (
 		10: "RECEIPT_KIND_CALLS",
 		11: "RECEIPT_KIND_CONTRIBUTION",
 		12: "RECEIPT_KIND_STUDY_PAY",
+		13: "RECEIPT_KIND_FORFEIT",
 	}
 	ReceiptKind_value = map[string]int32{
 		"RECEIPT_KIND_UNSPECIFIED":  0,
@@ -84,6 +87,7 @@ var (
 		"RECEIPT_KIND_CALLS":        10,
 		"RECEIPT_KIND_CONTRIBUTION": 11,
 		"RECEIPT_KIND_STUDY_PAY":    12,
+		"RECEIPT_KIND_FORFEIT":      13,
 	}
 )
 
@@ -2454,7 +2458,7 @@ const file_cerberus_v1_account_proto_rawDesc = "" +
 	"\x11SetBudgetResponse\"6\n" +
 	"\x11EraseNamesRequest\x12!\n" +
 	"\aaddress\x18\x01 \x01(\fB\a\xbaH\x04z\x02h\x14R\aaddress\"\x14\n" +
-	"\x12EraseNamesResponse*\xe1\x02\n" +
+	"\x12EraseNamesResponse*\xfb\x02\n" +
 	"\vReceiptKind\x12\x1c\n" +
 	"\x18RECEIPT_KIND_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11RECEIPT_KIND_TASK\x10\x01\x12\x16\n" +
@@ -2469,7 +2473,8 @@ const file_cerberus_v1_account_proto_rawDesc = "" +
 	"\x12RECEIPT_KIND_CALLS\x10\n" +
 	"\x12\x1d\n" +
 	"\x19RECEIPT_KIND_CONTRIBUTION\x10\v\x12\x1a\n" +
-	"\x16RECEIPT_KIND_STUDY_PAY\x10\f*\x88\x02\n" +
+	"\x16RECEIPT_KIND_STUDY_PAY\x10\f\x12\x18\n" +
+	"\x14RECEIPT_KIND_FORFEIT\x10\r*\x88\x02\n" +
 	"\fRefundReason\x12\x1d\n" +
 	"\x19REFUND_REASON_UNSPECIFIED\x10\x00\x12 \n" +
 	"\x1cREFUND_REASON_NOBODY_TOOK_IT\x10\x01\x12\x1c\n" +

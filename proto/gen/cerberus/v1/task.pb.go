@@ -327,7 +327,9 @@ type Task struct {
 	// a proof or whose client does not wait for it.
 	ProofWaitMs int64 `protobuf:"varint,25,opt,name=proof_wait_ms,json=proofWaitMs,proto3" json:"proof_wait_ms,omitempty"`
 	// Why no node can take the task, for people; empty if one can, or if the task does not wait.
-	Waiting       string `protobuf:"bytes,26,opt,name=waiting,proto3" json:"waiting,omitempty"`
+	Waiting string `protobuf:"bytes,26,opt,name=waiting,proto3" json:"waiting,omitempty"`
+	// Set if the node is a bonded pool, whose result validators may still replace.
+	Bonded        bool `protobuf:"varint,27,opt,name=bonded,proto3" json:"bonded,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -542,6 +544,13 @@ func (x *Task) GetWaiting() string {
 		return x.Waiting
 	}
 	return ""
+}
+
+func (x *Task) GetBonded() bool {
+	if x != nil {
+		return x.Bonded
+	}
+	return false
 }
 
 // What validators think is for the cluster's books. A client verifies the bundle itself.
@@ -833,7 +842,10 @@ type SubmitTaskRequest struct {
 	ProofLater bool `protobuf:"varint,14,opt,name=proof_later,json=proofLater,proto3" json:"proof_later,omitempty"`
 	// Whether the client comes back for the answer, and calls ConfirmTasks when it has it. Until then
 	// the cluster keeps the task for its whole time, however full it is.
-	Detached      bool `protobuf:"varint,15,opt,name=detached,proto3" json:"detached,omitempty"`
+	Detached bool `protobuf:"varint,15,opt,name=detached,proto3" json:"detached,omitempty"`
+	// Lets a bonded pool, which may be a stranger's, work on a task with a price. The client must then
+	// wait until the attestation is settled, and check the result itself before it decrypts it.
+	Outsource     bool `protobuf:"varint,16,opt,name=outsource,proto3" json:"outsource,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -969,6 +981,13 @@ func (x *SubmitTaskRequest) GetProofLater() bool {
 func (x *SubmitTaskRequest) GetDetached() bool {
 	if x != nil {
 		return x.Detached
+	}
+	return false
+}
+
+func (x *SubmitTaskRequest) GetOutsource() bool {
+	if x != nil {
+		return x.Outsource
 	}
 	return false
 }
@@ -1679,7 +1698,7 @@ const file_cerberus_v1_task_proto_rawDesc = "" +
 	"\aload_us\x18\x04 \x01(\x03R\x06loadUs\x12\x1d\n" +
 	"\n" +
 	"execute_us\x18\x05 \x01(\x03R\texecuteUs\x12\x19\n" +
-	"\bstore_us\x18\x06 \x01(\x03R\astoreUs\"\x8a\a\n" +
+	"\bstore_us\x18\x06 \x01(\x03R\astoreUs\"\xa2\a\n" +
 	"\x04Task\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x14\n" +
 	"\x05brain\x18\x02 \x01(\rR\x05brain\x12\x1d\n" +
@@ -1709,7 +1728,8 @@ const file_cerberus_v1_task_proto_rawDesc = "" +
 	"\x05price\x18\x17 \x01(\tR\x05price\x12\x14\n" +
 	"\x05payer\x18\x18 \x01(\fR\x05payer\x12\"\n" +
 	"\rproof_wait_ms\x18\x19 \x01(\x03R\vproofWaitMs\x12\x18\n" +
-	"\awaiting\x18\x1a \x01(\tR\awaiting\"\xe9\x04\n" +
+	"\awaiting\x18\x1a \x01(\tR\awaiting\x12\x16\n" +
+	"\x06bonded\x18\x1b \x01(\bR\x06bonded\"\xe9\x04\n" +
 	"\vAttestation\x123\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x1d.cerberus.v1.AttestationStateR\x05state\x12#\n" +
 	"\rbundle_digest\x18\x02 \x01(\fR\fbundleDigest\x12!\n" +
@@ -1734,7 +1754,7 @@ const file_cerberus_v1_task_proto_rawDesc = "" +
 	"\baccepted\x18\x02 \x01(\bR\baccepted\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x17\n" +
 	"\atime_ms\x18\x04 \x01(\x03R\x06timeMs\x12\x1c\n" +
-	"\tsignature\x18\x05 \x01(\fR\tsignature\"\xa9\x05\n" +
+	"\tsignature\x18\x05 \x01(\fR\tsignature\"\xc7\x05\n" +
 	"\x11SubmitTaskRequest\x12 \n" +
 	"\x05brain\x18\x01 \x01(\rB\n" +
 	"\xbaH\a*\x05\x18\x80\b(\x01R\x05brain\x12,\n" +
@@ -1755,7 +1775,8 @@ const file_cerberus_v1_task_proto_rawDesc = "" +
 	"\x05payer\x18\r \x01(\fB\a\xbaH\x04z\x02\x18\x14R\x05payer\x12\x1f\n" +
 	"\vproof_later\x18\x0e \x01(\bR\n" +
 	"proofLater\x12\x1a\n" +
-	"\bdetached\x18\x0f \x01(\bR\bdetached\";\n" +
+	"\bdetached\x18\x0f \x01(\bR\bdetached\x12\x1c\n" +
+	"\toutsource\x18\x10 \x01(\bR\toutsource\";\n" +
 	"\x12SubmitTaskResponse\x12%\n" +
 	"\x04task\x18\x01 \x01(\v2\x11.cerberus.v1.TaskR\x04task\")\n" +
 	"\x0eGetTaskRequest\x12\x17\n" +

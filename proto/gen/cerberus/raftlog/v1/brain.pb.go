@@ -88,7 +88,9 @@ type Variant struct {
 	// Digests of the Plan's encoded constants, committed blobs.
 	ConstantsDigests [][]byte `protobuf:"bytes,4,rep,name=constants_digests,json=constantsDigests,proto3" json:"constants_digests,omitempty"`
 	// Whether a task needs a key set.
-	NeedsKeys     bool `protobuf:"varint,5,opt,name=needs_keys,json=needsKeys,proto3" json:"needs_keys,omitempty"`
+	NeedsKeys bool `protobuf:"varint,5,opt,name=needs_keys,json=needsKeys,proto3" json:"needs_keys,omitempty"`
+	// The gas of one run; 0 if it is unknown.
+	Work          uint64 `protobuf:"varint,6,opt,name=work,proto3" json:"work,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -156,6 +158,13 @@ func (x *Variant) GetNeedsKeys() bool {
 		return x.NeedsKeys
 	}
 	return false
+}
+
+func (x *Variant) GetWork() uint64 {
+	if x != nil {
+		return x.Work
+	}
+	return 0
 }
 
 // RegisterModule adds a verified version to a Brain. The node has admitted the module
@@ -452,7 +461,7 @@ const file_cerberus_raftlog_v1_brain_proto_rawDesc = "" +
 	"\x1fcerberus/raftlog/v1/brain.proto\x12\x13cerberus.raftlog.v1\x1a\x1fcerberus/raftlog/v1/level.proto\"/\n" +
 	"\x03Arg\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value\"\xcb\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value\"\xe5\x01\n" +
 	"\aVariant\x12,\n" +
 	"\x04args\x18\x01 \x03(\v2\x18.cerberus.raftlog.v1.ArgR\x04args\x12%\n" +
 	"\x0eprogram_digest\x18\x02 \x01(\fR\rprogramDigest\x12\x1f\n" +
@@ -460,7 +469,8 @@ const file_cerberus_raftlog_v1_brain_proto_rawDesc = "" +
 	"planDigest\x12+\n" +
 	"\x11constants_digests\x18\x04 \x03(\fR\x10constantsDigests\x12\x1d\n" +
 	"\n" +
-	"needs_keys\x18\x05 \x01(\bR\tneedsKeys\"\xd6\x02\n" +
+	"needs_keys\x18\x05 \x01(\bR\tneedsKeys\x12\x18\n" +
+	"\x04work\x18\x06 \x01(\x04B\x04\xa0\xbb\x18\x06R\x04work\"\xd6\x02\n" +
 	"\x0eRegisterModule\x12\x14\n" +
 	"\x05brain\x18\x01 \x01(\rR\x05brain\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12#\n" +

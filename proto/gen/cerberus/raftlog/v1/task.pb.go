@@ -424,7 +424,9 @@ type SubmitTask struct {
 	// Whether the client comes back for the answer, and confirms that it has it.
 	Detached bool `protobuf:"varint,18,opt,name=detached,proto3" json:"detached,omitempty"`
 	// Inputs that are committed with the task, or not at all.
-	Blobs         []*CommitBlob `protobuf:"bytes,19,rep,name=blobs,proto3" json:"blobs,omitempty"`
+	Blobs []*CommitBlob `protobuf:"bytes,19,rep,name=blobs,proto3" json:"blobs,omitempty"`
+	// Set if the client lets a bonded pool work on the task.
+	Outsource     bool `protobuf:"varint,20,opt,name=outsource,proto3" json:"outsource,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -592,6 +594,13 @@ func (x *SubmitTask) GetBlobs() []*CommitBlob {
 	return nil
 }
 
+func (x *SubmitTask) GetOutsource() bool {
+	if x != nil {
+		return x.Outsource
+	}
+	return false
+}
+
 // LeaseTask gives a queued task to a node, or one whose result waits for another proof.
 // The fence is the entry's index.
 type LeaseTask struct {
@@ -695,7 +704,9 @@ type FinishTask struct {
 	// Name of the engine that executed the Plan.
 	Engine string `protobuf:"bytes,7,opt,name=engine,proto3" json:"engine,omitempty"`
 	// Outputs that are committed with the result, or not at all.
-	Blobs         []*CommitBlob `protobuf:"bytes,8,rep,name=blobs,proto3" json:"blobs,omitempty"`
+	Blobs []*CommitBlob `protobuf:"bytes,8,rep,name=blobs,proto3" json:"blobs,omitempty"`
+	// A bonded pool's signature of its assignment and this report.
+	Claim         []byte `protobuf:"bytes,9,opt,name=claim,proto3" json:"claim,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -782,6 +793,13 @@ func (x *FinishTask) GetEngine() string {
 func (x *FinishTask) GetBlobs() []*CommitBlob {
 	if x != nil {
 		return x.Blobs
+	}
+	return nil
+}
+
+func (x *FinishTask) GetClaim() []byte {
+	if x != nil {
+		return x.Claim
 	}
 	return nil
 }
@@ -998,7 +1016,9 @@ type AttestTask struct {
 	// The setup of the proof; must be the task's.
 	SetupDigest []byte `protobuf:"bytes,6,opt,name=setup_digest,json=setupDigest,proto3" json:"setup_digest,omitempty"`
 	// Sorted by name; what the proof took.
-	Timings       []*PhaseTiming `protobuf:"bytes,7,rep,name=timings,proto3" json:"timings,omitempty"`
+	Timings []*PhaseTiming `protobuf:"bytes,7,rep,name=timings,proto3" json:"timings,omitempty"`
+	// A bonded pool's signature of its assignment and this report.
+	Claim         []byte `protobuf:"bytes,8,opt,name=claim,proto3" json:"claim,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1082,6 +1102,13 @@ func (x *AttestTask) GetTimings() []*PhaseTiming {
 	return nil
 }
 
+func (x *AttestTask) GetClaim() []byte {
+	if x != nil {
+		return x.Claim
+	}
+	return nil
+}
+
 // JudgeTask records a validator's verdict about a proof. Verdicts of a quorum settle the
 // attestation, or mark the miner and have the task proved again.
 type JudgeTask struct {
@@ -1099,7 +1126,9 @@ type JudgeTask struct {
 	// Why not, a stable word of 1 to 40 of a-z, 0-9 and "_"; empty if accepted.
 	Reason string `protobuf:"bytes,6,opt,name=reason,proto3" json:"reason,omitempty"`
 	// The validator's signature over the verdict, 65 bytes, checked before this is proposed.
-	Signature     []byte `protobuf:"bytes,7,opt,name=signature,proto3" json:"signature,omitempty"`
+	Signature []byte `protobuf:"bytes,7,opt,name=signature,proto3" json:"signature,omitempty"`
+	// A pool's signature of its assignment and this report.
+	Claim         []byte `protobuf:"bytes,8,opt,name=claim,proto3" json:"claim,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1179,6 +1208,13 @@ func (x *JudgeTask) GetReason() string {
 func (x *JudgeTask) GetSignature() []byte {
 	if x != nil {
 		return x.Signature
+	}
+	return nil
+}
+
+func (x *JudgeTask) GetClaim() []byte {
+	if x != nil {
+		return x.Claim
 	}
 	return nil
 }
@@ -1364,7 +1400,7 @@ const file_cerberus_raftlog_v1_task_proto_rawDesc = "" +
 	"\x06micros\x18\x02 \x01(\x04R\x06micros\"3\n" +
 	"\aCounter\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x04R\x05value\"\xf5\x05\n" +
+	"\x05value\x18\x02 \x01(\x04R\x05value\"\x99\x06\n" +
 	"\n" +
 	"SubmitTask\x12\x17\n" +
 	"\atask_id\x18\x01 \x01(\fR\x06taskId\x12\x14\n" +
@@ -1388,14 +1424,15 @@ const file_cerberus_raftlog_v1_task_proto_rawDesc = "" +
 	"\vproof_later\x18\x11 \x01(\bB\x04\xa0\xbb\x18\x04R\n" +
 	"proofLater\x12 \n" +
 	"\bdetached\x18\x12 \x01(\bB\x04\xa0\xbb\x18\x04R\bdetached\x12;\n" +
-	"\x05blobs\x18\x13 \x03(\v2\x1f.cerberus.raftlog.v1.CommitBlobB\x04\xa0\xbb\x18\x04R\x05blobs\"\x9d\x01\n" +
+	"\x05blobs\x18\x13 \x03(\v2\x1f.cerberus.raftlog.v1.CommitBlobB\x04\xa0\xbb\x18\x04R\x05blobs\x12\"\n" +
+	"\toutsource\x18\x14 \x01(\bB\x04\xa0\xbb\x18\x06R\toutsource\"\x9d\x01\n" +
 	"\tLeaseTask\x12\x17\n" +
 	"\atask_id\x18\x01 \x01(\fR\x06taskId\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\fR\x04node\x12\x1f\n" +
 	"\vdeadline_ms\x18\x03 \x01(\x03R\n" +
 	"deadlineMs\x12\"\n" +
 	"\falternatives\x18\x04 \x03(\fR\falternatives\x12\x1e\n" +
-	"\apromise\x18\x05 \x01(\bB\x04\xa0\xbb\x18\x04R\apromise\"\xd6\x02\n" +
+	"\apromise\x18\x05 \x01(\bB\x04\xa0\xbb\x18\x04R\apromise\"\xf2\x02\n" +
 	"\n" +
 	"FinishTask\x12\x17\n" +
 	"\atask_id\x18\x01 \x01(\fR\x06taskId\x12\x12\n" +
@@ -1405,7 +1442,8 @@ const file_cerberus_raftlog_v1_task_proto_rawDesc = "" +
 	"\atimings\x18\x05 \x03(\v2 .cerberus.raftlog.v1.PhaseTimingR\atimings\x128\n" +
 	"\bcounters\x18\x06 \x03(\v2\x1c.cerberus.raftlog.v1.CounterR\bcounters\x12\x16\n" +
 	"\x06engine\x18\a \x01(\tR\x06engine\x12;\n" +
-	"\x05blobs\x18\b \x03(\v2\x1f.cerberus.raftlog.v1.CommitBlobB\x04\xa0\xbb\x18\x04R\x05blobs\"\xd7\x01\n" +
+	"\x05blobs\x18\b \x03(\v2\x1f.cerberus.raftlog.v1.CommitBlobB\x04\xa0\xbb\x18\x04R\x05blobs\x12\x1a\n" +
+	"\x05claim\x18\t \x01(\fB\x04\xa0\xbb\x18\x06R\x05claim\"\xd7\x01\n" +
 	"\bFailTask\x12\x17\n" +
 	"\atask_id\x18\x01 \x01(\fR\x06taskId\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\fR\x04node\x12\x14\n" +
@@ -1418,7 +1456,7 @@ const file_cerberus_raftlog_v1_task_proto_rawDesc = "" +
 	"CancelTask\x12\x17\n" +
 	"\atask_id\x18\x01 \x01(\fR\x06taskId\"$\n" +
 	"\fExpireLeases\x12\x14\n" +
-	"\x05limit\x18\x01 \x01(\rR\x05limit\"\xfe\x01\n" +
+	"\x05limit\x18\x01 \x01(\rR\x05limit\"\x9a\x02\n" +
 	"\n" +
 	"AttestTask\x12\x17\n" +
 	"\atask_id\x18\x01 \x01(\fR\x06taskId\x12\x12\n" +
@@ -1427,7 +1465,8 @@ const file_cerberus_raftlog_v1_task_proto_rawDesc = "" +
 	"\rbundle_digest\x18\x04 \x01(\fR\fbundleDigest\x12)\n" +
 	"\x10statement_digest\x18\x05 \x01(\fR\x0fstatementDigest\x12!\n" +
 	"\fsetup_digest\x18\x06 \x01(\fR\vsetupDigest\x12:\n" +
-	"\atimings\x18\a \x03(\v2 .cerberus.raftlog.v1.PhaseTimingR\atimings\"\xe4\x01\n" +
+	"\atimings\x18\a \x03(\v2 .cerberus.raftlog.v1.PhaseTimingR\atimings\x12\x1a\n" +
+	"\x05claim\x18\b \x01(\fB\x04\xa0\xbb\x18\x06R\x05claim\"\x80\x02\n" +
 	"\tJudgeTask\x12\x17\n" +
 	"\atask_id\x18\x01 \x01(\fR\x06taskId\x12\x1c\n" +
 	"\tvalidator\x18\x02 \x01(\fR\tvalidator\x12#\n" +
@@ -1435,7 +1474,8 @@ const file_cerberus_raftlog_v1_task_proto_rawDesc = "" +
 	"\x10statement_digest\x18\x04 \x01(\fR\x0fstatementDigest\x12\x1a\n" +
 	"\baccepted\x18\x05 \x01(\bR\baccepted\x12\x16\n" +
 	"\x06reason\x18\x06 \x01(\tR\x06reason\x12\x1c\n" +
-	"\tsignature\x18\a \x01(\fR\tsignature\"\xaa\x01\n" +
+	"\tsignature\x18\a \x01(\fR\tsignature\x12\x1a\n" +
+	"\x05claim\x18\b \x01(\fB\x04\xa0\xbb\x18\x06R\x05claim\"\xaa\x01\n" +
 	"\n" +
 	"PruneTasks\x12&\n" +
 	"\x0fended_before_ms\x18\x01 \x01(\x03R\rendedBeforeMs\x12\x14\n" +
