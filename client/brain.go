@@ -40,6 +40,11 @@ type OpenOptions struct {
 	// Payment says what each question may cost. Without it, questions to a Brain with a price are
 	// refused with [ErrPrice] before anything is sent.
 	Payment Payment
+	// Outsource lets bonded pools, which may be strangers', work on questions with a price. They see
+	// the ciphertexts, the evaluation keys, the public arguments and the client's address. Their
+	// results must be checked before decryption, so [AttestNone], [AttestLater] and [Brain.Submit] are
+	// refused.
+	Outsource bool
 	// Author, if not zero, requires the Brain to be sealed by this account. Otherwise the author of a
 	// sealed Brain is pinned at first use.
 	Author abi.Address
@@ -68,10 +73,11 @@ type Brain struct {
 	// level was the cluster's when the Brain was opened: what all of its nodes know.
 	level uint32
 	// price is what a question costs; empty for nothing.
-	price   string
-	payment Payment
-	signed  *signedTotal
-	usual   Usual
+	price     string
+	payment   Payment
+	outsource bool
+	signed    *signedTotal
+	usual     Usual
 
 	manifest *abi.Manifest
 	// texts are nil if the module's are damaged: textsErr says how.
@@ -126,7 +132,7 @@ func (c *Client) Open(ctx context.Context, ref string, opts OpenOptions) (_ *Bra
 		return nil, fmt.Errorf("%w: OpenOptions.GuestTime is negative", ErrUsage)
 	}
 	regions, err := parseRegions(opts.Regions)
-	if err := cmp.Or(err, opts.Payment.check()); err != nil {
+	if err := cmp.Or(err, opts.Payment.check(), opts.checkOutsource()); err != nil {
 		return nil, err
 	}
 	status, err := c.connect(ctx, opts.AcceptNew)
@@ -154,7 +160,7 @@ func (c *Client) Open(ctx context.Context, ref string, opts OpenOptions) (_ *Bra
 		module: found.module, info: found.version,
 		attest: opts.Attest, regions: regions, cluster: status.id, setup: status.setup,
 		development: opts.AllowDevelopmentSetup, guestTime: opts.GuestTime,
-		level: status.status.GetLevel(),
+		level: status.status.GetLevel(), outsource: opts.Outsource,
 		price: found.GetBrain().GetPrice(), payment: opts.Payment, usual: usualOf(found),
 		signed: new(signedTotal), mu: ctxmutex.New(), plans: make(map[planKey]*derived),
 		again: repeater{Mutex: ctxmutex.New()},

@@ -128,6 +128,8 @@ type Client struct {
 	network   cerberusv1connect.NetworkServiceClient
 	debug     cerberusv1connect.DebugServiceClient
 	times     cerberusv1connect.TimeServiceClient
+	pools     cerberusv1connect.PoolServiceClient
+	workers   cerberusv1connect.WorkerServiceClient
 
 	// downloadedAtOnce is up to how many bytes the texts of a library are downloaded at its first
 	// question.
@@ -234,6 +236,9 @@ func (c *Client) dial(cfg Config, nodes []*url.URL) {
 	c.network = cerberusv1connect.NewNetworkServiceClient(httpClient, c.addresses[0], opts)
 	c.debug = cerberusv1connect.NewDebugServiceClient(httpClient, c.addresses[0], opts)
 	c.times = cerberusv1connect.NewTimeServiceClient(httpClient, c.addresses[0], opts)
+	c.pools = cerberusv1connect.NewPoolServiceClient(httpClient, c.addresses[0], opts)
+	c.workers = cerberusv1connect.NewWorkerServiceClient(httpClient, c.addresses[0],
+		connect.WithInterceptors(connect.UnaryInterceptorFunc(asRPCErrors)), opts)
 }
 
 // stay follows no redirection: a node answers itself, and another one would carry requests to

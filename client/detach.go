@@ -40,6 +40,9 @@ func (b *Brain) Submit(ctx context.Context, request []byte) (_ *Submitted, err e
 	if err := cmp.Or(err, b.agreed()); err != nil {
 		return nil, err
 	}
+	if b.outsource {
+		return nil, outsourceError("--detach")
+	}
 	if b.attest == AttestRerun {
 		fix := "use wait or later"
 		if b.manifest.NeedsRerun() {

@@ -95,6 +95,9 @@ func (b *Brain) collect(
 	ctx context.Context, task *cerberusv1.Task, r *Result, how collecting,
 ) (map[string]fhe.Ciphertext, error) {
 	done, err := b.client.watch(ctx, task, how.inline)
+	if err == nil && done.GetBonded() {
+		done, err = b.awaitSettled(ctx, done)
+	}
 	if err != nil {
 		if !how.detached && ctx.Err() != nil {
 			b.client.cancelTask(ctx, task.GetId())

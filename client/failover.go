@@ -159,7 +159,8 @@ func (f *failover) ask(node *url.URL, r *http.Request, body []byte) (*http.Respo
 		out.Body = io.NopCloser(bytes.NewReader(body))
 	}
 	var late atomic.Bool
-	if f.patience > 0 && short(r.URL.Path) {
+	if f.patience > 0 &&
+		(short(r.URL.Path) || r.URL.Path == cerberusv1connect.WorkerServicePollProcedure) {
 		defer time.AfterFunc(f.patience, func() {
 			late.Store(true)
 			stop()

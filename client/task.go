@@ -138,6 +138,8 @@ func (b *Brain) submission(s *sending, once []byte) *cerberusv1.SubmitTaskReques
 		// The validators' rerun settles the price. A free task does without, as it doubles the work.
 		req.Attestation = cerberusv1.AttestationPolicy_ATTESTATION_POLICY_RERUN
 	}
+	checked := b.attest == AttestRerun || s.proof != nil && s.proof.setup != nil
+	req.Outsource = b.outsource && checked && b.price != ""
 	b.order(req)
 	return req
 }

@@ -77,6 +77,7 @@ func (n *Node) boot(ctx context.Context) error {
 	n.work.Go(func() { n.measures.Run(ctx) })
 	n.work.Go(func() { n.miner.Prove(ctx) })
 	n.work.Go(func() { n.judge.Run(ctx) })
+	n.work.Go(func() { n.relay.Run(ctx) })
 	if n.opts.Config.Has(config.RoleMiner) {
 		n.work.Go(func() { n.miner.Run(ctx) })
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/internal/backups"
 	"github.com/cerberus-host/cerberus/host/internal/datadir"
 	"github.com/cerberus-host/cerberus/host/internal/memory"
+	"github.com/cerberus-host/cerberus/host/internal/pool"
 	"github.com/cerberus-host/cerberus/host/internal/seal/member"
 	"github.com/cerberus-host/cerberus/host/internal/timekeeper"
 	"github.com/cerberus-host/cerberus/host/internal/voucher"
@@ -83,6 +84,8 @@ type Node struct {
 	receipts *receipts.Store
 	service  *service.Service
 	miner    *miner.Miner
+	// relay serves the workers of pools.
+	relay *pool.Relay
 	// vouchers has the sessions of calls outside the log.
 	vouchers *voucher.Book
 	// member serves the seals of the authors whom the operator has named.

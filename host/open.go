@@ -299,6 +299,7 @@ func (n *Node) serve(metrics *telemetry.Metrics) (http.Handler, error) {
 		Seals:        n.service.Seals(),
 		Studies:      n.service.Studies(),
 		Member:       n.member,
+		Pools:        n.service.Pools(n.relay),
 	})
 	if err != nil {
 		return nil, err

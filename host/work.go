@@ -2,6 +2,7 @@ package host
 
 import (
 	"context"
+	"errors"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/catalog"
@@ -9,6 +10,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/chores"
 	"github.com/cerberus-host/cerberus/host/config"
 	"github.com/cerberus-host/cerberus/host/holdings"
+	"github.com/cerberus-host/cerberus/host/internal/pool"
 	"github.com/cerberus-host/cerberus/host/miner"
 	"github.com/cerberus-host/cerberus/host/miner/worker"
 	"github.com/cerberus-host/cerberus/host/registry"
@@ -38,7 +40,8 @@ func (n *Node) wireWork(
 		},
 		Workers: n.opts.Config.Workers, MemoryBytes: n.opts.share(),
 		TaskTimeout: n.opts.Config.TaskTimeout, OwedMax: n.opts.OwedProofsMax,
-		MinPrice: uint64(n.opts.Config.MinPrice),
+		MinPrice:     uint64(n.opts.Config.MinPrice),
+		ScaleTimeout: n.opts.Config.TaskTimeout == config.TaskTimeoutDefault,
 	}
 	if n.opts.Setup != nil {
 		cfg.Proofs = miner.Proofs{
@@ -47,7 +50,11 @@ func (n *Node) wireWork(
 			SpoolDir: n.opts.path("spool"), Build: n.opts.Version,
 		}
 	}
-	if err := n.wireJudge(reg, w, metrics); err != nil {
+	n.relay = pool.New(pool.Config{
+		Catalog: records, Registry: reg, Keep: cfg.Keep, Setup: n.opts.Setup, Release: n.opts.Version,
+		Serving: n.serving.Done(),
+	})
+	if err := errors.Join(n.relay.Register(metrics), n.wireJudge(reg, w, metrics)); err != nil {
 		return err
 	}
 	if n.miner, err = miner.New(cfg); err != nil {
@@ -93,5 +100,7 @@ func (n *Node) wireJudge(
 
 // listeners are the parts that do something about what the log decides.
 func (n *Node) listeners() []chores.Listener {
-	return []chores.Listener{n.miner, n.measures, n.service.Libraries, n.language, n.member, n.judge}
+	return []chores.Listener{
+		n.miner, n.measures, n.service.Libraries, n.language, n.member, n.judge, n.relay,
+	}
 }

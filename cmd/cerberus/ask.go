@@ -89,6 +89,7 @@ func newAsk(g *globals) *cobra.Command {
 	c.Flags().StringVar(&f.row, "row", "", "ask only this row or range, such as 3 or 1-100")
 	g.addDevelopment(c)
 	f.pay.add(c)
+	addOutsource(c, &f.Outsource)
 	f.library.add(c)
 	f.list.add(c)
 	c.Flags().Var(authorFlag{&f.author}, "author", "address that must have signed the seal")

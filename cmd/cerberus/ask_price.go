@@ -28,6 +28,12 @@ func (f *paymentFlags) add(c *cobra.Command) {
 		"account that pays, if it gave you an allowance")
 }
 
+// addOutsource adds the flag by which a client lets strangers work on its questions.
+func addOutsource(c *cobra.Command, outsource *bool) {
+	c.Flags().BoolVar(outsource, "outsource", false,
+		"let strangers' machines compute priced questions, still encrypted")
+}
+
 // payment reads the flags before anything is asked.
 func (f *paymentFlags) payment() (p client.Payment, err error) {
 	if f.most != "" {

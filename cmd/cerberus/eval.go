@@ -82,6 +82,7 @@ func newEval(g *globals) *cobra.Command {
 		"column of another model's answers, for comparison")
 	table.add(c)
 	pay.add(c)
+	addOutsource(c, &opts.Outsource)
 	g.addRegions(c, &opts.Regions)
 	addGuestTime(c, &opts.GuestTime)
 	attest.add(c, "", " (default: none; later or rerun if the Brain needs it)")

@@ -29,6 +29,7 @@ type gatewayFlags struct {
 func (f *gatewayFlags) add(g *globals, c *cobra.Command) {
 	c.Flags().StringVar(&f.budget, "budget", "", "units that this process may spend (default 0)")
 	f.pay.add(c)
+	addOutsource(c, &f.open.Outsource)
 	c.Flags().Lookup("max-price").Usage = "price limit per question (default: allowance, or budget)"
 	f.attest.add(c, "", " (default: wait if available)")
 	c.Flags().StringVar(&f.open.Key, "key", client.DefaultKey, "name of the secret key")

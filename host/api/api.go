@@ -41,6 +41,8 @@ type Config struct {
 	Member Member
 	// Studies runs studies; nil leaves the service out.
 	Studies Studies
+	// Pools manages pools and serves their workers; nil leaves both services out.
+	Pools Pools
 	// Debug serves profiles and diagnostics; nil leaves the service out.
 	Debug Debug
 	// Interceptors wrap every call whose signature is valid or absent, and see its final error.
@@ -111,6 +113,10 @@ func New(cfg Config) (http.Handler, error) {
 	if cfg.Studies != nil {
 		mux.Handle(cerberusv1connect.NewStudyServiceHandler(studyService{c, cfg.Studies}, options))
 	}
+	if cfg.Pools != nil {
+		mux.Handle(cerberusv1connect.NewPoolServiceHandler(poolService{c, cfg.Pools}, options))
+		mux.Handle(cerberusv1connect.NewWorkerServiceHandler(poolService{c, cfg.Pools}, options))
+	}
 	if cfg.Debug != nil {
 		mux.Handle(cerberusv1connect.NewDebugServiceHandler(debugService{c, cfg.Debug}, options))
 	}
@@ -130,6 +136,7 @@ func serviceNames() []string {
 		cerberusv1connect.VoucherServiceName, cerberusv1connect.DebugServiceName,
 		cerberusv1connect.TimeServiceName, cerberusv1connect.SealServiceName,
 		cerberusv1connect.MemberServiceName, cerberusv1connect.StudyServiceName,
+		cerberusv1connect.PoolServiceName, cerberusv1connect.WorkerServiceName,
 	}
 }
 

@@ -18,6 +18,7 @@ func Procedures() []string {
 		cerberusv1.File_cerberus_v1_voucher_proto, cerberusv1.File_cerberus_v1_debug_proto,
 		cerberusv1.File_cerberus_v1_time_proto, cerberusv1.File_cerberus_v1_seal_proto,
 		cerberusv1.File_cerberus_v1_member_proto, cerberusv1.File_cerberus_v1_study_proto,
+		cerberusv1.File_cerberus_v1_pool_proto,
 	} {
 		for i := range file.Services().Len() {
 			service := file.Services().Get(i)

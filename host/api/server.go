@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"strings"
 	"time"
+
+	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
 )
 
 // Defaults and limits of the server.
@@ -51,13 +53,18 @@ func NewServer(h http.Handler, now func() time.Time) *http.Server {
 func (cfg Config) guard(next http.Handler) http.Handler {
 	unary := make(chan struct{}, orDefault(cfg.RequestsMax, RequestsMaxDefault))
 	watches := make(chan struct{}, orDefault(cfg.WatchesMax, WatchesMaxDefault))
+	polls := make(chan struct{}, PollsMax)
 	limited := http.MaxBytesHandler(next, bodyBytesMax)
+	small := http.MaxBytesHandler(next, pollBytesMax)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		seats := unary
-		if streams(r.URL.Path) {
-			seats = watches
+		switch {
+		case r.URL.Path == cerberusv1connect.WorkerServicePollProcedure:
+			cfg.seat(polls, small, w, r)
+		case streams(r.URL.Path):
+			cfg.seat(watches, limited, w, r)
+		default:
+			cfg.seat(unary, limited, w, r)
 		}
-		cfg.seat(seats, limited, w, r)
 	})
 }
 

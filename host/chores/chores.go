@@ -269,6 +269,7 @@ const lagMaxMS = 60 * 1000
 // entry. Log time advances only with entries.
 func needsEntry(v *state.View, nowMS int64) bool {
 	return v.Overdue(nowMS, 1) > 0 || nowMS-v.NowMS() > lagMaxMS ||
+		v.HasAssignments() && nowMS-v.NowMS() > state.OutageMS/3 ||
 		len(v.Bans(nowMS)) < len(v.Bans(v.NowMS()))
 }
 

@@ -20,8 +20,8 @@ type rule struct {
 	check func(g grant, body []byte) error
 }
 
-// rules and [studyRules] have a row for every procedure whose command is proposed in the client's
-// name.
+// rules, [studyRules] and [poolRules] have a row for every procedure whose command is proposed in
+// the client's name.
 func rules() map[string]rule {
 	return map[string]rule{
 		cerberusv1connect.NodeServiceSetRoleProcedure: {
@@ -253,6 +253,7 @@ func submitTask(
 	// Nor, below level 4, whether the client waits.
 	task.ProofLater = task.GetProofLater() && got.GetProofLater()
 	task.Detached = task.GetDetached() && got.GetDetached()
+	task.Outsource = task.GetOutsource() && got.GetOutsource()
 	task.OrderSignature = got.GetOrderSignature()
 	for _, commit := range got.GetBlobs() {
 		if commit = enclosedInput(task, req, commit); commit == nil {

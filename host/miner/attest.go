@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/host/internal/outcome"
 	"github.com/cerberus-host/cerberus/host/logbook"
 	"github.com/cerberus-host/cerberus/host/miner/worker"
 	"github.com/cerberus-host/cerberus/host/telemetry"
@@ -315,7 +316,8 @@ func (a *attester) giveUp(ctx context.Context, t *state.Task, f *worker.Error) e
 	self := a.Self()
 	err := logbook.ProposeOutcome(ctx, a.Book, &raftlogv1.FailTask{
 		TaskId: t.ID[:], Node: self[:], Fence: uint64(t.Attestation.Lease.Fence),
-		Code: failureCode(f.Cause), Message: bounded(f.Error()), Retryable: f.Retryable,
+		Code: outcome.FailureCode(string(f.Cause)), Message: outcome.Message(f.Error()),
+		Retryable: f.Retryable,
 	})
 	if err == nil {
 		a.metrics.Proof(telemetry.ProofFailed)

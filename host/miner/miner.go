@@ -40,6 +40,8 @@ type Config struct {
 	Workers     int
 	MemoryBytes int64
 	TaskTimeout time.Duration
+	// ScaleTimeout extends TaskTimeout for long Plans, to [state.View.RunMS].
+	ScaleTimeout bool
 	// OwedMax is how many proofs that clients wait for the node owes before it takes no more of them,
 	// if they do not take a minute before; 0 leaves it at that.
 	OwedMax int
@@ -82,7 +84,7 @@ func New(cfg Config) (*Miner, error) {
 	return &Miner{Book: cfg.Book, attester: a, scheduler: sched.New(sched.Config{
 		Queue: &taskQueue{
 			Book: cfg.Book, registry: cfg.Registry, foreign: foreign, attester: a,
-			owedMax: cfg.OwedMax, minPrice: cfg.MinPrice,
+			owedMax: cfg.OwedMax, minPrice: cfg.MinPrice, scale: cfg.ScaleTimeout,
 		},
 		Runner: &taskRunner{
 			Book: cfg.Book, worker: cfg.Worker, foreign: foreign, catalog: cfg.Catalog,

@@ -3,6 +3,7 @@ package miner
 import (
 	"testing"
 
+	"github.com/cerberus-host/cerberus/host/internal/outcome"
 	"github.com/cerberus-host/cerberus/host/miner/worker"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
@@ -12,7 +13,7 @@ func TestEveryCauseIsAFailureOfTheState(t *testing.T) {
 		worker.CauseGuest, worker.CauseDeadline, worker.CauseProgram, worker.CauseBadInput,
 		worker.CauseBlob, worker.CauseEngine, worker.CauseResource, worker.CauseInternal,
 	} {
-		if got := state.FailureCode(failureCode(c)).String(); got != string(c) {
+		if got := state.FailureCode(outcome.FailureCode(string(c))).String(); got != string(c) {
 			t.Errorf("cause %s is recorded as %s", c, got)
 		}
 	}

@@ -30,6 +30,8 @@ type taskQueue struct {
 	// minPrice is the least price in micro-units that the node works for. What costs nothing it runs
 	// as ever.
 	minPrice uint64
+	// scale is [Config.ScaleTimeout].
+	scale bool
 }
 
 var _ sched.Queue = (*taskQueue)(nil)
@@ -38,22 +40,29 @@ var _ sched.Queue = (*taskQueue)(nil)
 // none pass those that do.
 func (q *taskQueue) Queued(ctx context.Context, limit int) ([]sched.Candidate, error) {
 	var tasks, unknown []state.Task
+	var out []sched.Candidate
 	err := q.Raft.Read(ctx, func(v *state.View) error {
 		load, waited, plans := q.attester.load(q.attester.owed(v))
 		unknown = plans
 		full := load >= owedTimeMax || (q.owedMax > 0 && waited >= q.owedMax)
+		foreign, nowMS := q.foreign.leave(v), max(v.NowMS(), q.Time().UnixMilli())
 		tasks = v.LeasableTasks(state.LeaseFilter{
 			Node:     q.Self(),
 			NoProofs: full || q.leavesProofs(v),
-			Leave:    q.leave(q.foreign.leave(v)),
+			Leave: q.leave(func(t *state.Task) bool {
+				return foreign != nil && foreign(t) || nowMS < v.LeftToBonded(t)
+			}),
 		}, limit)
+		out = make([]sched.Candidate, len(tasks))
+		for i := 0; q.scale && i < len(tasks); i++ {
+			out[i].Timeout = time.Duration(v.RunMS(&tasks[i])) * time.Millisecond
+		}
 		return nil
 	})
 	if err != nil {
 		return nil, err
 	}
 	q.attester.estimate(ctx, unknown)
-	out := make([]sched.Candidate, len(tasks))
 	for i, t := range tasks {
 		out[i].ID = t.ID
 		// A Plan that is not loaded yet counts nothing; the number of workers is the bound.

@@ -3,13 +3,13 @@ package miner
 import (
 	"context"
 	"errors"
-	"strings"
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/blob"
 	"github.com/cerberus-host/cerberus/host/catalog"
 	"github.com/cerberus-host/cerberus/host/holdings"
+	"github.com/cerberus-host/cerberus/host/internal/outcome"
 	"github.com/cerberus-host/cerberus/host/logbook"
 	"github.com/cerberus-host/cerberus/host/miner/sched"
 	"github.com/cerberus-host/cerberus/host/miner/worker"
@@ -162,18 +162,8 @@ func (r *taskRunner) finish(ctx context.Context, t *state.Task, result worker.Re
 		cmd.Outputs = append(cmd.Outputs, &raftlogv1.NamedDigest{Name: o.Name, Digest: o.Digest[:]})
 	}
 	logbook.SortNamed(cmd.GetOutputs())
-	// There was room for the outputs when the task was submitted; a client that has filled it since
-	// then would have a node work for nothing. So the outputs of a task with a price are the node's
-	// then, and its client reads them all the same.
 	err := logbook.RetryWhile(ctx, canRetryPublish, func() error {
-		return r.catalog.Replicas.PublishAll(ctx, blobs, func(ctx context.Context, by [][]abi.Address,
-		) error {
-			err := r.report(ctx, cmd, blobs, by, t.Client)
-			if t.Charge.Price > 0 && errors.Is(err, &state.Error{Code: state.CodeBlobQuota}) {
-				err = r.report(ctx, cmd, blobs, by, self)
-			}
-			return catalog.RefusedByLog(err)
-		})
+		return outcome.Finish(ctx, r.catalog, t, cmd, blobs)
 	})
 	refused, _ := errors.AsType[*state.Error](err)
 	switch {
@@ -192,31 +182,6 @@ func (r *taskRunner) finish(ctx context.Context, t *state.Task, result worker.Re
 // leaseIsOver reports whether a refusal says that the task is not this node's any more.
 func leaseIsOver(c state.Code) bool {
 	return c == state.CodeTaskEnded || c == state.CodeStaleFence || c == state.CodeUnknownTask
-}
-
-// report has the log name the outputs, with their holders, and the result: in one command where all
-// members know that.
-func (r *taskRunner) report(
-	ctx context.Context, cmd *raftlogv1.FinishTask, blobs []replica.Blob, holders [][]abi.Address,
-	owner abi.Address,
-) error {
-	together := false
-	// The level never sinks: an older state, or none, leads to more commands at most.
-	_ = r.Raft.ReadStale(func(v *state.View) error {
-		together = v.TakesBlobsWithTasks()
-		return nil
-	})
-	cmd.Blobs = nil
-	for i, x := range blobs {
-		commit := r.catalog.Commit(x, state.BlobCiphertext, owner, holders[i], r.Time().UnixMilli())
-		if together {
-			cmd.Blobs = append(cmd.Blobs, commit)
-		} else if _, err := logbook.ProposeOwn(ctx, r.Book, commit); err != nil {
-			return err
-		}
-	}
-	_, err := logbook.ProposeOwn(ctx, r.Book, cmd)
-	return err
 }
 
 func (r *taskRunner) observe(t *state.Task, times worker.Timings) {
@@ -246,37 +211,20 @@ func (r *taskRunner) fail(
 ) error {
 	self := r.Self()
 	err := logbook.ProposeOutcome(ctx, r.Book, &raftlogv1.FailTask{
-		TaskId: t.ID[:], Node: self[:], Fence: uint64(t.Current().Fence), Code: failureCode(f.Cause),
-		Message: bounded(f.Error()), Retryable: f.Retryable || returned, Returned: returned,
+		TaskId: t.ID[:], Node: self[:], Fence: uint64(t.Current().Fence),
+		Code: outcome.FailureCode(string(f.Cause)), Message: outcome.Message(f.Error()),
+		Retryable: f.Retryable || returned, Returned: returned,
 	})
 	if err == nil {
-		outcome := "failed"
+		word := "failed"
 		if f.Retryable {
-			outcome = "retried"
+			word = "retried"
 		}
-		r.metrics.TaskAttempt(outcome)
+		r.metrics.TaskAttempt(word)
 		r.Log.InfoContext(ctx, "a task attempt failed", "task", t.ID, "cause", f.Cause,
 			"retryable", f.Retryable)
 	}
 	return err
-}
-
-// failureCode finds the log's code for a cause, whose word is the code's.
-func failureCode(c worker.Cause) raftlogv1.FailureCode {
-	for code := state.FailureGuest; code < state.FailureAttempts; code++ {
-		if code.String() == string(c) {
-			return raftlogv1.FailureCode(code)
-		}
-	}
-	return raftlogv1.FailureCode_FAILURE_CODE_INTERNAL
-}
-
-// bounded cuts a message to what the log takes.
-func bounded(message string) string {
-	if len(message) > state.FailureBytesMax {
-		message = message[:state.FailureBytesMax]
-	}
-	return strings.ToValidUTF8(message, "")
 }
 
 // canRetryPublish reports whether publishing a blob may succeed later: the log's error is

@@ -313,7 +313,8 @@ func made(v *state.View, client abi.Address, b *state.Blob) bool {
 	const bundle state.BlobKinds = 1 << state.BlobBundle
 	filter := state.TaskFilter{Client: client, State: state.TaskDone}
 	for _, t := range v.Tasks(filter, ownTasksSearched) {
-		if t.Charge.Price > 0 && b.Kinds == bundle && b.Owner == t.Attestation.Lease.Node {
+		if t.Charge.Price > 0 && (b.Kinds == bundle && b.Owner == t.Attestation.Lease.Node ||
+			t.Attestation.OfProof() && b.Digest == t.Attestation.Bundle) {
 			return true
 		}
 		for _, o := range t.Outputs {

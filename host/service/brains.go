@@ -8,6 +8,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/registry"
+	"github.com/cerberus-host/cerberus/internal/level"
 	"github.com/cerberus-host/cerberus/internal/logcmd"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -137,14 +138,19 @@ func (b *Brains) registration(
 			cmd.ModelParts = append(cmd.ModelParts, part.Digest[:])
 		}
 	}
+	withWork := b.needLevel(ctx, level.RegisteredWork) == nil
 	for _, v := range c.Variants {
 		if err := b.storeVariant(ctx, v); err != nil {
 			return nil, err
 		}
-		cmd.Variants = append(cmd.Variants, &raftlogv1.Variant{
+		variant := &raftlogv1.Variant{
 			Args: logArgs(v.Args), ProgramDigest: v.ProgramDigest[:], PlanDigest: v.PlanDigest[:],
 			NeedsKeys: v.NeedsKeys,
-		})
+		}
+		if withWork {
+			variant.Work = v.Gas
+		}
+		cmd.Variants = append(cmd.Variants, variant)
 	}
 	// Those of the same arguments stay as they are, the oldest compiler's first.
 	slices.SortStableFunc(cmd.GetVariants(), func(x, y *raftlogv1.Variant) int {

@@ -128,7 +128,8 @@ func protoTask(v *state.View, t *state.Task) *cerberusv1.Task {
 		out.KeySet = t.KeySet[:]
 	}
 	if !t.Lease.Node.IsZero() {
-		out.Node = t.Lease.Node[:]
+		pool, _ := v.Pool(t.Lease.Node)
+		out.Node, out.Bonded = t.Lease.Node[:], pool.Bonded()
 	}
 	if t.State == state.TaskDone {
 		out.Timings = protoTimings(t)

@@ -123,7 +123,7 @@ func (b *Tasks) submission(
 // without which the proof has version 1, what the client pays, and whether it waits.
 func (b *Tasks) knownFields(ctx context.Context, cmd *raftlogv1.SubmitTask) error {
 	if cmd.GetProofVersion() == 0 && cmd.GetMaxPrice() == 0 && len(cmd.GetPayer()) == 0 &&
-		!cmd.GetProofLater() && !cmd.GetDetached() {
+		!cmd.GetProofLater() && !cmd.GetDetached() && !cmd.GetOutsource() {
 		return nil
 	}
 	return b.read(ctx, func(s *state.View) error {
@@ -136,6 +136,7 @@ func (b *Tasks) knownFields(ctx context.Context, cmd *raftlogv1.SubmitTask) erro
 		if s.Level() < level.DeferredProofs {
 			cmd.ProofLater, cmd.Detached = false, false
 		}
+		cmd.Outsource = cmd.GetOutsource() && s.PoolStake() > 0
 		return nil
 	})
 }

@@ -66,9 +66,8 @@ func (j *Judge) next(ctx context.Context) bool {
 		}
 		judges := v.Validators()
 		list = slices.DeleteFunc(list, func(t state.Task) bool {
-			wait := judgeDelay * time.Duration(j.before(judges, &t, int(v.Quorum(t.Brain))))
 			return !j.validator.judges(t.Attestation.ByRerun) ||
-				j.Time().Before(time.UnixMilli(t.Attestation.ProvedMS).Add(wait))
+				j.Time().Before(Turn(v, judges, j.Self(), &t))
 		})
 		return nil
 	})
@@ -84,16 +83,16 @@ func (j *Judge) next(ctx context.Context) bool {
 	return false
 }
 
-// before returns how many validators more than the quorum come before this node. Each proof has
-// an order of its own, so that the work is shared. It is no more than a custom: any validator
-// may judge at any time.
-func (j *Judge) before(judges []state.NodeRecord, t *state.Task, quorum int) int {
+// Turn returns the time from which one of the judges should check a task. A quorum begins at once,
+// and the others follow one by one. Each proof has its own order, so that the work is shared. This
+// is only a convention: the log takes a verdict at any time.
+func Turn(v *state.View, judges []state.NodeRecord, self abi.Address, t *state.Task) time.Time {
 	place := func(who abi.Address) abi.Digest {
 		return abi.LabelledDigest(turnLabel, t.Attestation.Bundle[:], who[:])
 	}
-	own, first := place(j.Self()), 0
+	own, first := place(self), 0
 	for _, other := range judges {
-		if other.Address == j.Self() || other.Address == t.Attestation.Lease.Node ||
+		if other.Address == self || other.Address == t.Attestation.Lease.Node ||
 			!state.InRegions(t.Regions, other.Region) {
 			continue
 		}
@@ -101,7 +100,14 @@ func (j *Judge) before(judges []state.NodeRecord, t *state.Task, quorum int) int
 			first++
 		}
 	}
-	return max(0, first-quorum+1)
+	startMS, delay, spare := t.Attestation.ProvedMS, judgeDelay, first-v.TrustedQuorum(t)+1
+	if spare >= 0 { // a bonded validator may take the quorum's last place
+		startMS = max(startMS, v.LeftToBonded(t))
+	}
+	if t.Attestation.ByRerun {
+		delay += time.Duration(v.RunMS(t)/4) * time.Millisecond
+	}
+	return time.UnixMilli(startMS).Add(delay * time.Duration(max(0, spare)))
 }
 
 // judge verifies one proof and records the signed verdict.

@@ -22,6 +22,8 @@ type Candidate struct {
 	ID abi.TaskID
 	// MemoryBytes is an estimate of what a run needs; 0 if it is not known.
 	MemoryBytes int64
+	// Timeout replaces [Config.Timeout] if it is longer.
+	Timeout time.Duration
 }
 
 // Lease is a task that this node may run until the deadline.
@@ -238,11 +240,11 @@ func (s *Scheduler) choose(next []Candidate, most int) (first, others []Candidat
 
 // start leases one of several tasks and runs it in a goroutine.
 func (s *Scheduler) start(ctx context.Context, choices []Candidate) error {
-	deadline := s.cfg.Now().Add(s.cfg.Timeout + leaseMargin)
-	wanted := make([]abi.TaskID, len(choices))
+	wanted, longest := make([]abi.TaskID, len(choices)), s.cfg.Timeout
 	for i, c := range choices {
-		wanted[i] = c.ID
+		wanted[i], longest = c.ID, max(longest, c.Timeout)
 	}
+	deadline := s.cfg.Now().Add(longest + leaseMargin)
 	id, fence, err := s.cfg.Queue.Lease(ctx, wanted, deadline)
 	if errors.Is(err, ErrTaken) {
 		return nil
@@ -254,7 +256,7 @@ func (s *Scheduler) start(ctx context.Context, choices []Candidate) error {
 	if i := slices.Index(wanted, id); i >= 0 {
 		c = choices[i]
 	}
-	run, cancel := context.WithTimeout(ctx, s.cfg.Timeout)
+	run, cancel := context.WithTimeout(ctx, max(s.cfg.Timeout, c.Timeout))
 	s.mu.Lock()
 	s.running[fence] = running{c.ID, cancel}
 	s.computing++

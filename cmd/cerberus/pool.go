@@ -1,0 +1,278 @@
+package main
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/host/identity"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+)
+
+const poolLong = `A pool is a key whose workers mine or validate without being members of the
+cluster. An admitted pool is added by an admin, and is trusted like a node. A
+bonded pool may be a stranger's: it puts units at risk, and works for one Brain.
+See "cerberus mine --help" and docs/WORKERS.md.
+
+POOL is the pool's key file or its address.`
+
+// The roles of a pool.
+const roleMiner, roleValidator = "miner", "validator"
+
+func newPool(g *globals) *cobra.Command {
+	c := &cobra.Command{
+		Use: "pool", Short: "Manage the pools of workers", Long: poolLong,
+		Example: "  cerberus pool add lab.key --roles miner,validator\n  cerberus pool list",
+	}
+	c.AddCommand(newPoolAdd(g), newPoolList(g), newPoolBond(g), newPoolRemove(g), newPoolStake(g))
+	for _, sub := range c.Commands() {
+		g.addWait(sub)
+	}
+	return c
+}
+
+func newPoolAdd(g *globals) *cobra.Command {
+	var roles []string
+	var account string
+	c := &cobra.Command{
+		Use: "add POOL", Short: "Admit a pool, and create its key file if it is missing (admins)",
+		Example: "  cerberus pool add lab.key --roles miner,validator", Args: cobra.ExactArgs(1),
+		RunE: g.withClient(func(ctx context.Context, o *opened, args []string) (err error) {
+			terms := client.PoolTerms{
+				Miner: slices.Contains(roles, roleMiner), Validator: slices.Contains(roles, roleValidator),
+			}
+			if len(roles) == 0 || slices.ContainsFunc(roles, invalidRole) {
+				return usagef("--roles takes miner, validator or both")
+			}
+			if terms.Account, err = abi.ParseAddress(account); err != nil && account != "" {
+				return usagef("--account: %w", err)
+			}
+			pool, err := poolAddress(args[0], true)
+			if err != nil {
+				return err
+			}
+			old, err := findPool(ctx, o, pool)
+			if err != nil {
+				return err
+			}
+			if account == "" {
+				copy(terms.Account[:], old.GetAccount())
+			}
+			if err := o.SetPool(ctx, pool, terms); err != nil {
+				return err
+			}
+			return g.showPools(ctx, o, pool)
+		}),
+	}
+	c.Flags().StringSliceVar(&roles, "roles", []string{roleMiner}, "miner, validator or both")
+	c.Flags().StringVar(&account, "account", "", "account that gets the pool's pay (default: yours)")
+	return c
+}
+
+func invalidRole(role string) bool { return role != roleMiner && role != roleValidator }
+
+func newPoolList(g *globals) *cobra.Command {
+	var own bool
+	c := &cobra.Command{
+		Use: "list", Short: "List the pools with their bonds, work and earnings", Args: cobra.NoArgs,
+		Example: "  cerberus pool list --own",
+		RunE: g.withClient(func(ctx context.Context, o *opened, _ []string) error {
+			if own {
+				return g.showPools(ctx, o, o.Address())
+			}
+			return g.showPools(ctx, o, abi.Address{})
+		}),
+	}
+	c.Flags().BoolVar(&own, "own", false, "list only the pools of your account")
+	return c
+}
+
+func newPoolBond(g *globals) *cobra.Command {
+	return &cobra.Command{
+		Use: "bond POOL UNITS", Short: "Raise or lower the bond of your pool", Args: cobra.ExactArgs(2),
+		Example: "  cerberus pool bond mine.key 800",
+		RunE: g.withClient(func(ctx context.Context, o *opened, args []string) error {
+			bond, amountErr := amount(args[1])
+			pool, err := poolAddress(args[0], false)
+			if err := errors.Join(err, amountErr); err != nil {
+				return err
+			}
+			old, err := findPool(ctx, o, pool)
+			switch {
+			case err != nil:
+				return err
+			case old.GetBrain() == 0:
+				return usagef("%s is not a bonded pool; see `cerberus pool list --own`", pool)
+			case bond == "0":
+				return usagef("to withdraw the whole bond, run `cerberus pool remove %s`", pool)
+			}
+			err = o.SetPool(ctx, pool, client.PoolTerms{
+				Miner: old.GetMiner(), Validator: old.GetValidator(), Brain: abi.BrainID(old.GetBrain()),
+				Bond: bond,
+			})
+			if err != nil {
+				return err
+			}
+			return g.showPools(ctx, o, pool)
+		}),
+	}
+}
+
+func newPoolRemove(g *globals) *cobra.Command {
+	return &cobra.Command{
+		Use: "remove POOL", Short: "Remove a pool, and return its bond", Args: cobra.ExactArgs(1),
+		Example: "  cerberus pool remove lab.key",
+		RunE: g.withClient(func(ctx context.Context, o *opened, args []string) error {
+			pool, err := poolAddress(args[0], false)
+			if err != nil {
+				return err
+			}
+			return o.SetPool(ctx, pool, client.PoolTerms{})
+		}),
+	}
+}
+
+func newPoolStake(g *globals) *cobra.Command {
+	return &cobra.Command{
+		Use: "stake UNITS", Short: "Set the units that a bonded pool risks for each task (admins)",
+		Long:    "A stake opens the cluster to bonded pools, and 0 closes it.",
+		Example: "  cerberus pool stake 10", Args: cobra.ExactArgs(1),
+		RunE: g.withClient(func(ctx context.Context, o *opened, args []string) error {
+			stake, err := amount(args[0])
+			if err != nil {
+				return err
+			}
+			return o.SetPoolStake(ctx, stake)
+		}),
+	}
+}
+
+// poolAddress returns the address in an argument, or that of the key file that it names.
+func poolAddress(arg string, create bool) (abi.Address, error) {
+	if strings.HasPrefix(arg, "0x") {
+		address, err := abi.ParseAddress(arg)
+		if err != nil {
+			return address, usageError{err}
+		}
+		return address, nil
+	}
+	key, err := poolKey(arg, create)
+	if err != nil {
+		return abi.Address{}, err
+	}
+	return key.Address(), nil
+}
+
+// poolKey reads a pool's key. The file may have any mode, as a mounted secret does.
+func poolKey(path string, create bool) (*identity.Key, error) {
+	f, err := os.Open(path)
+	if errors.Is(err, fs.ErrNotExist) && create {
+		key, _, err := identity.LoadOrCreateKey(path, rand.Reader)
+		return key, err
+	}
+	var key *identity.Key
+	if err == nil {
+		text, readErr := io.ReadAll(io.LimitReader(f, 1<<10))
+		if err = errors.Join(readErr, f.Close()); err == nil {
+			key, err = identity.ParseKey(text)
+		}
+	}
+	if err != nil {
+		return nil, usagef("read the pool's key: %w; name the file that `cerberus pool add` created", err)
+	}
+	return key, nil
+}
+
+// findPool returns the record of a pool, or an empty one.
+func findPool(ctx context.Context, o *opened, pool abi.Address) (*cerberusv1.Pool, error) {
+	resp, err := o.Pools(ctx, 0, pool)
+	for _, p := range resp.GetPools() {
+		if slices.Equal(p.GetAddress(), pool[:]) {
+			return p, nil
+		}
+	}
+	return &cerberusv1.Pool{}, err
+}
+
+// poolRow is a pool as --json prints it.
+type poolRow struct {
+	Address   string   `json:"address"`
+	Account   string   `json:"account"`
+	Roles     []string `json:"roles"`
+	Brain     uint32   `json:"brain,omitempty"`
+	Bond      string   `json:"bond"`
+	Reserved  string   `json:"reserved"`
+	Frozen    string   `json:"frozen"`
+	Forfeited string   `json:"forfeited"`
+	Earned    string   `json:"earned"`
+	Accepted  uint64   `json:"accepted"`
+	Working   uint32   `json:"working"`
+	Obstacle  string   `json:"obstacle,omitempty"`
+}
+
+func poolRows(pools []*cerberusv1.Pool) []poolRow {
+	rows := make([]poolRow, len(pools))
+	for i, p := range pools {
+		rows[i] = poolRow{
+			Address: fmt.Sprintf("%#x", p.GetAddress()), Account: fmt.Sprintf("%#x", p.GetAccount()),
+			Brain: p.GetBrain(), Bond: p.GetBond(), Reserved: p.GetReserved(), Frozen: p.GetFrozen(),
+			Forfeited: p.GetForfeited(), Earned: p.GetEarned(), Accepted: p.GetAccepted(),
+			Working: p.GetWorking(), Obstacle: p.GetObstacle(),
+		}
+		if p.GetMiner() {
+			rows[i].Roles = []string{roleMiner}
+		}
+		if p.GetValidator() {
+			rows[i].Roles = append(rows[i].Roles, roleValidator)
+		}
+	}
+	return rows
+}
+
+// showPools prints the pools with an address or account, or all of them.
+func (g *globals) showPools(ctx context.Context, o *opened, address abi.Address) error {
+	resp, err := o.Pools(ctx, 0, address)
+	if err != nil {
+		return err
+	}
+	o.progress.done()
+	rows := poolRows(resp.GetPools())
+	if g.json {
+		return g.printJSON(map[string]any{"stake": resp.GetStake(), "pools": rows})
+	}
+	if err := g.printPools(rows); err != nil || resp.GetStake() == "0" {
+		return err
+	}
+	return g.printf("a bonded pool stakes %s units for each task\n", plain(resp.GetStake()))
+}
+
+func (g *globals) printPools(rows []poolRow) error {
+	if len(rows) == 0 {
+		return g.printf("no pools\n")
+	}
+	t := newTable("POOL", "ROLES", "BRAIN", "WORKING", "ACCEPTED", "EARNED", "BOND", "FROZEN",
+		"FORFEITED")
+	var notes strings.Builder
+	for _, r := range rows {
+		var brain any = r.Brain
+		if r.Brain == 0 {
+			brain, r.Bond, r.Frozen, r.Forfeited = "any", "-", "-", "-"
+		}
+		t.row(r.Address, strings.Join(r.Roles, ","), brain, r.Working, r.Accepted, r.Earned, r.Bond,
+			r.Frozen, r.Forfeited)
+		if r.Obstacle != "" {
+			fmt.Fprintf(&notes, "%s gets no work: %s\n", r.Address, plain(r.Obstacle))
+		}
+	}
+	return errors.Join(t.print(g), g.printf("%s", &notes))
+}

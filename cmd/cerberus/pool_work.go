@@ -1,0 +1,165 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"encoding/hex"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"runtime"
+	"runtime/debug"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/pool/worker"
+	"github.com/cerberus-host/cerberus/host/config"
+	"github.com/cerberus-host/cerberus/host/identity"
+	"github.com/cerberus-host/cerberus/internal/bytesize"
+	"github.com/cerberus-host/cerberus/internal/sysinfo"
+)
+
+const workerLong = `A worker needs no open port, and keeps only a cache. List all voters in --node,
+so that it survives the loss of one.
+
+With --pool, it works for a pool that an admin has admitted. With --brain and
+--bond, it creates a bonded pool from your account's units: a wrong result then
+costs a part of the bond, and an unfinished task freezes one for up to two days.
+"cerberus pool remove" returns the bond. See docs/WORKERS.md.`
+
+// workerSlotsMax is the limit of --slots.
+const workerSlotsMax = 256
+
+// workerFlags are the flags of `mine` and `validate`.
+type workerFlags struct {
+	worker.Config
+
+	role, pool, brain, bond, setupDir string
+}
+
+func newMine(g *globals) *cobra.Command {
+	return newWorker(g, "mine", "Run and prove a cluster's tasks on this machine", roleMiner)
+}
+
+func newValidate(g *globals) *cobra.Command {
+	return newWorker(g, "validate", "Check a cluster's results on this machine", roleValidator)
+}
+
+func newWorker(g *globals, verb, short, role string) *cobra.Command {
+	f := &workerFlags{role: role}
+	c := &cobra.Command{
+		Use: verb, Short: short, Long: workerLong, Args: cobra.NoArgs,
+		Example: fmt.Sprintf("  cerberus %s --pool lab.key --node https://host1:7411\n"+
+			"  cerberus %[1]s --brain 17 --bond 500", verb),
+		PreRunE: func(*cobra.Command, []string) error { return f.check() },
+		RunE: g.withClient(func(ctx context.Context, o *opened, _ []string) error {
+			return g.work(ctx, o, f)
+		}),
+	}
+	flags := c.Flags()
+	flags.StringVar(&f.pool, "pool", "", "`file` with the pool's key")
+	flags.StringVar(&f.brain, "brain", "", "`number` of the Brain that a bonded pool works for")
+	flags.StringVar(&f.bond, "bond", "", "`units` to bond; a larger bond gets more work")
+	flags.IntVar(&f.Slots, "slots", 0, "tasks at once (default: one for two cores)")
+	flags.Var((*bytesize.Value)(&f.MemoryBytes), "memory-bytes",
+		"memory limit (default: half of the available memory)")
+	flags.StringVar(&f.Engine, "engine", config.EngineAuto, "auto, native, cuda or lattigo")
+	flags.StringVar(&f.CacheDir, "cache-dir", "", "`directory` for key sets (default: in --home)")
+	flags.StringVar(&f.setupDir, "setup-dir", "", "`directory` of the setup (default: download it)")
+	flags.DurationVar(&f.StopTimeout, "stop-timeout", 10*time.Minute,
+		"time to finish tasks after SIGTERM or Ctrl-C")
+	g.addWait(c)
+	return c
+}
+
+// check validates the flags and fills in their defaults.
+func (f *workerFlags) check() (err error) {
+	engines := []string{
+		config.EngineAuto, config.EngineNative, config.EngineCUDA, config.EngineReference,
+	}
+	switch {
+	case f.brain == "" && (f.pool == "" || f.bond != ""):
+		return usagef("pass --pool FILE for an existing pool, or --brain N --bond UNITS for a new one")
+	case f.Slots < 0 || f.Slots > workerSlotsMax:
+		return usagef("--slots must be from 1 to %d", workerSlotsMax)
+	case !slices.Contains(engines, f.Engine):
+		return usagef("invalid --engine %.20q: choose auto, native, cuda or lattigo", f.Engine)
+	case f.bond != "":
+		if f.bond, err = amount(f.bond); err != nil {
+			return fmt.Errorf("--bond: %w", err)
+		}
+	}
+	f.Slots = cmp.Or(f.Slots, min(workerSlotsMax, max(1, runtime.GOMAXPROCS(0)/2)))
+	f.MemoryBytes = cmp.Or(f.MemoryBytes, sysinfo.FreeMemory(os.DirFS("/"), 4<<30)/2)
+	f.Setup, err = loadSetup(f.setupDir)
+	return err
+}
+
+// work runs a worker until it is stopped.
+func (g *globals) work(ctx context.Context, o *opened, f *workerFlags) (err error) {
+	cfg := f.Config
+	o.progress.done()
+	options := &slog.HandlerOptions{}
+	if g.quiet {
+		options.Level = slog.LevelWarn
+	}
+	if cfg.Log = slog.New(slog.NewTextHandler(g.out, options)); g.json {
+		cfg.Log = slog.New(slog.NewJSONHandler(g.out, options))
+	}
+	if cfg.Key, err = g.joinPool(ctx, o, f); err != nil {
+		return err
+	}
+	pool, err := o.WithIdentity(cfg.Key)
+	if err != nil {
+		return err
+	}
+	defer pool.Close()
+	status, err := pool.Connect(ctx, false)
+	if err != nil {
+		return err
+	}
+	cfg.Node, cfg.Cluster = pool.WorkerService(), hex.EncodeToString(status.GetClusterId())
+	cfg.Validator, cfg.Sandbox, cfg.Release = f.role == roleValidator, o.sandbox, version
+	cfg.CacheDir = cmp.Or(cfg.CacheDir, filepath.Join(g.home, "cache"))
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(cfg.MemoryBytes))
+	return worker.Run(ctx, cfg)
+}
+
+// joinPool returns the pool's key. With --bond it creates a bonded pool, or changes its bond.
+func (g *globals) joinPool(ctx context.Context, o *opened, f *workerFlags) (*identity.Key, error) {
+	id, err := parseBrainNumber(f.brain)
+	if err != nil && f.brain != "" {
+		return nil, err
+	}
+	path := cmp.Or(f.pool, filepath.Join(g.home, fmt.Sprintf("pool-%s-%d.key", f.role, id)))
+	key, err := poolKey(path, f.brain != "")
+	if err != nil {
+		return nil, err
+	}
+	old, err := findPool(ctx, o, key.Address()) // also fails if the node is too old for workers
+	switch {
+	case err != nil, f.brain == "":
+		return key, err
+	case f.bond == "" && old.GetBrain() != uint32(id):
+		return nil, usagef("you have no pool for Brain %d yet: add --bond UNITS", id)
+	case f.bond == "":
+		return key, nil
+	case old.GetBrain() != 0 && old.GetForfeited() != "0":
+		// A faulty machine that restarts must not refill its bond until the account is empty.
+		return key, g.noticeLine("ignoring --bond, because the pool has forfeited units: check this " +
+			"machine, then run `cerberus pool bond`")
+	}
+	err = o.SetPool(ctx, key.Address(), client.PoolTerms{
+		Miner:     old.GetMiner() || f.role == roleMiner,
+		Validator: old.GetValidator() || f.role == roleValidator, Brain: id, Bond: f.bond, Key: key,
+	})
+	if err != nil || g.quiet {
+		return key, err
+	}
+	return key, g.noticeLine(fmt.Sprintf("%s units are bonded; `cerberus pool remove %s` returns them",
+		f.bond, shellQuote(path)))
+}

@@ -1,0 +1,177 @@
+package pool
+
+import (
+	"bytes"
+	"encoding/binary"
+	"math"
+	"math/bits"
+	"slices"
+	"time"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/host/logbook"
+	"github.com/cerberus-host/cerberus/host/validator"
+	"github.com/cerberus-host/cerberus/raftstore/state"
+)
+
+const (
+	// raceMS bounds the delay of a bonded pool. It is below the head start of such pools.
+	raceMS = state.BondedHeadStartMS * 4 / 5
+	// drawLabel separates the draws of bonded pools from every other digest.
+	drawLabel = "cerberus pool draw v1"
+)
+
+// A round matches the free polls to the waiting tasks once. It holds Relay.mu.
+type round struct {
+	*Relay
+
+	v *state.View
+	// nextMS is the time at which the next round is due.
+	nowMS, nextMS int64
+}
+
+// dispatch offers tasks to polls, and returns the time until it should run again.
+func (r *Relay) dispatch() time.Duration {
+	x := round{Relay: r, nowMS: r.LogTime().UnixMilli()}
+	x.nextMS = x.nowMS + logbook.LookInterval.Milliseconds()
+	_ = r.Raft.ReadStale(func(v *state.View) error { // a closed log has no work
+		if c := v.Counts(); c.Queued+c.Proved+v.Promises() == 0 || r.Stopping.Load() {
+			return nil
+		}
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		x.v = v
+		x.match(false)
+		x.match(true)
+		return nil
+	})
+	return time.Duration(x.nextMS-x.nowMS) * time.Millisecond
+}
+
+// match offers runs and proofs, or verdicts.
+func (x *round) match(verdict bool) {
+	free := map[abi.BrainID][]*poll{} // admitted pools are at 0
+	for _, polls := range x.polls {
+		for _, p := range polls {
+			if p.free && p.GetValidator() == verdict {
+				free[p.pool.Brain] = append(free[p.pool.Brain], p)
+			}
+		}
+	}
+	if len(free) == 0 {
+		return
+	}
+	wanted := func(t *state.Task) bool { return x.wanted(t, free[t.Brain]) }
+	for _, t := range x.v.OutsourcedTasks(verdict, wanted, logbook.LookBatch) {
+		x.offerBonded(&t, free[t.Brain], verdict)
+	}
+	byPool := map[abi.Address][]*poll{}
+	for _, p := range free[0] {
+		byPool[p.pool.Address] = append(byPool[p.pool.Address], p)
+	}
+	for who, polls := range byPool {
+		pool, _ := x.v.Pool(who)
+		for _, t := range x.admittedTasks(who, polls, verdict) {
+			if x.wanted(&t, polls) && x.v.MayAssign(&t, pool, verdict) {
+				x.offer(&t, x.nearest(&t, polls))
+			}
+		}
+	}
+}
+
+// admittedTasks returns the tasks that the workers of an admitted pool should take, in order.
+func (x *round) admittedTasks(who abi.Address, polls []*poll, verdict bool) []state.Task {
+	if verdict {
+		judges := x.v.Validators()
+		return slices.DeleteFunc(x.v.TasksToJudge(who, state.BatchMax), func(t state.Task) bool {
+			return !x.due(validator.Turn(x.v, judges, who, &t).UnixMilli()) ||
+				!x.rests.Over(restKey(who, &t))
+		})
+	}
+	leave := func(t *state.Task) bool { return !x.due(x.v.LeftToBonded(t)) || !x.wanted(t, polls) }
+	limit := min(len(polls), logbook.LookBatch)
+	return append(x.v.LeasableTasks(state.LeaseFilter{Node: who, Leave: leave}, limit),
+		x.v.PromisedTasks(who, x.v.Setup().Digest, limit)...)
+}
+
+func restKey(who abi.Address, t *state.Task) abi.Digest {
+	return abi.LabelledDigest("rest", who[:], t.Attestation.Bundle[:])
+}
+
+// offerBonded offers a task to the pool with the lowest draw, after a delay that grows with the
+// draw. All voters compute the same delays, so the lowest draw wins on whichever node it polls.
+func (x *round) offerBonded(t *state.Task, polls []*poll, verdict bool) {
+	var winner abi.Address
+	lowest := math.Inf(1)
+	for _, p := range polls {
+		pool, _ := x.v.Pool(p.pool.Address)
+		if d := draw(t, pool); d < lowest && x.able(p, t) && x.v.MayAssign(t, pool, verdict) {
+			winner, lowest = pool.Address, d
+		}
+	}
+	if winner.IsZero() {
+		return
+	}
+	// Scaled by all bonds, the lowest draw has the mean 1.
+	lowest *= float64(x.v.BrainBonds(t.Brain, verdict))
+	if x.due(x.v.LeftToBonded(t) - state.BondedHeadStartMS + int64(raceMS*lowest/(lowest+4))) {
+		own := slices.DeleteFunc(slices.Clone(polls), func(p *poll) bool {
+			return p.pool.Address != winner
+		})
+		x.offer(t, x.nearest(t, own))
+	}
+}
+
+// draw returns an exponentially distributed number whose rate is the pool's unfrozen bond. A pool
+// therefore has the lowest draw with a probability that is proportional to that bond.
+func draw(t *state.Task, p state.Pool) float64 {
+	h := abi.LabelledDigest(drawLabel, t.ID[:], p.Address[:],
+		binary.BigEndian.AppendUint64(nil, uint64(t.SubmittedMS)))
+	uniform := (float64(binary.BigEndian.Uint64(h[:])>>12) + 0.5) / (1 << 52)
+	return -math.Log(uniform) / float64(p.Bond-p.Frozen())
+}
+
+// nearest chooses among the able workers by rendezvous hashing, so that few of them download a
+// client's keys. There must be one.
+func (x *round) nearest(t *state.Task, polls []*poll) (best *poll) {
+	client, highest := binary.BigEndian.Uint64(t.Client[:]), uint64(0)
+	for _, p := range polls {
+		if hi, lo := bits.Mul64(client, p.GetWorker()); hi^lo >= highest && x.able(p, t) {
+			best, highest = p, hi^lo
+		}
+	}
+	return best
+}
+
+// wanted reports whether a task is still to be offered, and one of the polls can take it.
+func (x *round) wanted(t *state.Task, polls []*poll) bool {
+	return !x.offered[t.ID] && slices.ContainsFunc(polls, func(p *poll) bool { return x.able(p, t) })
+}
+
+// able reports whether a poll's worker is free and has everything that a task needs.
+func (x *round) able(p *poll, t *state.Task) bool {
+	plan := func(d []byte) bool { return bytes.Equal(d, t.Plan[:]) }
+	a := &t.Attestation
+	return p.free && !slices.ContainsFunc(p.GetUnable(), plan) &&
+		(!p.pool.Bonded() || slices.ContainsFunc(p.GetReady(), plan)) &&
+		(!needsProof(t) || bytes.Equal(p.GetSetup(), a.Setup.Digest[:])) &&
+		(!a.ByRerun || p.GetRelease() == x.Release) // another release may round differently
+}
+
+// needsProof reports whether the next assignment at a task makes or verifies a proof.
+func needsProof(t *state.Task) bool {
+	return t.Attestation.OfProof() && (!t.ProofLater || t.State == state.TaskDone)
+}
+
+// due reports whether a time has come, and otherwise schedules a round for it.
+func (x *round) due(ms int64) bool {
+	if ms > x.nowMS {
+		x.nextMS = min(x.nextMS, ms)
+	}
+	return ms <= x.nowMS
+}
+
+func (x *round) offer(t *state.Task, p *poll) {
+	p.free, x.offered[t.ID] = false, true
+	p.offers <- t.ID
+}

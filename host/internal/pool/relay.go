@@ -1,0 +1,187 @@
+package pool
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/host/api"
+	"github.com/cerberus-host/cerberus/host/catalog"
+	"github.com/cerberus-host/cerberus/host/logbook"
+	"github.com/cerberus-host/cerberus/host/registry"
+	"github.com/cerberus-host/cerberus/host/telemetry"
+	"github.com/cerberus-host/cerberus/internal/retry"
+	"github.com/cerberus-host/cerberus/proofs/opening"
+	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
+	"github.com/cerberus-host/cerberus/raftstore/state"
+)
+
+// logTimeout bounds the wait for a leader. A worker then tries another node.
+const logTimeout = 4 * time.Second
+
+// Config configures a [Relay]. All fields but Setup are required.
+type Config struct {
+	*catalog.Catalog
+
+	Registry *registry.Registry
+	// Keep stores and records the bundle of a task.
+	Keep func(ctx context.Context, data []byte, t *state.Task) (abi.Digest, error)
+	// Setup is the proving setup that workers can download.
+	Setup *opening.Setup
+	// Release is the version of this program.
+	Release string
+	// Serving is closed when the node stops.
+	Serving <-chan struct{}
+}
+
+// A Relay serves workers. It is safe for concurrent use.
+type Relay struct {
+	Config
+
+	bell      logbook.Bell
+	setupFile func() ([]byte, error)
+	// rests keeps a pool from getting a proof again on which it just reached no verdict.
+	rests *logbook.Rests
+
+	// mu may be locked during a read of the state, so it must not be held when one begins.
+	mu sync.Mutex
+	// polls are by pool and worker ID. bondedPolls counts those of bonded pools, and busy has those
+	// with assignments.
+	polls       map[abi.Address]map[uint64]*poll
+	bondedPolls int
+	busy        map[*poll]struct{}
+	// offered are the tasks whose assignment is being proposed.
+	offered map[abi.TaskID]bool
+	// beats are the heartbeats to record, and uploads the unfinished reports, both by fence.
+	beats   map[state.Index]abi.TaskID
+	uploads map[state.Index]*upload
+}
+
+// New returns a Relay. It assigns nothing before [Relay.Run].
+func New(cfg Config) *Relay {
+	r := &Relay{
+		Config: cfg, bell: logbook.NewBell(), rests: logbook.NewRests(cfg.Now),
+		polls: map[abi.Address]map[uint64]*poll{}, busy: map[*poll]struct{}{},
+		offered: map[abi.TaskID]bool{}, beats: map[state.Index]abi.TaskID{},
+		uploads: map[state.Index]*upload{},
+	}
+	r.setupFile = sync.OnceValues(r.encodeSetup)
+	return r
+}
+
+// Run assigns work and records heartbeats until ctx ends.
+func (r *Relay) Run(ctx context.Context) {
+	var work sync.WaitGroup
+	defer work.Wait()
+	work.Go(func() {
+		for retry.Sleep(ctx, time.Second) == nil {
+			r.dropUploads()
+			r.recordBeats(ctx)
+		}
+	})
+	timer := time.NewTimer(0)
+	defer timer.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-r.bell:
+		case <-timer.C:
+		}
+		timer.Reset(r.dispatch())
+	}
+}
+
+// Wake makes the relay look at the log again.
+func (r *Relay) Wake() { r.bell.Ring() }
+
+// Hear tells the relay of an event of the log.
+func (r *Relay) Hear(e state.Event) {
+	if e.Kind != state.EventTask {
+		return
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for p := range r.busy {
+		if slices.ContainsFunc(p.held, func(a state.Assignment) bool { return a.Task == e.Task }) {
+			p.changed.Ring()
+		}
+	}
+	if len(r.polls) > 0 {
+		r.Wake()
+	}
+}
+
+func (r *Relay) recordBeats(ctx context.Context) {
+	r.mu.Lock()
+	beats := maps.Clone(r.beats)
+	clear(r.beats)
+	r.mu.Unlock()
+	ctx, stop := context.WithTimeout(ctx, logTimeout)
+	defer stop()
+	for fences := range slices.Chunk(slices.Sorted(maps.Keys(beats)), state.BatchMax) {
+		cmd := &raftlogv1.RenewWork{}
+		for _, fence := range fences {
+			id := beats[fence]
+			cmd.TaskIds, cmd.Fences = append(cmd.TaskIds, id[:]), append(cmd.Fences, uint64(fence))
+		}
+		if _, err := logbook.ProposeOwn(ctx, r.Book, cmd); err != nil && ctx.Err() == nil {
+			r.Log.WarnContext(ctx, "recording the heartbeats of workers failed", "error", err)
+		}
+	}
+}
+
+// read calls fn with the newest state, if who is a pool and this node may serve it.
+func (r *Relay) read(
+	ctx context.Context, who abi.Address, fn func(*state.View, state.Pool) error,
+) error {
+	ctx, stop := context.WithTimeout(ctx, logTimeout)
+	defer stop()
+	return r.Await(ctx, func(v *state.View) error {
+		p, ok := v.Pool(who)
+		switch self, _ := v.Node(r.Self()); {
+		case !ok:
+			return &api.Error{
+				Reason: api.PermissionDenied, Message: "the key " + who.String() + " is no pool's",
+				Fix: "Check --pool and --node, or ask an admin to run `cerberus pool add` with this key.",
+			}
+		case !self.Voter:
+			return &api.Error{
+				Reason: api.NotLeader, Message: "only voters serve workers",
+				Fix: "List the cluster's voters in --node.",
+			}
+		}
+		return fn(v, p)
+	})
+}
+
+// Register adds the gauges of workers and of pending work.
+func (r *Relay) Register(m *telemetry.Metrics) error {
+	err := m.Gauge("cerberus_workers_polling", "Workers whose polls this node holds.",
+		func() (n float64) {
+			r.mu.Lock()
+			defer r.mu.Unlock()
+			for _, polls := range r.polls {
+				n += float64(len(polls))
+			}
+			return n
+		})
+	if err != nil {
+		return err
+	}
+	return m.GaugeBy("cerberus_work_pending",
+		"Queued and running work in the cluster, for miners and for validators.", "role",
+		func() map[string]float64 {
+			pending := map[string]float64{}
+			_ = r.Raft.ReadStale(func(v *state.View) error { // a closed log has no figures
+				c := v.Counts()
+				pending["miner"] = float64(c.Queued + c.Running + c.Proving + v.Promises())
+				pending["validator"] = float64(c.Proved)
+				return nil
+			})
+			return pending
+		})
+}
