@@ -231,7 +231,10 @@ func stateLimits() []limit {
 		{"accounts that have units", state.PursesMax},
 		{"allowances", state.AllowancesMax},
 		{"allowances of one account", state.AllowancesPerPayerMax},
-		{"lease of a paid task", state.PricedLeaseMaxMS * time.Millisecond},
+		{"lease of a paid task, unless its Plan is long", state.PricedLeaseMaxMS * time.Millisecond},
+		{"pools of workers", state.PoolsMax},
+		{"admitted pools", state.AdmittedPoolsMax},
+		{"polling workers of one voter", api.PollsMax},
 	}
 }
 
