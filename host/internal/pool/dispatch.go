@@ -17,6 +17,8 @@ import (
 const (
 	// raceMS bounds the delay of a bonded pool. It is below the head start of such pools.
 	raceMS = state.BondedHeadStartMS * 4 / 5
+	// drawsMax bounds the draws of one round.
+	drawsMax = 1 << 16
 	// drawLabel separates the draws of bonded pools from every other digest.
 	drawLabel = "cerberus pool draw v1"
 )
@@ -28,6 +30,31 @@ type round struct {
 	v *state.View
 	// nextMS is the time at which the next round is due.
 	nowMS, nextMS int64
+}
+
+// A need has the properties of a task that decide whether a worker can take it.
+type need struct {
+	// setup is zero unless a proof is made or verified.
+	plan, setup abi.Digest
+	keyBytes    uint64
+	rerun       bool
+}
+
+// A group is the free polls of an admitted pool, or of a Brain's bonded pools.
+type group struct {
+	polls []*poll
+	// unmet has the needs that none of them can meet.
+	unmet map[need]bool
+}
+
+// groups are created on first use.
+type groups[K comparable] map[K]*group
+
+func (m groups[K]) add(key K, p *poll) {
+	if m[key] == nil {
+		m[key] = &group{unmet: map[need]bool{}}
+	}
+	m[key].polls = append(m[key].polls, p)
 }
 
 // dispatch offers tasks to polls, and returns the time until it should run again.
@@ -50,37 +77,47 @@ func (r *Relay) dispatch() time.Duration {
 
 // match offers runs and proofs, or verdicts.
 func (x *round) match(verdict bool) {
-	free := map[abi.BrainID][]*poll{} // admitted pools are at 0
-	for _, polls := range x.polls {
+	admitted, bonded, bidders := groups[abi.Address]{}, groups[abi.BrainID]{}, 0
+	outsourced := len(x.v.OutsourcedTasks(verdict, func(*state.Task) bool { return true }, 1)) > 0
+	for who, polls := range x.polls {
+		pool, _ := x.v.Pool(who)
+		if pool.Bonded() && (!outsourced || !x.canStake(pool)) {
+			continue
+		}
 		for _, p := range polls {
-			if p.free && p.GetValidator() == verdict {
-				free[p.pool.Brain] = append(free[p.pool.Brain], p)
+			switch {
+			case !p.free || p.GetValidator() != verdict:
+			case pool.Bonded():
+				bonded.add(pool.Brain, p)
+				bidders = max(bidders, len(bonded[pool.Brain].polls))
+			case !p.pool.Bonded(): // otherwise the pool was removed
+				admitted.add(who, p)
 			}
 		}
 	}
-	if len(free) == 0 {
-		return
+	if bidders > 0 {
+		wanted := func(t *state.Task) bool { return x.wanted(t, bonded[t.Brain]) }
+		for _, t := range x.v.OutsourcedTasks(verdict, wanted, min(logbook.LookBatch, drawsMax/bidders)) {
+			x.offerBonded(&t, bonded[t.Brain].polls, verdict)
+		}
 	}
-	wanted := func(t *state.Task) bool { return x.wanted(t, free[t.Brain]) }
-	for _, t := range x.v.OutsourcedTasks(verdict, wanted, logbook.LookBatch) {
-		x.offerBonded(&t, free[t.Brain], verdict)
-	}
-	byPool := map[abi.Address][]*poll{}
-	for _, p := range free[0] {
-		byPool[p.pool.Address] = append(byPool[p.pool.Address], p)
-	}
-	for who, polls := range byPool {
+	for who, g := range admitted {
 		pool, _ := x.v.Pool(who)
-		for _, t := range x.admittedTasks(who, polls, verdict) {
-			if x.wanted(&t, polls) && x.v.MayAssign(&t, pool, verdict) {
-				x.offer(&t, x.nearest(&t, polls))
+		for _, t := range x.admittedTasks(who, g, verdict) {
+			if x.wanted(&t, g) && x.v.MayAssign(&t, pool, verdict) {
+				x.offer(&t, x.nearest(&t, g.polls))
 			}
 		}
 	}
 }
 
+// canStake reports whether a bonded pool may take another assignment.
+func (x *round) canStake(p state.Pool) bool {
+	return p.Bond >= p.Frozen()+x.v.Reserved(p)+x.v.PoolStake() && x.v.Obstacle(p) == ""
+}
+
 // admittedTasks returns the tasks that the workers of an admitted pool should take, in order.
-func (x *round) admittedTasks(who abi.Address, polls []*poll, verdict bool) []state.Task {
+func (x *round) admittedTasks(who abi.Address, g *group, verdict bool) []state.Task {
 	if verdict {
 		judges := x.v.Validators()
 		return slices.DeleteFunc(x.v.TasksToJudge(who, state.BatchMax), func(t state.Task) bool {
@@ -88,8 +125,8 @@ func (x *round) admittedTasks(who abi.Address, polls []*poll, verdict bool) []st
 				!x.rests.Over(restKey(who, &t))
 		})
 	}
-	leave := func(t *state.Task) bool { return !x.due(x.v.LeftToBonded(t)) || !x.wanted(t, polls) }
-	limit := min(len(polls), logbook.LookBatch)
+	leave := func(t *state.Task) bool { return !x.due(x.v.LeftToBonded(t)) || !x.wanted(t, g) }
+	limit := min(len(g.polls), logbook.LookBatch)
 	return append(x.v.LeasableTasks(state.LeaseFilter{Node: who, Leave: leave}, limit),
 		x.v.PromisedTasks(who, x.v.Setup().Digest, limit)...)
 }
@@ -102,10 +139,13 @@ func restKey(who abi.Address, t *state.Task) abi.Digest {
 // draw. All voters compute the same delays, so the lowest draw wins on whichever node it polls.
 func (x *round) offerBonded(t *state.Task, polls []*poll, verdict bool) {
 	var winner abi.Address
-	lowest := math.Inf(1)
+	lowest, n := math.Inf(1), x.needOf(t)
 	for _, p := range polls {
+		if !x.able(p, n) {
+			continue
+		}
 		pool, _ := x.v.Pool(p.pool.Address)
-		if d := draw(t, pool); d < lowest && x.able(p, t) && x.v.MayAssign(t, pool, verdict) {
+		if d := draw(t, pool); d < lowest && x.v.MayAssign(t, pool, verdict) {
 			winner, lowest = pool.Address, d
 		}
 	}
@@ -134,28 +174,44 @@ func draw(t *state.Task, p state.Pool) float64 {
 // nearest chooses among the able workers by rendezvous hashing, so that few of them download a
 // client's keys. There must be one.
 func (x *round) nearest(t *state.Task, polls []*poll) (best *poll) {
-	client, highest := binary.BigEndian.Uint64(t.Client[:]), uint64(0)
+	client, highest, n := binary.BigEndian.Uint64(t.Client[:]), uint64(0), x.needOf(t)
 	for _, p := range polls {
-		if hi, lo := bits.Mul64(client, p.GetWorker()); hi^lo >= highest && x.able(p, t) {
+		if hi, lo := bits.Mul64(client, p.GetWorker()); hi^lo >= highest && x.able(p, n) {
 			best, highest = p, hi^lo
 		}
 	}
 	return best
 }
 
-// wanted reports whether a task is still to be offered, and one of the polls can take it.
-func (x *round) wanted(t *state.Task, polls []*poll) bool {
-	return !x.offered[t.ID] && slices.ContainsFunc(polls, func(p *poll) bool { return x.able(p, t) })
+// wanted reports whether a task is still to be offered, and a worker of a group can take it. The
+// group may be nil.
+func (x *round) wanted(t *state.Task, g *group) bool {
+	if g == nil || x.offered[t.ID] {
+		return false
+	}
+	n := x.needOf(t)
+	if !g.unmet[n] && !slices.ContainsFunc(g.polls, func(p *poll) bool { return x.able(p, n) }) {
+		g.unmet[n] = true
+	}
+	return !g.unmet[n]
 }
 
-// able reports whether a poll's worker is free and has everything that a task needs.
-func (x *round) able(p *poll, t *state.Task) bool {
-	plan := func(d []byte) bool { return bytes.Equal(d, t.Plan[:]) }
-	a := &t.Attestation
-	return p.free && !slices.ContainsFunc(p.GetUnable(), plan) &&
-		(!p.pool.Bonded() || slices.ContainsFunc(p.GetReady(), plan)) &&
-		(!needsProof(t) || bytes.Equal(p.GetSetup(), a.Setup.Digest[:])) &&
-		(!a.ByRerun || p.GetRelease() == x.Release) // another release may round differently
+func (x *round) needOf(t *state.Task) need {
+	keys, _ := x.v.Blob(t.KeySet)
+	n := need{plan: t.Plan, keyBytes: keys.SizeBytes, rerun: t.Attestation.ByRerun}
+	if needsProof(t) {
+		n.setup = t.Attestation.Setup.Digest
+	}
+	return n
+}
+
+// able reports whether a poll's worker is free and meets a need.
+func (x *round) able(p *poll, n need) bool {
+	ready, listed := p.plans[n.plan]
+	return p.free && (ready || !listed && !p.pool.Bonded()) &&
+		(p.GetKeyBytesMax() == 0 || n.keyBytes <= p.GetKeyBytesMax()) &&
+		(n.setup.IsZero() || bytes.Equal(p.GetSetup(), n.setup[:])) &&
+		(!n.rerun || p.GetRelease() == x.Release) // another release may round differently
 }
 
 // needsProof reports whether the next assignment at a task makes or verifies a proof.

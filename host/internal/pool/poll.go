@@ -20,8 +20,11 @@ const (
 	idleWait, busyWait = 10 * time.Second, 4 * time.Second
 	// renewAfterMS is the least time between two heartbeats of an assignment in the log.
 	renewAfterMS = 2000
-	// bondedPollsMax leaves a quarter of the polls to admitted pools.
-	bondedPollsMax = api.PollsMax * 3 / 4
+	// bondedPollsMax leaves a quarter of the polls to admitted pools, and to busyPollsMax heartbeats
+	// of bonded workers with assignments.
+	bondedPollsMax, busyPollsMax = api.PollsMax * 3 / 4, api.PollsMax / 8
+	// poolPollsMax bounds the polls of one bonded pool, whatever its bond.
+	poolPollsMax = 256
 )
 
 // A poll is the waiting call of a worker.
@@ -29,6 +32,8 @@ type poll struct {
 	*cerberusv1.PollRequest
 
 	pool state.Pool
+	// plans tells whether the worker can run a Plan, for those that the request lists.
+	plans map[abi.Digest]bool
 	// changed rings when one of the held assignments may have ended, and offers has a task to take.
 	changed logbook.Bell
 	offers  chan abi.TaskID
@@ -55,7 +60,7 @@ func (r *Relay) Poll(
 	defer stop()
 	p := &poll{
 		PollRequest: req, changed: logbook.NewBell(), offers: make(chan abi.TaskID, 1), stop: stop,
-		done: make(chan struct{}),
+		done: make(chan struct{}), plans: listedPlans(req),
 	}
 	defer r.leave(p)
 	err = r.read(ctx, who, func(v *state.View, pool state.Pool) error { return r.enter(v, pool, p) })
@@ -79,6 +84,15 @@ func (r *Relay) Poll(
 		}
 	}
 	return resp, err
+}
+
+func listedPlans(req *cerberusv1.PollRequest) map[abi.Digest]bool {
+	plans := map[abi.Digest]bool{}
+	for i, raw := range slices.Concat(req.GetReady(), req.GetUnable()) {
+		d, _ := abi.DigestFromBytes(raw) // no Plan has the zero digest
+		plans[d] = i < len(req.GetReady())
+	}
+	return plans
 }
 
 // supersede ends a worker's earlier poll, and waits for the outcome of its proposal.
@@ -108,7 +122,11 @@ func (r *Relay) enter(v *state.View, pool state.Pool, p *poll) error {
 	}
 	polls, stakes := r.polls[pool.Address], uint64(1)
 	if stake := v.PoolStake(); stake > 0 {
-		stakes = max(1, pool.Bond/stake)
+		stakes = max(1, (pool.Bond-pool.Frozen())/stake)
+	}
+	full := r.bondedPolls >= bondedPollsMax || len(polls) >= poolPollsMax
+	if len(held) > 0 {
+		full = r.bondedPolls >= bondedPollsMax+busyPollsMax
 	}
 	switch {
 	case len(held) == 0 && (p.GetValidator() && !pool.Validator || !p.GetValidator() && !pool.Miner):
@@ -116,12 +134,12 @@ func (r *Relay) enter(v *state.View, pool state.Pool, p *poll) error {
 			Reason: api.PermissionDenied, Message: "pool " + pool.Address.String() + " lacks this role",
 			Fix: "Use another key, or ask an admin to run `cerberus pool add --roles miner,validator`.",
 		}
-	case polls[p.GetWorker()] != nil, pool.Bonded() && r.bondedPolls >= bondedPollsMax:
+	case polls[p.GetWorker()] != nil, pool.Bonded() && full:
 		return api.Refuse(api.Busy, "", "this node has no room for another poll")
 	case pool.Bonded() && len(held) == 0 && uint64(len(polls)) >= stakes:
 		return &api.Error{
 			Reason: api.Busy, Fix: "Raise the bond with `cerberus pool bond`, or stop a worker.",
-			Message: fmt.Sprintf("a worker needs a stake, and all %d of the bond are in use", stakes),
+			Message: fmt.Sprintf("each worker needs an unfrozen stake, and all %d are in use", stakes),
 		}
 	case polls == nil:
 		r.polls[pool.Address] = map[uint64]*poll{}

@@ -22,6 +22,10 @@ import (
 // logTimeout bounds the wait for a leader. A worker then tries another node.
 const logTimeout = 4 * time.Second
 
+// longRound is the duration of a dispatch round after which the next one waits, because a round
+// blocks the state.
+const longRound = 5 * time.Millisecond
+
 // Config configures a [Relay]. All fields but Setup are required.
 type Config struct {
 	*catalog.Catalog
@@ -91,7 +95,11 @@ func (r *Relay) Run(ctx context.Context) {
 		case <-r.bell:
 		case <-timer.C:
 		}
+		started := r.Now()
 		timer.Reset(r.dispatch())
+		if took := r.Now().Sub(started); took > longRound {
+			_ = retry.Sleep(ctx, min(3*took, time.Second)) // the loop looks at ctx
+		}
 	}
 }
 

@@ -78,9 +78,9 @@ func (r *Relay) report(
 	if req.GetTotalBytes() > limit {
 		return 0, api.Refuse(api.InvalidArgument, "total_bytes", "the report exceeds %d bytes", limit)
 	}
-	data, err := r.add(u, req)
+	data, offset := r.add(u, req)
 	if data == nil {
-		return int64(len(u.data)), err
+		return offset, nil
 	}
 	// A caller that hangs up must not leave a refusal in the log and keep its assignment.
 	ctx, stop := context.WithTimeout(context.WithoutCancel(ctx), recordTimeout)
@@ -98,12 +98,10 @@ func (r *Relay) report(
 
 // record turns an encoded report into a log command.
 func (r *Relay) record(ctx context.Context, j *job, data []byte) error {
-	m := new(cerberusv1.WorkReport)
-	if countFields(data) > reportFieldsMax || proto.Unmarshal(data, m) != nil ||
-		len(m.GetOutputs()) > abi.OutputsMax {
-		return fmt.Errorf("%w: it is malformed", errReport)
-	}
+	m, err := parseReport(data)
 	switch {
+	case err != nil:
+		return err
 	case m.GetFailure() != "":
 		return r.fail(ctx, j, m)
 	case j.Verdict:
@@ -113,14 +111,29 @@ func (r *Relay) record(ctx context.Context, j *job, data []byte) error {
 			Signature: m.GetSignature(), Claim: m.GetClaim(),
 		})
 		return err
-	case len(m.GetClaim())+len(m.GetStatement())+len(m.GetEngine()) > framingBytes:
-		return fmt.Errorf("%w: a field is too long", errReport)
 	case j.task.Executing():
 		return r.finish(ctx, j, m)
 	case len(m.GetBundle()) == 0:
 		return nil // the result again, after a lost response
 	}
 	return r.attest(ctx, j, m)
+}
+
+// parseReport decodes a report, and bounds the parts that reach the log.
+func parseReport(data []byte) (*cerberusv1.WorkReport, error) {
+	m := new(cerberusv1.WorkReport)
+	if countFields(data) > reportFieldsMax || proto.Unmarshal(data, m) != nil ||
+		len(m.GetOutputs()) > abi.OutputsMax {
+		return nil, fmt.Errorf("%w: it is malformed", errReport)
+	}
+	framing := len(data) - len(m.GetBundle())
+	for _, o := range m.GetOutputs() {
+		framing -= len(o.GetData())
+	}
+	if framing > framingBytes {
+		return nil, fmt.Errorf("%w: a field is too long", errReport)
+	}
+	return m, nil
 }
 
 // reportFieldsMax bounds the fields of a report, each of which may cost an allocation.

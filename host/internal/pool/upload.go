@@ -2,7 +2,9 @@ package pool
 
 import (
 	"context"
+	"slices"
 	"sync"
+	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
@@ -18,7 +20,6 @@ const (
 	// bondedProofBytes bounds the proof of a bonded pool.
 	bondedProofBytes = 16 << 20
 	// uploadBytesMax bounds the unfinished reports of all admitted pools, and those of all bonded ones.
-	// A report in one piece, or the only one, is always taken.
 	uploadBytesMax = 256 << 20
 )
 
@@ -26,13 +27,13 @@ const (
 type upload struct {
 	task   abi.TaskID
 	bonded bool
-	// size is the length of data. Relay.mu guards it.
-	size int
-
 	// mu is held while a piece is added and while the report is recorded.
-	mu     sync.Mutex
+	mu sync.Mutex
+
+	// Relay.mu guards these fields. began is the time of the first piece in data.
 	digest abi.Digest
 	data   []byte
+	began  time.Time
 }
 
 // lockUpload returns the locked upload of an assignment.
@@ -48,31 +49,40 @@ func (r *Relay) lockUpload(j *job) (*upload, error) {
 	return nil, api.Refuse(api.Busy, "", "another report of this assignment is in progress")
 }
 
-// add appends a piece to a locked upload if it is the next one. Once the report is complete, it
-// returns it and empties the upload.
-func (r *Relay) add(u *upload, req *cerberusv1.ReportRequest) (report []byte, err error) {
-	if d := abi.Digest(req.GetDigest()); u.digest != d {
-		u.digest, u.data = d, nil
-	}
+// add appends a piece to a locked upload if it is the next one, and returns the next offset. Once
+// the report is complete, it returns it and empties the upload.
+func (r *Relay) add(u *upload, req *cerberusv1.ReportRequest) (report []byte, offset int64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	others := 0
-	for _, other := range r.uploads {
-		if other != u && other.bonded == u.bonded {
-			others += other.size
+	if d := abi.Digest(req.GetDigest()); u.digest != d || len(u.data) == 0 {
+		u.digest, u.data, u.began = d, nil, r.Now()
+	}
+	if req.GetOffset() == int64(len(u.data)) {
+		if u.data = append(u.data, req.GetData()...); int64(len(u.data)) >= req.GetTotalBytes() {
+			report, u.data = u.data[:req.GetTotalBytes()], nil
+		} else {
+			r.makeRoom(u, uploadBytesMax)
 		}
 	}
-	switch size := len(u.data) + len(req.GetData()); {
-	case req.GetOffset() != int64(len(u.data)):
-	case int64(size) >= req.GetTotalBytes():
-		report, u.data = append(u.data, req.GetData()...)[:req.GetTotalBytes()], nil
-	case others > 0 && others+size > uploadBytesMax:
-		u.data, err = nil, api.Refuse(api.Busy, "", "this node holds too many unfinished reports")
-	default:
-		u.data = append(u.data, req.GetData()...)
+	return report, int64(len(u.data))
+}
+
+// makeRoom empties the oldest other uploads of u's kind until all fit into limit. Refusing the
+// newest instead would let a pool block other reports by not finishing its own.
+func (r *Relay) makeRoom(u *upload, limit int) {
+	var others []*upload
+	for _, other := range r.uploads {
+		if other != u && other.bonded == u.bonded && len(other.data) > 0 {
+			others = append(others, other)
+		}
 	}
-	u.size = len(u.data)
-	return report, err
+	slices.SortFunc(others, func(a, b *upload) int { return b.began.Compare(a.began) })
+	size := len(u.data)
+	for _, other := range others {
+		if size += len(other.data); size > limit {
+			other.data = nil
+		}
+	}
 }
 
 // dropUploads frees the uploads of assignments that are over.

@@ -26,8 +26,12 @@ import (
 	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
 )
 
-// cacheLife is how long an unused key set stays on disk.
-const cacheLife = time.Hour
+const (
+	// cacheLife is how long an unused key set stays on disk.
+	cacheLife = time.Hour
+	// cacheSets is the size of the cache, in key sets of the largest size.
+	cacheSets = 10
+)
 
 var errCache = errors.New("the cache directory is unusable; free some space, or set --cache-dir")
 
@@ -37,6 +41,10 @@ type blobs struct {
 	life context.Context //nolint:containedctx // the readers' interfaces have no context
 	node cerberusv1connect.WorkerServiceClient
 	dir  string
+	// keyBytesMax bounds a key set.
+	keyBytesMax int64
+	// caching has a lock for each first byte of a digest, so that a key set is downloaded once.
+	caching [256]sync.Mutex
 	// expired is the time of the last [blobs.expire].
 	expired time.Time
 
@@ -91,7 +99,7 @@ func (b *blobs) Open(d abi.Digest) (io.ReadCloser, int64, error) {
 		}
 		_, _ = f.Close(), os.Remove(f.Name()) // the node has a good copy
 	}
-	data, err := b.ReadAll(d, int64(bundle.BytesMax))
+	data, err := b.ReadAll(d, max(int64(bundle.BytesMax), b.keyBytesMax))
 	return io.NopCloser(bytes.NewReader(data)), int64(len(data)), err
 }
 
@@ -99,11 +107,15 @@ func (b *blobs) path(d abi.Digest) string { return filepath.Join(b.dir, hex.Enco
 
 // cache downloads a key set to disk, unless it is there.
 func (b *blobs) cache(ctx context.Context, d abi.Digest) error {
+	b.caching[d[0]].Lock()
+	defer b.caching[d[0]].Unlock()
 	if now := clock.System(); d.IsZero() || os.Chtimes(b.path(d), now, now) == nil {
 		return nil
 	}
+	defer b.remove(cacheLife)
+	_ = os.MkdirAll(b.dir, 0o700) // in case it was deleted; the write reports a failure
 	err := atomicfile.WriteFunc(b.path(d), 0o600, func(f *os.File) error {
-		return b.download(ctx, f, d, blob.BytesMax)
+		return b.download(ctx, f, d, b.keyBytesMax)
 	})
 	if _, onDisk := errors.AsType[*fs.PathError](err); onDisk {
 		b.remove(time.Minute)
@@ -120,12 +132,25 @@ func (b *blobs) expire() {
 	}
 }
 
-// remove deletes the files that were idle for a duration. A failure leaves them for the next time.
+// remove deletes the files that were idle for a duration, and the oldest key sets beyond the
+// cache's size. A failure leaves them for the next time.
 func (b *blobs) remove(idle time.Duration) {
 	entries, _ := os.ReadDir(b.dir)
+	var files []fs.FileInfo
 	for _, e := range entries {
-		if info, err := e.Info(); err == nil && clock.System().Sub(info.ModTime()) > idle {
-			_ = os.Remove(filepath.Join(b.dir, e.Name()))
+		if info, err := e.Info(); err == nil {
+			files = append(files, info)
+		}
+	}
+	slices.SortFunc(files, func(a, b fs.FileInfo) int { return b.ModTime().Compare(a.ModTime()) })
+	var size int64
+	for _, f := range files {
+		keySet := len(f.Name()) == hex.EncodedLen(sha256.Size) // other files are still being written
+		if keySet {
+			size += f.Size()
+		}
+		if keySet && size/cacheSets > b.keyBytesMax || clock.System().Sub(f.ModTime()) > idle {
+			_ = os.Remove(filepath.Join(b.dir, f.Name()))
 		}
 	}
 }

@@ -27,11 +27,16 @@ import (
 const (
 	// lastReportTimeout is how long a report may outlast its assignment or the worker.
 	lastReportTimeout = 5 * time.Second
+	// deadlineMin is just below the least time that a bonded pool gets for an assignment.
+	deadlineMin = 55 * time.Second
 	// messageBytesMax bounds the message of a failure.
 	messageBytesMax = 512
 )
 
-var errEnded = errors.New("the assignment is over")
+var (
+	errEnded   = errors.New("the assignment is over")
+	errRefused = errors.New("the cluster did not take the outcome")
+)
 
 // A job is an assignment in progress.
 type job struct {
@@ -40,6 +45,8 @@ type job struct {
 
 	assignment *cerberusv1.Assignment
 	bonded     bool
+	// release is that of the node.
+	release string
 	// outputs are sorted by name, and micros is the duration of the run that made them.
 	outputs []attest.NamedDigest
 	micros  int64
@@ -81,21 +88,36 @@ func taskOf(s validator.Subject) runner.Task {
 }
 
 // do performs an assignment, or reports why it cannot.
-func (w *worker) do(ctx context.Context, a *cerberusv1.Assignment, bonded bool) {
-	j := &job{worker: w, assignment: a, bonded: bonded, outputs: named(a.GetOutputs())}
+func (w *worker) do(ctx context.Context, a *cerberusv1.Assignment, from *cerberusv1.PollResponse) {
+	j := &job{
+		worker: w, assignment: a, bonded: from.GetPool().GetBrain() != 0, release: from.GetRelease(),
+		outputs: named(a.GetOutputs()),
+	}
 	log := w.Log.With("brain", a.GetBrain(), "task", fmt.Sprintf("%.6x", a.GetTask()))
 	started := clock.System()
 	long := time.AfterFunc(time.Second, func() { log.InfoContext(ctx, "working") })
 	done, err := j.perform(ctx)
 	long.Stop()
-	switch {
+	switch took := clock.System().Sub(started); {
 	case err == nil:
-		log.InfoContext(ctx, done, "took", clock.System().Sub(started).Round(time.Millisecond))
-	case errors.Is(err, errEnded), errors.Is(context.Cause(ctx), errEnded):
+		log.InfoContext(ctx, done, "took", took.Round(time.Millisecond))
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		delete(w.backoff, j.Plan)
+	case !errors.Is(err, errRefused) &&
+		(errors.Is(err, errEnded) || errors.Is(context.Cause(ctx), errEnded)):
 		log.InfoContext(ctx, "the cluster no longer needs this assignment")
+		if j.bonded && took > deadlineMin {
+			w.backOff(ctx, j.Plan, errors.New("this machine may be too slow for its deadline"))
+		}
 	default:
 		log.WarnContext(ctx, "leaving a task to other machines", "error", err)
-		if err := j.send(ctx, j.failure(ctx, err)); err != nil && !errors.Is(err, errEnded) {
+		// Polls keep the assignment alive until the cluster has this report.
+		m := j.failure(ctx, err)
+		failed := func(e error) bool { return e != nil && !errors.Is(e, errEnded) }
+		if err := retry.While(ctx, 4*retryPause, failed, func() error {
+			return j.send(ctx, m)
+		}); failed(err) {
 			log.WarnContext(ctx, "reporting the failure failed", "error", err)
 		}
 	}
@@ -111,6 +133,10 @@ func (j *job) perform(ctx context.Context) (done string, err error) {
 	}()
 	if j.Job, err = JobOf(j.assignment); err != nil {
 		return "", err
+	}
+	if j.Job.Setup.IsZero() && (j.bonded || j.Validator) && j.release != j.Release {
+		// Another release may round differently, which could cost an honest pool its stake.
+		return "", errors.New("a rerun needs the node's release; install it")
 	}
 	if err := j.blobs.cache(ctx, j.KeySet); err != nil {
 		return "", err
@@ -240,7 +266,7 @@ func (j *job) failure(ctx context.Context, err error) *cerberusv1.WorkReport {
 		Message: abi.Printable(err.Error(), messageBytesMax),
 	}
 	switch failure, known := errors.AsType[*runner.Error](err); {
-	case ctx.Err() != nil:
+	case errors.Is(context.Cause(ctx), context.Canceled):
 		m.Message = "the worker is stopping"
 	case errors.Is(err, errCache), errors.Is(err, syscall.ENOSPC):
 		rest := pause
@@ -250,8 +276,10 @@ func (j *job) failure(ctx context.Context, err error) *cerberusv1.WorkReport {
 		j.Log.WarnContext(ctx, "taking no tasks", "error", errCache, "retry_after", rest)
 		j.change(func() { j.paused = clock.System().Add(rest) })
 		m.Failure, m.Message = string(runner.CauseResource), "the worker's cache directory is unusable"
+	case j.bonded:
+		j.backOff(ctx, j.Plan, err)
 	case lacksMemory(err), errors.Is(err, registry.ErrVersion):
-		j.avoid(ctx, "Plan", j.Plan, err)
+		j.avoid(ctx, "Plan", j.Plan, unablePause, err)
 		m.Failure = string(runner.CauseResource)
 	case known:
 		m.Failure, m.Retryable, m.Returned = string(failure.Cause), failure.Retryable, false
@@ -283,10 +311,14 @@ func (j *job) send(ctx context.Context, m *cerberusv1.WorkReport) error {
 			return err
 		})
 		switch {
+		case fatal(err):
+			return fmt.Errorf("%w: %w", errRefused, err)
 		case err != nil:
 			return err
 		case resp.GetEnded():
 			return errEnded
+		case resp.GetOffset() <= req.GetOffset():
+			_ = retry.Sleep(call, retryPause) // the next call looks at the context
 		}
 		req.Offset = max(0, resp.GetOffset())
 	}

@@ -86,6 +86,8 @@ type worker struct {
 	ready  map[abi.Digest]bool
 	unable map[abi.Digest]time.Time
 	paused time.Time
+	// backoff has the last pause of each Plan whose latest assignment put a stake at risk.
+	backoff map[abi.Digest]time.Duration
 	// interrupt ends the current poll, so that the next one tells of a change.
 	interrupt context.CancelFunc
 }
@@ -106,9 +108,13 @@ func Run(ctx context.Context, cfg Config) (err error) {
 	w := &worker{
 		Config: cfg, id: binary.BigEndian.Uint64(id[:]), cores: cores.New(0),
 		ready: map[abi.Digest]bool{}, unable: map[abi.Digest]time.Time{}, interrupt: func() {},
+		backoff: map[abi.Digest]time.Duration{},
 	}
 	defer w.cores.Close()
-	w.blobs = &blobs{life: life, node: cfg.Node, dir: filepath.Join(cfg.CacheDir, "cerberus-work")}
+	w.blobs = &blobs{
+		life: life, node: cfg.Node, dir: filepath.Join(cfg.CacheDir, "cerberus-work"),
+		keyBytesMax: w.share(),
+	}
 	if err := os.MkdirAll(w.blobs.dir, 0o700); err != nil {
 		return fmt.Errorf("%w: %w", errCache, err)
 	}
@@ -144,6 +150,8 @@ func Run(ctx context.Context, cfg Config) (err error) {
 		time.AfterFunc(cfg.StopTimeout, end)
 		w.change(func() {})
 	})()
+	w.Log.InfoContext(ctx, "started; tasks with larger key sets need more --memory-bytes",
+		"slots", cfg.Slots, "key_set_bytes", w.share())
 	return w.poll(life, func() bool { return ctx.Err() != nil })
 }
 
@@ -250,22 +258,33 @@ func (w *worker) load(ctx context.Context, kind string, d abi.Digest, fn func() 
 		w.Log.InfoContext(ctx, "loaded a "+kind, "digest", d.Short())
 		w.change(func() {})
 	} else if ctx.Err() == nil {
-		w.avoid(ctx, kind, d, err)
+		w.avoid(ctx, kind, d, pause, err)
 	}
 }
 
-// avoid leaves the tasks of a Plan or setup to other machines for a while.
-func (w *worker) avoid(ctx context.Context, kind string, d abi.Digest, err error) {
-	rest := pause
+// avoid leaves the tasks of a Plan or setup to other machines, at least for the duration rest.
+func (w *worker) avoid(
+	ctx context.Context, kind string, d abi.Digest, rest time.Duration, err error,
+) {
 	switch {
 	case lacksMemory(err):
-		rest, err = unablePause, fmt.Errorf("%w: raise this worker's --memory-bytes", err)
+		rest, err = max(rest, unablePause), fmt.Errorf("%w: raise this worker's --memory-bytes", err)
 	case errors.Is(err, registry.ErrVersion):
-		rest, err = unablePause, fmt.Errorf("%w: install the nodes' release", err)
+		rest, err = max(rest, unablePause), fmt.Errorf("%w: install the nodes' release", err)
 	}
 	w.Log.WarnContext(ctx, "taking no tasks that need this "+kind, "digest", d.Short(), "error", err,
 		"retry_after", rest)
 	w.change(func() { w.unable[d] = clock.System().Add(rest) })
+}
+
+// backOff avoids a Plan for a time that grows with each unfinished assignment in a row, so that
+// one Plan cannot freeze a whole bond.
+func (w *worker) backOff(ctx context.Context, plan abi.Digest, err error) {
+	w.mu.Lock()
+	rest := min(max(pause, 8*w.backoff[plan]), 24*time.Hour)
+	w.backoff[plan] = rest
+	w.mu.Unlock()
+	w.avoid(ctx, "Plan", plan, rest, err)
 }
 
 func lacksMemory(err error) bool {

@@ -24,6 +24,8 @@ const (
 	retryPause = 500 * time.Millisecond
 	// pause follows a fault that may pass, and unablePause one that needs the operator.
 	pause, unablePause = 30 * time.Second, 10 * time.Minute
+	// lastPollsMax bounds the attempts of a stopping worker to learn that it has no assignment.
+	lastPollsMax = 3
 	// listMax bounds the Plans in a poll, and the assignments that a worker starts.
 	listMax = 256
 )
@@ -49,7 +51,7 @@ func (w *worker) poll(ctx context.Context, stopping func() bool) error {
 		said: map[string]string{},
 	}
 	// A probe is a poll that does not wait. It tells a proxy's timeout from an unreachable node.
-	for probe := true; ctx.Err() == nil; {
+	for probe, last := true, 0; ctx.Err() == nil; {
 		call, stop := context.WithTimeout(ctx, pollTimeout)
 		req := p.request(stop)
 		draining := stopping()
@@ -74,7 +76,9 @@ func (w *worker) poll(ctx context.Context, stopping func() bool) error {
 			p.failed(ctx, probe, err)
 		}
 		if probe = err != nil; draining && len(p.jobs) == 0 {
-			break
+			if last++; err == nil || last == lastPollsMax {
+				break
+			}
 		}
 	}
 	return nil
@@ -87,7 +91,7 @@ func (p *poller) request(interrupt context.CancelFunc) *cerberusv1.PollRequest {
 	p.interrupt = interrupt
 	now := clock.System()
 	req := &cerberusv1.PollRequest{
-		Worker: p.id, Validator: p.Validator, Release: p.Release,
+		Worker: p.id, Validator: p.Validator, Release: p.Release, KeyBytesMax: uint64(p.share()),
 		Setup: p.proofs.Load().proving.Setup[:], WaitMs: uint32(p.wait.Milliseconds()),
 	}
 	if now.After(p.paused) {
@@ -148,7 +152,7 @@ func (p *poller) apply(ctx context.Context, resp *cerberusv1.PollResponse) {
 		if delete(over, a.GetFence()); p.jobs[a.GetFence()] == nil && len(p.jobs) < 2*listMax {
 			run, cancel := context.WithCancelCause(ctx)
 			p.jobs[a.GetFence()] = cancel
-			p.work.Go(func() { p.do(run, a, resp.GetPool().GetBrain() != 0) })
+			p.work.Go(func() { p.do(run, a, resp) })
 		}
 	}
 	for fence, cancel := range over {
