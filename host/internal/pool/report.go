@@ -91,7 +91,10 @@ func (r *Relay) report(
 		if _, over := errors.AsType[*state.Error](r.fail(ctx, j, failure)); over {
 			return 0, errEnded
 		}
-		return 0, api.Refuse(api.InvalidArgument, "", "the report was refused: %s", err)
+		return 0, &api.Error{
+			Reason: api.InvalidArgument, Message: "the report was refused: " + err.Error(),
+			Fix: "If this recurs, install the node's release, or list other voters in --node.",
+		}
 	}
 	return req.GetTotalBytes(), err
 }
