@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -19,11 +20,11 @@ import (
 const correctLong = `Correct reverses the payment for an answer, or an issue of units. The command
 shows the amounts and asks for confirmation. A receipt can be corrected once.
 
-For an answer, the payer gets back the shares of the node's account and of the
-Brain's owner; the validators and the fund keep theirs. Use it when an answer
-turns out to be wrong although validators accepted its proof. It works only
-while the units are held: until the end of the next day (UTC). The pay for a
-contribution to a study is reversed in the same way.
+For an answer, the payer gets back the shares of the miner, of a bonded
+validator and of the Brain's owner; other validators and the fund keep theirs.
+Use it when an answer turns out to be wrong although validators accepted it. It
+works only while the units are held: until the end of the next day (UTC). The
+pay for a contribution to a study is reversed in the same way.
 
 An issue can be reversed at any time, as far as its recipient has free units.
 They cease to exist, or, with --to-fund, go to the fund.`
@@ -92,13 +93,7 @@ func newAccountCorrect(g *globals) *cobra.Command {
 func (f *correctFlags) plan(
 	ctx context.Context, o *opened, number uint64,
 ) (*plannedCorrection, error) {
-	b, err := o.Booked(ctx, &cerberusv1.GetReceiptRequest{
-		Which: &cerberusv1.GetReceiptRequest_Number{Number: number},
-	})
-	if err != nil {
-		return nil, err
-	}
-	v, err := b.Verify(b.Voters)
+	b, v, err := verifiedReceipt(ctx, o, number)
 	if err != nil {
 		return nil, err
 	}
@@ -108,7 +103,18 @@ func (f *correctFlags) plan(
 	if f.toFund {
 		return nil, usagef("--to-fund applies only to an issue of units, which receipt %d is not", number)
 	}
-	req, err := correction(provenReceipt(b.Number, v), f.note)
+	paid := provenReceipt(b.Number, v)
+	reruns, err := rerunPay(paid, func(number uint64) (*cerberusv1.Receipt, error) {
+		_, v, err := verifiedReceipt(ctx, o, number)
+		if err != nil {
+			return nil, err
+		}
+		return provenReceipt(number, v), nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	req, err := correction(paid, f.note, reruns...)
 	if err != nil {
 		return nil, err
 	}
@@ -116,6 +122,37 @@ func (f *correctFlags) plan(
 	return &plannedCorrection{
 		req, text, fmt.Sprintf("%s has %s units back", billing.AddressText(req.GetTo()), back),
 	}, err
+}
+
+func verifiedReceipt(
+	ctx context.Context, o *opened, number uint64,
+) (*client.Booked, *receipt.Verified, error) {
+	b, err := o.Booked(ctx, &cerberusv1.GetReceiptRequest{
+		Which: &cerberusv1.GetReceiptRequest_Number{Number: number},
+	})
+	if err != nil {
+		return nil, nil, err
+	}
+	v, err := b.Verify(b.Voters)
+	return b, v, err
+}
+
+// rerunPay returns the receipt of the bonded validator that got half of the miner's share of a
+// payment, if there is one. A miner whose own pool confirmed a wrong answer must not keep that.
+func rerunPay(
+	paid *cerberusv1.Receipt, get func(number uint64) (*cerberusv1.Receipt, error),
+) ([]*cerberusv1.Receipt, error) {
+	if paid.GetKind() != cerberusv1.ReceiptKind_RECEIPT_KIND_TASK || paid.GetProven() {
+		return nil, nil
+	}
+	next, err := get(paid.GetNumber() + 1)
+	if e, ok := errors.AsType[*client.RPCError](err); ok && e.Reason == "unknown_receipt" {
+		return nil, nil
+	}
+	if err != nil || !billing.IsRerunPay(next) {
+		return nil, err
+	}
+	return []*cerberusv1.Receipt{next}, nil
 }
 
 // planReversal takes back as much of an issue as its recipient has in free units.
@@ -156,21 +193,35 @@ func (f *correctFlags) planReversal(
 	}, question, fmt.Sprintf("%s has returned %s", from, what)}, nil
 }
 
-// correction works out from a receipt who gives what back to whom.
-func correction(r *cerberusv1.Receipt, note string) (*cerberusv1.CorrectUnitsRequest, error) {
+// correction works out the refund of a payment from its receipt and the result of [rerunPay].
+func correction(
+	r *cerberusv1.Receipt, note string, reruns ...*cerberusv1.Receipt,
+) (*cerberusv1.CorrectUnitsRequest, error) {
 	req := &cerberusv1.CorrectUnitsRequest{Receipt: r.GetNumber(), To: r.GetPayer(), Note: note}
 	refuse := func(why string) (*cerberusv1.CorrectUnitsRequest, error) {
 		return nil, fmt.Errorf("%w: receipt %d %s", client.ErrRefused, r.GetNumber(), why)
 	}
-	if !billing.IsWork(r) && !billing.IsStudyPay(r) {
+	switch {
+	case billing.IsForfeit(r):
+		return refuse("is a forfeit, which went to the fund; repay it with `cerberus network issue " +
+			"--from-fund`")
+	case billing.IsRerunPay(r):
+		return refuse(fmt.Sprintf("is a part of the payment in receipt %d; correct that one",
+			r.GetNumber()-1))
+	case !billing.IsWork(r) && !billing.IsStudyPay(r):
 		return refuse("is neither a payment for an answer or in a study nor an issue of units; ask " +
 			"the recipient to send the units back")
 	}
 	sums := make(map[string]billing.Quantity)
-	for _, part := range []struct {
+	type share struct {
 		who    []byte
 		amount string
-	}{{r.GetPayee(), r.GetToMiner()}, {r.GetOwner(), r.GetToOwner()}} {
+	}
+	shares := []share{{r.GetPayee(), r.GetToMiner()}, {r.GetOwner(), r.GetToOwner()}}
+	for _, rerun := range reruns {
+		shares = append(shares, share{rerun.GetPayee(), rerun.GetAmount()})
+	}
+	for _, part := range shares {
 		if billing.QuantityOf(part.amount) == "0" {
 			continue
 		}

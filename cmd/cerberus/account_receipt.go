@@ -17,7 +17,9 @@ import (
 )
 
 const accountReceiptLong = `Receipt shows the billing receipt of a question, given its task ID or the
-receipt's number.
+receipt's number. Its "node" is the miner, which may be a pool. If a bonded pool
+checked the answer, half of the miner's share counts among the validators', and
+the next receipt pays it to that pool's account.
 
 With --out it saves the receipt and its inclusion proof. "cerberus verify FILE"
 can then check offline, even years later, that the receipt is covered by a
@@ -116,6 +118,8 @@ type receiptView struct {
 	Corrects *uint64 `json:"corrects,omitempty"`
 
 	refund cerberusv1.RefundReason
+	// forfeit and rerun mark the receipts whose Node is always a bonded pool.
+	forfeit, rerun bool
 }
 
 func newReceiptView(r *cerberusv1.Receipt) *receiptView {
@@ -131,7 +135,7 @@ func newReceiptView(r *cerberusv1.Receipt) *receiptView {
 		ToFund:       billing.QuantityOf(r.GetToFund()), Client: billing.AddressText(r.GetClient()),
 		Payer: billing.AddressText(r.GetPayer()), Payee: billing.AddressText(r.GetPayee()),
 		Owner: billing.AddressText(r.GetOwner()), Note: r.GetNote(), Erased: r.GetErased(),
-		refund: r.GetRefund(),
+		refund: r.GetRefund(), forfeit: billing.IsForfeit(r), rerun: billing.IsRerunPay(r),
 	}
 	if number, ok := billing.Corrects(r); ok {
 		v.Corrects = &number
@@ -195,6 +199,9 @@ func (g *globals) printReceipt(v *receiptView) error {
 		refund = [2]string{"state", "withdrawn"}
 	}
 	lines := [][2]string{{"ended", v.Ended}, {"study", v.Study}}
+	if v.forfeit || v.rerun {
+		lines = append(lines, [2]string{"Brain", fmt.Sprint(v.Brain)}, [2]string{"pool", v.Node})
+	}
 	if v.Module != "" {
 		lines = append(lines, [][2]string{
 			{"task", v.Task},
@@ -235,8 +242,13 @@ func (g *globals) printReceipt(v *receiptView) error {
 
 // amountText says how much it was, and who got how much of a price.
 func (v *receiptView) amountText() string {
-	payee := "the node"
-	if v.Study != "" {
+	payee := "the miner"
+	switch {
+	case v.forfeit:
+		return string(v.Amount) + ", from the pool's bond to the fund"
+	case v.rerun:
+		return string(v.Amount) + ", for checking an answer"
+	case v.Study != "":
 		payee = "the contributor"
 	}
 	var parts []string

@@ -2,6 +2,7 @@ package billing
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -20,8 +21,11 @@ type Correction struct {
 	Receipt *cerberusv1.Receipt
 	// Paid is the receipt of the payment, or nil if it was not found.
 	Paid *cerberusv1.Receipt
-	// FromMiner and FromOwner divide the amount between the shares that the account had earned.
-	FromMiner, FromOwner typed.Amount
+	// Rerun is the receipt of the bonded validator's part of the payment, if one was found.
+	Rerun *cerberusv1.Receipt
+	// FromMiner, FromValidator and FromOwner divide the amount among the shares that the account had
+	// earned.
+	FromMiner, FromValidator, FromOwner typed.Amount
 	// First reports whether this is the first of the parts that one command took back.
 	First bool
 }
@@ -29,13 +33,18 @@ type Correction struct {
 // Shares returns the negative amounts by which c changes the price and its shares.
 func (c *Correction) Shares() Shares {
 	return Shares{
-		Price: quantity(c.FromMiner+c.FromOwner, true), ToMiner: quantity(c.FromMiner, true),
-		ToValidators: "0", ToOwner: quantity(c.FromOwner, true), ToFund: "0",
+		Price:   quantity(c.FromMiner+c.FromValidator+c.FromOwner, true),
+		ToMiner: quantity(c.FromMiner, true), ToValidators: quantity(c.FromValidator, true),
+		ToOwner: quantity(c.FromOwner, true), ToFund: "0",
 	}
 }
 
 // Corrections collects the corrections of payments in a list of receipts. The zero value is empty.
 type Corrections struct {
+	// Reruns are the corrections that [Corrections.Resolve] left out because the address took part in
+	// the question only as its bonded validator.
+	Reruns []*Correction
+
 	list []*Correction
 }
 
@@ -73,7 +82,7 @@ func (cs *Corrections) Resolve(
 		Address: address, UntilMs: open[0].Receipt.GetEndedMs() + 1,
 		FromMs: max(0, open[len(open)-1].Receipt.GetEndedMs()-heldMax.Milliseconds()),
 	}, func(r *cerberusv1.Receipt) error {
-		if IsWork(r) || IsStudyPay(r) {
+		if IsWork(r) || IsStudyPay(r) || IsRerunPay(r) {
 			open = slices.DeleteFunc(open, func(c *Correction) bool { return c.match(r) })
 		}
 		return nil
@@ -92,6 +101,10 @@ func (cs *Corrections) Resolve(
 		if err := c.divide(); err != nil {
 			return nil, err
 		}
+		if c.Paid == nil && c.Rerun != nil {
+			cs.Reruns = append(cs.Reruns, c)
+			continue
+		}
 		list = append(list, c)
 	}
 	return list, nil
@@ -101,6 +114,12 @@ func (cs *Corrections) Resolve(
 // not name its payment; it matches any earlier one with the same parties and the same amount.
 func (c *Correction) match(r *cerberusv1.Receipt) bool {
 	number, linked := Corrects(c.Receipt)
+	if IsRerunPay(r) {
+		if linked && number+1 == r.GetNumber() {
+			c.Rerun = r
+		}
+		return false
+	}
 	ok := number == r.GetNumber()
 	if !linked {
 		ok = r.GetNumber() < c.Receipt.GetNumber() && bytes.Equal(r.GetPayer(), c.Receipt.GetPayee()) &&
@@ -124,12 +143,29 @@ func earned(r *cerberusv1.Receipt, account []byte) Quantity {
 	return sum
 }
 
-// divide sets FromMiner and FromOwner. An amount that the payment does not explain counts as the
-// miner's.
+// validatorPart returns the part of the amount that the account had earned as a bonded validator.
+func (c *Correction) validatorPart(amount typed.Amount) (typed.Amount, error) {
+	if c.Paid == nil && c.Rerun != nil {
+		return amount, nil
+	}
+	// The payer cannot list the validator's receipt, so the part follows from the other shares.
+	other, otherErr := earned(c.Paid, c.Receipt.GetPayer()).Units()
+	share, err := QuantityOf(c.Paid.GetToValidators()).Units()
+	if err := cmp.Or(otherErr, err); err != nil || amount < other || amount-other > share {
+		return 0, err
+	}
+	return amount - other, nil
+}
+
+// divide sets the shares of c. An amount that the payment does not explain counts as the miner's.
 func (c *Correction) divide() (err error) {
 	if c.FromMiner, err = QuantityOf(c.Receipt.GetAmount()).Units(); err != nil {
 		return err
 	}
+	if c.FromValidator, err = c.validatorPart(c.FromMiner); err != nil {
+		return err
+	}
+	c.FromMiner -= c.FromValidator
 	from := c.Receipt.GetPayer()
 	if c.Paid == nil || !bytes.Equal(c.Paid.GetOwner(), from) {
 		return nil

@@ -241,7 +241,14 @@ func movedText(r *cerberusv1.Receipt, who abi.Address) string {
 		}
 		return "an admin undid a payment"
 	case cerberusv1.ReceiptKind_RECEIPT_KIND_VALIDATING:
+		if IsRerunPay(r) {
+			return fmt.Sprintf("answer of Brain %d checked by pool %s", r.GetBrain(),
+				AddressText(r.GetNode()))
+		}
 		return "part of a day's validating"
+	case cerberusv1.ReceiptKind_RECEIPT_KIND_FORFEIT:
+		return fmt.Sprintf("wrong result for Brain %d: stake forfeited from the bond of pool %s",
+			r.GetBrain(), AddressText(r.GetNode()))
 	case cerberusv1.ReceiptKind_RECEIPT_KIND_CONTRIBUTION:
 		if r.GetRefund() == cerberusv1.RefundReason_REFUND_REASON_CANCELLED {
 			return "withdrawal from a study"
@@ -272,7 +279,11 @@ func workText(r *cerberusv1.Receipt, who abi.Address, paid, served string) strin
 		parts = append(parts, paid+about)
 	}
 	if string(r.GetPayee()) == string(who[:]) {
-		parts = append(parts, served+about+" on node "+AddressText(r.GetNode()))
+		by := " computed by " // a task's receipt does not tell a node from a pool
+		if IsCalls(r) {
+			by = " on node "
+		}
+		parts = append(parts, served+about+by+AddressText(r.GetNode()))
 	}
 	if string(r.GetOwner()) == string(who[:]) {
 		parts = append(parts, "your part as owner of"+about)

@@ -50,6 +50,17 @@ func IsStudyPay(r *cerberusv1.Receipt) bool {
 	return r.GetKind() == cerberusv1.ReceiptKind_RECEIPT_KIND_STUDY_PAY
 }
 
+// IsRerunPay reports whether a receipt books the pay of a bonded validator for one task. It
+// directly follows that task's receipt, where the amount is a part of the validators' share.
+func IsRerunPay(r *cerberusv1.Receipt) bool {
+	return r.GetKind() == cerberusv1.ReceiptKind_RECEIPT_KIND_VALIDATING && r.GetBrain() != 0
+}
+
+// IsForfeit reports whether a receipt books a stake that a pool lost from its bond.
+func IsForfeit(r *cerberusv1.Receipt) bool {
+	return r.GetKind() == cerberusv1.ReceiptKind_RECEIPT_KIND_FORFEIT
+}
+
 // IsReversal reports whether a receipt books the reversal of an issue of units.
 func IsReversal(r *cerberusv1.Receipt) bool {
 	return r.GetKind() == cerberusv1.ReceiptKind_RECEIPT_KIND_CORRECTION &&

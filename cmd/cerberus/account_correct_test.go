@@ -1,0 +1,74 @@
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/cerberus-host/cerberus/client"
+	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
+)
+
+func TestRerunPay(t *testing.T) {
+	const validating = cerberusv1.ReceiptKind_RECEIPT_KIND_VALIDATING
+	task := &cerberusv1.Receipt{Kind: cerberusv1.ReceiptKind_RECEIPT_KIND_TASK, Number: 4, Brain: 7}
+	for name, c := range map[string]struct {
+		next  *cerberusv1.Receipt
+		err   error
+		found int
+		fails bool
+	}{
+		"bonded validator": {next: &cerberusv1.Receipt{Kind: validating, Brain: 7}, found: 1},
+		"daily pay":        {next: &cerberusv1.Receipt{Kind: validating}},
+		"another task":     {next: task},
+		"last receipt":     {err: &client.RPCError{Reason: "unknown_receipt"}},
+		"outage":           {err: client.ErrUnreachable, fails: true},
+	} {
+		list, err := rerunPay(task, func(number uint64) (*cerberusv1.Receipt, error) {
+			if number != 5 {
+				t.Errorf("%s: read receipt %d, want 5", name, number)
+			}
+			return c.next, c.err
+		})
+		if len(list) != c.found || (err != nil) != c.fails {
+			t.Errorf("%s: got %v, %v", name, list, err)
+		}
+	}
+}
+
+func TestReceiptsOfPools(t *testing.T) {
+	task := &cerberusv1.Receipt{
+		Kind: cerberusv1.ReceiptKind_RECEIPT_KIND_TASK, Number: 4, Brain: 7, Payer: []byte{1},
+		Payee: []byte{2}, Amount: "100", ToMiner: "40", ToValidators: "60",
+	}
+	rerun := &cerberusv1.Receipt{
+		Kind: cerberusv1.ReceiptKind_RECEIPT_KIND_VALIDATING, Number: 5, Brain: 7, Node: []byte{9},
+		Payee: []byte{2}, Amount: "40", ToValidators: "40",
+	}
+	forfeit := &cerberusv1.Receipt{
+		Kind: cerberusv1.ReceiptKind_RECEIPT_KIND_FORFEIT, Brain: 7, Node: []byte{9},
+		Payer: []byte{2}, Amount: "10", ToFund: "10",
+	}
+	req, err := correction(task, "", rerun)
+	if err != nil || len(req.GetTakings()) != 1 || req.GetTakings()[0].GetAmount() != "80" {
+		t.Errorf("a miner with its own validator returns %v, %v; want 80 units", req, err)
+	}
+	for r, want := range map[*cerberusv1.Receipt]struct{ fix, units string }{
+		rerun:   {"in receipt 4", "40, for checking"},
+		forfeit: {"--from-fund", "10, from the pool's bond"},
+	} {
+		if _, err := correction(r, ""); err == nil || !strings.Contains(err.Error(), want.fix) {
+			t.Errorf("got %v, want an error with %q", err, want.fix)
+		}
+		var out strings.Builder
+		g := new(globals)
+		g.out = &out
+		if err := g.printReceipt(newReceiptView(r)); err != nil {
+			t.Fatal(err)
+		}
+		for _, text := range []string{"Brain    7", "pool     0x09", want.units} {
+			if !strings.Contains(out.String(), text) {
+				t.Errorf("%q is not in:\n%s", text, &out)
+			}
+		}
+	}
+}
