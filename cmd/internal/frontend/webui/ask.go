@@ -52,6 +52,8 @@ type panel struct {
 	Earlier bool
 	// Example tells that there is one to fill in, and Welcome that the form opens with it.
 	Example, Welcome bool
+	// With [Options.Outsource], one of these reports whether bonded pools can get the questions.
+	Outsourced, NotOutsourced bool
 	// Sealed reports that the model stays with the seal's members.
 	Sealed  bool
 	Table   tableView
@@ -174,7 +176,9 @@ func (s *Server) panel(v *visit, name string, welcome bool) (*panel, error) {
 }
 
 func (s *Server) newPanel(lang string, b schema, values filled) *panel {
+	eligible := b.Price() != "" && !b.Manifest().IsSealed() && !b.Manifest().IsLanguage()
 	return &panel{
+		Outsourced: s.outsource && eligible, NotOutsourced: s.outsource && !eligible,
 		Form: s.newForm(lang, b, values), Example: hasExample(b), Sealed: b.Manifest().IsSealed(),
 		Table: tableView{Brain: nameOf(b), FileMax: tableBytesMax},
 	}

@@ -25,6 +25,7 @@ type brainView struct {
 	Since          int64
 	// Pinned is the digest of the version that this computer remembers; empty if it never asked.
 	Pinned string
+	Pools  *poolsView
 	// Trouble is why the Brain could not be described.
 	Trouble *trouble
 }
@@ -58,6 +59,9 @@ func (s *Server) showBrain(v *visit, name string) (part, error) {
 		return part{}, err
 	}
 	out.track = tracks[out.Number]
+	if !out.PerBlock { // language Brains run only on nodes
+		out.Pools = s.pools(v, abi.BrainID(out.Number))
+	}
 	out.Pinned, err = s.pinned(v.Context(), name)
 	return part{template: "brain", data: out}, err
 }

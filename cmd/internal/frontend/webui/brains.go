@@ -56,7 +56,7 @@ func (r brainReader) said(b *cerberusv1.Brain) schema {
 func (s *Server) brainsSection() section {
 	return section{
 		name: "brains", show: s.showBrains,
-		calls: map[string]handler{"POST /brains/list": s.listBrains},
+		calls: map[string]handler{"POST /brains/list": s.listBrains, "POST /pools/list": s.listPools},
 	}
 }
 

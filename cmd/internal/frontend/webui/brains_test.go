@@ -108,6 +108,7 @@ func TestBrainSearch(t *testing.T) {
 
 func TestBrain(t *testing.T) {
 	v := newVisitor(t)
+	withUnits(v)
 	pins := &fakePins{lock: client.Lock{Brains: map[string]abi.Digest{"/brain-1": {1}}}}
 	v.server.keys.pins, v.server.tasks = pins, &fakeTasks{}
 	v.server.brains = fakeBrains{count: 1, says: talker(t)}

@@ -23,6 +23,7 @@ type treasury interface {
 	Network(ctx context.Context) (*cerberusv1.GetNetworkResponse, error)
 	Slots(ctx context.Context) (brains, empty []*cerberusv1.Brain, err error)
 	Accounts(ctx context.Context) ([]*cerberusv1.Purse, error)
+	Pools(context.Context, abi.BrainID, abi.Address) (*cerberusv1.ListPoolsResponse, error)
 	TypedData(ctx context.Context, from abi.Address, what typed.What) (*typed.Data, error)
 	ActSigned(
 		ctx context.Context, d *typed.Data, signature []byte,
@@ -51,6 +52,7 @@ type networkView struct {
 	HeldUntilMS int64
 	Network     *cerberusv1.GetNetworkResponse
 	Own         []*cerberusv1.Brain
+	Pools       *poolsView
 	Month       monthView
 	Members     []member
 	// More tells that there are more members.
@@ -87,6 +89,7 @@ func (s *Server) showNetwork(v *visit) (part, error) {
 		return part{}, err
 	}
 	out.Own = ownBrains(slices.Concat(brains, empty), who)
+	out.Pools = s.pools(v, 0)
 	month, err := billing.ParseMonth("", s.guard.now())
 	if err != nil {
 		return part{}, err

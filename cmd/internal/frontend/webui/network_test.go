@@ -31,6 +31,9 @@ type fakeTreasury struct {
 	now  time.Time
 	// done are the messages that were handed in with a signature that holds.
 	done []*typed.Data
+	// pools and poolsErr are the results of Pools.
+	pools    *cerberusv1.ListPoolsResponse
+	poolsErr error
 }
 
 // withUnits gives the page of a visitor a cluster with units.

@@ -35,6 +35,8 @@ type monthView struct {
 	Capped bool
 	// Units tells that the cluster has units.
 	Units bool
+	// Bonded reports whether any Brain has a sum for AsValidator or Forfeited.
+	Bonded bool
 }
 
 // brainSum is this account's spending on a Brain in a month and its number of questions,
@@ -45,8 +47,10 @@ type brainSum struct {
 	// Asked counts the account's own questions, Work is what they took, Paid what they cost.
 	Asked, Work uint64
 	Paid        billing.Quantity
-	// AsNode is what its nodes got for answers, AsOwner its part as the Brain's owner.
+	// AsNode is what its miners got for answers, AsOwner its part as the Brain's owner.
 	AsNode, AsOwner billing.Quantity
+	// AsValidator is the pay of its bonded validators, and Forfeited the stakes that its pools lost.
+	AsValidator, Forfeited billing.Quantity
 }
 
 // receiptsView is the page with the receipts of a month.
@@ -223,6 +227,7 @@ func (s *Server) month(
 	}
 	for _, sum := range sums {
 		out.Brains = append(out.Brains, *sum)
+		out.Bonded = out.Bonded || sum.AsValidator != "0" || sum.Forfeited != "0"
 	}
 	slices.SortFunc(out.Brains, func(a, b brainSum) int { return cmp.Compare(a.Number, b.Number) })
 	out.Brains = out.Brains[:min(len(out.Brains), rowsMax)]
@@ -234,7 +239,9 @@ type brainSums map[uint32]*brainSum
 
 func (sums brainSums) of(number uint32) *brainSum {
 	if sums[number] == nil {
-		sums[number] = &brainSum{Number: number, Paid: "0", AsNode: "0", AsOwner: "0"}
+		sums[number] = &brainSum{
+			Number: number, Paid: "0", AsNode: "0", AsOwner: "0", AsValidator: "0", Forfeited: "0",
+		}
 	}
 	return sums[number]
 }
@@ -249,18 +256,23 @@ func (s *Server) sumMonth(ctx context.Context, m billing.Month, sums brainSums) 
 		if seen++; seen > receiptsMax {
 			return errEnough
 		}
-		if found.Note(r); !billing.IsWork(r) {
-			return nil
+		switch found.Note(r); {
+		case billing.IsWork(r):
+			return sums.of(r.GetBrain()).add(r, who)
+		case billing.IsRerunPay(r) && bytes.Equal(r.GetPayee(), who[:]):
+			return sums.of(r.GetBrain()).AsValidator.Add(billing.QuantityOf(r.GetAmount()))
+		case billing.IsForfeit(r) && bytes.Equal(r.GetPayer(), who[:]):
+			return sums.of(r.GetBrain()).Forfeited.Add(billing.QuantityOf(r.GetAmount()))
 		}
-		return sums.of(r.GetBrain()).add(r, who)
+		return nil
 	})
 	capped := errors.Is(err, errEnough)
 	if err != nil && !capped {
 		return false, err
 	}
 	corrections, err := found.Resolve(ctx, s.units.BookedReceipts, who[:])
-	for _, c := range corrections {
-		err = errors.Join(err, sums.of(c.Paid.GetBrain()).correct(c, who))
+	for _, c := range slices.Concat(corrections, found.Reruns) {
+		err = errors.Join(err, sums.of(cmp.Or(c.Paid, c.Rerun).GetBrain()).correct(c, who))
 	}
 	return capped, err
 }
@@ -272,7 +284,8 @@ func (b *brainSum) correct(c *billing.Correction, who abi.Address) (err error) {
 		err = b.Paid.Add(shares.Price)
 	}
 	if string(c.Receipt.GetPayer()) == string(who[:]) {
-		err = errors.Join(err, b.AsNode.Add(shares.ToMiner), b.AsOwner.Add(shares.ToOwner))
+		err = errors.Join(err, b.AsNode.Add(shares.ToMiner), b.AsOwner.Add(shares.ToOwner),
+			b.AsValidator.Add(shares.ToValidators))
 	}
 	return err
 }
@@ -360,7 +373,12 @@ func (s *Server) moved(lang string, m billing.Moved) string {
 		}
 		return say("receipts.corrected")
 	case cerberusv1.ReceiptKind_RECEIPT_KIND_VALIDATING:
+		if billing.IsRerunPay(r) {
+			return say("receipts.rerun", r.GetBrain(), shortAddress(r.GetNode()))
+		}
 		return say("receipts.validated")
+	case cerberusv1.ReceiptKind_RECEIPT_KIND_FORFEIT:
+		return say("receipts.forfeit", r.GetBrain(), shortAddress(r.GetNode()))
 	case cerberusv1.ReceiptKind_RECEIPT_KIND_CONTRIBUTION:
 		if r.GetRefund() == cerberusv1.RefundReason_REFUND_REASON_CANCELLED {
 			return say("receipts.withdrew")

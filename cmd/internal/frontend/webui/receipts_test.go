@@ -39,7 +39,10 @@ func TestMonthlySumsIncludeCorrections(t *testing.T) {
 	if _, err := v.server.sumMonth(t.Context(), month, sums); err != nil {
 		t.Fatal(err)
 	}
-	want := brainSum{Number: 7, Asked: 1, Work: 123_456, Paid: "10", AsNode: "0", AsOwner: "0"}
+	want := brainSum{
+		Number: 7, Asked: 1, Work: 123_456, Paid: "10", AsNode: "0", AsOwner: "0", AsValidator: "0",
+		Forfeited: "0",
+	}
 	if got := *sums.of(7); got != want || len(sums) != 1 {
 		t.Errorf("%d Brains; the sums of Brain 7 are %+v, want %+v", len(sums), got, want)
 	}

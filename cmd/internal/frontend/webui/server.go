@@ -49,6 +49,8 @@ type Server struct {
 	pending pendingActs
 	brains  brainKeeper
 	studies studiesPage
+	// outsource is [Options.Outsource]. It must be set before the first call of gateway.
+	outsource bool
 }
 
 // section is an entry of the bar at the top, with all that belongs to it.
@@ -112,7 +114,9 @@ func New(c *client.Client, guard *Guard) (*Server, error) {
 	}
 	s := &Server{client: c, guard: guard, words: w, html: html, tasks: c, units: c}
 	s.gateway = sync.OnceValue(func() *gateway.Gateway {
-		g, _ := gateway.New(s.client, gateway.Options{Budget: gateway.Unlimited}) // they are valid
+		g, _ := gateway.New(s.client, gateway.Options{ // they are valid
+			Budget: gateway.Unlimited, Open: client.OpenOptions{Outsource: s.outsource},
+		})
 		return g
 	})
 	s.library.shelf, s.drafts = &librarian{Client: c, gateway: s.gateway}, newDraftPage(c)

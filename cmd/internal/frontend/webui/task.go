@@ -24,6 +24,8 @@ type taskView struct {
 	Regions []string
 	// Proven tells that there is a proof, Ended that the data can be removed.
 	Proven, Ended bool
+	// Outsourced reports that a bonded pool may have had the data.
+	Outsourced bool
 	// Job is the latest work on the task: a verification, or a removal.
 	Job *jobView
 }
@@ -73,6 +75,7 @@ func (s *Server) viewTask(v *visit, id abi.TaskID) (taskView, error) {
 		}
 		return out, err
 	}
+	out.Outsourced = t.GetBonded() || s.outsource && t.GetPrice() != ""
 	_, kept := s.tasks.Receipt(id)
 	out.tell(s.words, v.lang, t, !errors.Is(kept, fs.ErrNotExist))
 	return out, nil
@@ -133,6 +136,9 @@ func computedStep(w words, lang string, t *cerberusv1.Task) taskStep {
 	case cerberusv1.TaskState_TASK_STATE_DONE:
 		step.Note = w.text(lang, "tasks.by", nodeText(t.GetNode()),
 			lasted(t.GetTimings().GetExecuteUs()))
+		if t.GetBonded() { // the cluster does not record its timings
+			step.Note = w.text(lang, "tasks.by-pool", nodeText(t.GetNode()))
+		}
 	case cerberusv1.TaskState_TASK_STATE_FAILED:
 		step.State, step.Text = "bad", "tasks.uncomputed"
 		step.Said = abi.Printable(t.GetFailureMessage(), saidBytesMax)
@@ -150,6 +156,9 @@ func provenStep(w words, lang string, a *cerberusv1.Attestation) taskStep {
 	step := taskStep{
 		State: "done", Text: "tasks.proven", When: a.GetProvedMs(),
 		Note: w.text(lang, "tasks.proof-size", size(a.GetBundleBytes()), lasted(a.GetProveUs())),
+	}
+	if a.GetProveUs() == 0 {
+		step.Note = w.text(lang, "tasks.proof-bytes", size(a.GetBundleBytes()))
 	}
 	switch a.GetState() {
 	case cerberusv1.AttestationState_ATTESTATION_STATE_PROVED,
