@@ -114,6 +114,6 @@ export function camelCase(name: string): string {
 /** Replaces the program's flags in a message by the client's options, except in quoted commands. */
 export function nameOptions(text: string): string {
   const flags =
-    /`[^`]*`|--(budget|max-price|payer|attest|allow-development-setup|accept-new|one-node|node(?=\)))/g
+    /`[^`]*`|--(budget|max-price|payer|attest|outsource|allow-development-setup|accept-new|one-node|node(?=\)))/g
   return text.replace(flags, (all, flag?: string) => (flag ? `the option ${camelCase(flag)}` : all))
 }

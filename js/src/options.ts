@@ -12,6 +12,11 @@ export interface ClientOptions {
   payer?: string | undefined
   /** How answers are checked. The default is `wait` if the cluster proves its results. */
   attest?: 'wait' | 'later' | 'rerun' | 'none' | undefined
+  /**
+   * Let strangers' bonded pools work on priced questions. They can keep the ciphertexts, evaluation
+   * keys, public arguments and your address. `attest` cannot then be `later` or `none`.
+   */
+  outsource?: boolean | undefined
   /** The name of the secret key. */
   key?: string | undefined
   /** The declared regions in which tasks and their data must stay. */

@@ -31,6 +31,15 @@ test('invalid options and programs are refused by open', async () => {
   await failure(LocalNode.start({ program: './absent' }), ProcessError, 'no_program')
 })
 
+test('outsource is refused for unchecked answers', async () => {
+  const options = { node: 'http://127.0.0.1:1', wait: '0s', attest: 'none' } as const
+  await using client = await Client.open({ ...options, outsource: true })
+  const error = await failure(client.ask('any', 'text'), UsageError, 'usage')
+  assert.match(error.message, /the option outsource cannot be combined/)
+  await using other = await Client.open({ ...options, outsource: false })
+  await failure(other.ask('any', 'text'), cerberus.UnreachableError, 'unreachable')
+})
+
 test('an idle client does not keep the event loop alive', async (t) => {
   const { url } = await silentNode(t)
   await gone(Number(await run('node', [script('idle', 'await client.budget()'), url])))

@@ -11,7 +11,7 @@ from cerberus_host._advice import ANSWERED_ROWS, BUDGET_OF_COPY, call_error
 from cerberus_host._errors import CerberusError, NotAskedError, RowError, UsageError, row_error
 from cerberus_host._lists import frame_of_screening, read_keys
 from cerberus_host._model import Errors, Model
-from cerberus_host._options import amount, path, seconds
+from cerberus_host._options import amount, path, seconds, switch
 from cerberus_host._pipe import Message, Session
 from cerberus_host._process import StrPath, find_program, run_command
 from cerberus_host._progress import Bar, is_watched
@@ -95,6 +95,7 @@ class Client:
         max_price: Amount | None = None,
         payer: str | None = None,
         attest: Literal["wait", "later", "rerun", "none"] | None = None,
+        outsource: bool = False,
         key: str | None = None,
         regions: Sequence[str] = (),
         language: str | None = None,
@@ -114,6 +115,9 @@ class Client:
             max_price: The price limit per question; by default that of the key's allowance.
             payer: The account that pays, if it gave the key an allowance.
             attest: How answers are checked; by default a proof is verified if the cluster proves.
+            outsource: Let strangers' bonded pools work on priced questions. They can keep the
+                ciphertexts, evaluation keys, public arguments and your address. Their results must
+                be checked, so attest cannot be "later" or "none".
             key: The name of the secret key.
             regions: The declared regions in which tasks must stay.
             language: A tag such as "de", for titles and the names of labels.
@@ -130,6 +134,7 @@ class Client:
             "max-price": None if max_price is None else f"{amount('max_price', max_price):f}",
             "payer": payer,
             "attest": attest,
+            "outsource": "true" if switch("outsource", outsource) else None,
             "key": key,
             "region": (regions if isinstance(regions, str) else ",".join(regions)) or None,
             "allow-development-setup": "true" if allow_development_setup else None,

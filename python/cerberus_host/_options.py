@@ -36,6 +36,13 @@ def seconds(name: str, value: object) -> float | None:
     return float(value)
 
 
+def switch(name: str, value: object) -> bool:
+    """Return a boolean. A string such as "false" must not count as consent."""
+    if not isinstance(value, bool):
+        raise UsageError(f"{name} must be True or False, not {value!r}")
+    return value
+
+
 def path(name: str, value: object, advice: str = "") -> Path:
     """Return the absolute path of a file or a directory."""
     if not isinstance(value, str | os.PathLike):

@@ -55,6 +55,15 @@ class ProcessTest(Case):
         error = self.raises(cerberus.UsageError, "usage", self.new_client(attest="maybe").find)
         self.assertIn("maybe", str(error))
 
+    def test_outsource(self):
+        """The option reaches the program, which refuses it for unchecked answers."""
+        self.listener.close()
+        self.raises(cerberus.UsageError, "usage", self.new_client, outsource="false")
+        client = self.new_client(outsource=True, attest="none", wait=0)
+        error = self.raises(cerberus.UsageError, "usage", client.ask, "any", "text")
+        self.assertIn(" outsource= cannot be combined with attest=none", str(error))
+        self.assertNotIn("outsource", " ".join(process_of(self.new_client()).args))
+
     def test_wrong_program(self):
         """A program that is missing or speaks another protocol is reported."""
         self.raises(cerberus.ProcessError, "no_program", self.new_client(program="missing").find)
