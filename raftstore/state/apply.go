@@ -70,7 +70,7 @@ func (c *call) emit(e Event) {
 // Apply applies the entry at an index, which must be greater than every earlier index. It accepts
 // any bytes and refuses those that are not a command. The exception is an entry that raises the
 // level above [Level]; see [State.Err]. A refused command changes only the index, the time and the
-// request table; a refused verdict is also counted.
+// request table; a refused verdict is also counted. The new time may end a day or an outage.
 func (s *State) Apply(index Index, entry []byte) (Response, []Event) {
 	if index <= s.index {
 		return refusal(index, refuse(CodeUndecodable, "index", "entry %d was already applied",

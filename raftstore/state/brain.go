@@ -88,7 +88,7 @@ func (c *call) addVersion(brain *Brain, version Version) *Error {
 			version.Author = old.Author // an admin brings back what was lost, whoever made it
 		}
 		if old.State == ModuleVerified || old.State == ModuleActive {
-			if !sameVersion(&old, &version) {
+			if !sameVersion(&old, &version) || c.level >= level.RegisteredWork {
 				if c.level >= level.MultiplePlans && c.addPlans(brain, i, &version) {
 					return nil
 				}

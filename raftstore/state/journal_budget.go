@@ -152,11 +152,17 @@ func (t *Task) work() uint64 {
 	return 0
 }
 
+// trustsWork reports whether a task's miner may set the work of its Plan.
+func (s *State) trustsWork(t *Task) bool {
+	miner := s.nodes[t.Current().Node]
+	return s.level < level.RegisteredWork || miner != nil && miner.Voter
+}
+
 // correctWork replaces the work in the result of any miner but a voter by that of the Plan, if it
 // is known. A false figure would use up the budgets of the Plan's clients.
 func (s *State) correctWork(t *Task, r *Result) {
-	v, miner := s.variantOf(t), s.nodes[t.Current().Node]
-	if s.level < level.RegisteredWork || v == nil || v.Work == 0 || miner != nil && miner.Voter {
+	v := s.variantOf(t)
+	if v == nil || v.Work == 0 || s.trustsWork(t) {
 		return
 	}
 	if known := (Counter{CounterWork, v.Work}); !slices.Contains(r.Counters, known) {
@@ -169,7 +175,7 @@ func (s *State) correctWork(t *Task, r *Result) {
 func (c *call) learnWork(t *Task) {
 	work := (&Task{State: TaskDone, Result: t.Result}).work()
 	v := c.variantOf(t)
-	if c.level < level.Network || v == nil || work == 0 || work == v.Work {
+	if c.level < level.Network || v == nil || work == 0 || work == v.Work || !c.trustsWork(t) {
 		return
 	}
 	b := c.brains[t.Brain].clone()

@@ -181,11 +181,12 @@ func checkSubject(t *Task, m *raftlogv1.JudgeTask) *Error {
 func (c *call) decide(t Task) {
 	a := &t.Attestation
 	accepting, rejecting := a.tally()
+	_, bonded := c.bondedMiner(&t)
 	switch quorum := c.quorumOf(&t); {
 	case accepting >= quorum:
 		a.Quorum = quorum
 		c.settle(t)
-	case rejecting >= quorum && (rejecting >= operatorsToForfeit || !c.isBonded(a.Lease.Node)):
+	case rejecting >= quorum && (!bonded || rejecting >= operatorsToForfeit):
 		a.Quorum = quorum
 		c.reject(t)
 	default:

@@ -48,7 +48,8 @@ func sameVariant(x, y Variant) bool {
 }
 
 // addPlans adds the Plans of a registration to a version that is there already, behind its own. It
-// reports false, and changes nothing, if they differ in more than the compiler.
+// reports false, and changes nothing, if they differ in more than the compiler. It also records the
+// work of a Plan that has none.
 func (c *call) addPlans(brain *Brain, i int, more *Version) bool {
 	old := &brain.Versions[i]
 	if !sameModule(old, more) {
@@ -56,8 +57,12 @@ func (c *call) addPlans(brain *Brain, i int, more *Version) bool {
 	}
 	list := slices.Clone(old.Variants)
 	var added Version
+	learned := false
 	for _, x := range more.Variants {
-		if slices.ContainsFunc(list, func(y Variant) bool { return sameVariant(x, y) }) {
+		if j := slices.IndexFunc(list, func(y Variant) bool { return sameVariant(x, y) }); j >= 0 {
+			if list[j].Work == 0 && x.Work > 0 { // it was registered below level.RegisteredWork
+				list[j].Work, learned = x.Work, true
+			}
 			continue
 		}
 		at, known := slices.BinarySearchFunc(list, x, func(y, x Variant) int {
@@ -75,7 +80,7 @@ func (c *call) addPlans(brain *Brain, i int, more *Version) bool {
 		list = slices.Insert(list, at, x)
 		added.Variants = append(added.Variants, x)
 	}
-	if len(added.Variants) == 0 {
+	if len(added.Variants) == 0 && !learned {
 		c.resp.Existing = true
 		return true
 	}

@@ -141,7 +141,10 @@ func (c *call) checkBonded(old, p Pool, consent []byte) *Error {
 	if err := c.needSignedAlways(); err != nil {
 		return err
 	}
-	if err := c.checkOpen(p); err != nil {
+	// Closing a Brain or the cluster must not lock the free part of a bond.
+	withdrawal := p.Bond < old.Bond && p.Brain == old.Brain && p.Miner == old.Miner &&
+		p.Validator == old.Validator
+	if err := c.checkOpen(p); err != nil && !withdrawal {
 		return err
 	}
 	switch {
@@ -197,6 +200,9 @@ func (c *call) removePool(who abi.Address) (effect, *Error) {
 		return nil, err
 	}
 	return func() {
+		if old.Bonded() {
+			c.noteFor(old.Account, "remove_pool", "pool", who)
+		}
 		c.putPool(old, Pool{Address: who, Account: old.Account, Brain: old.Brain})
 		delete(c.outside.pools, who)
 	}, c.checkWithdrawal(old, 0)

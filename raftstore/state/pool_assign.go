@@ -88,6 +88,8 @@ func compareAssignments(a, b Assignment) int { return cmp.Compare(a.Fence, b.Fen
 func (s *State) endAssignments(t *Task) {
 	for _, a := range s.outside.assignments[t.ID] {
 		if !a.ended && !a.wanted(t) {
+			// Trusted validators may decide between the deadline and the next ExpireLeases.
+			a.failed = a.Verdict && a.claim.IsZero() && a.deadlineMS <= s.nowMS
 			a.ended, a.HeardMS = true, s.nowMS
 			s.putAssignment(a)
 		}
@@ -258,7 +260,10 @@ func (s *State) excuseAssignments(by shift) {
 		list = slices.Clone(list)
 		for i := range list {
 			a := &list[i]
-			a.HeardMS, a.excused = s.nowMS, a.excused || !a.failed
+			a.excused = a.excused || !a.failed
+			if by.past(&a.HeardMS); !a.ended { // the queue deadline counts from the end of a job
+				a.HeardMS = s.nowMS
+			}
 			by.deadline(&a.deadlineMS)
 		}
 		s.outside.assignments[id] = list

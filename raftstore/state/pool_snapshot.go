@@ -114,7 +114,8 @@ func (s *State) checkPools() error {
 	for who, p := range s.outside.pools {
 		if who.IsZero() || p.Account.IsZero() || s.nodes[who] != nil || !p.Miner && !p.Validator ||
 			p.Brain > abi.BrainsMax || !p.Bonded() && p.Bond > 0 || p.Bond > UnitsMax ||
-			max(s.reserved(p), p.frozenToday, p.frozenBefore) > p.Bond {
+			max(s.reserved(p), p.frozenToday, p.frozenBefore) > p.Bond ||
+			p.Bonded() && s.roles[who] != 0 || p.Bond > s.network.books.has(place{potBonds, p.Account}) {
 			return broken("pool %s has invalid fields", who)
 		}
 	}
@@ -155,7 +156,7 @@ func mayOutsource(t *Task) bool {
 	return t != nil && t.Open() && t.Charge.PaidOn == ledger.PaidOnProof && len(t.Regions) == 0
 }
 
-// dropPools removes all pools and their work, and returns the bonds. The stake and the members stay.
+// dropPools removes all pools and their work, and returns the bonds. The stake and members stay.
 func (s *State) dropPools() {
 	for who, p := range s.outside.pools {
 		s.network.books.move(p.Bond, place{potBonds, p.Account}, place{potFree, p.Account})

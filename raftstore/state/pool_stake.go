@@ -126,20 +126,30 @@ func (c *call) closePools(t *Task, paid payment) {
 	if t.earned() {
 		c.creditPool(t.credited(), paid.miner)
 	}
+	a, staked := c.staked(t.ID)
 	for _, v := range t.Attestation.Verdicts {
-		if t.Attestation.State == AttestSettled && v.Accepted {
-			c.creditPool(v.Validator, c.payRerun(t, v.Validator, paid.rerun))
+		switch {
+		case t.Attestation.State != AttestSettled || !v.Accepted:
+		case v.Validator == a.Pool:
+			c.payRerun(t, c.outside.pools[a.Pool], paid.rerun)
+			c.creditPool(a.Pool, paid.rerun)
+		default:
+			c.creditPool(v.Validator, 0)
 		}
 	}
 	delete(c.outside.outsourced, t.ID)
-	a, ok := c.staked(t.ID)
-	if !ok {
-		return
+	if staked {
+		c.settleStake(t, a)
 	}
+}
+
+// settleStake releases, freezes or forfeits the stake in a closed task. Only verdicts count towards
+// a forfeit: a trusted miner does not sign its result, so a voter could have forged it.
+func (c *call) settleStake(t *Task, a Assignment) {
 	p, final := c.outside.pools[a.Pool], &t.Attestation
 	accepting, _ := final.tally()
 	switch settled := final.State == AttestSettled; {
-	case !settled && !a.refuted: // the client may be at fault
+	case !settled && !a.refuted && (!a.contests(t) || accepting == 0): // the client may be at fault
 	case settled && final.ByRerun && a.claim == final.Statement:
 	case settled && (a.refuted || a.contests(t) && accepting >= operatorsToForfeit):
 		c.network.books.move(a.stake, place{potBonds, p.Account}, place{pot: potFund})
@@ -148,7 +158,7 @@ func (c *call) closePools(t *Task, paid payment) {
 		c.enter(receipt.Receipt{
 			Kind: receipt.Forfeit, Brain: t.Brain, Node: p.Address, Amount: a.stake, ToFund: a.stake,
 		}, receipt.Names{Payer: p.Account})
-	case a.refuted, a.contests(t), a.failed && !a.excused:
+	case a.refuted, final.ByRerun && !a.claim.IsZero(), a.failed && !a.excused:
 		p.frozenToday = min(p.Bond, p.frozenToday+a.stake)
 	}
 	c.outside.pools[p.Address] = p
@@ -163,17 +173,15 @@ func (s *State) creditPool(who abi.Address, earned uint64) {
 	}
 }
 
-// payRerun pays a validator for its run if it is a bonded pool, and returns the amount.
-func (c *call) payRerun(t *Task, validator abi.Address, amount uint64) uint64 {
-	p := c.outside.pools[validator]
-	if !p.Bonded() || amount == 0 {
-		return 0
+// payRerun pays a bonded validator for its run.
+func (c *call) payRerun(t *Task, p Pool, amount uint64) {
+	if amount == 0 {
+		return
 	}
 	c.network.books.pay(p.Account, amount, place{pot: potValidators}) // the bond keeps it an account
 	c.enter(receipt.Receipt{
 		Kind: receipt.Validating, Brain: t.Brain, Node: p.Address, Amount: amount, ToValidators: amount,
 	}, receipt.Names{Payee: p.Account})
-	return amount
 }
 
 // thaw releases the units that were frozen before the day that has ended, or all of them if more

@@ -110,6 +110,10 @@ func (v *View) TrustedQuorum(t *Task) int {
 	if a, ok := v.s.staked(t.ID); ok && t.Attestation.verdict(a.Pool) >= 0 {
 		quorum--
 	}
+	_, rejecting := t.Attestation.tally()
+	if _, bonded := v.s.bondedMiner(t); bonded && rejecting > 0 {
+		return max(quorum, operatorsToForfeit)
+	}
 	return quorum
 }
 

@@ -18,8 +18,8 @@ var ErrSucceed = errors.New("a backup of another cluster can only be restored in
 // tasks are dropped, and what Brains need has no holder until somebody uploads it again. Name and
 // level stay those of the new cluster: clients see that it is another one. Seals keep their names,
 // slots and prices, but their authors have to sign them again for the new cluster. Studies are
-// bound to the old cluster, so they are dropped and their pay returns to their owners. So are pools,
-// with their bonds.
+// bound to the old cluster, so they are dropped and their pay returns to their owners. So are
+// pools, with their bonds.
 func (s *State) Succeed(now *Frozen) error {
 	if len(now.brains)+len(now.tasks)+len(now.libraries) > 0 {
 		return fmt.Errorf("%w: this one already has %d Brains, %d tasks and %d libraries", ErrSucceed,
