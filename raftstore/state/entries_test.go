@@ -79,6 +79,10 @@ func TestGoldenEntries(t *testing.T) {
 			"testdata/formats/v8/studies.txt", studyScript(), 8,
 			"sha256:d949391089a3b5413149859b73ff05caa5856efeb0be05ea6b4cc977497ce2af",
 		},
+		{
+			"testdata/formats/v9/pools.txt", poolScript(), 9,
+			"sha256:3eed38df1175639344936a39b0cafa5a0ae813fe094160e194638bdeb0da2654",
+		},
 	} {
 		if goldentest.Missing(g.file) {
 			writeGoldenEntries(t, g.file, g.lines)

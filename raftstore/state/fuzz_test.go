@@ -28,6 +28,13 @@ func FuzzApply(f *testing.F) {
 		}
 		f.Add(b)
 	}
+	for _, cmd := range poolSeeds(f) {
+		b, err := EncodeCommand(cmd, 1000)
+		if err != nil {
+			f.Fatal(err)
+		}
+		f.Add(b)
+	}
 	f.Add([]byte{})
 	f.Add([]byte{0xff})
 	bases := fuzzBases(f)
@@ -38,13 +45,14 @@ func FuzzApply(f *testing.F) {
 	})
 }
 
-// fuzzBases are states with a record in every table: of one node, of several, of levels 1 to 5.
+// fuzzBases are states with a record in every table: of one node, of several, of levels 1 to 6.
 func fuzzBases(f *testing.F) [][]byte {
 	f.Helper()
 	return [][]byte{
 		encode(f, attestedState(f)), encode(f, clusterState(f)), encode(f, levelState(f)),
 		encode(f, libraryState(f)), encode(f, networkState(f)), encode(f, promiseState(f)),
 		encode(f, goldenStateOf(f, sealScript)), encode(f, goldenStateOf(f, studyScript())),
+		encode(f, goldenStateOf(f, poolScript())),
 	}
 }
 
@@ -79,6 +87,9 @@ func FuzzBodies(f *testing.F) {
 		f.Add(r.Signer[:], uint8(30), []byte{10, 1, 2})
 	}
 	addBodies(f, x)
+	for _, cmd := range poolSeeds(f) {
+		f.Add(cmd.GetRequest().GetSigner(), uint8(cmd.GetType()), cmd.GetBody())
+	}
 	bases := fuzzBases(f)
 	f.Fuzz(func(t *testing.T, signer []byte, kind uint8, body []byte) {
 		entry, err := EncodeCommand(&raftlogv1.Command{
@@ -160,6 +171,7 @@ func FuzzDecode(f *testing.F) {
 	f.Add(encode(f, promiseState(f)))
 	f.Add(encode(f, goldenStateOf(f, sealScript)))
 	f.Add(encode(f, goldenStateOf(f, studyScript())))
+	f.Add(encode(f, goldenStateOf(f, poolScript())))
 	f.Add(encodeAs(f, goldenState(f), 1))
 	f.Add(encodeAs(f, attestedState(f), 2))
 	f.Fuzz(func(t *testing.T, b []byte) {

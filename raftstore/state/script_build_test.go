@@ -28,6 +28,8 @@ func (x *script) build(verb string, f fields) (*raftlogv1.Command, error) {
 	}
 	r := x.request(f)
 	switch verb {
+	case "pool", "stake", "members", "assign", "renew", "report", "report-proof", "verdict":
+		return x.buildPool(verb, f, r)
 	case "bootstrap":
 		return NewCommand(r, &raftlogv1.Bootstrap{
 			ClusterId: f["cluster"], Admin: x.address(f["admin"]), Node: x.address(f["node"]),
@@ -259,7 +261,7 @@ func (x *script) registration(f fields) *raftlogv1.RegisterModule {
 	for v := range strings.SplitSeq(f["variants"], ";") {
 		variant := &raftlogv1.Variant{
 			Args: argsOf(v), ProgramDigest: x.digest("program"), PlanDigest: x.digest(plan),
-			NeedsKeys: f["keys"] == "yes",
+			NeedsKeys: f["keys"] == "yes", Work: uint64(f.num("work", 0)),
 		}
 		if f["constants"] != "" {
 			variant.ConstantsDigests = [][]byte{x.digest(f["constants"])}
@@ -308,6 +310,7 @@ func (x *script) submission(f fields) *raftlogv1.SubmitTask {
 		PlanDigest: x.digest(f["plan"]), SetupDigest: x.digest(f["setup"]),
 		Regions: words(f["regions"]), ProofVersion: uint32(f.num("proofs", 0)),
 		ProofLater: f["later"] == "yes", Detached: f["detached"] == "yes", Blobs: x.brought(f),
+		Outsource: f["outsource"] == "yes",
 	}
 	switch f["proof"] {
 	case "":

@@ -149,7 +149,8 @@ func TestEveryFieldOfAnOrderIsSigned(t *testing.T) {
 	}
 	whole := digest()
 	// A task with a price is no promise, and how long it is kept costs nobody anything.
-	free := []string{"order_signature", "proof_later", "detached"}
+	// Outsourcing changes no price: package mandate compares it with the client's signed call.
+	free := []string{"order_signature", "proof_later", "detached", "outsource"}
 	changeEach(m.ProtoReflect(), func(field string) {
 		if (digest() == whole) != slices.Contains(free, field) {
 			t.Errorf("another %s changes nothing in what is signed", field)

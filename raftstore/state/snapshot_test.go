@@ -339,25 +339,35 @@ func TestGoldenSnapshots(t *testing.T) {
 		{"testdata/formats/v9/state.bin", 9, goldenStateOf(t, studyScript()+raiseTo6), Counts{
 			Accounts: 6, Blobs: 29, Requests: 5, Nodes: 2,
 		}},
+		{"testdata/formats/v9/pools.bin", 9, goldenStateOf(t, poolScript()), Counts{
+			Accounts: 7, Blobs: 9, Brains: 1, Tasks: 7, Queued: 2, Running: 1, Requests: 62,
+			Proving: 1, Proved: 1, Conducts: 3, Nodes: 4, Seats: 3,
+		}},
 	} {
-		want := encodeAs(t, g.state, g.version)
-		if goldentest.Missing(g.file) {
-			if err := os.WriteFile(g.file, want, 0o600); err != nil {
-				t.Fatal(err)
-			}
-		}
-		b, err := os.ReadFile(g.file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if !bytes.Equal(b, want) {
-			t.Errorf("the same commands give another state than when %s was written", g.file)
-		}
+		b := readGoldenSnapshot(t, g.file, encodeAs(t, g.state, g.version))
 		checkGoldenSnapshot(t, g.file, b, g.version, g.counts)
 	}
 }
 
-// raiseTo6 ends a script at level 6, which adds no command and no record.
+// readGoldenSnapshot returns a sample, which must equal want.
+func readGoldenSnapshot(t *testing.T, file string, want []byte) []byte {
+	t.Helper()
+	if goldentest.Missing(file) {
+		if err := os.WriteFile(file, want, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	b, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !bytes.Equal(b, want) {
+		t.Errorf("the same commands give another state than when %s was written", file)
+	}
+	return b
+}
+
+// raiseTo6 ends a script at level 6, without the optional section of pools.
 const raiseTo6 = "raise by=Alice level=6\n"
 
 func checkGoldenSnapshot(t *testing.T, file string, b []byte, version uint16, counts Counts) {
