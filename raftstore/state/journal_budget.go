@@ -1,6 +1,8 @@
 package state
 
 import (
+	"slices"
+
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/internal/level"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
@@ -150,12 +152,30 @@ func (t *Task) work() uint64 {
 	return 0
 }
 
+// trustsWork reports whether a task's miner may set the work of its Plan.
+func (s *State) trustsWork(t *Task) bool {
+	miner := s.nodes[t.Current().Node]
+	return s.level < level.RegisteredWork || miner != nil && miner.Voter
+}
+
+// correctWork replaces the work in the result of any miner but a voter by that of the Plan, if it
+// is known. A false figure would use up the budgets of the Plan's clients.
+func (s *State) correctWork(t *Task, r *Result) {
+	v := s.variantOf(t)
+	if v == nil || v.Work == 0 || s.trustsWork(t) {
+		return
+	}
+	if known := (Counter{CounterWork, v.Work}); !slices.Contains(r.Counters, known) {
+		r.Counters = []Counter{known}
+	}
+}
+
 // learnWork remembers what a run took, so that the next task of the same Plan books as much before
 // it begins.
 func (c *call) learnWork(t *Task) {
 	work := (&Task{State: TaskDone, Result: t.Result}).work()
 	v := c.variantOf(t)
-	if c.level < level.Network || v == nil || work == 0 || work == v.Work {
+	if c.level < level.Network || v == nil || work == 0 || work == v.Work || !c.trustsWork(t) {
 		return
 	}
 	b := c.brains[t.Brain].clone()
