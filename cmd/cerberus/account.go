@@ -135,7 +135,7 @@ func (v *purseView) print(g *globals) error {
 	}{
 		{"to spend", v.Free, ""},
 		{"held", v.Held, "earned lately: it is yours the day after tomorrow at the latest"},
-		{"bonds", v.Bonded, "behind nodes"},
+		{"bonds", v.Bonded, "behind nodes and pools"},
 		{"locked", v.Locked, "staked for Brains"},
 		{"open", v.Open, "set aside for questions and studies that have not ended"},
 		{"earned", v.Earned, "since the cluster began"},

@@ -72,8 +72,8 @@ func (g *globals) setGateway(o *opened, opts client.OpenOptions) (err error) {
 					return err
 				}
 			}
-			if b.Brain == nil || b.Brain.Sealed() || b.Brain.Manifest().IsLanguage() {
-				return nil // vouchers need no bond
+			if b.Brain == nil || b.Brain.Sealed() || b.Brain.Manifest().IsLanguage() || opts.Outsource {
+				return nil // vouchers and bonded pools need no node's bond
 			}
 			return g.noticeBonds(ctx, o, b.Price)
 		},

@@ -55,12 +55,31 @@ func uncovered(n *cerberusv1.GetNetworkResponse, price string) (string, error) {
 		each, times, bonds), nil
 }
 
+// nodeBonds returns the terms and books without the bonds of pools, which cover no node's tasks. If
+// an admitted pool mines, the terms ask for no bond.
+func nodeBonds(ctx context.Context, o *opened) (*cerberusv1.GetNetworkResponse, error) {
+	n, err := o.Network(ctx)
+	if err != nil || n.GetTerms().GetBondPrices() == 0 || n.GetBooks() == nil {
+		return n, err
+	}
+	bonds, err := billing.QuantityOf(n.GetBooks().GetBonded()).Units()
+	pools, _ := o.Pools(ctx, 0, abi.Address{}) // a node of an earlier release has none
+	for _, p := range pools.GetPools() {
+		bond, _ := typed.ParseAmount(p.GetBond())
+		if bonds -= min(bonds, bond); p.GetBrain() == 0 && p.GetMiner() {
+			n.Terms.BondPrices = 0
+		}
+	}
+	n.Books.Bonded = bonds.String()
+	return n, err
+}
+
 // noticeBonds tells whoever pays for a question that it will wait.
 func (g *globals) noticeBonds(ctx context.Context, o *opened, price string) error {
 	if g.quiet {
 		return nil
 	}
-	n, err := o.Network(ctx)
+	n, err := nodeBonds(ctx, o)
 	if err != nil {
 		return err
 	}

@@ -270,7 +270,7 @@ func (f *findings) checkCluster(
 	brains, err := o.Brains(ctx)
 	f.add("brains", err, fmt.Sprintf("%d Brains", len(brains)))
 	if slices.ContainsFunc(brains, func(b *cerberusv1.Brain) bool { return b.GetPrice() != "" }) {
-		n, err := o.Network(ctx)
+		n, err := nodeBonds(ctx, o)
 		f.add("prices", cmp.Or(err, checkBonds(n, brains)), "bonds cover the prices of questions")
 	}
 	if !f.add("nodes", cmp.Or(nodesErr, checkSilent(nodes)),

@@ -60,7 +60,7 @@ func newEval(g *globals) *cobra.Command {
 				return err
 			}
 			defer func() { err = errors.Join(err, o.close(c.Context())) }()
-			if attest.word == "" {
+			if attest.word == "" && !opts.Outsource {
 				if opts.Attest, err = attestRows(c.Context(), o, args[0]); err != nil {
 					return err
 				}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/internal/bytesize"
 	"github.com/cerberus-host/cerberus/internal/feasible"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -177,7 +178,8 @@ func (g *globals) warnOfLimits(ctx context.Context, o *opened, p *cerberusv1.Pol
 		fmt.Fprintln(g.err, "warning: blob-copies is 1, so the loss of one disk loses data; "+
 			"`cerberus doctor` names it")
 	}
-	for _, warning := range feasible.Unmet(p, nodes) {
+	pools, _ := o.Pools(ctx, 0, abi.Address{}) // a node of an earlier release has none
+	for _, warning := range feasible.Unmet(p, nodes, pools.GetPools()...) {
 		fmt.Fprintf(g.err, "warning: %s\n", warning)
 	}
 }

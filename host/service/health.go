@@ -117,6 +117,12 @@ func (b *Nodes) health(v *state.View, nodes []*cerberusv1.Node) *cerberusv1.Clus
 	}
 	h.Unavailable = b.blobs.examine(v, nodes, nil).Unavailable(v.Assets()...)
 	h.Bans = protoBans(v)
-	h.UnmetLimits = feasible.Unmet(protoPolicy(v.Policy()), nodes)
+	var pools []*cerberusv1.Pool
+	for _, p := range v.Pools() {
+		if !p.Bonded() {
+			pools = append(pools, &cerberusv1.Pool{Miner: p.Miner, Validator: p.Validator})
+		}
+	}
+	h.UnmetLimits = feasible.Unmet(protoPolicy(v.Policy()), nodes, pools...)
 	return h
 }

@@ -3,6 +3,7 @@ package feasible
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -21,13 +22,19 @@ const (
 // Unmet returns a sentence for each limit of p that the cluster's members cannot meet, with the
 // command that restores its default. Members count whether or not they are running. The result is
 // empty for the default policy.
-func Unmet(p *cerberusv1.Policy, nodes []*cerberusv1.Node) []string {
+func Unmet(p *cerberusv1.Policy, nodes []*cerberusv1.Node, pools ...*cerberusv1.Pool) []string {
 	var list []string
 	add := func(flag string, value any, problem string) {
 		list = append(list, fmt.Sprintf("%s is %v, %s; `cerberus cluster policy --%[1]s 0` restores the "+
 			"default", flag, value, problem))
 	}
-	quorum, most := int(p.GetVerdictQuorum()), verdictsMax(nodes)
+	machines := slices.Clone(nodes)
+	for _, x := range pools {
+		if x.GetBrain() == 0 { // an admitted pool counts in quorums
+			machines = append(machines, &cerberusv1.Node{Miner: x.GetMiner(), Validator: x.GetValidator()})
+		}
+	}
+	quorum, most := int(p.GetVerdictQuorum()), verdictsMax(machines)
 	if quorum > max(most, quorumDefault) {
 		add("verdict-quorum", quorum, fmt.Sprintf("but a proof can get at most %d verdicts, so none is "+
 			"accepted", most))

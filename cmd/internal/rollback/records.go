@@ -206,3 +206,38 @@ func steps(s *state.Study) int {
 	}
 	return n
 }
+
+func pools(v *state.View) (list []record) {
+	for _, p := range v.Pools() {
+		r := record{
+			kind: "pool", name: p.Address.String(), owner: p.Account, value: "admitted",
+			content: fmt.Sprint(p.Miner, p.Validator, p.Brain),
+			redo:    "An admin must add it again: `cerberus pool add FILE --roles ROLES`",
+			remove:  fmt.Sprintf("To remove it again: `cerberus pool remove %s`", p.Address),
+		}
+		if p.Bonded() {
+			r.value, r.redo = "a bond of "+units(p.Bond), "Its owner must restart a worker with --bond"
+		}
+		list = append(list, r)
+	}
+	return list
+}
+
+// members returns the settings that admit bonded pools.
+func members(v *state.View) []record {
+	list := []record{{
+		kind: "setting", name: "stake", value: units(v.PoolStake()),
+		redo: "An admin must set it again with `cerberus pool stake`",
+	}}
+	for _, b := range v.Brains() {
+		miners, validators := v.Members(b.ID, false), v.Members(b.ID, true)
+		if miners.Anyone || validators.Anyone || len(miners.Accounts)+len(validators.Accounts) > 0 {
+			check := fmt.Sprintf("Its owner must check `cerberus brain members %d`", b.ID)
+			list = append(list, record{
+				kind: "membership", name: "of Brain " + b.Name, value: "admits bonded pools",
+				content: fmt.Sprint(miners, validators), redo: check, remove: check,
+			})
+		}
+	}
+	return list
+}

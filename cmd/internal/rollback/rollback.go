@@ -91,7 +91,8 @@ func Between(now, backup *state.View) []Change {
 	receipts := now.Receipts().Size
 	changes = appendCount(changes, "receipt", receipts-min(receipts, backup.Receipts().Size))
 	for _, list := range []func(*state.View) []record{
-		balances, limits, roles, nodes, settings, brains, libraries, seals, slots, studies,
+		balances, limits, roles, nodes, settings, brains, libraries, seals, slots, studies, pools,
+		members,
 	} {
 		changes = append(changes, compare(list(now), list(backup))...)
 	}
@@ -102,7 +103,7 @@ func Between(now, backup *state.View) []Change {
 func IntoNewCluster(backup *state.View) []Change {
 	changes := appendCount([]Change{}, "task", uint64(backup.Counts().Tasks))
 	changes = appendCount(changes, "node", uint64(backup.Counts().Nodes))
-	return append(changes, compare(studies(backup), nil)...)
+	return append(changes, compare(append(studies(backup), pools(backup)...), nil)...)
 }
 
 func appendCount(changes []Change, kind string, dropped uint64) []Change {
