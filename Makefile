@@ -95,6 +95,10 @@ demo-study: build ## Start three nodes, fit a model over three hospitals while t
 demo-network: build ## Start three nodes, pay one question on its proof while the leader dies, refund another
 	examples/network.sh
 
+.PHONY: demo-mine
+demo-mine: build ## Start three nodes and three bonded workers, of which one cheats and one is killed
+	examples/mine.sh
+
 .PHONY: demo-agent
 demo-agent: build ## Let an MCP client find a Brain and pay for proven answers until its allowance is used up
 	examples/agent.sh
