@@ -63,7 +63,13 @@ func (r *Relay) Poll(
 		done: make(chan struct{}), plans: listedPlans(req),
 	}
 	defer r.leave(p)
-	err = r.read(ctx, who, func(v *state.View, pool state.Pool) error { return r.enter(v, pool, p) })
+	enter := func(v *state.View, pool state.Pool) error { return r.enter(v, pool, p) }
+	// An idle worker needs no round trip to a quorum. After a failed call it polls without waiting,
+	// and then learns of every assignment.
+	idle := wait > 0 && len(req.GetFences()) == 0
+	if !idle || r.Raft.ReadWithin(time.Second, r.withPool(who, enter)) != nil {
+		err = r.read(ctx, who, enter)
+	}
 	for err == nil && resp == nil {
 		err = r.Raft.ReadStale(func(v *state.View) error {
 			if r.refresh(v, p, waiting.Err() != nil) {

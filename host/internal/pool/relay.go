@@ -148,7 +148,14 @@ func (r *Relay) read(
 ) error {
 	ctx, stop := context.WithTimeout(ctx, logTimeout)
 	defer stop()
-	return r.Await(ctx, func(v *state.View) error {
+	return r.Await(ctx, r.withPool(who, fn))
+}
+
+// withPool returns a read that calls fn if who is a pool and this node may serve it.
+func (r *Relay) withPool(
+	who abi.Address, fn func(*state.View, state.Pool) error,
+) func(*state.View) error {
+	return func(v *state.View) error {
 		p, ok := v.Pool(who)
 		switch self, _ := v.Node(r.Self()); {
 		case !ok:
@@ -163,7 +170,7 @@ func (r *Relay) read(
 			}
 		}
 		return fn(v, p)
-	})
+	}
 }
 
 // Register adds the gauges of workers and of pending work.
