@@ -19,7 +19,7 @@ const (
 	framingBytes = 8 << 10
 	// bondedProofBytes bounds the proof of a bonded pool.
 	bondedProofBytes = 16 << 20
-	// uploadBytesMax bounds the unfinished reports of all admitted pools, and those of all bonded ones.
+	// uploadBytesMax bounds the unfinished reports of admitted pools, and those of bonded ones.
 	uploadBytesMax = 256 << 20
 )
 
