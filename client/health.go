@@ -43,7 +43,8 @@ func (b *Brain) SampleRequest() ([]byte, error) {
 	if len(combinations) == 0 {
 		return nil, fmt.Errorf("%w: Brain %s accepts no public arguments", ErrRefused, b.name)
 	}
-	return longRequest(b.manifest, b.texts, combinations[0], func(bytes int) string {
+	inputs := b.texts.Words("", b.manifest).Inputs
+	return syntheticRequest(b.manifest, b.texts, combinations[0], func(bytes int) string {
 		return commonWords(min(bytes, sampleTextBytes))
-	})
+	}, func(name string) float64 { return numberWithin(inputs[name].Range) })
 }

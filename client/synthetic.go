@@ -15,6 +15,25 @@ import (
 func longRequest(
 	m *abi.Manifest, texts *about.Section, args abi.Args, text func(bytes int) string,
 ) ([]byte, error) {
+	return syntheticRequest(m, texts, args, text, func(string) float64 { return 1 })
+}
+
+// numberWithin returns the number in a range that is closest to 1.
+func numberWithin(r about.Range) float64 {
+	switch {
+	case r.Min != nil && *r.Min > 1:
+		return *r.Min
+	case r.Max != nil && *r.Max < 1:
+		return *r.Max
+	}
+	return 1
+}
+
+// syntheticRequest is [longRequest] with a number for each input's name.
+func syntheticRequest(
+	m *abi.Manifest, texts *about.Section, args abi.Args, text func(bytes int) string,
+	number func(name string) float64,
+) ([]byte, error) {
 	doc := make(map[string]any, len(m.Request))
 	textFields := 0
 	for _, f := range m.Request {
@@ -34,12 +53,12 @@ func longRequest(
 				doc[f.Name] = v
 			}
 		case abi.FieldNumber:
-			doc[f.Name] = 1
+			doc[f.Name] = number(f.Name)
 		case abi.FieldNumbers:
 			by, _ := args.Get(f.KeysBy)
-			numbers := make(map[string]int)
+			numbers := make(map[string]float64)
 			for _, key := range f.Keys[by] {
-				numbers[key] = 1
+				numbers[key] = number(key)
 			}
 			doc[f.Name] = numbers
 		}

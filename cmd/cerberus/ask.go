@@ -240,6 +240,10 @@ func (g *globals) askOnce(
 	answer, err := o.gateway.Ask(ctx, gateway.Question{
 		Name: f.ref, Module: brain.Module().String(), Request: r.bytes,
 	})
+	if errors.Is(err, client.ErrNoAnswer) && brain.Price() != "" {
+		return fmt.Errorf("%w; the question still costs %s units, because nodes must not notice a "+
+			"refusal", err, plain(brain.Price()))
+	}
 	if err != nil {
 		return err
 	}

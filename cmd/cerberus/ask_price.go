@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -118,10 +119,13 @@ func (g *globals) noticePrice(sheet *gateway.Sheet) error {
 		return nil
 	}
 	answered := len(sheet.Rows) - sheet.Refused
-	if _, err := fmt.Fprintf(g.err, "%d answers cost %s units\n", answered, sheet.Price); err != nil {
-		return fmt.Errorf("write notice: %w", err)
+	text := fmt.Sprintf("%d answers cost %s units", answered, sheet.Price)
+	ran := func(r gateway.Row) bool { return errors.Is(r.Why, client.ErrNoAnswer) }
+	if slices.ContainsFunc(sheet.Rows, ran) {
+		text += "; the tasks of rows that the Brain refused are charged too: see `cerberus account " +
+			"statement`"
 	}
-	return nil
+	return g.noticeLine(text)
 }
 
 // costLine says what a question cost, and when that is paid; empty if it cost nothing.

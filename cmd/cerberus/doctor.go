@@ -278,6 +278,7 @@ func (f *findings) checkCluster(
 		return brains
 	}
 	f.fail("endpoints", checkEndpoints(nodes))
+	f.checkMiners(ctx, o, nodes, brains)
 	f.add("level", nil, newLevels(via.status, nodes).text())
 	text, err = checkVoters(nodes)
 	f.add("voters", err, text)

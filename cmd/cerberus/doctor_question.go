@@ -46,6 +46,10 @@ func (f *findings) checkQuestion(
 		f.add(check, nil, text)
 	case slices.Contains([]string{client.ProblemDeclined, client.ProblemRange, client.ProblemRequest},
 		problem.Code):
+		if !errors.Is(err, client.ErrNoAnswer) {
+			f.skip(check, fmt.Sprintf("%s refuses the sample, so no task ran: %s", name, err))
+			break
+		}
 		// The client runs a task on zeros in place of such a request, and reports its failure first.
 		f.add(check, nil, name+" ran a task; it cannot interpret the sample, so there is no answer")
 	case problem.Code == client.ProblemSetupChanged, problem.Code == client.ProblemPrice,
@@ -57,6 +61,27 @@ func (f *findings) checkQuestion(
 	default:
 		f.fail(check, fmt.Errorf("ask %s: %w", name, err))
 	}
+}
+
+// checkMiners fails if a Brain needs tasks, but neither a node nor an admitted pool runs them.
+func (f *findings) checkMiners(
+	ctx context.Context, o *opened, nodes []*cerberusv1.Node, brains []*cerberusv1.Brain,
+) {
+	needsTasks := func(b *cerberusv1.Brain) bool { return !takesVouchers(b) }
+	if slices.ContainsFunc(nodes, (*cerberusv1.Node).GetMiner) ||
+		!slices.ContainsFunc(brains, needsTasks) {
+		return
+	}
+	pools, _ := o.Pools(ctx, 0, abi.Address{}) // a node of an earlier release has none
+	for _, p := range pools.GetPools() {
+		if p.GetMiner() && p.GetBrain() == 0 {
+			f.skip("miners", "only pools mine, so questions wait unless `cerberus mine` runs; the metric "+
+				"cerberus_workers_polling counts the workers")
+			return
+		}
+	}
+	f.fail("miners", errors.New("no node or admitted pool runs tasks: add a node with the role "+
+		"miner, or run `cerberus pool add` and `cerberus mine`"))
 }
 
 // cheapestBrain returns the free Brain with the smallest ciphertexts, and of those the one with

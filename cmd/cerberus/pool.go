@@ -137,9 +137,29 @@ func newPoolRemove(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return o.SetPool(ctx, pool, client.PoolTerms{})
+			return g.removePool(ctx, o, pool)
 		}),
 	}
+}
+
+// removePool removes a pool, and reports the fate of its bond.
+func (g *globals) removePool(ctx context.Context, o *opened, pool abi.Address) error {
+	old, err := findPool(ctx, o, pool)
+	if err != nil {
+		return err
+	}
+	err = o.SetPool(ctx, pool, client.PoolTerms{})
+	switch refusal, refused := errors.AsType[*client.RPCError](err); {
+	case old.GetBrain() == 0:
+	case refused && refusal.Reason == "bond_too_small":
+		return fmt.Errorf("%w To withdraw the rest now, lower the bond with `cerberus pool bond`", err)
+	case refused && refusal.Reason == "permission_denied":
+		return fmt.Errorf("%w: the pool belongs to the account %#x: use the --home that created it",
+			client.ErrRefused, old.GetAccount())
+	case err == nil && !g.quiet:
+		return g.noticeLine("the bond of " + plain(old.GetBond()) + " units was returned")
+	}
+	return err
 }
 
 func newPoolStake(g *globals) *cobra.Command {
@@ -188,7 +208,8 @@ func poolKey(path string, create bool) (*identity.Key, error) {
 		}
 	}
 	if err != nil {
-		return nil, usagef("read the pool's key: %w; name the file that `cerberus pool add` created", err)
+		return nil, usagef("read the pool's key: %w; `cerberus pool add` creates such a file, and "+
+			"--bond creates one in --home", err)
 	}
 	return key, nil
 }
