@@ -60,15 +60,15 @@ func TestClustersSurvive(t *testing.T) {
 // another one.
 func TestSeedsRepeat(t *testing.T) {
 	e := guest(t)
-	var digests [3][32]byte
-	for i, seed := range []uint64{7, 7, 8} {
+	var digests [5][32]byte
+	for i, seed := range []uint64{7, 7, 8, 6, 6} { // 6 has pools
 		r, err := e.run(t.Context(), seed, 5, "", io.Discard)
 		if err != nil {
 			t.Fatal(err)
 		}
 		digests[i] = r.Digest
 	}
-	if digests[0] != digests[1] || digests[0] == digests[2] {
+	if digests[0] != digests[1] || digests[0] == digests[2] || digests[3] != digests[4] {
 		t.Errorf("%x", digests)
 	}
 }

@@ -35,6 +35,7 @@ func (r *run) request(signer abi.Address) state.Request {
 // node did before that; the command may then take effect later.
 func ask[B state.Body](ctx context.Context, r *run, via *life, signer abi.Address, body B,
 ) (state.Response, bool) {
+	early := !r.signing()
 	cmd, err := command(r, signer, body)
 	if err != nil {
 		r.brokenf("a command of the simulation was refused: %w", err)
@@ -58,7 +59,7 @@ func ask[B state.Body](ctx context.Context, r *run, via *life, signer abi.Addres
 					r.story.tell(fmt.Sprintf("%s is refused %s of task %s: %v", signer, cmd.GetType(),
 						resp.Task, err))
 				}
-				if resp.Code == state.CodeNotSigned && len(cmd.GetSignature()) == 0 {
+				if resp.Code == state.CodeNotSigned && early && len(cmd.GetSignature()) == 0 {
 					return ask(ctx, r, via, signer, body) // it was made before there were signatures
 				}
 				if r.rand.Chance(againPerMille) {

@@ -44,11 +44,17 @@ func (r *run) begin() {
 		for range registerClients {
 			r.work.Go(r.useRegisters)
 		}
-		for i := range taskClients {
-			r.work.Go(func() { r.submitTasks(i) })
+		if !r.plan.hasPools() {
+			r.startTasks()
 		}
 		r.work.Go(r.raiseLevel)
 	})
+}
+
+func (r *run) startTasks() {
+	for i := range taskClients {
+		r.work.Go(func() { r.submitTasks(i) })
+	}
 }
 
 // record is what a member says about itself.
@@ -88,24 +94,25 @@ func (r *run) setUp(founders []*member) bool {
 			return false
 		}
 	}
-	module := blobOf(raftlogv1.BlobKind_BLOB_KIND_MODULE)
 	return must(r, admin, &raftlogv1.SetSetup{
 		Digest:  blobOf(raftlogv1.BlobKind_BLOB_KIND_UNSPECIFIED),
 		Kind:    raftlogv1.SetupKind_SETUP_KIND_CEREMONY,
 		KeyBlob: blobOf(raftlogv1.BlobKind_BLOB_KIND_SETUP),
-	}) && r.register(1, "brain", module) && r.register(freeBrain, "free", module)
+	}) && r.register(1, "brain", 0) && r.register(freeBrain, "free", 0)
 }
 
 // freeBrain is the Brain that never has a price.
 const freeBrain = 2
 
-// register adds a Brain in the next free slot.
-func (r *run) register(slot uint32, name string, module []byte) bool {
+// register adds a Brain in the next free slot, or records the work of its Plan.
+func (r *run) register(slot uint32, name string, work uint64) bool {
+	module := blobOf(raftlogv1.BlobKind_BLOB_KIND_MODULE)
 	return must(r, admin, &raftlogv1.RegisterModule{
 		Name: name, ModuleDigest: module, ManifestDigest: module, Params: "n13",
 		Author: admin[:], Variants: []*raftlogv1.Variant{{
 			ProgramDigest: blobOf(raftlogv1.BlobKind_BLOB_KIND_PROGRAM),
 			PlanDigest:    blobOf(raftlogv1.BlobKind_BLOB_KIND_PLAN),
+			Work:          work,
 		}},
 	}) && must(r, admin, &raftlogv1.ActivateModule{Brain: slot, ModuleDigest: module})
 }

@@ -98,9 +98,10 @@ func (r *run) readRegisters() {
 	r.judge.reads = append(r.judge.reads, seen)
 }
 
-// raiseLevel raises the level of the cluster at some moment while there are faults.
+// raiseLevel raises the level of the cluster at some moment while there are faults, or at once for
+// pools.
 func (r *run) raiseLevel() {
-	if !pause(r.storm, r.rand.Between(0, r.plan.length-calm)) {
+	if !r.plan.hasPools() && !pause(r.storm, r.rand.Between(0, r.plan.length-calm)) {
 		return
 	}
 	resp, ok := ask(r.ctx, r, nil, admin, &raftlogv1.RaiseLevel{Level: state.Level})
@@ -115,7 +116,9 @@ func (r *run) raiseLevel() {
 	r.mu.Lock()
 	r.signs = true
 	r.mu.Unlock()
-	r.openBooks()
+	if !r.plan.hasPools() || r.register(1, "brain", planWork) {
+		r.openBooks()
+	}
 }
 
 // submitTasks submits tasks as one client, until there is to be no new work.
@@ -132,11 +135,11 @@ func (r *run) submitTasks(client int) {
 		task := taskID(client, i)
 		m := &raftlogv1.SubmitTask{
 			TaskId: task[:], Brain: 1, ModuleDigest: blobOf(raftlogv1.BlobKind_BLOB_KIND_MODULE),
-			Client: who[:], Inputs: []*raftlogv1.NamedDigest{{
+			Client: who[:], Outsource: r.plan.hasPools(), Inputs: []*raftlogv1.NamedDigest{{
 				Name: "x", Digest: blobOf(raftlogv1.BlobKind_BLOB_KIND_CIPHERTEXT),
 			}},
 		}
-		if l := r.any(); l != nil && r.signing() && r.rand.Chance(500) {
+		if l := r.any(); l != nil && r.signing() && (m.GetOutsource() || r.rand.Chance(500)) {
 			input := abi.SumDigest(task[:])
 			m.Inputs[0].Digest = input[:]
 			m.Blobs = []*raftlogv1.CommitBlob{{
@@ -147,7 +150,7 @@ func (r *run) submitTasks(client int) {
 		if r.rand.Chance(500) {
 			m.Attestation = raftlogv1.AttestationPolicy_ATTESTATION_POLICY_PROOF
 		}
-		if r.rand.Chance(400) {
+		if !m.GetOutsource() && r.rand.Chance(400) {
 			m.Brain = freeBrain
 			m.ProofLater = r.signing() && m.GetAttestation() != 0
 		} else {

@@ -73,7 +73,7 @@ type timekeeper struct {
 
 func newTimekeeper(m *member, p *sim.Process) *timekeeper {
 	k := &timekeeper{member: m, process: p}
-	k.time = clock.New(p.Now, func() time.Time {
+	k.time = clock.New(k.now, func() time.Time {
 		if node := k.node.Load(); node != nil {
 			return node.LogTime()
 		}
@@ -82,10 +82,17 @@ func newTimekeeper(m *member, p *sim.Process) *timekeeper {
 	return k
 }
 
+// skip adds the skipped time to a reading of a machine's clock.
+func (k *timekeeper) skip(t time.Time) time.Time {
+	return t.Add(time.Duration(k.run.skipped.Load()))
+}
+
+func (k *timekeeper) now() time.Time { return k.skip(k.process.Now()) }
+
 // stamp implements raftstore.Config.Stamp.
 func (k *timekeeper) stamp(*raftlogv1.Command) (time.Time, error) {
 	if k.run.plan.bug == bugWallClock {
-		return k.process.Now(), nil
+		return k.now(), nil
 	}
 	return k.time.Now(), nil
 }
@@ -105,7 +112,8 @@ func (k *timekeeper) List() []abi.Address {
 func (k *timekeeper) Clock(ctx context.Context, who abi.Address) (time.Time, error) {
 	for _, m := range k.node.Load().Members().List() {
 		if m.Address == who {
-			return k.process.ReadClock(ctx, m.Member)
+			at, err := k.process.ReadClock(ctx, m.Member)
+			return k.skip(at), err
 		}
 	}
 	return time.Time{}, raftstore.ErrUnavailable

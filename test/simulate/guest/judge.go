@@ -183,7 +183,7 @@ func (j *judge) conclude() {
 	slices.SortStableFunc(j.digests, func(a, b digest) int { return int(a.index) - int(b.index) })
 	h := &history{
 		judge: j, done: make(map[state.Index]answer), fences: make(map[abi.TaskID]uint64),
-		tally: newTally(),
+		tally: newTally(j.run),
 	}
 	if err := j.auditor.Replay(lives[0].machine.Disk, h.visit); err != nil {
 		j.run.brokenf("the log does not explain the observed history: %w", err)
@@ -193,6 +193,7 @@ func (j *judge) conclude() {
 		j.run.brokenf("%w", err)
 		return
 	}
+	j.run.countStakes(h.last.View())
 	if err := j.run.expireStudies(h.last); err != nil {
 		j.run.brokenf("%w", err)
 	}
@@ -280,7 +281,7 @@ func (h *history) compareDigests(s *state.State) error {
 	return nil
 }
 
-// checkFence checks that a result is one of the latest lease.
+// checkFence follows leases and assignments, and checks that a result is one of the latest lease.
 func (h *history) checkFence(cmd *raftlogv1.Command, resp state.Response) error {
 	if resp.Code != state.CodeOK || resp.Existing {
 		return nil
@@ -293,11 +294,16 @@ func (h *history) checkFence(cmd *raftlogv1.Command, resp state.Response) error 
 		if err := proto.Unmarshal(cmd.GetBody(), m); err != nil {
 			return err
 		}
-		want := outputOf(resp.Task, h.fences[resp.Task])
+		want := h.run.plan.output(resp.Task, h.fences[resp.Task])
+		if p := h.run.player(abi.Address(m.GetNode())); p != nil && p.forges {
+			want = wrongOutput(resp.Task)
+		}
 		if !bytes.Equal(m.GetOutputs()[0].GetDigest(), want[:]) {
 			return fmt.Errorf("task %s: the accepted result is not from its latest lease, %d",
 				resp.Task, h.fences[resp.Task])
 		}
+	case raftlogv1.CommandType_COMMAND_TYPE_ASSIGN_WORK, raftlogv1.CommandType_COMMAND_TYPE_JUDGE_TASK:
+		return h.visitPool(cmd, resp)
 	default:
 	}
 	return nil

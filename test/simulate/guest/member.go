@@ -167,7 +167,7 @@ func (m *member) config(k *timekeeper, founders []raftstore.Member, fatal func(e
 ) raftstore.Config {
 	p := k.process
 	return raftstore.Config{
-		Disk: m.machine.Disk.Attach(p), NodeID: m.at.Address, Now: p.Now, OnFatal: fatal,
+		Disk: m.machine.Disk.Attach(p), NodeID: m.at.Address, Now: k.now, OnFatal: fatal,
 		Log:       slog.New(&reporter{run: m.run, name: m.machine.Name(), process: p}),
 		FreeBytes: m.machine.Disk.FreeBytes, Peers: p.Peers(), Endpoint: m.at.Endpoint,
 		Members: founders, SnapshotEntries: snapshotEntries, TrailingEntries: trailingEntries,

@@ -98,9 +98,12 @@ type queue struct{ *life }
 // Queued implements sched.Queue.
 func (q *queue) Queued(ctx context.Context, limit int) ([]sched.Candidate, error) {
 	var list []sched.Candidate
+	now := q.time.Now()
 	err := q.read(ctx, func(v *state.View) error {
 		for _, t := range v.LeasableTasks(state.LeaseFilter{Node: q.at.Address}, limit) {
-			list = append(list, sched.Candidate{ID: t.ID})
+			if !leftToBonded(v, &t, now) {
+				list = append(list, sched.Candidate{ID: t.ID})
+			}
 		}
 		return nil
 	})
@@ -156,7 +159,7 @@ func (r *runner) Run(ctx context.Context, lease sched.Lease) {
 	// The outcome is recorded also when the attempt was ended from outside.
 	ctx = r.ctx
 	lease.Computed()
-	output := outputOf(lease.ID, lease.Fence)
+	output := r.run.plan.output(lease.ID, lease.Fence)
 	finish := &raftlogv1.FinishTask{
 		TaskId: lease.ID[:], Node: r.at.Address[:], Fence: lease.Fence,
 		Outputs: []*raftlogv1.NamedDigest{{Name: "y", Digest: output[:]}},
@@ -210,15 +213,17 @@ func (l *life) attest(wake <-chan struct{}) {
 	defer tick.Stop()
 	for {
 		var owed, proved, promised []state.Task
+		now := l.time.Now()
 		if err := l.node.ReadStale(func(v *state.View) error {
-			owed, proved = v.LeasedTasks(l.at.Address), v.ProvedTasks(workers)
+			owed, proved = v.LeasedTasks(l.at.Address), v.ProvedTasks(taskClients*tasksEach)
+			proved = slices.DeleteFunc(proved, func(t state.Task) bool { return leftToBonded(v, &t, now) })
 			promised = v.PromisedTasks(l.at.Address, v.Setup().Digest, promisesTaken)
 			return nil
 		}); err != nil {
 			return
 		}
 		l.prove(slices.DeleteFunc(owed, func(t state.Task) bool { return !t.Attestation.Proving() }))
-		for i := range proved {
+		for i := range min(len(proved), workers) {
 			l.check(&proved[i])
 		}
 		for i := range promised {
@@ -283,7 +288,12 @@ func (l *life) record(t *state.Task) {
 	}
 }
 
-// check judges a proof of another node. A few are rejected, by all alike.
+// sound is the verdict of all trusted validators. They reject forgeries and a few members' proofs.
+func (r *run) sound(t *state.Task) bool {
+	return !forged(t) && (r.player(t.Attestation.Lease.Node) != nil || t.Attestation.Bundle[0] > 16)
+}
+
+// check judges a proof of another node.
 func (l *life) check(t *state.Task) {
 	a := &t.Attestation
 	for _, v := range a.Verdicts {
@@ -296,7 +306,7 @@ func (l *life) check(t *state.Task) {
 	}
 	verdict := &raftlogv1.JudgeTask{
 		TaskId: t.ID[:], Validator: l.at.Address[:], BundleDigest: a.Bundle[:],
-		StatementDigest: a.Statement[:], Accepted: a.Bundle[0] > 16,
+		StatementDigest: a.Statement[:], Accepted: l.run.sound(t),
 		Signature: make([]byte, state.SignatureBytes),
 	}
 	verdict.Signature[0] = 1

@@ -58,6 +58,9 @@ func command[B state.Body](r *run, signer abi.Address, body B) (*raftlogv1.Comma
 		signVoucher(voucher, request, r.people[abi.Address(voucher.GetClient())])
 	}
 	r.mu.Unlock()
+	if m, ok := any(body).(*raftlogv1.JudgeTask); ok && abi.Address(m.GetValidator()) != signer {
+		signs = false // a relayed verdict keeps its pool's signature
+	}
 	if !signs || redeems {
 		return state.NewCommand(request, body)
 	}

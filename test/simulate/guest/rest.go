@@ -24,6 +24,7 @@ func (r *run) comeToRest() time.Duration {
 			r.brokenf("no rest: %s", why)
 			break
 		}
+		r.skipWait()
 		pause(r.ctx, restPause)
 		r.judge.look()
 	}
@@ -48,6 +49,9 @@ func (r *run) restless() string {
 		var here state.Index
 		_ = l.node.ReadStale(func(v *state.View) error {
 			here = v.Index()
+			if v.HasAssignments() {
+				open = "assignments are left"
+			}
 			for _, t := range v.Tasks(state.TaskFilter{}, taskClients*tasksEach) {
 				if t.Open() {
 					open = fmt.Sprintf("%s is %s, its attestation %s, fence %d of %s", t.ID, t.State,

@@ -89,6 +89,7 @@ func (r *run) restore() {
 	r.dropLeases(saved)
 	for r.restless() != "" {
 		r.why = "after a restore: " + r.restless()
+		r.skipWait()
 		if !pause(r.ctx, restPause) {
 			return
 		}
@@ -147,7 +148,7 @@ func (r *run) checkRestored(saved *backup, before uint64) error {
 				list[saved.receipts].Work != before) {
 				return fmt.Errorf("no receipt names the %d of before", before)
 			}
-			return nil
+			return r.checkPools(v)
 		}); err != nil {
 			return err
 		}

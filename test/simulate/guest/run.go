@@ -39,6 +39,10 @@ type run struct {
 	world *sim.World
 	story *story
 	judge *judge
+	// players are the pools, if the seed has any.
+	players []player
+	// skipped is the time that all clocks have skipped, in nanoseconds.
+	skipped atomic.Int64
 
 	// ctx ends with the run, busy with the time for new work, storm with the time for faults.
 	ctx, busy, storm context.Context //nolint:containedctx // they are the phases of the run
@@ -77,6 +81,9 @@ func newRun(p plan, s *story) *run {
 		seals: make(map[uint64]sealed),
 	}
 	r.meet("admin")
+	if p.hasPools() {
+		r.meetPlayers()
+	}
 	r.world = sim.NewWorld(sim.Config{Rand: r.rand.Fork(), Now: trueTime, Note: s.tell})
 	r.judge = newJudge(r)
 	return r

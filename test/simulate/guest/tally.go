@@ -16,6 +16,7 @@ import (
 // tally is a simple model of the books: what everybody is worth, whatever it is in. It goes by what
 // was asked for and answered, and by how tasks ended; it does not look at where units are.
 type tally struct {
+	run   *run
 	worth map[abi.Address]int64
 	// price is that of a run, burnt counts the licences that were burnt for.
 	price, burnt uint64
@@ -25,6 +26,7 @@ type tally struct {
 	// vouchers are the redeemed ones, by the number of their receipt.
 	vouchers map[uint64]order
 	studies  map[abi.Digest]*studyModel
+	stakes   map[abi.TaskID]*stakeModel
 	// counted are the tasks that need no receipt any more: those that have one, and those that ended
 	// below the level that has receipts. Some of unsure ended in the entry that raised it.
 	counted, unsure map[abi.TaskID]bool
@@ -37,11 +39,11 @@ type order struct {
 	price uint64
 }
 
-func newTally() *tally {
+func newTally(r *run) *tally {
 	return &tally{
 		worth: map[abi.Address]int64{}, orders: map[abi.TaskID]order{}, vouchers: map[uint64]order{},
 		counted: map[abi.TaskID]bool{}, unsure: map[abi.TaskID]bool{},
-		studies: map[abi.Digest]*studyModel{},
+		studies: map[abi.Digest]*studyModel{}, stakes: map[abi.TaskID]*stakeModel{}, run: r,
 	}
 }
 
@@ -144,7 +146,7 @@ func (t *tally) entry(v *state.View) error {
 		b.Burnt; sum != b.Issued {
 		return fmt.Errorf("%d were issued, but the balances total %d", b.Issued, sum)
 	}
-	return nil
+	return t.run.checkPools(v)
 }
 
 // settle counts how tasks ended. Only what was proved is paid: 80 parts of 100 to the node, 10 to
@@ -156,7 +158,7 @@ func (t *tally) settle(v *state.View) (validators int64) {
 			continue
 		}
 		t.worth[o.payer] -= int64(o.price)
-		t.worth[task.Attestation.Lease.Node] += int64(o.price / 100 * 80)
+		t.payMiner(&task, o.price/100*80)
 		t.worth[admin] += int64(o.price / 100 * 10)
 		validators += int64(o.price / 100 * 8)
 	}
@@ -170,6 +172,9 @@ func (t *tally) compare(v *state.View) error {
 	for i, e := range v.OpenReceipts() {
 		switch e.Kind {
 		case receipt.Validating:
+			if !e.Node.IsZero() {
+				continue // payMiner has predicted it
+			}
 			t.worth[e.People.Payee] += int64(e.ToValidators)
 			validators -= int64(e.ToValidators)
 			t.moves++
@@ -222,7 +227,8 @@ func (t *tally) checkReceipt(v *state.View, e *receipt.Entry) error {
 	if proven {
 		paid = o.price
 	}
-	if e.Proven != proven || e.Done != (task.State == state.TaskDone) || e.Amount != paid ||
+	if e.Proven != (proven && !task.Attestation.ByRerun) || proven && forged(&task) ||
+		e.Done != (task.State == state.TaskDone) || e.Amount != paid ||
 		(e.Refund != 0) != (o.price > 0 && !proven) {
 		return fmt.Errorf("task %s is %s, its proof %s, price %d; %+v", e.Task, task.State,
 			task.Attestation.State, o.price, e.Receipt)

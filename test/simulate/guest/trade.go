@@ -59,9 +59,13 @@ func (r *run) openBooks() {
 	}
 	close(r.trades)
 	r.work.Go(r.backNodes)
-	r.work.Go(r.publishSeals)
-	r.work.Go(func() { r.runStudies(false) })
-	r.work.Go(func() { r.runStudies(true) })
+	if r.plan.hasPools() {
+		r.work.Go(r.openPools)
+	} else {
+		r.work.Go(r.publishSeals)
+		r.work.Go(func() { r.runStudies(false) })
+		r.work.Go(func() { r.runStudies(true) })
+	}
 	for i := range taskClients {
 		r.work.Go(func() { r.trade(i) })
 	}
@@ -186,6 +190,9 @@ func (r *run) order(client int, m *raftlogv1.SubmitTask) {
 	}
 	m.MaxPrice = priceMax
 	m.Attestation = raftlogv1.AttestationPolicy_ATTESTATION_POLICY_PROOF
+	if r.plan.reruns(abi.TaskID(m.GetTaskId())) {
+		m.Attestation = raftlogv1.AttestationPolicy_ATTESTATION_POLICY_RERUN
+	}
 	if r.rand.Chance(300) {
 		payer := r.client((client + 1) % taskClients)
 		m.Payer = payer[:]
