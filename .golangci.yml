@@ -103,6 +103,7 @@ linters:
             - github.com/cerberus-host/cerberus/internal/errcodes
             - github.com/cerberus-host/cerberus/internal/level
             - github.com/cerberus-host/cerberus/internal/order
+            - github.com/cerberus-host/cerberus/internal/pool
             - github.com/cerberus-host/cerberus/internal/study/signed
             - github.com/cerberus-host/cerberus/proofs/attest
             - github.com/cerberus-host/cerberus/proofs/receipt

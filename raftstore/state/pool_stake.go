@@ -100,7 +100,7 @@ func (c *call) judgeBlind(m *raftlogv1.JudgeTask, who abi.Address) *Error {
 	if a.claim != old.Attestation.Statement || checkVerdict(old, &verdict) != nil ||
 		c.mayJudge(old, who) != nil {
 		c.takeBack(a, "")
-		return nil
+		return nil //nolint:nilerr // the claim is recorded although the verdict does not count
 	}
 	c.putAssignment(a)
 	t := *old

@@ -3,7 +3,7 @@ package otlp
 import (
 	"context"
 	"fmt"
-	"math/rand/v2"
+	"math/rand/v2" //nolint:depguard // jitter needs no secure source
 	"net/http"
 	"slices"
 	"strconv"

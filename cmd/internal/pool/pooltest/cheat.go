@@ -108,7 +108,8 @@ func Send(
 	req := &cerberusv1.ReportRequest{
 		Task: task, Fence: fence, Digest: d[:], TotalBytes: int64(len(data)),
 	}
-	for req.Data = range slices.Chunk(data, blob.PostedBytes) {
+	for piece := range slices.Chunk(data, blob.PostedBytes) {
+		req.Data = piece
 		resp, err := node.Report(ctx, req)
 		if err != nil || resp.GetEnded() {
 			return resp.GetEnded(), err

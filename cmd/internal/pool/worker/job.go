@@ -76,7 +76,7 @@ func (j *job) subject() validator.Subject {
 	return validator.Subject{
 		Task: j.Task, Module: j.Module, Args: j.Args, Program: j.Program, Plan: j.Plan,
 		KeySet: j.KeySet, Client: j.Client, Node: j.Key.Address(), Inputs: j.Inputs, Outputs: j.outputs,
-		Setup: j.Job.Setup, ProofVersion: identity.Version(j.ProofVersion), ByRerun: j.Job.Setup.IsZero(),
+		Setup: j.Setup, ProofVersion: identity.Version(j.ProofVersion), ByRerun: j.Setup.IsZero(),
 	}
 }
 
@@ -134,7 +134,7 @@ func (j *job) perform(ctx context.Context) (done string, err error) {
 	if j.Job, err = JobOf(j.assignment); err != nil {
 		return "", err
 	}
-	if j.Job.Setup.IsZero() && (j.bonded || j.Validator) && j.release != j.Release {
+	if j.Setup.IsZero() && (j.bonded || j.Validator) && j.release != j.Release {
 		// Another release may round differently, which could cost an honest pool its stake.
 		return "", errors.New("a rerun needs the node's release; install it")
 	}
