@@ -29,7 +29,10 @@ func (c *Client) SealAgain(s *Seal, change func(*seal.Record)) (*seal.Signed, []
 
 // PublishWithEnvelope signs and publishes a record with any envelope. It asks no member to confirm,
 // so the envelope stays unopened until the first question.
-func (c *Client) PublishWithEnvelope(ctx context.Context, s *seal.Signed, envelope []byte) error {
+// It calls uploaded before the publication, at which members open the envelope.
+func (c *Client) PublishWithEnvelope(
+	ctx context.Context, s *seal.Signed, envelope []byte, uploaded func(),
+) error {
 	stored, err := c.readAuthored(s.Cluster, s.Name)
 	if err != nil {
 		return err
@@ -40,6 +43,7 @@ func (c *Client) PublishWithEnvelope(ctx context.Context, s *seal.Signed, envelo
 	if err != nil {
 		return err
 	}
+	uploaded()
 	body, _, _ := bytes.Cut(s.Text(), []byte("\nenvelope "))
 	body = fmt.Appendf(bytes.Clone(body), "\nenvelope %x\n", digest[:])
 	signature := c.identity.Sign(sha256.Sum256(body))

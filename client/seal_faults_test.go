@@ -129,7 +129,7 @@ func (r *faultRig) otherEnvelope(t *testing.T) {
 	for _, s := range r.seals {
 		_, envelope := r.sealAgain(t, s, func(*seal.Record) {})
 		signed, _ := r.sealAgain(t, s, func(record *seal.Record) { record.Serial = 2 })
-		if err := r.author.PublishWithEnvelope(t.Context(), signed, envelope); err != nil {
+		if err := r.author.PublishWithEnvelope(t.Context(), signed, envelope, func() {}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -142,11 +142,11 @@ func (r *faultRig) changedEnvelope(t *testing.T) {
 	third := func(record *seal.Record) { record.Serial = 3 }
 	for _, s := range r.seals {
 		signed, envelope := r.sealAgain(t, s, third)
-		if err := r.author.PublishWithEnvelope(t.Context(), signed, envelope); err != nil {
+		_, other := r.sealAgain(t, s, third)
+		replace := func() { replaceStoredFile(t, r.dirs[0], envelope, other) }
+		if err := r.author.PublishWithEnvelope(t.Context(), signed, envelope, replace); err != nil {
 			t.Fatal(err)
 		}
-		_, other := r.sealAgain(t, s, third)
-		replaceStoredFile(t, r.dirs[0], envelope, other)
 	}
 	r.neitherAnswers(t, "holders_away", "envelope is missing or damaged")
 
