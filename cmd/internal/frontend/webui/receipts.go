@@ -47,7 +47,7 @@ type brainSum struct {
 	// Asked counts the account's own questions, Work is what they took, Paid what they cost.
 	Asked, Work uint64
 	Paid        billing.Quantity
-	// AsNode is what its miners got for answers, AsOwner its part as the Brain's owner.
+	// AsNode is the account's pay for mining, and AsOwner its share as the Brain's owner.
 	AsNode, AsOwner billing.Quantity
 	// AsValidator is the pay of its bonded validators, and Forfeited the stakes that its pools lost.
 	AsValidator, Forfeited billing.Quantity
