@@ -3,7 +3,6 @@ package native
 import (
 	"context"
 	"fmt"
-	"sync"
 
 	"github.com/cerberus-host/cerberus/fhe"
 	"github.com/cerberus-host/cerberus/fhe/native/kernel"
@@ -22,7 +21,7 @@ type loadedPlan struct {
 	automorphisms map[uint64]*kernel.Automorphism
 	tileOrders    map[uint64]tileOrder
 	bytes         int64
-	frames        sync.Pool
+	frames        framePool
 }
 
 // Plan implements [fhe.LoadedPlan].
@@ -135,8 +134,8 @@ func (l *loadedPlan) Run(ctx context.Context, keys fhe.LoadedKeys, inputs []fhe.
 	if err := l.plan.CheckShapes(inputs); err != nil {
 		return nil, err
 	}
-	f, ok := l.frames.Get().(*frame)
-	if !ok {
+	f := l.frames.get()
+	if f == nil {
 		f = newFrame(l)
 	}
 	out = l.results()
@@ -150,7 +149,7 @@ func (l *loadedPlan) Run(ctx context.Context, keys fhe.LoadedKeys, inputs []fhe.
 	f.keys = nil
 	clear(f.limbs[:l.layout.inputs])
 	clear(f.limbs[l.layout.results:l.layout.own])
-	l.frames.Put(f)
+	l.frames.put(f)
 	return out, nil
 }
 
