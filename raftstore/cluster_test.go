@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
@@ -119,4 +120,17 @@ func TestCloseInACluster(t *testing.T) {
 		c.Wait(id)
 	}
 	c.Agree()
+}
+
+func TestFollowersLearnOfCommitsAtOnce(t *testing.T) {
+	// NewCluster waits for the first barrier, whose commit only the library announces.
+	var pause time.Duration
+	c := raftstoretest.NewCluster(t, 3, func(cfg *raftstore.Config) { cfg.CommitPause = pause })
+	pause = time.Hour
+	for _, id := range c.All() {
+		c.Stop(id)
+		c.Start(id)
+	}
+	found(t, c)
+	c.Agree(c.All()...)
 }

@@ -75,8 +75,8 @@ type Config struct {
 	// one. It must be the same on all members; 0 is HeartbeatDefault, or HeartbeatPeersDefault
 	// with Peers.
 	Heartbeat time.Duration
-	// CommitPause is how long a follower waits, at most twice, to hear that an entry is
-	// committed when no other one follows it; 0 is CommitPauseDefault.
+	// CommitPause is the interval, randomly up to doubled, at which an idle leader repeats the
+	// commit index to its followers; 0 is CommitPauseDefault.
 	CommitPause time.Duration
 	// SnapshotEntries, TrailingEntries and SnapshotInterval decide when a snapshot is
 	// taken and how much of the log stays; 0 is the default of each.

@@ -19,9 +19,6 @@
 //
 // # Caveats
 //
-// A read on a follower waits for the leader's latest entries, which takes 25 to 50 ms in an idle
-// cluster; see [Config.CommitPause].
-//
 // A failed write or fsync of the log is fatal, because the content of the disk is unknown
 // afterwards. The node stops, calls [Config.OnFatal] and must be restarted. Corruption of any file
 // is detected when the node opens, and corrupt data is never served; see DESIGN.md for the

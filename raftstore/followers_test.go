@@ -111,3 +111,20 @@ func TestHeardCommit(t *testing.T) {
 		}
 	}
 }
+
+type position struct{ commit, last, term uint64 }
+
+func (p position) CommitIndex() uint64 { return p.commit }
+func (p position) LastIndex() uint64   { return p.last }
+func (p position) CurrentTerm() uint64 { return p.term }
+
+func TestCommitNoticeIsCurrent(t *testing.T) {
+	notice := &raft.AppendEntriesRequest{Term: 2, LeaderCommitIndex: 7}
+	for p, want := range map[position]bool{
+		{7, 7, 2}: true, {6, 7, 2}: false, {7, 8, 2}: false, {8, 8, 2}: false, {7, 7, 3}: false,
+	} {
+		if got := isCurrent(notice, p); got != want {
+			t.Errorf("isCurrent at %+v = %t, want %t", p, got, want)
+		}
+	}
+}

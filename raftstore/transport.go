@@ -1,6 +1,7 @@
 package raftstore
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -70,6 +71,8 @@ type transport struct {
 	// received is closed when receive has returned.
 	received chan struct{}
 	wedge    wedge
+	// notices has the calls of announceCommit.
+	notices sync.WaitGroup
 
 	// beats is held for reading while a heartbeat is handled.
 	beats  sync.RWMutex
@@ -102,8 +105,47 @@ func (t *transport) AppendEntries(id raft.ServerID, target raft.ServerAddress,
 	if len(args.Entries) == 0 {
 		return nil
 	}
+	last := args.Entries[len(args.Entries)-1]
+	if resp.Success {
+		notice := *args // the library reuses args
+		notice.Entries, notice.LeaderCommitIndex = nil, last.Index
+		notice.PrevLogEntry, notice.PrevLogTerm = last.Index, last.Term
+		t.notices.Go(func() { t.announceCommit(id, target, &notice) })
+	}
 	// The library counts the follower's copy when this returns, and the own one already.
-	return t.store.settle(args.Entries[len(args.Entries)-1].Index, t.ended)
+	return t.store.settle(last.Index, t.ended)
+}
+
+// announceCommit sends a follower the commit index as soon as its last entry is committed. The
+// library sends the same request, but only after [Config.CommitPause].
+func (t *transport) announceCommit(
+	id raft.ServerID, target raft.ServerAddress, notice *raft.AppendEntriesRequest,
+) {
+	ctx, stop := context.WithTimeout(context.Background(), t.node.cfg.CommitPause)
+	defer stop()
+	if t.node.fsm.wait(ctx, LogIndex(notice.LeaderCommitIndex), t.ended) != nil {
+		return
+	}
+	if l := t.node.library.Load(); l != nil && isCurrent(notice, l.raft) {
+		// After a failure, the library's next request carries the index.
+		_ = t.AppendEntries(id, target, notice, new(raft.AppendEntriesResponse))
+	}
+}
+
+// A logPosition is the progress of the library's log.
+type logPosition interface {
+	CommitIndex() uint64
+	LastIndex() uint64
+	CurrentTerm() uint64
+}
+
+// isCurrent reports whether the entry that a notice names is committed, and is the last one.
+//
+// In a later term, another leader's entry may have been committed at that index. Terms only grow,
+// so the term is read last.
+func isCurrent(notice *raft.AppendEntriesRequest, log logPosition) bool {
+	index := notice.LeaderCommitIndex
+	return log.CommitIndex() == index && log.LastIndex() == index && log.CurrentTerm() == notice.Term
 }
 
 // InstallSnapshot implements raft.Transport.
@@ -141,6 +183,7 @@ func (t *transport) SetHeartbeatHandler(handle func(raft.RPC)) {
 func (t *transport) Close() error {
 	err := t.NetworkTransport.Close()
 	<-t.received
+	t.notices.Wait()
 	t.beats.Lock()
 	defer t.beats.Unlock()
 	t.closed = true
