@@ -5,7 +5,7 @@
 source "$(dirname "$0")/lib.sh"
 
 domain=cerberus.test.svc.cluster.local
-make_network cerberus-{0,1,2}.$domain
+make_network cerberus-{0,1,2}.$domain miner
 unpack_image
 
 openssl genrsa -out accounts.key 2048 2>/dev/null
@@ -136,3 +136,20 @@ start_pod cerberus-1
 eventually probe cerberus-1 readinessProbe
 ask_verified cerberus
 ok "a pod that lost its volume joins as a new node, and a member ignores the used token"
+
+cerberus pool add pool.key >pool.log
+for pod in cerberus-{0,1,2}; do
+  stop_mining "$pod"
+  eventually probe "$pod" readinessProbe
+done
+install -d -g 65532 -m 2775 pods/miner/{data,tmp,pool}
+install -g 65532 -m 440 pool.key pods/miner/pool/key
+kubectl get deployment cerberus-miner --output json | jq '.spec.template.spec | {
+  args: .containers[0].args, env: [], groups: [.securityContext.fsGroup],
+  mounts: .containers[0].volumeMounts
+    | map(select(.name != "ca") | {from: "pods/miner/\(.name)", to: .mountPath, readOnly})
+}' >miner.json
+start_container miner <miner.json
+ask_worker cerberus
+stop_container miner
+ok "a container with a worker's arguments proves an answer, and stops cleanly"

@@ -3,7 +3,7 @@
 # shellcheck source=lib.sh
 source "$(dirname "$0")/lib.sh"
 
-make_network node{1,2,3}
+make_network node{1,2,3} miner
 unpack_image
 
 # The steps of docs/DEPLOY.md, by a user whose group is 1000.
@@ -17,19 +17,21 @@ expect '^node1 node2 node3$' jq -r '.services | keys | join(" ")' compose.json
 expect '^miner$' docker-compose --profile workers config --services
 ok "docker compose config accepts the file"
 
-for name in node{1,2,3}; do
+start_service() {
+  local name=$1
   # A new volume inherits the owner and mode of the image's directory.
   cp -a image/rootfs/var/lib/cerberus "$name"
   install -d -m 1777 "$name-tmp"
   jq --arg name "$name" --arg dir "$PWD/" '.secrets as $secrets | .services[$name] | {
     args: .command, env: .environment | to_entries | map("\(.key)=\(.value)"),
     groups: .group_add | map(tonumber),
-    mounts: [(.volumes[] | {from: .source, to: .target, readOnly: .read_only}),
+    mounts: [(.volumes[] | {from: (.source // $name), to: .target, readOnly: .read_only}),
       (.secrets[] | {from: $secrets[.source].file, to: .target, readOnly: true}),
       (.tmpfs[] | {from: "\($name)-tmp", to: .}) | .from |= ltrimstr($dir)]
   }' compose.json >"$name.json"
   start_container "$name" <"$name.json"
-done
+}
+for name in node{1,2,3}; do start_service "$name"; done
 mapfile -t check < <(jq -r '.services.node1.healthcheck.test[1:][]' compose.json)
 for name in node{1,2,3}; do eventually runc exec "$name" "${check[@]}"; done
 
@@ -40,3 +42,16 @@ cerberus brain register archive/share/brains/sentiment.wasm --brain 1 --activate
 ask_verified cerberus
 eventually cerberus doctor
 ok "the three services pass their health checks and prove an answer"
+
+cerberus pool add cluster/pool.key >pool.log
+chgrp 1000 cluster/pool.key
+chmod g+r cluster/pool.key
+for name in node{1,2,3}; do
+  stop_mining "$name"
+  eventually runc exec "$name" "${check[@]}"
+done
+docker-compose --profile workers config --format json >compose.json
+start_service miner
+ask_worker cerberus
+stop_container miner
+ok "the service miner proves an answer, and stops cleanly"

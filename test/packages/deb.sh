@@ -41,7 +41,7 @@ mkdir debian/etc/systemd/system/cerberus.service.d
 printf '[Service]\nSystemCallErrorNumber=\n' >debian/etc/systemd/system/cerberus.service.d/kill.conf
 inside systemctl daemon-reload
 inside systemctl --quiet enable --now cerberus
-inside journalctl --follow --unit cerberus >journal.log &
+inside journalctl --follow --unit 'cerberus*' >journal.log &
 journal=$!
 eventually inside cerberus status
 inside cerberus brain register /usr/share/cerberus/brains/sentiment.wasm --brain 1 --activate >brain.log
@@ -70,6 +70,16 @@ ask_verified inside cerberus
 inside systemctl stop cerberus
 unit_has Result success || die "the node stopped with the result $(unit Result)"
 ok "an upgrade leaves the node running, systemd restarts it after a crash, and it stops cleanly"
+
+echo CERBERUS_ROLES=voter,validator >>debian/etc/cerberus/node.env
+inside systemctl start cerberus
+eventually inside cerberus pool add pool.key
+inside install -m 400 pool.key /etc/cerberus/pool.key
+inside systemctl --quiet enable --now cerberus-worker@mine
+ask_worker inside cerberus
+inside systemctl stop cerberus-worker@mine cerberus
+expect '^success$' inside systemctl show --value --property Result cerberus-worker@mine
+ok "the confined worker proves an answer, and stops cleanly"
 
 echo CERBERUS_WORKERS=many >>debian/etc/cerberus/node.env
 inside systemctl start cerberus

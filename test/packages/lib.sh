@@ -44,6 +44,14 @@ ask_verified() {
   expect 'attestation: +verified' "$@" ask sentiment "a joy from start to end"
 }
 
+# ask_worker COMMAND... is like ask_verified, and requires that the only pool gave the answer.
+ask_worker() {
+  ask_verified "$@"
+  eventually pool_has_worked "$@"
+}
+
+pool_has_worked() { "$@" pool list --json | jq --exit-status '.pools[0].accepted > 0'; }
+
 # unpack_image has skopeo read the image and umoci unpack it into the runtime bundle ./image.
 unpack_image() {
   skopeo --insecure-policy copy --quiet "docker-archive:$stem.image.tar:cerberus:$version" oci:oci:node
@@ -85,6 +93,10 @@ start_container() {
     | .mounts += [$want.mounts[], {from: "hosts", to: "/etc/hosts", readOnly: true}
       | {source: "\($dir)/\(.from)", destination: .to, type: "bind",
         options: ["bind", if .readOnly then "ro" else "rw" end]}]' >"bundles/$1/config.json"
+  run_container "$1"
+}
+
+run_container() {
   runc run --bundle "bundles/$1" "$1" >>"$1.log" 2>&1 &
   containers[$1]=$!
 }
@@ -95,6 +107,15 @@ stop_container() {
   runc kill "$1" TERM
   wait "${containers[$1]}" || die "$1 exited with status $?"
   unset "containers[$1]"
+}
+
+# stop_mining NAME restarts a node's container without the role miner.
+stop_mining() {
+  local config=bundles/$1/config.json
+  stop_container "$1"
+  jq '.process.env += ["CERBERUS_ROLES=voter,validator"]' "$config" >"$config.new"
+  mv "$config.new" "$config"
+  run_container "$1"
 }
 
 # runc removes a container's control groups only when it deletes the container.
