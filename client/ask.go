@@ -53,6 +53,9 @@ type Result struct {
 	// if the attestation is verified.
 	Engine string `json:"engine"`
 	Gas    uint64 `json:"gas"`
+	// BondedPool is the address of the stranger's pool that computed the answer, if one did: see
+	// [OpenOptions.Outsource].
+	BondedPool string `json:"bonded_pool,omitempty"`
 	// Work is what the Plan costs, as this client counts it: products modulo a prime,
 	// squeeze.StepWork of which are an FHE step.
 	Work int64 `json:"work"`

@@ -106,6 +106,9 @@ func (b *Brain) collect(
 	}
 	r.Task = fmt.Sprintf("%x", done.GetId())
 	r.Engine, r.Gas, r.Cost = clean(done.GetEngine()), done.GetGas(), costOf(done)
+	if done.GetBonded() {
+		r.BondedPool = fmt.Sprintf("0x%.20x", done.GetNode())
+	}
 	nodeTimings(done, &r.Timings)
 	return how.outputs(done)
 }

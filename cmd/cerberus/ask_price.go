@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -115,17 +114,15 @@ func (g *globals) askToPay(p gateway.Priced, questions int) error {
 
 // noticePrice tells what the answers to a table's rows cost together.
 func (g *globals) noticePrice(sheet *gateway.Sheet) error {
-	if sheet.Price == "" || g.quiet {
-		return nil
+	switch answered := len(sheet.Rows) - sheet.Refused; {
+	case g.quiet:
+	case sheet.Charged != "":
+		return g.noticeLine(fmt.Sprintf("%d answers and the rows that the Brain refused cost %s units",
+			answered, sheet.Charged))
+	case sheet.Price != "":
+		return g.noticeLine(fmt.Sprintf("%d answers cost %s units", answered, sheet.Price))
 	}
-	answered := len(sheet.Rows) - sheet.Refused
-	text := fmt.Sprintf("%d answers cost %s units", answered, sheet.Price)
-	ran := func(r gateway.Row) bool { return errors.Is(r.Why, client.ErrNoAnswer) }
-	if slices.ContainsFunc(sheet.Rows, ran) {
-		text += "; the tasks of rows that the Brain refused are charged too: see `cerberus account " +
-			"statement`"
-	}
-	return g.noticeLine(text)
+	return nil
 }
 
 // costLine says what a question cost, and when that is paid; empty if it cost nothing.

@@ -49,6 +49,9 @@ func (g *globals) printResult(r *client.Result, text, precision string) error {
 	if r.Attestation.State == client.AttestationMembers {
 		return g.printSealedResult(r, text)
 	}
+	if r.BondedPool != "" {
+		text += "\n  outsourced to the bonded pool " + r.BondedPool
+	}
 	if g.brief() {
 		return g.printf("%s\n%s%s%s", text, noticeLines(r.Notices), briefAttestation(r),
 			costLine(r.Cost, r.Task))

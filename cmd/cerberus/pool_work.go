@@ -15,6 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/pool/worker"
 	"github.com/cerberus-host/cerberus/host/config"
@@ -135,6 +136,11 @@ func (g *globals) joinPool(ctx context.Context, o *opened, f *workerFlags) (*ide
 	if err != nil && f.brain != "" {
 		return nil, err
 	}
+	if f.bond != "" && f.role == roleValidator {
+		if err := checkRerunBrain(ctx, o, f.brain); err != nil {
+			return nil, err
+		}
+	}
 	path := cmp.Or(f.pool, filepath.Join(g.home, fmt.Sprintf("pool-%s-%d.key", f.role, id)))
 	key, err := poolKey(path, f.brain != "")
 	if err != nil {
@@ -162,4 +168,14 @@ func (g *globals) joinPool(ctx context.Context, o *opened, f *workerFlags) (*ide
 	}
 	return key, g.noticeLine(fmt.Sprintf("%s units are bonded; `cerberus pool remove %s` returns them",
 		f.bond, shellQuote(path)))
+}
+
+// checkRerunBrain fails unless a Brain can have work for a bonded validator.
+func checkRerunBrain(ctx context.Context, o *opened, number string) error {
+	d, err := o.Describe(ctx, number)
+	if err == nil && d.Manifest().CheckedBy != abi.CheckRerun {
+		return usagef("a bonded validator only repeats runs, and the answers of %s are not checked "+
+			"that way: choose another Brain, or run `cerberus mine`", plain(d.Name()))
+	}
+	return err
 }

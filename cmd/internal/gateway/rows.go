@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/billing"
@@ -48,6 +49,9 @@ type Sheet struct {
 	Refused int `json:"refused"`
 	// Price is the sum of the answers' prices; empty if they were free.
 	Price string `json:"price,omitempty"`
+	// Charged is the table's whole cost. It is set only if the Brain refused rows, whose tasks are
+	// charged too.
+	Charged string `json:"charged,omitempty"`
 	// Ignored names the columns that stayed on this machine.
 	Ignored []string `json:"ignored,omitempty"`
 	NotFor  string   `json:"not_for,omitempty"`
@@ -101,6 +105,10 @@ func (g *Gateway) Rows(ctx context.Context, t Table) (*Sheet, error) {
 		err = t.ask(ctx, paying, r, table, sheet)
 		var signed bool
 		paid, signed = r.release()
+		refused := func(row Row) bool { return errors.Is(row.Why, client.ErrNoAnswer) }
+		if paid > 0 && slices.ContainsFunc(sheet.Rows, refused) {
+			sheet.Charged = paid.String()
+		}
 		return signed || len(sheet.Rows) > 0, err
 	})
 	if err = finish(err); err != nil || !t.Strict {

@@ -66,6 +66,16 @@ func TestRefusedRows(t *testing.T) {
 	r.wantSpent(g, "0.05")
 }
 
+func TestRefusedRowsAreInTheTotal(t *testing.T) {
+	t.Parallel()
+	r := newRig(t)
+	g := r.gateway(gateway.Options{Budget: "1"})
+	sheet, err := g.Rows(t.Context(), table("a\nabcdef\n", false))
+	if r.check(err); sheet.Price != "0.05" || sheet.Charged != "0.1" {
+		t.Errorf("got %+v, want the price of one task and the charge for two", sheet)
+	}
+}
+
 // TestChangeDuringRows checks that a table is not asked again after some of its rows were paid.
 func TestChangeDuringRows(t *testing.T) {
 	t.Parallel()

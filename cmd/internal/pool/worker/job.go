@@ -194,8 +194,8 @@ func (j *job) prove(ctx context.Context) error {
 			return err
 		}
 		if !verdict.Accepted {
-			return fmt.Errorf("the worker's own proof is invalid (%s): check this machine's memory",
-				verdict.Reason)
+			return fmt.Errorf("the worker's own proof is invalid (%s): check this machine's memory, "+
+				"and pass a good copy of the setup with --setup-dir", verdict.Reason)
 		}
 	}
 	return j.send(ctx, &cerberusv1.WorkReport{

@@ -206,6 +206,10 @@ func (r *rig) ask(brain abi.BrainID, o client.OpenOptions) func() *cerberusv1.Ta
 			return got == cerberusv1.AttestationState_ATTESTATION_STATE_SETTLED ||
 				got <= cerberusv1.AttestationState_ATTESTATION_STATE_NONE
 		})
+		named := result.BondedPool == "0x"+hex.EncodeToString(task.GetNode())
+		if named != task.GetBonded() {
+			r.t.Errorf("BondedPool = %q for the task %v", result.BondedPool, task)
+		}
 		return task
 	}
 }

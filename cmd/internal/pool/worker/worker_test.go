@@ -33,6 +33,7 @@ import (
 	"github.com/cerberus-host/cerberus/internal/retry"
 	"github.com/cerberus-host/cerberus/internal/slowtest"
 	"github.com/cerberus-host/cerberus/proofs/bundle"
+	"github.com/cerberus-host/cerberus/proofs/opening"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 	"github.com/cerberus-host/cerberus/proto/gen/cerberus/v1/cerberusv1connect"
 	"github.com/cerberus-host/cerberus/raftstore/state"
@@ -99,6 +100,29 @@ func TestCheatingMiner(t *testing.T) {
 		r.lab.want("0.8", "0")
 		r.wantFree(r.user, "999")
 	}
+}
+
+// A setup's digest does not cover its proving key, so a node could serve a wrong one.
+func TestInvalidProofIsNotSigned(t *testing.T) {
+	slowtest.Only(t)
+	t.Parallel()
+	var verifying, proving bytes.Buffer
+	good := hosttest.Setup(t)
+	must(t, errors.Join(good.WriteVerifier(&verifying), good.WriteProver(&proving)))
+	const pointBytes = 128
+	key := proving.Bytes()[:proving.Len()-abi.DigestBytes]
+	copy(key[len(key)-2*pointBytes:], key[len(key)-pointBytes:])
+	sum := abi.SumDigest(key)
+	bad, err := opening.ReadSetup(verifying.Bytes(), bytes.NewReader(append(key, sum[:]...)))
+	must(t, err)
+
+	r := newRig(t, 1)
+	r.validate()
+	p, answer := r.bond(proved, "10"), r.ask(proved, outsourced)
+	p.start(func(c *worker.Config) { c.Setup = bad }).await("own proof is invalid")
+	r.lab.start()
+	answer()
+	p.want("0", "0")
 }
 
 // Every other response with an assignment or to a report is lost.
