@@ -95,9 +95,7 @@ func download(ctx context.Context, dir string) error {
 		return err
 	}
 	defer func() { _ = os.RemoveAll(cache) }()
-	snapshot, err := hub.Fetch(ctx, base, hub.Options{
-		CacheDir: cache, Endpoint: os.Getenv("HF_ENDPOINT"), Token: os.Getenv("HF_TOKEN"),
-	})
+	snapshot, err := hub.Fetch(ctx, base, hub.Options{CacheDir: cache}.WithEnvironment())
 	if err != nil {
 		return err
 	}

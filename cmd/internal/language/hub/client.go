@@ -33,6 +33,7 @@ type client struct {
 	http                    *http.Client
 	retryDelay, idleTimeout time.Duration
 	offline                 bool
+	notice                  func(string)
 	// firstTimeout is not zero while a client that fails fast has had no response.
 	firstTimeout time.Duration
 }
@@ -49,12 +50,14 @@ func newClient(opts Options) (*client, error) {
 		retryDelay:  cmp.Or(opts.retryDelay, time.Second),
 		idleTimeout: cmp.Or(opts.idleTimeout, idleTimeout),
 		offline:     opts.Offline,
+		notice:      opts.Notice,
 	}
 	if opts.FailFast {
 		c.firstTimeout = cmp.Or(opts.firstTimeout, firstTimeout)
 	}
 	if strings.ContainsFunc(c.token, unicode.IsControl) {
-		return nil, errors.New("HF_TOKEN has a control character; set it to the token alone")
+		return nil, errors.New("HF_TOKEN or the stored token has a control character; " +
+			"set HF_TOKEN to the token alone")
 	}
 	c.http = &http.Client{Transport: opts.Transport, CheckRedirect: c.redirect}
 	return c, nil
@@ -90,7 +93,8 @@ func (c *client) get(
 	ctx context.Context, address string, offset int64, read func(http.Header, io.Reader) error,
 ) error {
 	if c.offline {
-		return fmt.Errorf("%w: HF_HUB_OFFLINE is set", ErrOffline)
+		return fmt.Errorf("%w: HF_HUB_OFFLINE or TRANSFORMERS_OFFLINE is set, and the model is not in "+
+			"the cache; unset it, or name the model's directory", ErrOffline)
 	}
 	caller := ctx
 	ctx, cancel := context.WithCancelCause(ctx)

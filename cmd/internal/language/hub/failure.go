@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"regexp"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/cerberus-host/cerberus/internal/retry"
@@ -15,12 +17,15 @@ const (
 	// attemptsMax bounds the consecutive attempts that make no progress.
 	attemptsMax = 5
 	// retryAfterMax bounds the pause that a server can ask for, in seconds.
-	retryAfterMax = 60
+	retryAfterMax = 300
 )
 
 var (
 	errGated = fmt.Errorf("%w: the model is gated; accept its terms on its page at the hub, "+
 		"and set HF_TOKEN to a token of that account", ErrDenied)
+	errRateLimit = errors.New("the hub's rate limit was reached")
+	// rateLimitReset matches the seconds until an exhausted quota returns, as in "api";r=0;t=55.
+	rateLimitReset = regexp.MustCompile(`;\s*r\s*=\s*0\s*;\s*t\s*=\s*(\d+)`)
 	// errRange reports that the server will not continue a file at the requested offset.
 	errRange = invalid("it does not have the requested range")
 )
@@ -47,12 +52,13 @@ func (c *client) statusError(response *http.Response) error {
 		return nil
 	case status == http.StatusRequestedRangeNotSatisfiable:
 		return errRange
-	case status == http.StatusRequestTimeout, status == http.StatusTooManyRequests, status >= 500,
+	case status == http.StatusTooManyRequests:
+		return &transientError{cause: errRateLimit, pause: requestedPause(response.Header)}
+	case status == http.StatusRequestTimeout, status >= 500,
 		denied && !c.isEndpoint(response.Request.URL): // A new request gets a new signed address.
-		seconds, _ := strconv.Atoi(response.Header.Get("Retry-After"))
 		return &transientError{
 			cause: fmt.Errorf("%.100q answered with status %d", response.Request.URL.Host, status),
-			pause: time.Duration(min(max(seconds, 0), retryAfterMax)) * time.Second,
+			pause: requestedPause(response.Header),
 		}
 	case code == "GatedRepo":
 		return errGated
@@ -64,9 +70,19 @@ func (c *client) statusError(response *http.Response) error {
 			ErrNotFound, c.endpoint.Host)
 	case denied:
 		return fmt.Errorf("%w by %s with status %d; check the name, and that HF_TOKEN is valid and "+
-			"may read this model", ErrDenied, c.endpoint.Host, status)
+			"may read this model, or repeat `hf auth login`", ErrDenied, c.endpoint.Host, status)
 	}
 	return invalid("it has the status %d", status)
+}
+
+// requestedPause returns the wait that a response asks for.
+func requestedPause(h http.Header) time.Duration {
+	text := h.Get("Retry-After")
+	if m := rateLimitReset.FindStringSubmatch(strings.Join(h.Values("Ratelimit"), ",")); m != nil {
+		text = m[1]
+	}
+	seconds, _ := strconv.Atoi(text)
+	return time.Duration(min(max(seconds, 0), retryAfterMax)) * time.Second
 }
 
 // retry calls attempt until it succeeds, fails for good, or has failed attemptsMax times in a row
@@ -82,11 +98,18 @@ func (c *client) retry(ctx context.Context, attempt func() (progress bool, err e
 			return ctx.Err()
 		case progress:
 			failures = 1
+		case failures == attemptsMax && errors.Is(transient.cause, errRateLimit):
+			return fmt.Errorf("%w: %w; try again later to resume, or set HF_TOKEN to the token of an "+
+				"account with a higher limit", ErrNetwork, errRateLimit)
 		case failures == attemptsMax:
 			return fmt.Errorf("%w after %d attempts: %w; check the connection to %s, "+
 				"and try again to resume", ErrNetwork, failures, transient.cause, c.endpoint.Host)
 		}
-		if err := retry.Sleep(ctx, max(c.retryDelay<<(failures-1), transient.pause)); err != nil {
+		pause := max(c.retryDelay<<(failures-1), transient.pause)
+		if c.notice != nil && errors.Is(transient.cause, errRateLimit) {
+			c.notice(fmt.Sprintf("Waiting %v for the hub's rate limit.", pause))
+		}
+		if err := retry.Sleep(ctx, pause); err != nil {
 			return err
 		}
 	}

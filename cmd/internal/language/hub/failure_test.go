@@ -9,6 +9,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -216,5 +217,34 @@ func TestOfflineUsesOnlyTheCache(t *testing.T) {
 	want := s.fetch(t, model)
 	if got, err := Fetch(t.Context(), model, offline); err != nil || got != want {
 		t.Errorf("got %v and %v, want %v", got, err, want)
+	}
+}
+
+func TestRateLimit(t *testing.T) {
+	for limit, want := range map[string]time.Duration{
+		`"api";r=0;t=55`:                     55 * time.Second,
+		`"pages";r=9;t=1, "api"; r=0; t=200`: 200 * time.Second,
+		`"api";r=0;t=99999999999999999999`:   300 * time.Second,
+		"":                                   20 * time.Second,
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			start, said := time.Now(), ""
+			_, err := Fetch(t.Context(), model, Options{
+				CacheDir: t.TempDir(), Notice: func(s string) { said = s },
+				Transport: roundTripper(func(r *http.Request) (*http.Response, error) {
+					return &http.Response{
+						StatusCode: http.StatusTooManyRequests, Request: r, Body: http.NoBody,
+						Header: http.Header{"Ratelimit": {limit}, "Retry-After": {"20"}},
+					}, nil
+				}),
+			})
+			got := time.Since(start) / (attemptsMax - 1)
+			if got != want || !strings.Contains(said, want.String()) {
+				t.Errorf("%s: waited %v and said %q, want %v", limit, got, said, want)
+			}
+			if !errors.Is(err, errRateLimit) || !strings.Contains(err.Error(), "HF_TOKEN") {
+				t.Errorf("%s: error %v", limit, err)
+			}
+		})
 	}
 }

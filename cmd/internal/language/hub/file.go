@@ -32,7 +32,7 @@ func smallFiles() []string {
 		"tokenizer.json", "tokenizer_config.json", "special_tokens_map.json", "added_tokens.json",
 		"vocab.txt", "chat_template.jinja", "chat_template.json",
 		"modules.json", "sentence_bert_config.json", "1_Pooling/config.json",
-		"config_sentence_transformers.json",
+		"config_sentence_transformers.json", "adapter_config.json",
 	}
 }
 

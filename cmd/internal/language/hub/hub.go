@@ -58,6 +58,8 @@ type Options struct {
 	// Progress is called after Announce as bytes arrive. Bytes in the cache count as done, and done
 	// falls back if a file has to start again.
 	Progress func(done, total int64)
+	// Notice receives a sentence before each wait for a rate limit.
+	Notice func(string)
 
 	// retryDelay is the first pause before a retry, and idleTimeout is the longest wait for the next
 	// byte. firstTimeout is that of FailFast. Tests shorten them.

@@ -107,8 +107,9 @@ func (f *fetch) weights(
 	}
 	index, ok := listing[indexFile]
 	if !ok {
-		return nil, fmt.Errorf("%w (%s or %s), and other formats can run code; choose a revision "+
-			"that has them, or convert the model with save_pretrained and import that directory",
+		return nil, fmt.Errorf("%w (%s or %s), and GGUF and pickle files are not read; choose a "+
+			"repository or revision that has them, or convert the model with save_pretrained and "+
+			"import that directory",
 			ErrNoWeights, weightsFile, indexFile)
 	}
 	if err := index.check(); err != nil {
