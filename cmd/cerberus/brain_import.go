@@ -23,9 +23,10 @@ const importLong = `Import creates a Brain from a trained model, and writes NAME
 It needs no Go or Python.
 
 A language model is a name on the Hugging Face Hub, optionally with @REVISION, or
-a directory with config.json, a tokeniser and safetensors. Llama, Qwen2, GPT-2,
-BERT and DistilBERT are supported. Downloads are cached under --home, and honour
-HF_ENDPOINT and HF_TOKEN. Only --name and --out apply.
+a directory with config.json, a tokeniser and safetensors. Llama, Mistral, Qwen2,
+Qwen3, GPT-2, BERT and DistilBERT are supported. Downloads are cached under
+--home, and honour HF_ENDPOINT, HF_HUB_OFFLINE, and HF_TOKEN or the token of
+"hf auth login". Only --name and --out apply.
 
 With --one-round, a classifier of BERT-tiny's size becomes a Brain that a node
 runs entirely under encryption, for texts of up to 64 tokens. --data is a table

@@ -40,6 +40,9 @@ func isLanguageModel(source string) bool {
 
 // checkImportSource explains an argument of `brain import` that is neither a file nor a hub name.
 func checkImportSource(source string) error {
+	if err := convert.RefuseGGUF(source); err != nil {
+		return usageError{err}
+	}
 	info, err := os.Stat(source)
 	if err == nil && info.IsDir() {
 		return usagef("%s is a directory: name an ONNX file, add --one-round for a BERT classifier, or "+
@@ -63,11 +66,14 @@ func isModelFile(name string) bool {
 func (g *globals) findLanguageModel(
 	ctx context.Context, source string, bytesMax int64, p *progress,
 ) (dir string, o convert.Options, err error) {
+	if err := convert.RefuseGGUF(source); err != nil {
+		return "", o, usageError{err}
+	}
 	self, err := os.Executable()
 	if err != nil {
 		return "", o, fmt.Errorf("find this program: %w", err)
 	}
-	o.Renderer = []string{self, renderTemplate}
+	o.Renderer, o.Notice = []string{self, renderTemplate}, g.importNotice(p)
 	o.Progress = func(done, total int64) {
 		p.event(client.Event{Phase: "quantise", Done: done, Total: total})
 	}
@@ -86,6 +92,15 @@ func (g *globals) findLanguageModel(
 	return snapshot.Dir, o, err
 }
 
+// importNotice returns a function that prints a sentence in the place of the progress line.
+func (g *globals) importNotice(p *progress) func(string) {
+	return func(text string) {
+		if p.done(); !g.quiet {
+			fmt.Fprintln(g.err, text)
+		}
+	}
+}
+
 func (g *globals) download(
 	ctx context.Context, name string, bytesMax int64, p *progress,
 ) (hub.Snapshot, error) {
@@ -96,8 +111,7 @@ func (g *globals) download(
 	defer p.done()
 	cache := filepath.Join(home, "cache", "downloads")
 	snapshot, err := hub.Fetch(ctx, name, hub.Options{
-		CacheDir: cache, Endpoint: os.Getenv("HF_ENDPOINT"), Token: os.Getenv("HF_TOKEN"),
-		BytesMax: bytesMax,
+		CacheDir: cache, BytesMax: bytesMax, Notice: g.importNotice(p),
 		Announce: func(s hub.Snapshot) error {
 			if !g.quiet {
 				fmt.Fprintf(g.err, "downloading %s (%s, licence %s) to %s\n", name, megabytes(s.Bytes),
@@ -108,7 +122,7 @@ func (g *globals) download(
 		Progress: func(done, total int64) {
 			p.event(client.Event{Phase: "download", Done: done, Total: total})
 		},
-	})
+	}.WithEnvironment())
 	switch {
 	case errors.Is(err, hub.ErrName):
 		err = usagef("%.200q is neither a directory nor a name on the Hugging Face Hub, such as "+

@@ -7,7 +7,7 @@ import (
 	brain "github.com/cerberus-host/cerberus/sdk-wasm/go"
 )
 
-// llama returns the logits of the next token of a Llama or Qwen2.
+// llama returns the logits of the next token of a Llama, Mistral, Qwen2 or Qwen3.
 func (n network) llama() brain.Vector {
 	positions := n.g.Input("positions")
 	frequencies := n.g.Fixed(fractionBits, ropeFrequencies(n.Rope, n.HeadSize)...)

@@ -1,5 +1,5 @@
-// Command language is the guest of every imported language model. It records Llama, Qwen2, GPT-2,
-// BERT and DistilBERT, and turns messages into tokens.
+// Command language is the guest of every imported language model. It records Llama, Mistral,
+// Qwen2, Qwen3, GPT-2, BERT and DistilBERT, and turns messages into tokens.
 //
 // It is not a Brain by itself: `cerberus brain import` embeds a prebuilt copy, and adds a manifest
 // and the model's description and tokeniser. `make brains` rebuilds that copy.
@@ -56,7 +56,7 @@ func (model) Encode(req *brain.Request, enc *brain.Encoder) error {
 		return err
 	}
 	limit := max(int(slots), 0)
-	ids, truncated := part.Tokens(tokeniser, text, limit)
+	ids, truncated := part.Tokens(tokeniser, s.Template.Text(role, text), limit)
 	values := make([]float64, len(ids))
 	for i, id := range ids {
 		values[i] = float64(id + 1)

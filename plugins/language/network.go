@@ -37,6 +37,10 @@ func (n network) rmsNorm(name string, x brain.Vector) brain.Vector {
 	return n.g.MulPlain(n.g.Norm(x, n.Width, false, n.Epsilon), n.g.Model(name, 0, n.Width))
 }
 
+func (n network) headNorm(name string, x brain.Vector, width int) brain.Vector {
+	return n.g.MulPlain(n.g.Norm(x, n.HeadSize, false, n.Epsilon), n.g.Model(name, 0, width))
+}
+
 func (n network) layerNorm(name string, x brain.Vector) brain.Vector {
 	y := n.g.MulPlain(n.g.Norm(x, n.Width, true, n.Epsilon), n.g.Model(name, 0, n.Width))
 	return n.g.Add(y, n.g.Model(name+spec.Bias, 0, n.Width))
@@ -50,6 +54,9 @@ func (n network) attention(
 	queries, keys := n.Heads*n.HeadSize, n.KeyHeads*n.HeadSize
 	qkv := n.linear(layer+spec.QKV, x, queries+2*keys, n.Width, n.QKVBias)
 	q, k := n.g.Slice(qkv, 0, queries), n.g.Slice(qkv, queries, keys)
+	if n.HeadNorm {
+		q, k = n.headNorm(layer+spec.QueryNorm, q, queries), n.headNorm(layer+spec.KeyNorm, k, keys)
+	}
 	if rotate != nil {
 		q, k = rotate(q), rotate(k)
 	}

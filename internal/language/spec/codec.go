@@ -14,6 +14,9 @@ func Pack(s *Spec, table []byte) []byte {
 	c := codec{}
 	c.spec(s)
 	c.bytes(&table)
+	if s.Family != BERT {
+		c.decoder(s)
+	}
 	return c.data
 }
 
@@ -23,6 +26,9 @@ func Unpack(data []byte) (s *Spec, table []byte, err error) {
 	s = new(Spec)
 	c.spec(s)
 	c.bytes(&table)
+	if s.Family != BERT && len(c.data) > 0 {
+		c.decoder(s)
+	}
 	if c.failed || s.Width == 0 {
 		return nil, nil, ErrDamaged
 	}
@@ -61,6 +67,14 @@ func (c *codec) spec(s *Spec) {
 	} {
 		c.part(p)
 	}
+}
+
+// decoder codes the fields that follow the table. Modules of release 872348e lack them.
+func (c *codec) decoder(s *Spec) {
+	c.flag(&s.HeadNorm)
+	c.flag(&s.Template.SpacedAnswer)
+	integer(c, (*int)(&s.Template.Reasoning))
+	c.text(&s.Template.SystemIn)
 }
 
 func (c *codec) part(v **Part) {

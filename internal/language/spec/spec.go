@@ -42,6 +42,8 @@ type Spec struct {
 	Epsilon float64
 	// The biases that the layers have: of [QKV], of [Projection], and of [Up] and [Down].
 	QKVBias, ProjectionBias, FeedForwardBias bool
+	// HeadNorm applies RMSNorm to each head of the queries and the keys, as Qwen3 does.
+	HeadNorm bool
 	// Rope applies to the family Llama.
 	Rope Rope
 	// Encoder applies to the family BERT.
@@ -95,6 +97,9 @@ const (
 	QKV             = "qkv"
 	Projection      = "projection"
 	FeedForwardNorm = "feed_forward_norm"
+	// QueryNorm and KeyNorm repeat their weights for each head.
+	QueryNorm = "query_norm"
+	KeyNorm   = "key_norm"
 	// Up is the first matrix of the feed-forward block. A Llama stacks its gate on top of it.
 	Up   = "up"
 	Down = "down"

@@ -42,7 +42,25 @@ func TestPack(t *testing.T) {
 	}
 }
 
+func decoder() *spec.Spec {
+	return &spec.Spec{Width: 1, HeadNorm: true, Template: spec.Template{
+		SpacedAnswer: true, Reasoning: spec.DropReasoning, SystemIn: spec.SystemInLast,
+	}}
+}
+
+func TestPackDecoder(t *testing.T) {
+	data := spec.Pack(decoder(), []byte("table"))
+	if got, _, err := spec.Unpack(data); err != nil || !reflect.DeepEqual(got, decoder()) {
+		t.Errorf("got %+v, error %v", got, err)
+	}
+	released := bytes.SplitAfter(data, []byte("table"))[0]
+	if got, _, err := spec.Unpack(released); err != nil || got.HeadNorm {
+		t.Errorf("without the fields after the table: got %+v, error %v", got, err)
+	}
+}
+
 func FuzzUnpack(f *testing.F) {
+	f.Add(spec.Pack(decoder(), nil))
 	f.Add(spec.Pack(example(), []byte("table")))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		s, table, err := spec.Unpack(data)

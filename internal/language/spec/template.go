@@ -3,6 +3,7 @@ package spec
 import (
 	"errors"
 	"strings"
+	"unicode"
 )
 
 // Template holds the parts of a chat template. A part is nil if the template does not allow it.
@@ -13,6 +14,48 @@ type Template struct {
 	System, User, Assistant *Part
 	// Open precedes a generated answer, and Close follows it.
 	Open, Close *Part
+	// SpacedAnswer reports that an answer begins with a space, which is not part of Open.
+	SpacedAnswer bool
+	// Reasoning applies to earlier answers.
+	Reasoning Reasoning
+	// SystemIn is [SystemInFirst], [SystemInLast] or empty.
+	SystemIn string
+}
+
+// By accepting one of these roles, a guest tells the client to make the system message the first
+// paragraph of the first or the last user message.
+const (
+	SystemInFirst = "system_in_first"
+	SystemInLast  = "system_in_last"
+)
+
+// ReasoningEnd separates the reasoning from the rest of an answer.
+const ReasoningEnd = "</think>"
+
+// Reasoning is a template's rule for an answer that contains [ReasoningEnd].
+type Reasoning int
+
+// All rules but the first drop the text up to and including the last [ReasoningEnd].
+const (
+	KeepReasoning Reasoning = iota
+	DropReasoning
+	DropReasoningAndNewlines
+)
+
+// Text returns the text that the template puts into the part of a message.
+func (t *Template) Text(role, text string) string {
+	if role == "open" && t.SpacedAnswer && text != "" && text[0] != ' ' {
+		return " " + text
+	}
+	if role != "assistant" || t.Reasoning == KeepReasoning {
+		return text
+	}
+	if i := strings.LastIndex(text, ReasoningEnd); i >= 0 {
+		if text = text[i+len(ReasoningEnd):]; t.Reasoning == DropReasoningAndNewlines {
+			text = strings.TrimLeft(text, "\n")
+		}
+	}
+	return text
 }
 
 // Part surrounds the text of one message.
@@ -40,6 +83,10 @@ func (t *Template) Part(role string, first bool) (*Part, error) {
 		opening, later = t.Open, t.Open
 	case "close":
 		opening, later = t.Close, t.Close
+	case SystemInFirst, SystemInLast:
+		if role == t.SystemIn {
+			return new(Part), nil
+		}
 	}
 	part, place := later, "after the first message"
 	if first {
@@ -60,7 +107,10 @@ type Tokeniser interface {
 // text, keeps the template whole if that fits, and reports the truncation.
 func (p *Part) Tokens(t Tokeniser, text string, limit int) (ids []int32, truncated bool) {
 	if p.Trim {
-		text = strings.TrimSpace(text)
+		// Python also counts the four ASCII separators as white space.
+		text = strings.TrimFunc(text, func(r rune) bool {
+			return unicode.IsSpace(r) || 0x1c <= r && r <= 0x1f
+		})
 	}
 	ids = t.Encode(append(ids, p.Before...), p.Lead+text+p.Trail)
 	if len(ids)+len(p.After) <= limit {

@@ -27,7 +27,7 @@ func (d *description) compile() (*Vocabulary, error) {
 	if max(len(d.normalisers), len(d.splitters)) > tokens.StepsMax {
 		return nil, unsupported("a normalizer or pre_tokenizer of more than %d steps", tokens.StepsMax)
 	}
-	v := &Vocabulary{special: map[string]int{}, before: d.before, after: d.after}
+	v := &Vocabulary{special: map[string]int{}, before: d.before, after: d.after, source: d}
 	if err := d.listTokens(v); err != nil {
 		return nil, err
 	}

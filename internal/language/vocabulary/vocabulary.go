@@ -40,6 +40,7 @@ type Vocabulary struct {
 	texts         []string // by token
 	special       map[string]int
 	before, after []int
+	source        *description
 }
 
 // Load reads the tokeniser of the model in fsys: tokenizer.json, or else BERT's vocab.txt with
@@ -103,6 +104,15 @@ func (v *Vocabulary) Texts(count int) []byte {
 // Special returns the special tokens by their content.
 func (v *Vocabulary) Special() map[string]int { return maps.Clone(v.special) }
 
+// Added returns the contents of the added tokens, special or not, by their IDs.
+func (v *Vocabulary) Added() map[int]string {
+	added := make(map[int]string)
+	for _, a := range v.source.added {
+		added[a.ID] = a.Content
+	}
+	return added
+}
+
 // Around returns the tokens that the post-processor puts around a single sequence, such as [CLS]
 // and [SEP].
 func (v *Vocabulary) Around() (before, after []int) {
@@ -111,3 +121,25 @@ func (v *Vocabulary) Around() (before, after []int) {
 
 // Encode returns the tokens of text, as [tokens.Tokenizer.Encode] does with the table.
 func (v *Vocabulary) Encode(text string) []int32 { return v.tokenizer.Encode(nil, text) }
+
+// ForTemplate returns two variants of v for a chat template. The first encodes a part of a text, so
+// it omits a space that v adds only at the very start. The second encodes a whole text, including
+// its special tokens.
+func (v *Vocabulary) ForTemplate() (part, whole *Vocabulary, err error) {
+	d := *v.source
+	d.added = slices.Clone(d.added)
+	for i := range d.added {
+		d.added[i].Special = false
+	}
+	if whole, err = d.compile(); err != nil {
+		return nil, nil, err
+	}
+	inner := *v.source
+	inner.splitters = slices.DeleteFunc(slices.Clone(d.splitters), func(s step) bool {
+		return s.kind == tokens.SplitPrefixFirst
+	})
+	if part = v; len(inner.splitters) < len(d.splitters) {
+		part, err = inner.compile()
+	}
+	return part, whole, err
+}

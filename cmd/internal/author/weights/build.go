@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -22,6 +23,8 @@ var ErrWeights = errors.New("cannot convert the weights")
 type Options struct {
 	// Raw holds the contents of the i8 tensors that have no source, by name.
 	Raw map[string][]byte
+	// Repeat has the number of copies that a fixed-point tensor holds of its sources, if not one.
+	Repeat map[string]int
 	// Progress, if not nil, is called after each tensor with the bytes written and the model's size.
 	Progress func(done, total int64)
 	// PartBytes is the size of a part. Zero means [abi.ModelBytesMax], which is also the maximum.
@@ -48,7 +51,7 @@ func Build(
 		return fmt.Errorf("%w: a part has 1 to %d bytes, not %d", ErrWeights, abi.ModelBytesMax,
 			split.partBytes)
 	}
-	tensors, total, err := layOut(m.Model.Tensors, set, o.Raw)
+	tensors, total, err := layOut(m.Model.Tensors, set, o)
 	if err != nil {
 		return err
 	}
@@ -69,6 +72,7 @@ func Build(
 		}
 		data := o.Raw[t.Name]
 		if len(t.From) > 0 {
+			t.From = slices.Repeat(t.From, max(o.Repeat[t.Name], 1))
 			if data, t.Frac, err = convert(pool, t, set); err != nil {
 				return fmt.Errorf("%w: tensor %q: %w", ErrWeights, t.Name, err)
 			}
@@ -92,15 +96,17 @@ func Build(
 }
 
 // layOut returns a copy of the tensors with shapes and consecutive offsets, and their total size.
-func layOut(source []abi.Tensor, set *safetensors.Set, raw map[string][]byte) (
+func layOut(source []abi.Tensor, set *safetensors.Set, o Options) (
 	tensors []abi.Tensor, total int64, err error,
 ) {
 	for _, t := range source {
 		switch {
 		case len(t.From) > 0:
-			t.Shape, err = stackedShape(t, set)
-		case t.Type == abi.Int8 && len(raw[t.Name]) > 0:
-			t.Shape = []int{len(raw[t.Name])}
+			if t.Shape, err = stackedShape(t, set); err == nil {
+				t.Shape[0] *= max(o.Repeat[t.Name], 1)
+			}
+		case t.Type == abi.Int8 && len(o.Raw[t.Name]) > 0:
+			t.Shape = []int{len(o.Raw[t.Name])}
 		default:
 			err = errors.New(`it has no contents: name its sources in "from"`)
 		}

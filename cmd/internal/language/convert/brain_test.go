@@ -13,6 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/internal/language/executor"
+	"github.com/cerberus-host/cerberus/internal/language/spec"
 )
 
 // A reference holds results of the transformers library; see testdata/generate.py.
@@ -26,7 +27,10 @@ type reference struct {
 
 func readReferences[T any](t *testing.T, name string) (v T) {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join("testdata", name))
+	if !filepath.IsAbs(name) {
+		name = filepath.Join("testdata", name)
+	}
+	text, err := os.ReadFile(name)
 	if err == nil {
 		err = json.Unmarshal(text, &v)
 	}
@@ -93,10 +97,17 @@ func (l *loaded) encode(t *testing.T, m hostcall.Message) (ids []int32, truncate
 // checkTokens encodes the messages of a reference as a client does, and compares the tokens.
 func (l *loaded) checkTokens(t *testing.T, want reference) {
 	t.Helper()
-	messages := want.Messages
-	if l.Manifest.Chat != nil {
-		messages = append(slices.Clone(messages), message{Role: abi.RoleOpen})
+	systemIn := ""
+	for _, role := range []string{spec.SystemInFirst, spec.SystemInLast} {
+		if want.Messages[0].Role != abi.RoleSystem {
+			break
+		}
+		request := hostcall.Message{Role: role, Slots: 1}.Request()
+		if _, err := l.module.RunEncode(t.Context(), nil, request); err == nil {
+			systemIn = role
+		}
 	}
+	messages := conversation{want.Messages, l.Manifest.Chat != nil}.guestMessages(systemIn)
 	var got []int32
 	for i, m := range messages {
 		ids, _ := l.encode(t, hostcall.Message{

@@ -41,6 +41,11 @@ func Cached(ctx context.Context, cache, dir string, o Options) (modulePath strin
 		return abi.SumDigest(appendFiles(inputs, base+".wasm", base+".model")).String()
 	}
 	if old, err := os.ReadFile(stampPath); err == nil && string(old) == stamp() {
+		m, err := readModel(os.DirFS(dir))
+		if err != nil {
+			return "", err
+		}
+		o.notify(m)
 		return base + ".wasm", nil
 	}
 	b, err := Import(ctx, dir, o)

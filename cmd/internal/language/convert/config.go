@@ -33,6 +33,10 @@ type model struct {
 	// end lists the tokens that end an answer.
 	end    []int
 	layout layout
+	// repeat is the Repeat of weights.Options.
+	repeat map[string]int
+	// notices describe the settings that are left to the user.
+	notices []string
 }
 
 // An architecture is a model class of the transformers library.
@@ -45,6 +49,8 @@ func architectures() []architecture {
 	return []architecture{
 		{"LlamaForCausalLM", "llama", abi.TaskChat, (*model).readLlama},
 		{"Qwen2ForCausalLM", "qwen2", abi.TaskChat, (*model).readQwen2},
+		{"Qwen3ForCausalLM", "qwen3", abi.TaskChat, (*model).readQwen3},
+		{"MistralForCausalLM", "mistral", abi.TaskChat, (*model).readMistral},
 		{"GPT2LMHeadModel", "gpt2", abi.TaskChat, (*model).readGPT2},
 		{"BertModel", "bert", abi.TaskEmbed, (*model).readBERT},
 		{"BertForSequenceClassification", "bert", abi.TaskClassify, (*model).readBERT},
@@ -59,6 +65,10 @@ func readModel(fsys fs.FS) (*model, error) {
 	if c.err() == nil && c.members == nil {
 		return nil, refusef("the directory has no %s", ConfigFile)
 	}
+	if _, err := fs.Stat(fsys, "adapter_config.json"); err == nil {
+		return nil, refusef("adapter_config.json describes an adapter: merge it into the model with " +
+			"merge_and_unload, and save the result in a new directory")
+	}
 	for _, key := range []string{"num_local_experts", "num_experts", "n_routed_experts"} {
 		if get(c, key, 0) > 1 {
 			c.refusef(key, "a mixture of experts is not supported, because the choice of experts "+
@@ -72,29 +82,46 @@ func readModel(fsys fs.FS) (*model, error) {
 	c.forbid("auto_map", "custom model code")
 	c.forbid("quantization_config", "a model that is already quantised")
 	require(c, "add_cross_attention", false, "cross-attention")
+	require(c, "is_encoder_decoder", false, "an encoder with a decoder")
 	if len(c.object("pruned_heads").members) > 0 {
 		c.refusef("pruned_heads", "pruning is not supported")
 	}
-	m := &model{architecture: a.class, task: a.task}
+	m := &model{architecture: a.class, task: a.task, context: abi.ContextMax}
 	m.Vocabulary = c.count("vocab_size", 0, abi.VectorLengthMax)
 	a.read(m, c)
-	m.context = min(m.Positions, abi.ContextMax)
+	m.context = min(m.context, m.Positions)
 	var err error
 	switch m.task {
 	case abi.TaskChat:
-		generation := readSettings(fsys, "generation_config.json")
-		m.end = append(c.tokenIDs("eos_token_id", m.Vocabulary),
-			generation.tokenIDs("eos_token_id", m.Vocabulary)...)
-		err = generation.err()
+		err = m.readGeneration(c, readSettings(fsys, "generation_config.json"))
 	case abi.TaskClassify:
 		m.readLabels(c)
 	default:
 		err = m.readSentenceModules(fsys)
 	}
-	if c.err() != nil {
+	if c.refuseRest(ignoredConfig); c.err() != nil {
 		return nil, c.err()
 	}
 	return m, err
+}
+
+// readGeneration reads the settings of generate, which older models keep in config.json.
+func (m *model) readGeneration(c, generation settings) error {
+	var defaults []string
+	for _, s := range []settings{c, generation} {
+		m.end = append(m.end, s.tokenIDs("eos_token_id", m.Vocabulary)...)
+		for _, key := range s.keys() {
+			if matches(sampling, key) && s.has(key) {
+				defaults = append(defaults, key+"="+string(s.members[key]))
+			}
+		}
+	}
+	if len(defaults) > 0 {
+		m.notices = append(m.notices, "The options of chat replace the model's sampling defaults: "+
+			abi.Printable(strings.Join(defaults, ", "), 400)+".")
+	}
+	generation.refuseRest(ignoredGeneration)
+	return generation.err()
 }
 
 func findArchitecture(c settings) (architecture, bool) {
@@ -119,8 +146,9 @@ func (m *model) readSizes(c settings, layers, width, heads, positions string) {
 	m.Heads = c.count(heads, 0, m.Width)
 	m.Positions = c.count(positions, 0, math.MaxInt32)
 	m.KeyHeads, m.HeadSize = m.Heads, m.Width/m.Heads
-	if m.Family == spec.Llama && c.has("head_dim") {
-		m.HeadSize = c.count("head_dim", 0, graph.HeadSizeMax)
+	if m.HeadNorm || m.Family == spec.Llama && c.has("head_dim") {
+		const qwen3Default = 128
+		m.HeadSize = c.count("head_dim", qwen3Default, graph.HeadSizeMax)
 	} else if m.Width%m.Heads != 0 || m.HeadSize > graph.HeadSizeMax {
 		c.refusef(heads, "it must divide %s into heads of at most %d numbers", width, graph.HeadSizeMax)
 	}
@@ -142,7 +170,8 @@ func readActivation(c settings, key, fallback string) int {
 	}
 }
 
-func (m *model) readLlama(c settings) {
+// readLlamaFamily reads the settings that Llama, Mistral and Qwen share.
+func (m *model) readLlamaFamily(c settings) {
 	m.Family, m.layout = spec.Llama, llamaLayout()
 	m.readSizes(c, "num_hidden_layers", "hidden_size", "num_attention_heads",
 		"max_position_embeddings")
@@ -170,9 +199,37 @@ func (m *model) readLlama(c settings) {
 	}
 }
 
-func (m *model) readQwen2(c settings) {
+// readLlama ends the context at a sliding window, within which attention is complete.
+func (m *model) readLlama(c settings) {
+	m.readLlamaFamily(c)
+	m.context = min(m.context, c.count("sliding_window", m.context, math.MaxInt32))
+}
+
+func (m *model) readMistral(c settings) {
+	const defaultWindow = 4096 // null means no window
+	if _, ok := c.members["sliding_window"]; !ok {
+		m.context = defaultWindow
+	}
 	m.readLlama(c)
-	m.QKVBias, m.ProjectionBias, m.FeedForwardBias = true, false, false
+	m.QKVBias, m.ProjectionBias, m.FeedForwardBias = false, false, false
+}
+
+func (m *model) readQwen(c settings) {
+	m.readLlamaFamily(c)
+	m.FeedForwardBias = false
+	require(c, "use_mrope", false, "a multimodal rotary embedding")
+	// These apply only with use_sliding_window.
+	c.read["sliding_window"], c.read["max_window_layers"] = true, true
+}
+
+func (m *model) readQwen2(c settings) {
+	m.readQwen(c)
+	m.QKVBias, m.ProjectionBias = true, false
+}
+
+func (m *model) readQwen3(c settings) {
+	m.HeadNorm = true
+	m.readQwen(c)
 }
 
 // readRope reads the rotary embedding. Version 5 of transformers moved rope_theta and the members
@@ -206,6 +263,7 @@ func readRope(c settings) spec.Rope {
 	default:
 		p.refusef(key, "the supported types are default, linear and llama3")
 	}
+	p.refuseRest("type original_max_position_embeddings")
 	return r
 }
 
@@ -235,7 +293,6 @@ func (m *model) readBERT(c settings) {
 	require(c, "is_decoder", false, "BERT as a decoder")
 }
 
-// readDistilBERT ignores sinusoidal_pos_embds, which only initialises a table of the weights.
 func (m *model) readDistilBERT(c settings) {
 	m.Family, m.layout = spec.BERT, distilBERTLayout()
 	m.readSizes(c, "n_layers", "dim", "n_heads", "max_position_embeddings")

@@ -99,12 +99,16 @@ func TestRefusedSettings(t *testing.T) {
 }
 
 func TestRefusedFiles(t *testing.T) {
+	const modules = `[{"type": "sentence_transformers.Transformer"},
+		{"type": "sentence_transformers.Pooling"`
 	vocabulary, _ := os.ReadFile("testdata/bert/vocab.txt")
 	for _, test := range []struct{ file, content, says string }{
 		{ConfigFile, "{\n\"a\": 1,\n}", "line 3"},
 		{ConfigFile, "\xff\xfe{\x00}\x00", "UTF-8"},
-		{"modules.json", `[{"type": "s.Transformer"}, {"type": "s.Pooling"}, {"type": "s.Dense"}]`, "Dense"},
-		{"modules.json", `[{"type": "s.Transformer"}, {"type": "s.Pooling", "path": "../x"}]`, "subdirectory"},
+		{"modules.json", modules + `}, {"type": "sentence_transformers.Dense"}]`, "Dense"},
+		{"modules.json", modules + `, "path": "../x"}]`, "subdirectory"},
+		{"modules.json", `[{"type": "custom.Transformer"}]`, "custom.Transformer"},
+		{"adapter_config.json", `{}`, "merge_and_unload"},
 		{"1_Pooling/config.json", `{"pooling_mode_max_tokens": true}`, "max_tokens"},
 		{"1_Pooling/config.json", `{"pooling_mode_cls_token": true, "pooling_mode_mean_tokens": true}`, " and "},
 		{"sentence_bert_config.json", `{"do_lower_case": true}`, "do_lower_case"},

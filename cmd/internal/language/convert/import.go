@@ -16,7 +16,6 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/author/safetensors"
 	"github.com/cerberus-host/cerberus/cmd/internal/author/weights"
 	"github.com/cerberus-host/cerberus/internal/atomicfile"
-	"github.com/cerberus-host/cerberus/internal/language/vocabulary"
 )
 
 // ErrModel is returned for a model that is invalid or unsupported.
@@ -40,6 +39,8 @@ type Options struct {
 	EncoderOnly bool
 	// Progress, if not nil, is called with the bytes of NAME.model that are written, and their total.
 	Progress func(done, total int64)
+	// Notice, if not nil, receives a sentence for each setting that the Brain leaves to its user.
+	Notice func(string)
 }
 
 // Brain is an imported model.
@@ -88,7 +89,7 @@ func Import(ctx context.Context, dir string, o Options) (*Brain, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := m.readTemplate(ctx, fsys, v, o.Renderer); err != nil {
+	if v, err = m.readTemplate(ctx, fsys, v, o.Renderer); err != nil {
 		return nil, err
 	}
 	code, err := m.code(v.Table())
@@ -100,26 +101,38 @@ func Import(ctx context.Context, dir string, o Options) (*Brain, error) {
 		Name: o.Name, Architecture: m.architecture, Templated: m.templated,
 		ModulePath: base + ".wasm", ModelPath: base + ".model", Manifest: m.manifest(o, tensors),
 	}
-	options := weights.Options{Progress: o.Progress}
+	options := weights.Options{Progress: o.Progress, Repeat: m.repeat}
 	if m.task == abi.TaskChat {
 		options.Raw = map[string][]byte{textsTensor: v.Texts(m.Vocabulary)}
 	}
 	if err := b.build(ctx, code, set, options); err != nil {
 		return nil, err
 	}
+	o.notify(m)
 	return b, nil
 }
 
-func (m *model) readVocabulary(fsys fs.FS) (*vocabulary.Vocabulary, error) {
-	v, err := vocabulary.Load(fsys)
-	if err != nil {
-		return nil, refusef("%w", err)
+func (o Options) notify(m *model) {
+	if o.Notice != nil {
+		for _, notice := range m.notices {
+			o.Notice(notice)
+		}
 	}
-	if v.Size() > m.Vocabulary {
-		return nil, refusef("the tokeniser has %d tokens, but vocab_size in %s is %d", v.Size(),
-			ConfigFile, m.Vocabulary)
+}
+
+// RefuseGGUF returns an error that wraps [ErrModel] if source names a GGUF file, or a directory
+// that has such a file and no safetensors.
+func RefuseGGUF(source string) error {
+	gguf := strings.EqualFold(filepath.Ext(source), ".gguf")
+	if info, err := os.Stat(source); err == nil && info.IsDir() {
+		files, _ := fs.Glob(os.DirFS(source), "*.gguf")
+		safe, _ := fs.Glob(os.DirFS(source), "*.safetensors")
+		gguf = len(files) > 0 && len(safe) == 0
 	}
-	return v, nil
+	if gguf {
+		return refusef("GGUF files are not read; name the model's safetensors repository or directory")
+	}
+	return nil
 }
 
 // openWeights opens the safetensors of a directory.

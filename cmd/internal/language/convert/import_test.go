@@ -22,32 +22,38 @@ var interpreted = runtime.Config{Interpreter: true}
 
 // TestArchitectures compares each architecture with the transformers library.
 func TestArchitectures(t *testing.T) {
-	// The tolerance is on the length of the error, relative to that of the output.
-	const tolerance = 0.04
 	for _, name := range []string{
-		"llama", "qwen2", "gpt2", "bert", "bert-classifier", "distilbert", "distilbert-encoder",
+		"llama", "mistral", "qwen2", "qwen3", "gpt2",
+		"bert", "bert-classifier", "distilbert", "distilbert-encoder",
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := load(t, filepath.Join("testdata", name), interpreted)
-			for _, want := range readReferences[[]reference](t, name+"/reference.json") {
-				l.checkTokens(t, want)
-				got := l.output(t, want.Tokens)
-				if l.Manifest.Task == abi.TaskChat {
-					centre(want.Output)
-				}
-				difference := slices.Clone(got)
-				for i, v := range want.Output {
-					difference[i] -= v
-				}
-				e := math.Sqrt(dot(difference, difference) / dot(want.Output, want.Output))
-				if t.Logf("relative error %.4f", e); !(e <= tolerance) {
-					t.Errorf("%q: the relative error is %.4f, want at most %g", want.Messages, e, tolerance)
-				}
-				if l.Manifest.Task == abi.TaskClassify {
-					checkAnswer(t, l.decode(t, got), want.Output)
-				}
-			}
+			l.checkOutputs(t, readReferences[[]reference](t, name+"/reference.json"))
 		})
+	}
+}
+
+func (l *loaded) checkOutputs(t *testing.T, cases []reference) {
+	t.Helper()
+	// The tolerance is on the length of the error, relative to that of the output.
+	const tolerance = 0.04
+	for _, want := range cases {
+		l.checkTokens(t, want)
+		got := l.output(t, want.Tokens)
+		if l.Manifest.Task == abi.TaskChat {
+			centre(want.Output)
+		}
+		difference := slices.Clone(got)
+		for i, v := range want.Output {
+			difference[i] -= v
+		}
+		e := math.Sqrt(dot(difference, difference) / dot(want.Output, want.Output))
+		if t.Logf("relative error %.4f", e); !(e <= tolerance) {
+			t.Errorf("%q: the relative error is %.4f, want at most %g", want.Messages, e, tolerance)
+		}
+		if l.Manifest.Task == abi.TaskClassify {
+			checkAnswer(t, l.decode(t, got), want.Output)
+		}
 	}
 }
 

@@ -21,8 +21,9 @@ type layout struct {
 	// transposed reports whether the layers store each matrix with one row per input.
 	transposed bool
 
-	// unused lists parts of the names of tensors that do not affect the result.
-	unused []string
+	// unused lists patterns for the names, without base, of tensors that transformers ignores too:
+	// buffers that it computes itself, and the heads of other tasks.
+	unused string
 }
 
 func llamaLayout() layout {
@@ -32,7 +33,7 @@ func llamaLayout() layout {
 		qkv:        []string{"self_attn.q_proj", "self_attn.k_proj", "self_attn.v_proj"},
 		projection: "self_attn.o_proj",
 		up:         []string{"mlp.gate_proj", "mlp.up_proj"}, down: "mlp.down_proj",
-		unused: []string{"lm_head.weight", "rotary_emb.inv_freq"},
+		unused: "rotary_emb.inv_freq layers.*.self_attn.rotary_emb.inv_freq",
 	}
 }
 
@@ -42,7 +43,7 @@ func gpt2Layout() layout {
 		layers: "h.", attentionNorm: "ln_1", feedForwardNorm: "ln_2",
 		qkv: []string{"attn.c_attn"}, projection: "attn.c_proj",
 		up: []string{"mlp.c_fc"}, down: "mlp.c_proj", transposed: true,
-		unused: []string{"lm_head.weight", ".attn.bias", ".attn.masked_bias"},
+		unused: "h.*.attn.bias h.*.attn.masked_bias",
 	}
 }
 
@@ -56,7 +57,8 @@ func bertLayout() layout {
 		qkv:        []string{"attention.self.query", "attention.self.key", "attention.self.value"},
 		projection: "attention.output.dense",
 		up:         []string{"intermediate.dense"}, down: "output.dense",
-		unused: []string{"embeddings.position_ids", "embeddings.token_type_ids", "pooler.", "cls."},
+		unused: "embeddings.position_ids embeddings.token_type_ids pooler.dense.* cls.predictions.* " +
+			"cls.seq_relationship.*",
 	}
 }
 
@@ -70,6 +72,6 @@ func distilBERTLayout() layout {
 		qkv:        []string{"attention.q_lin", "attention.k_lin", "attention.v_lin"},
 		projection: "attention.out_lin",
 		up:         []string{"ffn.lin1"}, down: "ffn.lin2",
-		unused: []string{"embeddings.position_ids", "vocab_"},
+		unused: "embeddings.position_ids vocab_transform.* vocab_layer_norm.* vocab_projector.*",
 	}
 }

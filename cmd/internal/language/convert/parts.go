@@ -2,15 +2,13 @@ package convert
 
 import (
 	"context"
-	"math"
-	"slices"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/internal/language/spec"
 )
 
-// mark stands for a message's text while a template is taken apart. It is rendered between spaces,
+// mark stands for a message's text while a template is taken apart. It is rendered between tabs,
 // which show whether the template trims messages.
 const mark = "Zq7Xmessage7Kw"
 
@@ -37,15 +35,16 @@ func (p probe) conversation(texts ...string) conversation {
 func deriveTemplate(
 	ctx context.Context, job renderJob, s *splitter, renderer []string,
 ) (spec.Template, error) {
+	if _, ok := s.special[spec.ReasoningEnd]; ok && strings.Contains(job.Template, spec.ReasoningEnd) {
+		return spec.Template{}, refusef("the chat template uses %s, but special tokens are not part "+
+			`of an answer's text: set its "special" to false in tokenizer.json`, spec.ReasoningEnd)
+	}
 	probes := []probe{"u", "u+", "ua", "uau", "su", "au", "uasu"}
 	for _, p := range probes {
-		job.Conversations = append(job.Conversations, p.conversation(" "+mark+" "))
+		job.Conversations = append(job.Conversations, p.conversation("\t"+mark+"\t"))
 	}
-	for _, p := range []probe{"u+", "su+", "uau+", "suau+", "uauauauau+", "au+", "uasu+", "suaua"} {
-		job.Conversations = append(job.Conversations,
-			p.conversation("Hello, world!", "Two\nlines, 3 numbers: 12.5", "Größe {{ x }} <b>?"),
-			p.conversation("\n padded \n", "ok", " Yes. "))
-	}
+	samples := s.samples(job.Template)
+	job.Conversations = append(job.Conversations, samples...)
 	results, err := job.render(ctx, renderer)
 	if err != nil {
 		return spec.Template{}, err
@@ -55,39 +54,41 @@ func deriveTemplate(
 		if required := i < 4; required && results[i].Error != "" {
 			return spec.Template{}, refusef("the chat template cannot be rendered: %s", results[i].Error)
 		}
-		marked[p] = results[i].Text
+		marked[p] = s.withPrefix(results[i].Text)
+		if !strings.HasPrefix(results[1].Text, results[0].Text) {
+			// Phi-3 ends a conversation that has no generation prompt.
+			marked[p] = strings.TrimSuffix(marked[p], job.Variables["eos_token"])
+		}
 	}
 	t, ok := s.template(marked)
 	if !ok {
 		return t, refusef("the chat template is not supported: it must put a fixed text around each " +
 			"message, and must not change earlier messages")
 	}
-	for i := len(probes); i < len(results); i++ {
-		got, allowed := s.assemble(&t, job.Conversations[i])
-		if allowed && (results[i].Error != "" || !slices.Equal(got, s.encode(results[i].Text))) {
-			return t, refusef("the chat template is not supported: its messages cannot be tokenised one "+
-				"at a time, for example in %.200q", results[i].Text+results[i].Error)
-		}
-	}
-	return t, nil
+	return s.fit(t, samples, results[len(probes):])
 }
 
 // template takes the rendered probes apart. It reports false if a required part is missing.
 func (s *splitter) template(marked map[probe]string) (spec.Template, bool) {
-	user := between(marked["uau"], marked["ua"], "")
+	// Qwen3 begins the last answer differently, so only its end is taken from "ua".
+	_, end, _ := strings.Cut(between(marked["ua"], marked["u"], ""), mark)
+	start, rest, _ := strings.Cut(between(marked["uau"], marked["u"], ""), mark)
+	answer, user := start+mark+end, between(rest, end, "")
 	t := spec.Template{
 		FirstUser:      s.part(marked["u"]),
-		Assistant:      s.part(between(marked["ua"], marked["u"], "")),
+		Assistant:      s.part(answer),
 		User:           s.part(user),
 		FirstSystem:    s.part(between(marked["su"], "", user)),
 		FirstAssistant: s.part(between(marked["au"], "", user)),
-		System:         s.part(between(marked["uasu"], marked["ua"], user)),
+		System:         s.part(between(marked["uasu"], marked["u"]+answer, user)),
 	}
 	open, ok := strings.CutPrefix(marked["u+"], marked["u"])
 	if !ok || t.FirstUser == nil || t.Assistant == nil || t.User == nil {
 		return t, false
 	}
-	t.Open, t.Close = &spec.Part{Before: s.encode(open)}, &spec.Part{Before: t.Assistant.After}
+	t.Open, t.Close = new(spec.Part), &spec.Part{Before: t.Assistant.After}
+	t.Open.Before, t.Open.Lead = s.encodeToLastSpecial(open)
+	t.SpacedAnswer = strings.TrimSuffix(start, "\t") == open+" "
 	if len(t.Assistant.After) == 0 {
 		t.Close.Before = s.encode(t.Assistant.Trail)
 	}
@@ -109,7 +110,7 @@ func (s *splitter) part(text string) *spec.Part {
 	if strings.Count(text, mark) != 1 {
 		return nil
 	}
-	before, after, spaced := strings.Cut(text, " "+mark+" ")
+	before, after, spaced := strings.Cut(text, "\t"+mark+"\t")
 	if !spaced {
 		before, after, _ = strings.Cut(text, mark)
 	}
@@ -118,22 +119,4 @@ func (s *splitter) part(text string) *spec.Part {
 	at, _ := s.nextSpecial(after)
 	p.Trail, p.After = after[:at], s.encode(after[at:])
 	return p
-}
-
-// assemble returns the tokens that the guest produces for a conversation. It reports false if the
-// guest refuses one of the roles.
-func (s *splitter) assemble(t *spec.Template, c conversation) (ids []int32, allowed bool) {
-	messages := slices.Clone(c.Messages)
-	if c.Open {
-		messages = append(messages, message{Role: abi.RoleOpen})
-	}
-	for i, m := range messages {
-		part, err := t.Part(m.Role, i == 0)
-		if err != nil {
-			return nil, false
-		}
-		more, _ := part.Tokens(s, m.Content, math.MaxInt32)
-		ids = append(ids, more...)
-	}
-	return ids, true
 }

@@ -29,9 +29,8 @@ func loadReal(t *testing.T, name string) (l *loaded, dir string, want realRefere
 	if models := os.Getenv("CERBERUS_LANGUAGE_MODELS"); models != "" {
 		dir = filepath.Join(models, path.Base(name))
 	} else {
-		snapshot, err := hub.Fetch(t.Context(), name, hub.Options{
-			CacheDir: t.TempDir(), Endpoint: os.Getenv("HF_ENDPOINT"), Token: os.Getenv("HF_TOKEN"),
-		})
+		snapshot, err := hub.Fetch(t.Context(), name,
+			hub.Options{CacheDir: t.TempDir()}.WithEnvironment())
 		if err != nil {
 			t.Fatal(err)
 		}

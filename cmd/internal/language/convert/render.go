@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"runtime/debug"
 	"runtime/metrics"
+	"sync"
 	"time"
 
 	"github.com/ardanlabs/jinja"
@@ -115,8 +116,18 @@ func renderChild(stdin io.Reader, stdout io.Writer, timeout time.Duration) error
 
 func (j renderJob) renderHere() []rendering {
 	results := make([]rendering, len(j.Conversations))
+	compile := sync.OnceValues(func() (*jinja.Template, error) {
+		if jinjaRaw.MatchString(j.Template) {
+			return nil, errors.New("raw blocks are not supported")
+		}
+		// Only the original shows an unclosed tag, and has the right line numbers.
+		if _, err := jinja.Compile(j.Template); err != nil {
+			return nil, err
+		}
+		return jinja.Compile(rewriteTemplate(j.Template))
+	})
 	for i, c := range j.Conversations {
-		switch text, err := j.renderOne(c); {
+		switch text, err := j.renderOne(compile, c); {
 		case err != nil:
 			results[i].Error = fmt.Sprintf("%.200q", err)
 		case len(text) > renderedBytesMax:
@@ -128,13 +139,15 @@ func (j renderJob) renderHere() []rendering {
 	return results
 }
 
-func (j renderJob) renderOne(c conversation) (text string, err error) {
+func (j renderJob) renderOne(
+	compile func() (*jinja.Template, error), c conversation,
+) (text string, err error) {
 	defer func() {
 		if r := recover(); r != nil {
 			err = fmt.Errorf("%v", r)
 		}
 	}()
-	template, err := jinja.Compile(j.Template)
+	template, err := compile()
 	if err != nil {
 		return "", err
 	}

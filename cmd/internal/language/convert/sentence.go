@@ -1,11 +1,11 @@
 package convert
 
 import (
+	"cmp"
+	"fmt"
 	"io/fs"
-	"maps"
 	"math"
 	"path"
-	"slices"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -15,6 +15,13 @@ import (
 // vector. Like that library, it takes their mean if the model has no modules.json.
 func (m *model) readSentenceModules(fsys fs.FS) error {
 	m.Encoder.Pooling = int(abi.PoolMean)
+	// Tokenisers without a limit store 1e30.
+	c := readSettings(fsys, tokeniserConfigFile)
+	limit := c.number("model_max_length", float64(m.context), 1, math.MaxFloat64)
+	if c.err() != nil {
+		return c.err()
+	}
+	m.context = int(min(limit, float64(m.context)))
 	var modules []struct {
 		Type string `json:"type"`
 		Path string `json:"path"`
@@ -26,7 +33,8 @@ func (m *model) readSentenceModules(fsys fs.FS) error {
 	supported := []string{"Transformer", "Pooling", "Normalize"}
 	for i, module := range modules {
 		class := module.Type[strings.LastIndexByte(module.Type, '.')+1:]
-		if i >= len(supported) || class != supported[i] {
+		if i >= len(supported) || class != supported[i] ||
+			!strings.HasPrefix(module.Type, "sentence_transformers.") {
 			return refusef("modules.json: the module %.80q is not supported: the modules must be "+
 				"Transformer, Pooling and optionally Normalize", module.Type)
 		}
@@ -36,17 +44,49 @@ func (m *model) readSentenceModules(fsys fs.FS) error {
 			"in a subdirectory")
 	}
 	m.Encoder.Normalise = len(modules) == len(supported)
-	if err := m.readPooling(fsys, path.Join(modules[1].Path, ConfigFile)); err != nil {
-		return err
-	}
-	c := readSettings(fsys, "sentence_bert_config.json")
-	m.context = min(m.context, c.count("max_seq_length", m.context, math.MaxInt32))
+	return cmp.Or(m.readPooling(fsys, path.Join(modules[1].Path, ConfigFile)),
+		m.readTransformerModule(readSettings(fsys, "sentence_bert_config.json")),
+		m.readSentenceModel(readSettings(fsys, "config_sentence_transformers.json")))
+}
+
+func (m *model) readTransformerModule(c settings) error {
+	m.context = min(c.count("max_seq_length", m.context, math.MaxInt32), m.Positions, abi.ContextMax)
 	require(c, "do_lower_case", false, "lower-casing outside the tokeniser")
-	if c.err() != nil {
-		return c.err()
-	}
-	c = readSettings(fsys, "config_sentence_transformers.json")
+	require(c, "transformer_task", "feature-extraction", "another task")
+	require(c, "module_output_name", "token_embeddings", "another output")
+	modalities := c.object("modality_config")
+	text := modalities.object("text")
+	require(text, "method", "forward", "another method")
+	require(text, "method_output_name", "last_hidden_state", "another output")
+	text.refuseRest("")
+	modalities.refuseRest("")
+	c.refuseRest("unpad_inputs")
+	return c.err()
+}
+
+func (m *model) readSentenceModel(c settings) error {
 	c.forbid("default_prompt_name", "a default prompt")
+	require(c, "model_type", "SentenceTransformer", "another kind of model")
+	if get(c, "truncate_dim", m.Width) < m.Width {
+		c.refusef("truncate_dim", "shortened vectors are not supported; to use all %d dimensions, "+
+			"remove it in a copy of the model's directory", m.Width)
+	}
+	prompts := c.object("prompts")
+	var named []string
+	for _, name := range prompts.keys() {
+		if text := get(prompts, name, ""); text != "" {
+			named = append(named, fmt.Sprintf("%q for %q", text, name))
+		}
+	}
+	if len(named) > 0 {
+		m.notices = append(m.notices, fmt.Sprintf("The encoder's prompts (%.400s) are not put before "+
+			"texts, so a search may find fewer passages.", strings.Join(named, ", ")))
+	}
+	if name := get(c, "similarity_fn_name", "cosine"); name != "cosine" && !m.Encoder.Normalise {
+		m.notices = append(m.notices, fmt.Sprintf("The encoder's similarity_fn_name is %.40q, but "+
+			"libraries compare vectors by their cosine.", name))
+	}
+	c.refuseRest(ignoredOrigin)
 	return c.err()
 }
 
@@ -57,11 +97,12 @@ func (m *model) readPooling(fsys fs.FS, name string) error {
 	}
 	// Older versions of the library write a flag for each mode.
 	var modes []string
-	for _, key := range slices.Sorted(maps.Keys(c.members)) {
+	for _, key := range c.keys() {
 		if mode, ok := strings.CutPrefix(key, "pooling_mode_"); ok && get(c, key, false) {
 			modes = append(modes, mode)
 		}
 	}
+	c.refuseRest("pooling_mode *embedding_dimension include_prompt")
 	switch mode := get(c, "pooling_mode", strings.Join(modes, " and ")); {
 	case c.err() != nil:
 		return c.err()

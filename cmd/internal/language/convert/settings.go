@@ -7,14 +7,18 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
+	"path"
 	"reflect"
+	"slices"
+	"strings"
 	"unicode/utf8"
 
 	"github.com/cerberus-host/cerberus/abi"
 )
 
-// fileBytesMax bounds a configuration file. Some tokenizer_config.json list thousands of tokens.
-const fileBytesMax = 16 << 20
+// fileBytesMax bounds a configuration file, of which tokenizer.json is the largest.
+const fileBytesMax = 64 << 20
 
 // refusef returns an error that wraps [ErrModel].
 func refusef(format string, args ...any) error {
@@ -66,12 +70,14 @@ type settings struct {
 	// prefix locates the object in error messages.
 	prefix  string
 	members map[string]json.RawMessage
-	first   *error
+	// read holds the keys that were asked for.
+	read  map[string]bool
+	first *error
 }
 
 // readSettings reads a file that holds an object. If the file does not exist, members is nil.
 func readSettings(fsys fs.FS, name string) settings {
-	s := settings{prefix: name + ": ", first: new(error)}
+	s := settings{prefix: name + ": ", read: map[string]bool{}, first: new(error)}
 	_, *s.first = readJSON(fsys, name, &s.members)
 	return s
 }
@@ -79,6 +85,7 @@ func readSettings(fsys fs.FS, name string) settings {
 func (s settings) err() error { return *s.first }
 
 func (s settings) has(key string) bool {
+	s.read[key] = true
 	raw, ok := s.members[key]
 	return ok && string(raw) != "null"
 }
@@ -92,8 +99,8 @@ func (s settings) refusef(key, format string, args ...any) {
 	if json.Compact(&value, s.members[key]) != nil {
 		value.WriteString("missing")
 	}
-	*s.first = refusef("%s%s is %s: %s", s.prefix, key, abi.Printable(value.String(), 80),
-		fmt.Sprintf(format, args...))
+	*s.first = refusef("%s%s is %s: %s", s.prefix, abi.Printable(key, 80),
+		abi.Printable(value.String(), 80), fmt.Sprintf(format, args...))
 }
 
 // get returns the value of key, or fallback if it is absent.
@@ -148,7 +155,8 @@ func (s settings) number(key string, fallback, low, high float64) float64 {
 
 // object returns the settings of a nested object, which share the first problem with s.
 func (s settings) object(key string) settings {
-	return settings{s.prefix + key + ".", get[map[string]json.RawMessage](s, key, nil), s.first}
+	members := get[map[string]json.RawMessage](s, key, nil)
+	return settings{s.prefix + key + ".", members, map[string]bool{}, s.first}
 }
 
 // tokenIDs returns a member that is one token or a list of tokens.
@@ -164,4 +172,25 @@ func (s settings) tokenIDs(key string, vocabulary int) []int {
 		}
 	}
 	return ids
+}
+
+func (s settings) keys() []string { return slices.Sorted(maps.Keys(s.members)) }
+
+// refuseRest refuses every member that was not read, unless it is empty or matches a pattern.
+func (s settings) refuseRest(patterns string) {
+	for _, key := range s.keys() {
+		empty := slices.Contains([]string{"null", "{}", "[]"}, string(s.members[key]))
+		if !s.read[key] && !empty && !matches(patterns, key) {
+			s.refusef(key, "this setting is not supported; if it does not affect the results, remove it "+
+				"in a copy of the model's directory")
+		}
+	}
+}
+
+// matches reports whether name matches one of the space-separated patterns of [path.Match].
+func matches(patterns, name string) bool {
+	return slices.ContainsFunc(strings.Fields(patterns), func(pattern string) bool {
+		ok, _ := path.Match(pattern, name)
+		return ok
+	})
 }

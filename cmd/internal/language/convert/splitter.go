@@ -9,14 +9,19 @@ import (
 
 // A splitter tokenises the text of a template, in which special tokens count.
 type splitter struct {
-	vocabulary *vocabulary.Vocabulary
-	special    map[string]int
+	// vocabulary is the guest's, and whole tokenises a conversation as transformers does.
+	vocabulary, whole *vocabulary.Vocabulary
+	special           map[string]int
 	// lengths are the distinct lengths of the special tokens, the longest first.
 	lengths []int
 }
 
-func newSplitter(v *vocabulary.Vocabulary) *splitter {
-	s := &splitter{vocabulary: v, special: maps.Clone(v.Special())}
+func newSplitter(v *vocabulary.Vocabulary) (*splitter, error) {
+	part, whole, err := v.ForTemplate()
+	if err != nil {
+		return nil, err
+	}
+	s := &splitter{vocabulary: part, whole: whole, special: v.Special()}
 	delete(s.special, "")
 	for text := range s.special {
 		s.lengths = append(s.lengths, len(text))
@@ -24,7 +29,7 @@ func newSplitter(v *vocabulary.Vocabulary) *splitter {
 	slices.Sort(s.lengths)
 	s.lengths = slices.Compact(s.lengths)
 	slices.Reverse(s.lengths)
-	return s
+	return s, nil
 }
 
 // Encode tokenises a text as the guest does, without special tokens.
@@ -65,3 +70,12 @@ func (s *splitter) encodeToLastSpecial(text string) (ids []int32, rest string) {
 
 // encode tokenises a text with its special tokens.
 func (s *splitter) encode(text string) []int32 { return s.Encode(s.encodeToLastSpecial(text)) }
+
+// withPrefix returns a conversation with the space that the tokeniser adds only at its start.
+func (s *splitter) withPrefix(text string) string {
+	want := s.whole.Encode(text)
+	if !slices.Equal(s.encode(text), want) && slices.Equal(s.encode(" "+text), want) {
+		return " " + text
+	}
+	return text
+}

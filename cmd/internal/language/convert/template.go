@@ -16,26 +16,31 @@ import (
 // endTokensMax is the number of end tokens that a manifest can list.
 const endTokensMax = 16
 
-// readTemplate fills in the parts that surround a message, and completes the end tokens.
+// readTemplate fills in the parts that surround a message, and completes the end tokens. It returns
+// the vocabulary for the guest.
 func (m *model) readTemplate(
 	ctx context.Context, fsys fs.FS, v *vocabulary.Vocabulary, renderer []string,
-) error {
+) (*vocabulary.Vocabulary, error) {
 	before, after := v.Around()
 	if m.task != abi.TaskChat {
 		m.Template.FirstUser = &spec.Part{Before: narrow(before), After: narrow(after)}
-		return nil
+		return v, nil
 	}
 	job, err := readRenderJob(fsys)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	s := newSplitter(v)
-	if id, ok := s.special[job.Variables["eos_token"]]; ok {
+	if id, ok := v.Special()[job.Variables["eos_token"]]; ok {
 		m.end = append(m.end, id)
 	}
 	if m.templated = job.Template != ""; m.templated {
+		s, err := newSplitter(v)
+		if err != nil {
+			return nil, refusef("tokenizer.json: %w", err)
+		}
+		v = s.vocabulary
 		if m.Template, err = deriveTemplate(ctx, job, s, renderer); err != nil {
-			return err
+			return nil, err
 		}
 		if closing := m.Template.Close.Before; len(closing) > 0 && s.isSpecial(closing[0]) {
 			m.end = append(m.end, int(closing[0]))
@@ -45,10 +50,10 @@ func (m *model) readTemplate(
 	}
 	slices.Sort(m.end)
 	if m.end = slices.Compact(m.end); len(m.end) == 0 || len(m.end) > endTokensMax {
-		return refusef("%s: eos_token_id must list 1 to %d tokens that end an answer", ConfigFile,
+		return nil, refusef("%s: eos_token_id must list 1 to %d tokens that end an answer", ConfigFile,
 			endTokensMax)
 	}
-	return nil
+	return v, nil
 }
 
 func narrow(ids []int) []int32 {
@@ -72,10 +77,12 @@ func plainTemplate(start []int32) spec.Template {
 
 // readRenderJob returns the model's chat template, which may be empty, and its variables.
 func readRenderJob(fsys fs.FS) (renderJob, error) {
-	c := readSettings(fsys, "tokenizer_config.json")
+	c := readSettings(fsys, tokeniserConfigFile)
 	older := readSettings(fsys, "special_tokens_map.json")
 	job := renderJob{Template: defaultTemplate(c), Variables: make(map[string]string)}
-	for _, name := range []string{"bos_token", "eos_token", "unk_token", "pad_token"} {
+	for _, name := range []string{
+		"bos_token", "eos_token", "unk_token", "pad_token", "sep_token", "cls_token", "mask_token",
+	} {
 		for _, s := range []settings{older, c} {
 			if s.has(name) {
 				job.Variables[name] = tokenText(s, name)
@@ -86,6 +93,8 @@ func readRenderJob(fsys fs.FS) (renderJob, error) {
 		return job, err
 	}
 	switch text, err := readText(fsys, "chat_template.jinja"); {
+	case err == nil && strings.TrimSpace(string(text)) == "":
+		return job, refusef("chat_template.jinja is empty: restore it or delete it")
 	case err == nil:
 		job.Template = string(text)
 	case !errors.Is(err, fs.ErrNotExist):
@@ -95,7 +104,8 @@ func readRenderJob(fsys fs.FS) (renderJob, error) {
 		return job, refusef("the chat template is larger than %d KiB", templateBytesMax>>10)
 	}
 	// Jinja normalises line endings and drops one at the end of a template.
-	job.Template = strings.TrimSuffix(strings.ReplaceAll(job.Template, "\r\n", "\n"), "\n")
+	job.Template = strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(job.Template)
+	job.Template = strings.TrimSuffix(job.Template, "\n")
 	return job, nil
 }
 

@@ -3,11 +3,13 @@ package convert
 import (
 	"errors"
 	"os"
+	"path"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/internal/language/spec"
 	"github.com/cerberus-host/cerberus/internal/language/vocabulary"
 )
@@ -38,15 +40,22 @@ func derive(t *testing.T, template string, renderer []string) (*splitter, *spec.
 	t.Helper()
 	dir := copyModel(t, "llama")
 	writeTestFile(t, dir, "chat_template.jinja", template)
+	return deriveIn(t, dir, renderer)
+}
+
+func deriveIn(t *testing.T, dir string, renderer []string) (*splitter, *spec.Template, error) {
+	t.Helper()
 	v, err := vocabulary.Load(os.DirFS(dir))
 	if err != nil {
 		t.Fatal(err)
 	}
-	m, err := readModel(os.DirFS(dir))
+	m := &model{task: abi.TaskChat}
+	s, err := newSplitter(v)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return newSplitter(v), &m.Template, m.readTemplate(t.Context(), os.DirFS(dir), v, renderer)
+	_, err = m.readTemplate(t.Context(), os.DirFS(dir), v, renderer)
+	return s, &m.Template, err
 }
 
 // TestTemplates compares with apply_chat_template of the transformers library.
@@ -56,7 +65,9 @@ func TestTemplates(t *testing.T) {
 		Cases    []reference `json:"cases"`
 	}
 	for name, test := range readReferences[templates](t, "templates.json") {
-		s, parts, err := derive(t, test.Template, renderer(t, "1h"))
+		dir := copyModel(t, path.Dir(name))
+		writeTestFile(t, dir, "chat_template.jinja", test.Template)
+		s, parts, err := deriveIn(t, dir, nil)
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
@@ -75,15 +86,19 @@ func TestRefusedTemplates(t *testing.T) {
 		return "{% for m in messages %}<|im_start|>" + body + "<|im_end|>{% endfor %}"
 	}
 	for template, says := range map[string]string{
-		"{% for %}":                                  "cannot be rendered",
-		"{{ 'x' * -1 }}{{ 'x' * 100000 }}":           "cannot be rendered",
-		"{{ 'x' * 100000 }}":                         "exceeds 64 KiB",
-		"{{ strftime_now('%Y') }}":                   "cannot be rendered",
-		"{{ messages[-1].content }}":                 "fixed text",
-		each("{{ m.content | upper }}"):              "fixed text",
-		each("{{ loop.index }}{{ m.content }}"):      "one at a time",
-		each("{{ m.content | replace('\n', ' ') }}"): "one at a time",
-		strings.Repeat(" ", templateBytesMax+1):      "larger than",
+		"{% raw %}a{% endraw %}":                       "raw blocks",
+		"\n":                                           "is empty",
+		"{% for %}":                                    "cannot be rendered",
+		"{{ 'x' * -1 }}{{ 'x' * 100000 }}":             "cannot be rendered",
+		"{{ 'x' * 100000 }}":                           "exceeds 64 KiB",
+		"{{ strftime_now('%Y') }}":                     "cannot be rendered",
+		"{{ messages[-1].content }}":                   "fixed text",
+		each("{{ m.content | upper }}"):                "fixed text",
+		each("{{ loop.index }}{{ m.content }}"):        "one at a time",
+		each("{{ m.content | replace('\n', ' ') }}"):   "one at a time",
+		each("{{ m.content.split('[/R]')[-1] }}"):      "[/R]",
+		each("{{ m.content }}{{ '/a' in m.content }}"): "/a",
+		strings.Repeat("x", templateBytesMax+1):        "larger than",
 	} {
 		_, _, err := derive(t, template, nil)
 		if !errors.Is(err, ErrModel) || !strings.Contains(err.Error(), says) {
@@ -95,7 +110,8 @@ func TestRefusedTemplates(t *testing.T) {
 // TestTemplateDate checks that the current date cannot change a module.
 func TestTemplateDate(t *testing.T) {
 	_, parts, err := derive(t, "{% for m in messages %}<|im_start|>{% if strftime_now is defined %}"+
-		"{{ strftime_now('%Y') }}{% else %}undated{% endif %}{{ m.content }}<|im_end|>{% endfor %}", nil)
+		"{{ strftime_now('%Y') }}{% else %}undated{% endif %}{{ m.content }}<|im_end|>{% endfor %}",
+		renderer(t, "1h"))
 	if err != nil || parts.User.Lead != "undated" {
 		t.Errorf("part %+v, error %v", parts.User, err)
 	}
@@ -113,4 +129,47 @@ func TestRenderLimits(t *testing.T) {
 			t.Errorf("%s: error %v, want %v", name, err, errRenderLimit)
 		}
 	}
+}
+
+func TestBegunAnswer(t *testing.T) {
+	s, parts, err := deriveIn(t, "testdata/mistral", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := s.whole.Encode("<|im_start|> Hi<|endoftext|> The</think> ")
+	for _, text := range []string{"The</think> ", " The</think> "} {
+		c := conversation{Messages: []message{{abi.RoleUser, "Hi"}, {abi.RoleOpen, text}}}
+		if got, _ := s.assemble(parts, c); !slices.Equal(got, want) {
+			t.Errorf("%q has the tokens %v, want %v", text, got, want)
+		}
+	}
+}
+
+func TestRefusedSpecialTokens(t *testing.T) {
+	for _, test := range []struct{ flag, says string }{
+		{`"rstrip":`, "one at a time"}, {`"special":`, "uses </think>"},
+	} {
+		dir := copyModel(t, "qwen3")
+		text, _ := os.ReadFile("testdata/qwen3/tokenizer.json")
+		writeTestFile(t, dir, "tokenizer.json",
+			strings.ReplaceAll(string(text), test.flag+"false", test.flag+"true"))
+		checkRefused(t, dir, test.says)
+	}
+}
+
+func FuzzRewriteTemplate(f *testing.F) {
+	// The results are those of Jinja2 3.1.
+	for source, want := range map[string]string{
+		"{% if 1 %}{{ 1 }}\n{{ 2 }}{% endif %}":       "1\n2",
+		"a\n {{ 1 }}{%- if 1 -%}{{ 2 }} b{% endif %}": "a\n 12 b",
+		"{{ 1 }} {% if 1 %}\n  {% endif %}\n\nx":      "1 \nx",
+		" {# it's #}\n'\\n\"}}\n {#+ a +#}\nb":        "'\\n\"}}\n \nb",
+		"{{ '\\r\\u2581\\x27\\\\u0041}}' }}":          "\r\u2581'\\u0041}}",
+	} {
+		got := renderJob{Template: source, Conversations: []conversation{{}}}.renderHere()[0]
+		if f.Add(source); got.Text != want {
+			f.Errorf("%q gives %q, want %q", source, got, want)
+		}
+	}
+	f.Fuzz(func(_ *testing.T, source string) { rewriteTemplate(source) })
 }

@@ -24,6 +24,7 @@ type tensorList struct {
 // tensors returns the tensors that the guest expects, each with its sources in set.
 func (m *model) tensors(set *safetensors.Set) ([]abi.Tensor, error) {
 	l := &tensorList{model: m, set: set, used: make(map[string]bool)}
+	m.repeat = make(map[string]int)
 	names := m.layout
 	table := l.source(names.tokens+".weight", m.Vocabulary, m.Width)
 	l.add(spec.TokenTable, abi.Rows8, table)
@@ -40,7 +41,8 @@ func (m *model) tensors(set *safetensors.Set) ([]abi.Tensor, error) {
 	switch m.task {
 	case abi.TaskChat:
 		head := table
-		if !m.tied {
+		// Like transformers, prefer a stored head even if the configuration ties it.
+		if _, stored := set.Shape(names.head + ".weight"); stored || !m.tied {
 			head = l.source(names.head+".weight", m.Vocabulary, m.Width)
 		}
 		// Sampling ignores a common shift of the logits, and centred rows are quantised more finely.
@@ -64,6 +66,10 @@ func (l *tensorList) layer(to, from string) {
 	}
 	l.norm(to+spec.AttentionNorm, from+names.attentionNorm)
 	l.linear(to+spec.QKV, from, names.qkv, qkv, l.Width, l.QKVBias)
+	if l.HeadNorm {
+		l.headNorm(to+spec.QueryNorm, from+"self_attn.q_norm", l.Heads)
+		l.headNorm(to+spec.KeyNorm, from+"self_attn.k_norm", l.KeyHeads)
+	}
 	l.linear(to+spec.Projection, from, []string{names.projection}, []int{l.Width}, queries,
 		l.ProjectionBias)
 	l.norm(to+spec.FeedForwardNorm, from+names.feedForwardNorm)
@@ -76,6 +82,11 @@ func (l *tensorList) norm(name, module string) {
 	if l.Family != spec.Llama {
 		l.add(name+spec.Bias, abi.Int32, l.source(module+".bias", l.Width))
 	}
+}
+
+func (l *tensorList) headNorm(name, module string, heads int) {
+	l.add(name, abi.Int32, l.source(module+".weight", l.HeadSize))
+	l.repeat[name] = heads
 }
 
 // linear stacks the matrices of several modules, of which number i has rows[i] rows.
@@ -131,8 +142,7 @@ func (l *tensorList) source(name string, shape ...int) string {
 // would omit.
 func (l *tensorList) checkAllUsed() error {
 	for _, name := range l.set.Names() {
-		within := func(part string) bool { return strings.Contains(name, part) }
-		if !l.used[name] && !slices.ContainsFunc(l.layout.unused, within) {
+		if !l.used[name] && !matches(l.layout.unused, strings.TrimPrefix(name, l.layout.base)) {
 			return refusef("the weights have the tensor %.120q, which is not part of the %s that %s "+
 				"describes", name, l.architecture, ConfigFile)
 		}

@@ -29,7 +29,7 @@ type Options struct {
 	Previous *library.Collection
 	// Progress, if not nil, is told how far a step is. Several goroutines call it.
 	Progress func(done, total int, step string)
-	// Notice, if not nil, receives a sentence before a download and when the hub cannot be reached.
+	// Notice, if not nil, receives sentences about the encoder and its download.
 	Notice func(string)
 }
 
@@ -104,7 +104,7 @@ func (o Options) choose(ctx context.Context, passages []library.Passage) (*libra
 		source = DefaultEncoder(passages)
 	}
 	module, model, err := GetEncoder(ctx, source, EncoderOptions{
-		Home: o.Home,
+		Home: o.Home, Notice: o.Notice,
 		Announce: func(s hub.Snapshot) error {
 			o.Notice(fmt.Sprintf("Downloading the encoder %s (%.0f MB, licence: %s).", source,
 				float64(s.Bytes)/1e6, cmp.Or(s.Licence, "not stated")))

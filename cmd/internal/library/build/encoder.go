@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -36,6 +35,8 @@ type EncoderOptions struct {
 	Announce func(hub.Snapshot) error
 	// Progress, if not nil, is called with the bytes of the phases "download" and "quantise".
 	Progress func(phase string, done, total int64)
+	// Notice, if not nil, receives sentences about waits and about settings that are not applied.
+	Notice func(string)
 }
 
 // GetEncoder returns the module and the model of a sentence encoder, whose digests it has checked.
@@ -72,14 +73,16 @@ func GetEncoder(
 
 // imported returns the path of the module for a directory or a name on the hub.
 func (o EncoderOptions) imported(ctx context.Context, source string) (string, error) {
-	dir, options := source, convert.Options{Progress: o.phase("quantise"), EncoderOnly: true}
+	if err := convert.RefuseGGUF(source); err != nil {
+		return "", err
+	}
+	dir := source
+	options := convert.Options{Progress: o.phase("quantise"), Notice: o.Notice, EncoderOnly: true}
 	if info, err := os.Stat(source); err != nil || !info.IsDir() {
 		snapshot, err := hub.Fetch(ctx, source, hub.Options{
 			CacheDir: filepath.Join(o.Home, "cache", "downloads"), BytesMax: downloadBytesMax,
-			Endpoint: os.Getenv("HF_ENDPOINT"), Token: os.Getenv("HF_TOKEN"),
-			Offline: isTrue(os.Getenv("HF_HUB_OFFLINE")), FailFast: true,
-			Announce: o.Announce, Progress: o.phase("download"),
-		})
+			FailFast: true, Announce: o.Announce, Progress: o.phase("download"), Notice: o.Notice,
+		}.WithEnvironment())
 		if errors.Is(err, hub.ErrName) {
 			return "", fmt.Errorf("%w %.200q: name a model's directory, a file NAME.wasm or a model on "+
 				"the Hugging Face Hub, such as %s", hub.ErrName, source, English)
@@ -98,9 +101,4 @@ func (o EncoderOptions) phase(name string) func(done, total int64) {
 		return nil
 	}
 	return func(done, total int64) { o.Progress(name, done, total) }
-}
-
-// isTrue reads a flag as the hub's own clients do.
-func isTrue(value string) bool {
-	return slices.Contains([]string{"1", "on", "yes", "true"}, strings.ToLower(value))
 }

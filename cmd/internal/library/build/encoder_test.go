@@ -7,12 +7,14 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/language/convert"
 	"github.com/cerberus-host/cerberus/cmd/internal/language/hub"
 	"github.com/cerberus-host/cerberus/internal/language/encoder"
 	"github.com/cerberus-host/cerberus/internal/language/encoder/encodertest"
+	"github.com/cerberus-host/cerberus/library"
 )
 
 const models = "../../language/convert/testdata/"
@@ -80,6 +82,7 @@ func TestOnlyAnUnreachableHubIsOffline(t *testing.T) {
 		{"a/missing", "", hub.ErrNotFound},
 		{"a/missing", "1", ErrOffline},
 		{"a/dropped", "0", ErrOffline},
+		{"model-q8.gguf", "", convert.ErrModel},
 		{"no-such-directory", "", hub.ErrName},
 	} {
 		t.Setenv("HF_HUB_OFFLINE", c.offline)
@@ -87,5 +90,21 @@ func TestOnlyAnUnreachableHubIsOffline(t *testing.T) {
 		if !errors.Is(err, c.want) || errors.Is(err, ErrOffline) != errors.Is(c.want, ErrOffline) {
 			t.Errorf("%s: got %v, want %v", c.source, err, c.want)
 		}
+	}
+}
+
+func TestBuildWarnsOfPrompts(t *testing.T) {
+	dir, said := t.TempDir(), ""
+	err := errors.Join(os.CopyFS(dir, os.DirFS(models+"bert")),
+		os.WriteFile(filepath.Join(dir, "config_sentence_transformers.json"),
+			[]byte(`{"prompts": {"query": "query: "}}`), 0o600))
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, err = Build(t.Context(), []library.Passage{{Text: "the node"}}, Options{
+		Name: "a", Encoder: dir, Home: t.TempDir(), Notice: func(s string) { said += s },
+	})
+	if err != nil || !strings.Contains(said, `"query: "`) {
+		t.Errorf("error %v, notices %q", err, said)
 	}
 }

@@ -30,6 +30,10 @@ CONVERSATIONS = [
     [("system", "Be brief."), ("user", "\n " + TEXTS[1] + " ")],
     [("user", TEXTS[2]), ("assistant", TEXTS[3]), ("user", TEXTS[0] + "\n\n")],
 ]
+REASONED = [
+    [("user", "Hi"), ("assistant", "<think>\nlong thought\n</think>\n\nHello"), ("user", "Ok")],
+    [("system", "Be brief."), ("user", "</think>?"), ("assistant", "\nno"), ("user", "Why")],
+]
 SPECIAL = ["<|endoftext|>", "<|im_start|>", "<|im_end|>"]
 
 # Chat templates in the styles of common model families.
@@ -81,7 +85,25 @@ TEMPLATES = {
     "{{ raise_exception('roles must alternate') }}{% endif %}{% if m['role'] == 'user' %}"
     "{{ '[INST] ' + m['content'] + ' [/INST]<|im_start|>' }}"
     "{% else %}{{ m['content'] + eos_token }}{% endif %}{% endfor %}",
+    "opens-reasoning": "{{ bos_token }}{% for m in messages %}<|im_start|>{{ m.role }}:"
+    "{{ m.content.split('</think>')[-1] if m.role == 'assistant' else m.content }}<|im_end|>"
+    "{% endfor %}{% if add_generation_prompt %}<|im_start|>assistant:<think>\n{% endif %}",
+    "last-answer-differs": "{% for m in messages %}<|im_start|>{{ m.role }}\n"
+    "{% if m.role == 'assistant' and loop.last %}<think></think>{% endif %}"
+    "{% if m.role == 'assistant' and '</think>' in m.content %}"
+    "{{ m.content.split('</think>')[-1].lstrip('\\n') }}{% else %}{{ m.content }}{% endif %}"
+    "<|im_end|>\n{% endfor %}{% if add_generation_prompt %}<|im_start|>assistant\n{% endif %}",
+    "text-first-and-end": "{% for m in messages %}{{ m.role }}\n{{ m.content }}<|endoftext|>"
+    "{% endfor %}{{ 'assistant\n' if add_generation_prompt else eos_token }}",
 }
+for place in ["first", "last"]:
+    TEMPLATES["system-in-" + place] = (
+        "{% set s = messages[0].role == 'system' %}{% for m in (messages[1:] if s else messages) %}"
+        "{% if m.role == 'user' %}<|im_start|> {% if s and loop." + place + " %}"
+        "{{ messages[0].content }}\n\n{% endif %}{{ m.content }}<|endoftext|>"
+        "{% elif m.role == 'assistant' %}{{ ' ' + m.content | trim + eos_token }}"
+        "{% else %}{{ raise_exception('no such role') }}{% endif %}{% endfor %}"
+    )
 
 
 def write(path: Path, value: Any) -> None:
@@ -93,9 +115,22 @@ def rounded(values: torch.Tensor, digits: int = 4) -> list[float]:
     return [round(v, digits) for v in values.tolist()]
 
 
-def byte_level(directory: Path, template: str | None) -> Any:
-    t = tokenizers.ByteLevelBPETokenizer()
-    t.train_from_iterator([PROSE], vocab_size=316, special_tokens=SPECIAL, show_progress=False)
+def train(metaspace: bool) -> Any:
+    """Returns a tokeniser over bytes, or one like Mistral's, which marks only the first word."""
+    t: Any = tokenizers.ByteLevelBPETokenizer()
+    if not metaspace:
+        t.train_from_iterator([PROSE], vocab_size=316, special_tokens=SPECIAL, show_progress=False)
+        return t
+    merges = [("▁", c) for c in "▁aBHnOTtW"] + [("h", "e"), ("▁t", "he"), ("▁n", "o")]
+    pieces = SPECIAL + [f"<0x{b:02X}>" for b in range(256)] + list("▁aBHnOTtWheo")
+    ids = {p: i for i, p in enumerate(pieces + [a + b for a, b in merges])}
+    t = tokenizers.Tokenizer(tokenizers.models.BPE(ids, merges, byte_fallback=True))
+    t.pre_tokenizer = tokenizers.pre_tokenizers.Metaspace(prepend_scheme="first", split=False)
+    t.add_special_tokens(SPECIAL)
+    return t
+
+
+def save_tokenizer(directory: Path, t: Any, template: str | None) -> Any:
     write(directory / "tokenizer.json", json.loads(t.to_str()))
     config = {"bos_token": SPECIAL[0], "eos_token": SPECIAL[2 if template else 0]}
     if template:
@@ -114,7 +149,7 @@ def word_piece(directory: Path) -> Any:
     return tf.BertTokenizer.from_pretrained(directory)
 
 
-def tiny(name: str, cls: Any, config: Any) -> tuple[Path, Any]:
+def tiny(name: str, cls: Any, config: Any, exact: bool = False) -> tuple[Path, Any]:
     """Saves a model whose weights are large enough for every part to affect the result."""
     directory = Path(name)
     shutil.rmtree(directory, ignore_errors=True)
@@ -123,6 +158,8 @@ def tiny(name: str, cls: Any, config: Any) -> tuple[Path, Any]:
     for key, p in model.named_parameters():
         if p.dim() == 2:
             p.normal_(0, 0.18)
+            if exact:  # quantisation to 8 bits does not change such rows
+                p.mul_(127 / p.abs().amax(1, keepdim=True)).round_().div_(256)
         else:
             p.normal_(0 if key.endswith("bias") else 1, 0.2)
     model.to(torch.bfloat16).save_pretrained(directory)
@@ -145,11 +182,15 @@ def text_case(tokenizer: Any, text: str) -> dict[str, Any]:
     return {"messages": [{"role": "user", "content": text}], "tokens": tokenizer(text).input_ids}
 
 
-def decoder(name: str, cls: Any, config: Any, template: str | None) -> None:
-    directory, model = tiny(name, cls, config)
-    tokenizer = byte_level(directory, template)
+def decoder(name: str, cls: Any, config: Any, template: str | None, exact: bool = False) -> None:
+    directory, model = tiny(name, cls, config, exact)
+    t, conversations = train(config.model_type == "mistral"), CONVERSATIONS
+    if config.model_type in ("qwen3", "mistral"):
+        t.add_tokens(["<think>", "</think>"])
+        conversations = CONVERSATIONS[:1] + REASONED
+    tokenizer = save_tokenizer(directory, t, template)
     if template:
-        cases = [chat_case(tokenizer, c) for c in CONVERSATIONS]
+        cases = [chat_case(tokenizer, c) for c in conversations]
     else:
         cases = [text_case(tokenizer, t) for t in TEXTS[1:]]
     for case in cases:
@@ -208,6 +249,11 @@ def write_tiny() -> None:
     )
     decoder("qwen2", tf.Qwen2ForCausalLM, config, TEMPLATES["header-and-trim"])
     decoder("gpt2", tf.GPT2LMHeadModel, tf.GPT2Config(**sizes, **causal, n_positions=128), None)
+    llama.update(num_hidden_layers=1, max_position_embeddings=512, tie_word_embeddings=True)
+    config = tf.MistralConfig(**llama, sliding_window=256)
+    decoder("mistral", tf.MistralForCausalLM, config, TEMPLATES["system-in-last"])
+    config = tf.Qwen3Config(**llama | dict(num_attention_heads=32), head_dim=4)
+    decoder("qwen3", tf.Qwen3ForCausalLM, config, TEMPLATES["last-answer-differs"])
 
     sizes.update(vocab_size=96, max_position_embeddings=128)
     labels = {0: "negative", 1: "neutral", 2: "positive"}
@@ -220,11 +266,11 @@ def write_tiny() -> None:
     config = tf.DistilBertConfig(**sizes, hidden_dim=16)
     encoder("distilbert-encoder", tf.DistilBertModel, config, "cls")
 
-    tokenizer = tf.PreTrainedTokenizerFast.from_pretrained("llama")
     references = {}
-    for name, tokenizer.chat_template in TEMPLATES.items():
-        cases = [chat_case(tokenizer, c) for c in CONVERSATIONS]
-        references[name] = {"template": tokenizer.chat_template, "cases": cases}
+    for model, (name, template) in itertools.product(["llama", "mistral"], TEMPLATES.items()):
+        tokenizer = tf.PreTrainedTokenizerFast.from_pretrained(model, chat_template=template)
+        cases = [chat_case(tokenizer, c) for c in CONVERSATIONS + REASONED]
+        references[f"{model}/{name}"] = {"template": template, "cases": cases}
     write(Path("templates.json"), references)
 
 
