@@ -228,7 +228,7 @@ func (b *Brain) load(ctx context.Context) error {
 	b.client.event(ctx, Event{Phase: "compile module"})
 	b.sandbox, err = b.client.sandbox.Load(ctx, module)
 	if err != nil {
-		return fmt.Errorf("%w: load module: %w", ErrRefused, err)
+		return sandboxError("load module", err)
 	}
 	b.recipe, b.tables = lazyRecipe(module), make(map[string]*pace)
 	if b.manifest.Model == nil || b.sealed != nil {

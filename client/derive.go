@@ -140,7 +140,7 @@ func infer(
 ) (*fhe.Program, error) {
 	program, err := sandbox.RunInfer(ctx, args)
 	if err != nil {
-		return nil, fmt.Errorf("%w: infer: %w", ErrRefused, err)
+		return nil, sandboxError("infer", err)
 	}
 	return program, nil
 }

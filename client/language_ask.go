@@ -71,7 +71,7 @@ func (l *Language) compute(ctx context.Context, request []byte) (*question, erro
 		return nil, err
 	}
 	text, _ := req.Text(abi.MessageText)
-	m, err := b.planMessage(abi.RoleUser, text, true, false)
+	m, err := b.planMessage(abi.RoleUser, text, true)
 	if err != nil {
 		return nil, err
 	}
@@ -79,14 +79,10 @@ func (l *Language) compute(ctx context.Context, request []byte) (*question, erro
 		return nil, err
 	}
 	defer l.mu.Unlock()
-	room := b.language.Graph.Context - 1
-	if m.Slots = min(wholeBlocks(m.Slots), room); l.Local() {
-		m.Slots = room
-	}
 	q := &question{before: l.Usage(), result: &Result{Brain: b.name, Module: b.module}}
 	watch := stopwatch{now: b.client.now, last: b.client.now()}
 	b.client.event(ctx, Event{Phase: "encode"})
-	if err := l.encodeMessages(ctx, &q.prompt, []plannedMessage{m}); err != nil {
+	if err := l.encodeQuestion(ctx, &q.prompt, m); err != nil {
 		return nil, err
 	}
 	watch.lap(&q.result.Timings.Encode)
@@ -105,6 +101,22 @@ func (l *Language) compute(ctx context.Context, request []byte) (*question, erro
 	q.output = slices.Clone(output)
 	watch.lap(&q.result.Timings.Execute)
 	return q, err
+}
+
+// encodeQuestion reserves a slot for each byte, so that the author's tokeniser has no influence on
+// the calls. Only the context may truncate the text.
+func (l *Language) encodeQuestion(ctx context.Context, p *prompt, m plannedMessage) error {
+	room := m.Slots
+	if !l.Local() {
+		m.Slots = min(wholeBlocks(len(m.template)+len(m.Text)+boundarySlots), room)
+	}
+	p.slots = make([]int32, m.Slots)
+	return l.encode(ctx, p, m.Slots, 1, func(s *share) {
+		if p.addMessage(ctx, s, m, slotBytesMax*m.Slots); p.truncated && m.Slots < room {
+			p.refused = fmt.Errorf("%w: the text has more tokens than bytes, so it does not fit its "+
+				"slots; ask with --local", ErrUsage)
+		}
+	})
 }
 
 func (l *Language) decodeQuestion(ctx context.Context, q *question) (_ *Result, err error) {
@@ -129,9 +141,14 @@ func (l *Language) decodeQuestion(ctx context.Context, q *question) (_ *Result, 
 	for i, v := range q.output {
 		values[i] = float64(v)
 	}
-	enc := &encoded{derived: &derived{pace: b.language.pace}, local: l.Local()}
 	results := map[string][]float64{b.manifest.Outputs[0].Name: values}
-	if r.Answer, err = b.decode(ctx, enc, results, q.refused); err != nil {
+	if l.Local() {
+		r.Answer, err = b.unpaced().decode(ctx, new(encoded), results, q.refused)
+	} else {
+		enc := &encoded{derived: &derived{pace: b.language.pace}}
+		r.Answer, err = b.decode(ctx, enc, results, q.refused)
+	}
+	if err != nil {
 		return nil, err
 	}
 	return r, nil

@@ -12,7 +12,6 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/internal/language/executor"
-	"github.com/cerberus-host/cerberus/internal/language/mask"
 )
 
 // The defaults of [ChatOptions.MaxTokens].
@@ -23,7 +22,7 @@ const (
 
 // stopsMax and stopBytesMax bound [ChatOptions.Stop].
 const (
-	stopsMax     = 4
+	stopsMax     = 256
 	stopBytesMax = 256
 )
 
@@ -46,39 +45,64 @@ type ChatOptions struct {
 	Temperature float64 `json:"temperature"`
 	TopP        float64 `json:"top_p,omitempty"`
 	TopK        int     `json:"top_k,omitempty"`
+	// FrequencyPenalty and PresencePenalty, from -2 to 2, apply to the tokens of this reply, as in
+	// OpenAI's API. RepetitionPenalty, from 0.1 to 10, applies to those of the whole conversation, as
+	// in transformers. Each is off when 0.
+	FrequencyPenalty  float64 `json:"frequency_penalty,omitempty"`
+	PresencePenalty   float64 `json:"presence_penalty,omitempty"`
+	RepetitionPenalty float64 `json:"repetition_penalty,omitempty"`
 	// Seed makes sampling repeatable; 0 means a secret random seed.
 	Seed uint64 `json:"seed,string"`
-	// Stop lists up to four strings before which the text ends. They do not shorten the work.
+	// Stop lists up to 256 strings before which the text ends. They do not shorten the work.
 	Stop []string `json:"stop,omitempty"`
-	// Strict hides the length of the answer: the work goes on for MaxTokens, and the text is passed
-	// on only after the last call to a node. Without it the work ends with the block of 64 tokens in
-	// which the answer ends, which an author who works with a node can use as a signal.
+	// Strict hides the numbers of tokens: the prompt takes a slot for each byte, the work goes on for
+	// MaxTokens, and the text is passed on only after the last call to a node. Without it a node
+	// learns both numbers in blocks of 64, which an author who works with it can use as a signal.
 	Strict bool `json:"strict,omitempty"`
-	// PromptTokens fixes the number of slots for the new messages, which hides their length. With 0
-	// it follows from their bytes.
+	// PromptTokens, if not 0, fixes the number of slots that the new messages share, which hides their
+	// length. A local model ignores it, unless Truncate is set.
 	PromptTokens int `json:"prompt_tokens,omitempty"`
+	// Truncate answers a prompt that exceeds PromptTokens, by dropping the ends of messages. Each but
+	// the last gets about one slot for two bytes, and the last gets the rest.
+	Truncate bool `json:"-"`
+	// OnTraffic, if not nil, receives the expected traffic before the first product. Reply returns its
+	// error. It is not called for a local model.
+	OnTraffic func(ChatTraffic) error `json:"-"`
 	// OnText, if not nil, receives the text in pieces. It runs on its own goroutine and cannot slow
 	// down or end the work. The text is the author's: escape it before you display it.
 	OnText func(string) `json:"-"`
 }
 
+// ChatTraffic estimates the bytes that a prompt and its answer exchange with nodes. It follows from
+// numbers that the nodes learn anyway.
+type ChatTraffic struct {
+	// PromptSlots is the length of the prompt with its padding.
+	PromptSlots int
+	// Least is the traffic with the shortest answer, and Most that with the longest.
+	Least, Most int64
+}
+
 // ChatReply is an answer of a chat Brain. Every product behind it was checked.
 type ChatReply struct {
 	Text string `json:"text"`
-	// Cut reports that the answer reached MaxTokens; [Chat.Reply] can continue it.
+	// Cut reports that the answer reached the end of the context, or MaxTokens, in which case
+	// [Chat.Reply] can continue it.
 	Cut bool `json:"cut"`
-	// Truncated reports that a message had more tokens than slots, so the model saw only its start.
-	// [ChatOptions.PromptTokens] gives it more.
+	// Truncated reports that the messages exceed their slots or the context. Unless
+	// [ChatOptions.Truncate] allows that, Refused is set, here and in every later reply
+	// of the conversation.
 	Truncated bool `json:"truncated"`
-	// Refused is set if the Brain could not encode a message; Text is then empty. It is not an error
-	// of Reply, because a node must not notice it: add the messages and the empty answer to the
-	// conversation as usual.
+	// Refused is set if the Brain could not encode a message, or if one does not fit with Strict
+	// or PromptTokens; Text is then empty. It is not an error of Reply, because a node must not notice
+	// it: add the messages and the empty answer to the conversation as usual.
 	Refused error `json:"-"`
 	// PromptTokens and Tokens count the tokens of the new messages and of the answer. Slots counts
 	// the slots of both, with padding; this number is all that a node learns of them.
 	PromptTokens int `json:"prompt_tokens"`
 	Tokens       int `json:"tokens"`
 	Slots        int `json:"slots"`
+	// CachedTokens counts the tokens of the earlier messages, which were not computed again.
+	CachedTokens int `json:"-"`
 	// Options repeat the answer for the same messages, with or without a node.
 	Options ChatOptions `json:"options"`
 }
@@ -92,9 +116,13 @@ type Chat struct {
 	turns []turn
 }
 
-// turn is the state after an answer.
+// turn is the state after some messages.
 type turn struct {
-	// digest covers the first count messages, the answer being the last of them.
+	// answered reports that the last message is a generated answer, whose closing tokens are missing.
+	answered bool
+	// lost is 1 if one of the messages did not fit, and otherwise 0.
+	lost int
+	// digest covers the first count messages.
 	digest abi.Digest
 	count  int
 	mark   executor.Mark
@@ -117,8 +145,8 @@ func (l *Language) NewChat() (*Chat, error) {
 }
 
 // Reply answers a conversation. Pass all its messages every time, with earlier answers exactly as
-// they were returned. If the last message is an answer of this Chat, Reply continues it and returns
-// the additional text.
+// they were returned. If the last message is the assistant's, Reply continues it and returns the
+// additional text.
 //
 // Reply returns after the last call to a node, which may be seconds after the last text. Ending ctx
 // earlier shows the node when that happened.
@@ -133,27 +161,36 @@ func (c *Chat) Reply(
 	sampler, err := executor.NewSampler(l.brain.language.Graph.Vocabulary, executor.Sampling{
 		Temperature: opts.Temperature, TopP: opts.TopP, TopK: opts.TopK,
 	})
-	if err != nil {
+	if err = errors.Join(err, opts.penalties().Check()); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUsage, err)
 	}
 	if err := l.lock(ctx); err != nil {
 		return nil, err
 	}
 	defer l.mu.Unlock()
+	messages = l.brain.mergeSystem(messages)
 	from, err := c.resume(messages)
 	if err != nil {
 		return nil, err
 	}
-	g := &generation{Chat: c, opts: opts, sampler: sampler, messages: messages, turn: from}
-	if len(messages) == from.count {
-		err = g.continueAnswer()
-	} else {
-		err = g.encode(ctx)
+	g := &generation{
+		Chat: c, opts: opts, sampler: sampler, messages: messages, from: from, cached: c.state.Position(),
 	}
-	if err != nil {
+	if err := g.makePrompt(ctx); err != nil {
 		return nil, err
 	}
+	if opts.OnTraffic != nil && !l.Local() {
+		if err := opts.OnTraffic(g.traffic()); err != nil {
+			return nil, err
+		}
+	}
 	return g.run(ctx)
+}
+
+func (o ChatOptions) penalties() executor.Penalties {
+	return executor.Penalties{
+		Repetition: o.RepetitionPenalty, Frequency: o.FrequencyPenalty, Presence: o.PresencePenalty,
+	}
 }
 
 // complete checks the options and fills in the defaults.
@@ -162,6 +199,8 @@ func (o ChatOptions) complete() (ChatOptions, error) {
 	switch {
 	case o.MaxTokens < 0 || o.PromptTokens < 0:
 		return o, fmt.Errorf("%w: a number of tokens is negative", ErrUsage)
+	case o.Truncate && o.PromptTokens == 0:
+		return o, fmt.Errorf("%w: Truncate needs PromptTokens", ErrUsage)
 	case len(o.Stop) > stopsMax || slices.ContainsFunc(o.Stop, invalid):
 		return o, fmt.Errorf("%w: there may be %d stop strings, of 1 to %d bytes", ErrUsage, stopsMax,
 			stopBytesMax)
@@ -199,122 +238,19 @@ func (c *Chat) resume(messages []Message) (turn, error) {
 		}
 		digests[i+1] = extend(digests[i], m)
 	}
-	found := 0
+	found, n := 0, len(messages)
+	if n == 0 || n == 1 && messages[0].Role == abi.RoleAssistant {
+		return turn{}, fmt.Errorf("%w: there is no message to answer", ErrUsage)
+	}
 	for i, t := range c.turns {
-		if t.count <= len(messages) && t.digest == digests[t.count] {
+		// If the template drops reasoning, a generated answer must be encoded again from its text.
+		stale := t.answered && c.language.brain.language.dropsReasoning
+		if (t.count < n && !stale || t.count == n && t.answered) && t.digest == digests[t.count] {
 			found = i
 		}
 	}
 	t := c.turns[found]
-	if n := len(messages); n == 0 || t.count < n && messages[n-1].Role == abi.RoleAssistant {
-		return turn{}, fmt.Errorf("%w: the last message must be the user's", ErrUsage)
-	}
 	c.turns = c.turns[:found+1]
 	c.state.Rewind(t.mark)
 	return t, nil
-}
-
-// continueAnswer makes the pending token the whole prompt.
-func (g *generation) continueAnswer() error {
-	g.slots = []int32{g.turn.pending}
-	return g.fit()
-}
-
-// encode makes the prompt: the end of the previous answer, the new messages, and the start of the
-// next answer.
-func (g *generation) encode(ctx context.Context) error {
-	b, from := g.language.brain, g.turn
-	if from.count > 0 {
-		closing, err := b.template(abi.RoleClose, false)
-		if err != nil {
-			return err
-		}
-		g.slots = append([]int32{from.pending}, closing...)
-	}
-	opening, err := b.template(abi.RoleOpen, false)
-	if err != nil {
-		return err
-	}
-	var list []plannedMessage
-	for i, m := range g.messages[from.count:] {
-		p, err := b.planMessage(m.Role, m.Content, from.count+i == 0, g.opts.Strict)
-		if err != nil {
-			return err
-		}
-		if m.Role == abi.RoleAssistant && g.opts.Strict {
-			// The bytes of an earlier answer are the author's choice.
-			p.Slots = len(p.template) + g.opts.MaxTokens + boundarySlots
-		}
-		list = append(list, p)
-	}
-	if err := g.share(list, len(g.slots)+len(opening)); err != nil {
-		return err
-	}
-	b.client.event(ctx, Event{Phase: "encode"})
-	if err := g.language.encodeMessages(ctx, &g.prompt, list); err != nil {
-		return err
-	}
-	g.slots = append(g.slots, opening...)
-	g.turn = turn{live: -1}
-	if g.language.Local() && g.truncated && g.opts.PromptTokens == 0 {
-		return g.tooLong()
-	}
-	return g.fit()
-}
-
-// share divides the prompt's slots among its messages; fixed of them are taken. The last message
-// gets those that rounding adds.
-func (g *generation) share(list []plannedMessage, fixed int) error {
-	room := g.room() - 1
-	if g.language.Local() && g.opts.PromptTokens == 0 {
-		for i := range list {
-			list[i].Slots = max(0, room)
-		}
-		return nil
-	}
-	last := &list[len(list)-1]
-	for _, m := range list[:len(list)-1] {
-		fixed += m.Slots
-	}
-	least := fixed + len(last.template) + boundarySlots
-	total := g.opts.PromptTokens
-	if total == 0 {
-		// Few texts have more than four bytes to a token, which is half of their slots.
-		least = max(least, fixed+last.Slots/2)
-		total = max(least, min(wholeBlocks(fixed+last.Slots), room-min(g.opts.MaxTokens, mask.Batch)))
-	}
-	switch {
-	case total > room:
-		return g.tooLong()
-	case total < least:
-		return fmt.Errorf("%w: %d prompt tokens leave no room for the text; at least %d are needed",
-			ErrUsage, total, least+1)
-	}
-	last.Slots, g.opts.PromptTokens = total-fixed, total
-	return nil
-}
-
-// room returns the slots that are left in the context.
-func (g *generation) room() int {
-	return g.language.brain.language.Graph.Context - g.state.Slots()
-}
-
-// fit limits the answer to the context.
-func (g *generation) fit() error {
-	if g.language.Local() {
-		g.slots = withoutDead(g.slots)
-	}
-	if g.opts.MaxTokens = min(g.opts.MaxTokens, g.room()-len(g.slots)); g.opts.MaxTokens < 1 {
-		return g.tooLong()
-	}
-	return nil
-}
-
-func (g *generation) tooLong() error {
-	size, padding := g.language.brain.language.Graph.Context, ""
-	if !g.language.Local() {
-		padding = ", padding included"
-	}
-	return fmt.Errorf("%w: %w of %d tokens (%d are in use%s); shorten the message or start a new "+
-		"conversation", ErrUsage, ErrContext, size, g.state.Slots(), padding)
 }

@@ -18,7 +18,7 @@ import (
 )
 
 // assemblyTime is the CPU time for each token to which a strict answer's assembly is padded. It
-// covers tokens of [abi.TokenTextBytesMax] with the longest stop strings.
+// covers tokens of [abi.TokenTextBytesMax] with four of the longest stop strings.
 const assemblyTime = 100 * time.Microsecond
 
 // generation computes one answer.
@@ -32,8 +32,19 @@ type generation struct {
 	opts     ChatOptions
 	sampler  *executor.Sampler
 	messages []Message
-	// turn is the state of the answer so far.
-	turn turn
+	// from is the cached turn that the prompt follows, and turn the state of the answer so far.
+	from, turn turn
+	// asked marks the end of the messages before the answer, and drawn counts the answer's slots.
+	asked executor.Mark
+	drawn int
+
+	// The remaining fields are secret. cached counts the tokens before the prompt, and opening those
+	// of the prompt that belong to the answer.
+	cached, opening int
+	// room is the number of tokens that the answer may have. It is not positive if the prompt does
+	// not fit. full becomes -1 if the answer outgrows it.
+	room int
+	full int32
 }
 
 func (g *generation) run(ctx context.Context) (*ChatReply, error) {
@@ -48,7 +59,6 @@ func (g *generation) run(ctx context.Context) (*ChatReply, error) {
 			g.stream(ctx, queue, text)
 		}()
 	}
-	before := g.state.Slots()
 	err := g.generate(ctx, queue)
 	close(queue)
 	if l.remote != nil {
@@ -69,9 +79,10 @@ func (g *generation) run(ctx context.Context) (*ChatReply, error) {
 	if !streams {
 		text.flush()
 	}
-	reply := g.finish(before, text)
+	reply := g.finish(text)
 	if !streams {
-		work.useUp(ctx, time.Duration(g.opts.MaxTokens+10)*assemblyTime)
+		groups := max(1, (len(g.opts.Stop)+3)/4)
+		work.useUp(ctx, time.Duration((g.opts.MaxTokens+10)*groups)*assemblyTime)
 	}
 	goruntime.UnlockOSThread()
 	if !streams {
@@ -93,19 +104,18 @@ func (g *generation) generate(ctx context.Context, queue chan<- int32) error {
 		l.brain.client.event(ctx, Event{
 			Phase: "read prompt", Done: int64(done), Total: int64(len(g.slots)),
 		})
-		if err := g.state.Feed(ctx, block); err != nil {
+		if err := g.state.Append(ctx, block); err != nil {
 			return err
 		}
 		done += len(block)
 	}
+	g.asked = g.state.Mark().Without(g.opening)
+	g.sampler.Penalise(g.opts.penalties(), g.state)
 	for step := 1; ; step++ {
 		if err := g.sample(ctx); err != nil {
 			return err
 		}
 		queue <- g.turn.pending
-		if step == 1 && l.remote != nil {
-			l.remote.supply.Expect(limit-1, limit-1)
-		}
 		if g.opts.Strict && !l.Local() {
 			l.brain.client.event(ctx, Event{Phase: "answer", Done: int64(step), Total: int64(limit)})
 		}
@@ -113,13 +123,27 @@ func (g *generation) generate(ctx context.Context, queue chan<- int32) error {
 		if step == limit || mayEnd && g.turn.live == 0 {
 			return nil
 		}
-		if err := g.state.Feed(ctx, []int32{g.turn.pending}); err != nil {
+		if l.remote != nil && (step == 1 || step%mask.Batch == 0) {
+			g.expect(step)
+		}
+		if err := g.state.Append(ctx, []int32{g.turn.pending}); err != nil {
 			return err
 		}
 	}
 }
 
-// sample draws the next token. From an end token on, the pending slot is dead.
+// expect announces the steps after this one that are certain to follow. If [Language.Warm] has
+// been called, a later answer can use spare masks, so it announces all that may follow.
+func (g *generation) expect(step int) {
+	r, end := g.language.remote, g.opts.MaxTokens
+	if !g.opts.Strict && !r.warmed {
+		end = min(end, wholeBlocks(step+1))
+	}
+	r.supply.Expect(end-step, end-step)
+}
+
+// sample draws the next token. From an end token or the end of the room on, the pending slot is
+// dead.
 func (g *generation) sample(ctx context.Context) error {
 	l := g.language
 	if l.remote != nil {
@@ -133,6 +157,10 @@ func (g *generation) sample(ctx context.Context) error {
 	}
 	token := g.sampler.Sample(logits, g.draw())
 	g.turn.steps++
+	g.drawn++
+	beyond := int32(g.room-g.drawn) >> 31
+	g.full |= g.turn.live & beyond
+	g.turn.live &^= beyond
 	for _, end := range l.brain.manifest.Chat.End {
 		g.turn.live &= int32(subtle.ConstantTimeEq(token, int32(end))) - 1
 	}
@@ -153,8 +181,8 @@ func (g *generation) draw() uint64 {
 
 // answerIndex returns the index of the answer among the messages.
 func (g *generation) answerIndex() int {
-	if g.turn.count > 0 {
-		return g.turn.count - 1 // it is continued
+	if last := len(g.messages) - 1; g.messages[last].Role == abi.RoleAssistant {
+		return last // it is continued
 	}
 	return len(g.messages)
 }
@@ -182,20 +210,23 @@ func (g *generation) show(text string) {
 	}
 }
 
-// finish caches the turn and returns the reply. before is the number of slots before the prompt.
-func (g *generation) finish(before int, text *assembly) *ChatReply {
+// finish caches the turn and returns the reply.
+func (g *generation) finish(text *assembly) *ChatReply {
 	t := g.turn
+	if g.room < 1 {
+		g.refused, g.truncated, t.lost = g.overflow(), true, 1
+	}
 	if text.Stopped() || g.refused != nil {
-		t.pending, t.live = 0, 0
+		t.pending, t.live, g.full = 0, 0, 0
 	}
 	// The model must not see tokens that the caller did not get.
-	g.state.Kill(min(before+len(g.slots)+text.Tokens(), g.state.Slots()))
+	g.state.Keep(g.cached + g.tokens + text.Tokens())
 	reply := &ChatReply{
-		Text: text.all.String(), Cut: t.live != 0, Truncated: g.truncated, Refused: g.refused,
-		PromptTokens: len(withoutDead(g.slots)), Tokens: text.Tokens(),
-		Slots: g.state.Slots() - before + 1, Options: g.opts,
+		Text: text.all.String(), Cut: t.live|g.full != 0, Truncated: g.truncated, Refused: g.refused,
+		PromptTokens: g.tokens, Tokens: text.Tokens(), CachedTokens: g.cached,
+		Slots: len(g.slots) + g.drawn, Options: g.opts,
 	}
-	reply.Options.OnText = nil
+	reply.Options.OnText, reply.Options.OnTraffic = nil, nil
 	index, whole := g.answerIndex(), reply.Text
 	if index < len(g.messages) {
 		whole = g.messages[index].Content + whole
@@ -204,8 +235,11 @@ func (g *generation) finish(before int, text *assembly) *ChatReply {
 	for _, m := range g.messages[:index] {
 		t.digest = extend(t.digest, m)
 	}
+	if g.language.brain.language.dropsReasoning && index > g.from.count {
+		g.turns = append(g.turns, turn{lost: t.lost, digest: t.digest, count: index, mark: g.asked})
+	}
 	t.digest = extend(t.digest, Message{Role: abi.RoleAssistant, Content: whole})
-	t.count, t.mark, t.held = index+1, g.state.Mark(), text.Held()
+	t.answered, t.count, t.mark, t.held = true, index+1, g.state.Mark(), text.Held()
 	g.turns = append(g.turns, t)
 	return reply
 }

@@ -19,6 +19,7 @@ func TestChat(t *testing.T) {
 	r := newLanguageRig(t, startNode(t))
 	r.install(t, languagetest.Options{PartBytes: 10_000, SharedMatrix: true})
 	r.install(t, languagetest.Options{Name: "moody", EndScale: 20})
+	r.install(t, languagetest.Options{Name: "dense", Dense: true, Context: 256})
 	for name, test := range map[string]func(*testing.T, *languageRig){
 		"hidden equals local":  hiddenEqualsLocal,
 		"strict calls":         strictCallsAreEqual,
@@ -29,6 +30,13 @@ func TestChat(t *testing.T) {
 		"stop":                 stopEndsTextNotWork,
 		"context":              contextIsBounded,
 		"masks are not wasted": masksAreNotWasted,
+		"seeded prompts":       seededPromptsEqualLocal,
+		"shared slots":         messagesShareSlots,
+		"padding":              paddingTakesNoPositions,
+		"hidden overflow":      strictHidesAFullContext,
+		"single question":      singleQuestionWastesNoBlock,
+		"begun answer":         begunAnswerIsContinued,
+		"reasoning":            reasoningIsDropped,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, r) })
 	}
@@ -92,18 +100,18 @@ func watch(
 // strictCallsAreEqual: prompts of equal bytes give equal calls, whatever the Brain does with them.
 func strictCallsAreEqual(t *testing.T, r *languageRig) {
 	t.Helper()
-	opts := client.ChatOptions{Strict: true, MaxTokens: 70, Temperature: 3, Seed: 1}
+	opts := client.ChatOptions{Strict: true, MaxTokens: 70, Temperature: 3, Seed: 2}
 	sized := func(word string) string { return fmt.Sprintf("%-100s", word) }
 	want, _ := watch(t, r, opts, sized("one"), sized("two"), sized("three"))
 	lengths := map[int]bool{}
-	for _, word := range []string{"inflate", "refuse", "burn", "other"} {
+	for i, word := range []string{"inflate", "refuse", "burn", "other", "more"} {
 		got, replies := watch(t, r, opts, sized(word), sized("second"), sized(word))
 		if !reflect.DeepEqual(got, want) {
 			t.Errorf("%s: the node sees other calls", word)
 		}
-		first, refused := replies[0], word == "refuse" || word == "burn"
+		first, refused := replies[0], i < 3
 		if first.Truncated != (word == "inflate") || (first.Refused != nil) != refused ||
-			refused && first.Text != "" || replies[1].Refused != nil {
+			refused && first.Text != "" || (replies[1].Refused != nil) != first.Truncated {
 			t.Errorf("%s: %+v, then %+v", word, first, replies[1])
 		}
 		for _, reply := range replies {
@@ -114,13 +122,10 @@ func strictCallsAreEqual(t *testing.T, r *languageRig) {
 		t.Errorf("the answers have only the lengths %v", lengths)
 	}
 
-	digits := strings.Repeat("1", 100)
-	if got, _ := watch(t, r, opts, digits); !reflect.DeepEqual(got[0], want[0]) {
-		t.Error("the node sees that the prompt has digits")
-	}
-	_, got := watch(t, r, client.ChatOptions{MaxTokens: 1}, digits)
-	if got[0].Options.PromptTokens < 100 {
-		t.Errorf("without Strict, 100 digits get %d slots", got[0].Options.PromptTokens)
+	for _, text := range []string{strings.Repeat("1", 100), strings.Repeat("é", 50)} {
+		if got, _ := watch(t, r, opts, text); !reflect.DeepEqual(got[0], want[0]) {
+			t.Errorf("the node sees that the prompt has %.1q", text)
+		}
 	}
 
 	opts.PromptTokens = 100
@@ -254,7 +259,7 @@ func stopEndsTextNotWork(t *testing.T, r *languageRig) {
 	opts := client.ChatOptions{MaxTokens: 30, Temperature: 2, Seed: 5}
 	text := newDialogue(t, l).say(t, "a question", opts).Text
 	all, _ := u.take()
-	opts.Stop = []string{text[10:14]}
+	opts.Stop = append(slices.Repeat([]string{"never"}, 19), text[10:14])
 	stopped := newDialogue(t, l)
 	reply := stopped.say(t, "a question", opts)
 	if products, _ := u.take(); reply.Text != text[:10] || reply.Cut || !slices.Equal(products, all) {
@@ -289,7 +294,7 @@ func contextIsBounded(t *testing.T, r *languageRig) {
 			}
 		}
 		reply := d.say(t, strings.Repeat("long ", 780), client.ChatOptions{MaxTokens: 1000})
-		if !reply.Cut || reply.Truncated || reply.Slots > 2048 || reply.Slots < 2047 {
+		if !reply.Cut || reply.Truncated || reply.PromptTokens+reply.Tokens != 2048 {
 			t.Errorf("local %t: a full context gives %d slots, cut %t", local, reply.Slots, reply.Cut)
 		}
 		u.take()

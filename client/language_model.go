@@ -29,6 +29,9 @@ type languageBrain struct {
 	hidden    *languageModel
 	pace      *pace
 	templates map[templateKey]template
+	// continues reports that encode takes the start of an answer with [abi.RoleOpen], and
+	// dropsReasoning that it removes the reasoning from earlier answers.
+	continues, dropsReasoning bool
 }
 
 // languageModel is a loaded model. It has either keys or local.
@@ -42,7 +45,7 @@ type languageModel struct {
 
 // LanguageCost describes the resources that a language Brain takes on the client.
 type LanguageCost struct {
-	// Context is the number of slots that a conversation or a request can fill.
+	// Context is the number of tokens that a conversation or a request can fill.
 	Context int `json:"context"`
 	// ModelBytes is read once, to enrol with the model or to run it locally. Enrolled and Downloaded
 	// report whether the store shows that this has happened.
@@ -67,7 +70,7 @@ func (b *Brain) LanguageCost() (LanguageCost, error) {
 	}
 	m := b.language.Model
 	summary := cost.Of(m.Manifest, m.Graph)
-	state := executor.StateBytes(nil, m.Graph, m.Graph.Context)
+	state := executor.StateBytes(nil, m.Graph, executor.Capacity(m.Graph))
 	c := LanguageCost{
 		Context: summary.Context, ModelBytes: summary.ModelBytes,
 		Enrolled:   b.client.stored(b.languageFile(secretFile)),
@@ -98,11 +101,11 @@ func (c *Client) stored(name string) bool {
 func (b *Brain) loadGraph(ctx context.Context, module []byte) (err error) {
 	b.client.event(ctx, Event{Phase: "compile module"})
 	if b.sandbox, err = b.client.sandbox.Load(ctx, module); err != nil {
-		return fmt.Errorf("%w: load module: %w", ErrRefused, err)
+		return sandboxError("load module", err)
 	}
 	g, err := b.sandbox.RunGraph(ctx)
 	if err != nil {
-		return fmt.Errorf("%w: infer: %w", ErrRefused, err)
+		return sandboxError("infer", err)
 	}
 	b.language = &languageBrain{Model: enrol.Model{Module: b.module, Manifest: b.manifest, Graph: g}}
 	return nil
@@ -117,10 +120,12 @@ func (b *Brain) loadLanguage(
 	}
 	defer b.mu.Unlock()
 	l := b.language
-	if l.pace == nil {
-		if l.templates, err = b.readTemplates(ctx); err != nil {
+	if l.templates == nil {
+		if err := b.readTemplates(ctx); err != nil {
 			return nil, err
 		}
+	}
+	if l.pace == nil && !local {
 		if l.pace, err = b.paceOf(ctx, nil); err != nil {
 			return nil, err
 		}

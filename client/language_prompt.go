@@ -1,22 +1,18 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
 	"slices"
 	"time"
-	"unicode/utf8"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/hostcall"
 	"github.com/cerberus-host/cerberus/host/runtime"
 	"github.com/cerberus-host/cerberus/internal/language/mask"
 )
-
-// The tokeniser is the author's code, so the number of tokens that it yields must not reach a node.
-// Each message therefore gets a number of slots that follows from its bytes; those that it leaves
-// are dead, and tokens beyond them are dropped.
 
 // boundarySlots allows for a template and a text that tokenise less well together than apart.
 const boundarySlots = 2
@@ -25,20 +21,37 @@ const boundarySlots = 2
 // longer.
 const slotBytesMax = 8
 
-// slotsFor returns the slots for a text: half a slot for each ASCII byte, and one for any other.
-// Tokenisers often give digits and symbols a token each. Unless strict is set they get a whole
-// slot, which truncates fewer texts but lets a node notice a text that is full of them.
-func slotsFor(text string, strict bool) int {
-	halves := len(text)
-	for _, c := range []byte(text) {
-		word := c == ' ' || c|0x20 >= 'a' && c|0x20 <= 'z'
-		halves += count(c >= utf8.RuneSelf || !strict && !word)
-	}
-	return (halves+1)/2 + boundarySlots
-}
-
 // wholeBlocks rounds a number of slots up to blocks.
 func wholeBlocks(slots int) int { return (slots + mask.Batch - 1) / mask.Batch * mask.Batch }
+
+// A Brain without the role system accepts one of these roles to name the user's message that takes
+// the system text.
+const (
+	roleSystemInFirst = "system_in_first"
+	roleSystemInLast  = "system_in_last"
+)
+
+// mergeSystem returns the messages with a leading system message moved into one of the user's, if
+// the template asks for that.
+func (b *Brain) mergeSystem(messages []Message) []Message {
+	accepts := func(role string) bool {
+		_, err := b.template(role, role == abi.RoleSystem)
+		return err == nil
+	}
+	last, at := accepts(roleSystemInLast), 0
+	for i, m := range messages {
+		if m.Role == abi.RoleUser && (at == 0 || last) {
+			at = i
+		}
+	}
+	if at == 0 || messages[0].Role != abi.RoleSystem || accepts(abi.RoleSystem) ||
+		accepts(roleSystemInFirst) == last {
+		return messages
+	}
+	messages = slices.Clone(messages)
+	messages[at].Content = messages[0].Content + "\n\n" + messages[at].Content
+	return messages[1:]
+}
 
 // templateKey selects a part of the chat template.
 type templateKey struct {
@@ -55,7 +68,7 @@ type template struct {
 
 // readTemplates encodes an empty message for each role. The runs are not padded, so they must
 // precede every prompt: the state that a prompt leaves in the sandbox would show in their time.
-func (b *Brain) readTemplates(ctx context.Context) (map[templateKey]template, error) {
+func (b *Brain) readTemplates(ctx context.Context) error {
 	keys := []templateKey{{abi.RoleUser, true}}
 	if b.manifest.Task == abi.TaskChat {
 		keys = append(keys, []templateKey{
@@ -66,25 +79,42 @@ func (b *Brain) readTemplates(ctx context.Context) (map[templateKey]template, er
 			{abi.RoleAssistant, false},
 			{abi.RoleOpen, false},
 			{abi.RoleClose, false},
+			{roleSystemInFirst, false},
+			{roleSystemInLast, false},
 		}...)
 	}
-	templates, room := make(map[templateKey]template), b.language.Graph.Context-1
-	for _, key := range keys {
+	var interrupted error
+	encode := func(key templateKey, text string) template {
+		slots := make([]int32, b.language.Graph.Context-1)
 		inputs, err := b.sandbox.RunEncode(ctx, nil,
-			hostcall.Message{Role: key.role, First: key.first, Slots: room}.Request())
-		if ctx.Err() != nil {
-			return nil, fmt.Errorf("encode: %w", ctx.Err())
+			hostcall.Message{Role: key.role, Text: text, First: key.first, Slots: len(slots)}.Request())
+		if outOfTime(err) {
+			interrupted = sandboxError("encode", err)
 		}
 		if err != nil {
-			templates[key] = template{err: fmt.Errorf("%w: Brain %s takes no message with the role %s "+
-				"there: %w", ErrUsage, b.name, key.role, err)}
-			continue
+			return template{err: fmt.Errorf("%w: Brain %s takes no message with the role %s there: %w",
+				ErrUsage, b.name, key.role, err)}
 		}
-		slots := make([]int32, room)
 		toSlots(slots, inputs[abi.InputTokens])
-		templates[key] = template{slots: slices.Clone(withoutDead(slots))}
+		return template{slots: slices.Clone(withoutDead(slots))}
 	}
-	return templates, nil
+	l, templates := b.language, make(map[templateKey]template)
+	for _, key := range keys {
+		templates[key] = encode(key, "")
+	}
+	if b.manifest.Task == abi.TaskChat {
+		open, answer := templateKey{role: abi.RoleOpen}, templateKey{role: abi.RoleAssistant}
+		l.continues = len(encode(open, "a b").slots) > len(templates[open].slots)
+		short := encode(answer, "<think>\na\n</think>\n\nb").slots
+		long := encode(answer, "<think>\na b c\n</think>\n\nb").slots
+		l.dropsReasoning = len(short) > len(templates[answer].slots) &&
+			len(short) < l.Graph.Context-1 && slices.Equal(short, long)
+	}
+	if err := cmp.Or(ctx.Err(), interrupted); err != nil {
+		return fmt.Errorf("read the template: %w", err)
+	}
+	l.templates = templates
+	return nil
 }
 
 // template returns the slots of a message without text. They depend on the module alone.
@@ -112,8 +142,13 @@ func withoutDead(slots []int32) []int32 {
 
 // prompt is the input of one answer. Only its length may be observable.
 type prompt struct {
-	slots     []int32
+	slots []int32
+	// tokens counts the tokens, also those beyond the slots.
+	tokens int
+	// truncated reports that a message lost its end, and unread counts the bytes that encode did not
+	// get.
 	truncated bool
+	unread    int
 	// refused is the first error of encode. A refused message has the slots of an empty one.
 	refused error
 }
@@ -124,68 +159,85 @@ type plannedMessage struct {
 	template []int32
 }
 
-// planMessage gives a message the slots for its template and its bytes.
-func (b *Brain) planMessage(role, text string, first, strict bool) (plannedMessage, error) {
-	limit := b.manifest.Request[0].MaxBytes
-	if role == abi.RoleAssistant {
-		// The author chooses the length of an answer, so it must not decide whether there are calls.
-		text = text[:min(len(text), limit)]
-	}
-	if len(text) > limit {
-		return plannedMessage{}, fmt.Errorf("%w: a message has %d bytes, and Brain %s takes %d; shorten "+
-			"it", ErrUsage, len(text), b.name, limit)
-	}
-	template, err := b.template(role, first)
-	slots := len(template) + slotsFor(text, strict)
-	return plannedMessage{
-		hostcall.Message{Role: role, Text: text, First: first, Slots: slots}, template,
-	}, err
+// isAnswer reports whether the text may be an answer. Its length is then the author's choice, and
+// must not decide whether there are calls.
+func (m plannedMessage) isAnswer() bool {
+	return m.Role == abi.RoleAssistant || m.Role == abi.RoleOpen
 }
 
-// encodeMessages appends the slots of messages to a prompt, in a padded time unless it is for local
-// use. It returns an error only if ctx or the client has ended.
-func (l *Language) encodeMessages(ctx context.Context, p *prompt, list []plannedMessage) error {
-	b := l.brain
-	runs := func(s *share) {
-		for _, m := range list {
-			if limit := slotBytesMax * m.Slots; len(m.Text) > limit {
-				m.Text, p.truncated = m.Text[:limit], true
-			}
-			var inputs map[string][]float64
-			err := s.run(func(module *runtime.Module) (err error) {
-				inputs, err = module.RunEncode(ctx, nil, m.Request())
-				return err
-			})
-			slots := make([]int32, m.Slots)
-			if err == nil {
-				p.truncated = toSlots(slots, inputs[abi.InputTokens]) || p.truncated
-			} else if copy(slots, m.template); p.refused == nil {
-				p.refused = b.encodeError(err)
-			}
-			p.slots = append(p.slots, slots...)
-		}
+// planMessage returns a message that may fill the context.
+func (b *Brain) planMessage(role, text string, first bool) (m plannedMessage, err error) {
+	m.Message = hostcall.Message{
+		Role: role, Text: text, First: first, Slots: b.language.Graph.Context - 1,
 	}
-	limit := b.language.pace.Encode.Gas
-	if l.Local() {
-		runs(&share{brain: b, module: b.sandbox, each: limit, left: limit * uint64(len(list))})
+	if limit := b.manifest.Request[0].MaxBytes; !m.isAnswer() && len(text) > limit {
+		return m, fmt.Errorf("%w: a message has %d bytes, and Brain %s takes %d; shorten it", ErrUsage,
+			len(text), b.name, limit)
+	}
+	m.template, err = b.template(role, first)
+	return m, err
+}
+
+// add appends the live slots as far as they fit, and returns their number. It modifies slots.
+func (p *prompt) add(slots []int32) int {
+	slots = withoutDead(slots)
+	copy(p.slots[min(p.tokens, len(p.slots)):], slots)
+	p.tokens += len(slots)
+	return len(slots)
+}
+
+// addMessage appends the tokens for at most limit bytes of a message, and returns their number.
+func (p *prompt) addMessage(ctx context.Context, s *share, m plannedMessage, limit int) int {
+	if len(m.Text) > limit {
+		p.unread += len(m.Text) - limit
+		m.Text, p.truncated = m.Text[:limit], true
+	}
+	var inputs map[string][]float64
+	err := s.run(func(module *runtime.Module) (err error) {
+		inputs, err = module.RunEncode(ctx, nil, m.Request())
+		return err
+	})
+	slots := make([]int32, m.Slots)
+	switch {
+	case err == nil:
+		p.truncated = toSlots(slots, inputs[abi.InputTokens]) || p.truncated
+		return p.add(slots)
+	case outOfTime(err):
+		err = sandboxError("encode", err)
+	default:
+		err = s.brain.encodeError(err)
+	}
+	p.refused = cmp.Or(p.refused, err)
+	copy(slots, m.template)
+	return p.add(slots)
+}
+
+// encode calls runs, which adds a number of messages to p. Unless the model is local, the time is
+// padded to that for a number of slots, and the only error is the end of ctx.
+func (l *Language) encode(
+	ctx context.Context, p *prompt, slots, messages int, runs func(*share),
+) error {
+	if b := l.brain; l.Local() {
+		runs(b.unpaced())
 	} else {
-		b.paced(ctx, b.paceFor(list), series{phase: abi.PhaseEncode, count: len(list)}, runs)
+		// The time of encode is calibrated on a full context.
+		scaled := *b.language.pace
+		share := time.Duration(slots) * scaled.Encode.Guest / time.Duration(b.language.Graph.Context)
+		scaled.Encode.Guest, scaled.Encode.Again = share+encodeRoom, encodeRoom
+		b.paced(ctx, &scaled, series{phase: abi.PhaseEncode, count: messages}, runs)
 	}
 	if err := ctx.Err(); err != nil {
 		return fmt.Errorf("encode: %w", err)
 	}
+	if l.Local() && outOfTime(p.refused) {
+		return p.refused
+	}
 	return nil
 }
 
-// paceFor scales the time of encode, which is calibrated on a full context, to the messages' slots.
-func (b *Brain) paceFor(list []plannedMessage) *pace {
-	p, slots := *b.language.pace, 0
-	for _, m := range list {
-		slots += m.Slots
-	}
-	share := time.Duration(slots) * p.Encode.Guest / time.Duration(b.language.Graph.Context)
-	p.Encode.Guest, p.Encode.Again = share+encodeRoom, encodeRoom
-	return &p
+// unpaced returns a share with only the sandbox's own limits, for runs that no node can time.
+func (b *Brain) unpaced() *share {
+	return &share{brain: b, module: b.sandbox, each: math.MaxInt64, left: math.MaxInt64}
 }
 
 // longMessage returns the request on which a language Brain's encode is calibrated.

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -36,6 +37,8 @@ type remote struct {
 	supply    *supply.Supply
 	stop      context.CancelFunc
 	keepHints bool
+	// warmed reports that the caller has asked for masks in advance.
+	warmed bool
 	// skew returns how far the wall clock has moved against the monotonic clock; lastSkew is its value
 	// when the masks were last checked.
 	skew     func() time.Duration
@@ -88,6 +91,7 @@ func (r *remote) expect(slots, outputs int) {
 // warm prepares for a prompt of one block and the start of its answer. A stock holds two batches,
 // so one that is nearly spent would leave too few masks for that.
 func (r *remote) warm() {
+	r.warmed = true
 	for _, s := range r.stocks {
 		s.Trim(supply.Reserve)
 	}
@@ -140,18 +144,42 @@ func (r *remote) Len(matrix int) int { return r.stocks[matrix].Len() }
 func (r *remote) Prepare(ctx context.Context, matrix int) error {
 	store, name := r.brain.client.store, r.brain.languageFile("hints/"+strconv.Itoa(matrix))
 	return r.attempt(ctx, matrix, func(n *productNode) error {
-		if r.keepHints {
-			// A stored hint is checked like a node's. If the check fails, the node must send its own.
-			_, _, size := r.brain.language.Shape(matrix).PrepareBytes()
-			if hint, err := store.Read(name); err == nil && len(hint) == size {
-				if err := r.prepare(ctx, n, matrix, hint, nil); !errors.Is(err, mask.ErrCheck) {
-					return err
-				}
-			}
-			return r.prepare(ctx, n, matrix, nil, func(hint []byte) error { return store.Write(name, hint) })
+		if !r.keepHints {
+			return r.prepare(ctx, n, matrix, nil, nil)
 		}
-		return r.prepare(ctx, n, matrix, nil, nil)
+		// A stored hint is checked like a node's. If the check fails, the node must send its own.
+		_, _, size := r.brain.language.Shape(matrix).PrepareBytes()
+		stored, err := store.Read(name)
+		tried := err == nil && len(stored) == size
+		if tried {
+			if err := r.prepare(ctx, n, matrix, stored, nil); !errors.Is(err, mask.ErrCheck) {
+				return err
+			}
+		}
+		return r.prepare(ctx, n, matrix, nil, func(hint []byte) error {
+			if tried && bytes.Equal(hint, stored) {
+				return mask.ErrCheck // the stored hint was right, so the first response was wrong
+			}
+			if err := store.Write(name, hint); err != nil {
+				return finalError{err}
+			}
+			return nil
+		})
 	})
+}
+
+// traffic returns the bytes for a number of slots and outputs, if no masks are in stock.
+func (r *remote) traffic(slots, outputs int) (sum int64) {
+	b := r.brain
+	first := r.keepHints && !b.client.stored(b.languageFile("hints/0"))
+	for i, m := range b.language.Graph.Matrices {
+		request, result, hint := b.language.Shape(i).PrepareBytes()
+		vector, product := b.language.Shape(i).MultiplyBytes(1)
+		uses := slots*m.PerSlot + outputs*m.PerOutput
+		sum += int64(uses)*int64(vector+product) + int64(hint*count(first)) +
+			int64(wholeBlocks(uses)/mask.Batch)*int64(request+result+hint*count(!r.keepHints))
+	}
+	return sum
 }
 
 // prepare makes one preparation. It uses the stored hint unless that is nil. If keep is not nil, it
@@ -177,10 +205,7 @@ func (r *remote) prepare(
 	if err != nil || keep == nil {
 		return err
 	}
-	if err := keep(received); err != nil {
-		return finalError{err}
-	}
-	return nil
+	return keep(received)
 }
 
 // finalError marks an error that another attempt or another node cannot avoid.

@@ -79,7 +79,7 @@ func (s *spy) RoundTrip(r *http.Request) (*http.Response, error) {
 		resp.Body = &tappedBody{ReadCloser: resp.Body, tap: func(b []byte) error {
 			s.mu.Lock()
 			defer s.mu.Unlock()
-			if s.corrupt != nil && s.corrupt(r) && len(b) > 64 {
+			if s.corrupt != nil && len(b) > 64 && s.corrupt(r) {
 				b[len(b)-32] ^= 1
 			}
 			return nil

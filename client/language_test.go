@@ -23,12 +23,14 @@ import (
 func TestLanguage(t *testing.T) {
 	r := newLanguageRig(t, startNode(t))
 	r.install(t, languagetest.Options{PartBytes: 10_000})
-	r.install(t, languagetest.Options{Name: "judge", Task: abi.TaskClassify, Context: 128})
+	r.install(t, languagetest.Options{
+		Name: "judge", Task: abi.TaskClassify, Context: 128, Dense: true,
+	})
 	r.install(t, languagetest.Options{Name: "encoder", Task: abi.TaskEmbed})
 	for name, test := range map[string]func(*testing.T, *languageRig){
 		"ask": languageAnswersQuestions, "enrolment": enrolmentIsCheckedAndKept,
 		"liar": liarShowsNoText, "hints": hintsAreKeptAndChecked,
-		"retries": retriesAreBounded,
+		"retries": retriesAreBounded, "busy": busyMachineIsNoRefusal,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, r) })
 	}
@@ -42,7 +44,9 @@ func languageAnswersQuestions(t *testing.T, r *languageRig) {
 		t.Fatal(err)
 	}
 	var calls [][]productCall
-	for _, text := range []string{"a fine film", "a dull film", strings.Repeat("long ", 100)} {
+	for _, text := range []string{
+		"a fine film", "a dull film", strings.Repeat("long ", 100), strings.Repeat("ACGT", 25),
+	} {
 		got, err := judge.Ask(t.Context(), []byte(text))
 		if err != nil {
 			t.Fatal(err)
@@ -61,6 +65,9 @@ func languageAnswersQuestions(t *testing.T, r *languageRig) {
 		!slices.Equal(calls[0], calls[1]) {
 		t.Errorf("%v; %d products, and %d and %d for texts of the same length", err, len(products),
 			len(calls[0]), len(calls[1]))
+	}
+	if _, err = judge.Ask(t.Context(), []byte(strings.Repeat("inflate", 6))); err == nil {
+		t.Error("a text that fits the context was truncated and answered")
 	}
 	if _, err := judge.Submit(t.Context(), []byte("later")); !errors.Is(err, client.ErrUsage) {
 		t.Errorf("Submit: %v", err)
@@ -221,6 +228,20 @@ func hintsAreKeptAndChecked(t *testing.T, r *languageRig) {
 	}
 	if got, _ := run(); got != want {
 		t.Errorf("with a corrupt hint: %q, want %q", got, want)
+	}
+
+	// The node spoils one response, and is honest when it is asked for its hint.
+	d, spoiled := newDialogue(t, u.language(t, "tiny", client.LanguageOptions{KeepHints: true})), false
+	u.set(func() {
+		u.corrupt = func(r *http.Request) bool {
+			first := isTalk(r) && !spoiled
+			spoiled = spoiled || first
+			return first
+		}
+	})
+	_, err = d.try(t, "hello", client.ChatOptions{MaxTokens: 1})
+	if !errors.Is(err, client.ErrVerification) || !strings.Contains(err.Error(), r.urls) {
+		t.Errorf("after a spoiled preparation: %v", err)
 	}
 }
 

@@ -259,7 +259,7 @@ func (b *Brain) calibrate(ctx context.Context, args abi.Args, p *pace) error {
 		return fmt.Errorf("calibrate the module's budgets: %w", err)
 	}
 	if interrupted != nil {
-		return fmt.Errorf("%w: calibrate the module's budgets: %w", ErrRefused, interrupted)
+		return sandboxError("calibrate the module's budgets", interrupted)
 	}
 	return nil
 }

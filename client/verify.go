@@ -250,7 +250,7 @@ func (c *Client) findModule(
 	}
 	sandbox, err := c.sandbox.Load(ctx, code)
 	if err != nil {
-		return nil, fmt.Errorf("%w: load module: %w", ErrRefused, err)
+		return nil, sandboxError("load module", err)
 	}
 	var model fhe.Model
 	if m.Model != nil {

@@ -62,7 +62,7 @@ The value 0 marks a dead slot.
 | role | tokens |
 | --- | --- |
 | ~system~, ~user~, ~assistant~ | the whole message with its template |
-| ~open~ | the template before a generated answer |
+| ~open~ | the template before a generated answer, then the text that begins the answer |
 | ~close~ | the template after a generated answer, starting with the end token |
 
 ~first~ is 1 for the first message, whose tokens include the start of the conversation: a
@@ -70,10 +70,17 @@ beginning-of-sequence token, and the default system message if the role is not ~
 other than ~chat~ have one message, with the role ~user~. Text that resembles a special token
 must be encoded as ordinary text.
 
-A message may fill ~slots~ slots, which is less than the context size. The client derives that
-number from the bytes of the text and from the tokens of an empty message. If the message needs
-more, ~encode~ drops the end of the text so that the template stays whole, and puts any token at
-the index ~slots~ to report the truncation.
+A message may fill ~slots~ slots, which is less than the context size. If the message needs more,
+~encode~ drops the end of the text so that the template stays whole, and puts any token at the
+index ~slots~ to report the truncation.
+
+The client keeps the tokens of a generated answer and appends those of ~close~. But if the tokens
+for ~assistant~ do not depend on a text between ~<think>~ and ~</think>~, it encodes the answer
+again with that role. It refuses to begin an answer for a Brain that ignores the text of ~open~.
+
+A Brain that refuses the role ~system~ may accept either ~system_in_first~ or ~system_in_last~,
+without text or tokens. The client then puts the system text and two newlines before the first or
+the last message of the user.
 `
 
 // writeLanguageSection writes the section of docs/ABI.md on language Brains.

@@ -152,6 +152,6 @@ func StateBytes(pool *cores.Pool, g *graph.Graph, slots int) int64 {
 		int64(p.pooled.width+p.sumsWidth) +
 		max(block*int64(p.slots.cols), int64(p.pooled.cols)) +
 		max(block*int64(p.slots.rows), int64(p.pooled.rows)) +
-		int64(pages(g.Context)*block)*int64(1+queryRows*pool.Cores())
+		int64(Capacity(g))*int64(2+queryRows*pool.Cores())
 	return 4 * numbers
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/cerberus-host/cerberus/internal/language/graph"
 )
 
-// poolOperand returns the row that a pool keeps for a slot. The rows let Kill and Rewind restart
+// poolOperand returns the row that a pool keeps for a slot. The rows let Keep and Rewind restart
 // the running sums.
 func (s *State) poolOperand(st *step, slot int) []float32 {
 	return s.pages[slot/block][block*st.cache+slot%block*st.Width:][:st.Width]

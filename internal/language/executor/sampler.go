@@ -40,6 +40,8 @@ type Sampler struct {
 	weights []int32
 	// all has a mask of ones for each token.
 	all []uint32
+	// penaliser is nil without penalties.
+	penaliser *penaliser
 }
 
 // NewSampler returns a Sampler for a vocabulary of the given size.
@@ -79,8 +81,19 @@ func NewSampler(vocabulary int, settings Sampling) (*Sampler, error) {
 // Sample returns the token that a uniformly random draw selects. There must be one logit for each
 // token. The logits may have any value and are not changed.
 func (s *Sampler) Sample(logits []float32, draw uint64) int32 {
+	s.kernels.limit(s.scores, logits)
+	if s.penaliser == nil {
+		return s.pick(draw)
+	}
+	s.penaliser.apply(s.scores)
+	token := s.pick(draw)
+	s.penaliser.count(uint32(token))
+	return token
+}
+
+// pick draws a token by the scores.
+func (s *Sampler) pick(draw uint64) int32 {
 	k := s.kernels
-	k.limit(s.scores, logits)
 	top := k.maximum(s.scores, s.all)
 	if s.factor == 0 {
 		return firstIndex(s.scores, top)

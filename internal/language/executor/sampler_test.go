@@ -109,6 +109,38 @@ func TestSampleAtTheEdges(t *testing.T) {
 	}
 }
 
+func TestPenalties(t *testing.T) {
+	state := newNetwork(t, 1, 50, 80).transformer(small).state(fastest(t), nil)
+	feed(t, state, []int32{41, 0, 3})
+	state.Keep(1) // only token 40 has occurred
+	for _, c := range []struct {
+		penalties Penalties
+		shift     float32
+		want      []int32
+	}{
+		{Penalties{}, 0, []int32{40, 40, 40, 40, 40}},
+		{Penalties{Presence: 1.5}, 0, []int32{40, 2, 40, 40, 40}},
+		{Penalties{Frequency: 0.75}, 0, []int32{40, 40, 2, 40, 2}},
+		{Penalties{Repetition: 3}, 0, []int32{2, 0, 40, 40, 40}},
+		{Penalties{Repetition: 2.5}, -5, []int32{2, 40, 40, 40, 40}},
+	} {
+		logits := slices.Repeat([]float32{-100}, 50)
+		logits[40], logits[2], logits[0] = 4+c.shift, 3+c.shift, 2+c.shift
+		s := newSampler(t, fastest(t), 50, Sampling{})
+		s.Penalise(c.penalties, state)
+		for i, want := range c.want {
+			if got := s.Sample(logits, 0); got != want {
+				t.Errorf("%+v: draw %d is %d", c, i, got)
+			}
+		}
+	}
+	for _, p := range []Penalties{{Repetition: -1}, {Frequency: math.NaN()}, {Presence: 3}} {
+		if !errors.Is(p.Check(), ErrSampling) {
+			t.Errorf("%+v is accepted", p)
+		}
+	}
+}
+
 func TestSampleHasNoMemory(t *testing.T) {
 	r, settings := rand.New(rand.NewPCG(2, 1)), Sampling{0.7, 0.95, 50}
 	used := newSampler(t, fastest(t), 301, settings)

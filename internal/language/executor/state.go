@@ -32,6 +32,8 @@ type State struct {
 	// live slots. Both are secret, but the number of slots is public.
 	live     []uint32
 	position uint32
+	// history has the token of each slot.
+	history []uint32
 	// pages each hold the keys, the values and the operands of pools for one block of slots.
 	pages [][]float32
 
@@ -56,10 +58,11 @@ type State struct {
 
 // NewState returns an empty sequence. The pool may be nil.
 func (m *Model) NewState(pool *cores.Pool, multiplier Multiplier) *State {
-	context := pages(m.graph.Context) * block
+	context := Capacity(m.graph)
 	s := &State{
 		model: m, pool: pool, multiplier: multiplier,
 		live:        make([]uint32, 0, context),
+		history:     make([]uint32, context),
 		sums:        make([]float32, m.sumsWidth),
 		pooledArena: make([]float32, m.pooled.width),
 		x:           make([]int32, max(block*m.slots.cols, m.pooled.cols)),
@@ -76,16 +79,23 @@ func (m *Model) NewState(pool *cores.Pool, multiplier Multiplier) *State {
 // Slots returns the number of slots, live and dead.
 func (s *State) Slots() int { return len(s.live) }
 
+// Position returns the number of live slots, which is secret.
+func (s *State) Position() int { return int(s.position) }
+
 // Feed appends slots. Each holds a token plus one; 0 and numbers outside the vocabulary make a dead
 // slot. The slots of a causal graph pass through the layers in blocks of 64. Other graphs take all
 // slots in one call. If Feed fails, it appends nothing.
 func (s *State) Feed(ctx context.Context, slots []int32) error {
-	g, start := s.model.graph, s.Mark()
+	g := s.model.graph
 	if len(slots) > g.Context-s.Slots() {
 		return fmt.Errorf("%w: %d slots do not fit after %d of %d", ErrContext, len(slots), s.Slots(),
 			g.Context)
 	}
-	size := block
+	return s.feed(ctx, slots)
+}
+
+func (s *State) feed(ctx context.Context, slots []int32) error {
+	g, start, size := s.model.graph, s.Mark(), block
 	if !g.Causal {
 		if s.Slots() > 0 {
 			return ErrAppend
@@ -117,13 +127,15 @@ func (s *State) reserve(slots, rows int) {
 }
 
 // admit appends the masks of slots and sets the indexes of their lookups. A dead slot looks up
-// token 0.
+// token 0. Slots beyond the last position are dead, and look up position 0.
 func (s *State) admit(slots []int32) {
 	for i, slot := range slots {
 		token := uint32(slot) - 1
-		live := below(token, uint32(s.model.graph.Vocabulary))
+		fits := below(s.position, uint32(s.model.graph.Context))
+		live := below(token, uint32(s.model.graph.Vocabulary)) & fits
+		s.history[s.Slots()] = token
 		s.live = append(s.live, live)
-		s.tokens[i], s.positions[i] = token&live, s.position
+		s.tokens[i], s.positions[i] = token&live, s.position&fits
 		s.position += live & 1
 	}
 }
@@ -139,23 +151,27 @@ func (s *State) Output(ctx context.Context) ([]float32, error) {
 }
 
 // Mark is a point in the sequence of a [State]. The zero Mark is its start.
-type Mark struct{ slots int }
+type Mark struct{ slots, position int }
 
 // Mark returns the current end of the sequence.
-func (s *State) Mark() Mark { return Mark{s.Slots()} }
+func (s *State) Mark() Mark { return Mark{s.Slots(), s.Position()} }
 
-// Rewind removes the slots after a mark. It does not undo [State.Kill].
+// Without returns a mark with the same slots, of which the last n live ones are dead.
+func (m Mark) Without(n int) Mark { return Mark{m.slots, m.position - n} }
+
+// Rewind removes the slots after a mark. Those that a compaction has moved before it become dead.
+// It does not undo [State.Keep].
 func (s *State) Rewind(m Mark) {
 	s.live = s.live[:min(m.slots, s.Slots())]
-	s.Kill(s.Slots())
+	s.Keep(m.position)
 }
 
-// Kill marks the slots from an index on as dead, in a time that does not depend on the index. A
-// causal graph then behaves as if they had been fed as dead slots.
-func (s *State) Kill(from int) {
+// Keep marks all but the first n live slots as dead, in a time that does not depend on n. A causal
+// graph then behaves as if they had been fed as dead slots.
+func (s *State) Keep(n int) {
 	s.position = 0
 	for i := range s.live {
-		s.live[i] &= uint32((int64(i) - int64(from)) >> 63)
+		s.live[i] &= uint32((int64(s.position) - int64(n)) >> 63)
 		s.position += s.live[i] & 1
 	}
 	clear(s.sums)

@@ -87,7 +87,7 @@ func TestPoolOfNoLiveSlotIsZero(t *testing.T) {
 	}
 }
 
-func TestKillAndRewind(t *testing.T) {
+func TestKeepAndRewind(t *testing.T) {
 	for pooling := range abi.PoolMean + 1 {
 		shape := small
 		shape.pooling = pooling
@@ -96,16 +96,53 @@ func TestKillAndRewind(t *testing.T) {
 		for _, from := range []int{0, 33, 70, 1000} {
 			s, fresh := n.state(fastest(t), nil), n.state(fastest(t), nil)
 			feed(t, s, a)
-			s.Kill(from)
-			if !sameBits(feed(t, s), feed(t, fresh, a[:min(from, len(a))])) || s.Slots() != len(a) {
+			want := feed(t, fresh, a[:min(from, len(a))])
+			s.Keep(fresh.Position())
+			if !sameBits(feed(t, s), want) || s.Slots() != len(a) {
 				t.Errorf("pooling %d: the slots from %d on are not dead", pooling, from)
 			}
 			mark := s.Mark()
 			feed(t, s, n.prompt(66))
 			s.Rewind(mark)
 			if !sameBits(feed(t, s, b), feed(t, fresh, b)) || s.Slots() != len(a)+len(b) {
-				t.Errorf("pooling %d: wrong output after Kill(%d) and Rewind", pooling, from)
+				t.Errorf("pooling %d: wrong output after Keep(%d) and Rewind", pooling, from)
 			}
+		}
+	}
+}
+
+func TestPaddingTakesNoPositions(t *testing.T) {
+	pool := cores.New(2)
+	defer pool.Close()
+	for pooling := range abi.PoolMean + 1 {
+		shape := small
+		shape.pooling = pooling
+		n := newNetwork(t, 6, 50, 100).transformer(shape)
+		s, live := n.state(fastest(t), pool), n.prompt(110)
+		check := func(tokens int) {
+			t.Helper()
+			got, err := s.Output(t.Context())
+			if err != nil || s.Position() != tokens ||
+				!sameBits(got, feed(t, n.state(fastest(t), nil), live[:tokens])) {
+				t.Fatalf("pooling %d: wrong output after %d tokens; %v", pooling, tokens, err)
+			}
+			for i, k := 0, 0; i < s.Slots(); i++ {
+				if k += int(s.live[i] & 1); s.live[i] != 0 && int32(s.history[i])+1 != live[k-1] {
+					t.Fatalf("slot %d has the wrong token", i)
+				}
+			}
+		}
+		var marks []Mark
+		for part := range slices.Chunk(live, 10) {
+			marks = append(marks, s.Mark())
+			if err := s.Append(t.Context(), n.withDead(part, 61)); err != nil {
+				t.Fatal(err)
+			}
+			check(min(10*len(marks), 100))
+		}
+		for i, mark := range slices.Backward(marks) {
+			s.Rewind(mark)
+			check(10 * i)
 		}
 	}
 }
@@ -198,7 +235,8 @@ func TestStateBytes(t *testing.T) {
 		n := newNetwork(t, 11, 50, 300).transformer(shape)
 		s := n.state(fastest(t), nil)
 		feed(t, s, n.prompt(130))
-		numbers := cap(s.live) + cap(s.sums) + cap(s.tokens) + cap(s.positions) + cap(s.x) + cap(s.y)
+		numbers := cap(s.live) + cap(s.history) + cap(s.sums) +
+			cap(s.tokens) + cap(s.positions) + cap(s.x) + cap(s.y)
 		for _, buffer := range slices.Concat(s.pages, s.scores, [][]float32{s.slotArena, s.pooledArena}) {
 			numbers += cap(buffer)
 		}

@@ -42,13 +42,19 @@ func converse(t *testing.T, secret int) {
 			s := n.state(k, nil)
 			logits := feed(t, s, slots)
 			for _, settings := range []Sampling{{}, {1, 0, 0}, {0.7, 0.9, 10}} {
-				token := newSampler(t, k, 50, settings).Sample(logits, r.Uint64())
+				sampler := newSampler(t, k, 50, settings)
+				sampler.Penalise(Penalties{1.3, 0.5, 0.5}, s)
+				sampler.Sample(logits, r.Uint64())
+				token := sampler.Sample(logits, r.Uint64())
 				if shape.causal {
 					logits = feed(t, s, []int32{token + 1})
 				}
-				s.Kill(r.IntN(80))
+				s.Keep(r.IntN(80))
 			}
 			feed(t, s)
+			if err := s.Append(t.Context(), slices.Repeat(slots, 2)); shape.causal && err != nil {
+				t.Fatal(err) // the slots exceed the capacity
+			}
 		}
 	}
 }

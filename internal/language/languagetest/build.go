@@ -1,6 +1,7 @@
 package languagetest
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	_ "embed" // for the guest's source
@@ -50,6 +51,12 @@ type Options struct {
 	Wide bool
 	// LongRow implies Wide, and puts the last row of the tensor "wide.down" beyond the bound.
 	LongRow bool
+	// Dense gives every byte a token of its own, unless a lower-case letter starts a pair with it.
+	Dense bool
+	// DropsReasoning removes the text up to "</think>" from earlier answers.
+	DropsReasoning bool
+	// FixedOpen ignores the text of the role open.
+	FixedOpen bool
 }
 
 // Build returns the module and the model of a Brain. The model is the concatenation of its parts.
@@ -60,6 +67,13 @@ func Build(t testing.TB, o Options) (module, model []byte) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	variant := []byte("variant:---")
+	for i, set := range []bool{o.Dense, o.DropsReasoning, o.FixedOpen} {
+		if set {
+			variant[len("variant:")+i] = "DRO"[i]
+		}
+	}
+	code = bytes.Replace(code, []byte("variant:---"), variant, 1)
 	o.Task = cmp.Or(o.Task, abi.TaskChat)
 	w := newWeights(o)
 	m := manifest(o)

@@ -38,9 +38,10 @@ type Record struct {
 // Turn is one answer.
 type Turn struct {
 	// Messages are those since the previous answer. A turn without any continues that answer.
-	Messages []client.Message   `json:"messages"`
-	Options  client.ChatOptions `json:"options"`
-	Answer   string             `json:"answer"`
+	Messages []client.Message `json:"messages"`
+	// Options has PromptTokens only if the messages were to be truncated to that length.
+	Options client.ChatOptions `json:"options"`
+	Answer  string             `json:"answer"`
 }
 
 // Messages returns the conversation so far.
@@ -109,6 +110,7 @@ func (r *Record) Replay(ctx context.Context, l *client.Language) error {
 	}
 	var all []client.Message
 	for i, t := range r.Turns {
+		t.Options.Truncate = t.Options.PromptTokens > 0
 		reply, err := chat.Reply(ctx, append(all[:len(all):len(all)], t.Messages...), t.Options)
 		if errors.Is(err, client.ErrUsage) {
 			return fmt.Errorf("%w: turn %d cannot be replayed: %s", client.ErrVerification, i+1, err.Error())

@@ -83,7 +83,9 @@ func (b *Brain) reply(ctx context.Context, question string, passages []Passage) 
 	m, whole := brain.Manifest(), len(text)
 	text = strings.ToValidUTF8(text[:min(len(text), promptBytes, m.Request[0].MaxBytes)], "")
 	reply, err := chat.Reply(ctx, []client.Message{{Role: abi.RoleUser, Content: text}},
-		client.ChatOptions{Strict: true, PromptTokens: min(promptTokens, m.Inputs[0].Length*3/4)})
+		client.ChatOptions{
+			Strict: true, PromptTokens: min(promptTokens, m.Inputs[0].Length*3/4), Truncate: true,
+		})
 	if err == nil {
 		err = reply.Refused
 	}

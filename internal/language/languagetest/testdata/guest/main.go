@@ -122,6 +122,9 @@ func template(role string, first bool) (before, after []int) {
 	}
 }
 
+// variant has a letter for each option of encode. Build replaces the dashes in the module.
+var variant = "variant:---"
+
 //go:wasmexport encode
 func encode() {
 	message, slots := text("text"), number("slots")
@@ -132,11 +135,20 @@ func encode() {
 	for burn := strings.Contains(message, "burn"); burn; {
 		slots++
 	}
+	_, answer, reasoned := strings.Cut(message, "</think>")
+	if reasoned && variant[9] == 'R' && text("role") == "assistant" {
+		message = answer
+	}
+	if variant[10] == 'O' && text("role") == "open" {
+		message = ""
+	}
 	inflate := strings.Contains(message, "inflate")
 	var body []int
 	for i := 0; i < len(message); i += 2 {
 		token := message[i]
-		if i+1 < len(message) {
+		if variant[8] == 'D' && (token < 'a' || token > 'z') {
+			i--
+		} else if i+1 < len(message) {
 			token += message[i+1]
 		}
 		body = append(body, int(token))
