@@ -30,6 +30,7 @@ and the node is a member for your seals.
 
 With --model, it also registers a language model. The first start downloads and
 imports it as "cerberus brain import" does, and caches the result under --home.
+An empty --brains directory then leaves out the shipped Brains.
 
 Without --data-dir, the node uses a temporary directory that is removed on exit.
 In an existing data directory the shipped Brains are not updated, because
@@ -101,7 +102,7 @@ func (g *globals) runDev(
 	}
 	started := g.markStarting(cfg.Listen)
 	defer started()
-	shipped, err := readBrains(brains)
+	shipped, err := readBrains(brains, len(sources) > 0)
 	if err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -42,12 +43,15 @@ func defaultBrains() string {
 }
 
 // readBrains returns the Brains of a folder, or without one those that ship.
-func readBrains(dir string) ([]plugins.Brain, error) {
+func readBrains(dir string, mayBeEmpty bool) ([]plugins.Brain, error) {
 	if dir == "" {
 		return plugins.Shipped()
 	}
 	list, err := plugins.Read(dir)
 	if errors.Is(err, plugins.ErrNone) {
+		if info, err := os.Stat(dir); mayBeEmpty && err == nil && info.IsDir() {
+			return nil, nil
+		}
 		return nil, usagef("%w: create one with `cerberus brain build`, or omit --brains to use the "+
 			"shipped Brains", err)
 	}
@@ -123,8 +127,12 @@ func registerEach(
 		room <- struct{}{}
 		group.Go(func() {
 			defer func() { <-room }()
-			if _, errs[i] = c.Register(ctx, b.Number, file.Module, file.Model); errs[i] == nil {
-				errs[i] = c.Activate(ctx, b.Number, b.Module)
+			errs[i] = retryBusy(func() error {
+				_, err := c.Register(ctx, b.Number, file.Module, file.Model)
+				return err
+			})
+			if errs[i] == nil {
+				errs[i] = retryBusy(func() error { return c.Activate(ctx, b.Number, b.Module) })
 			}
 		})
 	}
@@ -135,6 +143,25 @@ func registerEach(
 		}
 	}
 	return out, nil
+}
+
+// busyAttempts bounds the attempts of retryBusy.
+const busyAttempts = 4
+
+// retryBusy repeats a call, and so signs it again, while the node lacks the time for it. The node
+// shares the caller's clock, so an expired request has no other cause.
+func retryBusy(call func() error) error {
+	reasons := []string{"request_expired", "signature_expired", "busy", "deadline_exceeded"}
+	for attempt := 1; ; attempt++ {
+		err := call()
+		refused, ok := errors.AsType[*client.RPCError](err)
+		if !ok || !slices.Contains(reasons, refused.Reason) {
+			return err
+		}
+		if attempt == busyAttempts {
+			return fmt.Errorf("%s: %s; retry when this machine is less busy", refused.Doing, refused.Message)
+		}
+	}
 }
 
 // slots tells which slots of a data directory that was used before are taken.

@@ -14,8 +14,10 @@ func secondInterrupt(ctx context.Context, notify func()) (context.Context, conte
 	go func() {
 		select {
 		case <-work.Done():
-			return
 		case <-ctx.Done():
+		}
+		if work.Err() != nil { // ctx may have ended too, after the work
+			return
 		}
 		again, release := signal.NotifyContext(work, os.Interrupt, syscall.SIGTERM)
 		defer release()

@@ -23,9 +23,11 @@ computes the rest. Without a prompt, each line of standard input is a message:
 /more continues an answer that was cut, /new starts over, and /quit ends.
 
 The node learns how many blocks of 64 tokens a prompt and its answer take, so
-the work goes on to the end of a block. --strict and --prompt-tokens hide these
-lengths. With --local no node sees any call, and with a .wasm file from
-"cerberus brain import" none is needed. For details, see docs/LANGUAGE.md.`
+the work goes on to the end of a block. With --strict it learns only the
+prompt's bytes, in blocks, and --prompt-tokens hides those too. A prompt that
+does not fit gets no answer. With --local no node sees any call, and with a
+.wasm file from "cerberus brain import" none is needed. For details, see
+docs/LANGUAGE.md.`
 
 // Small models drift off the subject at the usual temperature of 1.
 const (
@@ -47,10 +49,11 @@ type chatFlags struct {
 	record   string
 	serve    bool
 	server   serveFlags
+	confirm  bytesize.Value
 }
 
 func newChat(g *globals) *cobra.Command {
-	f := new(chatFlags)
+	f := &chatFlags{confirm: 8 << 30}
 	c := &cobra.Command{
 		Use:   "chat BRAIN[@sha256:DIGEST] [PROMPT | @FILE | -]",
 		Short: "Talk to a language model that cannot read the prompt",
@@ -70,13 +73,15 @@ func newChat(g *globals) *cobra.Command {
 	flags.Float64Var(&f.answer.TopP, "top-p", chatTopP, "sample from this share of the probability")
 	flags.IntVar(&f.answer.TopK, "top-k", 0, "sample from this many tokens (default: all)")
 	flags.Uint64Var(&f.answer.Seed, "seed", 0, "repeat the same sampling (default: random)")
-	flags.BoolVar(&f.answer.Strict, "strict", false, "hide the answer's length; show it at the end")
+	flags.BoolVar(&f.answer.Strict, "strict", false, "hide token counts; show the answer at the end")
 	flags.IntVar(&f.answer.PromptTokens, "prompt-tokens", 0, "pad every prompt to this many tokens")
 	flags.BoolVar(&f.language.Local, "local", false, "download the model and run it on this machine")
 	flags.BoolVar(&f.language.KeepHints, "keep-hints", false,
 		"use disk space to save a third of the traffic")
 	flags.Var((*bytesize.Value)(&f.language.MemoryBytes), "memory-bytes",
 		"refuse a model that needs more memory (default 8GiB)")
+	flags.Var(&f.confirm, "confirm-bytes", "on a terminal, ask before a message needs more traffic")
+	flags.Lookup("confirm-bytes").DefValue = "8GiB"
 	flags.StringVar(&f.record, "record", "", "write the conversation to a file for \"cerberus verify\"")
 	flags.BoolVar(&f.serve, "serve", false, "serve an OpenAI-compatible API on this machine")
 	f.server.add(c)
@@ -113,6 +118,11 @@ func (f *chatFlags) check(c *cobra.Command, args []string) (err error) {
 		return usagef("--serve takes its messages from requests; omit the prompt, --system and --record")
 	case !f.serve && c.Flags().Changed("listen"):
 		return usagef("--listen needs --serve")
+	case !f.serve && len(f.server.hosts)+len(f.server.origins) > 0:
+		return usagef("--allow-host and --allow-origin need --serve")
+	}
+	if err := f.server.check(); err != nil {
+		return err
 	}
 	if f.open.Payment, err = f.pay.payment(); err != nil || f.maxTotal == "" {
 		return err
@@ -196,6 +206,9 @@ func (g *globals) openLanguageBrain(
 ) (o *opened, brain *client.Brain, err error) {
 	base, isFile := strings.CutSuffix(ref, ".wasm")
 	switch {
+	case strings.HasSuffix(strings.ToLower(ref), ".gguf"):
+		return nil, nil, usagef("%s: GGUF files are not read; import the model's safetensors "+
+			"repository with `cerberus brain import OWNER/NAME`", plain(ref))
 	case isFile && !local:
 		return nil, nil, usagef("%s is a file: add --local, or publish it and give the Brain's name",
 			plain(ref))
@@ -274,8 +287,8 @@ func costNotice(name string, cost client.LanguageCost, opts client.LanguageOptio
 	if opts.KeepHints {
 		traffic -= cost.HintBytes / blockTokens
 	}
-	text := fmt.Sprintf("%s: the text stays on this machine; each token takes %s of traffic", name,
-		megabytes(traffic))
+	text := fmt.Sprintf("%s: the text stays on this machine; padding included, each token takes %s "+
+		"of traffic", name, megabytes(traffic))
 	if !cost.Enrolled {
 		text += fmt.Sprintf("\nfirst use: reading the model once (%s) to derive the keys that check the "+
 			"node", megabytes(cost.ModelBytes))

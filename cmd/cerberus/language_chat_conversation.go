@@ -10,8 +10,6 @@ import (
 	"syscall"
 	"time"
 
-	"golang.org/x/term"
-
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
@@ -33,6 +31,10 @@ type conversation struct {
 	held *heldOutput
 	// refused joins the Brain's refusals. They do not end the conversation, which a node would see.
 	refused error
+	// lost counts the last turns, which have no answer because a message did not fit.
+	lost int
+	// lines has the lines of standard input, once they are being read.
+	lines <-chan string
 	// used is the usage that has been reported.
 	used client.LanguageUsage
 }
@@ -55,6 +57,7 @@ func (t *conversation) begin() error {
 }
 
 func (t *conversation) restart() {
+	t.lost = 0
 	t.record = record.Record{Version: record.Version, Module: t.brain.Module()}
 }
 
@@ -66,10 +69,7 @@ func (t *conversation) once(ctx context.Context, prompt string) error {
 }
 
 // terminal reports whether a person types the messages.
-func (t *conversation) terminal() bool {
-	in, ok := t.in.(*os.File)
-	return ok && term.IsTerminal(int(in.Fd()))
-}
+func (t *conversation) terminal() bool { return isTerminal(t.in) }
 
 func (t *conversation) userMessages(text string) []client.Message {
 	var list []client.Message
@@ -98,6 +98,12 @@ func (t *conversation) answer(ctx context.Context, messages []client.Message) er
 	defer stop()
 	t.progress.pause(true)
 	started := time.Now()
+	opts.OnTraffic = func(traffic client.ChatTraffic) error {
+		asked := time.Now()
+		err := t.confirmTraffic(ctx, traffic, t.terminal())
+		started = started.Add(time.Since(asked))
+		return err
+	}
 	reply, err := t.slot.Reply(client.WithEvents(ctx, out.event), gateway.ChatRequest{
 		Source: t.source, Messages: append(t.record.Messages(), messages...), Options: opts, Abort: abort,
 	})
@@ -111,10 +117,7 @@ func (t *conversation) answer(ctx context.Context, messages []client.Message) er
 	if err != nil {
 		return err
 	}
-	t.refused, t.cut = errors.Join(t.refused, reply.Refused), reply.Cut
-	t.record.Turns = append(t.record.Turns, record.Turn{
-		Messages: messages, Options: reply.Options, Answer: reply.Text,
-	})
+	t.addTurn(messages, reply.ChatReply)
 	return errors.Join(ctx.Err(), t.held.add(func() (err error) {
 		if opts.Strict && !t.json {
 			out.write(reply.Text)
@@ -127,6 +130,23 @@ func (t *conversation) answer(ctx context.Context, messages []client.Message) er
 	}))
 }
 
+// addTurn adds an answer to the conversation. A person can go on without a message that did not
+// fit. In a pipe it stays, so that the calls do not change, and no later message gets an answer.
+func (t *conversation) addTurn(messages []client.Message, reply *client.ChatReply) {
+	if t.lost == 0 {
+		t.refused = errors.Join(t.refused, reply.Refused)
+	}
+	if t.terminal() && reply.Truncated {
+		return
+	}
+	if t.cut = reply.Cut; reply.Truncated {
+		t.lost++
+	}
+	turn := record.Turn{Messages: messages, Options: reply.Options, Answer: reply.Text}
+	turn.Options.PromptTokens = 0 // see record.Turn
+	t.record.Turns = append(t.record.Turns, turn)
+}
+
 // report prints the facts about an answer, and with --json the answer too.
 func (t *conversation) report(
 	reply *client.ChatReply, now client.LanguageUsage, took time.Duration,
@@ -135,11 +155,6 @@ func (t *conversation) report(
 	t.used = now
 	for _, w := range now.Warnings[len(before.Warnings):] {
 		fmt.Fprintf(t.err, "warning: another node took over: %s\n", w)
-	}
-	if reply.Truncated {
-		fmt.Fprintf(t.err, "warning: the model saw only the start of the message, which has more than "+
-			"%d tokens; shorten it, or ask again with --prompt-tokens %d\n", reply.Options.PromptTokens,
-			2*reply.Options.PromptTokens)
 	}
 	brain, attestation := t.brain, client.AttestationChecked
 	if t.flags.language.Local {
@@ -156,7 +171,9 @@ func (t *conversation) report(
 			Usage       client.LanguageUsage `json:"usage"`
 		}{reply, brain.Name(), brain.Module(), attestation, took.Seconds(), now})
 	}
-	switch {
+	switch size := brain.Manifest().Inputs[0].Length; {
+	case reply.Cut && reply.CachedTokens+reply.PromptTokens+reply.Tokens >= size:
+		t.note(fmt.Sprintf("  cut after %d tokens, at the end of the model's context", reply.Tokens))
 	case reply.Cut && t.last:
 		t.note(fmt.Sprintf("  cut after %d tokens; raise --max-tokens for more", reply.Tokens))
 	case reply.Cut:
@@ -178,10 +195,12 @@ func (t *conversation) report(
 
 // save writes the record, if there is to be one.
 func (t *conversation) save() error {
-	if t.flags.record == "" {
+	answered := t.record
+	answered.Turns = answered.Turns[:len(answered.Turns)-t.lost]
+	if t.flags.record == "" || len(answered.Turns) == 0 {
 		return nil
 	}
-	data, err := json.MarshalIndent(t.record, "", "  ")
+	data, err := json.MarshalIndent(answered, "", "  ")
 	if err == nil {
 		err = os.WriteFile(t.flags.record, append(data, '\n'), 0o600)
 	}

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/text/transform"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
@@ -32,6 +33,7 @@ func (t *conversation) loop(ctx context.Context) (err error) {
 		defer stop()
 	}
 	lines, readErr := readLines(ctx, t.in, terminal)
+	t.lines = lines
 	for {
 		if terminal {
 			t.slot.Warm(ctx, t.source)
@@ -59,6 +61,33 @@ func (t *conversation) loop(ctx context.Context) (err error) {
 		if terminal {
 			t.refused = nil
 		}
+	}
+}
+
+// confirmTraffic states the traffic of a message. If ask is set and even the shortest answer
+// exceeds --confirm-bytes, it returns an error unless the user agrees.
+func (t *conversation) confirmTraffic(ctx context.Context, c client.ChatTraffic, ask bool) error {
+	text := fmt.Sprintf("expected traffic: %s for %d prompt slots and the answer", megabytes(c.Least),
+		c.PromptSlots)
+	if c.Most > c.Least {
+		text += fmt.Sprintf(", or up to %s if the answer is long", megabytes(c.Most))
+	}
+	if t.progress.done(); !ask || c.Least <= int64(t.flags.confirm) {
+		t.note(text)
+		return nil
+	}
+	if t.lines == nil {
+		t.lines, _ = readLines(ctx, t.in, true) // no answer is a no
+	}
+	fmt.Fprintf(t.err, "%s. Continue? [y/N] ", text)
+	select {
+	case line := <-t.lines:
+		if word := strings.ToLower(strings.TrimSpace(line)); word == "y" || word == "yes" {
+			return nil
+		}
+		return fmt.Errorf("%w: you declined, so the message was not sent", client.ErrRefused)
+	case <-ctx.Done():
+		return ctx.Err()
 	}
 }
 

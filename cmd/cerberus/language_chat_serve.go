@@ -25,11 +25,33 @@ const (
 )
 
 // serveFlags are the flags of `cerberus chat --serve`.
-type serveFlags struct{ listen string }
+type serveFlags struct {
+	listen         string
+	hosts, origins []string
+}
 
 func (f *serveFlags) add(c *cobra.Command) {
 	c.Flags().StringVar(&f.listen, "listen", defaultAPIListen,
 		"loopback address for --serve (the API key is generated, or read from "+apiKeyEnv+")")
+	c.Flags().StringSliceVar(&f.hosts, "allow-host", nil,
+		"further host names for --serve, such as host.docker.internal")
+	c.Flags().StringSliceVar(&f.origins, "allow-origin", nil,
+		"origins that may call --serve, such as app://obsidian.md")
+}
+
+// check refuses hosts and origins that no request would match.
+func (f *serveFlags) check() error {
+	for _, host := range f.hosts {
+		if host == "" || strings.ContainsAny(host, ":/*") {
+			return usagef("--allow-host takes a name without scheme, port or wildcard, not %q", host)
+		}
+	}
+	for _, origin := range f.origins {
+		if _, host, _ := strings.Cut(origin, "://"); host == "" || strings.ContainsAny(host, "/*") {
+			return usagef("--allow-origin takes SCHEME://HOST[:PORT] without a wildcard, not %q", origin)
+		}
+	}
+	return nil
 }
 
 // serveChat serves an OpenAI-compatible API until ctx ends. It adds the key, the port and the
@@ -49,6 +71,7 @@ func (g *globals) serveChat(ctx context.Context, f serveFlags, config openai.Con
 	}
 	var mu sync.Mutex
 	config.Key, config.Port, config.Now = cmp.Or(given, "sk-"+rand.Text()), port, time.Now
+	config.Hosts, config.Origins = f.hosts, f.origins
 	config.Warn = func(warning string) {
 		mu.Lock()
 		defer mu.Unlock()

@@ -11,10 +11,12 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"testing/synctest"
 
 	"github.com/rogpeppe/go-internal/testscript"
 	"golang.org/x/text/encoding/unicode"
 
+	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/internal/language/languagetest"
 )
 
@@ -158,5 +160,60 @@ func TestInterruptEndsOnlyTheText(t *testing.T) {
 	<-notice
 	if work.Err() != nil || !o.muted.Load() {
 		t.Errorf("work: %v, muted %t", work.Err(), o.muted.Load())
+	}
+}
+
+func TestFinishedAnswerReportsNoInterrupt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for range 100 {
+			ctx, cancel := context.WithCancel(t.Context())
+			_, stop := secondInterrupt(ctx, func() { t.Error("an interrupt is reported") })
+			stop()
+			cancel()
+		}
+		synctest.Wait()
+	})
+}
+
+func TestTrafficIsConfirmed(t *testing.T) {
+	for _, tt := range []struct {
+		least                  int64
+		input                  string
+		terminal, asks, goesOn bool
+	}{
+		{100, "", true, false, true},
+		{101, "", false, false, true},
+		{101, "y\n", true, true, true},
+		{101, "\n", true, true, false},
+		{101, "", true, true, false},
+	} {
+		var out strings.Builder
+		c := &conversation{
+			globals:  new(globals),
+			progress: new(progress), flags: &chatFlags{confirm: 100},
+		}
+		c.in, c.err = strings.NewReader(tt.input), &out
+		err := c.confirmTraffic(t.Context(), client.ChatTraffic{Least: tt.least}, tt.terminal)
+		if (err == nil) != tt.goesOn || strings.Contains(out.String(), "[y/N]") != tt.asks {
+			t.Errorf("%+v: %v after %q", tt, err, &out)
+		}
+	}
+}
+
+func TestDevOnABusyMachine(t *testing.T) {
+	for _, failures := range []int{1, busyAttempts} {
+		calls := 0
+		err := retryBusy(func() error {
+			if calls++; calls > failures {
+				return nil
+			}
+			return errors.Join(client.ErrRefused, &client.RPCError{Reason: "request_expired"})
+		})
+		if (err == nil) != (failures == 1) || errors.Is(err, client.ErrRefused) {
+			t.Errorf("after %d expired requests: %v", failures, err)
+		}
+	}
+	if list, err := readBrains(t.TempDir(), true); err != nil || len(list) > 0 {
+		t.Errorf("an empty directory has %d Brains, %v", len(list), err)
 	}
 }

@@ -89,8 +89,8 @@ class Serve(unittest.TestCase):
                 self.assertLessEqual(second.cerberus["slots"], 64 + 24)
 
     def test_truncated_and_refused_prompts(self):
-        r = create(user("inflate " * 20))
-        self.assertTrue(r.cerberus["prompt_truncated"])
+        with self.assertRaisesRegex(openai.BadRequestError, "--prompt-tokens 384"):
+            create(user("inflate " * 20), extra_body={"prompt_tokens": 64})
         r = create(user("inflate " * 20), extra_body={"prompt_tokens": 384})
         self.assertFalse(r.cerberus["prompt_truncated"])
         choice = create(user("refuse")).choices[0]
@@ -107,7 +107,7 @@ class Serve(unittest.TestCase):
                 create(user("word " * 4000), stream=stream)
             self.assertEqual(raised.exception.code, "context_length_exceeded")
         for name, value in {
-            "tools": [{"type": "function", "function": {"name": "f"}}],
+            "tool_choice": "required",
             "n": 2,
             "response_format": {"type": "json_object"},
         }.items():

@@ -85,8 +85,6 @@ type ChatResult struct {
 
 	// Session identifies the loaded model that can continue the answer; see [ChatSlot.Has].
 	Session int64
-	// Cached is the number of the prompt's tokens that were computed for earlier answers.
-	Cached int
 	// Usage has the totals of the session, and Before those after its previous answer.
 	Usage, Before client.LanguageUsage
 }
@@ -120,12 +118,12 @@ func (s *ChatSlot) reply(ctx context.Context, r ChatRequest) (*ChatResult, error
 	if r.Interleaved {
 		limit = chatsMax
 	}
-	reply, cached, err := s.conversations.reply(work, s.model, limit, r.Messages, r.Options)
+	reply, err := s.conversations.reply(work, s.model, limit, r.Messages, r.Options)
 	if err != nil {
 		return nil, err
 	}
 	result := &ChatResult{
-		ChatReply: reply, Session: s.sessions, Cached: cached, Usage: s.model.Usage(), Before: s.usage,
+		ChatReply: reply, Session: s.sessions, Usage: s.model.Usage(), Before: s.usage,
 	}
 	s.usage = result.Usage
 	if r.Warm && !s.afterStrict {

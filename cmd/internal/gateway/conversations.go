@@ -31,38 +31,32 @@ type turn struct {
 	// digest covers the first count messages.
 	digest abi.Digest
 	count  int
-	// tokens is the number of tokens in the cache, for the usage of later responses.
-	tokens int
 }
 
-// reply answers in the conversation that has most of the messages cached. It also returns the
-// number of tokens that were cached. At most limit conversations are kept.
+// reply answers in the conversation that has most of the messages cached. At most limit
+// conversations are kept.
 func (all *conversations) reply(
 	ctx context.Context, model Model, limit int, messages []client.Message, opts client.ChatOptions,
-) (reply *client.ChatReply, cached int, err error) {
+) (reply *client.ChatReply, err error) {
 	digests := make([]abi.Digest, len(messages)+1)
 	for i, m := range messages {
 		digests[i+1] = extend(digests[i], m)
 	}
 	c, err := all.choose(model, limit, digests)
 	if err != nil {
-		return nil, 0, err
+		return nil, err
 	}
-	kept, from := c.match(digests)
+	kept, _ := c.match(digests)
 	c.turns = c.turns[:kept]
 	if reply, err = c.chat.Reply(ctx, messages, opts); err != nil {
-		return nil, 0, err
+		return nil, err
 	}
 	index, answer := len(messages), client.Message{Role: abi.RoleAssistant, Content: reply.Text}
 	if last := messages[index-1]; last.Role == abi.RoleAssistant { // it was continued
 		index, answer.Content = index-1, last.Content+reply.Text
 	}
-	tokens := from.tokens + reply.PromptTokens + reply.Tokens
-	if reply.Cut {
-		tokens-- // the last token becomes part of the next prompt
-	}
-	c.turns = append(c.turns, turn{extend(digests[index], answer), index + 1, tokens})
-	return reply, from.tokens, nil
+	c.turns = append(c.turns, turn{extend(digests[index], answer), index + 1})
+	return reply, nil
 }
 
 // extend returns the digest of a conversation with one more message. Like [client.Chat], it

@@ -38,31 +38,31 @@ func TestConversationsKeepTheirCaches(t *testing.T) {
 	var all conversations
 	for _, step := range []struct {
 		// texts alternate between the user and the assistant, whose answers are trimmed.
-		texts        string
-		chat, cached int
+		texts string
+		chat  int
 	}{
-		{"a", 1, 0},
-		{"b", 2, 0},
-		{"a ! a2", 1, 10},
-		{"b ! b2", 2, 10},
-		{"a ! a2 ! a3", 1, 20},
-		{"a ! edited", 1, 10},
-		{"a", 3, 0},
-		{"a ! other", 3, 10}, // Chat 1 has this prefix too, but would lose a turn.
-		{"a ! other !", 3, 20},
-		{"a ! other !! more", 3, 30},
-		{"b changed b2", 4, 0},
-		{"c", 2, 0}, // It is the least recently used.
-		{"a ! edited ! a3", 1, 20},
+		{"a", 1},
+		{"b", 2},
+		{"a ! a2", 1},
+		{"b ! b2", 2},
+		{"a ! a2 ! a3", 1},
+		{"a ! edited", 1},
+		{"a", 3},
+		{"a ! other", 3}, // Chat 1 has this prefix too, but would lose a turn.
+		{"a ! other !", 3},
+		{"a ! other !! more", 3},
+		{"b changed b2", 4},
+		{"c", 2}, // It is the least recently used.
+		{"a ! edited ! a3", 1},
 	} {
 		var messages []client.Message
 		for i, text := range strings.Fields(step.texts) {
 			role := []string{abi.RoleUser, abi.RoleAssistant}[i%2]
 			messages = append(messages, client.Message{Role: role, Content: text})
 		}
-		_, cached, err := all.reply(t.Context(), model, chatsMax, messages, client.ChatOptions{})
-		if err != nil || model.used != step.chat || cached != step.cached {
-			t.Fatalf("%+v: Chat %d with %d cached tokens, %v", step, model.used, cached, err)
+		_, err := all.reply(t.Context(), model, chatsMax, messages, client.ChatOptions{})
+		if err != nil || model.used != step.chat {
+			t.Fatalf("%+v: Chat %d, %v", step, model.used, err)
 		}
 	}
 }

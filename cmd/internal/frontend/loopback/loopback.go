@@ -53,10 +53,12 @@ type Guard struct {
 	Port string
 	// Names are host names that are accepted in addition to 127.0.0.1, localhost and [::1].
 	Names []string
+	// Origins are accepted in addition to the server's own.
+	Origins []string
 }
 
 // Check returns an error unless the request was sent directly to the server's own address, by a
-// program or by one of the server's own pages.
+// program or by a page of an accepted origin.
 func (g Guard) Check(r *http.Request) error {
 	hosts := append([]string{"127.0.0.1", "localhost", "[::1]"}, g.Names...)
 	if host, ok := strings.CutSuffix(r.Host, ":"+g.Port); !ok || !slices.Contains(hosts, host) {
@@ -67,7 +69,11 @@ func (g Guard) Check(r *http.Request) error {
 			return ErrProxy
 		}
 	}
-	if origin := r.Header.Get("Origin"); origin != "" && origin != "http://"+r.Host {
+	origin := r.Header.Get("Origin")
+	if origin != "" && slices.Contains(g.Origins, origin) {
+		return nil
+	}
+	if origin != "" && origin != "http://"+r.Host {
 		return ErrOrigin
 	}
 	if http.NewCrossOriginProtection().Check(r) != nil {

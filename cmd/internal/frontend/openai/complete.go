@@ -18,21 +18,23 @@ type completion struct {
 	Created int64    `json:"created"`
 	Model   string   `json:"model"`
 	Choices []choice `json:"choices"`
-	Usage   *usage   `json:"usage,omitempty"`
-	Report  *report  `json:"cerberus,omitempty"`
+	// Usage is nil, which is omitted, or a *usage, which may be null.
+	Usage  any     `json:"usage,omitempty"`
+	Report *report `json:"cerberus,omitempty"`
 }
 
 type choice struct {
-	Index        int      `json:"index"`
-	Message      *message `json:"message,omitempty"`
-	Delta        *message `json:"delta,omitempty"`
-	FinishReason *string  `json:"finish_reason"`
+	Index        int       `json:"index"`
+	Message      *message  `json:"message,omitempty"`
+	Delta        *message  `json:"delta,omitempty"`
+	Logprobs     *struct{} `json:"logprobs"`
+	FinishReason *string   `json:"finish_reason"`
 }
 
 type message struct {
 	Role    string  `json:"role,omitempty"`
 	Content *string `json:"content,omitempty"`
-	Refusal string  `json:"refusal,omitempty"`
+	Refusal *string `json:"refusal"`
 }
 
 type usage struct {
@@ -52,33 +54,31 @@ type report struct {
 	Warnings []string `json:"warnings,omitempty"`
 }
 
-// truncatedWarning explains [client.ChatReply.Truncated].
-const truncatedWarning = "the prompt was truncated: a message has more tokens than the slots reserved " +
-	"for it, and the model saw only its start; reserve more with prompt_tokens in the request or with " +
-	"--prompt-tokens, or shorten the message"
-
 // result is a finished answer.
 type result struct {
-	text, refusal, finishReason string
-	usage                       usage
-	report                      report
+	text, finishReason string
+	refusal            *string
+	usage              usage
+	report             report
 }
 
-func newResult(reply *client.ChatReply, cached int, warnings []string) *result {
+func newResult(reply *client.ChatReply, warnings []string) *result {
 	r := &result{
 		text: reply.Text, finishReason: "stop",
-		usage:  usage{PromptTokens: cached + reply.PromptTokens, CompletionTokens: reply.Tokens},
+		usage: usage{
+			PromptTokens: reply.CachedTokens + reply.PromptTokens, CompletionTokens: reply.Tokens,
+		},
 		report: report{PromptTruncated: reply.Truncated, Slots: reply.Slots, Warnings: warnings},
 	}
 	r.usage.TotalTokens = r.usage.PromptTokens + r.usage.CompletionTokens
-	r.usage.Details.CachedTokens = cached
-	if reply.Truncated {
-		r.report.Warnings = append(r.report.Warnings, truncatedWarning)
+	r.usage.Details.CachedTokens = reply.CachedTokens
+	if reply.Refused != nil {
+		r.finishReason, r.refusal = "content_filter", new(reply.Refused.Error())
+		if reply.Truncated {
+			r.report.Warnings = append(r.report.Warnings, *r.refusal)
+		}
 	}
-	switch {
-	case reply.Refused != nil:
-		r.finishReason, r.refusal = "content_filter", reply.Refused.Error()
-	case reply.Cut, reply.Truncated:
+	if reply.Cut || reply.Truncated {
 		r.finishReason = "length"
 	}
 	return r
@@ -153,9 +153,12 @@ func (s *server) answer(life, caller context.Context, req *request) (*result, er
 		}
 		return nil, err
 	}
-	res := newResult(reply.ChatReply, reply.Cached, reply.Warnings())
+	res := newResult(reply.ChatReply, append(req.warnings, reply.Warnings()...))
 	for _, warning := range res.report.Warnings {
 		s.Warn(warning)
+	}
+	if reply.Truncated && !req.options.Strict {
+		return nil, reply.Refused
 	}
 	return res, nil
 }

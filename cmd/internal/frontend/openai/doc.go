@@ -14,6 +14,7 @@
 //   - Streamed text passes through a buffer, so a slow caller delays no call.
 //   - A response ends only after the last call, so a caller's next request cannot reveal when the
 //     text ended. In strict mode it also begins only then, and no masks are prepared afterwards.
-//   - A prompt that the Brain truncates or refuses gives a response with status 200 that says so.
-//     The author controls both outcomes, and an error would make most programs stop or retry.
+//   - A prompt that the Brain refuses, or that does not fit in strict mode, gives a response with
+//     status 200, a refusal and no text. The author controls both outcomes, and an error would make
+//     most programs stop or retry.
 package openai

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"reflect"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
@@ -29,10 +30,11 @@ type request struct {
 	messages             []client.Message
 	options              client.ChatOptions
 	stream, includeUsage bool
+	warnings             []string
 }
 
 // parseRequest parses a request's body. A parameter that is null counts as absent. A parameter that
-// would change the answer is either honoured or refused.
+// would change the answer is honoured or refused, except that optional tools cause a warning.
 func parseRequest(body []byte, defaults client.ChatOptions) (*request, error) {
 	var params map[string]json.RawMessage
 	if err := json.Unmarshal(body, &params); err != nil {
@@ -40,6 +42,11 @@ func parseRequest(body []byte, defaults client.ChatOptions) (*request, error) {
 	}
 	r := &request{options: defaults}
 	r.options.OnText = nil
+	for choice, list := range map[string]string{"tool_choice": "tools", "function_call": "functions"} {
+		if string(params[choice]) == `"none"` {
+			delete(params, list)
+		}
+	}
 	if !absent(params["max_completion_tokens"]) {
 		delete(params, "max_tokens") // its deprecated name
 	}
@@ -54,6 +61,13 @@ func parseRequest(body []byte, defaults client.ChatOptions) (*request, error) {
 	if r.messages == nil {
 		return nil, invalid("messages", "a list with at least one message")
 	}
+	begun := r.messages[len(r.messages)-1].Role == abi.RoleAssistant
+	for _, name := range []string{"continue_final_message", "add_generation_prompt"} {
+		want := strconv.FormatBool(begun == (name == "continue_final_message"))
+		if !absent(params[name]) && string(params[name]) != want {
+			return nil, invalid(name, want+" after a message with this role")
+		}
+	}
 	return r, nil
 }
 
@@ -61,7 +75,6 @@ func absent(value json.RawMessage) bool { return value == nil || string(value) =
 
 // set applies one parameter.
 func (r *request) set(name string, value json.RawMessage) (err error) {
-	o := &r.options
 	switch name {
 	case "model":
 		return decode(name, value, &r.model, "a string")
@@ -75,14 +88,43 @@ func (r *request) set(name string, value json.RawMessage) (err error) {
 		}
 		err = decode(name, value, &options, `an object such as {"include_usage": true}`)
 		r.includeUsage = options.IncludeUsage
+	case "tools", "functions":
+		var list []json.RawMessage
+		if err = decode(name, value, &list, "a list"); len(list) > 0 {
+			r.warnings = append(r.warnings, name+" were ignored: the model answers only in text")
+		}
+	case "continue_final_message", "add_generation_prompt":
+		// parseRequest compares them with the messages.
+	case "user", "metadata", "store", "service_tier", "safety_identifier", "prompt_cache_key",
+		"prompt_cache_retention", "prompt_cache_options", "parallel_tool_calls", "prediction",
+		"cache_prompt", "keep_alive":
+		// They do not affect the answer.
+	default:
+		return setOption(&r.options, name, value)
+	}
+	return err
+}
+
+// setOption applies a parameter of the answer.
+func setOption(o *client.ChatOptions, name string, value json.RawMessage) (err error) {
+	switch name {
 	case "max_tokens", "max_completion_tokens":
-		o.MaxTokens, err = number(name, value, 1, math.MaxInt32)
+		if string(value) != "-1" { // llama.cpp's value for the server's default
+			o.MaxTokens, err = number(name, value, 1, math.MaxInt32)
+		}
+	case "frequency_penalty":
+		o.FrequencyPenalty, err = number(name, value, -2.0, 2)
+	case "presence_penalty":
+		o.PresencePenalty, err = number(name, value, -2.0, 2)
+	case "repetition_penalty", "repeat_penalty":
+		o.RepetitionPenalty, err = number(name, value, 0.1, 10)
 	case "prompt_tokens":
 		o.PromptTokens, err = number(name, value, 0, math.MaxInt32)
 	case "temperature":
 		o.Temperature, err = number(name, value, 0.0, 2)
 	case "top_k":
-		o.TopK, err = number(name, value, 0, math.MaxInt32)
+		o.TopK, err = number(name, value, -1, math.MaxInt32)
+		o.TopK = max(o.TopK, 0)
 	case "top_p":
 		if o.TopP, err = number(name, value, 0.0, 1); o.TopP == 0 {
 			o.TopK = 1 // the smallest nucleus, whereas a TopP of 0 means no limit
@@ -94,11 +136,9 @@ func (r *request) set(name string, value json.RawMessage) (err error) {
 	case "stop":
 		o.Stop = []string{""}
 		if json.Unmarshal(value, &o.Stop[0]) != nil {
-			return decode(name, value, &o.Stop, "a string or a list of strings")
+			err = decode(name, value, &o.Stop, "a string or a list of strings")
 		}
-	case "user", "metadata", "store", "service_tier", "safety_identifier", "prompt_cache_key",
-		"prompt_cache_retention", "parallel_tool_calls":
-		// They do not affect the answer.
+		o.Stop = slices.DeleteFunc(o.Stop, func(s string) bool { return s == "" })
 	default:
 		return refuse(name, value)
 	}
@@ -110,17 +150,21 @@ func (r *request) set(name string, value json.RawMessage) (err error) {
 func refuse(name string, value json.RawMessage) error {
 	var neutral []string
 	switch name {
-	case "tools", "functions":
+	case "stop_token_ids":
 		neutral = []string{`[]`}
+	case "reasoning_effort":
+		neutral = []string{`"none"`}
+	case "verbosity":
+		neutral = []string{`"medium"`}
 	case "tool_choice", "function_call":
 		neutral = []string{`"none"`, `"auto"`}
-	case "n":
+	case "n", "best_of", "typical_p", "tfs_z", "length_penalty":
 		neutral = []string{`1`}
-	case "logprobs":
+	case "logprobs", "echo", "ignore_eos":
 		neutral = []string{`false`}
-	case "top_logprobs", "frequency_penalty", "presence_penalty":
+	case "top_logprobs", "min_p", "top_a", "min_tokens", "mirostat":
 		neutral = []string{`0`}
-	case "logit_bias":
+	case "logit_bias", "chat_template_kwargs":
 		neutral = []string{`{}`}
 	case "response_format":
 		neutral = []string{`{"type": "text"}`}
@@ -228,6 +272,8 @@ func parseContent(at string, value json.RawMessage) (string, error) {
 	var texts []string
 	for i, part := range parts {
 		switch at := fmt.Sprintf("%s[%d]", at, i); {
+		case part.Type == "refusal":
+			continue // like a message's field of that name, it is not the model's text
 		case part.Type != "text":
 			return "", newError(http.StatusBadRequest, "unsupported_parameter", "%s has the type %.40q, "+
 				"which is not supported; send only text", at, part.Type).at(at + ".type")

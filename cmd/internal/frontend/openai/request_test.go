@@ -25,6 +25,13 @@ func TestOptions(t *testing.T) {
 		`"stop": ["x", "y"]`:     {Temperature: 0.3, Stop: []string{"x", "y"}},
 		`"n": 1, "tools": [], "frequency_penalty": 0.0`: {Temperature: 0.3},
 		`"response_format": {"type":"text"}, "user": 1`: {Temperature: 0.3},
+
+		`"top_k": -1, "max_tokens": -1, "stop": [""]`:            {Temperature: 0.3, Stop: []string{}},
+		`"chat_template_kwargs": {}, "reasoning_effort": "none"`: {Temperature: 0.3},
+		`"verbosity": "medium", "prompt_cache_options": {}`:      {Temperature: 0.3},
+		`"frequency_penalty": 0.1, "presence_penalty": -1, "repetition_penalty": 1.0`: {
+			Temperature: 0.3, FrequencyPenalty: 0.1, PresencePenalty: -1, RepetitionPenalty: 1,
+		},
 	} {
 		r, err := parseRequest(with(params), options{Temperature: 0.3})
 		if err != nil || !reflect.DeepEqual(r.options, want) {
@@ -37,10 +44,12 @@ func TestMessages(t *testing.T) {
 	r, err := parseRequest([]byte(`{"messages": [
 		{"role": "developer", "content": "Be brief."},
 		{"role": "assistant", "content": null, "refusal": "no", "tool_calls": null},
+		{"role": "assistant", "content": [{"type": "refusal", "refusal": "no"}]},
 		{"role": "user", "content": [{"type": "text", "text": "a"}, {"type": "text", "text": "b"}]}
 	]}`), client.ChatOptions{})
 	want := []client.Message{
-		{Role: "system", Content: "Be brief."}, {Role: "assistant"}, {Role: "user", Content: "a\nb"},
+		{Role: "system", Content: "Be brief."}, {Role: "assistant"}, {Role: "assistant"},
+		{Role: "user", Content: "a\nb"},
 	}
 	if err != nil || !reflect.DeepEqual(r.messages, want) {
 		t.Errorf("%+v, %v", r, err)
@@ -48,15 +57,16 @@ func TestMessages(t *testing.T) {
 }
 
 var refused = map[string]string{
-	`"tools": [{"type": "function"}]`:            "tools",
-	`"functions": [{"name": "f"}]`:               "functions",
+	`"tool_choice": {"type": "function"}`:        "tool_choice",
+	`"reasoning_effort": "high"`:                 "reasoning_effort",
+	`"continue_final_message": true`:             "continue_final_message",
 	`"tool_choice": "required"`:                  "tool_choice",
 	`"n": 2`:                                     "n",
 	`"logprobs": true`:                           "logprobs",
 	`"logit_bias": {"1": 5}`:                     "logit_bias",
 	`"response_format": {"type": "json_object"}`: "response_format",
-	`"frequency_penalty": 0.5`:                   "frequency_penalty",
-	`"presence_penalty": -1`:                     "presence_penalty",
+	`"frequency_penalty": 2.5`:                   "frequency_penalty",
+	`"presence_penalty": -3`:                     "presence_penalty",
 	`"strict": false`:                            "strict",
 	`"temperature": 2.5`:                         "temperature",
 	`"top_p": "1"`:                               "top_p",

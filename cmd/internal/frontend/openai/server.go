@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
@@ -35,6 +36,8 @@ type Config struct {
 	Key string
 	// Port is the listener's port, which the Host header of a request must name.
 	Port string
+	// Hosts and Origins are accepted in addition to the loopback addresses.
+	Hosts, Origins []string
 	// Defaults apply where a request sets no value. A request cannot change Strict.
 	Defaults client.ChatOptions
 	Now      func() time.Time
@@ -98,14 +101,23 @@ func (s *server) routes(life context.Context) http.Handler {
 		s.fail(w, newError(http.StatusNotFound, "unknown_url", "%.10s %.80q is not supported; this "+
 			"server has POST /v1/chat/completions and GET /v1/models", r.Method, r.URL.Path))
 	})
-	guard := loopback.Guard{Port: s.Port}
+	guard := loopback.Guard{Port: s.Port, Names: s.Hosts, Origins: s.Origins}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Cache-Control", "no-store")
 		w.Header().Set("X-Content-Type-Options", "nosniff")
+		origin := r.Header.Get("Origin")
+		admitted := slices.Contains(s.Origins, origin)
+		if admitted {
+			w.Header().Set("Access-Control-Allow-Origin", origin)
+		}
 		switch err := guard.Check(r); {
 		case err != nil:
 			s.fail(w, newError(http.StatusForbidden, "not_local", "%v; connect directly to the base URL "+
-				"that `cerberus chat --serve` printed, from a program on this machine", err))
+				"that `cerberus chat --serve` printed, or admit the caller with --allow-host or "+
+				"--allow-origin", err))
+		case admitted && r.Method == http.MethodOptions: // a CORS preflight has no key
+			w.Header().Set("Access-Control-Allow-Headers", r.Header.Get("Access-Control-Request-Headers"))
+			w.WriteHeader(http.StatusNoContent)
 		case !loopback.Authorized(r, s.Key):
 			w.Header().Set("WWW-Authenticate", "Bearer")
 			s.fail(w, newError(http.StatusUnauthorized, "invalid_api_key", "the API key is missing or "+

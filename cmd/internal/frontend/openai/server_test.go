@@ -9,7 +9,6 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -140,20 +139,65 @@ func TestOutcomes(t *testing.T) {
 	for want, reply := range map[string]client.ChatReply{
 		`"finish_reason":"stop"|"prompt_truncated":false`:                      {Text: "Hi"},
 		`"finish_reason":"length"|"prompt_truncated":false`:                    {Text: "Hi", Cut: true},
-		`"finish_reason":"length"|"prompt_truncated":true|--prompt-tokens`:     {Truncated: true},
 		`"refusal":"no such word"|"finish_reason":"content_filter"|"cerberus"`: {Refused: errors.New("no such word")},
 	} {
 		reply.PromptTokens, reply.Tokens = 5, 2
 		c := config(&fakeModel{reply: says(reply, nil)})
-		var warnings []string
-		c.Warn = func(text string) { warnings = append(warnings, text) }
 		for _, body := range []string{hello, streamed} {
 			w := post(t, c, body)
 			wantParts(t, w, 200, strings.Split(want, "|")...)
 			wantParts(t, w, 200, `"usage":{"prompt_tokens":5,"completion_tokens":2,"total_tokens":7`)
 		}
-		if slices.Contains(warnings, truncatedWarning) != reply.Truncated {
-			t.Errorf("%+v: the warnings are %q", reply, warnings)
+	}
+}
+
+func TestPromptThatDoesNotFit(t *testing.T) {
+	reply := client.ChatReply{Truncated: true, Refused: fmt.Errorf("%w: too long", client.ErrUsage)}
+	for _, body := range []string{hello, streamed} {
+		c := config(&fakeModel{reply: says(reply, nil)})
+		wantParts(t, post(t, c, body), 400, "too long")
+		c.Defaults.Strict = true
+		wantParts(t, post(t, c, body), 200, `"refusal":"usage: too long"`, `"prompt_truncated":true`)
+	}
+}
+
+func TestRequiredNulls(t *testing.T) {
+	c := config(&fakeModel{reply: says(client.ChatReply{Text: "Hi"}, nil)})
+	wantParts(t, post(t, c, hello), 200, `"refusal":null`, `"logprobs":null`)
+	wantParts(t, post(t, c, streamed), 200, `"usage":null`, `"usage":null`, `"usage":null`,
+		`"usage":{`)
+}
+
+func TestOfferedToolsAreIgnored(t *testing.T) {
+	c := config(&fakeModel{reply: says(client.ChatReply{Text: "Hi"}, nil)})
+	for choice, want := range map[string]string{`null`: "tools were ignored", `"none"`: `"slots":0}`} {
+		wantParts(t, post(t, c, string(with(`"tools": [{}], "tool_choice": `+choice))), 200, "Hi", want)
+	}
+}
+
+func TestFurtherHostsAndOrigins(t *testing.T) {
+	const host, app = "host.docker.internal", "app://obsidian.md"
+	c := config(&fakeModel{reply: says(client.ChatReply{}, nil)})
+	c.Hosts, c.Origins = []string{host}, []string{app}
+	for _, tt := range []struct {
+		method, host, origin, key string
+		status                    int
+	}{
+		{"POST", host, "", testKey, 200},
+		{"POST", "localhost", app, testKey, 200},
+		{"OPTIONS", "localhost", app, "", 204},
+		{"POST", host, app, "", 401},
+		{"POST", "other", app, testKey, 403},
+		{"OPTIONS", host, app + ".example", "", 403},
+	} {
+		r, w := newRequest(t.Context(), hello), httptest.NewRecorder()
+		r.Method, r.Host = tt.method, tt.host+":7480"
+		r.Header.Set("Origin", tt.origin)
+		r.Header.Set("Authorization", "Bearer "+tt.key)
+		newServer(c).routes(t.Context()).ServeHTTP(w, r)
+		if allowed := w.Header().Get("Access-Control-Allow-Origin"); w.Code != tt.status ||
+			(allowed != "") != (tt.origin == app) {
+			t.Errorf("%+v: status %d for the origin %q", tt, w.Code, allowed)
 		}
 	}
 }

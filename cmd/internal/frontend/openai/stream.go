@@ -32,6 +32,9 @@ type stream struct {
 // newStream starts a stream. The caller must call finish.
 func (s *server) newStream(w http.ResponseWriter, head completion, includeUsage bool) *stream {
 	head.Object = "chat.completion.chunk"
+	if includeUsage {
+		head.Usage = (*usage)(nil)
+	}
 	out := &stream{
 		server: s, w: w, head: head, includeUsage: includeUsage,
 		wake: make(chan struct{}, 1), drained: make(chan struct{}),

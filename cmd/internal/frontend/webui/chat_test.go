@@ -168,13 +168,24 @@ func contents(messages []client.Message) string {
 	return strings.Join(list, "|")
 }
 
+func TestChatDropsAMessageThatDoesNotFit(t *testing.T) {
+	c := newChatter(t, "")
+	call := c.begin("send", "one")
+	call.reply.Truncated, call.reply.Refused = true, client.ErrUsage
+	c.wantText(c.end(call, nil), "there is no answer")
+	if call = c.begin("send", "two"); contents(call.messages) != "user:two" {
+		t.Errorf("the next turn has the messages %q", contents(call.messages))
+	}
+	c.end(call, nil)
+}
+
 func TestChatStreamsContinuesAndStartsOver(t *testing.T) {
 	c := newChatter(t, "")
 	call := c.begin("send", "one\r\ntwo")
 	call.write("Par")
 	c.wantText(c.page(), "Par Writing")
-	call.reply.Cut, call.reply.Truncated = true, true
-	c.wantText(c.end(call, nil), "Checked: every product, on this machine", "was cut", "only the start")
+	call.reply.Cut = true
+	c.wantText(c.end(call, nil), "Checked: every product, on this machine", "was cut")
 
 	call = c.begin("again", "")
 	if got := contents(call.messages); got != "user:one\ntwo|assistant:Par" {

@@ -22,6 +22,9 @@ const phaseWrite = "write"
 // errStopped is the error of a turn that was stopped while its model was loaded.
 var errStopped = errors.New("stopped before the message was sent")
 
+// errNoSlots is the error of a strict turn whose message did not fit.
+var errNoSlots = errors.New("the message was not answered")
+
 // turn is a message of the user and its answer, as the data of a job.
 type turn struct {
 	chatSettings
@@ -46,8 +49,8 @@ type outcome struct {
 	// session identifies the session that can continue the answer.
 	session int64
 	// Checked reports that nodes computed the products.
-	Checked        bool
-	Cut, Truncated bool
+	Checked bool
+	Cut     bool
 	// Refused is why the Brain could not encode the message.
 	Refused string
 	Tokens  int
@@ -135,6 +138,9 @@ func (r *runningTurn) run(ctx context.Context, messages []client.Message) {
 	if stopped() && errors.Is(err, context.Canceled) {
 		err = errStopped
 	}
+	if err == nil && result.Truncated {
+		err = errors.Join(errNoSlots, result.Refused)
+	}
 	r.update(func(t *turn) {
 		if t.Stopped, t.err = stopped(), err; err == nil {
 			t.finish(result)
@@ -145,7 +151,7 @@ func (r *runningTurn) run(ctx context.Context, messages []client.Message) {
 // finish adds a reply to the turn.
 func (t *turn) finish(r *gateway.ChatResult) {
 	t.Answered, t.answer, t.session, t.Checked = true, t.answer+r.Text, r.Session, !t.Local
-	t.Cut, t.Truncated = r.Cut, t.Truncated || r.Truncated
+	t.Cut = r.Cut
 	t.Tokens, t.Usage = t.Tokens+r.Tokens, r.Usage
 	t.Usage.Warnings = r.Warnings()
 	if r.Refused != nil {

@@ -127,6 +127,8 @@ func (t turn) Failure(lang string) *chatFailure {
 	switch {
 	case errors.Is(t.err, client.ErrContext):
 		key = "chat.full"
+	case errors.Is(t.err, errNoSlots):
+		key = "chat.no-slots"
 	case errors.Is(t.err, errStopped):
 		key, f.Retry = "chat.unsent", true
 	case errors.Is(t.err, client.ErrVerification):
