@@ -160,7 +160,7 @@ func TestEverySet(t *testing.T) {
 				t.Skip("a set for tests: run it with -tags slow")
 			case !fullSize():
 				p, level = onSmallRing(t, name), min(level, quickLevelMax)
-			case p.Secure():
+			case p.Secure(), p.Bootstraps():
 				for _, a := range arithmetics() {
 					t.Run(string(a), func(t *testing.T) {
 						if err := known.Check(t.Context(), scoped{open(t, a), t}, p); err != nil {
