@@ -3,6 +3,7 @@ package hostile_test
 import (
 	"os"
 	"testing"
+	"time"
 
 	"github.com/cerberus-host/cerberus/cmd/internal/bench/hostile"
 	"github.com/cerberus-host/cerberus/cmd/internal/bench/hostile/trial"
@@ -23,7 +24,7 @@ func TestGasIsOneNumber(t *testing.T) {
 	for i, c := range []runtime.Config{
 		{}, {Interpreter: true}, {CacheDir: dir}, {CacheDir: dir},
 	} {
-		c.GasMax = gas
+		c.GasMax, c.RunTimeout = gas, 10*time.Minute // only gas may end a run
 		c.Observe = func(r runtime.Report) { reports[i] = r }
 		sandboxes[i] = newSandbox(t, c)
 	}
