@@ -53,7 +53,7 @@ type ChatOptions struct {
 	RepetitionPenalty float64 `json:"repetition_penalty,omitempty"`
 	// Seed makes sampling repeatable; 0 means a secret random seed.
 	Seed uint64 `json:"seed,string"`
-	// Stop lists up to 256 strings before which the text ends. They do not shorten the work.
+	// Stop lists up to 256 strings before which the text ends. They shorten only local work.
 	Stop []string `json:"stop,omitempty"`
 	// Strict hides the numbers of tokens: the prompt takes a slot for each byte, the work goes on for
 	// MaxTokens, and the text is passed on only after the last call to a node. Without it a node

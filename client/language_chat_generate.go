@@ -111,6 +111,7 @@ func (g *generation) generate(ctx context.Context, queue chan<- int32) error {
 	}
 	g.asked = g.state.Mark().Without(g.opening)
 	g.sampler.Penalise(g.opts.penalties(), g.state)
+	stopped := g.localStop()
 	for step := 1; ; step++ {
 		if err := g.sample(ctx); err != nil {
 			return err
@@ -120,7 +121,7 @@ func (g *generation) generate(ctx context.Context, queue chan<- int32) error {
 			l.brain.client.event(ctx, Event{Phase: "answer", Done: int64(step), Total: int64(limit)})
 		}
 		mayEnd := l.Local() || !g.opts.Strict && step%mask.Batch == 0
-		if step == limit || mayEnd && g.turn.live == 0 {
+		if step == limit || mayEnd && g.turn.live == 0 || stopped() {
 			return nil
 		}
 		if l.remote != nil && (step == 1 || step%mask.Batch == 0) {
@@ -129,6 +130,20 @@ func (g *generation) generate(ctx context.Context, queue chan<- int32) error {
 		if err := g.state.Append(ctx, []int32{g.turn.pending}); err != nil {
 			return err
 		}
+	}
+}
+
+// localStop returns a function to call after each draw. For a local model it reports whether the
+// tokens before that draw have a stop string. A node must not learn of one.
+func (g *generation) localStop() func() bool {
+	if !g.language.Local() {
+		return func() bool { return false }
+	}
+	text := answer.NewBuilder(g.language.texts, g.opts.Stop, g.turn.held)
+	return func() bool {
+		stopped := text.Stopped()
+		text.Add(g.turn.pending - 1)
+		return stopped
 	}
 }
 

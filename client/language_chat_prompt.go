@@ -194,6 +194,9 @@ func (g *generation) overflow() error {
 	case g.cached+g.tokens < size && g.reserves() && need > len(g.slots):
 		return fmt.Errorf("%w: the prompt does not fit its %d slots, so there is no answer; ask again "+
 			"with --prompt-tokens %d (prompt_tokens in an API)", ErrUsage, len(g.slots), need)
+	case g.cached == 0:
+		return fmt.Errorf("%w: %w of %d tokens; shorten the messages, including any system message",
+			ErrUsage, ErrContext, size)
 	default:
 		return fmt.Errorf("%w: %w of %d tokens (%d are in use); shorten the message or start a new "+
 			"conversation", ErrUsage, ErrContext, size, g.cached)

@@ -266,12 +266,18 @@ func stopEndsTextNotWork(t *testing.T, r *languageRig) {
 		t.Errorf("%+v after %d products; want %q after %d", reply, len(products), text[:10], len(all))
 	}
 
+	local := newDialogue(t, u.language(t, "tiny", client.LanguageOptions{Local: true}))
+	if got := local.say(t, "a question", opts); got.Text != reply.Text || got.Cut ||
+		got.Slots >= got.PromptTokens+opts.MaxTokens {
+		t.Errorf("local: %+v, want %q with less work", got, reply.Text)
+	}
+
 	// The model does not see the tokens behind the stop.
 	cut := newDialogue(t, l)
 	opts.Stop, opts.MaxTokens = nil, 10
 	cut.say(t, "a question", opts)
 	if got, want := stopped.say(t, "next", opts), cut.say(t, "next", opts); got.Text != want.Text ||
-		got.Slots != want.Slots {
+		got.Slots != want.Slots || local.say(t, "next", opts).Text != want.Text {
 		t.Errorf("after a stop: %+v, want %+v", got, want)
 	}
 }

@@ -209,6 +209,9 @@ func (g *globals) openLanguageBrain(
 	case strings.HasSuffix(strings.ToLower(ref), ".gguf"):
 		return nil, nil, usagef("%s: GGUF files are not read; import the model's safetensors "+
 			"repository with `cerberus brain import OWNER/NAME`", plain(ref))
+	case !isFile && strings.Contains(ref, "/"):
+		return nil, nil, usagef("%s is not a valid Brain name; to use a model's directory or "+
+			"repository, run `cerberus brain import` on it first", plain(ref))
 	case isFile && !local:
 		return nil, nil, usagef("%s is a file: add --local, or publish it and give the Brain's name",
 			plain(ref))

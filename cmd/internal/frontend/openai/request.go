@@ -61,7 +61,12 @@ func parseRequest(body []byte, defaults client.ChatOptions) (*request, error) {
 	if r.messages == nil {
 		return nil, invalid("messages", "a list with at least one message")
 	}
-	begun := r.messages[len(r.messages)-1].Role == abi.RoleAssistant
+	last := r.messages[len(r.messages)-1]
+	begun := last.Role == abi.RoleAssistant
+	if begun && strings.HasSuffix(last.Content, " ") {
+		r.warnings = append(r.warnings, "the begun answer ends with a space, which most models "+
+			"continue badly; remove it")
+	}
 	for _, name := range []string{"continue_final_message", "add_generation_prompt"} {
 		want := strconv.FormatBool(begun == (name == "continue_final_message"))
 		if !absent(params[name]) && string(params[name]) != want {
@@ -171,7 +176,9 @@ func refuse(name string, value json.RawMessage) error {
 	case "modalities":
 		neutral = []string{`["text"]`}
 	default:
-		return unsupported(abi.Printable(name, abi.NameBytesMax))
+		name = abi.Printable(name, abi.NameBytesMax)
+		return newError(http.StatusBadRequest, "unsupported_parameter", "%s is not supported; check "+
+			"its spelling, or omit it", name).at(name)
 	}
 	for _, text := range neutral {
 		var got, want any

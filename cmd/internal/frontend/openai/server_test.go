@@ -175,6 +175,13 @@ func TestOfferedToolsAreIgnored(t *testing.T) {
 	}
 }
 
+func TestBegunAnswerWithTrailingSpace(t *testing.T) {
+	c := config(&fakeModel{reply: says(client.ChatReply{}, nil)})
+	body := with(`"messages": [{"role": "user", "content": "Hi"},
+		{"role": "assistant", "content": "It is "}]`)
+	wantParts(t, post(t, c, string(body)), 200, "ends with a space")
+}
+
 func TestFurtherHostsAndOrigins(t *testing.T) {
 	const host, app = "host.docker.internal", "app://obsidian.md"
 	c := config(&fakeModel{reply: says(client.ChatReply{}, nil)})
