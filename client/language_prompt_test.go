@@ -155,7 +155,8 @@ func singleQuestionWastesNoBlock(t *testing.T, r *languageRig) {
 	u.take()
 	declined = errors.New("declined")
 	_, err := newDialogue(t, u.language(t, "tiny", client.LanguageOptions{})).try(t, "hi", opts)
-	if products, preparations := u.take(); !errors.Is(err, declined) || len(products)+preparations > 0 {
+	if products, preparations := u.take(); !errors.Is(err, declined) ||
+		len(products)+preparations > 0 {
 		t.Errorf("%v after %d calls", err, len(products)+preparations)
 	}
 }

@@ -11,7 +11,7 @@ type Penalties struct {
 	// Repetition divides the positive logits and multiplies the negative ones of all tokens in the
 	// sequence, as in transformers. The value 0 means 1.
 	Repetition float64
-	// Frequency is then subtracted for each time that the Sampler has drawn a token, and Presence once.
+	// Frequency is then subtracted for each draw of a token by the Sampler, and Presence once.
 	Frequency, Presence float64
 }
 

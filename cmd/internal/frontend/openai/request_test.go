@@ -48,7 +48,9 @@ func TestMessages(t *testing.T) {
 		{"role": "user", "content": [{"type": "text", "text": "a"}, {"type": "text", "text": "b"}]}
 	]}`), client.ChatOptions{})
 	want := []client.Message{
-		{Role: "system", Content: "Be brief."}, {Role: "assistant"}, {Role: "assistant"},
+		{Role: "system", Content: "Be brief."},
+		{Role: "assistant"},
+		{Role: "assistant"},
 		{Role: "user", Content: "a\nb"},
 	}
 	if err != nil || !reflect.DeepEqual(r.messages, want) {

@@ -19,6 +19,7 @@ const (
 		tie_word_embeddings tie_weights_ tie_encoder_decoder n_ctx n_special predict_special_tokens
 		directionality is_decoder `
 	// ignoredTokens repeats the tokeniser's files.
+	//nolint:gosec // names of settings, not credentials
 	ignoredTokens = `bos_token_id eos_token_id eos_token_ids pad_token_id sep_token_id cls_token_id
 		unk_token_id mask_token_id tokenizer_class `
 	// sampling holds the defaults of generate, for which a client has its own options.

@@ -9,7 +9,7 @@ import (
 	"github.com/cerberus-host/cerberus/internal/language/vocabulary"
 )
 
-const tokeniserConfigFile = "tokenizer_config.json"
+const tokeniserConfigFile = "tokenizer_config.json" //nolint:gosec // not a credential
 
 func (m *model) readVocabulary(fsys fs.FS) (*vocabulary.Vocabulary, error) {
 	v, err := vocabulary.Load(fsys)

@@ -30,7 +30,7 @@ func storedToken() string {
 	if home, err := os.UserHomeDir(); err == nil && strings.HasPrefix(name, "~/") {
 		name = filepath.Join(home, name[1:])
 	}
-	f, err := os.Open(name)
+	f, err := os.Open(name) //nolint:gosec // the user's own environment names the file
 	if err != nil {
 		return ""
 	}
