@@ -34,7 +34,8 @@ func TestNewcomerLeads(t *testing.T) {
 	}
 	c.Await("the newcomer leads again", leads)
 	c.Heal()
-	if leader := c.Leader(away); leader != young {
-		t.Errorf("node %d leads, not the newcomer", leader)
-	}
+	// Until the missing node is back, one late heartbeat causes an election.
+	c.Await("the missing node follows the newcomer", func() bool {
+		return leads() && c.Leader(away) == young
+	})
 }

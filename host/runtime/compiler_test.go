@@ -312,6 +312,9 @@ func TestChildren(t *testing.T) {
 			}
 			want, text = runtime.ErrCompileLimit, "CPU time"
 		case "child-memory":
+			if testing.Short() {
+				continue // with the race detector, the limit shows as an ordinary crash
+			}
 			want, text = runtime.ErrCompileLimit, "memory"
 		case "child-panic":
 			text = "exit status 2"

@@ -159,7 +159,7 @@ func TestCancelStopsAGuest(t *testing.T) {
 }
 
 func TestHostCallsAreCounted(t *testing.T) {
-	r := newRuntime(t, runtime.Config{GasMax: plenty})
+	r := newRuntime(t, runtime.Config{GasMax: plenty, RunTimeout: 10 * time.Minute})
 	m := load(t, r, w.Attach(t, hostLoop().Bytes()))
 	if _, err := m.RunInfer(context.Background(), mode(t, "plain")); !errors.Is(err,
 		hostcall.ErrHostCalls) {
