@@ -19,8 +19,9 @@ const compilesItself = "CERBERUS_TEST_COMPILES"
 // mainOnce is the cerberus that tests start. It compiles each module once: nodes and clients with
 // folders of their own have the same few.
 func mainOnce() {
-	// No command may download an encoder, except from a hub that its test has started.
-	if !strings.HasPrefix(os.Getenv("HF_ENDPOINT"), "http://127.0.0.1:") {
+	// No command may download a model, unless its test has started a hub or allows it.
+	if os.Getenv("HF_HUB_OFFLINE") != "0" &&
+		!strings.HasPrefix(os.Getenv("HF_ENDPOINT"), "http://127.0.0.1:") {
 		_ = os.Setenv("HF_HUB_OFFLINE", "1")
 	}
 	if len(os.Args) < 2 || os.Args[1] != sandboxCompile || os.Getenv(compilesItself) != "" {

@@ -13,6 +13,7 @@ import (
 // CERBERUS_LANGUAGE_MODELS, or else from the hub.
 func TestRealModels(t *testing.T) {
 	slowtest.Only(t)
+	t.Setenv("HF_HUB_OFFLINE", "0")
 	models := []string{
 		"HuggingFaceTB/SmolLM2-135M-Instruct", "distilbert/distilbert-base-uncased-finetuned-sst-2-english",
 	}
