@@ -33,6 +33,15 @@ func (h *holds) add(d abi.Digest, held bool) bool {
 	return !pending || before != held
 }
 
+// regain reverses a pending loss of a blob, which would otherwise undo a later record of it.
+func (h *holds) regain(d abi.Digest) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if _, pending := h.pending[d]; pending {
+		h.pending[d] = true
+	}
+}
+
 // again wakes whoever tells the log.
 func (h *holds) again() {
 	select {

@@ -111,6 +111,7 @@ func (s *Store) PublishAll(
 		if holders[i], err = s.Spread(ctx, b); err != nil {
 			return err
 		}
+		s.holds.regain(b.Digest)
 	}
 	err := record(ctx, holders)
 	for _, b := range blobs {
