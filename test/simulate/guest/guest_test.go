@@ -35,7 +35,7 @@ func play(t *testing.T, seed uint64, planted bug) (r Report, end string) {
 	synctest.Test(t, func(*testing.T) {
 		s := &story{out: bufio.NewWriter(&out), began: time.Now()}
 		r = newRun(plan{seed: seed, length: length, bug: planted}, s).do()
-		_ = s.out.Flush() // a buffer takes all
+		_ = s.end() // a buffer takes all
 		end, over = string(out.Bytes()[max(0, out.Len()-4096):]), true
 	})
 	return r, end

@@ -12,8 +12,10 @@ import (
 	"bufio"
 	"encoding/json"
 	"fmt"
+	"io"
 	"os"
 	"strconv"
+	"sync"
 	"time"
 )
 
@@ -23,9 +25,9 @@ func main() {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(2)
 	}
-	out := bufio.NewWriterSize(os.Stdout, 64<<10)
-	report := newRun(p, &story{out: out, began: time.Now()}).do()
-	if err := out.Flush(); err != nil {
+	s := &story{out: bufio.NewWriterSize(os.Stdout, 64<<10), began: time.Now()}
+	report := newRun(p, s).do()
+	if err := s.end(); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(2)
 	}
@@ -65,9 +67,10 @@ func parsePlan(args []string) (plan, error) {
 
 // story writes down what happens, a line each, with the virtual time.
 type story struct {
-	out   *bufio.Writer
 	began time.Time
-	lines int
+
+	mu  sync.Mutex
+	out *bufio.Writer
 }
 
 // tell writes a line.
@@ -80,9 +83,19 @@ func (s *story) tell(line string) {
 		b = append(b, byte('0'+micros/unit%10))
 	}
 	b = append(b, ' ')
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	// An error shows when the story is flushed.
 	_, _ = s.out.Write(b)
 	_, _ = s.out.WriteString(line)
 	_ = s.out.WriteByte('\n')
-	s.lines++
+}
+
+// end flushes the story and discards the lines of goroutines that are still stopping.
+func (s *story) end() error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	err := s.out.Flush()
+	s.out.Reset(io.Discard)
+	return err
 }
