@@ -155,8 +155,8 @@ func (l *Language) Local() bool { return l.remote == nil }
 
 // Warm starts to prepare the masks for the next prompt and the beginning of its answer, for example
 // while the user types. It returns at once, and does nothing while an answer is computed.
-// Preparation is paid whether or not the masks are used. Later answers also prepare one block
-// ahead, which avoids a pause after every 64 tokens.
+// Preparation is paid whether or not the masks are used. Later answers also prepare their
+// second block in advance, which avoids a pause after 64 tokens.
 func (l *Language) Warm() {
 	if !l.mu.TryLock() {
 		return

@@ -124,7 +124,7 @@ func (g *generation) generate(ctx context.Context, queue chan<- int32) error {
 		if step == limit || mayEnd && g.turn.live == 0 || stopped() {
 			return nil
 		}
-		if l.remote != nil && (step == 1 || step%mask.Batch == 0) {
+		if l.remote != nil && (step == 1 || step == mask.Batch) {
 			g.expect(step)
 		}
 		if err := g.state.Append(ctx, []int32{g.turn.pending}); err != nil {
@@ -147,12 +147,13 @@ func (g *generation) localStop() func() bool {
 	}
 }
 
-// expect announces the steps after this one that are certain to follow. If [Language.Warm] has
-// been called, a later answer can use spare masks, so it announces all that may follow.
+// expect announces the steps after this one that may follow. Short answers end with their first
+// block, so it announces no more until that has passed, unless [Language.Warm] has been called and
+// a later answer can use the spare masks.
 func (g *generation) expect(step int) {
 	r, end := g.language.remote, g.opts.MaxTokens
-	if !g.opts.Strict && !r.warmed {
-		end = min(end, wholeBlocks(step+1))
+	if !g.opts.Strict && !r.warmed && step < mask.Batch {
+		end = min(end, mask.Batch)
 	}
 	r.supply.Expect(end-step, end-step)
 }
