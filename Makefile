@@ -251,7 +251,7 @@ check: $(addprefix $(TOOLS)/,$(TOOL_NAMES)) ## Formatting, linters, generated co
 
 .PHONY: check-scripts
 check-scripts: ## Lint the shell scripts (needs shellcheck)
-	shellcheck -x -P SCRIPTDIR .ci/run examples/*.sh tools/*.sh deploy/systemd/*.sh test/packages/*.sh
+	shellcheck -x -P SCRIPTDIR .ci/run examples/*.sh tools/*.sh deploy/systemd/*.sh test/*/*.sh
 
 PYTHON_TOOLS := $(TOOLS)/python
 
@@ -416,6 +416,26 @@ cross: ## Build for every other target; compare the golden digests on other mach
 		apt-get -qq update && apt-get -qq install -y qemu-user-static
 	fi
 	GOARCH=arm64 go test -count=1 -exec qemu-aarch64-static -run Golden $(GOLDEN_PACKAGES)
+
+NEON_PACKAGES := ./fhe/native/kernel ./internal/language/mask ./internal/language/executor
+
+# Neoverse N1 has SDOT, and Cortex-A53 has no extension of Armv8.0.
+.PHONY: test-arm64
+test-arm64: ## Test the arm64 kernels under qemu-user; SLOW=1 adds the engines, the wheels and mixed questions
+	emulate() { GOARCH=arm64 go test -vet=asmdecl -timeout 60m -exec "qemu-aarch64 -cpu $$1" "$${@:2}"; }
+	quick='^Test(Transforms|ElementWise|ChangeOfBasis|NEON.*|Narrow.*|Dot.*|MulAdd|Accumulate.*|KernelsAgree)$$'
+	emulate cortex-a53 -run "$$quick" -skip 'TestTransforms/.*/1[2-6]' $(NEON_PACKAGES)
+	emulate neoverse-n1 -run 'TestDot|TestGolden' ./internal/language/mask
+	[[ -n '$(SLOW)' ]] || exit 0
+	emulate cortex-a53 ./internal/language/mask
+	emulate neoverse-n1 -skip TestCoverage $(NEON_PACKAGES)
+	emulate neoverse-n1 -short ./fhe/native ./fhe/scan ./internal/language/encoder
+	$(MAKE) build wheel TARGETS=linux/arm64,darwin/arm64
+	test/arm64/mixed.sh dist/cerberus_host-*aarch64.whl
+
+.PHONY: bench-arm64
+bench-arm64: ## Estimate the cycles of the arm64 kernels (needs qemu-user and llvm-19)
+	go run ./tools/cycles ./fhe/native $(NEON_PACKAGES)
 
 .PHONY: fuzz
 fuzz: ## Run every fuzz target for FUZZ_TIME (30s)

@@ -17,8 +17,8 @@ targets() {
       echo "$target"
     fi
   done < <(sed -nE 's/^(test-[a-z0-9-]+):.*/\1/p' Makefile)
-  # CI runs a part of the first two. The longest come last.
-  printf '%s\n' 'test-node SLOW=1' test-upgrade test-next cross sim \
+  # CI runs a part of the first three. The longest come last.
+  printf '%s\n' 'test-node SLOW=1' 'test-arm64 SLOW=1' test-upgrade test-next cross sim \
     'test-slow --assume-old=test-next --assume-old=test-upgrade' race
 }
 
@@ -47,6 +47,7 @@ obstacles() {
   case $1 in
   test-web-*) browser ;;
   test-node) programs npm ;;
+  test-arm64) programs qemu-aarch64 jq ;;
   test-alerts) programs promtool ;;
   test-openai) modules openai '' ;;
   test-python) modules 'catboost, lightgbm, onnxmltools, polars, pyarrow, skl2onnx, torch, xgboost' ' (make python-env)' ;;

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/fhe/native/kernel"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -133,6 +134,8 @@ func (g *globals) diagnose(ctx context.Context, ask bool) (out findings) {
 	list, err := o.Keys()
 	out.add("keys", err, fmt.Sprintf("%d secret keys", len(list)))
 	out.add("identity", nil, o.Address().String())
+	path, err := kernel.Detect()
+	out.add("kernels", err, string(path)+" on this machine")
 	out.fail("close", o.close(ctx))
 
 	reached := g.reachAfterElection(ctx, &out)

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/fhe/native/kernel"
 )
 
 // version is set by the release build.
@@ -16,9 +17,13 @@ func newVersion(g *globals) *cobra.Command {
 	return &cobra.Command{
 		Use: "version", Short: "Show the version", Args: cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
+			path, err := kernel.Detect()
+			if err != nil {
+				path = "unknown" // doctor reports the error
+			}
 			v := map[string]string{
 				"version": version, "abi": abi.Version, "go": runtime.Version(),
-				"platform": runtime.GOOS + "/" + runtime.GOARCH,
+				"platform": runtime.GOOS + "/" + runtime.GOARCH, "kernels": string(path),
 			}
 			if info, ok := debug.ReadBuildInfo(); ok {
 				for _, d := range info.Deps {
@@ -32,7 +37,8 @@ func newVersion(g *globals) *cobra.Command {
 			if g.json {
 				return g.printJSON(v)
 			}
-			return g.printf("cerberus %s (%s), %s, %s\n", version, abi.Version, v["go"], v["platform"])
+			return g.printf("cerberus %s (%s), %s, %s, %s kernels\n",
+				version, abi.Version, v["go"], v["platform"], path)
 		},
 	}
 }

@@ -16,10 +16,13 @@ const pathVariable = "CERBERUS_CPU"
 func hasIFMA() bool {
 	x, path := &cpu.X86, os.Getenv(pathVariable)
 	return x.HasAVX512F && x.HasAVX512DQ && x.HasAVX512VL && x.HasAVX512IFMA &&
-		path != "avx2" && path != "portable"
+		path != "avx2" && hasAVX2()
 }
 
-func hasAVX2() bool { return cpu.X86.HasAVX2 && os.Getenv(pathVariable) != "portable" }
+func hasAVX2() bool {
+	path := os.Getenv(pathVariable)
+	return cpu.X86.HasAVX2 && path != "neon" && path != "portable"
+}
 
 // newAffineArithmetic returns the fastest arithmetic that takes the inputs as they are.
 func newAffineArithmetic(inputs []bn254.G1Affine) arithmetic {

@@ -32,7 +32,15 @@ const (
 
 // measureLibraries measures collections of made-up texts, from the smallest on.
 func measureLibraries(ctx context.Context, b *bench, f *benchfile.Libraries) (err error) {
-	if f.Figures, err = b.measureEncoders(ctx); err != nil {
+	figures := new(benchfile.File)
+	figures.OnAdd(func(r benchfile.Row) {
+		f.Figures = append(f.Figures, r)
+		b.sayf("%v", r)
+	})
+	if err := compareScans(ctx, figures); err != nil {
+		return err
+	}
+	if err := b.measureEncoders(ctx, figures); err != nil {
 		return err
 	}
 	if err := b.measureQuality(ctx, f); err != nil {

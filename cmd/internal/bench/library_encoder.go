@@ -42,23 +42,24 @@ var (
 )
 
 // measureEncoders measures the default sentence encoders, unless they cannot be downloaded.
-func (b *bench) measureEncoders(ctx context.Context) ([]benchfile.Row, error) {
-	f := new(benchfile.File)
-	f.OnAdd(func(r benchfile.Row) { b.sayf("%v", r) })
+func (b *bench) measureEncoders(ctx context.Context, f *benchfile.File) error {
 	for _, source := range []string{build.English, build.Multilingual} {
 		module, model, err := b.getEncoder(ctx, source)
 		if errors.Is(err, build.ErrOffline) {
 			b.sayf("skip the encoder: %v", err)
 			continue
 		}
+		if err == nil && source == build.English {
+			err = compareEncoders(ctx, f, module, model)
+		}
 		if err == nil {
 			err = b.measureEncoder(ctx, f, source, module, model)
 		}
 		if err != nil {
-			return f.Rows, fmt.Errorf("encoder %s: %w", source, err)
+			return fmt.Errorf("encoder %s: %w", source, err)
 		}
 	}
-	return f.Rows, nil
+	return nil
 }
 
 // getEncoder returns an encoder from the user's cache, and downloads it first if necessary.

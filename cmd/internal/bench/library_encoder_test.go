@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"errors"
 	"strings"
 	"testing"
 
@@ -14,18 +15,22 @@ func TestEncoderFigures(t *testing.T) {
 	var out strings.Builder
 	b := &bench{scratch: t.TempDir(), home: t.TempDir(), log: &out}
 	f := new(benchfile.File)
-	if rows, err := b.measureEncoders(t.Context()); err != nil || len(rows) > 0 ||
+	if err := b.measureEncoders(t.Context(), f); err != nil || len(f.Rows) > 0 ||
 		!strings.Contains(out.String(), "skip the encoder") {
-		t.Fatalf("without a network: %v, %v, %q", err, rows, &out)
+		t.Fatalf("without a network: %v, %v, %q", err, f.Rows, &out)
 	}
 	module, model := encodertest.Build(t, 1)
 	if err := b.measureEncoder(t.Context(), f, build.Multilingual, module, model); err != nil {
 		t.Fatal(err)
 	}
-	if err := f.Print(&out); err != nil {
+	err := errors.Join(compareEncoders(t.Context(), f, module, model), compareScans(t.Context(), f))
+	if err := errors.Join(err, f.Print(&out)); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"English passage", "Japanese passage", "padded question", "open"} {
+	for _, want := range []string{
+		"English passage", "Japanese passage", "padded question", "open", "encode a passage",
+		"scan 10,000 passages", "portable kernels",
+	} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("no figure for %q in\n%s", want, &out)
 		}

@@ -1,10 +1,6 @@
 package kernel
 
-import (
-	"math/bits"
-
-	"github.com/cerberus-host/cerberus/fhe/rns"
-)
+import "github.com/cerberus-host/cerberus/fhe/rns"
 
 //go:generate go run -C asm ./avx2 -out ../avx2_amd64.s -stubs ../avx2_stubs_amd64.go -pkg kernel
 
@@ -45,16 +41,6 @@ func newAVX2(t *rns.Table) *avx2 {
 	return a
 }
 
-// centred returns a residue as a number in [-q/2, q/2], the form in which kernels take factors, and
-// its quotient by q.
-func centred(w, q uint64) (value, quotient float64) {
-	value = float64(w)
-	if w > q/2 {
-		value = -float64(q - w)
-	}
-	return value, value / float64(q)
-}
-
 // factorTree has the factors of a transform in the order in which its passes read them. The
 // butterflies are the nodes of a binary tree, numbered as in a heap from 1 on, and node i
 // multiplies by base^rev(i).
@@ -89,13 +75,6 @@ func newFactorTree(m rns.Modulus, factors []uint64) factorTree {
 	}
 	return tree
 }
-
-// nearWords is how many words a transform works on until they are done, before it turns to others:
-// they fit into the nearest cache together with their factors.
-const nearWords = 1 << 11
-
-// evenLevels reports whether the number of levels of a transform is even.
-func evenLevels(degree int) bool { return bits.Len(uint(degree))%2 == 1 }
 
 func (a *avx2) forward(dst, src []uint64) {
 	if a.biased != nil {

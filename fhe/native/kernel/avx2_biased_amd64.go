@@ -33,18 +33,16 @@ const lowReduction, highReduction = 7, 13
 
 // newBiased returns nil if the prime is too large.
 func newBiased(t *rns.Table) *biased {
-	const binade = 1 << 52
 	q, degree, levels := t.Modulus().Value(), t.Degree(), uint64(t.LogDegree())
-	floor := (binade + q - 1) / q * q
-	half := (2*binade - 1 - floor) / (2 * q) * q
+	floor, half := biasedRange(q)
 	if half < (2*lowReduction+1)*q {
 		return nil
 	}
 	factors := twiddles(t, t.Psi())
 	b := &biased{
 		bias: math.Float64bits(float64(floor + half)), half: half, tight: half < 3*levels*q,
-		nodes:  nodeRatios(factors[:degree/twigWords], q),
-		twigs:  twigRatios(factors[:degree/2], q),
+		nodes:  nodeRatios(factors[:degree/twigWords], q, ratio),
+		twigs:  twigRatios(factors[:degree/2], q, ratio),
 		leaves: make([][32]float64, degree/(4*twigWords)),
 	}
 	if b.tight && levels > highReduction {
@@ -64,36 +62,6 @@ func newBiased(t *rns.Table) *biased {
 		leaf[0], leaf[4] = ratio(w, q)
 	}
 	return b
-}
-
-// nodeRatios returns the ratios of each inner node of a tree, with those of its children.
-func nodeRatios(factors []uint64, q uint64) [][6]float64 {
-	nodes := make([][6]float64, len(factors)/2)
-	for i := range nodes {
-		for k, node := range [...]int{i, 2 * i, 2*i + 1} {
-			nodes[i][2*k], nodes[i][2*k+1] = ratio(factors[node], q)
-		}
-	}
-	return nodes
-}
-
-// twigRatios returns the ratios of the last two levels of a tree, with a subtree in each lane.
-func twigRatios(factors []uint64, q uint64) [][24]float64 {
-	twigs := make([][24]float64, len(factors)/16)
-	for block := range len(factors) / 4 {
-		twig, root := twigs[block/4][block%4:], len(factors)/4+block
-		for k, node := range [...]int{root, 2 * root, 2*root + 1} {
-			twig[8*k], twig[8*k+4] = ratio(factors[node], q)
-		}
-	}
-	return twigs
-}
-
-// ratio returns w/q+1 or w/q-2, whichever is closer to zero, as the sum of two floats.
-func ratio(w, q uint64) (high, low float64) {
-	value := float64(int64(w + q - 3*q*((q/2-w)>>63)))
-	high = value / float64(q)
-	return high, math.FMA(-high, float64(q), value) / float64(q)
 }
 
 // forward transforms reduced residues into lazy ones, and prefetches next.
@@ -164,34 +132,6 @@ func (b *biased) prefetch(next []uint64, words int) (from *uint64, step int, res
 		return &b.constants[0], 0, nil
 	}
 	return &next[0], twoLines, next[words:]
-}
-
-// biasedCombines reports whether avx2BiasedCombine is exact for a number of terms.
-//
-// In units of 2^-53, the sum starts with an error of up to terms+2: v, which is at most terms,
-// multiplies that of its ratio, and the start and plus are rounded. Each term adds less than 2 of
-// its own, and the rounding of a sum below 2*terms+1 adds less than that bound. Taking the
-// fractional part adds 1. The total must stay below 1/(4q). The sum has that bound because the
-// operands are below 2^50, so that a term is at most 9/8.
-func biasedCombines(q uint64, terms int) bool {
-	return uint64(terms+2+terms*(2*terms+3)+1)*q < 1<<(53-2)
-}
-
-// combination holds the constants of [converter.combine] as ratios, for biased operands.
-type combination struct {
-	by   [BasisMax + 1][2]float64
-	plus float64
-}
-
-func (c *combination) set(m rns.Modulus, by []uint64, byV, plus uint64) {
-	q, sum := m.Value(), uint64(0)
-	_, c.by[0][0] = centred(byV, q)
-	for i, w := range by {
-		c.by[i+1][0], c.by[i+1][1] = ratio(w, q)
-		sum += w
-	}
-	start := m.Reduce(plus + m.Neg(m.Mul(m.Reduce(sum), m.Reduce(1<<52))))
-	c.plus = (float64(start) + 0.25) / float64(q)
 }
 
 // forwardCombined transforms a combination that [biasedCombines] allows. It is not reduced, so room

@@ -3,33 +3,18 @@ package kernel
 import (
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"testing"
-
-	"github.com/cerberus-host/cerberus/fhe/rns"
 )
-
-// primeBelow returns the largest prime below a bound that suits a ring degree.
-func primeBelow(bound uint64, logN int) uint64 {
-	q := (bound-2)>>(logN+1)<<(logN+1) + 1
-	for !rns.IsNTTPrime(q, logN) {
-		q -= 2 << logN
-	}
-	return q
-}
 
 // onAVX2 returns a prime on the AVX2 path, its biased transform or nil, and the reference.
 func onAVX2(t *testing.T, q uint64, logN int) (got *Prime, b *biased, want *Prime) {
 	t.Helper()
-	if err := AVX2.Check(); err != nil {
-		t.Skip(err)
-	}
-	got = primeOn(t, AVX2, q, logN)
+	got, want = floatPair(t, q, logN)
 	a, ok := got.do.(*avx2)
 	if !ok {
 		t.Fatalf("the arithmetic is a %T", got.do)
 	}
-	return got, a.biased, primeOn(t, byHand, q, logN)
+	return got, a.biased, want
 }
 
 // TestBiasedRange checks that every level can move a number by 2q without leaving [2^52, 2^53).
@@ -134,80 +119,4 @@ func TestBiasedTransformNeedsRoom(t *testing.T) {
 	c.Apply(want, [][]uint64{src}, v)
 	p.ForwardLazy(want, want)
 	equal(t, "Conversion.Forward", got, want)
-}
-
-// TestBiasedCombinationAtItsLimits uses the largest prime that each number of terms allows, and a
-// far larger one, for which the other kernel must be chosen. Results of 0 and q-1 are the closest
-// to a wrong rounding.
-func TestBiasedCombinationAtItsLimits(t *testing.T) {
-	const logN, n = minLogDegree, 16 * Lanes
-	rng := rand.New(rand.NewPCG(9, 10))
-	for _, terms := range []int{1, 2, 3, 6, BasisMax} {
-		limit := uint64(1) << PrimeBits
-		for !biasedCombines(limit, terms) {
-			limit -= limit / 64
-		}
-		for _, bound := range []uint64{limit, 1 << PrimeBits} {
-			q := primeBelow(bound, logN)
-			got, _, want := onAVX2(t, q, logN)
-			by, v := fill(make([]uint64, terms), q, rng), fill(make([]uint64, n), uint64(terms+1), rng)
-			y := make([][]uint64, terms)
-			for i := range y {
-				y[i] = fill(make([]uint64, n), 1<<PrimeBits, rng)
-			}
-			dst, expected := make([]uint64, n), make([]uint64, n)
-			want.do.combine(expected, y, v, by, q/2, 0)
-			for _, x := range slices.Clone(expected[:8]) {
-				for _, plus := range []uint64{want.modulus.Neg(x), q - 1 - x} {
-					got.do.combine(dst, y, v, by, q/2, plus)
-					want.do.combine(expected, y, v, by, q/2, plus)
-					equal(t, fmt.Sprintf("%d terms modulo %d", terms, q), dst, expected)
-				}
-			}
-		}
-	}
-}
-
-// TestConvertedTransform covers both first passes, with primes on either side of the limits.
-func TestConvertedTransform(t *testing.T) {
-	for _, logN := range []int{10, 11} {
-		overPaths(t, logN, func(t *testing.T, got, want *Prime, rng *rand.Rand) {
-			const n = 3 * Lanes
-			q, applied := want.modulus.Value(), make([]uint64, n)
-			var y [][]uint64
-			for terms := 1; terms <= 6; terms++ {
-				y = append(y, fill(make([]uint64, n), 1<<PrimeBits, rng))
-				v, by := fill(make([]uint64, n), uint64(terms+1), rng), fill(make([]uint64, terms), q, rng)
-				c := &Conversion{to: got, by: by, byD: q / 2, plus: q - 1}
-				want.do.combine(applied, y, v, c.by, c.byD, c.plus)
-				checkConvertedTransform(t, fmt.Sprint(terms, " terms"), c, y, v, applied)
-			}
-		})
-	}
-}
-
-// TestAVX2InnerProductsOfEveryWidth sums the largest products modulo the largest prime of each
-// width, because the length of a group of terms depends on the width.
-func TestAVX2InnerProductsOfEveryWidth(t *testing.T) {
-	const logN = minLogDegree
-	rng := rand.New(rand.NewPCG(11, 12))
-	for width := 36; width <= PrimeBits; width++ {
-		q := primeBelow(1<<width, logN)
-		got, _, want := onAVX2(t, q, logN)
-		// Equal terms have equal rounding errors, which add up fastest.
-		near := func(bound uint64) [][]uint64 {
-			v := make([]uint64, Lanes)
-			for i := range v {
-				v[i] = bound - 1 - rng.Uint64N(bound>>10)
-			}
-			return slices.Repeat([][]uint64{v}, TermsMax)
-		}
-		a, b := near(1<<LazyBits), near(q)
-		dst, expected := make([]uint64, Lanes), make([]uint64, Lanes)
-		for terms := 1; terms <= TermsMax; terms++ {
-			got.Dot(dst, a[:terms], b[:terms])
-			want.Dot(expected, a[:terms], b[:terms])
-			equal(t, fmt.Sprintf("%d terms modulo %d", terms, q), dst, expected)
-		}
-	}
 }

@@ -21,8 +21,8 @@ func newBiasedInverse(field *biased, q uint64, factors []uint64, last [2]uint64)
 		return nil
 	}
 	b := &biasedInverse{
-		field: field, nodes: nodeRatios(factors[:len(factors)/4], q), leaves: twigRatios(factors, q),
-		quarter: 0.25 / float64(q),
+		field: field, quarter: 0.25 / float64(q),
+		nodes: nodeRatios(factors[:len(factors)/4], q, ratio), leaves: twigRatios(factors, q, ratio),
 	}
 	for i, w := range last {
 		b.last[2*i], b.last[2*i+1] = ratio(w, q)

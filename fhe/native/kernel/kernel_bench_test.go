@@ -3,6 +3,7 @@ package kernel
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"testing"
 )
 
@@ -32,35 +33,51 @@ func BenchmarkTransform(b *testing.B) {
 	}
 }
 
-// BenchmarkElementWise times what a key switch does besides transforms, on every path.
-func BenchmarkElementWise(b *testing.B) {
+// BenchmarkKernels times each kernel of the path that [Detect] chooses, for the widest primes and
+// for usual ones.
+func BenchmarkKernels(b *testing.B) {
 	const logN, terms = 13, 4
-	for _, path := range Paths() {
-		q := testPrimes(b, logN)[0]
-		p, err := NewPrime(path, q, logN)
-		if err != nil {
-			b.Fatal(err)
-		}
-		var v [2 * terms][]uint64
-		for i := range v {
-			v[i] = fill(make([]uint64, 1<<logN), q, rand.New(rand.NewPCG(1, uint64(i))))
-		}
-		by := []uint64{q - 1, q / 2, q / 3, 5}
-		dst, dst1 := make([]uint64, 1<<logN), make([]uint64, 1<<logN)
-		for name, do := range map[string]func(){
-			"add":         func() { p.Add(dst, v[0], v[1]) },
-			"mul":         func() { p.Mul(dst, v[0], v[1]) },
-			"scale":       func() { p.Scale(dst, v[0], q/3) },
-			"dot":         func() { p.DotTwo(dst, dst1, v[:terms], v[terms:], v[terms:]) },
-			"subScaleAdd": func() { p.SubScaleAdd(dst, v[0], v[1], q/3, v[2]) },
-			"combine":     func() { p.Combine(dst, v[:terms], by) },
-			"centre":      func() { p.Centre(dst, v[0], q, q/2) },
-		} {
-			b.Run(fmt.Sprintf("%s/%s", name, path), func(b *testing.B) {
-				for b.Loop() {
-					do()
-				}
-			})
-		}
+	path, err := Detect()
+	if err != nil {
+		b.Fatal(err)
 	}
+	run := func(name string, do func()) {
+		b.Run(name, func(b *testing.B) {
+			for b.Loop() {
+				do()
+			}
+		})
+	}
+	primes := testPrimes(b, logN)
+	wide, p := primeOn(b, path, primes[0], logN), primeOn(b, path, primes[5], logN)
+	q := p.modulus.Value()
+	x := fill(make([]uint64, 1<<logN), q, rand.New(rand.NewPCG(1, 1)))
+	v, dst, dst1 := slices.Repeat([][]uint64{x}, terms), slices.Clone(x), slices.Clone(x)
+	basis, err := NewBasis([]*Prime{wide, p})
+	if err != nil {
+		b.Fatal(err)
+	}
+	for i, p := range []*Prime{p, wide} {
+		bits, conversion := []string{"/40", "/50"}[i], basis.To(p)
+		run("Forward"+bits, func() { p.Forward(dst, x) })
+		run("ForwardCentred"+bits, func() { p.ForwardCentred(dst, x, q, q/2, nil) })
+		run("Inverse"+bits, func() { p.Inverse(dst, x) })
+		run("DotTwo"+bits, func() { p.DotTwo(dst, dst1, v, v, v) })
+		run("Convert"+bits, func() { conversion.Apply(dst, v[:2], x) })
+	}
+	repeated, y := slices.Repeat([][]uint64{x[:len(x)/Repeats]}, terms), [][]uint64{dst, dst}
+	run("DotTwoRepeated", func() { p.DotTwoRepeated(dst, dst1, repeated, v, v) })
+	run("Split", func() { basis.Split(y, dst1, v[:2]) })
+	run("Add", func() { p.Add(dst, x, x) })
+	run("Mul", func() { p.Mul(dst, x, x) })
+	run("Scale", func() { p.Scale(dst, x, q/3) })
+	run("SubScaleAdd", func() { p.SubScaleAdd(dst, x, x, q/3, x) })
+	run("Centre", func() { p.Centre(dst, x, q, q/2) })
+	narrow, err := NewNarrow(path, 1<<NarrowBits-35)
+	if err != nil {
+		b.Fatal(err)
+	}
+	w := make([]uint32, 1<<logN)
+	run("Narrow/1", func() { narrow.Dot(dst[:NarrowLanes], w, w) })
+	run("Narrow/4", func() { narrow.Dot(dst[:4*NarrowLanes], w, w, w, w, w) })
 }

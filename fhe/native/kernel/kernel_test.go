@@ -3,6 +3,7 @@ package kernel
 import (
 	"fmt"
 	"math/rand/v2"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -255,5 +256,31 @@ func TestAutomorphism(t *testing.T) {
 		a.Apply(got, src)
 		p.Inverse(got, got)
 		equal(t, fmt.Sprint("automorphism ", g), got, want)
+	}
+}
+
+// widestPrimes returns the greatest primes that there may be.
+func widestPrimes(logN, count int) []uint64 {
+	var primes []uint64
+	for q := uint64(1)<<PrimeBits + 1; len(primes) < count; {
+		if q -= 2 << logN; rns.IsNTTPrime(q, logN) {
+			primes = append(primes, q)
+		}
+	}
+	return primes
+}
+
+func TestDetect(t *testing.T) {
+	neon := Portable
+	if runtime.GOARCH == "arm64" {
+		neon = NEON
+	}
+	for limit, want := range map[Path]Path{
+		"": Paths()[0], IFMA: Paths()[0], NEON: neon, Portable: Portable, "sve": "",
+	} {
+		t.Setenv(PathVariable, string(limit))
+		if got, err := Detect(); got != want || (err != nil) != (want == "") {
+			t.Errorf("%s=%s: got %q, %v; want %q", PathVariable, limit, got, err, want)
+		}
 	}
 }

@@ -10,10 +10,11 @@ import (
 // Path is an implementation of the kernels, named after the instructions that it uses.
 type Path string
 
-// The paths, fastest first.
+// The paths, fastest first. NEON runs on arm64, and those before it on amd64.
 const (
 	IFMA     Path = "ifma"
 	AVX2     Path = "avx2"
+	NEON     Path = "neon"
 	Portable Path = "portable"
 )
 
@@ -37,14 +38,14 @@ func Detect() (Path, error) {
 		return Paths()[0], nil
 	}
 	allowed := false
-	for _, p := range []Path{IFMA, AVX2, Portable} {
+	for _, p := range []Path{IFMA, AVX2, NEON, Portable} {
 		allowed = allowed || string(p) == name
 		if allowed && p.Check() == nil {
 			return p, nil
 		}
 	}
-	return "", fmt.Errorf("%w: %s=%.20q is not one of %s, %s, %s", ErrPath, PathVariable, name, IFMA,
-		AVX2, Portable)
+	return "", fmt.Errorf("%w: %s=%.20q is not one of %s, %s, %s, %s", ErrPath, PathVariable, name,
+		IFMA, AVX2, NEON, Portable)
 }
 
 // Check returns [ErrPath] unless this processor has the path.

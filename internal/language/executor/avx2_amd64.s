@@ -84,9 +84,9 @@ DATA constants<>+624(SB)/8, $0xf1800000f1800000
 DATA constants<>+632(SB)/8, $0xf1800000f1800000
 GLOBL constants<>(SB), RODATA|NOPTR, $640
 
-// func avx2Limit(dst []float32, a []float32)
+// func vectorLimit(dst []float32, a []float32)
 // Requires: AVX, AVX2
-TEXT ·avx2Limit(SB), NOSPLIT, $0-48
+TEXT ·vectorLimit(SB), NOSPLIT, $0-48
 	MOVQ dst_len+8(FP), CX
 	MOVQ dst_base+0(FP), DX
 	MOVQ a_base+24(FP), BX
@@ -110,9 +110,9 @@ test:
 	VZEROUPPER
 	RET
 
-// func avx2Add(dst []float32, a []float32, b []float32)
+// func vectorAdd(dst []float32, a []float32, b []float32)
 // Requires: AVX, AVX2
-TEXT ·avx2Add(SB), NOSPLIT, $0-72
+TEXT ·vectorAdd(SB), NOSPLIT, $0-72
 	MOVQ dst_len+8(FP), CX
 	MOVQ dst_base+0(FP), DX
 	MOVQ a_base+24(FP), BX
@@ -138,9 +138,9 @@ test:
 	VZEROUPPER
 	RET
 
-// func avx2Mul(dst []float32, a []float32, b []float32)
+// func vectorMul(dst []float32, a []float32, b []float32)
 // Requires: AVX, AVX2
-TEXT ·avx2Mul(SB), NOSPLIT, $0-72
+TEXT ·vectorMul(SB), NOSPLIT, $0-72
 	MOVQ dst_len+8(FP), CX
 	MOVQ dst_base+0(FP), DX
 	MOVQ a_base+24(FP), BX
@@ -166,9 +166,9 @@ test:
 	VZEROUPPER
 	RET
 
-// func avx2Affine(dst []float32, a []float32, shift float32, factor float32)
+// func vectorAffine(dst []float32, a []float32, shift float32, factor float32)
 // Requires: AVX, AVX2
-TEXT ·avx2Affine(SB), NOSPLIT, $0-56
+TEXT ·vectorAffine(SB), NOSPLIT, $0-56
 	VBROADCASTSS shift+48(FP), Y0
 	VBROADCASTSS factor+52(FP), Y1
 	MOVQ         dst_len+8(FP), CX
@@ -195,9 +195,9 @@ test:
 	VZEROUPPER
 	RET
 
-// func avx2Turn(dst []float32, a []float32, b []float32, cos []float32, sin []float32)
+// func vectorTurn(dst []float32, a []float32, b []float32, cos []float32, sin []float32)
 // Requires: AVX, AVX2
-TEXT ·avx2Turn(SB), NOSPLIT, $0-120
+TEXT ·vectorTurn(SB), NOSPLIT, $0-120
 	MOVQ dst_len+8(FP), CX
 	MOVQ dst_base+0(FP), DX
 	MOVQ a_base+24(FP), BX
@@ -228,9 +228,9 @@ test:
 	VZEROUPPER
 	RET
 
-// func avx2Quantise(dst []int32, a []float32, factor float32)
+// func vectorQuantise(dst []int32, a []float32, factor float32)
 // Requires: AVX
-TEXT ·avx2Quantise(SB), NOSPLIT, $0-52
+TEXT ·vectorQuantise(SB), NOSPLIT, $0-52
 	VBROADCASTSS factor+48(FP), Y0
 	MOVQ         dst_len+8(FP), CX
 	MOVQ         dst_base+0(FP), DX
@@ -250,9 +250,9 @@ test:
 	VZEROUPPER
 	RET
 
-// func avx2Restore(dst []float32, y []int32, scales []float32, factor float32)
+// func vectorRestore(dst []float32, y []int32, scales []float32, factor float32)
 // Requires: AVX, AVX2
-TEXT ·avx2Restore(SB), NOSPLIT, $0-76
+TEXT ·vectorRestore(SB), NOSPLIT, $0-76
 	VBROADCASTSS factor+72(FP), Y0
 	MOVQ         dst_len+8(FP), CX
 	MOVQ         dst_base+0(FP), DX
@@ -280,9 +280,9 @@ test:
 	VZEROUPPER
 	RET
 
-// func avx2Gated(dst []float32, a []float32, polynomial *[5]float32)
+// func vectorGated(dst []float32, a []float32, polynomial *[5]float32)
 // Requires: AVX, AVX2
-TEXT ·avx2Gated(SB), NOSPLIT, $0-56
+TEXT ·vectorGated(SB), NOSPLIT, $0-56
 	MOVQ         polynomial+48(FP), AX
 	VBROADCASTSS 16(AX), Y0
 	VBROADCASTSS 12(AX), Y1
@@ -362,9 +362,9 @@ test:
 	VZEROUPPER
 	RET
 
-// func avx2Tanh(dst []float32, a []float32)
+// func vectorTanh(dst []float32, a []float32)
 // Requires: AVX, AVX2
-TEXT ·avx2Tanh(SB), NOSPLIT, $0-48
+TEXT ·vectorTanh(SB), NOSPLIT, $0-48
 	MOVQ dst_len+8(FP), CX
 	MOVQ dst_base+0(FP), DX
 	MOVQ a_base+24(FP), BX
@@ -428,9 +428,9 @@ test:
 	VZEROUPPER
 	RET
 
-// func avx2ReLU(dst []float32, a []float32)
+// func vectorReLU(dst []float32, a []float32)
 // Requires: AVX, AVX2
-TEXT ·avx2ReLU(SB), NOSPLIT, $0-48
+TEXT ·vectorReLU(SB), NOSPLIT, $0-48
 	MOVQ dst_len+8(FP), CX
 	MOVQ dst_base+0(FP), DX
 	MOVQ a_base+24(FP), BX
@@ -449,9 +449,9 @@ test:
 	VZEROUPPER
 	RET
 
-// func avx2Maximum(tops *[8]float32, scores []float32, live []uint32)
+// func vectorMaximum(tops *[8]float32, scores []float32, live []uint32)
 // Requires: AVX
-TEXT ·avx2Maximum(SB), NOSPLIT, $0-56
+TEXT ·vectorMaximum(SB), NOSPLIT, $0-56
 	VMOVUPS constants<>+608(SB), Y0
 	VMOVUPS constants<>+608(SB), Y1
 	MOVQ    scores_len+16(FP), CX
@@ -474,9 +474,9 @@ test:
 	VZEROUPPER
 	RET
 
-// func avx2Weigh(scores []float32, live []uint32, top float32, factor float32)
+// func vectorWeigh(scores []float32, live []uint32, top float32, factor float32)
 // Requires: AVX, AVX2
-TEXT ·avx2Weigh(SB), NOSPLIT, $0-56
+TEXT ·vectorWeigh(SB), NOSPLIT, $0-56
 	VBROADCASTSS top+48(FP), Y0
 	VBROADCASTSS factor+52(FP), Y1
 	MOVQ         scores_len+8(FP), CX
@@ -525,9 +525,9 @@ test:
 	VZEROUPPER
 	RET
 
-// func avx2Sum(sums *[8]float32, a []float32)
+// func vectorSum(sums *[8]float32, a []float32)
 // Requires: AVX
-TEXT ·avx2Sum(SB), NOSPLIT, $0-32
+TEXT ·vectorSum(SB), NOSPLIT, $0-32
 	MOVQ    sums+0(FP), AX
 	VMOVUPS (AX), Y0
 	MOVQ    a_len+16(FP), DX
@@ -547,9 +547,9 @@ test:
 	VZEROUPPER
 	RET
 
-// func avx2Squares(sums *[8]float32, a []float32)
+// func vectorSquares(sums *[8]float32, a []float32)
 // Requires: AVX
-TEXT ·avx2Squares(SB), NOSPLIT, $0-32
+TEXT ·vectorSquares(SB), NOSPLIT, $0-32
 	MOVQ    sums+0(FP), AX
 	VMOVUPS (AX), Y0
 	MOVQ    a_len+16(FP), DX
@@ -570,9 +570,9 @@ test:
 	VZEROUPPER
 	RET
 
-// func avx2Combine64(sums *[64]float32, weights []float32, rows []float32, stride int)
+// func vectorCombine64(sums *[64]float32, weights []float32, rows []float32, stride int)
 // Requires: AVX
-TEXT ·avx2Combine64(SB), NOSPLIT, $0-64
+TEXT ·vectorCombine64(SB), NOSPLIT, $0-64
 	MOVQ    sums+0(FP), AX
 	MOVQ    weights_base+8(FP), CX
 	MOVQ    rows_base+32(FP), DX
@@ -621,9 +621,9 @@ next:
 	VZEROUPPER
 	RET
 
-// func avx2Combine32(sums *[32]float32, weights []float32, rows []float32, stride int)
+// func vectorCombine32(sums *[32]float32, weights []float32, rows []float32, stride int)
 // Requires: AVX
-TEXT ·avx2Combine32(SB), NOSPLIT, $0-64
+TEXT ·vectorCombine32(SB), NOSPLIT, $0-64
 	MOVQ    sums+0(FP), AX
 	MOVQ    weights_base+8(FP), CX
 	MOVQ    rows_base+32(FP), DX
@@ -656,9 +656,9 @@ next:
 	VZEROUPPER
 	RET
 
-// func avx2Combine8(sums *[8]float32, weights []float32, rows []float32, stride int)
+// func vectorCombine8(sums *[8]float32, weights []float32, rows []float32, stride int)
 // Requires: AVX
-TEXT ·avx2Combine8(SB), NOSPLIT, $0-64
+TEXT ·vectorCombine8(SB), NOSPLIT, $0-64
 	MOVQ    sums+0(FP), AX
 	MOVQ    weights_base+8(FP), CX
 	MOVQ    rows_base+32(FP), DX
@@ -679,9 +679,9 @@ next:
 	VZEROUPPER
 	RET
 
-// func avx2Tally(counts *[8]uint32, masses *[4]uint64, weights []int32, floor int32)
+// func vectorTally(counts *[8]uint32, masses *[4]uint64, weights []int32, floor int32)
 // Requires: AVX, AVX2
-TEXT ·avx2Tally(SB), NOSPLIT, $0-44
+TEXT ·vectorTally(SB), NOSPLIT, $0-44
 	VBROADCASTSS floor+40(FP), Y0
 	VPXOR        Y1, Y1, Y1
 	VPXOR        Y2, Y2, Y2

@@ -2,95 +2,95 @@
 
 package executor
 
-// avx2Limit clamps arbitrary bit patterns.
+// vectorLimit clamps arbitrary bit patterns.
 //
 //go:noescape
-func avx2Limit(dst []float32, a []float32)
+func vectorLimit(dst []float32, a []float32)
 
-// avx2Add computes a + b.
+// vectorAdd computes a + b.
 //
 //go:noescape
-func avx2Add(dst []float32, a []float32, b []float32)
+func vectorAdd(dst []float32, a []float32, b []float32)
 
-// avx2Mul computes a * b.
+// vectorMul computes a * b.
 //
 //go:noescape
-func avx2Mul(dst []float32, a []float32, b []float32)
+func vectorMul(dst []float32, a []float32, b []float32)
 
-// avx2Affine computes (a + shift) * factor.
+// vectorAffine computes (a + shift) * factor.
 //
 //go:noescape
-func avx2Affine(dst []float32, a []float32, shift float32, factor float32)
+func vectorAffine(dst []float32, a []float32, shift float32, factor float32)
 
-// avx2Turn computes a * cos + b * sin.
+// vectorTurn computes a * cos + b * sin.
 //
 //go:noescape
-func avx2Turn(dst []float32, a []float32, b []float32, cos []float32, sin []float32)
+func vectorTurn(dst []float32, a []float32, b []float32, cos []float32, sin []float32)
 
-// avx2Quantise rounds a * factor to integers.
+// vectorQuantise rounds a * factor to integers.
 //
 //go:noescape
-func avx2Quantise(dst []int32, a []float32, factor float32)
+func vectorQuantise(dst []int32, a []float32, factor float32)
 
-// avx2Restore computes y * scales * factor.
+// vectorRestore computes y * scales * factor.
 //
 //go:noescape
-func avx2Restore(dst []float32, y []int32, scales []float32, factor float32)
+func vectorRestore(dst []float32, y []int32, scales []float32, factor float32)
 
-// avx2Gated computes a / (1 + 2^(-a P(min(a², 36)))) for the polynomial P.
+// vectorGated computes a / (1 + 2^(-a P(min(a², 36)))) for the polynomial P.
 //
 //go:noescape
-func avx2Gated(dst []float32, a []float32, polynomial *[5]float32)
+func vectorGated(dst []float32, a []float32, polynomial *[5]float32)
 
-// avx2Tanh computes the hyperbolic tangent.
+// vectorTanh computes the hyperbolic tangent.
 //
 //go:noescape
-func avx2Tanh(dst []float32, a []float32)
+func vectorTanh(dst []float32, a []float32)
 
-// avx2ReLU replaces negative numbers with 0.
+// vectorReLU replaces negative numbers with 0.
 //
 //go:noescape
-func avx2ReLU(dst []float32, a []float32)
+func vectorReLU(dst []float32, a []float32)
 
-// avx2Maximum finds the largest live score of each lane, or -2^100.
+// vectorMaximum finds the largest live score of each lane, or -2^100.
 //
 //go:noescape
-func avx2Maximum(tops *[8]float32, scores []float32, live []uint32)
+func vectorMaximum(tops *[8]float32, scores []float32, live []uint32)
 
-// avx2Weigh replaces live scores with 2^-|(score - top) * factor|, and others with 0.
+// vectorWeigh replaces live scores with 2^-|(score - top) * factor|, and others with 0.
 //
 //go:noescape
-func avx2Weigh(scores []float32, live []uint32, top float32, factor float32)
+func vectorWeigh(scores []float32, live []uint32, top float32, factor float32)
 
-// avx2Sum adds the numbers of a to eight partial sums.
+// vectorSum adds the numbers of a to eight partial sums.
 //
 //go:noescape
-func avx2Sum(sums *[8]float32, a []float32)
+func vectorSum(sums *[8]float32, a []float32)
 
-// avx2Squares adds the squares of the numbers of a to eight partial sums.
+// vectorSquares adds the squares of the numbers of a to eight partial sums.
 //
 //go:noescape
-func avx2Squares(sums *[8]float32, a []float32)
+func vectorSquares(sums *[8]float32, a []float32)
 
-// avx2Combine64 adds weights[i] * rows[i*stride:] to sums. There is at least one weight.
+// vectorCombine64 adds weights[i] * rows[i*stride:] to sums. There is at least one weight.
 //
 //go:noescape
-func avx2Combine64(sums *[64]float32, weights []float32, rows []float32, stride int)
+func vectorCombine64(sums *[64]float32, weights []float32, rows []float32, stride int)
 
-// avx2Combine32 adds weights[i] * rows[i*stride:] to sums. There is at least one weight.
+// vectorCombine32 adds weights[i] * rows[i*stride:] to sums. There is at least one weight.
 //
 //go:noescape
-func avx2Combine32(sums *[32]float32, weights []float32, rows []float32, stride int)
+func vectorCombine32(sums *[32]float32, weights []float32, rows []float32, stride int)
 
-// avx2Combine8 adds weights[i] * rows[i*stride:] to sums. There is at least one weight.
+// vectorCombine8 adds weights[i] * rows[i*stride:] to sums. There is at least one weight.
 //
 //go:noescape
-func avx2Combine8(sums *[8]float32, weights []float32, rows []float32, stride int)
+func vectorCombine8(sums *[8]float32, weights []float32, rows []float32, stride int)
 
-// avx2Tally counts and sums the weights that exceed a floor, by lanes.
+// vectorTally counts and sums the weights that exceed a floor, by lanes.
 //
 //go:noescape
-func avx2Tally(counts *[8]uint32, masses *[4]uint64, weights []int32, floor int32)
+func vectorTally(counts *[8]uint32, masses *[4]uint64, weights []int32, floor int32)
 
 // takeExceptions returns and clears the floating-point exception flags of the thread. Tests
 // use it to observe the intermediate results of the kernels.

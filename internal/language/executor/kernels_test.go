@@ -108,3 +108,30 @@ func TestCompilerFusesNothing(t *testing.T) {
 		t.Errorf("%s", line)
 	}
 }
+
+// BenchmarkKernels times each kernel on rows of 1,536 numbers.
+func BenchmarkKernels(b *testing.B) {
+	run := func(name string, do func()) {
+		b.Run(name, func(b *testing.B) {
+			for b.Loop() {
+				do()
+			}
+		})
+	}
+	const n = 1536
+	k, a, g := fastest(b), randomLogits(rand.New(rand.NewPCG(1, 1)), n), gateOf(0)
+	dst, integers, live := make([]float32, n), make([]int32, n), make([]uint32, n)
+	run("add", func() { k.add(dst, a, a) })
+	run("affine", func() { k.affine(dst, a, 1, 2) })
+	run("turn", func() { k.turn(dst, a, a, a, a) })
+	run("tally", func() { k.tally(integers, 1) })
+	run("quantise", func() { k.quantise(integers, a, 2) })
+	run("restore", func() { k.restore(dst, integers, a, 2) })
+	run("gated", func() { k.gated(dst, a, &g) })
+	run("tanh", func() { k.tanh(dst, a) })
+	run("relu", func() { k.relu(dst, a) })
+	run("squares", func() { k.squares(a) })
+	run("combine", func() { k.combine(dst[:32], a[:n/32], a, 32) })
+	run("maximum", func() { k.maximum(a, live) })
+	run("weigh", func() { k.weigh(dst, live, 1, 2) })
+}

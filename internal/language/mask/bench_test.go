@@ -131,6 +131,31 @@ func BenchmarkClient(b *testing.B) {
 	}
 }
 
+// BenchmarkKernels times each kernel on operands that fit in a cache. The matrix is as wide as those
+// of all-MiniLM-L6-v2.
+func BenchmarkKernels(b *testing.B) {
+	run := func(name string, do func()) {
+		b.Run(name, func(b *testing.B) {
+			for b.Loop() {
+				do()
+			}
+		})
+	}
+	s, e := Shape{128, 384}, must(detectedEngine())
+	weights := make([]byte, s.Rows*s.Cols)
+	m, in, out := must(NewMatrix(s, weights)), make([]int32, 32*s.Cols), make([]int32, 32*s.Rows)
+	m.Product(nil, out, in) // allocates the scratch memory
+	run("Product/32", func() { m.Product(nil, out, in) })
+	run("Product/1", func() { m.Product(nil, out, in[:s.Cols]) })
+	run("square", func() { e.square(weights[:4096]) })
+	x, y, factors := make([]uint64, degree), make([]uint64, degree), extremes(32, seeded(1))
+	run("loadWeights", func() { e.loadWeights(x, weights) })
+	run("split", func() { e.split(x, y, q/3) })
+	run("join", func() { e.join(x, y, q/3) })
+	run("mulAdd", func() { e.mulAdd(x, y, factors) })
+	run("accumulate", func() { e.accumulate(x, Batch, y, termsMax, y[:termsMax*accumulateLanes]) })
+}
+
 func cpuTime() time.Duration {
 	var usage syscall.Rusage
 	must(0, syscall.Getrusage(syscall.RUSAGE_SELF, &usage))

@@ -65,7 +65,7 @@ type multiplier interface {
 	square(row []byte) int64
 }
 
-// A panel holds weights in the order in which a kernel reads them. It fills half of a typical
+// A panel holds operands in the order in which a kernel reads them. It fills half of a typical
 // first-level cache.
 type panel [8192]int16
 
@@ -81,16 +81,25 @@ type engine struct {
 	roots, halfInverses [tileSize]uint64
 }
 
+//nolint:gochecknoglobals // The tables of each path are computed once and never change.
+var engines = struct {
+	sync.Mutex
+	byPath map[kernel.Path]*engine
+}{byPath: map[kernel.Path]*engine{}}
+
 // detectedEngine returns the engine of the path that [kernel.Detect] chooses.
-//
-//nolint:gochecknoglobals // The tables are computed once and never change.
-var detectedEngine = sync.OnceValues(func() (*engine, error) {
+func detectedEngine() (*engine, error) {
 	path, err := kernel.Detect()
 	if err != nil {
 		return nil, err
 	}
-	return newEngine(path)
-})
+	engines.Lock()
+	defer engines.Unlock()
+	if engines.byPath[path] == nil {
+		engines.byPath[path], err = newEngine(path)
+	}
+	return engines.byPath[path], err
+}
 
 func newEngine(path kernel.Path) (*engine, error) {
 	ring, err := kernel.NewPrime(path, q, logDegree)

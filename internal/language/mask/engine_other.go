@@ -1,8 +1,8 @@
-//go:build !amd64
+//go:build !amd64 && !arm64
 
 package mask
 
 import "github.com/cerberus-host/cerberus/fhe/native/kernel"
 
-// vectorise does nothing: only amd64 has vector kernels.
+// vectorise does nothing: only amd64 and arm64 have vector kernels.
 func (*engine) vectorise(kernel.Path) {}

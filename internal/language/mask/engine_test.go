@@ -187,7 +187,7 @@ func TestAccumulateAtItsBounds(tb *testing.T) {
 func TestDotWrapsAlike(tb *testing.T) {
 	eachPath(tb, func(tb testing.TB, e *engine) {
 		rng := seeded(19)
-		const stride, cols = 1088, 1056
+		const stride, cols = 4160, 4128 // more than a panel
 		for _, vectors := range []int{2, 4, 6, 8, 16} {
 			block, x := bytes.Repeat([]byte{0x80}, blockRows*stride), make([]int16, vectors*stride)
 			for i := range block[stride:] {

@@ -16,7 +16,7 @@ const (
 )
 
 // Arithmetic runs [Instructions] instructions of the kind that limits a path: products and sums of
-// floats for AVX2, products of integers for IFMA. It returns [kernel.ErrPath] for the portable path
+// floats for AVX2, products of integers for IFMA. It returns [kernel.ErrPath] for the other paths
 // and for one that the CPU lacks.
 func Arithmetic(path kernel.Path) error {
 	if err := path.Check(); err != nil {
@@ -28,7 +28,7 @@ func Arithmetic(path kernel.Path) error {
 	case kernel.IFMA:
 		integers(rounds)
 	default:
-		return fmt.Errorf("%w: %s has no vector instructions", kernel.ErrPath, path)
+		return fmt.Errorf("%w: the peak rate of %s cannot be measured", kernel.ErrPath, path)
 	}
 	return nil
 }

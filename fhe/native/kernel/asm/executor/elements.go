@@ -8,30 +8,30 @@ import (
 )
 
 func (g *generator) arithmetic() {
-	function("avx2Limit", "clamps arbitrary bit patterns.", "func(dst, a []float32)")
+	function("vectorLimit", "clamps arbitrary bit patterns.", "func(dst, a []float32)")
 	transform([]string{"dst", "a"}, func(at []Mem) Op { return g.clamp(load(at[1])) })
 
-	function("avx2Add", "computes a + b.", "func(dst, a, b []float32)")
+	function("vectorAdd", "computes a + b.", "func(dst, a, b []float32)")
 	transform([]string{"dst", "a", "b"}, func(at []Mem) Op { return g.clamp(add(load(at[1]), at[2])) })
 
-	function("avx2Mul", "computes a * b.", "func(dst, a, b []float32)")
+	function("vectorMul", "computes a * b.", "func(dst, a, b []float32)")
 	transform([]string{"dst", "a", "b"}, func(at []Mem) Op { return g.clamp(mul(load(at[1]), at[2])) })
 
-	function("avx2Affine", "computes (a + shift) * factor.",
+	function("vectorAffine", "computes (a + shift) * factor.",
 		"func(dst, a []float32, shift, factor float32)")
 	shift, factor := parameter("shift"), parameter("factor")
 	transform([]string{"dst", "a"}, func(at []Mem) Op {
 		return g.clamp(mul(add(shift, at[1]), factor))
 	})
 
-	function("avx2Turn", "computes a * cos + b * sin.", "func(dst, a, b, cos, sin []float32)")
+	function("vectorTurn", "computes a * cos + b * sin.", "func(dst, a, b, cos, sin []float32)")
 	transform([]string{"dst", "a", "b", "cos", "sin"}, func(at []Mem) Op {
 		return g.clamp(add(mul(load(at[1]), at[3]), mul(load(at[2]), at[4])))
 	})
 }
 
 func (g *generator) conversions() {
-	function("avx2Quantise", "rounds a * factor to integers.",
+	function("vectorQuantise", "rounds a * factor to integers.",
 		"func(dst []int32, a []float32, factor float32)")
 	factor := parameter("factor")
 	transform([]string{"dst", "a"}, func(at []Mem) Op {
@@ -40,7 +40,7 @@ func (g *generator) conversions() {
 		return x
 	})
 
-	function("avx2Restore", "computes y * scales * factor.",
+	function("vectorRestore", "computes y * scales * factor.",
 		"func(dst []float32, y []int32, scales []float32, factor float32)")
 	factor = parameter("factor")
 	transform([]string{"dst", "y", "scales"}, func(at []Mem) Op {
@@ -51,7 +51,7 @@ func (g *generator) conversions() {
 }
 
 func (g *generator) activations() {
-	function("avx2Gated", "computes a / (1 + 2^(-a P(min(a², 36)))) for the polynomial P.",
+	function("vectorGated", "computes a / (1 + 2^(-a P(min(a², 36)))) for the polynomial P.",
 		"func(dst, a []float32, polynomial *[5]float32)")
 	polynomial := Mem{Base: Load(Param("polynomial"), GP64())}
 	var coefficients []Op
@@ -68,21 +68,21 @@ func (g *generator) activations() {
 		return g.clamp(mul(mul(x, choose(x, e, load(g.number(1)))), g.logistic(e)))
 	})
 
-	function("avx2Tanh", "computes the hyperbolic tangent.", "func(dst, a []float32)")
+	function("vectorTanh", "computes the hyperbolic tangent.", "func(dst, a []float32)")
 	transform([]string{"dst", "a"}, func(at []Mem) Op {
 		x := load(at[1])
 		e := g.decay(mul(x, g.number(2*math.Log2E)))
 		return g.clamp(g.withSign(mul(sub(load(g.number(1)), e), g.logistic(e)), x))
 	})
 
-	function("avx2ReLU", "replaces negative numbers with 0.", "func(dst, a []float32)")
+	function("vectorReLU", "replaces negative numbers with 0.", "func(dst, a []float32)")
 	transform([]string{"dst", "a"}, func(at []Mem) Op {
 		return apply(VPMAXSD, load(at[1]), g.bits(0))
 	})
 }
 
 func (g *generator) softmax() {
-	function("avx2Maximum", "finds the largest live score of each lane, or -2^100.",
+	function("vectorMaximum", "finds the largest live score of each lane, or -2^100.",
 		"func(tops *[8]float32, scores []float32, live []uint32)")
 	lowest, top := load(g.number(-0x1p100)), load(g.number(-0x1p100))
 	loop([]string{"scores", "live"}, func(at []Mem) {
@@ -91,7 +91,7 @@ func (g *generator) softmax() {
 	VMOVUPS(top, Mem{Base: Load(Param("tops"), GP64())})
 	finish()
 
-	function("avx2Weigh", "replaces live scores with 2^-|(score - top) * factor|, and others with 0.",
+	function("vectorWeigh", "replaces live scores with 2^-|(score - top) * factor|, and others with 0.",
 		"func(scores []float32, live []uint32, top, factor float32)")
 	top, factor := parameter("top"), parameter("factor")
 	transform([]string{"scores", "live"}, func(at []Mem) Op {

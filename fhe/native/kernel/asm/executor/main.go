@@ -14,8 +14,8 @@ func main() {
 	g.conversions()
 	g.activations()
 	g.softmax()
-	sums("avx2Sum", "adds the numbers of a to eight partial sums.", false)
-	sums("avx2Squares", "adds the squares of the numbers of a to eight partial sums.", true)
+	sums("vectorSum", "adds the numbers of a to eight partial sums.", false)
+	sums("vectorSquares", "adds the squares of the numbers of a to eight partial sums.", true)
 	for _, registers := range []int{8, 4, 1} {
 		combination(registers)
 	}

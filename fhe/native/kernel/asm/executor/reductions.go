@@ -26,7 +26,7 @@ func sums(name, doc string, squares bool) {
 // combination emits the weighted sum of rows that fill a number of registers.
 func combination(registers int) {
 	columns := lanes * registers
-	function(fmt.Sprint("avx2Combine", columns),
+	function(fmt.Sprint("vectorCombine", columns),
 		"adds weights[i] * rows[i*stride:] to sums. There is at least one weight.",
 		fmt.Sprintf("func(sums *[%d]float32, weights, rows []float32, stride int)", columns))
 	dst := Mem{Base: Load(Param("sums"), GP64())}
@@ -60,7 +60,7 @@ func zero() VecVirtual {
 }
 
 func tally() {
-	function("avx2Tally", "counts and sums the weights that exceed a floor, by lanes.",
+	function("vectorTally", "counts and sums the weights that exceed a floor, by lanes.",
 		"func(counts *[8]uint32, masses *[4]uint64, weights []int32, floor int32)")
 	floor, count, pairs, odd := parameter("floor"), zero(), zero(), zero()
 	// Adding pairs of weights as 64-bit numbers gives even + odd*2^32 modulo 2^64.

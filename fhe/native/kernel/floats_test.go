@@ -1,3 +1,5 @@
+//go:build amd64 || arm64
+
 package kernel
 
 import (
@@ -23,40 +25,43 @@ func TestAVX2Registers(t *testing.T) {
 	}
 }
 
-// avx2Pairs runs a test for the smallest and the widest primes that suit a ring degree, with
-// arithmetic on AVX2 and the plain one.
-func avx2Pairs(t *testing.T, logN int, test func(t *testing.T, got, want *Prime)) {
+// floatPath returns the path of this architecture that computes with floats.
+func floatPath() Path {
+	if NEON.Check() == nil {
+		return NEON
+	}
+	return AVX2
+}
+
+// floatPair returns a prime on [floatPath] and with plain arithmetic.
+func floatPair(t *testing.T, q uint64, logN int) (got, want *Prime) {
 	t.Helper()
-	if err := AVX2.Check(); err != nil {
+	if err := floatPath().Check(); err != nil {
 		t.Skip(err)
 	}
+	return primeOn(t, floatPath(), q, logN), primeOn(t, byHand, q, logN)
+}
+
+// floatPairs runs a test for the smallest and the widest primes that suit a ring degree.
+func floatPairs(t *testing.T, logN int, test func(t *testing.T, got, want *Prime)) {
+	t.Helper()
 	smallest := uint64(2<<logN + 1)
 	for !rns.IsNTTPrime(smallest, logN) {
 		smallest += 2 << logN
 	}
 	for _, q := range append(widestPrimes(logN, 2), smallest) {
 		t.Run(fmt.Sprintf("%d/%d", logN, q), func(t *testing.T) {
-			test(t, primeOn(t, AVX2, q, logN), primeOn(t, byHand, q, logN))
+			got, want := floatPair(t, q, logN)
+			test(t, got, want)
 		})
 	}
 }
 
-// widestPrimes returns the greatest primes that there may be.
-func widestPrimes(logN, count int) []uint64 {
-	var primes []uint64
-	for q := uint64(1)<<PrimeBits + 1; len(primes) < count; {
-		if q -= 2 << logN; rns.IsNTTPrime(q, logN) {
-			primes = append(primes, q)
-		}
-	}
-	return primes
-}
-
-// TestAVX2TransformsOfExtremes transforms vectors that make sums grow as fast as they can: of
+// TestFloatTransformsOfExtremes transforms vectors that make sums grow as fast as they can: of
 // residues about 0, q/2 and q, in runs of every length, and those whose transforms are such.
-func TestAVX2TransformsOfExtremes(t *testing.T) {
+func TestFloatTransformsOfExtremes(t *testing.T) {
 	for _, logN := range []int{10, 11, 13, 16} {
-		avx2Pairs(t, logN, func(t *testing.T, got, want *Prime) {
+		floatPairs(t, logN, func(t *testing.T, got, want *Prime) {
 			n, q := 1<<logN, want.modulus.Value()
 			src, dst, expected := make([]uint64, n), make([]uint64, n), make([]uint64, n)
 			for run := 0; run <= logN; run++ {
@@ -78,10 +83,10 @@ func TestAVX2TransformsOfExtremes(t *testing.T) {
 	}
 }
 
-// TestAVX2InnerProductsOfExtremes sums the greatest products for every number of terms, because
+// TestFloatInnerProductsOfExtremes sums the greatest products for every number of terms, because
 // sums are reduced after some.
-func TestAVX2InnerProductsOfExtremes(t *testing.T) {
-	avx2Pairs(t, 10, func(t *testing.T, got, want *Prime) {
+func TestFloatInnerProductsOfExtremes(t *testing.T) {
+	floatPairs(t, 10, func(t *testing.T, got, want *Prime) {
 		q := want.modulus.Value()
 		all := func(x uint64) [][]uint64 {
 			return slices.Repeat([][]uint64{slices.Repeat([]uint64{x}, Lanes)}, TermsMax)
@@ -102,13 +107,13 @@ func TestAVX2InnerProductsOfExtremes(t *testing.T) {
 	})
 }
 
-// TestAVX2ConversionOfExtremes carries integers from bases of every size, with constants that make
+// TestFloatConversionOfExtremes carries integers from bases of every size, with constants that make
 // products as great and as small as they can be.
-func TestAVX2ConversionOfExtremes(t *testing.T) {
+func TestFloatConversionOfExtremes(t *testing.T) {
 	const logN = 10
 	sources := widestPrimes(logN, BasisMax)
 	rng := rand.New(rand.NewPCG(3, 4))
-	avx2Pairs(t, logN, func(t *testing.T, got, want *Prime) {
+	floatPairs(t, logN, func(t *testing.T, got, want *Prime) {
 		q := want.modulus.Value()
 		dst, expected := make([]uint64, Lanes), make([]uint64, Lanes)
 		for count := 1; count <= BasisMax; count++ {
@@ -128,7 +133,7 @@ func TestAVX2ConversionOfExtremes(t *testing.T) {
 		for i := range x {
 			x[i] = fill(make([]uint64, 64*Lanes), sources[i], rng)
 		}
-		for side, path := range []Path{AVX2, byHand} {
+		for side, path := range []Path{floatPath(), byHand} {
 			results[side] = splitWith(t, path, sources[:count], x)
 		}
 		for i := range results[0] {
@@ -154,9 +159,9 @@ func splitWith(t *testing.T, path Path, primes []uint64, x [][]uint64) [][]uint6
 	return append(y, v)
 }
 
-// TestAVX2InPlace writes over each operand in turn.
-func TestAVX2InPlace(t *testing.T) {
-	avx2Pairs(t, 10, func(t *testing.T, got, want *Prime) {
+// TestFloatInPlace writes over each operand in turn.
+func TestFloatInPlace(t *testing.T) {
+	floatPairs(t, 10, func(t *testing.T, got, want *Prime) {
 		q, rng := want.modulus.Value(), rand.New(rand.NewPCG(5, 6))
 		for name, do := range map[string]func(p *Prime, dst []uint64, v [][]uint64){
 			"Add":         func(p *Prime, dst []uint64, v [][]uint64) { p.Add(dst, v[0], v[1]) },
@@ -180,4 +185,89 @@ func TestAVX2InPlace(t *testing.T) {
 			}
 		}
 	})
+}
+
+// primeBelow returns the largest prime below a bound that suits a ring degree.
+func primeBelow(bound uint64, logN int) uint64 {
+	q := (bound-2)>>(logN+1)<<(logN+1) + 1
+	for !rns.IsNTTPrime(q, logN) {
+		q -= 2 << logN
+	}
+	return q
+}
+
+// TestBiasedCombinationAtItsLimits uses the largest prime that each number of terms allows, and a
+// far larger one, for which the other kernel must be chosen. Results of 0 and q-1 are the closest
+// to a wrong rounding.
+func TestBiasedCombinationAtItsLimits(t *testing.T) {
+	const logN, n = minLogDegree, 16 * Lanes
+	rng := rand.New(rand.NewPCG(9, 10))
+	for _, terms := range []int{1, 2, 3, 6, BasisMax} {
+		limit := uint64(1) << PrimeBits
+		for !biasedCombines(limit, terms) {
+			limit -= limit / 64
+		}
+		for _, bound := range []uint64{limit, 1 << PrimeBits} {
+			q := primeBelow(bound, logN)
+			got, want := floatPair(t, q, logN)
+			by, v := fill(make([]uint64, terms), q, rng), fill(make([]uint64, n), uint64(terms+1), rng)
+			y := make([][]uint64, terms)
+			for i := range y {
+				y[i] = fill(make([]uint64, n), 1<<PrimeBits, rng)
+			}
+			dst, expected := make([]uint64, n), make([]uint64, n)
+			want.do.combine(expected, y, v, by, q/2, 0)
+			for _, x := range slices.Clone(expected[:8]) {
+				for _, plus := range []uint64{want.modulus.Neg(x), q - 1 - x} {
+					got.do.combine(dst, y, v, by, q/2, plus)
+					want.do.combine(expected, y, v, by, q/2, plus)
+					equal(t, fmt.Sprintf("%d terms modulo %d", terms, q), dst, expected)
+				}
+			}
+		}
+	}
+}
+
+// TestConvertedTransform covers both first passes, with primes on either side of the limits.
+func TestConvertedTransform(t *testing.T) {
+	for _, logN := range []int{10, 11} {
+		overPaths(t, logN, func(t *testing.T, got, want *Prime, rng *rand.Rand) {
+			const n = 3 * Lanes
+			q, applied := want.modulus.Value(), make([]uint64, n)
+			var y [][]uint64
+			for terms := 1; terms <= 6; terms++ {
+				y = append(y, fill(make([]uint64, n), 1<<PrimeBits, rng))
+				v, by := fill(make([]uint64, n), uint64(terms+1), rng), fill(make([]uint64, terms), q, rng)
+				c := &Conversion{to: got, by: by, byD: q / 2, plus: q - 1}
+				want.do.combine(applied, y, v, c.by, c.byD, c.plus)
+				checkConvertedTransform(t, fmt.Sprint(terms, " terms"), c, y, v, applied)
+			}
+		})
+	}
+}
+
+// TestFloatInnerProductsOfEveryWidth sums the largest products modulo the largest prime of each
+// width, because the length of a group of terms depends on the width.
+func TestFloatInnerProductsOfEveryWidth(t *testing.T) {
+	const logN = minLogDegree
+	rng := rand.New(rand.NewPCG(11, 12))
+	for width := 36; width <= PrimeBits; width++ {
+		q := primeBelow(1<<width, logN)
+		got, want := floatPair(t, q, logN)
+		// Equal terms have equal rounding errors, which add up fastest.
+		near := func(bound uint64) [][]uint64 {
+			v := make([]uint64, Lanes)
+			for i := range v {
+				v[i] = bound - 1 - rng.Uint64N(bound>>10)
+			}
+			return slices.Repeat([][]uint64{v}, TermsMax)
+		}
+		a, b := near(1<<LazyBits), near(q)
+		dst, expected := make([]uint64, Lanes), make([]uint64, Lanes)
+		for terms := 1; terms <= TermsMax; terms++ {
+			got.Dot(dst, a[:terms], b[:terms])
+			want.Dot(expected, a[:terms], b[:terms])
+			equal(t, fmt.Sprintf("%d terms modulo %d", terms, q), dst, expected)
+		}
+	}
 }

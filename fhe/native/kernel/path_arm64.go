@@ -1,0 +1,17 @@
+package kernel
+
+import "github.com/cerberus-host/cerberus/fhe/rns"
+
+// vectorPaths needs no detection: Go itself requires NEON on arm64.
+func vectorPaths() []Path { return []Path{NEON} }
+
+func newArithmetic(path Path, t *rns.Table) arithmetic {
+	if path == NEON {
+		return newNEON(t)
+	}
+	return newPortable(t)
+}
+
+func permute(dst, src []uint64, a *Automorphism) { permuteBlocks(dst, src, a) }
+
+func newTiler(arithmetic, int) tiler { return nil }
