@@ -2,9 +2,11 @@ package client
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/internal/history"
 	"github.com/cerberus-host/cerberus/proofs/receipt"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -19,6 +21,8 @@ type Checkpoint struct {
 
 	// Voters are who votes, by the word of the node that was asked. More than half of them signed.
 	Voters []abi.Address
+	// Signatures are theirs, over [receipt.Checkpoint.SigningDigest].
+	Signatures [][]byte
 }
 
 // Checkpoint returns the newest signed root of the cluster's receipts. The client remembers it, and
@@ -38,6 +42,47 @@ func (c *Client) Checkpoint(ctx context.Context) (*Checkpoint, error) {
 		return nil, err
 	}
 	return now, c.keepCheckpoint(&now.Checkpoint)
+}
+
+// ExportCheckpoint is [Client.Checkpoint] for all receipts so far. It also returns a file with their
+// hashes, against which `cerberus verify` checks receipts offline.
+func (c *Client) ExportCheckpoint(ctx context.Context) (*Checkpoint, []byte, error) {
+	// A node reuses a recent checkpoint unless the caller needs a larger one.
+	_, err := c.accounts.GetCheckpoint(ctx, &cerberusv1.GetCheckpointRequest{Since: receipt.SizeMax})
+	if err != nil {
+		return nil, nil, wrapRPC("get the receipt root", err)
+	}
+	now, err := c.Checkpoint(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	f := history.File{
+		Format: history.Format, Checkpoint: now.Text(), Signatures: now.Signatures, Voters: now.Voters,
+	}
+	for first := uint64(0); first < now.Size; first += receipt.PageLength {
+		c.event(ctx, Event{Phase: "read hashes", Done: int64(first), Total: int64(now.Size)})
+		page, err := c.history.GetReceiptHashes(ctx, &cerberusv1.GetReceiptHashesRequest{
+			Page:     uint32(first / receipt.PageLength),
+			RootOnly: now.Size-first > history.DetailedPages*receipt.PageLength,
+		})
+		if err != nil {
+			return nil, nil, wrapRPC("get the hashes of the receipts", err)
+		}
+		hashes := page.GetHashes()
+		hashes = hashes[:min(uint64(len(hashes)), (now.Size-first)*abi.DigestBytes)]
+		f.Roots, f.Hashes = append(f.Roots, page.GetRoot()...), append(f.Hashes, hashes...)
+		if len(hashes)+len(page.GetRoot()) == 0 || len(f.Roots)+len(f.Hashes) > history.BytesMax {
+			break // Parse refuses the file
+		}
+	}
+	data, err := json.MarshalIndent(f, "", "  ")
+	if err == nil {
+		_, err = history.Parse(data)
+	}
+	if err != nil {
+		return nil, nil, fmt.Errorf("%w: %w", ErrVerification, err)
+	}
+	return now, append(data, '\n'), nil
 }
 
 // lastCheckpoint returns what the client remembers of a cluster, of size 0 if that is nothing.
@@ -82,13 +127,13 @@ func (c *Client) checkpointSince(
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrVerification, err)
 	}
-	out := &Checkpoint{Checkpoint: *now}
+	out := &Checkpoint{Checkpoint: *now, Signatures: signaturesOf(resp.GetCheckpoint())}
 	for _, n := range resp.GetVoters() {
 		if len(n.GetAddress()) == abi.AddressBytes {
 			out.Voters = append(out.Voters, abi.Address(n.GetAddress()))
 		}
 	}
-	if err := now.Check(signaturesOf(resp.GetCheckpoint()), out.Voters); err != nil {
+	if err := now.Check(out.Signatures, out.Voters); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrVerification, err)
 	}
 	if now.Cluster != cluster {

@@ -129,6 +129,8 @@ type Client struct {
 	debug     cerberusv1connect.DebugServiceClient
 	times     cerberusv1connect.TimeServiceClient
 	pools     cerberusv1connect.PoolServiceClient
+	exams     cerberusv1connect.ExamServiceClient
+	history   cerberusv1connect.CheckpointServiceClient
 	workers   cerberusv1connect.WorkerServiceClient
 
 	// downloadedAtOnce is up to how many bytes the texts of a library are downloaded at its first
@@ -236,6 +238,8 @@ func (c *Client) dial(cfg Config, nodes []*url.URL) {
 	c.network = cerberusv1connect.NewNetworkServiceClient(httpClient, c.addresses[0], opts)
 	c.debug = cerberusv1connect.NewDebugServiceClient(httpClient, c.addresses[0], opts)
 	c.times = cerberusv1connect.NewTimeServiceClient(httpClient, c.addresses[0], opts)
+	c.exams = cerberusv1connect.NewExamServiceClient(httpClient, c.addresses[0], opts)
+	c.history = cerberusv1connect.NewCheckpointServiceClient(httpClient, c.addresses[0], opts)
 	c.pools = cerberusv1connect.NewPoolServiceClient(httpClient, c.addresses[0], opts)
 	c.workers = cerberusv1connect.NewWorkerServiceClient(httpClient, c.addresses[0],
 		connect.WithInterceptors(connect.UnaryInterceptorFunc(asRPCErrors)), opts)

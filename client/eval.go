@@ -79,7 +79,7 @@ func (b *Brain) EvalRows(
 	if err := b.needsModel(); err != nil {
 		return nil, err
 	}
-	labels, err := b.labels(table)
+	labels, err := b.ExpectedLabels(table)
 	if err != nil {
 		return nil, err
 	}

@@ -207,9 +207,9 @@ func (b *Brain) IsTable(file []byte) bool { return rows.IsTable(file, b.manifest
 // tableBytesMax bounds a file of rows, which may be UTF-16.
 const tableBytesMax = 2 * ingest.TableBytesMax
 
-// labels returns the right answers by the Brain's names for them. It refuses a table without any,
-// and labels that the Brain does not have: no answer could be right.
-func (b *Brain) labels(table *Rows) ([]string, error) {
+// ExpectedLabels returns the right answer of each valid row, by the Brain's name for it. It refuses
+// a table without any, and labels that the Brain does not have: no answer could be right.
+func (b *Brain) ExpectedLabels(table *Rows) ([]string, error) {
 	if table.label == "" {
 		return nil, fmt.Errorf("%w: no column has the expected answers; the columns are %s: name one "+
 			"with --label", ErrUsage, strings.Join(table.Columns, ", "))

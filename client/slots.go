@@ -2,7 +2,9 @@ package client
 
 import (
 	"context"
+	"time"
 
+	"github.com/cerberus-host/cerberus/abi"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
@@ -13,4 +15,21 @@ func (c *Client) Slots(ctx context.Context) (brains, empty []*cerberusv1.Brain, 
 		return nil, nil, wrapRPC("list Brains", err)
 	}
 	return resp.GetBrains(), resp.GetEmpty(), nil
+}
+
+// ReclaimBrain gives notice to a licence that has been idle for 180 days, and returns the end of the
+// notice. If that has passed, it ends the licence and returns the zero time. All numbers must be
+// taken.
+func (c *Client) ReclaimBrain(ctx context.Context, id abi.BrainID) (time.Time, error) {
+	now, err := c.Checkpoint(ctx)
+	if err != nil {
+		return time.Time{}, err
+	}
+	resp, err := c.history.ReclaimBrain(ctx, &cerberusv1.ReclaimBrainRequest{
+		Brain: uint32(id), Checkpoint: now.Text(), Signatures: now.Signatures,
+	})
+	if resp.GetNoticeEndsMs() == 0 {
+		return time.Time{}, wrapRPC("reclaim the Brain", err)
+	}
+	return time.UnixMilli(resp.GetNoticeEndsMs()), nil
 }

@@ -1,15 +1,17 @@
 package host
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
 
-// reasonBytesMax is the bound of NodeHealth.not_ready_reason.
-const reasonBytesMax = 200
+// The bounds of NodeHealth.not_ready_reason and NodeHealth.failed_audits.
+const reasonBytesMax, failedAuditsMax = 200, 256
 
 // errDiskFull is why a node with less free space than its floor fails the readiness probe.
 var errDiskFull = errors.New("the disk is full")
@@ -33,6 +35,11 @@ func (n *Node) accepting() error {
 func (n *Node) health() *cerberusv1.NodeHealth {
 	copies := n.replicas.Stats()
 	h := &cerberusv1.NodeHealth{BucketFailing: copies.ColdFailing, BlobsDamaged: copies.Damaged}
+	for holder := range copies.FailedAudits {
+		h.FailedAudits = append(h.FailedAudits, holder[:])
+	}
+	slices.SortFunc(h.GetFailedAudits(), bytes.Compare)
+	h.FailedAudits = h.GetFailedAudits()[:min(len(h.GetFailedAudits()), failedAuditsMax)]
 	h.BackupsFailing = n.backups != nil && n.backups.Failing()
 	if err := n.accepting(); err != nil {
 		reason := err.Error()

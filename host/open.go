@@ -300,6 +300,8 @@ func (n *Node) serve(metrics *telemetry.Metrics) (http.Handler, error) {
 		Studies:      n.service.Studies(),
 		Member:       n.member,
 		Pools:        n.service.Pools(n.relay),
+		Exams:        n.service.Exams(),
+		Checkpoints:  n.service.Accounts,
 	})
 	if err != nil {
 		return nil, err

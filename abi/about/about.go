@@ -83,6 +83,9 @@ type Input struct {
 	// Categories lists the values of a text or a number that the model was trained on. Clients warn
 	// of any other. It holds in every language.
 	Categories []string `json:"categories,omitempty"`
+	// Reference is a typical value, with which explanations compare a request's. It holds in every
+	// language.
+	Reference string `json:"reference,omitempty"`
 	// Range is that of a number, in Unit. It holds in every language.
 	Range
 }
@@ -149,6 +152,7 @@ func (t Text) clean() Text {
 		in.Unit = abi.Printable(in.Unit, NameBytesMax)
 		in.Help = abi.Printable(in.Help, ProseBytesMax)
 		in.Example = abi.Printable(in.Example, ProseBytesMax)
+		in.Reference = abi.Printable(in.Reference, ProseBytesMax)
 		if in.Image != nil && in.Image.problem() != "" {
 			in.Image = nil
 		}

@@ -155,7 +155,7 @@ func (s *Section) tags() []string {
 	return append([]string{fallback}, slices.Sorted(maps.Keys(s.Languages))...)
 }
 
-// rules returns the range, the unit and the categories of the inputs that have any. They apply to
+// rules returns the range, the unit, the categories and the reference of each input. They apply to
 // all languages, even if only one declares them.
 func (s *Section) rules() map[string]Input {
 	out := make(map[string]Input)
@@ -172,6 +172,7 @@ func (s *Section) rules() map[string]Input {
 				have.Categories = in.Categories
 			}
 			have.Unit = cmp.Or(have.Unit, in.Unit)
+			have.Reference = cmp.Or(have.Reference, in.Reference)
 			out[name] = have
 		}
 	}

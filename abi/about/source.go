@@ -156,28 +156,30 @@ func (p *source) input(path string, known input) (Input, error) {
 		"other_units": p.units(&in.OtherUnits, known),
 		"advisory":    p.bool(&in.Advisory),
 		"missing":     p.limit(&in.Missing, known),
+		"reference":   p.string(&in.Reference, ProseBytesMax),
 		"categories":  p.categories(&in.Categories, known),
 	})
-	return in, cmp.Or(err, p.checkExample(path, in, known))
+	return in, cmp.Or(err, p.checkValue(path, "example", in.Example, in, known),
+		p.checkValue(path, "reference", in.Reference, in, known))
 }
 
-// checkExample refuses an example that the Brain would refuse.
-func (p *source) checkExample(path string, in Input, known input) error {
+// checkValue refuses an example or a reference that the Brain would refuse.
+func (p *source) checkValue(path, role, value string, in Input, known input) error {
 	switch {
-	case in.Example == "":
+	case value == "":
 		return nil
 	case len(known.values) > 0:
-		if !slices.Contains(known.values, in.Example) {
-			return p.unknown(path+": the manifest has no value", in.Example, known.values)
+		if !slices.Contains(known.values, value) {
+			return p.unknown(path+": the manifest has no value", value, known.values)
 		}
 	case known.number:
-		v, err := strconv.ParseFloat(in.Example, 64)
-		if err != nil || !isNumber(in.Example) || !in.Contains(v) {
-			return p.errorf("%s: the example %.80q is not a number that the input accepts", path, in.Example)
+		v, err := strconv.ParseFloat(value, 64)
+		if err != nil || !isNumber(value) || !in.Contains(v) {
+			return p.errorf("%s: the %s %.80q is not a number that the input accepts", path, role, value)
 		}
-	case len(in.Example) > known.textBytes:
-		return p.errorf("%s: only text, number and enum inputs can have an example, and it must fit "+
-			"max_bytes", path)
+	case len(value) > known.textBytes:
+		return p.errorf("%s: only text, number and enum inputs can have an example or a reference, "+
+			"and it must fit max_bytes", path)
 	}
 	return nil
 }

@@ -34,6 +34,7 @@ func (s *Section) Words(language string, m *abi.Manifest) Words {
 	known := s.rules()
 	for name, in := range w.Inputs {
 		in.Range, in.Categories = known[name].Range, known[name].Categories
+		in.Reference = known[name].Reference
 		w.Inputs[name] = in
 	}
 	w.Languages = slices.AppendSeq(w.Languages, maps.Keys(s.Languages))

@@ -116,6 +116,8 @@ type receiptView struct {
 	Erased       bool             `json:"names_erased"`
 	// Corrects is the receipt that a correction corrects.
 	Corrects *uint64 `json:"corrects,omitempty"`
+	// Checkpoints are those of `verify --checkpoint`.
+	Checkpoints []checkpointView `json:"checkpoints,omitempty"`
 
 	refund cerberusv1.RefundReason
 	// forfeit and rerun mark the receipts whose Node is always a bonded pool.
@@ -273,7 +275,7 @@ func (v *receiptView) amountText() string {
 
 // verifyReceipt verifies a receipt that was saved, and shows it. Without voters it takes those that
 // the file names.
-func (g *globals) verifyReceipt(name string, data []byte, voters []string) error {
+func (g *globals) verifyReceipt(name string, data []byte, voters, checkpoints []string) error {
 	b, err := client.ParseBooked(data)
 	if err != nil {
 		return fmt.Errorf("%s: %w", name, err)
@@ -293,8 +295,23 @@ func (g *globals) verifyReceipt(name string, data []byte, voters []string) error
 	if err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
-	if err := g.printReceipt(newReceiptView(provenReceipt(b.Number, v))); err != nil || g.json {
+	view := newReceiptView(provenReceipt(b.Number, v))
+	if view.Checkpoints, err = checkHistory(checkpoints, b, v); err != nil {
+		return fmt.Errorf("%s: %w", name, err)
+	}
+	if err := g.printReceipt(view); err != nil || g.json {
 		return err
+	}
+	for _, c := range view.Checkpoints {
+		role := "is in"
+		if b.Number >= c.Receipts {
+			role = "continues"
+		}
+		err := g.printf("It %s the checkpoint of %s. Compare its digest with the published one:\n  %s\n",
+			role, c.Time, c.Digest)
+		if err != nil {
+			return err
+		}
 	}
 	c := v.Checkpoint
 	err = g.printf("It is one of the %d receipts that cluster %s had at %s, by the word of most of its "+

@@ -56,6 +56,7 @@ type askFlags struct {
 	sheet   string
 	row     string
 	detach  bool
+	why     bool
 	local   bool
 	library libraryFlags
 	pay     paymentFlags
@@ -83,6 +84,7 @@ func newAsk(g *globals) *cobra.Command {
 	f.rows.add(c)
 	c.Flags().BoolVar(&f.detach, "detach", false,
 		"do not wait; get the answer with \"cerberus tasks result\"")
+	c.Flags().BoolVar(&f.why, "why", false, "show the fields or words that moved the answer most")
 	c.Flags().BoolVar(&f.local, "local", false, "run a language Brain on this machine")
 	c.Flags().StringVar(&f.sheet, "csv", "", "print rows and answers as CSV with this separator")
 	c.Flags().Lookup("csv").NoOptDefVal = ","
@@ -128,6 +130,9 @@ func (g *globals) ask(c *cobra.Command, args []string, f *askFlags) (err error) 
 	if f.Attest, err = f.attest.mode(); err != nil {
 		return err
 	}
+	if f.why && (f.detach || f.sheet != "") {
+		return usagef("--why cannot be combined with --detach or --csv")
+	}
 	if err := checkSheet("csv", f.sheet); err != nil {
 		return err
 	}
@@ -147,6 +152,9 @@ func (g *globals) ask(c *cobra.Command, args []string, f *askFlags) (err error) 
 		if err := oneRequest(args); err != nil {
 			return err
 		}
+		if err := refuseFlags(c, []string{"why"}, args[0], "a file", "registered Brains"); err != nil {
+			return err
+		}
 		return g.askBuilt(c, args[0], request, f)
 	}
 	o, err := g.openReady(c.Context())
@@ -163,6 +171,13 @@ func (g *globals) askNamed(
 ) error {
 	f.ref, f.Author, f.OneNode = args[0], f.author, f.library.OneNode
 	brain, err := g.openBrain(c.Context(), o, f.ref, f.OpenOptions)
+	if f.why {
+		if gateway.IsList(err) || noBrain(err) {
+			return fmt.Errorf("--why applies only to Brains: %w", err)
+		} else if err == nil {
+			err = brain.CanExplain()
+		}
+	}
 	if gateway.IsList(err) {
 		return g.askList(c, o, args, request, f)
 	}
@@ -248,7 +263,10 @@ func (g *globals) askOnce(
 		return err
 	}
 	o.progress.done()
-	return g.printAnswer(brain, answer.Result)
+	if f.why {
+		return g.printWithReasons(ctx, o, answer, r.bytes)
+	}
+	return g.printAnswer(answer)
 }
 
 // authorFlag is the value of --author.

@@ -13,15 +13,17 @@ import (
 
 // printAnswer prints an answer, with the display name of its label if the Brain has one. In a
 // pipe or a file the text has the label alone: scripts read it.
-func (g *globals) printAnswer(brain *client.Brain, r *client.Result) error {
+func (g *globals) printAnswer(a *gateway.Answer) error {
+	brain, r, name := a.Source, a.Result, a.LabelName
 	words := brain.About(userLanguage())
-	name := gateway.NewAnswer(brain, r, userLanguage()).LabelName
 	if g.json {
 		return g.printJSON(struct {
 			*client.Result
 
-			LabelName string `json:"label_name,omitempty"`
-		}{r, name})
+			LabelName string              `json:"label_name,omitempty"`
+			Why       *client.Explanation `json:"why,omitempty"`
+			WhyError  string              `json:"why_error,omitempty"`
+		}{r, name, a.Why, a.WhyError})
 	}
 	if name != "" && g.terminal() {
 		name = " (" + name + ")"

@@ -27,15 +27,20 @@ type rowFlags struct {
 }
 
 func (f *rowFlags) add(c *cobra.Command) {
+	f.addReading(c)
+	c.Flags().BoolVar(&f.Together, "together", false,
+		"batch rows into one task, with one proof and one price (default for seals)")
+	c.Flags().BoolVar(&f.strict, "strict", false, "exit with status 6 if any row has no answer")
+}
+
+// addReading adds the flags that say how to read the table.
+func (f *rowFlags) addReading(c *cobra.Command) {
 	c.Flags().Var(columnsFlag{&f.Columns}, "column", "read a field from a column of another name")
 	c.Flags().StringSliceVar(&f.Ignore, "ignore", nil,
 		"columns to leave out of the request")
 	c.Flags().StringVar(&f.Decimal, "decimal", "",
 		"decimal separator, \".\" or \",\" (default: detected)")
 	addFileFlags(c, &f.Encoding, &f.Sheet)
-	c.Flags().BoolVar(&f.Together, "together", false,
-		"batch rows into one task, with one proof and one price (default for seals)")
-	c.Flags().BoolVar(&f.strict, "strict", false, "exit with status 6 if any row has no answer")
 }
 
 // addFileFlags adds the flags that say where in a file the table is.
@@ -142,6 +147,9 @@ func (g *globals) askTable(
 ) error {
 	if f.detach {
 		return usagef("--detach takes one request, not several rows")
+	}
+	if f.why {
+		return g.explainRow(ctx, o, brain, table, f)
 	}
 	if err := errors.Join(g.showPublicFields(o, brain), g.noticeTable(table)); err != nil {
 		return err

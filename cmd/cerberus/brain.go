@@ -37,7 +37,7 @@ func newBrain(g *globals) *cobra.Command {
 	addGroup(c, "Deploy:", newBrainList(g), newBrainRegister(g), newBrainActivate(g),
 		newBrainQuorum(g), newBrainMembers(g), newBrainRetire(g))
 	addGroup(c, "Licences and prices:", newBrainMint(g), newBrainPrice(g), newBrainTransfer(g),
-		newBrainRelease(g))
+		newBrainRelease(g), newBrainReclaim(g))
 	return c
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -216,5 +217,40 @@ func newBrainRelease(g *globals) *cobra.Command {
 	g.addWait(c)
 	c.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation")
 	f.add(c)
+	return c
+}
+
+const reclaimLong = `Reclaim frees the number of an idle Brain while all 1,024 numbers are taken.
+
+The first call gives notice to a licence that has had no task, voucher,
+activation or transfer for 180 days. Any such use cancels the notice. A second
+call, 30 days later, retires the Brain or removes its seal, and returns staked
+units to their owner. Anyone can then take the number with "brain mint".`
+
+func newBrainReclaim(g *globals) *cobra.Command {
+	c := &cobra.Command{
+		Use: "reclaim BRAIN", Short: "Free the number of an idle Brain", Long: reclaimLong,
+		Args: cobra.ExactArgs(1),
+		RunE: g.withClient(func(ctx context.Context, o *opened, args []string) error {
+			id, err := parseBrainNumber(args[0])
+			if err != nil {
+				return err
+			}
+			ends, err := o.ReclaimBrain(ctx, id)
+			text := ends.UTC().Format(time.RFC3339)
+			switch o.progress.done(); {
+			case err != nil:
+				return err
+			case g.json && ends.IsZero():
+				return g.printJSON(map[string]any{"brain": id, "free": true})
+			case g.json:
+				return g.printJSON(map[string]any{"brain": id, "free": false, "notice_ends": text})
+			case ends.IsZero():
+				return g.printf("licence %d has ended; `cerberus brain mint` takes its number\n", id)
+			}
+			return g.printf("licence %d has notice until %s; unless it is used, run this again then\n", id, text)
+		}),
+	}
+	g.addWait(c)
 	return c
 }

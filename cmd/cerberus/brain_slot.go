@@ -33,6 +33,8 @@ type licenceRow struct {
 	Since string `json:"since"`
 	// LockedUntil is when a staked licence can be given back.
 	LockedUntil string `json:"locked_until,omitempty"`
+	// NoticeEnds is when the licence can be reclaimed unless it is used.
+	NoticeEnds time.Time `json:"notice_ends,omitzero"`
 
 	lockedUntil time.Time
 }
@@ -43,6 +45,9 @@ func newSlotRow(b *cerberusv1.Brain) slotRow {
 		r.Licence = &licenceRow{
 			Owner: "0x" + hex.EncodeToString(l.GetOwner()), Route: l.GetRoute(), Paid: l.GetPaid(),
 			Since: time.UnixMilli(l.GetSinceMs()).UTC().Format(time.RFC3339),
+		}
+		if ms := l.GetNoticeEndsMs(); ms > 0 {
+			r.Licence.NoticeEnds = time.UnixMilli(ms).UTC()
 		}
 		if ms := l.GetLockedUntilMs(); ms > 0 {
 			r.Licence.lockedUntil = time.UnixMilli(ms)
@@ -64,6 +69,8 @@ func (l *licenceRow) text() string {
 	switch {
 	case l == nil:
 		return ""
+	case !l.NoticeEnds.IsZero():
+		return "idle, with notice until " + dayText(l.NoticeEnds)
 	case l.lockedUntil.After(time.Now()):
 		return "staked until " + dayText(l.lockedUntil)
 	}

@@ -3,7 +3,9 @@ package main
 import (
 	"context"
 	"fmt"
+	"strings"
 
+	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 )
 
@@ -18,19 +20,60 @@ func (g *globals) findBrains(ctx context.Context, o *opened, words string) error
 	if err != nil {
 		return err
 	}
+	exams, err := o.Exams(ctx)
+	if err != nil {
+		return err
+	}
+	found := make([]examinedMatch, len(matches))
+	for i, m := range matches {
+		found[i] = withExams(m, exams)
+	}
 	o.progress.done()
 	switch {
 	case g.json:
-		return g.printJSON(matches)
+		return g.printJSON(found)
 	case len(matches) == 0:
 		return g.printf("%s\n", noBrains)
 	}
-	for _, m := range matches {
-		if err := g.printf("%s\n", matchText(m)); err != nil {
+	for _, m := range found {
+		if err := g.printf("%s%s\n", matchText(m.Match), m.examsText()); err != nil {
 			return err
 		}
 	}
 	return g.printf("The nearest need not fit. `cerberus brains NAME` shows how to ask a Brain.\n")
+}
+
+// examinedMatch is a match with the exams of its active version, each with only that score.
+type examinedMatch struct {
+	gateway.Match
+
+	Exams []client.Exam `json:"exams,omitempty"`
+}
+
+func withExams(m gateway.Match, exams []client.Exam) examinedMatch {
+	out := examinedMatch{Match: m}
+	for _, e := range exams {
+		for _, s := range e.Scores {
+			if s.Module.String() == m.Module {
+				e.Scores = []client.ExamScore{s}
+				out.Exams = append(out.Exams, e)
+			}
+		}
+	}
+	return out
+}
+
+func (m examinedMatch) examsText() string {
+	const shown = 3
+	var text strings.Builder
+	for _, e := range m.Exams[:min(len(m.Exams), shown)] {
+		fmt.Fprintf(&text, "  exam     %s: %s, reported by %s\n", e.Name, accuracyText(e.Scores[0]),
+			e.Examiner)
+	}
+	if len(m.Exams) > shown {
+		fmt.Fprintf(&text, "  exam     `cerberus exam show` lists %d more\n", len(m.Exams)-shown)
+	}
+	return text.String()
 }
 
 // matchText returns the lines about a match, whose texts are printable.

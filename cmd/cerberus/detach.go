@@ -7,6 +7,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 )
 
 // submit asks without waiting for the answer, and prints how to get it.
@@ -45,7 +46,7 @@ func newTaskResult(g *globals) *cobra.Command {
 				return err
 			}
 			o.progress.done()
-			return g.printAnswer(brain, r)
+			return g.printAnswer(gateway.NewAnswer(brain, r, userLanguage()))
 		}),
 	}
 	g.addWait(c)

@@ -266,11 +266,13 @@ func (f *findings) checkCluster(
 	if text := damagedText(reports); text != "" {
 		f.warn("corruption", text)
 	}
+	f.checkAudits(reports, nodes)
 	f.add("ready", checkReady(reports), "every node that answers takes tasks")
 	if !via.status.GetReady() {
 		return nil
 	}
-	brains, err := o.Brains(ctx)
+	brains, empty, err := o.Slots(ctx)
+	f.checkNotices(o.Address(), slices.Concat(brains, empty))
 	f.add("brains", err, fmt.Sprintf("%d Brains", len(brains)))
 	if slices.ContainsFunc(brains, func(b *cerberusv1.Brain) bool { return b.GetPrice() != "" }) {
 		n, err := nodeBonds(ctx, o)

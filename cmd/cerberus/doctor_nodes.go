@@ -204,6 +204,17 @@ func checkEndpoints(nodes []*cerberusv1.Node) error {
 		"a copy of its data directory, and restart it with `cerberus node`")
 }
 
+// checkAudits names the holders that failed a storage audit. It only warns, because a finding is
+// one node's word and the copy has been replaced.
+func (f *findings) checkAudits(reports []nodeReport, nodes []*cerberusv1.Node) {
+	for _, r := range reports {
+		for _, holder := range r.GetFailedAudits() {
+			f.warn("audits", health.NodeName(holder, nodes)+" had lost or changed a copy, as "+r.name+
+				" has found since its start; check the first node's disk, and replace the node if this recurs")
+		}
+	}
+}
+
 // damagedText names the nodes whose disks have corrupted blobs; it is empty if there are none.
 func damagedText(reports []nodeReport) string {
 	var damaged []string

@@ -1,12 +1,14 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"strings"
 	"time"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/internal/health"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -123,5 +125,15 @@ func tableFix(name string) string {
 		return "remove nodes that are lost: `cerberus cluster remove`"
 	default:
 		return "it empties by itself within an hour, if less is asked"
+	}
+}
+
+// checkNotices warns an owner of licences that are about to be reclaimed.
+func (f *findings) checkNotices(owner abi.Address, slots []*cerberusv1.Brain) {
+	for _, b := range slots {
+		if l := b.GetLicence(); l.GetNoticeEndsMs() > 0 && bytes.Equal(l.GetOwner(), owner[:]) {
+			f.warn("licence", fmt.Sprintf("your Brain %d is idle, and can be reclaimed from %s; to keep it, "+
+				"ask it or activate a version", b.GetNumber(), dayText(time.UnixMilli(l.GetNoticeEndsMs()))))
+		}
 	}
 }

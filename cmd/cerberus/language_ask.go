@@ -11,6 +11,7 @@ import (
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 )
 
 // askBuilt asks a language Brain in a file.
@@ -51,7 +52,7 @@ func (g *globals) askLanguage(
 		return err
 	}
 	o.progress.done()
-	return g.printAnswer(brain, result)
+	return g.printAnswer(gateway.NewAnswer(brain, result, userLanguage()))
 }
 
 // printLanguageResult prints the answer of a language Brain, of which text is the decoded part.

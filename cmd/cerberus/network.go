@@ -40,7 +40,7 @@ func newNetwork(g *globals) *cobra.Command {
 	}
 	g.addWait(c)
 	g.addStale(c)
-	c.AddCommand(newNetworkUse(g), newNetworkIssue(g))
+	c.AddCommand(newNetworkUse(g), newNetworkIssue(g), newNetworkCheckpoint(g))
 	return c
 }
 

@@ -36,7 +36,8 @@ are named by a hex digest or end in .wasm, .model or .vk are read.
 For a report from "cerberus tasks placement", it verifies each node's signature.
 
 For a receipt from "cerberus account receipt", it verifies that the receipt is
-covered by a Merkle root that a majority of the cluster's voters signed.
+covered by a Merkle root that a majority of the cluster's voters signed. With
+--checkpoint, it also verifies that both belong to one history.
 
 For a record from "cerberus chat --record", it computes every answer again. The
 module and the whole model are looked up as for a bundle.
@@ -49,10 +50,10 @@ the sums are the total of the signed contributions, and prints the report again.
 
 func newVerify(g *globals) *cobra.Command {
 	var (
-		with    string
-		explain bool
-		voters  []string
-		author  string
+		with                string
+		explain             bool
+		voters, checkpoints []string
+		author              string
 	)
 	c := &cobra.Command{
 		Use:   "verify (FILE | DIR)",
@@ -63,7 +64,7 @@ func newVerify(g *globals) *cobra.Command {
 			"  cerberus verify screened/",
 		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			if info, err := os.Stat(args[0]); err == nil && info.IsDir() {
+			if info, err := os.Stat(args[0]); err == nil && info.IsDir() && checkpoints == nil {
 				return g.verifyList(c.Context(), args[0], author)
 			}
 			if author != "" {
@@ -72,6 +73,9 @@ func newVerify(g *globals) *cobra.Command {
 			data, err := readFile(args[0], client.PackBytesMax)
 			if err != nil {
 				return err
+			}
+			if client.IsBooked(data) || checkpoints != nil {
+				return g.verifyReceipt(args[0], data, voters, checkpoints)
 			}
 			if isScreening(data) {
 				return usagef("%s is part of a record of screenings; verify its whole directory, %s",
@@ -82,9 +86,6 @@ func newVerify(g *globals) *cobra.Command {
 			}
 			if client.IsPlacement(data) {
 				return g.verifyPlacement(args[0], data)
-			}
-			if client.IsBooked(data) {
-				return g.verifyReceipt(args[0], data, voters)
 			}
 			sources := []client.Source{client.DirSource(filepath.Dir(args[0])), shippedSource}
 			if with != "" {
@@ -108,6 +109,8 @@ func newVerify(g *globals) *cobra.Command {
 	c.Flags().BoolVar(&explain, "explain", false, "also print what the proof relies on")
 	c.Flags().StringSliceVar(&voters, "voters", nil,
 		"for a receipt, the addresses of the cluster's voters (default: those in the file)")
+	c.Flags().StringArrayVar(&checkpoints, "checkpoint", nil,
+		"for a receipt, a file from \"cerberus network checkpoint\"; can be repeated")
 	c.Flags().StringVar(&author, "author", "", "for a directory, the required author of its lists")
 	g.addDevelopment(c)
 	return c

@@ -86,17 +86,15 @@ func BenchmarkOperations(b *testing.B) {
 // BenchmarkKernels runs a Plan of five multiplications with relinearisation and one rotation, with
 // the transforms of its inputs and its output.
 func BenchmarkKernels(b *testing.B) {
-	for _, name := range []string{"ckks-13", "ckks-14"} {
-		b.Run("MulRelin/"+name, func(b *testing.B) {
-			p := named(b, name)
-			run := runner(b, newEngine(b, "", nil), operations(p)[0].plan(p, repeated))
-			for b.Loop() {
-				if _, err := run(); err != nil {
-					b.Fatal(err)
-				}
+	b.Run("MulRelin", func(b *testing.B) {
+		p := named(b, "ckks-13")
+		run := runner(b, newEngine(b, "", nil), operations(p)[0].plan(p, repeated))
+		for b.Loop() {
+			if _, err := run(); err != nil {
+				b.Fatal(err)
 			}
-		})
-	}
+		}
+	})
 }
 
 // compare times one operation in both ways.

@@ -43,6 +43,9 @@ type Config struct {
 	Studies Studies
 	// Pools manages pools and serves their workers; nil leaves both services out.
 	Pools Pools
+	// Exams and Checkpoints may be nil, which leaves their service out.
+	Exams       Exams
+	Checkpoints Checkpoints
 	// Debug serves profiles and diagnostics; nil leaves the service out.
 	Debug Debug
 	// Interceptors wrap every call whose signature is valid or absent, and see its final error.
@@ -113,6 +116,14 @@ func New(cfg Config) (http.Handler, error) {
 	if cfg.Studies != nil {
 		mux.Handle(cerberusv1connect.NewStudyServiceHandler(studyService{c, cfg.Studies}, options))
 	}
+	if cfg.Exams != nil {
+		service := examService{c, cfg.Exams}
+		mux.Handle(cerberusv1connect.NewExamServiceHandler(service, options))
+	}
+	if cfg.Checkpoints != nil {
+		service := checkpointService{c, cfg.Checkpoints}
+		mux.Handle(cerberusv1connect.NewCheckpointServiceHandler(service, options))
+	}
 	if cfg.Pools != nil {
 		mux.Handle(cerberusv1connect.NewPoolServiceHandler(poolService{c, cfg.Pools}, options))
 		mux.Handle(cerberusv1connect.NewWorkerServiceHandler(poolService{c, cfg.Pools}, options))
@@ -137,6 +148,7 @@ func serviceNames() []string {
 		cerberusv1connect.TimeServiceName, cerberusv1connect.SealServiceName,
 		cerberusv1connect.MemberServiceName, cerberusv1connect.StudyServiceName,
 		cerberusv1connect.PoolServiceName, cerberusv1connect.WorkerServiceName,
+		cerberusv1connect.ExamServiceName, cerberusv1connect.CheckpointServiceName,
 	}
 }
 

@@ -32,6 +32,7 @@ func openProcedures() []string {
 		cerberusv1connect.StudyServiceListContributionsProcedure,
 		cerberusv1connect.NetworkServiceGetNetworkProcedure,
 		cerberusv1connect.PoolServiceListPoolsProcedure,
+		cerberusv1connect.ExamServiceListExamsProcedure,
 		cerberusv1connect.AccountServiceGetCheckpointProcedure,
 		// Each of its calls carries the token of a session.
 		cerberusv1connect.LanguageServiceTalkProcedure,

@@ -46,6 +46,8 @@ func signedProcedures() []string {
 		"/cerberus.v1.LanguageService/LoadMatrices",
 		"/cerberus.v1.DebugService/GetProfile", "/cerberus.v1.DebugService/GetDiagnostics",
 		"/cerberus.v1.TimeService/SetTime", "/cerberus.v1.TimeService/LiftBan",
+		"/cerberus.v1.ExamService/RecordScore", "/cerberus.v1.ExamService/EndExam",
+		"/cerberus.v1.CheckpointService/GetReceiptHashes", "/cerberus.v1.CheckpointService/ReclaimBrain",
 		"/cerberus.v1.PoolService/SetPool", "/cerberus.v1.PoolService/SetPoolStake",
 		"/cerberus.v1.PoolService/SetBrainMembers", "/cerberus.v1.WorkerService/Poll",
 		"/cerberus.v1.WorkerService/Fetch", "/cerberus.v1.WorkerService/Report",

@@ -3,6 +3,7 @@ package gauges
 import (
 	"errors"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/replica"
 	"github.com/cerberus-host/cerberus/host/telemetry"
 )
@@ -25,15 +26,20 @@ func copyGauges(m *telemetry.Metrics, replicas *replica.Store) error {
 			nil, count(func(s replica.Stats) int64 { return s.CheckedBytes })),
 		m.Counter("cerberus_blobs_evicted_total", "Cached blob copies evicted to free space.", nil,
 			count(func(s replica.Stats) int64 { return s.Evicted })),
+		m.GaugeBy("cerberus_blob_answers_wrong",
+			"Invalid blob responses since the start, by the node that sent them.", "node",
+			func() map[string]float64 { return byNode(replicas.Stats().Wrong) }),
+		m.GaugeBy("cerberus_blob_audits_failed",
+			"Storage audits since the start that found a copy missing or different, by its holder.",
+			"node", func() map[string]float64 { return byNode(replicas.Stats().FailedAudits) }),
 	}
-	errs = append(errs, m.GaugeBy("cerberus_blob_answers_wrong",
-		"Invalid blob responses since the start, by the node that sent them.", "node",
-		func() map[string]float64 {
-			wrong := make(map[string]float64)
-			for node, n := range replicas.Stats().Wrong {
-				wrong[node.String()] = float64(n)
-			}
-			return wrong
-		}))
 	return errors.Join(errs...)
+}
+
+func byNode(counts map[abi.Address]int64) map[string]float64 {
+	values := make(map[string]float64)
+	for node, n := range counts {
+		values[node.String()] = float64(n)
+	}
+	return values
 }

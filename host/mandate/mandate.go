@@ -23,6 +23,9 @@ func Check(call identity.Call, cluster []byte, cmd *raftlogv1.Command) error {
 	if !ok {
 		rule, ok = poolRules()[call.Procedure]
 	}
+	if !ok {
+		rule, ok = standingRules()[call.Procedure]
+	}
 	if !ok || rule.kind != cmd.GetType() {
 		return fmt.Errorf("%w: procedure %.80q does not authorize a command of type %d", ErrMandate,
 			call.Procedure, cmd.GetType())

@@ -59,7 +59,7 @@ func (s *Store) Checkpoint(ctx context.Context, size uint64) (*Signed, error) {
 	defer s.latest.making.Unlock()
 	if c := s.latest.last; c != nil {
 		age := s.cfg.Now().Sub(time.UnixMilli(c.AtMS)).Abs()
-		if c.Size >= size && age < checkpointAge && s.provable(c.Size) {
+		if c.Size >= size && age < checkpointAge && s.provable(c) {
 			return c, nil
 		}
 		if err := retry.Sleep(ctx, checkpointPause-age); err != nil {
@@ -74,12 +74,14 @@ func (s *Store) Checkpoint(ctx context.Context, size uint64) (*Signed, error) {
 	return c, nil
 }
 
-// provable reports whether the state still has what proofs for a size need.
-func (s *Store) provable(size uint64) bool {
-	return s.cfg.Log.ReadStale(func(v *state.View) error {
-		_, err := v.ReceiptRoot(size)
+// provable reports whether the state can still derive a checkpoint's root, which ends when its last
+// page is sealed or a backup is restored.
+func (s *Store) provable(c *Signed) bool {
+	var root abi.Digest
+	return s.cfg.Log.ReadStale(func(v *state.View) (err error) {
+		root, err = v.ReceiptRoot(c.Size)
 		return err
-	}) == nil
+	}) == nil && root == c.Root
 }
 
 // collect has the voters sign the newest root.

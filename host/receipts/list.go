@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 
+	"golang.org/x/mod/sumdb/tlog"
+
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/proofs/receipt"
 	"github.com/cerberus-host/cerberus/raftstore/state"
@@ -181,6 +183,26 @@ func (s *Store) leaves(ctx context.Context, number uint64) (*receipt.Leaves, err
 		leaves.Add(e.Append(leaf))
 	}
 	return leaves, nil
+}
+
+// Hashes returns the leaf hashes of a page, one after the other. Like [Store.ProveGrowth], it serves
+// one caller at a time.
+func (s *Store) Hashes(ctx context.Context, page uint64) (hashes []byte, err error) {
+	s.growth.Lock()
+	defer s.growth.Unlock()
+	w, err := s.look()
+	if err != nil {
+		return nil, err
+	}
+	if page < w.FirstPage || page*receipt.PageLength >= w.Size {
+		return nil, fmt.Errorf("%w: page %d", ErrUnknown, page)
+	}
+	entries, err := s.page(ctx, &w, page)
+	for _, e := range entries {
+		hash := tlog.RecordHash(e.Append(nil))
+		hashes = append(hashes, hash[:]...)
+	}
+	return hashes, err
 }
 
 // Prove returns the hashes from a receipt to the root of the tree of a size.

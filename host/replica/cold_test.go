@@ -192,10 +192,13 @@ func TestColdIsDown(t *testing.T) {
 		b.set(true)
 		m.restart()
 		m.collect(t)
-		before := w.called("ReadBlob")
+		before := m.store.Stats().Fetched
 		pass(5 * time.Minute)
-		if got := w.called("ReadBlob") - before; got > 0 {
-			t.Errorf("%d chunks were fetched again because the bucket is down", got)
+		if failed := w.nodes[1].store.Stats().FailedAudits; len(failed) > 0 {
+			t.Errorf("the node is accused because its bucket is down: %v", failed)
+		}
+		if got := m.store.Stats().Fetched - before; got > 0 {
+			t.Errorf("%d blobs were fetched again because the bucket is down", got)
 		}
 		for _, data := range all {
 			if err := read(m, data); err != nil {

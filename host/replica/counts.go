@@ -28,14 +28,26 @@ type Stats struct {
 	Lost int64
 	// Wrong counts answers of other nodes that could not be right, by node.
 	Wrong map[abi.Address]int64
+	// FailedAudits counts the copies that an audit found missing or different, by holder.
+	FailedAudits map[abi.Address]int64
 }
 
 type counts struct {
 	fetched, fetchedBytes, given, givenBytes, evicted atomic.Int64
 	damaged, repaired, checkedBytes, lost             atomic.Int64
 
-	mu    sync.Mutex
-	wrong map[abi.Address]int64
+	mu                  sync.Mutex
+	wrong, failedAudits map[abi.Address]int64
+}
+
+// add counts a node in one of c's tables.
+func (c *counts) add(table *map[abi.Address]int64, node abi.Address) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if *table == nil {
+		*table = make(map[abi.Address]int64)
+	}
+	(*table)[node]++
 }
 
 // Stats returns the counts.
@@ -51,6 +63,7 @@ func (s *Store) Stats() Stats {
 		GivenBytes: c.givenBytes.Load(), CachedBlobs: int64(blobs), CachedBytes: bytes,
 		Evicted: c.evicted.Load(), Damaged: c.damaged.Load(), Repaired: c.repaired.Load(),
 		CheckedBytes: c.checkedBytes.Load(), Lost: c.lost.Load(), Wrong: maps.Clone(c.wrong),
+		FailedAudits: maps.Clone(c.failedAudits),
 	}
 }
 
@@ -62,12 +75,7 @@ func (s *Store) accuse(ctx context.Context, node abi.Address, b Blob, err error)
 		what = "the bucket returned corrupt data"
 		node = s.cfg.Self // what is behind this node's disk is its own
 	}
-	s.counts.mu.Lock()
-	if s.counts.wrong == nil {
-		s.counts.wrong = make(map[abi.Address]int64)
-	}
-	s.counts.wrong[node]++
-	s.counts.mu.Unlock()
+	s.counts.add(&s.counts.wrong, node)
 	s.cfg.Log.WarnContext(ctx, what, "node", node, "blob", b.Digest,
 		"error", err)
 }

@@ -218,7 +218,7 @@ func (s *Store) examine(v *survey, b Blob) func(context.Context) {
 	}
 	if rank >= v.cluster.Copies {
 		// As many living nodes come before this one. They see the same order and stay.
-		s.holds.add(b.Digest, false)
+		return func(ctx context.Context) { s.release(ctx, b, living[:v.cluster.Copies]) }
 	}
 	return nil
 }

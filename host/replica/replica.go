@@ -33,6 +33,8 @@ const (
 	RepairDelayDefault = 10 * time.Minute
 	// ScrubDefault is how many bytes are read again in a second.
 	ScrubDefault = 16 << 20
+	// AuditIntervalDefault is the least time between two audits of other holders.
+	AuditIntervalDefault = 10 * time.Second
 )
 
 // Config configures a [Store]. Fields without a default are required.
@@ -66,6 +68,8 @@ type Config struct {
 	// ScrubBytesPerSecond, of which a negative number means that nothing is checked.
 	ChunkTimeout, RepairInterval, RepairDelay time.Duration
 	ScrubBytesPerSecond                       int64
+	// AuditInterval is [AuditIntervalDefault] if it is 0. A negative one disables regular audits.
+	AuditInterval time.Duration
 }
 
 func (c Config) withDefaults() (Config, error) {
@@ -78,6 +82,7 @@ func (c Config) withDefaults() (Config, error) {
 	c.ChunkTimeout = cmp.Or(c.ChunkTimeout, ChunkTimeoutDefault)
 	c.RepairInterval = cmp.Or(c.RepairInterval, RepairIntervalDefault)
 	c.RepairDelay = cmp.Or(c.RepairDelay, RepairDelayDefault)
+	c.AuditInterval = cmp.Or(c.AuditInterval, AuditIntervalDefault)
 	c.ScrubBytesPerSecond = cmp.Or(c.ScrubBytesPerSecond, ScrubDefault)
 	return c, nil
 }

@@ -16,12 +16,15 @@ const holdDelay = 200 * time.Millisecond
 const repairPauseFirst = time.Second
 
 // Run keeps the copies in order until ctx ends: it tells the log what this node has, repairs
-// what lacks copies, and checks what is on the disk.
+// what lacks copies, and checks the copies on its own disk and on other nodes.
 func (s *Store) Run(ctx context.Context) {
 	var work sync.WaitGroup
 	defer work.Wait()
 	work.Go(func() { s.tellAll(ctx) })
 	work.Go(func() { s.repairAlways(ctx) })
+	if s.cfg.AuditInterval > 0 {
+		work.Go(func() { s.auditAlways(ctx) })
+	}
 	if s.cfg.Cold != nil {
 		work.Go(func() { s.archiveAlways(ctx) })
 	}

@@ -56,6 +56,9 @@ func (s *Store) ServeRead(
 	}
 	data, total, err = s.local.ReadRange(d, offset, min(limit, blob.ChunkBytes))
 	if errors.Is(err, blob.ErrUnknown) && s.archive.has(d) {
+		if offset%blob.ChunkBytes != 0 { // an audit, which must not fill the cache
+			return s.readCold(ctx, d, offset, min(limit, auditBytes))
+		}
 		if err := s.fetch(ctx, d, blob.BytesMax, holdings.Copy); err != nil {
 			return nil, 0, err
 		}
@@ -72,6 +75,24 @@ func (s *Store) ServeRead(
 		}
 	}
 	return data, total, err
+}
+
+// readCold reads a range from the cold store. A copy that is missing there is forgotten.
+func (s *Store) readCold(
+	ctx context.Context, d abi.Digest, offset int64, limit int,
+) (data []byte, total int64, err error) {
+	b, err := s.locate(ctx, d)
+	if err != nil || offset < 0 || offset >= b.Bytes || limit <= 0 {
+		return nil, b.Bytes, err
+	}
+	data, err = s.cfg.Cold.ReadBlob(ctx, d, offset, int(min(int64(limit), b.Bytes-offset)))
+	if errors.Is(err, blob.ErrUnknown) {
+		s.archive.drop(d)
+		return nil, 0, fmt.Errorf("%w: %s", blob.ErrUnknown, d)
+	} else if err != nil {
+		return nil, 0, errColdRead
+	}
+	return data, b.Bytes, nil
 }
 
 func (s *Store) mayGive(ctx context.Context, d abi.Digest, to abi.Address) error {

@@ -121,3 +121,29 @@ func (c *base) permit(ctx context.Context, caller api.Caller, roles ...state.Rol
 		return err
 	})
 }
+
+// proposeChecked proposes a command only if it would change the state, so that strangers cannot
+// fill the log with refusals.
+func proposeChecked[B state.Body](
+	ctx context.Context, b *base, caller api.Caller, feature int, body B,
+) error {
+	if err := b.needLevel(ctx, feature); err != nil {
+		return err
+	}
+	cmd, err := state.NewCommand(state.Request{
+		Signer: caller.Address, Nonce: caller.Nonce, ExpiryMS: caller.ExpiryMS,
+	}, body)
+	if err != nil {
+		return refusal(err)
+	}
+	b.sign(cmd, caller)
+	repeated := false
+	err = b.read(ctx, func(v *state.View) (err error) {
+		repeated, err = v.CheckStudyCommand(cmd, b.Time().UnixMilli())
+		return err
+	})
+	if err == nil && !repeated {
+		_, err = proposeFor(ctx, b, caller, body)
+	}
+	return err
+}

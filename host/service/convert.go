@@ -45,7 +45,7 @@ func protoLicence(v *state.View, id abi.BrainID) *cerberusv1.Licence {
 	}
 	return &cerberusv1.Licence{
 		Owner: l.Owner[:], Route: l.Route.String(), Paid: typed.Amount(l.Paid).String(),
-		SinceMs: l.SinceMS, LockedUntilMs: l.LockedUntilMS,
+		SinceMs: l.SinceMS, LockedUntilMs: l.LockedUntilMS, NoticeEndsMs: v.NoticeEndsMS(id),
 	}
 }
 

@@ -56,7 +56,7 @@ func (b pools) SetPool(
 	if cmd == nil {
 		return nil, api.Refuse(api.InvalidArgument, "bond", "%q is not an amount", req.GetBond())
 	}
-	return &cerberusv1.SetPoolResponse{}, changePools(ctx, b.base, caller, cmd)
+	return &cerberusv1.SetPoolResponse{}, proposeChecked(ctx, b.base, caller, level.Pools, cmd)
 }
 
 // SetPoolStake implements api.Pools.
@@ -67,39 +67,15 @@ func (b pools) SetPoolStake(
 	if cmd == nil {
 		return nil, api.Refuse(api.InvalidArgument, "stake", "%q is not an amount", req.GetStake())
 	}
-	return &cerberusv1.SetPoolStakeResponse{}, changePools(ctx, b.base, caller, cmd)
+	return &cerberusv1.SetPoolStakeResponse{}, proposeChecked(ctx, b.base, caller, level.Pools, cmd)
 }
 
 // SetBrainMembers implements api.Pools.
 func (b pools) SetBrainMembers(
 	ctx context.Context, caller api.Caller, req *cerberusv1.SetBrainMembersRequest,
 ) (*cerberusv1.SetBrainMembersResponse, error) {
-	err := changePools(ctx, b.base, caller, logcmd.SetBrainMembers(req))
+	err := proposeChecked(ctx, b.base, caller, level.Pools, logcmd.SetBrainMembers(req))
 	return &cerberusv1.SetBrainMembersResponse{}, err
-}
-
-// changePools proposes a command only if it would change the state, so that strangers cannot fill
-// the log with refusals.
-func changePools[B state.Body](ctx context.Context, b *base, caller api.Caller, body B) error {
-	if err := b.needLevel(ctx, level.Pools); err != nil {
-		return err
-	}
-	cmd, err := state.NewCommand(state.Request{
-		Signer: caller.Address, Nonce: caller.Nonce, ExpiryMS: caller.ExpiryMS,
-	}, body)
-	if err != nil {
-		return refusal(err)
-	}
-	b.sign(cmd, caller)
-	repeated := false
-	err = b.read(ctx, func(v *state.View) (err error) {
-		repeated, err = v.CheckStudyCommand(cmd, b.Time().UnixMilli())
-		return err
-	})
-	if err == nil && !repeated {
-		_, err = proposeFor(ctx, b, caller, body)
-	}
-	return err
 }
 
 // Poll implements api.Pools.

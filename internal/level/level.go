@@ -88,4 +88,8 @@ const (
 	Pools = 6
 	// RegisteredWork records the work of a Plan with its registration, and scales deadlines by it.
 	RegisteredWork = 6
+	// Exams records the scores of Brains on hidden test sets.
+	Exams = 6
+	// IdleLicences records the last use of each licence, so that idle ones can be reclaimed.
+	IdleLicences = 6
 )

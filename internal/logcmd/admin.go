@@ -73,3 +73,10 @@ func SetBrainQuorum(req *cerberusv1.SetBrainQuorumRequest) *raftlogv1.SetBrainQu
 		Brain: req.GetBrain(), VerdictQuorum: req.GetVerdictQuorum(),
 	}
 }
+
+// ReclaimBrain returns the command of a call.
+func ReclaimBrain(req *cerberusv1.ReclaimBrainRequest) *raftlogv1.ReclaimBrain {
+	return &raftlogv1.ReclaimBrain{
+		Brain: req.GetBrain(), Checkpoint: req.GetCheckpoint(), Signatures: req.GetSignatures(),
+	}
+}

@@ -61,6 +61,10 @@ func administer(req any, expiryMS int64) (raftlogv1.CommandType, proto.Message) 
 		return raftlogv1.CommandType_COMMAND_TYPE_SET_POOL_STAKE, SetPoolStake(req)
 	case *cerberusv1.SetBrainMembersRequest:
 		return raftlogv1.CommandType_COMMAND_TYPE_SET_BRAIN_MEMBERS, SetBrainMembers(req)
+	case *cerberusv1.RecordScoreRequest:
+		return raftlogv1.CommandType_COMMAND_TYPE_RECORD_SCORE, RecordScore(req)
+	case *cerberusv1.EndExamRequest:
+		return raftlogv1.CommandType_COMMAND_TYPE_END_EXAM, EndExam(req)
 	}
 	return raftlogv1.CommandType_COMMAND_TYPE_UNSPECIFIED, nil
 }

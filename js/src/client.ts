@@ -86,7 +86,11 @@ export class Client implements AsyncDisposable {
   }
 
   /** Asks a Brain an encrypted question: an object, or a string if the Brain takes one text. */
-  async ask(name: string, request: string | object, options: AskOptions = {}): Promise<Result> {
+  async ask(
+    name: string,
+    request: string | object,
+    options: AskOptions & { why?: boolean | undefined } = {},
+  ): Promise<Result> {
     if (
       typeof request !== 'string' &&
       (!request || typeof request !== 'object' || Array.isArray(request))

@@ -85,8 +85,30 @@ export interface Proof {
   text: string
 }
 
+/** The reasons, largest first, that move the score of `target` from `baseline` to `score`. */
+export interface Explanation {
+  target: string
+  scale: Open<'log-odds' | 'score' | 'number'>
+  score: number
+  baseline: number
+  reasons: {
+    input: string
+    word?: string
+    value?: string
+    reference?: string
+    effect: number
+    error: number
+  }[]
+  sampled: boolean
+  refused?: number
+  unexplained?: string[]
+}
+
 /** The result of a question. */
 export interface Result {
+  /** The option `why` sets one of these two. */
+  why?: Explanation
+  why_error?: string
   task: string
   brain: string
   module: string

@@ -179,20 +179,29 @@ class Client:
         self._session().close()
 
     @overload
-    def ask(self, name: str, request: Request) -> Answer: ...
+    def ask(self, name: str, request: Request, *, why: bool = False) -> Answer: ...
     @overload
-    def ask(self, name: str, request: Frame | Series, *, errors: Errors = "raise") -> Any: ...
-    def ask(self, name: str, request: Any, *, errors: Errors = "raise") -> Any:
+    def ask(
+        self, name: str, request: Frame | Series, *, errors: Errors = "raise", why: bool = False
+    ) -> Any: ...
+    def ask(self, name: str, request: Any, *, errors: Errors = "raise", why: bool = False) -> Any:
         """Ask a Brain or a sealed list about a text or a dict, or about each row of a DataFrame.
 
         A DataFrame is answered with a DataFrame that has the same index, and so is a Series of
         values for a Brain with one input. Any other Series is one row.
+
+        With why=True, the answer to one request has an Explanation. Sealed Brains refuse that.
         """
+        options: dict[str, Any] = {"name": name, "language": self._language}
+        if why:
+            options["why"] = True
         if hasattr(request, "to_frame"):
             request = self._row_or_frame(name, request)
         if isinstance(request, str):
-            return read_answer(self._call("ask", name=name, text=request, language=self._language))
+            return read_answer(self._call("ask", text=request, **options))
         if hasattr(request, "columns") and not hasattr(request, "to_frame"):
+            if why:
+                raise UsageError("why=True takes one request, such as frame.iloc[0]")
             try:
                 return frame_of(self.rows(name, request, errors=errors), request)
             except UsageError as error:
@@ -202,7 +211,7 @@ class Client:
         if not hasattr(request, "items"):
             raise UsageError("a request is a text, a dict or a DataFrame; pass a list to rows")
         fields = plain(request)
-        return read_answer(self._call("ask", name=name, request=fields, language=self._language))
+        return read_answer(self._call("ask", request=fields, **options))
 
     def rows(
         self, name: str, table: Any, *, errors: Errors = "raise", together: bool = True
@@ -449,9 +458,11 @@ default = Client()
 
 
 @overload
-def ask(name: str, request: Request) -> Answer: ...
+def ask(name: str, request: Request, *, why: bool = False) -> Answer: ...
 @overload
-def ask(name: str, request: Frame | Series, *, errors: Errors = "raise") -> Any: ...
-def ask(name: str, request: Any, *, errors: Errors = "raise") -> Any:
+def ask(
+    name: str, request: Frame | Series, *, errors: Errors = "raise", why: bool = False
+) -> Any: ...
+def ask(name: str, request: Any, *, errors: Errors = "raise", why: bool = False) -> Any:
     """Call `Client.ask` on one shared client, which has the default node and no budget."""
-    return default.ask(name, request, errors=errors)
+    return default.ask(name, request, errors=errors, why=why)

@@ -47,6 +47,35 @@ def read_entries(answer: Mapping[str, Any]) -> tuple[Entry, ...]:
 
 
 @dataclass(frozen=True, kw_only=True)
+class Reason(Result):
+    """The effect of an input, or of a word in it, on a score. `error` is its standard error.
+
+    `value` and `reference` are texts, which are empty for a word and for a missing input.
+    """
+
+    input: str
+    word: str = ""
+    value: str = ""
+    reference: str = ""
+    effect: float
+    error: float = field(default=0.0, repr=False)
+
+
+@dataclass(frozen=True, kw_only=True)
+class Explanation(Result):
+    """The reasons, largest first, that move the score of `target` from `baseline` to `score`."""
+
+    target: str
+    scale: str
+    score: float
+    baseline: float
+    reasons: tuple[Reason, ...]
+    sampled: bool = False
+    refused: int = 0
+    unexplained: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True, kw_only=True)
 class Answer(Result):
     """A decrypted answer. Nodes could read only the `public_arguments` of its request.
 
@@ -66,16 +95,20 @@ class Answer(Result):
     brain: str = field(default="", repr=False)
     module: str = field(default="", repr=False)
     task: str = field(default="", repr=False)
+    why: Explanation | None = field(default=None, repr=False)
+    why_error: str = field(default="", repr=False)
 
 
 def read_answer(data: Mapping[str, Any]) -> Answer:
     """Return the answer in a result of `ask`, or in a row of `rows`."""
     numbers = dict(data.get("answer") or {})
     label = numbers.pop("label", None) or None  # A regression has the empty label.
-    listed: dict[str, Any] = {}
+    extra: dict[str, Any] = {}
     if "list" in data:
-        listed = {"entries": read_entries(data["answers"][0]), "price": read_cost(data)}
-    return Answer._read(data, label=label, numbers=numbers, proof=read_proof(data), **listed)
+        extra = {"entries": read_entries(data["answers"][0]), "price": read_cost(data)}
+    if why := data.get("why"):
+        extra["why"] = Explanation._read(why, reasons=tuple(map(Reason._read, why["reasons"])))
+    return Answer._read(data, label=label, numbers=numbers, proof=read_proof(data), **extra)
 
 
 def read_cost(screening: Mapping[str, Any]) -> Decimal:

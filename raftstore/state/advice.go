@@ -35,6 +35,13 @@ const (
 	causeStudyPay      = "the pay of a study is a transfer of units"
 	causeStudiesHold   = "studies hold pay"
 	causeNoParty       = "the study has no such party"
+	causeExamRows      = "the exam has another file or another number of rows"
+	causeExamScored    = "the exam already has a score of this version"
+	causeExamOpened    = "the version was registered after the exam was opened"
+	causeExamLimit     = "there are too many scores"
+	causeExamUnknown   = "the examiner has no such exam"
+	causeNumberFree    = "a licence can be reclaimed only while all numbers are taken, but one is free"
+	causeLicenceUsed   = "the licence has not been idle for 180 days"
 )
 
 // advice returns the next step for a refusal with that message, or "" if the advice of its code
@@ -63,6 +70,13 @@ func advice(message string) string {
 		{causeNoPool, "See `cerberus pool list`."},
 		{causePoolLimit, "Start more workers of an existing pool, or ask an admin to remove idle pools."},
 		{causeMemberLimit, "Remove accounts, or open the role with --anyone."},
+		{causeExamRows, "Use the file and the flags of its first run, or another name."},
+		{causeExamScored, "A score cannot change; `cerberus exam show` prints it."},
+		{causeExamOpened, "Its author may have seen the rows. Start an exam with new rows."},
+		{causeExamLimit, "Remove an exam with `cerberus exam remove`."},
+		{causeExamUnknown, "`cerberus exam show` lists all exams."},
+		{causeNumberFree, "Take it with `cerberus brain mint`."},
+		{causeLicenceUsed, "Try again then, or choose another number."},
 		{causePoolTerms, "An admin can choose them; see `cerberus network --help`."},
 		{causePoolJudges, "An admin can add nodes or admitted pools that work for other accounts."},
 		{causeNoStake, "An admin can open it with `cerberus pool stake UNITS`."},

@@ -309,6 +309,7 @@ func (c *call) activateModule(m *raftlogv1.ActivateModule) *Error {
 	}
 	switch brain.Versions[i].State {
 	case ModuleActive:
+		c.useLicence(brain.ID)
 		c.resp.Existing = true
 		return nil
 	case ModuleVerified, ModuleDraining:
@@ -325,6 +326,7 @@ func (c *call) activateModule(m *raftlogv1.ActivateModule) *Error {
 		}
 	}
 	brain.Versions[i].State = ModuleActive
+	c.useLicence(brain.ID)
 	c.putBrain(brain)
 	c.emitModule(brain.ID, &brain.Versions[i])
 	return nil

@@ -40,7 +40,7 @@ func (s *State) Check() error {
 	if err := s.checkSeals(names); err != nil {
 		return err
 	}
-	if err := cmp.Or(s.checkStudies(), s.checkPools()); err != nil {
+	if err := cmp.Or(s.checkStudies(), s.checkPools(), s.checkStanding()); err != nil {
 		return err
 	}
 	keys := map[taskKey]bool{}
@@ -86,7 +86,7 @@ func (s *State) checkCluster() error {
 		if len(s.roles)+len(s.blobs)+len(s.brains)+len(s.tasks)+len(s.conducts)+len(s.nodes)+
 			len(s.tokens)+len(s.seats)+len(s.challenges)+len(s.served)+len(s.libraries) > 0 ||
 			len(s.seals)+len(s.removedSeals)+len(s.studies) > 0 || !s.setup.IsZero() ||
-			s.totals != (Totals{}) || !s.outside.empty() {
+			s.totals != (Totals{}) || !s.outside.empty() || !s.standing.empty() {
 			return broken("there are records without a cluster id")
 		}
 		if s.policy != defaultPolicy() {

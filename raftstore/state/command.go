@@ -43,7 +43,7 @@ type Body interface {
 		*raftlogv1.Contribute | *raftlogv1.Withdraw | *raftlogv1.CheckStudy | *raftlogv1.GiveShare |
 		*raftlogv1.EndStudy | *raftlogv1.AdvanceStudies | *raftlogv1.SetPool |
 		*raftlogv1.SetPoolStake | *raftlogv1.SetBrainMembers | *raftlogv1.AssignWork |
-		*raftlogv1.RenewWork
+		*raftlogv1.RenewWork | *raftlogv1.RecordScore | *raftlogv1.EndExam | *raftlogv1.ReclaimBrain
 
 	proto.Message
 }

@@ -2,6 +2,7 @@ package state
 
 import (
 	"reflect"
+	"slices"
 	"sync"
 
 	"google.golang.org/protobuf/proto"
@@ -79,7 +80,17 @@ func commandRows() []commandRow {
 		newRow(raftlogv1.CommandType_COMMAND_TYPE_ERASE_NAMES, (*call).eraseNames, signed),
 		newRow(raftlogv1.CommandType_COMMAND_TYPE_REPLACE_NAMES, (*call).replaceNames, 0),
 		newRow(raftlogv1.CommandType_COMMAND_TYPE_REDEEM, (*call).redeem, 0),
-	}, append(studyRows(), poolRows()...)...)
+	}, slices.Concat(studyRows(), poolRows(), standingRows())...)
+}
+
+// standingRows returns the rows of the commands that change a [standing].
+func standingRows() []commandRow {
+	const exam = signed | hasDryRun
+	return []commandRow{
+		newRow(raftlogv1.CommandType_COMMAND_TYPE_RECORD_SCORE, staged((*call).recordScore), exam),
+		newRow(raftlogv1.CommandType_COMMAND_TYPE_END_EXAM, staged((*call).endExam), exam),
+		newRow(raftlogv1.CommandType_COMMAND_TYPE_RECLAIM_BRAIN, staged((*call).reclaimBrain), hasDryRun),
+	}
 }
 
 // poolRows returns the rows of the commands of pools.

@@ -83,6 +83,10 @@ func TestGoldenEntries(t *testing.T) {
 			"testdata/formats/v9/pools.txt", poolScript(), 9,
 			"sha256:3eed38df1175639344936a39b0cafa5a0ae813fe094160e194638bdeb0da2654",
 		},
+		{
+			"testdata/formats/v9/standing.txt", standingScript, 9,
+			"sha256:7850810fe4ba04769c0407ffe699b12b5e92d98b9e26f87dc6a6d5ae565cd9fb",
+		},
 	} {
 		if goldentest.Missing(g.file) {
 			writeGoldenEntries(t, g.file, g.lines)

@@ -52,7 +52,7 @@ func fuzzBases(f *testing.F) [][]byte {
 		encode(f, attestedState(f)), encode(f, clusterState(f)), encode(f, levelState(f)),
 		encode(f, libraryState(f)), encode(f, networkState(f)), encode(f, promiseState(f)),
 		encode(f, goldenStateOf(f, sealScript)), encode(f, goldenStateOf(f, studyScript())),
-		encode(f, goldenStateOf(f, poolScript())),
+		encode(f, goldenStateOf(f, poolScript())), encode(f, goldenStateOf(f, standingScript)),
 	}
 }
 
@@ -172,6 +172,7 @@ func FuzzDecode(f *testing.F) {
 	f.Add(encode(f, goldenStateOf(f, sealScript)))
 	f.Add(encode(f, goldenStateOf(f, studyScript())))
 	f.Add(encode(f, goldenStateOf(f, poolScript())))
+	f.Add(encode(f, goldenStateOf(f, standingScript)))
 	f.Add(encodeAs(f, goldenState(f), 1))
 	f.Add(encodeAs(f, attestedState(f), 2))
 	f.Fuzz(func(t *testing.T, b []byte) {

@@ -206,6 +206,7 @@ func (s *State) Restored(atMS int64, from *Frozen) {
 	}
 	s.nowMS = max(s.nowMS, atMS, from.nowMS)
 	s.network.restoredMS = s.nowMS
+	s.useAllLicences()
 	s.keepRewinds(from)
 	s.excuseAssignments(shift{s.nowMS, s.nowMS})
 	s.requests.forget(s.nowMS)

@@ -56,6 +56,7 @@ func (c *call) raiseLevel(m *raftlogv1.RaiseLevel) *Error {
 		return nil
 	}
 	c.level = level
+	c.useAllLicences()
 	c.note("raise_level", "level", level)
 	c.emit(Event{Kind: EventLevel})
 	return nil

@@ -68,6 +68,7 @@ func (c *call) transferBrain(m *raftlogv1.TransferBrain) *Error {
 	c.note("transfer_brain", "brain", id, "to", to)
 	l.Owner = to
 	c.clearMembers(id)
+	c.useLicence(id)
 	c.network.licences[id] = l
 	c.emit(Event{Kind: EventBrain, Brain: id})
 	return nil
@@ -91,6 +92,13 @@ func (c *call) releaseBrain(m *raftlogv1.ReleaseBrain) *Error {
 		}
 	}
 	c.note("release_brain", "brain", id)
+	c.surrender(id, l)
+	return nil
+}
+
+// surrender retires the Brain of a licence, and ends the licence unless tasks are open.
+func (c *call) surrender(id abi.BrainID, l Licence) {
+	delete(c.standing.usage, id)
 	l.Released = true
 	c.network.licences[id] = l
 	before := c.network.journal.size
@@ -103,24 +111,28 @@ func (c *call) releaseBrain(m *raftlogv1.ReleaseBrain) *Error {
 	if n := c.network.journal.size; n > before {
 		c.resp.Fence = Index(n) // as [call.book] does
 	}
-	return nil
 }
 
-// checkLockEnded looks for the end of a lock in a checkpoint that more than half of the voters
-// signed: log time is what the leader says.
+// checkpointTime returns the time of a checkpoint that more than half of the voters signed. Unlike
+// log time, it does not depend on the leader.
+func (s *State) checkpointTime(text string, signatures [][]byte) (int64, error) {
+	at, err := receipt.ParseCheckpoint(text)
+	if err != nil {
+		return 0, err
+	}
+	if at.Cluster != s.clusterID {
+		return 0, receipt.ErrVerify
+	}
+	return at.AtMS, at.Check(signatures, s.voterList())
+}
+
+// checkLockEnded requires a checkpoint from after the end of a lock.
 func (c *call) checkLockEnded(lockedUntilMS int64, m *raftlogv1.ReleaseBrain) *Error {
-	at, err := receipt.ParseCheckpoint(string(m.GetCheckpoint()))
-	if err == nil && at.Cluster != c.clusterID {
-		err = receipt.ErrVerify
-	}
-	if err == nil {
-		err = at.Check(m.GetSignatures(), c.voterList())
-	}
-	switch {
+	switch atMS, err := c.checkpointTime(string(m.GetCheckpoint()), m.GetSignatures()); {
 	case err != nil:
 		return refuse(CodeLicenceLocked, "checkpoint",
 			"no checkpoint of this cluster shows that the lock has ended: %s", err)
-	case at.AtMS < lockedUntilMS:
+	case atMS < lockedUntilMS:
 		return refuse(CodeLicenceLocked, "brain", "the units are still locked")
 	}
 	return nil
@@ -142,6 +154,7 @@ func (s *State) voterList() []abi.Address {
 func (c *call) endLicence(id abi.BrainID) {
 	l := c.network.licences[id]
 	delete(c.network.licences, id)
+	delete(c.standing.usage, id)
 	if l.Route == RouteStake {
 		c.payBack(l.Owner, l.Paid, potLocked)
 		c.enter(receipt.Receipt{Kind: receipt.Release, Brain: id, Amount: l.Paid},

@@ -44,10 +44,10 @@ func (o *outside) empty() bool {
 	return o.stake == 0 && len(o.pools)+len(o.members)+len(o.outsourced)+len(o.assignments) == 0
 }
 
-// code codes the section after that of studies. It is left out if it is empty, because version 9
-// was in use before there were pools.
-func (o *outside) code(c *coder) {
-	if c.version < snapshotPools || (c.reading && !c.more()) || (!c.reading && o.empty()) {
+// code codes the section after that of studies. It is only needed if it or a later section is not
+// empty, because version 9 was in use before there were pools.
+func (o *outside) code(c *coder, needed bool) {
+	if c.version < snapshotPools || (c.reading && !c.more()) || (!c.reading && !needed) {
 		return
 	}
 	byID := func(a, b abi.TaskID) int { return bytes.Compare(a[:], b[:]) }
@@ -57,7 +57,7 @@ func (o *outside) code(c *coder) {
 	codeTable(c, "outsourced tasks", &o.outsourced, TasksMax,
 		func(c *coder, id *abi.TaskID, _ *struct{}) { c.fixed(id[:]) }, byID)
 	codeTable(c, "assignments", &o.assignments, TasksMax, codeAssignments, byID)
-	if o.empty() {
+	if c.reading && o.empty() && !c.more() {
 		c.failf("the section of pools is empty")
 	}
 }

@@ -32,6 +32,7 @@ func poolScript() string {
 func poolSeeds(t testing.TB) (list []*raftlogv1.Command) {
 	x := runScript(t, poolScript())
 	for _, line := range []string{
+		"score by=Alice", "end-exam by=Alice salt=s", "reclaim by=Pat checkpoint=1 signers=J1",
 		"pool by=Alice who=A", "pool by=Pat who=R roles=m brain=1 bond=100", "stake by=Alice amount=0",
 		"members by=Bob close=yes add=Eve remove=Pat", assignP + " task=queued", "renew by=n0 who=P,A",
 		"report by=n0 who=P task=t output=right", "report-proof by=n0 who=P task=proving bundle=b1",

@@ -42,6 +42,7 @@ func (s *State) rewind(toMS int64) {
 	s.rewindContent(by)
 	s.rewindStudies(by)
 	s.rewindBooks(by)
+	s.rewindStanding(by)
 }
 
 // rewindRequests keeps the requests that were signed for the wrong time, which would become valid

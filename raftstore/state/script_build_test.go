@@ -30,6 +30,8 @@ func (x *script) build(verb string, f fields) (*raftlogv1.Command, error) {
 	switch verb {
 	case "pool", "stake", "members", "assign", "renew", "report", "report-proof", "verdict":
 		return x.buildPool(verb, f, r)
+	case "score", "end-exam", "reclaim":
+		return x.buildStanding(verb, f, r)
 	case "bootstrap":
 		return NewCommand(r, &raftlogv1.Bootstrap{
 			ClusterId: f["cluster"], Admin: x.address(f["admin"]), Node: x.address(f["node"]),

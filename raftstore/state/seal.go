@@ -110,6 +110,7 @@ func (c *call) publishSeal(m *raftlogv1.PublishSeal) *Error {
 		c.removedSeals = slices.Delete(slices.Clone(c.removedSeals), removed, removed+1)
 	}
 	c.replaceSeal(old, next)
+	c.useLicence(next.Brain)
 	c.resp.Brain = next.Brain
 	return nil
 }
@@ -231,11 +232,16 @@ func (c *call) removeSeal(m *raftlogv1.RemoveSeal) *Error {
 		return err
 	}
 	c.note("remove_seal", "name", old.Name, "author", old.Author)
+	c.dropSeal(old)
+	return nil
+}
+
+// dropSeal removes a seal and remembers its last record.
+func (c *call) dropSeal(old *Seal) {
 	kept := c.removedSeals[max(0, len(c.removedSeals)+1-RemovedSealsMax):]
 	c.removedSeals = append(slices.Clip(kept),
 		removedSeal{name: old.Name, author: old.Author, serial: old.Serial, record: old.Record})
 	c.replaceSeal(old, nil)
-	return nil
 }
 
 // replaceSeal puts next in the place of old; either may be nil. A price moves with its seal.

@@ -53,6 +53,7 @@ type image struct {
 	sealed    sealImage
 	studies   []studyImage
 	outside   outside
+	standing  standing
 	clusterImage
 }
 
@@ -76,7 +77,7 @@ func (f *Frozen) image() *image {
 	im := &image{
 		index: f.index, nowMS: f.nowMS, clusterID: f.clusterID, policy: f.policy,
 		setup: f.setup, totals: f.totals, trial: f.trial, audit: f.audit,
-		network: f.network, studies: f.studyImages(), outside: f.outside,
+		network: f.network, studies: f.studyImages(), outside: f.outside, standing: f.standing,
 		accounts: sortedAccounts(f.roles),
 		blobs:    make([]*Blob, 0, len(f.blobs)),
 		brains:   make([]*Brain, 0, len(f.brains)),
@@ -130,7 +131,7 @@ func compareRequests(a, b request) int {
 // [Level] is ErrLevel as well.
 func Decode(r io.Reader) (*State, error) {
 	c := newDecoder(r)
-	im := &image{network: newNetwork(), outside: newOutside()}
+	im := &image{network: newNetwork(), outside: newOutside(), standing: newStanding()}
 	im.code(c)
 	if err := c.finish(); err != nil {
 		return nil, err
@@ -143,6 +144,7 @@ func Decode(r io.Reader) (*State, error) {
 	s.index, s.nowMS, s.clusterID, s.policy = im.index, im.nowMS, im.clusterID, im.policy
 	s.setup, s.totals, s.trial, s.audit = im.setup, im.totals, im.trial, im.audit
 	s.network, s.outside, s.level = im.network, im.outside, levelOf(c.version)
+	s.standing = im.standing
 	for _, k := range im.conducts {
 		s.conducts[k.Address] = k
 	}
@@ -254,10 +256,11 @@ func (im *image) code(c *coder) {
 	}
 	im.network.code(c)
 	im.trial.code(c)
-	pools := c.version >= snapshotPools && !im.outside.empty()
+	pools := c.version >= snapshotPools && (!im.outside.empty() || !im.standing.empty())
 	im.sealed.code(c, len(im.studies) > 0 || pools)
 	codeStudies(c, &im.studies, pools)
-	im.outside.code(c)
+	im.outside.code(c, pools)
+	im.standing.code(c)
 }
 
 // pointer makes the function of a record serve a list of pointers to it.

@@ -339,6 +339,9 @@ func TestGoldenSnapshots(t *testing.T) {
 		{"testdata/formats/v9/state.bin", 9, goldenStateOf(t, studyScript()+raiseTo6), Counts{
 			Accounts: 6, Blobs: 29, Requests: 5, Nodes: 2,
 		}},
+		{"testdata/formats/v9/standing.bin", 9, goldenStateOf(t, standingScript), Counts{
+			Accounts: 7, Blobs: 6, Brains: 1, Requests: 23, Nodes: 4,
+		}},
 		{"testdata/formats/v9/pools.bin", 9, goldenStateOf(t, poolScript()), Counts{
 			Accounts: 7, Blobs: 9, Brains: 1, Tasks: 7, Queued: 2, Running: 1, Requests: 62,
 			Proving: 1, Proved: 1, Conducts: 3, Nodes: 4, Seats: 3,

@@ -46,8 +46,9 @@ type State struct {
 	studies       map[abi.Digest]*Study
 	contributions map[abi.Digest][]*Contribution
 
-	network network
-	outside outside
+	network  network
+	outside  outside
+	standing standing
 
 	trial trial
 
@@ -139,6 +140,7 @@ func New() *State {
 		seals:      map[string]*Seal{},
 		network:    newNetwork(),
 		outside:    newOutside(),
+		standing:   newStanding(),
 		derived:    newDerived(),
 
 		studies: map[abi.Digest]*Study{}, contributions: map[abi.Digest][]*Contribution{},
@@ -332,7 +334,8 @@ func (s *State) Freeze() *Frozen {
 		challenges: maps.Clone(s.challenges), served: maps.Clone(s.served), trial: s.trial,
 		audit:     auditLog{s.audit.latest, slices.Clip(s.audit.records)},
 		libraries: maps.Clone(s.libraries), network: s.network.clone(), outside: s.outside.clone(),
-		seals: maps.Clone(s.seals), removedSeals: s.removedSeals,
+		standing: s.standing.clone(),
+		seals:    maps.Clone(s.seals), removedSeals: s.removedSeals,
 		studies: maps.Clone(s.studies), contributions: cloneContributions(s.contributions),
 	}
 }
@@ -362,6 +365,7 @@ type Frozen struct {
 	libraries  map[string]*Library
 	network    network
 	outside    outside
+	standing   standing
 
 	seals        map[string]*Seal
 	removedSeals []removedSeal

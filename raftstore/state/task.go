@@ -66,6 +66,7 @@ func (c *call) queueTask(t *Task, m *raftlogv1.SubmitTask) *Error {
 		c.keys[taskKey{t.Client, t.IdempotencyKey}] = t.ID
 	}
 	c.bookWork(t)
+	c.useLicence(t.Brain)
 	c.countUnfetched(t, 1)
 	if m.GetOutsource() && !m.GetProofLater() && !m.GetDetached() {
 		c.outsource(t)

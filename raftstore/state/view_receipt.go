@@ -30,6 +30,9 @@ func (v *View) Receipts() Receipts {
 	}
 }
 
+// PageRoots returns the roots of all sealed pages. The caller must not change them.
+func (v *View) PageRoots() []abi.Digest { return slices.Clip(v.s.network.journal.roots) }
+
 // OpenReceipts returns the receipts that are in no sealed page, the first of which has the number
 // [Receipts.Sealed]. The caller must not change them.
 func (v *View) OpenReceipts() []*receipt.Entry { return slices.Clip(v.s.network.journal.open) }

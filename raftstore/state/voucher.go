@@ -37,6 +37,7 @@ func (c *call) redeem(m *raftlogv1.Redeem) *Error {
 	if full := c.fullPrice(v); full > 0 {
 		p = c.payCalls(client, v, full/v.Count, order.Prorate(full, m.GetUsed(), v.Count))
 	}
+	c.useLicence(id)
 	c.resp.Brain = id
 	c.book(receipt.Receipt{
 		Kind: receipt.Calls, Refund: p.refund, Brain: id, Module: v.Subject, Node: c.signer, Work: work,

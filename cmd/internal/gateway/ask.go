@@ -27,6 +27,8 @@ type Question struct {
 	Language string
 	// Consent, if not nil, takes the place of a price limit that the options do not set.
 	Consent *Consent
+	// Why adds an explanation. A Brain that gives none is not asked.
+	Why bool
 }
 
 // Answer is the result of a Question.
@@ -38,6 +40,9 @@ type Answer struct {
 	Proof     Proof  `json:"proof"`
 	// NotFor has the author's limits of use.
 	NotFor string `json:"not_for,omitempty"`
+	// Why is the explanation that the Question asked for, and WhyError the cause if there is none.
+	Why      *client.Explanation `json:"why,omitempty"`
+	WhyError string              `json:"why_error,omitempty"`
 	// Source is the Brain that answered.
 	Source *client.Brain `json:"-"`
 }
@@ -62,11 +67,31 @@ func NotFor(b *client.Brain, language string) string {
 
 // Ask answers a question, verified as the options say.
 func (g *Gateway) Ask(ctx context.Context, q Question) (*Answer, error) {
+	a, err := g.ask(ctx, q)
+	if err == nil && q.Why {
+		request, _ := q.request(a.Source.Manifest()) // ask has checked it
+		a.Explain(ctx, request)
+	}
+	return a, err
+}
+
+// Explain sets Why or WhyError. A failure must not lose the answer, which may have been paid for.
+func (a *Answer) Explain(ctx context.Context, request []byte) {
+	var err error
+	if a.Why, err = a.Source.Explain(ctx, request); err != nil {
+		a.WhyError = err.Error()
+	}
+}
+
+func (g *Gateway) ask(ctx context.Context, q Question) (*Answer, error) {
 	ctx, finish := g.watch(ctx)
 	var answer *Answer
 	var paid typed.Amount
 	err := g.withBrain(ctx, q.Name, q.Module, func(b *client.Brain) (bool, error) {
 		request, err := q.request(b.Manifest())
+		if err == nil && q.Why {
+			err = b.CanExplain()
+		}
 		if err != nil {
 			return false, err
 		}

@@ -38,62 +38,55 @@ done:
 
 // func neonBiasedCentre(dst, src []uint64, from, edge uint64, f *neonField)
 TEXT ·neonBiasedCentre(SB), NOSPLIT, $0-72
-	MOVD edge+56(FP), R26
+	MOVD f+64(FP), R26
+	MOVD neonField_bias(R26), R26
 	VDUP R26, V0.D2
 	MOVD from+48(FP), R26
 	VDUP R26, V1.D2
-	MOVD f+64(FP), R26
-	MOVD neonField_bias(R26), R26
+	MOVD edge+56(FP), R26
 	VDUP R26, V2.D2
+	WORD $0x6ee18401 // sub v1.2d, v0.2d, v1.2d
 	MOVD dst_base+0(FP), R0
 	MOVD src_base+24(FP), R1
 	MOVD src_len+32(FP), R2
 	CBZ R2, done
-loop4:
+loop5:
 	FLDPQ 0(R1), (F3, F4)
 	FLDPQ 32(R1), (F5, F6)
 	FLDPQ 64(R1), (F7, F8)
 	FLDPQ 96(R1), (F9, F10)
 	ADD $128, R1
-	WORD $0x4ee03c6b // cmge v11.2d, v3.2d, v0.2d
-	WORD $0x4ee03c8c // cmge v12.2d, v4.2d, v0.2d
-	WORD $0x4ee03cad // cmge v13.2d, v5.2d, v0.2d
-	WORD $0x4ee03cce // cmge v14.2d, v6.2d, v0.2d
-	WORD $0x4ee03cef // cmge v15.2d, v7.2d, v0.2d
-	WORD $0x4ee03d10 // cmge v16.2d, v8.2d, v0.2d
-	WORD $0x4ee03d31 // cmge v17.2d, v9.2d, v0.2d
-	WORD $0x4ee03d52 // cmge v18.2d, v10.2d, v0.2d
-	WORD $0x4e211d6b // and v11.16b, v11.16b, v1.16b
-	WORD $0x4e211d8c // and v12.16b, v12.16b, v1.16b
-	WORD $0x4e211dad // and v13.16b, v13.16b, v1.16b
-	WORD $0x4e211dce // and v14.16b, v14.16b, v1.16b
-	WORD $0x4e211def // and v15.16b, v15.16b, v1.16b
-	WORD $0x4e211e10 // and v16.16b, v16.16b, v1.16b
-	WORD $0x4e211e31 // and v17.16b, v17.16b, v1.16b
-	WORD $0x4e211e52 // and v18.16b, v18.16b, v1.16b
-	WORD $0x6eeb8463 // sub v3.2d, v3.2d, v11.2d
-	WORD $0x6eec8484 // sub v4.2d, v4.2d, v12.2d
-	WORD $0x6eed84a5 // sub v5.2d, v5.2d, v13.2d
-	WORD $0x6eee84c6 // sub v6.2d, v6.2d, v14.2d
-	WORD $0x6eef84e7 // sub v7.2d, v7.2d, v15.2d
-	WORD $0x6ef08508 // sub v8.2d, v8.2d, v16.2d
-	WORD $0x6ef18529 // sub v9.2d, v9.2d, v17.2d
-	WORD $0x6ef2854a // sub v10.2d, v10.2d, v18.2d
-	WORD $0x4ee28463 // add v3.2d, v3.2d, v2.2d
-	WORD $0x4ee28484 // add v4.2d, v4.2d, v2.2d
-	WORD $0x4ee284a5 // add v5.2d, v5.2d, v2.2d
-	WORD $0x4ee284c6 // add v6.2d, v6.2d, v2.2d
-	WORD $0x4ee284e7 // add v7.2d, v7.2d, v2.2d
-	WORD $0x4ee28508 // add v8.2d, v8.2d, v2.2d
-	WORD $0x4ee28529 // add v9.2d, v9.2d, v2.2d
-	WORD $0x4ee2854a // add v10.2d, v10.2d, v2.2d
+	WORD $0x4ee23c6b // cmge v11.2d, v3.2d, v2.2d
+	WORD $0x4ee23c8c // cmge v12.2d, v4.2d, v2.2d
+	WORD $0x4ee23cad // cmge v13.2d, v5.2d, v2.2d
+	WORD $0x4ee23cce // cmge v14.2d, v6.2d, v2.2d
+	WORD $0x4ee23cef // cmge v15.2d, v7.2d, v2.2d
+	WORD $0x4ee23d10 // cmge v16.2d, v8.2d, v2.2d
+	WORD $0x4ee23d31 // cmge v17.2d, v9.2d, v2.2d
+	WORD $0x4ee23d52 // cmge v18.2d, v10.2d, v2.2d
+	WORD $0x6e601c2b // bsl v11.16b, v1.16b, v0.16b
+	WORD $0x6e601c2c // bsl v12.16b, v1.16b, v0.16b
+	WORD $0x6e601c2d // bsl v13.16b, v1.16b, v0.16b
+	WORD $0x6e601c2e // bsl v14.16b, v1.16b, v0.16b
+	WORD $0x6e601c2f // bsl v15.16b, v1.16b, v0.16b
+	WORD $0x6e601c30 // bsl v16.16b, v1.16b, v0.16b
+	WORD $0x6e601c31 // bsl v17.16b, v1.16b, v0.16b
+	WORD $0x6e601c32 // bsl v18.16b, v1.16b, v0.16b
+	WORD $0x4eeb8463 // add v3.2d, v3.2d, v11.2d
+	WORD $0x4eec8484 // add v4.2d, v4.2d, v12.2d
+	WORD $0x4eed84a5 // add v5.2d, v5.2d, v13.2d
+	WORD $0x4eee84c6 // add v6.2d, v6.2d, v14.2d
+	WORD $0x4eef84e7 // add v7.2d, v7.2d, v15.2d
+	WORD $0x4ef08508 // add v8.2d, v8.2d, v16.2d
+	WORD $0x4ef18529 // add v9.2d, v9.2d, v17.2d
+	WORD $0x4ef2854a // add v10.2d, v10.2d, v18.2d
 	FSTPQ (F3, F4), 0(R0)
 	FSTPQ (F5, F6), 32(R0)
 	FSTPQ (F7, F8), 64(R0)
 	FSTPQ (F9, F10), 96(R0)
 	ADD $128, R0
 	SUBS $16, R2
-	BGT loop4
+	BGT loop5
 done:
 	RET
 

@@ -36,6 +36,7 @@ func (r *run) begin() {
 			go m.keep(nil)
 		}
 	}
+	r.work.Go(func() { r.auditStorage(founders[:2]) })
 	r.work.Go(func() {
 		if !r.setUp(founders) {
 			return

@@ -122,6 +122,10 @@ func (r *run) do() Report {
 	r.work.Go(r.backUp)
 	r.work.Wait()
 	rest := r.comeToRest()
+	if r.plan.isCrowded() && r.ctx.Err() == nil {
+		r.reclaim()
+		r.comeToRest()
+	}
 	if r.ctx.Err() == nil {
 		r.judge.conclude()
 	}

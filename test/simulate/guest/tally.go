@@ -97,6 +97,10 @@ func (t *tally) visit(cmd *raftlogv1.Command, resp state.Response) error {
 		number, _ := resp.Receipt()
 		t.vouchers[number] = order{abi.Address(m.GetPayer()), (m.GetUsed() >> 32) * blockPrice}
 		t.moves++
+	case raftlogv1.CommandType_COMMAND_TYPE_RECLAIM_BRAIN:
+		if _, refunded := resp.Receipt(); refunded {
+			t.moves++
+		}
 	case raftlogv1.CommandType_COMMAND_TYPE_ACT:
 		m := &raftlogv1.Act{}
 		if err := proto.Unmarshal(cmd.GetBody(), m); err != nil {

@@ -59,6 +59,7 @@ func (r *run) openBooks() {
 	}
 	close(r.trades)
 	r.work.Go(r.backNodes)
+	r.work.Go(r.holdExams)
 	if r.plan.hasPools() {
 		r.work.Go(r.openPools)
 	} else {

@@ -134,6 +134,9 @@ func (s *search) files(t *table, f *fitted, w *writer, dots bool) *draft {
 		notFor = gridLimits
 	}
 	d.about = t.client.about(s.options.Name, notFor)
+	if !s.options.Sealed && t.client.statesRanges() {
+		t.addReferences(d.about)
+	}
 	m := d.manifest
 	if dots {
 		m.Inputs[0].Packing = abi.PackCoeffs

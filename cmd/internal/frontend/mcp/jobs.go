@@ -3,6 +3,7 @@ package mcp
 import (
 	"context"
 	"errors"
+	"fmt"
 	"math"
 	"slices"
 	"strings"
@@ -45,11 +46,13 @@ type description struct {
 
 // answer is the untrusted part of ask's result.
 type answer struct {
-	Answer    client.Answer     `json:"answer"`
-	LabelName string            `json:"label_name,omitempty"`
-	NotFor    string            `json:"not_for"`
-	InClear   map[string]string `json:"sent_in_clear"`
-	Notices   []string          `json:"notices,omitempty"`
+	Answer    client.Answer       `json:"answer"`
+	LabelName string              `json:"label_name,omitempty"`
+	NotFor    string              `json:"not_for"`
+	InClear   map[string]string   `json:"sent_in_clear"`
+	Notices   []string            `json:"notices,omitempty"`
+	Why       *client.Explanation `json:"why,omitempty"`
+	WhyError  string              `json:"why_error,omitempty"`
 }
 
 // passage is an entry of search's result.
@@ -148,7 +151,7 @@ func (s *server) ask(a arguments) (job, error) {
 		if d.Module != a.Module { // the check above would say nothing about the module that is asked
 			return reply{}, refusef(gateway.CodeModule, adviceModule)
 		}
-		q := gateway.Question{Name: a.Name, Module: a.Module, Request: request}
+		q := gateway.Question{Name: a.Name, Module: a.Module, Request: request, Why: a.Why}
 		if d.List != nil {
 			return s.lookUp(ctx, q)
 		}
@@ -160,7 +163,7 @@ func (s *server) ask(a arguments) (job, error) {
 			err = hiddenError{err}
 		}
 		return r, err
-	}, "ask", a.Name, a.Module, canonical)
+	}, "ask", a.Name, a.Module, canonical, fmt.Sprint(a.Why))
 	j.once, j.timeout = true, gateway.BootstrapTimeout
 	return j, nil
 }
@@ -206,7 +209,10 @@ func answered(a *gateway.Answer) reply {
 	if inClear == nil {
 		inClear = map[string]string{}
 	}
-	r.Untrusted = answer{a.Answer, a.LabelName, a.NotFor, inClear, a.Notices}
+	if a.Why != nil {
+		a.Why.Reasons = a.Why.Top()
+	}
+	r.Untrusted = answer{a.Answer, a.LabelName, a.NotFor, inClear, a.Notices, a.Why, a.WhyError}
 	sealed := a.Attestation.State == client.AttestationMembers
 	if p := a.Precision; p != nil && p.Label == client.LabelOpen && sealed {
 		r.Advice = "The scores are so close that their rounding may have changed this label. Do not " +

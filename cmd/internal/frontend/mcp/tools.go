@@ -7,6 +7,7 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
+	"iter"
 	"maps"
 	"slices"
 	"strings"
@@ -23,7 +24,7 @@ type property struct {
 	Enum        []string `json:"enum,omitempty"`
 }
 
-// tool is one of the fixed tools. All of its arguments are required.
+// tool is one of the fixed tools. Its arguments are required, except for booleans.
 type tool struct {
 	name, description string
 	arguments         map[string]property
@@ -39,6 +40,7 @@ type arguments struct {
 	Name     string          `json:"name"`
 	Module   string          `json:"module"`
 	Request  json.RawMessage `json:"request"`
+	Why      bool            `json:"why"`
 	Library  string          `json:"library"`
 	Question string          `json:"question"`
 }
@@ -68,6 +70,7 @@ func (s *server) tools() []tool {
 		arguments: map[string]property{
 			"name": name, "module": text("The module from describe, sha256:..."),
 			"request": {Type: "object", Description: "Must match the schema from describe."},
+			"why":     {Type: "boolean", Description: "Also return the main reasons for the answer."},
 		},
 		pays: true,
 		job:  s.ask,
@@ -87,7 +90,14 @@ func (s *server) tools() []tool {
 	})
 }
 
-func (t tool) names() []string { return slices.Sorted(maps.Keys(t.arguments)) }
+// names returns those of the required arguments.
+func (t tool) names() []string { return t.required(maps.Keys(t.arguments)) }
+
+// required sorts names, and removes those of optional arguments.
+func (t tool) required(names iter.Seq[string]) []string {
+	return slices.DeleteFunc(slices.Sorted(names),
+		func(name string) bool { return t.arguments[name].Type == "boolean" })
+}
 
 func (t tool) definition() *sdk.Tool {
 	return &sdk.Tool{
@@ -107,12 +117,12 @@ func (t tool) prepare(raw json.RawMessage) (job, error) {
 		strings.Join(t.names(), ", "))
 	var given map[string]json.RawMessage
 	err := json.Unmarshal(raw, &given)
-	if err != nil || !slices.Equal(slices.Sorted(maps.Keys(given)), t.names()) {
+	if err != nil || !slices.Equal(t.required(maps.Keys(given)), t.names()) {
 		return job{}, usagef("%s", takes)
 	}
 	var a arguments
 	if json.Unmarshal(raw, &a) != nil {
-		return job{}, usagef("%s Each is a string, except for the request of ask.", takes)
+		return job{}, usagef("%s Each is a string, except for the request of ask and its optional why.", takes)
 	}
 	return t.job(a)
 }

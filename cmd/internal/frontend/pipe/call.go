@@ -32,6 +32,7 @@ type Call struct {
 
 	Request json.RawMessage `json:"request"`
 	Text    *string         `json:"text"`
+	Why     bool            `json:"why"`
 
 	Table    string            `json:"table"`
 	Together *bool             `json:"together"`
@@ -76,7 +77,7 @@ func signatures() map[string]signature {
 		"cancel":   {"call", "finish"},
 		"find":     {"", "words limit language"},
 		"describe": {"name", "language"},
-		"ask":      {"name", "request text module language"},
+		"ask":      {"name", "request text module language why"},
 		"rows":     {"name table", "module language together columns ignore decimal strict progress"},
 		"screen":   {"name keys", "module columns record threshold"},
 		"search":   {"name text", ""},

@@ -29,12 +29,14 @@ func (h Calls) Handle(ctx context.Context, c *Call) (any, error) {
 	case "describe":
 		return result(g.Describe(ctx, gateway.DescribeRequest{Name: c.Name, Language: c.Language}))
 	case "ask":
-		q := gateway.Question{Name: c.Name, Module: c.Module, Language: c.Language, Request: c.Request}
+		q := gateway.Question{
+			Name: c.Name, Module: c.Module, Language: c.Language, Request: c.Request, Why: c.Why,
+		}
 		if c.Text != nil {
 			q.Request, q.Literal = []byte(*c.Text), true
 		}
 		answer, err := g.Ask(ctx, q)
-		if gateway.IsList(err) {
+		if gateway.IsList(err) && !c.Why {
 			return result(g.LookUp(ctx, q))
 		}
 		return result(answer, err)

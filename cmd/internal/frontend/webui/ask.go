@@ -14,7 +14,8 @@ func (s *Server) askSection() section {
 		name: "ask", show: s.showAsk,
 		calls: map[string]handler{
 			"POST /view/form": s.reshape, "POST /ask": s.postAsk, "POST /ask/again/{id}": s.askAgain,
-			"POST /ask/table": s.postTable, "POST /ask/columns": s.postColumns,
+			"POST /ask/why/{id}": s.explainAnswer,
+			"POST /ask/table":    s.postTable, "POST /ask/columns": s.postColumns,
 			"POST /ask/rows": s.postRows, "POST /list/ask": s.postList,
 			"POST /list/table": s.postListTable, "POST /list/columns": s.postListColumns,
 			"POST /list/rows": s.postListRows, "POST /list/alone/{id}": s.postOneNode,

@@ -21,6 +21,7 @@ type brainKeeper interface {
 	Brains(ctx context.Context) ([]*cerberusv1.Brain, error)
 	Summaries(ctx context.Context, language string) ([]client.Summary, error)
 	Seals(ctx context.Context, language string) ([]gateway.Sealed, error)
+	Exams(ctx context.Context) ([]client.Exam, error)
 	// learn looks for what Brains say about themselves, and does not wait for long.
 	learn(ctx context.Context, brains []*cerberusv1.Brain)
 	// said is what was learned; nil for nothing.
@@ -46,6 +47,9 @@ func (r brainReader) Seals(ctx context.Context, language string) ([]gateway.Seal
 	return gateway.Seals(ctx, r.client, language)
 }
 
+// Exams lists those of the cluster.
+func (r brainReader) Exams(ctx context.Context) ([]client.Exam, error) { return r.client.Exams(ctx) }
+
 func (r brainReader) said(b *cerberusv1.Brain) schema {
 	if d := r.ask.known(b); d != nil {
 		return d
@@ -68,6 +72,9 @@ type brainsView struct {
 	More   bool
 	// Priced and Owned tell that there is something to say in these columns.
 	Priced, Owned bool
+	// MoreExams reports that Exams is incomplete.
+	Exams     []client.Exam
+	MoreExams bool
 }
 
 // brainRow is a Brain as the list has it.
@@ -157,6 +164,11 @@ func (s *Server) showBrains(v *visit) (part, error) {
 		return s.showBrain(v, name)
 	}
 	out, err := s.findBrains(v, "")
+	if err != nil {
+		return part{}, err
+	}
+	exams, err := s.brains.Exams(v.Context())
+	out.Exams, out.MoreExams = exams[:min(len(exams), rowsMax)], len(exams) > rowsMax
 	return part{template: "brains", data: out}, err
 }
 

@@ -51,6 +51,12 @@ func (f fakeBrains) Summaries(ctx context.Context, language string) ([]client.Su
 
 func (f fakeBrains) Seals(context.Context, string) ([]gateway.Sealed, error) { return nil, nil }
 
+func (f fakeBrains) Exams(context.Context) ([]client.Exam, error) {
+	return []client.Exam{{Name: "hidden-set", Rows: 4, Scores: []client.ExamScore{
+		{Brain: "entrant", Right: 2, Accuracy: .5, Low: .15, High: .85},
+	}}}, nil
+}
+
 func (f fakeBrains) learn(context.Context, []*cerberusv1.Brain) {}
 
 func (f fakeBrains) said(*cerberusv1.Brain) schema {
@@ -78,7 +84,8 @@ func TestBrainList(t *testing.T) {
 	for _, v.lang = range languages {
 		_, page := v.call("GET /view/brains", nil)
 		if n := strings.Count(page, `href="#/brains?brain=`); n != 100 ||
-			strings.Contains(page, "<img") || strings.Contains(page, "retired") {
+			strings.Contains(page, "<img") || strings.Contains(page, "retired") ||
+			!strings.Contains(page, "<b>50.0 %</b> <small>15.0–85.0") {
 			t.Errorf("%d Brains: %s", n, page)
 		}
 	}

@@ -83,6 +83,7 @@ func templates(w words) (map[string]*template.Template, error) {
 			"t":       func(key string, values ...any) string { return w.text(lang, key, values...) },
 			"size":    size,
 			"percent": percent,
+			"tenths":  func(share float64) string { return fmt.Sprintf("%.1f", 100*share) },
 			"lang":    func() string { return lang },
 			"when":    func(ms int64) string { return when(lang, ms) },
 			"day":     func(ms int64) string { return day(lang, ms) },

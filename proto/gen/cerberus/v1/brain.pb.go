@@ -398,6 +398,8 @@ type Licence struct {
 	SinceMs int64  `protobuf:"varint,4,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`
 	// When a staked licence can be released; 0 for the others.
 	LockedUntilMs int64 `protobuf:"varint,5,opt,name=locked_until_ms,json=lockedUntilMs,proto3" json:"locked_until_ms,omitempty"`
+	// When the licence can be reclaimed unless it is used before; 0 if it has no notice.
+	NoticeEndsMs  int64 `protobuf:"varint,6,opt,name=notice_ends_ms,json=noticeEndsMs,proto3" json:"notice_ends_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -463,6 +465,13 @@ func (x *Licence) GetSinceMs() int64 {
 func (x *Licence) GetLockedUntilMs() int64 {
 	if x != nil {
 		return x.LockedUntilMs
+	}
+	return 0
+}
+
+func (x *Licence) GetNoticeEndsMs() int64 {
+	if x != nil {
+		return x.NoticeEndsMs
 	}
 	return 0
 }
@@ -1308,13 +1317,14 @@ const file_cerberus_v1_brain_proto_rawDesc = "" +
 	"\x06miners\x18\b \x01(\rR\x06miners\x12\x1e\n" +
 	"\n" +
 	"validators\x18\t \x01(\rR\n" +
-	"validators\"\x8c\x01\n" +
+	"validators\"\xb2\x01\n" +
 	"\aLicence\x12\x14\n" +
 	"\x05owner\x18\x01 \x01(\fR\x05owner\x12\x14\n" +
 	"\x05route\x18\x02 \x01(\tR\x05route\x12\x12\n" +
 	"\x04paid\x18\x03 \x01(\tR\x04paid\x12\x19\n" +
 	"\bsince_ms\x18\x04 \x01(\x03R\asinceMs\x12&\n" +
-	"\x0flocked_until_ms\x18\x05 \x01(\x03R\rlockedUntilMs\"g\n" +
+	"\x0flocked_until_ms\x18\x05 \x01(\x03R\rlockedUntilMs\x12$\n" +
+	"\x0enotice_ends_ms\x18\x06 \x01(\x03R\fnoticeEndsMs\"g\n" +
 	"\x15RegisterModuleRequest\x12 \n" +
 	"\x05brain\x18\x01 \x01(\rB\n" +
 	"\xbaH\a*\x05\x18\x80\b(\x01R\x05brain\x12,\n" +

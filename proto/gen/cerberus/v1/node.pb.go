@@ -560,8 +560,10 @@ type NodeHealth struct {
 	RefusedSeals []*RefusedSeal `protobuf:"bytes,11,rep,name=refused_seals,json=refusedSeals,proto3" json:"refused_seals,omitempty"`
 	// Only on the leader: the nodes that send heartbeats but do not answer at their endpoints.
 	UnreachableNodes [][]byte `protobuf:"bytes,12,rep,name=unreachable_nodes,json=unreachableNodes,proto3" json:"unreachable_nodes,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// The nodes that failed a storage audit by this node since it started.
+	FailedAudits  [][]byte `protobuf:"bytes,13,rep,name=failed_audits,json=failedAudits,proto3" json:"failed_audits,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *NodeHealth) Reset() {
@@ -674,6 +676,13 @@ func (x *NodeHealth) GetRefusedSeals() []*RefusedSeal {
 func (x *NodeHealth) GetUnreachableNodes() [][]byte {
 	if x != nil {
 		return x.UnreachableNodes
+	}
+	return nil
+}
+
+func (x *NodeHealth) GetFailedAudits() [][]byte {
+	if x != nil {
+		return x.FailedAudits
 	}
 	return nil
 }
@@ -3130,7 +3139,7 @@ const file_cerberus_v1_node_proto_rawDesc = "" +
 	"\vlevel_known\x18\x17 \x01(\rR\n" +
 	"levelKnown\x12*\n" +
 	"\x06tables\x18\x18 \x03(\v2\x12.cerberus.v1.TableR\x06tables\x12/\n" +
-	"\x06health\x18\x19 \x01(\v2\x17.cerberus.v1.NodeHealthR\x06health\"\xbb\x04\n" +
+	"\x06health\x18\x19 \x01(\v2\x17.cerberus.v1.NodeHealthR\x06health\"\xf1\x04\n" +
 	"\n" +
 	"NodeHealth\x122\n" +
 	"\x10not_ready_reason\x18\x01 \x01(\tB\b\xbaH\x05r\x03\x18\xc8\x01R\x0enotReadyReason\x12\x17\n" +
@@ -3145,7 +3154,8 @@ const file_cerberus_v1_node_proto_rawDesc = "" +
 	"\x14certificate_expiring\x18\n" +
 	" \x01(\bR\x13certificateExpiring\x12H\n" +
 	"\rrefused_seals\x18\v \x03(\v2\x18.cerberus.v1.RefusedSealB\t\xbaH\x06\x92\x01\x03\x10\x80\x02R\frefusedSeals\x12<\n" +
-	"\x11unreachable_nodes\x18\f \x03(\fB\x0f\xbaH\f\x92\x01\t\x10\x80\x02\"\x04z\x02h\x14R\x10unreachableNodes\"O\n" +
+	"\x11unreachable_nodes\x18\f \x03(\fB\x0f\xbaH\f\x92\x01\t\x10\x80\x02\"\x04z\x02h\x14R\x10unreachableNodes\x124\n" +
+	"\rfailed_audits\x18\r \x03(\fB\x0f\xbaH\f\x92\x01\t\x10\x80\x02\"\x04z\x02h\x14R\ffailedAudits\"O\n" +
 	"\vRefusedSeal\x12\x1f\n" +
 	"\x06digest\x18\x01 \x01(\fB\a\xbaH\x04z\x02h R\x06digest\x12\x1f\n" +
 	"\x06reason\x18\x02 \x01(\tB\a\xbaH\x04r\x02\x18(R\x06reason\"\xc7\x02\n" +

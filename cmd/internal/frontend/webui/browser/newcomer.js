@@ -68,6 +68,9 @@ export async function askExample(page, look) {
   assert.match((await page.textContent('.question')) ?? '', /\bfavourable|好意的/)
   assert.equal(await page.locator('.limits:visible').count(), 1, 'the limits of the Brain')
   await look('answer')
+  await page.click('#why')
+  await page.waitForSelector('.reasons rect')
+  await look('why')
 }
 
 /** askTable matches the column of a table in Windows-1252. @param {Page} page @param {Look} look */

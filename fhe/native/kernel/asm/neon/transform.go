@@ -65,7 +65,14 @@ func (m method) entries() {
 		words.apply("dst", func(x ...vector) vector { return m.enter(x[0]) }, "src")
 	})
 	kernel(m.name+"Centre", centreParameters, "converts centred integers to floats.", func() {
-		words.apply("dst", func(x ...vector) vector { return m.enter(centre(x[0])) }, "src")
+		if !m.biased {
+			words.apply("dst", func(x ...vector) vector { return m.enter(centre(x[0])) }, "src")
+			return
+		}
+		lower := sub.of(m.field("bias"), parameter64("from"))
+		words.apply("dst", func(x ...vector) vector {
+			return add.of(x[0], bsl.into(cmge.of(x[0], parameter64("edge")), lower, m.field("bias")))
+		}, "src")
 	})
 }
 

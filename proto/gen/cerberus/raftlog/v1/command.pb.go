@@ -159,6 +159,12 @@ const (
 	CommandType_COMMAND_TYPE_ASSIGN_WORK CommandType = 93
 	// Body: RenewWork.
 	CommandType_COMMAND_TYPE_RENEW_WORK CommandType = 94
+	// Body: RecordScore.
+	CommandType_COMMAND_TYPE_RECORD_SCORE CommandType = 95
+	// Body: EndExam.
+	CommandType_COMMAND_TYPE_END_EXAM CommandType = 96
+	// Body: ReclaimBrain.
+	CommandType_COMMAND_TYPE_RECLAIM_BRAIN CommandType = 97
 )
 
 // Enum value maps for CommandType.
@@ -228,6 +234,9 @@ var (
 		92: "COMMAND_TYPE_SET_BRAIN_MEMBERS",
 		93: "COMMAND_TYPE_ASSIGN_WORK",
 		94: "COMMAND_TYPE_RENEW_WORK",
+		95: "COMMAND_TYPE_RECORD_SCORE",
+		96: "COMMAND_TYPE_END_EXAM",
+		97: "COMMAND_TYPE_RECLAIM_BRAIN",
 	}
 	CommandType_value = map[string]int32{
 		"COMMAND_TYPE_UNSPECIFIED":       0,
@@ -294,6 +303,9 @@ var (
 		"COMMAND_TYPE_SET_BRAIN_MEMBERS": 92,
 		"COMMAND_TYPE_ASSIGN_WORK":       93,
 		"COMMAND_TYPE_RENEW_WORK":        94,
+		"COMMAND_TYPE_RECORD_SCORE":      95,
+		"COMMAND_TYPE_END_EXAM":          96,
+		"COMMAND_TYPE_RECLAIM_BRAIN":     97,
 	}
 )
 
@@ -557,7 +569,7 @@ const file_cerberus_raftlog_v1_command_proto_rawDesc = "" +
 	"\aRequest\x12\x16\n" +
 	"\x06signer\x18\x01 \x01(\fR\x06signer\x12\x14\n" +
 	"\x05nonce\x18\x02 \x01(\fR\x05nonce\x12\x1b\n" +
-	"\texpiry_ms\x18\x03 \x01(\x03R\bexpiryMs*\xd2\x10\n" +
+	"\texpiry_ms\x18\x03 \x01(\x03R\bexpiryMs*\xbe\x11\n" +
 	"\vCommandType\x12\x1c\n" +
 	"\x18COMMAND_TYPE_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16COMMAND_TYPE_BOOTSTRAP\x10\x01\x12\x19\n" +
@@ -623,7 +635,10 @@ const file_cerberus_raftlog_v1_command_proto_rawDesc = "" +
 	"\x1bCOMMAND_TYPE_SET_POOL_STAKE\x10[\x1a\x04\xa0\xbb\x18\x06\x12(\n" +
 	"\x1eCOMMAND_TYPE_SET_BRAIN_MEMBERS\x10\\\x1a\x04\xa0\xbb\x18\x06\x12\"\n" +
 	"\x18COMMAND_TYPE_ASSIGN_WORK\x10]\x1a\x04\xa0\xbb\x18\x06\x12!\n" +
-	"\x17COMMAND_TYPE_RENEW_WORK\x10^\x1a\x04\xa0\xbb\x18\x06BKZIgithub.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1;raftlogv1b\x06proto3"
+	"\x17COMMAND_TYPE_RENEW_WORK\x10^\x1a\x04\xa0\xbb\x18\x06\x12#\n" +
+	"\x19COMMAND_TYPE_RECORD_SCORE\x10_\x1a\x04\xa0\xbb\x18\x06\x12\x1f\n" +
+	"\x15COMMAND_TYPE_END_EXAM\x10`\x1a\x04\xa0\xbb\x18\x06\x12$\n" +
+	"\x1aCOMMAND_TYPE_RECLAIM_BRAIN\x10a\x1a\x04\xa0\xbb\x18\x06BKZIgithub.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1;raftlogv1b\x06proto3"
 
 var (
 	file_cerberus_raftlog_v1_command_proto_rawDescOnce sync.Once

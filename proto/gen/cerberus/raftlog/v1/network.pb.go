@@ -1422,6 +1422,70 @@ func (x *ReplaceNames) GetNewDigest() []byte {
 	return nil
 }
 
+// ReclaimBrain gives notice to an idle licence, or ends it when the notice has run out.
+type ReclaimBrain struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The number of the licence.
+	Brain uint32 `protobuf:"varint,1,opt,name=brain,proto3" json:"brain,omitempty"`
+	// The text of a checkpoint, whose time counts.
+	Checkpoint string `protobuf:"bytes,2,opt,name=checkpoint,proto3" json:"checkpoint,omitempty"`
+	// The signatures of more than half of the voters.
+	Signatures    [][]byte `protobuf:"bytes,3,rep,name=signatures,proto3" json:"signatures,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReclaimBrain) Reset() {
+	*x = ReclaimBrain{}
+	mi := &file_cerberus_raftlog_v1_network_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReclaimBrain) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReclaimBrain) ProtoMessage() {}
+
+func (x *ReclaimBrain) ProtoReflect() protoreflect.Message {
+	mi := &file_cerberus_raftlog_v1_network_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReclaimBrain.ProtoReflect.Descriptor instead.
+func (*ReclaimBrain) Descriptor() ([]byte, []int) {
+	return file_cerberus_raftlog_v1_network_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *ReclaimBrain) GetBrain() uint32 {
+	if x != nil {
+		return x.Brain
+	}
+	return 0
+}
+
+func (x *ReclaimBrain) GetCheckpoint() string {
+	if x != nil {
+		return x.Checkpoint
+	}
+	return ""
+}
+
+func (x *ReclaimBrain) GetSignatures() [][]byte {
+	if x != nil {
+		return x.Signatures
+	}
+	return nil
+}
+
 var File_cerberus_raftlog_v1_network_proto protoreflect.FileDescriptor
 
 const file_cerberus_raftlog_v1_network_proto_rawDesc = "" +
@@ -1522,7 +1586,15 @@ const file_cerberus_raftlog_v1_network_proto_rawDesc = "" +
 	"\n" +
 	"old_digest\x18\x02 \x01(\fR\toldDigest\x12\x1d\n" +
 	"\n" +
-	"new_digest\x18\x03 \x01(\fR\tnewDigest*R\n" +
+	"new_digest\x18\x03 \x01(\fR\tnewDigest\"d\n" +
+	"\fReclaimBrain\x12\x14\n" +
+	"\x05brain\x18\x01 \x01(\rR\x05brain\x12\x1e\n" +
+	"\n" +
+	"checkpoint\x18\x02 \x01(\tR\n" +
+	"checkpoint\x12\x1e\n" +
+	"\n" +
+	"signatures\x18\x03 \x03(\fR\n" +
+	"signatures*R\n" +
 	"\tMintRoute\x12\x1a\n" +
 	"\x16MINT_ROUTE_UNSPECIFIED\x10\x00\x12\x13\n" +
 	"\x0fMINT_ROUTE_BURN\x10\x01\x12\x14\n" +
@@ -1545,7 +1617,7 @@ func file_cerberus_raftlog_v1_network_proto_rawDescGZIP() []byte {
 }
 
 var file_cerberus_raftlog_v1_network_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_cerberus_raftlog_v1_network_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
+var file_cerberus_raftlog_v1_network_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
 var file_cerberus_raftlog_v1_network_proto_goTypes = []any{
 	(MintRoute)(0),        // 0: cerberus.raftlog.v1.MintRoute
 	(PaidOn)(0),           // 1: cerberus.raftlog.v1.PaidOn
@@ -1567,6 +1639,7 @@ var file_cerberus_raftlog_v1_network_proto_goTypes = []any{
 	(*SealPage)(nil),      // 17: cerberus.raftlog.v1.SealPage
 	(*EraseNames)(nil),    // 18: cerberus.raftlog.v1.EraseNames
 	(*ReplaceNames)(nil),  // 19: cerberus.raftlog.v1.ReplaceNames
+	(*ReclaimBrain)(nil),  // 20: cerberus.raftlog.v1.ReclaimBrain
 }
 var file_cerberus_raftlog_v1_network_proto_depIdxs = []int32{
 	3,  // 0: cerberus.raftlog.v1.Act.send:type_name -> cerberus.raftlog.v1.Send
@@ -1609,7 +1682,7 @@ func file_cerberus_raftlog_v1_network_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cerberus_raftlog_v1_network_proto_rawDesc), len(file_cerberus_raftlog_v1_network_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   18,
+			NumMessages:   19,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

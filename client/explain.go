@@ -1,0 +1,182 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client/internal/reasons"
+	"github.com/cerberus-host/cerberus/host/hostcall"
+)
+
+const (
+	// explainRuns is about the number of plaintext runs for an explanation, and explainDeepRuns that
+	// for a Brain that bootstraps. A request with many features takes five runs for each.
+	explainRuns, explainDeepRuns = 2048, 128
+	explainFeaturesMax           = 2048
+)
+
+// An Explanation divides the difference between a request's score and that of a reference request
+// among the request's fields and words. It describes the model, not causes in the world.
+type Explanation struct {
+	// Target is the label of the answer, or else the name of its first number.
+	Target string `json:"target"`
+	// Scale is "log-odds" or "score" for a label, and "number" for a number.
+	Scale string `json:"scale"`
+	// Score is that of the request, and Baseline is Score less all effects.
+	Score    float64 `json:"score"`
+	Baseline float64 `json:"baseline"`
+	// Reasons are sorted by the size of their effects, largest first. An input that equals its
+	// reference has none.
+	Reasons []Reason `json:"reasons"`
+	// Sampled reports that the effects are estimates.
+	Sampled bool `json:"sampled"`
+	// Refused counts the mixtures of the request and the reference that the Brain did not answer. If
+	// there are any, Baseline need not be the score of the reference.
+	Refused int `json:"refused,omitempty"`
+	// Unexplained names the inputs or words that the Brain would not answer without.
+	Unexplained []string `json:"unexplained,omitempty"`
+}
+
+// A Reason is the Shapley value of an input or of a word in it.
+type Reason struct {
+	Input string `json:"input"`
+	Word  string `json:"word,omitempty"`
+	// Value and Reference are empty for a word, and where the input is missing.
+	Value     string  `json:"value,omitempty"`
+	Reference string  `json:"reference,omitempty"`
+	Effect    float64 `json:"effect"`
+	// Error is the standard error of a sampled effect.
+	Error float64 `json:"error"`
+}
+
+// Top returns up to five reasons that have an effect.
+func (e *Explanation) Top() []Reason {
+	top := slices.Clone(e.Reasons[:min(len(e.Reasons), 5)])
+	return slices.DeleteFunc(top, func(r Reason) bool { return r.Effect == 0 })
+}
+
+// CanExplain returns an [ErrUsage] if [Brain.Explain] would refuse every request.
+func (b *Brain) CanExplain() error {
+	varies := func(f abi.Field) bool { return !f.Public && b.texts.Image(f.Name) == nil }
+	switch m := b.manifest; {
+	case b.Sealed():
+		return b.unlessSealed("it gives no explanations, because they would help to copy its model")
+	case m.IsLanguage():
+		return b.unexplained("it is a language model")
+	case len(m.Answer.Labels) == 0 && len(m.Answer.Numbers) == 0:
+		return b.unexplained("it answers neither a label nor a number")
+	case !slices.ContainsFunc(m.Request, varies):
+		return b.unexplained("it takes a picture, which has no fields or words")
+	}
+	return nil
+}
+
+func (b *Brain) unexplained(reason string) error {
+	return fmt.Errorf("%w: the answer of Brain %s cannot be explained: %s", ErrUsage, b.name, reason)
+}
+
+// Explain explains the answer of [Brain.Plain]. Each input is compared with the reference value that
+// the Brain declares, or else with its absence, and each word with its removal.
+//
+// Explain calls no node. Its duration depends on the request, so a call that follows it at once can
+// tell a node about how many words or fields the request had.
+func (b *Brain) Explain(ctx context.Context, request []byte) (*Explanation, error) {
+	if err := b.CanExplain(); err != nil {
+		return nil, err
+	}
+	parsed, args, err := b.parse(request)
+	if err != nil {
+		return nil, err
+	}
+	x := &explainer{
+		brain: b, encoded: encoded{args: args},
+		request: reasons.Split(b.manifest, b.About("").Inputs, parsed),
+	}
+	if n := len(x.request.Features); n > explainFeaturesMax {
+		return nil, b.unexplained(fmt.Sprintf("the request has %d different words and fields; the limit "+
+			"is %d", n, explainFeaturesMax))
+	}
+	if x.derived, err = b.derive(ctx, args); err != nil {
+		return nil, err
+	}
+	if err := x.chooseScore(ctx, parsed); err != nil {
+		return nil, err
+	}
+	if err := x.attribute(ctx); err != nil {
+		return nil, err
+	}
+	return &x.Explanation, nil
+}
+
+// An explainer builds one Explanation.
+type explainer struct {
+	Explanation
+	encoded
+
+	brain   *Brain
+	request *reasons.Request
+	// score returns the explained score of the clear twin's outputs, or NaN.
+	score func(scores) float64
+}
+
+// play returns the score of a mixture of the request and its reference, or NaN.
+func (x *explainer) play(ctx context.Context, kept []bool) float64 {
+	document, err := x.request.Document(kept)
+	if err != nil {
+		return math.NaN()
+	}
+	parsed, err := hostcall.ParseRequest(x.brain.manifest, document)
+	if err != nil {
+		return math.NaN()
+	}
+	outputs, err := x.brain.outputsUnpadded(ctx, &x.encoded, parsed)
+	if err != nil {
+		return math.NaN()
+	}
+	return x.score(outputs)
+}
+
+func (x *explainer) attribute(ctx context.Context) error {
+	r, budget := x.request, explainRuns
+	for i := len(r.Features) - 1; i >= 0 && ctx.Err() == nil; i-- {
+		kept, f := slices.Repeat([]bool{true}, len(r.Features)), r.Features[i]
+		if kept[i] = false; math.IsNaN(x.play(ctx, kept)) {
+			x.Unexplained = slices.Insert(x.Unexplained, 0, cmp.Or(f.Word, f.Input))
+			r.Fix(i)
+		}
+	}
+	if len(r.Features) == 0 && len(x.Unexplained) > 0 && ctx.Err() == nil {
+		return x.brain.unexplained("it has no reference values, and no given input can be left out; " +
+			"its author can import it again, or add \"reference\" to each input in about.json")
+	}
+	if x.brain.manifest.Bootstraps() {
+		budget = explainDeepRuns
+	}
+	total, exact := reasons.Calls(len(r.Features), budget)
+	progress := Event{Phase: "explain", Total: int64(total)}
+	values, err := reasons.Shapley(func(kept []bool) (float64, error) {
+		if progress.Done++; progress.Done%64 == 1 {
+			x.brain.client.event(ctx, progress)
+		}
+		score := x.play(ctx, kept)
+		x.Refused += count(math.IsNaN(score))
+		return score, ctx.Err()
+	}, len(r.Features), budget)
+	x.Sampled, x.Baseline, x.Reasons = !exact, x.Score, []Reason{}
+	for i, v := range values {
+		if f := r.Features[i]; v.Known() {
+			x.Reasons = append(x.Reasons, Reason{f.Input, f.Word, f.Value, f.Reference, v.Effect, v.Error})
+			x.Baseline -= v.Effect
+		} else {
+			x.Unexplained = append(x.Unexplained, cmp.Or(f.Word, f.Input))
+		}
+	}
+	slices.SortStableFunc(x.Reasons, func(a, b Reason) int {
+		return cmp.Compare(math.Abs(b.Effect), math.Abs(a.Effect))
+	})
+	return err
+}

@@ -1,0 +1,145 @@
+package reasons
+
+import (
+	"cmp"
+	"encoding/json"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/abi/about"
+)
+
+// A Feature is an input whose value differs from its reference, or all occurrences of a word.
+type Feature struct {
+	// Input is a field, or a key of a field with several numbers.
+	Input, Word string
+	// Value and Reference are empty if the input is missing, and for a word.
+	Value, Reference string
+}
+
+// A Request is a request that is split into features.
+type Request struct {
+	Features []Feature
+
+	inputs []input
+}
+
+// An input's value is the concatenation of its pieces.
+type input struct {
+	field  abi.Field
+	key    string
+	words  bool
+	pieces []piece
+}
+
+// A piece is a text, and the text that replaces it without its feature. A constant has none.
+type piece struct {
+	with, without string
+	feature       int
+}
+
+const constant = -1
+
+// word matches a character of the scripts that have no spaces, or a run of other letters or digits.
+var word = regexp.MustCompile(`[\p{Han}\p{Hiragana}\p{Katakana}]|` +
+	`(?:[^\PL\p{Han}\p{Hiragana}\p{Katakana}]|[\pM\pN_]|\b['’]\b)+`)
+
+// Split finds the features of a request. Public fields and pictures have none.
+func Split(m *abi.Manifest, inputs map[string]about.Input, request about.Request) *Request {
+	r := new(Request)
+	for _, f := range m.Request {
+		text, given := request.Text(f.Name)
+		switch in := inputs[f.Name]; {
+		case f.Public || in.Image != nil:
+			r.add(f, "", text, text)
+		case f.Type == abi.FieldText && given && in.Categories == nil && in.Reference == "":
+			r.addWords(f, text)
+		case f.Type == abi.FieldText || f.Type == abi.FieldEnum:
+			r.add(f, "", text, in.Reference)
+		default:
+			keys := []string{""}
+			if selected, _ := request.Text(f.KeysBy); f.Type == abi.FieldNumbers {
+				keys = f.Keys[selected]
+			}
+			for _, key := range keys {
+				value := ""
+				if v, ok := request.Number(f.Name, key); ok {
+					value = strconv.FormatFloat(v, 'f', -1, 64)
+				}
+				r.add(f, key, value, inputs[cmp.Or(key, f.Name)].Reference)
+			}
+		}
+	}
+	return r
+}
+
+func (r *Request) add(f abi.Field, key, value, reference string) {
+	p := piece{value, reference, constant}
+	if value != reference {
+		p.feature = len(r.Features)
+		r.Features = append(r.Features, Feature{cmp.Or(key, f.Name), "", value, reference})
+	}
+	r.inputs = append(r.inputs, input{f, key, false, []piece{p}})
+}
+
+func (r *Request) addWords(f abi.Field, text string) {
+	in, seen, end := input{field: f, words: true}, map[string]int{}, 0
+	for _, at := range word.FindAllStringIndex(text, -1) {
+		w := text[at[0]:at[1]]
+		i, ok := seen[strings.ToLower(w)]
+		if !ok {
+			i, seen[strings.ToLower(w)] = len(r.Features), len(r.Features)
+			r.Features = append(r.Features, Feature{Input: f.Name, Word: w})
+		}
+		in.pieces = append(in.pieces, piece{text[end:at[0]], "", constant}, piece{w, "", i})
+		end = at[1]
+	}
+	in.pieces = append(in.pieces, piece{text[end:], "", constant})
+	r.inputs = append(r.inputs, in)
+}
+
+// Fix removes feature i, so that every document keeps it.
+func (r *Request) Fix(i int) {
+	r.Features = slices.Delete(r.Features, i, i+1)
+	for _, in := range r.inputs {
+		for k, p := range in.pieces {
+			if p.feature == i {
+				in.pieces[k].feature = constant
+			} else if p.feature > i {
+				in.pieces[k].feature--
+			}
+		}
+	}
+}
+
+// Document returns the request in JSON, with references in place of the features that are not kept.
+func (r *Request) Document(kept []bool) ([]byte, error) {
+	fields := map[string]any{}
+	for _, in := range r.inputs {
+		var text strings.Builder
+		for _, p := range in.pieces {
+			if p.feature == constant || kept[p.feature] {
+				text.WriteString(p.with)
+			} else {
+				text.WriteString(p.without)
+			}
+		}
+		name, value := in.field.Name, text.String()
+		if in.field.Type == abi.FieldNumbers && fields[name] == nil {
+			fields[name] = map[string]json.Number{}
+		}
+		switch numbers, several := fields[name].(map[string]json.Number); {
+		case value == "" && !in.words:
+		case several:
+			numbers[in.key] = json.Number(value)
+		case in.field.Type == abi.FieldNumber:
+			fields[name] = json.Number(value)
+		default:
+			fields[name] = value
+		}
+	}
+	return json.Marshal(fields)
+}

@@ -1,0 +1,84 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"strings"
+
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+)
+
+// explainRow asks about a table with one row.
+func (g *globals) explainRow(
+	ctx context.Context, o *opened, brain *client.Brain, table *client.Rows, f *askFlags,
+) error {
+	if len(table.List) != 1 {
+		return usagef("--why takes one request, not %d; choose one with --row", len(table.List))
+	}
+	if err := cmp.Or(g.noticeTable(table), table.List[0].Err); err != nil {
+		return usageError{err}
+	}
+	return g.askOnce(ctx, o, brain, request{bytes: table.List[0].Request}, f)
+}
+
+// printWithReasons prints an answer and its explanation.
+func (g *globals) printWithReasons(
+	ctx context.Context, o *opened, a *gateway.Answer, request []byte,
+) error {
+	o.Close() // The node must not see how long the explanation takes.
+	if !g.json {
+		if err := g.printAnswer(a); err != nil {
+			return err
+		}
+	}
+	a.Explain(ctx, request)
+	o.progress.done()
+	switch {
+	case g.json:
+		return cmp.Or(g.printAnswer(a), ctx.Err())
+	case a.Why == nil:
+		return cmp.Or(ctx.Err(), g.printf("\n%s\n", plain(a.WhyError)))
+	}
+	return g.printExplanation(a.Why)
+}
+
+func (g *globals) printExplanation(e *client.Explanation) error {
+	subject := plain(e.Target)
+	if e.Scale != "number" {
+		subject = fmt.Sprintf("the %s of %q", e.Scale, subject)
+	}
+	err := g.printf("\nThe request moves %s from %s to %s.\n", subject, gateway.EffectText(e.Baseline, ""),
+		gateway.EffectText(e.Score, ""))
+	top := e.Top()
+	if err != nil {
+		return err
+	}
+	const barWidth = 20
+	t, rest := newTable("REASON", "COMPARED WITH", "EFFECT", ""), e.Score-e.Baseline
+	for _, r := range top {
+		name, reference := r.Input+" = "+cmp.Or(r.Value, "missing"), cmp.Or(r.Reference, "left out")
+		if r.Word != "" {
+			name = fmt.Sprintf("%q", r.Word)
+		}
+		effect, share := gateway.EffectText(r.Effect, "+"), math.Abs(r.Effect/top[0].Effect)
+		bar := strings.Repeat(effect[:1], int(math.Ceil(barWidth*share)))
+		if r.Error > math.Abs(r.Effect)/100 {
+			effect += fmt.Sprintf(" ±%.2g", r.Error)
+		}
+		t.row(plain(name), plain(reference), effect, bar)
+		rest -= r.Effect
+	}
+	if n := len(e.Reasons) - len(top); n > 0 && e.Reasons[len(top)].Effect != 0 {
+		t.row(fmt.Sprint(n, " more"), "", gateway.EffectText(rest, "+"), "")
+	}
+	if len(top) > 0 {
+		err = t.print(g)
+	}
+	if err != nil || len(e.Unexplained) == 0 {
+		return err
+	}
+	return g.printf("Not compared, for lack of a reference: %s\n", plain(strings.Join(e.Unexplained, ", ")))
+}

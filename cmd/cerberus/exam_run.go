@@ -1,0 +1,220 @@
+package main
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+)
+
+const examBytesMax = 256 << 20
+
+// examData is the file that --data names.
+type examData struct{ bytes []byte }
+
+func (d *examData) add(c *cobra.Command) {
+	name := c.Flags().String("data", "", "file of rows, as CSV, xlsx or JSON (required)")
+	c.PreRunE = func(*cobra.Command, []string) (err error) {
+		if *name == "" {
+			return usagef("--data FILE is required")
+		}
+		d.bytes, err = readFile(*name, examBytesMax)
+		return err
+	}
+}
+
+// grader has the flags of the commands that ask Brains about an exam's rows.
+type grader struct {
+	*globals
+
+	data examData
+	rows rowFlags
+	pay  paymentFlags
+}
+
+func (f *grader) add(c *cobra.Command) {
+	f.addWait(c)
+	f.data.add(c)
+	c.Flags().StringVar(&f.rows.Label, "label", "", "column of expected answers (default: label)")
+	f.rows.addReading(c)
+	f.pay.add(c)
+}
+
+func (f *grader) openClassifier(ctx context.Context, o *opened, ref string) (*client.Brain, error) {
+	payment, err := f.pay.payment()
+	if err != nil {
+		return nil, err
+	}
+	b, err := f.openBrain(ctx, o, ref, client.OpenOptions{Payment: payment})
+	if err == nil && len(b.Manifest().Answer.Labels) == 0 {
+		return nil, usagef("an exam counts right labels, but %s answers none", plain(ref))
+	}
+	return b, err
+}
+
+func (f *grader) grade(
+	ctx context.Context, o *opened, ref string, b *client.Brain,
+) (*gateway.Grade, error) {
+	f.rows.Together = b.HasBlocks()
+	table, err := b.ReadRows(bytes.NewReader(f.data.bytes), f.rows.RowOptions)
+	if err != nil {
+		return nil, err
+	}
+	if o.progress.done(); b.Sealed() {
+		err = f.showPublicFields(o, b)
+	}
+	if err := errors.Join(err, f.noticeTable(table)); err != nil {
+		return nil, err
+	}
+	o.progress.rows(0, len(table.List))
+	grade, err := o.gateway.Grade(ctx, b, gateway.Table{
+		Name: ref, Module: b.Module().String(), Read: table, OnAsked: o.progress.rows,
+	})
+	o.progress.rows(0, 0)
+	switch o.progress.done(); {
+	case err != nil:
+		return nil, err
+	case grade.Rows == 0:
+		return nil, usagef("the file has no rows")
+	case len(grade.Refused) == grade.Rows:
+		return nil, usagef("all %d rows were refused; %s", grade.Rows, grade.Refused[0].Error())
+	case len(grade.Refused) > 0:
+		err = f.noticeLine(fmt.Sprintf("%s refused %d of the rows, which count as wrong; the first is %s",
+			b.Name(), len(grade.Refused), grade.Refused[0]))
+	}
+	return grade, err
+}
+
+const examRunLong = `Run scores each Brain on the rows of a file, which is read as by "cerberus eval",
+and records the scores under your address. Run it again with the same file to
+add Brains. A recorded score cannot change, and a refused row counts as wrong.
+
+A public Brain runs on this machine, free of charge. A sealed Brain is asked
+under encryption, at its price and within your quota.`
+
+func newExamRun(g *globals) *cobra.Command {
+	f := &grader{globals: g}
+	c := &cobra.Command{
+		Use: "run EXAM --data ROWS.csv BRAIN...", Short: "Score Brains, and record the scores",
+		Long: examRunLong, Args: cobra.MinimumNArgs(2),
+		RunE: g.withClient(func(ctx context.Context, o *opened, args []string) error {
+			if !abi.ValidName(args[0]) {
+				return usagef("%.80q is not a name; use letters, digits, \"-\", \"_\" and \".\"", args[0])
+			}
+			for _, ref := range args[1:] {
+				if err := f.enter(ctx, o, args[0], ref); err != nil {
+					return fmt.Errorf("%s: %w", plain(ref), err)
+				}
+			}
+			return g.showExams(ctx, o, args[0], o.Address())
+		}),
+	}
+	f.add(c)
+	return c
+}
+
+// enter records a Brain's score, unless the exam has it.
+func (f *grader) enter(ctx context.Context, o *opened, name, ref string) error {
+	own, err := findExams(ctx, o, name, o.Address())
+	if err != nil {
+		return err
+	}
+	b, err := f.openClassifier(ctx, o, ref)
+	if err != nil {
+		return err
+	}
+	for _, e := range own {
+		if o.CheckExamFile(&e, f.data.bytes) != nil {
+			return usagef("your exam %s has another file; use that one, or another name", name)
+		}
+		if slices.ContainsFunc(e.Scores, func(s client.ExamScore) bool { return s.Module == b.Module() }) {
+			o.progress.done()
+			return f.noticeLine(b.Name() + " already has a score, which is kept")
+		}
+	}
+	grade, err := f.grade(ctx, o, ref, b)
+	if err != nil {
+		return err
+	}
+	if err := o.RecordScore(ctx, name, f.data.bytes, b, grade.Right, grade.Rows); err != nil {
+		return fmt.Errorf("%d of %d answers are right, but were not recorded: %w", grade.Right,
+			grade.Rows, err)
+	}
+	return nil
+}
+
+const examVerifyLong = `Verify checks that a file is that of an open exam, and repeats all scores, or
+those of the named Brains. It needs the examiner's flags for reading the file.
+It exits with 4 if the file or a score differs. The score of a sealed Brain may
+differ by the rows whose label its rounding could change.`
+
+func newExamVerify(g *globals) *cobra.Command {
+	f := &grader{globals: g}
+	var by abi.Address
+	c := &cobra.Command{
+		Use: "verify EXAM --data ROWS.csv [BRAIN...]", Short: "Repeat the scores of an open exam",
+		Long: examVerifyLong, Args: cobra.MinimumNArgs(1),
+		RunE: g.withClient(func(ctx context.Context, o *opened, args []string) error {
+			e, err := findExam(ctx, o, args[0], by)
+			if err != nil {
+				return err
+			}
+			for _, name := range args[1:] {
+				if !slices.ContainsFunc(e.Scores, func(s client.ExamScore) bool { return s.Brain == name }) {
+					return usagef("exam %s has no score of %.80q", e.Name, name)
+				}
+			}
+			e.Scores = slices.DeleteFunc(e.Scores, func(s client.ExamScore) bool {
+				return len(args) > 1 && !slices.Contains(args[1:], s.Brain)
+			})
+			if err := o.CheckExamFile(e, f.data.bytes); err != nil {
+				return err
+			}
+			return f.verifyScores(ctx, o, e)
+		}),
+	}
+	f.add(c)
+	c.Flags().Var(authorFlag{&by}, "examiner", "the examiner, if several have an exam of that name")
+	return c
+}
+
+// verifyScores goes on after a failure, since a version may have been retired.
+func (f *grader) verifyScores(ctx context.Context, o *opened, e *client.Exam) error {
+	type outcome struct {
+		client.ExamScore
+
+		Result string `json:"result"`
+	}
+	var outcomes []outcome
+	var wrong, failed error
+	t := newTable("BRAIN", "MODULE", "RIGHT", "RESULT")
+	for _, s := range e.Scores {
+		ref, result := s.Brain+"@"+s.Module.String(), "verified"
+		var got *gateway.Grade
+		b, err := f.openClassifier(ctx, o, ref)
+		if err == nil {
+			got, err = f.grade(ctx, o, ref, b)
+		}
+		if err != nil {
+			result, failed = "not repeated", errors.Join(failed, fmt.Errorf("%s: %w", s.Brain, err))
+		} else if got.Rows != e.Rows || max(got.Right-s.Right, s.Right-got.Right) > got.Close {
+			result, wrong = "differs", errors.Join(wrong, fmt.Errorf("%w: %s has %d of %d right, not %d of %d",
+				client.ErrVerification, s.Brain, got.Right, got.Rows, s.Right, e.Rows))
+		}
+		outcomes = append(outcomes, outcome{s, result})
+		t.row(s.Brain, fmt.Sprintf("%.19s", s.Module), fmt.Sprint(s.Right, " of ", e.Rows), result)
+	}
+	if o.progress.done(); f.json {
+		return cmp.Or(f.printJSON(outcomes), wrong, failed)
+	}
+	return cmp.Or(f.printf("The file is that of exam %s by %s.\n", e.Name, e.Examiner),
+		t.print(f.globals), wrong, failed)
+}

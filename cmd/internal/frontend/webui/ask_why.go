@@ -1,0 +1,63 @@
+package webui
+
+import (
+	"cmp"
+	"math"
+
+	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+)
+
+// whyView is an explanation in the words of the Brain's author.
+type whyView struct {
+	*client.Explanation
+
+	Subject string
+	Bars    []reasonView
+}
+
+// reasonView is a reason. Width is its bar's share of the longest, in percent.
+type reasonView struct {
+	client.Reason
+
+	Width int
+}
+
+// Text returns the effect with its sign.
+func (b reasonView) Text() string { return gateway.EffectText(b.Effect, "+") }
+
+// CanExplain reports whether the page offers an explanation of the answer.
+func (q question) CanExplain() bool { return q.result != nil && q.brain.CanExplain() == nil }
+
+// explainAnswer computes the explanation of a finished question. It calls no node.
+func (s *Server) explainAnswer(v *visit) (part, error) {
+	var q question
+	if j := s.jobs.find(v.PathValue("id")); j != nil {
+		view, _ := j.view()
+		q, _ = view.Data.(question)
+	}
+	if q.result == nil {
+		return part{}, errGone
+	}
+	e, err := q.brain.Explain(v.Context(), q.request)
+	if err != nil {
+		return part{template: "no-why", data: err.Error()}, nil //nolint:nilerr // the answer stays
+	}
+	words := q.brain.About(v.lang)
+	out := whyView{Explanation: e, Subject: words.Named(e.Target)}
+	if e.Scale == "number" {
+		out.Subject, _ = words.Quantity(e.Target)
+	}
+	for _, r := range e.Top() {
+		in := words.Inputs[r.Input]
+		r.Input = in.Label
+		for _, value := range []*string{&r.Value, &r.Reference} {
+			if *value != "" {
+				*value = cmp.Or(in.Values[*value], *value+" "+in.Unit)
+			}
+		}
+		out.Bars = append(out.Bars, reasonView{r, int(math.Ceil(100 * math.Abs(r.Effect/e.Reasons[0].Effect)))})
+	}
+	e.Unexplained = inputLabels(words, e.Unexplained)
+	return part{template: "why", data: out}, nil
+}

@@ -1,0 +1,121 @@
+package replica
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2" //nolint:depguard // its global source is ChaCha8 with a secret seed
+	"slices"
+	"time"
+
+	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/host/blob"
+	"github.com/cerberus-host/cerberus/internal/retry"
+)
+
+const (
+	// auditBytes is the length of an audited range.
+	auditBytes = 16 << 10
+	// auditRound is the most audits that share one listing of the store.
+	auditRound = 256
+	// auditRate, in bytes per second, lengthens the pause after a large blob, because a store hashes
+	// the whole blob before its first read.
+	auditRate = 4 << 20
+)
+
+// errMismatch is returned for a copy that is missing or differs from this node's.
+var errMismatch = errors.New("the holder failed a storage audit")
+
+// auditAlways compares random ranges of this node's blobs with the other holders' until ctx ends.
+func (s *Store) auditAlways(ctx context.Context) {
+	for retry.Sleep(ctx, s.cfg.AuditInterval) == nil {
+		cluster, err := s.cfg.Directory.Cluster()
+		if err != nil || len(cluster.Nodes) < 2 {
+			continue
+		}
+		digests, left := s.local.Digests(), auditRound
+		rand.Shuffle(len(digests), func(i, j int) { digests[i], digests[j] = digests[j], digests[i] })
+		for _, d := range digests {
+			b, others := s.otherHolders(d)
+			if len(others) == 0 {
+				continue
+			}
+			s.audit(ctx, b, others[rand.IntN(len(others))]) //nolint:gosec // see the import
+			pause := s.cfg.AuditInterval + time.Duration(b.Bytes/auditRate)*time.Second
+			if left--; retry.Sleep(ctx, pause) != nil || left == 0 {
+				break
+			}
+		}
+	}
+}
+
+// otherHolders returns a blob and its live holders besides this node.
+func (s *Store) otherHolders(d abi.Digest) (Blob, []abi.Address) {
+	b, known, err := s.cfg.Directory.Blob(d)
+	if !known || err != nil || len(b.Holders) < 2 {
+		return b, nil
+	}
+	cluster, _ := s.cfg.Directory.Cluster() // it has no nodes after an error
+	return b, slices.DeleteFunc(cluster.eligible(b), func(n abi.Address) bool {
+		return n == s.cfg.Self || !b.heldBy(n)
+	})
+}
+
+// audit reports whether a holder returned a random range correctly. After a mismatch it has the
+// holder, or else another node, make a new copy. A holder that does not answer is not accused.
+func (s *Store) audit(ctx context.Context, b Blob, holder abi.Address) bool {
+	// An odd offset tells [Store.ServeRead] that no download follows.
+	offset := min(rand.Int64N(b.Bytes)/auditBytes*auditBytes+1, b.Bytes-1) //nolint:gosec // as above
+	own, _, err := s.local.ReadRange(b.Digest, offset, auditBytes)
+	if errors.Is(err, blob.ErrDamaged) {
+		s.damaged(ctx, b.Digest, err) // the next repair replaces it
+	}
+	if err != nil {
+		return false
+	}
+	if err = s.compare(ctx, b, holder, offset, own); !errors.Is(err, errMismatch) {
+		return err == nil
+	}
+	// The fault may be in this node's copy, or the log may have released the holder's.
+	s.check(ctx, b.Digest)
+	verified, _, _ := s.local.ReadRange(b.Digest, offset, auditBytes)
+	_, stale := s.cfg.Directory.Unknown(ctx, []abi.Digest{b.Digest})
+	b, others := s.otherHolders(b.Digest)
+	if stale != nil || !bytes.Equal(own, verified) || !slices.Contains(others, holder) {
+		return false
+	}
+	s.counts.add(&s.counts.failedAudits, holder)
+	s.complain(ctx, "a copy on another node is wrong", b.Digest, fmt.Errorf("%s: %w", holder, err))
+	if s.offer(ctx, b, holder) == nil && s.compare(ctx, b, holder, offset, own) == nil {
+		s.counts.repaired.Add(1)
+	} else if v, _, err := s.survey(waits{}); err == nil && len(b.Holders) <= v.cluster.Copies {
+		s.replenish(ctx, v, b, 1)
+	}
+	return false
+}
+
+// compare reads a range from a holder, and returns [errMismatch] if its answer is not want.
+func (s *Store) compare(
+	ctx context.Context, b Blob, holder abi.Address, offset int64, want []byte,
+) error {
+	ctx, cancel := context.WithTimeout(ctx, s.cfg.ChunkTimeout)
+	defer cancel()
+	got, total, err := s.cfg.Peers.ReadBlob(ctx, holder, b.Digest, offset, len(want))
+	switch {
+	case errors.Is(err, blob.ErrUnknown), errors.Is(err, blob.ErrDamaged):
+		return fmt.Errorf("%w: %w", errMismatch, err)
+	case err == nil && (total != b.Bytes || !bytes.Equal(got, want)):
+		return fmt.Errorf("%w: the bytes from %d on differ", errMismatch, offset)
+	}
+	return err
+}
+
+// release gives up a surplus copy if the holders that stay pass an audit. A copy that is only in
+// the cold store cannot audit them.
+func (s *Store) release(ctx context.Context, b Blob, staying []abi.Address) {
+	_, here := s.local.Has(b.Digest)
+	if !here || !slices.ContainsFunc(staying, func(n abi.Address) bool { return !s.audit(ctx, b, n) }) {
+		s.holds.add(b.Digest, false)
+	}
+}
