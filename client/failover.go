@@ -217,6 +217,7 @@ func short(procedure string) bool {
 		cerberusv1connect.BlobServiceStatBlobProcedure,
 		cerberusv1connect.BrainServiceListBrainsProcedure,
 		cerberusv1connect.BrainServiceGetBrainProcedure,
+		cerberusv1connect.ExamServiceListExamsProcedure,
 		cerberusv1connect.StudyServiceListStudiesProcedure,
 		cerberusv1connect.StudyServiceGetStudyProcedure,
 		cerberusv1connect.TaskServiceGetTaskProcedure,

@@ -40,7 +40,7 @@ func TestReclaim(t *testing.T) {
 	_, err = c.IssueUnits(ctx, &cerberusv1.IssueUnitsRequest{To: owner[:], Amount: "102400000"})
 	check(err)
 	for range abi.BrainsMax {
-		_, err := c.Act(ctx, &typed.MintBrain{Route: "stake", MaxCost: ledger.StakePrice})
+		_, err := c.Act(ctx, &typed.MintBrain{Route: "stake", MaxCost: typed.Amount(ledger.StakePrice)})
 		check(err)
 	}
 	daysAgo.Store(31)

@@ -55,13 +55,13 @@ func TestEveryFork(t *testing.T) {
 			for m := uint64(1); m <= most; m++ {
 				forked := changed < min(m, n)
 				if err := h.Extends(&other.history(m).Checkpoint); m <= n && (err != nil) != forked {
-					t.Errorf("%d after %d with %d changed: %v", n, m, changed, err)
+					t.Fatalf("%d after %d with %d changed: %v", n, m, changed, err)
 				}
 				for i := range m {
 					err := other.check(h, i, m)
 					if errors.Is(err, ErrFork) && !forked || err == nil && forked && (changed <= i || m <= n) ||
 						errors.Is(err, ErrUndecided) && i <= n {
-						t.Errorf("receipt %d of %d with %d changed, against %d: %v", i, m, changed, n, err)
+						t.Fatalf("receipt %d of %d with %d changed, against %d: %v", i, m, changed, n, err)
 					}
 				}
 			}

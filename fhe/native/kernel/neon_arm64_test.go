@@ -27,3 +27,23 @@ func TestNEONRange(t *testing.T) {
 		equalLazy(t, "the transform", want, x, expected)
 	}
 }
+
+// TestNEONInverseGrowth makes the sums of each pass nearly q/2 after their reduction, so that the
+// following passes grow them fastest. The noise keeps their low bits significant.
+func TestNEONInverseGrowth(t *testing.T) {
+	const logN = 12
+	rng := rand.New(rand.NewPCG(3, 4))
+	x, expected := make([]uint64, 1<<logN), make([]uint64, 1<<logN)
+	for width := 44; width <= PrimeBits; width++ {
+		q := primeBelow(1<<width, logN)
+		got, want := floatPair(t, q, logN)
+		for size := uint64(4); size < 1<<logN; size *= 4 {
+			for i := range x {
+				x[i] = q/2/size - rng.Uint64N(1<<20)
+			}
+			want.Inverse(expected, x)
+			got.Inverse(x, x)
+			equal(t, "the inverse", x, expected)
+		}
+	}
+}

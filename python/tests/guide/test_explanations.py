@@ -54,15 +54,19 @@ class ExplanationTest(Case):
                 self.compare(name, effects, weights * (row - reference) / model[0].scale_, 0.002)
 
     def test_trees(self):
-        """Ten fields have exact values."""
-        model = GradientBoostingRegressor(n_estimators=20, random_state=1)
-        for row, reference, effects, why in self.explain("why-trees", model, load_diabetes):
-            want = shap.TreeExplainer(model, reference.to_frame().T).shap_values(row.to_frame().T)
-            self.assertFalse(why.sampled)
-            self.compare("why-trees", effects, want[0], 0.002)
+        """Ten fields have exact values, and thirty are sampled."""
+        for name, load, share in [
+            ("why-ten", load_diabetes, 0.002),
+            ("why-thirty", load_breast_cancer, 0.05),
+        ]:
+            model = GradientBoostingRegressor(n_estimators=20, random_state=1)
+            for row, reference, effects, why in self.explain(name, model, load):
+                explainer = shap.TreeExplainer(model, reference.to_frame().T)
+                self.assertEqual(why.sampled, len(row) > 11)
+                self.compare(name, effects, explainer.shap_values(row.to_frame().T)[0], share)
 
     def test_network(self):
-        """Thirty fields are sampled, and the Brain approximates the activations."""
+        """The Brain approximates the activations, so it differs from the model that shap sees."""
         network = MLPClassifier((16,), "tanh", max_iter=2000, random_state=1)
         model = make_pipeline(StandardScaler(), network)
         for row, reference, effects, why in self.explain("why-network", model, load_breast_cancer):

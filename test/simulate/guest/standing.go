@@ -39,7 +39,7 @@ func (r *run) holdExams() {
 // isCrowded reports whether a seed takes all numbers. Few do, because that takes long.
 func (p plan) isCrowded() bool { return p.seed%50 == 49 }
 
-// reclaim takes all numbers of a cluster at rest, and reclaims the last one. The voters sign
+// reclaim takes all numbers of a cluster at rest, and reclaims one of them. The voters sign
 // checkpoints of later days, since a run lasts only seconds.
 func (r *run) reclaim() {
 	select {
@@ -75,7 +75,7 @@ func (r *run) reclaim() {
 		{212, 9, true, true},
 	} {
 		at := receipt.Checkpoint{Cluster: clusterID, AtMS: trueTime().AddDate(0, 0, step.day).UnixMilli()}
-		m, voters := &raftlogv1.ReclaimBrain{Brain: abi.BrainsMax, Checkpoint: at.Text()}, r.present()
+		m, voters := &raftlogv1.ReclaimBrain{Brain: 500, Checkpoint: at.Text()}, r.present()
 		for _, voter := range voters[:min(len(voters), step.signers)] {
 			signature := r.meet(voter.machine.Name()).sign(at.SigningDigest())
 			m.Signatures = append(m.Signatures, signature[:])

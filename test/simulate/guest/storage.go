@@ -16,8 +16,8 @@ import (
 	"github.com/cerberus-host/cerberus/host/replica"
 )
 
-// auditPause replaces the ten seconds between a node's storage audits.
-const auditPause = 200 * time.Millisecond
+// auditInterval replaces the ten seconds between a node's storage audits.
+const auditInterval = 200 * time.Millisecond
 
 // A storage has the real blob stores of two members, with one blob. It stands in for their
 // directory and their network. During the faults, a call fails while its node is down, and some
@@ -76,7 +76,7 @@ func (s *storage) open(m *member, disk *blobtest.Disk, data []byte) error {
 	store, err := replica.New(replica.Config{
 		Local: local, Journal: journal, Directory: s, Peers: s, Self: m.at.Address, Dir: dir, FS: disk,
 		Sign: s.run.meet(m.machine.Name()).sign, Now: time.Now, Log: slog.New(slog.DiscardHandler),
-		ScrubBytesPerSecond: -1, AuditInterval: auditPause, ChunkTimeout: time.Second,
+		ScrubBytesPerSecond: -1, AuditInterval: auditInterval, ChunkTimeout: time.Second,
 	})
 	if err != nil {
 		return err
