@@ -148,7 +148,8 @@ func (c *Client) checkpointSince(
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w: the cluster's receipts do not extend the %d seen before, with "+
-			"root %s: %w. If an admin confirms that it was restored from a backup, rename %s",
+			"root %s: %w. If an admin confirms that it was restored from a backup, rename %s in the "+
+			"client's home directory",
 			ErrVerification, ErrChanged, last.Size, last.Root, err, checkpointsLock)
 	}
 	return out, nil

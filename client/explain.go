@@ -3,6 +3,7 @@ package client
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -35,7 +36,7 @@ type Explanation struct {
 	// Sampled reports that the effects are estimates.
 	Sampled bool `json:"sampled"`
 	// Refused counts the mixtures of the request and the reference that the Brain did not answer. If
-	// there are any, Baseline need not be the score of the reference.
+	// there are any, the effects and Baseline are unreliable.
 	Refused int `json:"refused,omitempty"`
 	// Unexplained names the inputs or words that the Brain would not answer without.
 	Unexplained []string `json:"unexplained,omitempty"`
@@ -123,17 +124,59 @@ type explainer struct {
 	score func(scores) float64
 }
 
-// play returns the score of a mixture of the request and its reference, or NaN.
-func (x *explainer) play(ctx context.Context, kept []bool) float64 {
+// encode runs the module's encode on a mixture of the request and its reference.
+func (x *explainer) encode(ctx context.Context, kept []bool) (map[string][]float64, error) {
 	document, err := x.request.Document(kept)
 	if err != nil {
-		return math.NaN()
+		return nil, err
 	}
 	parsed, err := hostcall.ParseRequest(x.brain.manifest, document)
 	if err != nil {
+		return nil, err
+	}
+	return x.brain.sandbox.RunEncode(ctx, x.args, parsed)
+}
+
+// blank returns the inputs for a mixture that the module declined because it is empty, or nil. A
+// text without known words has no counts. The inputs without any field are those with the first,
+// plus those with the second, less those with both, if each element depends on one field.
+func (x *explainer) blank(ctx context.Context, kept []bool) map[string][]float64 {
+	inputs := make(map[string][]float64)
+	for _, in := range x.brain.manifest.InputsFor(x.args) {
+		inputs[in.Name] = make([]float64, in.Length)
+	}
+	switch {
+	case len(x.brain.manifest.Request) == 1 && len(kept) > 0 && x.request.Features[0].Word != "":
+		return inputs
+	case len(kept) < 2 || slices.Contains(kept, true):
+		return nil
+	}
+	for i, sign := range []float64{1, 1, -1} {
+		some, err := x.encode(ctx, append([]bool{i != 1, i != 0}, kept[2:]...))
+		if err != nil {
+			return nil
+		}
+		for name, values := range some {
+			for k, v := range values {
+				inputs[name][k] += sign * v
+			}
+		}
+	}
+	return inputs
+}
+
+// play returns the score of a mixture, or NaN.
+func (x *explainer) play(ctx context.Context, kept []bool) float64 {
+	var err error
+	if x.inputs, err = x.encode(ctx, kept); errors.As(err, new(*hostcall.DeclinedError)) {
+		if x.inputs = x.blank(ctx, kept); x.inputs != nil {
+			err = nil
+		}
+	}
+	if err != nil {
 		return math.NaN()
 	}
-	outputs, err := x.brain.outputsUnpadded(ctx, &x.encoded, parsed)
+	outputs, err := x.brain.twin(ctx, &x.encoded)
 	if err != nil {
 		return math.NaN()
 	}
@@ -150,8 +193,8 @@ func (x *explainer) attribute(ctx context.Context) error {
 		}
 	}
 	if len(r.Features) == 0 && len(x.Unexplained) > 0 && ctx.Err() == nil {
-		return x.brain.unexplained("it has no reference values, and no given input can be left out; " +
-			"its author can import it again, or add \"reference\" to each input in about.json")
+		return x.brain.unexplained("it has no reference values, and none of the given inputs can be " +
+			"left out; give more inputs, or ask its author to import it again or to add references")
 	}
 	if x.brain.manifest.Bootstraps() {
 		budget = explainDeepRuns
@@ -168,6 +211,7 @@ func (x *explainer) attribute(ctx context.Context) error {
 	}, len(r.Features), budget)
 	x.Sampled, x.Baseline, x.Reasons = !exact, x.Score, []Reason{}
 	for i, v := range values {
+		v.Effect, v.Error = x.significant(v.Effect), x.significant(v.Error)
 		if f := r.Features[i]; v.Known() {
 			x.Reasons = append(x.Reasons, Reason{f.Input, f.Word, f.Value, f.Reference, v.Effect, v.Error})
 			x.Baseline -= v.Effect
@@ -175,8 +219,17 @@ func (x *explainer) attribute(ctx context.Context) error {
 			x.Unexplained = append(x.Unexplained, cmp.Or(f.Word, f.Input))
 		}
 	}
+	x.Baseline = x.significant(x.Baseline)
 	slices.SortStableFunc(x.Reasons, func(a, b Reason) int {
 		return cmp.Compare(math.Abs(b.Effect), math.Abs(a.Effect))
 	})
 	return err
+}
+
+// significant returns 0 for a number that is only a rounding error of the score.
+func (x *explainer) significant(v float64) float64 {
+	if math.Abs(v) < 1e-8*math.Abs(x.Score) {
+		return 0
+	}
+	return v
 }

@@ -25,21 +25,14 @@ func (b *Brain) PlainUnpadded(ctx context.Context, request []byte) (Answer, erro
 	return answer, err
 }
 
-// outputsUnpadded runs encode and the clear twin.
-func (b *Brain) outputsUnpadded(
-	ctx context.Context, enc *encoded, r *hostcall.Request,
-) (_ scores, err error) {
-	if enc.inputs, err = b.sandbox.RunEncode(ctx, enc.args, r); err != nil {
-		return nil, b.encodeError(err)
-	}
-	return b.twin(ctx, enc)
-}
-
-// answerUnpadded also runs decode.
+// answerUnpadded runs encode, the clear twin and decode.
 func (b *Brain) answerUnpadded(
 	ctx context.Context, enc *encoded, r *hostcall.Request,
 ) (answer Answer, outputs scores, err error) {
-	if outputs, err = b.outputsUnpadded(ctx, enc, r); err != nil {
+	if enc.inputs, err = b.sandbox.RunEncode(ctx, enc.args, r); err != nil {
+		return answer, nil, b.encodeError(err)
+	}
+	if outputs, err = b.twin(ctx, enc); err != nil {
 		return answer, nil, err
 	}
 	if answer, err = b.sandbox.RunDecode(ctx, enc.args, outputs); err != nil {

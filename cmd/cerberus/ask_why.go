@@ -7,6 +7,7 @@ import (
 	"math"
 	"strings"
 
+	"github.com/cerberus-host/cerberus/abi/about"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 )
@@ -40,12 +41,12 @@ func (g *globals) printWithReasons(
 	case g.json:
 		return cmp.Or(g.printAnswer(a), ctx.Err())
 	case a.Why == nil:
-		return cmp.Or(ctx.Err(), g.printf("\n%s\n", plain(a.WhyError)))
+		return cmp.Or(ctx.Err(), g.printf("\n%s\n", plain(strings.TrimPrefix(a.WhyError, "usage: "))))
 	}
-	return g.printExplanation(a.Why)
+	return g.printExplanation(a.Why, a.Source.About(userLanguage()))
 }
 
-func (g *globals) printExplanation(e *client.Explanation) error {
+func (g *globals) printExplanation(e *client.Explanation, words about.Words) error {
 	subject := plain(e.Target)
 	if e.Scale != "number" {
 		subject = fmt.Sprintf("the %s of %q", e.Scale, subject)
@@ -59,7 +60,9 @@ func (g *globals) printExplanation(e *client.Explanation) error {
 	const barWidth = 20
 	t, rest := newTable("REASON", "COMPARED WITH", "EFFECT", ""), e.Score-e.Baseline
 	for _, r := range top {
-		name, reference := r.Input+" = "+cmp.Or(r.Value, "missing"), cmp.Or(r.Reference, "left out")
+		names := words.Inputs[r.Input].Values
+		name := r.Input + " = " + cmp.Or(names[r.Value], r.Value, "missing")
+		reference := cmp.Or(names[r.Reference], r.Reference, "left out")
 		if r.Word != "" {
 			name = fmt.Sprintf("%q", r.Word)
 		}
@@ -77,8 +80,13 @@ func (g *globals) printExplanation(e *client.Explanation) error {
 	if len(top) > 0 {
 		err = t.print(g)
 	}
+	if e.Refused > 0 {
+		err = cmp.Or(err, g.printf("These effects are unreliable: the Brain refused %d mixtures of the "+
+			"request and its reference.\n", e.Refused))
+	}
 	if err != nil || len(e.Unexplained) == 0 {
 		return err
 	}
-	return g.printf("Not compared, for lack of a reference: %s\n", plain(strings.Join(e.Unexplained, ", ")))
+	return g.printf("Not compared, for lack of a reference: %s\nThe author can add references, or "+
+		"import the model again.\n", plain(strings.Join(e.Unexplained, ", ")))
 }

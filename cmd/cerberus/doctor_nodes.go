@@ -209,8 +209,8 @@ func checkEndpoints(nodes []*cerberusv1.Node) error {
 func (f *findings) checkAudits(reports []nodeReport, nodes []*cerberusv1.Node) {
 	for _, r := range reports {
 		for _, holder := range r.GetFailedAudits() {
-			f.warn("audits", health.NodeName(holder, nodes)+" had lost or changed a copy, as "+r.name+
-				" has found since its start; check the first node's disk, and replace the node if this recurs")
+			f.warn("audits", "check the disk of "+health.NodeName(holder, nodes)+": it had lost or changed "+
+				"a blob, which the nodes copy again. This warning lasts until "+r.name+" restarts")
 		}
 	}
 }

@@ -87,7 +87,7 @@ func (g *globals) showExams(ctx context.Context, o *opened, name string, by abi.
 		return g.printf("There are no exams; `cerberus exam run` starts one.\n")
 	}
 	for _, e := range list {
-		state := "hidden"
+		state := "hidden since " + dayText(e.Created)
 		if !e.Opened.IsZero() {
 			state = "open since " + dayText(e.Opened)
 		}
@@ -110,8 +110,7 @@ func accuracyText(s client.ExamScore) string {
 
 const examOpenLong = `Open publishes the salt of your exam's digest, so that others can check the file
 and repeat the scores. It does not upload the file: pass that on yourself, and
-only afterwards. A version that is registered after the opening cannot enter.
-This cannot be undone.`
+only afterwards. A version that is registered after the opening cannot enter.`
 
 func newExamOpen(g *globals) *cobra.Command {
 	var data examData

@@ -13,6 +13,7 @@ import (
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/internal/ingest"
 )
 
 const examBytesMax = 256 << 20
@@ -74,6 +75,12 @@ func (f *grader) grade(
 	if err := errors.Join(err, f.noticeTable(table)); err != nil {
 		return nil, err
 	}
+	if len(table.Unassigned) > 0 {
+		const warning = "warning: %s is scored without %s, for which the file has no column"
+		if err := f.noticeLine(fmt.Sprintf(warning, b.Name(), ingest.List(table.Unassigned))); err != nil {
+			return nil, err
+		}
+	}
 	o.progress.rows(0, len(table.List))
 	grade, err := o.gateway.Grade(ctx, b, gateway.Table{
 		Name: ref, Module: b.Module().String(), Read: table, OnAsked: o.progress.rows,
@@ -108,6 +115,11 @@ func newExamRun(g *globals) *cobra.Command {
 		RunE: g.withClient(func(ctx context.Context, o *opened, args []string) error {
 			if !abi.ValidName(args[0]) {
 				return usagef("%.80q is not a name; use letters, digits, \"-\", \"_\" and \".\"", args[0])
+			}
+			for _, ref := range args[1:] { // a misspelt name must not leave half an exam
+				if _, err := o.Describe(ctx, ref); err != nil {
+					return err
+				}
 			}
 			for _, ref := range args[1:] {
 				if err := f.enter(ctx, o, args[0], ref); err != nil {
@@ -202,11 +214,14 @@ func (f *grader) verifyScores(ctx context.Context, o *opened, e *client.Exam) er
 		b, err := f.openClassifier(ctx, o, ref)
 		if err == nil {
 			got, err = f.grade(ctx, o, ref, b)
+		} else {
+			err = fmt.Errorf("the examined version must still be active: %w", err)
 		}
 		if err != nil {
 			result, failed = "not repeated", errors.Join(failed, fmt.Errorf("%s: %w", s.Brain, err))
 		} else if got.Rows != e.Rows || max(got.Right-s.Right, s.Right-got.Right) > got.Close {
-			result, wrong = "differs", errors.Join(wrong, fmt.Errorf("%w: %s has %d of %d right, not %d of %d",
+			result, wrong = "differs", errors.Join(wrong, fmt.Errorf("%w: %s has %d of %d right, not %d "+
+				"of %d; check whether the examiner used flags such as --label or --ignore",
 				client.ErrVerification, s.Brain, got.Right, got.Rows, s.Right, e.Rows))
 		}
 		outcomes = append(outcomes, outcome{s, result})

@@ -61,43 +61,69 @@ func newCheckpointView(file string, c *receipt.Checkpoint) checkpointView {
 	return checkpointView{file, c.SigningDigest().String(), c.Size, billing.TimeText(c.AtMS)}
 }
 
-// checkHistory checks that the checkpoints in some files extend one another, and that a verified
-// receipt belongs to their history.
-func checkHistory(files []string, b *client.Booked, v *receipt.Verified) ([]checkpointView, error) {
-	var list []*history.History
-	var views []checkpointView
+// readHistories reads checkpoints that must extend one another, and returns the smallest first.
+func readHistories(files []string) (list []*history.History, views []checkpointView, err error) {
 	for _, name := range files {
 		data, err := readFile(name, history.BytesMax)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		h, err := history.Parse(data)
 		if err != nil {
-			return nil, fmt.Errorf("%w: %s: %w", client.ErrVerification, name, err)
+			return nil, nil, fmt.Errorf("%s: %w", name, historyError(err))
 		}
 		list, views = append(list, h), append(views, newCheckpointView(name, &h.Checkpoint))
 	}
 	slices.SortFunc(list, func(a, b *history.History) int { return cmp.Compare(a.Size, b.Size) })
-	var undecided error
+	for i := 1; i < len(list); i++ {
+		if err := list[i].Extends(&list[i-1].Checkpoint); err != nil {
+			return nil, nil, historyError(err)
+		}
+	}
+	return list, views, nil
+}
+
+// historyError gives an error of package history its exit code.
+func historyError(err error) error {
+	if errors.Is(err, history.ErrUndecided) {
+		return usageError{err}
+	}
+	return fmt.Errorf("%w: %w", client.ErrVerification, err)
+}
+
+// verifyCheckpoints prints the digests of checkpoints that belong to one history.
+func (g *globals) verifyCheckpoints(files []string) error {
+	_, views, err := readHistories(files)
+	if err != nil {
+		return err
+	}
+	if g.json {
+		return g.printJSON(views)
+	}
+	t := newTable("CHECKPOINT", "RECEIPTS", "TIME", "DIGEST")
+	for _, v := range views {
+		t.row(plain(v.File), v.Receipts, v.Time, v.Digest)
+	}
+	return cmp.Or(t.print(g), g.printf("The history is consistent. Compare with the published digests.\n"))
+}
+
+// checkHistory checks that a verified receipt belongs to the history of the checkpoints in some files.
+func checkHistory(files []string, b *client.Booked, v *receipt.Verified) ([]checkpointView, error) {
+	list, views, err := readHistories(files)
 	confirmed := false
 	for i, h := range list {
-		err := h.Check(&receipt.Proof{Number: b.Number, Leaf: b.Leaf, Path: b.Path}, &v.Checkpoint)
-		// A later receipt that continues this checkpoint could still leave a newer one.
-		confirmed = confirmed || err == nil && (b.Number < h.Size || i == len(list)-1)
-		if errors.Is(err, history.ErrUndecided) {
-			undecided, err = usageError{err}, nil
-		}
-		if err == nil && i > 0 {
-			err = h.Extends(&list[i-1].Checkpoint)
-		}
-		if errors.Is(err, history.ErrUndecided) {
-			return nil, usageError{err}
-		} else if err != nil {
-			return nil, fmt.Errorf("%w: %w", client.ErrVerification, err)
+		switch failed := h.Check(&receipt.Proof{Number: b.Number, Leaf: b.Leaf, Path: b.Path}, &v.Checkpoint); {
+		case failed == nil:
+			// A later receipt that continues this checkpoint could still leave a newer one.
+			confirmed = confirmed || b.Number < h.Size || i == len(list)-1
+		case errors.Is(failed, history.ErrUndecided):
+			err = historyError(failed)
+		default:
+			return nil, historyError(failed)
 		}
 	}
 	if !confirmed {
-		return nil, undecided
+		return nil, err
 	}
 	return views, nil
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/cerberus-host/cerberus/cmd/internal/language/record"
 	"github.com/cerberus-host/cerberus/fhe/squeeze"
 	"github.com/cerberus-host/cerberus/internal/atomicfile"
+	"github.com/cerberus-host/cerberus/internal/history"
 	"github.com/cerberus-host/cerberus/internal/study/protocol"
 )
 
@@ -37,7 +38,8 @@ For a report from "cerberus tasks placement", it verifies each node's signature.
 
 For a receipt from "cerberus account receipt", it verifies that the receipt is
 covered by a Merkle root that a majority of the cluster's voters signed. With
---checkpoint, it also verifies that both belong to one history.
+--checkpoint, it also verifies that both belong to one history. A checkpoint can
+take the place of the receipt.
 
 For a record from "cerberus chat --record", it computes every answer again. The
 module and the whole model are looked up as for a bundle.
@@ -73,6 +75,9 @@ func newVerify(g *globals) *cobra.Command {
 			data, err := readFile(args[0], client.PackBytesMax)
 			if err != nil {
 				return err
+			}
+			if history.Is(data) {
+				return g.verifyCheckpoints(append(checkpoints, args[0]))
 			}
 			if client.IsBooked(data) || checkpoints != nil {
 				return g.verifyReceipt(args[0], data, voters, checkpoints)

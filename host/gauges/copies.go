@@ -24,6 +24,8 @@ func copyGauges(m *telemetry.Metrics, replicas *replica.Store) error {
 			func() float64 { return telemetry.Truth(replicas.Stats().ColdFailing) }),
 		m.Counter("cerberus_blob_checked_bytes_total", "Bytes read by the scrubber to detect corruption.",
 			nil, count(func(s replica.Stats) int64 { return s.CheckedBytes })),
+		m.Counter("cerberus_blob_audited_bytes_total", "Bytes of other nodes' copies that were audited.",
+			nil, count(func(s replica.Stats) int64 { return s.AuditedBytes })),
 		m.Counter("cerberus_blobs_evicted_total", "Cached blob copies evicted to free space.", nil,
 			count(func(s replica.Stats) int64 { return s.Evicted })),
 		m.GaugeBy("cerberus_blob_answers_wrong",

@@ -22,6 +22,8 @@ const (
 	// auditRate, in bytes per second, lengthens the pause after a large blob, because a store hashes
 	// the whole blob before its first read.
 	auditRate = 4 << 20
+	// After a failure, which is seldom alone, auditRound audits are auditHurry times as frequent.
+	auditHurry = 10
 )
 
 // errMismatch is returned for a copy that is missing or differs from this node's.
@@ -29,7 +31,7 @@ var errMismatch = errors.New("the holder failed a storage audit")
 
 // auditAlways compares random ranges of this node's blobs with the other holders' until ctx ends.
 func (s *Store) auditAlways(ctx context.Context) {
-	for retry.Sleep(ctx, s.cfg.AuditInterval) == nil {
+	for hurried := 0; retry.Sleep(ctx, s.cfg.AuditInterval) == nil; {
 		cluster, err := s.cfg.Directory.Cluster()
 		if err != nil || len(cluster.Nodes) < 2 {
 			continue
@@ -41,8 +43,14 @@ func (s *Store) auditAlways(ctx context.Context) {
 			if len(others) == 0 {
 				continue
 			}
-			s.audit(ctx, b, others[rand.IntN(len(others))]) //nolint:gosec // see the import
+			holder := others[rand.IntN(len(others))] //nolint:gosec // see the import
+			if errors.Is(s.audit(ctx, b, holder), errMismatch) {
+				hurried = auditRound
+			}
 			pause := s.cfg.AuditInterval + time.Duration(b.Bytes/auditRate)*time.Second
+			if hurried > 0 {
+				hurried, pause = hurried-1, pause/auditHurry
+			}
 			if left--; retry.Sleep(ctx, pause) != nil || left == 0 {
 				break
 			}
@@ -62,20 +70,23 @@ func (s *Store) otherHolders(d abi.Digest) (Blob, []abi.Address) {
 	})
 }
 
-// audit reports whether a holder returned a random range correctly. After a mismatch it has the
+// audit returns nil if a holder sends a random range correctly. After an [errMismatch] it has the
 // holder, or else another node, make a new copy. A holder that does not answer is not accused.
-func (s *Store) audit(ctx context.Context, b Blob, holder abi.Address) bool {
+func (s *Store) audit(ctx context.Context, b Blob, holder abi.Address) error {
 	// An odd offset tells [Store.ServeRead] that no download follows.
 	offset := min(rand.Int64N(b.Bytes)/auditBytes*auditBytes+1, b.Bytes-1) //nolint:gosec // as above
+	_, listed := s.local.Has(b.Digest)
 	own, _, err := s.local.ReadRange(b.Digest, offset, auditBytes)
-	if errors.Is(err, blob.ErrDamaged) {
-		s.damaged(ctx, b.Digest, err) // the next repair replaces it
+	vanished := errors.Is(err, blob.ErrUnknown) && listed && b.heldBy(s.cfg.Self) && !s.has(b.Digest)
+	if vanished || errors.Is(err, blob.ErrDamaged) {
+		s.damaged(ctx, b.Digest, err)
+		s.mend(b.Digest)
 	}
 	if err != nil {
-		return false
+		return err
 	}
 	if err = s.compare(ctx, b, holder, offset, own); !errors.Is(err, errMismatch) {
-		return err == nil
+		return err
 	}
 	// The fault may be in this node's copy, or the log may have released the holder's.
 	s.check(ctx, b.Digest)
@@ -83,16 +94,16 @@ func (s *Store) audit(ctx context.Context, b Blob, holder abi.Address) bool {
 	_, stale := s.cfg.Directory.Unknown(ctx, []abi.Digest{b.Digest})
 	b, others := s.otherHolders(b.Digest)
 	if stale != nil || !bytes.Equal(own, verified) || !slices.Contains(others, holder) {
-		return false
+		return errors.New("the audit is inconclusive")
 	}
 	s.counts.add(&s.counts.failedAudits, holder)
-	s.complain(ctx, "a copy on another node is wrong", b.Digest, fmt.Errorf("%s: %w", holder, err))
+	s.complain(ctx, "replacing a copy on another node", b.Digest, fmt.Errorf("%s: %w", holder, err))
 	if s.offer(ctx, b, holder) == nil && s.compare(ctx, b, holder, offset, own) == nil {
 		s.counts.repaired.Add(1)
-	} else if v, _, err := s.survey(waits{}); err == nil && len(b.Holders) <= v.cluster.Copies {
+	} else if v, member, _ := s.survey(waits{}); member && len(b.Holders) <= v.cluster.Copies {
 		s.replenish(ctx, v, b, 1)
 	}
-	return false
+	return err
 }
 
 // compare reads a range from a holder, and returns [errMismatch] if its answer is not want.
@@ -102,6 +113,7 @@ func (s *Store) compare(
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.ChunkTimeout)
 	defer cancel()
 	got, total, err := s.cfg.Peers.ReadBlob(ctx, holder, b.Digest, offset, len(want))
+	s.counts.auditedBytes.Add(int64(len(got)))
 	switch {
 	case errors.Is(err, blob.ErrUnknown), errors.Is(err, blob.ErrDamaged):
 		return fmt.Errorf("%w: %w", errMismatch, err)
@@ -114,8 +126,8 @@ func (s *Store) compare(
 // release gives up a surplus copy if the holders that stay pass an audit. A copy that is only in
 // the cold store cannot audit them.
 func (s *Store) release(ctx context.Context, b Blob, staying []abi.Address) {
-	_, here := s.local.Has(b.Digest)
-	if !here || !slices.ContainsFunc(staying, func(n abi.Address) bool { return !s.audit(ctx, b, n) }) {
+	fails := func(n abi.Address) bool { return s.audit(ctx, b, n) != nil }
+	if _, here := s.local.Has(b.Digest); !here || !slices.ContainsFunc(staying, fails) {
 		s.holds.add(b.Digest, false)
 	}
 }

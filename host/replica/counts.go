@@ -24,6 +24,8 @@ type Stats struct {
 	Damaged, Repaired int64
 	// Checked bytes were read by the scrubber.
 	CheckedBytes int64
+	// AuditedBytes were read from other holders by audits.
+	AuditedBytes int64
 	// Lost counts blobs of this node that nobody could give back.
 	Lost int64
 	// Wrong counts answers of other nodes that could not be right, by node.
@@ -33,8 +35,8 @@ type Stats struct {
 }
 
 type counts struct {
-	fetched, fetchedBytes, given, givenBytes, evicted atomic.Int64
-	damaged, repaired, checkedBytes, lost             atomic.Int64
+	fetched, fetchedBytes, given, givenBytes, evicted   atomic.Int64
+	damaged, repaired, checkedBytes, auditedBytes, lost atomic.Int64
 
 	mu                  sync.Mutex
 	wrong, failedAudits map[abi.Address]int64
@@ -63,7 +65,7 @@ func (s *Store) Stats() Stats {
 		GivenBytes: c.givenBytes.Load(), CachedBlobs: int64(blobs), CachedBytes: bytes,
 		Evicted: c.evicted.Load(), Damaged: c.damaged.Load(), Repaired: c.repaired.Load(),
 		CheckedBytes: c.checkedBytes.Load(), Lost: c.lost.Load(), Wrong: maps.Clone(c.wrong),
-		FailedAudits: maps.Clone(c.failedAudits),
+		FailedAudits: maps.Clone(c.failedAudits), AuditedBytes: c.auditedBytes.Load(),
 	}
 }
 

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -48,11 +49,16 @@ type History struct {
 	first uint64
 }
 
+// Is reports whether data looks like a [File].
+func Is(data []byte) bool {
+	return bytes.Contains(data[:min(len(data), 64)], []byte(`"cerberus checkpoint `))
+}
+
 // Parse reads a file, and checks its hashes and the signatures of the voters that it names.
 func Parse(data []byte) (*History, error) {
 	var f File
 	if len(data) > BytesMax || json.Unmarshal(data, &f) != nil || f.Format != Format {
-		return nil, fmt.Errorf("%w: the file is not a %s", receipt.ErrFormat, Format)
+		return nil, errors.New("the file is incomplete, or not from `cerberus network checkpoint`")
 	}
 	c, err := receipt.ParseCheckpoint(f.Checkpoint)
 	if err != nil {
@@ -110,7 +116,7 @@ func (h *History) Extends(earlier *receipt.Checkpoint) error {
 	case !ok:
 		return fmt.Errorf("%w: add a checkpoint from between the two", ErrUndecided)
 	case abi.Digest(root) != earlier.Root:
-		return fmt.Errorf("%w: the checkpoints differ in their first %d receipts", ErrFork, earlier.Size)
+		return fmt.Errorf("%w: the checkpoints differ within receipts 0 to %d", ErrFork, earlier.Size-1)
 	}
 	return nil
 }

@@ -43,9 +43,10 @@ type piece struct {
 
 const constant = -1
 
-// word matches a character of the scripts that have no spaces, or a run of other letters or digits.
+// word matches a character of the scripts that have no spaces, a run of other letters or digits, or
+// a run of punctuation and symbols, which is its only group.
 var word = regexp.MustCompile(`[\p{Han}\p{Hiragana}\p{Katakana}]|` +
-	`(?:[^\PL\p{Han}\p{Hiragana}\p{Katakana}]|[\pM\pN_]|\b['’]\b)+`)
+	`(?:[^\PL\p{Han}\p{Hiragana}\p{Katakana}]|[\pM\pN_]|\b['’]\b)+|([\pP\pS]+)`)
 
 // Split finds the features of a request. Public fields and pictures have none.
 func Split(m *abi.Manifest, inputs map[string]about.Input, request about.Request) *Request {
@@ -87,14 +88,18 @@ func (r *Request) add(f abi.Field, key, value, reference string) {
 
 func (r *Request) addWords(f abi.Field, text string) {
 	in, seen, end := input{field: f, words: true}, map[string]int{}, 0
-	for _, at := range word.FindAllStringIndex(text, -1) {
+	for _, at := range word.FindAllStringSubmatchIndex(text, -1) {
 		w := text[at[0]:at[1]]
 		i, ok := seen[strings.ToLower(w)]
 		if !ok {
 			i, seen[strings.ToLower(w)] = len(r.Features), len(r.Features)
 			r.Features = append(r.Features, Feature{Input: f.Name, Word: w})
 		}
-		in.pieces = append(in.pieces, piece{text[end:at[0]], "", constant}, piece{w, "", i})
+		p := piece{w, "", i}
+		if at[2] >= 0 {
+			p.without = " " // its neighbours stay apart
+		}
+		in.pieces = append(in.pieces, piece{text[end:at[0]], "", constant}, p)
 		end = at[1]
 	}
 	in.pieces = append(in.pieces, piece{text[end:], "", constant})

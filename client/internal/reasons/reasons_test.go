@@ -47,24 +47,24 @@ func TestSplit(t *testing.T) {
 		{Name: "x", Type: abi.FieldNumbers, Keys: map[string][]string{"": {"a", "b", "c", "d"}}},
 	}}
 	parsed, err := hostcall.ParseRequest(m,
-		[]byte(`{"note":"Café isn't 'bad', café 良い","city":"New York","x":{"a":1,"b":2,"d":4}}`))
+		[]byte(`{"note":"Café isn't bad,café 良い","city":"New York","x":{"a":1,"b":2,"d":4}}`))
 	if err != nil {
 		t.Fatal(err)
 	}
 	r := Split(m, map[string]about.Input{
 		"city": {Reference: "Rome"}, "b": {Reference: "2"}, "c": {Reference: "3"},
 	}, parsed)
-	const features = "[{note Café  } {note isn't  } {note bad  } {note 良  } {note い  } " +
+	const features = "[{note Café  } {note isn't  } {note bad  } {note ,  } {note 良  } {note い  } " +
 		"{city  New York Rome} {a  1 } {c   3} {d  4 }]"
 	if got := fmt.Sprint(r.Features); got != features {
 		t.Fatalf("got the features %s", got)
 	}
-	r.Fix(6)
+	r.Fix(7)
 	for kept, want := range map[bool]string{
-		true:  `{"city":"New York","note":"Café isn't 'bad', café 良い","x":{"a":1,"b":2,"d":4}}`,
-		false: `{"city":"Rome","note":"  '',  ","x":{"a":1,"b":2,"c":3}}`,
+		true:  `{"city":"New York","note":"Café isn't bad,café 良い","x":{"a":1,"b":2,"d":4}}`,
+		false: `{"city":"Rome","note":"    ","x":{"a":1,"b":2,"c":3}}`,
 	} {
-		if got, err := r.Document(slices.Repeat([]bool{kept}, 8)); string(got) != want {
+		if got, err := r.Document(slices.Repeat([]bool{kept}, 9)); string(got) != want {
 			t.Errorf("got %s, %v; want %s", got, err, want)
 		}
 	}

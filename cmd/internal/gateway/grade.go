@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/cerberus-host/cerberus/client"
 )
@@ -26,9 +27,12 @@ func (g *Gateway) Grade(ctx context.Context, b *client.Brain, t Table) (*Grade, 
 	}
 	grade := &Grade{Rows: len(want)}
 	count := func(i int, label string, refused error) {
-		if refused != nil {
-			grade.Refused = append(grade.Refused, fmt.Errorf("line %d: %w", t.Read.List[i].Line, refused))
-		} else if label == want[i] {
+		switch row := t.Read.List[i]; {
+		case refused != nil && strings.HasPrefix(refused.Error(), "line "):
+			grade.Refused = append(grade.Refused, refused)
+		case refused != nil:
+			grade.Refused = append(grade.Refused, fmt.Errorf("line %d: %w", row.Line, refused))
+		case label == want[i]:
 			grade.Right++
 		}
 	}

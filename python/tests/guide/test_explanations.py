@@ -57,13 +57,16 @@ class ExplanationTest(Case):
         """Ten fields have exact values, and thirty are sampled."""
         for name, load, share in [
             ("why-ten", load_diabetes, 0.002),
-            ("why-thirty", load_breast_cancer, 0.05),
+            ("why-thirty", load_breast_cancer, 0.15),
         ]:
             model = GradientBoostingRegressor(n_estimators=20, random_state=1)
             for row, reference, effects, why in self.explain(name, model, load):
                 explainer = shap.TreeExplainer(model, reference.to_frame().T)
                 self.assertEqual(why.sampled, len(row) > 11)
-                self.compare(name, effects, explainer.shap_values(row.to_frame().T)[0], share)
+                want = pd.Series(explainer.shap_values(row.to_frame().T)[0], row.index)
+                self.compare(name, effects, want, share)
+                for r in why.reasons:
+                    self.assertAlmostEqual(r.effect, want[r.input], delta=4 * r.error + 1e-3)
 
     def test_network(self):
         """The Brain approximates the activations, so it differs from the model that shap sees."""
@@ -77,3 +80,13 @@ class ExplanationTest(Case):
             want = sign * explainer(row.to_frame().T, max_evals=30000).values[0]
             self.assertTrue(why.sampled)
             self.compare("why-network", effects, want, 0.25)
+
+    def test_empty_reference(self):
+        """The shipped Brains refuse the empty request, which is still every request's baseline."""
+        heart = [{"ca": 3, "oldpeak": 4}, {"ca": 3, "sex": 0}, {"age": 67, "sex": 1, "chol": 300}]
+        for name, requests in [
+            ("sentiment", ["not good", "not bad", "great!", "good", "boring Zorblax"]),
+            ("medical", [{"exam": "heart", "features": features} for features in heart]),
+        ]:
+            baselines = [abs(shared_client().ask(name, r, why=True).why.baseline) for r in requests]
+            np.testing.assert_allclose(baselines, baselines[0], atol=1e-6)

@@ -32,6 +32,9 @@ func (t *table) addReferences(section *about.Section) {
 	}
 }
 
+// fewIntegers is the most different integers in a column that is taken for categories.
+const fewIntegers = 8
+
 // typical returns the commonest category of a column, or else its mean, which is rounded if all
 // values are integers. It returns "" for a column without values.
 func (t *table) typical(at int) string {
@@ -43,13 +46,12 @@ func (t *table) typical(at int) string {
 		case !col.numeric():
 			counts[row[at].text]++
 		case !finite(v) || hasSentinel && v == sentinel:
-		case col.codes != nil:
-			counts[number(v)]++
 		default:
+			counts[number(v)]++
 			sum, n, whole = sum+v, n+1, whole && v == math.Trunc(v)
 		}
 	}
-	if n == 0 {
+	if n == 0 || col.codes != nil || whole && len(counts) <= fewIntegers {
 		candidates, commonest := slices.Sorted(maps.Keys(counts)), ""
 		if !col.numeric() {
 			candidates = col.choices()
