@@ -44,8 +44,8 @@ func (c *Client) Checkpoint(ctx context.Context) (*Checkpoint, error) {
 	return now, c.keepCheckpoint(&now.Checkpoint)
 }
 
-// ExportCheckpoint is [Client.Checkpoint] for all receipts so far. It also returns a file with their
-// hashes, against which `cerberus verify` checks receipts offline.
+// ExportCheckpoint is [Client.Checkpoint] for all receipts so far. It also returns a file with
+// their hashes, against which `cerberus verify` checks receipts offline.
 func (c *Client) ExportCheckpoint(ctx context.Context) (*Checkpoint, []byte, error) {
 	// A node reuses a recent checkpoint unless the caller needs a larger one.
 	_, err := c.accounts.GetCheckpoint(ctx, &cerberusv1.GetCheckpointRequest{Since: receipt.SizeMax})

@@ -56,7 +56,8 @@ func (c *Client) Exams(ctx context.Context) ([]Exam, error) {
 	}
 	list := []Exam{}
 	for _, m := range resp.GetExams() {
-		e := Exam{Name: m.GetName(), Rows: int(m.GetRows()), Created: time.UnixMilli(m.GetCreatedMs()).UTC()}
+		e := Exam{Name: m.GetName(), Rows: int(m.GetRows())}
+		e.Created = time.UnixMilli(m.GetCreatedMs()).UTC()
 		copy(e.Examiner[:], m.GetExaminer())
 		copy(e.Commitment[:], m.GetCommitment())
 		if copy(e.Salt[:], m.GetSalt()) > 0 {
@@ -87,7 +88,8 @@ func examCommitment(salt abi.Digest, file []byte) abi.Digest {
 // examSalt derives a secret salt from a deterministic signature, so that it needs no storage.
 func (c *Client) examSalt(name string, file []byte) abi.Digest {
 	content := abi.SumDigest(file)
-	signature := c.identity.Sign(abi.LabelledDigest("cerberus exam salt v1", append(content[:], name...)))
+	signature := c.identity.Sign(
+		abi.LabelledDigest("cerberus exam salt v1", append(content[:], name...)))
 	return abi.SumDigest(signature[:])
 }
 
@@ -108,8 +110,8 @@ func (c *Client) CheckExamFile(e *Exam, file []byte) error {
 	return nil
 }
 
-// RecordScore adds a Brain's score on a file to this client's exam of that name, and creates the exam
-// if necessary. Of the file, only a salted digest is sent.
+// RecordScore adds a Brain's score on a file to this client's exam of that name, and creates the
+// exam if necessary. Of the file, only a salted digest is sent.
 func (c *Client) RecordScore(
 	ctx context.Context, name string, file []byte, b *Brain, right, rows int,
 ) error {

@@ -80,8 +80,8 @@ func (b *Brain) unexplained(reason string) error {
 	return fmt.Errorf("%w: the answer of Brain %s cannot be explained: %s", ErrUsage, b.name, reason)
 }
 
-// Explain explains the answer of [Brain.Plain]. Each input is compared with the reference value that
-// the Brain declares, or else with its absence, and each word with its removal.
+// Explain explains the answer of [Brain.Plain]. Each input is compared with the reference value
+// that the Brain declares, or else with its absence, and each word with its removal.
 //
 // Explain calls no node. Its duration depends on the request, so a call that follows it at once can
 // tell a node about how many words or fields the request had.

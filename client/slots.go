@@ -17,9 +17,9 @@ func (c *Client) Slots(ctx context.Context) (brains, empty []*cerberusv1.Brain, 
 	return resp.GetBrains(), resp.GetEmpty(), nil
 }
 
-// ReclaimBrain gives notice to a licence that has been idle for 180 days, and returns the end of the
-// notice. If that has passed, it ends the licence and returns the zero time. All numbers must be
-// taken.
+// ReclaimBrain gives notice to a licence that has been idle for 180 days, and returns the end of
+// the notice. If that has passed, it ends the licence and returns the zero time. All numbers must
+// be taken.
 func (c *Client) ReclaimBrain(ctx context.Context, id abi.BrainID) (time.Time, error) {
 	now, err := c.Checkpoint(ctx)
 	if err != nil {

@@ -77,7 +77,8 @@ func (f *grader) grade(
 	}
 	if len(table.Unassigned) > 0 {
 		const warning = "warning: %s is scored without %s, for which the file has no column"
-		if err := f.noticeLine(fmt.Sprintf(warning, b.Name(), ingest.List(table.Unassigned))); err != nil {
+		notice := fmt.Sprintf(warning, b.Name(), ingest.List(table.Unassigned))
+		if err := f.noticeLine(notice); err != nil {
 			return nil, err
 		}
 	}
@@ -147,7 +148,8 @@ func (f *grader) enter(ctx context.Context, o *opened, name, ref string) error {
 		if o.CheckExamFile(&e, f.data.bytes) != nil {
 			return usagef("your exam %s has another file; use that one, or another name", name)
 		}
-		if slices.ContainsFunc(e.Scores, func(s client.ExamScore) bool { return s.Module == b.Module() }) {
+		same := func(s client.ExamScore) bool { return s.Module == b.Module() }
+		if slices.ContainsFunc(e.Scores, same) {
 			o.progress.done()
 			return f.noticeLine(b.Name() + " already has a score, which is kept")
 		}

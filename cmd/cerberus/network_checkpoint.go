@@ -107,12 +107,14 @@ func (g *globals) verifyCheckpoints(files []string) error {
 	return cmp.Or(t.print(g), g.printf("The history is consistent. Compare with the published digests.\n"))
 }
 
-// checkHistory checks that a verified receipt belongs to the history of the checkpoints in some files.
+// checkHistory checks that a verified receipt belongs to the history of the checkpoints in some
+// files.
 func checkHistory(files []string, b *client.Booked, v *receipt.Verified) ([]checkpointView, error) {
 	list, views, err := readHistories(files)
 	confirmed := false
 	for i, h := range list {
-		switch failed := h.Check(&receipt.Proof{Number: b.Number, Leaf: b.Leaf, Path: b.Path}, &v.Checkpoint); {
+		proof := &receipt.Proof{Number: b.Number, Leaf: b.Leaf, Path: b.Path}
+		switch failed := h.Check(proof, &v.Checkpoint); {
 		case failed == nil:
 			// A later receipt that continues this checkpoint could still leave a newer one.
 			confirmed = confirmed || b.Number < h.Size || i == len(list)-1

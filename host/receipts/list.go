@@ -185,8 +185,8 @@ func (s *Store) leaves(ctx context.Context, number uint64) (*receipt.Leaves, err
 	return leaves, nil
 }
 
-// Hashes returns the leaf hashes of a page, one after the other. Like [Store.ProveGrowth], it serves
-// one caller at a time.
+// Hashes returns the leaf hashes of a page, one after the other. Like [Store.ProveGrowth], it
+// serves one caller at a time.
 func (s *Store) Hashes(ctx context.Context, page uint64) (hashes []byte, err error) {
 	s.growth.Lock()
 	defer s.growth.Unlock()

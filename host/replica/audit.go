@@ -37,13 +37,14 @@ func (s *Store) auditAlways(ctx context.Context) {
 			continue
 		}
 		digests, left := s.local.Digests(), auditRound
+		//nolint:forbidigo // a holder must not predict its audits
 		rand.Shuffle(len(digests), func(i, j int) { digests[i], digests[j] = digests[j], digests[i] })
 		for _, d := range digests {
 			b, others := s.otherHolders(d)
 			if len(others) == 0 {
 				continue
 			}
-			holder := others[rand.IntN(len(others))] //nolint:gosec // see the import
+			holder := others[rand.IntN(len(others))] //nolint:gosec,forbidigo // see the import
 			if errors.Is(s.audit(ctx, b, holder), errMismatch) {
 				hurried = auditRound
 			}
@@ -74,7 +75,8 @@ func (s *Store) otherHolders(d abi.Digest) (Blob, []abi.Address) {
 // holder, or else another node, make a new copy. A holder that does not answer is not accused.
 func (s *Store) audit(ctx context.Context, b Blob, holder abi.Address) error {
 	// An odd offset tells [Store.ServeRead] that no download follows.
-	offset := min(rand.Int64N(b.Bytes)/auditBytes*auditBytes+1, b.Bytes-1) //nolint:gosec // as above
+	//nolint:gosec,forbidigo // see the import
+	offset := min(rand.Int64N(b.Bytes)/auditBytes*auditBytes+1, b.Bytes-1)
 	_, listed := s.local.Has(b.Digest)
 	own, _, err := s.local.ReadRange(b.Digest, offset, auditBytes)
 	vanished := errors.Is(err, blob.ErrUnknown) && listed && b.heldBy(s.cfg.Self) && !s.has(b.Digest)

@@ -14,7 +14,9 @@ func audited(t *testing.T, test func(t *testing.T, w *world, data []byte)) {
 	t.Helper()
 	inWorld(t, 2, []string{"", "", ""}, func(t *testing.T, w *world) {
 		for i, m := range w.nodes {
-			m.config = func(c *replica.Config) { c.ScrubBytesPerSecond, c.AuditInterval = -1, -time.Duration(i) }
+			m.config = func(c *replica.Config) {
+				c.ScrubBytesPerSecond, c.AuditInterval = -1, -time.Duration(i)
+			}
 		}
 		w.run()
 		w.nodes[2].set(gone)
@@ -59,7 +61,8 @@ func TestAuditOfALiar(t *testing.T) {
 		pass(time.Hour)
 		holders := w.holders(abi.SumDigest(data))
 		if failedAudits(w) == 0 || w.called("Hold") != changes ||
-			!slices.Contains(holders, w.nodes[0].address()) || !slices.Contains(holders, w.nodes[2].address()) {
+			!slices.Contains(holders, w.nodes[0].address()) ||
+			!slices.Contains(holders, w.nodes[2].address()) {
 			t.Errorf("after %d failed audits the holders are %v", failedAudits(w), holders)
 		}
 	})

@@ -97,7 +97,8 @@ func (h *History) checkCluster(c *receipt.Checkpoint) error {
 	if c.Cluster != h.Cluster {
 		return fmt.Errorf("it belongs to cluster %s, but the checkpoint to %s", c.Cluster, h.Cluster)
 	}
-	if c.Size > h.Size && c.AtMS < h.AtMS-clockSkewMS || c.Size < h.Size && c.AtMS > h.AtMS+clockSkewMS {
+	if c.Size > h.Size && c.AtMS < h.AtMS-clockSkewMS ||
+		c.Size < h.Size && c.AtMS > h.AtMS+clockSkewMS {
 		return fmt.Errorf("%w: the voters signed for %d receipts, and later for only %d", ErrFork,
 			max(c.Size, h.Size), min(c.Size, h.Size))
 	}

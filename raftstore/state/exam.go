@@ -91,7 +91,8 @@ func (c *call) recordScore(m *raftlogv1.RecordScore) (effect, *Error) {
 	}, nil
 }
 
-// registration returns the time at which a score's version was registered, or its seal last changed.
+// registration returns the time at which a score's version was registered, or its seal last
+// changed.
 func (s *State) registration(score Score) (ms int64, ok bool) {
 	if x := s.seals[score.Brain]; x != nil {
 		return x.PublishedMS, x.Subject == score.Module

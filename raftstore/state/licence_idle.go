@@ -1,8 +1,6 @@
 package state
 
 import (
-	"time"
-
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/internal/level"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
@@ -53,8 +51,9 @@ func (c *call) reclaimBrain(m *raftlogv1.ReclaimBrain) (effect, *Error) {
 	case l.Released || atMS < u.noticeEndsMS:
 		return nil, nil
 	case atMS < idleMS:
-		return nil, refuse(CodeLicenceLocked, "brain", causeLicenceUsed+": %d can get notice from %s",
-			id, time.UnixMilli(idleMS).UTC().Format(time.RFC3339))
+		const dayMS = 24 * 60 * 60 * 1000
+		return nil, refuse(CodeLicenceLocked, "brain", causeLicenceUsed+": %d can get notice in %d days",
+			id, (idleMS-atMS+dayMS-1)/dayMS)
 	case u.noticeEndsMS == 0:
 		return func() {
 			c.note("give_notice", "brain", id, "owner", l.Owner)

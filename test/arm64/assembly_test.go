@@ -44,7 +44,8 @@ func TestEncodings(t *testing.T) {
 		if err := os.WriteFile(file, code, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		out, err := exec.CommandContext(t.Context(), objdump, "-D", "-bbinary", "-maarch64", file).Output()
+		out,
+			err := exec.CommandContext(t.Context(), objdump, "-D", "-bbinary", "-maarch64", file).Output()
 		lines := regexp.MustCompile(`:\t\w{8} \t(\S+)\t(.*)`).FindAllStringSubmatch(string(out), -1)
 		if err != nil || len(lines) == 0 || len(lines) != strings.Count(assembly, "WORD") {
 			t.Fatalf("%d instructions for %d words: %v", len(lines), len(words), err)

@@ -14,7 +14,9 @@ import (
 
 // comparePaths adds a row with the CPU time of a task on the detected and on the portable kernels.
 // prepare returns the task for the path that [kernel.Detect] chooses.
-func comparePaths(f *benchfile.File, name string, prepare func() (func() error, error)) (err error) {
+func comparePaths(
+	f *benchfile.File, name string, prepare func() (func() error, error),
+) (err error) {
 	detected, err := kernel.Detect()
 	if err != nil {
 		return err

@@ -18,8 +18,8 @@ type Grade struct {
 	Refused []error
 }
 
-// Grade compares a Brain's labels with those of t.Read. A public Brain runs on this machine, free of
-// charge. A sealed one is asked as in [Gateway.Rows].
+// Grade compares a Brain's labels with those of t.Read. A public Brain runs on this machine, free
+// of charge. A sealed one is asked as in [Gateway.Rows].
 func (g *Gateway) Grade(ctx context.Context, b *client.Brain, t Table) (*Grade, error) {
 	want, err := b.ExpectedLabels(t.Read)
 	if err != nil {

@@ -19,8 +19,8 @@ func fastestKernels() (kernels, error) {
 	return vectorised{}, nil
 }
 
-// vectorised passes whole vectors to the assembly and the remaining numbers to the portable kernels.
-// The assembly checks no bounds, so each method slices all operands first.
+// vectorised passes whole vectors to the assembly and the remaining numbers to the portable
+// kernels. The assembly checks no bounds, so each method slices all operands first.
 type vectorised struct{ rest portable }
 
 // whole rounds a length down to whole vectors.

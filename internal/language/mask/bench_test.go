@@ -131,8 +131,8 @@ func BenchmarkClient(b *testing.B) {
 	}
 }
 
-// BenchmarkKernels times each kernel on operands that fit in a cache. The matrix is as wide as those
-// of all-MiniLM-L6-v2.
+// BenchmarkKernels times each kernel on operands that fit in a cache. The matrix is as wide as
+// those of all-MiniLM-L6-v2.
 func BenchmarkKernels(b *testing.B) {
 	run := func(name string, do func()) {
 		b.Run(name, func(b *testing.B) {

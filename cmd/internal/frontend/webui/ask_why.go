@@ -56,7 +56,8 @@ func (s *Server) explainAnswer(v *visit) (part, error) {
 				*value = cmp.Or(in.Values[*value], *value+" "+in.Unit)
 			}
 		}
-		out.Bars = append(out.Bars, reasonView{r, int(math.Ceil(100 * math.Abs(r.Effect/e.Reasons[0].Effect)))})
+		out.Bars = append(out.Bars,
+			reasonView{r, int(math.Ceil(100 * math.Abs(r.Effect/e.Reasons[0].Effect)))})
 	}
 	e.Unexplained = inputLabels(words, e.Unexplained)
 	return part{template: "why", data: out}, nil

@@ -48,7 +48,9 @@ func (r brainReader) Seals(ctx context.Context, language string) ([]gateway.Seal
 }
 
 // Exams lists those of the cluster.
-func (r brainReader) Exams(ctx context.Context) ([]client.Exam, error) { return r.client.Exams(ctx) }
+func (r brainReader) Exams(ctx context.Context) ([]client.Exam, error) {
+	return r.client.Exams(ctx)
+}
 
 func (r brainReader) said(b *cerberusv1.Brain) schema {
 	if d := r.ask.known(b); d != nil {
