@@ -32,6 +32,7 @@ brain inspect: brain inspect sentiment
 brain list: brain list
 brain mint: brain mint --stake
 brain quorum: brain quorum 9 2
+brain reclaim: brain reclaim 17
 brain release: brain release 17
 brain retire: brain retire 9
 brain squeeze: brain squeeze greeting.wasm
@@ -72,6 +73,11 @@ dev: dev --model HuggingFaceTB/SmolLM2-135M-Instruct
 dev: dev --data-dir ./node --listen 127.0.0.1:7500
 doctor: doctor
 doctor: doctor --json --no-question
+exam open: exam open reviews --data hidden.csv
+exam remove: exam remove reviews
+exam run: exam run reviews --data hidden.csv sentiment sentiment-large
+exam show: exam show reviews
+exam verify: exam verify reviews --data hidden.csv
 keys: keys list
 keys: keys export key.backup
 keys export: keys export key.backup
@@ -87,6 +93,7 @@ library list: library list
 library remove: library remove handbook
 network: network
 network: network use market --dry-run
+network checkpoint: network checkpoint --out december.checkpoint
 network use: network use market --dry-run
 network use: network use market
 node: node --data-dir /var/lib/cerberus
