@@ -47,7 +47,7 @@ obstacles() {
   case $1 in
   test-web-*) browser ;;
   test-node) programs npm ;;
-  test-arm64) programs qemu-aarch64 jq ;;
+  test-arm64) programs qemu-aarch64 jq clang wasm-ld ;;
   test-alerts) programs promtool ;;
   test-openai) modules openai '' ;;
   test-python) modules 'catboost, lightgbm, onnxmltools, polars, pyarrow, skl2onnx, torch, xgboost' ' (make python-env)' ;;
