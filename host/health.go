@@ -56,6 +56,7 @@ func (n *Node) health() *cerberusv1.NodeHealth {
 		h.CertificateExpiryMs, h.CertificateExpiring = expiry.UnixMilli(), expiring
 	}
 	h.RefusedSeals, h.UnreachableNodes = n.member.Refused(), n.pulse.Unreachable()
+	h.UnreachableFrom = n.pulse.UnreachableFrom()
 	h.TimeMs = n.opts.Now().UnixMilli()
 	return h
 }

@@ -93,3 +93,29 @@ func (n *Node) servePeers() (err error) {
 	n.net.server, err = peer.NewServer(cfg)
 	return err
 }
+
+// linkedPeers fails the transfer of a blob over a link that is known to be cut, so that another
+// node is tried without waiting for a timeout.
+type linkedPeers struct {
+	replica.Peers
+
+	node *Node
+}
+
+// ReadBlob implements replica.Peers.
+func (p linkedPeers) ReadBlob(
+	ctx context.Context, node abi.Address, d abi.Digest, offset int64, limit int,
+) (data []byte, total int64, err error) {
+	if to, _ := p.node.pulse.Cut(node); to {
+		return nil, 0, fmt.Errorf("%w: the link to %s is cut", peer.ErrUnreachable, node)
+	}
+	return p.Peers.ReadBlob(ctx, node, d, offset, limit)
+}
+
+// CopyBlob implements replica.Peers. The other node fetches the blob, so both directions are used.
+func (p linkedPeers) CopyBlob(ctx context.Context, node abi.Address, b replica.Blob) error {
+	if to, from := p.node.pulse.Cut(node); to || from {
+		return fmt.Errorf("%w: the link to or from %s is cut", peer.ErrUnreachable, node)
+	}
+	return p.Peers.CopyBlob(ctx, node, b)
+}

@@ -240,6 +240,9 @@ func (n *Node) ready() error {
 	if err := n.tooOld.Load(); err != nil {
 		return *err
 	}
+	if err := n.pulse.Detached(); err != nil {
+		return err
+	}
 	if !n.book.Raft.Ready() {
 		return raftstore.ErrUnavailable
 	}

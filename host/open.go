@@ -116,7 +116,7 @@ func (n *Node) openReplicas(ctx context.Context) (err error) {
 	key := n.book.Key
 	n.replicas, err = replica.New(replica.Config{
 		Local: n.store, Journal: n.journal, Directory: catalog.Directory{Book: n.book},
-		Peers: catalog.BlobPeers{Book: n.book, Peers: n.net.peers}, Self: n.book.Self(),
+		Peers: linkedPeers{catalog.BlobPeers{Book: n.book, Peers: n.net.peers}, n}, Self: n.book.Self(),
 		Sign: func(d abi.Digest) attest.Signature { return attest.Signature(key.Sign(d)) },
 		Now:  n.opts.Now, Log: n.opts.Log, Dir: n.opts.path("blobs"), FS: fs, Cold: cold,
 		CacheBytesMax:  n.opts.Config.BlobCacheBytesMax,
@@ -237,7 +237,7 @@ func (n *Node) wire(metrics *telemetry.Metrics) (handler http.Handler, err error
 		Book: n.book, Beat: n.beat, AskVoters: n.net.peers.Voters, Removed: removed,
 		SilenceMax: n.opts.SilenceMax, Booted: n.isBooted, Vouches: n.meeting.Vouches,
 		AskBeats: n.net.peers.Beats, Version: n.opts.Version, Level: n.net.levels.Known(),
-		Health: n.health,
+		Health: n.health, Probe: n.net.peers.Probe,
 	})
 	records := &catalog.Catalog{
 		Book: n.book, Replicas: n.replicas, Retention: n.opts.Config.TaskRetention,

@@ -147,7 +147,7 @@ func (g *globals) diagnose(ctx context.Context, ask bool) (out findings) {
 		return r.status.GetReady()
 	}))]
 	one := *g
-	one.node = via.url
+	one.node, one.wait, one.waitGiven = via.url, statusTimeout, true // an outage is a finding
 	if o, err = one.open(ctx); err == nil {
 		defer func() { out.fail("close", o.close(ctx)) }()
 		_, err = o.Connect(ctx, false)
@@ -267,6 +267,8 @@ func (f *findings) checkCluster(
 		f.warn("corruption", text)
 	}
 	f.checkAudits(reports, nodes)
+	cuts := findCuts(reports)
+	f.fail("links", cuts.check(nodes, reached))
 	f.add("ready", checkReady(reports), "every node that answers takes tasks")
 	if !via.status.GetReady() {
 		return nil
@@ -278,14 +280,13 @@ func (f *findings) checkCluster(
 		n, err := nodeBonds(ctx, o)
 		f.add("prices", cmp.Or(err, checkBonds(n, brains)), "bonds cover the prices of questions")
 	}
-	if !f.add("nodes", cmp.Or(nodesErr, checkSilent(nodes)),
+	if !f.add("nodes", cmp.Or(nodesErr, checkSilent(nodes, cuts)),
 		fmt.Sprintf("%d, all alive", len(nodes))) && nodesErr != nil {
 		return brains
 	}
-	f.fail("endpoints", checkEndpoints(nodes))
 	f.checkMiners(ctx, o, nodes, brains)
 	f.add("level", nil, newLevels(via.status, nodes).text())
-	text, err = checkVoters(nodes)
+	text, err = checkVoters(nodes, cuts)
 	f.add("voters", err, text)
 	text, err = checkSetups(via.status.GetSetup(), nodes)
 	f.add("setup", err, text)

@@ -29,7 +29,8 @@ const (
 type nodeReport struct {
 	*cerberusv1.NodeHealth
 
-	name string
+	address []byte
+	name    string
 	// offset is how far its clock is ahead of this machine's.
 	offset time.Duration
 	// unusable is set if the node is at one of the client's addresses and serves no requests, and
@@ -54,6 +55,7 @@ func nodeReports(reached []contact, nodes []*cerberusv1.Node, now time.Time) []n
 		}
 		reports = append(reports, nodeReport{
 			NodeHealth: cmp.Or(s.GetHealth(), earlierRelease), offset: c.offset,
+			address:  s.GetNodeAddress(),
 			name:     nodeText(&cerberusv1.Node{Address: s.GetNodeAddress(), Endpoint: c.url}),
 			unusable: !s.GetReady(), leaderless: len(s.GetLeaderAddress()) == 0,
 		})
@@ -62,7 +64,7 @@ func nodeReports(reached []contact, nodes []*cerberusv1.Node, now time.Time) []n
 	for _, n := range nodes {
 		if n.GetAlive() && n.GetHealth() != nil && leaderMS != 0 && !seen[string(n.GetAddress())] {
 			reports = append(reports, nodeReport{
-				NodeHealth: n.GetHealth(), name: nodeText(n),
+				NodeHealth: n.GetHealth(), address: n.GetAddress(), name: nodeText(n),
 				offset: time.UnixMilli(leaderMS + n.GetClockOffsetMs()).Sub(now),
 			})
 		}
@@ -192,18 +194,6 @@ func (f *findings) checkCertificates(reports []nodeReport, now time.Time) {
 	}
 }
 
-// checkEndpoints names the nodes that the leader hears but cannot call.
-func checkEndpoints(nodes []*cerberusv1.Node) error {
-	var faults []string
-	if i := slices.IndexFunc(nodes, (*cerberusv1.Node).GetLeader); i >= 0 {
-		for _, address := range nodes[i].GetHealth().GetUnreachableNodes() {
-			faults = append(faults, health.NodeName(address, nodes)+" does not answer at its endpoint")
-		}
-	}
-	return problems(faults, "check its --advertise and its firewall, stop any node that runs from "+
-		"a copy of its data directory, and restart it with `cerberus node`")
-}
-
 // checkAudits names the holders that failed a storage audit. It only warns, because a finding is
 // one node's word and the copy has been replaced.
 func (f *findings) checkAudits(reports []nodeReport, nodes []*cerberusv1.Node) {
@@ -254,6 +244,8 @@ func (r *nodeReport) readyFix() string {
 		return "look for I/O errors (`dmesg`), and restart the node once its disk works"
 	case r.GetDiskFreeBytes() < r.GetDiskFloorBytes():
 		return "it resumes when there is space, and `cerberus backup save FILE` still works"
+	case len(r.GetUnreachableNodes())+len(r.GetUnreachableFrom()) > 0:
+		return "repair the failed links; the node needs no restart"
 	case r.leaderless:
 		return "it reaches no majority of the voters: start them with `cerberus node` and check the " +
 			"network; if they are lost for good, see `cerberus cluster recover --help`"
@@ -344,15 +336,19 @@ func unheard(nodes []*cerberusv1.Node, sinceMS int64) bool {
 }
 
 // checkSilent names the nodes that the leader does not hear.
-func checkSilent(nodes []*cerberusv1.Node) error {
-	var silent []string
+func checkSilent(nodes []*cerberusv1.Node, cuts cutLinks) error {
+	var silent, cutOff []string
 	for _, n := range nodes {
-		if !n.GetAlive() {
+		switch {
+		case n.GetAlive():
+		case cuts.touch(n):
+			cutOff = append(cutOff, nodeText(n)+" runs, but is cut off from the leader")
+		default:
 			silent = append(silent, nodeText(n))
 		}
 	}
 	if len(silent) == 0 {
-		return nil
+		return problems(cutOff, "it gets no work until its links are repaired")
 	}
 	return fmt.Errorf("silent: %s; check its process, disk and network, and restart it with "+
 		"`cerberus node`; if it is lost for good, take it out with `cerberus cluster remove`",
@@ -364,8 +360,9 @@ func nodeText(n *cerberusv1.Node) string {
 }
 
 // checkVoters looks at how many nodes the cluster can lose.
-func checkVoters(nodes []*cerberusv1.Node) (string, error) {
-	voters, alive := 0, 0
+func checkVoters(nodes []*cerberusv1.Node, cuts cutLinks) (string, error) {
+	voters := 0
+	var alive []*cerberusv1.Node
 	var lost []string
 	for _, n := range nodes {
 		switch {
@@ -378,11 +375,12 @@ func checkVoters(nodes []*cerberusv1.Node) (string, error) {
 		default:
 			voters++
 			if n.GetAlive() {
-				alive++
+				alive = append(alive, n)
 			}
 		}
 	}
 	quorum := voters/2 + 1
+	spare := cuts.tolerance(alive, quorum)
 	switch {
 	case len(lost) > 0:
 		return "", fmt.Errorf("%d of %d nodes that are to vote are silent and have no vote, as after a "+
@@ -392,13 +390,16 @@ func checkVoters(nodes []*cerberusv1.Node) (string, error) {
 		return "1: the state is lost with this node's disk; keep backups", nil
 	case voters == 2:
 		return "", errors.New("2 voters: if either stops, the cluster does; add a third")
-	case alive == quorum:
+	case spare < 1 && len(cuts) > 0:
+		return "", fmt.Errorf("with the failed links, the %d voters may not survive the loss of one",
+			voters)
+	case spare < 1:
 		return "", fmt.Errorf("%d of %d voters are alive: if one more stops, the cluster does",
-			alive, voters)
+			len(alive), voters)
 	case voters%2 == 0:
 		return "", fmt.Errorf("%d voters survive the loss of %d, no more than %d would: add one, or "+
 			"start one without the role voter", voters, voters-quorum, voters-1)
 	default:
-		return fmt.Sprintf("%d: the cluster survives the loss of %d", voters, voters-quorum), nil
+		return fmt.Sprintf("%d: the cluster survives the loss of %d", voters, spare), nil
 	}
 }

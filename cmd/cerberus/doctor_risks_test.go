@@ -126,8 +126,8 @@ func TestDoctorUnreachableEndpoint(t *testing.T) {
 	c.Stop(2)
 	blocked.Store(c.Endpoint(2))
 	c.Begin(2, nil)
-	p.sick(exitFailure, "endpoints: "+p.name(2)+" does not answer")
-	p.alerts("CerberusNodeUnreachable")
+	p.sick(exitFailure, "links: .* cannot connect to "+p.name(2))
+	p.alerts("CerberusLinkDown")
 	blocked.Store("")
 	p.healthy()
 }

@@ -76,8 +76,8 @@ const noSurvey = "this node's release does not report missing copies, studies or
 func checkBans(bans []*cerberusv1.Ban, nodes []*cerberusv1.Node) error {
 	var errs []error
 	for _, b := range bans {
-		errs = append(errs, fmt.Errorf("%s let the lease of a priced task expire, and is banned from "+
-			"priced tasks until %s; find the cause in its log, then wait or run "+
+		errs = append(errs, fmt.Errorf("%s was unreachable or too slow while it held a priced task, "+
+			"and is banned from priced tasks until %s; the ban ends by itself, or with "+
 			"`cerberus cluster unban 0x%x`", health.NodeName(b.GetNode(), nodes),
 			utcText(b.GetUntilMs()), b.GetNode()))
 	}

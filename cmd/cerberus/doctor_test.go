@@ -43,10 +43,10 @@ func TestDoctorKnowsClusters(t *testing.T) {
 			"out (`cerberus cluster remove 0x01`, `cerberus cluster remove 0x02`)", false, "0x01"},
 		{"vvvj", "0x03 () is to vote and does not yet", false, ""},
 		{"vvvv", "4 voters survive the loss of 1, no more than 3 would", false, ""},
-		{"vvvvs", "5: the cluster survives the loss of 2", true, "0x04"},
+		{"vvvvs", "5: the cluster survives the loss of 1", true, "0x04"},
 		{"vvvvv", "5: the cluster survives the loss of 2", true, ""},
 	} {
-		text, err := checkVoters(cluster(test.nodes))
+		text, err := checkVoters(cluster(test.nodes), nil)
 		if err != nil {
 			text = err.Error()
 		}
@@ -54,10 +54,21 @@ func TestDoctorKnowsClusters(t *testing.T) {
 			!strings.HasSuffix(text, test.voters) {
 			t.Errorf("%s: %q, want %q", test.nodes, text, test.voters)
 		}
-		if err := checkSilent(cluster(test.nodes)); (err != nil) != (test.silent != "") ||
+		if err := checkSilent(cluster(test.nodes), nil); (err != nil) != (test.silent != "") ||
 			err != nil && !strings.Contains(err.Error(), "silent: "+test.silent) {
 			t.Errorf("%s: %v, want %q", test.nodes, err, test.silent)
 		}
+	}
+	oneWay := cutLinks{{"\x01", "\x02"}}
+	if text, err := checkVoters(cluster("vvv"), oneWay); err == nil {
+		t.Errorf("three voters with a failed link: %s", text)
+	}
+	// The third survivor can lead both ends of one failed link, but not a node that it cannot reach.
+	if n := oneWay.tolerance(cluster("vvvvv"), 3); n != 2 {
+		t.Errorf("five voters with a failed link survive the loss of %d", n)
+	}
+	if n := append(oneWay, cutLink{"\x03", "\x02"}).tolerance(cluster("vvvvv"), 3); n != 1 {
+		t.Errorf("five voters with two failed links survive the loss of %d", n)
 	}
 }
 

@@ -42,13 +42,13 @@ groups:
           summary: "The leader does not hear {{ $value }} of the nodes"
           description: "Their tasks were reassigned. Run `cerberus doctor`, which names them."
 
-      - alert: CerberusNodeUnreachable
-        expr: max by (job) (cerberus_nodes_unreachable) > 0
+      - alert: CerberusLinkDown
+        expr: max by (job, link) (cerberus_link_down) > 0
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} of the nodes run but do not answer at their endpoints"
-          description: "Run `cerberus doctor`, which names them. Check --advertise and the firewall."
+          summary: "Connections from {{ $labels.link }} fail"
+          description: "Both nodes are running. Check the firewall and --advertise, and run `cerberus doctor`."
 
       - alert: CerberusCertificateExpiring
         expr: cerberus_certificate_expiring == 1

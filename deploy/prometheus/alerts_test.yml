@@ -362,16 +362,16 @@ tests:
         expr: count by (alertname) (ALERTS{alertstate="firing"})
         exp_samples: [{labels: '{alertname="CerberusNeedsAttention"}', value: 1}]
 
-  - name: CerberusNodeUnreachable
+  - name: CerberusLinkDown
     interval: 1m
     input_series:
-      - series: cerberus_nodes_unreachable{job="cerberus",instance="a"}
+      - series: cerberus_link_down{job="cerberus",instance="a",link="a to b"}
         values: 0+0x70 1+0x20
     promql_expr_test:
       - {eval_time: 70m, expr: ALERTS, exp_samples: []}
       - eval_time: 90m
         expr: count by (alertname) (ALERTS{alertstate="firing"})
-        exp_samples: [{labels: '{alertname="CerberusNodeUnreachable"}', value: 1}]
+        exp_samples: [{labels: '{alertname="CerberusLinkDown"}', value: 1}]
 
   - name: CerberusCertificateExpiring
     interval: 1m

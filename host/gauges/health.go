@@ -2,8 +2,10 @@ package gauges
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/telemetry"
 	"github.com/cerberus-host/cerberus/internal/health"
 	"github.com/cerberus-host/cerberus/internal/remedy"
@@ -40,9 +42,8 @@ func (n Parts) healthGauges(m *telemetry.Metrics) error {
 		m.GaugeBy("cerberus_risk",
 			"Findings about blobs, copies and seals: 1 is a warning, 2 degraded, 3 unavailable.",
 			"subject", n.risks),
-		m.Gauge("cerberus_nodes_unreachable",
-			"Nodes that send heartbeats but do not answer at their endpoints; 0 except on the leader.",
-			func() float64 { return float64(len(n.Pulse.Unreachable())) }),
+		m.GaugeBy("cerberus_link_down", "1 if connections fail on a link between two running nodes.",
+			"link", n.links),
 		m.Gauge("cerberus_certificate_expiry_timestamp_seconds",
 			"When the certificate of --tls-cert expires, in seconds since 1970; 0 without that flag.",
 			func() float64 { return float64(n.Pulse.Report().GetCertificateExpiryMs()) / millisPerSecond }),
@@ -97,6 +98,22 @@ func (n Parts) members() map[string]float64 {
 		return nil
 	})
 	return counts
+}
+
+// links names this node's failed links by their endpoints. The empty name keeps the metric present.
+func (n Parts) links() map[string]float64 {
+	endpoint := func(node abi.Address) string {
+		m, _ := n.Book.Member(node)
+		return cmp.Or(m.Endpoint, node.String())
+	}
+	own, down := endpoint(n.Book.Self()), map[string]float64{"": 0}
+	for _, node := range n.Pulse.Unreachable() {
+		down[own+" to "+endpoint(abi.Address(node))] = 1
+	}
+	for _, node := range n.Pulse.UnreachableFrom() {
+		down[endpoint(abi.Address(node))+" to "+own] = 1
+	}
+	return down
 }
 
 func (n Parts) findings() []*cerberusv1.Risk {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/internal/outcome"
 	"github.com/cerberus-host/cerberus/host/logbook"
 	"github.com/cerberus-host/cerberus/host/miner/worker"
@@ -267,6 +268,9 @@ func (a *attester) store(
 	if err != nil {
 		err = &worker.Error{
 			Cause: worker.CauseResource, Err: fmt.Errorf("the bundle could not be stored: %w", err),
+			// A node that is not cut off may succeed.
+			Retryable: canRetryPublish(err) || errors.Is(err, &api.Error{Reason: api.TooFewCopies}) ||
+				errors.Is(err, &api.Error{Reason: api.NotReady}),
 		}
 	}
 	return digest, err

@@ -10,7 +10,6 @@ import (
 	"github.com/cerberus-host/cerberus/host/identity"
 	peerv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/peer/v1"
 	"github.com/cerberus-host/cerberus/raftstore"
-	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
 const (
@@ -75,18 +74,7 @@ func (p *Peers) Voters(ctx context.Context, of raftstore.Member) ([]abi.Address,
 	if err != nil {
 		return nil, err
 	}
-	if len(resp.GetVoters()) > state.VotersMax {
-		return nil, fmt.Errorf("%w: %s lists %d voters", ErrAnswer, of.Address,
-			len(resp.GetVoters()))
-	}
-	var voters []abi.Address
-	for _, v := range resp.GetVoters() {
-		if len(v) != abi.AddressBytes {
-			return nil, fmt.Errorf("%w: %s lists a voter address of %d bytes", ErrAnswer, of.Address, len(v))
-		}
-		voters = append(voters, abi.Address(v))
-	}
-	return voters, nil
+	return parseVoters(of.Address, resp.GetVoters())
 }
 
 // ReadBlob reads at most limit bytes of a blob that a node has, 1 to 1 MiB, from offset on,

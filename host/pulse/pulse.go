@@ -25,7 +25,7 @@ const (
 	pulsesInSilence = 10
 )
 
-// Config configures a [Pulse]. All fields but SilenceMax and Health are required.
+// Config configures a [Pulse]. All fields but SilenceMax, Health and Probe are required.
 type Config struct {
 	*logbook.Book
 
@@ -51,6 +51,8 @@ type Config struct {
 	Level   uint32
 	// Health returns this node's report on itself.
 	Health func() *cerberusv1.NodeHealth
+	// Probe tests the connection to a node. If it is nil, failed links are not detected.
+	Probe func(ctx context.Context, to raftstore.Member) (peer.LinkReport, error)
 }
 
 // Pulse sends this node's heartbeats to the leader. On the leader it receives heartbeats and
@@ -69,8 +71,11 @@ type Pulse struct {
 	since map[abi.Address]time.Time
 	// leads is since when this node has been the leader, as it saw it; zero while it is not.
 	leads time.Time
-	// unreachable is the result of [Pulse.Unreachable].
-	unreachable [][]byte
+	// links has an entry for each node that is probed.
+	links map[abi.Address]*link
+
+	// staleChecks is the count of [Pulse.checkFreshness].
+	staleChecks atomic.Int64
 
 	// Released counts the silent nodes whose leases this node gave back since its start.
 	Released atomic.Int64
@@ -100,18 +105,31 @@ type sign struct {
 	health *cerberusv1.NodeHealth
 }
 
-// Run beats and listens until ctx ends.
+// Run sends heartbeats and probes, and acts on the missing ones, until ctx ends.
 func (p *Pulse) Run(ctx context.Context) {
-	tick := time.NewTicker(p.SilenceMax / pulsesInSilence)
+	var loops sync.WaitGroup
+	defer loops.Wait()
+	if p.Probe != nil {
+		loops.Go(func() { every(ctx, p.SilenceMax/probesInSilence, p.probeLinks) })
+	}
+	loops.Go(func() { every(ctx, staleMax/pulsesInSilence, p.checkFreshness) })
+	every(ctx, p.SilenceMax/pulsesInSilence, func(ctx context.Context) {
+		if err := p.once(ctx); err != nil && ctx.Err() == nil {
+			p.Log.DebugContext(ctx, "heartbeat failed", "error", err)
+		}
+	})
+}
+
+// every calls do at an interval until ctx ends.
+func every(ctx context.Context, interval time.Duration, do func(context.Context)) {
+	tick := time.NewTicker(interval)
 	defer tick.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
-		}
-		if err := p.once(ctx); err != nil && ctx.Err() == nil {
-			p.Log.DebugContext(ctx, "heartbeat failed", "error", err)
+			do(ctx)
 		}
 	}
 }
@@ -235,6 +253,7 @@ func (p *Pulse) hear(node abi.Address, r *peerv1.HeartbeatRequest) {
 	if p.heard == nil {
 		p.heard = make(map[abi.Address]sign)
 	}
+	p.sawRunning(node, p.Now())
 	p.heard[node] = sign{
 		p.Now(), r.GetDiskFreeBytes(), r.GetVersion(), r.GetLevel(), r.GetHealth(),
 	}
@@ -263,15 +282,22 @@ func (p *Pulse) lead(leads bool) {
 	}
 }
 
-// silent returns for how long a leader has not heard of a node that it should hear of.
-func (p *Pulse) silent(n *state.Node) time.Duration {
+// silent returns for how long a leader has had no contact with a node in both directions.
+func (p *Pulse) silent(n *state.Node, members []raftstore.MemberStatus) time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if _, seen := p.since[n.Address]; !seen || n.Released {
 		p.since[n.Address] = p.Now()
 	}
-	at := p.since[n.Address]
-	if heard := p.heard[n.Address].at; heard.After(at) {
+	at, heard := p.since[n.Address], p.heard[n.Address].at
+	if l := p.links[n.Address]; l != nil && l.unreachable {
+		for _, m := range members {
+			if m.Address == n.Address && m.LastContact.Before(heard) {
+				heard = m.LastContact // a node that receives no log cannot work
+			}
+		}
+	}
+	if heard.After(at) {
 		at = heard
 	}
 	return p.round.Sub(at) // a pause within this round must not count
@@ -311,16 +337,22 @@ func (p *Pulse) look(ctx context.Context) error {
 	}); err != nil {
 		return err
 	}
+	members := p.Raft.Members().List()
+	if next, ok := p.successor(members); ok {
+		p.Log.WarnContext(ctx, "a majority cannot connect to this node; transferring leadership",
+			"node", next)
+		return p.Raft.Members().Lead(ctx, next)
+	}
 	errs := []error{p.yield(ctx, nodes), p.back(ctx)}
 	for _, n := range nodes {
-		silent := p.silent(&n)
+		silent := p.silent(&n, members)
 		if n.Address == p.Self() || silent < p.SilenceMax || !p.Leading() {
 			continue
 		}
 		_, err := logbook.ProposeOwn(ctx, p.Book, &raftlogv1.ReleaseNode{Address: n.Address[:]})
 		if err == nil {
 			p.Released.Add(1)
-			p.Log.WarnContext(ctx, "a node stopped sending heartbeats; requeuing its tasks",
+			p.Log.WarnContext(ctx, "a node is silent or unreachable; requeuing its tasks",
 				"node", n.Address,
 				"silent", silent)
 		}

@@ -41,7 +41,7 @@ func TestPausedLeaderBlamesNoNode(t *testing.T) {
 		p.beginRound(t.Context())
 		p.lead(true)
 		now = now.Add(within)
-		return p.silent(other) >= p.SilenceMax
+		return p.silent(other, nil) >= p.SilenceMax
 	}
 	if round(0, 0) || round(25*time.Second, 0) || round(time.Second, 25*time.Second) || round(0, 0) {
 		t.Error("the leader's pause counts as another node's silence")
@@ -60,7 +60,6 @@ func TestProbe(t *testing.T) {
 	now := time.Unix(1e9, 0)
 	p, _ := newLeader(t, &now)
 	nodes := []state.Node{{NodeRecord: state.NodeRecord{Address: abi.Address{1}}}}
-	var failed map[abi.Address]time.Time
 	for i, step := range []struct {
 		heard bool
 		err   error
@@ -74,11 +73,44 @@ func TestProbe(t *testing.T) {
 		if now = now.Add(time.Second); step.heard {
 			p.hear(nodes[0].Address, nil)
 		}
-		p.AskVoters = func(context.Context, raftstore.Member) ([]abi.Address, error) {
-			return nil, step.err
+		p.Probe = func(context.Context, raftstore.Member) (peer.LinkReport, error) {
+			return peer.LinkReport{}, step.err
 		}
-		if failed = p.probe(t.Context(), nodes, failed); len(p.Unreachable()) != step.want {
+		if p.probeAll(t.Context(), nodes); len(p.Unreachable()) != step.want {
 			t.Errorf("step %d: %x are unreachable", i, p.Unreachable())
+		}
+	}
+}
+
+// Leadership moves only to a voter that can keep it.
+func TestSuccessor(t *testing.T) {
+	a, b := abi.Address{1}, abi.Address{2}
+	for name, test := range map[string]struct {
+		heard, linked []abi.Address
+		want          bool
+	}{
+		"the followers reach only each other": {nil, []abi.Address{b}, true},
+		"one follower reaches the leader":     {[]abi.Address{b}, []abi.Address{b}, false},
+		"no two voters reach each other":      {nil, nil, false},
+		"the report lists no other voter":     {nil, []abi.Address{a, {3}}, false},
+	} {
+		now := time.Unix(1e9, 0)
+		p, _ := newLeader(t, &now)
+		var members []raftstore.MemberStatus
+		for _, node := range []abi.Address{p.Self(), a, b} {
+			members = append(members, raftstore.MemberStatus{Member: raftstore.Member{Address: node}, Voter: true})
+		}
+		p.round, p.links = now, map[abi.Address]*link{a: {report: &peer.LinkReport{Linked: test.linked}}}
+		if _, ok := p.successor(members); ok {
+			t.Errorf("%s: a new leader hands over", name)
+		}
+		now = now.Add(p.SilenceMax)
+		p.round = now
+		for _, node := range test.heard {
+			p.hear(node, nil)
+		}
+		if next, ok := p.successor(members); ok != test.want || ok && next != a {
+			t.Errorf("%s: successor = %s, %t", name, next, ok)
 		}
 	}
 }

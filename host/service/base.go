@@ -2,14 +2,19 @@ package service
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"time"
 
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/identity"
 	"github.com/cerberus-host/cerberus/host/logbook"
+	"github.com/cerberus-host/cerberus/host/pulse"
 	"github.com/cerberus-host/cerberus/internal/level"
+	"github.com/cerberus-host/cerberus/internal/retry"
 	"github.com/cerberus-host/cerberus/proofs/typed"
 	raftlogv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/raftlog/v1"
+	"github.com/cerberus-host/cerberus/raftstore"
 	"github.com/cerberus-host/cerberus/raftstore/state"
 )
 
@@ -17,11 +22,16 @@ import (
 // callers should not have to know that there was one.
 const patience = 10 * time.Second
 
+// blockedAfter is the time after which one attempt at a read or a proposal counts as blocked.
+const blockedAfter = time.Second
+
 // base is embedded in every backend. It holds the log and the nonces of signed calls already seen.
 type base struct {
 	*logbook.Book
 
 	replay *identity.Replay
+	// pulse may be nil.
+	pulse *pulse.Pulse
 }
 
 // read shows the newest state, or this node's own if the request allows an older one, and turns
@@ -30,14 +40,37 @@ func (c *base) read(ctx context.Context, fn func(*state.View) error) error {
 	if age, ok := api.Staleness(ctx); ok {
 		return refusal(c.Raft.ReadWithin(age, fn))
 	}
-	return refusal(c.patiently(ctx, func() error { return c.Raft.Read(ctx, fn) }))
+	return refusal(c.patiently(ctx, func(ctx context.Context) error {
+		return c.Raft.Read(ctx, fn)
+	}))
 }
 
-// patiently repeats what failed for want of a leader, as long as a caller may wait.
-func (c *base) patiently(ctx context.Context, do func() error) error {
-	ctx, stop := context.WithTimeout(ctx, patience)
+// patiently repeats a call that failed for want of a leader, as long as a caller may wait. It
+// cancels a call that blocks while this node is cut off, so that the caller asks another node.
+func (c *base) patiently(ctx context.Context, do func(context.Context) error) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	retries, stop := context.WithTimeout(ctx, patience)
 	defer stop()
-	return logbook.Retry(ctx, do)
+	err := logbook.Retry(retries, func() error {
+		defer time.AfterFunc(blockedAfter, func() { c.cancelIfDetached(ctx, cancel) }).Stop()
+		return do(ctx)
+	})
+	cause := context.Cause(ctx)
+	if err != nil && errors.Is(cause, raftstore.ErrUnavailable) &&
+		!errors.Is(err, raftstore.ErrMaybeApplied) {
+		return cause
+	}
+	return err
+}
+
+// cancelIfDetached cancels ctx once this node is cut off from the leader. It returns when ctx ends.
+func (c *base) cancelIfDetached(ctx context.Context, cancel context.CancelCauseFunc) {
+	for c.pulse != nil && retry.Sleep(ctx, time.Second/2) == nil {
+		if err := c.pulse.Detached(); err != nil {
+			cancel(fmt.Errorf("%w: %w", raftstore.ErrUnavailable, err))
+		}
+	}
 }
 
 // once refuses a signed call that was made before. Commands need it not: their nonce is
@@ -93,7 +126,7 @@ func (c *base) sign(cmd *raftlogv1.Command, caller api.Caller) {
 func (c *base) propose(
 	ctx context.Context, cmd *raftlogv1.Command,
 ) (resp state.Response, err error) {
-	err = c.patiently(ctx, func() (err error) {
+	err = c.patiently(ctx, func(ctx context.Context) (err error) {
 		resp, err = c.Raft.Propose(ctx, cmd)
 		return err
 	})

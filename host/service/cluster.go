@@ -6,7 +6,6 @@ import (
 
 	"github.com/cerberus-host/cerberus/host/api"
 	"github.com/cerberus-host/cerberus/host/blob"
-	"github.com/cerberus-host/cerberus/host/pulse"
 	"github.com/cerberus-host/cerberus/internal/ctxmutex"
 	"github.com/cerberus-host/cerberus/internal/logcmd"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
@@ -20,7 +19,6 @@ type Nodes struct {
 
 	store   *blob.Store
 	blobs   *Blobs
-	pulse   *pulse.Pulse
 	version string
 	engines []string
 	// ready returns nil, or why the node takes no tasks now.

@@ -53,7 +53,7 @@ func (c memberCluster) Find(
 		listing.Price = rate.Price
 		return err
 	}
-	err = c.patiently(ctx, func() error { return c.Raft.Read(ctx, find) })
+	err = c.patiently(ctx, func(ctx context.Context) error { return c.Raft.Read(ctx, find) })
 	return listing, refusal(err)
 }
 

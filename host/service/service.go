@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"os"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/api"
@@ -70,14 +71,16 @@ type Service struct {
 
 // New creates the backends of the API.
 func New(cfg Config) *Service {
-	f := &base{Book: cfg.Book, replay: identity.NewReplay(cfg.Book.Time, replayNonces)}
+	f := &base{
+		Book: cfg.Book, pulse: cfg.Pulse, replay: identity.NewReplay(cfg.Book.Time, replayNonces),
+	}
 	blobs := &Blobs{
 		base: f, store: cfg.Store, catalog: cfg.Catalog, metrics: cfg.Metrics, uploaded: cfg.Uploaded,
 	}
 	return &Service{
 		base: f, workers: cfg.Workers,
 		Nodes: &Nodes{
-			base: f, store: cfg.Store, blobs: blobs, pulse: cfg.Pulse, version: cfg.Version,
+			base: f, store: cfg.Store, blobs: blobs, version: cfg.Version,
 			engines: cfg.Engines, ready: cfg.Ready, surveying: ctxmutex.New(),
 		},
 		Blobs: blobs,
@@ -113,6 +116,10 @@ func (s *Service) RefuseSignature(w http.ResponseWriter, r *http.Request, err er
 	var refused *api.Error
 	if !errors.As(refusal(err), &refused) {
 		refused = api.Refuse(api.InvalidSignature, "", "%s", err)
+	}
+	if errors.Is(err, os.ErrDeadlineExceeded) {
+		refused = api.Refuse(api.DeadlineExceeded, "", "the request's body stopped arriving")
+		refused.Fix = "Check the network, and send the request again."
 	}
 	if s.base.Cluster() == nil {
 		// No signature can be checked yet; a client tries again.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/host/api"
@@ -388,11 +389,22 @@ func (b *Tasks) watch(
 	}
 }
 
-// awaitChange waits until an entry after an index changed the task.
+// awaitChange waits until an entry after an index changed the task. It fails once this node is cut
+// off, so that the client asks another one.
 func (b *Tasks) awaitChange(ctx context.Context, id abi.TaskID, after state.Index) error {
 	watcher := b.Raft.Watch(after)
 	for {
-		events, err := watcher.Next(ctx)
+		if _, stale := api.Staleness(ctx); !stale && b.pulse != nil {
+			if err := b.pulse.Detached(); err != nil {
+				return api.Refuse(api.NotReady, "", "%s", err)
+			}
+		}
+		bounded, stop := context.WithTimeout(ctx, time.Second)
+		events, err := watcher.Next(bounded)
+		stop()
+		if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
+			continue
+		}
 		if errors.Is(err, raftstore.ErrCompacted) {
 			return nil // look at the task itself
 		}

@@ -558,12 +558,14 @@ type NodeHealth struct {
 	CertificateExpiring bool `protobuf:"varint,10,opt,name=certificate_expiring,json=certificateExpiring,proto3" json:"certificate_expiring,omitempty"`
 	// The seals that name the node as a member and that it does not serve.
 	RefusedSeals []*RefusedSeal `protobuf:"bytes,11,rep,name=refused_seals,json=refusedSeals,proto3" json:"refused_seals,omitempty"`
-	// Only on the leader: the nodes that send heartbeats but do not answer at their endpoints.
+	// The nodes that are running, and that this node cannot connect to.
 	UnreachableNodes [][]byte `protobuf:"bytes,12,rep,name=unreachable_nodes,json=unreachableNodes,proto3" json:"unreachable_nodes,omitempty"`
 	// The nodes that failed a storage audit by this node since it started.
-	FailedAudits  [][]byte `protobuf:"bytes,13,rep,name=failed_audits,json=failedAudits,proto3" json:"failed_audits,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	FailedAudits [][]byte `protobuf:"bytes,13,rep,name=failed_audits,json=failedAudits,proto3" json:"failed_audits,omitempty"`
+	// The nodes that report that they cannot connect to this node.
+	UnreachableFrom [][]byte `protobuf:"bytes,14,rep,name=unreachable_from,json=unreachableFrom,proto3" json:"unreachable_from,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *NodeHealth) Reset() {
@@ -683,6 +685,13 @@ func (x *NodeHealth) GetUnreachableNodes() [][]byte {
 func (x *NodeHealth) GetFailedAudits() [][]byte {
 	if x != nil {
 		return x.FailedAudits
+	}
+	return nil
+}
+
+func (x *NodeHealth) GetUnreachableFrom() [][]byte {
+	if x != nil {
+		return x.UnreachableFrom
 	}
 	return nil
 }
@@ -3139,7 +3148,7 @@ const file_cerberus_v1_node_proto_rawDesc = "" +
 	"\vlevel_known\x18\x17 \x01(\rR\n" +
 	"levelKnown\x12*\n" +
 	"\x06tables\x18\x18 \x03(\v2\x12.cerberus.v1.TableR\x06tables\x12/\n" +
-	"\x06health\x18\x19 \x01(\v2\x17.cerberus.v1.NodeHealthR\x06health\"\xf1\x04\n" +
+	"\x06health\x18\x19 \x01(\v2\x17.cerberus.v1.NodeHealthR\x06health\"\xad\x05\n" +
 	"\n" +
 	"NodeHealth\x122\n" +
 	"\x10not_ready_reason\x18\x01 \x01(\tB\b\xbaH\x05r\x03\x18\xc8\x01R\x0enotReadyReason\x12\x17\n" +
@@ -3155,7 +3164,8 @@ const file_cerberus_v1_node_proto_rawDesc = "" +
 	" \x01(\bR\x13certificateExpiring\x12H\n" +
 	"\rrefused_seals\x18\v \x03(\v2\x18.cerberus.v1.RefusedSealB\t\xbaH\x06\x92\x01\x03\x10\x80\x02R\frefusedSeals\x12<\n" +
 	"\x11unreachable_nodes\x18\f \x03(\fB\x0f\xbaH\f\x92\x01\t\x10\x80\x02\"\x04z\x02h\x14R\x10unreachableNodes\x124\n" +
-	"\rfailed_audits\x18\r \x03(\fB\x0f\xbaH\f\x92\x01\t\x10\x80\x02\"\x04z\x02h\x14R\ffailedAudits\"O\n" +
+	"\rfailed_audits\x18\r \x03(\fB\x0f\xbaH\f\x92\x01\t\x10\x80\x02\"\x04z\x02h\x14R\ffailedAudits\x12:\n" +
+	"\x10unreachable_from\x18\x0e \x03(\fB\x0f\xbaH\f\x92\x01\t\x10\x80\x02\"\x04z\x02h\x14R\x0funreachableFrom\"O\n" +
 	"\vRefusedSeal\x12\x1f\n" +
 	"\x06digest\x18\x01 \x01(\fB\a\xbaH\x04z\x02h R\x06digest\x12\x1f\n" +
 	"\x06reason\x18\x02 \x01(\tB\a\xbaH\x04r\x02\x18(R\x06reason\"\xc7\x02\n" +

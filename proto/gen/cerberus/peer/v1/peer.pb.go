@@ -1157,7 +1157,11 @@ func (*ListVotersRequest) Descriptor() ([]byte, []int) {
 type ListVotersResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Addresses of 20 bytes, at most 7.
-	Voters        [][]byte `protobuf:"bytes,1,rep,name=voters,proto3" json:"voters,omitempty"`
+	Voters [][]byte `protobuf:"bytes,1,rep,name=voters,proto3" json:"voters,omitempty"`
+	// The voters with which the node has working connections in both directions, at most 7.
+	Linked [][]byte `protobuf:"bytes,2,rep,name=linked,proto3" json:"linked,omitempty"`
+	// The endpoint at which the node fails to connect to the caller; empty if it does not fail.
+	UnreachableAt string `protobuf:"bytes,3,opt,name=unreachable_at,json=unreachableAt,proto3" json:"unreachable_at,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1197,6 +1201,20 @@ func (x *ListVotersResponse) GetVoters() [][]byte {
 		return x.Voters
 	}
 	return nil
+}
+
+func (x *ListVotersResponse) GetLinked() [][]byte {
+	if x != nil {
+		return x.Linked
+	}
+	return nil
+}
+
+func (x *ListVotersResponse) GetUnreachableAt() string {
+	if x != nil {
+		return x.UnreachableAt
+	}
+	return ""
 }
 
 type ListBeatsRequest struct {
@@ -1848,9 +1866,11 @@ const file_cerberus_peer_v1_peer_proto_rawDesc = "" +
 	"\x05level\x18\x06 \x01(\rR\x05level\x12/\n" +
 	"\x06health\x18\a \x01(\v2\x17.cerberus.v1.NodeHealthR\x06health\"\x13\n" +
 	"\x11HeartbeatResponse\"\x13\n" +
-	"\x11ListVotersRequest\",\n" +
+	"\x11ListVotersRequest\"k\n" +
 	"\x12ListVotersResponse\x12\x16\n" +
-	"\x06voters\x18\x01 \x03(\fR\x06voters\"\x12\n" +
+	"\x06voters\x18\x01 \x03(\fR\x06voters\x12\x16\n" +
+	"\x06linked\x18\x02 \x03(\fR\x06linked\x12%\n" +
+	"\x0eunreachable_at\x18\x03 \x01(\tR\runreachableAt\"\x12\n" +
 	"\x10ListBeatsRequest\"A\n" +
 	"\x11ListBeatsResponse\x12,\n" +
 	"\x05beats\x18\x01 \x03(\v2\x16.cerberus.peer.v1.BeatR\x05beats\"\x9c\x01\n" +
