@@ -117,7 +117,8 @@ func (b *Brain) Ask(ctx context.Context, request []byte) (_ *Result, err error) 
 	r.PublicArguments, r.Work = argsMap(enc.args), squeeze.Work(enc.plan)
 	watch.lap(&r.Timings.Encode)
 
-	sent, outputs, err := b.exchange(ctx, enc, &watch, r)
+	sent := &sending{encoded: enc, single: true}
+	outputs, err := b.exchange(ctx, sent, &watch, r)
 	if err != nil {
 		return nil, err
 	}

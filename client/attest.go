@@ -287,7 +287,12 @@ func (c *Client) watchProof(
 		return nil, err
 	}
 	if err := hasProof(task); err != nil {
-		return nil, explain(fmt.Errorf("%w: %w: %w", ErrVerification, ErrAttestation,
+		kind, a := ErrVerification, task.GetAttestation()
+		if a.GetState() == cerberusv1.AttestationState_ATTESTATION_STATE_FAILED &&
+			lostToNetwork(a.GetFailureMessage()) {
+			kind = ErrUnreachable
+		}
+		return nil, explain(fmt.Errorf("%w: %w: %w", kind, ErrAttestation,
 			c.refunded(ctx, task, err)), ProblemUnproven)
 	}
 	return task, nil

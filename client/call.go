@@ -32,31 +32,57 @@ const (
 
 // policy is how every call is made: with a deadline, again if the connection broke and the call
 // may be repeated, and at another node if this one says that it is not the one to ask.
-type policy struct{ nodes *failover }
+type policy struct {
+	client *Client
+	nodes  *failover
+}
 
 var _ connect.Interceptor = policy{}
 
 // WrapUnary implements connect.Interceptor.
 func (p policy) WrapUnary(next connect.UnaryFunc) connect.UnaryFunc {
-	return func(ctx context.Context, req connect.AnyRequest) (connect.AnyResponse, error) {
-		timeout, pause := timeoutOf(ctx, req.Spec().Procedure), retryPause
-		for attempt, moves := 1, 1; ; {
-			at := p.nodes.current.Load()
-			resp, err := bounded(ctx, timeout, next, req)
-			switch {
-			case err == nil:
-				return resp, nil
-			case moves < len(p.nodes.nodes) && misplaced(err):
-				moves++
-				p.nodes.leave(at)
-			// Where there are several nodes, all of them were asked.
-			case p.nodes.several() || !broken(err) || !repeatable(req.Spec()) ||
-				attempt == attemptsMax || !rest(ctx, pause):
-				return resp, err
-			default:
-				attempt++
-				pause *= 4
-			}
+	return func(ctx context.Context, req connect.AnyRequest) (resp connect.AnyResponse, err error) {
+		call := func() (err error) {
+			resp, err = p.try(ctx, next, req)
+			return err
+		}
+		switch {
+		case !repeatable(req.Spec()) || p.client.retryTimeout <= 0:
+			err = call()
+		case p.nodes == p.client.via:
+			err = p.client.persist(ctx, call)
+		default:
+			err = p.client.resume(ctx, call)
+		}
+		return resp, err
+	}
+}
+
+// try makes a call at each node once, or at the only node a few times in quick succession.
+func (p policy) try(
+	ctx context.Context, next connect.UnaryFunc, req connect.AnyRequest,
+) (connect.AnyResponse, error) {
+	timeout, pause := timeoutOf(ctx, req.Spec().Procedure), retryPause
+	for attempt, moves := 1, 1; ; {
+		at := p.nodes.current.Load()
+		resp, err := bounded(ctx, timeout, next, req)
+		if ctx.Err() == nil && silent(err) {
+			p.nodes.leave(at) // the transport does not see a response that breaks off
+		}
+		switch {
+		case err == nil:
+			p.client.online.Store(true)
+			return resp, nil
+		case moves < len(p.nodes.nodes) && misplaced(err):
+			moves++
+			p.nodes.leave(at)
+		case p.nodes.several() || !broken(err) || silentPeer(err) || !repeatable(req.Spec()) ||
+			connect.IsWireError(err) && p.client.outlasts(err) || // the node has waited already
+			attempt == attemptsMax || !rest(ctx, pause):
+			return resp, err
+		default:
+			attempt++
+			pause *= 4
 		}
 	}
 }
@@ -65,6 +91,8 @@ func timeoutOf(ctx context.Context, procedure string) time.Duration {
 	switch procedure {
 	case cerberusv1connect.BrainServiceRegisterModuleProcedure:
 		return registerTimeout
+	case cerberusv1connect.LibraryServiceGetLibraryProcedure:
+		return greetPatience
 	case cerberusv1connect.BlobServiceCommitUploadProcedure,
 		cerberusv1connect.TaskServiceSubmitTaskProcedure:
 		if ctx.Value(longTaskKey{}) != nil {
@@ -114,8 +142,10 @@ func repeatable(spec connect.Spec) bool {
 		return false
 	case cerberusv1connect.BlobServiceStartUploadProcedure,
 		cerberusv1connect.BlobServicePutChunkProcedure,
-		cerberusv1connect.LibraryServiceScanProcedure, // the same bytes again tell nothing new
-		cerberusv1connect.AccountServiceActProcedure,  // what is signed counts once
+		cerberusv1connect.BlobServiceCommitUploadProcedure,
+		cerberusv1connect.BrainServiceRegisterModuleProcedure, // a known module is not added again
+		cerberusv1connect.LibraryServiceScanProcedure,         // the same bytes again tell nothing new
+		cerberusv1connect.AccountServiceActProcedure,          // what is signed counts once
 		cerberusv1connect.VoucherServicePayProcedure,
 		cerberusv1connect.VoucherServiceCloseSessionProcedure,
 		cerberusv1connect.TaskServiceSubmitTaskProcedure: // it has an idempotency key

@@ -61,10 +61,13 @@ func (c *Client) transport(nodes []*url.URL, others bool) http.RoundTripper {
 	r := make(routes)
 	for _, node := range nodes {
 		own := usual.Clone()
-		if others {
-			// A machine that is switched off refuses no connection: others can be asked meanwhile.
-			own.DialContext = (&net.Dialer{Timeout: dialPatience}).DialContext
+		// A cut link or a machine that is switched off refuses no connection and closes none.
+		dial, ping := dialPatience, pingTimeout
+		if !others {
+			dial, ping = 2*dial, 2*ping
 		}
+		own.DialContext = (&net.Dialer{Timeout: dial}).DialContext
+		own.HTTP2 = &http.HTTP2Config{SendPingTimeout: pingInterval, PingTimeout: ping}
 		r[node.Scheme+"://"+node.Host] = own
 		if node.Scheme != "https" {
 			continue

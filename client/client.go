@@ -11,7 +11,9 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"connectrpc.com/connect"
@@ -69,6 +71,12 @@ type Config struct {
 	// from a node without a leader. Writes always use the newest state. The resolution is a
 	// millisecond.
 	MaxStaleness time.Duration
+	// RetryTimeout is how long a call is repeated while the nodes, which have answered before, are
+	// unreachable or have no leader. It then fails with [ErrUnreachable]. Zero means
+	// [DefaultRetryTimeout], except with a Transport or with nodes on this machine only; there, and if
+	// it is negative, a call gets a few quick attempts. Only a positive value also limits how long a
+	// submitted task is awaited during an outage.
+	RetryTimeout time.Duration
 	// OnEvent, if not nil, receives the progress events of all requests. It may be called
 	// concurrently, and must not call the client. [WithEvents] is for one request.
 	OnEvent func(Event)
@@ -115,6 +123,10 @@ type Client struct {
 	signer   *identity.Transport
 	typed    *typedSigner
 	via      *failover
+	// retryTimeout is [Config.RetryTimeout] with its default.
+	retryTimeout time.Duration
+	// online is set by a successful call, and cleared when an outage exceeds retryTimeout.
+	online atomic.Bool
 
 	nodes  cerberusv1connect.NodeServiceClient
 	blobs  cerberusv1connect.BlobServiceClient
@@ -216,7 +228,7 @@ func (c *Client) dial(cfg Config, nodes []*url.URL) {
 	if base == nil {
 		base = c.transport(nodes, len(nodes) > 1)
 	}
-	c.via = c.newFailover(base, nodes)
+	c.via, c.retryTimeout = c.newFailover(base, nodes), retryTimeoutOf(cfg, nodes)
 	c.typed = &typedSigner{next: c.via, key: c.identity}
 	c.signer = identity.NewTransport(c.typed, c.identity, c.now, c.rand)
 	httpClient := &http.Client{
@@ -224,7 +236,7 @@ func (c *Client) dial(cfg Config, nodes []*url.URL) {
 	}
 	opts := connect.WithClientOptions(
 		connect.WithReadMaxBytes(readBytesMax), connect.WithInterceptors(
-			policy{c.via}, staleReads(cfg.MaxStaleness.Milliseconds()), signedBeside{},
+			policy{c, c.via}, staleReads(cfg.MaxStaleness.Milliseconds()), signedBeside{},
 		),
 	)
 	c.nodes = cerberusv1connect.NewNodeServiceClient(httpClient, c.addresses[0], opts)
@@ -297,7 +309,11 @@ type connection struct {
 // connect asks the node for its cluster and pins it; later calls are signed for it.
 func (c *Client) connect(ctx context.Context, acceptNew bool) (*connection, error) {
 	c.acceptOthers(acceptNew)
-	status, err := c.askStatus(ctx)
+	var status *cerberusv1.GetStatusResponse
+	err := c.persist(ctx, func() (err error) {
+		status, err = c.askStatus(ctx)
+		return err
+	})
 	if err != nil {
 		return nil, wrapRPC("ask "+c.node+" for its status", err)
 	}
@@ -327,17 +343,18 @@ func (c *Client) connect(ctx context.Context, acceptNew bool) (*connection, erro
 	return conn, nil
 }
 
-// askStatus asks a node that knows its cluster, if one of those that are named does.
+// askStatus selects a node and returns its status. It prefers a node that is ready, unless stale
+// reads are allowed, and then one that knows its cluster.
 func (c *Client) askStatus(ctx context.Context) (
 	status *cerberusv1.GetStatusResponse, err error,
 ) {
-	for range c.addresses {
-		at := c.via.current.Load()
+	for asked := range 2*len(c.addresses) - 1 {
 		status, err = c.nodes.GetStatus(ctx, &cerberusv1.GetStatusRequest{})
-		if err != nil || len(status.GetClusterId()) > 0 {
+		usable := status.GetReady() || c.config.MaxStaleness > 0 || asked >= len(c.addresses)-1
+		if err != nil || usable && len(status.GetClusterId()) > 0 {
 			break
 		}
-		c.via.leave(at)
+		c.via.leave(c.via.current.Load())
 	}
 	return status, err
 }
@@ -356,21 +373,23 @@ func (c *Client) Connect(
 // WaitReady waits until the node, or one of several, answers and takes tasks, or ctx ends.
 func (c *Client) WaitReady(ctx context.Context) error {
 	reason := "it does not answer"
-	for {
-		at := c.via.current.Load()
+	for asked := 1; ; asked++ {
 		status, err := c.nodes.GetStatus(ctx, &cerberusv1.GetStatusRequest{})
-		switch err = wrapRPC("wait for the node", err); {
+		switch err = wrapRPC(waitPhase, err); {
 		case err == nil && status.GetReady():
 			return nil
 		case err == nil:
 			reason = clean(status.GetNotReadyReason())
-			c.via.leave(at) // another one may be ready
+			c.via.leave(c.via.current.Load()) // another one may be ready
+			if asked < len(c.addresses) {
+				continue
+			}
 		case !errors.Is(err, ErrUnreachable):
 			return err
 		case ctx.Err() == nil: // else the end of the waiting is all that it tells
-			reason = err.Error()
+			reason = strings.TrimPrefix(err.Error(), waitPhase+": ")
 		}
-		c.event(ctx, Event{Phase: "wait for the node", Detail: reason})
+		c.event(ctx, Event{Phase: waitPhase, Detail: reason})
 		if rest(ctx, readyPause) {
 			continue
 		}

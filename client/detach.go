@@ -60,7 +60,7 @@ func (b *Brain) Submit(ctx context.Context, request []byte) (_ *Submitted, err e
 	}
 	ctx, end := traceQuestion(b.withLongTask(ctx, enc.plan), "submit")
 	defer end()
-	s, sent := &sending{encoded: enc, detached: true}, new(Result)
+	s, sent := &sending{encoded: enc, detached: true, single: true}, new(Result)
 	task, err := b.send(ctx, s, &stopwatch{now: b.client.now}, sent, func() {})
 	if err != nil {
 		return nil, err
@@ -70,11 +70,8 @@ func (b *Brain) Submit(ctx context.Context, request []byte) (_ *Submitted, err e
 		Task: id.String(), Brain: b.name, Module: b.module, PublicArguments: argsMap(enc.args),
 		Bytes: sent.Bytes, Notices: enc.notices, NotGiven: enc.notGiven, Cost: costOf(task),
 	}
-	// The request is gone when the result comes, so what only it can tell is kept now.
 	if enc.refused != nil {
-		r := b.receipt(s, id)
-		r.Refused = enc.refused.Error()
-		return nil, errors.Join(enc.refused, b.client.keepReceipt(r))
+		return nil, enc.refused
 	}
 	return out, nil
 }
@@ -102,8 +99,6 @@ func (c *Client) submitted(id abi.TaskID) (*Receipt, error) {
 		return nil, fmt.Errorf("%w: task %s was not detached, so its answer cannot be fetched later; "+
 			"ask again",
 			ErrUsage, id)
-	case receipt.Refused != "":
-		return nil, fmt.Errorf("%w: %s", ErrRefused, clean(receipt.Refused))
 	}
 	return receipt, nil
 }
@@ -163,6 +158,10 @@ func (b *Brain) Result(ctx context.Context, id abi.TaskID) (_ *Result, err error
 	defer k.secret.Wipe()
 	c.confirm(ctx, task.GetId())
 	values, err := b.decrypt(ctx, d.plan, k, outputs)
+	// A node can force a question to be detached, so a refusal must not change the calls.
+	if receipt.Refused != "" {
+		err = fmt.Errorf("%w: %s", ErrRefused, clean(receipt.Refused))
+	}
 	r.Answer, err = b.decode(ctx, &encoded{derived: d, args: args}, values, err)
 	c.settle(ctx, r.Task, &r.Cost)
 	return r, err

@@ -38,7 +38,7 @@ func (c *Client) dialNode(via *failover, cluster [clusterIDBytes]byte, mode retr
 	signer.SetCluster(cluster[:])
 	options := []connect.ClientOption{connect.WithReadMaxBytes(readBytesMax)}
 	if mode == withRetries {
-		options = append(options, connect.WithInterceptors(policy{via}))
+		options = append(options, connect.WithInterceptors(policy{c, via}))
 	}
 	return nodeConn{
 		http: &http.Client{Transport: signer, CheckRedirect: stay}, url: via.nodes[0].String(),

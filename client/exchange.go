@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/fhe"
 	cerberusv1 "github.com/cerberus-host/cerberus/proto/gen/cerberus/v1"
 )
@@ -20,6 +21,8 @@ type sending struct {
 
 	// detached means that the result is collected later, perhaps by another process.
 	detached bool
+	// single means that the task answers one request.
+	single bool
 
 	// send sets the remaining fields.
 	keys   *keys
@@ -75,7 +78,8 @@ func (b *Brain) send(
 		if !s.detached && ctx.Err() != nil {
 			b.client.cancelTask(ctx, id[:]) // the node may have the task although no response came
 		}
-		return nil, b.whereTo(ctx, err)
+		// The response may have been lost after the node accepted the task.
+		return nil, withRecovery(b.recoverable(ctx, s, id), b.whereTo(ctx, err))
 	}
 	return task, nil
 }
@@ -113,20 +117,19 @@ func (b *Brain) collect(
 	return how.outputs(done)
 }
 
-// exchange sends a request and collects its result. It returns the sent request and the encrypted
-// outputs.
+// exchange sends a request and collects its result. It returns the encrypted outputs.
 func (b *Brain) exchange(
-	ctx context.Context, enc *encoded, watch *stopwatch, r *Result,
-) (*sending, map[string]fhe.Ciphertext, error) {
-	ctx, end := traceQuestion(b.withLongTask(ctx, enc.plan), "ask")
+	ctx context.Context, s *sending, watch *stopwatch, r *Result,
+) (map[string]fhe.Ciphertext, error) {
+	ctx, end := traceQuestion(b.withLongTask(ctx, s.plan), "ask")
 	defer end()
-	s := &sending{encoded: enc}
 	var local localWork
 	defer local.close()
 	task, err := b.send(ctx, s, watch, r, func() { local.start(ctx, b, s) })
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
+	ctx = b.recoverable(ctx, s, abi.TaskID(task.GetId()))
 	if s.proof != nil {
 		r.Attestation = Attestation{State: AttestationUnverified, Setup: s.proof.digest.String()}
 	}
@@ -141,9 +144,9 @@ func (b *Brain) exchange(
 		b.payment.budget().Return(b.taskPriceMax())
 	}
 	if err != nil {
-		return nil, nil, b.whereTo(ctx, err)
+		return nil, withRecovery(ctx, b.whereTo(ctx, err))
 	}
-	return s, outputs, nil
+	return outputs, nil
 }
 
 // localWork is the computation that the client does while the node runs the task.

@@ -22,6 +22,10 @@ const (
 	NodesMax = 16
 	// dialPatience is how long a connection to one of several nodes may take.
 	dialPatience = 5 * time.Second
+	// A connection that has been silent for pingInterval is closed unless the node answers a ping
+	// within pingTimeout.
+	pingInterval = 2 * time.Second
+	pingTimeout  = 6 * time.Second
 	// answerPatience is longer than a node waits for a new leader.
 	answerPatience = 15 * time.Second
 )
@@ -75,7 +79,7 @@ type failover struct {
 	closed  atomic.Bool
 	// answered reports whether any node has answered a hedged request.
 	answered atomic.Bool
-	// remember, if not nil, is called with a node that answered while an earlier one was silent.
+	// remember, if not nil, is called with the node to ask first because an earlier one is silent.
 	remember func(*url.URL)
 }
 
@@ -102,7 +106,11 @@ func (f *failover) RoundTrip(r *http.Request) (*http.Response, error) {
 		r.Close = true // nobody is there to end the connection
 	}
 	if !f.several() {
-		return f.base.RoundTrip(r)
+		resp, err := f.base.RoundTrip(r)
+		if err == nil {
+			resp.Body = &endingBody{resp.Body, func() {}}
+		}
+		return resp, err
 	}
 	body, err := wholeBody(r)
 	if err != nil {
@@ -116,6 +124,9 @@ func (f *failover) RoundTrip(r *http.Request) (*http.Response, error) {
 		at := f.current.Load()
 		var resp *http.Response
 		resp, err = f.ask(f.node(at), r, body)
+		if f.remember != nil && silentPeer(err) {
+			f.remember(f.node(at + 1))
+		}
 		if r.Context().Err() != nil || err == nil && !unavailable(resp.StatusCode) {
 			dismiss(sorry)
 			return resp, err
@@ -183,6 +194,16 @@ type endingBody struct {
 	io.ReadCloser
 
 	end func()
+}
+
+// Read implements io.Reader. It marks a failed ping as a network error, which Connect would report
+// as a malformed response.
+func (b *endingBody) Read(p []byte) (int, error) {
+	n, err := b.ReadCloser.Read(p)
+	if !cut(err) && silentPeer(err) {
+		err = &net.OpError{Op: "read", Net: "tcp", Err: err}
+	}
+	return n, err
 }
 
 // Close implements io.Closer.

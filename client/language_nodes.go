@@ -33,6 +33,8 @@ type productNode struct {
 	// calls and meter are nil until the node has been reached.
 	calls cerberusv1connect.LanguageServiceClient
 	meter *meter
+	// status is the connection for watchLink, or nil if there is none with pings.
+	status *nodeConn
 	// lanes has the connection for preparations and the one for multiplications.
 	lanes [2]lane
 	// upgrader gives each stream its own connection, which is faster than a lane's. It is nil if the
@@ -66,6 +68,9 @@ func (r *remote) call(
 	}
 	ctx, stop := context.WithTimeoutCause(ctx, timeout, errStalled)
 	defer stop()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	defer time.AfterFunc(pingInterval, func() { n.watchLink(ctx, cancel) }).Stop()
 	defer func() {
 		if err != nil && errors.Is(context.Cause(ctx), errStalled) {
 			err = fmt.Errorf("call %s: %w", n, errStalled)
@@ -103,6 +108,17 @@ func (r *remote) call(
 	defer r.mu.Unlock()
 	lane.idle = append(lane.idle, stream)
 	return nil
+}
+
+// watchLink cancels a slow call if the node's port becomes unreachable. An upgraded connection has
+// no pings.
+func (n *productNode) watchLink(ctx context.Context, cancel context.CancelCauseFunc) {
+	for n.status != nil && ctx.Err() == nil {
+		if _, err := n.status.address(ctx, ""); silentPeer(err) {
+			cancel(errStalled)
+		}
+		rest(ctx, pingInterval)
+	}
 }
 
 // stream returns an idle stream of a lane, or a new one.
@@ -330,6 +346,9 @@ func (r *remote) reach(ctx context.Context, n *productNode) (same bool, err erro
 		return m.meter != nil && m.address == n.address
 	}) {
 		return true, nil
+	}
+	if c.retryTimeout > 0 && urls[0].Scheme == "https" {
+		n.status = &conn
 	}
 	n.setTransports(via.base)
 	n.calls = cerberusv1connect.NewLanguageServiceClient(conn.http, conn.url, conn.options)

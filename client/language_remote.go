@@ -239,6 +239,9 @@ func (r *remote) attempt(ctx context.Context, matrix int, try func(*productNode)
 		case errors.Is(err, mask.ErrCheck):
 			r.dismiss(n, fmt.Errorf("%w: %s returned a wrong product, which was not used; tell its "+
 				"operator, and choose another node with --node", ErrVerification, n))
+		case r.brain.client.awaitLink(ctx, err) && r.mayRetry(n):
+			attempts = 0
+			r.closeIdle()
 		case attempts >= attemptsMax || errors.Is(err, errStalled) ||
 			errors.Is(err, ErrVerification) || !r.mayRetry(n):
 			r.dismiss(n, err)

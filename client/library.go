@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"fmt"
+	"sync/atomic"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/internal/ctxmutex"
@@ -36,6 +37,8 @@ type Library struct {
 	// model and parts are made at the first question, and guarded by mu.
 	model *libraryModel
 	parts *libraryParts
+	// moved is the same version at other nodes, once one of these has failed.
+	moved atomic.Pointer[Library]
 }
 
 // Name returns the library's name.

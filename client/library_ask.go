@@ -1,8 +1,11 @@
 package client
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -138,6 +141,25 @@ func (l *Library) Ask(ctx context.Context, question string) (_ *Found, err error
 		return nil, fmt.Errorf("%w: the question has %d bytes, more than %d: ask in fewer words",
 			ErrUsage, len(question), QuestionBytesMax)
 	}
+	at := cmp.Or(l.moved.Load(), l)
+	found, err := at.ask(ctx, question)
+	if !errors.Is(err, ErrUnreachable) ||
+		!slices.ContainsFunc(at.nodes, func(n *libraryNode) bool { return n.absent.Load() }) {
+		return found, err
+	}
+	// The repetition depends only on a failed call, and never settles for fewer signatures.
+	opts := l.opts
+	opts.AcceptNew = false
+	next, openErr := l.client.Library(ctx, l.Name(), opts)
+	if openErr != nil || next.record != l.record || len(next.nodes) < len(at.nodes) {
+		return nil, err
+	}
+	l.moved.Store(next)
+	return next.ask(ctx, question)
+}
+
+// ask asks the nodes that signed l.
+func (l *Library) ask(ctx context.Context, question string) (*Found, error) {
 	cost, common := new(trafficSum), new(trafficSum)
 	parts, err := l.prepare(ctx, cost, common)
 	if err != nil {

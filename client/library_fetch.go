@@ -124,7 +124,11 @@ func (l *servedTable) fetch(
 		req.Questions = append(req.Questions, questions[i].Bytes())
 	}
 	var resp *cerberusv1.ScanResponse
-	for _, from = range l.nodes { // another one if the first cannot answer any more
+	nodes := l.nodes
+	if nodes[0].absent.Load() {
+		nodes = slices.Concat(nodes[1:], nodes[:1])
+	}
+	for _, from = range nodes { // another one if the first cannot answer any more
 		resp, err = from.scan(ctx, req, cost)
 		if err == nil || ctx.Err() != nil {
 			break

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"connectrpc.com/connect"
@@ -63,6 +64,8 @@ type libraryNode struct {
 	address abi.Address
 	url     string
 	calls   cerberusv1connect.LibraryServiceClient
+	// absent reports that the latest scan did not reach the node.
+	absent atomic.Bool
 }
 
 // String names the node in errors.
@@ -188,8 +191,6 @@ func (l *servedTable) greet(ctx context.Context, at candidate, g greeting) error
 	if err != nil {
 		return err
 	}
-	ctx, stop := context.WithTimeout(ctx, greetPatience)
-	defer stop()
 	resp, err := calls.GetLibrary(ctx, g.request)
 	if err != nil {
 		return wrapRPC("find "+what+" at "+at.url, err)

@@ -16,6 +16,7 @@ func (n *libraryNode) scan(
 ) (*cerberusv1.ScanResponse, error) {
 	resp, err := n.calls.Scan(ctx, req)
 	cost.add(int64(proto.Size(req)), int64(proto.Size(resp)))
+	n.absent.Store(broken(err))
 	return resp, wrapRPC("ask "+n.String(), err)
 }
 

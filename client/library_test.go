@@ -143,6 +143,24 @@ func TestNodeThatGoesAwayIsMissed(t *testing.T) {
 	}
 }
 
+// An open library replaces a failed node, but never continues with one signature instead of two.
+func TestLibraryMovesToAnotherNode(t *testing.T) {
+	s := handbook(t, 1)
+	first, second, u := twoNodes(t, s)
+	third := newLibrarian(t, s, 2)
+	first.others = append(first.others, third)
+	l := u.library(t, secretly())
+	second.Close()
+	if found := find(t, l, "tax1ish"); len(found.Signed) != 2 || found.Signed[1].URL != third.URL ||
+		found.Passages[0].Text != remark("tax", 1) {
+		t.Errorf("%+v", found)
+	}
+	third.Close()
+	if _, err := l.Ask(t.Context(), "tax1ish"); !errors.Is(err, client.ErrUnreachable) {
+		t.Errorf("with one node left: %v", err)
+	}
+}
+
 // TestNodeThatIsNotReadyIsWaitedFor: one that makes the library ready will sign in a moment, so the
 // other's word alone is not enough yet.
 func TestNodeThatIsNotReadyIsWaitedFor(t *testing.T) {

@@ -111,7 +111,8 @@ func (b *Brain) AskMany(ctx context.Context, requests [][]byte) (_ *Replies, err
 	}
 	r.PublicArguments, r.Work = argsMap(all.args), squeeze.Work(all.plan)
 	watch.lap(&r.Timings.Encode)
-	sent, outputs, err := b.exchange(ctx, &all.encoded, &watch, &r.Result)
+	sent := &sending{encoded: &all.encoded}
+	outputs, err := b.exchange(ctx, sent, &watch, &r.Result)
 	if err != nil {
 		return nil, err
 	}

@@ -96,6 +96,9 @@ type Cost struct {
 	Receipt *uint64 `json:"receipt,omitempty"`
 	// Refund is why the payer has the price back, in words; empty if not.
 	Refund string `json:"refund,omitempty"`
+	// Lost counts the questions to a seal whose replies were lost on the way. Their member may have
+	// charged them and counted them against the quota, so Price includes them.
+	Lost int `json:"lost,omitempty"`
 }
 
 // costOf tells what a task costs, by the cluster's record of it.

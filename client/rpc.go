@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/url"
 	"strings"
 	"syscall"
 
@@ -76,6 +77,10 @@ func wrapRPC(doing string, err error) error {
 	e := &RPCError{Doing: doing, Code: ce.Code(), Message: clean(ce.Message()), kind: ErrRefused}
 	if !wire {
 		e.cause = errors.Unwrap(ce)
+	}
+	// The request's URL names the first address, whichever node was tried last.
+	if failed, ok := errors.AsType[*url.Error](e.cause); ok && silentPeer(failed) {
+		e.Message = "the network or the node's machine is down (" + clean(failed.Err.Error()) + ")"
 	}
 	if ce.Code() == connect.CodeUnavailable || ce.Code() == connect.CodeDeadlineExceeded ||
 		broken(ce) {

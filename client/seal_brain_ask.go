@@ -130,7 +130,7 @@ func (b *Brain) checkScores(values scores, rounding map[string]float64) error {
 // exchangeSealed sends a question to the members, and sets the answer that they have signed.
 func (b *Brain) exchangeSealed(
 	ctx context.Context, q *sealedQuestion, table *blockState, watch *stopwatch, r *Result,
-) error {
+) (err error) {
 	ctx, end := traceQuestion(ctx, "ask")
 	defer end()
 	m, err := b.reachMembers(ctx)
@@ -141,7 +141,10 @@ func (b *Brain) exchangeSealed(
 	}
 	defer func() {
 		table.settle(m, q.member)
-		r.Cost = m.hangUp(ctx).each(max(1, q.Rows))
+		cost := m.hangUp(ctx)
+		if r.Cost = cost.each(max(1, q.Rows)); err != nil && cost.Price != "" {
+			err = fmt.Errorf("%w (%s units were signed for this question)", err, cost.Price)
+		}
 	}()
 	if err == nil {
 		err = b.choosePlan(ctx, m, q, table)

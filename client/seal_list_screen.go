@@ -229,7 +229,8 @@ func (r *screeningRun) evaluate(ctx context.Context) {
 		}
 		return r.call(ctx, at, request, outputs[at.first:])
 	})
-	r.result.Questions, r.result.Cost = done, m.hangUp(ctx)
+	r.result.Cost = m.hangUp(ctx)
+	r.result.Questions = done + r.result.Cost.Lost
 	each := l.header.KeysPerQuestion()
 	for i, k := range unknown[:done/each] {
 		k.outputs = outputs[i*each:][:each]

@@ -202,7 +202,7 @@ func (t *listTable) patiently(ctx context.Context, call func() error) error {
 		if waits == listWaitsMax || !refusedFor(err, libraryLoading) && !refusedFor(err, questionLimit) {
 			return err
 		}
-		t.client.event(ctx, Event{Phase: "wait for the node", Detail: clean(err.Error())})
+		t.client.event(ctx, Event{Phase: waitPhase, Detail: clean(err.Error())})
 		if !rest(ctx, libraryPause) {
 			return err
 		}

@@ -63,8 +63,8 @@ type members struct {
 	// round is read-locked by calls, and locked by hangUp.
 	round sync.RWMutex
 	list  []*memberState
-	// answered counts the questions of the round.
-	answered atomic.Uint64
+	// answered counts the questions of the round, and lost those that were paid but got no reply.
+	answered, lost atomic.Uint64
 }
 
 // memberState is a round's record of one member.
@@ -120,7 +120,7 @@ func (c *Client) newMembers(s *Seal, payment Payment, total *signedTotal) *membe
 
 func (m *members) newRound() {
 	m.list = nil
-	for _, address := range m.record.Members {
+	for _, address := range m.client.silentLast(m.record.Members) {
 		m.list = append(m.list, &memberState{address: address, mu: ctxmutex.New()})
 	}
 }
@@ -220,6 +220,12 @@ func (m *members) firstWithQuota(
 		switch {
 		case ctx.Err() != nil:
 			return nil, fmt.Errorf("ask %s: %w", m.record.Name, ctx.Err())
+		case errors.Is(failure, ErrUnreachable) && m.client.retryTimeout > 0 && !m.client.online.Load():
+			return nil, &RPCError{
+				Doing: "ask " + m.record.Name, Code: connect.CodeUnavailable, Reason: memberAbsent,
+				Message: fmt.Sprintf("no node has answered for %s", m.client.retryTimeout),
+				Fix:     "Check the network, and ask again.", kind: ErrUnreachable,
+			}
 		case failure != nil:
 			failures = append(failures, failure)
 		case left >= uint64(d.least):
@@ -315,12 +321,17 @@ func (m *members) callInTurn(
 		if at.count == 0 {
 			continue
 		}
-		err = send(ctx, at)
-		if broken(err) && rest(ctx, retryPause) {
-			err = send(ctx, at)
-		}
+		lost := false
+		err = m.client.resume(ctx, func() error {
+			err := send(ctx, at)
+			lost = lost || silent(err) && !unsent(err) && !connect.IsWireError(err)
+			return err
+		})
 		if err == nil {
 			return at.count, nil
+		}
+		if m.client.noteSilence(s.address, err); lost && d.use == useAnswer {
+			m.lost.Add(uint64(at.count))
 		}
 		if err := m.afterFailure(ctx, s, d.use, at, m.callError(s, err)); err != nil {
 			return 0, err
@@ -403,13 +414,14 @@ func (s *memberState) fail(use memberUse, session *voucherSession, cause error) 
 }
 
 // hangUp ends the round: it closes the sessions and the connections, and returns the cost of the
-// round's answers. The cost has a receipt if one covers all of them.
+// round's questions. The cost has a receipt if one covers all of them.
 func (m *members) hangUp(ctx context.Context) Cost {
 	m.round.Lock()
 	defer m.round.Unlock()
 	ctx, stop := context.WithTimeout(context.WithoutCancel(ctx), receiptWait)
 	defer stop()
-	answered := m.answered.Swap(0)
+	lost := m.lost.Swap(0)
+	answered := m.answered.Swap(0) + lost
 	var receipt *uint64
 	for _, s := range m.list {
 		if s.conn == nil {
@@ -428,11 +440,12 @@ func (m *members) hangUp(ctx context.Context) Cost {
 	price, err := typed.ParseAmount(t.price)
 	amount, ok := order.Times(answered, uint64(price))
 	if err != nil || !ok || amount == 0 {
-		return Cost{}
+		return Cost{Lost: int(lost)}
 	}
 	payer := cmp.Or(t.payment.Payer, m.client.Address())
 	return Cost{
 		Price: typed.Amount(amount).String(), Payer: fmt.Sprintf("0x%x", payer[:]), Receipt: receipt,
+		Lost: int(lost),
 	}
 }
 

@@ -262,6 +262,12 @@ func testMemberPrices(t *testing.T, r *memberRig) {
 		t.Errorf("%s units are signed", budget.taken)
 	}
 	m.HangUp(ctx)
+	// A call whose reply is lost is part of the cost, once for each member.
+	spy.evaluate = func(*http.Request) (*http.Response, error) { return nil, io.ErrUnexpectedEOF }
+	wantEvaluated(t, m, 1, 0, "member_absent")
+	if cost := m.HangUp(ctx); cost.Price != "0.2" || cost.Lost != 2 || budget.taken != 2_900_000 {
+		t.Errorf("lost replies cost %+v, and %s units are signed", cost, budget.taken)
+	}
 	// A payer without units signs for one member only.
 	budget.taken = 0
 	m = probeMembers(t, r.user(), "priced", key, client.Payment{MaxPrice: "0.1", Budget: budget})

@@ -159,6 +159,9 @@ func (b *Brain) receipt(s *sending, id abi.TaskID) *Receipt {
 	if s.detached {
 		r.Key, r.Wait = b.keyName, s.proof != nil && s.proof.setup != nil
 		r.Development = r.Wait && b.development
+		if s.refused != nil { // the request is gone when the result comes
+			r.Refused = s.refused.Error()
+		}
 	}
 	return r
 }
@@ -184,6 +187,9 @@ func taskError(task *cerberusv1.Task) error {
 	}
 	e := &RPCError{Doing: text, Message: clean(task.GetFailureMessage()), kind: ErrRefused}
 	e.explain(task.GetFailure())
+	if lostToNetwork(e.Message) {
+		e.kind = ErrUnreachable
+	}
 	return e
 }
 

@@ -29,7 +29,7 @@ func (c *Client) upload(
 	for attempt := 1; ; attempt++ {
 		n, err := c.uploadMissing(ctx, kind, digest, data, regions, progress)
 		sent += n
-		again := broken(err) || endedElsewhere(err)
+		again := broken(err) && c.retryTimeout <= 0 || endedElsewhere(err)
 		if err == nil || !again || attempt == attemptsMax || !rest(ctx, pause) {
 			return sent, err
 		}

@@ -16,10 +16,8 @@ const (
 	// silenceMax is how long a stream may tell nothing before it is opened again. A task may
 	// take longer; what is bounded is how long a node can be gone without being noticed.
 	silenceMax = time.Minute
-	// watchPause is the time between two streams about the same task. It doubles while the
-	// node tells nothing, up to watchPauseMax.
-	watchPause    = 100 * time.Millisecond
-	watchPauseMax = 5 * time.Second
+	// watchPause is the time between two streams about the same task.
+	watchPause = 100 * time.Millisecond
 )
 
 // watch follows the task until it has ended. The node may put its outputs into it, if they are
@@ -44,36 +42,38 @@ func (c *Client) watch(
 }
 
 // until follows the task until it is over in the caller's sense. A stream that breaks, falls
-// silent or is refused by a node that is not ready is opened again for as long as ctx lasts,
-// and tells the present state first: the cluster has the task, whatever becomes of a node.
+// silent or is refused by a node that is not ready is opened again, and begins with the present
+// state: the cluster keeps the task when a node fails.
 func (c *Client) until(
 	ctx context.Context, task *cerberusv1.Task, req *cerberusv1.WatchTaskRequest,
 	over func(*cerberusv1.Task) bool,
 ) (*cerberusv1.Task, error) {
 	id := task.GetId()
 	var trouble error
-	for pause := watchPause; !over(task); {
+	fresh := outage{client: c, timeout: c.config.RetryTimeout}
+	for o := fresh; !over(task); {
 		at := c.via.current.Load()
 		now, err := c.follow(ctx, req, over)
 		switch {
 		case ctx.Err() != nil:
 			return nil, unseen(ctx, id, trouble)
 		case now != nil:
-			task, pause, trouble = now, watchPause, nil
+			task, o, trouble = now, fresh, nil
 		case err == nil:
 			return nil, fmt.Errorf("%w: the node sent no state for task %x", ErrVerification, id)
 		case !silent(err):
 			return nil, wrapRPC("watch task", err)
+		}
+		switch {
+		case over(task):
+		case now != nil && !broken(err):
+			rest(ctx, watchPause)
 		default:
 			trouble = wrapRPC("watch task", err)
 			c.via.leave(at)
-			c.event(ctx, Event{Phase: "wait for the node", Detail: trouble.Error()})
-		}
-		if !over(task) && !rest(ctx, pause) {
-			return nil, unseen(ctx, id, trouble)
-		}
-		if trouble != nil {
-			pause = min(2*pause, watchPauseMax)
+			if !o.wait(ctx, trouble) && ctx.Err() == nil {
+				return nil, trouble
+			}
 		}
 	}
 	return task, nil

@@ -125,9 +125,19 @@ func (g *globals) noticePrice(sheet *gateway.Sheet) error {
 	return nil
 }
 
+// lostText explains the part of a cost that bought no answer.
+func lostText(c client.Cost) string {
+	return "the reply to " + counted(c.Lost, "question") + " was lost, and its member stayed away; " +
+		"the cost and the quota include that call, because the member may have counted it"
+}
+
 // costLine says what a question cost, and when that is paid; empty if it cost nothing.
 func costLine(r client.Cost, task string) string {
 	switch {
+	case r.Lost > 0:
+		note := "  " + lostText(r) + "\n"
+		r.Lost = 0
+		return costLine(r, task) + note
 	case r.Price == "":
 		return ""
 	case r.Refund != "":

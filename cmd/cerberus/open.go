@@ -79,6 +79,7 @@ func (g *globals) open(ctx context.Context) (*opened, error) {
 	tracer, stopTracing := g.clientTracing(ctx)
 	c, err := client.New(client.Config{
 		Node: g.node, Store: store, Sandbox: sandbox, OnEvent: p.event,
+		RetryTimeout:          g.retryTimeout(),
 		AllowDevelopmentSetup: g.development, MaxStaleness: g.stale, TracerProvider: tracer,
 	})
 	if err != nil {

@@ -4,16 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 )
-
-// gatewayPatience is how long a program waits for a task whose nodes have stopped answering.
-const gatewayPatience = time.Minute
 
 // gatewayFlags are the flags of the commands that ask on behalf of a program.
 type gatewayFlags struct {
@@ -48,7 +44,6 @@ func (f *gatewayFlags) addAccept(g *globals, c *cobra.Command) {
 func (f *gatewayFlags) options(g *globals) (o gateway.Options, err error) {
 	o = gateway.Options{
 		Open: f.open, Language: userLanguage(), AllowanceOnly: f.allowanceOnly, OnSpend: f.onSpend,
-		Patience: gatewayPatience,
 	}
 	o.Open.AcceptNew = g.accept
 	if o.Open.Attest, err = f.attest.mode(); err != nil {

@@ -47,6 +47,14 @@ func (g *globals) waitReady(ctx context.Context, o *opened) error {
 	return o.WaitReady(wait)
 }
 
+// retryTimeout returns how long a command outlasts an outage that begins while it runs.
+func (g *globals) retryTimeout() time.Duration {
+	if g.waitGiven && g.wait > 0 {
+		return g.wait
+	}
+	return client.DefaultRetryTimeout
+}
+
 // noticeNoNode says why the client is about to wait, or returns an error if it should not.
 func (g *globals) noticeNoNode(ctx context.Context) error {
 	if g.waitGiven || g.starting() || !g.nothingListens(ctx) {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cerberus-host/cerberus/client"
+	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
 	"github.com/cerberus-host/cerberus/internal/clock"
 )
 
@@ -16,7 +17,7 @@ import (
 const logInterval = 15 * time.Second
 
 // progress shows the client's events on a terminal, in one line that is overwritten. In a pipe it
-// is silent, except after [progress.expect].
+// reports only long waits for a node, except after [progress.expect].
 type progress struct {
 	mu    sync.Mutex
 	out   io.Writer
@@ -32,12 +33,17 @@ type progress struct {
 	logged time.Time
 	// phase is that of the last event that was shown.
 	phase string
+	// waits, if not nil, gets the events that are not shown.
+	waits func(client.Event)
 }
 
 func newProgress(g *globals) *progress {
 	p := &progress{}
 	if !g.quiet && isTerminal(g.err) {
 		p.out = g.err
+	}
+	if !g.quiet {
+		p.waits = gateway.ReportWaits(clock.System, func(line string) { fmt.Fprintln(g.err, line) })
 	}
 	return p
 }
@@ -54,8 +60,14 @@ func (p *progress) expect(g *globals, brain *client.Brain) {
 func (p *progress) pause(paused bool) { p.paused.Store(paused) }
 
 func (p *progress) event(e client.Event) {
-	if !p.paused.Load() {
+	paused := p.paused.Load()
+	if !paused {
 		p.show(e)
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.waits != nil && (paused || p.out == nil && p.log == nil) {
+		p.waits(e)
 	}
 }
 

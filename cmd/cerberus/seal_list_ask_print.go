@@ -116,6 +116,9 @@ func screeningNotes(s *client.Screening, verbose bool) []string {
 		}
 		notes = append(notes, note)
 	}
+	if s.Cost.Lost > 0 {
+		notes = append(notes, lostText(s.Cost))
+	}
 	if s.Way != "" && (verbose || len(s.Answers) > 1) {
 		way := "fetched rows privately"
 		if s.Way == client.LibraryDownloaded {

@@ -84,7 +84,6 @@ func (a *Answer) Explain(ctx context.Context, request []byte) {
 }
 
 func (g *Gateway) ask(ctx context.Context, q Question) (*Answer, error) {
-	ctx, finish := g.watch(ctx)
 	var answer *Answer
 	var paid typed.Amount
 	err := g.withBrain(ctx, q.Name, q.Module, func(b *client.Brain) (bool, error) {
@@ -108,7 +107,7 @@ func (g *Gateway) ask(ctx context.Context, q Question) (*Answer, error) {
 		paid, signed = r.release()
 		return signed, err
 	})
-	return answer, withPaid(finish(err), paid)
+	return answer, withPaid(err, paid)
 }
 
 // request returns the request as the client reads it.

@@ -217,7 +217,9 @@ func refusal(t *testing.T, req *http.Request, reason string) *http.Response {
 func TestNodeDiesWithTheTask(t *testing.T) {
 	t.Parallel()
 	r := newRig(t)
-	g := r.gateway(gateway.Options{Budget: "1", Patience: time.Nanosecond})
+	r.user = r.client(client.Config{Node: r.node.URL, Transport: r, RetryTimeout: time.Nanosecond})
+	r.issue(r.user)
+	g := r.gateway(gateway.Options{Budget: "1"})
 	r.alter = func(_ int32, resp *http.Response) (*http.Response, error) {
 		body, err := io.ReadAll(resp.Body)
 		err = errors.Join(err, resp.Body.Close())

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"sync"
-	"time"
 
 	"github.com/cerberus-host/cerberus/client"
 )
@@ -23,9 +22,6 @@ type Options struct {
 	// OnSpend, if not nil, is called after a task or voucher was taken from the budget, and before it
 	// is sent. ctx is that of the call; for a voucher that is paid ahead, the call may have ended.
 	OnSpend func(ctx context.Context)
-	// Patience is how long a call waits for a submitted task while no node answers; 0 means as long
-	// as its context lasts.
-	Patience time.Duration
 	// Language is the BCP 47 tag of the language for an author's texts; empty means English.
 	Language string
 	// Confirm, if not nil, can refuse to pay for a number of questions that have a price.

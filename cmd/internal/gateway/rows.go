@@ -82,7 +82,6 @@ func (s *Sheet) Answers() []csvask.Answer {
 // error it also returns the rows that were finished; the Sheet is nil if the asking never began.
 func (g *Gateway) Rows(ctx context.Context, t Table) (*Sheet, error) {
 	t.Language = cmp.Or(t.Language, g.options.Language)
-	ctx, finish := g.watch(ctx)
 	var sheet *Sheet
 	var paid typed.Amount
 	err := g.withBrain(ctx, t.Name, t.Module, func(b *client.Brain) (bool, error) {
@@ -111,7 +110,7 @@ func (g *Gateway) Rows(ctx context.Context, t Table) (*Sheet, error) {
 		}
 		return signed || len(sheet.Rows) > 0, err
 	})
-	if err = finish(err); err != nil || !t.Strict {
+	if err != nil || !t.Strict {
 		return sheet, withPaid(err, paid)
 	}
 	for _, row := range sheet.Rows {

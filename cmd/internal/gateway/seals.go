@@ -85,7 +85,10 @@ func (g *Gateway) unlessList(ctx context.Context, ref string, err error) error {
 	if err == nil || errors.Is(err, client.ErrUnreachable) || refusedFor(err, CodeUnknownBrain) {
 		return err
 	}
-	seals, _ := g.client.Seals(ctx) // without them, err stands
+	seals, listErr := g.client.Seals(ctx)
+	if errors.Is(listErr, client.ErrUnreachable) && errors.Is(err, client.ErrUsage) {
+		return listErr // the name may be that of a list
+	}
 	for _, s := range seals {
 		if s.Kind == client.SealList && (s.Name == ref || s.Brain != 0 && fmt.Sprint(s.Brain) == ref) {
 			return isListError(s.Name)

@@ -1,0 +1,41 @@
+package gateway
+
+import (
+	"sync"
+	"time"
+
+	"github.com/cerberus-host/cerberus/client"
+)
+
+// BootstrapTimeout is the time that a frontend allows for one question to a Brain that bootstraps:
+// an hour for the keys, and one for each of two members or for a node and the rerun.
+const BootstrapTimeout = 3 * time.Hour
+
+const (
+	// waitPhase is the event that the client repeats while no node answers.
+	waitPhase = "wait for the node"
+	// waitDelay is how long a wait goes unreported, and waitInterval the time between two reports.
+	waitDelay    = 8 * time.Second
+	waitInterval = 30 * time.Second
+)
+
+// ReportWaits returns a receiver of events that reports a long wait for a node as a line of text,
+// for frontends that show no progress.
+func ReportWaits(now func() time.Time, report func(line string)) func(client.Event) {
+	var mu sync.Mutex
+	var due time.Time // zero while the client does not wait
+	return func(e client.Event) {
+		mu.Lock()
+		defer mu.Unlock()
+		switch {
+		case e.Phase == "rerun": // local work says nothing about the node
+		case e.Phase != waitPhase:
+			due = time.Time{}
+		case due.IsZero():
+			due = now().Add(waitDelay)
+		case now().After(due):
+			due = now().Add(waitInterval)
+			report("waiting for a node: " + e.Detail)
+		}
+	}
+}
