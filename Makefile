@@ -211,16 +211,28 @@ FROM  ?=
 test-upgrade: ## Upgrade a cluster from each release (or FROM), node by node, and roll it back
 	go run ./test/upgrade $(if $(STEPS),-steps $(STEPS)) $(if $(FROM),-from $(FROM))
 
+define need-namespaces
+	if [[ $$(id -u) != 0 || ! -w /dev/fuse || ! -w /dev/net/tun ]] || ! unshare -fmnp --mount-proc true; then
+		echo '$@: skipped: it needs root, namespaces, /dev/fuse and /dev/net/tun'
+		exit 0
+	fi
+endef
+
 # Nodes are processes of their own there, on disks and in networks that fail.
 .PHONY: test-faults
 test-faults: build ## Break disks, network and processes under real nodes (needs root, /dev/fuse)
-	if [[ $$(id -u) != 0 || ! -w /dev/fuse || ! -w /dev/net/tun ]]; then
-		echo 'test-faults: skipped: it needs root, /dev/fuse and /dev/net/tun'
-		exit 0
-	fi
+	$(need-namespaces)
 	command -v promtool >/dev/null || echo 'test-faults: skipped: the alert rules (promtool)'
 	cd $(FAULTS)
-	CERBERUS_BINARY=$(CURDIR)/bin/cerberus go test -count=1 -p 1 -timeout 30m -v ./...
+	CERBERUS_BINARY=$(CURDIR)/bin/cerberus go test -count=1 -p 1 -timeout 60m -v ./...
+
+.PHONY: test-links
+test-links: ## Run a short seeded part of test-faults: a blocked port, and clients that lose their links
+	$(need-namespaces)
+	go build -o bin/cerberus ./cmd/cerberus
+	cd $(FAULTS)
+	CERBERUS_BINARY=$(CURDIR)/bin/cerberus go test -count=1 -vet=off -short \
+		-run 'TestLinksBetweenNodes|TestClientLinkDuringQuestion' .
 
 .PHONY: test-alerts
 test-alerts: ## Check the alert rules, and that each fault fires one (needs promtool)

@@ -34,6 +34,7 @@ const (
 	floorBytes = 1 << 20
 	// logLines is how much of a node's log a failed test shows.
 	logLines = 60
+	port     = 7411
 )
 
 func TestMain(m *testing.M) { os.Exit(box.Run(m)) }
@@ -127,8 +128,14 @@ func newToken(t *testing.T) (string, abi.Digest) {
 // newCluster prepares hosts and disks; nothing runs yet.
 func newCluster(t *testing.T, nodes int) *cluster {
 	t.Helper()
+	return newClusterWithClients(t, nodes, 0)
+}
+
+// newClusterWithClients also prepares hosts for clients, which are numbered after the nodes.
+func newClusterWithClients(t *testing.T, nodes, clients int) *cluster {
+	t.Helper()
 	scratch := t.TempDir() // made first, so that it is removed last
-	network, err := lan.New(nodes)
+	network, err := lan.New(nodes + clients)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -194,7 +201,7 @@ func (n *node) tidyUp() {
 }
 
 // endpoint is where the node is reached.
-func endpoint(host int) string { return netip.AddrPortFrom(lan.Address(host), 7411).String() }
+func endpoint(host int) string { return netip.AddrPortFrom(lan.Address(host), port).String() }
 
 // start starts the process and does not wait until it is ready.
 func (n *node) start() {

@@ -1,6 +1,7 @@
 package lan
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"net/netip"
@@ -46,8 +47,10 @@ type Network struct {
 	// lossy is n if every n-th packet is lost, 0 if none is.
 	lossy atomic.Int64
 
-	mu      sync.RWMutex
-	cut     map[link]bool
+	mu  sync.RWMutex
+	cut map[link]bool
+	// blocked has the TCP port that is closed on a link.
+	blocked map[link]uint16
 	started []*os.Process
 }
 
@@ -59,6 +62,9 @@ type host struct {
 	device *os.File
 	// do runs a function on the thread in the namespace, which ends when it is closed.
 	do chan func()
+	// packets counts the packets from and to the host. Those after the limit are dropped, unless it
+	// is 0.
+	packets, limit atomic.Int64
 }
 
 // New makes a network. The caller closes it.
@@ -66,7 +72,7 @@ func New(hosts int) (*Network, error) {
 	if hosts < 1 || hosts > HostsMax {
 		return nil, fmt.Errorf("a network must have 1 to %d hosts, got %d", HostsMax, hosts)
 	}
-	n := &Network{cut: map[link]bool{}}
+	n := &Network{cut: map[link]bool{}, blocked: map[link]uint16{}}
 	for i := range hosts {
 		h := &host{do: make(chan func())}
 		ready := make(chan error)
@@ -183,8 +189,10 @@ func (n *Network) pass(device *os.File) {
 			continue
 		}
 		n.mu.RLock()
-		cut := n.cut[link{from, to}]
+		port, blocked := n.blocked[link{from, to}]
+		cut := n.cut[link{from, to}] || blocked && port == destinationPort(packet[:size])
 		n.mu.RUnlock()
+		cut = cut || n.count(from) || n.count(to)
 		lossy := n.lossy.Load()
 		if cut || lossy != 0 && n.passed.Add(1)%lossy == 0 {
 			n.dropped.Add(1)
@@ -196,6 +204,38 @@ func (n *Network) pass(device *os.File) {
 		// An interface whose queue is full loses packets, as any does.
 		_, _ = n.hosts[to].device.Write(packet[:size])
 	}
+}
+
+// destinationPort returns the destination port of a TCP packet.
+func destinationPort(packet []byte) uint16 {
+	at := 4*int(packet[0]&0xf) + 2
+	if len(packet) < at+2 {
+		return 0
+	}
+	return binary.BigEndian.Uint16(packet[at:])
+}
+
+// count counts a packet of a host, and reports whether it exceeds the host's limit.
+func (n *Network) count(host int) bool {
+	if host == Test {
+		return false
+	}
+	count, limit := n.hosts[host].packets.Add(1), n.hosts[host].limit.Load()
+	return limit != 0 && count > limit
+}
+
+// Packets returns how many packets were sent from and to a host, including the dropped ones.
+func (n *Network) Packets(host int) int64 { return n.hosts[host].packets.Load() }
+
+// CutAfter drops the packets from and to a host once [Network.Packets] has reached limit.
+func (n *Network) CutAfter(host int, limit int64) { n.hosts[host].limit.Store(limit) }
+
+// Block drops the packets from one host to a port of another, as a firewall rule does. Connections
+// that the other host opens keep working.
+func (n *Network) Block(from, to int, port uint16) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.blocked[link{from, to}] = port
 }
 
 // Start starts a command on a host, to be killed at the latest when the network is closed.
@@ -237,6 +277,10 @@ func (n *Network) Heal() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	clear(n.cut)
+	clear(n.blocked)
+	for _, h := range n.hosts {
+		h.limit.Store(0)
+	}
 }
 
 // Dropped returns how many packets were dropped so far.
