@@ -173,7 +173,6 @@ func TestWatchGoesOnElsewhere(t *testing.T) {
 		func(tell func(cerberusv1.TaskState) error) error {
 			return errors.Join(tell(running), notReady(t))
 		},
-		func(func(cerberusv1.TaskState) error) error { return notReady(t) },
 	}}
 	second := &taskNode{script: []func(func(cerberusv1.TaskState) error) error{
 		func(tell func(cerberusv1.TaskState) error) error {
@@ -189,7 +188,7 @@ func TestWatchGoesOnElsewhere(t *testing.T) {
 	c := dialAll(t, handlers...)
 	task, err := c.watch(t.Context(), &cerberusv1.Task{Id: bytes.Repeat([]byte{7}, 32)}, false)
 	if err != nil || task.GetState() != cerberusv1.TaskState_TASK_STATE_DONE ||
-		first.count() != 2 || second.count() != 1 {
+		first.count() != 1 || second.count() != 1 {
 		t.Errorf("%v, %v after %d and %d streams", task, err, first.count(), second.count())
 	}
 }
