@@ -10,6 +10,10 @@ import (
 // depthMax bounds how deep an object of a row may lie in others.
 const depthMax = 4
 
+// OpaqueKey is the only member of an object that stands for a value that JSON cannot hold, such as
+// a JavaScript Date. Its string is for display, and must not be read as an input.
+const OpaqueKey = "$opaque"
+
 // IsJSON reports whether a text looks like rows in JSON.
 func IsJSON(text string) bool {
 	text = strings.TrimSpace(text)
@@ -25,7 +29,7 @@ func ReadObjects(text string) (*Table, error) {
 	}
 	r := &objects{
 		text: text, decoder: json.NewDecoder(strings.NewReader(text)), places: cutter{text: text},
-		columns: make(map[string]int),
+		columns: make(map[string]int), nested: make(map[int][]string),
 	}
 	r.decoder.UseNumber()
 	inArray := strings.HasPrefix(strings.TrimSpace(text), "[")
@@ -74,6 +78,7 @@ type objects struct {
 	rows    []map[int]Cell
 	begins  []Cell // where the rows begin
 	cells   int
+	nested  map[int][]string // see [Table.Objects]
 }
 
 func (r *objects) token() (json.Token, error) {
@@ -116,10 +121,14 @@ func (r *objects) object(row map[int]Cell, path string, depth int) error {
 			if v != '{' || depth == depthMax {
 				return cell.Errorf("a row may contain only strings and numbers, not arrays or objects")
 			}
+			r.nested[len(r.rows)] = append(r.nested[len(r.rows)], name)
 			if err := r.object(row, name+".", depth+1); err != nil {
 				return err
 			}
 			continue
+		}
+		if column, ok := strings.CutSuffix(name, "."+OpaqueKey); ok {
+			name, cell.Kind = column, CellOpaque
 		}
 		at, ok := r.columns[name]
 		if !ok {
@@ -150,7 +159,7 @@ func (r *objects) table(err error) (*Table, error) {
 		return nil, inputError("the rows have %d different keys in total: use the same keys in every row",
 			len(r.names))
 	}
-	t := &Table{Columns: r.names, Rows: make([][]Cell, len(r.rows))}
+	t := &Table{Columns: r.names, Rows: make([][]Cell, len(r.rows)), Objects: r.nested}
 	for i, row := range r.rows {
 		t.Rows[i] = make([]Cell, len(r.names))
 		for at := range t.Rows[i] {

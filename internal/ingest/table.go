@@ -16,7 +16,7 @@ const (
 	headerSearch = 20
 )
 
-// CellKind marks a cell of a workbook that holds more than a text or a number.
+// CellKind marks a cell that holds more than a text or a number.
 type CellKind uint8
 
 // The kinds of cells.
@@ -26,6 +26,7 @@ const (
 	CellDate             // the text is a date or a time
 	CellError            // the text is an error such as #DIV/0!
 	CellFormula          // the text is a formula whose result was not saved
+	CellOpaque           // the text only displays a value that JSON cannot hold; see [OpaqueKey]
 )
 
 // Cell is a cell of a table, and where it begins.
@@ -80,6 +81,8 @@ type Table struct {
 	Sheet string
 	// Hidden has the lines of the rows that the sheet hides or filters out. Rows includes them.
 	Hidden []int
+	// Objects has the names of the members of JSON rows that are objects, by the index of their row.
+	Objects map[int][]string
 
 	// keepsLoneName keeps a row that repeats the header of a single column, see [OpenRows].
 	keepsLoneName bool

@@ -129,6 +129,13 @@ func (r *reader) request(cells []ingest.Cell) ([]byte, error) {
 	}
 	for i, c := range cells {
 		to, ok := r.places[i]
+		if c.Kind == ingest.CellOpaque {
+			name := r.table.Columns[i].Text
+			f, _ := r.manifest.Field(name)
+			if ok || f.Type == abi.FieldNumbers && !ingest.HasColumn(name, r.options.Ignore) {
+				return nil, notScalar(c, name)
+			}
+		}
 		if !ok {
 			continue
 		}
@@ -147,6 +154,22 @@ func (r *reader) request(cells []ingest.Cell) ([]byte, error) {
 		}
 	}
 	return d.marshal()
+}
+
+// takesScalar reports whether a column of this name would feed one input. An object there would
+// otherwise pass for a missing value.
+func (r *reader) takesScalar(name string) bool {
+	if f, _ := r.manifest.Field(strings.TrimPrefix(name, whole+".")); f.Type == abi.FieldNumbers {
+		return false // one of its keys may have the same name
+	}
+	to, known := r.names.find(name)
+	return known && to != (place{}) && !r.assigned(to) && !ingest.HasColumn(name, r.options.Ignore) ||
+		slices.Contains(slices.Collect(maps.Values(r.options.Columns)), name)
+}
+
+func notScalar(c ingest.Cell, name string) error {
+	return ingest.Coded(ingest.CodeErrorCell, c.Errorf("%.80s: the value is neither a string nor a "+
+		"finite number: convert it, or pass null if it is missing", name), "field", name)
 }
 
 // unusable returns an error for a cell of a workbook that has no value.

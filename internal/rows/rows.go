@@ -98,6 +98,9 @@ func Read(raw []byte, m *abi.Manifest, texts *about.Section, o Options) (*List, 
 	}
 	for i, cells := range rows {
 		row := r.row(cells)
+		if k := slices.IndexFunc(r.table.Objects[i], r.takesScalar); k >= 0 {
+			row.Request, row.Err = nil, notScalar(cells[0], r.table.Objects[i][k])
+		}
 		if last := i > 0 && i == len(r.table.Rows)-1; last && r.isTotal(cells) {
 			row.Request = nil
 			row.Err = ingest.Coded(CodeTotal, cells[0].Errorf("the row is a total of the rows above; "+

@@ -62,6 +62,9 @@ func Loosen(request []byte, m *abi.Manifest, texts *about.Section) ([]byte, erro
 	r.findDecimal()
 	d := make(document)
 	for i, c := range r.table.Rows[0] {
+		if c.Kind == ingest.CellOpaque {
+			return nil, errNotOneObject
+		}
 		var v any = c.Text
 		if c.Exact {
 			v = json.Number(c.Text)

@@ -10,6 +10,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/internal/ingest"
@@ -18,6 +19,10 @@ import (
 
 // exactMax is the first integer that a floating-point number may hold in place of another.
 const exactMax = 1 << 53
+
+// timeKey is the only member of an object that holds a local date and time. Only [list.Date] can
+// compare that with a day.
+const timeKey = "$time"
 
 // parseKeys reads the keys of [Batch.JSON]. A key of the wrong shape fails the whole call, before
 // anything is sent.
@@ -63,8 +68,9 @@ func parseKey(key json.RawMessage, info *client.ListInfo, names []string) ([]str
 	for i, name := range names {
 		parts := make([]string, len(values[i]))
 		for j, value := range values[i] {
-			if parts[j], err = keyCell(value); err != nil {
-				return nil, fmt.Errorf("has %w in the column %q; pass a string", err, name)
+			if parts[j], err = keyCell(value, list.Rule(info.Keys[i].Rule)); err != nil {
+				return nil, fmt.Errorf("has %w in the column %q; pass a string as the list writes it",
+					err, name)
 			}
 		}
 		cells[i] = ingest.JoinTexts(parts)
@@ -103,12 +109,21 @@ func keyValues(key json.RawMessage, info *client.ListInfo, names []string,
 
 // keyCell returns a value as text. It writes 1970.0 as 1970, because a rule would read the former
 // as another key, and answer "not listed". Null is empty, and so is not asked.
-func keyCell(value json.RawMessage) (text string, _ error) {
+func keyCell(value json.RawMessage, rule list.Rule) (text string, _ error) {
 	if json.Unmarshal(value, &text) == nil {
 		return text, nil
 	}
+	var tagged map[string]string
+	_ = json.Unmarshal(value, &tagged) // any other value has no tag
+	_, notInstant := time.Parse(time.RFC3339, tagged[ingest.OpaqueKey])
 	var number float64
 	switch {
+	case tagged[timeKey] != "" && rule == list.Date:
+		return tagged[timeKey], nil
+	case tagged[timeKey] != "":
+		return "", errors.New("a date with a time of day (which matches no listed day)")
+	case notInstant == nil:
+		return "", errors.New("an instant (whose calendar day depends on the time zone)")
 	case json.Unmarshal(value, &number) != nil:
 		return "", errors.New("neither a string nor a number")
 	case math.Abs(number) >= exactMax:

@@ -63,3 +63,16 @@ func FuzzParseKey(f *testing.F) {
 		}
 	})
 }
+
+func TestTimesInKeys(t *testing.T) {
+	const local, instant = `[{"$time": "1965-03-02 10:00:00"}]`, `[{"$opaque": "1965-03-01T23:00:00Z"}]`
+	for _, rule := range []string{"date", "digits", "exact"} {
+		info := client.ListInfo{Keys: []client.ListColumn{{Column: "born", Rule: rule}}}
+		for _, key := range []string{local, instant} {
+			got, err := parseKeys([]json.RawMessage{[]byte(key)}, info, nil)
+			if read := key == local && rule == "date"; read != (err == nil) {
+				t.Errorf("%s under %s: got %q, %v", key, rule, got, err)
+			}
+		}
+	}
+}
