@@ -12,7 +12,7 @@ const exitUsage = 2
 export interface Command {
   program: string
   args: string[]
-  env: NodeJS.ProcessEnv
+  env: Record<string, string | undefined>
 }
 
 /**

@@ -1,8 +1,8 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 
 import { type ChatStream, startChat } from './chat.js'
-import { toFields, toFlags, toJSON, toPath, toRows } from './encode.js'
-import { NotAskedError, processError, usageError } from './errors.js'
+import { toFields, toFlags, toKey, toLine, toPath, toRows } from './encode.js'
+import { NotAskedError, nameOptions, processError, usageError } from './errors.js'
 import { Model, type Prediction } from './model.js'
 import type {
   AskOptions,
@@ -114,12 +114,14 @@ export class Client implements AsyncDisposable {
     { onProgress, signal, ...options }: RowsOptions = {},
   ): Promise<Sheet> {
     if (typeof table !== 'string') {
-      const lines = toRows(table).map((row) => toJSON(row))
+      const lines = toRows(table).map(toLine)
       if (lines.length === 0) return { rows: [], tasks: 0, refused: 0 }
       table = lines.join('\n')
     }
     const fields = { ...toFields(options), name, table, progress: onProgress && true }
-    return this.#pipe.call('rows', fields, signal, { onProgress })
+    const sheet = await this.#pipe.call<Sheet>('rows', fields, signal, { onProgress })
+    for (const { error } of sheet.rows) if (error) error.text = nameOptions(error.text)
+    return sheet
   }
 
   /**
@@ -129,7 +131,7 @@ export class Client implements AsyncDisposable {
    */
   async screen(
     name: string,
-    keys: Iterable<string | number | object>,
+    keys: Iterable<string | number | bigint | object>,
     { errors = 'raise', record, ...options }: ScreenOptions = {},
   ): Promise<Screening> {
     if (errors !== 'raise' && errors !== 'coerce') {
@@ -138,7 +140,7 @@ export class Client implements AsyncDisposable {
     if (typeof keys === 'string') {
       throw usageError('request', 'screen takes many keys; for one, pass [key]')
     }
-    const fields = { name, keys: toRows(keys), record: record && toPath(record) }
+    const fields = { name, keys: toRows(keys).map(toKey), record: record && toPath(record) }
     try {
       return await this.#call<Screening>('screen', fields, options)
     } catch (error) {

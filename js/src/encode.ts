@@ -1,5 +1,6 @@
 import { homedir } from 'node:os'
 import { resolve } from 'node:path'
+import { inspect, types } from 'node:util'
 import { CerberusError, usageError } from './errors.js'
 
 /** Converts a name such as maxTokens to max_tokens or max-tokens. */
@@ -21,19 +22,71 @@ export function toFlags(options: object): string[] {
   )
 }
 
+/** Reports whether a value's properties are its content, unlike those of a Set or a Promise. */
+function isRecord(value: unknown): value is Record<string, unknown> {
+  return Object.prototype.toString.call(value) === '[object Object]'
+}
+
+/** Reports whether JSON has a string, a number, a boolean or null for a value. */
+function isScalar(value: unknown): boolean {
+  const type = typeof (value ?? '')
+  return type === 'string' || type === 'boolean' || Number.isFinite(value)
+}
+
+/** Converts a value to the JSON type with the same meaning, if there is one. */
+function unwrap(value: unknown): unknown {
+  if (types.isBoxedPrimitive(value)) value = (value as object).valueOf()
+  if (typeof value === 'bigint') return String(value)
+  if (types.isMap(value)) return Object.fromEntries(value as Map<string, unknown>)
+  if (types.isDate(value) || ArrayBuffer.isView(value)) return value
+  const custom = value as { toJSON?: unknown } | null | undefined
+  if (typeof custom?.toJSON !== 'function') return value
+  const json: unknown = custom.toJSON()
+  // The dates of libraries such as Day.js also write an instant, which has no calendar day.
+  return typeof json === 'string' && /^\d{4}-\d\d-\d\dT/.test(json) ? new Date(json) : json
+}
+
+/**
+ * Converts a value with up to `depth` levels of objects. Any other value becomes opaque, and the
+ * program, which knows the columns that it uses, refuses it only in those.
+ */
+function toCell(given: unknown, depth = 0): unknown {
+  const value = unwrap(given)
+  if (isScalar(value)) return value
+  if (depth === 0 || !isRecord(value)) return { $opaque: inspect(value, { depth: 0 }) }
+  return Object.fromEntries(Object.entries(value).map(([k, v]) => [k, toCell(v, depth - 1)]))
+}
+
+/** Returns a row of a table as a line of JSON. */
+export function toLine(given: unknown, index: number): string {
+  const row = unwrap(given)
+  if (!isRecord(row)) {
+    throw usageError('request', `row ${index} must be an object whose keys are columns`)
+  }
+  return JSON.stringify(toCell(row, 3))
+}
+
+/** Returns a key of a list as an object or an array of cells. */
+export function toKey(given: unknown): unknown {
+  const key = unwrap(given)
+  if (isRecord(key)) return toCell(key, 1)
+  return (Array.isArray(key) ? key : [key]).map((value) => toCell(value))
+}
+
 /**
  * Returns a value as JSON. Unlike `JSON.stringify`, it writes typed arrays as arrays, and rejects
- * NaN and the infinities, which would become null and so a value that was not given.
+ * the values that would lose their meaning, such as NaN, a Date or a Set.
  */
 export function toJSON(value: unknown): string {
   try {
-    return JSON.stringify(value, (field, item: unknown) => {
-      if (typeof item === 'number' && !Number.isFinite(item)) {
-        const text = `${field} is ${item}; pass a finite number, or null for a missing value`
-        throw usageError('request', text, { field })
-      }
-      if (item instanceof Map) return Object.fromEntries(item)
-      return ArrayBuffer.isView(item) ? Array.from(item as Uint8Array) : item
+    return JSON.stringify(value, function (this: Record<string, unknown>, field: string) {
+      const item = unwrap(this[field])
+      if (isScalar(item) || isRecord(item) || Array.isArray(item)) return item
+      if (types.isTypedArray(item)) return Array.from(item as Uint8Array)
+      const text = types.isDate(item)
+        ? "is a Date, whose calendar day depends on the time zone; pass a string such as '2001-12-31'"
+        : 'is neither a string nor a finite number; convert it, or pass null if it is missing'
+      throw usageError('request', `${field} ${text}`, { field })
     })
   } catch (cause) {
     if (cause instanceof CerberusError) throw cause
@@ -49,7 +102,8 @@ export function toPath(path: string): string {
 
 /** Returns the rows of a table. `Array.from` would take a single row for an empty table. */
 export function toRows<Row>(table: Iterable<Row>): Row[] {
-  if (typeof table?.[Symbol.iterator] !== 'function') {
+  const single = types.isStringObject(table) || Buffer.isBuffer(table)
+  if (single || typeof table?.[Symbol.iterator] !== 'function') {
     throw usageError('request', 'a table is an array of rows; for one row, pass [row] or use ask')
   }
   return Array.from(table)

@@ -114,6 +114,10 @@ export function camelCase(name: string): string {
 /** Replaces the program's flags in a message by the client's options, except in quoted commands. */
 export function nameOptions(text: string): string {
   const flags =
-    /`[^`]*`|--(budget|max-price|payer|attest|outsource|allow-development-setup|accept-new|one-node|node(?=\)))/g
-  return text.replace(flags, (all, flag?: string) => (flag ? `the option ${camelCase(flag)}` : all))
+    /`[^`]*`|--(budget|max-price|payer|attest|outsource|allow-development-setup|accept-new|one-node|decimal|region|node(?=\)))/g
+  return text
+    .replace(/--column "([^"=]*)=((?:\\.|[^"\\])*)"/g, 'the option columns: { "$1": "$2" }')
+    .replace(/--column (\S+)=COLUMN/g, 'the option columns: { "$1": "COLUMN" }')
+    .replace(/--ignore ("(?:\\.|[^"\\])*")/g, 'the option ignore: [$1]')
+    .replace(flags, (all, flag?: string) => (flag ? `the option ${camelCase(flag)}` : all))
 }

@@ -14,6 +14,7 @@ import {
   failure,
   home,
   localNode,
+  opaqueValues,
   root,
   slowOnly,
   write,
@@ -104,6 +105,36 @@ describe('one client', { concurrency: true }, () => {
     await failure(model.predict(rows[0] as never), UsageError, 'request')
     await failure(model.predict('one text'), UsageError, 'request')
     assert.deepEqual(await model.predict([]), [])
+  })
+
+  test('a value of any type refuses its row only in a column that is used', async () => {
+    const row = { exam: 'heart', age: 67n, chol: 286 }
+    const loop: Record<string, unknown> = {}
+    loop.loop = loop
+    const { rows } = await client.rows('medical', [
+      { ...row, ...opaqueValues, id: 2n ** 64n, loop, features: { sex: 1 } },
+      { ...row, features: [67] },
+      ...[...opaqueValues, {}, { low: 67 }].map((age) => ({ ...row, age })),
+    ])
+    const [first, ...others] = rows
+    assert.ok(first?.answer)
+    assert.deepEqual(
+      [first.columns?.id, first.columns?.[0]],
+      [`${2n ** 64n}`, new Date(0).toJSON()],
+    )
+    for (const { index, error } of others)
+      assert.match(`${index} ${error?.text}`, /neither a string/)
+    await assert.rejects(client.ask('sentiment', { text: { $opaque: 'a joy' } }), UsageError)
+  })
+
+  test('errors about columns name options, not flags', async () => {
+    await assert.rejects(
+      client.rows('medical', [{ exam: 'heart', age: 67, choll: 286 }]),
+      /columns: { "chol": "choll" }.*ignore: \["choll"\]/,
+    )
+    await assert.rejects(client.rows('medical', [{ age: 67 }]), /columns: { "exam": "COLUMN" }/)
+    const { rows } = await client.rows('medical', [{ exam: 'heart', chol: '1,286' }])
+    assert.match(String(rows[0]?.error?.text), /the option decimal/)
   })
 
   test('predictProba has the classes of each row', async () => {

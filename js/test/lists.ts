@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { cerberus, command, failure, localNode, write } from './project.js'
+import { cerberus, command, failure, localNode, opaqueValues, write } from './project.js'
 
 const { NotAskedError, UsageError } = cerberus
 
@@ -31,4 +31,24 @@ test('a sealed list answers keys, and throws for one that was not asked', async 
   }
   await failure(client.screen('people', 'Ann Lee'), UsageError, 'request')
   await failure(client.rows('people', [{ name: 'Ann Lee', born: 1970 }]), UsageError, 'is_list')
+})
+
+test('a value of any type in a key is found or refused', async () => {
+  const client = await (await localNode).client()
+  const name = 'Ann Lee'
+  const keys = [
+    ...[1970n, Object(1970), Object('1970'), { toJSON: () => '1970' }].map((born) => [name, born]),
+    new Map(Object.entries({ name, born: 1970 })),
+    { name, born: 1970, ...opaqueValues },
+  ]
+  for (const born of [...opaqueValues, true, {}]) {
+    await failure(client.screen('people', [{ name, born }]), UsageError, 'usage')
+    await failure(client.screen('people', [[name, born]]), UsageError, 'usage')
+    await assert.rejects(client.ask('people', { name, born }), UsageError)
+  }
+  await assert.rejects(client.screen('people', [[name, new Date()]]), /time zone.*"born"/)
+  await failure(client.screen('people', Buffer.from(name)), UsageError, 'request')
+  for (const { status } of (await client.screen('people', keys)).answers) {
+    assert.equal(status, 'listed')
+  }
 })

@@ -45,6 +45,14 @@ test('without its program the client asks no registry, and names the missing fil
   await run('npm', ['install', ...online, join(packages, String(tarball))], { cwd })
   assert.deepEqual(requests, [])
 
+  // This project has neither @types/node nor a tsconfig.json.
+  const sources = ['a.mts', 'b.cts']
+  for (const name of sources) write(`../alone/${name}`, "export * from '@cerberus-host/client'")
+  const tsc = join(root, 'js/node_modules/.bin/tsc')
+  await t.test('an empty TypeScript project compiles', async () => {
+    await run(tsc, ['--strict', '--module', 'nodenext', '--noEmit', ...sources], { cwd })
+  })
+
   const open = `require('@cerberus-host/client').Client.open()
     .catch((error) => console.log(error.name, error.code, error.message))`
   const advice = `install the file cerberus-host-linux-${process.arch}-VERSION.tgz`

@@ -117,3 +117,11 @@ async function startNode(): Promise<LocalNode> {
 /** The node of all tests. It starts while those that need none run. */
 export const localNode = startNode()
 localNode.catch(() => {}) // The tests that await it report the error.
+
+/** Values that are neither a text nor a number, and that JSON would change or drop. */
+export const opaqueValues: unknown[] = [
+  ...[new Date(0), new Date(Number.NaN), { toJSON: () => new Date(0).toJSON() }],
+  ...[Number.NaN, Object(Number.NaN), Number.POSITIVE_INFINITY, Symbol('1970'), () => 1970],
+  ...[[1970], new Set([1970]), Buffer.from('1970'), new ArrayBuffer(1), /1970/],
+  ...[new Error('1970'), Promise.resolve(1970)],
+]
