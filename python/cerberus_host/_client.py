@@ -9,7 +9,7 @@ from typing import Any, Literal, Protocol, Self, TypeAlias, TypedDict, Unpack, o
 
 from cerberus_host._advice import ANSWERED_ROWS, BUDGET_OF_COPY, call_error
 from cerberus_host._errors import CerberusError, NotAskedError, RowError, UsageError, row_error
-from cerberus_host._lists import frame_of_screening, read_keys
+from cerberus_host._lists import frame_of_screening, has_time, read_key, read_keys
 from cerberus_host._model import Errors, Model
 from cerberus_host._options import amount, path, seconds, switch
 from cerberus_host._pipe import Message, Session
@@ -210,7 +210,8 @@ class Client:
             return self.screen(name, request, errors=errors)
         if not hasattr(request, "items"):
             raise UsageError("a request is a text, a dict or a DataFrame; pass a list to rows")
-        fields = plain(request)
+        is_key = has_time(request) and self.describe(name).kind == "list"
+        fields = read_key(request) if is_key else plain(request)
         return read_answer(self._call("ask", request=fields, **options))
 
     def rows(

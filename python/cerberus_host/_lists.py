@@ -8,7 +8,7 @@ from typing import Any
 from cerberus_host._errors import UsageError
 from cerberus_host._frames import frame_like
 from cerberus_host._results import Screening
-from cerberus_host._tables import is_missing, read_table
+from cerberus_host._tables import is_missing, native, read_table
 
 
 def read_keys(keys: Any) -> list[Any]:
@@ -29,7 +29,12 @@ def read_key(key: Any) -> Any:
         return {str(column): key_cell(value) for column, value in key.items()}
     if is_sequence(key):
         return [key_cell(value) for value in key]
-    return key_cell(key)
+    return [key_cell(key)]
+
+
+def has_time(request: Any) -> bool:
+    """Report whether a request has a datetime, which a list reads differently from a Brain."""
+    return any(isinstance(native(value), datetime) for value in dict(request.items()).values())
 
 
 def is_sequence(value: Any) -> bool:
@@ -38,15 +43,18 @@ def is_sequence(value: Any) -> bool:
     return isinstance(value, list | tuple) or dimensions > 0
 
 
-def key_cell(value: Any) -> str | float:
+def key_cell(value: Any) -> str | float | dict[str, str]:
     """Return a value as a spreadsheet writes it. A missing or compound one is empty."""
-    if hasattr(value, "dtype") and not is_sequence(value):
-        # NumPy converts times in nanoseconds to integers.
-        value = (value.astype("datetime64[us]") if value.dtype.kind == "M" else value).tolist()
-    if isinstance(value, bytes) or is_sequence(value) or is_missing(value):
+    value = native(value)
+    if (
+        isinstance(value, bytes | bytearray | Mapping | set)
+        or is_sequence(value)
+        or is_missing(value)
+    ):
         return ""
-    if isinstance(value, datetime) and value.time() == time():
-        return value.date().isoformat()
+    if isinstance(value, datetime):
+        # The program refuses a time of day, unless the list compares the column as a date.
+        return value.date().isoformat() if value.time() == time() else {"$time": str(value)}
     if isinstance(value, float) and math.isfinite(value):
         return value  # The program writes 1970.0 as 1970, and refuses numbers that lost digits.
     return str(value)

@@ -47,7 +47,7 @@ def read_table(data: Any) -> Table:
             "put a single row into a list",
             "input",
         )
-    rows = data.tolist() if hasattr(data, "tolist") else list(data)
+    rows = native(data) if hasattr(data, "tolist") else list(data)
     index = index_of(data) if hasattr(data, "iloc") else range(len(rows))
     if rows and all(isinstance(row, Mapping) for row in rows):
         keys = dict.fromkeys(key for row in rows for key in row)
@@ -64,9 +64,20 @@ def index_of(data: Any) -> Sequence[Hashable]:
     return list(data.index) if hasattr(data, "iloc") else range(len(data))
 
 
+def native(value: Any) -> Any:
+    """Convert a scalar or an array of NumPy, or a scalar of Arrow, to Python's types."""
+    if type(value).__module__ == "numpy" and value.dtype.kind in "Mm":
+        # tolist would turn a month into its first day, and nanoseconds into an integer.
+        coarse = value.dtype.name.endswith(("[Y]", "[M]")) and not (value != value).all()
+        value = value.astype(str if coarse else f"{value.dtype.kind}8[us]")
+    if hasattr(value, "as_py"):
+        return value.as_py()
+    return value.tolist() if hasattr(value, "tolist") else value
+
+
 def flatten(row: Any) -> list[Any]:
     """Return the values of a row, which may be a picture or a single value."""
-    row = row.tolist() if hasattr(row, "tolist") else row
+    row = native(row)
     if not isinstance(row, list | tuple):
         return [row]
     return [value for part in row for value in flatten(part)]
@@ -79,7 +90,7 @@ def is_missing(value: Any) -> bool:
 
 def cell(value: Any) -> str | int | float:
     """Convert a value as the exporter does: a missing one is empty, and True is 1."""
-    value = value.tolist() if hasattr(value, "tolist") else value
+    value = native(value)
     if is_missing(value):
         return ""
     if isinstance(value, int):
@@ -93,7 +104,7 @@ def plain(value: Any) -> Any:
     """Convert a request for JSON. It may hold NumPy's and pandas' values, and missing ones."""
     if hasattr(value, "items"):
         return {str(key): plain(item) for key, item in value.items()}
-    value = value.tolist() if hasattr(value, "tolist") else value
+    value = native(value)
     if isinstance(value, list | tuple):
         return [plain(item) for item in value]
     return None if is_missing(value) else cell(value)

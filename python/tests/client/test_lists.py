@@ -54,6 +54,17 @@ class ListTest(Case):
         self.raises(cerberus.UsageError, "usage", self.client.screen, "people", rows)
         self.raises(cerberus.UsageError, "input", self.client.screen, "watch", "one text")
 
+    def test_dates(self) -> None:
+        """A day is found by ask as by screen, and a time of day is refused in a key column."""
+        midnight = datetime.datetime(1970, 1, 2, tzinfo=datetime.UTC)
+        noon = midnight.replace(hour=12)
+        for born in (midnight, midnight.date()):
+            key = {"name": "Acme Trading", "born": born, "seen": noon}
+            self.assertEqual(self.client.ask("people", key).label, "listed")
+        key["born"] = noon
+        self.raises(cerberus.UsageError, "usage", self.client.ask, "people", key)
+        self.raises(cerberus.UsageError, "usage", self.client.screen, "people", [key])
+
     def test_not_asked(self):
         """Such a key raises by default, and is never false."""
         keys = ["Acme Trading", None, "another firm"]
