@@ -55,13 +55,20 @@ func (f *Folder) key(name string, data []byte) (key protocol.Key, err error) {
 	return protocol.Key(data), nil
 }
 
+func (st *Study) checkAggregator(me abi.Address) error {
+	if st.Aggregates(me) {
+		return nil
+	}
+	return refusal(protocol.ErrRole, "your address, %s, is not among the sites or aggregators of "+
+		"study %s; use the --home whose address you gave to the owner", me, st.Ref())
+}
+
 // Accept makes the user's keys for a study of either kind, and publishes them. It does nothing if
 // the log has them already.
 func (s *Session) Accept(ctx context.Context, st *Study) error {
 	me := s.Client.Address()
-	if !st.Aggregates(me) {
-		return refusal(protocol.ErrRole, "your address, %s, is not among the sites or aggregators of "+
-			"study %s; use the --home whose address you gave to the owner", me, st.Ref())
+	if err := st.checkAggregator(me); err != nil {
+		return err
 	}
 	var acceptance *protocol.Acceptance
 	err := s.Store.update(ctx, st.Digest, func(f *Folder) error {

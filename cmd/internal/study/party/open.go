@@ -34,6 +34,9 @@ func (s *Session) Open(ctx context.Context, file []byte) (*Study, error) {
 		return nil, misuse("the study's end, %s, has passed: set \"ends\" to a later date",
 			parsed.Ends.Format(time.RFC3339))
 	}
+	if err := s.Store.checkList(ctx, parsed); err != nil {
+		return nil, err
+	}
 	cluster, err := s.cluster(ctx)
 	if err != nil {
 		return nil, err
@@ -107,7 +110,14 @@ func (s *Session) opening(
 func (s *Session) submitOpening(
 	ctx context.Context, st *Study, name string, record openingRecord,
 ) error {
+	if st.File.People() {
+		s.progress("publishing the file, which anyone can then read and which cannot change")
+	}
 	if err := s.sendOpening(ctx, &st.Opening); err != nil {
+		if st.File.People() && hasReason(err, "too_few_units") {
+			return fmt.Errorf("%w\nThe pay is set aside for %d ballots; if fewer members can join, set "+
+				`"most" in the file to their number`, err, st.File.Most)
+		}
 		return err
 	}
 	shared, err := s.Store.Shared(ctx)

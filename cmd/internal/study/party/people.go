@@ -1,6 +1,7 @@
 package party
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -95,12 +96,20 @@ type Offer struct {
 	Questions []Question `json:"questions"`
 	// Tables has, for each released count, the names of the questions that it crosses.
 	Tables [][]string `json:"tables"`
+	// Repeats are the studies that the person has joined and that ask some of the same questions.
+	Repeats []Repeat `json:"repeats,omitempty"`
 	// Consent is the text to show before joining. Each of its lines ends in a newline.
 	Consent string `json:"consent"`
 
 	study  *Study
 	roll   *roll
 	secret credential.Secret
+}
+
+// A Repeat is another study, with the names of the questions that an [Offer] asks again.
+type Repeat struct {
+	Ref       string   `json:"study"`
+	Questions []string `json:"questions"`
 }
 
 // A Question is a column of a study of people.
@@ -225,6 +234,11 @@ func (s *Session) offer(
 	switch {
 	case !file.People():
 		return nil, misuseOfKind(st)
+	case !pinned && len(secrets) > 0:
+		return nil, refusal(ErrNotEndorsed, "study %s is for the members of %s, but this home has "+
+			"member keys only for %s; if your issuer confirms the first address, send it the output of "+
+			"`cerberus study key %[2]s` for a new list and a new study, or use the --home that has "+
+			"that key", st.Ref(), file.Issuer, Names(nil).list(issuersOf(secrets)))
 	case !pinned:
 		return nil, refusal(ErrNotEndorsed, "study %s is for the members of %s, and this home has no "+
 			"member key for that issuer; use the --home in which you ran `cerberus study key`", st.Ref(),
@@ -252,7 +266,17 @@ func (s *Session) offer(
 		return nil, refusal(ErrNotEligible, "study %s is for members with %s, and the issuer's list has "+
 			"other values for you", st.Ref(), describeWhere(st))
 	}
-	return newOffer(st, r, secret), nil
+	repeats, err := s.Store.repeats(ctx, st)
+	if err != nil {
+		return nil, err
+	}
+	return newOffer(st, r, secret, repeats), nil
+}
+
+// misuseOfTable reports a study of people where one of sites is needed.
+func misuseOfTable(st *Study) error {
+	return misuse("study %s is one of people, so it takes no table; give each answer as --answer "+
+		"QUESTION=CHOICE", st.Ref())
 }
 
 // misuseOfKind reports a study of sites where one of people is needed.
@@ -272,12 +296,12 @@ func (s *Session) checkOpen(st *Study) error {
 	return nil
 }
 
-func newOffer(st *Study, r *roll, secret credential.Secret) *Offer {
+func newOffer(st *Study, r *roll, secret credential.Secret, repeats []Repeat) *Offer {
 	file := st.File
 	o := &Offer{
 		Ref: st.Ref(), Name: file.Name, Purpose: file.Purpose, Ends: file.Ends, Pay: file.Pay.String(),
 		Issuer: file.Issuer, Owner: st.Opening.Owner, Aggregators: file.Aggregators,
-		Members: r.Len(), Eligible: r.Count(r.ranges), Minimum: file.Minimum,
+		Members: r.Len(), Eligible: r.Count(r.ranges), Minimum: file.Minimum, Repeats: repeats,
 		ID: fmt.Sprintf("%s@%x", file.Name, st.Digest[:]), study: st, roll: r, secret: secret,
 	}
 	for _, c := range file.Columns {
@@ -297,20 +321,37 @@ func newOffer(st *Study, r *roll, secret credential.Secret) *Offer {
 	o.Consent = describePoll(st, r) +
 		"Your name is not sent, but the node sees your network address. All aggregators together " +
 		"could read your answers.\n" +
-		fmt.Sprintf("%s You can withdraw until %s.\n", pay, file.Ends.Format(time.RFC3339))
+		fmt.Sprintf("%s A ballot cannot change. You can withdraw until %s, but cannot then join "+
+			"again.\n", pay, file.Ends.Format(time.RFC3339)) +
+		"If two studies ask the same question, the difference of their results can show the answer " +
+		"of a member who joins only one, or who answers differently.\n"
+	for _, earlier := range repeats {
+		o.Consent += fmt.Sprintf("Repeated: you joined %s, which also asks %s.\n", earlier.Ref,
+			strings.Join(earlier.Questions, ", "))
+	}
 	return o
 }
 
-// describePoll says who may join a study of people, and which counts go to whom.
+// describePoll says who may join a study of people, what it asks, and which counts go to whom. r is
+// nil for a party that does not have the list.
 func describePoll(st *Study, r *roll) string {
-	file, eligible := st.File, "all may join"
-	if len(file.Where) > 0 {
-		eligible = fmt.Sprintf("%d may join, with %s", r.Count(r.ranges), describeWhere(st))
+	file, b := st.File, new(strings.Builder)
+	fmt.Fprintf(b, "%s: %s\nIssuer: %s.", st.Ref(), file.Purpose, file.Issuer)
+	switch {
+	case r != nil && len(file.Where) > 0:
+		fmt.Fprintf(b, " Its list has %d members; %d may join, with %s.", r.Len(), r.Count(r.ranges),
+			describeWhere(st))
+	case r != nil:
+		fmt.Fprintf(b, " Its list has %d members; all may join.", r.Len())
+	case len(file.Where) > 0:
+		fmt.Fprintf(b, " Members with %s may join.", describeWhere(st))
 	}
-	return fmt.Sprintf("%s: %s\nIssuer: %s. Its list has %d members; %s.\n"+
-		"Aggregators: %s. Readers: these and the owner, %s.\n"+
-		"Released once, as counts over at least %d people: %s.\n",
-		st.Ref(), file.Purpose, file.Issuer, r.Len(), eligible, Names(nil).list(file.Aggregators),
+	for _, c := range file.Columns {
+		fmt.Fprintf(b, "\nQuestion %s: %s [%s]", c.Name, cmp.Or(c.Question, c.Name),
+			strings.Join(c.Values, ", "))
+	}
+	return fmt.Sprintf("%s\nAggregators: %s. Readers: these and the owner, %s.\n"+
+		"Released once, as counts over at least %d people: %s.\n", b, Names(nil).list(file.Aggregators),
 		st.Opening.Owner, file.Minimum, strings.Join(file.Releases(), "; "))
 }
 

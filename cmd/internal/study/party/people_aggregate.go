@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math/bits"
+	"strings"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
@@ -33,6 +34,13 @@ func (s *Session) Aggregate(ctx context.Context, st *Study, wait bool) (*Visit, 
 		return nil, misuseOfKind(st)
 	}
 	v := &Visit{Accepted: !st.Accepted(s.Client.Address())}
+	if v.Accepted && st.Aggregates(s.Client.Address()) {
+		for line := range strings.SplitSeq(describePoll(st, nil)+"Your share, given after the end, "+
+			"cannot be taken back; until then `cerberus study leave --end "+st.Ref()+"` ends the study.",
+			"\n") {
+			s.progress(line)
+		}
+	}
 	if err := s.Accept(ctx, st); err != nil {
 		return nil, err
 	}

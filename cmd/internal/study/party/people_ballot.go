@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -19,6 +20,10 @@ import (
 // ballotFile has a [ballot].
 const ballotFile = "ballot.json"
 
+// leaveAdvice ends a format whose first operand is a study.
+const leaveAdvice = "`cerberus study leave %[1]s` withdraws it, but that is final: you could not " +
+	"join again"
+
 // A ballot is a person's record of one study. It outlasts the cluster's record.
 type ballot struct {
 	Study   abi.Digest    `json:"study"`
@@ -30,6 +35,8 @@ type ballot struct {
 	Readers []abi.Address `json:"readers"`
 	Pay     typed.Amount  `json:"pay"`
 	Address abi.Address   `json:"address"`
+	// Questions has the wording of each question, by name. Ballots of older releases lack it.
+	Questions map[string]string `json:"questions,omitempty"`
 
 	// Contribution is the signed message and Blob its blob. All four are empty if another copy of the
 	// home sent the ballot.
@@ -53,7 +60,7 @@ func newBallot(st *Study, address abi.Address) *ballot {
 	return &ballot{
 		Study: st.Digest, Cluster: st.Cluster, Name: file.Name, Purpose: file.Purpose, Ends: file.Ends,
 		Issuer: file.Issuer, Readers: append([]abi.Address{st.Opening.Owner}, file.Aggregators...),
-		Pay: file.Pay, Address: address,
+		Pay: file.Pay, Address: address, Questions: questionsOf(file),
 	}
 }
 
@@ -81,6 +88,23 @@ func (s *Store) ballots(ctx context.Context) ([]*ballot, error) {
 	}
 	slices.SortStableFunc(list, func(a, b *ballot) int { return b.Ends.Compare(a.Ends) })
 	return list, nil
+}
+
+// repeats returns the other studies with a stored ballot that ask one of the questions of st. A
+// withdrawn ballot counts too, since its sender is then in only one of the results.
+func (s *Store) repeats(ctx context.Context, st *Study) (found []Repeat, err error) {
+	list, err := s.ballots(ctx)
+	for _, b := range list {
+		asked := make(map[string]string)
+		for name := range b.Answers {
+			asked[name] = ""
+		}
+		maps.Copy(asked, b.Questions)
+		if names := sameQuestions(st.File, asked); names != nil && b.Study != st.Digest {
+			found = append(found, Repeat{b.ref(), names})
+		}
+	}
+	return found, err
 }
 
 // changeBallot reads b again, changes it and stores it, so that it keeps other processes' changes.
@@ -190,7 +214,7 @@ func (p *Person) Join(ctx context.Context, ref string, answers map[string]string
 		left := b.Left || len(st.Node.GetOwn().GetWithdrawalSignature()) > 0
 		if !left && answers != nil && b.Choices != nil && !slices.Equal(choices, b.Choices) {
 			return refusal(ErrAnswersDiffer, "you have already joined study %s with other answers, and a "+
-				"ballot cannot change; `cerberus study leave %[1]s` withdraws it", st.Ref())
+				"ballot cannot change; "+leaveAdvice, st.Ref())
 		}
 		if err := s.sendBallot(ctx, st, b); err != nil {
 			return err
@@ -236,7 +260,7 @@ func (s *Session) sendBallot(ctx context.Context, st *Study, b *ballot) error {
 			"can join it only once", st.Ref())
 	case b.Contribution == nil || own != nil && !bytes.Equal(own.GetBlobDigest(), blob[:]):
 		return refusal(ErrStoreDiffers, "the cluster has a ballot for study %s that was sent with your "+
-			"member key from another home; `cerberus study leave %[1]s` withdraws it", st.Ref())
+			"member key from another home; "+leaveAdvice, st.Ref())
 	case own == nil:
 		var contribution protocol.Contribution
 		if err := contribution.UnmarshalBinary(b.Contribution); err != nil {

@@ -268,7 +268,8 @@ func describeState(state GrantState, b *ballot, open bool) string {
 		return "Your ballot has not reached the cluster" + again("join")
 	case GrantSent:
 		if open {
-			return "Your ballot is recorded. You can withdraw it until " + b.Ends.Format(time.RFC3339) + "."
+			return "Your ballot is recorded. You can withdraw it until " + b.Ends.Format(time.RFC3339) +
+				", but cannot then join again."
 		}
 		return "Your ballot is recorded, and the aggregators have not finished."
 	case GrantWithdrawn:

@@ -43,12 +43,8 @@ type Review struct {
 // one that [KeepList] recorded. It never comes from the cluster.
 func (s *Session) Review(ctx context.Context, st *Study, list []byte) (r *Review, err error) {
 	file := st.File
-	switch me := s.Client.Address(); {
-	case !file.People():
-		return nil, misuseOfKind(st)
-	case me != file.Issuer:
-		return nil, refusal(protocol.ErrRole, "the issuer of study %s is %s, but your address is %s; "+
-			"use the issuer's --home", st.Ref(), file.Issuer, me)
+	if err := st.checkIssuer(s.Client.Address()); err != nil {
+		return nil, err
 	}
 	if err := s.checkOpen(st); err != nil {
 		return nil, err
@@ -67,12 +63,12 @@ func (s *Session) Review(ctx context.Context, st *Study, list []byte) (r *Review
 	if r.roll, err = parseRoll(file, list); err != nil {
 		return nil, err
 	}
-	if eligible := r.roll.Count(r.roll.ranges); eligible < file.Minimum {
-		return nil, refusal(protocol.ErrTooFew, "only %d members may join study %s, which needs %d; the "+
-			"owner must widen \"where\" or lower \"minimum\"", eligible, st.Ref(), file.Minimum)
+	if err := r.roll.checkMinimum(file); err != nil {
+		return nil, err
 	}
 	r.Text = describePoll(st, r.roll) + fmt.Sprintf("Pay: %s units each, for at most %d people. "+
-		"Ends: %s.\n", file.Pay, file.Most, file.Ends.Format(time.RFC3339))
+		"Ends: %s.\nEndorsing publishes the list with its attributes, and cannot be undone.\n",
+		file.Pay, file.Most, file.Ends.Format(time.RFC3339))
 	shared, err := s.Store.Shared(ctx)
 	if err != nil {
 		return nil, err
@@ -80,6 +76,47 @@ func (s *Session) Review(ctx context.Context, st *Study, list []byte) (r *Review
 	defer shared.Unlock()
 	_, err = r.findOverlaps(shared)
 	return r, err
+}
+
+func (st *Study) checkIssuer(me abi.Address) error {
+	switch file := st.File; {
+	case !file.People():
+		return misuseOfKind(st)
+	case me != file.Issuer:
+		return refusal(protocol.ErrRole, "the issuer of study %s is %s, but your address is %s; "+
+			"use the issuer's --home", st.Ref(), file.Issuer, me)
+	}
+	return nil
+}
+
+func (r *roll) checkMinimum(file *study.Study) error {
+	if eligible := r.Count(r.ranges); eligible < file.Minimum {
+		return refusal(protocol.ErrTooFew, "only %d members may join study %s, which needs %d; the "+
+			"owner must widen \"where\" or lower \"minimum\"", eligible, file.Name, file.Minimum)
+	}
+	return nil
+}
+
+// questionsOf returns the wording of each question, by name.
+func questionsOf(file *study.Study) map[string]string {
+	questions := make(map[string]string)
+	for _, c := range file.Columns {
+		questions[c.Name] = c.Question
+	}
+	return questions
+}
+
+// sameQuestions returns the questions of a file that have the name or wording of an earlier one.
+func sameQuestions(file *study.Study, earlier map[string]string) (names []string) {
+	for _, c := range file.Columns {
+		for name, text := range earlier {
+			if strings.EqualFold(name, c.Name) || text != "" && strings.EqualFold(text, c.Question) {
+				names = append(names, c.Name)
+				break
+			}
+		}
+	}
+	return names
 }
 
 // findOverlaps sets r.Overlaps, and returns the endorsed studies. A study that is among them has no
@@ -111,15 +148,7 @@ func (r *Review) among(endorsed []endorsedStudy) bool {
 // owner can reword a question, it does so for any questions if the two groups are nearly equal.
 func (r *Review) overlap(earlier *study.Study, eligible int) string {
 	file, own := r.Study.File, r.roll.Count(r.roll.ranges)
-	var questions []string
-	for _, c := range file.Columns {
-		if slices.ContainsFunc(earlier.Columns, func(e study.Column) bool {
-			return strings.EqualFold(e.Name, c.Name) ||
-				c.Question != "" && strings.EqualFold(e.Question, c.Question)
-		}) {
-			questions = append(questions, c.Name)
-		}
-	}
+	questions := sameQuestions(file, questionsOf(earlier))
 	text := "also asks " + strings.Join(questions, ", ")
 	if len(questions) == 0 {
 		text = "asks nearly the same members (" + strings.Join(earlier.Releases(), "; ") + ")"

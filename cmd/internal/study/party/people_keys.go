@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"os"
 	"path/filepath"
 	"slices"
 
@@ -62,9 +63,13 @@ func Issuers(ctx context.Context, home string) ([]abi.Address, error) {
 		return nil, err
 	}
 	secrets, err := store.secrets(ctx)
+	return issuersOf(secrets), err
+}
+
+func issuersOf(secrets map[abi.Address]credential.Secret) []abi.Address {
 	return slices.SortedFunc(maps.Keys(secrets), func(a, b abi.Address) int {
 		return slices.Compare(a[:], b[:])
-	}), err
+	})
 }
 
 // secrets returns the member's secrets by issuer.
@@ -162,13 +167,45 @@ func whereOf(file *study.Study) map[string][2]uint32 {
 	return where
 }
 
+func cachedListFile(list abi.Digest) string { return hex.EncodeToString(list[:]) + ".list" }
+
+// CacheList lets [Session.Open] check studies against a list. Unlike [KeepList], it does not let
+// the user endorse them.
+func CacheList(home string, list []byte) error {
+	s, err := OpenStore(home)
+	if err != nil {
+		return err
+	}
+	cache, err := client.NewDirStore(s.cacheDir())
+	if err != nil {
+		return err
+	}
+	return cache.Write(cachedListFile(abi.SumDigest(list)), list)
+}
+
+// checkList refuses a study of people that could never be endorsed, if the home has its list.
+func (s *Store) checkList(ctx context.Context, file *study.Study) error {
+	list, err := s.ownList(ctx, file.Members)
+	if list == nil {
+		list, _ = os.ReadFile(filepath.Join(s.cacheDir(), cachedListFile(file.Members))) // optional
+	}
+	if err != nil || list == nil || abi.SumDigest(list) != file.Members {
+		return err
+	}
+	r, err := parseRoll(file, list)
+	if err != nil {
+		return err
+	}
+	return r.checkMinimum(file)
+}
+
 // fetchRoll returns the list of a study from the cache or the cluster.
 func (s *Session) fetchRoll(ctx context.Context, st *Study) (*roll, error) {
 	cache, err := client.NewDirStore(s.Store.cacheDir())
 	if err != nil {
 		return nil, err
 	}
-	name := hex.EncodeToString(st.File.Members[:]) + ".list"
+	name := cachedListFile(st.File.Members)
 	data, err := cache.Read(name)
 	if err != nil || abi.SumDigest(data) != st.File.Members {
 		s.progress("downloading the list of members")

@@ -40,6 +40,8 @@ func TestPeople(t *testing.T) {
 		{"Poll", testPoll, false},
 		{"LyingNodes", testLyingNodes, true},
 		{"TooFew", testTooFew, false},
+		{"Repeats", testRepeats, false},
+		{"Mistakes", testMistakes, false},
 		{"ListOfSites", testListOfSites, false},
 		{"FalseRefusals", testFalseRefusals, true},
 		{"ForgedPolicy", testForgedPolicy, true},

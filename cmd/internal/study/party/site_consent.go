@@ -101,7 +101,7 @@ func (s *Session) Prepare(
 func (s *Session) mayJoin(ctx context.Context, st *Study, names Names) error {
 	switch me := s.Client.Address(); {
 	case st.File.People():
-		return misuse("study %s is one of people, so it takes no table", st.Ref())
+		return misuseOfTable(st)
 	case !st.Aggregates(me):
 		return refusal(protocol.ErrRole, "your address, %s, is not among the sites of study %s; use "+
 			"the --home whose address you gave to the owner", me, st.Ref())
@@ -175,6 +175,7 @@ func (c *Consent) Text() string {
 	if len(c.Overlaps) > 0 && (c.options.Again || c.Resumed) {
 		fmt.Fprintf(&b, "You release some columns again:%s\n", bullets(c.Overlaps))
 	}
+	b.WriteString("You can leave until your share is made; a share cannot be taken back.\n")
 	if file.Pay == 0 {
 		b.WriteString("There is no pay.\n")
 	} else {
