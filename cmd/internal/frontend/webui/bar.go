@@ -29,6 +29,8 @@ type pulse struct {
 type heart struct {
 	mu   sync.Mutex
 	last pulse
+	// anonymous reads the pulse for a member, under a random key.
+	anonymous *client.Client
 }
 
 // pulse asks a node how the cluster is.
@@ -42,9 +44,13 @@ func (s *Server) pulse(ctx context.Context, lang string) pulse {
 	ctx, stop := context.WithTimeout(context.WithoutCancel(ctx), pulseWait)
 	defer stop()
 	p := pulse{read: now, Units: s.heart.last.Units}
-	_, err := s.client.Connect(ctx, false)
+	c := s.client
+	if s.isMember(ctx) {
+		c = s.heart.anonymous
+	}
+	_, err := c.Connect(ctx, false)
 	if err == nil {
-		network, failed := s.client.Network(ctx)
+		network, failed := c.Network(ctx)
 		switch {
 		case failed == nil:
 			p.Units = network.GetBooks() != nil

@@ -30,6 +30,9 @@ func (k *homeKind) add(view, key, name, title, summary string) {
 
 // showHome shows every kind that can be listed, and the first error of the others.
 func (s *Server) showHome(v *visit) (part, error) {
+	if s.staysAnonymous(v) {
+		return part{template: "member-home"}, nil
+	}
 	summaries, errBrains := s.brains.Summaries(v.Context(), v.lang)
 	brains := homeKind{Name: "brains", Section: "brains", Failed: errBrains != nil}
 	for _, b := range summaries {

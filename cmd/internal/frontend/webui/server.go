@@ -113,6 +113,9 @@ func New(c *client.Client, guard *Guard) (*Server, error) {
 		return nil, err
 	}
 	s := &Server{client: c, guard: guard, words: w, html: html, tasks: c, units: c}
+	if s.heart.anonymous, err = c.WithIdentity(nil); err != nil {
+		return nil, err
+	}
 	s.gateway = sync.OnceValue(func() *gateway.Gateway {
 		g, _ := gateway.New(s.client, gateway.Options{ // they are valid
 			Budget: gateway.Unlimited, Open: client.OpenOptions{Outsource: s.outsource},
@@ -165,6 +168,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) { s.mux.Serve
 func (s *Server) Close() error {
 	s.drafts.close()
 	s.end()
+	s.heart.anonymous.Close()
 	return s.gateway().ChatSlot().Close(context.Background())
 }
 

@@ -21,6 +21,7 @@ type participant interface {
 	Offer(ctx context.Context, ref string) (*party.Offer, error)
 	Join(ctx context.Context, ref string, answers map[string]string) (*party.Grant, error)
 	Leave(ctx context.Context, ref string) (*party.Grant, error)
+	CheckReader(ctx context.Context, ref string) error
 	Grants(ctx context.Context) ([]*party.Grant, error)
 	Collect(ctx context.Context, to abi.Address, refs ...string) (*party.Collected, error)
 }
@@ -40,6 +41,20 @@ func (s *Server) openStudies(home string) {
 	s.studies.home = home
 	s.studies.person = func() (participant, error) { return party.NewPerson(s.client, home) }
 	s.studies.reader = func() (studyReader, error) { return party.NewSession(s.client, home) }
+}
+
+// isMember reports whether the home has a member key, or may have one that cannot be read.
+func (s *Server) isMember(ctx context.Context) bool {
+	if s.studies.home == "" {
+		return false
+	}
+	issuers, err := party.Issuers(ctx, s.studies.home)
+	return len(issuers) > 0 || err != nil
+}
+
+// staysAnonymous reports whether a view on the way to a ballot must not sign with the user's key.
+func (s *Server) staysAnonymous(v *visit) bool {
+	return !v.URL.Query().Has("signed") && s.isMember(v.Context())
 }
 
 func (s *Server) studiesSection() section {
@@ -75,7 +90,9 @@ type studiesView struct {
 	Done   string
 	Failed *trouble
 
-	Sites []siteStudy
+	// Anonymous is set if the studies of sites were not read, because that takes the user's key.
+	Anonymous bool
+	Sites     []siteStudy
 	// SitesUnread says why the studies of sites are missing.
 	SitesUnread *trouble
 
@@ -113,6 +130,9 @@ func (s *Server) showStudies(v *visit) (part, error) {
 	}
 	view := s.overview(v.Context(), v.lang)
 	view.Done, view.Failed = outcome.Done, outcome.Failed
+	if view.Anonymous = s.staysAnonymous(v); view.Anonymous {
+		return part{template: "studies", data: view}, nil
+	}
 	var err error
 	if view.Sites, err = s.siteStudies(v.Context(), rowsMax); err != nil {
 		view.SitesUnread = new(s.explain(v.lang, err))

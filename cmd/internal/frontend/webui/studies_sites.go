@@ -57,6 +57,15 @@ func (s *Server) studyReport(ctx context.Context, ref string) (*report.Report, e
 	if s.studies.home == "" {
 		return nil, errNoHome
 	}
+	if s.isMember(ctx) {
+		person, err := s.studies.person()
+		if err == nil {
+			err = person.CheckReader(ctx, ref)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
 	reader, err := s.studies.reader()
 	if err != nil {
 		return nil, err

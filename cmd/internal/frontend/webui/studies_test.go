@@ -48,7 +48,8 @@ func (*fakePerson) Offer(_ context.Context, ref string) (*party.Offer, error) {
 			{Name: "fair", Text: "Is your pay fair?", Choices: []string{"yes", markup}},
 			{Name: markup, Text: markup, Choices: []string{"day", "night"}},
 		},
-		Tables: [][]string{{"fair", markup}},
+		Repeats: []party.Repeat{{Ref: "earlier@01", Questions: []string{markup}}},
+		Tables:  [][]string{{"fair", markup}},
 	}, nil
 }
 
@@ -70,6 +71,8 @@ func (f *fakePerson) Leave(context.Context, string) (*party.Grant, error) {
 	f.grants[0].State, f.grants[0].CanLeave = party.GrantWithdrawn, false
 	return f.grants[0], nil
 }
+
+func (*fakePerson) CheckReader(context.Context, string) error { return nil }
 
 func (f *fakePerson) Grants(context.Context) ([]*party.Grant, error) { return f.grants, nil }
 
@@ -121,6 +124,7 @@ func TestBallotNeedsConsentToItsStudy(t *testing.T) {
 	v, person := memberVisitor(t)
 	_, page := v.call("GET /view/studies?study=wages", nil)
 	wantText(t, page, "Is your pay fair? × "+markup, "at least 100 people", "one of 240 members",
+		"you joined earlier@01 : "+markup, "cannot join again",
 		"Owner "+abi.Address{0x9a}.String(), "Aggregator "+abi.Address{0x22}.String(), "1,500 units")
 	if n := strings.Count(page, `value="" checked`); n != 2 || strings.Count(page, " checked") != 2 ||
 		strings.Contains(page, "<img") {
