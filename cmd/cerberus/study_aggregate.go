@@ -35,6 +35,9 @@ func newStudyAggregate(g *globals) *cobra.Command {
 		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			g.wait = time.Minute // for the node; here --wait is for the study
+			if err := g.checkRole(c, args[0], (*party.Person).CheckAggregator); err != nil {
+				return err
+			}
 			return g.withStudies(func(ctx context.Context, s *party.Session, _ []string) error {
 				st, err := s.Find(ctx, args[0])
 				if err != nil {

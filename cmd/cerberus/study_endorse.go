@@ -40,6 +40,9 @@ func newStudyEndorse(g *globals) *cobra.Command {
 					return err
 				}
 			}
+			if err := g.checkRole(c, args[0], (*party.Person).CheckIssuer); err != nil {
+				return err
+			}
 			return g.withStudies(func(ctx context.Context, s *party.Session, _ []string) error {
 				return g.endorseStudy(ctx, s, args[0], list, f)
 			})(c, nil)

@@ -4,9 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 	"github.com/cerberus-host/cerberus/internal/study"
 )
@@ -28,7 +31,8 @@ rules of thumb.
 Without a table, join sends your ballot to a study of people that your issuer
 endorsed; see "cerberus study key". It asks the questions unless --answer gives
 answers. The ballot proves that you are a member, and does not say which one. It
-cannot change, but "cerberus study leave" withdraws it until the end.
+cannot change. "cerberus study leave" withdraws it until the end, but you cannot
+then join again.
 
 Studies are experimental.`
 
@@ -57,6 +61,8 @@ func newStudyJoin(g *globals) *cobra.Command {
 				return g.joinWithoutTable(c, &f, args[0])
 			case len(f.answers) > 0:
 				return usagef("--answer is for a study of people, which takes no table")
+			case isAnswer(args[1]):
+				return usagef("there is no table %.80q; to give an answer, write --answer %.80[1]q", args[1])
 			default:
 				return g.joinAsSite(c, &f, args)
 			}
@@ -77,10 +83,27 @@ func newStudyJoin(g *globals) *cobra.Command {
 	return c
 }
 
+// isAnswer reports whether an argument looks like QUESTION=CHOICE, and is not a file.
+func isAnswer(arg string) bool {
+	_, err := os.Stat(arg)
+	return err != nil && strings.Contains(arg, "=")
+}
+
 func (g *globals) joinAsSite(c *cobra.Command, f *joinFlags, args []string) error {
 	known, err := readStudyNames(f.names)
 	if err != nil {
 		return err
+	}
+	if err := g.checkRole(c, args[0], (*party.Person).CheckSite); err != nil {
+		return err
+	}
+	// An unknown name may be a member's typing error, or a node's lie.
+	switch member, err := g.actsAsMember(c.Context(), args[0]); {
+	case err != nil:
+		return err
+	case member && f.names == "":
+		return fmt.Errorf("%w: no study of people called %.100q is open; to join as a site pass "+
+			"--names, which tells the node your address", client.ErrRefused, args[0])
 	}
 	return g.withStudies(func(ctx context.Context, s *party.Session, _ []string) error {
 		st, err := s.Find(ctx, args[0])

@@ -17,10 +17,13 @@ The owner can cancel a study in the same way until the first share is given.
 Units that were not paid return to the owner.
 
 If you have a member key, leave only withdraws your ballot. That is possible
-until the study's end, and you cannot join again. Studies are experimental.`
+until the study's end, and you cannot join again.
+
+Leaving is final, so the command asks first if you type it on a terminal.
+Studies are experimental.`
 
 func newStudyLeave(g *globals) *cobra.Command {
-	var end bool
+	var end, yes bool
 	c := &cobra.Command{
 		Use:     "leave NAME[@DIGEST]",
 		Short:   "Leave or cancel a study",
@@ -32,19 +35,35 @@ func newStudyLeave(g *globals) *cobra.Command {
 			case err != nil:
 				return err
 			case member && !end:
-				return g.leaveAsPerson(c, args[0])
+				return g.leaveAsPerson(c, args[0], yes)
 			default:
-				return g.withStudies(g.leaveStudy)(c, args)
+				return g.withStudies(func(ctx context.Context, s *party.Session, _ []string) error {
+					return g.leaveStudy(ctx, s, args[0], yes)
+				})(c, nil)
 			}
 		},
 	}
 	g.addWait(c)
 	c.Flags().BoolVar(&end, "end", false, "end the study instead of withdrawing your ballot")
+	c.Flags().BoolVar(&yes, "yes", false, "agree without being asked")
 	return c
 }
 
-func (g *globals) leaveStudy(ctx context.Context, s *party.Session, args []string) error {
-	st, err := s.Find(ctx, args[0])
+// confirmLeave states the effect of leaving, and asks a person who typed the command. A script is
+// not asked, even on a terminal.
+func (g *globals) confirmLeave(ctx context.Context, effect string, yes bool) error {
+	text := "Leaving is final: " + effect + "."
+	if yes || !isTerminal(g.in) || startedByScript() {
+		return g.noticeLine(text)
+	}
+	return g.askConsent(ctx, plain(text)+" Leave?", false)
+}
+
+func (g *globals) leaveStudy(ctx context.Context, s *party.Session, ref string, yes bool) error {
+	st, err := s.Find(ctx, ref)
+	if err == nil && !st.Ended() && !st.Complete() {
+		err = g.confirmLeave(ctx, st.Ref()+" will end for all parties, without a result", yes)
+	}
 	if err != nil {
 		return err
 	}

@@ -11,7 +11,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cerberus-host/cerberus/abi"
+	"github.com/cerberus-host/cerberus/cmd/internal/study/party"
 	"github.com/cerberus-host/cerberus/internal/study"
+	"github.com/cerberus-host/cerberus/internal/study/credential"
 )
 
 // studyDraftDays is the time from a draft to the end that it proposes.
@@ -24,32 +26,45 @@ analyses, and rehearse the file with "cerberus study try". It needs no node,
 and is experimental.
 
 An opened study's file is public. The draft omits columns that look like
-identifiers or free text, but lists the values of each choice in the example.`
+identifiers or free text, but lists the values of each choice in the example.
+
+With --members, it drafts a study of people for a list from "cerberus study
+members", with room for a ballot from each member.`
 
 func newStudyNew(g *globals) *cobra.Command {
 	var (
-		table studyTableFlags
-		like  string
-		sites []string
+		table              studyTableFlags
+		like, members      string
+		sites, aggregators []string
 	)
 	c := &cobra.Command{
-		Use:   "new FILE --like TABLE",
-		Short: "Draft a study file from an example table",
+		Use:   "new FILE (--like TABLE | --members LIST)",
+		Short: "Draft a study file from a table or a list of members",
 		Long:  studyNewLong,
 		Example: "  cerberus study new heart.json --like example.csv\n" +
 			"  cerberus study new heart.json --like example.xlsx \\\n" +
-			"    --site 0x7d…11 --site 0x31…aa --site 0x5c…0e",
+			"    --site 0x7d…11 --site 0x31…aa --site 0x5c…0e\n" +
+			"  cerberus study new vote.json --members club.members \\\n" +
+			"    --aggregator 0x7d…11 --aggregator 0x31…aa",
 		Args: cobra.ExactArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
 			d, err := newStudyDraft(args[0], sites)
-			if err != nil {
+			switch {
+			case err != nil:
 				return err
+			case members != "" && like == "" && sites == nil:
+				return g.draftPoll(d, args[0], members, aggregators)
+			case members != "" || aggregators != nil:
+				return usagef("use --members and --aggregator for people, or --like and --site for sites")
 			}
 			return g.draftStudy(d, args[0], like, &table)
 		},
 	}
 	c.Flags().StringVar(&like, "like", "", "example `table` with the study's columns")
 	c.Flags().StringSliceVar(&sites, "site", nil, "`address` of a site; repeat it for all, 3 to 32")
+	c.Flags().StringVar(&members, "members", "", "issuer's `list`, for a study of people")
+	c.Flags().StringSliceVar(&aggregators, "aggregator", nil,
+		"`address` of an aggregator; repeat it for all, 2 to 7")
 	table.add(c)
 	return c
 }
@@ -78,7 +93,8 @@ func newStudyDraft(path string, sites []string) (study.Draft, error) {
 
 func (g *globals) draftStudy(d study.Draft, path, like string, table *studyTableFlags) error {
 	if like == "" {
-		return usagef("give --like a table with the study's columns; a few invented rows are enough")
+		return usagef("give --like a table with the study's columns; a few invented rows are enough; " +
+			"for a study of people, give --members")
 	}
 	o, err := table.options()
 	if err != nil {
@@ -97,10 +113,7 @@ func (g *globals) draftStudy(d study.Draft, path, like string, table *studyTable
 		return err
 	}
 	if g.json {
-		return g.printJSON(struct {
-			File    string   `json:"file"`
-			Omitted []string `json:"omitted"`
-		}{path, append([]string{}, omitted...)})
+		return g.printJSON(draftView{path, append([]string{}, omitted...)})
 	}
 	text, edit := fmt.Sprintf("Wrote %s.\n", path), "purpose, ranges and analyses"
 	if omitted != nil {
@@ -111,4 +124,45 @@ func (g *globals) draftStudy(d study.Draft, path, like string, table *studyTable
 	}
 	return g.printf("%sEdit its %s, and rehearse it:\n  cerberus study try %s %s\n",
 		text, edit, path, like)
+}
+
+// draftView is the JSON of "study new".
+type draftView struct {
+	File    string   `json:"file"`
+	Omitted []string `json:"omitted"`
+}
+
+func (g *globals) draftPoll(d study.Draft, path, members string, aggregators []string) error {
+	data, err := readFile(members, int64(credential.ListBytesMax))
+	if err != nil {
+		return err
+	}
+	list, err := credential.ParseList(data)
+	if err != nil {
+		return usagef("%s: %w", members, err)
+	}
+	if list.Len() < study.PeopleMin {
+		return usagef("a study needs %d members, but %s has %d", study.PeopleMin, members, list.Len())
+	}
+	file, edit := d.Poll(list.Issuer(), list.Digest(), list.Len(), aggregators), ""
+	if aggregators == nil {
+		edit = "aggregators, "
+	} else if _, err := study.Parse(file); err != nil {
+		return usagef("--aggregator: the draft would be invalid: %w", err)
+	}
+	home, err := g.homeDir()
+	if err != nil {
+		return err
+	}
+	if err := party.CacheList(home, data); err != nil {
+		return err
+	}
+	if err := writeNew(path, file, 0o644); err != nil {
+		return err
+	}
+	if g.json {
+		return g.printJSON(draftView{path, []string{}})
+	}
+	return g.printf("Wrote %s.\nEdit its %spurpose, questions, minimum and end, and open it:\n"+
+		"  cerberus study open %[1]s\n", path, edit)
 }

@@ -78,6 +78,19 @@ func (g *globals) actsAsMember(ctx context.Context, ref string) (bool, error) {
 	return !site, err
 }
 
+// checkRole runs an anonymous check of the user's role in a study, if the home has a member key.
+// Commands call it before they sign with the home's identity.
+func (g *globals) checkRole(
+	c *cobra.Command, ref string, check func(*party.Person, context.Context, string) error,
+) error {
+	if member, err := g.isMember(c.Context()); !member || err != nil {
+		return err
+	}
+	return g.withPerson(c, func(ctx context.Context, p *party.Person, _ *opened) error {
+		return check(p, ctx, ref)
+	})
+}
+
 // readStudy runs a body that reads the study that ref names. A member reads anonymously, unless
 // signed is set.
 func (g *globals) readStudy(
@@ -118,7 +131,8 @@ func (g *globals) joinWithoutTable(c *cobra.Command, f *joinFlags, ref string) e
 		return err
 	}
 	if !site || len(f.answers) > 0 {
-		if err := g.joinAsPerson(c, f, ref); member || !errors.Is(err, party.ErrUnknown) {
+		err := g.joinAsPerson(c, f, ref)
+		if member || len(f.answers) > 0 || !errors.Is(err, party.ErrUnknown) {
 			return err
 		}
 	}
@@ -284,7 +298,15 @@ func (g *globals) printGrant(grant *party.Grant) error {
 	return g.printf("%s: %s\n", grant.Ref, grant.Says)
 }
 
-func (g *globals) leaveAsPerson(c *cobra.Command, ref string) error {
+func (g *globals) leaveAsPerson(c *cobra.Command, ref string, yes bool) error {
+	joined, err := g.hasBallot(c.Context(), ref)
+	if joined {
+		err = g.confirmLeave(c.Context(), "your ballot will not be counted or paid, and you cannot "+
+			"join "+ref+" again", yes)
+	}
+	if err != nil {
+		return err
+	}
 	return g.withPerson(c, func(ctx context.Context, p *party.Person, _ *opened) error {
 		grant, err := p.Leave(ctx, ref)
 		if err != nil {
@@ -315,7 +337,8 @@ func (g *globals) listAsPerson(c *cobra.Command) error {
 				Offers: append([]*party.Offer{}, offers...), Grants: append([]*party.Grant{}, grants...),
 			})
 		case len(offers)+len(grants) == 0:
-			return g.noticeLine("no open study fits your member keys; --all lists all studies")
+			return g.noticeLine("no open study fits your member keys; --all lists all studies, " +
+				"and tells the node your address")
 		}
 		return g.printPersonStudies(offers, grants)
 	})

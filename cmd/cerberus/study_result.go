@@ -49,6 +49,9 @@ func newStudyResult(g *globals) *cobra.Command {
 			return usagef("--analysis applies only with --brain")
 		}
 		if !strings.ContainsAny(args[0], `./\`) { // A study's name has none of these.
+			if err := g.checkRole(c, args[0], (*party.Person).CheckReader); err != nil {
+				return err
+			}
 			return g.withStudies(func(ctx context.Context, s *party.Session, _ []string) error {
 				file, err := s.Result(ctx, args[0])
 				if err != nil {

@@ -24,7 +24,7 @@ const (
 	bothTermsMax = 48
 )
 
-// Draft is the outline of a study of sites.
+// Draft is the outline of a study.
 type Draft struct {
 	Name string
 	// Sites can be empty; see [ParseDraft].
@@ -68,6 +68,26 @@ func (d Draft) Like(example io.Reader, o ReadOptions) (file []byte, omitted []st
 		return nil, nil, fmt.Errorf("the draft would be invalid: %w", err)
 	}
 	return file, omitted, nil
+}
+
+// Poll returns the file of a study of people for a list with n members, with a sample question.
+func (d Draft) Poll(issuer abi.Address, list abi.Digest, n int, aggregators []string) []byte {
+	return fmt.Appendf(nil, `{
+  "study": 1,
+  "name": %q,
+  "purpose": "Describe the purpose here; each member reads it before consenting",
+  "issuer": "%s",
+  "members": "%s",
+  "aggregators": [%s],
+  "minimum": %d,
+  "most": %d,
+  "ends": %q,
+  "pay": "0",
+  "columns": [{"name": "motion", "question": "Write the question here", "values": ["yes", "no"]}],
+  "analyses": [{"count": ["motion"]}]
+}
+`, slug(d.Name), issuer, list, quoted(aggregators...), min(max(n/2, PeopleMin), PeopleDefault),
+		min(n, PeopleMax), d.Ends.Format(time.DateOnly))
 }
 
 // identifier reports whether a column's name suggests that it identifies a person.

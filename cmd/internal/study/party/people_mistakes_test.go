@@ -33,7 +33,8 @@ func testRepeats(t *testing.T, u *union) {
 		"Question rate: your hourly wage? [<15, >=15]", "cannot then join again")
 	o, err = p.Offer(t.Context(), first.Ref())
 	must(t, err)
-	if got := fmt.Sprint(o.Repeats); strings.Contains(got, first.Ref()) || strings.Contains(got, "old") {
+	got := fmt.Sprint(o.Repeats)
+	if strings.Contains(got, first.Ref()) || strings.Contains(got, "old") {
 		t.Errorf("the first round repeats %s", got)
 	}
 	must(t, p.store.update(t.Context(), old.Study, func(f *Folder) error {
