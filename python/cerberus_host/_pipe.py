@@ -2,6 +2,7 @@
 
 import itertools
 import json
+import logging
 import math
 import os
 import queue
@@ -87,6 +88,9 @@ class Pipe:
                     vars(err)["partial"] = read_partial(reply)
                     raise
                 replied = "event" not in message
+                if message.get("event") == "wait":
+                    logging.getLogger("cerberus_host").warning("%s", message["text"])
+                    continue
                 yield message
         finally:
             self._open.pop(number, None)

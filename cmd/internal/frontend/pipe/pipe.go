@@ -11,7 +11,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cerberus-host/cerberus/client"
 	"github.com/cerberus-host/cerberus/cmd/internal/gateway"
+	"github.com/cerberus-host/cerberus/internal/clock"
 )
 
 // Protocol is the version of docs/PIPE.md. It changes only if a client would break.
@@ -196,7 +198,12 @@ func (s *server) run(pipe, ctx context.Context, c *Call) {
 	var result any
 	err := cmp.Or(pipe.Err(), ctx.Err()) // the pipe's end reaches its calls one after another
 	if err == nil {
-		result, err = s.Handle(ctx, c)
+		waits := gateway.ReportWaits(clock.System, func(line string) {
+			if ctx.Err() == nil { // a chat's preparations can outlast their call
+				emit(ctx, message{Event: "wait", Text: line})
+			}
+		})
+		result, err = s.Handle(client.WithEvents(ctx, waits), c)
 	}
 	s.mu.Lock()
 	delete(s.open, c.ID) // the client may reuse the id as soon as it has the reply
