@@ -1,51 +1,50 @@
-//nolint:testableexamples // the example needs a node with a real model
 package client_test
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"github.com/cerberus-host/cerberus/abi"
 	"github.com/cerberus-host/cerberus/client"
 )
 
-// This example needs a node that was started with
-// `cerberus dev --model HuggingFaceTB/SmolLM2-135M-Instruct`.
+// This example holds a conversation with a test model that always gives the same reply. For a real
+// one, run `cerberus dev --model HuggingFaceTB/SmolLM2-135M-Instruct` and open "smollm2".
 func ExampleChat() {
-	if err := chatWithModel(context.Background()); err != nil {
-		fmt.Println(err)
-	}
-}
+	node := startExampleNode()
+	defer node.stop()
+	node.serveChatModel()
 
-func chatWithModel(ctx context.Context) (err error) {
-	c, err := client.New(client.Config{})
+	ctx := context.Background()
+	c, err := client.New(client.Config{Node: node.url})
 	if err != nil {
-		return err
+		panic(err)
 	}
 	defer c.Close()
-	brain, err := c.Open(ctx, "smollm2", client.OpenOptions{})
+	brain, err := c.Open(ctx, "tiny", client.OpenOptions{})
 	if err != nil {
-		return err
+		panic(err)
 	}
 	model, err := brain.Language(ctx, client.LanguageOptions{})
 	if err != nil {
-		return err
+		panic(err)
 	}
-	defer func() { err = errors.Join(err, model.Close(ctx)) }()
+	defer model.Close(ctx)
 	chat, err := model.NewChat()
 	if err != nil {
-		return err
+		panic(err)
 	}
 	var messages []client.Message
-	for _, prompt := range []string{"What is the capital of France?", "And of Spain?"} {
+	for _, prompt := range []string{"What is the capital of France?", "And its largest city?"} {
 		messages = append(messages, client.Message{Role: abi.RoleUser, Content: prompt})
-		reply, err := chat.Reply(ctx, messages, client.ChatOptions{MaxTokens: 64})
+		reply, err := chat.Reply(ctx, messages, client.ChatOptions{MaxTokens: 16})
 		if err != nil {
-			return err
+			panic(err)
 		}
 		fmt.Println(reply.Text)
 		messages = append(messages, client.Message{Role: abi.RoleAssistant, Content: reply.Text})
 	}
-	return nil
+	// Output:
+	// Paris.
+	// Paris.
 }

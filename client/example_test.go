@@ -8,8 +8,8 @@ import (
 	"github.com/cerberus-host/cerberus/client"
 )
 
-// A question goes to a node, encrypted; keys are made at first use and stay in the store,
-// here in memory. In this example no node listens.
+// This example shows how to ask a Brain and tell errors apart; no node listens at its address. Keys
+// are generated at first use and kept in the store, which by default is in memory.
 func Example() {
 	err := askOnce(context.Background(), "http://127.0.0.1:1")
 	switch {

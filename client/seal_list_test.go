@@ -24,28 +24,28 @@ type listRig struct {
 }
 
 // watchList returns the file of an edition that lists Acme Trading and some more names.
-func watchList(t *testing.T, o list.Options, more ...string) (*list.File, []byte) {
-	t.Helper()
+func watchList(tb testing.TB, o list.Options, more ...string) (*list.File, []byte) {
+	tb.Helper()
 	entries := []list.Entry{{Keys: []string{"Acme Trading"}, Values: []string{"fraud, 2024"}}}
 	for _, name := range more {
 		entries = append(entries, list.Entry{Keys: []string{name}, Values: []string{"new"}})
 	}
 	o.Values, o.PadTo = []string{"reason"}, 300
-	path := filepath.Join(t.TempDir(), "watch.list")
-	_, err := list.Build(t.Context(), path, func(yield func(list.Entry, error) bool) {
+	path := filepath.Join(tb.TempDir(), "watch.list")
+	_, err := list.Build(tb.Context(), path, func(yield func(list.Entry, error) bool) {
 		for i := 0; i < len(entries) && yield(entries[i], nil); i++ {
 		}
 	}, o)
 	if err != nil {
-		t.Fatal(err)
+		tb.Fatal(err)
 	}
 	data, err := os.ReadFile(path)
 	if err != nil {
-		t.Fatal(err)
+		tb.Fatal(err)
 	}
 	file, err := list.OpenFile(bytes.NewReader(data), int64(len(data)))
 	if err != nil {
-		t.Fatal(err)
+		tb.Fatal(err)
 	}
 	return file, data
 }
